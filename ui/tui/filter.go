@@ -176,7 +176,7 @@ func isPreset(l *inspect.Lock, value, self string) bool {
 // that not every lock goes through near its end.
 func inTrouble(l *inspect.Lock) bool {
 	t := l.Trouble()
-	return t < 5 || t == 6
+	return t < inspect.TroubleExpiring || t == inspect.TroubleMinor
 }
 
 // ofHost reports whether an owner says that it runs on a machine. Names end in

@@ -40,12 +40,10 @@ func (o order) name() text.Safe {
 // calmTrouble is a lock's rank for sorting: what a healthy lock goes through
 // near its end is no reason to move its row about.
 func calmTrouble(l *inspect.Lock) int64 {
-	switch t := l.Trouble(); t {
-	case 5, 7:
-		return 7
-	default:
+	if t := l.Trouble(); t != inspect.TroubleExpiring {
 		return int64(t)
 	}
+	return inspect.TroubleNone
 }
 
 // arrange returns the indexes of the locks that pass the filter, in order.

@@ -255,7 +255,7 @@ func gatherStories(s *inspect.Snapshot, only inspect.ID, single bool, after time
 		}
 	}
 	// The snapshot has them by trouble, then name.
-	calm := slices.IndexFunc(out, func(one story) bool { return one.lock.Trouble() >= 5 })
+	calm := slices.IndexFunc(out, func(one story) bool { return one.lock.Trouble() >= inspect.TroubleExpiring })
 	if calm >= 0 {
 		slices.SortFunc(out[calm:], func(a, b story) int { return strings.Compare(a.id.Key, b.id.Key) })
 	}
