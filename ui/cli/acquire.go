@@ -59,7 +59,7 @@ func (p *program) acquire(ctx context.Context, resource string, l lease, format 
 	if err != nil {
 		return p.failed(ctx, resource, format, locker.why(resource, err))
 	}
-	p.debug.Debug("acquired", "resource", string(quoted(resource)), "fence", k.Fence(), "valid", k.Remaining())
+	p.debug.Debug("acquired", "resource", string(text.Argument(resource)), "fence", k.Fence(), "valid", k.Remaining())
 	err = ctx.Err()
 	if err == nil {
 		err = p.printGrant(k, l, format)

@@ -136,11 +136,11 @@ func TestReleaseNamesWhoHasItNow(t *testing.T) {
 		now  inspect.Lock
 		out  string
 	}{
-		{"taken since", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released, and now held by api-2:9\n"},
-		{"taken by bytes", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released, and now held by "\xff\\x"` + "\n"},
-		{"blocked", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released, but copies of api-2:9 keep it from being taken\n"},
-		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: owner changed, not touched: now api-2:9\n"},
-		{"gone where nodes answer", outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the nodes that answer\n"},
+		{"taken since", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released. api-2:9 holds it now: a new holder, leave it alone.\n"},
+		{"taken by bytes", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released. "\xff\\x" holds it now: a new holder, leave it alone.` + "\n"},
+		{"blocked", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released. NOT FREE yet: copies of api-2:9 keep it from being taken.\n"},
+		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: owner changed, not touched. api-2:9 holds it now: a new holder, leave it alone.\n"},
+		{"gone where nodes answer", outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the nodes that answer. FREE: a client can take it now.\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			later := picture(3, []inspect.Lock{c.now})

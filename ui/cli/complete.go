@@ -109,7 +109,7 @@ func (p *program) lockKeys(ctx context.Context, prefix string) ([]string, error)
 // plainArgument reports whether a word can be typed in any shell as it is and
 // means itself.
 func plainArgument(word string) bool {
-	return word != "" && text.Shell(word) == word && string(quoted(word)) == word && word[0] != '-'
+	return word != "" && text.Shell(word) == word && string(text.Argument(word)) == word && word[0] != '-'
 }
 
 // globOf returns a pattern that matches just the text.

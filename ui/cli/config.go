@@ -84,7 +84,7 @@ func (s *settings) list(f *pflag.FlagSet, env environment) configJSON {
 			one.Where = orNull(textForJSON(o.where))
 		}
 		for _, v := range values {
-			if hasCredentials(v) && name != "node" {
+			if text.HasCredentials(v) && name != "node" {
 				v = "(a URL, which is not shown)"
 			}
 			if v != "" {
@@ -145,18 +145,16 @@ func maskAll(urls []string) []string {
 }
 
 func (p *program) printConfig(c configJSON) error {
-	l := p.look(p.stdout)
+	pg := p.page(p.stdout)
 	none := func(s *string, words string) string {
 		if s == nil {
 			return words
 		}
 		return *s
 	}
-	var b strings.Builder
-	head := func(name, value string) { b.WriteString(label(name) + string(text.Escaped(value)) + "\n") }
-	head("file", none(c.ConfigFile, "none"))
-	head("profile", none(c.Profile, "none"))
-	b.WriteByte('\n')
+	pg.field("file", text.Escaped(none(c.ConfigFile, "none")), plain)
+	pg.field("profile", text.Escaped(none(c.Profile, "none")), plain)
+	pg.line("")
 	t := &table{columns: []column{{title: "SETTING"}, {title: "VALUE", least: 20, middle: true}, {title: "FROM", least: 12, middle: true}}}
 	for _, one := range c.Settings {
 		values, st := one.Values, plain
@@ -174,21 +172,16 @@ func (p *program) printConfig(c configJSON) error {
 			name = ""
 		}
 	}
-	if err := t.write(&b, l); err != nil {
-		return err
-	}
+	pg.table(t)
 	if len(c.Unused) > 0 {
 		var keys []string
 		for _, u := range c.Unused {
 			keys = append(keys, u.Key+" ("+u.Where+")")
 		}
-		b.WriteByte('\n')
-		for _, part := range text.Wrap(text.Escaped("not used: "+strings.Join(keys, ", ")+", since "+c.Unused[0].Why), l.width) {
-			b.WriteString(string(part) + "\n")
-		}
+		pg.line("")
+		pg.paragraph(0, text.Escaped("not used: "+strings.Join(keys, ", ")+", since "+c.Unused[0].Why))
 	}
-	_, err := io.WriteString(p.stdout, b.String())
-	return err
+	return pg.print(p.stdout)
 }
 
 // auditFile is the file that releases are recorded in, none or "" if there is

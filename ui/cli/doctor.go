@@ -1,9 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // doctorOptions are the flags of `dlock doctor`.
@@ -138,27 +139,22 @@ func trouble(found []ailment) int {
 const alikeMost = 5
 
 func (p *program) printDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) error {
-	l := p.look(p.stdout)
-	var b strings.Builder
-	if err := nodeTable(s).write(&b, l); err != nil {
-		return err
-	}
+	pg := p.page(p.stdout)
+	pg.table(nodeTable(s))
 	for _, n := range s.Target.Nodes {
 		if len(n.Denied) > 0 {
-			fmt.Fprintf(&b, "%s: not permitted, so what it would tell was not checked: %s\n", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, " ")))
+			pg.line("%s: not permitted, so what it would tell was not checked: %s", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, " ")))
 		}
 	}
 	if pr != nil {
-		b.WriteByte('\n')
-		pr.write(&b)
+		pg.line("")
+		pr.write(pg)
 	}
 	for _, group := range alike(found) {
-		b.WriteByte('\n')
-		l.ailments(&b, group)
+		pg.ailments(group)
 	}
-	b.WriteString("\n" + tallyOf(found, s) + "\n")
-	_, err := io.WriteString(p.stdout, b.String())
-	return err
+	pg.line("\n%s", tallyOf(found, s))
+	return pg.print(p.stdout)
 }
 
 // alike groups findings that say the same of different nodes or locks. The groups
@@ -182,36 +178,31 @@ func alike(found []ailment) [][]ailment {
 	return groups
 }
 
-// ailments prints findings that are alike: what they are, where, the evidence of
+// ailments adds findings that are alike: what they are, where, the evidence of
 // each and what to do.
-func (l look) ailments(b *strings.Builder, group []ailment) {
+func (pg *page) ailments(group []ailment) {
 	first := group[0]
-	title := l.paint(severityStyle(first.Severity), string(text.Clean(strings.ToUpper(string(first.Severity))+" "+first.ID)))
+	title := pg.paint(severityStyle(first.Severity), findingTitle(first.Finding))
 	if where := first.where(); where != "" && len(group) == 1 {
-		title += "  " + l.paint(bold, string(where))
+		title += "  " + pg.paint(bold, where)
 	}
-	b.WriteString(title + "\n")
-	write := func(words text.Safe) {
-		for _, part := range text.Wrap(words, l.width-2) {
-			b.WriteString("  " + string(part) + "\n")
-		}
-	}
+	pg.line("\n%s", title)
 	for _, a := range group[:min(alikeMost, len(group))] {
-		words := text.Clean(a.Text)
+		evidence := text.Clean(a.Text)
 		if a.lock != nil && len(group) > 1 {
-			words = a.where() + ": " + words
+			evidence = a.where() + ": " + evidence
 		}
-		write(words)
+		pg.paragraph(2, evidence)
 	}
 	if more := len(group) - alikeMost; more > 0 {
-		write(text.Clean(fmt.Sprintf("and %d more; -o json lists all", more)))
+		pg.paragraph(2, "and "+words.Number(more)+" more; -o json lists all")
 	}
-	write(text.Clean(first.Advice))
+	pg.paragraph(2, text.Clean(first.Advice))
 }
 
 func (a ailment) where() text.Safe {
 	if a.lock != nil {
-		return quoted(a.lock.Key)
+		return text.Argument(a.lock.Key)
 	}
 	return text.Clean(strings.Join(a.nodes, " "))
 }
@@ -243,25 +234,17 @@ func nodeTable(s inspect.Snapshot) *table {
 		{title: "NODE"}, {title: "ADDRESS", drop: 2}, {title: "STATE"}, {title: "ROLE", drop: 3}, {title: "VERSION", drop: 1},
 		{title: "ROUND TRIP", right: true}, {title: "CLOCK", right: true}, {title: "LOCKS", right: true}, {title: "ERROR", least: 12},
 	}}
-	word := func(s string) text.Safe {
-		if s == "" {
-			return unknownText
-		}
-		return text.CleanMax(s, 300)
-	}
+	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
 	for _, n := range s.Target.Nodes {
-		st, trouble := plain, text.Safe("-")
+		st, trouble := plain, cmp.Or(text.CleanMax(n.Error, 300), "-")
 		if n.State != inspect.NodeUp {
 			st = warning
 		}
-		if n.Error != "" {
-			trouble = text.CleanMax(n.Error, 300)
-		}
 		t.rows = append(t.rows, []cell{
 			{text.Clean(n.Name), plain}, {text.Clean(n.Addr), faint}, {text.Clean(string(n.State)), st}, {word(n.Role), plain}, {word(n.Version), plain},
-			{maybeText(n.RTT, func(d time.Duration) string { return string(text.Latency(d)) }), plain},
-			{maybeText(n.ClockOffset, func(d time.Duration) string { return fmt.Sprintf("%+dms", d.Milliseconds()) }), plain},
-			{maybeText(n.Locks, func(n int) string { return fmt.Sprint(n) }), plain}, {trouble, faint},
+			{known(n.RTT, text.Latency), plain},
+			{known(n.ClockOffset, func(d time.Duration) text.Safe { return text.Clean(fmt.Sprintf("%+dms", d.Milliseconds())) }), plain},
+			{known(n.Locks, words.Number), plain}, {trouble, faint},
 		})
 	}
 	return t

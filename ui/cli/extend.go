@@ -124,7 +124,7 @@ func (p *program) extend(ctx context.Context, resource string, token lockcore.To
 		s.held(k, l.ttl)
 		return writeJSON(p.stdout, s, true)
 	}
-	_, err = fmt.Fprintf(p.stdout, "%s: extended, valid for %s\n", quoted(resource), text.Duration(k.Remaining()))
+	_, err = fmt.Fprintf(p.stdout, "%s: extended, valid for %s\n", text.Argument(resource), text.Duration(k.Remaining()))
 	return err
 }
 
@@ -146,6 +146,6 @@ func (p *program) unlock(ctx context.Context, resource string, token lockcore.To
 		s.Token = new(token.String())
 		return writeJSON(p.stdout, s, true)
 	}
-	_, err = fmt.Fprintf(p.stdout, "%s: released\n", quoted(resource))
+	_, err = fmt.Fprintf(p.stdout, "%s: released\n", text.Argument(resource))
 	return err
 }

@@ -29,7 +29,7 @@ func troubled(locks []*inspect.Lock, words []string) string {
 		var keys []string
 		for _, l := range locks {
 			if is(*l, word) {
-				keys = append(keys, string(quoted(l.ID.Key)))
+				keys = append(keys, string(text.Argument(l.ID.Key)))
 			}
 		}
 		if len(keys) == 0 {

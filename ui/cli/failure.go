@@ -46,10 +46,10 @@ func (l *locking) why(resource string, err error) failure {
 	switch {
 	case errors.As(err, &lost):
 		return failure{code: exitNotThere, outcome: outcomeLost, holder: lossHolder(lost),
-			sentence: fmt.Sprintf("the lock on %s is lost: %s", quoted(resource), l.loss(lost))}
+			sentence: fmt.Sprintf("the lock on %s is lost: %s", text.Argument(resource), l.loss(lost))}
 	case errors.As(err, &kept):
 		f := l.silent(kept.Nodes, exitNoQuorum, outcomeNotReleased)
-		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s", quoted(resource), l.reasons(kept.Nodes))
+		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s", text.Argument(resource), l.reasons(kept.Nodes))
 		return f
 	case errors.As(err, &few):
 		f := l.silent(few.Nodes, exitNoQuorum, outcomeNoQuorum)
@@ -62,21 +62,21 @@ func (l *locking) why(resource string, err error) failure {
 				f.sentence += "; dlock doctor --acl lock prints what the user has to be permitted"
 			}
 		case few.Of == 1:
-			f.sentence = fmt.Sprintf("the only node refuses %s: %s", quoted(resource), l.reasons(few.Nodes))
+			f.sentence = fmt.Sprintf("the only node refuses %s: %s", text.Argument(resource), l.reasons(few.Nodes))
 		default:
 			what := "answered"
 			if rests := new(lockcore.QuarantineError); errors.As(err, &rests) {
 				what = "can decide" // those in quarantine have answered
 			}
 			f.sentence = fmt.Sprintf("no quorum for %s: it needs %d of %d nodes, and %d %s: %s",
-				quoted(resource), few.Need, few.Of, few.Reached, what, l.reasons(few.Nodes))
+				text.Argument(resource), few.Need, few.Of, few.Reached, what, l.reasons(few.Nodes))
 		}
 		return f
 	case errors.As(err, &taken):
 		return notAcquired(resource, taken)
 	case errors.Is(err, lockcore.ErrExpiredDuringAcquire):
 		return failure{code: exitNoQuorum, outcome: outcomeNoQuorum,
-			sentence: fmt.Sprintf("the nodes granted %s so late that nothing of its time was left; give a longer --ttl", quoted(resource))}
+			sentence: fmt.Sprintf("the nodes granted %s so late that nothing of its time was left; give a longer --ttl", text.Argument(resource))}
 	}
 	if wrong, ok := strings.CutPrefix(err.Error(), libraryPrefix); ok {
 		return failure{code: exitUsage, sentence: wrong}
@@ -101,10 +101,10 @@ func notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
 	}
 	if e.Type != "" {
 		f.sentence = fmt.Sprintf("not acquired: %s is no lock but %s that somebody else has stored there, %s; take another name, or delete it if nobody needs it",
-			quoted(lockcore.Key(lockcore.DefaultPrefix, resource)), typeWords(e.Type), left)
+			text.Argument(lockcore.Key(lockcore.DefaultPrefix, resource)), typeWords(e.Type), left)
 		return f
 	}
-	f.sentence = fmt.Sprintf("not acquired: %s is held by %s, %s", quoted(resource), who, left)
+	f.sentence = fmt.Sprintf("not acquired: %s is held by %s, %s", text.Argument(resource), who, left)
 	return f
 }
 

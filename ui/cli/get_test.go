@@ -40,8 +40,8 @@ func TestGetSaysNoMoreThanItKnows(t *testing.T) {
 		says, not string
 	}{
 		{ahead, "by its clock, which is wrong", " ago"},
-		{list, "HELD: 1 of 1 node stores the key, 1 needed", "this token"},
-		{barred, "of 2 it is not known", "did not answer"},
+		{list, "HELD: the server stores the key", "one token"},
+		{barred, "2 of 3 nodes do not tell", "not answer"},
 	} {
 		e := invocation{args: []string{"get", c.lock.ID.Key}, fake: &fakeInspector{snapshot: picture(len(c.lock.Copies), []inspect.Lock{c.lock})}}.run(t)
 		if !strings.Contains(e.out, c.says) || strings.Contains(e.out, c.not) {

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/text"
 )
 
 // connection is an inspector on open nodes, or on a recording.
@@ -72,7 +73,7 @@ func (g *guarded) Watch(ctx context.Context, emit func(inspect.Snapshot)) error 
 
 func (g *guarded) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
 	r := g.redactor.result(g.inspector.Execute(ctx, p, dryRun))
-	g.debug.Debug("release", "key", string(quoted(p.ID.Key)), "outcome", r.Outcome, "dry_run", dryRun, "took", r.Took)
+	g.debug.Debug("release", "key", string(text.Argument(p.ID.Key)), "outcome", r.Outcome, "dry_run", dryRun, "took", r.Took)
 	return r
 }
 

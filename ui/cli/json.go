@@ -164,7 +164,7 @@ func bytesForJSON(raw string) (value string, b64 *string) {
 	if utf8.ValidString(raw) {
 		return raw, nil
 	}
-	return string(quoted(raw)), new(base64.StdEncoding.EncodeToString([]byte(raw)))
+	return string(text.Argument(raw)), new(base64.StdEncoding.EncodeToString([]byte(raw)))
 }
 
 // textForJSON is for prose that may have bytes of a server in it.

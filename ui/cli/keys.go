@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,7 +46,7 @@ func nameArg(what, arg string, literal bool) (string, error) {
 		if name, err = text.Unquote(arg); err != nil {
 			return "", usage("%s: %s; after -- a name is taken as it is", what, err)
 		}
-		if name == arg && hasCredentials(arg) {
+		if name == arg && text.HasCredentials(arg) {
 			return "", usage("a URL stands where a name is expected; it goes after --node (a name that looks like a URL goes after --)")
 		}
 	}
@@ -55,21 +54,6 @@ func nameArg(what, arg string, literal bool) (string, error) {
 		return "", usage("%s is empty", what)
 	}
 	return name, nil
-}
-
-// hasCredentials reports whether an argument is a Redis URL that may hold a
-// password, so that it must not be printed as if it were a key.
-func hasCredentials(arg string) bool {
-	scheme, rest, ok := strings.Cut(arg, "://")
-	if !ok || !strings.Contains(rest, "@") {
-		return false
-	}
-	switch strings.ToLower(scheme) {
-	case "redis", "rediss", "unix", "redis+cluster", "redis+sentinel":
-		return true
-	}
-	u, err := url.Parse(arg)
-	return err != nil || u.User != nil
 }
 
 // needKeys refuses a command line without a key.
@@ -90,7 +74,7 @@ func noArgs(c *cobra.Command, args []string) error {
 // shellCommand is a dlock command line to paste into a shell.
 func shellCommand(command string, keys []string, options ...string) text.Safe {
 	words := []string{"dlock", command}
-	if slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, "-") || hasCredentials(k) }) {
+	if slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, "-") || text.HasCredentials(k) }) {
 		words = append(append(append(words, options...), "--"), keys...)
 	} else {
 		words = append(append(words, keys...), options...)

@@ -110,7 +110,7 @@ func resourceArg(arg string, literal bool) (string, error) {
 		if rest == "" {
 			rest = "orders:42"
 		}
-		return "", usage("a resource is named without %s, so %s; a name that does begin with it goes after --", lockcore.DefaultPrefix, quoted(rest))
+		return "", usage("a resource is named without %s, so %s; a name that does begin with it goes after --", lockcore.DefaultPrefix, text.Argument(rest))
 	}
 	return name, nil
 }
@@ -202,7 +202,7 @@ func (p *program) failed(ctx context.Context, resource, format string, f failure
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	p.debug.Debug("failed", "resource", string(quoted(resource)), "outcome", f.outcome, "error", f.sentence)
+	p.debug.Debug("failed", "resource", string(text.Argument(resource)), "outcome", f.outcome, "error", f.sentence)
 	if format == "json" && f.outcome != "" {
 		if err := writeJSON(p.stdout, p.failedStep(resource, f), true); err != nil {
 			return err

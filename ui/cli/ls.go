@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
@@ -158,22 +157,15 @@ func (p *program) printLocks(s inspect.Snapshot, format string, nul bool) error 
 	case "keys":
 		return p.printKeys(s.Locks, nul)
 	}
-	l := p.look(p.stdout)
-	if len(s.Locks) == 0 && l.width > 0 && format != "wide" {
-		return nil // titles without rows; what was scanned is said instead
-	}
+	pg := p.page(p.stdout)
 	if format == "wide" {
-		// Whoever asks for everything gets it whole.
-		l.width = 0
-		var b strings.Builder
-		if err := wideTable(l, s).write(&b, l); err != nil {
-			return err
-		}
-		l.nodeLines(&b, s.Findings)
-		_, err := io.WriteString(p.stdout, b.String())
-		return err
+		pg.width = 0 // whoever asks for everything gets it whole
+		pg.table(lockTable(wideColumns(pg.Voice, s.At), s.Locks))
+		pg.nodeFindings(s.Findings)
+	} else if len(s.Locks) > 0 || pg.width == 0 { // on a terminal no titles without rows; what was scanned is said instead
+		pg.table(lockTable(listColumns(pg.Voice, s.At), s.Locks))
 	}
-	return lockTable(l, s).write(p.stdout, l)
+	return pg.print(p.stdout)
 }
 
 // hasNUL reports whether a lock's key has a NUL byte in it. Whoever reads a list
@@ -185,7 +177,7 @@ func (p *program) printKeys(locks []*inspect.Lock, nul bool) error {
 	for _, l := range locks {
 		switch {
 		case !nul:
-			b.WriteString(string(quoted(l.ID.Key)) + "\n")
+			b.WriteString(string(text.Argument(l.ID.Key)) + "\n")
 		case !hasNUL(l):
 			b.WriteString(l.ID.Key + "\x00")
 		}
@@ -197,7 +189,7 @@ func (p *program) printKeys(locks []*inspect.Lock, nul bool) error {
 func (p *program) sayEmpty(s inspect.Snapshot) {
 	globs := make([]string, 0, len(s.Scan.Match))
 	for _, g := range s.Scan.Match {
-		globs = append(globs, string(quoted(g)))
+		globs = append(globs, string(text.Argument(g)))
 	}
 	where := count(len(s.Target.Nodes), "node")
 	if len(s.Target.Nodes) == 1 {
@@ -211,84 +203,4 @@ func (p *program) sayEmpty(s inspect.Snapshot) {
 		try = shellCommand("ls", []string{"*"})
 	}
 	p.say("no lock matches %s on %s; try another glob, for example: %s", strings.Join(globs, " "), where, try)
-}
-
-// nodeLines prints what is worth attention about the nodes, a line each.
-func (l look) nodeLines(b *strings.Builder, findings []inspect.NodeFinding) {
-	if len(findings) == 0 {
-		return
-	}
-	b.WriteByte('\n')
-	for _, f := range inspect.Shared(findings) {
-		b.WriteString(l.paint(severityStyle(f.Severity), string(findingTitle(f.Finding))) + " " + string(text.Clean(f.Sentence())) + "\n")
-	}
-}
-
-// findingTitle is a finding's severity and name.
-func findingTitle(f inspect.Finding) text.Safe {
-	return text.Clean(strings.ToUpper(string(f.Severity)) + " " + f.ID + ":")
-}
-
-// keyColumn is where most of the width goes; its ends matter more than its
-// middle.
-var keyColumn = column{title: "KEY", least: 20, middle: true}
-
-// cells are what both tables begin with.
-func (l look) cells(lock inspect.Lock, now time.Time) []cell {
-	st := stateStyle(lock)
-	return []cell{
-		{stateText(lock), st},
-		{quoted(lock.ID.Key), plain},
-		{l.ownerText(lock), plain},
-		{ttlText(lock.Ends(), now), st},
-		{l.heldText(lock, now), plain},
-		{votesText(lock), plain},
-	}
-}
-
-func lockTable(l look, s inspect.Snapshot) *table {
-	t := &table{columns: []column{
-		{title: "STATE", tight: 8},
-		keyColumn,
-		{title: "OWNER", least: 12, drop: 4},
-		{title: "TTL", right: true},
-		{title: "HELD FOR", right: true, drop: 2},
-		{title: "VOTES", right: true, drop: 3},
-		{title: "LIBRARY", drop: 1},
-	}}
-	for _, lock := range s.Locks {
-		t.rows = append(t.rows, append(l.cells(*lock, s.At), cell{text.Clean(lock.Library), faint}))
-	}
-	return t
-}
-
-func wideTable(l look, s inspect.Snapshot) *table {
-	t := &table{columns: []column{
-		{title: "STATE"}, {title: "KEY"}, {title: "OWNER"}, {title: "TTL", right: true},
-		{title: "HELD FOR", right: true}, {title: "VOTES", right: true}, {title: "NODES"},
-		{title: "FENCE", right: true}, {title: "WAITERS", right: true}, {title: "IDLE", right: true},
-		{title: "LIBRARY"}, {title: "KIND"}, {title: "TOKEN"}, {title: "FINDINGS"},
-	}}
-	for _, one := range s.Locks {
-		lock := *one
-		token := unknownText
-		if o, ok := lock.Holder(); ok {
-			token = quoted(o.Token)
-		}
-		kind := text.Clean(lock.Kind)
-		if kind == "" {
-			kind = unknownText
-		}
-		t.rows = append(t.rows, append(l.cells(lock, s.At),
-			cell{l.strip(lock), plain},
-			cell{maybeText(lock.Fence, decimal), plain},
-			cell{maybeText(lock.Waiters, strconv.Itoa), plain},
-			cell{maybeText(lock.Idle, durationText), plain},
-			cell{text.Clean(lock.Library), plain},
-			cell{kind, plain},
-			cell{token, plain},
-			cell{findingIDs(lock), plain},
-		))
-	}
-	return t
 }

@@ -2,9 +2,7 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -75,13 +73,13 @@ func (r probeReport) finding() (f inspect.Finding, ok bool) {
 	}, false
 }
 
-func (r probeReport) write(b *strings.Builder) {
+func (r probeReport) write(pg *page) {
 	for _, s := range r {
 		outcome := "done"
 		if s.failure != "" {
 			outcome = "failed"
 		}
-		fmt.Fprintf(b, "probe  %-7s  %-6s  %s\n", s.name, outcome, text.Latency(s.took))
+		pg.line("probe  %-7s  %-6s  %s", s.name, outcome, text.Latency(s.took))
 	}
 }
 

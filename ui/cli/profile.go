@@ -12,6 +12,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
 	"github.com/spf13/pflag"
+
+	"dlock/ui/text"
 )
 
 const maxConfigFile = 1 << 20
@@ -72,7 +74,7 @@ func (p profile) path(env environment, name string) string {
 // private refuses a list of nodes with a password among them in a file that
 // others can read. A warning would be one more line that nobody reads.
 func (p profile) private(e entry) error {
-	if p.file.shared && slices.ContainsFunc(e.values, hasCredentials) {
+	if p.file.shared && slices.ContainsFunc(e.values, text.HasCredentials) {
 		return usage("%s: a URL has a password and others can read the file; make it yours alone (chmod 600), or use %s", p.where(e), keyPasswordFile)
 	}
 	return nil
@@ -290,7 +292,7 @@ func (f *configFile) profile(name, by string) (profile, error) {
 		if !known {
 			return profile{}, usage("%s: %s", f.at(line), unknownKey(key))
 		}
-		values, ok := words(kind, table[key])
+		values, ok := textsOf(kind, table[key])
 		if !ok {
 			return profile{}, usage("%s: %s %s", f.at(line), key, kind.takes())
 		}
@@ -312,9 +314,9 @@ func unknownKey(key string) string {
 	return "this is not a key of a profile; there are " + strings.Join(keys, ", ")
 }
 
-// words turns a value into texts, or reports false if it is of another kind. An
+// textsOf turns a value into texts, or reports false if it is of another kind. An
 // empty text or list is refused, since it would not set anything.
-func words(kind valueKind, value any) ([]string, bool) {
+func textsOf(kind valueKind, value any) ([]string, bool) {
 	switch v := value.(type) {
 	case string:
 		return []string{v}, (kind == textValue || kind == unitValue) && v != ""

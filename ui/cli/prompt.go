@@ -11,29 +11,29 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // listMatched shows, before anything happens, what the command line matched
 // and what would become of it. It is talk, so that standard output stays the
 // list of results.
 func (p *program) listMatched(s inspect.Snapshot, items []item) {
-	l := p.look(p.stderr)
-	t := &table{columns: []column{
-		{title: "STATE", tight: 8}, keyColumn, {title: "OWNER", least: 12, drop: 3},
-		{title: "TTL", right: true}, {title: "HELD FOR", right: true, drop: 1}, {title: "VOTES", right: true, drop: 2},
-		{title: "RELEASE", least: 12},
-	}}
-	for _, it := range items {
-		todo, st := text.Safe("yes"), plain
-		if !it.sent() {
-			todo, st = "no: "+outcomeLine(it.outcome, it.detail), faint
-		}
-		t.rows = append(t.rows, []cell{
-			{stateText(it.lock), stateStyle(it.lock)}, {quoted(it.lock.ID.Key), plain}, {l.ownerText(it.lock), plain},
-			{ttlText(it.lock.Ends(), s.At), plain}, {l.heldText(it.lock, s.At), plain}, {votesText(it.lock), plain}, {todo, st},
-		})
+	pg := p.page(p.stderr)
+	locks := make([]*inspect.Lock, len(items))
+	for i := range items {
+		locks[i] = &items[i].lock
 	}
-	t.write(p.stderr, l)
+	t := lockTable(firstColumns(pg.Voice, s.At), locks)
+	t.columns = append(t.columns, column{title: "RELEASE", least: 12})
+	for i, it := range items {
+		todo := cell{"yes", plain}
+		if !it.sent() {
+			todo = cell{"no: " + outcomeLine(it.outcome, it.detail), faint}
+		}
+		t.rows[i] = append(t.rows[i], todo)
+	}
+	pg.table(t)
+	_ = pg.print(p.stderr) // there is nowhere else to say that this failed
 }
 
 // planShown is how many of the locks that are meant are shown with the commands
@@ -43,8 +43,7 @@ const planShown = 5
 // askRelease shows what would be sent and waits for a person to type
 // something that cannot be typed by accident.
 func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, items []item) (bool, error) {
-	l := p.look(p.stderr)
-	var b strings.Builder
+	pg := p.page(p.stderr)
 	var meant []item
 	for _, it := range items {
 		if it.sent() {
@@ -53,24 +52,25 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, items []it
 	}
 	for _, it := range meant[:min(planShown, len(meant))] {
 		if len(meant) == 1 {
-			l.describe(&b, s, it.lock)
+			pg.describe(&s, &it.lock)
 		} else {
-			fmt.Fprintf(&b, "\n%s\n", l.paint(bold, string(quoted(it.lock.ID.Key))))
+			pg.line("\n%s", pg.paint(bold, text.Argument(it.lock.ID.Key)))
 		}
-		fmt.Fprintf(&b, "\n  will be sent, where the token is still %s:\n", quoted(it.token))
-		l.steps(&b, it.plan)
+		pg.line("\n  will be sent, where the token is still %s:", text.Argument(it.token))
+		pg.steps(&it.plan)
 	}
 	if more := len(meant) - planShown; more > 0 {
-		fmt.Fprintf(&b, "\nand the like for the other %s, each with its own token\n", count(more, "lock"))
+		pg.line("\nand the like for the other %s, each with its own token", count(more, "lock"))
 	}
 	word := strconv.Itoa(len(meant))
 	what := "to release these " + count(len(meant), "lock")
 	if len(meant) == 1 {
-		word, what = armingWord(meant[0]), "to release it"
-		fmt.Fprintf(&b, "\n%s\n", l.summary(meant[0].lock, s.At))
+		word, _ = words.ArmWord(meant[0].lock, meant[0].token)
+		what = "to release it"
+		pg.line("\n%s", pg.summary(&meant[0].lock, s.At))
 	}
-	fmt.Fprintf(&b, "\nType %s %s, anything else leaves it as it is: ", l.paint(bold, string(quoted(word))), what)
-	if _, err := io.WriteString(p.stderr, b.String()); err != nil {
+	fmt.Fprintf(&pg.Buffer, "\nType %s %s, anything else leaves it as it is: ", pg.paint(bold, text.Argument(word)), what)
+	if err := pg.print(p.stderr); err != nil {
 		return false, err
 	}
 	answer, err := p.readLine(ctx)
@@ -78,7 +78,7 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, items []it
 		fmt.Fprintln(p.stderr)
 		return false, err
 	}
-	if answer != word && answer != string(quoted(word)) {
+	if answer != word && answer != string(text.Argument(word)) {
 		return false, exitWith(exitNotThere, "nothing was released")
 	}
 	return true, nil
@@ -86,31 +86,13 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, items []it
 
 // summary is a lock in one line, or two on a narrow terminal. What is told above
 // the question may have left the screen by then.
-func (l look) summary(lock inspect.Lock, now time.Time) text.Safe {
-	who := text.Join([]text.Safe{l.clipped(lock.ID.Key, l.width/3), stateText(lock), l.ownerText(lock)}, "  ")
-	since := text.Join([]text.Safe{"ttl " + ttlText(lock.Ends(), now), "held for " + l.heldText(lock, now), "votes " + votesText(lock)}, "  ")
+func (l look) summary(lock *inspect.Lock, now time.Time) text.Safe {
+	who := text.Join([]text.Safe{l.Fitter().TruncateMiddle(l.Key(lock.ID.Key), l.width/3), words.State(lock), l.Owners(lock)}, "  ")
+	since := text.Join([]text.Safe{"ttl " + l.TimeLeft(lock, now), "held for " + l.HeldFor(lock, now), "votes " + words.Votes(lock)}, "  ")
 	if l.width > 0 && text.Width(who)+2+text.Width(since) > l.width {
 		return who + "\n" + since
 	}
 	return who + "  " + since
-}
-
-// armingWord is what has to be typed to release one lock: the last part of its
-// name, or, where that is not plain text, the start of the token.
-func armingWord(it item) string {
-	key := it.lock.ID.Key
-	word := key[strings.LastIndexByte(key, ':')+1:]
-	if word == "" {
-		word = key
-	}
-	if string(text.Clean(word)) == word && strings.TrimSpace(word) == word && len(word) <= 64 {
-		return word
-	}
-	start := it.token[:min(4, len(it.token))]
-	if string(text.Clean(start)) == start && strings.TrimSpace(start) == start && start != "" {
-		return start
-	}
-	return "release"
 }
 
 // readLine reads one line of the terminal, or ends with ctx.

@@ -9,13 +9,13 @@ import (
 	"time"
 	"unicode"
 
-	"pgregory.net/rapid"
-
 	"github.com/spf13/cobra"
+	"pgregory.net/rapid"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // hostile draws strings of the bytes that make trouble.
@@ -126,11 +126,10 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 	root := publishedSchema(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		s := anySnapshot(rt)
-		l := look{width: rapid.IntRange(1, 200).Draw(rt, "width"), colour: rapid.Bool().Draw(rt, "colour"), ascii: rapid.Bool().Draw(rt, "ascii")}
-		var narrow, wide, full bytes.Buffer
-		if err := lockTable(l, s).write(&narrow, l); err != nil {
-			rt.Fatal(err)
-		}
+		l := look{width: rapid.IntRange(1, 200).Draw(rt, "width"), colour: rapid.Bool().Draw(rt, "colour"), Voice: words.Voice{ASCII: rapid.Bool().Draw(rt, "ascii")}}
+		var full bytes.Buffer
+		narrow, wide, human := page{look: l}, page{}, page{look: l}
+		narrow.table(lockTable(listColumns(l.Voice, s.At), s.Locks))
 		for line := range strings.Lines(narrow.String()) {
 			if w := text.Width(text.Safe(strings.TrimSuffix(stripColour(line), "\n"))); w > l.width {
 				rt.Fatalf("%d cells on a terminal of %d: %q", w, l.width, line)
@@ -139,13 +138,10 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 		if n := strings.Count(narrow.String(), "\n"); n != len(s.Locks)+1 {
 			rt.Fatalf("%d lines for %d locks", n, len(s.Locks))
 		}
-		if err := wideTable(look{}, s).write(&wide, look{}); err != nil {
-			rt.Fatal(err)
-		}
-		var human strings.Builder
+		wide.table(lockTable(wideColumns(wide.Voice, s.At), s.Locks))
 		for _, lock := range s.Locks {
-			l.describe(&human, s, *lock)
-			if !strings.Contains(wide.String(), string(quoted(lock.ID.Key))) {
+			human.describe(&s, lock)
+			if !strings.Contains(wide.String(), string(text.Argument(lock.ID.Key))) {
 				rt.Fatalf("the wide table cuts %q", lock.ID.Key)
 			}
 		}
@@ -219,7 +215,7 @@ type jsonDocumentForTest struct {
 // What is printed for a key means that key when it is given as an argument.
 func TestQuotedKeysCanBePastedBack(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		key := hostile().Filter(func(s string) bool { return s != "" && !hasCredentials(s) }).Draw(rt, "key")
+		key := hostile().Filter(func(s string) bool { return s != "" && !text.HasCredentials(s) }).Draw(rt, "key")
 		read := func(args ...string) (keys []string) {
 			c := &cobra.Command{Use: "x", RunE: func(c *cobra.Command, args []string) (err error) {
 				keys, err = keyArgs(c, args)
@@ -232,8 +228,8 @@ func TestQuotedKeysCanBePastedBack(t *testing.T) {
 			}
 			return keys
 		}
-		if got := read(string(quoted(key))); len(got) != 1 || got[0] != key {
-			rt.Fatalf("%q prints as %s, which means %q", key, quoted(key), got)
+		if got := read(string(text.Argument(key))); len(got) != 1 || got[0] != key {
+			rt.Fatalf("%q prints as %s, which means %q", key, text.Argument(key), got)
 		}
 		if got := read("--", key); len(got) != 1 || got[0] != key {
 			rt.Fatalf("%q after -- means %q", key, got)

@@ -113,14 +113,14 @@ func TestReleaseResults(t *testing.T) {
 		code  int
 		words []string
 	}{
-		{"everywhere", outcomes(rel, true, rel, rel, rel), exitOK, []string{"lock:a: released, it can be taken now", "n1  released"}},
-		{"one had nothing", outcomes(rel, true, rel, rel, gone), exitOK, []string{"n3  already gone"}},
-		{"one down", outcomes(rel, true, rel, rel, nope), exitIncomplete, []string{"n3  not reached: connection refused; expires in ≤ 12.0s"}},
+		{"everywhere", outcomes(rel, true, rel, rel, rel), exitOK, []string{"lock:a: released. FREE: a client can take it now.", "n1  deleted"}},
+		{"one had nothing", outcomes(rel, true, rel, rel, gone), exitOK, []string{"n3  was already gone"}},
+		{"one down", outcomes(rel, true, rel, rel, nope), exitIncomplete, []string{"n3  not reached: connection refused; its copy ends in at most 12.0s"}},
 		{"one refuses", outcomes(rel, true, rel, rel, ref), exitIncomplete, []string{"n3  refused: NOPERM", "no expiry"}},
-		{"still blocked", outcomes(rel, false, rel, chg, chg), exitOK, []string{"other copies still keep it"}},
+		{"still blocked", outcomes(rel, false, rel, chg, chg), exitOK, []string{"NOT FREE yet: too many nodes still store"}},
 		{"free for one", func(inspect.Plan) inspect.Result {
 			return inspect.Result{Outcome: rel, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Node: "n1", Outcome: rel}}}
-		}, exitOK, []string{`lock:a: released, but only b\x1b can take it`}},
+		}, exitOK, []string{`lock:a: released. NOT FREE for all: only b\x1b can take it`}},
 		{"gone", outcomes(gone, true, gone, gone, gone), exitNotThere, []string{"lock:a: already gone"}},
 		{"changed", outcomes(chg, false, chg, chg, chg), exitNotThere, []string{"owner changed, not touched"}},
 		{"back", outcomes(back, false, back, back, back), exitNotThere, []string{"came back (its holder re-created it)"}},
@@ -162,7 +162,7 @@ func TestPromptSumsUpWithinTheTerminal(t *testing.T) {
 	l := lockOf("lock:billing:invoice:run:eu-west:2026", inspect.Expiry{Never: true}, "worker-7f9c-production-a:4711", "worker-7f9c-production-a:4711")
 	l.Flags = []inspect.Flag{inspect.NoExpiry, inspect.Stuck}
 	for _, width := range []int{80, 100, 200} {
-		for line := range strings.Lines(string(look{width: width}.summary(l, fixedNow))) {
+		for line := range strings.Lines(string(look{width: width}.summary(&l, fixedNow))) {
 			if w := text.Width(text.Clean(strings.TrimSpace(line))); w > width {
 				t.Errorf("%d cells where there are %d: %s", w, width, line)
 			}
@@ -278,24 +278,6 @@ func TestAnswerAsItIsShown(t *testing.T) {
 		shown, _, _ := strings.Cut(question, " to release it")
 		if _, released := ask(shown + "\n"); released != 1 {
 			t.Errorf("%q: %s is no answer", key, shown)
-		}
-	}
-}
-
-// Whatever has to be typed can be typed.
-func TestArmingWord(t *testing.T) {
-	for _, c := range []struct{ key, token, want string }{
-		{"lock:orders:42", "t", "42"},
-		{"lock", "t", "lock"},
-		{"lock:", "t", "lock:"},
-		{"lock:注文", "t", "注文"},
-		{"lock:a\nb", "5d02c1f0", "5d02"},
-		{"lock: x", "5d02c1f0", "5d02"},
-		{"lock:\xff", "\x00\x01", "release"},
-		{"lock:" + strings.Repeat("x", 65), "ab", "ab"},
-	} {
-		if got := armingWord(item{lock: inspect.Lock{ID: inspect.ID{Key: c.key}}, token: c.token}); got != c.want {
-			t.Errorf("%q: %q, want %q", c.key, got, c.want)
 		}
 	}
 }

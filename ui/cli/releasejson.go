@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/words"
 )
 
 // releaseJSON is what `release -o json` prints. In these types a pointer is a
@@ -109,9 +110,8 @@ func newReleasedItem(it item, outcome, detail string) releasedJSON {
 	return r
 }
 
-// newReleasedResult is a plan that was carried out, or would have been; now is
-// the lock as somebody else has it since.
-func newReleasedResult(it item, res inspect.Result, now inspect.Lock) releasedJSON {
+// newReleasedResult is a plan that was carried out, or would have been.
+func newReleasedResult(it item, res *words.Release) releasedJSON {
 	if res.DryRun {
 		r := newReleasedItem(it, outcomeWouldRelease, "")
 		r.Warnings = texts(res.Plan.Warnings)
@@ -127,7 +127,7 @@ func newReleasedResult(it item, res inspect.Result, now inspect.Lock) releasedJS
 	}
 	r := newReleasedItem(it, outcomeWord(string(res.Outcome)), res.Reserved)
 	r.Freed, r.TookMS, r.Warnings = new(res.Freed), new(millis(res.Took)), texts(res.Plan.Warnings)
-	r.HeldBy = orNull(textForJSON(string(othersOf(res, now))))
+	r.HeldBy = orNull(textForJSON(string(words.Voice{}.Others(res))))
 	for _, o := range res.Nodes {
 		n := releasedNodeJSON{Node: textForJSON(o.Node), Outcome: outcomeWord(string(o.Outcome)), Detail: orNull(textForJSON(o.Detail)), ExpiresInMS: remainingMS(o.Expiry, res.At)}
 		n.Key, n.KeyB64 = bytesForJSON(o.Key)

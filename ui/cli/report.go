@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // What a report lists at most: whoever reads it wants to see what happened, and
@@ -42,7 +44,7 @@ func writeReport(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.S
 	if s.Looks == 1 {
 		r.line("As it was at %s.", s.From.Format("2006-01-02 15:04:05 MST"))
 	} else {
-		r.line("From %s to %s (%s), seen in %s.", s.From.Format("2006-01-02 15:04:05 MST"), s.To.Format(r.day), durationText(s.To.Sub(s.From)), count(s.Looks, "look"))
+		r.line("From %s to %s (%s), seen in %s.", s.From.Format("2006-01-02 15:04:05 MST"), s.To.Format(r.day), text.Duration(s.To.Sub(s.From)), count(s.Looks, "look"))
 	}
 	for _, note := range notes {
 		if note != "" {
@@ -62,7 +64,7 @@ func writeReport(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.S
 func (r report) line(format string, args ...any) { fmt.Fprintf(r.b, format+"\n", args...) }
 
 // heading begins a part of the report.
-func (r report) heading(words string) { r.line("\n## %s\n", words) }
+func (r report) heading(title string) { r.line("\n## %s\n", title) }
 
 func (r report) table(titles ...string) {
 	r.line("| %s |", strings.Join(titles, " | "))
@@ -107,7 +109,7 @@ func inMarkdown(s text.Safe) string {
 
 // reportKey is a key as it is printed elsewhere, as code.
 func reportKey(key string) string {
-	shown := string(quoted(key))
+	shown := string(text.Argument(key))
 	if len(shown) > 200 {
 		shown = string(text.CleanMax(key, 200))
 	}
@@ -121,15 +123,8 @@ func reportKey(key string) string {
 	return ticks + strings.ReplaceAll(shown, "|", `\|`) + ticks
 }
 
-// who names a holder: by its name, else by the start of its token.
 func (r report) who(owner, token string) string {
-	switch {
-	case owner != "":
-		return inMarkdown(text.CleanMax(owner, 100))
-	case token != "":
-		return inMarkdown(text.TruncateMiddle(text.CleanMax(token, 200), ownerCells))
-	}
-	return "?"
+	return inMarkdown(cmp.Or(words.Voice{}.Who(owner, token), "?"))
 }
 
 func (r report) target(s *record.Summary) {
@@ -258,7 +253,7 @@ func (r report) nodes(s *record.Summary) {
 func (r report) while(from, to time.Time, over bool) string {
 	switch {
 	case over:
-		return "from " + from.Format(r.day) + " on for " + durationText(to.Sub(from))
+		return "from " + from.Format(r.day) + " on for " + string(text.Duration(to.Sub(from)))
 	case from.Equal(to):
 		return "at the end"
 	}
@@ -269,11 +264,11 @@ func (r report) while(from, to time.Time, over bool) string {
 func (r report) lasted(d time.Duration, over bool) string {
 	switch {
 	case over:
-		return durationText(d)
+		return string(text.Duration(d))
 	case d == 0:
 		return "seen at the end"
 	}
-	return durationText(d) + ", to the end"
+	return string(text.Duration(d)) + ", to the end"
 }
 
 func (r report) findings(s *record.Summary) {
@@ -304,7 +299,7 @@ func (r report) locks(s *record.Summary) {
 	for _, l := range s.Locks[:min(reportLocks, len(s.Locks))] {
 		held, all, longest, by := "-", "-", "-", "-"
 		if l.Count > 0 {
-			held, all = count(l.Count, "time"), boundOf(l.Longer, l.Shorter)+durationText(l.Total)
+			held, all = count(l.Count, "time"), string(words.Lasted(l.Total, l.Longer, l.Shorter))
 			longest, by = r.holdFor(l.Longest), r.who(l.Longest.Owner, l.Longest.Token)
 		}
 		r.row(reportKey(l.Key), held, all, longest, by, fmt.Sprint(l.HandOvers), inMarkdown(text.Clean(l.Worst.ID)))
@@ -314,21 +309,7 @@ func (r report) locks(s *record.Summary) {
 
 // holdFor is how long a hold lasted, as far as was seen.
 func (r report) holdFor(h record.Hold) string {
-	return boundOf(h.Longer(), h.Late) + durationText(h.For())
-}
-
-// boundOf stands before a time that was longer or shorter than was seen.
-func boundOf(longer, shorter bool) string {
-	switch {
-	case longer && shorter:
-		return "about "
-	case longer:
-		return "≥ "
-	case shorter:
-		return "≤ "
-	default:
-		return ""
-	}
+	return string(words.Lasted(h.For(), h.Longer(), h.Late))
 }
 
 // holds lists who held the locks that are worth it, one after the other.
@@ -351,30 +332,10 @@ func (r report) holds(s *record.Summary) {
 		}
 		r.table("From", "For", "Holder", "Ended")
 		for _, h := range l.Holds {
-			r.row(h.From.Format(r.day), r.holdFor(h), r.who(h.Owner, h.Token), howEnded(h))
+			r.row(h.From.Format(r.day), r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HowEnded(h.Ended, h.Text)))
 		}
 		r.line("")
 	}
-}
-
-// howEnded is how a hold did, with what there was to say of it.
-func howEnded(h record.Hold) string {
-	switch h.Ended {
-	case "":
-		return "not before the end"
-	case inspect.Operator:
-		return "released by force"
-	case inspect.WentSplit:
-		return string(h.Ended) // the findings say between whom
-	}
-	said := h.Text
-	if h.Ended == inspect.HandedOver { // by whom stands beside it
-		_, said, _ = strings.Cut(said, "; ")
-	}
-	if said != "" {
-		said = ": " + said
-	}
-	return inMarkdown(text.CleanMax(string(h.Ended)+said, 300))
 }
 
 func (r report) gaps(s *record.Summary) {

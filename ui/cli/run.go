@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/ui/text"
 )
 
 // defaultGrace is how long a command may take to end after SIGTERM.
@@ -122,16 +123,16 @@ func findExecutable(name string) (string, error) {
 func cannotRun(name string, err error) error {
 	switch {
 	case errors.Is(err, exec.ErrDot):
-		return exitWith(exitNoCommand, "command not found: %s is in the current folder, which is not searched; write ./%s", quoted(name), quoted(name))
+		return exitWith(exitNoCommand, "command not found: %s is in the current folder, which is not searched; write ./%s", text.Argument(name), text.Argument(name))
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
-		return exitWith(exitNoCommand, "command not found: %s", quoted(name))
+		return exitWith(exitNoCommand, "command not found: %s", text.Argument(name))
 	}
 	reason := osReason(err)
 	var failed *exec.Error
 	if errors.As(err, &failed) {
 		reason = failed.Err.Error()
 	}
-	return exitWith(exitCannotRun, "command cannot be run: %s: %s", quoted(name), reason)
+	return exitWith(exitCannotRun, "command cannot be run: %s: %s", text.Argument(name), reason)
 }
 
 // runReport is what became of a run; -o json prints it.
@@ -180,7 +181,7 @@ func (p *program) hold(ctx context.Context, o runOptions, format string) error {
 		r.sayKept(k.Release(ctx))
 		return quiet(exitInterrupted)
 	}
-	p.debug.Debug("acquired", "resource", string(quoted(o.resource)), "fence", k.Fence(), "waited", r.waited)
+	p.debug.Debug("acquired", "resource", string(text.Argument(o.resource)), "fence", k.Fence(), "waited", r.waited)
 	g, err := startGroup(r.command(), signals)
 	if err != nil {
 		r.sayKept(k.Release(ctx))
@@ -282,7 +283,7 @@ func (r *run) watch(g *group) int {
 			limit = nil
 			if r.stopped == nil && !exited {
 				r.stop(failure{code: exitNotThere, outcome: outcomeMaxHold,
-					sentence: fmt.Sprintf("the lock on %s was held for %s, which is --max-hold", quoted(r.options.resource), shortDuration(r.options.maxHold))})
+					sentence: fmt.Sprintf("the lock on %s was held for %s, which is --max-hold", text.Argument(r.options.resource), shortDuration(r.options.maxHold))})
 			}
 			end()
 		case <-grace:

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/text"
 	"dlock/ui/tui"
 )
 
@@ -115,7 +116,7 @@ func (s *settings) resolve(f *pflag.FlagSet, env environment, ownNodes bool) err
 		if glob == "" {
 			return usage("%s: a glob is empty, and no key has an empty name", s.origins["match"])
 		}
-		if hasCredentials(glob) {
+		if text.HasCredentials(glob) {
 			return usage("%s: a URL stands where a glob is expected; it goes after --node", s.origins["match"])
 		}
 	}

@@ -1,6 +1,9 @@
 package cli
 
-import "dlock/inspect"
+import (
+	"dlock/inspect"
+	"dlock/ui/text"
+)
 
 // style is a list of SGR parameters. Words carry the meaning; a style only
 // draws the eye, so nothing is lost without it.
@@ -15,14 +18,14 @@ const (
 	notice  style = "36"
 )
 
-func (l look) paint(s style, text string) string {
-	if !l.colour || s == plain || text == "" {
-		return text
+func (l look) paint(st style, s text.Safe) string {
+	if !l.colour || st == plain || s == "" {
+		return string(s)
 	}
-	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
+	return "\x1b[" + string(st) + "m" + string(s) + "\x1b[0m"
 }
 
-func stateStyle(l inspect.Lock) style {
+func stateStyle(l *inspect.Lock) style {
 	switch {
 	case l.State == inspect.Split:
 		return alarm
@@ -46,4 +49,23 @@ func severityStyle(s inspect.Severity) style {
 	default:
 		return plain
 	}
+}
+
+func eventStyle(k inspect.EventKind) style {
+	switch k {
+	case inspect.WentSplit, inspect.NodeFell:
+		return alarm
+	case inspect.WentNoTTL, inspect.LostNode, inspect.Operator, inspect.Gap:
+		return warning
+	case inspect.Ended, inspect.HandedOver:
+		return notice
+	case inspect.Renewed:
+		return faint
+	default:
+		return plain
+	}
+}
+
+var answerStyles = map[inspect.Answer]style{
+	inspect.AnswerOther: warning, inspect.AnswerUnreachable: faint, inspect.AnswerDenied: faint, inspect.AnswerReplica: faint,
 }

@@ -1,10 +1,11 @@
 package cli
 
 import (
-	"io"
+	"bytes"
 	"slices"
 	"strings"
 
+	"dlock/inspect"
 	"dlock/ui/text"
 )
 
@@ -31,6 +32,7 @@ type cell struct {
 type table struct {
 	columns []column
 	rows    [][]cell
+	indent  int
 }
 
 const (
@@ -40,40 +42,34 @@ const (
 	padMost = 80
 )
 
-// write prints the table. With a limit every line has at most that many cells;
-// without one nothing is cut.
-func (t *table) write(w io.Writer, l look) error {
-	widths := t.fit(l.width)
-	var b strings.Builder
+// table adds a table. If the page has a width, no line is wider; else nothing is cut.
+func (pg *page) table(t *table) {
+	widths := t.fit(pg.width - t.indent)
 	head := make([]cell, len(t.columns))
 	for i, c := range t.columns {
 		head[i] = cell{text: c.title, style: bold}
 	}
-	t.line(&b, l, widths, head)
+	t.line(&pg.Buffer, pg.look, widths, head)
 	for _, row := range t.rows {
-		t.line(&b, l, widths, row)
+		t.line(&pg.Buffer, pg.look, widths, row)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
-func (t *table) line(b *strings.Builder, l look, widths []int, row []cell) {
-	fit := l.fitter()
+func (t *table) line(b *bytes.Buffer, l look, widths []int, row []cell) {
+	fit := l.Fitter()
 	last := -1
 	for i, w := range widths {
 		if w > 0 {
 			last = i
 		}
 	}
-	first := true
+	before := t.indent
 	for i, w := range widths {
 		if w == 0 {
 			continue
 		}
-		if !first {
-			b.WriteString(strings.Repeat(" ", gap))
-		}
-		first = false
+		b.WriteString(strings.Repeat(" ", before))
+		before = gap
 		s := row[i].text
 		switch {
 		case l.width <= 0:
@@ -86,7 +82,7 @@ func (t *table) line(b *strings.Builder, l look, widths []int, row []cell) {
 		if t.columns[i].right {
 			b.WriteString(pad)
 		}
-		b.WriteString(l.paint(row[i].style, string(s)))
+		b.WriteString(l.paint(row[i].style, s))
 		if !t.columns[i].right && i != last {
 			b.WriteString(pad)
 		}
@@ -110,16 +106,15 @@ func (t *table) fit(limit int) []int {
 	if limit <= 0 || total(natural) <= limit {
 		return natural
 	}
-	for drop := 1; ; drop++ {
+	for drop := 1; drop <= len(t.columns); drop++ {
 		if widths := t.shrink(natural, limit, drop >= tightAfter); total(widths) <= limit {
 			return widths
 		}
-		i := t.dropped(drop)
-		if i < 0 {
-			return squeeze(t.shrink(natural, limit, true), limit)
+		if i := slices.IndexFunc(t.columns, func(c column) bool { return c.drop == drop }); i >= 0 {
+			natural[i] = 0
 		}
-		natural[i] = 0
 	}
+	return squeeze(t.shrink(natural, limit, true), limit)
 }
 
 // tightAfter is how many columns go before others are cut to their tight width.
@@ -159,15 +154,6 @@ func (t *table) shrink(natural []int, limit int, tight bool) []int {
 	return widths
 }
 
-func (t *table) dropped(order int) int {
-	for i, c := range t.columns {
-		if c.drop == order {
-			return i
-		}
-	}
-	return -1
-}
-
 // squeeze cuts from the right until the line fits a terminal of any width.
 func squeeze(widths []int, limit int) []int {
 	for i := len(widths) - 1; i >= 0; i-- {
@@ -187,4 +173,12 @@ func total(widths []int) int {
 		}
 	}
 	return sum + gap*max(0, shown-1)
+}
+
+// known is the cell of a value that may not be known.
+func known[T any](m inspect.Maybe[T], show func(T) text.Safe) text.Safe {
+	if !m.Known {
+		return "?"
+	}
+	return show(m.Value)
 }

@@ -6,6 +6,8 @@ import (
 	"runtime"
 
 	"golang.org/x/term"
+
+	"dlock/ui/words"
 )
 
 // terminal reports whether a stream is a terminal, and how many columns it has
@@ -39,14 +41,14 @@ func (p *program) needCursor() error {
 
 // look decides how output to a stream is drawn.
 type look struct {
+	words.Voice
 	width  int // columns to stay within, 0 for no limit
 	colour bool
-	ascii  bool
 }
 
 func (p *program) look(stream io.Writer) look {
 	width, isTerminal := p.terminal(stream)
-	l := look{ascii: p.settings.ascii || p.env.plainCharset()}
+	l := look{Voice: words.Voice{ASCII: p.settings.ascii || p.env.plainCharset()}}
 	if isTerminal {
 		l.width = width
 	}

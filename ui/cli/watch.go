@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 const (
@@ -255,24 +255,18 @@ func (p *program) eventPrinter(format string) func(inspect.Event) (string, error
 		}
 	}
 	l := p.look(p.stdout)
-	return func(e inspect.Event) (string, error) { return l.eventLine(e) + "\n", nil }
+	return func(e inspect.Event) (string, error) { return l.eventLine(&e, l.EventSubject(&e)) + "\n", nil }
 }
 
-// eventLine tells an event in one line: when, what, which lock or node, who, and
-// more.
-func (l look) eventLine(e inspect.Event) string {
-	subject := quoted(e.Key)
-	if e.Key == "" {
-		subject = text.Clean(e.Node)
+// eventLine tells an event in one line: when, what, the subject if there is one,
+// who, and more.
+func (l look) eventLine(e *inspect.Event, subject text.Safe) string {
+	const kindCells = len(inspect.GainedNode) // the longest
+	line := e.At.Format("15:04:05.000") + "  " + l.paint(eventStyle(e.Kind), l.Event(e))
+	if rest := words.Join("  ", subject, l.EventDetail(e)); rest != "" {
+		line += string(text.Repeat(" ", kindCells-len(e.Kind)) + "  " + rest)
 	}
-	if subject != "" {
-		subject = "  " + subject
-	}
-	kind := l.paint(eventStyle(e.Kind), string(text.Clean(string(e.Kind))))
-	if subject+l.eventTail(e) != "" {
-		kind += strings.Repeat(" ", max(0, kindCells-len(e.Kind)))
-	}
-	return fmt.Sprintf("%s  %s%s%s", e.At.Format(eventClock), kind, subject, l.eventTail(e))
+	return line
 }
 
 // jsonEvent is one line of `watch -o jsonl`. A pointer is a value that is not
@@ -305,3 +299,11 @@ func newJSONEvent(e inspect.Event) jsonEvent {
 	}
 	return out
 }
+
+// eventKinds are the kinds of events in the words of watch.
+var eventKinds = func() (kinds []string) {
+	for _, k := range inspect.EventKinds() {
+		kinds = append(kinds, string(k))
+	}
+	return kinds
+}()

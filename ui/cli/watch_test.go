@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
+	"dlock/ui/words"
 )
 
 // happenings has an event of each kind, and hostile bytes.
@@ -298,8 +299,8 @@ func TestAnyEventIsOneLine(t *testing.T) {
 			At: fixedNow, Kind: inspect.EventKind(rapid.SampledFrom(eventKinds).Draw(rt, "kind")), Key: hostile().Draw(rt, "key"), Node: hostile().Draw(rt, "node"),
 			Token: hostile().Draw(rt, "token"), Owner: hostile().Draw(rt, "owner"), Text: hostile().Draw(rt, "text"),
 		}
-		l := look{colour: rapid.Bool().Draw(rt, "colour"), ascii: rapid.Bool().Draw(rt, "ascii")}
-		line := l.eventLine(e)
+		l := look{colour: rapid.Bool().Draw(rt, "colour"), Voice: words.Voice{ASCII: rapid.Bool().Draw(rt, "ascii")}}
+		line := l.eventLine(&e, l.EventSubject(&e))
 		if r, ok := inert(line); !ok || strings.Contains(line, "\n") {
 			rt.Fatalf("%U in %q", r, line)
 		}

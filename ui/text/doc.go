@@ -34,6 +34,7 @@
 //   - [Clean] for screens: Go's escapes (\n, \x1b, \u202e), a backslash doubled.
 //   - [Quote] for the command line and redis-cli: plain where possible, else
 //     "double quotes" with redis-cli's escapes; [Unquote] reads it back.
+//     [Argument] is that form as dlock's own commands print and take it.
 //   - [Shell] for a POSIX shell: Quote's form inside single quotes where needed.
 //     A shell removes Quote's own double quotes, so use Shell for anything that
 //     a person is meant to paste there.

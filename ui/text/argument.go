@@ -1,0 +1,34 @@
+package text
+
+import (
+	"net/url"
+	"strings"
+)
+
+// Argument is the form in which a key or a token is printed: plain when it is
+// plain, else in double quotes with escapes, and accepted back as an argument
+// either way.
+func Argument(raw string) Safe {
+	q := Quote(raw)
+	if strings.HasPrefix(q, "-") || q == raw && HasCredentials(q) {
+		// Pasted back it would be read as an option, or refused as the URL
+		// of a node.
+		q = `"` + q + `"`
+	}
+	return Escaped(q)
+}
+
+// HasCredentials reports whether an argument is a Redis URL that may hold a
+// password, so that it must not be printed as if it were a key.
+func HasCredentials(arg string) bool {
+	scheme, rest, ok := strings.Cut(arg, "://")
+	if !ok || !strings.Contains(rest, "@") {
+		return false
+	}
+	switch strings.ToLower(scheme) {
+	case "redis", "rediss", "unix", "redis+cluster", "redis+sentinel":
+		return true
+	}
+	u, err := url.Parse(arg)
+	return err != nil || u.User != nil
+}

@@ -1,0 +1,121 @@
+package words
+
+import (
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// State is a lock's state in capitals, with its flags after it.
+func State(l *inspect.Lock) text.Safe {
+	s := strings.ToUpper(string(l.State))
+	if l.Companion != nil {
+		s = "NO-LOCK"
+	}
+	for _, f := range l.Flags {
+		s += "," + string(f)
+	}
+	return text.Clean(s)
+}
+
+// Owners is everybody who claims the lock or shares it, for one cell.
+func (v Voice) Owners(l *inspect.Lock) text.Safe { return Join(" + ", v.Claimants(l)...) }
+
+// How many owners are named before the rest is counted.
+const (
+	namedInPrint = 3
+	namedLive    = 8 // more do not fit into any row
+)
+
+// Claimants are those whose names belong into a lock's row: whoever holds the lock
+// or would, and each of several that claim it or share it.
+func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
+	if len(l.Owners) == 0 {
+		return []text.Safe{v.nobody(l)}
+	}
+	named, most := l.Owners, namedInPrint
+	if !l.Disputed() {
+		named = named[:max(1, len(l.Holders()))]
+	}
+	if v.Live {
+		most = namedLive
+	}
+	var parts []text.Safe
+	for i := range named[:min(most, len(named))] {
+		who := v.Owner(named[i])
+		if v.Live {
+			if len(named) > 1 && Called(&named[i]) == "" {
+				who = v.TinyToken(l, named[i].Token) // there is little room for each
+			}
+			who += modeMark(&named[i])
+		}
+		parts = append(parts, who)
+	}
+	if more := len(named) - len(parts); more > 0 && l.MoreOwners() {
+		parts = append(parts, v.atLeast()+Number(more)+" more")
+	} else if more > 0 {
+		parts = append(parts, Number(more)+" more")
+	}
+	return parts
+}
+
+// nobody fills the cell of a lock without owners. Scripts get "?" whatever the reason.
+func (v Voice) nobody(l *inspect.Lock) text.Safe {
+	switch {
+	case !v.Live:
+	case l.Companion != nil:
+		return v.companion(l.Companion)
+	case l.State == inspect.Expired:
+		return "-"
+	case l.Anonymous:
+		return "(recorded nowhere)"
+	}
+	return "?"
+}
+
+// modeMark tells readers from writers.
+func modeMark(o *inspect.Owner) text.Safe {
+	switch o.Mode {
+	case "":
+		return ""
+	case "read":
+		return " (r)"
+	case "write":
+		return " (w)"
+	default:
+		return " (" + text.CleanMax(o.Mode, 8) + ")"
+	}
+}
+
+// TimeLeft is the time until the lock ends if nobody renews it.
+func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
+	end := l.Ends()
+	switch left, known := end.Remaining(now); {
+	case v.Live && l.State == inspect.Expired:
+		return "-"
+	case v.Live && l.State == inspect.Unknown && known && left == 0:
+		return "?" // no look will tell before a silent node is back
+	}
+	return v.TTL(end, now)
+}
+
+// HeldFor is how long the present owner has had the lock.
+func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
+	switch {
+	case !v.Live || l.State != inspect.Expired:
+		return v.Lasting(now, l.HeldSince, l.HeldIsMinimum)
+	case l.GoneAt.IsZero():
+		return "-"
+	}
+	return "gone " + Coarse(now, l.GoneAt)
+}
+
+// Votes is "4/5"; "?/5" when only nodes that do not tell can have the lock.
+func Votes(l *inspect.Lock) text.Safe {
+	if l.Votes.Agree == 0 && l.State == inspect.Unknown {
+		return "?/" + Number(l.Votes.Of)
+	}
+	return Number(l.Votes.Agree) + "/" + Number(l.Votes.Of)
+}

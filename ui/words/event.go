@@ -1,0 +1,89 @@
+package words
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Event is what happened, in at most eleven cells. Printed, that is the event's
+// kind, which watch --event takes.
+func (v Voice) Event(e *inspect.Event) text.Safe {
+	switch {
+	case v.Live && takenAgain(e):
+		return "taken again"
+	case v.Live && e.Kind == inspect.Released && e.Forgotten():
+		return "gone" // by whom or what nobody has seen
+	}
+	return Prose(string(e.Kind))
+}
+
+// EventSubject is what an event is about: the lock, else the node, else "".
+func (v Voice) EventSubject(e *inspect.Event) text.Safe {
+	if e.Key != "" {
+		return v.Key(e.Key)
+	}
+	return Prose(e.Node)
+}
+
+// EventDetail is who and why. A printed line has no column for the node, so there
+// the node stands between the two, unless the node is the subject.
+func (v Voice) EventDetail(e *inspect.Event) text.Safe {
+	who, node := v.Who(e.Owner, e.Token), text.Safe("")
+	switch {
+	case v.Live && takenAgain(e):
+		return "by " + who
+	case v.Live:
+		return Join(": ", who, Prose(e.Text))
+	case e.Key != "":
+		node = Prose(e.Node)
+	}
+	return Join("  ", who, node, text.CleanMax(e.Text, 500))
+}
+
+// takenAgain reports whether a lock went from one token to another of the same
+// owner.
+func takenAgain(e *inspect.Event) bool {
+	return e.Kind == inspect.HandedOver && e.Owner != "" && e.Text == "from "+e.Owner
+}
+
+// LastEnd is how a lock that is gone was seen to end: Released, Ended, or
+// Operator if it was released by force, which is told beside the end. The event
+// that tells the end is nil where none does.
+func LastEnd(s *inspect.Snapshot, l *inspect.Lock) (inspect.EventKind, *inspect.Event) {
+	events := l.History
+	if len(events) == 0 {
+		events = s.Events
+	}
+	var end *inspect.Event
+newestFirst:
+	for i := len(events) - 1; i >= 0; i-- {
+		e := &events[i]
+		if e.Key != l.ID.Key {
+			continue
+		}
+		switch e.Kind {
+		case inspect.Operator:
+			if e.Forced() && (end == nil || end.Token == e.Token) {
+				return inspect.Operator, e
+			}
+		case inspect.Released, inspect.Ended:
+			if end == nil {
+				end = e
+			}
+		case inspect.Taken, inspect.HandedOver:
+			break newestFirst // what was before is about another hold
+		}
+	}
+	if end != nil {
+		return end.Kind, end
+	}
+	kind, at := inspect.Ended, time.Time{}
+	for _, c := range l.Copies {
+		if (c.Change == inspect.Released || c.Change == inspect.Ended) && c.ChangedAt.After(at) {
+			kind, at = c.Change, c.ChangedAt
+		}
+	}
+	return kind, nil
+}

@@ -1,0 +1,62 @@
+package words
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Ends says when the lock ends, and how much of that is safe, as it
+// stands after the word "ends".
+func Ends(l *inspect.Lock, now time.Time) text.Safe {
+	if l.State == inspect.Expired {
+		return "over"
+	}
+	end := l.Ends()
+	if end.Never {
+		return "never: it stays until somebody deletes it"
+	}
+	d, ok := end.Remaining(now)
+	if !ok {
+		return "not known"
+	}
+	if d == 0 {
+		return "due now by our count; the next look tells"
+	}
+	s := "in " + text.Duration(d) + " if nobody renews it"
+	if l.State != inspect.Held {
+		return s + " (its last copy)"
+	}
+	if safe, ok := l.Valid(now); ok {
+		s += ", safe for " + text.Duration(safe)
+	}
+	return s
+}
+
+// Held says since when the lock is held, as it stands after the word "held".
+func Held(l *inspect.Lock, now time.Time) text.Safe {
+	switch {
+	case l.HeldSince.IsZero():
+		return "not known since when"
+	case l.HeldIsMinimum && now.Sub(l.HeldSince) < time.Second:
+		return "first seen just now"
+	case l.HeldIsMinimum:
+		return "for at least " + Coarse(now, l.HeldSince)
+	default:
+		return "for " + Coarse(now, l.HeldSince) + ", since " + Clock(l.HeldSince, false)
+	}
+}
+
+// Stats is what was seen of the lock's holds that are over.
+func Stats(s *inspect.Stats) text.Safe {
+	mean, ok := s.MeanHold()
+	if !ok {
+		return ""
+	}
+	out := Plural(s.Holds, "hold", "holds") + " from beginning to end, " + text.Duration(mean) + " on average, " + text.Duration(s.Longest) + " at most"
+	if wait, ok := s.MeanWait(); ok {
+		out += "; waited for " + text.Duration(wait) + " on average, " + text.Duration(s.LongestWait) + " at most"
+	}
+	return out
+}

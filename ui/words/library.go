@@ -1,0 +1,58 @@
+package words
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+// Library is the library as it is named everywhere, with a question mark if
+// others write the same; "?" if it is not known.
+func Library(l *inspect.Lock) text.Safe {
+	switch {
+	case l.Library == "" || l.Library == dialect.Unknown:
+		return "?"
+	case l.Confidence == dialect.Possible && l.Library != dialect.Dlock:
+		return Prose(l.Library) + "?"
+	default:
+		return Prose(l.Library)
+	}
+}
+
+// Kind is what kind of lock it is and how it is stored, as parts for [Join].
+func Kind(l *inspect.Lock) []text.Safe {
+	library, kind := Library(l), Prose(l.Kind)
+	parts := []text.Safe{Join(" ", library, kind)}
+	if library == "?" {
+		parts[0] = Join(" of an ", kind, "unknown library")
+	}
+	if l.Shared {
+		parts[0] += ", may be shared"
+	}
+	if l.Type != "" {
+		parts = append(parts, "type "+Prose(l.Type))
+	}
+	if l.ID.DB != 0 {
+		parts = append(parts, "database "+Number(l.ID.DB))
+	}
+	return parts
+}
+
+// Doubt says how sure it is what library this is, "" if it is certain or
+// nothing is known.
+func Doubt(l *inspect.Lock) text.Safe {
+	switch {
+	case len(l.Candidates) > 1 && (l.Library == "" || l.Library == dialect.Unknown):
+		return "written alike by " + Either(l.Candidates)
+	case len(l.Candidates) > 1:
+		return "most likely " + Prose(l.Library) + "; written alike by " + Either(l.Candidates)
+	case l.Library == "" || l.Library == dialect.Unknown || l.Library == dialect.Dlock:
+		return ""
+	case l.Confidence == dialect.Possible:
+		return "possibly " + Prose(l.Library) + ", by the form of its value alone"
+	case l.Confidence == dialect.Likely:
+		return "likely " + Prose(l.Library) + ", by its name and the form of its value"
+	default:
+		return ""
+	}
+}

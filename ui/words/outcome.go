@@ -1,0 +1,172 @@
+package words
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Release is a plan that was carried out or rehearsed, with the lock around it.
+type Release struct {
+	inspect.Result
+	// Before is the lock that the plan was made from. After is the lock as it was
+	// seen since, the zero Lock if it was not.
+	Before, After inspect.Lock
+}
+
+// Count counts the steps that had an outcome.
+func (r *Release) Count(o inspect.Outcome) (n int) {
+	for i := range r.Nodes {
+		if r.Nodes[i].Outcome == o {
+			n++
+		}
+	}
+	return n
+}
+
+// Planned reports whether the plan had something to send for a node's outcome.
+func (r *Release) Planned(n inspect.NodeOutcome) bool {
+	return slices.ContainsFunc(r.Plan.Steps, func(s inspect.Step) bool {
+		return s.Send && s.Node == n.Node && (n.Key == "" || s.Key == n.Key)
+	})
+}
+
+// OnNode says what happened on one node, or would happen there.
+func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
+	what, left := Prose(string(n.Outcome)), text.Safe("")
+	switch n.Outcome {
+	case inspect.OutReleased:
+		what = "deleted"
+	case inspect.OutAlreadyGone:
+		what = "was already gone"
+	case inspect.OutChanged:
+		if !r.Planned(n) { // the copy was another's from the beginning
+			what = "not touched"
+		}
+	case inspect.OutCameBack:
+		what, left = "came back: its holder re-created it", copyLeft(n.Expiry, now)
+	case inspect.OutNotReached, inspect.OutRefused:
+		left = copyLeft(n.Expiry, now)
+	case inspect.OutNotSent:
+		if r.DryRun && r.Planned(n) {
+			return "would be sent the command"
+		} else if r.DryRun {
+			what = "would be left alone"
+		}
+	}
+	return Join(": ", what, Prose(n.Detail)) + left
+}
+
+// copyLeft says for how long a copy stays that a release has not deleted.
+func copyLeft(e inspect.Expiry, now time.Time) text.Safe {
+	switch left, known := e.Remaining(now); {
+	case e.Never:
+		return "; its copy has no expiry and stays until somebody deletes it"
+	case !known:
+		return ""
+	case left > 0:
+		return "; its copy ends in at most " + text.Duration(left)
+	}
+	return "; its copy has ended by now"
+}
+
+// Outcome says what became of a release, and whether anybody can take the lock now.
+// Printed, it begins with the outcome as the audit file has it.
+func (v Voice) Outcome(r *Release) text.Safe {
+	where := text.Safe("")
+	if r.Outcome == inspect.OutAlreadyGone && r.Count(inspect.OutNotReached) > 0 {
+		where = " from the nodes that answer"
+	}
+	switch {
+	case r.DryRun:
+		return "dry run, nothing was sent"
+	case v.Live:
+		return Join(" ", r.done(where), v.aftermath(r))
+	}
+	return Join(". ", Prose(string(r.Outcome))+where, v.aftermath(r))
+}
+
+// done spells the outcome out. where limits the claim that the lock was gone.
+func (r *Release) done(where text.Safe) text.Safe {
+	deleted := r.Count(inspect.OutReleased)
+	switch r.Outcome {
+	case inspect.OutReleased:
+		return "Deleted on " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
+	case inspect.OutAlreadyGone:
+		return "It was gone already" + where + "; nothing had to be deleted."
+	case inspect.OutChanged:
+		return "It has another token by now, which was not touched."
+	case inspect.OutCameBack:
+		return "It came back: its holder is alive and re-created it. Stop that process first."
+	case inspect.OutRefused, inspect.OutNotReached:
+		// That is the outcome on most nodes, not on all.
+		switch {
+		case deleted > 0:
+			return "Deleted on only " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
+		case r.Outcome == inspect.OutRefused:
+			return "It was refused."
+		case r.Count(inspect.OutNotReached) < len(r.Nodes):
+			return "Too few nodes were reached."
+		}
+		return "No node was reached."
+	}
+	return Prose(string(r.Outcome)) + "."
+}
+
+// aftermath says whether anybody can take the lock now, and who is in the way.
+func (v Voice) aftermath(r *Release) text.Safe {
+	deleted, silent, others := r.Count(inspect.OutReleased), r.Count(inspect.OutNotReached), v.Others(r)
+	next, _ := r.After.Holder()
+	old := next.Token == r.Plan.Token || slices.ContainsFunc(r.Before.Owners, func(o inspect.Owner) bool { return o.Token == next.Token })
+	switch {
+	case next.Holds && !old && r.Outcome != inspect.OutCameBack:
+		return v.Owner(next) + " holds it now: a new holder, leave it alone."
+	case r.Freed:
+		return "FREE: a client can take it now."
+	case r.Reserved != "":
+		return "NOT FREE for all: " + Prose(r.Reserved) + "."
+	case r.Outcome == inspect.OutReleased && len(r.Before.Holders()) > 1:
+		return Join(": ", "The others hold it still", others) + "."
+	case others != "" && r.After.State == inspect.Held:
+		return "NOT FREE: it is held by " + others + "."
+	case others != "":
+		return "NOT FREE yet: copies of " + others + " keep it from being taken."
+	case r.Outcome == inspect.OutChanged, r.Outcome == inspect.OutNotSent:
+		return ""
+	case deleted > 0 && deleted == len(r.Nodes):
+		return "Somebody else has taken it already, or is about to."
+	case len(r.Before.Copies) == 1 && silent > 0:
+		return "Whether it is free is not known."
+	case len(r.Before.Copies) == 1:
+		return "NOT FREE: the server stores it still."
+	case silent > 0:
+		return "NOT FREE yet: too many nodes may still store something for it."
+	}
+	return "NOT FREE yet: too many nodes still store something for it."
+}
+
+// Blocked reports whether the token is out of the way and somebody else seems to have
+// the lock. Only then does After tell who is in the way.
+func (r *Release) Blocked() bool {
+	return r.Outcome == inspect.OutReleased && !r.Freed || r.Outcome == inspect.OutChanged
+}
+
+// Others names who has the lock, or copies of it, in place of the released token.
+// Printed, that is held_by of release -o json.
+func (v Voice) Others(r *Release) text.Safe {
+	var names []text.Safe
+	for _, o := range r.After.Owners {
+		switch {
+		case !r.Blocked(), o.Token == r.Plan.Token, len(o.Votes) == 0, !o.Holds && len(r.After.Holders()) > 0:
+		case len(names) == namedInPrint:
+			return Join(", ", names...) + ", others"
+		case o.Name == "" && !v.Live:
+			names = append(names, text.Truncate(text.Argument(o.Token), longName))
+		default:
+			names = append(names, v.Who(Called(&o), o.Token))
+		}
+	}
+	return Join(", ", names...)
+}

@@ -1,0 +1,134 @@
+package words
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+// Nameless stands for the name of an owner whose token tells none.
+const Nameless text.Safe = "(the value names nobody)"
+
+// longName is how many bytes of a name are printed within a line.
+const longName = 200
+
+// Who names somebody by name, else by token; "" if there is neither.
+func (v Voice) Who(name, token string) text.Safe {
+	switch {
+	case name != "" && v.Live:
+		return Name(name)
+	case name != "":
+		return text.CleanMax(name, longName)
+	case token != "":
+		return v.Token(token)
+	}
+	return ""
+}
+
+// Owner is who an owner is. A printed name is whole, since release --owner takes it.
+// Live, an owner that is only known from nodes that have gone silent since is not
+// said to hold the lock.
+func (v Voice) Owner(o inspect.Owner) text.Safe {
+	if !v.Live {
+		return cmp.Or(text.Clean(o.Name), v.Token(o.Token))
+	}
+	who := cmp.Or(Name(Called(&o)), v.Token(o.Token))
+	if len(o.Votes) == 0 {
+		return "was " + who
+	}
+	return who
+}
+
+// Called is what an owner is called: its name, or a token in which nothing is made
+// at random, which somebody has chosen. It is "" where people cannot tell who it is.
+func Called(o *inspect.Owner) string {
+	if o.Name != "" || unique(o.Token) != o.Token || random(o.Token) {
+		return o.Name
+	}
+	return o.Token
+}
+
+// OnNodes says which nodes store an owner's token.
+func OnNodes(o inspect.Owner) text.Safe {
+	if len(o.Votes) == 0 {
+		return "on no node that answers"
+	}
+	return "on " + Listed(o.Votes)
+}
+
+// Where is [OnNodes], except for a lock that is gone, where nothing has to be
+// said about it.
+func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
+	if l.State == inspect.Expired && len(o.Votes) == 0 {
+		return ""
+	}
+	return OnNodes(o)
+}
+
+// OwnerFacts is what is known of an owner beside name and token, as parts for [Join].
+func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
+	var parts []text.Safe
+	switch o.Mode {
+	case "":
+	case "read":
+		parts = append(parts, "reader")
+	case "write":
+		parts = append(parts, "writer")
+	default:
+		parts = append(parts, Prose(o.Mode))
+	}
+	if o.Thread != "" {
+		parts = append(parts, "thread "+text.CleanMax(o.Thread, 40))
+	}
+	parts = append(parts, Where(l, *o))
+	if o.Count > 1 {
+		parts = append(parts, "entered "+text.Count(o.Count)+" times")
+	}
+	if o.Since.After(now.Add(time.Minute)) {
+		parts = append(parts, "took or asked for it at "+text.Clean(o.Since.UTC().Format(time.DateTime))+" UTC by its clock, which is wrong")
+	} else if !o.Since.IsZero() {
+		parts = append(parts, "took or asked for it "+Ago(now, o.Since)+" by its clock")
+	}
+	if !o.Until.IsZero() {
+		if left := o.Until.Sub(now); left > 0 {
+			parts = append(parts, "its part ends in "+text.Duration(left)+" by its clock")
+		} else {
+			parts = append(parts, "its time was over "+Coarse(now, o.Until)+" ago by its clock")
+		}
+	}
+	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() {
+		switch {
+		case o.Holds:
+			parts = append(parts, "ends "+endText(o.Loss, now))
+		case len(o.Votes) > 0:
+			parts = append(parts, "last copy ends "+endText(o.Expiry, now))
+		}
+	}
+	return parts
+}
+
+// Waiters counts who waits for a lock.
+func Waiters(l *inspect.Lock) text.Safe {
+	if l.WaitersAreProcesses {
+		return Plural(l.Waiters.Value, "process waits", "processes wait")
+	}
+	return Plural(l.Waiters.Value, "waiter", "waiters")
+}
+
+// Waits says for how long a waiter has waited and when it gives up; either is ""
+// if it is not known.
+func Waits(w *dialect.Waiter, now time.Time) (waited, givesUp text.Safe) {
+	if !w.Since.IsZero() {
+		waited = "waits for " + Coarse(now, w.Since)
+	}
+	switch {
+	case w.Until.After(now):
+		givesUp = "gives up in " + text.Duration(w.Until.Sub(now))
+	case !w.Until.IsZero():
+		givesUp = "should have given up " + Coarse(now, w.Until) + " ago"
+	}
+	return waited, givesUp
+}

@@ -1,0 +1,89 @@
+package words
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// StepGroup is the nodes that are sent the same, or nothing for the same reason.
+type StepGroup struct {
+	Nodes []string
+	// Command is what is sent, as redis-cli reads it; show it with [text.Escaped].
+	Command string
+	// LeftAlone says why nothing is sent, "" if something is.
+	LeftAlone text.Safe
+}
+
+// Steps puts the steps of a plan together that say the same, those that send first.
+func Steps(p *inspect.Plan) []StepGroup {
+	var sent, spared []StepGroup
+	for _, s := range p.Steps {
+		if s.Send {
+			sent = grouped(sent, StepGroup{Command: s.Command}, s.Node)
+			continue
+		}
+		why := cmp.Or(strings.TrimRight(s.Why, ". "), "nothing to do there")
+		spared = grouped(spared, StepGroup{LeftAlone: "left alone, " + Prose(why)}, s.Node)
+	}
+	return append(sent, spared...)
+}
+
+// grouped adds a node to the group that says the same as g.
+func grouped(groups []StepGroup, g StepGroup, node string) []StepGroup {
+	i := slices.IndexFunc(groups, func(o StepGroup) bool { return o.Command == g.Command && o.LeftAlone == g.LeftAlone })
+	if i < 0 {
+		i, groups = len(groups), append(groups, g)
+	}
+	if !slices.Contains(groups[i].Nodes, node) {
+		groups[i].Nodes = append(groups[i].Nodes, node)
+	}
+	return groups
+}
+
+// Changes names the keys that a plan may change.
+func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
+	for _, key := range p.Keys() {
+		keys = Join(", ", keys, v.Key(key))
+	}
+	return keys
+}
+
+// ArmWord is what has to be typed: the last segment of the name, or, where
+// that cannot be typed as it is seen, the beginning of the token.
+func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
+	name := cmp.Or(l.Resource, l.ID.Key)
+	i := strings.LastIndexAny(name, ":/")
+	// Where a library ends all names alike, that end would confirm none of them.
+	for i > 0 && slices.Contains([]string{"lock", "locked", "grabbed"}, strings.ToLower(strings.TrimLeft(name[i+1:], ":/"))) {
+		i = strings.LastIndexAny(name[:i], ":/")
+	}
+	if i >= 0 && i < len(name)-1 {
+		word, what = name[i+1:], "the last part of the name"
+	} else {
+		word, what = name, "the name"
+	}
+	if typeable(word) {
+		return word, what
+	}
+	if head := firstRunes(token, 4); typeable(head) {
+		return head, "the first characters of the token"
+	}
+	return "release", "the word"
+}
+
+// typeable reports whether a word can be typed by anybody who sees it.
+func typeable(s string) bool {
+	if s == "" || len(s) > 24 {
+		return false
+	}
+	for i := 0; i < len(s); i++ {
+		if s[i] <= ' ' || s[i] > '~' || s[i] == '\\' {
+			return false
+		}
+	}
+	return true
+}

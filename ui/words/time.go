@@ -1,0 +1,92 @@
+package words
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Age is a duration for people, "?" when it is not known.
+func Age(now, then time.Time) text.Safe {
+	if then.IsZero() {
+		return "?"
+	}
+	return text.Duration(max(0, now.Sub(then)))
+}
+
+// Coarse is an age in whole seconds: nothing that only flickers.
+func Coarse(now, then time.Time) text.Safe {
+	if then.IsZero() {
+		return "?"
+	}
+	d := max(0, now.Sub(then))
+	if d < time.Second {
+		return "<1s"
+	}
+	if d < time.Minute {
+		return Number(int(d/time.Second)) + "s"
+	}
+	return text.Duration(d)
+}
+
+// Ago is how long ago something was, for a sentence or a column.
+func Ago(now, then time.Time) text.Safe {
+	if !then.IsZero() && now.Sub(then) < time.Second {
+		return "now"
+	}
+	return Coarse(now, then) + " ago"
+}
+
+// Lasting is for how long something has been so, marked if it may be longer.
+func (v Voice) Lasting(now, from time.Time, minimum bool) text.Safe {
+	s := Age(now, from)
+	if v.Live {
+		s = Coarse(now, from)
+		minimum = minimum && now.Sub(from) >= time.Second // "≥<1s" would say nothing
+	}
+	if minimum && !from.IsZero() {
+		return v.atLeast() + s
+	}
+	return s
+}
+
+// Clock is a time of day, with tenths of a second where there is room.
+func Clock(t time.Time, fine bool) text.Safe {
+	if t.IsZero() {
+		return "-"
+	}
+	if fine {
+		return text.Clean(t.Format("15:04:05.0"))
+	}
+	return text.Clean(t.Format("15:04:05"))
+}
+
+// TTL is the time until something ends if nobody renews it, for a cell.
+func (v Voice) TTL(e inspect.Expiry, now time.Time) text.Safe {
+	switch left, known := e.Remaining(now); {
+	case e.Never:
+		return "never"
+	case !known:
+		return "?"
+	case left == 0 && v.Live:
+		// By our count the time is over; only the next sample knows of a renewal.
+		return "check"
+	default:
+		return text.Duration(left)
+	}
+}
+
+// endText is when something ends if nobody renews it, after the word "ends".
+func endText(e inspect.Expiry, now time.Time) text.Safe {
+	switch left, ok := e.Remaining(now); {
+	case e.Never:
+		return "never"
+	case !ok:
+		return "at a time that is not known"
+	case left == 0:
+		return "now by our count"
+	default:
+		return "in " + text.Duration(left)
+	}
+}

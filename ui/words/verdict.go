@@ -1,0 +1,142 @@
+package words
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Why says in one sentence what the state of a lock of this snapshot means.
+func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
+	switch {
+	case l.Companion != nil && len(l.Findings) == 0:
+		// Asked for by its key, a companion may stand beside a lock that is there.
+		return "no lock, but the " + v.companion(l.Companion)
+	case l.Companion != nil:
+		return "no lock, but the " + v.companion(l.Companion) + ", which is not there"
+	case l.State == inspect.Expired:
+		return whyGone(s, l, now)
+	case whyNoOwner(l) != "":
+		return whyNoOwner(l)
+	case l.State == inspect.Held:
+		return whyHeld(l) + butReplicas(s.Target, l)
+	case l.State == inspect.Split:
+		return "no majority; several clients may believe they hold it"
+	case l.State == inspect.Partial:
+		return "a leftover, not an owner: " + storing(l.Votes) + " it and the others cannot lift it to " + Number(l.Votes.Need)
+	}
+	return whyUnknown(l)
+}
+
+// Tally is [Votes] with the quorum, and with how many nodes do not say what they have.
+func Tally(l *inspect.Lock) text.Safe {
+	s := Votes(l) + ", " + Number(l.Votes.Need) + " needed"
+	if l.Votes.Unreachable > 0 {
+		s += "; " + Number(l.Votes.Unreachable) + " " + keepSilent(l, l.Votes.Unreachable)
+	}
+	return s
+}
+
+// companion says what a key beside a lock is: "queue of lock:a".
+func (v Voice) companion(c *inspect.Companion) text.Safe {
+	role := cmp.Or(Prose(string(c.Role)), "companion") // a saved document has no role
+	if c.Of == "" {
+		return role + " of the node"
+	}
+	return role + " of " + v.Key(c.Of)
+}
+
+// storing counts the nodes that agree: "1 of 5 nodes stores", "3 of 5 nodes store".
+func storing(v inspect.Votes) text.Safe {
+	return Number(v.Agree) + " of " + Number(v.Of) + " nodes " + Verb(v.Agree, "stores", "store")
+}
+
+// keepSilent is the verb for n nodes that do not say what they have. A node that
+// refuses us, or repeats its master, has answered all the same.
+func keepSilent(l *inspect.Lock, n int) text.Safe {
+	if slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerDenied || c.Repeats() }) {
+		return Verb(n, "does", "do") + " not tell"
+	}
+	return Verb(n, "does", "do") + " not answer"
+}
+
+func whyHeld(l *inspect.Lock) text.Safe {
+	what := text.Safe("one token")
+	if len(l.Owners) == 0 {
+		what = "the key"
+	}
+	switch {
+	case l.Votes.Of != 1:
+		return storing(l.Votes) + " " + what + ", " + Number(l.Votes.Need) + " needed"
+	case len(l.Holders()) > 1:
+		return "the server stores a token for each holder"
+	}
+	return "the server stores " + what
+}
+
+// butReplicas is a reservation where a majority counts replicas: what a replica
+// stores is its master's vote once more.
+func butReplicas(t inspect.Target, l *inspect.Lock) text.Safe {
+	holder, _ := l.Holder()
+	echoes := slices.DeleteFunc(Voiceless(t), func(name string) bool { return !slices.Contains(holder.Votes, name) })
+	if len(echoes) == 0 || len(holder.Votes)-len(echoes) >= l.Votes.Need {
+		return ""
+	}
+	return "; but " + Listed(echoes) + Verb(len(echoes), " is a replica", " are replicas") + " and no vote, so it may not be held"
+}
+
+func whyUnknown(l *inspect.Lock) text.Safe {
+	of, need, silent := Number(l.Votes.Of), Number(l.Votes.Need), l.Votes.Unreachable
+	switch {
+	case silent == 0 && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerPending }):
+		return "not every node has been asked about it yet"
+	case silent == 0:
+		return "what a quorum of " + Plural(l.Votes.Of, "node", "nodes") + " has under the key cannot be compared"
+	case l.Votes.Of == 1:
+		return "the server " + keepSilent(l, 1) + ", so nobody can tell whether it is held"
+	case l.Disputed():
+		return "several tokens, and a node that " + keepSilent(l, 1) + " could give one of them the " + need + " of " + of + " it needs"
+	case l.Votes.Agree == 0:
+		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so nobody can tell whether it is held"
+	}
+	return storing(l.Votes) + " it, " + need + " needed; the " + Verb(silent, "one", Number(silent)) + " that " + keepSilent(l, silent) + " could decide"
+}
+
+func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
+	why := text.Safe("nobody holds it")
+	if l.Votes.Of == 1 {
+		why += ": the key is gone"
+	} else if !l.GoneAt.IsZero() {
+		why += ": gone for " + Coarse(now, l.GoneAt)
+	}
+	if _, end := LastEnd(s, l); end != nil && end.Forgotten() {
+		why += "; lost in a restart, so its holder may still be working"
+	}
+	return why
+}
+
+// whyNoOwner says why a lock has no owner: its value
+// is no token, or cannot be read. It is "" for every other lock, and where
+// nodes that do not tell decide the state.
+func whyNoOwner(l *inspect.Lock) text.Safe {
+	if len(l.Owners) > 0 || l.State == inspect.Unknown && l.Votes.Unreachable > 0 {
+		return ""
+	}
+	var s text.Safe
+	for i := range l.Copies {
+		c := &l.Copies[i]
+		switch {
+		case c.Answer != inspect.AnswerHeld && c.Answer != inspect.AnswerOther:
+		case c.HasToken && Library(l) != "?":
+			s = "its library writes another token on each node, so one holder cannot be told from several"
+		case c.Type != "" && c.Type != "string":
+			return "the key is a " + Prose(c.Type) + " (another library's lock?): dlock shows it and does not release it"
+		case !c.HasToken && c.Error != "" && s == "":
+			s = "its value cannot be read (" + Prose(c.Error) + "): dlock shows it and does not release it"
+		}
+	}
+	return s
+}

@@ -1,0 +1,52 @@
+package words
+
+import (
+	"dlock/ui/text"
+)
+
+// Voice says where words are shown. The zero Voice prints Unicode.
+type Voice struct {
+	// ASCII keeps marks such as ≥ and … to ASCII.
+	ASCII bool
+	// Live is for a screen that is drawn again and again. There tokens are short and
+	// ages are whole seconds, which do not flicker. What is printed once is exact
+	// instead, and keys and tokens are quoted as the commands take them.
+	Live bool
+}
+
+// Fitter cuts and pads with the voice's marks.
+func (v Voice) Fitter() text.Fitter { return text.Fitter{ASCII: v.ASCII} }
+
+func (v Voice) choose(unicode, ascii text.Safe) text.Safe {
+	if v.ASCII {
+		return ascii
+	}
+	return unicode
+}
+
+func (v Voice) atLeast() text.Safe { return v.choose("≥", ">=") }
+
+func (v Voice) ellipsis() text.Safe { return v.Fitter().Truncate("……", 1) }
+
+// How much of foreign bytes is ever shown in one place.
+const (
+	maxKeyBytes  = 512
+	maxTextBytes = 1024
+)
+
+// Name cleans a name that came from a server.
+func Name(s string) text.Safe { return text.CleanName(s, maxKeyBytes) }
+
+// Prose cleans a sentence that may have bytes of a server in it.
+func Prose(s string) text.Safe { return text.CleanMax(s, maxTextBytes) }
+
+// Key is a key as it is shown, never empty.
+func (v Voice) Key(key string) text.Safe {
+	switch {
+	case !v.Live:
+		return text.Argument(key)
+	case key == "":
+		return "(empty name)"
+	}
+	return Name(key)
+}
