@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -443,6 +444,14 @@ func TestReplica(t *testing.T) {
 		if l.State != want || l.Votes.Unreachable != 1 || l.Copies[4].Answer != AnswerReplica || !strings.Contains(l.Copies[4].Error, "of n1") {
 			t.Errorf("%s is %s with %+v, want %s: %+v", key, l.State, l.Votes, want, l.Copies[4])
 		}
+	}
+	// After the first copy a master holds back what is written until the replica has
+	// confirmed the copy, which may take a second: longer than a release looks back.
+	master := f.clients[0].Conn()
+	defer master.Close()
+	master.Set(t.Context(), "follows", "yes", 0)
+	if n, err := master.Wait(t.Context(), 1, labtest.Patience).Result(); n != 1 {
+		t.Fatalf("the replica does not follow: %v", err)
 	}
 	p, err := PlanRelease(lock(t, snap, "lock:c"), "token")
 	if err != nil {
