@@ -4,7 +4,7 @@ import "strings"
 
 // activeJob is activejob-uniqueness: the lock of redlock-rb, taken when the
 // job is queued.
-type activeJob struct{ text }
+type activeJob struct{ uniqueText }
 
 func (activeJob) Name() string { return "activejob-uniqueness" }
 

@@ -24,3 +24,6 @@ func (asynq) Recognise(e Entry) (Decoded, bool) {
 	d.Kind, d.Habits = Job, Habits{Enqueued: true}
 	return d, true
 }
+
+// repeats: the application chooses the value, a random number or a word.
+func (asynq) repeats(token string) bool { return !distinct(token) }

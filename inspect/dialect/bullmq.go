@@ -7,7 +7,10 @@ import (
 
 // bullMQ is the Node job queue BullMQ: the worker that runs a job, and a
 // number of its own for the job.
-type bullMQ struct{ bullJobs }
+type bullMQ struct {
+	bullJobs
+	unique
+}
 
 func (bullMQ) Name() string { return "bullmq" }
 
@@ -86,6 +89,9 @@ func (bull) Recognise(e Entry) (Decoded, bool) {
 	d.Kind, d.Habits = Job, bullHabits
 	return d, true
 }
+
+// repeats: the token is made once for a queue.
+func (bull) repeats(string) bool { return true }
 
 var bullHabits = Habits{
 	Renews:      15 * time.Second,

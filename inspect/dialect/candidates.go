@@ -9,7 +9,7 @@ import (
 // nothing by itself: [Decoded.Candidates] names it, and what else is known
 // about a node may single it out.
 type shared struct {
-	text
+	uniqueText
 	name   string
 	habits Habits
 }

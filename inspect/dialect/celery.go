@@ -2,7 +2,7 @@ package dialect
 
 // celeryOnce is celery-once: the lock of redis-py, taken by whoever queues the
 // task. Its key tells the task and its arguments.
-type celeryOnce struct{ text }
+type celeryOnce struct{ uniqueText }
 
 func (celeryOnce) Name() string { return "celery-once" }
 
@@ -38,3 +38,6 @@ func (celerySingleton) Recognise(e Entry) (Decoded, bool) {
 	d.Kind, d.Habits = Job, Habits{Enqueued: true, Careless: true, Endless: true}
 	return d, true
 }
+
+// repeats: the application chooses the value, a random number or a word.
+func (celerySingleton) repeats(token string) bool { return !distinct(token) }

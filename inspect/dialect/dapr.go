@@ -19,3 +19,6 @@ func (dapr) Recognise(e Entry) (Decoded, bool) {
 	h.Host, h.PID = splitOwner(e.Value)
 	return mutex(e, Likely, h), true
 }
+
+// repeats: the application chooses the value, a random number or a word.
+func (dapr) repeats(token string) bool { return !distinct(token) }

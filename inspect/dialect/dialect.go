@@ -103,7 +103,7 @@ type Waiter struct {
 
 // dialects are asked in this order, more certain forms first; the last one
 // takes everything.
-var dialects = []Dialect{
+var dialects = []library{
 	dlock{prefix: lockcore.DefaultPrefix},
 	// Known by the fields or members of a collection.
 	redisson{}, symfony{}, sidekiqUniqueJobs{}, dvSemaphore{},
@@ -171,7 +171,7 @@ var (
 	divided     = thatAre[Divided](dialects)
 )
 
-func thatAre[T any](all []Dialect) []T {
+func thatAre[T any](all []library) []T {
 	var out []T
 	for _, d := range all {
 		if one, ok := d.(T); ok {

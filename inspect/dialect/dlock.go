@@ -16,6 +16,7 @@ const Dlock = "dlock"
 // whatever name they are. What stands beside a lock it knows only under its
 // prefix.
 type dlock struct {
+	unique
 	prefix string
 	alone  bool // there is one node only
 }

@@ -12,7 +12,7 @@ var grabbedScript = newScript(compareSource + deniedSource + grabbedSource)
 
 // dvSemaphore is redis-semaphore for Ruby, by dv: the free places are a list
 // that waiters block on, the taken ones a hash of when each was taken.
-type dvSemaphore struct{}
+type dvSemaphore struct{ unique }
 
 const (
 	dvPrefix  = "SEMAPHORE:"

@@ -2,7 +2,7 @@ package dialect
 
 // elixirRedlock is lyokato/redlock for Elixir: 40 random bytes in hexadecimal.
 // An attempt that failed leaves its keys until they expire.
-type elixirRedlock struct{ text }
+type elixirRedlock struct{ uniqueText }
 
 func (elixirRedlock) Name() string { return "elixir-redlock" }
 

@@ -3,7 +3,7 @@ package dialect
 // errorception is the npm package redis-lock by errorception: the value is
 // when the lock lapses by the clock of its holder, in milliseconds. The key goes
 // at the same moment. Others write the time at which they took the lock.
-type errorception struct{ text }
+type errorception struct{ uniqueText }
 
 func (errorception) Name() string { return "errorception" }
 

@@ -24,3 +24,6 @@ func (hangfire) Recognise(e Entry) (Decoded, bool) {
 	}
 	return d, true
 }
+
+// repeats: the value is made once for a process.
+func (hangfire) repeats(string) bool { return true }

@@ -53,6 +53,9 @@ func (huey) Recognise(e Entry) (Decoded, bool) {
 	return d, true
 }
 
+// repeats: nothing in the lock tells who has it.
+func (huey) repeats(string) bool { return true }
+
 // isHueyLock reports a field that is a lock of the application whose name is
 // app once everything but letters, digits and the like is dropped.
 func isHueyLock(app, field string) bool {

@@ -6,7 +6,7 @@ import "strings"
 // digits under a name with the application's prefixes, perhaps as PHP
 // serializes them. The framework locks for many things by itself, which show
 // in the name.
-type laravel struct{ text }
+type laravel struct{ uniqueText }
 
 func (laravel) Name() string { return "laravel" }
 

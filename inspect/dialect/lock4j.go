@@ -2,7 +2,7 @@ package dialect
 
 // lock4j is baomidou/lock4j with its plain Redis executor. Its other one makes
 // the locks of Redisson.
-type lock4j struct{ text }
+type lock4j struct{ uniqueText }
 
 func (lock4j) Name() string { return "lock4j" }
 

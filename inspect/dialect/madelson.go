@@ -8,7 +8,7 @@ import (
 // madelson is DistributedLock.Redis by madelson, for .NET: machine, process
 // and a GUID. A writer that waits for the readers to leave writes the same with
 // a mark behind it, which keeps new readers out; it holds nothing yet.
-type madelson struct{}
+type madelson struct{ unique }
 
 func (madelson) Name() string { return "madelson" }
 

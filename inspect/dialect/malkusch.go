@@ -3,7 +3,7 @@ package dialect
 // malkusch is malkusch/lock for PHP: 64 hexadecimal digits, of which the first
 // is not 0, perhaps as PHP serializes them. What it wrote up to version 2 looks
 // like a lock of node-redlock.
-type malkusch struct{ text }
+type malkusch struct{ uniqueText }
 
 // malkuschOld is its prefix up to version 2.
 const malkuschOld = "lock_"

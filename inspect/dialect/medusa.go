@@ -31,3 +31,6 @@ func (medusa) Recognise(e Entry) (Decoded, bool) {
 	d.Habits = Habits{Endless: true}
 	return d, true
 }
+
+// repeats: the application chooses the value, a random number or a word.
+func (medusa) repeats(token string) bool { return !distinct(token) }

@@ -7,7 +7,7 @@ import "errors"
 var errNameless = errors.New("the value is the same whoever holds the lock, so a release could hit the next holder; stop the holder and let the key expire")
 
 // arq is the Python job queue: a mark that a job is being worked on.
-type arq struct{}
+type arq struct{ unique }
 
 func (arq) Name() string { return "arq" }
 

@@ -3,7 +3,7 @@ package dialect
 // nodeRedlock is mike-marcacci/node-redlock and its fork by sesamecare:
 // sixteen random bytes in hexadecimal, one value for all names of a lock. Much
 // else has that form, but neither UUID does.
-type nodeRedlock struct{ text }
+type nodeRedlock struct{ uniqueText }
 
 func (nodeRedlock) Name() string { return "node-redlock" }
 

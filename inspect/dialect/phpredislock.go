@@ -8,7 +8,7 @@ import (
 
 // phpRedisLock is cheprasov/php-redis-lock: the process, PHP's microtime when
 // the lock's object was made, and a random number.
-type phpRedisLock struct{ text }
+type phpRedisLock struct{ uniqueText }
 
 func (phpRedisLock) Name() string { return "php-redis-lock" }
 
@@ -43,7 +43,7 @@ func microtime(s string) (time.Time, bool) {
 // redlockPHP is ronnylt/redlock-php, whose token is PHP's uniqid: the moment,
 // in seconds and microseconds, both in hexadecimal. Other PHP code does that
 // too.
-type redlockPHP struct{ text }
+type redlockPHP struct{ uniqueText }
 
 func (redlockPHP) Name() string { return "redlock-php" }
 

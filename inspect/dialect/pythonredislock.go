@@ -12,7 +12,7 @@ var pythonRedisLockScript = newScript(compareSource + deniedSource + pythonRedis
 
 // pythonRedisLock is python-redis-lock. Without an expiry, which is its
 // default, who waits does so for ever unless the release wakes it.
-type pythonRedisLock struct{}
+type pythonRedisLock struct{ unique }
 
 const (
 	pythonRedisLockPrefix = "lock:"

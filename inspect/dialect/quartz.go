@@ -33,6 +33,9 @@ func (quartz) Recognise(e Entry) (Decoded, bool) {
 	return d, true
 }
 
+// repeats: a scheduler takes its locks again and again by the same name.
+func (quartz) repeats(string) bool { return true }
+
 func (q quartz) Release(e Entry, h Holder) (Release, error) {
 	if quartzKey(e.Key, "job_blocked:") {
 		return Release{}, errors.New("the job also stands in sets of blocked jobs and triggers, which a release of this key alone would leave as they are; start a scheduler again and let it sweep up after the dead one")

@@ -4,7 +4,7 @@ import "time"
 
 // redbeat is the scheduler celery-redbeat: the lock of redis-py, held by the
 // one beat that is active.
-type redbeat struct{ text }
+type redbeat struct{ uniqueText }
 
 func (redbeat) Name() string { return "redbeat" }
 

@@ -4,7 +4,7 @@ import "strings"
 
 // redislock is bsm/redislock: sixteen random bytes in base64url, and right
 // behind them what the application wants to tell about the holder.
-type redislock struct{ text }
+type redislock struct{ uniqueText }
 
 func (redislock) Name() string { return "redislock" }
 
@@ -55,7 +55,7 @@ func mixed(s string) bool {
 
 // redlockPy is SPSCommerce/redlock-py: 22 random letters and digits. Those
 // that may as well be redislock's are found there.
-type redlockPy struct{ text }
+type redlockPy struct{ uniqueText }
 
 func (redlockPy) Name() string { return "redlock-py" }
 

@@ -8,7 +8,7 @@ import (
 // redisMutex is kenn/redis-mutex, whose value is when the lock lapses, while
 // the key has no expiry. Under other names a time is rather that at which some
 // program took its lock.
-type redisMutex struct{ text }
+type redisMutex struct{ uniqueText }
 
 func (redisMutex) Name() string { return "redis-mutex" }
 

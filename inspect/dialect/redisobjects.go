@@ -4,7 +4,7 @@ import "strings"
 
 // redisObjects is the Ruby library redis-objects: an empty string under the
 // object that is locked.
-type redisObjects struct{}
+type redisObjects struct{ unique }
 
 func (redisObjects) Name() string { return "redis-objects" }
 

@@ -4,7 +4,7 @@ import "strings"
 
 // redisPy is the Lock of redis-py and valkey-py: a UUID made from the time at
 // which acquire began and the network address of the machine.
-type redisPy struct{ text }
+type redisPy struct{ uniqueText }
 
 func (redisPy) Name() string { return "redis-py" }
 

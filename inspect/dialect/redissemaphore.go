@@ -36,6 +36,9 @@ func (redisSemaphore) Recognise(e Entry) (Decoded, bool) {
 	return d, true
 }
 
+// repeats: the token is made once for a mutex that is taken again and again.
+func (redisSemaphore) repeats(string) bool { return true }
+
 // isRedisSemaphoreID reports a random UUID, alone or with what the application
 // adds to it, or the number of the permit if one holder has several.
 func isRedisSemaphoreID(s string) bool {

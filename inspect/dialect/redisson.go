@@ -58,6 +58,12 @@ func (redisson) Recognise(e Entry) (Decoded, bool) {
 	return d, ok
 }
 
+// repeats: a thread is the same each time, unlike a permit.
+func (redisson) repeats(token string) bool {
+	_, isThread := redissonThread(strings.TrimSuffix(token, ":write"))
+	return isThread || isBase64Hash(token)
+}
+
 // redissonThreads reads the fields of a plain or a read-write lock. The writer
 // of the latter may read at the same time.
 func redissonThreads(e Entry, mode string) ([]Holder, bool) {

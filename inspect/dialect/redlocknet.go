@@ -1,7 +1,7 @@
 package dialect
 
 // redlockNet is RedLock.net, which writes the same as pottery does.
-type redlockNet struct{ text }
+type redlockNet struct{ uniqueText }
 
 func (redlockNet) Name() string { return "redlock.net" }
 

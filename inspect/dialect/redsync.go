@@ -2,7 +2,7 @@ package dialect
 
 // redsync is go-redsync/redsync: sixteen random bytes in base64 under a name
 // that the application chooses. Keys and checksums have that form too.
-type redsync struct{ text }
+type redsync struct{ uniqueText }
 
 func (redsync) Name() string { return "redsync" }
 

@@ -6,52 +6,28 @@ import "strings"
 // have the same token, so that a release which compares it can hit a grant that
 // nobody has looked at.
 func Repeats(d Dialect, token string) bool {
-	one, ok := d.(interface{ repeats(token string) bool })
+	one, ok := d.(library)
 	return ok && one.repeats(token)
 }
 
-// What the application chooses may be a random number or a word.
-
-func (unknown) repeats(token string) bool {
-	_, known := guess(Text("", token))
-	return !known && !distinct(token)
+// library is a dialect that says whether its tokens repeat. There is no default: a
+// token that is wrongly taken for unique lets a release hit the next holder.
+type library interface {
+	Dialect
+	repeats(token string) bool
 }
 
-func (celerySingleton) repeats(token string) bool { return !distinct(token) }
+// unique is embedded by a library that makes another token for each grant, or
+// whose locks are never released.
+type unique struct{}
 
-func (asynq) repeats(token string) bool { return !distinct(token) }
+func (unique) repeats(string) bool { return false }
 
-func (medusa) repeats(token string) bool { return !distinct(token) }
-
-func (dapr) repeats(token string) bool { return !distinct(token) }
-
-// A process or a scheduler takes its locks again and again by the same name.
-
-func (rq) repeats(token string) bool { return !isUUID4Hex(token) }
-
-func (quartz) repeats(string) bool { return true }
-
-// What these write is random, but made once: for all locks of a registry, a process
-// or a queue, or for a mutex that is taken again and again.
-
-func (spring) repeats(token string) bool { return isUUID4(token) }
-
-func (hangfire) repeats(string) bool { return true }
-
-func (bull) repeats(string) bool { return true }
-
-func (redisSemaphore) repeats(string) bool { return true }
-
-// A thread of Redisson is the same each time, unlike a permit.
-
-func (redisson) repeats(token string) bool {
-	_, isThread := redissonThread(strings.TrimSuffix(token, ":write"))
-	return isThread || isBase64Hash(token)
+// uniqueText is a [text] that is [unique].
+type uniqueText struct {
+	text
+	unique
 }
-
-// Nothing in a lock of huey tells who has it.
-
-func (huey) repeats(string) bool { return true }
 
 // distinct reports a token that looks as if nobody else wrote the same: bytes
 // that are no text, a long number such as a time, or letters and digits mixed as

@@ -34,6 +34,9 @@ func (rq) Recognise(e Entry) (Decoded, bool) {
 	return d, true
 }
 
+// repeats: a worker takes its locks again and again by the same name.
+func (rq) repeats(token string) bool { return !isUUID4Hex(token) }
+
 func (r rq) Release(e Entry, h Holder) (Release, error) {
 	if strings.HasPrefix(e.Key, rqClean) {
 		return Release{}, errNameless

@@ -3,7 +3,7 @@ package dialect
 import "unicode/utf8"
 
 // rslock is hexcowboy/rslock for Rust: 20 random bytes as they are.
-type rslock struct{ text }
+type rslock struct{ uniqueText }
 
 func (rslock) Name() string { return "rslock" }
 

@@ -11,7 +11,7 @@ import (
 // one deployment, numbered from 0, all with the same 24 random bytes. Whoever
 // waits, and the holder too, hears at once of a key that was deleted.
 type rueidislock struct {
-	text
+	uniqueText
 	name string
 }
 

@@ -6,7 +6,7 @@ import (
 )
 
 // shedLock is ShedLock for Java: when the job began and on which host.
-type shedLock struct{ text }
+type shedLock struct{ uniqueText }
 
 func (shedLock) Name() string { return "shedlock" }
 

@@ -14,7 +14,7 @@ var sidekiqScript = newScript(compareSource + deniedSource + sidekiqSource)
 // sidekiqUniqueJobs is sidekiq-unique-jobs: a hash of job ids under the digest
 // of what makes a job the same. Up to version 8 a job's value is when it took
 // the lock, and there are four keys more; from 9 on it is a description.
-type sidekiqUniqueJobs struct{}
+type sidekiqUniqueJobs struct{ unique }
 
 const (
 	sidekiqPrefix = "uniquejobs:"

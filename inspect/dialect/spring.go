@@ -32,6 +32,9 @@ func (spring) Recognise(e Entry) (Decoded, bool) {
 	return mutex(e, Certain, h), true
 }
 
+// repeats: the UUID is made once for all locks of a registry.
+func (spring) repeats(token string) bool { return isUUID4(token) }
+
 // springRecord reads the record of the old versions: host, key and thread,
 // each with its length in front, and milliseconds.
 func springRecord(e Entry) (Holder, bool) {

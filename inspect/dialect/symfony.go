@@ -11,7 +11,7 @@ var symfonyScript = newScript(compareSource + deniedSource + symfonySource)
 // sorted set of tokens by expiry; a writer has a mark beside it with the same
 // expiry, and a lock that knows no readers is all writers. Older versions
 // write a string.
-type symfony struct{}
+type symfony struct{ unique }
 
 const symfonyMark = "__write__"
 

@@ -32,6 +32,12 @@ func (unknown) Recognise(e Entry) (Decoded, bool) {
 	return Decoded{Holders: []Holder{h}}, true
 }
 
+// repeats: the application chooses the value, a random number or a word.
+func (unknown) repeats(token string) bool {
+	_, known := guess(Text("", token))
+	return !known && !distinct(token)
+}
+
 func (unknown) Release(e Entry, h Holder) (Release, error) { return compareAndDelete(e, h) }
 
 // Questions asks for the channels on which Spring tells its waiters, where it

@@ -9,7 +9,7 @@ import (
 // warlock is node-redis-warlock: a UUID made from the time of the attempt, in
 // base64. Its form is that of redsync's random bytes, of which one in some
 // thousand reads as such a UUID; the key's ending tells those apart.
-type warlock struct{ text }
+type warlock struct{ uniqueText }
 
 func (warlock) Name() string { return "node-redis-warlock" }
 

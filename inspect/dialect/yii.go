@@ -2,7 +2,7 @@ package dialect
 
 // yii is the mutex of yii2-redis, whose keys are 5 digits of one hash and 32
 // of another; what was locked cannot be told from them.
-type yii struct{ text }
+type yii struct{ uniqueText }
 
 func (yii) Name() string { return "yii2" }
 
