@@ -29,10 +29,6 @@ var collections = map[string]collectionCommands{
 	"list": {size: "LLEN", whole: "LRANGE", bounded: true},
 }
 
-// largestEntry is how many bytes are fetched for one collection at most. A lock
-// is far smaller; what is larger is somebody's data.
-const largestEntry = 64 << 10
-
 // askSize finds out how large the collections are before any is read.
 func (p *probe) askSize(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
@@ -93,16 +89,6 @@ func (p *probe) number(q *question, command string, cmd *redis.Cmd, at *trip) in
 	return n
 }
 
-// tooLarge reports whether a collection is more than a lock can be. Of a large
-// one with small items a page is read.
-func (q *question) tooLarge() bool {
-	if q.bytes <= largestEntry {
-		return false
-	}
-	items := max(1, q.length)
-	return q.bytes/items*min(items, dialect.MaxItems) > largestEntry
-}
-
 // askItems reads the collections, and the node's clock with them: deadlines in
 // them are to be compared with it.
 func (p *probe) askItems(ctx context.Context, c *cost, questions []*question) error {
@@ -110,7 +96,7 @@ func (p *probe) askItems(ctx context.Context, c *cost, questions []*question) er
 	for _, q := range questions {
 		switch {
 		case q.collection == "":
-		case q.tooLarge():
+		case dialect.TooLarge(q.bytes, q.length):
 			p.keep(q, &reading{content: foreign, err: errTooLarge}, q.collection, q.sample.asked)
 		default:
 			rest = append(rest, q)

@@ -454,9 +454,7 @@ func wrongType(replies []reply) (names []string, what string) {
 	return names, anyOf(kinds)
 }
 
-func isWrong(r *reading) bool {
-	return r.content != known || r.recognised().Library == dialect.Unknown || r.recognised().Kind == ""
-}
+func isWrong(r *reading) bool { return !r.usable() || !r.recognised().KnownForm() }
 
 func wrongWhat(r *reading) string {
 	switch kind := r.kind(); {

@@ -39,28 +39,6 @@ type sighting struct {
 // companion from a lock.
 const longestSide = 128
 
-// folded reports whether a key is shown in its lock's row, or nowhere, rather
-// than as a lock of its own, going by its name; and records which it is.
-func (p *probe) folded(s *scanState, key string) bool {
-	one, ok := p.companionOf(key)
-	if ok {
-		s.sights = append(s.sights, one)
-	}
-	return ok
-}
-
-// companionOf tells by its name which lock a key may belong to.
-func (p *probe) companionOf(key string) (sighting, bool) {
-	at, ok := p.own.(dialect.Companioned).LockOf(key)
-	if !ok {
-		at, ok = dialect.LockOf(key)
-	}
-	if !ok {
-		return sighting{}, false
-	}
-	return sighting{Companion{Key: key, Of: at.Lock, Role: at.Role}, at}, true
-}
-
 // sift finds out which keys that look like companions are such, going by their
 // types and, of strings whose form is known, by their values; the others are
 // locks. What was found fitting lately is not asked about again. Where neither
@@ -90,59 +68,22 @@ func (p *probe) sift(ctx context.Context, c *cost, sights []sighting) (locks []s
 			return nil, nil, err
 		}
 		for i, one := range rest[:n] {
-			switch p.readSide(&one, asked[i]) {
-			case sideFits:
-				p.fits.add(one.Key, p.now())
-				companions = append(companions, one)
-			case sideUntold:
-				companions = append(companions, one)
-			case sideLock:
+			switch e := p.readClue(asked[i]); {
+			case e.Type == "none":
+			case !one.place.Confirms(e):
+				// An empty value may also be a key that is gone, which shows when it is
+				// asked about as a lock.
 				locks = append(locks, one.Key)
+			default:
+				if one.Type = e.Type; e.Type != "" {
+					p.fits.add(one.Key, p.now())
+				}
+				companions = append(companions, one)
 			}
 		}
 		rest = rest[n:]
 	}
 	return locks, companions, nil
-}
-
-// side is what a key turns out to be that looks like a companion.
-type side uint8
-
-const (
-	sideGone side = iota
-	sideFits
-	sideUntold
-	sideLock
-)
-
-// readSide takes in the answer to GETRANGE or TYPE about a key that looks like a
-// companion; nil is neither.
-func (p *probe) readSide(one *sighting, asked *redis.Cmd) side {
-	if asked == nil {
-		return sideUntold
-	}
-	command := upper(asked.Name())
-	answer, err := asked.Text()
-	switch {
-	case command == "GETRANGE" && node.Classify(err) == node.WrongType:
-		return sideLock
-	case err != nil:
-		p.note(command, err)
-		return sideUntold
-	case command == "TYPE" && answer == "none":
-		return sideGone
-	case command == "TYPE":
-		one.Type = answer
-	case !one.place.Wrote(answer):
-		// It may also be gone, which shows when it is asked about as a lock.
-		return sideLock
-	default:
-		one.Type = "string"
-	}
-	if !one.place.Fits(one.Type) {
-		return sideLock
-	}
-	return sideFits
 }
 
 // names is a set of names that were found fitting, kept as hashes since there
@@ -213,13 +154,6 @@ func (f *folds) hides(key string) bool {
 	return part || f.orphans[key] != nil
 }
 
-// waits reports whether keys of this role say that somebody waits, so that they
-// have no business without their lock. Counters and records stay on purpose, such as
-// that a token was released or that clients of other kinds are about.
-func waits(r dialect.Role) bool {
-	return r == dialect.RoleQueue || r == dialect.RoleSignal
-}
-
 // fold takes in the companions that a node has. s.mu is held.
 func (s *session) fold(sights []sighting, now time.Time) {
 	f := &s.folds
@@ -245,7 +179,7 @@ func (s *session) fold(sights []sighting, now time.Time) {
 			f.count++
 			s.mark(s.known[one.Of])
 		}
-		if _, listed := s.known[one.Key]; !listed && waits(one.Role) && len(f.orphans) < orphansMost && !s.known[one.Of].there() {
+		if _, listed := s.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < orphansMost && !s.known[one.Of].there() {
 			f.orphans[one.Key] = &orphan{sighting: one, since: now}
 			s.mark(s.enter(one.Key))
 		}
@@ -287,7 +221,7 @@ func (s *session) expect(live *session, keys []string) []string {
 		if len(others) > 0 {
 			continue
 		}
-		if one, ok := s.members[0].probe.companionOf(key); ok {
+		if one, ok := sight(s.members[0].probe.libraries, key); ok {
 			s.folds.orphans[key] = &orphan{sighting: one, asked: true}
 			if one.Of != "" && !slices.Contains(asked, one.Of) {
 				asked = append(asked, one.Of)
@@ -361,11 +295,11 @@ func (s *session) orphaned(key string, o *orphan, replies []reply, now time.Time
 			if kind := r.sample.got.kind(); kind != "" {
 				o.Type = kind
 			}
-			odd = odd || o.place.Wrote != nil && r.sample.got.usable() && !o.place.Wrote(r.sample.got.entry().Value)
+			odd = odd || !o.place.Confirms(r.sample.got.entry())
 		}
 	}
 	switch {
-	case odd, o.Type != "" && !o.place.Fits(o.Type):
+	case odd:
 		return nil, true, false
 	case len(there) == 0 && !silent, !o.asked && s.known[o.Of].there():
 		return nil, false, true
@@ -421,7 +355,7 @@ func orphanRow(id ID, c Companion, locked bool, replies []reply, quorum int, now
 		l.Copies = append(l.Copies, one)
 	}
 	l.Kind, l.Anonymous, l.Shared = "", false, false
-	if locked || !waits(c.Role) {
+	if locked || !c.Role.Waits() {
 		return l
 	}
 	severity := Low
@@ -437,4 +371,41 @@ func orphanRow(id ID, c Companion, locked bool, replies []reply, quorum int, now
 		Text: fmt.Sprintf("On %s there is the %s of the lock %s, which is not there itself: those who waited are gone, or wait for nothing.", list(names), c.Role, dialect.Quote(c.Of)),
 	}}
 	return l
+}
+
+// sight tells by its name which lock a key may belong to.
+func sight(of dialect.Libraries, key string) (sighting, bool) {
+	at, ok := of.Place(key)
+	return sighting{Companion{Key: key, Of: at.Lock, Role: at.Role}, at}, ok
+}
+
+// folded reports whether a key looks like a companion by its name, and keeps the key
+// for [probe.sift] if so.
+func (p *probe) folded(s *scanState, key string) bool {
+	one, ok := sight(p.libraries, key)
+	if ok {
+		s.sights = append(s.sights, one)
+	}
+	return ok
+}
+
+// readClue takes in the answer to GETRANGE or TYPE about a key that looks like a
+// companion; nil is neither. The type stays empty where nothing was told.
+func (p *probe) readClue(asked *redis.Cmd) dialect.Entry {
+	if asked == nil {
+		return dialect.Entry{}
+	}
+	command := upper(asked.Name())
+	answer, err := asked.Text()
+	switch {
+	case command == "GETRANGE" && node.Classify(err) == node.WrongType:
+		return dialect.Entry{Type: "no string"}
+	case err != nil:
+		p.note(command, err)
+		return dialect.Entry{}
+	case command == "TYPE":
+		return dialect.Entry{Type: answer}
+	default:
+		return dialect.Text("", answer)
+	}
 }

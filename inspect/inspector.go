@@ -71,10 +71,10 @@ func New(nodes []*node.Node, c Config) *Inspector {
 	i.deployment = newDeployment(slices.Clone(nodes), now, func(name string, n *node.Node) *probe {
 		return &probe{
 			name: name, node: n, prefix: c.Prefix, count: c.ScanCount, max: c.MaxKeys, now: now,
-			shard: nodes[0].Topology() == node.Cluster,
-			own:   dialect.Dlocks(c.Prefix, len(nodes)),
-			votes: len(nodes) > 1,
-			ahead: func(r node.Redirect) (*probe, error) { return i.deployment.ahead(r) },
+			shard:     nodes[0].Topology() == node.Cluster,
+			libraries: dialect.Libraries{Own: dialect.Dlocks(c.Prefix, len(nodes))},
+			votes:     len(nodes) > 1,
+			ahead:     func(r node.Redirect) (*probe, error) { return i.deployment.ahead(r) },
 		}
 	})
 	switch {

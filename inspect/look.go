@@ -193,7 +193,7 @@ func (p *probe) presume(about []asked, passed time.Time) {
 		if a.known {
 			continue
 		}
-		if _, beside := p.companionOf(a.key); !beside {
+		if _, beside := p.libraries.Place(a.key); !beside {
 			a.before, a.known = sample{presence: absent, asked: pass}, true
 		}
 	}

@@ -29,7 +29,7 @@ func populated(b *testing.B, locks, n int) *session {
 	b.Cleanup(func() { node.CloseAll(nodes) })
 	s := newSession(New(nodes, Config{}))
 	s.rows.kept = true
-	own := dialect.Dlocks("lock:", n)
+	own := dialect.Libraries{Own: dialect.Dlocks("lock:", n)}
 	tokens := make([]string, locks)
 	for i := range tokens {
 		tokens[i] = lockcore.Token{UUID: uuid.New(), Ticket: int64(i + 1), Owner: "web-12:4711"}.String()

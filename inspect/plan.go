@@ -139,7 +139,7 @@ func modelOf(l Lock, token string) *reading {
 	if at := slices.IndexFunc(l.Copies, Copy.cut); at >= 0 {
 		return l.Copies[at].read
 	}
-	return decode(dialect.Text(l.ID.Key, token), nil)
+	return decode(dialect.Text(l.ID.Key, token), dialect.Libraries{})
 }
 
 // fenceOf is the largest fencing token that any node tells for the owner's

@@ -19,14 +19,14 @@ import (
 // probe asks one node. What it remembers of refusals is shared by all looks
 // at the node and guarded; the rest is fixed.
 type probe struct {
-	name   string // as it is shown
-	node   *node.Node
-	prefix string
-	count  int64
-	max    int
-	now    func() time.Time
-	own    dialect.Dialect // that of dlock's own locks, with their prefix
-	fits   names           // companions' names of which the type is known to fit
+	name      string // as it is shown
+	node      *node.Node
+	prefix    string
+	count     int64
+	max       int
+	now       func() time.Time
+	libraries dialect.Libraries
+	fits      names // companions' names of which the type is known to fit
 	// broken is why there is no server to ask, nil if there is one.
 	broken error
 	votes  bool // it is one of several that vote

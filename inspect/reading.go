@@ -16,10 +16,6 @@ const (
 	foreign                // something that is too large or of a type that no lock has
 )
 
-// maxToken is the longest value that is taken for a token, in bytes. No
-// library comes near it, and a longer one would only be carried around.
-const maxToken = 4096
-
 // Why a value is no token.
 const (
 	errLongValue = "the value is longer than 4096 bytes and cannot be a lock token"
@@ -57,28 +53,18 @@ type more struct {
 	holders []dialect.Holder
 }
 
-// decode makes the reading of an entry that was read. own is asked before all
-// other dialects; nil is none.
-func decode(e dialect.Entry, own dialect.Dialect) *reading {
+// decode makes the reading of an entry that was read.
+func decode(e dialect.Entry, of dialect.Libraries) *reading {
 	if e.Type != "list" {
 		slices.SortFunc(e.Items, func(a, b dialect.Item) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Value, b.Value)) })
 	}
 	r := &reading{content: known}
-	r.recognise(e, own)
+	r.recognise(e, of)
 	return r
 }
 
-func (r *reading) recognise(e dialect.Entry, own dialect.Dialect) {
-	if own != nil {
-		if d, ok := own.Recognise(e); ok {
-			if d.Library == "" {
-				d.Library = own.Name()
-			}
-			r.take(e, d, own)
-			return
-		}
-	}
-	d, by := dialect.Recognise(e)
+func (r *reading) recognise(e dialect.Entry, of dialect.Libraries) {
+	d, by := of.Recognise(e)
 	r.take(e, d, by)
 }
 
@@ -114,6 +100,8 @@ func (s *simple) holder() dialect.Holder {
 // entry is what was read, of what is not known no more than key and type.
 func (r *reading) entry() dialect.Entry {
 	switch {
+	case r == nil:
+		return dialect.Entry{}
 	case r.more != nil:
 		return r.more.entry
 	case r.simple.value != "":
@@ -232,16 +220,8 @@ func (r *reading) holder(token string) (dialect.Holder, bool) {
 	return dialect.Holder{}, false
 }
 
-// releaser is the dialect by which to release what was read: where several
-// libraries may have written it and one was singled out, that one's.
-func (r *reading) releaser() dialect.Dialect {
-	if what := r.recognised(); slices.Contains(what.Candidates, what.Library) {
-		if d, ok := dialect.ByName(what.Library); ok {
-			return d
-		}
-	}
-	return r.recognised().dialect
-}
+// releaser is the dialect by which to release what was read.
+func (r *reading) releaser() dialect.Dialect { return r.recognised().Releaser(r.recognised().dialect) }
 
 // usable reports whether something was read.
 func (r *reading) usable() bool { return r != nil && r.content == known }

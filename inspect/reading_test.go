@@ -10,7 +10,7 @@ import (
 func when(at time.Time) *trip { return &trip{at, at} }
 
 // text is what a string holds.
-func text(value string) *reading { return decode(dialect.Text("lock:x", value), nil) }
+func text(value string) *reading { return decode(dialect.Text("lock:x", value), dialect.Libraries{}) }
 
 // odd is something that is no token, and hidden something that was not read.
 func odd(kind, err string) *reading {

@@ -71,7 +71,7 @@ func (c *firstCommands) about(key string) {
 	c.key = key
 	if c.pttl == nil {
 		c.pttl = redis.NewIntCmd(context.Background(), "pttl", &c.key)
-		c.value = redis.NewStringCmd(context.Background(), "getrange", &c.key, 0, maxToken)
+		c.value = redis.NewStringCmd(context.Background(), "getrange", &c.key, 0, dialect.MaxToken)
 	}
 	c.pttl.SetErr(nil)
 	c.value.SetErr(nil)
@@ -252,8 +252,8 @@ func (p *probe) besideOf(key string, now time.Time) (kind string, ok bool) {
 	if !p.fits.has(key, now) {
 		return "", false
 	}
-	at, _ := p.companionOf(key)
-	return at.place.Type, at.place.Wrote == nil && at.place.Type != "string"
+	at, _ := p.libraries.Place(key)
+	return at.Type, at.Wrote == nil && at.Type != "string"
 }
 
 // decideRead settles whether the value has to be read, and carries over what
@@ -261,7 +261,7 @@ func (p *probe) besideOf(key string, now time.Time) (kind string, ok bool) {
 func (p *probe) decideRead(q *question) {
 	if kind, ok := p.besideOf(q.key, q.sample.received()); ok {
 		r := &reading{content: unread}
-		r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.own)
+		r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.libraries)
 		q.sample.got = r
 		return
 	}
@@ -359,7 +359,7 @@ func (p *probe) askValue(ctx context.Context, c *cost, command string, questions
 		case command == "GET":
 			q.get = b.ask(ctx, "get", q.key)
 		default:
-			q.value = b.ask(ctx, "getrange", q.key, 0, maxToken)
+			q.value = b.ask(ctx, "getrange", q.key, 0, dialect.MaxToken)
 		}
 	}
 	sent, received, err := p.send(ctx, c, b)
@@ -417,7 +417,7 @@ func (p *probe) readValue(q *question, command, value string, err error, at *tri
 		q.untyped = true
 		p.keep(q, &reading{content: unread, err: word(command, err)}, "", at)
 		s.barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)
-	case len(value) > maxToken:
+	case len(value) > dialect.MaxToken:
 		p.keep(q, &reading{content: foreign, err: errLongValue}, "string", at)
 	default:
 		e := dialect.Text(q.key, value)
@@ -439,12 +439,12 @@ func (p *probe) keepEntry(q *question, e dialect.Entry, at *trip) {
 		q.sample.got = q.twin
 		return
 	}
-	q.sample.got = decode(e, p.own)
+	q.sample.got = decode(e, p.libraries)
 }
 
 // keep records why nothing was read.
 func (p *probe) keep(q *question, r *reading, kind string, at *trip) {
-	r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.own)
+	r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.libraries)
 	q.sample.read, q.sample.got = at, r
 }
 

@@ -49,7 +49,7 @@ func newScan(p *probe, globs []string, budget float64) scanState {
 	s := scanState{budget: budget, count: p.count}
 	for _, glob := range globs {
 		name, exact := globName(glob)
-		if _, beside := p.companionOf(name); exact && !beside {
+		if _, beside := p.libraries.Place(name); exact && !beside {
 			s.exact = append(s.exact, name)
 		} else {
 			s.patterns = append(s.patterns, glob)

@@ -23,9 +23,7 @@ type scripts struct {
 
 // ambiguous reports whether several libraries may have written what was read,
 // and nothing has singled one out.
-func (r *reading) ambiguous() bool {
-	return r.usable() && len(r.recognised().Candidates) > 1 && !slices.Contains(r.recognised().Candidates, r.recognised().Library)
-}
+func (r *reading) ambiguous() bool { return r.usable() && r.recognised().Ambiguous() }
 
 // askScripts singles out the library of locks that several may have written, by
 // the scripts that the server knows. One command answers for all of them; it

@@ -220,7 +220,7 @@ func (f *stream) takeSights(sights []sighting) {
 		switch {
 		case one.Role == dialect.RolePart:
 			f.keep(one.Of, "")
-		case waits(one.Role):
+		case one.Role.Waits():
 			f.keep(one.Key, one.Of)
 		}
 	}

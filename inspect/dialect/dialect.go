@@ -58,9 +58,6 @@ type Place struct {
 	Wrote func(value string) bool
 }
 
-// Fits reports whether a key of this type can be what its name says.
-func (p Place) Fits(kind string) bool { return p.Type == "" || p.Type == kind }
-
 // Curious is a dialect that learns more about a lock from companions and
 // channels. Only commands that read may be asked for.
 type Curious interface {
@@ -128,20 +125,6 @@ var dialects = []library{
 	unknown{},
 }
 
-// Recognise finds the dialect of an entry. There always is one: what no
-// library recognises is [Unknown].
-func Recognise(e Entry) (Decoded, Dialect) {
-	for _, d := range dialects {
-		if decoded, ok := d.Recognise(e); ok {
-			if decoded.Library == "" {
-				decoded.Library = d.Name()
-			}
-			return decoded, d
-		}
-	}
-	return Decoded{Library: Unknown}, unknown{}
-}
-
 // ByName returns the dialect with that name. Of two names with a slash between
 // them it is that of the first, since both release the same way.
 func ByName(name string) (Dialect, bool) {
@@ -152,17 +135,6 @@ func ByName(name string) (Dialect, bool) {
 		}
 	}
 	return nil, false
-}
-
-// LockOf tells which lock a key belongs to by its name, if that has the form of
-// any dialect's companion.
-func LockOf(key string) (Place, bool) {
-	for _, c := range companioned {
-		if at, ok := c.LockOf(key); ok {
-			return at, true
-		}
-	}
-	return Place{}, false
 }
 
 // Those of the dialects that are asked about each name.

@@ -12,6 +12,12 @@ import (
 // Dlock is the name of this project's own dialect.
 const Dlock = "dlock"
 
+// What dlock's own locks have unless the application chooses otherwise.
+const (
+	DlockPrefix = lockcore.DefaultPrefix
+	DlockTTL    = lockcore.DefaultTTL
+)
+
 // dlock recognises the locks of package lockcore by their token, under
 // whatever name they are. What stands beside a lock it knows only under its
 // prefix.
