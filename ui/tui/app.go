@@ -12,7 +12,7 @@ import (
 )
 
 // App is the one model the framework knows. Update routes messages, View puts
-// the screen together; what keys do is in actions.go, and the views know
+// the screen together; what keys do is in keytable.go, and the views know
 // nothing of either. It reads no clock and does no I/O.
 type App struct {
 	kit   *kit
@@ -47,7 +47,9 @@ type App struct {
 	events   eventsView
 	demo     demoView
 	tour     tourView
-	sections sections
+	timeline timelineView
+	findings findingsView
+	owners   ownersView
 
 	marks marks
 
@@ -162,7 +164,7 @@ func (a *App) update(msg tea.Msg) cmd {
 		return tea.Batch(cmds...)
 	case wheelMsg:
 		a.at(msg.at)
-		return a.onWheel(msg.rows)
+		a.onWheel(msg.rows)
 	case clickMsg:
 		a.at(msg.at)
 		a.onClick(msg.x, msg.y)
@@ -188,7 +190,7 @@ func (a *App) update(msg tea.Msg) cmd {
 		a.at(msg.at)
 		a.position, a.positionAt = msg.position, msg.at
 		if msg.said != "" {
-			a.say(notice{text: msg.said})
+			a.tell(msg.said)
 		}
 	case watchEndedMsg:
 		a.at(msg.at)
@@ -250,9 +252,9 @@ func (a *App) update(msg tea.Msg) cmd {
 		gap := msg.at.Sub(a.now)
 		a.at(msg.at)
 		if msg.err != nil {
-			a.say(notice{text: cleanText(msg.err.Error()), bad: true})
+			a.complain(cleanText(msg.err.Error()))
 		} else {
-			a.say(notice{text: "was stopped for " + intervalText(max(gap.Round(time.Second), time.Second)) + "; what happened meanwhile was not seen", bad: true})
+			a.complain("was stopped for " + intervalText(max(gap.Round(time.Second), time.Second)) + "; what happened meanwhile was not seen")
 		}
 		return tea.Batch(tea.ClearScreen, a.world.refresh(), a.tickDialog())
 	}
@@ -271,15 +273,28 @@ func (a *App) say(n notice) {
 	a.notice = n
 }
 
+// complain says why something was not done. It leads to nothing else, so it can
+// stand in place of what should have been done.
+func (a *App) complain(why text.Safe) cmd {
+	a.say(notice{text: why, bad: true})
+	return nil
+}
+
+// tell is complain for what is no complaint.
+func (a *App) tell(s text.Safe) cmd {
+	a.say(notice{text: s})
+	return nil
+}
+
 func (a *App) resize() {
 	a.lay = layoutFor(a.w, a.h, a.zoom)
 	a.locks.setSize(a.lay)
 	a.nodes.setSize(a.lay)
 	a.events.setSize(a.lay)
 	a.demo.setSize(a.lay)
-	for _, v := range []view{viewTimeline, viewFindings, viewOwners} {
-		a.sections.of(v).setSize(a.lay)
-	}
+	a.timeline.setSize(a.lay)
+	a.findings.setSize(a.lay)
+	a.owners.setSize(a.lay)
 }
 
 // asking reports whether a dialog is open.
@@ -462,23 +477,10 @@ func (a *App) lines() []string {
 	out := make([]string, 0, a.h)
 	out = append(out, sc.header()...)
 	var body []string
-	switch {
-	case a.help != nil:
-		body = a.help.view(sc, a.keys, a.view, a.blocked)
-	case a.view == viewDetail:
-		body = a.detail.view(sc)
-	case a.view == viewNodes:
-		body = a.nodes.view(sc)
-	case a.view == viewEvents:
-		body = a.events.view(sc)
-	case a.view == viewDemo:
-		body = a.demo.view(sc)
-	case a.view == viewTour:
-		body = a.tour.view(sc)
-	case a.sections.of(a.view) != nil:
-		body = a.sections.of(a.view).view(sc)
-	default:
-		body = a.locks.view(sc)
+	if a.help != nil {
+		body = a.help.view(sc, a)
+	} else {
+		body = a.pane().view(sc)
 	}
 	out = append(out, fill(body, a.w, a.lay.body())...)
 	out = append(out, a.messageLine(sc), a.bottomLine(sc))
@@ -575,17 +577,7 @@ func (a *App) bottomLine(sc *scene) string {
 	case a.help != nil:
 		return sc.hints([]hint{{"?", "close", 2}, {sc.g.upDown, "scroll", 1}})
 	}
-	keys := a.keys
-	if a.sections.owners.byHost {
-		keys = keys.reworded(actByHost, "by name")
-	}
-	if a.paused {
-		keys = keys.reworded(actPause, "go on")
-	}
-	if a.position.Playing {
-		keys = keys.reworded(actPlay, "stop")
-	}
-	return sc.keyLine(keys, a.view, func(act action) bool { return a.blocked(act) == "" && !a.idle(act) })
+	return sc.hints(a.keyHints())
 }
 
 // tooSmall is the screen of a terminal on which nothing else fits.

@@ -44,16 +44,16 @@ func loaded(t testing.TB, w, h int, c Config) *screen {
 func TestKeysDoNotCollide(t *testing.T) {
 	for _, m := range []keyMap{newKeyMap(false, false, false), newKeyMap(true, false, false), newKeyMap(false, true, false), newKeyMap(false, false, true)} {
 		for v := viewLocks; v < viewsEnd; v <<= 1 {
-			seen := map[string]action{}
+			seen := map[string]string{}
 			for _, b := range m {
-				if b.in&v == 0 {
+				if !b.worksIn(v) {
 					continue
 				}
 				for _, k := range b.keys {
 					if other, dup := seen[k]; dup {
-						t.Errorf("in view %d the key %q is both %s and %s", v, k, other, b.act)
+						t.Errorf("in view %d the key %q is both %s and %s", v, k, other, b.name)
 					}
-					seen[k] = b.act
+					seen[k] = b.name
 				}
 			}
 			for _, k := range []string{"d", "D", "K", "backspace", "delete"} {
@@ -61,12 +61,15 @@ func TestKeysDoNotCollide(t *testing.T) {
 					t.Errorf("%q does %s; too near to what people press by mistake", k, act)
 				}
 			}
-			if act, ok := seen["x"]; ok && act != actReleaseHint {
+			if act, ok := seen["x"]; ok && act != "release-hint" {
 				t.Errorf("x does %s", act)
 			}
 		}
 		for _, b := range m {
-			if b.act == actRelease && !slices.Equal(b.keys, []string{"X"}) {
+			if b.do == nil || m.named(b.name) != b {
+				t.Errorf("%s does nothing, or shares its name", b.name)
+			}
+			if b.name == "release" && !slices.Equal(b.keys, []string{"X"}) {
 				t.Errorf("release is on %q", b.keys)
 			}
 		}
@@ -201,7 +204,7 @@ func TestSelectionFollowsIdentity(t *testing.T) {
 		ids := rapid.SliceOfNDistinct(rapid.IntRange(0, 50), 0, 30, rapid.ID).Draw(rt, "ids")
 		l.set(ids)
 		for range rapid.IntRange(0, 20).Draw(rt, "steps") {
-			l.navigate(rapid.SampledFrom([]action{actUp, actDown, actPageUp, actPageDown, actTop, actBottom, actHalfUp, actHalfDown}).Draw(rt, "move"))
+			l.navigate(rapid.SampledFrom([]move{moveUp, moveDown, movePageUp, movePageDown, moveTop, moveBottom, moveHalfUp, moveHalfDown}).Draw(rt, "move"))
 			was, had := l.selected()
 			before := l.ids
 			next := rapid.Permutation(before).Draw(rt, "shuffled")
@@ -495,11 +498,11 @@ func TestNodeEventsOutliveLockEvents(t *testing.T) {
 func TestTroubleKeys(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("n", "n", "n", "n", "n", "n")
-	if l, _ := s.app.locks.selected(&s.app.shown); !l.Has(inspect.Leftover) {
+	if l := s.app.locks.selected(&s.app.shown); !l.Has(inspect.Leftover) {
 		t.Fatalf("stopped at %s", l.State)
 	}
 	s.press("N")
-	if l, _ := s.app.locks.selected(&s.app.shown); l.State != inspect.Unknown {
+	if l := s.app.locks.selected(&s.app.shown); l.State != inspect.Unknown {
 		t.Fatalf("went back to %s", l.State)
 	}
 }
@@ -532,7 +535,7 @@ func TestHelpListsExactlyTheKeysOfTheView(t *testing.T) {
 		s.press("1", "?")
 		v := s.view()
 		for _, b := range s.app.keys {
-			if has := strings.Contains(v, string(b.label)); b.label != "" && has != (b.in&viewLocks != 0) {
+			if has := strings.Contains(v, string(b.label)); b.label != "" && has != b.worksIn(viewLocks) {
 				t.Errorf("%q listed: %v", b.label, has)
 			}
 		}

@@ -67,7 +67,7 @@ func (o arranging) identities(rows []int) []inspect.ID {
 func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 	if v.sorted {
 		v.sorted, v.rows, v.list.ids = false, rows, ids
-		v.list.navigate(actTop)
+		v.list.navigate(moveTop)
 		return
 	}
 	id, _ := v.list.selected()
@@ -82,7 +82,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 	v.list.set(ids)
 	if v.movedAt.IsZero() && v.list.off > 0 {
 		// Nobody has chosen this row: to follow it would hide the worst ones.
-		v.list.navigate(actTop)
+		v.list.navigate(moveTop)
 	}
 }
 
@@ -139,10 +139,7 @@ func (a *App) place(r arranged) {
 // fillView gives data to the view on the screen, if it is one of those that
 // gather it: at once, or with many locks as soon as it is done.
 func (a *App) fillView() {
-	var g gatherer = a.sections.of(a.view)
-	if a.view == viewNodes {
-		g = &a.nodes
-	}
+	g, _ := a.pane().(gatherer)
 	if g == nil {
 		a.gathered = a.turned // there is nothing to wait for
 	}

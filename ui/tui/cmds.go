@@ -274,15 +274,10 @@ func (t *tracker) wait(limit time.Duration) {
 
 // Commands of the framework itself, by our names.
 var (
-	quit   cmd = tea.Quit
-	redraw cmd = tea.ClearScreen
+	quit     cmd = tea.Quit
+	redraw   cmd = tea.ClearScreen
+	mouseOn  cmd = tea.EnableMouseCellMotion
+	mouseOff cmd = tea.DisableMouse
 )
 
 func batch(cmds ...cmd) cmd { return tea.Batch(cmds...) }
-
-func setMouse(on bool) cmd {
-	if on {
-		return tea.EnableMouseCellMotion
-	}
-	return tea.DisableMouse
-}

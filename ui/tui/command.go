@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"dlock/inspect"
 	"dlock/ui/text"
 )
 
@@ -24,42 +23,44 @@ type command struct {
 
 // commands returns the words of the command line. It is a function and no
 // variable because what they do leads back here.
-func commands() []command {
-	return []command{
+func commands() []*command {
+	return []*command{
 		{"filter", "TEXT", filterOptions, func(a *App, arg string) cmd { return a.filterBy(arg) }},
 		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return orderWords }), (*App).sortBy},
 		{"lock", "NAME", lockOptions, (*App).openByName},
-		{"mark", "all, none or owner", words("all", "none", "owner"), (*App).markBy},
-		{"release", "[marked or owner]", words("marked", "owner"), (*App).releaseBy},
-		{"interval", "TIME", words("500ms", "1s", "2s", "5s", "10s", "30s"), (*App).setIntervalBy},
-		{"theme", "NAME", words(Themes()...), (*App).setTheme},
-		{"ascii", "on or off", words("on", "off"), (*App).setASCII},
+		{"mark", "all, none or owner", fixed("all", "none", "owner"), (*App).markBy},
+		{"release", "[marked or owner]", fixed("marked", "owner"), (*App).releaseBy},
+		{"interval", "TIME", fixed("500ms", "1s", "2s", "5s", "10s", "30s"), (*App).setIntervalBy},
+		{"theme", "NAME", fixed(Themes()...), (*App).setTheme},
+		{"ascii", "on or off", fixed("on", "off"), (*App).setASCII},
 		{"save", "[FILE]", nil, (*App).saveAs},
-		{"copy", "[name, cli or json]", words("name", "cli", "json"), (*App).copyBy},
+		{"copy", "[name, cli or json]", fixed("name", "cli", "json"), (*App).copyBy},
 		{"fault", "NAME [TARGET] [TIME]", faultOptions, (*App).breakBy},
 		{"mode", "NAME", oneOf(modeWords), (*App).setMode},
 		{"scenario", "NAME", oneOf(func(*App) []string { return scenarioWords() }), (*App).setScenario},
-		{"jump", "TIME, +TIME, -TIME, start or end", words("start", "end"), (*App).jumpTo},
-		{"speed", "FACTOR", words("0.25", "0.5", "1", "2", "5", "10", "30", "60"), (*App).setSpeed},
+		{"jump", "TIME, +TIME, -TIME, start or end", fixed("start", "end"), (*App).jumpTo},
+		{"speed", "FACTOR", fixed("0.25", "0.5", "1", "2", "5", "10", "30", "60"), (*App).setSpeed},
 	}
 }
 
-// words offers fixed arguments.
-func words(list ...string) func(*App, string) []string {
+// commandNamed finds a command; it returns nil where there is none.
+func commandNamed(name string) *command {
+	return first(commands(), func(c *command) bool { return c.name == name })
+}
+
+// fixed offers fixed arguments.
+func fixed(list ...string) func(*App, string) []string {
 	return oneOf(func(*App) []string { return list })
 }
 
 // oneOf offers the arguments of a list that go on with what is there.
 func oneOf(list func(*App) []string) func(*App, string) []string {
-	return func(a *App, begun string) []string {
-		var out []string
-		for _, w := range list(a) {
-			if strings.HasPrefix(w, begun) {
-				out = append(out, w)
-			}
-		}
-		return out
-	}
+	return func(a *App, begun string) []string { return beginning(begun, list(a)) }
+}
+
+// beginning are the words of a list that go on with what is begun.
+func beginning(begun string, list []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(w string) bool { return !strings.HasPrefix(w, begun) })
 }
 
 // orderWords are the columns by the names that are typed.
@@ -98,29 +99,23 @@ func filterOptions(a *App, begun string) []string {
 			}
 		}
 	case field == "is":
-		all = fieldWords(field, presets)
+		all = prefixed(field+":", presets)
 	case field == "state":
-		all = fieldWords(field, slices.Concat(stateWords, flagWords))
+		all = prefixed(field+":", slices.Concat(stateWords, flagWords))
 	case field == "flag":
-		all = fieldWords(field, flagWords)
+		all = prefixed(field+":", flagWords)
 	case field == "node":
 		for _, n := range a.shown.Target.Nodes {
 			all = append(all, "node:"+n.Name)
 		}
 	}
-	var out []string
-	for _, w := range all {
-		if strings.HasPrefix(w, last) {
-			out = append(out, head+w)
-		}
-	}
-	return out
+	return prefixed(head, beginning(last, all))
 }
 
-func fieldWords(field string, list []string) []string {
+func prefixed(head string, list []string) []string {
 	out := make([]string, len(list))
 	for i, w := range list {
-		out[i] = field + ":" + w
+		out[i] = head + w
 	}
 	return out
 }
@@ -130,8 +125,8 @@ func fieldWords(field string, list []string) []string {
 func (a *App) typedActions() []string {
 	var out []string
 	for _, b := range a.keys {
-		if b.label != "" && b.group != groupMove && b.act != actCommand && b.in&a.view != 0 && !slices.ContainsFunc(commands(), func(c command) bool { return c.name == string(b.act) }) {
-			out = append(out, string(b.act))
+		if b.label != "" && b.group != groupMove && b.name != "command" && b.worksIn(a.view) && commandNamed(b.name) == nil {
+			out = append(out, b.name)
 		}
 	}
 	return out
@@ -141,39 +136,27 @@ func (a *App) typedActions() []string {
 func (a *App) options(line string) []string {
 	name, arg, hasArg := strings.Cut(strings.TrimLeft(line, " "), " ")
 	if !hasArg {
-		var out []string
+		names := a.typedActions()
 		for _, c := range commands() {
-			if strings.HasPrefix(c.name, name) && (a.conf.Lab != nil || !ofDemo(c.name)) {
-				out = append(out, c.name)
+			if a.conf.Lab != nil || !ofDemo(c.name) {
+				names = append(names, c.name)
 			}
 		}
-		for _, w := range a.typedActions() {
-			if strings.HasPrefix(w, name) {
-				out = append(out, w)
-			}
-		}
-		slices.Sort(out)
-		return slices.Compact(out)
+		slices.Sort(names)
+		return beginning(name, names)
 	}
-	for _, c := range commands() {
-		if c.name == name && c.options != nil {
-			out := c.options(a, strings.TrimLeft(arg, " "))
-			for i := range out {
-				out[i] = name + " " + out[i]
-			}
-			return out
-		}
+	c := commandNamed(name)
+	if c == nil || c.options == nil {
+		return nil
 	}
-	return nil
+	return prefixed(name+" ", c.options(a, strings.TrimLeft(arg, " ")))
 }
 
 // usage is what may follow the word that is typed.
 func usage(line string) text.Safe {
 	name, _, _ := strings.Cut(strings.TrimLeft(line, " "), " ")
-	for _, c := range commands() {
-		if c.name == name {
-			return text.Clean(c.name+" ") + c.args
-		}
+	if c := commandNamed(name); c != nil {
+		return text.Clean(c.name+" ") + c.args
 	}
 	return ""
 }
@@ -190,28 +173,20 @@ func (a *App) runLine(line string) cmd {
 	case "q", "quit", "exit":
 		return quit
 	}
-	for _, c := range commands() {
-		if c.name == name {
-			return c.run(a, arg)
-		}
-	}
-	if slices.Contains(a.typedActions(), name) {
-		if arg != "" {
-			return a.complain(cleanText(name) + " takes nothing after it")
-		}
-		return a.act(action(name))
-	}
-	if i := slices.IndexFunc(a.keys, func(b binding) bool { return string(b.act) == name && b.label != "" }); i >= 0 {
+	switch c, b := commandNamed(name), a.keys.named(name); {
+	case ofDemo(name) && a.conf.Lab == nil:
+		return a.complain(notDemo)
+	case c != nil:
+		return c.run(a, arg)
+	case b == nil || b.label == "":
+		return a.complain("there is no command " + text.CleanMax(name, 40) + "; tab lists them")
+	case !slices.Contains(a.typedActions(), name):
 		return a.complain(cleanText(name) + " is of no use in this view")
+	case arg != "":
+		return a.complain(cleanText(name) + " takes nothing after it")
+	default:
+		return b.press(a)
 	}
-	return a.complain("there is no command " + text.CleanMax(name, 40) + "; tab lists them")
-}
-
-// complain says why something was not done. It leads to nothing else, so it can
-// stand in place of what should have been done.
-func (a *App) complain(why text.Safe) cmd {
-	a.say(notice{text: why, bad: true})
-	return nil
 }
 
 func (a *App) filterBy(arg string) cmd {
@@ -231,9 +206,7 @@ func (a *App) sortBy(arg string) cmd {
 		return a.complain("sort by " + join(", ", cleaned(orderWords)...) + "; reverse may follow")
 	}
 	a.goTo(viewLocks)
-	a.locks.by, a.locks.reverse = order(i), rest == "reverse"
-	a.locks.sorted = true
-	return a.fillLocks()
+	return a.sortLocks(order(i), rest == "reverse")
 }
 
 func cleaned(raw []string) []text.Safe {
@@ -257,84 +230,6 @@ func (a *App) openByName(arg string) cmd {
 		}
 	}
 	return a.complain("no lock is called " + keyText(name))
-}
-
-func (a *App) markBy(arg string) cmd {
-	switch arg {
-	case "all":
-		a.goTo(viewLocks)
-		for _, i := range a.locks.rows {
-			if l := a.shown.Locks[i]; l.State != inspect.Expired {
-				a.marks.add(l)
-			}
-		}
-	case "none":
-		a.marks.clear()
-	case "owner":
-		owned, _, why := a.ownersLocks()
-		if why != "" {
-			return a.complain(why)
-		}
-		a.marks.join(owned)
-	case "":
-		return a.act(actMark)
-	default:
-		return a.complain("mark all, none or owner")
-	}
-	a.say(notice{text: plural(a.marks.len(), "lock is marked", "locks are marked")})
-	return nil
-}
-
-func (a *App) releaseBy(arg string) cmd {
-	switch arg {
-	case "":
-		return a.act(actRelease)
-	case "marked":
-		if a.marks.len() == 0 {
-			return a.complain("no lock is marked; m marks one")
-		}
-		return a.openBulkOf(a.marks, plural(a.marks.len(), "marked lock", "marked locks"))
-	case "owner":
-		owned, name, why := a.ownersLocks()
-		if why != "" {
-			return a.complain(why)
-		}
-		what := plural(owned.len(), "lock", "locks") + " of " + name
-		if a.live.Scan.Passes == 0 {
-			what += ", found so far"
-		}
-		return a.openBulkOf(owned, what)
-	}
-	return a.complain("release, release marked or release owner")
-}
-
-// ownersLocks are the locks whose owner is that of the lock at hand, each with
-// that owner's token: what went on to somebody else meanwhile is not meant.
-func (a *App) ownersLocks() (owned marks, name, why text.Safe) {
-	if a.view == viewOwners {
-		l, ok := a.sections.owners.link()
-		if !ok || len(l.locks) == 0 {
-			return owned, "", a.blocked(actRelease)
-		}
-		for _, c := range l.locks {
-			owned.set(c.lock, c.token)
-		}
-		return owned, l.who, ""
-	}
-	l, ok := a.subject()
-	if !ok {
-		return owned, "", "no lock is selected"
-	}
-	o, ok := l.Holder()
-	if !ok || o.Name == "" {
-		return owned, "", "its value names no owner: mark the locks one by one"
-	}
-	for _, other := range a.shown.Locks {
-		if h, ok := other.Holder(); ok && h.Name == o.Name && other.State != inspect.Expired {
-			owned.set(other.ID, h.Token)
-		}
-	}
-	return owned, cleanKey(o.Name), ""
 }
 
 func (a *App) setIntervalBy(arg string) cmd {
@@ -369,14 +264,14 @@ func (a *App) dressIn(theme string, ascii bool) cmd {
 }
 
 func (a *App) copyBy(arg string) cmd {
-	act, ok := map[string]action{"": actCopy, "name": actCopy, "cli": actCopyCLI, "json": actCopyJSON}[arg]
-	if !ok {
+	b := a.keys.named(map[string]string{"": "copy", "name": "copy", "cli": "copy-redis-cli", "json": "copy-json"}[arg])
+	if b == nil {
 		return a.complain("copy name, cli or json")
 	}
-	if _, works := a.keys.of(a.view, act); !works {
+	if !b.worksIn(a.view) {
 		return a.complain("there is nothing of that kind to copy in this view")
 	}
-	return a.act(act)
+	return b.press(a)
 }
 
 func (a *App) jumpTo(arg string) cmd {

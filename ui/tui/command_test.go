@@ -295,7 +295,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 				snap.Locks = snap.Locks[:len(snap.Locks)-1]
 				waiting = append(waiting, s.app.onSnapshot(snap))
 			case 3:
-				s.app.locks.list.navigate(actPageDown)
+				s.app.locks.list.navigate(movePageDown)
 			default:
 				for len(waiting) > 0 {
 					c := waiting[0]

@@ -7,7 +7,7 @@ import (
 	"dlock/demo"
 )
 
-// What can be typed in a demo.
+// What can be asked of a demo or a tour, by a key or on the command line.
 
 const notDemo = "there is no demo here: only dlock demo can be broken"
 
@@ -48,9 +48,6 @@ func faultOptions(a *App, begun string) []string {
 
 // breakBy does a fault as a script would.
 func (a *App) breakBy(arg string) cmd {
-	if a.conf.Lab == nil {
-		return a.complain(notDemo)
-	}
 	acts, err := demo.ParseScript("0s " + arg)
 	switch {
 	case arg == "":
@@ -66,21 +63,50 @@ func (a *App) breakBy(arg string) cmd {
 }
 
 func (a *App) setMode(arg string) cmd {
-	switch {
-	case a.conf.Lab == nil:
-		return a.complain(notDemo)
-	case !slices.Contains(modeWords(a), arg):
+	if !slices.Contains(modeWords(a), arg) {
 		return a.complain("mode: one of " + join(", ", cleaned(modeWords(a))...))
 	}
 	return a.ask(wish{mode: demo.Mode(arg)})
 }
 
 func (a *App) setScenario(arg string) cmd {
-	switch {
-	case a.conf.Lab == nil:
-		return a.complain(notDemo)
-	case !slices.Contains(scenarioWords(), arg):
+	if !slices.Contains(scenarioWords(), arg) {
 		return a.complain("scenario: one of " + join(", ", cleaned(scenarioWords())...))
 	}
 	return a.ask(wish{scenario: arg})
+}
+
+func (a *App) onMenuKey(k key) cmd {
+	c := a.menu.onKey(k, &a.demo.latest)
+	if c.closed {
+		a.menu = nil
+	}
+	if c.note != "" {
+		a.complain(c.note)
+	}
+	if c.wish.none() {
+		return nil
+	}
+	return a.ask(c.wish)
+}
+
+// ask asks something of the demo, which may take a while.
+func (a *App) ask(w wish) cmd {
+	switch {
+	case w.mode != "":
+		a.tell("changing to " + cleanText(string(w.mode)))
+	case w.scenario != "":
+		a.tell("changing to " + cleanText(w.scenario))
+	}
+	return a.world.tellLab(w)
+}
+
+// turn goes to another step of the tour.
+func (a *App) turn(by int) cmd {
+	to := a.tour.wanted + by
+	if to < 0 || to >= len(demo.Steps) {
+		return a.tell("the tour has no step there; a does this one again")
+	}
+	a.tour.wanted = to
+	return a.goOn()
 }

@@ -12,7 +12,7 @@ import (
 // demoView is the other side of the demo's locks: what each worker does and
 // did, what the ways to lock made of it, and what is broken.
 type demoView struct {
-	list   list[string]
+	list[string]
 	latest demo.Status
 	known  bool
 }

@@ -16,7 +16,7 @@ type detailView struct {
 	missing  bool
 	lastSeen time.Time // when it was last there
 	lives    lives
-	scroll   scroller
+	scroller
 }
 
 // open turns the view to a lock.
@@ -34,16 +34,15 @@ func (v *detailView) setData(s *inspect.Snapshot, now time.Time) {
 	if !v.known {
 		return
 	}
-	l, ok := lockByID(s, v.id)
-	v.missing = !ok
-	if !ok {
+	l := lockByID(s, v.id)
+	if v.missing = l == nil; v.missing {
 		return
 	}
-	v.last = l
+	v.last = *l
 	if l.State != inspect.Expired {
 		v.lastSeen = now
 	}
-	v.lives.add(&l, now)
+	v.lives.add(l, now)
 }
 
 // lock is the lock that is shown. One that is missing is shown as gone,
@@ -60,13 +59,13 @@ func (v *detailView) lock() inspect.Lock {
 func (v *detailView) view(sc *scene) []string {
 	h, w := sc.lay.body(), sc.lay.w-4
 	lines := v.content(sc, w, h)
-	v.scroll.set(len(lines), h-2)
+	v.set(len(lines), h-2)
 	title := "Lock " + keyText(v.id.Key)
 	remark := text.Safe("esc back")
 	if sc.lay.w >= 100 {
 		remark = "esc back   [ ] previous, next lock"
 	}
-	return sc.pane(sc.lay.w, h, title, v.scroll.position(sc, remark), v.scroll.show(lines))
+	return sc.pane(sc.lay.w, h, title, v.position(sc, remark), v.show(lines))
 }
 
 // content is the lock in full, however many lines that takes: what matters

@@ -12,7 +12,7 @@ import (
 // eventsView is the list of what happened, newest first. An event's identity
 // is its number since the start, which survives the ring dropping old ones.
 type eventsView struct {
-	list  list[uint64]
+	list[uint64]
 	shown []int // indexes into the snapshot's events, parallel to list.ids
 	// alike is how many events share a row, parallel too; shown is then the
 	// newest of them. count is how many there are in all rows.
@@ -112,12 +112,9 @@ func (v *eventsView) setSize(l layout) { v.list.setHeight(max(0, l.body()-l.chro
 
 // navigate moves the selection. Moving off the newest event stops following,
 // moving to the first row takes it up again.
-func (v *eventsView) navigate(a action) bool {
-	if !v.list.navigate(a) {
-		return false
-	}
+func (v *eventsView) navigate(m move) {
+	v.list.navigate(m)
 	v.follow = v.list.cur == 0
-	return true
 }
 
 // selected is the event under the cursor; of a row that has several it names no

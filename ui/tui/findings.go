@@ -12,7 +12,7 @@ import (
 // findingsView is everything that is worth attention, of locks and nodes, worst
 // first, and below it the one under the cursor in full with what to do.
 type findingsView struct {
-	list list[findingID]
+	list[findingID]
 	rows []findingRow // parallel to list.ids
 }
 
@@ -133,8 +133,6 @@ func (l layout) findingsFoot() int {
 func (v *findingsView) setSize(l layout) {
 	v.list.setHeight(max(1, l.body()-l.chrome()-1-l.findingsFoot()))
 }
-
-func (v *findingsView) navigate(a action) bool { return v.list.navigate(a) }
 
 // selected is the finding under the cursor.
 func (v *findingsView) selected() (findingRow, bool) {

@@ -6,22 +6,22 @@ import (
 	"dlock/ui/text"
 )
 
-// keyLine draws the hints for the keys that work in the view, the least
-// important left out until they fit. Help stands first, the way out last.
-func (sc *scene) keyLine(m keyMap, v view, works func(action) bool) string {
-	var shown []binding
-	for _, b := range m {
-		if b.hint != "" && b.in&v != 0 && works(b.act) {
-			shown = append(shown, b)
+// keyHints are the hints for the keys that work in the view. Help stands first, the
+// way out last.
+func (a *App) keyHints() []hint {
+	const undoWeight = 77 // the way back comes before the ways on
+	var hints []hint
+	for _, b := range a.keys {
+		if b.hint == "" || !b.worksIn(a.view) || b.whyOff(a) != "" || b.idle != nil && b.idle(a) {
+			continue
 		}
+		h := hint{keysText(&a.kit.g, b.keys[0]), b.hint, b.weight}
+		if b.undo != nil && b.undo(a) != "" {
+			h.word, h.weight = b.undo(a), undoWeight
+		}
+		hints = append(hints, h)
 	}
-	hints := make([]hint, len(shown))
-	for i, b := range shown {
-		first := b
-		first.keys = b.keys[:1]
-		hints[i] = hint{first.show(&sc.g), b.hint, b.weight}
-	}
-	return sc.hints(hints)
+	return hints
 }
 
 // hint is a key and the word for what it does.
@@ -30,6 +30,7 @@ type hint struct {
 	weight    int
 }
 
+// hints draws the key line, the least important hints left out until the rest fits.
 func (sc *scene) hints(hints []hint) string {
 	const gap = 3
 	width := func(hs []hint) int {

@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/text"
 )
@@ -11,13 +13,13 @@ type helpView struct {
 	scroll scroller
 }
 
-func (v *helpView) view(sc *scene, m keyMap, in view, blocked func(action) text.Safe) []string {
+func (v *helpView) view(sc *scene, a *App) []string {
 	w, h := sc.lay.w-4, sc.lay.body()
 	var lines []string
 	if w >= 100 {
-		lines = sideBySide(w, v.keyLines(sc, m, in, blocked, w*62/100-2, 2), legend(sc, w-w*62/100))
+		lines = sideBySide(w, v.keyLines(sc, a, w*62/100-2, 2), legend(sc, w-w*62/100))
 	} else {
-		lines = append(v.keyLines(sc, m, in, blocked, w, 1+w/72), newLine(w).String())
+		lines = append(v.keyLines(sc, a, w, 1+w/72), newLine(w).String())
 		lines = append(lines, legend(sc, w)...)
 	}
 	v.scroll.set(len(lines), h-2)
@@ -25,25 +27,25 @@ func (v *helpView) view(sc *scene, m keyMap, in view, blocked func(action) text.
 }
 
 // keyLines lists the bindings by group, in one column or two.
-func (v *helpView) keyLines(sc *scene, m keyMap, in view, blocked func(action) text.Safe, w, columns int) []string {
+func (v *helpView) keyLines(sc *scene, a *App, w, columns int) []string {
 	colW := (w - 2*(columns-1)) / columns
 	var blocks [][]string
 	for _, g := range groups {
 		var block []string
-		for _, b := range m {
-			if b.group != g || b.label == "" || b.in&in == 0 {
+		for _, b := range a.keys {
+			if b.group != g || b.label == "" || !b.worksIn(a.view) {
 				continue
 			}
 			if block == nil {
 				block = append(block, newLine(colW).add(sc.strong, g).String())
 			}
 			ln := newLine(colW)
-			why := blocked(b.act)
+			why := b.whyOff(a)
 			st := sc.plain
 			if why != "" {
 				st = sc.dim
 			}
-			ln.add(sc.key, sc.g.fit.Fit(b.show(&sc.g), 9)).add(st, " "+sc.g.fit.Truncate(b.label, colW-10))
+			ln.add(sc.key, sc.g.fit.Fit(keysText(&sc.g, b.keys...), 9)).add(st, " "+sc.g.fit.Truncate(b.label, colW-10))
 			block = append(block, ln.String())
 			if why != "" {
 				block = append(block, hanging(newLine(colW), 12, sc.dim, "not now: "+why)...)
@@ -54,11 +56,7 @@ func (v *helpView) keyLines(sc *scene, m keyMap, in view, blocked func(action) t
 		}
 	}
 	if columns == 1 {
-		var out []string
-		for _, b := range blocks {
-			out = append(out, b...)
-		}
-		return out
+		return slices.Concat(blocks...)
 	}
 	total := 0
 	for i, b := range blocks {

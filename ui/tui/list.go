@@ -105,37 +105,29 @@ func partText(off, height, all int) text.Safe {
 	return itoa(off+1) + "-" + itoa(min(all, off+height)) + " of " + itoa(all)
 }
 
-// navigate moves by an action and reports whether it was one that moves.
-func (l *list[ID]) navigate(a action) bool {
-	rows, ok := distance(a, l.height, len(l.ids))
-	if ok {
-		l.move(rows)
-	}
-	return ok
-}
+// navigate moves the selection.
+func (l *list[ID]) navigate(m move) { l.move(m.rows(l.height, len(l.ids))) }
 
-// distance is how many rows an action moves down, negative for up, where height
-// of all rows can be seen; ok is false for one that does not move.
-func distance(a action, height, all int) (rows int, ok bool) {
-	switch a {
-	case actUp:
-		return -1, true
-	case actDown:
-		return 1, true
-	case actPageUp:
-		return -max(1, height-1), true
-	case actPageDown:
-		return max(1, height-1), true
-	case actHalfUp:
-		return -max(1, height/2), true
-	case actHalfDown:
-		return max(1, height/2), true
-	case actTop:
-		return -all, true
-	case actBottom:
-		return all, true
+// length is how many rows there are.
+func (l *list[ID]) length() int { return len(l.ids) }
+
+// move is a way to go through rows. The opposite of a move is its negative.
+type move int
+
+// The moves.
+const (
+	moveDown, moveUp move = iota + 1, -(iota + 1)
+	moveHalfDown, moveHalfUp
+	movePageDown, movePageUp
+	moveBottom, moveTop
+)
+
+// rows is how far a move leads down, where height of all rows can be seen.
+func (m move) rows(height, all int) int {
+	if m < 0 {
+		return -(-m).rows(height, all)
 	}
-	return 0, false
+	return [...]int{moveDown: 1, moveHalfDown: max(1, height/2), movePageDown: max(1, height-1), moveBottom: all}[m]
 }
 
 // scroller is a window over lines without a selection.
@@ -148,13 +140,11 @@ func (s *scroller) set(total, height int) {
 
 func (s *scroller) move(d int) { s.off = max(0, min(s.off+d, s.total-s.height)) }
 
-func (s *scroller) navigate(a action) bool {
-	lines, ok := distance(a, s.height, s.total)
-	if ok {
-		s.move(lines)
-	}
-	return ok
-}
+// navigate moves the window.
+func (s *scroller) navigate(m move) { s.move(m.rows(s.height, s.total)) }
+
+// length is how many lines there are.
+func (s *scroller) length() int { return s.total }
 
 // below is how many lines are out of sight below.
 func (s *scroller) below() int { return max(0, s.total-s.height-s.off) }

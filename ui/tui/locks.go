@@ -14,7 +14,7 @@ const ownerWidth = 78
 // locksView is the table of locks: which rows, in which order, and which of
 // them is selected. The selection is an identity.
 type locksView struct {
-	list    list[inspect.ID]
+	list[inspect.ID]
 	rows    []int // indexes into the shown snapshot's locks, parallel to list.ids
 	sorted  bool  // by another column just now: the next rows begin at the top
 	filter  filter
@@ -28,25 +28,12 @@ func (l layout) tableHeight() int { return max(0, l.body()-l.preview-l.chrome()-
 
 func (v *locksView) setSize(l layout) { v.list.setHeight(l.tableHeight()) }
 
-// selected returns the lock under the cursor.
-func (v *locksView) selected(s *inspect.Snapshot) (inspect.Lock, bool) {
-	id, ok := v.list.selected()
-	if !ok || v.list.cur >= len(v.rows) {
-		return inspect.Lock{}, false
+// selected is the lock under the cursor, nil if there is none.
+func (v *locksView) selected(s *inspect.Snapshot) *inspect.Lock {
+	if v.list.cur >= len(v.rows) {
+		return nil
 	}
-	l := s.Locks[v.rows[v.list.cur]]
-	return *l, l.ID == id
-}
-
-// trouble moves to the next (d = 1) or previous (d = -1) lock in trouble.
-func (v *locksView) trouble(s *inspect.Snapshot, d int) bool {
-	for i := v.list.cur + d; i >= 0 && i < len(v.rows); i += d {
-		if inTrouble(s.Locks[v.rows[i]]) {
-			v.list.move(i - v.list.cur)
-			return true
-		}
-	}
-	return false
+	return s.Locks[v.rows[v.list.cur]]
 }
 
 // column is one column of the table.
@@ -312,23 +299,23 @@ func (v *locksView) titles(sc *scene) (title, remark text.Safe) {
 func (v *locksView) previewHeight(sc *scene) int {
 	h := sc.lay.preview
 	free := sc.lay.tableHeight() - len(v.rows)
-	l, ok := v.selected(sc.snap)
+	l := v.selected(sc.snap)
 	if len(v.rows) == 0 {
 		return 0 // why there is none needs the room
 	}
-	if free <= 0 || !ok || sc.lay.header == 1 {
+	if free <= 0 || l == nil || sc.lay.header == 1 {
 		return h
 	}
 	if h == 0 && free < 3 {
 		return h
 	}
-	need := 2 + len(sc.previewText(&l, h+free-2))
+	need := 2 + len(sc.previewText(l, h+free-2))
 	if sc.lay.boxed {
 		w := sc.lay.w - 4
 		if sc.lay.events {
 			w = sc.lay.w*55/100 - 4
 		}
-		need = 2 + len(sc.preview(&l, w, h+free-2))
+		need = 2 + len(sc.preview(l, w, h+free-2))
 		if sc.lay.events {
 			need = max(need, h+free/2) // the events beside it can use all there is
 		}
@@ -339,11 +326,11 @@ func (v *locksView) previewHeight(sc *scene) int {
 // claimant says who has the lock under the cursor, where the table is too narrow
 // for a column that does.
 func (v *locksView) claimant(sc *scene) text.Safe {
-	l, ok := v.selected(sc.snap)
-	if !ok || sc.lay.inner() >= ownerWidth || l.State == inspect.Expired || len(l.Owners) == 0 {
+	l := v.selected(sc.snap)
+	if l == nil || sc.lay.inner() >= ownerWidth || l.State == inspect.Expired || len(l.Owners) == 0 {
 		return ""
 	}
-	label, said := sc.claim(&l)
+	label, said := sc.claim(l)
 	return text.Clean(strings.ToLower(string(label))) + " " + said
 }
 
@@ -353,11 +340,7 @@ func (v *locksView) view(sc *scene) []string {
 	sc.lay.preview = v.previewHeight(sc)
 	out := v.table(sc, sc.lay.body()-sc.lay.preview)
 	if sc.lay.preview > 0 {
-		var l *inspect.Lock
-		if found, ok := v.selected(sc.snap); ok {
-			l = &found
-		}
-		out = append(out, sc.previewPanes(l)...)
+		out = append(out, sc.previewPanes(v.selected(sc.snap))...)
 	}
 	return out
 }

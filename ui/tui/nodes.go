@@ -16,7 +16,7 @@ func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
 // nodesView is the table of nodes, what their number means for the quorum, and
 // what about them can lose locks.
 type nodesView struct {
-	list  list[string]
+	list[string]
 	room  int         // lines inside the pane
 	agree []agreement // parallel to list.ids
 }
@@ -82,8 +82,6 @@ func (v *nodesView) setSize(l layout) {
 func (v *nodesView) share() {
 	v.list.setHeight(max(1, v.room-8, min(len(v.list.ids), v.room-6)))
 }
-
-func (v *nodesView) navigate(a action) bool { return v.list.navigate(a) }
 
 func (v *nodesView) selected(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
 	name, ok := v.list.selected()

@@ -13,7 +13,7 @@ import (
 // ownersView is who holds what: one row per owner or per host, with how many
 // locks that is and for how long.
 type ownersView struct {
-	list   list[string]
+	list[string]
 	groups []ownerGroup // parallel to list.ids
 	byHost bool
 }
@@ -164,8 +164,6 @@ func (g *ownerGroup) add(l *inspect.Lock, o *inspect.Owner, first bool) {
 }
 
 func (v *ownersView) setSize(l layout) { v.list.setHeight(max(1, l.body()-l.chrome()-1-3)) }
-
-func (v *ownersView) navigate(a action) bool { return v.list.navigate(a) }
 
 // selected is the group under the cursor.
 func (v *ownersView) selected() (ownerGroup, bool) {

@@ -130,7 +130,7 @@ func everyKey() []string {
 	var out []string
 	for _, b := range append(newKeyMap(true, false, false), newKeyMap(false, true, false)...) {
 		for _, k := range b.keys {
-			if !seen[k] && b.act != actSave { // which writes files
+			if !seen[k] && b.name != "save" { // which writes files
 				seen[k] = true
 				out = append(out, k)
 			}

@@ -91,8 +91,7 @@ func (a *App) momentNow() time.Time {
 func (a *App) changeSpeed(faster bool) cmd {
 	next := neighbour(speeds, a.position.Speed, faster)
 	if next == a.position.Speed {
-		a.say(notice{text: "plays at " + speedText(next) + " already, as far as this goes"})
-		return nil
+		return a.tell("plays at " + speedText(next) + " already, as far as this goes")
 	}
 	a.position.Speed = next // for a key that comes before the answer
 	return a.world.steer(func(r Recording) text.Safe { r.Speed(next); return "plays at " + speedText(next) })
@@ -145,4 +144,23 @@ func (p Position) onDay(t time.Time) time.Time {
 		}
 	}
 	return on(0)
+}
+
+// steers is a key that tells the player something.
+func steers(tell func(Recording)) func(*App) cmd {
+	return func(a *App) cmd { return a.world.steer(func(r Recording) text.Safe { tell(r); return "" }) }
+}
+
+// seeks is a key that has the player look for something, and says so if there is none.
+func seeks(find func(Recording, int) bool, step int, none text.Safe) func(*App) cmd {
+	return func(a *App) cmd {
+		return a.world.steer(func(r Recording) text.Safe { return onlyIf(!find(r, step), none) })
+	}
+}
+
+func (a *App) togglePlay() cmd {
+	if a.position.Playing {
+		return steers(Recording.Pause)(a)
+	}
+	return steers(Recording.Play)(a)
 }

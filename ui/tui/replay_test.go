@@ -188,7 +188,7 @@ func TestReplayJumps(t *testing.T) {
 func TestEveryKeyOverARecording(t *testing.T) {
 	var keys []string
 	for _, b := range newKeyMap(false, false, true) {
-		if b.act != actSave {
+		if b.name != "save" {
 			keys = append(keys, b.keys...)
 		}
 	}

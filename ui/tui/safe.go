@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -104,4 +105,20 @@ func prefix(s text.Safe, w int) text.Safe {
 		end += n
 	}
 	return s[:end]
+}
+
+// onlyIf is s where the condition holds, else "".
+func onlyIf(condition bool, s text.Safe) text.Safe {
+	if condition {
+		return s
+	}
+	return ""
+}
+
+// first is the first element that is wanted, nil if there is none.
+func first[T any](all []*T, wanted func(*T) bool) *T {
+	if i := slices.IndexFunc(all, wanted); i >= 0 {
+		return all[i]
+	}
+	return nil
 }

@@ -29,12 +29,6 @@ func (a *App) saveName() string {
 	return "dlock-" + viewWords[a.view] + "-" + a.sceneNow().Format("20060102-150405")
 }
 
-// viewWords are the names of the views.
-var viewWords = map[view]string{
-	viewLocks: "locks", viewDetail: "lock", viewNodes: "nodes", viewEvents: "events", viewDemo: "demo",
-	viewTimeline: "timeline", viewFindings: "findings", viewOwners: "owners", viewTour: "tour",
-}
-
 // saveAs writes the view to a file: as JSON where the name ends so, else as
 // plain text. Without a name it writes both.
 func (a *App) saveAs(arg string) cmd {
@@ -80,35 +74,12 @@ func (a *App) asJSON() func(io.Writer) error {
 // maxSavedRows bounds the lines of a view that is saved as text.
 const maxSavedRows = 10_000
 
-// listedRows is how many rows the view has, or lines if it is one text.
-func (a *App) listedRows() int {
-	switch a.view {
-	case viewLocks:
-		return len(a.locks.rows)
-	case viewDetail:
-		return a.detail.scroll.total
-	case viewNodes:
-		return len(a.nodes.list.ids)
-	case viewEvents:
-		return len(a.events.list.ids)
-	case viewDemo:
-		return len(a.demo.list.ids)
-	case viewFindings:
-		return len(a.sections.findings.rows)
-	case viewOwners:
-		return len(a.sections.owners.groups)
-	case viewTimeline:
-		return max(len(a.sections.timeline.stories), a.sections.timeline.scroll.total)
-	}
-	return 0
-}
-
 // asText writes the view without colours and without an end at the bottom of
 // the screen: every row of a list is there.
 func (a *App) asText() func(io.Writer) error {
 	page := *a // views are values: what the page does to its own stays there
 	page.kit, page.release, page.bulk, page.help, page.menu, page.input, page.line, page.notice = &kit{g: a.kit.g}, nil, nil, nil, nil, nil, nil, notice{}
-	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(a.listedRows(), maxSavedRows)
+	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(a.pane().length(), maxSavedRows)
 	page.marks.clear()
 	return func(w io.Writer) error {
 		page.resize()

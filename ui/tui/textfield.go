@@ -29,6 +29,14 @@ const (
 	commandPrompt text.Safe = ":"
 )
 
+// newFilterLine opens the field of a filter that has this text so far.
+func newFilterLine(s string) *textField { return &textField{prompt: filterPrompt, text: s, before: s} }
+
+// newCommandLine opens the command line, with the lines that were typed before.
+func newCommandLine(past []string) *textField {
+	return &textField{prompt: commandPrompt, past: past, at: len(past)}
+}
+
 // maxField bounds the length of what is typed.
 const maxField = 256
 

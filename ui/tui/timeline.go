@@ -13,7 +13,7 @@ import (
 // one lock a lane per owner, so that a hand-over is a step from one lane to
 // another.
 type timelineView struct {
-	list list[inspect.ID]
+	list[inspect.ID]
 	// only, when set, is the lock that is shown alone.
 	only    inspect.ID
 	single  bool
@@ -91,12 +91,15 @@ func (v *timelineView) setSize(l layout) {
 	v.scroll.height = h
 }
 
-func (v *timelineView) navigate(a action) bool {
+func (v *timelineView) navigate(m move) {
 	if v.single {
-		return v.scroll.navigate(a)
+		v.scroll.navigate(m)
+	} else {
+		v.list.navigate(m)
 	}
-	return v.list.navigate(a)
 }
+
+func (v *timelineView) length() int { return max(len(v.stories), v.scroll.total) }
 
 // selected is the lock under the cursor, or the one that is shown alone.
 func (v *timelineView) selected() (inspect.ID, bool) {

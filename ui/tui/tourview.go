@@ -22,6 +22,10 @@ type tourView struct {
 	leave  context.CancelFunc
 }
 
+// The tour has no rows to move through.
+func (*tourView) navigate(move) {}
+func (*tourView) length() int   { return 0 }
+
 // step is the step on the screen: where one that was asked for has not begun,
 // that is all there is to say of it.
 func (v *tourView) step() demo.TourStatus {

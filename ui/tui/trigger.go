@@ -76,7 +76,7 @@ func (t *trigger) buttons(sc *scene, w int, armed bool) string {
 }
 
 // dialogMoves are the keys that move in a dialog, where letters type or choose.
-var dialogMoves = map[string]action{"up": actUp, "down": actDown, "pgup": actPageUp, "pgdown": actPageDown, "home": actTop, "end": actBottom}
+var dialogMoves = map[string]move{"up": moveUp, "down": moveDown, "pgup": movePageUp, "pgdown": movePageDown, "home": moveTop, "end": moveBottom}
 
 // quietPeriod makes a dialog deaf to a hand that still types into what was on
 // the screen before.

@@ -28,8 +28,8 @@ func TestFindingsWorstFirst(t *testing.T) {
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%q", got)
 	}
-	v.navigate(actDown)
-	v.navigate(actDown)
+	v.navigate(moveDown)
+	v.navigate(moveDown)
 	r, ok := v.selected()
 	if !ok || !r.aboutLock || r.lock.Key != "lock:orders:settle:eu-west" {
 		t.Errorf("selected %+v", r)
@@ -374,7 +374,7 @@ func TestNextTroubleStopsAtASplitToo(t *testing.T) {
 	snap.Locks = refs(heldLock(), lockOf("lock:zz", "hoo", inspect.Split, time.Second), lockOf("lock:c", "hhh", inspect.Held, time.Second))
 	s.load(snap)
 	s.press("s", "g", "n") // by name, so that it does not stand first
-	if l, ok := s.app.locks.selected(&s.app.shown); !ok || l.State != inspect.Split {
+	if l := s.app.locks.selected(&s.app.shown); l == nil || l.State != inspect.Split {
 		t.Errorf("the cursor is on %q", l.ID.Key)
 	}
 }

@@ -150,7 +150,7 @@ func TestLockThatGoesUnderTheCursorStaysThere(t *testing.T) {
 	if from, _ := s.app.locks.list.window(); id != snap.Locks[2].ID || s.app.locks.list.cur != 2 || from != 0 {
 		t.Fatalf("the cursor is on row %d, %q", s.app.locks.list.cur, id.Key)
 	}
-	if l, ok := s.app.locks.selected(&s.app.shown); !ok || l.State != inspect.Expired {
+	if l := s.app.locks.selected(&s.app.shown); l == nil || l.State != inspect.Expired {
 		t.Fatalf("under the cursor is %+v", l.ID)
 	}
 	s.press("down")

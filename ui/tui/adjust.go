@@ -1,0 +1,143 @@
+package tui
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// What changes how the views show their data: filter, order, pause, interval, zoom.
+
+func (a *App) activeFilter() *filter {
+	if a.view == viewEvents {
+		return &a.events.filter
+	}
+	return &a.locks.filter
+}
+
+// parse reads a filter.
+func (a *App) parse(s string) filter {
+	f := parseFilter(s)
+	f.self = lowerASCII(a.conf.Host)
+	return f
+}
+
+func (a *App) setFilter(s string) cmd {
+	if a.view == viewEvents {
+		a.events.filter = a.parse(s)
+		a.events.setData(&a.shown)
+		return nil
+	}
+	return a.setLocksFilter(s)
+}
+
+func (a *App) setLocksFilter(s string) cmd {
+	a.locks.filter = a.parse(s)
+	if !a.loaded {
+		return nil
+	}
+	return a.fillLocks()
+}
+
+func (a *App) togglePause() cmd {
+	a.paused = !a.paused
+	if a.paused {
+		a.pausedAt = a.now
+		return nil
+	}
+	return a.reorder(a.arrangement(a.live, false))
+}
+
+// intervals are the steps of + and -.
+var intervals = []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second}
+
+// neighbour is the step above or below a value, which need not be a step itself;
+// the value where there is none.
+func neighbour[T cmp.Ordered](steps []T, now T, above bool) T {
+	i, found := slices.BinarySearch(steps, now)
+	if above && found {
+		i++
+	} else if !above {
+		i--
+	}
+	if i < 0 || i >= len(steps) {
+		return now
+	}
+	return steps[i]
+}
+
+func (a *App) changeInterval(longer bool) cmd {
+	now := a.live.Interval
+	next := neighbour(intervals, now, longer)
+	if next == now {
+		return a.tell("looks every " + intervalText(now) + " already, as far as this goes")
+	}
+	return a.looksEvery(next)
+}
+
+func (a *App) looksEvery(d time.Duration) cmd {
+	a.live.Interval, a.shown.Interval = d, d
+	a.tell("looks every " + intervalText(d))
+	return a.world.setInterval(d)
+}
+
+func (a *App) readAgain() cmd {
+	a.tell("reading again" + onlyIf(a.paused, "; the screen stands still until space is pressed"))
+	return a.world.refresh()
+}
+
+func (a *App) openFilter() { a.input = newFilterLine(a.activeFilter().source) }
+
+func (a *App) sortLocks(by order, reverse bool) cmd {
+	a.locks.by, a.locks.reverse, a.locks.sorted = by, reverse, true
+	return a.fillLocks()
+}
+
+func (a *App) reverseLocks() cmd {
+	a.locks.reverse = !a.locks.reverse
+	return a.fillLocks()
+}
+
+// toTrouble moves to the next (d = 1) or previous (d = -1) lock in trouble.
+func (a *App) toTrouble(d int) cmd {
+	v := &a.locks
+	v.movedAt = a.now
+	for i := v.list.cur + d; i >= 0 && i < len(v.rows); i += d {
+		if inTrouble(a.shown.Locks[v.rows[i]]) {
+			v.list.move(i - v.list.cur)
+			return nil
+		}
+	}
+	return a.tell("no more locks in trouble this way")
+}
+
+func (a *App) toggleFollow() {
+	a.events.follow = !a.events.follow
+	a.events.setData(&a.shown)
+}
+
+func (a *App) toggleHosts() {
+	a.owners.toggleHosts()
+	a.turned++
+	a.fillView()
+}
+
+func (a *App) zoomTime(d int) cmd {
+	if !a.timeline.zoom(d) {
+		return a.tell("this is as far as it goes")
+	}
+	a.fillView()
+	return nil
+}
+
+func (a *App) toggleZoom() {
+	a.zoom = !a.zoom
+	a.resize()
+}
+
+func (a *App) toggleMouse() cmd {
+	if a.mouse = !a.mouse; a.mouse {
+		return mouseOn
+	}
+	return mouseOff
+}

@@ -1,0 +1,105 @@
+package tui
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+// onKey gives a key to whoever has the keyboard.
+func (a *App) onKey(k key) cmd {
+	if second, ok := afterEsc(k); ok && a.input == nil && a.line == nil {
+		return batch(a.onKey(key{name: "esc", at: k.at}), a.onKey(second))
+	}
+	if k.name == "ctrl+c" {
+		return quit
+	}
+	if a.lay.tooSmall {
+		// Nothing can be seen, so nothing but leaving may happen.
+		if k.name == "q" {
+			return quit
+		}
+		return nil
+	}
+	if n := a.notice; n.waits {
+		n.waits = false
+		a.say(n)
+	}
+	if k.name == "ctrl+z" && (a.input != nil || a.line != nil) {
+		return a.keys.named("suspend").press(a) // it types nothing
+	}
+	switch {
+	case a.release != nil:
+		eff := a.release.onKey(k)
+		if a.release.step == releaseClosed {
+			a.release = nil
+		}
+		return a.perform(eff)
+	case a.bulk != nil:
+		return a.onBulkKey(k)
+	case a.menu != nil:
+		return a.onMenuKey(k)
+	case a.input != nil:
+		done := a.input.onKey(k, func(begun string) []string { return filterOptions(a, begun) })
+		text := a.input.text
+		if done {
+			a.input = nil
+		}
+		return a.setFilter(text)
+	case a.line != nil:
+		done := a.line.onKey(k, a.options)
+		if !done {
+			return nil
+		}
+		line := a.line.text
+		a.line = nil
+		a.past = remember(a.past, line)
+		return a.runLine(line)
+	}
+	switch b := a.keys.lookup(a.view, k.name); {
+	case b == nil:
+	case a.help == nil:
+		return b.press(a)
+	case b.inHelp != nil:
+		return b.inHelp(a)
+	}
+	return nil
+}
+
+// afterEsc is the key that came in one piece with an esc before it, as a slow line
+// brings them: terminals send the same for alt with that key, which means nothing
+// here.
+func afterEsc(k key) (second key, ok bool) {
+	name, alt := strings.CutPrefix(k.name, "alt+")
+	if !alt || utf8.RuneCountInString(name) != 1 && name != "esc" && name != "enter" && name != "ctrl+c" {
+		return key{}, false
+	}
+	return key{name: name, at: k.at}, true
+}
+
+// onWheel scrolls whatever has the keyboard.
+func (a *App) onWheel(rows int) {
+	if a.asking() || a.menu != nil || a.lay.tooSmall {
+		return
+	}
+	m := moveDown
+	if rows < 0 {
+		m, rows = moveUp, -rows
+	}
+	for range rows {
+		a.move(m)
+	}
+}
+
+// onClick selects the row under the pointer.
+func (a *App) onClick(_, y int) {
+	if a.asking() || a.menu != nil || a.help != nil || a.lay.tooSmall || a.view != viewLocks {
+		return
+	}
+	row := y - a.lay.header - 2 // the border or rule, and the columns' names
+	from, to := a.locks.list.window()
+	if row < 0 || from+row >= to {
+		return
+	}
+	a.locks.list.move(from + row - a.locks.list.cur)
+	a.locks.movedAt = a.now
+}

@@ -1,0 +1,192 @@
+package tui
+
+import (
+	"runtime"
+
+	"dlock/demo"
+	"dlock/ui/text"
+)
+
+// newKeyMap is the key map. That of a demo or a tour has their keys as well, and
+// that of a recording the keys of a player in place of those that make no sense
+// on what is over.
+func newKeyMap(lab, tour, recording bool) keyMap {
+	type keys = []string
+	const sections = viewTimeline | viewFindings | viewOwners
+	m := keyMap{
+		{name: "help", keys: keys{"?"}, group: groupLeave, label: "this help", hint: "help", weight: 100,
+			do: local(func(a *App) { a.help = &helpView{} }), inHelp: closeHelp},
+
+		moving("up", moveUp, "up", "up", "k"),
+		moving("down", moveDown, "down", "down", "j"),
+		moving("page-up", movePageUp, "page up", "pgup"),
+		moving("page-down", movePageDown, "page down", "pgdown"),
+		moving("half-up", moveHalfUp, "half a page up", "ctrl+u"),
+		moving("half-down", moveHalfDown, "half a page down", "ctrl+d"),
+		moving("top", moveTop, "first", "g", "home"),
+		moving("bottom", moveBottom, "last", "G", "end"),
+		{name: "previous-lock", keys: keys{"["}, in: viewDetail, group: groupMove, label: "previous lock", hint: "prev", weight: 40,
+			do: local(func(a *App) { a.step(-1) })},
+		{name: "next-lock", keys: keys{"]"}, in: viewDetail, group: groupMove, label: "next lock", hint: "next", weight: 41,
+			do: local(func(a *App) { a.step(1) })},
+		{name: "next-trouble", keys: keys{"n"}, in: viewLocks, group: groupMove, label: "next trouble",
+			do: func(a *App) cmd { return a.toTrouble(1) }},
+		{name: "previous-trouble", keys: keys{"N"}, in: viewLocks, group: groupMove, label: "previous trouble",
+			do: func(a *App) cmd { return a.toTrouble(-1) }},
+
+		{name: "filter", keys: keys{"/"}, in: viewLocks | viewEvents, group: groupFind, label: "filter", hint: "filter", weight: 60,
+			do: local((*App).openFilter)},
+		{name: "next-preset", keys: keys{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
+			do: func(a *App) cmd { return a.setFilter(nextPreset(a.locks.filter.source)) }},
+		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
+			do: local(func(a *App) { a.line = newCommandLine(a.past) })},
+		{name: "mark", keys: keys{"m"}, in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 28,
+			do: local((*App).toggleMark), off: (*App).noMark},
+		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all, or none", do: (*App).toggleAllMarks},
+		{name: "open", keys: keys{"enter"}, in: viewLocks | viewEvents | sections, group: groupViews, label: "what the row is about", hint: "open", weight: 70,
+			do: (*App).open, off: (*App).noDestination},
+		{name: "events-of-lock", keys: keys{"e"}, in: viewLocks | viewDetail, group: groupViews, label: "events of the lock", hint: "its events", weight: 35,
+			do: local((*App).openEvents), off: (*App).noSubject},
+		{name: "locks", keys: keys{"1"}, group: groupViews, label: "locks", hint: "locks", weight: 45,
+			do: turnsTo(viewLocks), idle: shows(viewLocks)},
+		{name: "nodes", keys: keys{"2"}, group: groupViews, label: "nodes", hint: "nodes", weight: 44,
+			do: turnsTo(viewNodes), idle: shows(viewNodes)},
+		{name: "events", keys: keys{"3"}, group: groupViews, label: "events", hint: "events", weight: 43,
+			do: turnsTo(viewEvents), idle: shows(viewEvents)},
+		{name: "timeline", keys: keys{"5"}, group: groupViews, label: "timeline", hint: "timeline", weight: 26,
+			do: local((*App).openTimeline), idle: shows(viewTimeline)},
+		{name: "findings", keys: keys{"6"}, group: groupViews, label: "findings", hint: "findings", weight: 27,
+			do: turnsTo(viewFindings), idle: shows(viewFindings)},
+		{name: "owners", keys: keys{"7"}, group: groupViews, label: "owners", hint: "owners", weight: 25,
+			do: turnsTo(viewOwners), idle: shows(viewOwners)},
+
+		{name: "follow", keys: keys{"f"}, in: viewEvents, group: groupShow, label: "follow the newest", hint: "follow", weight: 50,
+			do: local((*App).toggleFollow)},
+		{name: "sort", keys: keys{"s"}, in: viewLocks, group: groupShow, label: "next column to sort by", hint: "sort", weight: 30,
+			do: func(a *App) cmd { return a.sortLocks((a.locks.by+1)%orders, false) }},
+		{name: "reverse", keys: keys{"S"}, in: viewLocks, group: groupShow, label: "turn the order round", do: (*App).reverseLocks},
+		{name: "shorter-time", keys: keys{"<"}, in: viewTimeline, group: groupShow, label: "a shorter time", hint: "shorter", weight: 36,
+			do: func(a *App) cmd { return a.zoomTime(-1) }},
+		{name: "longer-time", keys: keys{">"}, in: viewTimeline, group: groupShow, label: "a longer time", hint: "longer", weight: 37,
+			do: func(a *App) cmd { return a.zoomTime(1) }},
+		{name: "by-host", keys: keys{"h"}, in: viewOwners, group: groupShow, label: "by host or by name", hint: "by host", weight: 36,
+			do: local((*App).toggleHosts), undo: func(a *App) text.Safe { return onlyIf(a.owners.byHost, "by name") }},
+		{name: "zoom", keys: keys{"z"}, group: groupShow, label: "full screen", do: local((*App).toggleZoom)},
+		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "mouse on or off", do: (*App).toggleMouse},
+		{name: "redraw", keys: keys{"ctrl+l"}, group: groupShow, label: "draw the screen anew", do: runs(redraw), inHelp: runs(redraw)},
+
+		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour, group: groupCopy, label: "copy the name", hint: "copy", weight: 22,
+			do: (*App).copyName, off: (*App).noName},
+		{name: "copy-redis-cli", keys: keys{"Y"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy redis-cli lines",
+			do: (*App).copyCommands, off: (*App).noSubject},
+		{name: "copy-json", keys: keys{"J"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy as JSON",
+			do: (*App).copyJSON, off: (*App).noJSON},
+		{name: "save", keys: keys{"ctrl+s"}, group: groupCopy, label: "save this view to files",
+			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
+
+		{name: "release", keys: keys{"X"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (asks)", hint: "force-release", weight: 55,
+			do: (*App).askRelease, off: (*App).noRelease},
+		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
+			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease},
+	}
+	if recording {
+		m = append(m, keyMap{
+			{name: "play", keys: keys{" "}, group: groupTime, label: "play, stop", hint: "play", weight: 66,
+				do: (*App).togglePlay, undo: func(a *App) text.Safe { return onlyIf(a.position.Playing, "stop") }},
+			{name: "step-back", keys: keys{","}, group: groupTime, label: "one look back", hint: "back", weight: 64,
+				do: steers(func(r Recording) { r.Step(-1) })},
+			{name: "step-on", keys: keys{"."}, group: groupTime, label: "one look on", hint: "on", weight: 65,
+				do: steers(func(r Recording) { r.Step(1) })},
+			{name: "next-event", keys: keys{"}"}, group: groupTime, label: "to the next event", hint: "next event", weight: 34,
+				do: seeks(Recording.ToEvent, 1, "there is no later event")},
+			{name: "previous-event", keys: keys{"{"}, group: groupTime, label: "to the event before",
+				do: seeks(Recording.ToEvent, -1, "there is no earlier event")},
+			{name: "next-finding", keys: keys{")"}, group: groupTime, label: "to the next finding",
+				do: seeks(Recording.ToFinding, 1, "there is no later finding")},
+			{name: "previous-finding", keys: keys{"("}, group: groupTime, label: "to the finding before",
+				do: seeks(Recording.ToFinding, -1, "there is no earlier finding")},
+			{name: "follow-end", keys: keys{"F"}, group: groupTime, label: "follow the end as it grows", do: steers(Recording.Follow)},
+			{name: "faster", keys: keys{"+"}, group: groupTime, label: "faster", do: func(a *App) cmd { return a.changeSpeed(true) }},
+			{name: "slower", keys: keys{"-"}, group: groupTime, label: "slower", do: func(a *App) cmd { return a.changeSpeed(false) }},
+		}...)
+	} else {
+		m = append(m, keyMap{
+			{name: "pause", keys: keys{" "}, group: groupShow, label: "freeze the screen", hint: "pause", weight: 32,
+				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return onlyIf(a.paused, "go on") }},
+			{name: "refresh", keys: keys{"r"}, group: groupShow, label: "read again now", hint: "read now", weight: 20, do: (*App).readAgain},
+			{name: "faster", keys: keys{"+"}, group: groupShow, label: "look more often",
+				do: func(a *App) cmd { return a.changeInterval(false) }},
+			{name: "slower", keys: keys{"-"}, group: groupShow, label: "look less often",
+				do: func(a *App) cmd { return a.changeInterval(true) }},
+		}...)
+	}
+	if lab {
+		m = append(m, keyMap{
+			{name: "demo", keys: keys{"4"}, group: groupViews, label: "the demo's workers", hint: "workers", weight: 42,
+				do: turnsTo(viewDemo), idle: shows(viewDemo)},
+			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "break or mend something", hint: "faults", weight: 75,
+				do: opens(menuFaults), off: demoSilent},
+			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "lock in another way", hint: "ways to lock", weight: 74,
+				do: opens(menuModes), off: demoSilent},
+			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "play another scenario", hint: "scenario", weight: 73,
+				do: opens(menuScenarios), off: demoSilent},
+			{name: "heal-all", keys: keys{"H"}, in: viewDemo, group: groupDemo, label: "mend everything", hint: "mend all", weight: 72,
+				do: func(a *App) cmd { return a.ask(wish{heal: true}) }, idle: func(a *App) bool { return len(a.demo.latest.Faults) == 0 }},
+		}...)
+	}
+	if tour {
+		m = append(m, keyMap{
+			{name: "tour", keys: keys{"4"}, group: groupViews, label: "the tour", hint: "tour", weight: 71,
+				do: turnsTo(viewTour), idle: shows(viewTour)},
+			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "the next step", hint: "next", weight: 76,
+				do: func(a *App) cmd { return a.turn(1) }, idle: func(a *App) bool { return a.tour.wanted == len(demo.Steps)-1 }},
+			{name: "tour-back", keys: keys{"left"}, in: viewTour, group: groupTour, label: "the step before", hint: "before", weight: 75,
+				do: func(a *App) cmd { return a.turn(-1) }, idle: func(a *App) bool { return a.tour.wanted == 0 }},
+			{name: "tour-again", keys: keys{"a"}, in: viewTour, group: groupTour, label: "this step again", hint: "again", weight: 74,
+				do: func(a *App) cmd { return a.turn(0) }},
+		}...)
+	}
+	return append(m, keyMap{
+		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, clear the filter", hint: "back", weight: 90,
+			do: (*App).back, inHelp: closeHelp, idle: (*App).nothingToUndo},
+		{name: "quit", keys: keys{"q"}, group: groupLeave, label: "back, then quit", hint: "quit", weight: 80,
+			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
+		{name: "quit-now", keys: keys{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},
+		{name: "suspend", keys: keys{"ctrl+z"}, group: groupLeave, label: "suspend", do: suspend, inHelp: suspend, off: cannotSuspend},
+	}...)
+}
+
+const releaseHint = "to force-release a lock press capital X; it asks before it sends anything"
+
+// moving is the row of keys that move through a view or through the help.
+func moving(name string, m move, label text.Safe, keys ...string) *binding {
+	do := local(func(a *App) { a.move(m) })
+	return &binding{name: name, keys: keys, group: groupMove, label: label, do: do, inHelp: do}
+}
+
+// local is for a key that changes the screen and starts no work outside the loop.
+func local(change func(*App)) func(*App) cmd {
+	return func(a *App) cmd {
+		change(a)
+		return nil
+	}
+}
+
+// What several rows do.
+
+func runs(c cmd) func(*App) cmd       { return func(*App) cmd { return c } }
+func turnsTo(v view) func(*App) cmd   { return local(func(a *App) { a.goTo(v) }) }
+func opens(k menuKind) func(*App) cmd { return local(func(a *App) { a.menu = &demoMenu{kind: k} }) }
+func suspend(a *App) cmd              { return a.world.suspend() }
+
+var closeHelp = local(func(a *App) { a.help = nil })
+
+// When rows are idle or off.
+
+func shows(v view) func(*App) bool { return func(a *App) bool { return a.view == v } }
+func notLoaded(a *App) text.Safe   { return onlyIf(!a.loaded, "nothing has been read yet") }
+func demoSilent(a *App) text.Safe  { return onlyIf(!a.demo.known, "the demo has not answered yet") }
+
+func cannotSuspend(*App) text.Safe {
+	return onlyIf(runtime.GOOS == "windows", "Windows cannot suspend a program")
+}
