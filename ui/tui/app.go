@@ -70,10 +70,9 @@ type App struct {
 	position   Position
 	positionAt time.Time
 
-	// What has the keyboard, in this order: the dialogs, the demo's menu,
+	// What has the keyboard, in this order: the dialog, the demo's menu,
 	// the filter, the command line, the help, the view.
 	release *releaseDialog
-	bulk    *bulkDialog
 	// dialog counts the dialogs, so that answers find theirs.
 	dialog int
 	menu   *demoMenu
@@ -219,23 +218,14 @@ func (a *App) update(msg tea.Msg) cmd {
 		return a.pollDemo()
 	case lockReadMsg:
 		a.at(msg.at)
-		switch {
-		case msg.dialog != a.dialog:
-		case a.release != nil:
-			return a.perform(a.release.onRead(msg.id, msg.snap, msg.err, msg.at))
-		case a.bulk != nil:
-			a.bulk.onRead(msg.id, msg.snap, msg.err, msg.at)
+		if a.asking() && msg.dialog == a.dialog {
+			a.release.onRead(msg.id, msg.snap, msg.err, msg.at)
 		}
 	case releasedMsg:
 		a.at(msg.at)
-		switch {
-		case msg.dialog != a.dialog:
-		case a.release != nil:
-			a.release.onResult(msg.id, msg.result, msg.auditErr, msg.at)
-		case a.bulk != nil:
-			more := a.bulk.onResult(msg.id, msg.result, msg.auditErr, msg.at)
-			if a.bulk.step == bulkSending {
-				return a.performBulk(more)
+		if a.asking() && msg.dialog == a.dialog {
+			if more := a.release.onResult(msg.id, msg.result, msg.auditErr, msg.at); a.release.step == releaseSending {
+				return a.perform(more)
 			}
 		}
 		return a.world.refresh()
@@ -298,18 +288,7 @@ func (a *App) resize() {
 }
 
 // asking reports whether a dialog is open.
-func (a *App) asking() bool { return a.release != nil || a.bulk != nil }
-
-// tickDialog lets an open dialog look again.
-func (a *App) tickDialog() cmd {
-	switch {
-	case a.release != nil:
-		return a.perform(a.release.onTick(a.now))
-	case a.bulk != nil:
-		return a.performBulk(a.bulk.onTick(a.now))
-	}
-	return nil
-}
+func (a *App) asking() bool { return a.release != nil }
 
 // recorded reports whether a recording is shown.
 func (a *App) recorded() bool { return a.world.recording != nil }
@@ -331,9 +310,6 @@ func (a *App) onSnapshot(s inspect.Snapshot) cmd {
 	a.marks.prune(&s)
 	if a.release != nil {
 		a.release.setHistory(s.Locks)
-	}
-	if a.bulk != nil {
-		a.bulk.setHistory(s.Locks)
 	}
 	if a.paused {
 		return nil
@@ -487,8 +463,6 @@ func (a *App) lines() []string {
 	switch {
 	case a.release != nil:
 		out = a.release.view(sc, out)
-	case a.bulk != nil:
-		out = a.bulk.view(sc, out)
 	case a.menu != nil:
 		out = a.menu.view(sc, out)
 	}

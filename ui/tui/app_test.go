@@ -141,7 +141,7 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		{silent, []inspect.Outcome{gone, silent, silent}, "Too few nodes were reached. NOT FREE yet: too many nodes may still store something for it."},
 		{silent, []inspect.Outcome{silent, silent, silent}, "No node was reached. NOT FREE yet: too many nodes may still store something for it."},
 	} {
-		d := &releaseDialog{lock: inspect.Lock{Copies: make([]inspect.Copy, len(c.nodes))}, result: inspect.Result{Outcome: c.sum}}
+		d := &attempt{lock: inspect.Lock{Copies: make([]inspect.Copy, len(c.nodes))}, result: inspect.Result{Outcome: c.sum}}
 		for _, o := range c.nodes {
 			d.result.Nodes = append(d.result.Nodes, inspect.NodeOutcome{Outcome: o})
 		}
@@ -149,13 +149,13 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 			t.Errorf("%v: %q, want %q", c.nodes, got, c.want)
 		}
 	}
-	d := &releaseDialog{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
+	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
 	if got := d.outcomeSum(sc); got != `Deleted on 1 of 1. NOT FREE for all: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
 	// Whoever has taken it meanwhile is not to be released next.
 	d.token = "old"
-	d.setHistory([]*inspect.Lock{{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}})
+	d.history = inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}
 	if got := d.outcomeSum(sc); got != "Deleted on 1 of 1. worker-9 holds it now: a new holder, leave it alone." {
 		t.Errorf("%q", got)
 	}

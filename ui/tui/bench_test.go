@@ -95,7 +95,7 @@ func BenchmarkBulk(b *testing.B) {
 	s.source.snap = snap
 	s.load(snap)
 	s.press("M", "X")
-	if s.app.bulk == nil {
+	if s.app.release == nil {
 		b.Fatal("there is no dialog")
 	}
 	for b.Loop() {

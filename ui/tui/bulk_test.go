@@ -30,24 +30,22 @@ func taken(l inspect.Lock) inspect.Lock {
 	return next
 }
 
-func noToken(inspect.ID) string { return "" }
-
 // listing is a dialog of n locks that shows what would be done.
-func listing(t testing.TB, n int) (*bulkDialog, time.Time) {
-	d, e := newBulk("marked locks", refs(several(n)...), noToken, ago(time.Hour), t0)
+func listing(t testing.TB, n int) (*releaseDialog, time.Time) {
+	d, e := newRelease("marked locks", refs(several(n)...), nil, t0)
 	if !e.read {
 		t.Fatal("it does not read afresh")
 	}
 	d.onRead(e.id, fresh(5, several(n)...), nil, t0)
-	if d.step != bulkListing {
+	if d.step != releaseConfirming {
 		t.Fatalf("step %d", d.step)
 	}
-	d.drawn = true
+	d.seen = true
 	return d, t0
 }
 
 // arm types the word and puts the focus on the button, at human speed.
-func arm(d *bulkDialog, now time.Time) time.Time {
+func arm(d *releaseDialog, now time.Time) time.Time {
 	now = now.Add(quietCap)
 	for _, c := range d.word {
 		now = now.Add(50 * time.Millisecond)
@@ -61,7 +59,7 @@ func TestBulkListsEverythingBeforeItSends(t *testing.T) {
 	locks := several(4)
 	split := lockOf("lock:batch:90", "hhoof", inspect.Split, time.Minute)
 	gone := lockOf("lock:batch:91", "fffff", inspect.Expired, 0)
-	d, e := newBulk("6 marked locks", refs(append(slices.Clone(locks), split, gone)...), noToken, ago(time.Hour), t0)
+	d, e := newRelease("6 marked locks", refs(append(slices.Clone(locks), split, gone)...), nil, t0)
 	if got := d.keys(); len(got) != 6 || got[4] != "lock:batch:90" {
 		t.Fatalf("reads %q", got)
 	}
@@ -87,10 +85,10 @@ func drawnOn(t testing.TB, w, h int) *scene {
 
 func TestBulkMustBeReadToItsEnd(t *testing.T) {
 	d, now := listing(t, 60)
-	d.drawn = false
+	d.seen = false
 	sc := drawnOn(t, 80, 24)
 	d.lines(sc, 76, 18)
-	if !d.unread {
+	if d.seen {
 		t.Fatal("60 locks fit on a screen of 24 lines")
 	}
 	now = now.Add(quietCap)
@@ -101,6 +99,7 @@ func TestBulkMustBeReadToItsEnd(t *testing.T) {
 		t.Fatal("it can be armed before the list has been seen")
 	}
 	d.onKey(key{name: "end", at: now})
+	d.lines(sc, 76, 18)
 	now = arm(d, now)
 	if !d.armed() {
 		t.Fatalf("not armed: %q", d.typed)
@@ -155,7 +154,7 @@ func TestBulkIsStoppedAndGoesOn(t *testing.T) {
 			t.Fatal("it goes on after it was stopped")
 		}
 	}
-	if d.step != bulkDone {
+	if d.step != releaseDone {
 		t.Fatalf("step %d", d.step)
 	}
 	settled := 0
@@ -175,21 +174,21 @@ func TestBulkNeverSendsWhatWasNotListed(t *testing.T) {
 	locks := several(6)
 	keys := []string{"r", "e", "l", " ", "6", "enter", "tab", "esc", "backspace", "ctrl+u", "ctrl+y", "down", "end", "q", "pgdown"}
 	rapid.Check(t, func(rt *rapid.T) {
-		d, e := newBulk("marked locks", refs(locks...), noToken, ago(time.Hour), t0)
+		d, e := newRelease("marked locks", refs(locks...), nil, t0)
 		sc := drawnOn(t, 120, 36)
 		now := t0
 		sent := map[string]int{}
-		var flying []bulkSend
-		check := func(before bulkDialog, e bulkEffect) {
+		var flying []shipment
+		check := func(before releaseDialog, e effect) {
 			for _, s := range e.send {
 				sent[s.plan.ID.Key]++
 				flying = append(flying, s)
 				switch {
-				case before.step == bulkListing && (!before.drawn || before.unread || before.typed != before.word || before.focus != focusRelease):
+				case before.step == releaseConfirming && (!before.seen || before.typed != before.word || !before.onButton):
 					rt.Fatal("sent without the word and the button")
-				case before.step == bulkListing && now.Sub(before.readAt) > freshness:
+				case before.step == releaseConfirming && now.Sub(before.readAt) > freshness:
 					rt.Fatal("sent on old facts")
-				case before.step != bulkListing && before.step != bulkSending:
+				case before.step != releaseConfirming && before.step != releaseSending:
 					rt.Fatalf("sent in step %d", before.step)
 				case s.plan.Token != tokenA:
 					rt.Fatal("sent for a token nobody marked")
@@ -219,10 +218,10 @@ func TestBulkNeverSendsWhatWasNotListed(t *testing.T) {
 					}
 				}
 				d.onRead(d.pending, s, nil, now)
-				e = bulkEffect{}
+				e = effect{}
 			case 2:
 				d.lines(sc, 100, rapid.IntRange(8, 40).Draw(rt, "room"))
-				e = bulkEffect{}
+				e = effect{}
 			case 3:
 				if len(flying) > 0 {
 					s := flying[0]
@@ -241,7 +240,7 @@ func TestBulkNeverSendsWhatWasNotListed(t *testing.T) {
 				e = d.onKey(k)
 			}
 			check(before, e)
-			if d.step == bulkDone && len(flying) > 0 {
+			if d.step == releaseDone && len(flying) > 0 {
 				rt.Fatal("done while some are on their way")
 			}
 		}
@@ -274,7 +273,7 @@ func TestMarksAndBulkReleaseFromTheScreen(t *testing.T) {
 	}
 	s.mustShow("3 released.", "Recorded in the audit file as operator ana")
 	s.press("enter")
-	if s.app.bulk != nil || s.app.marks.len() != 0 {
+	if s.app.release != nil || s.app.marks.len() != 0 {
 		t.Fatalf("%d are marked still", s.app.marks.len())
 	}
 
@@ -333,7 +332,7 @@ func TestBulkOfOneOwner(t *testing.T) {
 	s.load(snap)
 	s.typeLine("release owner")
 	s.mustShow("Force-release 3 locks of worker-7f9c:4411")
-	if n := len(s.app.bulk.items); n != 3 {
+	if n := len(s.app.release.items); n != 3 {
 		t.Errorf("%d locks of one owner", n)
 	}
 	s.press("esc", "7", "X")
@@ -366,7 +365,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 			}
 		}
 		s.mustShow("left alone: the owner changed", "release 2")
-		if n := s.app.bulk.count(); n != 2 {
+		if n := s.app.release.count(); n != 2 {
 			t.Errorf("%q: %d locks would be released, 2 are the owner's", keys, n)
 		}
 	}
@@ -408,13 +407,13 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 	s.mustShow("> O  reader-40", "This is 41 of 60")
 	s.press("enter")
 	s.mustShow("from one of its holders", "Only this one of 60 holders is released")
-	if got := s.app.release.plan.Token; got != "token-40" {
+	if got := s.app.release.single().plan.Token; got != "token-40" {
 		t.Errorf("it would release %q", got)
 	}
 	s.now = s.now.Add(reread)
 	s.tick()
-	if s.app.release.disarmed != "" {
-		t.Errorf("disarmed: %s", s.app.release.disarmed)
+	if s.app.release.single().why != "" {
+		t.Errorf("disarmed: %s", s.app.release.single().why)
 	}
 
 	s.source.result = inspect.Result{Outcome: inspect.OutReleased}
@@ -425,8 +424,15 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 
 	s = open("7", "j", "j", "X")
 	s.mustShow("Force-release 1 lock of reader-02", "release 1")
-	if got := s.app.bulk.items[0].plan.Token; got != "token-02" {
+	if got := s.app.release.items[0].plan.Token; got != "token-02" {
 		t.Errorf("it would release %q", got)
+	}
+	// Going on after a failure is about the same holder's part.
+	s.source.result = inspect.Result{Outcome: inspect.OutNotReached}
+	s.press(strings.Split("release 1", "")...)
+	s.press("tab", "enter", "enter", "1", "X")
+	if got := s.app.release.items[0].plan.Token; got != "token-02" {
+		t.Errorf("it would go on with %q", got)
 	}
 	s = open("m", "X")
 	s.mustShow("left alone: several owners claim it")
@@ -440,4 +446,14 @@ func TestBulkTakesNoMoreThanCanBeRead(t *testing.T) {
 	if s.app.asking() {
 		t.Fatal("the dialog opens")
 	}
+}
+
+func TestBulkClaimsNoRecordThatFailed(t *testing.T) {
+	s := newScreen(t, 120, 36, plain, Config{Audit: func(inspect.Result) error { return errBoom }})
+	s.source.snap, s.source.result = fresh(5, several(2)...), inspect.Result{Outcome: inspect.OutReleased, Freed: true}
+	s.load(s.source.snap)
+	s.press(strings.Split("MXrelease 2", "")...)
+	s.press("tab", "enter")
+	s.mustShow("2 released.", "boom")
+	s.mustNotShow("Recorded in the audit file")
 }

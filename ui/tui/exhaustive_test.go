@@ -26,7 +26,10 @@ func dialogKey(name string, takes time.Duration) dialogStep {
 }
 
 func dialogRead(name string, s inspect.Snapshot, err error) dialogStep {
-	return dialogStep{name, func(d *releaseDialog, now time.Time) effect { return d.onRead(d.pending, s, err, now) }, 0}
+	return dialogStep{name, func(d *releaseDialog, now time.Time) effect {
+		d.onRead(d.pending, s, err, now)
+		return effect{}
+	}, 0}
 }
 
 // TestReleaseExhaustively goes through every sequence of events up to a length,
@@ -50,8 +53,7 @@ func TestReleaseExhaustively(t *testing.T) {
 		dialogRead("two owners", fresh(5, lockOf("lock:search:reindex", "hhoof", inspect.Split, time.Minute)), nil),
 		dialogRead("gone", fresh(5), nil), dialogRead("no quorum", fresh(2, heldLock()), nil), dialogRead("failed", inspect.Snapshot{}, errBoom),
 		{"an answer", func(d *releaseDialog, now time.Time) effect {
-			d.onResult(d.pending, inspect.Result{Outcome: inspect.OutReleased}, nil, now)
-			return effect{}
+			return d.onResult(d.single().pending, inspect.Result{Outcome: inspect.OutReleased}, nil, now)
 		}, 0},
 	}
 	ready := []int{11, 0, 3} // read, typed, tab: one enter away from sending
@@ -62,30 +64,30 @@ func TestReleaseExhaustively(t *testing.T) {
 			return
 		}
 		for _, s := range alphabet {
-			next, at := d, now.Add(s.takes)
+			next, at := d.clone(), now.Add(s.takes)
 			awaited := next.pending != 0 && (next.step == releaseReading || next.step == releaseConfirming || next.step == releaseChoosing)
-			before := next
+			before := d
 			e := s.do(&next, at)
 			explored++
 			seen := changed || awaited && before.step == releaseConfirming && (s.name == "other owner" || s.name == "two owners" || s.name == "gone")
-			if e.execute && !e.dryRun {
+			if e.sends() && !e.dryRun {
 				sent++
 				switch {
 				case changed:
 					t.Fatalf("%q, %s: sent though the owner had changed meanwhile", path, s.name)
 				case s.name != "enter":
 					t.Fatalf("%q: %s sends", path, s.name)
-				case before.typed != word || before.focus != focusRelease:
-					t.Fatalf("%q, %s: sent with %q typed and the focus on %d", path, s.name, before.typed, before.focus)
+				case before.typed != word || !before.onButton:
+					t.Fatalf("%q, %s: sent with %q typed and the focus on Release: %v", path, s.name, before.typed, before.onButton)
 				case at.Sub(before.readAt) > freshness:
 					t.Fatalf("%q, %s: sent on facts %v old", path, s.name, at.Sub(before.readAt))
 				case at.Sub(before.focused) < settle:
 					t.Fatalf("%q, %s: sent %v after the focus came to the button", path, s.name, at.Sub(before.focused))
-				case next.plan.Token != tokenA || next.plan.ID.Key != "lock:search:reindex":
-					t.Fatalf("%q, %s: sent for %q", path, s.name, next.plan.Token)
+				case next.single().plan.Token != tokenA || next.single().plan.ID.Key != "lock:search:reindex":
+					t.Fatalf("%q, %s: sent for %q", path, s.name, next.single().plan.Token)
 				}
 			}
-			if next.final && next.armed() {
+			if next.single().stage == stageOvertaken && next.armed() {
 				t.Fatalf("%q, %s: armed though it can never be again", path, s.name)
 			}
 			explore(next, at, seen, depth-1, append(path[:len(path):len(path)], s.name))
@@ -95,14 +97,15 @@ func TestReleaseExhaustively(t *testing.T) {
 	if testing.Short() {
 		depth = 3
 	}
-	d, _ := newRelease(heldLock(), t0.Add(-time.Hour), t0)
+	d, _ := newRelease("", refs(heldLock()), nil, t0)
+	d.seen = true // there is no screen
 	explore(*d, t0, false, depth, nil)
 	now := t0
 	for _, i := range ready {
 		now = now.Add(alphabet[i].takes)
 		alphabet[i].do(d, now)
 	}
-	if !d.armed() || d.focus != focusRelease {
+	if !d.armed() || !d.onButton {
 		t.Fatal("the dialog is not ready")
 	}
 	explore(*d, now, false, depth, []string{"ready"})

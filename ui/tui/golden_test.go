@@ -33,7 +33,7 @@ var scenes = []struct {
 	{name: "findings", keys: []string{"6", "j", "j"}},
 	{name: "owners", keys: []string{"7", "j"}},
 	{name: "help", keys: []string{"?"}},
-	{name: "release", keys: []string{"j", "j", "X", "r", "e"}},
+	{name: "release", keys: []string{"j", "j", "X", "r", "e", "pgup"}},
 	{name: "choose", keys: []string{"X"}},
 	{name: "demo", lab: true},
 	{name: "faults", lab: true, keys: []string{"F", "down", "down"}},

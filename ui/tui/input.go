@@ -29,13 +29,7 @@ func (a *App) onKey(k key) cmd {
 	}
 	switch {
 	case a.release != nil:
-		eff := a.release.onKey(k)
-		if a.release.step == releaseClosed {
-			a.release = nil
-		}
-		return a.perform(eff)
-	case a.bulk != nil:
-		return a.onBulkKey(k)
+		return a.onReleaseKey(k)
 	case a.menu != nil:
 		return a.onMenuKey(k)
 	case a.input != nil:

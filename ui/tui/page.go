@@ -23,7 +23,19 @@ func (p *page) block(lines []string) {
 	}
 }
 
-func (p *page) text(st style, s text.Safe) { p.add(hanging(newLine(p.w), 0, st, s)...) }
+// text adds a sentence in as many lines as it takes, and nothing if it is empty.
+func (p *page) text(st style, s text.Safe) {
+	if s != "" {
+		p.add(hanging(newLine(p.w), 0, st, s)...)
+	}
+}
+
+// paragraph adds a sentence after an empty line, and nothing if it is empty.
+func (p *page) paragraph(st style, s text.Safe) {
+	if s != "" {
+		p.block(hanging(newLine(p.w), 0, st, s))
+	}
+}
 
 // Labels stand in a column of their own at the left, with a blank after them.
 const (

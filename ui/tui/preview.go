@@ -153,7 +153,7 @@ func ownerLetter(i int) text.Safe { return text.Clean(string(rune('A' + i%26))) 
 // whose is the letter of the owner whose token a copy has, with a space; "" if
 // there is one owner only, or it is nobody's.
 func whose(l *inspect.Lock, token string) text.Safe {
-	i := slices.IndexFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
+	i := indexOf(l.Owners, token)
 	if i < 0 || len(l.Owners) == 1 {
 		return ""
 	}

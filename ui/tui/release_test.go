@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,8 +24,18 @@ type releaseRig struct {
 }
 
 func openRig(t testing.TB, l inspect.Lock) *releaseRig {
-	d, eff := newRelease(l, t0.Add(-time.Hour), t0)
+	d, eff := newRelease("", refs(l), nil, t0)
+	d.seen = true // the rig has no screen
 	return &releaseRig{t: t, d: d, now: t0, eff: eff}
+}
+
+func (e effect) sends() bool { return len(e.send) > 0 }
+
+// clone is a dialog to which other things can happen.
+func (d *releaseDialog) clone() releaseDialog {
+	c := *d
+	c.items = slices.Clone(d.items)
+	return c
 }
 
 func (r *releaseRig) wait(d time.Duration) { r.now = r.now.Add(d) }
@@ -52,13 +63,13 @@ func (r *releaseRig) typeWord(s string) {
 
 // answer brings the answer to the read that is awaited.
 func (r *releaseRig) answer(s inspect.Snapshot, err error) {
-	r.eff = r.d.onRead(r.d.pending, s, err, r.now)
+	r.d.onRead(r.d.pending, s, err, r.now)
 }
 
 func (r *releaseRig) want(step releaseStep) {
 	r.t.Helper()
 	if r.d.step != step {
-		r.t.Fatalf("step %d instead of %d (%s)", r.d.step, step, r.d.why)
+		r.t.Fatalf("step %d instead of %d (%s)", r.d.step, step, r.d.single().why)
 	}
 }
 
@@ -103,7 +114,7 @@ func TestReleaseReadsAfreshBeforeItAsks(t *testing.T) {
 	}
 	r.want(releaseReading)
 	r.typeWord("reindex")
-	if eff := r.key("enter"); eff.execute {
+	if eff := r.key("enter"); eff.sends() {
 		t.Fatal("sent before the fresh read came")
 	}
 	r.want(releaseReading)
@@ -144,11 +155,11 @@ func TestReleaseIsRefused(t *testing.T) {
 			r := openRig(t, heldLock())
 			r.answer(c.snap, c.err)
 			r.want(releaseRefused)
-			if !strings.Contains(string(r.d.why), string(c.says)) {
-				t.Fatalf("it says %q, not %q", r.d.why, c.says)
+			if !strings.Contains(string(r.d.single().why), string(c.says)) {
+				t.Fatalf("it says %q, not %q", r.d.single().why, c.says)
 			}
 			for _, k := range []string{"tab", "r", "ctrl+d", "right"} {
-				if eff := r.key(k); eff.execute {
+				if eff := r.key(k); eff.sends() {
 					t.Fatalf("%s sends something", k)
 				}
 			}
@@ -172,19 +183,19 @@ func TestReleaseWaitsForASlowRead(t *testing.T) {
 		t.Fatal("the answer that is on its way is dropped")
 	}
 	r.answer(fresh(5, otherOwner()), nil)
-	if r.d.disarmed == "" {
+	if r.d.single().why == "" {
 		t.Fatal("the slow answer did not count")
 	}
 }
 
 func TestReleaseNeedsTheWordAndTheButton(t *testing.T) {
 	r := confirming(t)
-	if r.d.focus != focusCancel {
+	if r.d.onButton {
 		t.Fatal("the focus is not on Cancel")
 	}
 	r.typeWord("reinde")
 	r.key("tab")
-	if r.d.focus == focusRelease {
+	if r.d.onButton {
 		t.Fatal("the button can be reached without the whole word")
 	}
 	r.typeWord("y")
@@ -194,7 +205,7 @@ func TestReleaseNeedsTheWordAndTheButton(t *testing.T) {
 	r.key("backspace")
 	r.key("x")
 	r.key("tab")
-	if r.key("backspace"); r.d.focus != focusCancel {
+	if r.key("backspace"); r.d.onButton {
 		t.Fatal("the focus stays on the button though the word is wrong again")
 	}
 	r.key("ctrl+u")
@@ -202,37 +213,37 @@ func TestReleaseNeedsTheWordAndTheButton(t *testing.T) {
 	if !r.d.armed() {
 		t.Fatal("not armed by the word")
 	}
-	if eff := r.key("enter"); eff.execute || r.d.step != releaseConfirming {
+	if eff := r.key("enter"); eff.sends() || r.d.step != releaseConfirming {
 		t.Fatal("enter on Cancel is a yes, or throws the word away")
 	}
 	r.key("tab")
-	if r.d.focus != focusRelease {
+	if !r.d.onButton {
 		t.Fatal("tab does not reach the button")
 	}
 	r.d.onTick(r.now)
 	r.answer(fresh(5, heldLock()), nil)
 	eff := r.key("enter")
-	if !eff.execute || eff.dryRun {
+	if !eff.sends() || eff.dryRun {
 		t.Fatalf("enter on the button does not send: %+v", eff)
 	}
 	r.want(releaseSending)
-	if r.d.plan.Token != tokenA {
-		t.Fatalf("the plan is for %q", r.d.plan.Token)
+	if r.d.single().plan.Token != tokenA {
+		t.Fatalf("the plan is for %q", r.d.single().plan.Token)
 	}
-	if eff := r.key("enter"); eff.execute {
+	if eff := r.key("enter"); eff.sends() {
 		t.Fatal("a second enter sends again")
 	}
-	if eff := r.key("q"); eff.execute || r.d.note == "" {
+	if eff := r.key("q"); eff.sends() || r.d.note == "" {
 		t.Fatal("q while it is on its way says nothing")
 	}
 	r.key("esc")
 	r.want(releaseSending)
-	r.d.onResult(eff.id-1, inspect.Result{Outcome: inspect.OutReleased}, nil, r.now)
+	r.d.onResult(eff.send[0].id-1, inspect.Result{Outcome: inspect.OutReleased}, nil, r.now)
 	r.want(releaseSending) // that answered something else
-	r.d.onResult(eff.id, inspect.Result{Outcome: inspect.OutReleased, Freed: true}, errors.New("disk full"), r.now)
+	r.d.onResult(eff.send[0].id, inspect.Result{Outcome: inspect.OutReleased, Freed: true}, errors.New("disk full"), r.now)
 	r.want(releaseDone)
-	if r.d.auditErr != "disk full" {
-		t.Fatalf("audit error %q", r.d.auditErr)
+	if r.d.single().auditErr != "disk full" {
+		t.Fatalf("audit error %q", r.d.single().auditErr)
 	}
 	r.key("esc")
 	r.want(releaseClosed)
@@ -251,7 +262,7 @@ func TestReleaseWordCannotBePasted(t *testing.T) {
 		r.keyNow(string(c))
 	}
 	r.keyNow("tab")
-	if eff := r.keyNow("enter"); eff.execute {
+	if eff := r.keyNow("enter"); eff.sends() {
 		t.Fatal("a paste with a tab and a newline in it releases")
 	}
 }
@@ -277,8 +288,8 @@ func TestReleaseHearsFastTyping(t *testing.T) {
 	r.keyNow("down")
 	r.keyNow("enter")
 	r.want(releaseConfirming)
-	if r.d.token != tokenB {
-		t.Fatalf("chose %q", r.d.token)
+	if r.d.single().token != tokenB {
+		t.Fatalf("chose %q", r.d.single().token)
 	}
 }
 
@@ -348,14 +359,14 @@ func TestReleaseDisarms(t *testing.T) {
 				t.Fatal("an open dialog is not read again")
 			}
 			r.answer(c.snap, c.err)
-			if r.d.armed() || r.d.focus != focusCancel || r.d.disarmed == "" {
+			if r.d.armed() || r.d.onButton || r.d.single().why == "" {
 				t.Fatal("still armed")
 			}
 			r.key("tab")
 			if strings.Contains(string(r.d.note), "type the word") {
 				t.Error("asks for a word that cannot be typed now")
 			}
-			if eff := r.key("enter"); eff.execute {
+			if eff := r.key("enter"); eff.sends() {
 				t.Fatal("sent though disarmed")
 			}
 			if !c.final {
@@ -405,20 +416,20 @@ func TestReleaseOfOneOfSeveralOwners(t *testing.T) {
 	r.key("down")
 	r.key("enter")
 	r.want(releaseConfirming)
-	if r.d.token != tokenB {
-		t.Fatalf("chose %q", r.d.token)
+	if r.d.single().token != tokenB {
+		t.Fatalf("chose %q", r.d.single().token)
 	}
 	r.typeWord("reindex")
 	r.now = r.now.Add(reread)
 	r.d.onTick(r.now)
 	r.answer(fresh(5, split), nil)
 	if !r.d.armed() {
-		t.Fatalf("disarmed though nothing changed: %s", r.d.disarmed)
+		t.Fatalf("disarmed though nothing changed: %s", r.d.single().why)
 	}
 	r.now = r.now.Add(reread)
 	r.d.onTick(r.now)
 	r.answer(fresh(5, heldLock()), nil) // the other owner has won
-	if r.d.armed() || !r.d.final {
+	if r.d.armed() || r.d.single().stage != stageOvertaken {
 		t.Fatal("still armed though the chosen token is gone")
 	}
 }
@@ -428,7 +439,7 @@ func TestReleaseOfOneOfSeveralOwners(t *testing.T) {
 func TestReleaseAsksWhichTokenWhileAnyCouldHoldIt(t *testing.T) {
 	l := lockOf("lock:search:reindex", "hhoou", inspect.Unknown, 20*time.Second)
 	r := openRig(t, l)
-	if r.d.seen != "" {
+	if r.d.single().token != "" {
 		t.Fatal("one of several tokens is taken for the holder's")
 	}
 	r.answer(fresh(4, l), nil)
@@ -436,8 +447,8 @@ func TestReleaseAsksWhichTokenWhileAnyCouldHoldIt(t *testing.T) {
 	r.key("down")
 	r.key("enter")
 	r.want(releaseConfirming)
-	if r.d.token != tokenB {
-		t.Fatalf("chose %q", r.d.token)
+	if r.d.single().token != tokenB {
+		t.Fatalf("chose %q", r.d.single().token)
 	}
 }
 
@@ -478,10 +489,10 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 func TestReleaseDryRunSendsNothing(t *testing.T) {
 	r := confirming(t)
 	eff := r.key("ctrl+d")
-	if !eff.execute || !eff.dryRun {
+	if !eff.sends() || !eff.dryRun {
 		t.Fatalf("%+v", eff)
 	}
-	r.d.onResult(r.d.pending, inspect.Result{Outcome: inspect.OutNotSent, DryRun: true}, nil, r.now)
+	r.d.onResult(r.d.single().pending, inspect.Result{Outcome: inspect.OutNotSent, DryRun: true}, nil, r.now)
 	r.want(releaseRehearsing)
 	r.key("a")
 	r.want(releaseConfirming)
@@ -496,11 +507,11 @@ func TestReleaseWithOldFactsReadsFirst(t *testing.T) {
 	r.key("tab")
 	r.wait(time.Hour) // the program was suspended
 	eff := r.keyNow("enter")
-	if eff.execute || !eff.read {
+	if eff.sends() || !eff.read {
 		t.Fatalf("%+v", eff)
 	}
 	r.answer(fresh(5, heldLock()), nil)
-	if eff := r.key("enter"); !eff.execute {
+	if eff := r.key("enter"); !eff.sends() {
 		t.Fatal("it does not send after the fresh read")
 	}
 }
@@ -512,7 +523,7 @@ func TestReleaseIgnoresLateAnswers(t *testing.T) {
 	r.now = r.now.Add(reread)
 	r.d.onTick(r.now)
 	r.d.onRead(old, fresh(5, otherOwner()), nil, r.now)
-	if r.d.disarmed != "" {
+	if r.d.single().why != "" {
 		t.Fatal("an answer to an old question counts")
 	}
 }
@@ -547,37 +558,37 @@ func TestReleaseNeverSendsUnarmed(t *testing.T) {
 		var lastGood inspect.Snapshot
 		for range rapid.IntRange(0, 60).Draw(rt, "n") {
 			r.wait(time.Duration(rapid.IntRange(0, 3000).Draw(rt, "ms")) * time.Millisecond)
-			before := *r.d
+			before := r.d.clone()
 			var eff effect
 			switch rapid.IntRange(0, 6).Draw(rt, "what") {
 			case 0:
 				eff = r.d.onTick(r.now)
 			case 1:
 				lastGood = rapid.SampledFrom(reads).Draw(rt, "read")
-				eff = r.d.onRead(r.d.pending, lastGood, nil, r.now)
+				r.d.onRead(r.d.pending, lastGood, nil, r.now)
 			case 2:
-				eff = r.d.onRead(r.d.pending, inspect.Snapshot{}, errBoom, r.now)
+				r.d.onRead(r.d.pending, inspect.Snapshot{}, errBoom, r.now)
 			case 3:
-				r.d.onResult(r.d.pending, inspect.Result{Outcome: inspect.OutReleased}, nil, r.now)
+				r.d.onResult(r.d.single().pending, inspect.Result{Outcome: inspect.OutReleased}, nil, r.now)
 			case 4: // the whole word at human speed
 				for _, c := range "reindex" {
 					r.key(string(c))
 				}
-				before, eff = *r.d, effect{}
+				before, eff = r.d.clone(), effect{}
 			default:
 				eff = r.keyNow(rapid.SampledFrom(keys).Draw(rt, "key"))
 			}
-			if !eff.execute || eff.dryRun {
+			if !eff.sends() || eff.dryRun {
 				continue
 			}
 			switch {
-			case !before.armed(), before.focus != focusRelease, before.disarmed != "":
+			case !before.armed(), !before.onButton, before.single().why != "":
 				rt.Fatalf("sent while not armed: %+v", before)
 			case r.now.Sub(before.readAt) > freshness:
 				rt.Fatalf("sent on facts that are %v old", r.now.Sub(before.readAt))
-			case r.d.plan.Token != r.d.token:
+			case r.d.single().plan.Token != r.d.single().token:
 				rt.Fatalf("the plan is for another token")
-			case !before.chosen && start.State == inspect.Held && r.d.token != tokenA:
+			case !before.single().chosen && start.State == inspect.Held && r.d.single().token != tokenA:
 				rt.Fatalf("sent for a token nobody saw")
 			}
 		}
@@ -675,4 +686,52 @@ func TestOthersCopyHasNotChanged(t *testing.T) {
 			t.Errorf("planned %v: %q", planned, got)
 		}
 	}
+}
+
+func TestReleaseDoesNotArmBeforeItIsDrawn(t *testing.T) {
+	d, e := newRelease("", refs(heldLock()), nil, t0)
+	d.onRead(e.id, fresh(5, heldLock()), nil, t0)
+	if arm(d, t0); d.armed() {
+		t.Fatal("armed by facts that nobody has seen")
+	}
+}
+
+// However many nodes there are to tell of, a small screen says how it ended.
+func TestResultOfAReleaseIsNotCutOff(t *testing.T) {
+	s := loaded(t, 120, 36, Config{Audit: func(inspect.Result) error { return errBoom }})
+	s.source.result = inspect.Result{Outcome: inspect.OutReleased, Freed: true}
+	for i := range 9 {
+		s.source.result.Nodes = append(s.source.result.Nodes, inspect.NodeOutcome{Node: fmt.Sprint("node", i), Outcome: inspect.OutReleased})
+	}
+	s.press(strings.Split("jjXreindex", "")...)
+	s.press("tab", "enter")
+	s.resize(60, 16)
+	s.mustShow("FREE: a client", "NOT RECORDED: boom", "pgdn read on")
+	s.press("pgdown", "pgdown")
+	s.mustShow("node8", "NOT RECORDED: boom")
+}
+
+// Of a disputed lock the dialog tells when the chosen token ends, split or not.
+func TestReleaseTellsTheEndOfTheChosenToken(t *testing.T) {
+	for answers, state := range map[string]inspect.State{"hhoof": inspect.Split, "hhoou": inspect.Unknown} {
+		l := lockOf("lock:search:reindex", answers, state, 20*time.Second)
+		l.Owners[1].Expiry = inspect.Expiry{Never: true}
+		s := newScreen(t, 120, 36, plain, Config{})
+		s.source.snap = fresh(4, l)
+		s.load(s.source.snap)
+		s.press("X", "enter")
+		s.mustShow("ends      in ")
+		s.press("esc", "X", "down", "enter")
+		s.mustShow("ends      never")
+	}
+}
+
+// A lock of several keys has several steps for a node, which is one node still.
+func TestReleaseCountsEachNodeOnce(t *testing.T) {
+	r := confirming(t)
+	plan := &r.d.single().plan
+	plan.Steps = append(plan.Steps, plan.Steps...)
+	sc := drawnOn(t, 120, 36)
+	lineWith(t, r.d.lines(sc, 100, 40), "to n1, n2, n3, n4 and n5, if")
+	lineWith(t, r.d.list(sc, 100), "on 5/5")
 }

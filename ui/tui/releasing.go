@@ -35,7 +35,8 @@ func (a *App) askRelease() cmd {
 	case a.view == viewLocks && a.marks.len() > 0:
 		return a.releaseBy("marked")
 	}
-	return a.openRelease()
+	a.locks.movedAt = a.now // who asks about a row has chosen it
+	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)
 }
 
 func (a *App) releaseBy(arg string) cmd {
@@ -46,7 +47,7 @@ func (a *App) releaseBy(arg string) cmd {
 		if a.marks.len() == 0 {
 			return a.complain("no lock is marked; m marks one")
 		}
-		return a.openBulkOf(a.marks, plural(a.marks.len(), "marked lock", "marked locks"))
+		return a.openRelease(plural(a.marks.len(), "marked lock", "marked locks"), a.marks.of(&a.live), a.marks.token)
 	case "owner":
 		owned, name, why := a.ownersLocks()
 		if why != "" {
@@ -56,7 +57,7 @@ func (a *App) releaseBy(arg string) cmd {
 		if a.live.Scan.Passes == 0 {
 			what += ", found so far"
 		}
-		return a.openBulkOf(owned, what)
+		return a.openRelease(what, owned.of(&a.live), owned.token)
 	}
 	return a.complain("release, release marked or release owner")
 }
@@ -90,30 +91,23 @@ func (a *App) ownersLocks() (owned marks, name, why text.Safe) {
 	return owned, cleanKey(o.Name), ""
 }
 
-func (a *App) openRelease() cmd {
-	l := *a.subject()
-	d, eff := newRelease(l, a.started, a.now)
-	d.audited, d.operator = a.conf.Audit != nil, a.conf.Operator
-	a.locks.movedAt = a.now // who asks about a row has chosen it
-	a.dialog++
-	a.release = d
-	return a.perform(eff)
-}
-
-// openBulkOf asks whether several locks are to be released, each from the owner
-// that is marked.
-func (a *App) openBulkOf(m marks, what text.Safe) cmd {
-	if why := a.forbidden(); why != "" {
-		return a.complain(why)
-	}
-	if m.len() > maxBulk {
+// openRelease opens the dialog; the arguments are those of newRelease.
+func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string) cmd {
+	switch {
+	case a.forbidden() != "":
+		return a.complain(a.forbidden())
+	case len(locks) == 0:
+		return a.complain("this lock is gone already")
+	case len(locks) > maxBulk:
 		return a.complain("at most " + itoa(maxBulk) + " locks are released at a time, so that their list can be read: mark fewer")
 	}
-	d, eff := newBulk(what, m.of(&a.live), func(id inspect.ID) string { return m.token[id] }, a.started, a.now)
-	d.audited, d.operator = a.conf.Audit != nil, a.conf.Operator
+	d, e := newRelease(what, locks, tokens, a.now)
+	if a.conf.Audit != nil {
+		d.recorded = join(" as operator ", "Recorded in the audit file", cleanText(a.conf.Operator)) + "."
+	}
 	a.dialog++
-	a.bulk = d
-	return a.performBulk(eff)
+	a.release = d
+	return a.perform(e)
 }
 
 // forbidden is why nothing may be written at all.
@@ -126,58 +120,44 @@ func (a *App) forbidden() text.Safe {
 
 // perform turns what the dialog wants into a command.
 func (a *App) perform(e effect) cmd {
-	t := ticket{a.dialog, e.id}
 	switch {
 	case e.read:
-		return a.world.readLocks(t, a.release.id.Key)
-	case e.execute:
-		if a.forbidden() != "" {
-			// The dialog cannot be opened in read-only mode; this is the
-			// second lock on the same door.
-			return nil
-		}
-		return a.world.execute(t, a.release.plan, e.dryRun)
-	case e.copy != "":
-		return a.world.copyText(e.copy, "the commands")
-	}
-	return nil
-}
-
-// performBulk turns what the dialog of several locks wants into commands.
-func (a *App) performBulk(e bulkEffect) cmd {
-	switch {
-	case e.read:
-		return a.world.readLocks(ticket{a.dialog, e.id}, a.bulk.keys()...)
+		return a.world.readLocks(ticket{a.dialog, e.id}, a.release.keys()...)
 	case e.copy != "":
 		return a.world.copyText(e.copy, "the commands")
 	case a.forbidden() != "":
+		// The dialog cannot be opened in read-only mode; this is the
+		// second lock on the same door.
 		return nil
 	}
-	var cmds []cmd
-	for _, s := range e.send {
-		cmds = append(cmds, a.world.execute(ticket{a.dialog, s.id}, s.plan, false))
-	}
-	return batch(cmds...)
+	return batch(each(e.send, func(s shipment) cmd { return a.world.execute(ticket{a.dialog, s.id}, s.plan, e.dryRun) })...)
 }
 
-func (a *App) onBulkKey(k key) cmd {
-	d := a.bulk
-	e := a.bulk.onKey(k)
-	if d.step != bulkClosed {
-		return a.performBulk(e)
+func (a *App) onReleaseKey(k key) cmd {
+	d := a.release
+	if e := d.onKey(k); d.step != releaseClosed {
+		return a.perform(e)
 	}
-	a.bulk = nil
-	if !d.sent() {
+	a.release = nil
+	if d.single() != nil || len(d.at(stageDone)) == 0 {
 		return nil
 	}
-	// What is done with loses its mark; what is not has one from now on.
-	for _, it := range d.items {
-		switch {
-		case it.settled():
-			a.marks.remove(it.id)
-		case it.step != releaseRefused:
-			a.marks.add(&it.lock)
+	// What is done with loses its mark; what is not has a mark from now on, for the
+	// token that was meant.
+	for _, t := range d.items {
+		if t.settled() {
+			a.marks.remove(t.id)
+		} else if t.stage != stageRefused {
+			a.marks.set(t.id, t.token)
 		}
 	}
 	return nil
+}
+
+// tickDialog lets an open dialog look again.
+func (a *App) tickDialog() cmd {
+	if !a.asking() {
+		return nil
+	}
+	return a.perform(a.release.onTick(a.now))
 }

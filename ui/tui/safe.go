@@ -122,3 +122,12 @@ func first[T any](all []*T, wanted func(*T) bool) *T {
 	}
 	return nil
 }
+
+// each is what f makes of each element.
+func each[T, U any](all []T, f func(T) U) []U {
+	out := make([]U, len(all))
+	for i := range all {
+		out[i] = f(all[i])
+	}
+	return out
+}

@@ -78,7 +78,7 @@ const maxSavedRows = 10_000
 // the screen: every row of a list is there.
 func (a *App) asText() func(io.Writer) error {
 	page := *a // views are values: what the page does to its own stays there
-	page.kit, page.release, page.bulk, page.help, page.menu, page.input, page.line, page.notice = &kit{g: a.kit.g}, nil, nil, nil, nil, nil, nil, notice{}
+	page.kit, page.release, page.help, page.menu, page.input, page.line, page.notice = &kit{g: a.kit.g}, nil, nil, nil, nil, nil, notice{}
 	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(a.pane().length(), maxSavedRows)
 	page.marks.clear()
 	return func(w io.Writer) error {

@@ -15,6 +15,9 @@ import (
 // send gives a message to the app and carries out what comes of it.
 func (s *screen) send(msg tea.Msg) {
 	_, c := s.app.Update(msg)
+	if s.app.asking() {
+		s.view() // as the framework does; the dialog arms only for what was drawn
+	}
 	s.run(c)
 }
 

@@ -58,28 +58,28 @@ func (f *textField) onKey(k key, options func(text string) []string) (done bool)
 		return true
 	}
 	f.turn = 0
-	switch {
-	case k.name == "enter":
-		return true
-	case k.name == "esc":
+	if k.name == "esc" {
 		f.text = f.before
-		return true
-	case k.name == "backspace", k.name == "ctrl+h":
-		_, n := utf8.DecodeLastRuneInString(f.text)
-		f.text = f.text[:len(f.text)-n]
-	case k.name == "ctrl+u":
-		f.text = ""
-	case k.name == "ctrl+w":
-		f.text = withoutLastWord(f.text)
-	case k.typed != "" && len(f.text)+len(k.typed) <= maxField:
-		f.text += k.typed
 	}
-	return false
+	f.text = k.edit(f.text, maxField)
+	return k.name == "enter" || k.name == "esc"
 }
 
-func withoutLastWord(s string) string {
-	s = strings.TrimRight(s, " ")
-	return s[:strings.LastIndexByte(s, ' ')+1]
+// edit is a text after the key has typed into it or taken back from it. The text
+// grows to limit bytes at most.
+func (k key) edit(s string, limit int) string {
+	switch {
+	case k.name == "backspace", k.name == "ctrl+h":
+		_, n := utf8.DecodeLastRuneInString(s)
+		return s[:len(s)-n]
+	case k.name == "ctrl+u":
+		return ""
+	case k.name == "ctrl+w":
+		return s[:strings.LastIndexByte(strings.TrimRight(s, " "), ' ')+1]
+	case len(s)+len(k.typed) <= limit:
+		return s + k.typed
+	}
+	return s
 }
 
 // complete goes on with the text as far as all options agree; where they do

@@ -1,0 +1,199 @@
+package tui
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// attempt is one lock in the release dialog: whose token is meant, whether the newest
+// read still allows the release, and what became of the release.
+type attempt struct {
+	stage stage
+	id    inspect.ID
+	// token is the token that stood on the screen when the key was pressed, or was
+	// chosen in the dialog. No other token is ever sent.
+	token  string
+	chosen bool // the token is one of several that claim the lock
+	// lock is the newest fresh read; history is the lock as the live
+	// watching knows it, which has renewals a single read cannot show.
+	lock, history inspect.Lock
+	plan          inspect.Plan
+	why           text.Safe // why the lock is left alone, "" if it is not
+
+	pending  int // id of the execution that is awaited
+	result   inspect.Result
+	auditErr text.Safe
+}
+
+// stage is how far an attempt has come. Reads count only before stageRefused.
+type stage int
+
+const (
+	stageUnread    stage = iota // the first read is on its way
+	stageUndecided              // several tokens may be meant
+	stageReady                  // the plan may be sent
+	stageDoubtful               // the newest read was not good enough; the next may be
+	stageRefused                // there never was a plan
+	stageOvertaken              // the hold that the plan is about is over, for good
+	stageSent                   // the plan is on its way
+	stageDone                   // the result is there
+)
+
+// onRead takes a fresh read of the lock, nil if the read does not list the lock.
+// doubt is why the read as a whole is not good enough to act on.
+func (t *attempt) onRead(l *inspect.Lock, doubt text.Safe) {
+	switch {
+	case t.stage >= stageRefused:
+	case doubt != "":
+		t.stop(stageDoubtful, doubt)
+	case whyNoHolder(l) != "":
+		t.stop(stageOvertaken, whyNoHolder(l))
+	case t.stage == stageUndecided, t.stage == stageUnread && (l.Disputed() || t.token == "" && len(l.Holders()) > 1):
+		t.stage, t.lock = stageUndecided, *l
+	default:
+		if t.stage == stageUnread && t.token == "" {
+			// The screen showed no owner, or several; the fresh read shows one,
+			// and the dialog shows that owner before anything can be pressed.
+			t.token = settledToken(l)
+		}
+		t.prepare(l)
+	}
+}
+
+// prepare plans the release, unless the lock has gone on to somebody else.
+func (t *attempt) prepare(l *inspect.Lock) {
+	if why := t.whyChanged(l); why != "" {
+		t.stop(stageOvertaken, why)
+		return
+	}
+	t.lock = *l
+	plan, err := inspect.PlanRelease(*l, t.token)
+	if err != nil {
+		t.stop(stageOvertaken, reason(err))
+		return
+	}
+	t.stage, t.plan, t.why = stageReady, plan, ""
+}
+
+// stop leaves the lock alone. An attempt that has no plan yet gets no second try.
+func (t *attempt) stop(s stage, why text.Safe) {
+	if t.stage < stageReady {
+		s = stageRefused
+	}
+	t.stage, t.why = s, why
+}
+
+// doubtAbout is why a read is not good enough to act on, "" if the read is.
+func doubtAbout(t inspect.Target, err error) text.Safe {
+	switch {
+	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
+		return "only " + itoa(t.Up()) + " of " + itoa(len(t.Nodes)) + " nodes answered the fresh read and " + itoa(t.Quorum) +
+			" are needed to know who holds it"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "the nodes took too long to answer the fresh read; try again"
+	case err != nil:
+		return "the fresh read failed: " + reason(err)
+	}
+	return ""
+}
+
+// whyNoHolder is why a lock has no token that could be released, "" if it has.
+func whyNoHolder(l *inspect.Lock) text.Safe {
+	if l == nil || l.State == inspect.Expired {
+		return "the lock is gone already: no node stores it any more"
+	}
+	if _, ok := l.Holder(); ok {
+		return ""
+	}
+	if l.State == inspect.Unknown && !stored(l) {
+		return "no node that answers stores it, and the silent ones cannot be asked"
+	}
+	_, err := inspect.PlanRelease(*l, "")
+	if err == nil {
+		err = inspect.ErrCannotRelease{Reason: "no node tells who holds it"}
+	}
+	return reason(err)
+}
+
+// whyChanged is why the token is no longer the one to release, "" if it still is.
+func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
+	switch holder, _ := l.Holder(); {
+	case t.chosen:
+		return onlyIf(indexOf(l.Owners, t.token) < 0, "the owner changed: no node stores the chosen token any more")
+	case holder.Token != t.token && indexOf(l.Holders(), t.token) < 0:
+		return "the owner changed: it was taken anew" + onlyIf(holder.Name != "", " by "+cleanKey(holder.Name))
+	}
+	return onlyIf(l.Disputed(), "a second owner has appeared: which of them holds it is not settled")
+}
+
+// indexOf is the place of a token among owners, -1 if the token is nobody's.
+func indexOf(owners []inspect.Owner, token string) int {
+	return slices.IndexFunc(owners, func(o inspect.Owner) bool { return o.Token == token })
+}
+
+// stored reports whether any node that answers has the key.
+func stored(l *inspect.Lock) bool {
+	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
+	})
+}
+
+// reason is an error's text as part of a sentence of ours.
+func reason(err error) text.Safe { return cleanText(strings.TrimSuffix(err.Error(), ".")) }
+
+// settled reports whether the lock is done with: it is free of the token, or
+// was so before, whoever has it now.
+func (t *attempt) settled() bool {
+	return t.stage == stageDone && slices.Contains([]inspect.Outcome{inspect.OutReleased, inspect.OutAlreadyGone, inspect.OutChanged}, t.result.Outcome)
+}
+
+// owner is the owner whose token is to be deleted.
+func (t *attempt) owner() inspect.Owner {
+	if i := indexOf(t.lock.Owners, t.token); i >= 0 {
+		return t.lock.Owners[i]
+	}
+	return inspect.Owner{Token: t.token, Name: t.plan.Owner}
+}
+
+// recipients are the nodes that the plan has something for.
+func (t *attempt) recipients() (nodes []string) {
+	for _, s := range t.plan.Steps {
+		if s.Send && !slices.Contains(nodes, s.Node) {
+			nodes = append(nodes, s.Node)
+		}
+	}
+	return nodes
+}
+
+// successor is who holds the lock since it was released, as far as watching
+// knows by now.
+func (t *attempt) successor() (inspect.Owner, bool) {
+	o, ok := t.history.Holder()
+	return o, ok && o.Holds && o.Token != t.token && indexOf(t.lock.Holders(), o.Token) < 0
+}
+
+// facts is the fresh read with the history that only watching knows, as long
+// as both are about the same owner.
+func (t *attempt) facts() inspect.Lock {
+	l := t.lock
+	o, ok := t.history.Holder()
+	if !ok || o.Token != t.token {
+		return l
+	}
+	if t.history.Renewals > l.Renewals {
+		l.Renewals, l.LastRenewal = t.history.Renewals, t.history.LastRenewal
+	}
+	if l.HeldSince.IsZero() || !t.history.HeldSince.IsZero() && t.history.HeldSince.Before(l.HeldSince) {
+		l.HeldSince, l.HeldIsMinimum = t.history.HeldSince, t.history.HeldIsMinimum
+	}
+	l.FullTTL = max(l.FullTTL, t.history.FullTTL)
+	if !l.Idle.Known {
+		l.Idle = t.history.Idle
+	}
+	return l
+}
