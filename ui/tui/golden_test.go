@@ -33,7 +33,7 @@ var scenes = []struct {
 	{name: "findings", keys: []string{"6", "j", "j"}},
 	{name: "owners", keys: []string{"7", "j"}},
 	{name: "help", keys: []string{"?"}},
-	{name: "release", keys: []string{"j", "j", "X", "r", "e", "pgup"}},
+	{name: "release", keys: []string{"j", "j", "X", "r", "e"}},
 	{name: "choose", keys: []string{"X"}},
 	{name: "demo", lab: true},
 	{name: "faults", lab: true, keys: []string{"F", "down", "down"}},
@@ -79,6 +79,9 @@ func TestScreens(t *testing.T) {
 					s.tick()
 					for _, k := range sc.keys {
 						s.press(k)
+					}
+					if s.app.asking() {
+						s.pressNow("pgup") // takes away the remark on the last key
 					}
 					golden.RequireEqual(t, s.view()+"\n")
 				})
