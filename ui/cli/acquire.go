@@ -12,6 +12,23 @@ import (
 	"dlock/ui/text"
 )
 
+const acquireHelp = `Take the lock on RESOURCE and print its token, which extend and unlock need.
+Nobody renews it: it ends after --ttl unless extend is called before. A name that
+looks like another one, since it ends in a space or has an invisible character, is
+refused, unless it is written in double quotes with escapes.
+
+-o text  the token
+-o env   a line for a shell's eval that sets and exports DLOCK_RESOURCE,
+         DLOCK_TOKEN and DLOCK_FENCE, from which extend and unlock read them
+-o json  the same with the time it is valid for; also when it was not acquired
+         (docs/step.schema.json)
+
+Exit codes: 3 somebody else holds it; 5 no quorum; 6 no node answers.`
+
+const acquireExamples = `  TOKEN=$(dlock acquire orders:42 --ttl 30s) || exit
+  dlock acquire orders:42 --wait 10s --owner deploy/web-3 -o json
+  grant=$(dlock acquire orders:42 -o env) && eval "$grant"`
+
 func (p *program) acquireCommand() *cobra.Command {
 	var l lease
 	c := &cobra.Command{
@@ -20,12 +37,9 @@ func (p *program) acquireCommand() *cobra.Command {
 		Short:             "Take a lock and print its token, for scripts",
 		Long:              acquireHelp,
 		Example:           acquireExamples,
+		Annotations:       traits{formats: "text env json"},
 		ValidArgsFunction: noCompletion,
 		RunE: func(c *cobra.Command, args []string) error {
-			format, err := p.format(c)
-			if err != nil {
-				return err
-			}
 			resource, err := oneResource(c, args)
 			if err != nil {
 				return err
@@ -33,10 +47,10 @@ func (p *program) acquireCommand() *cobra.Command {
 			if err := takeable(args[0], resource); err != nil {
 				return err
 			}
-			if format == "env" && string(text.Escaped(resource)) != resource {
+			if p.format == "env" && string(text.Escaped(resource)) != resource {
 				return usage("-o env cannot carry a name that is not printable; use -o json")
 			}
-			return p.acquire(c.Context(), resource, l, format)
+			return p.acquire(c.Context(), resource, l)
 		},
 	}
 	l.registerTTL(c.Flags())
@@ -44,7 +58,7 @@ func (p *program) acquireCommand() *cobra.Command {
 	return c
 }
 
-func (p *program) acquire(ctx context.Context, resource string, l lease, format string) error {
+func (p *program) acquire(ctx context.Context, resource string, l lease) error {
 	locker, err := p.openLocker(l)
 	if err != nil {
 		return err
@@ -57,12 +71,12 @@ func (p *program) acquire(ctx context.Context, resource string, l lease, format 
 	// it.
 	k, err := locker.Acquire(ctx, resource, lockcore.WithWatchdog(false))
 	if err != nil {
-		return p.failed(ctx, resource, format, locker.why(resource, err))
+		return p.failed(ctx, resource, locker.why(resource, err))
 	}
 	p.debug.Debug("acquired", "resource", string(text.Argument(resource)), "fence", k.Fence(), "valid", k.Remaining())
 	err = ctx.Err()
 	if err == nil {
-		err = p.printGrant(k, l, format)
+		err = p.printGrant(k, l)
 	}
 	if err != nil {
 		// Nobody has got the token, so nobody could give the lock back.
@@ -74,8 +88,8 @@ func (p *program) acquire(ctx context.Context, resource string, l lease, format 
 	return nil
 }
 
-func (p *program) printGrant(k *lockcore.Lock, l lease, format string) error {
-	switch format {
+func (p *program) printGrant(k *lockcore.Lock, l lease) error {
+	switch p.format {
 	case "json":
 		s := p.newStep(k.Resource(), outcomeAcquired)
 		s.held(k, l.ttl)

@@ -8,9 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -47,6 +44,7 @@ type program struct {
 	readSecret func(ctx context.Context, prompt string) (string, error)
 
 	settings settings
+	format   string // what -o asks for, or the command's default
 	debug    *slog.Logger
 	traces   io.WriteCloser
 }
@@ -170,80 +168,6 @@ func errText(err error) string {
 	return err.Error()
 }
 
-// root builds the command tree.
-func (p *program) root() *cobra.Command {
-	root := p.topCommand("dlock")
-	root.SetIn(p.stdin)
-	root.SetOut(p.stdout)
-	root.SetErr(p.stderr)
-	root.Long = rootHelp
-	root.Example = rootExamples
-	root.Version = version()
-	root.SetVersionTemplate("dlock {{.Version}}\n")
-	root.SilenceErrors = true
-	root.SilenceUsage = true
-	root.Args = nil // cobra then looks for a command and reports what is none
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return usage("%s", flagSentence(err, func(name string) string { return nearFlag(c, name) }))
-	})
-	p.settings.register(root.PersistentFlags())
-	p.completeProfiles(root)
-	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return p.prepare(c) }
-	root.SetUsageTemplate(usageTemplate)
-	root.SetHelpCommand(helpCommand())
-
-	root.AddCommand(p.topCommand("top"), p.lsCommand(), p.getCommand(), p.watchCommand(), p.releaseCommand(),
-		p.runCommand(), p.acquireCommand(), p.extendCommand(), p.unlockCommand(), p.doctorCommand(), p.replayCommand(), p.exportCommand(), p.demoCommand(), p.configCommand(), versionCommand(p), exitCodesTopic())
-	addCompletion(root)
-	root.InitDefaultHelpCmd()
-	for _, c := range root.Commands() {
-		c.DisableFlagsInUseLine = true
-	}
-	return root
-}
-
-// prepare settles flags, environment and profile before a command runs.
-func (p *program) prepare(command *cobra.Command) error {
-	c := command
-	for ; c.HasParent(); c = c.Parent() {
-		switch c.Name() {
-		case "version", "help", "completion", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd:
-			// These must work whatever the environment holds.
-			return nil
-		}
-	}
-	recorded := recordedOnly(command)
-	if at := command.Flags().Lookup("at"); at != nil && at.Changed && !recorded {
-		return usage("--at is a moment of a recording, which has to be named: add --from FILE")
-	}
-	ownNodes := command.Name() == "demo" || recorded
-	if err := p.settings.resolve(c.Root().PersistentFlags(), p.env, ownNodes); err != nil {
-		return err
-	}
-	if err := p.openDebug(); err != nil {
-		return err
-	}
-	if ownNodes || command.Name() == "config" {
-		return nil // nothing is logged in to
-	}
-	return p.askPassword(command.Context())
-}
-
-func (p *program) openDebug() error {
-	name := p.settings.debug
-	if name == "" {
-		return nil
-	}
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return usage("the file of --debug cannot be written: %s", osReason(err))
-	}
-	p.traces = f
-	p.debug = slog.New(slog.NewJSONHandler(f, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	p.debug.Debug("start", "version", version(), "timeout", p.settings.timeout, "nodes", len(p.settings.nodes), "nodes_from", p.settings.nodesFrom)
-	return nil
-}
-
 // open connects to the configured nodes. The connection redacts what it passes on
 // and writes the trace. Close it.
 func (p *program) open(readOnly bool) (*connection, error) {
@@ -268,64 +192,4 @@ func osReason(err error) string {
 		return path.Err.Error()
 	}
 	return err.Error()
-}
-
-// outputs are what -o takes in each command, the default first. Commands that are
-// not listed print text.
-var outputs = map[string][]string{
-	"acquire": {"text", "env", "json"},
-	"config":  {"text", "json"},
-	"demo":    {"text", "json"},
-	"doctor":  {"text", "json"},
-	"extend":  {"text", "json"},
-	"get":     {"text", "json", "jsonl"},
-	"ls":      {"table", "wide", "json", "jsonl", "keys"},
-	"release": {"text", "json"},
-	"run":     {"text", "json"},
-	"unlock":  {"text", "json"},
-	"watch":   {"text", "jsonl"},
-}
-
-// format returns what -o asks for, or the command's default.
-func (p *program) format(c *cobra.Command) (string, error) {
-	words := outputs[c.Name()]
-	if words == nil {
-		words = []string{"text"}
-	}
-	switch {
-	case p.settings.output == "":
-		return words[0], nil
-	case !slices.Contains(words, p.settings.output):
-		return "", usage("-o must be %s here", orList(words))
-	}
-	return p.settings.output, nil
-}
-
-// unknownCommand says that there is no such command, and which one was
-// probably meant.
-func unknownCommand(root *cobra.Command, err error, args []string) error {
-	typed := ""
-	if q, ok := strings.CutPrefix(err.Error(), "unknown command "); ok {
-		if q, err := strconv.QuotedPrefix(q); err == nil {
-			typed, _ = strconv.Unquote(q)
-		}
-	}
-	near := ""
-	if plainWord(typed) {
-		near = nearCommand(root, typed)
-	}
-	for _, a := range args {
-		if near == "" && (strings.Contains(a, "://") || strings.Contains(a, "@")) {
-			// The word may be a piece of a URL with a blank in it, even of
-			// its password, so it is not repeated.
-			return usage("there is no such command; see dlock --help, and put a URL with blanks in quotes")
-		}
-	}
-	if !plainWord(typed) {
-		return usage("there is no such command; see dlock --help")
-	}
-	if near != "" {
-		return usage("there is no command %s; did you mean %s?", typed, near)
-	}
-	return usage("there is no command %s; see dlock --help", typed)
 }

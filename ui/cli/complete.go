@@ -33,7 +33,7 @@ func (p *program) completeProfiles(root *cobra.Command) {
 		return slices.DeleteFunc(file.names(), func(name string) bool { return !plainArgument(name) }), cobra.ShellCompDirectiveNoFileComp
 	})
 	_ = root.RegisterFlagCompletionFunc("output", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-		return outputs[c.Name()], cobra.ShellCompDirectiveNoFileComp
+		return strings.Fields(c.Annotations[formats]), cobra.ShellCompDirectiveNoFileComp
 	})
 }
 

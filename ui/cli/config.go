@@ -13,26 +13,37 @@ import (
 	"dlock/ui/text"
 )
 
+const configHelp = `Show each setting, its value and where that came from: an option, a variable of
+the environment, a line of the config file, or the default. Passwords are shown
+as set or not set.
+
+Profiles of a config file ($XDG_CONFIG_HOME/dlock/config.toml) name nodes, and how
+to reach and show them; --profile NAME, DLOCK_PROFILE or default_profile in the
+file chooses one. A profile's credentials go to its own nodes: where others are in
+force, by --node, DLOCK_NODES or REDIS_URL, what it says about reaching nodes
+does not count, unless --node and --profile stand on one command line.`
+
+const configExamples = `  dlock config
+  dlock config --profile prod -o json
+  mkdir -p ~/.config/dlock && dlock config --example > ~/.config/dlock/config.toml`
+
 func (p *program) configCommand() *cobra.Command {
 	var example bool
 	c := &cobra.Command{
-		Use:        "config [options]",
-		SuggestFor: []string{"settings", "env", "profiles"},
-		Short:      "Show the settings in force and where each came from",
-		Long:       configHelp,
-		Example:    configExamples,
-		Args:       noArgs,
+		Use:         "config [options]",
+		SuggestFor:  []string{"settings", "env", "profiles"},
+		Short:       "Show the settings in force and where each came from",
+		Long:        configHelp,
+		Example:     configExamples,
+		Annotations: traits{formats: "text json", needs: noLogin},
+		Args:        noArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			format, err := p.format(c)
-			if err != nil {
-				return err
-			}
 			if example {
 				_, err := io.WriteString(p.stdout, exampleConfig)
 				return err
 			}
 			list := p.settings.list(c.Root().PersistentFlags(), p.env)
-			if format == "json" {
+			if p.format == "json" {
 				return writeJSON(p.stdout, list, true)
 			}
 			return p.printConfig(list)

@@ -206,7 +206,7 @@ func TestOutputsAreThoseOfTheCommands(t *testing.T) {
 			"acquire": {"r"}, "extend": {"r"}, "unlock": {"r"}, "run": {"r", "--", "true"}, "get": {"k"}, "release": {"k"}, "demo": {"--headless"},
 		}[c.Name()]
 		e := invocation{args: append([]string{"--config", config, "-o", "no-format", c.Name()}, args...)}.run(t)
-		words := outputs[c.Name()]
+		words := strings.Fields(c.Annotations[formats])
 		if len(words) == 0 {
 			continue
 		}
@@ -214,8 +214,8 @@ func TestOutputsAreThoseOfTheCommands(t *testing.T) {
 		wantCode(t, e, exitUsage)
 		wantSentence(t, e, "-o must be "+orList(words)+" here")
 	}
-	if seen != len(outputs) {
-		t.Errorf("%d of %d commands were there", seen, len(outputs))
+	if seen < 13 {
+		t.Errorf("only %d commands name their formats", seen)
 	}
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/ui/text"
 	"dlock/ui/tui"
 )
 
@@ -43,8 +45,63 @@ type demoWish struct {
 	conf     demo.Config
 	modes    []demo.Mode // in the order in which they are to run
 	duration time.Duration
-	format   string
 }
+
+// demoHelp is made from the demo's own tables.
+func demoHelp() string {
+	var b strings.Builder
+	b.WriteString(`Start nodes and a store of our own and workers that contend, and the live view
+over them. Break things and see what the lock, the quorum and the fence do about
+it. Nothing is left running or on disk afterwards. docs/demo.md is the guide.
+
+With --headless it runs for a while without a screen and prints the tally.
+
+Exit codes of --headless: 0 done, whatever damage a mode did that promises
+nothing; 9 a mode did not hold what it promises.
+
+Scenarios:
+`)
+	for _, s := range demo.Scenarios {
+		fmt.Fprintf(&b, "  %-13s %s\n", s.Name, wrapAt(s.Does, 16))
+	}
+	b.WriteString("\nModes:\n")
+	for _, m := range demo.Modes {
+		fmt.Fprintf(&b, "  %-13s %s\n", m.Mode, wrapAt(m.Does, 16))
+	}
+	b.WriteString(`
+Faults, for a script such as '5s kill n2; 8s restart n2; 9s stop holder':
+`)
+	for _, f := range demo.Faults {
+		usage := f.Name
+		if f.Target != demo.OnNothing {
+			usage += " " + strings.ToUpper(string(f.Target))
+		}
+		if f.Takes {
+			usage += " [TIME]"
+		}
+		fmt.Fprintf(&b, "  %-20s %s\n", usage, wrapAt(f.Does, 23))
+	}
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// wrapAt breaks text so that it fits beside a column of a width.
+func wrapAt(s string, column int) string {
+	var b strings.Builder
+	for i, line := range text.Wrap(text.Clean(s), 80-column) {
+		if i > 0 {
+			b.WriteString("\n" + strings.Repeat(" ", column))
+		}
+		b.WriteString(string(line))
+	}
+	return b.String()
+}
+
+const demoExamples = `  dlock demo
+  dlock demo --scenario flash-sale --mode none
+  dlock demo --headless --scenario flash-sale --mode all --duration 5s
+  dlock demo --headless --faults random --duration 10m -o json
+  dlock demo --tour
+  dlock demo --headless --tour --kind redis-server`
 
 func (p *program) demoCommand() *cobra.Command {
 	var (
@@ -55,11 +112,12 @@ func (p *program) demoCommand() *cobra.Command {
 	)
 	conf := &wish.conf
 	c := &cobra.Command{
-		Use:     "demo [options]",
-		Short:   "Watch workers contend for locks on nodes that dlock starts itself",
-		Long:    demoHelp(),
-		Example: demoExamples,
-		Args:    noArgs,
+		Use:         "demo [options]",
+		Short:       "Watch workers contend for locks on nodes that dlock starts itself",
+		Long:        demoHelp(),
+		Example:     demoExamples,
+		Annotations: traits{formats: "text json", needs: looksOnly},
+		Args:        noArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			changed := c.Flags().Changed
 			if changed("node") {
@@ -113,11 +171,8 @@ func (p *program) demoCommand() *cobra.Command {
 				}
 				return p.demoLive(c.Context(), *conf, record)
 			}
-			if wish.format, err = p.format(c); err != nil {
-				return err
-			}
 			if tour {
-				return p.demoTour(c.Context(), *conf, wish.format)
+				return p.demoTour(c.Context(), *conf)
 			}
 			return p.demoHeadless(c.Context(), wish)
 		},
@@ -244,7 +299,7 @@ func (p *program) demoHeadless(ctx context.Context, wish demoWish) (err error) {
 		return exitWith(exitFailure, "the demo ended by itself: %s", err)
 	}
 	tally := newTally(status, wish.conf, p.now())
-	if wish.format == "json" {
+	if p.format == "json" {
 		err = writeJSON(p.stdout, tally, true)
 	} else {
 		err = tally.write(p.stdout)

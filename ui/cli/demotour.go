@@ -42,7 +42,7 @@ func (p *program) tourLive(ctx context.Context, conf demo.Config, record recordO
 }
 
 // demoTour goes through the guided tour and prints what it sees.
-func (p *program) demoTour(ctx context.Context, conf demo.Config, format string) (err error) {
+func (p *program) demoTour(ctx context.Context, conf demo.Config) (err error) {
 	tour, err := demo.StartTour(ctx, demo.TourConfig{Kind: conf.Kind, Seed: conf.Seed})
 	if err != nil {
 		return exitWith(exitFailure, "the tour does not start: %s", err)
@@ -54,7 +54,7 @@ func (p *program) demoTour(ctx context.Context, conf demo.Config, format string)
 		seen, err := tour.Do(ctx, i)
 		step := tourStepJSON{Step: seen.Step + 1, Of: seen.Of, Title: seen.Title, Text: seen.Text, Seen: append([]string{}, seen.Lines...), Error: errText(err)}
 		steps = append(steps, step)
-		if format == "text" {
+		if p.format == "text" {
 			if err := step.write(p.stdout); err != nil {
 				return err
 			}
@@ -67,7 +67,7 @@ func (p *program) demoTour(ctx context.Context, conf demo.Config, format string)
 			break
 		}
 	}
-	if format == "json" {
+	if p.format == "json" {
 		if err := writeJSON(p.stdout, map[string]any{"schema": jsonSchema, "steps": steps}, true); err != nil {
 			return err
 		}

@@ -21,21 +21,40 @@ type doctorOptions struct {
 	acl   string
 }
 
+const doctorHelp = `Check the nodes, and the locks on them, for what loses locks: votes that are not
+independent, replicas, eviction, restarts and missing persistence, clocks, writes
+and scripts that are refused, locks without expiry, split ones, and more. It prints
+what each node is, then every finding with its evidence and what to do, worst first.
+
+--probe takes the lock ` + probeResource + `, renews and releases it, and tells how long each
+step took. This is the only part that writes: the key lock:` + probeResource + ` is gone within
+10s whatever happens, and the counter of fences beside it after some days.
+
+--acl prints the lines for redis-cli that make a user with no more permissions than
+it needs, and connects to nothing. Of look the second line may be left out; then
+holders are not shown. docs/acl.md says what may be added and what that buys.
+
+Exit codes: 9 found something of high or medium severity; 0 nothing, or of low
+severity only; 6 no node answers; 7 no node lets us look; 8 nothing was found, but
+some node did not answer.`
+
+const doctorExamples = `  dlock doctor
+  dlock doctor --probe
+  dlock doctor --all -o json | jq -r '.findings[] | select(.severity == "high") | .text'
+  dlock doctor --acl release`
+
 func (p *program) doctorCommand() *cobra.Command {
 	var o doctorOptions
 	c := &cobra.Command{
-		Use:        "doctor [GLOB…] [options]",
-		SuggestFor: []string{"check", "diagnose", "health", "lint", "acl", "ping"},
-		Short:      "Check the nodes and the locks on them for what loses locks",
-		Long:       doctorHelp,
-		Example:    doctorExamples,
+		Use:         "doctor [GLOB…] [options]",
+		SuggestFor:  []string{"check", "diagnose", "health", "lint", "acl", "ping"},
+		Short:       "Check the nodes and the locks on them for what loses locks",
+		Long:        doctorHelp,
+		Example:     doctorExamples,
+		Annotations: traits{formats: "text json"},
 		RunE: func(c *cobra.Command, args []string) error {
-			format, err := p.format(c)
-			if err != nil {
-				return err
-			}
 			if o.acl != "" {
-				if len(args) > 0 || o.probe || format == "json" {
+				if len(args) > 0 || o.probe || p.format == "json" {
 					return usage("--acl prints permissions and checks nothing; leave out the rest")
 				}
 				return p.printACL(o.acl)
@@ -43,7 +62,7 @@ func (p *program) doctorCommand() *cobra.Command {
 			if _, err := p.matchArgs(c, args); err != nil {
 				return err
 			}
-			return p.doctor(c.Context(), o, format)
+			return p.doctor(c.Context(), o)
 		},
 	}
 	f := c.Flags()
@@ -60,7 +79,7 @@ type ailment struct {
 	lock  *inspect.ID
 }
 
-func (p *program) doctor(ctx context.Context, o doctorOptions, format string) error {
+func (p *program) doctor(ctx context.Context, o doctorOptions) error {
 	if o.probe && p.settings.readOnly {
 		return exitWith(exitRefused, "--probe takes a lock, which is refused by %s: nothing was sent", p.settings.readOnlyBy)
 	}
@@ -82,7 +101,7 @@ func (p *program) doctor(ctx context.Context, o doctorOptions, format string) er
 		}
 	}
 	found := diagnose(s, pr)
-	if format == "json" {
+	if p.format == "json" {
 		err = writeJSON(p.stdout, newDiagnosis(s, found, pr), true)
 	} else {
 		err = p.printDiagnosis(s, found, pr)
@@ -95,7 +114,7 @@ func (p *program) doctor(ctx context.Context, o doctorOptions, format string) er
 		if gap.code != exitOK {
 			p.say("%s", gap.sentence)
 		}
-		if format == "json" {
+		if p.format == "json" {
 			return exitWith(exitTrouble, "found %s of high or medium severity", count(n, "problem"))
 		}
 		return quiet(exitTrouble) // the list has said it

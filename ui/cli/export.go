@@ -33,18 +33,40 @@ type exportOptions struct {
 	groups         int
 }
 
+const exportHelp = `Look at the locks again and again, and serve what is seen to Prometheus over HTTP
+until it is interrupted. Each GLOB limits the scan (default lock:*). It only looks.
+
+/metrics   counts of locks by group, state and flag, findings, the longest hold,
+           waiters, holds and waits, and of each node whether it answers, round
+           trip, clock and what looking costs. docs/monitoring.md tells them all
+/locks     the locks, as dlock ls -o json prints them
+/healthz   200 while looks follow one another
+/readyz    200 while enough nodes answer and a scan is over; both need no password
+
+Names of locks are put into groups: order:42 is counted in order:*. Numbers, UUIDs,
+hashes and random identifiers are folded; of the groups that are left --groups have
+series of their own, those first that most locks are in.
+
+It listens on this machine only, unless --allow-remote is given. --web-cert is read
+anew with each connection. The first line on standard output tells the address.
+
+Exit codes: 0 interrupted; 1 it cannot listen; 2 wrong usage. That nodes do not
+answer is a metric and no failure.`
+
+const exportExamples = `  dlock export
+  dlock export --listen :9187 --allow-remote --web-cert c.pem --web-key k.pem --web-auth user
+  dlock export 'lock:orders:*' --interval 5s --groups 50`
+
 func (p *program) exportCommand() *cobra.Command {
 	var o exportOptions
 	c := &cobra.Command{
-		Use:        "export [GLOB…] [options]",
-		SuggestFor: []string{"exporter", "metrics", "prometheus", "serve", "scrape"},
-		Short:      "Serve metrics of the locks to Prometheus",
-		Long:       exportHelp,
-		Example:    exportExamples,
+		Use:         "export [GLOB…] [options]",
+		SuggestFor:  []string{"exporter", "metrics", "prometheus", "serve", "scrape"},
+		Short:       "Serve metrics of the locks to Prometheus",
+		Long:        exportHelp,
+		Example:     exportExamples,
+		Annotations: traits{formats: "text"},
 		RunE: func(c *cobra.Command, args []string) error {
-			if _, err := p.format(c); err != nil {
-				return err
-			}
 			if _, err := p.matchArgs(c, args); err != nil {
 				return err
 			}

@@ -2,9 +2,7 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -12,11 +10,15 @@ import (
 	"dlock/ui/text"
 )
 
-// claim names a grant that an earlier command was given.
-type claim struct {
-	token string
-	fence int64
-}
+const extendHelp = `Give the lock on RESOURCE a new time to live, counted from now, if it still
+belongs to the token. It may be shorter than what was left. What dlock run holds
+it renews itself; a shorter time from outside would break its reckoning.
+
+Exit codes: 4 the token does not hold the lock any more; 5 no quorum, so that it
+is not known; 6 no node answers.`
+
+const extendExamples = `  dlock extend orders:42 --token "$TOKEN" --ttl 30s
+  dlock extend orders:42 -o json`
 
 func (p *program) extendCommand() *cobra.Command {
 	var (
@@ -29,13 +31,13 @@ func (p *program) extendCommand() *cobra.Command {
 		Short:             "Give a lock that acquire has taken a new time to live",
 		Long:              extendHelp,
 		Example:           extendExamples,
+		Annotations:       traits{formats: "text json"},
 		ValidArgsFunction: noCompletion,
 		RunE: func(c *cobra.Command, args []string) error {
-			resource, token, format, err := p.claimedResource(c, args, &by)
-			if err != nil {
+			if err := by.read(c, args, p.env); err != nil {
 				return err
 			}
-			return p.extend(c.Context(), resource, token, by.fence, l, format)
+			return p.extend(c.Context(), by, l)
 		},
 	}
 	l.registerTTL(c.Flags())
@@ -44,108 +46,21 @@ func (p *program) extendCommand() *cobra.Command {
 	return c
 }
 
-// claimedResource reads what extend and unlock are about: a resource, the token
-// that claims it, and how to answer.
-func (p *program) claimedResource(c *cobra.Command, args []string, by *claim) (resource string, token lockcore.Token, format string, err error) {
-	if format, err = p.format(c); err != nil {
-		return
-	}
-	if resource, err = oneResource(c, args); err != nil {
-		return
-	}
-	token, err = p.claimed(c, by)
-	return
-}
-
-func (p *program) unlockCommand() *cobra.Command {
-	var by claim
-	c := &cobra.Command{
-		Use:               "unlock RESOURCE --token T [options]",
-		Short:             "Give back a lock that acquire has taken",
-		Long:              unlockHelp,
-		Example:           unlockExamples,
-		ValidArgsFunction: noCompletion,
-		RunE: func(c *cobra.Command, args []string) error {
-			resource, token, format, err := p.claimedResource(c, args, &by)
-			if err != nil {
-				return err
-			}
-			return p.unlock(c.Context(), resource, token, format)
-		},
-	}
-	by.registerToken(c)
-	return c
-}
-
-func (by *claim) registerToken(c *cobra.Command) {
-	c.Flags().StringVar(&by.token, "token", "", "the `token` that acquire printed (default $"+envToken+")")
-}
-
-// claimed settles token and fence from flags and environment. The fence of the
-// environment belongs to the token of the environment and to no other.
-func (p *program) claimed(c *cobra.Command, by *claim) (lockcore.Token, error) {
-	from := "--token"
-	if !c.Flags().Changed("token") {
-		by.token, from = p.env[envToken], envToken
-		if fence := p.env[envFence]; fence != "" && !c.Flags().Changed("fence") {
-			n, err := strconv.ParseInt(fence, 10, 64)
-			if err != nil || n < 0 {
-				return lockcore.Token{}, usage("%s needs a whole number, 0 or more", envFence)
-			}
-			by.fence = n
-		}
-	}
-	if by.fence < 0 {
-		return lockcore.Token{}, usage("--fence needs a whole number, 0 or more")
-	}
-	if by.token == "" {
-		return lockcore.Token{}, usage("%s needs the token of the lock: --token T, or %s", c.CommandPath(), envToken)
-	}
-	token, ok := lockcore.ParseToken(by.token)
-	if !ok {
-		// It is not repeated: a password may have slipped in here.
-		return lockcore.Token{}, usage("%s is no token that dlock acquire printed; what another library has locked is freed by dlock release KEY --token T", from)
-	}
-	return token, nil
-}
-
-func (p *program) extend(ctx context.Context, resource string, token lockcore.Token, fence int64, l lease, format string) error {
+func (p *program) extend(ctx context.Context, by claim, l lease) error {
 	locker, err := p.openLocker(l)
 	if err != nil {
 		return err
 	}
 	defer locker.close()
-	k, err := locker.Attach(ctx, resource, token, fence, lockcore.WithWatchdog(false))
+	k, err := locker.Attach(ctx, by.resource, by.token, by.fence, lockcore.WithWatchdog(false))
 	if err != nil {
-		return p.failed(ctx, resource, format, locker.why(resource, err))
+		return p.failed(ctx, by.resource, locker.why(by.resource, err))
 	}
-	if format == "json" {
-		s := p.newStep(resource, outcomeExtended)
+	if p.format == "json" {
+		s := p.newStep(by.resource, outcomeExtended)
 		s.held(k, l.ttl)
 		return writeJSON(p.stdout, s, true)
 	}
-	_, err = fmt.Fprintf(p.stdout, "%s: extended, valid for %s\n", text.Argument(resource), text.Duration(k.Remaining()))
-	return err
-}
-
-func (p *program) unlock(ctx context.Context, resource string, token lockcore.Token, format string) error {
-	locker, err := p.openLocker(lease{})
-	if err != nil {
-		return err
-	}
-	defer locker.close()
-	if err := locker.ReleaseToken(ctx, resource, token); err != nil {
-		f := locker.why(resource, err)
-		if errors.Is(err, lockcore.ErrNotReleased) {
-			f.sentence += "; others wait until its time to live ends"
-		}
-		return p.failed(ctx, resource, format, f)
-	}
-	if format == "json" {
-		s := p.newStep(resource, outcomeReleased)
-		s.Token = new(token.String())
-		return writeJSON(p.stdout, s, true)
-	}
-	_, err = fmt.Fprintf(p.stdout, "%s: released\n", text.Argument(resource))
+	_, err = fmt.Fprintf(p.stdout, "%s: extended, valid for %s\n", text.Argument(by.resource), text.Duration(k.Remaining()))
 	return err
 }

@@ -42,12 +42,6 @@ func (o *fromOptions) registerAt(c *cobra.Command, moment string) {
 	c.Flags().StringVar(&o.at, "at", "", "`time` in the recording: 12:30:05, 2026-03-14T12:30:05Z, +5m from its beginning or -5m from its end; "+moment)
 }
 
-// recordedOnly reports whether a command looks into a recording and at no nodes.
-func recordedOnly(c *cobra.Command) bool {
-	from := c.Flags().Lookup("from")
-	return c.Name() == "replay" || from != nil && from.Changed
-}
-
 // openRecording opens the recording of a command.
 func (p *program) openRecording(c *cobra.Command, name string) (*record.Recording, error) {
 	if c.Flags().Changed("node") {
@@ -144,7 +138,7 @@ type past struct {
 // openFrom opens what a command looks at once: the recording that --from names, or
 // else the configured nodes.
 func (p *program) openFrom(c *cobra.Command, o *fromOptions, globs []string) (*connection, error) {
-	if recordedOnly(c) {
+	if c.Flags().Changed("from") {
 		return p.openPast(c, o, globs)
 	}
 	return p.open(true)
@@ -217,7 +211,7 @@ func (i *past) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) 
 }
 
 // watchPast prints the events of a recording from a moment on.
-func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, format string) error {
+func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string) error {
 	r, err := p.openRecording(c, o.from.file)
 	if err != nil {
 		return err
@@ -232,7 +226,7 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, fo
 		p.say("%s", told)
 	}
 	in := &past{match: globs}
-	printed := p.eventPrinter(format)
+	printed := p.eventPrinter()
 	gaps := false
 	err = r.Scan(r.Index(at), func(f *record.Frame) error {
 		if err := c.Context().Err(); err != nil {

@@ -198,12 +198,12 @@ func (s *stepJSON) held(k *lockcore.Lock, ttl time.Duration) {
 
 // failed ends a command that did not succeed: with -o json the failure is
 // printed like a success, on standard output.
-func (p *program) failed(ctx context.Context, resource, format string, f failure) error {
+func (p *program) failed(ctx context.Context, resource string, f failure) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	p.debug.Debug("failed", "resource", string(text.Argument(resource)), "outcome", f.outcome, "error", f.sentence)
-	if format == "json" && f.outcome != "" {
+	if p.format == "json" && f.outcome != "" {
 		if err := writeJSON(p.stdout, p.failedStep(resource, f), true); err != nil {
 			return err
 		}

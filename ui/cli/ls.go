@@ -13,6 +13,27 @@ import (
 	"dlock/ui/text"
 )
 
+const lsHelp = `List the locks, once. Each GLOB limits the scan (default lock:*).
+
+-o table  one line per lock, cut to the terminal's width, whole in a pipe
+-o wide   the same with token, fence, waiters, idle time, nodes and findings
+-o json   one document; -o jsonl one object per lock
+-o keys   the keys, quoted where they are not plain; with -0 raw, for xargs -0
+
+With --fail-on the exit code is 9 if a lock has one of the flags or states named,
+and a sentence on standard error says which ones; all locks are listed as ever.
+
+The mark of a node in -o wide: ● stores this token, ◆ another one, ○ none,
+✗ no answer, ? may not be read (with --ascii: # ! . x ?).`
+
+const lsExamples = `  dlock ls
+  dlock ls 'lock:orders:*' -o wide
+  dlock ls -o json | jq -r '.locks[] | select(.state != "held") | .key'
+  dlock ls --fail-on no-expiry,split,stuck -o keys
+  dlock ls --all
+  dlock ls --from incident.rec --at 12:30:05
+  dlock ls -0 | xargs -0 dlock get --`
+
 func (p *program) lsCommand() *cobra.Command {
 	var (
 		nul    bool
@@ -20,21 +41,18 @@ func (p *program) lsCommand() *cobra.Command {
 		from   fromOptions
 	)
 	c := &cobra.Command{
-		Use:        "ls [GLOB…] [options]",
-		SuggestFor: []string{"list", "locks", "keys", "scan"},
-		Short:      "List the locks, once",
-		Long:       lsHelp,
-		Example:    lsExamples,
+		Use:         "ls [GLOB…] [options]",
+		SuggestFor:  []string{"list", "locks", "keys", "scan"},
+		Short:       "List the locks, once",
+		Long:        lsHelp,
+		Example:     lsExamples,
+		Annotations: traits{formats: "table wide json jsonl keys"},
 		RunE: func(c *cobra.Command, args []string) error {
-			format, err := p.format(c)
-			if err != nil {
-				return err
-			}
 			if nul {
-				if p.settings.output != "" && format != "keys" {
+				if p.settings.output != "" && p.format != "keys" {
 					return usage("-0 is for -o keys")
 				}
-				format = "keys"
+				p.format = "keys"
 			}
 			globs, err := p.matchArgs(c, args)
 			if err != nil {
@@ -45,7 +63,7 @@ func (p *program) lsCommand() *cobra.Command {
 				return err
 			}
 			defer in.close()
-			if err := p.ls(c.Context(), in, format, nul, failOn); err != nil {
+			if err := p.ls(c.Context(), in, nul, failOn); err != nil {
 				return err
 			}
 			return from.err()
@@ -58,7 +76,7 @@ func (p *program) lsCommand() *cobra.Command {
 	return c
 }
 
-func (p *program) ls(ctx context.Context, in inspector, format string, nul bool, failOn []string) error {
+func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []string) error {
 	var s inspect.Snapshot
 	var err error
 	listed, unlistable := 0, 0
@@ -69,11 +87,11 @@ func (p *program) ls(ctx context.Context, in inspector, format string, nul bool,
 				unlistable++
 			}
 		}
-		return p.printLocks(s, format, nul)
+		return p.printLocks(s, nul)
 	}
 	// One line per lock: no need to have them all before the first. But not all
 	// of what --fail-on asks about is known of locks that are handed on so.
-	streams := (format == "jsonl" || format == "keys") && len(failOn) == 0
+	streams := (p.format == "jsonl" || p.format == "keys") && len(failOn) == 0
 	if streams {
 		var failed error
 		s, err = in.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
@@ -101,7 +119,7 @@ func (p *program) ls(ctx context.Context, in inspector, format string, nul bool,
 	if unlistable > 0 {
 		return exitWith(exitIncomplete, "incomplete: %s with a NUL byte inside cannot be listed by -0; use -o keys", count(unlistable, "key"))
 	}
-	p.sayMiscounted(s, format)
+	p.sayMiscounted(s)
 	if err := p.failOn(s, failOn); err != nil {
 		return err
 	}
@@ -109,7 +127,7 @@ func (p *program) ls(ctx context.Context, in inspector, format string, nul bool,
 		if listed == 0 {
 			p.sayEmpty(s)
 		}
-		if format == "table" {
+		if p.format == "table" {
 			p.sayWorst(s)
 		}
 	}
@@ -122,8 +140,8 @@ func miscounts(f inspect.SharedFinding) bool { return f.ID == "same-server" || f
 
 // sayMiscounted tells that votes which were printed are not what they seem, unless
 // that was printed beside them.
-func (p *program) sayMiscounted(s inspect.Snapshot, format string) {
-	if len(s.Target.Nodes) == 1 || format != "table" && format != "jsonl" {
+func (p *program) sayMiscounted(s inspect.Snapshot) {
+	if len(s.Target.Nodes) == 1 || p.format != "table" && p.format != "jsonl" {
 		return
 	}
 	for _, f := range inspect.Shared(s.Findings) {
@@ -148,8 +166,8 @@ func (p *program) sayFinding(f inspect.SharedFinding) {
 	p.say("%s (dlock doctor tells more)", strings.TrimSuffix(string(text.CleanMax(f.Sentence(), 500)), "."))
 }
 
-func (p *program) printLocks(s inspect.Snapshot, format string, nul bool) error {
-	switch format {
+func (p *program) printLocks(s inspect.Snapshot, nul bool) error {
+	switch p.format {
 	case "json":
 		return writeDocument(p.stdout, s)
 	case "jsonl":
@@ -158,7 +176,7 @@ func (p *program) printLocks(s inspect.Snapshot, format string, nul bool) error 
 		return p.printKeys(s.Locks, nul)
 	}
 	pg := p.page(p.stdout)
-	if format == "wide" {
+	if p.format == "wide" {
 		pg.width = 0 // whoever asks for everything gets it whole
 		pg.table(lockTable(wideColumns(pg.Voice, s.At), s.Locks))
 		pg.nodeFindings(s.Findings)

@@ -21,17 +21,45 @@ type replayed struct{ *record.Player }
 
 func (r replayed) Position() tui.Position { return tui.Position(r.Player.Position()) }
 
+const replayHelp = `Play a recording: the live view as it was, with the time in your hand. FILE is
+what --record of dlock, dlock watch or dlock demo has written, also while it is
+being written, or what dlock ls -o json has printed. Nothing is connected to, and
+nothing can be released.
+
+  space          play, stand still        . ,       next look, look before
+  } {            next event, event before
+  ) (            next finding, finding before
+  + -            faster, slower           :speed F  from 0.25 to 60 times as fast
+  :jump T        to a time of day such as 12:30, by +5m or -30s, to start or end
+  F              follow the end of a recording that is still being written
+
+--export writes a report of what was held, by whom and how long, of nodes that
+did not answer, of findings, and of what operators did. No file is overwritten.
+
+docs/recording.md describes the format. A recording holds the tokens of locks, so
+its file is its owner's alone.
+
+Exit codes: 2 the file cannot be opened; 8 --export: parts of it cannot be read.`
+
+const replayExamples = `  dlock --record incident.rec
+  dlock replay incident.rec
+  dlock replay incident.rec --at 12:30
+  dlock replay incident.rec --export report.md
+  dlock ls --from incident.rec --at 12:30:05
+  dlock watch --from incident.rec --event split,node-down`
+
 func (p *program) replayCommand() *cobra.Command {
 	var (
 		from   fromOptions
 		export string
 	)
 	c := &cobra.Command{
-		Use:        "replay FILE [options]",
-		SuggestFor: []string{"play", "playback", "history", "report"},
-		Short:      "Play a recording that --record has made",
-		Long:       replayHelp,
-		Example:    replayExamples,
+		Use:         "replay FILE [options]",
+		SuggestFor:  []string{"play", "playback", "history", "report"},
+		Short:       "Play a recording that --record has made",
+		Long:        replayHelp,
+		Example:     replayExamples,
+		Annotations: traits{needs: looksOnly},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return usage("replay needs the file of one recording")

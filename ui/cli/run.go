@@ -34,25 +34,55 @@ type runOptions struct {
 	executable string // the file that command[0] is
 }
 
+const runHelp = `Run COMMAND while holding the lock on RESOURCE: on any number of machines, one
+at a time. If the lock is not to be had within --wait, nothing is run. While the
+command runs the lock is renewed; when it has ended, the lock goes to whoever
+waits for it next. The exit code is the command's, 128 + N if signal N ended it.
+A name that looks like another one, since it ends in a space or has an invisible
+character, is refused, unless it is written in double quotes with escapes.
+
+The command gets the three streams, the terminal and the environment of dlock
+itself, passwords in it too, and beside them
+  DLOCK_RESOURCE, DLOCK_TOKEN, DLOCK_FENCE
+The last is a number that grows from run to run: storage that refuses smaller
+numbers is safe from a run that was paused and comes back too late.
+
+HUP, INT, QUIT, TERM, USR1, USR2, WINCH, TSTP and CONT are passed on. The command
+runs in a process group of its own, and what it leaves running there when it
+ends is ended as well. If the lock is lost, or after --max-hold, the group gets
+SIGTERM and after --grace SIGKILL. That somebody has released the lock by force
+shows at the next renewal, up to a third of --ttl later. If dlock itself is killed
+by SIGKILL, the lock ends with its --ttl; on Linux the command is killed too, but
+not what it has started. On Windows signals are not passed on, and "ended" is
+killed at once, without what the command has started.
+
+-o json prints one line on standard error at the end (docs/run.schema.json).
+
+Exit codes of dlock itself: 3 (or -E N) somebody else holds the lock, and with
+-E 0 nothing is said of that; 4 the lock was lost; 5 no quorum; 6 no node answers;
+126 the command cannot be run; 127 there is no such command.`
+
+const runExamples = `  dlock run nightly-report -- ./report.sh --all
+  dlock run nightly-report --wait 10m --max-hold 1h -- ./report.sh
+  dlock run nightly-report -E 0 -- ./report.sh
+  dlock run orders:42 --ttl 5s -- sh -c 'psql -v fence="$DLOCK_FENCE" -f settle.sql'`
+
 func (p *program) runCommand() *cobra.Command {
 	var o runOptions
 	c := &cobra.Command{
-		Use:        "run RESOURCE [options] -- COMMAND [ARG…]",
-		SuggestFor: []string{"exec", "with", "flock", "hold"},
-		Short:      "Run a command while holding a lock, as flock does on one machine",
-		Long:       runHelp,
-		Example:    runExamples,
+		Use:         "run RESOURCE [options] -- COMMAND [ARG…]",
+		SuggestFor:  []string{"exec", "with", "flock", "hold"},
+		Short:       "Run a command while holding a lock, as flock does on one machine",
+		Long:        runHelp,
+		Example:     runExamples,
+		Annotations: traits{formats: "text json"},
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 0 {
 				return noCompletion(nil, nil, "")
 			}
 			return nil, cobra.ShellCompDirectiveDefault
 		},
-		RunE: func(c *cobra.Command, args []string) error {
-			format, err := p.format(c)
-			if err != nil {
-				return err
-			}
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			if o.noWait && o.wait > 0 {
 				return usage("-n and --wait contradict each other")
 			}
@@ -64,7 +94,7 @@ func (p *program) runCommand() *cobra.Command {
 			if o.executable, err = findExecutable(o.command[0]); err != nil {
 				return err
 			}
-			return p.hold(c.Context(), o, format)
+			return p.hold(c.Context(), o)
 		},
 	}
 	f := c.Flags()
@@ -145,7 +175,7 @@ type runReport struct {
 }
 
 // hold takes the lock, runs the command under it, and gives it back.
-func (p *program) hold(ctx context.Context, o runOptions, format string) error {
+func (p *program) hold(ctx context.Context, o runOptions) error {
 	// From here on no signal is lost: it ends the wait, or the command gets
 	// it.
 	signals := make(chan os.Signal, 16)
@@ -160,7 +190,7 @@ func (p *program) hold(ctx context.Context, o runOptions, format string) error {
 	if err := locker.fit(ctx); err != nil {
 		return err
 	}
-	r := &run{program: p, options: o, locker: locker, json: format == "json", signals: signals, asked: p.now()}
+	r := &run{program: p, options: o, locker: locker, json: p.format == "json", signals: signals, asked: p.now()}
 	k, err := locker.Acquire(ctx, o.resource)
 	r.waited = p.now().Sub(r.asked)
 	if err != nil {

@@ -16,6 +16,15 @@ import (
 // tuiRunner is tui.Run.
 type tuiRunner func(ctx context.Context, c tui.Config, s tui.Source) error
 
+const topHelp = `Watch the locks live: state, holder, remaining life and quorum of each, and what
+is wrong with it. Press ? there for the keys. With --record what is seen is kept
+in a file, which dlock replay plays.`
+
+const topExamples = `  dlock top
+  dlock top --read-only --match 'lock:orders:*'
+  dlock top --interval 500ms --theme high-contrast
+  dlock top --record incident.rec`
+
 func (p *program) topCommand(name string) *cobra.Command {
 	var record recordOptions
 	c := &cobra.Command{

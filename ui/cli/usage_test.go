@@ -156,9 +156,9 @@ func TestNoNodeWasNamedToRun(t *testing.T) {
 	for kind, want := range map[originKind]bool{fromDefault: true, fromFlag: false} {
 		var stderr strings.Builder
 		p := newProgram(nil, strings.NewReader(""), io.Discard, &stderr)
-		p.settings.nodes, p.settings.timeout = []string{"redis://127.0.0.1:1"}, time.Second
+		p.settings.nodes, p.settings.timeout = []string{"unix://" + filepath.Join(t.TempDir(), "none")}, time.Second
 		p.settings.origins = map[string]origin{"node": {kind: kind}}
-		err := p.hold(t.Context(), runOptions{resource: "job", command: []string{"true"}}, "text")
+		err := p.hold(t.Context(), runOptions{resource: "job", command: []string{"true"}})
 		if code := p.report(t.Context(), err); code != exitNoNode || strings.Contains(stderr.String(), "no node was named") != want || strings.Count(stderr.String(), "\n") != 1 {
 			t.Errorf("exit code %d: %q", code, &stderr)
 		}

@@ -36,15 +36,13 @@ func version() string {
 	return v
 }
 
-func versionCommand(p *program) *cobra.Command {
+func (p *program) versionCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "version",
-		Short: "Print the version",
-		Args:  noArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if _, err := p.format(c); err != nil {
-				return err
-			}
+		Use:         "version",
+		Short:       "Print the version",
+		Args:        noArgs,
+		Annotations: traits{formats: "text", needs: noSettings},
+		RunE: func(*cobra.Command, []string) error {
 			_, err := fmt.Fprintf(p.stdout, "dlock %s %s %s/%s\n", version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err
 		},

@@ -32,33 +32,61 @@ type watchOptions struct {
 	from     fromOptions
 }
 
+const watchHelp = `Print what happens to the locks, one line per event, until it is interrupted or
+--for is over. Each GLOB limits the scan (default lock:*).
+
+Events are differences between looks, which are --interval apart (here 400ms unless it
+is given): what was taken and released between two of them is not seen. A new
+lock is found by the scan, which takes longer the more keys there are; one whose
+key is given in full, or was locked a while ago, is asked about in each look.
+
+taken, released, expired, handed-over, renewed   who holds a lock
+                          (released also where nodes came back without it, as after
+                          a restart without data; the line says so)
+lost-node, gained-node    a node less or more has its holder's token; the line
+                          says so if that leaves open whether it is held
+split, no-expiry          a lock went into that state
+node-down, node-up        a node stopped answering, or answers again
+operator                  released by force in the live view that was recorded
+                          (--from); what other programs release shows as released
+gap                       events are missing here, and why
+
+-o jsonl prints one object per event, as docs/watch.schema.json describes it.
+--record keeps what is seen, for dlock replay; --from prints the events of a
+recording, from --at on and for --for of its own time.
+
+Exit codes: 0 interrupted, or --for is over; 6 no node answered at the start; 8 at
+the end of --for, if a node did not answer or events were missed meanwhile, and at
+any end if --record failed.`
+
+const watchExamples = `  dlock watch
+  dlock watch 'lock:orders:*' --event taken,released,expired
+  dlock watch --for 10s -o jsonl | jq -r 'select(.event == "split") | .key'`
+
 func (p *program) watchCommand() *cobra.Command {
 	var o watchOptions
 	c := &cobra.Command{
-		Use:        "watch [GLOB…] [options]",
-		SuggestFor: []string{"events", "follow", "tail", "monitor", "log"},
-		Short:      "Print what happens to the locks, as it happens",
-		Long:       watchHelp,
-		Example:    watchExamples,
+		Use:         "watch [GLOB…] [options]",
+		SuggestFor:  []string{"events", "follow", "tail", "monitor", "log"},
+		Short:       "Print what happens to the locks, as it happens",
+		Long:        watchHelp,
+		Example:     watchExamples,
+		Annotations: traits{formats: "text jsonl"},
 		RunE: func(c *cobra.Command, args []string) error {
-			format, err := p.format(c)
-			if err != nil {
-				return err
-			}
 			globs, err := p.matchArgs(c, args)
 			if err != nil {
 				return err
 			}
-			if recordedOnly(c) {
+			if c.Flags().Changed("from") {
 				if o.record.file != "" {
 					return usage("--record and --from cannot go together: what --from reads is recorded already")
 				}
-				return p.watchPast(c, o, globs, format)
+				return p.watchPast(c, o, globs)
 			}
 			if _, told := p.settings.origins["interval"]; !told {
 				p.settings.interval = watchInterval
 			}
-			return p.watch(c.Context(), o, format)
+			return p.watch(c.Context(), o)
 		},
 	}
 	f := c.Flags()
@@ -72,7 +100,7 @@ func (p *program) watchCommand() *cobra.Command {
 // watch prints events until ctx ends or the time is over. Looking and writing are
 // done by different goroutines: a slow reader delays no look, and misses old events
 // rather than all that happen meanwhile.
-func (p *program) watch(ctx context.Context, o watchOptions, format string) (err error) {
+func (p *program) watch(ctx context.Context, o watchOptions) (err error) {
 	nodes, err := p.open(true)
 	if err != nil {
 		return err
@@ -102,7 +130,7 @@ func (p *program) watch(ctx context.Context, o watchOptions, format string) (err
 	queue := newEventQueue(queueMost)
 	written := make(chan error, 1)
 	go func() {
-		err := p.writeEvents(queue, p.eventPrinter(format))
+		err := p.writeEvents(queue, p.eventPrinter())
 		if err != nil {
 			stop(err) // nobody reads any more
 		}
@@ -246,8 +274,8 @@ func (p *program) writeEvents(q *eventQueue, printed func(inspect.Event) (string
 }
 
 // eventPrinter returns what makes one line of an event.
-func (p *program) eventPrinter(format string) func(inspect.Event) (string, error) {
-	if format == "jsonl" {
+func (p *program) eventPrinter() func(inspect.Event) (string, error) {
+	if p.format == "jsonl" {
 		return func(e inspect.Event) (string, error) {
 			var b strings.Builder
 			err := writeJSON(&b, newJSONEvent(e), false)

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"dlock/lockcore"
+)
+
+// claim names a grant that an earlier command was given.
+type claim struct {
+	resource string
+	typed    string // the token as it was given
+	token    lockcore.Token
+	fence    int64
+}
+
+func (by *claim) registerToken(c *cobra.Command) {
+	c.Flags().StringVar(&by.typed, "token", "", "the `token` that acquire printed (default $"+envToken+")")
+}
+
+// read settles the claim from arguments, flags and environment. The fence of the
+// environment belongs to the token of the environment and to no other.
+func (by *claim) read(c *cobra.Command, args []string, env environment) (err error) {
+	if by.resource, err = oneResource(c, args); err != nil {
+		return err
+	}
+	from := "--token"
+	if !c.Flags().Changed("token") {
+		by.typed, from = env[envToken], envToken
+		if fence := env[envFence]; fence != "" && !c.Flags().Changed("fence") {
+			n, err := strconv.ParseInt(fence, 10, 64)
+			if err != nil || n < 0 {
+				return usage("%s needs a whole number, 0 or more", envFence)
+			}
+			by.fence = n
+		}
+	}
+	if by.fence < 0 {
+		return usage("--fence needs a whole number, 0 or more")
+	}
+	if by.typed == "" {
+		return usage("%s needs the token of the lock: --token T, or %s", c.CommandPath(), envToken)
+	}
+	token, ok := lockcore.ParseToken(by.typed)
+	if !ok {
+		// It is not repeated: a password may have slipped in here.
+		return usage("%s is no token that dlock acquire printed; what another library has locked is freed by dlock release KEY --token T", from)
+	}
+	by.token = token
+	return nil
+}

@@ -1,0 +1,184 @@
+package cli
+
+import (
+	"cmp"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"dlock/ui/words"
+)
+
+// commands lists the commands. Each stands in a file of its name, with its help.
+func (p *program) commands() []*cobra.Command {
+	return []*cobra.Command{
+		p.topCommand("top"),
+		p.lsCommand(),
+		p.getCommand(),
+		p.watchCommand(),
+		p.releaseCommand(),
+		p.runCommand(),
+		p.acquireCommand(),
+		p.extendCommand(),
+		p.unlockCommand(),
+		p.doctorCommand(),
+		p.replayCommand(),
+		p.exportCommand(),
+		p.demoCommand(),
+		p.configCommand(),
+		p.versionCommand(),
+	}
+}
+
+// traits are what a command says of itself in its Annotations. [program.prepare] goes
+// by them.
+type traits = map[string]string
+
+// The keys of traits.
+const (
+	formats = "formats" // what -o takes, with blanks between, the default first
+	needs   = "needs"   // unset for a command that logs in to the configured nodes
+)
+
+// The values of needs.
+const (
+	noSettings = "no settings" // the command must work whatever the environment holds
+	looksOnly  = "looks only"  // the command has nodes of its own; a profile only says how output looks
+	noLogin    = "no login"    // all settings count, and nobody is asked for a password
+)
+
+const rootHelp = `dlock shows who holds which distributed lock in Redis, says what is wrong with
+it and why, and releases it safely.
+
+Without a command it opens the live view. One --node is one deployment; several
+are independent nodes that vote, and a lock is held if more than half of those
+configured store the same token.
+
+Each setting comes from an option of the command line, else from its variable,
+else from the profile, else it has a default; dlock config shows them all.
+
+Environment:
+  DLOCK_NODES          node URLs, separated by spaces; then REDIS_URL
+  DLOCK_PASSWORD       password where the URL has none; else in the file that
+                       DLOCK_PASSWORD_FILE names, else of the profile, else
+                       REDISCLI_AUTH. --askpass asks for it
+  DLOCK_SENTINEL_PASSWORD, DLOCK_SENTINEL_PASSWORD_FILE   for the sentinels
+  DLOCK_PROFILE, DLOCK_CONFIG       which profile of which config file
+  DLOCK_READ_ONLY, DLOCK_TIMEOUT …  DLOCK_ and the option's name, for most
+  NO_COLOR, CLICOLOR=0, TERM=dumb   no colour
+
+Exit codes (dlock help exit-codes says more):
+  0  done                          5  no quorum
+  1  unexpected failure            6  no node answers
+  2  wrong usage                   7  refused: permission, replica or --read-only
+  3  somebody else holds the lock  8  incomplete: some nodes did not answer;
+  4  not there, or not released       what is known was printed
+                                   9  doctor, ls --fail-on or the demo found
+                                      trouble`
+
+const rootExamples = `  dlock --node redis://10.0.0.1:6379 --node redis://10.0.0.2:6379 --node redis://10.0.0.3:6379
+  REDIS_URL=redis://10.0.0.1:6379 dlock ls
+  dlock get lock:orders:42
+  dlock watch 'lock:orders:*' --for 1m
+  dlock doctor
+  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
+  dlock run nightly-report --wait 10m -- ./report.sh
+  dlock demo`
+
+const usageTemplate = `Usage:
+{{- if .HasAvailableSubCommands}}
+  {{.CommandPath}} [command] [options]{{else}}
+  {{.UseLine}}{{end}}
+{{- if .HasExample}}
+
+Examples:
+{{.Example}}{{end}}
+{{- if .HasAvailableSubCommands}}
+
+Commands:
+{{- range .Commands}}{{if (or .IsAvailableCommand (eq .Name "help"))}}
+  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}{{end}}
+{{- if .HasAvailableLocalFlags}}
+
+Options:
+{{.LocalFlags.FlagUsagesWrapped 80 | trimTrailingWhitespaces}}{{end}}
+{{- if .HasAvailableInheritedFlags}}
+
+dlock --help lists the options that every command has, such as --node and -o.{{end}}
+`
+
+// root builds the command tree.
+func (p *program) root() *cobra.Command {
+	root := p.topCommand("dlock")
+	root.SetIn(p.stdin)
+	root.SetOut(p.stdout)
+	root.SetErr(p.stderr)
+	root.Long = rootHelp
+	root.Example = rootExamples
+	root.Version = version()
+	root.SetVersionTemplate("dlock {{.Version}}\n")
+	root.SilenceErrors = true
+	root.SilenceUsage = true
+	root.Args = nil // cobra then looks for a command and reports what is none
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
+		return usage("%s", flagSentence(err, func(name string) string { return nearFlag(c, name) }))
+	})
+	p.settings.register(root.PersistentFlags())
+	p.completeProfiles(root)
+	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return p.prepare(c) }
+	root.SetUsageTemplate(usageTemplate)
+	root.SetHelpCommand(helpCommand())
+
+	root.AddCommand(p.commands()...)
+	root.AddCommand(exitCodesTopic())
+	addCompletion(root)
+	root.InitDefaultHelpCmd()
+	for _, c := range root.Commands() {
+		c.DisableFlagsInUseLine = true
+	}
+	return root
+}
+
+// prepare settles the format, flags, environment and profile before a command runs.
+func (p *program) prepare(c *cobra.Command) error {
+	if known := strings.Fields(c.Annotations[formats]); len(known) > 0 {
+		p.format = cmp.Or(p.settings.output, known[0])
+		if !slices.Contains(known, p.format) {
+			return usage("-o must be %s here", words.Either(known))
+		}
+	}
+	need := c.Annotations[needs]
+	switch {
+	case need == noSettings, c.Name() == cobra.ShellCompRequestCmd:
+		return nil
+	case c.Flags().Changed("from"):
+		need = looksOnly
+	case c.Flags().Changed("at") && need != looksOnly:
+		return usage("--at is a moment of a recording, which has to be named: add --from FILE")
+	}
+	if err := p.settings.resolve(c.Root().PersistentFlags(), p.env, need == looksOnly); err != nil {
+		return err
+	}
+	if err := p.openDebug(); err != nil || need != "" {
+		return err
+	}
+	return p.askPassword(c.Context())
+}
+
+func (p *program) openDebug() error {
+	name := p.settings.debug
+	if name == "" {
+		return nil
+	}
+	f, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return usage("the file of --debug cannot be written: %s", osReason(err))
+	}
+	p.traces = f
+	p.debug = slog.New(slog.NewJSONHandler(f, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	p.debug.Debug("start", "version", version(), "timeout", p.settings.timeout, "nodes", len(p.settings.nodes), "nodes_from", p.settings.nodesFrom)
+	return nil
+}
