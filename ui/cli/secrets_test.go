@@ -75,8 +75,9 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 	audit, debug := filepath.Join(state, "audit"), filepath.Join(state, "debug")
 	escaped := url.QueryEscape(password)
 	userinfo := url.UserPassword("", password).String()
+	nobody := closedAddr(t)
 	raws := map[string][]string{}
-	for name, addr := range map[string]string{"echo": echo, "blurt": blurt, "wrong": wrong, "nobody": "127.0.0.1:1"} {
+	for name, addr := range map[string]string{"echo": echo, "blurt": blurt, "wrong": wrong, "nobody": nobody} {
 		raws[name] = []string{
 			"redis://:" + password + "@" + addr,
 			"redis://:" + escaped + "@" + addr,
@@ -95,6 +96,10 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 	var lines [][]string
 	var env [][]string
 	try := func(e []string, args ...string) {
+		// Never the default node, which may be somebody's server. A profile has its own.
+		if !strings.Contains(strings.Join(e, " "), "DLOCK_CONFIG=") {
+			e = append([]string{"REDIS_URL=redis://" + nobody}, e...)
+		}
 		lines, env = append(lines, args), append(env, e)
 	}
 	for _, urls := range raws {
