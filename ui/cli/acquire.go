@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -93,7 +94,7 @@ func (p *program) printGrant(k *lockcore.Lock, l lease) error {
 	case "json":
 		s := p.newStep(k.Resource(), outcomeAcquired)
 		s.held(k, l.ttl)
-		return writeJSON(p.stdout, s, true)
+		return document.Write(p.stdout, s, true)
 	case "env":
 		_, err := fmt.Fprintf(p.stdout, "export %s=%s %s=%s %s=%d\n",
 			envResource, singleQuoted(k.Resource()), envToken, singleQuoted(k.Token().String()), envFence, k.Fence())

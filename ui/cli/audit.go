@@ -17,6 +17,7 @@ import (
 	"github.com/google/uuid"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 )
 
 // outcomeSending is the outcome of a line that is written before a release is
@@ -28,8 +29,7 @@ const outcomeSending = "sending"
 // became of it. The file is append-only, one JSON object a line. What is sent
 // to nodes has two lines, one before and one after.
 type auditRecord struct {
-	Schema int      `json:"schema"`
-	At     jsonTime `json:"at"`
+	document.Head
 	// Attempt joins the two lines of a release that was sent; nil if nothing
 	// was.
 	Attempt  *string `json:"attempt"`
@@ -37,11 +37,10 @@ type auditRecord struct {
 	SudoUser *string `json:"sudo_user"`
 	Dlock    string  `json:"dlock"`
 	Command  string  `json:"command"`
-	Key      string  `json:"key"`
-	KeyB64   *string `json:"key_b64"`
-	DB       int     `json:"db"`
-	Library  string  `json:"library"`
-	Owner    *string `json:"owner"`
+	document.Key
+	DB      int     `json:"db"`
+	Library string  `json:"library"`
+	Owner   *string `json:"owner"`
 	// TokenSHA256 is the start of the token's hash. The token itself would
 	// let whoever reads the file release the lock in its holder's place;
 	// the hash still tells whether two lines, or a line and a token that
@@ -188,14 +187,14 @@ func (a *auditor) close() {
 	}
 }
 
-// recorded is an inspector that records each release in the audit file before it
+// audited is an inspector that records each release in the audit file before it
 // sends it.
-type recorded struct {
+type audited struct {
 	inspector
 	audit *auditor
 }
 
-func (r *recorded) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
+func (r *audited) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
 	if dryRun {
 		return r.inspector.Execute(ctx, p, true)
 	}
@@ -217,15 +216,14 @@ func (a *auditor) sending(p inspect.Plan) error {
 		return nil
 	}
 	rec := a.record(p.ID, p.Library, p.Owner, p.Token, a.now())
-	attempt := uuid.NewString()
-	rec.Attempt, rec.Outcome = &attempt, outcomeSending
+	rec.Attempt, rec.Outcome = new(uuid.NewString()), outcomeSending
 	for _, s := range p.Steps {
 		if s.Send {
-			rec.Nodes = append(rec.Nodes, auditNode{Node: s.Node, Outcome: outcomeSending, ExpiresInMS: remainingMS(s.Expiry, a.now())})
+			rec.Nodes = append(rec.Nodes, auditNode{Node: s.Node, Outcome: outcomeSending, ExpiresInMS: document.RemainingMS(s.Expiry, a.now())})
 		}
 	}
 	a.mu.Lock()
-	a.attempts[attemptKey{p.ID, p.Token}] = attempt
+	a.attempts[attemptKey{p.ID, p.Token}] = *rec.Attempt
 	a.mu.Unlock()
 	return a.append(rec)
 }
@@ -238,52 +236,51 @@ func (a *auditor) released(r inspect.Result) error {
 	rec := a.record(r.Plan.ID, r.Plan.Library, r.Plan.Owner, r.Plan.Token, r.At)
 	key := attemptKey{r.Plan.ID, r.Plan.Token}
 	a.mu.Lock()
-	rec.Attempt = orNull(a.attempts[key])
+	rec.Attempt = document.OrNull(a.attempts[key])
 	delete(a.attempts, key)
 	a.mu.Unlock()
-	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), new(r.Freed), millis(r.Took)
+	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), new(r.Freed), r.Took.Milliseconds()
 	for _, n := range r.Nodes {
 		rec.Nodes = append(rec.Nodes, auditNode{
 			Node:        n.Node,
 			Outcome:     string(n.Outcome),
-			Detail:      orNull(textForJSON(n.Detail)),
-			ExpiresInMS: remainingMS(n.Expiry, r.At),
+			Detail:      document.Text(n.Detail),
+			ExpiresInMS: document.RemainingMS(n.Expiry, r.At),
 		})
 	}
 	return a.append(rec)
 }
 
 // notSent records an attempt that ended before anything was sent.
-func (a *auditor) notSent(l inspect.Lock, token, outcome, detail string, at time.Time) error {
+func (a *auditor) notSent(tried *attempt, at time.Time) error {
 	if a == nil {
 		return nil
 	}
-	owner := ""
+	l, owner := &tried.Before, ""
 	for _, o := range l.Owners {
-		if o.Token == token {
+		if o.Token == tried.Token {
 			owner = o.Name
 		}
 	}
-	rec := a.record(l.ID, l.Library, owner, token, at)
-	rec.Outcome, rec.Detail = outcome, orNull(textForJSON(detail))
+	rec := a.record(l.ID, l.Library, owner, tried.Token, at)
+	rec.Outcome, rec.Detail = string(tried.Outcome), document.Text(tried.Detail)
 	return a.append(rec)
 }
 
 func (a *auditor) record(id inspect.ID, library, owner, token string, at time.Time) auditRecord {
 	rec := auditRecord{
-		Schema:   jsonSchema,
-		At:       jsonTime(at),
-		Operator: textForJSON(a.identity.name),
-		SudoUser: orNull(textForJSON(a.identity.sudo)),
+		Head:     document.HeadAt(at),
+		Operator: document.Prose(a.identity.name),
+		SudoUser: document.Text(a.identity.sudo),
 		Dlock:    version(),
 		Command:  a.command,
+		Key:      document.KeyOf(id.Key),
 		DB:       id.DB,
-		Library:  textForJSON(library),
-		Owner:    orNull(textForJSON(owner)),
-		Reason:   orNull(textForJSON(a.reason)),
+		Library:  document.Prose(library),
+		Owner:    document.Text(owner),
+		Reason:   document.Text(a.reason),
 		Nodes:    []auditNode{},
 	}
-	rec.Key, rec.KeyB64 = bytesForJSON(id.Key)
 	if token != "" {
 		rec.TokenSHA256 = new(tokenHash(token))
 	}
@@ -297,7 +294,7 @@ func (a *auditor) append(rec auditRecord) error {
 	if torn(a.file) {
 		line.WriteByte('\n')
 	}
-	if err := writeJSON(&line, rec, false); err != nil {
+	if err := document.Write(&line, rec, false); err != nil {
 		return err
 	}
 	if _, err := a.file.Write(line.Bytes()); err != nil {

@@ -40,11 +40,11 @@ func TestNoIntentNothingSent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := (&recorded{fake, a}).Execute(context.Background(), plan, false)
+	r := (&audited{fake, a}).Execute(context.Background(), plan, false)
 	if len(fake.executed) != 0 || r.Outcome != inspect.OutRefused || len(r.Nodes) != 3 || !strings.Contains(r.Nodes[0].Detail, "nothing was sent: the audit line could not be written") {
 		t.Errorf("executed %d: %+v", len(fake.executed), r)
 	}
-	if (&recorded{fake, nil}).Execute(context.Background(), plan, false); len(fake.executed) != 1 {
+	if (&audited{fake, nil}).Execute(context.Background(), plan, false); len(fake.executed) != 1 {
 		t.Error("--audit none keeps from releasing")
 	}
 }

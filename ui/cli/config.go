@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -44,7 +45,7 @@ func (p *program) configCommand() *cobra.Command {
 			}
 			list := p.settings.list(c.Root().PersistentFlags(), p.env)
 			if p.format == "json" {
-				return writeJSON(p.stdout, list, true)
+				return document.Write(p.stdout, list, true)
 			}
 			return p.printConfig(list)
 		},
@@ -81,9 +82,9 @@ type unusedJSON struct {
 
 // list describes the settings in force. No secret is part of it.
 func (s *settings) list(f *pflag.FlagSet, env environment) configJSON {
-	c := configJSON{Schema: jsonSchema, Profile: orNull(textForJSON(s.profile)), Settings: []settingJSON{}, Unused: []unusedJSON{}}
+	c := configJSON{Schema: document.Schema, Profile: document.Text(s.profile), Settings: []settingJSON{}, Unused: []unusedJSON{}}
 	if s.file != nil {
-		c.ConfigFile = orNull(textForJSON(s.file.name))
+		c.ConfigFile = document.Text(s.file.name)
 	}
 	add := func(name string, secret bool, values ...string) {
 		o, known := s.origins[name]
@@ -92,14 +93,14 @@ func (s *settings) list(f *pflag.FlagSet, env environment) configJSON {
 		}
 		one := settingJSON{Name: name, Secret: secret, From: o.kind, Set: o.kind != fromDefault, Values: []string{}}
 		if o.kind != fromDefault {
-			one.Where = orNull(textForJSON(o.where))
+			one.Where = document.Text(o.where)
 		}
 		for _, v := range values {
 			if text.HasCredentials(v) && name != "node" {
 				v = "(a URL, which is not shown)"
 			}
 			if v != "" {
-				one.Values = append(one.Values, textForJSON(v))
+				one.Values = append(one.Values, document.Prose(v))
 			}
 		}
 		c.Settings = append(c.Settings, one)
@@ -126,7 +127,7 @@ func (s *settings) list(f *pflag.FlagSet, env environment) configJSON {
 	add(keyTagColor, false, s.tagColor)
 	for _, e := range s.unused {
 		c.Unused = append(c.Unused, unusedJSON{
-			Key: e.key, Where: textForJSON(s.chosen.where(e)),
+			Key: e.key, Where: document.Prose(s.chosen.where(e)),
 			Why: "the nodes come from " + s.nodesFrom + ", and what a profile says about reaching nodes is about its own",
 		})
 	}

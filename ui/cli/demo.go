@@ -11,6 +11,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -300,7 +301,7 @@ func (p *program) demoHeadless(ctx context.Context, wish demoWish) (err error) {
 	}
 	tally := newTally(status, wish.conf, p.now())
 	if p.format == "json" {
-		err = writeJSON(p.stdout, tally, true)
+		err = document.Write(p.stdout, tally, true)
 	} else {
 		err = tally.write(p.stdout)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -77,13 +78,13 @@ type demoEventJSON struct {
 
 func newTally(s demo.Status, conf demo.Config, now time.Time) demoTally {
 	t := demoTally{
-		Schema:     jsonSchema,
+		Schema:     document.Schema,
 		Scenario:   s.Scenario.Name,
 		Weather:    s.Scenario.Weather,
 		Kind:       string(s.Kind),
 		Store:      s.Store,
-		DurationMS: millis(now.Sub(s.Started)),
-		TTLMS:      millis(s.TTL),
+		DurationMS: now.Sub(s.Started).Milliseconds(),
+		TTLMS:      s.TTL.Milliseconds(),
 		Seed:       conf.Seed,
 		Workers:    len(s.Workers),
 		Resources:  cmp.Or(conf.Resources, s.Scenario.Resources),
@@ -104,14 +105,14 @@ func newTally(s demo.Status, conf demo.Config, now time.Time) demoTally {
 		t.Modes = append(t.Modes, newModeJSON(m))
 	}
 	for _, e := range s.Events {
-		t.Events = append(t.Events, demoEventJSON{millis(e.At.Sub(s.Started)), e.Text})
+		t.Events = append(t.Events, demoEventJSON{e.At.Sub(s.Started).Milliseconds(), e.Text})
 	}
 	return t
 }
 
 func newModeJSON(m demo.ModeTally) demoModeJSON {
 	row := demoModeJSON{
-		Mode: string(m.Mode), RanMS: millis(m.Ran), Operations: m.Operations, Writes: m.Writes,
+		Mode: string(m.Mode), RanMS: m.Ran.Milliseconds(), Operations: m.Operations, Writes: m.Writes,
 		WaitP50US: m.WaitP50.Microseconds(), WaitP99US: m.WaitP99.Microseconds(), Contended: m.Contended,
 		DoubleEntries: m.DoubleEntries, Violations: m.Violations,
 		Oversold: m.Store.Oversold, LostUpdates: m.Store.Lost, OffBy: m.Store.OffBy, DoneTwice: m.Store.Twice,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -68,7 +69,7 @@ func (p *program) demoTour(ctx context.Context, conf demo.Config) (err error) {
 		}
 	}
 	if p.format == "json" {
-		if err := writeJSON(p.stdout, map[string]any{"schema": jsonSchema, "steps": steps}, true); err != nil {
+		if err := document.Write(p.stdout, map[string]any{"schema": document.Schema, "steps": steps}, true); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -102,7 +103,7 @@ func (p *program) doctor(ctx context.Context, o doctorOptions) error {
 	}
 	found := diagnose(s, pr)
 	if p.format == "json" {
-		err = writeJSON(p.stdout, newDiagnosis(s, found, pr), true)
+		err = document.Write(p.stdout, newDiagnosis(s, found, pr), true)
 	} else {
 		err = p.printDiagnosis(s, found, pr)
 	}
@@ -271,33 +272,30 @@ func nodeTable(s inspect.Snapshot) *table {
 
 // jsonDiagnosis is what `doctor -o json` prints.
 type jsonDiagnosis struct {
-	Schema   int           `json:"schema"`
-	At       jsonTime      `json:"at"`
-	Complete bool          `json:"complete"`
-	Target   jsonTarget    `json:"target"`
-	Findings []jsonAilment `json:"findings"`
-	Probe    *jsonProbe    `json:"probe"`
+	document.Head
+	Complete bool            `json:"complete"`
+	Target   document.Target `json:"target"`
+	Findings []jsonAilment   `json:"findings"`
+	Probe    *jsonProbe      `json:"probe"`
 }
 
 // jsonAilment is a finding about nodes (all of them if there are none named),
 // or about a lock where Key is not null.
 type jsonAilment struct {
-	jsonFinding
-	Nodes  []string `json:"nodes"`
-	Key    *string  `json:"key"`
-	KeyB64 *string  `json:"key_b64"`
+	document.Finding
+	Nodes []string `json:"nodes"`
+	document.Key
 }
 
 func newDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) jsonDiagnosis {
 	d := jsonDiagnosis{
-		Schema: jsonSchema, At: jsonTime(s.At), Complete: s.Complete,
-		Target: newTarget(s), Findings: make([]jsonAilment, 0, len(found)),
+		Head: document.HeadAt(s.At), Complete: s.Complete,
+		Target: document.TargetOf(s), Findings: make([]jsonAilment, 0, len(found)),
 	}
 	for _, a := range found {
-		one := jsonAilment{jsonFinding: newFinding(a.Finding), Nodes: texts(a.nodes)}
+		one := jsonAilment{Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
 		if a.lock != nil {
-			key, b64 := bytesForJSON(a.lock.Key)
-			one.Key, one.KeyB64 = &key, b64
+			one.Key = document.KeyOf(a.lock.Key)
 		}
 		d.Findings = append(d.Findings, one)
 	}

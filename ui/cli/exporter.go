@@ -16,6 +16,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/metrics"
+	"dlock/ui/document"
 )
 
 // exporter answers HTTP requests with what the newest look saw.
@@ -136,7 +137,7 @@ func (e *exporter) locks(w http.ResponseWriter, _ *http.Request) {
 	defer e.listing.Unlock()
 	w.Header().Set("Content-Type", "application/json")
 	reader := &pacedWriter{w, http.NewResponseController(w), time.Now().Add(answerMost)}
-	if writeDocument(reader, *s) != nil {
+	if document.WriteSnapshot(reader, *s) != nil {
 		panic(http.ErrAbortHandler) // so that nobody takes it for whole
 	}
 }

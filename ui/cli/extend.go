@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -59,7 +60,7 @@ func (p *program) extend(ctx context.Context, by claim, l lease) error {
 	if p.format == "json" {
 		s := p.newStep(by.resource, outcomeExtended)
 		s.held(k, l.ttl)
-		return writeJSON(p.stdout, s, true)
+		return document.Write(p.stdout, s, true)
 	}
 	_, err = fmt.Fprintf(p.stdout, "%s: extended, valid for %s\n", text.Argument(by.resource), text.Duration(k.Remaining()))
 	return err

@@ -8,6 +8,7 @@ import (
 
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -86,7 +87,7 @@ func (l *locking) why(resource string, err error) failure {
 
 // notAcquired says who holds the lock, and for how long.
 func notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
-	f := failure{code: exitNotAcquired, outcome: outcomeNotAcquired, holder: &stepHolderJSON{Owner: orNull(textForJSON(e.Owner))}}
+	f := failure{code: exitNotAcquired, outcome: outcomeNotAcquired, holder: &stepHolderJSON{Owner: document.Text(e.Owner)}}
 	who := text.Clean(e.Owner)
 	switch {
 	case e.Holder == "" && e.Votes > 0:
@@ -97,7 +98,7 @@ func notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
 	left := text.Safe("without an expiry")
 	if e.Remaining >= 0 {
 		left = "for at most " + upTo(e.Remaining) + " more unless renewed"
-		f.holder.TTLMS = new(millis(e.Remaining))
+		f.holder.TTLMS = new(e.Remaining.Milliseconds())
 	}
 	if e.Type != "" {
 		f.sentence = fmt.Sprintf("not acquired: %s is no lock but %s that somebody else has stored there, %s; take another name, or delete it if nobody needs it",
@@ -124,7 +125,7 @@ func lossHolder(e *lockcore.LostError) *stepHolderJSON {
 	if !ok {
 		return nil
 	}
-	return &stepHolderJSON{Owner: orNull(textForJSON(t.Owner))}
+	return &stepHolderJSON{Owner: document.Text(t.Owner)}
 }
 
 // loss says why a lock was lost, after "is lost: ".

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -49,15 +51,26 @@ func (p *program) openRecording(c *cobra.Command, name string) (*record.Recordin
 	}
 	r, err := record.Open(name)
 	if errors.Is(err, record.ErrNoRecording) {
-		var s inspect.Snapshot
-		if s, err = readDocument(name); err == nil {
-			return record.Moment(s), nil
-		}
+		r, err = savedMoment(name)
 	}
 	if err != nil {
 		return nil, usage("the recording cannot be opened: %s", err)
 	}
 	return r, nil
+}
+
+// savedMoment reads what ls -o json has printed into a file as a recording of one look.
+func savedMoment(name string) (*record.Recording, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, errors.New(osReason(err))
+	}
+	defer f.Close()
+	s, err := document.ReadSnapshot(f)
+	if err != nil {
+		return nil, err
+	}
+	return record.Moment(s), nil
 }
 
 // momentIn reads a moment of a recording. Without one it is the usual one. A time
@@ -226,7 +239,6 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string) er
 		p.say("%s", told)
 	}
 	in := &past{match: globs}
-	printed := p.eventPrinter()
 	gaps := false
 	err = r.Scan(r.Index(at), func(f *record.Frame) error {
 		if err := c.Context().Err(); err != nil {
@@ -239,21 +251,16 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string) er
 		if f.Missed > 0 {
 			events = append([]inspect.Event{missedEvent(f.At, f.Missed)}, events...)
 		}
-		var b strings.Builder
+		var wanted []inspect.Event
 		for _, e := range events {
 			gap := e.Kind == inspect.Gap
 			gaps = gaps || gap
 			if !wantedKind(o.kinds, e.Kind) || e.Key != "" && !in.matches(e.Key) || e.Key == "" && len(globs) > 0 && !gap {
 				continue
 			}
-			line, err := printed(e)
-			if err != nil {
-				return err
-			}
-			b.WriteString(line)
+			wanted = append(wanted, e)
 		}
-		_, err := p.stdout.Write([]byte(b.String()))
-		return err
+		return p.printEvents(wanted)
 	})
 	switch {
 	case err != nil && !errors.Is(err, errWatchOver):

@@ -11,6 +11,7 @@ import (
 
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -163,18 +164,16 @@ func upTo(d time.Duration) text.Safe {
 // -o json. In it a pointer is a value that is not known or does not apply,
 // printed as null.
 type stepJSON struct {
-	Schema   int             `json:"schema"`
-	At       jsonTime        `json:"at"`
-	Outcome  string          `json:"outcome"`
-	Resource string          `json:"resource"`
-	Key      string          `json:"key"`
-	KeyB64   *string         `json:"key_b64"`
-	Token    *string         `json:"token"`
-	Fence    *int64          `json:"fence"`
-	TTLMS    *int64          `json:"ttl_ms"`
-	ValidMS  *int64          `json:"valid_ms"`
-	Holder   *stepHolderJSON `json:"holder"`
-	Error    *string         `json:"error"`
+	document.Head
+	Outcome  string `json:"outcome"`
+	Resource string `json:"resource"`
+	document.Key
+	Token   *string         `json:"token"`
+	Fence   *int64          `json:"fence"`
+	TTLMS   *int64          `json:"ttl_ms"`
+	ValidMS *int64          `json:"valid_ms"`
+	Holder  *stepHolderJSON `json:"holder"`
+	Error   *string         `json:"error"`
 }
 
 // stepHolderJSON is who is in the way, and for how long unless it renews.
@@ -184,16 +183,16 @@ type stepHolderJSON struct {
 }
 
 func (p *program) newStep(resource, outcome string) stepJSON {
-	s := stepJSON{Schema: jsonSchema, At: jsonTime(p.now()), Outcome: outcome}
-	s.Resource, _ = bytesForJSON(resource)
-	s.Key, s.KeyB64 = bytesForJSON(lockcore.Key(lockcore.DefaultPrefix, resource))
+	s := stepJSON{Head: document.HeadAt(p.now()), Outcome: outcome}
+	s.Resource, _ = document.Bytes(resource)
+	s.Key = document.KeyOf(lockcore.Key(lockcore.DefaultPrefix, resource))
 	return s
 }
 
 // held adds what a holder needs to know.
 func (s *stepJSON) held(k *lockcore.Lock, ttl time.Duration) {
-	s.Token, s.Fence = new(k.Token().String()), orNull(k.Fence())
-	s.TTLMS, s.ValidMS = new(millis(ttl)), new(millis(k.Remaining()))
+	s.Token, s.Fence = new(k.Token().String()), document.OrNull(k.Fence())
+	s.TTLMS, s.ValidMS = new(ttl.Milliseconds()), new(k.Remaining().Milliseconds())
 }
 
 // failed ends a command that did not succeed: with -o json the failure is
@@ -204,7 +203,7 @@ func (p *program) failed(ctx context.Context, resource string, f failure) error 
 	}
 	p.debug.Debug("failed", "resource", string(text.Argument(resource)), "outcome", f.outcome, "error", f.sentence)
 	if p.format == "json" && f.outcome != "" {
-		if err := writeJSON(p.stdout, p.failedStep(resource, f), true); err != nil {
+		if err := document.Write(p.stdout, p.failedStep(resource, f), true); err != nil {
 			return err
 		}
 	}
@@ -214,6 +213,6 @@ func (p *program) failed(ctx context.Context, resource string, f failure) error 
 func (p *program) failedStep(resource string, f failure) stepJSON {
 	s := p.newStep(resource, f.outcome)
 	s.Holder = f.holder
-	s.Error = orNull(textForJSON(f.sentence))
+	s.Error = document.Text(f.sentence)
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -169,9 +170,9 @@ func (p *program) sayFinding(f inspect.SharedFinding) {
 func (p *program) printLocks(s inspect.Snapshot, nul bool) error {
 	switch p.format {
 	case "json":
-		return writeDocument(p.stdout, s)
+		return document.WriteSnapshot(p.stdout, s)
 	case "jsonl":
-		return writeLines(p.stdout, s)
+		return document.WriteLocks(p.stdout, s)
 	case "keys":
 		return p.printKeys(s.Locks, nul)
 	}

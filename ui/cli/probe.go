@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -101,7 +102,7 @@ func (r probeReport) json() *jsonProbe {
 	_, ok := r.finding()
 	out := &jsonProbe{Resource: probeResource, OK: ok, Steps: []jsonProbeStep{}}
 	for _, s := range r {
-		out.Steps = append(out.Steps, jsonProbeStep{Step: s.name, OK: s.failure == "", TookUS: s.took.Microseconds(), Error: orNull(textForJSON(s.failure))})
+		out.Steps = append(out.Steps, jsonProbeStep{Step: s.name, OK: s.failure == "", TookUS: s.took.Microseconds(), Error: document.Text(s.failure)})
 	}
 	return out
 }

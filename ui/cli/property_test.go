@@ -14,6 +14,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -145,27 +146,27 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 				rt.Fatalf("the wide table cuts %q", lock.ID.Key)
 			}
 		}
-		if err := writeDocument(&full, s); err != nil {
+		if err := document.WriteSnapshot(&full, s); err != nil {
 			rt.Fatal(err)
 		}
 		// It says what the schema's types say, in the words of encoding/json.
-		var whole jsonDocument
+		var whole document.Snapshot
 		read := json.NewDecoder(bytes.NewReader(full.Bytes()))
 		read.DisallowUnknownFields()
 		if err := read.Decode(&whole); err != nil {
 			rt.Fatal(err)
 		}
 		var again, lines strings.Builder
-		if err := writeJSON(&again, whole, true); err != nil || again.String() != full.String() {
+		if err := document.Write(&again, whole, true); err != nil || again.String() != full.String() {
 			rt.Fatalf("it is %q, and read and written again %q, %v", full.String(), again.String(), err)
 		}
-		if err := writeLines(&lines, s); err != nil {
+		if err := document.WriteLocks(&lines, s); err != nil {
 			rt.Fatal(err)
 		}
 		n := 0
 		for line := range strings.Lines(lines.String()) {
 			var one strings.Builder
-			if err := writeJSON(&one, whole.Locks[n], false); err != nil || one.String() != line {
+			if err := document.Write(&one, whole.Locks[n], false); err != nil || one.String() != line {
 				rt.Fatalf("the line is %q, want %q, %v", line, one.String(), err)
 			}
 			n++

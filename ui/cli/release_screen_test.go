@@ -67,7 +67,14 @@ func TestReleaseScreens(t *testing.T) {
 // Whatever becomes of a release, the document and the exit code say the same,
 // and so do the document and the audit file.
 func TestReleaseDocument(t *testing.T) {
-	for _, o := range []inspect.Outcome{inspect.OutReleased, inspect.OutAlreadyGone, inspect.OutChanged, inspect.OutCameBack, inspect.OutRefused, inspect.OutNotReached} {
+	for o, word := range map[inspect.Outcome]string{
+		inspect.OutReleased:    "released",
+		inspect.OutAlreadyGone: "already-gone",
+		inspect.OutChanged:     "owner-changed",
+		inspect.OutCameBack:    "came-back",
+		inspect.OutRefused:     "refused",
+		inspect.OutNotReached:  "not-reached",
+	} {
 		t.Run(string(o), func(t *testing.T) {
 			state := t.TempDir()
 			fake := answering(picture(3, []inspect.Lock{lockOf("lock:a", in(1e9), tokenA, tokenA, tokenA)}), o)
@@ -86,7 +93,7 @@ func TestReleaseDocument(t *testing.T) {
 				t.Fatalf("%v: %s", err, e.out)
 			}
 			r := doc.Results[0]
-			if doc.ExitCode != e.code || r.ExitCode != e.code || r.Outcome != outcomeWord(string(o)) || r.Nodes[2].Outcome != r.Outcome {
+			if doc.ExitCode != e.code || r.ExitCode != e.code || r.Outcome != word || r.Nodes[2].Outcome != r.Outcome {
 				t.Errorf("code %d, outcome %s: %s", e.code, o, e.out)
 			}
 			record, err := os.ReadFile(filepath.Join(state, "dlock", "audit.jsonl"))

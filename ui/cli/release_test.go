@@ -53,8 +53,8 @@ func TestPlanOne(t *testing.T) {
 		{"another token", held, token("other"), "", string(inspect.OutChanged), "now web-3:4711", exitNotThere},
 		{"a token like another's quoted form", quotedToken, token(`"t"`), `"t"`, "", "", 0},
 		{"of a split", split, token(tokenB), tokenB, "", "", 0},
-		{"which of a split", split, releaseOptions{}, "", notReleased, "split between 2 tokens", exitNotThere},
-		{"which of a split, by condition", split, releaseOptions{ifHeldFor: 1}, "", notReleased, "split", exitNotThere},
+		{"which of a split", split, releaseOptions{}, "", "not released", "split between 2 tokens", exitNotThere},
+		{"which of a split, by condition", split, releaseOptions{ifHeldFor: 1}, "", "not released", "split", exitNotThere},
 		{"gone", gone, token(tokenA), "", string(inspect.OutAlreadyGone), "", exitNotThere},
 		{"gone, no token", gone, releaseOptions{ifNoExpiry: true}, "", string(inspect.OutAlreadyGone), "", exitNotThere},
 		{"silent", open, token(tokenA), "", string(inspect.OutNotReached), "", exitIncomplete},
@@ -62,23 +62,23 @@ func TestPlanOne(t *testing.T) {
 		{"whoever, when asked", held, releaseOptions{}, tokenA, "", "", 0},
 
 		{"no expiry", forever, releaseOptions{ifNoExpiry: true}, "t", "", "", 0},
-		{"has an expiry", held, releaseOptions{ifNoExpiry: true}, "", notReleased, "has an expiry, in 8.0s", exitNotThere},
-		{"expiry not known", untold, releaseOptions{ifNoExpiry: true}, "", notReleased, "not known", exitNotThere},
+		{"has an expiry", held, releaseOptions{ifNoExpiry: true}, "", "not released", "has an expiry, in 8.0s", exitNotThere},
+		{"expiry not known", untold, releaseOptions{ifNoExpiry: true}, "", "not released", "not known", exitNotThere},
 		{"held long enough", old, releaseOptions{ifHeldFor: 10 * time.Minute}, tokenA, "", "", 0},
-		{"not held long enough", old, releaseOptions{ifHeldFor: 12 * time.Minute}, "", notReleased, "11m00s only, not of 12m00s", exitNotThere},
+		{"not held long enough", old, releaseOptions{ifHeldFor: 12 * time.Minute}, "", "not released", "11m00s only, not of 12m00s", exitNotThere},
 		{"idle long enough", idle, releaseOptions{ifHeldFor: 10 * time.Minute}, "t", "", "", 0},
-		{"the other token was held long enough", leftover, releaseOptions{token: tokenB, hasToken: true, ifHeldFor: 10 * time.Minute}, "", notReleased, "another token", exitNotThere},
-		{"no evidence", held, releaseOptions{ifHeldFor: time.Second}, "", notReleased, "no evidence", exitNotThere},
+		{"the other token was held long enough", leftover, releaseOptions{token: tokenB, hasToken: true, ifHeldFor: 10 * time.Minute}, "", "not released", "another token", exitNotThere},
+		{"no evidence", held, releaseOptions{ifHeldFor: time.Second}, "", "not released", "no evidence", exitNotThere},
 		{"all must hold", idle, releaseOptions{token: "t", hasToken: true, ifNoExpiry: true, ifHeldFor: 10 * time.Minute}, "t", "", "", 0},
-		{"one does not hold", old, releaseOptions{token: tokenA, hasToken: true, ifNoExpiry: true}, "", notReleased, "has an expiry", exitNotThere},
+		{"one does not hold", old, releaseOptions{token: tokenA, hasToken: true, ifNoExpiry: true}, "", "not released", "has an expiry", exitNotThere},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			it := planOne(c.lock, fixedNow, c.options)
-			if it.outcome != c.outcome || it.code != c.code || !strings.Contains(it.detail, c.detail) {
-				t.Errorf("%q %q %d", it.outcome, it.detail, it.code)
+			if string(it.Outcome) != c.outcome || it.ExitCode != c.code || !strings.Contains(it.Detail, c.detail) {
+				t.Errorf("%q %q %d", string(it.Outcome), it.Detail, it.ExitCode)
 			}
-			if it.sent() && (it.plan.Token != c.token || it.plan.ID != c.lock.ID) {
-				t.Errorf("plan %+v", it.plan)
+			if planned(it) && (it.Plan.Token != c.token || it.Plan.ID != c.lock.ID) {
+				t.Errorf("plan %+v", it.Plan)
 			}
 		})
 	}

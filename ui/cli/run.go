@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -415,12 +416,12 @@ func (r *run) end(f failure) error {
 		}
 		return quiet(f.code)
 	}
-	report := runReport{stepJSON: r.failedStep(r.options.resource, f), ExitCode: f.code, WaitedMS: millis(r.waited)}
+	report := runReport{stepJSON: r.failedStep(r.options.resource, f), ExitCode: f.code, WaitedMS: r.waited.Milliseconds()}
 	if r.lock != nil {
-		report.Fence, report.TTLMS = orNull(r.lock.Fence()), new(millis(r.options.ttl))
-		report.HeldMS, report.Renewals = new(millis(r.now().Sub(r.taken))), new(r.lock.Renewals())
+		report.Fence, report.TTLMS = document.OrNull(r.lock.Fence()), new(r.options.ttl.Milliseconds())
+		report.HeldMS, report.Renewals = new(r.now().Sub(r.taken).Milliseconds()), new(r.lock.Renewals())
 	}
-	if err := writeJSON(r.stderr, report, false); err != nil {
+	if err := document.Write(r.stderr, report, false); err != nil {
 		return err
 	}
 	return quiet(f.code)

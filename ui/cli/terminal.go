@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"os"
 	"runtime"
@@ -60,4 +61,25 @@ func (p *program) look(stream io.Writer) look {
 		l.colour = isTerminal && noColor == "" && p.env["CLICOLOR"] != "0" && p.env["TERM"] != "dumb"
 	}
 	return l
+}
+
+// await returns what read does, or the error of ctx as soon as it ends. Then the
+// goroutine that reads stays behind, which is for the end of the program only.
+func await[T any](ctx context.Context, read func() (T, error)) (T, error) {
+	type answer struct {
+		value T
+		err   error
+	}
+	got := make(chan answer, 1)
+	go func() {
+		value, err := read()
+		got <- answer{value, err}
+	}()
+	select {
+	case a := <-got:
+		return a.value, a.err
+	case <-ctx.Done():
+		var none T
+		return none, ctx.Err()
+	}
 }

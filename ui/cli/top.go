@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/tui"
 )
 
@@ -72,7 +73,7 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 	c.Title = title(in.addrs)
 	c.Env, c.EnvColor = p.settings.environmentTag()
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	return p.live(ctx, c, thrifty{in}, record, func(in inspector) tui.Source { return &recorded{in, audit} })
+	return p.live(ctx, c, thrifty{in}, record, func(in inspector) tui.Source { return &audited{in, audit} })
 }
 
 // manyLocks is from how many locks on saving memory is worth the time that
@@ -147,7 +148,7 @@ func (p *program) screen() tui.Config {
 		Theme:    p.settings.theme,
 		Mouse:    p.settings.mouse,
 		Operator: p.identity().name,
-		JSON:     writeDocument,
+		JSON:     document.WriteSnapshot,
 		Input:    p.stdin,
 		Output:   p.stdout,
 	}

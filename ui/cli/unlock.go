@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -57,7 +58,7 @@ func (p *program) unlock(ctx context.Context, by claim) error {
 	if p.format == "json" {
 		s := p.newStep(by.resource, outcomeReleased)
 		s.Token = new(by.token.String())
-		return writeJSON(p.stdout, s, true)
+		return document.Write(p.stdout, s, true)
 	}
 	_, err = fmt.Fprintf(p.stdout, "%s: released\n", text.Argument(by.resource))
 	return err

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -130,7 +130,7 @@ func (p *program) watch(ctx context.Context, o watchOptions) (err error) {
 	queue := newEventQueue(queueMost)
 	written := make(chan error, 1)
 	go func() {
-		err := p.writeEvents(queue, p.eventPrinter())
+		err := p.printQueued(queue)
 		if err != nil {
 			stop(err) // nobody reads any more
 		}
@@ -252,38 +252,27 @@ func (w *watcher) ending() error {
 	return nil
 }
 
-// writeEvents prints what is queued until the queue is closed and empty.
-func (p *program) writeEvents(q *eventQueue, printed func(inspect.Event) (string, error)) error {
-	for {
-		events, more := q.take()
-		if !more {
-			return nil
-		}
-		var b strings.Builder
-		for _, e := range events {
-			line, err := printed(e)
-			if err != nil {
-				return err
-			}
-			b.WriteString(line)
-		}
-		if _, err := io.WriteString(p.stdout, b.String()); err != nil {
+// printQueued prints what is queued until the queue is closed and empty.
+func (p *program) printQueued(q *eventQueue) error {
+	for events, more := q.take(); more; events, more = q.take() {
+		if err := p.printEvents(events); err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
-// eventPrinter returns what makes one line of an event.
-func (p *program) eventPrinter() func(inspect.Event) (string, error) {
-	if p.format == "jsonl" {
-		return func(e inspect.Event) (string, error) {
-			var b strings.Builder
-			err := writeJSON(&b, newJSONEvent(e), false)
-			return b.String(), err
+// printEvents prints a line for each event.
+func (p *program) printEvents(events []inspect.Event) error {
+	pg := p.page(p.stdout)
+	for _, e := range events {
+		if p.format == "text" {
+			pg.line("%s", pg.eventLine(&e, pg.EventSubject(&e)))
+		} else if err := document.WriteEvent(pg, &e); err != nil {
+			return err
 		}
 	}
-	l := p.look(p.stdout)
-	return func(e inspect.Event) (string, error) { return l.eventLine(&e, l.EventSubject(&e)) + "\n", nil }
+	return pg.print(p.stdout)
 }
 
 // eventLine tells an event in one line: when, what, the subject if there is one,
@@ -295,37 +284,6 @@ func (l look) eventLine(e *inspect.Event, subject text.Safe) string {
 		line += string(text.Repeat(" ", kindCells-len(e.Kind)) + "  " + rest)
 	}
 	return line
-}
-
-// jsonEvent is one line of `watch -o jsonl`. A pointer is a value that is not
-// known or does not apply, printed as null.
-type jsonEvent struct {
-	Schema   int      `json:"schema"`
-	At       jsonTime `json:"at"`
-	Event    string   `json:"event"`
-	Key      *string  `json:"key"`
-	KeyB64   *string  `json:"key_b64"`
-	Node     *string  `json:"node"`
-	Token    *string  `json:"token"`
-	TokenB64 *string  `json:"token_b64"`
-	Owner    *string  `json:"owner"`
-	Text     *string  `json:"text"`
-}
-
-func newJSONEvent(e inspect.Event) jsonEvent {
-	out := jsonEvent{
-		Schema: jsonSchema, At: jsonTime(e.At), Event: string(e.Kind),
-		Node: orNull(textForJSON(e.Node)), Owner: orNull(textForJSON(e.Owner)), Text: orNull(textForJSON(e.Text)),
-	}
-	if e.Key != "" {
-		key, b64 := bytesForJSON(e.Key)
-		out.Key, out.KeyB64 = &key, b64
-	}
-	if e.Token != "" {
-		token, b64 := bytesForJSON(e.Token)
-		out.Token, out.TokenB64 = &token, b64
-	}
-	return out
 }
 
 // eventKinds are the kinds of events in the words of watch.

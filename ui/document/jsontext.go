@@ -1,4 +1,4 @@
-package cli
+package document
 
 import (
 	"bytes"
@@ -75,7 +75,7 @@ func (t *jsonText) proseOr(name, s string) {
 	t.prose(name, s)
 }
 
-// raw writes bytes of a server, as two members: see bytesForJSON.
+// raw writes bytes of a server, as two members: see Bytes.
 func (t *jsonText) raw(name, nameB64, s string) {
 	if s == t.last || verbatim(s) {
 		t.last = s
@@ -83,7 +83,7 @@ func (t *jsonText) raw(name, nameB64, s string) {
 		t.null(nameB64)
 		return
 	}
-	value, b64 := bytesForJSON(s)
+	value, b64 := Bytes(s)
 	t.prose(name, value)
 	if b64 == nil {
 		t.null(nameB64)
@@ -118,7 +118,7 @@ func quote(b []byte, s string) []byte {
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(textForJSON(s)) // a string always can be
+	_ = e.Encode(Prose(s)) // a string always can be
 	return append(b, escapeUnprintable(bytes.TrimSuffix(out.Bytes(), []byte("\n")))...)
 }
 

@@ -1,4 +1,4 @@
-package cli
+package document
 
 import (
 	"time"
@@ -11,7 +11,7 @@ import (
 func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.b = append(t.b, '{')
 	t.raw("key", "key_b64", l.ID.Key)
-	resource, _ := bytesForJSON(l.Resource)
+	resource, _ := Bytes(l.Resource)
 	t.prose("resource", resource)
 	t.prose("library", l.Library)
 	t.proseOr("kind", l.Kind)
@@ -40,9 +40,9 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.end('}')
 	t.remaining("ttl_ms", l.Expiry, now)
 	valid, known := l.Valid(now)
-	t.numberOr("valid_ms", millis(max(0, valid)), known)
+	t.numberOr("valid_ms", max(0, valid).Milliseconds(), known)
 	if !l.HeldSince.IsZero() {
-		t.number("held_ms", millis(max(0, now.Sub(l.HeldSince))))
+		t.number("held_ms", max(0, now.Sub(l.HeldSince)).Milliseconds())
 		t.truth("held_is_minimum", l.HeldIsMinimum)
 	} else {
 		t.null("held_ms")
@@ -51,7 +51,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.numberOr("renewals", int64(l.Renewals), l.Renewals != 0)
 	t.numberOr("fence", l.Fence.Value, l.Fence.Known)
 	t.numberOr("waiters", int64(l.Waiters.Value), l.Waiters.Known)
-	t.numberOr("idle_ms", millis(l.Idle.Value), l.Idle.Known)
+	t.numberOr("idle_ms", l.Idle.Value.Milliseconds(), l.Idle.Known)
 
 	t.begin("nodes", '[')
 	for n := range l.Copies {
@@ -156,7 +156,7 @@ func (t *jsonText) copy(c *inspect.Copy, now time.Time) {
 
 func (t *jsonText) remaining(name string, e inspect.Expiry, now time.Time) {
 	left, known := e.Remaining(now)
-	t.numberOr(name, millis(left), known)
+	t.numberOr(name, left.Milliseconds(), known)
 }
 
 // confidence is how sure it is which library has written the lock, "" where none
@@ -172,4 +172,17 @@ func confidence(l *inspect.Lock) string {
 		return "certain"
 	}
 	return "possible"
+}
+
+// answerName is a node's answer in the words of the JSON output. These are fewer: a
+// node that was not asked yet counts as unreachable, and a replica, on which no
+// lock can be taken, as denied.
+func answerName(a inspect.Answer) string {
+	switch a {
+	case inspect.AnswerPending:
+		a = inspect.AnswerUnreachable
+	case inspect.AnswerReplica:
+		a = inspect.AnswerDenied
+	}
+	return string(a)
 }

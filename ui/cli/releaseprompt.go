@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,21 +15,66 @@ import (
 	"dlock/ui/words"
 )
 
+// mustAsk decides whether a person has to agree first, and refuses a command
+// line that says neither which holder is meant nor leaves anybody to ask.
+func (p *program) mustAsk(o releaseOptions, keys []string) (bool, error) {
+	if o.hasToken && o.token == "" {
+		return false, usage("--token is empty; give the value that dlock get prints")
+	}
+	if o.hasOwner && o.owner == "" {
+		return false, usage("--owner is empty; give the name that dlock ls prints")
+	}
+	if o.dryRun {
+		return false, nil
+	}
+	if o.yes {
+		if !o.conditional() {
+			return false, usage("--yes alone does not say which holder is meant; add --token T, --owner NAME, --if-no-expiry or --if-held-for 10m")
+		}
+		return false, nil
+	}
+	if o.conditional() && !o.bulk(keys) {
+		return false, nil
+	}
+	switch {
+	case p.canAsk():
+		return true, nil
+	case !o.conditional():
+		return false, usage("release needs --token T (see dlock get), --if-no-expiry or --if-held-for 10m, since there is no terminal to ask on")
+	default:
+		return false, usage("releasing several keys, or all of an owner, needs --yes, since there is no terminal to ask on; see what it would do with --dry-run")
+	}
+}
+
+// canAsk reports whether there is a person to ask.
+func (p *program) canAsk() bool {
+	_, canAnswer := p.terminal(p.stdin)
+	_, canRead := p.terminal(p.stderr)
+	return canAnswer && canRead
+}
+
+// weak reports whether tokens are compared that do not tell one holder from the
+// next. Whoever can be asked then is, also where a token was given: it may have
+// been seen under the holder before.
+func weak(attempts []attempt) bool {
+	return slices.ContainsFunc(attempts, func(it attempt) bool { return planned(it) && it.Plan.Weak })
+}
+
 // listMatched shows, before anything happens, what the command line matched
 // and what would become of it. It is talk, so that standard output stays the
 // list of results.
-func (p *program) listMatched(s inspect.Snapshot, items []item) {
+func (p *program) listMatched(s inspect.Snapshot, attempts []attempt) {
 	pg := p.page(p.stderr)
-	locks := make([]*inspect.Lock, len(items))
-	for i := range items {
-		locks[i] = &items[i].lock
+	locks := make([]*inspect.Lock, len(attempts))
+	for i := range attempts {
+		locks[i] = &attempts[i].Before
 	}
 	t := lockTable(firstColumns(pg.Voice, s.At), locks)
 	t.columns = append(t.columns, column{title: "RELEASE", least: 12})
-	for i, it := range items {
+	for i, it := range attempts {
 		todo := cell{"yes", plain}
-		if !it.sent() {
-			todo = cell{"no: " + outcomeLine(it.outcome, it.detail), faint}
+		if !planned(it) {
+			todo = cell{"no: " + whyNot(&it), faint}
 		}
 		t.rows[i] = append(t.rows[i], todo)
 	}
@@ -42,22 +88,17 @@ const planShown = 5
 
 // askRelease shows what would be sent and waits for a person to type
 // something that cannot be typed by accident.
-func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, items []item) (bool, error) {
+func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts []attempt) error {
 	pg := p.page(p.stderr)
-	var meant []item
-	for _, it := range items {
-		if it.sent() {
-			meant = append(meant, it)
-		}
-	}
+	meant := slices.DeleteFunc(slices.Clone(attempts), func(it attempt) bool { return !planned(it) })
 	for _, it := range meant[:min(planShown, len(meant))] {
 		if len(meant) == 1 {
-			pg.describe(&s, &it.lock)
+			pg.describe(&s, &it.Before)
 		} else {
-			pg.line("\n%s", pg.paint(bold, text.Argument(it.lock.ID.Key)))
+			pg.line("\n%s", pg.paint(bold, text.Argument(it.Before.ID.Key)))
 		}
-		pg.line("\n  will be sent, where the token is still %s:", text.Argument(it.token))
-		pg.steps(&it.plan)
+		pg.line("\n  will be sent, where the token is still %s:", text.Argument(it.Token))
+		pg.steps(&it.Plan)
 	}
 	if more := len(meant) - planShown; more > 0 {
 		pg.line("\nand the like for the other %s, each with its own token", count(more, "lock"))
@@ -65,23 +106,23 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, items []it
 	word := strconv.Itoa(len(meant))
 	what := "to release these " + count(len(meant), "lock")
 	if len(meant) == 1 {
-		word, _ = words.ArmWord(meant[0].lock, meant[0].token)
+		word, _ = words.ArmWord(meant[0].Before, meant[0].Token)
 		what = "to release it"
-		pg.line("\n%s", pg.summary(&meant[0].lock, s.At))
+		pg.line("\n%s", pg.summary(&meant[0].Before, s.At))
 	}
 	fmt.Fprintf(&pg.Buffer, "\nType %s %s, anything else leaves it as it is: ", pg.paint(bold, text.Argument(word)), what)
 	if err := pg.print(p.stderr); err != nil {
-		return false, err
+		return err
 	}
 	answer, err := p.readLine(ctx)
 	if err != nil {
 		fmt.Fprintln(p.stderr)
-		return false, err
+		return err
 	}
 	if answer != word && answer != string(text.Argument(word)) {
-		return false, exitWith(exitNotThere, "nothing was released")
+		return exitWith(exitNotThere, "nothing was released")
 	}
-	return true, nil
+	return nil
 }
 
 // summary is a lock in one line, or two on a narrow terminal. What is told above
@@ -105,25 +146,4 @@ func (p *program) readLine(ctx context.Context) (string, error) {
 		return line, nil
 	})
 	return strings.TrimSpace(line), err
-}
-
-// await returns what read does, or the error of ctx as soon as it ends. Then the
-// goroutine that reads stays behind, which is for the end of the program only.
-func await[T any](ctx context.Context, read func() (T, error)) (T, error) {
-	type answer struct {
-		value T
-		err   error
-	}
-	got := make(chan answer, 1)
-	go func() {
-		value, err := read()
-		got <- answer{value, err}
-	}()
-	select {
-	case a := <-got:
-		return a.value, a.err
-	case <-ctx.Done():
-		var none T
-		return none, ctx.Err()
-	}
 }

@@ -1,11 +1,9 @@
-package cli
+package document
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"io"
-	"os"
 	"time"
 
 	"dlock/inspect"
@@ -17,40 +15,17 @@ const documentMost = 256 << 20
 
 var errNoDocument = errors.New("this is neither a recording nor what dlock ls -o json prints")
 
-// readDocument reads what ls -o json or get -o json has printed into a file. What
+// ReadSnapshot reads what ls -o json or get -o json has printed. What
 // the document does not say is not known in the snapshot.
-func readDocument(name string) (inspect.Snapshot, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return inspect.Snapshot{}, errors.New(osReason(err))
-	}
-	defer f.Close()
-	var doc jsonDocument
-	if json.NewDecoder(io.LimitReader(f, documentMost)).Decode(&doc) != nil || doc.Schema == 0 || time.Time(doc.At).IsZero() {
+func ReadSnapshot(r io.Reader) (inspect.Snapshot, error) {
+	var doc Snapshot
+	if json.NewDecoder(io.LimitReader(r, documentMost)).Decode(&doc) != nil || doc.Schema == 0 || time.Time(doc.At).IsZero() {
 		return inspect.Snapshot{}, errNoDocument
 	}
-	if doc.Schema != jsonSchema {
+	if doc.Schema != Schema {
 		return inspect.Snapshot{}, errors.New("it was written by another version of dlock")
 	}
 	return doc.snapshot(), nil
-}
-
-// UnmarshalJSON reads what MarshalJSON writes.
-func (t *jsonTime) UnmarshalJSON(b []byte) error {
-	var at time.Time
-	err := json.Unmarshal(b, &at)
-	*t = jsonTime(at.Local())
-	return err
-}
-
-// rawBytes undoes bytesForJSON.
-func rawBytes(value string, b64 *string) string {
-	if b64 != nil {
-		if raw, err := base64.StdEncoding.DecodeString(*b64); err == nil {
-			return string(raw)
-		}
-	}
-	return value
 }
 
 func valueOf[T any](p *T) (v T) {
@@ -70,7 +45,7 @@ func maybeOf[T, U any](p *T, convert func(T) U) inspect.Maybe[U] {
 func ofMillis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 func ofMicros(us int64) time.Duration { return time.Duration(us) * time.Microsecond }
 
-func (d jsonDocument) snapshot() inspect.Snapshot {
+func (d Snapshot) snapshot() inspect.Snapshot {
 	at := time.Time(d.At)
 	s := inspect.Snapshot{At: at, Complete: d.Complete, Target: inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum}}
 	for _, n := range d.Target.Nodes {
@@ -89,15 +64,15 @@ func (d jsonDocument) snapshot() inspect.Snapshot {
 	return s
 }
 
-func (f jsonFinding) finding() inspect.Finding {
+func (f Finding) finding() inspect.Finding {
 	return inspect.Finding{ID: f.ID, Severity: inspect.Severity(f.Severity), Text: f.Text, Advice: f.Advice}
 }
 
 func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	l := inspect.Lock{
-		ID: inspect.ID{Key: rawBytes(j.Key, j.KeyB64)}, Resource: j.Resource, Library: j.Library, Kind: valueOf(j.Kind), Type: valueOf(j.Type),
+		ID: inspect.ID{Key: j.raw()}, Resource: j.Resource, Library: j.Library, Kind: valueOf(j.Kind), Type: valueOf(j.Type),
 		Candidates: j.Candidates, Shared: j.Shared, State: inspect.State(j.State),
-		Votes:    inspect.Votes{Need: j.Votes.Need, Agree: j.Votes.Agree, Of: j.Votes.Of, Unreachable: j.Votes.Unreachable},
+		Votes:    inspect.Votes(j.Votes),
 		Renewals: valueOf(j.Renewals), HeldIsMinimum: valueOf(j.HeldIsMinimum),
 		Fence: maybeOf(j.Fence, same[int64]), Waiters: maybeOf(j.Waiters, same[int]), Idle: maybeOf(j.IdleMS, ofMillis),
 	}
@@ -125,7 +100,7 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		l.Owners = append(l.Owners, o.owner(ends))
 	}
 	for _, n := range j.Nodes {
-		c := inspect.Copy{Node: n.Node, Answer: inspect.Answer(n.State), HasToken: n.Token != nil, Token: rawBytes(valueOf(n.Token), n.TokenB64), SampledAt: at}
+		c := inspect.Copy{Node: n.Node, Answer: inspect.Answer(n.State), HasToken: n.Value != nil, Token: n.raw(), SampledAt: at}
 		c.Expiry = ends(n.TTLMS, c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther)
 		l.Copies = append(l.Copies, c)
 	}
@@ -133,20 +108,20 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		l.Findings = append(l.Findings, f.finding())
 	}
 	for _, w := range j.WaiterList {
-		l.WaiterList = append(l.WaiterList, dialect.Waiter{Token: rawBytes(w.Token, w.TokenB64), Owner: valueOf(w.Owner), Since: time.Time(valueOf(w.Since)), Until: time.Time(valueOf(w.Until))})
+		l.WaiterList = append(l.WaiterList, dialect.Waiter{Token: w.raw(), Owner: valueOf(w.Owner), Since: time.Time(valueOf(w.Since)), Until: time.Time(valueOf(w.Until))})
 	}
 	for _, c := range j.Companions {
-		l.Companions = append(l.Companions, inspect.Companion{Key: rawBytes(c.Key, c.KeyB64), Of: l.ID.Key, Role: dialect.Role(c.Role), Type: valueOf(c.Type)})
+		l.Companions = append(l.Companions, inspect.Companion{Key: c.raw(), Of: l.ID.Key, Role: dialect.Role(c.Role), Type: valueOf(c.Type)})
 	}
 	if of := j.CompanionOf; of != nil {
-		l.Companion = &inspect.Companion{Key: l.ID.Key, Of: rawBytes(of.Key, of.KeyB64), Type: l.Type}
+		l.Companion = &inspect.Companion{Key: l.ID.Key, Of: of.raw(), Type: l.Type}
 	}
 	return l
 }
 
 func (j jsonOwner) owner(ends func(*int64, bool) inspect.Expiry) inspect.Owner {
 	o := inspect.Owner{
-		Token: rawBytes(j.Token, j.TokenB64), Name: valueOf(j.Owner), Host: valueOf(j.Host), PID: valueOf(j.PID), Since: time.Time(valueOf(j.Since)), Count: valueOf(j.Count),
+		Token: j.raw(), Name: valueOf(j.Owner), Host: valueOf(j.Host), PID: valueOf(j.PID), Since: time.Time(valueOf(j.Since)), Count: valueOf(j.Count),
 		Thread: valueOf(j.Thread), Mode: valueOf(j.Mode), Until: time.Time(valueOf(j.Until)), Holds: j.Holds, Votes: j.Nodes,
 	}
 	o.Expiry = ends(j.TTLMS, len(j.Nodes) > 0)

@@ -1,0 +1,225 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/document"
+	"dlock/ui/text"
+)
+
+// attempt is one token of one key on its way through a release. It has a plan and no
+// outcome until it is executed, or an outcome that says why there is no plan.
+type attempt = document.Attempt
+
+// planned reports whether there is something to send.
+func planned(a attempt) bool { return a.Outcome == "" }
+
+// planAll decides what to do about each key; without keys, about each lock of the owner.
+func planAll(s inspect.Snapshot, keys []string, o releaseOptions) (all []attempt) {
+	locks := byKey(s.Locks)
+	for _, key := range keys {
+		l := cmp.Or(locks[key], &inspect.Lock{ID: inspect.ID{Key: key}, State: inspect.Expired})
+		if owned := planOwned(*l, s.At, o); len(owned) > 0 {
+			all = append(all, owned...)
+		} else {
+			all = append(all, doubted(planOne(*l, s.At, o), s.Target.Nodes))
+		}
+	}
+	if len(keys) == 0 {
+		for _, l := range s.Locks {
+			all = append(all, planOwned(*l, s.At, o)...)
+			if o.mentionedIn(*l) {
+				all = append(all, planOne(*l, s.At, o))
+			}
+		}
+	}
+	return all
+}
+
+// doubted takes back that a lock is gone if some node without a copy may not have
+// shown us all of its keys.
+func doubted(a attempt, nodes []inspect.NodeStatus) attempt {
+	for _, n := range nodes {
+		asked := slices.ContainsFunc(a.Before.Copies, func(c inspect.Copy) bool { return c.Node == n.Name })
+		if a.Outcome == inspect.OutAlreadyGone && a.ExitCode == exitNotThere && asked && n.Up() && lacking(n) {
+			a.Detail, a.ExitCode = "or not seen: "+n.Name+" "+n.Partial, exitIncomplete
+		}
+	}
+	return a
+}
+
+// planOwned has an attempt for each token of the owner that is meant: of a lock
+// that may be shared there can be several. It is empty if there is none, or if
+// no owner was named.
+func planOwned(l inspect.Lock, now time.Time, o releaseOptions) (owned []attempt) {
+	for _, owner := range l.Owners {
+		if o.hasOwner && o.owns(owner) && (!o.hasToken || means(o.token, owner.Token)) && l.State != inspect.Expired {
+			owned = append(owned, planOwner(l, owner, now, o))
+		}
+	}
+	return owned
+}
+
+// planOne decides what to do about one key, from the lock as it was read, the time
+// of the reading and what was asked for.
+func planOne(l inspect.Lock, now time.Time, o releaseOptions) attempt {
+	switch owner, ok := wanted(l, o); {
+	case o.hasOwner && len(l.Owners) > 0 && l.State != inspect.Expired:
+		return declined(l, "", "it is not of this owner, but of "+nameOrAnother(l.Owners[0]))
+	case ok:
+		return planOwner(l, owner, now, o)
+	case !o.hasToken && l.Disputed():
+		return declined(l, "", "it is split between "+count(len(l.Owners), "token")+"; say which with --token (see dlock get)")
+	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0:
+		// Of a holder that was not read nothing is known that a condition could go by.
+		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
+			return a
+		}
+	}
+	return planBy(inspect.PlanRelease, l, o.token)
+}
+
+// planOwner decides what to do about one token.
+func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o releaseOptions) attempt {
+	if why := unmet(l, owner, now, o); why != "" {
+		return declined(l, owner.Token, why)
+	}
+	return planBy(inspect.PlanRelease, l, owner.Token)
+}
+
+// declined is an attempt whose lock is not what the command line means.
+func declined(l inspect.Lock, token, why string) attempt {
+	a := attempt{Token: token, Detail: why, ExitCode: exitNotThere}
+	a.Before, a.Outcome = l, document.NotReleased
+	return a
+}
+
+// planBy has the plan to take a token off the nodes, or why there is none.
+func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Lock, token string) (a attempt) {
+	a.Before, a.Token = l, token
+	var err error
+	if a.Plan, err = plan(l, token); err != nil {
+		a.Outcome, a.Detail, a.ExitCode = planRefusal(l, token, err)
+	}
+	return a
+}
+
+// planRefusal turns the reason why there is no plan into an outcome. It goes by the
+// lock rather than by the error: what a script needs to know is what is in Redis
+// now.
+func planRefusal(l inspect.Lock, token string, err error) (outcome inspect.Outcome, detail string, code int) {
+	known := slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
+	switch {
+	case l.Companion != nil:
+		return inspect.OutRefused, err.Error(), exitRefused
+	case l.State == inspect.Expired:
+		if names := l.Untold(); len(names) > 0 {
+			return inspect.OutAlreadyGone, "from the nodes that tell; a copy may be left on " + strings.Join(names, " "), exitIncomplete
+		}
+		if token == "" {
+			detail = notAKey(l.ID.Key)
+		}
+		return inspect.OutAlreadyGone, detail, exitNotThere
+	case len(l.Owners) > 0 && !known && l.MoreOwners():
+		return inspect.OutRefused, err.Error(), exitRefused
+	case len(l.Owners) > 0 && !known:
+		return inspect.OutChanged, "now " + nameOrAnother(l.Owners[0]), exitNotThere
+	case allDenied(l):
+		return inspect.OutRefused, l.Copies[0].Error, exitRefused
+	case !slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther }):
+		return inspect.OutNotReached, "the nodes that answer do not have it, the others may", exitIncomplete
+	default:
+		return inspect.OutRefused, err.Error(), exitRefused
+	}
+}
+
+// nameOrAnother is what the record of a release calls an owner. No token may get
+// into it.
+func nameOrAnother(o inspect.Owner) string { return cmp.Or(o.Name, "another token") }
+
+// wanted finds the owner that the options mean. A token is first taken as it
+// is and then, as everything dlock prints can be pasted back, in its quoted
+// form. Without a token the only owner is meant.
+func wanted(l inspect.Lock, o releaseOptions) (inspect.Owner, bool) {
+	if !o.hasToken {
+		if l.Disputed() {
+			return inspect.Owner{}, false
+		}
+		return l.Holder()
+	}
+	for _, owner := range l.Owners {
+		if owner.Token == o.token {
+			return owner, true
+		}
+	}
+	for _, owner := range l.Owners {
+		if means(o.token, owner.Token) {
+			return owner, true
+		}
+	}
+	return inspect.Owner{}, false
+}
+
+// owns reports whether a token is of the owner that is meant, as the column
+// OWNER of a list calls it: by its name, or where it has none by the token.
+func (o releaseOptions) owns(owner inspect.Owner) bool {
+	if owner.Name != "" {
+		return owner.Name == o.owner
+	}
+	return means(o.owner, owner.Token)
+}
+
+// means reports whether what a person has typed is this token, as it is or in the
+// quoted form in which dlock prints it.
+func means(typed, token string) bool {
+	decoded, err := text.Unquote(typed)
+	return token == typed || err == nil && token == decoded
+}
+
+// unmet says which condition does not hold, "" when all do.
+func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o releaseOptions) string {
+	if o.ifNoExpiry {
+		expiry := owner.Expiry
+		if first, ok := l.Holder(); ok && first.Token == owner.Token {
+			expiry = l.Expiry
+		}
+		if !expiry.Never {
+			if left, known := expiry.Remaining(now); known {
+				return "it has an expiry, in " + string(text.Duration(left))
+			}
+			return "it is not known whether it has an expiry"
+		}
+	}
+	if o.ifHeldFor > 0 {
+		held, known := heldAtLeast(l, now)
+		first, _ := l.Holder()
+		switch {
+		case first.Token != owner.Token:
+			return "what is known of how long it is held concerns another token"
+		case !known:
+			return "there is no evidence of how long it is held"
+		case held < o.ifHeldFor:
+			return fmt.Sprintf("there is evidence of %s only, not of %s", text.Duration(held), text.Duration(o.ifHeldFor))
+		}
+	}
+	return ""
+}
+
+// heldAtLeast is how long the first owner surely holds the lock: since it was
+// taken, where that is known, and at least since anybody last touched the key,
+// since taking it writes it.
+func heldAtLeast(l inspect.Lock, now time.Time) (time.Duration, bool) {
+	held, known := time.Duration(0), false
+	if !l.HeldSince.IsZero() {
+		held, known = max(0, now.Sub(l.HeldSince)), true
+	}
+	if l.Idle.Known && (!known || l.Idle.Value > held) {
+		held, known = l.Idle.Value, true
+	}
+	return held, known
+}

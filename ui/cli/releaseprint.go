@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"cmp"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// result adds what became of one release, in sum and per node; in bulk only
+// the nodes that tell more than the sum.
+func (pg *page) result(r *attempt, bulk bool) {
+	if !r.Executed {
+		pg.line("%s: %s", pg.Key(r.Before.ID.Key), whyNot(r))
+		return
+	}
+	pg.line("%s: %s", pg.Key(r.Plan.ID.Key), pg.Outcome(&r.Release))
+	if r.DryRun {
+		pg.steps(&r.Plan)
+		return
+	}
+	width := 0
+	for _, n := range r.Nodes {
+		width = max(width, text.Width(text.Clean(n.Node)))
+	}
+	for _, n := range r.Nodes {
+		if bulk && (n.Outcome == r.Outcome && n.Detail == "" || n.Outcome == inspect.OutAlreadyGone) {
+			continue
+		}
+		pg.line("  %s  %s", text.Fit(text.Clean(n.Node), width), r.OnNode(n, r.At))
+	}
+}
+
+// steps adds what a plan sends where, and what to think of before. Prose is
+// wrapped, commands are never broken.
+func (pg *page) steps(plan *inspect.Plan) {
+	for _, g := range words.Steps(plan) {
+		pg.line("  %s\n    %s", words.Listed(g.Nodes), cmp.Or(g.LeftAlone, text.Escaped(g.Command)))
+	}
+	pg.prose("changes", pg.Changes(plan), plain)
+	for _, w := range plan.Warnings {
+		pg.prose("warning", words.Prose(w), plain)
+	}
+}
+
+// whyNot says why nothing is sent for an attempt.
+func whyNot(a *attempt) text.Safe { return words.Join(": ", fate(a), text.CleanMax(a.Detail, 500)) }
+
+// fate is the outcome that an attempt is counted under.
+func fate(a *attempt) text.Safe {
+	switch {
+	case a.DryRun:
+		return "would be released"
+	case a.Outcome == inspect.OutNotSent && !a.Executed:
+		return "not released"
+	}
+	return text.Clean(string(a.Outcome))
+}
+
+// inAll counts outcomes, in the order in which they first came.
+func inAll(attempts []attempt) text.Safe {
+	var order []text.Safe
+	counts := make(map[text.Safe]int)
+	for i := range attempts {
+		outcome := fate(&attempts[i])
+		if counts[outcome]++; counts[outcome] == 1 {
+			order = append(order, outcome)
+		}
+	}
+	for i, outcome := range order {
+		order[i] = words.Number(counts[outcome]) + " " + outcome
+	}
+	return text.Join(order, "; ")
+}

@@ -1,0 +1,46 @@
+package document
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+)
+
+func TestASnapshotIsReadBackWithItsBytes(t *testing.T) {
+	at := time.UnixMilli(1772600767089)
+	for _, raw := range []string{"plain", "", "\xff\xfe", "\x1b[2J\u202e", `"quoted"`} {
+		lock := &inspect.Lock{
+			ID: inspect.ID{Key: raw}, State: inspect.Held, Expiry: inspect.Expiry{At: at.Add(time.Second)},
+			Owners: []inspect.Owner{{Token: raw + "t"}}, Companions: []inspect.Companion{{Key: raw + "c"}},
+			Copies: []inspect.Copy{{Answer: inspect.AnswerHeld, HasToken: true, Token: raw}, {Answer: inspect.AnswerFree}},
+		}
+		var first, second strings.Builder
+		if err := WriteSnapshot(&first, inspect.Snapshot{At: at, Locks: []*inspect.Lock{lock}}); err != nil {
+			t.Fatal(err)
+		}
+		s, err := ReadSnapshot(strings.NewReader(first.String()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if l := s.Locks[0]; l.ID.Key != raw || l.Owners[0].Token != raw+"t" {
+			t.Errorf("%q is read as %+v", raw, l)
+		}
+		if err := WriteSnapshot(&second, s); err != nil || second.String() != first.String() {
+			t.Errorf("%s\nis written again as\n%s, %v", &first, &second, err)
+		}
+	}
+}
+
+func TestOtherJSONIsNoSnapshot(t *testing.T) {
+	for content, want := range map[string]string{
+		"":             "neither",
+		`{"schema":1}`: "neither",
+		`{"schema":2,"at":"2026-03-04T05:06:07Z"}`: "another version",
+	} {
+		if _, err := ReadSnapshot(strings.NewReader(content)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", content, err)
+		}
+	}
+}

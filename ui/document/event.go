@@ -1,0 +1,30 @@
+package document
+
+import (
+	"io"
+
+	"dlock/inspect"
+)
+
+// jsonEvent is one line of `watch -o jsonl`.
+type jsonEvent struct {
+	Head
+	Event string `json:"event"`
+	Key
+	Node *string `json:"node"`
+	token
+	Owner *string `json:"owner"`
+	Text  *string `json:"text"`
+}
+
+// WriteEvent prints an event as one line.
+func WriteEvent(w io.Writer, e *inspect.Event) error {
+	out := jsonEvent{Head: HeadAt(e.At), Event: string(e.Kind), Node: Text(e.Node), Owner: Text(e.Owner), Text: Text(e.Text)}
+	if e.Key != "" {
+		out.Key = KeyOf(e.Key)
+	}
+	if e.Token != "" {
+		out.token = token(KeyOf(e.Token))
+	}
+	return Write(w, out, false)
+}

@@ -1,0 +1,121 @@
+package document
+
+import (
+	"io"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/words"
+)
+
+// Attempt is what became of the wish to release one token of one key.
+type Attempt struct {
+	// Release has no more than the lock Before and the Outcome if nothing was sent or
+	// rehearsed. Detail then says why.
+	words.Release
+	Detail string
+	// Executed says that the plan was sent or rehearsed.
+	Executed bool
+	Token    string
+	ExitCode int
+	// AuditErr is why there is no line in the audit file.
+	AuditErr error
+}
+
+// NotReleased is the outcome when a condition of the command line does not hold.
+const NotReleased inspect.Outcome = "not released"
+
+// outcomeWords are the outcomes as scripts read them: one word each, which does not
+// change when the sentences for people do.
+var outcomeWords = map[inspect.Outcome]string{
+	inspect.OutReleased:    "released",
+	inspect.OutAlreadyGone: "already-gone",
+	inspect.OutChanged:     "owner-changed",
+	inspect.OutCameBack:    "came-back",
+	inspect.OutRefused:     "refused",
+	inspect.OutNotReached:  "not-reached",
+	inspect.OutNotSent:     "not-sent",
+	NotReleased:            "condition-not-met",
+}
+
+// jsonRelease is what `release -o json` prints.
+type jsonRelease struct {
+	Head
+	DryRun   bool          `json:"dry_run"`
+	ExitCode int           `json:"exit_code"`
+	Results  []jsonAttempt `json:"results"`
+}
+
+// jsonAttempt is what became of one token of one key.
+type jsonAttempt struct {
+	Key
+	token
+	Owner   *string `json:"owner"`
+	Library *string `json:"library"`
+	Outcome string  `json:"outcome"`
+	Detail  *string `json:"detail"`
+	Freed   *bool   `json:"freed"`
+	// HeldBy names who has copies now, where that is somebody else.
+	HeldBy   *string           `json:"held_by"`
+	TookMS   *int64            `json:"took_ms"`
+	ExitCode int               `json:"exit_code"`
+	Audit    *string           `json:"audit_error"`
+	Warnings []string          `json:"warnings"`
+	Nodes    []jsonAttemptNode `json:"nodes"`
+}
+
+type jsonAttemptNode struct {
+	Node string `json:"node"`
+	Key
+	Outcome     string  `json:"outcome"`
+	Detail      *string `json:"detail"`
+	Command     *string `json:"command"`
+	ExpiresInMS *int64  `json:"expires_in_ms"`
+}
+
+// WriteRelease prints what became of all attempts of one command.
+func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts []Attempt) error {
+	doc := jsonRelease{HeadAt(at), dryRun, exitCode, make([]jsonAttempt, len(attempts))}
+	for i := range attempts {
+		doc.Results[i] = attempts[i].json()
+	}
+	return Write(w, doc, true)
+}
+
+func (a *Attempt) json() jsonAttempt {
+	r := jsonAttempt{
+		Key: KeyOf(a.Before.ID.Key), Library: Text(a.Before.Library), Outcome: outcomeWords[a.Outcome], Detail: Text(a.Detail),
+		ExitCode: a.ExitCode, Warnings: []string{}, Nodes: []jsonAttemptNode{},
+	}
+	for _, o := range a.Before.Owners {
+		// What was typed and is no token of this lock is not repeated: it may
+		// be anything.
+		if o.Token == a.Token && a.Token != "" {
+			r.token, r.Owner = token(KeyOf(o.Token)), Text(o.Name)
+		}
+	}
+	if a.AuditErr != nil {
+		r.Audit = Text(a.AuditErr.Error())
+	}
+	switch {
+	case a.DryRun:
+		r.Outcome, r.Warnings = "would-release", Texts(a.Plan.Warnings)
+		for _, s := range a.Plan.Steps {
+			n := jsonAttemptNode{Node: Prose(s.Node), Key: KeyOf(s.Key), Outcome: "nothing-to-send", Detail: Text(s.Why), ExpiresInMS: RemainingMS(s.Expiry, a.At)}
+			if s.Send {
+				n.Outcome, n.Command = "would-send", Text(s.Command)
+			}
+			r.Nodes = append(r.Nodes, n)
+		}
+	case a.Executed:
+		r.Detail, r.Warnings = Text(a.Reserved), Texts(a.Plan.Warnings)
+		r.Freed, r.TookMS = new(a.Freed), new(a.Took.Milliseconds())
+		r.HeldBy = Text(string(words.Voice{}.Others(&a.Release)))
+		for _, o := range a.Nodes {
+			r.Nodes = append(r.Nodes, jsonAttemptNode{
+				Node: Prose(o.Node), Key: KeyOf(o.Key), Outcome: outcomeWords[o.Outcome], Detail: Text(o.Detail), ExpiresInMS: RemainingMS(o.Expiry, a.At),
+			})
+		}
+	}
+	return r
+}

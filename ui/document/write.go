@@ -1,0 +1,104 @@
+package document
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"dlock/inspect"
+)
+
+// Write prints one value, indented or as one line.
+func Write(w io.Writer, v any, indent bool) error {
+	var b bytes.Buffer
+	encode := json.NewEncoder(&b)
+	encode.SetEscapeHTML(false)
+	if indent {
+		encode.SetIndent("", "  ")
+	}
+	if err := encode.Encode(v); err != nil {
+		return err
+	}
+	_, err := w.Write(escapeUnprintable(b.Bytes()))
+	return err
+}
+
+// WriteSnapshot prints a document lock by lock, since a lock takes many times as
+// much memory as JSON.
+func WriteSnapshot(w io.Writer, s inspect.Snapshot) error {
+	const none = "[]\n}\n" // what a document without locks ends with
+	out := bufio.NewWriterSize(w, 64<<10)
+	var b strings.Builder
+	if err := Write(&b, Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}, true); err != nil {
+		return err
+	}
+	out.WriteString(strings.TrimSuffix(b.String(), none))
+	between := "[\n    "
+	var one jsonText
+	var indented bytes.Buffer
+	for _, l := range s.Locks {
+		out.WriteString(between)
+		between = ",\n    "
+		one.b = one.b[:0]
+		one.lock(l, s.At)
+		indented.Reset()
+		if err := json.Indent(&indented, one.b, "    ", "  "); err != nil {
+			return err
+		}
+		out.Write(indented.Bytes())
+	}
+	if len(s.Locks) > 0 {
+		out.WriteString("\n  ]\n}\n")
+	} else {
+		out.WriteString(none)
+	}
+	return out.Flush()
+}
+
+// WriteLocks prints a line for each lock.
+func WriteLocks(w io.Writer, s inspect.Snapshot) error {
+	const enough = 64 << 10
+	t := jsonText{b: make([]byte, 0, enough+enough/4)}
+	for _, l := range s.Locks {
+		t.lock(l, s.At)
+		t.b = append(t.b, '\n')
+		if len(t.b) >= enough {
+			if _, err := w.Write(t.b); err != nil {
+				return err
+			}
+			t.b = t.b[:0]
+		}
+	}
+	_, err := w.Write(t.b)
+	return err
+}
+
+// escapeUnprintable writes what a terminal would act upon or hide (C1
+// controls, bidi and format characters, …) as \u escapes, which mean the same
+// to a JSON parser. Outside of strings JSON has only ASCII, so the whole text
+// can be treated alike.
+func escapeUnprintable(s []byte) []byte {
+	if !slices.ContainsFunc(s, func(c byte) bool { return c >= 0x7f }) {
+		return s // nearly always
+	}
+	out := make([]byte, 0, len(s))
+	for _, r := range string(s) {
+		switch {
+		case r < 0x7f || r > 0x7f && unicode.IsPrint(r):
+			out = utf8.AppendRune(out, r)
+		case r > 0xffff:
+			hi, lo := utf16.EncodeRune(r)
+			out = fmt.Appendf(out, `\u%04x\u%04x`, hi, lo)
+		default:
+			out = fmt.Appendf(out, `\u%04x`, r)
+		}
+	}
+	return out
+}
