@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"dlock/ui/tui/draw"
 )
 
 // What changes how the views show their data: filter, order, pause, interval, zoom.
@@ -86,7 +88,7 @@ func (a *App) readAgain() cmd {
 	return a.world.refresh()
 }
 
-func (a *App) openFilter() { a.input = newFilterLine(a.activeFilter().source) }
+func (a *App) openFilter() { a.input = draw.NewFilterLine(a.activeFilter().source) }
 
 func (a *App) sortLocks(by order, reverse bool) cmd {
 	a.locks.by, a.locks.reverse, a.locks.sorted = by, reverse, true
@@ -102,9 +104,9 @@ func (a *App) reverseLocks() cmd {
 func (a *App) toTrouble(d int) cmd {
 	v := &a.locks
 	v.movedAt = a.now
-	for i := v.list.cur + d; i >= 0 && i < len(v.rows); i += d {
+	for i := v.Cursor + d; i >= 0 && i < len(v.rows); i += d {
 		if inTrouble(a.shown.Locks[v.rows[i]]) {
-			v.list.move(i - v.list.cur)
+			v.Move(i - v.Cursor)
 			return nil
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"dlock/ui/tui/draw"
+
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/inspect"
@@ -77,8 +79,8 @@ type App struct {
 	dialog int
 	menu   *demoMenu
 	help   *helpView
-	input  *textField // the filter
-	line   *textField // the command
+	input  *draw.TextField // the filter
+	line   *draw.TextField // the command
 	// past is what was typed into the command line.
 	past []string
 
@@ -152,12 +154,12 @@ func (a *App) update(msg tea.Msg) cmd {
 		a.w, a.h = msg.Width, msg.Height
 		a.resize()
 	case keyPressedMsg:
-		a.at(msg.key.at)
+		a.at(msg.key.At)
 		return a.onKey(msg.key)
 	case keysPressedMsg:
 		var cmds []cmd
 		for _, k := range msg.keys {
-			a.at(k.at)
+			a.at(k.At)
 			cmds = append(cmds, a.onKey(k))
 		}
 		return tea.Batch(cmds...)
@@ -319,12 +321,12 @@ func (a *App) onSnapshot(s inspect.Snapshot) cmd {
 
 // onScreen lists the keys that a person can see or has chosen.
 func (a *App) onScreen() []string {
-	from, to := a.locks.list.window()
+	from, to := a.locks.Window()
 	keys := make([]string, 0, to-from+2)
-	for _, id := range a.locks.list.ids[from:to] {
+	for _, id := range a.locks.IDs[from:to] {
 		keys = append(keys, id.Key)
 	}
-	if id, ok := a.locks.list.selected(); ok {
+	if id, ok := a.locks.Selected(); ok {
 		keys = append(keys, id.Key)
 	}
 	if a.detail.id != (inspect.ID{}) {
@@ -435,11 +437,7 @@ func (a *App) View() (screen string) {
 			screen = ""
 		}
 	}()
-	screen = strings.Join(a.lines(), "\n")
-	if a.kit.g.ascii {
-		screen = strings.ReplaceAll(screen, string(ellipsis), string(a.kit.ellipsis()))
-	}
-	return screen
+	return a.kit.Screen(a.lines())
 }
 
 func (a *App) lines() []string {
@@ -458,7 +456,7 @@ func (a *App) lines() []string {
 	} else {
 		body = a.pane().view(sc)
 	}
-	out = append(out, fill(body, a.w, a.lay.body())...)
+	out = append(out, draw.Fill(body, a.w, a.lay.body())...)
 	out = append(out, a.messageLine(sc), a.bottomLine(sc))
 	switch {
 	case a.release != nil:
@@ -466,7 +464,7 @@ func (a *App) lines() []string {
 	case a.menu != nil:
 		out = a.menu.view(sc, out)
 	}
-	return fill(out, a.w, a.h)
+	return draw.Fill(out, a.w, a.h)
 }
 
 func (a *App) scene() *scene {
@@ -492,37 +490,37 @@ func (a *App) scene() *scene {
 func (a *App) messageLine(sc *scene) string {
 	switch {
 	case a.input != nil && a.loaded:
-		return a.input.view(sc, a.activeFilter().unknown(target(sc).Nodes))
+		return a.input.View(&sc.Kit, a.w, a.activeFilter().unknown(target(sc).Nodes))
 	case a.input != nil:
-		return a.input.view(sc, "")
+		return a.input.View(&sc.Kit, a.w, "")
 	case a.line != nil:
-		return a.line.view(sc, "")
+		return a.line.View(&sc.Kit, a.w, "")
 	case a.notice.text != "" && (a.notice.waits || a.now.Before(a.notice.until)) && a.notice.bad:
-		return sc.message(sc.weak, a.notice.text)
+		return sc.message(sc.Weak, a.notice.text)
 	case a.notice.text != "" && a.now.Before(a.notice.until):
-		return sc.message(sc.plain, a.notice.text)
+		return sc.message(sc.Plain, a.notice.text)
 	case a.broken != "" && a.loaded:
-		return sc.message(sc.weak, "no new data: "+a.broken)
+		return sc.message(sc.Weak, "no new data: "+a.broken)
 	case a.view == viewNodes && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
-		return sc.message(sc.dim, "") // the view itself says how the quorum stands
+		return sc.message(sc.Dim, "") // the view itself says how the quorum stands
 	case quorumLost(target(sc)):
-		return sc.message(sc.alarm, quorumText(target(sc)))
+		return sc.message(sc.Alarm, quorumText(target(sc)))
 	case a.view == viewLocks && a.help == nil && a.locks.claimant(sc) != "":
-		return sc.message(sc.plain, a.locks.claimant(sc))
+		return sc.message(sc.Plain, a.locks.claimant(sc))
 	case sc.lossText() != "":
-		return sc.message(sc.weak, sc.lossText())
+		return sc.message(sc.Weak, sc.lossText())
 	case a.loaded && target(sc).Up()-len(voiceless(target(sc))) < len(target(sc).Nodes) && !pending(target(sc)):
-		return sc.message(sc.weak, quorumText(target(sc)))
+		return sc.message(sc.Weak, quorumText(target(sc)))
 	case a.view != viewFindings && a.help == nil && sc.nodeTrouble() != "":
-		return sc.message(sc.weak, sc.nodeTrouble())
+		return sc.message(sc.Weak, sc.nodeTrouble())
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil && elsewhere(a.demo.latest.Mode) != "":
-		return sc.message(sc.dim, elsewhere(a.demo.latest.Mode))
+		return sc.message(sc.Dim, elsewhere(a.demo.latest.Mode))
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil:
-		return sc.message(sc.dim, "this is the demo's Redis: 4 leads back to its workers, F breaks something")
+		return sc.message(sc.Dim, "this is the demo's Redis: 4 leads back to its workers, F breaks something")
 	case a.conf.Tour != nil && a.view != viewTour && a.help == nil:
-		return sc.message(sc.dim, "this is the tour's Redis: 4 leads back to the tour")
+		return sc.message(sc.Dim, "this is the tour's Redis: 4 leads back to the tour")
 	}
-	return sc.message(sc.dim, restingMessage(a.view))
+	return sc.message(sc.Dim, restingMessage(a.view))
 }
 
 // restingMessage is a remark where there is nothing to report.
@@ -540,16 +538,16 @@ func (a *App) bottomLine(sc *scene) string {
 	switch {
 	case a.input != nil:
 		// The words that a field may have; what else is typed is looked for as it is.
-		if begun := a.input.partly(); strings.Contains(begun[strings.LastIndexByte(begun, ' ')+1:], ":") {
+		if begun := a.input.Partly(); strings.Contains(begun[strings.LastIndexByte(begun, ' ')+1:], ":") {
 			if options := filterOptions(a, begun); len(options) > 1 || len(options) == 1 && options[0] != begun {
-				return a.input.offers(sc, options)
+				return sc.offers(a.input, options)
 			}
 		}
 		return sc.hints([]hint{{"enter", "keep", 3}, {"esc", "undo", 4}, {"!text", "without", 1}, {"state: owner: node: flag: library: kind: is:", "", 0}})
 	case a.line != nil:
-		return a.line.offers(sc, a.options(a.line.partly()))
+		return sc.offers(a.line, a.options(a.line.Partly()))
 	case a.help != nil:
-		return sc.hints([]hint{{"?", "close", 2}, {sc.g.upDown, "scroll", 1}})
+		return sc.hints([]hint{{"?", "close", 2}, {sc.Glyph.UpDown, "scroll", 1}})
 	}
 	return sc.hints(a.keyHints())
 }
@@ -568,10 +566,10 @@ func (sc *scene) tooSmall() []string {
 	}
 	var out []string
 	for range max(0, (h-len(msg))/2) {
-		out = append(out, newLine(w).String())
+		out = append(out, draw.NewLine(w).String())
 	}
 	for _, s := range msg {
-		out = append(out, newLine(w).to(max(0, min(6, (w-28)/2))).add(sc.plain, s).String())
+		out = append(out, draw.NewLine(w).To(max(0, min(6, (w-28)/2))).Add(sc.Plain, s).String())
 	}
-	return fill(out, w, h)
+	return draw.Fill(out, w, h)
 }

@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 func (s *screen) mustShow(words ...string) {
@@ -184,7 +185,7 @@ func TestReleaseIsRecordedByName(t *testing.T) {
 func TestReleaseKeepsTheRowStill(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("j", "j", "X")
-	before := slices.Clone(s.app.locks.list.ids)
+	before := slices.Clone(s.app.locks.IDs)
 	snap := incident()
 	slices.Reverse(snap.Locks)
 	for i := range snap.Locks {
@@ -192,58 +193,9 @@ func TestReleaseKeepsTheRowStill(t *testing.T) {
 	}
 	s.now = s.now.Add(time.Minute)
 	s.load(snap)
-	if !slices.Equal(before, s.app.locks.list.ids) {
+	if !slices.Equal(before, s.app.locks.IDs) {
 		t.Fatal("rows moved under an open dialog")
 	}
-}
-
-func TestSelectionFollowsIdentity(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		var l list[int]
-		l.setHeight(rapid.IntRange(0, 12).Draw(rt, "height"))
-		ids := rapid.SliceOfNDistinct(rapid.IntRange(0, 50), 0, 30, rapid.ID).Draw(rt, "ids")
-		l.set(ids)
-		for range rapid.IntRange(0, 20).Draw(rt, "steps") {
-			l.navigate(rapid.SampledFrom([]move{moveUp, moveDown, movePageUp, movePageDown, moveTop, moveBottom, moveHalfUp, moveHalfDown}).Draw(rt, "move"))
-			was, had := l.selected()
-			before := l.ids
-			next := rapid.Permutation(before).Draw(rt, "shuffled")
-			next = slices.DeleteFunc(slices.Clone(next), func(int) bool { return rapid.IntRange(0, 4).Draw(rt, "gone") == 0 })
-			next = append(next, rapid.SliceOfNDistinct(rapid.IntRange(51, 90), 0, 5, rapid.ID).Draw(rt, "new")...)
-			slices.Sort(next)
-			next = slices.Compact(next)
-			next = rapid.Permutation(next).Draw(rt, "again")
-			l.set(next)
-			is, has := l.selected()
-			if has != (len(next) > 0) {
-				rt.Fatalf("selected %v of %v", has, next)
-			}
-			if had && slices.Contains(next, was) && is != was {
-				rt.Fatalf("%d was selected and is still there, but %d is now", was, is)
-			}
-			if had && has && !slices.Contains(next, was) {
-				// The nearest of those after it that are left, else of those before.
-				at := slices.Index(before, was)
-				want, found := 0, false
-				for i := at + 1; i < len(before) && !found; i++ {
-					want, found = before[i], slices.Contains(next, before[i])
-				}
-				for i := at - 1; i >= 0 && !found; i-- {
-					want, found = before[i], slices.Contains(next, before[i])
-				}
-				if found && is != want {
-					rt.Fatalf("%d is gone; %d is selected instead of its neighbour %d", was, is, want)
-				}
-			}
-			from, to := l.window()
-			if l.height > 0 && has && (l.cur < from || l.cur >= to) {
-				rt.Fatal("the selection is out of sight")
-			}
-			if to-from < min(l.height, len(next)) {
-				rt.Fatal("the window is not full")
-			}
-		}
-	})
 }
 
 // Until somebody chooses a row the worst ones are on the screen, wherever the
@@ -261,8 +213,8 @@ func TestListNobodyHasTouchedStaysAtItsTop(t *testing.T) {
 			locks[i].State = inspect.Split
 		}
 		s.load(fresh(5, locks...))
-		id, _ := s.app.locks.list.selected()
-		if from, _ := s.app.locks.list.window(); touched != (from > 0) || touched != (id == locks[0].ID) {
+		id, _ := s.app.locks.Selected()
+		if from, _ := s.app.locks.Window(); touched != (from > 0) || touched != (id == locks[0].ID) {
 			t.Errorf("touched %v: row %d is the first, the cursor is on %s", touched, from, id.Key)
 		}
 	}
@@ -275,18 +227,18 @@ func TestRowsMoveOnlyUnderARestingCursor(t *testing.T) {
 	for i := range calm.Locks {
 		calm.Locks[i].State, calm.Locks[i].Flags = inspect.Held, nil
 	}
-	before := slices.Clone(s.app.locks.list.ids)
+	before := slices.Clone(s.app.locks.IDs)
 	s.now = s.now.Add(rest / 2)
 	s.load(calm)
-	if !slices.Equal(before, s.app.locks.list.ids) {
+	if !slices.Equal(before, s.app.locks.IDs) {
 		t.Fatal("rows moved under a hand that had just moved the cursor")
 	}
 	s.now = s.now.Add(rest)
 	s.load(calm)
-	if slices.Equal(before, s.app.locks.list.ids) {
+	if slices.Equal(before, s.app.locks.IDs) {
 		t.Fatal("rows never move")
 	}
-	if id, _ := s.app.locks.list.selected(); id != before[1] {
+	if id, _ := s.app.locks.Selected(); id != before[1] {
 		t.Fatalf("the selection went from %v to %v", before[1], id)
 	}
 }
@@ -410,7 +362,7 @@ func FuzzFilter(f *testing.F) {
 
 func TestSorting(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
-	first := func() string { id, _ := s.app.locks.list.ids[0], 0; return id.Key }
+	first := func() string { id, _ := s.app.locks.IDs[0], 0; return id.Key }
 	for _, c := range []struct{ name, key string }{
 		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by ttl", "lock:mail:digest:tue"}, {"by held for", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by trouble", "lock:orders:settle:eu-west"},
 	} {
@@ -463,16 +415,16 @@ func TestDetailSteps(t *testing.T) {
 func TestEventsFollowUntilScrolled(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("3", "j", "j")
-	at, _ := s.app.events.list.selected()
+	at, _ := s.app.events.Selected()
 	snap := incident()
 	snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: inspect.Taken, Key: "lock:new"})
 	snap.Events, snap.EventsDropped = snap.Events[2:], 2
 	s.load(snap)
-	if now, _ := s.app.events.list.selected(); now != at {
+	if now, _ := s.app.events.Selected(); now != at {
 		t.Fatalf("the selection moved from event %d to %d", at, now)
 	}
 	s.press("f")
-	if now, _ := s.app.events.list.selected(); now != 9-2+2-2 {
+	if now, _ := s.app.events.Selected(); now != 9-2+2-2 {
 		t.Fatalf("following selects event %d", now)
 	}
 	s.mustShow("following")
@@ -489,7 +441,7 @@ func TestNodeEventsOutliveLockEvents(t *testing.T) {
 	snap.Events = append(snap.Events[:1:1], snap.Events[3:]...)
 	snap.EventsApart, snap.EventsDropped = []uint64{0}, 2
 	s.load(snap)
-	if e, ok := s.app.events.selected(&s.app.shown); !ok || e.Node != "n2" || e.Kind != inspect.NodeFell {
+	if e, ok := draw.Current(&s.app.events.List, s.app.events.rows); !ok || e.Node != "n2" || e.Kind != inspect.NodeFell {
 		t.Errorf("selected is %+v", e)
 	}
 	s.mustShow("refused", "2 older lock events dropped")
@@ -591,49 +543,6 @@ func TestNoColourMeansAttributesOnly(t *testing.T) {
 		}
 		if !strings.Contains(s.view(), "\x1b[7m") && len(keys) == 0 {
 			t.Fatal("the cursor is not to be seen")
-		}
-	}
-}
-
-func TestDepth(t *testing.T) {
-	for _, c := range []struct {
-		env  string
-		want depth
-	}{
-		{"TERM=dumb", depthNone}, {"TERM=xterm-256color", depth256}, {"TERM=xterm", depth16}, {"TERM=linux", depth16}, {"TERM=xterm COLORTERM=truecolor", depth256},
-		{"TERM=xterm-256color NO_COLOR=1", depthAttrs}, {"TERM=xterm-256color CLICOLOR=0", depthAttrs}, {"TERM=vt100", depthAttrs}, {"TERM=dumb NO_COLOR=1", depthNone},
-	} {
-		if got := detectDepth(getenv(c.env)); got != c.want {
-			t.Errorf("%s: %v, want %v", c.env, got, c.want)
-		}
-	}
-	if _, err := newTheme("solarized", depth16); err == nil || !strings.Contains(err.Error(), "default, dark, light, mono or high-contrast") {
-		t.Errorf("an unknown theme: %v", err)
-	}
-}
-
-func getenv(vars string) func(string) string {
-	return func(name string) string {
-		for _, v := range strings.Fields(vars) {
-			if s, ok := strings.CutPrefix(v, name+"="); ok {
-				return s
-			}
-		}
-		return ""
-	}
-}
-
-func TestGlyphsAreOneCellAndTellApart(t *testing.T) {
-	for _, g := range []glyphs{unicodeGlyphs(), asciiGlyphs()} {
-		seen := map[string]bool{}
-		for _, s := range []string{string(g.this), string(g.other), string(g.free), string(g.silent), string(g.unknown)} {
-			if seen[s] {
-				t.Errorf("%q stands for two answers", s)
-			}
-			seen[s] = true
-			if len([]rune(s)) != 1 {
-				t.Errorf("%q is not one cell", s)
-			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // manyLocks is from how many locks on they are put in order outside the loop,
@@ -66,12 +67,12 @@ func (o arranging) identities(rows []int) []inspect.ID {
 // then stay as they are.
 func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 	if v.sorted {
-		v.sorted, v.rows, v.list.ids = false, rows, ids
-		v.list.navigate(moveTop)
+		v.sorted, v.rows, v.IDs = false, rows, ids
+		v.Navigate(draw.Top)
 		return
 	}
-	id, _ := v.list.selected()
-	to := v.list.cur
+	id, _ := v.Selected()
+	to := v.Cursor
 	if from := slices.Index(ids, id); from > to && locks[rows[from]].State == inspect.Expired {
 		row := rows[from]
 		copy(rows[to+1:from+1], rows[to:from])
@@ -79,10 +80,10 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 		rows[to], ids[to] = row, id
 	}
 	v.rows = rows
-	v.list.set(ids)
-	if v.movedAt.IsZero() && v.list.off > 0 {
+	v.Set(ids)
+	if v.movedAt.IsZero() && v.Offset > 0 {
 		// Nobody has chosen this row: to follow it would hide the worst ones.
-		v.list.navigate(moveTop)
+		v.Navigate(draw.Top)
 	}
 }
 
@@ -90,9 +91,9 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) arranging {
 	v := &a.locks
-	o := arranging{snap: s, kit: a.kit, filter: v.filter, by: v.by, reverse: v.reverse, last: v.list.ids}
-	if !fresh && len(v.list.ids) > 0 && (a.asking() || a.now.Sub(v.movedAt) < rest) {
-		o.before = v.list.ids
+	o := arranging{snap: s, kit: a.kit, filter: v.filter, by: v.by, reverse: v.reverse, last: v.IDs}
+	if !fresh && len(v.IDs) > 0 && (a.asking() || a.now.Sub(v.movedAt) < rest) {
+		o.before = v.IDs
 	}
 	return o
 }

@@ -137,10 +137,10 @@ func indexOf(owners []inspect.Owner, token string) int {
 }
 
 // stored reports whether any node that answers has the key.
-func stored(l *inspect.Lock) bool {
-	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
-		return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
-	})
+func stored(l *inspect.Lock) bool { return slices.ContainsFunc(l.Copies, stores) }
+
+func stores(c inspect.Copy) bool {
+	return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
 }
 
 // reason is an error's text as part of a sentence of ours.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // lots is a snapshot of n locks.
@@ -139,7 +140,7 @@ func BenchmarkSection(b *testing.B) {
 			s.load(snap)
 			for b.Loop() {
 				s.now = s.now.Add(time.Second)
-				_, later := s.app.Update(keyPressedMsg{key{name: press, typed: press, at: s.now}})
+				_, later := s.app.Update(keyPressedMsg{draw.Key{Name: press, Typed: press, At: s.now}})
 				s.app.View()
 				b.StopTimer()
 				s.run(later)

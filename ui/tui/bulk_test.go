@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // several are n healthy locks of one owner.
@@ -49,9 +50,9 @@ func arm(d *releaseDialog, now time.Time) time.Time {
 	now = now.Add(quietCap)
 	for _, c := range d.word {
 		now = now.Add(50 * time.Millisecond)
-		d.onKey(key{name: string(c), typed: string(c), at: now})
+		d.onKey(draw.Key{Name: string(c), Typed: string(c), At: now})
 	}
-	d.onKey(key{name: "tab", at: now})
+	d.onKey(draw.Key{Name: "tab", At: now})
 	return now.Add(settle)
 }
 
@@ -93,18 +94,18 @@ func TestBulkMustBeReadToItsEnd(t *testing.T) {
 	}
 	now = now.Add(quietCap)
 	for _, c := range d.word {
-		d.onKey(key{name: string(c), typed: string(c), at: now})
+		d.onKey(draw.Key{Name: string(c), Typed: string(c), At: now})
 	}
 	if d.typed != "" || d.armed() {
 		t.Fatal("it can be armed before the list has been seen")
 	}
-	d.onKey(key{name: "end", at: now})
+	d.onKey(draw.Key{Name: "end", At: now})
 	d.lines(sc, 76, 18)
 	now = arm(d, now)
 	if !d.armed() {
 		t.Fatalf("not armed: %q", d.typed)
 	}
-	if e := d.onKey(key{name: "enter", at: now}); len(e.send) != bulkAtOnce {
+	if e := d.onKey(draw.Key{Name: "enter", At: now}); len(e.send) != bulkAtOnce {
 		t.Fatalf("%d are sent at once", len(e.send))
 	}
 }
@@ -146,9 +147,9 @@ func TestBulkFollowsEveryOwner(t *testing.T) {
 func TestBulkIsStoppedAndGoesOn(t *testing.T) {
 	d, now := listing(t, 10)
 	now = arm(d, now)
-	e := d.onKey(key{name: "enter", at: now})
+	e := d.onKey(draw.Key{Name: "enter", At: now})
 	sent := len(e.send)
-	d.onKey(key{name: "esc", at: now})
+	d.onKey(draw.Key{Name: "esc", At: now})
 	for _, s := range e.send {
 		if more := d.onResult(s.id, inspect.Result{Outcome: inspect.OutReleased}, nil, now); len(more.send) != 0 {
 			t.Fatal("it goes on after it was stopped")
@@ -233,9 +234,9 @@ func TestBulkNeverSendsWhatWasNotListed(t *testing.T) {
 				continue
 			default:
 				name := rapid.SampledFrom(keys).Draw(rt, "key")
-				k := key{name: name, at: now}
+				k := draw.Key{Name: name, At: now}
 				if len(name) == 1 {
-					k.typed = name
+					k.Typed = name
 				}
 				e = d.onKey(k)
 			}

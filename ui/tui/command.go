@@ -113,11 +113,7 @@ func filterOptions(a *App, begun string) []string {
 }
 
 func prefixed(head string, list []string) []string {
-	out := make([]string, len(list))
-	for i, w := range list {
-		out[i] = head + w
-	}
-	return out
+	return each(list, func(w string) string { return head + w })
 }
 
 // typedActions are the actions that can be typed, by name. Moving about is not
@@ -209,13 +205,7 @@ func (a *App) sortBy(arg string) cmd {
 	return a.sortLocks(order(i), rest == "reverse")
 }
 
-func cleaned(raw []string) []text.Safe {
-	out := make([]text.Safe, len(raw))
-	for i, s := range raw {
-		out[i] = cleanText(s)
-	}
-	return out
-}
+func cleaned(raw []string) []text.Safe { return each(raw, cleanText) }
 
 // openByName shows a lock by its key, or by its key without the prefix.
 func (a *App) openByName(arg string) cmd {
@@ -243,7 +233,7 @@ func (a *App) setIntervalBy(arg string) cmd {
 	return a.looksEvery(d)
 }
 
-func (a *App) setTheme(arg string) cmd { return a.dressIn(arg, a.kit.g.ascii) }
+func (a *App) setTheme(arg string) cmd { return a.dressIn(arg, a.kit.ASCII) }
 
 func (a *App) setASCII(arg string) cmd {
 	if arg != "on" && arg != "off" {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // typeLine types a command and enter.
@@ -78,7 +79,7 @@ func TestCommandsAreCompleted(t *testing.T) {
 		s.press(":")
 		s.press(strings.Split(typed, "")...)
 		s.press("tab")
-		if got := s.app.line.text; got != want {
+		if got := s.app.line.Text; got != want {
 			t.Errorf("%q becomes %q, want %q", typed, got, want)
 		}
 	}
@@ -88,7 +89,7 @@ func TestCommandsAreCompleted(t *testing.T) {
 	var seen []string
 	for range 3 {
 		s.press("tab")
-		seen = append(seen, s.app.line.text)
+		seen = append(seen, s.app.line.Text)
 	}
 	if got := fmt.Sprint(seen); got != "[faster filter findings]" {
 		t.Errorf("tab goes through %s", got)
@@ -96,12 +97,12 @@ func TestCommandsAreCompleted(t *testing.T) {
 	s.press("esc")
 	s.typeLine("nodes")
 	s.press(":", "up")
-	if s.app.line.text != "nodes" {
-		t.Errorf("up brings back %q", s.app.line.text)
+	if s.app.line.Text != "nodes" {
+		t.Errorf("up brings back %q", s.app.line.Text)
 	}
 	s.press("down")
-	if s.app.line.text != "" {
-		t.Errorf("and down %q", s.app.line.text)
+	if s.app.line.Text != "" {
+		t.Errorf("and down %q", s.app.line.Text)
 	}
 	s.press("esc")
 	if s.app.view != viewNodes || s.app.line != nil {
@@ -134,7 +135,7 @@ func FuzzCommand(f *testing.F) {
 		if strings.HasPrefix(strings.TrimLeft(line, " "), "save") {
 			t.Skip("it would write files")
 		}
-		s.app.line = &textField{prompt: commandPrompt, text: line}
+		s.app.line = &draw.TextField{Prompt: draw.CommandPrompt, Text: line}
 		checkScreen(t, s.view(), 120, 36)
 		for _, o := range s.app.options(line) {
 			if !strings.HasPrefix(o, strings.TrimLeft(line, " ")) && !strings.Contains(o, " ") {
@@ -244,12 +245,8 @@ func TestCopyingJSON(t *testing.T) {
 func TestThemesAtRunTime(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.app.dress = func(name string, ascii bool) (*kit, error) {
-		th, err := newTheme(name, depth256)
-		k := &kit{theme: th, g: unicodeGlyphs()}
-		if ascii {
-			k.g = asciiGlyphs()
-		}
-		return k, err
+		k, err := draw.NewKit(name, draw.Depth256, ascii)
+		return &kit{k}, err
 	}
 	looks := map[string]string{}
 	for _, name := range Themes() {
@@ -295,7 +292,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 				snap.Locks = snap.Locks[:len(snap.Locks)-1]
 				waiting = append(waiting, s.app.onSnapshot(snap))
 			case 3:
-				s.app.locks.list.navigate(movePageDown)
+				s.app.locks.Navigate(draw.PageDown)
 			default:
 				for len(waiting) > 0 {
 					c := waiting[0]
@@ -307,7 +304,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 				}
 			}
 			for i, row := range s.app.locks.rows {
-				if s.app.shown.Locks[row].ID != s.app.locks.list.ids[i] {
+				if s.app.shown.Locks[row].ID != s.app.locks.IDs[i] {
 					rt.Fatal("rows and locks do not belong together")
 				}
 			}
@@ -323,7 +320,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 			rt.Fatalf("%d rows instead of %d", len(s.app.locks.rows), len(want))
 		}
 		for i, row := range want {
-			if s.app.live.Locks[row].ID != s.app.locks.list.ids[i] {
+			if s.app.live.Locks[row].ID != s.app.locks.IDs[i] {
 				rt.Fatal("another order")
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"dlock/demo"
+	"dlock/ui/tui/draw"
 )
 
 // What can be asked of a demo or a tour, by a key or on the command line.
@@ -76,7 +77,7 @@ func (a *App) setScenario(arg string) cmd {
 	return a.ask(wish{scenario: arg})
 }
 
-func (a *App) onMenuKey(k key) cmd {
+func (a *App) onMenuKey(k draw.Key) cmd {
 	c := a.menu.onKey(k, &a.demo.latest)
 	if c.closed {
 		a.menu = nil

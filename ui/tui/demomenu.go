@@ -7,6 +7,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // menuKind is what a menu over the demo offers.
@@ -24,7 +25,7 @@ const (
 type demoMenu struct {
 	kind  menuKind
 	fault demo.FaultInfo // what is done to the targets
-	list  list[string]
+	list  draw.List[string]
 }
 
 // choice is a row of a menu.
@@ -56,8 +57,8 @@ type menuChosen struct {
 	note   text.Safe
 }
 
-func (m *demoMenu) onKey(k key, s *demo.Status) menuChosen {
-	switch k.name {
+func (m *demoMenu) onKey(k draw.Key, s *demo.Status) menuChosen {
+	switch k.Name {
 	case "esc":
 		if m.kind == menuTargets {
 			*m = demoMenu{}
@@ -69,15 +70,15 @@ func (m *demoMenu) onKey(k key, s *demo.Status) menuChosen {
 	}
 	choices := m.choices(s)
 	m.follow(choices)
-	if act, ok := dialogMoves[k.name]; ok {
-		m.list.navigate(act)
+	if act, ok := dialogMoves[k.Name]; ok {
+		m.list.Navigate(act)
 		return menuChosen{}
 	}
-	at := m.list.cur
-	if k.name != "enter" {
-		at = slices.IndexFunc(choices, func(c choice) bool { return c.key != "" && c.key == k.name })
+	at := m.list.Cursor
+	if k.Name != "enter" {
+		at = slices.IndexFunc(choices, func(c choice) bool { return c.key != "" && c.key == k.Name })
 		if at < 0 && m.kind == menuFaults {
-			return m.healer(k.name)
+			return m.healer(k.Name)
 		}
 	}
 	if at < 0 || at >= len(choices) {
@@ -115,11 +116,8 @@ func (m *demoMenu) healer(name string) menuChosen {
 
 // follow keeps the cursor on its row when rows come and go.
 func (m *demoMenu) follow(choices []choice) {
-	ids := make([]string, len(choices))
-	for i, c := range choices {
-		ids[i] = string(c.name)
-	}
-	m.list.set(ids)
+	ids := each(choices, func(c choice) string { return string(c.name) })
+	m.list.Set(ids)
 }
 
 func (m *demoMenu) choices(s *demo.Status) []choice {
@@ -374,7 +372,7 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 	w := min(100, sc.lay.w-4) - 4
 	choices := m.choices(sc.lab)
 	m.follow(choices)
-	m.list.setHeight(min(len(choices), max(1, sc.lay.h-2-2-sentence)))
+	m.list.SetHeight(min(len(choices), max(1, sc.lay.h-2-2-sentence)))
 	nameW, aboutW, stateW := 8, 0, 0
 	for _, c := range choices {
 		nameW = max(nameW, min(w/3, text.Width(c.name)))
@@ -387,44 +385,44 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 	stateW = min(stateW, w-nameW-aboutW-9)
 	// The sentence stands in the row where it fits there.
 	room := w - 5 - nameW - aboutW - stateW - 6
-	from, to := m.list.window()
+	from, to := m.list.Window()
 	var lines []string
 	for i := from; i < to; i++ {
 		c := &choices[i]
-		ln := sc.row(w, i == m.list.cur)
-		st := sc.plain
+		ln := sc.row(w, i == m.list.Cursor)
+		st := sc.Plain
 		if c.why != "" {
-			st = sc.dim
+			st = sc.Dim
 		}
-		ln.add(sc.key, text.Fit(cleanText(c.key), 2)).add(st, " "+sc.g.fit.FitMiddle(c.name, nameW)+"  ")
+		ln.Add(sc.Key, text.Fit(cleanText(c.key), 2)).Add(st, " "+sc.FitMiddle(c.name, nameW)+"  ")
 		if aboutW > 0 {
-			ln.add(sc.dim, text.Fit(c.about, aboutW)+"  ")
+			ln.Add(sc.Dim, text.Fit(c.about, aboutW)+"  ")
 		}
-		state := sc.dim
+		state := sc.Dim
 		switch {
 		case c.on && (m.kind == menuModes || m.kind == menuScenarios):
-			state = sc.strong
+			state = sc.Strong
 		case c.on:
-			state = sc.weak
+			state = sc.Weak
 		}
-		ln.add(state, sc.g.fit.Fit(c.state, stateW)).add(sc.plain, "  ")
+		ln.Add(state, sc.Fit(c.state, stateW)).Add(sc.Plain, "  ")
 		if room >= 16 && m.kind != menuTargets {
-			ln.add(st, sc.g.fit.Truncate(c.does, max(0, w-ln.used)))
+			ln.Add(st, sc.Truncate(c.does, ln.Room()))
 		}
 		lines = append(lines, ln.String())
 	}
 	var told []string
-	if m.list.cur < len(choices) {
-		c := choices[m.list.cur]
-		st, s := sc.plain, c.does
+	if m.list.Cursor < len(choices) {
+		c := choices[m.list.Cursor]
+		st, s := sc.Plain, c.does
 		if c.why != "" {
-			st, s = sc.weak, "not now: "+c.why
+			st, s = sc.Weak, "not now: "+c.why
 		}
-		told = hanging(newLine(w), 0, st, s)
+		told = draw.Hanging(draw.NewLine(w), 0, st, s)
 	}
-	lines = append(lines, fill(told, w, sentence)...)
+	lines = append(lines, draw.Fill(told, w, sentence)...)
 	title, remark := m.title()
-	box := sc.pane(w+4, len(lines)+2, title, m.list.position(remark), lines)
+	box := sc.Pane(w+4, len(lines)+2, title, m.list.Position(remark), lines)
 	out := text.Overlay(below, box, (sc.lay.w-w-4)/2, max(0, sc.lay.h-2-len(box)))
 	if len(out) > 0 {
 		out[len(out)-1] = sc.hints(m.hints(sc))
@@ -433,7 +431,7 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 }
 
 func (m *demoMenu) hints(sc *scene) []hint {
-	out := []hint{{sc.g.upDown, "look", 1}, {"enter", "do it", 3}}
+	out := []hint{{sc.Glyph.UpDown, "look", 1}, {"enter", "do it", 3}}
 	switch m.kind {
 	case menuFaults:
 		for _, f := range demo.Faults {

@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // detailView is one lock in full. It follows the lock by its identity; when
@@ -16,7 +17,7 @@ type detailView struct {
 	missing  bool
 	lastSeen time.Time // when it was last there
 	lives    lives
-	scroller
+	draw.Scroller
 }
 
 // open turns the view to a lock.
@@ -59,92 +60,92 @@ func (v *detailView) lock() inspect.Lock {
 func (v *detailView) view(sc *scene) []string {
 	h, w := sc.lay.body(), sc.lay.w-4
 	lines := v.content(sc, w, h)
-	v.set(len(lines), h-2)
+	v.Set(len(lines), h-2)
 	title := "Lock " + keyText(v.id.Key)
 	remark := text.Safe("esc back")
 	if sc.lay.w >= 100 {
 		remark = "esc back   [ ] previous, next lock"
 	}
-	return sc.pane(sc.lay.w, h, title, v.position(sc, remark), v.show(lines))
+	return sc.Pane(sc.lay.w, h, title, v.Position(&sc.Kit, remark), v.Show(lines))
 }
 
 // content is the lock in full, however many lines that takes: what matters
 // first stands first.
 func (v *detailView) content(sc *scene, w, h int) []string {
 	l := v.lock()
-	p := &page{sc: sc, w: w}
-	v.summary(p, &l)
+	p := sc.NewPage(w)
+	v.summary(sc, p, &l)
 	for i := range l.Findings {
-		p.gap()
-		p.add(sc.finding(w, &l.Findings[i], "")...)
+		p.Gap()
+		p.Add(sc.finding(w, &l.Findings[i], "")...)
 	}
 	if n := len(l.Copies); n > 1 {
 		const gap = 1
 		if boxW := sc.boxWidth(&l); n*(boxW+gap) <= w {
-			p.gap()
-			p.add(sc.quorumStrip(&l, w, boxW, gap, h >= 28)...)
+			p.Gap()
+			p.Add(sc.quorumStrip(&l, w, boxW, gap, h >= 28)...)
 		}
 	}
-	p.gap()
-	p.add(sc.copiesTable(&l, w)...)
-	p.block(sc.ownersTable(&l, w))
-	p.block(sc.waitersTable(&l, w))
-	p.block(v.history(sc, &l, w))
-	p.block(sc.companionsTable(&l, w))
-	p.block(sc.latest(&l, w))
-	p.block(sc.releaseLines(&l, w))
-	return p.lines
+	p.Gap()
+	p.Add(sc.copiesTable(&l, w)...)
+	p.Block(sc.ownersTable(&l, w))
+	p.Block(sc.waitersTable(&l, w))
+	p.Block(v.history(sc, &l, w))
+	p.Block(sc.companionsTable(&l, w))
+	p.Block(sc.latest(&l, w))
+	p.Block(sc.releaseLines(&l, w))
+	return p.Lines
 }
 
 // summary is what the lock is, in a few lines.
-func (v *detailView) summary(p *page, l *inspect.Lock) {
-	sc, w := p.sc, p.w
+func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
+	w := p.Width
 	b := sc.stateBadge(l.State)
 	if l.State == inspect.Expired {
 		b = sc.rowBadge(l)
 	}
-	first := newLine(w).add(sc.dim, sc.g.fit.Fit("STATE", labelWidth)).add(b.style, b.glyph+" "+b.word)
+	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(b.style, b.glyph+" "+b.word)
 	for _, f := range flagOrder {
 		if l.Has(f) && l.State != inspect.Expired {
 			fb := sc.flagBadge(f)
-			first.add(sc.plain, "  ").add(fb.style, fb.glyph+" "+fb.word)
+			first.Add(sc.Plain, "  ").Add(fb.style, fb.glyph+" "+fb.word)
 		}
 	}
 	what := sc.explained(l)
 	if v.missing {
 		what = "nobody stores it any more; last seen " + coarse(sc.now, v.lastSeen) + " ago"
 	}
-	if first.used+3+text.Width(what) <= w {
-		p.add(first.add(sc.plain, "   "+what).String())
+	if first.Used+3+text.Width(what) <= w {
+		p.Add(first.Add(sc.Plain, "   "+what).String())
 	} else {
-		p.add(first.String())
-		p.field("", what)
+		p.Add(first.String())
+		p.Field("", what)
 	}
 	if l.State != inspect.Expired {
 		if label, said := sc.claim(l); said != "" {
-			p.field(label, said)
+			p.Field(label, said)
 		}
-		ends := newLine(w).add(sc.dim, sc.g.fit.Fit("ENDS", labelWidth))
+		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("ENDS", draw.LabelWidth))
 		when := expiryText(l, sc.now)
-		if f, ok := fraction(l, sc.now); ok && labelWidth+12+2+text.Width(when) <= w {
-			sc.addBar(ends, sc.bar, f, 12)
-			ends.add(sc.plain, "  ")
+		if f, ok := fraction(l, sc.now); ok && draw.LabelWidth+12+2+text.Width(when) <= w {
+			sc.AddBar(ends, sc.Gauge, f, 12)
+			ends.Add(sc.Plain, "  ")
 		}
-		if ends.used+text.Width(when) <= w {
-			p.add(ends.add(sc.strong, when).String())
+		if ends.Used+text.Width(when) <= w {
+			p.Add(ends.Add(sc.Strong, when).String())
 		} else {
-			p.styled(sc.strong, "ENDS", when)
+			p.Styled(sc.Strong, "ENDS", when)
 		}
 	}
-	p.field("KIND", kindText(l))
+	p.Field("KIND", kindText(l))
 	if s := doubtText(l); s != "" {
-		p.field("", s)
+		p.Field("", s)
 	}
 	if s := habitsText(l.Habits); s != "" && l.State != inspect.Expired {
-		p.field("HABITS", s)
+		p.Field("HABITS", s)
 	}
 	if s := statsText(l.Stats); s != "" {
-		p.field("SEEN", s)
+		p.Field("SEEN", s)
 	}
 }
 

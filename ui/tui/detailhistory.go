@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // lives is how long a lock had to live, as the snapshots told since it was
@@ -38,14 +39,14 @@ func (v *lives) add(l *inspect.Lock, now time.Time) {
 // series is the remaining life at the middle of each of a window's cells, NaN
 // where it is not known: before the first sample, and where the next one came
 // late.
-func (v *lives) series(win window, late time.Duration) []float64 {
-	out := make([]float64, max(0, win.cells))
-	step := win.to.Sub(win.from) / time.Duration(max(1, win.cells))
+func (v *lives) series(win draw.Window, late time.Duration) []float64 {
+	out := make([]float64, max(0, win.Cells))
+	step := win.To.Sub(win.From) / time.Duration(max(1, win.Cells))
 	n := -1
 	for i := range out {
-		at := win.from.Add(step*time.Duration(i) + step/2)
-		if at.After(win.to) {
-			at = win.to
+		at := win.From.Add(step*time.Duration(i) + step/2)
+		if at.After(win.To) {
+			at = win.To
 		}
 		for n+1 < len(v.samples) && !v.samples[n+1].at.After(at) {
 			n++
@@ -67,14 +68,14 @@ func (v *lives) series(win window, late time.Duration) []float64 {
 // history is two lines on one scale of time: who had the lock, and how long it
 // had to live.
 func (v *detailView) history(sc *scene, l *inspect.Lock, w int) []string {
-	win := window{from: sc.now.Add(-spans[fittingSpan(sc.now.Sub(sc.since))]), to: sc.now, cells: w - labelWidth - 1}
-	if win.cells < 20 {
+	win := draw.Window{From: sc.now.Add(-spans[fittingSpan(sc.now.Sub(sc.since))]), To: sc.now, Cells: w - draw.LabelWidth - 1}
+	if win.Cells < 20 {
 		return nil
 	}
-	p := &page{sc: sc, w: w}
+	p := sc.NewPage(w)
 	letters := newLetters()
 	s := storyOf(l)
-	lanes := []lane{s.lane(sc, letters, win)}
+	lanes := []draw.Lane{s.lane(sc, letters, win)}
 	if l.Shared || len(l.Holders()) > 1 {
 		// Holds that overlap cannot be told in one lane.
 		letters = newLetters()
@@ -83,20 +84,20 @@ func (v *detailView) history(sc *scene, l *inspect.Lock, w int) []string {
 	const mostLanes = 12
 	lanes = lanes[:min(len(lanes), mostLanes)]
 	for i := range lanes {
-		if len(lanes[i].stretches)+len(lanes[i].marks) == 0 {
+		if lanes[i].Empty() {
 			continue
 		}
-		if len(p.lines) == 0 {
-			head := newLine(w).add(sc.dim, "HISTORY").to(labelWidth)
-			win.ruler(head, sc.dim)
-			p.add(head.String())
+		if len(p.Lines) == 0 {
+			head := draw.NewLine(w).Add(sc.Dim, "HISTORY").To(draw.LabelWidth)
+			win.Ruler(head, sc.Dim)
+			p.Add(head.String())
 		}
-		ln := newLine(w)
+		ln := draw.NewLine(w)
 		if len(lanes) > 1 {
-			ln.add(sc.plain, sc.g.fit.TruncateMiddle(lanes[i].label, labelWidth-1))
+			ln.Add(sc.Plain, sc.TruncateMiddle(lanes[i].Label, draw.LabelWidth-1))
 		}
-		lanes[i].draw(ln.to(labelWidth), win)
-		p.add(ln.String())
+		lanes[i].Draw(ln.To(draw.LabelWidth), win)
+		p.Add(ln.String())
 	}
 	values := v.lives.series(win, staleAfter(sc.snap.Interval))
 	known := 0
@@ -106,22 +107,22 @@ func (v *detailView) history(sc *scene, l *inspect.Lock, w int) []string {
 		}
 	}
 	if known > 1 && l.FullTTL > 0 {
-		p.add(newLine(w).add(sc.dim, sc.g.fit.Fit("TTL", labelWidth)).add(sc.bar, sc.g.fit.Spark(values, l.FullTTL.Seconds(), win.cells)).String())
+		p.Add(draw.NewLine(w).Add(sc.Dim, sc.Fit("TTL", draw.LabelWidth)).Add(sc.Gauge, sc.Spark(values, l.FullTTL.Seconds(), win.Cells)).String())
 	}
-	if len(p.lines) == 0 {
+	if len(p.Lines) == 0 {
 		return nil
 	}
-	who, ttl := letters.legend(max(0, w-labelWidth)), text.Safe("")
+	who, ttl := letters.legend(max(0, w-draw.LabelWidth)), text.Safe("")
 	if known > 1 && l.FullTTL > 0 {
 		ttl = "top of TTL " + text.Duration(l.FullTTL) + ", each rise is a renewal"
 	}
-	if both := join("   ", who, ttl); text.Width(both) <= w-labelWidth {
+	if both := join("   ", who, ttl); text.Width(both) <= w-draw.LabelWidth {
 		who, ttl = both, ""
 	}
 	for _, s := range []text.Safe{who, ttl} {
 		if s != "" {
-			p.styled(sc.dim, "", s)
+			p.Styled(sc.Dim, "", s)
 		}
 	}
-	return p.lines
+	return p.Lines
 }

@@ -3,6 +3,7 @@ package tui
 import (
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // boxWidth is how wide the boxes of a strip must be for the tokens in them to
@@ -24,14 +25,14 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 	if boxed {
 		rows = 6
 	}
-	lines := make([]*line, rows)
+	lines := make([]*draw.Line, rows)
 	for i := range lines {
-		lines[i] = newLine(w)
+		lines[i] = draw.NewLine(w)
 	}
 	for i := range l.Copies {
 		c := &l.Copies[i]
 		x := i * (boxW + gap)
-		st := sc.answerStyle(c.Answer)
+		st, glyph := sc.answer(c.Answer)
 		what, when := copyWords(sc, l, c)
 		if c.Answer == inspect.AnswerUnreachable {
 			what = "SILENT"
@@ -41,34 +42,34 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 		}
 		left, hasBar := c.Expiry.Remaining(sc.now)
 		hasBar = hasBar && l.FullTTL > 0 && (c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther)
-		bar := func(ln *line, w int) {
+		bar := func(ln *draw.Line, w int) {
 			if hasBar {
-				sc.addBar(ln, sc.bar, min(1, float64(left)/float64(l.FullTTL)), w)
+				sc.AddBar(ln, sc.Gauge, min(1, float64(left)/float64(l.FullTTL)), w)
 				return
 			}
-			ln.add(sc.plain, blanks(w))
+			ln.Add(sc.Plain, draw.Blanks(w))
 		}
-		name := sc.g.fit.Truncate(text.CleanMax(c.Node, 40), boxW-2)
+		name := sc.Truncate(text.CleanMax(c.Node, 40), boxW-2)
 		if !boxed {
-			lines[0].to(x).add(sc.dim, name)
-			lines[1].to(x).add(st, sc.g.fit.Truncate(sc.g.answer(c.Answer)+" "+what, boxW))
-			lines[2].to(x).add(sc.plain, sc.g.fit.Truncate(when, boxW))
-			bar(lines[3].to(x), boxW-3)
+			lines[0].To(x).Add(sc.Dim, name)
+			lines[1].To(x).Add(st, sc.Truncate(glyph+" "+what, boxW))
+			lines[2].To(x).Add(sc.Plain, sc.Truncate(when, boxW))
+			bar(lines[3].To(x), boxW-3)
 			continue
 		}
 		in := boxW - 4
-		lines[0].to(x+2).add(sc.dim, name)
-		lines[1].to(x).add(sc.frame, sc.g.stl+text.Repeat(sc.g.dash, boxW-2)+sc.g.str)
+		lines[0].To(x+2).Add(sc.Dim, name)
+		lines[1].To(x).Add(sc.Frame, sc.Glyph.TopLeft+text.Repeat(sc.Glyph.Dash, boxW-2)+sc.Glyph.TopRight)
 		for j, cell := range []struct {
-			st style
+			st draw.Style
 			s  text.Safe
-		}{{st, sc.g.answer(c.Answer) + " " + what}, {sc.plain, when}} {
-			lines[2+j].to(x).add(sc.frame, sc.g.vert+" ").add(cell.st, sc.g.fit.Fit(cell.s, in)).add(sc.frame, " "+sc.g.vert)
+		}{{st, glyph + " " + what}, {sc.Plain, when}} {
+			lines[2+j].To(x).Add(sc.Frame, sc.Glyph.Vert+" ").Add(cell.st, sc.Fit(cell.s, in)).Add(sc.Frame, " "+sc.Glyph.Vert)
 		}
-		lines[4].to(x).add(sc.frame, sc.g.vert+" ")
+		lines[4].To(x).Add(sc.Frame, sc.Glyph.Vert+" ")
 		bar(lines[4], in)
-		lines[4].add(sc.frame, " "+sc.g.vert)
-		lines[5].to(x).add(sc.frame, sc.g.sbl+text.Repeat(sc.g.dash, boxW-2)+sc.g.sbr)
+		lines[4].Add(sc.Frame, " "+sc.Glyph.Vert)
+		lines[5].To(x).Add(sc.Frame, sc.Glyph.BottomLeft+text.Repeat(sc.Glyph.Dash, boxW-2)+sc.Glyph.BottomRight)
 	}
 	x := n*(boxW+gap) + 2
 	if w-x >= 20 {
@@ -84,15 +85,15 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 			if row >= rows {
 				break
 			}
-			ln := lines[row].to(x)
+			ln := lines[row].To(x)
 			if len(s.who) == 0 {
-				ln.add(sc.dim, s.label+"  0")
+				ln.Add(sc.Dim, s.label+"  0")
 				continue
 			}
-			ln.add(sc.plain, s.label+"  ").add(sc.strong, itoa(len(s.who))).add(sc.dim, sc.g.fit.Truncate("  "+names(s.who), w-ln.used))
+			ln.Add(sc.Plain, s.label+"  ").Add(sc.Strong, itoa(len(s.who))).Add(sc.Dim, sc.Truncate("  "+names(s.who), ln.Room()))
 		}
 		if boxed {
-			lines[0].to(x).add(sc.strong, "quorum "+itoa(l.Votes.Need)+" of "+itoa(l.Votes.Of))
+			lines[0].To(x).Add(sc.Strong, "quorum "+itoa(l.Votes.Need)+" of "+itoa(l.Votes.Of))
 		}
 	}
 	out := make([]string, rows)
@@ -124,66 +125,36 @@ func (sc *scene) copiesTable(l *inspect.Lock, w int) []string {
 	for _, n := range target(sc).Nodes {
 		addr[n.Name] = n.Addr
 	}
-	wide := w >= 100
-	nodeW := 5
-	for _, c := range l.Copies {
-		nodeW = max(nodeW, min(12, text.Width(text.CleanMax(c.Node, 40))))
-	}
-	addrW, tokW := 20, 10
-	if wide {
-		addrW, tokW = 26, 14
-	}
-	head := newLine(w).add(sc.dim, text.Fit("NODE", nodeW)+" "+text.Fit("ADDRESS", addrW)+" "+text.Fit("ANSWER", 8)+" "+text.Fit("TOKEN", tokW)+" "+text.FitRight("TTL", 6))
-	if wide {
-		head.add(sc.dim, "  "+text.FitRight("RTT", 7)+"  "+text.FitRight("SAMPLED", 8))
-	}
-	head.add(sc.dim, "  LAST CHANGE")
-	out := []string{head.String()}
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		st := sc.answerStyle(c.Answer)
-		ln := newLine(w).add(sc.plain, sc.g.fit.Fit(text.CleanMax(c.Node, 40), nodeW)+" ")
-		ln.add(sc.dim, sc.g.fit.Fit(text.CleanMax(addr[c.Node], 80), addrW)+" ")
-		word := text.Safe("silent")
-		if c.Answer != inspect.AnswerUnreachable {
-			word = cleanText(string(c.Answer))
-		}
-		ln.add(st, sc.g.fit.Fit(word, 8)).add(sc.plain, " ")
-		token, ttl := text.Safe("-"), text.Safe("-")
-		if c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther {
-			ttl = ttlText(c.Expiry, sc.now)
-			token = "not read"
-			if c.HasToken {
-				token = sc.shortOf(l, c.Token)
+	const wide = 100
+	t := draw.Table[inspect.Copy]{Kit: &sc.Kit, Width: w, Columns: []draw.Column[inspect.Copy]{
+		{Title: "NODE", Width: 5, Most: 12, Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(c.Node, 40) }},
+		{Title: "ADDRESS", Width: pick(w >= wide, 26, 20), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			return sc.Dim, text.CleanMax(addr[c.Node], 80)
+		}},
+		{Title: "ANSWER", Width: 8, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			st, _ := sc.answer(c.Answer)
+			return st, pick(c.Answer == inspect.AnswerUnreachable, "silent", cleanText(string(c.Answer)))
+		}},
+		{Title: "TOKEN", Before: 1, Width: pick(w >= wide, 14, 10), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			if stores(c) {
+				return sc.Plain, pick(c.HasToken, sc.shortOf(l, c.Token), "not read")
 			}
-		} else if c.Token != "" {
-			token = "was " + sc.tinyOf(l, c.Token)
-		}
-		ln.add(sc.plain, sc.g.fit.Fit(token, tokW)+" "+text.FitRight(ttl, 6))
-		if wide {
-			sampled := text.Safe("never")
-			if !c.SampledAt.IsZero() {
-				sampled = since(sc.now, c.SampledAt)
-			}
-			r := text.Safe("-")
-			if c.RTT > 0 && c.Answer != inspect.AnswerUnreachable {
-				r = rtt(inspect.Known(c.RTT))
-			}
-			ln.add(sc.dim, "  "+text.FitRight(r, 7)+"  "+text.FitRight(sampled, 8))
-		}
-		change := text.Safe("")
-		if c.Change != "" {
-			what := cleanText(string(c.Change))
-			if c.Change == inspect.Released {
-				what = "gone" // one node does not tell whether it was given back or lost
-			}
-			change = clock(c.ChangedAt, false) + " " + what
-		}
-		if c.Error != "" {
-			change = join("  ", change, cleanText(c.Error))
-		}
-		ln.add(sc.plain, "  "+sc.g.fit.Truncate(change, max(0, w-ln.used-2)))
-		out = append(out, ln.String())
-	}
-	return out
+			return sc.Plain, pick(c.Token != "", "was "+sc.tinyOf(l, c.Token), "-")
+		}},
+		{Title: "TTL", Width: 6, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			return sc.Plain, pick(stores(c), ttlText(c.Expiry, sc.now), "-")
+		}},
+		{Title: "RTT", From: wide, Width: 9, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			return sc.Dim, pick(c.RTT > 0 && c.Answer != inspect.AnswerUnreachable, text.Latency(c.RTT), "-")
+		}},
+		{Title: "SAMPLED", From: wide, Width: 10, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			return sc.Dim, sc.Truncate(pick(c.SampledAt.IsZero(), "never", since(sc.now, c.SampledAt)), 8)
+		}},
+		{Title: "LAST CHANGE", Before: 2, Align: draw.Rest, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+			// One node does not tell whether the lock was given back or lost.
+			what := pick(c.Change == inspect.Released, "gone", cleanText(string(c.Change)))
+			return sc.Plain, join("  ", onlyIf(what != "", clock(c.ChangedAt, false)+" "+what), cleanText(c.Error))
+		}},
+	}}
+	return t.Fit(l.Copies).Lines(l.Copies, nil)
 }

@@ -13,6 +13,9 @@
 // data and return lines. Time enters by message, so a screen is a function of
 // state and can be compared with a file.
 //
+// A key is one row in keytable.go, and a column of the table of locks is one entry in
+// lockcolumns.go. Package draw has the parts that screens are made of.
+//
 // Every line is exactly as wide as the terminal and every screen exactly as
 // high, at any size. Bytes from Redis become text.Safe before they come near
 // a line. States are told by a word and the shape of a glyph; colour only

@@ -6,30 +6,31 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // emptiness says why the list of locks has no row, in at most h lines: what was
 // looked for and not found, or what keeps us from looking, and what to try.
 func (v *locksView) emptiness(sc *scene, w, h int) []string {
-	p := &page{sc: sc, w: w - 4}
+	p := sc.NewPage(w - 4)
 	t := target(sc)
 	s := sc.snap.Scan
 	switch {
 	case !sc.loaded:
-		p.text(sc.strong, sc.unseen())
+		p.Text(sc.Strong, sc.unseen())
 	case !v.filter.empty() && len(sc.snap.Locks) > 0:
-		p.text(sc.strong, join(": ", "No lock passes the filter", v.filter.unknown(t.Nodes))+".")
-		p.text(sc.plain, "esc clears it; "+plural(len(sc.snap.Locks), "lock is", "locks are")+" there without it.")
+		p.Text(sc.Strong, join(": ", "No lock passes the filter", v.filter.unknown(t.Nodes))+".")
+		p.Text(sc.Plain, "esc clears it; "+plural(len(sc.snap.Locks), "lock is", "locks are")+" there without it.")
 	case t.Up() < len(t.Nodes) && sc.unlisted():
-		v.unreached(p, h)
+		v.unreached(sc, p, h)
 	case s.Passes == 0 && len(s.Match) > 0:
-		p.text(sc.strong, "Looking for locks: "+plural(s.Keys, "key", "keys")+" found so far that "+verb(s.Keys, "matches", "match")+" "+names(s.Match)+".")
-		p.text(sc.dim, "They are shown when every node has been asked about them.")
+		p.Text(sc.Strong, "Looking for locks: "+plural(s.Keys, "key", "keys")+" found so far that "+verb(s.Keys, "matches", "match")+" "+names(s.Match)+".")
+		p.Text(sc.Dim, "They are shown when every node has been asked about them.")
 	default:
-		v.nothingFound(p)
+		v.nothingFound(sc, p)
 	}
-	out := []string{newLine(w).String()}
-	out = append(out, indented(w, p.lines)...)
+	out := []string{draw.NewLine(w).String()}
+	out = append(out, draw.Indented(w, p.Lines)...)
 	if len(out) > h {
 		out = out[:max(0, h)]
 	}
@@ -40,8 +41,7 @@ func (v *locksView) emptiness(sc *scene, w, h int) []string {
 const manyPatterns = 6
 
 // nothingFound is for nodes that answer and have no lock.
-func (v *locksView) nothingFound(p *page) {
-	sc := p.sc
+func (v *locksView) nothingFound(sc *scene, p *draw.Page) {
 	s := sc.snap.Scan
 	t := target(sc)
 	what := "no key matches " + names(s.Match)
@@ -51,9 +51,9 @@ func (v *locksView) nothingFound(p *page) {
 		what = plural(s.Keys, "key matches ", "keys match ") + names(s.Match) + " and " + verb(s.Keys, "is no lock", "none is a lock")
 	}
 	if len(s.Match) > manyPatterns {
-		p.text(sc.strong, "No lock is there under the names that libraries use by themselves ("+text.Count(len(s.Match))+" patterns).")
+		p.Text(sc.Strong, "No lock is there under the names that libraries use by themselves ("+text.Count(len(s.Match))+" patterns).")
 	} else {
-		p.text(sc.strong, "No lock is held: "+what+".")
+		p.Text(sc.Strong, "No lock is held: "+what+".")
 	}
 	where := "on " + plural(t.Up(), "node", "nodes")
 	if t.Up() == 1 && len(t.Nodes) == 1 {
@@ -64,22 +64,22 @@ func (v *locksView) nothingFound(p *page) {
 		scanned += ", " + plural(s.Passes, "pass", "passes") + " so far"
 	}
 	if sc.replay != nil {
-		p.text(sc.plain, scanned+". } goes to the next event, space plays.")
+		p.Text(sc.Plain, scanned+". } goes to the next event, space plays.")
 		return
 	}
-	p.text(sc.plain, scanned+"; a lock appears here as soon as it is taken.")
+	p.Text(sc.Plain, scanned+"; a lock appears here as soon as it is taken.")
 	if sc.unlisted() || s.Cut {
-		p.text(sc.weak, "Not everything could be seen, so there may be locks that are not listed: 2 shows the nodes.")
+		p.Text(sc.Weak, "Not everything could be seen, so there may be locks that are not listed: 2 shows the nodes.")
 	}
-	p.gap()
-	p.text(sc.dim, "If there should be some:")
+	p.Gap()
+	p.Text(sc.Dim, "If there should be some:")
 	for _, tip := range v.tips(sc) {
-		for i, part := range wrap(tip, p.w-2) {
+		for i, part := range draw.Wrap(tip, p.Width-2) {
 			mark := text.Safe("  ")
 			if i == 0 {
-				mark = sc.g.dot + " "
+				mark = sc.Glyph.Dot + " "
 			}
-			p.add(newLine(p.w).add(sc.dim, mark).add(sc.plain, part).String())
+			p.Add(draw.NewLine(p.Width).Add(sc.Dim, mark).Add(sc.Plain, part).String())
 		}
 	}
 }
@@ -110,44 +110,43 @@ func (v *locksView) tips(sc *scene) []text.Safe {
 
 // unreached is for nodes that cannot be asked: at which stage it fails on each,
 // and when it is tried again.
-func (v *locksView) unreached(p *page, h int) {
-	sc := p.sc
+func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 	t := target(sc)
-	st := sc.strong
+	st := sc.Strong
 	if quorumLost(t) {
-		st = sc.alarm
+		st = sc.Alarm
 	}
 	switch {
 	case pending(t):
-		p.text(sc.strong, "Connecting to "+plural(len(t.Nodes), "node", "nodes")+".")
+		p.Text(sc.Strong, "Connecting to "+plural(len(t.Nodes), "node", "nodes")+".")
 	case t.Up() == 0:
-		p.text(st, "No node can be asked, so nothing is known about any lock.")
+		p.Text(st, "No node can be asked, so nothing is known about any lock.")
 	default:
-		p.text(st, itoa(t.Up())+" of "+plural(len(t.Nodes), "node", "nodes")+" can be asked and "+itoa(t.Quorum)+" are needed, so nothing is known about any lock.")
+		p.Text(st, itoa(t.Up())+" of "+plural(len(t.Nodes), "node", "nodes")+" can be asked and "+itoa(t.Quorum)+" are needed, so nothing is known about any lock.")
 	}
-	p.gap()
+	p.Gap()
 	nameW, addrW := 4, 8
 	for _, n := range t.Nodes {
 		nameW = max(nameW, min(14, text.Width(text.CleanMax(n.Name, 40))))
-		addrW = max(addrW, min(p.w/3, text.Width(text.CleanMax(n.Addr, 80))))
+		addrW = max(addrW, min(p.Width/3, text.Width(text.CleanMax(n.Addr, 80))))
 	}
 	advice := make(map[text.Safe]bool)
 	var order []text.Safe
 	for i := range t.Nodes {
 		n := &t.Nodes[i]
-		if len(p.lines) > h-4 && i < len(t.Nodes)-1 {
-			p.text(sc.dim, "and "+itoa(len(t.Nodes)-i)+" more; 2 shows them all")
+		if len(p.Lines) > h-4 && i < len(t.Nodes)-1 {
+			p.Text(sc.Dim, "and "+itoa(len(t.Nodes)-i)+" more; 2 shows them all")
 			break
 		}
 		var below []text.Safe // what a node says, where its line is too short
 		glyph, gst := sc.nodeGlyph(n.State)
-		ln := newLine(p.w).add(sc.plain, sc.g.fit.Fit(text.CleanMax(n.Name, 40), nameW)+" ").add(gst, glyph+" ")
-		ln.add(sc.dim, sc.g.fit.FitMiddle(text.CleanMax(n.Addr, 80), addrW)+"  ")
+		ln := draw.NewLine(p.Width).Add(sc.Plain, sc.Fit(text.CleanMax(n.Name, 40), nameW)+" ").Add(gst, glyph+" ")
+		ln.Add(sc.Dim, sc.FitMiddle(text.CleanMax(n.Addr, 80), addrW)+"  ")
 		switch n.State {
 		case inspect.NodeUp, inspect.NodeReplica:
-			ln.add(sc.plain, "answers")
+			ln.Add(sc.Plain, "answers")
 		case inspect.NodePending:
-			ln.add(sc.plain, "connecting")
+			ln.Add(sc.Plain, "connecting")
 		default:
 			said := cleanText(strings.TrimRight(n.Error, ". "))
 			if said == "" {
@@ -157,36 +156,36 @@ func (v *locksView) unreached(p *page, h int) {
 			if n.State == inspect.NodeDown {
 				try = "  " + tryText(sc, n)
 			}
-			room := max(12, p.w-ln.used-text.Width(try))
+			room := max(12, p.Width-ln.Used-text.Width(try))
 			if text.Width(said) > room && len(t.Nodes) <= fewNodes {
 				indent := nameW + 3
-				below = wrap(said, max(12, p.w-indent))
+				below = draw.Wrap(said, max(12, p.Width-indent))
 				below = below[:min(len(below), 3)]
 				for j, s := range below {
-					below[j] = blanks(indent) + s
+					below[j] = draw.Blanks(indent) + s
 				}
 				said = ""
 				if try != "" {
 					try = tryText(sc, n)
 				}
 			}
-			ln.add(sc.strong, sc.g.fit.Truncate(said, room)).add(sc.dim, try)
+			ln.Add(sc.Strong, sc.Truncate(said, room)).Add(sc.Dim, try)
 			if a := stageAdvice(n); a != "" && !advice[a] {
 				advice[a] = true
 				order = append(order, a)
 			}
 		}
-		p.add(ln.String())
+		p.Add(ln.String())
 		for _, s := range below {
-			p.add(newLine(p.w).add(sc.strong, s).String())
+			p.Add(draw.NewLine(p.Width).Add(sc.Strong, s).String())
 		}
 	}
-	p.gap()
+	p.Gap()
 	for _, a := range order {
-		p.text(sc.plain, a)
+		p.Text(sc.Plain, a)
 	}
 	if sc.replay == nil {
-		p.text(sc.dim, "It goes on trying; r tries all of them now.")
+		p.Text(sc.Dim, "It goes on trying; r tries all of them now.")
 	}
 }
 

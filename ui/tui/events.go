@@ -1,23 +1,22 @@
 package tui
 
 import (
+	"cmp"
 	"iter"
 	"strings"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // eventsView is the list of what happened, newest first. An event's identity
 // is its number since the start, which survives the ring dropping old ones.
 type eventsView struct {
-	list[uint64]
-	shown []int // indexes into the snapshot's events, parallel to list.ids
-	// alike is how many events share a row, parallel too; shown is then the
-	// newest of them. count is how many there are in all rows.
-	alike  []int
-	count  int
+	draw.List[uint64]
+	rows   []eventRow // parallel to IDs
+	count  int        // how many events there are in all rows
 	filter filter
 	// only, when set, keeps the events of one lock.
 	only   inspect.ID
@@ -26,16 +25,22 @@ type eventsView struct {
 	past []story
 }
 
+// eventRow is the newest of the events that share a row, and how many those are.
+type eventRow struct {
+	*inspect.Event
+	alike int
+}
+
 func (v *eventsView) setData(s *inspect.Snapshot) {
 	v.past = nil
 	if v.only.Key != "" {
 		v.past = gatherStories(s, v.only, true, time.Time{})
 	}
 	n := len(s.Events)
-	v.shown, v.alike, v.count = make([]int, 0, n), make([]int, 0, n), 0
+	v.rows, v.count = make([]eventRow, 0, n), 0
 	ids := make([]uint64, 0, n)
 	add := func(i, alike int) bool {
-		v.shown, v.alike = append(v.shown, i), append(v.alike, alike)
+		v.rows = append(v.rows, eventRow{&s.Events[i], alike})
 		v.count += alike
 		ids = append(ids, s.EventNumber(i))
 		return true
@@ -50,9 +55,9 @@ func (v *eventsView) setData(s *inspect.Snapshot) {
 			}
 		}
 	}
-	v.list.set(ids)
+	v.Set(ids)
 	if v.follow {
-		v.list.move(-len(ids))
+		v.Move(-len(ids))
 	}
 }
 
@@ -96,11 +101,11 @@ func sharesRow(e *inspect.Event) bool {
 
 // alikeFilter is the filter that lists the events of a row that has several, ""
 // for other rows.
-func (v *eventsView) alikeFilter(s *inspect.Snapshot) string {
-	if v.list.cur >= len(v.shown) || v.alike[v.list.cur] == 1 {
+func (v *eventsView) alikeFilter() string {
+	e, _ := draw.Current(&v.List, v.rows)
+	if e.alike < 2 {
 		return ""
 	}
-	e := &s.Events[v.shown[v.list.cur]]
 	f := "kind:" + string(e.Kind)
 	if len(strings.Fields(e.Node)) == 1 { // a filter has no blanks
 		f += " node:" + e.Node
@@ -108,26 +113,45 @@ func (v *eventsView) alikeFilter(s *inspect.Snapshot) string {
 	return f
 }
 
-func (v *eventsView) setSize(l layout) { v.list.setHeight(max(0, l.body()-l.chrome()-1)) }
+func (v *eventsView) setSize(l layout) { v.SetHeight(max(0, l.body()-l.chrome()-1)) }
 
-// navigate moves the selection. Moving off the newest event stops following,
+// Navigate moves the selection. Moving off the newest event stops following,
 // moving to the first row takes it up again.
-func (v *eventsView) navigate(m move) {
-	v.list.navigate(m)
-	v.follow = v.list.cur == 0
+func (v *eventsView) Navigate(m draw.Move) {
+	v.List.Navigate(m)
+	v.follow = v.Cursor == 0
 }
 
-// selected is the event under the cursor; of a row that has several it names no
-// lock.
-func (v *eventsView) selected(s *inspect.Snapshot) (inspect.Event, bool) {
-	if v.list.cur >= len(v.shown) {
-		return inspect.Event{}, false
+// lockKey is the key of the event under the cursor, "" unless the row is about one lock.
+func (v *eventsView) lockKey() string {
+	if e, _ := draw.Current(&v.List, v.rows); e.alike == 1 {
+		return e.Key
 	}
-	e := s.Events[v.shown[v.list.cur]]
-	if v.alike[v.list.cur] > 1 {
-		e.Key = ""
+	return ""
+}
+
+func (v *eventsView) columns(sc *scene, w int) []draw.Column[eventRow] {
+	fine := sc.fineEvents()
+	return []draw.Column[eventRow]{
+		{Title: "TIME", Width: text.Width(clock(time.Unix(0, 0), fine)), Pad: 1, Cell: func(e eventRow) (draw.Style, text.Safe) {
+			return sc.Dim, clock(e.At, fine)
+		}},
+		{Title: "EVENT", Width: 11, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.eventStyle(e.Event), eventWord(e.Event) }},
+		// The lock whose events are listed alone stands in the title.
+		{Title: "LOCK", Hide: v.only.Key != "", Width: 8, Most: w * 45 / 100, Align: draw.Middle, Cell: func(e eventRow) (draw.Style, text.Safe) {
+			if e.alike > 1 {
+				return sc.Plain, text.Count(e.alike) + " locks"
+			}
+			return sc.Plain, keyText(cmp.Or(e.Key, "-"))
+		}},
+		{Title: "NODE", Width: 4, Most: 10, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(cmp.Or(e.Node, "-"), 40) }},
+		{Title: "OWNER, DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
+			if e.alike > 1 {
+				return sc.Plain, "such as " + keyText(e.Key)
+			}
+			return sc.Plain, eventDetail(sc.kit, e.Event)
+		}},
 	}
-	return e, true
 }
 
 func (v *eventsView) view(sc *scene) []string {
@@ -135,45 +159,10 @@ func (v *eventsView) view(sc *scene) []string {
 	wide := w >= 94
 	content := v.lanes(sc, w, h-sc.lay.chrome()-1)
 	foot := v.foot(sc, w, h-sc.lay.chrome()-len(content))
-	v.list.setHeight(h - sc.lay.chrome() - 1 - len(content) - len(foot))
-	from, to := v.list.window()
-	// What an event is about gets the room it needs, up to a point.
-	timeW, keyW, nodeW := text.Width(clock(time.Unix(0, 0), sc.fineEvents())), 8, 4
-	for i := from; i < to; i++ {
-		e := &sc.snap.Events[v.shown[i]]
-		keyW = max(keyW, min(w*45/100, text.Width(v.about(i, e))))
-		nodeW = max(nodeW, min(10, text.Width(text.CleanMax(e.Node, 40))))
-	}
-	if v.only.Key != "" {
-		keyW = 0 // it stands in the title
-	}
-	head := newLine(w).add(sc.dim, "  "+text.Fit("TIME", timeW)+" "+text.Fit("EVENT", 11)+" ")
-	if keyW > 0 {
-		head.add(sc.dim, text.Fit("LOCK", keyW)+" ")
-	}
-	head.add(sc.dim, text.Fit("NODE", nodeW)+" OWNER, DETAIL")
-	content = append(content, head.String())
-	for i := from; i < to; i++ {
-		e := &sc.snap.Events[v.shown[i]]
-		ln := sc.row(w, i == v.list.cur && !v.follow)
-		ln.add(sc.dim, sc.g.fit.Fit(clock(e.At, sc.fineEvents()), timeW)+" ")
-		ln.add(sc.eventStyle(e), sc.g.fit.Fit(eventWord(e), 11)).add(sc.plain, " ")
-		detail := eventDetail(sc.kit, e)
-		if v.alike[i] > 1 {
-			detail = "such as " + keyText(e.Key)
-		}
-		if keyW > 0 {
-			ln.add(sc.plain, sc.g.fit.FitMiddle(v.about(i, e), keyW)+" ")
-		}
-		node := text.Safe("-")
-		if e.Node != "" {
-			node = text.CleanMax(e.Node, 40)
-		}
-		ln.add(sc.plain, sc.g.fit.Fit(node, nodeW)+" ")
-		ln.add(sc.plain, sc.g.fit.Truncate(detail, w-ln.used))
-		content = append(content, ln.String())
-	}
-	if len(v.shown) == 0 {
+	v.SetHeight(h - sc.lay.chrome() - 1 - len(content) - len(foot))
+	rows, cursor := draw.Visible(&v.List, v.rows)
+	content = append(content, newTable(sc, v.columns(sc, w)).Fit(rows).Lines(rows, sc.cursorAt(pick(v.follow, -1, cursor)))...)
+	if len(v.rows) == 0 {
 		s := text.Safe("Nothing has happened since dlock began to watch.")
 		switch why := sc.unseen(); {
 		case why != "" && len(sc.snap.Events) == 0:
@@ -186,7 +175,7 @@ func (v *eventsView) view(sc *scene) []string {
 		content = append(content, sc.paragraph(w, s)...)
 	}
 	if len(foot) > 0 {
-		content = append(fill(content, w, h-sc.lay.chrome()-len(foot)), foot...)
+		content = append(draw.Fill(content, w, h-sc.lay.chrome()-len(foot)), foot...)
 	}
 	title := "Events " + text.Count(v.count)
 	total := len(sc.snap.Events)
@@ -194,7 +183,7 @@ func (v *eventsView) view(sc *scene) []string {
 		title += " of " + text.Count(total)
 	}
 	if v.only.Key != "" {
-		title += "   of " + sc.g.fit.TruncateMiddle(keyText(v.only.Key), max(12, w/3))
+		title += "   of " + sc.TruncateMiddle(keyText(v.only.Key), max(12, w/3))
 	}
 	if !v.filter.empty() {
 		title += "   filter: " + cleanText(v.filter.source)
@@ -213,41 +202,30 @@ func (v *eventsView) view(sc *scene) []string {
 // somebody looks through the list.
 func (v *eventsView) foot(sc *scene, w, h int) []string {
 	const lines, least = 2, 12
-	if v.follow || v.list.cur >= len(v.shown) || h < least {
+	if v.follow || v.Cursor >= len(v.rows) || h < least {
 		return nil
 	}
-	e := &sc.snap.Events[v.shown[v.list.cur]]
+	e := v.rows[v.Cursor].Event
 	about := eventSubject(e)
-	if n := v.alike[v.list.cur]; n > 1 {
+	if n := v.rows[v.Cursor].alike; n > 1 {
 		about = text.Count(n) + " locks, such as " + about
 	}
-	said := wrap(join(": ", about, eventDetail(sc.kit, e)), w-4)
+	said := draw.Wrap(join(": ", about, eventDetail(sc.kit, e)), w-4)
 	if len(said) > lines {
-		said[lines-1] = sc.g.fit.Truncate(said[lines-1]+" "+said[lines], w-4)
+		said[lines-1] = sc.Truncate(said[lines-1]+" "+said[lines], w-4)
 	}
-	out := []string{newLine(w).add(sc.frame, text.Repeat(sc.g.dash, w)).String()}
+	out := []string{draw.NewLine(w).Add(sc.Frame, text.Repeat(sc.Glyph.Dash, w)).String()}
 	for _, s := range said {
-		out = append(out, newLine(w).to(2).add(sc.plain, s).String())
+		out = append(out, draw.NewLine(w).To(2).Add(sc.Plain, s).String())
 	}
-	return fill(out, w, 1+lines)
-}
-
-// about is what a row is about: its lock, or how many.
-func (v *eventsView) about(row int, e *inspect.Event) text.Safe {
-	switch {
-	case v.alike[row] > 1:
-		return text.Count(v.alike[row]) + " locks"
-	case e.Key == "":
-		return "-"
-	}
-	return keyText(e.Key)
+	return draw.Fill(out, w, 1+lines)
 }
 
 // lanes shows who had the lock whose events are listed, in at most a third of
 // the room.
 func (v *eventsView) lanes(sc *scene, w, room int) []string {
 	labelW := min(30, w/4)
-	win := window{from: sc.now.Add(-spans[fittingSpan(sc.now.Sub(sc.since))]), to: sc.now, cells: max(0, w-labelW-4)}
+	win := draw.Window{From: sc.now.Add(-spans[fittingSpan(sc.now.Sub(sc.since))]), To: sc.now, Cells: max(0, w-labelW-4)}
 	var out []string
 	for i := range v.past {
 		lanes := v.past[i].ownerLanes(sc, win)
@@ -261,9 +239,9 @@ func (v *eventsView) lanes(sc *scene, w, room int) []string {
 	if len(out) == 0 {
 		return nil
 	}
-	head := newLine(w).add(sc.dim, "  "+text.Fit("OWNER", labelW)+" ")
-	win.ruler(head, sc.dim)
-	return append(append([]string{head.String()}, out...), newLine(w).String())
+	head := draw.NewLine(w).Add(sc.Dim, "  "+text.Fit("OWNER", labelW)+" ")
+	win.Ruler(head, sc.Dim)
+	return append(append([]string{head.String()}, out...), draw.NewLine(w).String())
 }
 
 // fineEvents reports whether tenths of a second say anything about when
@@ -296,22 +274,6 @@ func notable(k inspect.EventKind) bool {
 		return false
 	}
 	return true
-}
-
-func (k *kit) eventStyle(e *inspect.Event) style {
-	if e.Kind == inspect.Released && e.Forgotten() {
-		return k.weak
-	}
-	switch e.Kind {
-	case inspect.WentSplit, inspect.Operator:
-		return k.strong
-	case inspect.LostNode, inspect.WentNoTTL, inspect.NodeFell, inspect.Gap, inspect.Ended:
-		return k.weak
-	case inspect.Renewed:
-		return k.dim
-	default:
-		return k.plain
-	}
 }
 
 // eventSubject is what an event is about: the lock, else the node.

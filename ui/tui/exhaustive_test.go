@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // step is one thing that can happen to an open dialog.
@@ -17,9 +18,9 @@ type dialogStep struct {
 
 func dialogKey(name string, takes time.Duration) dialogStep {
 	return dialogStep{name, func(d *releaseDialog, now time.Time) effect {
-		k := key{name: name, at: now}
+		k := draw.Key{Name: name, At: now}
 		if len(name) == 1 {
-			k.typed = name
+			k.Typed = name
 		}
 		return d.onKey(k)
 	}, takes}
@@ -41,7 +42,7 @@ func TestReleaseExhaustively(t *testing.T) {
 	alphabet := []dialogStep{
 		{"the word", func(d *releaseDialog, now time.Time) effect {
 			for _, c := range word {
-				d.onKey(key{name: string(c), typed: string(c), at: now})
+				d.onKey(draw.Key{Name: string(c), Typed: string(c), At: now})
 			}
 			return effect{}
 		}, quietCap},

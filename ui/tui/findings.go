@@ -7,13 +7,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // findingsView is everything that is worth attention, of locks and nodes, worst
 // first, and below it the one under the cursor in full with what to do.
 type findingsView struct {
-	list[findingID]
-	rows []findingRow // parallel to list.ids
+	draw.List[findingID]
+	rows []findingRow // parallel to IDs
 }
 
 // findingID is what a finding is, over snapshots: the remark and its subject. What
@@ -53,13 +54,10 @@ func (r findingRow) id() findingID {
 func (v *findingsView) gather(s *inspect.Snapshot, _ time.Time) gathering {
 	return func() func() {
 		rows := gatherFindings(s)
-		ids := make([]findingID, len(rows))
-		for i, r := range rows {
-			ids[i] = r.id()
-		}
+		ids := each(rows, func(r findingRow) findingID { return r.id() })
 		return func() {
 			v.rows = rows
-			v.list.set(ids)
+			v.Set(ids)
 		}
 	}
 }
@@ -131,52 +129,31 @@ func (l layout) findingsFoot() int {
 }
 
 func (v *findingsView) setSize(l layout) {
-	v.list.setHeight(max(1, l.body()-l.chrome()-1-l.findingsFoot()))
+	v.SetHeight(max(1, l.body()-l.chrome()-1-l.findingsFoot()))
 }
 
 // selected is the finding under the cursor.
-func (v *findingsView) selected() (findingRow, bool) {
-	if v.list.cur >= len(v.rows) {
-		return findingRow{}, false
-	}
-	return v.rows[v.list.cur], true
-}
+func (v *findingsView) selected() (findingRow, bool) { return draw.Current(&v.List, v.rows) }
 
 func (v *findingsView) view(sc *scene) []string {
 	h, w := sc.lay.body(), sc.lay.inner()
-	const severityW, idW = 8, 17
-	wide := w >= 94
-	from, to := v.list.window()
-	aboutW := 14
-	for i := from; i < to; i++ {
-		aboutW = max(aboutW, min(w*4/10, text.Width(v.rows[i].about())))
-	}
-	head := newLine(w).add(sc.dim, "  "+text.Fit("SEVERITY", severityW+1)+text.Fit("ABOUT", aboutW)+" ")
-	if wide {
-		head.add(sc.dim, text.Fit("FINDING", idW)+" ")
-	}
-	content := []string{head.add(sc.dim, "WHAT").String()}
-	for i := from; i < to; i++ {
-		r := &v.rows[i]
-		ln := sc.row(w, i == v.list.cur)
-		st, word := sc.severity(r.Severity)
-		sc.chip(ln, st, text.Fit(word, severityW))
-		ln.add(sc.plain, " "+sc.g.fit.FitMiddle(r.about(), aboutW)+" ")
-		if wide {
-			ln.add(sc.dim, sc.g.fit.Fit(cleanText(r.ID), idW)).add(sc.plain, " ")
-		}
-		ln.add(sc.plain, sc.g.fit.Truncate(cleanText(r.Text), max(0, w-ln.used)))
-		content = append(content, ln.String())
-	}
+	t := newTable(sc, []draw.Column[findingRow]{
+		{Title: "SEVERITY", Width: 8, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.severity(r.Severity) }},
+		{Title: "ABOUT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
+		{Title: "FINDING", From: 94, Width: 17, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Dim, cleanText(r.ID) }},
+		{Title: "WHAT", Align: draw.Rest, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, cleanText(r.Text) }},
+	})
+	rows, cursor := draw.Visible(&v.List, v.rows)
+	content := t.Fit(rows).Lines(rows, sc.cursorAt(cursor))
 	if len(v.rows) == 0 {
 		content = append(content, sc.paragraph(w, v.nothing(sc))...)
 	}
 	foot := sc.lay.findingsFoot()
-	content = fill(content, w, h-sc.lay.chrome()-foot)
+	content = draw.Fill(content, w, h-sc.lay.chrome()-foot)
 	content = append(content, v.foot(sc, w, foot)...)
 
 	title := "Findings " + sc.total(len(v.rows))
-	remark := v.list.position("worst first")
+	remark := v.Position("worst first")
 	return sc.framed(title, remark, content)
 }
 
@@ -197,10 +174,10 @@ func (r *findingRow) about() text.Safe {
 
 // foot is the finding under the cursor in full.
 func (v *findingsView) foot(sc *scene, w, h int) []string {
-	out := []string{newLine(w).add(sc.frame, text.Repeat(sc.g.dash, w)).String()}
+	out := []string{draw.NewLine(w).Add(sc.Frame, text.Repeat(sc.Glyph.Dash, w)).String()}
 	r, ok := v.selected()
 	if !ok {
-		return fill(out, w, h)
+		return draw.Fill(out, w, h)
 	}
 	about := r.about()
 	switch {
@@ -209,7 +186,7 @@ func (v *findingsView) foot(sc *scene, w, h int) []string {
 	case r.locks > 0:
 		about += ", such as " + keyText(r.lock.Key)
 	}
-	return fill(append(out, indented(w, sc.cutOff(sc.finding(w-4, &r.Finding, about), w-4, h-1))...), w, h)
+	return draw.Fill(append(out, draw.Indented(w, sc.cutOff(sc.finding(w-4, &r.Finding, about), w-4, h-1))...), w, h)
 }
 
 // nothing says why there is no finding.
@@ -221,29 +198,17 @@ func (v *findingsView) nothing(sc *scene) text.Safe {
 
 }
 
-// severity is the look and the word of a severity.
-func (k *kit) severity(s inspect.Severity) (style, text.Safe) {
-	switch s {
-	case inspect.High:
-		return k.alarm, "HIGH"
-	case inspect.Medium:
-		return k.weak, "MEDIUM"
-	default:
-		return k.dim, "NOTE"
-	}
-}
-
 // finding is a finding in full: its weight and what it says, then what to do.
 // about stands before its text, if it is not empty.
 func (sc *scene) finding(w int, f *inspect.Finding, about text.Safe) []string {
 	st, word := sc.severity(f.Severity)
 	said := cleanText(f.Text)
 	if about != "" {
-		said = sc.g.fit.TruncateMiddle(about, max(16, w-labelWidth)) + ": " + said
+		said = sc.TruncateMiddle(about, max(16, w-draw.LabelWidth)) + ": " + said
 	}
-	out := hanging(newLine(w).add(st, word), labelWidth, sc.strong, said)
+	out := draw.Hanging(draw.NewLine(w).Add(st, word), draw.LabelWidth, sc.Strong, said)
 	if f.Advice == "" {
 		return out
 	}
-	return append(out, hanging(newLine(w).add(sc.dim, "  do"), labelWidth, sc.plain, cleanText(f.Advice))...)
+	return append(out, draw.Hanging(draw.NewLine(w).Add(sc.Dim, "  do"), draw.LabelWidth, sc.Plain, cleanText(f.Advice))...)
 }

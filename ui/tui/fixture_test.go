@@ -13,6 +13,7 @@ import (
 	"dlock/demo/store"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/tui/draw"
 )
 
 // t0 is the moment of every fixed screen.
@@ -394,17 +395,17 @@ func demoStatus() demo.Status {
 
 // look is how a screen is drawn in a test.
 type look struct {
-	depth depth
+	depth draw.Depth
 	ascii bool
 	theme string
 }
 
 var (
-	coloured = look{depth: depth256}
-	sixteen  = look{depth: depth16}
-	mono     = look{depth: depthAttrs}
-	plain    = look{depth: depthNone}
-	ascii    = look{depth: depthNone, ascii: true}
+	coloured = look{depth: draw.Depth256}
+	sixteen  = look{depth: draw.Depth16}
+	mono     = look{depth: draw.DepthAttrs}
+	plain    = look{depth: draw.DepthNone}
+	ascii    = look{depth: draw.DepthNone, ascii: true}
 )
 
 // screen is an App in a test, driven by messages without a terminal.
@@ -418,14 +419,11 @@ type screen struct {
 
 func newScreen(t testing.TB, w, h int, l look, c Config) *screen {
 	t.Helper()
-	th, err := newTheme(l.theme, l.depth)
+	made, err := draw.NewKit(l.theme, l.depth, l.ascii)
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := &kit{theme: th, g: unicodeGlyphs()}
-	if l.ascii {
-		k.g = asciiGlyphs()
-	}
+	k := &kit{made}
 	if c.Title == "" {
 		c.Title = "payments-prod"
 	}
@@ -450,4 +448,9 @@ func refs(locks ...inspect.Lock) []*inspect.Lock {
 		out[i] = &locks[i]
 	}
 	return out
+}
+
+func plainKit() *kit {
+	k, _ := draw.NewKit("", draw.DepthNone, false)
+	return &kit{k}
 }

@@ -2,8 +2,10 @@ package tui
 
 import (
 	"slices"
+	"strings"
 
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // keyHints are the hints for the keys that work in the view. Help stands first, the
@@ -15,7 +17,7 @@ func (a *App) keyHints() []hint {
 		if b.hint == "" || !b.worksIn(a.view) || b.whyOff(a) != "" || b.idle != nil && b.idle(a) {
 			continue
 		}
-		h := hint{keysText(&a.kit.g, b.keys[0]), b.hint, b.weight}
+		h := hint{keysText(&a.kit.Glyph, b.keys[0]), b.hint, b.weight}
 		if b.undo != nil && b.undo(a) != "" {
 			h.word, h.weight = b.undo(a), undoWeight
 		}
@@ -49,23 +51,50 @@ func (sc *scene) hints(hints []hint) string {
 		}
 		hints = slices.Delete(slices.Clone(hints), least, least+1)
 	}
-	l := newLine(sc.lay.w).add(sc.plain, " ")
+	l := draw.NewLine(sc.lay.w).Add(sc.Plain, " ")
 	for i, h := range hints {
 		if i > 0 {
-			l.add(sc.plain, blanks(gap))
+			l.Add(sc.Plain, draw.Blanks(gap))
 		}
-		l.add(sc.key, h.key).add(sc.dim, " "+h.word)
+		l.Add(sc.Key, h.key).Add(sc.Dim, " "+h.word)
 	}
 	return l.String()
 }
 
 // message draws the line above the keys. A sentence that is too long for it
 // is cut at its end, so the first words must carry it.
-func (sc *scene) message(st style, s text.Safe) string {
-	l := newLine(sc.lay.w)
+func (sc *scene) message(st draw.Style, s text.Safe) string {
+	l := draw.NewLine(sc.lay.w)
 	if s == "" {
 		return l.String()
 	}
-	l.add(st, " "+sc.g.fit.Truncate(s, max(0, sc.lay.w-3))+" ")
+	l.Add(st, " "+sc.Truncate(s, max(0, sc.lay.w-3))+" ")
+	return l.String()
+}
+
+// offers draws the ways to go on, in place of the key line.
+func (sc *scene) offers(f *draw.TextField, options []string) string {
+	l := draw.NewLine(sc.lay.w).Add(sc.Plain, " ")
+	if len(options) == 0 {
+		if s := usage(f.Text); s != "" {
+			return l.Add(sc.Dim, s).String()
+		}
+		return sc.hints([]hint{{"enter", "do it", 3}, {"esc", "undo", 4}})
+	}
+	l.Add(sc.Key, "tab").Add(sc.Plain, "  ")
+	for _, o := range options {
+		// Of a line with arguments only the last is said.
+		if i := strings.LastIndexByte(o, ' '); i >= 0 {
+			o = o[i+1:]
+		}
+		if f.Prompt == draw.FilterPrompt {
+			o = o[strings.IndexByte(o, ':')+1:] // the field stands there already
+		}
+		s := text.CleanMax(o, 40)
+		if l.Used+text.Width(s)+4 > l.Width {
+			return l.Add(sc.Dim, sc.Glyph.Ellipsis).String()
+		}
+		l.Add(sc.Plain, s).Add(sc.Plain, "  ")
+	}
 	return l.String()
 }

@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // header draws the lines above every view: what is looked at and how old it
@@ -22,32 +23,32 @@ func (sc *scene) header() []string {
 
 func (sc *scene) headline() string {
 	w := sc.lay.w
-	right := newLine(w)
+	right := draw.NewLine(w)
 	sc.liveness(right)
-	right.add(sc.plain, " ")
+	right.Add(sc.Plain, " ")
 
-	left := newLine(w)
-	left.add(sc.brand, " dlock ").add(sc.plain, " ")
-	tags := newLine(w)
+	left := draw.NewLine(w)
+	left.Add(sc.Brand, " dlock ").Add(sc.Plain, " ")
+	tags := draw.NewLine(w)
 	if sc.env != "" {
-		tags.add(sc.plain, " ").add(sc.tag(sc.envColor), " "+cleanText(sc.env)+" ")
+		tags.Add(sc.Plain, " ").Add(sc.Tag(sc.envColor), " "+cleanText(sc.env)+" ")
 	}
 	if n := sc.marks.len(); n > 0 {
-		tags.add(sc.plain, " ").add(sc.notice, " "+text.Count(n)+" MARKED ")
+		tags.Add(sc.Plain, " ").Add(sc.Notice, " "+text.Count(n)+" MARKED ")
 	}
 	if sc.lab != nil && len(sc.lab.Faults) > 0 {
-		tags.add(sc.plain, " ").add(sc.warn, " "+plural(len(sc.lab.Faults), "FAULT", "FAULTS")+" ")
+		tags.Add(sc.Plain, " ").Add(sc.Warn, " "+plural(len(sc.lab.Faults), "FAULT", "FAULTS")+" ")
 	}
 	if sc.readOnly != "" && sc.replay == nil {
-		tags.add(sc.plain, " ").add(sc.notice, " READ-ONLY ")
+		tags.Add(sc.Plain, " ").Add(sc.Notice, " READ-ONLY ")
 	}
 	if quorumLost(target(sc)) && sc.lay.header == 1 {
-		tags.add(sc.plain, " ").add(sc.alarm, noQuorumTag(target(sc)))
+		tags.Add(sc.Plain, " ").Add(sc.Alarm, noQuorumTag(target(sc)))
 	}
 	title := cleanText(sc.title)
-	left.add(sc.strong, sc.g.fit.Truncate(title, max(8, w-left.used-tags.used-right.used-2)))
-	left.raw(tags.piece(), tags.used)
-	return ends(w, left, right)
+	left.Add(sc.Strong, sc.Truncate(title, max(8, w-left.Used-tags.Used-right.Used-2)))
+	left.Raw(tags.Piece(), tags.Used)
+	return draw.Ends(w, left, right)
 }
 
 func target(sc *scene) inspect.Target {
@@ -68,65 +69,65 @@ func noQuorumTag(t inspect.Target) text.Safe {
 }
 
 // liveness says whether what is shown is now, was now, or stands still.
-func (sc *scene) liveness(l *line) {
+func (sc *scene) liveness(l *draw.Line) {
 	switch {
 	case !sc.loaded && sc.broken != "":
-		l.add(sc.warn, " NO DATA ")
+		l.Add(sc.Warn, " NO DATA ")
 		return
 	case !sc.loaded:
-		l.add(sc.strong, "WAITING").add(sc.dim, " for the first answer")
+		l.Add(sc.Strong, "WAITING").Add(sc.Dim, " for the first answer")
 		return
 	case sc.replay != nil:
 		sc.replayed(l)
 		return
 	case sc.paused:
-		l.add(sc.warn, " PAUSED ").add(sc.plain, " "+coarse(sc.wall, sc.pausedAt))
+		l.Add(sc.Warn, " PAUSED ").Add(sc.Plain, " "+coarse(sc.wall, sc.pausedAt))
 		if sc.waiting > 0 {
-			l.add(sc.plain, ", "+plural(sc.waiting, "change", "changes")+" waiting")
+			l.Add(sc.Plain, ", "+plural(sc.waiting, "change", "changes")+" waiting")
 		}
 		return
 	}
 	switch {
 	case !answered(sc.snap):
-		l.add(sc.warn, " NO ANSWER ").add(sc.plain, " for "+coarse(sc.now, sc.since))
+		l.Add(sc.Warn, " NO ANSWER ").Add(sc.Plain, " for "+coarse(sc.now, sc.since))
 	case sc.broken != "":
-		l.add(sc.warn, " STOPPED ").add(sc.plain, " data "+coarse(sc.now, dataAt(sc.snap))+" old")
+		l.Add(sc.Warn, " STOPPED ").Add(sc.Plain, " data "+coarse(sc.now, dataAt(sc.snap))+" old")
 		return
 	case sc.stale():
-		l.add(sc.warn, " STALE ").add(sc.plain, " data "+coarse(sc.now, dataAt(sc.snap))+" old")
+		l.Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+coarse(sc.now, dataAt(sc.snap))+" old")
 	default:
-		l.add(sc.strong, "LIVE")
-		l.add(sc.dim, " "+coarse(sc.now, dataAt(sc.snap))+" old")
+		l.Add(sc.Strong, "LIVE")
+		l.Add(sc.Dim, " "+coarse(sc.now, dataAt(sc.snap))+" old")
 		// What is on screen is asked about each time; the rest takes turns
 		// where there is much of it.
 		if oldest := sc.snap.Scan.Oldest; !oldest.IsZero() && sc.lay.w >= 100 {
-			l.add(sc.dim, ", off screen up to "+coarse(sc.now, oldest))
+			l.Add(sc.Dim, ", off screen up to "+coarse(sc.now, oldest))
 		}
 	}
 	if sc.snap.Interval > 0 && sc.lay.w >= 80 {
-		l.add(sc.dim, "  every "+intervalText(sc.snap.Interval))
+		l.Add(sc.Dim, "  every "+intervalText(sc.snap.Interval))
 	}
 }
 
 // replayed says what moment of a recording is shown, and whether it moves.
-func (sc *scene) replayed(l *line) {
+func (sc *scene) replayed(l *draw.Line) {
 	p := sc.replay
-	l.add(sc.notice, " REPLAY ").add(sc.strong, " "+momentText(sc.now))
+	l.Add(sc.Notice, " REPLAY ").Add(sc.Strong, " "+momentText(sc.now))
 	switch {
 	case p.Following:
-		l.add(sc.plain, "  follows the end, "+coarse(sc.today, p.To)+" old")
+		l.Add(sc.Plain, "  follows the end, "+coarse(sc.today, p.To)+" old")
 	case p.Playing:
-		l.add(sc.plain, "  "+speedText(p.Speed))
+		l.Add(sc.Plain, "  "+speedText(p.Speed))
 	case p.From.Equal(p.To):
-		l.add(sc.plain, "  the only look")
+		l.Add(sc.Plain, "  the only look")
 	case !p.Moment.Before(p.To):
-		l.add(sc.plain, "  end")
+		l.Add(sc.Plain, "  end")
 	case !p.Moment.After(p.From) && !p.Began.IsZero():
-		l.add(sc.plain, "  start, older gone")
+		l.Add(sc.Plain, "  start, older gone")
 	case !p.Moment.After(p.From):
-		l.add(sc.plain, "  start")
+		l.Add(sc.Plain, "  start")
 	default:
-		l.add(sc.plain, "  stands still")
+		l.Add(sc.Plain, "  stands still")
 	}
 	// Where lines cannot be read, or nothing was looked at for a while, what was
 	// seen before stays. While it plays the picture comes after the moment.
@@ -135,14 +136,14 @@ func (sc *scene) replayed(l *line) {
 		late += time.Duration(p.Speed * float64(time.Second))
 	}
 	if sc.now.Sub(sc.snap.At) > late {
-		l.add(sc.plain, "  ").add(sc.warn, " STALE ").add(sc.plain, " data "+coarse(sc.now, sc.snap.At)+" old")
+		l.Add(sc.Plain, "  ").Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+coarse(sc.now, sc.snap.At)+" old")
 		return
 	}
 	switch {
 	case sc.lay.w >= 120:
-		l.add(sc.dim, "  of "+momentText(p.From)+" to "+momentText(p.To)+text.Clean(p.To.Format(" MST")))
+		l.Add(sc.Dim, "  of "+momentText(p.From)+" to "+momentText(p.To)+text.Clean(p.To.Format(" MST")))
 	case sc.lay.w >= 80 && !p.Following && p.From.Before(p.To):
-		l.add(sc.dim, "  "+text.Duration(sc.now.Sub(p.From))+" of "+text.Duration(p.To.Sub(p.From)))
+		l.Add(sc.Dim, "  "+text.Duration(sc.now.Sub(p.From))+" of "+text.Duration(p.To.Sub(p.From)))
 	}
 }
 
@@ -158,23 +159,23 @@ func intervalText(d time.Duration) text.Safe {
 
 // addCounts adds the numbers of locks, worst first. Where the line is short
 // the healthy end is left out, never the bad one.
-func (sc *scene) addCounts(l *line) {
+func (sc *scene) addCounts(l *draw.Line) {
 	if !sc.loaded {
 		if sc.broken != "" {
-			l.add(sc.weak, sc.broken)
+			l.Add(sc.Weak, sc.broken)
 		} else {
-			l.add(sc.dim, "reading")
+			l.Add(sc.Dim, "reading")
 		}
 		return
 	}
 	if sc.noneKnown() {
-		l.add(sc.strong, "locks not known")
+		l.Add(sc.Strong, "locks not known")
 		return
 	}
-	l.add(sc.strong, plural(sc.counts.locks, "lock", "locks"))
+	l.Add(sc.Strong, plural(sc.counts.locks, "lock", "locks"))
 	for _, c := range sc.counts.by {
 		word := text.Count(c.n) + " " + c.badge.word
-		chip := c.badge.style == sc.alarm || c.badge.style == sc.warn
+		chip := c.badge.style == sc.Alarm || c.badge.style == sc.Warn
 		if chip {
 			word = " " + word + " "
 		}
@@ -182,55 +183,55 @@ func (sc *scene) addCounts(l *line) {
 		if chip {
 			gap = " "
 		}
-		if l.used+text.Width(gap+word) > l.width {
+		if l.Used+text.Width(gap+word) > l.Width {
 			return
 		}
-		l.add(sc.plain, gap).add(c.badge.style, word)
+		l.Add(sc.Plain, gap).Add(c.badge.style, word)
 	}
-	if gone := "  " + text.Count(sc.counts.gone) + " just gone"; sc.counts.gone > 0 && l.used+text.Width(gone) < l.width {
-		l.add(sc.dim, gone)
+	if gone := "  " + text.Count(sc.counts.gone) + " just gone"; sc.counts.gone > 0 && l.Used+text.Width(gone) < l.Width {
+		l.Add(sc.Dim, gone)
 	}
 }
 
 func (sc *scene) countsLine() string {
-	left := newLine(sc.lay.w).add(sc.plain, " ")
+	left := draw.NewLine(sc.lay.w).Add(sc.Plain, " ")
 	sc.addCounts(left)
 	// What is at the right end gives way to the counts.
 	for detail := 2; detail > 0; detail-- {
-		right := newLine(sc.lay.w)
+		right := draw.NewLine(sc.lay.w)
 		if sc.loaded && sc.counts.waiting > 0 {
-			right.add(sc.plain, plural(sc.counts.waiting, "waiter", "waiters")+"  ")
+			right.Add(sc.Plain, plural(sc.counts.waiting, "waiter", "waiters")+"  ")
 		}
 		if sc.loaded && !sc.noneKnown() {
 			sc.addScan(right, detail == 2)
 		}
-		if left.used+2+right.used <= sc.lay.w {
-			return ends(sc.lay.w, left, right)
+		if left.Used+2+right.Used <= sc.lay.w {
+			return draw.Ends(sc.lay.w, left, right)
 		}
 	}
 	return left.String()
 }
 
-func (sc *scene) addScan(l *line, long bool) {
+func (sc *scene) addScan(l *draw.Line, long bool) {
 	p := sc.snap.Scan
 	missing := sc.unlisted()
 	switch {
 	case !long && p.Passes > 0 && !p.Cut && !missing:
 	case !long:
-		l.add(sc.weak, "incomplete ")
+		l.Add(sc.Weak, "incomplete ")
 	case p.Passes == 0 && (!missing || pending(target(sc))):
-		l.add(sc.strong, "first scan: "+text.Count(p.Keys)+" keys so far ")
+		l.Add(sc.Strong, "first scan: "+text.Count(p.Keys)+" keys so far ")
 	case p.Cut:
-		l.add(sc.weak, "scan cut short at "+text.Count(p.Keys)+" keys ")
+		l.Add(sc.Weak, "scan cut short at "+text.Count(p.Keys)+" keys ")
 	case missing:
-		l.add(sc.weak, "incomplete: locks may exist that are not listed ")
+		l.Add(sc.Weak, "incomplete: locks may exist that are not listed ")
 	case !sc.snap.Complete && len(sc.silentNodes()) > 0:
-		l.add(sc.dim, "leftovers on "+listed(sc.silentNodes())+" are not seen ")
+		l.Add(sc.Dim, "leftovers on "+listed(sc.silentNodes())+" are not seen ")
 	case len(sc.snap.Target.Nodes) > 1 && sc.snap.Target.Topology != inspect.Cluster:
 		// Each node has other keys, so there is no one number of them.
-		l.add(sc.dim, "looked for "+names(p.Match)+" ")
+		l.Add(sc.Dim, "looked for "+names(p.Match)+" ")
 	default:
-		l.add(sc.dim, plural(p.Keys, "key matches ", "keys match ")+names(p.Match)+" ")
+		l.Add(sc.Dim, plural(p.Keys, "key matches ", "keys match ")+names(p.Match)+" ")
 	}
 }
 
@@ -271,79 +272,64 @@ func (sc *scene) silentNodes() []string {
 // nodesLine names each node with its round trip, or how long it has been
 // silent; with less detail the more there are.
 func (sc *scene) nodesLine() string {
-	l := newLine(sc.lay.w).add(sc.plain, " ")
+	l := draw.NewLine(sc.lay.w).Add(sc.Plain, " ")
 	if !sc.loaded {
 		return l.String()
 	}
 	t := sc.snap.Target
 	sc.addQuorum(l, false)
 	for detail := 2; detail >= 0; detail-- {
-		try := newLine(sc.lay.w - l.used)
+		try := draw.NewLine(sc.lay.w - l.Used)
 		need := 0
 		for i := range t.Nodes {
 			need += sc.addNode(try, &t.Nodes[i], detail)
 		}
-		if need <= sc.lay.w-l.used {
-			return l.raw(try.piece(), try.used).String()
+		if need <= sc.lay.w-l.Used {
+			return l.Raw(try.Piece(), try.Used).String()
 		}
 	}
 	return l.String()
 }
 
 // addQuorum adds how many nodes answer and how many are needed.
-func (sc *scene) addQuorum(l *line, short bool) {
+func (sc *scene) addQuorum(l *draw.Line, short bool) {
 	t := sc.snap.Target
 	if quorumLost(t) && answered(sc.snap) { // else the line above says so
-		l.add(sc.alarm, noQuorumTag(t)).add(sc.plain, " ")
+		l.Add(sc.Alarm, noQuorumTag(t)).Add(sc.Plain, " ")
 	}
 	up := itoa(t.Up()) + "/" + itoa(len(t.Nodes))
 	if short {
-		l.add(sc.strong, up)
+		l.Add(sc.Strong, up)
 		return
 	}
-	l.add(sc.plain, "nodes ").add(sc.strong, up+" up")
+	l.Add(sc.Plain, "nodes ").Add(sc.Strong, up+" up")
 	if len(t.Nodes) > 1 && t.Topology != inspect.Cluster {
-		l.add(sc.plain, ", quorum "+itoa(t.Quorum))
+		l.Add(sc.Plain, ", quorum "+itoa(t.Quorum))
 	}
 }
 
 // addNode adds one node and returns how wide it is, whether or not it fitted.
-func (sc *scene) addNode(l *line, n *inspect.NodeStatus, detail int) int {
+func (sc *scene) addNode(l *draw.Line, n *inspect.NodeStatus, detail int) int {
 	glyph, st := sc.nodeGlyph(n.State)
-	pieces := newLine(80)
+	pieces := draw.NewLine(80)
 	switch detail {
 	case 0:
-		pieces.add(st, glyph)
+		pieces.Add(st, glyph)
 	default:
-		pieces.add(sc.plain, "   "+text.CleanMax(n.Name, 24)+" ").add(st, glyph)
+		pieces.Add(sc.Plain, "   "+text.CleanMax(n.Name, 24)+" ").Add(st, glyph)
 	}
 	if detail == 2 {
 		switch n.State {
 		case inspect.NodeUp:
-			pieces.add(sc.dim, " "+rtt(n.RTT))
+			pieces.Add(sc.Dim, " "+rtt(n.RTT))
 		case inspect.NodePending:
-			pieces.add(sc.dim, " asking")
+			pieces.Add(sc.Dim, " asking")
 		default:
-			pieces.add(st, " "+nodeWord(n.State)).add(sc.plain, " "+coarse(sc.now, n.Since))
+			pieces.Add(st, " "+nodeWord(n.State)).Add(sc.Plain, " "+coarse(sc.now, n.Since))
 		}
 	}
-	l.raw(pieces.piece(), pieces.used)
-	return pieces.used
-}
-
-func (sc *scene) nodeGlyph(s inspect.NodeState) (text.Safe, style) {
-	switch s {
-	case inspect.NodeUp:
-		return sc.g.this, sc.calm
-	case inspect.NodeReplica:
-		return sc.g.leftover, sc.weak
-	case inspect.NodeDown:
-		return sc.g.silent, sc.weak
-	case inspect.NodeDenied:
-		return sc.g.unknown, sc.weak
-	default:
-		return sc.g.dot, sc.dim
-	}
+	l.Raw(pieces.Piece(), pieces.Used)
+	return pieces.Used
 }
 
 func nodeWord(s inspect.NodeState) text.Safe {
@@ -363,20 +349,20 @@ func nodeWord(s inspect.NodeState) text.Safe {
 
 // countsAndNodes is both on one line, for screens with a header of two.
 func (sc *scene) countsAndNodes() string {
-	right := newLine(sc.lay.w)
+	right := draw.NewLine(sc.lay.w)
 	if sc.loaded {
 		nodes := sc.snap.Target.Nodes
 		if len(nodes) <= maxStrip {
 			for i := range nodes {
 				sc.addNode(right, &nodes[i], 0)
 			}
-			right.add(sc.plain, " ")
+			right.Add(sc.Plain, " ")
 		}
 		sc.addQuorum(right, true)
-		right.add(sc.plain, " up ")
+		right.Add(sc.Plain, " up ")
 	}
-	left := newLine(max(0, sc.lay.w-right.used-1))
-	left.add(sc.plain, " ")
+	left := draw.NewLine(max(0, sc.lay.w-right.Used-1))
+	left.Add(sc.Plain, " ")
 	sc.addCounts(left)
-	return ends(sc.lay.w, left, right)
+	return draw.Ends(sc.lay.w, left, right)
 }

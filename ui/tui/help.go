@@ -5,25 +5,26 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // helpView lists the keys of a view, as the key map has them, and what words
 // and glyphs mean.
 type helpView struct {
-	scroll scroller
+	scroll draw.Scroller
 }
 
 func (v *helpView) view(sc *scene, a *App) []string {
 	w, h := sc.lay.w-4, sc.lay.body()
 	var lines []string
 	if w >= 100 {
-		lines = sideBySide(w, v.keyLines(sc, a, w*62/100-2, 2), legend(sc, w-w*62/100))
+		lines = draw.SideBySide(w, v.keyLines(sc, a, w*62/100-2, 2), legend(sc, w-w*62/100))
 	} else {
-		lines = append(v.keyLines(sc, a, w, 1+w/72), newLine(w).String())
+		lines = append(v.keyLines(sc, a, w, 1+w/72), draw.NewLine(w).String())
 		lines = append(lines, legend(sc, w)...)
 	}
-	v.scroll.set(len(lines), h-2)
-	return sc.pane(sc.lay.w, h, "Help", v.scroll.position(sc, "? or esc closes"), v.scroll.show(lines))
+	v.scroll.Set(len(lines), h-2)
+	return sc.Pane(sc.lay.w, h, "Help", v.scroll.Position(&sc.Kit, "? or esc closes"), v.scroll.Show(lines))
 }
 
 // keyLines lists the bindings by group, in one column or two.
@@ -37,22 +38,22 @@ func (v *helpView) keyLines(sc *scene, a *App, w, columns int) []string {
 				continue
 			}
 			if block == nil {
-				block = append(block, newLine(colW).add(sc.strong, g).String())
+				block = append(block, draw.NewLine(colW).Add(sc.Strong, g).String())
 			}
-			ln := newLine(colW)
+			ln := draw.NewLine(colW)
 			why := b.whyOff(a)
-			st := sc.plain
+			st := sc.Plain
 			if why != "" {
-				st = sc.dim
+				st = sc.Dim
 			}
-			ln.add(sc.key, sc.g.fit.Fit(keysText(&sc.g, b.keys...), 9)).add(st, " "+sc.g.fit.Truncate(b.label, colW-10))
+			ln.Add(sc.Key, sc.Fit(keysText(&sc.Glyph, b.keys...), 9)).Add(st, " "+sc.Truncate(b.label, colW-10))
 			block = append(block, ln.String())
 			if why != "" {
-				block = append(block, hanging(newLine(colW), 12, sc.dim, "not now: "+why)...)
+				block = append(block, draw.Hanging(draw.NewLine(colW), 12, sc.Dim, "not now: "+why)...)
 			}
 		}
 		if block != nil {
-			blocks = append(blocks, append(block, newLine(colW).String()))
+			blocks = append(blocks, append(block, draw.NewLine(colW).String()))
 		}
 	}
 	if columns == 1 {
@@ -73,52 +74,26 @@ func (v *helpView) keyLines(sc *scene, a *App, w, columns int) []string {
 			right = append(right, b...)
 		}
 	}
-	return sideBySide(w, left, right)
-}
-
-// sideBySide joins two blocks of lines with a gap between; the right block
-// starts after the width of the left one's first line.
-func sideBySide(w int, left, right []string) []string {
-	lw := 0
-	if len(left) > 0 {
-		lw = text.AnsiWidth(left[0])
-	}
-	rw := 0
-	if len(right) > 0 {
-		rw = text.AnsiWidth(right[0])
-	}
-	out := make([]string, max(len(left), len(right)))
-	for i := range out {
-		l := newLine(w)
-		if i < len(left) {
-			l.raw(left[i], lw)
-		}
-		l.to(w - rw)
-		if i < len(right) {
-			l.raw(right[i], rw)
-		}
-		out[i] = l.String()
-	}
-	return out
+	return draw.SideBySide(w, left, right)
 }
 
 // legend says what glyphs and words mean.
 func legend(sc *scene, w int) []string {
 	var out []string
-	head := func(s text.Safe) { out = append(out, newLine(w).add(sc.strong, s).String()) }
-	row := func(st style, glyph, s text.Safe) {
-		ln := newLine(w).add(st, glyph)
-		out = append(out, ln.to(12).add(sc.plain, sc.g.fit.Truncate(s, max(0, w-12))).String())
+	head := func(s text.Safe) { out = append(out, draw.NewLine(w).Add(sc.Strong, s).String()) }
+	row := func(st draw.Style, glyph, s text.Safe) {
+		ln := draw.NewLine(w).Add(st, glyph)
+		out = append(out, ln.To(12).Add(sc.Plain, sc.Truncate(s, max(0, w-12))).String())
 	}
 	head("VOTES")
-	row(sc.calm, sc.g.this, "stores the owner's token")
-	row(sc.other, sc.g.other, "stores another token")
-	row(sc.dim, sc.g.free, "stores nothing")
-	row(sc.weak, sc.g.silent, "does not answer")
-	row(sc.weak, sc.g.unknown, "does not let us look")
+	row(sc.Calm, sc.Glyph.This, "stores the owner's token")
+	row(sc.Other, sc.Glyph.Other, "stores another token")
+	row(sc.Dim, sc.Glyph.Free, "stores nothing")
+	row(sc.Weak, sc.Glyph.Silent, "does not answer")
+	row(sc.Weak, sc.Glyph.Unknown, "does not let us look")
 	replica, st := sc.nodeGlyph(inspect.NodeReplica)
 	row(st, replica, "is a replica: it has no vote")
-	out = append(out, newLine(w).String())
+	out = append(out, draw.NewLine(w).String())
 	head("STATE, worst first")
 	state := func(b badge, s text.Safe) { row(b.style, b.glyph+" "+b.word, s) }
 	state(sc.stateBadge(inspect.Split), "several tokens, no majority")
@@ -131,12 +106,12 @@ func legend(sc *scene, w int) []string {
 	state(sc.flagBadge(inspect.Degraded), "held, with no vote to spare")
 	state(sc.stateBadge(inspect.Held), "a majority stores one token")
 	state(sc.stateBadge(inspect.Expired), "just gone")
-	state(badge{"LOST", sc.g.gone, sc.weak}, "gone with a server's restart")
-	out = append(out, newLine(w).String())
-	row(sc.plain, sc.g.atLeast+"1m", "at least: it was there before us")
-	row(sc.plain, "check", "over by our count; look pending")
-	row(sc.plain, "quorum", "more than half of the nodes")
-	row(sc.plain, "safe for", "its holder may rely on it so long")
-	row(sc.plain, "fence", "grows with each hold of the lock")
+	state(badge{"LOST", sc.Glyph.Gone, sc.Weak}, "gone with a server's restart")
+	out = append(out, draw.NewLine(w).String())
+	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least: it was there before us")
+	row(sc.Plain, "check", "over by our count; look pending")
+	row(sc.Plain, "quorum", "more than half of the nodes")
+	row(sc.Plain, "safe for", "its holder may rely on it so long")
+	row(sc.Plain, "fence", "grows with each hold of the lock")
 	return out
 }

@@ -3,19 +3,21 @@ package tui
 import (
 	"strings"
 	"unicode/utf8"
+
+	"dlock/ui/tui/draw"
 )
 
 // onKey gives a key to whoever has the keyboard.
-func (a *App) onKey(k key) cmd {
+func (a *App) onKey(k draw.Key) cmd {
 	if second, ok := afterEsc(k); ok && a.input == nil && a.line == nil {
-		return batch(a.onKey(key{name: "esc", at: k.at}), a.onKey(second))
+		return batch(a.onKey(draw.Key{Name: "esc", At: k.At}), a.onKey(second))
 	}
-	if k.name == "ctrl+c" {
+	if k.Name == "ctrl+c" {
 		return quit
 	}
 	if a.lay.tooSmall {
 		// Nothing can be seen, so nothing but leaving may happen.
-		if k.name == "q" {
+		if k.Name == "q" {
 			return quit
 		}
 		return nil
@@ -24,7 +26,7 @@ func (a *App) onKey(k key) cmd {
 		n.waits = false
 		a.say(n)
 	}
-	if k.name == "ctrl+z" && (a.input != nil || a.line != nil) {
+	if k.Name == "ctrl+z" && (a.input != nil || a.line != nil) {
 		return a.keys.named("suspend").press(a) // it types nothing
 	}
 	switch {
@@ -33,23 +35,23 @@ func (a *App) onKey(k key) cmd {
 	case a.menu != nil:
 		return a.onMenuKey(k)
 	case a.input != nil:
-		done := a.input.onKey(k, func(begun string) []string { return filterOptions(a, begun) })
-		text := a.input.text
+		done := a.input.OnKey(k, func(begun string) []string { return filterOptions(a, begun) })
+		text := a.input.Text
 		if done {
 			a.input = nil
 		}
 		return a.setFilter(text)
 	case a.line != nil:
-		done := a.line.onKey(k, a.options)
+		done := a.line.OnKey(k, a.options)
 		if !done {
 			return nil
 		}
-		line := a.line.text
+		line := a.line.Text
 		a.line = nil
-		a.past = remember(a.past, line)
+		a.past = draw.Remember(a.past, line)
 		return a.runLine(line)
 	}
-	switch b := a.keys.lookup(a.view, k.name); {
+	switch b := a.keys.lookup(a.view, k.Name); {
 	case b == nil:
 	case a.help == nil:
 		return b.press(a)
@@ -62,12 +64,12 @@ func (a *App) onKey(k key) cmd {
 // afterEsc is the key that came in one piece with an esc before it, as a slow line
 // brings them: terminals send the same for alt with that key, which means nothing
 // here.
-func afterEsc(k key) (second key, ok bool) {
-	name, alt := strings.CutPrefix(k.name, "alt+")
+func afterEsc(k draw.Key) (second draw.Key, ok bool) {
+	name, alt := strings.CutPrefix(k.Name, "alt+")
 	if !alt || utf8.RuneCountInString(name) != 1 && name != "esc" && name != "enter" && name != "ctrl+c" {
-		return key{}, false
+		return draw.Key{}, false
 	}
-	return key{name: name, at: k.at}, true
+	return draw.Key{Name: name, At: k.At}, true
 }
 
 // onWheel scrolls whatever has the keyboard.
@@ -75,9 +77,9 @@ func (a *App) onWheel(rows int) {
 	if a.asking() || a.menu != nil || a.lay.tooSmall {
 		return
 	}
-	m := moveDown
+	m := draw.Down
 	if rows < 0 {
-		m, rows = moveUp, -rows
+		m, rows = draw.Up, -rows
 	}
 	for range rows {
 		a.move(m)
@@ -90,10 +92,10 @@ func (a *App) onClick(_, y int) {
 		return
 	}
 	row := y - a.lay.header - 2 // the border or rule, and the columns' names
-	from, to := a.locks.list.window()
+	from, to := a.locks.Window()
 	if row < 0 || from+row >= to {
 		return
 	}
-	a.locks.list.move(from + row - a.locks.list.cur)
+	a.locks.Move(from + row - a.locks.Cursor)
 	a.locks.movedAt = a.now
 }

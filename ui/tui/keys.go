@@ -3,20 +3,10 @@ package tui
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
-
-// key is one key press, free of the framework's types. name is what bindings
-// are matched by ("enter", "ctrl+l", "X"); typed is what it adds to a text
-// field. A paste has no name, so that pasted text presses no key.
-type key struct {
-	name  string
-	typed string
-	paste bool
-	at    time.Time
-}
 
 // group is a heading of the help screen.
 type group = text.Safe
@@ -99,8 +89,8 @@ func (m keyMap) named(name string) *binding {
 }
 
 // keysText is how keys are written.
-func keysText(g *glyphs, keys ...string) text.Safe {
-	written := map[string]text.Safe{" ": "space", "up": g.up, "down": g.down, "right": g.arrow, "left": g.back, "pgdown": "pgdn"}
+func keysText(g *draw.Glyphs, keys ...string) text.Safe {
+	written := map[string]text.Safe{" ": "space", "up": g.Up, "down": g.Down, "right": g.Arrow, "left": g.Back, "pgdown": "pgdn"}
 	var out text.Safe
 	for _, k := range keys {
 		out = join(" ", out, cmp.Or(written[k], text.Clean(k)))

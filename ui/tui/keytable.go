@@ -5,6 +5,7 @@ import (
 
 	"dlock/demo"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // newKeyMap is the key map. That of a demo or a tour has their keys as well, and
@@ -17,14 +18,14 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "help", keys: keys{"?"}, group: groupLeave, label: "this help", hint: "help", weight: 100,
 			do: local(func(a *App) { a.help = &helpView{} }), inHelp: closeHelp},
 
-		moving("up", moveUp, "up", "up", "k"),
-		moving("down", moveDown, "down", "down", "j"),
-		moving("page-up", movePageUp, "page up", "pgup"),
-		moving("page-down", movePageDown, "page down", "pgdown"),
-		moving("half-up", moveHalfUp, "half a page up", "ctrl+u"),
-		moving("half-down", moveHalfDown, "half a page down", "ctrl+d"),
-		moving("top", moveTop, "first", "g", "home"),
-		moving("bottom", moveBottom, "last", "G", "end"),
+		moving("up", draw.Up, "up", "up", "k"),
+		moving("down", draw.Down, "down", "down", "j"),
+		moving("page-up", draw.PageUp, "page up", "pgup"),
+		moving("page-down", draw.PageDown, "page down", "pgdown"),
+		moving("half-up", draw.HalfUp, "half a page up", "ctrl+u"),
+		moving("half-down", draw.HalfDown, "half a page down", "ctrl+d"),
+		moving("top", draw.Top, "first", "g", "home"),
+		moving("bottom", draw.Bottom, "last", "G", "end"),
 		{name: "previous-lock", keys: keys{"["}, in: viewDetail, group: groupMove, label: "previous lock", hint: "prev", weight: 40,
 			do: local(func(a *App) { a.step(-1) })},
 		{name: "next-lock", keys: keys{"]"}, in: viewDetail, group: groupMove, label: "next lock", hint: "next", weight: 41,
@@ -39,7 +40,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "next-preset", keys: keys{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
 			do: func(a *App) cmd { return a.setFilter(nextPreset(a.locks.filter.source)) }},
 		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
-			do: local(func(a *App) { a.line = newCommandLine(a.past) })},
+			do: local(func(a *App) { a.line = draw.NewCommandLine(a.past) })},
 		{name: "mark", keys: keys{"m"}, in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 28,
 			do: local((*App).toggleMark), off: (*App).noMark},
 		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all, or none", do: (*App).toggleAllMarks},
@@ -159,7 +160,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 const releaseHint = "to force-release a lock press capital X; it asks before it sends anything"
 
 // moving is the row of keys that move through a view or through the help.
-func moving(name string, m move, label text.Safe, keys ...string) *binding {
+func moving(name string, m draw.Move, label text.Safe, keys ...string) *binding {
 	do := local(func(a *App) { a.move(m) })
 	return &binding{name: name, keys: keys, group: groupMove, label: label, do: do, inHelp: do}
 }

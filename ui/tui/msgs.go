@@ -6,6 +6,7 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // The messages App understands, besides the framework's size message. Each
@@ -13,10 +14,10 @@ import (
 // answers carry the number of their request.
 
 // keyPressedMsg is a key press, or a paste.
-type keyPressedMsg struct{ key key }
+type keyPressedMsg struct{ key draw.Key }
 
 // keysPressedMsg is several key presses that came in one piece, in order.
-type keysPressedMsg struct{ keys []key }
+type keysPressedMsg struct{ keys []draw.Key }
 
 // wheelMsg is a turn of the mouse wheel, in rows; clickMsg a press at a cell.
 type wheelMsg struct {

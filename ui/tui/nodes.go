@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
@@ -16,9 +16,9 @@ func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
 // nodesView is the table of nodes, what their number means for the quorum, and
 // what about them can lose locks.
 type nodesView struct {
-	list[string]
+	draw.List[string]
 	room  int         // lines inside the pane
-	agree []agreement // parallel to list.ids
+	agree []agreement // parallel to IDs
 }
 
 // agreement is how a node's answers compare with the verdicts.
@@ -28,11 +28,8 @@ type agreement struct {
 }
 
 func (v *nodesView) gather(s *inspect.Snapshot, _ time.Time) gathering {
-	ids := make([]string, len(s.Target.Nodes))
-	for i, n := range s.Target.Nodes {
-		ids[i] = n.Name
-	}
-	v.list.set(ids)
+	ids := each(s.Target.Nodes, func(n inspect.NodeStatus) string { return n.Name })
+	v.Set(ids)
 	v.share()
 	return func() func() {
 		agree := compareNodes(s)
@@ -80,74 +77,69 @@ func (v *nodesView) setSize(l layout) {
 // with many nodes the table scrolls; a few are shown in full before what is
 // found about them is, since one that is down may be the last of them.
 func (v *nodesView) share() {
-	v.list.setHeight(max(1, v.room-8, min(len(v.list.ids), v.room-6)))
+	v.SetHeight(max(1, v.room-8, min(len(v.IDs), v.room-6)))
 }
 
 func (v *nodesView) selected(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
-	name, ok := v.list.selected()
-	if !ok || v.list.cur >= len(s.Target.Nodes) {
-		return inspect.NodeStatus{}, false
-	}
-	n := s.Target.Nodes[v.list.cur]
-	return n, n.Name == name
+	return draw.Current(&v.List, s.Target.Nodes)
 }
 
 func (v *nodesView) view(sc *scene) []string {
 	h, w := sc.lay.body()-sc.lay.chrome(), sc.lay.inner()
 	t := target(sc)
 	out := v.table(sc, w)
-	p := &page{sc: sc, w: w - 4}
-	st := sc.strong
+	p := sc.NewPage(w - 4)
+	st := sc.Strong
 	if quorumLost(t) {
-		st = sc.alarm
+		st = sc.Alarm
 	}
-	p.text(st, quorumText(t))
+	p.Text(st, quorumText(t))
 	// Those that do not answer are what people come for. A small screen has room
 	// for one: that under the cursor, or else the first.
 	told, few := 0, fewNodes
 	if h < 16 {
 		few = 1
-		if v.list.cur < len(t.Nodes) && nodeSentence(sc, &t.Nodes[v.list.cur]) != "" {
+		if v.Cursor < len(t.Nodes) && nodeSentence(sc, &t.Nodes[v.Cursor]) != "" {
 			few = 0
 		}
 	}
 	for i := range t.Nodes {
-		if s := nodeSentence(sc, &t.Nodes[i]); s != "" && (i == v.list.cur || told < few) {
-			p.text(sc.plain, s)
+		if s := nodeSentence(sc, &t.Nodes[i]); s != "" && (i == v.Cursor || told < few) {
+			p.Text(sc.Plain, s)
 			told++
 		}
 	}
 	if n, ok := v.selected(sc.snap); ok {
 		if s := nodeFacts(&n); s != "" {
-			p.text(sc.dim, s)
+			p.Text(sc.Dim, s)
 		}
 		if len(n.Denied) > 0 {
-			p.text(sc.plain, text.CleanMax(n.Name, 40)+" does not permit us "+names(n.Denied)+", so what these tell is not shown")
+			p.Text(sc.Plain, text.CleanMax(n.Name, 40)+" does not permit us "+names(n.Denied)+", so what these tell is not shown")
 		}
 	}
 	cost := probeCost(sc, w-4)
 	gap := 1
-	if h-len(out)-gap-len(p.lines) < 3 {
+	if h-len(out)-gap-len(p.Lines) < 3 {
 		gap = 0 // words are worth more than air
 	}
-	room := h - len(out) - gap - len(p.lines)
+	room := h - len(out) - gap - len(p.Lines)
 	if room-1-len(cost) < 4 {
 		cost = nil // what is wrong comes first
 	}
 	room -= len(cost) + min(1, len(cost))
 	if found := v.findings(sc, w-4, room-gap); len(found) > 0 {
 		if gap > 0 {
-			p.gap()
+			p.Gap()
 		}
-		p.add(found...)
+		p.Add(found...)
 	}
-	p.block(cost)
+	p.Block(cost)
 	if gap > 0 {
-		out = append(out, newLine(w).String())
+		out = append(out, draw.NewLine(w).String())
 	}
-	out = append(out, indented(w, p.lines)...)
+	out = append(out, draw.Indented(w, p.Lines)...)
 	title := "Nodes " + itoa(t.Up()) + "/" + itoa(len(t.Nodes)) + " up"
-	return sc.framed(title, v.list.position("each node has its own deadline and its own retry"), out)
+	return sc.framed(title, v.Position("each node has its own deadline and its own retry"), out)
 }
 
 // findings says what is found about the nodes in at most h lines, worst first,
@@ -157,7 +149,7 @@ func (v *nodesView) findings(sc *scene, w, h int) []string {
 	if h < 1 {
 		return nil
 	}
-	name, _ := v.list.selected()
+	name, _ := v.Selected()
 	var mine, others []findingRow
 	isMine := func(r *findingRow) bool { return slices.Contains(r.nodes, name) || slices.Contains(r.alike, name) }
 	for _, r := range aboutNodes(sc.snap.Findings) {
@@ -188,163 +180,95 @@ func (v *nodesView) findings(sc *scene, w, h int) []string {
 			out = append(out, full...)
 		case len(out)+1+reserve <= h:
 			st, word := sc.severity(r.Severity)
-			out = append(out, newLine(w).add(st, word).to(labelWidth).add(sc.plain, sc.g.fit.Truncate(cleanText(r.Text), max(0, w-labelWidth))).String())
+			out = append(out, draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sc.Truncate(cleanText(r.Text), max(0, w-draw.LabelWidth))).String())
 		case len(out) == 0:
-			return []string{newLine(w).add(sc.weak, plural(len(all), "finding", "findings")).add(sc.plain, ": 6 lists them").String()}
+			return []string{draw.NewLine(w).Add(sc.Weak, plural(len(all), "finding", "findings")).Add(sc.Plain, ": 6 lists them").String()}
 		default:
-			return append(out, newLine(w).to(labelWidth).add(sc.dim, "and "+plural(left+1, "more finding", "more findings")).String())
+			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+plural(left+1, "more finding", "more findings")).String())
 		}
 	}
 	return out
 }
 
-// nodeColumn is one column of the table of nodes.
-type nodeColumn struct {
-	title text.Safe
-	width int
-	right bool
-	cell  func(i int, n *inspect.NodeStatus) (style, text.Safe)
+// nodeRow is a node with its agreement, which follows later where there are many locks.
+type nodeRow struct {
+	*inspect.NodeStatus
+	agreement
+	heard, compared bool
 }
 
-// columns chooses what of the nodes is shown in a width; the last one gets what
-// the others leave.
-func (v *nodesView) columns(sc *scene, w int) []nodeColumn {
+// nodeColumns are the columns of the table of nodes, for an inner width.
+func (sc *scene) nodeColumns(w int) []draw.Column[nodeRow] {
 	t := target(sc)
-	nodeW, addrW := 4, 8
-	for i := range t.Nodes {
-		nodeW = max(nodeW, min(14, text.Width(text.CleanMax(t.Nodes[i].Name, 40))))
-		addrW = max(addrW, min(26, text.Width(text.CleanMax(t.Nodes[i].Addr, 80))))
-	}
-	silent := func(n *inspect.NodeStatus) bool {
-		return n.State == inspect.NodeDown || n.State == inspect.NodePending
-	}
-	count := func(title text.Safe, width int, st style, f func(i int) int) nodeColumn {
-		return nodeColumn{title, width, true, func(i int, n *inspect.NodeStatus) (style, text.Safe) {
-			switch {
-			case silent(n) || i >= len(v.agree):
-				return sc.dim, "?"
-			case f(i) == 0:
-				return sc.dim, "0"
-			default:
-				return st, text.Count(f(i))
-			}
+	voting := len(t.Nodes) > 1 && t.Topology != inspect.Cluster
+	replicasFrom := pick(len(t.Nodes) == 1 || t.Topology == inspect.Cluster, 94, 120)
+	nameW := draw.Widest(t.Nodes, 4, 14, func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) })
+	count := func(title text.Safe, width int, st draw.Style, of func(nodeRow) int) draw.Column[nodeRow] {
+		return draw.Column[nodeRow]{Title: title, From: 94, Hide: !voting, Width: width, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.cellOr("?", n.heard && n.compared, pick(of(n) == 0, sc.Dim, st), text.Count(of(n)))
 		}}
 	}
-	cols := []nodeColumn{
-		{"NODE", nodeW, false, func(_ int, n *inspect.NodeStatus) (style, text.Safe) { return sc.plain, text.CleanMax(n.Name, 40) }},
-		{"ADDRESS", addrW, false, func(_ int, n *inspect.NodeStatus) (style, text.Safe) { return sc.plain, text.CleanMax(n.Addr, 80) }},
-		{"STATE", 9, false, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
+	return []draw.Column[nodeRow]{
+		{Title: "NODE", Width: nameW, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(n.Name, 40) }},
+		{Title: "ADDRESS", Width: 8, Most: pick(w < 70, w-47-nameW, 26), Align: draw.Middle, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.Plain, text.CleanMax(n.Addr, 80)
+		}},
+		{Title: "STATE", Width: 9, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			glyph, st := sc.nodeGlyph(n.State)
 			return st, glyph + " " + nodeWord(n.State)
 		}},
-		{"SINCE", 6, true, func(_ int, n *inspect.NodeStatus) (style, text.Safe) { return sc.dim, coarse(sc.now, n.Since) }},
-		{"RTT", 6, true, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-			if silent(n) {
-				return sc.dim, "-"
-			}
-			return sc.plain, rtt(n.RTT)
+		{Title: "SINCE", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, coarse(sc.now, n.Since) }},
+		{Title: "RTT", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.cellOr("-", n.heard, sc.Plain, rtt(n.RTT))
 		}},
-		{"CLOCK", 7, true, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-			if silent(n) {
-				return sc.dim, "?"
-			}
-			return sc.about(n, "clock-offset", "clock-jump"), offset(n.ClockOffset)
+		{Title: "CLOCK", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.cellOr("?", n.heard, sc.about(n, "clock-offset", "clock-jump"), offset(n.ClockOffset))
 		}},
-		{"LOCKS", 6, true, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-			if silent(n) || !n.Locks.Known {
-				return sc.dim, "?"
-			}
-			return sc.plain, text.Count(n.Locks.Value)
+		{Title: "LOCKS", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.cellOr("?", n.heard && n.Locks.Known, sc.Plain, text.Count(n.Locks.Value))
+		}},
+		count("AGREE", 6, sc.Plain, func(n nodeRow) int { return n.agree }),
+		count("DIFFER", 6, sc.Weak, func(n nodeRow) int { return n.differ }),
+		count("MISSING", 7, sc.Weak, func(n nodeRow) int { return n.missing }),
+		{Title: "ROLE", From: 94, Width: 7, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.about(n, "replica-voter", "same-server", "cluster-shard"), orUnknown(n.Role)
+		}},
+		{Title: "REPLICAS", From: replicasFrom, Width: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.cellOr("?", n.Replicas.Known, sc.about(n, "no-replicas"), itoa(n.Replicas.Value))
+		}},
+		{Title: "LAG", From: replicasFrom, Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.cellOr("-", n.ReplicaLag.Known && n.Replicas.Value != 0, sc.Plain, text.Duration(n.ReplicaLag.Value))
+		}},
+		{Title: "VERSION", From: 94, Width: 8, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.about(n, "old-version"), orUnknown(n.Version)
+		}},
+		{Title: "EVICTION", From: 94, Width: 8, Align: draw.Rest, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.about(n, "eviction", "out-of-memory"), orUnknown(n.Eviction)
 		}},
 	}
-	if w < 94 {
-		if w < 70 {
-			cols[1].width = min(addrW, max(8, w-47-nodeW))
-		}
-		return cols
-	}
-	if len(t.Nodes) > 1 && t.Topology != inspect.Cluster {
-		cols = append(cols,
-			count("AGREE", 6, sc.plain, func(i int) int { return v.agree[i].agree }),
-			count("DIFFER", 6, sc.weak, func(i int) int { return v.agree[i].differ }),
-			count("MISSING", 7, sc.weak, func(i int) int { return v.agree[i].missing }))
-	}
-	cols = append(cols, nodeColumn{"ROLE", 7, false, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-		return sc.about(n, "replica-voter", "same-server", "cluster-shard"), orUnknown(n.Role)
-	}})
-	if w >= 120 || len(t.Nodes) == 1 || t.Topology == inspect.Cluster {
-		cols = append(cols, nodeColumn{"REPLICAS", 8, true, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-			if !n.Replicas.Known {
-				return sc.dim, "?"
-			}
-			return sc.about(n, "no-replicas"), itoa(n.Replicas.Value)
-		}}, nodeColumn{"LAG", 6, true, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-			if !n.ReplicaLag.Known || n.Replicas.Value == 0 {
-				return sc.dim, "-"
-			}
-			return sc.plain, text.Duration(n.ReplicaLag.Value)
-		}})
-	}
-	cols = append(cols, nodeColumn{"VERSION", 8, false, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-		return sc.about(n, "old-version"), orUnknown(n.Version)
-	}}, nodeColumn{"EVICTION", 0, false, func(_ int, n *inspect.NodeStatus) (style, text.Safe) {
-		return sc.about(n, "eviction", "out-of-memory"), orUnknown(n.Eviction)
-	}})
-	used := 2
-	for i, c := range cols {
-		if used+cmp.Or(c.width, 8) > w {
-			return cols[:i] // half a column tells nothing
-		}
-		used += c.width + 1
-	}
-	return cols
 }
 
 // about is the look of what one of these findings about the node is about.
-func (sc *scene) about(n *inspect.NodeStatus, ids ...string) style {
+func (sc *scene) about(n nodeRow, ids ...string) draw.Style {
 	for i := range sc.snap.Findings {
 		if f := &sc.snap.Findings[i]; slices.Contains(ids, f.ID) && slices.Contains(f.Nodes, n.Name) {
-			return sc.weak
+			return sc.Weak
 		}
 	}
-	return sc.plain
+	return sc.Plain
 }
 
 func (v *nodesView) table(sc *scene, w int) []string {
-	t := target(sc)
-	cols := v.columns(sc, w)
-	head := newLine(w).add(sc.plain, "  ")
-	for _, c := range cols {
-		switch {
-		case c.width == 0:
-			head.add(sc.dim, c.title)
-		case c.right:
-			head.add(sc.dim, text.FitRight(c.title, c.width)).add(sc.plain, " ")
-		default:
-			head.add(sc.dim, text.Fit(c.title, c.width)).add(sc.plain, " ")
-		}
+	rows := each(target(sc).Nodes, func(n inspect.NodeStatus) nodeRow {
+		return nodeRow{NodeStatus: &n, heard: n.State != inspect.NodeDown && n.State != inspect.NodePending}
+	})
+	for i := range min(len(rows), len(v.agree)) {
+		rows[i].agreement, rows[i].compared = v.agree[i], true
 	}
-	out := []string{head.String()}
-	from, to := v.list.window()
-	for i := from; i < to && i < len(t.Nodes); i++ {
-		ln := sc.row(w, i == v.list.cur)
-		for _, c := range cols {
-			st, s := c.cell(i, &t.Nodes[i])
-			switch {
-			case c.width == 0:
-				s = sc.g.fit.Truncate(s, max(0, w-ln.used))
-			case c.right:
-				s = sc.g.fit.FitRight(s, c.width)
-			case c.title == "ADDRESS":
-				s = sc.g.fit.FitMiddle(s, c.width)
-			default:
-				s = sc.g.fit.Fit(s, c.width)
-			}
-			ln.add(st, s).add(sc.plain, " ")
-		}
-		out = append(out, ln.String())
-	}
-	return out
+	t := newTable(sc, sc.nodeColumns(w))
+	t.Apart = true
+	shown, cursor := draw.Visible(&v.List, rows)
+	return t.Fit(rows).Lines(shown, sc.cursorAt(cursor))
 }
 
 func orUnknown(s string) text.Safe {
@@ -412,24 +336,24 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 
 // probeCost says what looking costs each node, in two lines.
 func probeCost(sc *scene, w int) []string {
-	commands, took := newLine(w), newLine(w)
+	commands, took := draw.NewLine(w), draw.NewLine(w)
 	const label = 26
-	commands.add(sc.dim, text.Fit("LOOKING  commands a look", label))
-	took.add(sc.dim, text.Fit("         time on the wire", label))
+	commands.Add(sc.Dim, text.Fit("LOOKING  commands a look", label))
+	took.Add(sc.Dim, text.Fit("         time on the wire", label))
 	some := false
 	for _, n := range target(sc).Nodes {
 		const cell = 10
-		if commands.used+cell > w {
+		if commands.Used+cell > w {
 			break
 		}
 		some = some || n.Commands > 0
-		name := sc.g.fit.Truncate(text.CleanMax(n.Name, 24), 4)
+		name := sc.Truncate(text.CleanMax(n.Name, 24), 4)
 		c, d := text.Safe("-"), text.Safe("-")
 		if n.Commands > 0 {
 			c, d = text.Count(n.Commands), text.Latency(n.LookTime)
 		}
-		commands.add(sc.dim, text.FitRight(name, 4)+" ").add(sc.plain, text.Fit(c, cell-5))
-		took.add(sc.plain, text.FitRight(d, cell-1)+" ")
+		commands.Add(sc.Dim, text.FitRight(name, 4)+" ").Add(sc.Plain, text.Fit(c, cell-5))
+		took.Add(sc.Plain, text.FitRight(d, cell-1)+" ")
 	}
 	if !some {
 		return nil

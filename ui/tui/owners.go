@@ -8,13 +8,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // ownersView is who holds what: one row per owner or per host, with how many
 // locks that is and for how long.
 type ownersView struct {
-	list[string]
-	groups []ownerGroup // parallel to list.ids
+	draw.List[string]
+	groups []ownerGroup // parallel to IDs
 	byHost bool
 }
 
@@ -68,16 +69,13 @@ func (v *ownersView) gather(s *inspect.Snapshot, _ time.Time) gathering {
 	byHost := v.byHost
 	return func() func() {
 		groups := groupOwners(s.Locks, byHost)
-		ids := make([]string, len(groups))
-		for i := range groups {
-			ids[i] = groups[i].name
-		}
+		ids := each(groups, func(row ownerGroup) string { return row.name })
 		return func() {
 			if v.byHost != byHost {
 				return // it has been turned to the other
 			}
 			v.groups = groups
-			v.list.set(ids)
+			v.Set(ids)
 		}
 	}
 }
@@ -85,7 +83,7 @@ func (v *ownersView) gather(s *inspect.Snapshot, _ time.Time) gathering {
 // toggleHosts turns to one row per host, and back; the rows follow with the
 // next data.
 func (v *ownersView) toggleHosts() {
-	v.byHost, v.groups, v.list.ids = !v.byHost, nil, nil
+	v.byHost, v.groups, v.IDs = !v.byHost, nil, nil
 }
 
 // groupOwners gathers who is named as owner of locks that are there: those with
@@ -163,80 +161,47 @@ func (g *ownerGroup) add(l *inspect.Lock, o *inspect.Owner, first bool) {
 	}
 }
 
-func (v *ownersView) setSize(l layout) { v.list.setHeight(max(1, l.body()-l.chrome()-1-3)) }
+func (v *ownersView) setSize(l layout) { v.SetHeight(max(1, l.body()-l.chrome()-1-3)) }
 
 // selected is the group under the cursor.
-func (v *ownersView) selected() (ownerGroup, bool) {
-	if v.list.cur >= len(v.groups) {
-		return ownerGroup{}, false
+func (v *ownersView) selected() (ownerGroup, bool) { return draw.Current(&v.List, v.groups) }
+
+func (v *ownersView) columns(sc *scene) []draw.Column[ownerGroup] {
+	count := func(title text.Safe, from, width int, st draw.Style, of func(ownerGroup) int) draw.Column[ownerGroup] {
+		return draw.Column[ownerGroup]{Title: title, From: from, Width: width, Align: draw.Right, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
+			return sc.cellOr("-", of(g) > 0, st, text.Count(of(g)))
+		}}
 	}
-	return v.groups[v.list.cur], true
+	return []draw.Column[ownerGroup]{
+		{Title: pick[text.Safe](v.byHost, "HOST", "OWNER"), Width: 12, Flex: true, Align: draw.Middle, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
+			return sc.Plain, ownerGroupName(&g)
+		}},
+		count("LOCKS", 0, 6, sc.Strong, func(g ownerGroup) int { return len(g.locks) }),
+		count("HOLDS", 94, 8, sc.Plain, func(g ownerGroup) int { return g.held }),
+		count("COPIES", 94, 8, sc.Plain, func(g ownerGroup) int { return g.copies }),
+		count("NO EXPIRY", 94, 10, sc.Weak, func(g ownerGroup) int { return g.noExpiry }),
+		count("TROUBLE", 0, 9, sc.Weak, func(g ownerGroup) int { return g.troubled }),
+		{Title: "OLDEST", Width: 9, Align: draw.Right, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
+			return sc.Plain, sc.lasting(sc.now, g.oldest, g.oldestIsMinimum)
+		}},
+		{Title: "WAITERS", From: 94, Width: 9, Align: draw.Right, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
+			return sc.Plain, pick(g.waiting.Known, text.Count(g.waiting.Value), "?")
+		}},
+	}
 }
 
 func (v *ownersView) view(sc *scene) []string {
-	w := sc.lay.inner()
-	wide := w >= 94
-	label := text.Safe("OWNER")
-	if v.byHost {
-		label = "HOST"
-	}
-	// LOCKS, TROUBLE and OLDEST stand everywhere, the rest where there is room.
-	rest := 2 + 6 + 9 + 9
-	if wide {
-		rest += 8 + 8 + 10 + 9
-	}
-	nameW := max(12, w-rest-1)
-	head := newLine(w).add(sc.dim, "  "+text.Fit(label, nameW)+text.FitRight("LOCKS", 6))
-	if wide {
-		head.add(sc.dim, text.FitRight("HOLDS", 8)+text.FitRight("COPIES", 8)+text.FitRight("NO EXPIRY", 10))
-	}
-	head.add(sc.dim, text.FitRight("TROUBLE", 9)+text.FitRight("OLDEST", 9))
-	if wide {
-		head.add(sc.dim, text.FitRight("WAITERS", 9))
-	}
-	content := []string{head.String()}
-	from, to := v.list.window()
-	for i := from; i < to; i++ {
-		g := &v.groups[i]
-		ln := sc.row(w, i == v.list.cur)
-		name := ownerGroupName(g)
-		ln.add(sc.plain, sc.g.fit.FitMiddle(name, nameW)).add(sc.strong, text.FitRight(text.Count(len(g.locks)), 6))
-		number := func(n, width int, st style) {
-			s := text.Safe("-")
-			if n > 0 {
-				s = text.Count(n)
-			} else {
-				st = sc.dim
-			}
-			ln.add(st, text.FitRight(s, width))
-		}
-		if wide {
-			number(g.held, 8, sc.plain)
-			number(g.copies, 8, sc.plain)
-			number(g.noExpiry, 10, sc.weak)
-		}
-		number(g.troubled, 9, sc.weak)
-		ln.add(sc.plain, text.FitRight(sc.lasting(sc.now, g.oldest, g.oldestIsMinimum), 9))
-		if wide {
-			waiting := text.Safe("?")
-			if g.waiting.Known {
-				waiting = text.Count(g.waiting.Value)
-			}
-			ln.add(sc.plain, text.FitRight(waiting, 9))
-		}
-		content = append(content, ln.String())
-	}
+	w, t := sc.lay.inner(), newTable(sc, v.columns(sc))
+	t.Gap = 0
+	rows, cursor := draw.Visible(&v.List, v.groups)
+	content := t.Fit(rows).Lines(rows, sc.cursorAt(cursor))
 	if len(v.groups) == 0 {
-		why := sc.unseen()
-		if why == "" {
-			why = "No lock is held, so there is no owner."
-		}
-		content = append(content, sc.paragraph(w, why)...)
+		content = append(content, sc.paragraph(w, cmp.Or(sc.unseen(), "No lock is held, so there is no owner."))...)
 	}
-	content = fill(content, w, sc.lay.body()-sc.lay.chrome()-2)
-	content = append(content, newLine(w).String(), newLine(w).add(sc.plain, " "+sc.g.fit.Truncate(v.sentence(sc), max(0, w-2))).String())
-	title := label[:1] + text.Clean(strings.ToLower(string(label[1:]))) + "s " + sc.total(len(v.groups))
-	return sc.framed(title, v.list.position("most locks first"), content)
+	content = draw.Fill(content, w, sc.lay.body()-sc.lay.chrome()-2)
+	content = append(content, draw.NewLine(w).String(), draw.NewLine(w).Add(sc.Plain, " "+sc.Truncate(v.sentence(sc), max(0, w-2))).String())
+	title := pick[text.Safe](v.byHost, "Hosts ", "Owners ") + sc.total(len(v.groups))
+	return sc.framed(title, v.Position("most locks first"), content)
 }
 
 func ownerGroupName(g *ownerGroup) text.Safe {

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // previewPanes draws what stands below the table.
@@ -15,12 +16,12 @@ func (sc *scene) previewPanes(l *inspect.Lock) []string {
 		return sc.previewLines(l, h)
 	}
 	if !sc.lay.events {
-		return sc.pane(w, h, sc.previewTitle(l), "enter: in full", sc.cutOff(sc.preview(l, w-4, h-2), w-4, h-2))
+		return sc.Pane(w, h, sc.previewTitle(l), "enter: in full", sc.cutOff(sc.preview(l, w-4, h-2), w-4, h-2))
 	}
 	lw := w * 55 / 100
 	rw := w - lw
-	left := sc.pane(lw, h, sc.previewTitle(l), "enter: in full", sc.cutOff(sc.preview(l, lw-4, h-2), lw-4, h-2))
-	right := sc.pane(rw, h, "Events", "3: all", sc.newestEvents(rw-4, h-2))
+	left := sc.Pane(lw, h, sc.previewTitle(l), "enter: in full", sc.cutOff(sc.preview(l, lw-4, h-2), lw-4, h-2))
+	right := sc.Pane(rw, h, "Events", "3: all", sc.newestEvents(rw-4, h-2))
 	for i := range left {
 		left[i] += right[i]
 	}
@@ -33,7 +34,7 @@ func (sc *scene) cutOff(lines []string, w, h int) []string {
 		return lines
 	}
 	lines = lines[:h]
-	lines[h-1] = newLine(w).add(sc.dim, sc.g.fit.Truncate(sc.kit.ellipsis()+" enter shows the rest", w)).String()
+	lines[h-1] = draw.NewLine(w).Add(sc.Dim, sc.Truncate(sc.Glyph.Ellipsis+" enter shows the rest", w)).String()
 	return lines
 }
 
@@ -61,8 +62,8 @@ func (sc *scene) preview(l *inspect.Lock, w, h int) []string {
 		return nil
 	}
 	b := sc.rowBadge(l)
-	state := newLine(w).add(b.style, " "+b.word+" ").add(sc.plain, " ")
-	out := hanging(state, state.used, sc.plain, sc.explained(l))
+	state := draw.NewLine(w).Add(b.style, " "+b.word+" ").Add(sc.Plain, " ")
+	out := draw.Hanging(state, state.Used, sc.Plain, sc.explained(l))
 	worst := 0 // findings that are told here already
 	if len(l.Findings) > 0 {
 		f := &l.Findings[0]
@@ -86,27 +87,27 @@ func (sc *scene) preview(l *inspect.Lock, w, h int) []string {
 		out = append(out, sc.copiesColumns(l, w, 9)...)
 	}
 	gap := len(out)
-	out = append(out, newLine(w).String())
+	out = append(out, draw.NewLine(w).String())
 	for i, o := range l.Owners {
 		if columns && len(l.Owners) > 1 && called(&o) == "" {
 			continue // the columns have told all there is
 		}
 		if i == 2 && len(l.Owners) > 3 {
-			out = append(out, newLine(w).add(sc.dim, "and "+itoa(len(l.Owners)-2)+" more owners").String())
+			out = append(out, draw.NewLine(w).Add(sc.Dim, "and "+itoa(len(l.Owners)-2)+" more owners").String())
 			break
 		}
-		ln := newLine(w).add(sc.dim, sc.g.fit.Fit(ownerLabel(l, i), 8)).add(sc.strong, ownerText(sc.kit, o))
+		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit(ownerLabel(l, i), 8)).Add(sc.Strong, ownerText(sc.kit, o))
 		if i == 0 && !l.HeldSince.IsZero() {
-			ln.add(sc.plain, "  for "+heldFor(sc.kit, l, sc.now))
+			ln.Add(sc.Plain, "  for "+heldFor(sc.kit, l, sc.now))
 		}
 		if o.Name != "" {
-			ln.add(sc.dim, "  "+sc.shortOf(l, o.Token))
+			ln.Add(sc.Dim, "  "+sc.shortOf(l, o.Token))
 		}
-		ln.add(sc.plain, "  "+where(l, o))
+		ln.Add(sc.Plain, "  "+where(l, o))
 		out = append(out, ln.String())
 	}
 	if l.State != inspect.Expired {
-		out = append(out, newLine(w).add(sc.dim, sc.g.fit.Fit("ends", 8)).add(sc.plain, expiryShort(l, sc)).String())
+		out = append(out, draw.NewLine(w).Add(sc.Dim, sc.Fit("ends", 8)).Add(sc.Plain, expiryShort(l, sc)).String())
 	}
 	for i, f := range l.Findings[worst:] {
 		said := f.Text
@@ -129,7 +130,7 @@ func (sc *scene) remark(w int, word text.Safe, said string) []string {
 	if said == "" {
 		return nil
 	}
-	return hanging(newLine(w).add(sc.weak, word), 8, sc.plain, cleanText(said))
+	return draw.Hanging(draw.NewLine(w).Add(sc.Weak, word), 8, sc.Plain, cleanText(said))
 }
 
 func expiryShort(l *inspect.Lock, sc *scene) text.Safe {
@@ -163,15 +164,15 @@ func whose(l *inspect.Lock, token string) text.Safe {
 // copiesColumns is one narrow column per node: its name and answer, the
 // token, the time to live.
 func (sc *scene) copiesColumns(l *inspect.Lock, w, colW int) []string {
-	a, b, c := newLine(w), newLine(w), newLine(w)
+	a, b, c := draw.NewLine(w), draw.NewLine(w), draw.NewLine(w)
 	for i := range l.Copies {
 		cp := &l.Copies[i]
-		st := sc.answerStyle(cp.Answer)
+		st, glyph := sc.answer(cp.Answer)
 		x := i * colW
-		a.to(x).add(sc.plain, sc.g.fit.Truncate(text.CleanMax(cp.Node, 24), colW-3)+" ").add(st, sc.g.answer(cp.Answer))
+		a.To(x).Add(sc.Plain, sc.Truncate(text.CleanMax(cp.Node, 24), colW-3)+" ").Add(st, glyph)
 		second, third := copyWords(sc, l, cp)
-		b.to(x).add(st, sc.g.fit.Truncate(second, colW-1))
-		c.to(x).add(sc.dim, sc.g.fit.Truncate(third, colW-1))
+		b.To(x).Add(st, sc.Truncate(second, colW-1))
+		c.To(x).Add(sc.Dim, sc.Truncate(third, colW-1))
 	}
 	return []string{a.String(), b.String(), c.String()}
 }
@@ -207,17 +208,17 @@ func copyWords(sc *scene, l *inspect.Lock, c *inspect.Copy) (what, when text.Saf
 // previewLines is the preview of a small screen: a rule and two lines.
 func (sc *scene) previewLines(l *inspect.Lock, h int) []string {
 	w := sc.lay.w
-	out := []string{sc.rule(w, sc.previewTitle(l), "")}
+	out := []string{sc.Rule(w, sc.previewTitle(l), "")}
 	if l == nil {
-		return fill(out, w, h)
+		return draw.Fill(out, w, h)
 	}
-	first := newLine(w).add(sc.plain, " ")
+	first := draw.NewLine(w).Add(sc.Plain, " ")
 	copies := l.Copies
 	if len(copies) == 1 && len(l.Owners) > 0 {
 		// What the only node has is the state; who has it is not in the row.
-		first.add(sc.dim, "owner ").add(sc.strong, ownersText(sc.kit, l))
+		first.Add(sc.Dim, "owner ").Add(sc.Strong, ownersText(sc.kit, l))
 		if !l.HeldSince.IsZero() {
-			first.add(sc.plain, "  for "+heldFor(sc.kit, l, sc.now))
+			first.Add(sc.Plain, "  for "+heldFor(sc.kit, l, sc.now))
 		}
 		copies = nil
 	}
@@ -228,25 +229,25 @@ func (sc *scene) previewLines(l *inspect.Lock, h int) []string {
 			what = when
 		}
 		piece := text.CleanMax(c.Node, 12) + " "
-		if first.used+text.Width(piece)+text.Width(what)+4 > w {
+		if first.Used+text.Width(piece)+text.Width(what)+4 > w {
 			break
 		}
-		st := sc.answerStyle(c.Answer)
-		first.add(sc.plain, piece).add(st, sc.g.answer(c.Answer)+" "+what).add(sc.plain, "  ")
+		st, glyph := sc.answer(c.Answer)
+		first.Add(sc.Plain, piece).Add(st, glyph+" "+what).Add(sc.Plain, "  ")
 	}
 	out = append(out, first.String())
-	st := sc.dim
+	st := sc.Dim
 	if len(l.Findings) > 0 {
-		st = sc.weak
+		st = sc.Weak
 	}
 	parts := sc.previewText(l, h-len(out))
 	for i, s := range parts {
 		if len(out) == h-1 && i < len(parts)-1 { // the last line there is
-			s = sc.g.fit.Truncate(s+" "+parts[i+1], w-2)
+			s = sc.Truncate(s+" "+parts[i+1], w-2)
 		}
-		out = append(out, newLine(w).add(sc.plain, " ").add(st, s).String())
+		out = append(out, draw.NewLine(w).Add(sc.Plain, " ").Add(st, s).String())
 	}
-	return fill(out, w, h)
+	return draw.Fill(out, w, h)
 }
 
 // previewText is what a small screen says about a lock, in lines: what is wrong
@@ -256,19 +257,19 @@ func (sc *scene) previewText(l *inspect.Lock, room int) []text.Safe {
 	w := sc.lay.w - 2
 	if len(l.Findings) > 0 {
 		f := &l.Findings[0]
-		if both := wrap(cleanText(f.Text)+" "+cleanText(f.Advice), w); len(both) <= room || f.Advice == "" {
+		if both := draw.Wrap(cleanText(f.Text)+" "+cleanText(f.Advice), w); len(both) <= room || f.Advice == "" {
 			return both
 		}
 		if !inState(l, f) {
-			return wrap(cleanText(f.Text), w)
+			return draw.Wrap(cleanText(f.Text), w)
 		}
-		return wrap(cleanText(f.Advice), w)
+		return draw.Wrap(cleanText(f.Advice), w)
 	}
 	s := sc.explained(l)
 	if l.State != inspect.Expired {
 		s += "; ends " + expiryShort(l, sc)
 	}
-	return wrap(s, w)
+	return draw.Wrap(s, w)
 }
 
 // newestEvents lists what happened last, newest first, in two lines each
@@ -285,18 +286,18 @@ func (sc *scene) newestEvents(w, h int) []string {
 		if alike > 1 {
 			subject, detail = text.Count(alike)+" locks", text.CleanMax(e.Node, 40)+": such as "+keyText(e.Key)
 		}
-		ln := newLine(w).add(sc.dim, clock(e.At, false)+" ").add(sc.eventStyle(e), sc.g.fit.Fit(eventWord(e), 11)).add(sc.plain, " ")
-		ln.add(sc.plain, sc.g.fit.TruncateMiddle(subject, w-ln.used))
+		ln := draw.NewLine(w).Add(sc.Dim, clock(e.At, false)+" ").Add(sc.eventStyle(e), sc.Fit(eventWord(e), 11)).Add(sc.Plain, " ")
+		ln.Add(sc.Plain, sc.TruncateMiddle(subject, ln.Room()))
 		out = append(out, ln.String())
 		if e.Key == "" && e.Node == "" {
 			continue // its text is all there is to say
 		}
 		if detail != "" && len(out) < h && h >= 8 && notable(e.Kind) {
-			out = append(out, newLine(w).to(9).add(sc.dim, sc.g.fit.Truncate(detail, w-9)).String())
+			out = append(out, draw.NewLine(w).To(9).Add(sc.Dim, sc.Truncate(detail, w-9)).String())
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, newLine(w).add(sc.dim, "nothing has happened since dlock began to watch").String())
+		out = append(out, draw.NewLine(w).Add(sc.Dim, "nothing has happened since dlock began to watch").String())
 	}
 	return out
 }

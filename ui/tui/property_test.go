@@ -13,6 +13,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 var sgr = regexp.MustCompile("\x1b\\[[0-9;]*m")
@@ -141,7 +142,7 @@ func everyKey() []string {
 
 func TestEveryScreenIsExactlyAsLargeAsTheTerminal(t *testing.T) {
 	keys := everyKey()
-	looks := []look{coloured, sixteen, mono, plain, ascii, {depth: depth256, theme: "high-contrast"}}
+	looks := []look{coloured, sixteen, mono, plain, ascii, {depth: draw.Depth256, theme: "high-contrast"}}
 	rapid.Check(t, func(rt *rapid.T) {
 		c := Config{Title: hostile().Draw(rt, "title"), Env: hostile().Draw(rt, "env"), Filter: hostile().Draw(rt, "filter")}
 		if rapid.Bool().Draw(rt, "readonly") {

@@ -13,6 +13,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // releaseRig drives the dialog's machine by hand.
@@ -47,9 +48,9 @@ func (r *releaseRig) key(name string) effect {
 }
 
 func (r *releaseRig) keyNow(name string) effect {
-	k := key{name: name, at: r.now}
+	k := draw.Key{Name: name, At: r.now}
 	if len(name) == 1 {
-		k.typed = name
+		k.Typed = name
 	}
 	r.eff = r.d.onKey(k)
 	return r.eff
@@ -252,7 +253,7 @@ func TestReleaseNeedsTheWordAndTheButton(t *testing.T) {
 func TestReleaseWordCannotBePasted(t *testing.T) {
 	r := confirming(t)
 	r.wait(time.Second)
-	r.d.onKey(key{typed: "reindex", paste: true, at: r.now})
+	r.d.onKey(draw.Key{Typed: "reindex", Paste: true, At: r.now})
 	if r.d.typed != "" {
 		t.Fatal("a paste counts as typing")
 	}

@@ -6,92 +6,83 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // What the release dialog says of its locks: of a single lock in full, of a list in rows.
 
 // choosing lists the owners, of very many those around the cursor.
-func (t *attempt) choosing(p *page, choice, room int) {
-	sc := p.sc
+func (t *attempt) choosing(sc *scene, p *draw.Page, choice, room int) {
 	ask, rest := text.Safe("Several owners claim this lock. Which token is to be deleted?"), text.Safe("The other owners' tokens stay where they are.")
 	if !t.lock.Disputed() {
 		ask, rest = "Several hold this lock together. Whose part is to be released?", "The others keep their parts."
 	}
-	p.text(sc.strong, ask)
-	p.gap()
-	p.field("lock", keyText(t.id.Key))
-	p.gap()
-	nameW := 0
-	for _, o := range t.lock.Owners {
-		nameW = max(nameW, min(28, text.Width(ownerText(sc.kit, o))))
-	}
-	rows := max(1, room-len(p.lines)-4) // below them stand two more lines, and at times a remark
+	p.Text(sc.Strong, ask)
+	p.Gap()
+	p.Field("lock", keyText(t.id.Key))
+	p.Gap()
+	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return ownerText(sc.kit, o) })
+	rows := max(1, room-len(p.Lines)-4) // below them stand two more lines, and at times a remark
 	from := max(0, min(choice-rows/2, len(t.lock.Owners)-rows))
 	if rows < len(t.lock.Owners) {
 		rest += " This is " + itoa(choice+1) + " of " + itoa(len(t.lock.Owners)) + "."
 	}
 	for i := from; i < min(from+rows, len(t.lock.Owners)); i++ {
 		o := t.lock.Owners[i]
-		l := newLine(p.w)
-		if i == choice {
-			l.over = &sc.cursor
-			l.add(sc.plain, sc.g.cursor+" ")
-		} else {
-			l.add(sc.plain, "  ")
-		}
+		l := sc.NewRow(p.Width, i == choice, " ")
 		who, token := ownerText(sc.kit, o), sc.shortOf(&t.lock, o.Token)
-		l.add(sc.strong, ownerLetter(i)+"  ").add(sc.plain, sc.g.fit.Fit(who, nameW)+"  ")
+		l.Add(sc.Strong, ownerLetter(i)+"  ").Add(sc.Plain, sc.Fit(who, nameW)+"  ")
 		if called(&o) != "" && who != token {
-			l.add(sc.plain, token+"  ")
+			l.Add(sc.Plain, token+"  ")
 		}
-		l.add(sc.plain, onNodes(o)+"  ends "+ttlText(o.Expiry, sc.wall))
-		p.add(l.String())
+		l.Add(sc.Plain, onNodes(o)+"  ends "+ttlText(o.Expiry, sc.wall))
+		p.Add(l.String())
 	}
-	p.gap()
-	p.text(sc.dim, rest)
+	p.Gap()
+	p.Text(sc.Dim, rest)
 }
 
 // factLines is what a person should read before saying yes.
 func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []string {
-	p := &page{sc: sc, w: w}
+	p := sc.NewPage(w)
 	gap := func() {
 		if roomy {
-			p.gap()
+			p.Gap()
 		}
 	}
 	facts, o := t.facts(), t.owner()
-	p.field("lock", keyText(t.id.Key))
+	p.Field("lock", keyText(t.id.Key))
 	who, token := ownerText(sc.kit, o), sc.shortOf(&t.lock, t.token)
 	if who == token {
 		who = "not named"
 	}
-	p.field("holder", who+"   token "+token+"   "+heldSentence(&facts, sc.wall))
+	p.Field("holder", who+"   token "+token+"   "+heldSentence(&facts, sc.wall))
 	alive, hint := aliveHint(&facts, sc.since, sc.wall)
-	st := sc.strong
+	st := sc.Strong
 	if alive == lifeAlive {
-		st = sc.weak
+		st = sc.Weak
 	}
-	p.styled(st, "alive?", hint)
+	p.Styled(st, "alive?", hint)
 	ends := t.lock
 	if ends.Disputed() {
 		ends.Owners, ends.Expiry = []inspect.Owner{o}, o.Expiry // the others' copies stay
 	}
-	p.field("ends", expiryText(&ends, sc.wall))
+	p.Field("ends", expiryText(&ends, sc.wall))
 	stores := " this token on " + itoa(len(o.Votes)) + " of " + itoa(t.lock.Votes.Of)
-	read := newLine(w).add(sc.dim, text.Fit("read", fieldWidth)+" ").add(sc.plain, since(sc.wall, readAt)+"  ")
+	read := draw.NewLine(w).Add(sc.Dim, text.Fit("read", draw.FieldWidth)+" ").Add(sc.Plain, since(sc.wall, readAt)+"  ")
 	for i := range t.lock.Copies {
 		c := &t.lock.Copies[i]
 		node := text.CleanMax(c.Node, 12)
-		if read.used+text.Width(node)+3 > w {
+		if read.Used+text.Width(node)+3 > w {
 			break
 		}
-		read.add(sc.plain, node+" ").add(sc.answerStyle(c.Answer), sc.g.answer(c.Answer)).add(sc.plain, " ")
+		read.Add(sc.Plain, node+" ").Add(sc.answer(c.Answer)).Add(sc.Plain, " ")
 	}
-	if read.used+text.Width(stores) > w {
-		p.add(read.String())
-		read = newLine(w).to(fieldWidth)
+	if read.Used+text.Width(stores) > w {
+		p.Add(read.String())
+		read = draw.NewLine(w).To(draw.FieldWidth)
 	}
-	p.add(read.add(sc.plain, stores).String())
+	p.Add(read.Add(sc.Plain, stores).String())
 	gap()
 	warnings := cleaned(t.plan.Warnings)
 	if len(warnings) == 0 {
@@ -99,41 +90,37 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	}
 	label := text.Safe("WARNING")
 	for _, s := range warnings {
-		p.labelled(sc.weak, sc.plain, label, s)
+		p.Labelled(sc.Weak, sc.Plain, label, s)
 		label = ""
 	}
 	gap()
 	to := t.recipients()
 	if len(to) == 0 {
-		p.text(sc.strong, "There is no node to send anything to.")
-		return p.lines
+		p.Text(sc.Strong, "There is no node to send anything to.")
+		return p.Lines
 	}
 	// The command is a script of up to a hundred lines: nobody reads it here,
 	// and the facts would be lost to it. ctrl+y has it in full.
-	p.field("sends", "compare-and-delete to "+listed(to)+", if its token is still "+token)
+	p.Field("sends", "compare-and-delete to "+listed(to)+", if its token is still "+token)
 	if keys := t.plan.Keys(); len(keys) > 1 {
-		p.field("changes", join(", ", each(keys, keyText)...))
+		p.Field("changes", join(", ", each(keys, keyText)...))
 	}
-	return p.lines
+	return p.Lines
 }
 
 // outcomes lists what happened, or would, per node.
-func (t *attempt) outcomes(p *page) {
-	sc := p.sc
-	p.gap()
-	nameW := 4
-	for _, n := range t.result.Nodes {
-		nameW = max(nameW, min(16, text.Width(text.CleanMax(n.Node, 40))))
-	}
+func (t *attempt) outcomes(sc *scene, p *draw.Page) {
+	p.Gap()
+	nameW := draw.Widest(t.result.Nodes, 4, 16, func(n inspect.NodeOutcome) text.Safe { return text.CleanMax(n.Node, 40) })
 	for _, n := range t.result.Nodes {
 		glyph, st, words := sc.outcome(n, slices.Contains(t.recipients(), n.Node))
-		l := newLine(p.w).add(sc.plain, "  "+sc.g.fit.Fit(text.CleanMax(n.Node, 40), nameW)+" ").add(st, glyph+" ")
-		p.add(hanging(l, l.used, sc.plain, words)...)
+		l := draw.NewLine(p.Width).Add(sc.Plain, "  "+sc.Fit(text.CleanMax(n.Node, 40), nameW)+" ").Add(st, glyph+" ")
+		p.Add(draw.Hanging(l, l.Used, sc.Plain, words)...)
 	}
 }
 
 // outcome is what happened on one node, or would if it is planned, in words.
-func (sc *scene) outcome(n inspect.NodeOutcome, planned bool) (glyph text.Safe, st style, words text.Safe) {
+func (sc *scene) outcome(n inspect.NodeOutcome, planned bool) (glyph text.Safe, st draw.Style, words text.Safe) {
 	left := text.Safe("")
 	switch {
 	case n.Expiry.Never:
@@ -152,27 +139,27 @@ func (sc *scene) outcome(n inspect.NodeOutcome, planned bool) (glyph text.Safe, 
 	}
 	switch n.Outcome {
 	case inspect.OutReleased:
-		return sc.g.this, sc.calm, "deleted"
+		return sc.Glyph.This, sc.Calm, "deleted"
 	case inspect.OutAlreadyGone:
-		return sc.g.free, sc.dim, "was already gone" + detail
+		return sc.Glyph.Free, sc.Dim, "was already gone" + detail
 	case inspect.OutChanged:
 		if !planned { // it was another's from the beginning
-			return sc.g.other, sc.other, "not touched" + detail
+			return sc.Glyph.Other, sc.Other, "not touched" + detail
 		}
-		return sc.g.other, sc.other, "owner changed, not touched" + detail
+		return sc.Glyph.Other, sc.Other, "owner changed, not touched" + detail
 	case inspect.OutCameBack:
-		return sc.g.this, sc.weak, "came back: its holder re-created it" + left
+		return sc.Glyph.This, sc.Weak, "came back: its holder re-created it" + left
 	case inspect.OutNotReached:
-		return sc.g.silent, sc.weak, "not reached" + detail + left
+		return sc.Glyph.Silent, sc.Weak, "not reached" + detail + left
 	case inspect.OutRefused:
-		return sc.g.silent, sc.weak, "refused" + detail + left
+		return sc.Glyph.Silent, sc.Weak, "refused" + detail + left
 	case inspect.OutNotSent:
 		if !planned {
-			return sc.g.free, sc.dim, "would be left alone" + detail
+			return sc.Glyph.Free, sc.Dim, "would be left alone" + detail
 		}
-		return sc.g.arrow, sc.calm, "would be sent the command"
+		return sc.Glyph.Arrow, sc.Calm, "would be sent the command"
 	default:
-		return sc.g.unknown, sc.weak, cleanText(string(n.Outcome)) + detail
+		return sc.Glyph.Unknown, sc.Weak, cleanText(string(n.Outcome)) + detail
 	}
 }
 
@@ -244,36 +231,33 @@ func (t *attempt) outcomeSum(sc *scene) text.Safe {
 
 // list is one line for each lock, and what a person should know about them.
 func (d *releaseDialog) list(sc *scene, w int) []string {
-	p := &page{sc: sc, w: w}
+	p := sc.NewPage(w)
 	// The names get what they need, as long as enough is left for the rest.
-	keyW, ownerW := 4, 5
-	for _, it := range d.items {
-		keyW = max(keyW, text.Width(keyText(it.id.Key)))
-		ownerW = max(ownerW, text.Width(it.ownerText(sc)))
-	}
-	ownerW = min(ownerW, max(10, w*18/100))
-	keyW = min(keyW, w-2-ownerW-max(20, w*40/100))
-	fateW, title := w-keyW-ownerW-2, text.Safe("WHAT HAPPENED")
-	if d.step == releaseConfirming {
-		title = "WHAT WOULD HAPPEN"
-	}
-	p.add(newLine(w).add(sc.dim, text.Fit("LOCK", keyW)+" "+text.Fit("OWNER", ownerW)+" "+text.Fit(title, fateW)).String())
-	for _, it := range d.items {
-		glyph, st, fate := it.fate(sc)
-		l := newLine(w).add(sc.plain, sc.g.fit.FitMiddle(keyText(it.id.Key), keyW)+" ")
-		l.add(sc.plain, sc.g.fit.Fit(it.ownerText(sc), ownerW)+" ").add(st, glyph+" ")
-		p.add(hanging(l, l.used, st, fate)...)
+	ownerW := draw.Widest(d.items, 5, max(10, w*18/100), func(t attempt) text.Safe { return t.ownerText(sc) })
+	table := draw.Table[attempt]{Kit: &sc.Kit, Width: w, Gap: 1, Columns: []draw.Column[attempt]{
+		{Title: "LOCK", Width: 4, Most: w - 2 - ownerW - max(20, w*40/100), Align: draw.Middle, Cell: func(t attempt) (draw.Style, text.Safe) {
+			return sc.Plain, keyText(t.id.Key)
+		}},
+		{Title: "OWNER", Width: ownerW, Cell: func(t attempt) (draw.Style, text.Safe) { return sc.Plain, t.ownerText(sc) }},
+	}}
+	head := table.Fit(d.items).Head()
+	title := pick[text.Safe](d.step == releaseConfirming, "WHAT WOULD HAPPEN", "WHAT HAPPENED")
+	p.Add(head.Add(sc.Dim, text.Fit(title, head.Room())).String())
+	for _, t := range d.items {
+		glyph, st, fate := t.fate(sc)
+		l := table.Row(draw.NewLine(w), t).Add(st, glyph+" ")
+		p.Add(draw.Hanging(l, l.Used, st, fate)...)
 	}
 	var seen []string
 	for _, t := range d.at(stageReady) {
 		for _, s := range t.plan.Warnings {
 			if d.step == releaseConfirming && !slices.Contains(seen, s) {
 				seen = append(seen, s)
-				p.labelled(sc.weak, sc.plain, "WARNING", cleanText(s))
+				p.Labelled(sc.Weak, sc.Plain, "WARNING", cleanText(s))
 			}
 		}
 	}
-	return p.lines
+	return p.Lines
 }
 
 func (t *attempt) ownerText(sc *scene) text.Safe {
@@ -284,32 +268,32 @@ func (t *attempt) ownerText(sc *scene) text.Safe {
 }
 
 // fate is what would become, or has become, of a lock.
-func (t *attempt) fate(sc *scene) (glyph text.Safe, st style, words text.Safe) {
+func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, words text.Safe) {
 	switch {
 	case t.stage == stageSent:
-		return sc.g.arrow, sc.soon, "on its way"
+		return sc.Glyph.Arrow, sc.Soon, "on its way"
 	case t.stage == stageDone:
 		words := t.outcomeSum(sc)
 		switch {
 		case t.auditErr != "":
-			return sc.g.unknown, sc.weak, words + " NOT RECORDED: " + t.auditErr
+			return sc.Glyph.Unknown, sc.Weak, words + " NOT RECORDED: " + t.auditErr
 		case t.result.Outcome == inspect.OutReleased:
-			return sc.g.this, sc.calm, words
+			return sc.Glyph.This, sc.Calm, words
 		case t.result.Outcome == inspect.OutChanged:
-			return sc.g.other, sc.other, words
+			return sc.Glyph.Other, sc.Other, words
 		case t.settled():
-			return sc.g.free, sc.dim, words
+			return sc.Glyph.Free, sc.Dim, words
 		}
-		return sc.g.silent, sc.weak, words
+		return sc.Glyph.Silent, sc.Weak, words
 	case t.why != "":
-		return sc.g.free, sc.weak, "left alone: " + t.why
+		return sc.Glyph.Free, sc.Weak, "left alone: " + t.why
 	}
 	words = "if still " + sc.tinyOf(&t.lock, t.token) + ", on " + itoa(len(t.recipients())) + "/" + itoa(t.lock.Votes.Of) + ", ends " + ttlText(t.lock.Expiry, sc.wall)
 	facts := t.facts()
 	if alive, _ := aliveHint(&facts, sc.since, sc.wall); alive == lifeAlive {
-		return sc.g.this, sc.weak, words + "; holder probably ALIVE"
+		return sc.Glyph.This, sc.Weak, words + "; holder probably ALIVE"
 	}
-	return sc.g.this, sc.plain, words
+	return sc.Glyph.This, sc.Plain, words
 }
 
 // summary counts what has become of the locks.

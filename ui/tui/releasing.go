@@ -3,6 +3,7 @@ package tui
 import (
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // How the release dialog is opened, and how what the dialog wants gets done.
@@ -133,7 +134,7 @@ func (a *App) perform(e effect) cmd {
 	return batch(each(e.send, func(s shipment) cmd { return a.world.execute(ticket{a.dialog, s.id}, s.plan, e.dryRun) })...)
 }
 
-func (a *App) onReleaseKey(k key) cmd {
+func (a *App) onReleaseKey(k draw.Key) cmd {
 	d := a.release
 	if e := d.onKey(k); d.step != releaseClosed {
 		return a.perform(e)

@@ -1,35 +1,24 @@
 package tui
 
-import "dlock/ui/text"
+import (
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+)
 
 // What the views that list things have in common.
 
 // row begins a row of a list: the cursor's mark and look if it is the one under
 // the cursor.
-func (sc *scene) row(w int, selected bool) *line { return sc.markedRow(w, selected, " ") }
+func (sc *scene) row(w int, selected bool) *draw.Line { return sc.markedRow(w, selected, " ") }
 
 // markedRow is a row with a mark in the cell after the cursor's.
-func (sc *scene) markedRow(w int, selected bool, mark text.Safe) *line {
-	ln := newLine(w)
-	if selected {
-		ln.over = &sc.cursor
-		return ln.add(sc.plain, sc.g.cursor+mark)
+func (sc *scene) markedRow(w int, selected bool, mark text.Safe) *draw.Line {
+	if selected || !sc.stale() && sc.broken == "" {
+		return sc.NewRow(w, selected, mark)
 	}
-	if sc.stale() || sc.broken != "" {
-		ln.over = &sc.dim
-	}
-	return ln.add(sc.plain, " "+mark)
-}
-
-// chip adds a word that stays an alarm under the cursor.
-func (sc *scene) chip(ln *line, st style, s text.Safe) {
-	if ln.over == &sc.cursor && (st == sc.alarm || st == sc.warn) {
-		ln.over = nil
-		ln.add(st, s)
-		ln.over = &sc.cursor
-		return
-	}
-	ln.add(st, s)
+	ln := draw.NewLine(w)
+	ln.Over = &sc.Dim
+	return ln.Add(sc.Plain, " "+mark)
 }
 
 // framed is the view's content with a frame around it, as high as the view.
@@ -41,24 +30,30 @@ func (sc *scene) framed(title, remark text.Safe, content []string) []string {
 // no room for one.
 func (sc *scene) framedIn(h int, title, remark text.Safe, content []string) []string {
 	if sc.lay.boxed {
-		return sc.pane(sc.lay.w, h, title, remark, content)
+		return sc.Pane(sc.lay.w, h, title, remark, content)
 	}
-	return append([]string{sc.rule(sc.lay.w, title, remark)}, fill(content, sc.lay.w, h-1)...)
+	return append([]string{sc.Rule(sc.lay.w, title, remark)}, draw.Fill(content, sc.lay.w, h-1)...)
 }
 
 // paragraph is a sentence in a pane that has nothing else.
 func (sc *scene) paragraph(w int, s text.Safe) []string {
-	p := &page{sc: sc, w: w - 4}
-	p.gap()
-	p.text(sc.plain, s)
-	return indented(w, p.lines)
+	p := sc.NewPage(w - 4)
+	p.Gap()
+	p.Text(sc.Plain, s)
+	return draw.Indented(w, p.Lines)
 }
 
-// indented moves lines of w-4 cells to where the text of rows begins.
-func indented(w int, lines []string) []string {
-	out := make([]string, len(lines))
-	for i, s := range lines {
-		out[i] = newLine(w).to(2).raw(s, w-4).String()
-	}
-	return out
+// newTable is a table as wide as the main pane, with room for a cursor.
+func newTable[R any](sc *scene, columns []draw.Column[R]) *draw.Table[R] {
+	return &draw.Table[R]{Kit: &sc.Kit, Width: sc.lay.inner(), Indent: 2, Gap: 1, Columns: columns}
+}
+
+// cursorAt begins the rows of such a table, with the cursor in one of those on the screen.
+func (sc *scene) cursorAt(row int) func(int) *draw.Line {
+	return func(i int) *draw.Line { return sc.row(sc.lay.inner(), i == row) }
+}
+
+// cellOr is a cell where there is something to tell, else a faint sign in its place.
+func (sc *scene) cellOr(sign text.Safe, told bool, st draw.Style, s text.Safe) (draw.Style, text.Safe) {
+	return pick(told, st, sc.Dim), pick(told, s, sign)
 }

@@ -13,13 +13,18 @@ import (
 	"syscall"
 	"time"
 
+	"dlock/ui/tui/draw"
+
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/term"
 
 	"dlock/inspect"
 	"dlock/ui/text"
-	_ "dlock/ui/tui/noquery" // before the framework asks the terminal for its colours
+
+	_ "dlock/ui/tui/noquery"
 )
+
+// before the framework asks the terminal for its colours
 
 // ErrNoTerminal is returned by [Run] where the terminal, as TERM tells it,
 // cannot move its cursor.
@@ -50,7 +55,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 	if err != nil {
 		return err
 	}
-	if detectDepth(os.Getenv) == depthNone {
+	if draw.DetectDepth(os.Getenv) == draw.DepthNone {
 		return ErrNoTerminal
 	}
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGABRT)
@@ -216,19 +221,6 @@ func (m *modes) restore() {
 	}
 }
 
-// newKit chooses styles and glyphs.
-func newKit(c Config, getenv func(string) string) (*kit, error) {
-	t, err := newTheme(c.Theme, detectDepth(getenv))
-	if err != nil {
-		return nil, err
-	}
-	g := unicodeGlyphs()
-	if c.ASCII || asciiLocale(getenv) || text.AmbiguousWide() {
-		g = asciiGlyphs()
-	}
-	return &kit{theme: t, g: g}, nil
-}
-
 // watch keeps the stream of snapshots going. A source that gives up is asked
 // again a little later; one that ends without an error has no more to tell.
 func watch(ctx context.Context, s Source, emit func(inspect.Snapshot), ended func(error)) {
@@ -325,17 +317,17 @@ func pressed(m tea.KeyMsg, at time.Time) tea.Msg {
 	isText := (m.Type == tea.KeyRunes || m.Type == tea.KeySpace) && !m.Alt
 	switch {
 	case m.Paste:
-		return keyPressedMsg{key{typed: strings.TrimRight(string(m.Runes), "\r\n"), paste: true, at: at}}
+		return keyPressedMsg{draw.Key{Typed: strings.TrimRight(string(m.Runes), "\r\n"), Paste: true, At: at}}
 	case isText && len(m.Runes) > 1:
-		keys := make([]key, len(m.Runes))
+		keys := make([]draw.Key, len(m.Runes))
 		for i, r := range m.Runes {
-			keys[i] = key{name: string(r), typed: string(r), at: at}
+			keys[i] = draw.Key{Name: string(r), Typed: string(r), At: at}
 		}
 		return keysPressedMsg{keys}
 	case isText:
-		return keyPressedMsg{key{name: m.String(), typed: string(m.Runes), at: at}}
+		return keyPressedMsg{draw.Key{Name: m.String(), Typed: string(m.Runes), At: at}}
 	default:
-		return keyPressedMsg{key{name: m.String(), at: at}}
+		return keyPressedMsg{draw.Key{Name: m.String(), At: at}}
 	}
 }
 

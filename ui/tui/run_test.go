@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dlock/ui/tui/draw"
+
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/demo/lab/labtest"
@@ -121,7 +123,7 @@ func TestTrackerWaitsForWhatRuns(t *testing.T) {
 func TestStamp(t *testing.T) {
 	var log bytes.Buffer
 	f := stamp(func() time.Time { return t0 }, &log)
-	keyOf := func(k tea.Key) key {
+	keyOf := func(k tea.Key) draw.Key {
 		m, ok := f(nil, tea.KeyMsg(k)).(keyPressedMsg)
 		if !ok {
 			t.Fatalf("%v is no key press", k)
@@ -132,22 +134,22 @@ func TestStamp(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		in   tea.Key
-		want key
+		want draw.Key
 	}{
-		{"a letter", runes("X"), key{name: "X", typed: "X"}},
-		{"a name", tea.Key{Type: tea.KeyCtrlC}, key{name: "ctrl+c"}},
-		{"space", tea.Key{Type: tea.KeySpace, Runes: []rune(" ")}, key{name: " ", typed: " "}},
-		{"a paste is text, not keys", tea.Key{Type: tea.KeyRunes, Runes: []rune("X"), Paste: true}, key{typed: "X", paste: true}},
-		{"a paste's last newline", tea.Key{Type: tea.KeyRunes, Runes: []rune("a\nXq\r\n"), Paste: true}, key{typed: "a\nXq", paste: true}},
-		{"alt types nothing", tea.Key{Type: tea.KeyRunes, Runes: []rune("x"), Alt: true}, key{name: "alt+x"}},
+		{"a letter", runes("X"), draw.Key{Name: "X", Typed: "X"}},
+		{"a name", tea.Key{Type: tea.KeyCtrlC}, draw.Key{Name: "ctrl+c"}},
+		{"space", tea.Key{Type: tea.KeySpace, Runes: []rune(" ")}, draw.Key{Name: " ", Typed: " "}},
+		{"a paste is text, not keys", tea.Key{Type: tea.KeyRunes, Runes: []rune("X"), Paste: true}, draw.Key{Typed: "X", Paste: true}},
+		{"a paste's last newline", tea.Key{Type: tea.KeyRunes, Runes: []rune("a\nXq\r\n"), Paste: true}, draw.Key{Typed: "a\nXq", Paste: true}},
+		{"alt types nothing", tea.Key{Type: tea.KeyRunes, Runes: []rune("x"), Alt: true}, draw.Key{Name: "alt+x"}},
 	} {
-		c.want.at = t0
+		c.want.At = t0
 		if got := keyOf(c.in); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
 	}
 	burst, ok := f(nil, tea.KeyMsg(runes("Xé"))).(keysPressedMsg)
-	if want := []key{{name: "X", typed: "X", at: t0}, {name: "é", typed: "é", at: t0}}; !ok || !slices.Equal(burst.keys, want) {
+	if want := []draw.Key{{Name: "X", Typed: "X", At: t0}, {Name: "é", Typed: "é", At: t0}}; !ok || !slices.Equal(burst.keys, want) {
 		t.Errorf("keys in one piece: %+v, want %+v", burst.keys, want)
 	}
 	if m, ok := f(nil, tea.MouseMsg{Button: tea.MouseButtonWheelUp, Action: tea.MouseActionPress}).(wheelMsg); !ok || m.rows >= 0 {
@@ -173,8 +175,8 @@ func (s *screen) burst(keys string) {
 func TestKeysInOnePieceAreSingleKeys(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.burst("jjj")
-	if s.app.locks.list.cur != 3 {
-		t.Errorf("jjj moves by %d", s.app.locks.list.cur)
+	if s.app.locks.Cursor != 3 {
+		t.Errorf("jjj moves by %d", s.app.locks.Cursor)
 	}
 	s.burst("21")
 	if s.app.view != viewLocks {
@@ -228,7 +230,7 @@ func TestPastePressesNothing(t *testing.T) {
 	s.press("1", "/")
 	paste(s, "us-east\n")
 	s.mustShow("Locks 1 " + ofAll())
-	if s.app.input == nil || s.app.input.text != "us-east" {
+	if s.app.input == nil || s.app.input.Text != "us-east" {
 		t.Fatalf("pasted %+v", s.app.input)
 	}
 }
@@ -236,14 +238,14 @@ func TestPastePressesNothing(t *testing.T) {
 func TestMouse(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Mouse: true})
 	s.send(clickMsg{20, 3 + 2 + 4, s.now})
-	if s.app.locks.list.cur != 4 {
-		t.Fatalf("a click on the fifth row selects row %d", s.app.locks.list.cur+1)
+	if s.app.locks.Cursor != 4 {
+		t.Fatalf("a click on the fifth row selects row %d", s.app.locks.Cursor+1)
 	}
 	s.send(clickMsg{20, 0, s.now})
 	s.send(clickMsg{20, 35, s.now})
 	s.send(wheelMsg{3, s.now})
-	if s.app.locks.list.cur != 7 {
-		t.Fatalf("the wheel moves to row %d", s.app.locks.list.cur+1)
+	if s.app.locks.Cursor != 7 {
+		t.Fatalf("the wheel moves to row %d", s.app.locks.Cursor+1)
 	}
 }
 

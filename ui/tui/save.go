@@ -11,6 +11,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // WriteJSON writes what a snapshot shows as one JSON document, in the form of
@@ -78,8 +79,8 @@ const maxSavedRows = 10_000
 // the screen: every row of a list is there.
 func (a *App) asText() func(io.Writer) error {
 	page := *a // views are values: what the page does to its own stays there
-	page.kit, page.release, page.help, page.menu, page.input, page.line, page.notice = &kit{g: a.kit.g}, nil, nil, nil, nil, nil, notice{}
-	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(a.pane().length(), maxSavedRows)
+	page.kit, page.release, page.help, page.menu, page.input, page.line, page.notice = &kit{draw.Kit{Fitter: a.kit.Fitter, Glyph: a.kit.Glyph}}, nil, nil, nil, nil, nil, notice{}
+	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(a.pane().Length(), maxSavedRows)
 	page.marks.clear()
 	return func(w io.Writer) error {
 		page.resize()

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"dlock/ui/tui/draw"
+
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/inspect"
@@ -58,9 +60,9 @@ func (s *screen) press(names ...string) {
 }
 
 func (s *screen) pressNow(name string) {
-	k := key{name: name, at: s.now}
+	k := draw.Key{Name: name, At: s.now}
 	if len([]rune(name)) == 1 {
-		k.typed = name
+		k.Typed = name
 	}
 	s.send(keyPressedMsg{k})
 }

@@ -65,14 +65,14 @@ func (a *App) destination() (to link, why text.Safe) {
 	}
 	l, why := a.subject(), a.noSubject()
 	if a.view == viewEvents {
-		if f := a.events.alikeFilter(&a.shown); f != "" {
+		if f := a.events.alikeFilter(); f != "" {
 			return link{filter: f}, ""
 		}
-		e, _ := a.events.selected(&a.shown)
-		if e.Key == "" {
+		key := a.events.lockKey()
+		if key == "" {
 			return to, "this event is not about a lock"
 		}
-		l, why = first(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == e.Key }), "that lock is gone"
+		l, why = first(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), "that lock is gone"
 	}
 	if l == nil {
 		return to, why
@@ -96,7 +96,7 @@ func (a *App) open() cmd {
 		return a.setFilter(to.filter)
 	case to.node != "":
 		a.enter(viewNodes)
-		a.nodes.list.selectID(to.node)
+		a.nodes.SelectID(to.node)
 	case l == nil:
 		return a.complain("that lock is gone")
 	default:
@@ -113,8 +113,8 @@ func (a *App) rowName() (name string, what, why text.Safe) {
 		n, ok := a.nodes.selected(&a.shown)
 		return n.Addr, "the address of " + text.CleanMax(n.Name, 40), onlyIf(!ok, "no node is selected")
 	case viewEvents:
-		e, _ := a.events.selected(&a.shown)
-		return text.Quote(e.Key), keyText(e.Key), onlyIf(e.Key == "", "this is not about one lock")
+		key := a.events.lockKey()
+		return text.Quote(key), keyText(key), onlyIf(key == "", "this is not about one lock")
 	}
 	to, why := a.destination()
 	switch {

@@ -7,13 +7,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // timelineView is who held what over the last minutes: a lane per lock, or for
 // one lock a lane per owner, so that a hand-over is a step from one lane to
 // another.
 type timelineView struct {
-	list[inspect.ID]
+	draw.List[inspect.ID]
 	// only, when set, is the lock that is shown alone.
 	only    inspect.ID
 	single  bool
@@ -21,7 +22,7 @@ type timelineView struct {
 	zoomed  bool // a person has chosen the span
 	stories []story
 	nodes   []inspect.Event // nodes that came and went, and gaps, oldest first
-	scroll  scroller
+	scroll  draw.Scroller
 }
 
 // spans are how far back a timeline goes.
@@ -58,7 +59,7 @@ func (v *timelineView) turn(only inspect.ID, single bool) {
 	if v.only != only || v.single != single {
 		v.stories = nil
 	}
-	v.only, v.single, v.scroll.off = only, single, 0
+	v.only, v.single, v.scroll.Offset = only, single, 0
 }
 
 func (v *timelineView) gather(s *inspect.Snapshot, now time.Time) gathering {
@@ -71,42 +72,39 @@ func (v *timelineView) gather(s *inspect.Snapshot, now time.Time) gathering {
 			}
 		}
 		stories := gatherStories(s, only, single, now.Add(-spans[len(spans)-1]))
-		ids := make([]inspect.ID, len(stories))
-		for i := range stories {
-			ids[i] = stories[i].id
-		}
+		ids := each(stories, func(row story) inspect.ID { return row.id })
 		return func() {
 			if v.only != only || v.single != single {
 				return // it has been turned to something else
 			}
 			v.nodes, v.stories = nodes, stories
-			v.list.set(ids)
+			v.Set(ids)
 		}
 	}
 }
 
 func (v *timelineView) setSize(l layout) {
 	h := max(1, l.body()-l.chrome()-2-3)
-	v.list.setHeight(h)
-	v.scroll.height = h
+	v.SetHeight(h)
+	v.scroll.Height = h
 }
 
-func (v *timelineView) navigate(m move) {
+func (v *timelineView) Navigate(m draw.Move) {
 	if v.single {
-		v.scroll.navigate(m)
+		v.scroll.Navigate(m)
 	} else {
-		v.list.navigate(m)
+		v.List.Navigate(m)
 	}
 }
 
-func (v *timelineView) length() int { return max(len(v.stories), v.scroll.total) }
+func (v *timelineView) Length() int { return max(len(v.stories), v.scroll.Total) }
 
 // selected is the lock under the cursor, or the one that is shown alone.
 func (v *timelineView) selected() (inspect.ID, bool) {
 	if v.single {
 		return v.only, true
 	}
-	return v.list.selected()
+	return v.Selected()
 }
 
 func (v *timelineView) view(sc *scene) []string {
@@ -119,9 +117,9 @@ func (v *timelineView) view(sc *scene) []string {
 		v.span = fittingSpan(sc.now.Sub(sc.since))
 	}
 	length := spans[v.span]
-	win := window{from: sc.now.Add(-length), to: sc.now, cells: max(0, w-2-labelW-2)}
-	head := newLine(w).add(sc.dim, "  "+text.Fit(v.heading(), labelW)+" ")
-	win.ruler(head, sc.dim)
+	win := draw.Window{From: sc.now.Add(-length), To: sc.now, Cells: max(0, w-2-labelW-2)}
+	head := draw.NewLine(w).Add(sc.Dim, "  "+text.Fit(v.heading(), labelW)+" ")
+	win.Ruler(head, sc.Dim)
 	content := []string{head.String()}
 	letters := newLetters()
 	foot := 2
@@ -130,14 +128,14 @@ func (v *timelineView) view(sc *scene) []string {
 		content = append(content, v.oneLock(sc, win, labelW, rows)...)
 	} else {
 		nodes := nodeLanes(sc, v.nodes, win)
-		from, to := v.list.window()
+		from, to := v.Window()
 		to = min(to, from+rows)
 		for i := from; i < to && i < len(v.stories); i++ {
 			l := v.stories[i].lane(sc, letters, win)
-			if i == v.list.cur {
-				letters.lead = l.newest()
+			if i == v.Cursor {
+				letters.lead = l.Newest(weighBegin)
 			}
-			content = append(content, drawLane(sc, &l, win, labelW, i == v.list.cur))
+			content = append(content, drawLane(sc, &l, win, labelW, i == v.Cursor))
 		}
 		for i := range nodes {
 			if len(content) < 1+rows {
@@ -149,11 +147,11 @@ func (v *timelineView) view(sc *scene) []string {
 		content = append(content, sc.paragraph(w, v.nothing(sc))...)
 	}
 	drawn := content[1:]
-	content = fill(content, w, h-foot)
-	content = append(content, newLine(w).add(sc.dim, " "+sc.g.fit.Truncate(letters.legend(w-2), max(0, w-2))).String())
+	content = draw.Fill(content, w, h-foot)
+	content = append(content, draw.NewLine(w).Add(sc.Dim, " "+sc.Truncate(letters.legend(w-2), max(0, w-2))).String())
 	content = append(content, sc.laneLegend(w, drawn))
 	title := text.Safe("Timeline of ")
-	remark := "last " + spanText(length) + ", < > zoom"
+	remark := "last " + draw.SpanText(length) + ", < > zoom"
 	if v.single {
 		title += keyText(v.only.Key)
 	} else {
@@ -161,7 +159,7 @@ func (v *timelineView) view(sc *scene) []string {
 			title += "the first "
 		}
 		title += sc.total(len(v.stories)) + verb(len(v.stories), " lock", " locks")
-		remark = v.list.position(remark)
+		remark = v.Position(remark)
 	}
 	return sc.framed(title, remark, content)
 }
@@ -185,28 +183,28 @@ func (v *timelineView) nothing(sc *scene) text.Safe {
 }
 
 // drawLane is a lane as a row.
-func drawLane(sc *scene, l *lane, win window, labelW int, selected bool) string {
-	ln := newLine(win.cells + labelW + 4)
+func drawLane(sc *scene, l *draw.Lane, win draw.Window, labelW int, selected bool) string {
+	ln := draw.NewLine(win.Cells + labelW + 4)
 	if selected {
-		ln.add(sc.cursor, sc.g.cursor+" "+sc.g.fit.FitMiddle(l.label, labelW))
+		ln.Add(sc.Cursor, sc.Glyph.Cursor+" "+sc.FitMiddle(l.Label, labelW))
 	} else {
-		ln.add(sc.plain, "  "+sc.g.fit.FitMiddle(l.label, labelW))
+		ln.Add(sc.Plain, "  "+sc.FitMiddle(l.Label, labelW))
 	}
-	ln.add(sc.plain, " ")
-	l.draw(ln, win)
+	ln.Add(sc.Plain, " ")
+	l.Draw(ln, win)
 	return ln.String()
 }
 
 // oneLock has a lane for each owner that the lock had in the window.
-func (v *timelineView) oneLock(sc *scene, win window, labelW, rows int) []string {
-	var lanes []lane
+func (v *timelineView) oneLock(sc *scene, win draw.Window, labelW, rows int) []string {
+	var lanes []draw.Lane
 	for i := range v.stories {
 		lanes = append(lanes, v.stories[i].ownerLanes(sc, win)...)
 	}
 	lanes = append(lanes, nodeLanes(sc, v.nodes, win)...)
-	v.scroll.set(len(lanes), rows)
+	v.scroll.Set(len(lanes), rows)
 	var out []string
-	for i := v.scroll.off; i < len(lanes) && i < v.scroll.off+rows; i++ {
+	for i := v.scroll.Offset; i < len(lanes) && i < v.scroll.Offset+rows; i++ {
 		out = append(out, drawLane(sc, &lanes[i], win, labelW, false))
 	}
 	return out

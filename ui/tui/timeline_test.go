@@ -1,15 +1,15 @@
 package tui
 
 import (
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 func event(back time.Duration, kind inspect.EventKind, owner, more string) inspect.Event {
@@ -81,41 +81,6 @@ func TestHoldsFromEvents(t *testing.T) {
 	}
 }
 
-func TestLanesAreAsWideAsTheirWindow(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		w := window{to: t0, from: t0.Add(-time.Duration(rapid.Int64Range(-1e9, 1e13).Draw(rt, "span"))), cells: rapid.IntRange(0, 200).Draw(rt, "cells")}
-		when := rapid.Custom(func(rt *rapid.T) time.Time {
-			return t0.Add(time.Duration(rapid.Int64Range(-2e13, 2e13).Draw(rt, "at")))
-		})
-		var l lane
-		for range rapid.IntRange(0, 6).Draw(rt, "stretches") {
-			l.stretches = append(l.stretches, stretch{when.Draw(rt, "from"), when.Draw(rt, "to"), style{}, "━"})
-		}
-		for range rapid.IntRange(0, 6).Draw(rt, "marks") {
-			l.marks = append(l.marks, mark{when.Draw(rt, "at"), style{}, "A", rapid.IntRange(0, 5).Draw(rt, "weight")})
-		}
-		ln, ruler := newLine(300), newLine(300)
-		l.draw(ln, w)
-		w.ruler(ruler, style{})
-		if ln.used != w.cells || ruler.used > max(w.cells, 0) {
-			rt.Fatalf("%d and %d cells in a window of %d", ln.used, ruler.used, w.cells)
-		}
-	})
-}
-
-func TestLaneShowsWhatWeighsMost(t *testing.T) {
-	w := window{from: ago(10 * time.Second), to: t0, cells: 10}
-	l := lane{
-		stretches: []stretch{{ago(time.Hour), t0, style{}, "."}, {ago(8500 * time.Millisecond), ago(3500 * time.Millisecond), style{}, "="}},
-		marks:     []mark{{ago(8400 * time.Millisecond), style{}, "A", weighBegin}, {ago(8300 * time.Millisecond), style{}, "r", weighRenewal}, {ago(3500 * time.Millisecond), style{}, "!", weighEnd}, {t0, style{}, "N", 0}, {t0.Add(time.Second), style{}, "L", 9}},
-	}
-	ln := newLine(10)
-	l.draw(ln, w)
-	if got := ln.String(); got != ".A====!..N" {
-		t.Errorf("%q", got)
-	}
-}
-
 // What was wrong at the first look has no event that says since when; it is not
 // drawn as if it had just begun.
 func TestTroubleFromBeforeTheFirstLook(t *testing.T) {
@@ -139,10 +104,13 @@ func TestTroubleFromBeforeTheFirstLook(t *testing.T) {
 		if c.first != "" {
 			s.events = []inspect.Event{{At: sc.now.Add(-20 * time.Second), Kind: c.first, Key: "k"}}
 		}
-		var out lane
+		var out draw.Lane
 		s.foreground(sc, &out)
-		if len(out.stretches) != 1 || sc.now.Sub(out.stretches[0].from) != c.since {
-			t.Errorf("%s: %+v", name, out.stretches)
+		var want draw.Lane
+		split := c.state == inspect.Split
+		want.Stretch(sc.now.Add(-c.since), sc.now, pick(split, sc.Other, sc.Weak), pick(split, sc.Glyph.Other, sc.Glyph.Partial))
+		if !reflect.DeepEqual(out, want) {
+			t.Errorf("%s: %+v", name, out)
 		}
 	}
 }
@@ -220,7 +188,7 @@ func TestFreeIsNotDrawnWhereNobodyCanTell(t *testing.T) {
 
 // sceneOf is what a view draws from, without a screen around it.
 func sceneOf(s *inspect.Snapshot, w, h int) *scene {
-	k := &kit{g: unicodeGlyphs()}
+	k := plainKit()
 	return &scene{kit: k, lay: layoutFor(w, h, false), snap: s, loaded: true, counts: count(k, s.Locks), marks: &marks{}, now: t0, wall: t0, since: ago(5 * time.Minute)}
 }
 
@@ -248,8 +216,7 @@ func TestLegendBeginsWithTheSelectedLock(t *testing.T) {
 
 func TestLaneLegendExplainsWhatIsDrawn(t *testing.T) {
 	sc := &scene{kit: loaded(t, 80, 24, Config{}).app.kit}
-	g := sc.g.lanes()
-	shown := sc.laneLegend(78, []string{string("A" + g.held + g.less + g.held + g.more)})
+	shown := sc.laneLegend(78, []string{string("A" + sc.Glyph.Hold + sc.Glyph.Less + sc.Glyph.Hold + sc.Glyph.More)})
 	for _, word := range []string{"held", "a vote less", "a vote more"} {
 		if !strings.Contains(shown, word) {
 			t.Errorf("it does not explain %q: %s", word, shown)

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // How the marks of a timeline outweigh one another.
@@ -20,18 +21,17 @@ const (
 )
 
 // lane is the lock's whole story in one lane, with a letter for each owner.
-func (s *story) lane(sc *scene, letters *letters, win window) lane {
-	out := lane{label: keyText(s.id.Key)}
-	g := sc.g.lanes()
+func (s *story) lane(sc *scene, letters *letters, win draw.Window) draw.Lane {
+	out := draw.Lane{Label: keyText(s.id.Key)}
 	holds := s.holds(sc.since)
 	s.background(sc, &out, holds)
 	for i := range holds {
 		h := &holds[i]
-		if h.until(sc.now).Before(win.from) {
+		if h.until(sc.now).Before(win.From) {
 			continue
 		}
-		out.stretches = append(out.stretches, stretch{h.from, h.until(sc.now), sc.calm, g.held})
-		out.marks = append(out.marks, mark{later(h.from, win.from), sc.strong, letters.of(sc.kit, h), weighBegin})
+		out.Stretch(h.from, h.until(sc.now), sc.Calm, sc.Glyph.Hold)
+		out.Mark(later(h.from, win.From), sc.Strong, letters.of(sc.kit, h), weighBegin)
 	}
 	s.foreground(sc, &out)
 	s.marks(sc, &out, func(*inspect.Event) bool { return true })
@@ -40,14 +40,13 @@ func (s *story) lane(sc *scene, letters *letters, win window) lane {
 
 // ownerLanes is the lock's story with a lane for each owner, in the order in
 // which they first held it.
-func (s *story) ownerLanes(sc *scene, win window) []lane {
-	var out []lane
-	g := sc.g.lanes()
+func (s *story) ownerLanes(sc *scene, win draw.Window) []draw.Lane {
+	var out []draw.Lane
 	holds := s.holds(sc.since)
 	at := make(map[string]int)
 	for i := range holds {
 		h := &holds[i]
-		if h.until(sc.now).Before(win.from) {
+		if h.until(sc.now).Before(win.From) {
 			continue
 		}
 		who := h.who()
@@ -55,23 +54,23 @@ func (s *story) ownerLanes(sc *scene, win window) []lane {
 		if !ok {
 			n = len(out)
 			at[who] = n
-			l := lane{label: h.label(sc.kit)}
+			l := draw.Lane{Label: h.label(sc.kit)}
 			s.background(sc, &l, holds)
 			s.marks(sc, &l, func(e *inspect.Event) bool { return !ofNobody(e) && whoOf(e) == who })
 			out = append(out, l)
 		}
-		out[n].stretches = append(out[n].stretches, stretch{h.from, h.until(sc.now), sc.calm, g.held})
+		out[n].Stretch(h.from, h.until(sc.now), sc.Calm, sc.Glyph.Hold)
 		if !h.early {
-			out[n].marks = append(out[n].marks, mark{h.from, sc.strong, g.begin, weighBegin})
+			out[n].Mark(h.from, sc.Strong, sc.Glyph.Begin, weighBegin)
 		}
 	}
-	whole := lane{label: "(the lock as a whole)"}
+	whole := draw.Lane{Label: "(the lock as a whole)"}
 	if len(out) == 0 {
 		s.background(sc, &whole, holds)
 	}
 	s.foreground(sc, &whole)
 	s.marks(sc, &whole, ofNobody)
-	if len(whole.stretches)+len(whole.marks) > 0 {
+	if !whole.Empty() {
 		out = append(out, whole)
 	}
 	return out
@@ -114,7 +113,7 @@ func (h *hold) label(k *kit) text.Safe {
 
 // background shows where the lock is known not to have been held, or not by
 // this owner. It need not have been free: a split has no event that ends it.
-func (s *story) background(sc *scene, l *lane, holds []hold) {
+func (s *story) background(sc *scene, l *draw.Lane, holds []hold) {
 	if len(holds) == 0 && len(s.events) == 0 {
 		return // nothing is known of what was before
 	}
@@ -129,23 +128,23 @@ func (s *story) background(sc *scene, l *lane, holds []hold) {
 	if at, ok := s.untold(sc); ok {
 		to = later(from, at)
 	}
-	l.stretches = append(l.stretches, stretch{from, to, sc.dim, sc.g.dot})
+	l.Stretch(from, to, sc.Dim, sc.Glyph.Dot)
 }
 
 // foreground shows what is neither held nor free at present: a split, or that
 // nobody can tell.
-func (s *story) foreground(sc *scene, l *lane) {
+func (s *story) foreground(sc *scene, l *draw.Lane) {
 	if at, ok := s.untold(sc); ok {
-		l.stretches = append(l.stretches, stretch{at, sc.now, sc.weak, sc.g.unknown})
+		l.Stretch(at, sc.now, sc.Weak, sc.Glyph.Unknown)
 	}
 	if s.lock == nil {
 		return
 	}
 	switch s.lock.State {
 	case inspect.Split:
-		l.stretches = append(l.stretches, stretch{s.splitSince(sc.since), sc.now, sc.other, sc.g.other})
+		l.Stretch(s.splitSince(sc.since), sc.now, sc.Other, sc.Glyph.Other)
 	case inspect.Partial:
-		l.stretches = append(l.stretches, stretch{s.partialSince(sc.since, sc.now), sc.now, sc.weak, sc.g.partial})
+		l.Stretch(s.partialSince(sc.since, sc.now), sc.now, sc.Weak, sc.Glyph.Partial)
 	}
 }
 
@@ -220,57 +219,56 @@ func untoldSince(l *inspect.Lock, since time.Time) time.Time {
 }
 
 // marks adds what happened beside holds that begin.
-func (s *story) marks(sc *scene, l *lane, of func(*inspect.Event) bool) {
-	g := sc.g.lanes()
+func (s *story) marks(sc *scene, l *draw.Lane, of func(*inspect.Event) bool) {
 	for i := range s.events {
 		e := &s.events[i]
 		if !of(e) {
 			continue
 		}
-		add := func(st style, glyph text.Safe, weight int) {
-			l.marks = append(l.marks, mark{e.At, st, glyph, weight})
+		add := func(st draw.Style, glyph text.Safe, weight int) {
+			l.Mark(e.At, st, glyph, weight)
 		}
 		switch e.Kind {
 		case inspect.Renewed:
-			add(sc.calm, g.renewed, weighRenewal)
+			add(sc.Calm, sc.Glyph.Renewed, weighRenewal)
 		case inspect.LostNode:
-			add(sc.weak, g.less, weighVote)
+			add(sc.Weak, sc.Glyph.Less, weighVote)
 		case inspect.GainedNode:
-			add(sc.plain, g.more, weighVote)
+			add(sc.Plain, sc.Glyph.More, weighVote)
 		case inspect.WentNoTTL:
-			add(sc.weak, sc.g.noExpiry, weighExpiry)
+			add(sc.Weak, sc.Glyph.NoExpiry, weighExpiry)
 		case inspect.Ended:
-			add(sc.weak, "!", weighEnd)
+			add(sc.Weak, "!", weighEnd)
 		case inspect.WentSplit:
-			add(sc.other, sc.g.other, weighEnd)
+			add(sc.Other, sc.Glyph.Other, weighEnd)
 		case inspect.Operator:
-			add(sc.alarm, "X", weighOperator)
+			add(sc.Alarm, "X", weighOperator)
 		}
 	}
 }
 
 // nodeLanes are lanes for the nodes that were silent in the window, and one for
 // the moments up to which nothing had been watched for a while.
-func nodeLanes(sc *scene, events []inspect.Event, win window) []lane {
-	var out []lane
+func nodeLanes(sc *scene, events []inspect.Event, win draw.Window) []draw.Lane {
+	var out []draw.Lane
 	for _, n := range target(sc).Nodes {
-		l := lane{label: "node " + text.CleanMax(n.Name, 24) + " silent"}
+		l := draw.Lane{Label: "node " + text.CleanMax(n.Name, 24) + " silent"}
 		for _, s := range silences(&n, events, sc.since, sc.now) {
-			if s.to.After(win.from) {
-				l.stretches = append(l.stretches, stretch{s.from, s.to, sc.weak, sc.g.silent})
+			if s.to.After(win.From) {
+				l.Stretch(s.from, s.to, sc.Weak, sc.Glyph.Silent)
 			}
 		}
-		if len(l.stretches) > 0 {
+		if !l.Empty() {
 			out = append(out, l)
 		}
 	}
-	gaps := lane{label: "not watched until"}
+	gaps := draw.Lane{Label: "not watched until"}
 	for i := range events {
-		if e := &events[i]; e.Kind == inspect.Gap && e.At.After(win.from) {
-			gaps.marks = append(gaps.marks, mark{e.At, sc.weak, sc.g.unknown, weighEnd})
+		if e := &events[i]; e.Kind == inspect.Gap && e.At.After(win.From) {
+			gaps.Mark(e.At, sc.Weak, sc.Glyph.Unknown, weighEnd)
 		}
 	}
-	if len(gaps.marks) > 0 {
+	if !gaps.Empty() {
 		out = append(out, gaps)
 	}
 	return out
@@ -324,7 +322,7 @@ func (l *letters) of(k *kit, h *hold) text.Safe {
 	s := text.Safe("*")
 	if n := len(l.names); n < len(alphabet) {
 		s = text.Clean(alphabet[n : n+1])
-		l.names = append(l.names, s+" "+k.g.fit.Truncate(h.label(k), 28))
+		l.names = append(l.names, s+" "+k.Truncate(h.label(k), 28))
 	}
 	l.by[who] = s
 	return s
@@ -354,16 +352,15 @@ func (l *letters) legend(w int) text.Safe {
 // laneLegend says what the signs of a timeline mean, the more usual ones first.
 // If there is no room for all, those that the lanes do not show are left out.
 func (sc *scene) laneLegend(w int, lanes []string) string {
-	g := sc.g.lanes()
-	ln := newLine(w).add(sc.plain, " ")
+	ln := draw.NewLine(w).Add(sc.Plain, " ")
 	signs := []struct {
-		st          style
+		st          draw.Style
 		glyph, what text.Safe
 	}{
-		{sc.calm, g.held, "held"}, {sc.calm, g.renewed, "renewed"}, {sc.dim, sc.g.dot, "not held"}, {sc.weak, "!", "expired"}, {sc.other, sc.g.other, "split"},
-		{sc.weak, sc.g.unknown, "not known"}, {sc.weak, sc.g.partial, "partial"}, {sc.weak, sc.g.silent, "no answer"}, {sc.strong, "X", "released by force"}, {sc.weak, g.less, "a vote less"}, {sc.plain, g.more, "a vote more"}, {sc.weak, sc.g.noExpiry, "no expiry"},
+		{sc.Calm, sc.Glyph.Hold, "held"}, {sc.Calm, sc.Glyph.Renewed, "renewed"}, {sc.Dim, sc.Glyph.Dot, "not held"}, {sc.Weak, "!", "expired"}, {sc.Other, sc.Glyph.Other, "split"},
+		{sc.Weak, sc.Glyph.Unknown, "not known"}, {sc.Weak, sc.Glyph.Partial, "partial"}, {sc.Weak, sc.Glyph.Silent, "no answer"}, {sc.Strong, "X", "released by force"}, {sc.Weak, sc.Glyph.Less, "a vote less"}, {sc.Plain, sc.Glyph.More, "a vote more"}, {sc.Weak, sc.Glyph.NoExpiry, "no expiry"},
 	}
-	all := ln.used
+	all := ln.Used
 	for _, s := range signs {
 		all += text.Width(s.glyph+s.what) + 4
 	}
@@ -372,10 +369,10 @@ func (sc *scene) laneLegend(w int, lanes []string) string {
 		if all > w && !strings.Contains(drawn, string(s.glyph)) {
 			continue
 		}
-		if ln.used+text.Width(s.glyph+s.what)+4 > w {
+		if ln.Used+text.Width(s.glyph+s.what)+4 > w {
 			break
 		}
-		ln.add(s.st, s.glyph).add(sc.dim, " "+s.what+"   ")
+		ln.Add(s.st, s.glyph).Add(sc.Dim, " "+s.what+"   ")
 	}
 	return ln.String()
 }

@@ -29,7 +29,7 @@ func (k *kit) tinyOf(l *inspect.Lock, token string) text.Safe {
 	if n <= most {
 		return text.Clean(head)
 	}
-	return k.ellipsis() + text.Clean(lastRunes(head, most-2))
+	return k.Glyph.Ellipsis + text.Clean(lastRunes(head, most-2))
 }
 
 // shortOf is shortToken, with as much more as tells the token from the lock's
@@ -38,13 +38,11 @@ func (k *kit) shortOf(l *inspect.Lock, token string) text.Safe {
 	s := shortToken(k, token)
 	for _, o := range otherTokens(l, token) {
 		if shortToken(k, o) == s {
-			return k.tinyOf(l, token) + k.ellipsis() + text.Clean(lastRunes(unique(token), 4))
+			return k.tinyOf(l, token) + k.Glyph.Ellipsis + text.Clean(lastRunes(unique(token), 4))
 		}
 	}
 	return s
 }
-
-func (k *kit) ellipsis() text.Safe { return k.g.fit.Truncate("……", 1) }
 
 // otherTokens are the tokens of a lock besides this one.
 func otherTokens(l *inspect.Lock, token string) []string {

@@ -8,6 +8,7 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 // tourView is the guided tour: what a step is about, what has been seen of it
@@ -23,8 +24,8 @@ type tourView struct {
 }
 
 // The tour has no rows to move through.
-func (*tourView) navigate(move) {}
-func (*tourView) length() int   { return 0 }
+func (*tourView) Navigate(draw.Move) {}
+func (*tourView) Length() int        { return 0 }
 
 // step is the step on the screen: where one that was asked for has not begun,
 // that is all there is to say of it.
@@ -40,7 +41,7 @@ func (v *tourView) step() demo.TourStatus {
 func (v *tourView) view(sc *scene) []string {
 	h, w := sc.lay.body(), sc.lay.w
 	if !v.known {
-		return fill([]string{newLine(w).add(sc.dim, "  The tour begins.").String()}, w, h)
+		return draw.Fill([]string{draw.NewLine(w).Add(sc.Dim, "  The tour begins.").String()}, w, h)
 	}
 	s := v.step()
 	inner := sc.lay.inner()
@@ -49,7 +50,7 @@ func (v *tourView) view(sc *scene) []string {
 	told := v.told(sc, inner, s)
 	if sc.lay.boxed {
 		list := v.steps(sc, s)
-		told = sideBySide(inner, list, v.told(sc, inner-text.AnsiWidth(list[0])-3, s))
+		told = draw.SideBySide(inner, list, v.told(sc, inner-text.AnsiWidth(list[0])-3, s))
 	}
 	room := h - below - sc.lay.chrome()
 	if over := len(told) - room; over > 0 {
@@ -57,7 +58,7 @@ func (v *tourView) view(sc *scene) []string {
 		told = told[over:]
 	}
 	title := "Tour " + itoa(s.Step+1) + " of " + itoa(s.Of) + ": " + cleanText(s.Title)
-	remark := sc.g.arrow + " next"
+	remark := sc.Glyph.Arrow + " next"
 	switch {
 	case s.Running:
 		remark = "going on"
@@ -76,12 +77,12 @@ func (v *tourView) steps(sc *scene, s demo.TourStatus) []string {
 	}
 	var out []string
 	for i, x := range demo.Steps {
-		st := sc.dim
+		st := sc.Dim
 		mark := text.Safe("  ")
 		if i == s.Step {
-			st, mark = sc.strong, sc.g.cursor+" "
+			st, mark = sc.Strong, sc.Glyph.Cursor+" "
 		}
-		out = append(out, newLine(w).add(st, mark+text.FitRight(itoa(i+1), 2)+" "+cleanText(x.Title)).String())
+		out = append(out, draw.NewLine(w).Add(st, mark+text.FitRight(itoa(i+1), 2)+" "+cleanText(x.Title)).String())
 	}
 	return out
 }
@@ -89,34 +90,34 @@ func (v *tourView) steps(sc *scene, s demo.TourStatus) []string {
 // told is the step's text and what has been seen so far.
 func (v *tourView) told(sc *scene, w int, s demo.TourStatus) []string {
 	var out []string
-	sentence := func(st style, mark, s text.Safe) {
-		out = append(out, hanging(newLine(w).to(2).add(sc.calm, mark), 4, st, s)...)
+	sentence := func(st draw.Style, mark, s text.Safe) {
+		out = append(out, draw.Hanging(draw.NewLine(w).To(2).Add(sc.Calm, mark), 4, st, s)...)
 	}
-	for _, part := range wrap(cleanText(s.Text), w-2) {
-		out = append(out, newLine(w).add(sc.plain, " ").add(sc.strong, part).String())
+	for _, part := range draw.Wrap(cleanText(s.Text), w-2) {
+		out = append(out, draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Strong, part).String())
 	}
-	out = append(out, newLine(w).String())
+	out = append(out, draw.NewLine(w).String())
 	for _, l := range s.Lines {
-		sentence(sc.plain, sc.g.this, cleanText(l))
+		sentence(sc.Plain, sc.Glyph.This, cleanText(l))
 	}
 	switch {
 	case s.Err != nil && !s.Running:
-		sentence(sc.weak, sc.g.silent, "This is not what should be seen: "+cleanText(s.Err.Error()))
+		sentence(sc.Weak, sc.Glyph.Silent, "This is not what should be seen: "+cleanText(s.Err.Error()))
 	case s.Running:
-		sentence(sc.dim, sc.g.free, sc.ellipsis())
+		sentence(sc.Dim, sc.Glyph.Free, sc.Glyph.Ellipsis)
 	}
 	return out
 }
 
 // locks is what the nodes have: the tour's nodes, and each lock on them.
 func (v *tourView) locks(sc *scene, w int, s demo.TourStatus) []string {
-	ln := newLine(w).add(sc.plain, " ")
+	ln := draw.NewLine(w).Add(sc.Plain, " ")
 	for _, n := range s.Nodes {
-		st, glyph := sc.calm, sc.g.this
+		st, glyph := sc.Calm, sc.Glyph.This
 		if words := labWord(n.State); words != "up" {
-			st, glyph = sc.weak, sc.g.silent
+			st, glyph = sc.Weak, sc.Glyph.Silent
 		}
-		ln.add(sc.plain, text.CleanMax(n.Name, 16)+" ").add(st, glyph+" "+labWord(n.State)).add(sc.plain, "   ")
+		ln.Add(sc.Plain, text.CleanMax(n.Name, 16)+" ").Add(st, glyph+" "+labWord(n.State)).Add(sc.Plain, "   ")
 	}
 	out := []string{ln.String()}
 	if !sc.loaded {
@@ -125,21 +126,21 @@ func (v *tourView) locks(sc *scene, w int, s demo.TourStatus) []string {
 	locks := slices.Clone(sc.snap.Locks)
 	slices.SortFunc(locks, func(a, b *inspect.Lock) int { return strings.Compare(a.ID.Key, b.ID.Key) })
 	for _, l := range locks {
-		ln := newLine(w).add(sc.plain, " ")
+		ln := draw.NewLine(w).Add(sc.Plain, " ")
 		b := sc.badge(l)
-		ln.add(b.style, sc.g.fit.Fit(b.glyph+" "+b.word, 11)).add(sc.plain, " ")
+		ln.Add(b.style, sc.Fit(b.glyph+" "+b.word, 11)).Add(sc.Plain, " ")
 		strip(sc, ln, l)
-		ln.add(sc.plain, "  "+sc.g.fit.FitMiddle(keyText(l.ID.Key), min(24, w/3))+"  ")
+		ln.Add(sc.Plain, "  "+sc.FitMiddle(keyText(l.ID.Key), min(24, w/3))+"  ")
 		if l.State != inspect.Expired {
-			ln.add(sc.plain, ownersText(sc.kit, l)+"  ")
+			ln.Add(sc.Plain, ownersText(sc.kit, l)+"  ")
 			if d, ok := l.Expiry.Remaining(sc.now); ok && d > 0 {
-				ln.add(sc.dim, text.Duration(d)+" left")
+				ln.Add(sc.Dim, text.Duration(d)+" left")
 			}
 		}
 		out = append(out, ln.String())
 	}
 	if len(locks) == 0 {
-		out = append(out, newLine(w).add(sc.dim, " no lock at present").String())
+		out = append(out, draw.NewLine(w).Add(sc.Dim, " no lock at present").String())
 	}
 	return out
 }

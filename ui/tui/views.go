@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // view is what fills the screen.
@@ -33,9 +34,9 @@ var viewWords = map[view]string{
 // pane is what every view can do.
 type pane interface {
 	view(sc *scene) []string
-	navigate(m move)
-	// length is how many rows the view has, or lines if the view is one text.
-	length() int
+	Navigate(m draw.Move)
+	// Length is how many rows the view has, or lines if the view is one text.
+	Length() int
 }
 
 // pane is the view on the screen.
@@ -57,12 +58,12 @@ type gatherer interface {
 type gathering func() (take func())
 
 // move moves through the help, or else through the view.
-func (a *App) move(m move) {
+func (a *App) move(m draw.Move) {
 	if a.help != nil {
-		a.help.scroll.navigate(m)
+		a.help.scroll.Navigate(m)
 		return
 	}
-	a.pane().navigate(m)
+	a.pane().Navigate(m)
 	if a.view == viewLocks {
 		a.locks.movedAt = a.now
 	}
@@ -89,8 +90,8 @@ func (a *App) enter(v view) {
 
 // step turns the detail to the neighbour in the list it came from.
 func (a *App) step(d int) {
-	a.locks.list.selectID(a.detail.id)
-	a.locks.list.move(d)
+	a.locks.SelectID(a.detail.id)
+	a.locks.Move(d)
 	a.locks.movedAt = a.now
 	if l := a.locks.selected(&a.shown); l != nil {
 		a.detail.open(*l, a.now)
@@ -99,7 +100,7 @@ func (a *App) step(d int) {
 
 // openLock shows a lock in full; back leads here.
 func (a *App) openLock(l inspect.Lock) {
-	a.locks.list.selectID(l.ID)
+	a.locks.SelectID(l.ID)
 	a.locks.movedAt = a.now
 	a.detail.open(l, a.sceneNow())
 	a.enter(viewDetail)

@@ -13,6 +13,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 func TestFindingsWorstFirst(t *testing.T) {
@@ -28,8 +29,8 @@ func TestFindingsWorstFirst(t *testing.T) {
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%q", got)
 	}
-	v.navigate(moveDown)
-	v.navigate(moveDown)
+	v.Navigate(draw.Down)
+	v.Navigate(draw.Down)
 	r, ok := v.selected()
 	if !ok || !r.aboutLock || r.lock.Key != "lock:orders:settle:eu-west" {
 		t.Errorf("selected %+v", r)
@@ -135,8 +136,8 @@ func TestSortingLeadsToTheTop(t *testing.T) {
 			s.typeLine("sort trouble")
 			s.press("down", "up")
 			sort()
-			if id, _ := s.app.locks.list.selected(); id.Key != last || s.app.locks.list.off != 0 {
-				t.Errorf("of %d locks %q is selected, in row %d", n, id.Key, s.app.locks.list.cur)
+			if id, _ := s.app.locks.Selected(); id.Key != last || s.app.locks.Offset != 0 {
+				t.Errorf("of %d locks %q is selected, in row %d", n, id.Key, s.app.locks.Cursor)
 			}
 		}
 	}
@@ -186,7 +187,7 @@ func TestAgreementOfNodes(t *testing.T) {
 
 // Owners share a cell fairly, and it never says fewer than there are.
 func TestOwnersInACell(t *testing.T) {
-	k := &kit{g: unicodeGlyphs()}
+	k := plainKit()
 	lock := func(state inspect.State, names ...string) *inspect.Lock {
 		l := &inspect.Lock{State: state}
 		for _, n := range names {
@@ -214,7 +215,7 @@ func TestOwnersInACell(t *testing.T) {
 }
 
 func TestOwnersFitTheirCell(t *testing.T) {
-	k := &kit{g: unicodeGlyphs()}
+	k := plainKit()
 	rapid.Check(t, func(rt *rapid.T) {
 		l := &inspect.Lock{State: rapid.SampledFrom([]inspect.State{inspect.Held, inspect.Split, inspect.Unknown}).Draw(rt, "state")}
 		for range rapid.IntRange(2, 12).Draw(rt, "owners") {
@@ -261,7 +262,7 @@ func TestSeriesOfTimeToLive(t *testing.T) {
 	add(8*time.Second, 10*time.Second, inspect.Held)
 	add(6*time.Second, 10*time.Second, inspect.Held) // renewed
 	add(2*time.Second, 0, inspect.Expired)
-	got := v.series(window{from: ago(10 * time.Second), to: t0, cells: 10}, 2*time.Second)
+	got := v.series(draw.Window{From: ago(10 * time.Second), To: t0, Cells: 10}, 2*time.Second)
 	var words []string
 	for _, x := range got {
 		if math.IsNaN(x) {
@@ -573,7 +574,7 @@ func TestRowsOfManyLocksFollow(t *testing.T) {
 		{"5", "Going through 4.0k locks", "lock:tenant:00000:migrate"}, {"7", "Going through 4.0k locks", "worker-7f9c:4411"},
 	} {
 		s.now = s.now.Add(time.Second)
-		_, later := s.app.Update(keyPressedMsg{key{name: c.key, typed: c.key, at: s.now}})
+		_, later := s.app.Update(keyPressedMsg{draw.Key{Name: c.key, Typed: c.key, At: s.now}})
 		s.mustShow(c.before)
 		s.run(later)
 		s.mustShow(c.after)

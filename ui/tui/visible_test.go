@@ -10,9 +10,9 @@ import (
 func TestOnScreen(t *testing.T) {
 	a := &App{}
 	ids := []inspect.ID{{Key: "a"}, {Key: "b"}, {Key: "c"}, {Key: "d"}}
-	a.locks.list.setHeight(2)
-	a.locks.list.set(ids)
-	a.locks.list.selectID(ids[2])
+	a.locks.SetHeight(2)
+	a.locks.Set(ids)
+	a.locks.SelectID(ids[2])
 	got := make(map[string]bool)
 	for _, key := range a.onScreen() {
 		got[key] = true

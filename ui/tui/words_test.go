@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // foreign is a lock whose key holds something that is no token.
@@ -146,9 +147,9 @@ func TestLockThatGoesUnderTheCursorStaysThere(t *testing.T) {
 	gone := lots(100)
 	gone.Locks[2].State, gone.Locks[2].GoneAt = inspect.Expired, s.now
 	s.load(gone)
-	id, _ := s.app.locks.list.selected()
-	if from, _ := s.app.locks.list.window(); id != snap.Locks[2].ID || s.app.locks.list.cur != 2 || from != 0 {
-		t.Fatalf("the cursor is on row %d, %q", s.app.locks.list.cur, id.Key)
+	id, _ := s.app.locks.Selected()
+	if from, _ := s.app.locks.Window(); id != snap.Locks[2].ID || s.app.locks.Cursor != 2 || from != 0 {
+		t.Fatalf("the cursor is on row %d, %q", s.app.locks.Cursor, id.Key)
 	}
 	if l := s.app.locks.selected(&s.app.shown); l == nil || l.State != inspect.Expired {
 		t.Fatalf("under the cursor is %+v", l.ID)
@@ -156,7 +157,7 @@ func TestLockThatGoesUnderTheCursorStaysThere(t *testing.T) {
 	s.press("down")
 	s.now = s.now.Add(time.Minute)
 	s.load(gone)
-	if last := s.app.locks.list.ids[99]; last != snap.Locks[2].ID {
+	if last := s.app.locks.IDs[99]; last != snap.Locks[2].ID {
 		t.Fatalf("the last row is %q", last.Key)
 	}
 }
@@ -224,7 +225,7 @@ func TestWhatCameByItselfWaitsForSomebody(t *testing.T) {
 func TestAlarmStaysUnderTheCursor(t *testing.T) {
 	s := newScreen(t, 120, 36, coloured, Config{})
 	s.load(incident())
-	if chip := s.app.kit.alarm.apply(s.app.kit.g.split + " SPLIT"); !strings.Contains(s.view(), chip) {
+	if chip := draw.NewLine(7).Add(s.app.kit.Alarm, s.app.kit.Glyph.Split+" SPLIT").String(); !strings.Contains(s.view(), chip) {
 		t.Error("the chip of the selected row is gone")
 	}
 }
@@ -248,8 +249,8 @@ func TestFilterSaysWhatItDoesNotKnow(t *testing.T) {
 func TestSortingGoesToTheTop(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("G", "s")
-	if s.app.locks.list.cur != 0 {
-		t.Errorf("after s the cursor is in row %d", s.app.locks.list.cur+1)
+	if s.app.locks.Cursor != 0 {
+		t.Errorf("after s the cursor is in row %d", s.app.locks.Cursor+1)
 	}
 }
 
@@ -260,7 +261,7 @@ func TestHintOfTheSmallLetterIsTheReason(t *testing.T) {
 }
 
 func TestTokensAreToldApart(t *testing.T) {
-	k := &kit{g: unicodeGlyphs()}
+	k := plainKit()
 	for _, tokens := range [][]string{
 		{"worker-1", "worker-2"}, {"abcdeX", "abcdeY"}, {"prefix-that-is-long-1-tail", "prefix-that-is-long-2-tail"},
 		{tokenA, tokenA[:40] + "X worker-1:2"}, {tokenA, tokenB}, {"abcd", "abcdef"}, {"aaaa1111-same-end", "aaaa2222-same-end"},
@@ -285,7 +286,7 @@ func TestWordsAgreeInNumber(t *testing.T) {
 	one := lockOf("k", "huu", inspect.Unknown, time.Second)
 	one.Renewals, one.LastRenewal = 1, ago(2*time.Second)
 	two := lockOf("k", "hhuff", inspect.Unknown, time.Second)
-	k := &kit{g: unicodeGlyphs()}
+	k := plainKit()
 	for got, want := range map[string]string{
 		string(explain(&one, t0)): "1 of 3 nodes stores it, 2 needed; the 2 that do not answer could decide",
 		string(explain(&two, t0)): "2 of 5 nodes store it, 3 needed; the one that does not answer could decide",
@@ -300,14 +301,6 @@ func TestWordsAgreeInNumber(t *testing.T) {
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
-		}
-	}
-}
-
-func TestCutTextEndsInAMark(t *testing.T) {
-	for s, want := range map[string]string{"abcdef": "abc…", "abcd": "abcd", "abc   ": "abc ", "────────": "────"} {
-		if got := newLine(4).add(style{}, cleanText(s)).String(); got != want {
-			t.Errorf("%q is cut to %q, want %q", s, got, want)
 		}
 	}
 }

@@ -1,0 +1,62 @@
+package draw
+
+import (
+	"runtime"
+	"strings"
+
+	"dlock/ui/text"
+)
+
+// Glyphs is a set of characters, each one cell wide. In locales that draw
+// some of the Unicode set two cells wide the ASCII set keeps columns straight.
+type Glyphs struct {
+
+	// one node's answer about a lock
+	This, Other, Free, Silent, Unknown text.Safe
+	// states and flags
+	Split, NoExpiry, Stuck, Partial, Expiring, Leftover, Degraded, Held, Gone text.Safe
+	// chrome
+	Cursor, Dash, Vert, TopLeft, TopRight, BottomLeft, BottomRight, Caret, Arrow, Back, Up, Down, UpDown, AtLeast, Dot text.Safe
+
+	// the round corners of panes
+	tl, tr, bl, br text.Safe
+	// lanes
+	Hold, Begin, Renewed, Less, More, Stopped text.Safe
+	// the end of what was cut
+	Ellipsis text.Safe
+}
+
+func unicodeGlyphs() Glyphs {
+	return Glyphs{
+		This: "●", Other: "◆", Free: "○", Silent: "✗", Unknown: "?",
+		Split: "◆", NoExpiry: "∞", Stuck: "■", Partial: "□", Expiring: "▼", Leftover: "◇", Degraded: "▲", Held: "●", Gone: "○",
+		Cursor: ">", Dash: "─", Vert: "│", tl: "╭", tr: "╮", bl: "╰", br: "╯", TopLeft: "┌", TopRight: "┐", BottomLeft: "└", BottomRight: "┘",
+		Caret: "_", Arrow: "→", Back: "←", Up: "↑", Down: "↓", UpDown: "↑↓", AtLeast: "≥", Dot: "·",
+		Hold: "━", Begin: "┣", Renewed: "┿", Less: "↓", More: "↑", Stopped: "░", Ellipsis: ellipsis,
+	}
+}
+
+func asciiGlyphs() Glyphs {
+	return Glyphs{
+		This: "#", Other: "!", Free: ".", Silent: "x", Unknown: "?",
+		Split: "!", NoExpiry: "@", Stuck: "=", Partial: "%", Expiring: "v", Leftover: "'", Degraded: "-", Held: "#", Gone: ".",
+		Cursor: ">", Dash: "-", Vert: "|", tl: "+", tr: "+", bl: "+", br: "+", TopLeft: "+", TopRight: "+", BottomLeft: "+", BottomRight: "+",
+		Caret: "_", Arrow: ">", Back: "<", Up: "up", Down: "dn", UpDown: "up dn", AtLeast: ">=", Dot: "-",
+		Hold: "=", Begin: "[", Renewed: "+", Less: "v", More: "^", Stopped: ":", Ellipsis: "~",
+	}
+}
+
+// ASCIILocale reports whether the locale says that the terminal does not
+// take UTF-8. A locale that is not set at all says nothing: many containers
+// and remote shells have none, on terminals that are fine.
+func ASCIILocale(getenv func(string) string) bool {
+	if runtime.GOOS == "windows" {
+		return false
+	}
+	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} {
+		if v := strings.ToLower(getenv(name)); v != "" {
+			return !strings.Contains(v, "utf-8") && !strings.Contains(v, "utf8")
+		}
+	}
+	return false
+}

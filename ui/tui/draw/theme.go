@@ -1,0 +1,178 @@
+package draw
+
+import (
+	"fmt"
+	"io"
+	"runtime"
+	"strings"
+
+	"github.com/charmbracelet/lipgloss"
+	"github.com/muesli/termenv"
+
+	"dlock/ui/text"
+)
+
+// Depth is what a terminal can show.
+type Depth int
+
+// The depths, from the poorest terminal on.
+const (
+	DepthNone  Depth = iota // no escape sequence at all
+	DepthAttrs              // bold, faint, underline, reverse
+	Depth16
+	Depth256
+)
+
+// DetectDepth goes by the environment alone: asking the terminal costs a
+// round trip and hangs on those that do not answer.
+func DetectDepth(getenv func(string) string) Depth {
+	term := getenv("TERM")
+	switch {
+	case term == "dumb", term == "" && runtime.GOOS != "windows":
+		return DepthNone
+	case getenv("NO_COLOR") != "", getenv("CLICOLOR") == "0":
+		return DepthAttrs
+	case strings.HasPrefix(term, "vt1"), strings.HasPrefix(term, "vt2"):
+		return DepthAttrs
+	case strings.Contains(term, "256color"), getenv("COLORTERM") != "", runtime.GOOS == "windows":
+		return Depth256
+	default:
+		return Depth16
+	}
+}
+
+// Style wraps a piece of a line. The sequences are made once, so that drawing
+// is joining strings.
+type Style struct{ open, close string }
+
+func (s Style) apply(t text.Safe) string {
+	if s.open == "" || t == "" {
+		return string(t)
+	}
+	return s.open + string(t) + s.close
+}
+
+// Theme names styles by what they say, never by how they look.
+type Theme struct {
+	Plain  Style
+	Dim    Style // less important
+	Strong Style // more important
+	Frame  Style // borders and rules
+	title  Style // the title of a pane
+	Key    Style // a key in a hint
+	Brand  Style // the program's name
+	Alarm  Style // a chip: two holders, no quorum
+	Warn   Style // a chip: somebody should look
+	Notice Style // a chip: know this (paused, a tag)
+	Weak   Style // words of trouble outside a chip
+	Soon   Style // about to end
+	Calm   Style // words and glyphs of a lock that is well held
+	Other  Style // another token than the first owner's
+	Gauge  Style
+	Cursor Style // the selected row, all of it
+	Button Style // the focused button
+	// tags are looks of the environment's tag by the colour's name. People
+	// choose them, so they mean what those say.
+	tags map[string]Style
+}
+
+// Tag is the look of the environment's tag.
+func (t Theme) Tag(color string) Style {
+	if s, ok := t.tags[color]; ok {
+		return s
+	}
+	return t.Warn
+}
+
+// Themes are the names that NewKit takes.
+func Themes() []string { return []string{"default", "dark", "light", "mono", "high-contrast"} }
+
+// newTheme builds a theme, or says that there is none of that name.
+func newTheme(name string, d Depth) (Theme, error) {
+	switch name {
+	case "", "default", "dark", "light", "high-contrast":
+	case "mono":
+		d = min(d, DepthAttrs)
+	default:
+		return Theme{}, fmt.Errorf("there is no theme %q; use default, dark, light, mono or high-contrast", name)
+	}
+	if d == DepthNone {
+		return Theme{}, nil
+	}
+	// A renderer of our own, told its profile: the default one drops bold
+	// and reverse as well when NO_COLOR is set, and the cursor with them.
+	r := lipgloss.NewRenderer(io.Discard)
+	r.SetHasDarkBackground(true)
+	r.SetColorProfile(termenv.ANSI)
+	if d == Depth256 {
+		r.SetColorProfile(termenv.ANSI256)
+	}
+	made := func(s lipgloss.Style) Style {
+		open, close, _ := strings.Cut(s.Render("x"), "x")
+		return Style{open, close}
+	}
+	s := r.NewStyle
+	t := Theme{
+		Dim: made(s().Faint(true)), Strong: made(s().Bold(true)), Frame: made(s().Faint(true)), title: made(s().Bold(true)),
+		Key: made(s().Bold(true)), Brand: made(s().Bold(true).Reverse(true)),
+		Alarm: made(s().Bold(true).Reverse(true)), Warn: made(s().Reverse(true)), Notice: made(s().Bold(true).Underline(true)),
+		Weak: made(s().Bold(true)), Soon: made(s().Underline(true)), Other: made(s().Bold(true)),
+		Cursor: made(s().Reverse(true)), Button: made(s().Bold(true).Reverse(true)),
+	}
+	if d == DepthAttrs {
+		return t, nil
+	}
+	// Unless a person says which it is, nothing may depend on knowing the
+	// background: the middle tones of the 256 keep about the same contrast to white and
+	// to black; a chip brings its own. With 16 colours words keep the terminal's own foreground and
+	// colour is left to chips and shapes. Blue against orange is told apart
+	// by everybody; red and green never mean anything here.
+	col := func(c256, c16 string) lipgloss.Color {
+		if d == Depth256 {
+			return lipgloss.Color(c256)
+		}
+		return lipgloss.Color(c16)
+	}
+	purple, orange, blue, grey := col("133", "5"), col("166", "3"), col("32", "6"), col("243", "8")
+	switch name {
+	case "dark":
+		purple, orange, blue, grey = col("177", "13"), col("215", "11"), col("75", "14"), col("248", "7")
+	case "light":
+		purple, orange, blue, grey = col("90", "5"), col("130", "1"), col("25", "4"), col("240", "8")
+	}
+	chip := func(c256, ink256, c16 string) Style {
+		if d == Depth256 {
+			return made(s().Bold(true).Foreground(lipgloss.Color(ink256)).Background(lipgloss.Color(c256)))
+		}
+		// Every palette makes its colours readable on the terminal's own
+		// background, while white may be a light grey: that background is the ink.
+		return made(s().Bold(true).Reverse(true).Foreground(lipgloss.Color(c16)))
+	}
+	t.Alarm, t.Warn = chip("127", "231", "5"), chip("208", "16", "3")
+	if d == Depth256 {
+		t.Brand = chip("25", "231", "")
+		t.Notice = t.Brand
+	}
+	t.tags = map[string]Style{
+		"red": chip("160", "231", "1"), "orange": chip("208", "16", "3"), "green": chip("28", "231", "2"),
+		"blue": chip("25", "231", "4"), "purple": chip("127", "231", "5"), "grey": chip("240", "231", "8"),
+	}
+	t.Other = made(s().Bold(true).Foreground(purple))
+	t.Soon = made(s().Bold(true).Foreground(blue))
+	t.Gauge = made(s().Foreground(blue))
+	t.title = made(s().Bold(true))
+	t.Calm = made(s().Foreground(blue))
+	if d == Depth256 {
+		t.Weak = made(s().Bold(true).Foreground(orange))
+		t.Frame = made(s().Foreground(grey))
+		t.Dim = made(s().Foreground(grey))
+		t.Key = made(s().Bold(true).Foreground(blue))
+	}
+	if name == "high-contrast" {
+		t.Dim, t.Frame = t.Plain, t.Plain
+		t.Calm, t.Gauge = t.Plain, t.Strong
+		t.Weak, t.Soon, t.Other, t.Key = t.Strong, made(s().Bold(true).Underline(true)), t.Strong, t.Strong
+		t.Cursor = made(s().Bold(true).Reverse(true))
+	}
+	return t, nil
+}
