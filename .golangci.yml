@@ -1,5 +1,10 @@
 version: "2"
 linters:
+  settings:
+    errcheck:
+      exclude-functions: # a bufio.Writer keeps its first error for Flush
+        - (*bufio.Writer).Write
+        - (*bufio.Writer).WriteString
   exclusions:
     presets:
       - std-error-handling # closing what was only read from is not worth a check

@@ -39,7 +39,7 @@ func (p *program) acquireCommand() *cobra.Command {
 		Long:              acquireHelp,
 		Example:           acquireExamples,
 		Annotations:       traits{formats: "text env json"},
-		ValidArgsFunction: noCompletion,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			resource, err := oneResource(c, args)
 			if err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/settings"
 )
 
 // outcomeSending is the outcome of a line that is written before a release is
@@ -67,8 +68,8 @@ type identity struct {
 	sudo string // the user who became name by sudo, "" for none
 }
 
-func whoami(env environment) identity {
-	name, _ := env.get("USER", "LOGNAME", "USERNAME")
+func whoami(env settings.Environment) identity {
+	name := env.First("USER", "LOGNAME", "USERNAME")
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		name = u.Username
 	}
@@ -79,7 +80,7 @@ func whoami(env environment) identity {
 	if err != nil || host == "" {
 		host = "unknown"
 	}
-	sudo, _ := env.get("SUDO_USER")
+	sudo := env["SUDO_USER"]
 	return identity{name: name + "@" + host, sudo: sudo}
 }
 
@@ -106,17 +107,17 @@ var errNoStateDir = errors.New("there is no home directory to keep it in")
 // openAudit opens the audit file before anything is sent, so that a release
 // that could not be recorded does not happen.
 func (p *program) openAudit(command, reason string) (*auditor, error) {
-	name := p.settings.auditFile(p.env)
+	name := p.settings.AuditFile()
 	switch name {
 	case "none":
 		return nil, nil
 	case "":
 		return nil, errNoStateDir
 	}
-	own := p.settings.audit == ""
+	own := p.settings.Audit == ""
 	if own {
 		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-			return nil, errors.New(osReason(err))
+			return nil, errors.New(settings.OSReason(err))
 		}
 	}
 	f, err := openAppend(name)
@@ -148,7 +149,7 @@ func openAppend(name string) (*os.File, error) {
 		if info, e := os.Stat(name); e == nil && !storable(info) {
 			return nil, errNoFile
 		}
-		return nil, errors.New(osReason(err))
+		return nil, errors.New(settings.OSReason(err))
 	}
 	info, err := f.Stat()
 	if err == nil && !storable(info) {
@@ -298,7 +299,7 @@ func (a *auditor) append(rec auditRecord) error {
 		return err
 	}
 	if _, err := a.file.Write(line.Bytes()); err != nil {
-		return errors.New("the audit line could not be written: " + osReason(err))
+		return errors.New("the audit line could not be written: " + settings.OSReason(err))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/ui/settings"
 )
 
 // claim names a grant that an earlier command was given.
@@ -22,7 +23,7 @@ func (by *claim) registerToken(c *cobra.Command) {
 
 // read settles the claim from arguments, flags and environment. The fence of the
 // environment belongs to the token of the environment and to no other.
-func (by *claim) read(c *cobra.Command, args []string, env environment) (err error) {
+func (by *claim) read(c *cobra.Command, args []string, env settings.Environment) (err error) {
 	if by.resource, err = oneResource(c, args); err != nil {
 		return err
 	}

@@ -13,7 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dlock/inspect"
+	"dlock/ui/option"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -30,41 +31,30 @@ func Main(ctx context.Context, args, env []string, stdin io.Reader, stdout, stde
 // program is one run of the command line with everything it touches, so that
 // tests can put something else in its place.
 type program struct {
-	env      environment
+	env      settings.Environment
 	stdin    io.Reader
 	stdout   io.Writer
 	stderr   io.Writer
 	terminal terminal
 	now      func() time.Time
 	identity func() identity
-	connect  func(s *settings, readOnly bool) (*connection, error)
+	connect  func(readOnly bool) (*connection, error)
 	runTUI   tuiRunner
 	demo     demoStarter
 	// readSecret asks a person on the terminal and shows nothing of the answer.
 	readSecret func(ctx context.Context, prompt string) (string, error)
 
-	settings settings
+	settings settings.Settings
 	format   string // what -o asks for, or the command's default
 	debug    *slog.Logger
-	traces   io.WriteCloser
-}
-
-// inspector is what the commands need of inspect.Inspector.
-type inspector interface {
-	Look(ctx context.Context) (inspect.Snapshot, error)
-	Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error)
-	Get(ctx context.Context, keys ...string) (inspect.Snapshot, error)
-	Watch(ctx context.Context, emit func(inspect.Snapshot)) error
-	Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result
-	Scripting(ctx context.Context, t inspect.Target) []inspect.NodeFinding
-	Refresh()
-	SetInterval(d time.Duration)
-	SetVisible(keys []string)
+	// strictAges says that something that cannot be undone depends on how long locks have been held.
+	strictAges bool
+	traces     io.WriteCloser
 }
 
 func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *program {
-	e := newEnvironment(env)
-	return &program{
+	e := settings.NewEnvironment(env)
+	p := &program{
 		env:        e,
 		stdin:      stdin,
 		stdout:     stdout,
@@ -72,12 +62,13 @@ func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *progra
 		terminal:   realTerminal,
 		now:        time.Now,
 		identity:   func() identity { return whoami(e) },
-		connect:    connect,
 		runTUI:     tui.Run,
 		demo:       startDemo,
 		readSecret: readTerminal,
 		debug:      slog.New(slog.DiscardHandler),
 	}
+	p.connect = p.connectNodes
+	return p
 }
 
 func (p *program) main(ctx context.Context, args []string) int {
@@ -109,7 +100,7 @@ func (p *program) run(ctx context.Context, args []string) error {
 	// when it runs.
 	completing := len(args) > 0 && (args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd)
 	if completing {
-		completeFlags(root)
+		option.Complete(root)
 	}
 	if _, _, err := root.Find(args); err != nil && !completing {
 		return unknownCommand(root, err, args)
@@ -144,7 +135,7 @@ func (p *program) report(ctx context.Context, err error) int {
 
 // unnamed is a hint for when no node answers: how to name one, if none was named.
 func (p *program) unnamed() string {
-	if nodes, settled := p.settings.origins["node"]; settled && nodes.kind == fromDefault {
+	if p.settings.From("node").Kind == settings.FromDefault {
 		return "; no node was named: give --node redis://HOST:6379, or set DLOCK_NODES"
 	}
 	return ""
@@ -158,38 +149,12 @@ func (p *program) say(format string, args ...any) {
 }
 
 func (p *program) redactor() redactor {
-	return newRedactor(p.settings.nodes, p.settings.password, p.settings.sentinelPassword)
+	return redactor{p.settings.Secrets()}
 }
 
 func errText(err error) string {
 	if err == nil {
 		return ""
-	}
-	return err.Error()
-}
-
-// open connects to the configured nodes. The connection redacts what it passes on
-// and writes the trace. Close it.
-func (p *program) open(readOnly bool) (*connection, error) {
-	c, err := p.connect(&p.settings, readOnly)
-	if err != nil {
-		return nil, err
-	}
-	if p.settings.insecure {
-		p.say("%s: the nodes' certificates are not checked, so anybody in between can read and change everything", p.settings.origins["insecure"])
-	}
-	for _, file := range p.settings.exposed {
-		p.say("%s can be read by everybody on this machine, and a password is in it; make it yours alone (chmod 600)", file)
-	}
-	c.inspector = &guarded{inspector: c.inspector, redactor: p.redactor(), debug: p.debug}
-	return c, nil
-}
-
-// osReason is why the operating system refused a file, without the file's name.
-func osReason(err error) string {
-	var path *os.PathError
-	if errors.As(err, &path) {
-		return path.Err.Error()
 	}
 	return err.Error()
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"dlock/ui/text"
 )
@@ -24,63 +23,24 @@ const (
 // test would see.
 func (p *program) completeProfiles(root *cobra.Command) {
 	_ = root.RegisterFlagCompletionFunc("profile", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		s := p.settings // a copy: what completion finds out stays here
-		s.origins = make(map[string]origin)
-		file, err := s.readConfig(root.PersistentFlags(), p.env)
-		if err != nil || file == nil {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		return slices.DeleteFunc(file.names(), func(name string) bool { return !plainArgument(name) }), cobra.ShellCompDirectiveNoFileComp
+		return slices.DeleteFunc(p.settings.Profiles(), func(name string) bool { return !plainArgument(name) }), cobra.ShellCompDirectiveNoFileComp
 	})
 	_ = root.RegisterFlagCompletionFunc("output", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return strings.Fields(c.Annotations[formats]), cobra.ShellCompDirectiveNoFileComp
 	})
 }
 
-// completeFlags makes the shell complete the values of a command's flags and of
-// those of the commands below it: with the words that a flag takes, with files, or
-// with nothing. Flags that are completed in another way stay so.
-func completeFlags(c *cobra.Command) {
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		complete := noCompletion
-		if v, ours := f.Value.(*checked); ours && v.complete != nil {
-			complete = v.complete
-		} else if takes, _ := pflag.UnquoteUsage(f); takes == "file" {
-			return // which is what the shell does by itself
-		}
-		_ = c.RegisterFlagCompletionFunc(f.Name, complete)
-	})
-	for _, below := range c.Commands() {
-		completeFlags(below)
-	}
-}
-
-// completeList completes some of a few words with commas between them.
-func completeList(words []string) cobra.CompletionFunc {
-	return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-		before := typed[:strings.LastIndexByte(typed, ',')+1]
-		offered := make([]string, 0, len(words))
-		given := strings.Split(before, ",")
-		for _, w := range words {
-			if !slices.Contains(given, w) {
-				offered = append(offered, before+w)
-			}
-		}
-		return offered, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
-	}
-}
-
 // completeKeys offers the keys of locks that are there now. Whatever goes wrong,
 // it offers nothing and says nothing.
 func (p *program) completeKeys(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 	const directive = cobra.ShellCompDirectiveNoFileComp
-	if err := p.settings.resolve(c.Root().PersistentFlags(), p.env, false); err != nil || p.settings.askpass {
+	if err := p.settings.Resolve(false); err != nil || p.settings.Askpass {
 		return nil, directive
 	}
 	if typed != "" {
-		p.settings.match = []string{globOf(typed) + "*"}
+		p.settings.Look.Match = []string{globOf(typed) + "*"}
 	}
-	p.settings.timeout = min(p.settings.timeout, completionPatience)
+	p.settings.Timeout = min(p.settings.Timeout, completionPatience)
 	ctx, cancel := context.WithTimeout(c.Context(), completionPatience)
 	defer cancel()
 	keys, _ := await(ctx, func() ([]string, error) { return p.lockKeys(ctx, typed) })
@@ -88,7 +48,7 @@ func (p *program) completeKeys(c *cobra.Command, args []string, typed string) ([
 }
 
 func (p *program) lockKeys(ctx context.Context, prefix string) ([]string, error) {
-	c, err := p.connect(&p.settings, true)
+	c, err := p.connect(true)
 	if err != nil {
 		return nil, err
 	}

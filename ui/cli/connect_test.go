@@ -18,6 +18,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/tui"
+	"dlock/ui/words"
 )
 
 // runMain runs the program as main does.
@@ -206,13 +207,13 @@ func TestOutputsAreThoseOfTheCommands(t *testing.T) {
 			"acquire": {"r"}, "extend": {"r"}, "unlock": {"r"}, "run": {"r", "--", "true"}, "get": {"k"}, "release": {"k"}, "demo": {"--headless"},
 		}[c.Name()]
 		e := invocation{args: append([]string{"--config", config, "-o", "no-format", c.Name()}, args...)}.run(t)
-		words := strings.Fields(c.Annotations[formats])
-		if len(words) == 0 {
+		known := strings.Fields(c.Annotations[formats])
+		if len(known) == 0 {
 			continue
 		}
 		seen++
 		wantCode(t, e, exitUsage)
-		wantSentence(t, e, "-o must be "+orList(words)+" here")
+		wantSentence(t, e, "-o must be "+string(words.Either(known))+" here")
 	}
 	if seen < 13 {
 		t.Errorf("only %d commands name their formats", seen)

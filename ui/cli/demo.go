@@ -12,6 +12,8 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/ui/document"
+	"dlock/ui/option"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -127,7 +129,7 @@ func (p *program) demoCommand() *cobra.Command {
 			if !headless && changed("duration") {
 				return usage("--duration is for dlock demo --headless; the live view ends when you leave it")
 			}
-			if !headless && p.settings.output != "" {
+			if !headless && p.settings.Output != "" {
 				return usage("-o is for dlock demo --headless; the live view has no other format")
 			}
 			if headless && record.file != "" {
@@ -183,17 +185,17 @@ func (p *program) demoCommand() *cobra.Command {
 	f.StringVar(&modes, "mode", string(demo.DefaultMode), "how workers are kept apart: `NAME` of a mode; with --headless several with commas, or all")
 	f.StringVar(&conf.Faults, "faults", "", "what breaks: none, random, rough, a `SCRIPT` in quotes, or a file that holds one; by default the scenario's own weather")
 	f.StringVar(&conf.Store, "store", "", "postgres://… `URL` of the store, in place of an SQLite file of our own; the password belongs into PGPASSWORD")
-	f.Var(newCount(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
-	f.Var(newCount(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "contending workers; other scenarios start with other numbers")
-	f.Var(newCount(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "resources they contend for; the same holds")
-	f.Var(newCount(&conf.Rate, 2000, 1, demo.MaxRate), "rate", "buyers that arrive in a second, in the flash sale")
-	f.Var(newChoice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "what the nodes are: embedded, redis-server, or auto for redis-server if it is installed")
-	f.Var(newDuration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "time to live of the locks; 1s in the flash sale")
+	f.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
+	f.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "contending workers; other scenarios start with other numbers")
+	f.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "resources they contend for; the same holds")
+	f.Var(option.Count(&conf.Rate, 2000, 1, demo.MaxRate), "rate", "buyers that arrive in a second, in the flash sale")
+	f.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "what the nodes are: embedded, redis-server, or auto for redis-server if it is installed")
+	f.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "time to live of the locks; 1s in the flash sale")
 	f.BoolVar(&conf.Quarantine, "quarantine", false, "keep restarted nodes from voting for a TTL and seed fencing tokens by the clock, as the lock core does outside the demo")
 	f.Uint64Var(&conf.Seed, "seed", 0, "`number` that makes the workers' choices repeatable, and random faults")
 	f.BoolVar(&headless, "headless", false, "run without a screen and print the tally")
 	f.BoolVar(&tour, "tour", false, "go through the guided tour, step by step; with --headless, print what is seen")
-	f.Var(newDuration(&wish.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long to run, each mode")
+	f.Var(option.Duration(&wish.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long to run, each mode")
 	record.register(c)
 	return c
 }
@@ -206,9 +208,9 @@ func readFaults(given string) (string, error) {
 	case slices.Contains([]string{"", demo.FaultsNone, demo.FaultsRandom, demo.FaultsRough}, given):
 		return given, nil
 	case !strings.ContainsAny(given, " \n"):
-		raw, _, err := readSmall(given, demo.MaxScript)
+		raw, _, err := settings.ReadSmall(given, demo.MaxScript)
 		if err != nil {
-			return "", usage("--faults is none, random, rough, a script in quotes or a file that holds one; there is no such file to read: %s", osReason(err))
+			return "", usage("--faults is none, random, rough, a script in quotes or a file that holds one; there is no such file to read: %s", settings.OSReason(err))
 		}
 		script = string(raw)
 	}
@@ -259,22 +261,17 @@ func (p *program) demoLive(ctx context.Context, conf demo.Config, record recordO
 func (p *program) watchDemo(ctx context.Context, urls []string, record recordOptions, configure func(*tui.Config)) error {
 	// They have nothing to do with the configured ones, so no credentials go
 	// there.
-	p.settings.nodes, p.settings.nodesFrom = urls, "the demo"
-	p.settings.user, p.settings.password, p.settings.db, p.settings.match = "", "", 0, nil
-	p.settings.sentinelUser, p.settings.tls, p.settings.insecure = "", false, false
-	p.settings.cacert, p.settings.cert, p.settings.key, p.settings.sni = "", "", "", ""
+	p.settings.Access, p.settings.Look.Match = settings.Access{Nodes: urls}, nil
 	// They share this machine with everything else: one that is late is not down.
-	p.settings.timeout = max(p.settings.timeout, time.Second)
-	in, err := p.open(p.settings.readOnly)
+	p.settings.Timeout = max(p.settings.Timeout, time.Second)
+	in, err := p.open(p.settings.ReadOnly)
 	if err != nil {
 		return err
 	}
 	defer in.close()
 	c := p.screen()
 	configure(&c)
-	if p.settings.readOnly {
-		c.ReadOnly = p.settings.readOnlyBy
-	}
+	c.ReadOnly = p.settings.ReadOnlyBy()
 	// No audit: the file is a record of what was done to real locks.
 	return p.live(ctx, c, in, record, func(in inspector) tui.Source { return in })
 }

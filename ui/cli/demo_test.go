@@ -167,7 +167,7 @@ func TestLiveDemo(t *testing.T) {
 	if started != 1 || d.stopped != 1 {
 		t.Errorf("started %d, stopped %d", started, d.stopped)
 	}
-	if s := e.settings; s.password != "" || s.nodes[0] != d.URLs()[0] || len(s.match) != 0 {
+	if s := e.settings; s.Password != "" || s.Nodes[0] != d.URLs()[0] || len(s.Look.Match) != 0 {
 		t.Errorf("settings %+v", s)
 	}
 }
@@ -333,7 +333,7 @@ func TestLiveTour(t *testing.T) {
 	if started != 1 {
 		t.Errorf("started %d", started)
 	}
-	if s := e.settings; s.password != "" || strings.Contains(s.nodes[0], "prod") {
+	if s := e.settings; s.Password != "" || strings.Contains(s.Nodes[0], "prod") {
 		t.Errorf("settings %+v", s)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"dlock/demo"
 	"dlock/ui/document"
+	"dlock/ui/option"
 	"dlock/ui/text"
 )
 
@@ -131,7 +132,7 @@ func (t demoTally) write(w io.Writer) error {
 	ran := time.Duration(t.DurationMS) * time.Millisecond
 	fmt.Fprintf(&b, "%s for %s: %s, %s, %s, %s nodes, %s, ttl %s, seed %d\n", t.Scenario, string(text.Duration(ran)),
 		count(len(t.Nodes), "node"), count(t.Workers, "worker"), count(t.Resources, "resource"), t.Kind, t.Store,
-		shortDuration(time.Duration(t.TTLMS)*time.Millisecond), t.Seed)
+		option.ShortDuration(time.Duration(t.TTLMS)*time.Millisecond), t.Seed)
 
 	if t.Weather != "" {
 		fmt.Fprintf(&b, "weather, the same for every mode: %s\n", t.Weather)

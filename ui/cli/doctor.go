@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/option"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -68,7 +69,7 @@ func (p *program) doctorCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.BoolVar(&o.probe, "probe", false, "take, renew and release a lock of a name that nobody uses (this writes)")
-	f.Var(newChoice(&o.acl, "", aclRoles()...), "acl", "print the permissions that a user needs to "+orList(aclRoles()[:3])+", or of the sentinels")
+	f.Var(option.Choice(&o.acl, "", aclRoles()...), "acl", "print the permissions that a user needs to "+string(words.Either(aclRoles()[:3]))+", or of the sentinels")
 	return c
 }
 
@@ -81,8 +82,8 @@ type ailment struct {
 }
 
 func (p *program) doctor(ctx context.Context, o doctorOptions) error {
-	if o.probe && p.settings.readOnly {
-		return exitWith(exitRefused, "--probe takes a lock, which is refused by %s: nothing was sent", p.settings.readOnlyBy)
+	if o.probe && p.settings.ReadOnly {
+		return exitWith(exitRefused, "--probe takes a lock, which is refused by %s: nothing was sent", p.settings.ReadOnlyBy())
 	}
 	in, err := p.open(true)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	groups "dlock/lockcore/metrics/group"
+	"dlock/ui/option"
 )
 
 const (
@@ -76,16 +77,16 @@ func (p *program) exportCommand() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&o.listen, "listen", exportListen, "`address` and port to listen on; port 0 is any that is free")
 	f.BoolVar(&o.allowRemote, "allow-remote", false, "allow an address that other machines can reach")
-	f.Var(newFileName(&o.cert), "web-cert", "serve TLS with the certificate in this `file`")
-	f.Var(newFileName(&o.key), "web-key", "`file` of its private key")
-	f.Var(newFileName(&o.authentication), "web-auth", "ask for the user and the password that stand in this `file` as user:password")
-	f.Var(newCount(&o.groups, groups.MaxGroups, 1, 1000), "groups", "groups of names that have series of their own; others are counted as \""+groups.Other+"\"")
+	f.Var(option.FileName(&o.cert), "web-cert", "serve TLS with the certificate in this `file`")
+	f.Var(option.FileName(&o.key), "web-key", "`file` of its private key")
+	f.Var(option.FileName(&o.authentication), "web-auth", "ask for the user and the password that stand in this `file` as user:password")
+	f.Var(option.Count(&o.groups, groups.MaxGroups, 1, 1000), "groups", "groups of names that have series of their own; others are counted as \""+groups.Other+"\"")
 	return c
 }
 
 // export looks and serves until ctx ends, which is no failure.
 func (p *program) export(ctx context.Context, o exportOptions) error {
-	protect, err := p.settings.protection(o)
+	protect, err := newProtection(&p.settings, o)
 	if err != nil {
 		return err
 	}

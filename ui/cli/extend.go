@@ -33,7 +33,7 @@ func (p *program) extendCommand() *cobra.Command {
 		Long:              extendHelp,
 		Example:           extendExamples,
 		Annotations:       traits{formats: "text json"},
-		ValidArgsFunction: noCompletion,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := by.read(c, args, p.env); err != nil {
 				return err

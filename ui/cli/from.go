@@ -14,6 +14,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/ui/document"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -63,7 +64,7 @@ func (p *program) openRecording(c *cobra.Command, name string) (*record.Recordin
 func savedMoment(name string) (*record.Recording, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, errors.New(osReason(err))
+		return nil, errors.New(settings.OSReason(err))
 	}
 	defer f.Close()
 	s, err := document.ReadSnapshot(f)
@@ -171,8 +172,8 @@ func (p *program) openPast(c *cobra.Command, o *fromOptions, globs []string) (*c
 		return nil, err
 	}
 	then := &past{recording: r, index: r.Index(at), match: globs}
-	if len(globs) == 0 && p.settings.origins["match"].kind == fromFlag {
-		then.match = p.settings.match
+	if len(globs) == 0 && p.settings.From("match").Kind == settings.FromFlag {
+		then.match = p.settings.Look.Match
 	}
 	if _, isTerminal := p.terminal(p.stdout); isTerminal && r.Len() > 1 {
 		from, to := r.Span()

@@ -6,42 +6,8 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/lockcore/node"
 	"dlock/ui/text"
 )
-
-// connection is an inspector on open nodes, or on a recording.
-type connection struct {
-	inspector
-	addrs []string
-	close func()
-}
-
-// connect opens the configured nodes for inspection. Nothing is sent yet.
-func connect(s *settings, readOnly bool) (*connection, error) {
-	nodes, err := s.open(readOnly)
-	if err != nil {
-		return nil, err
-	}
-	c := &connection{close: func() { node.CloseAll(nodes) }}
-	for _, n := range nodes {
-		c.addrs = append(c.addrs, n.Addr())
-	}
-	config := s.config()
-	if s.stateDir == "" {
-		c.inspector = inspect.New(nodes, config)
-		return c, nil
-	}
-	m := openMemory(s.stateDir, c.addrs, time.Now)
-	m.strict = s.strictAges
-	config.Earlier = m.since
-	c.inspector = &remembering{inspect.New(nodes, config), m}
-	c.close = func() {
-		_ = m.save() // a folder that cannot be written to costs only this
-		node.CloseAll(nodes)
-	}
-	return c, nil
-}
 
 // guarded is an inspector whose answers carry no secret and leave a trace.
 type guarded struct {

@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/settings"
 	"dlock/ui/tui"
 )
 
@@ -37,9 +38,9 @@ type invocation struct {
 type ending struct {
 	code     int
 	out, err string
-	settings settings // as they stood at the end
-	readOnly []bool   // how each connection was opened
-	prompts  []string // what was asked for
+	settings settings.Settings // as they stood at the end
+	readOnly []bool            // how each connection was opened
+	prompts  []string          // what was asked for
 }
 
 func (inv invocation) run(t *testing.T) ending {
@@ -69,9 +70,9 @@ func (inv invocation) run(t *testing.T) ending {
 			return inv.width, inv.errTTY
 		}
 	}
-	p.connect = func(s *settings, readOnly bool) (*connection, error) {
+	p.connect = func(readOnly bool) (*connection, error) {
 		// The URLs are judged for real; only what answers is a fake.
-		nodes, err := s.open(readOnly)
+		nodes, err := p.inspected(readOnly)
 		if err != nil {
 			return nil, err
 		}
@@ -225,4 +226,8 @@ func closedAddr(t *testing.T) string {
 	}
 	defer l.Close()
 	return l.Addr().String()
+}
+
+func newRedactor(urls []string, password string) redactor {
+	return redactor{settings.Access{Nodes: urls, Password: password}.Secrets()}
 }

@@ -33,7 +33,7 @@ func keyArgs(c *cobra.Command, args []string) ([]string, error) {
 func (p *program) matchArgs(c *cobra.Command, args []string) ([]string, error) {
 	globs, err := keyArgs(c, args)
 	if len(globs) > 0 {
-		p.settings.match = globs
+		p.settings.Look.Match = globs
 	}
 	return globs, err
 }

@@ -12,6 +12,7 @@ import (
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 	"dlock/ui/document"
+	"dlock/ui/option"
 	"dlock/ui/text"
 )
 
@@ -31,11 +32,11 @@ type lease struct {
 }
 
 func (l *lease) registerTTL(f *pflag.FlagSet) {
-	f.Var(newDuration(&l.ttl, defaultLease, shortestLease), "ttl", "time to live of the lock")
+	f.Var(option.Duration(&l.ttl, defaultLease, shortestLease), "ttl", "time to live of the lock")
 }
 
 func (l *lease) registerWait(f *pflag.FlagSet) {
-	f.Var(newDuration(&l.wait, 0, 0), "wait", "wait this long for the lock (default: one try)")
+	f.Var(option.Duration(&l.wait, 0, 0), "wait", "wait this long for the lock (default: one try)")
 	f.StringVar(&l.owner, "owner", "", "`label` that names the holder (default host:pid)")
 }
 
@@ -49,12 +50,12 @@ type locking struct {
 // openLocker connects the lock core to the configured nodes. Nothing is sent
 // yet. Close the result.
 func (p *program) openLocker(l lease) (*locking, error) {
-	if p.settings.readOnly {
-		return nil, exitWith(exitRefused, "refused by %s: nothing was sent", p.settings.readOnlyBy)
+	if p.settings.ReadOnly {
+		return nil, exitWith(exitRefused, "refused by %s: nothing was sent", p.settings.ReadOnlyBy())
 	}
-	nodes, err := p.settings.openNodes(false)
+	nodes, err := p.settings.Open(false)
 	if err != nil {
-		return nil, err
+		return nil, usage("%s", err)
 	}
 	ttl := cmp.Or(l.ttl, defaultLease)
 	opts := []lockcore.Option{
@@ -62,7 +63,7 @@ func (p *program) openLocker(l lease) (*locking, error) {
 		lockcore.WithWait(l.wait),
 		// A program that has just been started connects first, so a node is
 		// given as long as any command takes here.
-		lockcore.WithNodeTimeout(min(p.settings.timeout, ttl/2)),
+		lockcore.WithNodeTimeout(min(p.settings.Timeout, ttl/2)),
 	}
 	if l.owner != "" {
 		opts = append(opts, lockcore.WithOwner(l.owner))
@@ -138,11 +139,6 @@ func oneResource(c *cobra.Command, args []string) (string, error) {
 	default:
 		return "", usage("%s takes one resource", c.CommandPath())
 	}
-}
-
-// noCompletion is for arguments that a shell cannot know.
-func noCompletion(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-	return nil, cobra.ShellCompDirectiveNoFileComp
 }
 
 // upTo writes how long something may still take, rounded up.

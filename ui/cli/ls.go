@@ -11,6 +11,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/option"
 	"dlock/ui/text"
 )
 
@@ -50,7 +51,7 @@ func (p *program) lsCommand() *cobra.Command {
 		Annotations: traits{formats: "table wide json jsonl keys"},
 		RunE: func(c *cobra.Command, args []string) error {
 			if nul {
-				if p.settings.output != "" && p.format != "keys" {
+				if p.settings.Output != "" && p.format != "keys" {
 					return usage("-0 is for -o keys")
 				}
 				p.format = "keys"
@@ -72,7 +73,7 @@ func (p *program) lsCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.BoolVarP(&nul, "null", "0", false, "with -o keys: raw keys, each ended by a NUL byte, for xargs -0")
-	f.Var(newWords(&failOn, troubleWords), "fail-on", "exit with 9 if a lock has one of these flags or states")
+	f.Var(option.Words(&failOn, troubleWords), "fail-on", "exit with 9 if a lock has one of these flags or states")
 	from.register(c, "the end if there is none")
 	return c
 }
@@ -218,7 +219,7 @@ func (p *program) sayEmpty(s inspect.Snapshot) {
 	switch m := s.Scan.Match; {
 	case len(m) == 1 && !strings.ContainsAny(m[0], `*?[\`):
 		try = shellCommand("ls", []string{"*" + m[0] + "*"})
-	case p.settings.all:
+	case p.settings.Look.All:
 		try = shellCommand("ls", []string{"*"})
 	}
 	p.say("no lock matches %s on %s; try another glob, for example: %s", strings.Join(globs, " "), where, try)

@@ -284,10 +284,10 @@ func TestListGlobs(t *testing.T) {
 	} {
 		e := invocation{args: c.args, env: c.env, fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
 		wantCode(t, e, exitOK)
-		if fmt.Sprint(e.settings.match) != fmt.Sprint(c.want) {
-			t.Errorf("%q: match %q, want %q", c.args, e.settings.match, c.want)
+		if fmt.Sprint(e.settings.Look.Match) != fmt.Sprint(c.want) {
+			t.Errorf("%q: match %q, want %q", c.args, e.settings.Look.Match, c.want)
 		}
-		if all := slices.Contains(c.args, "--all"); e.settings.config().All != all {
+		if all := slices.Contains(c.args, "--all"); e.settings.Look.All != all {
 			t.Errorf("%q: all is %v", c.args, !all)
 		}
 	}
@@ -328,7 +328,7 @@ func TestRawKeysAfterAnUnlistableOne(t *testing.T) {
 	var out, errs strings.Builder
 	p := newProgram(nil, nil, &out, &errs)
 	s := picture(1, []inspect.Lock{lockOf("lock:\x00", never, "t"), lockOf("lock:a", never, "t"), lockOf("lock:\x00\x00", never, "t"), lockOf("lock:b", never, "t")})
-	p.connect = func(*settings, bool) (*connection, error) {
+	p.connect = func(bool) (*connection, error) {
 		return &connection{inspector: inTwo{&fakeInspector{snapshot: s}}, close: func() {}}, nil
 	}
 	code := p.main(t.Context(), []string{"ls", "-0"})

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/ui/settings"
 )
 
 func writeFile(t *testing.T, content string) string {
@@ -37,28 +38,28 @@ func TestWhereAPasswordComesFrom(t *testing.T) {
 		env      []string
 		data     string
 		sentinel string
-		from     originKind
+		from     settings.Source
 		where    string
 	}{
-		{"the terminal first", []string{"--askpass", "--profile=env"}, all, "typed", "of the profile's variable", fromPrompt, "--askpass"},
-		{"the variable", []string{"--profile=env"}, all, "of the variable", "of the profile's variable", fromEnv, "DLOCK_PASSWORD"},
-		{"the variable's file", []string{"--profile=env"}, all[1:], "of the file", "of the profile's variable", fromEnv, "DLOCK_PASSWORD_FILE"},
-		{"the profile's variable", []string{"--profile=env"}, all[2:], "of the profile's variable", "of the profile's variable", fromProfile, config + ":2"},
-		{"the profile's file", []string{"--profile=file"}, all[2:], "of the profile's file", "of the profile's file", fromProfile, config + ":5"},
-		{"redis-cli's", []string{"--profile=none"}, all[2:], "of redis-cli", "", fromEnv, "REDISCLI_AUTH"},
-		{"none", []string{"--profile=none"}, all[3:], "", "", fromDefault, ""},
-		{"the sentinels' variable", []string{"--profile=none"}, sentinel, "", "of the variable", fromDefault, ""},
-		{"the sentinels' file", []string{"--profile=none"}, sentinel[1:], "", "of the file", fromDefault, ""},
+		{"the terminal first", []string{"--askpass", "--profile=env"}, all, "typed", "of the profile's variable", settings.FromPrompt, "--askpass"},
+		{"the variable", []string{"--profile=env"}, all, "of the variable", "of the profile's variable", settings.FromEnv, "DLOCK_PASSWORD"},
+		{"the variable's file", []string{"--profile=env"}, all[1:], "of the file", "of the profile's variable", settings.FromEnv, "DLOCK_PASSWORD_FILE"},
+		{"the profile's variable", []string{"--profile=env"}, all[2:], "of the profile's variable", "of the profile's variable", settings.FromProfile, config + ":2"},
+		{"the profile's file", []string{"--profile=file"}, all[2:], "of the profile's file", "of the profile's file", settings.FromProfile, config + ":5"},
+		{"redis-cli's", []string{"--profile=none"}, all[2:], "of redis-cli", "", settings.FromEnv, "REDISCLI_AUTH"},
+		{"none", []string{"--profile=none"}, all[3:], "", "", settings.FromDefault, ""},
+		{"the sentinels' variable", []string{"--profile=none"}, sentinel, "", "of the variable", settings.FromDefault, ""},
+		{"the sentinels' file", []string{"--profile=none"}, sentinel[1:], "", "of the file", settings.FromDefault, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := invocation{args: append(slices.Clone(c.args), "ls"), env: c.env, secret: "typed", fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
 			wantCode(t, e, exitOK)
-			if e.settings.password != c.data || e.settings.sentinelPassword != c.sentinel {
-				t.Errorf("password %q, sentinel's %q", e.settings.password, e.settings.sentinelPassword)
+			if e.settings.Password != c.data || e.settings.SentinelPassword != c.sentinel {
+				t.Errorf("password %q, sentinel's %q", e.settings.Password, e.settings.SentinelPassword)
 			}
 			_, shown := inForce(t, invocation{args: slices.Clone(c.args), env: c.env})
 			got := shown["password"]
-			if !got.Secret || got.Set != (c.from != fromDefault) || got.From != c.from || len(got.Values) != 0 || c.where != "" && *got.Where != c.where {
+			if !got.Secret || got.Set != (c.from != settings.FromDefault) || got.From != c.from || len(got.Values) != 0 || c.where != "" && *got.Where != c.where {
 				t.Errorf("%+v", got)
 			}
 			if shown["sentinel-password"].Set != (c.sentinel != "") {
@@ -101,34 +102,6 @@ func TestAskpassWithoutATerminal(t *testing.T) {
 	code := Main(context.Background(), []string{"ls", "--askpass"}, nil, strings.NewReader("typed\n"), &out, &errs)
 	wantCode(t, ending{code: code, out: out.String(), err: errs.String()}, exitUsage)
 	wantSentence(t, ending{err: errs.String()}, "there is no terminal", "DLOCK_PASSWORD_FILE")
-}
-
-func TestPasswordFiles(t *testing.T) {
-	for content, want := range map[string]string{
-		"plain":         "plain",
-		"newline\n":     "newline",
-		"windows\r\n":   "windows",
-		"two\n\n":       "two\n",
-		" blanks ":      " blanks ",
-		"a\nb":          "a\nb",
-		"\xff\x00bytes": "\xff\x00bytes",
-	} {
-		if got, err := (&settings{}).passwordFile(writeFile(t, content), "it"); got != want || err != nil {
-			t.Errorf("%q: %q, %v", content, got, err)
-		}
-	}
-	for name, words := range map[string]string{
-		writeFile(t, ""):   "it is empty",
-		writeFile(t, "\n"): "it is empty",
-		writeFile(t, strings.Repeat("x", maxPassword+1)): "larger than 64 KiB",
-		t.TempDir():            "directory",
-		"/no/such/hunter22/xy": "cannot be read",
-	} {
-		got, err := (&settings{}).passwordFile(name, "it")
-		if err == nil || got != "" || !strings.Contains(err.Error(), words) || strings.Contains(err.Error(), "hunter22") {
-			t.Errorf("%s: %q, %v", name, got, err)
-		}
-	}
 }
 
 // A password that everybody on the machine can read is used, and that is told.

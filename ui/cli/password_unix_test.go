@@ -9,41 +9,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/creack/pty"
 )
-
-// What never ends or never begins keeps nobody waiting.
-func TestPasswordFilesThatAreNone(t *testing.T) {
-	if _, err := (&settings{}).passwordFile("/dev/zero", "it"); err == nil || !strings.Contains(err.Error(), "larger than") {
-		t.Errorf("/dev/zero: %v", err)
-	}
-	pipe := filepath.Join(t.TempDir(), "pipe")
-	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := (&settings{}).passwordFile(pipe, "it"); err == nil || !strings.Contains(err.Error(), "empty") {
-		t.Errorf("a pipe without a writer: %v", err)
-	}
-	// As <(…) of a shell is: what was written waits in the pipe.
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	if _, err := w.WriteString("piped\n"); err != nil {
-		t.Fatal(err)
-	}
-	w.Close()
-	name := fmt.Sprintf("/dev/fd/%d", r.Fd())
-	if got, err := (&settings{}).passwordFile(name, "it"); got != "piped" || err != nil {
-		t.Errorf("%s: %q, %v", name, got, err)
-	}
-}
 
 // askpassChild is set in a process that runs the command line on its terminal.
 const askpassChild = "DLOCK_TEST_ASKPASS"
@@ -55,7 +25,7 @@ func TestAskpassChild(t *testing.T) {
 	var errs bytes.Buffer
 	p := newProgram([]string{"DLOCK_NODES=redis://" + closedAddr(t)}, strings.NewReader(""), &errs, &errs)
 	code := p.main(context.Background(), []string{"ls", "--askpass"})
-	fmt.Printf("code %d, %d bytes, %s", code, len(p.settings.password), errs.String())
+	fmt.Printf("code %d, %d bytes, %s", code, len(p.settings.Password), errs.String())
 }
 
 // The prompt is on the terminal, the answer is not.

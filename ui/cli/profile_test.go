@@ -2,15 +2,13 @@ package cli
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/spf13/pflag"
-	"pgregory.net/rapid"
+	"dlock/ui/settings"
 )
 
 // writeConfig writes a config file that only its owner can read.
@@ -24,112 +22,21 @@ func writeConfig(t *testing.T, content string) string {
 }
 
 // inForce runs `dlock config -o json` and returns it, and its settings by name.
-func inForce(t *testing.T, inv invocation) (configJSON, map[string]settingJSON) {
+func inForce(t *testing.T, inv invocation) (settings.Listing, map[string]settings.Listed) {
 	t.Helper()
 	inv.args = append(inv.args, "config", "-o", "json")
 	e := inv.run(t)
 	wantCode(t, e, exitOK)
 	wantSilentStderr(t, e)
-	var c configJSON
+	var c settings.Listing
 	if err := json.Unmarshal([]byte(e.out), &c); err != nil {
 		t.Fatal(err)
 	}
-	byName := make(map[string]settingJSON)
+	byName := make(map[string]settings.Listed)
 	for _, s := range c.Settings {
 		byName[s.Name] = s
 	}
 	return c, byName
-}
-
-// samples are three values of each setting, as a flag and a variable take them
-// and as `dlock config` shows them.
-func samples(one setting) [3]string {
-	switch one.kind {
-	case unitValue:
-		if one.flag == "scan-budget" {
-			return [3]string{"1%", "3%", "5%"}
-		}
-		return [3]string{"2s", "3s", "5s"}
-	case boolValue:
-		return [3]string{"true", "true", "true"}
-	case numberValue:
-		return [3]string{"1", "3", "5"}
-	}
-	switch one.flag {
-	case "node":
-		return [3]string{"redis://a:1", "redis://b:1", "redis://c:1"}
-	case "color":
-		return [3]string{"always", "never", "always"}
-	case "theme":
-		return [3]string{"mono", "high-contrast", "mono"}
-	}
-	if one.file {
-		return [3]string{"/a", "/b", "/c"}
-	}
-	return [3]string{"a", "b", "c"}
-}
-
-// Each setting comes from the flag, else the variable, else the profile, else it
-// has its default, and dlock config says so.
-func TestPrecedenceOfEverySetting(t *testing.T) {
-	for _, one := range catalogue {
-		t.Run(one.flag, func(t *testing.T) {
-			values := samples(one)
-			variable := one.variable
-			if one.flag == "node" {
-				variable = "DLOCK_NODES"
-			}
-			quoted := fmt.Sprintf("%q", values[2])
-			switch one.kind {
-			case listValue:
-				quoted = "[" + quoted + "]"
-			case boolValue, numberValue:
-				quoted = values[2]
-			}
-			config := "default_profile = \"p\"\n[profile.p]\n"
-			if one.key != "" {
-				config += one.key + " = " + quoted + "\n"
-			}
-			if one.flag != "node" {
-				config += "nodes = [\"redis://n:1\"]\n"
-			}
-			file := writeConfig(t, config)
-			flag, env, profile := []string{"--" + one.flag + "=" + values[0]}, variable+"="+values[1], "DLOCK_CONFIG="+file
-			if one.flag == "debug" {
-				dir := t.TempDir()
-				values[0], values[1] = filepath.Join(dir, "a"), filepath.Join(dir, "b")
-				flag, env = []string{"--debug", values[0]}, variable+"="+values[1]
-			}
-			for _, c := range []struct {
-				name  string
-				args  []string
-				env   []string
-				value string
-				from  originKind
-				where string
-			}{
-				{"flag", flag, []string{env, profile}, values[0], fromFlag, "--" + one.flag},
-				{"variable", nil, []string{env, profile}, values[1], fromEnv, variable},
-				{"profile", nil, []string{profile}, values[2], fromProfile, file + ":3"},
-				{"default", nil, []string{"DLOCK_CONFIG=none"}, "", fromDefault, ""},
-			} {
-				if c.name == "profile" && one.key == "" {
-					continue
-				}
-				_, all := inForce(t, invocation{args: c.args, env: c.env})
-				got := all[one.flag]
-				if got.From != c.from || c.where != "" && (got.Where == nil || *got.Where != c.where) || c.where == "" && got.Where != nil {
-					t.Errorf("%s: from %s, %v", c.name, got.From, got.Where)
-				}
-				if c.value != "" && !slices.Equal(got.Values, []string{c.value}) {
-					t.Errorf("%s: %q, want %q", c.name, got.Values, c.value)
-				}
-				if c.value == "" && slices.Equal(got.Values, []string{values[2]}) {
-					t.Errorf("the default is the sample %q, which shows nothing", values[2])
-				}
-			}
-		})
-	}
 }
 
 // A profile's relative files are in its folder.
@@ -165,9 +72,9 @@ func TestWhichProfile(t *testing.T) {
 		{nil, []string{"XDG_CONFIG_HOME=" + home, "DLOCK_PROFILE=two"}, "redis://two:6379", "T"},
 		{[]string{"--profile", "two"}, []string{"XDG_CONFIG_HOME=" + home, "DLOCK_PROFILE=one"}, "redis://two:6379", "T"},
 		{[]string{"--config", file}, []string{"XDG_CONFIG_HOME=" + home, "DLOCK_CONFIG=/no/such"}, "redis://one:6379", "one"},
-		{[]string{"--config", "none"}, []string{"XDG_CONFIG_HOME=" + home}, defaultURL, ""},
-		{nil, []string{"XDG_CONFIG_HOME=" + home, "DLOCK_CONFIG=none"}, defaultURL, ""},
-		{nil, []string{"XDG_CONFIG_HOME=/no/such"}, defaultURL, ""},
+		{[]string{"--config", "none"}, []string{"XDG_CONFIG_HOME=" + home}, settings.DefaultURL, ""},
+		{nil, []string{"XDG_CONFIG_HOME=" + home, "DLOCK_CONFIG=none"}, settings.DefaultURL, ""},
+		{nil, []string{"XDG_CONFIG_HOME=/no/such"}, settings.DefaultURL, ""},
 		{nil, []string{"XDG_CONFIG_HOME=" + home, "REDIS_URL=redis://r"}, "redis://r:6379", ""},
 	} {
 		_, all := inForce(t, invocation{args: c.args, env: c.env})
@@ -285,17 +192,17 @@ user = "ops"
 password_env = "PROD_PW"
 `)
 	env := []string{"DLOCK_CONFIG=" + file, "PROD_PW=hunter22"}
-	foreign := func(s settings) bool {
-		return s.user == "" && s.password == "" && s.sentinelUser == "" && s.sentinelPassword == "" && s.db == 0 && !s.insecure && s.tag == ""
+	foreign := func(s settings.Settings) bool {
+		return s.User == "" && s.Password == "" && s.SentinelUser == "" && s.SentinelPassword == "" && s.DB == 0 && !s.Insecure && s.Tag == ""
 	}
-	own := func(s settings) bool {
-		return s.user == "ops" && s.password == "hunter22" && s.sentinelPassword == "hunter22" && s.db == 7 && s.insecure && s.tag == "PROD"
+	own := func(s settings.Settings) bool {
+		return s.User == "ops" && s.Password == "hunter22" && s.SentinelPassword == "hunter22" && s.DB == 7 && s.Insecure && s.Tag == "PROD"
 	}
 	for _, c := range []struct {
 		name   string
 		args   []string
 		env    []string
-		want   func(settings) bool
+		want   func(settings.Settings) bool
 		unused int
 	}{
 		{"its own nodes", nil, nil, own, 0},
@@ -305,7 +212,7 @@ password_env = "PROD_PW"
 		{"other nodes by REDIS_URL", nil, []string{"REDIS_URL=redis://other"}, foreign, 7},
 		{"DLOCK_PROFILE and --node", []string{"--node", "redis://other"}, []string{"DLOCK_PROFILE=prod"}, foreign, 7},
 		{"both on one command line", []string{"--node", "rediss://other", "--profile", "prod"}, nil, own, 0},
-		{"a profile without nodes", []string{"--node", "redis://other", "--profile", "creds"}, nil, func(s settings) bool { return s.user == "ops" && s.password == "hunter22" && s.tag == "" }, 0},
+		{"a profile without nodes", []string{"--node", "redis://other", "--profile", "creds"}, nil, func(s settings.Settings) bool { return s.User == "ops" && s.Password == "hunter22" && s.Tag == "" }, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := invocation{args: append(c.args, "config"), env: append(c.env, env...)}.run(t)
@@ -313,7 +220,7 @@ password_env = "PROD_PW"
 			if !c.want(e.settings) {
 				t.Errorf("%+v", e.settings)
 			}
-			if c.name != "a profile without nodes" && (!e.settings.readOnly || e.settings.stuckAfter.Hours() != 1) {
+			if c.name != "a profile without nodes" && (!e.settings.ReadOnly || e.settings.Look.StuckAfter.Hours() != 1) {
 				t.Error("what is not about reaching nodes does not count")
 			}
 			if strings.Contains(e.out, "hunter22") {
@@ -357,47 +264,12 @@ func TestAPasswordInASharedFileIsRefused(t *testing.T) {
 	}
 }
 
-// The demo has nothing to do with profiles but for how it looks.
-func TestTheDemoTakesOnlyTheLookOfAProfile(t *testing.T) {
-	file := writeConfig(t, "default_profile = \"p\"\n[profile.p]\nnodes = [\"rediss://prod\"]\nuser = \"u\"\npassword_file = \"no-such\"\nread_only = true\nascii = true\ndb = 5\n")
-	var s settings
-	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	s.register(flags)
-	if err := s.resolve(flags, newEnvironment([]string{"DLOCK_CONFIG=" + file}), true); err != nil {
-		t.Fatal(err)
-	}
-	if !s.ascii || s.readOnly || s.user != "" || s.db != 0 || s.tag != "" {
-		t.Errorf("%+v", s)
-	}
-}
-
-// The example of the help is understood, also with all that is commented out.
+// The example of the help is understood.
 func TestExampleConfig(t *testing.T) {
 	e := invocation{args: []string{"config", "--example"}}.run(t)
 	wantCode(t, e, exitOK)
 	inForce(t, invocation{args: []string{"--config", writeConfig(t, e.out), "--profile", "prod"}})
 	inForce(t, invocation{args: []string{"--config", writeConfig(t, e.out)}})
-
-	var all strings.Builder
-	for line := range strings.Lines(e.out) {
-		if commented, ok := strings.CutPrefix(line, "# "); ok && strings.Contains(commented, " = ") {
-			line = commented
-		}
-		all.WriteString(line)
-	}
-	root, lines, _, err := parseTOML([]byte(all.String()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := (&configFile{name: "example", root: root, lines: lines}).profile("prod", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, key := range profileKeys() {
-		if _, ok := p.entry(key); !ok {
-			t.Errorf("the example does not show %s", key)
-		}
-	}
 }
 
 // So is the one of the documentation.
@@ -413,74 +285,8 @@ func TestExampleInTheDocs(t *testing.T) {
 	}
 	for profile, env := range map[string]string{"prod": "DLOCK_PASSWORD=p", "test": "A=b"} {
 		_, all := inForce(t, invocation{args: []string{"--config", writeConfig(t, example), "--profile", profile}, env: []string{env}})
-		if all["node"].From != fromProfile {
+		if all["node"].From != settings.FromProfile {
 			t.Errorf("%s: the nodes come from %s", profile, all["node"].From)
 		}
 	}
-}
-
-// The line of each key is found, however the document is laid out.
-func TestLinesOfKeys(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		var doc strings.Builder
-		want := map[string]int{}
-		line := 1
-		for n := range rapid.IntRange(1, 6).Draw(rt, "profiles") {
-			for range rapid.IntRange(0, 3).Draw(rt, "blank lines") {
-				doc.WriteString(rapid.SampledFrom([]string{"\n", "# [profile.p] db = 1\n", "\t\r\n"}).Draw(rt, "blank"))
-				line++
-			}
-			name := fmt.Sprintf("p%d", n)
-			switch rapid.IntRange(0, 2).Draw(rt, "form") {
-			case 0:
-				fmt.Fprintf(&doc, "[profile.%s]\nmatch = [\n  'a',\n]\ndb = 1\n", name)
-				want[pathOf("profile", name, "match")], want[pathOf("profile", name, "db")] = line+1, line+4
-				line += 5
-			case 1:
-				fmt.Fprintf(&doc, "[profile]\n%s = {user = 'u', db = 1}\n", name)
-				if strings.Count(doc.String(), "[profile]\n") > 1 {
-					return // a table is there once
-				}
-				want[pathOf("profile", name, "user")], want[pathOf("profile", name, "db")] = line+1, line+1
-				line += 2
-			default:
-				fmt.Fprintf(&doc, "[profile.%s]\nuser = '''a\nb\nc'''\n\"db\" = 1\n", name)
-				want[pathOf("profile", name, "user")], want[pathOf("profile", name, "db")] = line+1, line+4
-				line += 5
-			}
-		}
-		_, lines, at, err := parseTOML([]byte(doc.String()))
-		if err != nil {
-			rt.Fatalf("line %d: %v\n%s", at, err, doc.String())
-		}
-		for path, line := range want {
-			if lines[path] != line {
-				rt.Fatalf("%q is said to be on line %d, not %d:\n%s", path, lines[path], line, doc.String())
-			}
-		}
-	})
-}
-
-func FuzzConfigFile(f *testing.F) {
-	f.Add([]byte(exampleConfig))
-	f.Add([]byte("profile.p = {nodes = ['redis://h'], db = 1}"))
-	f.Add([]byte("[[profile.p]]\n[profile.p.q]\n"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		root, lines, line, err := parseTOML(data)
-		if err != nil {
-			if line < 0 || line > strings.Count(string(data), "\n")+1 {
-				t.Errorf("a fault on line %d of %d", line, strings.Count(string(data), "\n")+1)
-			}
-			return
-		}
-		file := &configFile{name: "f", root: root, lines: lines}
-		for _, name := range file.names() {
-			p, err := file.profile(name, "test")
-			for _, e := range p.entries {
-				if err == nil && (len(e.values) == 0 || e.line < 1) {
-					t.Errorf("%+v", e)
-				}
-			}
-		}
-	})
 }

@@ -9,6 +9,8 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+
+	"dlock/ui/settings"
 )
 
 // protection decides who may ask the exporter, and encrypts what it answers.
@@ -21,7 +23,7 @@ type protection struct {
 	namesAreOurs bool
 }
 
-func (s *settings) protection(o exportOptions) (*protection, error) {
+func newProtection(s *settings.Settings, o exportOptions) (*protection, error) {
 	p := &protection{}
 	if (o.cert == "") != (o.key == "") {
 		return nil, usage("--web-cert and --web-key go together")
@@ -34,9 +36,9 @@ func (s *settings) protection(o exportOptions) (*protection, error) {
 		p.tls = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: pair.certificate}
 	}
 	if o.authentication != "" {
-		line, err := s.passwordFile(o.authentication, "the file of --web-auth")
+		line, err := s.PasswordFile(o.authentication, "the file of --web-auth")
 		if err != nil {
-			return nil, err
+			return nil, usage("%s", err)
 		}
 		user, password, ok := strings.Cut(line, ":")
 		if !ok || user == "" || password == "" || strings.ContainsAny(line, "\r\n") {
@@ -101,13 +103,13 @@ type keyPair struct {
 }
 
 func (k *keyPair) load() error {
-	cert, _, err := readSmall(k.certFile, maxPEM)
+	cert, _, err := settings.ReadSmall(k.certFile, settings.MaxPEM)
 	if err != nil {
-		return usage("the file of --web-cert cannot be read: %s", osReason(err))
+		return usage("the file of --web-cert cannot be read: %s", settings.OSReason(err))
 	}
-	key, _, err := readSmall(k.keyFile, maxPEM)
+	key, _, err := settings.ReadSmall(k.keyFile, settings.MaxPEM)
 	if err != nil {
-		return usage("the file of --web-key cannot be read: %s", osReason(err))
+		return usage("the file of --web-key cannot be read: %s", settings.OSReason(err))
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/option"
 )
 
 // recordOptions say whether and where what is seen is recorded.
@@ -18,8 +19,8 @@ type recordOptions struct {
 }
 
 func (o *recordOptions) register(c *cobra.Command) {
-	c.Flags().Var(newFileName(&o.file), "record", "record what is seen to this `file`, for dlock replay")
-	c.Flags().Var(newSize(&o.max, record.DefaultMax, record.MinMax), "record-max", "room for the recording and its older half")
+	c.Flags().Var(option.FileName(&o.file), "record", "record what is seen to this `file`, for dlock replay")
+	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max", "room for the recording and its older half")
 }
 
 // taped is an inspector whose watching is recorded.

@@ -302,7 +302,7 @@ func TestPromptEndsWithTheContext(t *testing.T) {
 	p := newProgram([]string{"DLOCK_AUDIT=none"}, hangingTerminal{cancel, closed}, &out, &errs)
 	p.terminal = func(any) (int, bool) { return 80, true }
 	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})}
-	p.connect = func(*settings, bool) (*connection, error) {
+	p.connect = func(bool) (*connection, error) {
 		return &connection{inspector: fake, close: func() {}}, nil
 	}
 	if code := p.main(ctx, []string{"release", "lock:a"}); code != exitInterrupted {

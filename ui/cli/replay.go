@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect/record"
+	"dlock/ui/option"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -64,7 +66,7 @@ func (p *program) replayCommand() *cobra.Command {
 			if len(args) != 1 {
 				return usage("replay needs the file of one recording")
 			}
-			if p.settings.output != "" {
+			if p.settings.Output != "" {
 				return usage("-o is for dlock ls, get and watch, which take --from FILE; a report is written by --export")
 			}
 			if export == "" {
@@ -120,7 +122,7 @@ func (p *program) replayCommand() *cobra.Command {
 		},
 	}
 	from.registerAt(c, "the beginning if there is none")
-	c.Flags().Var(newFileName(&export), "export", "write a report to this `file` instead, in Markdown; - for standard output")
+	c.Flags().Var(option.FileName(&export), "export", "write a report to this `file` instead, in Markdown; - for standard output")
 	return c
 }
 
@@ -165,7 +167,7 @@ func writeNew(name string, write func(io.Writer) error) error {
 		return errors.New("it is there already, and nothing is overwritten")
 	}
 	if err != nil {
-		return errors.New(osReason(err))
+		return errors.New(settings.OSReason(err))
 	}
 	err = write(f)
 	if closed := f.Close(); err == nil {
@@ -173,7 +175,7 @@ func writeNew(name string, write func(io.Writer) error) error {
 	}
 	if err != nil {
 		_ = os.Remove(name) // half of it would be in the way of the next try
-		return errors.New(osReason(err))
+		return errors.New(settings.OSReason(err))
 	}
 	return nil
 }

@@ -9,6 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/ui/option"
+	"dlock/ui/settings"
+	"dlock/ui/tui"
 	"dlock/ui/words"
 )
 
@@ -124,9 +127,9 @@ func (p *program) root() *cobra.Command {
 	root.SilenceUsage = true
 	root.Args = nil // cobra then looks for a command and reports what is none
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return usage("%s", flagSentence(err, func(name string) string { return nearFlag(c, name) }))
+		return usage("%s", option.Mistyped(c, err))
 	})
-	p.settings.register(root.PersistentFlags())
+	p.settings.Register(root.PersistentFlags(), p.env, tui.Themes())
 	p.completeProfiles(root)
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return p.prepare(c) }
 	root.SetUsageTemplate(usageTemplate)
@@ -145,7 +148,7 @@ func (p *program) root() *cobra.Command {
 // prepare settles the format, flags, environment and profile before a command runs.
 func (p *program) prepare(c *cobra.Command) error {
 	if known := strings.Fields(c.Annotations[formats]); len(known) > 0 {
-		p.format = cmp.Or(p.settings.output, known[0])
+		p.format = cmp.Or(p.settings.Output, known[0])
 		if !slices.Contains(known, p.format) {
 			return usage("-o must be %s here", words.Either(known))
 		}
@@ -159,8 +162,8 @@ func (p *program) prepare(c *cobra.Command) error {
 	case c.Flags().Changed("at") && need != looksOnly:
 		return usage("--at is a moment of a recording, which has to be named: add --from FILE")
 	}
-	if err := p.settings.resolve(c.Root().PersistentFlags(), p.env, need == looksOnly); err != nil {
-		return err
+	if err := p.settings.Resolve(need == looksOnly); err != nil {
+		return usage("%s", err)
 	}
 	if err := p.openDebug(); err != nil || need != "" {
 		return err
@@ -169,16 +172,16 @@ func (p *program) prepare(c *cobra.Command) error {
 }
 
 func (p *program) openDebug() error {
-	name := p.settings.debug
+	name := p.settings.Debug
 	if name == "" {
 		return nil
 	}
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return usage("the file of --debug cannot be written: %s", osReason(err))
+		return usage("the file of --debug cannot be written: %s", settings.OSReason(err))
 	}
 	p.traces = f
 	p.debug = slog.New(slog.NewJSONHandler(f, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	p.debug.Debug("start", "version", version(), "timeout", p.settings.timeout, "nodes", len(p.settings.nodes), "nodes_from", p.settings.nodesFrom)
+	p.debug.Debug("start", "version", version(), "timeout", p.settings.Timeout, "nodes", len(p.settings.Nodes), "nodes_from", p.settings.From("node").String())
 	return nil
 }

@@ -17,6 +17,8 @@ import (
 
 	"dlock/lockcore"
 	"dlock/ui/document"
+	"dlock/ui/option"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 )
 
@@ -79,7 +81,7 @@ func (p *program) runCommand() *cobra.Command {
 		Annotations: traits{formats: "text json"},
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 0 {
-				return noCompletion(nil, nil, "")
+				return cobra.NoFileCompletions(nil, nil, "")
 			}
 			return nil, cobra.ShellCompDirectiveDefault
 		},
@@ -102,9 +104,9 @@ func (p *program) runCommand() *cobra.Command {
 	o.registerWait(f)
 	f.BoolVarP(&o.noWait, "no-wait", "n", false, "do not wait for the lock (the default)")
 	o.registerTTL(f)
-	f.Var(newDuration(&o.maxHold, 0, time.Millisecond), "max-hold", "end the command after this long (default: never)")
-	f.Var(newDuration(&o.grace, defaultGrace, 0), "grace", "time between SIGTERM and SIGKILL")
-	f.VarP(newCount(&o.takenCode, exitNotAcquired, 0, 255), "conflict-exit-code", "E", "exit code when somebody else holds the lock")
+	f.Var(option.Duration(&o.maxHold, 0, time.Millisecond), "max-hold", "end the command after this long (default: never)")
+	f.Var(option.Duration(&o.grace, defaultGrace, 0), "grace", "time between SIGTERM and SIGKILL")
+	f.VarP(option.Count(&o.takenCode, exitNotAcquired, 0, 255), "conflict-exit-code", "E", "exit code when somebody else holds the lock")
 	return c
 }
 
@@ -158,7 +160,7 @@ func cannotRun(name string, err error) error {
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
 		return exitWith(exitNoCommand, "command not found: %s", text.Argument(name))
 	}
-	reason := osReason(err)
+	reason := settings.OSReason(err)
 	var failed *exec.Error
 	if errors.As(err, &failed) {
 		reason = failed.Err.Error()
@@ -261,7 +263,7 @@ func (r *run) command() *exec.Cmd {
 	env[envToken] = r.lock.Token().String()
 	env[envFence] = fmt.Sprint(r.lock.Fence())
 	return &exec.Cmd{
-		Path: r.options.executable, Args: r.options.command, Env: env.entries(),
+		Path: r.options.executable, Args: r.options.command, Env: env.Entries(),
 		Stdin: r.stdin, Stdout: r.stdout, Stderr: r.stderr, WaitDelay: time.Second,
 	}
 }
@@ -314,7 +316,7 @@ func (r *run) watch(g *group) int {
 			limit = nil
 			if r.stopped == nil && !exited {
 				r.stop(failure{code: exitNotThere, outcome: outcomeMaxHold,
-					sentence: fmt.Sprintf("the lock on %s was held for %s, which is --max-hold", text.Argument(r.options.resource), shortDuration(r.options.maxHold))})
+					sentence: fmt.Sprintf("the lock on %s was held for %s, which is --max-hold", text.Argument(r.options.resource), option.ShortDuration(r.options.maxHold))})
 			}
 			end()
 		case <-grace:
@@ -364,7 +366,7 @@ func (r *run) endingWords() string {
 	if !hasGroups {
 		return "the command is ended"
 	}
-	return fmt.Sprintf("the command gets SIGTERM, and SIGKILL after %s", shortDuration(r.options.grace))
+	return fmt.Sprintf("the command gets SIGTERM, and SIGKILL after %s", option.ShortDuration(r.options.grace))
 }
 
 // ending sums up: the command's exit code, and what became of the lock.

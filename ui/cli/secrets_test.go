@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/pelletier/go-toml/v2"
+	"github.com/spf13/pflag"
 
 	"dlock/demo/lab/labtest"
 	"dlock/ui/text"
@@ -130,11 +131,9 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 	}
 	try(nil, append([]string{"--node"}, strings.Fields(raw)...)...)
 	try(nil, append([]string{"ls", "--node"}, strings.Fields(raw)...)...)
-	for _, one := range catalogue {
-		if one.variable != "" {
-			try([]string{one.variable + "=" + raw}, "ls")
-		}
-	}
+	newProgram(nil, nil, nil, nil).root().PersistentFlags().VisitAll(func(f *pflag.Flag) {
+		try([]string{"DLOCK_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_")) + "=" + raw}, "ls")
+	})
 	try([]string{"DLOCK_PASSWORD_FILE=/no/such/" + password}, "ls")
 
 	// From a file and from a profile, in every way, to servers that

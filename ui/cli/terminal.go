@@ -30,7 +30,7 @@ func realTerminal(stream any) (int, bool) {
 // needCursor refuses to start a live view on a terminal that, as TERM tells it,
 // cannot move its cursor. Windows sets no TERM and needs none.
 func (p *program) needCursor() error {
-	name, _ := p.env.get("TERM")
+	name := p.env["TERM"]
 	switch {
 	case name == "dumb":
 		return usage("TERM=dumb says that this terminal cannot show a live view; use dlock ls for a list")
@@ -49,15 +49,15 @@ type look struct {
 
 func (p *program) look(stream io.Writer) look {
 	width, isTerminal := p.terminal(stream)
-	l := look{Voice: words.Voice{ASCII: p.settings.ascii || p.env.plainCharset()}}
+	l := look{Voice: words.Voice{ASCII: p.settings.ASCII || p.env.PlainCharset()}}
 	if isTerminal {
 		l.width = width
 	}
-	switch p.settings.color {
+	switch p.settings.Color {
 	case "always":
 		l.colour = true
 	case "auto":
-		noColor, _ := p.env.get("NO_COLOR")
+		noColor := p.env["NO_COLOR"]
 		l.colour = isTerminal && noColor == "" && p.env["CLICOLOR"] != "0" && p.env["TERM"] != "dumb"
 	}
 	return l

@@ -34,7 +34,7 @@ func TestRealTerminal(t *testing.T) {
 	}()
 	var errs bytes.Buffer
 	p := newProgram([]string{"TERM=xterm"}, tty, tty, &errs)
-	p.connect = func(*settings, bool) (*connection, error) {
+	p.connect = func(bool) (*connection, error) {
 		return &connection{inspector: &fakeInspector{snapshot: everyKind()}, close: func() {}}, nil
 	}
 	if code := p.main(t.Context(), []string{"ls"}); code != exitIncomplete {

@@ -37,7 +37,7 @@ func (p *program) topCommand(name string) *cobra.Command {
 			if err := noArgs(c, args); err != nil {
 				return err
 			}
-			if p.settings.output != "" {
+			if p.settings.Output != "" {
 				return usage("-o is for dlock ls, get and demo --headless; the live view has no other format")
 			}
 			return p.top(c.Context(), record)
@@ -53,9 +53,7 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 	}
 	c := p.screen()
 	var audit *auditor
-	if p.settings.readOnly {
-		c.ReadOnly = p.settings.readOnlyBy
-	} else {
+	if c.ReadOnly = p.settings.ReadOnlyBy(); c.ReadOnly == "" {
 		var err error
 		if audit, err = p.openAudit("top", ""); err != nil {
 			// Looking must go on; releasing without a record must not.
@@ -71,7 +69,10 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 	}
 	defer in.close()
 	c.Title = title(in.addrs)
-	c.Env, c.EnvColor = p.settings.environmentTag()
+	c.Env, c.EnvColor = p.settings.Tag, p.settings.TagColor
+	if p.settings.Insecure {
+		c.Env = strings.TrimSpace(c.Env + " INSECURE")
+	}
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	return p.live(ctx, c, thrifty{in}, record, func(in inspector) tui.Source { return &audited{in, audit} })
 }
@@ -144,9 +145,9 @@ func (p *program) needTerminal(instead string) error {
 // screen is what every live view has in common.
 func (p *program) screen() tui.Config {
 	c := tui.Config{
-		ASCII:    p.settings.ascii || p.env.plainCharset(),
-		Theme:    p.settings.theme,
-		Mouse:    p.settings.mouse,
+		ASCII:    p.look(p.stdout).ASCII,
+		Theme:    p.settings.Theme,
+		Mouse:    p.settings.Mouse,
 		Operator: p.identity().name,
 		JSON:     document.WriteSnapshot,
 		Input:    p.stdin,
@@ -155,22 +156,13 @@ func (p *program) screen() tui.Config {
 	if i := strings.LastIndexByte(c.Operator, '@'); i >= 0 {
 		c.Host = c.Operator[i+1:]
 	}
-	if p.settings.color == "never" {
+	if p.settings.Color == "never" {
 		c.Theme = "mono"
 	}
 	if p.traces != nil {
 		c.Debug = p.traces
 	}
 	return c
-}
-
-// environmentTag is the tag of the environment that is looked at, "" for none.
-func (s *settings) environmentTag() (tag, color string) {
-	tag = s.tag
-	if s.insecure {
-		tag = strings.TrimSpace(tag + " INSECURE")
-	}
-	return tag, s.tagColor
 }
 
 // title names the nodes by their addresses, since their URLs may have passwords in

@@ -30,7 +30,7 @@ func (p *program) unlockCommand() *cobra.Command {
 		Long:              unlockHelp,
 		Example:           unlockExamples,
 		Annotations:       traits{formats: "text json"},
-		ValidArgsFunction: noCompletion,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := by.read(c, args, p.env); err != nil {
 				return err

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/settings"
 	"dlock/ui/tui"
 )
 
@@ -153,11 +155,13 @@ func TestNoNodeWasNamed(t *testing.T) {
 
 // run ends by itself, not by way of report.
 func TestNoNodeWasNamedToRun(t *testing.T) {
-	for kind, want := range map[originKind]bool{fromDefault: true, fromFlag: false} {
+	for named, want := range map[string]bool{"": true, "--node=redis://named": false} {
 		var stderr strings.Builder
 		p := newProgram(nil, strings.NewReader(""), io.Discard, &stderr)
-		p.settings.nodes, p.settings.timeout = []string{"unix://" + filepath.Join(t.TempDir(), "none")}, time.Second
-		p.settings.origins = map[string]origin{"node": {kind: kind}}
+		if err := errors.Join(p.root().ParseFlags(strings.Fields(named)), p.settings.Resolve(false)); err != nil {
+			t.Fatal(err)
+		}
+		p.settings.Nodes, p.settings.Timeout = []string{"unix://" + filepath.Join(t.TempDir(), "none")}, time.Second
 		err := p.hold(t.Context(), runOptions{resource: "job", command: []string{"true"}})
 		if code := p.report(t.Context(), err); code != exitNoNode || strings.Contains(stderr.String(), "no node was named") != want || strings.Count(stderr.String(), "\n") != 1 {
 			t.Errorf("exit code %d: %q", code, &stderr)
@@ -274,25 +278,25 @@ func TestPrecedence(t *testing.T) {
 		name string
 		args []string
 		env  []string
-		want func(settings) bool
+		want func(settings.Settings) bool
 	}{
-		{"default node", nil, nil, func(s settings) bool { return slices.Equal(s.nodes, []string{defaultURL}) }},
-		{"REDIS_URL", nil, []string{"REDIS_URL=redis://a"}, func(s settings) bool { return slices.Equal(s.nodes, []string{"redis://a"}) }},
-		{"DLOCK_NODES over REDIS_URL", nil, []string{"REDIS_URL=redis://a", "DLOCK_NODES= redis://b  redis://c "}, func(s settings) bool { return slices.Equal(s.nodes, []string{"redis://b", "redis://c"}) }},
-		{"blank DLOCK_NODES", nil, []string{"REDIS_URL=redis://a", "DLOCK_NODES=  "}, func(s settings) bool { return slices.Equal(s.nodes, []string{"redis://a"}) }},
-		{"--node over all", []string{"--node", "redis://d"}, []string{"REDIS_URL=redis://a", "DLOCK_NODES=redis://b"}, func(s settings) bool { return slices.Equal(s.nodes, []string{"redis://d"}) }},
-		{"timeout default", nil, nil, func(s settings) bool { return s.timeout == 300*time.Millisecond }},
-		{"timeout variable", nil, []string{"DLOCK_TIMEOUT=1s"}, func(s settings) bool { return s.timeout == time.Second }},
-		{"timeout flag", []string{"--timeout", "2s"}, []string{"DLOCK_TIMEOUT=1s"}, func(s settings) bool { return s.timeout == 2*time.Second }},
-		{"a wrong variable does not matter under a flag", []string{"--timeout", "2s"}, []string{"DLOCK_TIMEOUT=1"}, func(s settings) bool { return s.timeout == 2*time.Second }},
-		{"empty variable", nil, []string{"DLOCK_TIMEOUT="}, func(s settings) bool { return s.timeout == 300*time.Millisecond }},
-		{"read-only variable", nil, []string{"DLOCK_READ_ONLY=1"}, func(s settings) bool { return s.readOnly && s.readOnlyBy == "DLOCK_READ_ONLY" }},
-		{"read-only flag off", []string{"--read-only=false"}, []string{"DLOCK_READ_ONLY=1"}, func(s settings) bool { return !s.readOnly }},
-		{"password", nil, []string{"DLOCK_PASSWORD=a", "DLOCK_PASSWORD_FILE=" + file, "REDISCLI_AUTH=b"}, func(s settings) bool { return s.password == "a" }},
-		{"password file", nil, []string{"DLOCK_PASSWORD_FILE=" + file, "REDISCLI_AUTH=b"}, func(s settings) bool { return s.password == "from file" }},
-		{"redis-cli's password", nil, []string{"REDISCLI_AUTH=b"}, func(s settings) bool { return s.password == "b" }},
-		{"the rest", []string{"--db", "3", "--user", "u", "--stuck-after", "1m", "--audit", "none", "--ascii"}, []string{"DLOCK_PASSWORD=p"}, func(s settings) bool {
-			return s.db == 3 && s.user == "u" && s.stuckAfter == time.Minute && s.audit == "none" && s.ascii
+		{"default node", nil, nil, func(s settings.Settings) bool { return slices.Equal(s.Nodes, []string{settings.DefaultURL}) }},
+		{"REDIS_URL", nil, []string{"REDIS_URL=redis://a"}, func(s settings.Settings) bool { return slices.Equal(s.Nodes, []string{"redis://a"}) }},
+		{"DLOCK_NODES over REDIS_URL", nil, []string{"REDIS_URL=redis://a", "DLOCK_NODES= redis://b  redis://c "}, func(s settings.Settings) bool { return slices.Equal(s.Nodes, []string{"redis://b", "redis://c"}) }},
+		{"blank DLOCK_NODES", nil, []string{"REDIS_URL=redis://a", "DLOCK_NODES=  "}, func(s settings.Settings) bool { return slices.Equal(s.Nodes, []string{"redis://a"}) }},
+		{"--node over all", []string{"--node", "redis://d"}, []string{"REDIS_URL=redis://a", "DLOCK_NODES=redis://b"}, func(s settings.Settings) bool { return slices.Equal(s.Nodes, []string{"redis://d"}) }},
+		{"timeout default", nil, nil, func(s settings.Settings) bool { return s.Timeout == 300*time.Millisecond }},
+		{"timeout variable", nil, []string{"DLOCK_TIMEOUT=1s"}, func(s settings.Settings) bool { return s.Timeout == time.Second }},
+		{"timeout flag", []string{"--timeout", "2s"}, []string{"DLOCK_TIMEOUT=1s"}, func(s settings.Settings) bool { return s.Timeout == 2*time.Second }},
+		{"a wrong variable does not matter under a flag", []string{"--timeout", "2s"}, []string{"DLOCK_TIMEOUT=1"}, func(s settings.Settings) bool { return s.Timeout == 2*time.Second }},
+		{"empty variable", nil, []string{"DLOCK_TIMEOUT="}, func(s settings.Settings) bool { return s.Timeout == 300*time.Millisecond }},
+		{"read-only variable", nil, []string{"DLOCK_READ_ONLY=1"}, func(s settings.Settings) bool { return s.ReadOnly && s.ReadOnlyBy() == "DLOCK_READ_ONLY" }},
+		{"read-only flag off", []string{"--read-only=false"}, []string{"DLOCK_READ_ONLY=1"}, func(s settings.Settings) bool { return !s.ReadOnly }},
+		{"password", nil, []string{"DLOCK_PASSWORD=a", "DLOCK_PASSWORD_FILE=" + file, "REDISCLI_AUTH=b"}, func(s settings.Settings) bool { return s.Password == "a" }},
+		{"password file", nil, []string{"DLOCK_PASSWORD_FILE=" + file, "REDISCLI_AUTH=b"}, func(s settings.Settings) bool { return s.Password == "from file" }},
+		{"redis-cli's password", nil, []string{"REDISCLI_AUTH=b"}, func(s settings.Settings) bool { return s.Password == "b" }},
+		{"the rest", []string{"--db", "3", "--user", "u", "--stuck-after", "1m", "--audit", "none", "--ascii"}, []string{"DLOCK_PASSWORD=p"}, func(s settings.Settings) bool {
+			return s.DB == 3 && s.User == "u" && s.Look.StuckAfter == time.Minute && s.Audit == "none" && s.ASCII
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

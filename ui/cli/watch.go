@@ -11,6 +11,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/option"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -83,15 +85,15 @@ func (p *program) watchCommand() *cobra.Command {
 				}
 				return p.watchPast(c, o, globs)
 			}
-			if _, told := p.settings.origins["interval"]; !told {
-				p.settings.interval = watchInterval
+			if p.settings.From("interval").Kind == settings.FromDefault {
+				p.settings.Look.Interval = watchInterval
 			}
 			return p.watch(c.Context(), o)
 		},
 	}
 	f := c.Flags()
-	f.Var(newDuration(&o.duration, 0, time.Millisecond), "for", "end after this long (default: when interrupted)")
-	f.Var(newWords(&o.kinds, eventKinds), "event", "print events of these kinds only, and gaps")
+	f.Var(option.Duration(&o.duration, 0, time.Millisecond), "for", "end after this long (default: when interrupted)")
+	f.Var(option.Words(&o.kinds, eventKinds), "event", "print events of these kinds only, and gaps")
 	o.record.register(c)
 	o.from.register(c, "the beginning if there is none")
 	return c

@@ -326,8 +326,8 @@ func TestWatchLooksOftenUnlessTold(t *testing.T) {
 		{nil, []string{"DLOCK_INTERVAL=3s"}, 3 * time.Second},
 	} {
 		e := invocation{args: append([]string{"watch", "a*", "--for", "1ms"}, c.args...), env: c.env, fake: watched(picture(1, nil))}.run(t)
-		if e.settings.interval != c.want || fmt.Sprint(e.settings.match) != "[a*]" {
-			t.Errorf("%q %q: every %v, %q", c.args, c.env, e.settings.interval, e.settings.match)
+		if e.settings.Look.Interval != c.want || fmt.Sprint(e.settings.Look.Match) != "[a*]" {
+			t.Errorf("%q %q: every %v, %q", c.args, c.env, e.settings.Look.Interval, e.settings.Look.Match)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package settings
 
 import (
 	"errors"
@@ -8,15 +8,17 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"dlock/ui/option"
 )
 
 // patience is how long a pipe that was given in place of a file may take.
 const patience = 5 * time.Second
 
-// readSmall reads a file that a person has named, up to max bytes. It does not
+// ReadSmall reads a file that a person has named, up to max bytes. It does not
 // hang on what never ends: a device is cut off, and a pipe, as the shell's <(…)
 // makes one, has a moment to deliver.
-func readSmall(name string, max int64) ([]byte, os.FileInfo, error) {
+func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	flags := os.O_RDONLY
 	if runtime.GOOS != "windows" {
 		// Opening a pipe that nobody writes to would wait for a writer.
@@ -39,11 +41,20 @@ func readSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	data, err := io.ReadAll(io.LimitReader(f, max+1))
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, nil, fmt.Errorf("nothing more came within %s", shortDuration(patience))
+		return nil, nil, fmt.Errorf("nothing more came within %s", option.ShortDuration(patience))
 	case err != nil:
 		return nil, nil, err
 	case int64(len(data)) > max:
 		return nil, nil, fmt.Errorf("it is larger than %d KiB", max>>10)
 	}
 	return data, info, nil
+}
+
+// OSReason is why the operating system refused a file, without the file's name.
+func OSReason(err error) string {
+	var path *os.PathError
+	if errors.As(err, &path) {
+		return path.Err.Error()
+	}
+	return err.Error()
 }

@@ -1,4 +1,4 @@
-package cli
+package option
 
 import (
 	"errors"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"dlock/ui/words"
 )
 
 // checked is the value of a flag that checks what it is given. Its errors
@@ -27,15 +29,15 @@ func (c *checked) String() string     { return c.show() }
 func (c *checked) Type() string       { return c.kind }
 func (c *checked) Set(s string) error { return c.set(s) }
 
-// newDuration is a flag that takes a time with a unit. A bare number is refused:
+// Duration is a flag that takes a time with a unit. A bare number is refused:
 // 500 means seconds to one person and milliseconds to the next.
-func newDuration(to *time.Duration, value, least time.Duration) *checked {
+func Duration(to *time.Duration, value, least time.Duration) pflag.Value {
 	*to = value
 	show := func() string {
 		if *to == 0 {
 			return ""
 		}
-		return shortDuration(*to)
+		return ShortDuration(*to)
 	}
 	return &checked{kind: "duration", show: show, set: func(s string) error {
 		if repeatable(s) && s != "0" {
@@ -49,7 +51,7 @@ func newDuration(to *time.Duration, value, least time.Duration) *checked {
 			return errors.New("needs a duration with a unit, for example 500ms, 10s or 2m")
 		}
 		if v < least {
-			return fmt.Errorf("must be at least %s", shortDuration(least))
+			return fmt.Errorf("must be at least %s", ShortDuration(least))
 		}
 		*to = v
 		return nil
@@ -62,8 +64,8 @@ func repeatable(s string) bool {
 	return len(s) <= 6 && strings.Trim(s, "0123456789.") == "" && strings.Trim(s, ".") == s && s != ""
 }
 
-// shortDuration is time.Duration's own form without trailing zero units.
-func shortDuration(d time.Duration) string {
+// ShortDuration is time.Duration's own form without trailing zero units.
+func ShortDuration(d time.Duration) string {
 	s := d.String()
 	if strings.HasSuffix(s, "m0s") {
 		s = strings.TrimSuffix(s, "0s")
@@ -74,8 +76,8 @@ func shortDuration(d time.Duration) string {
 	return s
 }
 
-// newCount is a flag that takes a whole number within bounds.
-func newCount(to *int, value, least, most int) *checked {
+// Count is a flag that takes a whole number within bounds.
+func Count(to *int, value, least, most int) pflag.Value {
 	*to = value
 	return &checked{kind: "number", show: func() string { return strconv.Itoa(*to) }, set: func(s string) error {
 		v, err := strconv.Atoi(s)
@@ -90,8 +92,8 @@ func newCount(to *int, value, least, most int) *checked {
 // leastShare is the least share, in per cent.
 const leastShare = 0.1
 
-// newShare is a flag that takes a share in per cent.
-func newShare(to *float64, value float64) *checked {
+// Share is a flag that takes a share in per cent.
+func Share(to *float64, value float64) pflag.Value {
 	*to = value
 	show := func() string { return strconv.FormatFloat(*to*100, 'g', 4, 64) + "%" }
 	return &checked{kind: "share", show: show, set: func(s string) error {
@@ -108,28 +110,28 @@ func newShare(to *float64, value float64) *checked {
 	}}
 }
 
-// newChoice is a flag that takes one of a few words.
-func newChoice(to *string, value string, words ...string) *checked {
+// Choice is a flag that takes one of a few words.
+func Choice(to *string, value string, known ...string) pflag.Value {
 	*to = value
-	offer := cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)
+	offer := cobra.FixedCompletions(known, cobra.ShellCompDirectiveNoFileComp)
 	return &checked{kind: "word", complete: offer, show: func() string { return *to }, set: func(s string) error {
-		if !slices.Contains(words, s) {
-			return errors.New("must be " + orList(words))
+		if !slices.Contains(known, s) {
+			return errors.New("must be " + string(words.Either(known)))
 		}
 		*to = s
 		return nil
 	}}
 }
 
-// newWords is a flag that takes some of a few words, with commas between them or
+// Words is a flag that takes some of a few words, with commas between them or
 // by being given again.
-func newWords(to *[]string, words []string) *checked {
+func Words(to *[]string, known []string) pflag.Value {
 	show := func() string { return strings.Join(*to, ",") }
-	return &checked{kind: "words", complete: completeList(words), show: show, set: func(s string) error {
+	return &checked{kind: "words", complete: completeList(known), show: show, set: func(s string) error {
 		for word := range strings.SplitSeq(s, ",") {
 			word = strings.TrimSpace(word)
-			if !slices.Contains(words, word) {
-				return errors.New("takes " + orList(words) + ", with commas between them")
+			if !slices.Contains(known, word) {
+				return errors.New("takes " + string(words.Either(known)) + ", with commas between them")
 			}
 			if !slices.Contains(*to, word) {
 				*to = append(*to, word)
@@ -139,9 +141,9 @@ func newWords(to *[]string, words []string) *checked {
 	}}
 }
 
-// newFileName is a flag that takes the name of a file. An empty one, as of a
+// FileName is a flag that takes the name of a file. An empty one, as of a
 // variable of a script that is not set, must not count as none.
-func newFileName(to *string) *checked {
+func FileName(to *string) pflag.Value {
 	return &checked{kind: "file", show: func() string { return *to }, set: func(name string) error {
 		if name == "" {
 			return errors.New("needs the name of a file")
@@ -151,14 +153,14 @@ func newFileName(to *string) *checked {
 	}}
 }
 
-// sizeUnits are the units of newSize, the largest first.
+// sizeUnits are the units of [Size], the largest first.
 var sizeUnits = []struct {
 	name  string
 	bytes int64
 }{{"GB", 1e9}, {"MB", 1e6}, {"KB", 1e3}}
 
-// newSize is a flag that takes a number of bytes with a unit.
-func newSize(to *int64, value, least int64) *checked {
+// Size is a flag that takes a number of bytes with a unit.
+func Size(to *int64, value, least int64) pflag.Value {
 	*to = value
 	return &checked{kind: "size", show: func() string { return sizeText(*to) }, set: func(s string) error {
 		for _, u := range sizeUnits {
@@ -187,76 +189,4 @@ func sizeText(bytes int64) string {
 		}
 	}
 	return strconv.FormatInt(bytes, 10)
-}
-
-// orList writes "a, b or c".
-func orList(words []string) string {
-	if len(words) < 2 {
-		return strings.Join(words, "")
-	}
-	last := len(words) - 1
-	return strings.Join(words[:last], ", ") + " or " + words[last]
-}
-
-// flagSentence puts an error of the flag parser into one sentence. It repeats
-// names that we defined ourselves and never what was typed: a mistyped
-// command line is where a password ends up in an error.
-func flagSentence(err error, known func(name string) string) string {
-	var (
-		missing *pflag.ValueRequiredError
-		invalid *pflag.InvalidValueError
-		unknown *pflag.NotExistError
-	)
-	switch {
-	case errors.As(err, &missing):
-		return "--" + missing.GetFlag().Name + " needs a value"
-	case errors.As(err, &invalid):
-		return valueSentence("--"+invalid.GetFlag().Name, invalid.GetFlag(), invalid.Unwrap())
-	case errors.As(err, &unknown):
-		if unknown.GetSpecifiedShortnames() != "" {
-			return "there is no such short option; a key that begins with '-' goes after --"
-		}
-		name := unknown.GetSpecifiedName()
-		if name == "password" || name == "pass" {
-			return "there is no option --" + name + ", since others could read it; set DLOCK_PASSWORD, or add --askpass"
-		}
-		if near := known(name); near != "" {
-			return "there is no option --" + name + "; did you mean --" + near + "?"
-		}
-		if !plainWord(name) {
-			return "there is no such option; a key that begins with '-' goes after --"
-		}
-		return "there is no option --" + name + " here"
-	default:
-		return "an option is not written as --name or --name=value; a key that begins with '-' goes after --"
-	}
-}
-
-// valueSentence says what is wrong with the value of a flag or of the
-// environment variable that stands for it.
-func valueSentence(name string, flag *pflag.Flag, cause error) string {
-	if _, ours := flag.Value.(*checked); ours {
-		return name + " " + cause.Error()
-	}
-	switch flag.Value.Type() {
-	case "bool":
-		return name + " must be true or false"
-	case "uint64", "int64":
-		return name + " needs a whole number, 0 or more"
-	}
-	return name + " cannot be read"
-}
-
-// plainWord reports whether s looks like the name of a command or an option,
-// so that it may be repeated in an error.
-func plainWord(s string) bool {
-	if s == "" || len(s) > 24 {
-		return false
-	}
-	for i, r := range s {
-		if (r < 'a' || r > 'z') && (i == 0 || r != '-') {
-			return false
-		}
-	}
-	return true
 }

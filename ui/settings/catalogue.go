@@ -1,4 +1,4 @@
-package cli
+package settings
 
 import "slices"
 
@@ -44,19 +44,19 @@ var catalogue = []setting{
 	{flag: "key", variable: "DLOCK_KEY", key: "key", reach: reaching, file: true},
 	{flag: "sni", variable: "DLOCK_SNI", key: "sni", reach: reaching},
 	{flag: "insecure", variable: "DLOCK_INSECURE", key: "insecure", kind: boolValue, reach: reaching},
-	{flag: "timeout", variable: "DLOCK_TIMEOUT", key: "timeout", kind: unitValue},
-	{flag: "interval", variable: "DLOCK_INTERVAL", key: "interval", kind: unitValue},
-	{flag: "scan-budget", variable: "DLOCK_SCAN_BUDGET", key: "scan_budget", kind: unitValue},
-	{flag: "match", variable: "DLOCK_MATCH", key: "match", kind: listValue},
-	{flag: "all", variable: "DLOCK_ALL", key: "all", kind: boolValue},
-	{flag: "read-only", variable: "DLOCK_READ_ONLY", key: "read_only", kind: boolValue},
-	{flag: "stuck-after", variable: "DLOCK_STUCK_AFTER", key: "stuck_after", kind: unitValue},
-	{flag: "audit", variable: "DLOCK_AUDIT", key: "audit", file: true},
+	{flag: "timeout", variable: "DLOCK_TIMEOUT", key: "timeout", kind: unitValue, reach: looking},
+	{flag: "interval", variable: "DLOCK_INTERVAL", key: "interval", kind: unitValue, reach: looking},
+	{flag: "scan-budget", variable: "DLOCK_SCAN_BUDGET", key: "scan_budget", kind: unitValue, reach: looking},
+	{flag: "match", variable: "DLOCK_MATCH", key: "match", kind: listValue, reach: looking},
+	{flag: "all", variable: "DLOCK_ALL", key: "all", kind: boolValue, reach: looking},
+	{flag: "read-only", variable: "DLOCK_READ_ONLY", key: "read_only", kind: boolValue, reach: looking},
+	{flag: "stuck-after", variable: "DLOCK_STUCK_AFTER", key: "stuck_after", kind: unitValue, reach: looking},
+	{flag: "audit", variable: "DLOCK_AUDIT", key: "audit", reach: looking, file: true},
 	{flag: "color", variable: "DLOCK_COLOR", key: "color", reach: showing},
 	{flag: "ascii", variable: "DLOCK_ASCII", key: "ascii", kind: boolValue, reach: showing},
 	{flag: "theme", variable: "DLOCK_THEME", key: "theme", reach: showing},
 	{flag: "mouse", variable: "DLOCK_MOUSE", key: "mouse", kind: boolValue, reach: showing},
-	{flag: "debug", variable: "DLOCK_DEBUG"},
+	{flag: "debug", variable: "DLOCK_DEBUG", reach: looking},
 }
 
 // The keys of a profile that no flag stands for.

@@ -1,16 +1,18 @@
-package cli
+package settings
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"strings"
 )
 
-// environment is the environment the program was started with.
-type environment map[string]string
+// Environment is the environment the program was started with.
+type Environment map[string]string
 
-func newEnvironment(entries []string) environment {
-	e := make(environment, len(entries))
+// NewEnvironment reads entries of the form NAME=value.
+func NewEnvironment(entries []string) Environment {
+	e := make(Environment, len(entries))
 	for _, entry := range entries {
 		// The first byte is skipped because Windows keeps entries such as
 		// "=C:=C:\dir" whose name begins with an equals sign.
@@ -21,8 +23,8 @@ func newEnvironment(entries []string) environment {
 	return e
 }
 
-// entries is the environment as a process is given it.
-func (e environment) entries() []string {
+// Entries is the environment as a process is given it.
+func (e Environment) Entries() []string {
 	list := make([]string, 0, len(e))
 	for name, value := range e {
 		list = append(list, name+"="+value)
@@ -31,47 +33,43 @@ func (e environment) entries() []string {
 	return list
 }
 
-// get returns the first of the named variables that is set and not empty, and
-// its name.
-func (e environment) get(names ...string) (value, name string) {
+// First is the value of the first of the variables that is set and not empty.
+func (e Environment) First(names ...string) (value string) {
 	for _, n := range names {
-		if v := e[n]; v != "" {
-			return v, n
-		}
+		value = cmp.Or(value, e[n])
 	}
-	return "", ""
+	return value
 }
 
 // stateDir is where programs keep what should survive a restart, "" when the
 // environment does not tell.
-func (e environment) stateDir() string {
+func (e Environment) stateDir() string {
 	return e.userDir("XDG_STATE_HOME", "LOCALAPPDATA", "/.local/state")
 }
 
 // configDir is where programs keep what a person has settled, "" when the
 // environment does not tell.
-func (e environment) configDir() string { return e.userDir("XDG_CONFIG_HOME", "APPDATA", "/.config") }
+func (e Environment) configDir() string { return e.userDir("XDG_CONFIG_HOME", "APPDATA", "/.config") }
 
 // userDir is the folder that the variable xdg names, or else that of a variable
 // on Windows and one below the home directory elsewhere.
-func (e environment) userDir(xdg, windows, belowHome string) string {
-	if v, _ := e.get(xdg); v != "" {
+func (e Environment) userDir(xdg, windows, belowHome string) string {
+	if v := e[xdg]; v != "" {
 		return v
 	}
 	if runtime.GOOS == "windows" {
-		v, _ := e.get(windows)
-		return v
+		return e[windows]
 	}
-	if v, _ := e.get("HOME"); v != "" {
+	if v := e["HOME"]; v != "" {
 		return v + belowHome
 	}
 	return ""
 }
 
-// plainCharset reports that the locale asks for ASCII in so many words. An
+// PlainCharset reports that the locale asks for ASCII in so many words. An
 // unset locale does not: containers rarely set one and their terminals speak
 // UTF-8 all the same.
-func (e environment) plainCharset() bool {
-	v, _ := e.get("LC_ALL", "LC_CTYPE", "LANG")
+func (e Environment) PlainCharset() bool {
+	v := e.First("LC_ALL", "LC_CTYPE", "LANG")
 	return v == "C" || v == "POSIX"
 }

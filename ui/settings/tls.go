@@ -1,23 +1,25 @@
-package cli
+package settings
 
 import (
 	"crypto/tls"
+	"fmt"
 	"slices"
 	"strings"
 
 	"dlock/lockcore/node"
 )
 
-const maxPEM = 1 << 20
+// MaxPEM is how large a file of certificates or of a key may be.
+const MaxPEM = 1 << 20
 
 // tlsConfig reads what the settings say about TLS, nil for the defaults.
-func (s *settings) tlsConfig() (*tls.Config, error) {
-	parts := node.TLSParts{ServerName: s.sni, Insecure: s.insecure}
+func (s *Settings) tlsConfig() (*tls.Config, error) {
+	parts := node.TLSParts{ServerName: s.sni, Insecure: s.Insecure}
 	var given, files []string // where each came from
 	if s.sni != "" {
 		given = append(given, s.origins["sni"].String())
 	}
-	if s.insecure {
+	if s.Insecure {
 		given = append(given, s.origins["insecure"].String())
 	}
 	for _, one := range []struct {
@@ -28,12 +30,12 @@ func (s *settings) tlsConfig() (*tls.Config, error) {
 			continue
 		}
 		from := s.origins[one.flag].String()
-		data, _, err := readSmall(one.file, maxPEM)
+		data, _, err := ReadSmall(one.file, MaxPEM)
 		if err != nil {
-			return nil, usage("%s: the file cannot be read: %s", from, osReason(err))
+			return nil, fmt.Errorf("%s: the file cannot be read: %s", from, OSReason(err))
 		}
 		if len(data) == 0 {
-			return nil, usage("%s: the file is empty", from)
+			return nil, fmt.Errorf("%s: the file is empty", from)
 		}
 		*one.to = data
 		files = append(files, from)
@@ -43,16 +45,16 @@ func (s *settings) tlsConfig() (*tls.Config, error) {
 	case len(given) == 0:
 		return nil, nil
 	case !s.encrypts():
-		return nil, usage("%s is about TLS and no node uses it; add --tls, or write rediss://", given[0])
+		return nil, fmt.Errorf("%s is about TLS and no node uses it; add --tls, or write rediss://", given[0])
 	}
 	config, err := parts.Config()
 	if err != nil {
-		return nil, usage("%s: %s", strings.Join(files, ", "), err)
+		return nil, fmt.Errorf("%s: %s", strings.Join(files, ", "), err)
 	}
 	return config, nil
 }
 
 // encrypts reports whether TLS is used with some node.
-func (s *settings) encrypts() bool {
-	return s.tls || slices.ContainsFunc(s.nodes, func(url string) bool { return strings.HasPrefix(strings.ToLower(url), "rediss:") })
+func (s *Settings) encrypts() bool {
+	return s.TLS || slices.ContainsFunc(s.Nodes, func(url string) bool { return strings.HasPrefix(strings.ToLower(url), "rediss:") })
 }

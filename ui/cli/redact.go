@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"net/url"
 	"slices"
-	"strings"
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
@@ -12,53 +10,6 @@ import (
 // redactor takes passwords out of texts that servers and libraries wrote, also
 // where they did not come as an error of a node.
 type redactor struct{ node.Secrets }
-
-func newRedactor(urls []string, passwords ...string) redactor {
-	secrets := slices.Clone(passwords)
-	for _, raw := range urls {
-		user := userinfo(raw)
-		if user == nil {
-			continue
-		}
-		if p, ok := user.Password(); ok {
-			_, escaped, _ := strings.Cut(user.String(), ":")
-			secrets = append(secrets, p, escaped)
-		} else {
-			// redis://secret@host is a common slip for redis://:secret@host.
-			secrets = append(secrets, user.Username())
-		}
-	}
-	for _, s := range secrets {
-		// A reply ends at the first line break, so of what a server repeats
-		// only a line may come back.
-		if lines := strings.FieldsFunc(s, func(r rune) bool { return r == '\r' || r == '\n' }); len(lines) > 1 {
-			secrets = append(secrets, lines...)
-		}
-	}
-	return redactor{node.NewSecrets(secrets...)}
-}
-
-// userinfo is what stands before the hosts of a node's URL, nil if nothing
-// does or it cannot be read. A URL with several hosts is none that net/url
-// reads as a whole.
-func userinfo(raw string) *url.Userinfo {
-	scheme, rest, found := strings.Cut(raw, "://")
-	if !found {
-		return nil
-	}
-	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
-		rest = rest[:end]
-	}
-	at := strings.LastIndexByte(rest, '@')
-	if at < 0 {
-		return nil
-	}
-	u, err := url.Parse(scheme + "://" + rest[:at] + "@h")
-	if err != nil {
-		return nil
-	}
-	return u.User
-}
 
 // snapshot returns s with every text that a server or the network wrote
 // redacted. Keys and tokens stay: they are identity. The original is not

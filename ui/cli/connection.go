@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"context"
+	"time"
+
+	"dlock/inspect"
+	"dlock/lockcore/node"
+)
+
+// inspector is what the commands need of inspect.Inspector.
+type inspector interface {
+	Look(ctx context.Context) (inspect.Snapshot, error)
+	Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error)
+	Get(ctx context.Context, keys ...string) (inspect.Snapshot, error)
+	Watch(ctx context.Context, emit func(inspect.Snapshot)) error
+	Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result
+	Scripting(ctx context.Context, t inspect.Target) []inspect.NodeFinding
+	Refresh()
+	SetInterval(d time.Duration)
+	SetVisible(keys []string)
+}
+
+// connection is an inspector on open nodes, or on a recording.
+type connection struct {
+	inspector
+	addrs []string
+	close func()
+}
+
+// open connects to the configured nodes. The connection redacts what it passes on
+// and writes the trace. Close it.
+func (p *program) open(readOnly bool) (*connection, error) {
+	c, err := p.connect(readOnly)
+	if err != nil {
+		return nil, err
+	}
+	if p.settings.Insecure {
+		p.say("%s: the nodes' certificates are not checked, so anybody in between can read and change everything", p.settings.From("insecure"))
+	}
+	for _, file := range p.settings.Exposed {
+		p.say("%s can be read by everybody on this machine, and a password is in it; make it yours alone (chmod 600)", file)
+	}
+	c.inspector = &guarded{inspector: c.inspector, redactor: p.redactor(), debug: p.debug}
+	return c, nil
+}
+
+// inspected makes the configured nodes for inspection. Nothing is sent yet.
+func (p *program) inspected(readOnly bool) ([]*node.Node, error) {
+	nodes, err := p.settings.Open(readOnly)
+	if err != nil {
+		return nil, usage("%s", err)
+	}
+	for i, n := range nodes {
+		if n.Topology() == node.Cluster && len(nodes) > 1 {
+			node.CloseAll(nodes)
+			return nil, usage("%s: node %d: a cluster cannot vote among other nodes; give it alone", p.settings.From("node"), i+1)
+		}
+	}
+	return nodes, nil
+}
+
+// connectNodes makes an inspector of the configured nodes, with what earlier runs remember.
+func (p *program) connectNodes(readOnly bool) (*connection, error) {
+	nodes, err := p.inspected(readOnly)
+	if err != nil {
+		return nil, err
+	}
+	c := &connection{close: func() { node.CloseAll(nodes) }}
+	for _, n := range nodes {
+		c.addrs = append(c.addrs, n.Addr())
+	}
+	config := p.settings.Look
+	if p.settings.StateDir == "" {
+		c.inspector = inspect.New(nodes, config)
+		return c, nil
+	}
+	m := openMemory(p.settings.StateDir, c.addrs, time.Now)
+	m.strict = p.strictAges
+	config.Earlier = m.since
+	c.inspector = &remembering{inspect.New(nodes, config), m}
+	c.close = func() {
+		_ = m.save() // a folder that cannot be written to costs only this
+		node.CloseAll(nodes)
+	}
+	return c, nil
+}

@@ -1,0 +1,121 @@
+package option
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Mistyped puts an error of the flag parser into one sentence. It repeats
+// names that we defined ourselves and never what was typed: a mistyped
+// command line is where a password ends up in an error.
+func Mistyped(c *cobra.Command, err error) string {
+	var (
+		missing *pflag.ValueRequiredError
+		invalid *pflag.InvalidValueError
+		unknown *pflag.NotExistError
+	)
+	switch {
+	case errors.As(err, &missing):
+		return "--" + missing.GetFlag().Name + " needs a value"
+	case errors.As(err, &invalid):
+		return WrongValue("--"+invalid.GetFlag().Name, invalid.GetFlag(), invalid.Unwrap())
+	case errors.As(err, &unknown):
+		if unknown.GetSpecifiedShortnames() != "" {
+			return "there is no such short option; a key that begins with '-' goes after --"
+		}
+		name := unknown.GetSpecifiedName()
+		if name == "password" || name == "pass" {
+			return "there is no option --" + name + ", since others could read it; set DLOCK_PASSWORD, or add --askpass"
+		}
+		if near := nearFlag(c, name); near != "" {
+			return "there is no option --" + name + "; did you mean --" + near + "?"
+		}
+		if !PlainWord(name) {
+			return "there is no such option; a key that begins with '-' goes after --"
+		}
+		return "there is no option --" + name + " here"
+	default:
+		return "an option is not written as --name or --name=value; a key that begins with '-' goes after --"
+	}
+}
+
+// WrongValue says what is wrong with the value of a flag or of the
+// environment variable that stands for it.
+func WrongValue(name string, flag *pflag.Flag, cause error) string {
+	if _, ours := flag.Value.(*checked); ours {
+		return name + " " + cause.Error()
+	}
+	switch flag.Value.Type() {
+	case "bool":
+		return name + " must be true or false"
+	case "uint64", "int64":
+		return name + " needs a whole number, 0 or more"
+	}
+	return name + " cannot be read"
+}
+
+// PlainWord reports whether s looks like the name of a command or an option,
+// so that it may be repeated in an error.
+func PlainWord(s string) bool {
+	if s == "" || len(s) > 24 {
+		return false
+	}
+	for i, r := range s {
+		if (r < 'a' || r > 'z') && (i == 0 || r != '-') {
+			return false
+		}
+	}
+	return true
+}
+
+// nearFlag finds the option that was probably meant, "" if none is near.
+func nearFlag(c *cobra.Command, typed string) string {
+	var names []string
+	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	return Nearest(typed, names)
+}
+
+// Nearest finds the name with the fewest slips of the keyboard, among those
+// that are few enough for the length of the word.
+func Nearest(typed string, names []string) string {
+	best, least := "", max(1, len(typed)/3)+1
+	for _, name := range names {
+		d := distance(typed, name)
+		if len(typed) > 1 && strings.HasPrefix(name, typed) {
+			d = 1
+		}
+		if d < least {
+			best, least = name, d
+		}
+	}
+	return best
+}
+
+// distance is the number of letters to insert, drop or change between a and b.
+func distance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			above := row[j+1]
+			cost := 1
+			if a[i] == b[j] {
+				cost = 0
+			}
+			row[j+1] = min(above+1, row[j]+1, diagonal+cost)
+			diagonal = above
+		}
+	}
+	return row[len(b)]
+}

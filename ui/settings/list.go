@@ -1,0 +1,100 @@
+package settings
+
+import (
+	"dlock/inspect"
+	"dlock/lockcore/node"
+	"dlock/ui/document"
+	"dlock/ui/text"
+)
+
+// Listing is what `config -o json` prints.
+type Listing struct {
+	Schema     int      `json:"schema"`
+	ConfigFile *string  `json:"config_file"`
+	Profile    *string  `json:"profile"`
+	Settings   []Listed `json:"settings"`
+	Unused     []Unused `json:"unused"`
+}
+
+// Listed is one setting. A secret has no value here, only Set.
+type Listed struct {
+	Name   string   `json:"name"`
+	Values []string `json:"values"`
+	Secret bool     `json:"secret"`
+	Set    bool     `json:"set"`
+	From   Source   `json:"from"`
+	Where  *string  `json:"where"`
+}
+
+// Unused is a key of the profile that does not count, and why.
+type Unused struct {
+	Key   string `json:"key"`
+	Where string `json:"where"`
+	Why   string `json:"why"`
+}
+
+// List describes the settings in force. No secret is part of it.
+func (s *Settings) List() Listing {
+	c := Listing{Schema: document.Schema, Profile: document.Text(s.profile), Settings: []Listed{}, Unused: []Unused{}}
+	if s.file != nil {
+		c.ConfigFile = document.Text(s.file.name)
+	}
+	add := func(name string, secret bool, values ...string) {
+		o := s.From(name)
+		one := Listed{Name: name, Secret: secret, From: o.Kind, Set: o.Kind != FromDefault, Values: []string{}, Where: document.Text(o.where)}
+		for _, v := range values {
+			if text.HasCredentials(v) && name != "node" {
+				v = "(a URL, which is not shown)"
+			}
+			if v != "" {
+				one.Values = append(one.Values, document.Prose(v))
+			}
+		}
+		c.Settings = append(c.Settings, one)
+	}
+	for _, one := range catalogue {
+		switch flag := s.flags.Lookup(one.flag); one.flag {
+		case "node":
+			add("node", false, maskAll(s.Nodes)...)
+		case "match":
+			globs := s.Look.Match
+			if len(globs) == 0 {
+				globs = []string{inspect.DefaultMatch}
+			}
+			add("match", false, globs...)
+		case "audit":
+			add("audit", false, s.AuditFile())
+		default:
+			add(one.flag, false, flag.Value.String())
+		}
+		switch one.flag {
+		case "user":
+			add("password", true)
+		case "sentinel-user":
+			add("sentinel-password", true)
+		}
+	}
+	add(keyTag, false, s.Tag)
+	add(keyTagColor, false, s.TagColor)
+	for _, e := range s.unused {
+		c.Unused = append(c.Unused, Unused{
+			Key: e.key, Where: document.Prose(e.from.where),
+			Why: "the nodes come from " + s.From("node").String() + ", and what a profile says about reaching nodes is about its own",
+		})
+	}
+	return c
+}
+
+// maskAll returns the URLs without their passwords. One that cannot be read is
+// not repeated at all.
+func maskAll(urls []string) []string {
+	var out []string
+	for _, raw := range urls {
+		shown, err := node.Mask(raw)
+		if err != nil {
+			shown = "(" + err.Error() + ")"
+		}
+		out = append(out, shown)
+	}
+	return out
+}

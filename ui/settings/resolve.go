@@ -1,0 +1,151 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"dlock/ui/option"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// Resolve fills what no flag has set from the environment and the profile.
+// With ownNodes the command starts nodes of its own, and only how output looks
+// is taken from a profile.
+func (s *Settings) Resolve(ownNodes bool) error {
+	s.ownNodes = ownNodes
+	if err := s.chooseProfile(); err != nil {
+		return err
+	}
+	if err := s.resolveNodes(); err != nil {
+		return err
+	}
+	for _, one := range catalogue {
+		if one.flag == "node" {
+			continue
+		}
+		if err := s.resolveOne(one); err != nil {
+			return err
+		}
+	}
+	for _, glob := range s.Look.Match {
+		if glob == "" {
+			return fmt.Errorf("%s: a glob is empty, and no key has an empty name", s.origins["match"])
+		}
+		if text.HasCredentials(glob) {
+			return fmt.Errorf("%s: a URL stands where a glob is expected; it goes after --node", s.origins["match"])
+		}
+	}
+	if ownNodes {
+		return nil
+	}
+	s.StateDir = s.env.stateDir()
+	if err := s.resolveTag(); err != nil {
+		return err
+	}
+	return s.resolvePasswords()
+}
+
+// entry is what the profile says under a key, if that counts. An entry that is meant
+// for other nodes is remembered as unused.
+func (s *Settings) entry(key string, r reach) (entry, bool) {
+	e, ok := s.chosen[key]
+	switch {
+	case !ok, s.ownNodes && r != showing:
+		return e, false
+	case r == reaching && s.foreignNodes():
+		s.unused = append(s.unused, e)
+		return e, false
+	}
+	return e, true
+}
+
+// foreignNodes reports that the profile has nodes of its own and others are in
+// force. To name both on one command line says that the profile is meant for
+// them.
+func (s *Settings) foreignNodes() bool {
+	nodes := s.origins["node"]
+	_, has := s.chosen["nodes"]
+	both := nodes.Kind == FromFlag && s.origins["profile"].Kind == FromFlag
+	return has && nodes.Kind != FromProfile && !both
+}
+
+func (s *Settings) resolveOne(one setting) error {
+	from, value := s.given(one.flag, one.variable)
+	name, list := from.where, strings.Fields(value)
+	switch from.Kind {
+	case FromFlag:
+		return nil
+	case FromDefault:
+		e, ok := s.entry(one.key, one.reach)
+		if !ok {
+			return nil
+		}
+		s.origins[one.flag] = e.from
+		name, value, list = e.from.where+": "+e.key, e.values[0], e.values
+		if one.file && value != "none" {
+			value = s.path(value)
+		}
+	}
+	flag := s.flags.Lookup(one.flag)
+	if several, ok := flag.Value.(pflag.SliceValue); ok {
+		return several.Replace(list)
+	}
+	if err := flag.Value.Set(value); err != nil {
+		return errors.New(option.WrongValue(name, flag, err))
+	}
+	return nil
+}
+
+func (s *Settings) resolveNodes() error {
+	own, has := s.chosen["nodes"]
+	has = has && !s.ownNodes
+	from := s.From("node")
+	switch {
+	case len(s.Nodes) > 0:
+		from = Origin{FromFlag, "--node"}
+	case len(strings.Fields(s.env["DLOCK_NODES"])) > 0:
+		s.Nodes, from = strings.Fields(s.env["DLOCK_NODES"]), Origin{FromEnv, "DLOCK_NODES"}
+	case s.env["REDIS_URL"] != "":
+		s.Nodes, from = []string{strings.TrimSpace(s.env["REDIS_URL"])}, Origin{FromEnv, "REDIS_URL"}
+	case has:
+		s.Nodes, from = own.values, own.from
+		// Refused, since a warning would be one more line that nobody reads.
+		if s.file.shared && slices.ContainsFunc(own.values, text.HasCredentials) {
+			return fmt.Errorf("%s: a URL has a password and others can read the file; make it yours alone (chmod 600), or use %s", from, keyPasswordFile)
+		}
+	default:
+		s.Nodes = []string{DefaultURL}
+	}
+	s.origins["node"] = from
+	if has && from.Kind == FromEnv && s.origins["profile"].Kind == FromFlag {
+		// The variable counts. But somebody who has just typed the
+		// profile's name would look at other nodes than they think.
+		return fmt.Errorf("the nodes of --profile (%s) do not count while %s is set; unset %s, or give --node", own.from, from.where, from.where)
+	}
+	return nil
+}
+
+// resolveTag settles how the environment is called on screen: the profile's
+// name, if its nodes are in force and it says nothing else.
+func (s *Settings) resolveTag() error {
+	for _, one := range []struct {
+		key string
+		to  *string
+	}{{keyTag, &s.Tag}, {keyTagColor, &s.TagColor}} {
+		if e, ok := s.entry(one.key, reaching); ok {
+			*one.to, s.origins[one.key] = e.values[0], e.from
+		}
+	}
+	if s.Tag == "" && s.origins["node"].Kind == FromProfile {
+		s.Tag = s.profile
+	}
+	if s.TagColor != "" && !slices.Contains(tagColors, s.TagColor) {
+		return fmt.Errorf("%s: %s must be %s", s.origins[keyTagColor].where, keyTagColor, words.Either(tagColors))
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package settings
+
+import (
+	"net/url"
+	"strings"
+
+	"dlock/lockcore/node"
+)
+
+// Secrets are the passwords, in every form in which a server may repeat them.
+func (a Access) Secrets() node.Secrets {
+	secrets := []string{a.Password, a.SentinelPassword}
+	for _, raw := range a.Nodes {
+		user := userinfo(raw)
+		if user == nil {
+			continue
+		}
+		if p, ok := user.Password(); ok {
+			_, escaped, _ := strings.Cut(user.String(), ":")
+			secrets = append(secrets, p, escaped)
+		} else {
+			// redis://secret@host is a common slip for redis://:secret@host.
+			secrets = append(secrets, user.Username())
+		}
+	}
+	for _, s := range secrets {
+		// A reply ends at the first line break, so of what a server repeats
+		// only a line may come back.
+		if lines := strings.FieldsFunc(s, func(r rune) bool { return r == '\r' || r == '\n' }); len(lines) > 1 {
+			secrets = append(secrets, lines...)
+		}
+	}
+	return node.NewSecrets(secrets...)
+}
+
+// userinfo is what stands before the hosts of a node's URL, nil if nothing
+// does or it cannot be read. A URL with several hosts is none that net/url
+// reads as a whole.
+func userinfo(raw string) *url.Userinfo {
+	scheme, rest, found := strings.Cut(raw, "://")
+	if !found {
+		return nil
+	}
+	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
+		rest = rest[:end]
+	}
+	at := strings.LastIndexByte(rest, '@')
+	if at < 0 {
+		return nil
+	}
+	u, err := url.Parse(scheme + "://" + rest[:at] + "@h")
+	if err != nil {
+		return nil
+	}
+	return u.User
+}

@@ -1,0 +1,114 @@
+package settings
+
+import (
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"dlock/inspect"
+	"dlock/lockcore/node"
+	"dlock/ui/option"
+)
+
+// DefaultURL is the node that is meant where none is named.
+const DefaultURL = "redis://127.0.0.1:6379"
+
+// Settings is what holds for every command. [Settings.Register] ties the fields to
+// flags, and [Settings.Resolve] fills in what no flag has set.
+type Settings struct {
+	Access
+	// Look says which keys are looked at, and how.
+	Look     inspect.Config
+	Timeout  time.Duration
+	ReadOnly bool
+	Audit    string
+	Color    string
+	ASCII    bool
+	Mouse    bool
+	Theme    string
+	Debug    string
+	Output   string
+
+	Tag, TagColor string   // of the environment
+	StateDir      string   // has what runs remember; "" is no such folder
+	Exposed       []string // files with a password that everybody can read
+
+	flags    *pflag.FlagSet
+	env      Environment
+	ownNodes bool
+	profile  string            // the name of the profile in force, "" for none
+	file     *configFile       // nil if there is none
+	chosen   map[string]entry  // the profile in force, by key
+	origins  map[string]Origin // by the flag's name; passwords as "password" and "sentinel-password"
+	unused   []entry           // of the profile, since its nodes are not the ones in force
+}
+
+// Access is which nodes are meant and how to log in to them. To look at other nodes,
+// replace all of it, so that no credentials go there.
+type Access struct {
+	Nodes                          []string
+	DB                             int
+	User, Password                 string
+	SentinelUser, SentinelPassword string
+	Askpass                        bool
+	TLS, Insecure                  bool
+
+	cacert, cert, key, sni string
+}
+
+// Register adds the flags of the settings to f. themes are what --theme takes.
+func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) {
+	s.flags, s.env, s.origins = f, env, make(map[string]Origin)
+	f.String("config", "", "config `file`, or none (default $XDG_CONFIG_HOME/dlock/config.toml)")
+	f.String("profile", "", "`name` of the profile in it")
+	f.StringArrayVar(&s.Nodes, "node", nil, "Redis `URL`; give it once per independent node (default "+DefaultURL+")")
+	f.Var(option.Count(&s.DB, 0, 0, 1<<20), "db", "database number, where the URL names none")
+	f.StringVar(&s.User, "user", "", "user `name`, where the URL has none")
+	f.BoolVar(&s.Askpass, "askpass", false, "ask for the password on the terminal")
+	f.StringVar(&s.SentinelUser, "sentinel-user", "", "user `name` for the sentinels, which have accounts of their own")
+	f.BoolVar(&s.TLS, "tls", false, "use TLS with URLs other than rediss:// too")
+	f.StringVar(&s.cacert, "cacert", "", "`file` of the CA that signs the servers' certificates")
+	f.StringVar(&s.cert, "cert", "", "`file` of our own certificate")
+	f.StringVar(&s.key, "key", "", "`file` of its private key")
+	f.StringVar(&s.sni, "sni", "", "`name` that the servers' certificates are for, if not the host's")
+	f.BoolVar(&s.Insecure, "insecure", false, "do not check the servers' certificates")
+	f.Var(option.Duration(&s.Timeout, node.DefaultTimeout, time.Millisecond), "timeout", "limit of one round trip to one node")
+	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval", "time between two looks of the live view")
+	f.Var(option.Share(&s.Look.ScanBudget, inspect.DefaultScanBudget), "scan-budget", "share of each node's time that the live view may use for scans and for locks off the screen")
+	f.StringArrayVar(&s.Look.Match, "match", nil, "`glob` of the keys to scan for; repeatable (default \""+inspect.DefaultMatch+"\")")
+	f.BoolVar(&s.Look.All, "all", false, "scan for the keys of every known lock library too")
+	f.BoolVar(&s.ReadOnly, "read-only", false, "refuse everything that writes")
+	f.Var(option.Duration(&s.Look.StuckAfter, inspect.DefaultStuckAfter, time.Second), "stuck-after", "flag a lock that is held longer")
+	f.StringVar(&s.Audit, "audit", "", "`file` for the record of releases, or none (default $XDG_STATE_HOME/dlock/audit.jsonl)")
+	f.Var(option.Choice(&s.Color, "auto", "auto", "always", "never"), "color", "colour: auto, always or never")
+	f.BoolVar(&s.ASCII, "ascii", false, "draw with ASCII only")
+	f.Var(option.Choice(&s.Theme, "default", themes...), "theme", "colours of the live view: default, dark, light, mono or high-contrast")
+	f.BoolVar(&s.Mouse, "mouse", false, "let the live view have the mouse; % in it switches, too")
+	f.StringVar(&s.Debug, "debug", "", "append a trace to this `file`")
+	f.StringVarP(&s.Output, "output", "o", "", "output `format`, see the command's help")
+}
+
+// AuditFile is the file that releases are recorded in, none or "" if there is
+// no place for one.
+func (s *Settings) AuditFile() string {
+	if s.Audit != "" {
+		return s.Audit
+	}
+	if dir := s.env.stateDir(); dir != "" {
+		return filepath.Join(dir, "dlock", "audit.jsonl")
+	}
+	return ""
+}
+
+// ReadOnlyBy names the flag, variable or line that forbids writing, "" if none does.
+func (s *Settings) ReadOnlyBy() string {
+	switch from := s.From("read-only"); {
+	case !s.ReadOnly:
+		return ""
+	case from.Kind == FromProfile:
+		return "read_only in " + from.where
+	default:
+		return from.where
+	}
+}
