@@ -28,9 +28,6 @@ const tourPace = 1500 * time.Millisecond
 
 // tourLive shows the guided tour, a step at a time.
 func (p *program) tourLive(ctx context.Context, conf demo.Config, record recordOptions) (err error) {
-	if p.settings.Output != "" {
-		return usage("-o is for dlock demo --tour --headless; the live tour has no other format")
-	}
 	if err := p.needTerminal("use dlock demo --tour --headless"); err != nil {
 		return err
 	}

@@ -1,7 +1,11 @@
 // Package cli is dlock's command line: what people type during an incident
 // and what scripts parse. Names, exit codes and JSON fields are a contract.
 //
-//	arguments, environment -> settings -> connect -> inspect -> table, JSON, prose
+//	arguments, environment -> settings -> connect -> inspect -> words, document
+//
+// A command is a file of its name, with its help, flags and traits, and a line in
+// root.go. Files that begin with a command's name belong to that command. The columns
+// of ls are in locktable.go.
 //
 // The package holds no judgement about locks; it asks package inspect and
 // prints the answer. Standard output carries data and nothing else; standard

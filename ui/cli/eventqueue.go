@@ -14,7 +14,7 @@ const queueMost = 10_000
 // the older half of them, except for some rare ones. It is safe for concurrent use.
 type eventQueue struct {
 	most int
-	news chan struct{} // has room for one: something was added, or it was closed
+	news sync.Cond // something was added, or the queue was closed
 
 	mu     sync.Mutex
 	events []inspect.Event
@@ -24,7 +24,9 @@ type eventQueue struct {
 }
 
 func newEventQueue(most int) *eventQueue {
-	return &eventQueue{most: most, news: make(chan struct{}, 1)}
+	q := &eventQueue{most: most}
+	q.news.L = &q.mu
+	return q
 }
 
 // add puts an event at the end. It never waits.
@@ -43,7 +45,7 @@ func (q *eventQueue) add(e inspect.Event) {
 	}
 	q.events = append(q.events, e)
 	q.mu.Unlock()
-	q.wake()
+	q.news.Signal()
 }
 
 // close makes take return false once everything was taken.
@@ -51,35 +53,23 @@ func (q *eventQueue) close() {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
-	q.wake()
-}
-
-func (q *eventQueue) wake() {
-	select {
-	case q.news <- struct{}{}:
-	default:
-	}
+	q.news.Signal()
 }
 
 // take waits for events and returns all that are there, first one that tells of
 // those that were dropped. It returns false when there will be no more. One
 // goroutine may call it.
 func (q *eventQueue) take() (events []inspect.Event, ok bool) {
-	for {
-		q.mu.Lock()
-		events, missed, closed := q.events, q.missed, q.closed
-		q.events, q.missed = nil, 0
-		q.mu.Unlock()
-		switch {
-		case missed > 0:
-			return append([]inspect.Event{missedEvent(events[0].At, missed)}, events...), true
-		case len(events) > 0:
-			return events, true
-		case closed:
-			return nil, false
-		}
-		<-q.news
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.events) == 0 && !q.closed {
+		q.news.Wait()
 	}
+	if events = q.events; q.missed > 0 {
+		events = slices.Insert(events, 0, missedEvent(events[0].At, q.missed))
+	}
+	q.events, q.missed = nil, 0
+	return events, len(events) > 0
 }
 
 // lost counts the events that were dropped.

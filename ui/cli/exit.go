@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"syscall"
 )
 
@@ -49,27 +50,12 @@ func quiet(code int) error {
 	return &exitError{code: code}
 }
 
-// rank orders exit codes for a command that did several things: the code that
-// needs a person soonest wins.
-func rank(code int) int {
-	switch code {
-	case exitOK:
-		return 0
-	case exitIncomplete:
-		return 1
-	case exitNotThere:
-		return 2
-	case exitRefused:
-		return 3
-	case exitNoNode:
-		return 4
-	default:
-		return 5
-	}
-}
+// urgency orders exit codes for a command that did several things: the code that
+// needs a person soonest is first. Codes that are not listed come before all.
+var urgency = []int{exitNoNode, exitRefused, exitNotThere, exitIncomplete, exitOK}
 
 func worse(a, b int) int {
-	if rank(b) > rank(a) {
+	if slices.Index(urgency, b) < slices.Index(urgency, a) {
 		return b
 	}
 	return a

@@ -35,12 +35,11 @@ func troubled(locks []*inspect.Lock, words []string) string {
 		if len(keys) == 0 {
 			continue
 		}
-		named := keys[:min(namedMost, len(keys))]
-		rest := ""
-		if more := len(keys) - len(named); more > 0 {
-			rest = fmt.Sprintf(", and %d more", more)
+		n := len(keys)
+		if n > namedMost {
+			keys = append(keys[:namedMost], fmt.Sprintf("and %d more", n-namedMost))
 		}
-		parts = append(parts, fmt.Sprintf("%s %s (%s%s)", count(len(keys), "lock"), word, strings.Join(named, ", "), rest))
+		parts = append(parts, fmt.Sprintf("%s %s (%s)", count(n, "lock"), word, strings.Join(keys, ", ")))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,8 +13,6 @@ import (
 	"dlock/inspect/record"
 	"dlock/ui/document"
 	"dlock/ui/settings"
-	"dlock/ui/text"
-	"dlock/ui/tui"
 )
 
 // fromOptions say which recording, and which moment of it, a command is about
@@ -74,73 +70,6 @@ func savedMoment(name string) (*record.Recording, error) {
 	return record.Moment(s), nil
 }
 
-// momentIn reads a moment of a recording. Without one it is the usual one. A time
-// of day at which nothing was recorded is told, since what is shown for it was
-// not so then, and so is the day where several have it; a distance beyond an end is
-// that end.
-func momentIn(r *record.Recording, at string, usual time.Time) (t time.Time, told text.Safe, err error) {
-	if at == "" {
-		return usual, "", nil
-	}
-	from, to := r.Span()
-	place := tui.Position{Moment: from, From: from, To: to}
-	if strings.HasPrefix(at, "-") {
-		place.Moment = to
-	}
-	t, ok := place.ParseMoment(at)
-	if !ok {
-		return t, "", usage("--at needs a time such as 12:30:05, 2026-03-14T12:30:05Z, +5m or -5m")
-	}
-	switch relative := strings.ContainsAny(at[:1], "+-"); {
-	case relative:
-	case t.Before(from.Truncate(time.Second)):
-		if told = goneText(r); told == "" {
-			told = "nothing was recorded at " + momentText(t) + "; this is the beginning, " + momentText(from)
-		}
-	case t.After(to.Add(time.Second)):
-		told = "nothing was recorded at " + momentText(t) + " any more; this is the end, " + momentText(to)
-	default:
-		place.Moment = to
-		if last, _ := place.ParseMoment(at); !last.Equal(t) {
-			told = "several days of the recording have that time, and this is the first, " + momentText(t) + "; with a date it is another"
-		}
-	}
-	return t, told, nil
-}
-
-// moment is momentIn for a command that prints.
-func (p *program) moment(r *record.Recording, at string, usual time.Time) (time.Time, error) {
-	t, told, err := momentIn(r, at, usual)
-	if told != "" {
-		p.say("%s", told)
-	}
-	return t, err
-}
-
-// goneText says what is missing from the beginning of a recording, "" if nothing
-// is.
-func goneText(r *record.Recording) text.Safe {
-	began, apart := r.Gone()
-	if began.IsZero() {
-		return ""
-	}
-	from, _ := r.Span()
-	where := text.Safe("was dropped to make room")
-	if apart != "" {
-		where = "would be in " + text.Clean(filepath.Base(apart)) + ", which is not beside it"
-	}
-	return "what was recorded before " + momentText(from) + " " + where + "; it began at " + momentText(began)
-}
-
-// twiceText says for which time a recording has the events of several, "" for none.
-func twiceText(r *record.Recording) text.Safe {
-	from, to := r.Twice()
-	if from.IsZero() {
-		return ""
-	}
-	return "several recordings of the same time are in this one, so what happened from " + momentText(from) + " to " + momentText(to) + " may be counted more than once; look at each by itself"
-}
-
 // past is an inspector that looks into a recording, at one moment.
 type past struct {
 	inspector // nil: commands that do more take no --from
@@ -152,31 +81,21 @@ type past struct {
 // openFrom opens what a command looks at once: the recording that --from names, or
 // else the configured nodes.
 func (p *program) openFrom(c *cobra.Command, o *fromOptions, globs []string) (*connection, error) {
-	if c.Flags().Changed("from") {
-		return p.openPast(c, o, globs)
+	if !c.Flags().Changed("from") {
+		return p.open(true)
 	}
-	return p.open(true)
-}
-
-// openPast opens a recording. Without globs, or --match, all that was recorded
-// counts.
-func (p *program) openPast(c *cobra.Command, o *fromOptions, globs []string) (*connection, error) {
 	r, err := p.openRecording(c, o.file)
 	if err != nil {
 		return nil, err
 	}
-	_, to := r.Span()
+	from, to := r.Span()
 	at, err := p.moment(r, o.at, to)
 	if err != nil {
 		r.Close()
 		return nil, err
 	}
-	then := &past{recording: r, index: r.Index(at), match: globs}
-	if len(globs) == 0 && p.settings.From("match").Kind == settings.FromFlag {
-		then.match = p.settings.Look.Match
-	}
+	then := &past{recording: r, index: r.Index(at), match: p.pastGlobs(globs)}
 	if _, isTerminal := p.terminal(p.stdout); isTerminal && r.Len() > 1 {
-		from, to := r.Span()
 		p.say("as it was at %s, of %s to %s", momentText(r.Time(then.index)), momentText(from), momentText(to))
 	}
 	if _, err := r.At(then.index); err != nil {
@@ -189,8 +108,14 @@ func (p *program) openPast(c *cobra.Command, o *fromOptions, globs []string) (*c
 	return &connection{inspector: then, close: func() { r.Close() }}, nil
 }
 
-// momentText is a moment of a recording, for a person.
-func momentText(t time.Time) text.Safe { return text.Clean(t.Format("2006-01-02 15:04:05")) }
+// pastGlobs are the globs that limit a look into a recording. Without globs, or
+// --match, all that was recorded counts.
+func (p *program) pastGlobs(globs []string) []string {
+	if p.settings.From("match").Kind == settings.FromFlag {
+		return p.settings.Look.Match // globs have taken its place, if there are any
+	}
+	return globs
+}
 
 func (i *past) matches(key string) bool {
 	return len(i.match) == 0 || slices.ContainsFunc(i.match, func(g string) bool { return inspect.GlobMatches(g, key) })

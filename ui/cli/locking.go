@@ -6,12 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"dlock/lockcore"
 	"dlock/lockcore/node"
-	"dlock/ui/document"
 	"dlock/ui/option"
 	"dlock/ui/text"
 )
@@ -100,47 +98,6 @@ func (l *locking) close() {
 	node.CloseAll(l.nodes)
 }
 
-// resourceArg reads the name of a resource from the command line, as keyArgs
-// reads keys. Where it is not literal, the full key of a lock is refused: it
-// would lock something else than what dlock ls shows under that name.
-func resourceArg(arg string, literal bool) (string, error) {
-	name, err := nameArg("the resource", arg, literal)
-	if err != nil {
-		return "", err
-	}
-	if rest, isKey := strings.CutPrefix(name, lockcore.DefaultPrefix); isKey && !literal {
-		if rest == "" {
-			rest = "orders:42"
-		}
-		return "", usage("a resource is named without %s, so %s; a name that does begin with it goes after --", lockcore.DefaultPrefix, text.Argument(rest))
-	}
-	return name, nil
-}
-
-// takeable refuses to take a lock whose name, as it was typed, looks like that of another
-// one: a carriage return at the end of a line of a script would have two jobs run at a
-// time. In double quotes, with escapes, the name shows what it has. What is held under
-// such a name can be seen, extended and given back either way.
-func takeable(typed, resource string) error {
-	if what := text.Hidden(typed); what != "" {
-		return usage("the name of the resource has %s; with it this is another lock than the one whose name looks the same, so leave it out, or write %s if that other lock is meant",
-			what, text.Escaped(singleQuoted(text.Quote(resource))))
-	}
-	return nil
-}
-
-// oneResource reads the only argument of a command.
-func oneResource(c *cobra.Command, args []string) (string, error) {
-	switch len(args) {
-	case 1:
-		return resourceArg(args[0], c.ArgsLenAtDash() == 0)
-	case 0:
-		return "", usage("%s needs a resource, for example: %s orders:42", c.CommandPath(), c.CommandPath())
-	default:
-		return "", usage("%s takes one resource", c.CommandPath())
-	}
-}
-
 // upTo writes how long something may still take, rounded up.
 func upTo(d time.Duration) text.Safe {
 	switch {
@@ -154,61 +111,4 @@ func upTo(d time.Duration) text.Safe {
 		d += time.Hour - 1
 	}
 	return text.Duration(d)
-}
-
-// stepJSON is what the commands that take, keep or give back a lock print with
-// -o json. In it a pointer is a value that is not known or does not apply,
-// printed as null.
-type stepJSON struct {
-	document.Head
-	Outcome  string `json:"outcome"`
-	Resource string `json:"resource"`
-	document.Key
-	Token   *string         `json:"token"`
-	Fence   *int64          `json:"fence"`
-	TTLMS   *int64          `json:"ttl_ms"`
-	ValidMS *int64          `json:"valid_ms"`
-	Holder  *stepHolderJSON `json:"holder"`
-	Error   *string         `json:"error"`
-}
-
-// stepHolderJSON is who is in the way, and for how long unless it renews.
-type stepHolderJSON struct {
-	Owner *string `json:"owner"`
-	TTLMS *int64  `json:"ttl_ms"`
-}
-
-func (p *program) newStep(resource, outcome string) stepJSON {
-	s := stepJSON{Head: document.HeadAt(p.now()), Outcome: outcome}
-	s.Resource, _ = document.Bytes(resource)
-	s.Key = document.KeyOf(lockcore.Key(lockcore.DefaultPrefix, resource))
-	return s
-}
-
-// held adds what a holder needs to know.
-func (s *stepJSON) held(k *lockcore.Lock, ttl time.Duration) {
-	s.Token, s.Fence = new(k.Token().String()), document.OrNull(k.Fence())
-	s.TTLMS, s.ValidMS = new(ttl.Milliseconds()), new(k.Remaining().Milliseconds())
-}
-
-// failed ends a command that did not succeed: with -o json the failure is
-// printed like a success, on standard output.
-func (p *program) failed(ctx context.Context, resource string, f failure) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	p.debug.Debug("failed", "resource", string(text.Argument(resource)), "outcome", f.outcome, "error", f.sentence)
-	if p.format == "json" && f.outcome != "" {
-		if err := document.Write(p.stdout, p.failedStep(resource, f), true); err != nil {
-			return err
-		}
-	}
-	return exitWith(f.code, "%s", f.sentence)
-}
-
-func (p *program) failedStep(resource string, f failure) stepJSON {
-	s := p.newStep(resource, f.outcome)
-	s.Holder = f.holder
-	s.Error = document.Text(f.sentence)
-	return s
 }

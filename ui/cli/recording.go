@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,10 +39,10 @@ func (t *taped) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
 
 // tape makes an inspector record, if that was asked for. When recording fails,
 // failed is told once, in one sentence, and everything goes on without it; done
-// ends the recording.
-func (p *program) tape(in inspector, o recordOptions, failed func(sentence string)) (_ inspector, done func(), err error) {
+// ends the recording, and makes the command incomplete if nothing worse has happened.
+func (p *program) tape(in inspector, o recordOptions, failed func(sentence string)) (_ inspector, done func(error) error, err error) {
 	if o.file == "" {
-		return in, func() {}, nil
+		return in, func(err error) error { return err }, nil
 	}
 	w, err := record.Create(o.file, o.max, version())
 	if errors.Is(err, record.ErrNoRecording) {
@@ -50,7 +51,9 @@ func (p *program) tape(in inspector, o recordOptions, failed func(sentence strin
 	if err != nil {
 		return nil, nil, usage("--record: the file cannot be written: %s", err)
 	}
+	var stopped error
 	r := record.Start(w, func(err error) {
+		stopped = quiet(exitIncomplete)
 		remedy := ""
 		if errors.Is(err, record.ErrRoom) {
 			remedy = "; give a larger --record-max"
@@ -61,5 +64,8 @@ func (p *program) tape(in inspector, o recordOptions, failed func(sentence strin
 		}
 		failed(fmt.Sprintf("recording has stopped: %s; %s%s", err, kept, remedy))
 	})
-	return &taped{in, r}, func() { _ = r.Close() }, nil // what went wrong was told
+	return &taped{in, r}, func(err error) error {
+		_ = r.Close() // what went wrong was told; from here on stopped is ours
+		return cmp.Or(err, stopped)
+	}, nil
 }

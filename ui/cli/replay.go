@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -79,14 +80,10 @@ func (p *program) replayCommand() *cobra.Command {
 				return err
 			}
 			defer r.Close()
-			start, _ := r.Span()
 			if export != "" {
-				at, err := p.moment(r, from.at, start)
-				if err != nil {
-					return err
-				}
-				return p.postMortem(r, args[0], export, from.at, at)
+				return p.postMortem(r, args[0], export, from.at)
 			}
+			start, _ := r.Span()
 			at, told, err := momentIn(r, from.at, start)
 			if err != nil {
 				return err
@@ -100,12 +97,7 @@ func (p *program) replayCommand() *cobra.Command {
 			player.JumpTo(at)
 			screen := p.screen()
 			screen.Title = filepath.Base(args[0])
-			if told == "" {
-				told = goneText(r)
-			}
-			if told == "" {
-				told = twiceText(r)
-			}
+			told = cmp.Or(told, goneText(r), twiceText(r))
 			if n := r.Damaged(); n > 0 {
 				told = text.Clean(damagedText(n))
 			}
@@ -132,9 +124,10 @@ func damagedText(lines int) string {
 }
 
 // postMortem writes the report of a recording, from a moment on if one was given.
-func (p *program) postMortem(r *record.Recording, name, to, given string, at time.Time) error {
-	if given == "" {
-		at = time.Time{}
+func (p *program) postMortem(r *record.Recording, name, to, given string) error {
+	at, err := p.moment(r, given, time.Time{})
+	if err != nil {
+		return err
 	}
 	first, _ := r.Span()
 	sum, err := r.Summarise(at)
@@ -169,11 +162,7 @@ func writeNew(name string, write func(io.Writer) error) error {
 	if err != nil {
 		return errors.New(settings.OSReason(err))
 	}
-	err = write(f)
-	if closed := f.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
+	if err := cmp.Or(write(f), f.Close()); err != nil {
 		_ = os.Remove(name) // half of it would be in the way of the next try
 		return errors.New(settings.OSReason(err))
 	}

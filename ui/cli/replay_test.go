@@ -94,6 +94,7 @@ func TestLooksIntoARecording(t *testing.T) {
 		{[]string{"get", "lock:orders:42", "--from", rec, "--at", "+10s"}, exitIncomplete, []string{"web-3:4711", "n1", "stuck"}, []string{"dlock release"}},
 		{[]string{"get", "lock:none", "--from", rec}, exitNotThere, nil, nil},
 		{[]string{"watch", "--from", rec, "--event", "released,split"}, exitIncomplete, []string{"released", "split", "gap"}, []string{"renewed"}},
+		{[]string{"watch", "--from", rec, "--match", "-n*"}, exitIncomplete, []string{"no-expiry"}, []string{"orders"}},
 		{[]string{"watch", "--from", rec, "--for", "15s"}, exitOK, []string{"renewed", "handed-over"}, []string{"split", "gap"}},
 		{[]string{"watch", "--from", rec, "--at", "+15s", "-o", "jsonl", "-n*"}, exitUsage, nil, nil},
 		{[]string{"watch", "--from", rec, "--at", "+15s", "-o", "jsonl", "--", "-n*"}, exitIncomplete, []string{`"event":"no-expiry","key":"-n"`}, []string{"orders", "node-down"}},

@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,8 +93,9 @@ func (p *program) runCommand() *cobra.Command {
 			}
 			// A command that cannot be run is found out before anybody has
 			// to wait for it.
-			if o.executable, err = findExecutable(o.command[0]); err != nil {
-				return err
+			if o.executable, err = exec.LookPath(o.command[0]); err != nil {
+				f := cannotRun(o.command[0], err)
+				return exitWith(f.code, "%s", f.sentence)
 			}
 			return p.hold(c.Context(), o)
 		},
@@ -143,29 +143,20 @@ func runArgs(c *cobra.Command, args []string) (resource string, command []string
 	return resource, command, nil
 }
 
-// findExecutable looks for a command as a shell does, with a shell's exit codes
-// when there is none.
-func findExecutable(name string) (string, error) {
-	path, err := exec.LookPath(name)
-	if err == nil {
-		return path, nil
-	}
-	return "", cannotRun(name, err)
-}
-
-func cannotRun(name string, err error) error {
+// cannotRun says why a command does not start, with a shell's exit codes.
+func cannotRun(name string, err error) failure {
 	switch {
 	case errors.Is(err, exec.ErrDot):
-		return exitWith(exitNoCommand, "command not found: %s is in the current folder, which is not searched; write ./%s", text.Argument(name), text.Argument(name))
+		return failure{code: exitNoCommand, outcome: outcomeFailed, sentence: fmt.Sprintf("command not found: %s is in the current folder, which is not searched; write ./%s", text.Argument(name), text.Argument(name))}
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
-		return exitWith(exitNoCommand, "command not found: %s", text.Argument(name))
+		return failure{code: exitNoCommand, outcome: outcomeFailed, sentence: fmt.Sprintf("command not found: %s", text.Argument(name))}
 	}
 	reason := settings.OSReason(err)
 	var failed *exec.Error
 	if errors.As(err, &failed) {
 		reason = failed.Err.Error()
 	}
-	return exitWith(exitCannotRun, "command cannot be run: %s: %s", text.Argument(name), reason)
+	return failure{code: exitCannotRun, outcome: outcomeFailed, sentence: fmt.Sprintf("command cannot be run: %s: %s", text.Argument(name), reason)}
 }
 
 // runReport is what became of a run; -o json prints it.
@@ -218,7 +209,7 @@ func (p *program) hold(ctx context.Context, o runOptions) error {
 	g, err := startGroup(r.command(), signals)
 	if err != nil {
 		r.sayKept(k.Release(ctx))
-		return r.end(r.notStarted(err))
+		return r.end(cannotRun(o.command[0], err))
 	}
 	code := r.watch(g)
 	g.close()
@@ -244,17 +235,6 @@ type run struct {
 	leftovers bool
 }
 
-// notStarted is the failure of a command that was found and cannot be run all
-// the same.
-func (r *run) notStarted(err error) failure {
-	f := failure{outcome: outcomeFailed}
-	var exit *exitError
-	if errors.As(cannotRun(r.options.command[0], err), &exit) {
-		f.code, f.sentence = exit.code, exit.sentence
-	}
-	return f
-}
-
 // command is the command with the lock in its environment. It inherits
 // everything else that this program was given, streams and environment alike.
 func (r *run) command() *exec.Cmd {
@@ -266,107 +246,6 @@ func (r *run) command() *exec.Cmd {
 		Path: r.options.executable, Args: r.options.command, Env: env.Entries(),
 		Stdin: r.stdin, Stdout: r.stdout, Stderr: r.stderr, WaitDelay: time.Second,
 	}
-}
-
-const (
-	// lingering is how long what the command left running may go on: the
-	// last in a pipe to a log has something to do yet.
-	lingering = 500 * time.Millisecond
-	// leftoverCheck is how often it is looked whether that has ended. There
-	// is nothing to wait for that would tell: they are grandchildren.
-	leftoverCheck = 10 * time.Millisecond
-)
-
-// watch returns the command's exit code when it and everything it has started
-// is over. When the lock is lost, or --max-hold has passed, it ends them.
-func (r *run) watch(g *group) int {
-	var (
-		code   int
-		exited bool
-		killed bool
-		limit  <-chan time.Time
-		grace  <-chan time.Time
-		linger <-chan time.Time
-		check  <-chan time.Time
-	)
-	if r.options.maxHold > 0 {
-		timer := time.NewTimer(r.options.maxHold)
-		defer timer.Stop()
-		limit = timer.C
-	}
-	end := func() {
-		if grace == nil {
-			g.terminate()
-			grace = time.After(r.options.grace)
-		}
-	}
-	lost := r.lock.Done()
-	for {
-		select {
-		case s := <-r.signals:
-			g.forward(s, r.lock.Valid())
-		case <-lost:
-			lost = nil
-			if r.stopped == nil {
-				r.stop(r.locker.why(r.options.resource, r.lock.Err()))
-			}
-			end()
-		case <-limit:
-			// The lock is kept until the command has ended.
-			limit = nil
-			if r.stopped == nil && !exited {
-				r.stop(failure{code: exitNotThere, outcome: outcomeMaxHold,
-					sentence: fmt.Sprintf("the lock on %s was held for %s, which is --max-hold", text.Argument(r.options.resource), option.ShortDuration(r.options.maxHold))})
-			}
-			end()
-		case <-grace:
-			if killed {
-				// What SIGKILL does not end hangs inside the system.
-				return code
-			}
-			killed = true
-			g.kill()
-			grace = time.After(max(r.options.grace, time.Second))
-		case e := <-g.events:
-			if !e.exited {
-				g.stoppedBy(e.signal)
-				continue
-			}
-			code, exited = e.code, true
-			g.over(e.signal != 0)
-			if !g.alive() {
-				return code
-			}
-			linger = time.After(lingering)
-			ticker := time.NewTicker(leftoverCheck)
-			defer ticker.Stop()
-			check = ticker.C
-		case <-linger:
-			// What it left behind must not outlive the lock.
-			r.leftovers = true
-			end()
-		case <-check:
-			if !g.alive() {
-				return code
-			}
-		}
-	}
-}
-
-// stop notes why the command is ended and says so at once: what it prints
-// while it ends is easier to understand then.
-func (r *run) stop(f failure) {
-	r.stopped = &f
-	if !r.json {
-		r.say("%s; %s", f.sentence, r.endingWords())
-	}
-}
-
-func (r *run) endingWords() string {
-	if !hasGroups {
-		return "the command is ended"
-	}
-	return fmt.Sprintf("the command gets SIGTERM, and SIGKILL after %s", option.ShortDuration(r.options.grace))
 }
 
 // ending sums up: the command's exit code, and what became of the lock.
@@ -427,35 +306,4 @@ func (r *run) end(f failure) error {
 		return err
 	}
 	return quiet(f.code)
-}
-
-// endSignals ask a program to end.
-var endSignals = []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
-
-// notify is signal.Notify for those of the signals that are not to be ignored.
-func notify(c chan<- os.Signal, signals ...os.Signal) {
-	// Without any, signal.Notify would mean all.
-	if signals = notIgnored(signals...); len(signals) > 0 {
-		signal.Notify(c, signals...)
-	}
-}
-
-// interruptible is a context that ends when the program is asked to.
-func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
-	if signals := notIgnored(endSignals...); len(signals) > 0 {
-		return signal.NotifyContext(ctx, signals...)
-	}
-	return context.WithCancel(ctx)
-}
-
-// notIgnored leaves out the signals that whoever started us wants ignored, as
-// nohup does: catching them would undo that, here and in what we start.
-func notIgnored(signals ...os.Signal) []os.Signal {
-	var kept []os.Signal
-	for _, s := range signals {
-		if !signal.Ignored(s) {
-			kept = append(kept, s)
-		}
-	}
-	return kept
 }

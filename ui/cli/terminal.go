@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"os"
-	"runtime"
 
 	"golang.org/x/term"
 
@@ -25,19 +24,6 @@ func realTerminal(stream any) (int, bool) {
 		return 0, true
 	}
 	return width, true
-}
-
-// needCursor refuses to start a live view on a terminal that, as TERM tells it,
-// cannot move its cursor. Windows sets no TERM and needs none.
-func (p *program) needCursor() error {
-	name := p.env["TERM"]
-	switch {
-	case name == "dumb":
-		return usage("TERM=dumb says that this terminal cannot show a live view; use dlock ls for a list")
-	case name == "" && runtime.GOOS != "windows":
-		return usage("TERM is not set, so nothing is known about this terminal; use dlock ls for a list, or set TERM")
-	}
-	return nil
 }
 
 // look decides how output to a stream is drawn.

@@ -10,12 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
-	"dlock/ui/document"
-	"dlock/ui/tui"
 )
-
-// tuiRunner is tui.Run.
-type tuiRunner func(ctx context.Context, c tui.Config, s tui.Source) error
 
 const topHelp = `Watch the locks live: state, holder, remaining life and quorum of each, and what
 is wrong with it. Press ? there for the keys. With --record what is seen is kept
@@ -74,7 +69,7 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 		c.Env = strings.TrimSpace(c.Env + " INSECURE")
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	return p.live(ctx, c, thrifty{in}, record, func(in inspector) tui.Source { return &audited{in, audit} })
+	return p.live(ctx, c, thrifty{in}, record, audit)
 }
 
 // manyLocks is from how many locks on saving memory is worth the time that
@@ -104,65 +99,6 @@ func (t thrifty) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
 		}
 		emit(s)
 	})
-}
-
-// live runs the live view over an inspector, whose watching is recorded if that
-// was asked for. If recording fails, the screen says so, and the last line after
-// it.
-func (p *program) live(ctx context.Context, c tui.Config, in inspector, o recordOptions, source func(inspector) tui.Source) error {
-	notices := make(chan string, 1)
-	var failed string
-	in, done, err := p.tape(in, o, func(sentence string) {
-		failed = sentence
-		notices <- sentence
-	})
-	if err != nil {
-		return err
-	}
-	c.Notices = notices
-	err = p.runTUI(ctx, c, source(in))
-	done() // from here on failed is ours
-	if failed != "" {
-		p.say("%s", failed)
-		if err == nil {
-			err = quiet(exitIncomplete)
-		}
-	}
-	return err
-}
-
-// needTerminal refuses to start a live view that nobody could see.
-func (p *program) needTerminal(instead string) error {
-	if _, ok := p.terminal(p.stdout); !ok {
-		return usage("stdout is not a terminal; %s", instead)
-	}
-	if _, ok := p.terminal(p.stdin); !ok {
-		return usage("stdin is not a terminal; %s", instead)
-	}
-	return p.needCursor()
-}
-
-// screen is what every live view has in common.
-func (p *program) screen() tui.Config {
-	c := tui.Config{
-		ASCII:    p.look(p.stdout).ASCII,
-		Theme:    p.settings.Theme,
-		Mouse:    p.settings.Mouse,
-		Operator: p.identity().name,
-		JSON:     document.WriteSnapshot,
-		Input:    p.stdin,
-		Output:   p.stdout,
-	}
-	if i := strings.LastIndexByte(c.Operator, '@'); i >= 0 {
-		c.Host = c.Operator[i+1:]
-	}
-	if p.settings.Color == "never" {
-		c.Theme = "mono"
-	}
-	if p.traces != nil {
-		c.Debug = p.traces
-	}
-	return c
 }
 
 // title names the nodes by their addresses, since their URLs may have passwords in

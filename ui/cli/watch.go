@@ -83,7 +83,7 @@ func (p *program) watchCommand() *cobra.Command {
 				if o.record.file != "" {
 					return usage("--record and --from cannot go together: what --from reads is recorded already")
 				}
-				return p.watchPast(c, o, globs)
+				return p.watchPast(c, o, p.pastGlobs(globs))
 			}
 			if p.settings.From("interval").Kind == settings.FromDefault {
 				p.settings.Look.Interval = watchInterval
@@ -108,20 +108,11 @@ func (p *program) watch(ctx context.Context, o watchOptions) (err error) {
 		return err
 	}
 	defer nodes.close()
-	cut := false
-	in, recorded, err := p.tape(nodes, o.record, func(sentence string) {
-		p.say("%s", sentence)
-		cut = true
-	})
+	in, done, err := p.tape(nodes, o.record, func(sentence string) { p.say("%s", sentence) })
 	if err != nil {
 		return err
 	}
-	defer func() {
-		recorded() // from here on cut is ours
-		if err == nil && cut {
-			err = quiet(exitIncomplete)
-		}
-	}()
+	defer func() { err = done(err) }()
 	looking, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	if o.duration > 0 {

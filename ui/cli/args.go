@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/lockcore"
 	"dlock/ui/text"
 )
 
@@ -80,4 +81,45 @@ func shellCommand(command string, keys []string, options ...string) text.Safe {
 		words = append(append(words, keys...), options...)
 	}
 	return text.Escaped(text.Shell(words...))
+}
+
+// resourceArg reads the name of a resource from the command line, as keyArgs
+// reads keys. Where it is not literal, the full key of a lock is refused: it
+// would lock something else than what dlock ls shows under that name.
+func resourceArg(arg string, literal bool) (string, error) {
+	name, err := nameArg("the resource", arg, literal)
+	if err != nil {
+		return "", err
+	}
+	if rest, isKey := strings.CutPrefix(name, lockcore.DefaultPrefix); isKey && !literal {
+		if rest == "" {
+			rest = "orders:42"
+		}
+		return "", usage("a resource is named without %s, so %s; a name that does begin with it goes after --", lockcore.DefaultPrefix, text.Argument(rest))
+	}
+	return name, nil
+}
+
+// takeable refuses to take a lock whose name, as it was typed, looks like that of another
+// one: a carriage return at the end of a line of a script would have two jobs run at a
+// time. In double quotes, with escapes, the name shows what it has. What is held under
+// such a name can be seen, extended and given back either way.
+func takeable(typed, resource string) error {
+	if what := text.Hidden(typed); what != "" {
+		return usage("the name of the resource has %s; with it this is another lock than the one whose name looks the same, so leave it out, or write %s if that other lock is meant",
+			what, text.Escaped(singleQuoted(text.Quote(resource))))
+	}
+	return nil
+}
+
+// oneResource reads the only argument of a command.
+func oneResource(c *cobra.Command, args []string) (string, error) {
+	switch len(args) {
+	case 1:
+		return resourceArg(args[0], c.ArgsLenAtDash() == 0)
+	case 0:
+		return "", usage("%s needs a resource, for example: %s orders:42", c.CommandPath(), c.CommandPath())
+	default:
+		return "", usage("%s takes one resource", c.CommandPath())
+	}
 }

@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"runtime"
+	"syscall"
+
+	"dlock/ui/settings"
+)
+
+// openAppend opens a file to append to. A pipe is refused: a release would wait
+// for whoever reads it, and a record that somebody may or may not read is none.
+func openAppend(name string) (*os.File, error) {
+	flags := os.O_CREATE | os.O_APPEND | os.O_WRONLY
+	if runtime.GOOS != "windows" {
+		// Opening a pipe that nobody reads would wait for a reader.
+		flags |= syscall.O_NONBLOCK
+	}
+	f, err := os.OpenFile(name, flags, 0o600)
+	if err != nil {
+		if info, e := os.Stat(name); e == nil && !storable(info) {
+			return nil, errNoFile
+		}
+		return nil, errors.New(settings.OSReason(err))
+	}
+	info, err := f.Stat()
+	if err == nil && !storable(info) {
+		err = errNoFile
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+var errNoFile = errors.New("it is a pipe, a folder or a socket, not a file")
+
+func storable(info os.FileInfo) bool {
+	return info.Mode().IsRegular() || info.Mode()&os.ModeCharDevice != 0
+}
+
+// restrict takes the usual audit file away from everybody but its owner, and leaves
+// one that --audit named as it is. open reports that every user of the machine can
+// read or write the file.
+func restrict(f *os.File, own bool) (open bool, err error) {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || runtime.GOOS == "windows" {
+		return false, err
+	}
+	if own && info.Mode().Perm()&0o077 != 0 && f.Chmod(0o600) == nil {
+		return false, nil
+	}
+	return info.Mode().Perm()&0o007 != 0, nil
+}
+
+// torn reports whether the last line of a file lacks its newline, as after a full
+// disk. What is appended to such a line cannot be read.
+func torn(f *os.File) bool {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	r, err := os.Open(f.Name())
+	if err != nil {
+		return false // it may be written and not read
+	}
+	defer r.Close()
+	last := make([]byte, 1)
+	_, err = r.ReadAt(last, info.Size()-1)
+	return err == nil && last[0] != '\n'
+}

@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/document"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// alikeMost is how many locks are shown with the same finding before the rest is
+// counted.
+const alikeMost = 5
+
+func (p *program) printDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) error {
+	pg := p.page(p.stdout)
+	pg.table(nodeTable(s))
+	for _, n := range s.Target.Nodes {
+		if len(n.Denied) > 0 {
+			pg.line("%s: not permitted, so what it would tell was not checked: %s", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, " ")))
+		}
+	}
+	if pr != nil {
+		pg.line("")
+		pr.write(pg)
+	}
+	for _, group := range alike(found) {
+		pg.ailments(group)
+	}
+	pg.line("\n%s", tallyOf(found, s))
+	return pg.print(p.stdout)
+}
+
+// alike groups findings that say the same of different nodes or locks. The groups
+// are in the order of their first findings.
+func alike(found []ailment) [][]ailment {
+	type kind struct {
+		id, advice string
+		severity   inspect.Severity
+	}
+	var groups [][]ailment
+	at := make(map[kind]int)
+	for _, a := range found {
+		k := kind{a.ID, a.Advice, a.Severity}
+		i, ok := at[k]
+		if !ok {
+			i = len(groups)
+			at[k], groups = i, append(groups, nil)
+		}
+		groups[i] = append(groups[i], a)
+	}
+	return groups
+}
+
+// ailments adds findings that are alike: what they are, where, the evidence of
+// each and what to do.
+func (pg *page) ailments(group []ailment) {
+	first := group[0]
+	title := pg.paint(severityStyle(first.Severity), findingTitle(first.Finding))
+	if where := first.where(); where != "" && len(group) == 1 {
+		title += "  " + pg.paint(bold, where)
+	}
+	pg.line("\n%s", title)
+	for _, a := range group[:min(alikeMost, len(group))] {
+		evidence := text.Clean(a.Text)
+		if a.lock != nil && len(group) > 1 {
+			evidence = a.where() + ": " + evidence
+		}
+		pg.paragraph(2, evidence)
+	}
+	if more := len(group) - alikeMost; more > 0 {
+		pg.paragraph(2, "and "+words.Number(more)+" more; -o json lists all")
+	}
+	pg.paragraph(2, text.Clean(first.Advice))
+}
+
+func (a ailment) where() text.Safe {
+	if a.lock != nil {
+		return text.Argument(a.lock.Key)
+	}
+	return text.Clean(strings.Join(a.nodes, " "))
+}
+
+// tallyOf counts the findings and what they were looked for in.
+func tallyOf(found []ailment, s inspect.Snapshot) string {
+	in := fmt.Sprintf("%s and %s", count(len(s.Target.Nodes), "node"), count(len(s.Locks), "lock"))
+	if len(found) == 0 {
+		return "nothing found on " + in
+	}
+	var parts []string
+	for _, severity := range []inspect.Severity{inspect.High, inspect.Medium, inspect.Low} {
+		if n := graded(found, severity); n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, severity))
+		}
+	}
+	return strings.Join(parts, ", ") + " on " + in
+}
+
+// nodeTable has a row for each node.
+func nodeTable(s inspect.Snapshot) *table {
+	t := &table{columns: []column{
+		{title: "NODE"}, {title: "ADDRESS", drop: 2}, {title: "STATE"}, {title: "ROLE", drop: 3}, {title: "VERSION", drop: 1},
+		{title: "ROUND TRIP", right: true}, {title: "CLOCK", right: true}, {title: "LOCKS", right: true}, {title: "ERROR", least: 12},
+	}}
+	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
+	for _, n := range s.Target.Nodes {
+		st, trouble := plain, cmp.Or(text.CleanMax(n.Error, 300), "-")
+		if n.State != inspect.NodeUp {
+			st = warning
+		}
+		t.rows = append(t.rows, []cell{
+			{text.Clean(n.Name), plain}, {text.Clean(n.Addr), faint}, {text.Clean(string(n.State)), st}, {word(n.Role), plain}, {word(n.Version), plain},
+			{known(n.RTT, text.Latency), plain},
+			{known(n.ClockOffset, func(d time.Duration) text.Safe { return text.Clean(fmt.Sprintf("%+dms", d.Milliseconds())) }), plain},
+			{known(n.Locks, words.Number), plain}, {trouble, faint},
+		})
+	}
+	return t
+}
+
+// jsonDiagnosis is what `doctor -o json` prints.
+type jsonDiagnosis struct {
+	document.Head
+	Complete bool            `json:"complete"`
+	Target   document.Target `json:"target"`
+	Findings []jsonAilment   `json:"findings"`
+	Probe    *jsonProbe      `json:"probe"`
+}
+
+// jsonAilment is a finding about nodes (all of them if there are none named),
+// or about a lock where Key is not null.
+type jsonAilment struct {
+	document.Finding
+	Nodes []string `json:"nodes"`
+	document.Key
+}
+
+func newDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) jsonDiagnosis {
+	d := jsonDiagnosis{
+		Head: document.HeadAt(s.At), Complete: s.Complete,
+		Target: document.TargetOf(s), Findings: make([]jsonAilment, 0, len(found)),
+	}
+	for _, a := range found {
+		one := jsonAilment{Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
+		if a.lock != nil {
+			one.Key = document.KeyOf(a.lock.Key)
+		}
+		d.Findings = append(d.Findings, one)
+	}
+	if pr != nil {
+		d.Probe = pr.json()
+	}
+	return d
+}
