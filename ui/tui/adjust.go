@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // What changes how the views show their data: filter, order, pause, interval, zoom.
@@ -72,14 +73,14 @@ func (a *App) changeInterval(longer bool) cmd {
 	now := a.live.Interval
 	next := neighbour(intervals, now, longer)
 	if next == now {
-		return a.tell("looks every " + intervalText(now) + " already, as far as this goes")
+		return a.tell("looks every " + words.Interval(now) + " already, as far as this goes")
 	}
 	return a.looksEvery(next)
 }
 
 func (a *App) looksEvery(d time.Duration) cmd {
 	a.live.Interval, a.shown.Interval = d, d
-	a.tell("looks every " + intervalText(d))
+	a.tell("looks every " + words.Interval(d))
 	return a.world.setInterval(d)
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 
 	tea "github.com/charmbracelet/bubbletea"
 
@@ -35,7 +36,7 @@ type App struct {
 	live, shown inspect.Snapshot
 	loaded      bool
 	counts      tally
-	lost        loss
+	lost        words.Loss
 	broken      text.Safe
 	// now is the moment of the newest message, started that at which watching
 	// began.
@@ -197,7 +198,7 @@ func (a *App) update(msg tea.Msg) cmd {
 		a.at(msg.at)
 		a.broken = "the watching has ended"
 		if msg.err != nil {
-			a.broken = cleanText(msg.err.Error())
+			a.broken = words.Prose(msg.err.Error())
 		}
 	case labPolledMsg:
 		a.at(msg.at)
@@ -244,9 +245,9 @@ func (a *App) update(msg tea.Msg) cmd {
 		gap := msg.at.Sub(a.now)
 		a.at(msg.at)
 		if msg.err != nil {
-			a.complain(cleanText(msg.err.Error()))
+			a.complain(words.Prose(msg.err.Error()))
 		} else {
-			a.complain("was stopped for " + intervalText(max(gap.Round(time.Second), time.Second)) + "; what happened meanwhile was not seen")
+			a.complain("was stopped for " + words.Interval(max(gap.Round(time.Second), time.Second)) + "; what happened meanwhile was not seen")
 		}
 		return tea.Batch(tea.ClearScreen, a.world.refresh(), a.tickDialog())
 	}
@@ -503,14 +504,14 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Weak, "no new data: "+a.broken)
 	case a.view == viewNodes && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
 		return sc.message(sc.Dim, "") // the view itself says how the quorum stands
-	case quorumLost(target(sc)):
-		return sc.message(sc.Alarm, quorumText(target(sc)))
+	case words.QuorumLost(target(sc)):
+		return sc.message(sc.Alarm, words.Quorum(target(sc)))
 	case a.view == viewLocks && a.help == nil && a.locks.claimant(sc) != "":
 		return sc.message(sc.Plain, a.locks.claimant(sc))
-	case sc.lossText() != "":
-		return sc.message(sc.Weak, sc.lossText())
-	case a.loaded && target(sc).Up()-len(voiceless(target(sc))) < len(target(sc).Nodes) && !pending(target(sc)):
-		return sc.message(sc.Weak, quorumText(target(sc)))
+	case sc.lost.Text(sc.now) != "":
+		return sc.message(sc.Weak, sc.lost.Text(sc.now))
+	case a.loaded && target(sc).Up()-len(words.Voiceless(target(sc))) < len(target(sc).Nodes) && !words.Pending(target(sc)):
+		return sc.message(sc.Weak, words.Quorum(target(sc)))
 	case a.view != viewFindings && a.help == nil && sc.nodeTrouble() != "":
 		return sc.message(sc.Weak, sc.nodeTrouble())
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil && elsewhere(a.demo.latest.Mode) != "":
@@ -555,8 +556,8 @@ func (a *App) bottomLine(sc *scene) string {
 // tooSmall is the screen of a terminal on which nothing else fits.
 func (sc *scene) tooSmall() []string {
 	w, h := sc.lay.w, sc.lay.h
-	now := itoa(w) + " x " + itoa(h)
-	need := itoa(minWidth) + " x " + itoa(minHeight)
+	now := words.Number(w) + " x " + words.Number(h)
+	need := words.Number(minWidth) + " x " + words.Number(minHeight)
 	msg := []text.Safe{"Terminal too small", "", "now     " + now, "needed  " + need, "", "q quits; nothing was stopped"}
 	switch {
 	case h < 3 || w < 24:

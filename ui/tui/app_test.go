@@ -146,18 +146,18 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		for _, o := range c.nodes {
 			d.result.Nodes = append(d.result.Nodes, inspect.NodeOutcome{Outcome: o})
 		}
-		if got := d.outcomeSum(sc); got != c.want {
+		if got := sc.voice().Outcome(d.release()); got != c.want {
 			t.Errorf("%v: %q, want %q", c.nodes, got, c.want)
 		}
 	}
 	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
-	if got := d.outcomeSum(sc); got != `Deleted on 1 of 1. NOT FREE for all: only b\x1b can take it.` {
+	if got := sc.voice().Outcome(d.release()); got != `Deleted on 1 of 1. NOT FREE for all: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
 	// Whoever has taken it meanwhile is not to be released next.
-	d.token = "old"
+	d.result.Plan.Token = "old"
 	d.history = inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}
-	if got := d.outcomeSum(sc); got != "Deleted on 1 of 1. worker-9 holds it now: a new holder, leave it alone." {
+	if got := sc.voice().Outcome(d.release()); got != "Deleted on 1 of 1. worker-9 holds it now: a new holder, leave it alone." {
 		t.Errorf("%q", got)
 	}
 }

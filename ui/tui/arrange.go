@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // manyLocks is from how many locks on they are put in order outside the loop,
@@ -15,7 +16,6 @@ const manyLocks = 4000
 // values.
 type arranging struct {
 	snap    inspect.Snapshot
-	kit     *kit
 	filter  filter
 	by      order
 	reverse bool
@@ -31,11 +31,11 @@ type arranged struct {
 	rows   []int
 	ids    []inspect.ID
 	counts tally
-	lost   loss
+	lost   words.Loss
 }
 
 func (o arranging) arrange() arranged {
-	r := arranged{arranging: o, counts: count(o.kit, o.snap.Locks), lost: lossOf(&o.snap)}
+	r := arranged{arranging: o, counts: count(o.snap.Locks), lost: words.LossOf(&o.snap)}
 	r.rows = arrange(o.snap.Locks, o.filter, o.by, o.reverse)
 	if o.before != nil {
 		r.rows = keepOrder(o.before, o.snap.Locks, r.rows)
@@ -91,7 +91,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) arranging {
 	v := &a.locks
-	o := arranging{snap: s, kit: a.kit, filter: v.filter, by: v.by, reverse: v.reverse, last: v.IDs}
+	o := arranging{snap: s, filter: v.filter, by: v.by, reverse: v.reverse, last: v.IDs}
 	if !fresh && len(v.IDs) > 0 && (a.asking() || a.now.Sub(v.movedAt) < rest) {
 		o.before = v.IDs
 	}

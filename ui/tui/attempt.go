@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // attempt is one lock in the release dialog: whose token is meant, whether the newest
@@ -92,7 +93,7 @@ func (t *attempt) stop(s stage, why text.Safe) {
 func doubtAbout(t inspect.Target, err error) text.Safe {
 	switch {
 	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
-		return "only " + itoa(t.Up()) + " of " + itoa(len(t.Nodes)) + " nodes answered the fresh read and " + itoa(t.Quorum) +
+		return "only " + words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes answered the fresh read and " + words.Number(t.Quorum) +
 			" are needed to know who holds it"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "the nodes took too long to answer the fresh read; try again"
@@ -126,7 +127,7 @@ func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
 	case t.chosen:
 		return onlyIf(indexOf(l.Owners, t.token) < 0, "the owner changed: no node stores the chosen token any more")
 	case holder.Token != t.token && indexOf(l.Holders(), t.token) < 0:
-		return "the owner changed: it was taken anew" + onlyIf(holder.Name != "", " by "+cleanKey(holder.Name))
+		return "the owner changed: it was taken anew" + onlyIf(holder.Name != "", " by "+words.Name(holder.Name))
 	}
 	return onlyIf(l.Disputed(), "a second owner has appeared: which of them holds it is not settled")
 }
@@ -144,7 +145,7 @@ func stores(c inspect.Copy) bool {
 }
 
 // reason is an error's text as part of a sentence of ours.
-func reason(err error) text.Safe { return cleanText(strings.TrimSuffix(err.Error(), ".")) }
+func reason(err error) text.Safe { return words.Prose(strings.TrimSuffix(err.Error(), ".")) }
 
 // settled reports whether the lock is done with: it is free of the token, or
 // was so before, whoever has it now.
@@ -170,11 +171,9 @@ func (t *attempt) recipients() (nodes []string) {
 	return nodes
 }
 
-// successor is who holds the lock since it was released, as far as watching
-// knows by now.
-func (t *attempt) successor() (inspect.Owner, bool) {
-	o, ok := t.history.Holder()
-	return o, ok && o.Holds && o.Token != t.token && indexOf(t.lock.Holders(), o.Token) < 0
+// release is the result with the lock before it, and as watching knows the lock by now.
+func (t *attempt) release() *words.Release {
+	return &words.Release{Result: t.result, Before: t.lock, After: t.history}
 }
 
 // facts is the fresh read with the history that only watching knows, as long

@@ -420,7 +420,7 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 	s.source.result = inspect.Result{Outcome: inspect.OutReleased}
 	s.press(strings.Split(s.app.release.word, "")...)
 	s.press("tab", "enter")
-	s.mustShow("The others hold it still.")
+	s.mustShow("The others hold it still: reader-00")
 	s.mustNotShow("NOT FREE")
 
 	s = open("7", "j", "j", "X")

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/aymanbagabas/go-osc52/v2"
+
+	"dlock/ui/words"
+
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/demo"
@@ -63,10 +66,17 @@ func (w *world) guarded(f func() tea.Msg) cmd {
 	}
 }
 
-// realPulse is the pulse of a running program.
-func realPulse(now func() time.Time) func(int, time.Duration) cmd {
+// realPulse is the pulse of a running program. No pulse outlives ctx.
+func realPulse(ctx context.Context) func(int, time.Duration) cmd {
 	return func(gen int, after time.Duration) cmd {
-		return tea.Tick(after, func(time.Time) tea.Msg { return tickedMsg{gen, now()} })
+		return func() tea.Msg {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(after):
+				return tickedMsg{gen, time.Now()}
+			}
+		}
 	}
 }
 
@@ -122,7 +132,7 @@ func (w *world) execute(t ticket, p inspect.Plan, dryRun bool) cmd {
 func (w *world) told(s text.Safe) tea.Msg { return noticedMsg{notice{text: s}, w.now()} }
 
 func (w *world) failed(what text.Safe, err error) tea.Msg {
-	return noticedMsg{notice{text: what + ": " + cleanText(err.Error()), bad: true}, w.now()}
+	return noticedMsg{notice{text: what + ": " + words.Prose(err.Error()), bad: true}, w.now()}
 }
 
 // copyText hands text to the terminal's clipboard. Whether the terminal takes
@@ -188,20 +198,20 @@ func (w *world) tellLab(x wish) cmd {
 		case x.heal:
 			err, what, done = w.lab.HealAll(ctx), "heal all", "everything is mended"
 		case x.mode != "":
-			err, what = w.lab.SetMode(ctx, x.mode), cleanText(string(x.mode))
+			err, what = w.lab.SetMode(ctx, x.mode), words.Prose(string(x.mode))
 			m, _ := x.mode.Info()
-			done = what + ": " + cleanText(m.Does)
+			done = what + ": " + words.Prose(m.Does)
 		case x.scenario != "":
-			err, what = w.lab.SetScenario(ctx, x.scenario), cleanText(x.scenario)
+			err, what = w.lab.SetScenario(ctx, x.scenario), words.Prose(x.scenario)
 			s, _ := demo.FindScenario(x.scenario)
-			done = what + ": " + cleanText(s.Does)
+			done = what + ": " + words.Prose(s.Does)
 		default:
-			err, what = w.lab.Inject(ctx, x.act.Fault, x.act.Target, x.act.By), cleanText(x.act.Fault)
+			err, what = w.lab.Inject(ctx, x.act.Fault, x.act.Target, x.act.By), words.Prose(x.act.Fault)
 			f, _ := demo.FindFault(x.act.Fault)
 			if x.act.Target != "" {
 				what += " " + text.CleanMax(x.act.Target, 40)
 			}
-			done = what + ": " + cleanText(f.Does)
+			done = what + ": " + words.Prose(f.Does)
 		}
 		if err != nil {
 			return w.failed(what, err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // command is one word of the command line that takes an argument. Besides
@@ -177,9 +178,9 @@ func (a *App) runLine(line string) cmd {
 	case b == nil || b.label == "":
 		return a.complain("there is no command " + text.CleanMax(name, 40) + "; tab lists them")
 	case !slices.Contains(a.typedActions(), name):
-		return a.complain(cleanText(name) + " is of no use in this view")
+		return a.complain(words.Prose(name) + " is of no use in this view")
 	case arg != "":
-		return a.complain(cleanText(name) + " takes nothing after it")
+		return a.complain(words.Prose(name) + " takes nothing after it")
 	default:
 		return b.press(a)
 	}
@@ -199,13 +200,13 @@ func (a *App) sortBy(arg string) cmd {
 	word, rest, _ := strings.Cut(arg, " ")
 	i := slices.Index(orderWords, word)
 	if i < 0 || rest != "" && rest != "reverse" {
-		return a.complain("sort by " + join(", ", cleaned(orderWords)...) + "; reverse may follow")
+		return a.complain("sort by " + words.Join(", ", cleaned(orderWords)...) + "; reverse may follow")
 	}
 	a.goTo(viewLocks)
 	return a.sortLocks(order(i), rest == "reverse")
 }
 
-func cleaned(raw []string) []text.Safe { return each(raw, cleanText) }
+func cleaned(raw []string) []text.Safe { return each(raw, words.Prose) }
 
 // openByName shows a lock by its key, or by its key without the prefix.
 func (a *App) openByName(arg string) cmd {
@@ -219,7 +220,7 @@ func (a *App) openByName(arg string) cmd {
 			return nil
 		}
 	}
-	return a.complain("no lock is called " + keyText(name))
+	return a.complain("no lock is called " + live.Key(name))
 }
 
 func (a *App) setIntervalBy(arg string) cmd {
@@ -228,7 +229,7 @@ func (a *App) setIntervalBy(arg string) cmd {
 		return a.complain("a recording has no interval; speed sets how fast it plays")
 	}
 	if err != nil || d < intervals[0] || d > time.Hour {
-		return a.complain("interval: a time such as 2s, at least " + intervalText(intervals[0]))
+		return a.complain("interval: a time such as 2s, at least " + words.Interval(intervals[0]))
 	}
 	return a.looksEvery(d)
 }
@@ -246,10 +247,9 @@ func (a *App) setASCII(arg string) cmd {
 func (a *App) dressIn(theme string, ascii bool) cmd {
 	k, err := a.dress(theme, ascii)
 	if err != nil {
-		return a.complain(cleanText(err.Error()))
+		return a.complain(words.Prose(err.Error()))
 	}
 	a.kit, a.conf.Theme = k, theme
-	a.counts = count(a.kit, a.shown.Locks)
 	return redraw
 }
 

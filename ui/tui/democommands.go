@@ -6,6 +6,7 @@ import (
 
 	"dlock/demo"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // What can be asked of a demo or a tour, by a key or on the command line.
@@ -56,7 +57,7 @@ func (a *App) breakBy(arg string) cmd {
 	case err != nil:
 		// The line of a script is this one.
 		_, why, _ := strings.Cut(err.Error(), ": ")
-		return a.complain(cleanText(why))
+		return a.complain(words.Prose(why))
 	case len(acts) != 1:
 		return a.complain("one fault at a time")
 	}
@@ -65,14 +66,14 @@ func (a *App) breakBy(arg string) cmd {
 
 func (a *App) setMode(arg string) cmd {
 	if !slices.Contains(modeWords(a), arg) {
-		return a.complain("mode: one of " + join(", ", cleaned(modeWords(a))...))
+		return a.complain("mode: one of " + words.Join(", ", cleaned(modeWords(a))...))
 	}
 	return a.ask(wish{mode: demo.Mode(arg)})
 }
 
 func (a *App) setScenario(arg string) cmd {
 	if !slices.Contains(scenarioWords(), arg) {
-		return a.complain("scenario: one of " + join(", ", cleaned(scenarioWords())...))
+		return a.complain("scenario: one of " + words.Join(", ", cleaned(scenarioWords())...))
 	}
 	return a.ask(wish{scenario: arg})
 }
@@ -95,9 +96,9 @@ func (a *App) onMenuKey(k draw.Key) cmd {
 func (a *App) ask(w wish) cmd {
 	switch {
 	case w.mode != "":
-		a.tell("changing to " + cleanText(string(w.mode)))
+		a.tell("changing to " + words.Prose(string(w.mode)))
 	case w.scenario != "":
-		a.tell("changing to " + cleanText(w.scenario))
+		a.tell("changing to " + words.Prose(w.scenario))
 	}
 	return a.world.tellLab(w)
 }

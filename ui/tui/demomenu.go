@@ -8,6 +8,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // menuKind is what a menu over the demo offers.
@@ -145,7 +146,7 @@ func faultChoices(s *demo.Status) []choice {
 		if heals(f) {
 			continue
 		}
-		c := choice{key: f.Key, name: cleanText(f.Name), about: targetWord(f.Target), does: cleanText(f.Does), opens: f.Name}
+		c := choice{key: f.Key, name: words.Prose(f.Name), about: targetWord(f.Target), does: words.Prose(f.Does), opens: f.Name}
 		var on, waits []string
 		for _, a := range s.Faults {
 			switch {
@@ -159,12 +160,12 @@ func faultChoices(s *demo.Status) []choice {
 		c.on = len(on)+len(waits) > 0
 		switch {
 		case len(on) > 0:
-			c.state = text.Safe("ON ") + names(on)
+			c.state = text.Safe("ON ") + words.Names(on)
 		case len(waits) > 0:
-			c.state = text.Safe("waits for ") + names(waits)
+			c.state = text.Safe("waits for ") + words.Names(waits)
 		}
 		if h, ok := demo.FindFault(f.HealedBy); ok {
-			c.does += "; ended by " + cleanText(h.Key+" "+h.Name)
+			c.does += "; ended by " + words.Prose(h.Key+" "+h.Name)
 		}
 		switch {
 		case f.Name == "clock" && s.Kind != lab.Embedded:
@@ -184,7 +185,7 @@ func faultChoices(s *demo.Status) []choice {
 	if len(s.Faults) == 0 {
 		all.why = "nothing is broken"
 	} else {
-		all.state = plural(len(s.Faults), "fault", "faults")
+		all.state = words.Plural(len(s.Faults), "fault", "faults")
 	}
 	return append(out, all)
 }
@@ -207,22 +208,22 @@ func targetWord(t demo.Target) text.Safe {
 func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 	var out []choice
 	add := func(key string, target string, state text.Safe, on bool) {
-		c := choice{key: key, name: text.CleanMax(target, 40), state: state, on: on, does: cleanText(f.Does), wish: wish{act: demo.Act{Fault: f.Name, Target: target}}}
+		c := choice{key: key, name: text.CleanMax(target, 40), state: state, on: on, does: words.Prose(f.Does), wish: wish{act: demo.Act{Fault: f.Name, Target: target}}}
 		if on {
 			h, _ := demo.FindFault(f.HealedBy)
 			if f.Target == demo.OnWorker {
 				h, _ = demo.FindFault("wake") // takes back a crash, too
 			}
-			c.wish.act.Fault, c.does = h.Name, cleanText(h.Does)
+			c.wish.act.Fault, c.does = h.Name, words.Prose(h.Does)
 		}
-		c.about = cleanText(c.wish.act.Fault)
+		c.about = words.Prose(c.wish.act.Fault)
 		out = append(out, c)
 	}
 	digit := func(i int) string {
 		if i > 9 {
 			return ""
 		}
-		return string(itoa(i))
+		return string(words.Number(i))
 	}
 	switch f.Target {
 	case demo.OnNode:
@@ -242,9 +243,9 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 	case demo.OnWorker:
 		add("0", demo.Holder, "whoever is inside next", active(s, f.Name, demo.Holder))
 		for i, w := range s.Workers {
-			state := cleanText(string(w.State))
+			state := words.Prose(string(w.State))
 			if w.Resource != "" {
-				state += " " + cleanKey(w.Resource)
+				state += " " + words.Name(w.Resource)
 			}
 			add(digit(i+1), w.Name, state, active(s, f.Name, w.Name))
 		}
@@ -269,31 +270,31 @@ func active(s *demo.Status, fault, target string) bool {
 
 // nodeWords says what a node of the demo is like, and its link and clock.
 func nodeWords(s *demo.Status, n lab.Status) text.Safe {
-	words := []text.Safe{labWord(n.State)}
+	said := []text.Safe{labWord(n.State)}
 	for _, a := range s.Faults {
 		if a.Target != n.Name {
 			continue
 		}
 		switch a.Name {
 		case "cut":
-			words = append(words, "CUT OFF")
+			said = append(said, "CUT OFF")
 		case "slow":
-			words = append(words, "SLOW "+cleanText(a.By.String()))
+			said = append(said, "SLOW "+words.Prose(a.By.String()))
 		case "clock":
-			words = append(words, "CLOCK "+signed(a.By.String()))
+			said = append(said, "CLOCK "+signed(a.By.String()))
 		}
 	}
-	if len(words) > 1 && n.State == lab.Up {
-		words = words[1:]
+	if len(said) > 1 && n.State == lab.Up {
+		said = said[1:]
 	}
-	return join(" ", words...)
+	return words.Join(" ", said...)
 }
 
 func signed(duration string) text.Safe {
 	if strings.HasPrefix(duration, "-") {
-		return cleanText(duration)
+		return words.Prose(duration)
 	}
-	return "+" + cleanText(duration)
+	return "+" + words.Prose(duration)
 }
 
 func labWord(s lab.State) text.Safe {
@@ -305,19 +306,19 @@ func labWord(s lab.State) text.Safe {
 	case lab.Paused:
 		return "FROZEN"
 	default:
-		return cleanText(string(s))
+		return words.Prose(string(s))
 	}
 }
 
 func modeChoices(s *demo.Status) []choice {
 	out := make([]choice, 0, len(demo.Modes))
 	for i, m := range demo.Modes {
-		c := choice{key: string(itoa(i + 1)), name: cleanText(string(m.Mode)), does: cleanText(m.Does), on: m.Mode == s.Mode, wish: wish{mode: m.Mode}}
+		c := choice{key: string(words.Number(i + 1)), name: words.Prose(string(m.Mode)), does: words.Prose(m.Does), on: m.Mode == s.Mode, wish: wish{mode: m.Mode}}
 		if c.on {
 			c.state = "ON"
 		}
 		if !slices.Contains(s.Scenario.Modes, m.Mode) {
-			c.why = "the scenario " + cleanText(s.Scenario.Name) + " has no such mode"
+			c.why = "the scenario " + words.Prose(s.Scenario.Name) + " has no such mode"
 		}
 		out = append(out, c)
 	}
@@ -328,8 +329,8 @@ func scenarioChoices(s *demo.Status) []choice {
 	out := make([]choice, 0, len(demo.Scenarios))
 	for i, x := range demo.Scenarios {
 		c := choice{
-			key: string(itoa(i + 1)), name: cleanText(x.Name), on: x.Name == s.Scenario.Name, wish: wish{scenario: x.Name},
-			does: cleanText(x.Does) + ". At the end: " + cleanText(x.Right),
+			key: string(words.Number(i + 1)), name: words.Prose(x.Name), on: x.Name == s.Scenario.Name, wish: wish{scenario: x.Name},
+			does: words.Prose(x.Does) + ". At the end: " + words.Prose(x.Right),
 		}
 		if c.on {
 			c.state = "ON"
@@ -342,7 +343,7 @@ func scenarioChoices(s *demo.Status) []choice {
 func (m *demoMenu) title() (title, remark text.Safe) {
 	switch m.kind {
 	case menuTargets:
-		return cleanText(m.fault.Name) + ": " + targetQuestion(m.fault.Target), "esc back"
+		return words.Prose(m.fault.Name) + ": " + targetQuestion(m.fault.Target), "esc back"
 	case menuModes:
 		return "How are they kept apart?", "esc closes"
 	case menuScenarios:
@@ -394,7 +395,7 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 		if c.why != "" {
 			st = sc.Dim
 		}
-		ln.Add(sc.Key, text.Fit(cleanText(c.key), 2)).Add(st, " "+sc.FitMiddle(c.name, nameW)+"  ")
+		ln.Add(sc.Key, text.Fit(words.Prose(c.key), 2)).Add(st, " "+sc.FitMiddle(c.name, nameW)+"  ")
 		if aboutW > 0 {
 			ln.Add(sc.Dim, text.Fit(c.about, aboutW)+"  ")
 		}
@@ -436,7 +437,7 @@ func (m *demoMenu) hints(sc *scene) []hint {
 	case menuFaults:
 		for _, f := range demo.Faults {
 			if heals(f) {
-				out = append(out, hint{cleanText(f.Key), cleanText(f.Name), 2})
+				out = append(out, hint{words.Prose(f.Key), words.Prose(f.Name), 2})
 			}
 		}
 	case menuTargets:

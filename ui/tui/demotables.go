@@ -7,6 +7,7 @@ import (
 	"dlock/demo"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // tallies are the rows of the present scenario: figures of different ones
@@ -47,7 +48,7 @@ func (v *demoView) modesTable(sc *scene, tallies []demo.ModeTally, w, h int) []s
 	table := draw.Table[tally]{Kit: &sc.Kit, Width: w, Columns: []draw.Column[tally]{
 		{Title: "  MODE", Width: 16, Cell: func(t tally) (draw.Style, text.Safe) {
 			on := t.Mode == sc.lab.Mode
-			return pick(on, sc.Strong, sc.Plain), pick(on, sc.Glyph.Cursor, " ") + " " + cleanText(string(t.Mode))
+			return pick(on, sc.Strong, sc.Plain), pick(on, sc.Glyph.Cursor, " ") + " " + words.Prose(string(t.Mode))
 		}},
 		figure("DONE", 72, 7, func(t tally) text.Safe { return text.Count(t.Operations) }),
 		figure("/S", 0, 7, func(t tally) text.Safe {
@@ -75,7 +76,7 @@ func elsewhere(m demo.Mode) text.Safe {
 	case m == demo.Replica:
 		return "the mode replica keeps its locks on the pair r1 and r2, which is not looked at here"
 	case ok && !info.Lock:
-		return "the mode " + cleanText(string(m)) + " takes no lock in Redis"
+		return "the mode " + words.Prose(string(m)) + " takes no lock in Redis"
 	default:
 		return ""
 	}
@@ -103,11 +104,11 @@ func promise(sc *scene, t *demo.ModeTally) (draw.Style, text.Safe) {
 	info, _ := t.Mode.Info()
 	switch {
 	case len(t.Broken) > 0:
-		return sc.Alarm, " BROKEN " + cleanText(t.Broken[0])
+		return sc.Alarm, " BROKEN " + words.Prose(t.Broken[0])
 	case !info.PromisesExclusion && !info.PromisesStore:
 		return sc.Dim, "none"
 	case len(t.Voided) > 0:
-		return sc.Plain, "off: " + names(t.Voided)
+		return sc.Plain, "off: " + words.Names(t.Voided)
 	case t.DoubleEntries > 0 && info.Excludes:
 		// One of the two did not know yet that its lock was over.
 		return sc.Calm, "kept: one lock valid"
@@ -178,20 +179,20 @@ func (v *demoView) workers(sc *scene, w, h, told int) []string {
 		{Title: "WORKER", Width: 6, Most: 20, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(k.Name, 60) }},
 		{Title: "DOES", Width: 9, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
 			glyph, st := sc.workerGlyph(k.State)
-			return st, glyph + " " + cleanText(string(k.State))
+			return st, glyph + " " + words.Prose(string(k.State))
 		}},
 		{Width: 1, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
 			return sc.Strong, onlyIf(k.Resource != "", letterOf(letters, k.Resource))
 		}},
 		// A row's lock may be another at every look: the width is that of the longest of all.
-		{Title: "LOCK", Width: draw.Widest(s.Locks, 4, w/4, cleanKey), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Plain, cleanKey(cmp.Or(k.Resource, "-"))
+		{Title: "LOCK", Width: draw.Widest(s.Locks, 4, w/4, words.Name), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+			return sc.Plain, words.Name(cmp.Or(k.Resource, "-"))
 		}},
 		{Title: "FENCE", From: 94, Width: 7, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Plain, pick(k.Fence > 0, text.Clean(formatInt(k.Fence)), "-")
+			return sc.Plain, pick(k.Fence > 0, words.Number(k.Fence), "-")
 		}},
 		{Title: "FOR", From: 72, Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Dim, age(sc.now, k.Since)
+			return sc.Dim, words.Age(sc.now, k.Since)
 		}},
 	}).Fit(s.Workers)
 	head := t.Head()
@@ -216,7 +217,7 @@ func (v *demoView) workers(sc *scene, w, h, told int) []string {
 	if told > 0 {
 		ln := draw.NewLine(w)
 		if k, ok := draw.Current(&v.List, s.Workers); ok {
-			note := cmp.Or(cleanText(k.Note), stateText(k.State))
+			note := cmp.Or(words.Prose(k.Note), stateText(k.State))
 			ln.Add(sc.Dim, "  "+text.CleanMax(k.Name, 60)+": "+sc.Truncate(note, w))
 		}
 		out = append(draw.Fill(out, w, h-told), ln.String())

@@ -7,6 +7,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // demoView is the other side of the demo's locks: what each worker does and
@@ -105,7 +106,7 @@ func (v *demoView) panels(sc *scene, w int) []panel {
 		rows = 3
 	}
 	out := []panel{{
-		title: "Workers " + itoa(len(s.Workers)), remark: signs, want: 1 + len(s.Workers) + told, least: 4,
+		title: "Workers " + words.Number(len(s.Workers)), remark: signs, want: 1 + len(s.Workers) + told, least: 4,
 		draw: func(h int) []string { return v.workers(sc, w, h, told) },
 	}}
 	if len(table) > 0 {
@@ -124,14 +125,14 @@ func (v *demoView) panels(sc *scene, w int) []panel {
 // summary is what is played, and what the checker has seen.
 func (v *demoView) summary(sc *scene, w int) []string {
 	s := sc.lab
-	left := draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Strong, cleanText(s.Scenario.Name))
+	left := draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Strong, words.Prose(s.Scenario.Name))
 	if s.Mode != "" {
-		left.Add(sc.Plain, " by ").Add(sc.Strong, cleanText(string(s.Mode)))
+		left.Add(sc.Plain, " by ").Add(sc.Strong, words.Prose(string(s.Mode)))
 	}
 	right := draw.NewLine(w)
 	v.checker(sc, right, w >= 80)
 	right.Add(sc.Plain, " ")
-	for _, more := range []text.Safe{"  ttl " + text.Duration(s.TTL), "  " + cleanText(string(s.Kind)) + " nodes"} {
+	for _, more := range []text.Safe{"  ttl " + text.Duration(s.TTL), "  " + words.Prose(string(s.Kind)) + " nodes"} {
 		if left.Used+text.Width(more)+2+right.Used <= w {
 			left.Add(sc.Dim, more)
 		}
@@ -140,8 +141,8 @@ func (v *demoView) summary(sc *scene, w int) []string {
 	if !sc.lay.boxed {
 		return out
 	}
-	does := draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Dim, cleanText(s.Scenario.Does))
-	return append(out, draw.Ends(w, does, draw.NewLine(w).Add(sc.Dim, "running "+coarse(sc.now, s.Started)+" ")))
+	does := draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Dim, words.Prose(s.Scenario.Does))
+	return append(out, draw.Ends(w, does, draw.NewLine(w).Add(sc.Dim, "running "+words.Coarse(sc.now, s.Started)+" ")))
 }
 
 // checker says what the checker and the store's audit make of the present mode.
@@ -191,15 +192,15 @@ func (v *demoView) faultLines(sc *scene, w int) []string {
 		f.indent = " "
 	}
 	node := func(n lab.Status, more text.Safe) {
-		words := nodeWords(s, n)
+		said := nodeWords(s, n)
 		st, glyph := sc.Calm, sc.Glyph.This
 		switch {
 		case n.State == lab.Down:
 			st, glyph = sc.Weak, sc.Glyph.Silent
-		case words != labWord(lab.Up):
+		case said != labWord(lab.Up):
 			st, glyph = sc.Weak, sc.Glyph.Stuck
 		}
-		piece := draw.NewLine(w).Add(sc.Plain, text.CleanMax(n.Name, 16)+" ").Add(st, glyph+" "+words)
+		piece := draw.NewLine(w).Add(sc.Plain, text.CleanMax(n.Name, 16)+" ").Add(st, glyph+" "+said)
 		f.add(piece.Add(sc.Strong, more))
 	}
 	if sc.lay.h >= 22 { // where it is short, the header must do
@@ -219,7 +220,7 @@ func (v *demoView) faultLines(sc *scene, w int) []string {
 	}
 	f.end()
 	if s.Scenario.Weather != "" {
-		f.add(draw.NewLine(w).Add(sc.Dim, "weather: "+cleanText(s.Scenario.Weather)))
+		f.add(draw.NewLine(w).Add(sc.Dim, "weather: "+words.Prose(s.Scenario.Weather)))
 		f.end()
 	}
 	if len(s.Faults) == 0 {
@@ -228,18 +229,18 @@ func (v *demoView) faultLines(sc *scene, w int) []string {
 		f.add(draw.NewLine(w).Add(sc.Weak, "on now:"))
 	}
 	for _, a := range s.Faults {
-		name := cleanText(a.Name)
+		name := words.Prose(a.Name)
 		if a.Target != "" {
 			name += " " + text.CleanMax(a.Target, 40)
 		}
 		if a.By != 0 {
-			name += " " + cleanText(a.By.String())
+			name += " " + words.Prose(a.By.String())
 		}
 		piece := draw.NewLine(w).Add(sc.Strong, name)
 		if a.Pending {
 			f.add(piece.Add(sc.Dim, " once inside"))
 		} else {
-			f.add(piece.Add(sc.Dim, " for "+coarse(sc.now, a.Since)))
+			f.add(piece.Add(sc.Dim, " for "+words.Coarse(sc.now, a.Since)))
 		}
 	}
 	f.end()
@@ -300,8 +301,8 @@ func (v *demoView) doneLines(sc *scene, w, h int) []string {
 		if !sc.lay.boxed {
 			ln.Add(sc.Plain, " ")
 		}
-		ln.Add(sc.Dim, clock(e.At, false)+"  ")
-		out = append(out, ln.Add(sc.Plain, sc.Truncate(cleanText(e.Text), ln.Room())).String())
+		ln.Add(sc.Dim, words.Clock(e.At, false)+"  ")
+		out = append(out, ln.Add(sc.Plain, sc.Truncate(words.Prose(e.Text), ln.Room())).String())
 	}
 	return out
 }

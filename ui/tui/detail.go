@@ -6,6 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // detailView is one lock in full. It follows the lock by its identity; when
@@ -61,7 +62,7 @@ func (v *detailView) view(sc *scene) []string {
 	h, w := sc.lay.body(), sc.lay.w-4
 	lines := v.content(sc, w, h)
 	v.Set(len(lines), h-2)
-	title := "Lock " + keyText(v.id.Key)
+	title := "Lock " + live.Key(v.id.Key)
 	remark := text.Safe("esc back")
 	if sc.lay.w >= 100 {
 		remark = "esc back   [ ] previous, next lock"
@@ -100,20 +101,17 @@ func (v *detailView) content(sc *scene, w, h int) []string {
 // summary is what the lock is, in a few lines.
 func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 	w := p.Width
-	b := sc.stateBadge(l.State)
-	if l.State == inspect.Expired {
-		b = sc.rowBadge(l)
-	}
-	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(b.style, b.glyph+" "+b.word)
-	for _, f := range flagOrder {
-		if l.Has(f) && l.State != inspect.Expired {
-			fb := sc.flagBadge(f)
-			first.Add(sc.Plain, "  ").Add(fb.style, fb.glyph+" "+fb.word)
+	bare := *l
+	bare.Flags = nil // each of them follows the state
+	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(sc.badge(words.Headline(sc.snap, &bare)))
+	for _, c := range words.Conditions {
+		if l.Has(c.Flag) && l.State != inspect.Expired {
+			first.Add(sc.Plain, "  ").Add(sc.badge(c.Word))
 		}
 	}
-	what := sc.explained(l)
+	what := live.Why(sc.snap, l, sc.now)
 	if v.missing {
-		what = "nobody stores it any more; last seen " + coarse(sc.now, v.lastSeen) + " ago"
+		what = "nobody stores it any more; last seen " + words.Coarse(sc.now, v.lastSeen) + " ago"
 	}
 	if first.Used+3+text.Width(what) <= w {
 		p.Add(first.Add(sc.Plain, "   "+what).String())
@@ -126,7 +124,7 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 			p.Field(label, said)
 		}
 		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("ENDS", draw.LabelWidth))
-		when := expiryText(l, sc.now)
+		when := words.Ends(l, sc.now)
 		if f, ok := fraction(l, sc.now); ok && draw.LabelWidth+12+2+text.Width(when) <= w {
 			sc.AddBar(ends, sc.Gauge, f, 12)
 			ends.Add(sc.Plain, "  ")
@@ -138,13 +136,13 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 		}
 	}
 	p.Field("KIND", kindText(l))
-	if s := doubtText(l); s != "" {
+	if s := words.Doubt(l); s != "" {
 		p.Field("", s)
 	}
-	if s := habitsText(l.Habits); s != "" && l.State != inspect.Expired {
+	if s := words.Habits(l.Habits); s != "" && l.State != inspect.Expired {
 		p.Field("HABITS", s)
 	}
-	if s := statsText(l.Stats); s != "" {
+	if s := words.Stats(l.Stats); s != "" {
 		p.Field("SEEN", s)
 	}
 }
@@ -154,19 +152,19 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 func (sc *scene) claim(l *inspect.Lock) (label, said text.Safe) {
 	held := l.State == inspect.Held || !l.HeldSince.IsZero() || l.Renewals > 0
 	if l.State == inspect.Held && len(l.Owners) > 0 {
-		who := "by " + ownersText(sc.kit, l)
-		return "HELD", join("   ", who, heldSentence(l, sc.now), renewText(l, sc.since, sc.now))
+		who := "by " + sc.voice().Owners(l)
+		return "HELD", words.Join("   ", who, words.Held(l, sc.now), words.Renewals(l, sc.since, sc.now))
 	}
 	const most = 3
 	var who []text.Safe
 	for i := range l.Owners {
 		if i == most {
-			who = append(who, itoa(len(l.Owners)-i)+" more")
+			who = append(who, words.Number(len(l.Owners)-i)+" more")
 			break
 		}
-		who = append(who, ownerText(sc.kit, l.Owners[i])+" "+onNodes(l.Owners[i]))
+		who = append(who, sc.voice().Owner(l.Owners[i])+" "+words.OnNodes(l.Owners[i]))
 	}
-	label, said = "CLAIMED", join(", ", who...)
+	label, said = "CLAIMED", words.Join(", ", who...)
 	switch {
 	case said == "":
 	case stored(l):
@@ -175,7 +173,7 @@ func (sc *scene) claim(l *inspect.Lock) (label, said text.Safe) {
 		label = "OWNER" // the last that was seen
 	}
 	if held {
-		said = join("   ", said, heldSentence(l, sc.now), renewText(l, sc.since, sc.now))
+		said = words.Join("   ", said, words.Held(l, sc.now), words.Renewals(l, sc.since, sc.now))
 	}
 	return label, said
 }

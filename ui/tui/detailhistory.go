@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // lives is how long a lock had to live, as the snapshots told since it was
@@ -116,7 +117,7 @@ func (v *detailView) history(sc *scene, l *inspect.Lock, w int) []string {
 	if known > 1 && l.FullTTL > 0 {
 		ttl = "top of TTL " + text.Duration(l.FullTTL) + ", each rise is a renewal"
 	}
-	if both := join("   ", who, ttl); text.Width(both) <= w-draw.LabelWidth {
+	if both := words.Join("   ", who, ttl); text.Width(both) <= w-draw.LabelWidth {
 		who, ttl = both, ""
 	}
 	for _, s := range []text.Safe{who, ttl} {

@@ -1,9 +1,12 @@
 package tui
 
 import (
+	"cmp"
+
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // boxWidth is how wide the boxes of a strip must be for the tokens in them to
@@ -12,7 +15,7 @@ func (sc *scene) boxWidth(l *inspect.Lock) int {
 	const least, most = 12, 14
 	need := least
 	for i := range l.Copies {
-		what, _ := copyWords(sc, l, &l.Copies[i])
+		what, _ := sc.voice().ShortCopy(l, &l.Copies[i], sc.now)
 		need = max(need, text.Width(what)+2+4)
 	}
 	return min(need, most)
@@ -33,11 +36,11 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 		c := &l.Copies[i]
 		x := i * (boxW + gap)
 		st, glyph := sc.answer(c.Answer)
-		what, when := copyWords(sc, l, c)
+		what, when := sc.voice().ShortCopy(l, c, sc.now)
 		if c.Answer == inspect.AnswerUnreachable {
 			what = "SILENT"
 			if !c.SampledAt.IsZero() && when == "-" {
-				when = coarse(sc.now, c.SampledAt) + " ago"
+				when = words.Coarse(sc.now, c.SampledAt) + " ago"
 			}
 		}
 		left, hasBar := c.Expiry.Remaining(sc.now)
@@ -90,10 +93,10 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 				ln.Add(sc.Dim, s.label+"  0")
 				continue
 			}
-			ln.Add(sc.Plain, s.label+"  ").Add(sc.Strong, itoa(len(s.who))).Add(sc.Dim, sc.Truncate("  "+names(s.who), ln.Room()))
+			ln.Add(sc.Plain, s.label+"  ").Add(sc.Strong, words.Number(len(s.who))).Add(sc.Dim, sc.Truncate("  "+words.Names(s.who), ln.Room()))
 		}
 		if boxed {
-			lines[0].To(x).Add(sc.Strong, "quorum "+itoa(l.Votes.Need)+" of "+itoa(l.Votes.Of))
+			lines[0].To(x).Add(sc.Strong, "quorum "+words.Number(l.Votes.Need)+" of "+words.Number(l.Votes.Of))
 		}
 	}
 	out := make([]string, rows)
@@ -133,27 +136,27 @@ func (sc *scene) copiesTable(l *inspect.Lock, w int) []string {
 		}},
 		{Title: "ANSWER", Width: 8, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			st, _ := sc.answer(c.Answer)
-			return st, pick(c.Answer == inspect.AnswerUnreachable, "silent", cleanText(string(c.Answer)))
+			answer, _, _ := sc.voice().Copy(l, &c, sc.now)
+			return st, answer
 		}},
 		{Title: "TOKEN", Before: 1, Width: pick(w >= wide, 14, 10), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
-			if stores(c) {
-				return sc.Plain, pick(c.HasToken, sc.shortOf(l, c.Token), "not read")
-			}
-			return sc.Plain, pick(c.Token != "", "was "+sc.tinyOf(l, c.Token), "-")
+			_, token, _ := sc.voice().Copy(l, &c, sc.now)
+			return sc.Plain, cmp.Or(token, "-")
 		}},
 		{Title: "TTL", Width: 6, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
-			return sc.Plain, pick(stores(c), ttlText(c.Expiry, sc.now), "-")
+			_, _, ttl := sc.voice().Copy(l, &c, sc.now)
+			return sc.Plain, ttl
 		}},
 		{Title: "RTT", From: wide, Width: 9, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			return sc.Dim, pick(c.RTT > 0 && c.Answer != inspect.AnswerUnreachable, text.Latency(c.RTT), "-")
 		}},
 		{Title: "SAMPLED", From: wide, Width: 10, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
-			return sc.Dim, sc.Truncate(pick(c.SampledAt.IsZero(), "never", since(sc.now, c.SampledAt)), 8)
+			return sc.Dim, sc.Truncate(pick(c.SampledAt.IsZero(), "never", words.Ago(sc.now, c.SampledAt)), 8)
 		}},
 		{Title: "LAST CHANGE", Before: 2, Align: draw.Rest, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			// One node does not tell whether the lock was given back or lost.
-			what := pick(c.Change == inspect.Released, "gone", cleanText(string(c.Change)))
-			return sc.Plain, join("  ", onlyIf(what != "", clock(c.ChangedAt, false)+" "+what), cleanText(c.Error))
+			what := pick(c.Change == inspect.Released, "gone", words.Prose(string(c.Change)))
+			return sc.Plain, words.Join("  ", onlyIf(what != "", words.Clock(c.ChangedAt, false)+" "+what), words.Prose(c.Error))
 		}},
 	}}
 	return t.Fit(l.Copies).Lines(l.Copies, nil)

@@ -14,7 +14,8 @@
 // state and can be compared with a file.
 //
 // A key is one row in keytable.go, and a column of the table of locks is one entry in
-// lockcolumns.go. Package draw has the parts that screens are made of.
+// lockcolumns.go. Package draw has the parts that screens are made of, and package
+// words says what the commands say too: a lock, an owner, an event, a plan, an outcome.
 //
 // Every line is exactly as wide as the terminal and every screen exactly as
 // high, at any size. Bytes from Redis become text.Safe before they come near

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // emptiness says why the list of locks has no row, in at most h lines: what was
@@ -19,12 +20,12 @@ func (v *locksView) emptiness(sc *scene, w, h int) []string {
 	case !sc.loaded:
 		p.Text(sc.Strong, sc.unseen())
 	case !v.filter.empty() && len(sc.snap.Locks) > 0:
-		p.Text(sc.Strong, join(": ", "No lock passes the filter", v.filter.unknown(t.Nodes))+".")
-		p.Text(sc.Plain, "esc clears it; "+plural(len(sc.snap.Locks), "lock is", "locks are")+" there without it.")
+		p.Text(sc.Strong, words.Join(": ", "No lock passes the filter", v.filter.unknown(t.Nodes))+".")
+		p.Text(sc.Plain, "esc clears it; "+words.Plural(len(sc.snap.Locks), "lock is", "locks are")+" there without it.")
 	case t.Up() < len(t.Nodes) && sc.unlisted():
 		v.unreached(sc, p, h)
 	case s.Passes == 0 && len(s.Match) > 0:
-		p.Text(sc.Strong, "Looking for locks: "+plural(s.Keys, "key", "keys")+" found so far that "+verb(s.Keys, "matches", "match")+" "+names(s.Match)+".")
+		p.Text(sc.Strong, "Looking for locks: "+words.Plural(s.Keys, "key", "keys")+" found so far that "+words.Verb(s.Keys, "matches", "match")+" "+words.Names(s.Match)+".")
 		p.Text(sc.Dim, "They are shown when every node has been asked about them.")
 	default:
 		v.nothingFound(sc, p)
@@ -44,24 +45,24 @@ const manyPatterns = 6
 func (v *locksView) nothingFound(sc *scene, p *draw.Page) {
 	s := sc.snap.Scan
 	t := target(sc)
-	what := "no key matches " + names(s.Match)
+	what := "no key matches " + words.Names(s.Match)
 	if len(s.Match) == 0 {
 		what = "none of the keys asked for is there"
 	} else if s.Keys > 0 {
-		what = plural(s.Keys, "key matches ", "keys match ") + names(s.Match) + " and " + verb(s.Keys, "is no lock", "none is a lock")
+		what = words.Plural(s.Keys, "key matches ", "keys match ") + words.Names(s.Match) + " and " + words.Verb(s.Keys, "is no lock", "none is a lock")
 	}
 	if len(s.Match) > manyPatterns {
 		p.Text(sc.Strong, "No lock is there under the names that libraries use by themselves ("+text.Count(len(s.Match))+" patterns).")
 	} else {
 		p.Text(sc.Strong, "No lock is held: "+what+".")
 	}
-	where := "on " + plural(t.Up(), "node", "nodes")
+	where := "on " + words.Plural(t.Up(), "node", "nodes")
 	if t.Up() == 1 && len(t.Nodes) == 1 {
 		where = "on " + text.CleanMax(t.Nodes[0].Addr, 80)
 	}
 	scanned := "Looked through every name " + where
 	if s.Passes > 0 {
-		scanned += ", " + plural(s.Passes, "pass", "passes") + " so far"
+		scanned += ", " + words.Plural(s.Passes, "pass", "passes") + " so far"
 	}
 	if sc.replay != nil {
 		p.Text(sc.Plain, scanned+". } goes to the next event, space plays.")
@@ -99,7 +100,7 @@ func (v *locksView) tips(sc *scene) []text.Safe {
 	}
 	for i := range sc.snap.Findings {
 		if f := &sc.snap.Findings[i]; f.ID == "forbidden-keys" {
-			out = append(out, "permission: "+cleanText(f.Text))
+			out = append(out, "permission: "+words.Prose(f.Text))
 		}
 	}
 	if slices.ContainsFunc(target(sc).Nodes, func(n inspect.NodeStatus) bool { return len(n.Denied) > 0 }) {
@@ -113,16 +114,16 @@ func (v *locksView) tips(sc *scene) []text.Safe {
 func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 	t := target(sc)
 	st := sc.Strong
-	if quorumLost(t) {
+	if words.QuorumLost(t) {
 		st = sc.Alarm
 	}
 	switch {
-	case pending(t):
-		p.Text(sc.Strong, "Connecting to "+plural(len(t.Nodes), "node", "nodes")+".")
+	case words.Pending(t):
+		p.Text(sc.Strong, "Connecting to "+words.Plural(len(t.Nodes), "node", "nodes")+".")
 	case t.Up() == 0:
 		p.Text(st, "No node can be asked, so nothing is known about any lock.")
 	default:
-		p.Text(st, itoa(t.Up())+" of "+plural(len(t.Nodes), "node", "nodes")+" can be asked and "+itoa(t.Quorum)+" are needed, so nothing is known about any lock.")
+		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" can be asked and "+words.Number(t.Quorum)+" are needed, so nothing is known about any lock.")
 	}
 	p.Gap()
 	nameW, addrW := 4, 8
@@ -135,7 +136,7 @@ func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 	for i := range t.Nodes {
 		n := &t.Nodes[i]
 		if len(p.Lines) > h-4 && i < len(t.Nodes)-1 {
-			p.Text(sc.Dim, "and "+itoa(len(t.Nodes)-i)+" more; 2 shows them all")
+			p.Text(sc.Dim, "and "+words.Number(len(t.Nodes)-i)+" more; 2 shows them all")
 			break
 		}
 		var below []text.Safe // what a node says, where its line is too short
@@ -148,7 +149,7 @@ func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 		case inspect.NodePending:
 			ln.Add(sc.Plain, "connecting")
 		default:
-			said := cleanText(strings.TrimRight(n.Error, ". "))
+			said := words.Prose(strings.TrimRight(n.Error, ". "))
 			if said == "" {
 				said = "no answer"
 			}

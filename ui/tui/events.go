@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // eventsView is the list of what happened, newest first. An event's identity
@@ -133,23 +134,23 @@ func (v *eventsView) lockKey() string {
 func (v *eventsView) columns(sc *scene, w int) []draw.Column[eventRow] {
 	fine := sc.fineEvents()
 	return []draw.Column[eventRow]{
-		{Title: "TIME", Width: text.Width(clock(time.Unix(0, 0), fine)), Pad: 1, Cell: func(e eventRow) (draw.Style, text.Safe) {
-			return sc.Dim, clock(e.At, fine)
+		{Title: "TIME", Width: text.Width(words.Clock(time.Unix(0, 0), fine)), Pad: 1, Cell: func(e eventRow) (draw.Style, text.Safe) {
+			return sc.Dim, words.Clock(e.At, fine)
 		}},
-		{Title: "EVENT", Width: 11, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.eventStyle(e.Event), eventWord(e.Event) }},
+		{Title: "EVENT", Width: 11, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.eventStyle(e.Event), live.Event(e.Event) }},
 		// The lock whose events are listed alone stands in the title.
 		{Title: "LOCK", Hide: v.only.Key != "", Width: 8, Most: w * 45 / 100, Align: draw.Middle, Cell: func(e eventRow) (draw.Style, text.Safe) {
 			if e.alike > 1 {
 				return sc.Plain, text.Count(e.alike) + " locks"
 			}
-			return sc.Plain, keyText(cmp.Or(e.Key, "-"))
+			return sc.Plain, live.Key(cmp.Or(e.Key, "-"))
 		}},
 		{Title: "NODE", Width: 4, Most: 10, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(cmp.Or(e.Node, "-"), 40) }},
 		{Title: "OWNER, DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
 			if e.alike > 1 {
-				return sc.Plain, "such as " + keyText(e.Key)
+				return sc.Plain, "such as " + live.Key(e.Key)
 			}
-			return sc.Plain, eventDetail(sc.kit, e.Event)
+			return sc.Plain, sc.voice().EventDetail(e.Event)
 		}},
 	}
 }
@@ -170,7 +171,7 @@ func (v *eventsView) view(sc *scene) []string {
 		case v.only.Key != "" && v.filter.empty():
 			s = "Nothing has been seen to happen to it since dlock began to watch. esc goes back."
 		case !v.filter.empty():
-			s = join(": ", "No event passes the filter", v.filter.unknown(target(sc).Nodes)) + ". esc clears it."
+			s = words.Join(": ", "No event passes the filter", v.filter.unknown(target(sc).Nodes)) + ". esc clears it."
 		}
 		content = append(content, sc.paragraph(w, s)...)
 	}
@@ -183,10 +184,10 @@ func (v *eventsView) view(sc *scene) []string {
 		title += " of " + text.Count(total)
 	}
 	if v.only.Key != "" {
-		title += "   of " + sc.TruncateMiddle(keyText(v.only.Key), max(12, w/3))
+		title += "   of " + sc.TruncateMiddle(live.Key(v.only.Key), max(12, w/3))
 	}
 	if !v.filter.empty() {
-		title += "   filter: " + cleanText(v.filter.source)
+		title += "   filter: " + words.Prose(v.filter.source)
 	}
 	remark := text.Safe("newest first")
 	if v.follow {
@@ -210,7 +211,7 @@ func (v *eventsView) foot(sc *scene, w, h int) []string {
 	if n := v.rows[v.Cursor].alike; n > 1 {
 		about = text.Count(n) + " locks, such as " + about
 	}
-	said := draw.Wrap(join(": ", about, eventDetail(sc.kit, e)), w-4)
+	said := draw.Wrap(words.Join(": ", about, sc.voice().EventDetail(e)), w-4)
 	if len(said) > lines {
 		said[lines-1] = sc.Truncate(said[lines-1]+" "+said[lines], w-4)
 	}
@@ -250,23 +251,6 @@ func (sc *scene) fineEvents() bool {
 	return sc.loaded && sc.snap.Interval > 0 && sc.snap.Interval < time.Second
 }
 
-// takenAgain reports whether a lock went from one token to another of the same
-// owner.
-func takenAgain(e *inspect.Event) bool {
-	return e.Kind == inspect.HandedOver && e.Owner != "" && e.Text == "from "+e.Owner
-}
-
-// eventWord is what happened in at most eleven cells.
-func eventWord(e *inspect.Event) text.Safe {
-	switch {
-	case takenAgain(e):
-		return "taken again"
-	case e.Kind == inspect.Released && e.Forgotten():
-		return "gone" // by whom or what nobody has seen
-	}
-	return cleanText(string(e.Kind))
-}
-
 // notable reports whether a kind is worth a second line in a small list.
 func notable(k inspect.EventKind) bool {
 	switch k {
@@ -276,30 +260,7 @@ func notable(k inspect.EventKind) bool {
 	return true
 }
 
-// eventSubject is what an event is about: the lock, else the node.
+// eventSubject is what an event is about, else its text.
 func eventSubject(e *inspect.Event) text.Safe {
-	switch {
-	case e.Key != "":
-		return keyText(e.Key)
-	case e.Node != "":
-		return text.CleanMax(e.Node, 40)
-	default:
-		return eventText(e)
-	}
-}
-
-func eventText(e *inspect.Event) text.Safe { return cleanText(e.Text) }
-
-// eventDetail is who and why.
-func eventDetail(k *kit, e *inspect.Event) text.Safe {
-	var who text.Safe
-	switch {
-	case takenAgain(e):
-		return "by " + cleanKey(e.Owner)
-	case e.Owner != "":
-		who = cleanKey(e.Owner)
-	case e.Token != "":
-		who = shortToken(k, e.Token)
-	}
-	return join(": ", who, eventText(e))
+	return cmp.Or(live.EventSubject(e), words.Prose(e.Text))
 }

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // step is one thing that can happen to an open dialog.
@@ -38,7 +39,7 @@ func dialogRead(name string, s inspect.Snapshot, err error) dialogStep {
 // each release that is sent against a record of its own: what the newest good
 // read said, when it came, and what was typed since.
 func TestReleaseExhaustively(t *testing.T) {
-	word, _ := armWord(heldLock(), tokenA)
+	word, _ := words.ArmWord(heldLock(), tokenA)
 	alphabet := []dialogStep{
 		{"the word", func(d *releaseDialog, now time.Time) effect {
 			for _, c := range word {

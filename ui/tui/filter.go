@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // filter is what the filter line means: every term must hold. It is cheap
@@ -90,7 +91,7 @@ func (f filter) unknown(nodes []inspect.NodeStatus) text.Safe {
 			if slices.ContainsFunc(nodes, func(n inspect.NodeStatus) bool { return equalFold(n.Name, t.value) }) {
 				continue
 			}
-			return "no such node: " + cleanText(t.value)
+			return "no such node: " + words.Prose(t.value)
 		case "is":
 			if t.value == "mine" && f.self == "" {
 				return "this machine's name is not known"
@@ -100,7 +101,7 @@ func (f filter) unknown(nodes []inspect.NodeStatus) text.Safe {
 			continue
 		}
 		if !slices.ContainsFunc(known, func(word string) bool { return containsFold(word, t.value) }) {
-			return text.Clean("no such "+t.field+": ") + cleanText(t.value)
+			return text.Clean("no such "+t.field+": ") + words.Prose(t.value)
 		}
 	}
 	return ""
@@ -201,7 +202,7 @@ const tokenPart = 8
 
 // hasName reports whether what somebody is called holds a text.
 func hasName(l *inspect.Lock, value string) bool {
-	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return containsFold(called(&o), value) })
+	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return containsFold(words.Called(&o), value) })
 }
 
 // hasOwner reports whether somebody's name or token holds a text; "?" also finds
@@ -209,10 +210,10 @@ func hasName(l *inspect.Lock, value string) bool {
 func hasOwner(l *inspect.Lock, value string) bool {
 	name, exact := strings.CutPrefix(value, "=")
 	for i := range l.Owners {
-		if exact && (equalFold(called(&l.Owners[i]), name) || equalFold(l.Owners[i].Host, name)) {
+		if exact && (equalFold(words.Called(&l.Owners[i]), name) || equalFold(l.Owners[i].Host, name)) {
 			return true
 		}
-		if value == "?" && called(&l.Owners[i]) == "" {
+		if value == "?" && words.Called(&l.Owners[i]) == "" {
 			return true
 		}
 		if containsFold(l.Owners[i].Name, value) || containsFold(l.Owners[i].Token, value) {

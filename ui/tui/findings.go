@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // findingsView is everything that is worth attention, of locks and nodes, worst
@@ -140,8 +141,8 @@ func (v *findingsView) view(sc *scene) []string {
 	t := newTable(sc, []draw.Column[findingRow]{
 		{Title: "SEVERITY", Width: 8, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.severity(r.Severity) }},
 		{Title: "ABOUT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
-		{Title: "FINDING", From: 94, Width: 17, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Dim, cleanText(r.ID) }},
-		{Title: "WHAT", Align: draw.Rest, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, cleanText(r.Text) }},
+		{Title: "FINDING", From: 94, Width: 17, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Dim, words.Prose(r.ID) }},
+		{Title: "WHAT", Align: draw.Rest, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, words.Prose(r.Text) }},
 	})
 	rows, cursor := draw.Visible(&v.List, v.rows)
 	content := t.Fit(rows).Lines(rows, sc.cursorAt(cursor))
@@ -163,10 +164,10 @@ func (r *findingRow) about() text.Safe {
 	case r.locks > 0:
 		return text.Count(r.locks) + " locks"
 	case r.aboutLock:
-		return keyText(r.lock.Key)
+		return live.Key(r.lock.Key)
 	case len(r.nodes) > 0:
 		all := slices.Concat(r.nodes, r.alike)
-		return verb(len(all), "node ", "nodes ") + listed(all)
+		return words.Verb(len(all), "node ", "nodes ") + words.Listed(all)
 	default:
 		return "the deployment"
 	}
@@ -184,7 +185,7 @@ func (v *findingsView) foot(sc *scene, w, h int) []string {
 	case len(r.nodes) > 0:
 		about = "" // these name their nodes
 	case r.locks > 0:
-		about += ", such as " + keyText(r.lock.Key)
+		about += ", such as " + live.Key(r.lock.Key)
 	}
 	return draw.Fill(append(out, draw.Indented(w, sc.cutOff(sc.finding(w-4, &r.Finding, about), w-4, h-1))...), w, h)
 }
@@ -194,7 +195,7 @@ func (v *findingsView) nothing(sc *scene) text.Safe {
 	if s := sc.unseen(); s != "" {
 		return s
 	}
-	return "Nothing is found wrong with " + plural(sc.counts.locks, "lock", "locks") + " on " + plural(len(target(sc).Nodes), "node", "nodes") + "."
+	return "Nothing is found wrong with " + words.Plural(sc.counts.locks, "lock", "locks") + " on " + words.Plural(len(target(sc).Nodes), "node", "nodes") + "."
 
 }
 
@@ -202,7 +203,7 @@ func (v *findingsView) nothing(sc *scene) text.Safe {
 // about stands before its text, if it is not empty.
 func (sc *scene) finding(w int, f *inspect.Finding, about text.Safe) []string {
 	st, word := sc.severity(f.Severity)
-	said := cleanText(f.Text)
+	said := words.Prose(f.Text)
 	if about != "" {
 		said = sc.TruncateMiddle(about, max(16, w-draw.LabelWidth)) + ": " + said
 	}
@@ -210,5 +211,5 @@ func (sc *scene) finding(w int, f *inspect.Finding, about text.Safe) []string {
 	if f.Advice == "" {
 		return out
 	}
-	return append(out, draw.Hanging(draw.NewLine(w).Add(sc.Dim, "  do"), draw.LabelWidth, sc.Plain, cleanText(f.Advice))...)
+	return append(out, draw.Hanging(draw.NewLine(w).Add(sc.Dim, "  do"), draw.LabelWidth, sc.Plain, words.Prose(f.Advice))...)
 }

@@ -6,6 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // header draws the lines above every view: what is looked at and how old it
@@ -31,21 +32,21 @@ func (sc *scene) headline() string {
 	left.Add(sc.Brand, " dlock ").Add(sc.Plain, " ")
 	tags := draw.NewLine(w)
 	if sc.env != "" {
-		tags.Add(sc.Plain, " ").Add(sc.Tag(sc.envColor), " "+cleanText(sc.env)+" ")
+		tags.Add(sc.Plain, " ").Add(sc.Tag(sc.envColor), " "+words.Prose(sc.env)+" ")
 	}
 	if n := sc.marks.len(); n > 0 {
 		tags.Add(sc.Plain, " ").Add(sc.Notice, " "+text.Count(n)+" MARKED ")
 	}
 	if sc.lab != nil && len(sc.lab.Faults) > 0 {
-		tags.Add(sc.Plain, " ").Add(sc.Warn, " "+plural(len(sc.lab.Faults), "FAULT", "FAULTS")+" ")
+		tags.Add(sc.Plain, " ").Add(sc.Warn, " "+words.Plural(len(sc.lab.Faults), "FAULT", "FAULTS")+" ")
 	}
 	if sc.readOnly != "" && sc.replay == nil {
 		tags.Add(sc.Plain, " ").Add(sc.Notice, " READ-ONLY ")
 	}
-	if quorumLost(target(sc)) && sc.lay.header == 1 {
+	if words.QuorumLost(target(sc)) && sc.lay.header == 1 {
 		tags.Add(sc.Plain, " ").Add(sc.Alarm, noQuorumTag(target(sc)))
 	}
-	title := cleanText(sc.title)
+	title := words.Prose(sc.title)
 	left.Add(sc.Strong, sc.Truncate(title, max(8, w-left.Used-tags.Used-right.Used-2)))
 	left.Raw(tags.Piece(), tags.Used)
 	return draw.Ends(w, left, right)
@@ -81,31 +82,31 @@ func (sc *scene) liveness(l *draw.Line) {
 		sc.replayed(l)
 		return
 	case sc.paused:
-		l.Add(sc.Warn, " PAUSED ").Add(sc.Plain, " "+coarse(sc.wall, sc.pausedAt))
+		l.Add(sc.Warn, " PAUSED ").Add(sc.Plain, " "+words.Coarse(sc.wall, sc.pausedAt))
 		if sc.waiting > 0 {
-			l.Add(sc.Plain, ", "+plural(sc.waiting, "change", "changes")+" waiting")
+			l.Add(sc.Plain, ", "+words.Plural(sc.waiting, "change", "changes")+" waiting")
 		}
 		return
 	}
 	switch {
 	case !answered(sc.snap):
-		l.Add(sc.Warn, " NO ANSWER ").Add(sc.Plain, " for "+coarse(sc.now, sc.since))
+		l.Add(sc.Warn, " NO ANSWER ").Add(sc.Plain, " for "+words.Coarse(sc.now, sc.since))
 	case sc.broken != "":
-		l.Add(sc.Warn, " STOPPED ").Add(sc.Plain, " data "+coarse(sc.now, dataAt(sc.snap))+" old")
+		l.Add(sc.Warn, " STOPPED ").Add(sc.Plain, " data "+words.Coarse(sc.now, dataAt(sc.snap))+" old")
 		return
 	case sc.stale():
-		l.Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+coarse(sc.now, dataAt(sc.snap))+" old")
+		l.Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+words.Coarse(sc.now, dataAt(sc.snap))+" old")
 	default:
 		l.Add(sc.Strong, "LIVE")
-		l.Add(sc.Dim, " "+coarse(sc.now, dataAt(sc.snap))+" old")
+		l.Add(sc.Dim, " "+words.Coarse(sc.now, dataAt(sc.snap))+" old")
 		// What is on screen is asked about each time; the rest takes turns
 		// where there is much of it.
 		if oldest := sc.snap.Scan.Oldest; !oldest.IsZero() && sc.lay.w >= 100 {
-			l.Add(sc.Dim, ", off screen up to "+coarse(sc.now, oldest))
+			l.Add(sc.Dim, ", off screen up to "+words.Coarse(sc.now, oldest))
 		}
 	}
 	if sc.snap.Interval > 0 && sc.lay.w >= 80 {
-		l.Add(sc.Dim, "  every "+intervalText(sc.snap.Interval))
+		l.Add(sc.Dim, "  every "+words.Interval(sc.snap.Interval))
 	}
 }
 
@@ -115,7 +116,7 @@ func (sc *scene) replayed(l *draw.Line) {
 	l.Add(sc.Notice, " REPLAY ").Add(sc.Strong, " "+momentText(sc.now))
 	switch {
 	case p.Following:
-		l.Add(sc.Plain, "  follows the end, "+coarse(sc.today, p.To)+" old")
+		l.Add(sc.Plain, "  follows the end, "+words.Coarse(sc.today, p.To)+" old")
 	case p.Playing:
 		l.Add(sc.Plain, "  "+speedText(p.Speed))
 	case p.From.Equal(p.To):
@@ -136,7 +137,7 @@ func (sc *scene) replayed(l *draw.Line) {
 		late += time.Duration(p.Speed * float64(time.Second))
 	}
 	if sc.now.Sub(sc.snap.At) > late {
-		l.Add(sc.Plain, "  ").Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+coarse(sc.now, sc.snap.At)+" old")
+		l.Add(sc.Plain, "  ").Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+words.Coarse(sc.now, sc.snap.At)+" old")
 		return
 	}
 	switch {
@@ -149,13 +150,6 @@ func (sc *scene) replayed(l *draw.Line) {
 
 // momentText is a moment of a recording, which may be of any day.
 func momentText(t time.Time) text.Safe { return text.Clean(t.Format("Jan _2 15:04:05")) }
-
-func intervalText(d time.Duration) text.Safe {
-	if d%time.Second == 0 {
-		return itoa(int(d/time.Second)) + "s"
-	}
-	return text.Clean(d.String())
-}
 
 // addCounts adds the numbers of locks, worst first. Where the line is short
 // the healthy end is left out, never the bad one.
@@ -172,21 +166,20 @@ func (sc *scene) addCounts(l *draw.Line) {
 		l.Add(sc.Strong, "locks not known")
 		return
 	}
-	l.Add(sc.Strong, plural(sc.counts.locks, "lock", "locks"))
-	for _, c := range sc.counts.by {
-		word := text.Count(c.n) + " " + c.badge.word
-		chip := c.badge.style == sc.Alarm || c.badge.style == sc.Warn
-		if chip {
-			word = " " + word + " "
+	l.Add(sc.Strong, words.Plural(sc.counts.locks, "lock", "locks"))
+	for i, n := range sc.counts.by {
+		if n == 0 || words.Conditions[i].State == inspect.Expired {
+			continue
 		}
-		gap := text.Safe("  ")
-		if chip {
-			gap = " "
+		st, _ := sc.badge(words.Conditions[i].Word)
+		gap, word := text.Safe("  "), text.Count(n)+" "+words.Conditions[i].Word
+		if st == sc.Alarm || st == sc.Warn { // a chip
+			gap, word = " ", " "+word+" "
 		}
 		if l.Used+text.Width(gap+word) > l.Width {
 			return
 		}
-		l.Add(sc.Plain, gap).Add(c.badge.style, word)
+		l.Add(sc.Plain, gap).Add(st, word)
 	}
 	if gone := "  " + text.Count(sc.counts.gone) + " just gone"; sc.counts.gone > 0 && l.Used+text.Width(gone) < l.Width {
 		l.Add(sc.Dim, gone)
@@ -200,7 +193,7 @@ func (sc *scene) countsLine() string {
 	for detail := 2; detail > 0; detail-- {
 		right := draw.NewLine(sc.lay.w)
 		if sc.loaded && sc.counts.waiting > 0 {
-			right.Add(sc.Plain, plural(sc.counts.waiting, "waiter", "waiters")+"  ")
+			right.Add(sc.Plain, words.Plural(sc.counts.waiting, "waiter", "waiters")+"  ")
 		}
 		if sc.loaded && !sc.noneKnown() {
 			sc.addScan(right, detail == 2)
@@ -219,19 +212,19 @@ func (sc *scene) addScan(l *draw.Line, long bool) {
 	case !long && p.Passes > 0 && !p.Cut && !missing:
 	case !long:
 		l.Add(sc.Weak, "incomplete ")
-	case p.Passes == 0 && (!missing || pending(target(sc))):
+	case p.Passes == 0 && (!missing || words.Pending(target(sc))):
 		l.Add(sc.Strong, "first scan: "+text.Count(p.Keys)+" keys so far ")
 	case p.Cut:
 		l.Add(sc.Weak, "scan cut short at "+text.Count(p.Keys)+" keys ")
 	case missing:
 		l.Add(sc.Weak, "incomplete: locks may exist that are not listed ")
 	case !sc.snap.Complete && len(sc.silentNodes()) > 0:
-		l.Add(sc.Dim, "leftovers on "+listed(sc.silentNodes())+" are not seen ")
+		l.Add(sc.Dim, "leftovers on "+words.Listed(sc.silentNodes())+" are not seen ")
 	case len(sc.snap.Target.Nodes) > 1 && sc.snap.Target.Topology != inspect.Cluster:
 		// Each node has other keys, so there is no one number of them.
-		l.Add(sc.Dim, "looked for "+names(p.Match)+" ")
+		l.Add(sc.Dim, "looked for "+words.Names(p.Match)+" ")
 	default:
-		l.Add(sc.Dim, plural(p.Keys, "key matches ", "keys match ")+names(p.Match)+" ")
+		l.Add(sc.Dim, words.Plural(p.Keys, "key matches ", "keys match ")+words.Names(p.Match)+" ")
 	}
 }
 
@@ -252,7 +245,7 @@ func (sc *scene) nodeTrouble() text.Safe {
 	if !sc.loaded || len(found) == 0 || found[0].Severity != inspect.High {
 		return ""
 	}
-	return "see 6: " + cleanText(found[0].Text)
+	return "see 6: " + words.Prose(found[0].Text)
 }
 
 // noneKnown reports whether there may be locks and none is known.
@@ -294,17 +287,17 @@ func (sc *scene) nodesLine() string {
 // addQuorum adds how many nodes answer and how many are needed.
 func (sc *scene) addQuorum(l *draw.Line, short bool) {
 	t := sc.snap.Target
-	if quorumLost(t) && answered(sc.snap) { // else the line above says so
+	if words.QuorumLost(t) && answered(sc.snap) { // else the line above says so
 		l.Add(sc.Alarm, noQuorumTag(t)).Add(sc.Plain, " ")
 	}
-	up := itoa(t.Up()) + "/" + itoa(len(t.Nodes))
+	up := words.Number(t.Up()) + "/" + words.Number(len(t.Nodes))
 	if short {
 		l.Add(sc.Strong, up)
 		return
 	}
 	l.Add(sc.Plain, "nodes ").Add(sc.Strong, up+" up")
 	if len(t.Nodes) > 1 && t.Topology != inspect.Cluster {
-		l.Add(sc.Plain, ", quorum "+itoa(t.Quorum))
+		l.Add(sc.Plain, ", quorum "+words.Number(t.Quorum))
 	}
 }
 
@@ -321,30 +314,15 @@ func (sc *scene) addNode(l *draw.Line, n *inspect.NodeStatus, detail int) int {
 	if detail == 2 {
 		switch n.State {
 		case inspect.NodeUp:
-			pieces.Add(sc.Dim, " "+rtt(n.RTT))
+			pieces.Add(sc.Dim, " "+words.RTT(n.RTT))
 		case inspect.NodePending:
 			pieces.Add(sc.Dim, " asking")
 		default:
-			pieces.Add(st, " "+nodeWord(n.State)).Add(sc.Plain, " "+coarse(sc.now, n.Since))
+			pieces.Add(st, " "+words.NodeState(n.State)).Add(sc.Plain, " "+words.Coarse(sc.now, n.Since))
 		}
 	}
 	l.Raw(pieces.Piece(), pieces.Used)
 	return pieces.Used
-}
-
-func nodeWord(s inspect.NodeState) text.Safe {
-	switch s {
-	case inspect.NodeUp:
-		return "UP"
-	case inspect.NodeDown:
-		return "DOWN"
-	case inspect.NodeDenied:
-		return "DENIED"
-	case inspect.NodeReplica:
-		return "REPLICA"
-	default:
-		return "ASKING"
-	}
 }
 
 // countsAndNodes is both on one line, for screens with a header of two.

@@ -6,6 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // helpView lists the keys of a view, as the key map has them, and what words
@@ -95,18 +96,10 @@ func legend(sc *scene, w int) []string {
 	row(st, replica, "is a replica: it has no vote")
 	out = append(out, draw.NewLine(w).String())
 	head("STATE, worst first")
-	state := func(b badge, s text.Safe) { row(b.style, b.glyph+" "+b.word, s) }
-	state(sc.stateBadge(inspect.Split), "several tokens, no majority")
-	state(sc.flagBadge(inspect.NoExpiry), "stays until somebody deletes it")
-	state(sc.flagBadge(inspect.Stuck), "held longer than it should be")
-	state(sc.stateBadge(inspect.Partial), "a minority's leftover")
-	state(sc.stateBadge(inspect.Unknown), "silent nodes could decide")
-	state(sc.flagBadge(inspect.Expiring), "nearly over and not renewed")
-	state(sc.flagBadge(inspect.Leftover), "held, an old copy beside it")
-	state(sc.flagBadge(inspect.Degraded), "held, with no vote to spare")
-	state(sc.stateBadge(inspect.Held), "a majority stores one token")
-	state(sc.stateBadge(inspect.Expired), "just gone")
-	state(badge{"LOST", sc.Glyph.Gone, sc.Weak}, "gone with a server's restart")
+	for _, c := range append(words.Conditions[:], words.Condition{Word: words.Lost, Means: "gone with a server's restart"}) {
+		st, badge := sc.badge(c.Word)
+		row(st, badge, c.Means)
+	}
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least: it was there before us")
 	row(sc.Plain, "check", "over by our count; look pending")

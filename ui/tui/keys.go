@@ -6,6 +6,7 @@ import (
 
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // group is a heading of the help screen.
@@ -93,7 +94,7 @@ func keysText(g *draw.Glyphs, keys ...string) text.Safe {
 	written := map[string]text.Safe{" ": "space", "up": g.Up, "down": g.Down, "right": g.Arrow, "left": g.Back, "pgdown": "pgdn"}
 	var out text.Safe
 	for _, k := range keys {
-		out = join(" ", out, cmp.Or(written[k], text.Clean(k)))
+		out = words.Join(" ", out, cmp.Or(written[k], text.Clean(k)))
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // locksView is the table of locks: which rows, in which order, and which of
@@ -52,7 +53,7 @@ func (v *locksView) table(sc *scene, h int) []string {
 func (v *locksView) titles(sc *scene) (title, remark text.Safe) {
 	title = "Locks " + sc.total(len(v.rows))
 	if !v.filter.empty() {
-		title += " of " + text.Count(len(sc.snap.Locks)) + "   filter: " + cleanText(v.filter.source)
+		title += " of " + text.Count(len(sc.snap.Locks)) + "   filter: " + words.Prose(v.filter.source)
 	}
 	remark = "by " + v.by.name()
 	if v.reverse {

@@ -1,16 +1,22 @@
 package tui
 
 import (
-	"strings"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // kit is a draw.Kit that also knows how locks, nodes and events look.
 type kit struct{ draw.Kit }
+
+// voice is how the live view says things, with the kit's marks.
+func (k *kit) voice() words.Voice { return words.Voice{ASCII: k.ASCII, Live: true} }
+
+// live is that voice for what has no marks, such as a key.
+var live = words.Voice{Live: true}
 
 // newKit chooses styles and glyphs.
 func newKit(c Config, getenv func(string) string) (*kit, error) {
@@ -23,19 +29,16 @@ func Themes() []string { return draw.Themes() }
 
 // answer is the look and the glyph of one node's answer.
 func (k *kit) answer(a inspect.Answer) (draw.Style, text.Safe) {
+	st := k.Weak
 	switch a {
 	case inspect.AnswerHeld:
-		return k.Calm, k.Glyph.This
+		st = k.Calm
 	case inspect.AnswerOther:
-		return k.Other, k.Glyph.Other
+		st = k.Other
 	case inspect.AnswerFree:
-		return k.Dim, k.Glyph.Free
-	case inspect.AnswerUnreachable:
-		return k.Weak, k.Glyph.Silent
-	case inspect.AnswerReplica:
-		return k.Weak, k.Glyph.Leftover // as for the node itself
+		st = k.Dim
 	}
-	return k.Weak, k.Glyph.Unknown
+	return st, k.voice().Mark(a)
 }
 
 func (sc *scene) nodeGlyph(s inspect.NodeState) (text.Safe, draw.Style) {
@@ -82,78 +85,32 @@ func fraction(l *inspect.Lock, now time.Time) (float64, bool) {
 	return min(1, float64(d)/float64(l.FullTTL)), true
 }
 
-// badge is how a lock's condition is told: a word, a glyph and a style.
-type badge struct {
-	word  text.Safe
-	glyph text.Safe
-	style draw.Style
-}
-
-// flagOrder is worst first; the flags a healthy lock has do not count.
-var flagOrder = []inspect.Flag{inspect.NoExpiry, inspect.Stuck, inspect.Expiring, inspect.Leftover, inspect.Degraded}
-
-func (k *kit) flagBadge(f inspect.Flag) badge {
-	switch f {
-	case inspect.NoExpiry:
-		return badge{"NO-EXPIRY", k.Glyph.NoExpiry, k.Warn}
-	case inspect.Stuck:
-		return badge{"STUCK", k.Glyph.Stuck, k.Warn}
-	case inspect.Expiring:
-		return badge{"EXPIRING", k.Glyph.Expiring, k.Soon}
-	case inspect.Leftover:
-		return badge{"LEFTOVER", k.Glyph.Leftover, k.Weak}
-	case inspect.Degraded:
-		return badge{"DEGRADED", k.Glyph.Degraded, k.Weak}
-	default:
-		return badge{cleanText(strings.ToUpper(string(f))), k.Glyph.Held, k.Weak}
+// badge is the look of a word that sums a lock up, and the word after its glyph.
+func (k *kit) badge(word text.Safe) (draw.Style, text.Safe) {
+	st, glyph := k.Dim, k.Glyph.Gone
+	switch word {
+	case "SPLIT":
+		st, glyph = k.Alarm, k.Glyph.Split
+	case "NO-EXPIRY":
+		st, glyph = k.Warn, k.Glyph.NoExpiry
+	case "STUCK":
+		st, glyph = k.Warn, k.Glyph.Stuck
+	case "PARTIAL":
+		st, glyph = k.Weak, k.Glyph.Partial
+	case "UNKNOWN":
+		st, glyph = k.Weak, k.Glyph.Unknown
+	case "EXPIRING":
+		st, glyph = k.Soon, k.Glyph.Expiring
+	case "LEFTOVER", words.NoLock:
+		st, glyph = k.Weak, k.Glyph.Leftover
+	case "DEGRADED":
+		st, glyph = k.Weak, k.Glyph.Degraded
+	case "HELD":
+		st, glyph = k.Calm, k.Glyph.Held
+	case words.Lost:
+		st = k.Weak
 	}
-}
-
-func (k *kit) stateBadge(s inspect.State) badge {
-	switch s {
-	case inspect.Held:
-		return badge{"HELD", k.Glyph.Held, k.Calm}
-	case inspect.Split:
-		return badge{"SPLIT", k.Glyph.Split, k.Alarm}
-	case inspect.Partial:
-		return badge{"PARTIAL", k.Glyph.Partial, k.Weak}
-	case inspect.Unknown:
-		return badge{"UNKNOWN", k.Glyph.Unknown, k.Weak}
-	default:
-		return badge{"EXPIRED", k.Glyph.Gone, k.Dim}
-	}
-}
-
-// badge is what a row says in its first column: the state, or, of a lock that
-// is held, the worst that is to be said about it.
-func (k *kit) badge(l *inspect.Lock) badge {
-	if l.State == inspect.Held || l.State == inspect.Partial && l.Has(inspect.NoExpiry) {
-		for _, f := range flagOrder {
-			if l.Has(f) {
-				return k.flagBadge(f)
-			}
-		}
-	}
-	return k.stateBadge(l.State)
-}
-
-// rowBadge is badge, with how it ended for a lock that is gone.
-func (sc *scene) rowBadge(l *inspect.Lock) badge {
-	b := sc.badge(l)
-	if l.Companion != nil {
-		return badge{"NO LOCK", sc.Glyph.Leftover, sc.Weak}
-	}
-	if l.State == inspect.Expired {
-		switch kind, end := lastEnd(sc.snap, l); {
-		case end != nil && end.Forgotten():
-			b.word, b.style = "LOST", sc.Weak
-		case kind == inspect.Released:
-			b.word = "RELEASED"
-		case kind == inspect.Operator:
-			b.word = "FORCED"
-		}
-	}
-	return b
+	return st, glyph + " " + word
 }
 
 func (k *kit) eventStyle(e *inspect.Event) draw.Style {
@@ -182,4 +139,21 @@ func (k *kit) severity(s inspect.Severity) (draw.Style, text.Safe) {
 	default:
 		return k.Dim, "NOTE"
 	}
+}
+
+// outcome is the look of what happened to a node or to a lock.
+func (k *kit) outcome(o inspect.Outcome) (text.Safe, draw.Style) {
+	switch o {
+	case inspect.OutReleased:
+		return k.Glyph.This, k.Calm
+	case inspect.OutAlreadyGone, inspect.OutNotSent:
+		return k.Glyph.Free, k.Dim
+	case inspect.OutChanged:
+		return k.Glyph.Other, k.Other
+	case inspect.OutCameBack:
+		return k.Glyph.This, k.Weak
+	case inspect.OutNotReached, inspect.OutRefused:
+		return k.Glyph.Silent, k.Weak
+	}
+	return k.Glyph.Unknown, k.Weak
 }

@@ -2,16 +2,14 @@ package tui
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
-
-func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
 
 // nodesView is the table of nodes, what their number means for the quorum, and
 // what about them can lose locks.
@@ -90,10 +88,10 @@ func (v *nodesView) view(sc *scene) []string {
 	out := v.table(sc, w)
 	p := sc.NewPage(w - 4)
 	st := sc.Strong
-	if quorumLost(t) {
+	if words.QuorumLost(t) {
 		st = sc.Alarm
 	}
-	p.Text(st, quorumText(t))
+	p.Text(st, words.Quorum(t))
 	// Those that do not answer are what people come for. A small screen has room
 	// for one: that under the cursor, or else the first.
 	told, few := 0, fewNodes
@@ -114,7 +112,7 @@ func (v *nodesView) view(sc *scene) []string {
 			p.Text(sc.Dim, s)
 		}
 		if len(n.Denied) > 0 {
-			p.Text(sc.Plain, text.CleanMax(n.Name, 40)+" does not permit us "+names(n.Denied)+", so what these tell is not shown")
+			p.Text(sc.Plain, text.CleanMax(n.Name, 40)+" does not permit us "+words.Names(n.Denied)+", so what these tell is not shown")
 		}
 	}
 	cost := probeCost(sc, w-4)
@@ -138,7 +136,7 @@ func (v *nodesView) view(sc *scene) []string {
 		out = append(out, draw.NewLine(w).String())
 	}
 	out = append(out, draw.Indented(w, p.Lines)...)
-	title := "Nodes " + itoa(t.Up()) + "/" + itoa(len(t.Nodes)) + " up"
+	title := "Nodes " + words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + " up"
 	return sc.framed(title, v.Position("each node has its own deadline and its own retry"), out)
 }
 
@@ -180,11 +178,11 @@ func (v *nodesView) findings(sc *scene, w, h int) []string {
 			out = append(out, full...)
 		case len(out)+1+reserve <= h:
 			st, word := sc.severity(r.Severity)
-			out = append(out, draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sc.Truncate(cleanText(r.Text), max(0, w-draw.LabelWidth))).String())
+			out = append(out, draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sc.Truncate(words.Prose(r.Text), max(0, w-draw.LabelWidth))).String())
 		case len(out) == 0:
-			return []string{draw.NewLine(w).Add(sc.Weak, plural(len(all), "finding", "findings")).Add(sc.Plain, ": 6 lists them").String()}
+			return []string{draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), "finding", "findings")).Add(sc.Plain, ": 6 lists them").String()}
 		default:
-			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+plural(left+1, "more finding", "more findings")).String())
+			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+words.Plural(left+1, "more finding", "more findings")).String())
 		}
 	}
 	return out
@@ -215,14 +213,14 @@ func (sc *scene) nodeColumns(w int) []draw.Column[nodeRow] {
 		}},
 		{Title: "STATE", Width: 9, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			glyph, st := sc.nodeGlyph(n.State)
-			return st, glyph + " " + nodeWord(n.State)
+			return st, glyph + " " + words.NodeState(n.State)
 		}},
-		{Title: "SINCE", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, coarse(sc.now, n.Since) }},
+		{Title: "SINCE", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, words.Coarse(sc.now, n.Since) }},
 		{Title: "RTT", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.cellOr("-", n.heard, sc.Plain, rtt(n.RTT))
+			return sc.cellOr("-", n.heard, sc.Plain, words.RTT(n.RTT))
 		}},
 		{Title: "CLOCK", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.cellOr("?", n.heard, sc.about(n, "clock-offset", "clock-jump"), offset(n.ClockOffset))
+			return sc.cellOr("?", n.heard, sc.about(n, "clock-offset", "clock-jump"), words.Offset(n.ClockOffset))
 		}},
 		{Title: "LOCKS", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.cellOr("?", n.heard && n.Locks.Known, sc.Plain, text.Count(n.Locks.Value))
@@ -234,7 +232,7 @@ func (sc *scene) nodeColumns(w int) []draw.Column[nodeRow] {
 			return sc.about(n, "replica-voter", "same-server", "cluster-shard"), orUnknown(n.Role)
 		}},
 		{Title: "REPLICAS", From: replicasFrom, Width: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.cellOr("?", n.Replicas.Known, sc.about(n, "no-replicas"), itoa(n.Replicas.Value))
+			return sc.cellOr("?", n.Replicas.Known, sc.about(n, "no-replicas"), words.Number(n.Replicas.Value))
 		}},
 		{Title: "LAG", From: replicasFrom, Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.cellOr("-", n.ReplicaLag.Known && n.Replicas.Value != 0, sc.Plain, text.Duration(n.ReplicaLag.Value))
@@ -275,7 +273,7 @@ func orUnknown(s string) text.Safe {
 	if s == "" {
 		return "?"
 	}
-	return cleanText(s)
+	return words.Prose(s)
 }
 
 // nodeSentence says what is wrong with a node: of one that does not answer, why
@@ -284,25 +282,25 @@ func nodeSentence(sc *scene, n *inspect.NodeStatus) text.Safe {
 	name := text.CleanMax(n.Name, 40)
 	switch n.State {
 	case inspect.NodeDown:
-		s := name + " has not answered for " + coarse(sc.now, n.Since)
+		s := name + " has not answered for " + words.Coarse(sc.now, n.Since)
 		if n.Error != "" {
-			s += ": " + cleanText(n.Error)
+			s += ": " + words.Prose(n.Error)
 		}
 		if sc.replay != nil {
 			return s
 		}
 		try := tryText(sc, n)
 		if try != tryingNow {
-			try = join("; ", try, "r tries now")
+			try = words.Join("; ", try, "r tries now")
 		}
-		return join("; ", s, try)
+		return words.Join("; ", s, try)
 	case inspect.NodeDenied:
-		return name + " is there and refuses us: " + cleanText(strings.TrimRight(n.Error, ". ")) + "; " + refusalAdvice
+		return name + " is there and refuses us: " + words.Prose(strings.TrimRight(n.Error, ". ")) + "; " + words.RefusalAdvice
 	case inspect.NodePending:
 		return name + " has not been asked yet"
 	}
 	if n.Error != "" {
-		return name + " answers: " + cleanText(n.Error)
+		return name + " answers: " + words.Prose(n.Error)
 	}
 	return ""
 }
@@ -316,7 +314,7 @@ func tryText(sc *scene, n *inspect.NodeStatus) text.Safe {
 	case n.NextTry.IsZero(), sc.replay != nil:
 		return ""
 	case d >= time.Second:
-		return "next try in " + itoa(int(d/time.Second)) + "s"
+		return "next try in " + words.Number(int(d/time.Second)) + "s"
 	default:
 		return tryingNow
 	}
@@ -327,9 +325,9 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 	if !n.Replicas.Known || n.Replicas.Value < 1 {
 		return ""
 	}
-	s := plural(n.Replicas.Value, "replica follows ", "replicas follow ") + text.CleanMax(n.Name, 40)
+	s := words.Plural(n.Replicas.Value, "replica follows ", "replicas follow ") + text.CleanMax(n.Name, 40)
 	if n.ReplicaLag.Known {
-		s += ", " + verb(n.Replicas.Value, "", "the last of them ") + text.Duration(n.ReplicaLag.Value) + " behind"
+		s += ", " + words.Verb(n.Replicas.Value, "", "the last of them ") + text.Duration(n.ReplicaLag.Value) + " behind"
 	}
 	return s
 }

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // ownersView is who holds what: one row per owner or per host, with how many
@@ -103,7 +104,7 @@ func groupOwners(locks []*inspect.Lock, byHost bool) []ownerGroup {
 			if len(o.Votes) == 0 {
 				continue // seen last on nodes that are silent since
 			}
-			name := called(o)
+			name := words.Called(o)
 			if byHost {
 				name = o.Host
 			}
@@ -182,7 +183,7 @@ func (v *ownersView) columns(sc *scene) []draw.Column[ownerGroup] {
 		count("NO EXPIRY", 94, 10, sc.Weak, func(g ownerGroup) int { return g.noExpiry }),
 		count("TROUBLE", 0, 9, sc.Weak, func(g ownerGroup) int { return g.troubled }),
 		{Title: "OLDEST", Width: 9, Align: draw.Right, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
-			return sc.Plain, sc.lasting(sc.now, g.oldest, g.oldestIsMinimum)
+			return sc.Plain, sc.voice().Lasting(sc.now, g.oldest, g.oldestIsMinimum)
 		}},
 		{Title: "WAITERS", From: 94, Width: 9, Align: draw.Right, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
 			return sc.Plain, pick(g.waiting.Known, text.Count(g.waiting.Value), "?")
@@ -207,11 +208,11 @@ func (v *ownersView) view(sc *scene) []string {
 func ownerGroupName(g *ownerGroup) text.Safe {
 	switch {
 	case g.name != "":
-		return cleanKey(g.name)
+		return words.Name(g.name)
 	case g.host:
 		return "(the value names no host)"
 	default:
-		return "(the value names nobody)"
+		return words.Nameless
 	}
 }
 
@@ -221,14 +222,14 @@ func (v *ownersView) sentence(sc *scene) text.Safe {
 	if !ok {
 		return ""
 	}
-	s := ownerGroupName(&g) + ": " + plural(len(g.locks), "lock", "locks")
+	s := ownerGroupName(&g) + ": " + words.Plural(len(g.locks), "lock", "locks")
 	switch {
 	case len(g.locks) == 1 && g.renewed == 1:
 		s += ", seen being renewed"
 	case g.renewed > 0:
 		s += ", " + text.Count(g.renewed) + " seen being renewed"
 	default:
-		s += ", none seen being renewed since watching began " + coarse(sc.now, sc.since) + " ago"
+		s += ", none seen being renewed since watching began " + words.Coarse(sc.now, sc.since) + " ago"
 	}
 	if g.host && g.name == "" {
 		return s // no filter tells them from the others

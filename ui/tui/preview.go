@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // previewPanes draws what stands below the table.
@@ -42,7 +43,7 @@ func (sc *scene) previewTitle(l *inspect.Lock) text.Safe {
 	if l == nil {
 		return "No lock selected"
 	}
-	return keyText(l.ID.Key)
+	return live.Key(l.ID.Key)
 }
 
 // restated are findings that say in a sentence what a preview shows anyway: in
@@ -61,9 +62,10 @@ func (sc *scene) preview(l *inspect.Lock, w, h int) []string {
 	if l == nil {
 		return nil
 	}
-	b := sc.rowBadge(l)
-	state := draw.NewLine(w).Add(b.style, " "+b.word+" ").Add(sc.Plain, " ")
-	out := draw.Hanging(state, state.Used, sc.Plain, sc.explained(l))
+	word := words.Headline(sc.snap, l)
+	st, _ := sc.badge(word)
+	state := draw.NewLine(w).Add(st, " "+word+" ").Add(sc.Plain, " ")
+	out := draw.Hanging(state, state.Used, sc.Plain, live.Why(sc.snap, l, sc.now))
 	worst := 0 // findings that are told here already
 	if len(l.Findings) > 0 {
 		f := &l.Findings[0]
@@ -78,7 +80,7 @@ func (sc *scene) preview(l *inspect.Lock, w, h int) []string {
 	// Who has it matters more than which node stores what.
 	owners := 0
 	for i := range l.Owners {
-		if len(l.Owners) == 1 || called(&l.Owners[i]) != "" {
+		if len(l.Owners) == 1 || words.Called(&l.Owners[i]) != "" {
 			owners++
 		}
 	}
@@ -89,21 +91,21 @@ func (sc *scene) preview(l *inspect.Lock, w, h int) []string {
 	gap := len(out)
 	out = append(out, draw.NewLine(w).String())
 	for i, o := range l.Owners {
-		if columns && len(l.Owners) > 1 && called(&o) == "" {
+		if columns && len(l.Owners) > 1 && words.Called(&o) == "" {
 			continue // the columns have told all there is
 		}
 		if i == 2 && len(l.Owners) > 3 {
-			out = append(out, draw.NewLine(w).Add(sc.Dim, "and "+itoa(len(l.Owners)-2)+" more owners").String())
+			out = append(out, draw.NewLine(w).Add(sc.Dim, "and "+words.Number(len(l.Owners)-2)+" more owners").String())
 			break
 		}
-		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit(ownerLabel(l, i), 8)).Add(sc.Strong, ownerText(sc.kit, o))
+		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("owner"+onlyIf(len(l.Owners) > 1, " "+words.Letter(i)), 8)).Add(sc.Strong, sc.voice().Owner(o))
 		if i == 0 && !l.HeldSince.IsZero() {
-			ln.Add(sc.Plain, "  for "+heldFor(sc.kit, l, sc.now))
+			ln.Add(sc.Plain, "  for "+sc.voice().HeldFor(l, sc.now))
 		}
 		if o.Name != "" {
-			ln.Add(sc.Dim, "  "+sc.shortOf(l, o.Token))
+			ln.Add(sc.Dim, "  "+sc.voice().ShortToken(l, o.Token))
 		}
-		ln.Add(sc.Plain, "  "+where(l, o))
+		ln.Add(sc.Plain, "  "+words.Where(l, o))
 		out = append(out, ln.String())
 	}
 	if l.State != inspect.Expired {
@@ -130,35 +132,15 @@ func (sc *scene) remark(w int, word text.Safe, said string) []string {
 	if said == "" {
 		return nil
 	}
-	return draw.Hanging(draw.NewLine(w).Add(sc.Weak, word), 8, sc.Plain, cleanText(said))
+	return draw.Hanging(draw.NewLine(w).Add(sc.Weak, word), 8, sc.Plain, words.Prose(said))
 }
 
 func expiryShort(l *inspect.Lock, sc *scene) text.Safe {
-	s := expiryText(l, sc.now)
+	s := words.Ends(l, sc.now)
 	if l.Renewals > 0 {
-		s += "; " + renewText(l, sc.since, sc.now)
+		s += "; " + words.Renewals(l, sc.since, sc.now)
 	}
 	return s
-}
-
-// ownerLabel is "owner", or with several a letter to tell them by.
-func ownerLabel(l *inspect.Lock, i int) text.Safe {
-	if len(l.Owners) == 1 {
-		return "owner"
-	}
-	return "owner " + ownerLetter(i)
-}
-
-func ownerLetter(i int) text.Safe { return text.Clean(string(rune('A' + i%26))) }
-
-// whose is the letter of the owner whose token a copy has, with a space; "" if
-// there is one owner only, or it is nobody's.
-func whose(l *inspect.Lock, token string) text.Safe {
-	i := indexOf(l.Owners, token)
-	if i < 0 || len(l.Owners) == 1 {
-		return ""
-	}
-	return ownerLetter(i) + " "
 }
 
 // copiesColumns is one narrow column per node: its name and answer, the
@@ -170,39 +152,11 @@ func (sc *scene) copiesColumns(l *inspect.Lock, w, colW int) []string {
 		st, glyph := sc.answer(cp.Answer)
 		x := i * colW
 		a.To(x).Add(sc.Plain, sc.Truncate(text.CleanMax(cp.Node, 24), colW-3)+" ").Add(st, glyph)
-		second, third := copyWords(sc, l, cp)
+		second, third := sc.voice().ShortCopy(l, cp, sc.now)
 		b.To(x).Add(st, sc.Truncate(second, colW-1))
 		c.To(x).Add(sc.Dim, sc.Truncate(third, colW-1))
 	}
 	return []string{a.String(), b.String(), c.String()}
-}
-
-// copyWords is a copy in two short words: what the node has, and until when.
-func copyWords(sc *scene, l *inspect.Lock, c *inspect.Copy) (what, when text.Safe) {
-	switch c.Answer {
-	case inspect.AnswerHeld, inspect.AnswerOther:
-		what = "a value"
-		if c.HasToken {
-			what = whose(l, c.Token) + sc.tinyOf(l, c.Token)
-		} else if c.Type != "" {
-			what = cleanText(c.Type)
-		}
-		return what, ttlText(c.Expiry, sc.now)
-	case inspect.AnswerFree:
-		return "free", "-"
-	case inspect.AnswerDenied:
-		return "denied", "-"
-	case inspect.AnswerReplica:
-		return "replica", "-"
-	case inspect.AnswerPending:
-		return "asking", "-"
-	default:
-		when = "-"
-		if c.Token != "" {
-			when = "was " + sc.tinyOf(l, c.Token)
-		}
-		return "silent", when
-	}
 }
 
 // previewLines is the preview of a small screen: a rule and two lines.
@@ -216,15 +170,15 @@ func (sc *scene) previewLines(l *inspect.Lock, h int) []string {
 	copies := l.Copies
 	if len(copies) == 1 && len(l.Owners) > 0 {
 		// What the only node has is the state; who has it is not in the row.
-		first.Add(sc.Dim, "owner ").Add(sc.Strong, ownersText(sc.kit, l))
+		first.Add(sc.Dim, "owner ").Add(sc.Strong, sc.voice().Owners(l))
 		if !l.HeldSince.IsZero() {
-			first.Add(sc.Plain, "  for "+heldFor(sc.kit, l, sc.now))
+			first.Add(sc.Plain, "  for "+sc.voice().HeldFor(l, sc.now))
 		}
 		copies = nil
 	}
 	for i := range copies {
 		c := &copies[i]
-		what, when := copyWords(sc, l, c)
+		what, when := sc.voice().ShortCopy(l, c, sc.now)
 		if c.Answer == inspect.AnswerUnreachable && when != "-" {
 			what = when
 		}
@@ -257,15 +211,15 @@ func (sc *scene) previewText(l *inspect.Lock, room int) []text.Safe {
 	w := sc.lay.w - 2
 	if len(l.Findings) > 0 {
 		f := &l.Findings[0]
-		if both := draw.Wrap(cleanText(f.Text)+" "+cleanText(f.Advice), w); len(both) <= room || f.Advice == "" {
+		if both := draw.Wrap(words.Prose(f.Text)+" "+words.Prose(f.Advice), w); len(both) <= room || f.Advice == "" {
 			return both
 		}
 		if !inState(l, f) {
-			return draw.Wrap(cleanText(f.Text), w)
+			return draw.Wrap(words.Prose(f.Text), w)
 		}
-		return draw.Wrap(cleanText(f.Advice), w)
+		return draw.Wrap(words.Prose(f.Advice), w)
 	}
-	s := sc.explained(l)
+	s := live.Why(sc.snap, l, sc.now)
 	if l.State != inspect.Expired {
 		s += "; ends " + expiryShort(l, sc)
 	}
@@ -282,11 +236,11 @@ func (sc *scene) newestEvents(w, h int) []string {
 			break
 		}
 		e := &events[i]
-		subject, detail := eventSubject(e), eventDetail(sc.kit, e)
+		subject, detail := eventSubject(e), sc.voice().EventDetail(e)
 		if alike > 1 {
-			subject, detail = text.Count(alike)+" locks", text.CleanMax(e.Node, 40)+": such as "+keyText(e.Key)
+			subject, detail = text.Count(alike)+" locks", text.CleanMax(e.Node, 40)+": such as "+live.Key(e.Key)
 		}
-		ln := draw.NewLine(w).Add(sc.Dim, clock(e.At, false)+" ").Add(sc.eventStyle(e), sc.Fit(eventWord(e), 11)).Add(sc.Plain, " ")
+		ln := draw.NewLine(w).Add(sc.Dim, words.Clock(e.At, false)+" ").Add(sc.eventStyle(e), sc.Fit(live.Event(e), 11)).Add(sc.Plain, " ")
 		ln.Add(sc.Plain, sc.TruncateMiddle(subject, ln.Room()))
 		out = append(out, ln.String())
 		if e.Key == "" && e.Node == "" {

@@ -529,23 +529,6 @@ func TestReleaseIgnoresLateAnswers(t *testing.T) {
 	}
 }
 
-func TestArmWord(t *testing.T) {
-	for key, want := range map[string]string{
-		"lock:search:reindex": "reindex", "lock:plain": "plain", "single": "single", "a/b": "b", "lock:x:": "x:", "lock:注文": "a91f", "lock:a\x1bb": "a91f",
-		"lock:" + strings.Repeat("n", 40): "a91f", "lock:a b": "a91f", "": "a91f", `lock:a\b`: "a91f",
-		"bull:mail:17:lock": "17:lock", "uniquejobs:9c:LOCKED": "9c:LOCKED", "redbeat::lock": "redbeat::lock", "lock:padlock": "padlock",
-	} {
-		l := lockOf(key, "h", inspect.Held, time.Second)
-		l.Resource = strings.TrimPrefix(key, "lock:")
-		if got, _ := armWord(l, tokenA); got != want {
-			t.Errorf("%q: type %q, want %q", key, got, want)
-		}
-	}
-	if got, _ := armWord(lockOf("注", "h", inspect.Held, time.Second), "\x00\x01"); got != "release" {
-		t.Errorf("without anything to type: %q", got)
-	}
-}
-
 // Whatever happens in whatever order, something is sent only with the word
 // typed, the focus on the button, facts that are fresh and the token that was
 // seen (or chosen).
@@ -596,59 +579,6 @@ func TestReleaseNeverSendsUnarmed(t *testing.T) {
 	})
 }
 
-func TestAliveHint(t *testing.T) {
-	base := heldLock()
-	base.FullTTL = 10 * time.Second
-	base.HeldSince, base.HeldIsMinimum = ago(time.Hour), true
-	renewed := base
-	renewed.Renewals, renewed.LastRenewal = 3, ago(4*time.Second)
-	quietOne := renewed
-	quietOne.LastRenewal = ago(time.Minute)
-	forever := base
-	forever.Expiry = inspect.Expiry{Never: true}
-	idle := forever
-	idle.Idle = inspect.Known(time.Hour)
-	// Its time to live says nothing about how often its holder shows up.
-	habit, stopped := base, renewed
-	habit.FullTTL, habit.Habits.Renews = 10*time.Minute, 15*time.Second
-	stopped.FullTTL, stopped.RenewalPeriod, stopped.LastRenewal = 10*time.Minute, 10*time.Second, ago(time.Minute)
-	newcomer := base
-	newcomer.HeldSince = ago(2 * time.Second)
-	young := base
-	young.HeldSince, young.HeldIsMinimum = ago(2*time.Second), false
-	for name, c := range map[string]struct {
-		l     inspect.Lock
-		since time.Time
-		want  life
-	}{
-		"renewed lately":      {renewed, ago(time.Hour), lifeAlive},
-		"renewed long ago":    {quietOne, ago(time.Hour), lifeSilent},
-		"never renewed":       {base, ago(time.Hour), lifeSilent},
-		"just began to look":  {base, ago(time.Second), lifeUnknown},
-		"renews by habit":     {habit, ago(40 * time.Second), lifeSilent},
-		"habit, just looked":  {habit, ago(10 * time.Second), lifeUnknown},
-		"renewals stopped":    {stopped, ago(time.Hour), lifeSilent},
-		"no expiry":           {forever, ago(time.Hour), lifeUnknown},
-		"no expiry and idle":  {idle, ago(time.Hour), lifeUnknown},
-		"first seen just now": {newcomer, ago(time.Hour), lifeUnknown},
-		"just taken":          {young, ago(time.Hour), lifeAlive},
-	} {
-		if got, says := aliveHint(&c.l, c.since, t0); got != c.want {
-			t.Errorf("%s: %v (%s), want %v", name, got, says, c.want)
-		}
-	}
-	recent := base
-	recent.HeldSince = ago(20 * time.Second)
-	if _, says := aliveHint(&recent, ago(time.Hour), t0); !strings.Contains(string(says), "no renewal seen in 20s") {
-		t.Errorf("a lock that is 20s old: %s", says)
-	}
-	for _, l := range []inspect.Lock{forever, idle} {
-		if _, says := aliveHint(&l, ago(time.Hour), t0); !strings.Contains(string(says), "cannot be told from here") {
-			t.Errorf("without expiry: %s", says)
-		}
-	}
-}
-
 // The facts and the word that arms stand on one screen, however long the script
 // is that the release of this library is.
 func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
@@ -674,18 +604,6 @@ func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
 		s.press("G")
 		s.mustShow("a script of")
 		s.mustNotShow("redis.")
-	}
-}
-
-// A node that another owner's token is on from the beginning has not changed.
-func TestOthersCopyHasNotChanged(t *testing.T) {
-	snap := incident()
-	sc := sceneOf(&snap, 120, 36)
-	n := inspect.NodeOutcome{Node: "n1", Outcome: inspect.OutChanged, Detail: "stores another token"}
-	for planned, want := range map[bool]text.Safe{true: "owner changed, not touched: stores another token", false: "not touched: stores another token"} {
-		if _, _, got := sc.outcome(n, planned); got != want {
-			t.Errorf("planned %v: %q", planned, got)
-		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // What the release dialog says of its locks: of a single lock in full, of a list in rows.
@@ -19,23 +20,23 @@ func (t *attempt) choosing(sc *scene, p *draw.Page, choice, room int) {
 	}
 	p.Text(sc.Strong, ask)
 	p.Gap()
-	p.Field("lock", keyText(t.id.Key))
+	p.Field("lock", live.Key(t.id.Key))
 	p.Gap()
-	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return ownerText(sc.kit, o) })
+	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return sc.voice().Owner(o) })
 	rows := max(1, room-len(p.Lines)-4) // below them stand two more lines, and at times a remark
 	from := max(0, min(choice-rows/2, len(t.lock.Owners)-rows))
 	if rows < len(t.lock.Owners) {
-		rest += " This is " + itoa(choice+1) + " of " + itoa(len(t.lock.Owners)) + "."
+		rest += " This is " + words.Number(choice+1) + " of " + words.Number(len(t.lock.Owners)) + "."
 	}
 	for i := from; i < min(from+rows, len(t.lock.Owners)); i++ {
 		o := t.lock.Owners[i]
 		l := sc.NewRow(p.Width, i == choice, " ")
-		who, token := ownerText(sc.kit, o), sc.shortOf(&t.lock, o.Token)
-		l.Add(sc.Strong, ownerLetter(i)+"  ").Add(sc.Plain, sc.Fit(who, nameW)+"  ")
-		if called(&o) != "" && who != token {
+		who, token := sc.voice().Owner(o), sc.voice().ShortToken(&t.lock, o.Token)
+		l.Add(sc.Strong, words.Letter(i)+"  ").Add(sc.Plain, sc.Fit(who, nameW)+"  ")
+		if words.Called(&o) != "" && who != token {
 			l.Add(sc.Plain, token+"  ")
 		}
-		l.Add(sc.Plain, onNodes(o)+"  ends "+ttlText(o.Expiry, sc.wall))
+		l.Add(sc.Plain, words.OnNodes(o)+"  ends "+live.TTL(o.Expiry, sc.wall))
 		p.Add(l.String())
 	}
 	p.Gap()
@@ -51,15 +52,15 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 		}
 	}
 	facts, o := t.facts(), t.owner()
-	p.Field("lock", keyText(t.id.Key))
-	who, token := ownerText(sc.kit, o), sc.shortOf(&t.lock, t.token)
+	p.Field("lock", live.Key(t.id.Key))
+	who, token := sc.voice().Owner(o), sc.voice().ShortToken(&t.lock, t.token)
 	if who == token {
 		who = "not named"
 	}
-	p.Field("holder", who+"   token "+token+"   "+heldSentence(&facts, sc.wall))
-	alive, hint := aliveHint(&facts, sc.since, sc.wall)
+	p.Field("holder", who+"   token "+token+"   "+words.Held(&facts, sc.wall))
+	alive, hint := words.Alive(&facts, sc.since, sc.wall)
 	st := sc.Strong
-	if alive == lifeAlive {
+	if alive == words.LifeAlive {
 		st = sc.Weak
 	}
 	p.Styled(st, "alive?", hint)
@@ -67,9 +68,9 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	if ends.Disputed() {
 		ends.Owners, ends.Expiry = []inspect.Owner{o}, o.Expiry // the others' copies stay
 	}
-	p.Field("ends", expiryText(&ends, sc.wall))
-	stores := " this token on " + itoa(len(o.Votes)) + " of " + itoa(t.lock.Votes.Of)
-	read := draw.NewLine(w).Add(sc.Dim, text.Fit("read", draw.FieldWidth)+" ").Add(sc.Plain, since(sc.wall, readAt)+"  ")
+	p.Field("ends", words.Ends(&ends, sc.wall))
+	stores := " this token on " + words.Number(len(o.Votes)) + " of " + words.Number(t.lock.Votes.Of)
+	read := draw.NewLine(w).Add(sc.Dim, text.Fit("read", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.wall, readAt)+"  ")
 	for i := range t.lock.Copies {
 		c := &t.lock.Copies[i]
 		node := text.CleanMax(c.Node, 12)
@@ -88,10 +89,8 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	if len(warnings) == 0 {
 		warnings = append(warnings, "After a release another client can enter while this one still works.")
 	}
-	label := text.Safe("WARNING")
-	for _, s := range warnings {
-		p.Labelled(sc.Weak, sc.Plain, label, s)
-		label = ""
+	for i, s := range warnings {
+		p.Labelled(sc.Weak, sc.Plain, onlyIf(i == 0, "WARNING"), s)
 	}
 	gap()
 	to := t.recipients()
@@ -101,9 +100,9 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	}
 	// The command is a script of up to a hundred lines: nobody reads it here,
 	// and the facts would be lost to it. ctrl+y has it in full.
-	p.Field("sends", "compare-and-delete to "+listed(to)+", if its token is still "+token)
-	if keys := t.plan.Keys(); len(keys) > 1 {
-		p.Field("changes", join(", ", each(keys, keyText)...))
+	p.Field("sends", "compare-and-delete to "+words.Listed(to)+", if its token is still "+token)
+	if len(t.plan.Keys()) > 1 {
+		p.Field("changes", live.Changes(&t.plan))
 	}
 	return p.Lines
 }
@@ -112,120 +111,14 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 func (t *attempt) outcomes(sc *scene, p *draw.Page) {
 	p.Gap()
 	nameW := draw.Widest(t.result.Nodes, 4, 16, func(n inspect.NodeOutcome) text.Safe { return text.CleanMax(n.Node, 40) })
-	for _, n := range t.result.Nodes {
-		glyph, st, words := sc.outcome(n, slices.Contains(t.recipients(), n.Node))
-		l := draw.NewLine(p.Width).Add(sc.Plain, "  "+sc.Fit(text.CleanMax(n.Node, 40), nameW)+" ").Add(st, glyph+" ")
-		p.Add(draw.Hanging(l, l.Used, sc.Plain, words)...)
-	}
-}
-
-// outcome is what happened on one node, or would if it is planned, in words.
-func (sc *scene) outcome(n inspect.NodeOutcome, planned bool) (glyph text.Safe, st draw.Style, words text.Safe) {
-	left := text.Safe("")
-	switch {
-	case n.Expiry.Never:
-		left = "; its copy has no expiry and stays until somebody deletes it"
-	case n.Expiry.IsKnown():
-		if d, _ := n.Expiry.Remaining(sc.wall); d > 0 {
-			left = "; its copy ends in at most " + text.Duration(d)
-		} else {
-			left = "; its copy has ended by now"
-		}
-	}
-	detail := text.Safe("")
-	if n.Detail != "" {
-		// The outcome says that much already.
-		detail = ": " + cleanText(n.Detail)
-	}
-	switch n.Outcome {
-	case inspect.OutReleased:
-		return sc.Glyph.This, sc.Calm, "deleted"
-	case inspect.OutAlreadyGone:
-		return sc.Glyph.Free, sc.Dim, "was already gone" + detail
-	case inspect.OutChanged:
-		if !planned { // it was another's from the beginning
-			return sc.Glyph.Other, sc.Other, "not touched" + detail
-		}
-		return sc.Glyph.Other, sc.Other, "owner changed, not touched" + detail
-	case inspect.OutCameBack:
-		return sc.Glyph.This, sc.Weak, "came back: its holder re-created it" + left
-	case inspect.OutNotReached:
-		return sc.Glyph.Silent, sc.Weak, "not reached" + detail + left
-	case inspect.OutRefused:
-		return sc.Glyph.Silent, sc.Weak, "refused" + detail + left
-	case inspect.OutNotSent:
-		if !planned {
-			return sc.Glyph.Free, sc.Dim, "would be left alone" + detail
-		}
-		return sc.Glyph.Arrow, sc.Calm, "would be sent the command"
-	default:
-		return sc.Glyph.Unknown, sc.Weak, cleanText(string(n.Outcome)) + detail
-	}
-}
-
-// outcomeSum is what became of a release, and whether anybody can take the
-// lock now.
-func (t *attempt) outcomeSum(sc *scene) text.Safe {
-	r := t.result
-	deleted, silent := 0, 0
+	r := t.release()
 	for _, n := range r.Nodes {
-		switch n.Outcome {
-		case inspect.OutReleased:
-			deleted++
-		case inspect.OutNotReached:
-			silent++
+		glyph, st := sc.outcome(n.Outcome)
+		if r.DryRun && r.Planned(n) {
+			glyph, st = sc.Glyph.Arrow, sc.Calm
 		}
-	}
-	var sum text.Safe
-	switch r.Outcome {
-	case inspect.OutReleased:
-		sum = "Deleted on " + itoa(deleted) + " of " + itoa(len(r.Nodes)) + "."
-	case inspect.OutAlreadyGone:
-		sum = "It was gone already; nothing had to be deleted."
-	case inspect.OutChanged:
-		sum = "It has another token by now, which was not touched."
-	case inspect.OutCameBack:
-		sum = "It came back: its holder is alive and re-created it. Stop that process first."
-	case inspect.OutRefused, inspect.OutNotReached:
-		// That is what became of it on most nodes, not on all.
-		switch {
-		case deleted > 0:
-			sum = "Deleted on only " + itoa(deleted) + " of " + itoa(len(r.Nodes)) + "."
-		case r.Outcome == inspect.OutRefused:
-			sum = "It was refused."
-		case silent < len(r.Nodes):
-			sum = "Too few nodes were reached."
-		default:
-			sum = "No node was reached."
-		}
-	default:
-		sum = cleanText(string(r.Outcome)) + "."
-	}
-	if next, ok := t.successor(); ok && r.Outcome != inspect.OutCameBack {
-		return sum + " " + ownerText(sc.kit, next) + " holds it now: a new holder, leave it alone."
-	}
-	if r.Freed {
-		return sum + " FREE: a client can take it now."
-	}
-	if r.Reserved != "" {
-		return sum + " NOT FREE for all: " + cleanText(r.Reserved) + "."
-	}
-	if r.Outcome == inspect.OutReleased && len(t.lock.Holders()) > 1 {
-		return sum + " The others hold it still."
-	}
-	switch {
-	case r.Outcome == inspect.OutChanged:
-		return sum
-	case deleted > 0 && deleted == len(r.Nodes):
-		return sum + " Somebody else has taken it already, or is about to."
-	case len(t.lock.Copies) == 1 && silent > 0:
-		return sum + " Whether it is free is not known."
-	case len(t.lock.Copies) == 1:
-		return sum + " NOT FREE: the server stores it still."
-	case silent > 0:
-		return sum + " NOT FREE yet: too many nodes may still store something for it."
-	default:
-		return sum + " NOT FREE yet: too many nodes still store something for it."
+		l := draw.NewLine(p.Width).Add(sc.Plain, "  "+sc.Fit(text.CleanMax(n.Node, 40), nameW)+" ").Add(st, glyph+" ")
+		p.Add(draw.Hanging(l, l.Used, sc.Plain, r.OnNode(n, sc.wall))...)
 	}
 }
 
@@ -236,7 +129,7 @@ func (d *releaseDialog) list(sc *scene, w int) []string {
 	ownerW := draw.Widest(d.items, 5, max(10, w*18/100), func(t attempt) text.Safe { return t.ownerText(sc) })
 	table := draw.Table[attempt]{Kit: &sc.Kit, Width: w, Gap: 1, Columns: []draw.Column[attempt]{
 		{Title: "LOCK", Width: 4, Most: w - 2 - ownerW - max(20, w*40/100), Align: draw.Middle, Cell: func(t attempt) (draw.Style, text.Safe) {
-			return sc.Plain, keyText(t.id.Key)
+			return sc.Plain, live.Key(t.id.Key)
 		}},
 		{Title: "OWNER", Width: ownerW, Cell: func(t attempt) (draw.Style, text.Safe) { return sc.Plain, t.ownerText(sc) }},
 	}}
@@ -253,7 +146,7 @@ func (d *releaseDialog) list(sc *scene, w int) []string {
 		for _, s := range t.plan.Warnings {
 			if d.step == releaseConfirming && !slices.Contains(seen, s) {
 				seen = append(seen, s)
-				p.Labelled(sc.Weak, sc.Plain, "WARNING", cleanText(s))
+				p.Labelled(sc.Weak, sc.Plain, "WARNING", words.Prose(s))
 			}
 		}
 	}
@@ -262,38 +155,32 @@ func (d *releaseDialog) list(sc *scene, w int) []string {
 
 func (t *attempt) ownerText(sc *scene) text.Safe {
 	if t.stage != stageRefused {
-		return ownerText(sc.kit, t.owner())
+		return sc.voice().Owner(t.owner())
 	}
-	return ownersText(sc.kit, &t.lock)
+	return sc.voice().Owners(&t.lock)
 }
 
 // fate is what would become, or has become, of a lock.
-func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, words text.Safe) {
+func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, said text.Safe) {
 	switch {
 	case t.stage == stageSent:
 		return sc.Glyph.Arrow, sc.Soon, "on its way"
+	case t.auditErr != "":
+		return sc.Glyph.Unknown, sc.Weak, sc.voice().Outcome(t.release()) + " NOT RECORDED: " + t.auditErr
+	case t.settled():
+		glyph, st = sc.outcome(t.result.Outcome)
+		return glyph, st, sc.voice().Outcome(t.release())
 	case t.stage == stageDone:
-		words := t.outcomeSum(sc)
-		switch {
-		case t.auditErr != "":
-			return sc.Glyph.Unknown, sc.Weak, words + " NOT RECORDED: " + t.auditErr
-		case t.result.Outcome == inspect.OutReleased:
-			return sc.Glyph.This, sc.Calm, words
-		case t.result.Outcome == inspect.OutChanged:
-			return sc.Glyph.Other, sc.Other, words
-		case t.settled():
-			return sc.Glyph.Free, sc.Dim, words
-		}
-		return sc.Glyph.Silent, sc.Weak, words
+		return sc.Glyph.Silent, sc.Weak, sc.voice().Outcome(t.release())
 	case t.why != "":
 		return sc.Glyph.Free, sc.Weak, "left alone: " + t.why
 	}
-	words = "if still " + sc.tinyOf(&t.lock, t.token) + ", on " + itoa(len(t.recipients())) + "/" + itoa(t.lock.Votes.Of) + ", ends " + ttlText(t.lock.Expiry, sc.wall)
+	said = "if still " + sc.voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", ends " + live.TTL(t.lock.Expiry, sc.wall)
 	facts := t.facts()
-	if alive, _ := aliveHint(&facts, sc.since, sc.wall); alive == lifeAlive {
-		return sc.Glyph.This, sc.Weak, words + "; holder probably ALIVE"
+	if alive, _ := words.Alive(&facts, sc.since, sc.wall); alive == words.LifeAlive {
+		return sc.Glyph.This, sc.Weak, said + "; holder probably ALIVE"
 	}
-	return sc.Glyph.This, sc.Plain, words
+	return sc.Glyph.This, sc.Plain, said
 }
 
 // summary counts what has become of the locks.
@@ -321,7 +208,7 @@ func (d *releaseDialog) summary() text.Safe {
 	s := text.Count(released) + " released" + some(gone, "were gone already") + some(anew, "taken anew meanwhile") + some(alone, "left alone") +
 		some(flying, "on their way") + some(waiting, "to go") + some(left, "not released") + "."
 	if d.step == releaseDone && left > 0 {
-		s += " " + verb(left, "It stays", "They stay") + " marked; X goes on."
+		s += " " + words.Verb(left, "It stays", "They stay") + " marked; X goes on."
 	}
 	return s
 }

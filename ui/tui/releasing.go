@@ -4,6 +4,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // How the release dialog is opened, and how what the dialog wants gets done.
@@ -23,7 +24,7 @@ func (a *App) noRelease() text.Safe {
 	case l.State == inspect.Expired:
 		return "this lock is gone already"
 	default:
-		return foreignText(l)
+		return words.WhyNoOwner(l)
 	}
 }
 
@@ -48,13 +49,13 @@ func (a *App) releaseBy(arg string) cmd {
 		if a.marks.len() == 0 {
 			return a.complain("no lock is marked; m marks one")
 		}
-		return a.openRelease(plural(a.marks.len(), "marked lock", "marked locks"), a.marks.of(&a.live), a.marks.token)
+		return a.openRelease(words.Plural(a.marks.len(), "marked lock", "marked locks"), a.marks.of(&a.live), a.marks.token)
 	case "owner":
 		owned, name, why := a.ownersLocks()
 		if why != "" {
 			return a.complain(why)
 		}
-		what := plural(owned.len(), "lock", "locks") + " of " + name
+		what := words.Plural(owned.len(), "lock", "locks") + " of " + name
 		if a.live.Scan.Passes == 0 {
 			what += ", found so far"
 		}
@@ -89,7 +90,7 @@ func (a *App) ownersLocks() (owned marks, name, why text.Safe) {
 			owned.set(other.ID, h.Token)
 		}
 	}
-	return owned, cleanKey(o.Name), ""
+	return owned, words.Name(o.Name), ""
 }
 
 // openRelease opens the dialog; the arguments are those of newRelease.
@@ -100,11 +101,11 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 	case len(locks) == 0:
 		return a.complain("this lock is gone already")
 	case len(locks) > maxBulk:
-		return a.complain("at most " + itoa(maxBulk) + " locks are released at a time, so that their list can be read: mark fewer")
+		return a.complain("at most " + words.Number(maxBulk) + " locks are released at a time, so that their list can be read: mark fewer")
 	}
 	d, e := newRelease(what, locks, tokens, a.now)
 	if a.conf.Audit != nil {
-		d.recorded = join(" as operator ", "Recorded in the audit file", cleanText(a.conf.Operator)) + "."
+		d.recorded = words.Join(" as operator ", "Recorded in the audit file", words.Prose(a.conf.Operator)) + "."
 	}
 	a.dialog++
 	a.release = d
@@ -114,7 +115,7 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 // forbidden is why nothing may be written at all.
 func (a *App) forbidden() text.Safe {
 	if a.conf.ReadOnly != "" {
-		return "releasing is off: " + cleanText(a.conf.ReadOnly)
+		return "releasing is off: " + words.Prose(a.conf.ReadOnly)
 	}
 	return ""
 }

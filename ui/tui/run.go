@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/term"
@@ -71,13 +72,13 @@ func Run(ctx context.Context, c Config, s Source) error {
 	if in == nil {
 		in = os.Stdin
 	}
-	words := newLastWords(in, out)
-	defer words.end()
+	last := newLastWords(in, out)
+	defer last.end()
 	out = oneWriter(out)
 	control := newJobs()
 	defer control.close()
 	recording, _ := s.(Recording)
-	w := &world{ctx: ctx, source: s, recording: recording, lab: c.Lab, tour: c.Tour, audit: c.Audit, out: out, now: time.Now, pulse: realPulse(time.Now), stop: control.stop, running: newTracker()}
+	w := &world{ctx: ctx, source: s, recording: recording, lab: c.Lab, tour: c.Tour, audit: c.Audit, out: out, now: time.Now, pulse: realPulse(ctx), stop: control.stop, running: newTracker()}
 	crash := &crash{}
 	app := newApp(c, k, w, time.Now())
 	app.dress = func(theme string, ascii bool) (*kit, error) {
@@ -155,7 +156,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 			case <-ctx.Done():
 				return
 			case s := <-c.Notices:
-				p.Send(noticedMsg{notice{text: cleanText(s), bad: true, waits: true}, time.Now()})
+				p.Send(noticedMsg{notice{text: words.Prose(s), bad: true, waits: true}, time.Now()})
 			}
 		}
 	})
@@ -275,7 +276,7 @@ func (c *crash) record(v any, stack []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.stack == nil {
-		c.value, c.stack = cleanText(fmt.Sprint(v)), stack
+		c.value, c.stack = words.Prose(fmt.Sprint(v)), stack
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // WriteJSON writes what a snapshot shows as one JSON document, in the form of
@@ -113,7 +114,7 @@ func writeFiles(files []file) (names []string, err error) {
 
 // listedPaths is paths for a sentence.
 func listedPaths(paths []string) text.Safe {
-	return join(" and ", cleaned(paths)...)
+	return words.Join(" and ", cleaned(paths)...)
 }
 
 func writeFile(f file) (err error) {

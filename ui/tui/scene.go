@@ -7,6 +7,7 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // scene is everything a view draws from. It is filled before a screen is
@@ -22,7 +23,7 @@ type scene struct {
 	snap   *inspect.Snapshot
 	loaded bool
 	counts tally
-	lost   loss
+	lost   words.Loss
 	// now is the moment that is shown: it stands still while paused. wall
 	// is the real one.
 	now, wall time.Time
@@ -56,7 +57,7 @@ func (sc *scene) unseen() text.Safe {
 	case !sc.loaded:
 		return "Asking the nodes."
 	case sc.gathering:
-		return "Going through " + plural(len(sc.snap.Locks), "lock", "locks") + "."
+		return "Going through " + words.Plural(len(sc.snap.Locks), "lock", "locks") + "."
 	case sc.unlisted():
 		return "Not known: too few nodes tell of their locks. 2 shows the nodes."
 	case sc.snap.Blind():
@@ -109,24 +110,12 @@ type tally struct {
 	locks   int // all but those that are gone
 	gone    int
 	waiting int // clients that wait, where that is known
-	// by has one entry per word, worst first.
-	by []counted
-}
-
-type counted struct {
-	badge badge
-	n     int
+	by      [len(words.Conditions)]int
 }
 
 // count tallies a snapshot's locks.
-func count(k *kit, locks []*inspect.Lock) tally {
+func count(locks []*inspect.Lock) tally {
 	var t tally
-	kinds := []badge{
-		k.stateBadge(inspect.Split), k.flagBadge(inspect.NoExpiry), k.flagBadge(inspect.Stuck), k.stateBadge(inspect.Partial),
-		k.stateBadge(inspect.Unknown), k.flagBadge(inspect.Expiring), k.flagBadge(inspect.Leftover), k.flagBadge(inspect.Degraded), k.stateBadge(inspect.Held),
-	}
-	n := make([]int, len(kinds))
-	last := 0 // most locks are like the one before
 	for _, l := range locks {
 		if l.State == inspect.Expired {
 			t.gone++
@@ -136,20 +125,7 @@ func count(k *kit, locks []*inspect.Lock) tally {
 		if l.Waiters.Known {
 			t.waiting += l.Waiters.Value
 		}
-		word := k.badge(l).word
-		if kinds[last].word != word {
-			j := slices.IndexFunc(kinds, func(b badge) bool { return b.word == word })
-			if j < 0 {
-				continue
-			}
-			last = j
-		}
-		n[last]++
-	}
-	for j, b := range kinds {
-		if n[j] > 0 {
-			t.by = append(t.by, counted{b, n[j]})
-		}
+		t.by[words.ConditionOf(l)]++
 	}
 	return t
 }

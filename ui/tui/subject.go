@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // What the row under the cursor is about: where enter leads, and what is copied.
@@ -114,7 +115,7 @@ func (a *App) rowName() (name string, what, why text.Safe) {
 		return n.Addr, "the address of " + text.CleanMax(n.Name, 40), onlyIf(!ok, "no node is selected")
 	case viewEvents:
 		key := a.events.lockKey()
-		return text.Quote(key), keyText(key), onlyIf(key == "", "this is not about one lock")
+		return text.Quote(key), live.Key(key), onlyIf(key == "", "this is not about one lock")
 	}
 	to, why := a.destination()
 	switch {
@@ -123,9 +124,9 @@ func (a *App) rowName() (name string, what, why text.Safe) {
 	case to.node != "":
 		return to.node, "the name of " + text.CleanMax(to.node, 40), ""
 	case to.filter != "":
-		return to.filter, "the filter " + cleanText(to.filter), ""
+		return to.filter, "the filter " + words.Prose(to.filter), ""
 	}
-	return text.Quote(to.lock.Key), keyText(to.lock.Key), why
+	return text.Quote(to.lock.Key), live.Key(to.lock.Key), why
 }
 
 func (a *App) noName() text.Safe {
@@ -154,5 +155,5 @@ func (a *App) noJSON() text.Safe {
 func (a *App) copyJSON() cmd {
 	l, one := a.subject(), a.shown
 	one.Locks = []*inspect.Lock{l}
-	return a.world.copyJSON(a.conf.JSON, one, keyText(l.ID.Key)+" as JSON")
+	return a.world.copyJSON(a.conf.JSON, one, live.Key(l.ID.Key)+" as JSON")
 }

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // timelineView is who held what over the last minutes: a lane per lock, or for
@@ -153,12 +154,12 @@ func (v *timelineView) view(sc *scene) []string {
 	title := text.Safe("Timeline of ")
 	remark := "last " + draw.SpanText(length) + ", < > zoom"
 	if v.single {
-		title += keyText(v.only.Key)
+		title += live.Key(v.only.Key)
 	} else {
 		if len(v.stories) >= mostStories {
 			title += "the first "
 		}
-		title += sc.total(len(v.stories)) + verb(len(v.stories), " lock", " locks")
+		title += sc.total(len(v.stories)) + words.Verb(len(v.stories), " lock", " locks")
 		remark = v.Position(remark)
 	}
 	return sc.framed(title, remark, content)

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // How the marks of a timeline outweigh one another.
@@ -22,7 +23,7 @@ const (
 
 // lane is the lock's whole story in one lane, with a letter for each owner.
 func (s *story) lane(sc *scene, letters *letters, win draw.Window) draw.Lane {
-	out := draw.Lane{Label: keyText(s.id.Key)}
+	out := draw.Lane{Label: live.Key(s.id.Key)}
 	holds := s.holds(sc.since)
 	s.background(sc, &out, holds)
 	for i := range holds {
@@ -103,9 +104,9 @@ func ofNobody(e *inspect.Event) bool {
 func (h *hold) label(k *kit) text.Safe {
 	switch {
 	case h.owner != "":
-		return cleanKey(h.owner)
+		return words.Name(h.owner)
 	case h.token != "":
-		return "token " + shortToken(k, h.token)
+		return "token " + k.voice().Token(h.token)
 	default:
 		return "(nobody by name)"
 	}
@@ -193,7 +194,7 @@ func (s *story) untold(sc *scene) (time.Time, bool) {
 
 // quorumLostSince is when the nodes that answer became too few, if they are.
 func quorumLostSince(t inspect.Target) (time.Time, bool) {
-	if !quorumLost(t) {
+	if !words.QuorumLost(t) {
 		return time.Time{}, false
 	}
 	var fell []time.Time
@@ -338,11 +339,11 @@ func (l *letters) legend(w int) text.Safe {
 	for i, name := range names {
 		rest := text.Safe("")
 		if left := len(l.names) - i - 1; left > 0 {
-			rest = "   and " + itoa(left) + " more"
+			rest = "   and " + words.Number(left) + " more"
 		}
-		next := join("   ", out, name)
+		next := words.Join("   ", out, name)
 		if text.Width(next)+text.Width(rest) > w {
-			return join("   ", out, "and "+itoa(len(l.names)-i)+" more")
+			return words.Join("   ", out, "and "+words.Number(len(l.names)-i)+" more")
 		}
 		out = next
 	}

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // tourView is the guided tour: what a step is about, what has been seen of it
@@ -57,7 +58,7 @@ func (v *tourView) view(sc *scene) []string {
 		// What is seen counts; the text has been read by then.
 		told = told[over:]
 	}
-	title := "Tour " + itoa(s.Step+1) + " of " + itoa(s.Of) + ": " + cleanText(s.Title)
+	title := "Tour " + words.Number(s.Step+1) + " of " + words.Number(s.Of) + ": " + words.Prose(s.Title)
 	remark := sc.Glyph.Arrow + " next"
 	switch {
 	case s.Running:
@@ -65,7 +66,7 @@ func (v *tourView) view(sc *scene) []string {
 	case s.Step == s.Of-1:
 		remark = "the end; q leaves"
 	}
-	where := "On the nodes, " + itoa(len(s.Nodes)) + " of them"
+	where := "On the nodes, " + words.Number(len(s.Nodes)) + " of them"
 	return append(sc.framedIn(h-below, title, remark, told), sc.framedIn(below, where, "", locks)...)
 }
 
@@ -73,7 +74,7 @@ func (v *tourView) view(sc *scene) []string {
 func (v *tourView) steps(sc *scene, s demo.TourStatus) []string {
 	w := 0
 	for _, x := range demo.Steps {
-		w = max(w, text.Width(cleanText(x.Title))+6)
+		w = max(w, text.Width(words.Prose(x.Title))+6)
 	}
 	var out []string
 	for i, x := range demo.Steps {
@@ -82,7 +83,7 @@ func (v *tourView) steps(sc *scene, s demo.TourStatus) []string {
 		if i == s.Step {
 			st, mark = sc.Strong, sc.Glyph.Cursor+" "
 		}
-		out = append(out, draw.NewLine(w).Add(st, mark+text.FitRight(itoa(i+1), 2)+" "+cleanText(x.Title)).String())
+		out = append(out, draw.NewLine(w).Add(st, mark+text.FitRight(words.Number(i+1), 2)+" "+words.Prose(x.Title)).String())
 	}
 	return out
 }
@@ -93,16 +94,16 @@ func (v *tourView) told(sc *scene, w int, s demo.TourStatus) []string {
 	sentence := func(st draw.Style, mark, s text.Safe) {
 		out = append(out, draw.Hanging(draw.NewLine(w).To(2).Add(sc.Calm, mark), 4, st, s)...)
 	}
-	for _, part := range draw.Wrap(cleanText(s.Text), w-2) {
+	for _, part := range draw.Wrap(words.Prose(s.Text), w-2) {
 		out = append(out, draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Strong, part).String())
 	}
 	out = append(out, draw.NewLine(w).String())
 	for _, l := range s.Lines {
-		sentence(sc.Plain, sc.Glyph.This, cleanText(l))
+		sentence(sc.Plain, sc.Glyph.This, words.Prose(l))
 	}
 	switch {
 	case s.Err != nil && !s.Running:
-		sentence(sc.Weak, sc.Glyph.Silent, "This is not what should be seen: "+cleanText(s.Err.Error()))
+		sentence(sc.Weak, sc.Glyph.Silent, "This is not what should be seen: "+words.Prose(s.Err.Error()))
 	case s.Running:
 		sentence(sc.Dim, sc.Glyph.Free, sc.Glyph.Ellipsis)
 	}
@@ -114,7 +115,7 @@ func (v *tourView) locks(sc *scene, w int, s demo.TourStatus) []string {
 	ln := draw.NewLine(w).Add(sc.Plain, " ")
 	for _, n := range s.Nodes {
 		st, glyph := sc.Calm, sc.Glyph.This
-		if words := labWord(n.State); words != "up" {
+		if said := labWord(n.State); said != "up" {
 			st, glyph = sc.Weak, sc.Glyph.Silent
 		}
 		ln.Add(sc.Plain, text.CleanMax(n.Name, 16)+" ").Add(st, glyph+" "+labWord(n.State)).Add(sc.Plain, "   ")
@@ -127,12 +128,12 @@ func (v *tourView) locks(sc *scene, w int, s demo.TourStatus) []string {
 	slices.SortFunc(locks, func(a, b *inspect.Lock) int { return strings.Compare(a.ID.Key, b.ID.Key) })
 	for _, l := range locks {
 		ln := draw.NewLine(w).Add(sc.Plain, " ")
-		b := sc.badge(l)
-		ln.Add(b.style, sc.Fit(b.glyph+" "+b.word, 11)).Add(sc.Plain, " ")
+		st, badge := sc.badge(words.Headline(sc.snap, l))
+		ln.Add(st, sc.Fit(badge, 11)).Add(sc.Plain, " ")
 		strip(sc, ln, l)
-		ln.Add(sc.Plain, "  "+sc.FitMiddle(keyText(l.ID.Key), min(24, w/3))+"  ")
+		ln.Add(sc.Plain, "  "+sc.FitMiddle(live.Key(l.ID.Key), min(24, w/3))+"  ")
 		if l.State != inspect.Expired {
-			ln.Add(sc.Plain, ownersText(sc.kit, l)+"  ")
+			ln.Add(sc.Plain, sc.voice().Owners(l)+"  ")
 			if d, ok := l.Expiry.Remaining(sc.now); ok && d > 0 {
 				ln.Add(sc.Dim, text.Duration(d)+" left")
 			}

@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 func TestFindingsWorstFirst(t *testing.T) {
@@ -287,29 +287,13 @@ func TestSamplesOfTimeToLiveAreBounded(t *testing.T) {
 	}
 }
 
-func TestDoubtAboutTheLibrary(t *testing.T) {
-	for want, l := range map[string]inspect.Lock{
-		"dlock|": {Library: dialect.Dlock, Confidence: dialect.Certain},
-		"?|":     {Library: dialect.Unknown},
-		"redsync?|possibly redsync, by the form of its value alone": {Library: "redsync", Confidence: dialect.Possible},
-		"bull|likely bull, by its name and the form of its value":   {Library: "bull", Confidence: dialect.Likely},
-		"redisson|":                    {Library: "redisson", Confidence: dialect.Certain},
-		"?|written alike by a, b or c": {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
-		"a/b?|most likely a/b; written alike by a or b": {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
-	} {
-		if got := string(libraryText(&l) + "|" + doubtText(&l)); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
-	}
-}
-
 func TestReleaseIsShownNodeByNode(t *testing.T) {
 	steps := []inspect.Step{{Node: "n1", Send: true, Command: "A"}, {Node: "n2", Why: "has no such key"}, {Node: "n3", Send: true, Command: "A"}, {Node: "n3", Send: true, Command: "B"}, {Node: "n4", Why: "has no such key"}}
 	var got []string
-	for _, g := range groupSteps(steps) {
-		got = append(got, strings.Join(g.nodes, "+")+" "+g.command+g.why)
+	for _, g := range words.Steps(&inspect.Plan{Steps: steps}) {
+		got = append(got, strings.Join(g.Nodes, "+")+" "+g.Command+string(g.LeftAlone))
 	}
-	if want := []string{"n1+n3 A", "n3 B", "n2+n4 has no such key"}; !slices.Equal(got, want) {
+	if want := []string{"n1+n3 A", "n3 B", "n2+n4 left alone, has no such key"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	snap := incident()
@@ -364,7 +348,7 @@ func TestKeyWithoutItsLockIsNoLock(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(kinds())
 	row := lineWith(t, s.lines(), "redisson_lock_queue")
-	if !strings.Contains(row, "NO LOCK") || !strings.Contains(row, "queue of pay") || strings.Contains(row, "gone") {
+	if !strings.Contains(row, "NO-LOCK") || !strings.Contains(row, "queue of pay") || strings.Contains(row, "gone") {
 		t.Errorf("%q", row)
 	}
 }
@@ -421,7 +405,7 @@ func BenchmarkViews(b *testing.B) {
 			detail   detailView
 		)
 		locks.setSize(sc.lay)
-		order := arranging{snap: snap, kit: sc.kit}.arrange()
+		order := arranging{snap: snap}.arrange()
 		locks.place(snap.Locks, order.rows, order.ids)
 		nodes.setSize(sc.lay)
 		findings.setSize(sc.lay)
@@ -498,43 +482,12 @@ func TestWhatManyLocksHaveInCommonIsOneFinding(t *testing.T) {
 	s.mustShow("Locks 6 of 6   filter: finding:stuck")
 }
 
-func TestReplicasAreNoVotes(t *testing.T) {
-	for _, c := range []struct {
-		topology           inspect.Topology
-		up, replicas, down int
-		says               text.Safe
-	}{
-		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes answer, 3 needed: can lose 2 more"},
-		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, 3 needed: can lose 1 more; n5 is a replica"},
-		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, 3 needed: one more lost and no lock can be taken; n4 is a replica"},
-		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, 2 needed: no lock can be taken; n2 and n3 are replicas"},
-		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes answer, 3 needed; no lock can be taken or proven held"},
-		{inspect.Single, 0, 1, 0, "one server: a lock is lost if it fails before its replica has it"},
-	} {
-		tg := inspect.Target{Topology: c.topology}
-		for i := range c.up + c.replicas + c.down {
-			n := inspect.NodeStatus{Name: "n" + string(rune('1'+i)), State: inspect.NodeUp}
-			switch {
-			case i >= c.up+c.replicas:
-				n.State = inspect.NodeDown
-			case i >= c.up:
-				n.State = inspect.NodeReplica
-			}
-			tg.Nodes = append(tg.Nodes, n)
-		}
-		tg.Quorum = len(tg.Nodes)/2 + 1
-		if got := quorumText(tg); got != c.says {
-			t.Errorf("%d up, %d replicas, %d down: it says %q", c.up, c.replicas, c.down, got)
-		}
-	}
-}
-
 // A majority that needs a replica's echo of its master is not presented as one.
 func TestMajorityOfEchoes(t *testing.T) {
 	snap := incident() // n5 is a replica
 	for answers, doubtful := range map[string]bool{"hhhhh": false, "hhhuf": false, "hhffh": true} {
 		l := lockOf("k", answers, inspect.Held, time.Second)
-		if got := sceneOf(&snap, 120, 36).explained(&l); strings.Contains(string(got), "n5 is a replica and no vote") != doubtful {
+		if got := live.Why(&snap, &l, t0); strings.Contains(string(got), "n5 is a replica and no vote") != doubtful {
 			t.Errorf("%s: %q", answers, got)
 		}
 	}

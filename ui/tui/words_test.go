@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // foreign is a lock whose key holds something that is no token.
@@ -39,12 +40,13 @@ func TestForeignValuesAreShownAndNotReleased(t *testing.T) {
 	}
 	silent := foreign("hash")
 	silent.State, silent.Copies[0].Answer = inspect.Unknown, inspect.AnswerUnreachable
-	if s := foreignText(&silent); s != "" {
+	silent.Votes.Unreachable = 1
+	if s := words.WhyNoOwner(&silent); s != "" {
 		t.Errorf("with a node silent: %s", s)
 	}
 	unreadable := foreign("string")
 	unreadable.Copies[2].Error = "NOPERM"
-	if s := foreignText(&unreadable); !strings.Contains(string(s), "cannot be read (NOPERM)") {
+	if s := words.WhyNoOwner(&unreadable); !strings.Contains(string(s), "cannot be read (NOPERM)") {
 		t.Errorf("a value that is not permitted: %q", s)
 	}
 	separate := foreign("hash")
@@ -52,10 +54,10 @@ func TestForeignValuesAreShownAndNotReleased(t *testing.T) {
 	for i := range separate.Copies {
 		separate.Copies[i].Token, separate.Copies[i].HasToken = string(rune('a'+i)), true
 	}
-	if s := foreignText(&separate); !strings.Contains(string(s), "another token on each node") {
+	if s := words.WhyNoOwner(&separate); !strings.Contains(string(s), "another token on each node") {
 		t.Errorf("a known library that locks node by node: %q", s)
 	}
-	if l := heldLock(); foreignText(&l) != "" {
+	if l := heldLock(); words.WhyNoOwner(&l) != "" {
 		t.Error("a lock of ours is foreign")
 	}
 }
@@ -198,12 +200,12 @@ func TestTombstonesSayHowItEndedAndStandLast(t *testing.T) {
 		}
 	}
 	gone.Copies[1].Change, gone.Copies[1].ChangedAt = inspect.Released, t0
-	if got, _ := lastEnd(&inspect.Snapshot{}, &gone); got != inspect.Released {
+	if got, _ := words.LastEnd(&inspect.Snapshot{}, &gone); got != inspect.Released {
 		t.Errorf("by a node's word: %s", got)
 	}
 	// Releases by a person are kept for longer than how the holds after them ended.
 	gone.History = []inspect.Event{{Kind: inspect.Operator, Key: "lock:a"}, {Kind: inspect.Taken, Key: "lock:a"}, {Kind: inspect.Ended, Key: "lock:a"}}
-	if got, _ := lastEnd(&inspect.Snapshot{Events: gone.History[:1]}, &gone); got != inspect.Ended {
+	if got, _ := words.LastEnd(&inspect.Snapshot{Events: gone.History[:1]}, &gone); got != inspect.Ended {
 		t.Errorf("after a release long ago: %s", got)
 	}
 }
@@ -260,44 +262,22 @@ func TestHintOfTheSmallLetterIsTheReason(t *testing.T) {
 	s.mustShow("releasing is off: --read-only")
 }
 
-func TestTokensAreToldApart(t *testing.T) {
-	k := plainKit()
-	for _, tokens := range [][]string{
-		{"worker-1", "worker-2"}, {"abcdeX", "abcdeY"}, {"prefix-that-is-long-1-tail", "prefix-that-is-long-2-tail"},
-		{tokenA, tokenA[:40] + "X worker-1:2"}, {tokenA, tokenB}, {"abcd", "abcdef"}, {"aaaa1111-same-end", "aaaa2222-same-end"},
-	} {
-		l := inspect.Lock{Owners: []inspect.Owner{{Token: tokens[0]}}, Copies: []inspect.Copy{{Token: tokens[0]}, {Token: tokens[1]}}}
-		for name, f := range map[string]func(*inspect.Lock, string) string{
-			"tiny":  func(l *inspect.Lock, s string) string { return string(k.tinyOf(l, s)) },
-			"short": func(l *inspect.Lock, s string) string { return string(k.shortOf(l, s)) },
-		} {
-			a, b := f(&l, tokens[0]), f(&l, tokens[1])
-			if a == b {
-				t.Errorf("%s: both are %q", name, a)
-			}
-			if name == "tiny" && len([]rune(a)) > 8 {
-				t.Errorf("%q is no short form", a)
-			}
-		}
-	}
-}
-
 func TestWordsAgreeInNumber(t *testing.T) {
 	one := lockOf("k", "huu", inspect.Unknown, time.Second)
 	one.Renewals, one.LastRenewal = 1, ago(2*time.Second)
 	two := lockOf("k", "hhuff", inspect.Unknown, time.Second)
 	k := plainKit()
 	for got, want := range map[string]string{
-		string(explain(&one, t0)): "1 of 3 nodes stores it, 2 needed; the 2 that do not answer could decide",
-		string(explain(&two, t0)): "2 of 5 nodes store it, 3 needed; the one that does not answer could decide",
-		string(renewText(&inspect.Lock{HeldSince: ago(time.Hour)}, ago(3*time.Second), t0)):                        "no renewal seen in 3s",
-		string(renewText(&inspect.Lock{HeldSince: ago(2 * time.Minute)}, ago(time.Hour), t0)):                      "no renewal seen in 2m00s",
-		string(renewText(&inspect.Lock{}, time.Time{}, t0)):                                                        "no renewal seen",
-		string(renewText(&one, ago(time.Hour), t0)):                                                                "renewed once, 2.0s ago",
-		string(onNodes(inspect.Owner{Votes: []string{"n1", "n2"}})):                                                "on n1 and n2",
-		string(heldFor(k, &inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "<1s",
-		string(eventDetail(k, &inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "by worker-2",
-		string(eventWord(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})):      "taken again",
+		string(live.Why(&inspect.Snapshot{}, &one, t0)):                                                                   "1 of 3 nodes stores it, 2 needed; the 2 that do not answer could decide",
+		string(live.Why(&inspect.Snapshot{}, &two, t0)):                                                                   "2 of 5 nodes store it, 3 needed; the one that does not answer could decide",
+		string(words.Renewals(&inspect.Lock{HeldSince: ago(time.Hour)}, ago(3*time.Second), t0)):                          "no renewal seen in 3s",
+		string(words.Renewals(&inspect.Lock{HeldSince: ago(2 * time.Minute)}, ago(time.Hour), t0)):                        "no renewal seen in 2m00s",
+		string(words.Renewals(&inspect.Lock{}, time.Time{}, t0)):                                                          "no renewal seen",
+		string(words.Renewals(&one, ago(time.Hour), t0)):                                                                  "renewed once, 2.0s ago",
+		string(words.OnNodes(inspect.Owner{Votes: []string{"n1", "n2"}})):                                                 "on n1 and n2",
+		string(k.voice().HeldFor(&inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "<1s",
+		string(k.voice().EventDetail(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "by worker-2",
+		string(live.Event(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})):            "taken again",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
@@ -409,7 +389,7 @@ func TestPreviewSaysWhatToDo(t *testing.T) {
 func TestWhatNobodyHoldsEndsWithItsLastCopy(t *testing.T) {
 	for answers, state := range map[string]inspect.State{"hhoof": inspect.Split, "hhouu": inspect.Unknown} {
 		l := lockOf("k", answers, state, 9*time.Second)
-		for _, got := range []string{string(expiryText(&l, t0)), string(lockTTL(&l, t0))} {
+		for _, got := range []string{string(words.Ends(&l, t0)), string(live.TimeLeft(&l, t0))} {
 			if !strings.Contains(got, "28.7s") {
 				t.Errorf("%s: %q", state, got)
 			}

@@ -12,7 +12,7 @@ import (
 func State(l *inspect.Lock) text.Safe {
 	s := strings.ToUpper(string(l.State))
 	if l.Companion != nil {
-		s = "NO-LOCK"
+		s = string(NoLock)
 	}
 	for _, f := range l.Flags {
 		s += "," + string(f)
@@ -32,7 +32,7 @@ const (
 // Claimants are those whose names belong into a lock's row: whoever holds the lock
 // or would, and each of several that claim it or share it.
 func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
-	if len(l.Owners) == 0 {
+	if len(l.Owners) == 0 || v.Live && l.Companion != nil {
 		return []text.Safe{v.nobody(l)}
 	}
 	named, most := l.Owners, namedInPrint

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -46,4 +47,42 @@ func (v Voice) Copy(l *inspect.Lock, c *inspect.Copy, now time.Time) (answer, to
 		token = text.Argument(c.Token)
 	}
 	return answer, token, v.TTL(c.Expiry, now)
+}
+
+// whose is the letter of the owner whose token a copy has, with a space; "" if
+// there is one owner only, or it is nobody's.
+func whose(l *inspect.Lock, token string) text.Safe {
+	i := slices.IndexFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
+	if i < 0 || len(l.Owners) == 1 {
+		return ""
+	}
+	return Letter(i) + " "
+}
+
+// ShortCopy is a copy in two short words: what the node has, and until when.
+func (v Voice) ShortCopy(l *inspect.Lock, c *inspect.Copy, now time.Time) (what, when text.Safe) {
+	switch c.Answer {
+	case inspect.AnswerHeld, inspect.AnswerOther:
+		what = "a value"
+		if c.HasToken {
+			what = whose(l, c.Token) + v.TinyToken(l, c.Token)
+		} else if c.Type != "" {
+			what = Prose(c.Type)
+		}
+		return what, v.TTL(c.Expiry, now)
+	case inspect.AnswerFree:
+		return "free", "-"
+	case inspect.AnswerDenied:
+		return "denied", "-"
+	case inspect.AnswerReplica:
+		return "replica", "-"
+	case inspect.AnswerPending:
+		return "asking", "-"
+	default:
+		when = "-"
+		if c.Token != "" {
+			when = "was " + v.TinyToken(l, c.Token)
+		}
+		return "silent", when
+	}
 }

@@ -58,3 +58,11 @@ func enumerated(raw []string, last text.Safe) text.Safe {
 	}
 	return out
 }
+
+// Names is node names and the like, with blanks between them.
+func Names(raw []string) (all text.Safe) {
+	for _, s := range raw {
+		all = Join(" ", all, text.CleanMax(s, 40))
+	}
+	return all
+}

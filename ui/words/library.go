@@ -56,3 +56,27 @@ func Doubt(l *inspect.Lock) text.Safe {
 		return ""
 	}
 }
+
+// Habits is what a library does that one should reckon with.
+func Habits(h dialect.Habits) text.Safe {
+	var parts []text.Safe
+	if h.Renews > 0 {
+		parts = append(parts, "a living holder renews every "+text.Duration(h.Renews))
+	}
+	if h.Endless {
+		parts = append(parts, "locks without expiry as a matter of course")
+	}
+	if h.Recreates {
+		parts = append(parts, "makes a deleted lock again at its next renewal")
+	}
+	if h.Careless {
+		parts = append(parts, "releases without asking whose lock it is")
+	}
+	if h.Enqueued {
+		parts = append(parts, "is taken when work is queued, so its holder may not run")
+	}
+	if h.Lingers {
+		parts = append(parts, "stays on purpose after the work is done")
+	}
+	return Join("; ", parts...)
+}

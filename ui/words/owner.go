@@ -132,3 +132,6 @@ func Waits(w *dialect.Waiter, now time.Time) (waited, givesUp text.Safe) {
 	}
 	return waited, givesUp
 }
+
+// Letter tells the i-th of a lock's owners from the others.
+func Letter(i int) text.Safe { return text.Clean(string(rune('A' + i%26))) }

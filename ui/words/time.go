@@ -90,3 +90,11 @@ func endText(e inspect.Expiry, now time.Time) text.Safe {
 		return "in " + text.Duration(left)
 	}
 }
+
+// Interval is a time that somebody has set, exactly.
+func Interval(d time.Duration) text.Safe {
+	if d%time.Second == 0 {
+		return Number(int(d/time.Second)) + "s"
+	}
+	return text.Clean(d.String())
+}

@@ -19,8 +19,8 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return "no lock, but the " + v.companion(l.Companion) + ", which is not there"
 	case l.State == inspect.Expired:
 		return whyGone(s, l, now)
-	case whyNoOwner(l) != "":
-		return whyNoOwner(l)
+	case WhyNoOwner(l) != "":
+		return WhyNoOwner(l)
 	case l.State == inspect.Held:
 		return whyHeld(l) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
@@ -118,10 +118,10 @@ func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	return why
 }
 
-// whyNoOwner says why a lock has no owner: its value
+// WhyNoOwner says why a lock has no owner: its value
 // is no token, or cannot be read. It is "" for every other lock, and where
 // nodes that do not tell decide the state.
-func whyNoOwner(l *inspect.Lock) text.Safe {
+func WhyNoOwner(l *inspect.Lock) text.Safe {
 	if len(l.Owners) > 0 || l.State == inspect.Unknown && l.Votes.Unreachable > 0 {
 		return ""
 	}

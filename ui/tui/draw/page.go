@@ -57,3 +57,12 @@ func (p *Page) Styled(st Style, label, value text.Safe) { p.Labelled(p.kit.Dim, 
 func (p *Page) Labelled(labelled, st Style, label, value text.Safe) {
 	p.Add(Hanging(NewLine(p.Width).Add(labelled, text.Fit(label, FieldWidth)), LabelWidth, st, value)...)
 }
+
+// Item begins a line of a page that lists things after one label, which only the first
+// line has.
+func (p *Page) Item(label text.Safe) *Line {
+	if len(p.Lines) > 0 {
+		label = ""
+	}
+	return NewLine(p.Width).Add(p.kit.Dim, label).To(LabelWidth)
+}

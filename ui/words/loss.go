@@ -1,4 +1,4 @@
-package tui
+package words
 
 import (
 	"slices"
@@ -8,10 +8,10 @@ import (
 	"dlock/ui/text"
 )
 
-// loss is what servers have forgotten, as [inspect.Event.Forgotten] tells. Nobody has
+// Loss is what servers have forgotten, as [inspect.Event.Forgotten] tells. Nobody has
 // given these locks back: their holders may still be working, beside whoever takes
 // them next.
-type loss struct {
+type Loss struct {
 	nodes []string // those that are known to have been restarted
 	// at is when the last of them came back, or else when the last lock was missed;
 	// zero for neither.
@@ -23,9 +23,9 @@ type loss struct {
 // lossShown is for how long a loss is told below every view.
 const lossShown = 10 * time.Minute
 
-// lossOf gathers what was lost in the time before the given moment.
-func lossOf(s *inspect.Snapshot) loss {
-	var l loss
+// LossOf gathers what was lost in the time before the given moment.
+func LossOf(s *inspect.Snapshot) Loss {
+	var l Loss
 	var missed, first time.Time
 	for i := len(s.Events) - 1; i >= 0 && s.At.Sub(s.Events[i].At) < lossShown; i-- {
 		e := &s.Events[i]
@@ -57,10 +57,9 @@ func lossOf(s *inspect.Snapshot) loss {
 	return l
 }
 
-// lossText tells of the loss, "" if there is none.
-func (sc *scene) lossText() text.Safe {
-	l := &sc.lost
-	if l.locks == 0 || sc.now.Sub(l.at) >= lossShown {
+// Text tells of the loss, "" if there is none.
+func (l Loss) Text(now time.Time) text.Safe {
+	if l.locks == 0 || now.Sub(l.at) >= lossShown {
 		return ""
 	}
 	least := text.Safe("")
@@ -69,8 +68,8 @@ func (sc *scene) lossText() text.Safe {
 	}
 	who := text.Safe("nodes came back ")
 	if len(l.nodes) > 0 {
-		who = listed(l.nodes) + " restarted "
+		who = Listed(l.nodes) + " restarted "
 	}
-	return who + coarse(sc.now, l.at) + " ago without " + least + plural(l.locks, "lock", "locks") + ": " +
-		verb(l.locks, "its holder", "their holders") + " may still be working"
+	return who + Coarse(now, l.at) + " ago without " + least + Plural(l.locks, "lock", "locks") + ": " +
+		Verb(l.locks, "its holder", "their holders") + " may still be working"
 }

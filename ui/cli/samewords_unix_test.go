@@ -1,0 +1,127 @@
+//go:build unix
+
+package cli
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+	"github.com/creack/pty"
+
+	"dlock/inspect"
+	"dlock/inspect/record"
+	"dlock/ui/tui"
+)
+
+// One recording is shown by ls, by get, in the report and in the live view. What a
+// command says of a lock, the live view says in the same words.
+func TestAllSayTheSameOfALock(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	t.Setenv("LC_ALL", "C.UTF-8")
+	for key, said := range map[string]struct{ ls, get, report []string }{
+		"lock:orders:settle:eu-west": {
+			ls:     []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
+			get:    []string{"no majority; several clients may believe they hold it", "on n3 and n4", "in 9.1s if nobody renews it (its last copy)", "redsync? mutex", "possibly redsync, by the form of its value alone"},
+			report: []string{"two owners, none has the 3 nodes it needs", "wait 9.1s, or release one of them"},
+		},
+		"lock:billing:invoice:run": {
+			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
+			get:    []string{"4 of 5 nodes store one token, 3 needed", "never: it stays until somebody deletes it", "for at least 1h02m"},
+			report: []string{"the key has no time to live"},
+		},
+		"lock:quota:reset:hourly": {
+			ls:  []string{"UNKNOWN", "?/5"},
+			get: []string{"4 of 5 nodes do not tell, so nobody can tell whether it is held"},
+		},
+		"lock:rw": {
+			ls:     []string{"web-3:4711"},
+			get:    []string{"redisson read-write, may be shared", "entered 2 times", "3 processes wait", "waits for 3s"},
+			report: []string{"web-3:4711"},
+		},
+		"redisson_lock_queue:{lock:gone}": {
+			get:    []string{"NO-LOCK", "no lock, but the queue of lock:gone, which is not there"},
+			report: []string{"a queue without its lock"},
+		},
+	} {
+		t.Run(key, func(t *testing.T) {
+			rec := recordingOfOne(t, key)
+			for _, c := range []struct{ args, want []string }{
+				{[]string{"ls", "--from", rec}, said.ls},
+				{[]string{"get", key, "--from", rec}, said.get},
+				{[]string{"replay", rec, "--export", "-"}, said.report},
+			} {
+				out := invocation{args: c.args}.run(t).out
+				if missing := unsaid(out, c.want); len(missing) > 0 {
+					t.Errorf("%s does not say %q:\n%s", c.args[0], missing, out)
+				}
+			}
+			wantInLiveView(t, rec, key, slices.Concat(said.ls, said.get, said.report))
+		})
+	}
+}
+
+func unsaid(out string, want []string) []string {
+	return slices.DeleteFunc(slices.Clone(want), func(s string) bool { return strings.Contains(out, s) })
+}
+
+// recordingOfOne is a recording of a single look at one lock of everyKind.
+func recordingOfOne(t *testing.T, key string) string {
+	name := filepath.Join(t.TempDir(), "one.rec")
+	w, err := record.Create(name, record.MinMax, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	s := everyKind()
+	s.Locks = slices.DeleteFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID.Key != key })
+	if err := w.Add(s); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+// wantInLiveView reads the lock's row, and then the lock in full, off a terminal.
+func wantInLiveView(t *testing.T, rec, key string, want []string) {
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	ptm, tty, err := pty.Open()
+	if err != nil {
+		t.Skip("no terminal:", err)
+	}
+	defer ptm.Close()
+	defer tty.Close()
+	if err := pty.Setsize(ptm, &pty.Winsize{Rows: 70, Cols: 200}); err != nil {
+		t.Fatal(err)
+	}
+	ctx, leave := context.WithTimeout(t.Context(), 30*time.Second) // only a failure waits for this
+	defer leave()
+	reading.Go(func() {
+		shown, opened := "", false
+		for lines := bufio.NewScanner(ptm); lines.Scan(); {
+			shown += ansi.Strip(lines.Text()) + "\n"
+			// The row is right once the player has told which moment is shown.
+			if !opened && strings.Contains(shown, key) && strings.Contains(shown, fixedNow.Format("Jan _2 15:04:05")) {
+				_, err := io.WriteString(ptm, "\r")
+				opened = err == nil
+			}
+			if len(unsaid(shown, want)) == 0 {
+				leave()
+			}
+		}
+		if missing := unsaid(shown, want); len(missing) > 0 {
+			t.Errorf("the live view does not say %q:\n%s", missing, shown)
+		}
+	})
+	invocation{args: []string{"replay", rec}, inTTY: true, outTTY: true, tui: func(_ context.Context, c tui.Config, s tui.Source) error {
+		c.Input, c.Output = tty, tty
+		return tui.Run(ctx, c, s)
+	}}.run(t)
+}
