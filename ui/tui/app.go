@@ -150,62 +150,52 @@ func (a *App) Update(msg tea.Msg) (model tea.Model, out tea.Cmd) {
 }
 
 func (a *App) update(msg tea.Msg) cmd {
+	at := a.now
+	if m, ok := msg.(timed); ok {
+		msg, at = m.msg, m.at
+	}
+	if m, ok := msg.(tickedMsg); ok && m.gen != a.ticks {
+		return nil
+	}
+	gap := at.Sub(a.now)
+	a.at(at)
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
 		a.w, a.h = msg.Width, msg.Height
 		a.resize()
 	case keyPressedMsg:
-		a.at(msg.key.At)
 		return a.onKey(msg.key)
 	case keysPressedMsg:
-		var cmds []cmd
-		for _, k := range msg.keys {
-			a.at(k.At)
-			cmds = append(cmds, a.onKey(k))
-		}
-		return tea.Batch(cmds...)
+		return tea.Batch(each(msg.keys, a.onKey)...)
 	case wheelMsg:
-		a.at(msg.at)
 		a.onWheel(msg.rows)
 	case clickMsg:
-		a.at(msg.at)
 		a.onClick(msg.x, msg.y)
 	case tickedMsg:
-		if msg.gen != a.ticks {
-			return nil
-		}
-		a.at(msg.at)
 		a.every = 0 // the train has arrived; pulse sends the next
 		return tea.Batch(a.tickDialog(), a.poll())
 	case snapshotArrivedMsg:
-		a.at(msg.at)
 		shown := a.onSnapshot(msg.snap)
 		return tea.Batch(shown, a.askPosition(), a.world.setVisible(a.onScreen()))
 	case arrangedMsg:
-		a.at(msg.at)
 		return a.onArranged(msg.arranged)
 	case gatheredMsg:
-		a.at(msg.at)
 		a.gathering = false
 		msg.take()
 	case positionMsg:
-		a.at(msg.at)
-		a.position, a.positionAt = msg.position, msg.at
+		a.position, a.positionAt = msg.position, at
 		if msg.said != "" {
 			a.tell(msg.said)
 		}
 	case watchEndedMsg:
-		a.at(msg.at)
 		a.broken = "the watching has ended"
 		if msg.err != nil {
 			a.broken = words.Prose(msg.err.Error())
 		}
 	case labPolledMsg:
-		a.at(msg.at)
 		a.polling = false
 		a.demo.setData(msg.status)
 	case tourPolledMsg:
-		a.at(msg.at)
 		a.polling = false
 		seen := len(a.tour.latest.Lines)
 		a.tour.latest, a.tour.known = msg.status, true
@@ -213,37 +203,30 @@ func (a *App) update(msg tea.Msg) cmd {
 			return a.world.refresh() // the nodes are another picture now
 		}
 	case tourDoneMsg:
-		a.at(msg.at)
 		a.tour.going = false
 		if a.tour.wanted != msg.step {
 			return a.goOn()
 		}
 		return a.pollDemo()
 	case lockReadMsg:
-		a.at(msg.at)
 		if a.asking() && msg.dialog == a.dialog {
-			a.release.onRead(msg.id, msg.snap, msg.err, msg.at)
+			a.release.onRead(msg.id, msg.snap, msg.err, at)
 		}
 	case releasedMsg:
-		a.at(msg.at)
 		if a.asking() && msg.dialog == a.dialog {
-			if more := a.release.onResult(msg.id, msg.result, msg.auditErr, msg.at); a.release.step == releaseSending {
+			if more := a.release.onResult(msg.id, msg.result, msg.auditErr, at); a.release.step == releaseSending {
 				return a.perform(more)
 			}
 		}
 		return a.world.refresh()
 	case noticedMsg:
-		a.at(msg.at)
 		a.say(msg.notice)
 	case suspendAskedMsg:
 		// Until the program goes on the clock stands at this moment.
-		a.at(msg.at)
 		return a.world.suspend()
 	case continuedMsg:
 		return a.world.repaint()
 	case resumedMsg:
-		gap := msg.at.Sub(a.now)
-		a.at(msg.at)
 		if msg.err != nil {
 			a.complain(words.Prose(msg.err.Error()))
 		} else {

@@ -276,7 +276,7 @@ func TestStaleDataIsMarked(t *testing.T) {
 	s.now = s.now.Add(30 * time.Second)
 	s.tick()
 	s.mustShow("STALE", "data 30s old")
-	s.send(watchEndedMsg{errBoom, s.now})
+	s.send(timed{watchEndedMsg{errBoom}, s.now})
 	s.mustShow("STOPPED", "no new data: boom")
 	s.now = s.now.Add(time.Second)
 	snap := incident()
@@ -517,7 +517,7 @@ func TestPulse(t *testing.T) {
 		t.Fatalf("%v with a lock that ends in 0.9s on the screen", s.app.every)
 	}
 	gen := s.app.ticks
-	s.send(tickedMsg{gen - 1, s.now}) // an old train
+	s.send(timed{tickedMsg{gen - 1}, s.now}) // an old train
 	if s.app.ticks != gen {
 		t.Fatal("a pulse of an older train starts another")
 	}

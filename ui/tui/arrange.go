@@ -54,11 +54,7 @@ func (o arranging) identities(rows []int) []inspect.ID {
 	if same {
 		return o.last
 	}
-	ids := make([]inspect.ID, len(rows))
-	for i, row := range rows {
-		ids[i] = o.snap.Locks[row].ID
-	}
-	return ids
+	return each(rows, func(row int) inspect.ID { return o.snap.Locks[row].ID })
 }
 
 // place takes rows that are in order. A lock that went away under the cursor

@@ -62,7 +62,10 @@ func (w *world) guarded(f func() tea.Msg) cmd {
 				msg = nil
 			}
 		}()
-		return f()
+		if msg = f(); msg == nil {
+			return nil
+		}
+		return timed{msg, w.now()}
 	}
 }
 
@@ -74,14 +77,14 @@ func realPulse(ctx context.Context) func(int, time.Duration) cmd {
 			case <-ctx.Done():
 				return nil
 			case <-time.After(after):
-				return tickedMsg{gen, time.Now()}
+				return timed{tickedMsg{gen}, time.Now()}
 			}
 		}
 	}
 }
 
 func (w *world) pollLab() cmd {
-	return w.guarded(func() tea.Msg { return labPolledMsg{w.lab.Status(), w.now()} })
+	return w.guarded(func() tea.Msg { return labPolledMsg{w.lab.Status()} })
 }
 
 func (w *world) refresh() cmd {
@@ -107,7 +110,7 @@ func (w *world) readLocks(t ticket, keys ...string) cmd {
 		ctx, cancel := context.WithTimeout(w.ctx, readTimeout+time.Duration(len(keys)-1)*readEach)
 		defer cancel()
 		s, err := w.source.Get(ctx, keys...)
-		return lockReadMsg{t, s, err, w.now()}
+		return lockReadMsg{t, s, err}
 	})
 }
 
@@ -124,26 +127,28 @@ func (w *world) execute(t ticket, p inspect.Plan, dryRun bool) cmd {
 		if !dryRun && w.audit != nil {
 			err = w.audit(r)
 		}
-		return releasedMsg{t, r, err, w.now()}
+		return releasedMsg{t, r, err}
 	})
 }
 
-// told is a sentence for the message line, failed what could not be done and why.
-func (w *world) told(s text.Safe) tea.Msg { return noticedMsg{notice{text: s}, w.now()} }
+// noticed is a sentence for the message line, failed what could not be done and why.
+func noticed(s text.Safe) tea.Msg { return noticedMsg{notice{text: s}} }
 
-func (w *world) failed(what text.Safe, err error) tea.Msg {
-	return noticedMsg{notice{text: what + ": " + words.Prose(err.Error()), bad: true}, w.now()}
+func failed(what text.Safe, err error) tea.Msg {
+	return noticedMsg{notice{text: what + ": " + words.Prose(err.Error()), bad: true}}
 }
 
 // copyText hands text to the terminal's clipboard. Whether the terminal takes
 // it cannot be known.
 func (w *world) copyText(s string, what text.Safe) cmd {
-	return w.guarded(func() tea.Msg {
-		if _, err := osc52.New(s).WriteTo(w.out); err != nil {
-			return w.failed("could not copy", err)
-		}
-		return w.told("copied " + what + ", where the terminal lets programs set its clipboard")
-	})
+	return w.guarded(func() tea.Msg { return w.copied(s, what) })
+}
+
+func (w *world) copied(s string, what text.Safe) tea.Msg {
+	if _, err := osc52.New(s).WriteTo(w.out); err != nil {
+		return failed("could not copy", err)
+	}
+	return noticed("copied " + what + ", where the terminal lets programs set its clipboard")
 }
 
 // copyJSON hands a snapshot to the clipboard as JSON.
@@ -151,9 +156,9 @@ func (w *world) copyJSON(write WriteJSON, s inspect.Snapshot, what text.Safe) cm
 	return w.guarded(func() tea.Msg {
 		var b strings.Builder
 		if err := write(&b, s); err != nil {
-			return w.failed("could not copy", err)
+			return failed("could not copy", err)
 		}
-		return w.copyText(b.String(), what)()
+		return w.copied(b.String(), what)
 	})
 }
 
@@ -162,20 +167,20 @@ func (w *world) save(files []file) cmd {
 	return w.guarded(func() tea.Msg {
 		written, err := writeFiles(files)
 		if err != nil {
-			return w.failed("not saved", err)
+			return failed("not saved", err)
 		}
-		return w.told("saved " + listedPaths(written))
+		return noticed("saved " + listedPaths(written))
 	})
 }
 
 // arrange puts locks in order outside the loop.
 func (w *world) arrange(o arranging) cmd {
-	return w.guarded(func() tea.Msg { return arrangedMsg{o.arrange(), w.now()} })
+	return w.guarded(func() tea.Msg { return arrangedMsg{o.arrange()} })
 }
 
 // gather does a view's work outside the loop.
 func (w *world) gather(work gathering) cmd {
-	return w.guarded(func() tea.Msg { return gatheredMsg{work(), w.now()} })
+	return w.guarded(func() tea.Msg { return gatheredMsg{work()} })
 }
 
 // steer tells the player of the recording something and asks where it stands
@@ -183,7 +188,7 @@ func (w *world) gather(work gathering) cmd {
 func (w *world) steer(do func(Recording) text.Safe) cmd {
 	return w.guarded(func() tea.Msg {
 		said := do(w.recording)
-		return positionMsg{w.recording.Position(), said, w.now()}
+		return positionMsg{w.recording.Position(), said}
 	})
 }
 
@@ -214,15 +219,15 @@ func (w *world) tellLab(x wish) cmd {
 			done = what + ": " + words.Prose(f.Does)
 		}
 		if err != nil {
-			return w.failed(what, err)
+			return failed(what, err)
 		}
 		w.source.Refresh()
-		return w.told(done)
+		return noticed(done)
 	})
 }
 
 func (w *world) pollTour() cmd {
-	return w.guarded(func() tea.Msg { return tourPolledMsg{w.tour.Status(), w.now()} })
+	return w.guarded(func() tea.Msg { return tourPolledMsg{w.tour.Status()} })
 }
 
 // doStep does a step of the tour. How it went is asked for like everything else
@@ -231,7 +236,7 @@ func (w *world) doStep(ctx context.Context, step int) cmd {
 	return w.guarded(func() tea.Msg {
 		w.tour.Do(ctx, step)
 		w.source.Refresh()
-		return tourDoneMsg{step, w.now()}
+		return tourDoneMsg{step}
 	})
 }
 

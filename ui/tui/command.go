@@ -64,9 +64,6 @@ func beginning(begun string, list []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(w string) bool { return !strings.HasPrefix(w, begun) })
 }
 
-// orderWords are the columns by the names that are typed.
-var orderWords = []string{"trouble", "name", "ttl", "held", "waiters"}
-
 // maxOptions bounds how many names are offered.
 const maxOptions = 40
 

@@ -300,7 +300,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 					if c == nil {
 						continue
 					}
-					waiting = append(waiting, s.app.onArranged(c().(arrangedMsg).arranged))
+					waiting = append(waiting, s.app.onArranged(c().(timed).msg.(arrangedMsg).arranged))
 				}
 			}
 			for i, row := range s.app.locks.rows {

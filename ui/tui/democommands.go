@@ -17,11 +17,7 @@ const notDemo = "there is no demo here: only dlock demo can be broken"
 func ofDemo(name string) bool { return name == "fault" || name == "mode" || name == "scenario" }
 
 func modeWords(a *App) []string {
-	var out []string
-	for _, m := range a.demo.latest.Scenario.Modes {
-		out = append(out, string(m))
-	}
-	return out
+	return each(a.demo.latest.Scenario.Modes, func(m demo.Mode) string { return string(m) })
 }
 
 func scenarioWords() []string {

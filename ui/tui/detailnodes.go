@@ -44,7 +44,7 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 			}
 		}
 		left, hasBar := c.Expiry.Remaining(sc.now)
-		hasBar = hasBar && l.FullTTL > 0 && (c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther)
+		hasBar = hasBar && l.FullTTL > 0 && stores(*c)
 		bar := func(ln *draw.Line, w int) {
 			if hasBar {
 				sc.AddBar(ln, sc.Gauge, min(1, float64(left)/float64(l.FullTTL)), w)
@@ -76,50 +76,26 @@ func (sc *scene) quorumStrip(l *inspect.Lock, w, boxW, gap int, boxed bool) []st
 	}
 	x := n*(boxW+gap) + 2
 	if w-x >= 20 {
-		agree, differ, free, silent := answerNames(l)
-		for i, s := range []struct {
-			label text.Safe
-			who   []string
-		}{{"agree ", agree}, {"differ", differ}, {"free  ", free}, {"silent", silent}} {
-			row := i
-			if boxed {
-				row = i + 2
-			}
-			if row >= rows {
-				break
-			}
-			ln := lines[row].To(x)
-			if len(s.who) == 0 {
-				ln.Add(sc.Dim, s.label+"  0")
+		who := make(map[text.Safe][]string)
+		sides := map[inspect.Answer]text.Safe{inspect.AnswerHeld: "agree", inspect.AnswerOther: "differ", inspect.AnswerFree: "free"}
+		for _, c := range l.Copies {
+			side := cmp.Or(sides[c.Answer], "silent")
+			who[side] = append(who[side], c.Node)
+		}
+		for i, side := range []text.Safe{"agree", "differ", "free", "silent"} {
+			ln, nodes := lines[rows-4+i].To(x), who[side]
+			if len(nodes) == 0 {
+				ln.Add(sc.Dim, text.Fit(side, 8)+"0")
 				continue
 			}
-			ln.Add(sc.Plain, s.label+"  ").Add(sc.Strong, words.Number(len(s.who))).Add(sc.Dim, sc.Truncate("  "+words.Names(s.who), ln.Room()))
+			ln.Add(sc.Plain, text.Fit(side, 8)).Add(sc.Strong, words.Number(len(nodes)))
+			ln.Add(sc.Dim, sc.Truncate("  "+words.Names(nodes), ln.Room()))
 		}
 		if boxed {
 			lines[0].To(x).Add(sc.Strong, "quorum "+words.Number(l.Votes.Need)+" of "+words.Number(l.Votes.Of))
 		}
 	}
-	out := make([]string, rows)
-	for i, ln := range lines {
-		out[i] = ln.String()
-	}
-	return out
-}
-
-func answerNames(l *inspect.Lock) (agree, differ, free, silent []string) {
-	for _, c := range l.Copies {
-		switch c.Answer {
-		case inspect.AnswerHeld:
-			agree = append(agree, c.Node)
-		case inspect.AnswerOther:
-			differ = append(differ, c.Node)
-		case inspect.AnswerFree:
-			free = append(free, c.Node)
-		default:
-			silent = append(silent, c.Node)
-		}
-	}
-	return
+	return each(lines, (*draw.Line).String)
 }
 
 // copiesTable is one row per node.

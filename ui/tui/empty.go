@@ -75,13 +75,7 @@ func (v *locksView) nothingFound(sc *scene, p *draw.Page) {
 	p.Gap()
 	p.Text(sc.Dim, "If there should be some:")
 	for _, tip := range v.tips(sc) {
-		for i, part := range draw.Wrap(tip, p.Width-2) {
-			mark := text.Safe("  ")
-			if i == 0 {
-				mark = sc.Glyph.Dot + " "
-			}
-			p.Add(draw.NewLine(p.Width).Add(sc.Dim, mark).Add(sc.Plain, part).String())
-		}
+		p.Add(draw.Hanging(draw.NewLine(p.Width).Add(sc.Dim, sc.Glyph.Dot+" "), 2, sc.Plain, tip)...)
 	}
 }
 
@@ -131,8 +125,7 @@ func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 		nameW = max(nameW, min(14, text.Width(text.CleanMax(n.Name, 40))))
 		addrW = max(addrW, min(p.Width/3, text.Width(text.CleanMax(n.Addr, 80))))
 	}
-	advice := make(map[text.Safe]bool)
-	var order []text.Safe
+	var advice []text.Safe
 	for i := range t.Nodes {
 		n := &t.Nodes[i]
 		if len(p.Lines) > h-4 && i < len(t.Nodes)-1 {
@@ -171,9 +164,8 @@ func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 				}
 			}
 			ln.Add(sc.Strong, sc.Truncate(said, room)).Add(sc.Dim, try)
-			if a := stageAdvice(n); a != "" && !advice[a] {
-				advice[a] = true
-				order = append(order, a)
+			if a := stageAdvice(n); a != "" && !slices.Contains(advice, a) {
+				advice = append(advice, a)
 			}
 		}
 		p.Add(ln.String())
@@ -182,7 +174,7 @@ func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 		}
 	}
 	p.Gap()
-	for _, a := range order {
+	for _, a := range advice {
 		p.Text(sc.Plain, a)
 	}
 	if sc.replay == nil {

@@ -145,7 +145,7 @@ func (t filterTerm) lock(l *inspect.Lock, self string) bool {
 		return hasOwner(l, t.value)
 	case "node":
 		return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
-			return (c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther) && equalFold(c.Node, t.value)
+			return stores(c) && equalFold(c.Node, t.value)
 		})
 	default:
 		return containsFold(l.ID.Key, t.value) || hasName(l, t.value) || len(t.value) >= tokenPart && hasOwner(l, t.value)

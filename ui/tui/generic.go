@@ -35,3 +35,6 @@ func each[T, U any](all []T, f func(T) U) []U {
 	}
 	return out
 }
+
+// firstIf compares for a sort that puts first what a condition holds for.
+func firstIf(a, b bool) int { return pick(b, 1, 0) - pick(a, 1, 0) }

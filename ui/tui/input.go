@@ -9,6 +9,7 @@ import (
 
 // onKey gives a key to whoever has the keyboard.
 func (a *App) onKey(k draw.Key) cmd {
+	a.at(k.At)
 	if second, ok := afterEsc(k); ok && a.input == nil && a.line == nil {
 		return batch(a.onKey(draw.Key{Name: "esc", At: k.At}), a.onKey(second))
 	}

@@ -55,7 +55,7 @@ func (v *locksView) titles(sc *scene) (title, remark text.Safe) {
 	if !v.filter.empty() {
 		title += " of " + text.Count(len(sc.snap.Locks)) + "   filter: " + words.Prose(v.filter.source)
 	}
-	remark = "by " + v.by.name()
+	remark = "by " + orderNames[v.by]
 	if v.reverse {
 		remark += ", reversed"
 	}

@@ -9,9 +9,15 @@ import (
 	"dlock/ui/tui/draw"
 )
 
-// The messages App understands, besides the framework's size message. Each
-// carries the moment it was made, so that nothing in App reads a clock, and
-// answers carry the number of their request.
+// The messages App understands, besides the framework's size message. Answers
+// carry the number of their request.
+
+// timed is a message with the moment it was made, so that nothing in App reads a
+// clock. Keys carry their moment themselves.
+type timed struct {
+	msg any
+	at  time.Time
+}
 
 // keyPressedMsg is a key press, or a paste.
 type keyPressedMsg struct{ key draw.Key }
@@ -20,72 +26,41 @@ type keyPressedMsg struct{ key draw.Key }
 type keysPressedMsg struct{ keys []draw.Key }
 
 // wheelMsg is a turn of the mouse wheel, in rows; clickMsg a press at a cell.
-type wheelMsg struct {
-	rows int
-	at   time.Time
-}
+type wheelMsg struct{ rows int }
 
-type clickMsg struct {
-	x, y int
-	at   time.Time
-}
+type clickMsg struct{ x, y int }
 
 // tickedMsg is the pulse that makes countdowns move. A pulse of an older
 // generation is ignored, so that there is never more than one train of them.
-type tickedMsg struct {
-	gen int
-	at  time.Time
-}
+type tickedMsg struct{ gen int }
 
 // snapshotArrivedMsg brings the newest snapshot.
-type snapshotArrivedMsg struct {
-	snap inspect.Snapshot
-	at   time.Time
-}
+type snapshotArrivedMsg struct{ snap inspect.Snapshot }
 
 // watchEndedMsg says that the stream of snapshots broke off.
-type watchEndedMsg struct {
-	err error
-	at  time.Time
-}
+type watchEndedMsg struct{ err error }
 
 // labPolledMsg brings the demo's state.
-type labPolledMsg struct {
-	status demo.Status
-	at     time.Time
-}
+type labPolledMsg struct{ status demo.Status }
 
 // tourPolledMsg brings the tour's state; tourDoneMsg says that a step is over.
-type tourPolledMsg struct {
-	status demo.TourStatus
-	at     time.Time
-}
+type tourPolledMsg struct{ status demo.TourStatus }
 
-type tourDoneMsg struct {
-	step int
-	at   time.Time
-}
+type tourDoneMsg struct{ step int }
 
 // arrangedMsg brings the rows of the list of locks, where there are so many
 // that they were put in order outside the loop.
-type arrangedMsg struct {
-	arranged arranged
-	at       time.Time
-}
+type arrangedMsg struct{ arranged arranged }
 
 // gatheredMsg brings the rows of another view, where they were gathered outside
 // the loop.
-type gatheredMsg struct {
-	take func()
-	at   time.Time
-}
+type gatheredMsg struct{ take func() }
 
 // positionMsg tells where the player of a recording stands. said is for the
 // message line, if it is not empty.
 type positionMsg struct {
 	position Position
 	said     text.Safe
-	at       time.Time
 }
 
 // ticket tells which request of which dialog is answered: an answer that comes
@@ -97,7 +72,6 @@ type lockReadMsg struct {
 	ticket
 	snap inspect.Snapshot
 	err  error
-	at   time.Time
 }
 
 // releasedMsg answers an execution, or a dry run, of a release dialog.
@@ -105,25 +79,18 @@ type releasedMsg struct {
 	ticket
 	result   inspect.Result
 	auditErr error
-	at       time.Time
 }
 
 // noticedMsg is a sentence for the message line.
-type noticedMsg struct {
-	notice notice
-	at     time.Time
-}
+type noticedMsg struct{ notice notice }
 
 // suspendAskedMsg says that a signal asks the program to stop.
-type suspendAskedMsg struct{ at time.Time }
+type suspendAskedMsg struct{}
 
 // continuedMsg says that the program was stopped without being asked and goes
 // on; others may have written to the terminal meanwhile.
-type continuedMsg struct{ at time.Time }
+type continuedMsg struct{}
 
 // resumedMsg says that the terminal was given away and is ours again. err is
 // why the program did not stop, if it should have.
-type resumedMsg struct {
-	err error
-	at  time.Time
-}
+type resumedMsg struct{ err error }

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -148,18 +149,12 @@ func (v *nodesView) findings(sc *scene, w, h int) []string {
 		return nil
 	}
 	name, _ := v.Selected()
-	var mine, others []findingRow
 	isMine := func(r *findingRow) bool { return slices.Contains(r.nodes, name) || slices.Contains(r.alike, name) }
-	for _, r := range aboutNodes(sc.snap.Findings) {
-		if isMine(&r) {
-			mine = append(mine, r)
-		} else {
-			others = append(others, r)
-		}
-	}
 	var out []string
-	all := slices.Concat(mine, others)
-	slices.SortStableFunc(all, func(a, b findingRow) int { return a.Severity.Rank() - b.Severity.Rank() })
+	all := aboutNodes(sc.snap.Findings)
+	slices.SortStableFunc(all, func(a, b findingRow) int {
+		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), firstIf(isMine(&a), isMine(&b)))
+	})
 	for _, r := range all {
 		out = append(out, sc.finding(w, &r.Finding, "")...)
 	}

@@ -122,13 +122,8 @@ func groupOwners(locks []*inspect.Lock, byHost bool) []ownerGroup {
 		}
 	}
 	slices.SortFunc(groups, func(a, b ownerGroup) int {
-		if (a.name == "") != (b.name == "") {
-			if a.name == "" {
-				return 1
-			}
-			return -1
-		}
-		return cmp.Or(cmp.Compare(len(b.locks), len(a.locks)), cmp.Compare(b.troubled, a.troubled), strings.Compare(a.name, b.name))
+		return cmp.Or(firstIf(a.name != "", b.name != ""),
+			cmp.Compare(len(b.locks), len(a.locks)), cmp.Compare(b.troubled, a.troubled), strings.Compare(a.name, b.name))
 	})
 	return groups
 }

@@ -138,14 +138,14 @@ func Run(ctx context.Context, c Config, s Source) error {
 		}()
 	}
 	box := newMailbox()
-	guard(func() { watch(ctx, s, box.put, func(err error) { p.Send(watchEndedMsg{err, time.Now()}) }) })
+	guard(func() { watch(ctx, s, box.put, func(err error) { p.Send(timed{watchEndedMsg{err}, time.Now()}) }) })
 	guard(func() {
 		for {
 			select {
 			case <-ctx.Done():
 				return
 			case snap := <-box:
-				p.Send(snapshotArrivedMsg{snap, time.Now()})
+				p.Send(timed{snapshotArrivedMsg{snap}, time.Now()})
 			}
 		}
 	})
@@ -156,12 +156,12 @@ func Run(ctx context.Context, c Config, s Source) error {
 			case <-ctx.Done():
 				return
 			case s := <-c.Notices:
-				p.Send(noticedMsg{notice{text: words.Prose(s), bad: true, waits: true}, time.Now()})
+				p.Send(timed{noticedMsg{notice{text: words.Prose(s), bad: true, waits: true}}, time.Now()})
 			}
 		}
 	})
 	guard(func() {
-		control.watch(ctx, func() { p.Send(suspendAskedMsg{time.Now()}) }, func() { p.Send(continuedMsg{time.Now()}) })
+		control.watch(ctx, func() { p.Send(timed{suspendAskedMsg{}, time.Now()}) }, func() { p.Send(timed{continuedMsg{}, time.Now()}) })
 	})
 	guard(func() {
 		select {
@@ -291,7 +291,8 @@ func (c *crash) get() (text.Safe, []byte) {
 func stamp(now func() time.Time, debug io.Writer) func(tea.Model, tea.Msg) tea.Msg {
 	return func(_ tea.Model, msg tea.Msg) tea.Msg {
 		if debug != nil {
-			fmt.Fprintf(debug, "%s %T\n", now().Format(time.RFC3339Nano), msg)
+			inner, ok := msg.(timed)
+			fmt.Fprintf(debug, "%s %T\n", now().Format(time.RFC3339Nano), pick[any](ok, inner.msg, msg))
 		}
 		switch m := msg.(type) {
 		case tea.KeyMsg:
@@ -299,11 +300,11 @@ func stamp(now func() time.Time, debug io.Writer) func(tea.Model, tea.Msg) tea.M
 		case tea.MouseMsg:
 			switch {
 			case m.Button == tea.MouseButtonWheelUp && m.Action == tea.MouseActionPress:
-				return wheelMsg{-3, now()}
+				return timed{wheelMsg{-3}, now()}
 			case m.Button == tea.MouseButtonWheelDown && m.Action == tea.MouseActionPress:
-				return wheelMsg{3, now()}
+				return timed{wheelMsg{3}, now()}
 			case m.Button == tea.MouseButtonLeft && m.Action == tea.MouseActionPress:
-				return clickMsg{m.X, m.Y, now()}
+				return timed{clickMsg{m.X, m.Y}, now()}
 			}
 			return nil
 		}

@@ -152,7 +152,7 @@ func TestStamp(t *testing.T) {
 	if want := []draw.Key{{Name: "X", Typed: "X", At: t0}, {Name: "é", Typed: "é", At: t0}}; !ok || !slices.Equal(burst.keys, want) {
 		t.Errorf("keys in one piece: %+v, want %+v", burst.keys, want)
 	}
-	if m, ok := f(nil, tea.MouseMsg{Button: tea.MouseButtonWheelUp, Action: tea.MouseActionPress}).(wheelMsg); !ok || m.rows >= 0 {
+	if m, ok := f(nil, tea.MouseMsg{Button: tea.MouseButtonWheelUp, Action: tea.MouseActionPress}).(timed).msg.(wheelMsg); !ok || m.rows >= 0 {
 		t.Errorf("wheel up: %+v", m)
 	}
 	if m := f(nil, tea.MouseMsg{Action: tea.MouseActionMotion}); m != nil {
@@ -237,13 +237,13 @@ func TestPastePressesNothing(t *testing.T) {
 
 func TestMouse(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Mouse: true})
-	s.send(clickMsg{20, 3 + 2 + 4, s.now})
+	s.send(timed{clickMsg{20, 3 + 2 + 4}, s.now})
 	if s.app.locks.Cursor != 4 {
 		t.Fatalf("a click on the fifth row selects row %d", s.app.locks.Cursor+1)
 	}
-	s.send(clickMsg{20, 0, s.now})
-	s.send(clickMsg{20, 35, s.now})
-	s.send(wheelMsg{3, s.now})
+	s.send(timed{clickMsg{20, 0}, s.now})
+	s.send(timed{clickMsg{20, 35}, s.now})
+	s.send(timed{wheelMsg{3}, s.now})
 	if s.app.locks.Cursor != 7 {
 		t.Fatalf("the wheel moves to row %d", s.app.locks.Cursor+1)
 	}
@@ -291,11 +291,11 @@ func TestCopyWritesOneSequence(t *testing.T) {
 	if out.String() != "\x1b]52;c;YRsKYg==\x07" {
 		t.Fatalf("wrote %q", out.String())
 	}
-	if n := msg.(noticedMsg).notice; n.bad || !strings.HasPrefix(string(n.text), "copied it") {
+	if n := msg.(timed).msg.(noticedMsg).notice; n.bad || !strings.HasPrefix(string(n.text), "copied it") {
 		t.Fatalf("says %+v", n)
 	}
 	w.out = failing{}
-	if n := w.copyText("x", "it")().(noticedMsg).notice; !n.bad {
+	if n := w.copyText("x", "it")().(timed).msg.(noticedMsg).notice; !n.bad {
 		t.Fatalf("says %+v", n)
 	}
 }

@@ -64,11 +64,7 @@ func (a *App) asJSON() func(io.Writer) error {
 		l := a.detail.lock()
 		s.Locks = []*inspect.Lock{&l}
 	case viewLocks:
-		rows := a.locks.rows
-		s.Locks = make([]*inspect.Lock, len(rows))
-		for i, r := range rows {
-			s.Locks[i] = a.shown.Locks[r]
-		}
+		s.Locks = each(a.locks.rows, func(i int) *inspect.Lock { return a.shown.Locks[i] })
 	}
 	return func(w io.Writer) error { return write(w, s) }
 }

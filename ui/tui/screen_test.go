@@ -47,9 +47,9 @@ func (s *screen) run(c tea.Cmd) {
 func (s *screen) resize(w, h int) { s.send(tea.WindowSizeMsg{Width: w, Height: h}) }
 
 // load brings a snapshot.
-func (s *screen) load(snap inspect.Snapshot) { s.send(snapshotArrivedMsg{snap, s.now}) }
+func (s *screen) load(snap inspect.Snapshot) { s.send(timed{snapshotArrivedMsg{snap}, s.now}) }
 
-func (s *screen) tick() { s.send(tickedMsg{s.app.ticks, s.now}) }
+func (s *screen) tick() { s.send(timed{tickedMsg{s.app.ticks}, s.now}) }
 
 // press presses keys, far enough apart that none is taken for noise.
 func (s *screen) press(names ...string) {

@@ -22,20 +22,11 @@ const (
 	orders // how many there are
 )
 
-func (o order) name() text.Safe {
-	switch o {
-	case byName:
-		return "name"
-	case byTTL:
-		return "ttl"
-	case byHeld:
-		return "held for"
-	case byWaiters:
-		return "waiters"
-	default:
-		return "trouble, name"
-	}
-}
+// orderWords are the orders as they are typed, orderNames as the table's border has them.
+var (
+	orderWords = []string{"trouble", "name", "ttl", "held", "waiters"}
+	orderNames = [orders]text.Safe{"trouble, name", "name", "ttl", "held for", "waiters"}
+)
 
 // calmTrouble is a lock's rank for sorting: what a healthy lock goes through
 // near its end is no reason to move its row about.
@@ -71,10 +62,7 @@ func arrange(locks []*inspect.Lock, f filter, by order, reverse bool) []int {
 	slices.SortFunc(rows, func(a, b ranked) int {
 		// What is gone stands below everything that is there.
 		if a.gone != b.gone {
-			if a.gone {
-				return 1
-			}
-			return -1
+			return firstIf(!a.gone, !b.gone)
 		}
 		if c := cmp.Compare(a.rank, b.rank); c != 0 {
 			if reverse {

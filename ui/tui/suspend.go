@@ -11,7 +11,7 @@ import (
 // runs f, and takes the terminal again with a screen drawn from nothing. What
 // f returns ends in the message of resumed.
 func away(f func() error, now func() time.Time) cmd {
-	return tea.Exec(pause(f), func(err error) tea.Msg { return resumedMsg{err, now()} })
+	return tea.Exec(pause(f), func(err error) tea.Msg { return timed{resumedMsg{err}, now()} })
 }
 
 // pause is a function in the shape of the framework's commands.

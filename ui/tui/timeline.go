@@ -204,11 +204,7 @@ func (v *timelineView) oneLock(sc *scene, win draw.Window, labelW, rows int) []s
 	}
 	lanes = append(lanes, nodeLanes(sc, v.nodes, win)...)
 	v.scroll.Set(len(lanes), rows)
-	var out []string
-	for i := v.scroll.Offset; i < len(lanes) && i < v.scroll.Offset+rows; i++ {
-		out = append(out, drawLane(sc, &lanes[i], win, labelW, false))
-	}
-	return out
+	return each(lanes[v.scroll.Offset:len(lanes)-v.scroll.Below()], func(l draw.Lane) string { return drawLane(sc, &l, win, labelW, false) })
 }
 
 // story is what is known of one lock's past and present.

@@ -545,7 +545,7 @@ func TestRowsOfManyLocksStayUntilTheNext(t *testing.T) {
 	for _, key := range []string{"2", "3", "5", "6", "7"} {
 		s.press(key)
 		before := s.view()
-		_, later := s.app.Update(arrangedMsg{s.app.arrangement(snap, false).arrange(), s.now})
+		_, later := s.app.Update(timed{arrangedMsg{s.app.arrangement(snap, false).arrange()}, s.now})
 		if now := s.view(); now != before {
 			t.Errorf("%s shows\n%s\nwhile it is given new rows, and before\n%s", key, now, before)
 		}

@@ -194,7 +194,7 @@ func TestTombstonesSayHowItEndedAndStandLast(t *testing.T) {
 		for by := order(0); by < orders; by++ {
 			for _, reverse := range []bool{false, true} {
 				if rows := arrange(snap.Locks, filter{}, by, reverse); rows[1] != 0 {
-					t.Errorf("by %s, reversed %v: what is gone stands first", by.name(), reverse)
+					t.Errorf("by %s, reversed %v: what is gone stands first", orderNames[by], reverse)
 				}
 			}
 		}
@@ -213,7 +213,7 @@ func TestTombstonesSayHowItEndedAndStandLast(t *testing.T) {
 // Nobody may be looking when something tells of itself that recording has stopped.
 func TestWhatCameByItselfWaitsForSomebody(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
-	s.send(noticedMsg{notice{text: "recording has stopped", bad: true, waits: true}, s.now})
+	s.send(timed{noticedMsg{notice{text: "recording has stopped", bad: true, waits: true}}, s.now})
 	s.now = s.now.Add(time.Hour)
 	s.tick()
 	s.mustShow("recording has stopped")
@@ -289,12 +289,12 @@ func TestWordsAgreeInNumber(t *testing.T) {
 func TestSuspendAndContinue(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.now = s.now.Add(42 * time.Second)
-	s.send(resumedMsg{nil, s.now})
+	s.send(timed{resumedMsg{nil}, s.now})
 	s.mustShow("was stopped for 42s; what happened meanwhile was not seen")
 	if s.source.refresh == 0 {
 		t.Error("nothing is read again")
 	}
-	s.send(resumedMsg{errNotStopped, s.now})
+	s.send(timed{resumedMsg{errNotStopped}, s.now})
 	s.mustShow(errNotStopped.Error())
 }
 
