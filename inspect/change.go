@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,71 +10,66 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// change compares what the nodes say now with what they last said, and adds
+// events compares what the nodes say now with what they last said, and adds
 // one event for each thing that happened to the lock as a whole. Nothing is an
 // event in the first step: what is there then was there before.
-func (t *tracker) change(tr *track, key string, replies []reply, v *Verdict, now time.Time, interval time.Duration) {
-	c := t.changeNodes(tr, replies, now)
-	h, settled := holderOf(v)
+func (c *Case) events() {
+	tr, v := c.track, &c.verdict
+	changes := c.changeNodes()
+	h, settled := v.holder()
 	before := tr.holder
 	var certain moment // when the lock was last held as before
 	if before.held && (!settled || h != before) {
-		certain = tr.certainly(before, t.quorum)
+		certain = tr.certainly(before, c.Quorum)
 	}
 	if open := tr.contention(); !settled || open.forgot != nil || open.certain != 0 {
 		if open.forgot, open.certain = nil, 0; !settled {
-			open.forgot, open.certain = c.forgot, certain
+			open.forgot, open.certain = changes.forgot, certain
 		}
 		tr.contend(open)
 	}
-	event := func(kind EventKind, h holder, text string) *Event {
-		t.add(Event{At: now, Kind: kind, Key: key, Token: h.token, Owner: tr.ownerName(replies, h), Text: text})
-		return &t.pending[len(t.pending)-1]
-	}
-	if t.steps == 0 {
+	if c.steps == 0 {
 		return
 	}
 	if settled && h != before {
 		tr.lack, tr.doubt = nil, false
 	}
-	pause := longPause(interval)
-	late := certain != 0 && momentOf(now)-certain > moment(pause)
+	pause := longPause(c.interval)
+	late := certain != 0 && momentOf(c.now)-certain > moment(pause)
 	// over tells the end of a hold; where its time had come, no node is to blame.
-	over := func(h holder, e Expiry, text string) {
-		kind := t.endOf(h, e, replies, now)
+	over := func(h holder, e Expiry, text string) *Event {
+		kind := c.endOf(h, e)
 		if kind == Released {
-			text = withoutIt(text, c.forgot)
+			text = withoutIt(text, changes.forgot)
 		}
-		event(kind, h, sometime(certain, now, pause, text))
+		return c.event(kind, h, sometime(certain, c.now, pause, text))
 	}
-	votes := func() string { return fmt.Sprintf("%d of %d nodes", v.Agree, len(replies)) }
+	votes := func() string { return fmt.Sprintf("%d of %d nodes", v.Agree, len(c.ballots)) }
 	taken := false
-	gone, came := comings(tr, v)
+	gone, came := c.comings()
 	switch {
 	case v.State == Split:
 		if !tr.split {
-			first, _ := subjectOf(v)
-			l := &Lock{ID: ID{Key: key}, Votes: Votes{Need: t.quorum, Of: len(replies)}}
-			t.showOwners(l, tr, replies, v)
-			event(WentSplit, first, splitText(l, replies))
+			first, _ := v.subject()
+			c.lock = &Lock{ID: ID{Key: c.id.Key}, Votes: Votes{Need: c.Quorum, Of: len(c.ballots)}}
+			c.fillOwners()
+			c.event(WentSplit, first, c.splitText())
 			tr.lack, tr.doubt = nil, before.held
 		}
 		return
 	case !settled:
 		if before.held && !before.blind {
-			t.changeVotes(tr, replies, v, c, before, event, now)
+			c.changeVotes(changes, before)
 		}
 		return
 	case before.strange && !h.held:
 		return // what was there was no lock
 	case before.held && !h.held:
-		held, waited := t.ended(tr, key, before, late, now, interval)
 		text := ""
 		if v.Agree > 0 {
 			text = votes() + " still " + plural(v.Agree, "stores", "store") + " a token, below the quorum"
 		}
-		over(before, tr.expiry, text)
-		t.lasted(held, waited)
+		c.ended(over(before, tr.expiry, text), late)
 		for _, g := range tr.contention().also {
 			over(holder{held: true, token: g.Token}, g.Expiry, text)
 		}
@@ -83,16 +79,16 @@ func (t *tracker) change(tr *track, key string, replies []reply, v *Verdict, now
 	case !before.held:
 		// A lock whose nodes had not all been heard before was not
 		// necessarily free.
-		taken = tr.settled || !notBefore(replies, h, t.quorum).IsZero()
+		taken = tr.settled || !c.notBefore(h).IsZero()
 		if taken {
 			text := votes()
-			if slices.ContainsFunc(replies, func(r reply) bool { return r.tells() && !r.has(h) }) {
+			if slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.tells() && !b.has(h) }) {
 				text += " so far"
 			}
-			event(Taken, h, sometime(momentOf(notBefore(replies, h, t.quorum)), now, pause, text))
+			c.event(Taken, h, sometime(momentOf(c.notBefore(h)), c.now, pause, text))
 			for _, token := range came {
 				if token != h.token {
-					event(Taken, holder{held: true, token: token}, "beside others")
+					c.event(Taken, holder{held: true, token: token}, "beside others")
 				}
 			}
 		}
@@ -102,52 +98,50 @@ func (t *tracker) change(tr *track, key string, replies []reply, v *Verdict, now
 		const what = "something that is no token"
 		switch {
 		case v.Strange:
-			held, waited := t.ended(tr, key, before, late, now, interval)
-			over(before, tr.expiry, "there is "+what+" now")
-			t.lasted(held, waited)
+			c.ended(over(before, tr.expiry, "there is "+what+" now"), late)
 		case before.strange:
-			event(Taken, h, votes()+"; there was "+what+" before")
+			c.event(Taken, h, votes()+"; there was "+what+" before")
 			taken = true
 		}
 		if !taken {
 			return
 		}
 	case len(gone) == 1 && len(came) == 1 && len(tr.contention().also) == 0 && v.Holders == 1:
-		held, waited := t.ended(tr, key, before, late, now, interval)
 		taken = true
 		if late { // it may have been free in between
 			over(before, tr.expiry, "")
-			event(Taken, h, sometime(certain, now, pause, votes()))
+			c.event(Taken, h, sometime(certain, c.now, pause, votes()))
 			break
 		}
-		if t.endOf(before, tr.expiry, replies, now) == Ended {
-			c.forgot = nil
+		if c.endOf(before, tr.expiry) == Ended {
+			changes.forgot = nil
 		}
-		event(HandedOver, h, withoutIt("from "+nameOr(tr.ownerName(replies, before), "another token"), c.forgot))
-		t.lasted(held, waited)
+		e := c.event(HandedOver, h, withoutIt("from "+cmp.Or(c.ownerName(before), "another token"), changes.forgot))
+		c.ended(e, late)
 	default:
 		for _, g := range gone {
 			other := holder{held: true, token: g.Token}
-			event(t.endOf(other, g.Expiry, replies, now), other, sometime(certain, now, pause, "others hold it still"))
+			e := c.event(c.endOf(other, g.Expiry), other, sometime(certain, c.now, pause, "others hold it still"))
 			if g.Token == before.token {
-				t.lasted(t.ended(tr, key, before, late, now, interval))
+				c.ended(e, late)
 			}
 		}
 		for _, token := range came {
-			event(Taken, holder{held: true, token: token}, "beside others")
+			c.event(Taken, holder{held: true, token: token}, "beside others")
 		}
 		if before == h {
-			t.changeHeld(tr, replies, v, c, h, event, now, interval)
+			c.changeHeld(changes, h)
 		}
 	}
 	if v.Expiry.Never && !tr.noTTL && (taken || tr.settled) {
-		event(WentNoTTL, h, "the copies that make the quorum have no expiry")
+		c.event(WentNoTTL, h, "the copies that make the quorum have no expiry")
 	}
 }
 
 // comings compares who holds a lock with who held it when that was last known.
-func comings(tr *track, v *Verdict) (gone []Hold, came []string) {
-	holds := v.Tallies[:v.Holders]
+func (c *Case) comings() (gone []Hold, came []string) {
+	tr := c.track
+	holds := c.verdict.Tallies[:c.verdict.Holders]
 	had := func(token string) bool {
 		return tr.holder.held && !tr.holder.blind && tr.holder.token == token ||
 			slices.ContainsFunc(tr.contention().also, func(h Hold) bool { return h.Token == token })
@@ -188,59 +182,54 @@ func sometime(last moment, now time.Time, pause time.Duration, text string) stri
 }
 
 // ended enters a hold that is over into the lock's statistics, if it was seen
-// from its beginning to its end, and returns how long it lasted, which is not beyond
+// from its beginning to its end, and writes into the event how long it lasted, which is not beyond
 // its time to live, and its holder had waited. late says that it may have ended long
 // before.
-func (t *tracker) ended(tr *track, key string, h holder, late bool, now time.Time, interval time.Duration) (held, wait Maybe[time.Duration]) {
-	if h != tr.subject || late {
-		return held, wait
+func (c *Case) ended(end *Event, late bool) {
+	tr := c.track
+	if tr.holder != tr.subject || late {
+		return
 	}
-	since, minimum := tr.heldSince(now, interval)
-	if since.IsZero() || minimum || since.After(now) {
-		return held, wait
+	since, minimum := tr.heldSince(c.now, c.interval)
+	if since.IsZero() || minimum || since.After(c.now) {
+		return
 	}
 	if r := tr.lastRead; r != nil && r.recognised().Library == dialect.Dlock {
-		if one, ok := r.holder(h.token); ok && !one.Since.IsZero() && !one.Since.After(since) {
-			wait = Known(since.Sub(one.Since))
+		if one, ok := r.holder(tr.holder.token); ok && !one.Since.IsZero() && !one.Since.After(since) {
+			end.Waited = Known(since.Sub(one.Since))
 		}
 	}
-	over := now
-	if e := tr.expiry; e.IsKnown() && !e.Never && e.At.Before(now) {
+	over := c.now
+	if e := tr.expiry; e.IsKnown() && !e.Never && e.At.Before(c.now) {
 		// Nobody looked at that very moment.
 		over = later(Expiry{At: since}, e).At
 	}
-	t.past.hold(key, over.Sub(since), wait)
-	return Known(over.Sub(since)), wait
-}
-
-// lasted adds to the event that was added last how long the hold was that it
-// ended.
-func (t *tracker) lasted(held, waited Maybe[time.Duration]) {
-	e := &t.pending[len(t.pending)-1]
-	e.Held, e.Waited = held, waited
+	end.Held = Known(over.Sub(since))
+	c.past.hold(c.id.Key, end.Held.Value, end.Waited)
 }
 
 // changeHeld is for a lock that is held as before by the same token.
-func (t *tracker) changeHeld(tr *track, replies []reply, v *Verdict, c nodeChanges, h holder, event eventFunc, now time.Time, interval time.Duration) {
+func (c *Case) changeHeld(changes nodeChanges, h holder) {
+	tr, v := c.track, &c.verdict
 	if h.blind {
 		return
 	}
-	t.changeVotes(tr, replies, v, c, h, event, now)
+	c.changeVotes(changes, h)
 	// The quorum's end must have moved too: a single copy's may tremble where a
 	// node's clock does.
 	later := !tr.expiry.Never && !v.Expiry.Never && v.Expiry.At.After(tr.expiry.At.Add(renewalStep))
-	if c.renewed && later && tr.lastRenewal < tr.round && tr.renewedBy(replies, h) >= t.quorum {
+	if changes.renewed && later && tr.lastRenewal < tr.round && c.renewedBy(h) >= c.Quorum {
 		tr.renewals++
-		tr.lastRenewal = momentOf(now)
-		tr.rhythm.beat(now, tr.pause(replies) <= 2*interval+rhythmSlack)
-		left, _ := v.Expiry.Remaining(now)
+		tr.lastRenewal = momentOf(c.now)
+		tr.rhythm.beat(c.now, c.pause() <= 2*c.interval+rhythmSlack)
+		left, _ := v.Expiry.Remaining(c.now)
 		text := human(left) + " left"
 		if dialect.Repeats(tr.lastRead.releaser(), h.token) {
 			// What is certain begins here.
-			tr.firstSeen, tr.atLeast, tr.granted, tr.absentAt = momentOf(now), 0, 0, 0
+			tr.firstSeen, tr.atLeast, tr.granted, tr.absentAt = momentOf(c.now), 0, 0, 0
 			text += "; or taken anew, as its value is not unique"
 		}
-		event(Renewed, h, text)
+		c.event(Renewed, h, text)
 	}
 }
 
@@ -257,62 +246,60 @@ type nodeChanges struct {
 	renewed bool
 }
 
-func (t *tracker) changeNodes(tr *track, replies []reply, now time.Time) nodeChanges {
-	var c nodeChanges
+func (c *Case) changeNodes() nodeChanges {
+	tr := c.track
+	var changes nodeChanges
 	had := tr.holder
 	again := false
-	for n := range replies {
-		r := &replies[n]
-		if !r.answers || !r.sampled || r.sample.presence == forbidden {
+	for n, b := range c.ballots {
+		if !b.answers || !b.sampled || b.sample.presence == forbidden {
 			continue
 		}
 		nt := &tr.nodes[n]
-		if kind := changeOf(*nt, r.sample); kind != "" && t.steps > 0 {
-			c.renewed = c.renewed || kind == Renewed
+		if kind := changeOf(*nt, b.sample); kind != "" && c.steps > 0 {
+			changes.renewed = changes.renewed || kind == Renewed
 			again = again || kind == Renewed && tr.inRound(nt.last)
-			nt.last = &nodeChange{kind: kind, at: now}
+			nt.last = &nodeChange{kind: kind, at: c.now}
 		}
-		has := r.has(had)
+		has := b.has(had)
 		if !had.held || had.blind || !nt.answered() {
 			continue
 		}
-		last := nt.reply()
+		last := nt.ballot()
 		hadIt := !nt.torn && last.stores(had.token)
 		switch {
 		case hadIt && !has:
-			c.lost = append(c.lost, r.node.Name)
-			if last.sample.received().Before(t.absent[r.node.Name]) {
-				c.forgot = append(c.forgot, r.node.Name)
+			changes.lost = append(changes.lost, b.node.Name)
+			if last.sample.received().Before(c.absent[b.node.Name]) {
+				changes.forgot = append(changes.forgot, b.node.Name)
 			}
 		case !hadIt && has:
-			c.gained = append(c.gained, r.node.Name)
-			c.late = c.late || r.sample.absentAt().After(tr.firstSeen.time().Add(nodeByNode))
+			changes.gained = append(changes.gained, b.node.Name)
+			changes.late = changes.late || b.sample.absentAt().After(tr.firstSeen.time().Add(nodeByNode))
 		}
 	}
 	if again {
-		tr.round = momentOf(now)
+		tr.round = momentOf(c.now)
 	}
 	if before := tr.contention().forgot; before != nil {
-		for i := range replies {
-			r := &replies[i]
-			if slices.Contains(before, r.node.Name) && !r.has(had) && !slices.Contains(c.forgot, r.node.Name) {
-				c.forgot = append(c.forgot, r.node.Name)
+		for _, b := range c.ballots {
+			if slices.Contains(before, b.node.Name) && !b.has(had) && !slices.Contains(changes.forgot, b.node.Name) {
+				changes.forgot = append(changes.forgot, b.node.Name)
 			}
 		}
 	}
 	// Where enough others do not have it, by their last word, it was over without the
 	// restart.
 	others := 0
-	for i := range replies {
-		r := &replies[i]
-		if len(c.forgot) > 0 && r.sampled && !r.has(had) && !slices.Contains(c.forgot, r.node.Name) {
+	for _, b := range c.ballots {
+		if len(changes.forgot) > 0 && b.sampled && !b.has(had) && !slices.Contains(changes.forgot, b.node.Name) {
 			others++
 		}
 	}
-	if others > len(replies)-t.quorum {
-		c.forgot = nil
+	if others > len(c.ballots)-c.Quorum {
+		changes.forgot = nil
 	}
-	return c
+	return changes
 }
 
 // withoutIt adds to how a hold ended which nodes came back without its token.
@@ -329,20 +316,19 @@ func withoutIt(text string, nodes []string) string {
 // endOf tells how a hold is over that expired at the given time if nothing else
 // happened. It had ended when so many nodes had it no longer that the others were
 // too few; before that, copies may have run out at their time one by one.
-func (t *tracker) endOf(h holder, e Expiry, replies []reply, now time.Time) EventKind {
+func (c *Case) endOf(h holder, e Expiry) EventKind {
 	var few [fewNodes]*trip
 	missed := few[:0]
-	for i := range replies {
-		r := &replies[i]
-		if r.tells() && !r.has(h) {
-			missed = append(missed, r.sample.asked)
+	for _, b := range c.ballots {
+		if b.tells() && !b.has(h) {
+			missed = append(missed, b.sample.asked)
 		}
 	}
 	if len(missed) == 0 {
-		return endKind(e, &trip{now, now})
+		return endKind(e, &trip{c.now, c.now})
 	}
 	slices.SortFunc(missed, func(a, b *trip) int { return a.begin().Compare(b.begin()) })
-	return endKind(e, missed[min(len(replies)-t.quorum, len(missed)-1)])
+	return endKind(e, missed[min(len(c.ballots)-c.Quorum, len(missed)-1)])
 }
 
 // changeOf names what happened on one node between two answers, "" for
@@ -400,30 +386,22 @@ func valueChange(before, after *reading) EventKind {
 }
 
 // ownerName is what a holder is called, "" when that is not known.
-func (tr *track) ownerName(replies []reply, h holder) string {
+func (c *Case) ownerName(h holder) string {
 	if !h.held || h.blind {
 		return ""
 	}
-	for n := range replies {
-		r := &replies[n]
-		if one, ok := r.sample.got.holder(h.token); ok {
+	for n, b := range c.ballots {
+		if one, ok := b.sample.got.holder(h.token); ok {
 			return one.Owner
 		}
-		if one, ok := tr.nodes[n].got.holder(h.token); ok {
+		if one, ok := c.track.nodes[n].got.holder(h.token); ok {
 			return one.Owner
 		}
 	}
-	if one, ok := tr.lastRead.holder(h.token); ok {
+	if one, ok := c.track.lastRead.holder(h.token); ok {
 		return one.Owner
 	}
 	return ""
-}
-
-func nameOr(name, fallback string) string {
-	if name == "" {
-		return fallback
-	}
-	return name
 }
 
 // human writes a duration for a sentence.
@@ -447,4 +425,10 @@ func human(d time.Duration) string {
 		}
 		return text
 	}
+}
+
+// event adds an event of the lock. What it returns is good until the next event.
+func (c *Case) event(kind EventKind, h holder, text string) *Event {
+	c.add(Event{At: c.now, Kind: kind, Key: c.id.Key, Token: h.token, Owner: c.ownerName(h), Text: text})
+	return &c.pending[len(c.pending)-1]
 }

@@ -333,12 +333,12 @@ func TestHostileCollections(t *testing.T) {
 		c.WriteLen(1)
 		c.WriteLen(0)
 	}
-	replies := map[string]server.Cmd{
+	ballots := map[string]server.Cmd{
 		"negative": reply1(-99), "huge": reply1(1<<63 - 1), "status": status("\x1b[2J"), "odd": list("a", "b", "c"),
 		"pair": list("99999999999999999999", "-1"), "nested": nested, "error": failing("ERR \x1b]0;x\a"), "denied": failing("NOPERM x"),
 		"wrong type": failing("WRONGTYPE x"), "null": func(c *server.Peer, _ string, _ []string) { c.WriteNull() },
 	}
-	for name, r := range replies {
+	for name, b := range ballots {
 		for _, kind := range []string{"hash", "set", "zset", "list", "stream"} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				t.Parallel()
@@ -347,7 +347,7 @@ func TestHostileCollections(t *testing.T) {
 					"TYPE": func(c *server.Peer, _ string, _ []string) { c.WriteInline(kind) },
 				}
 				for _, c := range []string{"HLEN", "SCARD", "ZCARD", "LLEN", "MEMORY", "HGETALL", "HSCAN", "SMEMBERS", "SSCAN", "ZRANGE", "ZSCAN", "LRANGE", "TIME", "PUBSUB", "HMGET"} {
-					commands[c] = r
+					commands[c] = b
 				}
 				f := newFake(t, commands)
 				snap, err := f.inspector(t, Config{}).Get(t.Context(), "lock:a")

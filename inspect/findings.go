@@ -1,141 +1,29 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"dlock/inspect/dialect"
 )
 
-// findings says what is worth attention about a lock, worst first.
-func findings(l *Lock, v *Verdict, replies []reply, e evidence, c Config, now time.Time) []Finding {
-	if l.State == Expired {
-		return nil
-	}
-	var out []Finding
-	add := func(id string, s Severity, text, advice string) {
-		out = append(out, Finding{ID: id, Severity: s, Text: text, Advice: advice})
-	}
-	wrong, what := wrongType(replies)
-	untold := l.Untold()
-	// Where nothing but such keys was seen and all nodes tell, what the key is
-	// explains the state too.
-	onlyWrong := len(wrong) > 0 && len(v.Tallies) == 0 && len(untold) == 0
-	switch {
-	case onlyWrong:
-	case l.State == Split:
-		add("split", High, splitText(l, replies), splitAdvice(l, replies, now))
-	case l.State == Unknown && len(untold) == 0 && len(apart(replies)) >= l.Votes.Need:
-		add("unknown", Low,
-			fmt.Sprintf("%s have tokens that differ, as %s writes them when it locks several nodes as one: whether that is one holder or several cannot be told.", list(apart(replies)), l.Library),
-			"Nobody else can have a quorum while this lasts. Look at each node by itself to see who holds it there, and to release it.")
-	case l.State == Unknown && len(untold) == 0:
-		names, what := noToken(replies)
-		add("unknown", Medium,
-			fmt.Sprintf("%s, and %s: what is not a token that all nodes share cannot be compared.", seenText(l, replies), quorumOf(len(names), what, l.Votes)),
-			"Find out which program this key belongs to before you rely on the lock.")
-	case l.Contested():
-		add("unknown", High, contestedText(l, replies, untold), untoldAdvice(l, replies, now))
-	case l.State == Unknown:
-		add("unknown", High, unknownText(l, untold, now), untoldAdvice(l, replies, now))
-	case l.State == Partial:
-		add("partial", Medium,
-			fmt.Sprintf("%s, and %d of %d are needed, so nobody holds it: an attempt to take it failed, or nodes lost their data.", storedBy(l), l.Votes.Need, l.Votes.Of),
-			goesAway(l.Expiry, now))
-	}
-	if l.Has(NoExpiry) {
-		noExpiry(l, len(v.Tallies) == 0 && len(wrong) > 0, add)
-	} else if names := copiesWithout(l, replies); len(names) > 0 {
-		add("no-expiry-copy", Low,
-			fmt.Sprintf("The %s on %s %s no expiry, while the quorum has one.", plural(len(names), "copy", "copies"), list(names), plural(len(names), "has", "have")),
-			"It will be left over when the lock ends; release that token then.")
-	}
-	if l.Has(Stuck) {
-		add("stuck", Medium, stuckText(l, c, now), "Ask its holder before you release it: a lock that is renewed has a live client, which will not notice that it lost the lock before its next renewal.")
-	}
-	if l.Has(Degraded) {
-		advice := "Its holder gets the votes that are missing at the next renewal or the next lock."
-		if len(l.Untold()) > 0 {
-			advice = "Bring the missing nodes back; its holder gets their votes at the next renewal or the next lock."
-		}
-		add("degraded", Medium,
-			fmt.Sprintf("Exactly %d of %d nodes %s it, which is the quorum: one vote less ends it.", l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store")),
-			advice)
-	}
-	if l.Has(Leftover) {
-		add("leftover", Low, leftoverText(l, replies, now), leftoverAdvice(l))
-	}
-	if names, why := unreadable(l, replies); len(names) > 0 {
-		add("unreadable", Low,
-			fmt.Sprintf("The value could not be read on %s (%s), so %s not tell who holds it.", list(names), why, plural(len(names), "that node does", "these nodes do")),
-			"Allow the user GETRANGE or GET on the lock's keys to see holders and to compare votes.")
-	}
-	if len(wrong) > 0 {
-		severity := Low
-		if onlyWrong && l.State != Held {
-			severity = Medium
-		}
-		add("wrong-type", severity,
-			fmt.Sprintf("On %s there is %s under the key, where a lock has a token.", list(wrong), what),
-			"It belongs to a library that dlock does not know, or is no lock; dlock shows it and does not release it.")
-	}
-	out = append(out, lockFindings(l, replies, e, now)...)
-	slices.SortStableFunc(out, func(a, b Finding) int { return a.Severity.Rank() - b.Severity.Rank() })
-	return out
-}
-
-func noExpiry(l *Lock, noToken bool, add addOne) {
-	text := "It has no expiry: it stays until somebody deletes it."
-	if l.Idle.Known && l.Idle.Value >= idleGrain {
-		text = fmt.Sprintf("It has no expiry and nobody has used it for %s: it stays until somebody deletes it.", human(l.Idle.Value))
-	}
-	severity := High
-	advice := "Some libraries lock without expiry on purpose: find out whether its holder is alive, and release it if not, since nothing else will."
-	switch {
-	case noToken:
-		advice = "Find out which program it belongs to, and remove it with that."
-	case len(l.Owners) == 0:
-		advice = "Find out whose it is: without its value dlock cannot tell, and cannot release it safely."
-	case l.Library == dialect.Dlock:
-		advice = "dlock always sets an expiry, so something removed it: release the lock if its holder is gone."
-	case l.Habits.Endless:
-		severity = Medium
-		advice = fmt.Sprintf("%s locks without expiry as a matter of course: find out whether its holder is alive, and release it if not, since nothing else will.", l.Library)
-	}
-	add("no-expiry", severity, text, advice)
-}
-
 // copiesWithout lists the nodes on which what the holder has does not end by itself.
-func copiesWithout(l *Lock, replies []reply) []string {
+func (c *Case) copiesWithout() []string {
 	var names []string
-	if l.State != Held {
+	if c.lock.State != Held || c.lock.Has(NoExpiry) {
 		return nil
 	}
-	for n, c := range l.Copies {
-		if c.Answer != AnswerHeld || !c.Expiry.Never {
+	for n, one := range c.lock.Copies {
+		if one.Answer != AnswerHeld || !one.Expiry.Never {
 			continue
 		}
-		if end, ok := replies[n].ends(c.Token); !ok || end.Never {
-			names = append(names, c.Node)
+		if end, ok := c.ballots[n].ends(one.Token); !ok || end.Never {
+			names = append(names, one.Node)
 		}
 	}
 	return names
-}
-
-func storedBy(l *Lock) string {
-	if o, ok := l.Holder(); ok {
-		return fmt.Sprintf("Only %s %s it", outOf(o.Votes, l.Votes.Of), plural(len(o.Votes), "stores", "store"))
-	}
-	var names []string
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		if c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown() {
-			names = append(names, c.Node)
-		}
-	}
-	return fmt.Sprintf("There is something under the key on only %s", outOf(names, l.Votes.Of))
 }
 
 func outOf(names []string, of int) string {
@@ -143,7 +31,8 @@ func outOf(names []string, of int) string {
 }
 
 // seenText says which node has what of several things.
-func seenText(l *Lock, replies []reply) string {
+func (c *Case) seenText() string {
+	l := c.lock
 	var parts []string
 	for n, o := range l.Owners {
 		if n == 3 {
@@ -153,7 +42,7 @@ func seenText(l *Lock, replies []reply) string {
 		}
 		parts = append(parts, called(l, n)+" on "+list(o.Votes))
 	}
-	if names, what := noToken(replies); len(names) > 0 {
+	if names, what := c.ballots.noToken(); len(names) > 0 {
 		parts = append(parts, what+" on "+list(names))
 	}
 	return "The nodes disagree: " + strings.Join(parts, ", ")
@@ -174,13 +63,15 @@ func called(l *Lock, n int) string {
 	}
 }
 
-func splitText(l *Lock, replies []reply) string {
-	return seenText(l, replies) + fmt.Sprintf("; none has the %d of %d that are needed, so nobody holds it.", l.Votes.Need, l.Votes.Of)
+func (c *Case) splitText() string {
+	return c.seenText() + fmt.Sprintf("; none has the %d of %d that are needed, so nobody holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
 }
 
 // contestedText says who has what, and who could still have a quorum.
-func contestedText(l *Lock, replies []reply, untold []string) string {
-	wrong, what := noToken(replies)
+func (c *Case) contestedText() string {
+	l := c.lock
+	untold := l.Untold()
+	wrong, what := c.ballots.noToken()
 	var could []string
 	for _, o := range l.Owners {
 		if len(o.Votes)+len(untold) >= l.Votes.Need {
@@ -193,25 +84,19 @@ func contestedText(l *Lock, replies []reply, untold []string) string {
 	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
 		could = append(could, what)
 	}
-	return seenText(l, replies) + fmt.Sprintf("; %s %s not tell, and with %s %s could have the %d of %d that are needed.",
+	return c.seenText() + fmt.Sprintf("; %s %s not tell, and with %s %s could have the %d of %d that are needed.",
 		list(untold), plural(len(untold), "does", "do"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
 }
 
-// quorumOf says that what is no token, or cannot be told from others, reaches
-// the quorum.
-func quorumOf(n int, what string, v Votes) string {
-	return fmt.Sprintf("%s is on %d of %d nodes", what, n, v.Of)
-}
-
-func splitAdvice(l *Lock, replies []reply, now time.Time) string {
+func (c *Case) splitAdvice() string {
 	end := Expiry{}
 	stays := false // something that dlock does not release
-	for n, c := range l.Copies {
-		if c.Answer != AnswerHeld && c.Answer != AnswerOther {
+	for n, one := range c.lock.Copies {
+		if one.Answer != AnswerHeld && one.Answer != AnswerOther {
 			continue
 		}
-		end = later(end, replies[n].lastEnd())
-		stays = stays || c.Expiry.Never && !c.HasToken
+		end = later(end, c.ballots[n].lastEnd())
+		stays = stays || one.Expiry.Never && !one.HasToken
 	}
 	if stays {
 		return "Nobody can take it while this lasts, and what is no token has no expiry and is not released by dlock: find out which program it belongs to."
@@ -219,29 +104,25 @@ func splitAdvice(l *Lock, replies []reply, now time.Time) string {
 	if end.Never {
 		return "Nobody can take it while this lasts, and a copy without expiry will not go away: release the token whose holder is gone."
 	}
-	left, _ := end.Remaining(now)
+	left, _ := end.Remaining(c.now)
 	return fmt.Sprintf("Clients that compete will try again; if nothing renews it, all copies are gone in %s.", human(left))
 }
 
 // Untold lists the nodes that do not tell whether they have the lock.
 func (l *Lock) Untold() []string {
-	var names []string
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		switch {
-		case c.Answer == AnswerUnreachable, c.Answer == AnswerDenied, c.Answer == AnswerPending, c.Repeats():
-			names = append(names, c.Node)
-		}
-	}
-	return names
+	return l.nodes(func(c *Copy) bool {
+		return c.Answer == AnswerUnreachable || c.Answer == AnswerDenied || c.Answer == AnswerPending || c.Repeats()
+	})
 }
 
-func unknownText(l *Lock, untold []string, now time.Time) string {
+func (c *Case) unknownText() string {
+	l := c.lock
+	untold := l.Untold()
 	do := plural(len(untold), "does", "do")
 	if l.Votes.Agree == 0 {
 		text := fmt.Sprintf("%s %s not tell, and %d of %d nodes %s: it may be held or free.",
 			list(untold), do, l.Votes.Need, l.Votes.Of, plural(l.Votes.Need, "decides", "decide"))
-		if ranOut(l, now) {
+		if c.ranOut() {
 			text = strings.TrimSuffix(text, ".") + "; every copy that was seen has run out by the clock, unless it was renewed where we cannot see."
 		}
 		return text
@@ -252,34 +133,31 @@ func unknownText(l *Lock, untold []string, now time.Time) string {
 
 // ranOut reports whether all copies that were ever seen have ended if nobody
 // has renewed them.
-func ranOut(l *Lock, now time.Time) bool {
+func (c *Case) ranOut() bool {
 	seen := false
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		if !c.Expiry.IsKnown() {
+	for i := range c.lock.Copies {
+		one := &c.lock.Copies[i]
+		if !one.Expiry.IsKnown() {
 			continue
 		}
 		seen = true
-		if c.Expiry.Never || c.Expiry.At.After(now) {
+		if one.Expiry.Never || one.Expiry.At.After(c.now) {
 			return false
 		}
 	}
 	return seen
 }
 
-func untoldAdvice(l *Lock, replies []reply, now time.Time) string {
-	refuses, silent, follows := false, false, false
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		refuses = refuses || c.Answer == AnswerDenied
-		silent = silent || c.Answer == AnswerUnreachable
-		follows = follows || c.Repeats()
+func (c *Case) untoldAdvice() string {
+	some := func(a Answer) bool {
+		return slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Answer == a })
 	}
+	refuses, silent, follows := some(AnswerDenied), some(AnswerUnreachable), slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
 	wait := ", or wait until every copy has expired"
-	if ranOut(l, now) {
+	if c.ranOut() {
 		wait = ", or ask its holder"
 	}
-	elsewhere := slices.ContainsFunc(replies, func(r reply) bool { return r.sample.got != nil && r.sample.got.elsewhere })
+	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.sample.got != nil && b.sample.got.elsewhere })
 	switch {
 	case elsewhere && !silent:
 		return "Do not take it for free: ask the whole cluster, with a redis+cluster:// URL."
@@ -294,15 +172,12 @@ func untoldAdvice(l *Lock, replies []reply, now time.Time) string {
 	}
 }
 
-func stuckText(l *Lock, c Config, now time.Time) string {
-	least := ""
-	if l.HeldIsMinimum {
-		least = "at least "
-	}
-	text := fmt.Sprintf("Held for %s%s, longer than %s", least, human(now.Sub(l.HeldSince)), human(c.StuckAfter))
+func (c *Case) stuckText() string {
+	l := c.lock
+	text := fmt.Sprintf("Held for %s, longer than %s", c.heldFor(), human(c.StuckAfter))
 	switch {
 	case l.Renewals > 0:
-		text += fmt.Sprintf("; %d %s seen, the last %s ago", l.Renewals, plural(l.Renewals, "renewal", "renewals"), human(now.Sub(l.LastRenewal)))
+		text += fmt.Sprintf("; %d %s seen, the last %s ago", l.Renewals, plural(l.Renewals, "renewal", "renewals"), human(c.now.Sub(l.LastRenewal)))
 	case l.Idle.Known && l.Idle.Value >= idleGrain:
 		text += fmt.Sprintf("; no renewal seen, not used by anybody for %s", human(l.Idle.Value))
 	default:
@@ -318,47 +193,44 @@ func leftovers(l *Lock) []string {
 	idle := func(token string) bool {
 		return !slices.ContainsFunc(holders, func(o Owner) bool { return o.Token == token })
 	}
-	var names []string
-	for i := range l.Copies {
-		c := &l.Copies[i]
+	return l.nodes(func(c *Copy) bool {
 		switch {
-		case c.Answer == AnswerOther && !c.HasToken, c.Answer == AnswerOther && len(c.Parts()) > 0:
+		case c.Answer == AnswerOther && (!c.HasToken || len(c.Parts()) > 0):
+			return true
 		case c.Answer != AnswerHeld && c.Answer != AnswerOther || !c.HasToken || len(holders) == 0:
-			continue
-		case c.Tokens == nil && !idle(c.Token), c.Tokens != nil && !slices.ContainsFunc(c.Tokens, idle):
-			continue
+			return false
+		default:
+			return idle(c.Token) || slices.ContainsFunc(c.Tokens, idle)
 		}
-		names = append(names, c.Node)
-	}
-	return names
+	})
 }
 
-func leftoverText(l *Lock, replies []reply, now time.Time) string {
-	names := leftovers(l)
+func (c *Case) leftoverText() string {
+	names := leftovers(c.lock)
 	end := Expiry{}
-	for n, c := range l.Copies {
-		if slices.Contains(names, c.Node) {
-			end = later(end, replies[n].lastEnd())
+	for n, one := range c.lock.Copies {
+		if slices.Contains(names, one.Node) {
+			end = later(end, c.ballots[n].lastEnd())
 		}
 	}
 	text := fmt.Sprintf("%s %s something else beside the majority's token", list(names), plural(len(names), "keeps", "keep"))
 	if end.Never {
 		return text + ", without expiry."
 	}
-	if left, ok := end.Remaining(now); ok {
+	if left, ok := end.Remaining(c.now); ok {
 		return text + ", for " + human(left) + " more at most."
 	}
 	return text + "."
 }
 
-func leftoverAdvice(l *Lock) string {
+func (c *Case) leftoverAdvice() string {
 	odd, stays := false, false // something that is no token, and something without expiry
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		if c.Answer != AnswerOther {
+	for i := range c.lock.Copies {
+		one := &c.lock.Copies[i]
+		if one.Answer != AnswerOther {
 			continue
 		}
-		odd, stays = odd || !c.HasToken, stays || c.Expiry.Never
+		odd, stays = odd || !one.HasToken, stays || one.Expiry.Never
 	}
 	switch {
 	case odd && stays:
@@ -372,99 +244,37 @@ func leftoverAdvice(l *Lock) string {
 	}
 }
 
-func goesAway(e Expiry, now time.Time) string {
-	if e.Never {
+func (c *Case) goesAway() string {
+	if c.lock.Expiry.Never {
 		return "It has no expiry, so it will not go away: release that token if its holder is gone."
 	}
-	if left, ok := e.Remaining(now); ok {
+	if left, ok := c.lock.Expiry.Remaining(c.now); ok {
 		return fmt.Sprintf("It goes away by itself in %s if nothing renews it.", human(left))
 	}
 	return "It goes away when its copies expire."
 }
 
-// unreadable lists the nodes that have the key and could not be made to tell
-// its value, with the first one's reason.
-func unreadable(l *Lock, replies []reply) (names []string, why string) {
-	for n := range replies {
-		r := &replies[n]
-		if r.observe().Reply == Blind {
-			names = append(names, r.node.Name)
-			if why == "" {
-				why = nameOr(l.Copies[n].Error, "refused")
-			}
-		}
-	}
-	return names, why
-}
-
 // noToken lists the nodes that have something under the key that cannot be
 // compared with what others have, and says what it is.
-func noToken(replies []reply) (names []string, what string) {
+func (ballots Ballots) noToken() (names []string, what string) {
 	var kinds []string
-	for i := range replies {
-		r := &replies[i]
-		reply := r.observe().Reply
-		if reply != Foreign && reply != Separate {
-			continue
-		}
-		names = append(names, r.node.Name)
-		got := r.sample.got
-		switch {
+	for _, b := range ballots {
+		switch reply, got := b.observe().Reply, b.sample.got; {
 		case reply == Separate:
-			kinds = append(kinds, "a token that is another one on each node")
-		case isWrong(got):
-			kinds = append(kinds, wrongWhat(got))
-		default:
-			kinds = append(kinds, "a "+got.recognised().Kind+" that names no holders")
-		}
-	}
-	return names, anyOf(kinds)
-}
-
-// anyOf joins alternatives, of which some may be the same.
-func anyOf(kinds []string) string {
-	slices.Sort(kinds)
-	return either(slices.Compact(kinds))
-}
-
-// apart lists the nodes with tokens that would differ even if one holder had
-// them all.
-func apart(replies []reply) (names []string) {
-	for i := range replies {
-		r := &replies[i]
-		if r.observe().Reply == Separate {
-			names = append(names, r.node.Name)
-		}
-	}
-	return names
-}
-
-// wrongType lists the nodes that have something under the key that no known
-// library writes as a lock.
-func wrongType(replies []reply) (names []string, what string) {
-	var kinds []string
-	for i := range replies {
-		r := &replies[i]
-		if r.observe().Reply != Foreign || !isWrong(r.sample.got) {
+			what = "a token that is another one on each node"
+		case reply != Foreign:
 			continue
+		case !b.wrongType():
+			what = "a " + got.recognised().Kind + " that names no holders"
+		case got.kind() == "string" && got.content == foreign:
+			what = "a string of more than 4096 bytes"
+		default:
+			what = "a " + cmp.Or(got.kind(), "key that is no string")
 		}
-		names = append(names, r.node.Name)
-		kinds = append(kinds, wrongWhat(r.sample.got))
+		names, kinds = append(names, b.node.Name), append(kinds, what)
 	}
-	return names, anyOf(kinds)
-}
-
-func isWrong(r *reading) bool { return !r.usable() || !r.recognised().KnownForm() }
-
-func wrongWhat(r *reading) string {
-	switch kind := r.kind(); {
-	case kind == "string" && r.content == foreign:
-		return "a string of more than 4096 bytes"
-	case kind == "":
-		return "a key that is no string"
-	default:
-		return "a " + kind
-	}
+	slices.Sort(kinds)
+	return names, either(slices.Compact(kinds))
 }
 
 func list(names []string) string {
@@ -492,4 +302,126 @@ func plural(n int, one, many string) string {
 		return one
 	}
 	return many
+}
+
+// untold reports whether the state hangs on nodes that do not tell.
+func (c *Case) untold() bool { return c.lock.State == Unknown && len(c.lock.Untold()) > 0 }
+
+// separate reports whether a quorum has tokens that would differ even if one holder had
+// them all.
+func (c *Case) separate() bool {
+	return stateIs(Unknown)(c) && len(c.ballots.replying(Separate)) >= c.Quorum
+}
+
+func (c *Case) separateText() string {
+	return fmt.Sprintf("%s have tokens that differ, as %s writes them when it locks several nodes as one: whether that is one holder or several cannot be told.", list(c.ballots.replying(Separate)), c.lock.Library)
+}
+
+func (c *Case) incomparableText() string {
+	names, what := c.ballots.noToken()
+	return fmt.Sprintf("%s, and %s is on %d of %d nodes: what is not a token that all nodes share cannot be compared.", c.seenText(), what, len(names), len(c.ballots))
+}
+
+func (c *Case) partialText() string {
+	l := c.lock
+	names := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown() })
+	stored := "There is something under the key on only " + outOf(names, l.Votes.Of)
+	if o, ok := l.Holder(); ok {
+		stored = fmt.Sprintf("Only %s %s it", outOf(o.Votes, l.Votes.Of), plural(len(o.Votes), "stores", "store"))
+	}
+	return fmt.Sprintf("%s, and %d of %d are needed, so nobody holds it: an attempt to take it failed, or nodes lost their data.", stored, l.Votes.Need, l.Votes.Of)
+}
+
+func (c *Case) degradedText() string {
+	v := c.lock.Votes
+	return fmt.Sprintf("Exactly %d of %d nodes %s it, which is the quorum: one vote less ends it.", v.Agree, v.Of, plural(v.Agree, "stores", "store"))
+}
+
+func (c *Case) degradedAdvice() string {
+	if len(c.lock.Untold()) > 0 {
+		return "Bring the missing nodes back; its holder gets their votes at the next renewal or the next lock."
+	}
+	return "Its holder gets the votes that are missing at the next renewal or the next lock."
+}
+
+func (c *Case) unreadableText() string {
+	names := c.ballots.replying(Blind)
+	first := slices.IndexFunc(c.answers, func(o Observation) bool { return o.Reply == Blind })
+	return fmt.Sprintf("The value could not be read on %s (%s), so %s not tell who holds it.",
+		list(names), cmp.Or(c.lock.Copies[first].Error, "refused"), plural(len(names), "that node does", "these nodes do"))
+}
+
+// wrongType reports whether a node has something under the key that no known library
+// writes as a lock.
+func (b *Ballot) wrongType() bool {
+	return b.observe().Reply == Foreign && (!b.sample.got.usable() || !b.sample.got.recognised().KnownForm())
+}
+
+func (c *Case) anyWrongType() bool { return slices.ContainsFunc(c.ballots, (*Ballot).wrongType) }
+
+// onlyWrongType reports whether nothing but such keys was seen, and all nodes tell.
+func (c *Case) onlyWrongType() bool {
+	return len(c.verdict.Tallies) == 0 && c.anyWrongType() && len(c.lock.Untold()) == 0
+}
+
+func (c *Case) wrongTypeText() string {
+	names, what := slices.DeleteFunc(slices.Clone(c.ballots), func(b *Ballot) bool { return !b.wrongType() }).noToken()
+	return fmt.Sprintf("On %s there is %s under the key, where a lock has a token.", list(names), what)
+}
+
+func (c *Case) cutText() string {
+	return fmt.Sprintf("It has more than %d parts on %s, of which not all were read.", dialect.MaxItems, list(c.lock.nodes((*Copy).cut)))
+}
+
+// partCount is what the first node that has a lock of several keys has of them.
+type partCount struct {
+	node         string // "" if no node has such a lock
+	keys, tokens int
+	lost         bool // no token is in most keys
+}
+
+func (c *Case) countParts() partCount {
+	for i := range c.lock.Copies {
+		one := &c.lock.Copies[i]
+		if one.parts == nil || one.Answer != AnswerHeld && one.Answer != AnswerOther {
+			continue
+		}
+		var values []string
+		for _, p := range one.Parts() {
+			if p.read != nil {
+				values = append(values, p.read.entry().Value)
+			}
+		}
+		slices.Sort(values)
+		return partCount{one.Node, len(values), len(slices.Compact(values)), one.Answer == AnswerOther}
+	}
+	return partCount{}
+}
+
+func partsAre(meets func(partCount) bool) func(*Case) bool {
+	return func(c *Case) bool { p := c.countParts(); return p.node != "" && meets(p) }
+}
+
+func (c *Case) partsText() string {
+	switch p := c.countParts(); {
+	case p.lost && p.tokens > 1:
+		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none of them in most keys, so nobody holds it.", p.keys, p.node, p.tokens)
+	case p.lost:
+		return fmt.Sprintf("Of its keys on %s only %d %s left, which are not most of them, so nobody holds it.", p.node, p.keys, plural(p.keys, "is", "are"))
+	case p.tokens > 1:
+		return fmt.Sprintf("Of its %d keys on %s not all hold the holder's token.", p.keys, p.node)
+	default:
+		return fmt.Sprintf("Of this lock %d %s seen on %s, where its library usually has %d.", p.keys, plural(p.keys, "key was", "keys were"), p.node, partsUsual)
+	}
+}
+
+func (c *Case) partsAdvice() string {
+	switch p := c.countParts(); {
+	case p.tokens > 1:
+		return "It is held as long as most keys do; the others end with their expiry."
+	case p.keys > partsUsual/2:
+		return "Most of them are enough to hold it. Others may have gone to a client that asked at the same time, and the holder does not ask for them again."
+	default:
+		return "If its library is set to fewer keys all is well; otherwise some are lost, and it ends when most of them are."
+	}
 }

@@ -282,20 +282,19 @@ func (s *session) companionsOf(lock string) []Companion {
 // orphaned looks at a key that may be a companion without its lock. row is what
 // to show of it, if anything; isLock says that it is a lock after all, and gone
 // that there is nothing left to watch.
-func (s *session) orphaned(key string, o *orphan, replies []reply, now time.Time) (row *Lock, isLock, gone bool) {
+func (s *session) orphaned(key string, o *orphan, ballots Ballots, now time.Time) (row *Lock, isLock, gone bool) {
 	var there []sample
 	silent, odd := false, false
-	for i := range replies {
-		r := &replies[i]
+	for _, b := range ballots {
 		switch {
-		case !r.answers || !r.sampled:
+		case !b.answers || !b.sampled:
 			silent = true
-		case r.sample.presence == present:
-			there = append(there, r.sample)
-			if kind := r.sample.got.kind(); kind != "" {
+		case b.sample.presence == present:
+			there = append(there, b.sample)
+			if kind := b.sample.got.kind(); kind != "" {
 				o.Type = kind
 			}
-			odd = odd || !o.place.Confirms(r.sample.got.entry())
+			odd = odd || !o.place.Confirms(b.sample.got.entry())
 		}
 	}
 	switch {
@@ -313,36 +312,35 @@ func (s *session) orphaned(key string, o *orphan, replies []reply, now time.Time
 	if !stays {
 		return nil, false, false
 	}
-	l := orphanRow(ID{DB: s.inspector.db, Key: key}, o.Companion, s.known[o.Of].there(), replies, s.inspector.quorum, now)
+	l := orphanRow(ID{DB: s.inspector.db, Key: key}, o.Companion, s.known[o.Of].there(), ballots, s.inspector.quorum, now)
 	return &l, false, false
 }
 
 // orphanRow is the row of a companion: no lock, and nobody holds it.
-func orphanRow(id ID, c Companion, locked bool, replies []reply, quorum int, now time.Time) Lock {
+func orphanRow(id ID, c Companion, locked bool, ballots Ballots, quorum int, now time.Time) Lock {
 	l := Lock{
 		ID: id, Resource: id.Key, Library: dialect.Unknown, Type: c.Type, State: Expired, Companion: &c,
-		Votes: Votes{Need: quorum, Of: len(replies)},
+		Votes: Votes{Need: quorum, Of: len(ballots)},
 	}
 	var names []string
-	for i := range replies {
-		r := &replies[i]
-		one := Copy{Node: r.node.Name, Answer: AnswerFree, Error: r.sample.err()}
-		s := &r.sample
-		if r.sampled {
+	for _, b := range ballots {
+		one := Copy{Node: b.node.Name, Answer: AnswerFree, Error: b.sample.err()}
+		s := &b.sample
+		if b.sampled {
 			one.SampledAt, one.RTT = s.sent(), s.received().Sub(s.sent())
 		}
 		switch {
-		case !r.answers && r.node.State == NodeDenied, r.answers && s.presence == forbidden:
+		case !b.answers && b.node.State == NodeDenied, b.answers && s.presence == forbidden:
 			one.Answer = AnswerDenied
-		case !r.answers:
-			one.Answer, one.Error = AnswerUnreachable, r.node.Error
-		case !r.sampled:
+		case !b.answers:
+			one.Answer, one.Error = AnswerUnreachable, b.node.Error
+		case !b.sampled:
 			one.Answer = AnswerPending
 		case s.presence == present:
 			one.Type, one.Expiry = s.got.kind(), s.expiry()
 			l.Expiry = later(l.Expiry, one.Expiry)
 			l.describe(s.got)
-			names = append(names, r.node.Name)
+			names = append(names, b.node.Name)
 			if s.idleAsked {
 				if idle := max(0, now.Sub(s.touchedAt())); !l.Idle.Known || idle < l.Idle.Value {
 					l.Idle = Known(idle)

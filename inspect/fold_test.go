@@ -289,7 +289,7 @@ func TestOrphanInOneLook(t *testing.T) {
 		s.never = true
 		session := &session{inspector: &Inspector{quorum: 1}, folds: newFolds()}
 		o := &orphan{sighting: sighting{Companion{Key: "q", Of: "l", Role: dialect.RoleQueue}, dialect.Place{Type: "zset"}}, since: now}
-		row, isLock, gone := session.orphaned("q", o, []reply{{node: &NodeStatus{Name: "n1", State: NodeUp}, answers: true, sampled: true, sample: s}}, now)
+		row, isLock, gone := session.orphaned("q", o, Ballots{{node: &NodeStatus{Name: "n1", State: NodeUp}, answers: true, sampled: true, sample: s}}, now)
 		if (row != nil) != tt.want || isLock || gone {
 			t.Errorf("idle %d: %v %v %v", tt.idle, row, isLock, gone)
 		}

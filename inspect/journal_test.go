@@ -73,13 +73,13 @@ func TestJournal(t *testing.T) {
 // An outage tells thousands of locks something in one look: whoever follows the
 // events is told of the node all the same.
 func TestNodesOutliveLocks(t *testing.T) {
-	tr := newTracker(Config{}.withDefaults(), 3)
+	tr := newTracker(Config{}.withDefaults().rules(3))
 	now := time.Unix(1, 0)
 	tr.add(Event{At: now, Kind: NodeFell, Node: "n3"})
 	for range 100_000 {
 		tr.add(Event{At: now.Add(time.Second), Kind: LostNode, Key: "lock:x", Node: "n3"})
 	}
-	tr.end(now)
+	tr.end()
 	var s Snapshot
 	tr.journal.show(&s)
 	events, missed := s.NewEvents(0)

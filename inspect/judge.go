@@ -301,3 +301,16 @@ func later(a, b Expiry) Expiry {
 	}
 	return a
 }
+
+// decide is [Judge] for a lock with a past.
+func (c *Case) decide() {
+	c.verdict = c.bench.judge(c.answers, c.Quorum)
+	c.verdict.prefer(c.track.subject.token)
+	if c.track.gone && c.verdict.State == Unknown && !c.ballots.anyHolds() {
+		// The lock was seen to be gone before the nodes fell silent.
+		c.verdict.State = Expired
+	}
+}
+
+// Quorum is how many of so many votes hold a lock: most of them.
+func Quorum(votes int) int { return votes/2 + 1 }

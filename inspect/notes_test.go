@@ -30,53 +30,57 @@ func TestLockFindings(t *testing.T) {
 	tests := []struct {
 		name string
 		lock Lock
-		e    evidence
+		e    track
 		want string // "" for none; else id and severity
 		part string
 	}{
-		{"nothing", base(func(*Lock) {}), evidence{}, "", ""},
-		{"longer than ever", base(func(l *Lock) { l.HeldSince, l.Stats = ago(7*time.Second), usual }), evidence{}, "held-long medium", "2s on average and 3s at most"},
-		{"as long as before", base(func(l *Lock) { l.HeldSince, l.Stats = ago(6*time.Second), usual }), evidence{}, "", ""},
-		{"too little history", base(func(l *Lock) { l.HeldSince, l.Stats = ago(time.Hour), &Stats{Holds: 2, Total: 2, Longest: 1} }), evidence{}, "", ""},
+		{"nothing", base(func(*Lock) {}), track{}, "", ""},
+		{"longer than ever", base(func(l *Lock) { l.HeldSince, l.Stats = ago(7*time.Second), usual }), track{}, "held-long medium", "2s on average and 3s at most"},
+		{"as long as before", base(func(l *Lock) { l.HeldSince, l.Stats = ago(6*time.Second), usual }), track{}, "", ""},
+		{"too little history", base(func(l *Lock) { l.HeldSince, l.Stats = ago(time.Hour), &Stats{Holds: 2, Total: 2, Longest: 1} }), track{}, "", ""},
 		{"longer, but it hardly matters", base(func(l *Lock) {
 			l.HeldSince, l.Stats = ago(900*time.Millisecond), &Stats{Holds: 9, Total: 9e6, Longest: 2e6}
-		}), evidence{}, "", ""},
+		}), track{}, "", ""},
 		{"renewed for ever", base(func(l *Lock) {
 			l.HeldSince, l.HeldIsMinimum, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(10*time.Minute), true, 60, ago(time.Second), 10*time.Second
-		}), evidence{samples: 600}, "renewed-forever low", "60 times while we looked, about every 10s, and is held for at least 10m"},
+		}), track{samples: 600}, "renewed-forever low", "60 times while we looked, about every 10s, and is held for at least 10m"},
 		{"renewed for a while", base(func(l *Lock) {
 			l.HeldSince, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(4*time.Minute), 24, ago(time.Second), 10*time.Second
-		}), evidence{samples: 240}, "", ""},
+		}), track{samples: 240}, "", ""},
 		{"renewals stopped", base(func(l *Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(20*time.Second), 10*time.Second, in(10*time.Second)
-		}), evidence{samples: 70}, "renewal-stopped medium", "Not renewed for 20s, though it was renewed every 10s before"},
+		}), track{samples: 70}, "renewal-stopped medium", "Not renewed for 20s, though it was renewed every 10s before"},
 		{"a renewal is not due yet", base(func(l *Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(14*time.Second), 10*time.Second, in(16*time.Second)
-		}), evidence{samples: 70}, "", ""},
+		}), track{samples: 70}, "", ""},
 		{"its library renews, and this one was not used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, Known(22*time.Second), in(8*time.Second) }),
-			evidence{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
-		{"its library renews, and this one was used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, Known(8*time.Second), in(22*time.Second) }), evidence{samples: 1}, "", ""},
+			track{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
+		{"its library renews, and this one was used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, Known(8*time.Second), in(22*time.Second) }), track{samples: 1}, "", ""},
 		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = habits, in(8*time.Second) }),
-			evidence{samples: 22, watched: 22 * time.Second}, "renewal-stopped low", "Not renewed for 22s"},
+			track{samples: 22, firstSeen: momentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},
 		{"ends far apart", base(func(l *Lock) {
 			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)}, Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})
-		}), evidence{apart: 2}, "ttl-apart low", "up to 5s apart"},
-		{"ends far apart in one sample", base(func(*Lock) {}), evidence{apart: 1}, "", ""},
-		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), evidence{}, "wrong-unit medium", "expires only in 83h20m"},
-		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), evidence{}, "lingers low", "keeps the key on purpose"},
-		{"a crowd", base(func(l *Lock) { l.Waiters = Known(11) }), evidence{}, "waiters medium", "11 waiters wait"},
-		{"some wait", base(func(l *Lock) { l.Waiters = Known(10) }), evidence{}, "", ""},
-		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = Known(3), true }), evidence{gathering: 3}, "waiters medium", "3 processes wait for it, and their number keeps growing"},
-		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), evidence{}, "anonymous low", "records no holders"},
-		{"more than was read", base(func(l *Lock) { l.Copies[0].read = &reading{more: &more{entry: dialect.Entry{Cut: true}}} }), evidence{}, "cut low", "n1"},
-		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), evidence{}, "recreates low", "again at the next renewal"},
-		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), evidence{}, "enqueued low", "may not be running"},
-		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), evidence{}, "careless low", "does not check whose"},
-		{"a healthy lock of such", base(func(l *Lock) { l.Habits = dialect.Habits{Recreates: true, Careless: true, Enqueued: true} }), evidence{}, "", ""},
+		}), track{apart: 2}, "ttl-apart low", "up to 5s apart"},
+		{"ends far apart in one sample", base(func(*Lock) {}), track{apart: 1}, "", ""},
+		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), track{}, "wrong-unit medium", "expires only in 83h20m"},
+		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), track{}, "lingers low", "keeps the key on purpose"},
+		{"a crowd", base(func(l *Lock) { l.Waiters = Known(11) }), track{}, "waiters medium", "11 waiters wait"},
+		{"some wait", base(func(l *Lock) { l.Waiters = Known(10) }), track{}, "", ""},
+		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = Known(3), true }), track{contended: &contention{gathering: 3}}, "waiters medium", "3 processes wait for it, and their number keeps growing"},
+		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), track{}, "anonymous low", "records no holders"},
+		{"more than was read", base(func(l *Lock) {
+			l.Copies[0].read = &reading{content: known, more: &more{entry: dialect.Entry{Cut: true}}}
+		}), track{}, "cut low", "n1"},
+		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), track{}, "recreates low", "again at the next renewal"},
+		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), track{}, "enqueued low", "may not be running"},
+		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), track{}, "careless low", "does not check whose"},
+		{"a healthy lock of such", base(func(l *Lock) { l.Habits = dialect.Habits{Recreates: true, Careless: true, Enqueued: true} }), track{}, "", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			got := lockFindings(&tt.lock, nil, tt.e, now)
+			c := Case{tracker: &tracker{now: now}, track: &tt.e, lock: &tt.lock}
+			// Flags have findings of their own.
+			got := slices.DeleteFunc(c.findings(), func(f Finding) bool { return tt.lock.Has(Flag(f.ID)) })
 			if tt.want == "" {
 				if len(got) != 0 {
 					t.Fatalf("%+v", got)
@@ -192,7 +196,7 @@ func TestLapsedParts(t *testing.T) {
 	}}}
 	tell := func(offset Maybe[time.Duration]) Observation {
 		s := sample{presence: present, got: r, life: time.Minute, asked: when(now)}
-		r := reply{node: &NodeStatus{ClockOffset: offset}, answers: true, sampled: true, sample: s}
+		r := Ballot{node: &NodeStatus{ClockOffset: offset}, answers: true, sampled: true, sample: s}
 		return r.observe()
 	}
 	if o := tell(Known(time.Duration(0))); o.Token != "b" || !o.Expiry.At.Equal(now.Add(10*time.Second)) || len(o.Others) != 1 || !o.Others[0].Expiry.At.Equal(now.Add(time.Minute)) {

@@ -273,12 +273,14 @@ func TestPendingIsNotSilent(t *testing.T) {
 	up := []NodeStatus{{Name: "n1", State: NodeUp}, {Name: "n2", State: NodeUp}, {Name: "n3", State: NodeUp}}
 	now := time.Now()
 	a := has("aaaa", time.Minute)(now)
-	replies := []reply{
+	ballots := Ballots{
 		{node: &up[0], answers: true, sampled: true, sample: a},
 		{node: &up[1], answers: true, sampled: true, sample: a},
 		{node: &up[2], answers: true},
 	}
-	l, _, _ := newTracker(Config{}.withDefaults(), 2).step(&track{}, ID{Key: "lock:x"}, replies, now, time.Second)
+	h := newTracker(Config{}.withDefaults().rules(2))
+	h.begin(now, time.Second)
+	l := h.step(&track{}, ID{Key: "lock:x"}, ballots).Lock
 	if l.State != Held || l.Copies[2].Answer != AnswerPending || l.Votes.Unreachable != 0 {
 		t.Errorf("%s %+v %+v", l.State, l.Votes, l.Copies[2])
 	}

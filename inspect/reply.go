@@ -6,8 +6,8 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// reply is what one node says about one lock, with all that is known of it.
-type reply struct {
+// Ballot is what one node says about one lock, with all that is known of it.
+type Ballot struct {
 	node    *NodeStatus
 	answers bool   // what it says holds at present, and is its own
 	master  string // of which of the nodes it is a replica, "" for none
@@ -20,21 +20,21 @@ type reply struct {
 	observed *Observation
 }
 
-// observe boils a reply down to what a verdict needs.
-func (r *reply) observe() Observation {
-	if r.observed != nil {
-		return *r.observed
+// observe boils a ballot down to what a verdict needs.
+func (b *Ballot) observe() Observation {
+	if b.observed != nil {
+		return *b.observed
 	}
-	s := &r.sample
-	if r.master != "" {
-		if r.sampled && s.presence == present {
+	s := &b.sample
+	if b.master != "" {
+		if b.sampled && s.presence == present {
 			// It repeats its master's vote, or had one of its own before it became a
 			// replica.
 			return Observation{Reply: Silent}
 		}
 		return Observation{Reply: Free} // nobody can take a vote there
 	}
-	if !r.answers || !r.sampled || s.presence == forbidden {
+	if !b.answers || !b.sampled || s.presence == forbidden {
 		return Observation{Reply: Silent}
 	}
 	if s.presence == absent {
@@ -51,11 +51,11 @@ func (r *reply) observe() Observation {
 	}
 	o.Reply = Stores
 	n := 0
-	if only := r.only(); only != nil {
+	if only := b.only(); only != nil {
 		n, o.Token = 1, only.value
 	} else {
 		o.Cut = s.got.entry().Cut
-		for h, end := range r.holders() {
+		for h, end := range b.holders() {
 			if n++; n == 1 {
 				o.Token, o.Expiry = h.Token, end
 			} else {
@@ -72,9 +72,9 @@ func (r *reply) observe() Observation {
 		return Observation{Reply: Free}
 	case d.Separate:
 		o.Reply = Separate
-	case r.parts != nil && r.parts.torn:
+	case b.parts != nil && b.parts.torn:
 		o.Reply = Torn
-		for _, other := range r.parts.others {
+		for _, other := range b.parts.others {
 			o.Others = append(o.Others, Hold{Token: other, Expiry: o.Expiry})
 		}
 	default:
@@ -102,17 +102,17 @@ func (r *reading) shared() bool {
 
 // holders calls yield with each holder whose part had not lapsed when the key
 // was sampled, and when it ends: with the key, or before where the entry says so.
-func (r *reply) holders() func(yield func(dialect.Holder, Expiry) bool) {
+func (b *Ballot) holders() func(yield func(dialect.Holder, Expiry) bool) {
 	return func(yield func(dialect.Holder, Expiry) bool) {
-		s := &r.sample
-		if !r.sampled || s.presence != present || s.content() != known {
+		s := &b.sample
+		if !b.sampled || s.presence != present || s.content() != known {
 			return
 		}
 		end := s.expiry()
 		for h := range s.got.holders {
 			e := end
 			if !h.Until.IsZero() {
-				until, doubt := r.until(h)
+				until, doubt := b.until(h)
 				if !until.Add(doubt).After(s.sent()) {
 					continue
 				}
@@ -129,11 +129,11 @@ func (r *reply) holders() func(yield func(dialect.Holder, Expiry) bool) {
 
 // ours turns a moment by the node's clock into one by ours, where that is
 // possible.
-func (r *reply) ours(at time.Time) (time.Time, bool) {
-	if at.IsZero() || !r.node.ClockOffset.Known {
+func (b *Ballot) ours(at time.Time) (time.Time, bool) {
+	if at.IsZero() || !b.node.ClockOffset.Known {
 		return time.Time{}, false
 	}
-	return at.Add(-r.node.ClockOffset.Value), true
+	return at.Add(-b.node.ClockOffset.Value), true
 }
 
 // clockDoubt is how far the clock of a node that does not tell it is taken to be
@@ -143,8 +143,8 @@ const clockDoubt = time.Minute
 // until is when a holder's part ends by our clock, and by how much that may be too
 // early. A node that does not tell its clock is taken to have our time: what has
 // lapsed long ago by any clock must not count as held for ever.
-func (r *reply) until(h dialect.Holder) (end time.Time, doubt time.Duration) {
-	if end, ok := r.ours(h.Until); ok {
+func (b *Ballot) until(h dialect.Holder) (end time.Time, doubt time.Duration) {
+	if end, ok := b.ours(h.Until); ok {
 		return end, 0
 	}
 	return h.Until, clockDoubt
@@ -152,30 +152,30 @@ func (r *reply) until(h dialect.Holder) (end time.Time, doubt time.Duration) {
 
 // ends returns when the part ends that a token has in the node's last word, if it
 // has one.
-func (r *reply) ends(token string) (Expiry, bool) {
+func (b *Ballot) ends(token string) (Expiry, bool) {
 	// Nearly all locks have one holder, so this is asked very often.
-	if only := r.only(); only != nil {
+	if only := b.only(); only != nil {
 		if only.value != token {
 			return Expiry{}, false
 		}
-		return r.end(), true
+		return b.end(), true
 	}
-	_, end, ok := r.find(token)
+	_, end, ok := b.find(token)
 	return end, ok
 }
 
 // end is when the key ends.
-func (r *reply) end() Expiry {
-	if o := r.observed; o != nil && o.Reply == Stores && len(o.Others) == 0 {
+func (b *Ballot) end() Expiry {
+	if o := b.observed; o != nil && o.Reply == Stores && len(o.Others) == 0 {
 		return o.Expiry // which has it
 	}
-	return r.sample.expiry()
+	return b.sample.expiry()
 }
 
 // only is the one holder that the node has told, if it told of one who has the key
 // as long as it is there.
-func (r *reply) only() *simple {
-	if s := &r.sample; r.sampled && s.presence == present && s.content() == known && s.got.simple.value != "" {
+func (b *Ballot) only() *simple {
+	if s := &b.sample; b.sampled && s.presence == present && s.content() == known && s.got.simple.value != "" {
 		return &s.got.simple
 	}
 	return nil
@@ -183,11 +183,11 @@ func (r *reply) only() *simple {
 
 // find returns the part that a token has in the node's last word, and when it
 // ends.
-func (r *reply) find(token string) (dialect.Holder, Expiry, bool) {
-	if only := r.only(); only != nil && only.value == token {
-		return only.holder(), r.end(), true
+func (b *Ballot) find(token string) (dialect.Holder, Expiry, bool) {
+	if only := b.only(); only != nil && only.value == token {
+		return only.holder(), b.end(), true
 	}
-	for h, end := range r.holders() {
+	for h, end := range b.holders() {
 		if h.Token == token {
 			return h, end, true
 		}
@@ -197,28 +197,28 @@ func (r *reply) find(token string) (dialect.Holder, Expiry, bool) {
 
 // lastEnd is when the last of those who hold something on the node has nothing left
 // there. What the entry says of it counts: the key itself may have no expiry.
-func (r *reply) lastEnd() Expiry {
+func (b *Ballot) lastEnd() Expiry {
 	end, told := Expiry{}, false
-	for _, e := range r.holders() {
+	for _, e := range b.holders() {
 		end, told = later(end, e), true
 	}
 	if !told {
-		return r.sample.expiry()
+		return b.sample.expiry()
 	}
 	return end
 }
 
 // stores reports whether the node's last word is that it has this token.
-func (r *reply) stores(token string) bool {
-	if r.parts != nil && r.parts.torn || !r.sampled || r.sample.presence != present || r.sample.content() != known {
+func (b *Ballot) stores(token string) bool {
+	if b.parts != nil && b.parts.torn || !b.sampled || b.sample.presence != present || b.sample.content() != known {
 		return false
 	}
-	_, ok := r.ends(token)
+	_, ok := b.ends(token)
 	return ok
 }
 
 // has reports whether the node's last word is that it has what the holder has:
 // the token, or anything where that is not known.
-func (r *reply) has(h holder) bool {
-	return r.sampled && r.sample.presence == present && (h.blind || r.stores(h.token))
+func (b *Ballot) has(h holder) bool {
+	return b.sampled && b.sample.presence == present && (h.blind || b.stores(h.token))
 }

@@ -50,22 +50,20 @@ func (tr *track) inRound(last *nodeChange) bool {
 }
 
 // renewedBy counts the holder's copies that were part of it so far.
-func (tr *track) renewedBy(replies []reply, h holder) int {
+func (c *Case) renewedBy(h holder) int {
 	count := 0
-	for n := range replies {
-		r := &replies[n]
-		if tr.inRound(tr.nodes[n].last) && r.has(h) {
+	for n, b := range c.ballots {
+		if c.track.inRound(c.track.nodes[n].last) && b.has(h) {
 			count++
 		}
 	}
 	return count
 }
 
-// news reports whether a node was asked since the last step.
-func (tr *track) news(replies []reply) bool {
-	for n := range replies {
-		r := &replies[n]
-		if r.answers && r.sampled && r.sample.presence != forbidden && r.sample.asked != tr.nodes[n].asked {
+// askedAnew reports whether a node was asked since the last step.
+func (c *Case) askedAnew() bool {
+	for n, b := range c.ballots {
+		if b.answers && b.sampled && b.sample.presence != forbidden && b.sample.asked != c.track.nodes[n].asked {
 			return true
 		}
 	}
@@ -73,12 +71,11 @@ func (tr *track) news(replies []reply) bool {
 }
 
 // pause is the longest time between what a node told last and what it tells now.
-func (tr *track) pause(replies []reply) time.Duration {
+func (c *Case) pause() time.Duration {
 	var longest time.Duration
-	for n := range replies {
-		r := &replies[n]
-		if before := tr.nodes[n]; r.answers && r.sampled && before.answered() {
-			longest = max(longest, r.sample.sent().Sub(before.asked.begin()))
+	for n, b := range c.ballots {
+		if before := c.track.nodes[n]; b.answers && b.sampled && before.answered() {
+			longest = max(longest, b.sample.sent().Sub(before.asked.begin()))
 		}
 	}
 	return longest

@@ -117,15 +117,14 @@ func (r *rows) clear(k *knownKey) {
 }
 
 // enter records where a key is.
-func (r *rows) enter(k *knownKey, base int, replies []reply) {
+func (b *rows) enter(k *knownKey, base int, ballots Ballots) {
 	one := &k.row
-	if one.on = one.few[:]; len(replies) > fewNodes {
-		one.on = make([]presence, len(replies))
+	if one.on = one.few[:]; len(ballots) > fewNodes {
+		one.on = make([]presence, len(ballots))
 	}
-	one.base, one.on = int32(base), one.on[:len(replies)]
+	one.base, one.on = int32(base), one.on[:len(ballots)]
 	clear(one.on)
-	for n := range replies {
-		reply := &replies[n]
+	for n, reply := range ballots {
 		if !reply.sampled {
 			continue
 		}
@@ -138,7 +137,7 @@ func (r *rows) enter(k *knownKey, base int, replies []reply) {
 			one.on[n] = elsewhere
 		}
 	}
-	r.count(one, 1)
+	b.count(one, 1)
 }
 
 func (r *rows) count(one *row, by int) {
@@ -170,31 +169,30 @@ func (r *rows) schedule(k *knownKey, due time.Time, ask bool) {
 // nextChange is when time alone may change what a lock shows, zero for never. ask
 // is set where the nodes must be asked before it is believed: a lock that
 // runs out may have been renewed.
-func (t *tracker) nextChange(tr *track, l *Lock, now time.Time) (due time.Time, ask bool) {
+func (c *Case) nextChange() (due time.Time, ask bool) {
+	tr, l := c.track, c.lock
 	sooner := func(at time.Time, first bool) {
-		if at.After(now) && (due.IsZero() || at.Before(due)) {
+		if at.After(c.now) && (due.IsZero() || at.Before(due)) {
 			due, ask = at, first
 		}
 	}
 	switch {
-	case tr == nil:
-		return due, false
 	case l.State == Expired:
-		sooner(tr.goneAt.time().Add(t.config.Tombstone), false)
+		sooner(tr.goneAt.time().Add(c.Tombstone), false)
 		return due, ask
-	case tr.firstSeen == momentOf(now):
+	case tr.firstSeen == momentOf(c.now):
 		// From the next moment on it has been held for some time at least.
-		return now.Add(1), false
+		return c.now.Add(1), false
 	case l.State == Held:
-		sooner(l.HeldSince.Add(t.config.StuckAfter), false)
+		sooner(l.HeldSince.Add(c.StuckAfter), false)
 	}
 	if end := l.Expiry.At; !end.IsZero() {
 		sooner(end, true)
 		sooner(end.Add(-drift(l.FullTTL)-expiringBelow(l.FullTTL, tr.samples)), true)
-		sooner(end.Add(-longLife), false) // see lockFindings
+		sooner(end.Add(-longLife), false) // see the finding wrong-unit
 	}
 	if l.State == Held {
-		tr.remarks(l, now, func(at time.Time) { sooner(at, false) })
+		c.remarks(func(at time.Time) { sooner(at, false) })
 	}
 	return due, ask
 }

@@ -233,16 +233,16 @@ func TestHostileServer(t *testing.T) {
 	list := func(items ...string) server.Cmd {
 		return func(c *server.Peer, _ string, _ []string) { c.WriteStrings(items) }
 	}
-	replies := map[string]server.Cmd{
+	ballots := map[string]server.Cmd{
 		"negative": reply1(-99), "huge": reply1(1<<63 - 1), "status": status("\x1b[2J"), "text": bulk("\x00\xff"), "null": null,
 		"list": list("a", "b", "c"), "empty": list(), "pair": list("99999999999999999999", "-1"), "error": failing("ERR \x1b]0;x\a"), "denied": failing("NOPERM x"),
 	}
-	for name, r := range replies {
+	for name, b := range ballots {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFake(t, map[string]server.Cmd{
 				"SCAN": pages([]string{"lock:a"}), "PTTL": reply1(5000),
-				"GETRANGE": r, "GET": r, "TYPE": r, "OBJECT": r, "ZCARD": r, "TIME": r, "ROLE": r, "INFO": r, "CONFIG": r,
+				"GETRANGE": b, "GET": b, "TYPE": b, "OBJECT": b, "ZCARD": b, "TIME": b, "ROLE": b, "INFO": b, "CONFIG": b,
 			})
 			snap, err := f.inspector(t, Config{}).Look(t.Context())
 			if err != nil {
@@ -252,7 +252,7 @@ func TestHostileServer(t *testing.T) {
 			if name != "null" && (len(snap.Locks) != 1 || snap.Locks[0].State != Held) {
 				t.Errorf("%+v", snap.Locks)
 			}
-			everywhere := newFake(t, map[string]server.Cmd{"SCAN": r, "PTTL": r, "GETRANGE": r, "OBJECT": r, "TIME": r})
+			everywhere := newFake(t, map[string]server.Cmd{"SCAN": b, "PTTL": b, "GETRANGE": b, "OBJECT": b, "TIME": b})
 			snap, err = everywhere.inspector(t, Config{}).Get(t.Context(), "lock:a")
 			if len(snap.Locks) != 1 {
 				t.Fatalf("%+v %v", snap, err)

@@ -69,7 +69,7 @@ type session struct {
 	looks    uint32
 	turns    uint32     // how often keys were picked whose turn it was
 	repeated []repeated // answers that told nothing new since the last snapshot
-	told     []reply    // see replies
+	told     Ballots    // see replies
 
 	rotation  rotation
 	lingering []*knownKey // see retire; the newest last
@@ -139,7 +139,7 @@ func newSession(i *Inspector) *session {
 		inspector: i,
 		reports:   make(chan report),
 		known:     make(map[string]*knownKey),
-		tracker:   newTracker(i.config, i.quorum),
+		tracker:   newTracker(i.config.rules(i.quorum)),
 		folds:     newFolds(),
 		notices:   make(map[*probe]*notices),
 		looks:     1,
@@ -538,7 +538,7 @@ func (s *session) doubtful(said map[*knownKey]string, restless bool) (missing []
 		switch {
 		case unasked, s.folds.hides(k.key):
 		case disagree && len(disputed) < confirmKeys:
-			what := disputeOf(s.replies(k))
+			what := s.ballots(k).dispute()
 			if k.dispute() != what && !(restless && said[k] == what) {
 				disputed = append(disputed, k)
 			}
@@ -551,19 +551,22 @@ func (s *session) doubtful(said map[*knownKey]string, restless bool) (missing []
 	return missing, disputed
 }
 
-// replies lists what each node says about a key. It is good until the next call.
-func (s *session) replies(k *knownKey) []reply {
+// ballots lists what each node says about a key. It is good until the next call.
+func (s *session) ballots(k *knownKey) Ballots {
 	base, voters := s.voters(k.key)
-	out := slices.Grow(s.told[:0], len(voters))[:len(voters)]
-	s.told = out
+	for len(s.told) < len(voters) {
+		s.told = append(s.told, new(Ballot))
+	}
+	out := s.told[:len(voters)]
 	others := s.folds.parts[k.key]
 	for n, m := range voters {
-		r := reply{node: &m.status, answers: m.answers() && m.master == "", master: m.master}
+		b := out[n]
+		*b = Ballot{node: &m.status, answers: m.answers() && m.master == "", master: m.master}
 		if base >= 0 {
-			r.sample, r.sampled = k.sample(n)
+			b.sample, b.sampled = k.sample(n)
 		}
-		r.answers = r.answers && !(r.sampled && m.outdated(r.sample))
-		if len(others) > 0 && r.sampled {
+		b.answers = b.answers && !(b.sampled && m.outdated(b.sample))
+		if len(others) > 0 && b.sampled {
 			keys := append([]string{k.key}, others...)
 			samples := make([]sample, len(keys))
 			for i, key := range keys {
@@ -574,14 +577,13 @@ func (s *session) replies(k *knownKey) []reply {
 					samples[i], ok = part.sample(n)
 				}
 				if there := at[n]; there.answers() && !there.outdated(samples[i]) {
-					r.sampled = r.sampled && ok
+					b.sampled = b.sampled && ok
 				} else {
-					samples[i] = sample{presence: forbidden, asked: r.sample.asked, got: &reading{err: "its key " + key + " is on " + there.status.Name + ", which does not answer"}}
+					samples[i] = sample{presence: forbidden, asked: b.sample.asked, got: &reading{err: "its key " + key + " is on " + there.status.Name + ", which does not answer"}}
 				}
 			}
-			r.sample, r.parts = sumParts(keys, samples)
+			b.sample, b.parts = sumParts(keys, samples)
 		}
-		out[n] = r
 	}
 	return out
 }
@@ -689,28 +691,19 @@ func (s *session) freshKeys() func(*knownKey) bool {
 // early reports whether a lock that was not shown before cannot be judged yet
 // because a node that answers, or is about to for the first time, was not asked
 // about it. Such a node is asked with its next job at the latest.
-func (s *session) early(k *knownKey, replies []reply) bool {
+func (s *session) early(k *knownKey, ballots Ballots) bool {
 	if k.track != nil {
 		return false
 	}
 	starting := false
 	_, voters := s.voters(k.key)
-	for n := range replies {
-		r := &replies[n]
-		if r.answers && !r.sampled {
+	for n, b := range ballots {
+		if b.answers && !b.sampled {
 			return true
 		}
-		starting = starting || r.node.State == NodePending && voters[n].busy
+		starting = starting || b.node.State == NodePending && voters[n].busy
 	}
-	if !starting {
-		return false
-	}
-	answers := make([]Observation, len(replies))
-	for n := range replies {
-		r := &replies[n]
-		answers[n] = r.observe()
-	}
-	return Judge(answers, s.inspector.quorum).State != Held
+	return starting && ballots.state(s.inspector.quorum) != Held
 }
 
 // picture is a Snapshot that is being put together.
@@ -766,7 +759,7 @@ func (s *session) compose(keys []string, tombstones bool) Snapshot {
 		}
 	}
 	s.takeRepeated()
-	for _, key := range s.tracker.end(now) {
+	for _, key := range s.tracker.end() {
 		s.mark(s.known[key]) // its history is to be shown
 	}
 	if !s.plain {
@@ -797,9 +790,9 @@ func (s *session) draw(p *picture, k *knownKey) {
 	if _, part := s.folds.partOf[key]; part && !p.asked {
 		return
 	}
-	replies := s.replies(k)
+	ballots := s.ballots(k)
 	if o := s.folds.orphans[key]; o != nil {
-		row, isLock, gone := s.orphaned(key, o, replies, now)
+		row, isLock, gone := s.orphaned(key, o, ballots, now)
 		switch {
 		case isLock:
 			delete(s.folds.orphans, key)
@@ -814,29 +807,25 @@ func (s *session) draw(p *picture, k *knownKey) {
 			return
 		}
 	}
-	if s.lacking(key, replies) {
+	if s.lacking(key, ballots) {
 		s.mark(k)
 	}
-	if !p.asked && s.early(k, replies) {
+	if !p.asked && s.early(k, ballots) {
 		s.mark(k)
 		p.Scan.Pending++
 		return
 	}
 	base, _ := s.voters(key)
-	s.rows.enter(k, base, replies)
-	disputed := k.dispute()
+	s.rows.enter(k, base, ballots)
 	if k.track == nil {
 		k.track = s.room.tracks.one()
-		k.track.nodes = s.room.nodes.take(len(replies))
 	}
-	lock, keep, passed := s.tracker.step(k.track, ID{DB: s.inspector.db, Key: key}, replies, now, p.Interval)
-	if s.rotation.on && k.dispute() != "" && k.dispute() != disputed {
+	r := s.tracker.step(k.track, ID{DB: s.inspector.db, Key: key}, ballots)
+	lock, keep, passed := r.Lock, !r.Over, r.Passed
+	if r.Disputed {
 		s.rotation.hurry(k)
 	}
-	if !passed {
-		due, ask := s.tracker.nextChange(k.track, lock, now)
-		s.rows.schedule(k, due, ask)
-	}
+	s.rows.schedule(k, r.Due, r.AskFirst)
 	if !keep {
 		k.track = nil
 	}
@@ -877,11 +866,10 @@ func (s *session) drawNodes(p *picture) {
 }
 
 // lacking reports whether a node was not asked about a key yet and is about to be.
-func (s *session) lacking(key string, replies []reply) bool {
+func (s *session) lacking(key string, ballots Ballots) bool {
 	_, voters := s.voters(key)
-	for n := range replies {
-		r := &replies[n]
-		if !r.sampled && (r.answers || voters[n].busy) {
+	for n, b := range ballots {
+		if !b.sampled && (b.answers || voters[n].busy) {
 			return true
 		}
 	}

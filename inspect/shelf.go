@@ -40,37 +40,41 @@ func (s *shelf[T]) reset() {
 	}
 }
 
-// keyRoom has the memory for what a session knows of keys, lockRoom that for the locks
-// that it shows. Their zero values take memory that lasts.
-type (
-	keyRoom struct {
-		known   *shelf[knownKey]
-		samples *shelf[sample]
-		tracks  *shelf[track]
-		nodes   *shelf[nodeTrack]
-	}
-	lockRoom struct {
-		locks  *shelf[Lock]
-		copies *shelf[Copy]
-		owners *shelf[Owner]
-	}
-)
+// keyRoom has the memory for what a table knows of keys. Its zero value takes memory
+// that lasts.
+type keyRoom struct {
+	known   *shelf[knownKey]
+	samples *shelf[sample]
+	tracks  *shelf[track]
+}
 
 func newKeyRoom() keyRoom {
-	return keyRoom{new(shelf[knownKey]), new(shelf[sample]), new(shelf[track]), new(shelf[nodeTrack])}
+	return keyRoom{new(shelf[knownKey]), new(shelf[sample]), new(shelf[track])}
 }
 
 func (r keyRoom) reset() {
 	r.known.reset()
 	r.samples.reset()
 	r.tracks.reset()
-	r.nodes.reset()
 }
 
-func newLockRoom() lockRoom { return lockRoom{new(shelf[Lock]), new(shelf[Copy]), new(shelf[Owner])} }
+// lockRoom has the memory for locks that are judged. Its zero value takes memory that lasts.
+type lockRoom struct {
+	locks  *shelf[Lock]
+	copies *shelf[Copy]
+	owners *shelf[Owner]
+	nodes  *shelf[nodeTrack]
+}
 
+// newLockRoom makes a room for locks that are all forgotten at once.
+func newLockRoom() lockRoom {
+	return lockRoom{new(shelf[Lock]), new(shelf[Copy]), new(shelf[Owner]), new(shelf[nodeTrack])}
+}
+
+// reset takes back the memory of all locks.
 func (r lockRoom) reset() {
 	r.locks.reset()
 	r.copies.reset()
 	r.owners.reset()
+	r.nodes.reset()
 }

@@ -9,100 +9,102 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// show puts together what is known of one lock.
-func (t *tracker) show(tr *track, id ID, replies []reply, v *Verdict, news bool, now time.Time, interval time.Duration) *Lock {
-	l := t.room.locks.one()
-	l.ID, l.Resource = id, strings.TrimPrefix(id.Key, t.config.Prefix)
+// fill puts together what is known of one lock.
+func (c *Case) fill() {
+	v := &c.verdict
+	l := c.room.locks.one()
+	c.lock = l
+	l.ID, l.Resource = c.id, strings.TrimPrefix(c.id.Key, c.Prefix)
 	l.State, l.Expiry = v.State, v.Expiry
-	l.Votes = Votes{Need: t.quorum, Agree: v.Agree, Of: len(replies)}
+	l.Votes = Votes{Need: c.Quorum, Agree: v.Agree, Of: len(c.ballots)}
 	if l.Resource == "" {
-		l.Resource = id.Key
+		l.Resource = c.id.Key
 	}
-	l.Copies = t.room.copies.take(len(replies))
-	for n := range replies {
-		r := &replies[n]
-		l.Copies[n] = t.copyOf(r, v, &tr.nodes[n])
-		if c := &l.Copies[n]; c.Answer == AnswerUnreachable || c.Answer == AnswerDenied || c.Repeats() {
+	l.Copies = c.room.copies.take(len(c.ballots))
+	for n, b := range c.ballots {
+		l.Copies[n] = c.copyOf(b, &c.track.nodes[n])
+		if one := &l.Copies[n]; one.Answer == AnswerUnreachable || one.Answer == AnswerDenied || one.Repeats() {
 			l.Votes.Unreachable++
 		}
 	}
-	t.showOwners(l, tr, replies, v)
-	t.showCompanions(l, replies, v)
-	t.showHistory(l, tr, replies, v, now, interval)
-	l.Flags = t.flags(l, tr, replies, now)
-	l.Findings = findings(l, v, replies, tr.gather(l, news, now), t.config, now)
+	c.fillOwners()
+	c.fillCompanions()
+	c.fillHistory()
+	l.Flags = c.flags()
+	c.gather()
+	l.Findings = c.findings()
 	if v.State == Expired {
-		l.GoneAt = tr.goneAt.time()
+		l.GoneAt = c.track.goneAt.time()
 		l.Expiry = Expiry{}
 	}
-	return l
 }
 
-func (t *tracker) copyOf(r *reply, v *Verdict, nt *nodeTrack) Copy {
-	s := &r.sample
+func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
+	v := &c.verdict
+	s := &b.sample
 	first := ""
 	if len(v.Tallies) > 0 {
 		first = v.Tallies[0].Token
 	}
-	if r.master != "" {
-		c := Copy{Node: r.node.Name, Answer: AnswerReplica, Error: "is a replica of " + r.master + ", and has no vote of its own"}
-		if r.sampled && s.presence == present {
-			c.Expiry = s.expiry()
+	if b.master != "" {
+		one := Copy{Node: b.node.Name, Answer: AnswerReplica, Error: "is a replica of " + b.master + ", and has no vote of its own"}
+		if b.sampled && s.presence == present {
+			one.Expiry = s.expiry()
 		}
-		return c
+		return one
 	}
-	c := Copy{Node: r.node.Name, Error: s.err(), parts: r.parts}
+	one := Copy{Node: b.node.Name, Error: s.err(), parts: b.parts}
 	if nt.last != nil {
-		c.Change, c.ChangedAt = nt.last.kind, nt.last.at
+		one.Change, one.ChangedAt = nt.last.kind, nt.last.at
 	}
-	if r.sampled {
-		c.SampledAt, c.RTT = s.sent(), s.received().Sub(s.sent())
+	if b.sampled {
+		one.SampledAt, one.RTT = s.sent(), s.received().Sub(s.sent())
 	}
 	if s.presence == present {
-		c.Type, c.Expiry = s.got.kind(), s.expiry()
+		one.Type, one.Expiry = s.got.kind(), s.expiry()
 		if s.content() == known {
-			c.read = s.got
+			one.read = s.got
 		}
-		if only := r.only(); only != nil {
-			c.Token, c.HasToken = only.value, true
+		if only := b.only(); only != nil {
+			one.Token, one.HasToken = only.value, true
 		} else {
-			c.tell(r, first)
+			one.tell(b, first)
 		}
 	}
-	single := t.quorum == 1
-	switch o := r.observe(); {
-	case !r.answers && r.node.State == NodeDenied:
-		c.Answer, c.Error = AnswerDenied, r.node.Error
-	case !r.answers && r.node.Up():
-		c.Answer, c.Error = AnswerPending, "not asked about this key since it is back"
-	case !r.answers:
-		c.Answer, c.Error = AnswerUnreachable, r.node.Error
-	case !r.sampled:
-		c.Answer, c.Error = AnswerPending, "not asked about this key yet"
+	single := c.Quorum == 1
+	switch o := b.observe(); {
+	case !b.answers && b.node.State == NodeDenied:
+		one.Answer, one.Error = AnswerDenied, b.node.Error
+	case !b.answers && b.node.Up():
+		one.Answer, one.Error = AnswerPending, "not asked about this key since it is back"
+	case !b.answers:
+		one.Answer, one.Error = AnswerUnreachable, b.node.Error
+	case !b.sampled:
+		one.Answer, one.Error = AnswerPending, "not asked about this key yet"
 	case o.Reply == Silent:
-		c.Answer = AnswerDenied
+		one.Answer = AnswerDenied
 	case o.Reply == Free:
-		c.Answer = AnswerFree
+		one.Answer = AnswerFree
 	case o.Reply == Torn:
-		c.Answer = AnswerOther
-	case len(v.Tallies) > 0 && r.stores(first):
-		c.Answer = AnswerHeld
+		one.Answer = AnswerOther
+	case len(v.Tallies) > 0 && b.stores(first):
+		one.Answer = AnswerHeld
 	case o.Reply == Stores:
-		c.Answer = AnswerOther
+		one.Answer = AnswerOther
 	case single:
 		// Whoever it is, on one server he is the holder.
-		c.Answer = AnswerHeld
+		one.Answer = AnswerHeld
 	case o.Reply == Blind:
-		c.Answer = AnswerDenied
+		one.Answer = AnswerDenied
 	default:
-		c.Answer = AnswerOther
+		one.Answer = AnswerOther
 	}
-	return c
+	return one
 }
 
 // tell fills in the tokens that a node has told, the first owner's before others.
-func (c *Copy) tell(r *reply, first string) {
-	for h := range r.holders() {
+func (c *Copy) tell(b *Ballot, first string) {
+	for h := range b.holders() {
 		switch {
 		case !c.HasToken:
 			c.Token, c.HasToken = h.Token, true
@@ -117,32 +119,32 @@ func (c *Copy) tell(r *reply, first string) {
 	}
 }
 
-// showOwners lists who the nodes name, and says what kind of lock it is. When
+// fillOwners lists who the nodes name, and says what kind of lock it is. When
 // no node names anybody, the owner that was seen last stands there without
 // votes.
-func (t *tracker) showOwners(l *Lock, tr *track, replies []reply, v *Verdict) {
+func (c *Case) fillOwners() {
+	l, tr, v := c.lock, c.track, &c.verdict
 	if len(v.Tallies) > 0 {
-		l.Owners = t.room.owners.take(len(v.Tallies))[:0]
+		l.Owners = c.room.owners.take(len(v.Tallies))[:0]
 	}
 	for n, tally := range v.Tallies {
 		var o Owner
-		for i := range replies {
-			r := &replies[i]
-			if h, _, ok := r.find(tally.Token); ok && r.answers {
+		for _, b := range c.ballots {
+			if h, _, ok := b.find(tally.Token); ok && b.answers {
 				o = ownerOf(h)
 				if n == 0 && l.Library == "" {
-					l.describe(r.sample.got)
+					l.describe(b.sample.got)
 				}
 				break
 			}
 		}
 		o.Token, o.Expiry, o.Loss, o.Holds = tally.Token, tally.Expiry, tally.Loss, n < v.Holders
-		o.Votes = t.votes(tally, replies)
+		o.Votes = c.votes(tally)
 		l.Owners = append(l.Owners, o)
 	}
 	if len(v.Tallies) > 0 {
 		if l.Library == "" {
-			l.describe(anyReading(replies))
+			l.describe(c.ballots.anyReading())
 		}
 		return
 	}
@@ -150,15 +152,14 @@ func (t *tracker) showOwners(l *Lock, tr *track, replies []reply, v *Verdict) {
 	if h := tr.holder; v.State == Unknown && h.held && !h.blind {
 		// The one that was seen last may have been an attempt on the nodes that
 		// were left, while those that are silent have the holder.
-		if r := readingOf(replies, h); r != nil {
-			token, from = h.token, r
+		if read := c.ballots.readingOf(h); read != nil {
+			token, from = h.token, read
 		}
 	}
-	if h, ok := from.holder(token); ok && (v.State == Unknown || v.State == Expired) && !anyHolds(replies) {
+	if h, ok := from.holder(token); ok && (v.State == Unknown || v.State == Expired) && !c.ballots.anyHolds() {
 		o := ownerOf(h)
-		for i := range replies {
-			r := &replies[i]
-			if end, ok := r.ends(o.Token); ok {
+		for _, b := range c.ballots {
+			if end, ok := b.ends(o.Token); ok {
 				o.Expiry = later(o.Expiry, end)
 			}
 		}
@@ -170,51 +171,50 @@ func (t *tracker) showOwners(l *Lock, tr *track, replies []reply, v *Verdict) {
 		}
 		return
 	}
-	l.describe(anyReading(replies))
+	l.describe(c.ballots.anyReading())
 }
 
 // votes are the names of the nodes that store a token. Most locks are on the same
 // nodes, and their names then the same list.
-func (t *tracker) votes(tally Tally, replies []reply) []string {
+func (c *Case) votes(tally Tally) []string {
 	if len(tally.Nodes) == 0 {
 		return nil
 	}
-	same := len(tally.Nodes) == len(t.voted)
+	same := len(tally.Nodes) == len(c.voted)
 	for n, i := range tally.Nodes {
-		same = same && t.voted[n] == replies[i].node.Name
+		same = same && c.voted[n] == c.ballots[i].node.Name
 	}
 	if same {
-		return t.voted
+		return c.voted
 	}
-	t.voted = make([]string, len(tally.Nodes))
+	c.voted = make([]string, len(tally.Nodes))
 	for n, i := range tally.Nodes {
-		t.voted[n] = replies[i].node.Name
+		c.voted[n] = c.ballots[i].node.Name
 	}
-	return t.voted
+	return c.voted
 }
 
 // anyHolds reports whether some node that answers has something under the key
 // that is not known to have lapsed.
-func anyHolds(replies []reply) bool {
-	return slices.ContainsFunc(replies, func(r reply) bool {
-		reply := r.observe().Reply
+func (ballots Ballots) anyHolds() bool {
+	return slices.ContainsFunc(ballots, func(b *Ballot) bool {
+		reply := b.observe().Reply
 		return reply != Silent && reply != Free
 	})
 }
 
 // anyReading picks the reading that says what kind of lock it is where nobody
 // holds it: that of a node that answers, if there is one.
-func anyReading(replies []reply) *reading {
+func (ballots Ballots) anyReading() *reading {
 	var best *reading
-	for i := range replies {
-		r := &replies[i]
-		if !r.sampled || r.sample.presence != present || r.sample.got.kind() == "" {
+	for _, b := range ballots {
+		if !b.sampled || b.sample.presence != present || b.sample.got.kind() == "" {
 			continue
 		}
-		if r.answers {
-			return r.sample.got
+		if b.answers {
+			return b.sample.got
 		}
-		best = r.sample.got
+		best = b.sample.got
 	}
 	return best
 }
@@ -241,12 +241,12 @@ func ownerOf(h dialect.Holder) Owner {
 	}
 }
 
-// showCompanions fills in what companions tell on the nodes that answer.
-func (t *tracker) showCompanions(l *Lock, replies []reply, v *Verdict) {
-	for i := range replies {
-		r := &replies[i]
-		s := &r.sample
-		if !r.answers || !r.sampled || s.presence != present || s.told == nil {
+// fillCompanions fills in what companions tell on the nodes that answer.
+func (c *Case) fillCompanions() {
+	l := c.lock
+	for _, b := range c.ballots {
+		s := &b.sample
+		if !b.answers || !b.sampled || s.presence != present || s.told == nil {
 			continue
 		}
 		x := s.told.unpack()
@@ -254,15 +254,16 @@ func (t *tracker) showCompanions(l *Lock, replies []reply, v *Verdict) {
 			l.Waiters = Known(max(l.Waiters.Value, x.Waiting))
 			l.WaiterList, l.WaitersAreProcesses = x.Waiters, x.WaitingProcesses
 		}
-		mine := len(v.Tallies) == 0 || r.stores(v.Tallies[0].Token)
+		mine := len(c.verdict.Tallies) == 0 || b.stores(c.verdict.Tallies[0].Token)
 		if mine && x.FenceKnown && (!l.Fence.Known || x.Fence > l.Fence.Value) {
 			l.Fence = Known(x.Fence)
 		}
 	}
 }
 
-// showHistory fills in what earlier samples and idle times tell.
-func (t *tracker) showHistory(l *Lock, tr *track, replies []reply, v *Verdict, now time.Time, interval time.Duration) {
+// fillHistory fills in what earlier samples and idle times tell.
+func (c *Case) fillHistory() {
+	l, tr, v := c.lock, c.track, &c.verdict
 	if tr.subject != (holder{}) && l.State != Expired && (len(l.Owners) == 0 || l.Owners[0].Token == tr.subject.token) {
 		l.FullTTL = tr.fullLife
 		l.Renewals, l.LastRenewal = int(tr.renewals), tr.lastRenewal.time()
@@ -270,22 +271,21 @@ func (t *tracker) showHistory(l *Lock, tr *track, replies []reply, v *Verdict, n
 	}
 	// While nobody who answers has it, it may have ended long ago.
 	if l.State == Held || l.State == Unknown && v.Agree > 0 && tr.holder.held && tr.holder == tr.subject {
-		l.HeldSince, l.HeldIsMinimum = tr.heldSince(now, interval)
+		l.HeldSince, l.HeldIsMinimum = tr.heldSince(c.now, c.interval)
 	}
-	for i := range replies {
-		r := &replies[i]
-		s := &r.sample
-		if !r.answers || !r.sampled || s.presence != present || !s.idleAsked {
+	for _, b := range c.ballots {
+		s := &b.sample
+		if !b.answers || !b.sampled || s.presence != present || !s.idleAsked {
 			continue
 		}
-		if len(v.Tallies) > 0 && !r.stores(v.Tallies[0].Token) {
+		if len(v.Tallies) > 0 && !b.stores(v.Tallies[0].Token) {
 			continue
 		}
-		if idle := max(0, now.Sub(s.touchedAt())); !l.Idle.Known || idle < l.Idle.Value {
+		if idle := max(0, c.now.Sub(s.touchedAt())); !l.Idle.Known || idle < l.Idle.Value {
 			l.Idle = Known(idle)
 		}
 	}
-	if story := t.past.of(l.ID.Key); story != nil {
+	if story := c.past.of(l.ID.Key); story != nil {
 		l.History = story.ring.view()
 		if stats := story.stats; stats != (Stats{}) {
 			l.Stats = &stats
@@ -334,7 +334,8 @@ func expiringBelow(full time.Duration, samples int32) time.Duration {
 	return min(expiringMost, full/10)
 }
 
-func (t *tracker) flags(l *Lock, tr *track, replies []reply, now time.Time) []Flag {
+func (c *Case) flags() []Flag {
+	l := c.lock
 	var flags []Flag
 	if l.State == Expired {
 		return nil
@@ -345,12 +346,12 @@ func (t *tracker) flags(l *Lock, tr *track, replies []reply, now time.Time) []Fl
 	if l.State != Held {
 		return flags
 	}
-	if !l.HeldSince.IsZero() && now.Sub(l.HeldSince) >= t.config.StuckAfter {
+	if !l.HeldSince.IsZero() && c.now.Sub(l.HeldSince) >= c.StuckAfter {
 		flags = append(flags, Stuck)
 	}
 	// Whether it was renewed since the nodes were asked is not known, so what
 	// counts is what was left then.
-	if left, ok := l.Valid(lastAsked(replies, now)); ok && left < expiringBelow(l.FullTTL, tr.samples) {
+	if left, ok := l.Valid(c.lastAsked()); ok && left < expiringBelow(l.FullTTL, c.track.samples) {
 		flags = append(flags, Expiring)
 	}
 	if l.Votes.Of > 1 && l.Votes.Agree == l.Votes.Need && l.Votes.Agree < l.Votes.Of {
@@ -364,41 +365,39 @@ func (t *tracker) flags(l *Lock, tr *track, replies []reply, now time.Time) []Fl
 
 // lastAsked is when a node that answers was last asked about the lock, and not
 // later than now.
-func lastAsked(replies []reply, now time.Time) time.Time {
+func (c *Case) lastAsked() time.Time {
 	var last time.Time
-	for i := range replies {
-		r := &replies[i]
-		if at := r.sample.received(); r.answers && r.sampled && at.After(last) {
+	for _, b := range c.ballots {
+		if at := b.sample.received(); b.answers && b.sampled && at.After(last) {
 			last = at
 		}
 	}
-	if last.IsZero() || last.After(now) {
-		return now
+	if last.IsZero() || last.After(c.now) {
+		return c.now
 	}
 	return last
 }
 
 // quorumLife is the remaining life that the subject's quorum had when it was
 // sampled.
-func quorumLife(replies []reply, h holder, v *Verdict, quorum int) time.Duration {
+func (c *Case) quorumLife(h holder) time.Duration {
 	var few [fewNodes]time.Duration
 	lives := few[:0]
-	for i := range replies {
-		r := &replies[i]
-		if !r.answers || !r.has(h) {
+	for _, b := range c.ballots {
+		if !b.answers || !b.has(h) {
 			continue
 		}
-		end := r.sample.expiry()
+		end := b.sample.expiry()
 		if !h.blind {
-			end, _ = r.ends(h.token)
+			end, _ = b.ends(h.token)
 		}
 		if !end.Never {
-			lives = append(lives, max(0, end.At.Sub(r.sample.sent())))
+			lives = append(lives, max(0, end.At.Sub(b.sample.sent())))
 		}
 	}
 	k := 1
-	if v.State == Held {
-		k = quorum
+	if c.verdict.State == Held {
+		k = c.Quorum
 	}
 	if len(lives) < k {
 		return 0

@@ -204,7 +204,7 @@ func (f *stream) handOn() error {
 	f.mu.Lock()
 	clear(f.known)
 	out := parcel{snap.At, snap.Locks, f.tracker.room}
-	f.tracker = newTracker(f.inspector.config, f.inspector.quorum)
+	f.tracker = newTracker(f.inspector.config.rules(f.inspector.quorum))
 	f.tracker.room = f.out.room()
 	f.folds = newFolds()
 	f.shown, f.lingering, f.order = nil, nil, f.order[:0]

@@ -13,18 +13,19 @@ import (
 // tracker remembers what earlier samples showed, and turns differences into
 // events. It does no I/O and reads no clock.
 type tracker struct {
-	config  Config
-	quorum  int
+	Rules
 	journal journal
 	past    *past
 	steps   int
-	last    time.Time     // of the last step, zero before the first
-	voted   []string      // see votes
-	pending []Event       // of the step under way
-	answers []Observation // of the lock that is worked on
-	room    lockRoom
-	bench   bench
-	verdict Verdict // on it
+	// now and interval are those of the step under way.
+	now      time.Time
+	interval time.Duration
+	last     time.Time // of the last step, zero before the first
+	voted    []string  // see votes
+	pending  []Event   // of the step under way
+	room     lockRoom
+	bench    bench
+	current  Case // the lock that is worked on
 	// absent is when each node last fell silent or was found to be another run than
 	// before: it may have forgotten what it told until then.
 	absent map[string]time.Time
@@ -40,7 +41,7 @@ type track struct {
 	noTTL   bool
 	far     bool  // its copies ended far apart, as last seen
 	doubt   bool  // that the holder may not hold it any more was told
-	apart   uint8 // see evidence; no more than apartLeast
+	apart   uint8 // samples in a row with ends far apart, up to apartLeast
 	// samples and renewals are of the token that has most votes.
 	samples, renewals int32
 
@@ -72,7 +73,7 @@ type contention struct {
 	also      []Hold // those who hold it beside the holder, as last seen
 	dispute   string // the disagreement of nodes that was last believed
 	waiting   int    // the last count of waiters
-	gathering int    // see evidence
+	gathering int    // how often the waiters grew in number without ever falling
 	// forgot has the nodes that came back without the holder's token, while it is open
 	// whether it holds the lock.
 	forgot []string
@@ -120,8 +121,8 @@ type nodeTrack struct {
 
 func (n nodeTrack) answered() bool { return n.asked != nil }
 
-// reply is that answer, as far as it is kept.
-func (n nodeTrack) reply() reply { return reply{sampled: true, sample: n.sample()} }
+// ballot is that answer, as far as it is kept.
+func (n nodeTrack) ballot() Ballot { return Ballot{sampled: true, sample: n.sample()} }
 
 func (n nodeTrack) sample() sample {
 	return sample{presence: n.presence, never: n.never, life: n.life, asked: n.asked, got: n.got}
@@ -133,13 +134,14 @@ type nodeChange struct {
 	at   time.Time
 }
 
-func newTracker(c Config, quorum int) *tracker {
-	return &tracker{config: c, quorum: quorum, journal: journal{size: c.EventRing}, past: newPast(historyMost)}
+// newTracker makes a history in which nothing has happened yet.
+func newTracker(r Rules) *tracker {
+	return &tracker{Rules: r, journal: journal{size: r.EventRing}, past: newPast(historyMost)}
 }
 
 // extract copies what happened to some locks into a tracker of its own.
 func (t *tracker) extract(keys []string) *tracker {
-	out := newTracker(t.config, t.quorum)
+	out := newTracker(t.Rules)
 	out.steps, out.last = t.steps, time.Time{}
 	for _, key := range keys {
 		if one := t.past.of(key); one != nil {
@@ -165,6 +167,7 @@ func (tr *track) clone() *track {
 // ago. It goes by the wall clock: the monotonic one may stand still while the
 // machine sleeps.
 func (t *tracker) begin(now time.Time, interval time.Duration) {
+	t.now, t.interval = now, interval
 	if t.last.IsZero() {
 		return
 	}
@@ -186,7 +189,7 @@ func (tr *track) certainly(h holder, quorum int) moment {
 	var few [fewNodes]moment
 	had := few[:0]
 	for _, n := range tr.nodes {
-		if last := n.reply(); n.answered() && last.has(h) {
+		if last := n.ballot(); n.answered() && last.has(h) {
 			had = append(had, momentOf(n.asked.begin()))
 		}
 	}
@@ -198,9 +201,9 @@ func (tr *track) certainly(h holder, quorum int) moment {
 }
 
 // end closes the step. It returns the keys that something happened to.
-func (t *tracker) end(now time.Time) (changed []string) {
+func (t *tracker) end() (changed []string) {
 	t.steps++
-	t.last = now
+	t.last = t.now
 	slices.SortStableFunc(t.pending, func(a, b Event) int {
 		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Key, b.Key))
 	})
@@ -238,14 +241,13 @@ func (k *knownKey) dispute() string {
 	return k.track.contention().dispute
 }
 
-// disputeOf puts what the nodes say into one string, "" if they all agree.
-func disputeOf(replies []reply) string {
-	if agreed(replies) {
+// dispute puts what the nodes say into one string, "" if they all agree.
+func (ballots Ballots) dispute() string {
+	if ballots.agreed() {
 		return ""
 	}
 	var b strings.Builder
-	for n := range replies {
-		r := &replies[n]
+	for n, r := range ballots {
 		if o := r.observe(); o.Reply != Silent {
 			fmt.Fprintf(&b, "%d %d", n, o.Reply)
 			o.holds(func(h Hold) { fmt.Fprintf(&b, " %q", h.Token) })
@@ -256,14 +258,13 @@ func disputeOf(replies []reply) string {
 }
 
 // agreed reports whether all nodes that answer say the same.
-func agreed(replies []reply) bool {
+func (ballots Ballots) agreed() bool {
 	var first Observation
 	seen := false
-	for i := range replies {
-		r := &replies[i]
-		o := r.observe()
+	for _, b := range ballots {
+		o := b.observe()
 		switch {
-		case o.Reply == Silent, r.master != "":
+		case o.Reply == Silent, b.master != "":
 		case !seen:
 			first, seen = o, true
 		case !o.same(first):
@@ -273,57 +274,9 @@ func agreed(replies []reply) bool {
 	return true
 }
 
-// step takes in what the nodes say about one lock, and returns it as it is
-// shown. tr is its history, a zero one before the first step. keep is false when
-// nothing is left to remember of it. The key of a lock
-// that is over may still be there; it is remembered then, and passed is true
-// once it is no longer worth a row.
-func (t *tracker) step(tr *track, id ID, replies []reply, now time.Time, interval time.Duration) (lock *Lock, keep, passed bool) {
-	if tr.nodes == nil {
-		tr.nodes = make([]nodeTrack, len(replies))
-	}
-	t.answers = slices.Grow(t.answers[:0], len(replies))[:len(replies)]
-	answers := t.answers
-	seen := false
-	for n := range replies {
-		r := &replies[n]
-		answers[n] = r.observe()
-		r.observed = &answers[n]
-		if r.sampled && answers[n].Reply != Free && r.sample.presence != absent {
-			seen = true
-		}
-	}
-	t.verdict = t.bench.judge(answers, t.quorum)
-	v := &t.verdict
-	v.prefer(tr.subject.token)
-	if tr.gone && v.State == Unknown && !anyStores(answers) {
-		// It was seen to be gone before the nodes fell silent.
-		v.State = Expired
-	}
-	news := tr.news(replies)
-	t.change(tr, id.Key, replies, v, now, interval)
-	t.remember(tr, id, replies, v, now)
-	tr.there = tr.there || seen
-	lock = t.show(tr, id, replies, v, news, now, interval)
-	c := tr.contention()
-	c.dispute = disputeOf(replies)
-	tr.contend(c)
-	if v.State != Expired || tr.there && now.Sub(tr.goneAt.time()) < t.config.Tombstone {
-		return lock, true, false
-	}
-	if anyPresent(replies) {
-		return lock, true, true
-	}
-	return lock, false, true
-}
-
-func anyStores(answers []Observation) bool {
-	return slices.ContainsFunc(answers, func(o Observation) bool { return o.Reply != Silent && o.Reply != Free })
-}
-
-// holderOf tells who holds the lock by a verdict. settled is false when the
+// holder tells who holds the lock by a verdict. settled is false when the
 // verdict leaves that open.
-func holderOf(v *Verdict) (h holder, settled bool) {
+func (v *Verdict) holder() (h holder, settled bool) {
 	if v.Strange {
 		return holder{held: true, blind: true, strange: true}, true
 	}
@@ -340,46 +293,47 @@ func holderOf(v *Verdict) (h holder, settled bool) {
 	}
 }
 
-// subjectOf is the token that history is kept about: the first one, whether or
+// subject is the token that history is kept about: the first one, whether or
 // not it has a quorum.
-func subjectOf(v *Verdict) (holder, bool) {
+func (v *Verdict) subject() (holder, bool) {
 	if len(v.Tallies) > 0 {
 		return holder{held: true, token: v.Tallies[0].Token}, true
 	}
-	if h, settled := holderOf(v); settled && h.held {
+	if h, settled := v.holder(); settled && h.held {
 		return h, true
 	}
 	return holder{}, false
 }
 
 // remember moves the history of a lock on.
-func (t *tracker) remember(tr *track, id ID, replies []reply, v *Verdict, now time.Time) {
+func (c *Case) remember() {
+	tr, v := c.track, &c.verdict
 	if v.State == Expired {
 		if !tr.gone {
-			tr.gone, tr.goneAt = true, momentOf(now)
+			tr.gone, tr.goneAt = true, momentOf(c.now)
 		}
-	} else if v.State != Unknown || anyPresent(replies) {
+	} else if v.State != Unknown || c.ballots.anyPresent() {
 		if tr.gone {
 			tr.subject = holder{}
 		}
 		tr.gone, tr.goneAt = false, 0
 	}
-	if s, ok := subjectOf(v); ok {
+	if s, ok := v.subject(); ok {
 		if s != tr.subject {
 			tr.subject = s
-			tr.firstSeen, tr.samples, tr.renewals, tr.fullLife = momentOf(now), 0, 0, 0
+			tr.firstSeen, tr.samples, tr.renewals, tr.fullLife = momentOf(c.now), 0, 0, 0
 			tr.atLeast, tr.granted, tr.absentAt = 0, 0, 0
-			tr.lastRenewal, tr.round, tr.rhythm = 0, momentOf(now), rhythm{}
+			tr.lastRenewal, tr.round, tr.rhythm = 0, momentOf(c.now), rhythm{}
 			tr.apart = 0
-			tr.absentAt = momentOf(notBefore(replies, s, t.quorum))
+			tr.absentAt = momentOf(c.notBefore(s))
 		}
-		if tr.samples == 0 || tr.news(replies) {
+		if tr.samples == 0 || c.news {
 			tr.samples++
 		}
-		tr.lastOwner, tr.lastRead = s.token, readingOf(replies, s)
-		t.rememberAge(tr, replies, now)
-		if tr.samples == 1 && t.config.Earlier != nil && !s.blind && tr.absentAt == 0 {
-			at, word := t.config.Earlier(id, s.token, v.Expiry, tr.atLeast.time())
+		tr.lastOwner, tr.lastRead = s.token, c.ballots.readingOf(s)
+		c.rememberAge()
+		if tr.samples == 1 && c.Earlier != nil && !s.blind && tr.absentAt == 0 {
+			at, word := c.Earlier(c.id, s.token, v.Expiry, tr.atLeast.time())
 			if !at.Equal(word) && dialect.Repeats(tr.lastRead.releaser(), s.token) {
 				at = word
 			}
@@ -387,25 +341,24 @@ func (t *tracker) remember(tr *track, id ID, replies []reply, v *Verdict, now ti
 				tr.atLeast = momentOf(at)
 			}
 		}
-		tr.fullLife = max(tr.fullLife, quorumLife(replies, s, v, t.quorum))
+		tr.fullLife = max(tr.fullLife, c.quorumLife(s))
 	}
-	if h, settled := holderOf(v); settled {
+	if h, settled := v.holder(); settled {
 		tr.holder, tr.settled, tr.expiry = h, true, v.Expiry
 		tr.noTTL = h.held && v.Expiry.Never
-		c := tr.contention()
-		c.also = nil
+		cont := tr.contention()
+		cont.also = nil
 		for n := 1; n < v.Holders; n++ {
-			c.also = append(c.also, Hold{Token: v.Tallies[n].Token, Expiry: v.Tallies[n].Loss})
+			cont.also = append(cont.also, Hold{Token: v.Tallies[n].Token, Expiry: v.Tallies[n].Loss})
 		}
-		tr.contend(c)
+		tr.contend(cont)
 	}
 	tr.split = v.State == Split || tr.split && v.State == Unknown
-	for n := range replies {
-		r := &replies[n]
-		if r.answers && r.sampled && r.sample.presence != forbidden {
-			s := &r.sample
+	for n, b := range c.ballots {
+		if b.answers && b.sampled && b.sample.presence != forbidden {
+			s := &b.sample
 			tr.nodes[n] = nodeTrack{
-				presence: s.presence, never: s.never, torn: r.parts != nil && r.parts.torn,
+				presence: s.presence, never: s.never, torn: b.parts != nil && b.parts.torn,
 				life: s.life, asked: s.asked, got: s.got, last: tr.nodes[n].last,
 			}
 		}
@@ -413,71 +366,61 @@ func (t *tracker) remember(tr *track, id ID, replies []reply, v *Verdict, now ti
 }
 
 // readingOf returns a reading that shows the token, nil when there is none.
-func readingOf(replies []reply, h holder) *reading {
+func (ballots Ballots) readingOf(h holder) *reading {
 	if h.blind {
 		return nil
 	}
-	for i := range replies {
-		r := &replies[i]
-		if _, ok := r.ends(h.token); ok {
-			return r.sample.got
+	for _, b := range ballots {
+		if _, ok := b.ends(h.token); ok {
+			return b.sample.got
 		}
 	}
 	return nil
 }
 
-func anyPresent(replies []reply) bool {
-	for n := range replies {
-		if r := &replies[n]; r.answers && r.sampled && r.sample.presence == present {
-			return true
-		}
-	}
-	return false
-}
-
 // rememberAge takes in what idle times and fence companions tell about how
 // long the subject has been there.
-func (t *tracker) rememberAge(tr *track, replies []reply, now time.Time) {
+func (c *Case) rememberAge() {
+	tr := c.track
 	if tr.subject.blind {
 		return
 	}
 	var few [fewNodes]time.Time
-	touched := kthTime(collect(few[:0], replies, tr.subject, func(r *reply) time.Time {
-		if r.sample.touched == nil {
+	touched := kthTime(c.ballots.collect(few[:0], tr.subject, func(b *Ballot) time.Time {
+		if b.sample.touched == nil {
 			return time.Time{}
 		}
 		// Nobody wrote since then, so it was there then. An idle time
 		// may be a second too long.
-		return r.sample.touchedAt().Add(time.Second)
-	}), t.quorum)
+		return b.sample.touchedAt().Add(time.Second)
+	}), c.Quorum)
 	anew := tr.renewals > 0 && tr.firstSeen == tr.lastRenewal // see changeHeld
-	if !anew && !touched.IsZero() && touched.Before(now) && (tr.atLeast == 0 || momentOf(touched) < tr.atLeast) {
+	if !anew && !touched.IsZero() && touched.Before(c.now) && (tr.atLeast == 0 || momentOf(touched) < tr.atLeast) {
 		tr.atLeast = momentOf(touched)
 	}
 	if tr.granted != 0 {
 		return
 	}
-	granted := kthTime(collect(few[:0], replies, tr.subject, func(r *reply) time.Time {
-		at, _ := r.ours(r.sample.told.grantedAt())
+	granted := kthTime(c.ballots.collect(few[:0], tr.subject, func(b *Ballot) time.Time {
+		at, _ := b.ours(b.sample.told.grantedAt())
 		return at
-	}), t.quorum)
+	}), c.Quorum)
 	// A time that lies ahead is a clock that was set or a lie; a few
 	// milliseconds are the inaccuracy of the offset.
-	if !granted.IsZero() && !granted.After(now.Add(time.Second)) {
+	if !granted.IsZero() && !granted.After(c.now.Add(time.Second)) {
 		tr.granted = momentOf(granted)
-		if granted.After(now) {
-			tr.granted = momentOf(now)
+		if granted.After(c.now) {
+			tr.granted = momentOf(c.now)
 		}
 	}
 }
 
 // collect appends one time from each answering copy of the subject. Copies that
 // do not tell give the zero time.
-func collect(out []time.Time, replies []reply, h holder, of func(*reply) time.Time) []time.Time {
-	for i := range replies {
-		r := &replies[i]
-		if r.answers && r.has(h) {
-			out = append(out, of(r))
+func (ballots Ballots) collect(out []time.Time, h holder, of func(*Ballot) time.Time) []time.Time {
+	for _, b := range ballots {
+		if b.answers && b.has(h) {
+			out = append(out, of(b))
 		}
 	}
 	return out
@@ -486,14 +429,14 @@ func collect(out []time.Time, replies []reply, h holder, of func(*reply) time.Ti
 // notBefore returns the last moment at which the subject is known not to have
 // had a quorum yet, zero when there is none. A copy that may have been there
 // all the time counts as one that was.
-func notBefore(replies []reply, h holder, quorum int) time.Time {
+func (c *Case) notBefore(h holder) time.Time {
 	var few [fewNodes]time.Time
-	times := collect(few[:0], replies, h, func(r *reply) time.Time { return r.sample.absentAt() })
-	if quorum < 1 || len(times) < quorum {
+	times := c.ballots.collect(few[:0], h, func(b *Ballot) time.Time { return b.sample.absentAt() })
+	if c.Quorum < 1 || len(times) < c.Quorum {
 		return time.Time{}
 	}
 	slices.SortFunc(times, time.Time.Compare)
-	return times[quorum-1]
+	return times[c.Quorum-1]
 }
 
 // kthTime returns the k-th earliest of the times that are known: a moment at

@@ -44,7 +44,7 @@ func hasForever(value string) says {
 }
 
 func newStage(t *testing.T, n int, c Config) *stage {
-	s := &stage{t: t, track: newTracker(c.withDefaults(), n/2+1), lock: &track{}, now: time.Now(), last: make([]Maybe[sample], n)}
+	s := &stage{t: t, track: newTracker(c.withDefaults().rules(n/2 + 1)), lock: &track{}, now: time.Now(), last: make([]Maybe[sample], n)}
 	for i := range n {
 		s.nodes = append(s.nodes, NodeStatus{Name: fmt.Sprintf("n%d", i+1), State: NodeUp})
 	}
@@ -60,37 +60,37 @@ func (s *stage) step(answers ...says) (Lock, []EventKind) {
 func (s *stage) after(d time.Duration, answers ...says) (Lock, []EventKind) {
 	s.t.Helper()
 	s.now = s.now.Add(d)
-	replies := make([]reply, len(s.nodes))
+	ballots := make(Ballots, len(s.nodes))
 	for n := range s.nodes {
-		r := reply{node: &s.nodes[n], sampled: s.last[n].Known, sample: s.last[n].Value}
+		b := &Ballot{node: &s.nodes[n], sampled: s.last[n].Known, sample: s.last[n].Value}
 		s.nodes[n].State = NodeDown
 		if answers[n] != nil {
 			s.nodes[n].State = NodeUp
 			one := answers[n](s.now)
-			if r.sampled {
-				one = one.succeeds(r.sample)
+			if b.sampled {
+				one = one.succeeds(b.sample)
 			}
-			r.answers, r.sampled, r.sample = true, true, one
+			b.answers, b.sampled, b.sample = true, true, one
 			s.last[n] = Known(one)
 		}
-		if r.master = s.master[n]; r.master != "" {
-			r.answers = false
+		if b.master = s.master[n]; b.master != "" {
+			b.answers = false
 		}
-		replies[n] = r
+		ballots[n] = b
 	}
 	before := s.track.journal.events
 	s.track.begin(s.now, time.Second)
-	l, keep, _ := s.track.step(s.lock, ID{Key: "lock:x"}, replies, s.now, time.Second)
-	if !keep {
+	r := s.track.step(s.lock, ID{Key: "lock:x"}, ballots)
+	if r.Over {
 		s.lock = &track{}
 	}
-	s.track.end(s.now)
+	s.track.end()
 	events := s.track.journal.events
 	var kinds []EventKind
 	for _, e := range events[len(before):] {
 		kinds = append(kinds, e.Kind)
 	}
-	return *l, kinds
+	return *r.Lock, kinds
 }
 
 func all(n int, a says) []says { return slices.Repeat([]says{a}, n) }
@@ -903,14 +903,14 @@ func TestSplitIsToldOnce(t *testing.T) {
 
 func BenchmarkStep(b *testing.B) {
 	const locks, n = 10_000, 5
-	tr := newTracker(Config{}.withDefaults(), n/2+1)
+	tr := newTracker(Config{}.withDefaults().rules(n/2 + 1))
 	now := time.Now()
 	nodes := make([]NodeStatus, n)
-	replies := make([]reply, n)
+	ballots := make(Ballots, n)
 	value := lockcore.Token{UUID: uuid.New(), Ticket: 1, Owner: "web-1:10"}.String()
-	for i := range replies {
+	for i := range ballots {
 		nodes[i] = NodeStatus{Name: fmt.Sprintf("n%d", i+1), State: NodeUp}
-		replies[i] = reply{node: &nodes[i], answers: true, sampled: true, sample: has(value, time.Hour)(now)}
+		ballots[i] = &Ballot{node: &nodes[i], answers: true, sampled: true, sample: has(value, time.Hour)(now)}
 	}
 	keys, tracks := make([]string, locks), make([]track, locks)
 	for i := range keys {
@@ -921,8 +921,8 @@ func BenchmarkStep(b *testing.B) {
 		now = now.Add(time.Second)
 		tr.begin(now, time.Second)
 		for n, key := range keys {
-			tr.step(&tracks[n], ID{Key: key}, replies, now, time.Second)
+			tr.step(&tracks[n], ID{Key: key}, ballots)
 		}
-		tr.end(now)
+		tr.end()
 	}
 }

@@ -20,9 +20,6 @@ type lack struct {
 	nodes []string
 }
 
-// eventFunc adds an event of one lock.
-type eventFunc func(kind EventKind, h holder, text string) *Event
-
 // changeVotes tells which nodes have the holder's token no longer, or have it
 // again, while it holds the lock or may do so. A lock that ends does so node by
 // node: a vote that is gone is told once the lock has outlived it for a while,
@@ -31,63 +28,50 @@ type eventFunc func(kind EventKind, h holder, text string) *Event
 // Silence alone is told where it leaves open whether this lock is held while others
 // are known to be. Where so few nodes answer that this is open for every lock,
 // the events about nodes say so.
-func (t *tracker) changeVotes(tr *track, replies []reply, v *Verdict, c nodeChanges, h holder, event eventFunc, now time.Time) {
+func (c *Case) changeVotes(changes nodeChanges, h holder) {
+	tr := c.track
 	have, told := 0, 0
-	for i := range replies {
-		r := &replies[i]
-		if !r.tells() {
+	for _, b := range c.ballots {
+		if !b.tells() {
 			continue
 		}
-		if told++; r.has(h) {
+		if told++; b.has(h) {
 			have++
 		}
 	}
-	open := v.State == Unknown
-	telling := !open || told >= t.quorum
+	open := c.verdict.State == Unknown
+	telling := !open || told >= c.Quorum
 	switch {
-	case len(c.lost) > 0 && tr.lack != nil:
-		tr.lack = &lack{tr.lack.since, slices.Concat(tr.lack.nodes, c.lost)}
-	case len(c.lost) > 0, tr.lack == nil && open && telling && !tr.doubt:
-		tr.lack = &lack{now, c.lost}
+	case len(changes.lost) > 0 && tr.lack != nil:
+		tr.lack = &lack{tr.lack.since, slices.Concat(tr.lack.nodes, changes.lost)}
+	case len(changes.lost) > 0, tr.lack == nil && open && telling && !tr.doubt:
+		tr.lack = &lack{c.now, changes.lost}
 	case tr.lack != nil && !open && len(tr.lack.nodes) == 0:
 		tr.lack = nil
 	}
-	back := len(c.gained) > 0 && (c.late || tr.lack != nil && len(tr.lack.nodes) > 0)
-	if l := tr.lack; l != nil && (back && len(l.nodes) > 0 || telling && now.Sub(l.since) >= nodeByNode && tr.news(replies)) {
-		text, nodes := fmt.Sprintf("%d of %d nodes left", have-len(c.gained), len(replies)), l.nodes
+	back := len(changes.gained) > 0 && (changes.late || tr.lack != nil && len(tr.lack.nodes) > 0)
+	if l := tr.lack; l != nil && (back && len(l.nodes) > 0 || telling && c.now.Sub(l.since) >= nodeByNode && c.news) {
+		text, nodes := fmt.Sprintf("%d of %d nodes left", have-len(changes.gained), len(c.ballots)), l.nodes
 		if len(nodes) > 0 {
 			text += ", without " + strings.Join(nodes, ", ")
 		} else {
-			nodes = silentWith(replies, h)
+			nodes = c.ballots.silentWith(h)
 		}
-		about(event(LostNode, h, text+doubtText(replies, open)), nodes)
+		about(c.event(LostNode, h, text+c.ballots.doubtText(open)), nodes)
 		tr.lack, tr.doubt = nil, open
 	}
 	if back || tr.doubt && !open {
-		text := fmt.Sprintf("%d of %d nodes now", have, len(replies))
-		if len(c.gained) > 0 {
-			text += ", with " + strings.Join(c.gained, ", ")
+		text := fmt.Sprintf("%d of %d nodes now", have, len(c.ballots))
+		if len(changes.gained) > 0 {
+			text += ", with " + strings.Join(changes.gained, ", ")
 		}
-		about(event(GainedNode, h, text+doubtText(replies, open)), c.gained)
+		about(c.event(GainedNode, h, text+c.ballots.doubtText(open)), changes.gained)
 	}
 	tr.doubt = tr.doubt && open
 }
 
 // tells reports whether a node says whom it votes for, if for anybody.
-func (r *reply) tells() bool { return r.answers && r.observe().Reply != Silent }
-
-// silentWith lists the nodes that do not tell what they have, and had what the holder
-// has when they were heard last; without a holder it lists all of them.
-func silentWith(replies []reply, h holder) []string {
-	var names []string
-	for i := range replies {
-		r := &replies[i]
-		if r.observe().Reply == Silent && (!h.held || r.has(h)) {
-			names = append(names, r.node.Name)
-		}
-	}
-	return names
-}
+func (b *Ballot) tells() bool { return b.answers && b.observe().Reply != Silent }
 
 // about names the node of an event if it is one.
 func about(e *Event, nodes []string) {
@@ -97,11 +81,11 @@ func about(e *Event, nodes []string) {
 }
 
 // doubtText says why it is open whether a lock is held, "" if it is not.
-func doubtText(replies []reply, open bool) string {
+func (ballots Ballots) doubtText(open bool) string {
 	if !open {
 		return ""
 	}
-	silent := silentWith(replies, holder{})
+	silent := ballots.replying(Silent)
 	if len(silent) == 0 {
 		return ": it may be held or not"
 	}
