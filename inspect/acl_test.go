@@ -166,7 +166,7 @@ func TestLeastUserLooks(t *testing.T) {
 	}
 	best := look(everything...)
 	lacking := func(command string) bool { // what came with Redis 7.0
-		return olderThan(best.Target.Nodes[0].Version, 7, 0) && command == "PUBSUB SHARDNUMSUB"
+		return strings.HasPrefix(best.Target.Nodes[0].Version, "6.") && command == "PUBSUB SHARDNUMSUB"
 	}
 	if n := best.Target.Nodes[0]; len(slices.DeleteFunc(n.Denied, lacking)) != 0 || n.Role != "master" || n.Version == "" || n.Eviction == "" || !n.ClockOffset.Known {
 		t.Errorf("%+v", n)

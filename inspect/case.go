@@ -14,10 +14,6 @@ type Rules struct {
 	Earlier               func(id ID, token string, ends Expiry, used time.Time) (own, word time.Time)
 }
 
-func (c Config) rules(quorum int) Rules {
-	return Rules{Quorum: quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier}
-}
-
 // Case is one lock while it is judged. Every rule reads the case and nothing else.
 type Case struct {
 	*tracker

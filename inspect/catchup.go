@@ -6,53 +6,65 @@ import (
 	"time"
 )
 
+// backlog is what a member is still to be asked about.
+//
 // A node that comes back among very many locks is up with its first answers.
 // About all it may have told before it is asked in pieces, each a job of its own,
 // so that one answer that is lost does not lose the others. Until its piece has
 // come, what it told of a lock before it was away does not count.
-
-// askedAfresh reports whether a node is to be asked about everything from the
-// beginning: it was away, is another server, or has missed too much.
-func (m *member) askedAfresh() bool {
-	return m.failures > 0 || m.status.State == NodePending || m.behind && len(m.owed) == 0
+type backlog struct {
+	owed []*knownKey // whose turn came while the node was busy
+	// behind is set from when there were too many of those, or the node was away,
+	// until it was asked about everything; owed is then what is left of that.
+	behind bool
 }
 
-// piece takes from what a node owes as much as is asked about at once.
-func (m *member) piece() []*knownKey {
-	n := min(everyLook, len(m.owed))
-	piece := slices.Clone(m.owed[:n])
-	if m.owed = m.owed[n:]; len(m.owed) == 0 {
-		m.owed = nil
-	}
-	return piece
-}
+// full reports whether a member that is asked about so many keys is to be asked about no
+// more, since their turn comes.
+func (b *backlog) full(keys int) bool { return b.behind && keys >= everyLook }
 
-// catchUp asks the nodes that are behind about the next piece.
-func (s *session) catchUp(ctx context.Context) {
-	for _, m := range s.members {
-		if m.behind && !m.busy && m.failures == 0 && len(m.owed) > 0 {
-			s.launch(ctx, m, job{rest: m.piece(), total: len(s.known), passed: m.scanned.began, extra: true})
+// idle asks the nodes that are behind about the next piece.
+func (t *turns) idle(ctx context.Context) {
+	for _, m := range t.members {
+		if m.backlog.behind && !m.busy && m.failures == 0 && len(m.backlog.owed) > 0 {
+			t.launch(ctx, m, job{rest: m.piece(), extra: true})
 		}
 	}
 }
 
-// caughtUp takes in that a node has answered: for the first time since it was
-// away, or about the last piece. s.mu is held.
-func (s *session) caughtUp(m *member) {
-	if m.behind && len(m.owed) > 0 {
+// askedAfresh reports whether a node is to be asked about everything from the
+// beginning: it was away, is another server, or has missed too much.
+func (m *member) askedAfresh() bool {
+	return m.failures > 0 || m.launched.IsZero() || m.backlog.behind && len(m.backlog.owed) == 0
+}
+
+// piece takes from what a node owes as much as is asked about at once.
+func (m *member) piece() []*knownKey {
+	n := min(everyLook, len(m.backlog.owed))
+	piece := slices.Clone(m.backlog.owed[:n])
+	if m.backlog.owed = m.backlog.owed[n:]; len(m.backlog.owed) == 0 {
+		m.backlog.owed = nil
+	}
+	return piece
+}
+
+// reported takes in that a node has answered: for the first time since it was
+// away, or about the last piece. The mutex is held.
+func (t *turns) reported(m *member, _ *Report) {
+	if m.backlog.behind && len(m.backlog.owed) > 0 {
 		if !m.answers() {
 			m.back = m.launched
 		}
 		return
 	}
 	if !m.back.IsZero() {
-		for _, k := range s.known {
-			if one, ok := k.sample(s.place(m, k.key)); ok && m.outdated(one) {
-				s.mark(k)
+		for _, k := range t.known {
+			if one, ok := k.sample(t.place(m, k.key)); ok && m.outdated(one) {
+				t.mark(k)
 			}
 		}
 	}
-	m.behind, m.back = false, time.Time{}
+	m.backlog.behind, m.back = false, time.Time{}
 }
 
 // outdated reports whether a node told this before it was away, so that it says
@@ -62,9 +74,9 @@ func (m *member) outdated(one sample) bool {
 }
 
 // up counts the nodes that answer.
-func (s *session) up() int {
+func (r *roster) up() int {
 	up := 0
-	for _, m := range s.members {
+	for _, m := range r.members {
 		if m.answers() {
 			up++
 		}

@@ -37,7 +37,7 @@ func (l *lossy) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proces
 // of some is lost: it does not fall for that, and when it was away it is back with
 // its first answers, and is asked about everything in pieces.
 func TestNodeThatLosesAnswersIsUp(t *testing.T) {
-	const locks = 3 * everyLook
+	const locks = 3 * inTurnFrom
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, ScanBudget: 0.5})
 	f.fill(locks)
 	third := &lossy{}
@@ -48,7 +48,7 @@ func TestNodeThatLosesAnswersIsUp(t *testing.T) {
 
 	third.every.Store(1)
 	w.until("it is down", func(s Snapshot) bool { return s.Target.Nodes[2].State == NodeDown })
-	answers := f.now() // from here on
+	answers := time.Now() // from here on
 	third.every.Store(5)
 	f.Refresh()
 	back := w.until("it is back", func(s Snapshot) bool { return s.Target.Nodes[2].State == NodeUp })

@@ -224,7 +224,7 @@ func (c *Case) changeHeld(changes nodeChanges, h holder) {
 		tr.rhythm.beat(c.now, c.pause() <= 2*c.interval+rhythmSlack)
 		left, _ := v.Expiry.Remaining(c.now)
 		text := human(left) + " left"
-		if dialect.Repeats(tr.lastRead.releaser(), h.token) {
+		if tr.lastRead.repeats(h.token) {
 			// What is certain begins here.
 			tr.firstSeen, tr.atLeast, tr.granted, tr.absentAt = momentOf(c.now), 0, 0, 0
 			text += "; or taken anew, as its value is not unique"

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 )
 
@@ -38,43 +40,19 @@ type layout struct {
 	owners []int16
 }
 
-// owner returns the number of the probe that is asked about a key of a
-// cluster, -1 if none serves it.
-func (l *layout) owner(key string) int { return int(l.owners[node.Slot(key)]) }
-
-// uncovered counts the slots that no server serves.
-func (l *layout) uncovered() int {
-	n := 0
-	for _, o := range l.owners {
-		if o < 0 {
-			n++
-		}
-	}
-	return n
-}
-
-// slots counts the slots that a probe serves.
-func (l *layout) slots(probe int) int {
-	n := 0
-	for _, o := range l.owners {
-		if int(o) == probe {
-			n++
-		}
-	}
-	return n
-}
-
 // deployment follows which servers stand behind the configured nodes: the one
 // that a URL names, the master that sentinels name, or the primaries of a
 // cluster. It is safe for concurrent use.
 type deployment struct {
-	nodes   []*node.Node
-	make    func(name string, n *node.Node) *probe
-	dynamic bool // some node has to be looked up
-	now     func() time.Time
+	nodes     []*node.Node
+	options   Options
+	topology  Topology
+	libraries dialect.Libraries
+	dynamic   bool // some node has to be looked up
 
 	mu      sync.Mutex
 	layout  *layout
+	told    *Layout   // the layout as it is handed out; nil before it is asked for
 	stale   bool      // something showed that the layout is not what it was
 	busy    bool      // a lookup is under way
 	asked   time.Time // when the last lookup began
@@ -82,34 +60,57 @@ type deployment struct {
 	trouble []string  // per node, why its last lookup failed; "" if it did not
 }
 
-func newDeployment(nodes []*node.Node, now func() time.Time, make func(name string, n *node.Node) *probe) *deployment {
-	d := &deployment{nodes: nodes, make: make, now: now, layout: &layout{}, trouble: slices.Repeat([]string{""}, len(nodes))}
+// Options say how servers are asked. Config in package poll says what each means.
+type Options struct {
+	Prefix    string
+	ScanCount int64
+	MaxKeys   int
+	Now       func() time.Time
+}
+
+// newDeployment makes the deployment of some nodes, without I/O.
+func newDeployment(nodes []*node.Node, o Options) Deployment {
+	d := &deployment{
+		nodes: slices.Clone(nodes), options: o, topology: Single, layout: &layout{}, trouble: make([]string, len(nodes)),
+		libraries: dialect.Libraries{Own: dialect.Dlocks(o.Prefix, len(nodes))},
+	}
+	switch {
+	case len(nodes) > 1:
+		d.topology = Redlock
+	case nodes[0].Topology() == node.Sentinel:
+		d.topology = Sentinel
+	case nodes[0].Topology() == node.Cluster:
+		d.topology = Cluster
+	}
 	for _, n := range nodes {
-		p := make(n.Name(), n)
+		p := d.newProbe(n.Name(), n)
 		if n.Topology() != node.Single {
-			d.dynamic = true
-			p.broken = errNotLookedUp
+			d.dynamic, p.broken = true, errNotLookedUp
 		}
 		d.layout.probes = append(d.layout.probes, p)
 	}
 	return d
 }
 
-// cluster returns the configured node if it is a cluster.
-func (d *deployment) cluster() (*node.Node, bool) {
-	return d.nodes[0], d.nodes[0].Topology() == node.Cluster
+func (d *deployment) newProbe(name string, n *node.Node) *probe {
+	return &probe{name: name, node: n, of: d, Options: d.options}
 }
 
-// present returns the layout as it was last found.
-func (d *deployment) present() *layout {
+func (d *deployment) Layout() *Layout {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.layout
+	if d.told == nil {
+		d.told = &Layout{Topology: d.topology, DB: d.nodes[0].DB(), Owners: d.layout.owners, Slot: node.Slot, Libraries: &d.libraries}
+		for _, p := range d.layout.probes {
+			d.told.Servers = append(d.told.Servers, p)
+		}
+	}
+	return d.told
 }
 
-// lookupTrouble lists why the last lookups failed, one entry per node for
+// Trouble lists why the last lookups failed, one entry per node for
 // which it did.
-func (d *deployment) lookupTrouble() (names, why []string) {
+func (d *deployment) Trouble() (names, why []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i, text := range d.trouble {
@@ -127,27 +128,22 @@ func (d *deployment) doubt() {
 	d.mu.Unlock()
 }
 
-// hurry makes the next lookup come at once.
-func (d *deployment) hurry() {
-	d.mu.Lock()
-	d.asked, d.failed = time.Time{}, 0
-	d.mu.Unlock()
-}
-
-// begin reports whether a lookup is due, and reserves it for the caller if so.
-func (d *deployment) begin() bool {
+// Due reports whether a lookup is due, and reserves it for the caller if so.
+func (d *deployment) Due(hurry bool) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if hurry {
+		d.asked, d.failed = time.Time{}, 0
+	}
 	if !d.dynamic || d.busy {
 		return false
 	}
-	age := d.now().Sub(d.asked)
-	_, cluster := d.cluster()
+	age := d.options.Now().Sub(d.asked)
 	pause := lookupEvery
 	switch {
 	case d.failed > 0:
 		pause = backoff(d.failed, 0.5)
-	case cluster && !d.stale:
+	case d.topology == Cluster && !d.stale:
 		pause = slotsAge
 	}
 	if age < pause {
@@ -157,13 +153,15 @@ func (d *deployment) begin() bool {
 	return true
 }
 
-// lookUp asks what stands behind the nodes and reports whether that has
+// LookUp asks what stands behind the nodes and reports whether that has
 // changed. well are addresses of servers that are known to answer.
-func (d *deployment) lookUp(ctx context.Context, well []string) (changed bool) {
+func (d *deployment) LookUp(ctx context.Context, well []string) (changed bool) {
 	if !d.dynamic {
 		return false
 	}
-	start := d.now()
+	rand.Shuffle(len(well), func(a, b int) { well[a], well[b] = well[b], well[a] })
+	well = well[:min(len(well), lookupMost)]
+	start := d.options.Now()
 	found := make([][]node.Primary, len(d.nodes))
 	errs := make([]error, len(d.nodes))
 	var asked sync.WaitGroup
@@ -206,7 +204,7 @@ func (d *deployment) lookUp(ctx context.Context, well []string) (changed bool) {
 // before still stands.
 func (d *deployment) unfound(i int, err error) {
 	if old := d.layout.probes[min(i, len(d.layout.probes)-1)]; old.broken != nil && old.broken.Error() != err.Error() {
-		p := d.make(d.nodes[i].Name(), d.nodes[i])
+		p := d.newProbe(d.nodes[i].Name(), d.nodes[i])
 		p.broken = err
 		d.replace(i, p)
 	}
@@ -216,7 +214,7 @@ func (d *deployment) replace(i int, p *probe) {
 	l := *d.layout
 	l.probes = slices.Clone(l.probes)
 	l.probes[i] = p
-	d.layout = &l
+	d.layout, d.told = &l, nil
 }
 
 // follow takes in which server the sentinels name.
@@ -230,7 +228,7 @@ func (d *deployment) follow(i int, addr string) {
 		d.unfound(i, err)
 		return
 	}
-	d.replace(i, d.make(d.nodes[i].Name(), server))
+	d.replace(i, d.newProbe(d.nodes[i].Name(), server))
 }
 
 // spread takes in the primaries of a cluster. A server that was known keeps its
@@ -264,7 +262,7 @@ func (d *deployment) spread(n *node.Node, primaries []node.Primary) {
 				d.trouble[0] = err.Error()
 				continue
 			}
-			p = d.make("", server)
+			p = d.newProbe("", server)
 			if old.owners != nil {
 				if o := old.owners[q.Slots[0].From]; o >= 0 && gone[old.probes[o]] && !names[old.probes[o].name] {
 					p.name = old.probes[o].name
@@ -299,33 +297,22 @@ func (d *deployment) spread(n *node.Node, primaries []node.Primary) {
 	if len(next.probes) == 0 || slices.Equal(next.probes, old.probes) && slices.Equal(next.owners, old.owners) {
 		return
 	}
-	d.layout = next
+	d.layout, d.told = next, nil
 }
 
 // ahead returns a probe for where a server of the cluster sends us.
 func (d *deployment) ahead(r node.Redirect) (*probe, error) {
-	n, ok := d.cluster()
-	if !ok {
+	if d.topology != Cluster {
 		return nil, fmt.Errorf("it is one shard of a cluster, and %s serves this key; use a redis+cluster:// URL", cmp.Or(r.Addr, "another server"))
 	}
 	if !r.Once {
 		d.doubt()
 	}
-	server, err := n.Server(r.Addr)
+	server, err := d.nodes[0].Server(r.Addr)
 	if err != nil {
 		return nil, err
 	}
-	p := d.make(r.Addr, server)
-	p.asking, p.ahead = r.Once, nil
+	p := d.newProbe(r.Addr, server)
+	p.sentTo, p.asking = true, r.Once
 	return p, nil
-}
-
-// probeOf finds the server that is called so.
-func (d *deployment) probeOf(name string) (*probe, bool) {
-	for _, p := range d.present().probes {
-		if p.name == name {
-			return p, true
-		}
-	}
-	return nil, false
 }

@@ -106,3 +106,11 @@ const cameBack = " came back without it"
 func (e *Event) Forgotten() bool {
 	return (e.Kind == Released || e.Kind == HandedOver) && strings.HasSuffix(e.Text, cameBack)
 }
+
+// nodeBack is the event of a node that answers again.
+func nodeBack(node, text string, restarted bool, at time.Time) Event {
+	if restarted {
+		text += afterRestart
+	}
+	return Event{At: at, Kind: NodeWentUp, Node: node, Text: text}
+}

@@ -3,22 +3,11 @@ package inspect
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
+	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/lockcore"
-	"dlock/lockcore/node"
-)
-
-const (
-	// recheckFor is how long a release is watched for its holder creating
-	// the lock again, recheckMost how long if the holder was seen to renew.
-	recheckFor  = 500 * time.Millisecond
-	recheckMost = 2 * time.Second
 )
 
 // Execute carries out a plan: on each node that has a step to send, in
@@ -30,91 +19,39 @@ const (
 // shortens the looking: what was begun is carried out on all nodes, within
 // their timeouts.
 func (i *Inspector) Execute(ctx context.Context, p Plan, dryRun bool) Result {
-	start := i.now()
-	r := Result{Plan: p, DryRun: dryRun, At: start, Outcome: OutNotSent}
-	err := check(p)
-	if dryRun || err != nil || ctx.Err() != nil {
-		for _, s := range p.Steps {
-			o := NodeOutcome{Node: s.Node, Key: s.Key, Outcome: OutNotSent, Detail: s.Why, Expiry: s.Expiry}
-			switch {
-			case err != nil:
-				r.Outcome, o.Outcome, o.Detail = OutRefused, OutRefused, err.Error()
-			case !dryRun:
-				o.Detail = "stopped before anything was sent"
-			}
-			r.Nodes = append(r.Nodes, o)
-		}
-		r.Took = i.now().Sub(start)
-		return r
+	if !dryRun && slices.ContainsFunc(i.deployment.Layout().Servers, func(s Server) bool { return s.Describe().Missing }) {
+		i.deployment.LookUp(ctx, nil) // another Inspector has made the plan
+	}
+	e, send := NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
+	if !send {
+		return e.Result
 	}
 	detached := context.WithoutCancel(ctx)
-	r.Nodes = i.send(detached, p)
-	free := i.recheck(ctx, detached, p, r.Nodes)
-	r.Outcome = sum(byNode(concerned(p.Steps, r.Nodes)), i.quorum)
-	if free >= i.quorum || r.Outcome == OutReleased {
-		r.Reserved = i.reserved(detached, p, free)
-	}
-	r.Freed = free >= i.quorum && r.Reserved == ""
-	r.Took = i.now().Sub(start)
-	i.note(Event{
-		At: i.now(), Kind: Operator, Key: p.ID.Key, Token: p.Token, Owner: p.Owner,
-		Text: forceRelease + fmt.Sprintf("%s; deleted on %d of %d nodes", r.Outcome, countOf(r.Nodes, OutReleased), len(r.Nodes)),
+	i.eachStep(p, func(n int, server Server) {
+		switch {
+		case !p.Steps[n].Send:
+		case server == nil:
+			e.Sent(n, 0, errNoSuchNode)
+		default:
+			effect, err := server.Release(detached, e.Action(n, i.now()))
+			e.Sent(n, effect, err)
+		}
 	})
-	return r
-}
-
-// check refuses a plan that was not made by PlanRelease.
-func check(p Plan) error {
-	for _, s := range p.Steps {
-		if s.Send && !s.made {
-			return errors.New("the plan does not say what is to be compared; make one with PlanRelease")
+	start := i.now()
+	for _, at := range e.LooksBack(i.renewalPeriod(p.ID.Key, p.Token)) {
+		stopped := sleep(ctx, max(0, at-i.now().Sub(start))) != nil
+		if i.lookBack(detached, e); stopped || e.Settled() {
+			break
 		}
 	}
-	return nil
-}
-
-// send carries out the steps in parallel, once each.
-func (i *Inspector) send(ctx context.Context, p Plan) []NodeOutcome {
-	out := make([]NodeOutcome, len(p.Steps))
-	var wg sync.WaitGroup
-	for n, s := range p.Steps {
-		o := &out[n]
-		*o = NodeOutcome{Node: s.Node, Key: s.Key, Outcome: unsent(s), Detail: s.Why, Expiry: s.Expiry}
-		if !s.Send {
-			continue
+	queues, was := make([][]dialect.Waiter, len(p.Steps)), e.Queued()
+	i.eachStep(p, func(n int, server Server) {
+		if q, ok := server.(Queuer); ok && was != nil {
+			queues[n] = q.Queue(detached, was)
 		}
-		on, ok := i.deployment.probeOf(s.Node)
-		if !ok {
-			o.Outcome, o.Detail = OutNotReached, "there is no node of that name"
-			continue
-		}
-		wg.Go(func() {
-			client := on.node.Client()
-			if all, ok := i.deployment.cluster(); ok {
-				// It goes where the slot is by then.
-				client = all.Client()
-			}
-			release := s.release
-			if s.seen != nil {
-				release, _ = release.Unchanged(s.seen.most(i.now()))
-			}
-			effect, err := release.Run(ctx, client)
-			*o = outcomeOf(s, effect, err)
-		})
-	}
-	wg.Wait()
-	// A node that was not reached and whose copy is not known has none that
-	// lasts longer than the token's others, if nobody renews.
-	var longest Expiry
-	for _, s := range p.Steps {
-		longest = later(longest, s.Expiry)
-	}
-	for n := range out {
-		if out[n].Outcome == OutNotReached && !out[n].Expiry.IsKnown() {
-			out[n].Expiry = longest
-		}
-	}
-	return out
+	})
+	i.note(e.Finish(queues, i.now()))
+	return e.Result
 }
 
 // unsent is the outcome on a node that nothing is sent to.
@@ -127,107 +64,6 @@ func unsent(s Step) Outcome {
 	default:
 		return OutNotReached
 	}
-}
-
-func outcomeOf(s Step, effect dialect.Effect, err error) NodeOutcome {
-	o := NodeOutcome{Node: s.Node, Key: s.Key}
-	switch {
-	case node.Classify(err) == node.Unreachable, node.Classify(err) == node.TimedOut:
-		o.Outcome, o.Detail, o.Expiry = OutNotReached, node.Explain(err), s.Expiry
-		var unsent *node.StageError
-		if o.unsure = !errors.As(err, &unsent); o.unsure {
-			o.Detail += ", so it may have been released"
-		}
-	case err != nil:
-		o.Outcome, o.Detail, o.Expiry = OutRefused, node.Explain(err), s.Expiry
-	case effect == dialect.Deleted:
-		o.Outcome = OutReleased
-	case effect == dialect.Gone:
-		o.Outcome = OutAlreadyGone
-	case effect == dialect.Anew:
-		o.Outcome, o.Detail, o.stays = OutChanged, "it was taken or renewed since it was looked at", true
-	case effect == dialect.OtherType:
-		o.Outcome, o.Detail = OutChanged, "the key is of another type now"
-	default:
-		o.Outcome = OutChanged
-	}
-	return o
-}
-
-// recheck looks at the key on all nodes, several times if something was
-// deleted, corrects the outcomes by what it sees, and returns how many nodes
-// could grant the lock at last.
-func (i *Inspector) recheck(ctx, detached context.Context, p Plan, out []NodeOutcome) (free int) {
-	silent := make([]bool, len(out))
-	// Where only the answer was lost, the node may soon be there again to be asked.
-	unsure := func() bool {
-		for n, o := range out {
-			if o.Outcome == OutNotReached && o.unsure && !silent[n] {
-				return true
-			}
-		}
-		return false
-	}
-	looks := []time.Duration{0}
-	if countOf(out, OutReleased) > 0 || unsure() {
-		span := min(max(recheckFor, p.Recheck, i.renewalPeriod(p.ID.Key, p.Token)), recheckMost)
-		if unsure() {
-			span = recheckMost
-		}
-		looks = []time.Duration{span / 5, span / 2, span}
-	}
-	start := i.now()
-	for _, at := range looks {
-		stopped := sleep(ctx, max(0, at-i.now().Sub(start))) != nil
-		free = i.lookBack(detached, p, out, silent)
-		if stopped || countOf(out, OutCameBack) >= i.quorum || countOf(out, OutReleased) == 0 && !unsure() {
-			return free
-		}
-	}
-	return free
-}
-
-// lookBack reads each step's key once, except on nodes that let an earlier look
-// wait in vain: a node that hangs would make each of them wait.
-func (i *Inspector) lookBack(ctx context.Context, p Plan, out []NodeOutcome, silent []bool) (free int) {
-	seen, hangs := make([]Maybe[sample], len(out)), make([]bool, len(out))
-	var wg sync.WaitGroup
-	for n := range out {
-		on, ok := i.deployment.probeOf(out[n].Node)
-		if !ok || silent[n] {
-			continue
-		}
-		key := cmp.Or(p.Steps[n].Key, p.ID.Key)
-		wg.Go(func() {
-			var c cost
-			about := []asked{{key: key, asks: true}}
-			if err := on.sample(ctx, &c, about, manner{}); err == nil {
-				seen[n] = Known(about[0].sample)
-			} else {
-				hangs[n] = node.Classify(err) != node.Unreachable
-			}
-		})
-	}
-	wg.Wait()
-	keys, empty := make(map[string]int), make(map[string]int)
-	for n, s := range seen {
-		keys[out[n].Node]++
-		if !s.Known {
-			silent[n] = silent[n] || hangs[n]
-			continue
-		}
-		if s.Value.free() && !p.Steps[n].follows {
-			empty[out[n].Node]++
-		}
-		out[n] = corrected(out[n], s.Value, p.Steps[n], p)
-	}
-	for name, of := range keys {
-		// Of several keys most must be free.
-		if empty[name] >= lockcore.Quorum(of) {
-			free++
-		}
-	}
-	return free
 }
 
 // corrected is a node's outcome after a later look at it.
@@ -304,7 +140,7 @@ func byNode(outcomes []NodeOutcome) []NodeOutcome {
 		for n < len(outcomes) && outcomes[n].Node == outcomes[0].Node {
 			n++
 		}
-		out = append(out, NodeOutcome{Node: outcomes[0].Node, Outcome: sum(outcomes[:n], lockcore.Quorum(n)), stays: outcomes[0].stays})
+		out = append(out, NodeOutcome{Node: outcomes[0].Node, Outcome: sum(outcomes[:n], Quorum(n)), stays: outcomes[0].stays})
 		outcomes = outcomes[n:]
 	}
 	return out
@@ -343,4 +179,33 @@ func sum(nodes []NodeOutcome, quorum int) Outcome {
 	default:
 		return OutNotReached
 	}
+}
+
+var errNoSuchNode = &Failure{Text: "there is no node of that name", Unsent: true}
+
+// eachStep does something for all steps at a time. The server is nil for a node that is
+// no part of the deployment.
+func (i *Inspector) eachStep(p Plan, do func(step int, server Server)) {
+	var wg sync.WaitGroup
+	for n, s := range p.Steps {
+		wg.Go(func() { do(n, i.deployment.Layout().Named(s.Node)) })
+	}
+	wg.Wait()
+}
+
+// lookBack reads each step's key once.
+func (i *Inspector) lookBack(ctx context.Context, e *Execution) {
+	i.eachStep(e.Plan, func(n int, server Server) {
+		r := Report{err: errNoSuchNode}
+		if e.Hangs(n) {
+			return
+		} else if server != nil {
+			r = server.Look(ctx, Request{About: []asked{{key: cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key), asks: true}}})
+		}
+		if r.err != nil {
+			e.Missed(n, r.err)
+		} else {
+			e.Saw(n, r.asked[0].sample)
+		}
+	})
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"dlock/lockcore"
+
 	"github.com/redis/go-redis/v9"
 )
 
@@ -56,8 +58,7 @@ type facts struct {
 	notifies         bool       // it sends keyspace notifications
 	openSlots        *openSlots // nil if it is not known, or no server of a cluster
 
-	// marker is that of dlock's own locks, "" for none; see lockcore.ParseMarker.
-	marker Maybe[string]
+	marker marker
 }
 
 // clockReading is a server's clock beside ours.
@@ -118,8 +119,8 @@ func (p *probe) learn(ctx context.Context, c *cost) error {
 	p.mu.Lock()
 	f := p.facts
 	p.mu.Unlock()
-	settings := f.setAt.IsZero() || p.now().Sub(f.setAt) >= factsAge
-	if !settings && p.now().Sub(f.at) < pulseAge && !f.behind && !f.loading && !relinked {
+	settings := f.setAt.IsZero() || p.Now().Sub(f.setAt) >= factsAge
+	if !settings && p.Now().Sub(f.at) < pulseAge && !f.behind && !f.loading && !relinked {
 		return nil // what makes a list incomplete is asked about until it is over
 	}
 	before := f
@@ -148,25 +149,32 @@ func (p *probe) learn(ctx context.Context, c *cost) error {
 		}
 	}, "time")
 	ask("ROLE", func(reply any) { f.role, f.master, f.behind = readRole(reply) }, "role")
-	f.marker = Maybe[string]{}
-	p.askMarker(ask, func(marker string) { f.marker = Known(marker) })
-	f.forgetInfo()
+	// No marker is stored where one node decides alone.
+	if f.marker = (marker{}); p.of.topology == Redlock {
+		key, read := lockcore.NodeKey(p.Prefix), func(reply any) { f.marker = readMarker(reply) }
+		if p.allowed("GETRANGE") {
+			ask("GETRANGE", read, "getrange", key, 0, longestSide)
+		} else {
+			ask("GET", read, "get", key)
+		}
+	}
+	forgetInfo(&f)
 	ask("INFO", func(reply any) {
 		text, _ := reply.(string)
-		f.readInfo(text)
+		readInfo(&f, text)
 	}, "info")
 	if settings {
 		f.eviction, f.notifies = "", false
 		f.save, f.stopsOnSaveError, f.minReplicas = Maybe[string]{}, Maybe[bool]{}, Maybe[int]{}
 		f.openSlots = nil
-		if p.shard {
+		if p.of.topology == Cluster {
 			ask("CLUSTER", func(reply any) {
 				text, _ := reply.(string)
 				f.openSlots = readOpenSlots(text)
 			}, "cluster", "nodes")
 		}
 		for _, name := range []string{"maxmemory-policy", "save", "stop-writes-on-bgsave-error", "min-replicas-to-write", "notify-keyspace-events"} {
-			ask("CONFIG", func(reply any) { f.readSetting(name, reply) }, "config", "get", name)
+			ask("CONFIG", func(reply any) { readSetting(&f, name, reply) }, "config", "get", name)
 		}
 	}
 	sent, received, err := p.send(ctx, c, b)
@@ -240,14 +248,14 @@ func (f facts) copies(other facts, addr string) bool {
 
 // masterOf names the member of which another one is a replica, "" if it is none of
 // these: then what it has stands for a server that nobody else speaks for.
-func (s *session) masterOf(m *member) string {
-	if s.inspector.topology != Redlock || m.status.State != NodeReplica {
+func (r *roster) masterOf(m *member) string {
+	if r.layout.Topology != Redlock || m.status.State != NodeReplica {
 		return ""
 	}
-	f := m.probe.known()
-	for _, other := range s.members {
+	f := m.facts
+	for _, other := range r.members {
 		// One that is down has not told that it is a master.
-		of := other.probe.known()
+		of := other.facts
 		if other != m && of.role != "replica" && f.copies(of, other.status.Addr) {
 			return other.status.Name
 		}
@@ -284,7 +292,7 @@ func readRole(reply any) (role, master string, behind bool) {
 }
 
 // readSetting takes in the answer to CONFIG GET of one name.
-func (f *facts) readSetting(name string, reply any) {
+func readSetting(f *facts, name string, reply any) {
 	var value string
 	ok := false
 	switch parts := reply.(type) {
@@ -325,4 +333,19 @@ func readInt(reply any) (int64, bool) {
 	default:
 		return 0, false
 	}
+}
+
+// marker is what a node goes by that may have forgotten some of dlock's own locks. Its
+// fields are those of lockcore.Marker, and it is zero if it is not known.
+type marker struct {
+	There, Missing bool
+	Until          time.Time
+	Longest        time.Duration
+	Run            string
+}
+
+func readMarker(reply any) marker {
+	text, _ := reply.(string)
+	m, ok := lockcore.ParseMarker(text)
+	return marker{There: ok, Missing: text == "", Until: m.Until, Longest: m.Longest, Run: m.Run}
 }

@@ -12,7 +12,7 @@ import (
 type feed struct {
 	probe *probe
 	scan  scanState
-	mine  func(key string) bool // as that of a job
+	sort  func([]string) ([]asked, []string) // see store.Find
 	// hasty says that all of the server's time may be used: while some locks are asked
 	// about the next ones are looked for. Otherwise the server has a rest in between.
 	hasty  bool
@@ -47,10 +47,19 @@ const (
 	mostRestarts = 10
 )
 
-// newFeed makes one of several feeds whose lots are taken in together.
-func newFeed(m *member, mine func(string) bool, hasty bool, feeds int) *feed {
-	f := &feed{probe: m.probe, scan: m.scan, mine: mine, hasty: hasty, runID: m.probe.known().runID, linked: m.probe.lastLink(), most: max(1, streamPage/feeds), lots: make(chan report, 1)}
-	if usual := f.scan.count; hasty && int64(f.most) >= 2*usual {
+func (p *probe) Feed(ctx context.Context, find Find, seen *once) Feed {
+	f := newFeed(p, find, seen)
+	go f.run(ctx)
+	return f
+}
+
+func newFeed(p *probe, find Find, seen *once) *feed {
+	f := &feed{
+		probe: p, scan: newScan(p, find.Match, find.Budget), sort: find.Sort, hasty: find.Budget >= 1, most: find.Limit.names,
+		runID: p.known().runID, linked: p.lastLink(), lots: make(chan report, 1),
+	}
+	f.scan.seen, f.scan.shared = seen, true
+	if usual := f.scan.count; f.hasty && int64(f.most) >= 2*usual {
 		// Each page waits for its turn behind what the server is asked about locks.
 		f.scan.count = 2 * usual
 	}
@@ -102,9 +111,9 @@ func (f *feed) run(ctx context.Context) {
 	}
 }
 
-// end ends it, since its node does not answer any longer, and returns the names that it
+// End ends the feed, since its node does not answer any longer, and returns the names that it
 // has found and not handed on yet: other nodes do not tell of them again.
-func (f *feed) end() []string {
+func (f *feed) End() []string {
 	f.ending.Store(true)
 	var names []string
 	for r := range f.lots {
@@ -135,15 +144,15 @@ func put(ctx context.Context, to chan<- report, r report) bool {
 // find looks for some locks.
 func (f *feed) find(ctx context.Context) report {
 	// The node has answered before there was a feed.
-	r := report{plain: f.scan.seen.len() > chatty, cost: cost{answered: true}}
+	r := report{Report: Report{plain: f.scan.seen.len() > chatty}, cost: cost{answered: true}}
 	limit := slice{names: f.most, wall: lotTime}
 	if !f.hasty {
 		limit.server = stretch
 	}
 	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)
 	r.sights, r.err = companions, err
-	r.asked = (&job{mine: f.mine}).found(names, &r)
-	r.scanned = new(f.scan.scanned())
+	r.asked, r.others = f.sort(names)
+	r.scanned = new(f.scan.scanned)
 	r.scanned.over = !f.scan.running
 	if r.err == nil && f.probe.relinked() {
 		r.err = f.probe.learn(ctx, &r.cost)
@@ -155,7 +164,7 @@ func (f *feed) find(ctx context.Context) report {
 			f.restarts++
 		}
 		f.runID, f.linked, f.scan.running, f.scan.passes = run, linked, false, 0
-		r.scanned = new(f.scan.scanned())
+		r.scanned = new(f.scan.scanned)
 	}
 	r.scanned.cut = r.scanned.cut || f.restarts == mostRestarts
 	return r
@@ -164,7 +173,7 @@ func (f *feed) find(ctx context.Context) report {
 // ask asks about them.
 func (f *feed) ask(ctx context.Context, r *report) {
 	if r.err == nil {
-		r.at = f.probe.now()
+		r.at = f.probe.Now()
 		r.err = f.probe.sample(ctx, &r.cost, r.asked, manner{plain: r.plain})
 	}
 }
@@ -180,19 +189,25 @@ func (f *feed) rest(ctx context.Context) bool {
 	return sleep(ctx, pause) == nil
 }
 
-// next returns what was found next. Where that has waited for long, because whoever
+// Next returns what was found next. Where that has waited for long, because whoever
 // the locks are for takes his time, it is asked about anew.
-func (f *feed) next(ctx context.Context) report {
+func (f *feed) Next(ctx context.Context) Report {
 	r, ok := <-f.lots
 	if !ok {
-		return report{err: &nodeError{ctx.Err()}}
+		return Report{err: failure(ctx.Err())}
 	}
-	if r.err == nil && f.probe.now().Sub(r.at) > lotAge {
+	if r.err == nil && f.probe.Now().Sub(r.at) > lotAge {
 		for n := range r.asked {
 			a := &r.asked[n]
 			a.before, a.known, a.sample = a.sample, a.sample.asked != nil, sample{}
 		}
 		f.ask(ctx, &r)
 	}
-	return r
+	if r.err == nil && f.probe.relinked() {
+		r.err = f.probe.learn(ctx, &r.cost)
+	}
+	if r.err != nil {
+		r.others = r.names()
+	}
+	return f.probe.finish(&r)
 }

@@ -16,19 +16,6 @@ import (
 	"dlock/lockcore/node"
 )
 
-const (
-	// orphanAfter is how long a queue may stand without its lock: a hand-over
-	// from one holder to the next is far shorter.
-	orphanAfter = 5 * time.Second
-	// orphansMost bounds how many keys are watched for standing without
-	// their lock, companionsMost how many names of companions are kept.
-	orphansMost    = 1000
-	companionsMost = 100_000
-	// fittingAge is how long it is believed that a name that looked like a
-	// companion's is one.
-	fittingAge = 5 * time.Minute
-)
-
 // sighting is a key that a scan has found and that looks like a companion.
 type sighting struct {
 	Companion
@@ -46,7 +33,7 @@ const longestSide = 128
 func (p *probe) sift(ctx context.Context, c *cost, sights []sighting) (locks []string, companions []sighting, err error) {
 	var rest []sighting
 	for _, one := range sights {
-		if p.fits.has(one.Key, p.now()) {
+		if p.fits.has(one.Key, p.Now()) {
 			companions = append(companions, one)
 		} else {
 			rest = append(rest, one)
@@ -76,7 +63,7 @@ func (p *probe) sift(ctx context.Context, c *cost, sights []sighting) (locks []s
 				locks = append(locks, one.Key)
 			default:
 				if one.Type = e.Type; e.Type != "" {
-					p.fits.add(one.Key, p.now())
+					p.fits.add(one.Key, p.Now())
 				}
 				companions = append(companions, one)
 			}
@@ -119,7 +106,7 @@ func (n *names) add(name string, now time.Time) {
 	n.some.Store(true)
 }
 
-// folds is what a session knows of keys that are no rows of their own.
+// folds is what an inspection knows of keys that are no rows of their own.
 type folds struct {
 	companions map[string][]companionSeen // by lock
 	count      int
@@ -154,13 +141,13 @@ func (f *folds) hides(key string) bool {
 	return part || f.orphans[key] != nil
 }
 
-// fold takes in the companions that a node has. s.mu is held.
-func (s *session) fold(sights []sighting, now time.Time) {
-	f := &s.folds
+// fold takes in the companions that a node has. The mutex is held.
+func (t *table) fold(sights []sighting, now time.Time) {
+	f := &t.folds
 	for _, one := range sights {
 		switch one.Role {
 		case dialect.RolePart:
-			s.addPart(one.Of, one.Key)
+			t.addPart(one.Of, one.Key)
 			continue
 		case dialect.RoleMarker:
 			continue
@@ -172,39 +159,42 @@ func (s *session) fold(sights []sighting, now time.Time) {
 			list[at].at = now
 			if one.Type != "" && one.Type != list[at].Type {
 				list[at].Type = one.Type
-				s.mark(s.known[one.Of])
+				t.mark(t.known[one.Of])
 			}
 		case f.count < companionsMost:
 			f.companions[one.Of] = append(list, companionSeen{one.Companion, now})
 			f.count++
-			s.mark(s.known[one.Of])
+			t.mark(t.known[one.Of])
 		}
-		if _, listed := s.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < orphansMost && !s.known[one.Of].there() {
+		if _, listed := t.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < orphansMost && !t.known[one.Of].there() {
 			f.orphans[one.Key] = &orphan{sighting: one, since: now}
-			s.mark(s.enter(one.Key))
+			t.mark(t.enter(one.Key))
 		}
 	}
 }
 
 // addPart makes a key one of those that make up a lock.
-func (s *session) addPart(lock, key string) {
-	f := &s.folds
-	if _, ok := f.partOf[key]; ok || key == lock || len(s.known) >= s.most {
+func (t *table) addPart(lock, key string) {
+	f := &t.folds
+	if _, ok := f.partOf[key]; ok || key == lock || len(t.known) >= t.most {
 		return
 	}
 	f.partOf[key] = lock
 	f.parts[lock] = append(f.parts[lock], key)
 	slices.Sort(f.parts[lock])
 	for _, one := range []string{lock, key} {
-		s.mark(s.enter(one))
+		t.mark(t.enter(one))
 	}
 }
 
 // expect prepares a look at certain keys without a scan: it returns them with
 // the other keys of locks that have several, and notes which of them look like
 // companions, of which the lock is asked about too.
-func (s *session) expect(live *session, keys []string) []string {
+func (t *table) expect(live *inspection, keys []string) []string {
 	asked := slices.Clone(keys)
+	if t.layout.Libraries == nil {
+		return asked
+	}
 	for _, key := range keys {
 		others := dialect.Parts(key)
 		if live != nil {
@@ -214,15 +204,15 @@ func (s *session) expect(live *session, keys []string) []string {
 		}
 		for _, other := range others {
 			if !slices.Contains(asked, other) {
-				s.addPart(key, other)
+				t.addPart(key, other)
 				asked = append(asked, other)
 			}
 		}
 		if len(others) > 0 {
 			continue
 		}
-		if one, ok := sight(s.members[0].probe.libraries, key); ok {
-			s.folds.orphans[key] = &orphan{sighting: one, asked: true}
+		if one, ok := sight(*t.layout.Libraries, key); ok {
+			t.folds.orphans[key] = &orphan{sighting: one, asked: true}
 			if one.Of != "" && !slices.Contains(asked, one.Of) {
 				asked = append(asked, one.Of)
 			}
@@ -233,10 +223,10 @@ func (s *session) expect(live *session, keys []string) []string {
 
 // sweep forgets companions that all nodes' scans have gone past without finding
 // them again.
-func (s *session) sweep() {
-	f := &s.folds
+func (t *table) sweep() {
+	f := &t.folds
 	var cutoff time.Time
-	for _, m := range s.members {
+	for _, m := range t.members {
 		if !m.answers() {
 			continue
 		}
@@ -254,7 +244,7 @@ func (s *session) sweep() {
 	for lock, list := range f.companions {
 		kept := slices.DeleteFunc(list, func(c companionSeen) bool { return c.at.Before(cutoff) })
 		if len(kept) < len(list) {
-			s.mark(s.known[lock])
+			t.mark(t.known[lock])
 		}
 		f.count -= len(list) - len(kept)
 		if len(kept) == 0 {
@@ -266,8 +256,8 @@ func (s *session) sweep() {
 }
 
 // companionsOf lists the companions of a lock that were found.
-func (s *session) companionsOf(lock string) []Companion {
-	list := s.folds.companions[lock]
+func (t *table) companionsOf(lock string) []Companion {
+	list := t.folds.companions[lock]
 	if len(list) == 0 {
 		return nil
 	}
@@ -281,8 +271,8 @@ func (s *session) companionsOf(lock string) []Companion {
 
 // orphaned looks at a key that may be a companion without its lock. row is what
 // to show of it, if anything; isLock says that it is a lock after all, and gone
-// that there is nothing left to watch.
-func (s *session) orphaned(key string, o *orphan, ballots Ballots, now time.Time) (row *Lock, isLock, gone bool) {
+// that there is nothing left to watch. locked says that its lock is there.
+func (t *tracker) orphaned(id ID, o *orphan, ballots Ballots, locked bool) (row *Lock, isLock, gone bool) {
 	var there []sample
 	silent, odd := false, false
 	for _, b := range ballots {
@@ -300,19 +290,19 @@ func (s *session) orphaned(key string, o *orphan, ballots Ballots, now time.Time
 	switch {
 	case odd:
 		return nil, true, false
-	case len(there) == 0 && !silent, !o.asked && s.known[o.Of].there():
+	case len(there) == 0 && !silent, !o.asked && locked:
 		return nil, false, true
 	case len(there) == 0:
 		return nil, false, false
 	}
-	stays := o.asked || now.Sub(o.since) >= orphanAfter
+	stays := o.asked || t.now.Sub(o.since) >= orphanAfter
 	for _, one := range there {
-		stays = stays || one.idleAsked && now.Sub(one.touchedAt()) >= orphanAfter
+		stays = stays || one.idleAsked && t.now.Sub(one.touchedAt()) >= orphanAfter
 	}
 	if !stays {
 		return nil, false, false
 	}
-	l := orphanRow(ID{DB: s.inspector.db, Key: key}, o.Companion, s.known[o.Of].there(), ballots, s.inspector.quorum, now)
+	l := orphanRow(id, o.Companion, locked, ballots, t.Quorum, t.now)
 	return &l, false, false
 }
 
@@ -380,7 +370,7 @@ func sight(of dialect.Libraries, key string) (sighting, bool) {
 // folded reports whether a key looks like a companion by its name, and keeps the key
 // for [probe.sift] if so.
 func (p *probe) folded(s *scanState, key string) bool {
-	one, ok := sight(p.libraries, key)
+	one, ok := sight(p.of.libraries, key)
 	if ok {
 		s.sights = append(s.sights, one)
 	}

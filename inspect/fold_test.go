@@ -132,7 +132,8 @@ func TestAnOrphanIsFoundAgain(t *testing.T) {
 // like a companion's is a lock.
 func TestCompanions(t *testing.T) {
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
-		f := newField(t, kind, 1, Config{Match: []string{"*"}, Interval: MinInterval})
+		config := Config{Match: []string{"*"}, Interval: MinInterval}
+		f := newField(t, kind, 1, config)
 		f.exec(1, "hset", "orders", thread1, 1)
 		f.exec(1, "pexpire", "orders", 60_000)
 		f.exec(1, "rpush", "redisson_lock_queue:{orders}", thread2)
@@ -144,7 +145,7 @@ func TestCompanions(t *testing.T) {
 		f.exec(1, "zadd", "lock:queue:{lock:gone}", 1, "waiter")
 
 		var ahead atomic.Int64 // time flies, for the inspector
-		f.now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		f.Inspector = onRedis(f.nodes, config, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
 		w := f.watch()
 		w.until("the first look", func(s Snapshot) bool { return s.Complete })
 		ahead.Add(int64(orphanAfter))
@@ -287,9 +288,9 @@ func TestOrphanInOneLook(t *testing.T) {
 	}{{1, false}, {60, true}} {
 		s := sample{presence: present, got: odd("zset", ""), asked: when(now), idleAsked: true, idle: tt.idle, touched: when(now)}
 		s.never = true
-		session := &session{inspector: &Inspector{quorum: 1}, folds: newFolds()}
+		h := &tracker{Rules: Rules{Quorum: 1}, now: now}
 		o := &orphan{sighting: sighting{Companion{Key: "q", Of: "l", Role: dialect.RoleQueue}, dialect.Place{Type: "zset"}}, since: now}
-		row, isLock, gone := session.orphaned("q", o, Ballots{{node: &NodeStatus{Name: "n1", State: NodeUp}, answers: true, sampled: true, sample: s}}, now)
+		row, isLock, gone := h.orphaned(ID{Key: "q"}, o, Ballots{{node: &NodeStatus{Name: "n1", State: NodeUp}, answers: true, sampled: true, sample: s}}, false)
 		if (row != nil) != tt.want || isLock || gone {
 			t.Errorf("idle %d: %v %v %v", tt.idle, row, isLock, gone)
 		}
@@ -318,10 +319,7 @@ func TestNames(t *testing.T) {
 // Companions that all nodes' scans have gone past are forgotten.
 func TestSweep(t *testing.T) {
 	base := time.Now()
-	s := &session{folds: newFolds(), known: map[string]*knownKey{}, inspector: &Inspector{config: Config{}.withDefaults()}}
-	for range 2 {
-		s.members = append(s.members, &member{status: NodeStatus{State: NodeUp}})
-	}
+	s, _ := crew(2, 0)
 	one := func(key string) sighting {
 		return sighting{Companion{Key: key, Of: "l", Role: dialect.RoleFence, Type: "string"}, dialect.Place{}}
 	}

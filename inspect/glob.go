@@ -1,6 +1,9 @@
 package inspect
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // GlobMatches reports whether a key matches a glob as Redis reads it: * for any
 // bytes, ? for one, [a-z] and [^a-z] for one of some, and a backslash before a
@@ -83,4 +86,9 @@ func globByte(glob string, g int, b byte) (next int, ok bool) {
 		in = in || lo <= b && b <= hi
 	}
 	return min(g+1, len(glob)), in != not
+}
+
+// matchesAny reports whether one of the globs matches a key.
+func matchesAny(globs []string, key string) bool {
+	return slices.ContainsFunc(globs, func(glob string) bool { return GlobMatches(glob, key) })
 }

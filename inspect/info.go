@@ -15,7 +15,7 @@ const (
 
 // forgetInfo drops what only INFO tells. Of a server that no longer tells its
 // run id the old one is not known to be right.
-func (f *facts) forgetInfo() {
+func forgetInfo(f *facts) {
 	f.version, f.runID, f.replID, f.cluster = "", "", "", false
 	f.loading = false
 	f.uptime, f.lag = Maybe[time.Duration]{}, Maybe[time.Duration]{}
@@ -26,7 +26,7 @@ func (f *facts) forgetInfo() {
 
 // readInfo takes in an answer to INFO. It is text that anybody may have
 // written: what is not of the form it should have is as if it were not there.
-func (f *facts) readInfo(text string) {
+func readInfo(f *facts, text string) {
 	valkey, uncounted := "", int64(0)
 	text = text[:min(len(text), infoMost)]
 	for line := range strings.Lines(text) {

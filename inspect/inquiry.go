@@ -135,3 +135,11 @@ func plain(reply any) any {
 		return fmt.Sprint(v)
 	}
 }
+
+func (p *probe) Queue(ctx context.Context, was *reading) []dialect.Waiter {
+	q := &question{asked: &asked{sample: sample{presence: present, got: was}}}
+	if p.askMore(ctx, &cost{}, []*question{q}) != nil {
+		return nil
+	}
+	return q.sample.told.unpack().Waiters
+}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
 
@@ -25,13 +24,12 @@ var ErrWatching = errors.New("this inspector is already watching")
 // Inspector looks at the locks of one deployment. It is safe for concurrent
 // use; at most one Watch runs at a time.
 type Inspector struct {
-	deployment *deployment
+	deployment Deployment
 	config     Config
-	topology   Topology
 	quorum     int
-	db         int
 	now        func() time.Time
 	seq        atomic.Uint64
+	live       atomic.Pointer[inspection] // of the running Watch
 
 	refresh chan struct{} // somebody wants a look at once
 	nudge   chan struct{} // a Get has read what a running Watch does not know
@@ -40,7 +38,6 @@ type Inspector struct {
 	mu       sync.Mutex
 	interval time.Duration
 	visible  []string // what a person looks at; its array is never changed
-	live     *session // of the running Watch
 }
 
 // New makes an inspector of the given nodes, which stay the caller's to close.
@@ -55,40 +52,11 @@ func New(nodes []*node.Node, c Config) *Inspector {
 	if len(nodes) > 1 && slices.ContainsFunc(nodes, func(n *node.Node) bool { return n.Topology() == node.Cluster }) {
 		panic("inspect: a cluster is no voter among others")
 	}
-	c = c.withDefaults()
-	i := &Inspector{
-		config:   c,
-		topology: Single,
-		quorum:   lockcore.Quorum(len(nodes)),
-		db:       nodes[0].DB(),
-		now:      time.Now,
-		refresh:  make(chan struct{}, 1),
-		nudge:    make(chan struct{}, 1),
-		changed:  make(chan struct{}, 1),
-		interval: c.Interval,
-	}
-	now := func() time.Time { return i.now() }
-	i.deployment = newDeployment(slices.Clone(nodes), now, func(name string, n *node.Node) *probe {
-		return &probe{
-			name: name, node: n, prefix: c.Prefix, count: c.ScanCount, max: c.MaxKeys, now: now,
-			shard:     nodes[0].Topology() == node.Cluster,
-			libraries: dialect.Libraries{Own: dialect.Dlocks(c.Prefix, len(nodes))},
-			votes:     len(nodes) > 1,
-			ahead:     func(r node.Redirect) (*probe, error) { return i.deployment.ahead(r) },
-		}
-	})
-	switch {
-	case len(nodes) > 1:
-		i.topology = Redlock
-	case nodes[0].Topology() == node.Sentinel:
-		i.topology = Sentinel
-	case nodes[0].Topology() == node.Cluster:
-		i.topology = Cluster
-	}
-	return i
+	return onRedis(nodes, c, time.Now)
 }
 
-func (c Config) withDefaults() Config {
+// withDefaults fills in what a Config leaves open.
+func withDefaults(c Config) Config {
 	c.Match = slices.Clone(c.Match)
 	if len(c.Match) == 0 {
 		c.Match = []string{DefaultMatch}
@@ -101,7 +69,7 @@ func (c Config) withDefaults() Config {
 		}
 	}
 	if c.Prefix == "" {
-		c.Prefix = lockcore.DefaultPrefix
+		c.Prefix = dialect.DlockPrefix
 	}
 	if c.Interval <= 0 {
 		c.Interval = DefaultInterval
@@ -139,16 +107,8 @@ func (c Config) withDefaults() Config {
 // was asked of that node is given up in the background, at its timeout or when
 // it is closed.
 func (i *Inspector) Look(ctx context.Context) (Snapshot, error) {
-	i.deployment.lookUp(ctx, nil)
-	s := newSession(i)
-	for _, m := range s.members {
-		s.launch(ctx, m, job{scan: &m.scan, learn: true})
-	}
-	s.settle(ctx, nil)
-	s.renew(ctx)
-	s.confirm(ctx, nil)
-	snap := s.compose(nil, false)
-	return snap, s.failure(ctx)
+	i.deployment.LookUp(ctx, nil)
+	return newInspection(i, forLook).look(ctx)
 }
 
 // Get looks at these keys only and never scans. A key that no node has comes
@@ -157,30 +117,21 @@ func (i *Inspector) Look(ctx context.Context) (Snapshot, error) {
 // Watch runs, what it knows of a lock's history is in the answer, and what was
 // read corrects the Watch. The error and the end of ctx are as for [Inspector.Look].
 func (i *Inspector) Get(ctx context.Context, keys ...string) (Snapshot, error) {
-	i.deployment.lookUp(ctx, nil)
-	s := newSession(i)
-	wanted := slices.Clone(keys)
-	slices.Sort(wanted)
-	wanted = slices.Compact(wanted)
-	live := i.running()
-	s.learnFrom(live, wanted)
-	asked := s.expect(live, wanted)
-	all := func(*knownKey) bool { return true }
-	about := make([]*knownKey, len(asked))
-	for n, key := range asked {
-		about[n] = s.enter(key)
+	i.deployment.LookUp(ctx, nil)
+	wanted := slices.Compact(slices.Sorted(slices.Values(keys)))
+	in, live := newInspection(i, forGet), i.live.Load()
+	in.agenda = named{everything{in}, wanted}
+	in.learnFrom(live, wanted)
+	for _, key := range in.expect(live, wanted) {
+		in.enter(key)
 	}
-	shares := s.shares(about)
-	for n, m := range s.members {
-		s.launch(ctx, m, job{keys: shares[n], fresh: all, learn: true})
-	}
-	s.settle(ctx, nil)
-	s.confirm(ctx, nil)
-	if s.teach(live, wanted) {
+	in.ask(ctx, func(_ *member, j *job) { j.fresh = everyKey })
+	in.settle(ctx)
+	in.confirm(ctx, false)
+	if in.teach(live, wanted) {
 		signal(i.nudge)
 	}
-	snap := s.compose(wanted, false)
-	return snap, s.failure(ctx)
+	return in.compose().Snapshot, in.failure(ctx)
 }
 
 // Refresh makes a running Watch look at once: nodes that are down are tried
@@ -214,19 +165,13 @@ func (i *Inspector) currentInterval() time.Duration {
 	return i.interval
 }
 
-func (i *Inspector) running() *session {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.live
-}
-
 // failure is the error of a look that is over.
-func (s *session) failure(ctx context.Context) error {
+func (in *inspection) failure(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	reasons := make([]string, 0, len(s.members))
-	for _, m := range s.members {
+	reasons := make([]string, 0, len(in.members))
+	for _, m := range in.members {
 		switch m.status.State {
 		case NodeDown, NodePending:
 			reasons = append(reasons, fmt.Sprintf("%s (%s): %s", m.status.Name, m.status.Addr, m.status.Error))
@@ -235,4 +180,48 @@ func (s *session) failure(ctx context.Context) error {
 		}
 	}
 	return fmt.Errorf("%w: %s", ErrNoNode, strings.Join(reasons, "; "))
+}
+
+func onRedis(nodes []*node.Node, c Config, now func() time.Time) *Inspector {
+	c = withDefaults(c)
+	return newInspector(newDeployment(nodes, Options{Prefix: c.Prefix, ScanCount: c.ScanCount, MaxKeys: c.MaxKeys, Now: now}), c, now)
+}
+
+// Open makes an inspector of servers of any kind, see package store. Several servers are
+// independent voters. It panics without a server, and does no I/O.
+func Open(servers []Server, c Config) *Inspector {
+	l := &Layout{Topology: Redlock, Servers: slices.Clone(servers)}
+	switch len(servers) {
+	case 0:
+		panic("inspect: Open needs at least one server")
+	case 1:
+		l.Topology = Single
+	}
+	return newInspector(l, c, time.Now)
+}
+
+// newInspector makes an inspector of a deployment, with now as its clock.
+func newInspector(d Deployment, c Config, now func() time.Time) *Inspector {
+	c = withDefaults(c)
+	i := &Inspector{
+		deployment: d, config: c, quorum: 1, now: now, interval: c.Interval,
+		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
+	}
+	if l := d.Layout(); l.Topology == Redlock {
+		i.quorum = Quorum(len(l.Servers))
+	}
+	return i
+}
+
+func (i *Inspector) newHistory() *tracker {
+	c := i.config
+	return newTracker(Rules{Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier})
+}
+
+func (in *inspection) look(ctx context.Context) (Snapshot, error) {
+	in.ask(ctx, func(_ *member, j *job) { j.find = &Find{Budget: j.budget} })
+	in.settle(ctx)
+	in.renew(ctx)
+	in.confirm(ctx, false)
+	return in.compose().Snapshot, in.failure(ctx)
 }

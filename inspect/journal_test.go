@@ -73,7 +73,7 @@ func TestJournal(t *testing.T) {
 // An outage tells thousands of locks something in one look: whoever follows the
 // events is told of the node all the same.
 func TestNodesOutliveLocks(t *testing.T) {
-	tr := newTracker(Config{}.withDefaults().rules(3))
+	tr := newTracker(usual(Rules{}, 3))
 	now := time.Unix(1, 0)
 	tr.add(Event{At: now, Kind: NodeFell, Node: "n3"})
 	for range 100_000 {

@@ -213,3 +213,7 @@ func (f *field) fill(n int) {
 		}
 	}
 }
+
+// Sizes at which an Inspector changes its ways: how many locks a Stream hands on at a
+// time, and beyond how many a Watch asks about them in turn.
+const streamLot, inTurnFrom = 2000, 4000

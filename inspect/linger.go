@@ -9,38 +9,38 @@ const lingerMost = 500
 // retire forgets locks that are over. Names are taken again and again, and in a large
 // keyspace a scan within its budget needs many looks to find one, so there the
 // newest stay among those that each look asks about, as long as these are few.
-func (s *session) retire(over []string) {
-	s.lingering = slices.DeleteFunc(s.lingering, func(k *knownKey) bool {
-		k.retired = !k.dropped && k.track == nil
-		return !k.retired
+func (t *turns) retire(over []string) {
+	t.lingering = slices.DeleteFunc(t.lingering, func(k *knownKey) bool {
+		k.turn.retired = !k.dropped && k.track == nil
+		return !k.turn.retired
 	})
-	slow := s.scansSlowly()
+	slow := t.scansSlowly()
 	for _, key := range over {
-		k := s.known[key]
-		if k == nil || !slow || len(s.folds.parts[key]) > 0 {
-			s.drop(key)
+		k := t.known[key]
+		if k == nil || !slow || len(t.folds.parts[key]) > 0 {
+			t.drop(key)
 			continue
 		}
-		if !k.retired {
-			k.retired = true
-			s.lingering = append(s.lingering, k)
+		if !k.turn.retired {
+			k.turn.retired = true
+			t.lingering = append(t.lingering, k)
 		}
 	}
 	room := lingerMost
-	if len(s.known)-len(s.lingering) > min(everyLook, s.most)/2 {
+	if len(t.known)-len(t.lingering) > min(everyLook, t.most)/2 {
 		room = 0
 	}
-	more := max(0, len(s.lingering)-room)
-	for _, k := range s.lingering[:more] {
-		s.drop(k.key)
+	more := max(0, len(t.lingering)-room)
+	for _, k := range t.lingering[:more] {
+		t.drop(k.key)
 	}
-	s.lingering = slices.Delete(s.lingering, 0, more)
+	t.lingering = slices.Delete(t.lingering, 0, more)
 }
 
 // scansSlowly reports whether a Watch takes several looks to find a new name.
-func (s *session) scansSlowly() bool {
-	interval := s.inspector.currentInterval()
-	return s.rows.kept && slices.ContainsFunc(s.members, func(m *member) bool { return m.scanned.every > interval })
+func (t *turns) scansSlowly() bool {
+	interval := t.inspector.currentInterval()
+	return slices.ContainsFunc(t.members, func(m *member) bool { return m.scanned.every > interval })
 }
 
 // lingers reports whether a node still has nothing under a name of which no lock is

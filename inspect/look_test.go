@@ -516,16 +516,15 @@ func kill(t *testing.T, l *lab.Lab, name string) {
 // Nodes may be looked through for very different times. What one told long before the
 // others were ready may have ended by then.
 func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
-	f := newField(t, lab.Embedded, 1, Config{})
-	f.set("lock:stays", "token", time.Hour, 1)
-	f.set("lock:ends", "token", time.Hour, 1)
-	s := newSession(f.Inspector)
-	s.launch(t.Context(), s.members[0], job{scan: &s.members[0].scan, learn: true})
-	s.settle(t.Context(), nil)
-	f.del("lock:ends", 1)
+	s := newInspection(inspectorOf(1, Config{}), forLook)
+	server := s.members[0].server.(*scripted)
+	server.locks = map[string]sample{"lock:stays": heldFor(time.Hour), "lock:ends": heldFor(time.Hour)}
+	s.launch(t.Context(), s.members[0], job{find: &Find{}})
+	s.settle(t.Context())
+	delete(server.locks, "lock:ends")
 	listed := func() (keys []string) {
 		s.renew(t.Context())
-		for _, l := range s.compose(nil, false).Locks {
+		for _, l := range s.compose().Locks {
 			if l.State == Held {
 				keys = append(keys, l.ID.Key)
 			}
@@ -535,7 +534,7 @@ func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
 	if keys := listed(); len(keys) != 2 {
 		t.Errorf("asked anew at once: %q", keys)
 	}
-	f.Inspector.now = func() time.Time { return time.Now().Add(2 * lotAge) }
+	s.inspector.now = func() time.Time { return time.Now().Add(2 * lotAge) }
 	if keys := listed(); !slices.Equal(keys, []string{"lock:stays"}) {
 		t.Errorf("held: %q", keys)
 	}

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"context"
 	"fmt"
 	"runtime"
 	"strings"
@@ -12,23 +11,11 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/lockcore"
-	"dlock/lockcore/node"
 )
 
 // populated is what a Watch knows of many locks, each held on all nodes.
-func populated(b *testing.B, locks, n int) *session {
-	b.Helper()
-	var urls []string
-	for i := range n {
-		urls = append(urls, fmt.Sprintf("redis://127.0.0.1:%d", i+1))
-	}
-	nodes, err := node.OpenAll(urls, node.Options{})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { node.CloseAll(nodes) })
-	s := newSession(New(nodes, Config{}))
-	s.rows.kept = true
+func populated(locks, n int) *turns {
+	s := turnsOf(inspectorOf(n, Config{}))
 	own := dialect.Libraries{Own: dialect.Dlocks("lock:", n)}
 	tokens := make([]string, locks)
 	for i := range tokens {
@@ -36,10 +23,10 @@ func populated(b *testing.B, locks, n int) *session {
 	}
 	now := time.Now()
 	for m := range n {
-		r := report{member: m, asked: make([]asked, locks)}
+		r := Report{asked: make([]asked, locks)}
 		var at *trip
 		for i, token := range tokens {
-			if i%chunk == 0 {
+			if i%500 == 0 {
 				at = when(now)
 			}
 			key := fmt.Sprintf("lock:tenant-%d:orders:%d", i%100, i)
@@ -48,7 +35,7 @@ func populated(b *testing.B, locks, n int) *session {
 			one.told = pack(dialect.Extra{Fence: int64(i), FenceKnown: true, Granted: now})
 			r.asked[i] = asked{key: key, sample: one}
 		}
-		s.absorb(context.Background(), r)
+		tell(s.inspection, m, r)
 	}
 	return s
 }
@@ -67,9 +54,9 @@ func BenchmarkMemory(b *testing.B) {
 	}
 	for b.Loop() {
 		before := heap()
-		s := populated(b, locks, 5)
+		s := populated(locks, 5)
 		told := heap() - before
-		s.compose(nil, true)
+		s.compose()
 		whole := heap() - before
 		s.shown = nil
 		b.ReportMetric(told/locks, "B/lock-told")
@@ -82,8 +69,8 @@ func BenchmarkMemory(b *testing.B) {
 // BenchmarkOutage is what happens when one of five nodes falls silent or comes
 // back: the snapshot with the locks on screen, and the one with all judged anew.
 func BenchmarkOutage(b *testing.B) {
-	s := populated(b, 100_000, 5)
-	s.compose(nil, true)
+	s := populated(100_000, 5)
+	s.compose()
 	b.ReportAllocs()
 	var told time.Duration
 	for down := true; b.Loop(); down = !down {
@@ -93,7 +80,7 @@ func BenchmarkOutage(b *testing.B) {
 		}
 		s.become(s.members[4], state, "no answer", time.Now())
 		start, first := time.Now(), time.Duration(0)
-		s.show(func(Snapshot) {
+		showTo(s, func(Snapshot) {
 			if first == 0 {
 				first = time.Since(start)
 			}

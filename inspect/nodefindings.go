@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dlock/lockcore"
+	"dlock/inspect/dialect"
 )
 
 const (
@@ -34,9 +34,10 @@ type serverFacts struct {
 	// watched that.
 	longest time.Duration
 	lost    Maybe[time.Duration]
+	earlier *earlierLocks
 }
 
-// deploymentFacts is what nodeFindings judges.
+// deploymentFacts is what is known of all nodes when findings are made.
 type deploymentFacts struct {
 	topology  Topology
 	quorum    int
@@ -46,30 +47,29 @@ type deploymentFacts struct {
 	lost, why []string
 }
 
-// nodeFindings gathers what is known and judges it.
-func (s *session) nodeFindings(t Target, barred []int, locks []*Lock, now time.Time) []NodeFinding {
-	d := deploymentFacts{topology: t.Topology, quorum: t.Quorum, uncovered: s.layout.uncovered()}
-	d.lost, d.why = s.inspector.deployment.lookupTrouble()
+// earlierLocks remembers how long the locks live that a server may have had before it was
+// started, as of when it last told of itself. Going through very many locks in each look
+// would be a burden.
+type earlierLocks struct {
+	told    time.Time
+	longest time.Duration
+}
+
+// findings says what is worth attention about nodes that have these locks, worst first.
+func (d deploymentFacts) findings(locks []*Lock, now time.Time) []NodeFinding {
 	var longest time.Duration
 	for _, l := range locks {
 		longest = max(longest, l.FullTTL)
 	}
-	for n, m := range s.members {
-		one := serverFacts{
-			name: m.status.Name, addr: m.status.Addr, answers: m.answers(), down: m.status.State == NodeDown,
-			refusal: m.refusal, facts: m.probe.known(), slots: s.layout.slots(n), barred: barred[n], lost: m.lost,
-		}
-		d.servers = append(d.servers, one)
-	}
-	for n, m := range s.members {
-		one := &d.servers[n]
-		if !one.facts.uptime.Known || one.facts.uptime.Value >= longest {
+	for n := range d.servers {
+		s := &d.servers[n]
+		if !s.facts.uptime.Known || s.facts.uptime.Value >= longest {
 			continue
 		}
-		if !m.before.told.Equal(one.facts.at) { // going through very many locks in each look would be a burden
-			m.before.told, m.before.longest = one.facts.at, d.longestBefore(locks, one)
+		if !s.earlier.told.Equal(s.facts.at) {
+			*s.earlier = earlierLocks{s.facts.at, d.longestBefore(locks, s)}
 		}
-		one.longest = m.before.longest
+		s.longest = s.earlier.longest
 	}
 	return nodeFindings(d, now)
 }
@@ -115,10 +115,10 @@ func (d deploymentFacts) longestBefore(locks []*Lock, server *serverFacts) time.
 }
 
 // longestOn is how long the locks had left that a member had when it last told.
-func (s *session) longestOn(m *member, now time.Time) time.Duration {
+func (t *table) longestOn(m *member, now time.Time) time.Duration {
 	var longest time.Duration
-	for _, k := range s.known {
-		at := s.place(m, k.key)
+	for _, k := range t.known {
+		at := t.place(m, k.key)
 		if at < 0 || k.lock == nil || k.lock.Companion != nil {
 			continue
 		}
@@ -281,13 +281,13 @@ func (d deploymentFacts) clocks(add addFinding, now time.Time) {
 			most = s
 		}
 	}
-	allowance := drift(lockcore.DefaultTTL)
+	allowance := drift(dialect.DlockTTL)
 	if d.topology == Redlock && least != nil && least != most {
 		apart := most.facts.clock.offset() - least.facts.clock.offset()
 		slack := most.facts.clock.slack + least.facts.clock.slack
 		if apart-slack > allowance {
 			add("clock-offset", Medium, d.inOrder(least.name, most.name),
-				fmt.Sprintf("The clock of %s is %s (± %s) ahead of that of %s, and a lock of %s allows for %s of drift.", most.name, millis(apart), millis(slack), least.name, human(lockcore.DefaultTTL), millis(allowance)),
+				fmt.Sprintf("The clock of %s is %s (± %s) ahead of that of %s, and a lock of %s allows for %s of drift.", most.name, millis(apart), millis(slack), least.name, human(dialect.DlockTTL), millis(allowance)),
 				"A steady difference ends no lock early; keep the clocks together all the same, since a clock that is put right in one step does.")
 		}
 	}

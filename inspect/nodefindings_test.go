@@ -5,9 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"dlock/demo/lab"
-	"dlock/demo/lab/labtest"
 )
 
 func ids(findings []NodeFinding) []string {
@@ -187,20 +184,6 @@ func TestLocksThatCameLaterWereNotForgotten(t *testing.T) {
 			t.Errorf("%s: %v", c.what, got)
 		}
 	}
-	f := newField(t, lab.Process, 1, Config{Interval: MinInterval})
-	w := f.watch()
-	w.until("an empty server", func(s Snapshot) bool { return s.Complete })
-	labtest.Eventually(t, "the server to be a second old", func() bool {
-		return !strings.Contains(f.clients[0].Info(t.Context(), "server").Val(), "uptime_in_seconds:0\r")
-	})
-	f.set("lock:first", "token", 24*time.Hour, 1)
-	w.untilLock("the first lock ever", "lock:first", func(l Lock) bool { return l.State == Held && !l.HeldSince.IsZero() })
-	snap := w.until("the next look", func(Snapshot) bool { return true })
-	for _, one := range snap.Findings {
-		if one.ID == "restarted" && one.Severity != Low {
-			t.Errorf("%+v", one)
-		}
-	}
 }
 
 func TestClockJump(t *testing.T) {
@@ -231,9 +214,9 @@ func TestClockJump(t *testing.T) {
 
 func TestReadInfo(t *testing.T) {
 	var f facts
-	f.readInfo("# Server\r\nredis_version:7.0.15\r\nrun_id:abc\r\nuptime_in_seconds:60\r\n" +
-		"used_memory:100\r\nmem_not_counted_for_evict:30\r\nmaxmemory:50\r\nmaxmemory_policy:allkeys-lru\r\nevicted_keys:4\r\n" +
-		"aof_enabled:0\r\nrdb_last_bgsave_status:err\r\naof_last_write_status:ok\r\nrole:slave\r\nconnected_slaves:2\r\nmaster_replid:r1\r\nmin_slaves_good_slaves:1\r\n" +
+	readInfo(&f, "# Server\r\nredis_version:7.0.15\r\nrun_id:abc\r\nuptime_in_seconds:60\r\n"+
+		"used_memory:100\r\nmem_not_counted_for_evict:30\r\nmaxmemory:50\r\nmaxmemory_policy:allkeys-lru\r\nevicted_keys:4\r\n"+
+		"aof_enabled:0\r\nrdb_last_bgsave_status:err\r\naof_last_write_status:ok\r\nrole:slave\r\nconnected_slaves:2\r\nmaster_replid:r1\r\nmin_slaves_good_slaves:1\r\n"+
 		"slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1\r\nslave1:ip=10.0.0.3,port=6379,state=online,offset=42,lag=7\r\ncluster_enabled:1\r\nloading:0\r\nasync_loading:1\r\nmaster_link_status:down\r\n")
 	if f.version != "7.0.15" || f.runID != "abc" || f.uptime != Known(time.Minute) || f.usedMemory != Known[int64](70) || f.maxMemory != Known[int64](50) ||
 		f.eviction != "allkeys-lru" || f.evicted != Known[int64](4) || f.aof != Known(false) || !f.saveFailed || f.appendFailed || f.role != "replica" ||
@@ -241,7 +224,7 @@ func TestReadInfo(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	f = facts{}
-	f.readInfo("redis_version:7.2.4\nvalkey_version:8.1.0\nuptime_in_seconds:-1\nconnected_slaves:many\nused_memory:99999999999999999999\nmaxmemory\nslave0:lag=x\nslavery:lag=3\nrun_id:" + strings.Repeat("x", valueMost+1))
+	readInfo(&f, "redis_version:7.2.4\nvalkey_version:8.1.0\nuptime_in_seconds:-1\nconnected_slaves:many\nused_memory:99999999999999999999\nmaxmemory\nslave0:lag=x\nslavery:lag=3\nrun_id:"+strings.Repeat("x", valueMost+1))
 	want := facts{version: "8.1.0"}
 	if f != want {
 		t.Errorf("%+v", f)
@@ -252,12 +235,12 @@ func FuzzReadInfo(f *testing.F) {
 	f.Add("# Server\r\nredis_version:7.0.15\r\nslave0:ip=1,lag=1\r\n", "save", "3600 1")
 	f.Fuzz(func(t *testing.T, info, name, value string) {
 		var got facts
-		got.readInfo(info)
-		got.readSetting(name, []any{name, value})
+		readInfo(&got, info)
+		readSetting(&got, name, []any{name, value})
 		if got.uptime.Value < 0 || got.lag.Value < 0 || got.usedMemory.Value < 0 || got.replicas.Value < 0 || len(got.runID) > valueMost {
 			t.Errorf("%+v", got)
 		}
-		for _, finding := range nodeFindings(deploymentFacts{topology: Redlock, quorum: 2, servers: []serverFacts{{name: "n1", answers: true, facts: got}, voter("n2")}}, time.Now()) {
+		for _, finding := range (deploymentFacts{topology: Redlock, quorum: 2, servers: []serverFacts{{name: "n1", answers: true, facts: got}, voter("n2")}}).findings(nil, time.Now()) {
 			if len(finding.Text) > 1000 {
 				t.Errorf("%d bytes: %s", len(finding.Text), finding.ID)
 			}

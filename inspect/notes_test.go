@@ -69,7 +69,7 @@ func TestLockFindings(t *testing.T) {
 		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = Known(3), true }), track{contended: &contention{gathering: 3}}, "waiters medium", "3 processes wait for it, and their number keeps growing"},
 		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), track{}, "anonymous low", "records no holders"},
 		{"more than was read", base(func(l *Lock) {
-			l.Copies[0].read = &reading{content: known, more: &more{entry: dialect.Entry{Cut: true}}}
+			l.Copies[0].read = Listed(dialect.Entry{Cut: true}, dialect.Decoded{}, nil)
 		}), track{}, "cut low", "n1"},
 		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), track{}, "recreates low", "again at the next renewal"},
 		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), track{}, "enqueued low", "may not be running"},
@@ -101,7 +101,7 @@ func TestLockFindings(t *testing.T) {
 // finding, with its name.
 func TestNoExpiryOfAnEndlessLibrary(t *testing.T) {
 	for value, want := range map[string]Severity{"token": High, strings.ReplaceAll(uuid.Must(uuid.NewUUID()).String(), "-", ""): Medium} {
-		l, _ := newStage(t, 1, Config{}).step(hasForever(value))
+		l, _ := newStage(t, 1, Rules{}).step(hasForever(value))
 		at := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == "no-expiry" })
 		if at < 0 || l.Findings[at].Severity != want || want == Medium && !strings.Contains(l.Findings[at].Advice, l.Library) {
 			t.Errorf("%s: %+v", l.Library, l.Findings)
@@ -118,7 +118,7 @@ func TestGather(t *testing.T) {
 			return x
 		}
 	}
-	s := newStage(t, 1, Config{})
+	s := newStage(t, 1, Rules{})
 	var l Lock
 	for n := range 5 {
 		l, _ = s.step(waiting(n))
@@ -130,7 +130,7 @@ func TestGather(t *testing.T) {
 		t.Error("they are becoming fewer")
 	}
 
-	s = newStage(t, 3, Config{})
+	s = newStage(t, 3, Rules{})
 	long, short := has("aaaa", time.Minute), has("aaaa", 50*time.Second)
 	if l, _ = s.step(long, short, long); slices.Contains(findingIDs(l), "ttl-apart") {
 		t.Error("one sample may fall into a renewal")
@@ -147,18 +147,18 @@ func TestGather(t *testing.T) {
 func holding(tokens ...string) says {
 	end := time.Now().Add(time.Hour)
 	return func(now time.Time) sample {
-		r := &reading{content: known, more: &more{entry: dialect.Entry{Key: "lock:x", Type: "zset"}}, recognition: &recognition{Decoded: dialect.Decoded{Library: "some", Kind: dialect.Semaphore}}}
+		d := dialect.Decoded{Library: "some", Kind: dialect.Semaphore}
 		for _, token := range tokens {
-			r.more.holders = append(r.more.holders, dialect.Holder{Token: token, Owner: "of " + token, Count: 1})
+			d.Holders = append(d.Holders, dialect.Holder{Token: token, Owner: "of " + token, Count: 1})
 		}
-		return sample{presence: present, got: r, life: end.Sub(now), asked: when(now)}
+		return sample{presence: present, got: Listed(dialect.Entry{Key: "lock:x", Type: "zset"}, d, nil), life: end.Sub(now), asked: when(now)}
 	}
 }
 
 // Holders of a shared lock come and go one by one, and the one that was shown
 // first stays first as long as it holds.
 func TestSharedEvents(t *testing.T) {
-	s := newStage(t, 3, Config{})
+	s := newStage(t, 3, Rules{})
 	s.step(all(3, free)...)
 	for _, tt := range []struct {
 		says   []says
@@ -191,11 +191,11 @@ func TestSharedEvents(t *testing.T) {
 // A part that lapses before its key does no longer counts, by the node's clock.
 func TestLapsedParts(t *testing.T) {
 	now := time.Now()
-	r := &reading{content: known, recognition: &recognition{Decoded: dialect.Decoded{Kind: dialect.Semaphore}}, more: &more{dialect.Entry{Type: "zset"}, []dialect.Holder{
+	d := dialect.Decoded{Kind: dialect.Semaphore, Holders: []dialect.Holder{
 		{Token: "a", Until: now.Add(-time.Second)}, {Token: "b", Until: now.Add(10 * time.Second)}, {Token: "c"},
-	}}}
+	}}
 	tell := func(offset Maybe[time.Duration]) Observation {
-		s := sample{presence: present, got: r, life: time.Minute, asked: when(now)}
+		s := sample{presence: present, got: Listed(dialect.Entry{Type: "zset"}, d, nil), life: time.Minute, asked: when(now)}
 		r := Ballot{node: &NodeStatus{ClockOffset: offset}, answers: true, sampled: true, sample: s}
 		return r.observe()
 	}
@@ -208,7 +208,7 @@ func TestLapsedParts(t *testing.T) {
 	if o := tell(Maybe[time.Duration]{}); o.Token != "a" || len(o.Others) != 2 {
 		t.Errorf("%+v by a clock that is not known", o)
 	}
-	r.more.holders = r.more.holders[:1]
+	d.Holders = d.Holders[:1]
 	if o := tell(Known(time.Duration(0))); o.Reply != Free {
 		t.Errorf("%+v", o)
 	}

@@ -13,20 +13,11 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-const (
-	// noticeMost is how many keys of one server are listened for at most.
-	noticeMost = 1000
-	// noticeGap is the time between two looks at what notifications were
-	// about, and noticeLook how many keys one of them is about at most.
-	noticeGap  = MinInterval
-	noticeLook = 200
-	// noticeRetry is the pause before a subscription that broke is tried again.
-	noticeRetry = time.Second
-)
+// noticeRetry is the pause before a subscription that broke is tried again.
+const noticeRetry = time.Second
 
 // notices hears the keyspace notifications of one server, where it sends them,
-// about some keys. They only make a look come sooner: what they tell is never
-// believed without asking, and what they do not tell is found by asking in turn.
+// about some keys.
 type notices struct {
 	channel string // that of a key, without the key
 	want    chan []string
@@ -39,25 +30,23 @@ type notices struct {
 	ready bool // the server has confirmed a subscription
 }
 
-// listen starts to hear what a server tells until ctx ends. It does not wait
-// for it.
-func listen(ctx context.Context, sub *redis.PubSub, db int, wake chan<- struct{}) *notices {
+// Listen switches nothing on: a server sends notifications or does not.
+func (p *probe) Listen(ctx context.Context, wake chan<- struct{}) Notices {
+	if !p.known().notifies {
+		return nil
+	}
 	ctx, stop := context.WithCancel(ctx)
 	n := &notices{
-		channel: fmt.Sprintf("__keyspace@%d__:", db), want: make(chan []string, 1), wake: wake, stop: stop,
+		channel: fmt.Sprintf("__keyspace@%d__:", p.node.DB()), want: make(chan []string, 1), wake: wake, stop: stop,
 		heard: make(map[string]struct{}),
 	}
+	sub := p.node.Client().Subscribe(ctx)
 	context.AfterFunc(ctx, func() { sub.Close() })
 	go n.tune(ctx, sub)
 	return n
 }
 
-// about has the notifications be about these keys and no others.
-func (n *notices) about(about []*knownKey) {
-	keys := make([]string, len(about))
-	for i, k := range about {
-		keys[i] = k.key
-	}
+func (n *notices) About(keys []string) {
 	select {
 	case <-n.want: // not carried out yet
 	default:
@@ -149,8 +138,7 @@ func (n *notices) take(m *redis.Message) {
 	signal(n.wake)
 }
 
-// pick hands out some of the keys that were written.
-func (n *notices) pick(most int, into map[string]struct{}) (more bool) {
+func (n *notices) Pick(most int, into map[string]struct{}) (more bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for key := range n.heard {
@@ -163,40 +151,13 @@ func (n *notices) pick(most int, into map[string]struct{}) (more bool) {
 	return false
 }
 
-// heed has the servers that send keyspace notifications tell about known locks:
-// all of them, or those that each look asks about. Nothing is switched on for
-// that.
-func (s *session) heed(ctx context.Context) {
-	for p, n := range s.notices {
-		if s.at(p) == nil {
-			n.stop()
-			delete(s.notices, p)
-		}
-	}
-	var shares [][]*knownKey
-	for at, m := range s.members {
-		if !m.answers() || !m.probe.known().notifies {
-			continue
-		}
-		n := s.notices[m.probe]
-		if n == nil {
-			n = listen(ctx, m.probe.node.Client().Subscribe(ctx), s.inspector.db, s.wake)
-			s.notices[m.probe] = n
-		}
-		if shares == nil {
-			shares = s.shares(s.listened())
-		}
-		n.about(shares[at])
-	}
-}
-
 // listened lists the keys that are listened for.
-func (s *session) listened() []*knownKey {
-	if len(s.known) <= noticeMost {
-		return s.everything()
+func (w *watch) listened() []*knownKey {
+	if len(w.known) <= noticeMost {
+		return w.allKeys()
 	}
 	seen := make(map[*knownKey]struct{})
-	s.onScreen(func(k *knownKey) {
+	w.onScreen(func(k *knownKey) {
 		if len(seen) < noticeMost {
 			seen[k] = struct{}{}
 		}
@@ -206,37 +167,36 @@ func (s *session) listened() []*knownKey {
 
 // reread asks all servers about keys that one of them has told of, as many as
 // the budget allows, and reports whether there are more.
-func (s *session) reread(ctx context.Context) (more bool) {
+func (w *watch) reread(ctx context.Context) (more bool) {
 	most := noticeLook
-	for _, m := range s.members {
+	for _, m := range w.members {
 		if one := m.pace.visible; one > 0 {
-			budget := float64(noticeGap) * s.inspector.config.ScanBudget
+			budget := float64(noticeGap) * w.inspector.config.ScanBudget
 			most = max(1, min(most, int(budget/float64(one))))
 		}
 	}
 	heard := make(map[string]struct{})
-	for _, n := range s.notices {
-		more = n.pick(most, heard) || more
+	for _, m := range w.members {
+		more = m.notices != nil && m.notices.Pick(most, heard) || more
 	}
 	var keys []*knownKey
 	for key := range heard {
-		if k := s.known[key]; k != nil {
+		if k := w.known[key]; k != nil {
 			keys = append(keys, k)
 		}
 	}
-	written := func(*knownKey) bool { return true }
-	now := s.inspector.now()
-	for n, share := range s.shares(keys) {
-		if m := s.members[n]; len(share) > 0 && !m.waits(now) {
-			s.launch(ctx, m, job{keys: share, fresh: written, extra: true})
+	now := w.inspector.now()
+	for n, share := range w.shares(keys) {
+		if m := w.members[n]; len(share) > 0 && !m.waits(now) {
+			w.launch(ctx, m, job{keys: share, fresh: everyKey, extra: true})
 		}
 	}
-	s.gather(ctx, s.inspector.currentInterval())
+	w.settle(ctx)
+	w.confirm(ctx, false)
 	return more
 }
 
-// status is how many were taken in, not known while the server tells nothing.
-func (n *notices) status() Maybe[int] {
+func (n *notices) Count() Maybe[int] {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !n.ready {

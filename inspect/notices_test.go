@@ -73,7 +73,7 @@ func TestNoticesAreBounded(t *testing.T) {
 		o, _ := l.Holder()
 		return o.Token == fmt.Sprint(writes-1) && s.Target.Nodes[0].Notices.Value >= writes
 	})
-	if most := int(time.Since(start)/noticeGap) + 2; snaps > most {
+	if most := int(time.Since(start)/MinInterval) + 2; snaps > most {
 		t.Errorf("%d looks in %v", snaps, time.Since(start))
 	}
 }
@@ -127,7 +127,7 @@ func TestTakeNotice(t *testing.T) {
 	var picked []string
 	for more := true; more; {
 		some := map[string]struct{}{}
-		if more = n.pick(300, some); len(some) > 300 || more && len(some) < 300 {
+		if more = n.Pick(300, some); len(some) > 300 || more && len(some) < 300 {
 			t.Errorf("%d at once", len(some))
 		}
 		for key := range some {

@@ -39,7 +39,7 @@ func TestOpenSlotFindings(t *testing.T) {
 			s.answers, s.facts.openSlots = false, readOpenSlots("a b:1@2 myself - 0 0 0 connected [5->-c]")
 		})}},
 	} {
-		got := nodeFindings(deploymentFacts{topology: Cluster, quorum: 1, servers: c.servers}, time.Now())
+		got := (deploymentFacts{topology: Cluster, quorum: 1, servers: c.servers}).findings(nil, time.Now())
 		if !slices.Equal(ids(got), c.want) || len(got) > 0 && !strings.Contains(got[0].Text, c.says) {
 			t.Errorf("%s: %q %+v", c.what, ids(got), got)
 		}
@@ -76,7 +76,7 @@ func FuzzOpenSlots(f *testing.F) {
 				t.Errorf("%+v", m)
 			}
 		}
-		for _, finding := range nodeFindings(deploymentFacts{topology: Cluster, servers: []serverFacts{voter("n1", func(s *serverFacts) { s.facts.openSlots = open })}}, time.Now()) {
+		for _, finding := range (deploymentFacts{topology: Cluster, servers: []serverFacts{voter("n1", func(s *serverFacts) { s.facts.openSlots = open })}}).findings(nil, time.Now()) {
 			if len(finding.Text) > 1000 {
 				t.Errorf("%d bytes: %s", len(finding.Text), finding.ID)
 			}

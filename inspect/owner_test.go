@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 	"errors"
+	"math"
 	"testing"
 	"time"
 
@@ -97,21 +98,16 @@ func TestGetAndRefreshReadValues(t *testing.T) {
 // What a Get has read counts unless the Watch has read later, and a job that
 // was under way with what was known before does not undo it.
 func TestCorrectionsOfAWatch(t *testing.T) {
-	n, err := node.Open("redis://127.0.0.1:1", node.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
-	i := New([]*node.Node{n}, Config{})
+	i := inspectorOf(1, Config{})
 	base := time.Now()
 	at := func(value string, sent, read int) sample {
 		return sample{presence: present, got: text(value), never: true,
 			asked: when(base.Add(time.Duration(sent) * time.Second)), read: when(base.Add(time.Duration(read) * time.Second))}
 	}
-	live, get := newSession(i), newSession(i)
+	live, get := newInspection(i, forWatch), newInspection(i, forWatch)
 	m := live.members[0]
-	live.absorb(t.Context(), report{asked: said(map[string]sample{"lock:a": at("old", 1, 1)})})
-	get.absorb(t.Context(), report{asked: said(map[string]sample{"lock:a": at("new", 2, 2), "lock:other": at("x", 2, 2)})})
+	tell(live, 0, Report{asked: said(map[string]sample{"lock:a": at("old", 1, 1)})})
+	tell(get, 0, Report{asked: said(map[string]sample{"lock:a": at("new", 2, 2), "lock:other": at("x", 2, 2)})})
 	value := func() string { return live.known["lock:a"].samples[0].got.entry().Value }
 	m.busy = true
 	if !get.teach(live, []string{"lock:a", "lock:other", "lock:none"}) {
@@ -121,14 +117,14 @@ func TestCorrectionsOfAWatch(t *testing.T) {
 	if value() != "old" {
 		t.Error("changed under a job")
 	}
-	live.absorb(t.Context(), report{asked: said(map[string]sample{"lock:a": at("old", 3, 1)})})
+	tell(live, 0, Report{asked: said(map[string]sample{"lock:a": at("old", 3, 1)})})
 	if value() != "new" || len(live.known) != 1 || len(m.inbox) != 0 {
 		t.Errorf("%+v", live.known)
 	}
 	if get.teach(live, []string{"lock:a"}) {
 		t.Error("what is known is news")
 	}
-	live.absorb(t.Context(), report{asked: said(map[string]sample{"lock:a": at("newest", 4, 4)})})
+	tell(live, 0, Report{asked: said(map[string]sample{"lock:a": at("newest", 4, 4)})})
 	if value() != "newest" {
 		t.Error("an older reading undid a newer one")
 	}
@@ -214,11 +210,14 @@ func TestEndOfContextIsAtOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodes := open(t, f.lab.URLs(), node.Options{Timeout: time.Hour, DialTimeout: time.Hour})
+			trips := &lossy{}
+			trips.every.Store(math.MaxInt32) // it counts and loses none
+			nodes[0].Client().AddHook(trips)
 			i := New(nodes, Config{})
 			ctx, cancel := context.WithCancel(t.Context())
 			done := make(chan error, 1)
 			go func() { done <- look(i, ctx) }()
-			for i.deployment.present().probes[0].known().at.IsZero() {
+			for trips.asked.Load() < 2 {
 				// n1 has answered, so the question to n2 is out.
 				if ctx.Err() != nil {
 					t.Fatal(ctx.Err())
@@ -278,7 +277,7 @@ func TestPendingIsNotSilent(t *testing.T) {
 		{node: &up[1], answers: true, sampled: true, sample: a},
 		{node: &up[2], answers: true},
 	}
-	h := newTracker(Config{}.withDefaults().rules(2))
+	h := newTracker(usual(Rules{}, 2))
 	h.begin(now, time.Second)
 	l := h.step(&track{}, ID{Key: "lock:x"}, ballots).Lock
 	if l.State != Held || l.Copies[2].Answer != AnswerPending || l.Votes.Unreachable != 0 {

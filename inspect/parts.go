@@ -2,8 +2,6 @@ package inspect
 
 import (
 	"slices"
-
-	"dlock/lockcore"
 )
 
 // parts is what a node has of a lock that consists of several keys.
@@ -44,7 +42,7 @@ func sumParts(keys []string, samples []sample) (sample, *parts) {
 		there = append(there, s)
 		p.seen = append(p.seen, one)
 	}
-	need := lockcore.Quorum((last + 1) | 1)
+	need := Quorum((last + 1) | 1)
 	var mine []sample
 	for _, s := range there {
 		if _, ok := s.got.holder(first); ok && s.content() == known {

@@ -56,7 +56,7 @@ func TestPast(t *testing.T) {
 // Holds that were seen whole make the statistics, others do not.
 func TestStats(t *testing.T) {
 	a, b := has("aaaa", time.Minute), has("bbbb", time.Minute)
-	s := newStage(t, 3, Config{})
+	s := newStage(t, 3, Rules{})
 	s.step(all(3, a)...) // was there before
 	s.step(all(3, free)...)
 	for _, d := range []time.Duration{2 * time.Second, 4 * time.Second} {

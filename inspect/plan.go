@@ -78,7 +78,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	model, fence := modelOf(l, token), fenceOf(l, token)
 	p := Plan{
 		ID: l.ID, Library: model.recognised().Library, Type: model.kind(), Token: token, Owner: owner.Name,
-		Weak: dialect.Repeats(model.releaser(), token),
+		Weak: model.repeats(token),
 	}
 	if l.Kind == dialect.Fair {
 		p.queued = model
@@ -179,31 +179,19 @@ func stepOf(c Copy, key string, read, model *reading, owner Owner, fence int64) 
 	if _, ok := read.holder(owner.Token); !ok {
 		read = model
 	}
-	entry := read.entry()
-	entry.Key = key
-	h, ok := read.holder(owner.Token)
-	if !ok {
-		h = dialect.Holder{Token: owner.Token, Count: 1}
-	}
-	h.Fence = max(h.Fence, fence)
-	release, err := dialect.Release{}, error(nil)
-	if !ok && entry.Cut {
-		release, err = dialect.ReleaseUnread(read.releaser(), entry, owner.Token)
-	} else {
-		release, err = read.releaser().Release(entry, h)
-	}
+	release, err := read.release(key, owner.Token, fence)
 	if err != nil {
 		return Step{}, err
 	}
 	same := c.Stores(owner.Token)
 	var seen *seenLife
-	if same && c.Expiry.IsKnown() && !c.SampledAt.IsZero() && dialect.Repeats(read.releaser(), owner.Token) {
+	if same && c.Expiry.IsKnown() && !c.SampledAt.IsZero() && read.repeats(owner.Token) {
 		life := seenLife{at: c.SampledAt, rtt: c.RTT, never: c.Expiry.Never, left: c.Expiry.At.Sub(c.SampledAt)}
-		if stricter, ok := release.Unchanged(life.shown()); ok {
+		if stricter, ok := release.unchanged(life.shown()); ok {
 			release, seen = stricter, &life
 		}
 	}
-	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command(), Expiry: c.Expiry, release: release, made: true, seen: seen}
+	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command, Expiry: c.Expiry, action: &release, seen: seen}
 	switch {
 	case c.Answer == AnswerUnreachable:
 		step.Send, step.Why = false, cmp.Or(c.Error, "no answer")
@@ -233,7 +221,7 @@ func whyNoOwner(l Lock) string {
 		case c.read.usable() && c.read.recognised().Library != dialect.Unknown:
 			// The library knows best why what records no holders is not
 			// to be touched.
-			if _, err := c.read.recognised().dialect.Release(c.read.entry(), dialect.Holder{}); err != nil {
+			if _, err := c.read.release(l.ID.Key, "", 0); err != nil {
 				return err.Error()
 			}
 			return "its library records no holders, so there is nothing to compare before deleting."

@@ -12,31 +12,22 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 )
 
-// probe asks one node. What it remembers of refusals is shared by all looks
+// probe is the [store.Server] that asks one Redis. What it remembers of refusals is shared by all looks
 // at the node and guarded; the rest is fixed.
 type probe struct {
-	name      string // as it is shown
-	node      *node.Node
-	prefix    string
-	count     int64
-	max       int
-	now       func() time.Time
-	libraries dialect.Libraries
-	fits      names // companions' names of which the type is known to fit
+	name string // as it is shown
+	node *node.Node
+	of   *deployment
+	Options
+	fits names // companions' names of which the type is known to fit
 	// broken is why there is no server to ask, nil if there is one.
 	broken error
-	votes  bool // it is one of several that vote
-	// shard is set for a server of a cluster that is looked at as a whole.
-	shard bool
-	// asking is set for a server that a slot is on its way to.
-	asking bool
-	// ahead returns the probe to go on with where a server sends us to another
-	// one; nil means that it is not followed.
-	ahead func(node.Redirect) (*probe, error)
+	// sentTo is set for a server that another one has sent us to, which is not followed
+	// any further, and asking if a slot is on its way to that server.
+	sentTo, asking bool
 
 	mu      sync.Mutex
 	refused map[string]string // command -> the server's word
@@ -133,18 +124,12 @@ func refusesCommand(err error) bool {
 	return strings.Contains(text, " run ")
 }
 
-// nodeError is a failure that ends a whole look at a node.
-type nodeError struct{ err error }
-
-func (e *nodeError) Error() string { return node.Explain(e.err) }
-func (e *nodeError) Unwrap() error { return e.err }
-
 // ofNode wraps the error of a command if it says something about the whole
 // node, and returns nil if it is about this command or key.
 func ofNode(err error) error {
 	switch node.Classify(err) {
 	case node.Unreachable, node.TimedOut, node.Unauthorized, node.NotServing, node.Canceled:
-		return &nodeError{err}
+		return failure(err)
 	}
 	return nil
 }
@@ -177,18 +162,18 @@ func (p *probe) batch() *batch {
 
 // send carries out the batch in one round trip and returns the moments around
 // it. Where a node that answers otherwise lets the time pass once, it is asked
-// again: a hiccup must not look like an outage. The error is a *nodeError; errors
+// again: a hiccup must not look like an outage. The error is an [evidence.Failure]; errors
 // of single commands stay in them.
 func (p *probe) send(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
 	if len(b.cmds) == 0 {
-		now := p.now()
+		now := p.Now()
 		return now, now, ctx.Err()
 	}
 	if err := ctx.Err(); err != nil {
-		return time.Time{}, time.Time{}, &nodeError{err}
+		return time.Time{}, time.Time{}, failure(err)
 	}
 	sent, received, err = p.exchange(ctx, c, b)
-	if c.answered && ctx.Err() == nil && node.Classify(err) == node.TimedOut {
+	if c.answered && ctx.Err() == nil && err != nil && FailureOf(err).Cause == TimedOut {
 		for _, cmd := range b.cmds {
 			cmd.SetErr(nil)
 		}
@@ -200,11 +185,11 @@ func (p *probe) send(ctx context.Context, c *cost, b *batch) (sent, received tim
 
 // exchange is one round trip.
 func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received time.Time, err error) {
-	sent = p.now()
+	sent = p.Now()
 	made := p.node.Connections()
 	_ = b.pipe.BatchProcess(ctx, b.cmds...) // only takes them in
-	_, failure := b.pipe.Exec(ctx)
-	received = p.now()
+	_, whole := b.pipe.Exec(ctx)
+	received = p.Now()
 	c.add(len(b.cmds), received.Sub(sent))
 	if p.node.Connections() != made {
 		p.mu.Lock()
@@ -218,11 +203,11 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 			return sent, received, err
 		}
 	}
-	if failure != nil && !told {
+	if whole != nil && !told {
 		// The connection could not be set up. The client then reports that
 		// for the whole pipeline and leaves the commands as if they had
 		// been answered.
-		return sent, received, &nodeError{failure}
+		return sent, received, failure(whole)
 	}
 	return sent, received, nil
 }
@@ -233,4 +218,21 @@ func nilReply(err error) bool { return errors.Is(err, redis.Nil) }
 // word describes a refusal with the command that was refused.
 func word(command string, err error) string {
 	return fmt.Sprintf("%s: %s", command, node.Explain(err))
+}
+
+// failure puts the error of a client into the words of the inspector.
+func failure(err error) error {
+	f := &Failure{Cause: OtherCause, Text: node.Explain(err)}
+	_, f.Unsent = errors.AsType[*node.StageError](err)
+	switch node.Classify(err) {
+	case node.Unreachable:
+		f.Cause = Unreachable
+	case node.TimedOut:
+		f.Cause = TimedOut
+	case node.NotServing:
+		f.Cause = NotServing
+	case node.Unauthorized, node.Forbidden, node.Refused:
+		f.Cause = Denied
+	}
+	return f
 }

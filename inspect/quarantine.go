@@ -4,34 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"dlock/lockcore"
 )
-
-// askMarker asks for what a node that may have forgotten locks goes by. Nothing is
-// stored there where one node decides alone.
-func (p *probe) askMarker(ask func(command string, use func(reply any), args ...any), use func(marker string)) {
-	if !p.votes {
-		return
-	}
-	read := func(reply any) {
-		marker, _ := reply.(string)
-		use(marker)
-	}
-	key := lockcore.NodeKey(p.prefix)
-	if p.allowed("GETRANGE") {
-		ask("GETRANGE", read, "getrange", key, 0, longestSide)
-		return
-	}
-	ask("GET", read, "get", key)
-}
 
 // resting is until when a server grants no lock of dlock's own, by our clock, since it
 // may have forgotten some; the zero time if it votes, or if that is not known.
 func (s *serverFacts) resting(now time.Time) time.Time {
-	f := s.facts
-	m, ok := lockcore.ParseMarker(f.marker.Value)
-	if !s.answers || !ok {
+	f, m := s.facts, s.facts.marker
+	if !s.answers || !m.There {
 		return time.Time{}
 	}
 	var until time.Time
@@ -51,7 +30,7 @@ func (s *serverFacts) resting(now time.Time) time.Time {
 // quarantine finds nodes that are in quarantine, and whether that keeps everybody from
 // taking a lock.
 func (d deploymentFacts) quarantine(add addFinding, now time.Time) {
-	inUse := slices.ContainsFunc(d.servers, func(s serverFacts) bool { return s.answers && lockcore.IsMarker(s.facts.marker.Value) })
+	inUse := slices.ContainsFunc(d.servers, func(s serverFacts) bool { return s.answers && s.facts.marker.There })
 	if d.topology != Redlock || !inUse {
 		return
 	}
@@ -64,7 +43,7 @@ func (d deploymentFacts) quarantine(add addFinding, now time.Time) {
 		case !s.answers || s.facts.role == "replica":
 		case !until.IsZero():
 			rest, ends = append(rest, s.name), append(ends, until)
-		case s.facts.marker == Known(""):
+		case s.facts.marker.Missing:
 			blank = append(blank, s.name)
 		default:
 			voting++

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -16,23 +15,22 @@ func TestQuarantineFindings(t *testing.T) {
 	now := time.Date(2026, 5, 4, 21, 0, 0, 0, time.Local)
 	// marked is a voter with a marker, whose clock is ahead of ours by an hour.
 	marked := func(name string, left time.Duration) serverFacts {
-		marker := "0 10000 run"
+		m := marker{There: true, Longest: 10 * time.Second, Run: "run"}
 		if left > 0 {
-			const longest = 100_000
-			marker = fmt.Sprint(now.Add(time.Hour+left).UnixMilli()-longest*101/100, " ", longest, " run")
+			m.Until = now.Add(time.Hour + left)
 		}
 		return voter(name, func(s *serverFacts) {
-			s.facts.marker, s.facts.runID = Known(marker), "run"
+			s.facts.marker, s.facts.runID = m, "run"
 			s.facts.clock = clockReading{known: true, server: now.Add(time.Hour), ours: now}
 		})
 	}
 	blank := func(name string) serverFacts {
-		return voter(name, func(s *serverFacts) { s.facts.marker = Known("") })
+		return voter(name, func(s *serverFacts) { s.facts.marker.Missing = true })
 	}
 	// restarted is one whose marker is of the run before.
 	restarted := func(name string, ago time.Duration) serverFacts {
 		s := marked(name, 0)
-		s.facts.marker, s.facts.runID, s.facts.at, s.facts.uptime = Known("0 10000 before"), "now", now, Known(ago)
+		s.facts.marker.Run, s.facts.runID, s.facts.at, s.facts.uptime = "before", "now", now, Known(ago)
 		return s
 	}
 	down := serverFacts{name: "n1"}

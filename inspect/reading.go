@@ -197,6 +197,9 @@ func (r *reading) equal(o *reading) bool {
 	if r == nil || o == nil || r.content != o.content || r.err != o.err {
 		return false
 	}
+	if r.recognised().release != nil && !r.decoded().Equal(o.decoded()) {
+		return false // what was listed need not follow from the entry
+	}
 	a, b := r.entry(), o.entry()
 	return a.Key == b.Key && a.Type == b.Type && a.Value == b.Value && a.HasValue == b.HasValue && a.Cut == b.Cut &&
 		slices.Equal(a.Items, b.Items) && r.recognised().Kind == o.recognised().Kind && r.recognised().Library == o.recognised().Library
@@ -225,3 +228,7 @@ func (r *reading) releaser() dialect.Dialect { return r.recognised().Releaser(r.
 
 // usable reports whether something was read.
 func (r *reading) usable() bool { return r != nil && r.content == known }
+
+// onlyToken is the token of the one holder who has the key as long as it is there, "" if the
+// lock is of another form. It is the short way for nearly all locks.
+func (r *reading) onlyToken() string { return r.simple.value }

@@ -14,7 +14,9 @@ func text(value string) *reading { return decode(dialect.Text("lock:x", value), 
 
 // odd is something that is no token, and hidden something that was not read.
 func odd(kind, err string) *reading {
-	return &reading{content: foreign, more: &more{entry: dialect.Entry{Type: kind}}, err: err, recognition: &recognition{Decoded: dialect.Decoded{Library: dialect.Unknown, Anonymous: true}}}
+	r := &reading{content: foreign, err: err}
+	r.recognise(dialect.Entry{Type: kind}, dialect.Libraries{})
+	return r
 }
 
 func hidden(err string) *reading { return &reading{content: unread, err: err} }

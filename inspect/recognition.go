@@ -14,6 +14,7 @@ import (
 type recognition struct {
 	dialect.Decoded // without its Holders
 	dialect         dialect.Dialect
+	release         Releaser // instead of a dialect, in other stores than Redis
 }
 
 // divided reports whether the lock may consist of several keys.

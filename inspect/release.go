@@ -3,8 +3,6 @@ package inspect
 import (
 	"slices"
 	"time"
-
-	"dlock/inspect/dialect"
 )
 
 // Plan says what a release will send where. It is a value: it can be shown,
@@ -38,10 +36,10 @@ type Plan struct {
 func (p Plan) Keys() []string {
 	var keys []string
 	for _, s := range p.Steps {
-		if !s.Send {
+		if !s.Send || s.action == nil {
 			continue
 		}
-		for _, key := range s.release.Keys() {
+		for _, key := range s.action.keys() {
 			if !slices.Contains(keys, key) {
 				keys = append(keys, key)
 			}
@@ -67,10 +65,9 @@ type Step struct {
 	// Expiry is when the node's own copy ends, as far as is known.
 	Expiry Expiry
 
-	release dialect.Release // what Command says
-	made    bool            // it was made by PlanRelease
-	seen    *seenLife       // what is compared beside the token, if anything is
-	follows bool            // the node is a replica of another one
+	action  *action   // what Command says; nil if the step was not made by PlanRelease
+	seen    *seenLife // what is compared beside the token, if anything is
+	follows bool      // the node is a replica of another one
 }
 
 // lifeSlack is by how much the life of a copy may seem longer than it is for all

@@ -295,7 +295,7 @@ func TestExecute(t *testing.T) {
 		t.Run("came back", func(t *testing.T) {
 			f.set("lock:z", "token", time.Minute, 1, 2, 3)
 			p := f.plan("lock:z", "token")
-			p.Recheck = recheckMost // a busy machine may be slow to take it again
+			p.Recheck = time.Minute // a busy machine may be slow to take it again
 			done := make(chan struct{})
 			go func() {
 				defer close(done)

@@ -51,8 +51,8 @@ func (b *Ballot) observe() Observation {
 	}
 	o.Reply = Stores
 	n := 0
-	if only := b.only(); only != nil {
-		n, o.Token = 1, only.value
+	if only := b.only(); only != "" {
+		n, o.Token = 1, only
 	} else {
 		o.Cut = s.got.entry().Cut
 		for h, end := range b.holders() {
@@ -154,8 +154,8 @@ func (b *Ballot) until(h dialect.Holder) (end time.Time, doubt time.Duration) {
 // has one.
 func (b *Ballot) ends(token string) (Expiry, bool) {
 	// Nearly all locks have one holder, so this is asked very often.
-	if only := b.only(); only != nil {
-		if only.value != token {
+	if only := b.only(); only != "" {
+		if only != token {
 			return Expiry{}, false
 		}
 		return b.end(), true
@@ -172,21 +172,17 @@ func (b *Ballot) end() Expiry {
 	return b.sample.expiry()
 }
 
-// only is the one holder that the node has told, if it told of one who has the key
-// as long as it is there.
-func (b *Ballot) only() *simple {
-	if s := &b.sample; b.sampled && s.presence == present && s.content() == known && s.got.simple.value != "" {
-		return &s.got.simple
+// only is [evidence.Reading.OnlyToken] of what the node has told.
+func (b *Ballot) only() string {
+	if s := &b.sample; b.sampled && s.presence == present && s.got.usable() {
+		return s.got.onlyToken()
 	}
-	return nil
+	return ""
 }
 
 // find returns the part that a token has in the node's last word, and when it
 // ends.
 func (b *Ballot) find(token string) (dialect.Holder, Expiry, bool) {
-	if only := b.only(); only != nil && only.value == token {
-		return only.holder(), b.end(), true
-	}
 	for h, end := range b.holders() {
 		if h.Token == token {
 			return h, end, true

@@ -9,7 +9,7 @@ import (
 // to be renewed every twenty: such renewals are counted and not timed.
 func TestRhythmOfRenewals(t *testing.T) {
 	const life = time.Minute
-	s := newStage(t, 1, Config{})
+	s := newStage(t, 1, Rules{})
 	s.step(has("a", life))
 	var l Lock
 	for range 3 {

@@ -3,24 +3,8 @@ package inspect
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
-)
-
-const (
-	// everyLook is up to how many keys of a server are asked about in each
-	// look of a Watch; of more, those that are on screen, and the others in
-	// turn.
-	everyLook = 4000
-	// visibleMost is how many keys count as visible at most, and visibleUsual
-	// how many from the top of the list do while nobody has said which are.
-	visibleMost  = 1000
-	visibleUsual = 200
-	// restLeast is how many keys are asked about in turn at least, however
-	// long that takes the server.
-	restLeast = 100
-	// keyFloor is what a key is taken to cost a server at least, since what is
-	// left of a round trip after the network's share is a guess.
-	keyFloor = time.Microsecond
 )
 
 // SetVisible says which locks a person looks at: of many locks a Watch asks about
@@ -55,91 +39,38 @@ type rotation struct {
 
 // hurry has a key asked about in one of the next looks.
 func (r *rotation) hurry(k *knownKey) {
-	if r.on && !k.hurried {
-		k.hurried = true
+	if r.on && !k.turn.hurried {
+		k.turn.hurried = true
 		r.front = append(r.front, k)
 	}
-}
-
-// questions are what one look asks: each member's share of the keys that are
-// asked about in full, and of those whose turn it is.
-type questions struct {
-	keys, rest [][]*knownKey
-	all        [][]*knownKey // everything, where some member is asked about that
-	total      int
-}
-
-// ask puts together what a look asks about.
-func (s *session) ask(now time.Time, interval time.Duration) questions {
-	q := questions{total: len(s.known)}
-	servers := 1
-	if s.layout.owners != nil {
-		servers = len(s.members)
-	}
-	r := &s.rotation
-	if r.on = len(s.known) > everyLook*servers; !r.on {
-		for _, k := range r.front {
-			k.hurried = false
-		}
-		*r = rotation{}
-		q.keys, q.rest = s.shares(s.everything()), make([][]*knownKey, len(s.members))
-		q.all = q.keys
-		return q
-	}
-	hot := make(map[*knownKey]struct{})
-	var keys []*knownKey
-	s.onScreen(func(k *knownKey) {
-		if _, twice := hot[k]; !twice {
-			hot[k] = struct{}{}
-			keys = append(keys, k)
-		}
-	})
-	q.keys, q.rest = s.shares(keys), s.shares(s.turn(hot, now, interval))
-	for _, m := range s.members {
-		if q.all == nil && m.askedAfresh() && !m.waits(now) {
-			q.all = s.shares(s.everything())
-		}
-	}
-	return q
-}
-
-func (s *session) everything() []*knownKey {
-	if s.order != nil {
-		return s.order
-	}
-	keys := make([]*knownKey, 0, len(s.known))
-	for _, k := range s.known {
-		keys = append(keys, k)
-	}
-	return keys
 }
 
 // onScreen yields the keys that each look asks about in any case: visible locks
 // with all their keys, those whose values a refresh wants, and companions that
 // are watched for standing without their lock. Some may come twice.
-func (s *session) onScreen(yield func(*knownKey)) {
+func (in *inspection) onScreen(yield func(*knownKey)) {
 	known := func(key string) {
-		if k := s.known[key]; k != nil {
+		if k := in.known[key]; k != nil {
 			yield(k)
 		}
 	}
 	lock := func(key string) {
 		known(key)
-		for _, part := range s.folds.parts[key] {
+		for _, part := range in.folds.parts[key] {
 			known(part)
 		}
 	}
-	visible, top := s.inspector.nowVisible(), 0
+	visible, top := in.inspector.nowVisible(), 0
 	if len(visible) == 0 {
 		top = visibleUsual
 	}
-	if slices.ContainsFunc(s.members, func(m *member) bool { return m.fresh }) {
+	if slices.ContainsFunc(in.members, func(m *member) bool { return m.fresh }) {
 		top = refreshMost
 	}
-	for n := range min(top, len(s.shown)) {
-		lock(s.shown[n].ID.Key)
+	for n := range min(top, len(in.shown)) {
+		lock(in.shown[n].ID.Key)
 	}
-	for key := range s.folds.orphans {
+	for key := range in.folds.orphans {
 		known(key)
 	}
 	// What comes last is asked about most closely.
@@ -153,15 +84,43 @@ func (m *member) waits(now time.Time) bool {
 	return m.busy || m.failures > 0 && now.Before(m.status.NextTry)
 }
 
+// rotate makes the jobs of a look among very many keys.
+func (t *turns) rotate(now time.Time, interval time.Duration, asks func(*knownKey) bool) []job {
+	hot := make(map[*knownKey]struct{})
+	var visible []*knownKey
+	t.onScreen(func(k *knownKey) {
+		if _, twice := hot[k]; !twice {
+			hot[k] = struct{}{}
+			visible = append(visible, k)
+		}
+	})
+	keys, rest := t.shares(visible), t.shares(t.turn(hot, now, interval))
+	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
+	jobs := make([]job, len(t.members))
+	for n, m := range t.members {
+		// The other half of the budget is for those whose turn it is.
+		jobs[n] = job{keys: keys[n], asks: asks, budget: t.inspector.config.ScanBudget / 2}
+		switch {
+		case m.waits(now):
+			m.owe(rest[n])
+		case m.askedAfresh():
+			m.backlog = backlog{owed: all()[n], behind: true}
+		default:
+			jobs[n].rest = append(m.piece(), rest[n]...)
+		}
+	}
+	return jobs
+}
+
 // turn picks the keys whose turn it is, as many as every server can be asked
 // about within its budget. Those in hot are left out. All servers are asked about
 // the same keys at the same time, so that their answers can be compared.
-func (s *session) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
-	room := make([]int, len(s.members))
-	for n, m := range s.members {
-		room[n] = m.affords(interval, s.inspector.config.ScanBudget)
+func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
+	room := make([]int, len(t.members))
+	for n, m := range t.members {
+		room[n] = m.affords(interval, t.inspector.config.ScanBudget)
 	}
-	if s.layout.owners == nil {
+	if !t.layout.Sharded() {
 		room = []int{slices.Min(room)}
 	}
 	first := slices.Clone(room)
@@ -169,7 +128,7 @@ func (s *session) turn(hot map[*knownKey]struct{}, now time.Time, interval time.
 		first[n] /= 2
 	}
 	var keys []*knownKey
-	s.turns++
+	t.picks++
 	// take reports whether there was room for a key.
 	take := func(k *knownKey, room []int) bool {
 		if k.dropped {
@@ -178,12 +137,12 @@ func (s *session) turn(hot map[*knownKey]struct{}, now time.Time, interval time.
 		if _, done := hot[k]; done {
 			return true
 		}
-		if k.turned == s.turns {
+		if k.turn.picked == t.picks {
 			return true
 		}
 		at := 0
-		if s.layout.owners != nil {
-			if at = s.layout.owner(k.key); at < 0 {
+		if t.layout.Sharded() {
+			if at = t.layout.Owner(k.key); at < 0 {
 				return true
 			}
 		}
@@ -191,20 +150,20 @@ func (s *session) turn(hot map[*knownKey]struct{}, now time.Time, interval time.
 			return false
 		}
 		pick := func(k *knownKey) {
-			k.turned = s.turns
+			k.turn.picked = t.picks
 			keys = append(keys, k)
 			room[at]--
 		}
 		pick(k)
-		for _, part := range s.folds.parts[k.key] {
-			pick(s.known[part])
+		for _, part := range t.folds.parts[k.key] {
+			pick(t.known[part])
 		}
 		return true
 	}
-	r := &s.rotation
+	r := &t.rotation
 	n := 0
 	for n < len(r.front) && take(r.front[n], first) {
-		r.front[n].hurried = false
+		r.front[n].turn.hurried = false
 		n++
 	}
 	r.front = r.front[n:]
@@ -212,14 +171,14 @@ func (s *session) turn(hot map[*knownKey]struct{}, now time.Time, interval time.
 		room[n] -= room[n]/2 - first[n]
 	}
 	if r.next >= len(r.pass) {
-		r.pass, r.next, r.began = s.byAge(), 0, now
+		r.pass, r.next, r.began = t.byAge(), 0, now
 	}
 	for ; r.next < len(r.pass); r.next++ {
 		k := r.pass[r.next]
-		if _, part := s.folds.partOf[k.key]; part {
+		if _, part := t.folds.partOf[k.key]; part {
 			continue // it comes with its lock
 		}
-		if r.oldest = s.askedAt(k); !r.oldest.Before(r.began) {
+		if r.oldest = t.askedAt(k); !r.oldest.Before(r.began) {
 			continue
 		}
 		if !take(k, room) {
@@ -231,14 +190,14 @@ func (s *session) turn(hot map[*knownKey]struct{}, now time.Time, interval time.
 }
 
 // byAge lists all known keys, those asked about longest ago first.
-func (s *session) byAge() []*knownKey {
+func (t *turns) byAge() []*knownKey {
 	type aged struct {
 		key *knownKey
 		at  int64
 	}
-	all := make([]aged, 0, len(s.known))
-	for _, k := range s.known {
-		all = append(all, aged{k, s.askedAt(k).UnixNano()})
+	all := make([]aged, 0, len(t.known))
+	for _, k := range t.known {
+		all = append(all, aged{k, t.askedAt(k).UnixNano()})
 	}
 	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
 	keys := make([]*knownKey, len(all))
@@ -251,9 +210,9 @@ func (s *session) byAge() []*knownKey {
 // askedAt is when those who answer were last asked about a key, the one that is
 // longest ago. A server that refuses the key does not count: it is asked seldom
 // on purpose.
-func (s *session) askedAt(k *knownKey) time.Time {
+func (t *turns) askedAt(k *knownKey) time.Time {
 	var oldest time.Time
-	_, voters := s.voters(k.key)
+	_, voters := t.voters(k.key)
 	for n, m := range voters {
 		one, ok := k.sample(n)
 		if !ok || !m.answers() || one.presence == forbidden {
@@ -296,13 +255,17 @@ func (p *pace) learn(keys, rest spending) {
 	}
 }
 
+// restFirst is how many keys are asked about in turn before it is known what a key costs, and
+// restLeast how many are however long that takes the server.
+const restFirst, restLeast = 500, 100
+
 // affords is how many keys a server can be asked about in turn in one look:
 // within the half of its budget that the scan does not use, less what visible
 // locks take, and within a quarter of the interval.
 func (m *member) affords(interval time.Duration, budget float64) int {
 	p := m.pace
 	if p.rest == 0 || p.wall == 0 {
-		return chunk
+		return restFirst
 	}
 	share := time.Duration(float64(interval)*budget/2) - time.Duration(p.keys)*p.visible
 	return max(restLeast, int(min(share/p.rest, interval/4/p.wall)))
@@ -312,10 +275,10 @@ func (m *member) affords(interval time.Duration, budget float64) int {
 // about everything when it is back, and one that is behind is about to be.
 func (m *member) owe(keys []*knownKey) {
 	switch {
-	case m.behind || m.failures > 0:
-	case len(m.owed)+len(keys) > everyLook:
-		m.owed, m.behind = nil, true
+	case m.backlog.behind || m.failures > 0:
+	case len(m.backlog.owed)+len(keys) > everyLook:
+		m.backlog.owed, m.backlog.behind = nil, true
 	default:
-		m.owed = append(m.owed, keys...)
+		m.backlog.owed = append(m.backlog.owed, keys...)
 	}
 }

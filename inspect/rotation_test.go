@@ -1,70 +1,45 @@
 package inspect
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"dlock/demo/lab"
-	"dlock/lockcore/node"
 )
 
-// crew is a session of some servers that know many locks, without any I/O.
-func crew(t *testing.T, servers, locks int) (*session, []string) {
-	t.Helper()
-	var urls []string
-	for n := range servers {
-		urls = append(urls, fmt.Sprintf("redis://127.0.0.1:%d", n+1))
-	}
-	s := newSession(New(open(t, urls, node.Options{}), Config{}))
-	s.rows.kept = true
+// crew is a Watch of some servers that know many locks, without any I/O.
+func crew(servers, locks int) (*turns, []string) {
+	s := turnsOf(inspectorOf(servers, Config{}))
 	keys := make([]string, locks)
 	for n := range keys {
 		keys[n] = fmt.Sprintf("lock:%d", n)
 	}
-	hear(s, time.Now().Add(-time.Minute), slices.Repeat([][]string{keys}, servers))
+	hear(s, time.Now().Add(-time.Minute), keys)
 	return s, keys
 }
 
 // hear has each member say that it has some keys.
-func hear(s *session, now time.Time, shares [][]string) {
-	for n, m := range s.members {
-		r := report{member: m.id}
-		for _, key := range shares[n] {
+func hear(s *turns, now time.Time, keys []string) {
+	for n := range s.members {
+		var r Report
+		for _, key := range keys {
 			r.asked = append(r.asked, asked{key: key, sample: sample{presence: present, got: text("token"), life: time.Hour, asked: when(now)}})
 		}
-		s.absorb(context.Background(), r)
+		tell(s.inspection, n, r)
 	}
-}
-
-// keysOf are the keys' names.
-func keysOf(keys []*knownKey) []string {
-	out := make([]string, len(keys))
-	for n, k := range keys {
-		out[n] = k.key
-	}
-	return out
-}
-
-func namesOf(shares [][]*knownKey) [][]string {
-	out := make([][]string, len(shares))
-	for n := range shares {
-		out[n] = keysOf(shares[n])
-	}
-	return out
 }
 
 func TestRotationAsksAboutAll(t *testing.T) {
 	const locks = everyLook + 6000
-	s, keys := crew(t, 3, locks)
-	s.compose(nil, true)
+	s, keys := crew(3, locks)
+	s.compose()
 	visible := []string{"lock:17", "lock:none", "lock:9999"}
 	s.inspector.SetVisible(visible)
 	hurried := []string{keys[locks-2], keys[locks-3]}
 	now := time.Now()
-	s.ask(now, time.Second)
+	s.next(now)
 	for _, key := range hurried {
 		s.rotation.hurry(s.known[key])
 		s.rotation.hurry(s.known[key])
@@ -74,29 +49,29 @@ func TestRotationAsksAboutAll(t *testing.T) {
 	looks, pass := 0, time.Time{}
 	for ; len(asked) < locks && looks < locks; looks++ {
 		now = now.Add(time.Second)
-		q := s.ask(now, time.Second)
+		q := s.next(now)
 		if pass.IsZero() {
 			pass = s.rotation.began
 		}
 		for n := 1; n < 3; n++ {
-			if !slices.Equal(q.rest[n], q.rest[0]) || !slices.Equal(q.keys[n], q.keys[0]) {
+			if !slices.Equal(q[n].rest, q[0].rest) || !slices.Equal(q[n].keys, q[0].keys) {
 				t.Fatal("the servers are not asked about the same locks at the same time")
 			}
 		}
-		if !slices.Equal(keysOf(q.keys[0]), []string{"lock:17", "lock:9999"}) {
-			t.Fatalf("asked in each look: %q", keysOf(q.keys[0]))
+		if !slices.Equal(keysOf(q[0].keys), []string{"lock:17", "lock:9999"}) {
+			t.Fatalf("asked in each look: %q", keysOf(q[0].keys))
 		}
-		if looks == 0 && !slices.Equal(keysOf(q.rest[0][:2]), hurried) {
-			t.Errorf("first %q, want %q", keysOf(q.rest[0][:2]), hurried)
+		if looks == 0 && !slices.Equal(keysOf(q[0].rest[:2]), hurried) {
+			t.Errorf("first %q, want %q", keysOf(q[0].rest[:2]), hurried)
 		}
-		if q.all != nil || q.total != locks {
-			t.Fatalf("%d of %d", len(q.all), q.total)
+		if owed := s.members[0].backlog.owed; owed != nil {
+			t.Fatalf("%d are owed", len(owed))
 		}
-		for _, key := range keysOf(append(slices.Clone(q.keys[0]), q.rest[0]...)) {
+		for _, key := range keysOf(append(slices.Clone(q[0].keys), q[0].rest...)) {
 			asked[key]++
 		}
-		hear(s, now, namesOf(q.keys))
-		hear(s, now, namesOf(q.rest))
+		hear(s, now, keysOf(q[0].keys))
+		hear(s, now, keysOf(q[0].rest))
 	}
 	if len(asked) != locks || looks < 3 {
 		t.Fatalf("%d of %d locks in %d looks", len(asked), locks, looks)
@@ -106,11 +81,11 @@ func TestRotationAsksAboutAll(t *testing.T) {
 			t.Fatalf("%s was asked about %d times before some were at all", key, n)
 		}
 	}
-	q := s.ask(now.Add(time.Second), time.Second)
+	q := s.next(now.Add(time.Second))
 	if oldest := s.rotation.oldest; oldest.Before(pass) {
 		t.Errorf("after a pass that began %v the oldest answer is of %v", pass, oldest)
 	}
-	if len(q.rest[0]) == 0 {
+	if len(q[0].rest) == 0 {
 		t.Error("the next pass has not begun")
 	}
 }
@@ -118,13 +93,13 @@ func TestRotationAsksAboutAll(t *testing.T) {
 // The slower a server, the fewer it is asked about; that it seems slow once is
 // not believed.
 func TestRotationKeepsToTheBudget(t *testing.T) {
-	s, _ := crew(t, 3, everyLook+6000)
+	s, _ := crew(3, everyLook+6000)
 	slow := spending{keys: 1000, wall: 50 * time.Millisecond, server: 20 * time.Millisecond}
 	fast := spending{keys: 1000, wall: 10 * time.Millisecond, server: 2 * time.Millisecond}
 	visible := spending{keys: 100, wall: time.Millisecond, server: time.Millisecond}
 	size := func() int {
 		s.rotation = rotation{}
-		return len(s.ask(time.Now(), time.Second).rest[0])
+		return len(s.next(time.Now())[0].rest)
 	}
 	for _, m := range s.members {
 		m.pace.learn(visible, fast)
@@ -154,25 +129,25 @@ func TestRotationKeepsToTheBudget(t *testing.T) {
 // A server that was away is asked about everything before its word counts again,
 // and one that was busy is not left out.
 func TestRotationCatchesUp(t *testing.T) {
-	s, _ := crew(t, 3, everyLook+1000)
+	s, _ := crew(3, everyLook+1000)
 	m := s.members[2]
 	m.failures, m.status.NextTry = 1, time.Now().Add(time.Hour)
 	now := time.Now()
-	if q := s.ask(now, time.Second); q.all != nil {
+	if s.next(now); m.backlog.owed != nil {
 		t.Error("a server that waits for its next try is asked about everything")
 	}
 	m.status.NextTry = time.Time{}
-	if q := s.ask(now, time.Second); len(q.all) != 3 || len(q.all[2]) != everyLook+1000 {
+	if s.next(now); len(m.backlog.owed) != everyLook+1000 {
 		t.Error("a server that comes back is not asked about everything")
 	}
-	m.failures = 0
-	keys := s.everything()
+	m.failures, m.backlog = 0, backlog{}
+	keys := s.allKeys()
 	m.owe(keys[:2])
 	m.owe(keys[2:3])
-	if !slices.Equal(m.owed, keys[:3]) || m.askedAfresh() {
-		t.Errorf("%q", keysOf(m.owed))
+	if !slices.Equal(m.backlog.owed, keys[:3]) || m.askedAfresh() {
+		t.Errorf("%q", keysOf(m.backlog.owed))
 	}
-	if m.owe(make([]*knownKey, everyLook)); m.owed != nil || !m.askedAfresh() {
+	if m.owe(make([]*knownKey, everyLook)); m.backlog.owed != nil || !m.askedAfresh() {
 		t.Error("a server that missed very many is not asked about all")
 	}
 }
@@ -190,7 +165,7 @@ func TestWatchManyLocks(t *testing.T) {
 
 	f.set("lock:7", "another", time.Hour, 1, 2, 3)
 	f.set("lock:19999", "another", time.Hour, 1, 2, 3)
-	changed := f.now()
+	changed := time.Now()
 	// The look under way may not show it, and the next one does.
 	for tries := 0; ; tries++ {
 		s := w.until("the next", func(Snapshot) bool { return true })

@@ -1,39 +1,13 @@
 package inspect
 
 import (
-	"container/heap"
 	"slices"
 	"time"
 )
 
-// rows is what a Watch keeps of the last snapshot, so that the next one only has
-// to judge those locks anew of which something is new.
-type rows struct {
-	kept   bool      // they are kept at all
-	began  time.Time // when all keys were judged anew
-	behind bool      // all are to be judged anew, in a snapshot that follows at once
-	dues   dues
-	seen   outlook
-	counts []int // locks on each member, and of those the ones it does not let us ask about; nil before the first snapshot
-	barred []int
-	// elsewhere counts the keys of which another server of a cluster has the word.
-	elsewhere int
-}
-
-// row is what a snapshot's other parts got from one key, and when time alone
-// changes what it shows.
-type row struct {
-	on   []presence // by voter, present for what counts as there; nil while it is not counted
-	few  [fewNodes]presence
-	base int32
-	at   int32         // in the heap, -1 if it is not
-	due  time.Duration // after rows.began
-	ask  bool          // the nodes are to be asked first then
-}
-
 // outlook is what rows depend on beside the samples.
 type outlook struct {
-	layout   *layout
+	layout   *Layout
 	interval time.Duration
 	nodes    []nodeOutlook
 }
@@ -46,10 +20,9 @@ type nodeOutlook struct {
 	master  string
 }
 
-func (s *session) outlook(interval time.Duration) outlook {
-	o := outlook{layout: s.layout, interval: interval}
-	for _, m := range s.members {
-		m.master = s.masterOf(m)
+func (t *turns) outlook(interval time.Duration) outlook {
+	o := outlook{layout: t.layout, interval: interval}
+	for _, m := range t.members {
 		o.nodes = append(o.nodes, nodeOutlook{m.status.State, m.answers(), m.status.ClockOffset.Known, m.status.Error, m.master})
 	}
 	return o
@@ -57,113 +30,6 @@ func (s *session) outlook(interval time.Duration) outlook {
 
 func (o outlook) equal(p outlook) bool {
 	return o.layout == p.layout && o.interval == p.interval && slices.Equal(o.nodes, p.nodes)
-}
-
-// begin readies the rows for a snapshot. It returns the keys that are to be
-// judged, and all if that is every key. Judging very many takes so long that a
-// node's fall or return is told first, with the locks on screen, and the others
-// are left for a snapshot that follows at once. s.mu is held.
-func (s *session) begin(now time.Time, interval time.Duration) (work []*knownKey, all bool) {
-	r := &s.rows
-	seen := s.outlook(interval)
-	fresh := !r.kept || r.counts == nil || seen.layout != r.seen.layout
-	switch {
-	case !fresh && seen.equal(r.seen):
-	case !fresh && !r.behind && len(s.known) > everyLook:
-		r.behind = true
-		s.onScreen(s.mark)
-	default:
-		barred, elsewhere := make([]int, len(s.members)), 0
-		if s.order != nil { // of keys that the Stream has handed on and forgotten
-			copy(barred, r.barred)
-			elsewhere = r.elsewhere
-		}
-		*r = rows{kept: r.kept, began: now, seen: seen, counts: make([]int, len(s.members)), barred: barred, elsewhere: elsewhere}
-		for _, k := range s.known {
-			k.row, k.lock, k.news = row{at: -1}, nil, false
-		}
-		s.news, s.repeated = nil, nil
-		return s.everything(), true
-	}
-	for len(r.dues) > 0 && r.dues[0].row.due <= now.Sub(r.began) {
-		k := heap.Pop(&r.dues).(*knownKey)
-		s.mark(k)
-		if k.row.ask {
-			s.rotation.hurry(k)
-		}
-	}
-	for key := range s.folds.orphans {
-		s.mark(s.known[key])
-	}
-	for n := 0; n < len(s.news); n++ {
-		if lock, part := s.folds.partOf[s.news[n].key]; part {
-			s.mark(s.known[lock])
-		}
-	}
-	work, s.news = s.news, nil
-	for _, k := range work {
-		k.news = false
-	}
-	return work, false
-}
-
-// clear takes a key's row out of the counts.
-func (r *rows) clear(k *knownKey) {
-	r.count(&k.row, -1)
-	if k.row.at >= 0 {
-		heap.Remove(&r.dues, int(k.row.at))
-	}
-	k.row.on = nil
-}
-
-// enter records where a key is.
-func (b *rows) enter(k *knownKey, base int, ballots Ballots) {
-	one := &k.row
-	if one.on = one.few[:]; len(ballots) > fewNodes {
-		one.on = make([]presence, len(ballots))
-	}
-	one.base, one.on = int32(base), one.on[:len(ballots)]
-	clear(one.on)
-	for n, reply := range ballots {
-		if !reply.sampled {
-			continue
-		}
-		one.on[n] = reply.sample.presence
-		switch got := reply.sample.got; {
-		case reply.sample.presence != forbidden:
-		case !reply.answers:
-			one.on[n] = present
-		case got != nil && got.elsewhere:
-			one.on[n] = elsewhere
-		}
-	}
-	b.count(one, 1)
-}
-
-func (r *rows) count(one *row, by int) {
-	if one.base < 0 {
-		return
-	}
-	for n, there := range one.on {
-		if there != absent {
-			r.counts[int(one.base)+n] += by
-		}
-		switch there {
-		case forbidden:
-			r.barred[int(one.base)+n] += by
-		case elsewhere:
-			r.elsewhere += by
-		}
-	}
-}
-
-// schedule has a key judged anew at a moment, zero for never.
-func (r *rows) schedule(k *knownKey, due time.Time, ask bool) {
-	if !r.kept || due.IsZero() {
-		return
-	}
-	k.row.due, k.row.ask = due.Sub(r.began), ask
-	heap.Push(&r.dues, k)
 }
 
 // nextChange is when time alone may change what a lock shows, zero for never. ask
@@ -243,20 +109,20 @@ func merge(before, gone, fresh []*Lock) []*Lock {
 type dues []*knownKey
 
 func (d dues) Len() int           { return len(d) }
-func (d dues) Less(a, b int) bool { return d[a].row.due < d[b].row.due }
+func (d dues) Less(a, b int) bool { return d[a].turn.due < d[b].turn.due }
 func (d dues) Swap(a, b int) {
 	d[a], d[b] = d[b], d[a]
-	d[a].row.at, d[b].row.at = int32(a), int32(b)
+	d[a].turn.at, d[b].turn.at = int32(a+1), int32(b+1)
 }
 func (d *dues) Push(x any) {
 	k := x.(*knownKey)
-	k.row.at = int32(len(*d))
+	k.turn.at = int32(len(*d) + 1)
 	*d = append(*d, k)
 }
 func (d *dues) Pop() any {
 	last := len(*d) - 1
 	k := (*d)[last]
 	(*d)[last] = nil
-	*d, k.row.at = (*d)[:last], -1
+	*d, k.turn.at = (*d)[:last], 0
 	return k
 }

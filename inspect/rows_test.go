@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,28 +12,16 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect/dialect"
-	"dlock/lockcore/node"
 )
 
 // Judging only what is new, or what time changes, gives the same locks as judging
 // all of them each time, and as judging all of them anew in the end.
 func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
-	nodes, err := node.OpenAll([]string{"redis://127.0.0.1:1", "redis://127.0.0.1:2", "redis://127.0.0.1:3"}, node.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { node.CloseAll(nodes) })
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Now()
-		var sessions [2]*session
-		for n := range sessions {
-			i := New(nodes, Config{StuckAfter: 20 * time.Second})
-			i.now = func() time.Time { return now }
-			sessions[n] = newSession(i)
-			sessions[n].passes = true
-		}
-		kept, plain := sessions[0], sessions[1]
-		kept.rows.kept = true
+		i := inspectorOf(3, Config{StuckAfter: 20 * time.Second})
+		i.now = func() time.Time { return now }
+		kept, plain := turnsOf(i).inspection, newInspection(i, forWatch)
 		keys := []string{"lock:a", "lock:b", "lock:c", "lock:d", "lock:part"}
 		values := []*reading{text("one"), text("two"), text("three")}
 		renewing := values[0].decoded()
@@ -45,29 +32,28 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 		// Ends are the same or far apart: what is shown may be a little off.
 		began := now
 		life := func(d time.Duration) time.Duration { return d - now.Sub(began)%(100*time.Millisecond) }
-		both := func(do func(s *session)) {
-			for _, s := range sessions {
-				do(s)
-			}
+		both := func(do func(s *inspection)) {
+			do(kept)
+			do(plain)
 		}
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
 			now = now.Add(time.Duration(rapid.IntRange(1, 8000).Draw(t, "after")) * time.Millisecond)
 			switch at := rapid.IntRange(0, 2).Draw(t, "node"); rapid.IntRange(0, 9).Draw(t, "what") {
 			case 0:
-				both(func(s *session) {
-					s.absorb(context.Background(), report{member: s.members[at].id, err: &nodeError{errors.New("gone")}})
+				both(func(s *inspection) {
+					tell(s, at, Report{err: errors.New("gone")})
 				})
 			case 1:
 				companion := sighting{Companion: Companion{Key: "lock:queue", Of: rapid.SampledFrom(keys).Draw(t, "of"), Role: dialect.RoleQueue}}
 				if rapid.Bool().Draw(t, "part") {
 					companion = sighting{Companion: Companion{Key: "lock:part", Of: "lock:a", Role: dialect.RolePart}}
 				}
-				both(func(s *session) {
-					s.absorb(context.Background(), report{member: s.members[at].id, sights: []sighting{companion}})
+				both(func(s *inspection) {
+					tell(s, at, Report{sights: []sighting{companion}})
 				})
 			case 2:
 				e := Event{At: now, Kind: Operator, Key: rapid.SampledFrom(keys).Draw(t, "key")}
-				both(func(s *session) { s.tracker.add(e) })
+				both(func(s *inspection) { s.history.add(e) })
 			default:
 				some := rapid.SliceOfDistinct(rapid.SampledFrom(keys), rapid.ID).Draw(t, "keys")
 				samples := make(map[string]sample)
@@ -97,15 +83,15 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 						one.idleAsked, one.touched = true, used[key]
 					}
 					if one.presence == present && rapid.IntRange(0, 3).Draw(t, "fenced") == 0 {
-						one.told = &told{fence: int64(rapid.IntRange(1, 2).Draw(t, "fence")), fenceKnown: true}
+						one.told = pack(dialect.Extra{Fence: int64(rapid.IntRange(1, 2).Draw(t, "fence")), FenceKnown: true})
 					}
 					samples[key] = one
 				}
 				every := rapid.Bool().Draw(t, "all nodes")
-				both(func(s *session) {
-					for n, m := range s.members {
+				both(func(s *inspection) {
+					for n := range s.members {
 						if n == at || every {
-							s.absorb(context.Background(), report{member: m.id, asked: said(samples)})
+							tell(s, n, Report{asked: said(samples)})
 						}
 					}
 				})
@@ -113,7 +99,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 			if rapid.IntRange(0, 3).Draw(t, "rest") == 0 {
 				continue
 			}
-			a, b := kept.compose(nil, true), plain.compose(nil, true)
+			a, b := kept.compose().Snapshot, plain.compose().Snapshot
 			sameLocks(t, a, b)
 			for n := range a.Target.Nodes {
 				if a.Target.Nodes[n].Locks != b.Target.Nodes[n].Locks {
@@ -128,12 +114,12 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 				t.Fatalf("events %+v, want %+v", a.Events, b.Events)
 			}
 		}
-		kept.compose(nil, true) // what it finds to have happened is in the next one
-		last := kept.compose(nil, true)
+		kept.compose() // what it finds to have happened is in the next one
+		last := kept.compose().Snapshot
 		for _, k := range kept.known {
 			kept.mark(k)
 		}
-		sameLocks(t, last, kept.compose(nil, true))
+		sameLocks(t, last, kept.compose().Snapshot)
 	})
 }
 
@@ -172,12 +158,12 @@ func differ(a, b Lock) string {
 // A lock that was handed out does not change any more, and one of which nothing
 // is new is not made again.
 func TestLocksThatWereHandedOutStay(t *testing.T) {
-	s, keys := crew(t, 3, 1000)
-	s.compose(nil, true)
-	first := s.compose(nil, true)
+	s, keys := crew(3, 1000)
+	s.compose()
+	first := s.compose().Snapshot
 	copied := slices.Clone(first.Locks)
-	hear(s, time.Now(), [][]string{keys[:10], keys[:10], keys[:10]})
-	second := s.compose(nil, true)
+	hear(s, time.Now(), keys[:10])
+	second := s.compose().Snapshot
 	if !reflect.DeepEqual(first.Locks, copied) {
 		t.Error("a snapshot has changed since")
 	}
@@ -233,15 +219,15 @@ func TestMerge(t *testing.T) {
 // also among so many that judging all takes long, and all others follow at once.
 func TestFallenNodesAreToldFirst(t *testing.T) {
 	const locks = everyLook + 1000
-	s, keys := crew(t, 3, locks)
+	s, keys := crew(3, locks)
 	visible := keys[locks-2:]
 	s.inspector.SetVisible(visible)
-	s.show(func(Snapshot) {})
+	showTo(s, func(Snapshot) {})
 	for _, m := range s.members[1:] {
 		s.become(m, NodeDown, "no answer", time.Now())
 	}
 	var got []Snapshot
-	s.show(func(snap Snapshot) { got = append(got, snap) })
+	showTo(s, func(snap Snapshot) { got = append(got, snap) })
 	if len(got) != 2 {
 		t.Fatalf("%d snapshots, want the locks on screen first and then all", len(got))
 	}
@@ -260,7 +246,7 @@ func TestFallenNodesAreToldFirst(t *testing.T) {
 			t.Fatalf("%s is %s in the end", l.ID.Key, l.State)
 		}
 	}
-	if s.show(func(Snapshot) { got = append(got, Snapshot{}) }); len(got) != 3 {
+	if showTo(s, func(Snapshot) { got = append(got, Snapshot{}) }); len(got) != 3 {
 		t.Errorf("%d snapshots where nothing is new, want 1", len(got)-2)
 	}
 }

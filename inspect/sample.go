@@ -12,7 +12,6 @@ const (
 	absent presence = iota
 	present
 	forbidden // this user may not ask about the key
-	elsewhere // of a row: another server of the cluster has the key
 )
 
 // trip is one round trip: the moment just before its questions were sent and
@@ -76,7 +75,7 @@ const sharedIntegers = 10_000
 // object for all keys that hold the same small number, and with it one idle
 // time, which may be as old as the server; so may be that of a value that could
 // not be read.
-func (s *sample) ownsIdleTime() bool {
+func ownsIdleTime(s *sample) bool {
 	if s.presence != present {
 		return false
 	}

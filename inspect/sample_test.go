@@ -113,7 +113,7 @@ func TestClampLife(t *testing.T) {
 	now := time.Now()
 	for _, ms := range []int64{-5, 0, 1, 12345, 31_557_600_000_000, 1<<63 - 1} {
 		s := sample{presence: present, asked: when(now), life: clampLife(ms)}
-		if s.life < 0 || s.expiry().At.Before(now) || s.latest().Before(now) {
+		if s.life < 0 || s.expiry().At.Before(now) || s.ranOut(now) {
 			t.Errorf("%d ms gives %v", ms, s.life)
 		}
 	}

@@ -92,7 +92,7 @@ type manner struct {
 // sample asks one node about keys and fills in their samples. It reads a
 // value if that is wanted, if it has not been read before, if the remaining life
 // or the idle time shows that something was written since, and now and then
-// because they do not show everything. The error is a *nodeError and means that
+// because they do not show everything. The error is an [evidence.Failure] and means that
 // nothing is known.
 func (p *probe) sample(ctx context.Context, c *cost, about []asked, how manner) error {
 	how.keys = max(how.keys, len(about))
@@ -113,7 +113,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []asked, how man
 		clear(room.questions[:len(about)])
 		questionRooms.Put(room)
 	}()
-	now := p.now()
+	now := p.Now()
 	for n := range about {
 		a := &about[n]
 		if a.known && a.before.presence == forbidden && now.Sub(a.before.sent()) < forbiddenAge {
@@ -161,7 +161,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []asked, how man
 		}
 	}
 	for _, q := range questions {
-		if !q.sample.ownsIdleTime() {
+		if !ownsIdleTime(&q.sample) {
 			q.sample.idle, q.sample.touched, q.sample.idleAsked = 0, nil, false
 		}
 		if q.known {
@@ -205,7 +205,7 @@ func (p *probe) askLife(ctx context.Context, c *cost, questions []*question, cur
 			continue
 		case node.Classify(err) == node.Forbidden && refusesCommand(err):
 			// Without PTTL nothing can be said about any key.
-			return &nodeError{err}
+			return failure(err)
 		case err != nil:
 			q.sample.presence, q.sample.got = forbidden, &reading{err: word("PTTL", err)}
 			continue
@@ -252,7 +252,7 @@ func (p *probe) besideOf(key string, now time.Time) (kind string, ok bool) {
 	if !p.fits.has(key, now) {
 		return "", false
 	}
-	at, _ := p.libraries.Place(key)
+	at, _ := p.of.libraries.Place(key)
 	return at.Type, at.Wrote == nil && at.Type != "string"
 }
 
@@ -261,7 +261,7 @@ func (p *probe) besideOf(key string, now time.Time) (kind string, ok bool) {
 func (p *probe) decideRead(q *question) {
 	if kind, ok := p.besideOf(q.key, q.sample.received()); ok {
 		r := &reading{content: unread}
-		r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.libraries)
+		r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.of.libraries)
 		q.sample.got = r
 		return
 	}
@@ -439,12 +439,12 @@ func (p *probe) keepEntry(q *question, e dialect.Entry, at *trip) {
 		q.sample.got = q.twin
 		return
 	}
-	q.sample.got = decode(e, p.libraries)
+	q.sample.got = decode(e, p.of.libraries)
 }
 
 // keep records why nothing was read.
 func (p *probe) keep(q *question, r *reading, kind string, at *trip) {
-	r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.libraries)
+	r.recognise(dialect.Entry{Key: q.key, Type: kind}, p.of.libraries)
 	q.sample.read, q.sample.got = at, r
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 	"strconv"
 	"time"
 )
@@ -27,11 +26,7 @@ type scanState struct {
 	found    []string      // room for the names of a slice
 	spent    time.Duration // of the server's time, in this pass
 
-	passes  int
-	names   int           // of the last pass, or of the first one so far
-	cut     bool          // the last pass ended at its limit
-	began   time.Time     // when the last pass that was not cut was started
-	every   time.Duration // how far apart passes are, by the last one's cost
+	scanned
 	nextDue time.Time
 }
 
@@ -46,10 +41,10 @@ type slice struct {
 // costs no walk through a keyspace that may be large, and is not missed while that
 // takes its time. One like a companion's is looked for, to see whether it is there.
 func newScan(p *probe, globs []string, budget float64) scanState {
-	s := scanState{budget: budget, count: p.count}
+	s := scanState{budget: budget, count: p.ScanCount}
 	for _, glob := range globs {
 		name, exact := globName(glob)
-		if _, beside := p.libraries.Place(name); exact && !beside {
+		if _, beside := p.of.libraries.Place(name); exact && !beside {
 			s.exact = append(s.exact, name)
 		} else {
 			s.patterns = append(s.patterns, glob)
@@ -68,8 +63,6 @@ const (
 	// sweepFrom is from how many patterns on a node is walked through once, and
 	// names are compared here: each walk costs it about the same, whatever it finds.
 	sweepFrom = 4
-	// firstHaste is how many times the budget the first pass may use.
-	firstHaste = 12
 )
 
 var errBadPage = errors.New("the answer to SCAN is not one that a Redis server gives")
@@ -82,7 +75,7 @@ func (s *scanState) due(now time.Time) bool {
 // scan carries on with a pass and returns the names it has not seen in this
 // pass before, in a list that is good until the next call. An empty page is not the end: only cursor 0 is.
 func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit slice) ([]string, error) {
-	start := p.now()
+	start := p.Now()
 	found := s.found[:0]
 	defer func() { s.found = found[:0] }()
 	if !s.running {
@@ -123,7 +116,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit slice) ([
 		p.permit("SCAN")
 		cursor, names, ok := readPage(reply)
 		if !ok {
-			return found, &nodeError{errBadPage}
+			return found, failure(errBadPage)
 		}
 		took := max(pageFloor, received.Sub(sent)-c.rtt.Value)
 		server += took
@@ -131,13 +124,13 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit slice) ([
 		if s.shared {
 			names = s.seen.missing(names) // of which the others need not be looked at again
 		}
-		most := p.max
+		most := p.MaxKeys
 		if s.shared {
 			most = math.MaxInt
 		}
 		locks := names[:0]
 		for _, name := range names {
-			if sweep && !s.wants(name) {
+			if sweep && !matchesAny(s.patterns, name) {
 				continue
 			}
 			if len(s.sights) >= most {
@@ -168,15 +161,10 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit slice) ([
 		}
 		if limit == (slice{}) && page >= calmAfter {
 			if err := sleep(ctx, took); err != nil {
-				return found, &nodeError{err}
+				return found, failure(err)
 			}
 		}
 	}
-}
-
-// wants reports whether one of the patterns matches a name.
-func (s *scanState) wants(name string) bool {
-	return slices.ContainsFunc(s.patterns, func(pattern string) bool { return GlobMatches(pattern, name) })
 }
 
 func (s *scanState) finish() {
@@ -194,11 +182,6 @@ func (s *scanState) finish() {
 	}
 	s.every = time.Duration(float64(s.spent) / s.budget)
 	s.nextDue = s.started.Add(s.every)
-}
-
-// scanned is how far it is.
-func (s *scanState) scanned() scanned {
-	return scanned{names: s.names, passes: s.passes, cut: s.cut, began: s.began, every: s.every}
 }
 
 // abandon gives a pass up; the next one starts afresh. A cursor is worth

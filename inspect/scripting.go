@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"sync"
 
@@ -27,24 +26,22 @@ const (
 // stands in the server's log. Those servers of the target are asked that answered. No
 // script is run for it, and nothing written.
 func (i *Inspector) Scripting(ctx context.Context, t Target) []NodeFinding {
-	probes := slices.DeleteFunc(slices.Clone(i.deployment.present().probes), func(p *probe) bool {
-		return p.broken != nil || !slices.ContainsFunc(t.Nodes, func(n NodeStatus) bool {
-			return n.Name == p.name && (n.State == NodeUp || n.State == NodeReplica)
-		})
-	})
-	found := make([]scripting, len(probes))
+	found := make([]scripting, len(t.Nodes))
 	var asked sync.WaitGroup
-	for n, p := range probes {
-		asked.Go(func() { found[n] = p.scripting(ctx) })
+	for n, node := range t.Nodes {
+		if server, ok := i.deployment.Layout().Named(node.Name).(Scripter); ok && node.Up() {
+			asked.Go(func() { found[n] = server.Scripting(ctx) })
+		}
 	}
 	asked.Wait()
 	where := make(map[scripting][]string)
-	for n, p := range probes {
-		where[found[n]] = append(where[found[n]], p.name)
+	for n, node := range t.Nodes {
+		where[found[n]] = append(where[found[n]], node.Name)
 	}
 	return scriptingFindings(where)
 }
 
+// scriptingFindings says what it means that scripts are as they are on these nodes.
 func scriptingFindings(where map[scripting][]string) []NodeFinding {
 	var out []NodeFinding
 	add := func(what scripting, severity Severity, one, many, text, advice string) {
@@ -62,8 +59,7 @@ func scriptingFindings(where map[scripting][]string) []NodeFinding {
 	return out
 }
 
-// scripting asks one server.
-func (p *probe) scripting(ctx context.Context) scripting {
+func (p *probe) Scripting(ctx context.Context) scripting {
 	b, c := p.batch(), cost{}
 	// Neither can be run: servers tell first whether the command is there and permitted.
 	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
@@ -102,7 +98,7 @@ func (p *probe) needsScripts(ctx context.Context, c *cost) scripting {
 	if err != nil {
 		return scriptsUnsettled
 	}
-	verdict, err := ask("acl", "dryrun", user, "set", p.prefix+"x", "x")
+	verdict, err := ask("acl", "dryrun", user, "set", p.Prefix+"x", "x")
 	switch {
 	case node.Classify(err) == node.Refused:
 		// A server before 7.0, which has no DRYRUN. There a user who may use ACL is an

@@ -35,7 +35,7 @@ func (p *probe) askScripts(ctx context.Context, c *cost, questions []*question) 
 	p.mu.Lock()
 	known := p.scripts
 	p.mu.Unlock()
-	if now := p.now(); p.allowed("SCRIPT") && (known.asked.IsZero() || now.Sub(known.asked) >= scriptsAge) {
+	if now := p.Now(); p.allowed("SCRIPT") && (known.asked.IsZero() || now.Sub(known.asked) >= scriptsAge) {
 		args := []any{"script", "exists"}
 		for _, f := range dialect.Fingerprints() {
 			args = append(args, f.SHA1)

@@ -3,7 +3,7 @@ package inspect
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
+	"slices"
 
 	"dlock/lockcore/node"
 )
@@ -11,77 +11,70 @@ import (
 // followServers takes over what is known of the servers behind the nodes, and
 // has that looked up again where it is time. Only before the first answer does
 // it wait for that.
-func (s *session) followServers(ctx context.Context) {
-	i := s.inspector
+func (w *watch) followServers(ctx context.Context) {
+	i := w.inspector
 	d := i.deployment
-	if !d.begin() {
-		s.adopt(d.present())
+	due := d.Due(w.hurry)
+	if w.hurry = false; !due {
+		w.adopt(d.Layout())
 		return
 	}
 	first, well := true, []string(nil)
-	for _, m := range s.members {
+	for _, m := range w.members {
 		first = first && m.status.State == NodePending
 		if m.answers() {
-			well = append(well, m.probe.node.Addr())
+			well = append(well, m.status.Addr)
 		}
 	}
-	rand.Shuffle(len(well), func(a, b int) { well[a], well[b] = well[b], well[a] })
-	well = well[:min(len(well), lookupMost)]
 	if first {
-		d.lookUp(ctx, nil)
+		d.LookUp(ctx, nil)
 	} else {
 		go func() {
-			if d.lookUp(ctx, well) {
+			if d.LookUp(ctx, well) {
 				signal(i.nudge)
 			}
 		}()
 	}
-	s.adopt(d.present())
+	w.adopt(d.Layout())
 }
 
 // adopt makes the members those of a layout.
-func (s *session) adopt(l *layout) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.layout == l {
+func (in *inspection) adopt(l *Layout) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.layout == l {
 		return
 	}
-	now := s.inspector.now()
-	old := s.members
-	s.layout, s.members = l, nil
-	find := func(matches func(*member) bool) *member {
-		for _, m := range old {
-			if matches(m) {
-				return m
-			}
-		}
-		return nil
-	}
-	for _, p := range l.probes {
-		m := find(func(m *member) bool { return m.probe == p })
+	old := in.roster
+	in.layout, in.members = l, nil
+	for n, server := range l.Servers {
+		m := old.at(server)
 		if m == nil {
-			m = &member{
-				id:     s.launched,
-				probe:  p,
-				scan:   newScan(p, s.inspector.config.Match, s.inspector.config.ScanBudget),
-				status: NodeStatus{Name: p.name, Addr: p.node.Addr(), State: NodePending, Since: now, Error: errNotLookedUp.Error()},
-			}
-			s.launched++
-			if before := find(func(m *member) bool { return m.probe.name == p.name }); before != nil {
-				m.succeed(before)
+			d := server.Describe()
+			m = &member{server: server, status: NodeStatus{Name: d.Name, Addr: d.Addr, State: NodePending, Since: in.inspector.now(), Error: "not asked yet"}}
+			if at := slices.IndexFunc(old.members, func(m *member) bool { return m.status.Name == d.Name }); at >= 0 {
+				m.succeed(old.members[at])
 			}
 		}
-		m.at = len(s.members)
-		s.members = append(s.members, m)
+		m.at = n
+		in.members = append(in.members, m)
+	}
+	for _, m := range old.members {
+		if m.notices != nil && in.at(m.server) == nil {
+			m.unlisten()
+		}
+	}
+	in.census = census{locks: make([]int, len(in.members)), barred: make([]int, len(in.members))}
+	for _, k := range in.known {
+		k.counted = counted{}
 	}
 }
 
 // succeed takes the place of another server. What is known of the keys stays: what
 // that one told is what this one had, as far as anybody knows.
 func (m *member) succeed(before *member) {
-	if before.probe.broken != nil {
-		// That was no server, only the lack of one. What was told before it is old.
-		m.behind = true
+	if before.server.Describe().Missing {
+		// That was no server, only the lack of one.
 		m.status.State, m.status.Since, m.status.Error = before.status.State, before.status.Since, before.status.Error
 		return
 	}
@@ -89,10 +82,10 @@ func (m *member) succeed(before *member) {
 	m.was = before.status.State
 }
 
-// at finds the member of a probe, nil if there is none.
-func (s *session) at(p *probe) *member {
-	for _, m := range s.members {
-		if m.probe == p {
+// at finds the member of a server, nil if there is none.
+func (r *roster) at(s Server) *member {
+	for _, m := range r.members {
+		if m.server == s {
 			return m
 		}
 	}
@@ -101,28 +94,28 @@ func (s *session) at(p *probe) *member {
 
 // voters returns the members that are asked about a key: all, or in a cluster
 // the one that serves it. base is the number of the first, -1 if none serves it.
-func (s *session) voters(key string) (base int, voters []*member) {
-	if s.layout.owners == nil {
-		return 0, s.members
+func (r *roster) voters(key string) (base int, voters []*member) {
+	if !r.layout.Sharded() {
+		return 0, r.members
 	}
-	o := s.layout.owner(key)
+	o := r.layout.Owner(key)
 	if o < 0 {
-		return -1, s.nobody
+		return -1, r.nobody
 	}
-	return o, s.members[o : o+1]
+	return o, r.members[o : o+1]
 }
 
 // shares tells which of the keys each member is asked about.
-func (s *session) shares(keys []*knownKey) [][]*knownKey {
-	out := make([][]*knownKey, len(s.members))
+func (r *roster) shares(keys []*knownKey) [][]*knownKey {
+	out := make([][]*knownKey, len(r.members))
 	for n := range out {
-		if s.layout.owners == nil {
+		if !r.layout.Sharded() {
 			out[n] = keys
 		}
 	}
-	if s.layout.owners != nil {
+	if r.layout.Sharded() {
 		for _, k := range keys {
-			if o := s.layout.owner(k.key); o >= 0 {
+			if o := r.layout.Owner(k.key); o >= 0 {
 				out[o] = append(out[o], k)
 			}
 		}
@@ -130,22 +123,10 @@ func (s *session) shares(keys []*knownKey) [][]*knownKey {
 	return out
 }
 
-// minds tells which names a member is asked about, nil for all.
-func (s *session) minds(m *member) func(key string) bool {
-	l := s.layout
-	if l.owners == nil {
-		return nil
-	}
-	return func(key string) bool {
-		o := l.owner(key)
-		return o < 0 || l.probes[o] == m.probe
-	}
-}
-
 // goAhead asks about keys where a server of a cluster says that they are. A key
 // whose server cannot be asked stays as refused, with the reason.
 func (p *probe) goAhead(ctx context.Context, c *cost, questions []*question, how manner) {
-	if p.ahead == nil {
+	if p.sentTo {
 		return
 	}
 	there := make(map[node.Redirect][]*question)
@@ -164,7 +145,7 @@ func (p *probe) goAhead(ctx context.Context, c *cost, questions []*question, how
 			a.known = a.known && a.before.presence != absent
 			about[n] = a
 		}
-		next, err := p.ahead(r)
+		next, err := p.of.ahead(r)
 		if err == nil {
 			err = next.sample(ctx, c, about, how)
 		}

@@ -65,8 +65,8 @@ func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
 		if s.content() == known {
 			one.read = s.got
 		}
-		if only := b.only(); only != nil {
-			one.Token, one.HasToken = only.value, true
+		if only := b.only(); only != "" {
+			one.Token, one.HasToken = only, true
 		} else {
 			one.tell(b, first)
 		}

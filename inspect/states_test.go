@@ -201,3 +201,20 @@ func TestServersThatCannotBeEntered(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFirstLockEverWasNotForgotten(t *testing.T) {
+	f := newField(t, lab.Process, 1, Config{Interval: MinInterval})
+	w := f.watch()
+	w.until("an empty server", func(s Snapshot) bool { return s.Complete })
+	labtest.Eventually(t, "the server to be a second old", func() bool {
+		return !strings.Contains(f.clients[0].Info(t.Context(), "server").Val(), "uptime_in_seconds:0\r")
+	})
+	f.set("lock:first", "token", 24*time.Hour, 1)
+	w.untilLock("the first lock ever", "lock:first", func(l Lock) bool { return l.State == Held && !l.HeldSince.IsZero() })
+	snap := w.until("the next look", func(Snapshot) bool { return true })
+	for _, one := range snap.Findings {
+		if one.ID == "restarted" && one.Severity != Low {
+			t.Errorf("%+v", one)
+		}
+	}
+}

@@ -1,8 +1,10 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -39,37 +41,6 @@ func (i *Inspector) Stream(ctx context.Context, emit func(time.Time, []*Lock) er
 		err = failure
 	}
 	return snap, err
-}
-
-func (i *Inspector) stream(ctx context.Context, out *outlet) (Snapshot, error) {
-	i.deployment.lookUp(ctx, nil)
-	s := newSession(i)
-	s.room, s.tracker.room = newKeyRoom(), out.room()
-	s.order, s.most = make([]*knownKey, 0, streamPage), math.MaxInt
-	f := &stream{session: s, once: newOnce(), out: out, feeds: make(map[*member]*feed), locks: make(map[string]int), later: make(map[string]string), partial: make(map[string]string)}
-	s.aside, s.passes = f.takeSights, true
-	for _, m := range s.members {
-		s.launch(ctx, m, job{learn: true})
-	}
-	s.settle(ctx, nil)
-	for _, m := range s.members {
-		if m.failures == 0 {
-			m.scan.seen, m.scan.shared = f.once, true
-			f.feeds[m] = newFeed(m, s.minds(m), i.config.ScanBudget >= 1, len(s.members))
-			go f.feeds[m].run(ctx)
-		}
-	}
-	// Where there is no feed, what the nodes have said is still to be told.
-	for more := len(f.feeds) == 0; more || f.takeIn(ctx); more = false {
-		if err := f.handOn(); err != nil {
-			return f.snap, err
-		}
-	}
-	err := s.failure(ctx)
-	if err == nil {
-		err = f.finish(ctx)
-	}
-	return f.snap, err
 }
 
 // outlet has locks handed on while the next ones are worked on.
@@ -137,18 +108,61 @@ func (o *outlet) close() error {
 	return o.err
 }
 
-// stream is a Stream under way.
+// stream is a Stream under way, and its agenda: the keys are judged as they were found.
 type stream struct {
-	*session
+	everything
 	once  *once
 	out   *outlet
-	feeds map[*member]*feed // of the nodes that answered
-	locks map[string]int    // by node
+	feeds map[*member]Feed  // of the nodes that answered
+	order []*knownKey       // of this round
+	plain bool              // this round has nothing but lives and values; its locks are in no order then
 	later map[string]string // keys for the end, of a companion with its lock's
 	cut   bool              // there was no room to keep a key for the end
 	// partial tells by node why it had not all its locks when some were handed on.
 	partial map[string]string
 	snap    Snapshot
+}
+
+func (i *Inspector) stream(ctx context.Context, out *outlet) (Snapshot, error) {
+	i.deployment.LookUp(ctx, nil)
+	in := newInspection(i, forStream)
+	in.most = math.MaxInt
+	if slices.ContainsFunc(in.layout.Servers, func(s Server) bool { _, ok := s.(Streamer); return !ok }) {
+		snap, err := in.look(ctx)
+		all := parcel{at: snap.At, locks: snap.Locks}
+		snap.Locks = nil
+		return snap, cmp.Or(out.put(all), err)
+	}
+	f := &stream{everything: everything{in}, once: newOnce(), out: out, feeds: make(map[*member]Feed), later: make(map[string]string), partial: make(map[string]string)}
+	in.agenda, in.room, in.history.room = f, newKeyRoom(), out.room()
+	in.ask(ctx, func(*member, *job) {})
+	in.settle(ctx)
+	for _, m := range in.members {
+		if m.failures == 0 {
+			find := Find{Match: i.config.Match, Budget: i.config.ScanBudget, Limit: slice{names: max(1, streamPage/len(in.members))}, Sort: in.sorter(m, firstQuestions)}
+			f.feeds[m] = m.server.(Streamer).Feed(ctx, find, f.once)
+		}
+	}
+	// Where there is no feed, what the nodes have said is still to be told.
+	for more := len(f.feeds) == 0; more || f.takeIn(ctx); more = false {
+		if err := f.handOn(); err != nil {
+			return f.snap, err
+		}
+	}
+	err := in.failure(ctx)
+	if err == nil {
+		err = f.handOnKept(ctx)
+	}
+	return f.snap, err
+}
+
+// firstQuestions are about names of which nothing is known.
+func firstQuestions(_ *member, names []string) []asked {
+	out := make([]asked, len(names))
+	for n, name := range names {
+		out[n] = asked{key: name, asks: true}
+	}
+	return out
 }
 
 // takeIn takes in the next locks of each node whose scan is not over, and reports
@@ -161,7 +175,7 @@ func (f *stream) takeIn(ctx context.Context) (more bool) {
 		case feed == nil || ctx.Err() != nil:
 		case m.failures > 0:
 			delete(f.feeds, m)
-			if names := feed.end(); len(names) > 0 {
+			if names := feed.End(); len(names) > 0 {
 				f.askOthers(names)
 				more = true
 			}
@@ -171,10 +185,43 @@ func (f *stream) takeIn(ctx context.Context) (more bool) {
 		}
 	}
 	if more {
-		f.settle(ctx, nil)
-		f.confirm(ctx, nil)
+		f.settle(ctx)
+		f.confirm(ctx, f.plain)
 	}
 	return more && ctx.Err() == nil
+}
+
+func (f *stream) heard(k *knownKey, _ *member, _ int, _ sample) { f.changed(k) }
+
+func (f *stream) changed(k *knownKey) {
+	if !k.news {
+		k.news = true
+		f.order = append(f.order, k)
+	}
+}
+
+// reported takes the companions out of a report. Those are kept for the end that may be
+// all that is left of a lock, or are a part of one.
+func (f *stream) reported(_ *member, r *Report) {
+	f.plain = f.plain && (r.plain || r.scanned == nil)
+	for _, one := range r.sights {
+		switch {
+		case one.Role == dialect.RolePart:
+			f.keep(one.Of, "")
+		case one.Role.Waits():
+			f.keep(one.Key, one.Of)
+		}
+	}
+	r.sights = nil
+}
+
+func (f *stream) due(*picture) []*knownKey { return f.order }
+
+// finish drops no key: all are forgotten at once, and stay in the census.
+func (f *stream) finish(p *picture) {
+	if !f.plain {
+		sortLocks(p.Locks)
+	}
 }
 
 // handOn hands on what this round has found, and forgets it.
@@ -185,13 +232,9 @@ func (f *stream) handOn() error {
 			f.drop(key)
 		}
 	}
-	snap := f.compose(nil, false)
+	snap := f.compose().Snapshot
 	for n := range snap.Target.Nodes {
 		st := &snap.Target.Nodes[n]
-		if st.Locks.Known {
-			f.locks[st.Addr] += st.Locks.Value
-			st.Locks = Known(f.locks[st.Addr])
-		}
 		if st.Partial != "" {
 			f.partial[st.Addr] = st.Partial
 		} else if was := f.partial[st.Addr]; was != "" {
@@ -201,29 +244,14 @@ func (f *stream) handOn() error {
 	f.snap = snap
 	f.snap.Locks = nil
 	f.snap.Scan.Keys = int64(f.once.len())
-	f.mu.Lock()
 	clear(f.known)
-	out := parcel{snap.At, snap.Locks, f.tracker.room}
-	f.tracker = newTracker(f.inspector.config.rules(f.inspector.quorum))
-	f.tracker.room = f.out.room()
+	out := parcel{snap.At, snap.Locks, f.history.room}
+	f.history = f.inspector.newHistory()
+	f.history.room = f.out.room()
 	f.folds = newFolds()
-	f.shown, f.lingering, f.order = nil, nil, f.order[:0]
+	f.shown, f.order = nil, f.order[:0]
 	f.room.reset()
-	f.mu.Unlock()
 	return f.out.put(out)
-}
-
-// takeSights takes in companions that a scan has found: those that may be all
-// that is left of a lock, and those that are a part of one.
-func (f *stream) takeSights(sights []sighting) {
-	for _, one := range sights {
-		switch {
-		case one.Role == dialect.RolePart:
-			f.keep(one.Of, "")
-		case one.Role.Waits():
-			f.keep(one.Key, one.Of)
-		}
-	}
 }
 
 func (f *stream) keep(key, of string) {
@@ -234,8 +262,8 @@ func (f *stream) keep(key, of string) {
 	f.later[key] = of
 }
 
-// finish hands on what was kept for the end.
-func (f *stream) finish(ctx context.Context) error {
+// handOnKept hands on what was kept for the end.
+func (f *stream) handOnKept(ctx context.Context) error {
 	keys := make([]string, 0, streamPage)
 	ask := func() error {
 		snap, err := f.inspector.Get(ctx, keys...)

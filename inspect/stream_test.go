@@ -42,7 +42,7 @@ func (f *field) stream() (map[string]Lock, Snapshot) {
 // many nodes, and with one of them down.
 func TestStreamIsALookBitByBit(t *testing.T) {
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
-		many := 3 * streamPage
+		many := 3 * streamLot
 		if kind == lab.Embedded {
 			many = 300 // they answer a SCAN in one page, and slowly
 		}
@@ -150,14 +150,12 @@ func TestStreamHearsEachNodeOut(t *testing.T) {
 // Only locks that are listed count as listed, however the names are looked for: what is
 // left of others is told.
 func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
-	f := newField(t, lab.Embedded, 1, Config{})
-	f.set("lock:a", "token", time.Hour, 1)
-	f.set("jobs", "token", time.Hour, 1)
-	p := newSession(f.Inspector).members[0].probe
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 1)
+	client.Set(t.Context(), "jobs", "token", time.Hour)
 	for _, globs := range [][]string{{"lock:*"}, {"a*", "b*", "c*", "lock:*"}} {
 		scan := newScan(p, globs, 1)
 		scan.seen, scan.shared = newOnce(), true
-		if _, _, err := p.search(t.Context(), &cost{}, &scan, slice{}); err != nil || !scan.seen.has("lock:a") || scan.seen.has("jobs") {
+		if _, _, err := p.search(t.Context(), &cost{}, &scan, slice{}); err != nil || !scan.seen.has("lock:0") || scan.seen.has("jobs") {
 			t.Errorf("%q: %d names, %v", globs, scan.seen.len(), err)
 		}
 	}
@@ -166,27 +164,24 @@ func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
 // Whoever takes the locks may let them wait, as a pager does. What has ended by then is
 // not handed on as if it were there.
 func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
-	f := newField(t, lab.Embedded, 1, Config{})
-	f.set("lock:stays", "token", time.Hour, 1)
-	f.set("lock:ends", "token", time.Hour, 1)
-	s := newSession(f.Inspector)
-	feed := newFeed(s.members[0], nil, true, 1)
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 2)
+	feed := feedOf(p, "lock:*", 1)
 	for _, waited := range []time.Duration{0, 2 * lotAge} {
 		feed.lots = make(chan report, 1)
-		r := report{asked: []asked{{key: "lock:stays"}, {key: "lock:ends"}}}
+		r := report{Report: Report{asked: []asked{{key: "lock:0"}, {key: "lock:1"}}}}
 		if feed.ask(t.Context(), &r); r.err != nil {
 			t.Fatal(r.err)
 		}
 		r.at = r.at.Add(-waited)
 		feed.lots <- r
-		if err := f.clients[0].Del(t.Context(), "lock:ends").Err(); err != nil {
+		if err := client.Del(t.Context(), "lock:1").Err(); err != nil {
 			t.Fatal(err)
 		}
-		got := feed.next(t.Context())
+		got := feed.Next(t.Context())
 		if got.err != nil || got.asked[0].sample.presence != present || (got.asked[1].sample.presence == absent) != (waited > 0) {
 			t.Errorf("after %v: %+v", waited, got)
 		}
-		f.set("lock:ends", "token", time.Hour, 1)
+		client.Set(t.Context(), "lock:1", "token", time.Hour)
 	}
 }
 
@@ -200,7 +195,7 @@ func TestStreamLosesNothingWithANode(t *testing.T) {
 	} {
 		for _, budget := range []float64{0.5, 1} {
 			t.Run(fmt.Sprint(name, budget), func(t *testing.T) {
-				const many = 10 * streamPage
+				const many = 10 * streamLot
 				f := newField(t, lab.Process, 3, Config{ScanBudget: budget, ScanCount: 100})
 				f.fill(many)
 				listed := make(map[string]bool)
@@ -230,7 +225,7 @@ func TestStreamLosesNothingWithANode(t *testing.T) {
 func TestStreamLosesNothingInARestart(t *testing.T) {
 	for _, budget := range []float64{0.5, 1} {
 		t.Run(fmt.Sprint(budget), func(t *testing.T) {
-			const many = 20 * streamPage
+			const many = 20 * streamLot
 			f := newField(t, lab.Process, 1, Config{ScanBudget: budget})
 			f.fill(many)
 			scans := func() (calls string) {
@@ -271,16 +266,13 @@ func TestStreamLosesNothingInARestart(t *testing.T) {
 
 // Where a server does not tell which run it is, a restart is known by its connections.
 func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
-	const many = 20 * streamPage
-	f := newFieldOf(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, Config{})
-	f.fill(many)
-	s := newSession(f.Inspector)
-	feed := newFeed(s.members[0], nil, true, 1)
-	feed.scan.seen, feed.scan.shared = newOnce(), true
+	const many = 40_000
+	p, server, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, many)
+	feed := feedOf(p, "lock:*", 1)
 	found := 0
 	for more, lots := true, 0; more; lots++ {
 		if lots == 8 {
-			if err := f.lab.Nodes()[0].Restart(t.Context(), false); err != nil {
+			if err := server.Restart(t.Context(), false); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -298,13 +290,10 @@ func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
 
 // Something on the way may close connections all the time.
 func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
-	f := newFieldOf(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, Config{})
-	f.fill(10)
-	m := newSession(f.Inspector).members[0]
-	feed := newFeed(m, nil, true, 1)
-	feed.scan.seen, feed.scan.shared = newOnce(), true
+	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, 10)
+	feed := feedOf(p, "lock:*", 1)
 	for n := 0; ; n++ {
-		m.probe.linked = time.Now()
+		p.linked = time.Now()
 		r := feed.find(t.Context())
 		if r.err != nil || n > 100 {
 			t.Fatalf("after %d times: %v", n, r.err)
@@ -348,7 +337,7 @@ func TestStreamWithoutEndEndsWithWhoTakesIt(t *testing.T) {
 func TestStreamStaysIncomplete(t *testing.T) {
 	f := newField(t, lab.Process, 2, Config{})
 	ctx, c := t.Context(), f.clients[1]
-	f.fill(10 * streamPage)
+	f.fill(10 * streamLot)
 	if err := c.Do(ctx, "replicaof", "127.0.0.1", "1").Err(); err != nil {
 		t.Fatal(err)
 	}
@@ -372,7 +361,7 @@ func TestStreamStaysIncomplete(t *testing.T) {
 // A lock may end while it waits to be handed on.
 func TestStreamHandsOnNothingThatRanOut(t *testing.T) {
 	f := newField(t, lab.Process, 1, Config{ScanBudget: 1})
-	for k := range 10 * streamPage {
+	for k := range 10 * streamLot {
 		f.set(fmt.Sprint("lock:", k), "x", 2*time.Second, 1)
 	}
 	f.set("outlives-them", "", 3*time.Second, 1) // for longer than an answer takes
@@ -394,11 +383,9 @@ func TestStreamHandsOnNothingThatRanOut(t *testing.T) {
 
 // Where there is nothing but other keys, a server has its rests all the same.
 func TestFeedRestsWithoutLocks(t *testing.T) {
-	f := newField(t, lab.Process, 1, Config{Match: []string{"nothing:*"}, ScanCount: 10})
-	f.fill(20_000)
-	s := newSession(f.Inspector)
-	feed := newFeed(s.members[0], nil, false, 1)
-	feed.scan.seen, feed.scan.shared = newOnce(), true
+	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 20_000)
+	p.ScanCount = 10
+	feed := feedOf(p, "nothing:*", 0.02)
 	stretches := 0
 	for over := false; !over; stretches++ {
 		r := feed.find(t.Context())
@@ -453,7 +440,7 @@ func TestStreamKnowsAges(t *testing.T) {
 // its name is the first.
 func TestStreamTellsThatKeysAreBarred(t *testing.T) {
 	f := newField(t, lab.Process, 1, Config{})
-	f.fill(5 * streamPage)
+	f.fill(5 * streamLot)
 	f.set("secret", "token", time.Hour, 1)
 	permit(t, f.clients[0], "u", "reset", "on", ">"+aclPassword, "~lock:*", "+@all")
 	i := New(as(t, "u", f.lab.URLs()...), Config{Match: []string{"lock:*", "secret"}})
@@ -463,7 +450,7 @@ func TestStreamTellsThatKeysAreBarred(t *testing.T) {
 		return nil
 	})
 	told := slices.ContainsFunc(snap.Findings, func(one NodeFinding) bool { return one.ID == "forbidden-keys" })
-	if err != nil || snap.Complete || !told || seen != 5*streamPage+1 {
+	if err != nil || snap.Complete || !told || seen != 5*streamLot+1 {
 		t.Errorf("%d locks, complete %v, %+v, %v", seen, snap.Complete, snap.Findings, err)
 	}
 }
@@ -474,7 +461,7 @@ func TestStreamIsIncompleteWithoutANodeAtItsEnd(t *testing.T) {
 	f := newField(t, lab.Process, 3, Config{All: true})
 	for _, c := range f.clients {
 		pipe := c.Pipeline()
-		for k := range 3 * streamPage {
+		for k := range 3 * streamLot {
 			pipe.Set(t.Context(), fmt.Sprintf("rueidislock:0:job%d", k), "012345678901234567890123", time.Hour)
 		}
 		if _, err := pipe.Exec(t.Context()); err != nil {

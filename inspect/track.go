@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"dlock/inspect/dialect"
 )
 
 // tracker remembers what earlier samples showed, and turns differences into
@@ -218,6 +216,7 @@ func (t *tracker) end() (changed []string) {
 	return changed
 }
 
+// add enters an event into the step under way, or the next.
 func (t *tracker) add(e Event) {
 	if e.Kind == NodeFell {
 		t.away(e.Node, e.At)
@@ -231,14 +230,6 @@ func (t *tracker) away(node string, at time.Time) {
 		t.absent = make(map[string]time.Time)
 	}
 	t.absent[node] = at
-}
-
-// dispute returns the disagreement about a key that was last believed.
-func (k *knownKey) dispute() string {
-	if k.track == nil {
-		return ""
-	}
-	return k.track.contention().dispute
 }
 
 // dispute puts what the nodes say into one string, "" if they all agree.
@@ -334,7 +325,7 @@ func (c *Case) remember() {
 		c.rememberAge()
 		if tr.samples == 1 && c.Earlier != nil && !s.blind && tr.absentAt == 0 {
 			at, word := c.Earlier(c.id, s.token, v.Expiry, tr.atLeast.time())
-			if !at.Equal(word) && dialect.Repeats(tr.lastRead.releaser(), s.token) {
+			if !at.Equal(word) && tr.lastRead.repeats(s.token) {
 				at = word
 			}
 			if !at.IsZero() {
@@ -453,3 +444,57 @@ func kthTime(times []time.Time, k int) time.Time {
 	slices.SortFunc(known, time.Time.Compare)
 	return known[k-1]
 }
+
+// ranOn takes in that a node which was away has forgotten nothing.
+func (t *tracker) ranOn(node string) { delete(t.absent, node) }
+
+// showEvents puts the events into a snapshot.
+func (t *tracker) showEvents(s *Snapshot) { t.journal.show(s) }
+
+// dispute returns the disagreement of the nodes that was last believed, see [Ballots.Dispute].
+func (tr *track) dispute() string {
+	if tr == nil {
+		return ""
+	}
+	return tr.contention().dispute
+}
+
+// renewalPeriod is how often the holder of a token was seen to renew it, 0 when that is
+// not known.
+func (tr *track) renewalPeriod(token string) time.Duration {
+	if tr == nil || tr.subject != (holder{held: true, token: token}) || tr.renewals == 0 {
+		return 0
+	}
+	// One renewal tells no period; it is not longer than the life.
+	return cmp.Or(tr.rhythm.period(), tr.fullLife)
+}
+
+// shownApart is how far what is shown of an expiry may be from what a node
+// tells: how far a question's way there and clocks that drift move it.
+const shownApart = renewalStep / 2
+
+// stands reports whether a lock that was judged need not be judged anew for a voter's
+// next answer. Such an answer is taken in by [Track.Repeat].
+func (tr *track) stands(l *Lock, voter int, before, one sample) bool {
+	if !sameAnswer(before, one) || !tr.nodes[voter].answered() || tr.unsettled() || tr.runsLow(l, one.received()) {
+		return false
+	}
+	return one.presence != present || one.never || one.expiry().At.Sub(l.Copies[voter].Expiry.At).Abs() <= shownApart
+}
+
+// repeat takes in the remaining life from an answer that told nothing new.
+func (tr *track) repeat(voter int, life time.Duration, asked *trip) {
+	tr.nodes[voter].life, tr.nodes[voter].asked = life, asked
+}
+
+// orphanAfter is how long a queue may stand without its lock: a hand-over
+// from one holder to the next is far shorter.
+const orphanAfter = 5 * time.Second
+
+// fittingAge is how long it is believed that a name that looked like a
+// companion's is one.
+const fittingAge = 5 * time.Minute
+
+// orphansMost bounds how many keys are watched for standing without
+// their lock, companionsMost how many names of companions are kept.
+const orphansMost, companionsMost = 1000, 100_000

@@ -1,6 +1,8 @@
 package inspect
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +13,6 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/lockcore"
-	"dlock/lockcore/node"
 )
 
 // stage feeds a tracker with what nodes would say, one second per step.
@@ -43,8 +44,8 @@ func hasForever(value string) says {
 	}
 }
 
-func newStage(t *testing.T, n int, c Config) *stage {
-	s := &stage{t: t, track: newTracker(c.withDefaults().rules(n/2 + 1)), lock: &track{}, now: time.Now(), last: make([]Maybe[sample], n)}
+func newStage(t *testing.T, n int, c Rules) *stage {
+	s := &stage{t: t, track: newTracker(usual(c, n/2+1)), lock: &track{}, now: time.Now(), last: make([]Maybe[sample], n)}
 	for i := range n {
 		s.nodes = append(s.nodes, NodeStatus{Name: fmt.Sprintf("n%d", i+1), State: NodeUp})
 	}
@@ -301,7 +302,7 @@ func TestEvents(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := newStage(t, tt.n, Config{})
+			s := newStage(t, tt.n, Rules{})
 			for i, st := range tt.steps {
 				l, events := s.after(st.after, st.answers...)
 				if !slices.Equal(events, st.events) {
@@ -329,7 +330,7 @@ func TestOnlyARestartThatCostTheQuorumIsToBlame(t *testing.T) {
 		{"lost with two nodes", []says{a, nil, nil}, []says{a, free, free}, true},
 		{"lost with all", all(3, nil), all(3, free), true},
 	} {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(all(3, a)...)
 		s.step(tt.then...)
 		s.track.absent = map[string]time.Time{"n1": s.now, "n2": s.now, "n3": s.now}
@@ -361,7 +362,7 @@ func TestAnEndThatNobodySawHasNoLength(t *testing.T) {
 		{"an outage", 5, 3 * time.Second, true},
 		{"a short one", 1, time.Second, false},
 	} {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(all(3, free)...)
 		s.step(all(3, short)...)
 		for range tt.silent {
@@ -392,7 +393,7 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "at some time in the last 7s"},
 		{"it had run out", all(3, short), free, Ended, false, "at some time in the last 7s"},
 	} {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(tt.first...)
 		away := func(n int) { s.track.away(s.nodes[n].Name, s.now) }
 		s.step(tt.first[0], nil, nil)
@@ -415,14 +416,16 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 // What is missing on a server that ran on while it was silent was given back.
 func TestAServerThatRanOnHasForgottenNothing(t *testing.T) {
 	for run, forgets := range map[string]bool{"one": false, "another": true, "": true} {
-		s := newSession(New(open(t, []string{"redis://127.0.0.1:1"}, node.Options{}), Config{}))
-		m := s.members[0]
-		s.rerun(m, facts{runID: "one"}, time.Now())
-		s.tracker.away(m.status.Name, time.Now())
-		m.failures = 1
-		s.rerun(m, facts{runID: run}, time.Now())
-		if _, ok := s.tracker.absent[m.status.Name]; ok != forgets {
-			t.Errorf("run %q: %v", run, ok)
+		in := newInspection(inspectorOf(1, Config{}), forWatch)
+		one := heldFor(time.Hour)
+		one.asked = when(time.Now().Add(-time.Millisecond))
+		tell(in, 0, Report{Facts: facts{runID: "one"}, asked: said(map[string]sample{"lock:a": one})})
+		in.compose()
+		tell(in, 0, Report{err: errors.New("gone")})
+		tell(in, 0, Report{Facts: facts{runID: run}, asked: said(map[string]sample{"lock:a": {asked: when(time.Now())}})})
+		events := in.compose().Events
+		if end := events[len(events)-1]; end.Kind != Released || end.Forgotten() != forgets {
+			t.Errorf("run %q: %+v", run, events)
 		}
 	}
 }
@@ -437,7 +440,7 @@ func TestAStrangerTakesThePlaceOfAToken(t *testing.T) {
 	}
 	a := has("aaaa", time.Minute)
 	for _, nodes := range []int{1, 3} {
-		s := newStage(t, nodes, Config{})
+		s := newStage(t, nodes, Rules{})
 		s.step(all(nodes, free)...)
 		s.step(all(nodes, a)...)
 		if _, events := s.step(all(nodes, stranger)...); !slices.Contains(events, Released) {
@@ -457,7 +460,7 @@ func TestEventWords(t *testing.T) {
 		return lockcore.Token{UUID: uuid.New(), Ticket: 1, Owner: name}.String()
 	}
 	first, second := owner("web-1:10"), owner("web-2:20")
-	s := newStage(t, 5, Config{})
+	s := newStage(t, 5, Rules{})
 	s.step(all(5, free)...)
 	s.step(all(5, has(first, 10*time.Second))...)
 	s.step(has(first, 9*time.Second), has(first, 9*time.Second), has(first, 9*time.Second), has(first, 9*time.Second), free)
@@ -493,7 +496,7 @@ func TestHistory(t *testing.T) {
 	const ten = 10 * time.Second
 	t.Run("there before us", func(t *testing.T) {
 		const unique = "0f8fad5b-d9cb-469f-a165-70867728950e"
-		s := newStage(t, 3, Config{StuckAfter: 3 * time.Second})
+		s := newStage(t, 3, Rules{StuckAfter: 3 * time.Second})
 		l, _ := s.step(all(3, has(unique, ten))...)
 		if !l.HeldSince.IsZero() || l.FullTTL != ten {
 			t.Errorf("at first sight: %v %v", l.HeldSince, l.FullTTL)
@@ -514,7 +517,7 @@ func TestHistory(t *testing.T) {
 	})
 	// Where everybody writes the same word, a new time to live may be a new hold.
 	t.Run("a word", func(t *testing.T) {
-		s := newStage(t, 3, Config{StuckAfter: 3 * time.Second})
+		s := newStage(t, 3, Rules{StuckAfter: 3 * time.Second})
 		l, _ := s.step(all(3, has("locked", ten))...)
 		for range 9 {
 			l, _ = s.step(all(3, has("locked", ten))...)
@@ -531,7 +534,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("seen being taken", func(t *testing.T) {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(all(3, free)...)
 		l, _ := s.step(all(3, has("aaaa", ten))...)
 		if !l.HeldSince.Equal(s.now) || l.HeldIsMinimum {
@@ -544,7 +547,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("no longer than it could live", func(t *testing.T) {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(all(3, free)...)
 		s.step(all(3, has("aaaa", 800*time.Millisecond))...)
 		s.after(3*time.Second, all(3, free)...)
@@ -554,7 +557,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("one node's word is no evidence of a quorum", func(t *testing.T) {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(free, nil, nil)
 		l, _ := s.step(all(3, has("aaaa", ten))...)
 		if !l.HeldSince.IsZero() {
@@ -569,7 +572,7 @@ func TestHistory(t *testing.T) {
 				return x
 			}
 		}
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		l, _ := s.step(idle(time.Hour), idle(2*time.Hour), idle(time.Minute))
 		if want := s.now.Add(-time.Hour + time.Second); !l.HeldSince.Equal(want) || !l.HeldIsMinimum {
 			t.Errorf("held since %v, want %v: two nodes had it then", l.HeldSince, want)
@@ -579,7 +582,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("a companion from the future", func(t *testing.T) {
-		s := newStage(t, 1, Config{})
+		s := newStage(t, 1, Rules{})
 		s.nodes[0].ClockOffset = Known(time.Duration(0))
 		l, _ := s.step(func(now time.Time) sample {
 			x := has("aaaa", ten)(now)
@@ -591,7 +594,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("a node's clock is taken into account", func(t *testing.T) {
-		s := newStage(t, 1, Config{})
+		s := newStage(t, 1, Rules{})
 		s.nodes[0].ClockOffset = Known(time.Hour)
 		l, _ := s.step(func(now time.Time) sample {
 			x := has("aaaa", ten)(now)
@@ -603,7 +606,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("silence", func(t *testing.T) {
-		s := newStage(t, 3, Config{})
+		s := newStage(t, 3, Rules{})
 		s.step(all(3, has("aaaa", ten))...)
 		s.step(all(3, has("aaaa", 9*time.Second))...)
 		l, _ := s.step(nil, nil, nil)
@@ -619,7 +622,7 @@ func TestHistory(t *testing.T) {
 		}
 	})
 	t.Run("tombstone", func(t *testing.T) {
-		s := newStage(t, 1, Config{Tombstone: 3 * time.Second})
+		s := newStage(t, 1, Rules{Tombstone: 3 * time.Second})
 		s.step(has("aaaa", ten))
 		l, _ := s.step(free)
 		if o, ok := l.Holder(); l.State != Expired || !l.GoneAt.Equal(s.now) || !ok || o.Token != "aaaa" || len(l.Flags)+len(l.Findings) != 0 || l.Expiry.IsKnown() {
@@ -651,7 +654,7 @@ func TestExpiring(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := newStage(t, 1, Config{})
+			s := newStage(t, 1, Rules{})
 			var l Lock
 			if tt.samples > 1 {
 				s.step(has("aaaa", tt.full))
@@ -684,7 +687,7 @@ func TestLockInvariants(t *testing.T) {
 		answers := make([]says, n)
 		var fill func(int)
 		check := func() {
-			s := newStage(t, n, Config{})
+			s := newStage(t, n, Rules{})
 			s.step(all(n, has("aaaa", 2*second))...)
 			l, _ := s.step(answers...)
 			if l.Votes.Need != n/2+1 || l.Votes.Of != n || l.Votes.Agree+l.Votes.Unreachable > n {
@@ -779,7 +782,7 @@ func TestFindingTexts(t *testing.T) {
 		{"one copy without expiry", []says{a, a, a, a, hasForever("aaaa")}, "no-expiry-copy", []string{"n5"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l, _ := newStage(t, 5, Config{}).step(tt.answers...)
+			l, _ := newStage(t, 5, Rules{}).step(tt.answers...)
 			at := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == tt.id })
 			if at < 0 {
 				t.Fatalf("%v", findingIDs(l))
@@ -800,7 +803,7 @@ func TestDegradedAdvice(t *testing.T) {
 		third says
 		back  bool
 	}{{free, false}, {nil, true}} {
-		l, _ := newStage(t, 3, Config{}).step(a, a, tt.third)
+		l, _ := newStage(t, 3, Rules{}).step(a, a, tt.third)
 		at := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == "degraded" })
 		if at < 0 || strings.Contains(l.Findings[at].Advice, "back") != tt.back {
 			t.Errorf("%+v", l.Findings)
@@ -822,7 +825,7 @@ func TestFindingsOfWrongTypes(t *testing.T) {
 		all(5, hash), all(5, long), all(3, hash), all(1, hash), all(1, long),
 		{hash, free, free, free, free}, {hash, hash, hash, free, free}, {a, hash, hash, hash, free}, {a, a, hash, free, free}, {a, a, a, hash, free},
 	} {
-		l, _ := newStage(t, len(answers), Config{}).step(answers...)
+		l, _ := newStage(t, len(answers), Rules{}).step(answers...)
 		if !slices.Contains(findingIDs(l), "wrong-type") {
 			t.Errorf("%v", findingIDs(l))
 		}
@@ -840,7 +843,7 @@ func TestFindingsOfWrongTypes(t *testing.T) {
 func TestContestedRanksAfterSplit(t *testing.T) {
 	a, b := has("aaaa", time.Minute), has("bbbb", time.Minute)
 	rank := func(answers ...says) int {
-		l, _ := newStage(t, 5, Config{}).step(answers...)
+		l, _ := newStage(t, 5, Rules{}).step(answers...)
 		if l.Contested() != (l.State == Unknown && len(l.Owners) > 1) {
 			t.Errorf("%s contested: %v", l.State, l.Contested())
 		}
@@ -856,7 +859,7 @@ func TestContestedRanksAfterSplit(t *testing.T) {
 // held, and when its time is over that is said.
 func TestOnlySilentNodesHaveIt(t *testing.T) {
 	a := has("aaaa", 5*time.Second)
-	s := newStage(t, 3, Config{})
+	s := newStage(t, 3, Rules{})
 	s.step(a, a, free)
 	l, _ := s.step(nil, nil, free)
 	if text := l.Findings[0].Text; l.State != Unknown || !l.HeldSince.IsZero() || len(l.Owners) != 1 || strings.Contains(text, "run out") {
@@ -871,7 +874,7 @@ func TestOnlySilentNodesHaveIt(t *testing.T) {
 // An attempt that the nodes left over saw last was never the holder: that is whom the
 // silent nodes had.
 func TestWhoHeldItBeforeTheNodesFellSilent(t *testing.T) {
-	s := newStage(t, 5, Config{})
+	s := newStage(t, 5, Rules{})
 	holder, attempt := has("holder", time.Minute), has("attempt", 2*time.Second)
 	s.step(holder, holder, holder, free, free)
 	s.step(holder, holder, holder, attempt, attempt)
@@ -890,7 +893,7 @@ func TestWhoHeldItBeforeTheNodesFellSilent(t *testing.T) {
 // A split is told once, also when a node falls silent meanwhile.
 func TestSplitIsToldOnce(t *testing.T) {
 	a, b := has("aaaa", time.Minute), has("bbbb", time.Minute)
-	s := newStage(t, 5, Config{})
+	s := newStage(t, 5, Rules{})
 	s.step(all(5, free)...)
 	s.step(a, a, b, b, free)
 	if l, events := s.step(a, a, b, b, nil); l.State != Unknown || len(events) != 0 {
@@ -903,7 +906,7 @@ func TestSplitIsToldOnce(t *testing.T) {
 
 func BenchmarkStep(b *testing.B) {
 	const locks, n = 10_000, 5
-	tr := newTracker(Config{}.withDefaults().rules(n/2 + 1))
+	tr := newTracker(usual(Rules{}, n/2+1))
 	now := time.Now()
 	nodes := make([]NodeStatus, n)
 	ballots := make(Ballots, n)
@@ -925,4 +928,11 @@ func BenchmarkStep(b *testing.B) {
 		}
 		tr.end()
 	}
+}
+
+// usual fills in the rules that a test leaves open.
+func usual(r Rules, quorum int) Rules {
+	r.Quorum, r.Prefix, r.EventRing = quorum, "lock:", 5000
+	r.StuckAfter, r.Tombstone = cmp.Or(r.StuckAfter, 10*time.Minute), cmp.Or(r.Tombstone, 10*time.Second)
+	return r
 }

@@ -12,9 +12,6 @@ const (
 	// companionsAge is how old what companions tell of a lock that is not on screen
 	// may be.
 	companionsAge = 10 * time.Second
-	// shownApart is how far what is shown of an expiry may be from what a node
-	// tells: how far a question's way there and clocks that drift move it.
-	shownApart = renewalStep / 2
 )
 
 // repeated is an answer that told nothing new. The history of its lock takes it in
@@ -32,28 +29,16 @@ type repeated struct {
 // repeats reports whether a member's answer about a key tells nothing that the last
 // snapshot does not show, so that its lock need not be judged anew for it. If so,
 // it is noted for the lock's history.
-func (s *session) repeats(m *member, k *knownKey, at int, before, one sample) bool {
-	tr, lock := k.track, k.lock
-	if !s.rows.kept || tr == nil || lock == nil || k.seen == s.looks || !sameAnswer(before, one) || m.outdated(before) {
+func (t *turns) repeats(m *member, k *knownKey, at int, before, one sample) bool {
+	if k.track == nil || k.lock == nil || k.turn.seen == t.looks || m.outdated(before) || !k.track.stands(k.lock, at, before, one) {
 		return false
 	}
-	if tr.nodes[at].asked == nil || tr.unsettled() || tr.runsLow(lock, one.received()) {
+	age := min(shownMost, time.Duration(1+len(t.known)/everyLook)*shownFor)
+	if len(t.folds.parts[k.key]) > 0 || one.sent().Sub(k.lock.Copies[at].SampledAt) >= spread(age, k.key) {
 		return false
 	}
-	shown := &lock.Copies[at]
-	if len(s.folds.parts[k.key]) > 0 || one.sent().Sub(shown.SampledAt) >= spread(s.shownFor(), k.key) {
-		return false
-	}
-	if one.presence == present && !one.never && one.expiry().At.Sub(shown.Expiry.At).Abs() > shownApart {
-		return false
-	}
-	s.repeated = append(s.repeated, repeated{k, k.judged, m, at, one.life, one.asked})
+	t.repeated = append(t.repeated, repeated{k, k.turn.judged, m, at, one.life, one.asked})
 	return true
-}
-
-// shownFor is the constant of that name for as many locks as there are.
-func (s *session) shownFor() time.Duration {
-	return min(shownMost, time.Duration(1+len(s.known)/everyLook)*shownFor)
 }
 
 // sameAnswer reports whether a node tells of a key what it told before, apart from
@@ -71,21 +56,21 @@ func (tr *track) unsettled() bool {
 
 // takeRepeated moves the histories on by the answers that told nothing new, but not
 // those of locks that were judged with them.
-func (s *session) takeRepeated() {
-	for _, r := range s.repeated {
-		if tr := r.key.track; tr != nil && r.judged == r.key.judged && r.from.answers() {
-			tr.nodes[r.at].life, tr.nodes[r.at].asked = r.life, r.asked
+func (t *turns) takeRepeated() {
+	for _, r := range t.repeated {
+		if tr := r.key.track; tr != nil && r.judged == r.key.turn.judged && r.from.answers() {
+			tr.repeat(r.at, r.life, r.asked)
 		}
 	}
-	clear(s.repeated)
-	s.repeated = s.repeated[:0]
+	clear(t.repeated)
+	t.repeated = t.repeated[:0]
 }
 
 // lookAt begins a look: it notes which keys are on screen, and returns whose
 // companions are asked in it. Those of other locks have their turn.
-func (s *session) lookAt(interval time.Duration) (asks func(*knownKey) bool) {
-	s.looks++
-	s.onScreen(func(k *knownKey) { k.seen = s.looks })
-	turn, turns := s.looks, uint32(max(1, companionsAge/interval))
-	return func(k *knownKey) bool { return k.seen == s.looks || (share(k.key)+turn)%turns == 0 }
+func (t *turns) lookAt(interval time.Duration) (asks func(*knownKey) bool) {
+	t.looks++
+	t.onScreen(func(k *knownKey) { k.turn.seen = t.looks })
+	turn, turns := t.looks, uint32(max(1, companionsAge/interval))
+	return func(k *knownKey) bool { return k.turn.seen == t.looks || (share(k.key)+turn)%turns == 0 }
 }

@@ -8,8 +8,8 @@ import (
 // Companions of what is on screen are asked in each look, and those of every other
 // lock often enough.
 func TestCompanionsHaveTheirTurn(t *testing.T) {
-	s, keys := crew(t, 1, 1000)
-	s.compose(nil, true)
+	s, keys := crew(1, 1000)
+	s.compose()
 	s.inspector.SetVisible([]string{"lock:7"})
 	asked := make(map[string]int)
 	const looks = int(companionsAge / time.Second)

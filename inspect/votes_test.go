@@ -39,7 +39,7 @@ func TestNodeByNodeIsOneEvent(t *testing.T) {
 			return time.Duration(rapid.IntRange(0, most).Draw(rt, name)) * time.Millisecond
 		}
 		n := rapid.SampledFrom([]int{1, 3, 5}).Draw(rt, "nodes")
-		s := newStage(t, n, Config{})
+		s := newStage(t, n, Rules{})
 		const life = 8 * time.Second
 		nodes := make([]written, n)
 		at := s.now.Add(3 * time.Second)
@@ -86,7 +86,7 @@ func TestNodeByNodeIsOneEvent(t *testing.T) {
 // Where the clocks of nodes tremble, single copies seem to end later for a moment.
 // That is no renewal, however often and on however many nodes.
 func TestTremblingEndIsNoRenewal(t *testing.T) {
-	s := newStage(t, 5, Config{})
+	s := newStage(t, 5, Rules{})
 	for i := range 20 {
 		life := time.Minute - time.Duration(i)*time.Second
 		answers := all(5, has("aaaa", life))
@@ -101,7 +101,7 @@ func TestTremblingEndIsNoRenewal(t *testing.T) {
 // nor that it is free, and says on whose word it hangs.
 func TestDoubtIsTold(t *testing.T) {
 	life := func(d time.Duration) says { return has("aaaa", d*time.Second) }
-	s := newStage(t, 5, Config{})
+	s := newStage(t, 5, Rules{})
 	s.step(life(10), life(10), life(10), free, nil)
 	s.step(life(9), life(9), free, free, nil)
 	s.step(life(8), life(8), free, free, nil)
@@ -127,7 +127,7 @@ func TestDoubtIsTold(t *testing.T) {
 // A node that becomes a replica takes no vote back: what was taken before is held still.
 func TestVotersThatBecomeReplicas(t *testing.T) {
 	a := has("aaaa", time.Minute)
-	s := newStage(t, 3, Config{})
+	s := newStage(t, 3, Rules{})
 	s.step(all(3, free)...)
 	s.step(all(3, a)...)
 	s.master = map[int]string{1: "n1", 2: "n1"}
@@ -145,7 +145,7 @@ func TestVotersThatBecomeReplicas(t *testing.T) {
 // tell: what it would take to hold one is up to the others.
 func TestReplicaIsNoVoteThatIsMissing(t *testing.T) {
 	a := has("aaaa", time.Minute)
-	s := newStage(t, 5, Config{})
+	s := newStage(t, 5, Rules{})
 	s.master = map[int]string{4: "n1"}
 	s.step(all(5, free)...)
 	s.step(all(5, a)...)

@@ -24,110 +24,72 @@ import (
 // that answers was asked about them, so that a scan under way shows no lock in
 // a state that only comes from not having asked.
 func (i *Inspector) Watch(ctx context.Context, emit func(Snapshot)) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	s := newSession(i)
-	s.rows.kept = true
-	s.wake = make(chan struct{}, 1)
-	i.mu.Lock()
-	if i.live != nil {
-		i.mu.Unlock()
+	in := newInspection(i, forWatch)
+	in.agenda = newTurns(in)
+	return (&watch{inspection: in, emit: emit}).run(ctx)
+}
+
+// watch is a Watch under way.
+type watch struct {
+	*inspection
+	emit  func(Snapshot)
+	wake  chan struct{} // a server has told that something was written
+	hurry bool          // a person wants the servers looked up at once
+}
+
+func (w *watch) run(ctx context.Context) error {
+	i := w.inspector
+	if !i.live.CompareAndSwap(nil, w.inspection) {
 		return ErrWatching
 	}
-	i.live = s
-	i.mu.Unlock()
-	defer func() {
-		i.mu.Lock()
-		i.live = nil
-		i.mu.Unlock()
-	}()
-
-	for {
+	defer i.live.Store(nil)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w.wake = make(chan struct{}, 1)
+	for ctx.Err() == nil {
 		start := i.now()
-		interval := i.currentInterval()
-		s.round(ctx, interval)
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		s.correctAll()
-		s.show(emit)
-		s.heed(ctx)
-		if err := s.pause(ctx, start, emit); err != nil {
-			return err
-		}
+		w.correctAll()
+		w.followServers(ctx)
+		w.ask(ctx, w.search)
+		w.settle(ctx)
+		w.confirm(ctx, false)
+		w.show(ctx)
+		w.listen(ctx)
+		w.pause(ctx, start)
+	}
+	return ctx.Err()
+}
+
+// firstHaste is how many times the budget the first search may use.
+const firstHaste = 12
+
+// search has a job go on looking for new locks, and do what a refresh wants.
+func (w *watch) search(m *member, j *job) {
+	interval, share := w.inspector.currentInterval(), j.budget
+	if m.scanned.passes == 0 {
+		share = min(1, share*firstHaste)
+	}
+	j.find = &Find{Budget: j.budget, Limit: slice{wall: interval / 4, server: time.Duration(float64(interval) * share)}}
+	if m.fresh {
+		j.fresh, j.retry = w.freshKeys(), true
+		m.fresh = false
 	}
 }
 
-// show emits a snapshot, and another one if the first could not have everything.
-func (s *session) show(emit func(Snapshot)) {
-	emit(s.compose(nil, true))
-	if s.rows.behind {
-		emit(s.compose(nil, true))
+// show judges and emits a snapshot, and another one if the first could not have everything.
+func (w *watch) show(ctx context.Context) {
+	w.correctAll()
+	for again := ctx.Err() == nil; again; {
+		p := w.compose()
+		w.emit(p.Snapshot)
+		again = p.again
 	}
-}
-
-// round is one look at all nodes that are worth asking.
-func (s *session) round(ctx context.Context, interval time.Duration) {
-	now := s.inspector.now()
-	s.correctAll()
-	s.followServers(ctx)
-	asks := s.lookAt(interval)
-	q := s.ask(now, interval)
-	for n, m := range s.members {
-		if m.waits(now) {
-			m.owe(q.rest[n])
-			continue
-		}
-		share := s.inspector.config.ScanBudget
-		if s.rotation.on {
-			share /= 2 // the other half is for those whose turn it is
-		}
-		m.scan.budget = share
-		if m.scanned.passes == 0 {
-			share = min(1, share*firstHaste)
-		}
-		limit := slice{wall: interval / 4, server: time.Duration(float64(interval) * share)}
-		j := job{scan: &m.scan, limit: limit, keys: q.keys[n], asks: asks, learn: true}
-		switch {
-		case !s.rotation.on:
-			m.owed, m.behind = nil, false
-		case m.askedAfresh():
-			m.owed, m.behind = q.all[n], true
-		default:
-			j.rest, j.total = append(m.piece(), q.rest[n]...), q.total
-		}
-		if m.fresh {
-			m.fresh = false
-			j.fresh = s.freshKeys()
-		}
-		s.launch(ctx, m, j)
-	}
-	s.gather(ctx, interval)
-}
-
-// gather takes in what was asked, but waits no longer than the slowest node that
-// is not known to hang may take, and asks again where the nodes disagree.
-func (s *session) gather(ctx context.Context, interval time.Duration) {
-	deadline := func() (<-chan time.Time, func()) {
-		d := interval / 4
-		for _, m := range s.members {
-			if m.busy && m.failures == 0 {
-				d = max(d, m.probe.node.Timeout())
-			}
-		}
-		t := time.NewTimer(d + grace)
-		return t.C, func() { t.Stop() }
-	}
-	at, stop := deadline()
-	s.settle(ctx, at)
-	stop()
-	s.confirm(ctx, deadline)
 }
 
 // pause waits for the next look. Meanwhile it takes in late reports, and looks at
 // the locks that servers tell of.
-func (s *session) pause(ctx context.Context, start time.Time, emit func(Snapshot)) error {
-	i := s.inspector
+func (w *watch) pause(ctx context.Context, start time.Time) {
+	i := w.inspector
 	begin := i.now()
 	var told <-chan time.Time // when what was told may be looked at, nil for nothing
 	for {
@@ -137,73 +99,59 @@ func (s *session) pause(ctx context.Context, start time.Time, emit func(Snapshot
 		now := i.now()
 		wait := max(interval/10-now.Sub(begin), interval-now.Sub(start), 0)
 		if wait > interval/4 {
-			s.catchUp(ctx)
+			w.agenda.idle(ctx)
 		}
-		timer := time.NewTimer(wait)
 		select {
-		case <-timer.C:
-			return nil
+		case <-time.After(wait):
+			return
 		case <-i.changed:
 		case <-i.refresh:
-			timer.Stop()
-			s.tryEverything()
-			return nil
+			w.tryEverything()
+			return
 		case <-i.nudge:
-			timer.Stop()
-			return nil
-		case r := <-s.reports:
-			up := s.up()
-			if s.absorb(ctx, r); s.up() != up && ctx.Err() == nil {
-				s.correctAll()
-				s.show(emit)
+			return
+		case r := <-w.replies:
+			up := w.up()
+			if w.absorb(ctx, r); w.up() != up {
+				w.show(ctx)
 			}
-		case <-s.wake:
+		case <-w.wake:
 			if told == nil {
 				told = time.After(noticeGap)
 			}
 		case <-told:
 			told = nil
-			if s.reread(ctx) {
+			if w.reread(ctx) {
 				told = time.After(noticeGap)
 			}
-			if ctx.Err() == nil {
-				s.correctAll()
-				s.show(emit)
-			}
+			w.show(ctx)
 		case <-ctx.Done():
-			timer.Stop()
-			return ctx.Err()
+			return
 		}
-		timer.Stop()
 	}
 }
 
 // tryEverything lets the next round ask what it would otherwise leave for
 // later.
-func (s *session) tryEverything() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.inspector.deployment.hurry()
-	for _, m := range s.members {
-		m.fresh = true
-		if m.busy {
-			m.eager = true
-			continue
+func (w *watch) tryEverything() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hurry = true
+	for _, m := range w.members {
+		if m.fresh, m.eager = true, m.busy; !m.busy {
+			m.status.NextTry = time.Time{}
 		}
-		m.status.NextTry = time.Time{}
-		m.probe.forget()
-		m.scan.nextDue = time.Time{}
 	}
 }
 
 // note adds an event to a running Watch, to be seen in its next snapshot.
 func (i *Inspector) note(e Event) {
-	live := i.running()
+	live := i.live.Load()
 	if live == nil {
 		return
 	}
 	live.mu.Lock()
-	live.tracker.add(e)
+	live.history.add(e)
 	live.mu.Unlock()
 	i.Refresh()
 }
@@ -211,23 +159,14 @@ func (i *Inspector) note(e Event) {
 // renewalPeriod is how often the holder of this token was seen to renew it, 0
 // when that is not known.
 func (i *Inspector) renewalPeriod(key, value string) time.Duration {
-	live := i.running()
+	live := i.live.Load()
 	if live == nil {
 		return 0
 	}
 	live.mu.Lock()
 	defer live.mu.Unlock()
-	k := live.known[key]
-	if k == nil || k.track == nil {
-		return 0
+	if k := live.known[key]; k != nil {
+		return k.track.renewalPeriod(value)
 	}
-	tr := k.track
-	if tr.subject != (holder{held: true, token: value}) || tr.renewals == 0 {
-		return 0
-	}
-	if p := tr.rhythm.period(); p > 0 {
-		return p
-	}
-	// One renewal tells no period; it is not longer than the life.
-	return tr.fullLife
+	return 0
 }

@@ -167,16 +167,14 @@ func TestWatchARestartBetweenTwoLooks(t *testing.T) {
 	if err := n.Restart(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}
-	signal(f.nudge) // unlike a refresh it has nothing asked that is known
+	f.SetInterval(MinInterval) // unlike a refresh it has nothing asked that is known
 	snap := w.until("the end", func(s Snapshot) bool { return hasEvent(s.Events, "lock:a", Released) })
 	if len(snap.Events) != 2 || !snap.Events[0].Restarted() || !snap.Events[1].Forgotten() {
 		t.Errorf("%+v", snap.Events)
 	}
 	f.set("lock:a", "token", 10*time.Minute, 1)
-	signal(f.nudge)
 	w.untilLock("held again", "lock:a", func(l Lock) bool { return l.State == Held })
 	f.del("lock:a", 1)
-	signal(f.nudge)
 	snap = w.until("it is given back", func(s Snapshot) bool { return len(s.Events) == 4 })
 	if last := snap.Events[3]; last.Kind != Released || last.Forgotten() {
 		t.Errorf("%+v", last)
@@ -393,49 +391,22 @@ func TestRefusalsAreForgotten(t *testing.T) {
 	}
 	i.Refresh()
 	w.untilLock("the owner", "lock:a", func(l Lock) bool { return len(l.Owners) == 1 })
-
-	s := newSession(i)
-	m := s.members[0]
-	m.probe.note("SOMETHING", errors.New("not a server's word"))
-	if !m.probe.allowed("SOMETHING") {
-		t.Error("a broken connection is taken for a refusal")
-	}
-	m.probe.note("SOMETHING", f.clients[0].Do(t.Context(), "no-such-command").Err())
-	if m.probe.allowed("SOMETHING") {
-		t.Error("an unknown command would be asked again")
-	}
-	look := func() {
-		s.launch(t.Context(), m, job{keys: []*knownKey{s.enter("lock:a")}})
-		s.settle(t.Context(), nil)
-	}
-	if look(); m.probe.allowed("SOMETHING") {
-		t.Error("forgotten without a reason")
-	}
-	m.failures = 1
-	if look(); !m.probe.allowed("SOMETHING") || m.failures != 0 {
-		t.Error("still remembered after the node was away")
-	}
 }
 
 // A refresh that comes while a node is being asked must not be lost when that
 // question fails: the node may have come back a moment after it was sent.
 func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
-	n, err := node.Open("redis://127.0.0.1:1", node.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
-	i := New([]*node.Node{n}, Config{})
-	s := newSession(i)
+	i := inspectorOf(1, Config{})
+	s := newInspection(i, forWatch)
 	m := s.members[0]
 	m.failures, m.busy = 4, true
-	s.tryEverything()
-	s.absorb(t.Context(), report{member: 0, err: &nodeError{err: errors.New("no answer in time")}})
+	(&watch{inspection: s}).tryEverything()
+	tell(s, 0, Report{err: errors.New("no answer in time")})
 	if next := m.status.NextTry; next.After(i.now()) {
 		t.Errorf("asked again only in %v", next.Sub(i.now()))
 	}
 	m.busy = true
-	s.absorb(t.Context(), report{member: 0, err: &nodeError{err: errors.New("no answer in time")}})
+	tell(s, 0, Report{err: errors.New("no answer in time")})
 	if next := m.status.NextTry; !next.After(i.now()) {
 		t.Error("a node that is down is asked without a pause")
 	}

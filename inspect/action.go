@@ -1,0 +1,75 @@
+package inspect
+
+import (
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// action is what is sent to one server to take one token off one key.
+type action struct {
+	Key, Token string // raw bytes
+	// Command is the action as a person would type it into the store's own client.
+	Command string
+	// Script is what Command says where the server is a Redis, else nil.
+	Script *dialect.Release
+}
+
+// Releaser says by which command a store other than Redis frees one holder's part of a
+// lock, or in one sentence why that cannot be done safely.
+type Releaser func(dialect.Entry, dialect.Holder) (command string, err error)
+
+// Listed makes the reading of a lock that a store other than Redis has decoded itself. A
+// token has all that a release compares, and no two grants have the same.
+func Listed(e dialect.Entry, d dialect.Decoded, release Releaser) *reading {
+	r := &reading{content: known, more: &more{e, d.Holders}}
+	d.Holders = nil
+	r.recognition = &recognition{Decoded: d, release: release}
+	return r
+}
+
+// release says what frees a token's part of what was read, or of the same under another
+// key. fence is the largest fencing token that any node tells for that grant.
+func (r *reading) release(key, token string, fence int64) (action, error) {
+	a, e := action{Key: key, Token: token}, r.entry()
+	e.Key = key
+	h, read := r.holder(token)
+	if !read {
+		h = dialect.Holder{Token: token, Count: 1}
+	}
+	h.Fence = max(h.Fence, fence)
+	var script dialect.Release
+	var err error
+	switch what := r.recognised(); {
+	case what.release != nil:
+		a.Command, err = what.release(e, h)
+		return a, err
+	case !read && e.Cut && !what.Anonymous:
+		script, err = dialect.ReleaseUnread(r.releaser(), e, token)
+	default:
+		script, err = r.releaser().Release(e, h)
+	}
+	a.Script, a.Command = &script, script.Command()
+	return a, err
+}
+
+// repeats reports whether the next holder may well have the same token.
+func (r *reading) repeats(token string) bool { return dialect.Repeats(r.releaser(), token) }
+
+// unchanged is [dialect.Release.Unchanged] for an action.
+func (a action) unchanged(most time.Duration) (stricter action, ok bool) {
+	if a.Script == nil {
+		return a, false
+	}
+	script, ok := a.Script.Unchanged(most)
+	a.Script, a.Command = &script, script.Command()
+	return a, ok
+}
+
+// keys lists the keys that the action may change, the lock's own first.
+func (a action) keys() []string {
+	if a.Script == nil {
+		return []string{a.Key}
+	}
+	return a.Script.Keys()
+}
