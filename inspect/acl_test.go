@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -439,24 +438,5 @@ func TestLeastUserOfSentinels(t *testing.T) {
 	snap, err = New(as("dlock-look", "dlock-sentinel"), Config{}).Look(t.Context())
 	if n := snap.Target.Nodes[0]; n.State != NodeDenied || !strings.Contains(n.Error, "NOPERM") {
 		t.Errorf("%+v, %v", n, err)
-	}
-}
-
-// Where a command is refused nothing like it is asked again; where a key is, others may
-// be open. Servers word that differently, and quote names that may hold any words.
-func TestRefusalsOfCommandsAndOfKeys(t *testing.T) {
-	for words, command := range map[string]bool{
-		"this user has no permissions to run the 'scan' command or its subcommand": true,
-		"this user has no permissions to run the 'scan' command":                   true,
-		"User monkey has no permissions to run the 'get' command":                  true,
-		"The user executing the script can't run this command or subcommand":       true,
-		"this user has no permissions to access one of the keys used as arguments": false,
-		"No permissions to access a key":                                           false,
-		"User command has no permissions to access the 'lock: to run command' key": false,
-		"User viewer has no permissions to access the 'lock:a command' channel":    false,
-	} {
-		if got := refusesCommand(errors.New("NOPERM " + words)); got != command {
-			t.Errorf("%q: refuses a command: %v", words, got)
-		}
 	}
 }

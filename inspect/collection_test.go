@@ -15,6 +15,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/lockcore/node"
 )
 
@@ -232,7 +233,7 @@ func TestWhatIsNoLock(t *testing.T) {
 		}
 	}
 	c := lock(t, snap, "lock:huge").Copies[0]
-	if _, read := c.Entry(); c.Error != errTooLarge || read {
+	if _, read := c.Entry(); c.Error != evidence.WhyTooLarge || read {
 		t.Errorf("%+v", c)
 	}
 	if e, _ := lock(t, snap, "lock:many").Copies[0].Entry(); !e.Cut || len(e.Items) != dialect.MaxItems {
@@ -293,30 +294,6 @@ func TestLargeValues(t *testing.T) {
 			t.Errorf("%s: %+v", name, l.Owners)
 		}
 	}
-}
-
-func TestFit(t *testing.T) {
-	p := &probe{}
-	if p.fit("GETRANGE") != chunk || p.fit("GET") != 1 {
-		t.Errorf("%d %d at first", p.fit("GETRANGE"), p.fit("GET"))
-	}
-	p.fitted("GET", 4<<20, 4)
-	if p.fit("GET") != 1 {
-		t.Errorf("%d after megabytes", p.fit("GET"))
-	}
-	for range 40 {
-		p.fitted("GET", 40, 1)
-	}
-	if p.fit("GET") != 2 {
-		t.Errorf("%d after small ones, one at a time", p.fit("GET"))
-	}
-	for range 10 {
-		p.fitted("GET", 40*p.fit("GET"), p.fit("GET"))
-	}
-	if p.fit("GET") != wholeMost {
-		t.Errorf("%d after many small ones", p.fit("GET"))
-	}
-	p.fitted("GET", 0, 0)
 }
 
 // Nothing that a server answers to the questions about a collection makes the

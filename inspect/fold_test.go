@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -148,7 +149,7 @@ func TestCompanions(t *testing.T) {
 		f.Inspector = onRedis(f.nodes, config, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
 		w := f.watch()
 		w.until("the first look", func(s Snapshot) bool { return s.Complete })
-		ahead.Add(int64(orphanAfter))
+		ahead.Add(int64(judge.OrphanAfter))
 		orphan := w.untilLock("a queue without its lock", "redisson_lock_queue:{alone}", func(l Lock) bool { return l.Companion != nil })
 		if orphan.State != Expired || orphan.Companion.Of != "alone" || orphan.Companion.Role != dialect.RoleQueue || orphan.Type != "list" || len(orphan.Owners) != 0 || !slices.Equal(findingIDs(orphan), []string{"orphan"}) {
 			t.Errorf("%+v", orphan)
@@ -275,69 +276,5 @@ func TestGetOfACompanion(t *testing.T) {
 	}
 	if l := snap.Locks[0]; l.Companion == nil || l.Companion.Of != "lock:a" || l.State != Expired || len(l.Findings) != 0 {
 		t.Errorf("%+v", l)
-	}
-}
-
-// One look tells of a queue without its lock only if its idle time shows that it
-// has been so for a while.
-func TestOrphanInOneLook(t *testing.T) {
-	now := time.Now()
-	for _, tt := range []struct {
-		idle uint32
-		want bool
-	}{{1, false}, {60, true}} {
-		s := sample{presence: present, got: odd("zset", ""), asked: when(now), idleAsked: true, idle: tt.idle, touched: when(now)}
-		s.never = true
-		h := &tracker{Rules: Rules{Quorum: 1}, now: now}
-		o := &orphan{sighting: sighting{Companion{Key: "q", Of: "l", Role: dialect.RoleQueue}, dialect.Place{Type: "zset"}}, since: now}
-		row, isLock, gone := h.orphaned(ID{Key: "q"}, o, Ballots{{node: &NodeStatus{Name: "n1", State: NodeUp}, answers: true, sampled: true, sample: s}}, false)
-		if (row != nil) != tt.want || isLock || gone {
-			t.Errorf("idle %d: %v %v %v", tt.idle, row, isLock, gone)
-		}
-		if row != nil && (row.Findings[0].ID != "orphan" || row.Idle != Known(time.Minute)) {
-			t.Errorf("%+v", row)
-		}
-	}
-}
-
-func TestNames(t *testing.T) {
-	var n names
-	now := time.Now()
-	if n.has("a", now) {
-		t.Error("in an empty set")
-	}
-	n.add("a", now)
-	if !n.has("a", now) || n.has("b", now) || n.has("a", now.Add(fittingAge+1)) {
-		t.Error("wrong about what was added")
-	}
-	n.add("b", now.Add(fittingAge+1))
-	if n.has("a", now.Add(fittingAge+1)) {
-		t.Error("what is too old is not forgotten")
-	}
-}
-
-// Companions that all nodes' scans have gone past are forgotten.
-func TestSweep(t *testing.T) {
-	base := time.Now()
-	s, _ := crew(2, 0)
-	one := func(key string) sighting {
-		return sighting{Companion{Key: key, Of: "l", Role: dialect.RoleFence, Type: "string"}, dialect.Place{}}
-	}
-	s.fold([]sighting{one("f1"), one("f2")}, base)
-	s.fold([]sighting{one("f2")}, base.Add(time.Minute))
-	s.members[0].scanned.began = base.Add(time.Second)
-	s.sweep()
-	if len(s.companionsOf("l")) != 2 {
-		t.Error("forgotten before all nodes were scanned")
-	}
-	s.members[1].scanned.began = base.Add(2 * time.Second)
-	s.sweep()
-	if got := s.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.folds.count != 1 {
-		t.Errorf("%+v, %d", got, s.folds.count)
-	}
-	s.members[0].scanned.began, s.members[1].scanned.began = base.Add(time.Hour), base.Add(time.Hour)
-	s.sweep()
-	if len(s.folds.companions) != 0 || s.folds.count != 0 {
-		t.Errorf("%+v", s.folds.companions)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 )
 
 // listStore is another kind of store than Redis: it lists all its locks in one answer, as a
@@ -24,31 +26,31 @@ type listStore struct {
 	end   time.Time
 }
 
-func (s *listStore) Describe() Description {
-	return Description{Name: s.name, Addr: "list", Timeout: time.Second}
+func (s *listStore) Describe() store.Description {
+	return store.Description{Name: s.name, Addr: "list", Timeout: time.Second}
 }
 
-func (s *listStore) Look(_ context.Context, q Request) Report {
+func (s *listStore) Look(_ context.Context, q store.Request) store.Report {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.down {
-		return Report{err: errors.New("the list is closed")}
+		return store.Report{Err: errors.New("the list is closed")}
 	}
-	locks := make(map[string]sample)
+	locks := make(map[string]evidence.Sample)
 	for key, line := range s.lines {
 		held := dialect.Decoded{Library: "list", Kind: dialect.Mutex, Holders: []dialect.Holder{{Token: "grant of " + line[0], Owner: line[0]}}}
 		release := func(e dialect.Entry, h dialect.Holder) (string, error) {
 			return "REVOKE " + e.Key + " FROM " + h.Owner, nil
 		}
-		locks[key] = sample{
-			presence: present, life: time.Until(s.end), got: Listed(dialect.Entry{Key: key, Type: "row"}, held, release),
-			told: pack(dialect.Extra{Waiting: len(line) - 1, WaitingKnown: true}),
+		locks[key] = evidence.Sample{
+			Presence: evidence.Present, Life: time.Until(s.end), Reading: evidence.Listed(dialect.Entry{Key: key, Type: "row"}, held, release),
+			Beside: evidence.BesideOf(dialect.Extra{Waiting: len(line) - 1, WaitingKnown: true}),
 		}
 	}
-	return q.AnswerFrom(locks, &trip{sent: time.Now(), received: time.Now()})
+	return q.AnswerFrom(locks, &evidence.Trip{Sent: time.Now(), Received: time.Now()})
 }
 
-func (s *listStore) Release(_ context.Context, a action) (dialect.Effect, error) {
+func (s *listStore) Release(_ context.Context, a evidence.Action) (dialect.Effect, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch line := s.lines[a.Key]; {
@@ -77,7 +79,7 @@ func newListStore(name string, lines map[string][]string) *listStore {
 func TestAnotherStoreIsListed(t *testing.T) {
 	// In Redis the second name would be a companion's.
 	const queue = "lock:queue:{lock:orders}"
-	i := Open([]Server{newListStore("db", map[string][]string{"lock:orders": {"ann", "bob", "cy"}, queue: {"dee"}, "other": {"eve"}})}, Config{})
+	i := Open([]store.Server{newListStore("db", map[string][]string{"lock:orders": {"ann", "bob", "cy"}, queue: {"dee"}, "other": {"eve"}})}, Config{})
 	for name, list := range map[string]func() (Snapshot, error){
 		"Look": func() (Snapshot, error) { return i.Look(t.Context()) },
 		"Get":  func() (Snapshot, error) { return i.Get(t.Context(), "lock:orders", queue) },
@@ -99,7 +101,7 @@ func TestAnotherStoreIsListed(t *testing.T) {
 }
 
 func TestOtherStoresVote(t *testing.T) {
-	var servers []Server
+	var servers []store.Server
 	for n, holder := range []string{"ann", "ann", "bob"} {
 		servers = append(servers, newListStore(fmt.Sprint("db", n), map[string][]string{"lock:a": {holder}}))
 	}
@@ -112,7 +114,7 @@ func TestOtherStoresVote(t *testing.T) {
 func TestAnotherStoreIsWatchedAndReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newListStore("db", map[string][]string{})
-		i := Open([]Server{s}, Config{})
+		i := Open([]store.Server{s}, Config{})
 		w := watchOf(t, i)
 		heldBy := func(owner string) Lock {
 			return w.untilLock("held by "+owner, "lock:a", func(l Lock) bool { return l.State == Held && l.Owners[0].Name == owner })

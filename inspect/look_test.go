@@ -512,30 +512,3 @@ func kill(t *testing.T, l *lab.Lab, name string) {
 		t.Fatal(err)
 	}
 }
-
-// Nodes may be looked through for very different times. What one told long before the
-// others were ready may have ended by then.
-func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
-	s := newInspection(inspectorOf(1, Config{}), forLook)
-	server := s.members[0].server.(*scripted)
-	server.locks = map[string]sample{"lock:stays": heldFor(time.Hour), "lock:ends": heldFor(time.Hour)}
-	s.launch(t.Context(), s.members[0], job{find: &Find{}})
-	s.settle(t.Context())
-	delete(server.locks, "lock:ends")
-	listed := func() (keys []string) {
-		s.renew(t.Context())
-		for _, l := range s.compose().Locks {
-			if l.State == Held {
-				keys = append(keys, l.ID.Key)
-			}
-		}
-		return keys
-	}
-	if keys := listed(); len(keys) != 2 {
-		t.Errorf("asked anew at once: %q", keys)
-	}
-	s.inspector.now = func() time.Time { return time.Now().Add(2 * lotAge) }
-	if keys := listed(); !slices.Equal(keys, []string{"lock:stays"}) {
-		t.Errorf("held: %q", keys)
-	}
-}

@@ -2,12 +2,9 @@ package inspect
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
 	"dlock/lockcore/node"
@@ -107,35 +104,4 @@ func TestWithoutNotices(t *testing.T) {
 	}
 	f.exec(1, "config", "set", "notify-keyspace-events", "KA")
 	watch(New(open(t, []string{"redis://eye:pw@" + f.nodes[0].Addr()}, node.Options{}), Config{Interval: MinInterval}), "not permitted")
-}
-
-func TestTakeNotice(t *testing.T) {
-	n := &notices{channel: "__keyspace@3__:", heard: map[string]struct{}{}, wake: make(chan struct{}, 1)}
-	for _, m := range []redis.Message{
-		{Channel: "__keyspace@3__:lock:a", Payload: "set"}, {Channel: "__keyspace@3__:lock:a", Payload: "expire"},
-		{Channel: "__keyspace@0__:lock:b", Payload: "set"}, {Channel: "__keyspace@3__:lock:c", Payload: "keymiss"}, {Channel: "x", Payload: "set"},
-		{Channel: "__keyspace@3__:lock:d", Payload: "del"},
-	} {
-		n.take(&m)
-	}
-	for k := range 2 * noticeMost {
-		n.take(&redis.Message{Channel: fmt.Sprint("__keyspace@3__:", k), Payload: "set"})
-	}
-	if n.count != 3+2*noticeMost || len(n.heard) != noticeMost || len(n.wake) != 1 {
-		t.Errorf("%d of %d", len(n.heard), n.count)
-	}
-	var picked []string
-	for more := true; more; {
-		some := map[string]struct{}{}
-		if more = n.Pick(300, some); len(some) > 300 || more && len(some) < 300 {
-			t.Errorf("%d at once", len(some))
-		}
-		for key := range some {
-			picked = append(picked, key)
-		}
-	}
-	slices.Sort(picked)
-	if len(slices.Compact(picked)) != noticeMost || slices.Contains(picked, "lock:c") || !slices.Contains(picked, "lock:a") {
-		t.Errorf("%d picked", len(picked))
-	}
 }

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"dlock/demo/lab"
 	"dlock/lockcore/node"
 )
@@ -95,105 +93,6 @@ func TestGetAndRefreshReadValues(t *testing.T) {
 	}
 }
 
-// What a Get has read counts unless the Watch has read later, and a job that
-// was under way with what was known before does not undo it.
-func TestCorrectionsOfAWatch(t *testing.T) {
-	i := inspectorOf(1, Config{})
-	base := time.Now()
-	at := func(value string, sent, read int) sample {
-		return sample{presence: present, got: text(value), never: true,
-			asked: when(base.Add(time.Duration(sent) * time.Second)), read: when(base.Add(time.Duration(read) * time.Second))}
-	}
-	live, get := newInspection(i, forWatch), newInspection(i, forWatch)
-	m := live.members[0]
-	tell(live, 0, Report{asked: said(map[string]sample{"lock:a": at("old", 1, 1)})})
-	tell(get, 0, Report{asked: said(map[string]sample{"lock:a": at("new", 2, 2), "lock:other": at("x", 2, 2)})})
-	value := func() string { return live.known["lock:a"].samples[0].got.entry().Value }
-	m.busy = true
-	if !get.teach(live, []string{"lock:a", "lock:other", "lock:none"}) {
-		t.Error("a new value is no news")
-	}
-	live.correctAll()
-	if value() != "old" {
-		t.Error("changed under a job")
-	}
-	tell(live, 0, Report{asked: said(map[string]sample{"lock:a": at("old", 3, 1)})})
-	if value() != "new" || len(live.known) != 1 || len(m.inbox) != 0 {
-		t.Errorf("%+v", live.known)
-	}
-	if get.teach(live, []string{"lock:a"}) {
-		t.Error("what is known is news")
-	}
-	tell(live, 0, Report{asked: said(map[string]sample{"lock:a": at("newest", 4, 4)})})
-	if value() != "newest" {
-		t.Error("an older reading undid a newer one")
-	}
-}
-
-func TestOutdated(t *testing.T) {
-	base := time.Now()
-	rapid.Check(t, func(t *rapid.T) {
-		never, idle := rapid.Bool().Draw(t, "never"), rapid.Bool().Draw(t, "idle")
-		key := rapid.String().Draw(t, "key")
-		a := text("a")
-		before := sample{presence: present, got: a, never: never, asked: when(base), read: when(base)}
-		most := rereadMost
-		if never || !idle {
-			most = rereadSlow
-		}
-		now := base
-		for range 12 {
-			read := now
-			for {
-				now = now.Add(100 * time.Millisecond)
-				next := sample{presence: present, got: a, never: never, idleAsked: idle, asked: when(now), read: before.read}
-				if outdated(before, next, key, 1) {
-					next.read = when(now)
-					before = next.succeeds(before)
-					break
-				}
-				before = next.succeeds(before)
-				if now.Sub(read) > most {
-					t.Fatalf("not read again for %v", now.Sub(read))
-				}
-			}
-			if now.Sub(read) < 2*time.Second {
-				t.Fatalf("read again after %v, which is too soon for an idle time to speak", now.Sub(read))
-			}
-		}
-		if before.gap < most/2 {
-			t.Fatalf("the pause does not grow: %v", before.gap)
-		}
-		changed := sample{presence: present, got: text("b"), never: never, asked: when(now), read: when(now)}
-		if got := changed.succeeds(before); got.gap != 0 {
-			t.Fatalf("the pause of the last value stays: %v", got.gap)
-		}
-	})
-	if outdated(sample{}, sample{asked: when(base.Add(time.Hour))}, "a", 1) {
-		t.Error("what cannot be read is not tried again because of its age")
-	}
-}
-
-// Our own readings leave the idle time alone that is shown.
-func TestRereadingKeepsIdleTime(t *testing.T) {
-	base := time.Now()
-	used := base.Add(-time.Hour)
-	s := sample{presence: present, got: text("a"), never: true, idleAsked: true, touched: when(used), asked: when(base), read: when(base)}
-	for n := 1; n < 20; n++ {
-		at := base.Add(time.Duration(n) * rereadSlow)
-		next := s
-		next.asked, next.touched = when(at), when(s.readAt().Add(time.Second)) // as the server counts
-		if touchedBetween(s, next.touchedAt()) {
-			t.Fatal("our own reading looks like somebody's use")
-		}
-		next.read = when(at)
-		s = next.succeeds(s)
-		if !s.touchedAt().Equal(used) {
-			t.Fatalf("after %d readings it was last used at %v", n, s.touchedAt())
-		}
-	}
-}
-
 // A node that hangs does not hold back whoever gives up, however long its
 // timeout is.
 func TestEndOfContextIsAtOnce(t *testing.T) {
@@ -265,23 +164,6 @@ func TestNoFalseStateDuringTheFirstScan(t *testing.T) {
 		if e.Kind != Gap {
 			t.Errorf("%+v", e)
 		}
-	}
-}
-
-func TestPendingIsNotSilent(t *testing.T) {
-	up := []NodeStatus{{Name: "n1", State: NodeUp}, {Name: "n2", State: NodeUp}, {Name: "n3", State: NodeUp}}
-	now := time.Now()
-	a := has("aaaa", time.Minute)(now)
-	ballots := Ballots{
-		{node: &up[0], answers: true, sampled: true, sample: a},
-		{node: &up[1], answers: true, sampled: true, sample: a},
-		{node: &up[2], answers: true},
-	}
-	h := newTracker(usual(Rules{}, 2))
-	h.begin(now, time.Second)
-	l := h.step(&track{}, ID{Key: "lock:x"}, ballots).Lock
-	if l.State != Held || l.Copies[2].Answer != AnswerPending || l.Votes.Unreachable != 0 {
-		t.Errorf("%s %+v %+v", l.State, l.Votes, l.Copies[2])
 	}
 }
 

@@ -339,15 +339,3 @@ func TestNamesAreNotLookedFor(t *testing.T) {
 	f.del("lock:a", 1, 2)
 	w.until("that it is released", func(s Snapshot) bool { return slices.Contains(kinds(s.Events, "lock:a"), Released) })
 }
-
-// What a pass has cost the server is its share of the time until the next one.
-func TestScanBudget(t *testing.T) {
-	start := time.Unix(1000, 0)
-	for budget, pause := range map[float64]time.Duration{0.02: 50 * time.Second, 0.5: 2 * time.Second, 1: time.Second} {
-		s := scanState{seen: newOnce(), budget: budget, running: true, started: start, spent: time.Second}
-		s.finish()
-		if got := s.nextDue.Sub(start); got != pause {
-			t.Errorf("with a budget of %v the next pass is due after %v, not %v", budget, got, pause)
-		}
-	}
-}

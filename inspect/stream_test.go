@@ -147,44 +147,6 @@ func TestStreamHearsEachNodeOut(t *testing.T) {
 	}
 }
 
-// Only locks that are listed count as listed, however the names are looked for: what is
-// left of others is told.
-func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 1)
-	client.Set(t.Context(), "jobs", "token", time.Hour)
-	for _, globs := range [][]string{{"lock:*"}, {"a*", "b*", "c*", "lock:*"}} {
-		scan := newScan(p, globs, 1)
-		scan.seen, scan.shared = newOnce(), true
-		if _, _, err := p.search(t.Context(), &cost{}, &scan, slice{}); err != nil || !scan.seen.has("lock:0") || scan.seen.has("jobs") {
-			t.Errorf("%q: %d names, %v", globs, scan.seen.len(), err)
-		}
-	}
-}
-
-// Whoever takes the locks may let them wait, as a pager does. What has ended by then is
-// not handed on as if it were there.
-func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
-	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 2)
-	feed := feedOf(p, "lock:*", 1)
-	for _, waited := range []time.Duration{0, 2 * lotAge} {
-		feed.lots = make(chan report, 1)
-		r := report{Report: Report{asked: []asked{{key: "lock:0"}, {key: "lock:1"}}}}
-		if feed.ask(t.Context(), &r); r.err != nil {
-			t.Fatal(r.err)
-		}
-		r.at = r.at.Add(-waited)
-		feed.lots <- r
-		if err := client.Del(t.Context(), "lock:1").Err(); err != nil {
-			t.Fatal(err)
-		}
-		got := feed.Next(t.Context())
-		if got.err != nil || got.asked[0].sample.presence != present || (got.asked[1].sample.presence == absent) != (waited > 0) {
-			t.Errorf("after %v: %+v", waited, got)
-		}
-		client.Set(t.Context(), "lock:1", "token", time.Hour)
-	}
-}
-
 // A node that goes away, or forgets what it had, while it is looked through takes no
 // lock with it that the others still have: they do not tell of a name again that it has
 // told already.
@@ -264,49 +226,6 @@ func TestStreamLosesNothingInARestart(t *testing.T) {
 	}
 }
 
-// Where a server does not tell which run it is, a restart is known by its connections.
-func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
-	const many = 40_000
-	p, server, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, many)
-	feed := feedOf(p, "lock:*", 1)
-	found := 0
-	for more, lots := true, 0; more; lots++ {
-		if lots == 8 {
-			if err := server.Restart(t.Context(), false); err != nil {
-				t.Fatal(err)
-			}
-		}
-		r := feed.find(t.Context())
-		if r.err != nil && lots != 8 { // a connection may break off with a word
-			t.Fatal(r.err)
-		}
-		found += len(r.asked)
-		more = !r.scanned.over
-	}
-	if found != many {
-		t.Errorf("%d of %d locks", found, many)
-	}
-}
-
-// Something on the way may close connections all the time.
-func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, 10)
-	feed := feedOf(p, "lock:*", 1)
-	for n := 0; ; n++ {
-		p.linked = time.Now()
-		r := feed.find(t.Context())
-		if r.err != nil || n > 100 {
-			t.Fatalf("after %d times: %v", n, r.err)
-		}
-		if r.scanned.over {
-			if !r.scanned.cut {
-				t.Error("it counts as complete")
-			}
-			return
-		}
-	}
-}
-
 // An error of whoever takes the locks ends a scan in which no further lock turns up.
 func TestStreamWithoutEndEndsWithWhoTakesIt(t *testing.T) {
 	var scans atomic.Int64
@@ -378,25 +297,6 @@ func TestStreamHandsOnNothingThatRanOut(t *testing.T) {
 	})
 	if err != nil {
 		t.Error(err)
-	}
-}
-
-// Where there is nothing but other keys, a server has its rests all the same.
-func TestFeedRestsWithoutLocks(t *testing.T) {
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 20_000)
-	p.ScanCount = 10
-	feed := feedOf(p, "nothing:*", 0.02)
-	stretches := 0
-	for over := false; !over; stretches++ {
-		r := feed.find(t.Context())
-		if r.err != nil || len(r.asked) > 0 {
-			t.Fatalf("%+v", r)
-		}
-		over = r.scanned.over
-	}
-	// There are nearly 2000 pages, and each counts as pageFloor at least.
-	if stretches < 3 {
-		t.Errorf("%d stretches without a rest in between", stretches)
 	}
 }
 

@@ -393,25 +393,6 @@ func TestRefusalsAreForgotten(t *testing.T) {
 	w.untilLock("the owner", "lock:a", func(l Lock) bool { return len(l.Owners) == 1 })
 }
 
-// A refresh that comes while a node is being asked must not be lost when that
-// question fails: the node may have come back a moment after it was sent.
-func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
-	i := inspectorOf(1, Config{})
-	s := newInspection(i, forWatch)
-	m := s.members[0]
-	m.failures, m.busy = 4, true
-	(&watch{inspection: s}).tryEverything()
-	tell(s, 0, Report{err: errors.New("no answer in time")})
-	if next := m.status.NextTry; next.After(i.now()) {
-		t.Errorf("asked again only in %v", next.Sub(i.now()))
-	}
-	m.busy = true
-	tell(s, 0, Report{err: errors.New("no answer in time")})
-	if next := m.status.NextTry; !next.After(i.now()) {
-		t.Error("a node that is down is asked without a pause")
-	}
-}
-
 // What is under a key may become something of another type from one look to the next. Who
 // held it holds it no longer, and who holds it now is known at once.
 func TestWatchKeyOfAnotherType(t *testing.T) {

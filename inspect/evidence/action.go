@@ -1,0 +1,78 @@
+package evidence
+
+import (
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// Action is what is sent to one server to take one token off one key.
+type Action struct {
+	Key, Token string // raw bytes
+	// Command is the action as a person would type it into the store's own client.
+	Command string
+	// Script is what Command says where the server is a Redis, else nil.
+	Script *dialect.Release
+}
+
+// Releaser says by which command a store other than Redis frees one holder's part of a
+// lock, or in one sentence why that cannot be done safely.
+type Releaser func(dialect.Entry, dialect.Holder) (command string, err error)
+
+// Listed makes the reading of a lock that a store other than Redis has decoded itself. A
+// token has all that a release compares, and no two grants have the same.
+func Listed(e dialect.Entry, d dialect.Decoded, release Releaser) *Reading {
+	r := &Reading{Content: Legible, more: &more{e, d.Holders}}
+	d.Holders = nil
+	r.recognition = &Recognition{Decoded: d, release: release}
+	return r
+}
+
+// Release says what frees a token's part of what was read, or of the same under another
+// key. fence is the largest fencing token that any node tells for that grant.
+func (r *Reading) Release(key, token string, fence int64) (Action, error) {
+	a, e := Action{Key: key, Token: token}, r.Entry()
+	e.Key = key
+	h, read := r.Holder(token)
+	if !read {
+		h = dialect.Holder{Token: token, Count: 1}
+	}
+	h.Fence = max(h.Fence, fence)
+	var script dialect.Release
+	var err error
+	switch what := r.Recognised(); {
+	case what.release != nil:
+		a.Command, err = what.release(e, h)
+		return a, err
+	case !read && e.Cut && !what.Anonymous:
+		script, err = dialect.ReleaseUnread(r.releaser(), e, token)
+	default:
+		script, err = r.releaser().Release(e, h)
+	}
+	a.Script, a.Command = &script, script.Command()
+	return a, err
+}
+
+// Repeats reports whether the next holder may well have the same token.
+func (r *Reading) Repeats(token string) bool { return dialect.Repeats(r.releaser(), token) }
+
+// Unchanged is [dialect.Release.Unchanged] for an action.
+func (a Action) Unchanged(most time.Duration) (stricter Action, ok bool) {
+	if a.Script == nil {
+		return a, false
+	}
+	script, ok := a.Script.Unchanged(most)
+	a.Script, a.Command = &script, script.Command()
+	return a, ok
+}
+
+// Keys lists the keys that the action may change, the lock's own first.
+func (a Action) Keys() []string {
+	if a.Script == nil {
+		return []string{a.Key}
+	}
+	return a.Script.Keys()
+}
+
+// releaser is the dialect by which to release what was read.
+func (r *Reading) releaser() dialect.Dialect { return r.Recognised().Releaser(r.Recognised().Dialect) }

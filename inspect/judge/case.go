@@ -1,0 +1,66 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// Case is one lock while it is judged. Every rule reads the case and nothing else.
+type Case struct {
+	*History
+	id      ID
+	track   *Track
+	ballots Ballots
+	answers []Observation // what each ballot amounts to
+	news    bool          // a node was asked since the last step
+	verdict Verdict
+	lock    *Lock // nil before it is filled in
+}
+
+// Ruling is a judged lock.
+type Ruling struct {
+	Lock *Lock
+	// Due is when time alone may change the lock, zero for never. With AskFirst the nodes
+	// must be asked before that is believed.
+	Due      time.Time
+	AskFirst bool
+	// Disputed says that the nodes disagree in another way than before.
+	Disputed bool
+	// Passed says that the lock has been over for too long to be worth a row, and Over
+	// that its key is gone too, so that nothing is left to remember.
+	Passed, Over bool
+}
+
+// Step judges one lock by what the nodes say, and moves its track on. A track is zero
+// before its first step.
+func (t *History) Step(tr *Track, id ID, ballots Ballots) Ruling {
+	if tr.nodes == nil {
+		tr.nodes = t.Room.nodes.Take(len(ballots))
+	}
+	c := &t.current
+	*c = Case{History: t, id: id, track: tr, ballots: ballots, answers: slices.Grow(c.answers[:0], len(ballots))}
+	for n, b := range ballots {
+		c.answers = append(c.answers, b.observe())
+		b.observed = &c.answers[n]
+		tr.there = tr.there || b.Sampled && b.observed.Reply != Free && b.Sample.Presence != evidence.Absent
+	}
+	c.news = c.askedAnew()
+
+	c.decide()   // verdict.go: who holds the lock
+	c.events()   // events.go: what happened since the last step
+	c.remember() // track.go: what the next step compares with
+	c.fill()     // fill.go: the Lock, with its flags and findings
+
+	cont, dispute := tr.contention(), ballots.Dispute()
+	r := Ruling{Lock: c.lock, Disputed: dispute != "" && dispute != cont.dispute}
+	cont.dispute = dispute
+	tr.contend(cont)
+	if c.verdict.State != Expired || tr.there && t.now.Sub(tr.goneAt.Time()) < t.Tombstone {
+		r.Due, r.AskFirst = c.nextChange()
+	} else {
+		r.Passed, r.Over = true, !ballots.anyPresent()
+	}
+	return r
+}

@@ -1,0 +1,100 @@
+package judge
+
+import (
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// nextChange is when time alone may change what a lock shows, zero for never. ask
+// is set where the nodes must be asked before it is believed: a lock that
+// runs out may have been renewed.
+func (c *Case) nextChange() (due time.Time, ask bool) {
+	tr, l := c.track, c.lock
+	sooner := func(at time.Time, first bool) {
+		if at.After(c.now) && (due.IsZero() || at.Before(due)) {
+			due, ask = at, first
+		}
+	}
+	switch {
+	case l.State == Expired:
+		sooner(tr.goneAt.Time().Add(c.Tombstone), false)
+		return due, ask
+	case tr.firstSeen == evidence.MomentOf(c.now):
+		// From the next moment on it has been held for some time at least.
+		return c.now.Add(1), false
+	case l.State == Held:
+		sooner(l.HeldSince.Add(c.StuckAfter), false)
+	}
+	if end := l.Expiry.At; !end.IsZero() {
+		sooner(end, true)
+		sooner(end.Add(-drift(l.FullTTL)-expiringBelow(l.FullTTL, tr.samples)), true)
+		sooner(end.Add(-longLife), false) // see the finding wrong-unit
+	}
+	if l.State == Held {
+		c.remarks(func(at time.Time) { sooner(at, false) })
+	}
+	return due, ask
+}
+
+// remarks calls yield with the moments from which on time alone may add a remark to
+// a held lock: held-long, renewed-forever and renewal-stopped.
+func (c *Case) remarks(yield func(time.Time)) {
+	l := c.lock
+	after := func(at time.Time) { yield(at.Add(1)) }
+	if since := l.HeldSince; !since.IsZero() {
+		if usual, ok := usualHold(l); ok {
+			after(since.Add(usual))
+		}
+		if l.Renewals >= foreverLeast && l.FullTTL > 0 {
+			after(since.Add(max(time.Minute, 10*l.FullTTL)))
+		}
+	}
+	period := l.renews()
+	if period <= 0 || l.Expiry.At.IsZero() {
+		return
+	}
+	late := lateAfter(period)
+	yield(l.Expiry.At.Add(late - l.FullTTL - time.Second))
+	if !l.LastRenewal.IsZero() {
+		after(l.LastRenewal.Add(late))
+		return
+	}
+	after(c.track.firstSeen.Time().Add(late))
+	if l.Idle.Known {
+		after(c.now.Add(late + evidence.IdleGrain - l.Idle.Value))
+	}
+}
+
+// shownApart is how far what is shown of an expiry may be from what a node
+// tells: how far a question's way there and clocks that drift move it.
+const shownApart = evidence.RenewalStep / 2
+
+// Stands reports whether a lock that was judged need not be judged anew for a voter's
+// next answer. Such an answer is taken in by [Track.Repeat].
+func (tr *Track) Stands(l *Lock, voter int, before, one evidence.Sample) bool {
+	if !evidence.SameAnswer(before, one) || !tr.nodes[voter].answered() || tr.unsettled() || tr.runsLow(l, one.Received()) {
+		return false
+	}
+	return one.Presence != evidence.Present || one.Never || one.Expiry().At.Sub(l.Copies[voter].Expiry.At).Abs() <= shownApart
+}
+
+// unsettled reports whether the next answer is evidence in any case: one more shows
+// how long the life is, that ends are far apart, or that votes stay away.
+func (tr *Track) unsettled() bool {
+	return tr.samples == 1 || tr.far && tr.apart < apartLeast || tr.lack != nil
+}
+
+// runsLow reports whether an answer that comes at a moment and tells nothing new has
+// a lock flagged as expiring that is not.
+func (tr *Track) runsLow(l *Lock, at time.Time) bool {
+	if l.State != Held || l.Expiry.At.IsZero() || l.Has(Expiring) {
+		return false
+	}
+	return !at.Before(l.Expiry.At.Add(-drift(l.FullTTL) - expiringBelow(l.FullTTL, tr.samples)))
+}
+
+// Repeat takes in the remaining life from an answer that told nothing new.
+func (tr *Track) Repeat(voter int, life time.Duration, asked *evidence.Trip) {
+	tr.nodes[voter].life, tr.nodes[voter].asked = life, asked
+}

@@ -1,0 +1,343 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+const (
+	// recheckFor is how long a release is watched for its holder creating
+	// the lock again, recheckMost how long if the holder was seen to renew.
+	recheckFor  = 500 * time.Millisecond
+	recheckMost = 2 * time.Second
+)
+
+// Execution is a plan while it is carried out: it says what to send and to ask, and makes
+// the result of the answers. Its methods are called in the order in which they stand here.
+// Those with the number of a step may be called for several steps at a time.
+type Execution struct {
+	Result
+	quorum int
+	// By step: whether its key was free in the last look back, and whether its node let
+	// a look back wait in vain, as it would let each further one.
+	empty, hangs []bool
+}
+
+// NewExecution begins to carry out a plan. send is false where the result is final: in a
+// dry run, after a stop, and for a plan that [PlanRelease] has not made.
+func NewExecution(p Plan, quorum int, dryRun, stopped bool, now time.Time) (e *Execution, send bool) {
+	e = &Execution{Result{Plan: p, DryRun: dryRun, At: now, Outcome: OutNotSent}, quorum, make([]bool, len(p.Steps)), make([]bool, len(p.Steps))}
+	forged := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Send && s.action == nil })
+	for _, s := range p.Steps {
+		o := NodeOutcome{Node: s.Node, Key: s.Key, Outcome: OutNotSent, Detail: s.Why, Expiry: s.Expiry}
+		switch {
+		case forged:
+			e.Outcome, o.Outcome, o.Detail = OutRefused, OutRefused, "the plan does not say what is to be compared; make one with PlanRelease"
+		case dryRun:
+		case stopped:
+			o.Detail = "stopped before anything was sent"
+		default:
+			o.Outcome = unsent(s)
+		}
+		e.Nodes = append(e.Nodes, o)
+	}
+	return e, !forged && !dryRun && !stopped
+}
+
+// Action is what a step that is to be sent sends at this moment.
+func (e *Execution) Action(step int, now time.Time) evidence.Action {
+	s := e.Plan.Steps[step]
+	if s.seen == nil {
+		return *s.action
+	}
+	a, _ := s.action.Unchanged(s.seen.most(now))
+	return a
+}
+
+// Sent takes in what a server answered to the action of a step.
+func (e *Execution) Sent(step int, effect dialect.Effect, err error) {
+	o := &e.Nodes[step]
+	if err != nil {
+		f := evidence.FailureOf(err)
+		if o.Outcome, o.Detail = OutRefused, f.Text; f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
+			o.Outcome, o.unsure = OutNotReached, !f.Unsent
+		}
+		if o.unsure {
+			o.Detail += ", so it may have been released"
+		}
+		return
+	}
+	o.Outcome, o.Detail, o.Expiry = OutChanged, "", evidence.Expiry{}
+	switch effect {
+	case dialect.Deleted:
+		o.Outcome = OutReleased
+	case dialect.Gone:
+		o.Outcome = OutAlreadyGone
+	case dialect.Anew:
+		o.Detail, o.stays = "it was taken or renewed since it was looked at", true
+	case dialect.OtherType:
+		o.Detail = "the key is of another type now"
+	}
+}
+
+// LooksBack says how long after the sending the keys are to be looked at: several times if
+// something was deleted. renewal is how often the holder was seen to renew, 0 if never.
+func (e *Execution) LooksBack(renewal time.Duration) []time.Duration {
+	span := min(max(recheckFor, e.Plan.Recheck, renewal), recheckMost)
+	switch {
+	case e.unsure():
+		span = recheckMost
+	case countOf(e.Nodes, OutReleased) == 0:
+		return []time.Duration{0}
+	}
+	return []time.Duration{span / 5, span / 2, span}
+}
+
+// unsure reports whether an answer was lost by a node that may soon be there again.
+func (e *Execution) unsure() bool {
+	for n, o := range e.Nodes {
+		if o.Outcome == OutNotReached && o.unsure && !e.hangs[n] {
+			return true
+		}
+	}
+	return false
+}
+
+// Hangs reports whether the node of a step is not worth another look back.
+func (e *Execution) Hangs(step int) bool { return e.hangs[step] }
+
+// Saw corrects the outcome of a step by a look back at its key.
+func (e *Execution) Saw(step int, s evidence.Sample) {
+	e.empty[step] = s.Free() && !e.Plan.Steps[step].follows
+	e.Nodes[step] = corrected(e.Nodes[step], s, e.Plan.Steps[step], e.Plan)
+}
+
+// Missed takes in a look back that failed.
+func (e *Execution) Missed(step int, err error) {
+	e.empty[step], e.hangs[step] = false, evidence.FailureOf(err).Cause != evidence.Unreachable
+}
+
+// Settled reports whether further looks back would change nothing.
+func (e *Execution) Settled() bool {
+	return countOf(e.Nodes, OutCameBack) >= e.quorum || countOf(e.Nodes, OutReleased) == 0 && !e.unsure()
+}
+
+// free counts the nodes that could grant the lock. Of several keys most must be free.
+func (e *Execution) free() (nodes int) {
+	keys, empty := make(map[string]int), make(map[string]int)
+	for n, o := range e.Nodes {
+		if keys[o.Node]++; e.empty[n] {
+			empty[o.Node]++
+		}
+	}
+	for name, of := range keys {
+		if empty[name] >= Quorum(of) {
+			nodes++
+		}
+	}
+	return nodes
+}
+
+// Queued is the reading of a fair lock that is free, whose queue tells who can take it; else nil.
+func (e *Execution) Queued() *evidence.Reading {
+	if e.free() < e.quorum {
+		return nil
+	}
+	return e.Plan.queued
+}
+
+// Finish makes the result final, and returns the event that tells of it. queues are those
+// of the nodes where the lock is [Execution.Queued].
+func (e *Execution) Finish(queues [][]dialect.Waiter, now time.Time) Event {
+	p, free := e.Plan, e.free()
+	// A node that was not reached and whose copy is not known has none that
+	// lasts longer than the token's others, if nobody renews.
+	var longest evidence.Expiry
+	for _, s := range p.Steps {
+		longest = evidence.Later(longest, s.Expiry)
+	}
+	for n, o := range e.Nodes {
+		if o.Outcome == OutNotReached && !o.Expiry.IsKnown() {
+			e.Nodes[n].Expiry = longest
+		}
+	}
+	e.Outcome = sum(byNode(concerned(p.Steps, e.Nodes)), e.quorum)
+	if free >= e.quorum {
+		e.Reserved = e.whoseTurn(queues, free, now)
+	} else if e.Outcome == OutReleased {
+		e.Reserved = e.replicasInTheWay(free)
+	}
+	e.Freed, e.Took = free >= e.quorum && e.Reserved == "", now.Sub(e.At)
+	return Event{
+		At: now, Kind: Operator, Key: p.ID.Key, Token: p.Token, Owner: p.Owner,
+		Text: forceRelease + fmt.Sprintf("%s; deleted on %d of %d nodes", e.Outcome, countOf(e.Nodes, OutReleased), len(e.Nodes)),
+	}
+}
+
+// replicasInTheWay tells in a clause that too many nodes are replicas for anybody to take
+// the lock; "" if something else is in the way.
+func (e *Execution) replicasInTheWay(free int) string {
+	var replicas []string
+	for _, s := range e.Plan.Steps {
+		if s.follows {
+			replicas = append(replicas, s.Node)
+		}
+	}
+	if free+len(replicas) < e.quorum {
+		return ""
+	}
+	return fmt.Sprintf("nobody can take it while %s %s", list(replicas), plural(len(replicas), "is a replica", "are replicas"))
+}
+
+// whoseTurn tells in a clause who alone can take a fair lock, "" if anybody can: the first
+// in its queue, alive or not, until the time is over that this waiter said it would wait.
+func (e *Execution) whoseTurn(queues [][]dialect.Waiter, free int, now time.Time) string {
+	var first dialect.Waiter
+	for _, queue := range queues {
+		if at := slices.IndexFunc(queue, func(w dialect.Waiter) bool { return w.Until.IsZero() || w.Until.After(now) }); at >= 0 {
+			first = queue[at]
+			free--
+		}
+	}
+	if free >= e.quorum {
+		return ""
+	}
+	clause := fmt.Sprintf("only %s, the first in its queue, can take it", cmp.Or(first.Owner, dialect.Quote(first.Token)))
+	if !first.Until.IsZero() {
+		clause += fmt.Sprintf("; if that one is dead, others can in %s", human(first.Until.Sub(now).Round(time.Second)))
+	}
+	return clause
+}
+
+// unsent is the outcome on a node that nothing is sent to.
+func unsent(s Step) Outcome {
+	switch s.Why {
+	case whyFree:
+		return OutAlreadyGone
+	case whyOther, whyForeign:
+		return OutChanged
+	default:
+		return OutNotReached
+	}
+}
+
+// corrected is a node's outcome after a later look at it.
+func corrected(o NodeOutcome, s evidence.Sample, step Step, p Plan) NodeOutcome {
+	_, same := s.Reading.Holder(p.Token)
+	same = same && s.Presence == evidence.Present
+	o.stays = o.stays && (same || s.Presence != evidence.Absent && s.Content() == evidence.Unread)
+	switch {
+	case same && p.Weak && o.Outcome == OutChanged:
+		// The same word, and perhaps another holder's.
+		o.Expiry = s.Expiry()
+	case same && (o.Outcome == OutReleased || o.Outcome == OutAlreadyGone || o.Outcome == OutChanged):
+		o.Outcome, o.Expiry, o.Detail = OutCameBack, s.Expiry(), ""
+		if p.Weak {
+			o.Detail = "or the next holder has the same value"
+		}
+	case same && step.follows:
+		o.Expiry, o.Detail = s.Expiry(), "it is a replica, and still has its copy"
+	case same && o.unsure:
+		// It may be carried out yet, but there is nothing to wait for.
+		o.Expiry, o.Detail, o.unsure = s.Expiry(), "no answer to the release, and the token is still there", false
+	case same:
+		o.Expiry = s.Expiry()
+	case s.Presence == evidence.Forbidden || s.Presence == evidence.Present && s.Content() == evidence.Unread:
+	case o.Outcome == OutNotReached && step.Send:
+		// Only the answer to the release was lost or late.
+		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "its answer came too late, and the token is gone"
+	case o.Outcome == OutNotReached && step.follows:
+		o.Outcome, o.Expiry, o.Detail = OutAlreadyGone, evidence.Expiry{}, "it has followed its master"
+	case o.Outcome == OutNotReached:
+		o.Outcome, o.Expiry, o.Detail = OutAlreadyGone, evidence.Expiry{}, "was not reachable before, and has no such token now"
+	case o.Outcome == OutRefused && strings.Contains(o.Detail, "script"):
+		// A server before 7.0 stops a script at the first command that the user
+		// may not run, and what was done before that stays done.
+		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "the token is gone, but the rest of the release was refused: "+o.Detail
+	case o.Outcome == OutCameBack || o.Outcome == OutRefused:
+		o.Expiry = evidence.Expiry{}
+	}
+	return o
+}
+
+func countOf(nodes []NodeOutcome, o Outcome) int {
+	n := 0
+	for _, x := range nodes {
+		if x.Outcome == o {
+			n++
+		}
+	}
+	return n
+}
+
+// concerned leaves out the nodes that were known not to store the token before
+// anything was sent, and still do not: they say nothing about what became of
+// the release. If no other is left, it is about them.
+func concerned(steps []Step, nodes []NodeOutcome) []NodeOutcome {
+	var out []NodeOutcome
+	for n, o := range nodes {
+		spared := !steps[n].Send && (o.Outcome == OutChanged || o.Outcome == OutAlreadyGone) && unsent(steps[n]) == o.Outcome
+		if !spared {
+			out = append(out, o)
+		}
+	}
+	if len(out) == 0 {
+		return nodes
+	}
+	return out
+}
+
+// byNode makes one outcome for each node of those of several keys.
+func byNode(outcomes []NodeOutcome) []NodeOutcome {
+	var out []NodeOutcome
+	for len(outcomes) > 0 {
+		n := 1
+		for n < len(outcomes) && outcomes[n].Node == outcomes[0].Node {
+			n++
+		}
+		out = append(out, NodeOutcome{Node: outcomes[0].Node, Outcome: sum(outcomes[:n], Quorum(n)), stays: outcomes[0].stays})
+		outcomes = outcomes[n:]
+	}
+	return out
+}
+
+// sum is what became of a release on these nodes together. What was refused, was
+// not reached, came back or was written anew may still be there; while that is a
+// quorum the lock is not released, whatever was deleted elsewhere.
+func sum(nodes []NodeOutcome, quorum int) Outcome {
+	back, refused, unreached := countOf(nodes, OutCameBack), countOf(nodes, OutRefused), countOf(nodes, OutNotReached)
+	left := back + refused + unreached
+	for _, o := range nodes {
+		if o.stays {
+			left++
+		}
+	}
+	switch {
+	case left >= quorum && back > 0:
+		return OutCameBack
+	case left >= quorum && refused > 0:
+		return OutRefused
+	case left >= quorum && unreached > 0:
+		return OutNotReached
+	case left >= quorum:
+		return OutChanged
+	case countOf(nodes, OutReleased) > 0:
+		return OutReleased
+	case back > 0:
+		return OutCameBack
+	case countOf(nodes, OutChanged) > 0:
+		return OutChanged
+	case countOf(nodes, OutAlreadyGone) > 0:
+		return OutAlreadyGone
+	case refused > 0:
+		return OutRefused
+	default:
+		return OutNotReached
+	}
+}

@@ -1,0 +1,267 @@
+package judge
+
+import (
+	"strings"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// fill puts together what is known of one lock.
+func (c *Case) fill() {
+	v := &c.verdict
+	l := c.Room.locks.One()
+	c.lock = l
+	l.ID, l.Resource = c.id, strings.TrimPrefix(c.id.Key, c.Prefix)
+	l.State, l.Expiry = v.State, v.Expiry
+	l.Votes = Votes{Need: c.Quorum, Agree: v.Agree, Of: len(c.ballots)}
+	if l.Resource == "" {
+		l.Resource = c.id.Key
+	}
+	l.Copies = c.Room.copies.Take(len(c.ballots))
+	for n, b := range c.ballots {
+		l.Copies[n] = c.copyOf(b, &c.track.nodes[n])
+		if one := &l.Copies[n]; one.Answer == AnswerUnreachable || one.Answer == AnswerDenied || one.Repeats() {
+			l.Votes.Unreachable++
+		}
+	}
+	c.fillOwners()
+	c.fillCompanions()
+	c.fillHistory()
+	l.Flags = c.flags()
+	c.gather()
+	l.Findings = c.findings()
+	if v.State == Expired {
+		l.GoneAt = c.track.goneAt.Time()
+		l.Expiry = evidence.Expiry{}
+	}
+}
+
+func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
+	v := &c.verdict
+	s := &b.Sample
+	first := ""
+	if len(v.Tallies) > 0 {
+		first = v.Tallies[0].Token
+	}
+	if b.Master != "" {
+		one := Copy{Node: b.Node.Name, Answer: AnswerReplica, Error: "is a replica of " + b.Master + ", and has no vote of its own"}
+		if b.Sampled && s.Presence == evidence.Present {
+			one.Expiry = s.Expiry()
+		}
+		return one
+	}
+	one := Copy{Node: b.Node.Name, Error: s.Err(), parts: b.Parts}
+	if nt.last != nil {
+		one.Change, one.ChangedAt = nt.last.kind, nt.last.at
+	}
+	if b.Sampled {
+		one.SampledAt, one.RTT = s.Sent(), s.Received().Sub(s.Sent())
+	}
+	if s.Presence == evidence.Present {
+		one.Type, one.Expiry = s.Reading.Type(), s.Expiry()
+		if s.Content() == evidence.Legible {
+			one.read = s.Reading
+		}
+		if only := b.only(); only != "" {
+			one.Token, one.HasToken = only, true
+		} else {
+			one.tell(b, first)
+		}
+	}
+	single := c.Quorum == 1
+	switch o := b.observe(); {
+	case !b.Answers && b.Node.State == NodeDenied:
+		one.Answer, one.Error = AnswerDenied, b.Node.Error
+	case !b.Answers && b.Node.Up():
+		one.Answer, one.Error = AnswerPending, "not asked about this key since it is back"
+	case !b.Answers:
+		one.Answer, one.Error = AnswerUnreachable, b.Node.Error
+	case !b.Sampled:
+		one.Answer, one.Error = AnswerPending, "not asked about this key yet"
+	case o.Reply == Silent:
+		one.Answer = AnswerDenied
+	case o.Reply == Free:
+		one.Answer = AnswerFree
+	case o.Reply == Torn:
+		one.Answer = AnswerOther
+	case len(v.Tallies) > 0 && b.stores(first):
+		one.Answer = AnswerHeld
+	case o.Reply == Stores:
+		one.Answer = AnswerOther
+	case single:
+		// Whoever it is, on one server he is the holder.
+		one.Answer = AnswerHeld
+	case o.Reply == Blind:
+		one.Answer = AnswerDenied
+	default:
+		one.Answer = AnswerOther
+	}
+	return one
+}
+
+// tell fills in the tokens that a node has told, the first owner's before others.
+func (c *Copy) tell(b *Ballot, first string) {
+	for h := range b.holders() {
+		switch {
+		case !c.HasToken:
+			c.Token, c.HasToken = h.Token, true
+			continue
+		case c.Tokens == nil:
+			c.Tokens = []string{c.Token}
+		}
+		c.Tokens = append(c.Tokens, h.Token)
+		if h.Token == first {
+			c.Token = first
+		}
+	}
+}
+
+// fillOwners lists who the nodes name, and says what kind of lock it is. When
+// no node names anybody, the owner that was seen last stands there without
+// votes.
+func (c *Case) fillOwners() {
+	l, tr, v := c.lock, c.track, &c.verdict
+	if len(v.Tallies) > 0 {
+		l.Owners = c.Room.owners.Take(len(v.Tallies))[:0]
+	}
+	for n, tally := range v.Tallies {
+		var o Owner
+		for _, b := range c.ballots {
+			if h, _, ok := b.find(tally.Token); ok && b.Answers {
+				o = ownerOf(h)
+				if n == 0 && l.Library == "" {
+					l.describe(b.Sample.Reading)
+				}
+				break
+			}
+		}
+		o.Token, o.Expiry, o.Loss, o.Holds = tally.Token, tally.Expiry, tally.Loss, n < v.Holders
+		o.Votes = c.votes(tally)
+		l.Owners = append(l.Owners, o)
+	}
+	if len(v.Tallies) > 0 {
+		if l.Library == "" {
+			l.describe(c.ballots.anyReading())
+		}
+		return
+	}
+	token, from := tr.lastOwner, tr.lastRead
+	if h := tr.holder; v.State == Unknown && h.held && !h.blind {
+		// The one that was seen last may have been an attempt on the nodes that
+		// were left, while those that are silent have the holder.
+		if read := c.ballots.readingOf(h); read != nil {
+			token, from = h.token, read
+		}
+	}
+	if h, ok := from.Holder(token); ok && (v.State == Unknown || v.State == Expired) && !c.ballots.anyHolds() {
+		o := ownerOf(h)
+		for _, b := range c.ballots {
+			if end, ok := b.ends(o.Token); ok {
+				o.Expiry = evidence.Later(o.Expiry, end)
+			}
+		}
+		l.Owners = []Owner{o}
+		l.describe(from)
+		l.Expiry = o.Expiry
+		if tr.holder == (holder{held: true, token: o.Token}) {
+			l.Expiry = tr.expiry
+		}
+		return
+	}
+	l.describe(c.ballots.anyReading())
+}
+
+// votes are the names of the nodes that store a token. Most locks are on the same
+// nodes, and their names then the same list.
+func (c *Case) votes(tally Tally) []string {
+	if len(tally.Nodes) == 0 {
+		return nil
+	}
+	same := len(tally.Nodes) == len(c.voted)
+	for n, i := range tally.Nodes {
+		same = same && c.voted[n] == c.ballots[i].Node.Name
+	}
+	if same {
+		return c.voted
+	}
+	c.voted = make([]string, len(tally.Nodes))
+	for n, i := range tally.Nodes {
+		c.voted[n] = c.ballots[i].Node.Name
+	}
+	return c.voted
+}
+
+// describe says what kind of lock a reading shows.
+func (l *Lock) describe(r *evidence.Reading) {
+	if r == nil {
+		l.Library = dialect.Unknown
+		return
+	}
+	d := r.Recognised()
+	l.Library, l.Kind, l.Type = d.Library, d.Kind, r.Type()
+	if l.Library == "" {
+		l.Library = dialect.Unknown
+	}
+	l.Candidates, l.Confidence, l.Habits = d.Candidates, d.Confidence, d.Habits
+	l.Shared, l.Anonymous = r.Shared(), d.Anonymous && r.Content == evidence.Legible
+}
+
+func ownerOf(h dialect.Holder) Owner {
+	return Owner{
+		Token: h.Token, Name: h.Owner, Host: h.Host, PID: h.PID, Thread: h.Thread, Mode: h.Mode,
+		Since: h.Since, Until: h.Until, Count: max(1, h.Count),
+	}
+}
+
+// fillCompanions fills in what companions tell on the nodes that answer.
+func (c *Case) fillCompanions() {
+	l := c.lock
+	for _, b := range c.ballots {
+		s := &b.Sample
+		if !b.Answers || !b.Sampled || s.Presence != evidence.Present || s.Beside == nil {
+			continue
+		}
+		x := s.Beside.Extra()
+		if x.WaitingKnown && x.Waiting >= 0 && (!l.Waiters.Known || x.Waiting > l.Waiters.Value || len(x.Waiters) > len(l.WaiterList)) {
+			l.Waiters = evidence.Known(max(l.Waiters.Value, x.Waiting))
+			l.WaiterList, l.WaitersAreProcesses = x.Waiters, x.WaitingProcesses
+		}
+		mine := len(c.verdict.Tallies) == 0 || b.stores(c.verdict.Tallies[0].Token)
+		if mine && x.FenceKnown && (!l.Fence.Known || x.Fence > l.Fence.Value) {
+			l.Fence = evidence.Known(x.Fence)
+		}
+	}
+}
+
+// fillHistory fills in what earlier samples and idle times tell.
+func (c *Case) fillHistory() {
+	l, tr, v := c.lock, c.track, &c.verdict
+	if tr.subject != (holder{}) && l.State != Expired && (len(l.Owners) == 0 || l.Owners[0].Token == tr.subject.token) {
+		l.FullTTL = tr.fullLife
+		l.Renewals, l.LastRenewal = int(tr.renewals), tr.lastRenewal.Time()
+		l.RenewalPeriod = tr.rhythm.period()
+	}
+	// While nobody who answers has it, it may have ended long ago.
+	if l.State == Held || l.State == Unknown && v.Agree > 0 && tr.holder.held && tr.holder == tr.subject {
+		l.HeldSince, l.HeldIsMinimum = tr.heldSince(c.now, c.interval)
+	}
+	for _, b := range c.ballots {
+		s := &b.Sample
+		if !b.Answers || !b.Sampled || s.Presence != evidence.Present || !s.IdleAsked {
+			continue
+		}
+		if len(v.Tallies) > 0 && !b.stores(v.Tallies[0].Token) {
+			continue
+		}
+		if idle := max(0, c.now.Sub(s.TouchedAt())); !l.Idle.Known || idle < l.Idle.Value {
+			l.Idle = evidence.Known(idle)
+		}
+	}
+	if story := c.past.of(l.ID.Key); story != nil {
+		l.History = story.ring.view()
+		if stats := story.stats; stats != (Stats{}) {
+			l.Stats = &stats
+		}
+	}
+}

@@ -1,0 +1,210 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+const (
+	// crowd is from how many waiters on they are remarked upon in any case.
+	crowd = 10
+	// gatheringLeast is how often their number must have grown before a
+	// smaller number is.
+	gatheringLeast = 3
+	// holdsLeast is how many holds make a history that one can be compared
+	// with.
+	holdsLeast = 3
+	// apartLeast is how many samples in a row must have shown ends far apart.
+	apartLeast = 2
+	// foreverLeast is how many renewals must have been seen of a lock that seems
+	// to be renewed for ever.
+	foreverLeast = 10
+	// longLife is the remaining life beyond which a lock's expiry looks as if
+	// it had been given in a wrong unit.
+	longLife = 24 * time.Hour
+)
+
+// usualHold is how long the lock may be held before it is longer than it used to
+// be, as far as that is known.
+func usualHold(l *Lock) (time.Duration, bool) {
+	mean, ok := l.Stats.MeanHold()
+	if !ok || l.Stats.Holds < holdsLeast {
+		return 0, false
+	}
+	return max(2*l.Stats.Longest, mean+time.Second), true
+}
+
+// lateAfter is how long after a renewal the next one is late. A second is how exact
+// a sample tells when it was renewed.
+func lateAfter(period time.Duration) time.Duration { return period + period/2 + time.Second }
+
+func (c *Case) endlessByHabit() bool {
+	return c.lock.Habits.Endless && c.lock.Has(NoExpiry) && len(c.lock.Owners) > 0
+}
+
+func (c *Case) noExpiryText() string {
+	if idle := c.lock.Idle; idle.Known && idle.Value >= evidence.IdleGrain {
+		return fmt.Sprintf("It has no expiry and nobody has used it for %s: it stays until somebody deletes it.", human(idle.Value))
+	}
+	return "It has no expiry: it stays until somebody deletes it."
+}
+
+func (c *Case) noExpiryAdvice() string {
+	switch {
+	case len(c.verdict.Tallies) == 0 && c.anyWrongType():
+		return "Find out which program it belongs to, and remove it with that."
+	case len(c.lock.Owners) == 0:
+		return "Find out whose it is: without its value dlock cannot tell, and cannot release it safely."
+	case c.lock.Library == dialect.Dlock:
+		return "dlock always sets an expiry, so something removed it: release the lock if its holder is gone."
+	default:
+		return "Some libraries lock without expiry on purpose: find out whether its holder is alive, and release it if not, since nothing else will."
+	}
+}
+
+func (c *Case) copiesWithoutText() string {
+	names := c.copiesWithout()
+	return fmt.Sprintf("The %s on %s %s no expiry, while the quorum has one.", plural(len(names), "copy", "copies"), list(names), plural(len(names), "has", "have"))
+}
+
+// age is for how long the lock has been held, 0 if that is not known or nobody holds it.
+func (c *Case) age() time.Duration {
+	if !c.held() || c.lock.HeldSince.IsZero() {
+		return 0
+	}
+	return c.now.Sub(c.lock.HeldSince)
+}
+
+func (c *Case) heldFor() string {
+	if c.lock.HeldIsMinimum {
+		return "at least " + human(c.age())
+	}
+	return human(c.age())
+}
+
+// left is how long the lock still lives, 0 if it has no known end.
+func (c *Case) left() time.Duration {
+	left, _ := c.lock.Expiry.Remaining(c.now)
+	return left
+}
+
+func (c *Case) heldLong() bool {
+	usual, ok := usualHold(c.lock)
+	return ok && c.age() > usual
+}
+
+func (c *Case) heldLongText() string {
+	s := c.lock.Stats
+	mean, _ := s.MeanHold()
+	return fmt.Sprintf("Held for %s; the %d holds seen before took %s on average and %s at most.", c.heldFor(), s.Holds, human(mean), human(s.Longest))
+}
+
+func (c *Case) renewedForever() bool {
+	l := c.lock
+	return l.Renewals >= foreverLeast && l.FullTTL > 0 && c.age() >= time.Minute && c.age() > 10*l.FullTTL
+}
+
+func (c *Case) renewedForeverText() string {
+	every := ""
+	if p := c.lock.RenewalPeriod; p > 0 {
+		every = ", about every " + human(p)
+	}
+	return fmt.Sprintf("It was renewed %d times while we looked%s, and is held for %s: its client is alive, or a watchdog goes on for work that is over.", c.lock.Renewals, every, c.heldFor())
+}
+
+// renews is how often the lock was seen to be renewed, or else how often its library renews.
+func (l *Lock) renews() time.Duration { return cmp.Or(l.RenewalPeriod, l.Habits.Renews) }
+
+// unrenewed is for how long the lock was not renewed at least.
+func (c *Case) unrenewed() (quiet time.Duration) {
+	if last := c.lock.LastRenewal; !last.IsZero() {
+		return c.now.Sub(last)
+	}
+	if first := c.track.firstSeen; first != 0 {
+		quiet = c.now.Sub(first.Time())
+	}
+	return max(quiet, c.lock.Idle.Value-evidence.IdleGrain)
+}
+
+// renewalStopped reports whether a renewal that was to be expected is long overdue.
+func (c *Case) renewalStopped() bool {
+	l := c.lock
+	late := lateAfter(l.renews())
+	return l.renews() > 0 && c.held() && !l.Expiry.At.IsZero() && c.unrenewed() > late &&
+		(c.track.samples <= 1 || c.left() <= l.FullTTL-late+time.Second)
+}
+
+func (c *Case) renewalStoppedText() string {
+	how := fmt.Sprintf("%s renews a lock every %s while its holder lives", c.lock.Library, human(c.lock.renews()))
+	if p := c.lock.RenewalPeriod; p != 0 {
+		how = "it was renewed every " + human(p) + " before"
+	}
+	return fmt.Sprintf("Not renewed for %s, though %s: its holder took it for a fixed time, or is dead or stands still.", human(c.unrenewed()), how)
+}
+
+func (c *Case) freeIn() string { return "If nothing renews it, it is free in " + human(c.left()) + "." }
+
+func (c *Case) apartText() string {
+	earliest, latest := ends(c.lock)
+	return fmt.Sprintf("Its copies end up to %s apart, which is more than clocks drift: some nodes were taken or renewed later than others.", human(latest.Sub(earliest)))
+}
+
+func (c *Case) wrongUnit() bool {
+	h := &c.lock.Habits
+	return c.left() > longLife && c.lock.State != Unknown && !h.Lingers && !h.Enqueued && !h.Endless
+}
+
+func (c *Case) wrongUnitText() string {
+	return fmt.Sprintf("It expires only in %s, which is long for a lock: a time to live in milliseconds may have been given as seconds.", human(c.left()))
+}
+
+func (c *Case) crowded() bool {
+	n := c.lock.Waiters.Value
+	return n > crowd || n >= gatheringLeast && c.track.contention().gathering >= gatheringLeast
+}
+
+func (c *Case) waitersText() string {
+	who, growing := "waiters", ""
+	if c.lock.WaitersAreProcesses {
+		who = "processes"
+	}
+	if c.track.contention().gathering >= gatheringLeast {
+		growing = ", and their number keeps growing"
+	}
+	return fmt.Sprintf("%d %s wait for it%s.", c.lock.Waiters.Value, who, growing)
+}
+
+// copiesWithout lists the nodes on which what the holder has does not end by itself.
+func (c *Case) copiesWithout() []string {
+	var names []string
+	if c.lock.State != Held || c.lock.Has(NoExpiry) {
+		return nil
+	}
+	for n, one := range c.lock.Copies {
+		if one.Answer != AnswerHeld || !one.Expiry.Never {
+			continue
+		}
+		if end, ok := c.ballots[n].ends(one.Token); !ok || end.Never {
+			names = append(names, one.Node)
+		}
+	}
+	return names
+}
+
+func (c *Case) stuckText() string {
+	l := c.lock
+	text := fmt.Sprintf("Held for %s, longer than %s", c.heldFor(), human(c.StuckAfter))
+	switch {
+	case l.Renewals > 0:
+		text += fmt.Sprintf("; %d %s seen, the last %s ago", l.Renewals, plural(l.Renewals, "renewal", "renewals"), human(c.now.Sub(l.LastRenewal)))
+	case l.Idle.Known && l.Idle.Value >= evidence.IdleGrain:
+		text += fmt.Sprintf("; no renewal seen, not used by anybody for %s", human(l.Idle.Value))
+	default:
+		text += "; no renewal seen"
+	}
+	return text + "."
+}

@@ -1,0 +1,114 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+)
+
+// rule is one finding about a lock: when it applies, and what is said then. A finding
+// whose severity depends on the case has several rules, of which the first counts.
+type rule struct {
+	id           string
+	severity     Severity
+	when         func(*Case) bool
+	text, advice func(*Case) string
+}
+
+// rules has all findings about a lock that is not over. Conditions and sentences of
+// more than a line stand in findingstate.go and findinglife.go, findings about nodes
+// in nodefindings.go.
+var rules = []rule{
+	// Why nobody holds the lock, or why that is not known.
+	{"split", High, stateIs(Split), (*Case).splitText, (*Case).splitAdvice},
+	{"unknown", High, func(c *Case) bool { return c.untold() && c.lock.Contested() }, (*Case).contestedText, (*Case).untoldAdvice},
+	{"unknown", High, (*Case).untold, (*Case).unknownText, (*Case).untoldAdvice},
+	{"unknown", Low, (*Case).separate, (*Case).separateText,
+		say("Nobody else can have a quorum while this lasts. Look at each node by itself to see who holds it there, and to release it.")},
+	{"unknown", Medium, stateIs(Unknown), (*Case).incomparableText, say("Find out which program this key belongs to before you rely on the lock.")},
+	{"partial", Medium, stateIs(Partial), (*Case).partialText, (*Case).goesAway},
+
+	// Its flags, and what single nodes have.
+	{"no-expiry", Medium, (*Case).endlessByHabit, (*Case).noExpiryText,
+		ofLibrary("%s locks without expiry as a matter of course: find out whether its holder is alive, and release it if not, since nothing else will.")},
+	{"no-expiry", High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
+	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithout()) > 0 }, (*Case).copiesWithoutText,
+		say("It will be left over when the lock ends; release that token then.")},
+	{"stuck", Medium, flagged(Stuck), (*Case).stuckText,
+		say("Ask its holder before you release it: a lock that is renewed has a live client, which will not notice that it lost the lock before its next renewal.")},
+	{"degraded", Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
+	{"leftover", Low, flagged(Leftover), (*Case).leftoverText, (*Case).leftoverAdvice},
+	{"unreadable", Low, func(c *Case) bool { return len(c.ballots.replying(Blind)) > 0 }, (*Case).unreadableText,
+		say("Allow the user GETRANGE or GET on the lock's keys to see holders and to compare votes.")},
+	{"wrong-type", Medium, func(c *Case) bool { return !c.held() && c.onlyWrongType() }, (*Case).wrongTypeText, say(notOurs)},
+	{"wrong-type", Low, (*Case).anyWrongType, (*Case).wrongTypeText, say(notOurs)},
+	{"anonymous", Low, func(c *Case) bool {
+		return c.held() && c.lock.Anonymous && len(c.lock.Owners) == 0 && !c.anyWrongType()
+	},
+		say("Its library records no holders, so it cannot be told who holds it."), say("Look into the programs that use it.")},
+	{"cut", Low, func(c *Case) bool { return c.lock.MoreOwners() }, (*Case).cutText, say("Look at the key with its own program to see all of them.")},
+
+	// A lock of several keys.
+	{"parts", High, partsAre(func(p partCount) bool { return p.lost && p.tokens > 1 }), (*Case).partsText,
+		say("Clients that compete will try again; if nothing renews the keys, they end with their expiry.")},
+	{"parts", Medium, partsAre(func(p partCount) bool { return p.lost }), (*Case).partsText,
+		say("Its holder has lost it or is taking it right now; what is left ends with its expiry.")},
+	{"parts", Low, partsAre(func(p partCount) bool { return p.tokens > 1 || p.keys < partsUsual }), (*Case).partsText, (*Case).partsAdvice},
+
+	// Its life.
+	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say("Ask its holder what it is doing: this is not how this lock is used otherwise.")},
+	{"renewed-forever", Low, (*Case).renewedForever, (*Case).renewedForeverText,
+		say("If this is no lock that is kept on purpose, look whether its holder still does the work.")},
+	{"renewal-stopped", Medium, func(c *Case) bool { return c.lock.RenewalPeriod != 0 && c.renewalStopped() }, (*Case).renewalStoppedText, (*Case).freeIn},
+	{"renewal-stopped", Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).freeIn},
+	{"ttl-apart", Low, func(c *Case) bool { return c.held() && c.track.apart >= apartLeast }, (*Case).apartText,
+		say("Count on the quorum's end only; look for nodes that answer slowly or that a renewal does not reach.")},
+	{"wrong-unit", Medium, (*Case).wrongUnit, (*Case).wrongUnitText,
+		say("Check the time to live in the program that takes it; until then nothing but a release frees it when its holder dies.")},
+	{"waiters", Medium, (*Case).crowded, (*Case).waitersText,
+		say("See whether its holder makes progress; if it always takes this long, the work under the lock is more than it can bear.")},
+
+	// What is odd about its library.
+	{"lingers", Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
+		ofLibrary("%s keeps the key on purpose after the work is done."), say("That it is there does not show that somebody is at work.")},
+	{"enqueued", Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },
+		ofLibrary("%s takes the lock when work is queued, so its holder may not be running."), say("Look for the job in its queue before you release the lock.")},
+	{"recreates", Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
+		ofLibrary("%s makes the key again at the next renewal after it was deleted."), say("Stop the holder; a release alone does not free the lock while it lives.")},
+	{"careless", Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
+		ofLibrary("The release of %s does not check whose lock it deletes."), say("After a forced release, a late end of the old holder can free the next one's lock.")},
+}
+
+const notOurs = "It belongs to a library that dlock does not know, or is no lock; dlock shows it and does not release it."
+
+// findings says what is worth attention about the lock, worst first.
+func (c *Case) findings() (out []Finding) {
+	if c.lock.State == Expired {
+		return nil
+	}
+	for i := range rules {
+		if r := &rules[i]; (out == nil || out[len(out)-1].ID != r.id) && r.when(c) {
+			out = append(out, Finding{ID: r.id, Severity: r.severity, Text: r.text(c), Advice: r.advice(c)})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b Finding) int { return a.Severity.Rank() - b.Severity.Rank() })
+	return out
+}
+
+func say(sentence string) func(*Case) string { return func(*Case) string { return sentence } }
+
+// ofLibrary is a sentence with the name of the lock's library in it.
+func ofLibrary(format string) func(*Case) string {
+	return func(c *Case) string { return fmt.Sprintf(format, c.lock.Library) }
+}
+
+func flagged(f Flag) func(*Case) bool { return func(c *Case) bool { return c.lock.Has(f) } }
+
+// stateIs leaves out a lock whose state is explained by the type of its key.
+func stateIs(s State) func(*Case) bool {
+	return func(c *Case) bool { return c.lock.State == s && !c.onlyWrongType() }
+}
+
+func (c *Case) held() bool { return c.lock.State == Held }
+
+// invitesRelease reports whether a person may be about to release the lock.
+func (c *Case) invitesRelease() bool { return c.held() && (c.lock.Has(Stuck) || c.lock.Has(NoExpiry)) }

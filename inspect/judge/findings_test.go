@@ -1,0 +1,249 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+func TestLockFindings(t *testing.T) {
+	now := time.Now()
+	ago := func(d time.Duration) time.Time { return now.Add(-d) }
+	in := func(d time.Duration) evidence.Expiry { return evidence.Expiry{At: now.Add(d)} }
+	base := func(change func(*Lock)) Lock {
+		l := Lock{
+			ID: ID{Key: "lock:x"}, State: Held, Library: "redisson", FullTTL: 30 * time.Second, Expiry: in(25 * time.Second),
+			Owners: []Owner{{Token: "t", Holds: true}}, Votes: Votes{Need: 1, Agree: 1, Of: 1},
+			Copies: []Copy{{Node: "n1", Answer: AnswerHeld, Token: "t", HasToken: true, Expiry: in(25 * time.Second)}},
+		}
+		change(&l)
+		return l
+	}
+	habits := dialect.Habits{Renews: 10 * time.Second}
+	usual := &Stats{Holds: 5, Total: 10 * time.Second, Longest: 3 * time.Second}
+	tests := []struct {
+		name string
+		lock Lock
+		e    Track
+		want string // "" for none; else id and severity
+		part string
+	}{
+		{"nothing", base(func(*Lock) {}), Track{}, "", ""},
+		{"longer than ever", base(func(l *Lock) { l.HeldSince, l.Stats = ago(7*time.Second), usual }), Track{}, "held-long medium", "2s on average and 3s at most"},
+		{"as long as before", base(func(l *Lock) { l.HeldSince, l.Stats = ago(6*time.Second), usual }), Track{}, "", ""},
+		{"too little history", base(func(l *Lock) { l.HeldSince, l.Stats = ago(time.Hour), &Stats{Holds: 2, Total: 2, Longest: 1} }), Track{}, "", ""},
+		{"longer, but it hardly matters", base(func(l *Lock) {
+			l.HeldSince, l.Stats = ago(900*time.Millisecond), &Stats{Holds: 9, Total: 9e6, Longest: 2e6}
+		}), Track{}, "", ""},
+		{"renewed for ever", base(func(l *Lock) {
+			l.HeldSince, l.HeldIsMinimum, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(10*time.Minute), true, 60, ago(time.Second), 10*time.Second
+		}), Track{samples: 600}, "renewed-forever low", "60 times while we looked, about every 10s, and is held for at least 10m"},
+		{"renewed for a while", base(func(l *Lock) {
+			l.HeldSince, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(4*time.Minute), 24, ago(time.Second), 10*time.Second
+		}), Track{samples: 240}, "", ""},
+		{"renewals stopped", base(func(l *Lock) {
+			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(20*time.Second), 10*time.Second, in(10*time.Second)
+		}), Track{samples: 70}, "renewal-stopped medium", "Not renewed for 20s, though it was renewed every 10s before"},
+		{"a renewal is not due yet", base(func(l *Lock) {
+			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(14*time.Second), 10*time.Second, in(16*time.Second)
+		}), Track{samples: 70}, "", ""},
+		{"its library renews, and this one was not used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(22*time.Second), in(8*time.Second) }),
+			Track{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
+		{"its library renews, and this one was used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(8*time.Second), in(22*time.Second) }), Track{samples: 1}, "", ""},
+		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = habits, in(8*time.Second) }),
+			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},
+		{"ends far apart", base(func(l *Lock) {
+			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)}, Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})
+		}), Track{apart: 2}, "ttl-apart low", "up to 5s apart"},
+		{"ends far apart in one sample", base(func(*Lock) {}), Track{apart: 1}, "", ""},
+		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), Track{}, "wrong-unit medium", "expires only in 83h20m"},
+		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), Track{}, "lingers low", "keeps the key on purpose"},
+		{"a crowd", base(func(l *Lock) { l.Waiters = evidence.Known(11) }), Track{}, "waiters medium", "11 waiters wait"},
+		{"some wait", base(func(l *Lock) { l.Waiters = evidence.Known(10) }), Track{}, "", ""},
+		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = evidence.Known(3), true }), Track{contended: &contention{gathering: 3}}, "waiters medium", "3 processes wait for it, and their number keeps growing"},
+		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), Track{}, "anonymous low", "records no holders"},
+		{"more than was read", base(func(l *Lock) {
+			l.Copies[0].read = evidence.Listed(dialect.Entry{Cut: true}, dialect.Decoded{}, nil)
+		}), Track{}, "cut low", "n1"},
+		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), Track{}, "recreates low", "again at the next renewal"},
+		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), Track{}, "enqueued low", "may not be running"},
+		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), Track{}, "careless low", "does not check whose"},
+		{"a healthy lock of such", base(func(l *Lock) { l.Habits = dialect.Habits{Recreates: true, Careless: true, Enqueued: true} }), Track{}, "", ""},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			c := Case{History: &History{now: now}, track: &tt.e, lock: &tt.lock}
+			// Flags have findings of their own.
+			got := slices.DeleteFunc(c.findings(), func(f Finding) bool { return tt.lock.Has(Flag(f.ID)) })
+			if tt.want == "" {
+				if len(got) != 0 {
+					t.Fatalf("%+v", got)
+				}
+				return
+			}
+			if len(got) != 1 || fmt.Sprint(got[0].ID, " ", got[0].Severity) != tt.want || !strings.Contains(got[0].Text, tt.part) {
+				t.Fatalf("%+v", got)
+			}
+			if !strings.HasSuffix(got[0].Text, ".") || !strings.HasSuffix(got[0].Advice, ".") {
+				t.Errorf("%+v", got[0])
+			}
+		})
+	}
+}
+
+// A library that locks without expiry as a matter of course makes that a lesser
+// finding, with its name.
+func TestNoExpiryOfAnEndlessLibrary(t *testing.T) {
+	for value, want := range map[string]Severity{"token": High, strings.ReplaceAll(uuid.Must(uuid.NewUUID()).String(), "-", ""): Medium} {
+		l, _ := newStage(t, 1, Rules{}).step(hasForever(value))
+		at := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == "no-expiry" })
+		if at < 0 || l.Findings[at].Severity != want || want == Medium && !strings.Contains(l.Findings[at].Advice, l.Library) {
+			t.Errorf("%s: %+v", l.Library, l.Findings)
+		}
+	}
+}
+
+// The evidence from several samples: waiters that gather, ends that stay apart.
+func TestGather(t *testing.T) {
+	waiting := func(n int) says {
+		return func(now time.Time) evidence.Sample {
+			x := has("aaaa", time.Minute)(now)
+			x.Beside = evidence.BesideOf(dialect.Extra{Waiting: n, WaitingKnown: true})
+			return x
+		}
+	}
+	s := newStage(t, 1, Rules{})
+	var l Lock
+	for n := range 5 {
+		l, _ = s.step(waiting(n))
+	}
+	if !slices.Contains(findingIDs(l), "waiters") || l.Waiters != evidence.Known(4) {
+		t.Errorf("%v %v", l.Waiters, findingIDs(l))
+	}
+	if l, _ = s.step(waiting(3)); slices.Contains(findingIDs(l), "waiters") {
+		t.Error("they are becoming fewer")
+	}
+
+	s = newStage(t, 3, Rules{})
+	long, short := has("aaaa", time.Minute), has("aaaa", 50*time.Second)
+	if l, _ = s.step(long, short, long); slices.Contains(findingIDs(l), "ttl-apart") {
+		t.Error("one sample may fall into a renewal")
+	}
+	if l, _ = s.step(long, short, long); !slices.Contains(findingIDs(l), "ttl-apart") {
+		t.Errorf("%v", findingIDs(l))
+	}
+	if l, _ = s.step(long, long, long); slices.Contains(findingIDs(l), "ttl-apart") {
+		t.Error("they are together again")
+	}
+}
+
+// holding is a lock that may have several holders at once and is not renewed.
+func holding(tokens ...string) says {
+	end := time.Now().Add(time.Hour)
+	return func(now time.Time) evidence.Sample {
+		d := dialect.Decoded{Library: "some", Kind: dialect.Semaphore}
+		for _, token := range tokens {
+			d.Holders = append(d.Holders, dialect.Holder{Token: token, Owner: "of " + token, Count: 1})
+		}
+		return evidence.Sample{Presence: evidence.Present, Reading: evidence.Listed(dialect.Entry{Key: "lock:x", Type: "zset"}, d, nil), Life: end.Sub(now), Asked: when(now)}
+	}
+}
+
+// Holders of a shared lock come and go one by one, and the one that was shown
+// first stays first as long as it holds.
+func TestSharedEvents(t *testing.T) {
+	s := newStage(t, 3, Rules{})
+	s.step(all(3, free)...)
+	for _, tt := range []struct {
+		says   []says
+		events []EventKind
+		owners string
+		state  State
+	}{
+		{all(3, holding("b")), []EventKind{Taken}, "b", Held},
+		{all(3, holding("a", "b")), []EventKind{Taken}, "b a", Held},
+		{all(3, holding("a", "b", "c")), []EventKind{Taken}, "b a c", Held},
+		{all(3, holding("a", "c")), []EventKind{Released}, "a c", Held},
+		{[]says{holding("a", "c"), holding("a"), holding("a", "x")}, []EventKind{Released}, "a", Held},
+		{[]says{holding("c"), holding("a"), free}, []EventKind{Released}, "", Partial},
+		{all(3, holding()), nil, "", Expired},
+	} {
+		l, events := s.step(tt.says...)
+		var owners []string
+		for _, o := range l.Holders() {
+			owners = append(owners, o.Token)
+		}
+		if got := strings.Join(owners, " "); got != tt.owners || l.State != tt.state || !slices.Equal(events, tt.events) {
+			t.Errorf("want %q %s %v: %q %s %v", tt.owners, tt.state, tt.events, got, l.State, events)
+		}
+		if l.State == Partial && slices.Contains(findingIDs(l), "split") {
+			t.Errorf("%v", findingIDs(l))
+		}
+	}
+}
+
+// A part that lapses before its key does no longer counts, by the node's clock.
+func TestLapsedParts(t *testing.T) {
+	now := time.Now()
+	d := dialect.Decoded{Kind: dialect.Semaphore, Holders: []dialect.Holder{
+		{Token: "a", Until: now.Add(-time.Second)}, {Token: "b", Until: now.Add(10 * time.Second)}, {Token: "c"},
+	}}
+	tell := func(offset evidence.Maybe[time.Duration]) Observation {
+		s := evidence.Sample{Presence: evidence.Present, Reading: evidence.Listed(dialect.Entry{Type: "zset"}, d, nil), Life: time.Minute, Asked: when(now)}
+		r := Ballot{Node: &NodeStatus{ClockOffset: offset}, Answers: true, Sampled: true, Sample: s}
+		return r.observe()
+	}
+	if o := tell(evidence.Known(time.Duration(0))); o.Token != "b" || !o.Expiry.At.Equal(now.Add(10*time.Second)) || len(o.Others) != 1 || !o.Others[0].Expiry.At.Equal(now.Add(time.Minute)) {
+		t.Errorf("%+v", o)
+	}
+	if o := tell(evidence.Known(11 * time.Second)); o.Token != "c" || len(o.Others) != 0 {
+		t.Errorf("%+v by a clock that is ahead", o)
+	}
+	if o := tell(evidence.Maybe[time.Duration]{}); o.Token != "a" || len(o.Others) != 2 {
+		t.Errorf("%+v by a clock that is not known", o)
+	}
+	d.Holders = d.Holders[:1]
+	if o := tell(evidence.Known(time.Duration(0))); o.Reply != Free {
+		t.Errorf("%+v", o)
+	}
+}
+
+// One look tells of a queue without its lock only if its idle time shows that it
+// has been so for a while.
+func TestOrphanInOneLook(t *testing.T) {
+	now := time.Now()
+	for _, tt := range []struct {
+		idle uint32
+		want bool
+	}{{1, false}, {60, true}} {
+		s := evidence.Sample{Presence: evidence.Present, Reading: odd("zset", ""), Asked: when(now), IdleAsked: true, Idle: tt.idle, Touched: when(now)}
+		s.Never = true
+		h := &History{Rules: Rules{Quorum: 1}, now: now}
+		o := &Orphan{Sighting: evidence.Sighting{Companion: evidence.Companion{Key: "q", Of: "l", Role: dialect.RoleQueue}, Place: dialect.Place{Type: "zset"}}, Since: now}
+		row, isLock, gone := h.Orphaned(ID{Key: "q"}, o, Ballots{{Node: &NodeStatus{Name: "n1", State: NodeUp}, Answers: true, Sampled: true, Sample: s}}, false)
+		if (row != nil) != tt.want || isLock || gone {
+			t.Errorf("idle %d: %v %v %v", tt.idle, row, isLock, gone)
+		}
+		if row != nil && (row.Findings[0].ID != "orphan" || row.Idle != evidence.Known(time.Minute)) {
+			t.Errorf("%+v", row)
+		}
+	}
+}
+
+func TestHuman(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		0: "0s", 1234 * time.Microsecond: "1ms", 8140 * time.Millisecond: "8.1s", 12345 * time.Millisecond: "12s",
+		time.Minute: "1m", 8*time.Minute + 9*time.Second: "8m09s", time.Hour + 5*time.Minute: "1h05m", 10 * time.Minute: "10m", time.Hour: "1h", 90 * time.Minute: "1h30m", time.Hour + 30*time.Second: "1h0m30s",
+	} {
+		if got := human(d); got != want {
+			t.Errorf("%d: %q, want %q", d, got, want)
+		}
+	}
+}

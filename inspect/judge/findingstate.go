@@ -1,0 +1,348 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+func outOf(names []string, of int) string {
+	return fmt.Sprintf("%d of %d nodes (%s)", len(names), of, strings.Join(names, ", "))
+}
+
+// seenText says which node has what of several things.
+func (c *Case) seenText() string {
+	l := c.lock
+	var parts []string
+	for n, o := range l.Owners {
+		if n == 3 {
+			more := len(l.Owners) - n
+			parts = append(parts, fmt.Sprintf("%d more %s elsewhere", more, plural(more, "token", "tokens")))
+			break
+		}
+		parts = append(parts, called(l, n)+" on "+list(o.Votes))
+	}
+	if names, what := c.ballots.noToken(); len(names) > 0 {
+		parts = append(parts, what+" on "+list(names))
+	}
+	return "The nodes disagree: " + strings.Join(parts, ", ")
+}
+
+// called names one of several owners.
+func called(l *Lock, n int) string {
+	name := l.Owners[n].Name
+	switch {
+	case name != "" && n == 0:
+		return "a token of " + name
+	case name != "":
+		return "another of " + name
+	case n == 0:
+		return "one token"
+	default:
+		return "another"
+	}
+}
+
+func (c *Case) splitText() string {
+	return c.seenText() + fmt.Sprintf("; none has the %d of %d that are needed, so nobody holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
+}
+
+// contestedText says who has what, and who could still have a quorum.
+func (c *Case) contestedText() string {
+	l := c.lock
+	untold := l.Untold()
+	wrong, what := c.ballots.noToken()
+	var could []string
+	for _, o := range l.Owners {
+		if len(o.Votes)+len(untold) >= l.Votes.Need {
+			could = append(could, "the one on "+list(o.Votes))
+		}
+	}
+	if len(could) == len(l.Owners) && len(could) > 1 {
+		could = []string{"each of these tokens"}
+	}
+	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
+		could = append(could, what)
+	}
+	return c.seenText() + fmt.Sprintf("; %s %s not tell, and with %s %s could have the %d of %d that are needed.",
+		list(untold), plural(len(untold), "does", "do"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
+}
+
+func (c *Case) splitAdvice() string {
+	end := evidence.Expiry{}
+	stays := false // something that dlock does not release
+	for n, one := range c.lock.Copies {
+		if one.Answer != AnswerHeld && one.Answer != AnswerOther {
+			continue
+		}
+		end = evidence.Later(end, c.ballots[n].lastEnd())
+		stays = stays || one.Expiry.Never && !one.HasToken
+	}
+	if stays {
+		return "Nobody can take it while this lasts, and what is no token has no expiry and is not released by dlock: find out which program it belongs to."
+	}
+	if end.Never {
+		return "Nobody can take it while this lasts, and a copy without expiry will not go away: release the token whose holder is gone."
+	}
+	left, _ := end.Remaining(c.now)
+	return fmt.Sprintf("Clients that compete will try again; if nothing renews it, all copies are gone in %s.", human(left))
+}
+
+func (c *Case) unknownText() string {
+	l := c.lock
+	untold := l.Untold()
+	do := plural(len(untold), "does", "do")
+	if l.Votes.Agree == 0 {
+		text := fmt.Sprintf("%s %s not tell, and %d of %d nodes %s: it may be held or free.",
+			list(untold), do, l.Votes.Need, l.Votes.Of, plural(l.Votes.Need, "decides", "decide"))
+		if c.ranOut() {
+			text = strings.TrimSuffix(text, ".") + "; every copy that was seen has run out by the clock, unless it was renewed where we cannot see."
+		}
+		return text
+	}
+	return fmt.Sprintf("%d of %d nodes %s it and %s %s not tell: with %s it may be held by up to %d.",
+		l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), list(untold), do, plural(len(untold), "it", "them"), l.Votes.Agree+len(untold))
+}
+
+// ranOut reports whether all copies that were ever seen have ended if nobody
+// has renewed them.
+func (c *Case) ranOut() bool {
+	seen := false
+	for i := range c.lock.Copies {
+		one := &c.lock.Copies[i]
+		if !one.Expiry.IsKnown() {
+			continue
+		}
+		seen = true
+		if one.Expiry.Never || one.Expiry.At.After(c.now) {
+			return false
+		}
+	}
+	return seen
+}
+
+func (c *Case) untoldAdvice() string {
+	some := func(a Answer) bool {
+		return slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Answer == a })
+	}
+	refuses, silent, follows := some(AnswerDenied), some(AnswerUnreachable), slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
+	wait := ", or wait until every copy has expired"
+	if c.ranOut() {
+		wait = ", or ask its holder"
+	}
+	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere })
+	switch {
+	case elsewhere && !silent:
+		return "Do not take it for free: ask the whole cluster, with a redis+cluster:// URL."
+	case silent:
+		return "Do not take it for free before these nodes answer: bring them back" + wait + "."
+	case refuses:
+		return "Do not take it for free: allow the user to read the lock's keys there" + wait + "."
+	case follows:
+		return "Do not take it for free: replicas repeat what their master has, but whoever took it before they became replicas has their votes still. Give each vote a server of its own."
+	default:
+		return "Do not take it for free: these nodes are about to be asked."
+	}
+}
+
+func (c *Case) leftoverText() string {
+	names := leftovers(c.lock)
+	end := evidence.Expiry{}
+	for n, one := range c.lock.Copies {
+		if slices.Contains(names, one.Node) {
+			end = evidence.Later(end, c.ballots[n].lastEnd())
+		}
+	}
+	text := fmt.Sprintf("%s %s something else beside the majority's token", list(names), plural(len(names), "keeps", "keep"))
+	if end.Never {
+		return text + ", without expiry."
+	}
+	if left, ok := end.Remaining(c.now); ok {
+		return text + ", for " + human(left) + " more at most."
+	}
+	return text + "."
+}
+
+func (c *Case) leftoverAdvice() string {
+	odd, stays := false, false // something that is no token, and something without expiry
+	for i := range c.lock.Copies {
+		one := &c.lock.Copies[i]
+		if one.Answer != AnswerOther {
+			continue
+		}
+		odd, stays = odd || !one.HasToken, stays || one.Expiry.Never
+	}
+	switch {
+	case odd && stays:
+		return "It is no second holder; what is no token is not released by dlock, and what has no expiry stays until somebody removes it."
+	case odd:
+		return "It is no second holder: it ends with its expiry."
+	case stays:
+		return "It is no second holder, but what has no expiry stays: release that token."
+	default:
+		return "It is no second holder: it ends with its expiry, or release that token."
+	}
+}
+
+func (c *Case) goesAway() string {
+	if c.lock.Expiry.Never {
+		return "It has no expiry, so it will not go away: release that token if its holder is gone."
+	}
+	if left, ok := c.lock.Expiry.Remaining(c.now); ok {
+		return fmt.Sprintf("It goes away by itself in %s if nothing renews it.", human(left))
+	}
+	return "It goes away when its copies expire."
+}
+
+// noToken lists the nodes that have something under the key that cannot be
+// compared with what others have, and says what it is.
+func (ballots Ballots) noToken() (names []string, what string) {
+	var kinds []string
+	for _, b := range ballots {
+		switch reply, got := b.observe().Reply, b.Sample.Reading; {
+		case reply == Separate:
+			what = "a token that is another one on each node"
+		case reply != Foreign:
+			continue
+		case !b.wrongType():
+			what = "a " + got.Recognised().Kind + " that names no holders"
+		case got.Type() == "string" && got.Content == evidence.Foreign:
+			what = "a string of more than 4096 bytes"
+		default:
+			what = "a " + cmp.Or(got.Type(), "key that is no string")
+		}
+		names, kinds = append(names, b.Node.Name), append(kinds, what)
+	}
+	slices.Sort(kinds)
+	return names, either(slices.Compact(kinds))
+}
+
+// untold reports whether the state hangs on nodes that do not tell.
+func (c *Case) untold() bool { return c.lock.State == Unknown && len(c.lock.Untold()) > 0 }
+
+// separate reports whether a quorum has tokens that would differ even if one holder had
+// them all.
+func (c *Case) separate() bool {
+	return stateIs(Unknown)(c) && len(c.ballots.replying(Separate)) >= c.Quorum
+}
+
+func (c *Case) separateText() string {
+	return fmt.Sprintf("%s have tokens that differ, as %s writes them when it locks several nodes as one: whether that is one holder or several cannot be told.", list(c.ballots.replying(Separate)), c.lock.Library)
+}
+
+func (c *Case) incomparableText() string {
+	names, what := c.ballots.noToken()
+	return fmt.Sprintf("%s, and %s is on %d of %d nodes: what is not a token that all nodes share cannot be compared.", c.seenText(), what, len(names), len(c.ballots))
+}
+
+func (c *Case) partialText() string {
+	l := c.lock
+	names := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown() })
+	stored := "There is something under the key on only " + outOf(names, l.Votes.Of)
+	if o, ok := l.Holder(); ok {
+		stored = fmt.Sprintf("Only %s %s it", outOf(o.Votes, l.Votes.Of), plural(len(o.Votes), "stores", "store"))
+	}
+	return fmt.Sprintf("%s, and %d of %d are needed, so nobody holds it: an attempt to take it failed, or nodes lost their data.", stored, l.Votes.Need, l.Votes.Of)
+}
+
+func (c *Case) degradedText() string {
+	v := c.lock.Votes
+	return fmt.Sprintf("Exactly %d of %d nodes %s it, which is the quorum: one vote less ends it.", v.Agree, v.Of, plural(v.Agree, "stores", "store"))
+}
+
+func (c *Case) degradedAdvice() string {
+	if len(c.lock.Untold()) > 0 {
+		return "Bring the missing nodes back; its holder gets their votes at the next renewal or the next lock."
+	}
+	return "Its holder gets the votes that are missing at the next renewal or the next lock."
+}
+
+func (c *Case) unreadableText() string {
+	names := c.ballots.replying(Blind)
+	first := slices.IndexFunc(c.answers, func(o Observation) bool { return o.Reply == Blind })
+	return fmt.Sprintf("The value could not be read on %s (%s), so %s not tell who holds it.",
+		list(names), cmp.Or(c.lock.Copies[first].Error, "refused"), plural(len(names), "that node does", "these nodes do"))
+}
+
+// wrongType reports whether a node has something under the key that no known library
+// writes as a lock.
+func (b *Ballot) wrongType() bool {
+	return b.observe().Reply == Foreign && (!b.Sample.Reading.Usable() || !b.Sample.Reading.Recognised().KnownForm())
+}
+
+func (c *Case) anyWrongType() bool { return slices.ContainsFunc(c.ballots, (*Ballot).wrongType) }
+
+// onlyWrongType reports whether nothing but such keys was seen, and all nodes tell.
+func (c *Case) onlyWrongType() bool {
+	return len(c.verdict.Tallies) == 0 && c.anyWrongType() && len(c.lock.Untold()) == 0
+}
+
+func (c *Case) wrongTypeText() string {
+	names, what := slices.DeleteFunc(slices.Clone(c.ballots), func(b *Ballot) bool { return !b.wrongType() }).noToken()
+	return fmt.Sprintf("On %s there is %s under the key, where a lock has a token.", list(names), what)
+}
+
+func (c *Case) cutText() string {
+	return fmt.Sprintf("It has more than %d parts on %s, of which not all were read.", dialect.MaxItems, list(c.lock.nodes((*Copy).cut)))
+}
+
+// partCount is what the first node that has a lock of several keys has of them.
+type partCount struct {
+	node         string // "" if no node has such a lock
+	keys, tokens int
+	lost         bool // no token is in most keys
+}
+
+func (c *Case) countParts() partCount {
+	for i := range c.lock.Copies {
+		one := &c.lock.Copies[i]
+		if one.parts == nil || one.Answer != AnswerHeld && one.Answer != AnswerOther {
+			continue
+		}
+		var values []string
+		for _, p := range one.Parts() {
+			if p.read != nil {
+				values = append(values, p.read.Entry().Value)
+			}
+		}
+		slices.Sort(values)
+		return partCount{one.Node, len(values), len(slices.Compact(values)), one.Answer == AnswerOther}
+	}
+	return partCount{}
+}
+
+func partsAre(meets func(partCount) bool) func(*Case) bool {
+	return func(c *Case) bool { p := c.countParts(); return p.node != "" && meets(p) }
+}
+
+func (c *Case) partsText() string {
+	switch p := c.countParts(); {
+	case p.lost && p.tokens > 1:
+		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none of them in most keys, so nobody holds it.", p.keys, p.node, p.tokens)
+	case p.lost:
+		return fmt.Sprintf("Of its keys on %s only %d %s left, which are not most of them, so nobody holds it.", p.node, p.keys, plural(p.keys, "is", "are"))
+	case p.tokens > 1:
+		return fmt.Sprintf("Of its %d keys on %s not all hold the holder's token.", p.keys, p.node)
+	default:
+		return fmt.Sprintf("Of this lock %d %s seen on %s, where its library usually has %d.", p.keys, plural(p.keys, "key was", "keys were"), p.node, partsUsual)
+	}
+}
+
+func (c *Case) partsAdvice() string {
+	switch p := c.countParts(); {
+	case p.tokens > 1:
+		return "It is held as long as most keys do; the others end with their expiry."
+	case p.keys > partsUsual/2:
+		return "Most of them are enough to hold it. Others may have gone to a client that asked at the same time, and the holder does not ask for them again."
+	default:
+		return "If its library is set to fewer keys all is well; otherwise some are lost, and it ends when most of them are."
+	}
+}
+
+// partsUsual is how many keys a lock of several keys has by default in the
+// libraries that have such.
+const partsUsual = 3

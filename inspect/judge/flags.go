@@ -1,0 +1,88 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// expiringMost is how little safe time may be left of any lock before
+	// it is flagged, expiringLeast what is used for a lock that was seen
+	// only once.
+	expiringMost  = 2 * time.Second
+	expiringLeast = time.Second
+)
+
+// expiringBelow is the safe time below which a lock is flagged. A tenth of the
+// full life leaves locks alone whose watchdog renews at a third or at half of
+// it, which would otherwise blink with each renewal. After one sample the full
+// life is not known, and only an end that is truly near is worth a remark.
+func expiringBelow(full time.Duration, samples int32) time.Duration {
+	if samples < 2 {
+		return expiringLeast
+	}
+	return min(expiringMost, full/10)
+}
+
+func (c *Case) flags() []Flag {
+	l := c.lock
+	var flags []Flag
+	if l.State == Expired {
+		return nil
+	}
+	if l.Expiry.Never {
+		flags = append(flags, NoExpiry)
+	}
+	if l.State != Held {
+		return flags
+	}
+	if !l.HeldSince.IsZero() && c.now.Sub(l.HeldSince) >= c.StuckAfter {
+		flags = append(flags, Stuck)
+	}
+	// Whether it was renewed since the nodes were asked is not known, so what
+	// counts is what was left then.
+	if left, ok := l.Valid(c.lastAsked()); ok && left < expiringBelow(l.FullTTL, c.track.samples) {
+		flags = append(flags, Expiring)
+	}
+	if l.Votes.Of > 1 && l.Votes.Agree == l.Votes.Need && l.Votes.Agree < l.Votes.Of {
+		flags = append(flags, Degraded)
+	}
+	if len(leftovers(l)) > 0 {
+		flags = append(flags, Leftover)
+	}
+	return flags
+}
+
+// leftovers lists the nodes that keep something beside what the holders of a
+// held lock have.
+func leftovers(l *Lock) []string {
+	holders := l.Holders()
+	idle := func(token string) bool {
+		return !slices.ContainsFunc(holders, func(o Owner) bool { return o.Token == token })
+	}
+	return l.nodes(func(c *Copy) bool {
+		switch {
+		case c.Answer == AnswerOther && (!c.HasToken || len(c.Parts()) > 0):
+			return true
+		case c.Answer != AnswerHeld && c.Answer != AnswerOther || !c.HasToken || len(holders) == 0:
+			return false
+		default:
+			return idle(c.Token) || slices.ContainsFunc(c.Tokens, idle)
+		}
+	})
+}
+
+// lastAsked is when a node that answers was last asked about the lock, and not
+// later than now.
+func (c *Case) lastAsked() time.Time {
+	var last time.Time
+	for _, b := range c.ballots {
+		if at := b.Sample.Received(); b.Answers && b.Sampled && at.After(last) {
+			last = at
+		}
+	}
+	if last.IsZero() || last.After(c.now) {
+		return c.now
+	}
+	return last
+}

@@ -1,0 +1,116 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// Rules are what locks are judged by. Config in package poll says what each means.
+type Rules struct {
+	Quorum                int
+	Prefix                string
+	StuckAfter, Tombstone time.Duration
+	EventRing             int
+	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+}
+
+// History remembers what earlier samples showed, and turns differences into
+// events. It does no I/O and reads no clock.
+type History struct {
+	Rules
+	journal journal
+	past    *past
+	steps   int
+	// now and interval are those of the step under way.
+	now      time.Time
+	interval time.Duration
+	last     time.Time // of the last step, zero before the first
+	voted    []string  // see votes
+	pending  []Event   // of the step under way
+	Room     Room
+	bench    bench
+	current  Case // the lock that is worked on
+	// absent is when each node last fell silent or was found to be another run than
+	// before: it may have forgotten what it told until then.
+	absent map[string]time.Time
+}
+
+// NewHistory makes a history in which nothing has happened yet.
+func NewHistory(r Rules) *History {
+	return &History{Rules: r, journal: journal{size: r.EventRing}, past: newPast(historyMost)}
+}
+
+// Extract copies what happened to some locks into a tracker of its own.
+func (t *History) Extract(keys []string) *History {
+	out := NewHistory(t.Rules)
+	out.steps, out.last = t.steps, time.Time{}
+	for _, key := range keys {
+		if one := t.past.of(key); one != nil {
+			copied := out.past.open(key)
+			copied.stats = one.stats
+			copied.ring.events = one.ring.view()
+		}
+	}
+	return out
+}
+
+// Begin opens a step over all locks and notices if the one before was long
+// ago. It goes by the wall clock: the monotonic one may stand still while the
+// machine sleeps.
+func (t *History) Begin(now time.Time, interval time.Duration) {
+	t.now, t.interval = now, interval
+	if t.last.IsZero() {
+		return
+	}
+	if pause := now.Round(0).Sub(t.last.Round(0)); pause > longPause(interval) {
+		t.Add(Event{At: now, Kind: Gap, Text: "no samples for " + human(pause) + "; what happened meanwhile was not seen"})
+	}
+}
+
+// longPause is for how long nothing may have been seen of what is told as if it had
+// happened just now.
+func longPause(interval time.Duration) time.Duration { return 3*interval + time.Second }
+
+// End closes the step. It returns the keys that something happened to.
+func (t *History) End() (changed []string) {
+	t.steps++
+	t.last = t.now
+	slices.SortStableFunc(t.pending, func(a, b Event) int {
+		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Key, b.Key))
+	})
+	for _, e := range t.pending {
+		t.journal.add(e)
+		if e.Key != "" {
+			t.past.add(e)
+			changed = append(changed, e.Key)
+		}
+	}
+	t.pending = nil
+	return changed
+}
+
+// Add enters an event into the step under way, or the next.
+func (t *History) Add(e Event) {
+	if e.Kind == NodeFell {
+		t.Away(e.Node, e.At)
+	}
+	t.pending = append(t.pending, e)
+}
+
+// Away takes in that a node was away at a moment, and may have forgotten what it had.
+func (t *History) Away(node string, at time.Time) {
+	if t.absent == nil {
+		t.absent = make(map[string]time.Time)
+	}
+	t.absent[node] = at
+}
+
+// RanOn takes in that a node which was away has forgotten nothing.
+func (t *History) RanOn(node string) { delete(t.absent, node) }
+
+// ShowEvents puts the events into a snapshot.
+func (t *History) ShowEvents(s *Snapshot) { t.journal.show(s) }

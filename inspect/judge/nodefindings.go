@@ -1,0 +1,327 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+const (
+	// jumpShown is how long a jump of a clock is spoken of.
+	jumpShown = 10 * time.Minute
+	// RestartShown is how long a restart is spoken of at least.
+	RestartShown = time.Hour
+	// lossShown is for how long it is of high severity that a node was seen to
+	// come back without its locks: long enough for whoever looks rarely.
+	lossShown = 10 * time.Minute
+)
+
+// ServerFacts is what is known of one node when findings are made.
+type ServerFacts struct {
+	Name, Addr string
+	Answers    bool
+	Down       bool
+	Refusal    string // the word of one that is there and does not serve
+	Facts      evidence.Facts
+	Slots      int // that it serves, in a cluster
+	Barred     int // keys that we may not ask about
+	// longest is how long locks live that it may have had before it was started, and
+	// lost how long those had left that the run before had, not known if nobody
+	// watched that.
+	longest time.Duration
+	Lost    evidence.Maybe[time.Duration]
+	Earlier *EarlierLocks
+}
+
+// DeploymentFacts is what is known of all nodes when findings are made.
+type DeploymentFacts struct {
+	Topology  evidence.Topology
+	Quorum    int
+	Servers   []ServerFacts
+	Uncovered int // slots of a cluster that no server serves
+	// Lost and why tell which nodes could not be looked up last time.
+	Lost, Why []string
+}
+
+// EarlierLocks remembers how long the locks live that a server may have had before it was
+// started, as of when it last told of itself. Going through very many locks in each look
+// would be a burden.
+type EarlierLocks struct {
+	told    time.Time
+	longest time.Duration
+}
+
+// Findings says what is worth attention about nodes that have these locks, worst first.
+func (d DeploymentFacts) Findings(locks []*Lock, now time.Time) []NodeFinding {
+	var longest time.Duration
+	for _, l := range locks {
+		longest = max(longest, l.FullTTL)
+	}
+	for n := range d.Servers {
+		s := &d.Servers[n]
+		if !s.Facts.Uptime.Known || s.Facts.Uptime.Value >= longest {
+			continue
+		}
+		if !s.Earlier.told.Equal(s.Facts.At) {
+			*s.Earlier = EarlierLocks{s.Facts.At, d.longestBefore(locks, s)}
+		}
+		s.longest = s.Earlier.longest
+	}
+	return nodeFindings(d, now)
+}
+
+// longestBefore is how long those of the locks live that a server may have had before
+// it was started. What was taken later says nothing of what it has forgotten. A lock
+// of unknown age does if the server lacks it and another one may have had it by then.
+func (d DeploymentFacts) longestBefore(locks []*Lock, server *ServerFacts) time.Duration {
+	started := server.Facts.Started()
+	var older []string
+	for _, s := range d.Servers {
+		if !s.Facts.Forgets() || !s.Facts.Uptime.Known || s.Facts.Started().Before(started.Add(-2*time.Second)) {
+			older = append(older, s.Name)
+		}
+	}
+	var longest time.Duration
+	for _, l := range locks {
+		if l.FullTTL <= longest || l.State == Expired {
+			continue
+		}
+		at := slices.IndexFunc(l.Copies, func(c Copy) bool { return c.Node == server.Name })
+		if at < 0 {
+			continue // another shard's
+		}
+		known := !l.HeldSince.IsZero()
+		before := known && l.HeldSince.Before(started)
+		if !before && l.Copies[at].Answer == AnswerFree && (!known || l.HeldIsMinimum) {
+			before = slices.ContainsFunc(l.Copies, func(c Copy) bool { return c.Answer != AnswerFree && slices.Contains(older, c.Node) })
+		}
+		if before {
+			longest = l.FullTTL
+		}
+	}
+	return longest
+}
+
+// nodeFindings says what about the nodes is worth attention, worst first.
+func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
+	var out []NodeFinding
+	add := func(id string, severity Severity, nodes []string, text, advice string) {
+		out = append(out, NodeFinding{Finding{ID: id, Severity: severity, Text: text, Advice: advice}, nodes})
+	}
+	d.independence(add)
+	d.clocks(add, now)
+	d.lookups(add)
+	d.quarantine(add, now)
+	d.silent(add)
+	d.openSlots(add)
+	for _, s := range d.Servers {
+		one := func(id string, severity Severity, text, advice string) {
+			add(id, severity, []string{s.Name}, s.Name+" "+text, advice)
+		}
+		switch {
+		case s.Refusal != "":
+			one("not-serving", High, "is there and does not serve at present: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
+		case s.Down && d.Topology == evidence.Cluster:
+			one("shard-down", High, fmt.Sprintf("(%s) does not answer: what is locked in its %d of 16384 slots cannot be seen or taken.", s.Addr, s.Slots),
+				"Bring it back, or let a replica take over; until then no lock there is known to be free.")
+		}
+		if !s.Answers {
+			continue
+		}
+		if s.Barred > 0 {
+			one("forbidden-keys", Medium, fmt.Sprintf("does not let this user ask about %d %s that %s: what they are is not known.", s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
+				"Allow the user these keys, or give a pattern that has none of them.")
+		}
+		d.writes(s, one)
+		d.memory(s, one)
+		d.persistence(s, one, now)
+		d.identity(s, one)
+	}
+	slices.SortStableFunc(out, func(a, b NodeFinding) int {
+		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), strings.Compare(a.ID, b.ID))
+	})
+	return out
+}
+
+type addFinding = func(id string, severity Severity, nodes []string, text, advice string)
+type addOne = func(id string, severity Severity, text, advice string)
+
+// independence finds nodes that are one server, or copies of one another.
+func (d DeploymentFacts) independence(add addFinding) {
+	if d.Topology == evidence.Cluster {
+		return
+	}
+	// group is the number of the first server whose fate each one shares.
+	group := make([]int, len(d.Servers))
+	same := make([]bool, len(d.Servers))   // is a server that was listed before
+	follows := make([]int, len(d.Servers)) // the one it is a replica of, -1 if none of these
+	for i := range d.Servers {
+		group[i], follows[i] = i, -1
+	}
+	unite := func(i, j int) {
+		from, to := group[i], group[j]
+		for k := range group {
+			if group[k] == from {
+				group[k] = to
+			}
+		}
+	}
+	for i, s := range d.Servers {
+		if !s.Answers {
+			continue
+		}
+		for j, other := range d.Servers {
+			if j == i {
+				continue
+			}
+			one := other.Answers && s.Facts.RunID != "" && s.Facts.RunID == other.Facts.RunID
+			copies := s.Facts.Copies(other.Facts, other.Addr)
+			if copies && !one && other.Facts.Role != "replica" && follows[i] < 0 {
+				follows[i] = j
+			}
+			if one && j < i {
+				same[i] = true
+			}
+			if one || copies {
+				unite(max(i, j), min(i, j))
+			}
+		}
+	}
+	independent := 0
+	for i := range group {
+		if group[i] == i {
+			independent++
+		}
+	}
+	n := len(d.Servers)
+	votes := ""
+	if n > independent {
+		votes = fmt.Sprintf(" Of %d votes only %d %s independent, so the quorum of %d is not what it seems.", n, independent, plural(independent, "is", "are"), d.Quorum)
+	}
+	for i, s := range d.Servers {
+		if same[i] || !s.Answers {
+			continue
+		}
+		names := []string{s.Name}
+		for j := i + 1; j < n; j++ {
+			if same[j] && d.Servers[j].Facts.RunID == s.Facts.RunID {
+				names = append(names, d.Servers[j].Name)
+			}
+		}
+		if len(names) > 1 {
+			add("same-server", High, names, fmt.Sprintf("%s are one server, and its vote counts %d times.", list(names), len(names))+votes,
+				"Give each vote a server of its own; until then a lock that is shown as held may be on too few of them.")
+		}
+	}
+	for i, s := range d.Servers {
+		if !s.Answers || s.Facts.Role != "replica" {
+			continue
+		}
+		of := ""
+		switch {
+		case follows[i] >= 0:
+			of = " of " + d.Servers[follows[i]].Name
+		case s.Facts.Master != "":
+			of = " of " + clip(s.Facts.Master)
+		}
+		if n == 1 {
+			add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be taken or released there.", s.Name, of),
+				"Look at the master instead.")
+			continue
+		}
+		add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it repeats its master's vote and has none of its own.", s.Name, of)+votes,
+			"Replace it by a server that replicates nothing.")
+	}
+}
+
+// clocks compares the nodes' clocks with one another and with themselves.
+func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
+	var least, most *ServerFacts
+	for i := range d.Servers {
+		s := &d.Servers[i]
+		if !s.Answers || !s.Facts.Clock.Known {
+			continue
+		}
+		if least == nil || s.Facts.Clock.Offset() < least.Facts.Clock.Offset() {
+			least = s
+		}
+		if most == nil || s.Facts.Clock.Offset() > most.Facts.Clock.Offset() {
+			most = s
+		}
+	}
+	allowance := drift(dialect.DlockTTL)
+	if d.Topology == evidence.Redlock && least != nil && least != most {
+		apart := most.Facts.Clock.Offset() - least.Facts.Clock.Offset()
+		slack := most.Facts.Clock.Slack + least.Facts.Clock.Slack
+		if apart-slack > allowance {
+			add("clock-offset", Medium, d.inOrder(least.Name, most.Name),
+				fmt.Sprintf("The clock of %s is %s (± %s) ahead of that of %s, and a lock of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
+				"A steady difference ends no lock early; keep the clocks together all the same, since a clock that is put right in one step does.")
+		}
+	}
+	for _, s := range d.Servers {
+		f := s.Facts
+		if !s.Answers || f.Jumped.IsZero() || now.Sub(f.Jumped) > jumpShown {
+			continue
+		}
+		where, effect, severity := "ahead", "every lock on it ends that much too early", High
+		if f.Jump < 0 {
+			where, effect, severity = "back", "every lock on it ends that much too late", Medium
+		}
+		add("clock-jump", severity, []string{s.Name},
+			fmt.Sprintf("The clock of %s jumped %s by %s, %s ago: %s.", s.Name, where, millis(f.Jump.Abs()), human(max(0, now.Sub(f.Jumped))), effect),
+			"Have its clock slewed and not stepped, and do not rely on locks that were taken before.")
+	}
+}
+
+// lookups tells where it is not known which servers there are.
+func (d DeploymentFacts) lookups(add addFinding) {
+	for i, name := range d.Lost {
+		if d.Topology == evidence.Cluster {
+			add("lookup-failed", Medium, nil, "No server tells which slots are where at present: "+clip(d.Why[i])+".", "What is shown is where they were last; bring the servers back, or allow the user CLUSTER SLOTS.")
+			continue
+		}
+		add("lookup-failed", Medium, []string{name}, "No sentinel tells the master of "+name+" at present: "+clip(d.Why[i])+".", "A fail-over would not be noticed; bring the sentinels back.")
+	}
+	if d.Uncovered > 0 {
+		add("slots-uncovered", High, nil, fmt.Sprintf("%d of 16384 slots are served by no server, or by one whose address the cluster does not tell, so nothing in them can be locked.", d.Uncovered), "Assign the slots, as redis-cli --cluster fix does; where CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
+	}
+}
+
+// inOrder puts names into the order of the servers.
+func (d DeploymentFacts) inOrder(names ...string) []string {
+	var out []string
+	for _, s := range d.Servers {
+		if slices.Contains(names, s.Name) {
+			out = append(out, s.Name)
+		}
+	}
+	return out
+}
+
+// silent finds that so many nodes are down that the others are no quorum. That a node
+// is down stands beside its name wherever nodes are listed.
+func (d DeploymentFacts) silent(add addFinding) {
+	if d.Topology != evidence.Redlock {
+		return
+	}
+	var down []string
+	for _, s := range d.Servers {
+		if s.Down && s.Refusal == "" {
+			down = append(down, s.Name)
+		}
+	}
+	missing := d.Quorum - (len(d.Servers) - len(down))
+	if missing <= 0 {
+		return
+	}
+	add("no-quorum", High, down,
+		fmt.Sprintf("%s %s not answer, and the quorum is %d of %d nodes: no lock can be taken or renewed, and those that are held end with their time to live.",
+			list(down), plural(len(down), "does", "do"), d.Quorum, len(d.Servers)),
+		fmt.Sprintf("Bring back at least %d of them.", missing))
+}

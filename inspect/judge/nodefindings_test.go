@@ -1,0 +1,302 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/lockcore"
+)
+
+func ids(findings []NodeFinding) []string {
+	var out []string
+	for _, f := range findings {
+		out = append(out, f.ID+"/"+string(f.Severity)+"/"+strings.Join(f.Nodes, "+"))
+	}
+	return out
+}
+
+// voter is a server without anything to find.
+func voter(name string, change ...func(*ServerFacts)) ServerFacts {
+	s := ServerFacts{Name: name, Addr: "10.0.0." + name[1:] + ":6379", Answers: true, Facts: evidence.Facts{
+		Role: "master", Version: "7.2.4", RunID: "run-" + name, ReplID: "repl-" + name, Eviction: "noeviction",
+		Uptime: evidence.Known(100 * time.Hour), Aof: evidence.Known(true), Save: evidence.Known(""), StopsOnSaveError: evidence.Known(true),
+		MinReplicas: evidence.Known(0), MaxMemory: evidence.Known[int64](0), UsedMemory: evidence.Known[int64](1 << 20),
+	}}
+	for _, do := range change {
+		do(&s)
+	}
+	return s
+}
+
+func TestNodeFindings(t *testing.T) {
+	now := time.Now()
+	fact := func(change func(*evidence.Facts)) func(*ServerFacts) {
+		return func(s *ServerFacts) { change(&s.Facts) }
+	}
+	clock := func(offset, slack time.Duration) func(*ServerFacts) {
+		return fact(func(f *evidence.Facts) {
+			f.Clock = evidence.ClockReading{Known: true, Server: now.Add(offset), Ours: now, Slack: slack}
+		})
+	}
+	replicaOf := func(addr, replID string) func(*ServerFacts) {
+		return fact(func(f *evidence.Facts) { f.Role, f.Master, f.ReplID = "replica", addr, replID })
+	}
+	for _, c := range []struct {
+		what     string
+		topology evidence.Topology
+		servers  []ServerFacts
+		change   func(*DeploymentFacts)
+		want     []string
+		says     string // in the text of the first
+	}{
+		{what: "nothing", servers: []ServerFacts{voter("n1"), voter("n2"), voter("n3")}},
+		{what: "nothing is known", servers: []ServerFacts{{Name: "n1", Answers: true}, {Name: "n2", Answers: true}, {Name: "n3", Answers: true}}},
+		{what: "silent nodes have no findings of old facts", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Answers = false; s.Facts.Eviction = "allkeys-lru"; s.Facts.RunID = "run-n2" }), voter("n2")}},
+
+		{what: "one server twice", servers: []ServerFacts{voter("n1"), voter("n2"), voter("n3", fact(func(f *evidence.Facts) { f.RunID, f.ReplID = "run-n1", "repl-n1" }))},
+			want: []string{"same-server/high/n1+n3"}, says: "n1 and n3 are one server, and its vote counts 2 times. Of 3 votes only 2 are independent, so the quorum of 2 is not what it seems."},
+		{what: "one server three times", servers: []ServerFacts{voter("n1"), voter("n2", fact(func(f *evidence.Facts) { f.RunID = "run-n1" })), voter("n3", fact(func(f *evidence.Facts) { f.RunID = "run-n1" }))},
+			want: []string{"same-server/high/n1+n2+n3"}, says: "only 1 is independent"},
+		{what: "master and replica by address", servers: []ServerFacts{voter("n1"), voter("n2", replicaOf("10.0.0.1:6379", "")), voter("n3")},
+			want: []string{"replica-voter/high/n2"}, says: "replica of n1: it repeats its master's vote and has none of its own. Of 3 votes only 2 are"},
+		{what: "master and replica by replication id", servers: []ServerFacts{voter("n1"), voter("n2", replicaOf("localhost:6379", "repl-n1")), voter("n3")},
+			want: []string{"replica-voter/high/n2"}, says: "replica of n1: "},
+		{what: "two replicas of a server that is not listed", servers: []ServerFacts{voter("n1"), voter("n2", replicaOf("h:1", "x")), voter("n3", replicaOf("h:1", "x"))},
+			want: []string{"replica-voter/high/n2", "replica-voter/high/n3"}, says: "replica of h:1: it repeats its master's vote and has none of its own. Of 3 votes only 2 are"},
+		{what: "two replicas of a server that neither reaches", servers: []ServerFacts{voter("n1"), voter("n2", replicaOf("h:1", "x")), voter("n3", replicaOf("h:1", "y"))},
+			want: []string{"replica-voter/high/n2", "replica-voter/high/n3"}, says: "Of 3 votes only 2 are"},
+		{what: "two replicas of a voter that is down", servers: []ServerFacts{{Name: "n1", Addr: "10.0.0.1:6379"}, voter("n2", replicaOf("10.0.0.1:6379", "x")), voter("n3", replicaOf("10.0.0.1:6379", "x"))},
+			want: []string{"replica-voter/high/n2", "replica-voter/high/n3"}, says: "n2 is a read-only replica of n1: it repeats its master's vote and has none of its own. Of 3 votes only 1 is"},
+		{what: "a replica of a server that is not listed", servers: []ServerFacts{voter("n1"), voter("n2"), voter("n3", replicaOf("h:1", "x"))},
+			want: []string{"replica-voter/high/n3"}, says: "has none of its own."},
+		{what: "a replica alone", topology: evidence.Single, servers: []ServerFacts{voter("n1", replicaOf("h:1", "x"))},
+			want: []string{"replica-voter/high/n1"}, says: "read-only replica of h:1: it may be behind"},
+
+		{what: "clocks apart", servers: []ServerFacts{voter("n1", clock(0, 0)), voter("n2", clock(-time.Second, time.Millisecond)), voter("n3", clock(time.Second, time.Millisecond))},
+			want: []string{"clock-offset/medium/n2+n3"}, says: "n3 is 2s (± 2ms) ahead of that of n2"},
+		{what: "clocks that may be together", servers: []ServerFacts{voter("n1", clock(0, 0)), voter("n2", clock(200*time.Millisecond, 150*time.Millisecond))}},
+		{what: "a clock apart from ours alone", topology: evidence.Single, servers: []ServerFacts{voter("n1", clock(time.Hour, 0))}},
+		{what: "ahead", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Jump, f.Jumped = 3*time.Second, now.Add(-time.Minute) }))},
+			want: []string{"clock-jump/high/n1"}, says: "jumped ahead by 3s, 1m ago: every lock on it ends that much too early"},
+		{what: "back", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Jump, f.Jumped = -3*time.Second, now }))}, want: []string{"clock-jump/medium/n1"}, says: "back by 3s"},
+		{what: "long ago", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Jump, f.Jumped = time.Hour, now.Add(-time.Hour) }))}},
+
+		{what: "evicts any", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.Eviction, f.MaxMemory, f.Evicted = "allkeys-lru", evidence.Known[int64](1<<30), evidence.Known[int64](7)
+		}))},
+			want: []string{"eviction/high/n1"}, says: "any key (allkeys-lru) when its memory is full: a lock can vanish before its time. It has dropped 7 so far."},
+		{what: "evicts what expires", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Eviction, f.MaxMemory = "volatile-ttl", evidence.Maybe[int64]{} }))}, want: []string{"eviction/high/n1"}, says: "which locks have"},
+		{what: "without a limit", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Eviction = "volatile-lru" }))}, want: []string{"eviction/low/n1"}, says: "which it is not"},
+		{what: "full", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory = evidence.Known[int64](1 << 20) }))}, want: []string{"out-of-memory/high/n1"}, says: "(OOM): no lock can be taken there. Locks that are held can still be renewed"},
+		{what: "full, and evicting what expires", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory, f.Eviction = evidence.Known[int64](1<<20), "volatile-lru" }))},
+			want: []string{"eviction/high/n1", "out-of-memory/high/n1"}},
+		{what: "full and evicting any", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory, f.Eviction = evidence.Known[int64](1<<20), "allkeys-random" }))}, want: []string{"eviction/high/n1"}},
+		{what: "a full replica", topology: evidence.Single, servers: []ServerFacts{voter("n1", replicaOf("h:1", "x"), fact(func(f *evidence.Facts) { f.MaxMemory = evidence.Known[int64](1) }))}, want: []string{"replica-voter/high/n1"}},
+
+		{what: "keeps nothing", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof = evidence.Known(false) }))}, want: []string{"no-persistence/medium/n1"}},
+		{what: "keeps nothing, alone", topology: evidence.Single, servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof = evidence.Known(false) }))}, want: []string{"no-persistence/low/n1"}},
+		{what: "keeps snapshots", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof, f.Save = evidence.Known(false), evidence.Known("3600 1") }))}},
+		{what: "save is not known", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof, f.Save = evidence.Known(false), evidence.Maybe[string]{} }))}},
+		{what: "started lately", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime = evidence.Known(10 * time.Minute) }))}, want: []string{"restarted/low/n1"}, says: "n1 was started 10m ago."},
+		{what: "started within a lock's life", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime = evidence.Known(2 * time.Hour) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/medium/n1"}, says: "may still be held"},
+		{what: "and it forgets", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Aof = evidence.Known(2*time.Hour), evidence.Known(false) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}},
+		{what: "restarted before our eyes", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Restarted = evidence.Known(time.Minute), now.Add(-time.Minute) }))}, want: []string{"restarted/medium/n1"}, says: "while dlock watched"},
+		{what: "and it forgot", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.Uptime, f.Restarted, f.Aof = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
+		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "granted twice"},
+		{what: "and had nothing to forget", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Lost, s.longest = evidence.Known[time.Duration](0), time.Hour }, fact(func(f *evidence.Facts) {
+			f.Uptime, f.Restarted, f.Aof = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
+		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},
+		{what: "and forgot what lives on", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Lost = evidence.Known(3 * time.Hour) }, fact(func(f *evidence.Facts) {
+			f.Uptime, f.Restarted, f.Aof = evidence.Known(2*time.Hour), now.Add(-2*time.Hour), evidence.Known(false)
+		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "what it lost may still be held"},
+		{what: "that was long ago", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.Uptime, f.Restarted, f.Aof = evidence.Known(lossShown), now.Add(-lossShown), evidence.Known(false)
+		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},
+
+		{what: "too few replicas", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MinReplicas, f.Good = evidence.Known(2), evidence.Known(1) }))}, want: []string{"no-replicas/high/n1"}, says: "1 replica follows in time, fewer than the 2"},
+		{what: "enough replicas", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MinReplicas, f.Good = evidence.Known(1), evidence.Known(1) }))}},
+		{what: "no replica, and CONFIG is not permitted", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MinReplicas, f.Good = evidence.Maybe[int]{}, evidence.Known(0) }))}, want: []string{"no-replicas/high/n1"}},
+		{what: "a snapshot failed", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.SaveFailed, f.Save = true, evidence.Known("60 1") }))}, want: []string{"misconf/high/n1"}, says: "snapshot"},
+		{what: "it failed and nothing depends on it", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.SaveFailed, f.Save, f.StopsOnSaveError = true, evidence.Known("60 1"), evidence.Known(false)
+		}))}},
+		{what: "the file cannot be written", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.AppendFailed = true }))}, want: []string{"misconf/high/n1"}, says: "append-only"},
+
+		{what: "a replica without its master", topology: evidence.Single, servers: []ServerFacts{voter("n1", replicaOf("h:1", "x"), fact(func(f *evidence.Facts) { f.Behind = true }))},
+			want: []string{"out-of-step/high/n1", "replica-voter/high/n1"}, says: "link to its master is down"},
+		{what: "loading", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Loading = true }))}, want: []string{"loading/high/n1"}, says: "n1 is still reading its data"},
+		{what: "a shard of a cluster, as one", topology: evidence.Cluster, servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Cluster = true }))}},
+		{what: "a shard", topology: evidence.Single, servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Cluster = true }))}, want: []string{"cluster-shard/high/n1"}},
+		{what: "ancient", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Version = "2.6.17" }))}, want: []string{"old-version/high/n1"}},
+		{what: "old", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Version = "4.0.14" }))}, want: []string{"old-version/medium/n1"}},
+		{what: "a version of another form", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Version = "x.y" }))}},
+
+		{what: "not serving", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Answers, s.Down, s.Refusal = false, true, "LOADING Redis is loading" })}, want: []string{"not-serving/high/n1"}, says: "LOADING Redis is loading."},
+		{what: "keys that are off limits", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Barred = 3 })}, want: []string{"forbidden-keys/medium/n1"}, says: "3 keys that match"},
+		{what: "a shard is down", topology: evidence.Cluster, servers: []ServerFacts{voter("n1"), voter("n2", func(s *ServerFacts) { s.Answers, s.Down, s.Slots = false, true, 5461 })}, want: []string{"shard-down/high/n2"}, says: "(10.0.0.2:6379) does not answer: what is locked in its 5461 of"},
+		{what: "slots without a server", topology: evidence.Cluster, servers: []ServerFacts{voter("n1")}, change: func(d *DeploymentFacts) { d.Uncovered = 1 }, want: []string{"slots-uncovered/high/"}},
+		{what: "sentinels are silent", topology: evidence.Sentinel, servers: []ServerFacts{voter("n1")}, change: func(d *DeploymentFacts) { d.Lost, d.Why = []string{"n1"}, []string{"connection refused"} }, want: []string{"lookup-failed/medium/n1"}},
+		{what: "worst first", servers: []ServerFacts{
+			voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Aof = evidence.Known(time.Minute), evidence.Known(false) })), voter("n2", fact(func(f *evidence.Facts) { f.AppendFailed = true }))},
+			want: []string{"misconf/high/n2", "no-persistence/medium/n1", "restarted/low/n1"}},
+	} {
+		d := DeploymentFacts{Topology: c.topology, Quorum: len(c.servers)/2 + 1, Servers: c.servers}
+		if d.Topology == "" {
+			d.Topology = evidence.Redlock
+		}
+		if c.change != nil {
+			c.change(&d)
+		}
+		got := nodeFindings(d, now)
+		if !slices.Equal(ids(got), c.want) {
+			t.Errorf("%s: %q, want %q", c.what, ids(got), c.want)
+			continue
+		}
+		for n, f := range got {
+			if f.Advice == "" || !strings.HasSuffix(f.Text, ".") || !strings.HasSuffix(f.Advice, ".") {
+				t.Errorf("%s: %+v", c.what, f)
+			}
+			if n == 0 && !strings.Contains(f.Text, c.says) {
+				t.Errorf("%s: %q is not in %q", c.what, c.says, f.Text)
+			}
+		}
+	}
+}
+
+// What a server has forgotten may still be held as long as locks live that were there
+// before it was started, and not as long as those that came later.
+func TestLocksThatCameLaterWereNotForgotten(t *testing.T) {
+	started := time.Now().Add(-time.Hour)
+	for _, c := range []struct {
+		what    string
+		since   time.Duration // after the start; 0 is not known
+		minimum bool
+		answer  Answer
+		other   time.Duration // for how long the other server runs
+		counts  bool
+	}{
+		{"taken later", time.Minute, false, AnswerHeld, 2 * time.Hour, false},
+		{"taken later, elsewhere", time.Minute, false, AnswerFree, 2 * time.Hour, false},
+		{"taken before", -time.Minute, false, AnswerHeld, 2 * time.Hour, true},
+		{"of unknown age, and there", time.Minute, true, AnswerHeld, 2 * time.Hour, false},
+		{"of unknown age, and missing", time.Minute, true, AnswerFree, 2 * time.Hour, true},
+		{"not known since when, and missing", 0, false, AnswerFree, 2 * time.Hour, true},
+		{"of unknown age, where all servers are new", 0, false, AnswerFree, time.Hour, false},
+	} {
+		l := &Lock{State: Held, FullTTL: 24 * time.Hour, HeldIsMinimum: c.minimum, Copies: []Copy{{Node: "n1", Answer: c.answer}, {Node: "n2", Answer: AnswerHeld}}}
+		runs := func(name string, up time.Duration) ServerFacts {
+			return voter(name, func(s *ServerFacts) {
+				s.Facts.At, s.Facts.Uptime, s.Facts.Aof = started.Add(time.Hour), evidence.Known(up), evidence.Known(false)
+			})
+		}
+		d := DeploymentFacts{Servers: []ServerFacts{runs("n1", time.Hour), runs("n2", c.other)}}
+		if c.since != 0 {
+			l.HeldSince = started.Add(c.since)
+		}
+		if got := d.longestBefore([]*Lock{l}, &d.Servers[0]); got > 0 != c.counts {
+			t.Errorf("%s: %v", c.what, got)
+		}
+	}
+}
+
+func TestQuarantineFindings(t *testing.T) {
+	now := time.Date(2026, 5, 4, 21, 0, 0, 0, time.Local)
+	// marked is a voter with a marker, whose clock is ahead of ours by an hour.
+	marked := func(name string, left time.Duration) ServerFacts {
+		m := evidence.Marker{There: true, Longest: 10 * time.Second, Run: "run"}
+		if left > 0 {
+			m.Until = now.Add(time.Hour + left)
+		}
+		return voter(name, func(s *ServerFacts) {
+			s.Facts.Marker, s.Facts.RunID = m, "run"
+			s.Facts.Clock = evidence.ClockReading{Known: true, Server: now.Add(time.Hour), Ours: now}
+		})
+	}
+	blank := func(name string) ServerFacts {
+		return voter(name, func(s *ServerFacts) { s.Facts.Marker.Missing = true })
+	}
+	// restarted is one whose marker is of the run before.
+	restarted := func(name string, ago time.Duration) ServerFacts {
+		s := marked(name, 0)
+		s.Facts.Marker.Run, s.Facts.RunID, s.Facts.At, s.Facts.Uptime = "before", "now", now, evidence.Known(ago)
+		return s
+	}
+	down := ServerFacts{Name: "n1"}
+	for _, c := range []struct {
+		what    string
+		servers []ServerFacts
+		want    string // id, severity and nodes of each
+		says    string
+	}{
+		{"all vote", []ServerFacts{marked("n1", 0), marked("n2", 0), marked("n3", 0)}, "", ""},
+		{"a new deployment", []ServerFacts{blank("n1"), blank("n2"), blank("n3")}, "", ""},
+		{"one of five", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0), marked("n4", 0), marked("n5", 0)}, "quarantine/low/n1", "n1 is in quarantine until 21:00:09 (9s more)"},
+		{"one of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0)}, "quarantine/medium/n1", "just a quorum"},
+		{"two of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "New locks may be refused until 21:00:09 (9s more): 1 of 3 nodes votes, and the quorum is 2."},
+		{"for a day", []ServerFacts{marked("n1", 24*time.Hour), marked("n2", 24*time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are in quarantine until May 5 21:00 (24h more)"},
+		{"one, and one is down", []ServerFacts{down, marked("n2", time.Minute), marked("n3", 0)}, "quarantine/high/n2", "New locks may be refused until 21:01:00"},
+		{"one, and two are down", []ServerFacts{down, {Name: "n2"}, marked("n3", time.Minute)}, "quarantine/high/n3", "New locks are refused: 0 of 3 nodes vote"},
+		{"two that were restarted lately", []ServerFacts{restarted("n1", 3*time.Second), restarted("n2", 4*time.Second), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are in quarantine until 21:00:08"},
+		{"two that were restarted long ago", []ServerFacts{restarted("n1", time.Hour), restarted("n2", time.Hour), marked("n3", 0)}, "", ""},
+		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3", "n3 has lost its data"},
+	} {
+		t.Run(c.what, func(t *testing.T) {
+			var got []NodeFinding
+			d := DeploymentFacts{Topology: evidence.Redlock, Quorum: lockcore.Quorum(len(c.servers)), Servers: c.servers}
+			d.quarantine(func(id string, severity Severity, nodes []string, text, advice string) {
+				got = append(got, NodeFinding{Finding{ID: id, Severity: severity, Text: text, Advice: advice}, nodes})
+			}, now)
+			if told := strings.Join(ids(got), " "); told != c.want {
+				t.Fatalf("got %s, want %s", told, c.want)
+			}
+			if len(got) > 0 && !strings.Contains(got[0].Text, c.says) {
+				t.Errorf("%q does not say %q", got[0].Text, c.says)
+			}
+		})
+	}
+}
+
+func TestALostQuorumIsAFinding(t *testing.T) {
+	down := func(name string) ServerFacts { return ServerFacts{Name: name, Down: true} }
+	for _, c := range []struct {
+		what     string
+		topology evidence.Topology
+		servers  []ServerFacts
+		want     string
+	}{
+		{"all answer", evidence.Redlock, []ServerFacts{voter("n1"), voter("n2"), voter("n3")}, ""},
+		{"one of three", evidence.Redlock, []ServerFacts{voter("n1"), voter("n2"), down("n3")}, ""},
+		{"two of three", evidence.Redlock, []ServerFacts{voter("n1"), down("n2"), down("n3")}, "no-quorum/high/n2+n3"},
+		{"a cluster", evidence.Cluster, []ServerFacts{voter("n1"), down("n2"), down("n3")}, ""},
+	} {
+		var got []NodeFinding
+		d := DeploymentFacts{Topology: c.topology, Quorum: lockcore.Quorum(len(c.servers)), Servers: c.servers}
+		d.silent(func(id string, severity Severity, nodes []string, text, advice string) {
+			got = append(got, NodeFinding{Finding{ID: id, Severity: severity, Text: text, Advice: advice}, nodes})
+		})
+		if told := strings.Join(ids(got), " "); told != c.want {
+			t.Errorf("%s: got %s, want %s", c.what, told, c.want)
+		}
+	}
+}
+
+func TestSlotList(t *testing.T) {
+	var every2 []int
+	for i := range 20 {
+		every2 = append(every2, 2*i)
+	}
+	for _, c := range []struct {
+		slots []int
+		want  string
+	}{
+		{[]int{3}, "3"}, {[]int{3, 4}, "3-4"}, {[]int{1, 3, 4, 5, 9}, "1, 3-5 and 9"}, {every2, "0, 2, 4, 6, 8, 10, 12, 14 and 12 more"},
+	} {
+		if got := slotList(c.slots); got != c.want {
+			t.Errorf("%v: %q, want %q", c.slots, got, c.want)
+		}
+	}
+}

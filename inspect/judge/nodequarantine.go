@@ -1,0 +1,77 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// resting is until when a server grants no lock of dlock's own, by our clock, since it
+// may have forgotten some; the zero time if it votes, or if that is not known.
+func (s *ServerFacts) resting(now time.Time) time.Time {
+	f, m := s.Facts, s.Facts.Marker
+	if !s.Answers || !m.There {
+		return time.Time{}
+	}
+	var until time.Time
+	switch {
+	case m.Run != "" && f.RunID != "" && m.Run != f.RunID && f.Uptime.Known:
+		// Its clients find out when they next ask it.
+		until = f.At.Add(time.Second - f.Uptime.Value + m.Longest + m.Longest/100)
+	case f.Clock.Known && !m.Until.IsZero():
+		until = m.Until.Add(-f.Clock.Offset())
+	}
+	if !until.After(now) {
+		return time.Time{}
+	}
+	return until
+}
+
+// quarantine finds nodes that are in quarantine, and whether that keeps everybody from
+// taking a lock.
+func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
+	inUse := slices.ContainsFunc(d.Servers, func(s ServerFacts) bool { return s.Answers && s.Facts.Marker.There })
+	if d.Topology != evidence.Redlock || !inUse {
+		return
+	}
+	var rest, blank []string
+	var ends []time.Time
+	voting := 0
+	for i := range d.Servers {
+		s := &d.Servers[i]
+		switch until := s.resting(now); {
+		case !s.Answers || s.Facts.Role == "replica":
+		case !until.IsZero():
+			rest, ends = append(rest, s.Name), append(ends, until)
+		case s.Facts.Marker.Missing:
+			blank = append(blank, s.Name)
+		default:
+			voting++
+		}
+	}
+	slices.SortFunc(ends, time.Time.Compare)
+	missing := d.Quorum - voting
+	severity, effect := Low, ""
+	switch {
+	case missing > len(ends):
+		severity, effect = High, fmt.Sprintf(" New locks are refused: %d of %d nodes %s, and the quorum is %d.", voting, len(d.Servers), plural(voting, "votes", "vote"), d.Quorum)
+	case missing > 0:
+		severity, effect = High, fmt.Sprintf(" New locks may be refused %s: %d of %d nodes %s, and the quorum is %d.", until(ends[missing-1], now), voting, len(d.Servers), plural(voting, "votes", "vote"), d.Quorum)
+	case missing == 0:
+		severity, effect = Medium, " The others are just a quorum: if one more fails, new locks are refused."
+	}
+	if len(rest) > 0 {
+		add("quarantine", severity, rest,
+			fmt.Sprintf("%s %s in quarantine %s: after a restart or a loss of data %s may have forgotten locks, and %s none until then.%s",
+				list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), plural(len(rest), "it", "they"), plural(len(rest), "grants", "grant"), effect),
+			"Locks that are held stay held. If the wait is long, bring back nodes that are down and allow lock clients SCAN: they end it early once the other nodes tell what was forgotten.")
+	}
+	if len(blank) > 0 {
+		add("forgot", severity, blank,
+			fmt.Sprintf("%s %s lost %s data, and with that the locks that %s had granted: %s none until the longest that may have been forgotten is over.%s",
+				list(blank), plural(len(blank), "has", "have"), plural(len(blank), "its", "their"), plural(len(blank), "it", "they"), plural(len(blank), "it grants", "they grant"), effect),
+			"The wait begins when a client of dlock next asks for a lock; nothing else is to be done.")
+	}
+}

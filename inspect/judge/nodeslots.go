@@ -1,0 +1,72 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// openSlots finds slots that are on their way between two servers: while a
+// resharding runs, and for as long as nobody repairs one that was interrupted. Both
+// servers tell of a move, at moments of which one may be before its end and the other
+// one after: that a server does not tell of a slot says nothing.
+func (d DeploymentFacts) openSlots(add addFinding) {
+	type way struct{ from, to string }
+	names := make(map[string]string) // by id
+	for _, s := range d.Servers {
+		if s.Answers && s.Facts.OpenSlots != nil {
+			names[s.Facts.OpenSlots.Id] = s.Name
+		}
+	}
+	slots := make(map[way][]int)
+	for _, s := range d.Servers {
+		if !s.Answers || s.Facts.OpenSlots == nil {
+			continue
+		}
+		for _, m := range s.Facts.OpenSlots.Moves {
+			peer := cmp.Or(names[m.Peer], m.Addr, "a server that has left the cluster")
+			w := way{s.Name, peer}
+			if !m.Leaves {
+				w = way{peer, s.Name}
+			}
+			slots[w] = append(slots[w], m.Slot)
+		}
+	}
+	ways := slices.SortedFunc(maps.Keys(slots), func(a, b way) int {
+		return cmp.Or(strings.Compare(a.from, b.from), strings.Compare(a.to, b.to))
+	})
+	for _, w := range ways {
+		slices.Sort(slots[w])
+		in := slices.Compact(slots[w])
+		add("open-slot", Medium, d.inOrder(w.from, w.to),
+			fmt.Sprintf("%s %s %s open, on the way from %s to %s: locks there can be taken, renewed and released, but may not be handed on to whoever waits, who then finds them free by asking.",
+				plural(len(in), "Slot", "Slots"), slotList(in), plural(len(in), "is", "are"), clip(w.from), clip(w.to)),
+			"Let the resharding finish; if none is running, redis-cli --cluster fix does what is left.")
+	}
+}
+
+// slotsShown is how many runs of slots are listed.
+const slotsShown = 8
+
+// slotList writes slots, which are sorted, as 5, 7-9 and 12.
+func slotList(slots []int) string {
+	var runs []string
+	for i := 0; i < len(slots); {
+		j := i
+		for j+1 < len(slots) && slots[j+1] == slots[j]+1 {
+			j++
+		}
+		if len(runs) == slotsShown {
+			return strings.Join(runs, ", ") + fmt.Sprintf(" and %d more", len(slots)-i)
+		}
+		run := strconv.Itoa(slots[i])
+		if j > i {
+			run += "-" + strconv.Itoa(slots[j])
+		}
+		runs, i = append(runs, run), j+1
+	}
+	return list(runs)
+}

@@ -1,0 +1,112 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// OrphanAfter is how long a queue may stand without its lock: a hand-over
+// from one holder to the next is far shorter.
+const OrphanAfter = 5 * time.Second
+
+// Orphan is a key that looks like the companion of a lock that is not there.
+type Orphan struct {
+	evidence.Sighting
+	Since time.Time
+	Asked bool // a person asked for this very key
+}
+
+// Orphaned looks at a key that may be a companion without its lock. row is what
+// to show of it, if anything; isLock says that it is a lock after all, and gone
+// that there is nothing left to watch. locked says that its lock is there.
+func (t *History) Orphaned(id ID, o *Orphan, ballots Ballots, locked bool) (row *Lock, isLock, gone bool) {
+	var there []evidence.Sample
+	silent, odd := false, false
+	for _, b := range ballots {
+		switch {
+		case !b.Answers || !b.Sampled:
+			silent = true
+		case b.Sample.Presence == evidence.Present:
+			there = append(there, b.Sample)
+			if kind := b.Sample.Reading.Type(); kind != "" {
+				o.Type = kind
+			}
+			odd = odd || !o.Place.Confirms(b.Sample.Reading.Entry())
+		}
+	}
+	switch {
+	case odd:
+		return nil, true, false
+	case len(there) == 0 && !silent, !o.Asked && locked:
+		return nil, false, true
+	case len(there) == 0:
+		return nil, false, false
+	}
+	stays := o.Asked || t.now.Sub(o.Since) >= OrphanAfter
+	for _, one := range there {
+		stays = stays || one.IdleAsked && t.now.Sub(one.TouchedAt()) >= OrphanAfter
+	}
+	if !stays {
+		return nil, false, false
+	}
+	l := orphanRow(id, o.Companion, locked, ballots, t.Quorum, t.now)
+	return &l, false, false
+}
+
+// orphanRow is the row of a companion: no lock, and nobody holds it.
+func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum int, now time.Time) Lock {
+	l := Lock{
+		ID: id, Resource: id.Key, Library: dialect.Unknown, Type: c.Type, State: Expired, Companion: &c,
+		Votes: Votes{Need: quorum, Of: len(ballots)},
+	}
+	var names []string
+	for _, b := range ballots {
+		one := Copy{Node: b.Node.Name, Answer: AnswerFree, Error: b.Sample.Err()}
+		s := &b.Sample
+		if b.Sampled {
+			one.SampledAt, one.RTT = s.Sent(), s.Received().Sub(s.Sent())
+		}
+		switch {
+		case !b.Answers && b.Node.State == NodeDenied, b.Answers && s.Presence == evidence.Forbidden:
+			one.Answer = AnswerDenied
+		case !b.Answers:
+			one.Answer, one.Error = AnswerUnreachable, b.Node.Error
+		case !b.Sampled:
+			one.Answer = AnswerPending
+		case s.Presence == evidence.Present:
+			one.Type, one.Expiry = s.Reading.Type(), s.Expiry()
+			l.Expiry = evidence.Later(l.Expiry, one.Expiry)
+			l.describe(s.Reading)
+			names = append(names, b.Node.Name)
+			if s.IdleAsked {
+				if idle := max(0, now.Sub(s.TouchedAt())); !l.Idle.Known || idle < l.Idle.Value {
+					l.Idle = evidence.Known(idle)
+				}
+			}
+		}
+		if one.Answer == AnswerUnreachable || one.Answer == AnswerDenied {
+			l.Votes.Unreachable++
+		}
+		l.Copies = append(l.Copies, one)
+	}
+	l.Kind, l.Anonymous, l.Shared = "", false, false
+	if locked || !c.Role.Waits() {
+		return l
+	}
+	severity := Low
+	if c.Role == dialect.RoleQueue {
+		severity = Medium
+	}
+	advice := "If clients wait though the lock is free, remove this key with its own program."
+	if left, ok := l.Expiry.Remaining(now); ok {
+		advice = fmt.Sprintf("It goes away by itself in %s if nothing renews it; if clients wait though the lock is free, remove it with its own program.", human(left))
+	}
+	l.Findings = []Finding{{
+		ID: "orphan", Severity: severity, Advice: advice,
+		Text: fmt.Sprintf("On %s there is the %s of the lock %s, which is not there itself: those who waited are gone, or wait for nothing.", list(names), c.Role, dialect.Quote(c.Of)),
+	}}
+	return l
+}

@@ -1,0 +1,72 @@
+package judge
+
+import (
+	"slices"
+
+	"dlock/inspect/evidence"
+)
+
+// Parts is what a node has of a lock that consists of several keys.
+type Parts struct {
+	seen   []Part
+	torn   bool     // no token is in most of the keys that are there
+	others []string // the tokens beside the first, where it is torn
+}
+
+// SumParts makes one sample of those of several keys: the one that speaks for
+// all. It is held on the node as long as most of the keys that are in use hold
+// one token, so what counts is the copy that ends when that majority does. How
+// many are in use is the clients' setting, an odd number, and shows only in the
+// last key that is there.
+func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts) {
+	p := &Parts{}
+	var there []evidence.Sample
+	count := make(map[string]int)
+	first, untold, last := "", -1, 0
+	for n, s := range samples {
+		one := Part{Key: keys[n]}
+		switch {
+		case s.Presence == evidence.Absent:
+			p.seen = append(p.seen, one)
+			continue
+		case s.Presence == evidence.Present && s.Content() == evidence.Legible && !s.Reading.Nobody():
+			token := s.Reading.Tokens()[0]
+			count[token]++
+			if c := count[token]; c > count[first] || c == count[first] && token < first {
+				first = token
+			}
+			one.Expiry, one.read = s.Expiry(), s.Reading
+		default:
+			one.Expiry = s.Expiry()
+			untold = n
+		}
+		last = n
+		there = append(there, s)
+		p.seen = append(p.seen, one)
+	}
+	need := Quorum((last + 1) | 1)
+	var mine []evidence.Sample
+	for _, s := range there {
+		if _, ok := s.Reading.Holder(first); ok && s.Content() == evidence.Legible {
+			mine = append(mine, s)
+		}
+	}
+	slices.SortStableFunc(mine, func(a, b evidence.Sample) int { return evidence.LastFirst(a.Expiry(), b.Expiry()) })
+	switch {
+	case len(there) == 0:
+		return samples[0], p
+	case len(mine) >= need:
+		return mine[need-1], p
+	case untold >= 0:
+		// Whether it is held hangs on a key that does not tell.
+		return samples[untold], p
+	}
+	p.torn = true
+	for token := range count {
+		if token != first {
+			p.others = append(p.others, token)
+		}
+	}
+	slices.Sort(p.others)
+	return mine[0], p
+}

@@ -1,0 +1,91 @@
+package judge
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+func list(names []string) string {
+	switch len(names) {
+	case 0:
+		return "no node"
+	case 1:
+		return names[0]
+	default:
+		return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+	}
+}
+
+// either joins alternatives.
+func either(what []string) string {
+	if len(what) < 2 {
+		return list(what)
+	}
+	return strings.Join(what[:len(what)-1], ", ") + " or " + what[len(what)-1]
+}
+
+// plural chooses the form of a word.
+func plural(n int, one, many string) string {
+	if n == 1 {
+		return one
+	}
+	return many
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
+
+// human writes a duration for a sentence.
+func human(d time.Duration) string {
+	switch {
+	case d < time.Second:
+		return d.Round(time.Millisecond).String()
+	case d < 10*time.Second:
+		return d.Round(100 * time.Millisecond).String()
+	default:
+		text := d.Round(time.Second).String()
+		if strings.HasSuffix(text, "m0s") {
+			text = strings.TrimSuffix(text, "0s")
+		}
+		if strings.HasSuffix(text, "h0m") {
+			text = strings.TrimSuffix(text, "0m")
+		}
+		// 8m09s, as the screens have it.
+		if i := len(text) - 2; i > 0 && text[i-1] > '9' {
+			text = text[:i] + "0" + text[i:]
+		}
+		return text
+	}
+}
+
+// millis is a duration to the millisecond, or finer if it is short.
+func millis(d time.Duration) string {
+	if d < 10*time.Millisecond {
+		return d.Round(10 * time.Microsecond).String()
+	}
+	return d.Round(time.Millisecond).String()
+}
+
+// until tells the end of a wait as a moment and as the time that is left.
+func until(end, now time.Time) string {
+	layout := "15:04:05"
+	if end.Sub(now) >= 12*time.Hour {
+		layout = "Jan 2 15:04"
+	}
+	return fmt.Sprintf("until %s (%s more)", end.Format(layout), human(end.Sub(now)))
+}
+
+// clip shortens what a server said.
+func clip(s string) string {
+	const most = 200
+	s = strings.TrimRight(s, ". \r\n")
+	if len(s) > most {
+		s = s[:most] + "…"
+	}
+	return s
+}

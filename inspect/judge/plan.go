@@ -1,0 +1,291 @@
+package judge
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// ErrGone is returned by [PlanRelease] for a lock that no node has any more.
+var ErrGone = errors.New("the lock is already gone; there is nothing to release")
+
+// ErrOwnerChanged is returned by [PlanRelease] when no node stores the token.
+// Seen lists who is there instead.
+type ErrOwnerChanged struct{ Seen []Owner }
+
+func (e ErrOwnerChanged) Error() string {
+	return "no node stores that token any more: the lock has changed hands; look again before you release it"
+}
+
+// ErrCannotRelease is returned by [PlanRelease] for a lock that cannot be
+// released safely. Reason is one sentence; bytes from Redis may be in it.
+type ErrCannotRelease struct{ Reason string }
+
+func (e ErrCannotRelease) Error() string { return "dlock cannot release this safely: " + e.Reason }
+
+// Why nothing is sent to a node that can be reached.
+const (
+	whyFree    = "has no such key"
+	whyOther   = "stores another token"
+	whyForeign = "stores something that is no token"
+)
+
+// MoreOwners reports whether a node has more holders than are read of one key, so
+// that Owners may lack some.
+func (l *Lock) MoreOwners() bool { return slices.ContainsFunc(l.Copies, Copy.cut) }
+
+// cut reports whether the copy may have tokens that were not read.
+func (c Copy) cut() bool { return c.read.Usable() && c.read.Entry().Cut }
+
+// PlanRelease says what has to be sent where to take this token, and no other,
+// off the nodes. The token must be that of one of l.Owners. It is a pure
+// function. The error is [ErrGone], an [ErrOwnerChanged] or an
+// [ErrCannotRelease].
+func PlanRelease(l Lock, token string) (Plan, error) { return planRelease(l, token, false) }
+
+// PlanUnread is PlanRelease for a token that a person has named and that need not be
+// among l.Owners where [Lock.MoreOwners] says that these are not all. Whether it is
+// there is found out by the release, which compares. Nothing else is known of such a
+// holder, neither when its part ends nor how long it has had it: whoever wants the
+// release to depend on that must not use this.
+func PlanUnread(l Lock, token string) (Plan, error) { return planRelease(l, token, true) }
+
+func planRelease(l Lock, token string, unread bool) (Plan, error) {
+	if c := l.Companion; c != nil && c.Role == dialect.RoleMarker {
+		return Plan{}, ErrCannotRelease{Reason: "this is the marker by which dlock's locks tell what a node may have forgotten, and no lock itself."}
+	} else if c != nil {
+		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("this is the %s of the lock %s and no lock itself.", c.Role, dialect.Quote(c.Of))}
+	}
+	if l.State == Expired {
+		return Plan{}, ErrGone
+	}
+	at := slices.IndexFunc(l.Owners, func(o Owner) bool { return o.Token == token })
+	owner := Owner{Token: token}
+	switch {
+	case at >= 0:
+		owner = l.Owners[at]
+	case len(l.Owners) == 0:
+		return Plan{}, ErrCannotRelease{Reason: whyNoOwner(l)}
+	case !l.MoreOwners():
+		return Plan{}, ErrOwnerChanged{Seen: slices.Clone(l.Owners)}
+	case !unread:
+		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("the lock has more holders than the %d that are read, and this token is not among those, so it is not known whether it is there.", dialect.MaxItems)}
+	}
+	model, fence := modelOf(l, token), fenceOf(l, token)
+	p := Plan{
+		ID: l.ID, Library: model.Recognised().Library, Type: model.Type(), Token: token, Owner: owner.Name,
+		Weak: model.Repeats(token),
+	}
+	if l.Kind == dialect.Fair {
+		p.queued = model
+	}
+	for _, c := range l.Copies {
+		if c.Answer == AnswerReplica {
+			if c.Repeats() {
+				p.Steps = append(p.Steps, Step{Node: c.Node, Key: l.ID.Key, Why: c.Error, Expiry: c.Expiry, follows: true})
+			}
+			continue
+		}
+		if len(c.Parts()) == 0 {
+			step, err := stepOf(c, l.ID.Key, c.read, model, owner, fence)
+			if err != nil {
+				return Plan{}, ErrCannotRelease{Reason: err.Error()}
+			}
+			p.Steps = append(p.Steps, step)
+			continue
+		}
+		for _, part := range c.Parts() {
+			step, err := stepOf(partCopy(c, part, token), part.Key, part.read, model, owner, fence)
+			if err != nil {
+				return Plan{}, ErrCannotRelease{Reason: err.Error()}
+			}
+			p.Steps = append(p.Steps, step)
+		}
+	}
+	if l.Habits.Recreates || l.Renewals > 0 {
+		p.Recheck = max(l.RenewalPeriod, l.Habits.Renews)
+	}
+	p.Warnings = warnings(l, owner)
+	if _, err := strconv.Atoi(token); err == nil && p.Weak && owner.Expiry.Never {
+		p.Warnings = append(p.Warnings, "A number that does not expire may be no lock but a counter, such as the permits that a semaphore has left: without it, whoever needs one waits for ever.")
+	}
+	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
+	switch {
+	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
+		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may have the same; the time to live is compared too, and only a holder that has taken it since for a shorter time would lose it instead.")
+	case p.Weak:
+		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may have the same; whoever has taken it since it was looked at would lose it instead.")
+	}
+	return p, nil
+}
+
+// modelOf is a reading that has the token, or else may have it: what a node that
+// does not tell is taken to have if it has it too.
+func modelOf(l Lock, token string) *evidence.Reading {
+	for _, c := range l.Copies {
+		if _, ok := c.read.Holder(token); ok {
+			return c.read
+		}
+		for _, part := range c.Parts() {
+			if _, ok := part.read.Holder(token); ok {
+				return part.read
+			}
+		}
+	}
+	if at := slices.IndexFunc(l.Copies, Copy.cut); at >= 0 {
+		return l.Copies[at].read
+	}
+	return evidence.Decode(dialect.Text(l.ID.Key, token), dialect.Libraries{})
+}
+
+// fenceOf is the largest fencing token that any node tells for the owner's
+// grant, 0 when none does.
+func fenceOf(l Lock, token string) int64 {
+	fence := int64(0)
+	for _, c := range l.Copies {
+		if h, ok := c.read.Holder(token); ok {
+			fence = max(fence, h.Fence)
+		}
+	}
+	return fence
+}
+
+// partCopy is a node's copy of one of a lock's keys.
+func partCopy(c Copy, part Part, token string) Copy {
+	out := Copy{Node: c.Node, Answer: c.Answer, Error: c.Error, Expiry: part.Expiry}
+	if c.Answer == AnswerHeld || c.Answer == AnswerOther || c.Answer == AnswerFree {
+		_, has := part.read.Holder(token)
+		switch {
+		case part.read == nil && !part.Expiry.IsKnown():
+			out.Answer = AnswerFree
+		case has:
+			out.Answer, out.Token, out.HasToken = AnswerHeld, token, true
+		case part.read != nil:
+			out.Answer, out.Token, out.HasToken = AnswerOther, part.read.Entry().Value, true
+		default:
+			out.Answer = AnswerDenied
+		}
+	}
+	return out
+}
+
+// stepOf says what to send to a node about a key: the release of exactly what
+// it has of the token, or of what another node has where it does not tell.
+func stepOf(c Copy, key string, read, model *evidence.Reading, owner Owner, fence int64) (Step, error) {
+	if _, ok := read.Holder(owner.Token); !ok {
+		read = model
+	}
+	release, err := read.Release(key, owner.Token, fence)
+	if err != nil {
+		return Step{}, err
+	}
+	same := c.Stores(owner.Token)
+	var seen *seenLife
+	if same && c.Expiry.IsKnown() && !c.SampledAt.IsZero() && read.Repeats(owner.Token) {
+		life := seenLife{at: c.SampledAt, rtt: c.RTT, never: c.Expiry.Never, left: c.Expiry.At.Sub(c.SampledAt)}
+		if stricter, ok := release.Unchanged(life.shown()); ok {
+			release, seen = stricter, &life
+		}
+	}
+	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command, Expiry: c.Expiry, action: &release, seen: seen}
+	switch {
+	case c.Answer == AnswerUnreachable:
+		step.Send, step.Why = false, cmp.Or(c.Error, "no answer")
+		if c.HasToken && !same {
+			step.Expiry = evidence.Expiry{}
+		}
+		if !step.Expiry.IsKnown() {
+			step.Expiry = owner.Expiry
+		}
+	case c.Answer == AnswerFree:
+		step.Send, step.Why = false, whyFree
+	case c.cut(): // the token may be among those that were not read
+	case c.HasToken && !same:
+		step.Send, step.Why = false, whyOther
+	case c.Answer == AnswerOther && !same:
+		step.Send, step.Why = false, whyForeign
+	}
+	return step, nil
+}
+
+func whyNoOwner(l Lock) string {
+	for _, c := range l.Copies {
+		switch {
+		case c.read.Usable() && c.read.Recognised().Separate && len(l.Copies) > 1:
+			return fmt.Sprintf("%s writes another token on each node, so dlock cannot tell which of them belong together; look at each node by itself and release it there.", l.Library)
+		case c.read.Usable() && !c.read.Recognised().Anonymous:
+		case c.read.Usable() && c.read.Recognised().Library != dialect.Unknown:
+			// The library knows best why what records no holders is not
+			// to be touched.
+			if _, err := c.read.Release(l.ID.Key, "", 0); err != nil {
+				return err.Error()
+			}
+			return "its library records no holders, so there is nothing to compare before deleting."
+		case c.Error == evidence.WhyLongValue, c.Error == evidence.WhyNoString, c.Error == evidence.WhyTooLarge:
+			return c.Error + "."
+		case c.Type != "" && c.Type != "string":
+			return fmt.Sprintf("the key is a %s, not a string with a token, and its library is not known, so there is nothing to compare before deleting.", c.Type)
+		}
+	}
+	for _, c := range l.Copies {
+		if c.Error != "" {
+			return fmt.Sprintf("the value could not be read on %s (%s), so there is nothing to compare with.", c.Node, c.Error)
+		}
+	}
+	return "no node tells what its value is, so there is nothing to compare with."
+}
+
+// warnings lists the consequences a person should read before saying yes.
+func warnings(l Lock, o Owner) []string {
+	out := []string{"Its holder is not stopped by this: until it notices, it works on as if it held the lock, beside whoever takes it next."}
+	if l.Renewals > 0 && !l.Habits.Recreates {
+		out = append(out, fmt.Sprintf("It was renewed %s while we looked, so its client is alive; some libraries create the key again at the next renewal.", times(l.Renewals)))
+	}
+	if h := l.Habits; h.Recreates {
+		within := ""
+		if p := max(l.RenewalPeriod, h.Renews); p > 0 {
+			within = ", within " + human(p)
+		}
+		out = append(out, fmt.Sprintf("%s makes a deleted lock again at its next renewal%s: look again after that, and stop the holder if it did.", l.Library, within))
+	}
+	if l.Habits.Careless {
+		out = append(out, fmt.Sprintf("The release of %s does not check whose lock it deletes: when the old holder ends, it can free the next one's lock.", l.Library))
+	}
+	if l.Habits.Enqueued {
+		out = append(out, fmt.Sprintf("%s takes the lock when work is queued: if that work still runs later, it runs without the lock.", l.Library))
+	}
+	if c := l.Habits.Consequence; c != "" {
+		out = append(out, "Beside that, "+c+".")
+	}
+	if len(l.Holders()) > 1 {
+		out = append(out, fmt.Sprintf("Only this one of %d holders is released; the others keep their parts.", len(l.Holders())))
+	}
+	var silent, others []string
+	for _, c := range l.Copies {
+		switch {
+		case c.Answer == AnswerUnreachable:
+			silent = append(silent, c.Node)
+		case c.HasToken && !c.Stores(o.Token) && !c.cut():
+			others = append(others, c.Node)
+		}
+	}
+	if len(silent) > 0 {
+		until := "it expires"
+		if o.Expiry.Never {
+			until = "somebody deletes it, since it has no expiry"
+		}
+		out = append(out, fmt.Sprintf("%s cannot be reached; a copy that is there stays until %s.", list(silent), until))
+	}
+	if len(others) > 0 {
+		out = append(out, fmt.Sprintf("%s %s another token, which is not touched.", list(others), plural(len(others), "stores", "store")))
+	}
+	if l.Library == dialect.Unknown {
+		out = append(out, "The library is not known; clients that wait for a message instead of polling are not woken by this.")
+	}
+	return out
+}

@@ -1,0 +1,154 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// Plan says what a release will send where. It is a value: it can be shown,
+// dry-run, executed with [Inspector.Execute] and audited. Build one with
+// [PlanRelease].
+type Plan struct {
+	ID      ID
+	Library string
+	Type    string
+	// Token is the exact value that was seen; a node that stores anything
+	// else is not touched.
+	Token string
+	Owner string
+	Steps []Step
+	// Recheck is after how long a holder whose library makes a deleted lock
+	// again would have done so; zero when that is not known.
+	Recheck time.Duration
+	// Warnings are consequences a person should read before saying yes.
+	Warnings []string
+	// Weak says that the next holder may well have the same token, so that
+	// the comparison does not tell the two apart. Where the copies have an
+	// expiry, that is compared as well. Execute only with a person's explicit
+	// word for that.
+	Weak bool
+
+	queued *evidence.Reading // of a fair lock; nil for others
+}
+
+// Keys lists the keys that the plan may change, each once, the lock's own
+// first. They are raw bytes.
+func (p Plan) Keys() []string {
+	var keys []string
+	for _, s := range p.Steps {
+		if !s.Send || s.action == nil {
+			continue
+		}
+		for _, key := range s.action.Keys() {
+			if !slices.Contains(keys, key) {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
+}
+
+// Step is what is sent to one node about one key. A lock that consists of
+// several keys has several steps for each node.
+type Step struct {
+	Node string
+	Key  string // raw bytes
+	// Send is false for a node that is known to store nothing of this
+	// token, or did not answer; Why then says so.
+	Send bool
+	Why  string
+	// Command is the exact command as one would type it into redis-cli,
+	// with key and token quoted as redis-cli reads them. Where it compares
+	// the time to live too, that is what was seen; what Execute sends is
+	// less by the time that has passed.
+	Command string
+	// Expiry is when the node's own copy ends, as far as is known.
+	Expiry evidence.Expiry
+
+	action  *evidence.Action // what Command says; nil if the step was not made by PlanRelease
+	seen    *seenLife        // what is compared beside the token, if anything is
+	follows bool             // the node is a replica of another one
+}
+
+// lifeSlack is by how much the life of a copy may seem longer than it is for all
+// that goes by other clocks than ours; it is far shorter than a lock is held.
+const lifeSlack = 100 * time.Millisecond
+
+// seenLife is how long a copy had to live when it was looked at.
+type seenLife struct {
+	at    time.Time     // when it was asked for
+	rtt   time.Duration // how long the answer took
+	never bool
+	left  time.Duration
+}
+
+// shown is how long that was; negative for a copy that has no expiry.
+func (s seenLife) shown() time.Duration {
+	if s.never {
+		return -1
+	}
+	return max(0, s.left)
+}
+
+// most is how long the copy has to live at most, at a later moment, if nobody
+// has written it since; negative for one that has no expiry.
+func (s seenLife) most(now time.Time) time.Duration {
+	if s.never {
+		return -1
+	}
+	elapsed := max(0, now.Sub(s.at))
+	// The answer is cut to a millisecond, and clocks that are slewed drift
+	// apart by half a millisecond per second at most.
+	return max(0, s.left-elapsed+s.rtt+time.Millisecond+lifeSlack+elapsed/1000)
+}
+
+// Outcome is what became of a release, on one node or in sum.
+type Outcome string
+
+// The outcomes, in the words the command line prints.
+const (
+	OutReleased    Outcome = "released"
+	OutAlreadyGone Outcome = "already gone"
+	OutChanged     Outcome = "owner changed, not touched"
+	OutCameBack    Outcome = "came back (its holder re-created it)"
+	OutRefused     Outcome = "refused"
+	OutNotReached  Outcome = "not reached"
+	OutNotSent     Outcome = "not sent" // dry run
+)
+
+// Result tells what a release did.
+type Result struct {
+	Plan   Plan
+	DryRun bool
+	// Outcome is the sum: OutReleased when at least one node deleted the
+	// token and no quorum of nodes stores it afterwards.
+	Outcome Outcome
+	// Nodes has one entry for each of the plan's steps, in their order.
+	Nodes []NodeOutcome
+	// Freed says that a client can take the lock now: fewer nodes than
+	// would block a quorum still store anything for the key, that of others
+	// who share the lock included, and it is nobody's turn.
+	Freed bool
+	// Reserved is a clause that says why not everybody can take a lock that is free
+	// and that nobody has taken yet: who alone can take a fair lock, and until when, or
+	// that too many nodes are replicas; "" otherwise. There are bytes from Redis in it.
+	Reserved string
+	At       time.Time
+	Took     time.Duration
+}
+
+// NodeOutcome is what happened on one node. Detail is the server's or the
+// network's word, raw, for OutRefused and OutNotReached. Expiry is when the
+// copy that is still there ends, as far as is known.
+type NodeOutcome struct {
+	Node    string
+	Key     string // raw bytes
+	Outcome Outcome
+	Detail  string
+	Expiry  evidence.Expiry
+
+	stays  bool // the token is there, though perhaps another holder's: OutChanged
+	unsure bool // the release was sent and not answered: OutNotReached
+}

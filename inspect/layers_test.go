@@ -1,0 +1,122 @@
+package inspect
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// layers lists the packages from the top down. A package imports only those of later lines
+// and, unless these are listed themselves, the packages in and around its own folder.
+var layers = []string{
+	".",
+	"ui/cli",
+	"ui/tui ui/settings",
+	"ui/tui/draw ui/document ui/option",
+	"ui/words",
+	"ui/text demo",
+	"inspect/record inspect/metrics",
+	"inspect",
+	"inspect/poll inspect/redis",
+	"inspect/judge inspect/store",
+	"inspect/evidence",
+	"inspect/dialect",
+	"lockcore",
+	"lockcore/node",
+	"lockcore/oneline",
+}
+
+// strangers are what a package must not import though it lies below, with all that is in it.
+var strangers = map[string]string{
+	"inspect/judge":    "context net os math/rand github.com dlock/lockcore",
+	"inspect/evidence": "context net os math/rand github.com dlock/lockcore",
+	"inspect/store":    "net github.com dlock/lockcore",
+	"inspect/poll":     "net github.com dlock/lockcore",
+	"inspect/redis":    "dlock/inspect/judge",
+	"ui/tui/draw":      "dlock/inspect dlock/demo",
+}
+
+// sources parses the module's code without its tests, by file name.
+func sources(t *testing.T) map[string]*ast.File {
+	t.Helper()
+	files := make(map[string]*ast.File)
+	err := fs.WalkDir(os.DirFS(".."), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+		case d.IsDir() && (name != "." && d.Name()[0] == '.' || d.Name() == "testdata" || name == "lockcore/benchmark"):
+			return fs.SkipDir
+		case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go"):
+			files[name], err = parser.ParseFile(token.NewFileSet(), "../"+name, nil, parser.SkipObjectResolution)
+		}
+		return err
+	})
+	if err != nil || files["inspect/judge/verdict.go"] == nil {
+		t.Fatalf("%d files, %v", len(files), err)
+	}
+	return files
+}
+
+// layerOf finds the line of a package, or of the nearest one around it that is listed.
+func layerOf(pkg string) (line int, listed string) {
+	if at := slices.IndexFunc(layers, func(l string) bool { return slices.Contains(strings.Fields(l), pkg) }); at >= 0 {
+		return at, pkg
+	}
+	return layerOf(path.Dir(pkg))
+}
+
+func TestImportsRunDownwards(t *testing.T) {
+	for name, file := range sources(t) {
+		own, home := layerOf(path.Dir(name))
+		for _, spec := range file.Imports {
+			imported := strings.Trim(spec.Path.Value, `"`)
+			for _, stranger := range strings.Fields(strangers[home]) {
+				if strings.HasPrefix(imported+"/", stranger+"/") {
+					t.Errorf("%s must not know %s", name, imported)
+				}
+			}
+			if pkg, ours := strings.CutPrefix(imported, "dlock/"); ours {
+				if line, theirs := layerOf(pkg); line <= own && theirs != home {
+					t.Errorf("%s imports %s, which does not lie below it", name, imported)
+				}
+			}
+		}
+	}
+}
+
+func TestJudgingHasNoClockAndAskingNoQuorum(t *testing.T) {
+	const clock = "time.Now time.Since time.Until time.Sleep time.After time.AfterFunc time.Tick time.NewTimer time.NewTicker"
+	barred := map[string]string{"inspect/judge": clock, "inspect/evidence": clock, "inspect/dialect": clock, "inspect/redis": "lockcore.Quorum"}
+	for name, file := range sources(t) {
+		words := strings.Fields(barred[path.Dir(name)])
+		for n := range ast.Preorder(file) {
+			if s, ok := n.(*ast.SelectorExpr); ok && len(words) > 0 && slices.Contains(words, types.ExprString(s)) {
+				t.Errorf("%s uses %s", name, types.ExprString(s))
+			}
+		}
+	}
+}
+
+// What turns note of keys and members is theirs alone, so the rest of poll can be read
+// without them.
+func TestManyLocksStayBehindTheAgenda(t *testing.T) {
+	for name, file := range sources(t) {
+		if path.Dir(name) != "inspect/poll" || strings.HasPrefix(path.Base(name), "turns") {
+			continue
+		}
+		for n := range ast.Preorder(file) {
+			if s, ok := n.(*ast.SelectorExpr); ok && (s.Sel.Name == "turn" || s.Sel.Name == "backlog") {
+				t.Errorf("%s uses %s", name, types.ExprString(s))
+			}
+			if id, ok := n.(*ast.Ident); ok && (id.Name == "turns" || id.Name == "everyLook") {
+				t.Errorf("%s uses %s", name, id.Name)
+			}
+		}
+	}
+}

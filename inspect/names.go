@@ -1,0 +1,199 @@
+package inspect
+
+import (
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/poll"
+	"dlock/inspect/store"
+)
+
+// The names of this package that are made in the packages below it, where each is explained.
+
+// The types.
+type (
+	Companion        = evidence.Companion
+	Expiry           = evidence.Expiry
+	Maybe[T any]     = evidence.Maybe[T]
+	Topology         = evidence.Topology
+	Answer           = judge.Answer
+	Copy             = judge.Copy
+	ErrCannotRelease = judge.ErrCannotRelease
+	ErrOwnerChanged  = judge.ErrOwnerChanged
+	Event            = judge.Event
+	EventKind        = judge.EventKind
+	Finding          = judge.Finding
+	Flag             = judge.Flag
+	Hold             = judge.Hold
+	ID               = judge.ID
+	Lock             = judge.Lock
+	NodeFinding      = judge.NodeFinding
+	NodeOutcome      = judge.NodeOutcome
+	NodeState        = judge.NodeState
+	NodeStatus       = judge.NodeStatus
+	Observation      = judge.Observation
+	Outcome          = judge.Outcome
+	Owner            = judge.Owner
+	Part             = judge.Part
+	Plan             = judge.Plan
+	Progress         = judge.Progress
+	Reply            = judge.Reply
+	Result           = judge.Result
+	Severity         = judge.Severity
+	SharedFinding    = judge.SharedFinding
+	Snapshot         = judge.Snapshot
+	State            = judge.State
+	Stats            = judge.Stats
+	Step             = judge.Step
+	Tally            = judge.Tally
+	Target           = judge.Target
+	Verdict          = judge.Verdict
+	Votes            = judge.Votes
+	Config           = poll.Config
+	Inspector        = poll.Inspector
+)
+
+// The defaults of [Config].
+const (
+	DefaultMatch      = poll.DefaultMatch
+	DefaultInterval   = poll.DefaultInterval
+	DefaultStuckAfter = poll.DefaultStuckAfter
+	DefaultScanBudget = poll.DefaultScanBudget
+	MinInterval       = poll.MinInterval
+)
+
+// The ranks of trouble, the worst first.
+const (
+	TroubleSplit     = judge.TroubleSplit
+	TroubleContested = judge.TroubleContested
+	TroubleNoExpiry  = judge.TroubleNoExpiry
+	TroubleStuck     = judge.TroubleStuck
+	TroublePartial   = judge.TroublePartial
+	TroubleUnknown   = judge.TroubleUnknown
+	TroubleExpiring  = judge.TroubleExpiring
+	TroubleMinor     = judge.TroubleMinor
+	TroubleNone      = judge.TroubleNone
+	TroubleGone      = judge.TroubleGone
+)
+
+// The values of [EventKind].
+const (
+	Taken      = judge.Taken
+	Renewed    = judge.Renewed
+	Released   = judge.Released
+	Ended      = judge.Ended
+	HandedOver = judge.HandedOver
+	LostNode   = judge.LostNode
+	GainedNode = judge.GainedNode
+	WentSplit  = judge.WentSplit
+	WentNoTTL  = judge.WentNoTTL
+	NodeWentUp = judge.NodeWentUp
+	NodeFell   = judge.NodeFell
+	Operator   = judge.Operator
+	Gap        = judge.Gap
+)
+
+// The values of [Reply].
+const (
+	Silent   = judge.Silent
+	Free     = judge.Free
+	Stores   = judge.Stores
+	Blind    = judge.Blind
+	Foreign  = judge.Foreign
+	Separate = judge.Separate
+	Torn     = judge.Torn
+)
+
+// The values of [State].
+const (
+	Held    = judge.Held
+	Split   = judge.Split
+	Partial = judge.Partial
+	Unknown = judge.Unknown
+	Expired = judge.Expired
+)
+
+// The values of [Flag].
+const (
+	NoExpiry = judge.NoExpiry
+	Stuck    = judge.Stuck
+	Expiring = judge.Expiring
+	Degraded = judge.Degraded
+	Leftover = judge.Leftover
+)
+
+// The values of [Answer].
+const (
+	AnswerHeld        = judge.AnswerHeld
+	AnswerOther       = judge.AnswerOther
+	AnswerFree        = judge.AnswerFree
+	AnswerUnreachable = judge.AnswerUnreachable
+	AnswerDenied      = judge.AnswerDenied
+	AnswerPending     = judge.AnswerPending
+	AnswerReplica     = judge.AnswerReplica
+)
+
+// The values of [Severity].
+const (
+	High   = judge.High
+	Medium = judge.Medium
+	Low    = judge.Low
+)
+
+// The values of [Outcome].
+const (
+	OutReleased    = judge.OutReleased
+	OutAlreadyGone = judge.OutAlreadyGone
+	OutChanged     = judge.OutChanged
+	OutCameBack    = judge.OutCameBack
+	OutRefused     = judge.OutRefused
+	OutNotReached  = judge.OutNotReached
+	OutNotSent     = judge.OutNotSent
+)
+
+// The values of [Topology].
+const (
+	Single   = evidence.Single
+	Redlock  = evidence.Redlock
+	Cluster  = evidence.Cluster
+	Sentinel = evidence.Sentinel
+)
+
+// The values of [NodeState].
+const (
+	NodeUp      = judge.NodeUp
+	NodeDown    = judge.NodeDown
+	NodeDenied  = judge.NodeDenied
+	NodeReplica = judge.NodeReplica
+	NodePending = judge.NodePending
+)
+
+// The errors.
+var (
+	ErrNoNode   = poll.ErrNoNode
+	ErrWatching = poll.ErrWatching
+	ErrGone     = judge.ErrGone
+)
+
+// Known wraps a value that is known.
+func Known[T any](v T) Maybe[T] { return evidence.Known(v) }
+
+// Judge turns one answer per configured node into a verdict, see [judge.Judge].
+func Judge(answers []Observation, quorum int) Verdict { return judge.Judge(answers, quorum) }
+
+// PlanRelease says what has to be sent where to take a token off the nodes, see [judge.PlanRelease].
+func PlanRelease(l Lock, token string) (Plan, error) { return judge.PlanRelease(l, token) }
+
+// PlanUnread is PlanRelease for a token that was not read, see [judge.PlanUnread].
+func PlanUnread(l Lock, token string) (Plan, error) { return judge.PlanUnread(l, token) }
+
+// SortLocks sorts things that have a lock as the locks of a Snapshot are sorted.
+func SortLocks[T any](things []T, lock func(T) *Lock) { judge.SortLocks(things, lock) }
+
+// Shared puts findings together that say the same of one node each.
+func Shared(findings []NodeFinding) []SharedFinding { return judge.Shared(findings) }
+
+// EventKinds lists all kinds of events.
+func EventKinds() []EventKind { return judge.EventKinds() }
+
+// GlobMatches reports whether a key matches a glob as Redis reads it.
+func GlobMatches(glob, key string) bool { return store.GlobMatches(glob, key) }

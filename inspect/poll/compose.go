@@ -1,0 +1,142 @@
+package poll
+
+import (
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+// picture is a Snapshot that is being put together.
+type picture struct {
+	judge.Snapshot
+	over  []string // keys to be forgotten; they still count in this snapshot
+	again bool     // the agenda has left work for another picture, which is to follow at once
+}
+
+// compose has the keys judged that are due, and puts the picture together.
+func (in *inspection) compose() picture {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	i := in.inspector
+	p := picture{Snapshot: judge.Snapshot{
+		Seq: i.seq.Add(1), At: i.now(), Interval: i.currentInterval(),
+		Target: judge.Target{Topology: in.layout.Topology, Quorum: i.quorum},
+	}}
+	if in.purpose != forGet {
+		p.Scan = in.progress()
+	}
+	for _, m := range in.members {
+		m.master = in.masterOf(m)
+	}
+	in.sweep()
+
+	work := in.agenda.due(&p)
+	p.Locks = make([]*judge.Lock, 0, len(work))
+	in.history.Begin(p.At, p.Interval)
+	for _, k := range work {
+		if k.dropped {
+			continue
+		}
+		before, r := k.lock, in.rule(&p, k)
+		if k.lock = r.Lock; r.Lock != nil {
+			p.Locks = append(p.Locks, r.Lock)
+		}
+		in.agenda.judged(k, before, r)
+	}
+	for _, key := range in.history.End() {
+		in.mark(in.known[key]) // its history is to be shown
+	}
+
+	nodes := in.drawNodes(&p)
+	in.agenda.finish(&p)
+	p.Findings, in.shown = nodes.Findings(p.Locks, p.At), p.Locks
+	if in.purpose != forGet {
+		in.history.ShowEvents(&p.Snapshot)
+	}
+	return p
+}
+
+// rule has a key judged anew. The ruling has no Lock where there is nothing to show.
+func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
+	id, named := judge.ID{DB: in.layout.DB, Key: k.key}, in.purpose == forGet
+	in.census.remove(k)
+	if _, part := in.folds.partOf[k.key]; part && !named {
+		return judge.Ruling{}
+	}
+	ballots := in.ballots(k)
+	if o := in.folds.orphans[k.key]; o != nil {
+		switch row, isLock, gone := in.history.Orphaned(id, o, ballots, in.known[o.Of].there()); {
+		case isLock:
+			delete(in.folds.orphans, k.key)
+		case !gone:
+			return judge.Ruling{Lock: row}
+		case !named:
+			in.drop(k.key)
+			return judge.Ruling{}
+		}
+	}
+	if in.lacking(k.key, ballots) {
+		in.mark(k)
+	}
+	if !named && in.early(k, ballots) {
+		in.mark(k)
+		p.Scan.Pending++
+		return judge.Ruling{}
+	}
+	base, _ := in.voters(k.key)
+	in.census.add(k, base, ballots)
+	if k.track == nil {
+		k.track = in.room.tracks.One()
+	}
+	r := in.history.Step(k.track, id, ballots)
+	r.Lock.Companions = in.companionsOf(k.key)
+	if r.Over {
+		k.track, p.over = nil, append(p.over, k.key)
+	}
+	if tombstone := in.purpose == forWatch && !r.Passed; r.Lock.State == judge.Expired && !tombstone && !named {
+		r.Lock = nil
+	}
+	return r
+}
+
+// drawNodes puts the nodes into the picture, says whether the picture is complete, and
+// returns what findings about the nodes are made of.
+func (in *inspection) drawNodes(p *picture) judge.DeploymentFacts {
+	d := judge.DeploymentFacts{Topology: p.Target.Topology, Quorum: p.Target.Quorum, Uncovered: in.layout.Slots(-1)}
+	d.Lost, d.Why = in.inspector.deployment.Trouble()
+	p.Complete = !p.Scan.Cut && p.Scan.Pending == 0 && d.Uncovered == 0 && in.census.elsewhere == 0
+	for n, m := range in.members {
+		st := m.status
+		if m.notices != nil {
+			st.Notices = m.notices.Count()
+		}
+		if st.Up() {
+			st.Locks = evidence.Known(in.census.locks[n])
+		}
+		if !m.back.IsZero() && st.Partial == "" {
+			st.Partial = "is back, and is still being asked about all locks again"
+		}
+		if !st.Up() || st.Partial != "" || in.purpose != forGet && m.scanned.Passes == 0 || in.census.barred[n] > 0 {
+			p.Complete = false
+		}
+		p.Target.Nodes = append(p.Target.Nodes, st)
+		d.Servers = append(d.Servers, judge.ServerFacts{
+			Name: st.Name, Addr: st.Addr, Answers: m.answers(), Down: st.State == judge.NodeDown, Refusal: m.refusal,
+			Facts: m.facts, Slots: in.layout.Slots(n), Barred: in.census.barred[n], Lost: m.lost, Earlier: &m.earlier,
+		})
+	}
+	return d
+}
+
+func (in *inspection) progress() judge.Progress {
+	p := judge.Progress{Match: in.inspector.config.Match, Cut: in.overrun}
+	passes := -1
+	for _, m := range in.members {
+		p.Keys = max(p.Keys, int64(m.scanned.Names))
+		p.Cut = p.Cut || m.scanned.Cut
+		if m.answers() && m.status.State != judge.NodeDenied && (passes < 0 || m.scanned.Passes < passes) {
+			passes = m.scanned.Passes
+		}
+	}
+	p.Passes = max(0, passes)
+	return p
+}

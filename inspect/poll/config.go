@@ -1,0 +1,102 @@
+package poll
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+// Defaults of [Config].
+const (
+	DefaultMatch      = "lock:*"
+	DefaultInterval   = time.Second
+	DefaultStuckAfter = 10 * time.Minute
+	DefaultScanBudget = 0.02
+	// MinInterval is the shortest time between two looks that is accepted.
+	MinInterval = 100 * time.Millisecond
+)
+
+// Config says what to look for and how often. The zero value is usable.
+type Config struct {
+	// Match are SCAN glob patterns; empty means lock:*.
+	Match []string
+	// All adds the patterns of all libraries that are known. A library whose
+	// names are all the application's own has none and needs a Match.
+	All bool
+	// Prefix is what stands before a resource's name in dlock's own keys;
+	// empty means "lock:".
+	Prefix string
+	// Interval is the time between two looks of a live inspection.
+	Interval time.Duration
+	// StuckAfter is how long a lock may be held before it is flagged.
+	StuckAfter time.Duration
+	// ScanBudget is the share of each node's time, over 0 and up to 1, that
+	// repeated scans of a live inspection may use; where there are too many
+	// locks to ask about all in each look, together with asking about those that
+	// are not visible. The first one, until whose end there is nothing to show,
+	// may use twelve times as much.
+	ScanBudget float64
+	// ScanCount is the COUNT of one SCAN call, 500 by default.
+	ScanCount int64
+	// MaxKeys bounds how many keys one look keeps per node; 0 means
+	// 1,000,000. A look that reaches it is not Complete.
+	MaxKeys int
+	// EventRing is how many of the newest events are kept at least; 5000 by
+	// default. Of older ones half as many stay that are rare, see
+	// Snapshot.Events.
+	EventRing int
+	// Tombstone is how long an expired lock stays listed, 10 s by default.
+	Tombstone time.Duration
+	// Earlier tells since when a hold was seen before this process began to look, the
+	// zero time if it was not; nil is never. It is asked once about each new holder,
+	// by several goroutines at a time. The same token may be another hold: which it is
+	// shows in when it ends, and in when anybody used the key last, zero if that is
+	// not known. own counts for a token that no other hold has, word for one that others
+	// may have.
+	Earlier func(id judge.ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+}
+
+// WithDefaults fills in what a Config leaves open.
+func WithDefaults(c Config) Config {
+	c.Match = slices.Clone(c.Match)
+	if len(c.Match) == 0 {
+		c.Match = []string{DefaultMatch}
+	}
+	if c.All {
+		for _, p := range dialect.Patterns() {
+			if !slices.Contains(c.Match, p) {
+				c.Match = append(c.Match, p)
+			}
+		}
+	}
+	if c.Prefix == "" {
+		c.Prefix = dialect.DlockPrefix
+	}
+	if c.Interval <= 0 {
+		c.Interval = DefaultInterval
+	}
+	c.Interval = max(c.Interval, MinInterval)
+	if c.StuckAfter <= 0 {
+		c.StuckAfter = DefaultStuckAfter
+	}
+	if c.ScanBudget <= 0 {
+		c.ScanBudget = DefaultScanBudget
+	}
+	c.ScanBudget = min(c.ScanBudget, 1)
+	if c.ScanCount <= 0 {
+		c.ScanCount = 500
+	}
+	if c.MaxKeys <= 0 {
+		c.MaxKeys = 1_000_000
+	}
+	if c.EventRing <= 0 {
+		c.EventRing = 5000
+	}
+	if c.Tombstone <= 0 {
+		c.Tombstone = 10 * time.Second
+	}
+	return c
+}

@@ -1,0 +1,86 @@
+package poll
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// Execute carries out a plan: on each node that has a step to send, in
+// parallel and once, a script that deletes the key if it still holds exactly
+// the plan's token. Then it looks again for a short while, to tell whether the
+// lock stays free. It never retries. A dry run sends nothing.
+//
+// The end of ctx stops it before the first command, and afterwards only
+// shortens the looking: what was begun is carried out on all nodes, within
+// their timeouts.
+func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
+	if !dryRun && slices.ContainsFunc(i.deployment.Layout().Servers, func(s store.Server) bool { return s.Describe().Missing }) {
+		i.deployment.LookUp(ctx, nil) // another Inspector has made the plan
+	}
+	e, send := judge.NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
+	if !send {
+		return e.Result
+	}
+	detached := context.WithoutCancel(ctx)
+	i.eachStep(p, func(n int, server store.Server) {
+		switch {
+		case !p.Steps[n].Send:
+		case server == nil:
+			e.Sent(n, 0, errNoSuchNode)
+		default:
+			effect, err := server.Release(detached, e.Action(n, i.now()))
+			e.Sent(n, effect, err)
+		}
+	})
+	start := i.now()
+	for _, at := range e.LooksBack(i.renewalPeriod(p.ID.Key, p.Token)) {
+		stopped := store.Sleep(ctx, max(0, at-i.now().Sub(start))) != nil
+		if i.lookBack(detached, e); stopped || e.Settled() {
+			break
+		}
+	}
+	queues, was := make([][]dialect.Waiter, len(p.Steps)), e.Queued()
+	i.eachStep(p, func(n int, server store.Server) {
+		if q, ok := server.(store.Queuer); ok && was != nil {
+			queues[n] = q.Queue(detached, was)
+		}
+	})
+	i.note(e.Finish(queues, i.now()))
+	return e.Result
+}
+
+var errNoSuchNode = &evidence.Failure{Text: "there is no node of that name", Unsent: true}
+
+// eachStep does something for all steps at a time. The server is nil for a node that is
+// no part of the deployment.
+func (i *Inspector) eachStep(p judge.Plan, do func(step int, server store.Server)) {
+	var wg sync.WaitGroup
+	for n, s := range p.Steps {
+		wg.Go(func() { do(n, i.deployment.Layout().Named(s.Node)) })
+	}
+	wg.Wait()
+}
+
+// lookBack reads each step's key once.
+func (i *Inspector) lookBack(ctx context.Context, e *judge.Execution) {
+	i.eachStep(e.Plan, func(n int, server store.Server) {
+		r := store.Report{Err: errNoSuchNode}
+		if e.Hangs(n) {
+			return
+		} else if server != nil {
+			r = server.Look(ctx, store.Request{About: []store.Question{{Key: cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key), Companions: true}}})
+		}
+		if r.Err != nil {
+			e.Missed(n, r.Err)
+		} else {
+			e.Saw(n, r.Answers[0].Sample)
+		}
+	})
+}

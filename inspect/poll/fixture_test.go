@@ -1,0 +1,44 @@
+package poll
+
+import (
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// lock returns a lock of a snapshot.
+func lock(t *testing.T, snap judge.Snapshot, key string) judge.Lock {
+	t.Helper()
+	for _, l := range snap.Locks {
+		if l.ID.Key == key {
+			return *l
+		}
+	}
+	t.Fatalf("%q is not among %d locks", key, len(snap.Locks))
+	return judge.Lock{}
+}
+
+// when is a round trip that took no time.
+func when(at time.Time) *evidence.Trip { return &evidence.Trip{Sent: at, Received: at} }
+
+// text is what a string holds.
+func text(value string) *evidence.Reading {
+	return evidence.Decode(dialect.Text("lock:x", value), dialect.Libraries{})
+}
+
+// said is a report's part about keys of which samples were taken.
+func said(samples map[string]evidence.Sample) []store.Question {
+	var out []store.Question
+	for key, one := range samples {
+		out = append(out, store.Question{Key: key, Sample: one})
+	}
+	return out
+}
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -1,0 +1,209 @@
+package poll
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// purpose is the call that an inspection serves.
+type purpose uint8
+
+const (
+	forLook   purpose = iota
+	forGet            // about certain keys, which have a row whatever they are; nothing is searched for
+	forWatch          // locks that are gone have a row for a while
+	forStream         // each name is found once, by one server, and its lock is judged once
+)
+
+// inspection is one Look, Get, Watch or Stream. Its methods are called by one
+// goroutine, which hands requests to others and takes in their reports. When its
+// context ends it is left as it is: a request that is still out touches nothing that
+// anybody else writes, and ends within its server's timeout.
+type inspection struct {
+	table
+	inspector *Inspector
+	purpose   purpose
+	history   *judge.History // guarded by the table's mutex
+	replies   chan reply
+	shown     []*judge.Lock // of the last snapshot
+}
+
+func newInspection(i *Inspector, p purpose) *inspection {
+	in := &inspection{inspector: i, purpose: p, history: i.newHistory(), replies: make(chan reply)}
+	in.known, in.most, in.folds, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newFolds(), everything{in}
+	in.nobody = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no server of the cluster serves the slot of this key"}}}
+	in.adopt(i.deployment.Layout())
+	return in
+}
+
+// job is what a member is to be asked. It becomes a [store.Request].
+type job struct {
+	keys                []*knownKey
+	rest                []*knownKey          // those whose turn it is
+	fresh               func(*knownKey) bool // whose values are to be read in any case; nil is none
+	asks                func(*knownKey) bool // whose companions are asked in any case; nil is all
+	budget              float64              // the share of the server's time that is left for a search
+	find                *store.Find          // its budget and its limit; nil for no search
+	feed                store.Feed           // is asked instead of the server; nil for none
+	extra               bool                 // it comes between two looks, whose cost it does not tell
+	facts, plain, retry bool                 // as in the request
+}
+
+func everyKey(*knownKey) bool { return true }
+
+// reply is what came of a job.
+type reply struct {
+	store.Report
+	from  *member
+	extra bool
+}
+
+// ask begins a look: each member that does not wait is asked what the agenda has for it,
+// with what add puts to that.
+func (in *inspection) ask(ctx context.Context, add func(*member, *job)) {
+	now := in.inspector.now()
+	for n, j := range in.agenda.next(now) {
+		if m := in.members[n]; !m.waits(now) {
+			j.facts = true
+			add(m, &j)
+			in.launch(ctx, m, j)
+		}
+	}
+}
+
+// launch starts a job on a member that is not busy.
+func (in *inspection) launch(ctx context.Context, m *member, j job) {
+	if m.busy {
+		return
+	}
+	m.busy, m.launched = true, in.inspector.now()
+	q := store.Request{
+		Find: j.find, Total: len(in.known), Passed: m.scanned.Began, Facts: j.facts, Plain: j.plain,
+		Retry: j.retry || m.failures > 0, Answered: m.failures == 0 && m.status.State != judge.NodePending,
+	}
+	full := in.questions(slices.Grow(m.room, len(j.keys)+len(j.rest)), m, j.keys, &j)
+	q.About, m.room = in.questions(full, m, j.rest, &j), nil
+	q.InTurn = len(q.About) - len(full)
+	if f := q.Find; f != nil {
+		f.Match, f.Last, f.Anew, f.Sort = in.inspector.config.Match, m.scanned, m.interrupted, in.sorter(m, in.recall)
+		m.interrupted = false
+	}
+	go func() {
+		r := reply{from: m, extra: j.extra}
+		if j.feed != nil {
+			r.Report = j.feed.Next(ctx)
+		} else {
+			r.Report = m.server.Look(ctx, q)
+		}
+		select {
+		case in.replies <- r:
+		case <-ctx.Done():
+		}
+	}()
+}
+
+// grace is added to a server's timeout when a Watch waits for the server, so that an answer is
+// in the look that it belongs to, and so is the failure of a server that never answered.
+const grace = 50 * time.Millisecond
+
+// settle takes in replies until no member is busy, or ctx ends. A Watch does not wait for
+// members that were down before, which would slow every look, and for the others no longer
+// than the slowest may take.
+func (in *inspection) settle(ctx context.Context) {
+	awaited := func(m *member) bool { return m.busy && (in.purpose != forWatch || m.failures == 0) }
+	var deadline <-chan time.Time
+	if in.purpose == forWatch {
+		d := in.inspector.currentInterval() / 4
+		for _, m := range in.members {
+			if awaited(m) {
+				d = max(d, m.server.Describe().Timeout)
+			}
+		}
+		deadline = time.After(d + grace)
+	}
+	for slices.ContainsFunc(in.members, awaited) {
+		select {
+		case r := <-in.replies:
+			in.absorb(ctx, r)
+		case <-deadline:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// roomMost is for how many questions a member keeps memory between two jobs.
+const roomMost = 20_000
+
+// absorb takes in one reply.
+func (in *inspection) absorb(ctx context.Context, r reply) {
+	m, now := r.from, in.inspector.now()
+	if !slices.Contains(in.members, m) {
+		return // it is no longer part of the deployment
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	m.busy, m.facts = false, r.Facts
+	if r.Progress != nil {
+		m.scanned = *r.Progress
+	}
+	if r.Err != nil {
+		if ctx.Err() == nil {
+			in.failed(m, evidence.FailureOf(r.Err), now)
+			in.askOthers(r.Others)
+		}
+		return
+	}
+	in.rerun(m, now)
+	for n := range r.Answers {
+		in.answered(m, &r.Answers[n])
+	}
+	if cap(r.Answers) <= roomMost {
+		m.room = r.Answers[:0]
+	}
+	for _, key := range r.Others {
+		in.mark(in.admit(key))
+	}
+	in.correct(m)
+	in.agenda.reported(m, &r.Report)
+	in.fold(r.Companions, now)
+	in.succeeded(m, &r, now)
+}
+
+// answered takes in what a member says about one key.
+func (in *inspection) answered(m *member, a *store.Question) {
+	k, _ := a.From.(*knownKey)
+	if k == nil || k.dropped {
+		// The key is new, was dropped while the question was under way, or has ended. In a
+		// Stream other nodes that have the key still will not tell of it again.
+		_, voters := in.voters(a.Key)
+		if a.Sample.Presence == evidence.Absent && in.known[a.Key] == nil && (in.purpose != forStream || len(voters) == 1) {
+			return
+		}
+		if k = in.admit(a.Key); k == nil {
+			return
+		}
+	}
+	at := in.place(m, k.key)
+	if at < 0 {
+		return // another server has the key now
+	}
+	before, _ := k.sample(at)
+	one := k.share(a.Sample, before)
+	in.take(k, at, one)
+	if one.Reading != before.Reading && one.Reading.Usable() && one.Reading.Recognised().Divided() {
+		// Where its other keys are not found nobody has them, or their server is
+		// silent.
+		for _, part := range dialect.Parts(k.key) {
+			in.addPart(k.key, part)
+		}
+	}
+	in.agenda.heard(k, m, at, before)
+}

@@ -1,0 +1,240 @@
+package poll
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// scripted is a server that has the locks which a test gives it.
+type scripted struct {
+	store.Server // it releases nothing
+	name         string
+	locks        map[string]evidence.Sample
+	err          error
+	last         store.Request
+}
+
+func (s *scripted) Describe() store.Description {
+	return store.Description{Name: s.name, Timeout: time.Minute}
+}
+
+func (s *scripted) Look(_ context.Context, q store.Request) store.Report {
+	if s.last = q; s.err != nil {
+		return store.Report{Err: s.err}
+	}
+	return q.AnswerFrom(s.locks, when(time.Now()))
+}
+
+// inspectorOf has so many scripted servers.
+func inspectorOf(servers int, c Config) *Inspector {
+	l := &store.Layout{Topology: evidence.Redlock}
+	for n := range servers {
+		l.Servers = append(l.Servers, &scripted{name: fmt.Sprint("n", n+1)})
+	}
+	return New(l, c, time.Now)
+}
+
+// turnsOf makes what a Watch has.
+func turnsOf(i *Inspector) *turns {
+	t := newTurns(newInspection(i, forWatch))
+	t.agenda = t
+	return t
+}
+
+// tell has a member report.
+func tell(in *inspection, member int, r store.Report) {
+	in.members[member].launched = time.Now()
+	in.absorb(context.Background(), reply{Report: r, from: in.members[member]})
+}
+
+func showTo(t *turns, emit func(judge.Snapshot)) {
+	(&watch{inspection: t.inspection, emit: emit}).show(context.Background())
+}
+
+func heldFor(life time.Duration) evidence.Sample {
+	return evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: life}
+}
+
+func TestNoBudgetIsMoreThanAllTime(t *testing.T) {
+	if c := WithDefaults(Config{ScanBudget: 7}); c.ScanBudget != 1 {
+		t.Errorf("a budget of %v", c.ScanBudget)
+	}
+}
+
+// Permissions may have changed while a server was away, and its cursor is worth nothing.
+func TestAServerThatWasAwayIsAskedAnew(t *testing.T) {
+	in := newInspection(inspectorOf(1, Config{}), forLook)
+	server := in.members[0].server.(*scripted)
+	for n, step := range []struct {
+		err  error
+		anew bool
+	}{{nil, false}, {errors.New("gone"), false}, {nil, true}, {nil, false}} {
+		server.err = step.err
+		in.launch(t.Context(), in.members[0], job{find: &store.Find{}})
+		if in.settle(t.Context()); server.last.Retry != step.anew || server.last.Find.Anew != step.anew {
+			t.Errorf("request %d: %+v", n, server.last)
+		}
+	}
+}
+
+// A Watch needs none of the code for very many locks.
+func TestWatchWithThePlainAgenda(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := newInspection(inspectorOf(1, Config{}), forWatch)
+		server := in.members[0].server.(*scripted)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		var got []string
+		w := &watch{inspection: in, emit: func(s judge.Snapshot) {
+			state := "none"
+			if len(s.Locks) > 0 {
+				state = fmt.Sprint(s.Locks[0].State, " ", s.Events[len(s.Events)-1].Kind)
+			}
+			got, server.locks = append(got, state), nil
+			switch s.Seq {
+			case 1:
+				server.locks = map[string]evidence.Sample{"lock:a": heldFor(time.Hour)}
+			case 20:
+				stop()
+			}
+		}}
+		err := w.run(ctx)
+		if got = slices.Compact(got); !errors.Is(err, context.Canceled) || !slices.Equal(got, []string{"none", "held taken", "expired released", "none"}) || len(in.known) > 0 {
+			t.Errorf("%q, %v; %d keys are left", got, err, len(in.known))
+		}
+	})
+}
+
+// Companions that all nodes' scans have gone past are forgotten.
+func TestSweep(t *testing.T) {
+	base := time.Now()
+	s, _ := crew(2, 0)
+	one := func(key string) evidence.Sighting {
+		return evidence.Sighting{Companion: evidence.Companion{Key: key, Of: "l", Role: dialect.RoleFence, Type: "string"}, Place: dialect.Place{}}
+	}
+	s.fold([]evidence.Sighting{one("f1"), one("f2")}, base)
+	s.fold([]evidence.Sighting{one("f2")}, base.Add(time.Minute))
+	s.members[0].scanned.Began = base.Add(time.Second)
+	s.sweep()
+	if len(s.companionsOf("l")) != 2 {
+		t.Error("forgotten before all nodes were scanned")
+	}
+	s.members[1].scanned.Began = base.Add(2 * time.Second)
+	s.sweep()
+	if got := s.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.folds.count != 1 {
+		t.Errorf("%+v, %d", got, s.folds.count)
+	}
+	s.members[0].scanned.Began, s.members[1].scanned.Began = base.Add(time.Hour), base.Add(time.Hour)
+	s.sweep()
+	if len(s.folds.companions) != 0 || s.folds.count != 0 {
+		t.Errorf("%+v", s.folds.companions)
+	}
+}
+
+// Nodes may be looked through for very different times. What one told long before the
+// others were ready may have ended by then.
+func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
+	s := newInspection(inspectorOf(1, Config{}), forLook)
+	server := s.members[0].server.(*scripted)
+	server.locks = map[string]evidence.Sample{"lock:stays": heldFor(time.Hour), "lock:ends": heldFor(time.Hour)}
+	s.launch(t.Context(), s.members[0], job{find: &store.Find{}})
+	s.settle(t.Context())
+	delete(server.locks, "lock:ends")
+	listed := func() (keys []string) {
+		s.renew(t.Context())
+		for _, l := range s.compose().Locks {
+			if l.State == judge.Held {
+				keys = append(keys, l.ID.Key)
+			}
+		}
+		return keys
+	}
+	if keys := listed(); len(keys) != 2 {
+		t.Errorf("asked anew at once: %q", keys)
+	}
+	s.inspector.now = func() time.Time { return time.Now().Add(2 * store.StaleAfter) }
+	if keys := listed(); !slices.Equal(keys, []string{"lock:stays"}) {
+		t.Errorf("held: %q", keys)
+	}
+}
+
+// What a Get has read counts unless the Watch has read later, and a job that
+// was under way with what was known before does not undo it.
+func TestCorrectionsOfAWatch(t *testing.T) {
+	i := inspectorOf(1, Config{})
+	base := time.Now()
+	at := func(value string, sent, read int) evidence.Sample {
+		return evidence.Sample{Presence: evidence.Present, Reading: text(value), Never: true,
+			Asked: when(base.Add(time.Duration(sent) * time.Second)), Read: when(base.Add(time.Duration(read) * time.Second))}
+	}
+	live, get := newInspection(i, forWatch), newInspection(i, forWatch)
+	m := live.members[0]
+	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("old", 1, 1)})})
+	tell(get, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("new", 2, 2), "lock:other": at("x", 2, 2)})})
+	value := func() string { return live.known["lock:a"].samples[0].Reading.Entry().Value }
+	m.busy = true
+	if !get.teach(live, []string{"lock:a", "lock:other", "lock:none"}) {
+		t.Error("a new value is no news")
+	}
+	live.correctAll()
+	if value() != "old" {
+		t.Error("changed under a job")
+	}
+	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("old", 3, 1)})})
+	if value() != "new" || len(live.known) != 1 || len(m.inbox) != 0 {
+		t.Errorf("%+v", live.known)
+	}
+	if get.teach(live, []string{"lock:a"}) {
+		t.Error("what is known is news")
+	}
+	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("newest", 4, 4)})})
+	if value() != "newest" {
+		t.Error("an older reading undid a newer one")
+	}
+}
+
+// What is missing on a server that ran on while it was silent was given back.
+func TestAServerThatRanOnHasForgottenNothing(t *testing.T) {
+	for run, forgets := range map[string]bool{"one": false, "another": true, "": true} {
+		in := newInspection(inspectorOf(1, Config{}), forWatch)
+		one := heldFor(time.Hour)
+		one.Asked = when(time.Now().Add(-time.Millisecond))
+		tell(in, 0, store.Report{Facts: evidence.Facts{RunID: "one"}, Answers: said(map[string]evidence.Sample{"lock:a": one})})
+		in.compose()
+		tell(in, 0, store.Report{Err: errors.New("gone")})
+		tell(in, 0, store.Report{Facts: evidence.Facts{RunID: run}, Answers: said(map[string]evidence.Sample{"lock:a": {Asked: when(time.Now())}})})
+		events := in.compose().Events
+		if end := events[len(events)-1]; end.Kind != judge.Released || end.Forgotten() != forgets {
+			t.Errorf("run %q: %+v", run, events)
+		}
+	}
+}
+
+// A refresh that comes while a node is being asked must not be lost when that
+// question fails: the node may have come back a moment after it was sent.
+func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
+	i := inspectorOf(1, Config{})
+	s := newInspection(i, forWatch)
+	m := s.members[0]
+	m.failures, m.busy = 4, true
+	(&watch{inspection: s}).tryEverything()
+	tell(s, 0, store.Report{Err: errors.New("no answer in time")})
+	if next := m.status.NextTry; next.After(i.now()) {
+		t.Errorf("asked again only in %v", next.Sub(i.now()))
+	}
+	m.busy = true
+	tell(s, 0, store.Report{Err: errors.New("no answer in time")})
+	if next := m.status.NextTry; !next.After(i.now()) {
+		t.Error("a node that is down is asked without a pause")
+	}
+}

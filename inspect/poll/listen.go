@@ -1,0 +1,91 @@
+package poll
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"dlock/inspect/store"
+)
+
+// noticeGap is the time between two looks at what notices were about, and noticeLook
+// how many keys such a look is about at most.
+const noticeGap, noticeLook = MinInterval, 200
+
+// listen has the servers that can do so tell when known locks are written: all locks, or
+// those that each look asks about.
+func (w *watch) listen(ctx context.Context) {
+	var shares [][]*knownKey
+	for at, m := range w.members {
+		server, ok := m.server.(store.Listener)
+		if !ok || !m.answers() || ctx.Err() != nil {
+			continue
+		}
+		if m.notices == nil {
+			var own context.Context
+			own, m.unlisten = context.WithCancel(ctx)
+			if m.notices = server.Listen(own, w.wake); m.notices == nil {
+				m.unlisten()
+				continue
+			}
+		}
+		if shares == nil {
+			shares = w.shares(w.listened())
+		}
+		m.notices.About(keysOf(shares[at]))
+	}
+}
+
+// keysOf are the keys' names.
+func keysOf(keys []*knownKey) []string {
+	out := make([]string, len(keys))
+	for n, k := range keys {
+		out[n] = k.key
+	}
+	return out
+}
+
+// listened lists the keys that are listened for.
+func (w *watch) listened() []*knownKey {
+	if len(w.known) <= store.NoticeMost {
+		return w.allKeys()
+	}
+	seen := make(map[*knownKey]struct{})
+	w.onScreen(func(k *knownKey) {
+		if len(seen) < store.NoticeMost {
+			seen[k] = struct{}{}
+		}
+	})
+	return slices.Collect(maps.Keys(seen))
+}
+
+// reread asks all servers about keys that one of them has told of, as many as
+// the budget allows, and reports whether there are more.
+func (w *watch) reread(ctx context.Context) (more bool) {
+	most := noticeLook
+	for _, m := range w.members {
+		if one := m.pace.visible; one > 0 {
+			budget := float64(noticeGap) * w.inspector.config.ScanBudget
+			most = max(1, min(most, int(budget/float64(one))))
+		}
+	}
+	heard := make(map[string]struct{})
+	for _, m := range w.members {
+		more = m.notices != nil && m.notices.Pick(most, heard) || more
+	}
+	var keys []*knownKey
+	for key := range heard {
+		if k := w.known[key]; k != nil {
+			keys = append(keys, k)
+		}
+	}
+	now := w.inspector.now()
+	for n, share := range w.shares(keys) {
+		if m := w.members[n]; len(share) > 0 && !m.waits(now) {
+			w.launch(ctx, m, job{keys: share, fresh: everyKey, extra: true})
+		}
+	}
+	w.settle(ctx)
+	w.confirm(ctx, false)
+	return more
+}

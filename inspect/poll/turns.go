@@ -1,0 +1,237 @@
+package poll
+
+import (
+	"container/heap"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// everyLook is up to how many keys of a server are asked about in each look of a Watch;
+// of more, those that are on screen, and the others in turn.
+const everyLook = 4000
+
+// turns is the agenda of a Watch. It asks about as many keys as the servers can bear, and
+// has only those judged anew of which something is new or which time changes.
+type turns struct {
+	everything
+	looks    uint32
+	rotation rotation
+	picks    uint32 // how often keys were picked whose turn it was
+
+	news      []*knownKey // of which something is new since the last snapshot
+	repeated  []repeated  // answers that told nothing new since then
+	dues      dues
+	began     time.Time     // when all keys were last judged anew
+	seen      outlook       // at that time
+	behind    bool          // all keys are to be judged anew, in a snapshot that follows at once
+	all       bool          // all keys are judged anew for the picture under way
+	gone      []*judge.Lock // rows of the last snapshot that are not to be in that picture
+	lingering []*knownKey   // see retire; the newest last
+}
+
+// keyTurn is what turns note about one key.
+type keyTurn struct {
+	due     time.Duration // when time alone changes its lock, after turns.began
+	at      int32         // its place in turns.dues from 1 on, 0 for none
+	judged  uint32        // how often
+	seen    uint32        // the last look in which it was on screen
+	picked  uint32        // the last of turns.picks in which it was
+	ask     bool          // when it is due the nodes are to be asked first
+	hurried bool          // it is in rotation.front
+	retired bool          // it is in turns.lingering
+}
+
+func newTurns(in *inspection) *turns { return &turns{everything: everything{in}, looks: 1} }
+
+func (t *turns) next(now time.Time) []job {
+	interval, shards := t.inspector.currentInterval(), 1
+	asks := t.lookAt(interval)
+	if t.layout.Sharded() {
+		shards = len(t.members)
+	}
+	if t.rotation.on = len(t.known) > everyLook*shards; t.rotation.on {
+		return t.rotate(now, interval, asks)
+	}
+	for _, k := range t.rotation.front {
+		k.turn.hurried = false
+	}
+	t.rotation = rotation{}
+	jobs := t.everything.next(now)
+	for n, m := range t.members {
+		if jobs[n].asks = asks; !m.waits(now) {
+			m.backlog = backlog{}
+		}
+	}
+	return jobs
+}
+
+func (t *turns) heard(k *knownKey, from *member, voter int, before evidence.Sample) {
+	if one := k.samples[voter]; !k.lingers(before, one) && !t.repeats(from, k, voter, before, one) {
+		t.changed(k)
+	}
+}
+
+func (t *turns) changed(k *knownKey) {
+	if !k.news {
+		k.news = true
+		t.news = append(t.news, k)
+	}
+}
+
+func (t *turns) unjudged(yield func(*knownKey) bool) {
+	for _, k := range t.news {
+		if !k.dropped && !yield(k) {
+			return
+		}
+	}
+}
+
+// due has all keys judged anew when a node falls or returns. Judging very many takes so long
+// that the locks on screen are told first, and the others in a snapshot that follows at once.
+func (t *turns) due(p *picture) []*knownKey {
+	seen := t.outlook(p.Interval)
+	switch t.all = false; {
+	case seen.equal(t.seen):
+	case seen.layout == t.seen.layout && !t.behind && len(t.known) > everyLook:
+		t.behind, p.again = true, true
+		t.onScreen(t.mark)
+	default:
+		t.all, t.behind, t.began, t.seen = true, false, p.At, seen
+		t.news, t.repeated, t.dues = nil, nil, nil
+		for _, k := range t.known {
+			k.turn.at, k.news = 0, false
+		}
+		return t.everything.due(p)
+	}
+	for len(t.dues) > 0 && t.dues[0].turn.due <= p.At.Sub(t.began) {
+		k := heap.Pop(&t.dues).(*knownKey)
+		if t.mark(k); k.turn.ask {
+			t.rotation.hurry(k)
+		}
+	}
+	for key := range t.folds.orphans {
+		t.mark(t.known[key])
+	}
+	for n := 0; n < len(t.news); n++ {
+		if lock, part := t.folds.partOf[t.news[n].key]; part {
+			t.mark(t.known[lock])
+		}
+	}
+	work := t.news
+	t.news = nil
+	for _, k := range work {
+		k.news = false
+	}
+	return byName(work)
+}
+
+func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
+	if k.turn.judged++; before != nil && !t.all {
+		t.gone = append(t.gone, before)
+	}
+	if r.Disputed {
+		t.rotation.hurry(k)
+	}
+	if k.turn.at > 0 {
+		heap.Remove(&t.dues, int(k.turn.at-1))
+	}
+	if !r.Due.IsZero() {
+		k.turn.due, k.turn.ask = r.Due.Sub(t.began), r.AskFirst
+		heap.Push(&t.dues, k)
+	}
+}
+
+func (t *turns) finish(p *picture) {
+	t.takeRepeated()
+	if judge.Sort(p.Locks); !t.all {
+		p.Locks = merge(t.shown, t.gone, p.Locks)
+	}
+	t.gone, p.Scan.Oldest = nil, t.rotation.oldest
+	t.retire(p.over)
+}
+
+// outlook is what rows depend on beside the samples.
+type outlook struct {
+	layout   *store.Layout
+	interval time.Duration
+	nodes    []nodeOutlook
+}
+
+type nodeOutlook struct {
+	state   judge.NodeState
+	answers bool
+	clock   bool
+	err     string
+	master  string
+}
+
+func (t *turns) outlook(interval time.Duration) outlook {
+	o := outlook{layout: t.layout, interval: interval}
+	for _, m := range t.members {
+		o.nodes = append(o.nodes, nodeOutlook{m.status.State, m.answers(), m.status.ClockOffset.Known, m.status.Error, m.master})
+	}
+	return o
+}
+
+func (o outlook) equal(p outlook) bool {
+	return o.layout == p.layout && o.interval == p.interval && slices.Equal(o.nodes, p.nodes)
+}
+
+// merge puts together the list of a snapshot: the one before without the locks that
+// are gone from it, and with fresh ones. All of them are sorted but gone, which is
+// part of before; and so is what is returned, a new slice.
+func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
+	out := make([]*judge.Lock, 0, len(before)+len(fresh))
+	places := make([]int, len(gone))
+	for n, l := range gone {
+		places[n], _ = slices.BinarySearchFunc(before, l, judge.Compare)
+	}
+	slices.Sort(places)
+	from := 0
+	upTo := func(end int) {
+		out = append(out, before[from:end]...)
+		from = end
+	}
+	for len(places) > 0 || len(fresh) > 0 {
+		next := len(before)
+		if len(fresh) > 0 {
+			next, _ = slices.BinarySearchFunc(before[from:], fresh[0], judge.Compare)
+			next += from
+		}
+		if len(places) > 0 && places[0] <= next {
+			upTo(places[0])
+			places, from = places[1:], from+1
+			continue
+		}
+		upTo(next)
+		out, fresh = append(out, fresh[0]), fresh[1:]
+	}
+	upTo(len(before))
+	return out
+}
+
+// dues is a heap of the keys that time changes, the next one on top.
+type dues []*knownKey
+
+func (d dues) Len() int           { return len(d) }
+func (d dues) Less(a, b int) bool { return d[a].turn.due < d[b].turn.due }
+func (d dues) Swap(a, b int) {
+	d[a], d[b] = d[b], d[a]
+	d[a].turn.at, d[b].turn.at = int32(a+1), int32(b+1)
+}
+func (d *dues) Push(x any) {
+	k := x.(*knownKey)
+	k.turn.at = int32(len(*d) + 1)
+	*d = append(*d, k)
+}
+func (d *dues) Pop() any {
+	last := len(*d) - 1
+	k := (*d)[last]
+	(*d)[last] = nil
+	*d, k.turn.at = (*d)[:last], 0
+	return k
+}

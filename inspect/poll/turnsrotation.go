@@ -1,0 +1,186 @@
+package poll
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// rotation is the order in which the locks of a Watch have their turn when there
+// are too many to ask about all in each look.
+type rotation struct {
+	on     bool        // they are asked about in turn at present
+	pass   []*knownKey // those of the pass under way, those asked longest ago first
+	next   int
+	began  time.Time   // the pass
+	oldest time.Time   // the answer that waits longest for its turn
+	front  []*knownKey // those that shall not wait for their turn
+}
+
+// hurry has a key asked about in one of the next looks.
+func (r *rotation) hurry(k *knownKey) {
+	if r.on && !k.turn.hurried {
+		k.turn.hurried = true
+		r.front = append(r.front, k)
+	}
+}
+
+// rotate makes the jobs of a look among very many keys.
+func (t *turns) rotate(now time.Time, interval time.Duration, asks func(*knownKey) bool) []job {
+	hot := make(map[*knownKey]struct{})
+	var visible []*knownKey
+	t.onScreen(func(k *knownKey) {
+		if _, twice := hot[k]; !twice {
+			hot[k] = struct{}{}
+			visible = append(visible, k)
+		}
+	})
+	keys, rest := t.shares(visible), t.shares(t.turn(hot, now, interval))
+	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
+	jobs := make([]job, len(t.members))
+	for n, m := range t.members {
+		// The other half of the budget is for those whose turn it is.
+		jobs[n] = job{keys: keys[n], asks: asks, budget: t.inspector.config.ScanBudget / 2}
+		switch {
+		case m.waits(now):
+			m.owe(rest[n])
+		case m.askedAfresh():
+			m.backlog = backlog{owed: all()[n], behind: true}
+		default:
+			jobs[n].rest = append(m.piece(), rest[n]...)
+		}
+	}
+	return jobs
+}
+
+// turn picks the keys whose turn it is, as many as every server can be asked
+// about within its budget. Those in hot are left out. All servers are asked about
+// the same keys at the same time, so that their answers can be compared.
+func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
+	room := make([]int, len(t.members))
+	for n, m := range t.members {
+		room[n] = m.affords(interval, t.inspector.config.ScanBudget)
+	}
+	if !t.layout.Sharded() {
+		room = []int{slices.Min(room)}
+	}
+	first := slices.Clone(room)
+	for n := range first {
+		first[n] /= 2
+	}
+	var keys []*knownKey
+	t.picks++
+	// take reports whether there was room for a key.
+	take := func(k *knownKey, room []int) bool {
+		if k.dropped {
+			return true
+		}
+		if _, done := hot[k]; done {
+			return true
+		}
+		if k.turn.picked == t.picks {
+			return true
+		}
+		at := 0
+		if t.layout.Sharded() {
+			if at = t.layout.Owner(k.key); at < 0 {
+				return true
+			}
+		}
+		if room[at] <= 0 {
+			return false
+		}
+		pick := func(k *knownKey) {
+			k.turn.picked = t.picks
+			keys = append(keys, k)
+			room[at]--
+		}
+		pick(k)
+		for _, part := range t.folds.parts[k.key] {
+			pick(t.known[part])
+		}
+		return true
+	}
+	r := &t.rotation
+	n := 0
+	for n < len(r.front) && take(r.front[n], first) {
+		r.front[n].turn.hurried = false
+		n++
+	}
+	r.front = r.front[n:]
+	for n := range room {
+		room[n] -= room[n]/2 - first[n]
+	}
+	if r.next >= len(r.pass) {
+		r.pass, r.next, r.began = t.byAge(), 0, now
+	}
+	for ; r.next < len(r.pass); r.next++ {
+		k := r.pass[r.next]
+		if _, part := t.folds.partOf[k.key]; part {
+			continue // it comes with its lock
+		}
+		if r.oldest = t.askedAt(k); !r.oldest.Before(r.began) {
+			continue
+		}
+		if !take(k, room) {
+			return keys
+		}
+	}
+	r.oldest = r.began
+	return keys
+}
+
+// byAge lists all known keys, those asked about longest ago first.
+func (t *turns) byAge() []*knownKey {
+	type aged struct {
+		key *knownKey
+		at  int64
+	}
+	all := make([]aged, 0, len(t.known))
+	for _, k := range t.known {
+		all = append(all, aged{k, t.askedAt(k).UnixNano()})
+	}
+	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
+	keys := make([]*knownKey, len(all))
+	for n := range all {
+		keys[n] = all[n].key
+	}
+	return keys
+}
+
+// askedAt is when those who answer were last asked about a key, the one that is
+// longest ago. A server that refuses the key does not count: it is asked seldom
+// on purpose.
+func (t *turns) askedAt(k *knownKey) time.Time {
+	var oldest time.Time
+	_, voters := t.voters(k.key)
+	for n, m := range voters {
+		one, ok := k.sample(n)
+		if !ok || !m.answers() || one.Presence == evidence.Forbidden {
+			continue
+		}
+		if at := one.Sent(); oldest.IsZero() || at.Before(oldest) {
+			oldest = at
+		}
+	}
+	return oldest
+}
+
+// restFirst is how many keys are asked about in turn before it is known what a key costs, and
+// restLeast how many are however long that takes the server.
+const restFirst, restLeast = 500, 100
+
+// affords is how many keys a server can be asked about in turn in one look:
+// within the half of its budget that the scan does not use, less what visible
+// locks take, and within a quarter of the interval.
+func (m *member) affords(interval time.Duration, budget float64) int {
+	p := m.pace
+	if p.rest == 0 || p.wall == 0 {
+		return restFirst
+	}
+	share := time.Duration(float64(interval)*budget/2) - time.Duration(p.keys)*p.visible
+	return max(restLeast, int(min(share/p.rest, interval/4/p.wall)))
+}

@@ -1,0 +1,154 @@
+package poll
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// crew is a Watch of some servers that know many locks, without any I/O.
+func crew(servers, locks int) (*turns, []string) {
+	s := turnsOf(inspectorOf(servers, Config{}))
+	keys := make([]string, locks)
+	for n := range keys {
+		keys[n] = fmt.Sprintf("lock:%d", n)
+	}
+	hear(s, time.Now().Add(-time.Minute), keys)
+	return s, keys
+}
+
+// hear has each member say that it has some keys.
+func hear(s *turns, now time.Time, keys []string) {
+	for n := range s.members {
+		var r store.Report
+		for _, key := range keys {
+			r.Answers = append(r.Answers, store.Question{Key: key, Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(now)}})
+		}
+		tell(s.inspection, n, r)
+	}
+}
+
+func TestRotationAsksAboutAll(t *testing.T) {
+	const locks = everyLook + 6000
+	s, keys := crew(3, locks)
+	s.compose()
+	visible := []string{"lock:17", "lock:none", "lock:9999"}
+	s.inspector.SetVisible(visible)
+	hurried := []string{keys[locks-2], keys[locks-3]}
+	now := time.Now()
+	s.next(now)
+	for _, key := range hurried {
+		s.rotation.hurry(s.known[key])
+		s.rotation.hurry(s.known[key])
+	}
+	s.rotation.pass = nil
+	asked := make(map[string]int)
+	looks, pass := 0, time.Time{}
+	for ; len(asked) < locks && looks < locks; looks++ {
+		now = now.Add(time.Second)
+		q := s.next(now)
+		if pass.IsZero() {
+			pass = s.rotation.began
+		}
+		for n := 1; n < 3; n++ {
+			if !slices.Equal(q[n].rest, q[0].rest) || !slices.Equal(q[n].keys, q[0].keys) {
+				t.Fatal("the servers are not asked about the same locks at the same time")
+			}
+		}
+		if !slices.Equal(keysOf(q[0].keys), []string{"lock:17", "lock:9999"}) {
+			t.Fatalf("asked in each look: %q", keysOf(q[0].keys))
+		}
+		if looks == 0 && !slices.Equal(keysOf(q[0].rest[:2]), hurried) {
+			t.Errorf("first %q, want %q", keysOf(q[0].rest[:2]), hurried)
+		}
+		if owed := s.members[0].backlog.owed; owed != nil {
+			t.Fatalf("%d are owed", len(owed))
+		}
+		for _, key := range keysOf(append(slices.Clone(q[0].keys), q[0].rest...)) {
+			asked[key]++
+		}
+		hear(s, now, keysOf(q[0].keys))
+		hear(s, now, keysOf(q[0].rest))
+	}
+	if len(asked) != locks || looks < 3 {
+		t.Fatalf("%d of %d locks in %d looks", len(asked), locks, looks)
+	}
+	for _, key := range keys {
+		if n := asked[key]; n > 1 && !slices.Contains(visible, key) {
+			t.Fatalf("%s was asked about %d times before some were at all", key, n)
+		}
+	}
+	q := s.next(now.Add(time.Second))
+	if oldest := s.rotation.oldest; oldest.Before(pass) {
+		t.Errorf("after a pass that began %v the oldest answer is of %v", pass, oldest)
+	}
+	if len(q[0].rest) == 0 {
+		t.Error("the next pass has not begun")
+	}
+}
+
+// The slower a server, the fewer it is asked about; that it seems slow once is
+// not believed.
+func TestRotationKeepsToTheBudget(t *testing.T) {
+	s, _ := crew(3, everyLook+6000)
+	slow := store.Spending{Keys: 1000, Wall: 50 * time.Millisecond, Server: 20 * time.Millisecond}
+	fast := store.Spending{Keys: 1000, Wall: 10 * time.Millisecond, Server: 2 * time.Millisecond}
+	visible := store.Spending{Keys: 100, Wall: time.Millisecond, Server: time.Millisecond}
+	size := func() int {
+		s.rotation = rotation{}
+		return len(s.next(time.Now())[0].rest)
+	}
+	for _, m := range s.members {
+		m.pace.learn(visible, fast)
+	}
+	// A hundredth of a second less what the visible ones take.
+	if n := size(); n != 4500 {
+		t.Errorf("%d", n)
+	}
+	s.members[1].pace.learn(visible, slow)
+	if n := size(); n < 3500 || n >= 4500 {
+		t.Errorf("%d after it was slow once", n)
+	}
+	for range 200 {
+		s.members[1].pace.learn(visible, slow)
+	}
+	if n := size(); n != 450 {
+		t.Errorf("%d of a server that is slow", n)
+	}
+	for range 400 {
+		s.members[1].pace.learn(store.Spending{Keys: 100, Server: time.Second}, slow)
+	}
+	if n := size(); n != restLeast {
+		t.Errorf("%d where the visible ones take all there is", n)
+	}
+}
+
+// A server that was away is asked about everything before its word counts again,
+// and one that was busy is not left out.
+func TestRotationCatchesUp(t *testing.T) {
+	s, _ := crew(3, everyLook+1000)
+	m := s.members[2]
+	m.failures, m.status.NextTry = 1, time.Now().Add(time.Hour)
+	now := time.Now()
+	if s.next(now); m.backlog.owed != nil {
+		t.Error("a server that waits for its next try is asked about everything")
+	}
+	m.status.NextTry = time.Time{}
+	if s.next(now); len(m.backlog.owed) != everyLook+1000 {
+		t.Error("a server that comes back is not asked about everything")
+	}
+	m.failures, m.backlog = 0, backlog{}
+	keys := s.allKeys()
+	m.owe(keys[:2])
+	m.owe(keys[2:3])
+	if !slices.Equal(m.backlog.owed, keys[:3]) || m.askedAfresh() {
+		t.Errorf("%q", keysOf(m.backlog.owed))
+	}
+	if m.owe(make([]*knownKey, everyLook)); m.backlog.owed != nil || !m.askedAfresh() {
+		t.Error("a server that missed very many is not asked about all")
+	}
+}

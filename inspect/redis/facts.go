@@ -1,0 +1,252 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/evidence"
+	"dlock/lockcore"
+)
+
+const (
+	// factsAge is how long what changes with a server's settings is good for,
+	// and pulseAge what changes by itself.
+	factsAge = 30 * time.Second
+	pulseAge = 5 * time.Second
+)
+
+// jumpLeast is by how much a clock must have been set to be called a jump.
+const jumpLeast = 100 * time.Millisecond
+
+// clockJump tells by how much a server's clock was set between two readings. It
+// is measured against both of our clocks and the smaller result counts, since
+// ours may have been set, or this machine suspended.
+func clockJump(before, after evidence.ClockReading) (time.Duration, bool) {
+	if !before.Known || !after.Known {
+		return 0, false
+	}
+	elapsed := after.Ours.Sub(before.Ours) // monotonic
+	byElapsed := after.Server.Sub(before.Server) - elapsed
+	byWall := after.Offset() - before.Offset()
+	if byElapsed > 0 != (byWall > 0) {
+		return 0, false
+	}
+	jump := byWall
+	if byElapsed.Abs() < byWall.Abs() {
+		jump = byElapsed
+	}
+	// Besides what was measured wrongly, NTP slews by half a millisecond per
+	// second.
+	return jump, jump.Abs() > jumpLeast+before.Slack+after.Slack+elapsed.Abs()/1000
+}
+
+// relinked reports whether a connection was made since the server was asked about
+// itself: it may be another run of it, which has forgotten what the last one had.
+func (p *probe) relinked() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.linked.After(p.facts.At)
+}
+
+// lastLink is before the last questions for which a connection was made.
+func (p *probe) lastLink() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.linked
+}
+
+// learn asks the server about itself if that was long ago, or if it may be another
+// run than the one that was asked.
+func (p *probe) learn(ctx context.Context, c *cost) error {
+	relinked := p.relinked()
+	p.mu.Lock()
+	f := p.facts
+	p.mu.Unlock()
+	settings := f.SetAt.IsZero() || p.Now().Sub(f.SetAt) >= factsAge
+	if !settings && p.Now().Sub(f.At) < pulseAge && !f.Behind && !f.Loading && !relinked {
+		return nil // what makes a list incomplete is asked about until it is over
+	}
+	before := f
+	b := p.batch()
+	var sent, received time.Time
+	var answers []func()
+	ask := func(command string, use func(reply any), args ...any) {
+		if !p.allowed(command) {
+			return
+		}
+		cmd := b.ask(ctx, args...)
+		answers = append(answers, func() {
+			reply, err := cmd.Result()
+			if err != nil && !errors.Is(err, redis.Nil) {
+				p.note(command, err)
+				return
+			}
+			use(reply)
+		})
+	}
+	f.Clock, f.Role, f.Master, f.Behind = evidence.ClockReading{}, "", "", false
+	ask("TIME", func(reply any) {
+		if t, ok := readTime(reply); ok {
+			half := received.Sub(sent) / 2
+			f.Clock = evidence.ClockReading{Known: true, Server: t, Ours: sent.Add(half), Slack: half}
+		}
+	}, "time")
+	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")
+	// No marker is stored where one node decides alone.
+	if f.Marker = (evidence.Marker{}); p.of.topology == evidence.Redlock {
+		key, read := lockcore.NodeKey(p.Prefix), func(reply any) { f.Marker = readMarker(reply) }
+		if p.allowed("GETRANGE") {
+			ask("GETRANGE", read, "getrange", key, 0, longestSide)
+		} else {
+			ask("GET", read, "get", key)
+		}
+	}
+	forgetInfo(&f)
+	ask("INFO", func(reply any) {
+		text, _ := reply.(string)
+		readInfo(&f, text)
+	}, "info")
+	if settings {
+		f.Eviction, f.Notifies = "", false
+		f.Save, f.StopsOnSaveError, f.MinReplicas = evidence.Maybe[string]{}, evidence.Maybe[bool]{}, evidence.Maybe[int]{}
+		f.OpenSlots = nil
+		if p.of.topology == evidence.Cluster {
+			ask("CLUSTER", func(reply any) {
+				text, _ := reply.(string)
+				f.OpenSlots = readOpenSlots(text)
+			}, "cluster", "nodes")
+		}
+		for _, name := range []string{"maxmemory-policy", "save", "stop-writes-on-bgsave-error", "min-replicas-to-write", "notify-keyspace-events"} {
+			ask("CONFIG", func(reply any) { readSetting(&f, name, reply) }, "config", "get", name)
+		}
+	}
+	sent, received, err := p.send(ctx, c, b)
+	if err != nil {
+		return err
+	}
+	for _, answer := range answers {
+		answer()
+	}
+	f.At = received
+	if settings {
+		f.SetAt = received
+	}
+	if jump, ok := clockJump(before.Clock, f.Clock); ok {
+		f.Jump, f.Jumped = jump, received
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if before.RunID != "" && f.RunID != "" && before.RunID != f.RunID {
+		f.Restarted, f.Replaced = received, received
+		if p.linked.After(before.At) {
+			f.Replaced = p.linked
+		}
+	}
+	p.facts = f
+	return nil
+}
+
+func (p *probe) known() evidence.Facts {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.facts
+}
+
+func readTime(reply any) (time.Time, bool) {
+	parts, ok := reply.([]any)
+	if !ok || len(parts) != 2 {
+		return time.Time{}, false
+	}
+	seconds, ok1 := readInt(parts[0])
+	micros, ok2 := readInt(parts[1])
+	// Anything beyond this is no clock but nonsense, and would overflow.
+	const year2262 = 9_200_000_000
+	if !ok1 || !ok2 || seconds < 0 || seconds > year2262 || micros < 0 || micros > 999_999 {
+		return time.Time{}, false
+	}
+	return time.Unix(seconds, micros*1000), true
+}
+
+// readRole reads the answer to ROLE: what a replica follows, and whether it is
+// cut off from it.
+func readRole(reply any) (role, master string, behind bool) {
+	parts, ok := reply.([]any)
+	if !ok || len(parts) == 0 {
+		return "", "", false
+	}
+	switch parts[0] {
+	case "master":
+		return "master", "", false
+	case "slave", "replica":
+		if len(parts) >= 3 {
+			host, ok1 := parts[1].(string)
+			port, ok2 := readInt(parts[2])
+			if ok1 && ok2 {
+				master = net.JoinHostPort(host, strconv.FormatInt(port, 10))
+			}
+		}
+		if len(parts) >= 4 {
+			link, ok := parts[3].(string)
+			behind = ok && link != "connected"
+		}
+		return "replica", master, behind
+	default:
+		return "", "", false
+	}
+}
+
+// readSetting takes in the answer to CONFIG GET of one name.
+func readSetting(f *evidence.Facts, name string, reply any) {
+	var value string
+	ok := false
+	switch parts := reply.(type) {
+	case []any:
+		if len(parts) == 2 {
+			value, ok = parts[1].(string)
+		}
+	case map[any]any:
+		value, ok = parts[name].(string)
+	}
+	if !ok {
+		return
+	}
+	switch name {
+	case "maxmemory-policy":
+		f.Eviction = value
+	case "save":
+		f.Save = evidence.Known(value)
+	case "stop-writes-on-bgsave-error":
+		f.StopsOnSaveError = evidence.Known(value == "yes")
+	case "notify-keyspace-events":
+		f.Notifies = strings.Contains(value, "K")
+	case "min-replicas-to-write":
+		if n, err := strconv.Atoi(value); err == nil && n >= 0 {
+			f.MinReplicas = evidence.Known(n)
+		}
+	}
+}
+
+// readInt reads an integer reply, or a string reply that holds one.
+func readInt(reply any) (int64, bool) {
+	switch v := reply.(type) {
+	case int64:
+		return v, true
+	case string:
+		n, err := strconv.ParseInt(v, 10, 64)
+		return n, err == nil
+	default:
+		return 0, false
+	}
+}
+
+func readMarker(reply any) evidence.Marker {
+	text, _ := reply.(string)
+	m, ok := lockcore.ParseMarker(text)
+	return evidence.Marker{There: ok, Missing: text == "", Until: m.Until, Longest: m.Longest, Run: m.Run}
+}

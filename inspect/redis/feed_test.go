@@ -1,0 +1,146 @@
+package redis
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+	"dlock/lockcore/node"
+)
+
+// probeOn starts a node with so many locks, and returns what asks it.
+func probeOn(t *testing.T, c lab.Config, locks int) (*probe, *lab.Node, *redis.Client) {
+	t.Helper()
+	c.Nodes = 1
+	l := labtest.Start(t, c)
+	n, err := node.Open(l.URLs()[0], node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { n.Close() })
+	client := labtest.Client(t, l.Nodes()[0])
+	pipe := client.Pipeline()
+	for i := range locks {
+		pipe.Set(t.Context(), fmt.Sprint("lock:", i), "token", time.Hour)
+	}
+	if _, err := pipe.Exec(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	d := Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1 << 20, Now: time.Now})
+	return d.Layout().Servers[0].(*probe), l.Nodes()[0], client
+}
+
+func feedOf(p *probe, glob string, budget float64) *feed {
+	return newFeed(p, store.Find{Match: []string{glob}, Budget: budget, Limit: store.Limit{Names: 2000}, Sort: func(names []string) (about []store.Question, _ []string) {
+		for _, name := range names {
+			about = append(about, store.Question{Key: name})
+		}
+		return about, nil
+	}}, store.NewNameSet())
+}
+
+// Only locks that are listed count as listed, however the names are looked for: what is
+// left of others is told.
+func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 1)
+	client.Set(t.Context(), "jobs", "token", time.Hour)
+	for _, globs := range [][]string{{"lock:*"}, {"a*", "b*", "c*", "lock:*"}} {
+		scan := newScan(p, globs, 1)
+		scan.seen, scan.shared = store.NewNameSet(), true
+		if _, _, err := p.search(t.Context(), &cost{}, &scan, store.Limit{}); err != nil || !scan.seen.Has("lock:0") || scan.seen.Has("jobs") {
+			t.Errorf("%q: %d names, %v", globs, scan.seen.Len(), err)
+		}
+	}
+}
+
+// Whoever takes the locks may let them wait, as a pager does. What has ended by then is
+// not handed on as if it were there.
+func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 2)
+	feed := feedOf(p, "lock:*", 1)
+	for _, waited := range []time.Duration{0, 2 * store.StaleAfter} {
+		feed.lots = make(chan report, 1)
+		r := report{Report: store.Report{Answers: []store.Question{{Key: "lock:0"}, {Key: "lock:1"}}}}
+		if feed.ask(t.Context(), &r); r.Err != nil {
+			t.Fatal(r.Err)
+		}
+		r.at = r.at.Add(-waited)
+		feed.lots <- r
+		if err := client.Del(t.Context(), "lock:1").Err(); err != nil {
+			t.Fatal(err)
+		}
+		got := feed.Next(t.Context())
+		if got.Err != nil || got.Answers[0].Sample.Presence != evidence.Present || (got.Answers[1].Sample.Presence == evidence.Absent) != (waited > 0) {
+			t.Errorf("after %v: %+v", waited, got)
+		}
+		client.Set(t.Context(), "lock:1", "token", time.Hour)
+	}
+}
+
+// Where a server does not tell which run it is, a restart is known by its connections.
+func TestStreamLosesNothingInARestartWithoutInfo(t *testing.T) {
+	const many = 40_000
+	p, server, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, many)
+	feed := feedOf(p, "lock:*", 1)
+	found := 0
+	for more, lots := true, 0; more; lots++ {
+		if lots == 8 {
+			if err := server.Restart(t.Context(), false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r := feed.find(t.Context())
+		if r.Err != nil && lots != 8 { // a connection may break off with a word
+			t.Fatal(r.Err)
+		}
+		found += len(r.Answers)
+		more = !r.Progress.Over
+	}
+	if found != many {
+		t.Errorf("%d of %d locks", found, many)
+	}
+}
+
+// Something on the way may close connections all the time.
+func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
+	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process, Args: []string{"--rename-command", "INFO", ""}}, 10)
+	feed := feedOf(p, "lock:*", 1)
+	for n := 0; ; n++ {
+		p.linked = time.Now()
+		r := feed.find(t.Context())
+		if r.Err != nil || n > 100 {
+			t.Fatalf("after %d times: %v", n, r.Err)
+		}
+		if r.Progress.Over {
+			if !r.Progress.Cut {
+				t.Error("it counts as complete")
+			}
+			return
+		}
+	}
+}
+
+// Where there is nothing but other keys, a server has its rests all the same.
+func TestFeedRestsWithoutLocks(t *testing.T) {
+	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 20_000)
+	p.ScanCount = 10
+	feed := feedOf(p, "nothing:*", 0.02)
+	stretches := 0
+	for over := false; !over; stretches++ {
+		r := feed.find(t.Context())
+		if r.Err != nil || len(r.Answers) > 0 {
+			t.Fatalf("%+v", r)
+		}
+		over = r.Progress.Over
+	}
+	// There are nearly 2000 pages, and each counts as pageFloor at least.
+	if stretches < 3 {
+		t.Errorf("%d stretches without a rest in between", stretches)
+	}
+}

@@ -1,0 +1,177 @@
+package redis
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/lockcore/node"
+)
+
+const (
+	// infoMost is how much of an answer to INFO is read, in bytes, and
+	// valueMost how long a value may be. A server gives a tenth of either.
+	infoMost  = 1 << 18
+	valueMost = 512
+)
+
+// forgetInfo drops what only INFO tells. Of a server that no longer tells its
+// run id the old one is not known to be right.
+func forgetInfo(f *evidence.Facts) {
+	f.Version, f.RunID, f.ReplID, f.Cluster = "", "", "", false
+	f.Loading = false
+	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
+	f.Replicas, f.Good = evidence.Maybe[int]{}, evidence.Maybe[int]{}
+	f.MaxMemory, f.UsedMemory, f.Evicted = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, evidence.Maybe[int64]{}
+	f.Aof, f.SaveFailed, f.AppendFailed = evidence.Maybe[bool]{}, false, false
+}
+
+// readInfo takes in an answer to INFO. It is text that anybody may have
+// written: what is not of the form it should have is as if it were not there.
+func readInfo(f *evidence.Facts, text string) {
+	valkey, uncounted := "", int64(0)
+	text = text[:min(len(text), infoMost)]
+	for line := range strings.Lines(text) {
+		name, value, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
+		if !ok || len(value) > valueMost {
+			continue
+		}
+		number := func() (int64, bool) {
+			n, err := strconv.ParseInt(value, 10, 64)
+			return n, err == nil && n >= 0
+		}
+		switch name {
+		case "redis_version":
+			f.Version = value
+		case "valkey_version":
+			valkey = value
+		case "run_id":
+			f.RunID = value
+		case "uptime_in_seconds":
+			if n, ok := number(); ok && n < int64(longestLife/time.Second) {
+				f.Uptime = evidence.Known(time.Duration(n) * time.Second)
+			}
+		case "cluster_enabled":
+			f.Cluster = value == "1"
+		case "master_replid":
+			f.ReplID = value
+		case "role":
+			if f.Role == "" {
+				f.Role = map[string]string{"master": "master", "slave": "replica", "replica": "replica"}[value]
+			}
+		case "loading", "async_loading":
+			f.Loading = f.Loading || value == "1"
+		case "master_link_status":
+			f.Behind = f.Behind || value == "down"
+		case "connected_slaves":
+			if n, ok := number(); ok && n < 1<<20 {
+				f.Replicas = evidence.Known(int(n))
+			}
+		case "min_slaves_good_slaves":
+			if n, ok := number(); ok && n < 1<<20 {
+				f.Good = evidence.Known(int(n))
+			}
+		case "maxmemory_policy":
+			f.Eviction = value
+		case "maxmemory":
+			if n, ok := number(); ok {
+				f.MaxMemory = evidence.Known(n)
+			}
+		case "used_memory":
+			if n, ok := number(); ok {
+				f.UsedMemory = evidence.Known(n)
+			}
+		case "mem_not_counted_for_evict":
+			if n, ok := number(); ok {
+				uncounted = n
+			}
+		case "evicted_keys":
+			if n, ok := number(); ok {
+				f.Evicted = evidence.Known(n)
+			}
+		case "aof_enabled":
+			f.Aof = evidence.Known(value != "0")
+		case "rdb_last_bgsave_status":
+			f.SaveFailed = value == "err"
+		case "aof_last_write_status":
+			f.AppendFailed = value == "err"
+		default:
+			if lag, ok := readLag(name, value); ok && (!f.Lag.Known || lag > f.Lag.Value) {
+				f.Lag = evidence.Known(lag)
+			}
+		}
+	}
+	if valkey != "" {
+		f.Version = valkey
+	}
+	if f.UsedMemory.Known {
+		f.UsedMemory.Value = max(0, f.UsedMemory.Value-uncounted)
+	}
+}
+
+// readLag reads how far a replica is behind out of a line such as
+// slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1.
+func readLag(name, value string) (time.Duration, bool) {
+	number, ok := strings.CutPrefix(name, "slave")
+	if _, err := strconv.ParseUint(number, 10, 31); !ok || err != nil {
+		return 0, false
+	}
+	for part := range strings.SplitSeq(value, ",") {
+		if text, ok := strings.CutPrefix(part, "lag="); ok {
+			n, err := strconv.ParseInt(text, 10, 64)
+			if err != nil || n < 0 || n >= int64(longestLife/time.Second) {
+				return 0, false
+			}
+			return time.Duration(n) * time.Second, true
+		}
+	}
+	return 0, false
+}
+
+// readOpenSlots takes in an answer to CLUSTER NODES. Each server tells of its own
+// moves only, in the line of itself. It is nil where there is no such line.
+func readOpenSlots(text string) *evidence.OpenSlots {
+	text = text[:min(len(text), infoMost)]
+	var own *evidence.OpenSlots
+	addrs := make(map[string]string)
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		if len(words) < 8 {
+			continue
+		}
+		id := words[0]
+		addrs[id], _, _ = strings.Cut(words[1], "@")
+		if own != nil || !slices.Contains(strings.Split(words[2], ","), "myself") {
+			continue
+		}
+		own = &evidence.OpenSlots{Id: id}
+		for _, word := range words[8:] {
+			if m, ok := readSlotMove(word); ok && len(own.Moves) < node.SlotCount {
+				own.Moves = append(own.Moves, m)
+			}
+		}
+	}
+	if own != nil {
+		for i := range own.Moves {
+			own.Moves[i].Addr = addrs[own.Moves[i].Peer]
+		}
+	}
+	return own
+}
+
+// readSlotMove reads [slot->-id] or [slot-<-id].
+func readSlotMove(word string) (m evidence.SlotMove, ok bool) {
+	inner, ok1 := strings.CutPrefix(word, "[")
+	inner, ok2 := strings.CutSuffix(inner, "]")
+	slot, peer, leaves := strings.Cut(inner, "->-")
+	if !leaves {
+		slot, peer, _ = strings.Cut(inner, "-<-")
+	}
+	n, err := strconv.Atoi(slot)
+	if !ok1 || !ok2 || peer == "" || err != nil || n < 0 || n >= node.SlotCount {
+		return evidence.SlotMove{}, false
+	}
+	return evidence.SlotMove{Slot: n, Leaves: leaves, Peer: peer}, true
+}

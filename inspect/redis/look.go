@@ -1,0 +1,153 @@
+package redis
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+	"dlock/lockcore"
+)
+
+func (p *probe) Describe() store.Description {
+	return store.Description{Name: p.name, Addr: p.node.Addr(), Timeout: p.node.Timeout(), Missing: p.broken != nil}
+}
+
+// report is a report while it is made.
+type report struct {
+	store.Report
+	cost cost
+	at   time.Time // when a feed has asked
+}
+
+func (p *probe) Look(ctx context.Context, q store.Request) store.Report {
+	r := report{cost: cost{answered: q.Answered}}
+	r.Err = p.look(ctx, q, &r)
+	return p.finish(&r)
+}
+
+// finish adds what each report tells of the server.
+func (p *probe) finish(r *report) store.Report {
+	if r.Err != nil {
+		p.of.doubt()
+	}
+	r.Facts, r.Denied, r.Unlisted = p.known(), p.denied(), p.refusal("SCAN")
+	r.Commands, r.Wire, r.RTT = r.cost.commands, r.cost.wire, r.cost.rtt
+	return r.Report
+}
+
+// look finds keys, asks about them, and asks the server about itself.
+func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
+	if p.broken != nil {
+		return failure(p.broken)
+	}
+	if q.Retry {
+		p.forget()
+	}
+	c := &r.cost
+	r.Answers = q.About
+	if q.Find != nil {
+		if err := p.find(ctx, q, r); err != nil {
+			return err
+		}
+	}
+	if !q.Passed.IsZero() {
+		p.presume(r.Answers, q.Passed)
+	}
+	start, full := *c, len(r.Answers)-q.InTurn
+	if err := p.sample(ctx, c, r.Answers[:full], manner{plain: q.Plain}); err != nil {
+		return err
+	}
+	r.Spent, start = c.since(start, full), *c
+	if err := p.sample(ctx, c, r.Answers[full:], manner{keys: q.Total, quiet: true}); err != nil {
+		return err
+	}
+	r.SpentInTurn = c.since(start, q.InTurn)
+	if c.commands == 0 {
+		b := p.batch()
+		b.ask(ctx, "pttl", lockcore.NodeKey(p.Prefix))
+		if _, _, err := p.send(ctx, c, b); err != nil {
+			return err
+		}
+	}
+	if q.Facts || p.relinked() {
+		// Last, because the first command may have to connect, and the
+		// clock is only as exact as its round trip is short.
+		return p.learn(ctx, c)
+	}
+	return nil
+}
+
+// find carries on with the scan if that is due, and adds questions about what it finds.
+func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
+	f := q.Find
+	s, ok := f.Last.Cursor.(*scanState)
+	if !ok {
+		s = new(newScan(p, f.Match, f.Budget))
+		s.Cursor = s
+	}
+	if s.budget = f.Budget; f.Anew {
+		s.abandon()
+	}
+	if !q.Retry && !s.due(p.Now()) {
+		return nil
+	}
+	names, companions, err := p.search(ctx, &r.cost, s, f.Limit)
+	if r.Progress, r.Companions = new(s.Progress), companions; err != nil {
+		return err
+	}
+	found, others := f.Sort(names)
+	if r.Others = others; len(r.Answers) == 0 {
+		r.Answers = found // there may be a million, which are not to be copied
+		return nil
+	}
+	full := len(r.Answers) - q.InTurn
+	r.Answers = slices.Insert(r.Answers, full, without(found, r.Answers[:full])...)
+	return nil
+}
+
+// without drops the questions that are among the others.
+func without(found, others []store.Question) []store.Question {
+	if !slices.ContainsFunc(found, func(a store.Question) bool { return a.From != nil }) {
+		return found
+	}
+	twice := make(map[any]bool, len(others))
+	for n := range others {
+		twice[others[n].From] = true
+	}
+	return slices.DeleteFunc(found, func(a store.Question) bool { return twice[a.From] })
+}
+
+// presume fills in what a whole scan tells of keys that the node was never asked
+// about. SCAN returns everything that is there all the time, so what the last pass
+// did not return was not there yet when it began. What stands beside a lock is
+// not asked about in the pass that finds it.
+func (p *probe) presume(about []store.Question, passed time.Time) {
+	pass := &evidence.Trip{Sent: passed, Received: passed}
+	for n := range about {
+		a := &about[n]
+		if a.Known {
+			continue
+		}
+		if _, beside := p.of.libraries.Place(a.Key); !beside {
+			a.Before, a.Known = evidence.Sample{Presence: evidence.Absent, Asked: pass}, true
+		}
+	}
+}
+
+func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	if a.Script == nil {
+		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the plan was made for another kind of store"}
+	}
+	client := p.node.Client()
+	if p.of.topology == evidence.Cluster {
+		client = p.of.nodes[0].Client() // which goes where the slot is by then
+	}
+	effect, err := a.Script.Run(ctx, client)
+	if err != nil {
+		return 0, failure(err)
+	}
+	return effect, nil
+}

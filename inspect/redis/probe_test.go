@@ -1,0 +1,209 @@
+package redis
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	"pgregory.net/rapid"
+
+	"dlock/demo/lab"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// Where a command is refused nothing like it is asked again; where a key is, others may
+// be open. Servers word that differently, and quote names that may hold any words.
+func TestRefusalsOfCommandsAndOfKeys(t *testing.T) {
+	for words, command := range map[string]bool{
+		"this user has no permissions to run the 'scan' command or its subcommand": true,
+		"this user has no permissions to run the 'scan' command":                   true,
+		"User monkey has no permissions to run the 'get' command":                  true,
+		"The user executing the script can't run this command or subcommand":       true,
+		"this user has no permissions to access one of the keys used as arguments": false,
+		"No permissions to access a key":                                           false,
+		"User command has no permissions to access the 'lock: to run command' key": false,
+		"User viewer has no permissions to access the 'lock:a command' channel":    false,
+	} {
+		if got := refusesCommand(errors.New("NOPERM " + words)); got != command {
+			t.Errorf("%q: refuses a command: %v", words, got)
+		}
+	}
+}
+
+func TestRefusalsAreRememberedUntilARetry(t *testing.T) {
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	p.note("SOMETHING", errors.New("not a server's word"))
+	if !p.allowed("SOMETHING") {
+		t.Error("a broken connection is taken for a refusal")
+	}
+	p.note("SOMETHING", client.Do(t.Context(), "no-such-command").Err())
+	for _, retry := range []bool{false, true} {
+		if r := p.Look(t.Context(), store.Request{Retry: retry}); r.Err != nil || slices.Contains(r.Denied, "SOMETHING") == retry {
+			t.Errorf("retry: %v; denied %q, %v", retry, r.Denied, r.Err)
+		}
+	}
+}
+
+func TestFit(t *testing.T) {
+	p := &probe{}
+	if p.fit("GETRANGE") != chunk || p.fit("GET") != 1 {
+		t.Errorf("%d %d at first", p.fit("GETRANGE"), p.fit("GET"))
+	}
+	p.fitted("GET", 4<<20, 4)
+	if p.fit("GET") != 1 {
+		t.Errorf("%d after megabytes", p.fit("GET"))
+	}
+	for range 40 {
+		p.fitted("GET", 40, 1)
+	}
+	if p.fit("GET") != 2 {
+		t.Errorf("%d after small ones, one at a time", p.fit("GET"))
+	}
+	for range 10 {
+		p.fitted("GET", 40*p.fit("GET"), p.fit("GET"))
+	}
+	if p.fit("GET") != wholeMost {
+		t.Errorf("%d after many small ones", p.fit("GET"))
+	}
+	p.fitted("GET", 0, 0)
+}
+
+func TestNames(t *testing.T) {
+	var n names
+	now := time.Now()
+	if n.has("a", now) {
+		t.Error("in an empty set")
+	}
+	n.add("a", now)
+	if !n.has("a", now) || n.has("b", now) || n.has("a", now.Add(fittingAge+1)) {
+		t.Error("wrong about what was added")
+	}
+	n.add("b", now.Add(fittingAge+1))
+	if n.has("a", now.Add(fittingAge+1)) {
+		t.Error("what is too old is not forgotten")
+	}
+}
+
+func TestTakeNotice(t *testing.T) {
+	n := &notices{channel: "__keyspace@3__:", heard: map[string]struct{}{}, wake: make(chan struct{}, 1)}
+	for _, m := range []redis.Message{
+		{Channel: "__keyspace@3__:lock:a", Payload: "set"}, {Channel: "__keyspace@3__:lock:a", Payload: "expire"},
+		{Channel: "__keyspace@0__:lock:b", Payload: "set"}, {Channel: "__keyspace@3__:lock:c", Payload: "keymiss"}, {Channel: "x", Payload: "set"},
+		{Channel: "__keyspace@3__:lock:d", Payload: "del"},
+	} {
+		n.take(&m)
+	}
+	for k := range 2 * store.NoticeMost {
+		n.take(&redis.Message{Channel: fmt.Sprint("__keyspace@3__:", k), Payload: "set"})
+	}
+	if n.count != 3+2*store.NoticeMost || len(n.heard) != store.NoticeMost || len(n.wake) != 1 {
+		t.Errorf("%d of %d", len(n.heard), n.count)
+	}
+	var picked []string
+	for more := true; more; {
+		some := map[string]struct{}{}
+		if more = n.Pick(300, some); len(some) > 300 || more && len(some) < 300 {
+			t.Errorf("%d at once", len(some))
+		}
+		for key := range some {
+			picked = append(picked, key)
+		}
+	}
+	slices.Sort(picked)
+	if len(slices.Compact(picked)) != store.NoticeMost || slices.Contains(picked, "lock:c") || !slices.Contains(picked, "lock:a") {
+		t.Errorf("%d picked", len(picked))
+	}
+}
+
+func TestOutdated(t *testing.T) {
+	base := time.Now()
+	rapid.Check(t, func(t *rapid.T) {
+		never, idle := rapid.Bool().Draw(t, "never"), rapid.Bool().Draw(t, "idle")
+		key := rapid.String().Draw(t, "key")
+		a := text("a")
+		before := evidence.Sample{Presence: evidence.Present, Reading: a, Never: never, Asked: when(base), Read: when(base)}
+		most := rereadMost
+		if never || !idle {
+			most = rereadSlow
+		}
+		now := base
+		for range 12 {
+			read := now
+			for {
+				now = now.Add(100 * time.Millisecond)
+				next := evidence.Sample{Presence: evidence.Present, Reading: a, Never: never, IdleAsked: idle, Asked: when(now), Read: before.Read}
+				if outdated(before, next, key, 1) {
+					next.Read = when(now)
+					before = next.Succeeds(before)
+					break
+				}
+				before = next.Succeeds(before)
+				if now.Sub(read) > most {
+					t.Fatalf("not read again for %v", now.Sub(read))
+				}
+			}
+			if now.Sub(read) < 2*time.Second {
+				t.Fatalf("read again after %v, which is too soon for an idle time to speak", now.Sub(read))
+			}
+		}
+		if before.Gap < most/2 {
+			t.Fatalf("the pause does not grow: %v", before.Gap)
+		}
+		changed := evidence.Sample{Presence: evidence.Present, Reading: text("b"), Never: never, Asked: when(now), Read: when(now)}
+		if got := changed.Succeeds(before); got.Gap != 0 {
+			t.Fatalf("the pause of the last value stays: %v", got.Gap)
+		}
+	})
+	if outdated(evidence.Sample{}, evidence.Sample{Asked: when(base.Add(time.Hour))}, "a", 1) {
+		t.Error("what cannot be read is not tried again because of its age")
+	}
+}
+
+// Our own readings leave the idle time alone that is shown.
+func TestRereadingKeepsIdleTime(t *testing.T) {
+	base := time.Now()
+	used := base.Add(-time.Hour)
+	s := evidence.Sample{Presence: evidence.Present, Reading: text("a"), Never: true, IdleAsked: true, Touched: when(used), Asked: when(base), Read: when(base)}
+	for n := 1; n < 20; n++ {
+		at := base.Add(time.Duration(n) * rereadSlow)
+		next := s
+		next.Asked, next.Touched = when(at), when(s.ReadAt().Add(time.Second)) // as the server counts
+		if evidence.TouchedBetween(s, next.TouchedAt()) {
+			t.Fatal("our own reading looks like somebody's use")
+		}
+		next.Read = when(at)
+		s = next.Succeeds(s)
+		if !s.TouchedAt().Equal(used) {
+			t.Fatalf("after %d readings it was last used at %v", n, s.TouchedAt())
+		}
+	}
+}
+
+func TestClampLife(t *testing.T) {
+	now := time.Now()
+	for _, ms := range []int64{-5, 0, 1, 12345, 31_557_600_000_000, 1<<63 - 1} {
+		s := evidence.Sample{Presence: evidence.Present, Asked: when(now), Life: clampLife(ms)}
+		if s.Life < 0 || s.Expiry().At.Before(now) || s.RanOut(now) {
+			t.Errorf("%d ms gives %v", ms, s.Life)
+		}
+	}
+	if clampLife(12345) != 12345*time.Millisecond {
+		t.Error("milliseconds are not kept")
+	}
+}
+
+// What a pass has cost the server is its share of the time until the next one.
+func TestScanBudget(t *testing.T) {
+	start := time.Unix(1000, 0)
+	for budget, pause := range map[float64]time.Duration{0.02: 50 * time.Second, 0.5: 2 * time.Second, 1: time.Second} {
+		s := scanState{seen: store.NewNameSet(), budget: budget, running: true, started: start, spent: time.Second}
+		s.finish()
+		if got := s.nextDue.Sub(start); got != pause {
+			t.Errorf("with a budget of %v the next pass is due after %v, not %v", budget, got, pause)
+		}
+	}
+}

@@ -1,0 +1,239 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// scanState is a pass over one node's keyspace that can be taken up again
+// where it was left.
+type scanState struct {
+	exact    []string // names that are not looked for but asked about in each pass
+	patterns []string
+	budget   float64 // share of the server's time, of repeated passes
+	count    int64   // about how many names the server goes through for each page
+	pattern  int
+	cursor   uint64
+	started  time.Time
+	running  bool
+	seen     *store.NameSet // names of this pass, or of all nodes' if it is shared
+	spare    *store.NameSet // empty, from the last pass
+	shared   bool
+	sights   []evidence.Sighting // companions that were found since the last slice
+	found    []string            // room for the names of a slice
+	spent    time.Duration       // of the server's time, in this pass
+
+	store.Progress
+	nextDue time.Time
+}
+
+// newScan is a scan for what the globs match. A name that one of them gives in full
+// costs no walk through a keyspace that may be large, and is not missed while that
+// takes its time. One like a companion's is looked for, to see whether it is there.
+func newScan(p *probe, globs []string, budget float64) scanState {
+	s := scanState{budget: budget, count: p.ScanCount}
+	for _, glob := range globs {
+		name, exact := store.GlobName(glob)
+		if _, beside := p.of.libraries.Place(name); exact && !beside {
+			s.exact = append(s.exact, name)
+		} else {
+			s.patterns = append(s.patterns, glob)
+		}
+	}
+	return s
+}
+
+const (
+	// pageFloor is what a page is taken to cost the server at least, since
+	// what is left of a round trip after the network's share is a guess.
+	pageFloor = 50 * time.Microsecond
+	// calmAfter is how many pages are asked for in a row before a look
+	// that has no bound gives the server a rest after each.
+	calmAfter = 100
+	// sweepFrom is from how many patterns on a node is walked through once, and
+	// names are compared here: each walk costs it about the same, whatever it finds.
+	sweepFrom = 4
+)
+
+var errBadPage = errors.New("the answer to SCAN is not one that a Redis server gives")
+
+// due reports whether the scan has something to do.
+func (s *scanState) due(now time.Time) bool {
+	return s.running || !now.Before(s.nextDue)
+}
+
+// scan carries on with a pass and returns the names it has not seen in this
+// pass before, in a list that is good until the next call. An empty page is not the end: only cursor 0 is.
+func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Limit) ([]string, error) {
+	start := p.Now()
+	found := s.found[:0]
+	defer func() { s.found = found[:0] }()
+	if !s.running {
+		s.running, s.pattern, s.cursor, s.spent, s.Cut, s.started = true, 0, 0, 0, false, start
+		if !s.shared {
+			if s.seen, s.spare = s.spare, nil; s.seen == nil {
+				s.seen = store.NewNameSet()
+			}
+		}
+		for _, name := range s.exact {
+			if !p.folded(s, name) && s.seen.Add(name) {
+				found = append(found, name)
+			}
+		}
+		if len(s.patterns) == 0 {
+			s.finish()
+			return found, nil
+		}
+	}
+	var server time.Duration
+	for page := 0; ; page++ {
+		b := p.batch()
+		pattern, sweep := s.patterns[s.pattern], len(s.patterns) >= sweepFrom
+		if sweep {
+			pattern = "*"
+		}
+		cmd := b.ask(ctx, "scan", s.cursor, "match", pattern, "count", s.count)
+		sent, received, err := p.send(ctx, c, b)
+		if err != nil {
+			return found, err
+		}
+		reply, err := cmd.Result()
+		if err != nil {
+			p.note("SCAN", err)
+			s.running, s.nextDue = false, received.Add(factsAge)
+			return found, nil
+		}
+		p.permit("SCAN")
+		cursor, names, ok := readPage(reply)
+		if !ok {
+			return found, failure(errBadPage)
+		}
+		took := max(pageFloor, received.Sub(sent)-c.rtt.Value)
+		server += took
+		s.spent += took
+		if s.shared {
+			names = s.seen.Missing(names) // of which the others need not be looked at again
+		}
+		most := p.MaxKeys
+		if s.shared {
+			most = math.MaxInt
+		}
+		locks := names[:0]
+		for _, name := range names {
+			if sweep && !store.MatchesAny(s.patterns, name) {
+				continue
+			}
+			if len(s.sights) >= most {
+				s.Cut = true
+				break
+			}
+			if !p.folded(s, name) {
+				locks = append(locks, name)
+			}
+		}
+		locks, full := s.seen.Sift(locks, most)
+		found, s.Cut = append(found, locks...), s.Cut || full
+		if s.Passes == 0 && !s.shared {
+			s.Names = s.seen.Len()
+		}
+		if s.cursor = cursor; cursor == 0 {
+			s.pattern++
+			if sweep {
+				s.pattern = len(s.patterns)
+			}
+		}
+		if s.Cut || s.pattern == len(s.patterns) {
+			s.finish()
+			return found, nil
+		}
+		if limit.Names > 0 && len(found) >= limit.Names || limit.Wall > 0 && received.Sub(start) >= limit.Wall || limit.Server > 0 && server >= limit.Server {
+			return found, nil
+		}
+		if limit == (store.Limit{}) && page >= calmAfter {
+			if err := store.Sleep(ctx, took); err != nil {
+				return found, failure(err)
+			}
+		}
+	}
+}
+
+func (s *scanState) finish() {
+	s.running = false
+	s.Passes++
+	if !s.shared {
+		// The next pass finds about as many, and making room for very many names
+		// each time is a burden.
+		s.Names = s.seen.Len()
+		s.spare, s.seen = s.seen, nil
+		s.spare.Reset()
+	}
+	if !s.Cut && !s.shared { // one that is shared leaves out what others have told
+		s.Began = s.started
+	}
+	s.Every = time.Duration(float64(s.spent) / s.budget)
+	s.nextDue = s.started.Add(s.Every)
+}
+
+// abandon gives a pass up; the next one starts afresh. A cursor is worth
+// nothing after the server was away.
+func (s *scanState) abandon() {
+	s.running, s.sights, s.nextDue = false, nil, time.Time{}
+	if !s.shared {
+		s.seen = nil
+	}
+}
+
+func readPage(reply any) (cursor uint64, names []string, ok bool) {
+	parts, isList := reply.([]any)
+	if !isList || len(parts) != 2 {
+		return 0, nil, false
+	}
+	list, isList := parts[1].([]any)
+	cursor, isCursor := readCursor(parts[0])
+	if !isList || !isCursor {
+		return 0, nil, false
+	}
+	names = make([]string, 0, len(list))
+	for _, item := range list {
+		name, isString := item.(string)
+		if !isString {
+			return 0, nil, false
+		}
+		names = append(names, name)
+	}
+	return cursor, names, true
+}
+
+func readCursor(reply any) (uint64, bool) {
+	text, ok := reply.(string)
+	if !ok {
+		return 0, false
+	}
+	n, err := strconv.ParseUint(text, 10, 64)
+	return n, err == nil
+}
+
+// search carries on with a scan, and returns the locks and the companions that it
+// found; with an error the locks that it had found before.
+func (p *probe) search(ctx context.Context, c *cost, s *scanState, limit store.Limit) (names []string, companions []evidence.Sighting, err error) {
+	names, err = p.scan(ctx, c, s, limit)
+	if err != nil {
+		return names, nil, err
+	}
+	locks, companions, err := p.sift(ctx, c, s.sights)
+	if err != nil {
+		return names, nil, err
+	}
+	s.sights = nil
+	if s.shared {
+		locks = slices.DeleteFunc(locks, func(name string) bool { return !s.seen.Add(name) })
+	}
+	return append(names, locks...), companions, nil
+}

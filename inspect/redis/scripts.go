@@ -1,0 +1,146 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/node"
+)
+
+// scriptsAge is how long it is believed which libraries' scripts a server knows.
+// They are asked for only when a lock is found that several libraries may have
+// written.
+const scriptsAge = 10 * time.Minute
+
+// scripts is which libraries are known to have run on a server.
+type scripts struct {
+	asked time.Time
+	ran   func(library string) bool // nil: nothing is known
+}
+
+// askScripts singles out the library of locks that several may have written, by
+// the scripts that the server knows. One command answers for all of them; it
+// reads none of the data and loads no script.
+func (p *probe) askScripts(ctx context.Context, c *cost, questions []*question) error {
+	if !slices.ContainsFunc(questions, func(q *question) bool { return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous() }) {
+		return nil
+	}
+	p.mu.Lock()
+	known := p.scripts
+	p.mu.Unlock()
+	if now := p.Now(); p.allowed("SCRIPT") && (known.asked.IsZero() || now.Sub(known.asked) >= scriptsAge) {
+		args := []any{"script", "exists"}
+		for _, f := range dialect.Fingerprints() {
+			args = append(args, f.SHA1)
+		}
+		b := p.batch()
+		cmd := b.ask(ctx, args...)
+		if _, _, err := p.send(ctx, c, b); err != nil {
+			return err
+		}
+		known = scripts{asked: now, ran: p.readScripts(cmd)}
+		p.mu.Lock()
+		p.scripts = known
+		p.mu.Unlock()
+	}
+	if known.ran == nil {
+		return nil
+	}
+	for _, q := range questions {
+		if q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous() {
+			q.Sample.Reading = q.Sample.Reading.Refined(q.Sample.Reading.Decoded().Narrow(known.ran))
+		}
+	}
+	return nil
+}
+
+// readScripts takes in the answer to SCRIPT EXISTS, nil if there is none.
+func (p *probe) readScripts(cmd *redis.Cmd) func(library string) bool {
+	reply, err := cmd.Slice()
+	if err != nil {
+		p.note("SCRIPT", err)
+		return nil
+	}
+	known := make([]bool, len(reply))
+	for n, one := range reply {
+		switch one := one.(type) {
+		case int64:
+			known[n] = one == 1
+		case bool:
+			known[n] = one
+		}
+	}
+	return dialect.Ran(known)
+}
+
+// narrow singles out the library by what is known of the server already.
+func (p *probe) narrow(d dialect.Decoded) dialect.Decoded {
+	p.mu.Lock()
+	ran := p.scripts.ran
+	p.mu.Unlock()
+	if ran == nil {
+		return d
+	}
+	return d.Narrow(ran)
+}
+
+func (p *probe) Scripting(ctx context.Context) evidence.Scripting {
+	b, c := p.batch(), cost{}
+	// Neither can be run: servers tell first whether the command is there and permitted.
+	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
+	if _, _, err := p.send(ctx, &c, b); err != nil {
+		return evidence.ScriptsRun
+	}
+	denied := false
+	for _, cmd := range cmds {
+		switch err := cmd.Err(); node.Classify(err) {
+		case node.Forbidden:
+			denied = true
+		case node.Refused:
+			if strings.Contains(err.Error(), "unknown command") {
+				return evidence.ScriptsMissing
+			}
+		}
+	}
+	if !denied {
+		return evidence.ScriptsRun
+	}
+	return p.needsScripts(ctx, &c)
+}
+
+// needsScripts tells of a user who may run no scripts whether that is a fault: whether
+// the user may write a lock's key otherwise.
+func (p *probe) needsScripts(ctx context.Context, c *cost) evidence.Scripting {
+	ask := func(args ...any) (string, error) {
+		b := p.batch()
+		cmd := b.ask(ctx, args...)
+		if _, _, err := p.send(ctx, c, b); err != nil {
+			return "", err
+		}
+		return cmd.Text()
+	}
+	user, err := ask("acl", "whoami")
+	if err != nil {
+		return evidence.ScriptsUnsettled
+	}
+	verdict, err := ask("acl", "dryrun", user, "set", p.Prefix+"x", "x")
+	switch {
+	case node.Classify(err) == node.Refused:
+		// A server before 7.0, which has no DRYRUN. There a user who may use ACL is an
+		// administrator.
+		return evidence.ScriptsDenied
+	case err != nil:
+		return evidence.ScriptsUnsettled
+	case verdict != "OK" && refusesCommand(errors.New(verdict)):
+		return evidence.ScriptsUnneeded
+	default:
+		return evidence.ScriptsDenied
+	}
+}

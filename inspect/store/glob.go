@@ -1,0 +1,94 @@
+package store
+
+import (
+	"slices"
+	"strings"
+)
+
+// GlobMatches reports whether a key matches a glob as Redis reads it: * for any
+// bytes, ? for one, [a-z] and [^a-z] for one of some, and a backslash before a
+// byte that is to be taken as it is. It takes no longer than the product of the
+// lengths.
+func GlobMatches(glob, key string) bool {
+	g, k := 0, 0
+	star, from := -1, 0 // the last star, and where the key went on behind it
+	for k < len(key) {
+		if g < len(glob) && glob[g] == '*' {
+			star, from = g, k
+			g++
+			continue
+		}
+		if next, ok := globByte(glob, g, key[k]); ok {
+			g, k = next, k+1
+			continue
+		}
+		if star < 0 {
+			return false
+		}
+		from++
+		g, k = star+1, from
+	}
+	for g < len(glob) && glob[g] == '*' {
+		g++
+	}
+	return g == len(glob)
+}
+
+// GlobName returns the name that a glob matches, if it is the only one.
+func GlobName(glob string) (name string, only bool) {
+	if !strings.ContainsAny(glob, `*?[\`) {
+		return glob, true
+	}
+	var b strings.Builder
+	for g := 0; g < len(glob); g++ {
+		switch {
+		case strings.IndexByte("*?[", glob[g]) >= 0:
+			return "", false
+		case glob[g] == '\\' && g+1 < len(glob):
+			g++
+		}
+		b.WriteByte(glob[g])
+	}
+	return b.String(), true
+}
+
+// globByte matches one byte and returns where the glob goes on.
+func globByte(glob string, g int, b byte) (next int, ok bool) {
+	if g >= len(glob) {
+		return 0, false
+	}
+	switch {
+	case glob[g] == '?':
+		return g + 1, true
+	case glob[g] == '\\' && g+1 < len(glob):
+		return g + 2, glob[g+1] == b
+	case glob[g] != '[':
+		return g + 1, glob[g] == b
+	}
+	g++
+	not := g < len(glob) && glob[g] == '^'
+	if not {
+		g++
+	}
+	in := false
+	for ; g < len(glob) && glob[g] != ']'; g++ {
+		if glob[g] == '\\' && g+1 < len(glob) {
+			g++
+		}
+		lo, hi := glob[g], glob[g]
+		if g+2 < len(glob) && glob[g+1] == '-' {
+			hi = glob[g+2]
+			g += 2
+		}
+		if lo > hi {
+			lo, hi = hi, lo
+		}
+		in = in || lo <= b && b <= hi
+	}
+	return min(g+1, len(glob)), in != not
+}
+
+// MatchesAny reports whether one of the globs matches a key.
+func MatchesAny(globs []string, key string) bool {
+	return slices.ContainsFunc(globs, func(glob string) bool { return GlobMatches(glob, key) })
+}
