@@ -39,6 +39,7 @@ type Beside struct {
 	waiters *[]dialect.Waiter
 }
 
+// BesideOf packs what companions have told.
 func BesideOf(x dialect.Extra) *Beside {
 	t := &Beside{
 		fence: x.Fence, fenceKnown: x.FenceKnown,
@@ -84,6 +85,7 @@ func (t *Beside) equal(o *Beside) bool {
 	return a == b && (t.waiters == o.waiters || t.waiters != nil && o.waiters != nil && slices.Equal(*t.waiters, *o.waiters))
 }
 
+// Extra unpacks what companions have told.
 func (t *Beside) Extra() dialect.Extra {
 	if t == nil {
 		return dialect.Extra{}

@@ -43,7 +43,7 @@ type Facts struct {
 	MaxMemory        Maybe[int64]
 	UsedMemory       Maybe[int64]
 	Evicted          Maybe[int64]
-	Aof              Maybe[bool]
+	AOF              Maybe[bool]
 	SaveFailed       bool
 	AppendFailed     bool
 	Save             Maybe[string]
@@ -60,7 +60,7 @@ func (f Facts) Started() time.Time { return f.At.Add(-f.Uptime.Value - time.Seco
 
 // Forgets reports whether a server keeps nothing on disk.
 func (f Facts) Forgets() bool {
-	return f.Aof.Known && !f.Aof.Value && f.Save.Known && f.Save.Value == ""
+	return f.AOF.Known && !f.AOF.Value && f.Save.Known && f.Save.Value == ""
 }
 
 // Partial says why a server that answers may lack keys that there are, "" if
@@ -108,7 +108,7 @@ type Marker struct {
 // OpenSlots is what a server of a cluster tells of its slots that are on their way
 // to or from another server.
 type OpenSlots struct {
-	Id    string // the server's own
+	ID    string // the server's own
 	Moves []SlotMove
 }
 

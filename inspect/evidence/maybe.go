@@ -47,6 +47,7 @@ func (e Expiry) Before(other Expiry) bool {
 	}
 }
 
+// Later returns the expiry that comes last.
 func Later(a, b Expiry) Expiry {
 	if a.Before(b) {
 		return b

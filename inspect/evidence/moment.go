@@ -8,6 +8,7 @@ import "time"
 // which the machine slept.
 type Moment int64 // nanoseconds since 1970
 
+// MomentOf packs a time.
 func MomentOf(t time.Time) Moment {
 	if t.IsZero() {
 		return 0

@@ -63,6 +63,7 @@ func Decode(e dialect.Entry, of dialect.Libraries) *Reading {
 	return r
 }
 
+// Recognise decodes an entry into a reading that was not handed on yet.
 func (r *Reading) Recognise(e dialect.Entry, of dialect.Libraries) {
 	d, by := of.Recognise(e)
 	r.Take(e, d, by)
@@ -142,7 +143,7 @@ func (r *Reading) Nobody() bool {
 	return true
 }
 
-// what says what kind of lock it is.
+// Recognised says what kind of lock it is.
 func (r *Reading) Recognised() *Recognition {
 	if r == nil || r.recognition == nil {
 		return unrecognised

@@ -15,6 +15,7 @@ const (
 // the one just after its answers came. All samples of it share one.
 type Trip struct{ Sent, Received time.Time }
 
+// Begin and End are zero for no trip.
 func (t *Trip) Begin() time.Time {
 	if t == nil {
 		return time.Time{}
@@ -37,11 +38,11 @@ type Sample struct {
 	Never     bool // no expiry
 	IdleAsked bool // the idle time was confirmed in this very sample, or lately
 	Barred    bool // the value of this very key is off limits
-	// Idle is the idle time in seconds as it was told in the trip touched;
-	// see [sample.touchedAt].
+	// Idle is the idle time in seconds as it was told in the trip Touched;
+	// see [Sample.TouchedAt].
 	Idle    uint32
 	Touched *Trip
-	Life    time.Duration // what PTTL said, unless never
+	Life    time.Duration // what PTTL said, unless Never
 	Asked   *Trip         // that of PTTL
 	Reading *Reading      // nil when nothing was read
 	Read    *Trip         // of our last reading of the value, or of the attempt
@@ -54,6 +55,7 @@ type Sample struct {
 	Beside *Beside // by companions
 }
 
+// Sent and Received are the moments around the question for the remaining life.
 func (s *Sample) Sent() time.Time     { return s.Asked.Begin() }
 func (s *Sample) Received() time.Time { return s.Asked.End() }
 
@@ -73,6 +75,7 @@ func (s *Sample) TouchedAt() time.Time {
 	return s.Touched.Sent.Add(-time.Duration(s.Idle) * time.Second)
 }
 
+// Content says what is known of what the key holds.
 func (s *Sample) Content() Content {
 	if s.Reading == nil {
 		return Unread
@@ -93,6 +96,7 @@ func (s *Sample) Free() bool {
 	return s.Presence == Absent || s.Presence == Present && s.Content() == Legible && !s.Reading.Recognised().Anonymous && s.Reading.Nobody() && !s.Reading.Entry().Cut
 }
 
+// Expiry is when the key ends, by our clock.
 func (s *Sample) Expiry() Expiry {
 	switch {
 	case s.Presence != Present:

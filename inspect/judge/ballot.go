@@ -14,7 +14,7 @@ type Ballot struct {
 	Master  string // of which of the nodes it is a replica, "" for none
 	Sampled bool   // it has been asked about this key at least once
 	// Sample is that of the lock's key; of a lock with several keys it is the
-	// one that speaks for them, see [sumParts].
+	// one that speaks for them, see [SumParts].
 	Sample evidence.Sample
 	Parts  *Parts // nil for a lock with one key
 	// observed is what observe has made of it, nil if nobody has asked yet.

@@ -44,7 +44,7 @@ func NewHistory(r Rules) *History {
 	return &History{Rules: r, journal: journal{size: r.EventRing}, past: newPast(historyMost)}
 }
 
-// Extract copies what happened to some locks into a tracker of its own.
+// Extract copies what happened to some locks into a history of its own.
 func (t *History) Extract(keys []string) *History {
 	out := NewHistory(t.Rules)
 	out.steps, out.last = t.steps, time.Time{}

@@ -22,7 +22,7 @@ func ids(findings []NodeFinding) []string {
 func voter(name string, change ...func(*ServerFacts)) ServerFacts {
 	s := ServerFacts{Name: name, Addr: "10.0.0." + name[1:] + ":6379", Answers: true, Facts: evidence.Facts{
 		Role: "master", Version: "7.2.4", RunID: "run-" + name, ReplID: "repl-" + name, Eviction: "noeviction",
-		Uptime: evidence.Known(100 * time.Hour), Aof: evidence.Known(true), Save: evidence.Known(""), StopsOnSaveError: evidence.Known(true),
+		Uptime: evidence.Known(100 * time.Hour), AOF: evidence.Known(true), Save: evidence.Known(""), StopsOnSaveError: evidence.Known(true),
 		MinReplicas: evidence.Known(0), MaxMemory: evidence.Known[int64](0), UsedMemory: evidence.Known[int64](1 << 20),
 	}}
 	for _, do := range change {
@@ -96,25 +96,25 @@ func TestNodeFindings(t *testing.T) {
 		{what: "full and evicting any", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory, f.Eviction = evidence.Known[int64](1<<20), "allkeys-random" }))}, want: []string{"eviction/high/n1"}},
 		{what: "a full replica", topology: evidence.Single, servers: []ServerFacts{voter("n1", replicaOf("h:1", "x"), fact(func(f *evidence.Facts) { f.MaxMemory = evidence.Known[int64](1) }))}, want: []string{"replica-voter/high/n1"}},
 
-		{what: "keeps nothing", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof = evidence.Known(false) }))}, want: []string{"no-persistence/medium/n1"}},
-		{what: "keeps nothing, alone", topology: evidence.Single, servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof = evidence.Known(false) }))}, want: []string{"no-persistence/low/n1"}},
-		{what: "keeps snapshots", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof, f.Save = evidence.Known(false), evidence.Known("3600 1") }))}},
-		{what: "save is not known", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Aof, f.Save = evidence.Known(false), evidence.Maybe[string]{} }))}},
+		{what: "keeps nothing", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.AOF = evidence.Known(false) }))}, want: []string{"no-persistence/medium/n1"}},
+		{what: "keeps nothing, alone", topology: evidence.Single, servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.AOF = evidence.Known(false) }))}, want: []string{"no-persistence/low/n1"}},
+		{what: "keeps snapshots", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.AOF, f.Save = evidence.Known(false), evidence.Known("3600 1") }))}},
+		{what: "save is not known", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.AOF, f.Save = evidence.Known(false), evidence.Maybe[string]{} }))}},
 		{what: "started lately", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime = evidence.Known(10 * time.Minute) }))}, want: []string{"restarted/low/n1"}, says: "n1 was started 10m ago."},
 		{what: "started within a lock's life", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime = evidence.Known(2 * time.Hour) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/medium/n1"}, says: "may still be held"},
-		{what: "and it forgets", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Aof = evidence.Known(2*time.Hour), evidence.Known(false) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}},
+		{what: "and it forgets", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.AOF = evidence.Known(2*time.Hour), evidence.Known(false) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}},
 		{what: "restarted before our eyes", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Restarted = evidence.Known(time.Minute), now.Add(-time.Minute) }))}, want: []string{"restarted/medium/n1"}, says: "while dlock watched"},
 		{what: "and it forgot", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
-			f.Uptime, f.Restarted, f.Aof = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
+			f.Uptime, f.Restarted, f.AOF = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
 		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "granted twice"},
 		{what: "and had nothing to forget", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Lost, s.longest = evidence.Known[time.Duration](0), time.Hour }, fact(func(f *evidence.Facts) {
-			f.Uptime, f.Restarted, f.Aof = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
+			f.Uptime, f.Restarted, f.AOF = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
 		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},
 		{what: "and forgot what lives on", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Lost = evidence.Known(3 * time.Hour) }, fact(func(f *evidence.Facts) {
-			f.Uptime, f.Restarted, f.Aof = evidence.Known(2*time.Hour), now.Add(-2*time.Hour), evidence.Known(false)
+			f.Uptime, f.Restarted, f.AOF = evidence.Known(2*time.Hour), now.Add(-2*time.Hour), evidence.Known(false)
 		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "what it lost may still be held"},
 		{what: "that was long ago", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
-			f.Uptime, f.Restarted, f.Aof = evidence.Known(lossShown), now.Add(-lossShown), evidence.Known(false)
+			f.Uptime, f.Restarted, f.AOF = evidence.Known(lossShown), now.Add(-lossShown), evidence.Known(false)
 		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},
 
 		{what: "too few replicas", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MinReplicas, f.Good = evidence.Known(2), evidence.Known(1) }))}, want: []string{"no-replicas/high/n1"}, says: "1 replica follows in time, fewer than the 2"},
@@ -141,7 +141,7 @@ func TestNodeFindings(t *testing.T) {
 		{what: "slots without a server", topology: evidence.Cluster, servers: []ServerFacts{voter("n1")}, change: func(d *DeploymentFacts) { d.Uncovered = 1 }, want: []string{"slots-uncovered/high/"}},
 		{what: "sentinels are silent", topology: evidence.Sentinel, servers: []ServerFacts{voter("n1")}, change: func(d *DeploymentFacts) { d.Lost, d.Why = []string{"n1"}, []string{"connection refused"} }, want: []string{"lookup-failed/medium/n1"}},
 		{what: "worst first", servers: []ServerFacts{
-			voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Aof = evidence.Known(time.Minute), evidence.Known(false) })), voter("n2", fact(func(f *evidence.Facts) { f.AppendFailed = true }))},
+			voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.AOF = evidence.Known(time.Minute), evidence.Known(false) })), voter("n2", fact(func(f *evidence.Facts) { f.AppendFailed = true }))},
 			want: []string{"misconf/high/n2", "no-persistence/medium/n1", "restarted/low/n1"}},
 	} {
 		d := DeploymentFacts{Topology: c.topology, Quorum: len(c.servers)/2 + 1, Servers: c.servers}
@@ -190,7 +190,7 @@ func TestLocksThatCameLaterWereNotForgotten(t *testing.T) {
 		l := &Lock{State: Held, FullTTL: 24 * time.Hour, HeldIsMinimum: c.minimum, Copies: []Copy{{Node: "n1", Answer: c.answer}, {Node: "n2", Answer: AnswerHeld}}}
 		runs := func(name string, up time.Duration) ServerFacts {
 			return voter(name, func(s *ServerFacts) {
-				s.Facts.At, s.Facts.Uptime, s.Facts.Aof = started.Add(time.Hour), evidence.Known(up), evidence.Known(false)
+				s.Facts.At, s.Facts.Uptime, s.Facts.AOF = started.Add(time.Hour), evidence.Known(up), evidence.Known(false)
 			})
 		}
 		d := DeploymentFacts{Servers: []ServerFacts{runs("n1", time.Hour), runs("n2", c.other)}}

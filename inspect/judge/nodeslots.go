@@ -18,7 +18,7 @@ func (d DeploymentFacts) openSlots(add addFinding) {
 	names := make(map[string]string) // by id
 	for _, s := range d.Servers {
 		if s.Answers && s.Facts.OpenSlots != nil {
-			names[s.Facts.OpenSlots.Id] = s.Name
+			names[s.Facts.OpenSlots.ID] = s.Name
 		}
 	}
 	slots := make(map[way][]int)

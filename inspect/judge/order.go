@@ -70,6 +70,7 @@ func SortLocks[T any](things []T, lock func(T) *Lock) {
 	}
 }
 
+// Sort puts locks into the order of a Snapshot.
 func Sort(locks []*Lock) { SortLocks(locks, func(l *Lock) *Lock { return l }) }
 
 // Compare compares by trouble, then key.

@@ -8,7 +8,7 @@ import (
 )
 
 // Plan says what a release will send where. It is a value: it can be shown,
-// dry-run, executed with [Inspector.Execute] and audited. Build one with
+// dry-run, executed with Inspector.Execute and audited. Build one with
 // [PlanRelease].
 type Plan struct {
 	ID      ID

@@ -25,7 +25,7 @@ type Track struct {
 	goneAt    evidence.Moment
 	nodes     []nodeTrack
 	lack      *lack       // of the holder's votes; nil for none, and once it was told
-	contended *contention // nil for none; see [track.contention]
+	contended *contention // nil for none; see [Track.contention]
 
 	holder    holder            // who held it when that was last known for sure
 	expiry    evidence.Expiry   // of that holder's quorum, as last seen

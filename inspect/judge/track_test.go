@@ -15,7 +15,7 @@ import (
 	"dlock/lockcore"
 )
 
-// stage feeds a tracker with what nodes would say, one second per step.
+// stage feeds a history with what nodes would say, one second per step.
 type stage struct {
 	t     *testing.T
 	track *History

@@ -19,7 +19,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 		if base >= 0 {
 			b.Sample, b.Sampled = k.sample(n)
 		}
-		b.Answers = b.Answers && !(b.Sampled && m.outdated(b.Sample))
+		b.Answers = b.Answers && (!b.Sampled || !m.outdated(b.Sample))
 		if len(others) > 0 && b.Sampled {
 			keys := append([]string{k.key}, others...)
 			samples := make([]evidence.Sample, len(keys))

@@ -88,7 +88,7 @@ func (in *inspection) doubtful(said map[*knownKey]string, restless bool) (missin
 		case unasked, in.folds.hides(k.key):
 		case disagree && len(disputed) < confirmKeys:
 			what := in.ballots(k).Dispute()
-			if k.track.Dispute() != what && !(restless && said[k] == what) {
+			if k.track.Dispute() != what && (!restless || said[k] != what) {
 				disputed = append(disputed, k)
 			}
 			said[k] = what

@@ -22,7 +22,7 @@ func ids(findings []judge.NodeFinding) []string {
 func voter(name string, change ...func(*judge.ServerFacts)) judge.ServerFacts {
 	s := judge.ServerFacts{Name: name, Addr: "10.0.0." + name[1:] + ":6379", Answers: true, Facts: evidence.Facts{
 		Role: "master", Version: "7.2.4", RunID: "run-" + name, ReplID: "repl-" + name, Eviction: "noeviction",
-		Uptime: evidence.Known(100 * time.Hour), Aof: evidence.Known(true), Save: evidence.Known(""), StopsOnSaveError: evidence.Known(true),
+		Uptime: evidence.Known(100 * time.Hour), AOF: evidence.Known(true), Save: evidence.Known(""), StopsOnSaveError: evidence.Known(true),
 		MinReplicas: evidence.Known(0), MaxMemory: evidence.Known[int64](0), UsedMemory: evidence.Known[int64](1 << 20),
 	}}
 	for _, do := range change {
@@ -64,7 +64,7 @@ func TestReadInfo(t *testing.T) {
 		"aof_enabled:0\r\nrdb_last_bgsave_status:err\r\naof_last_write_status:ok\r\nrole:slave\r\nconnected_slaves:2\r\nmaster_replid:r1\r\nmin_slaves_good_slaves:1\r\n"+
 		"slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1\r\nslave1:ip=10.0.0.3,port=6379,state=online,offset=42,lag=7\r\ncluster_enabled:1\r\nloading:0\r\nasync_loading:1\r\nmaster_link_status:down\r\n")
 	if f.Version != "7.0.15" || f.RunID != "abc" || f.Uptime != evidence.Known(time.Minute) || f.UsedMemory != evidence.Known[int64](70) || f.MaxMemory != evidence.Known[int64](50) ||
-		f.Eviction != "allkeys-lru" || f.Evicted != evidence.Known[int64](4) || f.Aof != evidence.Known(false) || !f.SaveFailed || f.AppendFailed || f.Role != "replica" ||
+		f.Eviction != "allkeys-lru" || f.Evicted != evidence.Known[int64](4) || f.AOF != evidence.Known(false) || !f.SaveFailed || f.AppendFailed || f.Role != "replica" ||
 		f.Replicas != evidence.Known(2) || f.ReplID != "r1" || f.Good != evidence.Known(1) || f.Lag != evidence.Known(7*time.Second) || !f.Cluster || !f.Loading || !f.Behind {
 		t.Errorf("%+v", f)
 	}

@@ -25,7 +25,7 @@ func forgetInfo(f *evidence.Facts) {
 	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
 	f.Replicas, f.Good = evidence.Maybe[int]{}, evidence.Maybe[int]{}
 	f.MaxMemory, f.UsedMemory, f.Evicted = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, evidence.Maybe[int64]{}
-	f.Aof, f.SaveFailed, f.AppendFailed = evidence.Maybe[bool]{}, false, false
+	f.AOF, f.SaveFailed, f.AppendFailed = evidence.Maybe[bool]{}, false, false
 }
 
 // readInfo takes in an answer to INFO. It is text that anybody may have
@@ -92,7 +92,7 @@ func readInfo(f *evidence.Facts, text string) {
 				f.Evicted = evidence.Known(n)
 			}
 		case "aof_enabled":
-			f.Aof = evidence.Known(value != "0")
+			f.AOF = evidence.Known(value != "0")
 		case "rdb_last_bgsave_status":
 			f.SaveFailed = value == "err"
 		case "aof_last_write_status":
@@ -146,7 +146,7 @@ func readOpenSlots(text string) *evidence.OpenSlots {
 		if own != nil || !slices.Contains(strings.Split(words[2], ","), "myself") {
 			continue
 		}
-		own = &evidence.OpenSlots{Id: id}
+		own = &evidence.OpenSlots{ID: id}
 		for _, word := range words[8:] {
 			if m, ok := readSlotMove(word); ok && len(own.Moves) < node.SlotCount {
 				own.Moves = append(own.Moves, m)

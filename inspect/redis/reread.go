@@ -19,7 +19,7 @@ func (p *probe) decideRead(q *question) {
 		return
 	}
 	b := q.Before
-	unchanged := q.Known && evidence.SameGrant(b, q.Sample) && !(q.Sample.IdleAsked && evidence.TouchedBetween(b, q.lastTouch))
+	unchanged := q.Known && evidence.SameGrant(b, q.Sample) && (!q.Sample.IdleAsked || !evidence.TouchedBetween(b, q.lastTouch))
 	s := &q.Sample
 	if unchanged && q.idles {
 		s.Idle, s.Touched, s.IdleAsked = b.Idle, b.Touched, b.IdleAsked

@@ -63,10 +63,7 @@ func (l *Layout) Named(name string) Server {
 	return nil
 }
 
-func (l *Layout) Layout() *Layout { return l }
-
-func (*Layout) Due(bool) bool { return false }
-
+func (l *Layout) Layout() *Layout                     { return l }
+func (*Layout) Due(bool) bool                         { return false }
 func (*Layout) LookUp(context.Context, []string) bool { return false }
-
-func (*Layout) Trouble() (names, why []string) { return nil, nil }
+func (*Layout) Trouble() (names, why []string)        { return nil, nil }

@@ -23,6 +23,7 @@ type NameSet struct {
 // slotsLeast is for how many slots there is room at first, a power of two.
 const slotsLeast = 1024
 
+// NewNameSet makes an empty set.
 func NewNameSet() *NameSet {
 	return &NameSet{seed: maphash.MakeSeed(), slots: make([]uint64, slotsLeast)}
 }
@@ -114,6 +115,7 @@ func (o *NameSet) hash(names []string) {
 
 func (o *NameSet) hashOf(name string) uint64 { return max(1, maphash.String(o.seed, name)) }
 
+// Len counts the names.
 func (o *NameSet) Len() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
