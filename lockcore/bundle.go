@@ -13,7 +13,7 @@ import (
 // largestBundle is how many calls one run of a script serves at most: a server
 // does nothing else meanwhile, for about 10 µs a call, and answers the first of them
 // only with the last. Larger ones were no faster.
-const largestBundle = 16
+const largestBundle = 32
 
 // lockScript makes a script on locks of its files, see script/common.lua: what a run
 // finds out once, if anything, and what it does for each call. own are the names
@@ -24,25 +24,27 @@ const largestBundle = 16
 // it, reading the command, counting it) and what a client does around a command
 // costs as much as the script itself. Calls stay apart: each has its own keys and
 // arguments and its own answer, and an error ends only its own call.
-func lockScript(own []string, terms int, once string, each ...string) *luaScript {
+func lockScript(own []string, terms int, once prelude, each ...string) *luaScript {
 	const keys, sharedTerms = "LOCK, FENCE, QUEUE, WAIT", "LIFE, TTL, WINDOW, CHANNEL"
-	told, first := strings.Join(own, ", "), ""
-	if once != "" {
-		first = body(once)
-	}
-	s := luaText("local CLOCK\n" +
+	told := strings.Join(own, ", ")
+	s := luaText("local CLOCK, QUIET\n" +
 		"local " + keys + ", MARKER = unpack(KEYS)\n" +
 		"local " + told + ", " + sharedTerms + " = unpack(ARGV)\n" +
-		first + body(each...))
+		once.always + body(each...))
 	s.own, s.terms = len(own), terms
-	s.many = luaText("local CLOCK\n" +
+	s.many = luaText("local CLOCK, QUIET\n" +
+		"local KEYS, ARGV, redis, string, pcall, type = KEYS, ARGV, redis, string, pcall, type\n" + // globals cost a look-up each time
 		"local CALLS, " + sharedTerms + " = tonumber(ARGV[1]), unpack(ARGV, 2, 5)\n" +
 		"local MARKER = KEYS[4 * CALLS + 1]\n" +
-		first +
+		once.always + once.many +
 		"local function one(" + keys + ", " + told + ")\n" + body(each...) + "end\n" +
 		body("each"))
 	return s
 }
+
+// prelude is the Lua that comes before the first call: in each run, and in a run
+// of many calls.
+type prelude struct{ always, many string }
 
 // bundle is calls of one script that go to the server as one command.
 type bundle struct {
@@ -108,8 +110,8 @@ func (b *bundle) prepare(ctx context.Context, whole bool) {
 	} else {
 		args = append(args, 4*n+1)
 	}
-	for _, c := range b.calls {
-		for i := range c.entry.keys {
+	for i := range first.entry.keys {
+		for _, c := range b.calls {
 			args = append(args, &c.entry.keys[i])
 		}
 	}
@@ -117,23 +119,34 @@ func (b *bundle) prepare(ctx context.Context, whole bool) {
 		args = append(args, &t.marker)
 	}
 	terms := [...]any{&t.life, &t.ttl, &first.window, &t.channel}
+	numbers, told := first.script.own-1, first.script.terms
+	if b.plain() {
+		numbers, told = 0, 0
+	}
 	if n == 1 {
-		b.args = append(first.own(args), terms[:script.terms]...)
+		b.args = append(first.own(args, numbers), terms[:told]...)
 		b.cmd = redis.NewStringCmd(ctx, b.args...)
 		return
 	}
 	args = append(append(args, n), terms[:]...)
 	for _, c := range b.calls {
-		args = c.own(args)
+		args = c.own(args, numbers)
 	}
 	b.args = args
 	b.cmd = redis.NewSliceCmd(ctx, args...)
 }
 
-// own appends a call's own arguments.
-func (c *call) own(args []any) []any {
+// plain reports whether the calls are releases with nothing to say but their tokens,
+// see script/own.lua. They have no script of their own: a server would then not know
+// the other one when answers get lost, which is when that is needed.
+func (b *bundle) plain() bool {
+	return b.calls[0].script == releaseScript && !slices.ContainsFunc(b.calls, func(c *call) bool { return c.numbers != [3]int64{} })
+}
+
+// own appends a call's token and so many of its numbers.
+func (c *call) own(args []any, numbers int) []any {
 	args = append(args, &c.entry.token)
-	for i := range c.script.own - 1 {
+	for i := range numbers {
 		args = append(args, &c.numbers[i])
 	}
 	return args

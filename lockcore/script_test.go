@@ -435,6 +435,10 @@ func (n *scriptNode) check(t *rapid.T) {
 			got := n.run(t, "release", 1, c.token, fence, int64(bit[late])*modelTTL, gap, life.Draw(t, "life"))
 			compare(t, "release", got, m.release(c, fence, late, gap))
 		},
+		"plain release": func(t *rapid.T) {
+			c := holder(t)
+			compare(t, "plain release", n.run(t, "release", 1, c.token), m.release(c, 0, false, 0))
+		},
 		"a client of another kind takes it": func(t *rapid.T) {
 			if n.client.SetNX(background, "lock:m", strange, time.Hour).Val() != (m.holder == "") {
 				t.Fatalf("the model's holder is %q", m.holder)
@@ -530,7 +534,7 @@ func (n *scriptNode) check(t *rapid.T) {
 	// Half of what happens is what happens most in life.
 	for i := range 4 {
 		actions[fmt.Sprint("acquire ", i)] = actions["acquire"]
-		actions[fmt.Sprint("release ", i)] = actions["release"]
+		actions[fmt.Sprint("release ", i)] = actions[[]string{"release", "plain release"}[i%2]]
 	}
 	t.Repeat(actions)
 }

@@ -23,8 +23,10 @@
 -- WINDOW  how long to stay queued without asking again, ms; 0 is not to queue
 -- CHANNEL to be told on
 --
--- All are text. Answers are one string, its parts separated by spaces and
--- whatever may hold spaces itself at the end: cheaper on both sides than a list.
+-- QUIET is true while a run of many acquires knows that nobody waits for any of its locks.
+--
+-- What a script is told is text. Answers are one string, its parts separated by spaces
+-- and whatever may hold spaces itself at the end: cheaper on both sides than a list.
 
 -- The largest fencing token: beyond it a number plus one is the same number.
 local LARGEST = 9007199254740991

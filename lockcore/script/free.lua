@@ -5,21 +5,26 @@
 --
 -- Where there is no wait companion, no token can have been released before it
 -- came.
-if votes and redis.call('EXISTS', QUEUE, WAIT) == 0 then
+if votes and (QUIET or redis.call('EXISTS', QUEUE, WAIT) == 0) then
   local stored = redis.pcall('GET', FENCE) or '0 0'
-  local fence = type(stored) == 'string' and tonumber(string.match(stored, '^(%d+) %d+$') or '')
-  local wanted, next = tonumber(least), least
-  if fence and wanted <= fence then
-    next = fence < 1e14 - 1 and fence + 1 .. '' -- Lua writes 14 digits without loss
+  local fence = type(stored) == 'string' and string.match(stored, '^(%d+) %d+$')
+  local wanted, next = least + 0, least -- tonumber would read the digits twice
+  -- Numbers with as many digits compare as their texts do.
+  if fence and not (#fence == #least and fence < least) then
+    fence = tonumber(fence)
+    if fence and wanted <= fence then
+      next = fence < 1e14 - 1 and fence + 1 .. '' -- Lua writes 14 digits without loss
+    end
   end
   if fence and next and wanted <= latest and redis.call('SET', LOCK, token, 'NX', 'PX', TTL) then
     -- A script runs to its end or fails, so nobody sees the lock without
     -- its number; and a caller who is told of a failure was told of none.
     if LIFE == '0' then
-      redis.call('SET', FENCE, next .. since)
+      redis.call('SET', FENCE, next .. ' ' .. seconds .. ms)
     else
-      redis.call('SET', FENCE, next .. since, 'PX', LIFE)
+      redis.call('SET', FENCE, next .. ' ' .. seconds .. ms, 'PX', LIFE)
     end
-    return '1 ' .. next .. rest
+    return '1 ' .. next .. ' ' .. TTL .. ' 0 ' .. longest .. ' '
   end
 end
+QUIET = false -- what follows may queue

@@ -7,11 +7,11 @@
 -- Times stay text: to make a number of a text and a text of that costs as much as a
 -- command, and twice that on a server that has just done something else.
 local longest = MARKER and string.match(redis.call('GET', MARKER) or '', '^0 (%d+) ') or not MARKER and '0'
-local votes = longest and (not MARKER or tonumber(TTL) <= tonumber(longest))
-local since, rest, latest
+local votes = longest and (not MARKER or TTL == longest or tonumber(TTL) <= tonumber(longest))
+local seconds, ms, latest
 if votes then
   local time = redis.call('TIME')
-  local ms = #time[2] == 6 and string.sub(time[2], 1, 3) or string.format('%03d', math.floor(time[2] / 1000))
-  since, rest = ' ' .. time[1] .. ms, ' ' .. TTL .. ' 0 ' .. longest .. ' '
-  latest = (time[1] - 1767222000) * 1000000 -- by whole seconds; acquire.lua is exact
+  seconds = time[1]
+  ms = #time[2] == 6 and string.sub(time[2], 1, 3) or string.format('%03d', math.floor(time[2] / 1000))
+  latest = (seconds - 1767222000) * 1000000 -- by whole seconds; acquire.lua is exact
 end
