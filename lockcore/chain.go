@@ -27,6 +27,17 @@ func (c *chain) then(step func(done func())) {
 	step(c.next)
 }
 
+// enter takes the turn if nothing is before it, and reports whether it did. The
+// caller then does its step and calls next. Unlike then it costs no closures.
+func (c *chain) enter() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	free := !c.busy
+	c.busy = true
+	return free
+}
+
+// next ends a step. It is the done of then.
 func (c *chain) next() {
 	c.mu.Lock()
 	if len(c.steps) == 0 {
