@@ -63,7 +63,8 @@ func (d Decoded) Equal(o Decoded) bool {
 // Holder is one who holds a lock, or a part of it.
 type Holder struct {
 	// Token is what names this holder in the entry, raw: the value of a
-	// string, the field of a hash, the member of a set.
+	// string, the field of a hash, the member of a set. Of a value with a
+	// password in it, it is a digest.
 	Token string
 	// Owner is who it is as the entry tells it, with Host, PID and Thread
 	// taken apart where it has that form. Raw bytes; "" and 0 when not
@@ -72,7 +73,8 @@ type Holder struct {
 	Host   string
 	PID    int
 	Thread string
-	// Mode is "read" or "write" for one side of a read-write lock, else "".
+	// Mode is "read" or "write" for one side of a read-write lock, or [Purpose]
+	// and what the lock was taken for, else "".
 	Mode string
 	// Since is when the holder took or asked for the lock, by the clock that
 	// wrote it. Zero when the entry does not tell.

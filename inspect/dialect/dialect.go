@@ -106,6 +106,9 @@ var dialects = []library{
 	redisson{}, symfony{}, sidekiqUniqueJobs{}, dvSemaphore{},
 	// Known by a value that nothing else writes.
 	shedLock{}, phpRedisLock{}, madelson{}, spring{},
+	// Programs, known by names of their own.
+	phpSession{}, magento{}, moodle{}, codeIgniter{}, nextcloud{}, gitLab{}, gocraft{}, resqueScheduler{},
+	atlantis{}, n8n{}, liteLLM{}, kombu{}, dogpile{}, freeRedis{}, infrahub{}, sentry{},
 	// Known by key and value together.
 	bullMQ{}, bull{}, malkusch{}, asynq{}, activeJob{}, celeryOnce{}, celerySingleton{}, redbeat{},
 	rq{}, arq{}, lock4j{}, dapr{}, hangfire{}, quartz{}, errorception{}, laravel{}, yii{},

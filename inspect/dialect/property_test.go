@@ -21,7 +21,9 @@ type example struct {
 }
 
 // examples are those of all libraries.
-func examples() []example { return slices.Concat(stringExamples, collectionExamples) }
+func examples() []example {
+	return slices.Concat(stringExamples, collectionExamples, programExamples())
+}
 
 func runExamples(t *testing.T, all []example) {
 	t.Helper()
@@ -146,7 +148,7 @@ func checkEntry(t failer, e Entry) {
 	// waits for the readers.
 	excepted := strings.HasPrefix(e.Key, "RedisMutex:") || strings.HasSuffix(e.Value, "_WRITERWAITING")
 	ends := slices.ContainsFunc(got.Holders, func(h Holder) bool { return !h.Until.IsZero() })
-	if e.Type == "string" && e.HasValue && (ends || len(got.Holders) == 0 && !got.Anonymous) && !excepted {
+	if e.Type == "string" && e.HasValue && (ends || len(got.Holders) == 0 && !got.Anonymous) && !excepted && !countsNobody(e, d) {
 		t.Fatalf("%+v is said to be free, or to end before its key: %+v", e, got)
 	}
 	if e.Type != "list" && len(e.Items) > 1 {
@@ -173,7 +175,7 @@ func checkEntry(t failer, e Entry) {
 func checkHolders(t failer, e Entry, d Decoded) {
 	t.Helper()
 	for _, h := range d.Holders {
-		found := e.HasValue && h.Token == e.Value
+		found := e.HasValue && (h.Token == e.Value || strings.HasPrefix(h.Token, "sha1:"))
 		for _, i := range e.Items {
 			found = found || strings.Contains(i.Name, h.Token) || strings.Contains(i.Value, h.Token)
 		}
@@ -216,7 +218,7 @@ func checkQuestions(t failer, d Dialect, e Entry, decoded Decoded) {
 		return
 	}
 	reading := []string{
-		"EXISTS", "GET", "HGET", "HLEN", "HMGET", "LLEN", "LRANGE", "MGET", "PTTL", "PUBSUB",
+		"EXISTS", "GET", "HGET", "HLEN", "HMGET", "HSCAN", "LLEN", "LRANGE", "MGET", "PTTL", "PUBSUB",
 		"SCARD", "STRLEN", "TYPE", "ZCARD", "ZCOUNT", "ZRANGE", "ZSCORE",
 	}
 	questions := c.Questions(e, decoded)

@@ -47,7 +47,7 @@ func TestRepeats(t *testing.T) {
 			case Unknown, "huey", "rq", "quartz", "celery-singleton", "asynq", "medusa", "dapr",
 				"redisson", "hangfire", "bull", "redis-semaphore":
 			default:
-				if Repeats(d, h.Token) {
+				if Repeats(d, h.Token) && !isProgram(x.as) {
 					t.Errorf("%s: %q repeats", x.as, h.Token)
 				}
 			}

@@ -62,7 +62,8 @@ func (c *Case) noExpiryAdvice() string {
 	case c.lock.Library == dialect.Dlock:
 		return "dlock always sets an expiry, so something removed it: release the lock if its holder is gone."
 	default:
-		return "Some libraries lock without expiry on purpose: find out whether its holder is alive, and release it if not, since nothing else will."
+		return cmp.Or(dialect.LostExpiry(c.lock.Library),
+			"Some libraries lock without expiry on purpose: find out whether its holder is alive, and release it if not, since nothing else will.")
 	}
 }
 

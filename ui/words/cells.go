@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -77,6 +78,9 @@ func (v Voice) nobody(l *inspect.Lock) text.Safe {
 
 // modeMark tells readers from writers.
 func modeMark(o *inspect.Owner) text.Safe {
+	if strings.HasPrefix(o.Mode, dialect.Purpose) {
+		return "" // too long for a cell; the details have it
+	}
 	switch o.Mode {
 	case "":
 		return ""

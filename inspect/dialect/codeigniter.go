@@ -1,0 +1,27 @@
+package dialect
+
+import "strings"
+
+// codeIgniter is the lock beside a session of CodeIgniter: the second in which a request
+// took it.
+type codeIgniter struct{ text }
+
+func (codeIgniter) Name() string { return "codeigniter-session" }
+
+func (codeIgniter) Patterns() []string { return []string{"ci_session:*:lock"} }
+
+func (codeIgniter) Recognise(e Entry) (Decoded, bool) {
+	if rest, _ := under(e.Key, "ci_session:"); !strings.HasSuffix(rest, ":lock") || !isDigits(e.text()) {
+		return Decoded{}, false
+	}
+	since, ok := seconds(e.Value)
+	if !ok {
+		return Decoded{}, false
+	}
+	d := mutex(e, Certain, Holder{Since: since})
+	d.Habits.Careless = true
+	return d, true
+}
+
+// repeats: many requests fit into a second.
+func (codeIgniter) repeats(string) bool { return true }

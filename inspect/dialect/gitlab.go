@@ -1,0 +1,29 @@
+package dialect
+
+import "strings"
+
+// gitLab is GitLab's ExclusiveLease: a random UUID, unless the caller brings a value.
+// Some leases are never given back, so that work is done once in a period.
+type gitLab struct{ text }
+
+const gitLabPrefix = "gitlab:exclusive_lease:"
+
+func (gitLab) Name() string { return "gitlab" }
+
+func (gitLab) Patterns() []string { return []string{gitLabPrefix + "*"} }
+
+func (gitLab) Recognise(e Entry) (Decoded, bool) {
+	name, ok := under(e.Key, gitLabPrefix)
+	if !ok || !isOneWord(e.text()) {
+		return Decoded{}, false
+	}
+	d := mutex(e, Certain, Holder{})
+	d.Habits = Habits{
+		Lingers:     strings.HasPrefix(name, "el:throttle:"),
+		Consequence: "work that GitLab spaces out by this lease can run again at once",
+	}
+	return d, true
+}
+
+// repeats: the caller may choose the value.
+func (gitLab) repeats(token string) bool { return !distinct(token) }

@@ -1,0 +1,27 @@
+package dialect
+
+import "strings"
+
+// liteLLM is the lock by which the pods of a LiteLLM proxy share out periodic jobs: the
+// pod's UUID as a JSON string. The cache's namespace may stand before the key.
+type liteLLM struct{ text }
+
+const liteLLMPrefix = "cronjob_lock:"
+
+func (liteLLM) Name() string { return "litellm" }
+
+func (liteLLM) Patterns() []string { return []string{"*" + liteLLMPrefix + "*"} }
+
+func (liteLLM) Recognise(e Entry) (Decoded, bool) {
+	pod, opened := strings.CutPrefix(e.text(), `"`)
+	pod, closed := strings.CutSuffix(pod, `"`)
+	if !opened || !closed || !strings.Contains(e.Key, liteLLMPrefix) || !isUUID(pod) {
+		return Decoded{}, false
+	}
+	d := mutex(e, Likely, Holder{Owner: pod})
+	d.Kind = Job
+	return d, true
+}
+
+// repeats: the value is made once for a process.
+func (liteLLM) repeats(string) bool { return true }

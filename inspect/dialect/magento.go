@@ -1,0 +1,81 @@
+package dialect
+
+import (
+	_ "embed"
+	"strings"
+)
+
+//go:embed magento.lua
+var magentoSource string
+
+var magentoScript = newScript(compareSource + magentoSource)
+
+// magento is Cm_RedisSession, the session handler of Magento and OpenMage. The lock is a
+// field in the session's own hash. Each attempt adds 1 to "lock"; whoever gets 1 holds
+// the lock and writes "pid" and "req". Saving the session sets "lock" to 0.
+type magento struct{}
+
+const magentoPrefix = "sess_"
+
+func (magento) Name() string { return "magento-session" }
+
+func (magento) Patterns() []string { return []string{magentoPrefix + "*"} }
+
+func (magento) Recognise(e Entry) (Decoded, bool) {
+	if e.Type != "hash" || !strings.HasPrefix(e.Key, magentoPrefix) {
+		return Decoded{}, false
+	}
+	lock, _ := e.Item("lock")
+	process, _ := e.Item("pid")
+	request, told := e.Item("req")
+	attempts, _ := countIn(lock)
+	// Without a request, only somebody's failed attempt shows that the lock is held.
+	if attempts == 0 || attempts == 1 && !told {
+		return Decoded{}, false
+	}
+	h, ok := processIn(process, '|')
+	if !ok {
+		return Decoded{}, false
+	}
+	h.Token, h.Count, h.Mode = process, 1, forRequest(request)
+	return Decoded{Confidence: Certain, Kind: Mutex, Holders: []Holder{h}, Habits: Habits{
+		Consequence: "the session stays, and only its field lock is set to 0; once another request has the lock, the old request cannot save its changes",
+	}}, true
+}
+
+func (magento) vacant(e Entry) bool {
+	lock, _ := e.Item("lock")
+	return lock == "0"
+}
+
+// repeats: a process serves one request after another.
+func (magento) repeats(string) bool { return true }
+
+// Questions asks only where requests wait. Reading resets the key's idle time, which
+// waiters do anyway.
+func (magento) Questions(e Entry, _ Decoded) [][]string {
+	wait, _ := e.Item("wait")
+	if n, _ := countIn(wait); n == 0 {
+		return nil
+	}
+	return [][]string{{"HMGET", e.Key, "wait"}}
+}
+
+func (magento) Learn(e Entry, _ *Decoded, answers []any) Extra {
+	wait, _ := e.Item("wait")
+	if len(answers) == 1 {
+		if now := wordsIn(answers[0]); len(now) == 1 {
+			wait = now[0]
+		}
+	}
+	n, ok := countIn(wait)
+	return Extra{Waiting: n, WaitingKnown: ok}
+}
+
+func (m magento) Release(e Entry, h Holder) (Release, error) {
+	if _, err := known(m, e, h); err != nil {
+		return Release{}, err
+	}
+	writes, _ := e.Item("writes")
+	return Release{script: magentoScript, keys: []string{e.Key}, args: []string{h.Token, writes}}, nil
+}

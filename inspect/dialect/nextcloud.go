@@ -1,0 +1,45 @@
+package dialect
+
+import "strings"
+
+// nextcloud is the transactional file locking of Nextcloud. The key ends in the MD5 of
+// storage and path; the value is "exclusive" in JSON, or the number of readers. The
+// expiry, an hour, is set by a second command.
+type nextcloud struct{ text }
+
+const nextcloudFiles = "/lockfiles/"
+
+func (nextcloud) Name() string { return "nextcloud" }
+
+func (nextcloud) Patterns() []string { return []string{"*" + nextcloudFiles + "*"} }
+
+func (nextcloud) Recognise(e Entry) (Decoded, bool) {
+	at := len(e.Key) - 32
+	if at < 0 || !strings.HasSuffix(e.Key[:at], nextcloudFiles) || !isHex(e.Key[at:], 32) {
+		return Decoded{}, false
+	}
+	d := Decoded{Confidence: Certain, Kind: ReadWrite, Habits: Habits{Careless: true}}
+	h := Holder{Token: e.Value, Count: 1}
+	switch readers, counted := countIn(e.text()); {
+	case e.text() == `"exclusive"`:
+		h.Mode, d.Habits.Consequence = "write", "only this file is unlocked; other files and the cache stay as they are"
+	case !counted:
+		return Decoded{}, false
+	case readers == 0:
+		return d, true
+	case readers == 1:
+		h.Mode, h.Owner = "read", "1 reader"
+	default:
+		h.Mode, h.Owner, h.Count = "read", e.Value+" readers", readers
+		d.Habits.Consequence = "all readers of this file lose their shares at once, since the key only counts them"
+	}
+	d.Holders = []Holder{h}
+	return d, true
+}
+
+// repeats: nothing in the lock tells who has it.
+func (nextcloud) repeats(string) bool { return true }
+
+func (nextcloud) lostExpiry() string {
+	return "Nextcloud usually gives a lock an hour, so the request probably died before it set the expiry: a release frees this one file, and no FLUSHALL is needed."
+}

@@ -1,0 +1,19 @@
+package dialect
+
+// sentry is Sentry's lock: one UUID for each process, the same in all its locks.
+type sentry struct{ text }
+
+func (sentry) Name() string { return "sentry" }
+
+func (sentry) Patterns() []string { return []string{"l:*"} }
+
+// Recognise is never sure: other programs keep data under so short a prefix.
+func (sentry) Recognise(e Entry) (Decoded, bool) {
+	if _, ok := under(e.Key, "l:"); !ok || !isUUID4Hex(e.text()) {
+		return Decoded{}, false
+	}
+	return mutex(e, Possible, Holder{}), true
+}
+
+// repeats: the value is made once for a process.
+func (sentry) repeats(string) bool { return true }

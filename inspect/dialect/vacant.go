@@ -1,0 +1,9 @@
+package dialect
+
+// Vacant reports whether an entry is what a library leaves of a lock that anybody can
+// take. Such a key is data until it is locked again, so no dialect recognises it.
+func Vacant(library string, e Entry) bool {
+	d, _ := ByName(library)
+	v, ok := d.(interface{ vacant(Entry) bool })
+	return ok && v.vacant(e)
+}
