@@ -18,7 +18,30 @@ func TestSignature(t *testing.T) {
 		{"lock:a", `{"id":"` + id + `"}`, "", "", 0},
 		{"lock:a", id + ":" + id, "", "", 0},
 		{"lock:a", "token-" + id, "", "", 0},
-		{"lock:a", "worker-7:17", "", "", 0},
+		{"lock:a", "worker-7:17", "worker-7:17", "worker-7", 17},
+		{"lock:a", "web-2|31337", "web-2|31337", "web-2", 31337},
+		{"lock:a", "web-2-31337", "web-2-31337", "web-2", 31337},
+		{"lock:a", "4711@jobs.internal", "4711@jobs.internal", "jobs.internal", 4711},
+		{"lock:a", "3f2a9c1b7d4e:1", "3f2a9c1b7d4e:1", "3f2a9c1b7d4e", 1},
+		{"lock:a", "10.0.3.7:812", "10.0.3.7:812", "10.0.3.7", 812},
+		{"lock:a", "api-7d9f8b6c5d-x2k4q:7:f80a50062799674d", "api-7d9f8b6c5d-x2k4q:7", "api-7d9f8b6c5d-x2k4q", 7},
+		{"lock:a", `s:7:"web:812";`, "web:812", "web", 812},
+		{"lock:a", "jürgen:" + id, "jürgen", "", 0},
+		{"lock:a", "İpek:" + id, "İpek", "", 0},
+		{"lock:a", "山田:" + id, "山田", "", 0},
+		{"lock:a", "ana::1798139662", "ana", "", 0},
+		{"lock:a", "1798139662.12::api-worker-2", "api-worker-2", "", 0},
+		{"lock:a", "ana@2026-12-24T19:14:28Z", "ana", "", 0},
+		{"lock:a", `{"User":{"Username":"jane"},"Pull":{"Author":"joe"}}`, "jane", "", 0},
+		{"lock:a", `{"hostname":"web-1","pid":12}`, "web-1:12", "web-1", 12},
+		{"lock:a", `{"userId":7,"locked_by":"Kim"}`, "Kim", "", 0},
+		{"lock:a", "host=web-1 pid=12", "web-1:12", "web-1", 12},
+		{"lock:a", `{"owner":true}`, "", "", 0},
+		{"lock:a", "ip-10-0-3-117", "", "", 0},
+		{"lock:a", "order:4711", "", "", 0},
+		{"lock:a", "12:30", "", "", 0},
+		{"lock:a", "locked:1798139662", "", "", 0},
+		{"lock:a", "b:1;", "", "", 0},
 		{"lock:a", "x" + id, "", "", 0},
 		{"lock:a", "wor\nker:" + id, "", "", 0},
 		{"lock:a", "", "", "", 0},
@@ -26,6 +49,24 @@ func TestSignature(t *testing.T) {
 		d, _ := unknown{}.Recognise(Text(tt.key, tt.value))
 		if h := d.Holders[0]; h.Owner != tt.owner || h.Host != tt.host || h.PID != tt.pid || h.Token != tt.value {
 			t.Errorf("%q in %q: %+v", tt.value, tt.key, h)
+		}
+	}
+}
+
+func TestWordsThatNameSomebody(t *testing.T) {
+	for _, name := range []string{"alice", "worker-3", "ip-10-0-3-117", "山田太郎", "ImportWorker", "kim@example.org"} {
+		if Chosen(name) != name || Filler(name) || !Repeats(unknown{}, name) {
+			t.Errorf("%q is not taken for a name that the next holder may have too", name)
+		}
+	}
+	for _, value := range []string{"1", "true", "True", "b:1;", "i:1;", `"locked"`, `s:1:"1";`, "IN_PROGRESS", "\x80\x04\x88."} {
+		if Chosen(value) != "" || !Filler(value) {
+			t.Errorf("%q is no filler", value)
+		}
+	}
+	for _, value := range []string{"", "754665", "u8cpkuyenhm", "bxp_yTncqYF-0Pk-VVxx9g", "HRrgXvkFjPVBBW3G", "2026-12-24T19:14:28Z", "acc070dc-bafa-4fb4-9444-111111111111"} {
+		if Chosen(value) != "" {
+			t.Errorf("%q is taken for a name", value)
 		}
 	}
 }

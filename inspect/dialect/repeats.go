@@ -40,7 +40,7 @@ func distinct(token string) bool {
 		mixedLeast   = 12 // letters and digits in a row
 		changesLeast = 4  // from letter to digit or back in them
 	)
-	if token != "" && !isText(token) {
+	if !legible(token) {
 		return len(token) >= binaryLeast
 	}
 	// Dashes and the like stand inside of random numbers too.

@@ -99,7 +99,7 @@ var stringExamples = []example{
 	{"longer token", Text("orders", "WYrXmw7wRQqmKmhT83gD1A7wRQqmKmhT83gD1AXyZ12"), Unknown, opaque("WYrXmw7wRQqmKmhT83gD1A7wRQqmKmhT83gD1AXyZ12")},
 	{"told behind a token without digits", Text("orders", "WYrXmwDwRQqmKmhTaZgDbA web-1"), "redislock", taken(Likely, Mutex, "WYrXmwDwRQqmKmhTaZgDbA web-1", Holder{Owner: " web-1"}, Habits{})},
 	{"words in one", Text("orders", "OrderProcessingServerA web-1"), Unknown, opaque("OrderProcessingServerA web-1")},
-	{"words", Text("orders", "this-is-not-a-token-atw:7"), Unknown, opaque("this-is-not-a-token-atw:7")},
+	{"words", Text("orders", "this-is-not-a-token-atw:7"), Unknown, taken(Possible, "", "this-is-not-a-token-atw:7", Holder{Owner: "this-is-not-a-token-atw:7", Host: "this-is-not-a-token-atw", PID: 7}, Habits{})},
 	{"letters and digits", Text("orders", vRedlockPy), "redlock-py", taken(Possible, Mutex, vRedlockPy, Holder{}, Habits{})},
 	{"one case only", Text("orders", "t3fpqv0cxb9lwzka12345z"), Unknown, opaque("t3fpqv0cxb9lwzka12345z")},
 
@@ -115,7 +115,7 @@ var stringExamples = []example{
 	{"task id of the application's", Text("SINGLETONLOCK_"+vRandomHex, "my task"), "celery-singleton", taken(Likely, Job, "my task", Holder{}, Habits{Enqueued: true, Careless: true, Endless: true})},
 	{"no digest", Text("SINGLETONLOCK_x", "my task"), Unknown, opaque("my task")},
 
-	{"when a lock was taken", Text("lock:orders", "1796118050.5"), Unknown, opaque("1796118050.5")},
+	{"when a lock was taken", Text("lock:orders", "1796118050.5"), Unknown, taken(Possible, "", "1796118050.5", Holder{Since: time.UnixMilli(1796118050500)}, Habits{})},
 	{"lapsed", Entry{Key: "RedisMutex:orders", Value: "1796118050.5", HasValue: true, NodeTime: time.Unix(1796118051, 0)}, "redis-mutex",
 		Decoded{Confidence: Likely, Kind: Mutex, Habits: Habits{Endless: true}}},
 	{"by its key", Text("RedisMutex:orders", "1796118050.25"), "redis-mutex", taken(Likely, Mutex, "1796118050.25", Holder{Until: time.Unix(1796118050, 25e7)}, Habits{Endless: true})},
@@ -163,7 +163,7 @@ var stringExamples = []example{
 	{"lock that has a value", Text("account:42:import_lock", "x"), Unknown, opaque("x")},
 	{"empty", Text("orders", ""), Unknown, opaque("")},
 	{"moment", Text("lock.orders", "1796118050123"), "errorception", taken(Possible, Mutex, "1796118050123", Holder{}, Habits{Careless: true})},
-	{"other key", Text("lock:orders", "1796118050123"), Unknown, opaque("1796118050123")},
+	{"other key", Text("lock:orders", "1796118050123"), Unknown, taken(Possible, "", "1796118050123", Holder{Since: time.UnixMilli(1796118050123)}, Habits{})},
 
 	{"task", Text("asynq:{default}:unique:mail:"+vRandomHex, vRandomUUID), "asynq", taken(Certain, Job, vRandomUUID, Holder{}, Habits{Enqueued: true})},
 	{"task without a payload", Text("asynq:{default}:unique:mail:", "my id"), "asynq", taken(Certain, Job, "my id", Holder{}, Habits{Enqueued: true})},
@@ -175,7 +175,7 @@ var stringExamples = []example{
 	{"host and UUID", Text("x", vShed+":"+vRandomUUID), "shedlock", taken(Certain, Job, vShed+":"+vRandomUUID, Holder{Owner: "web-1", Host: "web-1", Since: tShed}, Habits{Careless: true, Lingers: true})},
 	{"host not known", Text("x", "ADDED:2026-08-21T02:00:00.013Z@unknown"), "shedlock", taken(Certain, Job, "ADDED:2026-08-21T02:00:00.013Z@unknown", Holder{Since: tShed}, Habits{Careless: true, Lingers: true})},
 	{"no such day", Text("x", "ADDED:2026-02-31T02:00:00.013Z@web-1"), Unknown, opaque("ADDED:2026-02-31T02:00:00.013Z@web-1")},
-	{"no host", Text("x", "ADDED:2026-08-21T02:00:00.013Z@"), Unknown, opaque("ADDED:2026-08-21T02:00:00.013Z@")},
+	{"no host", Text("x", "ADDED:2026-08-21T02:00:00.013Z@"), Unknown, taken(Possible, "", "ADDED:2026-08-21T02:00:00.013Z@", Holder{Since: time.Date(2026, 8, 21, 2, 0, 0, 13e6, time.UTC).Local()}, Habits{})},
 
 	{"record", Text("locks:orders:42", vSpring), "spring", taken(Certain, Mutex, vSpring, Holder{Owner: "web-1", Host: "web-1", Thread: "http-nio-8080-exec-7", Since: tSpring}, Habits{})},
 	{"record of another key", Text("locks:orders:43", vSpring), Unknown, opaque(vSpring)},
@@ -208,7 +208,7 @@ var stringExamples = []example{
 
 	{"string of old versions", Text("orders", "PiLgbdOORAzYKDcpDDtrZz4i4G3TjkQM2Cg3KQw7a2c="), "symfony", taken(Possible, Mutex, "PiLgbdOORAzYKDcpDDtrZz4i4G3TjkQM2Cg3KQw7a2c=", Holder{}, Habits{})},
 	{"process and moment", Text("orders", vPHPRedis), "php-redis-lock", taken(Certain, Mutex, vPHPRedis, Holder{Owner: "pid 12345", PID: 12345, Since: tPHP}, Habits{})},
-	{"number that is too long", Text("orders", "12345:0.12345600 1796118050:48210"), Unknown, opaque("12345:0.12345600 1796118050:48210")},
+	{"number that is too long", Text("orders", "12345:0.12345600 1796118050:48210"), Unknown, taken(Possible, "", "12345:0.12345600 1796118050:48210", Holder{Since: time.Unix(1796118050, 0)}, Habits{})},
 	{"digits", Text("php-malkusch-lock:orders", v64Hex), "malkusch", taken(Certain, Mutex, v64Hex, Holder{}, Habits{Endless: true})},
 	{"serialized", Text("php-malkusch-lock:orders", `s:64:"`+v64Hex+`";`), "malkusch", taken(Certain, Mutex, `s:64:"`+v64Hex+`";`, Holder{}, Habits{Endless: true})},
 	{"several servers", Text("php-malkusch-lock:distributed", v64Hex), "malkusch", Decoded{Confidence: Certain, Kind: Mutex, Separate: true, Habits: Habits{Endless: true}, Holders: []Holder{{Token: v64Hex, Count: 1}}}},

@@ -1,9 +1,6 @@
 package dialect
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // Unknown is the name of the dialect that takes what no other recognises.
 const Unknown = "unknown"
@@ -24,11 +21,8 @@ func (unknown) Recognise(e Entry) (Decoded, bool) {
 	if d, ok := guess(e); ok {
 		return d, true
 	}
-	h := Holder{Token: e.Value, Count: 1}
-	if name := signature(e.Value); !strings.Contains(e.Key, name) { // the lock's own name says nothing, nor does none
-		h.Owner = name
-		h.Host, h.PID = splitOwner(name)
-	}
+	h := readValue(e.Key, e.Value).Holder
+	h.Token, h.Count = e.Value, 1
 	return Decoded{Holders: []Holder{h}}, true
 }
 

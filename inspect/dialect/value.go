@@ -1,0 +1,103 @@
+package dialect
+
+import (
+	"strings"
+	"unicode"
+)
+
+// This file reads holder and time from a value that an application has put together.
+
+// statement is what such a value says.
+type statement struct {
+	Holder
+	dating dating // of Holder.Since
+}
+
+// readValue reads a value of no known library. It is on the way of every such key, and
+// needs memory only for values that have labels or a date.
+func readValue(key, value string) statement {
+	value = unwrapped(value)
+	if fields := labelled(value); fields != nil {
+		return readFields(fields)
+	}
+	if strings.ContainsAny(value, `"{[`) || !legible(value) {
+		return statement{}
+	}
+	return readParts(key, value)
+}
+
+// unwrapped takes off what JSON or PHP's serialize put around a single text or number.
+func unwrapped(value string) string {
+	if n := len(value); n > 3 && value[1] == ':' && value[n-1] == ';' {
+		switch value[0] {
+		case 'b', 'i', 'd':
+			return value[2 : n-1]
+		case 's':
+			_, value, _ = strings.Cut(value[2:n-1], ":")
+		}
+	}
+	if n := len(value); n > 1 && value[0] == '"' && value[n-1] == '"' {
+		return value[1 : n-1]
+	}
+	return value
+}
+
+// readParts reads a value such as "worker-7:<uuid>" or "ana::<time>". The name is what is
+// left between times and random numbers.
+func readParts(key, value string) (s statement) {
+	from, afterUUID, ofName := 0, false, false
+	for at := 0; at < len(value); at++ {
+		word := wordAt(value, at)
+		n := uuidLength(value[at:])
+		uuid := n > 0
+		glued := at > 0 && (value[at-1] == '-' || value[at-1] == '_')
+		if when, length, how := timeAt(value[at:]); !uuid && length > 0 {
+			n, ofName = length, ofName || glued
+			// A time that is in the key too says what is locked. Of several times the last
+			// cannot make the lock too old.
+			if !strings.Contains(key, value[at:at+n]) && when.After(s.Since) {
+				s.Since, s.dating = when, how
+			}
+		} else if container := at == 0 && isHex(word, 12); !uuid && !glued && !container && byChance(word) && !strings.ContainsAny(value[:at], "+/") && endsPart(value, at+len(word)) {
+			n = len(word)
+		}
+		if n == 0 {
+			at += len(word)
+			continue
+		}
+		s.name(key, value[from:at], uuid || afterUUID)
+		at += n
+		from, afterUUID = at, uuid
+	}
+	if from > 0 {
+		s.name(key, value[from:], afterUUID)
+	} else if host, pid := process(value); pid != 0 && mayName(value) {
+		s.Owner, s.Host, s.PID = value, host, pid
+	}
+	// host:pid:time and worker-time are also how processes call themselves all their life.
+	s.dating.early = s.dating.early || s.PID != 0 || ofName
+	return s
+}
+
+// endsPart reports the end of a value, or a mark that no random token has inside.
+func endsPart(value string, at int) bool {
+	return at == len(value) || strings.IndexByte(" :|#@,;", value[at]) >= 0
+}
+
+// name takes a part of the value for the owner, if it is the first that names somebody.
+// Beside a UUID nothing more needs to be random, so any letters do there.
+func (s *statement) name(key, part string, besideUUID bool) {
+	part = strings.Trim(part, " :/|#@_,;.-")
+	if s.Owner != "" || !mayName(part) || standsIn(key, part) { // the lock's own name says nothing
+		return
+	}
+	if host, pid := process(part); pid != 0 || readsAsName(part) || besideUUID && strings.ContainsFunc(part, unicode.IsLetter) {
+		s.Owner, s.Host, s.PID = part, host, pid
+	}
+}
+
+// standsIn reports whether a key has this text, and not as a part of a longer word.
+func standsIn(key, part string) bool {
+	before, after, ok := strings.Cut(key, part)
+	return ok && (before == "" || !isAlnum(before[len(before)-1])) && wordAt(after, 0) == ""
+}
