@@ -198,7 +198,7 @@ func TestLocksNamedLikeCompanions(t *testing.T) {
 		for n, key := range taken {
 			f.set(key, fmt.Sprintf("token of %d", n), time.Minute, 1, 2, 3)
 		}
-		every := New(f.nodes, Config{Match: []string{"*"}})
+		every := New(f.nodes, Config{Match: []string{"*"}, Locks: []string{"redisson_*"}})
 		for name, look := range map[string]func() (Snapshot, error){
 			"scan": func() (Snapshot, error) { return every.Look(t.Context()) },
 			"name": func() (Snapshot, error) { return every.Get(t.Context(), taken...) },

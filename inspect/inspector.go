@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/poll"
 	"dlock/inspect/redis"
 	"dlock/inspect/store"
@@ -27,7 +28,9 @@ func New(nodes []*node.Node, c Config) *Inspector {
 
 func onRedis(nodes []*node.Node, c Config, now func() time.Time) *Inspector {
 	c = poll.WithDefaults(c)
-	return poll.New(redis.Open(nodes, redis.Options{Prefix: c.Prefix, ScanCount: c.ScanCount, MaxKeys: c.MaxKeys, Now: now}), c, now)
+	named := slices.DeleteFunc(slices.Clone(c.Match), func(glob string) bool { return glob == DefaultMatch || !dialect.Names(glob) })
+	o := redis.Options{Prefix: c.Prefix, Locks: slices.Clone(c.Locks), Data: slices.Clone(c.Data), Named: named, ScanCount: c.ScanCount, MaxKeys: c.MaxKeys, Now: now}
+	return poll.New(redis.Open(nodes, o), c, now)
 }
 
 // Open makes an inspector of servers of any kind, see package store. Several servers are

@@ -1,10 +1,10 @@
 package inspect
 
 import (
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/poll"
-	"dlock/inspect/store"
 )
 
 // The names of this package that are made in the packages below it, where each is explained.
@@ -119,6 +119,8 @@ const (
 	Expiring = judge.Expiring
 	Degraded = judge.Degraded
 	Leftover = judge.Leftover
+	Perhaps  = judge.Perhaps
+	Data     = judge.Data
 )
 
 // The values of [Answer].
@@ -196,4 +198,4 @@ func Shared(findings []NodeFinding) []SharedFinding { return judge.Shared(findin
 func EventKinds() []EventKind { return judge.EventKinds() }
 
 // GlobMatches reports whether a key matches a glob as Redis reads it.
-func GlobMatches(glob, key string) bool { return store.GlobMatches(glob, key) }
+func GlobMatches(glob, key string) bool { return dialect.GlobMatches(glob, key) }

@@ -2,18 +2,211 @@ package dialect
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"strings"
+	"sync"
+	"time"
 )
 
 // This file decides what a key is, clue by clue: by its name whether it may be a
 // companion, by its type or value whether it is one, by its size whether it can be a
-// lock, and by its content whose lock it is and what frees it. Whoever asks servers
-// or judges has no opinion of their own.
+// lock, by its content whose lock it is and what frees it, and by all of that and its life
+// whether it is a lock at all. Whoever asks servers or judges has no opinion of their own.
 
 // Libraries are the lock libraries that a deployment may have.
 type Libraries struct {
 	// Own is asked before all others, see [Dlocks]; nil is none.
 	Own Dialect
+	// Prefix is that of dlock's own locks, under which a key is taken for a lock unless
+	// something speaks against that.
+	Prefix string
+	// Locks and Data are globs by which a person has said what keys are; Data goes first.
+	// Named are globs under which a person looks for locks, see [Names].
+	Locks, Data, Named []string
+}
+
+// What says whether a key is a lock.
+type What uint8
+
+// The three answers, the surest first.
+const (
+	Lock What = iota
+	Perhaps
+	Data
+)
+
+// Identity is what a key is, and why it is no sure lock.
+type Identity struct {
+	Is  What
+	Why Doubt
+}
+
+// Doubt is why a key is no sure lock.
+type Doubt uint8
+
+const (
+	noDoubt Doubt = iota
+	taught
+	nameOfData
+	noHolder
+	noLease
+	noLockWord
+	notRead
+	noSign
+)
+
+// String is a clause about the key.
+func (d Doubt) String() string {
+	return [...]string{
+		noDoubt:    "nothing speaks against it",
+		taught:     "the setting data names it",
+		nameOfData: "its name is like that of a lock-out, a setting or a mark that something was done",
+		noHolder:   "what it holds is not like a holder's token",
+		noLease:    "its value is no token, and it lives longer than locks do",
+		noLockWord: "it lives as briefly as a lock, but its name does not say that it is one",
+		notRead:    "its name suggests a lock, but its value was not read",
+		noSign:     "its name does not say that it is one, and no known library writes locks so",
+	}[d]
+}
+
+const (
+	// Endless is the life of a key without expiry.
+	Endless = time.Duration(math.MaxInt64)
+	// LeaseMost is the longest life that speaks for a lock, leaseUsual the longest that does so
+	// without a word in the name, and leaseShort is too short to lock a person out.
+	LeaseMost  = 24 * time.Hour
+	leaseUsual = 10 * time.Minute
+	leaseShort = time.Minute
+)
+
+// Clues are what is known of a key.
+type Clues struct {
+	Entry Entry
+	// Decoded and By are what [Libraries.Recognise] made of the entry.
+	Decoded Decoded
+	By      Dialect
+	Life    time.Duration
+	// Awaited says that a queue or a channel beside the key tells of waiters.
+	Awaited bool
+}
+
+// Identify says whether a key is a lock: by what a person has said, by the form of a library or
+// its waiters, else by name, value and life together.
+func (l *Libraries) Identify(c Clues) Identity {
+	e, d, by, life := c.Entry, c.Decoded, c.By, c.Life
+	switch {
+	case MatchesAny(l.Data, e.Key):
+		return Identity{Data, taught}
+	case MatchesAny(l.Locks, e.Key), d.Confidence == Certain, c.Awaited:
+		return Identity{}
+	}
+	name, home := cluesOfName(e.Key), l.home(e.Key)
+	if home && name&(saysBarred|saysMaybeBarred|saysAbout) == 0 && (e.Type == "" || e.Type == "string") {
+		return Identity{}
+	}
+	// That a library's scripts ran on the server says nothing of this key.
+	known := d.Confidence == Likely && by != nil && by.Name() != Unknown
+	if known && (name&saysLock != 0 || home || MatchesAny(by.Patterns(), e.Key)) {
+		return Identity{}
+	}
+	value := shapeOf(e, d)
+	var is Identity
+	if home || name&saysLock != 0 {
+		is = calledLock(name, value, life, home)
+	} else {
+		is = notCalledLock(name, value, life, known && !slices.Contains(d.Candidates, d.Library))
+	}
+	switch {
+	case is.Is == Lock || !MatchesAny(l.Named, e.Key):
+		return is
+	case known, life <= LeaseMost && value <= shapeMark && name&(saysBarred|saysSecret) == 0:
+		return Identity{} // the person's glob stands in for the word
+	default:
+		return Identity{Perhaps, is.Why}
+	}
+}
+
+// calledLock decides about a key whose name says lock. At home, under dlock's prefix, hardly
+// any key is hidden, since whatever is there keeps dlock's lock of that name from being taken.
+func calledLock(name nameClues, value shape, life time.Duration, home bool) Identity {
+	switch {
+	case value == shapeToken, value == shapeUnread && home:
+		return Identity{}
+	case name&saysBarred != 0 && life > leaseShort/2, name&saysMaybeBarred != 0 && life > 2*leaseShort, name&saysAbout != 0 && life > leaseUsual:
+		if home && value == shapeMark && (life == Endless || name&saysBarred == 0) {
+			return Identity{Perhaps, nameOfData} // lock-outs end, and a stuck lock does not
+		}
+		return Identity{Data, nameOfData}
+	case value == shapeUnread:
+		return Identity{Perhaps, notRead}
+	case value == shapeMark && life <= LeaseMost:
+		return Identity{}
+	case value == shapeMark:
+		return Identity{Perhaps, noLease}
+	case home || life <= LeaseMost:
+		return Identity{Perhaps, noHolder}
+	default:
+		return Identity{Data, noHolder}
+	}
+}
+
+// notCalledLock decides about any other key. known says that it has the form of one library.
+func notCalledLock(name nameClues, value shape, life time.Duration, known bool) Identity {
+	// A random value under such a name is a secret, unless it lives too briefly to be used.
+	secret := name&(saysSecret|saysBarred) != 0 && life > leaseShort/2
+	switch {
+	case known && life <= LeaseMost && (!secret || value == shapeRecord):
+		return Identity{}
+	case secret:
+	case value == shapeToken && life <= leaseUsual,
+		value == shapeToken && name&(saysWork|saysLocked) != 0 && life <= time.Hour,
+		value == shapeMark && name&saysWork != 0 && life <= leaseUsual,
+		value == shapeMark && name&saysLocked != 0 && life <= leaseShort:
+		return Identity{Perhaps, noLockWord}
+	}
+	return Identity{Data, noSign}
+}
+
+func (l *Libraries) home(key string) bool {
+	return strings.HasPrefix(key, DlockPrefix) || l.Prefix != "" && strings.HasPrefix(key, l.Prefix)
+}
+
+// Names reports whether a glob says where a person's locks are. One that is open at both
+// ends, such as * or *lock*, only says where to search.
+func Names(glob string) bool { return !strings.HasPrefix(glob, "*") || !strings.HasSuffix(glob, "*") }
+
+// Expects reports whether a person looks for locks under this name.
+func (l *Libraries) Expects(key string) bool {
+	return l.home(key) || MatchesAny(l.Named, key) || MatchesAny(l.Locks, key)
+}
+
+// Hints reports whether a name makes its key worth reading, however long the key lives.
+func (l *Libraries) Hints(key string) bool {
+	return cluesOfName(key)&saysLock != 0 || slices.ContainsFunc(searches(), func(s search) bool {
+		return strings.Contains(key, s.piece) && GlobMatches(s.glob, key)
+	})
+}
+
+// search is a library's pattern, with a piece of text that most names are ruled out by.
+type search struct{ glob, piece string }
+
+var searches = sync.OnceValue(func() (all []search) {
+	for _, glob := range Patterns() {
+		plain, _, _ := strings.Cut(glob, "[")
+		pieces := append(strings.FieldsFunc(plain, func(c rune) bool { return strings.ContainsRune(`*?\`, c) }), "")
+		all = append(all, search{glob, slices.MaxFunc(pieces, func(a, b string) int { return len(a) - len(b) })})
+	}
+	return all
+})
+
+// Suggests reports whether a key is likely a lock by its name alone.
+func (l *Libraries) Suggests(key string) bool {
+	if cluesOfName(key)&(saysLock|saysBarred|saysAbout) != saysLock || MatchesAny(l.Data, key) {
+		return false
+	}
+	_, companion := l.Place(key)
+	return !companion
 }
 
 // Place tells which lock a key may belong to, going by the name alone.

@@ -1,7 +1,5 @@
 package dialect
 
-import "strings"
-
 // Repeats reports whether the next holder of a lock of this dialect may well
 // have the same token, so that a release which compares it can hit a grant that
 // nobody has looked at.
@@ -43,18 +41,20 @@ func distinct(token string) bool {
 	if !legible(token) {
 		return len(token) >= binaryLeast
 	}
-	// Dashes and the like stand inside of random numbers too.
-	word := strings.NewReplacer("-", "", "_", "").Replace(token)
 	digits, run, changes := 0, 0, 0
-	for i := range len(word) {
-		c := word[i]
+	var before byte
+	for _, c := range []byte(token) {
+		if c == '-' || c == '_' {
+			continue // they stand inside of random numbers too
+		}
 		if !isAlnum(c) {
 			digits, run, changes = 0, 0, 0
 			continue
 		}
-		if run > 0 && isDigit(c) != isDigit(word[i-1]) {
+		if run > 0 && isDigit(c) != isDigit(before) {
 			changes++
 		}
+		before = c
 		if digits++; !isDigit(c) {
 			digits = 0
 		}

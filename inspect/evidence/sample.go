@@ -1,6 +1,10 @@
 package evidence
 
-import "time"
+import (
+	"time"
+
+	"dlock/inspect/dialect"
+)
 
 // Presence says whether a node has a key.
 type Presence uint8
@@ -119,3 +123,19 @@ func (s *Sample) RanOut(now time.Time) bool {
 // millisecond.
 func (s *Sample) earliest() time.Time { return s.Sent().Add(s.Life) }
 func (s *Sample) latest() time.Time   { return s.Received().Add(s.Life + time.Millisecond) }
+
+// Identify says whether the key of this sample is a lock. longest is the longest life that the
+// key was seen with before.
+func (s *Sample) Identify(of *dialect.Libraries, key string, longest time.Duration) dialect.Identity {
+	e, d := s.Reading.Entry(), s.Reading.Recognised().Decoded
+	if e.Key = key; s.Reading.Usable() && d.Confidence != dialect.Certain {
+		d = s.Reading.Decoded()
+	}
+	if s.Content() == Foreign && (e.Type == "" || e.Type == "string") {
+		e.Type = "no token" // too long, or of a type that is not told
+	}
+	if longest = max(longest, s.Life); s.Never || s.Presence == Forbidden {
+		longest = dialect.Endless
+	}
+	return of.Identify(dialect.Clues{Entry: e, Decoded: d, By: s.Reading.Recognised().Dialect, Life: longest, Awaited: s.Beside.Extra().Waiting > 0})
+}

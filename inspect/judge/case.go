@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -48,10 +49,15 @@ func (t *History) Step(tr *Track, id ID, ballots Ballots) Ruling {
 	}
 	c.news = c.askedAnew()
 
+	told := len(t.pending)
+	c.identify() // identity.go: whether the key is a lock at all
 	c.decide()   // verdict.go: who holds the lock
 	c.events()   // events.go: what happened since the last step
 	c.remember() // track.go: what the next step compares with
 	c.fill()     // fill.go: the Lock, with its flags and findings
+	if tr.identity.Is == dialect.Data {
+		t.pending = t.pending[:told]
+	}
 
 	cont, dispute := tr.contention(), ballots.Dispute()
 	r := Ruling{Lock: c.lock, Disputed: dispute != "" && dispute != cont.dispute}

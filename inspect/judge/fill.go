@@ -28,7 +28,7 @@ func (c *Case) fill() {
 	c.fillOwners()
 	c.fillCompanions()
 	c.fillHistory()
-	l.Flags = c.flags()
+	l.Flags = c.doubt(c.flags())
 	c.gather()
 	l.Findings = c.findings()
 	if v.State == Expired {

@@ -18,6 +18,10 @@ type rule struct {
 // more than a line stand in findingstate.go and findinglife.go, findings about nodes
 // in nodefindings.go.
 var rules = []rule{
+	// Whether the key is a lock at all.
+	{"perhaps", Low, flagged(Perhaps), becauseOf("This key may be a lock or data: "), say(teach)},
+	{"data", Low, flagged(Data), becauseOf("This key does not look like a lock: "), say(teach)},
+
 	// Why nobody holds the lock, or why that is not known.
 	{"split", High, stateIs(Split), (*Case).splitText, (*Case).splitAdvice},
 	{"unknown", High, func(c *Case) bool { return c.untold() && c.lock.Contested() }, (*Case).contestedText, (*Case).untoldAdvice},
@@ -78,6 +82,8 @@ var rules = []rule{
 		ofLibrary("The release of %s does not check whose lock it deletes."), say("After a forced release, a late end of the old holder can free the next one's lock.")},
 }
 
+const teach = "Find out which program writes the key; globs under locks or data in the config tell dlock for good."
+
 const notOurs = "It belongs to a library that dlock does not know, or is no lock; dlock shows it and does not release it."
 
 // findings says what is worth attention about the lock, worst first.
@@ -89,6 +95,9 @@ func (c *Case) findings() (out []Finding) {
 		if r := &rules[i]; (out == nil || out[len(out)-1].ID != r.id) && r.when(c) {
 			out = append(out, Finding{ID: r.id, Severity: r.severity, Text: r.text(c), Advice: r.advice(c)})
 		}
+	}
+	for n := 0; n < len(out) && !c.lock.Sure(); n++ {
+		out[n].Severity = Low // what may be data alarms nobody
 	}
 	slices.SortStableFunc(out, func(a, b Finding) int { return a.Severity.Rank() - b.Severity.Rank() })
 	return out

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -16,6 +17,8 @@ type Rules struct {
 	StuckAfter, Tombstone time.Duration
 	EventRing             int
 	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+	// Libraries say what is a lock; nil where all keys are.
+	Libraries *dialect.Libraries
 }
 
 // History remembers what earlier samples showed, and turns differences into

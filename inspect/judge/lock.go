@@ -43,6 +43,8 @@ const (
 	Expiring Flag = "expiring"  // little safe time is left and nobody has renewed it
 	Degraded Flag = "degraded"  // one vote less would end the quorum
 	Leftover Flag = "leftover"  // a minority of nodes keeps another token beside the majority
+	Perhaps  Flag = "perhaps"   // the key may be data
+	Data     Flag = "data"      // the key is no lock, and has a row only since a person named it
 )
 
 // ID is what a lock is, apart from who holds it.

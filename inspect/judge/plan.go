@@ -243,6 +243,9 @@ func whyNoOwner(l Lock) string {
 // warnings lists the consequences a person should read before saying yes.
 func warnings(l Lock, o Owner) []string {
 	out := []string{"Its holder is not stopped by this: until it notices, it works on as if it held the lock, beside whoever takes it next."}
+	if !l.Sure() {
+		out = slices.Insert(out, 0, "This key is not known to be a lock: if it is data, the release deletes that data.")
+	}
 	if l.Renewals > 0 && !l.Habits.Recreates {
 		out = append(out, fmt.Sprintf("It was renewed %s while we looked, so its client is alive; some libraries create the key again at the next renewal.", times(l.Renewals)))
 	}

@@ -198,6 +198,10 @@ type Progress struct {
 	// companions of dlock's own locks are not counted, nor are names that
 	// did not match. A name that Match gives in full is, there or not.
 	Keys int64
+	// Others counts the names that do not match and look like locks, where Config.Survey asks
+	// for that. Unread counts the keys that a search among all keys left unread, since very many
+	// like them were no locks. Recordings keep neither.
+	Others, Unread int
 	// Pending counts the locks that were found and left out of the Snapshot
 	// because a node that answers was not asked about them yet.
 	Pending int

@@ -5,20 +5,23 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
 // Track is the history of one lock. There may be a million of them, so what few
 // locks have stands apart, and small fields stand side by side.
 type Track struct {
-	there   bool // some node has had it at some time
-	gone    bool
-	settled bool // the holder was ever known
-	split   bool // it was split when that was last known for sure
-	noTTL   bool
-	far     bool  // its copies ended far apart, as last seen
-	doubt   bool  // that the holder may not hold it any more was told
-	apart   uint8 // samples in a row with ends far apart, up to apartLeast
+	there      bool // some node has had it at some time
+	gone       bool
+	settled    bool // the holder was ever known
+	split      bool // it was split when that was last known for sure
+	noTTL      bool
+	far        bool  // its copies ended far apart, as last seen
+	doubt      bool  // that the holder may not hold it any more was told
+	apart      uint8 // samples in a row with ends far apart, up to apartLeast
+	identity   dialect.Identity
+	identified bool
 	// samples and renewals are of the token that has most votes.
 	samples, renewals int32
 

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
@@ -62,6 +63,10 @@ func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
 	if _, part := in.folds.partOf[k.key]; part && !named {
 		return judge.Ruling{}
 	}
+	if in.narrowed && !dialect.MatchesAny(in.match, k.key) {
+		in.drop(k.key)
+		return judge.Ruling{}
+	}
 	ballots := in.ballots(k)
 	if o := in.folds.orphans[k.key]; o != nil {
 		switch row, isLock, gone := in.history.Orphaned(id, o, ballots, in.known[o.Of].there()); {
@@ -92,7 +97,10 @@ func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
 	if r.Over {
 		k.track, p.over = nil, append(p.over, k.key)
 	}
-	if tombstone := in.purpose == forWatch && !r.Passed; r.Lock.State == judge.Expired && !tombstone && !named {
+	if r.Lock.Has(judge.Data) && !named {
+		in.census.remove(k)
+		r.Lock = nil
+	} else if tombstone := in.purpose == forWatch && !r.Passed; r.Lock.State == judge.Expired && !tombstone && !named {
 		r.Lock = nil
 	}
 	return r
@@ -128,10 +136,15 @@ func (in *inspection) drawNodes(p *picture) judge.DeploymentFacts {
 }
 
 func (in *inspection) progress() judge.Progress {
-	p := judge.Progress{Match: in.inspector.config.Match, Cut: in.overrun}
+	p := judge.Progress{Match: in.match, Cut: in.overrun}
 	passes := -1
 	for _, m := range in.members {
 		p.Keys = max(p.Keys, int64(m.scanned.Names))
+		if in.layout.Sharded() {
+			p.Others, p.Unread = p.Others+m.scanned.Others, p.Unread+m.scanned.Unread
+		} else {
+			p.Others, p.Unread = max(p.Others, m.scanned.Others), max(p.Unread, m.scanned.Unread)
+		}
 		p.Cut = p.Cut || m.scanned.Cut
 		if m.answers() && m.status.State != judge.NodeDenied && (passes < 0 || m.scanned.Passes < passes) {
 			passes = m.scanned.Passes

@@ -23,9 +23,14 @@ const (
 type Config struct {
 	// Match are SCAN glob patterns; empty means lock:*.
 	Match []string
-	// All adds the patterns of all libraries that are known. A library whose
-	// names are all the application's own has none and needs a Match.
+	// All searches among all keys too, and keeps those that are locks or perhaps are.
 	All bool
+	// Locks and Data are globs of keys that are locks, and that are none, whatever they look
+	// like; Data goes first. Where Match is empty, Locks are searched for too.
+	Locks, Data []string
+	// Survey has the names counted that do not match and look like locks, see Progress.Others.
+	// The servers then send all names, in a Watch once a minute.
+	Survey bool
 	// Prefix is what stands before a resource's name in dlock's own keys;
 	// empty means "lock:".
 	Prefix string
@@ -63,14 +68,7 @@ type Config struct {
 func WithDefaults(c Config) Config {
 	c.Match = slices.Clone(c.Match)
 	if len(c.Match) == 0 {
-		c.Match = []string{DefaultMatch}
-	}
-	if c.All {
-		for _, p := range dialect.Patterns() {
-			if !slices.Contains(c.Match, p) {
-				c.Match = append(c.Match, p)
-			}
-		}
+		c.Match = append([]string{DefaultMatch}, c.Locks...)
 	}
 	if c.Prefix == "" {
 		c.Prefix = dialect.DlockPrefix

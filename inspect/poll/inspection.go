@@ -29,13 +29,15 @@ type inspection struct {
 	table
 	inspector *Inspector
 	purpose   purpose
+	match     []string
+	narrowed  bool           // match has lost a glob, so the table may have keys that nobody wants
 	history   *judge.History // guarded by the table's mutex
 	replies   chan reply
 	shown     []*judge.Lock // of the last snapshot
 }
 
 func newInspection(i *Inspector, p purpose) *inspection {
-	in := &inspection{inspector: i, purpose: p, history: i.newHistory(), replies: make(chan reply)}
+	in := &inspection{inspector: i, purpose: p, match: i.globs(), history: i.newHistory(), replies: make(chan reply)}
 	in.known, in.most, in.folds, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newFolds(), everything{in}
 	in.nobody = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no server of the cluster serves the slot of this key"}}}
 	in.adopt(i.deployment.Layout())
@@ -84,15 +86,15 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 	}
 	m.busy, m.launched = true, in.inspector.now()
 	q := store.Request{
-		Find: j.find, Total: len(in.known), Passed: m.scanned.Began, Facts: j.facts, Plain: j.plain,
+		Find: j.find, Total: len(in.known), Passed: m.scanned.Began, PassedAll: m.scanned.Unread == 0, Facts: j.facts, Plain: j.plain,
 		Retry: j.retry || m.failures > 0, Answered: m.failures == 0 && m.status.State != judge.NodePending,
 	}
 	full := in.questions(slices.Grow(m.room, len(j.keys)+len(j.rest)), m, j.keys, &j)
 	q.About, m.room = in.questions(full, m, j.rest, &j), nil
 	q.InTurn = len(q.About) - len(full)
 	if f := q.Find; f != nil {
-		f.Match, f.Last, f.Anew, f.Sort = in.inspector.config.Match, m.scanned, m.interrupted, in.sorter(m, in.recall)
-		m.interrupted = false
+		f.Match, f.Last, f.Anew, f.Sort = in.match, m.scanned, m.interrupted, in.sorter(m, in.recall)
+		f.Survey, m.interrupted = in.inspector.config.Survey, false
 	}
 	go func() {
 		r := reply{from: m, extra: j.extra}

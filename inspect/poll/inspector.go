@@ -30,6 +30,7 @@ type Inspector struct {
 	quorum     int
 	now        func() time.Time
 	seq        atomic.Uint64
+	all        atomic.Bool                // see SetAll
 	live       atomic.Pointer[inspection] // of the running Watch
 
 	refresh chan struct{} // somebody wants a look at once
@@ -48,6 +49,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 		deployment: d, config: c, quorum: 1, now: now, interval: c.Interval,
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
+	i.all.Store(c.All)
 	if l := d.Layout(); l.Topology == evidence.Redlock {
 		i.quorum = judge.Quorum(len(l.Servers))
 	}
@@ -56,7 +58,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 
 func (i *Inspector) newHistory() *judge.History {
 	c := i.config
-	return judge.NewHistory(judge.Rules{Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier})
+	return judge.NewHistory(judge.Rules{Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier, Libraries: i.deployment.Layout().Libraries})
 }
 
 // Look takes one complete look: it scans all nodes in parallel for
@@ -118,6 +120,20 @@ func (i *Inspector) SetInterval(d time.Duration) {
 	i.interval = max(d, MinInterval)
 	i.mu.Unlock()
 	store.Signal(i.changed)
+}
+
+// SetAll changes Config.All, for a running Watch too.
+func (i *Inspector) SetAll(all bool) {
+	i.all.Store(all)
+	store.Signal(i.nudge)
+}
+
+// globs are what is searched for at present.
+func (i *Inspector) globs() []string {
+	if match := i.config.Match; i.all.Load() && !slices.Contains(match, "*") {
+		return append(slices.Clip(match), "*")
+	}
+	return i.config.Match
 }
 
 func (i *Inspector) currentInterval() time.Duration {

@@ -32,6 +32,7 @@ type member struct {
 	backlog  backlog // only turns read it
 
 	failures    int    // in a row
+	rematch     bool   // its search is for other globs than those of the inspection
 	interrupted bool   // it has failed since it last searched
 	refusal     string // the word of a server that is there and does not serve at present
 	// eager is set when a refresh was wanted while the node was busy: if

@@ -2,8 +2,10 @@ package poll
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
 )
@@ -53,6 +55,7 @@ func (w *watch) run(ctx context.Context) error {
 		start := i.now()
 		w.correctAll()
 		w.followServers(ctx)
+		w.followGlobs()
 		w.ask(ctx, w.search)
 		w.settle(ctx)
 		w.confirm(ctx, false)
@@ -63,11 +66,33 @@ func (w *watch) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// followGlobs takes over what [Inspector.SetAll] has changed.
+func (w *watch) followGlobs() {
+	match := w.inspector.globs()
+	if slices.Equal(match, w.match) {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.match, w.narrowed = match, len(match) < len(w.match)
+	for _, m := range w.members {
+		m.rematch = true
+	}
+	for _, k := range w.known {
+		if !dialect.MatchesAny(match, k.key) {
+			w.mark(k)
+		}
+	}
+}
+
 // firstHaste is how many times the budget the first search may use.
 const firstHaste = 12
 
 // search has a job go on looking for new locks, and do what a refresh wants.
 func (w *watch) search(m *member, j *job) {
+	if m.rematch {
+		m.scanned, m.rematch = store.Progress{}, false
+	}
 	interval, share := w.inspector.currentInterval(), j.budget
 	if m.scanned.Passes == 0 {
 		share = min(1, share*firstHaste)

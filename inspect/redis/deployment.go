@@ -64,17 +64,18 @@ type deployment struct {
 
 // Options say how servers are asked. Config in package poll says what each means.
 type Options struct {
-	Prefix    string
-	ScanCount int64
-	MaxKeys   int
-	Now       func() time.Time
+	Locks, Data, Named []string // see dialect.Libraries
+	Prefix             string
+	ScanCount          int64
+	MaxKeys            int
+	Now                func() time.Time
 }
 
 // Open makes the deployment of some nodes, without I/O.
 func Open(nodes []*node.Node, o Options) store.Deployment {
 	d := &deployment{
 		nodes: slices.Clone(nodes), options: o, topology: evidence.Single, layout: &layout{}, trouble: make([]string, len(nodes)),
-		libraries: dialect.Libraries{Own: dialect.Dlocks(o.Prefix, len(nodes))},
+		libraries: dialect.Libraries{Own: dialect.Dlocks(o.Prefix, len(nodes)), Prefix: o.Prefix, Locks: o.Locks, Data: o.Data, Named: o.Named},
 	}
 	switch {
 	case len(nodes) > 1:

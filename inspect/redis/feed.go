@@ -58,7 +58,7 @@ func newFeed(p *probe, find store.Find, seen *store.NameSet) *feed {
 		probe: p, scan: newScan(p, find.Match, find.Budget), sort: find.Sort, hasty: find.Budget >= 1, most: find.Limit.Names,
 		runID: p.known().RunID, linked: p.lastLink(), lots: make(chan report, 1),
 	}
-	f.scan.seen, f.scan.shared = seen, true
+	f.scan.seen, f.scan.shared, f.scan.survey = seen, true, find.Survey
 	if usual := f.scan.count; f.hasty && int64(f.most) >= 2*usual {
 		// Each page waits for its turn behind what the server is asked about locks.
 		f.scan.count = 2 * usual
@@ -152,6 +152,7 @@ func (f *feed) find(ctx context.Context) report {
 	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)
 	r.Companions, r.Err = companions, err
 	r.Answers, r.Others = f.sort(names)
+	f.scan.screen.handOn(r.Answers)
 	r.Progress = new(f.scan.Progress)
 	r.Progress.Over = !f.scan.running
 	if r.Err == nil && f.probe.relinked() {

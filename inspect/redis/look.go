@@ -53,9 +53,7 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 			return err
 		}
 	}
-	if !q.Passed.IsZero() {
-		p.presume(r.Answers, q.Passed)
-	}
+	p.presume(r.Answers, q.Passed, q.PassedAll)
 	start, full := *c, len(r.Answers)-q.InTurn
 	if err := p.sample(ctx, c, r.Answers[:full], manner{plain: q.Plain}); err != nil {
 		return err
@@ -86,7 +84,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	s, ok := f.Last.Cursor.(*scanState)
 	if !ok {
 		s = new(newScan(p, f.Match, f.Budget))
-		s.Cursor = s
+		s.Cursor, s.survey = s, f.Survey
 	}
 	if s.budget = f.Budget; f.Anew {
 		s.abandon()
@@ -99,6 +97,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 		return err
 	}
 	found, others := f.Sort(names)
+	s.screen.handOn(found)
 	if r.Others = others; len(r.Answers) == 0 {
 		r.Answers = found // there may be a million, which are not to be copied
 		return nil
@@ -123,12 +122,16 @@ func without(found, others []store.Question) []store.Question {
 // presume fills in what a whole scan tells of keys that the node was never asked
 // about. SCAN returns everything that is there all the time, so what the last pass
 // did not return was not there yet when it began. What stands beside a lock is
-// not asked about in the pass that finds it.
-func (p *probe) presume(about []store.Question, passed time.Time) {
+// not asked about in the pass that finds it, and unless all keys were read, one without a
+// hint in its name may have been passed over.
+func (p *probe) presume(about []store.Question, passed time.Time, all bool) {
+	if passed.IsZero() {
+		return
+	}
 	pass := &evidence.Trip{Sent: passed, Received: passed}
 	for n := range about {
 		a := &about[n]
-		if a.Known {
+		if a.Known || !all && !p.of.libraries.Expects(a.Key) && !p.of.libraries.Hints(a.Key) {
 			continue
 		}
 		if _, beside := p.of.libraries.Place(a.Key); !beside {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
 )
@@ -19,7 +20,6 @@ type scanState struct {
 	patterns []string
 	budget   float64 // share of the server's time, of repeated passes
 	count    int64   // about how many names the server goes through for each page
-	pattern  int
 	cursor   uint64
 	started  time.Time
 	running  bool
@@ -29,6 +29,12 @@ type scanState struct {
 	sights   []evidence.Sighting // companions that were found since the last slice
 	found    []string            // room for the names of a slice
 	spent    time.Duration       // of the server's time, in this pass
+	screen   screen
+	// With survey the names that do not match are gone through too, in the passes that are
+	// surveying; others is how many of them looked like locks so far.
+	survey, surveying bool
+	surveyed          time.Time
+	others            int
 
 	store.Progress
 	nextDue time.Time
@@ -40,7 +46,7 @@ type scanState struct {
 func newScan(p *probe, globs []string, budget float64) scanState {
 	s := scanState{budget: budget, count: p.ScanCount}
 	for _, glob := range globs {
-		name, exact := store.GlobName(glob)
+		name, exact := dialect.GlobName(glob)
 		if _, beside := p.of.libraries.Place(name); exact && !beside {
 			s.exact = append(s.exact, name)
 		} else {
@@ -57,9 +63,8 @@ const (
 	// calmAfter is how many pages are asked for in a row before a look
 	// that has no bound gives the server a rest after each.
 	calmAfter = 100
-	// sweepFrom is from how many patterns on a node is walked through once, and
-	// names are compared here: each walk costs it about the same, whatever it finds.
-	sweepFrom = 4
+	// surveyEvery is how often a Watch has all names sent, to count locks that do not match.
+	surveyEvery = time.Minute
 )
 
 var errBadPage = errors.New("the answer to SCAN is not one that a Redis server gives")
@@ -76,7 +81,9 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 	found := s.found[:0]
 	defer func() { s.found = found[:0] }()
 	if !s.running {
-		s.running, s.pattern, s.cursor, s.spent, s.Cut, s.started = true, 0, 0, 0, false, start
+		s.running, s.others, s.cursor, s.spent, s.Cut, s.started = true, 0, 0, 0, false, start
+		s.surveying = s.survey && start.Sub(s.surveyed) >= surveyEvery
+		s.screen.begin(start)
 		if !s.shared {
 			if s.seen, s.spare = s.spare, nil; s.seen == nil {
 				s.seen = store.NewNameSet()
@@ -95,7 +102,8 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 	var server time.Duration
 	for page := 0; ; page++ {
 		b := p.batch()
-		pattern, sweep := s.patterns[s.pattern], len(s.patterns) >= sweepFrom
+		// Each walk costs a server about the same, whatever it finds: one serves all patterns.
+		pattern, sweep := s.patterns[0], len(s.patterns) > 1 || s.surveying
 		if sweep {
 			pattern = "*"
 		}
@@ -116,8 +124,6 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 			return found, failure(errBadPage)
 		}
 		took := max(pageFloor, received.Sub(sent)-c.rtt.Value)
-		server += took
-		s.spent += took
 		if s.shared {
 			names = s.seen.Missing(names) // of which the others need not be looked at again
 		}
@@ -125,31 +131,20 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		if s.shared {
 			most = math.MaxInt
 		}
-		locks := names[:0]
-		for _, name := range names {
-			if sweep && !store.MatchesAny(s.patterns, name) {
-				continue
-			}
-			if len(s.sights) >= most {
-				s.Cut = true
-				break
-			}
-			if !p.folded(s, name) {
-				locks = append(locks, name)
-			}
+		before := *c
+		locks, err := p.pick(ctx, c, s, names, sweep, most)
+		if err != nil {
+			return found, err
 		}
+		took += c.since(before, 0).Server
+		server += took
+		s.spent += took
 		locks, full := s.seen.Sift(locks, most)
 		found, s.Cut = append(found, locks...), s.Cut || full
 		if s.Passes == 0 && !s.shared {
 			s.Names = s.seen.Len()
 		}
-		if s.cursor = cursor; cursor == 0 {
-			s.pattern++
-			if sweep {
-				s.pattern = len(s.patterns)
-			}
-		}
-		if s.Cut || s.pattern == len(s.patterns) {
+		if s.cursor = cursor; s.Cut || cursor == 0 {
 			s.finish()
 			return found, nil
 		}
@@ -164,9 +159,35 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 	}
 }
 
+// pick keeps those names of a page that are to be asked about as locks. sweep says that the
+// server has not compared them with the patterns.
+func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string, sweep bool, most int) ([]string, error) {
+	locks, unexpected := names[:0], []string(nil)
+	for _, name := range names {
+		switch {
+		case sweep && !dialect.MatchesAny(s.patterns, name):
+			if s.surveying && p.of.libraries.Suggests(name) {
+				s.others++
+			}
+		case len(s.sights) >= most:
+			s.Cut = true
+		case p.folded(s, name):
+		case p.of.libraries.Expects(name):
+			locks = append(locks, name)
+		default:
+			unexpected = append(unexpected, name)
+		}
+	}
+	screened, err := p.screen(ctx, c, s, unexpected)
+	return append(locks, screened...), err
+}
+
 func (s *scanState) finish() {
 	s.running = false
 	s.Passes++
+	if s.Unread = s.screen.unread; s.surveying {
+		s.Others, s.surveyed = s.others, s.started
+	}
 	if !s.shared {
 		// The next pass finds about as many, and making room for very many names
 		// each time is a burden.

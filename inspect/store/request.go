@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -18,11 +19,13 @@ type Request struct {
 	InTurn, Total int
 	// Passed is when the server's last whole search began, zero if there was none. A key
 	// of which the server has not told since was not there then.
-	Passed   time.Time
-	Facts    bool // ask the server about itself if that was long ago
-	Plain    bool // ask for nothing but remaining lives and values
-	Retry    bool // try again what was refused or put off
-	Answered bool // the server answered the request before
+	// PassedAll says that the search left no key unread.
+	PassedAll bool
+	Passed    time.Time
+	Facts     bool // ask the server about itself if that was long ago
+	Plain     bool // ask for nothing but remaining lives and values
+	Retry     bool // try again what was refused or put off
+	Answered  bool // the server answered the request before
 }
 
 // Question is a key that a server is asked about, with room for the answer.
@@ -40,9 +43,11 @@ type Question struct {
 
 // Find says how to look for locks that the asker does not know.
 type Find struct {
-	Match  []string // see [GlobMatches]
+	Match  []string // see [dialect.GlobMatches]
 	Budget float64  // the share of the server's time that repeated searches may use
 	Limit  Limit
+	// Survey has the names counted that do not match and look like locks.
+	Survey bool
 	// Last is how far the search was. With Anew the pass under way is given up, since the
 	// server was away.
 	Last Progress
@@ -82,13 +87,14 @@ type Report struct {
 
 // Progress is how far a search is.
 type Progress struct {
-	Names  int // of the last pass, or of the first pass so far
-	Passes int
-	Cut    bool          // the last pass ended at a limit
-	Began  time.Time     // of the last pass that was not cut
-	Every  time.Duration // how far apart passes are
-	Over   bool          // this is the last report of a feed
-	Cursor any           // the server's own, to go on from
+	Names          int // of the last pass, or of the first pass so far
+	Passes         int
+	Cut            bool          // the last pass ended at a limit
+	Began          time.Time     // of the last pass that was not cut
+	Every          time.Duration // how far apart passes are
+	Over           bool          // this is the last report of a feed
+	Others, Unread int           // see Progress in package judge
+	Cursor         any           // the server's own, to go on from
 }
 
 // Spending is what asking about some keys took: of our time, and of the server's
@@ -107,7 +113,7 @@ func (r Request) AnswerFrom(locks map[string]evidence.Sample, at *evidence.Trip)
 	took := at.Received.Sub(at.Sent)
 	out := Report{Answers: r.About, Commands: 1, Wire: took, RTT: evidence.Known(took)}
 	if f := r.Find; f != nil {
-		names := slices.DeleteFunc(slices.Collect(maps.Keys(locks)), func(key string) bool { return !MatchesAny(f.Match, key) })
+		names := slices.DeleteFunc(slices.Collect(maps.Keys(locks)), func(key string) bool { return !dialect.MatchesAny(f.Match, key) })
 		out.Progress = &Progress{Names: len(names), Passes: f.Last.Passes + 1, Began: at.Sent}
 		found, others := f.Sort(names)
 		out.Answers, out.Others = append(out.Answers, found...), others

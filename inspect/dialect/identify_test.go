@@ -1,0 +1,70 @@
+package dialect
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestLockIsAWholeWord(t *testing.T) {
+	for says, names := range map[bool]string{
+		true:  "lock a:lock:b a_LOCK orderLock DBLock lockOrder joblock synclock orderlock filemutex 7lock9 a/lease/b redlock:x",
+		false: "clock blocked unlocked unlock lastblock wallclock sherlock deadlock locket lockout release please BlockList flock",
+	} {
+		for _, name := range strings.Fields(names) {
+			if got := cluesOfName(name)&saysLock != 0; got != says {
+				t.Errorf("%s: %v", name, got)
+			}
+		}
+	}
+}
+
+func TestIdentify(t *testing.T) {
+	for _, c := range []struct {
+		key, value string
+		life       time.Duration
+		want       What
+	}{
+		{"import_lock", "1", time.Hour, Lock},
+		{"import_lock", "1", Endless, Perhaps},
+		{"import_lock", "0", Endless, Data},
+		{"import_lock", vRandomUUID, Endless, Lock},
+		{"import_lock", "web-1:" + vRandomUUID, Endless, Lock},
+		{"lock_timeout", "30", Endless, Data},
+		{"version:lock", "1", time.Hour, Lock},
+		{"login:lock:bob", "1", time.Hour, Data},
+		{"login:lock:bob", "1", 5 * time.Second, Lock},
+		{"lock:login-sync", "1", Endless, Perhaps},
+		{"nightly", vRandomUUID, time.Minute, Perhaps},
+		{"nightly", vRandomUUID, Endless, Data},
+		{"nightly", "1", time.Minute, Data},
+		{"nightly:running", "1", time.Minute, Perhaps},
+		{"csrf:7", vRandomUUID, time.Minute, Data},
+		{"user:7:id", vRandomUUID, time.Minute, Data},
+	} {
+		var of Libraries
+		e := Text(c.key, c.value)
+		d, by := of.Recognise(e)
+		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.life}); got.Is != c.want || (got.Why == noDoubt) != (c.want == Lock) {
+			t.Errorf("%+v is %d: %s", c, got.Is, got.Why)
+		}
+	}
+}
+
+// Whatever a key is, what a person has said of it counts, and it is worth reading if a
+// library's pattern matches.
+func FuzzIdentify(f *testing.F) {
+	f.Add("bull:a:1:lock", `"`, int64(0))
+	f.Add("qo_A\xffLock", "{}", int64(Endless))
+	f.Fuzz(func(t *testing.T, key, value string, life int64) {
+		c := Clues{Entry: Text(key, value), Life: time.Duration(life)}
+		c.Decoded, c.By = Recognise(c.Entry)
+		every := []string{"*"}
+		if (&Libraries{Named: every}).Identify(c).Is == Data || (&Libraries{Locks: every}).Identify(c).Is != Lock || (&Libraries{Locks: every, Data: every}).Identify(c).Is != Data {
+			t.Error("a person's word does not count")
+		}
+		if MatchesAny(Patterns(), key) && !new(Libraries).Hints(key) {
+			t.Error("the key would not be read")
+		}
+	})
+}

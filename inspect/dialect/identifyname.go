@@ -1,0 +1,94 @@
+package dialect
+
+import "strings"
+
+// nameClues are what the words of a key's name suggest.
+type nameClues uint8
+
+const (
+	saysLock        nameClues = 1 << iota // lock, mutex, lease
+	saysWork                              // something is under way, or somebody leads
+	saysLocked                            // which is said of people and things more often than of work
+	saysBarred                            // somebody is locked out, or something is not to be done again
+	saysMaybeBarred                       // so it may be, or is worked on: an account, a password
+	saysSecret                            // a random value there is no token of a lock
+	saysAbout                             // a setting or a count that is about locks
+)
+
+var clueWords = func() map[string]nameClues {
+	words := make(map[string]nameClues)
+	for clue, list := range map[nameClues]string{
+		saysLock: "lock locks mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
+		saysWork: "running processing executing syncing building rebuilding refreshing generating loading inflight inprogress busy " +
+			"leader election singleton exclusive overlap guard cron scheduler migration migrations locking locker",
+		saysLocked:                   "locked",
+		saysBarred:                   "login logins signin lockout otp totp mfa captcha attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
+		saysMaybeBarred:              "account ip sms idem idempotency idempotent",
+		saysMaybeBarred | saysSecret: "pin password pwd fail fails failed failures ban banned seen sent notified used door screen",
+		saysSecret: "session sessions sess sid token tokens secret cookie csrf xsrf etag hash digest checksum code verify verifier verification " +
+			"confirm reset auth oauth sso jwt jti ticket state challenge pkce invite apikey access version latest last current result " +
+			"socket conn connection presence online heartbeat id uuid",
+		saysAbout: "timeout ttl version count counter counters stats metrics config settings enabled duration history log owners reason",
+	} {
+		for _, word := range strings.Fields(list) {
+			words[word] |= clue
+		}
+	}
+	return words
+}()
+
+// cluesOfName goes by whole words, which end where no letter or a capital follows:
+// clock, blocked and unlock say nothing.
+func cluesOfName(key string) (clues nameClues) {
+	var room [24]byte
+	var last nameClues // of the word before
+	key = key[:min(len(key), 512)]
+	for i := 0; i < len(key); {
+		if !isLetter(key[i]) {
+			i++
+			continue
+		}
+		word := room[:0]
+		for more := true; more; more = i < len(key) && isLetter(key[i]) && !beginsWord(key, i) {
+			word, i = append(word, key[i]|0x20), i+1
+		}
+		clue, known := clueWords[string(word)]
+		if !known && gluedLock(string(word)) {
+			clue = saysLock
+		}
+		// lock_version is about locks, while version:lock is the lock of a version. Likewise
+		// user:id has an id as its value, while goods_id_7 has it in its name.
+		if last&saysLock == 0 {
+			clue &^= saysAbout
+		}
+		if string(word) == "id" && i < len(key) {
+			clue = 0
+		}
+		clues, last = clues|clue, clue
+	}
+	return clues
+}
+
+// beginsWord reports whether a letter after another one does: orderLock, DBLock.
+func beginsWord(s string, i int) bool {
+	capital := func(i int) bool { return s[i]&0x20 == 0 }
+	return capital(i) && (!capital(i-1) || i+1 < len(s) && isLetter(s[i+1]) && !capital(i+1))
+}
+
+// gluedLock reports whether a word is two, of which the second is lock or mutex: orderlock.
+func gluedLock(word string) bool {
+	stem, ok := strings.CutSuffix(word, "lock")
+	if !ok {
+		return strings.HasSuffix(word, "mutex")
+	}
+	switch stem {
+	case "dead", "war", "sher", "pad", "grid", "hem", "wed", "air", "caps", "num", "time", "door", "screen", "smart", "login", "pol", "bul":
+		return false
+	}
+	for _, end := range [...]string{"job", "sync", "run"} {
+		if strings.HasSuffix(stem, end) {
+			return true
+		}
+	}
+	return len(stem) >= 3 && !strings.HasSuffix(stem, "b") && !strings.HasSuffix(stem, "c") && !strings.HasSuffix(stem, "un")
+}

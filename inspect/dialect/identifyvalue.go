@@ -1,0 +1,53 @@
+package dialect
+
+import (
+	"strconv"
+	"strings"
+)
+
+// shape is what a key's content looks like, whoever wrote it.
+type shape uint8
+
+const (
+	shapeUnread shape = iota
+	shapeToken        // random, or names a process: only its holder would write it
+	shapeMark         // says no more than that the key is there: 1, locked, a time, a name
+	shapeOff          // says that something is not so: 0, false, done
+	shapeRecord       // a document, a path, a text, a collection
+)
+
+// tokenMost is more bytes than tokens have that programs make up themselves.
+const tokenMost = 128
+
+func shapeOf(e Entry, d Decoded) shape {
+	switch {
+	case e.Type != "" && e.Type != "string":
+		return shapeRecord
+	case !e.HasValue:
+		return shapeUnread
+	}
+	v := strings.Trim(e.Value, `"`)
+	switch strings.ToLower(v[:min(len(v), 12)]) {
+	case "0", "false", "no", "off", "done", "free", "open", "unlocked", "released", "disabled", "none", "null", "b:0;", "i:0;":
+		return shapeOff
+	}
+	_, notNumber := strconv.ParseFloat(v, 64)
+	switch {
+	case v == "" || notNumber == nil:
+		return shapeMark
+	case len(v) > tokenMost, strings.ContainsAny(v[:1], "{[<") && isText(v), strings.HasPrefix(v, "eyJ"), strings.Contains(v, "://"):
+		return shapeRecord
+	case len(d.Holders) == 1 && d.Holders[0].PID != 0, d.Library != Unknown, len(d.Candidates) > 0:
+		return shapeToken
+	case !isText(v):
+		return shapeMark // as a rule a serialised True or 1
+	case v[0] == '/', strings.Count(v, " ") > 2, strings.HasSuffix(v, "}"):
+		return shapeRecord
+	case distinct(v) && !strings.ContainsAny(v, " @."):
+		return shapeToken
+	case len(v) >= 36 && (isUUID(v[:36]) || isUUID(v[len(v)-36:])):
+		return shapeToken
+	default:
+		return shapeMark
+	}
+}

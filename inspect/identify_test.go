@@ -1,0 +1,227 @@
+package inspect
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+)
+
+// load puts the keys of a file in testdata on the first node, and returns the fifth column of each.
+func (f *field) load(file string) map[string]string {
+	f.t.Helper()
+	lines, err := os.ReadFile("testdata/" + file)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	ctx, pipe, classes := f.t.Context(), f.clients[0].Pipeline(), make(map[string]string)
+	for line := range bytes.Lines(lines) {
+		var kind, key, class string
+		var value any
+		var life time.Duration
+		if err := json.Unmarshal(line, &[]any{&kind, &key, &value, &life, &class}); err != nil {
+			f.t.Fatalf("%s: %v", line, err)
+		}
+		key = stored(key)
+		command := []any{map[string]string{"string": "set", "hash": "hset", "list": "rpush", "set": "sadd", "zset": "zadd"}[kind], key}
+		items, many := value.([]any)
+		if !many {
+			items = []any{value}
+		} else if kind == "zset" {
+			slices.Reverse(items) // scores first
+		}
+		for _, item := range items {
+			command = append(command, stored(item.(string)))
+		}
+		if pipe.Do(ctx, command...); life > 0 {
+			pipe.PExpire(ctx, key, max(life*time.Millisecond, 30*time.Second)) // so that it is there to be found
+		}
+		classes[key] = class
+	}
+	if _, err := pipe.Exec(ctx); err != nil {
+		f.t.Fatal(err)
+	}
+	return classes
+}
+
+var momentMark = regexp.MustCompile(`@(now|ms|iso)([+-]\d+)?@`)
+
+// stored turns the text of a row into bytes, see testdata/README.md.
+func stored(text string) string {
+	text = momentMark.ReplaceAllStringFunc(text, func(mark string) string {
+		m := momentMark.FindStringSubmatch(mark)
+		seconds, _ := strconv.Atoi(m[2])
+		at := time.Now().Add(time.Duration(seconds) * time.Second).UTC()
+		return map[string]string{"now": fmt.Sprint(at.Unix()), "ms": fmt.Sprint(at.UnixMilli()), "iso": at.Format("2006-01-02T15:04:05.000Z")}[m[1]]
+	})
+	var raw []byte
+	for _, c := range text {
+		if c > 0xff {
+			return text
+		}
+		raw = append(raw, byte(c))
+	}
+	return string(raw)
+}
+
+// Of keys as public code writes them four in five locks are found, and nine in ten rows are
+// locks. A row that says "perhaps" counts as shown.
+func TestLocksAmongAllKeys(t *testing.T) {
+	for _, file := range []string{"keys.jsonl", "second.jsonl"} {
+		t.Run(file, func(t *testing.T) {
+			f := newField(t, lab.Process, 1, Config{All: true})
+			classes := f.load(file)
+			rows, found, missed := f.look().Locks, 0, 0
+			for _, l := range rows {
+				if class := classes[l.ID.Key]; class == "lock" {
+					found++
+				} else {
+					t.Logf("%s, and shown: %q %v", class, l.ID.Key, l.Flags)
+				}
+				delete(classes, l.ID.Key)
+			}
+			for key, class := range classes {
+				if class == "lock" {
+					missed++
+					t.Logf("missed: %q", key)
+				}
+			}
+			t.Logf("%d of %d locks are found; %d of %d rows are none", found, found+missed, len(rows)-found, len(rows))
+			if found < 4*missed || 10*found < 9*len(rows) {
+				t.Fail()
+			}
+		})
+	}
+}
+
+func TestOrdinaryKeysAreNoLocks(t *testing.T) {
+	f := newField(t, lab.Process, 1, Config{Match: []string{"*"}})
+	keys := len(f.load("ordinary.jsonl"))
+	rows := f.look().Locks
+	for _, l := range rows {
+		if t.Logf("shown: %q %v", l.ID.Key, l.Flags); l.Sure() || l.Findings[0].Severity != Low {
+			t.Errorf("%q is called a lock: %+v", l.ID.Key, l.Findings)
+		}
+	}
+	if t.Logf("%d of %d are shown", len(rows), keys); 50*len(rows) > keys {
+		t.Fail()
+	}
+}
+
+// standings says of each row whether it is a sure lock.
+func standings(locks []*Lock) string {
+	var out []string
+	for _, l := range locks {
+		out = append(out, fmt.Sprint(l.ID.Key, l.Flags))
+	}
+	slices.Sort(out)
+	return strings.Join(out, " ")
+}
+
+func TestWhatAPersonNamesAndTeaches(t *testing.T) {
+	f := newField(t, lab.Embedded, 3, Config{})
+	for _, key := range []string{"lock:job", "config:lock", "server:7.writer", "blocked:ip"} {
+		f.set(key, "web-1", 0, 1, 2, 3)
+	}
+	f.set("job:7", "1", time.Hour, 1, 2, 3)
+	f.set("lock:login:bob", "1", time.Hour, 1, 2, 3)
+	for _, c := range []struct {
+		Config
+		want string
+	}{
+		{Config{}, "lock:job[no-expiry]"},
+		{Config{All: true}, "config:lock[perhaps] lock:job[no-expiry]"},
+		{Config{Match: []string{"*lock*"}}, "config:lock[perhaps] lock:job[no-expiry]"},
+		{Config{Match: []string{"job:*", "server:*"}}, "job:7[] server:7.writer[no-expiry perhaps]"},
+		{Config{Locks: []string{"server:*"}}, "lock:job[no-expiry] server:7.writer[no-expiry]"},
+		{Config{All: true, Locks: []string{"lock:*"}, Data: []string{"*job", "config:*"}}, "lock:login:bob[]"},
+	} {
+		f.Inspector = New(f.nodes, c.Config)
+		var streamed []*Lock
+		_, err := f.Stream(t.Context(), func(_ time.Time, locks []*Lock) error {
+			for _, l := range locks {
+				streamed = append(streamed, new(*l))
+			}
+			return nil
+		})
+		if got := standings(f.look().Locks); got != c.want || standings(streamed) != c.want || err != nil {
+			t.Errorf("%+v:\n%s, streamed %s (%v), want %s", c.Config, got, standings(streamed), err, c.want)
+		}
+	}
+	f.set("lock:account:42", "1", time.Hour, 1, 2, 3)
+	if f.Inspector = New(f.nodes, Config{}); standings(f.look().Locks) != "lock:account:42[perhaps] lock:job[no-expiry]" {
+		t.Errorf("an account may be worked on as well as locked out: %s", standings(f.look().Locks))
+	}
+	snap, err := New(f.nodes, Config{}).Get(t.Context(), "blocked:ip")
+	if err != nil || standings(snap.Locks) != "blocked:ip[data]" {
+		t.Fatalf("%s, %v", standings(snap.Locks), err)
+	}
+	if p, err := PlanRelease(*snap.Locks[0], "web-1"); err != nil || !strings.Contains(p.Warnings[0], "not known to be a lock") {
+		t.Errorf("%q, %v", p.Warnings, err)
+	}
+}
+
+func TestAWatchWidensAndNarrows(t *testing.T) {
+	f := newField(t, lab.Embedded, 3, Config{Interval: MinInterval, Survey: true})
+	for _, key := range []string{"lock:a", "import_lock", "clock"} {
+		f.set(key, "1", time.Hour, 1, 2, 3)
+	}
+	w := f.watch()
+	shows := func(rows string, others int) Snapshot {
+		return w.until(rows, func(s Snapshot) bool { return s.Complete && standings(s.Locks) == rows && s.Scan.Others == others })
+	}
+	shows("lock:a[]", 1)
+	f.SetAll(true)
+	if s := shows("import_lock[] lock:a[]", 0); len(s.Events) > 0 {
+		t.Errorf("what was there before is an event: %+v", s.Events)
+	}
+	f.set("jobMutex", "1", time.Hour, 1, 2, 3)
+	w.until("a new lock", func(s Snapshot) bool { return hasEvent(s.Events, "jobMutex", Taken) })
+	f.SetAll(false)
+	shows("lock:a[]", 2)
+}
+
+// calls is how often a server has run a command.
+func calls(t *testing.T, c *redis.Client, command string) (n int) {
+	_, stats, _ := strings.Cut(c.Info(t.Context(), "commandstats").Val(), "cmdstat_"+command+":calls=")
+	_, _ = fmt.Sscanf(stats, "%d", &n) // none is 0
+	return n
+}
+
+// Very many keys that could be locks by their lives hide no lock, and few of them are read.
+func TestASearchAmongManyKeysIsBounded(t *testing.T) {
+	const sessions, many = 60_000, 4000
+	f := newField(t, lab.Process, 1, Config{All: true})
+	f.exec(1, "eval", `for i = 1, ARGV[1] do redis.call("set", "session:" .. i, "{}", "ex", 600) end
+		for i = 1, ARGV[2] do redis.call("set", "goods:" .. i, redis.sha1hex(i), "ex", 600) end return 1`, 0, sessions, many)
+	f.set("session:7:lock", "1", time.Hour, 1)
+	f.set("nightly", uuid.NewString(), 5*time.Minute, 1)
+	snap := f.look()
+	if len(snap.Locks) != many+2 || !snap.Complete || snap.Scan.Unread < sessions-4000 {
+		t.Errorf("%d locks, complete: %v, %+v", len(snap.Locks), snap.Complete, snap.Scan)
+	}
+	if scans, reads := calls(t, f.clients[0], "scan"), calls(t, f.clients[0], "getrange"); scans > (sessions+many)/500+1 || reads > 2*many+4000 {
+		t.Errorf("%d pages, %d values", scans, reads)
+	}
+}
+
+// Finding out that a key is a lock reads it, which must not cost the evidence of its age.
+func TestASearchKeepsIdleTimes(t *testing.T) {
+	f := newField(t, lab.Process, 1, Config{All: true})
+	f.set("import_lock", uuid.NewString(), time.Hour, 1)
+	f.exec(1, "restore", "import_lock", 3_600_000, f.clients[0].Dump(t.Context(), "import_lock").Val(), "replace", "idletime", 1800)
+	if l := lock(t, f.look(), "import_lock"); !l.Has(Stuck) || l.Idle.Value < 29*time.Minute {
+		t.Errorf("%v, idle for %v", l.Flags, l.Idle)
+	}
+}

@@ -1,0 +1,50 @@
+package judge
+
+import (
+	"slices"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// identify has package dialect say what the key is, by the node on which the key looks most
+// like a lock. What was a lock stays one as long as it is remembered, even if it loses its expiry.
+func (c *Case) identify() {
+	tr := c.track
+	for _, b := range c.ballots {
+		if c.Libraries == nil || tr.identified && tr.identity.Is == dialect.Lock {
+			return
+		}
+		if !b.Sampled || b.Sample.Presence == evidence.Absent {
+			continue
+		}
+		if is := b.Sample.Identify(c.Libraries, c.id.Key, tr.fullLife); !tr.identified || is.Is <= tr.identity.Is {
+			tr.identity, tr.identified = is, true
+		}
+	}
+}
+
+// doubt flags a key that is no sure lock. Flags that raise alarms are kept only where a
+// person looks for locks under such names.
+func (c *Case) doubt(flags []Flag) []Flag {
+	is := c.track.identity.Is
+	if is == dialect.Lock {
+		return flags
+	}
+	if !c.Libraries.Expects(c.id.Key) {
+		flags = slices.DeleteFunc(flags, func(f Flag) bool { return f == NoExpiry || f == Stuck || f == Expiring })
+	}
+	if is == dialect.Data {
+		return append(flags, Data)
+	}
+	return append(flags, Perhaps)
+}
+
+// Sure reports whether the key is known to be a lock. No other key may be released with
+// many, by owner or by filter.
+func (l *Lock) Sure() bool { return !l.Has(Perhaps) && !l.Has(Data) }
+
+// becauseOf is a sentence that ends with why the key is no sure lock.
+func becauseOf(start string) func(*Case) string {
+	return func(c *Case) string { return start + c.track.identity.Why.String() + "." }
+}

@@ -1,0 +1,220 @@
+package redis
+
+import (
+	"context"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// How many keys that turn out to be no locks a pass may ask about. Locks cost nothing of this.
+const (
+	// missesFree is how many are asked about whatever their names are. From then on
+	// missesOfFamily are of names that differ only in their ids, and missesOfClan of names
+	// that begin alike: a million sessions must not use up what the rare lock needs.
+	missesFree, missesOfFamily, missesOfClan = 3000, 8, 1000
+	// missesMost is how many are in all, once with a hint in the name and once without.
+	missesMost = 10_000
+	// idleReadsMost is how many keys are read of which neither name nor life suggests a lock.
+	idleReadsMost = 500
+	// hitCredit is how many more of its family each lock lets be asked about.
+	hitCredit = 8
+	// dataAge is for how long a key that was data is not asked about again.
+	dataAge = time.Minute
+)
+
+// screen keeps the data out of a search among all keys, with a bounded number of
+// questions. What a key is, package dialect decides.
+type screen struct {
+	locks, before *store.NameSet // of this pass and of the last
+	data          *store.NameSet
+	dataSince     time.Time
+	// samples are of the locks that were found last. A reading resets the idle time, so
+	// the first sample must not be lost.
+	samples map[string]evidence.Sample
+
+	// Of this pass.
+	misses    map[uint64]int // by family and by clan
+	hinted    int
+	unhinted  int
+	idleReads int
+	unread    int // names that were left out for all these bounds
+}
+
+// begin readies the screen for a pass.
+func (s *screen) begin(now time.Time) {
+	if s.data == nil || now.Sub(s.dataSince) > dataAge {
+		s.data, s.dataSince = store.NewNameSet(), now
+	}
+	*s = screen{
+		locks: store.NewNameSet(), before: s.locks, data: s.data, dataSince: s.dataSince,
+		samples: make(map[string]evidence.Sample), misses: make(map[uint64]int),
+	}
+}
+
+// suspect is a name that is being screened.
+type suspect struct {
+	name         string
+	family, clan uint64
+	hinted       bool
+}
+
+// kin hashes a name without its ids, and its first word.
+func kin(name string) (family, clan uint64) {
+	const prime = 1099511628211
+	family = 1
+	word, length, id := uint64(0), 0, false
+	for i := 0; i <= len(name); i++ {
+		var c byte
+		if i < len(name) {
+			c = name[i]
+		}
+		if digit := c-'0' <= 9; digit || (c|0x20)-'a' <= 'z'-'a' {
+			word, length, id = (word^uint64(c))*prime, length+1, id || digit
+			continue
+		}
+		if length > 0 && length <= 24 && !id {
+			if family = (family ^ word) * prime; clan == 0 {
+				clan = word
+			}
+		}
+		word, length, id = 0, 0, false
+	}
+	return family, clan
+}
+
+// admit reports whether a name may be asked about, and counts it as a miss if so.
+func (s *screen) admit(one *suspect, of *dialect.Libraries) bool {
+	bounded := s.hinted+s.unhinted >= missesFree
+	if bounded && s.misses[one.family] >= missesOfFamily {
+		return false
+	}
+	if one.hinted = of.Hints(one.name); one.hinted && s.hinted >= missesMost ||
+		!one.hinted && (s.unhinted >= missesMost || bounded && s.misses[one.clan] >= missesOfClan) {
+		return false
+	}
+	s.count(one, 1)
+	return true
+}
+
+func (s *screen) count(one *suspect, misses int) {
+	s.misses[one.family] += misses
+	if one.hinted {
+		s.hinted += misses
+		return
+	}
+	s.unhinted += misses
+	s.misses[one.clan] += misses
+}
+
+// screen returns those of some names that are locks, or perhaps are.
+func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []string) (locks []string, err error) {
+	s := &scan.screen
+	waiting := make([]suspect, 0, len(names))
+	for _, name := range names {
+		switch {
+		case s.before != nil && s.before.Has(name):
+			s.locks.Add(name)
+			locks = append(locks, name)
+		case !s.data.Has(name):
+			family, clan := kin(name)
+			waiting = append(waiting, suspect{name: name, family: family, clan: clan})
+		}
+	}
+	// Each lock that is found lets more of its family in.
+	for found := -1; found < len(locks); {
+		found = len(locks)
+		var admitted []suspect
+		rest := waiting[:0]
+		for _, one := range waiting {
+			if s.admit(&one, &p.of.libraries) {
+				admitted = append(admitted, one)
+			} else {
+				rest = append(rest, one)
+			}
+		}
+		if waiting = rest; len(admitted) == 0 {
+			break
+		}
+		if admitted, err = p.screenLives(ctx, c, s, admitted); err != nil {
+			return nil, err
+		}
+		if locks, err = p.screenValues(ctx, c, scan, admitted, locks); err != nil {
+			return nil, err
+		}
+	}
+	s.unread += len(waiting)
+	return locks, nil
+}
+
+// screenLives drops the keys that are not worth reading. Asking for a life touches no key.
+func (p *probe) screenLives(ctx context.Context, c *cost, s *screen, suspects []suspect) ([]suspect, error) {
+	b, lives := p.batch(), make([]*redis.Cmd, len(suspects))
+	for n, one := range suspects {
+		if !one.hinted {
+			lives[n] = b.ask(ctx, "pttl", one.name)
+		}
+	}
+	if _, _, err := p.send(ctx, c, b); err != nil {
+		return nil, err
+	}
+	worth := suspects[:0]
+	for n, one := range suspects {
+		if !one.hinted {
+			ms, err := lives[n].Int64()
+			idle := ms == -1 || clampLife(ms) > dialect.LeaseMost
+			if idle {
+				s.idleReads++
+			}
+			if err != nil || idle && s.idleReads > idleReadsMost {
+				s.data.Add(one.name)
+				continue
+			}
+		}
+		worth = append(worth, one)
+	}
+	return worth, nil
+}
+
+// screenValues reads keys, and appends those that are no data to locks.
+func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, suspects []suspect, locks []string) ([]string, error) {
+	s, about := &scan.screen, make([]store.Question, len(suspects))
+	for n, one := range suspects {
+		about[n].Key = one.name
+	}
+	p.presume(about, scan.Began, scan.Unread == 0)
+	if err := p.sample(ctx, c, about, manner{quiet: true}); err != nil {
+		return nil, err
+	}
+	for n, one := range suspects {
+		switch sample := about[n].Sample; {
+		case sample.Presence == evidence.Absent:
+			s.misses[one.family]-- // what ends so soon may well have been a lock
+		case sample.Identify(&p.of.libraries, one.name, 0).Is == dialect.Data:
+			s.data.Add(one.name)
+		default:
+			s.count(&one, -1)
+			s.misses[one.family] -= hitCredit
+			s.locks.Add(one.name)
+			s.samples[one.name], locks = sample, append(locks, one.name)
+		}
+	}
+	return locks, nil
+}
+
+// handOn has questions go on from the samples that were taken of their keys.
+func (s *screen) handOn(about []store.Question) {
+	if len(s.samples) == 0 {
+		return
+	}
+	for n := range about {
+		if sample, ok := s.samples[about[n].Key]; ok {
+			about[n].Before, about[n].Known = sample, true
+		}
+	}
+	clear(s.samples)
+}
