@@ -121,3 +121,7 @@ func (g gocraft) Release(e Entry, h Holder) (Release, error) {
 		args: []string{h.Token, strconv.Itoa(h.Count)},
 	}, nil
 }
+
+func (gocraft) lostExpiry() string {
+	return "The key counts running jobs, and :lock_info has each worker pool's share. Never delete the counter, or too many jobs run at once: release the share of a pool that is dead."
+}

@@ -7,3 +7,9 @@ func Vacant(library string, e Entry) bool {
 	v, ok := d.(interface{ vacant(Entry) bool })
 	return ok && v.vacant(e)
 }
+
+// KeepsKey reports a library whose key stays after a release, and must stay. Nobody is
+// to be told that such a key is deleted.
+func KeepsKey(library string) bool {
+	return library == magento{}.Name() || library == gocraft{}.Name()
+}

@@ -46,6 +46,11 @@ func (c *Case) endlessByHabit() bool {
 	return c.lock.Habits.Endless && c.lock.Has(NoExpiry) && len(c.lock.Owners) > 0
 }
 
+func (c *Case) endlessAdvice() string {
+	return cmp.Or(dialect.LostExpiry(c.lock.Library),
+		c.lock.Library+" locks without expiry as a matter of course: find out whether its holder is alive, and release it if not, since nothing else will.")
+}
+
 func (c *Case) noExpiryText() string {
 	if idle := c.lock.Idle; idle.Known && idle.Value >= evidence.IdleGrain {
 		return fmt.Sprintf("It has no expiry and nobody has used it for %s: it stays until somebody deletes it.", human(idle.Value))

@@ -32,8 +32,7 @@ var rules = []rule{
 	{"partial", Medium, stateIs(Partial), (*Case).partialText, (*Case).goesAway},
 
 	// Its flags, and what single nodes have.
-	{"no-expiry", Medium, (*Case).endlessByHabit, (*Case).noExpiryText,
-		ofLibrary("%s locks without expiry as a matter of course: find out whether its holder is alive, and release it if not, since nothing else will.")},
+	{"no-expiry", Medium, (*Case).endlessByHabit, (*Case).noExpiryText, (*Case).endlessAdvice},
 	{"no-expiry", High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
 	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithout()) > 0 }, (*Case).copiesWithoutText,
 		say("It will be left over when the lock ends; release that token then.")},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -39,6 +40,9 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 	switch n.Outcome {
 	case inspect.OutReleased:
 		what = "deleted"
+		if dialect.KeepsKey(r.Plan.Library) {
+			what = "released, and the key stays"
+		}
 	case inspect.OutAlreadyGone:
 		what = "was already gone"
 	case inspect.OutChanged:
@@ -48,7 +52,9 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 	case inspect.OutCameBack:
 		what, left = "came back: its holder re-created it", copyLeft(n.Expiry, now)
 	case inspect.OutNotReached, inspect.OutRefused:
-		left = copyLeft(n.Expiry, now)
+		if !dialect.KeepsKey(r.Plan.Library) {
+			left = copyLeft(n.Expiry, now)
+		}
 	case inspect.OutNotSent:
 		if r.DryRun && r.Planned(n) {
 			return "would be sent the command"
@@ -93,6 +99,9 @@ func (r *Release) done(where text.Safe) text.Safe {
 	deleted := r.Count(inspect.OutReleased)
 	switch r.Outcome {
 	case inspect.OutReleased:
+		if dialect.KeepsKey(r.Plan.Library) {
+			return "Released, and the key stays."
+		}
 		return "Deleted on " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
 	case inspect.OutAlreadyGone:
 		return "It was gone already" + where + "; nothing had to be deleted."
