@@ -33,6 +33,7 @@ type Facts struct {
 	Replaced  time.Time // before the first word of that one
 	Cluster   bool
 	ReplID    string
+	Promoted  bool // a master that has been a replica
 	Behind    bool // a replica without a working link to its master
 	Loading   bool // what it has on disk or from its master is being read in
 	Replicas  Maybe[int]

@@ -140,6 +140,7 @@ func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
 		d.writes(s, one)
 		d.memory(s, one)
 		d.persistence(s, one, now)
+		d.failover(s, one)
 		d.identity(s, one)
 	}
 	slices.SortStableFunc(out, func(a, b NodeFinding) int {

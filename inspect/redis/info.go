@@ -21,7 +21,7 @@ const (
 // run id the old one is not known to be right.
 func forgetInfo(f *evidence.Facts) {
 	f.Version, f.RunID, f.ReplID, f.Cluster = "", "", "", false
-	f.Loading = false
+	f.Loading, f.Promoted = false, false
 	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
 	f.Replicas, f.Good = evidence.Maybe[int]{}, evidence.Maybe[int]{}
 	f.MaxMemory, f.UsedMemory, f.Evicted = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, evidence.Maybe[int64]{}
@@ -32,6 +32,7 @@ func forgetInfo(f *evidence.Facts) {
 // written: what is not of the form it should have is as if it were not there.
 func readInfo(f *evidence.Facts, text string) {
 	valkey, uncounted := "", int64(0)
+	var past lineage
 	text = text[:min(len(text), infoMost)]
 	for line := range strings.Lines(text) {
 		name, value, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
@@ -98,17 +99,47 @@ func readInfo(f *evidence.Facts, text string) {
 		case "aof_last_write_status":
 			f.AppendFailed = value == "err"
 		default:
+			past.read(name, value)
 			if lag, ok := readLag(name, value); ok && (!f.Lag.Known || lag > f.Lag.Value) {
 				f.Lag = evidence.Known(lag)
 			}
 		}
 	}
+	f.Promoted = f.Role == "master" && past.wasReplica()
 	if valkey != "" {
 		f.Version = valkey
 	}
 	if f.UsedMemory.Known {
 		f.UsedMemory.Value = max(0, f.UsedMemory.Value-uncounted)
 	}
+}
+
+// lineage is what INFO tells of where a server's data has come from.
+type lineage struct {
+	inherited bool  // the data was written under another replication id
+	unfed     bool  // no byte has come from a master; Redis tells that from version 7 on
+	forked    int64 // the offset at which the present id begins
+	backlog   int64 // the offset at which the backlog begins
+}
+
+func (l *lineage) read(name, value string) {
+	switch name {
+	case "master_replid2":
+		l.inherited = len(value) == 40 && strings.Trim(value, "0") != ""
+	case "total_net_repl_input_bytes":
+		l.unfed = value == "0"
+	case "second_repl_offset":
+		l.forked, _ = readInt(value)
+	case "repl_backlog_first_byte_offset":
+		l.backlog, _ = readInt(value)
+	}
+}
+
+// wasReplica tells a promotion from a restart: from Redis 7 on a master inherits from
+// its own snapshot too. Where the statistics were reset, a backlog that reaches back
+// before the fork still shows that the server has followed a master.
+func (l *lineage) wasReplica() bool {
+	return l.inherited && (!l.unfed || 0 < l.backlog && l.backlog < l.forked)
 }
 
 // readLag reads how far a replica is behind out of a line such as
