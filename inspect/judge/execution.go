@@ -200,7 +200,7 @@ func (e *Execution) replicasInTheWay(free int) string {
 func (e *Execution) whoseTurn(queues [][]dialect.Waiter, free int, now time.Time) string {
 	var first dialect.Waiter
 	for _, queue := range queues {
-		if at := slices.IndexFunc(queue, func(w dialect.Waiter) bool { return w.Until.IsZero() || w.Until.After(now) }); at >= 0 {
+		if at := nextInLine(queue, now); at >= 0 {
 			first = queue[at]
 			free--
 		}

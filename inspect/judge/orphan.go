@@ -104,6 +104,9 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 	if left, ok := l.Expiry.Remaining(now); ok {
 		advice = fmt.Sprintf("It goes away by itself in %s if nothing renews it; if clients wait though the lock is free, remove it with its own program.", human(left))
 	}
+	if dialect.IsFairQueue(c.Key, c.Of) {
+		advice = fmt.Sprintf("dlock get of the lock %s tells whose turn it is, if anybody's. %s", dialect.Quote(c.Of), advice)
+	}
 	l.Findings = []Finding{{
 		ID: "orphan", Severity: severity, Advice: advice,
 		Text: fmt.Sprintf("On %s there is the %s of the lock %s, which is not there itself: those who waited are gone, or wait for nothing.", list(names), c.Role, dialect.Quote(c.Of)),

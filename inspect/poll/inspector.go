@@ -84,8 +84,9 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 }
 
 // Get looks at these keys only and never scans. A key that no node has comes
-// back as a Lock that is Expired, or Unknown if silent nodes could decide.
-// It reads the values in any case, however sure a Watch may be of them. While a
+// back as a Lock that is Expired, or Unknown if silent nodes could decide. A free
+// lock that only the first in its queue can take has the finding "reserved".
+// Get reads the values in any case, however sure a Watch may be of them. While a
 // Watch runs, what it knows of a lock's history is in the answer, and what was
 // read corrects the Watch. The error and the end of ctx are as for [Inspector.Look].
 func (i *Inspector) Get(ctx context.Context, keys ...string) (judge.Snapshot, error) {
@@ -103,7 +104,9 @@ func (i *Inspector) Get(ctx context.Context, keys ...string) (judge.Snapshot, er
 	if in.teach(live, wanted) {
 		store.Signal(i.nudge)
 	}
-	return in.compose().Snapshot, in.failure(ctx)
+	s := in.compose().Snapshot
+	in.reserved(ctx, &s)
+	return s, in.failure(ctx)
 }
 
 // Refresh makes a running Watch look at once: nodes that are down are tried

@@ -75,6 +75,12 @@ type Queuer interface {
 	Queue(ctx context.Context, was *evidence.Reading) []dialect.Waiter
 }
 
+// Reserver is a server on which a lock that is free may be kept for a waiter.
+type Reserver interface {
+	// Queues tells who waits for these free locks, by key. What cannot be read is left out.
+	Queues(ctx context.Context, free []string) map[string]dialect.Queue
+}
+
 // Scripter is a server on which locks are taken by scripts, which may be forbidden.
 type Scripter interface {
 	Scripting(context.Context) evidence.Scripting

@@ -1,0 +1,57 @@
+package dialect
+
+import "strconv"
+
+// queueMost is how many waiters of a free lock are read. Those whose time is over stay
+// at the head of the queue until somebody asks for the lock, so a few would not do.
+const queueMost = 1000
+
+// Queue is who waits for a fair lock that is free. A key that is gone tells no library,
+// so the queue is looked for where Redisson has it, in which a dead waiter blocks for minutes.
+type Queue struct {
+	Library string
+	Length  int
+	Waiters []Waiter // first in line first; of very many the first
+}
+
+// QueueQuestions are the commands that read the queue of a free lock. The first counts
+// the waiters; where there are none the others need not be sent.
+func QueueQuestions(lock string) [][]string {
+	tag, last := redissonTag(lock), strconv.Itoa(queueMost-1)
+	return [][]string{
+		{"LLEN", redissonQueue + tag},
+		{"LRANGE", redissonQueue + tag, "0", last},
+		{"ZRANGE", redissonDeadlines + tag, "0", last, "WITHSCORES"},
+	}
+}
+
+// QueueIn reads the answers to [QueueQuestions], which are as for [Curious].
+func QueueIn(answers []any) Queue {
+	if len(answers) < 3 {
+		return Queue{}
+	}
+	deadlines := make(map[string]string)
+	for words := wordsIn(answers[2]); len(words) >= 2; words = words[2:] {
+		deadlines[words[0]] = words[1]
+	}
+	threads := wordsIn(answers[1])
+	length, _ := countIn(answers[0])
+	q := Queue{Library: redisson{}.Name(), Length: max(length, len(threads))}
+	for _, thread := range threads[:min(len(threads), queueMost)] {
+		w := Waiter{Token: thread}
+		if _, ok := redissonThread(thread); ok {
+			w.Owner = thread
+		}
+		if until, ok := scored(deadlines[thread]); ok {
+			w.Until = until
+		}
+		q.Waiters = append(q.Waiters, w)
+	}
+	return q
+}
+
+// IsFairQueue reports whether [QueueQuestions] reads this companion of a lock.
+func IsFairQueue(key, lock string) bool {
+	tag := redissonTag(lock)
+	return key == redissonQueue+tag || key == redissonDeadlines+tag
+}

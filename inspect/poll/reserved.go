@@ -1,0 +1,40 @@
+package poll
+
+import (
+	"context"
+	"sync"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// reserved asks who waits for the free locks of a snapshot that was not handed on yet,
+// and replaces the locks that only one waiter can take.
+func (in *inspection) reserved(ctx context.Context, s *judge.Snapshot) {
+	free := make(map[string][]string) // keys by node
+	for _, l := range s.Locks {
+		for _, c := range l.Copies {
+			if l.State == judge.Expired && l.Companion == nil && c.Answer == judge.AnswerFree {
+				free[c.Node] = append(free[c.Node], l.ID.Key)
+			}
+		}
+	}
+	told := make([]map[string]dialect.Queue, len(in.members))
+	var asked sync.WaitGroup
+	for n, m := range in.members {
+		if server, ok := in.layout.Named(m.status.Name).(store.Reserver); ok && len(free[m.status.Name]) > 0 {
+			asked.Go(func() { told[n] = server.Queues(ctx, free[m.status.Name]) })
+		}
+	}
+	asked.Wait()
+	for at, l := range s.Locks {
+		var queues []judge.NodeQueue
+		for n, m := range in.members {
+			if q, ok := told[n][l.ID.Key]; ok {
+				queues = append(queues, judge.NodeQueue{Queue: q, Clock: m.facts.Clock})
+			}
+		}
+		s.Locks[at] = judge.Reserved(l, queues, s.At)
+	}
+}
