@@ -153,8 +153,9 @@ func TestServerStates(t *testing.T) {
 					}
 				}
 				for _, f := range snap.Findings {
+					itsMaster := c.finding == "replica-voter" && f.ID == "has-replicas" && f.Nodes[0] == "n1"
 					// Each of these labs was started just now.
-					if f.ID != c.finding && f.ID != "restarted" {
+					if f.ID != c.finding && f.ID != "restarted" && !itsMaster {
 						t.Errorf("beside it: %+v", f)
 					}
 				}
