@@ -32,11 +32,14 @@ func (v Voice) Copy(l *inspect.Lock, c *inspect.Copy, now time.Time) (answer, to
 	if c.Answer == inspect.AnswerUnreachable {
 		answer = "silent"
 	}
+	if ttl = "-"; !v.Live && c.Answer != inspect.AnswerFree {
+		ttl = "?" // in print no colour sets a silent node apart from a free one
+	}
 	switch stores := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther; {
 	case !stores && c.Token != "":
-		return answer, "was " + v.TinyToken(l, c.Token), "-"
+		return answer, "was " + v.TinyToken(l, c.Token), ttl
 	case !stores:
-		return answer, "", "-"
+		return answer, "", ttl
 	case !c.HasToken && c.Type != "" && c.Type != "string":
 		token = "a " + Prose(c.Type)
 	case !c.HasToken:
