@@ -48,7 +48,7 @@ func TestRepeats(t *testing.T) {
 				"redisson", "hangfire", "bull", "redis-semaphore":
 			default:
 				if Repeats(d, h.Token) && !isProgram(x.as) {
-					t.Errorf("%s: %q repeats", x.as, h.Token)
+					t.Errorf("%s: %q repeats; if that is meant, name the library in the list above", x.as, h.Token)
 				}
 			}
 		}

@@ -19,7 +19,8 @@ type column struct {
 	least, tight int
 	// middle cuts out the middle rather than the end.
 	middle bool
-	// drop orders the columns that may go entirely: 1 goes first, 0 never.
+	// drop orders the columns that may go entirely: 1 goes first, 0 never. Columns
+	// with the same number go together.
 	drop int
 }
 
@@ -110,14 +111,16 @@ func (t *table) fit(limit int) []int {
 		if widths := t.shrink(natural, limit, drop >= tightAfter); total(widths) <= limit {
 			return widths
 		}
-		if i := slices.IndexFunc(t.columns, func(c column) bool { return c.drop == drop }); i >= 0 {
-			natural[i] = 0
+		for i, c := range t.columns {
+			if c.drop == drop {
+				natural[i] = 0
+			}
 		}
 	}
 	return squeeze(t.shrink(natural, limit, true), limit)
 }
 
-// tightAfter is how many columns go before others are cut to their tight width.
+// tightAfter is the drop from which on other columns are cut to their tight width.
 const tightAfter = 3
 
 // shrink cuts columns down to their least width, as far as needed, and always

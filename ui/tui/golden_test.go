@@ -49,6 +49,7 @@ func TestScreens(t *testing.T) {
 		w, h  int
 		looks map[string]look
 	}{
+		{170, 30, map[string]look{"plain": plain}}, // where the table of locks has all its columns
 		{120, 36, map[string]look{"colour": coloured, "mono": mono, "ascii": ascii}},
 		{100, 30, map[string]look{"plain": plain}},
 		{80, 24, map[string]look{"colour": sixteen, "ascii": ascii}},
@@ -56,6 +57,9 @@ func TestScreens(t *testing.T) {
 		{48, 10, map[string]look{"plain": plain}},
 	} {
 		for _, sc := range scenes {
+			if size.w > 120 && (sc.keys != nil || sc.lab || sc.tour) {
+				continue
+			}
 			looks := size.looks
 			if sc.lab || sc.tour {
 				looks = map[string]look{"colour": coloured, "mono": mono, "ascii": ascii}
