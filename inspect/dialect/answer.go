@@ -1,6 +1,9 @@
 package dialect
 
-import "strconv"
+import (
+	"strconv"
+	"time"
+)
 
 // An answer to one of [Curious.Questions] is whatever a server may say. What
 // does not have the form that was asked for is taken for not told.
@@ -57,4 +60,16 @@ func subscribersIn(answer any) int {
 	}
 	n, _ := countIn(list[1])
 	return n
+}
+
+// clockIn reads the answer to TIME.
+func clockIn(answer any) (time.Time, bool) {
+	list, _ := answer.([]any)
+	if len(list) != 2 {
+		return time.Time{}, false
+	}
+	s, _ := numberIn(list[0])
+	micros, ok := numberIn(list[1])
+	t := time.Unix(s, micros*1e3)
+	return t, ok && micros < 1e6 && plausible(t)
 }

@@ -18,6 +18,9 @@ func (s shared) Name() string { return s.name }
 
 func (shared) Recognise(Entry) (Decoded, bool) { return Decoded{}, false }
 
+// Release reckons with the other candidates, which are never ruled out.
+func (shared) Release(e Entry, h Holder) (Release, error) { return deleteAndWake(e, h) }
+
 func (s shared) usual() Habits { return s.habits }
 
 // usual has the habits of a library that it has with every lock.
@@ -49,6 +52,13 @@ func among(e Entry, c Confidence, h Holder, libraries ...string) Decoded {
 	}
 	return d
 }
+
+// The candidates for a random UUID under a library's prefix. Applications choose such
+// names for other libraries too.
+var (
+	underMutex   = []string{"redis-semaphore", "aioredlock", "redlock-rb", "stackexchange.redis", "spring"}
+	underRedlock = []string{"redlock.net", "pottery", "aioredlock", "redlock-rb", "stackexchange.redis", "spring"}
+)
 
 // guess decodes a value that several libraries write under any key, by its
 // form alone.

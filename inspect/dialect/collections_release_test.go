@@ -234,6 +234,7 @@ var removals = []removal{
 	{
 		name: "mutex", as: "redis-semaphore", key: "mutex:a", token: vClient,
 		state:   []command{{"SET", "mutex:a", vClient}},
+		said:    "mutex-channel mutex:a, mutex-channel:mutex:a mutex:a",
 		between: []command{{"SET", "mutex:a", vClient + "-b"}},
 	},
 	{

@@ -60,6 +60,12 @@ func ofRedisson(kind string, holders ...Holder) Decoded {
 	return Decoded{Confidence: Certain, Kind: kind, Separate: true, Habits: redissonHabits, Holders: holders}
 }
 
+func ofTransaction(kind, thread, mode string) Decoded {
+	d := ofRedisson(kind, Holder{Token: thread + ":" + vRandomHex, Owner: vThread + ":" + vRandomHex, Thread: "57", Mode: mode, Count: 1})
+	d.Habits = redissonTransactionHabits
+	return d
+}
+
 // lessSure is a decoding of a form that others may have.
 func lessSure(d Decoded) Decoded {
 	d.Confidence = Likely
@@ -105,7 +111,7 @@ func tokens(names ...string) (out []Holder) {
 var (
 	vFaster    = vHash + ":" + vThread
 	vSymfony2  = strings.Repeat("A", 43) + "="
-	npmHabits  = Habits{Renews: 8 * time.Second}
+	npmHabits  = redisSemaphoreHabits
 	rueidHabit = rueidislock{}.usual()
 	reader     = Holder{Token: vReader, Owner: "web_1:4711", Host: "web_1", PID: 4711, Count: 1}
 )
@@ -119,6 +125,13 @@ func readerAs(mode string, until time.Time) Holder {
 var collectionExamples = []example{
 	{"thread", bag("orders", "hash", vThread, "1"), "redisson", lessSure(ofRedisson(Mutex, entered(vThread, "", 1)))},
 	{"entered twice", bag("{orders}:x", "hash", vThread, "2"), "redisson", lessSure(ofRedisson(Mutex, entered(vThread, "", 2)))},
+	{"longest thread", bag("orders", "hash", vClient+":9223372036854775807", "1"), "redisson", lessSure(ofRedisson(Mutex, entered(vClient+":9223372036854775807", "", 1)))},
+	{"negative thread", bag("orders", "hash", vClient+":-9223372036854775808", "1"), "redisson", lessSure(ofRedisson(Mutex, entered(vClient+":-9223372036854775808", "", 1)))},
+	{"more than a long", bag("orders", "hash", vClient+":9223372036854775808", "1"), Unknown, nothing},
+	{"transaction", bag("a:transaction_lock", "hash", vThread+":"+vRandomHex, "1"), "redisson", lessSure(ofTransaction(Mutex, vThread, ""))},
+	{"transaction that reads", bag("a:transaction_lock", "hash", "mode", "read", vThread+":"+vRandomHex, "1"), "redisson", ofTransaction(ReadWrite, vThread, "read")},
+	{"transaction that writes", bag("a:transaction_lock", "hash", "mode", "write", vThread+":write:"+vRandomHex, "1"), "redisson", ofTransaction(ReadWrite, vThread+":write", "write")},
+	{"no transaction", bag("orders", "hash", vThread+":red", "1"), Unknown, nothing},
 	{"no count", bag("orders", "hash", vThread, "one"), Unknown, nothing},
 	{"count of nothing", bag("orders", "hash", vThread, "0"), Unknown, nothing},
 	{"too large a count", bag("orders", "hash", vThread, "99999999999999999999"), Unknown, nothing},
@@ -196,7 +209,7 @@ var collectionExamples = []example{
 	{"set of another name", bag("doc", "set", vReader, ""), Unknown, nothing},
 	{"a stranger among the readers", bag("doc.readers", "set", vReader, "", "x", ""), Unknown, nothing},
 
-	{"mutex", Text("mutex:mail", vClient), "redis-semaphore", taken(Likely, Mutex, vClient, Holder{}, npmHabits)},
+	{"mutex", Text("mutex:mail", vClient), "redis-semaphore", oneOf(Likely, "redis-semaphore", vClient, Holder{}, npmHabits, underMutex...)},
 	{"mutex with a suffix", Text("mutex:mail", vClient+"-web"), "redis-semaphore", taken(Likely, Mutex, vClient+"-web", Holder{}, npmHabits)},
 	{"semaphore", bag("semaphore:mail", "zset", vClient+"_1", past, vClient+"_0", past), "redis-semaphore",
 		Decoded{Confidence: Likely, Kind: Semaphore, Habits: npmHabits, Holders: tokens(vClient+"_0", vClient+"_1")}},
@@ -205,9 +218,9 @@ var collectionExamples = []example{
 
 	{"field among results", bag("huey.results.myapp", "hash", "0f8fad5b", "result", "my-app.lock.nightly", hueyValue), "huey", ofHuey(Certain, tokens("my-app.lock.nightly")...)},
 	{"two locks", bag("huey.results.myapp", "hash", "my-app.lock.b", hueyValue, "my-app.lock.a", "packed"), "huey", ofHuey(Likely, tokens("my-app.lock.a", "my-app.lock.b")...)},
-	{"results alone", bag("huey.results.myapp", "hash", "0f8fad5b", "result", "other.lock.x", hueyValue), "huey", ofHuey(Certain)},
+	{"results alone", bag("huey.results.myapp", "hash", "0f8fad5b", "result", "other.lock.x", hueyValue), "huey", ofHuey(Possible)},
 	{"results that do not fit", cut(bag("huey.results.myapp", "hash", "0f8fad5b", "result")), "huey", func() Decoded {
-		d := ofHuey(Certain)
+		d := ofHuey(Possible)
 		d.Anonymous = true
 		return d
 	}()},
@@ -248,6 +261,7 @@ func TestLockOf(t *testing.T) {
 		{"redisson_unlock_latch:{orders}", "", "", ""},
 		{"{doc}:" + vThread + ":rwlock_timeout:1", "doc", RoleInfo, "string"},
 		{"a:{doc}:" + vThread + ":rwlock_timeout:12", "a:{doc}", RoleInfo, "string"},
+		{"{doc}:" + vClient + ":-7:" + vRandomHex + ":rwlock_timeout:1", "doc", RoleInfo, "string"},
 		{"{doc}:x:57:rwlock_timeout:1", "", "", ""},
 		{vThread + ":rwlock_timeout:1", "", "", ""},
 		{"{doc}:" + vThread + ":rwlock_timeout:", "", "", ""},

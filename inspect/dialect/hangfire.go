@@ -11,17 +11,24 @@ type hangfire struct{ text }
 
 func (hangfire) Name() string { return "hangfire" }
 
-func (hangfire) Patterns() []string { return []string{"{hangfire}:*:lock"} }
+// Patterns are Hangfire's own locks, and Type.Method of DisableConcurrentExecution.
+// All keys under the prefix would be several for each job.
+func (hangfire) Patterns() []string { return []string{"{hangfire}:*lock*", "{hangfire}:*.*"} }
+
+var hangfireHabits = Habits{
+	Renews:      15 * time.Second,
+	Consequence: "the holder's job runs on, and its process may try to renew the lock without a pause until the process is restarted",
+}
 
 func (hangfire) Recognise(e Entry) (Decoded, bool) {
-	if !strings.HasPrefix(e.Key, "{hangfire}:") || !isUUID4(e.text()) {
+	if !strings.HasPrefix(strings.TrimPrefix(e.Key, "{"), "hangfire") || !isUUID4(e.text()) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Likely, Holder{Owner: e.Value})
-	d.Habits = Habits{
-		Renews:      15 * time.Second,
-		Consequence: "the holder will miss its lock when it next renews it and mark its running job as failed",
+	if strings.HasPrefix(e.Key, "{hangfire}:") { // all other strings there are counters
+		d.Confidence = Certain
 	}
+	d.Habits = hangfireHabits
 	return d, true
 }
 

@@ -48,6 +48,9 @@ func (huey) Recognise(e Entry) (Decoded, bool) {
 		}
 		d.Holders = append(d.Holders, Holder{Token: i.Name, Count: 1})
 	}
+	if len(d.Holders) == 0 { // results alone are data
+		d.Confidence = Possible
+	}
 	sortByToken(d.Holders)
 	d.Anonymous = e.Cut // there may be locks among the results that were not read
 	return d, true

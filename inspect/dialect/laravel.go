@@ -1,12 +1,15 @@
 package dialect
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // laravel is the cache lock of the Laravel framework: 16 random letters and
 // digits under a name with the application's prefixes, perhaps as PHP
 // serializes them. The framework locks for many things by itself, which show
 // in the name.
-type laravel struct{ uniqueText }
+type laravel struct{ text }
 
 func (laravel) Name() string { return "laravel" }
 
@@ -18,6 +21,12 @@ func (laravel) Patterns() []string {
 	return out
 }
 
+const (
+	laravelSchedule = "framework/schedule-"
+	// laravelOverlap is for how long withoutOverlapping locks by default.
+	laravelOverlap = 24 * time.Hour
+)
+
 // laravelNames are the framework's own names and what it does with them.
 var laravelNames = []struct {
 	part   string
@@ -27,27 +36,30 @@ var laravelNames = []struct {
 	{"laravel_unique_job:", Job, Habits{Endless: true, Enqueued: true, Careless: true}},
 	{"laravel-queue-overlap:", Job, Habits{Endless: true}},
 	{"illuminate:cache:flexible:lock:", Mutex, Habits{Endless: true}},
-	{"framework/command-", Job, Habits{}},
-	{"framework/schedule-", Job, Habits{}},
+	{"framework/command-", Job, Habits{Careless: true}},
+	{laravelSchedule, Job, Habits{Careless: true}},
 }
 
 func (laravel) Recognise(e Entry) (Decoded, bool) {
 	value := unwrap(e.text())
 	token, limiter := all(value, 16, isAlnum), all(value, 20, isAlnum)
-	if !token && !limiter {
+	mark := isLaravelMark(value)
+	if !token && !limiter && !mark {
 		return Decoded{}, false
 	}
 	for _, n := range laravelNames {
-		at := strings.Index(e.Key, n.part)
-		if !token || at < 0 {
+		if limiter || !strings.Contains(e.Key, n.part) {
 			continue
 		}
 		d := mutex(e, Likely, Holder{})
 		d.Kind, d.Habits = n.kind, n.habits
-		if n.part == "framework/schedule-" && isOnOneServer(e.Key[at+len(n.part):]) {
-			d.Habits.Lingers = true
+		if _, ok := laravelRun(e.Key); ok {
+			d.Habits = Habits{Lingers: true}
 		}
 		return d, true
+	}
+	if mark {
+		return Decoded{}, false
 	}
 	prefixed := strings.Contains(e.Key, "-database-") || strings.Contains(e.Key, "_database_")
 	switch {
@@ -55,16 +67,65 @@ func (laravel) Recognise(e Entry) (Decoded, bool) {
 		d := mutex(e, Possible, Holder{})
 		d.Kind = Semaphore // one of several keys that differ in the number at the end
 		return d, true
-	case prefixed || value != e.Value:
+	case value != e.Value: // as the cache stores any string
+		return mutex(e, Possible, Holder{}), true
+	case prefixed:
 		return mutex(e, Likely, Holder{}), true
 	}
 	return Decoded{}, false
 }
 
-// isOnOneServer reports a hash and the hour and minute of one run; such a key
-// stays for an hour, so that no other server runs the same.
-func isOnOneServer(name string) bool {
-	return len(name) == 44 && isHex(name[:40], 40) && isDigits(name[40:])
+// isLaravelMark reports what older versions write instead of a token: 1 or true, plain
+// or as PHP and igbinary serialize them.
+func isLaravelMark(value string) bool {
+	switch value {
+	case "1", "i:1;", "b:1;", "\x00\x00\x00\x02\x05":
+		return true
+	}
+	return false
+}
+
+func (laravel) repeats(token string) bool { return isLaravelMark(unwrap(token)) }
+
+// laravelRun reads the hour and minute in a key of onOneServer. Such a key stays for
+// an hour, so that no other server runs the same.
+func laravelRun(key string) (hhmm string, ok bool) {
+	_, name, _ := strings.Cut(key, laravelSchedule)
+	if len(name) != 44 || !isHex(name[:40], 40) || !isDigits(name[40:]) {
+		return "", false
+	}
+	return name[40:], true
+}
+
+// isWithoutOverlapping reports the key of a scheduled task that is running.
+func isWithoutOverlapping(key string) bool {
+	_, name, _ := strings.Cut(key, laravelSchedule)
+	return isHex(name, 40)
+}
+
+// Questions asks when the lock of a scheduled task ends. Neither command resets the
+// key's idle time.
+func (laravel) Questions(e Entry, _ Decoded) [][]string {
+	if !isWithoutOverlapping(e.Key) {
+		return nil
+	}
+	return [][]string{{"PTTL", e.Key}, {"TIME"}}
+}
+
+// Learn counts back from the end, since nothing renews the lock. With half a day left
+// or less the task may as well have chosen a short life and just begun, and an age
+// that is too high would have a running task released.
+func (laravel) Learn(_ Entry, d *Decoded, answers []any) Extra {
+	if len(answers) != 2 || len(d.Holders) != 1 {
+		return Extra{}
+	}
+	left, _ := numberIn(answers[0])
+	full := laravelOverlap.Milliseconds()
+	if now, ok := clockIn(answers[1]); ok && full/2 < left && left <= full {
+		// Whole seconds, so that the next look comes to the same moment.
+		d.Holders[0].Since = time.Unix((now.UnixMilli()+left-full)/1000, 0)
+	}
+	return Extra{}
 }
 
 // unwrap takes a string out of what PHP's serializers make of it, if it is

@@ -24,13 +24,26 @@ func Parts(key string) []string {
 }
 
 // Parts are the keys 1 and 2 that go with key 0 by default.
-func (r rueidislock) Parts(key string) []string {
+func (r rueidislock) Parts(key string) []string { return r.parts(key, 2) }
+
+// PartsUpTo is [Parts] for clients that are set to use so many other keys.
+func PartsUpTo(key string, others int) []string {
+	for _, d := range divided {
+		if r, ok := d.(rueidislock); ok && r.Parts(key) != nil {
+			return r.parts(key, others)
+		}
+	}
+	return nil
+}
+
+func (r rueidislock) parts(key string, others int) []string {
 	prefix, number, name, ok := numbered(key)
 	if !ok || prefix != r.name || number != "0" {
 		return nil
 	}
+	const most = 998 // see numbered
 	var out []string
-	for n := 1; n <= 2; n++ {
+	for n := 1; n <= min(others, most); n++ {
 		out = append(out, prefix+":"+strconv.Itoa(n)+":"+name)
 	}
 	return out

@@ -218,12 +218,12 @@ func checkQuestions(t failer, d Dialect, e Entry, decoded Decoded) {
 		return
 	}
 	reading := []string{
-		"EXISTS", "GET", "HGET", "HLEN", "HMGET", "HSCAN", "LLEN", "LRANGE", "MGET", "PTTL", "PUBSUB",
+		"EXISTS", "GET", "GETRANGE", "HGET", "HLEN", "HMGET", "HSCAN", "LLEN", "LRANGE", "MGET", "PTTL", "PUBSUB",
 		"SCARD", "STRLEN", "TYPE", "ZCARD", "ZCOUNT", "ZRANGE", "ZSCORE",
 	}
 	questions := c.Questions(e, decoded)
 	for _, q := range questions {
-		if len(q) < 2 || !slices.Contains(reading, q[0]) {
+		if (len(q) < 2 || !slices.Contains(reading, q[0])) && !slices.Equal(q, []string{"TIME"}) {
 			t.Fatalf("%s asks %q", d.Name(), q)
 		}
 	}

@@ -1,6 +1,9 @@
 package dialect
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // redbeat is the scheduler celery-redbeat: the lock of redis-py, held by the
 // one beat that is active.
@@ -10,12 +13,18 @@ func (redbeat) Name() string { return "redbeat" }
 
 func (redbeat) Patterns() []string { return []string{"redbeat::lock"} }
 
+var redbeatHabits = Habits{
+	Renews:      300 * time.Second,
+	Consequence: "a beat that still lives ends with a LockNotOwnedError at its next tick, and has to be started again",
+}
+
+// Recognise also takes a prefix of the application's that has the library's name in it.
 func (redbeat) Recognise(e Entry) (Decoded, bool) {
 	h, ok := redisPyHolder(e.text())
-	if !ok || e.Key != "redbeat::lock" {
+	if !ok || !strings.HasSuffix(e.Key, ":lock") || !strings.Contains(e.Key, "redbeat") {
 		return Decoded{}, false
 	}
 	d := mutex(e, Certain, h)
-	d.Habits = Habits{Renews: 300 * time.Second}
+	d.Habits = redbeatHabits
 	return d, true
 }

@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -15,11 +16,20 @@ func (redisSemaphore) Name() string { return "redis-semaphore" }
 
 func (redisSemaphore) Patterns() []string { return []string{"mutex:*", "semaphore:*"} }
 
+// The library throws from a timer, where the application cannot catch the error.
+var redisSemaphoreHabits = Habits{
+	Renews:      8 * time.Second,
+	Consequence: "a holder that uses redis-semaphore throws a LostLockError at its next renewal, which ends its Node process unless the application has set onLockLost",
+}
+
 func (redisSemaphore) Recognise(e Entry) (Decoded, bool) {
-	habits := Habits{Renews: 8 * time.Second}
+	habits := redisSemaphoreHabits
 	if _, ok := under(e.Key, "mutex:"); ok && isRedisSemaphoreID(e.text()) {
 		d := mutex(e, Likely, Holder{})
 		d.Habits = habits
+		if isUUID4(e.Value) {
+			d.Candidates = slices.Clone(underMutex)
+		}
 		return d, true
 	}
 	if _, ok := under(e.Key, "semaphore:"); !ok || e.Type != "zset" || len(e.Items) == 0 {
@@ -51,7 +61,7 @@ func isRedisSemaphoreID(s string) bool {
 
 func (d redisSemaphore) Release(e Entry, h Holder) (Release, error) {
 	if e.Type != "zset" {
-		return compareAndDelete(e, h)
+		return deleteAndWake(e, h)
 	}
 	if _, err := known(d, e, h); err != nil {
 		return Release{}, err

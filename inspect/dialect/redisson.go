@@ -2,6 +2,7 @@ package dialect
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,11 @@ var redissonHabits = Habits{
 	Renews:      10 * time.Second,
 	Consequence: "the holder's own unlock will throw an IllegalMonitorStateException",
 }
+
+// A transaction locks for as long as its timeout, so nothing renews the lock.
+var redissonTransactionHabits = Habits{Consequence: "others can change what the holder's transaction works on before the transaction commits"}
+
+func outsideTransaction(h Holder) bool { return strings.Count(h.Owner, ":") < 2 }
 
 func (redisson) Recognise(e Entry) (Decoded, bool) {
 	// A client's lock over several deployments has another client on each.
@@ -53,6 +59,9 @@ func (redisson) Recognise(e Entry) (Decoded, bool) {
 			// A field that names an id and a number may be anybody's count.
 			d.Confidence = Likely
 		}
+		if ok && !slices.ContainsFunc(d.Holders, outsideTransaction) {
+			d.Habits = redissonTransactionHabits
+		}
 	}
 	sortByToken(d.Holders)
 	return d, ok
@@ -60,7 +69,8 @@ func (redisson) Recognise(e Entry) (Decoded, bool) {
 
 // repeats: a thread is the same each time, unlike a permit.
 func (redisson) repeats(token string) bool {
-	_, isThread := redissonThread(strings.TrimSuffix(token, ":write"))
+	owner, _ := redissonWriter(token)
+	_, isThread := redissonThread(owner)
 	return isThread || isBase64Hash(token)
 }
 
@@ -73,7 +83,7 @@ func redissonThreads(e Entry, mode string) ([]Holder, bool) {
 		if i.Name == "mode" {
 			continue
 		}
-		owner, writes := strings.CutSuffix(i.Name, ":write")
+		owner, writes := redissonWriter(i.Name)
 		thread, isThread := redissonThread(owner)
 		count, err := strconv.Atoi(i.Value)
 		if !isThread || err != nil || count < 1 || writes && mode != "write" {
@@ -98,13 +108,28 @@ func redissonThreads(e Entry, mode string) ([]Holder, bool) {
 	return nil, false
 }
 
-// redissonThread reads the thread in the name of one: client, a UUID, and the
-// number that Java gave to the thread.
+// redissonWriter takes the mark of a writer out of a field. The mark follows the
+// thread, so it stands before the id of a transaction.
+func redissonWriter(field string) (owner string, writes bool) {
+	thread, rest, writes := strings.Cut(field, ":write")
+	if !writes || strings.Count(thread, ":") != 1 || rest != "" && rest[0] != ':' {
+		return field, false
+	}
+	return thread + rest, true
+}
+
+// redissonThread reads the thread in client:thread or client:thread:transaction. The
+// client is a UUID. The thread is any long of Java: code that is bound to no thread
+// passes a random number.
 func redissonThread(owner string) (thread string, ok bool) {
-	if len(owner) < 38 || !isUUID(owner[:36]) || owner[36] != ':' || !isDigits(owner[37:]) {
+	if len(owner) < 38 || !isUUID(owner[:36]) || owner[36] != ':' || owner[37] == '+' {
 		return "", false
 	}
-	return owner[37:], true
+	thread, transaction, has := strings.Cut(owner[37:], ":")
+	if _, err := strconv.ParseInt(thread, 10, 64); err != nil || has && !isHex(transaction, 32) && !isHex(transaction, 16) {
+		return "", false
+	}
+	return thread, true
 }
 
 // redissonValues reads a group of locks, one for each of several values, which

@@ -115,17 +115,16 @@ func (redisson) LockOf(key string) (Place, bool) {
 		return Place{}, false
 	}
 	rest := key[:at]
-	if at = strings.LastIndexByte(rest, ':'); at < 37 {
-		return Place{}, false
+	for range 3 { // client, thread and perhaps a transaction
+		if at = strings.LastIndexByte(rest[:at], ':'); at < 0 {
+			break
+		}
+		if _, isThread := redissonThread(rest[at+1:]); isThread {
+			lock, ok := redissonUntag(rest[:at])
+			return Place{Lock: lock, Role: RoleInfo, Type: "string", Wrote: isDigits}, ok
+		}
 	}
-	if at -= 37; at < 0 || rest[at] != ':' {
-		return Place{}, false
-	}
-	if _, isThread := redissonThread(rest[at+1:]); !isThread {
-		return Place{}, false
-	}
-	lock, ok := redissonUntag(rest[:at])
-	return Place{Lock: lock, Role: RoleInfo, Type: "string", Wrote: isDigits}, ok
+	return Place{}, false
 }
 
 // Questions asks how many clients listen for the release, on a channel of

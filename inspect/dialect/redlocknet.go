@@ -1,5 +1,7 @@
 package dialect
 
+import "slices"
+
 // redlockNet is RedLock.net, which writes the same as pottery does.
 type redlockNet struct{ uniqueText }
 
@@ -13,5 +15,9 @@ func (r redlockNet) Recognise(e Entry) (Decoded, bool) {
 	if _, ok := under(e.Key, "redlock:"); !ok || !isUUID4(e.text()) {
 		return Decoded{}, false
 	}
-	return among(e, Likely, Holder{}, r.Name(), "pottery"), true
+	d := among(e, Likely, Holder{}, r.Name(), "pottery")
+	d.Candidates = slices.Clone(underRedlock)
+	return d, true
 }
+
+func (redlockNet) Release(e Entry, h Holder) (Release, error) { return deleteAndWake(e, h) }

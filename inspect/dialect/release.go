@@ -83,6 +83,8 @@ type Release struct {
 	keys   []string
 	args   []string
 	reads  int // how many of the last keys it only reads
+	// signal is a list beside the keys that the script may push to, see signal.lua.
+	signal string
 	// life is which of the keys, counted from 1, lives for as long as the
 	// holder's part; 0 where none does.
 	life int
@@ -95,7 +97,13 @@ type Release struct {
 
 // Keys lists the keys that the release may change, the lock's own first. They
 // are raw bytes.
-func (r Release) Keys() []string { return slices.Clone(r.keys[:len(r.keys)-r.reads]) }
+func (r Release) Keys() []string {
+	keys := slices.Clone(r.keys[:len(r.keys)-r.reads])
+	if r.signal != "" {
+		keys = append(keys, r.signal)
+	}
+	return keys
+}
 
 // Unchanged returns a release that also compares how long the holder's part has to
 // live: no more than most, or for ever if most is negative. It is for tokens that

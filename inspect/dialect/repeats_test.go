@@ -45,7 +45,7 @@ func TestRepeats(t *testing.T) {
 		for _, h := range x.want.Holders {
 			switch x.as {
 			case Unknown, "huey", "rq", "quartz", "celery-singleton", "asynq", "medusa", "dapr",
-				"redisson", "hangfire", "bull", "redis-semaphore":
+				"redisson", "hangfire", "bull", "bullmq", "laravel", "redis-semaphore":
 			default:
 				if Repeats(d, h.Token) && !isProgram(x.as) {
 					t.Errorf("%s: %q repeats; if that is meant, name the library in the list above", x.as, h.Token)
@@ -56,6 +56,7 @@ func TestRepeats(t *testing.T) {
 	if !Repeats(huey{}, hueyValue) || !Repeats(rq{}, "4711") || Repeats(rq{}, vUUID4Hex) ||
 		!Repeats(redisson{}, vThread) || !Repeats(redisson{}, vThread+":write") || !Repeats(redisson{}, vHash) || Repeats(redisson{}, vPermit) ||
 		!Repeats(spring{}, vRandomUUID) || !Repeats(hangfire{}, vRandomUUID) || !Repeats(bull{}, vRandomUUID) || Repeats(bullMQ{}, vRandomUUID+":3") ||
+		!Repeats(laravel{}, "b:1;") || Repeats(laravel{}, vAlnum16) || !Repeats(bullMQ{}, vRandomUUID) || !Repeats(bullMQ{}, "my-token") ||
 		!Repeats(medusa{}, "*") || Repeats(medusa{}, "execute:"+vRandomUUID) {
 		t.Error("wrong about a library's own")
 	}

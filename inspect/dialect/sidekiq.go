@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"strings"
@@ -90,6 +91,31 @@ func (sidekiqUniqueJobs) LockOf(key string) (Place, bool) {
 		return Place{Lock: key + sidekiqLocked, Role: RoleInfo, Type: "string"}, true
 	}
 	return Place{}, false
+}
+
+// Questions asks for the beginning of the description that versions up to 8 keep
+// beside the lock. The job's arguments follow there, and may be long.
+func (sidekiqUniqueJobs) Questions(e Entry, d Decoded) [][]string {
+	if len(d.Holders) == 0 || d.Holders[0].Owner != "" {
+		return nil
+	}
+	return [][]string{{"GETRANGE", strings.TrimSuffix(e.Key, sidekiqLocked) + sidekiqInfo, "0", "511"}}
+}
+
+// Learn takes the class of the job for its owner.
+func (sidekiqUniqueJobs) Learn(_ Entry, d *Decoded, answers []any) Extra {
+	if len(answers) != 1 {
+		return Extra{}
+	}
+	info, _ := answers[0].(string)
+	_, rest, _ := strings.Cut(info, `"worker":`)
+	var worker string
+	if json.NewDecoder(strings.NewReader(rest)).Decode(&worker) == nil {
+		for n := range d.Holders {
+			d.Holders[n].Owner = cmp.Or(d.Holders[n].Owner, worker)
+		}
+	}
+	return Extra{}
 }
 
 func (d sidekiqUniqueJobs) Release(e Entry, h Holder) (Release, error) {

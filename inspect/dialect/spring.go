@@ -1,16 +1,11 @@
 package dialect
 
 import (
-	_ "embed"
 	"encoding/binary"
+	"slices"
 	"strings"
 	"time"
 )
-
-//go:embed delete_publish.lua
-var deletePublishSource string
-
-var deletePublishScript = withStrict(deletePublishSource, deleteUnchangedSource)
 
 // spring is the RedisLockRegistry of Spring Integration. Up to version 4.3 it
 // wrote a record of host, key, thread and time. Since then it writes a UUID
@@ -58,25 +53,39 @@ func springRecord(e Entry) (Holder, bool) {
 	return Holder{Owner: host, Host: host, Thread: thread, Since: since}, plausible(since)
 }
 
-// Release wakes whoever waits by a subscription; the record was written by
-// versions that have none.
-func (spring) Release(e Entry, h Holder) (Release, error) {
-	r, err := compareAndDelete(e, h)
-	registries := springRegistries(e.Key)
-	if err != nil || !isUUID4(e.Value) || len(registries) == 0 {
-		return r, err
+func (spring) Release(e Entry, h Holder) (Release, error) { return deleteAndWake(e, h) }
+
+// askSpring asks for the channels on which older versions of Spring tell their
+// waiters, where the lock may be Spring's.
+func askSpring(e Entry, d Decoded) [][]string {
+	if !slices.Contains(d.Candidates, spring{}.Name()) {
+		return nil
 	}
-	r.script, r.args = deletePublishScript, append(r.args, e.Key)
-	for _, c := range registries {
-		r.args = append(r.args, c+"-channel", c+"-channel:"+e.Key)
+	question := []string{"PUBSUB", "NUMSUB"}
+	for _, r := range springRegistries(e.Key) {
+		question = append(question, r+"-channel")
 	}
-	return r, nil
+	if len(question) == 2 {
+		return nil
+	}
+	return [][]string{question}
+}
+
+// learnSpring takes subscribers of such a channel as a sign of Spring. They stay
+// when they no longer wait, so they are not counted as waiters.
+func learnSpring(d *Decoded, answer any) {
+	pairs, _ := answer.([]any)
+	for i := 1; i < len(pairs); i += 2 {
+		if n, _ := pairs[i].(int64); n > 0 {
+			*d = d.likely(spring{}.Name())
+		}
+	}
 }
 
 // springRegistries returns what may be the name of the registry in a key, which
 // is the registry and the lock with a colon between them. Both may have more.
 func springRegistries(key string) []string {
-	const enough = 4
+	const enough = 8
 	var out []string
 	for i := range len(key) {
 		if key[i] == ':' && i > 0 && len(out) < enough {

@@ -74,11 +74,6 @@ var bullUsual = Habits{
 	Consequence: "the queue will take the job for stalled and run it once more, whether or not its worker goes on",
 }
 
-var hangfireUsual = Habits{
-	Renews:      15 * time.Second,
-	Consequence: "the holder will miss its lock when it next renews it and mark its running job as failed",
-}
-
 var stringExamples = []example{
 	{"token", Text("lock:orders", vDlock), Dlock, taken(Certain, Mutex, vDlock, Holder{Owner: "web-1:4711", Host: "web-1", PID: 4711, Since: tDlock}, Habits{})},
 	{"token that goes on", Text("lock:orders", vDlock+"\n"), Unknown, opaque(vDlock + "\n")},
@@ -109,7 +104,8 @@ var stringExamples = []example{
 	{"impossible time", Text("orders", "00000000000011f084b402fc00000001"[:13]+"fff84b402fc00000001"), "node-redlock", taken(Possible, Mutex, "00000000000011f084b402fc00000001"[:13]+"fff84b402fc00000001", Holder{}, Habits{})},
 	{"task", Text("qo_tasks.add_a-1_b-2", vTimeUUID), "celery-once", taken(Certain, Job, vTimeUUID, Holder{Owner: "02:fc:00:00:00:01", Since: tTimeUUID}, Habits{Enqueued: true, Careless: true})},
 	{"other value", Text("qo_tasks.add_a-1", "1"), Unknown, opaque("1")},
-	{"beat", Text("redbeat::lock", vTimeUUID), "redbeat", taken(Certain, Mutex, vTimeUUID, Holder{Owner: "02:fc:00:00:00:01", Since: tTimeUUID}, Habits{Renews: 300 * time.Second})},
+	{"beat", Text("redbeat::lock", vTimeUUID), "redbeat", taken(Certain, Mutex, vTimeUUID, Holder{Owner: "02:fc:00:00:00:01", Since: tTimeUUID}, redbeatHabits)},
+	{"own prefix", Text("shop:redbeat::lock", vRandomAddr), "redbeat", taken(Certain, Mutex, vRandomAddr, Holder{Since: tTimeUUID}, redbeatHabits)},
 	{"another beat", Text("redbeat:task:lock", "1"), Unknown, opaque("1")},
 	{"task id", Text("SINGLETONLOCK_"+vRandomHex, vRandomUUID), "celery-singleton", taken(Certain, Job, vRandomUUID, Holder{}, Habits{Enqueued: true, Careless: true, Endless: true})},
 	{"task id of the application's", Text("SINGLETONLOCK_"+vRandomHex, "my task"), "celery-singleton", taken(Likely, Job, "my task", Holder{}, Habits{Enqueued: true, Careless: true, Endless: true})},
@@ -141,6 +137,10 @@ var stringExamples = []example{
 
 	{"worker", Text("bull:mail:17:lock", vRandomUUID+":0"), "bullmq", taken(Certain, Job, vRandomUUID+":0", Holder{Owner: vRandomUUID}, bullUsual)},
 	{"own prefix", Text("{app}:mail:17:lock", vRandomUUID+":12"), "bullmq", taken(Possible, Job, vRandomUUID+":12", Holder{Owner: vRandomUUID}, bullUsual)},
+	{"Python", Text("bull:mail:17:lock", vUUID4Hex+":1"), "bullmq", taken(Certain, Job, vUUID4Hex+":1", Holder{Owner: vUUID4Hex}, bullUsual)},
+	{"prefix with its name", Text("shop_bull:mail:17:lock", vRandomUUID+":1"), "bullmq", taken(Certain, Job, vRandomUUID+":1", Holder{Owner: vRandomUUID}, bullUsual)},
+	{"prefix with another word", Text("pitbull:mail:17:lock", vRandomUUID+":1"), "bullmq", taken(Possible, Job, vRandomUUID+":1", Holder{Owner: vRandomUUID}, bullUsual)},
+	{"own token", Text("bull:mail:17:lock", "my-token"), "bullmq", taken(Likely, Job, "my-token", Holder{}, Habits{Consequence: bullUsual.Consequence})},
 	{"older", Text("bull:mail:17:lock", vRandomUUID), "bull", taken(Likely, Job, vRandomUUID, Holder{Owner: vRandomUUID}, bullUsual)},
 	{"no queue", Text("mail:17:lock", vRandomUUID+":0"), Unknown, opaque(vRandomUUID + ":0")},
 	{"older with its own prefix", Text("app:mail:17:lock", vRandomUUID), Unknown, oneOf(Possible, Unknown, vRandomUUID, Holder{}, Habits{}, "aioredlock", "redlock-rb", "stackexchange.redis", "spring", "bull", "quartz")},
@@ -153,7 +153,7 @@ var stringExamples = []example{
 	{"a number of 16 digits", Text("lock:orders", "4111111111111111"), Unknown, opaque("4111111111111111")},
 	{"16 letters and digits under lock:", Text("lock:orders", vAlnum16), Unknown, oneOf(Possible, Unknown, vAlnum16, Holder{}, Habits{}, "go-zero", "laravel", "foundatio")},
 
-	{"either of two", Text("redlock:orders", vRandomUUID), "redlock.net", oneOf(Likely, "redlock.net/pottery", vRandomUUID, Holder{}, Habits{Recreates: true}, "redlock.net", "pottery")},
+	{"either of two", Text("redlock:orders", vRandomUUID), "redlock.net", oneOf(Likely, "redlock.net/pottery", vRandomUUID, Holder{}, Habits{Recreates: true}, underRedlock...)},
 	{"other value", Text("redlock:orders", "x"), Unknown, opaque("x")},
 
 	{"job", Text("activejob_uniqueness:mail_job:no_arguments", vRandomUUID), "activejob-uniqueness", taken(Certain, Job, vRandomUUID, Holder{}, Habits{Enqueued: true})},
@@ -188,7 +188,9 @@ var stringExamples = []example{
 	{"blocked", Text("job_blocked:group:nightly", "web-1"), "quartz", taken(Possible, Job, "web-1", Holder{Owner: "web-1"}, Habits{Endless: true})},
 	{"no name", Text("trigger_lock:group:", "web-1"), Unknown, opaque("web-1")},
 
-	{"process", Text("{hangfire}:queue:default:dequeued:lock", vRandomUUID), "hangfire", taken(Likely, Mutex, vRandomUUID, Holder{Owner: vRandomUUID}, hangfireUsual)},
+	{"process", Text("{hangfire}:queue:default:dequeued:lock", vRandomUUID), "hangfire", taken(Certain, Mutex, vRandomUUID, Holder{Owner: vRandomUUID}, hangfireHabits)},
+	{"method", Text("{hangfire}:Shop.Mailer.Run", vRandomUUID), "hangfire", taken(Certain, Mutex, vRandomUUID, Holder{Owner: vRandomUUID}, hangfireHabits)},
+	{"own prefix", Text("hangfire:shop:locks:schedulepoller", vRandomUUID), "hangfire", taken(Likely, Mutex, vRandomUUID, Holder{Owner: vRandomUUID}, hangfireHabits)},
 	{"a counter", Text("{hangfire}:stats:succeeded", "17"), Unknown, opaque("17")},
 	{"machine and process", Text("orders", "web_1_4711_"+vUUID4Hex), "madelson", taken(Likely, Mutex, "web_1_4711_"+vUUID4Hex, Holder{Owner: "web_1:4711", Host: "web_1", PID: 4711}, Habits{Renews: 9 * time.Second})},
 	{"writer", Text("orders.writer", "web-1_4711_"+vUUID4Hex), "madelson", taken(Certain, ReadWrite, "web-1_4711_"+vUUID4Hex, Holder{Owner: "web-1:4711", Host: "web-1", PID: 4711, Mode: "write"}, Habits{Renews: 9 * time.Second})},
@@ -198,11 +200,15 @@ var stringExamples = []example{
 		Decoded{Holders: []Holder{{Token: "web-1_x_" + vUUID4Hex, Owner: "web-1_x", Count: 1}}}},
 
 	{"on one server", Text("app_database_framework/schedule-"+v64Hex[:40]+"0200", vAlnum16), "laravel", taken(Likely, Job, vAlnum16, Holder{}, Habits{Lingers: true})},
-	{"scheduled", Text("framework/schedule-"+v64Hex[:40], vAlnum16), "laravel", taken(Likely, Job, vAlnum16, Holder{}, Habits{})},
+	{"scheduled", Text("framework/schedule-"+v64Hex[:40], vAlnum16), "laravel", taken(Likely, Job, vAlnum16, Holder{}, Habits{Careless: true})},
+	{"scheduled, older", Text("laravel:framework/schedule-"+v64Hex[:40], "b:1;"), "laravel", taken(Likely, Job, "b:1;", Holder{}, Habits{Careless: true})},
+	{"on one server, older", Text("framework/schedule-"+v64Hex[:40]+"0200", "b:1;"), "laravel", taken(Likely, Job, "b:1;", Holder{}, Habits{Lingers: true})},
+	{"command, serialized twice", Text("framework/command-migrate", `s:4:"b:1;";`), "laravel", taken(Likely, Job, `s:4:"b:1;";`, Holder{}, Habits{Careless: true})},
+	{"true in the cache", Text("shop_database_shop_cache:open", "b:1;"), Unknown, opaque("b:1;")},
 	{"unique job", Text("laravel-database-laravel-cache-laravel_unique_job:App\\Jobs\\Mail:7", vAlnum16), "laravel", taken(Likely, Job, vAlnum16, Holder{}, Habits{Endless: true, Enqueued: true, Careless: true})},
 	{"prefix", Text("shop-database-shop-cache-orders", vAlnum16), "laravel", taken(Likely, Mutex, vAlnum16, Holder{}, Habits{})},
-	{"serialized", Text("orders", `s:16:"`+vAlnum16+`";`), "laravel", taken(Likely, Mutex, `s:16:"`+vAlnum16+`";`, Holder{}, Habits{})},
-	{"igbinary", Text("orders", "\x00\x00\x00\x02\x11\x10"+vAlnum16), "laravel", taken(Likely, Mutex, "\x00\x00\x00\x02\x11\x10"+vAlnum16, Holder{}, Habits{})},
+	{"serialized", Text("orders", `s:16:"`+vAlnum16+`";`), "laravel", taken(Possible, Mutex, `s:16:"`+vAlnum16+`";`, Holder{}, Habits{})},
+	{"igbinary", Text("orders", "\x00\x00\x00\x02\x11\x10"+vAlnum16), "laravel", taken(Possible, Mutex, "\x00\x00\x00\x02\x11\x10"+vAlnum16, Holder{}, Habits{})},
 	{"limiter", Text("laravel_database_funnel3", vAlnum20), "laravel", taken(Possible, Semaphore, vAlnum20, Holder{}, Habits{})},
 	{"serialized with another length", Text("orders", `s:15:"`+vAlnum16+`";`), Unknown, opaque(`s:15:"` + vAlnum16 + `";`)},
 
@@ -295,56 +301,6 @@ func TestSpringIsKnownByItsChannels(t *testing.T) {
 	}
 	if got := asked.Questions(Text("orders", vRandomUUID), Decoded{}); got != nil {
 		t.Errorf("without a registry it asks %q", got)
-	}
-}
-
-func TestBullAsksItsJob(t *testing.T) {
-	e := Text("bull:mail:17:lock", vRandomUUID+":3")
-	d, dialect := Recognise(e)
-	asked := dialect.(Curious)
-	want := [][]string{{"HMGET", "bull:mail:17", "pb", "processedOn"}}
-	if got := asked.Questions(e, d); !reflect.DeepEqual(got, want) {
-		t.Errorf("asks %q", got)
-	}
-	asked.Learn(e, &d, []any{[]any{nil, nil}})
-	if h := d.Holders[0]; h.Owner != vRandomUUID || !h.Since.IsZero() {
-		t.Errorf("a job that tells nothing: %+v", h)
-	}
-	asked.Learn(e, &d, []any{[]any{"mailer-3", "1796118050123"}})
-	if h := d.Holders[0]; h.Owner != "mailer-3" || !h.Since.Equal(time.UnixMilli(1796118050123)) {
-		t.Errorf("a job with a named worker: %+v", h)
-	}
-
-	// Under another prefix it is the job that makes it one.
-	e = Text("shop:cart:12:lock", vRandomUUID+":45")
-	for _, tt := range []struct {
-		name   string
-		answer any
-		writer string
-		sure   Confidence
-		kind   string
-	}{
-		{"no such job", []any{nil, nil}, Unknown, Possible, ""},
-		{"a hash of something else", []any{"x", nil}, Unknown, Possible, ""},
-		{"a job that runs", []any{nil, "1796118050123"}, "bullmq", Likely, Job},
-		{"refused", errNameless, "bullmq", Possible, Job},
-	} {
-		d, dialect = Recognise(e)
-		dialect.(Curious).Learn(e, &d, []any{tt.answer})
-		if d.Library != tt.writer || d.Confidence != tt.sure || d.Kind != tt.kind || len(d.Holders) != 1 || d.Holders[0].Token != e.Value {
-			t.Errorf("%s: %+v", tt.name, d)
-		}
-	}
-
-	e = Text("bull:mail:17:lock", vRandomUUID)
-	d, dialect = Recognise(e)
-	asked = dialect.(Curious)
-	if got := asked.Questions(e, d); !reflect.DeepEqual(got, want) {
-		t.Errorf("of Bull it asks %q", got)
-	}
-	asked.Learn(e, &d, []any{[]any{nil, "1796118050123"}})
-	if h := d.Holders[0]; h.Owner != vRandomUUID || !h.Since.Equal(time.UnixMilli(1796118050123)) {
-		t.Errorf("a job of Bull: %+v", h)
 	}
 }
 

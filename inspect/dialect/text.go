@@ -8,7 +8,7 @@ type text struct{}
 
 func (text) Patterns() []string { return nil }
 
-func (text) Release(e Entry, h Holder) (Release, error) { return compareAndDelete(e, h) }
+func (text) Release(e Entry, h Holder) (Release, error) { return deleteAndSignal(e, h) }
 
 // text returns the value of a string, "" when the entry is something else or
 // was not read.

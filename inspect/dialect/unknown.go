@@ -1,7 +1,5 @@
 package dialect
 
-import "slices"
-
 // Unknown is the name of the dialect that takes what no other recognises.
 const Unknown = "unknown"
 
@@ -32,33 +30,21 @@ func (unknown) repeats(token string) bool {
 	return !known && !distinct(token)
 }
 
-func (unknown) Release(e Entry, h Holder) (Release, error) { return compareAndDelete(e, h) }
+func (unknown) Release(e Entry, h Holder) (Release, error) { return deleteAndWake(e, h) }
 
-// Questions asks for the channels on which Spring tells its waiters, where it
-// may be Spring's lock.
+// Questions asks for what would tell the library: the channels of Spring, and a job of
+// BullMQ or Bull, whose prefix and token the application may choose.
 func (unknown) Questions(e Entry, d Decoded) [][]string {
-	registries := springRegistries(e.Key)
-	if !slices.Contains(d.Candidates, spring{}.Name()) || len(registries) == 0 {
-		return nil
-	}
-	question := []string{"PUBSUB", "NUMSUB"}
-	for _, r := range registries {
-		question = append(question, r+"-channel")
-	}
-	return [][]string{question}
+	return append(askSpring(e, d), bullJobs{}.Questions(e, d)...)
 }
 
-// Learn takes subscribers of such a channel as a sign of Spring. They stay
-// when they no longer wait, so they are not counted as waiters.
-func (unknown) Learn(_ Entry, d *Decoded, answers []any) Extra {
-	if len(answers) != 1 {
-		return Extra{}
+func (unknown) Learn(e Entry, d *Decoded, answers []any) Extra {
+	if len(answers) > 0 && askSpring(e, *d) != nil {
+		learnSpring(d, answers[0])
+		answers = answers[1:]
 	}
-	pairs, _ := answers[0].([]any)
-	for i := 1; i < len(pairs); i += 2 {
-		if n, _ := pairs[i].(int64); n > 0 {
-			*d = d.likely(spring{}.Name())
-		}
+	if job, _ := bullRunIn(answers); job.runs() && len(d.Holders) == 1 {
+		*d = job.decode(e)
 	}
 	return Extra{}
 }

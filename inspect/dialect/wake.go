@@ -1,0 +1,49 @@
+package dialect
+
+import _ "embed"
+
+// Two libraries have waiters that sleep until they are told, and write locks that look
+// like anybody's. A call that nobody hears does no harm, so a release calls whenever
+// such a waiter is possible.
+
+var (
+	//go:embed delete_publish.lua
+	deletePublishSource string
+	//go:embed signal.lua
+	signalSource string
+
+	deletePublishScript = withStrict(deletePublishSource, deleteUnchangedSource)
+	deleteSignalScript  = withStrict(thenSignal(deletePublishSource), thenSignal(deleteUnchangedSource))
+)
+
+func thenSignal(source string) string {
+	return "local function free()\n" + source + "end\n" + signalSource
+}
+
+// deleteAndSignal releases a string. Under lock: any value may be the id that an
+// application gave to python-redis-lock.
+func deleteAndSignal(e Entry, h Holder) (Release, error) {
+	r, err := compareAndDelete(e, h)
+	if name, ok := under(e.Key, pythonRedisLockPrefix); ok && err == nil {
+		r.script, r.signal = deleteSignalScript, pythonRedisLockSignal+name
+	}
+	return r, err
+}
+
+// deleteAndWake is [deleteAndSignal] for a string that may also be Spring's. Spring
+// listens on a channel or on a pattern, and no server tells who listens on a pattern.
+func deleteAndWake(e Entry, h Holder) (Release, error) {
+	r, err := deleteAndSignal(e, h)
+	registries := springRegistries(e.Key)
+	if err != nil || !isUUID4(e.Value) || len(registries) == 0 {
+		return r, err
+	}
+	if r.signal == "" {
+		r.script = deletePublishScript
+	}
+	r.args = append(r.args, e.Key)
+	for _, c := range registries {
+		r.args = append(r.args, c+"-channel", c+"-channel:"+e.Key)
+	}
+	return r, nil
+}
