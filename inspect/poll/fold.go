@@ -82,7 +82,7 @@ func (t *table) addPart(lock, key string) {
 	}
 	f.partOf[key] = lock
 	f.parts[lock] = append(f.parts[lock], key)
-	slices.Sort(f.parts[lock])
+	slices.SortFunc(f.parts[lock], byNumber)
 	for _, one := range []string{lock, key} {
 		t.mark(t.enter(one))
 	}

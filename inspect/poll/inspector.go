@@ -100,6 +100,7 @@ func (i *Inspector) Get(ctx context.Context, keys ...string) (judge.Snapshot, er
 	}
 	in.ask(ctx, func(_ *member, j *job) { j.fresh = everyKey })
 	in.settle(ctx)
+	in.findParts(ctx, wanted)
 	in.confirm(ctx, false)
 	if in.teach(live, wanted) {
 		store.Signal(i.nudge)

@@ -60,6 +60,7 @@ func TestTheInspectorKnowsTheLocksOfNode(t *testing.T) {
 		{"errorception", 1, "errorception", false},
 		{"warlock", 1, "node-redis-warlock", true},
 		{"bullmq", 1, "bullmq", true},
+		{"manual", 1, "bullmq", true},
 		{"bull", 1, "bull", true},
 	})
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"testing"
 
 	"github.com/redis/rueidis"
@@ -80,9 +81,15 @@ func TestTheInspectorKnowsTheLocksOfOthers(t *testing.T) {
 // A lock of rueidislock is most of several keys, and server and client tell each
 // other at once when one goes.
 func TestTheInspectorKnowsALockOfSeveralKeys(t *testing.T) {
+	for _, majority := range []int32{2, 4, 7} {
+		t.Run(fmt.Sprint(majority), func(t *testing.T) { releaseRueidislock(t, majority) })
+	}
+}
+
+func releaseRueidislock(t *testing.T, majority int32) {
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	open := func() rueidislock.Locker {
-		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{ClientOption: rueidis.ClientOption{InitAddress: []string{l.Nodes()[0].Addr()}}})
+		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{KeyMajority: majority, ClientOption: rueidis.ClientOption{InitAddress: []string{l.Nodes()[0].Addr()}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,6 +102,9 @@ func TestTheInspectorKnowsALockOfSeveralKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer release()
+	// The library takes the keys beyond the majority in the background.
+	c := labtest.Client(t, l.Nodes()[0])
+	labtest.Eventually(t, "all keys are taken", func() bool { return c.DBSize(t.Context()).Val() == int64(2*majority-1) })
 	next := make(chan error, 1)
 	go func() {
 		_, release, err := second.WithContext(t.Context(), "orders")
@@ -114,7 +124,12 @@ func TestTheInspectorKnowsALockOfSeveralKeys(t *testing.T) {
 	if lock.Library != "rueidislock" || lock.State != inspect.Held || lock.ID.Key != "rueidislock:0:orders" {
 		t.Fatalf("%q is seen as %s of %s", lock.ID.Key, lock.State, lock.Library)
 	}
-	plan, err := inspect.PlanRelease(lock, owner.Token)
+	// As dlock release does, which does not scan.
+	named, err := inspector.Get(t.Context(), lock.ID.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := inspect.PlanRelease(*named.Locks[0], owner.Token)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,6 +80,19 @@ const libraries = {
     });
   },
 
+  // BullMQ with a prefix and a token of the application's, which fetches jobs by itself.
+  async manual([client], name) {
+    const { Queue, Worker } = require('bullmq');
+    const options = { connection: { host: '127.0.0.1', port: client.options.port }, prefix: 'shop' };
+    const token = `token of ${process.pid}`;
+    await new Queue(name, options).add('work', {}, { jobId: 'job' });
+    const worker = new Worker(name, null, { ...options, stalledInterval: 100, lockDuration: ttl });
+    await worker.startStalledCheckTimer();
+    let job;
+    while (!job) job = await worker.getNextJob(token);
+    return { key: `shop:${name}:${job.id}:lock`, token, release: () => job.moveToCompleted('', token, false) };
+  },
+
   async bull([client], name) {
     const Bull = require('bull');
     const queue = new Bull(name, { redis: { port: client.options.port }, settings: { stalledInterval: 100 } });
