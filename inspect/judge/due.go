@@ -54,6 +54,7 @@ func (c *Case) remarks(yield func(time.Time)) {
 	if period <= 0 || l.Expiry.At.IsZero() {
 		return
 	}
+	yield(c.overdueAt())
 	late := lateAfter(period)
 	yield(l.Expiry.At.Add(late - l.FullTTL - time.Second))
 	if !l.LastRenewal.IsZero() {

@@ -63,6 +63,8 @@ var rules = []rule{
 		say("If this is no lock that is kept on purpose, look whether its holder still does the work.")},
 	{"renewal-stopped", Medium, func(c *Case) bool { return c.lock.RenewalPeriod != 0 && c.renewalStopped() }, (*Case).renewalStoppedText, (*Case).freeIn},
 	{"renewal-stopped", Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).freeIn},
+	{"renewal-stopped", Low, (*Case).overdue, (*Case).overdueText, (*Case).freeIn},
+	{"default-life", Low, (*Case).agesByDefault, (*Case).agesByDefaultText, say("Look whether the task still runs: its next runs are skipped while the key is there.")},
 	{"ttl-apart", Low, func(c *Case) bool { return c.held() && c.track.apart >= apartLeast }, (*Case).apartText,
 		say("Count on the quorum's end only; look for nodes that answer slowly or that a renewal does not reach.")},
 	{"wrong-unit", Medium, (*Case).wrongUnit, (*Case).wrongUnitText,
@@ -71,6 +73,7 @@ var rules = []rule{
 		say("See whether its holder makes progress; if it always takes this long, the work under the lock is more than it can bear.")},
 
 	// What is odd about its library.
+	{"lingers", Low, (*Case).marksRun, (*Case).marksRunText, say("Nothing needs doing: the next run has a key of its own.")},
 	{"lingers", Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
 		ofLibrary("%s keeps the key on purpose after the work is done."), say("That it is there does not show that somebody is at work.")},
 	{"enqueued", Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },

@@ -288,7 +288,7 @@ func warnings(l Lock, o Owner) []string {
 		out = append(out, fmt.Sprintf("%s %s another token, which is not touched.", list(others), plural(len(others), "stores", "store")))
 	}
 	if l.Library == dialect.Unknown {
-		out = append(out, "The library is not known; clients that wait for a message instead of polling are not woken by this.")
+		out = append(out, "The library is not known; clients that wait for a message instead of polling may not be woken.")
 	}
 	return out
 }

@@ -1,0 +1,52 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// What one look tells of a lock if its library is set as it comes. No server knows
+// whether that is so, and the sentences say it.
+
+func (c *Case) defaultLife() time.Duration { return dialect.DefaultLife(c.lock.Library, c.lock.ID.Key) }
+
+// overdueAt is from when on a lock with the default life has missed a renewal. It is zero
+// where a renewal was seen, or so short a life that the application has likely set it.
+func (c *Case) overdueAt() time.Time {
+	l, life := c.lock, c.defaultLife()
+	if life == 0 || l.Habits.Renews == 0 || l.Renewals > 0 || l.Expiry.At.IsZero() || l.FullTTL <= l.Habits.Renews {
+		return time.Time{}
+	}
+	return l.Expiry.At.Add(lateAfter(l.Habits.Renews) - life)
+}
+
+func (c *Case) overdue() bool {
+	at := c.overdueAt()
+	return !at.IsZero() && c.held() && !c.now.Before(at)
+}
+
+func (c *Case) overdueText() string {
+	return fmt.Sprintf("By default %s renews its lock to %s every %s. Unless that was changed, nobody has renewed the lock for %s: its holder is dead or stands still.",
+		c.lock.Library, human(c.defaultLife()), human(c.lock.Habits.Renews), human(c.defaultLife()-c.left()))
+}
+
+// agesByDefault reports a lock that nothing renews and that may have the default life.
+func (c *Case) agesByDefault() bool {
+	l, life := c.lock, c.defaultLife()
+	return life > 0 && c.held() && l.Habits.Renews == 0 && !l.Expiry.At.IsZero() && l.FullTTL <= life
+}
+
+func (c *Case) agesByDefaultText() string {
+	return fmt.Sprintf("A task is running, or has died. Unless the task sets another life than the %s of %s, it began %s ago.",
+		human(c.defaultLife()), c.lock.Library, human(max(0, c.defaultLife()-c.left())))
+}
+
+func (c *Case) markedRun() string { return dialect.MarkedRun(c.lock.Library, c.lock.ID.Key) }
+
+func (c *Case) marksRun() bool { return c.lock.Habits.Lingers && c.held() && c.markedRun() != "" }
+
+func (c *Case) marksRunText() string {
+	return fmt.Sprintf("A server has taken the run of %s; %s keeps the key on purpose for an hour.", c.markedRun(), c.lock.Library)
+}
