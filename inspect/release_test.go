@@ -395,7 +395,7 @@ func TestReleaseOfAWord(t *testing.T) {
 			f.set("lock:a", word, tt.seen, 1, 2, 3)
 			p := f.plan("lock:a", word)
 			warned := slices.ContainsFunc(p.Warnings, func(w string) bool { return strings.Contains(w, "not unique") })
-			if !p.Weak || !warned || !slices.Equal(p.Keys(), []string{"lock:a"}) {
+			if !p.Weak || !warned || !slices.Equal(p.Keys(), []string{"lock:a", "lock-signal:a"}) {
 				t.Errorf("%s: weak %v, keys %q, warnings %q", tt.name, p.Weak, p.Keys(), p.Warnings)
 			}
 			tt.then()
