@@ -283,7 +283,7 @@ func (c *Case) onlyWrongType() bool {
 
 func (c *Case) wrongTypeText() string {
 	names, what := slices.DeleteFunc(slices.Clone(c.ballots), func(b *Ballot) bool { return !b.wrongType() }).noToken()
-	return fmt.Sprintf("On %s there is %s under the key, where a lock has a token.", list(names), what)
+	return fmt.Sprintf("On %s there is %s under the key, where a lock has a token.", list(names), what) + c.ballots.contents()
 }
 
 func (c *Case) cutText() string {

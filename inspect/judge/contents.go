@@ -1,0 +1,64 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dlock/inspect/dialect"
+)
+
+// So many items of a collection are shown, with so many characters of each text.
+const (
+	itemsShown = 8
+	itemLength = 80
+)
+
+// contents is a sentence, with a space before it, on what a collection of an unknown
+// program holds: the ids of processes and jobs lead to that program. It is "" if no such
+// collection was read.
+func (ballots Ballots) contents() string {
+	n := slices.IndexFunc(ballots, func(b *Ballot) bool { return b.wrongType() && len(b.Sample.Reading.Entry().Items) > 0 })
+	if n < 0 {
+		return ""
+	}
+	e := ballots[n].Sample.Reading.Entry()
+	var shown []string
+	for _, i := range e.Items[:min(itemsShown, len(e.Items))] {
+		switch name := excerpt(i.Name); {
+		case e.Type == "zset":
+			shown = append(shown, name+" (score "+excerpt(i.Value)+")")
+		case e.Type != "hash":
+			shown = append(shown, name)
+		case confidential(i.Name):
+			shown = append(shown, name+" (not shown)")
+		default:
+			shown = append(shown, name+"="+excerpt(i.Value))
+		}
+	}
+	rest := ""
+	if more := len(e.Items) - len(shown); e.Cut {
+		rest = " and more"
+	} else if more > 0 {
+		rest = fmt.Sprintf(" and %d more", more)
+	}
+	return fmt.Sprintf(" The %s on %s holds %s%s.", e.Type, ballots[n].Node.Name, strings.Join(shown, ", "), rest)
+}
+
+// excerpt is the beginning of a text, raw like all that findings take from servers.
+func excerpt(s string) string {
+	if s == "" {
+		return dialect.Quote(s)
+	}
+	if head := fmt.Sprintf("%.*s", itemLength, s); len(head) < len(s) {
+		return head + "..."
+	}
+	return s
+}
+
+// confidential reports a field whose value must stay out of logs and recordings. The hash
+// may be somebody's data.
+func confidential(field string) bool {
+	field = strings.ToLower(field)
+	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "token", "key", "credential", "cookie"}, func(word string) bool { return strings.Contains(field, word) })
+}
