@@ -31,6 +31,7 @@ type Reading struct {
 	recognition *Recognition // nil before it was decoded
 	Err         string       // why it could not be read
 	Elsewhere   bool         // because another server of the cluster has the key
+	FieldsEnd   bool         // the expiry is that of a hash's last field; the key itself has none
 	simple      simple
 	more        *more // instead of simple, nil for none
 }
@@ -195,7 +196,7 @@ func (r *Reading) Equal(o *Reading) bool {
 	if r == o {
 		return true
 	}
-	if r == nil || o == nil || r.Content != o.Content || r.Err != o.Err {
+	if r == nil || o == nil || r.Content != o.Content || r.Err != o.Err || r.FieldsEnd != o.FieldsEnd {
 		return false
 	}
 	if r.Recognised().release != nil && !r.Decoded().Equal(o.Decoded()) {

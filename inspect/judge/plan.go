@@ -187,7 +187,7 @@ func stepOf(c Copy, key string, read, model *evidence.Reading, owner Owner, fenc
 	same := c.Stores(owner.Token)
 	var seen *seenLife
 	if same && c.Expiry.IsKnown() && !c.SampledAt.IsZero() && read.Repeats(owner.Token) {
-		life := seenLife{at: c.SampledAt, rtt: c.RTT, never: c.Expiry.Never, left: c.Expiry.At.Sub(c.SampledAt)}
+		life := seenLife{at: c.SampledAt, rtt: c.RTT, never: c.Expiry.Never || read.FieldsEnd, left: c.Expiry.At.Sub(c.SampledAt)}
 		if stricter, ok := release.Unchanged(life.shown()); ok {
 			release, seen = stricter, &life
 		}

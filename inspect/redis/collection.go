@@ -112,6 +112,9 @@ func (p *probe) askItems(ctx context.Context, c *cost, questions []*question) er
 		if err := p.askItemsOf(ctx, c, rest[:n]); err != nil {
 			return err
 		}
+		if err := p.askFieldLives(ctx, c, rest[:n]); err != nil {
+			return err
+		}
 		rest = rest[n:]
 	}
 	return nil

@@ -95,7 +95,10 @@ func (p *probe) forget() {
 func (p *probe) denied() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Sorted(maps.Keys(p.refused))
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.refused)), func(command string) bool {
+		// A server without HPTTL has no fields that end, so nothing is missed.
+		return command == "HPTTL" && strings.Contains(p.refused[command], "unknown command")
+	})
 }
 
 // note remembers a refusal of a command, as opposed to that of a key or to a

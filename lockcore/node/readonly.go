@@ -21,7 +21,7 @@ var reads = map[string][]string{
 	"hello": nil, "auth": nil, "select": nil, "ping": nil, "echo": nil, "quit": nil, "readonly": nil, "asking": nil,
 	"scan": nil, "pttl": nil, "ttl": nil, "pexpiretime": nil, "type": nil, "exists": nil, "dbsize": nil,
 	"get": nil, "strlen": nil, "getrange": nil, "mget": nil,
-	"hget": nil, "hmget": nil, "hgetall": nil, "hlen": nil, "hscan": nil,
+	"hget": nil, "hmget": nil, "hgetall": nil, "hlen": nil, "hscan": nil, "hpttl": nil,
 	"zcard": nil, "zrange": nil, "zrangebyscore": nil, "zscore": nil, "zcount": nil, "zscan": nil,
 	"scard": nil, "smembers": nil, "sismember": nil, "sscan": nil,
 	"llen": nil, "lrange": nil,

@@ -1,0 +1,68 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/evidence"
+)
+
+// askFieldLives finds the end of hashes that have no expiry while each of their fields has
+// its own. Such a hash goes with its last field, of which PTTL says nothing.
+func (p *probe) askFieldLives(ctx context.Context, c *cost, questions []*question) error {
+	if !p.allowed("HPTTL") || !p.fieldsMayEnd() {
+		return nil
+	}
+	b := p.batch()
+	asked := make(map[*evidence.Sample]*redis.Cmd)
+	for _, q := range questions {
+		s := &q.Sample
+		e := s.Reading.Entry()
+		if s.Presence != evidence.Present || !s.Never || e.Type != "hash" || len(e.Items) == 0 || e.Cut {
+			continue
+		}
+		args := []any{"hpttl", q.Key, "fields", len(e.Items)}
+		for _, i := range e.Items {
+			args = append(args, i.Name)
+		}
+		asked[s] = b.ask(ctx, args...)
+	}
+	sent, received, err := p.send(ctx, c, b)
+	if err != nil {
+		return err
+	}
+	at := &evidence.Trip{Sent: sent, Received: received}
+	for s, cmd := range asked {
+		if err := cmd.Err(); err != nil && !nilReply(err) {
+			p.note("HPTTL", err)
+		} else if life, ok := longestField(cmd.Val()); ok {
+			read := *s.Reading
+			read.FieldsEnd = true
+			s.Never, s.Life, s.Asked, s.Reading = false, clampLife(life), at, &read
+		}
+	}
+	return nil
+}
+
+// longestField reads the answer to HPTTL; ok says that every field ends.
+func longestField(reply any) (ms int64, ok bool) {
+	lives, _ := reply.([]any)
+	for _, one := range lives {
+		life, isNumber := one.(int64)
+		if !isNumber || life == -1 {
+			return 0, false
+		}
+		ms = max(ms, life) // -2 is a field that has just ended
+	}
+	return ms, len(lives) > 0
+}
+
+// fieldsMayEnd is false for a server that is known to be too old for HPTTL. That came with
+// Redis 7.4; other servers count their versions differently and refuse it once.
+func (p *probe) fieldsMayEnd() bool {
+	var major, minor int
+	_, err := fmt.Sscanf(p.known().Version, "%d.%d", &major, &minor)
+	return err != nil || major > 7 || major == 7 && minor >= 4
+}
