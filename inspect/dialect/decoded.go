@@ -77,7 +77,8 @@ type Holder struct {
 	// and what the lock was taken for, else "".
 	Mode string
 	// Since is when the holder took or asked for the lock, by the clock that
-	// wrote it. Zero when the entry does not tell.
+	// wrote it. Zero when the entry does not tell. It counts as the lock's age
+	// unless [HeldBy] knows that the library writes it before the grant.
 	Since time.Time
 	// Until is when this holder's part ends, by the clock that wrote it,
 	// where that stands in the entry. Zero when only the key's own life

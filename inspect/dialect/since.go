@@ -44,6 +44,15 @@ func HeldBy(d Dialect, key string, h Holder, now time.Time) (at time.Time, exact
 	return h.Since, true
 }
 
+// HashHeldBy is [HeldBy] for a hash of an unknown program. Its fields may be written at
+// different times, so only a field counts that says when the lock was taken.
+func HashHeldBy(e Entry, now time.Time) (at time.Time, exact bool) {
+	if s := readFields(e.Items); e.Type == "hash" && s.dating.exact {
+		return s.heldBy(now)
+	}
+	return time.Time{}, false
+}
+
 func (s statement) heldBy(now time.Time) (at time.Time, exact bool) {
 	switch how := s.dating; {
 	case s.Since.IsZero(), how.early, how.number && now.Sub(s.Since) > numberAgeMost:

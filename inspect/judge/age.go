@@ -4,11 +4,90 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
 // heldSince is when the subject got the lock, by the best evidence there is.
-func (tr *Track) heldSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
+// Every age that is shown, flagged or released by comes from here.
+func (c *Case) heldSince() (since time.Time, minimum bool) {
+	tr := c.track
+	since, minimum = tr.seenSince(c.now, c.interval)
+	if !since.IsZero() && !minimum {
+		return since, false
+	}
+	told, exact := c.toldSince()
+	switch {
+	case told.IsZero(), told.After(c.now):
+	// No time, a deadline, or a clock that is ahead.
+	case evidence.MomentOf(told) < tr.absentAt:
+	// The lock was seen without this token later: the token is older than the hold.
+	case since.IsZero(), told.Before(since):
+		return told, !exact
+	}
+	return since, minimum
+}
+
+// toldSince is when the subject had the lock, going by what the holder wrote down.
+func (c *Case) toldSince() (at time.Time, exact bool) {
+	tr := c.track
+	if tr.subject.blind {
+		if read := c.ballots.anyReading(); read.Usable() && !read.Recognised().KnownForm() {
+			at, exact = dialect.HashHeldBy(read.Entry(), c.now)
+		}
+	} else if h, ok := tr.lastRead.Holder(tr.subject.token); ok {
+		at, exact = dialect.HeldBy(tr.lastRead.Recognised().Dialect, c.id.Key, h, c.now)
+	}
+	if at.IsZero() {
+		return at, false
+	}
+	// The holder's clock may go like ours or like a node's; the lesser age counts. Whole
+	// seconds keep the age from trembling with each measurement.
+	var behind time.Duration
+	for _, b := range c.ballots {
+		if offset := b.Node.ClockOffset; offset.Known {
+			behind = max(behind, -offset.Value.Round(time.Second))
+		}
+	}
+	return at.Add(behind), exact
+}
+
+// recall takes in what earlier runs know of a subject that was there at our first look.
+func (c *Case) recall() {
+	tr := c.track
+	token, used := tr.subject.token, c.lastUse()
+	at, word := c.Earlier(c.id, token, c.verdict.Expiry, used)
+	if !at.Equal(word) && tr.lastRead.Repeats(token) {
+		at = word
+	}
+	if at.IsZero() {
+		return
+	}
+	if since := evidence.MomentOf(at); tr.atLeast == 0 || since < tr.atLeast {
+		tr.atLeast = since
+	}
+	if c.UsedBefore != nil && !used.IsZero() {
+		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
+	}
+}
+
+// lastUse is when a copy of the first owner was last used, as idle times tell; zero if none does.
+func (c *Case) lastUse() (used time.Time) {
+	tallies := c.verdict.Tallies
+	for _, b := range c.ballots {
+		s := &b.Sample
+		if !b.Answers || !b.Sampled || s.Presence != evidence.Present || !s.IdleAsked {
+			continue
+		}
+		if at := s.TouchedAt(); at.After(used) && (len(tallies) == 0 || b.stores(tallies[0].Token)) {
+			used = at
+		}
+	}
+	return used
+}
+
+// seenSince is when the subject got the lock, by what the nodes have shown.
+func (tr *Track) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
 	if tr.subject.blind {
 		// Without the token it may have changed hands at any time.
 		return time.Time{}, false

@@ -190,7 +190,7 @@ func (c *Case) ended(end *Event, late bool) {
 	if tr.holder != tr.subject || late {
 		return
 	}
-	since, minimum := tr.heldSince(c.now, c.interval)
+	since, minimum := tr.seenSince(c.now, c.interval)
 	if since.IsZero() || minimum || since.After(c.now) {
 		return
 	}

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"strings"
+	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
@@ -138,6 +139,9 @@ func (c *Case) fillOwners() {
 		}
 		o.Token, o.Expiry, o.Loss, o.Holds = tally.Token, tally.Expiry, tally.Loss, n < v.Holders
 		o.Votes = c.votes(tally)
+		if l.Library == dialect.Unknown && o.Since.After(c.now) {
+			o.Since = time.Time{} // a deadline
+		}
 		l.Owners = append(l.Owners, o)
 	}
 	if len(v.Tallies) > 0 {
@@ -244,19 +248,13 @@ func (c *Case) fillHistory() {
 	}
 	// While nobody who answers has it, it may have ended long ago.
 	if l.State == Held || l.State == Unknown && v.Agree > 0 && tr.holder.held && tr.holder == tr.subject {
-		l.HeldSince, l.HeldIsMinimum = tr.heldSince(c.now, c.interval)
+		l.HeldSince, l.HeldIsMinimum = c.heldSince()
 	}
-	for _, b := range c.ballots {
-		s := &b.Sample
-		if !b.Answers || !b.Sampled || s.Presence != evidence.Present || !s.IdleAsked {
-			continue
+	if used := c.lastUse(); !used.IsZero() {
+		if tr.usedBefore != 0 && tr.renewals == 0 && evidence.MomentOf(used) <= tr.firstSeen {
+			used = tr.usedBefore.Time()
 		}
-		if len(v.Tallies) > 0 && !b.stores(v.Tallies[0].Token) {
-			continue
-		}
-		if idle := max(0, c.now.Sub(s.TouchedAt())); !l.Idle.Known || idle < l.Idle.Value {
-			l.Idle = evidence.Known(idle)
-		}
+		l.Idle = evidence.Known(max(0, c.now.Sub(used)))
 	}
 	if story := c.past.of(l.ID.Key); story != nil {
 		l.History = story.ring.view()

@@ -17,6 +17,7 @@ type Rules struct {
 	StuckAfter, Tombstone time.Duration
 	EventRing             int
 	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+	UsedBefore            func(id ID, token string, used time.Time) time.Time
 	// Libraries say what is a lock; nil where all keys are.
 	Libraries *dialect.Libraries
 }

@@ -161,6 +161,15 @@ type Owner struct {
 	Loss, Expiry evidence.Expiry
 }
 
+// Called is the owner's name, or a token that is a word which somebody has chosen. It is ""
+// where people cannot tell who the owner is.
+func (o *Owner) Called() string {
+	if o.Name != "" {
+		return o.Name
+	}
+	return dialect.Chosen(o.Token)
+}
+
 // Part is one of several keys that make up one lock, as one node stores it.
 type Part struct {
 	Key    string

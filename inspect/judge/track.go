@@ -41,6 +41,7 @@ type Track struct {
 	atLeast     evidence.Moment // it was there at this moment, from idle times
 	granted     evidence.Moment // when the quorum was granted, from fence companions
 	absentAt    evidence.Moment // it did not have its quorum yet at this moment
+	usedBefore  evidence.Moment // the last use of the key, where an earlier look has reset the idle time
 	fullLife    time.Duration
 	lastRenewal evidence.Moment
 	round       evidence.Moment // when the renewal under way began, or the last one
@@ -192,7 +193,7 @@ func (c *Case) remember() {
 		if s != tr.subject {
 			tr.subject = s
 			tr.firstSeen, tr.samples, tr.renewals, tr.fullLife = evidence.MomentOf(c.now), 0, 0, 0
-			tr.atLeast, tr.granted, tr.absentAt = 0, 0, 0
+			tr.atLeast, tr.granted, tr.absentAt, tr.usedBefore = 0, 0, 0, 0
 			tr.lastRenewal, tr.round, tr.rhythm = 0, evidence.MomentOf(c.now), rhythm{}
 			tr.apart = 0
 			tr.absentAt = evidence.MomentOf(c.notBefore(s))
@@ -203,13 +204,7 @@ func (c *Case) remember() {
 		tr.lastOwner, tr.lastRead = s.token, c.ballots.readingOf(s)
 		c.rememberAge()
 		if tr.samples == 1 && c.Earlier != nil && !s.blind && tr.absentAt == 0 {
-			at, word := c.Earlier(c.id, s.token, v.Expiry, tr.atLeast.Time())
-			if !at.Equal(word) && tr.lastRead.Repeats(s.token) {
-				at = word
-			}
-			if !at.IsZero() {
-				tr.atLeast = evidence.MomentOf(at)
-			}
+			c.recall()
 		}
 		tr.fullLife = max(tr.fullLife, c.quorumLife(s))
 	}

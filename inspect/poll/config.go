@@ -62,6 +62,9 @@ type Config struct {
 	// not known. own counts for a token that no other hold has, word for one that others
 	// may have.
 	Earlier func(id judge.ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+	// UsedBefore is asked about a hold that Earlier knows. If the last use of the key was an
+	// earlier look, it tells the last use by anybody else, and else the zero time. It may be nil.
+	UsedBefore func(id judge.ID, token string, used time.Time) time.Time
 }
 
 // WithDefaults fills in what a Config leaves open.

@@ -230,7 +230,7 @@ func (a *auditor) record(id inspect.ID, library, owner, token string, at time.Ti
 		Key:      document.KeyOf(id.Key),
 		DB:       id.DB,
 		Library:  document.Prose(library),
-		Owner:    document.Text(owner),
+		Owner:    document.Text(unlessToken(owner, token)),
 		Reason:   document.Text(a.reason),
 		Nodes:    []auditNode{},
 	}

@@ -77,7 +77,7 @@ func (p *program) connectNodes(readOnly bool) (*connection, error) {
 	}
 	m := openMemory(p.settings.StateDir, c.addrs, time.Now)
 	m.strict = p.strictAges
-	config.Earlier = m.since
+	config.Earlier, config.UsedBefore = m.since, m.usedBefore
 	c.inspector = &remembering{inspect.New(nodes, config), m}
 	c.close = func() {
 		_ = m.save() // a folder that cannot be written to costs only this

@@ -1,21 +1,21 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 // memory is what runs of dlock remember for the next one: since when they have seen
@@ -24,121 +24,170 @@ import (
 // would find each lock new. The file has hashes, no names and no tokens.
 type memory struct {
 	file  string
-	nodes string // tells deployments apart
+	nodes string // quoted; tells deployments apart
 	now   func() time.Time
-	// strict is set where something that cannot be undone depends on ages: of a word
-	// only what this run sees counts then.
+	// strict is set where something that cannot be undone depends on ages: only what is
+	// surely the same hold counts then, and of a word only what this run sees.
 	strict bool
 
-	mu    sync.Mutex
-	known map[memoryHash]sighting
+	mu      sync.Mutex
+	known   map[memoryHash]sighting
+	loaded  os.FileInfo // the file as it was last read
+	unsaved int64       // when the first hold was noted that is not in the file, 0 for none
+	added   int         // how many new holds this run has noted
 }
 
 type memoryHash uint64
 
-// sighting is a hold: since when it was seen, when it was seen last, and when it ends,
-// 0 for never. sure is what was told of since when it was held when it was seen last. All
-// are in milliseconds since 1970.
-type sighting struct{ since, last, ends, sure int64 }
+// sighting is a hold, in milliseconds since 1970.
+type sighting struct {
+	since int64 // nothing has shown another hold since then
+	last  int64 // the last look
+	ends  int64 // 0 for never
+	sure  int64 // each look has shown the same hold since then
+	used  int64 // the last use of the key that was no look of ours, 0 if not known
+}
 
 const (
-	// rememberedMost bounds the file; those that were seen last stay.
-	rememberedMost = 20_000
+	// rememberedMost bounds the file of one deployment.
+	rememberedMost = 100_000
 	// rememberedFor is after how long without a look a hold without end is forgotten.
 	rememberedFor = 30 * 24 * time.Hour
 	// endSlack is by how much two looks may differ about when a hold ends, in ms, beside
-	// a thousandth of the time between them, by which two clocks may drift apart.
-	endSlack = 100
-	// useSlack is by how much they may differ about when a key was last used, in ms:
-	// servers count in seconds, and so does each of the two.
-	useSlack = 2000
-	// useClear is how many times as long a hold must have been known, or useSlack have
-	// passed, for it to be unlikely that a word was taken anew within useSlack of a look.
+	// a thousandth of the time between them, by which two clocks may drift apart. A slow
+	// answer makes it more, up to slowSlack, but then the hold is not surely the same.
+	endSlack, slowSlack = 100, 1000
+	// useSlack is how long after a look the use of a key may seem to be that was this very
+	// look, in ms: servers count in seconds.
+	useSlack = 1200
+	// useClear is how many times as long as a blind moment a key must have been left alone,
+	// for it to be unlikely that somebody used the key in just that moment.
 	useClear = 5
 )
 
-// openMemory reads the file, if there is one. Whatever is wrong with it is nobody's
-// concern: what was remembered is then learnt again.
+// openMemory reads what is remembered of a deployment. Each has a file of its own, so that
+// a large deployment does not push out a small one.
 func openMemory(dir string, addrs []string, now func() time.Time) *memory {
-	m := &memory{file: filepath.Join(dir, "dlock", "seen"), nodes: strings.Join(slices.Sorted(slices.Values(addrs)), " "), now: now}
-	m.known = m.read()
+	m := &memory{nodes: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")), now: now, known: make(map[memoryHash]sighting)}
+	m.file = filepath.Join(dir, "dlock", fmt.Sprintf("%s.%016x", commonFile, m.hash(inspect.ID{}, "")))
+	m.load()
 	return m
 }
 
-func (m *memory) read() map[memoryHash]sighting {
-	known := make(map[memoryHash]sighting)
-	if info, err := os.Stat(m.file); err != nil || !info.Mode().IsRegular() {
-		return known // a pipe would keep us waiting
-	}
-	f, err := os.Open(m.file)
-	if err != nil {
-		return known
-	}
-	defer f.Close()
-	for lines := bufio.NewScanner(io.LimitReader(f, 64*rememberedMost)); lines.Scan(); {
-		var h memoryHash
-		var s sighting
-		if n, _ := fmt.Sscanf(lines.Text(), "%x %d %d %d %d", &h, &s.since, &s.last, &s.ends, &s.sure); n == 5 && s.since <= s.last && !m.over(s) {
-			known[h] = s
-		}
-	}
-	return known
-}
-
 // over reports whether a hold needs no longer be remembered.
-func (m *memory) over(s sighting) bool {
+func (s sighting) over(now time.Time) bool {
 	if s.ends > 0 {
-		return s.ends+endSlack < m.now().UnixMilli()
+		return s.ends+slowSlack < now.UnixMilli()
 	}
-	return s.last < m.now().Add(-rememberedFor).UnixMilli()
+	return s.last < now.Add(-rememberedFor).UnixMilli()
 }
 
 func (m *memory) hash(id inspect.ID, token string) memoryHash {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %q %q", m.nodes, id.DB, id.Key, token))
+	var room [512]byte
+	b := append(append(room[:0], m.nodes...), ' ')
+	b = append(strconv.AppendInt(b, int64(id.DB), 10), ' ')
+	sum := sha256.Sum256(appendQuoted(append(appendQuoted(b, id.Key), ' '), token))
 	return memoryHash(binary.BigEndian.Uint64(sum[:]))
+}
+
+// appendQuoted is strconv.AppendQuote with a short way for plain text, as each lock needs it.
+func appendQuoted(b []byte, s string) []byte {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return strconv.AppendQuote(b, s)
+		}
+	}
+	return append(append(append(b, '"'), s...), '"')
+}
+
+// endsAlike reports whether a hold ends when the one did that was seen.
+func (s sighting) endsAlike(ends inspect.Expiry, now time.Time, slack int64) bool {
+	if ends.Never || s.ends == 0 {
+		return ends.Never && s.ends == 0
+	}
+	off := ends.At.UnixMilli() - s.ends
+	return max(off, -off) <= slack+(now.UnixMilli()-s.last)/1000
+}
+
+// untouched reports whether our last look explains the last use of the key.
+func (s sighting) untouched(used time.Time) bool {
+	return !used.IsZero() && used.UnixMilli() <= s.last+useSlack
 }
 
 // isAgain reports whether a hold that ends then, and whose key was last used then, is
 // the one that was seen. The next one may have the same token, so it counts only if it
 // ends when that did, or if nobody has used the key since the last look.
 func (s sighting) isAgain(ends inspect.Expiry, used, now time.Time) bool {
-	if !ends.Never {
-		off := ends.At.UnixMilli() - s.ends
-		return s.ends != 0 && max(off, -off) <= endSlack+(now.UnixMilli()-s.last)/1000
-	}
-	return s.ends == 0 && !used.IsZero() && used.UnixMilli() <= s.last+useSlack
+	return s.endsAlike(ends, now, endSlack) && (!ends.Never || s.untouched(used))
 }
 
-// ofWord is since when a hold that isAgain lasts if its token is a word that others take
-// the lock with too, 0 if that is not known.
-func (s sighting) ofWord(ends inspect.Expiry, now time.Time) int64 {
-	gap := now.UnixMilli() - s.last
-	switch {
-	case !ends.Never, gap >= useClear*useSlack:
-		return s.since
-	case s.last-s.sure >= useClear*gap:
-		return s.sure
-	default:
+// quietSince carries over a moment since which the key was left alone; 0 if somebody has used
+// the key. Right after a look the idle time is blind: the quiet then neither ends nor grows.
+func (s sighting) quietSince(from int64, used, now time.Time) int64 {
+	switch gap := now.UnixMilli() - s.last; {
+	case from == 0 || !s.untouched(used):
 		return 0
+	case now.Sub(used) >= time.Second, s.last-from >= useClear*gap:
+		return from
+	default:
+		return from + gap
 	}
+}
+
+// goesOn is since when nothing has shown another hold, 0 if something does now: for a token
+// of the holder's own, and for a word. That a key was used speaks only against a word, since
+// each try of a waiter is a use too.
+func (s sighting) goesOn(ends inspect.Expiry, used, now time.Time) (own, word int64) {
+	switch {
+	case !s.endsAlike(ends, now, slowSlack):
+		return 0, 0
+	case !ends.Never, used.IsZero():
+		return s.since, s.since
+	}
+	return s.since, s.quietSince(s.since, used, now)
+}
+
+func (m *memory) find(id inspect.ID, token string) (s sighting, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.known) > 0 {
+		s, ok = m.known[m.hash(id, token)]
+	}
+	return s, ok
 }
 
 // since is since when earlier runs have seen a hold, zero if they have not: one with a
 // token of its own, and one with a word that the next one may have too.
 func (m *memory) since(id inspect.ID, token string, ends inspect.Expiry, used time.Time) (own, word time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.known) == 0 {
+	s, ok := m.find(id, token)
+	if !ok {
 		return own, word
 	}
-	s, ok := m.known[m.hash(id, token)]
-	if !ok || !s.isAgain(ends, used, m.now()) {
-		return own, word
+	now := m.now()
+	if !m.strict {
+		ofOwn, ofWord := s.goesOn(ends, used, now)
+		return sightedAt(ofOwn), sightedAt(ofWord)
 	}
-	if at := s.ofWord(ends, m.now()); at != 0 && !m.strict {
-		word = time.UnixMilli(at)
+	if s.isAgain(ends, used, now) && (!ends.Never || now.Sub(used) >= time.Second) {
+		own = sightedAt(s.sure)
 	}
-	return time.UnixMilli(s.since), word
+	return own, word
+}
+
+// usedBefore is when a key was last used apart from our looks, if its last use was such a look.
+func (m *memory) usedBefore(id inspect.ID, token string, used time.Time) time.Time {
+	if m.strict {
+		return time.Time{}
+	}
+	s, _ := m.find(id, token)
+	return sightedAt(s.quietSince(s.used, used, m.now()))
+}
+
+func sightedAt(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms)
 }
 
 // note takes in who holds these locks, as of a moment.
@@ -147,74 +196,63 @@ func (m *memory) note(at time.Time, locks []*inspect.Lock) {
 	defer m.mu.Unlock()
 	for _, l := range locks {
 		o, ok := l.Holder()
-		if !ok || !o.Holds || !o.Since.IsZero() || !l.Expiry.IsKnown() {
-			continue // or it tells its age itself
+		tellsItsAge := !o.Since.IsZero() && !l.HeldSince.IsZero() && !l.HeldIsMinimum
+		if !ok || !o.Holds || tellsItsAge || !l.Expiry.IsKnown() {
+			continue
 		}
-		s := sighting{since: at.UnixMilli(), last: at.UnixMilli()}
-		if !l.HeldSince.IsZero() {
-			s.since = min(s.since, l.HeldSince.UnixMilli())
-		}
-		if !l.Expiry.Never {
-			s.ends = l.Expiry.At.UnixMilli()
-		}
-		s.sure = s.since
 		h := m.hash(l.ID, o.Token)
 		before, again := m.known[h]
-		var used time.Time
-		if l.Idle.Known {
-			used = at.Add(-l.Idle.Value)
+		if !again {
+			if m.added++; m.added > rememberedMost {
+				continue
+			}
 		}
-		if again && before.isAgain(l.Expiry, used, at) {
-			// Small differences must not add up from look to look.
-			s.since, s.ends = min(s.since, before.since), before.ends
+		s := sightingOf(l, at)
+		if again && before.endsAlike(l.Expiry, at, slowSlack) {
+			s = m.continued(before, s, l)
 		}
-		if again || len(m.known) < 2*rememberedMost {
-			m.known[h] = s
-		}
+		m.known[h], m.unsaved = s, cmp.Or(m.unsaved, s.last)
 	}
 }
 
-// save writes the file anew, with what other runs have written meanwhile. It is
-// never half written: whoever reads it sees the old one or the new one.
-func (m *memory) save() error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.known) == 0 {
-		return nil
+func sightingOf(l *inspect.Lock, at time.Time) sighting {
+	s := sighting{since: at.UnixMilli(), last: at.UnixMilli()}
+	if !l.HeldSince.IsZero() {
+		s.since = min(s.since, l.HeldSince.UnixMilli())
 	}
-	for h, s := range m.read() {
-		if s.last > m.known[h].last {
-			m.known[h] = s
+	if !l.Expiry.Never {
+		s.ends = l.Expiry.At.UnixMilli()
+	}
+	if l.Idle.Known {
+		s.used = at.Add(-l.Idle.Value).UnixMilli()
+	}
+	s.sure = s.since
+	return s
+}
+
+// continued joins a sighting to the one before, which has the same token and the same end.
+func (m *memory) continued(before, s sighting, l *inspect.Lock) sighting {
+	used, now := sightedAt(s.used), sightedAt(s.last)
+	s.ends = before.ends // small differences must not add up from look to look
+	if m.strict {
+		// What this run did not believe must not be lost to the next check.
+		since, word := before.goesOn(l.Expiry, used, now)
+		if d, ok := dialect.ByName(l.Library); !ok || dialect.Repeats(d, l.Owners[0].Token) {
+			since = word
 		}
+		s.since = min(s.since, cmp.Or(since, s.since))
+		s.used = cmp.Or(before.quietSince(before.used, used, now), s.used)
 	}
-	type entry struct {
-		memoryHash
-		sighting
+	switch {
+	case before.isAgain(l.Expiry, used, now):
+		s.sure = before.sure
+	case used.IsZero():
+		s.sure = s.last
+	default:
+		s.sure = used.Add(time.Second).UnixMilli()
 	}
-	all := make([]entry, 0, len(m.known))
-	for h, s := range m.known {
-		all = append(all, entry{h, s})
-	}
-	slices.SortFunc(all, func(a, b entry) int {
-		return cmp.Or(cmp.Compare(b.last, a.last), cmp.Compare(a.since, b.since), cmp.Compare(a.memoryHash, b.memoryHash))
-	})
-	dir := filepath.Dir(m.file)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	f, err := os.CreateTemp(dir, "seen-*") // of mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	w := bufio.NewWriter(f)
-	for _, e := range all[:min(len(all), rememberedMost)] {
-		fmt.Fprintf(w, "%016x %d %d %d %d\n", e.memoryHash, e.since, e.last, e.ends, e.sure)
-	}
-	if err := cmp.Or(w.Flush(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), m.file)
+	s.sure = min(max(s.sure, s.since), s.last)
+	return s
 }
 
 // remembering is an inspector whose looks the memory takes in.
@@ -224,6 +262,7 @@ type remembering struct {
 }
 
 func (r *remembering) Look(ctx context.Context) (inspect.Snapshot, error) {
+	defer r.memory.turn(ctx)()
 	s, err := r.inspector.Look(ctx)
 	r.memory.note(s.At, s.Locks)
 	return s, err
@@ -236,6 +275,7 @@ func (r *remembering) Get(ctx context.Context, keys ...string) (inspect.Snapshot
 }
 
 func (r *remembering) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+	defer r.memory.turn(ctx)()
 	return r.inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		r.memory.note(at, locks)
 		return emit(at, locks)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,22 +24,10 @@ func TestAgesAddUpOverRuns(t *testing.T) {
 	if e := check(); e.code != exitOK {
 		t.Fatalf("at first: %+v", e)
 	}
-	file := filepath.Join(s.state, "dlock", "seen")
-	lines, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var hash string
-	var since, last, ends, sure int64
-	if n, err := fmt.Sscan(string(lines), &hash, &since, &last, &ends, &sure); n != 5 || strings.Count(string(lines), "\n") != 1 {
-		t.Fatalf("remembered is %q, %v", lines, err)
-	}
-	if err := os.WriteFile(file, fmt.Appendf(nil, "%s %d %d %d %d\n", hash, since-900_000, last-300_000, ends, sure-900_000), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	s.backdate(5 * time.Minute)
 	for _, args := range [][]string{nil, {"-o", "jsonl"}} {
 		if e := check(args...); e.code != exitTrouble || !strings.Contains(e.out, "stuck") {
-			t.Errorf("after 15 minutes: %+v", e)
+			t.Errorf("after an hour: %+v", e)
 		}
 	}
 	// A process may take its next lock with the same token.
@@ -99,8 +88,8 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	never := inspect.Expiry{Never: true}
 	lock := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Expiry: never, Owners: []inspect.Owner{{Token: "worker-7", Holds: true}}}
 	since := func(m *memory, key string, used time.Time) time.Time {
-		own, _ := m.since(inspect.ID{Key: key}, "worker-7", never, used)
-		return own
+		_, word := m.since(inspect.ID{Key: key}, "worker-7", never, used)
+		return word
 	}
 
 	first, second := open(), open()
@@ -115,7 +104,7 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	if err := second.save(); err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(dir, "dlock", "seen")
+	file := first.file
 	info, err := os.Stat(file)
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
@@ -136,7 +125,7 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	// Of too many those stay that were seen last.
 	full := open()
 	for i := range rememberedMost {
-		full.known[memoryHash(i)] = sighting{since: 1, last: now.UnixMilli() - 1}
+		full.known[memoryHash(i)] = sighting{since: 1, sure: 1, last: now.UnixMilli() - 1}
 	}
 	full.note(now, []*inspect.Lock{lock})
 	if err := full.save(); err != nil {
@@ -148,5 +137,22 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	now = now.Add(2 * rememberedFor)
 	if m := open(); len(m.known) != 0 {
 		t.Errorf("%d are still remembered", len(m.known))
+	}
+}
+
+func TestMemoryTakesOverTheCommonFile(t *testing.T) {
+	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
+	then := now.Add(-time.Hour)
+	sum := sha256.Sum256([]byte(`"a b" 2 "lock:a" "j\"ü\n"`))
+	line := fmt.Appendf(nil, "%x %d %d 0 %[2]d\n", sum[:8], then.UnixMilli(), now.UnixMilli())
+	if err := os.Mkdir(filepath.Join(dir, "dlock"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "dlock", "seen"), line, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m := openMemory(dir, []string{"b", "a"}, func() time.Time { return now })
+	if own, _ := m.since(inspect.ID{DB: 2, Key: "lock:a"}, "j\"ü\n", inspect.Expiry{Never: true}, now); !own.Equal(then) {
+		t.Errorf("held since %v", own)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/document"
 	"dlock/ui/text"
 )
@@ -140,7 +141,17 @@ func planRefusal(l inspect.Lock, token string, err error) (outcome inspect.Outco
 
 // nameOrAnother is what the record of a release calls an owner. No token may get
 // into it.
-func nameOrAnother(o inspect.Owner) string { return cmp.Or(o.Name, "another token") }
+func nameOrAnother(o inspect.Owner) string {
+	return cmp.Or(unlessToken(o.Name, o.Token), "another token")
+}
+
+// unlessToken is an owner's name, "" where that is the whole token.
+func unlessToken(name, token string) string {
+	if name == token {
+		return ""
+	}
+	return name
+}
 
 // wanted finds the owner that the options mean. A token is first taken as it
 // is and then, as everything dlock prints can be pasted back, in its quoted
@@ -166,12 +177,12 @@ func wanted(l inspect.Lock, o releaseOptions) (inspect.Owner, bool) {
 }
 
 // owns reports whether a token is of the owner that is meant, as the column
-// OWNER of a list calls it: by its name, or where it has none by the token.
+// OWNER of a list calls it: by its name or by the token. A value such as 1 is nobody's.
 func (o releaseOptions) owns(owner inspect.Owner) bool {
-	if owner.Name != "" {
-		return owner.Name == o.owner
+	if name := owner.Called(); name != "" && name == o.owner {
+		return true
 	}
-	return means(o.owner, owner.Token)
+	return means(o.owner, owner.Token) && !dialect.Filler(owner.Token)
 }
 
 // means reports whether what a person has typed is this token, as it is or in the

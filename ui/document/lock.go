@@ -128,7 +128,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 func (t *jsonText) identity(o *inspect.Owner) (from, to int) {
 	from = len(t.b)
 	t.raw("token", "token_b64", o.Token)
-	t.proseOr("owner", o.Name)
+	t.proseOr("owner", o.Called())
 	t.proseOr("host", o.Host)
 	t.numberOr("pid", int64(o.PID), o.PID != 0)
 	t.moment("since", o.Since)

@@ -32,24 +32,22 @@ func (v Voice) Who(name, token string) text.Safe {
 // Live, an owner that is only known from nodes that have gone silent since is not
 // said to hold the lock.
 func (v Voice) Owner(o inspect.Owner) text.Safe {
-	if !v.Live {
-		return cmp.Or(text.Clean(o.Name), v.Token(o.Token))
+	name := o.Called()
+	switch {
+	case name == "" && dialect.Filler(o.Token):
+		return "?"
+	case !v.Live:
+		return cmp.Or(text.Clean(name), v.Token(o.Token))
 	}
-	who := cmp.Or(Name(Called(&o)), v.Token(o.Token))
+	who := cmp.Or(Name(name), v.Token(o.Token))
 	if len(o.Votes) == 0 {
 		return "was " + who
 	}
 	return who
 }
 
-// Called is what an owner is called: its name, or a token in which nothing is made
-// at random, which somebody has chosen. It is "" where people cannot tell who it is.
-func Called(o *inspect.Owner) string {
-	if o.Name != "" || unique(o.Token) != o.Token || random(o.Token) {
-		return o.Name
-	}
-	return o.Token
-}
+// Called is what an owner is called, "" where people cannot tell who it is.
+func Called(o *inspect.Owner) string { return o.Called() }
 
 // OnNodes says which nodes store an owner's token.
 func OnNodes(o inspect.Owner) text.Safe {

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+)
+
+// All commands go by the same owner and the same age.
+func TestHolderAndAgeFromTheValue(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	const id = "0f8fad5b-d9cb-469f-a165-70867728950e"
+	then := time.Now().Add(-3*time.Hour - time.Minute).UTC()
+	iso := then.Format(time.RFC3339)
+	for _, c := range []struct {
+		value, owner string
+		old          bool
+	}{
+		{fmt.Sprint("ana::", then.Unix()), "ana", true},
+		{fmt.Sprint("山田:", id, ":", then.UnixMilli()), "山田", true},
+		{`{"user":"jane","lockedAt":"` + iso + `"}`, "jane", true},
+		{"ADDED:" + iso + "@pod-7f9c", "pod-7f9c", true},
+		{"worker-3", "worker-3", false},
+		{"web-2|31337", "web-2|31337", false},
+		{fmt.Sprint("ana::", time.Now().Add(time.Hour).Unix()), "ana", false}, // a deadline
+		{fmt.Sprint(id, "/", then.UnixMicro(), "/web-1:7"), "web-1:7", false}, // dlock began to wait then
+		{fmt.Sprint("web-1:7:", then.Unix()), "web-1:7", false},               // the process may have begun then
+		{"ana@" + then.Format(time.DateTime), "ana", false},                   // it is that time now further west
+	} {
+		s.do([]int{1}, "SET", "lock:a", c.value, "EX", 3600)
+		for command, owner := range map[string]string{"ls": c.owner + " ", "get lock:a": c.owner + ",", "ls -o jsonl": `"owner":"` + c.owner + `"`} {
+			e := s.run(strings.Fields(command)...)
+			if !strings.Contains(e.out, owner) || strings.Contains(e.out, "stuck") != c.old || strings.Contains(e.out, "is wrong") {
+				t.Errorf("%s, %s: %s", c.value, command, e.out)
+			}
+		}
+		e := s.run("release", "--owner", c.owner, "--if-held-for", "3h", "--yes")
+		if gone := s.stored(1, "lock:a") == ""; gone != c.old {
+			t.Errorf("%s: %+v", c.value, e)
+		}
+	}
+}
+
+func TestFillersAreNoOwners(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Embedded, 1)
+	for _, value := range []string{"1", "true", "b:1;"} {
+		s.do([]int{1}, "SET", "lock:a", value, "EX", 3600)
+		if e := s.run("ls"); !strings.Contains(strings.Join(strings.Fields(e.out), " "), "lock:a ? ") {
+			t.Errorf("%s: %s", value, e.out)
+		}
+		if e := s.run("get", "lock:a"); !strings.Contains(e.out, "names nobody") {
+			t.Errorf("%s: %s", value, e.out)
+		}
+		if e := s.run("release", "--owner", value, "--yes"); s.stored(1, "lock:a") != value {
+			t.Errorf("%s: %+v", value, e)
+		}
+	}
+}
+
+func TestUnknownCollectionsAreShownAndKept(t *testing.T) {
+	t.Parallel()
+	s, one := newSite(t, lab.Process, 1), []int{1}
+	s.do(one, "HSET", "lock:hash", "pid", "4711", "lockedAt", time.Now().Add(-time.Hour).UnixMilli(), "password", "sesame")
+	s.do(one, "RPUSH", "lock:list", "job-17", "\x1b[2J")
+	s.do(one, "SADD", "lock:set", "web-3:812")
+	for key, held := range map[string]string{"lock:hash": "4711", "lock:list": "job-17", "lock:set": "web-3:812"} {
+		s.run("release", key, "--yes")
+		s.run("release", key, "--token", held, "--yes")
+		for _, e := range []ending{s.run("get", key), s.run("get", key, "-o", "json")} {
+			if !strings.Contains(e.out, held) || strings.Contains(e.out, "\x1b") || strings.Contains(e.out, "sesame") {
+				t.Errorf("%s: %s", key, e.out)
+			}
+		}
+	}
+	if e := s.run("get", "lock:hash"); !strings.Contains(e.out, "for 1h") {
+		t.Errorf("the age is not told: %s", e.out)
+	}
+}
+
+// A hash ends with the last of its fields.
+func TestFieldsWithAnExpiry(t *testing.T) {
+	t.Parallel()
+	s, one := newSite(t, lab.Process, 1), []int{1}
+	const holder = "0f8fad5b-d9cb-469f-a165-70867728950e:17"
+	s.do(one, "HSET", "lock:a", holder, 1)
+	s.do(one, "HSET", "lock:b", "ends", 1, "stays", 1)
+	if e := s.run("ls", "-o", "json"); !strings.Contains(e.out, "no-expiry") || strings.Contains(e.out, "HPTTL") {
+		t.Errorf("without any expiry: %s", e.out)
+	}
+	if err := labtest.Client(t, s.lab.Nodes()[0]).HExpire(t.Context(), "lock:a", time.Hour, holder).Err(); err != nil {
+		t.Log("the fields of this server have no expiry:", err)
+		return
+	}
+	s.do(one, "HEXPIRE", "lock:b", 3600, "FIELDS", 1, "ends")
+	if locks := s.document("get", "lock:a", "lock:b", "--read-only").Locks; len(locks) != 2 || locks[0].TTLMS == nil || len(locks[0].Flags) > 0 || locks[1].TTLMS != nil {
+		t.Errorf("%+v", locks)
+	}
+	wantCode(t, s.run("release", "lock:a", "--token", holder, "--if-no-expiry", "--yes"), exitNotThere)
+	wantCode(t, s.run("release", "lock:a", "--token", holder, "--yes"), exitOK)
+}

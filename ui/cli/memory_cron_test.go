@@ -1,0 +1,109 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+)
+
+// backdate makes all remembered holds an hour older, and the last look so much.
+func (s *site) backdate(look time.Duration) {
+	s.t.Helper()
+	files, _ := filepath.Glob(filepath.Join(s.state, "dlock", "seen*"))
+	for _, file := range files {
+		lines, err := os.ReadFile(file)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		var out []byte
+		for line := range strings.Lines(string(lines)) {
+			columns := strings.Fields(line)
+			for i, by := range []time.Duration{time.Hour, look, 0, time.Hour, time.Hour}[:len(columns)-1] {
+				if n, _ := strconv.ParseInt(columns[i+1], 10, 64); n != 0 {
+					columns[i+1] = fmt.Sprint(n - by.Milliseconds())
+				}
+			}
+			out = fmt.Appendln(out, strings.Join(columns, " "))
+		}
+		if err := os.WriteFile(file, out, 0o600); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+}
+
+// leaveAlone makes a key one that nobody has used for five minutes.
+func (s *site) leaveAlone(key string) {
+	dump := labtest.Client(s.t, s.lab.Nodes()[0]).Dump(s.t.Context(), key).Val()
+	s.do([]int{1}, "RESTORE", key, 0, dump, "REPLACE", "IDLETIME", 300)
+}
+
+func TestCronStaysRed(t *testing.T) {
+	for _, value := range []string{"0f8fad5b-d9cb-469f-a165-70867728950e", "locked", "1"} {
+		s := newSite(t, lab.Process, 1)
+		check := func(when string) {
+			if e := s.run("ls", "--fail-on", "stuck"); e.code != exitTrouble {
+				t.Errorf("%s, %s: %s", value, when, e.out)
+			}
+		}
+		s.do([]int{1}, "SET", "lock:a", value)
+		s.run("ls")
+		s.backdate(5 * time.Minute)
+		s.leaveAlone("lock:a")
+		var jobs sync.WaitGroup
+		for range 2 {
+			jobs.Go(func() { check("two jobs at once") })
+		}
+		jobs.Wait()
+		check("right after a look")
+		s.run("release", "lock:a", "--token", value, "--if-held-for", "9h", "--yes")
+		check("after a release that was declined")
+	}
+}
+
+// Each try of a waiter resets the idle time, and so does a new hold with the same token.
+func TestCronAndAKeyThatWasUsed(t *testing.T) {
+	for value, code := range map[string]int{"0f8fad5b-d9cb-469f-a165-70867728950e": exitTrouble, "1": exitTrouble, "locked": exitOK} {
+		s := newSite(t, lab.Process, 1)
+		s.do([]int{1}, "SET", "lock:a", value)
+		s.run("ls")
+		s.backdate(5 * time.Minute)
+		s.do([]int{1}, "SETNX", "lock:a", "next")
+		wantCode(t, s.run("ls", "--fail-on", "stuck"), code)
+		s.leaveAlone("lock:a")
+		wantCode(t, s.run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), exitNotThere)
+	}
+}
+
+func TestCronWithManyLocksAndTwoDeployments(t *testing.T) {
+	const many = 30_000
+	small, large := newSite(t, lab.Process, 1), newSite(t, lab.Process, 1)
+	large.state = small.state
+	small.do([]int{1}, "SET", "lock:a", "4a4e9cb1ffce11f181680242ac11000c", "EX", 7200) // its time is no age
+	large.do([]int{1}, "EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'lock:' .. i, redis.sha1hex(i)) end return 1", 0, many)
+	small.run("ls")
+	large.run("ls", "-o", "jsonl")
+	small.backdate(0)
+	if n := strings.Count(large.run("ls", "-o", "jsonl").out, `"id":"stuck"`); n != many {
+		t.Errorf("%d of %d are stuck", n, many)
+	}
+	wantCode(t, small.run("ls", "--fail-on", "stuck"), exitTrouble)
+}
+
+func TestOurOwnLookIsNoUseOfTheKey(t *testing.T) {
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "lock:a", "worker-7")
+	s.leaveAlone("lock:a")
+	for look := range 3 {
+		if e := s.run("get", "lock:a"); !strings.Contains(strings.Join(strings.Fields(e.out), " "), "idle 5m") {
+			t.Errorf("look %d: %s", look, e.out)
+		}
+	}
+}
