@@ -75,7 +75,7 @@ func vocabularyOf(list string) vocabulary {
 // has takes lockedAt, locked_at and LOCKED-AT for the same word.
 func (v vocabulary) has(word string) bool {
 	var room [24]byte
-	if len(word) > len(room) {
+	if len(word) > len(room) || strings.HasPrefix(word, "-") {
 		return false
 	}
 	folded := room[:0]

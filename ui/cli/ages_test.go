@@ -46,6 +46,21 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 	}
 }
 
+// The worker that gets a stuck lock next has made its token hours ago.
+func TestALongWaitGetsNoLockReleased(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	const key = "lock.global.graph"
+	token := fmt.Sprint(time.Now().Add(-3*time.Hour).Unix(), ".12::api-worker-2")
+	s.do([]int{1}, "SET", key, token)
+	if e := s.run("get", key); !strings.Contains(e.out, "stuck") {
+		t.Error(e.out)
+	}
+	wantCode(t, s.run("release", key, "--token", token, "--if-held-for", "4m", "--yes"), exitNotThere)
+	s.leaveAlone(key)
+	wantCode(t, s.run("release", key, "--token", token, "--if-held-for", "4m", "--yes"), exitOK)
+}
+
 func TestFillersAreNoOwners(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 1)
@@ -98,8 +113,11 @@ func TestFieldsWithAnExpiry(t *testing.T) {
 		return
 	}
 	s.do(one, "HEXPIRE", "lock:b", 3600, "FIELDS", 1, "ends")
-	if locks := s.document("get", "lock:a", "lock:b", "--read-only").Locks; len(locks) != 2 || locks[0].TTLMS == nil || len(locks[0].Flags) > 0 || locks[1].TTLMS != nil {
+	if locks := s.document("get", "lock:a", "--read-only").Locks; len(locks) != 1 || locks[0].TTLMS == nil || len(locks[0].Flags) > 0 {
 		t.Errorf("%+v", locks)
+	}
+	if e := s.run("get", "lock:b", "-o", "json"); !strings.Contains(e.out, `"ttl_ms": null`) {
+		t.Errorf("with a field that stays: %+v", e)
 	}
 	wantCode(t, s.run("release", "lock:a", "--token", holder, "--if-no-expiry", "--yes"), exitNotThere)
 	wantCode(t, s.run("release", "lock:a", "--token", holder, "--yes"), exitOK)
