@@ -61,6 +61,8 @@ var catalogue = []setting{
 
 // The keys of a profile that no flag stands for.
 const (
+	keyLocks                = "locks"
+	keyData                 = "data"
 	keyTag                  = "tag"
 	keyTagColor             = "tag_color"
 	keyPasswordFile         = "password_file"
@@ -71,7 +73,10 @@ const (
 
 var tagColors = []string{"red", "orange", "green", "blue", "purple", "grey"}
 
-// profileTexts lists these keys. All of them take texts.
+// profileGlobs lists those of these keys that take lists of globs.
+var profileGlobs = []string{keyLocks, keyData}
+
+// profileTexts lists those that take texts.
 var profileTexts = []string{keyPasswordFile, keyPasswordEnv, keySentinelPasswordFile, keySentinelPasswordEnv, keyTag, keyTagColor}
 
 // profileKeys lists the keys of a profile.
@@ -82,7 +87,7 @@ func profileKeys() []string {
 			keys = append(keys, s.key)
 		}
 	}
-	return append(keys, profileTexts...)
+	return slices.Concat(keys, profileGlobs, profileTexts)
 }
 
 // profileKind is what a profile's key takes, if there is such a key.
@@ -91,6 +96,9 @@ func profileKind(key string) (kind valueKind, known bool) {
 		if s.key == key && key != "" {
 			return s.kind, true
 		}
+	}
+	if slices.Contains(profileGlobs, key) {
+		return listValue, true
 	}
 	return textValue, slices.Contains(profileTexts, key)
 }

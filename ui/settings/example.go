@@ -39,8 +39,13 @@ read_only = true
 
 # Which keys, and which database where the URL names none.
 # match = ["lock:*", "job:*"]
-# all = true   # those of every known lock library too
+# all = true   # search among all keys for locks too
 # db = 0
+
+# Keys that are locks, and keys that are none, whatever they look like. data goes
+# first. Without match, dlock looks at lock:* and at the globs of locks.
+# locks = ["task:*:owner"]
+# data = ["lock:settings:*"]
 
 # How we look.
 # timeout = "300ms"

@@ -59,7 +59,7 @@ func (s *Settings) List() Listing {
 		case "match":
 			globs := s.Look.Match
 			if len(globs) == 0 {
-				globs = []string{inspect.DefaultMatch}
+				globs = append([]string{inspect.DefaultMatch}, s.Look.Locks...)
 			}
 			add("match", false, globs...)
 		case "audit":
@@ -68,6 +68,9 @@ func (s *Settings) List() Listing {
 			add(one.flag, false, flag.Value.String())
 		}
 		switch one.flag {
+		case "all":
+			add(keyLocks, false, s.Look.Locks...)
+			add(keyData, false, s.Look.Data...)
 		case "user":
 			add("password", true)
 		case "sentinel-user":

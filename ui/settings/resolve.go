@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,13 +33,8 @@ func (s *Settings) Resolve(ownNodes bool) error {
 			return err
 		}
 	}
-	for _, glob := range s.Look.Match {
-		if glob == "" {
-			return fmt.Errorf("%s: a glob is empty, and no key has an empty name", s.origins["match"])
-		}
-		if text.HasCredentials(glob) {
-			return fmt.Errorf("%s: a URL stands where a glob is expected; it goes after --node", s.origins["match"])
-		}
+	if err := s.resolveGlobs(); err != nil {
+		return err
 	}
 	if ownNodes {
 		return nil
@@ -48,6 +44,30 @@ func (s *Settings) Resolve(ownNodes bool) error {
 		return err
 	}
 	return s.resolvePasswords()
+}
+
+// resolveGlobs takes from the profile which keys are locks and which are data, and
+// checks all globs.
+func (s *Settings) resolveGlobs() error {
+	if e, ok := s.entry(keyLocks, looking); ok {
+		s.Look.Locks, s.origins[keyLocks] = e.values, e.from
+	}
+	if e, ok := s.entry(keyData, looking); ok {
+		s.Look.Data, s.origins[keyData] = e.values, e.from
+	}
+	return cmp.Or(s.checkGlobs("match", s.Look.Match), s.checkGlobs(keyLocks, s.Look.Locks), s.checkGlobs(keyData, s.Look.Data))
+}
+
+func (s *Settings) checkGlobs(name string, globs []string) error {
+	for _, glob := range globs {
+		if glob == "" {
+			return fmt.Errorf("%s: a glob is empty, and no key has an empty name", s.origins[name])
+		}
+		if text.HasCredentials(glob) {
+			return fmt.Errorf("%s: a URL stands where a glob is expected; it goes after --node", s.origins[name])
+		}
+	}
+	return nil
 }
 
 // entry is what the profile says under a key, if that counts. An entry that is meant
