@@ -187,7 +187,7 @@ func (c *Case) waitersText() string {
 // copiesWithout lists the nodes on which what the holder has does not end by itself.
 func (c *Case) copiesWithout() []string {
 	var names []string
-	if c.lock.State != Held || c.lock.Has(NoExpiry) {
+	if c.lock.State != Held || c.lock.Has(NoExpiry) || c.lock.Expiry.Never {
 		return nil
 	}
 	for n, one := range c.lock.Copies {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"dlock/inspect/dialect"
 )
 
 // The ranks of [Lock.Trouble], the worst first.
@@ -26,6 +28,8 @@ func (l *Lock) Trouble() int {
 	switch {
 	case l.Companion != nil:
 		return TroubleMinor
+	case l.State != Expired && !l.Sure():
+		return TroubleNone
 	case l.State == Split:
 		return TroubleSplit
 	case l.Contested():
@@ -49,6 +53,23 @@ func (l *Lock) Trouble() int {
 	}
 }
 
+// place is [Lock.Trouble], with what may be data behind the locks.
+func (l *Lock) place() int {
+	if l.Sure() {
+		return 2 * l.Trouble()
+	}
+	return 2*l.Trouble() + 1
+}
+
+// Watched reports whether a row counts for alerts and exit codes. What may be data counts
+// only under names at which a person expects locks: a check of those must not fall silent.
+func (s *Snapshot) Watched(l *Lock) bool {
+	// A saved document has no globs, but these flags are kept under such names only.
+	return l.Sure() || l.Has(NoExpiry) || l.Has(Stuck) || slices.ContainsFunc(s.Scan.Match, func(glob string) bool {
+		return dialect.Names(glob) && dialect.GlobMatches(glob, l.ID.Key)
+	})
+}
+
 // SortLocks sorts things that have a lock as the locks of a Snapshot are sorted: by
 // trouble, then by key.
 func SortLocks[T any](things []T, lock func(T) *Lock) {
@@ -60,7 +81,7 @@ func SortLocks[T any](things []T, lock func(T) *Lock) {
 	order := make([]ranked, len(things))
 	for n, t := range things {
 		l := lock(t)
-		order[n] = ranked{l.Trouble(), l.ID.Key, t}
+		order[n] = ranked{l.place(), l.ID.Key, t}
 	}
 	slices.SortFunc(order, func(a, b ranked) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.key, b.key))
@@ -75,5 +96,5 @@ func Sort(locks []*Lock) { SortLocks(locks, func(l *Lock) *Lock { return l }) }
 
 // Compare compares by trouble, then key.
 func Compare(a, b *Lock) int {
-	return cmp.Or(cmp.Compare(a.Trouble(), b.Trouble()), strings.Compare(a.ID.Key, b.ID.Key))
+	return cmp.Or(cmp.Compare(a.place(), b.place()), strings.Compare(a.ID.Key, b.ID.Key))
 }

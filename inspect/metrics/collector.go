@@ -59,7 +59,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 		// Names that come first must not keep out those that many locks have.
 		c.set.AddLargest(func(yield func(string) bool) {
 			for i := range s.Locks {
-				if s.Locks[i].State != inspect.Expired && !yield(resource(s.Locks[i].ID.Key)) {
+				if s.Locks[i].State != inspect.Expired && s.Watched(s.Locks[i]) && !yield(resource(s.Locks[i].ID.Key)) {
 					return
 				}
 			}

@@ -269,3 +269,14 @@ func refs(locks ...inspect.Lock) []*inspect.Lock {
 	}
 	return out
 }
+
+func TestWhatMayBeDataCountsOnlyWhereLocksAreExpected(t *testing.T) {
+	for glob, counted := range map[string]bool{"*": false, "task:*": true} {
+		c, s := metrics.New(0), picture()
+		s.Locks, s.Scan.Match = refs(lock("task:1", inspect.Split, inspect.Perhaps)), []string{"lock:*", glob}
+		c.Observe(s)
+		if got := exposition(t, c); strings.Contains(got, `state="split"} 1`) != counted {
+			t.Errorf("under %s:\n%s", glob, got)
+		}
+	}
+}

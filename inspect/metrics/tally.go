@@ -44,6 +44,12 @@ func count(s inspect.Snapshot, set *group.Set) tally {
 	}
 	for i := range s.Locks {
 		l := s.Locks[i]
+		if !s.Watched(l) {
+			if l.State != inspect.Expired {
+				t.findings[finding{string(inspect.Perhaps), inspect.Low, "lock"}]++
+			}
+			continue
+		}
 		for _, f := range l.Findings {
 			t.findings[finding{f.ID, f.Severity, "lock"}]++
 		}

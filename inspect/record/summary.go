@@ -59,6 +59,9 @@ type LockSummary struct {
 	Acted, Forgotten bool
 }
 
+// Perhaps reports whether the key may be data.
+func (l *LockSummary) Perhaps() bool { return l.Worst.ID == string(inspect.Perhaps) }
+
 // Hold is one time that somebody held a lock. What was held at an end of the
 // recording was so for longer: Before is set if it may have begun earlier, and
 // Ended is empty if it had not ended, and Operator if it was released by force.
@@ -423,6 +426,8 @@ func (m *summing) end() {
 		switch {
 		case l.Acted || l.Forgotten:
 			return 0
+		case l.Perhaps():
+			return 6
 		case l.Worst.ID != "":
 			return 1 + l.Worst.Severity.Rank()
 		}
