@@ -38,7 +38,9 @@ func (p *program) completeKeys(c *cobra.Command, args []string, typed string) ([
 		return nil, directive
 	}
 	if typed != "" {
-		p.settings.Look.Match = []string{globOf(typed) + "*"}
+		// Open at both ends, the glob is a search and does not say that its keys are locks.
+		look := &p.settings.Look
+		look.Match, look.All = append(look.Match, "*"+globOf(typed)+"*"), false
 	}
 	p.settings.Timeout = min(p.settings.Timeout, completionPatience)
 	ctx, cancel := context.WithTimeout(c.Context(), completionPatience)

@@ -19,6 +19,7 @@ type inspector interface {
 	Refresh()
 	SetInterval(d time.Duration)
 	SetVisible(keys []string)
+	SetAll(all bool)
 }
 
 // connection is an inspector on open nodes, or on a recording.

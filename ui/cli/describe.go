@@ -21,7 +21,7 @@ const (
 func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.line("%s", pg.paint(bold, pg.Key(l.ID.Key)))
 	pg.field("state", words.State(l)+": "+pg.Why(s, l, s.At), stateStyle(l))
-	if l.Companion == nil {
+	if l.Companion == nil && !l.Has(inspect.Data) {
 		pg.field("votes", words.Tally(l), plain)
 		pg.owners(l, s.At)
 		pg.field("ends", words.Ends(l, s.At), plain)
@@ -38,8 +38,12 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 	if l.Idle.Known {
 		pg.field("idle", text.Duration(l.Idle.Value), plain)
 	}
-	pg.field("library", words.Join(", ", words.Kind(l)...), plain)
-	pg.prose("", words.Doubt(l), plain)
+	if l.Has(inspect.Data) {
+		pg.field("type", text.Clean(l.Type), plain)
+	} else {
+		pg.field("library", words.Join(", ", words.Kind(l)...), plain)
+		pg.prose("", words.Doubt(l), plain)
+	}
 	var beside []text.Safe
 	for _, c := range l.Companions {
 		beside = append(beside, pg.Key(c.Key)+" ("+text.Clean(string(c.Role))+")")
@@ -52,6 +56,9 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 		name = ""
 	}
 	for _, f := range l.Findings {
+		if l.Has(inspect.Data) && f.ID != string(inspect.Data) {
+			continue // the other findings speak of a lock
+		}
 		pg.prose("finding", findingTitle(f)+": "+text.Clean(f.Text), severityStyle(f.Severity))
 		pg.prose("", text.Clean(f.Advice), plain)
 	}

@@ -80,6 +80,7 @@ func (p *program) doctor(ctx context.Context, o doctorOptions) error {
 	if o.probe && p.settings.ReadOnly {
 		return exitWith(exitRefused, "--probe takes a lock, which is refused by %s: nothing was sent", p.settings.ReadOnlyBy())
 	}
+	p.survey()
 	in, err := p.open(true)
 	if err != nil {
 		return err
@@ -99,7 +100,7 @@ func (p *program) doctor(ctx context.Context, o doctorOptions) error {
 	}
 	found := diagnose(s, pr)
 	if p.format == "json" {
-		err = document.Write(p.stdout, newDiagnosis(s, found, pr), true)
+		err = document.Write(p.stdout, p.newDiagnosis(s, found, pr), true)
 	} else {
 		err = p.printDiagnosis(s, found, pr)
 	}

@@ -31,7 +31,11 @@ func (p *program) printDiagnosis(s inspect.Snapshot, found []ailment, pr probeRe
 	for _, group := range alike(found) {
 		pg.ailments(group)
 	}
-	pg.line("\n%s", tallyOf(found, s))
+	pg.line("")
+	if len(s.Scan.Match) > 0 {
+		pg.paragraph(0, lookedAt(s.Scan))
+	}
+	pg.line("%s", tallyOf(found, s))
 	return pg.print(p.stdout)
 }
 
@@ -87,7 +91,11 @@ func (a ailment) where() text.Safe {
 
 // tallyOf counts the findings and what they were looked for in.
 func tallyOf(found []ailment, s inspect.Snapshot) string {
-	in := fmt.Sprintf("%s and %s", count(len(s.Target.Nodes), "node"), count(len(s.Locks), "lock"))
+	perhaps := unsure(s.Locks)
+	in := fmt.Sprintf("%s and %s", count(len(s.Target.Nodes), "node"), count(len(s.Locks)-perhaps, "lock"))
+	if perhaps > 0 {
+		in += ", and " + string(words.Unsure(perhaps))
+	}
 	if len(found) == 0 {
 		return "nothing found on " + in
 	}
@@ -127,8 +135,16 @@ type jsonDiagnosis struct {
 	document.Head
 	Complete bool            `json:"complete"`
 	Target   document.Target `json:"target"`
+	Scan     jsonScan        `json:"scan"`
 	Findings []jsonAilment   `json:"findings"`
 	Probe    *jsonProbe      `json:"probe"`
+}
+
+// jsonScan is which names were looked at. Others is null where they were not counted.
+type jsonScan struct {
+	Match  []string `json:"match"`
+	Others *int     `json:"others"`
+	Unread int      `json:"unread"`
 }
 
 // jsonAilment is a finding about nodes (all of them if there are none named),
@@ -139,10 +155,14 @@ type jsonAilment struct {
 	document.Key
 }
 
-func newDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) jsonDiagnosis {
+func (p *program) newDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) jsonDiagnosis {
 	d := jsonDiagnosis{
 		Head: document.HeadAt(s.At), Complete: s.Complete,
 		Target: document.TargetOf(s), Findings: make([]jsonAilment, 0, len(found)),
+		Scan: jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
+	}
+	if p.settings.Look.Survey {
+		d.Scan.Others = &s.Scan.Others
 	}
 	for _, a := range found {
 		one := jsonAilment{Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}

@@ -23,12 +23,12 @@ func is(l inspect.Lock, word string) bool {
 const namedMost = 3
 
 // troubled says which of the words are true of which locks, "" if none is.
-func troubled(locks []*inspect.Lock, words []string) string {
+func troubled(s *inspect.Snapshot, words []string) string {
 	var parts []string
 	for _, word := range words {
 		var keys []string
-		for _, l := range locks {
-			if is(*l, word) {
+		for _, l := range s.Locks {
+			if is(*l, word) && s.Watched(l) {
 				keys = append(keys, string(text.Argument(l.ID.Key)))
 			}
 		}
@@ -48,7 +48,7 @@ func troubled(locks []*inspect.Lock, words []string) string {
 // names, else with what the nodes did not tell.
 func (p *program) failOn(s inspect.Snapshot, words []string) error {
 	gap := silent(s)
-	found := troubled(s.Locks, words)
+	found := troubled(&s, words)
 	if found == "" {
 		return gap.err()
 	}

@@ -312,7 +312,8 @@ func TestHostileNamesOnNodes(t *testing.T) {
 		for _, n := range names {
 			s.do([]int{1, 2, 3}, "SET", n, "token\x1b of\xff "+n, "PX", 60_000)
 		}
-		e := s.run("ls", "*", "-o", "keys")
+		taught := "--config=" + writeFile(t, "default_profile = 'p'\n[profile.p]\nlocks = ['*']\n")
+		e := s.run("ls", "*", taught, "-o", "keys")
 		wantCode(t, e, exitOK)
 		wantSilentStderr(t, e)
 		checkPrintable(t, e.out)
@@ -320,7 +321,7 @@ func TestHostileNamesOnNodes(t *testing.T) {
 		if len(printed) != len(names) {
 			t.Fatalf("%d keys printed, not %d:\n%s", len(printed), len(names), e.out)
 		}
-		raw := s.run("ls", "*", "-0")
+		raw := s.run("ls", "*", taught, "-0")
 		wantCode(t, raw, exitIncomplete)
 		wantSentence(t, raw, "1 key with a NUL byte")
 		got := strings.Split(strings.TrimSuffix(raw.out, "\x00"), "\x00")
@@ -330,7 +331,7 @@ func TestHostileNamesOnNodes(t *testing.T) {
 			t.Errorf("raw keys %q, want %q", got, want)
 		}
 		wantCode(t, s.run(append([]string{"get", "--"}, got...)...), exitOK)
-		checkPrintable(t, s.run("ls", "*", "-o", "wide").out)
+		checkPrintable(t, s.run("ls", "*", taught, "-o", "wide").out)
 		checkPrintable(t, s.run(append([]string{"get"}, printed...)...).out)
 
 		// At the same time, since each release looks back for a while.

@@ -13,9 +13,12 @@ import (
 	"dlock/ui/document"
 	"dlock/ui/option"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
-const lsHelp = `List the locks, once. Each GLOB limits the scan (default lock:*).
+const lsHelp = `List the locks, once. Each GLOB limits the scan (default lock:*); --all
+searches among all keys. A key that may be a lock or data is listed as
+PERHAPS, and data is not listed; dlock get says why.
 
 -o table  one line per lock, cut to the terminal's width, whole in a pipe
 -o wide   the same with token, fence, waiters, idle time, nodes and findings
@@ -24,6 +27,7 @@ const lsHelp = `List the locks, once. Each GLOB limits the scan (default lock:*)
 
 With --fail-on the exit code is 9 if a lock has one of the flags or states named,
 and a sentence on standard error says which ones; all locks are listed as ever.
+A PERHAPS counts only under lock:* or a glob that names it, not by --all or *.
 
 The mark of a node in -o wide: ● stores this token, ◆ another one, ○ none,
 ✗ no answer, ? may not be read (with --ascii: # ! . x ?).`
@@ -60,6 +64,7 @@ func (p *program) lsCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			p.survey()
 			in, err := p.openFrom(c, &from, globs)
 			if err != nil {
 				return err
@@ -81,9 +86,10 @@ func (p *program) lsCommand() *cobra.Command {
 func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []string) error {
 	var s inspect.Snapshot
 	var err error
-	listed, unlistable := 0, 0
+	listed, perhaps, unlistable := 0, 0, 0
 	show := func(s inspect.Snapshot) error {
 		listed += len(s.Locks)
+		perhaps += unsure(s.Locks)
 		for _, l := range s.Locks {
 			if nul && hasNUL(l) {
 				unlistable++
@@ -122,16 +128,15 @@ func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []strin
 		return exitWith(exitIncomplete, "incomplete: %s with a NUL byte inside cannot be listed by -0; use -o keys", count(unlistable, "key"))
 	}
 	p.sayMiscounted(s)
+	p.sayUnlisted(s, listed, perhaps)
 	if err := p.failOn(s, failOn); err != nil {
 		return err
 	}
-	if _, isTerminal := p.terminal(p.stdout); isTerminal {
-		if listed == 0 {
-			p.sayEmpty(s)
+	if _, isTerminal := p.terminal(p.stdout); isTerminal && p.format == "table" {
+		if perhaps > 0 {
+			p.say("%s marks %s; dlock get KEY says why", words.Perhaps, words.Unsure(perhaps))
 		}
-		if p.format == "table" {
-			p.sayWorst(s)
-		}
+		p.sayWorst(s)
 	}
 	return nil
 }
@@ -204,23 +209,4 @@ func (p *program) printKeys(locks []*inspect.Lock, nul bool) error {
 	}
 	_, err := io.WriteString(p.stdout, b.String())
 	return err
-}
-
-func (p *program) sayEmpty(s inspect.Snapshot) {
-	globs := make([]string, 0, len(s.Scan.Match))
-	for _, g := range s.Scan.Match {
-		globs = append(globs, string(text.Argument(g)))
-	}
-	where := count(len(s.Target.Nodes), "node")
-	if len(s.Target.Nodes) == 1 {
-		where = string(text.Clean(s.Target.Nodes[0].Addr))
-	}
-	try := shellCommand("ls", nil, "--all")
-	switch m := s.Scan.Match; {
-	case len(m) == 1 && !strings.ContainsAny(m[0], `*?[\`):
-		try = shellCommand("ls", []string{"*" + m[0] + "*"})
-	case p.settings.Look.All:
-		try = shellCommand("ls", []string{"*"})
-	}
-	p.say("no lock matches %s on %s; try another glob, for example: %s", strings.Join(globs, " "), where, try)
 }

@@ -21,7 +21,7 @@ func TestReleaseOfAnOwnerInCollections(t *testing.T) {
 		code  int
 		out   []string
 	}{
-		{"web-3", exitRefused, []string{"lock:string: released", "lock:set: refused", "the key is a set", "lock:hash: refused", "in all: 2 refused; 1 released"}},
+		{"web-3", exitRefused, []string{"lock:string: released", "lock:set: refused", "the key is a set", "lock:hash: refused", "in all: 1 released; 2 refused"}},
 		{"web-4", exitRefused, []string{"lock:set: refused"}},
 		{"web-5", exitNotThere, nil},
 	} {

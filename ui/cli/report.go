@@ -150,14 +150,19 @@ func capital(s string) string {
 }
 
 func (r report) overview(s *record.Summary) {
-	locks, holds, handOvers := 0, 0, 0
+	locks, holds, handOvers, perhaps := 0, 0, 0, 0
 	for _, l := range s.Locks {
-		if l.Count > 0 {
+		if l.Perhaps() {
+			perhaps++
+		} else if l.Count > 0 {
 			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
 		}
 	}
 	r.heading("In short")
 	r.line("* %s held %s, with %s", count(locks, "lock"), count(holds, "time"), count(handOvers, "hand-over"))
+	if perhaps > 0 {
+		r.line("* Not counted: %s", words.Unsure(perhaps))
+	}
 	for _, o := range s.Shortages[:min(reportShort, len(s.Shortages))] {
 		which := "no lock"
 		if s.Target.Topology == inspect.Cluster {
@@ -302,7 +307,11 @@ func (r report) locks(s *record.Summary) {
 			held, all = count(l.Count, "time"), string(words.Lasted(l.Total, l.Longer, l.Shorter))
 			longest, by = r.holdFor(l.Longest), r.who(l.Longest.Owner, l.Longest.Token)
 		}
-		r.row(reportKey(l.Key), held, all, longest, by, fmt.Sprint(l.HandOvers), inMarkdown(text.Clean(l.Worst.ID)))
+		key, worst := reportKey(l.Key), inMarkdown(text.Clean(l.Worst.ID))
+		if l.Perhaps() {
+			key, worst = key+" (perhaps a lock)", ""
+		}
+		r.row(key, held, all, longest, by, fmt.Sprint(l.HandOvers), worst)
 	}
 	r.more(reportLocks, len(s.Locks))
 }
@@ -316,7 +325,7 @@ func (r report) holdFor(h record.Hold) string {
 func (r report) holds(s *record.Summary) {
 	shown := 0
 	for _, l := range s.Locks {
-		if shown == reportDetails || !l.Acted && !l.Forgotten && l.Worst.ID == "" {
+		if shown == reportDetails || !l.Acted && !l.Forgotten && (l.Worst.ID == "" || l.Perhaps()) {
 			break // those in trouble come first
 		}
 		if len(l.Holds) == 0 {

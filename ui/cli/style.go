@@ -27,6 +27,8 @@ func (l look) paint(st style, s text.Safe) string {
 
 func stateStyle(l *inspect.Lock) style {
 	switch {
+	case !l.Sure():
+		return faint
 	case l.State == inspect.Split:
 		return alarm
 	case l.State == inspect.Unknown, l.State == inspect.Expired:

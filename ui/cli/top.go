@@ -13,8 +13,8 @@ import (
 )
 
 const topHelp = `Watch the locks live: state, holder, remaining life and quorum of each, and what
-is wrong with it. Press ? there for the keys. With --record what is seen is kept
-in a file, which dlock replay plays.`
+is wrong with it. Press ? there for the keys; a searches among all keys for locks.
+With --record what is seen is kept in a file, which dlock replay plays.`
 
 const topExamples = `  dlock top
   dlock top --read-only --match 'lock:orders:*'
@@ -58,6 +58,7 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 			c.Audit = audit.released
 		}
 	}
+	p.survey()
 	in, err := p.open(c.ReadOnly != "")
 	if err != nil {
 		return err

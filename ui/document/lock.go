@@ -18,10 +18,16 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.proseOr("type", l.Type)
 	t.prose("state", string(l.State))
 	t.begin("flags", '[')
+	doubt := "" // a member of its own, since the schema's list of flags is closed
 	for _, f := range l.Flags {
-		t.b = quote(comma(t.b), string(f))
+		if f == inspect.Perhaps || f == inspect.Data {
+			doubt = string(f)
+		} else {
+			t.b = quote(comma(t.b), string(f))
+		}
 	}
 	t.end(']')
+	t.proseOr("doubt", doubt)
 
 	// Who holds it is the first owner, and is written there again in the same words.
 	var from, to int

@@ -85,6 +85,9 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	for _, f := range j.Flags {
 		l.Flags = append(l.Flags, inspect.Flag(f))
 	}
+	if j.Doubt != nil {
+		l.Flags = append(l.Flags, inspect.Flag(*j.Doubt))
+	}
 	endless := l.Has(inspect.NoExpiry)
 	ends := func(ms *int64, there bool) inspect.Expiry {
 		if ms == nil {

@@ -46,6 +46,7 @@ type jsonLock struct {
 	Type          *string        `json:"type"`
 	State         string         `json:"state"`
 	Flags         []string       `json:"flags"`
+	Doubt         *string        `json:"doubt"`
 	Holder        *jsonHolder    `json:"holder"`
 	Votes         jsonVotes      `json:"votes"`
 	TTLMS         *int64         `json:"ttl_ms"`

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aymanbagabas/go-osc52/v2"
@@ -35,6 +36,7 @@ const (
 type world struct {
 	ctx    context.Context
 	source Source
+	all    atomic.Bool // see setAll
 	// recording is the source if it has a player, else nil.
 	recording Recording
 	lab       Lab
@@ -99,6 +101,12 @@ func (w *world) repaint() cmd { return away(func() error { return nil }, w.now) 
 
 func (w *world) setInterval(d time.Duration) cmd {
 	return w.guarded(func() tea.Msg { w.source.SetInterval(d); return nil })
+}
+
+func (w *world) setAll(all bool) cmd {
+	// Commands run in any order, so each passes on the newest wish.
+	w.all.Store(all)
+	return w.guarded(func() tea.Msg { w.source.(Searcher).SetAll(w.all.Load()); return nil })
 }
 
 func (w *world) setVisible(keys []string) cmd {

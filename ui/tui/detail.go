@@ -102,10 +102,12 @@ func (v *detailView) content(sc *scene, w, h int) []string {
 func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 	w := p.Width
 	bare := *l
-	bare.Flags = nil // each of them follows the state
+	if l.Sure() {
+		bare.Flags = nil // each of them follows the state
+	}
 	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(sc.badge(words.Headline(sc.snap, &bare)))
 	for _, c := range words.Conditions {
-		if l.Has(c.Flag) && l.State != inspect.Expired {
+		if l.Has(c.Flag) && l.Sure() && l.State != inspect.Expired {
 			first.Add(sc.Plain, "  ").Add(sc.badge(c.Word))
 		}
 	}

@@ -24,6 +24,8 @@ func (v *locksView) emptiness(sc *scene, w, h int) []string {
 		p.Text(sc.Plain, "esc clears it; "+words.Plural(len(sc.snap.Locks), "lock is", "locks are")+" there without it.")
 	case t.Up() < len(t.Nodes) && sc.unlisted():
 		v.unreached(sc, p, h)
+	case s.Passes == 0 && words.AllKeys(s):
+		p.Text(sc.Strong, "Searching among all keys for locks.")
 	case s.Passes == 0 && len(s.Match) > 0:
 		p.Text(sc.Strong, "Looking for locks: "+words.Plural(s.Keys, "key", "keys")+" found so far that "+words.Verb(s.Keys, "matches", "match")+" "+words.Names(s.Match)+".")
 		p.Text(sc.Dim, "They are shown when every node has been asked about them.")
@@ -38,9 +40,6 @@ func (v *locksView) emptiness(sc *scene, w, h int) []string {
 	return out
 }
 
-// manyPatterns is more than a sentence can name.
-const manyPatterns = 6
-
 // nothingFound is for nodes that answer and have no lock.
 func (v *locksView) nothingFound(sc *scene, p *draw.Page) {
 	s := sc.snap.Scan
@@ -51,11 +50,15 @@ func (v *locksView) nothingFound(sc *scene, p *draw.Page) {
 	} else if s.Keys > 0 {
 		what = words.Plural(s.Keys, "key matches ", "keys match ") + words.Names(s.Match) + " and " + words.Verb(s.Keys, "is no lock", "none is a lock")
 	}
-	if len(s.Match) > manyPatterns {
-		p.Text(sc.Strong, "No lock is there under the names that libraries use by themselves ("+text.Count(len(s.Match))+" patterns).")
-	} else {
+	switch {
+	case words.AllKeys(s):
+		p.Text(sc.Strong, "No key looks like a lock.")
+	case s.Others > 0:
+		p.Text(sc.Strong, "No lock matches "+words.Names(s.Match)+"; "+words.ShowsOthers(s, "a")+".")
+	default:
 		p.Text(sc.Strong, "No lock is held: "+what+".")
 	}
+	p.Text(sc.Weak, onlyIf(s.Unread > 0, words.Unread(s)+"."))
 	where := "on " + words.Plural(t.Up(), "node", "nodes")
 	if t.Up() == 1 && len(t.Nodes) == 1 {
 		where = "on " + text.CleanMax(t.Nodes[0].Addr, 80)
@@ -82,12 +85,10 @@ func (v *locksView) nothingFound(sc *scene, p *draw.Page) {
 // tips are what to try when there is no lock where some are expected.
 func (v *locksView) tips(sc *scene) []text.Safe {
 	var out []text.Safe
-	if len(sc.snap.Scan.Match) > manyPatterns {
-		out = append(out, "locks whose names the application chooses, as with Redisson: --match '*', or --match 'NAME:*'")
-	} else if slices.Equal(sc.snap.Scan.Match, []string{"lock:*"}) {
-		out = append(out, "locks of other libraries: --all", "another prefix: --match 'NAME:*', as often as needed")
+	if words.AllKeys(sc.snap.Scan) {
+		out = append(out, "locks that look like data: --match 'NAME:*', or locks in the config")
 	} else {
-		out = append(out, "another pattern: --match 'NAME:*'; * alone shows every key that looks like a lock")
+		out = append(out, "other names: a searches among all keys, as --all does", "another prefix: --match 'NAME:*', as often as needed")
 	}
 	if target(sc).Topology != inspect.Cluster {
 		out = append(out, "another database: a URL that ends in /1, /2, and so on")

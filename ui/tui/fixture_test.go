@@ -234,6 +234,7 @@ type fakeSource struct {
 	dryRuns  int
 	interval time.Duration
 	refresh  int
+	all      bool
 	visible  []string
 	emit     chan inspect.Snapshot
 	watchErr error
@@ -264,6 +265,12 @@ func (f *fakeSource) SetInterval(d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.interval = d
+}
+
+func (f *fakeSource) SetAll(all bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.all = all
 }
 
 func (f *fakeSource) SetVisible(keys []string) {

@@ -220,6 +220,8 @@ func (sc *scene) addScan(l *draw.Line, long bool) {
 		l.Add(sc.Weak, "incomplete: locks may exist that are not listed ")
 	case !sc.snap.Complete && len(sc.silentNodes()) > 0:
 		l.Add(sc.Dim, "leftovers on "+words.Listed(sc.silentNodes())+" are not seen ")
+	case words.AllKeys(p):
+		l.Add(sc.Dim, "looked at all names ")
 	case len(sc.snap.Target.Nodes) > 1 && sc.snap.Target.Topology != inspect.Cluster:
 		// Each node has other keys, so there is no one number of them.
 		l.Add(sc.Dim, "looked for "+words.Names(p.Match)+" ")

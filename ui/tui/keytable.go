@@ -114,6 +114,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "pause", keys: keys{" "}, group: groupShow, label: "freeze the screen", hint: "pause", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return onlyIf(a.paused, "go on") }},
+			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search among all keys", do: (*App).toggleSearch, off: (*App).noSearch},
 			{name: "refresh", keys: keys{"r"}, group: groupShow, label: "read again now", hint: "read now", weight: 20, do: (*App).readAgain},
 			{name: "faster", keys: keys{"+"}, group: groupShow, label: "look more often",
 				do: func(a *App) cmd { return a.changeInterval(false) }},

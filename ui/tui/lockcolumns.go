@@ -22,8 +22,10 @@ func (sc *scene) lockColumns(w int) []draw.Column[*inspect.Lock] {
 	}
 	// The nodes of a cluster do not vote on a lock: one of them has the lock.
 	cluster := t.Topology == inspect.Cluster
-	// What is gone fades.
-	faded := func(l *inspect.Lock, st draw.Style) draw.Style { return pick(l.State == inspect.Expired, sc.Dim, st) }
+	// What is gone fades, and so does what may be data.
+	faded := func(l *inspect.Lock, st draw.Style) draw.Style {
+		return pick(l.State == inspect.Expired || !l.Sure(), sc.Dim, st)
+	}
 	return []draw.Column[*inspect.Lock]{
 		{Title: "STATE", Width: pick(w >= 100, 12, 11), Draw: sc.drawState},
 		{Title: "LOCK", Width: 8, Flex: true, Align: draw.Middle, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
@@ -35,7 +37,7 @@ func (sc *scene) lockColumns(w int) []draw.Column[*inspect.Lock] {
 			ln.Add(faded(l, sc.Plain), sc.Fit(fitOwners(sc.kit, l, w), w))
 		}},
 		{Title: "TTL", Width: 6, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return pick(l.Expiry.Never || l.Has(inspect.Expiring), sc.Strong, sc.Plain), live.TimeLeft(l, sc.now)
+			return pick(l.Sure() && (l.Expiry.Never || l.Has(inspect.Expiring)), sc.Strong, sc.Plain), live.TimeLeft(l, sc.now)
 		}},
 		{From: 94, Width: 8, Draw: sc.drawBar},
 		{Title: "HELD", From: ownerWidth, Width: 8, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
@@ -74,7 +76,7 @@ func (sc *scene) drawState(ln *draw.Line, l *inspect.Lock, w int) {
 		more = len(l.Flags)
 	}
 	sc.Chip(ln, st, badge)
-	if more > 0 && ln.Used+3 <= end {
+	if more > 0 && l.Sure() && ln.Used+3 <= end {
 		ln.Add(sc.Dim, " +"+words.Number(more))
 	}
 }
@@ -89,7 +91,7 @@ func (sc *scene) drawBar(ln *draw.Line, l *inspect.Lock, w int) {
 		}
 		sc.AddBar(ln, st, f, w)
 	case l.Expiry.Never && l.State != inspect.Expired:
-		ln.Add(sc.Weak, sc.Fit("no end", w))
+		ln.Add(pick(l.Sure(), sc.Weak, sc.Dim), sc.Fit("no end", w))
 	}
 }
 

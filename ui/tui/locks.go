@@ -19,7 +19,8 @@ type locksView struct {
 	filter  filter
 	by      order
 	reverse bool
-	movedAt time.Time // when the cursor last moved
+	movedAt time.Time           // when the cursor last moved
+	all     inspect.Maybe[bool] // whether all keys are to be searched, once a key has said so
 }
 
 // tableHeight is how many rows of the table a screen has room for.
@@ -59,10 +60,13 @@ func (v *locksView) titles(sc *scene) (title, remark text.Safe) {
 	if v.reverse {
 		remark += ", reversed"
 	}
-	if !v.filter.empty() && sc.lay.w < 100 {
+	const frame = 11 // cells of the border around title and remark, and of the gap in the title
+	room := sc.lay.w - frame - text.Width(title)
+	beyond := reach(sc.snap.Scan, room-text.Width(v.Position("")))
+	if !v.filter.empty() && sc.lay.w < 100 || beyond != "" && text.Width(beyond+v.Position(remark)) > room {
 		remark = "" // that rows are missing matters more than their order
 	}
-	return title, v.Position(remark)
+	return words.Join("   ", title, beyond), v.Position(remark)
 }
 
 // previewHeight is the preview's own height, and of the rows that the table

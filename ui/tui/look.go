@@ -107,6 +107,8 @@ func (k *kit) badge(word text.Safe) (draw.Style, text.Safe) {
 		st, glyph = k.Weak, k.Glyph.Degraded
 	case "HELD":
 		st, glyph = k.Calm, k.Glyph.Held
+	case words.Perhaps, words.Data:
+		glyph = k.Glyph.Unknown
 	case words.Lost:
 		st = k.Weak
 	}

@@ -26,6 +26,8 @@ type ownerGroup struct {
 	name  string
 	host  bool
 	locks []claim
+	// perhaps counts those of them that may be data. They count for nothing else.
+	perhaps int
 	// held, copies and troubled count the locks it holds by a quorum, those of
 	// which it only has copies, and those that somebody should look at.
 	held, copies, troubled int
@@ -39,6 +41,9 @@ type ownerGroup struct {
 	oldestIsMinimum bool
 	noExpiry        int
 }
+
+// sure counts the keys that are known to be locks.
+func (g ownerGroup) sure() int { return len(g.locks) - g.perhaps }
 
 // claim is a lock with the token by which somebody holds it, or has copies of it.
 type claim struct {
@@ -123,7 +128,7 @@ func groupOwners(locks []*inspect.Lock, byHost bool) []ownerGroup {
 	}
 	slices.SortFunc(groups, func(a, b ownerGroup) int {
 		return cmp.Or(firstIf(a.name != "", b.name != ""),
-			cmp.Compare(len(b.locks), len(a.locks)), cmp.Compare(b.troubled, a.troubled), strings.Compare(a.name, b.name))
+			cmp.Compare(b.sure(), a.sure()), cmp.Compare(b.troubled, a.troubled), strings.Compare(a.name, b.name))
 	})
 	return groups
 }
@@ -132,6 +137,10 @@ func groupOwners(locks []*inspect.Lock, byHost bool) []ownerGroup {
 // the time is about this one.
 func (g *ownerGroup) add(l *inspect.Lock, o *inspect.Owner, first bool) {
 	g.locks = append(g.locks, claim{l.ID, o.Token})
+	if !l.Sure() {
+		g.perhaps++
+		return
+	}
 	if o.Holds {
 		g.held++
 	} else {
@@ -172,7 +181,7 @@ func (v *ownersView) columns(sc *scene) []draw.Column[ownerGroup] {
 		{Title: pick[text.Safe](v.byHost, "HOST", "OWNER"), Width: 12, Flex: true, Align: draw.Middle, Cell: func(g ownerGroup) (draw.Style, text.Safe) {
 			return sc.Plain, ownerGroupName(&g)
 		}},
-		count("LOCKS", 0, 6, sc.Strong, func(g ownerGroup) int { return len(g.locks) }),
+		count("LOCKS", 0, 6, sc.Strong, ownerGroup.sure),
 		count("HOLDS", 94, 8, sc.Plain, func(g ownerGroup) int { return g.held }),
 		count("COPIES", 94, 8, sc.Plain, func(g ownerGroup) int { return g.copies }),
 		count("NO EXPIRY", 94, 10, sc.Weak, func(g ownerGroup) int { return g.noExpiry }),
@@ -217,7 +226,7 @@ func (v *ownersView) sentence(sc *scene) text.Safe {
 	if !ok {
 		return ""
 	}
-	s := ownerGroupName(&g) + ": " + words.Plural(len(g.locks), "lock", "locks")
+	s := ownerGroupName(&g) + ": " + words.Plural(g.sure(), "lock", "locks") + onlyIf(g.perhaps > 0, " and "+text.Count(g.perhaps)+" "+words.Perhaps)
 	switch {
 	case len(g.locks) == 1 && g.renewed == 1:
 		s += ", seen being renewed"

@@ -65,11 +65,17 @@ func (sc *scene) preview(l *inspect.Lock, w, h int) []string {
 	word := words.Headline(sc.snap, l)
 	st, _ := sc.badge(word)
 	state := draw.NewLine(w).Add(st, " "+word+" ").Add(sc.Plain, " ")
-	out := draw.Hanging(state, state.Used, sc.Plain, live.Why(sc.snap, l, sc.now))
+	why := live.Why(sc.snap, l, sc.now)
+	if len(l.Findings) > 0 && l.Findings[0].ID == string(inspect.Perhaps) {
+		why = words.Prose(l.Findings[0].Text) // the same, with the reason
+	}
+	out := draw.Hanging(state, state.Used, sc.Plain, why)
 	worst := 0 // findings that are told here already
 	if len(l.Findings) > 0 {
 		f := &l.Findings[0]
-		if inState(l, f) {
+		if f.ID == string(inspect.Perhaps) {
+			out, worst = append(out, sc.remark(w, "do", f.Advice)...), 1
+		} else if inState(l, f) {
 			out = append(out, sc.remark(w, "do", f.Advice)...)
 		} else if f.Severity != inspect.Low {
 			out = append(out, sc.remark(w, "note", f.Text)...)
@@ -191,7 +197,7 @@ func (sc *scene) previewLines(l *inspect.Lock, h int) []string {
 	}
 	out = append(out, first.String())
 	st := sc.Dim
-	if len(l.Findings) > 0 {
+	if len(l.Findings) > 0 && l.Sure() {
 		st = sc.Weak
 	}
 	parts := sc.previewText(l, h-len(out))
@@ -214,7 +220,7 @@ func (sc *scene) previewText(l *inspect.Lock, room int) []text.Safe {
 		if both := draw.Wrap(words.Prose(f.Text)+" "+words.Prose(f.Advice), w); len(both) <= room || f.Advice == "" {
 			return both
 		}
-		if !inState(l, f) {
+		if !inState(l, f) || !l.Sure() {
 			return draw.Wrap(words.Prose(f.Text), w)
 		}
 		return draw.Wrap(words.Prose(f.Advice), w)

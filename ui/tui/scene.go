@@ -107,7 +107,7 @@ func staleAfter(interval time.Duration) time.Duration { return 2*interval + 2*ti
 
 // tally counts locks by what their row says.
 type tally struct {
-	locks   int // all but those that are gone
+	locks   int // all but those that are gone or may be data
 	gone    int
 	waiting int // clients that wait, where that is known
 	by      [len(words.Conditions)]int
@@ -121,7 +121,9 @@ func count(locks []*inspect.Lock) tally {
 			t.gone++
 			continue
 		}
-		t.locks++
+		if l.Sure() {
+			t.locks++
+		}
 		if l.Waiters.Known {
 			t.waiting += l.Waiters.Value
 		}

@@ -31,6 +31,9 @@ var (
 // calmTrouble is a lock's rank for sorting: what a healthy lock goes through
 // near its end is no reason to move its row about.
 func calmTrouble(l *inspect.Lock) int64 {
+	if !l.Sure() {
+		return inspect.TroubleGone // behind all locks
+	}
 	if t := l.Trouble(); t != inspect.TroubleExpiring {
 		return int64(t)
 	}

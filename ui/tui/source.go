@@ -27,6 +27,13 @@ type Source interface {
 	Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result
 }
 
+// Searcher is a [Source] that can search among all keys while it is watched.
+// *inspect.Inspector is one.
+type Searcher interface {
+	// SetAll turns that search on or off; it does not wait for a snapshot.
+	SetAll(all bool)
+}
+
 // Lab is a demo that can be broken and changed from the screen. *demo.Demo is
 // one. All methods are safe for concurrent use.
 type Lab interface {

@@ -1,6 +1,8 @@
 package words
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/text"
 )
@@ -25,12 +27,16 @@ var Conditions = [...]Condition{
 	{Flag: inspect.Leftover, Word: "LEFTOVER", Means: "held, an old copy beside it"},
 	{Flag: inspect.Degraded, Word: "DEGRADED", Means: "held, with no vote to spare"},
 	{State: inspect.Held, Word: "HELD", Means: "a majority stores one token"},
+	{Flag: inspect.Perhaps, Word: Perhaps, Means: "may be a lock, may be data"},
 	{State: inspect.Expired, Word: "EXPIRED", Means: "just gone"},
 }
 
 // ConditionOf is the place in [Conditions] of a lock's state, or, of a lock that is
 // held or will never end, of the worst that is to be said about the lock.
 func ConditionOf(l *inspect.Lock) int {
+	if l.State != inspect.Expired && !l.Sure() {
+		return slices.IndexFunc(Conditions[:], func(c Condition) bool { return c.Flag == inspect.Perhaps })
+	}
 	flagged := len(l.Flags) > 0 && (l.State == inspect.Held || l.State == inspect.Partial && l.Has(inspect.NoExpiry))
 	for i := range Conditions {
 		if c := &Conditions[i]; c.Flag == "" && c.State == l.State || flagged && l.Has(c.Flag) {
@@ -44,6 +50,12 @@ func ConditionOf(l *inspect.Lock) int {
 const (
 	NoLock text.Safe = "NO-LOCK" // a key that belongs beside a lock
 	Lost   text.Safe = "LOST"    // gone with a server's restart
+)
+
+// Words for a key that is no sure lock. They take the place of its state.
+const (
+	Perhaps text.Safe = "PERHAPS"
+	Data    text.Safe = "DATA"
 )
 
 // Headline is the word of a lock's condition, or how the lock ended if it is gone.
@@ -60,6 +72,8 @@ func Headline(s *inspect.Snapshot, l *inspect.Lock) text.Safe {
 		case kind == inspect.Operator:
 			return "FORCED"
 		}
+	} else if l.Has(inspect.Data) {
+		return Data
 	}
 	return Conditions[ConditionOf(l)].Word
 }

@@ -53,8 +53,12 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 }
 
 // ArmWord is what has to be typed: the last segment of the name, or, where
-// that cannot be typed as it is seen, the beginning of the token.
+// that cannot be typed as it is seen, the beginning of the token. Of a key that may be
+// data it is the whole name, if that can be typed.
 func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
+	if !l.Sure() && typeable(l.ID.Key) {
+		return l.ID.Key, "the whole name"
+	}
 	name := cmp.Or(l.Resource, l.ID.Key)
 	i := strings.LastIndexAny(name, ":/")
 	// Where a library ends all names alike, that end would confirm none of them.

@@ -20,6 +20,10 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return "no lock, but the " + v.companion(l.Companion) + ", which is not there"
 	case l.State == inspect.Expired:
 		return whyGone(s, l, now)
+	case l.Has(inspect.Data):
+		return "this key does not look like a lock"
+	case l.Has(inspect.Perhaps):
+		return "this key may be a lock or data"
 	case WhyNoOwner(l) != "":
 		return WhyNoOwner(l)
 	case l.State == inspect.Held:

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"strings"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// What commands say of the names they looked at, and of what else there is.
+
+// survey has the locks under other names counted, unless the person has said where to look.
+func (p *program) survey() { p.settings.Look.Survey = len(p.settings.Look.Match) == 0 }
+
+// sayUnlisted tells what a list lacks. In a pipe only what would mislead is told, since
+// cron mails every line.
+func (p *program) sayUnlisted(s inspect.Snapshot, listed, perhaps int) {
+	_, isTerminal := p.terminal(p.stdout)
+	switch others := words.ShowsOthers(s.Scan, "--all"); {
+	case others != "" && listed == 0:
+		p.say("%s; %s", noneFound(s), others)
+	case others != "" && (isTerminal || listed == perhaps):
+		p.say("%s", others)
+	case listed == 0 && isTerminal && silent(s).code == exitOK:
+		p.say("%s; %s", noneFound(s), whatToTry(s.Scan))
+	}
+	p.sayUnread(s)
+}
+
+func (p *program) sayUnread(s inspect.Snapshot) {
+	if unread := words.Unread(s.Scan); unread != "" {
+		p.say("%s", unread)
+	}
+}
+
+// noneFound says where no lock is.
+func noneFound(s inspect.Snapshot) text.Safe {
+	where := words.Plural(len(s.Target.Nodes), "node", "nodes")
+	if len(s.Target.Nodes) == 1 {
+		where = text.Clean(s.Target.Nodes[0].Addr)
+	}
+	if words.AllKeys(s.Scan) {
+		return "no key looks like a lock on " + where
+	}
+	return "no lock matches " + globList(s.Scan) + " on " + where
+}
+
+func whatToTry(scan inspect.Progress) text.Safe {
+	switch m := scan.Match; {
+	case words.AllKeys(scan):
+		return "if you know the names of your locks, give them: " + shellCommand("ls", []string{"NAME:*"})
+	case len(m) == 1 && !strings.ContainsAny(m[0], `*?[\`):
+		return "try another glob, for example: " + shellCommand("ls", []string{"*" + m[0] + "*"})
+	}
+	return "to search among all keys: " + shellCommand("ls", nil, "--all")
+}
+
+func globList(scan inspect.Progress) (globs text.Safe) {
+	for _, g := range scan.Match {
+		globs = words.Join(" ", globs, text.Argument(g))
+	}
+	return globs
+}
+
+// lookedAt says which names a scan was about, and what it left out.
+func lookedAt(scan inspect.Progress) text.Safe {
+	names := globList(scan)
+	if words.AllKeys(scan) {
+		names = "all names"
+	}
+	return words.Join("; ", "looked at "+names, words.ShowsOthers(scan, "--all"), words.Unread(scan))
+}
+
+// unsure counts the rows that may be data.
+func unsure(locks []*inspect.Lock) (n int) {
+	for _, l := range locks {
+		if !l.Sure() {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,74 @@
+package tui
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+)
+
+func (s *screen) wantShown(all ...string) {
+	s.t.Helper()
+	for _, want := range all {
+		if !strings.Contains(s.view(), want) {
+			s.t.Errorf("%q is not shown:\n%s", want, s.view())
+		}
+	}
+}
+
+func TestOtherNamesAreOneKeyAway(t *testing.T) {
+	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
+	snap.Scan.Others = 12
+	s.load(snap)
+	s.wantShown("about 12 locks under other names: a shows them")
+	for _, want := range []bool{true, false} { // no snapshot comes between
+		if s.press("a"); s.source.all != want {
+			t.Errorf("searching: %v", !want)
+		}
+	}
+	snap.Seq++
+	snap.Scan.Unread = 40
+	s.load(snap)
+	s.wantShown("40 keys not read")
+	s.app.world.source = struct{ Source }{s.source}
+	s.press("a")
+	s.wantShown("this source cannot search")
+}
+
+func TestWhatMayBeDataIsNoTrouble(t *testing.T) {
+	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
+	snap.Locks = refs(append(several(2), lockOf("a:lock", "hhoof", inspect.Split, time.Minute, inspect.Perhaps))...)
+	s.load(snap)
+	s.wantShown("2 locks  2 HELD", "1 PERHAPS", "? PERHAPS   a:lock")
+	if inTrouble(snap.Locks[2]) || s.app.locks.IDs[2].Key != "a:lock" {
+		t.Errorf("it is trouble, or not last:\n%s", s.view())
+	}
+	s.press("M")
+	s.wantShown("2 locks are marked; 1 PERHAPS left out")
+}
+
+func TestBulkSparesWhatMayBeData(t *testing.T) {
+	doubted := func(n int) []inspect.Lock {
+		locks := several(4)
+		locks[n].Flags = []inspect.Flag{inspect.Perhaps}
+		return locks
+	}
+	// The screen doubts one key, the first read another, a later read a third.
+	d, e := newRelease("4 locks", refs(doubted(0)...), nil, t0)
+	d.onRead(e.id, fresh(5, doubted(1)...), nil, t0)
+	now := t0.Add(reread)
+	d.onRead(d.onTick(now).id, fresh(5, doubted(2)...), nil, now)
+	if shown := strings.Join(d.lines(drawnOn(t, 120, 36), 100, 40), "\n"); strings.Count(shown, "it may be data") != 3 {
+		t.Errorf("it shows:\n%s", shown)
+	}
+	if e := d.press(arm(d, now)); len(e.send) != 1 || e.send[0].plan.ID.Key != "lock:batch:03" {
+		t.Errorf("sent: %+v", e.send)
+	}
+
+	alone := doubted(0)[0]
+	d, e = newRelease("", refs(alone), nil, t0)
+	if d.onRead(e.id, fresh(5, alone), nil, t0); d.count() != 1 || d.word != alone.ID.Key {
+		t.Errorf("alone: %d would be released, by the word %q", d.count(), d.word)
+	}
+}

@@ -1,0 +1,47 @@
+package words
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// AllKeys reports whether a scan searches among all keys.
+func AllKeys(p inspect.Progress) bool { return slices.Contains(p.Match, "*") }
+
+// Others counts the locks that a scan passed by, "" for none. Only their names were
+// seen, so the number is an estimate.
+func Others(p inspect.Progress) text.Safe {
+	switch p.Others {
+	case 0:
+		return ""
+	case 1:
+		return "likely 1 lock under another name"
+	}
+	return "about " + text.Count(p.Others) + " locks under other names"
+}
+
+// ShowsOthers is [Others] with the key or the option that shows those locks.
+func ShowsOthers(p inspect.Progress, by text.Safe) text.Safe {
+	if p.Others == 0 {
+		return ""
+	}
+	return Others(p) + ": " + by + " shows " + Verb(p.Others, "it", "them")
+}
+
+// Unread says how many keys a search left out, "" for none.
+func Unread(p inspect.Progress) text.Safe {
+	if p.Unread == 0 {
+		return ""
+	}
+	return Plural(p.Unread, "key was", "keys were") + " not read, since many similar keys are data; --match 'NAME:*' reads all keys of a name"
+}
+
+// Unsure counts keys that are only perhaps locks.
+func Unsure(n int) text.Safe {
+	return Plural(n, "key that may be a lock or data", "keys that may be locks or data")
+}
+
+// NotWithMany is why a release of many leaves a key out.
+const NotWithMany text.Safe = "it may be data"
