@@ -59,3 +59,16 @@ func TestWhatTheDefaultsOfALibraryTell(t *testing.T) {
 		}
 	}
 }
+
+func TestAJobTellsTheAgeOfAnyToken(t *testing.T) {
+	f := newField(t, lab.Process, 1, Config{})
+	f.set("shop:mail:1:lock", "my-token", time.Hour, 1)
+	f.exec(1, "hset", "shop:mail:1", "processedOn", time.Now().Add(-3*time.Hour).UnixMilli())
+	got, err := f.Get(t.Context(), "shop:mail:1:lock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if l := got.Locks[0]; l.Library != "bullmq" || !l.Has(Stuck) {
+		t.Errorf("%s, %v, since %s", l.Library, l.Flags, l.HeldSince)
+	}
+}

@@ -36,7 +36,8 @@ func (c *Case) toldSince() (at time.Time, exact bool) {
 			at, exact = dialect.HashHeldBy(read.Entry(), c.now)
 		}
 	} else if h, ok := tr.lastRead.Holder(tr.subject.token); ok {
-		at, exact = dialect.HeldBy(tr.lastRead.Recognised().Dialect, c.id.Key, h, c.now)
+		what := tr.lastRead.Recognised() // a companion may have told the library, and the time
+		at, exact = dialect.HeldBy(what.Releaser(what.Dialect), c.id.Key, h, c.now)
 	}
 	if at.IsZero() {
 		return at, false
