@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
+	"dlock/inspect/dialect"
 )
 
 // load puts the keys of a file in testdata on the first node, and returns the fifth column of each.
@@ -223,5 +224,33 @@ func TestASearchKeepsIdleTimes(t *testing.T) {
 	f.exec(1, "restore", "import_lock", 3_600_000, f.clients[0].Dump(t.Context(), "import_lock").Val(), "replace", "idletime", 1800)
 	if l := lock(t, f.look(), "import_lock"); !l.Has(Stuck) || l.Idle.Value < 29*time.Minute {
 		t.Errorf("%v, idle for %v", l.Flags, l.Idle)
+	}
+}
+
+// Some keys stay when their lock is given back.
+func TestALockThatBecomesDataLosesItsRow(t *testing.T) {
+	f := newField(t, lab.Embedded, 1, Config{All: true, Interval: MinInterval, Tombstone: time.Millisecond})
+	f.exec(1, "hset", "sess_a", "data", "cart", "lock", 1, "pid", "web-1|47", "req", "GET shop/")
+	f.set("import_lock", "web-1:47", 0, 1)
+	w := f.watch()
+	w.until("both", func(s Snapshot) bool { return len(s.Locks) == 2 && s.Locks[0].Sure() && s.Locks[1].Sure() })
+	f.exec(1, "hset", "sess_a", "lock", 0)
+	f.set("import_lock", "0", 0, 1)
+	f.Refresh()
+	w.until("none", func(s Snapshot) bool { return len(s.Locks) == 0 && hasEvent(s.Events, "sess_a", Released) })
+}
+
+// Each lock of a well-known program is found for sure, and what stands beside it is no row.
+func TestLocksOfWellKnownPrograms(t *testing.T) {
+	f := newField(t, lab.Process, 1, Config{All: true})
+	f.load("stuck.jsonl")
+	rows := f.look().Locks
+	for _, l := range rows {
+		if !l.Sure() || l.State != Held || l.Library == dialect.Unknown {
+			t.Errorf("%q is %s %v of %s", l.ID.Key, l.State, l.Flags, l.Library)
+		}
+	}
+	if len(rows) != 20 {
+		t.Errorf("%d rows: %s", len(rows), standings(rows))
 	}
 }

@@ -87,6 +87,8 @@ type Clues struct {
 	Decoded Decoded
 	By      Dialect
 	Life    time.Duration
+	// Process says that the value names a process.
+	Process bool
 	// Awaited says that a queue or a channel beside the key tells of waiters.
 	Awaited bool
 }
@@ -110,7 +112,7 @@ func (l *Libraries) Identify(c Clues) Identity {
 	if known && (name&saysLock != 0 || home || MatchesAny(by.Patterns(), e.Key)) {
 		return Identity{}
 	}
-	value := shapeOf(e, d)
+	value := shapeOf(e, d, c.Process)
 	var is Identity
 	if home || name&saysLock != 0 {
 		is = calledLock(name, value, life, home)

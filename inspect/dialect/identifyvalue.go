@@ -19,7 +19,7 @@ const (
 // tokenMost is more bytes than tokens have that programs make up themselves.
 const tokenMost = 128
 
-func shapeOf(e Entry, d Decoded) shape {
+func shapeOf(e Entry, d Decoded, process bool) shape {
 	switch {
 	case e.Type != "" && e.Type != "string":
 		return shapeRecord
@@ -37,7 +37,7 @@ func shapeOf(e Entry, d Decoded) shape {
 		return shapeMark
 	case len(v) > tokenMost, strings.ContainsAny(v[:1], "{[<") && isText(v), strings.HasPrefix(v, "eyJ"), strings.Contains(v, "://"):
 		return shapeRecord
-	case len(d.Holders) == 1 && d.Holders[0].PID != 0, d.Library != Unknown, len(d.Candidates) > 0:
+	case process, d.Library != Unknown, len(d.Candidates) > 0:
 		return shapeToken
 	case !isText(v):
 		return shapeMark // as a rule a serialised True or 1

@@ -29,6 +29,10 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	process, _ := e.Item("pid")
 	request, told := e.Item("req")
 	attempts, _ := countIn(lock)
+	if lock == "0" {
+		// Nobody holds the session, and a search among all keys takes it for the data that it is.
+		return Decoded{Kind: Mutex}, true
+	}
 	// Without a request, only somebody's failed attempt shows that the lock is held.
 	if attempts == 0 || attempts == 1 && !told {
 		return Decoded{}, false
@@ -41,11 +45,6 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	return Decoded{Confidence: Certain, Kind: Mutex, Holders: []Holder{h}, Habits: Habits{
 		Consequence: "the session stays, and only its field lock is set to 0; once another request has the lock, the old request cannot save its changes",
 	}}, true
-}
-
-func (magento) vacant(e Entry) bool {
-	lock, _ := e.Item("lock")
-	return lock == "0"
 }
 
 // repeats: a process serves one request after another.

@@ -78,7 +78,6 @@ func TestRecognisePrograms(t *testing.T) { runExamples(t, programExamples()) }
 func TestProgramsLeaveDataAlone(t *testing.T) {
 	for _, e := range []Entry{
 		Text("PHPREDIS_SESSION:"+vSessionID, "user|47"), Text("CAPS_LOCK", "on|1"), Text(vSessionID+"_LOCK", `a|s:1:"x";b|7`),
-		bag("sess_a", "hash", "data", "x", "lock", "0", "pid", "web-1|47", "req", "GET /", "wait", "1"),
 		bag("sess_a", "hash", "data", "x", "lock", "1", "pid", "web-1|47"), bag("sess_a", "hash", "lock", "3", "pid", "47"),
 		Text("repo/lockfiles/count", "3"), Text(vFileLock, `{"version":3}`), Text("gitlab:exclusive_lease:a", "{}"),
 		Text("w:jobs:a:max_concurrency", "3"), Text("w:jobs:a:lock", "1796118050"), Text("cronjobs:a:lock", "1"),
@@ -181,7 +180,7 @@ func TestMagentoKeepsTheSession(t *testing.T) {
 		}
 		s.do("HINCRBY", s.key, "lock", "1") // a waiter tries again
 		s.frees(r, "sess_a  data cart lock 0 pid web-1|47 req / wait 2")
-		if s.do("TTL", s.key) == int64(-1) || !Vacant("magento-session", entryOn(s.T, s.c, s.key)) {
+		if d, _ := Recognise(entryOn(s.T, s.c, s.key)); s.do("TTL", s.key) == int64(-1) || d.Anonymous || len(d.Holders) > 0 {
 			s.Error("the session has no expiry, or is not free")
 		}
 		s.spares(r, Gone)

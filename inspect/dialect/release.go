@@ -190,3 +190,9 @@ func compareAndDelete(e Entry, h Holder) (Release, error) {
 	}
 	return Release{script: deleteScript, keys: []string{e.Key}, args: []string{e.Value}, life: 1}, nil
 }
+
+// KeepsKey reports a library whose key stays after a release, and must stay. Nobody is
+// to be told that such a key is deleted.
+func KeepsKey(library string) bool {
+	return library == magento{}.Name() || library == gocraft{}.Name()
+}

@@ -262,3 +262,6 @@ func (r *Reading) Refined(d dialect.Decoded) *Reading {
 	out.Take(r.Entry(), d, r.Recognised().Dialect)
 	return &out
 }
+
+// Cut reports whether the entry has more items than were read.
+func (r *Reading) Cut() bool { return r.Usable() && r.more != nil && r.more.entry.Cut }

@@ -49,13 +49,13 @@ func (t *History) Step(tr *Track, id ID, ballots Ballots) Ruling {
 	}
 	c.news = c.askedAnew()
 
-	told := len(t.pending)
+	told, shown := len(t.pending), tr.identified && tr.identity.Is != dialect.Data
 	c.identify() // identity.go: whether the key is a lock at all
 	c.decide()   // verdict.go: who holds the lock
 	c.events()   // events.go: what happened since the last step
 	c.remember() // track.go: what the next step compares with
 	c.fill()     // fill.go: the Lock, with its flags and findings
-	if tr.identity.Is == dialect.Data {
+	if tr.identity.Is == dialect.Data && !shown {
 		t.pending = t.pending[:told]
 	}
 

@@ -114,7 +114,7 @@ func (e *Execution) Hangs(step int) bool { return e.hangs[step] }
 
 // Saw corrects the outcome of a step by a look back at its key.
 func (e *Execution) Saw(step int, s evidence.Sample) {
-	e.empty[step] = (s.Free() || dialect.Vacant(e.Plan.Library, s.Reading.Entry())) && !e.Plan.Steps[step].follows
+	e.empty[step] = s.Free() && !e.Plan.Steps[step].follows
 	e.Nodes[step] = corrected(e.Nodes[step], s, e.Plan.Steps[step], e.Plan)
 }
 

@@ -4,18 +4,18 @@ import (
 	"slices"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
 )
 
 // identify has package dialect say what the key is, by the node on which the key looks most
-// like a lock. What was a lock stays one as long as it is remembered, even if it loses its expiry.
+// like a lock. A hold that was a lock stays one, even if it loses its expiry.
 func (c *Case) identify() {
 	tr := c.track
+	tr.identified = tr.identified && slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.has(tr.subject) })
 	for _, b := range c.ballots {
 		if c.Libraries == nil || tr.identified && tr.identity.Is == dialect.Lock {
 			return
 		}
-		if !b.Sampled || b.Sample.Presence == evidence.Absent {
+		if !b.Sampled || b.Sample.Free() {
 			continue
 		}
 		if is := b.Sample.Identify(c.Libraries, c.id.Key, tr.fullLife); !tr.identified || is.Is <= tr.identity.Is {

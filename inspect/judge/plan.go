@@ -37,10 +37,10 @@ const (
 
 // MoreOwners reports whether a node has more holders than are read of one key, so
 // that Owners may lack some.
-func (l *Lock) MoreOwners() bool { return slices.ContainsFunc(l.Copies, Copy.cut) }
+func (l *Lock) MoreOwners() bool { return l.nodes((*Copy).cut) != nil }
 
 // cut reports whether the copy may have tokens that were not read.
-func (c Copy) cut() bool { return c.read.Usable() && c.read.Entry().Cut }
+func (c Copy) cut() bool { return c.read.Cut() }
 
 // PlanRelease says what has to be sent where to take this token, and no other,
 // off the nodes. The token must be that of one of l.Owners. It is a pure

@@ -77,7 +77,7 @@ func kin(name string) (family, clan uint64) {
 			word, length, id = (word^uint64(c))*prime, length+1, id || digit
 			continue
 		}
-		if length > 0 && length <= 24 && !id {
+		if length > 0 && length < 16 && !id {
 			if family = (family ^ word) * prime; clan == 0 {
 				clan = word
 			}
