@@ -101,11 +101,9 @@ func CompanionOf(prefix, key string) (lockKey string, kind Companion, ok bool) {
 	if !found {
 		return "", "", false
 	}
-	for _, kind := range []Companion{FenceCompanion, QueueCompanion, WaitCompanion} {
-		name, found := strings.CutPrefix(rest, string(kind)+":")
-		if !found {
-			continue
-		}
+	word, name, _ := strings.Cut(rest, ":")
+	switch kind = Companion(word); kind {
+	case FenceCompanion, QueueCompanion, WaitCompanion:
 		if hasHashTag(name) && strings.HasPrefix(name, prefix) {
 			return name, kind, true
 		}

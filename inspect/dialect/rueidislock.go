@@ -47,6 +47,9 @@ func (r rueidislock) Recognise(e Entry) (Decoded, bool) {
 
 // LockOf makes the key with number 0 the lock and the others its parts.
 func (r rueidislock) LockOf(key string) (Place, bool) {
+	if !strings.HasPrefix(key, r.name) {
+		return Place{}, false // which is asked of each name that a scan finds
+	}
 	prefix, number, name, ok := numbered(key)
 	if !ok || prefix != r.name || number == "0" {
 		return Place{}, false
