@@ -142,6 +142,8 @@ func calledLock(name nameClues, value shape, life time.Duration, home bool) Iden
 		return Identity{Data, nameOfData}
 	case value == shapeUnread:
 		return Identity{Perhaps, notRead}
+	case value == shapeMark && name&saysSetting != 0 && !home:
+		return Identity{Perhaps, nameOfData}
 	case value == shapeMark && life <= LeaseMost:
 		return Identity{}
 	case value == shapeMark:

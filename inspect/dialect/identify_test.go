@@ -31,6 +31,7 @@ func TestIdentify(t *testing.T) {
 		{"import_lock", vRandomUUID, Endless, Lock},
 		{"import_lock", "web-1:" + vRandomUUID, Endless, Lock},
 		{"lock_timeout", "30", Endless, Data},
+		{"config:lock", "web-1", time.Hour, Perhaps},
 		{"version:lock", "1", time.Hour, Lock},
 		{"login:lock:bob", "1", time.Hour, Data},
 		{"login:lock:bob", "1", 5 * time.Second, Lock},

@@ -13,6 +13,7 @@ const (
 	saysMaybeBarred                       // so it may be, or is worked on: an account, a password
 	saysSecret                            // a random value there is no token of a lock
 	saysAbout                             // a setting or a count that is about locks
+	saysSetting                           // a switch that people set may be called a lock too
 )
 
 var clueWords = func() map[string]nameClues {
@@ -21,6 +22,7 @@ var clueWords = func() map[string]nameClues {
 		saysLock: "lock locks mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
 		saysWork: "running processing executing syncing building rebuilding refreshing generating loading inflight inprogress busy " +
 			"leader election singleton exclusive overlap guard cron scheduler migration migrations locking locker",
+		saysSetting:                  "config setting settings preferences feature flag flags",
 		saysLocked:                   "locked",
 		saysBarred:                   "login logins signin lockout otp totp mfa captcha attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
 		saysMaybeBarred:              "account ip sms idem idempotency idempotent",
