@@ -44,10 +44,12 @@ func HeldBy(d Dialect, key string, h Holder, now time.Time) (at time.Time, exact
 	return h.Since, true
 }
 
-// AgeIncludesWait reports a library whose age from [HeldBy] is good to show and not to release
-// by. Its waiters make their token first and then try without pause, which leaves no idle time
-// to tell of a stuck lock; the next holder then seems as old as its wait was long.
-func AgeIncludesWait(library string) bool { return library == infrahub{}.Name() }
+// AgeIsEstimate reports a library whose age from [HeldBy] is good to show and not to release
+// by. Infrahub's age includes the holder's wait. Laravel's is counted back from the default
+// life, while a task may have chosen a shorter life.
+func AgeIsEstimate(library string) bool {
+	return library == infrahub{}.Name() || library == laravel{}.Name()
+}
 
 // HashHeldBy is [HeldBy] for a hash of an unknown program. Its fields may be written at
 // different times, so only a field counts that says when the lock was taken.

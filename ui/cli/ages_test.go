@@ -61,6 +61,17 @@ func TestALongWaitGetsNoLockReleased(t *testing.T) {
 	wantCode(t, s.run("release", key, "--token", token, "--if-held-for", "4m", "--yes"), exitOK)
 }
 
+// A task that has just locked for 20 hours looks like one that locked for 24, four hours ago.
+func TestAShorterLifeGetsNoLockReleased(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	key := "cache:framework/schedule-" + strings.Repeat("a1", 20)
+	s.do([]int{1}, "SET", key, "b:1;", "EX", 20*3600)
+	if e := s.run("release", key, "--token", "b:1;", "--if-held-for", "1h", "--yes"); !strings.Contains(e.out, "evidence") || s.stored(1, key) == "" {
+		t.Errorf("%+v", e)
+	}
+}
+
 func TestFillersAreNoOwners(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 1)

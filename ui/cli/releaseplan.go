@@ -226,7 +226,9 @@ func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o releaseOptions)
 // since taking it writes it.
 func heldAtLeast(l inspect.Lock, now time.Time) (time.Duration, bool) {
 	held, known := time.Duration(0), false
-	if !l.HeldSince.IsZero() && !dialect.AgeIncludesWait(l.Library) {
+	first, _ := l.Holder()
+	estimated := !first.Since.IsZero() && dialect.AgeIsEstimate(l.Library)
+	if !l.HeldSince.IsZero() && !estimated {
 		held, known = max(0, now.Sub(l.HeldSince)), true
 	}
 	if l.Idle.Known && (!known || l.Idle.Value > held) {
