@@ -20,7 +20,7 @@ func (c *Case) events() {
 	before := tr.holder
 	var certain evidence.Moment // when the lock was last held as before
 	if before.held && (!settled || h != before) {
-		certain = tr.certainly(before, c.Quorum)
+		certain = c.certainly(before)
 	}
 	if open := tr.contention(); !settled || open.forgot != nil || open.certain != 0 {
 		if open.forgot, open.certain = nil, 0; !settled {
@@ -265,7 +265,7 @@ func (c *Case) changeNodes() nodeChanges {
 		if !had.held || had.blind || !nt.answered() {
 			continue
 		}
-		last := nt.ballot()
+		last := nt.ballot(b.Node)
 		hadIt := !nt.torn && last.stores(had.token)
 		switch {
 		case hadIt && !has:

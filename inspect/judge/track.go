@@ -103,7 +103,9 @@ type nodeTrack struct {
 func (n nodeTrack) answered() bool { return n.asked != nil }
 
 // ballot is that answer, as far as it is kept.
-func (n nodeTrack) ballot() Ballot { return Ballot{Sampled: true, Sample: n.sample()} }
+func (n nodeTrack) ballot(of *NodeStatus) Ballot {
+	return Ballot{Node: of, Sampled: true, Sample: n.sample()}
+}
 
 func (n nodeTrack) sample() evidence.Sample {
 	return evidence.Sample{Presence: n.presence, Never: n.never, Life: n.life, Asked: n.asked, Reading: n.got}
@@ -127,22 +129,22 @@ func (tr *Track) Clone() *Track {
 
 // certainly is the last moment at which so many nodes as make a quorum had the holder's
 // token, by what they told before this step; zero if they never told that.
-func (tr *Track) certainly(h holder, quorum int) evidence.Moment {
-	if c := tr.contention().certain; c != 0 {
-		return c
+func (c *Case) certainly(h holder) evidence.Moment {
+	if at := c.track.contention().certain; at != 0 {
+		return at
 	}
 	var few [fewNodes]evidence.Moment
 	had := few[:0]
-	for _, n := range tr.nodes {
-		if last := n.ballot(); n.answered() && last.has(h) {
+	for i, n := range c.track.nodes {
+		if last := n.ballot(c.ballots[i].Node); n.answered() && last.has(h) {
 			had = append(had, evidence.MomentOf(n.asked.Begin()))
 		}
 	}
-	if len(had) < quorum {
+	if len(had) < c.Quorum {
 		return 0
 	}
 	slices.Sort(had)
-	return had[len(had)-quorum]
+	return had[len(had)-c.Quorum]
 }
 
 // holder tells who holds the lock by a verdict. settled is false when the

@@ -936,3 +936,21 @@ func TestPendingIsNotSilent(t *testing.T) {
 		t.Errorf("%s %+v %+v", l.State, l.Votes, l.Copies[2])
 	}
 }
+
+// A holder whose end stands in the entry, by the node's clock, is followed like any other.
+func TestEventsOfAHoldWithADeadline(t *testing.T) {
+	s := newStage(t, 3, Rules{})
+	end := s.now.Add(time.Hour)
+	held := func(now time.Time) evidence.Sample {
+		d := dialect.Decoded{Kind: dialect.Mutex, Holders: []dialect.Holder{{Token: "a", Until: end}}}
+		return evidence.Sample{Presence: evidence.Present, Never: true, Asked: when(now), Reading: evidence.Listed(dialect.Entry{Type: "zset"}, d, nil)}
+	}
+	var got []EventKind
+	for _, answer := range []says{free, held, held, nil, held, free} {
+		_, events := s.step(all(3, answer)...)
+		got = append(got, events...)
+	}
+	if !slices.Equal(got, []EventKind{Taken, Released}) {
+		t.Errorf("%v", got)
+	}
+}
