@@ -3,6 +3,7 @@ package inspect
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -171,6 +172,10 @@ func TestWhatAPersonNamesAndTeaches(t *testing.T) {
 	if p, err := PlanRelease(*snap.Locks[0], "web-1"); err != nil || !strings.Contains(p.Warnings[0], "not known to be a lock") {
 		t.Errorf("%q, %v", p.Warnings, err)
 	}
+	snap, _ = New(f.nodes, Config{Data: []string{"*job"}}).Get(t.Context(), "lock:job")
+	if _, err := PlanRelease(lock(t, snap, "lock:job"), "web-1"); !errors.As(err, new(ErrCannotRelease)) {
+		t.Errorf("what was declared data is released: %v", err)
+	}
 }
 
 func TestAWatchWidensAndNarrows(t *testing.T) {
@@ -252,5 +257,19 @@ func TestLocksOfWellKnownPrograms(t *testing.T) {
 	}
 	if len(rows) != 20 {
 		t.Errorf("%d rows: %s", len(rows), standings(rows))
+	}
+}
+
+// Whatever is in a Redis can be watched from its first look to its end.
+func TestAllKindsOfKeysAreWatched(t *testing.T) {
+	for _, file := range []string{"keys.jsonl", "second.jsonl", "stuck.jsonl", "ordinary.jsonl"} {
+		t.Run(file, func(t *testing.T) {
+			f := newField(t, lab.Process, 1, Config{Locks: []string{"*"}, Interval: MinInterval, Tombstone: time.Millisecond})
+			keys := len(f.load(file))
+			w := f.watch()
+			w.until("several looks", func(s Snapshot) bool { return s.Complete && s.Seq > 3 && len(s.Locks) > keys/2 })
+			f.exec(1, "flushall")
+			w.until("their ends", func(s Snapshot) bool { return len(s.Locks) == 0 })
+		})
 	}
 }

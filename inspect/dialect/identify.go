@@ -47,7 +47,7 @@ type Doubt uint8
 
 const (
 	noDoubt Doubt = iota
-	taught
+	Taught        // a person has said that the key is data
 	nameOfData
 	noHolder
 	noLease
@@ -60,13 +60,13 @@ const (
 func (d Doubt) String() string {
 	return [...]string{
 		noDoubt:    "nothing speaks against it",
-		taught:     "the setting data names it",
+		Taught:     "the setting data names it",
 		nameOfData: "its name is like that of a lock-out, a setting or a mark that something was done",
 		noHolder:   "what it holds is not like a holder's token",
 		noLease:    "its value is no token, and it lives longer than locks do",
 		noLockWord: "it lives as briefly as a lock, but its name does not say that it is one",
 		notRead:    "its name suggests a lock, but its value was not read",
-		noSign:     "its name does not say that it is one, and no known library writes locks so",
+		noSign:     "its name does not say that it is one, and its value and life together do not either",
 	}[d]
 }
 
@@ -87,8 +87,8 @@ type Clues struct {
 	Decoded Decoded
 	By      Dialect
 	Life    time.Duration
-	// Process says that the value names a process.
-	Process bool
+	// Process says that the value names a process, Signed that it tells who wrote it or when.
+	Process, Signed bool
 	// Awaited says that a queue or a channel beside the key tells of waiters.
 	Awaited bool
 }
@@ -99,7 +99,7 @@ func (l *Libraries) Identify(c Clues) Identity {
 	e, d, by, life := c.Entry, c.Decoded, c.By, c.Life
 	switch {
 	case MatchesAny(l.Data, e.Key):
-		return Identity{Data, taught}
+		return Identity{Data, Taught}
 	case MatchesAny(l.Locks, e.Key), d.Confidence == Certain, c.Awaited:
 		return Identity{}
 	}
@@ -112,12 +112,12 @@ func (l *Libraries) Identify(c Clues) Identity {
 	if known && (name&saysLock != 0 || home || MatchesAny(by.Patterns(), e.Key)) {
 		return Identity{}
 	}
-	value := shapeOf(e, d, c.Process)
+	value := shapeOf(c)
 	var is Identity
 	if home || name&saysLock != 0 {
 		is = calledLock(name, value, life, home)
 	} else {
-		is = notCalledLock(name, value, life, known && !slices.Contains(d.Candidates, d.Library))
+		is = notCalledLock(name, value, life, c.Process, known && !slices.Contains(d.Candidates, d.Library))
 	}
 	switch {
 	case is.Is == Lock || !MatchesAny(l.Named, e.Key):
@@ -136,7 +136,7 @@ func calledLock(name nameClues, value shape, life time.Duration, home bool) Iden
 	case value == shapeToken, value == shapeUnread && home:
 		return Identity{}
 	case name&saysBarred != 0 && life > leaseShort/2, name&saysMaybeBarred != 0 && life > 2*leaseShort, name&saysAbout != 0 && life > leaseUsual:
-		if home && value == shapeMark && (life == Endless || name&saysBarred == 0) {
+		if home && (value == shapeMark || value == shapeSigned) && (life == Endless || name&saysBarred == 0) {
 			return Identity{Perhaps, nameOfData} // lock-outs end, and a stuck lock does not
 		}
 		return Identity{Data, nameOfData}
@@ -148,7 +148,7 @@ func calledLock(name nameClues, value shape, life time.Duration, home bool) Iden
 		return Identity{}
 	case value == shapeMark:
 		return Identity{Perhaps, noLease}
-	case home || life <= LeaseMost:
+	case home || life <= LeaseMost || value == shapeSigned:
 		return Identity{Perhaps, noHolder}
 	default:
 		return Identity{Data, noHolder}
@@ -156,7 +156,7 @@ func calledLock(name nameClues, value shape, life time.Duration, home bool) Iden
 }
 
 // notCalledLock decides about any other key. known says that it has the form of one library.
-func notCalledLock(name nameClues, value shape, life time.Duration, known bool) Identity {
+func notCalledLock(name nameClues, value shape, life time.Duration, process, known bool) Identity {
 	// A random value under such a name is a secret, unless it lives too briefly to be used.
 	secret := name&(saysSecret|saysBarred) != 0 && life > leaseShort/2
 	switch {
@@ -164,7 +164,7 @@ func notCalledLock(name nameClues, value shape, life time.Duration, known bool) 
 		return Identity{}
 	case secret:
 	case value == shapeToken && life <= leaseUsual,
-		value == shapeToken && name&(saysWork|saysLocked) != 0 && life <= time.Hour,
+		value == shapeToken && name&(saysWork|saysLocked) != 0 && (life <= time.Hour || process),
 		value == shapeMark && name&saysWork != 0 && life <= leaseUsual,
 		value == shapeMark && name&saysLocked != 0 && life <= leaseShort:
 		return Identity{Perhaps, noLockWord}
@@ -187,7 +187,7 @@ func (l *Libraries) Expects(key string) bool {
 
 // Hints reports whether a name makes its key worth reading, however long the key lives.
 func (l *Libraries) Hints(key string) bool {
-	return cluesOfName(key)&saysLock != 0 || slices.ContainsFunc(searches(), func(s search) bool {
+	return cluesOfName(key)&(saysLock|saysWork) != 0 || slices.ContainsFunc(searches(), func(s search) bool {
 		return strings.Contains(key, s.piece) && GlobMatches(s.glob, key)
 	})
 }

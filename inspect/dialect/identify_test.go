@@ -9,7 +9,7 @@ import (
 func TestLockIsAWholeWord(t *testing.T) {
 	for says, names := range map[bool]string{
 		true:  "lock a:lock:b a_LOCK orderLock DBLock lockOrder joblock synclock orderlock filemutex 7lock9 a/lease/b redlock:x",
-		false: "clock blocked unlocked unlock lastblock wallclock sherlock deadlock locket lockout release please BlockList flock",
+		false: "clock blocked unlocked unlock lastblock wallclock sherlock deadlock locket lockout release please BlockList flock yarn.lock package-lock.json dhcp:lease:1",
 	} {
 		for _, name := range strings.Fields(names) {
 			if got := cluesOfName(name)&saysLock != 0; got != says {
@@ -32,6 +32,11 @@ func TestIdentify(t *testing.T) {
 		{"import_lock", "web-1:" + vRandomUUID, Endless, Lock},
 		{"lock_timeout", "30", Endless, Data},
 		{"config:lock", "web-1", time.Hour, Perhaps},
+		{"lock:orders:42:fence", "881", Endless, Perhaps},
+		{"lock:export:last_run", `{"host":"web-1"}`, Endless, Perhaps},
+		{"deploy:lock", `{"user":"ann"}`, Endless, Perhaps},
+		{"deploy:lock", `{"colour":"red"}`, Endless, Data},
+		{"cron:nightly:running", "cron-1:991", Endless, Perhaps},
 		{"version:lock", "1", time.Hour, Lock},
 		{"login:lock:bob", "1", time.Hour, Data},
 		{"login:lock:bob", "1", 5 * time.Second, Lock},
@@ -46,7 +51,7 @@ func TestIdentify(t *testing.T) {
 		var of Libraries
 		e := Text(c.key, c.value)
 		d, by := of.Recognise(e)
-		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.life}); got.Is != c.want || (got.Why == noDoubt) != (c.want == Lock) {
+		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.life, Process: d.Holders[0].PID != 0, Signed: d.Holders[0].Owner != ""}); got.Is != c.want || (got.Why == noDoubt) != (c.want == Lock) {
 			t.Errorf("%+v is %d: %s", c, got.Is, got.Why)
 		}
 	}

@@ -19,7 +19,7 @@ const (
 var clueWords = func() map[string]nameClues {
 	words := make(map[string]nameClues)
 	for clue, list := range map[nameClues]string{
-		saysLock: "lock locks mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
+		saysLock: "lock locks lck mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
 		saysWork: "running processing executing syncing building rebuilding refreshing generating loading inflight inprogress busy " +
 			"leader election singleton exclusive overlap guard cron scheduler migration migrations locking locker",
 		saysSetting:                  "config setting settings preferences feature flag flags",
@@ -30,7 +30,7 @@ var clueWords = func() map[string]nameClues {
 		saysSecret: "session sessions sess sid token tokens secret cookie csrf xsrf etag hash digest checksum code verify verifier verification " +
 			"confirm reset auth oauth sso jwt jti ticket state challenge pkce invite apikey access version latest last current result " +
 			"socket conn connection presence online heartbeat id uuid",
-		saysAbout: "timeout ttl version count counter counters stats metrics config settings enabled duration history log owners reason",
+		saysAbout: "timeout ttl version count counter counters stats metrics config settings enabled duration history log owners reason fence fencing seq last",
 	} {
 		for _, word := range strings.Fields(list) {
 			words[word] |= clue
@@ -43,7 +43,8 @@ var clueWords = func() map[string]nameClues {
 // clock, blocked and unlock say nothing.
 func cluesOfName(key string) (clues nameClues) {
 	var room [24]byte
-	var last nameClues // of the word before
+	var last nameClues  // of the word before
+	otherSense := false // the word before gives "lock" or "lease" another sense
 	key = key[:min(len(key), 512)]
 	for i := 0; i < len(key); {
 		if !isLetter(key[i]) {
@@ -58,9 +59,18 @@ func cluesOfName(key string) (clues nameClues) {
 		if !known && gluedLock(string(word)) {
 			clue = saysLock
 		}
-		// lock_version is about locks, while version:lock is the lock of a version. Likewise
+		if otherSense {
+			clue &^= saysLock
+		}
+		switch string(word) {
+		case "yarn", "composer", "cargo", "gemfile", "poetry", "pnpm", "dhcp", "caps":
+			otherSense = true
+		default:
+			otherSense = string(word) == "package" && strings.HasPrefix(key[i:], "-lock.")
+		}
+		// lock_version and lock:a:fence are about locks, while version:lock is the lock of a version. Likewise
 		// user:id has an id as its value, while goods_id_7 has it in its name.
-		if last&saysLock == 0 {
+		if clue&saysAbout != 0 && last&saysLock == 0 && (clues&saysLock == 0 || strings.Contains(key[i:], ":")) {
 			clue &^= saysAbout
 		}
 		if string(word) == "id" && i < len(key) {

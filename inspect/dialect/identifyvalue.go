@@ -14,12 +14,14 @@ const (
 	shapeMark         // says no more than that the key is there: 1, locked, a time, a name
 	shapeOff          // says that something is not so: 0, false, done
 	shapeRecord       // a document, a path, a text, a collection
+	shapeSigned       // a document that tells who wrote it, or when
 )
 
 // tokenMost is more bytes than tokens have that programs make up themselves.
 const tokenMost = 128
 
-func shapeOf(e Entry, d Decoded, process bool) shape {
+func shapeOf(c Clues) shape {
+	e, d := c.Entry, c.Decoded
 	switch {
 	case e.Type != "" && e.Type != "string":
 		return shapeRecord
@@ -35,9 +37,13 @@ func shapeOf(e Entry, d Decoded, process bool) shape {
 	switch {
 	case v == "" || notNumber == nil:
 		return shapeMark
+	case v[0] == '{' && c.Signed:
+		return shapeSigned
+	case isHex(v, 64) && d.Library == Unknown:
+		return shapeMark // a digest more often than a token
 	case len(v) > tokenMost, strings.ContainsAny(v[:1], "{[<") && isText(v), strings.HasPrefix(v, "eyJ"), strings.Contains(v, "://"):
 		return shapeRecord
-	case process, d.Library != Unknown, len(d.Candidates) > 0:
+	case c.Process, d.Library != Unknown, len(d.Candidates) > 0:
 		return shapeToken
 	case !isText(v):
 		return shapeMark // as a rule a serialised True or 1

@@ -1,7 +1,6 @@
 package evidence
 
 import (
-	"slices"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -130,9 +129,11 @@ func (s *Sample) latest() time.Time   { return s.Received().Add(s.Life + time.Mi
 func (s *Sample) Identify(of *dialect.Libraries, key string, longest time.Duration) dialect.Identity {
 	e, d := s.Reading.Entry(), s.Reading.Recognised().Decoded
 	e.Key = key
-	process := s.Reading != nil && s.Reading.simple.pid != 0
-	if s.Reading != nil && s.Reading.more != nil {
-		process = slices.ContainsFunc(s.Reading.more.holders, func(h dialect.Holder) bool { return h.PID != 0 })
+	var first dialect.Holder
+	if s.Reading != nil {
+		for first = range s.Reading.Holders {
+			break
+		}
 	}
 	if s.Content() == Foreign && (e.Type == "" || e.Type == "string") {
 		e.Type = "no token" // too long, or of a type that is not told
@@ -140,5 +141,5 @@ func (s *Sample) Identify(of *dialect.Libraries, key string, longest time.Durati
 	if longest = max(longest, s.Life); s.Never || s.Presence == Forbidden {
 		longest = dialect.Endless
 	}
-	return of.Identify(dialect.Clues{Entry: e, Decoded: d, By: s.Reading.Recognised().Dialect, Life: longest, Process: process, Awaited: s.Beside.Extra().Waiting > 0})
+	return of.Identify(dialect.Clues{Entry: e, Decoded: d, By: s.Reading.Recognised().Dialect, Life: longest, Process: first.PID != 0, Signed: first.Owner != "" || !first.Since.IsZero(), Awaited: s.Beside.Extra().Waiting > 0})
 }

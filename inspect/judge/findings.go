@@ -3,6 +3,8 @@ package judge
 import (
 	"fmt"
 	"slices"
+
+	"dlock/inspect/dialect"
 )
 
 // rule is one finding about a lock: when it applies, and what is said then. A finding
@@ -21,6 +23,8 @@ var rules = []rule{
 	// Whether the key is a lock at all.
 	{"perhaps", Low, flagged(Perhaps), becauseOf("This key may be a lock or data: "), say(teach)},
 	{"data", Low, flagged(Data), becauseOf("This key does not look like a lock: "), say(teach)},
+	{declaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
+		say("dlock releases no key that the setting data names."), say("If the key is a lock, take its glob out of that setting.")},
 
 	// Why nobody holds the lock, or why that is not known.
 	{"split", High, stateIs(Split), (*Case).splitText, (*Case).splitAdvice},
@@ -83,6 +87,8 @@ var rules = []rule{
 	{"careless", Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
 		ofLibrary("The release of %s does not check whose lock it deletes."), say("After a forced release, a late end of the old holder can free the next one's lock.")},
 }
+
+const declaredData = "declared-data"
 
 const teach = "Find out which program writes the key; globs under locks or data in the config tell dlock for good."
 

@@ -64,6 +64,9 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if l.State == Expired {
 		return Plan{}, ErrGone
 	}
+	if slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == declaredData }) {
+		return Plan{}, ErrCannotRelease{Reason: "the setting data in the config says that this key is no lock."}
+	}
 	at := slices.IndexFunc(l.Owners, func(o Owner) bool { return o.Token == token })
 	owner := Owner{Token: token}
 	switch {
