@@ -137,6 +137,8 @@ func lateNews(t *testing.T, mutation lockcore.Option) (bad []string) {
 			t.Fatal(err)
 		}
 		h.release() // nodes 0 and 1 go to the young one, 2 to the old one
+		// A release returns with a quorum. Node 1 must have it too before it hears of the old one.
+		time.Sleep(5 * p.latency)
 		old.links[1].frozen.open()
 
 		// The young one does not hear from node 1 in time, yields, asks anew,
