@@ -97,6 +97,10 @@ func TestLeastUserLooks(t *testing.T) {
 	g := grantsFor(t, user)
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	c := labtest.Client(t, l.Nodes()[0])
+	// The page gives this rule no line, since older servers refuse the rule.
+	if c.Do(t.Context(), "hpttl", "none", "fields", 1, "f").Err() == nil {
+		g.optional = append(g.optional, []string{"+hpttl"})
+	}
 	for key, token := range map[string]string{"lock:a": "token-a", "lock:open": "c6488a7a-4172-4c43-8e7e-795733fe3de7", "lock:mail:17:lock": "c6488a7a-4172-4c43-8e7e-795733fe3de7:3", "lock:fence:{lock:a}": "7 0", "other": "x"} {
 		if err := c.Set(t.Context(), key, token, time.Minute).Err(); err != nil {
 			t.Fatal(err)
