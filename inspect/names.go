@@ -40,6 +40,7 @@ type (
 	Result           = judge.Result
 	Severity         = judge.Severity
 	SharedFinding    = judge.SharedFinding
+	Sign             = judge.Sign
 	Snapshot         = judge.Snapshot
 	State            = judge.State
 	Stats            = judge.Stats
@@ -122,6 +123,27 @@ const (
 	Perhaps  = judge.Perhaps
 	Data     = judge.Data
 )
+
+// The values of [Sign].
+const (
+	SignNone      = judge.SignNone
+	SignNoHolder  = judge.SignNoHolder
+	SignSeveral   = judge.SignSeveral
+	SignEndless   = judge.SignEndless
+	SignRenewed   = judge.SignRenewed
+	SignTaken     = judge.SignTaken
+	SignStopped   = judge.SignStopped
+	SignUnrenewed = judge.SignUnrenewed
+)
+
+// What [Lock.Is] takes beside states and flags.
+const (
+	WordBlocking = judge.WordBlocking
+	WordSilent   = judge.WordSilent
+)
+
+// LongWait is from when on a wait is worth telling.
+const LongWait = judge.LongWait
 
 // The values of [Answer].
 const (

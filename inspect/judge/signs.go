@@ -1,0 +1,136 @@
+package judge
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// What stands here follows from the fields of a Lock alone, so that a recording is
+// judged as the nodes were, and a million locks take no more room.
+
+// LongWait is from when on a wait is more than the usual queueing for a busy lock.
+const LongWait = 10 * time.Second
+
+// Blocking reports whether the lock is stuck and somebody is known to wait for it.
+func (l *Lock) Blocking() bool {
+	return l.Waiters.Value > 0 && l.State == Held && l.Has(Stuck) && l.Sure()
+}
+
+// WaitingSince is when the longest wait for the lock began, by that waiter's clock.
+// It is zero if nobody waits, or if the library does not write the time down.
+func (l *Lock) WaitingSince() (since time.Time) {
+	for i := range l.WaiterList {
+		if at := l.WaiterList[i].Since; !at.IsZero() && (since.IsZero() || at.Before(since)) {
+			since = at
+		}
+	}
+	return since
+}
+
+// LongAwaited reports whether somebody is known to have waited for [LongWait].
+func (l *Lock) LongAwaited(now time.Time) bool {
+	since := l.WaitingSince()
+	return l.Waiters.Value > 0 && !since.IsZero() && now.Sub(since) >= LongWait
+}
+
+// Sign is the evidence of whether a holder lives. That a holder lives does not show
+// that its work goes on.
+type Sign uint8
+
+// The signs. SignRenewed and SignTaken say alive, SignStopped and SignUnrenewed say
+// silent, and the others say why neither is known.
+const (
+	SignNone      Sign = iota // watched too briefly
+	SignNoHolder              // nobody is known to have a quorum
+	SignSeveral               // several hold the lock, and a renewal does not tell whose it is
+	SignEndless               // a lock without expiry needs no renewal
+	SignRenewed               // renewed within two periods and a second
+	SignTaken                 // taken within that time
+	SignStopped               // renewed before, and not within that time
+	SignUnrenewed             // stuck, and no renewal was seen
+)
+
+// Alive reports whether the sign is a sign of life.
+func (s Sign) Alive() bool { return s == SignRenewed || s == SignTaken }
+
+// Silent reports whether a sign of life is overdue.
+func (s Sign) Silent() bool { return s == SignStopped || s == SignUnrenewed }
+
+const (
+	// usualPeriod stands in for the period of a holder that has not renewed yet.
+	usualPeriod = 10 * time.Second
+	// watchdogLease is the longest lease that is taken for a watchdog's.
+	watchdogLease = 5 * time.Minute
+)
+
+// Sign weighs whether the holder lives at a moment, which is that of the Snapshot:
+// later than that, a renewal may only not have been seen yet.
+func (l *Lock) Sign(now time.Time) Sign {
+	within := func(at time.Time, period time.Duration) bool { return now.Sub(at) <= 2*period+time.Second }
+	renewed := !l.LastRenewal.IsZero()
+	switch {
+	case l.State != Held:
+		return SignNoHolder
+	case l.Expiry.Never:
+		return SignEndless
+	case len(l.Holders()) > 1:
+		return SignSeveral
+	// One renewal tells no period; most watchdogs renew at a third of the lease.
+	case renewed && within(l.LastRenewal, cmp.Or(l.RenewalPeriod, l.FullTTL/3, usualPeriod)):
+		return SignRenewed
+	case renewed:
+		return SignStopped
+	case l.Renewals > 0: // a saved document that does not say when
+		return SignNone
+	case l.Has(Stuck) && !l.mayRenewUnseen(now):
+		return SignUnrenewed
+	case !l.HeldSince.IsZero() && !l.HeldIsMinimum && within(l.HeldSince, cmp.Or(min(l.lease(now)/3, usualPeriod), usualPeriod)):
+		return SignTaken
+	}
+	return SignNone
+}
+
+// lease is the longest time to live that the holder was seen with.
+func (l *Lock) lease(now time.Time) time.Duration {
+	left, _ := l.Expiry.Remaining(now)
+	return max(l.FullTTL, left)
+}
+
+// mayRenewUnseen reports whether an old hold looks like a watchdog's whose next renewal
+// is still to come. Without this every leader would be silent at the first look.
+func (l *Lock) mayRenewUnseen(now time.Time) bool {
+	left, _ := l.Expiry.Remaining(now)
+	lease := l.lease(now)
+	quiet := lease - left
+	if l.Idle.Known {
+		// Idle is as of the lock's last judgement, which may be long before now.
+		var judged time.Time
+		for i := range l.Copies {
+			if at := l.Copies[i].SampledAt; at.After(judged) {
+				judged = at
+			}
+		}
+		quiet = max(quiet, now.Sub(cmp.Or(judged, now))+l.Idle.Value)
+	}
+	untouched := quiet+evidence.IdleGrain >= now.Sub(l.HeldSince)
+	return lease <= watchdogLease && !untouched && quiet <= 2*left+evidence.IdleGrain
+}
+
+// The words for what [Lock.Blocking] and [Sign.Silent] report.
+const (
+	WordBlocking = "blocking"
+	WordSilent   = "silent"
+)
+
+// Is reports whether a word is true of the lock: a state, a flag, [WordBlocking] or [WordSilent].
+func (l *Lock) Is(word string, now time.Time) bool {
+	switch word {
+	case WordBlocking:
+		return l.Blocking()
+	case WordSilent:
+		return l.Sign(now).Silent()
+	}
+	return string(l.State) == word || l.Has(Flag(word))
+}

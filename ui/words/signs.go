@@ -1,0 +1,40 @@
+package words
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// SignWord answers "alive?" in a cell.
+func SignWord(s inspect.Sign) text.Safe {
+	switch {
+	case s.Alive():
+		return "yes"
+	case s.Silent():
+		return inspect.WordSilent
+	}
+	return "?"
+}
+
+// SignText answers "alive?" with the evidence.
+func SignText(l *inspect.Lock, now time.Time) text.Safe {
+	switch l.Sign(now) {
+	case inspect.SignRenewed:
+		return "yes: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago"
+	case inspect.SignTaken:
+		return "yes: it took the lock " + Coarse(now, l.HeldSince) + " ago"
+	case inspect.SignStopped:
+		return "silent: it used to renew the lock, and has not for " + Coarse(now, l.LastRenewal)
+	case inspect.SignUnrenewed:
+		return "silent: no renewal seen; it is dead, or it never renews"
+	case inspect.SignEndless:
+		return "not known: a lock without expiry is never renewed"
+	case inspect.SignSeveral:
+		return "not known: several hold the lock"
+	case inspect.SignNoHolder:
+		return "not known: nobody is seen to have a quorum"
+	}
+	return "not known: no renewal seen so far"
+}
