@@ -100,7 +100,7 @@ func (k *kit) badge(word text.Safe) (draw.Style, text.Safe) {
 	case "UNKNOWN":
 		st, glyph = k.Weak, k.Glyph.Unknown
 	case "EXPIRING":
-		st, glyph = k.Soon, k.Glyph.Expiring
+		st, glyph = k.Plain, k.Glyph.Expiring
 	case "LEFTOVER", words.NoLock:
 		st, glyph = k.Weak, k.Glyph.Leftover
 	case "DEGRADED":

@@ -164,7 +164,7 @@ func (t *attempt) ownerText(sc *scene) text.Safe {
 func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, said text.Safe) {
 	switch {
 	case t.stage == stageSent:
-		return sc.Glyph.Arrow, sc.Soon, "on its way"
+		return sc.Glyph.Arrow, sc.Strong, "on its way"
 	case t.auditErr != "":
 		return sc.Glyph.Unknown, sc.Weak, sc.voice().Outcome(t.release()) + " NOT RECORDED: " + t.auditErr
 	case t.settled():

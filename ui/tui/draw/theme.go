@@ -59,17 +59,17 @@ type Theme struct {
 	Strong Style // more important
 	Frame  Style // borders and rules
 	title  Style // the title of a pane
-	Key    Style // a key in a hint
+	Key    Style // a key, in the key line or in a sentence
 	Brand  Style // the program's name
 	Alarm  Style // a chip: two holders, no quorum
 	Warn   Style // a chip: somebody should look
 	Notice Style // a chip: know this (paused, a tag)
-	Weak   Style // words of trouble outside a chip
-	Soon   Style // about to end
-	Calm   Style // words and glyphs of a lock that is well held
+	Look   Style // a word or a number to look at, outside a chip
+	Weak   Style // Look for a glyph or a whole sentence, where a ground would be too much
+	Calm   Style // what is well has the terminal's own colour: colour means "look here"
 	Other  Style // another token than the first owner's
 	Gauge  Style
-	Cursor Style // the selected row, all of it
+	Cursor Style // the bar of the selected row
 	Button Style // the focused button
 	// tags are looks of the environment's tag by the colour's name. People
 	// choose them, so they mean what those say.
@@ -114,9 +114,9 @@ func newTheme(name string, d Depth) (Theme, error) {
 	s := r.NewStyle
 	t := Theme{
 		Dim: made(s().Faint(true)), Strong: made(s().Bold(true)), Frame: made(s().Faint(true)), title: made(s().Bold(true)),
-		Key: made(s().Bold(true)), Brand: made(s().Bold(true).Reverse(true)),
+		Key: made(s().Bold(true)), Brand: made(s().Bold(true)),
 		Alarm: made(s().Bold(true).Reverse(true)), Warn: made(s().Reverse(true)), Notice: made(s().Bold(true).Underline(true)),
-		Weak: made(s().Bold(true)), Soon: made(s().Underline(true)), Other: made(s().Bold(true)),
+		Weak: made(s().Bold(true)), Look: made(s().Bold(true)), Other: made(s().Bold(true)),
 		Cursor: made(s().Reverse(true)), Button: made(s().Bold(true).Reverse(true)),
 	}
 	if d == DepthAttrs {
@@ -124,21 +124,15 @@ func newTheme(name string, d Depth) (Theme, error) {
 	}
 	// Unless a person says which it is, nothing may depend on knowing the
 	// background: the middle tones of the 256 keep about the same contrast to white and
-	// to black; a chip brings its own. With 16 colours words keep the terminal's own foreground and
-	// colour is left to chips and shapes. Blue against orange is told apart
-	// by everybody; red and green never mean anything here.
-	col := func(c256, c16 string) lipgloss.Color {
-		if d == Depth256 {
-			return lipgloss.Color(c256)
-		}
-		return lipgloss.Color(c16)
-	}
-	purple, orange, blue, grey := col("133", "5"), col("166", "3"), col("32", "6"), col("243", "8")
+	// to black; a chip brings its own. With 16 colours no letter is coloured, only the
+	// ground under letters. Blue against orange is told apart by everybody; blue is for
+	// keys alone, and red and green never mean anything here.
+	var orange, blue, grey lipgloss.Color = "166", "32", "243"
 	switch name {
 	case "dark":
-		purple, orange, blue, grey = col("177", "13"), col("215", "11"), col("75", "14"), col("248", "7")
+		orange, blue, grey = "215", "75", "248"
 	case "light":
-		purple, orange, blue, grey = col("90", "5"), col("130", "1"), col("25", "4"), col("240", "8")
+		orange, blue, grey = "130", "25", "240"
 	}
 	chip := func(c256, ink256, c16 string) Style {
 		if d == Depth256 {
@@ -149,29 +143,23 @@ func newTheme(name string, d Depth) (Theme, error) {
 		return made(s().Bold(true).Reverse(true).Foreground(lipgloss.Color(c16)))
 	}
 	t.Alarm, t.Warn = chip("127", "231", "5"), chip("208", "16", "3")
-	if d == Depth256 {
-		t.Brand = chip("25", "231", "")
-		t.Notice = t.Brand
-	}
+	t.Notice = made(s().Bold(true).Reverse(true))
 	t.tags = map[string]Style{
 		"red": chip("160", "231", "1"), "orange": chip("208", "16", "3"), "green": chip("28", "231", "2"),
 		"blue": chip("25", "231", "4"), "purple": chip("127", "231", "5"), "grey": chip("240", "231", "8"),
 	}
-	t.Other = made(s().Bold(true).Foreground(purple))
-	t.Soon = made(s().Bold(true).Foreground(blue))
-	t.Gauge = made(s().Foreground(blue))
-	t.title = made(s().Bold(true))
-	t.Calm = made(s().Foreground(blue))
+	t.Look = made(s().Reverse(true).Foreground(lipgloss.Color("3")))
 	if d == Depth256 {
 		t.Weak = made(s().Bold(true).Foreground(orange))
+		t.Look, t.Other = t.Weak, t.Weak
 		t.Frame = made(s().Foreground(grey))
 		t.Dim = made(s().Foreground(grey))
 		t.Key = made(s().Bold(true).Foreground(blue))
 	}
 	if name == "high-contrast" {
 		t.Dim, t.Frame = t.Plain, t.Plain
-		t.Calm, t.Gauge = t.Plain, t.Strong
-		t.Weak, t.Soon, t.Other, t.Key = t.Strong, made(s().Bold(true).Underline(true)), t.Strong, t.Strong
+		t.Gauge = t.Strong
+		t.Weak, t.Look, t.Other, t.Key = t.Strong, t.Warn, t.Strong, t.Strong
 		t.Cursor = made(s().Bold(true).Reverse(true))
 	}
 	return t, nil
