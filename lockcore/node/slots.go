@@ -256,8 +256,8 @@ func (n *Node) Redirected(err error) (Redirect, bool) {
 // redirection takes MOVED 3999 10.0.0.1:6381 apart. Servers write IPv6 addresses
 // without brackets.
 func redirection(err error) (host string, port int, once, ok bool) {
-	var reply redis.Error
-	if Classify(err) != Moved || !errors.As(err, &reply) {
+	reply, isReply := errors.AsType[redis.Error](err)
+	if !isReply || Classify(err) != Moved {
 		return "", 0, false, false
 	}
 	words := strings.Fields(strings.TrimPrefix(reply.Error(), scriptError))

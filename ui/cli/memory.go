@@ -14,6 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 )
@@ -31,22 +33,14 @@ type memory struct {
 	strict bool
 
 	mu      sync.Mutex
-	known   map[memoryHash]sighting
+	known   sightings
+	common  sightings   // what older builds remember, by commonHash
 	loaded  os.FileInfo // the file as it was last read
 	unsaved int64       // when the first hold was noted that is not in the file, 0 for none
 	added   int         // how many new holds this run has noted
 }
 
 type memoryHash uint64
-
-// sighting is a hold, in milliseconds since 1970.
-type sighting struct {
-	since int64 // nothing has shown another hold since then
-	last  int64 // the last look
-	ends  int64 // 0 for never
-	sure  int64 // each look has shown the same hold since then
-	used  int64 // the last use of the key that was no look of ours, 0 if not known
-}
 
 const (
 	// rememberedMost bounds the file of one deployment.
@@ -68,8 +62,9 @@ const (
 // openMemory reads what is remembered of a deployment. Each has a file of its own, so that
 // a large deployment does not push out a small one.
 func openMemory(dir string, addrs []string, now func() time.Time) *memory {
-	m := &memory{nodes: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")), now: now, known: make(map[memoryHash]sighting)}
-	m.file = filepath.Join(dir, "dlock", fmt.Sprintf("%s.%016x", commonFile, m.hash(inspect.ID{}, "")))
+	m := &memory{nodes: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")), now: now}
+	m.file = filepath.Join(dir, "dlock", fmt.Sprintf("%s.%016x", commonFile, m.commonHash(inspect.ID{}, "")))
+	m.read(filepath.Join(dir, "dlock", commonFile), &m.common, nil)
 	m.load()
 	return m
 }
@@ -82,22 +77,17 @@ func (s sighting) over(now time.Time) bool {
 	return s.last < now.Add(-rememberedFor).UnixMilli()
 }
 
-func (m *memory) hash(id inspect.ID, token string) memoryHash {
-	var room [512]byte
-	b := append(append(room[:0], m.nodes...), ' ')
-	b = append(strconv.AppendInt(b, int64(id.DB), 10), ' ')
-	sum := sha256.Sum256(appendQuoted(append(appendQuoted(b, id.Key), ' '), token))
-	return memoryHash(binary.BigEndian.Uint64(sum[:]))
+// hashOfHold names a hold in the file of its deployment. Each lock of a list needs the hash twice.
+func hashOfHold(id inspect.ID, token string) memoryHash {
+	var room [256]byte
+	b := binary.AppendVarint(binary.AppendVarint(room[:0], int64(id.DB)), int64(len(id.Key)))
+	return memoryHash(xxhash.Sum64(append(append(b, id.Key...), token...)))
 }
 
-// appendQuoted is strconv.AppendQuote with a short way for plain text, as each lock needs it.
-func appendQuoted(b []byte, s string) []byte {
-	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return strconv.AppendQuote(b, s)
-		}
-	}
-	return append(append(append(b, '"'), s...), '"')
+// commonHash names a hold in the common file.
+func (m *memory) commonHash(id inspect.ID, token string) memoryHash {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %q %q", m.nodes, id.DB, id.Key, token))
+	return memoryHash(binary.BigEndian.Uint64(sum[:]))
 }
 
 // endsAlike reports whether a hold ends when the one did that was seen.
@@ -150,8 +140,12 @@ func (s sighting) goesOn(ends inspect.Expiry, used, now time.Time) (own, word in
 func (m *memory) find(id inspect.ID, token string) (s sighting, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.known) > 0 {
-		s, ok = m.known[m.hash(id, token)]
+	return m.lookUp(hashOfHold(id, token), id, token)
+}
+
+func (m *memory) lookUp(h memoryHash, id inspect.ID, token string) (s sighting, ok bool) {
+	if s, ok = m.known.get(h); !ok && m.common.len() > 0 {
+		return m.common.get(m.commonHash(id, token))
 	}
 	return s, ok
 }
@@ -200,8 +194,8 @@ func (m *memory) note(at time.Time, locks []*inspect.Lock) {
 		if !ok || !o.Holds || tellsItsAge || !l.Expiry.IsKnown() {
 			continue
 		}
-		h := m.hash(l.ID, o.Token)
-		before, again := m.known[h]
+		h := hashOfHold(l.ID, o.Token)
+		before, again := m.lookUp(h, l.ID, o.Token)
 		if !again {
 			if m.added++; m.added > rememberedMost {
 				continue
@@ -211,7 +205,8 @@ func (m *memory) note(at time.Time, locks []*inspect.Lock) {
 		if again && before.endsAlike(l.Expiry, at, slowSlack) {
 			s = m.continued(before, s, l)
 		}
-		m.known[h], m.unsaved = s, cmp.Or(m.unsaved, s.last)
+		m.known.put(h, s)
+		m.unsaved = cmp.Or(m.unsaved, s.last)
 	}
 }
 

@@ -125,18 +125,18 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	// Of too many those stay that were seen last.
 	full := open()
 	for i := range rememberedMost {
-		full.known[memoryHash(i)] = sighting{since: 1, sure: 1, last: now.UnixMilli() - 1}
+		full.known.put(memoryHash(i), sighting{since: 1, sure: 1, last: now.UnixMilli() - 1})
 	}
 	full.note(now, []*inspect.Lock{lock})
 	if err := full.save(); err != nil {
 		t.Fatal(err)
 	}
-	if m := open(); since(m, "lock:a", now).IsZero() || len(m.known) != rememberedMost {
-		t.Errorf("of too many %d are left, and the newest is not among them", len(m.known))
+	if m := open(); since(m, "lock:a", now).IsZero() || m.known.len() != rememberedMost {
+		t.Errorf("of too many %d are left, and the newest is not among them", m.known.len())
 	}
 	now = now.Add(2 * rememberedFor)
-	if m := open(); len(m.known) != 0 {
-		t.Errorf("%d are still remembered", len(m.known))
+	if m := open(); m.known.len() != 0 {
+		t.Errorf("%d are still remembered", m.known.len())
 	}
 }
 

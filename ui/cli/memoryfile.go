@@ -24,33 +24,32 @@ const (
 	turnMost = 3 * time.Second
 )
 
-// load takes in what other runs have written since the file was last read. Whatever is
+// load takes in what other runs have written since the file was last read.
+func (m *memory) load() { m.loaded = m.read(m.file, &m.known, m.loaded) }
+
+// read takes in a file unless the file is as it was, and returns how the file is. Whatever is
 // wrong with the file is nobody's concern: what was remembered is then learnt again.
-func (m *memory) load() {
-	file := m.file
+func (m *memory) read(file string, into *sightings, was os.FileInfo) os.FileInfo {
 	info, err := os.Stat(file)
-	if err != nil {
-		file = filepath.Join(filepath.Dir(file), commonFile)
-		info, err = os.Stat(file)
-	}
 	if err != nil || !info.Mode().IsRegular() { // a pipe would keep us waiting
-		return
+		return was
 	}
-	if was := m.loaded; was != nil && os.SameFile(was, info) && was.ModTime().Equal(info.ModTime()) {
-		return
+	if was != nil && os.SameFile(was, info) && was.ModTime().Equal(info.ModTime()) {
+		return was
 	}
 	f, err := os.Open(file)
 	if err != nil {
-		return
+		return was
 	}
 	defer f.Close()
-	m.loaded = info
 	now := m.now()
 	for lines := bufio.NewScanner(io.LimitReader(f, sightingBytes*rememberedMost)); lines.Scan(); {
-		if h, s, ok := parseSighting(lines.Text()); ok && !s.over(now) && s.last > m.known[h].last {
-			m.known[h] = s
+		h, s, ok := parseSighting(lines.Text())
+		if have, _ := into.get(h); ok && !s.over(now) && s.last > have.last {
+			into.put(h, s)
 		}
 	}
+	return info
 }
 
 // parseSighting reads a line. Those of the common file lack the last column.
@@ -108,8 +107,8 @@ type memoryLine struct {
 // worthKeeping is as many holds as the file takes: those that were seen last, and of all
 // that this run has seen the oldest, which are stuck first.
 func (m *memory) worthKeeping() []memoryLine {
-	all := make([]memoryLine, 0, len(m.known))
-	for h, s := range m.known {
+	all := make([]memoryLine, 0, m.known.len())
+	for h, s := range m.known.each() {
 		all = append(all, memoryLine{h, s})
 	}
 	if len(all) > rememberedMost {
