@@ -377,3 +377,19 @@ func TestNothingElseIsWritten(t *testing.T) {
 		t.Errorf("after the screen: %q", tail)
 	}
 }
+
+// The frames of the framework must be recognised, and the screen be left empty.
+func TestOnlyChangesReachTheTerminal(t *testing.T) {
+	u := startChild(t, "plain")
+	u.waitFor("lock:orders:settle:eu-west")
+	u.pty.WriteString("4")
+	u.waitFor("dlock demo")
+	u.pty.WriteString("q")
+	u.waitFor("the end")
+	if strings.Contains(u.output(), "dlock demo"+strings.Repeat(" ", 80)) {
+		t.Error("a short message was sent as a whole line")
+	}
+	if !strings.Contains(u.output(), "\x1b[2J"+leaveScreen) {
+		t.Error("the screen was left with its rows on it")
+	}
+}

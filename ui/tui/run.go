@@ -332,34 +332,3 @@ func pressed(m tea.KeyMsg, at time.Time) tea.Msg {
 		return keyPressedMsg{draw.Key{Name: m.String(), At: at}}
 	}
 }
-
-// oneWriter lets whole writes of several goroutines follow one another on the
-// same terminal. A terminal stays recognisable as one.
-func oneWriter(w io.Writer) io.Writer {
-	if f, ok := w.(term.File); ok {
-		return &terminal{File: f}
-	}
-	return &serialWriter{w: w}
-}
-
-type terminal struct {
-	term.File
-	mu sync.Mutex
-}
-
-func (t *terminal) Write(p []byte) (int, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.File.Write(p)
-}
-
-type serialWriter struct {
-	mu sync.Mutex
-	w  io.Writer
-}
-
-func (s *serialWriter) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.w.Write(p)
-}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -85,7 +87,7 @@ func (a *App) asText() func(io.Writer) error {
 		lines = lines[:max(0, len(lines)-2)] // the message and the keys
 		var b bytes.Buffer
 		for _, l := range lines {
-			b.WriteString(strings.TrimRight(l, " ") + "\n")
+			b.WriteString(strings.TrimRight(ansi.Strip(page.kit.Screen([]string{l})), " ") + "\n")
 		}
 		_, err := w.Write(b.Bytes())
 		return err
