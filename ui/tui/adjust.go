@@ -5,42 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"dlock/ui/tui/draw"
+	"dlock/ui/text"
 	"dlock/ui/words"
 )
 
-// What changes how the views show their data: filter, order, pause, interval, zoom.
-
-func (a *App) activeFilter() *filter {
-	if a.view == viewEvents {
-		return &a.events.filter
-	}
-	return &a.locks.filter
-}
-
-// parse reads a filter.
-func (a *App) parse(s string) filter {
-	f := parseFilter(s)
-	f.self = lowerASCII(a.conf.Host)
-	return f
-}
-
-func (a *App) setFilter(s string) cmd {
-	if a.view == viewEvents {
-		a.events.filter = a.parse(s)
-		a.events.setData(&a.shown)
-		return nil
-	}
-	return a.setLocksFilter(s)
-}
-
-func (a *App) setLocksFilter(s string) cmd {
-	a.locks.filter = a.parse(s)
-	if !a.loaded {
-		return nil
-	}
-	return a.fillLocks()
-}
+// What changes how the views show their data: order, pause, interval, zoom.
 
 func (a *App) togglePause() cmd {
 	a.paused = !a.paused
@@ -85,15 +54,28 @@ func (a *App) looksEvery(d time.Duration) cmd {
 }
 
 func (a *App) readAgain() cmd {
-	a.tell("reading again" + onlyIf(a.paused, "; the screen stands still until space is pressed"))
+	a.tell("reading again" + onlyIf(a.paused, "; the screen stands still until Z is pressed"))
 	return a.world.refresh()
 }
-
-func (a *App) openFilter() { a.input = draw.NewFilterLine(a.activeFilter().source) }
 
 func (a *App) sortLocks(by order, reverse bool) cmd {
 	a.locks.by, a.locks.reverse, a.locks.sorted = by, reverse, true
 	return a.fillLocks()
+}
+
+// cycleOrder sorts by a column; asked again it turns the order round, and a third time
+// it puts the worst first.
+func (a *App) cycleOrder(by order) cmd {
+	if a.locks.by == by && a.locks.reverse {
+		return a.sortLocks(byTrouble, false)
+	}
+	return a.sortLocks(by, a.locks.by == by)
+}
+
+// sortBeside sorts by the column to the right (d = 1) or left (d = -1), and goes round at the ends.
+func (a *App) sortBeside(d int) cmd {
+	across := []order{byTrouble, byName, byWaiters, byOwner, byHeld, byTTL}
+	return a.sortLocks(across[(slices.Index(across, a.locks.by)+d+len(across))%len(across)], false)
 }
 
 func (a *App) reverseLocks() cmd {
@@ -111,7 +93,7 @@ func (a *App) toTrouble(d int) cmd {
 			return nil
 		}
 	}
-	return a.tell("no more locks in trouble this way")
+	return a.tell(pick[text.Safe](d > 0, "no more trouble below; N goes up", "no more trouble above; n goes down"))
 }
 
 func (a *App) toggleFollow() {

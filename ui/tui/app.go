@@ -2,7 +2,6 @@ package tui
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"dlock/ui/tui/draw"
@@ -55,6 +54,8 @@ type App struct {
 	owners   ownersView
 
 	marks marks
+	// toldOfZ says that the first mark has told which key freezes the screen.
+	toldOfZ bool
 
 	// arranging says that rows are being put in order outside the loop, and
 	// next is what to put in order after that.
@@ -73,8 +74,8 @@ type App struct {
 	position   Position
 	positionAt time.Time
 
-	// What has the keyboard, in this order: the dialog, the demo's menu,
-	// the filter, the command line, the help, the view.
+	// What has the keyboard, in this order: the dialog, the filter, the command
+	// line, the demo's menu, the help, the view.
 	release *releaseDialog
 	// dialog counts the dialogs, so that answers find theirs.
 	dialog int
@@ -430,7 +431,7 @@ func (a *App) lines() []string {
 	}
 	sc := a.scene()
 	if a.lay.tooSmall {
-		return sc.tooSmall()
+		return sc.tooSmall(pick[text.Safe](a.typing(), "ctrl+c", "q"))
 	}
 	out := make([]string, 0, a.h)
 	out = append(out, sc.header()...)
@@ -445,7 +446,7 @@ func (a *App) lines() []string {
 	switch {
 	case a.release != nil:
 		out = a.release.view(sc, out)
-	case a.menu != nil:
+	case a.menu != nil && !a.typing(): // the menu may cover the field
 		out = a.menu.view(sc, out)
 	}
 	return draw.Fill(out, a.w, a.h)
@@ -473,10 +474,8 @@ func (a *App) scene() *scene {
 // that is to be said.
 func (a *App) messageLine(sc *scene) string {
 	switch {
-	case a.input != nil && a.loaded:
-		return a.input.View(&sc.Kit, a.w, a.activeFilter().unknown(target(sc).Nodes))
 	case a.input != nil:
-		return a.input.View(&sc.Kit, a.w, "")
+		return a.input.View(&sc.Kit, a.w, a.filterRemark())
 	case a.line != nil:
 		return a.line.View(&sc.Kit, a.w, "")
 	case a.notice.text != "" && (a.notice.waits || a.now.Before(a.notice.until)) && a.notice.bad:
@@ -521,30 +520,24 @@ func restingMessage(v view) text.Safe {
 func (a *App) bottomLine(sc *scene) string {
 	switch {
 	case a.input != nil:
-		// The words that a field may have; what else is typed is looked for as it is.
-		if begun := a.input.Partly(); strings.Contains(begun[strings.LastIndexByte(begun, ' ')+1:], ":") {
-			if options := filterOptions(a, begun); len(options) > 1 || len(options) == 1 && options[0] != begun {
-				return sc.offers(a.input, options)
-			}
-		}
-		return sc.hints([]hint{{"enter", "keep", 3}, {"esc", "undo", 4}, {"!text", "without", 1}, {"state: owner: node: flag: library: kind: is:", "", 0}})
+		return a.filterHints(sc)
 	case a.line != nil:
 		return sc.offers(a.line, a.options(a.line.Partly()))
 	case a.help != nil:
-		return sc.hints([]hint{{"?", "close", 2}, {sc.Glyph.UpDown, "scroll", 1}})
+		return sc.hints([]hint{{"?", "close", 2}, {sc.Glyph.UpDown, "scroll", 1}, {"/", "find a key", 0}})
 	}
 	return sc.hints(a.keyHints())
 }
 
 // tooSmall is the screen of a terminal on which nothing else fits.
-func (sc *scene) tooSmall() []string {
+func (sc *scene) tooSmall(leave text.Safe) []string {
 	w, h := sc.lay.w, sc.lay.h
 	now := words.Number(w) + " x " + words.Number(h)
 	need := words.Number(minWidth) + " x " + words.Number(minHeight)
-	msg := []text.Safe{"Terminal too small", "", "now     " + now, "needed  " + need, "", "q quits; nothing was stopped"}
+	msg := []text.Safe{"Terminal too small", "", "now     " + now, "needed  " + need, "", leave + " quits; nothing was stopped"}
 	switch {
 	case h < 3 || w < 24:
-		msg = []text.Safe{"too small: " + now + ", need " + need + ", q quits"}
+		msg = []text.Safe{"too small: " + now + ", need " + need + ", " + leave + " quits"}
 	case h < len(msg):
 		msg = []text.Safe{msg[0], msg[2], msg[3]}
 	}

@@ -50,14 +50,14 @@ func TestKeysDoNotCollide(t *testing.T) {
 				if !b.worksIn(v) {
 					continue
 				}
-				for _, k := range b.keys {
+				for _, k := range b.keysIn(v) {
 					if other, dup := seen[k]; dup {
 						t.Errorf("in view %d the key %q is both %s and %s", v, k, other, b.name)
 					}
 					seen[k] = b.name
 				}
 			}
-			for _, k := range []string{"d", "D", "K", "backspace", "delete"} {
+			for _, k := range []string{"D", "K", "backspace", "delete"} {
 				if act, bound := seen[k]; bound {
 					t.Errorf("%q does %s; too near to what people press by mistake", k, act)
 				}
@@ -70,7 +70,7 @@ func TestKeysDoNotCollide(t *testing.T) {
 			if b.do == nil || m.named(b.name) != b {
 				t.Errorf("%s does nothing, or shares its name", b.name)
 			}
-			if b.name == "release" && !slices.Equal(b.keys, []string{"X"}) {
+			if b.name == "release" && !slices.Equal(b.keys, []string{"X", "f9"}) {
 				t.Errorf("release is on %q", b.keys)
 			}
 		}
@@ -245,7 +245,7 @@ func TestRowsMoveOnlyUnderARestingCursor(t *testing.T) {
 
 func TestPauseFreezesTheScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
-	s.press(" ")
+	s.press("Z")
 	body := func() string { l := s.lines(); return strings.Join(l[1:], "\n") }
 	before := body()
 	snap := incident()
@@ -262,10 +262,10 @@ func TestPauseFreezesTheScreen(t *testing.T) {
 	s.mustShow("PAUSED", "12 changes waiting")
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} { // the way back is on every screen
 		s.resize(size[0], size[1])
-		s.mustShow("space go on")
+		s.mustShow("Z go on")
 	}
 	s.resize(120, 36)
-	s.press(" ")
+	s.press("Z")
 	s.mustShow("Locks 2")
 	s.mustNotShow("PAUSED")
 }
@@ -364,7 +364,7 @@ func TestSorting(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	first := func() string { id, _ := s.app.locks.IDs[0], 0; return id.Key }
 	for _, c := range []struct{ name, key string }{
-		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by ttl", "lock:mail:digest:tue"}, {"by held for", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by trouble", "lock:orders:settle:eu-west"},
+		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by ttl", "lock:mail:digest:tue"}, {"by held for", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by owner", "lock:billing:invoice:run"}, {"by trouble", "lock:orders:settle:eu-west"},
 	} {
 		s.press("s")
 		s.mustShow(c.name)
@@ -521,7 +521,7 @@ func TestPulse(t *testing.T) {
 	if s.app.ticks != gen {
 		t.Fatal("a pulse of an older train starts another")
 	}
-	s.press(" ")
+	s.press("Z")
 	s.tick()
 	if s.app.every != slowPulse {
 		t.Fatalf("%v while paused", s.app.every)

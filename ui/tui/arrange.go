@@ -87,7 +87,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) arranging {
 	v := &a.locks
-	o := arranging{snap: s, filter: v.filter, by: v.by, reverse: v.reverse, last: v.IDs}
+	o := arranging{snap: s, filter: v.filter.on(&s), by: v.by, reverse: v.reverse, last: v.IDs}
 	if !fresh && len(v.IDs) > 0 && (a.asking() || a.now.Sub(v.movedAt) < rest) {
 		o.before = v.IDs
 	}

@@ -352,7 +352,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 		s := newScreen(t, 120, 36, plain, Config{})
 		locks := several(3)
 		s.load(fresh(5, locks...))
-		s.press(" ") // the screen stands still, the locks do not
+		s.press("Z") // the screen stands still, the locks do not
 		now := fresh(5, locks[0], taken(locks[1]), locks[2])
 		s.source.snap = now
 		s.load(now)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 	"dlock/ui/words"
 )
 
@@ -98,10 +99,12 @@ func filterOptions(a *App, begun string) []string {
 		}
 	case field == "is":
 		all = prefixed(field+":", presets)
+	case field == "state" && a.view == viewNodes:
+		all = prefixed(field+":", nodeStateWords)
 	case field == "state":
-		all = prefixed(field+":", slices.Concat(stateWords, flagWords))
+		all = prefixed(field+":", slices.Concat(stateWords, signWords, flagWords))
 	case field == "flag":
-		all = prefixed(field+":", flagWords)
+		all = prefixed(field+":", slices.Concat(signWords, flagWords))
 	case field == "node":
 		for _, n := range a.shown.Target.Nodes {
 			all = append(all, "node:"+n.Name)
@@ -119,7 +122,7 @@ func prefixed(head string, list []string) []string {
 func (a *App) typedActions() []string {
 	var out []string
 	for _, b := range a.keys {
-		if b.label != "" && b.group != groupMove && b.name != "command" && b.worksIn(a.view) && commandNamed(b.name) == nil {
+		if b.label != "" && b.group != groupMove && !strings.HasPrefix(b.name, "sort-") && b.name != "command" && b.worksIn(a.view) && commandNamed(b.name) == nil {
 			out = append(out, b.name)
 		}
 	}
@@ -155,6 +158,9 @@ func usage(line string) text.Safe {
 	return ""
 }
 
+// openLine opens the command line. Commands are about the view, so the help gives way.
+func (a *App) openLine() { a.help, a.line = nil, draw.NewCommandLine(a.past) }
+
 // runLine carries out what was typed.
 func (a *App) runLine(line string) cmd {
 	line = strings.Trim(line, " ")
@@ -184,7 +190,7 @@ func (a *App) runLine(line string) cmd {
 }
 
 func (a *App) filterBy(arg string) cmd {
-	if a.view != viewEvents {
+	if a.activeFilter() == nil {
 		a.goTo(viewLocks)
 	}
 	if slices.Contains(presets, arg) {

@@ -66,8 +66,8 @@ func TestReadingAgainMovesNoPausedScreen(t *testing.T) {
 	s.press("r")
 	s.mustShow("reading again")
 	s.mustNotShow("stands still")
-	s.press(" ", "r")
-	s.mustShow("reading again; the screen stands still until space is pressed")
+	s.press("Z", "r")
+	s.mustShow("reading again; the screen stands still until Z is pressed")
 }
 
 func TestCommandsAreCompleted(t *testing.T) {

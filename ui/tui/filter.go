@@ -3,6 +3,7 @@ package tui
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
@@ -16,12 +17,24 @@ type filter struct {
 	terms  []filterTerm
 	// self is this machine's name, lower case, for is:mine.
 	self string
+	// at is the moment of the snapshot, by which a holder is silent or not.
+	at time.Time
+}
+
+// on is the filter for the locks of a snapshot.
+func (f filter) on(s *inspect.Snapshot) filter {
+	f.at = s.At
+	return f
 }
 
 type filterTerm struct {
 	not   bool
 	field string // "" for plain text
-	value string // lower case
+	value string // lower case, without quotes
+	// exact says that the value is a whole name; globs are set where it may be a glob.
+	exact bool
+	globs []string
+	typed string // the whole term as it was typed
 }
 
 // filterFields are the words that may stand before a colon. Keys are full of
@@ -31,52 +44,6 @@ var filterFields = []string{"state", "owner", "node", "flag", "library", "lib", 
 // presets are the operands of is:, the questions that are asked most often.
 var presets = []string{"trouble", "no-expiry", "waiting", "mine"}
 
-// nextPreset turns a filter's text to the next preset, and after the last one
-// to none. Other words stay.
-func nextPreset(source string) string {
-	at := -1
-	words := slices.DeleteFunc(strings.Fields(source), func(word string) bool {
-		i := slices.Index(presets, strings.TrimPrefix(word, "is:"))
-		if i < 0 || !strings.HasPrefix(word, "is:") {
-			return false
-		}
-		at = i
-		return true
-	})
-	if at+1 < len(presets) {
-		words = append(words, "is:"+presets[at+1])
-	}
-	return strings.Join(words, " ")
-}
-
-// parseFilter reads "text !text state:x owner:x node:x flag:x library:x kind:x
-// finding:x is:x", where lib: is short for library:, and owner:=x is an owner or a
-// host of just that name. There is no text it refuses.
-func parseFilter(s string) filter {
-	f := filter{source: s}
-	for _, word := range strings.Fields(s) {
-		t := filterTerm{}
-		if strings.HasPrefix(word, "!") && len(word) > 1 {
-			t.not, word = true, word[1:]
-		}
-		t.value = lowerASCII(word)
-		for _, name := range filterFields {
-			if v, ok := strings.CutPrefix(t.value, name+":"); ok {
-				t.field, t.value = name, v
-				if name == "lib" {
-					t.field = "library"
-				}
-				break
-			}
-		}
-		if t.value == "" { // still being typed
-			continue
-		}
-		f.terms = append(f.terms, t)
-	}
-	return f
-}
-
 // unknown says which operand there is nothing of, such as a state that no lock
 // can be in; "" if all are known.
 func (f filter) unknown(nodes []inspect.NodeStatus) text.Safe {
@@ -84,11 +51,11 @@ func (f filter) unknown(nodes []inspect.NodeStatus) text.Safe {
 		var known []string
 		switch t.field {
 		case "state":
-			known = slices.Concat(stateWords, flagWords, kindWords)
+			known = slices.Concat(stateWords, signWords, flagWords, kindWords, nodeStateWords)
 		case "flag":
-			known = slices.Concat(flagWords, kindWords)
+			known = slices.Concat(signWords, flagWords, kindWords)
 		case "node":
-			if slices.ContainsFunc(nodes, func(n inspect.NodeStatus) bool { return equalFold(n.Name, t.value) }) {
+			if slices.ContainsFunc(nodes, func(n inspect.NodeStatus) bool { return t.names(n.Name) }) {
 				continue
 			}
 			return "no such node: " + words.Prose(t.value)
@@ -100,55 +67,62 @@ func (f filter) unknown(nodes []inspect.NodeStatus) text.Safe {
 		default:
 			continue
 		}
-		if !slices.ContainsFunc(known, func(word string) bool { return containsFold(word, t.value) }) {
+		if !slices.ContainsFunc(known, func(word string) bool { return t.in(word) }) {
 			return text.Clean("no such "+t.field+": ") + words.Prose(t.value)
 		}
 	}
 	return ""
 }
 
-// The words that state: and flag: look for, of locks and of events.
+// The words that state: and flag: look for, of locks, nodes and events.
 var (
-	stateWords = []string{string(inspect.Held), string(inspect.Split), string(inspect.Partial), string(inspect.Unknown), string(inspect.Expired)}
-	flagWords  = []string{string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Expiring), string(inspect.Degraded), string(inspect.Leftover)}
-	kindWords  = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released), string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
+	stateWords     = []string{string(inspect.Held), string(inspect.Split), string(inspect.Partial), string(inspect.Unknown), string(inspect.Expired)}
+	flagWords      = []string{string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Expiring), string(inspect.Degraded), string(inspect.Leftover)}
+	signWords      = []string{"blocking", "silent"}
+	nodeStateWords = []string{string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica), string(inspect.NodeDenied), string(inspect.NodePending)}
+	kindWords      = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released), string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
 		string(inspect.GainedNode), string(inspect.WentSplit), string(inspect.WentNoTTL), string(inspect.NodeWentUp), string(inspect.NodeFell), string(inspect.Operator), string(inspect.Gap)}
 )
 
 func (f filter) empty() bool { return len(f.terms) == 0 }
 
-// lock reports whether a lock passes.
-func (f filter) lock(l *inspect.Lock) bool {
-	for _, t := range f.terms {
-		if t.lock(l, f.self) == t.not {
+// passes reports whether a row passes, of which holds tells whether a term is true.
+func (f filter) passes(holds func(*filterTerm) bool) bool {
+	for i := range f.terms {
+		if t := &f.terms[i]; holds(t) == t.not {
 			return false
 		}
 	}
 	return true
 }
 
-func (t filterTerm) lock(l *inspect.Lock, self string) bool {
+// lock reports whether a lock passes.
+func (f filter) lock(l *inspect.Lock) bool {
+	return f.passes(func(t *filterTerm) bool { return t.lock(l, &f) })
+}
+
+func (t *filterTerm) lock(l *inspect.Lock, f *filter) bool {
 	switch t.field {
 	case "state":
-		return containsFold(string(l.State), t.value) || l.State == inspect.Expired && containsFold(string(inspect.Released), t.value) || l.State != inspect.Expired && hasFlag(l, t.value)
+		return t.in(string(l.State)) || l.State == inspect.Expired && t.in(string(inspect.Released)) || l.State != inspect.Expired && hasFlag(l, t, f.at)
 	case "flag":
-		return hasFlag(l, t.value)
+		return hasFlag(l, t, f.at)
 	case "library":
-		return containsFold(l.Library, t.value) || slices.ContainsFunc(l.Candidates, func(c string) bool { return containsFold(c, t.value) })
+		return t.in(l.Library) || slices.ContainsFunc(l.Candidates, func(c string) bool { return t.in(c) })
 	case "kind":
-		return containsFold(l.Kind, t.value)
+		return t.in(l.Kind)
 	case "finding":
 		return slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == t.value })
 	case "is":
-		return isPreset(l, t.value, self)
+		return isPreset(l, t.value, f.self)
 	case "owner":
-		return hasOwner(l, t.value)
+		return hasOwner(l, t)
 	case "node":
 		return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
-			return stores(c) && equalFold(c.Node, t.value)
+			return stores(c) && t.names(c.Node)
 		})
 	default:
-		return containsFold(l.ID.Key, t.value) || hasName(l, t.value) || len(t.value) >= tokenPart && hasOwner(l, t.value)
+		return t.in(l.ID.Key) || hasName(l, t) || len(t.value) >= tokenPart && t.globs == nil && hasOwner(l, t)
 	}
 }
 
@@ -192,8 +166,9 @@ func ofHost(o *inspect.Owner, self string) bool {
 	return short != "" && equalFold(short, self)
 }
 
-func hasFlag(l *inspect.Lock, value string) bool {
-	return slices.ContainsFunc(l.Flags, func(f inspect.Flag) bool { return containsFold(string(f), value) })
+func hasFlag(l *inspect.Lock, t *filterTerm, at time.Time) bool {
+	return slices.ContainsFunc(signWords, func(word string) bool { return t.in(word) && l.Is(word, at) }) ||
+		slices.ContainsFunc(l.Flags, func(f inspect.Flag) bool { return t.in(string(f)) })
 }
 
 // tokenPart is how long a text must be that is looked for in tokens, of which
@@ -201,22 +176,16 @@ func hasFlag(l *inspect.Lock, value string) bool {
 const tokenPart = 8
 
 // hasName reports whether what somebody is called holds a text.
-func hasName(l *inspect.Lock, value string) bool {
-	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return containsFold(words.Called(&o), value) })
+func hasName(l *inspect.Lock, t *filterTerm) bool {
+	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return t.in(words.Called(&o)) })
 }
 
 // hasOwner reports whether somebody's name or token holds a text; "?" also finds
 // those who have no name, and "=" before a name only whom it names in full.
-func hasOwner(l *inspect.Lock, value string) bool {
-	name, exact := strings.CutPrefix(value, "=")
+func hasOwner(l *inspect.Lock, t *filterTerm) bool {
 	for i := range l.Owners {
-		if exact && (equalFold(words.Called(&l.Owners[i]), name) || equalFold(l.Owners[i].Host, name)) {
-			return true
-		}
-		if value == "?" && words.Called(&l.Owners[i]) == "" {
-			return true
-		}
-		if containsFold(l.Owners[i].Name, value) || containsFold(l.Owners[i].Token, value) {
+		switch o := &l.Owners[i]; {
+		case t.exact && t.in(words.Called(o), o.Host), !t.exact && t.in(o.Name, o.Token), !t.exact && t.value == "?" && words.Called(o) == "":
 			return true
 		}
 	}
@@ -225,68 +194,22 @@ func hasOwner(l *inspect.Lock, value string) bool {
 
 // event reports whether an event passes. state: goes by the kind of event.
 func (f filter) event(e *inspect.Event) bool {
-	for _, t := range f.terms {
-		if t.event(e) == t.not {
-			return false
-		}
-	}
-	return true
+	return f.passes(func(t *filterTerm) bool { return t.event(e) })
 }
 
-func (t filterTerm) event(e *inspect.Event) bool {
+func (t *filterTerm) event(e *inspect.Event) bool {
 	switch t.field {
 	case "state", "flag", "kind":
-		return containsFold(string(e.Kind), t.value)
+		return t.in(string(e.Kind))
 	case "owner":
-		name, exact := strings.CutPrefix(t.value, "=")
-		return exact && equalFold(e.Owner, name) || containsFold(e.Owner, t.value) || containsFold(e.Token, t.value)
+		return t.in(e.Owner, e.Token)
 	case "node":
-		return equalFold(e.Node, t.value)
+		return t.names(e.Node)
 	case "library", "finding":
 		return false
 	case "is":
 		return t.value == "no-expiry" && e.Kind == inspect.WentNoTTL || t.value == "trouble" && notable(e.Kind)
 	default:
-		return containsFold(e.Key, t.value) || containsFold(string(e.Kind), t.value) || containsFold(e.Node, t.value) ||
-			containsFold(e.Owner, t.value) || containsFold(e.Text, t.value)
+		return t.in(e.Key, string(e.Kind), e.Node, e.Owner, e.Text)
 	}
-}
-
-// lowerASCII lowers A to Z and leaves every other byte, so that bytes that
-// are no text keep their meaning.
-func lowerASCII(s string) string {
-	b := []byte(s)
-	for i := range b {
-		b[i] = lower(b[i])
-	}
-	return string(b)
-}
-
-func lower(b byte) byte {
-	if 'A' <= b && b <= 'Z' {
-		return b + 'a' - 'A'
-	}
-	return b
-}
-
-func equalFold(s, lowered string) bool {
-	return len(s) == len(lowered) && containsFold(s, lowered)
-}
-
-// containsFold reports whether s holds sub, which must be lower case already,
-// without making a copy of s.
-func containsFold(s, sub string) bool {
-	if sub == "" {
-		return true
-	}
-	for i := 0; i+len(sub) <= len(s); i++ {
-		j := 0
-		for j < len(sub) && lower(s[i+j]) == sub[j] {
-			j++
-		}
-		if j == len(sub) {
-			return true
-		}
-	}
-	return false
 }

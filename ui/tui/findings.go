@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 // first, and below it the one under the cursor in full with what to do.
 type findingsView struct {
 	draw.List[findingID]
+	filtered
 	rows []findingRow // parallel to IDs
 }
 
@@ -53,24 +55,31 @@ func (r findingRow) id() findingID {
 }
 
 func (v *findingsView) gather(s *inspect.Snapshot, _ time.Time) gathering {
+	f := v.filter.on(s)
 	return func() func() {
-		rows := gatherFindings(s)
+		rows := gatherFindings(s, filter{})
+		all := len(rows)
+		if !f.empty() {
+			rows = gatherFindings(s, f)
+		}
 		ids := each(rows, func(r findingRow) findingID { return r.id() })
 		return func() {
-			v.rows = rows
+			v.rows, v.unfiltered = rows, max(all, len(rows)) // a shared row may have come apart
 			v.Set(ids)
 		}
 	}
 }
 
-// gatherFindings are all findings, worst first; of one severity those about the
-// nodes stand first, since they are behind many of those about locks.
-func gatherFindings(s *inspect.Snapshot) []findingRow {
-	rows := aboutNodes(s.Findings)
+// gatherFindings are the findings that pass, worst first; of one severity those about
+// the nodes stand first, since they are behind many of those about locks.
+func gatherFindings(s *inspect.Snapshot, wanted filter) []findingRow {
+	rows := slices.DeleteFunc(aboutNodes(s.Findings), func(r findingRow) bool { return !wanted.finding(&r, nil) })
 	for i := range s.Locks {
 		l := s.Locks[i]
 		for _, f := range l.Findings {
-			rows = append(rows, findingRow{Finding: f, aboutLock: true, lock: l.ID})
+			if r := (findingRow{Finding: f, aboutLock: true, lock: l.ID}); wanted.finding(&r, l) {
+				rows = append(rows, r)
+			}
 		}
 	}
 	// The locks are sorted by trouble already, which this leaves as it is.
@@ -153,7 +162,7 @@ func (v *findingsView) view(sc *scene) []string {
 	content = draw.Fill(content, w, h-sc.lay.chrome()-foot)
 	content = append(content, v.foot(sc, w, foot)...)
 
-	title := "Findings " + sc.total(len(v.rows))
+	title := "Findings " + v.counted(sc, len(v.rows))
 	remark := v.Position("worst first")
 	return sc.framed(title, remark, content)
 }
@@ -192,7 +201,7 @@ func (v *findingsView) foot(sc *scene, w, h int) []string {
 
 // nothing says why there is no finding.
 func (v *findingsView) nothing(sc *scene) text.Safe {
-	if s := sc.unseen(); s != "" {
+	if s := cmp.Or(v.nonePasses(sc, "finding"), sc.unseen()); s != "" {
 		return s
 	}
 	return "Nothing is found wrong with " + words.Plural(sc.counts.locks, "lock", "locks") + " on " + words.Plural(len(target(sc).Nodes), "node", "nodes") + "."

@@ -12,20 +12,34 @@ import (
 // helpView lists the keys of a view, as the key map has them, and what words
 // and glyphs mean.
 type helpView struct {
+	filtered
 	scroll draw.Scroller
 }
 
 func (v *helpView) view(sc *scene, a *App) []string {
 	w, h := sc.lay.w-4, sc.lay.body()
 	var lines []string
-	if w >= 100 {
+	if !v.filter.empty() {
+		if lines = v.keyLines(sc, a, w, 1); len(lines) == 0 {
+			v.unfiltered = len(a.keys)
+			lines = sc.paragraph(w, v.nonePasses(sc, "key"))
+		}
+	} else if w >= 100 {
 		lines = draw.SideBySide(w, v.keyLines(sc, a, w*62/100-2, 2), legend(sc, w-w*62/100))
 	} else {
 		lines = append(v.keyLines(sc, a, w, 1+w/72), draw.NewLine(w).String())
 		lines = append(lines, legend(sc, w)...)
 	}
 	v.scroll.Set(len(lines), h-2)
-	return sc.Pane(sc.lay.w, h, "Help", v.scroll.Position(&sc.Kit, "? or esc closes"), v.scroll.Show(lines))
+	return sc.Pane(sc.lay.w, h, "Help"+v.filter.title(), v.scroll.Position(&sc.Kit, "? or esc closes"), v.scroll.Show(lines))
+}
+
+// backFromHelp clears the filter of the help, or else closes the help.
+func (a *App) backFromHelp() cmd {
+	if a.narrowed() {
+		return a.setFilter("")
+	}
+	return closeHelp(a)
 }
 
 // keyLines lists the bindings by group, in one column or two.
@@ -38,6 +52,10 @@ func (v *helpView) keyLines(sc *scene, a *App, w, columns int) []string {
 			if b.group != g || b.label == "" || !b.worksIn(a.view) {
 				continue
 			}
+			keys := keysText(&sc.Glyph, b.keysIn(a.view)...)
+			if !v.filter.passes(func(t *filterTerm) bool { return t.in(string(keys), string(b.label), string(g), b.name) }) {
+				continue
+			}
 			if block == nil {
 				block = append(block, draw.NewLine(colW).Add(sc.Strong, g).String())
 			}
@@ -47,7 +65,7 @@ func (v *helpView) keyLines(sc *scene, a *App, w, columns int) []string {
 			if why != "" {
 				st = sc.Dim
 			}
-			ln.Add(sc.Key, sc.Fit(keysText(&sc.Glyph, b.keys...), 9)).Add(st, " "+sc.Truncate(b.label, colW-10))
+			ln.Add(sc.Key, sc.Fit(keys, 9)).Add(st, " "+sc.Truncate(b.label, colW-10))
 			block = append(block, ln.String())
 			if why != "" {
 				block = append(block, draw.Hanging(draw.NewLine(colW), 12, sc.Dim, "not now: "+why)...)

@@ -10,7 +10,7 @@ import (
 // onKey gives a key to whoever has the keyboard.
 func (a *App) onKey(k draw.Key) cmd {
 	a.at(k.At)
-	if second, ok := afterEsc(k); ok && a.input == nil && a.line == nil {
+	if second, ok := afterEsc(k); ok && !a.typing() {
 		return batch(a.onKey(draw.Key{Name: "esc", At: k.At}), a.onKey(second))
 	}
 	if k.Name == "ctrl+c" {
@@ -18,7 +18,7 @@ func (a *App) onKey(k draw.Key) cmd {
 	}
 	if a.lay.tooSmall {
 		// Nothing can be seen, so nothing but leaving may happen.
-		if k.Name == "q" {
+		if (k.Name == "q" || k.Name == "f10") && !a.typing() {
 			return quit
 		}
 		return nil
@@ -27,14 +27,12 @@ func (a *App) onKey(k draw.Key) cmd {
 		n.waits = false
 		a.say(n)
 	}
-	if k.Name == "ctrl+z" && (a.input != nil || a.line != nil) {
+	if k.Name == "ctrl+z" && a.typing() {
 		return a.keys.named("suspend").press(a) // it types nothing
 	}
 	switch {
 	case a.release != nil:
 		return a.onReleaseKey(k)
-	case a.menu != nil:
-		return a.onMenuKey(k)
 	case a.input != nil:
 		done := a.input.OnKey(k, func(begun string) []string { return filterOptions(a, begun) })
 		text := a.input.Text
@@ -51,6 +49,12 @@ func (a *App) onKey(k draw.Key) cmd {
 		a.line = nil
 		a.past = draw.Remember(a.past, line)
 		return a.runLine(line)
+	case k.Paste:
+		return a.tell("pasted text presses no key; / or : opens a field for it")
+	case a.menu != nil && k.Name == ":":
+		a.menu = nil
+	case a.menu != nil && k.Name != "/" && k.Name != "f4":
+		return a.onMenuKey(k)
 	}
 	switch b := a.keys.lookup(a.view, k.Name); {
 	case b == nil:
@@ -61,6 +65,9 @@ func (a *App) onKey(k draw.Key) cmd {
 	}
 	return nil
 }
+
+// typing reports whether the filter or the command line is open.
+func (a *App) typing() bool { return a.input != nil || a.line != nil }
 
 // afterEsc is the key that came in one piece with an esc before it, as a slow line
 // brings them: terminals send the same for alt with that key, which means nothing

@@ -16,6 +16,7 @@ const (
 	groupMove  group = "MOVE"
 	groupViews group = "VIEWS"
 	groupFind  group = "FIND"
+	groupSort  group = "SORT"
 	groupShow  group = "SHOW"
 	groupCopy  group = "COPY"
 	groupWrite group = "WRITE"
@@ -26,7 +27,7 @@ const (
 )
 
 // groups are the headings in order: first what people came for.
-var groups = []group{groupDemo, groupTour, groupTime, groupViews, groupFind, groupWrite, groupShow, groupCopy, groupLeave, groupMove}
+var groups = []group{groupDemo, groupTour, groupTime, groupViews, groupFind, groupWrite, groupSort, groupShow, groupCopy, groupLeave, groupMove}
 
 // binding is all there is to a key: what the key does, its help and why it is off.
 type binding struct {
@@ -35,6 +36,8 @@ type binding struct {
 	keys []string
 	// in are the views in which the keys work; none stands for all.
 	in view
+	// notIn are the views in which one of the keys does something else.
+	notIn map[string]view
 	// group and label are for the help screen, which lists no binding without a label.
 	group group
 	label text.Safe
@@ -60,6 +63,10 @@ type binding struct {
 
 func (b *binding) worksIn(v view) bool { return b.in == 0 || b.in&v != 0 }
 
+func (b *binding) keysIn(v view) []string {
+	return slices.DeleteFunc(slices.Clone(b.keys), func(key string) bool { return b.notIn[key]&v != 0 })
+}
+
 func (b *binding) whyOff(a *App) text.Safe {
 	if b.off == nil {
 		return ""
@@ -82,7 +89,7 @@ type keyMap []*binding
 // lookup finds the binding of a key in a view, and named the binding of a name in
 // any view. Both return nil where there is none.
 func (m keyMap) lookup(v view, key string) *binding {
-	return first(m, func(b *binding) bool { return b.worksIn(v) && slices.Contains(b.keys, key) })
+	return first(m, func(b *binding) bool { return b.worksIn(v) && slices.Contains(b.keys, key) && b.notIn[key]&v == 0 })
 }
 
 func (m keyMap) named(name string) *binding {
@@ -94,6 +101,9 @@ func keysText(g *draw.Glyphs, keys ...string) text.Safe {
 	written := map[string]text.Safe{" ": "space", "up": g.Up, "down": g.Down, "right": g.Arrow, "left": g.Back, "pgdown": "pgdn"}
 	var out text.Safe
 	for _, k := range keys {
+		if len(k) > 1 && k[0] == 'f' {
+			k = "F" + k[1:]
+		}
 		out = words.Join(" ", out, cmp.Or(written[k], text.Clean(k)))
 	}
 	return out

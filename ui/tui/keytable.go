@@ -15,7 +15,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	type keys = []string
 	const sections = viewTimeline | viewFindings | viewOwners
 	m := keyMap{
-		{name: "help", keys: keys{"?"}, group: groupLeave, label: "this help", hint: "help", weight: 100,
+		{name: "help", keys: keys{"?", "f1"}, group: groupLeave, label: "this help", hint: "help", weight: 100,
 			do: local(func(a *App) { a.help = &helpView{} }), inHelp: closeHelp},
 
 		moving("up", draw.Up, "up", "up", "k"),
@@ -35,18 +35,17 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "previous-trouble", keys: keys{"N"}, in: viewLocks, group: groupMove, label: "previous trouble",
 			do: func(a *App) cmd { return a.toTrouble(-1) }},
 
-		{name: "filter", keys: keys{"/"}, in: viewLocks | viewEvents, group: groupFind, label: "filter", hint: "filter", weight: 60,
-			do: local((*App).openFilter)},
+		{name: "filter", keys: keys{"/", "f4"}, group: groupFind, label: "filter", hint: "filter", weight: 60,
+			do: local((*App).openFilter), inHelp: local((*App).openFilter), idle: func(a *App) bool { return a.activeFilter() == nil }},
 		{name: "next-preset", keys: keys{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
 			do: func(a *App) cmd { return a.setFilter(nextPreset(a.locks.filter.source)) }},
-		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
-			do: local(func(a *App) { a.line = draw.NewCommandLine(a.past) })},
-		{name: "mark", keys: keys{"m"}, in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 28,
-			do: local((*App).toggleMark), off: (*App).noMark},
-		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all, or none", do: (*App).toggleAllMarks},
-		{name: "open", keys: keys{"enter"}, in: viewLocks | viewEvents | sections, group: groupViews, label: "what the row is about", hint: "open", weight: 70,
+		{name: "open", keys: keys{"enter", "d"}, in: viewLocks | viewEvents | sections, group: groupViews, label: "what the row is about", hint: "more", weight: 70,
 			do: (*App).open, off: (*App).noDestination},
-		{name: "events-of-lock", keys: keys{"e"}, in: viewLocks | viewDetail, group: groupViews, label: "events of the lock", hint: "its events", weight: 35,
+		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "who waits", weight: 58,
+			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return onlyIf(a.onlyWaitedFor(), "all locks") }},
+		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (asks)", hint: "release", weight: 62,
+			do: (*App).askRelease, off: (*App).noRelease},
+		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events of the lock", hint: "its events", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 		{name: "locks", keys: keys{"1"}, group: groupViews, label: "locks", hint: "locks", weight: 45,
 			do: turnsTo(viewLocks), idle: shows(viewLocks)},
@@ -56,21 +55,33 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: turnsTo(viewEvents), idle: shows(viewEvents)},
 		{name: "timeline", keys: keys{"5"}, group: groupViews, label: "timeline", hint: "timeline", weight: 26,
 			do: local((*App).openTimeline), idle: shows(viewTimeline)},
-		{name: "findings", keys: keys{"6"}, group: groupViews, label: "findings", hint: "findings", weight: 27,
+		{name: "findings", keys: keys{"6"}, group: groupViews, label: "findings", hint: "findings", weight: 39,
 			do: turnsTo(viewFindings), idle: shows(viewFindings)},
 		{name: "owners", keys: keys{"7"}, group: groupViews, label: "owners", hint: "owners", weight: 25,
 			do: turnsTo(viewOwners), idle: shows(viewOwners)},
+		{name: "mark", keys: pick(recording, keys{"m"}, keys{" ", "m"}), in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 42,
+			do: local((*App).toggleMark), off: (*App).noMark},
+		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all, or none", do: (*App).toggleAllMarks},
+		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
+			do: local((*App).openLine), inHelp: local((*App).openLine)},
 
 		{name: "follow", keys: keys{"f"}, in: viewEvents, group: groupShow, label: "follow the newest", hint: "follow", weight: 50,
 			do: local((*App).toggleFollow)},
-		{name: "sort", keys: keys{"s"}, in: viewLocks, group: groupShow, label: "next column to sort by", hint: "sort", weight: 30,
+		{name: "sort", keys: keys{"s", "f6"}, in: viewLocks, group: groupSort, label: "next column to sort by", hint: "sort", weight: 30,
 			do: func(a *App) cmd { return a.sortLocks((a.locks.by+1)%orders, false) }},
-		{name: "reverse", keys: keys{"S"}, in: viewLocks, group: groupShow, label: "turn the order round", do: (*App).reverseLocks},
-		{name: "shorter-time", keys: keys{"<"}, in: viewTimeline, group: groupShow, label: "a shorter time", hint: "shorter", weight: 36,
+		{name: "reverse", keys: keys{"S"}, in: viewLocks, group: groupSort, label: "turn the order round", do: (*App).reverseLocks},
+		sorting("W", byWaiters, "by waiters"),
+		sorting("A", byHeld, "by age"),
+		sorting("T", byTTL, "by time left"),
+		sorting("L", byName, "by lock"),
+		sorting("O", byOwner, "by owner"),
+		{name: "sort-left", keys: keys{"<"}, in: viewLocks, group: groupSort, label: "one column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
+		{name: "sort-right", keys: keys{">"}, in: viewLocks, group: groupSort, label: "one column to the right", do: func(a *App) cmd { return a.sortBeside(1) }},
+		{name: "shorter-time", keys: keys{"<"}, in: viewTimeline, group: groupShow, label: "a shorter time", hint: "shorter", weight: 46,
 			do: func(a *App) cmd { return a.zoomTime(-1) }},
-		{name: "longer-time", keys: keys{">"}, in: viewTimeline, group: groupShow, label: "a longer time", hint: "longer", weight: 37,
+		{name: "longer-time", keys: keys{">"}, in: viewTimeline, group: groupShow, label: "a longer time", hint: "longer", weight: 47,
 			do: func(a *App) cmd { return a.zoomTime(1) }},
-		{name: "by-host", keys: keys{"h"}, in: viewOwners, group: groupShow, label: "by host or by name", hint: "by host", weight: 36,
+		{name: "by-host", keys: keys{"h"}, in: viewOwners, group: groupShow, label: "by host or by name", hint: "by host", weight: 46,
 			do: local((*App).toggleHosts), undo: func(a *App) text.Safe { return onlyIf(a.owners.byHost, "by name") }},
 		{name: "zoom", keys: keys{"z"}, group: groupShow, label: "full screen", do: local((*App).toggleZoom)},
 		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "mouse on or off", do: (*App).toggleMouse},
@@ -85,14 +96,12 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "save", keys: keys{"ctrl+s"}, group: groupCopy, label: "save this view to files",
 			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
 
-		{name: "release", keys: keys{"X"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (asks)", hint: "force-release", weight: 55,
-			do: (*App).askRelease, off: (*App).noRelease},
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
 			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease},
 	}
 	if recording {
 		m = append(m, keyMap{
-			{name: "play", keys: keys{" "}, group: groupTime, label: "play, stop", hint: "play", weight: 66,
+			{name: "play", keys: keys{" ", "Z"}, group: groupTime, label: "play, stop", hint: "play", weight: 66,
 				do: (*App).togglePlay, undo: func(a *App) text.Safe { return onlyIf(a.position.Playing, "stop") }},
 			{name: "step-back", keys: keys{","}, group: groupTime, label: "one look back", hint: "back", weight: 64,
 				do: steers(func(r Recording) { r.Step(-1) })},
@@ -112,10 +121,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		}...)
 	} else {
 		m = append(m, keyMap{
-			{name: "pause", keys: keys{" "}, group: groupShow, label: "freeze the screen", hint: "pause", weight: 32,
+			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks}, group: groupShow, label: "freeze the screen", hint: "freeze", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return onlyIf(a.paused, "go on") }},
 			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search among all keys", do: (*App).toggleSearch, off: (*App).noSearch},
-			{name: "refresh", keys: keys{"r"}, group: groupShow, label: "read again now", hint: "read now", weight: 20, do: (*App).readAgain},
+			{name: "refresh", keys: keys{"r", "ctrl+r"}, group: groupShow, label: "read again now", hint: "read now", weight: 20, do: (*App).readAgain},
 			{name: "faster", keys: keys{"+"}, group: groupShow, label: "look more often",
 				do: func(a *App) cmd { return a.changeInterval(false) }},
 			{name: "slower", keys: keys{"-"}, group: groupShow, label: "look less often",
@@ -148,10 +157,13 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: func(a *App) cmd { return a.turn(0) }},
 		}...)
 	}
+	if !lab && !tour {
+		m = append(m, &binding{name: "demo-hint", keys: keys{"4"}, do: func(a *App) cmd { return a.tell("4 is the demo's view: dlock demo") }})
+	}
 	return append(m, keyMap{
 		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, clear the filter", hint: "back", weight: 90,
-			do: (*App).back, inHelp: closeHelp, idle: (*App).nothingToUndo},
-		{name: "quit", keys: keys{"q"}, group: groupLeave, label: "back, then quit", hint: "quit", weight: 80,
+			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo},
+		{name: "quit", keys: keys{"q", "f10"}, group: groupLeave, label: "back, then quit", hint: "quit", weight: 80,
 			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
 		{name: "quit-now", keys: keys{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},
 		{name: "suspend", keys: keys{"ctrl+z"}, group: groupLeave, label: "suspend", do: suspend, inHelp: suspend, off: cannotSuspend},
@@ -164,6 +176,12 @@ const releaseHint = "to force-release a lock press capital X; it asks before it 
 func moving(name string, m draw.Move, label text.Safe, keys ...string) *binding {
 	do := local(func(a *App) { a.move(m) })
 	return &binding{name: name, keys: keys, group: groupMove, label: label, do: do, inHelp: do}
+}
+
+// sorting is the row of a key that sorts the locks by one column.
+func sorting(key string, by order, label text.Safe) *binding {
+	return &binding{name: "sort-" + orderWords[by], keys: []string{key}, in: viewLocks, group: groupSort, label: label,
+		do: func(a *App) cmd { return a.cycleOrder(by) }}
 }
 
 // local is for a key that changes the screen and starts no work outside the loop.

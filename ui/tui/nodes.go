@@ -16,8 +16,9 @@ import (
 // what about them can lose locks.
 type nodesView struct {
 	draw.List[string]
+	filtered
 	room  int         // lines inside the pane
-	agree []agreement // parallel to IDs
+	agree []agreement // parallel to the nodes of the snapshot
 }
 
 // agreement is how a node's answers compare with the verdicts.
@@ -27,7 +28,8 @@ type agreement struct {
 }
 
 func (v *nodesView) gather(s *inspect.Snapshot, _ time.Time) gathering {
-	ids := each(s.Target.Nodes, func(n inspect.NodeStatus) string { return n.Name })
+	v.unfiltered = len(s.Target.Nodes)
+	ids := each(v.listed(s), func(n inspect.NodeStatus) string { return n.Name })
 	v.Set(ids)
 	v.share()
 	return func() func() {
@@ -79,8 +81,13 @@ func (v *nodesView) share() {
 	v.SetHeight(max(1, v.room-8, min(len(v.IDs), v.room-6)))
 }
 
+// listed are the nodes that pass the filter, parallel to IDs.
+func (v *nodesView) listed(s *inspect.Snapshot) []inspect.NodeStatus {
+	return keep(v.filter, s.Target.Nodes, (*filterTerm).node)
+}
+
 func (v *nodesView) selected(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
-	return draw.Current(&v.List, s.Target.Nodes)
+	return draw.Current(&v.List, v.listed(s))
 }
 
 func (v *nodesView) view(sc *scene) []string {
@@ -88,6 +95,10 @@ func (v *nodesView) view(sc *scene) []string {
 	t := target(sc)
 	out := v.table(sc, w)
 	p := sc.NewPage(w - 4)
+	nodes := v.listed(sc.snap)
+	if none := v.nonePasses(sc, "node"); len(nodes) == 0 && none != "" {
+		p.Text(sc.Plain, none)
+	}
 	st := sc.Strong
 	if words.QuorumLost(t) {
 		st = sc.Alarm
@@ -98,12 +109,12 @@ func (v *nodesView) view(sc *scene) []string {
 	told, few := 0, fewNodes
 	if h < 16 {
 		few = 1
-		if v.Cursor < len(t.Nodes) && nodeSentence(sc, &t.Nodes[v.Cursor]) != "" {
+		if v.Cursor < len(nodes) && nodeSentence(sc, &nodes[v.Cursor]) != "" {
 			few = 0
 		}
 	}
-	for i := range t.Nodes {
-		if s := nodeSentence(sc, &t.Nodes[i]); s != "" && (i == v.Cursor || told < few) {
+	for i := range nodes {
+		if s := nodeSentence(sc, &nodes[i]); s != "" && (i == v.Cursor || told < few) {
 			p.Text(sc.Plain, s)
 			told++
 		}
@@ -137,8 +148,8 @@ func (v *nodesView) view(sc *scene) []string {
 		out = append(out, draw.NewLine(w).String())
 	}
 	out = append(out, draw.Indented(w, p.Lines)...)
-	title := "Nodes " + words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + " up"
-	return sc.framed(title, v.Position("each node has its own deadline and its own retry"), out)
+	title := "Nodes " + words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + " up" + v.filter.title()
+	return sc.framed(title, v.Position(onlyIf(v.filter.empty(), "each node has its own deadline and its own retry")), out)
 }
 
 // findings says what is found about the nodes in at most h lines, worst first,
@@ -258,6 +269,7 @@ func (v *nodesView) table(sc *scene, w int) []string {
 	for i := range min(len(rows), len(v.agree)) {
 		rows[i].agreement, rows[i].compared = v.agree[i], true
 	}
+	rows = keep(v.filter, rows, func(t *filterTerm, n *nodeRow) bool { return t.node(n.NodeStatus) })
 	t := newTable(sc, sc.nodeColumns(w))
 	t.Apart = true
 	shown, cursor := draw.Visible(&v.List, rows)

@@ -16,6 +16,7 @@ import (
 // locks that is and for how long.
 type ownersView struct {
 	draw.List[string]
+	filtered
 	groups []ownerGroup // parallel to IDs
 	byHost bool
 }
@@ -52,35 +53,25 @@ type claim struct {
 }
 
 // filter is the text for the list of locks that leaves this group's alone: a
-// process number may be the beginning of another. A filter has no blanks, so of
-// a name with blanks it takes the longest part, which others may have, too.
+// process number may be the beginning of another.
 func (g ownerGroup) filter() string {
 	if g.name == "" {
 		return "owner:?"
 	}
-	parts := strings.Fields(g.name)
-	if len(parts) == 1 && parts[0] == g.name {
-		return "owner:=" + g.name
-	}
-	part := ""
-	for _, f := range parts {
-		if len(f) > len(part) {
-			part = f
-		}
-	}
-	return "owner:" + part
+	return "owner:=" + filterValue(g.name)
 }
 
 func (v *ownersView) gather(s *inspect.Snapshot, _ time.Time) gathering {
-	byHost := v.byHost
+	byHost, f := v.byHost, v.filter.on(s)
 	return func() func() {
-		groups := groupOwners(s.Locks, byHost)
+		all := groupOwners(s.Locks, byHost)
+		groups := f.owners(all, s.Locks)
 		ids := each(groups, func(row ownerGroup) string { return row.name })
 		return func() {
 			if v.byHost != byHost {
 				return // it has been turned to the other
 			}
-			v.groups = groups
+			v.groups, v.unfiltered = groups, len(all)
 			v.Set(ids)
 		}
 	}
@@ -201,11 +192,11 @@ func (v *ownersView) view(sc *scene) []string {
 	rows, cursor := draw.Visible(&v.List, v.groups)
 	content := t.Fit(rows).Lines(rows, sc.cursorAt(cursor))
 	if len(v.groups) == 0 {
-		content = append(content, sc.paragraph(w, cmp.Or(sc.unseen(), "No lock is held, so there is no owner."))...)
+		content = append(content, sc.paragraph(w, cmp.Or(v.nonePasses(sc, pick[text.Safe](v.byHost, "host", "owner")), sc.unseen(), "No lock is held, so there is no owner."))...)
 	}
 	content = draw.Fill(content, w, sc.lay.body()-sc.lay.chrome()-2)
 	content = append(content, draw.NewLine(w).String(), draw.NewLine(w).Add(sc.Plain, " "+sc.Truncate(v.sentence(sc), max(0, w-2))).String())
-	title := pick[text.Safe](v.byHost, "Hosts ", "Owners ") + sc.total(len(v.groups))
+	title := pick[text.Safe](v.byHost, "Hosts ", "Owners ") + v.counted(sc, len(v.groups))
 	return sc.framed(title, v.Position("most locks first"), content)
 }
 

@@ -29,7 +29,7 @@ func (a *App) noSearch() text.Safe {
 func (a *App) toggleSearch() cmd {
 	all := !a.searching()
 	a.locks.all = inspect.Known(all)
-	a.tell(pick[text.Safe](all, "searching among all keys; a goes back", "no longer searching among all keys") + onlyIf(a.paused, "; space shows the result"))
+	a.tell(pick[text.Safe](all, "searching among all keys; a goes back", "no longer searching among all keys") + onlyIf(a.paused, "; Z shows the result"))
 	return a.world.setAll(all)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // order is what the table of locks is sorted by.
@@ -19,13 +20,14 @@ const (
 	byTTL
 	byHeld
 	byWaiters
+	byOwner
 	orders // how many there are
 )
 
 // orderWords are the orders as they are typed, orderNames as the table's border has them.
 var (
-	orderWords = []string{"trouble", "name", "ttl", "held", "waiters"}
-	orderNames = [orders]text.Safe{"trouble, name", "name", "ttl", "held for", "waiters"}
+	orderWords = []string{"trouble", "name", "ttl", "held", "waiters", "owner"}
+	orderNames = [orders]text.Safe{"trouble, name", "name", "ttl", "held for", "waiters", "owner"}
 )
 
 // calmTrouble is a lock's rank for sorting: what a healthy lock goes through
@@ -74,6 +76,11 @@ func arrange(locks []*inspect.Lock, f filter, by order, reverse bool) []int {
 			return c
 		}
 		la, lb := locks[a.i], locks[b.i]
+		if by == byOwner && a.rank == 0 {
+			if c := cmp.Compare(ownerName(la), ownerName(lb)); c != 0 {
+				return pick(reverse, -c, c)
+			}
+		}
 		c := cmp.Compare(la.ID.Key, lb.ID.Key)
 		if reverse && by == byName {
 			c = -c
@@ -120,6 +127,8 @@ func rank(l *inspect.Lock, by order) int64 {
 			return math.MaxInt64
 		}
 		return l.HeldSince.UnixNano()
+	case byOwner:
+		return pick[int64](ownerName(l) == "", 1, 0)
 	case byWaiters:
 		if !l.Waiters.Known {
 			return 1
@@ -128,6 +137,14 @@ func rank(l *inspect.Lock, by order) int64 {
 	default:
 		return 0
 	}
+}
+
+// ownerName is what the first owner of a lock is called, "" if that is not known.
+func ownerName(l *inspect.Lock) string {
+	if len(l.Owners) == 0 {
+		return ""
+	}
+	return words.Called(&l.Owners[0])
 }
 
 // rest is how long the cursor must have been still before rows move again.

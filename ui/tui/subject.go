@@ -41,7 +41,7 @@ func (v *findingsView) link() (link, bool) {
 	r, ok := v.selected()
 	switch {
 	case r.locks > 0:
-		return link{filter: "finding:" + r.ID}, ok
+		return link{filter: v.filter.ofLocks(&r)}, ok
 	case r.aboutLock:
 		return link{lock: r.lock}, ok
 	}
@@ -96,6 +96,7 @@ func (a *App) open() cmd {
 		}
 		return a.setFilter(to.filter)
 	case to.node != "":
+		a.nodes.filter = filter{} // it may hide the node
 		a.enter(viewNodes)
 		a.nodes.SelectID(to.node)
 	case l == nil:

@@ -16,6 +16,7 @@ import (
 // another.
 type timelineView struct {
 	draw.List[inspect.ID]
+	filtered
 	// only, when set, is the lock that is shown alone.
 	only    inspect.ID
 	single  bool
@@ -65,6 +66,8 @@ func (v *timelineView) turn(only inspect.ID, single bool) {
 
 func (v *timelineView) gather(s *inspect.Snapshot, now time.Time) gathering {
 	only, single := v.only, v.single
+	f := pick(single, filter{}, v.filter.on(s))
+	v.unfiltered = max(len(s.Locks), len(s.Events))
 	return func() func() {
 		var nodes []inspect.Event
 		for i := range s.Events {
@@ -72,7 +75,7 @@ func (v *timelineView) gather(s *inspect.Snapshot, now time.Time) gathering {
 				nodes = append(nodes, *e)
 			}
 		}
-		stories := gatherStories(s, only, single, now.Add(-spans[len(spans)-1]))
+		stories := gatherStories(f.stories(s), only, single, now.Add(-spans[len(spans)-1]))
 		ids := each(stories, func(row story) inspect.ID { return row.id })
 		return func() {
 			if v.only != only || v.single != single {
@@ -159,7 +162,7 @@ func (v *timelineView) view(sc *scene) []string {
 		if len(v.stories) >= mostStories {
 			title += "the first "
 		}
-		title += sc.total(len(v.stories)) + words.Verb(len(v.stories), " lock", " locks")
+		title += sc.total(len(v.stories)) + words.Verb(len(v.stories), " lock", " locks") + v.filter.title()
 		remark = v.Position(remark)
 	}
 	return sc.framed(title, remark, content)
@@ -174,6 +177,8 @@ func (v *timelineView) heading() text.Safe {
 
 func (v *timelineView) nothing(sc *scene) text.Safe {
 	switch s := sc.unseen(); {
+	case !v.single && v.nonePasses(sc, "lock") != "":
+		return v.nonePasses(sc, "lock")
 	case s != "":
 		return s
 	case v.single:

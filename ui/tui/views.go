@@ -123,7 +123,7 @@ func (a *App) openTimeline() {
 // back undoes one thing: what narrows the view, then the view.
 func (a *App) back() cmd {
 	switch {
-	case a.view == viewEvents && !a.events.filter.empty():
+	case a.view != viewLocks && a.narrowed():
 		return a.setFilter("")
 	case a.view == viewEvents && a.events.only.Key != "":
 		a.events.only = inspect.ID{}
@@ -149,7 +149,7 @@ func (a *App) back() cmd {
 }
 
 func (a *App) nothingToUndo() bool {
-	return a.view == a.home && !a.zoom && (a.view != viewLocks || a.locks.filter.empty() && a.marks.len() == 0)
+	return a.view == a.home && !a.zoom && !a.narrowed() && (a.view != viewLocks || a.marks.len() == 0)
 }
 
 // leaveView goes where this view was entered from.

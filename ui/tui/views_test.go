@@ -457,7 +457,7 @@ func TestFindingsAboutNodesAreFolded(t *testing.T) {
 		of("same-server", "n3 and n4 are one server.", "n3", "n4"),
 	}}
 	var got []string
-	for _, r := range gatherFindings(s) {
+	for _, r := range gatherFindings(s, filter{}) {
 		got = append(got, r.ID+" "+string(r.about()))
 	}
 	want := []string{"restarted nodes n1, n2 and n3", "down node n2", "down node n3", "same-server nodes n1 and n2", "same-server nodes n3 and n4"}

@@ -1,0 +1,185 @@
+package tui
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// How the text of a filter is read, and how a term is looked for in other text.
+
+// parseFilter reads "text !text state:x owner:x node:x flag:x library:x kind:x
+// finding:x is:x", where lib: is short for library:, and owner:=x is an owner or a
+// host of just that name. A value may stand in quotes, and apart from its field.
+// There is no text it refuses.
+func parseFilter(s string) filter {
+	// A term without a value is still being typed.
+	return filter{source: s, terms: slices.DeleteFunc(readTerms(s), func(t filterTerm) bool { return t.value == "" })}
+}
+
+func readTerms(s string) (terms []filterTerm) {
+	for s = skipBlanks(s); s != ""; s = skipBlanks(s) {
+		var t filterTerm
+		var left string
+		left, t.not = strings.CutPrefix(s, "!")
+		if t.field, left = cutField(left); t.field != "" {
+			next := skipBlanks(left)
+			if field, _ := cutField(next); field == "" && !strings.HasPrefix(next, "!") {
+				left = next
+			}
+		}
+		if t.field == "owner" {
+			left, t.exact = strings.CutPrefix(left, "=")
+		}
+		t.value, left = cutValue(left)
+		t.value = fold(t.value)
+		if t.value != "?" && strings.ContainsAny(t.value, "*?[") {
+			t.globs = slices.Compact(append(strings.FieldsFunc(t.value, func(r rune) bool { return r == ',' }), t.value))
+		}
+		t.typed, s = s[:len(s)-len(left)], left
+		terms = append(terms, t)
+	}
+	return terms
+}
+
+func skipBlanks(s string) string { return strings.TrimLeftFunc(s, unicode.IsSpace) }
+
+// cutField takes a field and its colon off the front of s, if one stands there.
+func cutField(s string) (field, left string) {
+	name, left, found := strings.Cut(s, ":")
+	if name = fold(name); !found || !slices.Contains(filterFields, name) {
+		return "", s
+	}
+	return pick(name == "lib", "library", name), left
+}
+
+// closingQuotes are the quotes of dlock ls, of shells and of chat tools, by the quote that opens.
+var closingQuotes = map[rune]string{'"': `"`, '\'': "'", '`': "`", '“': "”", '‘': "’", '„': "“"}
+
+// cutValue takes a word, or what stands in quotes, off the front of s. A quote that
+// is not closed yet goes to the end.
+func cutValue(s string) (value, left string) {
+	opening, size := utf8.DecodeRuneInString(s)
+	closing, quoted := closingQuotes[opening]
+	switch {
+	case !quoted:
+		end := strings.IndexFunc(s+" ", unicode.IsSpace)
+		return s[:end], s[end:]
+	case opening != '"':
+		value, left, _ = strings.Cut(s[size:], closing)
+		return value, left
+	}
+	end := 1
+	for end < len(s) && s[end] != '"' {
+		end = min(len(s), end+pick(s[end] == '\\', 2, 1))
+	}
+	value, err := text.Unquote(s[:end] + closing)
+	return pick(err == nil, value, s[1:end]), s[min(len(s), end+1):]
+}
+
+// filterValue writes a name so that cutValue reads the name back.
+func filterValue(name string) string {
+	quoted := text.Quote(name)
+	if value, _ := cutValue(quoted); value != name {
+		return `"` + quoted + `"`
+	}
+	return quoted
+}
+
+// in reports whether one of the texts holds the term's value, or matches it as a glob.
+func (t *filterTerm) in(texts ...string) bool {
+	for _, s := range texts {
+		if t.exact && equalFold(s, t.value) || !t.exact && (containsFold(s, t.value) || t.matches(s)) {
+			return true
+		}
+	}
+	return false
+}
+
+// names is like in for short names, of which a part tells nothing: n1 is not n12.
+func (t *filterTerm) names(name string) bool { return equalFold(name, t.value) || t.matches(name) }
+
+// matches reports whether the term is a glob for s. A glob may begin behind any
+// colon, since a narrow table leaves out the prefix of the keys.
+func (t *filterTerm) matches(s string) bool {
+	if t.globs == nil || s == "" {
+		return false
+	}
+	s = fold(s)
+	for _, glob := range t.globs {
+		for part, more := s, true; more; _, part, more = strings.Cut(part, ":") {
+			if inspect.GlobMatches(glob, part) {
+				return true
+			}
+			if glob[0] == '*' {
+				break // the star has tried every beginning
+			}
+		}
+	}
+	return false
+}
+
+// fold puts letters into lower case. Bytes that are no text stay, and no letter
+// beyond ASCII becomes one of ASCII, on which containsFold relies.
+func fold(s string) string {
+	if isASCII(s) {
+		return strings.ToLower(s)
+	}
+	out := make([]byte, 0, len(s))
+	for s != "" {
+		r, size := utf8.DecodeRuneInString(s)
+		// By way of upper case, since a letter may have two lower ones: σ and ς.
+		if low := unicode.ToLower(unicode.ToUpper(r)); low != r && (size == 1 || low >= utf8.RuneSelf) {
+			out = utf8.AppendRune(out, low)
+		} else {
+			out = append(out, s[:size]...)
+		}
+		s = s[size:]
+	}
+	return string(out)
+}
+
+func isASCII(s string) bool {
+	for i := range len(s) {
+		if s[i] >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
+}
+
+func lower(b byte) byte {
+	if 'A' <= b && b <= 'Z' {
+		return b + 'a' - 'A'
+	}
+	return b
+}
+
+func equalFold(s, folded string) bool {
+	if !isASCII(folded) {
+		return fold(s) == folded
+	}
+	return len(s) == len(folded) && containsFold(s, folded)
+}
+
+// containsFold reports whether s holds sub, which must be folded already. It makes
+// no copy of s unless both go beyond ASCII.
+func containsFold(s, sub string) bool {
+	if !isASCII(sub) {
+		return !isASCII(s) && strings.Contains(fold(s), sub)
+	}
+	for i := 0; i+len(sub) <= len(s); i++ {
+		j := 0
+		for j < len(sub) && lower(s[i+j]) == sub[j] {
+			j++
+		}
+		if j == len(sub) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,108 @@
+package tui
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+)
+
+func TestKeysOfOtherPrograms(t *testing.T) {
+	after := func(key string) string {
+		s := loaded(t, 120, 36, Config{})
+		s.press("j", key)
+		return pick(s.quit, "", s.view())
+	}
+	for key, same := range map[string]string{
+		"d": "enter", "l": "e", " ": "m", "ctrl+r": "r", "f1": "?", "f2": "w", "f3": "w", "f4": "/", "f6": "s", "f9": "X", "f10": "q",
+	} {
+		if got := after(key); got != after(same) || got == after("f12") {
+			t.Errorf("%q does not do what %q does:\n%s", key, same, got)
+		}
+	}
+}
+
+func TestSpaceMarksLocksAndFreezesTheRest(t *testing.T) {
+	s := loaded(t, 80, 24, Config{})
+	s.press(" ")
+	s.mustShow("marked; Z freezes the screen")
+	s.now = s.now.Add(noticeTime)
+	s.press(" ")
+	s.mustNotShow("Z freezes")
+	if a := s.app; a.paused || a.marks.len() != 2 || a.locks.Cursor != 2 {
+		t.Fatalf("two presses do not mark two rows:\n%s", s.view())
+	}
+	for _, view := range []string{"1", "enter", "2", "3", "5", "6", "7"} {
+		if s.press(view, "Z"); !s.app.paused {
+			t.Errorf("Z does not freeze after %s", view)
+		}
+		if s.press(pick(view == "1", "Z", " ")); s.app.paused {
+			t.Errorf("the screen stays frozen after %s", view)
+		}
+	}
+}
+
+func TestWhoWaitsKeepsTheFilter(t *testing.T) {
+	for typed, want := range map[string]int{"": 3, "orders": 1, `"orders`: 1, "state: held": 3} {
+		s := loaded(t, 80, 24, Config{Filter: typed})
+		if s.press("w"); s.app.locks.Length() != want {
+			t.Errorf("with %q, want %d rows:\n%s", typed, want, s.view())
+		}
+		s.mustShow("w all locks")
+		if s.press("w"); s.app.locks.filter.source != typed {
+			t.Errorf("%q has become %q", typed, s.app.locks.filter.source)
+		}
+	}
+}
+
+func (s *screen) mustSort(by order, reverse bool) {
+	s.t.Helper()
+	if v := &s.app.locks; v.by != by || v.reverse != reverse {
+		s.t.Fatalf("sorted by %s, reversed %v; want %s, %v", orderWords[v.by], v.reverse, orderWords[by], reverse)
+	}
+}
+
+func TestKeysThatSort(t *testing.T) {
+	s := loaded(t, 120, 36, Config{})
+	for key, by := range map[string]order{"W": byWaiters, "A": byHeld, "T": byTTL, "L": byName, "O": byOwner} {
+		s.press(key)
+		s.mustSort(by, false)
+		s.press(key)
+		s.mustSort(by, true)
+		s.press(key)
+		s.mustSort(byTrouble, false)
+	}
+	for _, by := range []order{byName, byWaiters, byOwner, byHeld, byTTL, byTrouble} {
+		s.press(">", ">", "<")
+		s.mustSort(by, false)
+	}
+	s.press("O")
+	got := each(s.app.locks.IDs, func(id inspect.ID) string { return ownerName(lockByID(&s.app.shown, id)) })
+	if want := []string{"cron-01:4411", "ho\x00st\u202e:1", "idx-3:991", "worker-7f9c:4411", ""}; !slices.Equal(slices.Compact(got), want) {
+		t.Errorf("by owner: %q", got)
+	}
+}
+
+func TestKeysWithNothingToDoSaySo(t *testing.T) {
+	for keys, said := range map[string]string{
+		"G n": "no more trouble below; N goes up", "g N": "no more trouble above; n goes down", "4": "4 is the demo's view: dlock demo",
+	} {
+		s := loaded(t, 80, 24, Config{})
+		s.press(strings.Fields(keys)...)
+		s.mustShow(said)
+	}
+}
+
+func TestSavedTextHasNoColour(t *testing.T) {
+	s := newScreen(t, 120, 36, coloured, Config{Env: "PROD", EnvColor: "red"})
+	s.load(incident())
+	for _, view := range []string{"1", "enter", "2", "3", "5", "6", "7"} {
+		s.press(view)
+		s.view()
+		var saved strings.Builder
+		if err := s.app.asText()(&saved); err != nil || strings.Contains(saved.String(), "\x1b") || !strings.Contains(saved.String(), "PROD") {
+			t.Errorf("after %s: %v, %q", view, err, saved.String())
+		}
+	}
+}
