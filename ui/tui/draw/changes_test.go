@@ -26,7 +26,7 @@ func TestChanges(t *testing.T) {
 
 func TestChangesLeaveWhatTheWholeLineWould(t *testing.T) {
 	const width = 60
-	pieces := regexp.MustCompile(`\x1b\[1;(\d+)H|(\x1b\[[\d;]*m)|.`)
+	pieces := regexp.MustCompile(`\x1b\[3;(\d+)H|(\x1b\[[\d;]*m)|.`)
 	// shown is what a terminal makes of s, with the style that is left open at the end.
 	shown := func(s string) []string {
 		row, x, style := make([]string, width), 0, ""
@@ -53,7 +53,7 @@ func TestChangesLeaveWhatTheWholeLineWould(t *testing.T) {
 			line[at] = s
 		}
 		after := strings.Join(line, "")
-		if sent := Changes(0, before, after); !slices.Equal(shown(before+sent), shown(after)) {
+		if sent := Changes(2, before, after); !slices.Equal(shown(before+sent), shown(after)) {
 			t.Fatalf("%q does not turn %q into %q", sent, before, after)
 		}
 	})
