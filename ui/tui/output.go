@@ -66,6 +66,9 @@ func (shown *shownLines) rewrite(s string) string {
 		if line = strings.TrimSuffix(line, "\r"); line != "" {
 			out.WriteString(draw.Changes(row, (*shown)[row], line))
 			(*shown)[row] = line
+			if row < len(lines)-1 {
+				out.WriteByte('\n') // for programs that read a terminal line by line
+			}
 		}
 	}
 	return out.String() + frame[3]
