@@ -1,6 +1,8 @@
 package inspect
 
 import (
+	"time"
+
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
@@ -172,6 +174,9 @@ const (
 	OutRefused     = judge.OutRefused
 	OutNotReached  = judge.OutNotReached
 	OutNotSent     = judge.OutNotSent
+	OutPutBack     = judge.OutPutBack
+	OutNotPutBack  = judge.OutNotPutBack
+	OutTakenBack   = judge.OutTakenBack
 )
 
 // The values of [Topology].
@@ -209,6 +214,9 @@ func PlanRelease(l Lock, token string) (Plan, error) { return judge.PlanRelease(
 
 // PlanUnread is PlanRelease for a token that was not read, see [judge.PlanUnread].
 func PlanUnread(l Lock, token string) (Plan, error) { return judge.PlanUnread(l, token) }
+
+// PlanUndo says what has to be sent where to take a release back, see [judge.PlanUndo].
+func PlanUndo(r Result, now time.Time) (Plan, error) { return judge.PlanUndo(r, now) }
 
 // SortLocks sorts things that have a lock as the locks of a Snapshot are sorted.
 func SortLocks[T any](things []T, lock func(T) *Lock) { judge.SortLocks(things, lock) }

@@ -74,6 +74,11 @@ const (
 	// Anew: the same value is there, but was written or renewed since it was
 	// looked at; it was not touched. See [Release.Unchanged].
 	Anew
+	// DeletedAlone: as Deleted, but the keys beside the lock were out of reach, in a slot
+	// that is being moved. Only [Release.Send] tells it.
+	DeletedAlone
+	// Restored: an [Undo] has written the entry again.
+	Restored
 )
 
 // Release is what has to be sent to one node to free one entry: a script that
@@ -146,6 +151,15 @@ func (r Release) Command() string {
 // Run sends the release once: EVALSHA, and EVAL where the server does not know
 // the script. The error is the node's, as its client returned it.
 func (r Release) Run(ctx context.Context, c redis.Scripter) (Effect, error) {
+	effect, err := r.Send(ctx, c)
+	if effect == DeletedAlone {
+		effect = Deleted
+	}
+	return effect, err
+}
+
+// Send is Run for a caller that has to tell [DeletedAlone] from [Deleted].
+func (r Release) Send(ctx context.Context, c redis.Scripter) (Effect, error) {
 	args := make([]any, len(r.args))
 	for i, a := range r.args {
 		args[i] = a
@@ -153,8 +167,8 @@ func (r Release) Run(ctx context.Context, c redis.Scripter) (Effect, error) {
 	n, err := r.script.run.Run(ctx, c, r.keys, args...).Int64()
 	if refused, begun := lockcore.OpenSlot(err); refused && r.alone != nil {
 		effect, err := r.alone.Run(ctx, c)
-		if begun && effect == Gone {
-			effect = Deleted
+		if effect == Deleted || begun && effect == Gone {
+			effect = DeletedAlone
 		}
 		return effect, err
 	}

@@ -13,6 +13,8 @@ type Action struct {
 	Command string
 	// Script is what Command says where the server is a Redis, else nil.
 	Script *dialect.Release
+	// Undo stands in the place of Script and Command where the token is put back.
+	Undo *dialect.Undo
 }
 
 // Releaser says by which command a store other than Redis frees one holder's part of a

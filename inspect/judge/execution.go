@@ -52,31 +52,20 @@ func NewExecution(p Plan, quorum int, dryRun, stopped bool, now time.Time) (e *E
 
 // Action is what a step that is to be sent sends at this moment.
 func (e *Execution) Action(step int, now time.Time) evidence.Action {
-	s := e.Plan.Steps[step]
-	if s.seen == nil {
-		return *s.action
-	}
-	a, _ := s.action.Unchanged(s.seen.most(now))
-	return a
+	return e.Plan.Steps[step].release(now)
 }
 
 // Sent takes in what a server answered to the action of a step.
 func (e *Execution) Sent(step int, effect dialect.Effect, err error) {
 	o := &e.Nodes[step]
 	if err != nil {
-		f := evidence.FailureOf(err)
-		if o.Outcome, o.Detail = OutRefused, f.Text; f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
-			o.Outcome, o.unsure = OutNotReached, !f.Unsent
-		}
-		if o.unsure {
-			o.Detail += ", so it may have been released"
-		}
+		o.failed(err, "released")
 		return
 	}
 	o.Outcome, o.Detail, o.Expiry = OutChanged, "", evidence.Expiry{}
 	switch effect {
-	case dialect.Deleted:
-		o.Outcome = OutReleased
+	case dialect.Deleted, dialect.DeletedAlone:
+		o.Outcome, o.confirmed = OutReleased, effect == dialect.Deleted
 	case dialect.Gone:
 		o.Outcome = OutAlreadyGone
 	case dialect.Anew:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
@@ -113,6 +114,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if l.Habits.Recreates || l.Renewals > 0 {
 		p.Recheck = max(l.RenewalPeriod, l.Habits.Renews)
 	}
+	p.NoUndo = p.prepareUndo(l, owner, model, fence)
 	p.Warnings = warnings(l, owner)
 	if _, err := strconv.Atoi(token); err == nil && p.Weak && owner.Expiry.Never {
 		p.Warnings = append(p.Warnings, "A number that does not expire may be no lock but a counter, such as the permits that a semaphore has left: without it, whoever needs one waits for ever.")
@@ -243,6 +245,13 @@ func whyNoOwner(l Lock) string {
 	return "no node tells what its value is, so there is nothing to compare with."
 }
 
+const sparesOthers = " another token, which is not touched."
+
+// WarningsWithOthers are the warnings that hold when the other owners are released too.
+func (p Plan) WarningsWithOthers() []string {
+	return slices.DeleteFunc(slices.Clone(p.Warnings), func(w string) bool { return strings.HasSuffix(w, sparesOthers) })
+}
+
 // warnings lists the consequences a person should read before saying yes.
 func warnings(l Lock, o Owner) []string {
 	out := []string{"Its holder is not stopped by this: until it notices, it works on as if it held the lock, beside whoever takes it next."}
@@ -288,7 +297,7 @@ func warnings(l Lock, o Owner) []string {
 		out = append(out, fmt.Sprintf("%s cannot be reached; a copy that is there stays until %s.", list(silent), until))
 	}
 	if len(others) > 0 {
-		out = append(out, fmt.Sprintf("%s %s another token, which is not touched.", list(others), plural(len(others), "stores", "store")))
+		out = append(out, fmt.Sprintf("%s %s"+sparesOthers, list(others), plural(len(others), "stores", "store")))
 	}
 	if l.Library == dialect.Unknown {
 		out = append(out, "The library is not known; clients that wait for a message instead of polling may not be woken.")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -29,6 +30,13 @@ type Plan struct {
 	// expiry, that is compared as well. Execute only with a person's explicit
 	// word for that.
 	Weak bool
+	// NoUndo is a clause that says why the release cannot be undone, "" if it can. Lease
+	// is then when the hold would have ended, which no undo outlives.
+	NoUndo string
+	Lease  evidence.Expiry
+	// Undo says that the plan is of [PlanUndo]: it puts the token back, and its steps
+	// have no Command.
+	Undo bool
 
 	queued *evidence.Reading // of a fair lock; nil for others
 }
@@ -69,7 +77,17 @@ type Step struct {
 
 	action  *evidence.Action // what Command says; nil if the step was not made by PlanRelease
 	seen    *seenLife        // what is compared beside the token, if anything is
+	undo    *dialect.Undo    // what takes action back, if anything does
 	follows bool             // the node is a replica of another one
+}
+
+// release is what takes the token off the step's key at this moment.
+func (s Step) release(now time.Time) evidence.Action {
+	if s.seen == nil {
+		return *s.action
+	}
+	a, _ := s.action.Unchanged(s.seen.most(now))
+	return a
 }
 
 // lifeSlack is by how much the life of a copy may seem longer than it is for all
@@ -135,8 +153,12 @@ type Result struct {
 	// and that nobody has taken yet: who alone can take a fair lock, and until when, or
 	// that too many nodes are replicas; "" otherwise. There are bytes from Redis in it.
 	Reserved string
-	At       time.Time
-	Took     time.Duration
+	// Why is a clause that says why an undo has not put the lock back, and Taker has the
+	// token and the name of who was found in the way, if anybody was.
+	Why   string
+	Taker Owner
+	At    time.Time
+	Took  time.Duration
 }
 
 // NodeOutcome is what happened on one node. Detail is the server's or the
@@ -149,6 +171,18 @@ type NodeOutcome struct {
 	Detail  string
 	Expiry  evidence.Expiry
 
-	stays  bool // the token is there, though perhaps another holder's: OutChanged
-	unsure bool // the release was sent and not answered: OutNotReached
+	stays     bool // the token is there, though perhaps another holder's: OutChanged
+	unsure    bool // the release was sent and not answered: OutNotReached
+	confirmed bool // the node has answered that it carried out all of the release
+}
+
+// failed takes in an action's error. done is what the action does to the key.
+func (o *NodeOutcome) failed(err error, done string) {
+	f := evidence.FailureOf(err)
+	if o.Outcome, o.Detail = OutRefused, f.Text; f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
+		o.Outcome, o.unsure = OutNotReached, !f.Unsent
+	}
+	if o.unsure {
+		o.Detail += ", so it may have been " + done
+	}
 }

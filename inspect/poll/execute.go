@@ -17,6 +17,9 @@ import (
 // the plan's token. Then it looks again for a short while, to tell whether the
 // lock stays free. It never retries. A dry run sends nothing.
 //
+// For a plan of [judge.PlanUndo] it looks first, writes only if nobody has the lock, and
+// takes back what makes no quorum.
+//
 // The end of ctx stops it before the first command, and afterwards only
 // shortens the looking: what was begun is carried out on all nodes, within
 // their timeouts.
@@ -24,18 +27,17 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 	if !dryRun && slices.ContainsFunc(i.deployment.Layout().Servers, func(s store.Server) bool { return s.Describe().Missing }) {
 		i.deployment.LookUp(ctx, nil) // another Inspector has made the plan
 	}
+	if p.Undo {
+		return i.undo(ctx, p, dryRun)
+	}
 	e, send := judge.NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
 	if !send {
 		return e.Result
 	}
 	detached := context.WithoutCancel(ctx)
 	i.eachStep(p, func(n int, server store.Server) {
-		switch {
-		case !p.Steps[n].Send:
-		case server == nil:
-			e.Sent(n, 0, errNoSuchNode)
-		default:
-			effect, err := server.Release(detached, e.Action(n, i.now()))
+		if p.Steps[n].Send {
+			effect, err := act(detached, server, e.Action(n, i.now()))
 			e.Sent(n, effect, err)
 		}
 	})
@@ -68,15 +70,29 @@ func (i *Inspector) eachStep(p judge.Plan, do func(step int, server store.Server
 	wg.Wait()
 }
 
+// act sends an action to the server of a step.
+func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
+	if server == nil {
+		return 0, errNoSuchNode
+	}
+	return server.Release(ctx, a)
+}
+
+// lookAt reads a key from the server of a step.
+func lookAt(ctx context.Context, server store.Server, key string) store.Report {
+	if server == nil {
+		return store.Report{Err: errNoSuchNode}
+	}
+	return server.Look(ctx, store.Request{About: []store.Question{{Key: key, Companions: true}}})
+}
+
 // lookBack reads each step's key once.
 func (i *Inspector) lookBack(ctx context.Context, e *judge.Execution) {
 	i.eachStep(e.Plan, func(n int, server store.Server) {
-		r := store.Report{Err: errNoSuchNode}
 		if e.Hangs(n) {
 			return
-		} else if server != nil {
-			r = server.Look(ctx, store.Request{About: []store.Question{{Key: cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key), Companions: true}}})
 		}
+		r := lookAt(ctx, server, cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key))
 		if r.Err != nil {
 			e.Missed(n, r.Err)
 		} else {

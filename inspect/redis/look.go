@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
@@ -141,14 +143,20 @@ func (p *probe) presume(about []store.Question, passed time.Time, all bool) {
 }
 
 func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
-	if a.Script == nil {
+	var send func(context.Context, redis.Scripter) (dialect.Effect, error)
+	switch {
+	case a.Undo != nil:
+		send = a.Undo.Run
+	case a.Script != nil:
+		send = a.Script.Send
+	default:
 		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the plan was made for another kind of store"}
 	}
 	client := p.node.Client()
 	if p.of.topology == evidence.Cluster {
 		client = p.of.nodes[0].Client() // which goes where the slot is by then
 	}
-	effect, err := a.Script.Run(ctx, client)
+	effect, err := send(ctx, client)
 	if err != nil {
 		return 0, failure(err)
 	}

@@ -36,6 +36,8 @@ type auditRecord struct {
 	SudoUser *string `json:"sudo_user"`
 	Dlock    string  `json:"dlock"`
 	Command  string  `json:"command"`
+	// Undo marks the lines of an attempt to put a released lock back.
+	Undo bool `json:"undo,omitempty"`
 	document.Key
 	DB      int     `json:"db"`
 	Library string  `json:"library"`
@@ -154,6 +156,9 @@ func (r *audited) Execute(ctx context.Context, p inspect.Plan, dryRun bool) insp
 	if err := r.audit.sending(p); err != nil {
 		refused := inspect.Result{Plan: p, Outcome: inspect.OutRefused, At: r.audit.now()}
 		for _, s := range p.Steps {
+			if p.Undo {
+				s.Expiry = inspect.Expiry{} // the node has no copy
+			}
 			refused.Nodes = append(refused.Nodes, inspect.NodeOutcome{
 				Node: s.Node, Key: s.Key, Outcome: inspect.OutRefused, Detail: "nothing was sent: " + err.Error() + "; --audit names another file", Expiry: s.Expiry,
 			})
@@ -169,7 +174,7 @@ func (a *auditor) sending(p inspect.Plan) error {
 		return nil
 	}
 	rec := a.record(p.ID, p.Library, p.Owner, p.Token, a.now())
-	rec.Attempt, rec.Outcome = new(uuid.NewString()), outcomeSending
+	rec.Attempt, rec.Outcome, rec.Undo = new(uuid.NewString()), outcomeSending, p.Undo
 	for _, s := range p.Steps {
 		if s.Send {
 			rec.Nodes = append(rec.Nodes, auditNode{Node: s.Node, Outcome: outcomeSending, ExpiresInMS: document.RemainingMS(s.Expiry, a.now())})
@@ -181,7 +186,7 @@ func (a *auditor) sending(p inspect.Plan) error {
 	return a.append(rec)
 }
 
-// released records what a release did.
+// released records what a release or an undo did.
 func (a *auditor) released(r inspect.Result) error {
 	if a == nil {
 		return nil
@@ -193,6 +198,9 @@ func (a *auditor) released(r inspect.Result) error {
 	delete(a.attempts, key)
 	a.mu.Unlock()
 	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), new(r.Freed), r.Took.Milliseconds()
+	if r.Plan.Undo {
+		rec.Undo, rec.Freed, rec.Detail = true, nil, document.Text(r.Why)
+	}
 	for _, n := range r.Nodes {
 		rec.Nodes = append(rec.Nodes, auditNode{
 			Node:        n.Node,

@@ -147,3 +147,24 @@ func TestAuditFileThatIsNone(t *testing.T) {
 		}
 	}
 }
+
+func TestUndoIsOnRecord(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "audit.jsonl")
+	f, err := openAppend(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := &auditor{file: f, now: newProgram(nil, nil, nil, nil).now, attempts: make(map[attemptKey]string)}
+	defer a.close()
+	plan := inspect.Plan{Token: "secret-token", Undo: true}
+	if err := a.sending(plan); err != nil {
+		t.Fatal(err)
+	}
+	if err := a.released(inspect.Result{Plan: plan, Outcome: inspect.OutNotPutBack, Why: "taken", Taker: inspect.Owner{Token: "secret-too"}}); err != nil {
+		t.Fatal(err)
+	}
+	raw, err := os.ReadFile(file)
+	if s := string(raw); err != nil || strings.Count(s, `"undo":true`) != 2 || !strings.Contains(s, `"detail":"taken","freed":null`) || strings.Contains(s, "secret") {
+		t.Errorf("%v: %s", err, raw)
+	}
+}

@@ -54,7 +54,7 @@ func (root schema) def(name string) schema {
 func (root schema) check(s schema, path string, v any) (faults []string) {
 	fault := func(format string, args ...any) { faults = append(faults, path+": "+fmt.Sprintf(format, args...)) }
 	for word := range s {
-		if !slices.Contains([]string{"$schema", "$defs", "$ref", "title", "description", "type", "required", "properties", "items", "enum", "const", "minimum", "pattern", "oneOf"}, word) {
+		if !slices.Contains([]string{"$schema", "$defs", "$ref", "title", "description", "type", "required", "properties", "items", "enum", "const", "minimum", "pattern", "oneOf", "default"}, word) {
 			fault("the schema uses %s, which this check does not know", word)
 		}
 	}
@@ -116,7 +116,13 @@ func (root schema) check(s schema, path string, v any) (faults []string) {
 				fault("the field %s is missing", name)
 			}
 		}
-		if len(required) != len(properties) {
+		optional := 0
+		for _, p := range properties {
+			if _, has := p.(map[string]any)["default"]; has {
+				optional++
+			}
+		}
+		if len(required)+optional != len(properties) {
 			fault("the schema requires %d of %d fields", len(required), len(properties))
 		}
 	}

@@ -57,6 +57,8 @@ type App struct {
 	// toldOfZ says that the first mark has told which key freezes the screen.
 	toldOfZ bool
 
+	released lastRelease
+
 	// arranging says that rows are being put in order outside the loop, and
 	// next is what to put in order after that.
 	arranging bool
@@ -77,6 +79,7 @@ type App struct {
 	// What has the keyboard, in this order: the dialog, the filter, the command
 	// line, the demo's menu, the help, the view.
 	release *releaseDialog
+	undoing *undoDialog
 	// dialog counts the dialogs, so that answers find theirs.
 	dialog int
 	menu   *demoMenu
@@ -214,12 +217,7 @@ func (a *App) update(msg tea.Msg) cmd {
 			a.release.onRead(msg.id, msg.snap, msg.err, at)
 		}
 	case releasedMsg:
-		if a.asking() && msg.dialog == a.dialog {
-			if more := a.release.onResult(msg.id, msg.result, msg.auditErr, at); a.release.step == releaseSending {
-				return a.perform(more)
-			}
-		}
-		return a.world.refresh()
+		return a.onExecuted(msg, at)
 	case noticedMsg:
 		a.say(msg.notice)
 	case suspendAskedMsg:
@@ -446,6 +444,8 @@ func (a *App) lines() []string {
 	switch {
 	case a.release != nil:
 		out = a.release.view(sc, out)
+	case a.undoing != nil:
+		out = a.undoing.view(sc, out)
 	case a.menu != nil && !a.typing(): // the menu may cover the field
 		out = a.menu.view(sc, out)
 	}
@@ -484,6 +484,8 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Plain, a.notice.text)
 	case a.broken != "" && a.loaded:
 		return sc.message(sc.Weak, "no new data: "+a.broken)
+	case a.undoOffer(sc) != "":
+		return sc.message(sc.Plain, a.undoOffer(sc))
 	case a.view == viewNodes && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
 		return sc.message(sc.Dim, "") // the view itself says how the quorum stands
 	case words.QuorumLost(target(sc)):

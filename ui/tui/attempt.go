@@ -81,6 +81,28 @@ func (t *attempt) prepare(l *inspect.Lock) {
 	t.stage, t.plan, t.why = stageReady, plan, ""
 }
 
+// choices counts the rows to choose from: the owners, and for a lock that is split one
+// more for all of them.
+func (t *attempt) choices() int {
+	if t.lock.Disputed() && t.lock.Sure() && t.history.Sure() {
+		return len(t.lock.Owners) + 1
+	}
+	return len(t.lock.Owners)
+}
+
+// everybody is the word for all owners.
+func (t *attempt) everybody() text.Safe {
+	return pick[text.Safe](len(t.lock.Owners) == 2, "both", "all")
+}
+
+// of is the attempt for an owner that was chosen.
+func (t *attempt) of(o inspect.Owner) attempt {
+	one := *t
+	one.token, one.chosen = o.Token, true
+	one.prepare(&t.lock)
+	return one
+}
+
 // stop leaves the lock alone. An attempt that has no plan yet gets no second try.
 func (t *attempt) stop(s stage, why text.Safe) {
 	if t.stage < stageReady {

@@ -33,6 +33,8 @@ func (a *App) onKey(k draw.Key) cmd {
 	switch {
 	case a.release != nil:
 		return a.onReleaseKey(k)
+	case a.undoing != nil:
+		return a.onUndoKey(k)
 	case a.input != nil:
 		done := a.input.OnKey(k, func(begun string) []string { return filterOptions(a, begun) })
 		text := a.input.Text
@@ -82,7 +84,7 @@ func afterEsc(k draw.Key) (second draw.Key, ok bool) {
 
 // onWheel scrolls whatever has the keyboard.
 func (a *App) onWheel(rows int) {
-	if a.asking() || a.menu != nil || a.lay.tooSmall {
+	if a.asking() || a.undoing != nil || a.menu != nil || a.lay.tooSmall {
 		return
 	}
 	m := draw.Down
@@ -96,7 +98,7 @@ func (a *App) onWheel(rows int) {
 
 // onClick selects the row under the pointer.
 func (a *App) onClick(_, y int) {
-	if a.asking() || a.menu != nil || a.help != nil || a.lay.tooSmall || a.view != viewLocks {
+	if a.asking() || a.undoing != nil || a.menu != nil || a.help != nil || a.lay.tooSmall || a.view != viewLocks {
 		return
 	}
 	row := y - a.lay.header - 2 // the border or rule, and the columns' names

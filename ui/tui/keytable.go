@@ -98,6 +98,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
 			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease},
+		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo a release (asks)", do: (*App).askUndo, off: (*App).noUndo},
 	}
 	if recording {
 		m = append(m, keyMap{

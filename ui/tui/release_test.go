@@ -414,7 +414,6 @@ func TestReleaseOfOneOfSeveralOwners(t *testing.T) {
 	r.answer(fresh(5, split), nil)
 	r.want(releaseChoosing)
 	r.key("down")
-	r.key("down")
 	r.key("enter")
 	r.want(releaseConfirming)
 	if r.d.single().token != tokenB {
@@ -467,7 +466,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 			t.Fatalf("%dx%d: armed %v", size.w, size.h, got)
 		}
 		if size.fits {
-			s.mustShow("compare-and-delete to n1, n2, n4 and n5, if its token is still")
+			s.mustShow("compare-and-delete to n1, n2, n4 and n5, ")
 			continue
 		}
 		if s.app.release.typed != "" {

@@ -14,7 +14,7 @@ import (
 
 // choosing lists the owners, of very many those around the cursor.
 func (t *attempt) choosing(sc *scene, p *draw.Page, choice, room int) {
-	ask, rest := text.Safe("Several owners claim this lock. Which token is to be deleted?"), text.Safe("The other owners' tokens stay where they are.")
+	ask, rest := text.Safe("Several owners claim this lock. Which token is to be deleted?"), text.Safe("A token that is not chosen stays where it is.")
 	if !t.lock.Disputed() {
 		ask, rest = "Several hold this lock together. Whose part is to be released?", "The others keep their parts."
 	}
@@ -24,13 +24,17 @@ func (t *attempt) choosing(sc *scene, p *draw.Page, choice, room int) {
 	p.Gap()
 	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return sc.voice().Owner(o) })
 	rows := max(1, room-len(p.Lines)-4) // below them stand two more lines, and at times a remark
-	from := max(0, min(choice-rows/2, len(t.lock.Owners)-rows))
-	if rows < len(t.lock.Owners) {
-		rest += " This is " + words.Number(choice+1) + " of " + words.Number(len(t.lock.Owners)) + "."
+	from := max(0, min(choice-rows/2, t.choices()-rows))
+	if rows < t.choices() {
+		rest += " This is " + words.Number(choice+1) + " of " + words.Number(t.choices()) + "."
 	}
-	for i := from; i < min(from+rows, len(t.lock.Owners)); i++ {
-		o := t.lock.Owners[i]
+	for i := from; i < min(from+rows, t.choices()); i++ {
 		l := sc.NewRow(p.Width, i == choice, " ")
+		if i == len(t.lock.Owners) {
+			p.Add(l.Add(sc.Strong, t.everybody()).Add(sc.Plain, ": frees the lock; stop the owners first").String())
+			break
+		}
+		o := t.lock.Owners[i]
 		who, token := sc.voice().Owner(o), sc.voice().ShortToken(&t.lock, o.Token)
 		l.Add(sc.Strong, words.Letter(i)+"  ").Add(sc.Plain, sc.Fit(who, nameW)+"  ")
 		if words.Called(&o) != "" && who != token {
@@ -69,6 +73,8 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 		ends.Owners, ends.Expiry = []inspect.Owner{o}, o.Expiry // the others' copies stay
 	}
 	p.Field("ends", words.Ends(&ends, sc.wall))
+	p.Field("next", sc.voice().Successor(&t.lock, o, sc.wall))
+	p.Styled(pick(t.plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.plan, &t.lock, sc.wall))
 	stores := " this token on " + words.Number(len(o.Votes)) + " of " + words.Number(t.lock.Votes.Of)
 	read := draw.NewLine(w).Add(sc.Dim, text.Fit("read", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.wall, readAt)+"  ")
 	for i := range t.lock.Copies {
@@ -100,7 +106,7 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	}
 	// The command is a script of up to a hundred lines: nobody reads it here,
 	// and the facts would be lost to it. ctrl+y has it in full.
-	p.Field("sends", "compare-and-delete to "+words.Listed(to)+", if its token is still "+token)
+	p.Field("sends", "compare-and-delete to "+words.Listed(to)+pick(roomy, ", if its token is still "+token, ", only for this token"))
 	if len(t.plan.Keys()) > 1 {
 		p.Field("changes", live.Changes(&t.plan))
 	}
@@ -141,9 +147,12 @@ func (d *releaseDialog) list(sc *scene, w int) []string {
 		l := table.Row(draw.NewLine(w), t).Add(st, glyph+" ")
 		p.Add(draw.Hanging(l, l.Used, st, fate)...)
 	}
+	if d.step == releaseConfirming && d.count() > 0 {
+		d.prospects(sc, p)
+	}
 	var seen []string
 	for _, t := range d.at(stageReady) {
-		for _, s := range t.plan.Warnings {
+		for _, s := range pick(d.allOwners, t.plan.WarningsWithOthers(), t.plan.Warnings) {
 			if d.step == releaseConfirming && !slices.Contains(seen, s) {
 				seen = append(seen, s)
 				p.Labelled(sc.Weak, sc.Plain, "WARNING", words.Prose(s))
@@ -151,6 +160,20 @@ func (d *releaseDialog) list(sc *scene, w int) []string {
 		}
 	}
 	return p.Lines
+}
+
+// prospects says of a list who comes next, and whether the release can be undone.
+func (d *releaseDialog) prospects(sc *scene, p *draw.Page) {
+	ready := d.at(stageReady)
+	switch {
+	case d.allOwners:
+		free := ready[0].lock
+		free.Owners = nil
+		p.Field("next", sc.voice().Successor(&free, inspect.Owner{}, sc.wall))
+		p.Styled(sc.Strong, "undo", "NONE: a split is not put back")
+	case slices.ContainsFunc(ready, func(t *attempt) bool { return t.plan.NoUndo == "" }):
+		p.Field("undo", "u, for a minute, while a lock is free and its lease lasts")
+	}
 }
 
 func (t *attempt) ownerText(sc *scene) text.Safe {
@@ -175,7 +198,10 @@ func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, said text.Saf
 	case t.why != "":
 		return sc.Glyph.Free, sc.Weak, "left alone: " + t.why
 	}
-	said = "if still " + sc.voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", ends " + live.TTL(t.lock.Expiry, sc.wall)
+	said = "if still " + sc.voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", ends " + live.TTL(pick(t.chosen, t.owner().Expiry, t.lock.Expiry), sc.wall)
+	if !t.chosen {
+		said += onlyIf(t.lock.Waiters.Value > 0, "; "+sc.voice().Successor(&t.lock, t.owner(), sc.wall)) + onlyIf(t.plan.NoUndo != "", "; NO UNDO")
+	}
 	facts := t.facts()
 	if alive, _ := words.Alive(&facts, sc.since, sc.wall); alive == words.LifeAlive {
 		return sc.Glyph.This, sc.Weak, said + "; holder probably ALIVE"
@@ -207,7 +233,7 @@ func (d *releaseDialog) summary() text.Safe {
 	some := func(n int, are text.Safe) text.Safe { return onlyIf(n > 0, ", "+text.Count(n)+" "+are) }
 	s := text.Count(released) + " released" + some(gone, "were gone already") + some(anew, "taken anew meanwhile") + some(alone, "left alone") +
 		some(flying, "on their way") + some(waiting, "to go") + some(left, "not released") + "."
-	if d.step == releaseDone && left > 0 {
+	if d.step == releaseDone && left > 0 && !d.allOwners {
 		s += " " + words.Verb(left, "It stays", "They stay") + " marked; X goes on."
 	}
 	return s

@@ -137,12 +137,23 @@ func (a *App) perform(e effect) cmd {
 
 func (a *App) onReleaseKey(k draw.Key) cmd {
 	d := a.release
+	// A lease may be short, so u need not wait for the dialog to be closed.
+	if d.step == releaseDone && k.Name == "u" && len(d.released.results) > 0 {
+		a.closeRelease()
+		return a.keys.named("undo").press(a)
+	}
 	if e := d.onKey(k); d.step != releaseClosed {
 		return a.perform(e)
 	}
+	a.closeRelease()
+	return nil
+}
+
+func (a *App) closeRelease() {
+	d := a.release
 	a.release = nil
-	if d.single() != nil || len(d.at(stageDone)) == 0 {
-		return nil
+	if d.oneLock() || len(d.at(stageDone)) == 0 {
+		return
 	}
 	// What is done with loses its mark; what is not has a mark from now on, for the
 	// token that was meant.
@@ -153,7 +164,6 @@ func (a *App) onReleaseKey(k draw.Key) cmd {
 			a.marks.set(t.id, t.token)
 		}
 	}
-	return nil
 }
 
 // tickDialog lets an open dialog look again.

@@ -1,0 +1,110 @@
+package dialect
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/lockcore"
+)
+
+var (
+	//go:embed undo.lua
+	undoSource string
+
+	undoScript      = newScript(undoSource)
+	undoEvictScript = newScript(lockcore.UndoEviction())
+	// A script, so that a cluster sends the question to the server that has the key.
+	clockScript = newScript(`local t = redis.call('TIME') return t[1] * 1000 + math.floor(t[2] / 1000)`)
+)
+
+// reversible are the releases that, for a lock's only holder, delete the key and wake who
+// waits, and change nothing else. A release that is not listed cannot be undone.
+var reversible = []script{
+	deleteScript, deletePublishScript, deleteSignalScript, pythonRedisLockScript,
+	redissonLockScript, redissonRWScript, symfonyScript, removeScript,
+}
+
+// Undo is what has to be sent to one node to write a released entry again, where its key
+// is free. It is a value and safe for concurrent use.
+type Undo struct {
+	// Left is how long the entry is to live at most, from the call of Run; negative is for ever.
+	Left time.Duration
+
+	script     script
+	keys, args []string
+}
+
+// Undo says how to take back the release of an entry, as a [Dialect] made the release.
+// fenced says that the lock has a fencing token. The error is a clause that says why
+// that cannot be done safely.
+func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
+	is := func(s script) bool { return s.run == r.script.run }
+	by, _ := ByName(d.Library)
+	switch by.(type) {
+	case bullMQ, bull:
+		return Undo{}, errors.New("the queue may give the job to another worker at once")
+	}
+	switch {
+	case len(d.Holders) != 1 || e.Cut || d.Kind == Counter || is(removeScript) && len(e.Items) != 1:
+		return Undo{}, errors.New("others share the key")
+	case is(evictScript) && d.Holders[0].Fence > 0:
+		return Undo{script: undoEvictScript, keys: r.keys, args: r.args}, nil
+	case d.Library == Dlock || fenced:
+		return Undo{}, errors.New("its fencing token cannot be checked, and could go back")
+	case !slices.ContainsFunc(reversible, is) || is(redissonRWScript) && d.Holders[0].Mode != "write":
+		return Undo{}, fmt.Errorf("dlock cannot write this lock of %s again as it was", d.Library)
+	}
+	u := Undo{script: undoScript, keys: []string{e.Key}}
+	switch e.Type {
+	case "string":
+		u.args = []string{"SET", e.Value}
+	case "hash":
+		u.args = []string{"HSET"}
+		for _, i := range e.Items {
+			u.args = append(u.args, i.Name, i.Value)
+		}
+	case "zset":
+		u.args = []string{"ZADD"}
+		for _, i := range e.Items {
+			u.args = append(u.args, i.Value, i.Name)
+		}
+	default:
+		return Undo{}, fmt.Errorf("dlock does not write a %s", e.Type)
+	}
+	return u, nil
+}
+
+// Run sends the undo once. The effect is [Restored], or [Gone] if the lease is over,
+// [Other] if the key is not free, [Anew] if the lock was granted since the release.
+func (u Undo) Run(ctx context.Context, c redis.Scripter) (Effect, error) {
+	// The end goes by the node's clock: a time to live would count from whenever a node
+	// that hangs gets to the request, and outlive the lease.
+	var end int64
+	if u.Left >= 0 {
+		began := time.Now()
+		clock, err := clockScript.run.Run(ctx, c, u.keys[:1]).Int64()
+		if err != nil {
+			return 0, err
+		}
+		end = max(1, clock+(u.Left-time.Since(began)).Milliseconds()-1)
+	}
+	args := []any{end}
+	for _, a := range u.args {
+		args = append(args, a)
+	}
+	n, err := u.script.run.Run(ctx, c, u.keys, args...).Int64()
+	if err != nil {
+		return 0, err
+	}
+	effect, ok := map[int64]Effect{1: Restored, 0: Gone, -1: Other, -3: Anew}[n]
+	if !ok {
+		return 0, fmt.Errorf("the server answered the undo with %d, which its script never returns", n)
+	}
+	return effect, nil
+}

@@ -1,0 +1,22 @@
+package evidence
+
+import (
+	"errors"
+
+	"dlock/inspect/dialect"
+)
+
+// Undo says what takes back the [Reading.Release] of a token, or in a clause why nothing
+// does. fenced says that the lock has a fencing token.
+func (r *Reading) Undo(key, token string, fence int64, fenced bool) (dialect.Undo, error) {
+	a, err := r.Release(key, token, fence)
+	switch {
+	case err != nil:
+		return dialect.Undo{}, err
+	case a.Script == nil:
+		return dialect.Undo{}, errors.New("in this store only the holder itself can take the lock")
+	case r.FieldsEnd:
+		return dialect.Undo{}, errors.New("its fields have expiries of their own")
+	}
+	return a.Script.Undo(r.Entry(), r.Decoded(), fenced)
+}

@@ -1,0 +1,176 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// The outcomes that only an undo has.
+const (
+	OutPutBack    Outcome = "put back"
+	OutNotPutBack Outcome = "not put back"
+	OutTakenBack  Outcome = "written and taken back" // of a node, where no quorum came about
+)
+
+const (
+	whyTaken   = "somebody else has it now"
+	whyGranted = "its fencing token has changed: somebody had it meanwhile, or a node lost data"
+)
+
+// Undoing is the plan of an undo while it is carried out: look, write, and below a quorum
+// take back. Its methods are called like those of an [Execution].
+type Undoing struct {
+	Result
+	quorum int
+	found  []*evidence.Sample // by step; nil where the node did not tell
+	kept   int                // nodes that never lost the token
+}
+
+// NewUndoing begins to carry out a plan of [PlanUndo]. goOn is false where the result is final.
+func NewUndoing(p Plan, quorum int, dryRun, stopped bool, now time.Time) (u *Undoing, goOn bool) {
+	u = &Undoing{Result: Result{Plan: p, DryRun: dryRun, At: now, Outcome: OutNotSent}, quorum: quorum, found: make([]*evidence.Sample, len(p.Steps))}
+	for _, s := range p.Steps {
+		u.Nodes = append(u.Nodes, NodeOutcome{Node: s.Node, Key: s.Key, Outcome: OutNotSent, Detail: s.Why})
+	}
+	switch {
+	case slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Send && s.undo == nil }):
+		u.Outcome, u.Why = OutRefused, "the plan does not say what is to be written; make one with PlanUndo"
+	case stopped:
+		u.Why = "stopped before anything was sent"
+	}
+	return u, u.Why == "" && !dryRun
+}
+
+// Saw takes in the look at a step's key before anything is written.
+func (u *Undoing) Saw(step int, s evidence.Sample) { u.found[step] = &s }
+
+// Missed takes in a look that failed.
+func (u *Undoing) Missed(step int, err error) {
+	u.Nodes[step].Outcome, u.Nodes[step].Detail = OutNotReached, evidence.FailureOf(err).Text
+}
+
+// Clear reports whether to write: nobody has come since the release, and a quorum can be had.
+func (u *Undoing) Clear() bool {
+	open := 0
+	for n, s := range u.found {
+		step := u.Plan.Steps[n]
+		if u.Writes(n) {
+			open++
+		}
+		if s == nil || s.Presence != evidence.Present || step.follows {
+			continue
+		}
+		switch _, same := s.Reading.Holder(u.Plan.Token); {
+		case same && !step.Send:
+			u.kept++
+			u.Nodes[n].Detail = "has its copy still"
+		case same:
+			u.Why = cmp.Or(u.Why, "it was taken again with the same value")
+		case step.Why == whyOther || step.Why == whyForeign: // it stood beside the holder before
+		default:
+			u.Why, u.Nodes[n].Detail = whyTaken, whyOther
+			if s.Reading.Usable() {
+				for h := range s.Reading.Holders {
+					u.Taker = Owner{Token: h.Token, Name: h.Owner}
+				}
+			}
+		}
+	}
+	switch {
+	case u.Why != "":
+		u.Outcome = OutNotPutBack
+	case open+u.kept < u.quorum:
+		u.fail(open)
+	}
+	return u.Why == ""
+}
+
+// Writes reports whether the node of a step is sent the entry.
+func (u *Undoing) Writes(step int) bool { return u.Plan.Steps[step].Send && u.found[step] != nil }
+
+// Action is what writes a step's entry at this moment.
+func (u *Undoing) Action(step int, now time.Time) evidence.Action {
+	s := u.Plan.Steps[step]
+	undo := *s.undo
+	if undo.Left, _ = s.Expiry.Remaining(now); s.Expiry.Never {
+		undo.Left = -1
+	}
+	return evidence.Action{Key: s.Key, Token: u.Plan.Token, Undo: &undo}
+}
+
+// Sent takes in what a server answered to the action of a step.
+func (u *Undoing) Sent(step int, effect dialect.Effect, err error) {
+	switch o := &u.Nodes[step]; {
+	case err != nil:
+		o.failed(err, "written")
+	case effect == dialect.Restored:
+		o.Outcome, o.Expiry = OutPutBack, u.Plan.Steps[step].Expiry
+	case effect == dialect.Gone:
+		o.Outcome, o.Detail = OutNotPutBack, whyLeaseOver
+	case effect == dialect.Anew:
+		o.Outcome, o.Detail = OutNotPutBack, whyGranted
+	default:
+		o.Outcome, o.Detail = OutNotPutBack, whyTaken
+	}
+}
+
+// Stands reports whether a quorum has the token again.
+func (u *Undoing) Stands() bool {
+	if written := countOf(u.Nodes, OutPutBack); written+u.kept < u.quorum {
+		u.fail(written)
+		return false
+	}
+	u.Outcome = OutPutBack
+	return true
+}
+
+// fail sums up an undo that only so many nodes take.
+func (u *Undoing) fail(nodes int) {
+	u.Outcome, u.Why = OutNotReached, "the node does not answer"
+	if countOf(u.Nodes, OutRefused) > 0 {
+		u.Outcome, u.Why = OutRefused, "the node refuses it"
+	}
+	if u.quorum > 1 {
+		u.Why = fmt.Sprintf("only %d of the %d nodes that are needed can take it", nodes+u.kept, u.quorum)
+	}
+	if n := slices.IndexFunc(u.Nodes, func(o NodeOutcome) bool { return o.Outcome == OutNotPutBack }); n >= 0 {
+		u.Outcome, u.Why = OutNotPutBack, u.Nodes[n].Detail
+	}
+}
+
+// TakeBack is the release once more, for a step that has or may have written.
+func (u *Undoing) TakeBack(step int, now time.Time) (a evidence.Action, needed bool) {
+	if o := u.Nodes[step]; o.Outcome != OutPutBack && !o.unsure {
+		return a, false
+	}
+	return u.Plan.Steps[step].release(now), true
+}
+
+// TookBack takes in what a server answered to that.
+func (u *Undoing) TookBack(step int, effect dialect.Effect, err error) {
+	switch o := &u.Nodes[step]; {
+	case o.unsure && effect != dialect.Deleted: // the write may arrive yet
+		o.Expiry = u.Plan.Steps[step].Expiry
+	case err != nil:
+		o.Detail = "could not be taken back: " + evidence.FailureOf(err).Text
+	case effect == dialect.Anew:
+		o.Detail = "was renewed since, and stays"
+	default:
+		o.Outcome, o.Detail, o.Expiry = OutTakenBack, "", evidence.Expiry{}
+	}
+}
+
+// Finish makes the result final, and returns the event that tells of it.
+func (u *Undoing) Finish(now time.Time) Event {
+	u.Took = now.Sub(u.At)
+	said := fmt.Sprintf("put back on %d of %d nodes", countOf(u.Nodes, OutPutBack), len(u.Nodes))
+	if u.Outcome != OutPutBack {
+		said = "not put back; " + u.Why
+	}
+	return Event{At: now, Kind: Operator, Key: u.Plan.ID.Key, Token: u.Plan.Token, Owner: u.Plan.Owner, Text: "undo: " + said}
+}

@@ -1,0 +1,70 @@
+package judge
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+const whyLeaseOver = "its lease has run out"
+
+// prepareUndo keeps with each step of a release what would write the node's copy again. It
+// returns why the release cannot be undone, "" if it can.
+func (p *Plan) prepareUndo(l Lock, o Owner, model *evidence.Reading, fence int64) (why string) {
+	if len(o.Votes) < l.Votes.Need {
+		return "this owner is not seen on a quorum of the nodes"
+	}
+	if l.nodes(func(c *Copy) bool { return len(c.Parts()) > 0 }) != nil {
+		return "the lock consists of several keys"
+	}
+	var ends []evidence.Expiry
+	for _, c := range l.Copies {
+		n := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Node == c.Node && s.Send })
+		if n < 0 || !c.Stores(o.Token) || !c.Expiry.IsKnown() {
+			continue
+		}
+		undo, err := cmp.Or(c.read, model).Undo(l.ID.Key, o.Token, fence, l.Fence.Known)
+		if err != nil {
+			why = err.Error()
+			continue
+		}
+		p.Steps[n].undo, ends = &undo, append(ends, c.Expiry)
+	}
+	need := max(1, l.Votes.Need)
+	if len(ends) < need {
+		return cmp.Or(why, "too few nodes tell when its lease ends")
+	}
+	slices.SortFunc(ends, evidence.LastFirst)
+	p.Lease = ends[need-1]
+	return ""
+}
+
+// PlanUndo says what has to be sent where to take a release back: the same value, until
+// the end that it had, to the nodes that have confirmed deleting it. It is a pure function.
+// The error is a clause that says why the release cannot be undone.
+func PlanUndo(r Result, now time.Time) (Plan, error) {
+	was := r.Plan
+	switch left, ends := was.Lease.Remaining(now); {
+	case r.Outcome != OutReleased || len(r.Nodes) != len(was.Steps):
+		return Plan{}, errors.New("nothing was released")
+	case was.NoUndo != "":
+		return Plan{}, errors.New(was.NoUndo)
+	case ends && left == 0:
+		return Plan{}, errors.New(whyLeaseOver)
+	}
+	p := Plan{ID: was.ID, Library: was.Library, Type: was.Type, Token: was.Token, Owner: was.Owner, Weak: was.Weak, Lease: was.Lease, Undo: true}
+	for n, s := range was.Steps {
+		s.Command = ""
+		if s.Send && (s.undo == nil || !r.Nodes[n].confirmed) {
+			s.Send, s.Why = false, "has not confirmed the whole release"
+		}
+		p.Steps = append(p.Steps, s)
+	}
+	if !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Send }) {
+		return Plan{}, errors.New("no node has confirmed the whole release")
+	}
+	return p, nil
+}

@@ -1,0 +1,48 @@
+package poll
+
+import (
+	"context"
+
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// undo is Execute for a plan of [judge.PlanUndo].
+func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
+	u, goOn := judge.NewUndoing(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
+	if !goOn {
+		return u.Result
+	}
+	ctx = context.WithoutCancel(ctx) // half an undo must be taken back
+	i.eachStep(p, func(n int, server store.Server) {
+		if r := lookAt(ctx, server, p.Steps[n].Key); r.Err != nil {
+			u.Missed(n, r.Err)
+		} else {
+			u.Saw(n, r.Answers[0].Sample)
+		}
+	})
+	if u.Clear() {
+		i.putBack(ctx, u)
+	}
+	i.note(u.Finish(i.now()))
+	return u.Result
+}
+
+// putBack writes the entries, and takes them back unless they make a quorum.
+func (i *Inspector) putBack(ctx context.Context, u *judge.Undoing) {
+	i.eachStep(u.Plan, func(n int, server store.Server) {
+		if u.Writes(n) {
+			effect, err := act(ctx, server, u.Action(n, i.now()))
+			u.Sent(n, effect, err)
+		}
+	})
+	if u.Stands() {
+		return
+	}
+	i.eachStep(u.Plan, func(n int, server store.Server) {
+		if a, needed := u.TakeBack(n, i.now()); needed {
+			effect, err := act(ctx, server, a)
+			u.TookBack(n, effect, err)
+		}
+	})
+}

@@ -1,0 +1,108 @@
+package tui
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2"
+
+	"dlock/inspect"
+	"dlock/lockcore/node"
+)
+
+// onServer is a screen on a server that has these locks. audited is what was recorded.
+func onServer(t *testing.T, keys ...string) (s *screen, m *miniredis.Miniredis, audited *[]inspect.Result) {
+	m, audited = miniredis.RunT(t), new([]inspect.Result)
+	for _, key := range keys {
+		if err := m.Set(key, tokenA); err != nil {
+			t.Fatal(err)
+		}
+		m.SetTTL(key, time.Hour)
+	}
+	n, err := node.Open("redis://"+m.Addr(), node.Options{Name: "n1", Timeout: time.Minute, DialTimeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { n.Close() })
+	in := inspect.New([]*node.Node{n}, inspect.Config{})
+	snap, err := in.Look(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s = newScreen(t, 120, 36, plain, Config{Audit: func(r inspect.Result) error { *audited = append(*audited, r); return nil }})
+	s.app.world.source, s.now = in, time.Now()
+	s.load(snap)
+	s.press("g")
+	return s, m, audited
+}
+
+// confirm types a word and presses the button.
+func (s *screen) confirm(word string) {
+	s.press(strings.Split(word, "")...)
+	s.tick()
+	s.press("tab", "enter")
+}
+
+func TestUndoOfOneLock(t *testing.T) {
+	const key = "lock:geoip:update"
+	s, m, audited := onServer(t, key)
+	s.press("u")
+	s.mustShow("no release to undo")
+	s.press("X")
+	s.mustShow("nobody is seen waiting", "u, for a minute, unless somebody takes it first")
+	s.confirm(key)
+	s.press("esc")
+	s.mustShow("released lock:geoip:update. u puts it back (60s)")
+	s.press("u")
+	s.pressNow("y")
+	s.mustShow("Put it back for", "left? y/n")
+	if s.press("n"); m.Exists(key) {
+		t.Fatal("put back without a yes")
+	}
+	s.press("u", "y")
+	s.mustShow("1 of 1 lock put back")
+	if !m.Exists(key) || len(*audited) != 2 || (*audited)[1].Outcome != inspect.OutPutBack {
+		t.Fatalf("%d records", len(*audited))
+	}
+
+	// The minute also runs while the question is open.
+	s.press("esc", "X")
+	s.confirm("geoip:update")
+	s.press("u")
+	s.now = s.now.Add(time.Minute)
+	s.press("y")
+	if s.mustShow("too late"); m.Exists(key) {
+		t.Fatal("put back too late")
+	}
+}
+
+func TestUndoOfManyLocks(t *testing.T) {
+	s, m, _ := onServer(t, "lock:a", "lock:b", "lock:c")
+	s.press("M", "X")
+	s.confirm("release 3")
+	s.mustShow("u puts them back")
+	if err := m.Set("lock:b", "etl/batch-4:2207"); err != nil {
+		t.Fatal(err)
+	}
+	s.press("u", "y")
+	s.mustShow("2 of 3 locks put back", "etl/batch-4:2207 has it now")
+	m.CheckGet(t, "lock:a", tokenA)
+	m.CheckGet(t, "lock:b", "etl/batch-4:2207")
+	m.CheckGet(t, "lock:c", tokenA)
+}
+
+func TestReleaseOfBothOwnersOfASplit(t *testing.T) {
+	split := lockOf("lock:search:reindex", "hhoof", inspect.Split, time.Minute)
+	r := openRig(t, split)
+	r.answer(fresh(5, split), nil)
+	for _, k := range []string{"down", "down", "enter"} {
+		r.key(k)
+	}
+	r.typeWord("reindex")
+	r.key("tab")
+	sent := r.key("enter").send
+	if len(sent) != 2 || sent[0].plan.Token != tokenA || sent[1].plan.Token != tokenB || sent[0].plan.NoUndo == "" {
+		t.Fatalf("%+v", sent)
+	}
+}

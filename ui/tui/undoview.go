@@ -1,0 +1,74 @@
+package tui
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/words"
+)
+
+// view draws the dialog over the screen below.
+func (d *undoDialog) view(sc *scene, below []string) []string {
+	w, room := sc.dialogSize(len(d.items) == 1)
+	head, body := sc.NewPage(w), sc.NewPage(w)
+	var plans []inspect.Plan // of what is or will be put back
+	for _, t := range d.items {
+		if t.stage == stageReady && !d.agreed || t.result.Outcome == inspect.OutPutBack {
+			plans = append(plans, t.plan)
+		}
+	}
+	hints := []hint{{"y", "put back", 9}, {"n", "leave released", 10}}
+	switch n := len(plans); {
+	case d.done:
+		hints = []hint{{"esc", "close", 10}}
+		head.Text(sc.Strong, words.Number(n)+" of "+words.Plural(len(d.items), "lock", "locks")+" put back.")
+	case d.agreed:
+		hints = []hint{{"esc", "stop", 10}}
+		head.Text(sc.Strong, "Putting back what is still free.")
+	case len(d.items) == 1:
+		head.Text(sc.Strong, "Put it back for "+sc.voice().Who(plans[0].Owner, plans[0].Token)+", "+words.LeaseLeft(&plans[0], sc.wall)+"? y/n")
+	default:
+		head.Text(sc.Strong, "Put "+words.Plural(n, "lock", "locks")+" back? y/n")
+	}
+	if len(plans) > 0 && !d.agreed {
+		body.Paragraph(sc.Plain, words.UndoCaveat(plans...))
+	}
+	body.Gap()
+	nameW := draw.Widest(d.items, 4, w/2, func(t undoItem) text.Safe { return live.Key(t.release.Plan.ID.Key) })
+	for i := range d.items {
+		name := live.Key(d.items[i].release.Plan.ID.Key)
+		if text.Width(name) > nameW {
+			body.Text(sc.Plain, name)
+			name = ""
+		}
+		l := draw.NewLine(w).Add(sc.Plain, sc.Fit(name, nameW)+"  ")
+		st, said := d.fate(sc, &d.items[i])
+		body.Add(draw.Hanging(l, l.Used, st, said)...)
+	}
+	if len(plans) > 0 && d.done {
+		body.Paragraph(sc.Plain, "See whether the holder still works: it may have noticed the release.")
+	}
+	d.scroll.Set(len(body.Lines), max(1, room-len(head.Lines)))
+	more := onlyIf(d.scroll.Below() > 0, "pgdn: "+words.Plural(d.scroll.Below(), "more line", "more lines"))
+	content := slices.Concat(head.Lines, d.scroll.Show(body.Lines))
+	return sc.dialogOver(below, w, room, "Undo the release", more, content[:min(len(content), room)], hints)
+}
+
+// fate is what would become, or has become, of a lock.
+func (d *undoDialog) fate(sc *scene, t *undoItem) (draw.Style, text.Safe) {
+	switch {
+	case t.stage == stageRefused:
+		return sc.Weak, "stays released: " + t.why
+	case t.stage == stageSent:
+		return sc.Plain, "on its way"
+	case t.auditErr != "":
+		return sc.Weak, sc.voice().Undone(&t.result, sc.wall) + ". NOT RECORDED: " + t.auditErr
+	case t.stage == stageDone:
+		return pick(t.result.Outcome == inspect.OutPutBack, sc.Plain, sc.Weak), sc.voice().Undone(&t.result, sc.wall)
+	case d.stopped:
+		return sc.Weak, "stays released: stopped"
+	}
+	return sc.Plain, "for " + sc.voice().Who(t.plan.Owner, t.plan.Token) + ", " + words.LeaseLeft(&t.plan, sc.wall)
+}
