@@ -399,8 +399,6 @@ func (a *App) needsFastPulse() bool {
 		return false
 	}
 	switch a.view {
-	case viewLocks:
-		return a.locks.soonest(&a.shown, a.now) < soon
 	case viewDetail:
 		l := a.detail.lock()
 		d, ok := l.Expiry.Remaining(a.now)
@@ -433,14 +431,21 @@ func (a *App) lines() []string {
 	}
 	out := make([]string, 0, a.h)
 	out = append(out, sc.header()...)
+	message := a.messageLine(sc)
+	if a.showsPanel() && !a.lay.boxed && message == sc.message(sc.Plain, "") {
+		sc.spare = 1
+	}
 	var body []string
 	if a.help != nil {
 		body = a.help.view(sc, a)
 	} else {
 		body = a.pane().view(sc)
 	}
-	out = append(out, draw.Fill(body, a.w, a.lay.body())...)
-	out = append(out, a.messageLine(sc), a.bottomLine(sc))
+	out = append(out, draw.Fill(body, a.w, a.lay.body()+sc.spare)...)
+	if sc.spare == 0 {
+		out = append(out, message)
+	}
+	out = append(out, a.bottomLine(sc))
 	switch {
 	case a.release != nil:
 		out = a.release.view(sc, out)
@@ -488,15 +493,13 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Plain, a.undoOffer(sc))
 	case a.view == viewNodes && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
 		return sc.message(sc.Dim, "") // the view itself says how the quorum stands
-	case words.QuorumLost(target(sc)):
+	case !a.showsPanel() && words.QuorumLost(target(sc)):
 		return sc.message(sc.Alarm, words.Quorum(target(sc)))
-	case a.view == viewLocks && a.help == nil && a.locks.claimant(sc) != "":
-		return sc.message(sc.Plain, a.locks.claimant(sc))
 	case sc.lost.Text(sc.now) != "":
 		return sc.message(sc.Weak, sc.lost.Text(sc.now))
-	case a.loaded && target(sc).Up()-len(words.Voiceless(target(sc))) < len(target(sc).Nodes) && !words.Pending(target(sc)):
+	case !a.showsPanel() && a.loaded && target(sc).Up()-len(words.Voiceless(target(sc))) < len(target(sc).Nodes) && !words.Pending(target(sc)):
 		return sc.message(sc.Weak, words.Quorum(target(sc)))
-	case a.view != viewFindings && a.help == nil && sc.nodeTrouble() != "":
+	case !a.showsPanel() && a.view != viewFindings && a.help == nil && sc.nodeTrouble() != "":
 		return sc.message(sc.Weak, sc.nodeTrouble())
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil && elsewhere(a.demo.latest.Mode) != "":
 		return sc.message(sc.Dim, elsewhere(a.demo.latest.Mode))
@@ -506,6 +509,11 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Dim, "this is the tour's Redis: 4 leads back to the tour")
 	}
 	return sc.message(sc.Dim, restingMessage(a.view))
+}
+
+// showsPanel reports whether the panel is on the screen. With the header it says how the nodes stand.
+func (a *App) showsPanel() bool {
+	return a.view == viewLocks && a.help == nil && !a.zoom && len(a.locks.rows) > 0
 }
 
 // restingMessage is a remark where there is nothing to report.

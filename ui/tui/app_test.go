@@ -266,7 +266,7 @@ func TestPauseFreezesTheScreen(t *testing.T) {
 	}
 	s.resize(120, 36)
 	s.press("Z")
-	s.mustShow("Locks 2")
+	s.mustShow("2 locks in")
 	s.mustNotShow("PAUSED")
 }
 
@@ -308,7 +308,7 @@ func TestLostQuorumIsSaidInEveryView(t *testing.T) {
 		s.tick()
 		for _, v := range []string{"1", "2", "3", "4", "1", "enter"} {
 			s.press(v)
-			s.mustShow(says)
+			s.mustShow(pick(v == "1", "NO QUORUM  for", says))
 		}
 		s.press("?")
 		s.mustShow("NO QUORUM")
@@ -323,11 +323,11 @@ func TestFilterAndEscape(t *testing.T) {
 	s.press("/")
 	s.press(strings.Split("orders !west", "")...)
 	s.press("enter")
-	s.mustShow("filter: orders !west", "Locks 1 "+ofAll(), "lock:orders:settle:us-east")
+	s.mustShow("filter: orders !west", "─ 1 "+ofAll(), "lock:orders:settle:us-east")
 	s.press("/", "z", "z", "esc") // taken back
 	s.mustShow("filter: orders !west")
 	s.press("esc")
-	s.mustShow(fmt.Sprintf("Locks %d ", len(incident().Locks)))
+	s.mustShow("─ 11 locks in")
 	s.press("/", "q", "X", "2")
 	if s.quit || s.app.release != nil || s.app.view != viewLocks {
 		t.Fatal("letters typed into the filter did something else")
@@ -364,7 +364,7 @@ func TestSorting(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	first := func() string { id, _ := s.app.locks.IDs[0], 0; return id.Key }
 	for _, c := range []struct{ name, key string }{
-		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by ttl", "lock:mail:digest:tue"}, {"by held for", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by owner", "lock:billing:invoice:run"}, {"by trouble", "lock:orders:settle:eu-west"},
+		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by ttl", "lock:mail:digest:tue"}, {"by held for", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by owner", "lock:billing:invoice:run"}, {"worst first", "lock:orders:settle:eu-west"},
 	} {
 		s.press("s")
 		s.mustShow(c.name)
@@ -373,6 +373,7 @@ func TestSorting(t *testing.T) {
 		}
 	}
 	s.press("s", "S")
+	s.mustShow("LOCK▼")
 	if first() != "lock:注文:決済:🔒" {
 		t.Errorf("by name, reversed, puts %q first", first())
 	}
@@ -393,7 +394,7 @@ func TestDetailFollowsItsLock(t *testing.T) {
 	s.press("X")
 	s.mustShow("this lock is gone already")
 	s.press("esc")
-	s.mustShow("Locks 3")
+	s.mustShow("locks in lock:*")
 }
 
 func TestDetailSteps(t *testing.T) {
@@ -513,8 +514,11 @@ func TestPulse(t *testing.T) {
 		t.Fatalf("%v before there is anything to see", s.app.every)
 	}
 	s.load(incident())
-	if s.app.every != fastPulse {
-		t.Fatalf("%v with a lock that ends in 0.9s on the screen", s.app.every)
+	if s.app.every != slowPulse {
+		t.Fatalf("%v for a table without tenths of seconds", s.app.every)
+	}
+	if s.press("enter"); s.app.every != fastPulse {
+		t.Fatalf("%v with a lock that ends in 9.1s on the screen", s.app.every)
 	}
 	gen := s.app.ticks
 	s.send(timed{tickedMsg{gen - 1}, s.now}) // an old train

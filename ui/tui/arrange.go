@@ -19,6 +19,7 @@ type arranging struct {
 	filter  filter
 	by      order
 	reverse bool
+	queues  map[inspect.ID]queue
 	// before is the order that known rows keep, nil if they may move.
 	before []inspect.ID
 	// last is what is on the screen, to be kept if nothing has moved.
@@ -35,8 +36,8 @@ type arranged struct {
 }
 
 func (o arranging) arrange() arranged {
-	r := arranged{arranging: o, counts: count(o.snap.Locks), lost: words.LossOf(&o.snap)}
-	r.rows = arrange(o.snap.Locks, o.filter, o.by, o.reverse)
+	r := arranged{arranging: o, counts: count(&o.snap, o.queues), lost: words.LossOf(&o.snap)}
+	r.rows = arrange(o.snap.Locks, o.filter, o.by, o.reverse, &r.counts)
 	if o.before != nil {
 		r.rows = keepOrder(o.before, o.snap.Locks, r.rows)
 	}
@@ -69,7 +70,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 	}
 	id, _ := v.Selected()
 	to := v.Cursor
-	if from := slices.Index(ids, id); from > to && locks[rows[from]].State == inspect.Expired {
+	if from := slices.Index(ids, id); from > to && !v.unattended() && locks[rows[from]].State == inspect.Expired {
 		row := rows[from]
 		copy(rows[to+1:from+1], rows[to:from])
 		copy(ids[to+1:from+1], ids[to:from])
@@ -77,7 +78,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 	}
 	v.rows = rows
 	v.Set(ids)
-	if v.movedAt.IsZero() && v.Offset > 0 {
+	if v.unattended() || v.movedAt.IsZero() && v.Offset > 0 {
 		// Nobody has chosen this row: to follow it would hide the worst ones.
 		v.Navigate(draw.Top)
 	}
@@ -87,7 +88,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) arranging {
 	v := &a.locks
-	o := arranging{snap: s, filter: v.filter.on(&s), by: v.by, reverse: v.reverse, last: v.IDs}
+	o := arranging{snap: s, filter: v.filter.on(&s), by: v.by, reverse: v.reverse, queues: a.counts.queues, last: v.IDs}
 	if !fresh && len(v.IDs) > 0 && (a.asking() || a.now.Sub(v.movedAt) < rest) {
 		o.before = v.IDs
 	}

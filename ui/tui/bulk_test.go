@@ -397,6 +397,7 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 		s := newScreen(t, 120, 36, plain, Config{})
 		s.source.snap = snap
 		s.load(snap)
+		s.press("home")
 		s.press(keys...)
 		return s
 	}

@@ -182,7 +182,7 @@ func TestSaving(t *testing.T) {
 				t.Errorf("the JSON is %q", data)
 			}
 		default:
-			if n := strings.Count(string(data), "lock:tenant:"); n < 200 || strings.Contains(string(data), "\x1b") {
+			if n := strings.Count(string(data), "tenant:"); n < 200 || strings.Contains(string(data), "\x1b") {
 				t.Errorf("%d of 200 rows are saved, or there is an escape sequence", n)
 			}
 		}
@@ -315,7 +315,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 			s.run(c)
 		}
 		s.run(s.app.fillLocks())
-		want := arrange(s.app.live.Locks, s.app.locks.filter, s.app.locks.by, s.app.locks.reverse)
+		want := arrange(s.app.live.Locks, s.app.locks.filter, s.app.locks.by, s.app.locks.reverse, &s.app.counts)
 		if len(want) != len(s.app.locks.rows) {
 			rt.Fatalf("%d rows instead of %d", len(s.app.locks.rows), len(want))
 		}

@@ -101,13 +101,10 @@ func (v *detailView) content(sc *scene, w, h int) []string {
 // summary is what the lock is, in a few lines.
 func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 	w := p.Width
-	bare := *l
-	if l.Sure() {
-		bare.Flags = nil // each of them follows the state
-	}
-	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(sc.badge(words.Headline(sc.snap, &bare)))
+	word := words.Headline(sc.snap, l)
+	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(sc.badge(word))
 	for _, c := range words.Conditions {
-		if l.Has(c.Flag) && l.Sure() && l.State != inspect.Expired {
+		if c.Word != word && l.Has(c.Flag) && l.Sure() && l.State != inspect.Expired {
 			first.Add(sc.Plain, "  ").Add(sc.badge(c.Word))
 		}
 	}
@@ -124,6 +121,9 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 	if l.State != inspect.Expired {
 		if label, said := sc.claim(l); said != "" {
 			p.Field(label, said)
+		}
+		if l.State == inspect.Held && l.Sure() {
+			p.Field("ALIVE", words.SignText(l, sc.snap.At))
 		}
 		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("ENDS", draw.LabelWidth))
 		when := words.Ends(l, sc.now)

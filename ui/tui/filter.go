@@ -150,8 +150,7 @@ func isPreset(l *inspect.Lock, value, self string) bool {
 // inTrouble reports whether somebody should have a look at a lock: something
 // that not every lock goes through near its end.
 func inTrouble(l *inspect.Lock) bool {
-	t := l.Trouble()
-	return t < inspect.TroubleExpiring || t == inspect.TroubleMinor
+	return words.Conditions[words.ConditionOf(l)].Trouble
 }
 
 // ofHost reports whether an owner says that it runs on a machine. Names end in

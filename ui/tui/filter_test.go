@@ -37,12 +37,12 @@ func TestFilterTerms(t *testing.T) {
 	} {
 		f := parseFilter(text)
 		f.self = "mybox.example.org"
-		if got := len(arrange(refs(locks...), f, byTrouble, false)); got != want {
+		if got := len(arrange(refs(locks...), f, byTrouble, false, &tally{})); got != want {
 			t.Errorf("%q lets %d pass, want %d", text, got, want)
 		}
 	}
 	nobody := parseFilter("is:mine")
-	if got := len(arrange(refs(locks...), nobody, byTrouble, false)); got != 0 || nobody.unknown(nil) == "" {
+	if got := len(arrange(refs(locks...), nobody, byTrouble, false, &tally{})); got != 0 || nobody.unknown(nil) == "" {
 		t.Errorf("on a machine without a name %d locks are mine, and it says %q", got, nobody.unknown(nil))
 	}
 }
@@ -79,7 +79,7 @@ func TestFilterOffersItsWords(t *testing.T) {
 	s.press(strings.Split("state:", "")...)
 	s.mustShow("tab  held  split  partial")
 	s.press("s", "p", "tab")
-	s.mustShow("filter: state:split", "Locks 1 of", "enter keep")
+	s.mustShow("filter: state:split", "─ 1 of", "enter keep")
 	s.press("enter")
 	s.mustShow("filter: state:split")
 }

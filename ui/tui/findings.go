@@ -204,7 +204,7 @@ func (v *findingsView) nothing(sc *scene) text.Safe {
 	if s := cmp.Or(v.nonePasses(sc, "finding"), sc.unseen()); s != "" {
 		return s
 	}
-	return "Nothing is found wrong with " + words.Plural(sc.counts.locks, "lock", "locks") + " on " + words.Plural(len(target(sc).Nodes), "node", "nodes") + "."
+	return "Nothing is found wrong with " + words.Plural(sc.counts.Locks, "lock", "locks") + " on " + words.Plural(len(target(sc).Nodes), "node", "nodes") + "."
 
 }
 

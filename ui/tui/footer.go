@@ -18,6 +18,9 @@ func (a *App) keyHints() []hint {
 			continue
 		}
 		h := hint{keysText(&a.kit.Glyph, b.keys[0]), b.hint, b.weight}
+		if h.key[0] >= '0' && h.key[0] <= '9' {
+			h.key = "[" + h.key + "]" // "2 nodes" reads as a count
+		}
 		if b.undo != nil && b.undo(a) != "" {
 			h.word, h.weight = b.undo(a), undoWeight
 		}

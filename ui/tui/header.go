@@ -59,15 +59,7 @@ func target(sc *scene) inspect.Target {
 	return sc.snap.Target
 }
 
-func noQuorumTag(t inspect.Target) text.Safe {
-	if len(t.Nodes) == 1 && t.Nodes[0].State == inspect.NodeDenied {
-		return " REFUSED "
-	}
-	if len(t.Nodes) == 1 {
-		return " NO ANSWER "
-	}
-	return " NO QUORUM "
-}
+func noQuorumTag(t inspect.Target) text.Safe { return " " + words.NoQuorum(t) + " " }
 
 // liveness says whether what is shown is now, was now, or stands still.
 func (sc *scene) liveness(l *draw.Line) {
@@ -98,14 +90,15 @@ func (sc *scene) liveness(l *draw.Line) {
 		l.Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+words.Coarse(sc.now, dataAt(sc.snap))+" old")
 	default:
 		l.Add(sc.Strong, "LIVE")
-		l.Add(sc.Dim, " "+words.Coarse(sc.now, dataAt(sc.snap))+" old")
+		// People compare with logs, and a clock that runs shows that the screen lives.
+		l.Add(sc.Plain, "  "+words.Clock(sc.now, false)).Add(sc.Dim, onlyIf(sc.lay.w >= 100, text.Clean(sc.now.Format(" MST"))))
 		// What is on screen is asked about each time; the rest takes turns
 		// where there is much of it.
 		if oldest := sc.snap.Scan.Oldest; !oldest.IsZero() && sc.lay.w >= 100 {
-			l.Add(sc.Dim, ", off screen up to "+words.Coarse(sc.now, oldest))
+			l.Add(sc.Dim, ", off screen up to "+words.Coarse(sc.now, oldest)+" old")
 		}
 	}
-	if sc.snap.Interval > 0 && sc.lay.w >= 80 {
+	if sc.snap.Interval > 2*time.Second && sc.lay.w >= 80 { // the clock alone would promise too much
 		l.Add(sc.Dim, "  every "+words.Interval(sc.snap.Interval))
 	}
 }
@@ -166,68 +159,88 @@ func (sc *scene) addCounts(l *draw.Line) {
 		l.Add(sc.Strong, "locks not known")
 		return
 	}
-	l.Add(sc.Strong, words.Plural(sc.counts.locks, "lock", "locks"))
-	for i, n := range sc.counts.by {
-		if n == 0 || words.Conditions[i].State == inspect.Expired {
-			continue
-		}
-		st, _ := sc.badge(words.Conditions[i].Word)
-		gap, word := text.Safe("  "), text.Count(n)+" "+words.Conditions[i].Word
-		if st == sc.Alarm || st == sc.Warn { // a chip
-			gap, word = " ", " "+word+" "
-		}
-		if l.Used+text.Width(gap+word) > l.Width {
+	c := &sc.counts
+	l.Add(sc.Strong, words.Plural(c.Locks, "lock", "locks"))
+	l.Add(sc.Plain, onlyIf(c.trouble == 0 && c.Locks > 0 && !sc.snap.Blind(), ", none in trouble"))
+	var calm []text.Safe
+	for i, n := range c.by {
+		is := &words.Conditions[i]
+		st, _ := sc.badge(is.Word)
+		switch word := " " + text.Count(n) + " " + is.Word + " "; {
+		case n == 0:
+		case is.Trouble && text.Width(word) >= l.Room():
 			return
+		case is.Trouble:
+			l.Add(sc.Plain, " ").Add(pick(words.QuorumLost(target(sc)), sc.Plain, st), word)
+		case c.trouble > 0 || is.Flag == inspect.Perhaps:
+			calm = append(calm, "  "+text.Count(n)+" "+is.Word)
 		}
-		l.Add(sc.Plain, gap).Add(st, word)
 	}
-	if gone := "  " + text.Count(sc.counts.gone) + " just gone"; sc.counts.gone > 0 && l.Used+text.Width(gone) < l.Width {
-		l.Add(sc.Dim, gone)
+	longest := onlyIf(sc.lay.boxed && !c.WaitingSince.IsZero(), words.Steady(sc.now.Sub(c.WaitingSince)))
+	waiting := onlyIf(c.Waiting > 0, fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+words.Plural(c.Waiting, "waits", "wait")))
+	for _, s := range calm {
+		l.Add(sc.Plain, fitting(l.Room()-text.Width(waiting), s))
 	}
+	l.Add(sc.Strong, waiting).Add(sc.Dim, onlyIf(c.gone > 0, fitting(l.Room(), "  "+text.Count(c.gone)+" just gone")))
 }
 
-func (sc *scene) countsLine() string {
-	left := draw.NewLine(sc.lay.w).Add(sc.Plain, " ")
-	sc.addCounts(left)
-	// What is at the right end gives way to the counts.
-	for detail := 2; detail > 0; detail-- {
-		right := draw.NewLine(sc.lay.w)
-		if sc.loaded && sc.counts.waiting > 0 {
-			right.Add(sc.Plain, words.Plural(sc.counts.waiting, "waiter", "waiters")+"  ")
+// fitting is the first of some forms that fits into w cells, "" if none does.
+func fitting(w int, forms ...text.Safe) text.Safe {
+	for _, s := range forms {
+		if text.Width(s) <= w {
+			return s
 		}
+	}
+	return ""
+}
+
+func (sc *scene) countsLine() (line string) {
+	w := sc.lay.w
+	// What is at the right end gives way to the counts, down to its short form.
+	for _, long := range []bool{true, false} {
+		right := draw.NewLine(w)
 		if sc.loaded && !sc.noneKnown() {
-			sc.addScan(right, detail == 2)
+			sc.addScan(right, long)
+			sc.addFindings(right, long)
 		}
-		if left.Used+2+right.Used <= sc.lay.w {
-			return draw.Ends(sc.lay.w, left, right)
+		left := draw.NewLine(pick(long, w, w-right.Used-1)).Add(sc.Plain, " ")
+		sc.addCounts(left)
+		if line = draw.Ends(w, left, right); left.Used+2+right.Used <= w {
+			break
 		}
 	}
-	return left.String()
+	return line
 }
 
+// addScan says so if locks may be missing.
 func (sc *scene) addScan(l *draw.Line, long bool) {
 	p := sc.snap.Scan
 	missing := sc.unlisted()
 	switch {
-	case !long && p.Passes > 0 && !p.Cut && !missing:
+	case p.Passes > 0 && !p.Cut && !missing:
 	case !long:
-		l.Add(sc.Weak, "incomplete ")
+		l.Add(sc.Strong, "incomplete ")
 	case p.Passes == 0 && (!missing || words.Pending(target(sc))):
 		l.Add(sc.Strong, "first scan: "+text.Count(p.Keys)+" keys so far ")
 	case p.Cut:
 		l.Add(sc.Weak, "scan cut short at "+text.Count(p.Keys)+" keys ")
-	case missing:
-		l.Add(sc.Weak, "incomplete: locks may exist that are not listed ")
-	case !sc.snap.Complete && len(sc.silentNodes()) > 0:
-		l.Add(sc.Dim, "leftovers on "+words.Listed(sc.silentNodes())+" are not seen ")
-	case words.AllKeys(p):
-		l.Add(sc.Dim, "looked at all names ")
-	case len(sc.snap.Target.Nodes) > 1 && sc.snap.Target.Topology != inspect.Cluster:
-		// Each node has other keys, so there is no one number of them.
-		l.Add(sc.Dim, "looked for "+words.Names(p.Match)+" ")
 	default:
-		l.Add(sc.Dim, words.Plural(p.Keys, "key matches ", "keys match ")+words.Names(p.Match)+" ")
+		l.Add(sc.Strong, "incomplete: locks may exist that are not listed ")
 	}
+}
+
+// addFindings counts the findings about nodes. Those about a lock are in its row and panel.
+func (sc *scene) addFindings(l *draw.Line, long bool) {
+	found, high := inspect.Shared(sc.snap.Findings), 0
+	if len(found) == 0 {
+		return
+	}
+	for i := range found {
+		high += pick(found[i].Severity == inspect.High, 1, 0)
+	}
+	l.Add(sc.Dim, " "+words.Plural(len(found), "finding", "findings")+onlyIf(long, " on nodes"))
+	l.Add(sc.Strong, onlyIf(high > 0, ", "+text.Count(high)+" HIGH"))
+	l.Add(sc.Dim, ": press ").Add(sc.Strong, "6 ")
 }
 
 // unlisted reports whether locks may be held that no node tells of: whoever
@@ -251,98 +264,78 @@ func (sc *scene) nodeTrouble() text.Safe {
 }
 
 // noneKnown reports whether there may be locks and none is known.
-func (sc *scene) noneKnown() bool { return sc.counts.locks == 0 && sc.unlisted() }
+func (sc *scene) noneKnown() bool { return sc.counts.Locks == 0 && sc.unlisted() }
 
-// silentNodes are the nodes whose locks are not known.
-func (sc *scene) silentNodes() []string {
-	var out []string
-	for _, n := range sc.snap.Target.Nodes {
-		if n.State != inspect.NodeUp && n.State != inspect.NodeReplica {
-			out = append(out, n.Name)
-		}
-	}
-	return out
-}
-
-// nodesLine names each node with its round trip, or how long it has been
-// silent; with less detail the more there are.
+// nodesLine names each node, with less detail the more there are, and says how far
+// the quorum is from being lost.
 func (sc *scene) nodesLine() string {
 	l := draw.NewLine(sc.lay.w).Add(sc.Plain, " ")
 	if !sc.loaded {
 		return l.String()
 	}
 	t := sc.snap.Target
-	sc.addQuorum(l, false)
+	margin := "   " + words.Margin(t)
+	if sc.addNoQuorum(l) {
+		l.Add(sc.Plain, " ")
+	} else {
+		l.Add(sc.Dim, "nodes ")
+	}
 	for detail := 2; detail >= 0; detail-- {
-		try := draw.NewLine(sc.lay.w - l.Used)
-		need := 0
+		try := draw.NewLine(sc.lay.w)
 		for i := range t.Nodes {
-			need += sc.addNode(try, &t.Nodes[i], detail)
+			sc.addNode(try.Add(sc.Plain, onlyIf(i > 0 && detail > 0, " ")), &t.Nodes[i], detail)
 		}
-		if need <= sc.lay.w-l.Used {
-			return l.Raw(try.Piece(), try.Used).String()
+		if try.Used+text.Width(margin) <= l.Room() {
+			l.Raw(try.Piece(), try.Used)
+			break
 		}
 	}
-	return l.String()
+	return l.Add(sc.Plain, margin).String()
 }
 
-// addQuorum adds how many nodes answer and how many are needed.
-func (sc *scene) addQuorum(l *draw.Line, short bool) {
-	t := sc.snap.Target
-	if words.QuorumLost(t) && answered(sc.snap) { // else the line above says so
-		l.Add(sc.Alarm, noQuorumTag(t)).Add(sc.Plain, " ")
+// addNoQuorum says since when the quorum is lost, and reports whether it has said so.
+func (sc *scene) addNoQuorum(l *draw.Line) bool {
+	t := target(sc)
+	if !words.QuorumLost(t) || !answered(sc.snap) { // of the latter the line above tells
+		return false
 	}
-	up := words.Number(t.Up()) + "/" + words.Number(len(t.Nodes))
-	if short {
-		l.Add(sc.Strong, up)
-		return
-	}
-	l.Add(sc.Plain, "nodes ").Add(sc.Strong, up+" up")
-	if len(t.Nodes) > 1 && t.Topology != inspect.Cluster {
-		l.Add(sc.Plain, ", quorum "+words.Number(t.Quorum))
-	}
+	l.Add(sc.Alarm, noQuorumTag(t)).Add(sc.Strong, " "+words.NoQuorumFor(t, sc.now))
+	return true
 }
 
-// addNode adds one node and returns how wide it is, whether or not it fitted.
-func (sc *scene) addNode(l *draw.Line, n *inspect.NodeStatus, detail int) int {
+// slowNode is the round trip from which on it is worth a look.
+const slowNode = 50 * time.Millisecond
+
+// addNode adds a node's glyph; from detail 1 on with its name, from 2 on with what is wrong.
+func (sc *scene) addNode(l *draw.Line, n *inspect.NodeStatus, detail int) {
 	glyph, st := sc.nodeGlyph(n.State)
-	pieces := draw.NewLine(80)
-	switch detail {
-	case 0:
-		pieces.Add(st, glyph)
+	l.Add(sc.Plain, onlyIf(detail > 0, " "+text.CleanMax(n.Name, 24)+" ")).Add(st, glyph)
+	switch {
+	case detail < 2:
+	case n.State == inspect.NodeUp:
+		l.Add(sc.Plain, onlyIf(n.RTT.Value > slowNode, " "+words.RTT(n.RTT)))
+	case n.State == inspect.NodePending:
+		l.Add(sc.Dim, " asking")
 	default:
-		pieces.Add(sc.Plain, "   "+text.CleanMax(n.Name, 24)+" ").Add(st, glyph)
+		l.Add(sc.Plain, " ").Add(sc.Look, words.NodeState(n.State)+onlyIf(!n.Up(), " "+words.Coarse(sc.now, n.Since)))
 	}
-	if detail == 2 {
-		switch n.State {
-		case inspect.NodeUp:
-			pieces.Add(sc.Dim, " "+words.RTT(n.RTT))
-		case inspect.NodePending:
-			pieces.Add(sc.Dim, " asking")
-		default:
-			pieces.Add(st, " "+words.NodeState(n.State)).Add(sc.Plain, " "+words.Coarse(sc.now, n.Since))
-		}
-	}
-	l.Raw(pieces.Piece(), pieces.Used)
-	return pieces.Used
 }
 
 // countsAndNodes is both on one line, for screens with a header of two.
 func (sc *scene) countsAndNodes() string {
 	right := draw.NewLine(sc.lay.w)
-	if sc.loaded {
-		nodes := sc.snap.Target.Nodes
-		if len(nodes) <= maxStrip {
-			for i := range nodes {
-				sc.addNode(right, &nodes[i], 0)
-			}
-			right.Add(sc.Plain, " ")
+	if t := target(sc); sc.loaded {
+		for i := 0; i < len(t.Nodes) && len(t.Nodes) <= maxStrip; i++ {
+			sc.addNode(right, &t.Nodes[i], 0)
 		}
-		sc.addQuorum(right, true)
-		right.Add(sc.Plain, " up ")
+		up := words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + onlyIf(sc.lay.w >= usualTable, " nodes") + " up"
+		right.Add(sc.Plain, " ").Add(pick(t.Up() < len(t.Nodes) && !words.Pending(t), sc.Look, sc.Plain), up).Add(sc.Plain, " ")
 	}
-	left := draw.NewLine(max(0, sc.lay.w-right.Used-1))
-	left.Add(sc.Plain, " ")
-	sc.addCounts(left)
+	left := draw.NewLine(max(0, sc.lay.w-right.Used-1)).Add(sc.Plain, " ")
+	if sc.addNoQuorum(left) {
+		left.Add(sc.Plain, fitting(left.Room(), ": no lock can be taken or renewed", ": no lock can be taken"))
+	} else {
+		sc.addCounts(left)
+	}
 	return draw.Ends(sc.lay.w, left, right)
 }

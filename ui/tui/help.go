@@ -120,6 +120,10 @@ func legend(sc *scene, w int) []string {
 	}
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least: it was there before us")
+	row(sc.Plain, "ALIVE yes", "it renews; its work may yet hang")
+	row(sc.Plain, "silent", "its holder does not renew it")
+	row(sc.Plain, "WAITERS ?", "waiters cannot be seen")
+	row(sc.Plain, "lease", "how long it lasts unless renewed")
 	row(sc.Plain, "check", "over by our count; look pending")
 	row(sc.Plain, "quorum", "more than half of the nodes")
 	row(sc.Plain, "safe for", "its holder may rely on it so long")

@@ -6,14 +6,18 @@ const (
 	minHeight = 16
 )
 
+// sideShare is how many percent of the width the right one of two panes gets.
+const sideShare = 38
+
 // layout is how a screen of a size is divided. All numbers are cells.
 type layout struct {
 	w, h     int
 	tooSmall bool
 	header   int  // lines of the header
 	boxed    bool // panes have borders
-	preview  int  // lines of the preview below the table, borders included
-	events   bool // the preview stands beside the newest events
+	// The panel of the view of locks takes lines below the table or columns beside it,
+	// borders included.
+	below, beside int
 }
 
 // layoutFor divides a screen. zoom leaves everything to the main pane.
@@ -24,7 +28,6 @@ func layoutFor(w, h int, zoom bool) layout {
 		return l
 	}
 	l.boxed = w >= 100 && h >= 24
-	wide := w >= 120 && h >= 30
 	switch {
 	case zoom:
 		l.header = 1
@@ -35,13 +38,14 @@ func layoutFor(w, h int, zoom bool) layout {
 	}
 	switch {
 	case zoom:
-	case wide:
-		l.events = true
-		l.preview = min(14, max(9, l.body()*3/8))
-	case l.boxed && h >= 28:
-		l.preview = 8
-	case w >= 80 && h >= 22:
-		l.preview = 3 + min(1, h/24)
+	case w >= 160 && h >= 40:
+		l.beside = w * sideShare / 100
+	case l.boxed:
+		l.below = min(12, max(9, l.body()*2/5))
+	case h >= 22:
+		l.below = 6
+	default:
+		l.below = 4
 	}
 	return l
 }

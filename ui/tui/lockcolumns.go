@@ -1,107 +1,139 @@
 package tui
 
 import (
+	"slices"
+	"strings"
+
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
 )
 
-// ownerWidth is the least width of a table with a column for owners.
-const ownerWidth = 78
+// From which inner width on the table of locks has more to say.
+const (
+	usualTable = 78  // ALIVE and VOTES
+	wideTable  = 96  // LEASE, and for how long waiters have waited
+	wholeKeys  = 110 // the prefix that all keys share
+)
+
+// columns is the table for these rows. LOCK gets what its longest name needs, and
+// HELD BY the rest.
+func (v *locksView) columns(sc *scene, rows []*inspect.Lock) *draw.Table[*inspect.Lock] {
+	w := sc.lay.inner() - pick(len(rows) > 0, sc.lay.beside, 0)
+	prefix := pick(w < wholeKeys, sharedPrefix(sc.snap.Scan, rows), "")
+	t := newTable(sc, sc.lockColumns(w, prefix))
+	t.Width, t.Apart = w, true
+	room := t.Fit(rows).Spare()
+	column := func(title text.Safe) *draw.Column[*inspect.Lock] {
+		return &t.Columns[slices.IndexFunc(t.Columns, func(c draw.Column[*inspect.Lock]) bool { return c.Title == title })]
+	}
+	name, owner := column("LOCK"), column("HELD BY")
+	need := func(c *draw.Column[*inspect.Lock], least, most int) int {
+		return (c.Widest(rows, least, most) + 3) / 4 * 4 // in steps, so that columns seldom move
+	}
+	name.Width = min(need(name, 16, room), max(room*58/100, room-need(owner, 12, 32)))
+	owner.Width = room - name.Width
+	return t
+}
+
+// orderTitles are the columns that the orders sort by.
+var orderTitles = [orders]text.Safe{byTrouble: "STATE", byName: "LOCK", byTTL: "LEASE", byHeld: "FOR", byWaiters: "WAITERS", byOwner: "HELD BY"}
+
+// markSorted puts a sign behind the title of the sorted column. "Worst first" goes by
+// several columns, and has none.
+func (v *locksView) markSorted(sc *scene, t *draw.Table[*inspect.Lock]) {
+	falling := (v.by == byHeld || v.by == byWaiters) != v.reverse
+	for i := range t.Columns {
+		if c := &t.Columns[i]; v.by != byTrouble && c.Title == orderTitles[v.by] {
+			c.Title += pick(falling, sc.Glyph.Falling, sc.Glyph.Rising)
+		}
+	}
+}
+
+// sharedPrefix is "lock:" where the frame says lock:* and all these keys begin so.
+func sharedPrefix(scan inspect.Progress, rows []*inspect.Lock) string {
+	if len(scan.Match) != 1 || !strings.HasSuffix(scan.Match[0], ":*") {
+		return ""
+	}
+	prefix := strings.TrimSuffix(scan.Match[0], "*")
+	other := func(l *inspect.Lock) bool { return l.ID.Key == prefix || !strings.HasPrefix(l.ID.Key, prefix) }
+	return pick(slices.ContainsFunc(rows, other), "", prefix)
+}
 
 // lockColumns are the columns of the table of locks, for an inner width. A column
 // is one entry here and nothing else.
-func (sc *scene) lockColumns(w int) []draw.Column[*inspect.Lock] {
-	t := target(sc)
-	ownerW := 15
-	for from, width := range map[int]int{94: 18, 112: 20, 156: 26} {
-		if w >= from {
-			ownerW = max(ownerW, width)
-		}
-	}
+func (sc *scene) lockColumns(w int, prefix string) []draw.Column[*inspect.Lock] {
+	t, wide := target(sc), w >= wideTable
 	// The nodes of a cluster do not vote on a lock: one of them has the lock.
 	cluster := t.Topology == inspect.Cluster
 	// What is gone fades, and so does what may be data.
-	faded := func(l *inspect.Lock, st draw.Style) draw.Style {
-		return pick(l.State == inspect.Expired || !l.Sure(), sc.Dim, st)
+	faded := func(l *inspect.Lock) draw.Style {
+		return pick(l.State == inspect.Expired || !l.Sure(), sc.Dim, sc.Plain)
 	}
+	waitW := pick(wide, 11, 4)
 	return []draw.Column[*inspect.Lock]{
-		{Title: "STATE", Width: pick(w >= 100, 12, 11), Draw: sc.drawState},
-		{Title: "LOCK", Width: 8, Flex: true, Align: draw.Middle, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return faded(l, sc.Plain), live.Key(l.ID.Key)
+		{Title: "STATE", Width: 11, Pad: 1, Draw: sc.drawState},
+		{Title: "LOCK", Before: pick(wide, 1, 0), Align: draw.Middle, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
+			return faded(l), live.Key(l.ID.Key[len(prefix):])
 		}},
-		{Title: "OWNER", From: ownerWidth, Width: ownerW, Least: 12, Most: 60, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return sc.Plain, sc.voice().Owners(l)
+		{Title: "WAITERS", Width: waitW, Pad: pick(wide, 0, 2), Align: pick(wide, draw.Left, draw.Right), Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
+			return sc.waitersCell(l, waitW)
+		}},
+		{Title: "HELD BY", Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
+			return sc.Plain, sc.voice().HeldBy(l)
 		}, Draw: func(ln *draw.Line, l *inspect.Lock, w int) {
-			ln.Add(faded(l, sc.Plain), sc.Fit(fitOwners(sc.kit, l, w), w))
+			ln.Add(faded(l), sc.Fit(fitOwners(sc.kit, l, w), w))
 		}},
-		{Title: "TTL", Width: 6, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return pick(l.Sure() && (l.Expiry.Never || l.Has(inspect.Expiring)), sc.Strong, sc.Plain), live.TimeLeft(l, sc.now)
+		{Title: "FOR", Width: 5 + text.Width(sc.Glyph.AtLeast), Most: 8, Pad: 2, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
+			return faded(l), sc.voice().HeldSteady(l, sc.now)
 		}},
-		{From: 94, Width: 8, Draw: sc.drawBar},
-		{Title: "HELD", From: ownerWidth, Width: 8, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return faded(l, pick(l.Has(inspect.Stuck), sc.Strong, sc.Plain)), sc.voice().HeldFor(l, sc.now)
+		{Title: "ALIVE", From: usualTable, Width: 6, Cell: sc.aliveCell},
+		{Title: "LEASE", From: wideTable, Width: 13, Most: 14, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
+			return faded(l), words.Lease(l, l.Sign(sc.snap.At), sc.now)
 		}},
-		{Title: "VOTES", Hide: cluster, Width: pick(len(t.Nodes) > maxStrip, 5, max(1, len(t.Nodes))+4), Draw: sc.drawVotes},
-		{Title: "NODE", Hide: !cluster, Width: 10, Draw: sc.drawNode},
-		{Title: "WAIT", From: 112, Width: 4, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			if l.State == inspect.Expired {
-				return sc.Dim, "-"
-			}
-			return sc.cellOr("?", l.Waiters.Known, sc.Plain, text.Count(l.Waiters.Value))
-		}},
-		{Title: "FENCE", From: 156, Width: 7, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return sc.cellOr("?", l.Fence.Known, sc.Plain, text.Count(l.Fence.Value))
-		}},
-		{Title: "LIBRARY", From: 112, Width: 9, Most: 24, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) { return sc.Dim, words.Library(l) }},
-		{Title: "KIND", From: 156, Width: 10, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) { return sc.Dim, words.Prose(l.Kind) }},
-		{Title: "LAST SEEN", From: 156, Width: 18, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			if len(l.History) == 0 {
-				return sc.Dim, "-"
-			}
-			e := &l.History[len(l.History)-1]
-			return sc.eventStyle(e), live.Event(e) + " " + words.Coarse(sc.now, e.At)
-		}},
+		{Title: "VOTES", From: usualTable, Hide: cluster || len(t.Nodes) < 2, Width: pick(len(t.Nodes) > maxStrip, 5, max(5, len(t.Nodes))), Draw: sc.drawVotes},
+		{Title: "NODE", From: usualTable, Hide: !cluster, Width: pick(wide, 10, 6), Draw: sc.drawNode},
 	}
 }
 
+// drawState keeps the bar of the selected row off the state, so that the worst row
+// stays the most striking one.
 func (sc *scene) drawState(ln *draw.Line, l *inspect.Lock, w int) {
-	end := ln.Used + w
-	st, badge := sc.badge(words.Headline(sc.snap, l))
-	more := 0
-	if l.State == inspect.Held {
-		more = len(l.Flags) - 1
-	} else if l.State != inspect.Expired {
-		more = len(l.Flags)
+	end, over := ln.Used+w+1, ln.Over
+	if over == &sc.Cursor {
+		ln.Over = nil
 	}
-	sc.Chip(ln, st, badge)
-	if more > 0 && l.Sure() && ln.Used+3 <= end {
-		ln.Add(sc.Dim, " +"+words.Number(more))
-	}
+	ln.Add(sc.stateOf(l)).To(end)
+	ln.Over = over
 }
 
-func (sc *scene) drawBar(ln *draw.Line, l *inspect.Lock, w int) {
-	f, ok := fraction(l, sc.now)
-	switch {
-	case ok:
-		st := sc.Gauge
-		if l.Has(inspect.Expiring) {
-			st = sc.Weak
-		}
-		sc.AddBar(ln, st, f, w)
-	case l.Expiry.Never && l.State != inspect.Expired:
-		ln.Add(pick(l.Sure(), sc.Weak, sc.Dim), sc.Fit("no end", w))
+func (sc *scene) waitersCell(l *inspect.Lock, w int) (draw.Style, text.Safe) {
+	if l.Waiters.Value == 0 {
+		return sc.Dim, onlyIf(l.State != inspect.Expired, pick[text.Safe](l.Waiters.Known, "none", "?"))
+	}
+	n, since := text.Count(l.Waiters.Value), l.WaitingSince()
+	long := n + " for " + words.Steady(sc.now.Sub(since))
+	return sc.Strong, pick(!since.IsZero() && text.Width(long) <= w, long, n)
+}
+
+func (sc *scene) aliveCell(l *inspect.Lock) (draw.Style, text.Safe) {
+	switch sign := l.Sign(sc.snap.At); {
+	case l.State == inspect.Expired || !l.Sure():
+		return sc.Dim, ""
+	case sign.Silent():
+		return pick(l.Waiters.Value > 0, sc.Look, sc.Plain), words.SignWord(sign)
+	default:
+		return pick(sign.Alive(), sc.Plain, sc.Dim), words.SignWord(sign)
 	}
 }
 
 func (sc *scene) drawVotes(ln *draw.Line, l *inspect.Lock, w int) {
-	if end := ln.Used + w; len(target(sc).Nodes) <= maxStrip {
-		w = len("5/5")
-		strip(sc, ln, l)
-		ln.To(end - w)
+	if len(target(sc).Nodes) > maxStrip {
+		ln.Add(sc.Plain, sc.FitRight(words.Votes(l), w))
+		return
 	}
-	ln.Add(pick(l.State == inspect.Held, sc.Plain, sc.Strong), sc.FitRight(words.Votes(l), w))
+	strip(sc, ln, l)
 }
 
 func (sc *scene) drawNode(ln *draw.Line, l *inspect.Lock, w int) {
@@ -116,8 +148,15 @@ func (sc *scene) drawNode(ln *draw.Line, l *inspect.Lock, w int) {
 func fitOwners(k *kit, l *inspect.Lock, w int) text.Safe {
 	parts := k.voice().Claimants(l)
 	all := words.Join(" + ", parts...)
-	if text.Width(all) <= w || len(parts) < 2 {
+	if len(parts) < 2 {
+		return k.voice().FitOwner(k.voice().HeldBy(l), w)
+	}
+	if text.Width(all) <= w {
 		return all
+	}
+	hosts := each(parts, func(name text.Safe) text.Safe { _, host := words.LabelAndHost(name); return host })
+	if hosts[0] != hosts[1] {
+		parts = hosts
 	}
 	const least = 6 // cells that a name can be told by
 	for n := len(parts); n > 0; n-- {

@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -19,12 +18,12 @@ type locksView struct {
 	filter  filter
 	by      order
 	reverse bool
-	movedAt time.Time           // when the cursor last moved
+	movedAt time.Time           // when the cursor last moved; zero while no row is chosen
 	all     inspect.Maybe[bool] // whether all keys are to be searched, once a key has said so
 }
 
 // tableHeight is how many rows of the table a screen has room for.
-func (l layout) tableHeight() int { return max(0, l.body()-l.preview-l.chrome()-1) }
+func (l layout) tableHeight() int { return max(0, l.body()-l.below-l.chrome()-1) }
 
 func (v *locksView) setSize(l layout) { v.SetHeight(l.tableHeight()) }
 
@@ -36,104 +35,93 @@ func (v *locksView) selected(s *inspect.Snapshot) *inspect.Lock {
 	return s.Locks[v.rows[v.Cursor]]
 }
 
-// table draws the locks: a title, the columns' names, and the visible rows.
-func (v *locksView) table(sc *scene, h int) []string {
-	w := sc.lay.inner()
+// unattended reports that nobody has chosen a row or asked for some, so that the
+// screen speaks of the worst there is.
+func (v *locksView) unattended() bool { return v.movedAt.IsZero() && v.filter.empty() }
+
+// overview reports that the worst there is is no lock: no row is marked, and the panel is "Now".
+func (v *locksView) overview(s *inspect.Snapshot, all *tally) bool {
+	return v.unattended() && (all.trouble == 0 || words.QuorumLost(s.Target))
+}
+
+func (a *App) inOverview() bool { return a.view == viewLocks && a.locks.overview(&a.shown, &a.counts) }
+
+// letGo takes back the choice of a row.
+func (v *locksView) letGo() {
+	v.movedAt = time.Time{}
+	v.Navigate(draw.Top)
+}
+
+// visible are the locks on the screen.
+func (v *locksView) visible(sc *scene) []*inspect.Lock {
 	from, to := v.Window()
-	rows := each(v.rows[from:to], func(i int) *inspect.Lock { return sc.snap.Locks[i] })
-	t := newTable(sc, sc.lockColumns(w))
-	t.Apart = true
-	content := t.Fit(rows).Lines(rows, func(i int) *draw.Line { return sc.markedRow(w, from+i == v.Cursor, sc.mark(rows[i].ID)) })
-	if len(v.rows) == 0 {
-		content = append(content, v.emptiness(sc, w, h-sc.lay.chrome()-1)...)
+	return each(v.rows[from:to], func(i int) *inspect.Lock { return sc.snap.Locks[i] })
+}
+
+// table draws the locks into w by h cells: a title, the columns' names, and the visible rows.
+func (v *locksView) table(sc *scene, w, h int) []string {
+	rows := v.visible(sc)
+	t := v.columns(sc, rows)
+	v.markSorted(sc, t)
+	cursor := pick(v.overview(sc.snap, &sc.counts), -1, v.Cursor-v.Offset)
+	content := t.Lines(rows, func(i int) *draw.Line {
+		if i != cursor {
+			return sc.markedRow(t.Width, false, sc.mark(rows[i].ID))
+		}
+		ln := draw.NewLine(t.Width).Add(sc.Strong, sc.Glyph.Cursor+sc.mark(rows[i].ID))
+		ln.Over = &sc.Cursor
+		return ln
+	})
+	if len(rows) == 0 {
+		content = append(content, v.emptiness(sc, t.Width, h-sc.lay.chrome()-1)...)
 	}
-	title, remark := v.titles(sc)
+	title, remark := v.titles(sc, w)
+	if w < sc.lay.w {
+		return sc.Pane(w, h, title, remark, content)
+	}
 	return sc.framedIn(h, title, remark, content)
 }
 
-func (v *locksView) titles(sc *scene) (title, remark text.Safe) {
-	title = "Locks " + sc.total(len(v.rows))
+func (v *locksView) titles(sc *scene, w int) (title, remark text.Safe) {
+	scan, n := sc.snap.Scan, sc.counts.Locks
 	if !v.filter.empty() {
-		title += " of " + text.Count(len(sc.snap.Locks)) + "   filter: " + words.Prose(v.filter.source)
+		title, n = text.Count(len(v.rows))+" of ", len(sc.snap.Locks)
 	}
-	remark = "by " + orderNames[v.by]
-	if v.reverse {
-		remark += ", reversed"
+	title += sc.total(n) + words.Verb(n, " lock", " locks")
+	title += onlyIf(len(scan.Match) > 0 && !words.AllKeys(scan), " in "+sc.Truncate(words.Names(scan.Match), w/3))
+	title += onlyIf(!v.filter.empty(), "   filter: "+words.Prose(v.filter.source))
+	remark = "by " + orderNames[v.by] + onlyIf(v.reverse, ", reversed")
+	if v.by == byTrouble {
+		remark = pick[text.Safe](v.reverse, "worst last", "worst first")
 	}
 	const frame = 11 // cells of the border around title and remark, and of the gap in the title
-	room := sc.lay.w - frame - text.Width(title)
-	beyond := reach(sc.snap.Scan, room-text.Width(v.Position("")))
-	if !v.filter.empty() && sc.lay.w < 100 || beyond != "" && text.Width(beyond+v.Position(remark)) > room {
+	room := w - frame - text.Width(title)
+	beyond := reach(scan, room-text.Width(v.Position("")))
+	if text.Width(beyond+v.Position(remark)) > room {
 		remark = "" // that rows are missing matters more than their order
 	}
-	return words.Join("   ", title, beyond), v.Position(remark)
+	return words.Join(", ", title, beyond), v.Position(remark)
 }
 
-// previewHeight is the preview's own height, and of the rows that the table
-// leaves free as many as it needs to say everything; half of them, if the events
-// stand beside it.
-func (v *locksView) previewHeight(sc *scene) int {
-	h := sc.lay.preview
-	free := sc.lay.tableHeight() - len(v.rows)
-	l := v.selected(sc.snap)
-	if len(v.rows) == 0 {
-		return 0 // why there is none needs the room
-	}
-	if free <= 0 || l == nil || sc.lay.header == 1 {
-		return h
-	}
-	if h == 0 && free < 3 {
-		return h
-	}
-	need := 2 + len(sc.previewText(l, h+free-2))
-	if sc.lay.boxed {
-		w := sc.lay.w - 4
-		if sc.lay.events {
-			w = sc.lay.w*55/100 - 4
-		}
-		need = 2 + len(sc.preview(l, w, h+free-2))
-		if sc.lay.events {
-			need = max(need, h+free/2) // the events beside it can use all there is
-		}
-	}
-	return max(h, min(h+free, need))
-}
-
-// claimant says who has the lock under the cursor, where the table is too narrow
-// for a column that does.
-func (v *locksView) claimant(sc *scene) text.Safe {
-	l := v.selected(sc.snap)
-	if l == nil || sc.lay.inner() >= ownerWidth || l.State == inspect.Expired || len(l.Owners) == 0 {
-		return ""
-	}
-	label, said := sc.claim(l)
-	return text.Clean(strings.ToLower(string(label))) + " " + said
-}
-
-// view draws the table and, where there is room, what is known about the lock
-// under the cursor and the newest events.
+// view draws the table and, where there is room, the panel and the newest events.
 func (v *locksView) view(sc *scene) []string {
-	sc.lay.preview = v.previewHeight(sc)
-	out := v.table(sc, sc.lay.body()-sc.lay.preview)
-	if sc.lay.preview > 0 {
-		out = append(out, sc.previewPanes(v.selected(sc.snap))...)
+	lay := sc.lay
+	w, h := lay.w, lay.body()
+	if len(v.rows) == 0 || lay.below+lay.beside == 0 {
+		return v.table(sc, w, h) // why there is no row needs the room
 	}
-	return out
-}
-
-// soonest is the shortest time to live among the visible rows, for the choice
-// of how often to draw.
-func (v *locksView) soonest(s *inspect.Snapshot, now time.Time) time.Duration {
-	least := time.Duration(1<<63 - 1)
-	from, to := v.Window()
-	for _, r := range v.rows[from:to] {
-		l := s.Locks[r]
-		if l.State == inspect.Expired {
-			continue
-		}
-		if d, ok := l.Expiry.Remaining(now); ok && d > 0 {
-			least = min(least, d)
-		}
+	p := sc.panelOf(pick(v.overview(sc.snap, &sc.counts), nil, v.selected(sc.snap)))
+	events := func(w, h int) []string { return sc.Pane(w, h, "Events", "[3] all", sc.newestEvents(w-4, h-2)) }
+	switch {
+	case lay.beside > 0:
+		upper := max(20, h/2)
+		return draw.SideBySide(w, v.table(sc, w-lay.beside, h), append(p.boxed(sc, lay.beside, upper), events(lay.beside, h-upper)...))
+	case lay.boxed:
+		side := (w*sideShare + 50) / 100
+		return append(v.table(sc, w, h-lay.below), draw.SideBySide(w, p.boxed(sc, w-side, lay.below), events(side, lay.below))...)
 	}
-	return least
+	// On a small screen the panel gets what it needs of the rows that the table leaves free.
+	lines := p.lines(sc, w, lay.below-1+sc.spare+max(0, lay.tableHeight()-len(v.rows)))
+	out := v.table(sc, w, h-max(lay.below, 1+len(lines)-sc.spare))
+	return append(append(out, sc.Rule(w, p.title, p.remark)), lines...)
 }

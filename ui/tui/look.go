@@ -71,7 +71,8 @@ func strip(sc *scene, ln *draw.Line, l *inspect.Lock) {
 		if a == inspect.AnswerHeld && t.Topology == inspect.Redlock && i < len(t.Nodes) && t.Nodes[i].State == inspect.NodeReplica {
 			a = inspect.AnswerReplica
 		}
-		ln.Add(sc.answer(a))
+		st, glyph := sc.answer(a)
+		ln.Add(pick(a == inspect.AnswerUnreachable, sc.Plain, st), glyph) // the header has the colour, once
 	}
 }
 
@@ -85,6 +86,12 @@ func fraction(l *inspect.Lock, now time.Time) (float64, bool) {
 	return min(1, float64(d)/float64(l.FullTTL)), true
 }
 
+// stateOf is the badge of a lock. Without a quorum all locks are unknown, and the header says why.
+func (sc *scene) stateOf(l *inspect.Lock) (draw.Style, text.Safe) {
+	st, badge := sc.badge(words.Headline(sc.snap, l))
+	return pick(l.State == inspect.Unknown && st == sc.Warn && words.QuorumLost(target(sc)), sc.Plain, st), badge
+}
+
 // badge is the look of a word that sums a lock up, and the word after its glyph.
 func (k *kit) badge(word text.Safe) (draw.Style, text.Safe) {
 	st, glyph := k.Dim, k.Glyph.Gone
@@ -93,24 +100,24 @@ func (k *kit) badge(word text.Safe) (draw.Style, text.Safe) {
 		st, glyph = k.Alarm, k.Glyph.Split
 	case "NO-EXPIRY":
 		st, glyph = k.Warn, k.Glyph.NoExpiry
-	case "STUCK":
+	case words.Blocking:
 		st, glyph = k.Warn, k.Glyph.Stuck
 	case "PARTIAL":
-		st, glyph = k.Weak, k.Glyph.Partial
+		st, glyph = k.Warn, k.Glyph.Partial
 	case "UNKNOWN":
-		st, glyph = k.Weak, k.Glyph.Unknown
+		st, glyph = k.Warn, k.Glyph.Unknown
 	case "EXPIRING":
 		st, glyph = k.Plain, k.Glyph.Expiring
-	case "LEFTOVER", words.NoLock:
-		st, glyph = k.Weak, k.Glyph.Leftover
+	case words.NoLock:
+		st = k.Plain
 	case "DEGRADED":
-		st, glyph = k.Weak, k.Glyph.Degraded
+		st, glyph = k.Strong, k.Glyph.Degraded
 	case "HELD":
 		st, glyph = k.Calm, k.Glyph.Held
-	case words.Perhaps, words.Data:
+	case words.Maybe, words.Data:
 		glyph = k.Glyph.Unknown
 	case words.Lost:
-		st = k.Weak
+		st = k.Look
 	}
 	return st, glyph + " " + word
 }

@@ -34,7 +34,7 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 		for _, size := range [][2]int{{120, 36}, {80, 24}} {
 			s := newScreen(t, size[0], size[1], plain, Config{})
 			s.load(snap)
-			s.mustShow("○ "+word, "lock:6")
+			s.mustShow("○ "+word, pick(size[0] > 80, "lock:6", "  6  "))
 			if c.said != "" {
 				s.mustShow(c.said)
 			} else {

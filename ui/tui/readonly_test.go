@@ -99,7 +99,7 @@ func TestReadOnlyWritesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.load(snap)
-	s.press("X")
+	s.press("down", "X")
 	s.mustShow("Force-release")
 	s.press(strings.Split(s.app.release.word, "")...)
 	s.press("tab", "enter")

@@ -596,7 +596,7 @@ func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
 		s := newScreen(t, size[0], size[1], plain, Config{})
 		s.source.snap = snap
 		s.load(snap)
-		s.press("X")
+		s.press("down", "X")
 		s.mustShow("holder    worker-7f9c:4411", "alive?", "lock:queue:{lock:search:reindex}", "Type the last part of the name to arm:  reindex")
 		s.press("esc", "enter")
 		s.view() // how far it scrolls is known once it is drawn

@@ -36,6 +36,9 @@ func (a *App) askRelease() cmd {
 		return a.releaseBy("owner")
 	case a.view == viewLocks && a.marks.len() > 0:
 		return a.releaseBy("marked")
+	case a.inOverview():
+		a.locks.movedAt = a.now
+		return a.tell("no lock was selected; X again asks about the first")
 	}
 	a.locks.movedAt = a.now // who asks about a row has chosen it
 	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)

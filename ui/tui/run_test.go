@@ -183,7 +183,7 @@ func TestKeysInOnePieceAreSingleKeys(t *testing.T) {
 		t.Errorf("21 leads to view %d", s.app.view)
 	}
 	s.burst("/us-east")
-	s.mustShow("Locks 1 "+ofAll(), "us-east")
+	s.mustShow("─ 1 "+ofAll(), "us-east")
 
 	l := &fakeLab{status: demoStatus()}
 	s = loaded(t, 120, 36, Config{Lab: l})
@@ -229,7 +229,7 @@ func TestPastePressesNothing(t *testing.T) {
 	}
 	s.press("1", "/")
 	paste(s, "us-east\n")
-	s.mustShow("Locks 1 " + ofAll())
+	s.mustShow("─ 1 " + ofAll())
 	if s.app.input == nil || s.app.input.Text != "us-east" {
 		t.Fatalf("pasted %+v", s.app.input)
 	}

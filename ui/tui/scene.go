@@ -30,6 +30,9 @@ type scene struct {
 	// since is when this program began to watch.
 	since time.Time
 
+	// spare is 1 while the view may use the line for messages too, else 0.
+	spare int
+
 	marks *marks
 	// replay is where the player of a recording stands, nil for live data.
 	replay *Position
@@ -104,30 +107,3 @@ func (sc *scene) stale() bool {
 }
 
 func staleAfter(interval time.Duration) time.Duration { return 2*interval + 2*time.Second }
-
-// tally counts locks by what their row says.
-type tally struct {
-	locks   int // all but those that are gone or may be data
-	gone    int
-	waiting int // clients that wait, where that is known
-	by      [len(words.Conditions)]int
-}
-
-// count tallies a snapshot's locks.
-func count(locks []*inspect.Lock) tally {
-	var t tally
-	for _, l := range locks {
-		if l.State == inspect.Expired {
-			t.gone++
-			continue
-		}
-		if l.Sure() {
-			t.locks++
-		}
-		if l.Waiters.Known {
-			t.waiting += l.Waiters.Value
-		}
-		t.by[words.ConditionOf(l)]++
-	}
-	return t
-}

@@ -42,12 +42,8 @@ func reach(scan inspect.Progress, w int) text.Safe {
 	case words.AllKeys(scan):
 		forms = []text.Safe{"among all keys"}
 	case scan.Others > 0:
-		forms = []text.Safe{words.ShowsOthers(scan, "a"), "a: about " + text.Count(scan.Others) + " more"}
+		more := "about " + text.Count(scan.Others) + " more"
+		forms = []text.Safe{more + " under other names: press a", more + ": press a"}
 	}
-	for _, s := range forms {
-		if text.Width(s) <= w {
-			return s
-		}
-	}
-	return ""
+	return fitting(w, forms...)
 }

@@ -21,7 +21,7 @@ func TestOtherNamesAreOneKeyAway(t *testing.T) {
 	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
 	snap.Scan.Others = 12
 	s.load(snap)
-	s.wantShown("about 12 locks under other names: a shows them")
+	s.wantShown("in lock:*, about 12 more under other names: press a")
 	for _, want := range []bool{true, false} { // no snapshot comes between
 		if s.press("a"); s.source.all != want {
 			t.Errorf("searching: %v", !want)
@@ -40,12 +40,12 @@ func TestWhatMayBeDataIsNoTrouble(t *testing.T) {
 	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
 	snap.Locks = refs(append(several(2), lockOf("a:lock", "hhoof", inspect.Split, time.Minute, inspect.Perhaps))...)
 	s.load(snap)
-	s.wantShown("2 locks  2 HELD", "1 PERHAPS", "? PERHAPS   a:lock")
+	s.wantShown("2 locks, none in trouble", "1 maybe", "? maybe     a:lock")
 	if inTrouble(snap.Locks[2]) || s.app.locks.IDs[2].Key != "a:lock" {
 		t.Errorf("it is trouble, or not last:\n%s", s.view())
 	}
 	s.press("M")
-	s.wantShown("2 locks are marked; 1 PERHAPS left out")
+	s.wantShown("2 locks are marked; 1 that may be data left out")
 }
 
 func TestBulkSparesWhatMayBeData(t *testing.T) {

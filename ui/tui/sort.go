@@ -30,22 +30,10 @@ var (
 	orderNames = [orders]text.Safe{"trouble, name", "name", "ttl", "held for", "waiters", "owner"}
 )
 
-// calmTrouble is a lock's rank for sorting: what a healthy lock goes through
-// near its end is no reason to move its row about.
-func calmTrouble(l *inspect.Lock) int64 {
-	if !l.Sure() {
-		return inspect.TroubleGone // behind all locks
-	}
-	if t := l.Trouble(); t != inspect.TroubleExpiring {
-		return int64(t)
-	}
-	return inspect.TroubleNone
-}
-
 // arrange returns the indexes of the locks that pass the filter, in order.
 // Equal locks are ordered by key. The locks must be in the order of a
 // snapshot.
-func arrange(locks []*inspect.Lock, f filter, by order, reverse bool) []int {
+func arrange(locks []*inspect.Lock, f filter, by order, reverse bool, all *tally) []int {
 	var rows []ranked
 	select {
 	case rows = <-rankings:
@@ -56,7 +44,7 @@ func arrange(locks []*inspect.Lock, f filter, by order, reverse bool) []int {
 		if !f.empty() && !f.lock(l) {
 			continue
 		}
-		rows = append(rows, ranked{int32(i), l.State == inspect.Expired, rank(l, by)})
+		rows = append(rows, ranked{int32(i), l.State == inspect.Expired, rank(l, by, all)})
 	}
 	defer func() {
 		select {
@@ -107,10 +95,10 @@ var rankings = make(chan []ranked, 1)
 
 // rank is what a column sorts by, smallest first: what ends first, what is
 // held longest, what most wait for.
-func rank(l *inspect.Lock, by order) int64 {
+func rank(l *inspect.Lock, by order, all *tally) int64 {
 	switch by {
 	case byTrouble:
-		return calmTrouble(l)
+		return all.worst(l)
 	case byTTL:
 		switch end := l.Ends(); {
 		case l.State == inspect.Expired:

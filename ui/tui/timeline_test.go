@@ -189,7 +189,7 @@ func TestFreeIsNotDrawnWhereNobodyCanTell(t *testing.T) {
 // sceneOf is what a view draws from, without a screen around it.
 func sceneOf(s *inspect.Snapshot, w, h int) *scene {
 	k := plainKit()
-	return &scene{kit: k, lay: layoutFor(w, h, false), snap: s, loaded: true, counts: count(s.Locks), marks: &marks{}, now: t0, wall: t0, since: ago(5 * time.Minute)}
+	return &scene{kit: k, lay: layoutFor(w, h, false), snap: s, loaded: true, counts: count(s, nil), marks: &marks{}, now: t0, wall: t0, since: ago(5 * time.Minute)}
 }
 
 func lineWith(t *testing.T, lines []string, what string) string {

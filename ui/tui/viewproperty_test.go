@@ -117,5 +117,5 @@ func TestVeryManyHolders(t *testing.T) {
 			t.Errorf("%q is missing", want)
 		}
 	}
-	lineWith(t, sc.previewPanes(&l), "and 2998 more owners")
+	lineWith(t, sc.panelOf(&l).boxed(sc, sc.lay.w, sc.lay.below), "and 2999 more owners")
 }

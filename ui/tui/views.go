@@ -63,7 +63,7 @@ func (a *App) move(m draw.Move) {
 		a.help.scroll.Navigate(m)
 		return
 	}
-	a.pane().Navigate(m)
+	a.pane().Navigate(pick(m == draw.Down && a.inOverview(), draw.Top, m))
 	if a.view == viewLocks {
 		a.locks.movedAt = a.now
 	}
@@ -140,6 +140,8 @@ func (a *App) back() cmd {
 		return a.setLocksFilter("")
 	case a.zoom:
 		a.toggleZoom()
+	case a.view == a.home && a.view == viewLocks && !a.locks.unattended():
+		a.locks.letGo()
 	case a.view == a.home:
 		a.tell("nothing to go back from; q quits")
 	default:

@@ -201,7 +201,7 @@ func TestOwnersInACell(t *testing.T) {
 		want string
 	}{
 		{lock(inspect.Split, "worker-7f9c:4411", "api-2"), 30, "worker-7f9c:4411 + api-2"},
-		{lock(inspect.Split, "worker-7f9c:4411", "api-2"), 20, "worker-7f9c… + api-2"},
+		{lock(inspect.Split, "worker-7f9c:4411", "api-2"), 20, "worker-7f9c + api-2"},
 		{lock(inspect.Split, "worker-7f9c:4411", "worker-0b13:1", "c"), 20, "worker… + worker… +1"},
 		{lock(inspect.Split, "worker-7f9c:4411", "worker-0b13:1"), 12, "worker-7… +1"},
 		{lock(inspect.Held, "reader-a", "reader-b", "reader-c"), 20, "reader-a +2"},
@@ -479,7 +479,7 @@ func TestWhatManyLocksHaveInCommonIsOneFinding(t *testing.T) {
 	s.press("6")
 	s.mustShow("Findings 2", "6 locks", "6 locks, such as lock:tenant:00000:migrate: held for long", "leftover")
 	s.press("enter")
-	s.mustShow("Locks 6 of 6   filter: finding:stuck")
+	s.mustShow("6 of 6 locks in lock:*   filter: finding:stuck")
 }
 
 // A majority that needs a replica's echo of its master is not presented as one.
@@ -514,7 +514,7 @@ func TestWhatIsNotKnownIsNotSaidToBeNone(t *testing.T) {
 		s.load(unreached())
 		for _, key := range []string{"1", "3", "5", "6", "7"} {
 			s.press(key)
-			s.mustNotShow("0 locks", "Locks 0", "Owners 0", "Findings 0", "No lock is held", "Nothing has happened", "Nothing is found")
+			s.mustNotShow("0 locks", "Owners 0", "Findings 0", "No lock is held", "Nothing has happened", "Nothing is found")
 		}
 	}
 }
@@ -567,7 +567,7 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 				snap.Events = append(snap.Events, e)
 			}
 		}
-		s := newScreen(t, 120, 36, plain, Config{})
+		s := newScreen(t, 200, 50, plain, Config{})
 		s.load(snap)
 		s.mustShow("700 locks", "node-up", "node-down")
 		s.press("3")

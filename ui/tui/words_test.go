@@ -62,18 +62,6 @@ func TestForeignValuesAreShownAndNotReleased(t *testing.T) {
 	}
 }
 
-func TestKeysThatMatchAreCountedInWords(t *testing.T) {
-	for keys, want := range map[int64]string{0: "0 keys match lock:*", 1: "1 key matches lock:*", 2: "2 keys match lock:*"} {
-		s := newScreen(t, 120, 36, plain, Config{})
-		snap := incident()
-		snap.Complete, snap.Scan.Keys = true, keys
-		snap.Target.Nodes, snap.Target.Quorum = snap.Target.Nodes[:1], 1
-		snap.Locks = snap.Locks[8:9]
-		s.load(snap)
-		s.mustShow(want)
-	}
-}
-
 // Whoever was woken by a restarted server starts here, and is not told to be calm.
 func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
@@ -84,13 +72,15 @@ func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 	s.mustNotShow("n1 was started 13s ago")
 	snap.Findings[0].Severity = inspect.High
 	s.load(snap)
+	s.mustShow("1 HIGH: press 6")
+	s.press("3")
 	s.mustShow("see 6: n1 was started 13s ago")
 	s.press("6")
 	s.mustNotShow("see 6")
 }
 
 func TestIncompleteIsSaidOnlyWhereLocksCanHide(t *testing.T) {
-	for down, want := range map[int]string{0: "looked for lock:*", 2: "leftovers on n1 and n2 are not seen", 3: "incomplete: locks may exist that are not listed"} {
+	for down, want := range map[int]string{0: "1 lock in lock:*", 2: "locking stops if 1 more fails", 3: "incomplete: locks may exist that are not listed"} {
 		s := newScreen(t, 120, 36, plain, Config{})
 		snap := incident()
 		snap.Complete = down == 0
@@ -143,7 +133,7 @@ func TestLockThatGoesUnderTheCursorStaysThere(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{})
 	snap := lots(100)
 	s.load(snap)
-	s.press("down", "down")
+	s.press("down", "down", "down")
 	s.now = s.now.Add(time.Minute) // rows may move again
 	s.tick()
 	gone := lots(100)
@@ -193,7 +183,7 @@ func TestTombstonesSayHowItEndedAndStandLast(t *testing.T) {
 		s.mustShow("○ " + want)
 		for by := order(0); by < orders; by++ {
 			for _, reverse := range []bool{false, true} {
-				if rows := arrange(snap.Locks, filter{}, by, reverse); rows[1] != 0 {
+				if rows := arrange(snap.Locks, filter{}, by, reverse, &tally{}); rows[1] != 0 {
 					t.Errorf("by %s, reversed %v: what is gone stands first", orderNames[by], reverse)
 				}
 			}
@@ -298,12 +288,12 @@ func TestSuspendAndContinue(t *testing.T) {
 	s.mustShow(errNotStopped.Error())
 }
 
-func TestFreeRowsGoToThePreview(t *testing.T) {
+func TestFreeRowsGoToThePanel(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{})
 	snap := incident()
 	snap.Locks = snap.Locks[:2]
 	s.load(snap)
-	s.mustShow("is still at work before you release the other.")
+	s.mustShow("by itself at 12:05:00", "stays split until")
 }
 
 // What a row of the events has no room for can be read all the same.
@@ -343,43 +333,20 @@ func TestOneNodeDoesNotTellOfARelease(t *testing.T) {
 }
 
 // Advice says nothing to those who do not know what it is about.
-func TestPreviewHasNoAdviceWithoutItsReason(t *testing.T) {
+func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 	for _, severity := range []inspect.Severity{inspect.Medium, inspect.Low} {
 		for _, size := range [][2]int{{120, 36}, {100, 30}, {80, 24}, {60, 16}} {
 			l := lockOf("k", "hhh", inspect.Held, 9*time.Second)
 			l.Findings = []inspect.Finding{{ID: "waiters", Severity: severity, Text: "40 clients wait.", Advice: "See whether its holder makes progress; if it always takes this long, the work under the lock is more than it can bear."}}
 			snap := incident()
 			snap.Locks = []*inspect.Lock{&l}
-			said := strings.Join(strings.Fields(strings.Join(sceneOf(&snap, size[0], size[1]).previewPanes(&l), " ")), " ")
+			sc := sceneOf(&snap, size[0], size[1])
+			said := strings.Join(strings.Fields(strings.Join(sc.panelOf(&l).lines(sc, size[0], sc.lay.below), " ")), " ")
 			if strings.Contains(said, "See whether") && !strings.Contains(said, "40 clients wait") {
 				t.Errorf("%s, %dx%d: %s", severity, size[0], size[1], said)
 			}
 			if severity == inspect.Medium && size[1] > 16 && !strings.Contains(said, "40 clients wait") {
 				t.Errorf("%dx%d: a trouble is not told: %s", size[0], size[1], said)
-			}
-		}
-	}
-}
-
-// What to do is not cut off where it is needed first: below the list, for each
-// lock that something is wrong with.
-func TestPreviewSaysWhatToDo(t *testing.T) {
-	for _, snap := range []inspect.Snapshot{incident(), kinds()} {
-		for _, size := range [][2]int{{120, 36}, {100, 30}, {80, 24}} {
-			sc := sceneOf(&snap, size[0], size[1])
-			for _, l := range snap.Locks {
-				if len(l.Findings) == 0 {
-					continue
-				}
-				lines := sc.previewPanes(l)
-				if sc.lay.events {
-					w, h := sc.lay.w*55/100-4, sc.lay.preview-2
-					lines = sc.cutOff(sc.preview(l, w, h), w, h)
-				}
-				said := strings.Join(strings.Fields(strings.NewReplacer("│", "").Replace(strings.Join(lines, " "))), " ")
-				if !strings.Contains(said, l.Findings[0].Advice) {
-					t.Errorf("%dx%d, %s: %q is not in %q", size[0], size[1], l.ID.Key, l.Findings[0].Advice, said)
-				}
 			}
 		}
 	}
@@ -398,9 +365,9 @@ func TestWhatNobodyHoldsEndsWithItsLastCopy(t *testing.T) {
 }
 
 // Who has a lock is told at every size.
-func TestOwnerIsToldWithoutItsColumn(t *testing.T) {
+func TestOwnerIsToldOnTheSmallestScreen(t *testing.T) {
 	s := loaded(t, 60, 16, Config{})
-	s.mustShow("claimed by worker-7f9c:4411 on n1 and n2")
+	s.mustShow("worker-7f9c +1")
 	s.press("j")
-	s.mustShow("held by cron-01:4411")
+	s.mustShow("cron-01:4411")
 }

@@ -11,39 +11,73 @@ import (
 type Condition struct {
 	// Word is the state or the flag in capitals, and Means what that tells of a lock.
 	Word, Means text.Safe
-	// One of State and Flag is set.
+	// Trouble says that somebody should have a look at the lock.
+	Trouble bool
+	// The State or the Flag that the word stands for, if it stands for one.
 	State inspect.State
 	Flag  inspect.Flag
 }
 
+// The places in [Conditions].
+const (
+	isSplit = iota
+	isBlocking
+	isEndless
+	isPartial
+	isUnknown
+	isDegraded
+	isExpiring
+	isHeld
+	isMaybe
+	isGone
+)
+
+// Blocking is the word for an old lock that somebody waits for. A lock that is only old
+// has no word: a leader is held for hours and is well.
+const Blocking text.Safe = "BLOCKING"
+
 // Conditions are all conditions, the worst first.
 var Conditions = [...]Condition{
-	{State: inspect.Split, Word: "SPLIT", Means: "several tokens, no majority"},
-	{Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "stays until somebody deletes it"},
-	{Flag: inspect.Stuck, Word: "STUCK", Means: "held longer than it should be"},
-	{State: inspect.Partial, Word: "PARTIAL", Means: "a minority's leftover"},
-	{State: inspect.Unknown, Word: "UNKNOWN", Means: "silent nodes could decide"},
-	{Flag: inspect.Expiring, Word: "EXPIRING", Means: "nearly over and not renewed"},
-	{Flag: inspect.Leftover, Word: "LEFTOVER", Means: "held, an old copy beside it"},
-	{Flag: inspect.Degraded, Word: "DEGRADED", Means: "held, with no vote to spare"},
-	{State: inspect.Held, Word: "HELD", Means: "a majority stores one token"},
-	{Flag: inspect.Perhaps, Word: Perhaps, Means: "may be a lock, may be data"},
-	{State: inspect.Expired, Word: "EXPIRED", Means: "just gone"},
+	isSplit:    {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no majority"},
+	isBlocking: {Trouble: true, Word: Blocking, Means: "held for long, and others wait"},
+	isEndless:  {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "stays until somebody deletes it"},
+	isPartial:  {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "a minority's leftover"},
+	isUnknown:  {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "silent nodes could decide"},
+	isDegraded: {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "held, with no vote to spare"},
+	isExpiring: {Flag: inspect.Expiring, Word: "EXPIRING", Means: "nearly over and not renewed"},
+	isHeld:     {State: inspect.Held, Word: "HELD", Means: "a majority stores one token"},
+	isMaybe:    {Flag: inspect.Perhaps, Word: Maybe, Means: "may be a lock, may be data"},
+	isGone:     {State: inspect.Expired, Word: "EXPIRED", Means: "just gone"},
 }
 
-// ConditionOf is the place in [Conditions] of a lock's state, or, of a lock that is
-// held or will never end, of the worst that is to be said about the lock.
+// ConditionOf is the place in [Conditions] of the worst that is to be said about a lock.
 func ConditionOf(l *inspect.Lock) int {
-	if l.State != inspect.Expired && !l.Sure() {
-		return slices.IndexFunc(Conditions[:], func(c Condition) bool { return c.Flag == inspect.Perhaps })
+	switch {
+	case l.State == inspect.Expired:
+		return isGone
+	case !l.Sure():
+		return isMaybe
+	case l.State == inspect.Split:
+		return isSplit
+	case l.State != inspect.Held && l.State != inspect.Partial:
+		return isUnknown
+	case l.Blocking():
+		return isBlocking
+	case l.Has(inspect.NoExpiry):
+		return isEndless
+	case l.State == inspect.Partial:
+		return isPartial
+	// The vote of a node that is down is missing from all locks alike.
+	case l.Has(inspect.Degraded) && slices.ContainsFunc(l.Copies, withholds):
+		return isDegraded
+	case l.Has(inspect.Expiring):
+		return isExpiring
 	}
-	flagged := len(l.Flags) > 0 && (l.State == inspect.Held || l.State == inspect.Partial && l.Has(inspect.NoExpiry))
-	for i := range Conditions {
-		if c := &Conditions[i]; c.Flag == "" && c.State == l.State || flagged && l.Has(c.Flag) {
-			return i
-		}
-	}
-	return len(Conditions) - 1
+	return isHeld
+}
+
+func withholds(c inspect.Copy) bool {
+	return c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther
 }
 
 // Words for what is listed and is no lock that is there.
@@ -55,6 +89,7 @@ const (
 // Words for a key that is no sure lock. They take the place of its state.
 const (
 	Perhaps text.Safe = "PERHAPS"
+	Maybe   text.Safe = "maybe" // Perhaps in the live view, where capitals ask for a look
 	Data    text.Safe = "DATA"
 )
 

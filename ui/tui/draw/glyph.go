@@ -20,6 +20,8 @@ type Glyphs struct {
 
 	// the round corners of panes
 	tl, tr, bl, br text.Safe
+	// the order of a sorted column
+	Rising, Falling text.Safe
 	// lanes
 	Hold, Begin, Renewed, Less, More, Stopped text.Safe
 	// the end of what was cut
@@ -31,7 +33,7 @@ func unicodeGlyphs() Glyphs {
 		This: "●", Other: "◆", Free: "○", Silent: "✗", Unknown: "?",
 		Split: "◆", NoExpiry: "∞", Stuck: "■", Partial: "□", Expiring: "▼", Leftover: "◇", Degraded: "▲", Held: "●", Gone: "○",
 		Cursor: ">", Dash: "─", Vert: "│", tl: "╭", tr: "╮", bl: "╰", br: "╯", TopLeft: "┌", TopRight: "┐", BottomLeft: "└", BottomRight: "┘",
-		Caret: "_", Arrow: "→", Back: "←", Up: "↑", Down: "↓", UpDown: "↑↓", AtLeast: "≥", Dot: "·",
+		Caret: "_", Arrow: "→", Back: "←", Up: "↑", Down: "↓", UpDown: "↑↓", AtLeast: "≥", Dot: "·", Rising: "▲", Falling: "▼",
 		Hold: "━", Begin: "┣", Renewed: "┿", Less: "↓", More: "↑", Stopped: "░", Ellipsis: ellipsis,
 	}
 }
@@ -41,7 +43,7 @@ func asciiGlyphs() Glyphs {
 		This: "#", Other: "!", Free: ".", Silent: "x", Unknown: "?",
 		Split: "!", NoExpiry: "@", Stuck: "=", Partial: "%", Expiring: "v", Leftover: "'", Degraded: "-", Held: "#", Gone: ".",
 		Cursor: ">", Dash: "-", Vert: "|", tl: "+", tr: "+", bl: "+", br: "+", TopLeft: "+", TopRight: "+", BottomLeft: "+", BottomRight: "+",
-		Caret: "_", Arrow: ">", Back: "<", Up: "up", Down: "dn", UpDown: "up dn", AtLeast: ">=", Dot: "-",
+		Caret: "_", Arrow: ">", Back: "<", Up: "up", Down: "dn", UpDown: "up dn", AtLeast: ">=", Dot: "-", Rising: "^", Falling: "v",
 		Hold: "=", Begin: "[", Renewed: "+", Less: "v", More: "^", Stopped: ":", Ellipsis: "~",
 	}
 }

@@ -64,7 +64,7 @@ func (t *Table[R]) Fit(rows []R) *Table[R] {
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		if flex < 0 && c.Most > 0 {
-			c.Width = c.widest(rows, c.Width, c.Most)
+			c.Width = c.Widest(rows, c.Width, c.Most)
 		}
 		if c.From > 0 && i > flex && used+c.Before+c.Width > t.Width {
 			t.Columns = t.Columns[:i] // half a column tells nothing
@@ -81,14 +81,14 @@ func (t *Table[R]) Fit(rows []R) *Table[R] {
 // share gives the spare cells to the Flex column, and then moves room: what a column
 // has to spare for these rows goes to another in which something would be cut.
 func (t *Table[R]) share(flex *Column[R], spare int, rows []R) {
-	wanted := flex.widest(rows, flex.Width, t.Width)
+	wanted := flex.Widest(rows, flex.Width, t.Width)
 	flex.Width += max(0, spare)
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		if c.Most == 0 {
 			continue
 		}
-		need := c.widest(rows, 0, c.Most)
+		need := c.Widest(rows, 0, c.Most)
 		more := max(0, min(need-c.Width, flex.Width-wanted))
 		if c.Least > 0 && wanted > flex.Width {
 			more = min(0, max(c.Least, (need+3)/4*4)-c.Width) // in steps, so that columns seldom move
@@ -98,7 +98,17 @@ func (t *Table[R]) share(flex *Column[R], spare int, rows []R) {
 	}
 }
 
-func (c *Column[R]) widest(rows []R, least, most int) int {
+// Spare is how many cells the columns leave.
+func (t *Table[R]) Spare() int {
+	used := t.Indent - t.Gap
+	for _, c := range t.Columns {
+		used += c.Before + c.Width + cmp.Or(c.Pad, t.Gap)
+	}
+	return max(0, t.Width-used)
+}
+
+// Widest is the width of the column's longest cell in some rows, within bounds.
+func (c *Column[R]) Widest(rows []R, least, most int) int {
 	return Widest(rows, least, most, func(r R) text.Safe { _, s := c.Cell(r); return s })
 }
 
@@ -130,7 +140,16 @@ func (t *Table[R]) Head() *Line {
 		between = t.Kit.Plain
 	}
 	ln := NewLine(t.Width).Add(between, Blanks(t.Indent))
-	return t.cells(ln, between, func(c *Column[R]) { t.put(ln, c, t.Kit.Dim, c.Title) })
+	// A title over numbers may reach into what the title before it leaves blank.
+	head := *t
+	head.Columns = slices.Clone(t.Columns)
+	for i := 1; i < len(head.Columns); i++ {
+		if left, c := &head.Columns[i-1], &head.Columns[i]; c.Align == Right && left.Align != Right {
+			more := max(0, min(text.Width(c.Title)-c.Width, left.Width-text.Width(left.Title)))
+			left.Width, c.Width = left.Width-more, c.Width+more
+		}
+	}
+	return head.cells(ln, between, func(c *Column[R]) { t.put(ln, c, t.Kit.Dim, c.Title) })
 }
 
 // Row adds a row's cells to a line, to which more may be added.

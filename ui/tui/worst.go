@@ -1,0 +1,117 @@
+package tui
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/words"
+)
+
+// The order "worst first", and the counts that go with it.
+
+// tally is what is known of all locks of a snapshot together.
+type tally struct {
+	words.Census
+	at            time.Time // the snapshot's moment
+	gone, trouble int
+	by            [len(words.Conditions)]int
+	// queues has the locks that somebody waits for. It never changes once it is counted.
+	queues map[inspect.ID]queue
+}
+
+// queue is what is remembered of a lock for as long as somebody waits for it.
+type queue struct {
+	seen time.Time // since when
+	// long stays set when the first waiter is served, or the row would jump at each hand-over.
+	long bool
+}
+
+// count tallies a snapshot's locks; before are the queues of the last tally.
+func count(s *inspect.Snapshot, before map[inspect.ID]queue) tally {
+	t := tally{at: s.At, queues: make(map[inspect.ID]queue)}
+	for _, l := range s.Locks {
+		if l.State == inspect.Expired {
+			t.gone++
+			continue
+		}
+		c := words.ConditionOf(l)
+		if t.by[c]++; !l.Sure() {
+			continue
+		}
+		t.Locks++
+		trouble := words.Conditions[c].Trouble
+		if trouble {
+			t.trouble++
+		}
+		if l.Waiters.Value > 0 {
+			t.addQueue(l, before[l.ID], trouble)
+		}
+		if l.Sign(t.at).Silent() {
+			if t.Silent++; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
+				t.Oldest = l
+			}
+		}
+		if end := l.Expiry.At; l.State == inspect.Unknown && end.After(t.at) {
+			t.FirstEnd, t.LastEnd = earliest(t.FirstEnd, end), pick(end.After(t.LastEnd), end, t.LastEnd)
+		}
+	}
+	return t
+}
+
+func (t *tally) addQueue(l *inspect.Lock, q queue, trouble bool) {
+	if q.seen.IsZero() || q.seen.After(t.at) { // a recording can go back
+		q = queue{seen: t.at}
+	}
+	since := l.WaitingSince()
+	// Where a library does not write down since when one waits, what we saw has to do.
+	q.long = q.long || t.at.Sub(pick(since.IsZero(), q.seen, since)) >= inspect.LongWait
+	if t.queues[l.ID] = q; !q.long && !trouble {
+		return // short waits are normal
+	}
+	t.Waiting += l.Waiters.Value
+	t.WaitingSince = earliest(t.WaitingSince, since)
+	if t.Awaited == nil || l.Waiters.Value > t.Awaited.Waiters.Value {
+		t.Awaited = l
+	}
+}
+
+// earliest is the earlier of two moments, of which either may not be known.
+func earliest(a, b time.Time) time.Time { return pick(a.IsZero() || !b.IsZero() && b.Before(a), b, a) }
+
+// The groups of the order, the worst first.
+const (
+	rankSplit = iota
+	rankAwaitedTrouble
+	rankTrouble
+	rankAwaited
+	rankSilent
+	rankWell // these go by name alone, so that their rows stand still
+	rankMaybe
+)
+
+// worst is a lock's place in the order, as one number: its group, its place within
+// the group, and the second at which it was taken.
+func (t *tally) worst(l *inspect.Lock) int64 {
+	const placeBits, ageBits = 20, 36
+	rank := func(group, place int, age int64) int64 { return int64(group<<placeBits|place)<<ageBits | age }
+	age := int64(1<<ageBits - 1)
+	if !l.HeldSince.IsZero() {
+		age = max(0, min(age, l.HeldSince.Unix()))
+	}
+	awaited, mostFirst := l.Waiters.Value > 0, max(0, 1<<placeBits-1-l.Waiters.Value)
+	switch c := words.ConditionOf(l); {
+	case !l.Sure():
+		return rank(rankMaybe, 0, 0)
+	case l.State == inspect.Split:
+		return rank(rankSplit, mostFirst, age)
+	case words.Conditions[c].Trouble && awaited:
+		return rank(rankAwaitedTrouble, mostFirst, age)
+	case words.Conditions[c].Trouble:
+		return rank(rankTrouble, pick(l.Contested(), 0, c), age) // what is contested may be split
+	case awaited && t.queues[l.ID].long:
+		return rank(rankAwaited, mostFirst, 0)
+	case l.Sign(t.at).Silent():
+		return rank(rankSilent, 0, age)
+	}
+	return rank(rankWell, 0, 0)
+}

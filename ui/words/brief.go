@@ -1,0 +1,158 @@
+package words
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Brief is what the panel of the live view says: one word with what is wrong, some
+// facts, and what to do.
+type Brief struct {
+	Head  Fact   // its label is the word
+	Facts []Fact // the most important first
+	Do    Fact
+}
+
+// Fact is a sentence behind a label.
+type Fact struct {
+	Label text.Safe
+	// Lead is how the sentence begins, if that is to stand out. Text is the rest, and
+	// Short, if there is one, stands in for Text where room is short.
+	Lead, Text, Short text.Safe
+}
+
+// Briefing is what a brief depends on besides its subject.
+type Briefing struct {
+	Voice
+	Snapshot *inspect.Snapshot
+	Now      time.Time
+	// Releases says that the key X may be advised.
+	Releases bool
+}
+
+// OfLock is the brief of a lock.
+func (b Briefing) OfLock(l *inspect.Lock) Brief {
+	r := Brief{Head: Fact{Label: Headline(b.Snapshot, l), Text: b.Why(b.Snapshot, l, b.Now)}}
+	told := b.diagnose(&r, l)
+	r.Do.Label = "do"
+	r.Facts = b.owners(l)
+	if l.State == inspect.Held && l.Sure() {
+		r.Facts = append(r.Facts, Fact{Label: "alive", Text: SignText(l, b.Snapshot.At)})
+	}
+	if l.State != inspect.Expired && l.Sure() || l.Waiters.Value > 0 {
+		r.Facts = append(r.Facts, b.waiting(l))
+	}
+	if l.State != inspect.Expired {
+		r.Facts = append(r.Facts, b.lease(l))
+	}
+	for _, f := range l.Findings {
+		if f.ID != told && !slices.Contains(restated, f.ID) {
+			r.Facts = append(r.Facts, Fact{Label: "note", Text: Join(" ", Prose(f.Text), Prose(f.Advice)), Short: Prose(f.Text)})
+		}
+	}
+	return r
+}
+
+// restated are the findings that the facts of every brief tell in other words.
+var restated = []string{"split", "stuck", "blocking", "waiters", "no-expiry", "renewal-stopped", "renewed-forever"}
+
+// owners says who holds the lock and since when, or else who claims it where.
+func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
+	if len(l.Owners) == 0 {
+		return nil
+	}
+	if !l.Disputed() {
+		f := Fact{Label: "owner", Lead: b.HeldBy(l)}
+		if n := len(l.Holders()); n > 2 {
+			f.Lead = b.Owner(l.Owners[0]) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more owners"
+		}
+		switch {
+		case !l.Sure():
+			f.Label, f.Lead = "value", b.Owners(l)
+		case l.State == inspect.Held:
+			f.Label, f.Text = "held by", Held(l, b.Now)
+		default:
+			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero() && l.State != inspect.Expired, Held(l, b.Now)))
+		}
+		return []Fact{f}
+	}
+	const most = 3
+	for i, o := range l.Owners {
+		if i == most-1 && len(l.Owners) > most {
+			return append(facts, Fact{Text: "and " + Number(len(l.Owners)-i) + " more owners"})
+		}
+		facts = append(facts, Fact{
+			Label: "owner " + Letter(i), Lead: cmp.Or(Name(o.Called()), "token "+b.ShortToken(l, o.Token)),
+			Text: OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)), Short: OnNodes(o),
+		})
+	}
+	return facts
+}
+
+// waiting names who is next in line.
+func (b Briefing) waiting(l *inspect.Lock) Fact {
+	f, n := Fact{Label: "waiting"}, l.Waiters.Value
+	who := func(i int) text.Safe { return b.Who(l.WaiterList[i].Owner, l.WaiterList[i].Token) }
+	switch {
+	case !l.Waiters.Known:
+		f.Text = "not known: waiters of this lock cannot be seen"
+	case n == 0:
+		f.Text = "nobody"
+	case len(l.WaiterList) == 0:
+		f.Text = b.queue(l) + "; no names are recorded"
+	default:
+		since := l.WaiterList[0].Since
+		first := who(0) + when(!since.IsZero(), " for "+Coarse(b.Now, since))
+		f.Text = first + when(n > 1, ", and "+text.Count(n-1)+" more")
+		if len(l.WaiterList) > 1 {
+			f.Short, f.Text = f.Text, first+", then "+who(1)+when(n > 2, " and "+text.Count(n-2)+" more")
+		}
+	}
+	return f
+}
+
+// queue is "6 clients wait, the first for 12m04s".
+func (b Briefing) queue(l *inspect.Lock) text.Safe {
+	if l.WaitersAreProcesses {
+		return Waiters(l)
+	}
+	since := l.WaitingSince()
+	return ClientsWait(l.Waiters.Value, when(!since.IsZero(), Coarse(b.Now, since)))
+}
+
+// ClientsWait counts who waits, with the longest wait unless that is "".
+func ClientsWait(n int, longest text.Safe) text.Safe {
+	return Plural(n, "client waits", "clients wait") + when(longest != "", Verb(n, ", for ", ", the first for ")+longest)
+}
+
+func (b Briefing) lease(l *inspect.Lock) Fact {
+	f := Fact{Label: "ends", Text: Ends(l, b.Now)}
+	switch left, _ := l.Ends().Remaining(b.Now); {
+	case left == 0:
+	case l.State != inspect.Held:
+		f.Text = "by itself at " + b.clock(l.Ends().At) + ", in " + Steady(left)
+	case l.Sign(b.Snapshot.At) == inspect.SignRenewed:
+		f.Label, f.Text = "lease", Steady(left)+" left, and each renewal starts it again"
+	default:
+		f.Text = "in " + Steady(left) + ", unless its lease is renewed"
+	}
+	return f
+}
+
+// clock is a time of day in the zone of the screen, with the day if that is far off.
+func (b Briefing) clock(t time.Time) text.Safe {
+	t = t.In(b.Now.Location())
+	return when(b.Now.Sub(t).Abs() > 12*time.Hour, text.Clean(t.Format("Jan 2 "))) + Clock(t, false)
+}
+
+// when is s where the condition holds, else "".
+func when(condition bool, s text.Safe) text.Safe {
+	if condition {
+		return s
+	}
+	return ""
+}

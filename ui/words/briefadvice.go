@@ -1,0 +1,99 @@
+package words
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// diagnose writes what is wrong with a lock and what to do into its brief. It returns
+// the finding that it has told, if any.
+func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
+	c, sign, who := Conditions[ConditionOf(l)], l.Sign(b.Snapshot.At), b.suspect(l)
+	x := func(s text.Safe) text.Safe { return when(b.Releases && len(l.Owners) > 0, s) }
+	f := leading(l, c)
+	if c.Word == Blocking {
+		r.Head.Lead, r.Head.Text = b.queue(l), ""
+	}
+	switch {
+	case c.Word == Blocking && sign.Alive():
+		r.Do.Text = "See whether " + who + " still makes progress. If not, stop it: the next in line gets the lock." + x(" X frees the lock, but does not stop the holder.")
+		r.Do.Short = "See whether the holder still makes progress; if not, stop it." + x(" X frees the lock, but does not stop the holder.")
+	case c.Word == Blocking:
+		rest := " still runs." + x(" If it is dead, press X to free the lock.") + b.byItself(l)
+		r.Do.Text, r.Do.Short = "See whether "+who+rest, "See whether the holder"+rest
+	case c.State == inspect.Split && l.Disputed():
+		b.diagnoseSplit(r, l)
+	// Where locks never expire by their library's habit, the finding is milder and knows better.
+	case c.Flag == inspect.NoExpiry && l.State == inspect.Held && (f == nil || f.Severity == inspect.High):
+		r.Head.Text = "the lock never ends by itself"
+		r.Do.Text = "See whether " + who + " still runs." + x(" If it is dead, press X to free the lock.")
+	case f != nil:
+		if f.ID != string(c.State) {
+			r.Head.Text = Prose(f.Text)
+		}
+		r.Do.Text = Prose(f.Advice)
+		return f.ID
+	case l.State != inspect.Held || !l.Sure():
+	case sign.Silent():
+		r.Do.Text = "Nothing, unless something hangs: then see whether " + who + " still runs." + x(" X frees the lock.")
+	default:
+		r.Do.Text = "Nothing."
+	}
+	return ""
+}
+
+// leading is the finding behind a lock's condition, else the worst that asks for action.
+func leading(l *inspect.Lock, c Condition) *inspect.Finding {
+	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == cmp.Or(string(c.Flag), string(c.State)) })
+	if i < 0 {
+		i = slices.IndexFunc(l.Findings, func(f inspect.Finding) bool {
+			// Age alone is no trouble, and nodes that are down are not the lock's.
+			return c.State != inspect.Held && c.Flag != inspect.Expiring || f.Severity != inspect.Low && f.ID != "stuck" && f.ID != "degraded"
+		})
+	}
+	if i < 0 {
+		return nil
+	}
+	return &l.Findings[i]
+}
+
+func (b Briefing) diagnoseSplit(r *Brief, l *inspect.Lock) {
+	var all, none text.Safe = "both", "neither"
+	if len(l.Owners) > 2 {
+		all, none = "all", "none"
+	}
+	r.Head.Lead = all + " owners may be working right now;"
+	r.Head.Text = none + " has the " + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " votes that hold the lock"
+	r.Head.Short = none + " has the " + Number(l.Votes.Need) + " votes needed"
+	r.Do.Short = "Stop " + all + " owners" + when(b.Releases, ", then press X: it asks whose part to free; choose "+all) + "."
+	r.Do.Text = r.Do.Short
+	if end := l.Ends(); end.At.After(b.Now) {
+		r.Do.Text += " Else the lock stays split until " + b.clock(end.At) + "."
+	}
+}
+
+// byItself says what happens to a lock if nobody does anything.
+func (b Briefing) byItself(l *inspect.Lock) text.Safe {
+	if l.Ends().Never {
+		return " The lock never ends by itself."
+	}
+	left, _ := l.Ends().Remaining(b.Now)
+	return when(left > 0, " Unless renewed, the lock ends in "+Steady(left)+".")
+}
+
+// suspect is whom to look for: "reports-cron on batch-2".
+func (b Briefing) suspect(l *inspect.Lock) text.Safe {
+	const longest = 40 // cells of a name that leave room for the advice around it
+	o, _ := l.Holder()
+	name := Name(o.Called())
+	if name == "" || text.Width(name) > longest || len(l.Holders()) > 1 {
+		return "the holder"
+	}
+	if label, host := LabelAndHost(name); label != "" {
+		return label + " on " + host
+	}
+	return name
+}

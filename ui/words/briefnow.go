@@ -1,0 +1,188 @@
+package words
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Census is what the brief of a deployment tells of all its locks.
+type Census struct {
+	Locks int // all but those that are gone or may be data
+	// Silent counts the locks whose holder gives no sign of life, and Oldest is one of them.
+	Silent int
+	Oldest *inspect.Lock
+	// Waiting counts the clients whose wait is worth telling. Awaited is the lock for
+	// which most of them wait, and WaitingSince when the first of them all began.
+	Waiting      int
+	Awaited      *inspect.Lock
+	WaitingSince time.Time
+	// FirstEnd and LastEnd are about the leases that still run of locks in the state Unknown.
+	FirstEnd, LastEnd time.Time
+}
+
+// The words that sum a deployment up, besides those that name a node.
+const (
+	NoTrouble text.Safe = "NO TROUBLE"
+	NotAllYet text.Safe = "INCOMPLETE"
+)
+
+// NoQuorum is the word for a deployment on which no lock can be taken.
+func NoQuorum(t inspect.Target) text.Safe {
+	switch {
+	case len(t.Nodes) != 1:
+		return "NO QUORUM"
+	case t.Nodes[0].State == inspect.NodeDenied:
+		return "REFUSED"
+	}
+	return "NO ANSWER"
+}
+
+// failed are the nodes that are down or refuse us, the first to fail first.
+func failed(t inspect.Target) []inspect.NodeStatus {
+	nodes := slices.DeleteFunc(slices.Clone(t.Nodes), func(n inspect.NodeStatus) bool { return n.Up() || n.State == inspect.NodePending })
+	slices.SortStableFunc(nodes, func(a, b inspect.NodeStatus) int { return a.Since.Compare(b.Since) })
+	return nodes
+}
+
+// lastStraw is the node with which the quorum was lost.
+func lastStraw(t inspect.Target) (n inspect.NodeStatus) {
+	if nodes, spare := failed(t), len(t.Nodes)-t.Quorum; spare >= 0 && spare < len(nodes) {
+		return nodes[spare]
+	}
+	return n
+}
+
+// NoQuorumFor says for how long the quorum has been lost.
+func NoQuorumFor(t inspect.Target, now time.Time) text.Safe { return failedFor(lastStraw(t), now) }
+
+// failedFor knows that a node which has never answered may have failed before we came.
+func failedFor(n inspect.NodeStatus, now time.Time) text.Safe {
+	return "for " + when(n.SampledAt.IsZero() && now.Sub(n.Since) >= time.Second, "at least ") + Coarse(now, n.Since)
+}
+
+func (b Briefing) failedSince(n inspect.NodeStatus) text.Safe {
+	return failedFor(n, b.Now) + when(!n.SampledAt.IsZero(), ", since "+b.clock(n.Since))
+}
+
+func namesOf(nodes []inspect.NodeStatus) (names []string) {
+	for i := range nodes {
+		names = append(names, nodes[i].Name)
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	return names
+}
+
+// Margin says how many nodes answer, and how many more locking can do without.
+func Margin(t inspect.Target) text.Safe {
+	n, up := len(t.Nodes), t.Up()
+	s := Number(up) + " of " + Number(n) + " " + Verb(up, "answers", "answer")
+	if n == 1 || t.Topology == inspect.Cluster {
+		return s
+	}
+	votes := up - len(Voiceless(t))
+	s += when(votes < up, ", "+Number(votes)+" can vote") + ", " + Number(t.Quorum) + " needed"
+	switch spare := votes - t.Quorum; {
+	case Pending(t):
+		return s
+	case spare < 0:
+		return s + ": no lock can be taken or renewed"
+	case spare == 0:
+		return s + ": locking stops if 1" + when(votes < n, " more") + " fails"
+	default:
+		return s + ": still works if " + Number(spare) + when(votes < n, " more") + Verb(spare, " fails", " fail")
+	}
+}
+
+// OfAll is the brief of a deployment that has lost its quorum, or has no lock in trouble.
+func (b Briefing) OfAll(c Census, lost Loss) Brief {
+	t := b.Snapshot.Target
+	r := Brief{
+		Head:  Fact{Label: NoTrouble, Text: Plural(c.Locks, "lock is", "locks are") + " held" + when(c.Waiting == 0, ", and nobody is seen waiting for long")},
+		Facts: []Fact{{Label: "nodes", Text: Margin(t)}},
+		Do:    Fact{Text: "Nothing. Press " + b.choose("↓", "j") + " to read about a lock here."},
+	}
+	switch down := failed(t); {
+	case QuorumLost(t):
+		r = b.withoutQuorum(c, down)
+	case len(down) > 0:
+		r = b.withoutNodes(down)
+	case lost.Text(b.Now) != "":
+		r.Head = Fact{Label: Lost, Text: lost.Text(b.Now)}
+		r.Do.Text = "Press 3 to see which locks were lost, and check on their holders."
+	case t.Up()-len(Voiceless(t)) < t.Quorum && !Pending(t):
+		r.Head = Fact{Label: NoQuorum(t), Text: "replicas answer, but have no vote"}
+		r.Do.Text = "Give each vote a server of its own; press 2 for the nodes."
+	case b.Snapshot.Blind():
+		r.Head = Fact{Label: NotAllYet, Text: "no trouble among " + Plural(c.Locks, "lock", "locks") + ", but there may be more locks"}
+	}
+	r.Do.Label = "do"
+	if l := c.Awaited; l != nil {
+		f := b.waiting(l)
+		others := when(c.Waiting > l.Waiters.Value, "; "+text.Count(c.Waiting-l.Waiters.Value)+" more at other locks")
+		f.Text, f.Short = "at "+b.Key(l.ID.Key)+": "+cmp.Or(f.Short, f.Text)+others, ClientsWait(c.Waiting, "")+"; press w to see where"
+		r.Facts = append(r.Facts, f)
+	}
+	if found := b.Snapshot.Findings; len(found) > 0 && found[0].Severity == inspect.High && !QuorumLost(t) {
+		said := Prose(found[0].Text)
+		r.Facts = append(r.Facts, Fact{Label: "also", Text: said, Short: b.Fitter().Truncate(said, 55)})
+		if r.Head.Label == NoTrouble {
+			r.Do.Text = "Press 6 for what is wrong with the nodes."
+		}
+	}
+	if l := c.Oldest; l != nil {
+		which := b.Key(l.ID.Key) + when(c.Silent > 1, " and "+text.Count(c.Silent-1)+" more") + Verb(c.Silent, " is", " are") + " not being renewed"
+		r.Facts = append(r.Facts, Fact{Label: "silent", Text: which + when(l.Renewals == 0, "; some jobs never renew"), Short: which})
+	}
+	return r
+}
+
+func (b Briefing) withoutNodes(down []inspect.NodeStatus) Brief {
+	t, n, names := b.Snapshot.Target, down[0], Listed(namesOf(down))
+	r := Brief{
+		Head:  Fact{Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State), Text: Join(": ", b.failedSince(n), Prose(n.Error)), Short: b.failedSince(n)},
+		Facts: []Fact{{Label: "means", Text: "locking goes on: each lock that is listed has its quorum"}, {Label: "nodes", Text: Margin(t)}},
+		Do:    Fact{Text: "Bring " + names + when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")") + " back; press 2 for the nodes."},
+	}
+	if len(down) > 1 {
+		r.Head = Fact{Label: "NODES DOWN", Text: names + "; the first " + b.failedSince(n)}
+	}
+	if t.Up()-len(Voiceless(t)) < t.Needed() {
+		r.Facts[0].Text = "locks that need " + names + " cannot be seen or taken"
+	}
+	r.Do.Text = cmp.Or(refusalText(t), r.Do.Text)
+	return r
+}
+
+func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
+	t, names := b.Snapshot.Target, namesOf(down)
+	const means = "nobody can take or renew a lock"
+	back := Listed(names)
+	if missing := t.Quorum - t.Up(); missing == 1 {
+		back = Either(names)
+	} else if missing < len(names) {
+		back = Number(missing) + " of " + back
+	}
+	r := Brief{
+		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + Verb(len(names), " does", " do") + " not answer"},
+		Facts: []Fact{{Label: "means", Text: means + when(len(t.Nodes) > 1, ": a quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
+		Do:    Fact{Text: "Bring back " + back + "; press 2 for the nodes." + when(b.Releases, " X releases nothing until then.")},
+	}
+	if refusal := refusalText(t); refusal != "" {
+		// Clients with other credentials may be locking as ever.
+		r.Head.Text, r.Facts[0], r.Do.Text = b.failedSince(lastStraw(t)), Fact{Label: "means", Text: "dlock cannot tell who holds a lock"}, refusal
+		return r
+	}
+	ends := Fact{Label: "leases", Text: "jobs whose lease has run out may go on unprotected"}
+	if !c.FirstEnd.IsZero() {
+		next := "the next ends in " + Steady(c.FirstEnd.Sub(b.Now))
+		ends.Text = next + when(c.LastEnd.After(c.FirstEnd), ", the last in "+Steady(c.LastEnd.Sub(b.Now))) + "; a job that goes on after its lease is unprotected"
+		ends.Short = next + "; its job may then go on unprotected"
+	}
+	r.Facts = append(r.Facts, ends)
+	return r
+}

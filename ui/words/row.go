@@ -1,0 +1,87 @@
+package words
+
+import (
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+// The cells of the live table. They change as seldom as they can, which spares
+// the eye and slow links.
+
+// Steady is a length of time in seconds, and from one minute on in minutes.
+func Steady(d time.Duration) text.Safe {
+	switch {
+	case d < time.Second:
+		return "<1s"
+	case d < time.Minute:
+		return Number(int(d/time.Second)) + "s"
+	case d < time.Hour:
+		return Number(int(d/time.Minute)) + "m"
+	}
+	return text.Duration(d)
+}
+
+// HeldSteady is how long the present owner has had the lock.
+func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
+	switch {
+	case l.State == inspect.Expired:
+		return "-"
+	case l.HeldSince.IsZero():
+		return "?"
+	}
+	d := now.Sub(l.HeldSince)
+	return when(l.HeldIsMinimum && d >= time.Second, v.atLeast()) + Steady(d)
+}
+
+// Lease is when a lock ends, unless its holder keeps renewing it.
+func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
+	switch left, _ := l.Ends().Remaining(now); {
+	case l.State == inspect.Expired && !l.GoneAt.IsZero():
+		return "gone " + Ago(now, l.GoneAt)
+	case l.State == inspect.Expired:
+		return "-"
+	case l.Ends().Never:
+		return "no end"
+	case left == 0:
+		return Voice{Live: true}.TimeLeft(l, now)
+	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
+		return "renewed"
+	default:
+		return "ends in " + Steady(left)
+	}
+}
+
+// HeldBy is [Voice.Owners], but says so where a token stands in for the only name.
+func (v Voice) HeldBy(l *inspect.Lock) text.Safe {
+	who := v.Claimants(l)
+	o, _ := l.Holder()
+	return when(len(who) == 1 && len(o.Votes) > 0 && o.Called() == "" && !dialect.Filler(o.Token) && l.Sure(), "token ") + Join(" + ", who...)
+}
+
+// LabelAndHost takes a name of the form label/host:pid apart. Label and pid may be missing.
+func LabelAndHost(name text.Safe) (label, host text.Safe) {
+	if i := strings.LastIndexByte(string(name), ':'); i > 0 && strings.Trim(string(name[i+1:]), "0123456789") == "" {
+		name = name[:i]
+	}
+	if i := strings.LastIndexByte(string(name), '/'); i > 0 && i < len(name)-1 {
+		return name[:i], name[i+1:]
+	}
+	return "", name
+}
+
+// FitOwner cuts an owner's name to w cells. The process number goes first, then the
+// end of the label: the host is where a person has to look.
+func (v Voice) FitOwner(name text.Safe, w int) text.Safe {
+	if text.Width(name) <= w {
+		return name
+	}
+	label, host := LabelAndHost(name)
+	if room := w - text.Width(host) - 1; label != "" && room > 0 {
+		host = v.Fitter().Truncate(label, room) + "/" + host
+	}
+	return v.Fitter().TruncateMiddle(host, w)
+}
