@@ -122,11 +122,28 @@ func (l *Libraries) Identify(c Clues) Identity {
 	switch {
 	case is.Is == Lock || !MatchesAny(l.Named, e.Key):
 		return is
-	case known, life <= LeaseMost && value <= shapeMark && name&(saysBarred|saysSecret) == 0:
+	case known, life <= LeaseMost && value <= shapeMark && !l.likeData(e, name, value):
 		return Identity{} // the person's glob stands in for the word
 	default:
 		return Identity{Perhaps, is.Why}
 	}
+}
+
+// likeData reports whether name or value speak against a lock under a person's glob. People
+// look at their data with globs too.
+func (l *Libraries) likeData(e Entry, name nameClues, value shape) bool {
+	switch {
+	case name&(saysBarred|saysSecret) != 0:
+		return true
+	case name&(saysLock|saysWork) != 0:
+		return false
+	case name&(saysKept|saysSetting) == 0:
+		return isQuantity(e.Value) || isService(e.Value)
+	}
+	// Outside the glob such a word may say what is locked, as in mine:cache.
+	return value != shapeToken || isService(e.Value) || !slices.ContainsFunc(l.Named, func(glob string) bool {
+		return cluesOfName(glob)&(saysKept|saysSetting) == 0 && GlobMatches(glob, e.Key)
+	})
 }
 
 // calledLock decides about a key whose name says lock. At home, under dlock's prefix, hardly
@@ -191,6 +208,9 @@ func (l *Libraries) Hints(key string) bool {
 		return strings.Contains(key, s.piece) && GlobMatches(s.glob, key)
 	})
 }
+
+// SaysLock reports whether a name has a word such as lock or mutex.
+func SaysLock(key string) bool { return cluesOfName(key)&saysLock != 0 }
 
 // search is a library's pattern, with a piece of text that most names are ruled out by.
 type search struct{ glob, piece string }

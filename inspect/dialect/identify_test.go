@@ -74,3 +74,21 @@ func FuzzIdentify(f *testing.F) {
 		}
 	})
 }
+
+func TestAGlobMakesNoLockOfData(t *testing.T) {
+	of := Libraries{Named: []string{"route:*", "mine:*"}}
+	for want, rows := range map[What][]string{
+		Lock:    {"mine:7 1", "mine:7 web-1", "mine:7 web-1:812", "mine:7 4711", "mine:7 1798139662", "mine:cache " + vRandomUUID, "route:7:lock 1", "route:rebuilding 1"},
+		Perhaps: {"route:7 web-1", "route:7 web-1:812", "route:7 " + vRandomUUID, "mine:route:7 web-1", "mine:7 17", "mine:7 999.5", "mine:7 10.0.3.7:8080"},
+	} {
+		for _, row := range rows {
+			key, value, _ := strings.Cut(row, " ")
+			c := Clues{Entry: Text(key, value), Life: time.Minute}
+			c.Decoded, c.By = of.Recognise(c.Entry)
+			c.Process = c.Decoded.Holders[0].PID != 0
+			if got := of.Identify(c); got.Is != want {
+				t.Errorf("%s is %d: %s", row, got.Is, got.Why)
+			}
+		}
+	}
+}

@@ -3,7 +3,7 @@ package dialect
 import "strings"
 
 // nameClues are what the words of a key's name suggest.
-type nameClues uint8
+type nameClues uint16
 
 const (
 	saysLock        nameClues = 1 << iota // lock, mutex, lease
@@ -14,6 +14,7 @@ const (
 	saysSecret                            // a random value there is no token of a lock
 	saysAbout                             // a setting or a count that is about locks
 	saysSetting                           // a switch that people set may be called a lock too
+	saysKept                              // something is kept there to be looked up
 )
 
 var clueWords = func() map[string]nameClues {
@@ -22,7 +23,9 @@ var clueWords = func() map[string]nameClues {
 		saysLock: "lock locks lck mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
 		saysWork: "running processing executing syncing building rebuilding refreshing generating loading inflight inprogress busy " +
 			"leader election singleton exclusive overlap guard cron scheduler migration migrations locking locker",
-		saysSetting:                  "config setting settings preferences feature flag flags",
+		saysSetting: "config setting settings preferences feature flag flags",
+		saysKept: "route routes routing cache cached caches upstream endpoint endpoints registry discovery dns sticky affinity mapping " +
+			"lookup alias redirect location status profile count counter counters hits views visits rate quota score stats metrics typing",
 		saysLocked:                   "locked",
 		saysBarred:                   "login logins signin lockout otp totp mfa captcha attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
 		saysMaybeBarred:              "account ip sms idem idempotency idempotent",

@@ -57,3 +57,23 @@ func shapeOf(c Clues) shape {
 		return shapeMark
 	}
 }
+
+// isQuantity reports a number that is rather a count or a measure than 1, a time or a process id.
+func isQuantity(v string) bool {
+	const pidLeast = 300 // below are a system's own processes
+	n := leadingDigits(v)
+	if n == 0 || n > 9 || n+fractionLength(v[n:]) < len(v) {
+		return false
+	}
+	whole, _ := strconv.Atoi(v[:n])
+	return n < len(v) || whole != 1 && whole < pidLeast
+}
+
+// isService reports a host with a port that servers commonly have, which is no host:pid.
+func isService(v string) bool {
+	switch _, port, _ := strings.Cut(v, ":"); port {
+	case "80", "443", "3000", "3306", "5000", "5432", "6379", "8000", "8080", "8081", "8443", "9000", "9090", "50051":
+		return true
+	}
+	return false
+}

@@ -14,10 +14,10 @@ import (
 // How many keys that turn out to be no locks a pass may ask about. Locks cost nothing of this.
 const (
 	// missesFree is how many are asked about whatever their names are. From then on
-	// missesOfFamily are of names that differ only in their ids, and missesOfClan of names
-	// that begin alike: a million sessions must not use up what the rare lock needs.
-	missesFree, missesOfFamily, missesOfClan = 3000, 8, 1000
-	// missesMost is how many are in all, once with a hint in the name and once without.
+	// missesOfFamily are of names that differ only in their ids: a million sessions must
+	// not use up what the rare lock needs.
+	missesFree, missesOfFamily = 3000, 8
+	// missesMost is how many are in all, of each rank.
 	missesMost = 10_000
 	// idleReadsMost is how many keys are read of which neither name nor life suggests a lock.
 	idleReadsMost = 500
@@ -39,8 +39,7 @@ type screen struct {
 
 	// Of this pass.
 	misses    map[uint64]int // by family and by clan
-	hinted    int
-	unhinted  int
+	missed    [ranks]int
 	idleReads int
 	unread    int // names that were left out for all these bounds
 }
@@ -56,46 +55,45 @@ func (s *screen) begin(now time.Time) {
 	}
 }
 
+// rank is how much a name promises. Each rank has bounds of its own, so that the sessions
+// that a library's pattern matches cannot crowd out a name that says lock.
+type rank uint8
+
+const (
+	unhinted rank = iota
+	hinted
+	calledLock
+	ranks
+)
+
 // suspect is a name that is being screened.
 type suspect struct {
-	name         string
-	family, clan uint64
-	hinted       bool
-}
-
-// kin hashes a name without its ids, and its first word.
-func kin(name string) (family, clan uint64) {
-	const prime = 1099511628211
-	family = 1
-	word, length, id := uint64(0), 0, false
-	for i := 0; i <= len(name); i++ {
-		var c byte
-		if i < len(name) {
-			c = name[i]
-		}
-		if digit := c-'0' <= 9; digit || (c|0x20)-'a' <= 'z'-'a' {
-			word, length, id = (word^uint64(c))*prime, length+1, id || digit
-			continue
-		}
-		if length > 0 && length < 16 && !id {
-			if family = (family ^ word) * prime; clan == 0 {
-				clan = word
-			}
-		}
-		word, length, id = 0, 0, false
-	}
-	return family, clan
+	kin
+	name   string
+	rank   rank
+	founds bool // it is the first of its family, and counts against its clans
 }
 
 // admit reports whether a name may be asked about, and counts it as a miss if so.
 func (s *screen) admit(one *suspect, of *dialect.Libraries) bool {
-	bounded := s.hinted+s.unhinted >= missesFree
-	if bounded && s.misses[one.family] >= missesOfFamily {
+	bounded, misses := s.missed[unhinted]+s.missed[hinted]+s.missed[calledLock] >= missesFree, s.misses[one.family]
+	if bounded && misses >= missesOfFamily {
 		return false
 	}
-	if one.hinted = of.Hints(one.name); one.hinted && s.hinted >= missesMost ||
-		!one.hinted && (s.unhinted >= missesMost || bounded && s.misses[one.clan] >= missesOfClan) {
+	if of.Hints(one.name) {
+		if one.rank = hinted; dialect.SaysLock(one.name) {
+			one.rank = calledLock
+		}
+	}
+	if s.missed[one.rank] >= missesMost {
 		return false
+	}
+	if one.founds = bounded && misses == 0; one.founds {
+		for n, clan := range one.clans {
+			if s.misses[mix(clan, uint64(one.rank))] >= familiesOfClan[n] {
+				return false
+			}
+		}
 	}
 	s.count(one, 1)
 	return true
@@ -103,12 +101,12 @@ func (s *screen) admit(one *suspect, of *dialect.Libraries) bool {
 
 func (s *screen) count(one *suspect, misses int) {
 	s.misses[one.family] += misses
-	if one.hinted {
-		s.hinted += misses
-		return
+	s.missed[one.rank] += misses
+	if one.founds {
+		for _, clan := range one.clans {
+			s.misses[mix(clan, uint64(one.rank))] += misses
+		}
 	}
-	s.unhinted += misses
-	s.misses[one.clan] += misses
 }
 
 // screen returns those of some names that are locks, or perhaps are.
@@ -121,8 +119,7 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 			s.locks.Add(name)
 			locks = append(locks, name)
 		case !s.data.Has(name):
-			family, clan := kin(name)
-			waiting = append(waiting, suspect{name: name, family: family, clan: clan})
+			waiting = append(waiting, suspect{name: name, kin: kinOf(name)})
 		}
 	}
 	// Each lock that is found lets more of its family in.
@@ -155,7 +152,7 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 func (p *probe) screenLives(ctx context.Context, c *cost, s *screen, suspects []suspect) ([]suspect, error) {
 	b, lives := p.batch(), make([]*redis.Cmd, len(suspects))
 	for n, one := range suspects {
-		if !one.hinted {
+		if one.rank == unhinted {
 			lives[n] = b.ask(ctx, "pttl", one.name)
 		}
 	}
@@ -164,7 +161,7 @@ func (p *probe) screenLives(ctx context.Context, c *cost, s *screen, suspects []
 	}
 	worth := suspects[:0]
 	for n, one := range suspects {
-		if !one.hinted {
+		if one.rank == unhinted {
 			ms, err := lives[n].Int64()
 			idle := ms == -1 || clampLife(ms) > dialect.LeaseMost
 			if idle {
