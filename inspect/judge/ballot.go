@@ -28,9 +28,9 @@ func (b *Ballot) observe() Observation {
 	}
 	s := &b.Sample
 	if b.Master != "" {
-		if b.Sampled && s.Presence == evidence.Present {
+		if b.Sampled && s.Presence != evidence.Absent {
 			// It repeats its master's vote, or had one of its own before it became a
-			// replica.
+			// replica. A key that we may not ask about may be there too.
 			return Observation{Reply: Silent}
 		}
 		return Observation{Reply: Free} // nobody can take a vote there

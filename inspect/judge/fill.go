@@ -49,6 +49,8 @@ func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
 		one := Copy{Node: b.Node.Name, Answer: AnswerReplica, Error: "is a replica of " + b.Master + ", and has no vote of its own"}
 		if b.Sampled && s.Presence == evidence.Present {
 			one.Expiry = s.Expiry()
+		} else if b.Sampled && s.Presence == evidence.Forbidden {
+			one.Error += replicaForbids
 		}
 		return one
 	}

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -282,8 +283,13 @@ func (c Copy) Entry() (e dialect.Entry, ok bool) {
 
 // Repeats reports whether the copy is that of a replica of another of the nodes. Whoever
 // took the lock before the node became one may have its vote still; else it is only its
-// master's once more.
-func (c Copy) Repeats() bool { return c.Answer == AnswerReplica && c.Expiry.IsKnown() }
+// master's once more. A replica that forbids us the key is taken to have a copy.
+func (c Copy) Repeats() bool {
+	return c.Answer == AnswerReplica && (c.Expiry.IsKnown() || strings.HasSuffix(c.Error, replicaForbids))
+}
+
+// replicaForbids ends the Error of such a replica's copy.
+const replicaForbids = "; it does not tell whether it has the key"
 
 // Parts are the keys of a lock that has several, else nil.
 func (c Copy) Parts() []Part {
