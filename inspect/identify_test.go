@@ -273,3 +273,20 @@ func TestAllKindsOfKeysAreWatched(t *testing.T) {
 		})
 	}
 }
+
+func TestEventsTellWhatMayBeData(t *testing.T) {
+	f := newField(t, lab.Embedded, 1, Config{Interval: MinInterval})
+	f.set("lock:account:42", "1", time.Hour, 1)
+	f.set("lock:job", "1", time.Hour, 1)
+	w := f.watch()
+	w.until("both", func(s Snapshot) bool { return s.Complete && len(s.Locks) == 2 })
+	f.exec(1, "flushall")
+	s := w.until("their ends", func(s Snapshot) bool {
+		return hasEvent(s.Events, "lock:job", Released) && hasEvent(s.Events, "lock:account:42", Released)
+	})
+	for _, e := range s.Events {
+		if e.Perhaps != (e.Key == "lock:account:42") {
+			t.Errorf("%+v", e)
+		}
+	}
+}

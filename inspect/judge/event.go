@@ -68,6 +68,8 @@ type Event struct {
 	Text  string
 
 	Held, Waited evidence.Maybe[time.Duration]
+	// Perhaps says that the key may be data.
+	Perhaps bool
 }
 
 // forceRelease begins the text of an [Operator] event; the outcome follows.

@@ -406,6 +406,6 @@ func (c *Case) ownerName(h holder) string {
 
 // event adds an event of the lock. What it returns is good until the next event.
 func (c *Case) event(kind EventKind, h holder, text string) *Event {
-	c.Add(Event{At: c.now, Kind: kind, Key: c.id.Key, Token: h.token, Owner: c.ownerName(h), Text: text})
+	c.Add(Event{At: c.now, Kind: kind, Key: c.id.Key, Token: h.token, Owner: c.ownerName(h), Text: text, Perhaps: c.track.identity.Is == dialect.Perhaps})
 	return &c.pending[len(c.pending)-1]
 }

@@ -424,6 +424,8 @@ func (s *state) event(in *scanner, own *lock, last *inspect.Event) (e inspect.Ev
 			e.Owner = s.word(in)
 		case 5:
 			e.Node = s.word(in)
+		case 6:
+			e.Perhaps = in.bool()
 		default:
 			in.skip()
 		}

@@ -530,6 +530,7 @@ func (e *encoder) event(o *line, ev *inspect.Event, about *lock, history bool, l
 		ev.Waited.Known,
 		!inherits && (ev.Owner != "" || token >= 0 || again),
 		ev.Node != "",
+		ev.Perhaps,
 	}
 	for field := range left {
 		switch {
@@ -553,6 +554,8 @@ func (e *encoder) event(o *line, ev *inspect.Event, about *lock, history bool, l
 			e.word(o, ev.Owner)
 		case field == 5:
 			e.word(o, ev.Node)
+		case field == 6:
+			o.bool(true)
 		}
 	}
 }

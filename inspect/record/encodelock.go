@@ -704,5 +704,5 @@ func again(e, last *inspect.Event) bool {
 
 func sameEvent(a, b inspect.Event) bool {
 	return sameTime(a.At, b.At) && a.Kind == b.Kind && a.Key == b.Key && a.Node == b.Node && a.Token == b.Token && a.Owner == b.Owner && a.Text == b.Text &&
-		sameMaybe(a.Held, b.Held, milli) && sameMaybe(a.Waited, b.Waited, milli)
+		sameMaybe(a.Held, b.Held, milli) && sameMaybe(a.Waited, b.Waited, milli) && a.Perhaps == b.Perhaps
 }

@@ -183,7 +183,7 @@ func (w *world) change(key string) {
 				l.Copies[c] = inspect.Copy{SampledAt: l.Copies[c].SampledAt, RTT: l.Copies[c].RTT, ChangedAt: w.at, Change: inspect.Released}
 			}
 		}
-		w.happens(inspect.Event{At: w.at, Kind: inspect.Released, Key: key, Token: l.Owners[0].Token, Owner: w.text()})
+		w.happens(inspect.Event{At: w.at, Kind: inspect.Released, Key: key, Token: l.Owners[0].Token, Owner: w.text(), Perhaps: true})
 	case 5:
 		l.Findings = append(slices.Clone(l.Findings[:min(1, len(l.Findings))]), w.finding())
 		l.Flags = []inspect.Flag{[]inspect.Flag{inspect.Stuck, inspect.NoExpiry, inspect.Leftover}[w.n(2)]}

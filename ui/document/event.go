@@ -13,13 +13,17 @@ type jsonEvent struct {
 	Key
 	Node *string `json:"node"`
 	token
-	Owner *string `json:"owner"`
-	Text  *string `json:"text"`
+	Owner *string      `json:"owner"`
+	Text  *string      `json:"text"`
+	Doubt inspect.Flag `json:"doubt,omitempty"`
 }
 
 // WriteEvent prints an event as one line.
 func WriteEvent(w io.Writer, e *inspect.Event) error {
 	out := jsonEvent{Head: HeadAt(e.At), Event: string(e.Kind), Node: Text(e.Node), Owner: Text(e.Owner), Text: Text(e.Text)}
+	if e.Perhaps {
+		out.Doubt = inspect.Perhaps
+	}
 	if e.Key != "" {
 		out.Key = KeyOf(e.Key)
 	}

@@ -31,6 +31,9 @@ func (v Voice) EventSubject(e *inspect.Event) text.Safe {
 // the node stands between the two, unless the node is the subject.
 func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	who, node := v.Who(e.Owner, e.Token), text.Safe("")
+	if e.Perhaps {
+		who = Join(" ", who, "(perhaps a lock)")
+	}
 	switch {
 	case v.Live && takenAgain(e):
 		return "by " + who
