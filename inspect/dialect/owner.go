@@ -109,11 +109,11 @@ func Filler(value string) bool {
 	return value == "0" || value == "1" || value == "-1" || fillers.has(value)
 }
 
-// Chosen is the name that a token is as a whole, such as "alice"; "" for a number, a
+// Chosen is the name that a token is as a whole, such as "alice"; "" for a number, a time, a
 // filler and what was made at random. Data has such words too, so they name the holder
 // of a lock but are no sign that a key is a lock.
 func Chosen(token string) string {
-	if name := unwrapped(token); readsAsName(name) {
+	if name := unwrapped(token); readsAsName(name) && !OnlyTime(name) {
 		return name
 	}
 	return ""

@@ -70,3 +70,20 @@ func TestWordsThatNameSomebody(t *testing.T) {
 		}
 	}
 }
+
+func TestTimesAreNoOwners(t *testing.T) {
+	for _, value := range []string{
+		"1798139662", "1798139677.769256", "i:1798139662;", "locked:1798139662", "2026-12-24", "2026-12-24T19:14:28.123456Z",
+		"2026-12-30 02:40:11 UTC", "2026-12-24 19:14:09 CET", "2026-12-24 19:14:09.5 +0000 UTC m=+0.000123",
+		"Fri Dec 25 05:28:48 UTC 2026", "Fri, 25 Dec 2026 05:28:48 GMT", "12/25/2026 5:28:48 AM",
+	} {
+		if name := readValue("lock:a", value).Owner + Chosen(value); name != "" || !OnlyTime(value) {
+			t.Errorf("%q is the owner %q", value, name)
+		}
+	}
+	for _, value := range []string{"", "4711", "jan", "jan:1798139662", "1798139662::may", "10.0.3.7:1798139662", "ana 2026-12-24", vRandomUUID} {
+		if OnlyTime(value) {
+			t.Errorf("%q is taken for a time", value)
+		}
+	}
+}

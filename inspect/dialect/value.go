@@ -23,7 +23,11 @@ func readValue(key, value string) statement {
 	if strings.ContainsAny(value, `"{[`) || !legible(value) {
 		return statement{}
 	}
-	return readParts(key, value)
+	s := readParts(key, value)
+	if s.Owner != "" && s.PID == 0 && !s.dating.number && OnlyTime(value) {
+		s.Owner = "" // the name of a zone
+	}
+	return s
 }
 
 // unwrapped takes off what JSON or PHP's serialize put around a single text or number.

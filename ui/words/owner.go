@@ -34,7 +34,7 @@ func (v Voice) Who(name, token string) text.Safe {
 func (v Voice) Owner(o inspect.Owner) text.Safe {
 	name := o.Called()
 	switch {
-	case name == "" && dialect.Filler(o.Token):
+	case name == "" && (dialect.Filler(o.Token) || dialect.OnlyTime(o.Token)):
 		return "?"
 	case !v.Live:
 		return cmp.Or(text.Clean(name), v.Token(o.Token))

@@ -1,0 +1,53 @@
+package dialect
+
+import "strings"
+
+// calendarWords stand in dates as date, HTTP, Java, JavaScript and Go print them.
+var calendarWords = vocabularyOf(`mon tue wed thu fri sat sun monday tuesday wednesday thursday friday saturday sunday
+	jan feb mar apr may jun jul aug sep oct nov dec january february march april june july august september october november december
+	am pm t z m at since until utc gmt cet cest eet eest bst msk ist jst kst sgt hkt aest aedt brt est edt cst cdt mst mdt pst pdt
+	coordinated universal central eastern pacific european china standard daylight summer time`)
+
+// OnlyTime reports a value that is a time, alone or beside a word such as locked. Such a
+// value names nobody.
+func OnlyTime(value string) bool {
+	s := unwrapped(value)
+	stamp, clock, other := false, false, false
+	for at := 0; at < len(s); {
+		n := 1
+		switch rest := s[at:]; {
+		case isDigit(rest[0]):
+			if n = leadingDigits(rest); n <= 4 {
+				clock = clock || n <= 2 && beginsLike(rest[n:], ":00:00") || beginsLike(rest, "0000-00-00") || beginsLike(rest, "0000/00/00")
+				other = true
+			} else if _, length, _ := timeAt(rest); length > 0 {
+				stamp, n = true, length
+			} else if !clock { // else a fraction of a second
+				return false
+			}
+		case isLetter(rest[0]):
+			for n < len(rest) && isLetter(rest[n]) {
+				n++
+			}
+			// In jan:TIME, Jan is a person.
+			word := rest[:n]
+			if !fillers.has(word) && (!calendarWords.has(word) || at == 0 && !strings.HasPrefix(strings.TrimPrefix(rest[n:], ","), " ")) {
+				return false
+			}
+		case strings.IndexByte(" :-+/.,_=()", rest[0]) < 0, strings.HasPrefix(rest, "::"):
+			return false
+		}
+		at += n
+	}
+	return clock || stamp && !other
+}
+
+// beginsLike compares the start of s with a form in which 0 stands for any digit. No digit may follow.
+func beginsLike(s, form string) bool {
+	for i := range len(form) {
+		if i == len(s) || s[i] != form[i] && (form[i] != '0' || !isDigit(s[i])) {
+			return false
+		}
+	}
+	return leadingDigits(s[len(form):]) == 0
+}
