@@ -207,6 +207,15 @@ func compareAndDelete(e Entry, h Holder) (Release, error) {
 
 // KeepsKey reports a library whose key stays after a release, and must stay. Nobody is
 // to be told that such a key is deleted.
-func KeepsKey(library string) bool {
-	return library == magento{}.Name() || library == gocraft{}.Name()
+func KeepsKey(library string) bool { return InsteadOfDelete(library) != "" }
+
+// InsteadOfDelete says what the release of such a library does, "" for other libraries.
+func InsteadOfDelete(library string) string {
+	switch library {
+	case magento{}.Name():
+		return "sets the session's field lock to 0"
+	case gocraft{}.Name():
+		return "subtracts the pool's share from the counter"
+	}
+	return ""
 }

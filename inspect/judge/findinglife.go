@@ -52,6 +52,9 @@ func (c *Case) endlessAdvice() string {
 }
 
 func (c *Case) noExpiryText() string {
+	if dialect.KeepsKey(c.lock.Library) {
+		return "It has no expiry: it is held until somebody releases it."
+	}
 	if idle := c.lock.Idle; idle.Known && idle.Value >= evidence.IdleGrain {
 		return fmt.Sprintf("It has no expiry and nobody has used it for %s: it stays until somebody deletes it.", human(idle.Value))
 	}

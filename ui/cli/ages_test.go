@@ -16,6 +16,7 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	const id = "0f8fad5b-d9cb-469f-a165-70867728950e"
 	then := time.Now().Add(-3*time.Hour - time.Minute).UTC()
+	then = then.Truncate(time.Minute).Add(time.Second) // no full hour
 	iso := then.Format(time.RFC3339)
 	for _, c := range []struct {
 		value, owner string
@@ -32,7 +33,7 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 		{fmt.Sprint("web-1:7:", then.Unix()), "web-1:7", false},               // the process may have begun then
 		{"ana@" + then.Format(time.DateTime), "ana", false},                   // it is that time now further west
 	} {
-		s.do([]int{1}, "SET", "lock:a", c.value, "EX", 3600)
+		s.do([]int{1}, "SET", "lock:a", c.value, "EX", 21*3600)
 		for command, owner := range map[string]string{"ls": c.owner + " ", "get lock:a": c.owner + ",", "ls -o jsonl": `"owner":"` + c.owner + `"`} {
 			e := s.run(strings.Fields(command)...)
 			if !strings.Contains(e.out, owner) || strings.Contains(e.out, "stuck") != c.old || strings.Contains(e.out, "is wrong") {
@@ -41,6 +42,27 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 		}
 		e := s.run("release", "--owner", c.owner, "--if-held-for", "3h", "--yes")
 		if gone := s.stored(1, "lock:a") == ""; gone != c.old {
+			t.Errorf("%s: %+v", c.value, e)
+		}
+	}
+}
+
+func TestAnEarlyTimeGetsNoFreshLockReleased(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	hour := time.Now().Add(-3 * time.Hour).Truncate(time.Hour).Unix()
+	for _, c := range []struct {
+		value string
+		life  int
+		why   string
+	}{
+		{fmt.Sprint("ana::", hour+7), 600, "older than this lease"},
+		{fmt.Sprint(hour), 80_000, "a full hour"},
+		{fmt.Sprint("web-1:7:", hour+7), 80_000, "when the holder started"},
+		{"web-1", 600, "does not say when"},
+	} {
+		s.do([]int{1}, "SET", "lock:a", c.value, "EX", c.life)
+		if e := s.run("release", "lock:a", "--if-held-for", "1h"); !strings.Contains(e.out, c.why) || s.stored(1, "lock:a") == "" {
 			t.Errorf("%s: %+v", c.value, e)
 		}
 	}

@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // mentionedIn reports whether the name of the owner is in the value of a lock whose
@@ -27,6 +29,31 @@ func (o releaseOptions) mentionedIn(l inspect.Lock) bool {
 		}
 	}
 	return false
+}
+
+// similarOwners is the advice for a name that no owner has. A host's name is not taken for
+// all of its processes, since some of them may be alive.
+func similarOwners(locks []*inspect.Lock, name string) text.Safe {
+	const shown = 5
+	held := make(map[string]int)
+	for _, l := range locks {
+		for _, o := range l.Owners {
+			if called := o.Called(); l.State != inspect.Expired && called != "" && called != name && (strings.EqualFold(o.Host, name) || hasWord(called, name)) {
+				held[called]++
+			}
+		}
+	}
+	if len(held) == 0 {
+		return "dlock ls shows the owners"
+	}
+	var list text.Safe
+	for _, owner := range slices.Sorted(maps.Keys(held))[:min(shown, len(held))] {
+		list = words.Join(", ", list, text.Argument(owner)+" ("+words.Plural(held[owner], "lock", "locks")+")")
+	}
+	if len(held) > shown {
+		list += " and " + text.Count(len(held)-shown) + " more"
+	}
+	return "--owner takes the whole name: " + list
 }
 
 // hasWord reports whether a word stands in s, and not only as a part of a longer one.

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -207,32 +206,7 @@ func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o releaseOptions)
 		}
 	}
 	if o.ifHeldFor > 0 {
-		held, known := heldAtLeast(l, now)
-		first, _ := l.Holder()
-		switch {
-		case first.Token != owner.Token:
-			return "what is known of how long it is held concerns another token"
-		case !known:
-			return "there is no evidence of how long it is held"
-		case held < o.ifHeldFor:
-			return fmt.Sprintf("there is evidence of %s only, not of %s", text.Duration(held), text.Duration(o.ifHeldFor))
-		}
+		return tooYoung(l, owner, now, o.ifHeldFor)
 	}
 	return ""
-}
-
-// heldAtLeast is how long the first owner surely holds the lock: since it was
-// taken, where that is known, and at least since anybody last touched the key,
-// since taking it writes it.
-func heldAtLeast(l inspect.Lock, now time.Time) (time.Duration, bool) {
-	held, known := time.Duration(0), false
-	first, _ := l.Holder()
-	estimated := !first.Since.IsZero() && dialect.AgeIsEstimate(l.Library)
-	if !l.HeldSince.IsZero() && !estimated {
-		held, known = max(0, now.Sub(l.HeldSince)), true
-	}
-	if l.Idle.Known && (!known || l.Idle.Value > held) {
-		held, known = l.Idle.Value, true
-	}
-	return held, known
 }

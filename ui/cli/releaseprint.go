@@ -10,14 +10,14 @@ import (
 
 // result adds what became of one release, in sum and per node; in bulk only
 // the nodes that tell more than the sum.
-func (pg *page) result(r *attempt, bulk bool) {
+func (pg *page) result(r *attempt, bulk, script bool) {
 	if !r.Executed {
 		pg.line("%s: %s", pg.Key(r.Before.ID.Key), whyNot(r))
 		return
 	}
 	pg.line("%s: %s", pg.Key(r.Plan.ID.Key), pg.Outcome(&r.Release))
 	if r.DryRun {
-		pg.steps(&r.Plan)
+		pg.steps(&r.Plan, script)
 		return
 	}
 	width := 0
@@ -34,10 +34,14 @@ func (pg *page) result(r *attempt, bulk bool) {
 
 // steps adds what a plan sends where, and what to think of before. Prose is
 // wrapped, commands are never broken.
-func (pg *page) steps(plan *inspect.Plan) {
+func (pg *page) steps(plan *inspect.Plan, script bool) {
 	for _, g := range words.Steps(plan) {
+		if !script {
+			g.Command = words.WithoutScript(g.Command, "see --show-script")
+		}
 		pg.line("  %s\n    %s", words.Listed(g.Nodes), cmp.Or(g.LeftAlone, text.Escaped(g.Command)))
 	}
+	pg.prose("script", words.Does(plan), plain)
 	pg.prose("changes", pg.Changes(plan), plain)
 	for _, w := range plan.Warnings {
 		pg.prose("warning", words.Prose(w), plain)

@@ -75,6 +75,8 @@ func (p *program) listMatched(s inspect.Snapshot, attempts []attempt) {
 		todo := cell{"yes", plain}
 		if !planned(it) {
 			todo = cell{"no: " + whyNot(&it), faint}
+		} else if risky(it) {
+			todo = cell{"yes, but " + words.NotWithMany, warning}
 		}
 		t.rows[i] = append(t.rows[i], todo)
 	}
@@ -88,7 +90,7 @@ const planShown = 5
 
 // askRelease shows what would be sent and waits for a person to type
 // something that cannot be typed by accident.
-func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts []attempt) error {
+func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts []attempt, script bool) error {
 	pg := p.page(p.stderr)
 	meant := slices.DeleteFunc(slices.Clone(attempts), func(it attempt) bool { return !planned(it) })
 	for _, it := range meant[:min(planShown, len(meant))] {
@@ -98,7 +100,7 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts [
 			pg.line("\n%s", pg.paint(bold, text.Argument(it.Before.ID.Key)))
 		}
 		pg.line("\n  will be sent, where the token is still %s:", text.Argument(it.Token))
-		pg.steps(&it.Plan)
+		pg.steps(&it.Plan, script)
 	}
 	if more := len(meant) - planShown; more > 0 {
 		pg.line("\nand the like for the other %s, each with its own token", count(more, "lock"))

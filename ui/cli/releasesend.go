@@ -18,7 +18,7 @@ const atOnce = 16
 // carryOut executes the attempts, a few at a time, and prints what became of each
 // in their order, if it is to be text. A reader that went away does not stop a
 // release that is under way. at is when the locks were read.
-func (p *program) carryOut(ctx context.Context, in *audited, at time.Time, attempts []attempt, dryRun, bulk bool) (code int, failed error) {
+func (p *program) carryOut(ctx context.Context, in *audited, at time.Time, attempts []attempt, o releaseOptions, bulk bool) (code int, failed error) {
 	done := make([]sync.WaitGroup, len(attempts))
 	for i := range done {
 		done[i].Add(1)
@@ -28,7 +28,7 @@ func (p *program) carryOut(ctx context.Context, in *audited, at time.Time, attem
 		for i := range attempts {
 			free <- struct{}{}
 			go func() {
-				in.carryOut(ctx, at, &attempts[i], dryRun)
+				in.carryOut(ctx, at, &attempts[i], o.dryRun)
 				<-free
 				done[i].Done()
 			}()
@@ -39,7 +39,7 @@ func (p *program) carryOut(ctx context.Context, in *audited, at time.Time, attem
 		a := &attempts[i]
 		if p.format == "text" {
 			pg := p.page(p.stdout)
-			pg.result(a, bulk)
+			pg.result(a, bulk, o.showScript)
 			if i > 0 && i == len(attempts)-1 {
 				pg.line("in all: %s", inAll(attempts))
 			}

@@ -106,7 +106,7 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	}
 	// The command is a script of up to a hundred lines: nobody reads it here,
 	// and the facts would be lost to it. ctrl+y has it in full.
-	p.Field("sends", "compare-and-delete to "+words.Listed(to)+pick(roomy, ", if its token is still "+token, ", only for this token"))
+	p.Field("sends", words.Sends(&t.plan)+" to "+words.Listed(to)+pick(roomy, ", if its token is still "+token, ", only for this token"))
 	if len(t.plan.Keys()) > 1 {
 		p.Field("changes", live.Changes(&t.plan))
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -14,7 +15,9 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "over"
 	}
 	end := l.Ends()
-	if end.Never {
+	if end.Never && dialect.KeepsKey(l.Library) {
+		return "never: it is held until somebody releases it"
+	} else if end.Never {
 		return "never: it stays until somebody deletes it"
 	}
 	d, ok := end.Remaining(now)

@@ -3,9 +3,11 @@ package words
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -42,6 +44,35 @@ func grouped(groups []StepGroup, g StepGroup, node string) []StepGroup {
 		groups[i].Nodes = append(groups[i].Nodes, node)
 	}
 	return groups
+}
+
+// WithoutScript is a command with a note in place of its script.
+func WithoutScript(command, note string) string {
+	rest, isEval := strings.CutPrefix(command, "EVAL ")
+	script, err := strconv.QuotedPrefix(rest)
+	if !isEval || err != nil {
+		return command
+	}
+	return "EVAL (" + note + ")" + rest[len(script):]
+}
+
+// Sends names the kind of command that a plan sends.
+func Sends(p *inspect.Plan) text.Safe {
+	if dialect.KeepsKey(p.Library) {
+		return "compare-and-update"
+	}
+	return "compare-and-delete"
+}
+
+// Does says what a plan's script does on a node.
+func Does(p *inspect.Plan) text.Safe {
+	does := "deletes the key"
+	if instead := dialect.InsteadOfDelete(p.Library); instead != "" {
+		does = instead + "; the key stays"
+	} else if p.Type != "" && p.Type != "string" {
+		does = "takes this holder out of the lock"
+	}
+	return "compares the token, then " + Prose(does)
 }
 
 // Changes names the keys that a plan may change.
