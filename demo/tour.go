@@ -2,8 +2,8 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -11,20 +11,20 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/store"
 	"dlock/lockcore"
-	"dlock/lockcore/node"
 	"dlock/lockcore/oneline"
 )
 
 const (
 	// tourNodes is how many nodes the tour has.
 	tourNodes = 5
-	// tourTTL is how long a lease is that is waited out, watchedTTL one that is
-	// to be renewed in time, also by a busy machine. All others last for
-	// lockcore's usual time.
-	tourTTL    = time.Second
-	watchedTTL = 3 * time.Second
-	// tourPatience bounds each step. Only what hangs reaches it.
-	tourPatience = 30 * time.Second
+	// shortLease, and the pace on top, is a lease that is waited out. longLease
+	// outlasts its step.
+	shortLease = time.Second
+	longLease  = 30 * time.Second
+	// tourTries is how often a step is begun on a machine that is too busy for it.
+	tourTries = 3
+	// tourPatience bounds each try. Only what hangs reaches it.
+	tourPatience = time.Minute
 )
 
 // Step is one stop of the tour: something that is done on real nodes, and
@@ -35,6 +35,8 @@ type Step struct {
 	// Text says in a sentence or two what is going to be seen.
 	Text string
 
+	// main is the moment in which the title is true, counted from 0.
+	main int
 	// do does it and tells, line by line, what was seen. An error means that
 	// it was not what the text says.
 	do func(ctx context.Context, s *stage) error
@@ -47,6 +49,10 @@ type Seen struct {
 	Title, Text string
 	// Lines are what was seen, a sentence each.
 	Lines []string
+	// Moments has, for each line, how things stood when the line was said.
+	Moments []Moment
+	// Main is the line in which the title is true, counted from 0.
+	Main int
 }
 
 // TourConfig says how a tour goes. The zero value is usable.
@@ -117,6 +123,11 @@ func (t *Tour) Status() TourStatus {
 	defer t.telling.Unlock()
 	s := t.status
 	s.Lines, s.Nodes = slices.Clone(s.Lines), t.lab.Status()
+	s.Moments = slices.Clone(s.Moments)
+	for i := range s.Moments {
+		m := &s.Moments[i]
+		m.Votes, m.Roles = slices.Clone(m.Votes), slices.Clone(m.Roles)
+	}
 	return s
 }
 
@@ -127,7 +138,7 @@ func (t *Tour) tell(change func(*TourStatus)) {
 }
 
 func seenOf(step int) Seen {
-	return Seen{Step: step, Of: len(Steps), Title: Steps[step].Title, Text: Steps[step].Text}
+	return Seen{Step: step, Of: len(Steps), Title: Steps[step].Title, Text: Steps[step].Text, Main: Steps[step].main}
 }
 
 // Do does the step of a number, from 0 to the number of [Steps] less one. The
@@ -139,14 +150,12 @@ func (t *Tour) Do(ctx context.Context, step int) (Seen, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.tell(func(s *TourStatus) { *s = TourStatus{Seen: seenOf(step), Running: true} })
-	ctx, cancel := context.WithTimeout(ctx, tourPatience)
-	defer cancel()
-	t.runs++
-	s, err := t.raise(ctx, uint64(step))
-	if err == nil {
-		err = Steps[step].do(ctx, s)
-		s.clear()
+	var err error
+	for try := range tourTries {
+		err = t.play(ctx, step, (shortLease+t.config.Pace)<<try)
+		if ctx.Err() != nil || !tooBusy(err) {
+			break
+		}
 	}
 	if err != nil {
 		err = fmt.Errorf("step %d of the tour, %s: %w", step+1, Steps[step].Name, err)
@@ -155,127 +164,23 @@ func (t *Tour) Do(ctx context.Context, step int) (Seen, error) {
 	return t.Status().Seen, err
 }
 
-// stage is where a step is played: nodes that are well and empty, and two
-// clients.
-type stage struct {
-	tour       *Tour
-	rand       *rand.Rand
-	operator   []*node.Node
-	alice, bob *actor
-	ended      <-chan struct{} // when the step is left
-}
-
-// actor is a client with a cable of its own.
-type actor struct {
-	cable  lab.Link
-	nodes  []*node.Node
-	locker *lockcore.Locker
-}
-
-func (t *Tour) raise(ctx context.Context, step uint64) (_ *stage, err error) {
-	s := &stage{tour: t, rand: rand.New(rand.NewPCG(t.config.Seed, step)), ended: ctx.Done()}
-	defer func() {
-		if err != nil {
-			s.clear()
-		}
-	}()
-	for _, n := range t.lab.Nodes() {
-		if n.State() == lab.Up {
-			continue
-		}
-		if err := n.Restart(ctx, true); err != nil {
-			return nil, err
-		}
-	}
-	if s.operator, err = node.OpenAll(t.lab.URLs(), node.Options{Timeout: commandPatience, DialTimeout: dialPatience}); err != nil {
-		return nil, err
-	}
-	for _, n := range s.operator {
-		if err := n.Client().FlushAll(ctx).Err(); err != nil {
-			return nil, err
-		}
-	}
-	if s.alice, err = s.actor("alice"); err != nil {
-		return nil, err
-	}
-	s.bob, err = s.actor("bob")
-	return s, err
-}
-
-func (s *stage) actor(name string) (*actor, error) {
-	a := &actor{}
-	var err error
-	if a.nodes, err = node.OpenAll(s.tour.lab.URLs(), linked("", a.cable.Dial)); err != nil {
-		return nil, err
-	}
-	a.locker, err = lockcore.New(a.nodes,
-		lockcore.WithOwner(name), lockcore.WithNodeTimeout(nodeTimeout(lockcore.DefaultTTL)), lockcore.WithDurable())
+// play does a step from its beginning.
+func (t *Tour) play(ctx context.Context, step int, lease time.Duration) error {
+	t.tell(func(s *TourStatus) { *s = TourStatus{Seen: seenOf(step), Running: true} })
+	ctx, cancel := context.WithTimeout(ctx, tourPatience)
+	defer cancel()
+	t.runs++
+	s, err := t.raise(ctx, uint64(step), lease)
 	if err != nil {
-		node.CloseAll(a.nodes)
-		return nil, err
+		return err
 	}
-	return a, nil
+	defer s.clear()
+	return Steps[step].do(ctx, s)
 }
 
-// leased acquires a lock on a lease of this length.
-func (a *actor) leased(ctx context.Context, resource string, ttl time.Duration, more ...lockcore.Option) (*lockcore.Lock, error) {
-	return a.locker.Acquire(ctx, resource, append(more, lockcore.WithTTL(ttl), lockcore.WithNodeTimeout(nodeTimeout(ttl)))...)
-}
-
-func (s *stage) clear() {
-	for _, a := range []*actor{s.alice, s.bob} {
-		if a != nil {
-			a.locker.Close()
-			node.CloseAll(a.nodes)
-		}
-	}
-	node.CloseAll(s.operator)
-}
-
-// say tells what was seen, and leaves it as it is for a while.
-func (s *stage) say(format string, args ...any) {
-	s.tour.tell(func(t *TourStatus) { t.Lines = append(t.Lines, fmt.Sprintf(format, args...)) })
-	timer := time.NewTimer(s.tour.config.Pace)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-s.ended:
-	}
-}
-
-// until asks again and again, until ok says yes.
-func until(ctx context.Context, what string, ok func() bool) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("this was never seen: %s", what)
-		case <-tick.C:
-		}
-	}
-	return nil
-}
-
-// votes counts the nodes that store a lock's key with this value.
-func (s *stage) votes(ctx context.Context, key, value string) int {
-	n := 0
-	for _, o := range s.operator {
-		if v, err := o.Client().Get(ctx, key).Result(); err == nil && v == value {
-			n++
-		}
-	}
-	return n
-}
-
-// kill kills so many nodes, which the seed chooses, and returns their names.
-func (s *stage) kill(count int) (names []string, err error) {
-	nodes := s.tour.lab.Nodes()
-	for _, i := range s.rand.Perm(len(nodes))[:count] {
-		if err := nodes[i].Kill(); err != nil {
-			return nil, err
-		}
-		names = append(names, nodes[i].Name())
-	}
-	return names, nil
+// tooBusy reports whether a step may have failed because its lease was over
+// before the machine got round to it. A longer lease helps then.
+func tooBusy(err error) bool {
+	return errors.Is(err, errMissed) || errors.Is(err, lockcore.ErrLost) ||
+		errors.Is(err, lockcore.ErrNoQuorum) || errors.Is(err, lockcore.ErrExpiredDuringAcquire)
 }

@@ -30,7 +30,7 @@ func tourThrough(t *testing.T, c demo.TourConfig, order []int) []demo.Seen {
 		if err != nil {
 			t.Errorf("%v; seen %q", err, seen.Lines)
 		}
-		if seen.Step != i || seen.Of != len(demo.Steps) || len(seen.Lines) == 0 {
+		if seen.Step != i || seen.Of != len(demo.Steps) || seen.Main >= len(seen.Lines) || len(seen.Moments) != len(seen.Lines) {
 			t.Errorf("step %d is %+v", i, seen)
 		}
 		if now := tour.Status(); now.Running || now.Err != nil || !slices.Equal(now.Lines, seen.Lines) || len(now.Nodes) != 5 {

@@ -21,10 +21,37 @@ type tourStepJSON struct {
 	Text  string   `json:"text"`
 	Seen  []string `json:"seen"`
 	Error string   `json:"error,omitempty"`
+	// Moments has an entry for each line of Seen.
+	Moments []tourMomentJSON `json:"moments"`
+}
+
+type tourMomentJSON struct {
+	Resource string         `json:"resource"`
+	Need     int            `json:"need"`
+	Votes    []tourVoteJSON `json:"votes"`
+}
+
+type tourVoteJSON struct {
+	Node        string `json:"node"`
+	Owner       string `json:"owner,omitempty"`
+	Dead        bool   `json:"dead,omitempty"`
+	Quarantined bool   `json:"quarantined,omitempty"`
+}
+
+// tourMoments leaves the times out, so that the same seed prints the same.
+func tourMoments(seen demo.Seen) []tourMomentJSON {
+	out := make([]tourMomentJSON, len(seen.Moments))
+	for i, m := range seen.Moments {
+		out[i] = tourMomentJSON{Resource: m.Resource, Need: m.Need}
+		for _, v := range m.Votes {
+			out[i].Votes = append(out[i].Votes, tourVoteJSON{v.Node, v.Owner, v.Dead, v.Quarantined})
+		}
+	}
+	return out
 }
 
 // tourPace is for how long each thing that is seen in the live tour stays.
-const tourPace = 1500 * time.Millisecond
+const tourPace = 2 * time.Second
 
 // tourLive shows the guided tour, a step at a time.
 func (p *program) tourLive(ctx context.Context, conf demo.Config, record recordOptions) (err error) {
@@ -50,10 +77,10 @@ func (p *program) demoTour(ctx context.Context, conf demo.Config) (err error) {
 	var failed error
 	for i := range demo.Steps {
 		seen, err := tour.Do(ctx, i)
-		step := tourStepJSON{Step: seen.Step + 1, Of: seen.Of, Title: seen.Title, Text: seen.Text, Seen: append([]string{}, seen.Lines...), Error: errText(err)}
+		step := tourStepJSON{Step: seen.Step + 1, Of: seen.Of, Title: seen.Title, Text: seen.Text, Seen: append([]string{}, seen.Lines...), Error: errText(err), Moments: tourMoments(seen)}
 		steps = append(steps, step)
 		if p.format == "text" {
-			if err := step.write(p.stdout); err != nil {
+			if err := writeTourStep(p.stdout, seen); err != nil {
 				return err
 			}
 		}
@@ -73,11 +100,16 @@ func (p *program) demoTour(ctx context.Context, conf demo.Config) (err error) {
 	return failed
 }
 
-func (s tourStepJSON) write(w io.Writer) error {
+func writeTourStep(w io.Writer, s demo.Seen) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d/%d  %s\n     %s\n", s.Step, s.Of, s.Title, s.Text)
-	for _, line := range s.Seen {
+	fmt.Fprintf(&b, "%d/%d  %s\n     %s\n", s.Step+1, s.Of, s.Title, s.Text)
+	for i, line := range s.Lines {
 		fmt.Fprintf(&b, "   > %s\n", string(text.Escaped(line)))
+		var votes []string
+		for _, v := range s.Moments[i].Votes {
+			votes = append(votes, v.Node+" "+v.Word())
+		}
+		fmt.Fprintf(&b, "       votes for %s: %s\n", s.Moments[i].Resource, string(text.Escaped(strings.Join(votes, ", "))))
 	}
 	b.WriteByte('\n')
 	_, err := io.WriteString(w, b.String())

@@ -208,7 +208,7 @@ func (a *App) update(msg tea.Msg) cmd {
 		}
 	case tourDoneMsg:
 		a.tour.going = false
-		if a.tour.wanted != msg.step {
+		if a.tour.wanted != msg.step || a.tour.left {
 			return a.goOn()
 		}
 		return a.pollDemo()
@@ -359,6 +359,7 @@ func (a *App) goOn() cmd {
 	if a.tour.leave != nil {
 		a.tour.leave()
 	}
+	a.tour.chosen, a.tour.left = 0, a.tour.going
 	if a.tour.going {
 		return nil
 	}
@@ -430,7 +431,12 @@ func (a *App) lines() []string {
 		return sc.tooSmall(pick[text.Safe](a.typing(), "ctrl+c", "q"))
 	}
 	out := make([]string, 0, a.h)
-	out = append(out, sc.header()...)
+	if own, ok := a.pane().(interface{ header(*scene) []string }); ok && a.help == nil {
+		out = append(out, own.header(sc)...)
+		sc.lay.header = len(out)
+	} else {
+		out = append(out, sc.header()...)
+	}
 	message := a.messageLine(sc)
 	if a.showsPanel() && !a.lay.boxed && message == sc.message(sc.Plain, "") {
 		sc.spare = 1
@@ -441,7 +447,7 @@ func (a *App) lines() []string {
 	} else {
 		body = a.pane().view(sc)
 	}
-	out = append(out, draw.Fill(body, a.w, a.lay.body()+sc.spare)...)
+	out = append(out, draw.Fill(body, a.w, sc.lay.body()+sc.spare)...)
 	if sc.spare == 0 {
 		out = append(out, message)
 	}
@@ -491,6 +497,10 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Weak, "no new data: "+a.broken)
 	case a.undoOffer(sc) != "":
 		return sc.message(sc.Plain, a.undoOffer(sc))
+	case a.view == viewTour:
+		return sc.message(sc.Dim, "") // the nodes may have changed since the moment in the picture
+	case a.conf.Tour != nil && a.help == nil:
+		return sc.message(sc.Dim, "these are the tour's nodes as they are now; press 4 for the tour")
 	case a.view == viewNodes && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
 		return sc.message(sc.Dim, "") // the view itself says how the quorum stands
 	case !a.showsPanel() && words.QuorumLost(target(sc)):
@@ -505,8 +515,6 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Dim, elsewhere(a.demo.latest.Mode))
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil:
 		return sc.message(sc.Dim, "this is the demo's Redis: 4 leads back to its workers, F breaks something")
-	case a.conf.Tour != nil && a.view != viewTour && a.help == nil:
-		return sc.message(sc.Dim, "this is the tour's Redis: 4 leads back to the tour")
 	}
 	return sc.message(sc.Dim, restingMessage(a.view))
 }

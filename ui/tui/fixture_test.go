@@ -358,10 +358,21 @@ func (f *fakeTour) Do(ctx context.Context, step int) (demo.Seen, error) {
 }
 
 func tourStatus() demo.TourStatus {
+	moment := func(left time.Duration) demo.Moment {
+		return demo.Moment{
+			Resource: "tour:order", Need: 3,
+			Votes: []demo.NodeVote{
+				{Node: "n1", Owner: "alice", Left: left}, {Node: "n2", Owner: "alice", Left: left}, {Node: "n3", Dead: true},
+				{Node: "n4", Owner: "alice", Left: left}, {Node: "n5", Dead: true},
+			},
+			Roles: []demo.Role{{Name: "alice", Does: "HOLDS tour:order", Note: "three votes are enough"}, {Name: "bob", Does: "does nothing yet"}},
+		}
+	}
 	return demo.TourStatus{
 		Seen: demo.Seen{
 			Step: 5, Of: len(demo.Steps), Title: demo.Steps[5].Title, Text: demo.Steps[5].Text,
-			Lines: []string{"n3 and n5 are dead.", "Alice's lock was extended on the other three."},
+			Lines:   []string{"n3 and n5 are dead.", "Alice's lock was extended on the other three."},
+			Moments: []demo.Moment{moment(4 * time.Second), moment(9 * time.Second)},
 		},
 		Running: true, Nodes: demoStatus().Nodes,
 	}

@@ -24,6 +24,12 @@ func (a *App) keyHints() []hint {
 		if b.undo != nil && b.undo(a) != "" {
 			h.word, h.weight = b.undo(a), undoWeight
 		}
+		if b.name == "tour-again" {
+			hints = append(hints, hint{a.kit.Glyph.UpDown, "moments", b.weight + 1})
+		}
+		if a.view == viewTour && b.group != groupTour && b.group != groupLeave && b.name != "locks" {
+			continue // a newcomer needs few keys; the help has the others
+		}
 		hints = append(hints, h)
 	}
 	return hints

@@ -150,11 +150,11 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "tour", keys: keys{"4"}, group: groupViews, label: "the tour", hint: "tour", weight: 71,
 				do: turnsTo(viewTour), idle: shows(viewTour)},
-			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "the next step", hint: "next", weight: 76,
+			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "the next step", hint: "next step", weight: 76,
 				do: func(a *App) cmd { return a.turn(1) }, idle: func(a *App) bool { return a.tour.wanted == len(demo.Steps)-1 }},
-			{name: "tour-back", keys: keys{"left"}, in: viewTour, group: groupTour, label: "the step before", hint: "before", weight: 75,
+			{name: "tour-back", keys: keys{"left"}, in: viewTour, group: groupTour, label: "the step before", hint: "step before", weight: 75,
 				do: func(a *App) cmd { return a.turn(-1) }, idle: func(a *App) bool { return a.tour.wanted == 0 }},
-			{name: "tour-again", keys: keys{"a"}, in: viewTour, group: groupTour, label: "this step again", hint: "again", weight: 74,
+			{name: "tour-again", keys: keys{"a"}, in: viewTour, group: groupTour, label: "this step again", hint: "do it again", weight: 73,
 				do: func(a *App) cmd { return a.turn(0) }},
 		}...)
 	}

@@ -157,6 +157,7 @@ func TestEveryScreenIsExactlyAsLargeAsTheTerminal(t *testing.T) {
 		} else if rapid.Bool().Draw(rt, "tour") {
 			st := tourStatus()
 			st.Text, st.Lines[0] = hostile().Draw(rt, "text"), hostile().Draw(rt, "line")
+			st.Step, st.Moments[1].Votes[0].Owner = 0, hostile().Draw(rt, "voted for")
 			c.Tour = &fakeTour{status: st}
 		}
 		w, h := rapid.IntRange(1, 200).Draw(rt, "w"), rapid.IntRange(1, 70).Draw(rt, "h")

@@ -3,17 +3,18 @@ package tui
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"dlock/demo"
-	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
 )
 
+// tourWidth is the width that the steps are written for.
+const tourWidth = 80
+
 // tourView is the guided tour: what a step is about, what has been seen of it
-// so far, and what the nodes have meanwhile.
+// so far, and a picture of one of those moments.
 type tourView struct {
 	latest demo.TourStatus
 	known  bool
@@ -22,17 +23,52 @@ type tourView struct {
 	wanted int
 	going  bool
 	leave  context.CancelFunc
+	// left says that the step being done was ended by a key.
+	left bool
+	// chosen is the moment that keys have chosen, counted from 1; 0 is none.
+	chosen int
 }
 
-// The tour has no rows to move through.
-func (*tourView) Navigate(draw.Move) {}
-func (*tourView) Length() int        { return 0 }
+// Navigate chooses a moment.
+func (v *tourView) Navigate(m draw.Move) {
+	if s := v.step(); len(s.Lines) > 0 {
+		at := draw.Scroller{Offset: v.moment(s), Height: 1, Total: len(s.Lines)}
+		at.Navigate(m)
+		v.chosen = at.Offset + 1
+	}
+}
+
+func (v *tourView) Length() int { return len(v.step().Lines) }
+
+// moment is the line that the picture belongs to, -1 before the first.
+func (v *tourView) moment(s demo.TourStatus) int {
+	newest := len(s.Lines) - 1
+	switch {
+	case v.chosen > 0:
+		return min(v.chosen-1, newest)
+	case s.Running || s.Err != nil:
+		return newest
+	}
+	return min(s.Main, newest)
+}
+
+// header counts no locks and no nodes: those are of the present, and the picture
+// is not.
+func (v *tourView) header(sc *scene) []string {
+	if sc.paused {
+		return sc.header()
+	}
+	w := sc.lay.w
+	left := draw.NewLine(w).Add(sc.Brand, " dlock ").Add(sc.Strong, "  "+words.Prose(sc.title))
+	right := draw.NewLine(w).Add(sc.Plain, "step "+words.Number(v.wanted+1)+" of "+words.Number(len(demo.Steps))+" ")
+	return []string{draw.Ends(w, left, right)}
+}
 
 // step is the step on the screen: where one that was asked for has not begun,
 // that is all there is to say of it.
 func (v *tourView) step() demo.TourStatus {
 	s := v.latest
-	if s.Step != v.wanted && v.wanted < len(demo.Steps) {
+	if (s.Step != v.wanted || v.left) && v.wanted < len(demo.Steps) {
 		to := demo.Steps[v.wanted]
 		s = demo.TourStatus{Seen: demo.Seen{Step: v.wanted, Of: len(demo.Steps), Title: to.Title, Text: to.Text}, Running: true, Nodes: v.latest.Nodes}
 	}
@@ -45,29 +81,22 @@ func (v *tourView) view(sc *scene) []string {
 		return draw.Fill([]string{draw.NewLine(w).Add(sc.Dim, "  The tour begins.").String()}, w, h)
 	}
 	s := v.step()
-	inner := sc.lay.inner()
-	locks := v.locks(sc, inner, s)
-	below := min(len(locks), max(3, h/4)) + sc.lay.chrome()
-	told := v.told(sc, inner, s)
-	if sc.lay.boxed {
-		list := v.steps(sc, s)
-		told = draw.SideBySide(inner, list, v.told(sc, inner-text.AnsiWidth(list[0])-3, s))
+	inner, room := sc.lay.inner(), h-sc.lay.chrome()
+	var told []string
+	if list := v.steps(sc, s); inner-text.AnsiWidth(list[0]) >= tourWidth && len(list) <= room {
+		told = draw.SideBySide(inner, list, v.told(sc, inner-text.AnsiWidth(list[0]), room, s))
+	} else {
+		told = v.told(sc, inner, room, s)
 	}
-	room := h - below - sc.lay.chrome()
-	if over := len(told) - room; over > 0 {
-		// What is seen counts; the text has been read by then.
-		told = told[over:]
-	}
-	title := "Tour " + words.Number(s.Step+1) + " of " + words.Number(s.Of) + ": " + words.Prose(s.Title)
-	remark := sc.Glyph.Arrow + " next"
+	title := words.Number(s.Step+1) + ". " + words.Prose(s.Title)
+	remark := sc.Glyph.Arrow + " next step"
 	switch {
 	case s.Running:
 		remark = "going on"
 	case s.Step == s.Of-1:
 		remark = "the end; q leaves"
 	}
-	where := "On the nodes, " + words.Number(len(s.Nodes)) + " of them"
-	return append(sc.framedIn(h-below, title, remark, told), sc.framedIn(below, where, "", locks)...)
+	return sc.framedIn(h, title, remark, told)
 }
 
 // steps lists all steps.
@@ -88,60 +117,50 @@ func (v *tourView) steps(sc *scene, s demo.TourStatus) []string {
 	return out
 }
 
-// told is the step's text and what has been seen so far.
-func (v *tourView) told(sc *scene, w int, s demo.TourStatus) []string {
-	var out []string
-	sentence := func(st draw.Style, mark, s text.Safe) {
-		out = append(out, draw.Hanging(draw.NewLine(w).To(2).Add(sc.Calm, mark), 4, st, s)...)
+// told is the step's text, the picture and what has been seen, in h lines.
+func (v *tourView) told(sc *scene, w, h int, s demo.TourStatus) []string {
+	// roomy is the height at which the longest step has room for boxes.
+	const roomy = 24
+	var about, votes, roles []string
+	for _, part := range draw.Wrap(words.Prose(s.Text), min(w-2, 100)) {
+		about = append(about, draw.NewLine(w).Add(sc.Plain, " "+part).String())
 	}
-	for _, part := range draw.Wrap(words.Prose(s.Text), w-2) {
-		out = append(out, draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Strong, part).String())
+	at := v.moment(s)
+	if at >= 0 && at < len(s.Moments) {
+		votes, roles = tourVotes(sc, w, s.Moments[at], h >= roomy), tourRoles(sc, w, s.Moments[at])
 	}
-	out = append(out, draw.NewLine(w).String())
-	for _, l := range s.Lines {
-		sentence(sc.Plain, sc.Glyph.This, words.Prose(l))
-	}
-	switch {
-	case s.Err != nil && !s.Running:
-		sentence(sc.Weak, sc.Glyph.Silent, "This is not what should be seen: "+words.Prose(s.Err.Error()))
-	case s.Running:
-		sentence(sc.Dim, sc.Glyph.Free, sc.Glyph.Ellipsis)
-	}
-	return out
-}
-
-// locks is what the nodes have: the tour's nodes, and each lock on them.
-func (v *tourView) locks(sc *scene, w int, s demo.TourStatus) []string {
-	ln := draw.NewLine(w).Add(sc.Plain, " ")
-	for _, n := range s.Nodes {
-		st, glyph := sc.Calm, sc.Glyph.This
-		if said := labWord(n.State); said != "up" {
-			st, glyph = sc.Weak, sc.Glyph.Silent
+	var all, chosen, failure []string
+	for i, l := range s.Lines {
+		if i == at {
+			chosen = draw.Hanging(draw.NewLine(w).Add(sc.Strong, " "+sc.Glyph.Cursor+" "+words.Number(i+1)), 5, sc.Strong, words.Prose(l))
+			all = append(all, chosen...)
+		} else {
+			all = append(all, draw.Hanging(draw.NewLine(w).To(3).Add(sc.Dim, words.Number(i+1)), 5, sc.Plain, words.Prose(l))...)
 		}
-		ln.Add(sc.Plain, text.CleanMax(n.Name, 16)+" ").Add(st, glyph+" "+labWord(n.State)).Add(sc.Plain, "   ")
 	}
-	out := []string{ln.String()}
-	if !sc.loaded {
-		return out
+	if s.Err != nil && !s.Running {
+		failure = draw.Hanging(draw.NewLine(w).To(3).Add(sc.Weak, sc.Glyph.Silent), 5, sc.Weak, "This is not what should be seen: "+words.Prose(s.Err.Error()))
 	}
-	locks := slices.Clone(sc.snap.Locks)
-	slices.SortFunc(locks, func(a, b *inspect.Lock) int { return strings.Compare(a.ID.Key, b.ID.Key) })
-	for _, l := range locks {
-		ln := draw.NewLine(w).Add(sc.Plain, " ")
-		st, badge := sc.badge(words.Headline(sc.snap, l))
-		ln.Add(st, sc.Fit(badge, 11)).Add(sc.Plain, " ")
-		strip(sc, ln, l)
-		ln.Add(sc.Plain, "  "+sc.FitMiddle(live.Key(l.ID.Key), min(24, w/3))+"  ")
-		if l.State != inspect.Expired {
-			ln.Add(sc.Plain, sc.voice().Owners(l)+"  ")
-			if d, ok := l.Expiry.Remaining(sc.now); ok && d > 0 {
-				ln.Add(sc.Dim, text.Duration(d)+" left")
-			}
+	gap := []string{draw.NewLine(w).String()}
+	if at < 0 {
+		return slices.Concat(failure, about)
+	}
+	seen := text.Safe(" SEEN, one moment after the other")
+	if w < tourWidth {
+		seen = " SEEN"
+	}
+	head := []string{draw.Ends(w, draw.NewLine(w).Add(sc.Dim, seen), draw.NewLine(w).Add(sc.Dim, "the picture shows moment "+words.Number(at+1)+" "))}
+	// A small screen keeps the chosen line and its picture to the last.
+	for _, lines := range [][]string{
+		slices.Concat(about, gap, votes, gap, roles, gap, head, all, failure),
+		slices.Concat(about, votes, roles, head, all, failure),
+		slices.Concat(about, votes, roles, chosen, failure),
+		slices.Concat(about, votes, chosen, failure),
+		slices.Concat(votes, chosen, failure),
+	} {
+		if len(lines) <= h {
+			return lines
 		}
-		out = append(out, ln.String())
 	}
-	if len(locks) == 0 {
-		out = append(out, draw.NewLine(w).Add(sc.Dim, " no lock at present").String())
-	}
-	return out
+	return slices.Concat(failure, chosen, votes)
 }

@@ -2,11 +2,14 @@ package tui
 
 import (
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/charmbracelet/x/exp/golden"
+
 	"dlock/demo"
-	"dlock/inspect"
 )
 
 func TestTour(t *testing.T) {
@@ -16,7 +19,7 @@ func TestTour(t *testing.T) {
 	s.load(incident())
 	s.tick()
 	// What was asked for is on the screen before it has begun.
-	s.mustShow("Tour 1 of 11", demo.Steps[0].Title)
+	s.mustShow("step 1 of 17", demo.Steps[0].Title)
 	s.press("right", "enter", "a", "left", "left", "left")
 	if want := []int{0, 1, 2, 2, 1, 0}; !slices.Equal(tour.did, want) {
 		t.Errorf("did %v, want %v", tour.did, want)
@@ -29,7 +32,7 @@ func TestTour(t *testing.T) {
 		t.Errorf("the last step is %d", at)
 	}
 	s.press("2", "4")
-	s.mustShow("Tour 11 of 11")
+	s.mustShow("step 17 of 17")
 	s.press("1", "q")
 	if s.quit {
 		t.Error("q in another view quits")
@@ -48,7 +51,7 @@ func TestTourTellsWhatIsSeen(t *testing.T) {
 		s.app.tour.wanted = 5
 		s.load(incident())
 		s.tick()
-		s.mustShow("Tour 6 of 11: Nodes die", "n3 and n5 are dead.", "other three.", "n3 ✗ KILLED", "going on")
+		s.mustShow("6. Nodes die", "other three.", "DEAD", "going on")
 		tour.status.Running, tour.status.Err = false, errBoom
 		s.tick()
 		s.mustShow("This is not what should be seen: boom")
@@ -58,25 +61,93 @@ func TestTourTellsWhatIsSeen(t *testing.T) {
 	}
 }
 
-// How long a lock lasts is said only of locks of which it is known.
-func TestTourSaysWhatIsLeftWhereItIsKnown(t *testing.T) {
-	s := newScreen(t, 120, 36, plain, Config{Title: "tour", Tour: &fakeTour{status: tourStatus()}})
-	for _, c := range []struct {
-		expiry inspect.Expiry
-		left   bool
-	}{{in(3 * time.Second), true}, {inspect.Expiry{}, false}, {inspect.Expiry{Never: true}, false}, {in(-time.Second), false}} {
-		l := lockOf("lock:tour:order", "huuuh", inspect.Unknown, time.Second)
-		l.Expiry = c.expiry
-		snap := incident()
-		snap.Locks = refs(l)
-		s.load(snap)
-		s.tick()
-		s.mustShow("lock:tour:order")
-		if c.left {
-			s.mustShow("3.0s left")
-		} else {
-			s.mustNotShow("? left", "never left", "check left", "s left")
+func TestTourPictureIsOfTheChosenMoment(t *testing.T) {
+	tour := &fakeTour{status: tourStatus()}
+	s := newScreen(t, 80, 24, plain, Config{Title: "tour", Tour: tour})
+	s.app.tour.wanted = 5
+	s.load(incident())
+	s.tick()
+	first, second := []string{"> 1 n3 and", "shows moment 1", "4.0s left"}, []string{"> 2 Alice", "shows moment 2", "9.0s left"}
+	s.mustShow(second...)
+	s.mustNotShow("LIVE", "nodes up")
+	tour.status.Running = false
+	s.tick()
+	s.mustShow(first...)
+	s.press("down", "down")
+	s.tick()
+	s.mustShow(second...)
+	s.press("up")
+	s.mustShow(first...)
+	s.press("down", "a")
+	s.mustShow(first...)
+	s.press("1")
+	s.mustShow("as they are now")
+}
+
+// Each step is really done, and each of its moments is whole on the screen.
+func TestTourSteps(t *testing.T) {
+	t.Parallel()
+	all := make([]demo.Seen, len(demo.Steps))
+	var done sync.WaitGroup
+	for i := range all {
+		done.Go(func() {
+			tour, err := demo.StartTour(t.Context(), demo.TourConfig{Seed: 3})
+			if err == nil {
+				defer tour.Close()
+				all[i], err = tour.Do(t.Context(), i)
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	done.Wait()
+	var screens strings.Builder
+	for i, seen := range all {
+		for _, m := range seen.Moments {
+			for n := range m.Votes {
+				if m.Votes[n].Left >= 0 {
+					m.Votes[n].Left = 3 * time.Second
+				}
+			}
 		}
+		for _, size := range [][2]int{{80, 24}, {120, 36}} {
+			s := newScreen(t, size[0], size[1], plain, Config{Title: "the tour", Tour: &fakeTour{status: demo.TourStatus{Seen: seen}}})
+			s.app.tour.wanted = i
+			s.tick()
+			if size[0] == 80 {
+				screens.WriteString(s.view() + "\n")
+				flowing := strings.Join(strings.Fields(s.view()), " ")
+				for _, sentence := range append([]string{seen.Text}, seen.Lines...) {
+					if !strings.Contains(flowing, sentence) {
+						t.Errorf("step %d lacks %q", i+1, sentence)
+					}
+				}
+			}
+			s.press("g")
+			for _, m := range seen.Moments {
+				s.mustShow(m.Caption())
+				for _, v := range m.Votes {
+					s.mustShow(v.Node, " "+v.Word()+" ")
+				}
+				for _, r := range m.Roles {
+					s.mustShow(r.Name, r.Does, r.Note)
+				}
+				s.press("down")
+			}
+		}
+	}
+	golden.RequireEqual(t, screens.String())
+}
+
+func TestTourBeginsARunningStepAgain(t *testing.T) {
+	tour := &fakeTour{status: tourStatus()}
+	s := newScreen(t, 80, 24, plain, Config{Title: "tour", Tour: tour})
+	running := s.app.goOn()
+	s.press("a")
+	s.send(running())
+	if want := []int{0, 0}; !slices.Equal(tour.did, want) {
+		t.Errorf("did %v, want %v", tour.did, want)
 	}
 }
 

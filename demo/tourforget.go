@@ -1,0 +1,167 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/lockcore"
+	"dlock/lockcore/oneline"
+)
+
+// The steps in which a node forgets its vote.
+
+// onBareQuorum has Alice take the lock on the first three nodes alone.
+func (s *stage) onBareQuorum(ctx context.Context, lease time.Duration) (*lockcore.Lock, error) {
+	s.alice.cutFrom(s.need)
+	s.holds("alice", "")
+	return s.take(ctx, s.alice, lease)
+}
+
+const bareQuorumLine = "Alice cannot reach n4 and n5. She holds the lock with three votes."
+
+// secondHolder has Bob take the lock while Alice's lease runs.
+func (s *stage) secondHolder(ctx context.Context, hers *lockcore.Lock) error {
+	if _, err := s.take(ctx, s.bob, longLease); err != nil {
+		return err
+	}
+	if !hers.Valid() {
+		return fmt.Errorf("%w: two holders at once", errMissed)
+	}
+	s.plays(Role{Name: "alice", Does: "HOLDS " + s.resource, Note: "so she believes: her lease still runs", Harm: true})
+	s.plays(Role{Name: "bob", Does: "HOLDS " + s.resource, Note: "both work at once", Harm: true})
+	return nil
+}
+
+func showFailover(ctx context.Context, s *stage) (err error) {
+	p, err := startPair(ctx, s.tour.lab.Kind())
+	if err != nil {
+		return err
+	}
+	defer func() { err = oneline.Join(err, p.close()) }()
+	primary, replica := p.both()
+	s.nodes = []stageNode{{primary, "primary", p.clients[primary].Client()}, {replica, "replica", p.clients[replica].Client()}}
+	// Bob comes after the fail-over, when clients are sent to the replica.
+	if err := s.cast(s.nodes[:1], s.nodes[1:], lockcore.WithDurable()); err != nil {
+		return err
+	}
+	first, err := s.settled(ctx, longLease)
+	if err != nil {
+		return err
+	}
+	if err := s.say(ctx, "aa", "Most times all is well: the replica soon has a copy of Alice's lock."); err != nil {
+		return err
+	}
+	if err := s.giveUp(ctx, first); err != nil {
+		return err
+	}
+	p.unfollow()
+	if p.lab.Kind() == lab.Process {
+		if err := s.nodes[1].client.Do(ctx, "REPLICAOF", "NO", "ONE").Err(); err != nil {
+			return err
+		}
+	}
+	lock, err := s.take(ctx, s.alice, longLease)
+	if err != nil {
+		return err
+	}
+	if err := s.say(ctx, "a-", "The next time she takes the lock, the copy does not get through."); err != nil {
+		return err
+	}
+	if err := primary.Kill(); err != nil {
+		return err
+	}
+	if err := s.say(ctx, "--", "The primary dies. The replica takes over and knows of no lock."); err != nil {
+		return err
+	}
+	if err := s.secondHolder(ctx, lock); err != nil {
+		return err
+	}
+	return s.say(ctx, "-b", "Bob asks the replica and gets the lock: the fail-over made two holders.")
+}
+
+// emptied has Alice hold the lock with three votes, of which n3 then loses one.
+func (s *stage) emptied(ctx context.Context, lease time.Duration) (*lockcore.Lock, error) {
+	lock, err := s.onBareQuorum(ctx, lease)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.say(ctx, "aaa--", bareQuorumLine); err != nil {
+		return nil, err
+	}
+	if err := s.nodes[2].Restart(ctx, true); err != nil {
+		return nil, err
+	}
+	s.holds("alice", "she does not know that a vote is gone")
+	return lock, s.say(ctx, "aa---", "n3 crashes and comes back empty. It has forgotten its vote.")
+}
+
+func showEmptyNode(ctx context.Context, s *stage) error {
+	lock, err := s.emptied(ctx, longLease)
+	if err != nil {
+		return err
+	}
+	if err := s.secondHolder(ctx, lock); err != nil {
+		return err
+	}
+	return s.say(ctx, "aabbb", "Bob gets n3, n4 and n5, also a quorum. The lock has two holders.")
+}
+
+func showQuarantine(ctx context.Context, s *stage) error {
+	// Two moments must fit into the usual lease: a longer lock would be copied back to n3.
+	s.pace = min(s.pace, lockcore.DefaultTTL/4)
+	if err := s.cast(s.nodes, s.nodes); err != nil {
+		return err
+	}
+	// A first lock marks the nodes as in use. A node without that mark has lost
+	// its data.
+	first, err := s.settled(ctx, lockcore.DefaultTTL, lockcore.WithWait(lockcore.DefaultWait))
+	if err != nil {
+		return err
+	}
+	if err := s.giveUp(ctx, first); err != nil {
+		return err
+	}
+	lock, err := s.emptied(ctx, lockcore.DefaultTTL)
+	if err != nil {
+		return err
+	}
+	// Once Alice's lease is over, Bob's answer proves nothing.
+	if err := oneline.Join(s.refused(ctx), lock.Err()); err != nil {
+		return err
+	}
+	s.holds("alice", "she won a quorum, and that lease still runs")
+	s.is("bob", "IS REFUSED", "he cannot win a quorum")
+	return s.say(ctx, "aaq--", "Bob asks. n3 is found empty and abstains. n4 and n5 are too few, so he gives their votes back.")
+}
+
+func showClockJump(ctx context.Context, s *stage) (err error) {
+	lock, err := s.onBareQuorum(ctx, longLease)
+	if err != nil {
+		return err
+	}
+	if err := s.say(ctx, "aaa--", bareQuorumLine); err != nil {
+		return err
+	}
+	n3, how := s.nodes[2], "The clock of n3 jumps a minute ahead"
+	switch err = n3.JumpClock(time.Minute); {
+	case err == nil:
+		defer func() { err = oneline.Join(err, n3.JumpClock(-time.Minute)) }()
+	case errors.Is(err, lab.ErrNoClock):
+		how = "n3 has this machine's clock, so the tour takes a minute off the lease there, as a jump would"
+		err = n3.client.PExpire(ctx, s.key(), longLease-time.Minute).Err()
+	}
+	if err != nil {
+		return err
+	}
+	s.holds("alice", "she does not know that a vote is gone")
+	if err := s.say(ctx, "aa---", "%s. For n3 her lease is over.", how); err != nil {
+		return err
+	}
+	if err := s.secondHolder(ctx, lock); err != nil {
+		return err
+	}
+	return s.say(ctx, "aabbb", "Bob gets n3, n4 and n5: two holders. What protects the data then is the fencing token, at the end of this tour.")
+}

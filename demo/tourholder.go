@@ -1,0 +1,167 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/store"
+	"dlock/lockcore"
+	"dlock/lockcore/fence"
+	"dlock/lockcore/oneline"
+)
+
+// The steps in which the nodes are well and a holder does the harm.
+
+// homeMade leaves one node in the picture, with Mallory in Alice's place.
+func (s *stage) homeMade() redis.UniversalClient {
+	s.nodes, s.need, s.resource, s.roles[0].Name = s.nodes[:1], 1, "tour:report", "mallory"
+	return s.nodes[0].client
+}
+
+func showTwoSteps(ctx context.Context, s *stage) error {
+	server := s.homeMade()
+	if err := server.SetNX(ctx, s.key(), "mallory", 0).Err(); err != nil {
+		return err
+	}
+	if got, err := server.SetNX(ctx, s.key(), "bob", longLease).Result(); err != nil || got {
+		return oneline.Join(errors.New("bob was not refused"), err)
+	}
+	s.is("mallory", "IS DEAD", "she never sent EXPIRE")
+	s.plays(Role{Name: "bob", Does: "IS REFUSED", Note: "until somebody deletes the lock", Harm: true})
+	if err := s.say(ctx, "m", "The lock has no lease. It never ends by itself, and Bob stays out."); err != nil {
+		return err
+	}
+	s.resource = "tour:invoice"
+	if err := server.Do(ctx, "SET", s.key(), "mallory", "NX", "PX", s.lease.Milliseconds()).Err(); err != nil {
+		return err
+	}
+	s.is("mallory", "IS DEAD", "but her lock has a lease")
+	s.is("bob", "does nothing yet", "")
+	if err := s.say(ctx, "m", "Again, with one command that does both: SET key value NX PX lease."); err != nil {
+		return err
+	}
+	return s.say(ctx, "-", "This lock ends by itself, whenever Mallory dies.")
+}
+
+func showBareDel(ctx context.Context, s *stage) error {
+	server := s.homeMade()
+	if err := server.SetNX(ctx, s.key(), "mallory", s.lease/10).Err(); err != nil {
+		return err
+	}
+	if err := s.until(ctx, "bob's turn", func() bool { return server.SetNX(ctx, s.key(), "bob", longLease).Val() }); err != nil {
+		return err
+	}
+	s.is("mallory", "STILL WORKS", "her lease is over")
+	s.holds("bob", "")
+	if err := s.say(ctx, "b", "Mallory's lease has ended, and Bob has taken the lock."); err != nil {
+		return err
+	}
+	if err := server.Del(ctx, s.key()).Err(); err != nil {
+		return err
+	}
+	s.is("mallory", "IS DONE", "she sent DEL")
+	s.plays(Role{Name: "bob", Does: "WORKS WITHOUT A LOCK", Note: "and does not know it", Harm: true})
+	if err := s.say(ctx, "-", "Her DEL deletes Bob's lock. Anybody can take it while he works."); err != nil {
+		return err
+	}
+	s.roles[0].Name = "alice"
+	if err := s.cast(s.nodes, s.nodes, lockcore.WithDurable()); err != nil {
+		return err
+	}
+	lock, err := s.take(ctx, s.alice, s.lease)
+	if err != nil {
+		return err
+	}
+	if _, err := s.succeed(ctx, lock); err != nil {
+		return err
+	}
+	if err := lock.Release(ctx); !errors.Is(err, lockcore.ErrLost) {
+		return oneline.Join(errors.New("alice's late release did not say that the lock was lost"), err)
+	}
+	s.is("alice", "IS DONE", "she is told that she had lost the lock")
+	return s.say(ctx, "b", "Alice's late release deletes only what is hers. Bob's lock stays.")
+}
+
+func showPausedHolder(ctx context.Context, s *stage) error { return s.pausedHolder(ctx, false) }
+
+func showFence(ctx context.Context, s *stage) error { return s.pausedHolder(ctx, true) }
+
+// pausedHolder has Alice write after her lease, to a store that checks fencing
+// tokens or does not.
+func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
+	const item = "phone"
+	s.resource = "tour:phone"
+	st, run := s.tour.store, s.tour.runs
+	if err := st.Add(ctx, run, item, 10); err != nil {
+		return err
+	}
+	rows := func(lock *lockcore.Lock) store.Access {
+		if fenced {
+			return st.Fenced(run, item, lock.Fence())
+		}
+		return st.Plain(run, item)
+	}
+	// Tokens are spoken of only where the store looks at them.
+	token := func(format string, lock *lockcore.Lock) string {
+		if !fenced {
+			return ""
+		}
+		return fmt.Sprintf(format, lock.Fence())
+	}
+	// A paused program renews nothing.
+	lock, err := s.take(ctx, s.alice, s.lease)
+	if err != nil {
+		return err
+	}
+	hers := rows(lock)
+	stock, err := hers.Read(ctx)
+	if err != nil {
+		return err
+	}
+	s.is("alice", "IS PAUSED", token("fencing token %d; ", lock)+"she holds the lock")
+	s.is("store", fmt.Sprintf("stock %d", stock.Amount), token("highest token seen: %d", lock))
+	if err := s.say(ctx, "aaaaa", "Alice%s reads a stock of %d and is paused.", token(", with token %d,", lock), stock.Amount); err != nil {
+		return err
+	}
+	theirs, err := s.succeed(ctx, lock)
+	if err != nil {
+		return err
+	}
+	his := rows(theirs)
+	read, err := his.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if err := his.Write(ctx, read, store.Entry{Worker: "bob", Amount: -1}); err != nil {
+		return err
+	}
+	s.is("alice", "IS PAUSED", token("fencing token %d; ", lock)+"her lease is over")
+	s.holds("bob", token("fencing token %d", theirs))
+	s.is("store", fmt.Sprintf("stock %d", read.Amount-1), token("highest token seen: %d", theirs))
+	if err := s.say(ctx, "bbbbb", "Her lease ends. Bob gets the lock%s and sells a phone: the stock is %d.", token(", with token %d,", theirs), read.Amount-1); err != nil {
+		return err
+	}
+
+	wrote := hers.Write(ctx, stock, store.Entry{Worker: "alice", Amount: -1})
+	audit, err := st.Audit(ctx, run)
+	if err != nil {
+		return err
+	}
+	if !fenced {
+		if wrote != nil || audit.Lost != 1 {
+			return fmt.Errorf("her write was not the damage it should be: %v, %+v", wrote, audit)
+		}
+		s.plays(Role{Name: "alice", Does: "WRITES WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
+		s.plays(Role{Name: "store", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("%d phones are left", stock.Amount-2), Harm: true})
+		return s.say(ctx, "bbbbb", "Alice wakes, sells a phone from the %d she read, and writes %d. Two phones are sold and one is counted.", stock.Amount, stock.Amount-1)
+	}
+	var stale *fence.StaleError
+	if !errors.As(wrote, &stale) || audit.Damaged() || audit.Entries != 1 {
+		return fmt.Errorf("her write was not refused: %v, %+v", wrote, audit)
+	}
+	s.is("alice", "IS REFUSED by the store", token("fencing token %d is too small", lock))
+	return s.say(ctx, "bbbbb", "Alice wakes and writes with token %d. The store has seen %d and refuses: her sale fails, and the stock is right.", stale.Token, theirs.Fence())
+}

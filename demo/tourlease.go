@@ -1,0 +1,279 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"dlock/lockcore"
+	"dlock/lockcore/oneline"
+)
+
+// The steps in which quorum and lease do what they are for.
+
+func showAcquire(ctx context.Context, s *stage) error {
+	if err := s.say(ctx, "-----", "The lock %s is free: no node has given its vote.", s.resource); err != nil {
+		return err
+	}
+	if _, err := s.take(ctx, s.alice, longLease); err != nil {
+		return err
+	}
+	s.holds("alice", "she may work on the order")
+	return s.say(ctx, "aaaaa", "Alice asks all nodes at once. Each votes for her by storing her name; %d votes would have been enough.", s.need)
+}
+
+// refused has Bob ask for the lock and checks that Alice is in his way.
+func (s *stage) refused(ctx context.Context) error {
+	_, err := s.take(ctx, s.bob, lockcore.DefaultTTL)
+	var held *lockcore.NotAcquiredError
+	if !errors.As(err, &held) || held.Owner != "alice" {
+		return oneline.Join(errors.New("bob was not told that alice holds the lock"), err)
+	}
+	return nil
+}
+
+// settled has Alice take the lock and waits for the votes beyond her quorum too.
+func (s *stage) settled(ctx context.Context, lease time.Duration, more ...lockcore.Option) (*lockcore.Lock, error) {
+	lock, err := s.take(ctx, s.alice, lease, more...)
+	if err != nil {
+		return nil, err
+	}
+	s.holds("alice", "")
+	_, err = s.await(ctx, "aaaaa")
+	return lock, err
+}
+
+// succeed has Bob take the lock when Alice's lease is over on all nodes.
+func (s *stage) succeed(ctx context.Context, hers *lockcore.Lock) (*lockcore.Lock, error) {
+	if _, err := s.await(ctx, "-----"); err != nil {
+		return nil, err
+	}
+	his, err := s.take(ctx, s.bob, longLease)
+	switch {
+	case err != nil:
+		return nil, err
+	case hers.Valid():
+		return nil, errors.New("alice's lease has outlasted her votes")
+	case his.Fence() <= hers.Fence():
+		return nil, errors.New("bob's fencing token is not higher than alice's")
+	}
+	s.holds("bob", "")
+	return his, nil
+}
+
+func showRefusal(ctx context.Context, s *stage) error {
+	lock, err := s.settled(ctx, longLease)
+	if err != nil {
+		return err
+	}
+	if err := s.refused(ctx); err != nil {
+		return err
+	}
+	s.is("bob", "IS REFUSED", "no vote is left for him")
+	if err := s.say(ctx, "aaaaa", "Bob is refused, and told that Alice holds the lock."); err != nil {
+		return err
+	}
+	got := make(chan error, 1)
+	go func() {
+		_, err := s.take(ctx, s.bob, longLease, lockcore.WithWait(tourPatience))
+		got <- err
+	}()
+	queue := lockcore.CompanionKey(lockcore.DefaultPrefix, lockcore.QueueCompanion, lock.Key())
+	lacksBob := func(n stageNode) bool { return n.client.ZCard(ctx, queue).Val() != 1 }
+	if err := s.until(ctx, "bob in the queue", func() bool { return !slices.ContainsFunc(s.nodes, lacksBob) }); err != nil {
+		return err
+	}
+	s.is("bob", "WAITS", "first in the queue")
+	if err := s.say(ctx, "aaaaa", "Bob waits. The nodes keep his place in a queue."); err != nil {
+		return err
+	}
+	if err := lock.Release(ctx); err != nil {
+		return err
+	}
+	if err := <-got; err != nil {
+		return err
+	}
+	s.is("alice", "IS DONE", "")
+	s.holds("bob", "")
+	return s.say(ctx, "bbbbb", "Alice releases the lock, and the nodes hand their votes to Bob.")
+}
+
+func showLease(ctx context.Context, s *stage) error {
+	lock, err := s.take(ctx, s.alice, s.lease)
+	if err != nil {
+		return err
+	}
+	s.holds("alice", "until her lease ends")
+	if err := s.say(ctx, "aaaaa", "Alice takes the lock on a short lease, and never releases it."); err != nil {
+		return err
+	}
+	if err := toldExpired(ctx, lock); err != nil {
+		return err
+	}
+	s.is("alice", "HAS LOST the lock", "she counted the lease down too")
+	return s.say(ctx, "-----", "The lease is over. The lock is free, and nobody had to clean up.")
+}
+
+func showRenewal(ctx context.Context, s *stage) error {
+	lock, err := s.settled(ctx, s.lease, lockcore.WithWatchdog(true))
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := s.say(ctx, "aaaaa", "Alice takes the lock on the same short lease, and works."); err != nil {
+		return err
+	}
+	if err := s.until(ctx, "work longer than the lease", func() bool { return time.Since(began) > s.lease && lock.Renewals() > 0 }); err != nil {
+		return err
+	}
+	if err := lock.Err(); err != nil {
+		return err
+	}
+	s.holds("alice", "her watchdog renews the lease")
+	return s.say(ctx, "aaaaa", "Her first lease would be over, yet she has time left: it was renewed.")
+}
+
+func showDeadHolder(ctx context.Context, s *stage) error {
+	lock, err := s.settled(ctx, s.lease, lockcore.WithWatchdog(true))
+	if err != nil {
+		return err
+	}
+	s.alice.cutFrom(0)
+	s.is("alice", "IS CUT OFF", "she can neither renew nor release")
+	if err := s.say(ctx, "aaaaa", "Alice is cut off. Her votes stand for the rest of her lease."); err != nil {
+		return err
+	}
+	if err := toldExpired(ctx, lock); err != nil {
+		return err
+	}
+	s.is("alice", "HAS LOST the lock", "she must stop her work")
+	if err := s.say(ctx, "-----", "The lease ends. Her program still runs, so her own clock tells her."); err != nil {
+		return err
+	}
+	if _, err := s.succeed(ctx, lock); err != nil {
+		return err
+	}
+	return s.say(ctx, "bbbbb", "Bob asks and gets the lock.")
+}
+
+func showMinority(ctx context.Context, s *stage) error {
+	lock, err := s.settled(ctx, longLease)
+	if err != nil {
+		return err
+	}
+	dead, err := s.kill(tourNodes - s.need)
+	if err != nil {
+		return err
+	}
+	if err := s.say(ctx, "aaaaa", "%s are dead.", dead); err != nil {
+		return err
+	}
+	if err := lock.Extend(ctx); err != nil {
+		return err
+	}
+	s.holds("alice", "three votes are enough")
+	if err := s.say(ctx, "aaaaa", "Alice renews her lease on the other three."); err != nil {
+		return err
+	}
+	s.resource = "tour:invoice"
+	if _, err := s.take(ctx, s.bob, longLease); err != nil {
+		return err
+	}
+	s.holds("bob", "")
+	return s.say(ctx, "bbbbb", "Bob takes another lock, %s, on the same three.", s.resource)
+}
+
+func showNoQuorum(ctx context.Context, s *stage) error {
+	// The lease has to last for two moments.
+	lock, err := s.settled(ctx, 2*s.lease, lockcore.WithWatchdog(true))
+	if err != nil {
+		return err
+	}
+	dead, err := s.kill(s.need)
+	if err != nil {
+		return err
+	}
+	s.is("alice", "CANNOT RENEW", "she holds the lock until her lease ends")
+	if err := s.say(ctx, "aaaaa", "%s are dead.", dead); err != nil {
+		return err
+	}
+	_, err = s.bob.locker.TryAcquire(ctx, "tour:invoice", lockcore.WithTTL(longLease), lockcore.WithNodeTimeout(s.lease/2))
+	var few *lockcore.NoQuorumError
+	if !errors.As(err, &few) {
+		return oneline.Join(errors.New("bob was not told that there is no quorum"), err)
+	}
+	s.is("bob", "IS REFUSED tour:invoice", "though nobody holds that lock")
+	if err := s.say(ctx, "aaaaa", "Bob asks for another lock in vain: %d of %d nodes must answer.", few.Need, few.Of); err != nil {
+		return err
+	}
+	if err := toldExpired(ctx, lock); err != nil {
+		return err
+	}
+	s.is("alice", "HAS LOST the lock", "she must stop her work")
+	return s.say(ctx, "-----", "Alice's lease ends, and she is told that the lock is lost.")
+}
+
+// giveUp releases a lock and waits until no node has it.
+func (s *stage) giveUp(ctx context.Context, lock *lockcore.Lock) error {
+	if err := lock.Release(ctx); err != nil {
+		return err
+	}
+	_, err := s.await(ctx, "-----")
+	return err
+}
+
+func showLateVotes(ctx context.Context, s *stage) error {
+	// A first grant connects and loads the scripts, so that a vote is one request.
+	first, err := s.settled(ctx, longLease)
+	if err != nil {
+		return err
+	}
+	if err := s.giveUp(ctx, first); err != nil {
+		return err
+	}
+	s.alice.slow(s.lease / 4)
+	lock, err := s.take(ctx, s.alice, s.lease)
+	if err != nil {
+		return err
+	}
+	if left := lock.Remaining(); left > s.lease*3/4 {
+		return fmt.Errorf("alice counts on %v of a lease of %v", left, s.lease)
+	}
+	s.holds("alice", "for less time than the nodes show")
+	if err := s.say(ctx, "aaaaa", "Her network is slow: asking takes a quarter of the lease. She holds the lock, but only for the rest of the lease."); err != nil {
+		return err
+	}
+	s.resource = "tour:invoice"
+	s.alice.slow(s.lease * 11 / 10)
+	if _, err := s.take(ctx, s.alice, s.lease); !errors.Is(err, lockcore.ErrNoQuorum) && !errors.Is(err, lockcore.ErrExpiredDuringAcquire) {
+		return oneline.Join(errors.New("alice was not told that the votes are late"), err)
+	}
+	s.is("alice", "HAS NO LOCK", "the votes came too late to count")
+	if err := s.say(ctx, "aaaaa", "For her next lock, asking takes longer than the whole lease. All five vote for her, but she has given up by then and does not begin her work."); err != nil {
+		return err
+	}
+	return s.say(ctx, "-----", "The late votes end, and the lock is free again.")
+}
+
+func showSummary(ctx context.Context, s *stage) error {
+	hers, err := s.onBareQuorum(ctx, s.lease)
+	if err != nil {
+		return err
+	}
+	s.holds("alice", fmt.Sprintf("fencing token %d", hers.Fence()))
+	if err := s.say(ctx, "aaa--", "QUORUM: a majority of the nodes. Alice has 3 votes of 5, so nobody else can have 3, and two nodes may be out of reach."); err != nil {
+		return err
+	}
+	s.is("alice", "HAS LOST the lock", fmt.Sprintf("fencing token %d", hers.Fence()))
+	if err := s.say(ctx, "-----", "LEASE: the time for which a lock is lent. Alice did not renew hers, so the lock is free again."); err != nil {
+		return err
+	}
+	his, err := s.succeed(ctx, hers)
+	if err != nil {
+		return err
+	}
+	s.holds("bob", fmt.Sprintf("fencing token %d", his.Fence()))
+	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that grows with each holder. A store that has seen Bob's %d refuses a late write with Alice's %d.", his.Fence(), hers.Fence())
+}

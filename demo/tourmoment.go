@@ -1,0 +1,160 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/lockcore"
+	"dlock/lockcore/oneline"
+)
+
+// Moment is how things stood when a line of the tour was said.
+type Moment struct {
+	// Resource is the lock that Votes are for; Need of them make a holder.
+	Resource string
+	Need     int
+	Votes    []NodeVote
+	Roles    []Role
+}
+
+// NodeVote is what a node stored under the lock's key.
+type NodeVote struct {
+	Node string
+	// Owner is "" where the lock is free. Left is negative without an expiry.
+	Owner string
+	Left  time.Duration
+	// A node that is Quarantined answers, but gives no vote.
+	Dead, Quarantined bool
+}
+
+// Word is the vote in one word: the owner's name, or why there is none.
+func (v NodeVote) Word() string {
+	switch {
+	case v.Dead:
+		return "DEAD"
+	case v.Owner != "":
+		return v.Owner
+	case v.Quarantined:
+		return "abstains"
+	}
+	return "free"
+}
+
+// Role is what somebody in a step does.
+type Role struct {
+	Name, Does, Note string
+	// Harm says that this is what a lock should have prevented.
+	Harm bool
+}
+
+// Caption says what the votes are for and how they stand.
+func (m Moment) Caption() string {
+	if m.Need == 1 {
+		return "who is stored as the holder of " + m.Resource
+	}
+	var owners []string
+	count := map[string]int{}
+	for _, v := range m.Votes {
+		if count[v.Owner]++; v.Owner != "" && count[v.Owner] == 1 {
+			owners = append(owners, v.Owner)
+		}
+	}
+	for i, o := range owners {
+		owners[i] = fmt.Sprintf("%s has %d", o, count[o])
+	}
+	if owners == nil {
+		owners = []string{"none given"}
+	}
+	return fmt.Sprintf("votes for %s: %s; the quorum is %d of %d", m.Resource, strings.Join(owners, ", "), m.Need, len(m.Votes))
+}
+
+// is says what somebody does, from the next moment on.
+func (s *stage) is(name, does, note string) { s.plays(Role{Name: name, Does: does, Note: note}) }
+
+func (s *stage) holds(name, note string) { s.is(name, "HOLDS "+s.resource, note) }
+
+func (s *stage) plays(r Role) {
+	if i := slices.IndexFunc(s.roles, func(o Role) bool { return o.Name == r.Name }); i >= 0 {
+		s.roles[i] = r
+		return
+	}
+	s.roles = append(s.roles, r)
+}
+
+// vote reads what the node stores under a key.
+func (n stageNode) vote(ctx context.Context, key string) (NodeVote, error) {
+	v := NodeVote{Node: n.label, Dead: n.State() == lab.Down}
+	if v.Dead {
+		return v, nil
+	}
+	pipe := n.client.TxPipeline()
+	values, left := pipe.MGet(ctx, key, lockcore.NodeKey(lockcore.DefaultPrefix)), pipe.PTTL(ctx, key)
+	if _, err := pipe.Exec(ctx); err != nil {
+		return v, err
+	}
+	if value, ok := values.Val()[0].(string); ok {
+		v.Owner, v.Left = value, left.Val()
+		if token, ok := lockcore.ParseToken(value); ok {
+			v.Owner = token.Owner
+		}
+	}
+	if value, ok := values.Val()[1].(string); ok {
+		marker, _ := lockcore.ParseMarker(value)
+		v.Quarantined = marker.Until.After(time.Now())
+	}
+	return v, nil
+}
+
+// letter is the vote in a pattern: the owner's first letter, - for free, q for
+// quarantined.
+func (v NodeVote) letter() byte {
+	switch {
+	case v.Owner != "":
+		return v.Owner[0]
+	case v.Quarantined:
+		return 'q'
+	}
+	return '-'
+}
+
+// await reads the nodes until those that live match a pattern, which has a
+// letter for each node.
+func (s *stage) await(ctx context.Context, pattern string) ([]NodeVote, error) {
+	votes := make([]NodeVote, len(s.nodes))
+	var differs error
+	err := s.until(ctx, "the votes that the text speaks of", func() bool {
+		for i, n := range s.nodes {
+			if votes[i], differs = n.vote(ctx, s.key()); differs == nil && !votes[i].Dead && votes[i].letter() != pattern[i] {
+				differs = fmt.Errorf("%s says %q", n.label, votes[i].Word())
+			}
+			if differs != nil {
+				return false
+			}
+		}
+		return true
+	})
+	return votes, oneline.Join(err, differs)
+}
+
+// say tells a line once the nodes bear it out, keeps what they store with the
+// line, and leaves time to read.
+func (s *stage) say(ctx context.Context, pattern, format string, args ...any) error {
+	votes, err := s.await(ctx, pattern)
+	if err != nil {
+		return err
+	}
+	s.tour.tell(func(t *TourStatus) {
+		t.Lines = append(t.Lines, fmt.Sprintf(format, args...))
+		t.Moments = append(t.Moments, Moment{Resource: s.resource, Need: s.need, Votes: votes, Roles: slices.Clone(s.roles)})
+	})
+	select {
+	case <-time.After(s.pace):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
