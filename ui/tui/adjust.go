@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 	"dlock/ui/words"
 )
 
@@ -76,6 +78,22 @@ func (a *App) cycleOrder(by order) cmd {
 func (a *App) sortBeside(d int) cmd {
 	across := []order{byTrouble, byName, byWaiters, byOwner, byHeld, byTTL}
 	return a.sortLocks(across[(slices.Index(across, a.locks.by)+d+len(across))%len(across)], false)
+}
+
+// sortAt sorts by the column whose name stands in column x of the screen.
+func (a *App) sortAt(x int) cmd {
+	sc := a.scene()
+	t := a.locks.columns(sc, a.locks.visible(sc))
+	titles := each(t.Columns, func(c draw.Column[*inspect.Lock]) text.Safe { return c.Title })
+	a.locks.markSorted(sc, t) // the sign may move a title
+	i := t.TitleAt(x - (a.w-a.lay.inner())/2)
+	if i < 0 {
+		return nil
+	}
+	if by := slices.Index(orderTitles[:], titles[i]); by >= 0 {
+		return a.cycleOrder(order(by))
+	}
+	return a.tell("locks cannot be sorted by " + titles[i])
 }
 
 func (a *App) reverseLocks() cmd {

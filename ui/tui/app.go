@@ -174,7 +174,7 @@ func (a *App) update(msg tea.Msg) cmd {
 	case wheelMsg:
 		a.onWheel(msg.rows)
 	case clickMsg:
-		a.onClick(msg.x, msg.y)
+		return a.onClick(msg.x, msg.y)
 	case tickedMsg:
 		a.every = 0 // the train has arrived; pulse sends the next
 		return tea.Batch(a.tickDialog(), a.poll())
@@ -321,6 +321,9 @@ func (a *App) onScreen() []string {
 // fillLocks arranges the locks that are shown by a new filter or column, whatever
 // the order of the rows was.
 func (a *App) fillLocks() cmd {
+	if !a.loaded && !a.arranging {
+		return nil // no rows would be read as no locks
+	}
 	if a.paused {
 		return a.reorder(a.arrangement(a.shown, true))
 	}
@@ -428,7 +431,7 @@ func (a *App) lines() []string {
 	}
 	sc := a.scene()
 	if a.lay.tooSmall {
-		return sc.tooSmall(pick[text.Safe](a.typing(), "ctrl+c", "q"))
+		return sc.tooSmall(pick[text.Safe](a.takesText(), "ctrl+c", "q"))
 	}
 	out := make([]string, 0, a.h)
 	if own, ok := a.pane().(interface{ header(*scene) []string }); ok && a.help == nil {

@@ -78,7 +78,7 @@ func (f filter) unknown(nodes []inspect.NodeStatus) text.Safe {
 var (
 	stateWords     = []string{string(inspect.Held), string(inspect.Split), string(inspect.Partial), string(inspect.Unknown), string(inspect.Expired)}
 	flagWords      = []string{string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Expiring), string(inspect.Degraded), string(inspect.Leftover)}
-	signWords      = []string{"blocking", "silent"}
+	signWords      = []string{inspect.WordBlocking, inspect.WordSilent}
 	nodeStateWords = []string{string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica), string(inspect.NodeDenied), string(inspect.NodePending)}
 	kindWords      = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released), string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
 		string(inspect.GainedNode), string(inspect.WentSplit), string(inspect.WentNoTTL), string(inspect.NodeWentUp), string(inspect.NodeFell), string(inspect.Operator), string(inspect.Gap)}

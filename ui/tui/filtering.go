@@ -128,9 +128,6 @@ func (a *App) setFilter(s string) cmd {
 
 func (a *App) setLocksFilter(s string) cmd {
 	a.locks.filter = a.parse(s)
-	if !a.loaded {
-		return nil
-	}
 	return a.fillLocks()
 }
 

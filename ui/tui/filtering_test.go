@@ -144,3 +144,19 @@ func TestTextIsNeverACommand(t *testing.T) {
 		}
 	})
 }
+
+func TestTextInADialogIsNoCommand(t *testing.T) {
+	s := loaded(t, 80, 24, Config{})
+	s.press("X") // asks which owner, and q would close that
+	s.filterWith("sqs-queue")
+	s.mustShow("filter: sqs-queue")
+	s.press("esc")
+	s.filterWith("reindex")
+	s.press("X")
+	s.resize(40, 10)
+	s.press("q")
+	s.mustShow("ctrl+c quits")
+	if s.quit {
+		t.Error("a letter has quit the program")
+	}
+}

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -18,7 +19,7 @@ func (a *App) onKey(k draw.Key) cmd {
 	}
 	if a.lay.tooSmall {
 		// Nothing can be seen, so nothing but leaving may happen.
-		if (k.Name == "q" || k.Name == "f10") && !a.typing() {
+		if (k.Name == "q" || k.Name == "f10") && !a.takesText() {
 			return quit
 		}
 		return nil
@@ -29,6 +30,15 @@ func (a *App) onKey(k draw.Key) cmd {
 	}
 	if k.Name == "ctrl+z" && a.typing() {
 		return a.keys.named("suspend").press(a) // it types nothing
+	}
+	slash := k.Name == "/" || k.Name == "f4"
+	// What follows a slash is text, so a dialog that would take letters for answers gives way.
+	if slash && (a.undoing != nil || a.asking() && slices.Contains([]releaseStep{releaseChoosing, releaseRefused, releaseDone}, a.release.step)) {
+		closed := a.onKey(draw.Key{Name: "esc", At: k.At})
+		if a.undoing == nil && !a.asking() {
+			a.openFilter()
+		}
+		return closed
 	}
 	switch {
 	case a.release != nil:
@@ -55,7 +65,7 @@ func (a *App) onKey(k draw.Key) cmd {
 		return a.tell("pasted text presses no key; / or : opens a field for it")
 	case a.menu != nil && k.Name == ":":
 		a.menu = nil
-	case a.menu != nil && k.Name != "/" && k.Name != "f4":
+	case a.menu != nil && !slash:
 		return a.onMenuKey(k)
 	}
 	switch b := a.keys.lookup(a.view, k.Name); {
@@ -70,6 +80,11 @@ func (a *App) onKey(k draw.Key) cmd {
 
 // typing reports whether the filter or the command line is open.
 func (a *App) typing() bool { return a.input != nil || a.line != nil }
+
+// takesText reports whether letters go into a field, that of the dialog included.
+func (a *App) takesText() bool {
+	return a.typing() || a.asking() && a.release.step == releaseConfirming
+}
 
 // afterEsc is the key that came in one piece with an esc before it, as a slow line
 // brings them: terminals send the same for alt with that key, which means nothing
@@ -96,16 +111,20 @@ func (a *App) onWheel(rows int) {
 	}
 }
 
-// onClick selects the row under the pointer.
-func (a *App) onClick(_, y int) {
+// onClick selects the row under the pointer, or sorts by the column whose name is there.
+func (a *App) onClick(x, y int) cmd {
 	if a.asking() || a.undoing != nil || a.menu != nil || a.help != nil || a.lay.tooSmall || a.view != viewLocks {
-		return
+		return nil
 	}
 	row := y - a.lay.header - 2 // the border or rule, and the columns' names
+	if row == -1 {
+		return a.sortAt(x)
+	}
 	from, to := a.locks.Window()
-	if row < 0 || from+row >= to {
-		return
+	if row < 0 || from+row >= to || x >= a.w-a.lay.beside {
+		return nil
 	}
 	a.locks.Move(from + row - a.locks.Cursor)
 	a.locks.movedAt = a.now
+	return nil
 }

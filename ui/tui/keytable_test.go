@@ -106,3 +106,33 @@ func TestSavedTextHasNoColour(t *testing.T) {
 		}
 	}
 }
+
+func TestAClickOnAColumnsNameSorts(t *testing.T) {
+	for _, size := range [][2]int{{80, 24}, {120, 36}, {200, 50}} {
+		s := loaded(t, size[0], size[1], Config{})
+		click := func(title string, cell int) {
+			y := s.app.lay.header + 1
+			before, _, _ := strings.Cut(s.lines()[y], title)
+			s.send(timed{clickMsg{len([]rune(before)) + cell, y}, s.now})
+		}
+		for title, by := range map[string]order{"LOCK": byName, "WAITERS": byWaiters, "HELD BY": byOwner, "FOR": byHeld, "LEASE": byTTL} {
+			if by == byTTL && size[0] == 80 {
+				continue // no room for that column
+			}
+			click(title, len(title)-1)
+			s.mustSort(by, false)
+			click(title, 0)
+			s.mustSort(by, true)
+			click("STATE", 0)
+			s.mustSort(byTrouble, false)
+		}
+		click("VOTES", 0)
+		s.mustShow("cannot be sorted by VOTES")
+	}
+}
+
+func TestSortingBeforeTheFirstLookClaimsNothing(t *testing.T) {
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.press("W")
+	s.mustShow("Asking the nodes.")
+}

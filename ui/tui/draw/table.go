@@ -140,7 +140,24 @@ func (t *Table[R]) Head() *Line {
 		between = t.Kit.Plain
 	}
 	ln := NewLine(t.Width).Add(between, Blanks(t.Indent))
-	// A title over numbers may reach into what the title before it leaves blank.
+	return t.ofTitles().cells(ln, between, func(c *Column[R]) { t.put(ln, c, t.Kit.Dim, c.Title) })
+}
+
+// TitleAt is the index of the column whose title has cell x of the head, else -1.
+func (t *Table[R]) TitleAt(x int) int {
+	x -= t.Indent
+	for i, c := range t.ofTitles().Columns {
+		if x -= c.Before; 0 <= x && x < c.Width {
+			return i
+		}
+		x -= c.Width + cmp.Or(c.Pad, t.Gap)
+	}
+	return -1
+}
+
+// ofTitles is the table with the widths of its head: a title over numbers may reach into
+// what the title before it leaves blank.
+func (t *Table[R]) ofTitles() *Table[R] {
 	head := *t
 	head.Columns = slices.Clone(t.Columns)
 	for i := 1; i < len(head.Columns); i++ {
@@ -149,7 +166,7 @@ func (t *Table[R]) Head() *Line {
 			left.Width, c.Width = left.Width-more, c.Width+more
 		}
 	}
-	return head.cells(ln, between, func(c *Column[R]) { t.put(ln, c, t.Kit.Dim, c.Title) })
+	return &head
 }
 
 // Row adds a row's cells to a line, to which more may be added.

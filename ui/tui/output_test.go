@@ -1,0 +1,81 @@
+package tui
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"dlock/inspect"
+)
+
+// frameOf is what the framework writes for a screen after another, or after none.
+func frameOf(before, after []string) string {
+	lines := make([]string, len(after))
+	for i, l := range after {
+		if before == nil || before[i] != l {
+			lines[i] = l + pick(i < len(after)-1, "\r", "")
+		}
+	}
+	return ansi.CursorHomePosition + pick(before == nil, "\r", "") + strings.Join(lines, "\n") + ansi.CursorPosition(0, len(after))
+}
+
+// renewedLocks are 40 locks with leases of 10 s, each renewed every third second.
+func renewedLocks(since, now time.Time) inspect.Snapshot {
+	s := nothing()
+	s.At, s.Interval = now, time.Second
+	for i := range s.Target.Nodes {
+		n := &s.Target.Nodes[i]
+		n.SampledAt, n.RTT = now, inspect.Known(time.Duration(300+10*now.Second())*time.Microsecond)
+	}
+	for i := range 40 {
+		renewed := now.Add(-time.Duration((now.Second()+i)%3) * time.Second)
+		l := lockOf(fmt.Sprint("lock:job:", i), "hhhhh", inspect.Held, renewed.Sub(t0)+10*time.Second)
+		l.HeldSince, l.FullTTL, l.Renewals, l.LastRenewal, l.RenewalPeriod = since, 10*time.Second, 2, renewed, 3*time.Second
+		s.Locks = append(s.Locks, &l)
+	}
+	return s
+}
+
+func TestAQuietViewSendsLittle(t *testing.T) {
+	const seconds, most = 12, 2000
+	for _, age := range []time.Duration{10 * time.Second, time.Hour} {
+		s := newScreen(t, 120, 36, coloured, Config{})
+		var shown shownLines
+		var before []string
+		sent, frames := 0, 0
+		for passed := time.Duration(0); passed <= seconds*time.Second; passed += 100 * time.Millisecond {
+			switch s.now = t0.Add(passed); {
+			case passed%time.Second == 0:
+				s.load(renewedLocks(ago(age), s.now))
+			case (passed+500*time.Millisecond)%s.app.every == 0: // between the looks, which costs most
+				s.tick()
+			default:
+				continue
+			}
+			after := s.lines()
+			if n := len(shown.rewrite(frameOf(before, after))); before != nil {
+				sent, frames = sent+n, frames+1
+			}
+			before = after
+		}
+		s.mustShow("40 locks", "job:12")
+		t.Logf("held for %v: %d bytes a frame, %d a second", age, sent/frames, sent/seconds)
+		if sent/seconds >= most {
+			t.Errorf("that is not under %d", most)
+		}
+	}
+}
+
+// After a resize the terminal may show anything.
+func TestWhatIsDrawnAnewIsSentWhole(t *testing.T) {
+	var shown shownLines
+	lines := []string{"the first line", "the second line"}
+	for range 2 {
+		if sent := shown.rewrite(frameOf(nil, lines)); ansi.Strip(sent) != strings.Join(lines, "\n") {
+			t.Errorf("sent %q", sent)
+		}
+	}
+}
