@@ -37,12 +37,14 @@ type stay struct {
 	Visit
 	checker *checker
 	valid   func() bool
+	row     string // see inside
+	wants   string // the resource that the worker waits for meanwhile
 }
 
-// enter records that a worker is inside and tells how many others are, and how
-// many of these under a lock that is valid while this one's is.
-func (c *checker) enter(resource, worker string, in inside) (s *stay, others, violations uint64) {
-	s = &stay{Visit: Visit{Worker: worker, Resource: resource, Fence: in.fence, From: time.Now()}, checker: c, valid: in.valid}
+// enter records that a worker is inside. It tells whether another worker is, and
+// whether both have locks that are valid.
+func (c *checker) enter(resource, worker string, in inside) (s *stay, double, violation bool) {
+	s = &stay{Visit: Visit{Worker: worker, Resource: resource, Fence: in.fence, From: time.Now()}, checker: c, valid: in.valid, row: in.row}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.within == nil {
@@ -52,16 +54,19 @@ func (c *checker) enter(resource, worker string, in inside) (s *stay, others, vi
 		c.within[resource] = make(map[*stay]bool)
 	}
 	for other := range c.within[resource] {
-		others++
+		if other.row != s.row {
+			continue
+		}
+		double = true
 		// A holder whose lease has just ended has been told to leave and
 		// may not have got round to it.
 		if other.valid() && s.valid() {
-			violations++
+			violation = true
 		}
 	}
-	s.Double = others > 0
+	s.Double = double
 	c.within[resource][s] = true
-	return s, others, violations
+	return s, double, violation
 }
 
 // note changes what is known of a visit while it is on.

@@ -24,8 +24,8 @@ const (
 
 // linked are the options of a client's node. What a worker sends is short, so
 // that small buffers do.
-func linked(name string, dialer func(ctx context.Context, network, addr string) (net.Conn, error)) node.Options {
-	return node.Options{Name: name, Timeout: commandPatience, DialTimeout: dialPatience, PoolSize: connections, BufferSize: 4 << 10, Dialer: dialer}
+func linked(name string, dial dialer) node.Options {
+	return node.Options{Name: name, Timeout: commandPatience, DialTimeout: dialPatience, PoolSize: connections, BufferSize: 4 << 10, Dialer: dial}
 }
 
 // client is one process of a fleet: connections and lockers of its own, and a
@@ -36,14 +36,18 @@ type client struct {
 	nodes   []*node.Node
 	pair    *node.Node // the Redis with a replica, nil without
 	lockers map[Mode]*lockcore.Locker
+	// line ends when the client hangs up.
+	line    context.Context
+	endLine context.CancelFunc
 }
 
 // connect makes a client that reaches each node over the link to it that all
 // clients share, and over its own cable.
 func (d *Demo) connect(name string) (*client, error) {
 	k := &client{name: name, lockers: make(map[Mode]*lockcore.Locker)}
+	k.line, k.endLine = context.WithCancel(context.Background())
 	for i, url := range d.lab.URLs() {
-		n, err := node.Open(url, linked(nodeName(i), k.over(&d.links[i])))
+		n, err := node.Open(url, linked(nodeName(i), k.untilHangUp(k.over(&d.links[i]))))
 		if err != nil {
 			k.close()
 			return nil, err
@@ -68,7 +72,7 @@ func (k *client) locker(mode Mode, d *Demo) (*lockcore.Locker, error) {
 		voters = k.nodes[:1]
 	case Replica:
 		p := d.thePair()
-		n, err := node.Open(p.url(), linked("service", p.dialer(&k.cable)))
+		n, err := node.Open(p.url(), linked("service", k.untilHangUp(p.dialer(&k.cable))))
 		if err != nil {
 			return nil, err
 		}
@@ -87,20 +91,50 @@ func (k *client) locker(mode Mode, d *Demo) (*lockcore.Locker, error) {
 }
 
 // over is a dialer for a link that also is cut when the client's cable is.
-func (k *client) over(link *lab.Link) func(ctx context.Context, network, addr string) (net.Conn, error) {
+func (k *client) over(link *lab.Link) dialer {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		return k.cable.Over(ctx, func(ctx context.Context) (net.Conn, error) { return link.Dial(ctx, network, addr) })
 	}
 }
 
+// dialer makes a connection.
+type dialer = func(ctx context.Context, network, addr string) (net.Conn, error)
+
+// untilHangUp is a dialer that fails at once when the client has hung up.
+func (k *client) untilHangUp(dial dialer) dialer {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if k.line.Err() != nil {
+			return nil, net.ErrClosed
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(k.line, cancel)()
+		conn, err := dial(ctx, network, addr)
+		if err == nil && k.line.Err() != nil {
+			conn.Close()
+			return nil, net.ErrClosed
+		}
+		return conn, err
+	}
+}
+
+// hangUp breaks the client's connections for good, which ends every wait for a
+// node. Any goroutine may call it.
+func (k *client) hangUp() {
+	k.endLine()
+	k.cable.Cut()
+	k.cable.Heal() // closes what lived through the cut
+}
+
 // close ends what the client does and breaks its connections. Locks that it
 // holds end with their TTL.
 func (k *client) close() {
-	for _, locker := range k.lockers {
-		locker.Close()
-	}
+	k.hangUp()
 	node.CloseAll(k.nodes)
 	if k.pair != nil {
 		k.pair.Close()
+	}
+	for _, locker := range k.lockers {
+		locker.Close()
 	}
 }

@@ -61,6 +61,9 @@ type Config struct {
 	// Faults is [FaultsNone], [FaultsRandom], [FaultsRough], or the text of a
 	// script (see [ParseScript]); "" is the scenario's own weather.
 	Faults string
+	// ScriptOnce plays a script once, across all changes of mode. Otherwise
+	// Faults begin anew with each mode, so that modes can be compared.
+	ScriptOnce bool
 	// Store is a postgres:// URL; "" is an SQLite file of our own. It may
 	// hold a password, which is told to nobody.
 	Store string
@@ -188,7 +191,7 @@ func (d *Demo) start(ctx context.Context, u setup, plan faults) (err error) {
 	}
 	d.spawn(func() { d.eachRound((*round).arrive) })
 	d.spawn(func() { d.eachRound(d.weather) })
-	d.spawn(d.keepAuditing)
+	d.spawn(func() { d.eachRound(d.keepAuditing) })
 	d.spawn(func() { plan.run(d) })
 	return nil
 }

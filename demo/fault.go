@@ -201,6 +201,10 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 		return err
 	}
 	d.record(f, target, by)
+	d.noteOutage()
+	if target == nodeName(0) && (name == "resume" || name == "restart") {
+		d.sweepLate(ctx)
+	}
 	return nil
 }
 
@@ -213,7 +217,12 @@ func (d *Demo) record(f FaultInfo, target string, by time.Duration) {
 	d.note(text)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.active = slices.DeleteFunc(d.active, func(a ActiveFault) bool {
+	d.active = lasting(d.active, f, target, by)
+}
+
+// lasting changes a list of faults that last by one more thing that was done.
+func lasting(active []ActiveFault, f FaultInfo, target string, by time.Duration) []ActiveFault {
+	active = slices.DeleteFunc(active, func(a ActiveFault) bool {
 		if a.Target != target {
 			return false
 		}
@@ -225,12 +234,17 @@ func (d *Demo) record(f FaultInfo, target string, by time.Duration) {
 	})
 	// A worker is stopped only when it is inside, and says so itself.
 	if f.HealedBy != "" && f.Target != OnWorker {
-		d.active = append(d.active, ActiveFault{Name: f.Name, Target: target, By: by, Since: time.Now()})
+		active = append(active, ActiveFault{Name: f.Name, Target: target, By: by, Since: time.Now()})
 	}
+	return active
 }
 
 // HealAll ends everything that lasts.
 func (d *Demo) HealAll(ctx context.Context) error {
+	return d.healThose(ctx, func(ActiveFault) bool { return true })
+}
+
+func (d *Demo) healThose(ctx context.Context, chosen func(ActiveFault) bool) error {
 	d.mu.Lock()
 	active := slices.Clone(d.active)
 	active = append(active, d.suffering()...)
@@ -244,7 +258,7 @@ func (d *Demo) HealAll(ctx context.Context) error {
 		if f.Target == OnWorker {
 			by = "wake" // takes back a crash, too
 		}
-		if heal := [2]string{by, a.Target}; !healed[heal] {
+		if heal := [2]string{by, a.Target}; chosen(a) && !healed[heal] {
 			healed[heal] = true
 			errs = append(errs, d.Inject(ctx, by, a.Target, 0))
 		}
@@ -253,10 +267,10 @@ func (d *Demo) HealAll(ctx context.Context) error {
 }
 
 // healingTurn is 1 for a fault that must be healed after the others, else 0: a
-// node's clock can be set only while the node is up, and waking Holder wakes
-// all workers, which leaves nobody to be woken by name.
+// node's clock can be set only while the node is up, a replica needs its
+// primary, and waking Holder wakes all workers, which leaves nobody to be woken by name.
 func healingTurn(a ActiveFault) int {
-	if f, _ := FindFault(a.Name); f.HealedBy == "heal" || a.Target == Holder {
+	if f, _ := FindFault(a.Name); f.HealedBy == "heal" || f.HealedBy == "rejoin" || a.Target == Holder {
 		return 1
 	}
 	return 0
@@ -311,7 +325,7 @@ func (d *Demo) voidIn(r *round, f FaultInfo, target string) {
 	if f.Target == OnNode && !d.standsOn(r.mode.Mode, target) {
 		return
 	}
-	if f.Name == "empty" && d.config.Quarantine && r.mode.Mode != Single {
+	if f.Name == "empty" && d.config.Quarantine && d.outvotes(r.mode.Mode) {
 		return // what a node has forgotten is over before it votes again
 	}
 	r.count(func(t *tally) {
@@ -323,6 +337,9 @@ func (d *Demo) voidIn(r *round, f FaultInfo, target string) {
 		}
 	})
 }
+
+// outvotes reports whether a mode asks several nodes.
+func (d *Demo) outvotes(m Mode) bool { return (m == Redlock || m == Fenced) && d.config.Nodes > 1 }
 
 // standsOn reports whether a mode keeps its locks on a node.
 func (d *Demo) standsOn(m Mode, node string) bool {
@@ -493,7 +510,11 @@ func evict(ctx context.Context, d *Demo, target string, _ time.Duration) error {
 	key := lockcore.Key(lockcore.DefaultPrefix, target)
 	reached := 0
 	var errs []error
-	for _, n := range d.lockServers() {
+	servers := d.lockServers()
+	if len(servers) == 0 {
+		return errors.New("no node is up; bring one back first")
+	}
+	for _, n := range servers {
 		if err := n.Client().Del(ctx, key).Err(); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %s", n.Name(), node.Explain(err)))
 			continue

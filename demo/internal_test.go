@@ -284,12 +284,12 @@ func TestRandomFaultsStayWithinBounds(t *testing.T) {
 		r := randFrom(rapid.Uint64().Draw(t, "seed"))
 		d := &Demo{config: c}
 		for range 200 {
-			act := nextRandom(r, c, u, d.active, false, rough)
+			act := nextRandom(r, c, u, d.active, rough)
 			if act.Fault == "" {
 				continue
 			}
 			f, ok := FindFault(act.Fault)
-			if !ok || f.Target != OnNothing && act.Target == "" || f.Name == "clock" || f.Name == "failover" {
+			if !ok || f.Target != OnNothing && act.Target == "" || f.Name == "clock" {
 				t.Fatalf("it does %+v", act)
 			}
 			if !rough && (len(f.VoidsExclusion) > 0 || f.Target == OnWorker) {
@@ -298,7 +298,9 @@ func TestRandomFaultsStayWithinBounds(t *testing.T) {
 			d.record(f, act.Target, act.By)
 			broken := map[string]bool{}
 			for _, a := range d.active {
-				broken[a.Target] = true
+				if a.Target != "" {
+					broken[a.Target] = true
+				}
 			}
 			if len(broken) > (c.Nodes-1)/2 {
 				t.Fatalf("%d of %d nodes are broken: %+v", len(broken), c.Nodes, d.active)

@@ -41,6 +41,7 @@ func finish(t *testing.T, d *demo.Demo) demo.ModeTally {
 		t.Fatalf("a table of %d modes", len(s.Table))
 	}
 	t.Logf("%+v", s.Table[0])
+	agree(t, s, s.Table[0])
 	return s.Table[0]
 }
 

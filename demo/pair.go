@@ -62,10 +62,10 @@ func startPair(ctx context.Context, kind lab.Kind) (*pair, error) {
 }
 
 func (p *pair) close() error {
-	p.unfollow()
 	for _, c := range p.clients {
 		c.Close()
 	}
+	p.unfollow() // after the clients: the copying may be waiting for a node that hangs
 	return p.lab.Close()
 }
 
@@ -198,12 +198,13 @@ func (p *pair) fail(ctx context.Context, keys []string) (m missed, err error) {
 }
 
 // wait asks again and again until ok says yes, for no longer than blindLimit.
+// A primary that is not up is not asked.
 func (p *pair) wait(ctx context.Context, ok func(ctx context.Context) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, blindLimit)
 	defer cancel()
 	tick := time.NewTicker(lag / 10)
 	defer tick.Stop()
-	for !ok(ctx) {
+	for p.primary().State() == lab.Up && !ok(ctx) {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -215,7 +216,10 @@ func (p *pair) wait(ctx context.Context, ok func(ctx context.Context) bool) erro
 
 // rejoin brings the node that died back as a replica.
 func (p *pair) rejoin(ctx context.Context) error {
-	_, replica := p.both()
+	primary, replica := p.both()
+	if primary.State() != lab.Up {
+		return fmt.Errorf("the primary, %s, is not up; bring it back first", primary.Name())
+	}
 	if replica.State() == lab.Up && p.copying != nil {
 		return nil
 	}
@@ -243,8 +247,11 @@ func (p *pair) copy(ctx context.Context, primary, replica *lab.Node) {
 	}
 }
 
-// pttlGone is what PTTL answers for a key that is not there.
-const pttlGone = time.Duration(-2)
+// What PTTL answers for a key that is not there, and for one without an expiry.
+const (
+	pttlGone    = time.Duration(-2)
+	pttlEndless = time.Duration(-1)
+)
 
 func copyOnce(ctx context.Context, from, to redis.UniversalClient) error {
 	keys, err := from.Keys(ctx, "*").Result()

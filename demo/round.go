@@ -1,12 +1,14 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/demo/store"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
@@ -21,6 +23,11 @@ type round struct {
 	started time.Time
 	ctx     context.Context // ends when the round does
 	cancel  context.CancelFunc
+	// ended is when ctx was first seen to have ended.
+	ended func() time.Time
+	// overdue ends when workers have had their time to leave.
+	overdue context.Context
+	planned []Act          // what the script or chance has done in it
 	turns   sync.WaitGroup // of workers
 	tally   *tally
 	sales   []atomic.Int64 // per shelf
@@ -29,6 +36,19 @@ type round struct {
 }
 
 func (r *round) count(add func(*tally)) { r.tally.count(add) }
+
+// leaveLimit is how long workers have to give their locks back when a round
+// ends. Whoever still waits for a node then is cut off.
+const leaveLimit = 150 * time.Millisecond
+
+// now is the round's clock. It stops with the round, so that the time which
+// workers take to leave is in no figure.
+func (r *round) now() time.Time {
+	if now := time.Now(); r.ctx.Err() == nil {
+		return now
+	}
+	return r.ended()
+}
 
 // sale is the number of the present sale of a shelf.
 func (r *round) sale(shelf int) int64 { return r.sales[shelf].Load() }
@@ -43,7 +63,8 @@ func (r *round) nextSale(shelf int, sale int64) {
 
 // newRound opens a round and its items.
 func (d *Demo) newRound(ctx context.Context, u setup, m ModeInfo) (*round, error) {
-	r := &round{setup: u, mode: m, run: d.runs + 1, sales: make([]atomic.Int64, u.resources)}
+	d.runs++
+	r := &round{setup: u, mode: m, run: d.runs, sales: make([]atomic.Int64, u.resources)}
 	if u.rate > 0 {
 		r.buyers = make(chan struct{}, u.rate)
 	}
@@ -52,8 +73,6 @@ func (d *Demo) newRound(ctx context.Context, u setup, m ModeInfo) (*round, error
 			return nil, err
 		}
 	}
-	d.runs = r.run
-	r.ctx, r.cancel = context.WithCancel(d.life)
 	r.restock = func(shelf int, sale int64) {
 		// An error is met again by the buyers, who find no phone.
 		_ = d.store.Add(r.ctx, r.run, saleItem(shelf, sale), u.first)
@@ -63,7 +82,7 @@ func (d *Demo) newRound(ctx context.Context, u setup, m ModeInfo) (*round, error
 	i := slices.IndexFunc(d.tallies, func(t *tally) bool { return t.scenario == u.Name && t.mode.Mode == m.Mode })
 	if i < 0 {
 		i = len(d.tallies)
-		d.tallies = append(d.tallies, &tally{scenario: u.Name, mode: m})
+		d.tallies = append(d.tallies, &tally{scenario: u.Name, mode: m, needed: cmp.Or(u.rate, u.needed)})
 	}
 	r.tally = d.tallies[i]
 	return r, nil
@@ -71,8 +90,14 @@ func (d *Demo) newRound(ctx context.Context, u setup, m ModeInfo) (*round, error
 
 // open lets the workers into a round.
 func (d *Demo) open(r *round) {
+	r.started, r.ended = time.Now(), sync.OnceValue(time.Now)
+	r.ctx, r.cancel = context.WithCancel(d.life)
+	overdue, cutOff := context.WithCancel(context.Background())
+	r.overdue = overdue
+	context.AfterFunc(r.ctx, func() { time.AfterFunc(time.Until(r.ended().Add(leaveLimit)), cutOff) })
+	r.count(func(t *tally) { t.on = r })
+	d.voidActive(r)
 	d.mu.Lock()
-	r.started = time.Now()
 	d.round, d.setup, d.mode = r, r.setup, r.mode.Mode
 	// Those who have no part in it are not shown in what they did last.
 	for i := r.workers; i < len(d.workers); i++ {
@@ -82,32 +107,46 @@ func (d *Demo) open(r *round) {
 	d.opened = make(chan struct{})
 	d.mu.Unlock()
 	close(opened)
-	d.voidActive(r)
+	d.noteOutage()
 }
 
 // sweep removes locks that the last mode has left behind, such as those of
 // workers that crashed, which would stand in the next one's way. Nobody is
-// inside anything. A node that is down keeps what it has.
+// inside anything. A node that is down or hangs keeps what it has.
 func (d *Demo) sweep(ctx context.Context, last, next setup) {
 	keys := append(keysOf(last), keysOf(next)...)
 	var wg sync.WaitGroup
 	for _, n := range d.lockServers() {
-		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			n.Client().Del(ctx, keys...)
-		})
+		wg.Go(func() { n.Client().Del(ctx, keys...) })
 	}
 	wg.Wait()
 }
 
-// lockServers are the servers that locks are taken on, in whatever mode.
+// sweepLate removes naive locks without an expiry from the first node, which
+// sweep may have had to pass over. No other mode makes such a key.
+func (d *Demo) sweepLate(ctx context.Context) {
+	d.mu.Lock()
+	u, mode := d.setup, d.mode
+	d.mu.Unlock()
+	if mode == Naive {
+		return
+	}
+	c := d.operator.nodes[0].Client()
+	for _, key := range keysOf(u) {
+		if c.PTTL(ctx, key).Val() == pttlEndless {
+			c.Del(ctx, key)
+		}
+	}
+}
+
+// lockServers are the servers that locks are taken on, in whatever mode, and
+// that are up.
 func (d *Demo) lockServers() []*node.Node {
 	nodes := slices.Clone(d.operator.nodes)
 	if p := d.thePair(); p != nil {
 		nodes = append(nodes, p.clients[p.primary()])
 	}
-	return nodes
+	return slices.DeleteFunc(nodes, func(n *node.Node) bool { return d.node(n.Name()).State() != lab.Up })
 }
 
 // keysOf are the keys of all locks of a setup.
@@ -120,26 +159,25 @@ func keysOf(u setup) []string {
 }
 
 // endRound sends the workers out of the present round, waits for them, and
-// counts what it has done.
-func (d *Demo) endRound(ctx context.Context) {
+// counts what it has done. It returns the round, nil if none was on.
+func (d *Demo) endRound(ctx context.Context) *round {
 	d.mu.Lock()
 	r := d.round
 	d.round = nil
 	d.mu.Unlock()
 	if r == nil {
-		return
+		return nil
 	}
 	r.cancel()
 	r.turns.Wait()
-	ran := time.Since(r.started)
-	audit, err := d.store.Audit(ctx, r.run)
-	if err != nil {
+	if err := d.audit(ctx, r); err != nil {
 		d.note("the store could not be counted: " + err.Error())
 	}
 	r.count(func(t *tally) {
-		t.ran += ran
-		t.past, t.audit = t.past.Add(audit), store.Audit{}
+		t.ran += r.now().Sub(r.started)
+		t.on, t.past, t.audit = nil, t.past.add(t.audit), books{}
 	})
+	return r
 }
 
 // enter lets a worker into the present round and waits while there is none that
@@ -182,54 +220,37 @@ const auditPeriod = time.Second
 
 // keepAuditing counts the store now and then, so that nobody who only looks
 // has to wait for it.
-func (d *Demo) keepAuditing() {
-	tick := time.NewTicker(auditPeriod)
-	defer tick.Stop()
-	for {
-		select {
-		case <-d.life.Done():
-			return
-		case <-tick.C:
-		}
-		d.mu.Lock()
-		r := d.round
-		d.mu.Unlock()
-		if r == nil {
-			continue
-		}
-		if audit, err := d.store.Audit(r.ctx, r.run); err == nil && r.ctx.Err() == nil {
-			r.count(func(t *tally) { t.audit = audit })
-		}
+func (d *Demo) keepAuditing(r *round) {
+	for sleep(r.ctx, auditPeriod) {
+		_ = d.audit(r.ctx, r) // the last count stands until the next one
 	}
 }
 
-// summary is a mode's tally as it stands. present is the round that is on, nil for
-// none.
-func (t *tally) summary(present *round) ModeTally {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	m := t.mode
-	s := ModeTally{
-		Scenario: t.scenario, Mode: m.Mode, Ran: t.ran, Operations: t.operations, Writes: t.writes,
-		WaitP50: t.waits.quantile(0.50), WaitP99: t.waits.quantile(0.99), Contended: t.contended,
-		DoubleEntries: t.double, Violations: t.violations, Refused: t.refused, Conflicts: t.conflicts,
-		Losses: t.losses, NoQuorum: t.noQuorum, GaveUp: t.gaveUp, Stuck: t.stuck, Failed: t.failed, Died: t.died, Stalled: t.stalled, TurnedAway: t.away,
-		Store:  t.past.Add(t.audit),
-		Voided: slices.Clone(t.voidedExclusion),
-	}
-	for _, v := range t.voidedStore {
-		if !slices.Contains(s.Voided, v) {
-			s.Voided = append(s.Voided, v)
+// books are what the store says of rounds.
+type books struct {
+	store.Audit
+	ticks, missed uint64
+}
+
+func (a books) add(b books) books {
+	return books{a.Add(b.Audit), a.ticks + b.ticks, a.missed + b.missed}
+}
+
+// audit counts the store into a round's tally.
+func (d *Demo) audit(ctx context.Context, r *round) (err error) {
+	var b books
+	if r.period > 0 {
+		over := int64(r.now().Sub(r.started) / r.period)
+		done, err := d.store.Done(ctx, r.run, over)
+		if err != nil {
+			return err
 		}
+		b.ticks = uint64(over) * uint64(r.resources)
+		b.missed = b.ticks - uint64(done)
 	}
-	if present != nil && present.tally == t {
-		s.Ran += time.Since(present.started)
+	if b.Audit, err = d.store.Audit(ctx, r.run); err != nil {
+		return err
 	}
-	if m.PromisesExclusion && t.broken > 0 {
-		s.Broken = append(s.Broken, string(m.Mode)+" promises that no two workers are inside under valid locks, and it happened")
-	}
-	if m.PromisesStore && len(t.voidedStore) == 0 && s.Store.Damaged() {
-		s.Broken = append(s.Broken, string(m.Mode)+" promises that what is stored is exact, and it is not")
-	}
-	return s
+	r.count(func(t *tally) { t.audit = b })
+	return nil
 }

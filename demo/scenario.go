@@ -32,6 +32,10 @@ type Scenario struct {
 	// lock names the lock of a resource; nil if it is the item's name.
 	lock  func(i int) string
 	first int64
+	// period is how often each resource's job is due, 0 if none is.
+	period time.Duration
+	// needed is the rate to compare with, where nobody arrives.
+	needed int
 	// idle is how long a worker rests between two jobs, at most.
 	idle [2]time.Duration
 	// job makes up what a worker does next.
@@ -46,10 +50,12 @@ type job struct {
 	locks, items []string
 	// between is how long the worker waits between two locks.
 	between time.Duration
+	// together has it wait there until all others have their first lock, too.
+	together bool
 	// inside is how long it works between reading and writing.
 	inside time.Duration
 	// change decides, from what was read of an item, what to do; false
-	// means that there is nothing to do.
+	// means that there is nothing to do. A job without one leaves the store alone.
 	change func(read store.Item) (store.Entry, bool)
 	// done, if not nil, is called after the visit with whether something
 	// was done.
@@ -67,6 +73,9 @@ var (
 // phones is how many there are in each sale.
 const phones = 100
 
+// saleRate is how many buyers come to a sale in a second.
+const saleRate = 2000
+
 // balance is what is in the account at the start.
 const balance = 10_000
 
@@ -79,14 +88,14 @@ var Scenarios = []Scenario{
 	},
 	{
 		Name: "flash-sale", Does: "100 phones go on sale, and buyers come by the thousand; when they are gone the next 100 come",
-		Right: "100 phones are sold 100 times", Modes: allModes, Workers: 12, Resources: 1, Rate: 2000, TTL: time.Second, first: phones,
+		Right: "100 phones are sold 100 times", Modes: allModes, Workers: 12, Resources: 1, Rate: saleRate, TTL: time.Second, first: phones,
 		Weather: "now and then a buyer's process dies inside, or stalls past its lease",
 		item:    func(i int) string { return saleItem(i, 0) }, lock: numbered("sale:phone"), job: buy,
 	},
 	{
 		Name: "cron", Does: "every node of a fleet wakes at each tick, and one of them must do the job",
 		Right: "the job is done once a tick", Modes: allModes, Workers: 8, Resources: 1,
-		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: tick,
+		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: tick, period: tickLength,
 	},
 	{
 		Name: "wallet", Does: "withdrawals and deposits with a pause between the look at the balance and the booking",
@@ -102,6 +111,11 @@ var Scenarios = []Scenario{
 		Name: "deadlock", Does: "the same table, and each takes the left fork first: all hold one and wait for the other until they give up",
 		Right: "nothing: order your locks", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
+	},
+	{
+		Name: "cost", Does: "the locks alone: each worker takes and releases a lock of its own as fast as it can",
+		Right: "more locks a second than the flash sale has buyers", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic}, Workers: 16, Resources: 16,
+		needed: saleRate, item: numbered("shelf"), job: touch,
 	},
 }
 
@@ -168,6 +182,8 @@ func buy(w *worker) job {
 	return j
 }
 
+func touch(w *worker) job { return one(w.round.item(w.index%w.round.resources), 0, nil) }
+
 func saleItem(shelf int, sale int64) string { return fmt.Sprintf("phone-%d-%d", shelf, sale) }
 
 // tickLength is how long a tick of the cron scenario is.
@@ -208,10 +224,7 @@ func dine(ordered bool) func(*worker) job {
 		if left == right { // a table for one has one fork
 			j.locks, j.items = j.locks[:1], j.items[:1]
 		}
-		if !ordered {
-			// Long enough that all have the first fork before one has both.
-			j.between = 20 * time.Millisecond
-		}
+		j.together = !ordered
 		return j
 	}
 }

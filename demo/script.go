@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
-
-	"dlock/demo/lab"
 )
 
 // Names of faults that are made up as they go, for [Config].
@@ -30,7 +27,7 @@ const MaxScript = 64 << 10
 
 // Act is one line of a script.
 type Act struct {
-	At     time.Duration // from the start
+	At     time.Duration // from the start of a mode
 	Fault  string
 	Target string
 	By     time.Duration
@@ -120,112 +117,4 @@ func parseAct(words []string) (a Act, err error) {
 		return a, fmt.Errorf("there is a word too many after %s", f.Name)
 	}
 	return a, nil
-}
-
-// faults are what breaks things while a demo runs.
-type faults struct {
-	script Script
-	// random and rough make them up.
-	random, rough bool
-}
-
-// parseFaults reads what a configuration says.
-func parseFaults(c Config) (faults, error) {
-	switch c.Faults {
-	case "", FaultsNone:
-		return faults{}, nil
-	case FaultsRandom:
-		return faults{random: true}, nil
-	case FaultsRough:
-		return faults{random: true, rough: true}, nil
-	}
-	script, err := ParseScript(c.Faults)
-	return faults{script: script}, err
-}
-
-// run breaks things until the demo ends. What cannot be done is noted and
-// passed over.
-func (f faults) run(d *Demo) {
-	if f.random {
-		d.breakAtRandom(f.rough)
-		return
-	}
-	for _, act := range f.script {
-		if !sleep(d.life, time.Until(d.started.Add(act.At))) {
-			return
-		}
-		f, _ := FindFault(act.Fault)
-		if err := d.checkTarget(f, act.Target); err != nil {
-			d.note(act.String() + " is passed over: " + err.Error())
-			continue
-		}
-		// It notes itself whether it could be done.
-		_ = d.Inject(d.life, act.Fault, act.Target, act.By)
-	}
-}
-
-// breakAtRandom breaks and heals, by the demo's seed.
-func (d *Demo) breakAtRandom(rough bool) {
-	// Another stream of random numbers than those of the workers.
-	r := randFrom(d.config.Seed)
-	for sleep(d.life, 200*time.Millisecond+time.Duration(r.Int64N(int64(600*time.Millisecond)))) {
-		d.mu.Lock()
-		active := slices.Clone(d.active)
-		d.mu.Unlock()
-		act := nextRandom(r, d.config, d.present(), active, d.thePair() != nil, rough)
-		if act.Fault != "" {
-			// It is noted whether it could be done.
-			_ = d.Inject(d.life, act.Fault, act.Target, act.By)
-		}
-	}
-}
-
-func randFrom(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1<<32)) }
-
-// nextRandom makes up what to do, given what lasts: it heals as often as it
-// breaks, and never has more than a minority of the nodes broken.
-func nextRandom(r *rand.Rand, c Config, u setup, active []ActiveFault, pair, rough bool) Act {
-	broken := map[string]bool{}
-	for _, a := range active {
-		broken[a.Target] = true
-	}
-	minority := (c.Nodes - 1) / 2
-	if len(active) > 0 && (len(broken) >= max(1, minority) || r.IntN(2) == 0) {
-		a := active[r.IntN(len(active))]
-		f, _ := FindFault(a.Name)
-		return Act{Fault: f.HealedBy, Target: a.Target}
-	}
-	var choices []FaultInfo
-	for _, f := range Faults {
-		ok := f.Random || rough && f.Rough
-		switch {
-		case f.Target == OnNode && minority == 0,
-			f.Name == "failover" && (!pair || broken[""]), // no heir is left
-			f.Name == "clock" && c.Kind != lab.Embedded:
-			ok = false
-		}
-		if ok {
-			choices = append(choices, f)
-		}
-	}
-	if len(choices) == 0 {
-		return Act{}
-	}
-	f := choices[r.IntN(len(choices))]
-	a := Act{Fault: f.Name}
-	switch f.Target {
-	case OnNode:
-		// One that is well; the shuffle makes the choice.
-		for _, i := range r.Perm(c.Nodes) {
-			if !broken[nodeName(i)] {
-				a.Target = nodeName(i)
-				break
-			}
-		}
-	case OnWorker:
-		a.Target = Holder
-	case OnResource:
-		a.Target = u.names()[r.IntN(u.resources)]
-	}
-	return a
 }

@@ -82,6 +82,24 @@ func (d *Demo) play(ctx context.Context, u setup, m Mode) error {
 	if d.life.Err() != nil {
 		return errStopped
 	}
+	last, lastMode := d.present(), d.mode
+	// First of all: the old workers may hold the database's lock, and their
+	// time is over.
+	if r := d.endRound(context.WithoutCancel(ctx)); r != nil {
+		d.undoPlanned(r)
+	}
+	err := d.begin(ctx, u, m)
+	if err != nil && last.Name != "" {
+		// What was on goes on.
+		if err := d.begin(d.life, last, lastMode); err != nil && d.life.Err() == nil {
+			d.fail(err)
+		}
+	}
+	return err
+}
+
+// begin begins a round while none is on. The caller holds switching.
+func (d *Demo) begin(ctx context.Context, u setup, m Mode) error {
 	if m == Replica {
 		if err := d.needPair(ctx); err != nil {
 			return err
@@ -96,11 +114,10 @@ func (d *Demo) play(ctx context.Context, u setup, m Mode) error {
 		return err
 	}
 	last := d.present()
-	d.endRound(ctx)
 	d.sweep(ctx, last, u)
-	d.open(next)
 	if last.Name != "" {
 		d.note(fmt.Sprintf("%s by %s", u.Name, m))
 	}
+	d.open(next)
 	return nil
 }

@@ -66,6 +66,8 @@ type Status struct {
 	// Inside are the visits of the last seconds, at most 2000; those that are
 	// on come last.
 	Inside []Visit
+	// Circle is the deadlock of this moment, nil if there is none.
+	Circle Circle
 	// Grants counts visits, Contended the waits that found somebody else
 	// inside, NoQuorum the attempts that failed for want of nodes, Losses the
 	// locks lost while held, and Violations the moments in which two workers
@@ -93,6 +95,7 @@ func (d *Demo) Status() Status {
 		Started: d.started, Kind: d.config.Kind, Store: d.store.Name(),
 		Nodes: d.lab.Status(), Inside: d.checker.since(time.Now().Add(-insideWindow)),
 	}
+	s.Circle = d.checker.circle()
 	d.mu.Lock()
 	r := d.round
 	if r != nil {
@@ -108,7 +111,7 @@ func (d *Demo) Status() Status {
 	tallies := slices.Clone(d.tallies)
 	d.mu.Unlock()
 	for _, one := range tallies {
-		t := one.summary(r)
+		t := one.summary()
 		s.Table = append(s.Table, t)
 		s.Grants += t.Operations
 		s.Contended += t.Contended

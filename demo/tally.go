@@ -2,6 +2,7 @@ package demo
 
 import (
 	"math/bits"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,15 +16,34 @@ type ModeTally struct {
 	Mode     Mode
 	// Ran is for how long the mode has been on.
 	Ran time.Duration
+	// Visits counts how often a worker got in, whatever came of it.
+	Visits uint64
 	// Operations counts finished visits, with something done or not, such as
 	// a buyer who found the shelf empty; Writes those that wrote.
 	Operations, Writes uint64
 	// WaitP50 and WaitP99 are how long workers waited from asking until they
-	// were inside, within an eighth.
-	WaitP50, WaitP99 time.Duration
+	// were inside, within an eighth; WaitMax is the longest wait. A wait that
+	// did not lead inside counts with what it has lasted.
+	WaitP50, WaitP99, WaitMax time.Duration
+	// Unserved counts the waits that are on, or were when the mode ended.
+	Unserved uint64
+	// Standstill is for how long workers waited while none worked, in
+	// stretches of half a second or more.
+	Standstill time.Duration
+	// Ticks counts the jobs that were due, in a scenario with a clock; Missed
+	// those that the store knows nothing of.
+	Ticks, Missed uint64
+	// Deadlocks counts the circles of workers that waited for each other.
+	Deadlocks uint64
+	// Needed is how many operations a second the flash sale asks for, 0 in
+	// scenarios that have nothing to do with the sale.
+	Needed int
+	// Shortfall says in a few words what work was left undone, "" if none.
+	// It breaks no promise. Why is its cause, "" if that is not known.
+	Shortfall, Why string
 	// Contended counts the waits that found somebody inside.
 	Contended uint64
-	// DoubleEntries counts moments in which a worker entered a resource that
+	// DoubleEntries counts the Visits in which a worker entered a resource that
 	// another was still inside; Violations are those in which both held locks
 	// that were valid at that moment. The first includes a holder that has
 	// been told that its lock is lost and has not left yet, and one that was
@@ -63,7 +83,13 @@ type tally struct {
 
 	ran                         time.Duration // of rounds that are over
 	operations, writes          uint64
-	waits                       histogram
+	on                          *round // nil while the mode is not on
+	needed                      int
+	progress                    progress
+	visits, unserved, deadlocks uint64
+	circle                      Circle // the last deadlock
+	outage, slowNode            string // see noteOutage
+	refusal                     string // why the nodes last gave no quorum
 	contended                   uint64
 	double, violations          uint64
 	broken                      uint64 // violations before anything was voided
@@ -71,7 +97,7 @@ type tally struct {
 	losses, noQuorum            uint64
 	gaveUp, stuck, failed, away uint64
 	died, stalled               uint64
-	past, audit                 store.Audit // of rounds that are over, of the present one
+	past, audit                 books // of rounds that are over, of the present one
 	voidedExclusion             []string
 	voidedStore                 []string
 }
@@ -80,6 +106,40 @@ func (t *tally) count(add func(*tally)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	add(t)
+}
+
+// summary is the tally as it stands.
+func (t *tally) summary() ModeTally {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	m, books := t.mode, t.past.add(t.audit)
+	s := ModeTally{
+		Scenario: t.scenario, Mode: m.Mode, Ran: t.ran, Visits: t.visits, Operations: t.operations, Writes: t.writes,
+		Contended: t.contended, Unserved: t.unserved, Deadlocks: t.deadlocks, Needed: t.needed,
+		DoubleEntries: t.double, Violations: t.violations, Refused: t.refused, Conflicts: t.conflicts,
+		Losses: t.losses, NoQuorum: t.noQuorum, GaveUp: t.gaveUp, Stuck: t.stuck, Failed: t.failed, Died: t.died, Stalled: t.stalled, TurnedAway: t.away,
+		Store: books.Audit, Ticks: books.ticks, Missed: books.missed,
+		Voided: slices.Clone(t.voidedExclusion),
+	}
+	for _, v := range t.voidedStore {
+		if !slices.Contains(s.Voided, v) {
+			s.Voided = append(s.Voided, v)
+		}
+	}
+	var now time.Time
+	if t.on != nil {
+		now = t.on.now()
+		s.Ran += now.Sub(t.on.started)
+	}
+	t.progress.fill(&s, now)
+	s.Shortfall, s.Why = t.shortfall(s)
+	if m.PromisesExclusion && t.broken > 0 {
+		s.Broken = append(s.Broken, string(m.Mode)+" promises that no two workers are inside under valid locks, and it happened")
+	}
+	if m.PromisesStore && len(t.voidedStore) == 0 && s.Store.Damaged() {
+		s.Broken = append(s.Broken, string(m.Mode)+" promises that what is stored is exact, and it is not")
+	}
+	return s
 }
 
 // histogram counts durations in classes an eighth apart.

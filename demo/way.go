@@ -24,8 +24,11 @@ type way func(ctx context.Context, w *worker, resource, item string, patience ti
 type inside struct {
 	// fence is the grant's fencing token, 0 where there is none.
 	fence int64
-	// valid tells whether the worker may still believe that it is alone.
+	// valid tells whether the worker has a lock whose time is not over.
 	valid func() bool
+	// row is the item where the lock covers that item alone, "" where it
+	// covers the whole resource.
+	row string
 	// rows is the way to the item. Its writes are refused or not according
 	// to the mode.
 	rows store.Access
@@ -37,7 +40,7 @@ var errGaveUp = errors.New("gave up waiting")
 // errCrashed ends a visit of a worker that died in it. Nothing is given back.
 var errCrashed = errors.New("the worker crashed")
 
-func believes() bool { return true }
+func noLock() bool { return false }
 
 // ways are the modes at work.
 var ways = map[Mode]way{
@@ -53,7 +56,7 @@ var ways = map[Mode]way{
 
 // noWay lets everybody in.
 func noWay(ctx context.Context, w *worker, _, item string, _ time.Duration, visit func(context.Context, inside) error) error {
-	return visit(ctx, inside{valid: believes, rows: w.demo.store.Plain(w.round.run, item)})
+	return visit(ctx, inside{valid: noLock, rows: w.demo.store.Plain(w.round.run, item)})
 }
 
 // naivePoll is how long naiveWay waits between two tries, at most.
@@ -90,8 +93,9 @@ func naiveWay(ctx context.Context, w *worker, resource, item string, patience ti
 		w.round.count(func(t *tally) { t.stuck++ })
 		return errCrashed
 	}
+	ends := time.Now().Add(w.round.ttl.Truncate(time.Second)) // EXPIRE takes whole seconds
 	redis.Expire(context.WithoutCancel(ctx), key, w.round.ttl)
-	err := visit(ctx, inside{valid: believes, rows: w.demo.store.Plain(w.round.run, item)})
+	err := visit(ctx, inside{valid: func() bool { return time.Now().Before(ends) }, rows: w.demo.store.Plain(w.round.run, item)})
 	if !errors.Is(err, errCrashed) {
 		redis.Del(context.WithoutCancel(ctx), key)
 	}
@@ -105,7 +109,7 @@ func (w *worker) held(ctx context.Context, redis redis.UniversalClient, key, res
 		return // gone meanwhile
 	}
 	note := holder + " is inside"
-	if left, err := redis.PTTL(ctx, key).Result(); err == nil && left == -1 {
+	if left, err := redis.PTTL(ctx, key).Result(); err == nil && left == pttlEndless {
 		note = "the key of " + holder + " has no expiry: nothing ends it"
 	}
 	w.demo.set(w, Waiting, resource, 0, note)
@@ -148,9 +152,8 @@ func (w *worker) acquire(ctx context.Context, resource string, patience time.Dur
 	if err != nil {
 		return nil, err
 	}
-	ttl := w.round.ttl
 	lock, err := locker.Acquire(ctx, resource, lockcore.WithWait(cmp.Or(patience, patient)),
-		lockcore.WithTTL(ttl), lockcore.WithNodeTimeout(nodeTimeout(ttl)),
+		lockcore.WithTTL(w.round.ttl),
 		lockcore.WithObserver(lockcore.Observer{Refused: func(_ string, reason error) { w.blocked(ctx, resource, reason) }}))
 	switch {
 	case err == nil:
@@ -172,14 +175,17 @@ func (w *worker) blocked(ctx context.Context, resource string, err error) {
 	note := node.Explain(err)
 	switch {
 	case errors.As(err, &nq):
-		w.round.count(func(t *tally) { t.noQuorum++ })
 		note = fmt.Sprintf("no quorum: needs %d of %d nodes, reached %d", nq.Need, nq.Of, nq.Reached)
+		if nq.Of == 1 && len(nq.Nodes) == 1 {
+			note = "its only node fails: " + node.Explain(nq.Nodes[0].Err)
+		}
 	case errors.As(err, &held) && held.Owner != "":
 		note = held.Owner + " is inside"
 	case errors.As(err, &held):
 		note = "a foreign client is inside"
-	default:
-		w.round.count(func(t *tally) { t.noQuorum++ })
+	}
+	if held == nil {
+		w.round.count(func(t *tally) { t.noQuorum, t.refusal = t.noQuorum+1, note })
 	}
 	w.demo.set(w, Waiting, resource, 0, note)
 }
@@ -187,7 +193,7 @@ func (w *worker) blocked(ctx context.Context, resource string, err error) {
 // optimisticWay lets everybody in and has the store refuse all but one.
 func optimisticWay(ctx context.Context, w *worker, _, item string, _ time.Duration, visit func(context.Context, inside) error) error {
 	for {
-		err := visit(ctx, inside{valid: believes, rows: w.demo.store.Versioned(w.round.run, item)})
+		err := visit(ctx, inside{valid: noLock, rows: w.demo.store.Versioned(w.round.run, item)})
 		if !errors.Is(err, store.ErrConflict) {
 			return err
 		}
@@ -202,6 +208,7 @@ func optimisticWay(ctx context.Context, w *worker, _, item string, _ time.Durati
 // pessimisticWay has the database lock the row.
 func pessimisticWay(ctx context.Context, w *worker, _, item string, _ time.Duration, visit func(context.Context, inside) error) error {
 	return w.demo.store.Exclusive(ctx, w.round.run, item, func(rows store.Access) error {
-		return visit(ctx, inside{valid: believes, rows: rows})
+		// The transaction, and so the lock, ends with ctx.
+		return visit(ctx, inside{valid: func() bool { return ctx.Err() == nil }, row: item, rows: rows})
 	})
 }

@@ -21,6 +21,11 @@ func (d *Demo) weather(r *round) {
 	// Another stream of random numbers than those of the workers and of random
 	// faults.
 	chance := rand.New(rand.NewPCG(d.config.Seed, 1<<33))
+	defer func() { // the next mode has its own
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.orders, byWeather)
+	}()
 	wait := r.ttl / 2
 	for dies := false; sleep(r.ctx, wait); dies = !dies {
 		o := order{stop: r.ttl * 3 / 2}

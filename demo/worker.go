@@ -27,6 +27,8 @@ type worker struct {
 	client *client
 	rand   *rand.Rand
 	round  *round // the one it is in
+	// counted is what the tally has of its present visit.
+	counted struct{ visit, double, violation bool }
 }
 
 // order is what a fault tells a worker to suffer at its next moment inside.
@@ -45,28 +47,39 @@ type nap struct {
 
 func (w *worker) run(ctx context.Context) {
 	defer func() { w.client.close() }()
-	// A short first pause, so that a newcomer sees locks at once and not all
-	// of them in one moment.
-	sleep(ctx, w.between(0, 300*time.Millisecond))
 	for {
 		r := w.demo.enter(w.index)
 		if r == nil {
 			return
 		}
+		first := w.round == nil
 		w.round = r
+		spare := context.AfterFunc(r.overdue, w.client.hangUp)
 		err := func() error {
 			defer r.turns.Done() // also when it panics
+			if first {
+				// A short pause, so that a newcomer sees locks at once and not
+				// all of them in one moment.
+				sleep(r.ctx, w.between(0, min(300*time.Millisecond, r.idle[1])))
+			}
 			return w.turn(r.ctx)
 		}()
-		if errors.Is(err, errCrashed) && !w.reborn(ctx) {
+		crashed := errors.Is(err, errCrashed)
+		if spare() && !crashed {
+			continue
+		}
+		if crashed {
+			w.demo.set(w, Crashed, "", 0, "its lock is left behind")
+		}
+		if ctx.Err() != nil || !w.reborn(r.ctx) {
 			return
 		}
 	}
 }
 
-// reborn comes back as a new process, with new connections.
+// reborn comes back as a new process, with new connections: after a while, or
+// when ctx ends.
 func (w *worker) reborn(ctx context.Context) bool {
-	w.demo.set(w, Crashed, "", 0, "its lock is left behind")
 	w.client.close()
 	sleep(ctx, rebirth)
 	fresh, err := w.demo.connect(w.name)
@@ -91,19 +104,20 @@ func (w *worker) turn(ctx context.Context) error {
 		note = other + " is inside"
 	}
 	d.set(w, Waiting, j.locks[0], 0, note)
-	asked := time.Now()
-	var waited time.Duration
+	r := w.round
+	w.counted.visit, w.counted.double, w.counted.violation = false, false, false
+	r.count(func(t *tally) { t.progress.ask(w.index, r.now()) })
 	did := false
 	err := w.lock(ctx, j, nil, func(ctx context.Context, got []held) (err error) {
-		if waited == 0 {
-			waited = max(1, time.Since(asked))
-		}
+		r.count(func(t *tally) { t.progress.endWait(w.index, r.now()) })
+		w.working(1)
+		defer w.working(-1)
 		did, err = w.visit(ctx, j, got)
 		return err
 	})
-	w.round.count(func(t *tally) {
-		if waited > 0 {
-			t.waits.add(waited)
+	r.count(func(t *tally) {
+		if t.progress.endWait(w.index, r.now()) && ctx.Err() != nil {
+			t.unserved++
 		}
 		switch {
 		case err == nil:
@@ -140,6 +154,33 @@ func (w *worker) turn(ctx context.Context) error {
 	return nil
 }
 
+// working tells the tally that one worker more, or less, is at work.
+func (w *worker) working(more int) {
+	w.round.count(func(t *tally) { t.progress.work(more, w.round.now()) })
+}
+
+// entered counts a visit and what the checker saw of it, each once however many
+// locks, tries and other workers there are.
+func (w *worker) entered(double, violation bool) {
+	w.round.count(func(t *tally) {
+		if !w.counted.visit {
+			w.counted.visit = true
+			t.visits++
+		}
+		if double && t.mode.Excludes && !w.counted.double {
+			w.counted.double = true
+			t.double++
+		}
+		if violation && !w.counted.violation {
+			w.counted.violation = true
+			t.violations++
+			if len(t.voidedExclusion) == 0 {
+				t.broken++
+			}
+		}
+	})
+}
+
 // held is a resource that a worker is inside of.
 type held struct {
 	inside
@@ -155,41 +196,50 @@ func (w *worker) lock(ctx context.Context, j job, got []held, visit func(context
 	}
 	var patience time.Duration
 	if i > 0 {
+		if j.together && w.round.mode.Lock {
+			w.awaitTable(ctx)
+		}
 		if !sleep(ctx, j.between) {
 			return ctx.Err()
 		}
 		w.demo.set(w, Waiting, j.locks[i], got[0].fence, "holds "+j.locks[i-1])
 		patience = secondLock
+		if circle := got[i-1].stay.want(j.locks[i]); circle != nil {
+			w.round.count(func(t *tally) { t.deadlocks, t.circle = t.deadlocks+1, circle })
+		}
 	}
 	r := w.round // the end of the lock may be noted when the worker is in the next one
 	return ways[r.mode.Mode](ctx, w, j.locks[i], j.items[i], patience, func(ctx context.Context, in inside) error {
+		if err := r.ctx.Err(); err != nil {
+			return err
+		}
+		if i > 0 {
+			got[i-1].stay.want("")
+		}
 		// What is done inside ends with the lock and with the round.
 		ctx, done := context.WithCancel(ctx)
 		defer done()
 		defer context.AfterFunc(r.ctx, done)()
 
-		s, others, violations := w.demo.checker.enter(j.locks[i], w.name, in)
+		s, double, violation := w.demo.checker.enter(j.locks[i], w.name, in)
 		defer s.leave()
 		defer context.AfterFunc(ctx, func() {
 			if r.ctx.Err() == nil {
 				s.note(func(v *Visit) { v.LeaseEnded = time.Now() })
 			}
 		})()
-		if others > 0 && r.mode.Excludes {
-			r.count(func(t *tally) {
-				t.double += others
-				t.violations += violations
-				if len(t.voidedExclusion) == 0 {
-					t.broken += violations
-				}
-			})
-		}
+		w.entered(double, violation)
 		return w.lock(ctx, j, append(got, held{in, s}), visit)
 	})
 }
 
 // visit reads, works and writes. It reports whether it wrote.
 func (w *worker) visit(ctx context.Context, j job, got []held) (did bool, err error) {
+	if j.change == nil {
+		w.demo.set(w, Working, j.locks[0], got[0].fence, "")
+		_, err := w.work(ctx, got, j.inside)
+		return false, err
+	}
 	type act struct {
 		read  store.Item
 		entry store.Entry
@@ -238,8 +288,8 @@ func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context
 		for _, h := range got {
 			h.stay.note(func(v *Visit) { v.WokenAt = time.Now() })
 		}
-		if w.round.ctx.Err() != nil {
-			return ctx, ctx.Err()
+		if err := w.round.ctx.Err(); err != nil {
+			return ctx, err
 		}
 		return context.WithoutCancel(ctx), nil
 	}
@@ -252,6 +302,8 @@ func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context
 // stop keeps the process from reaching anything or being reached until it is
 // woken, the time is over, or the round is.
 func (w *worker) stop(d time.Duration) {
+	w.working(-1)
+	defer w.working(1)
 	w.client.cable.Cut()
 	defer w.client.cable.Heal()
 	woken := w.demo.sleeping(w.name)

@@ -144,12 +144,14 @@ type exclusive struct {
 // wait. The access is good inside work; what it wrote is kept if work returns
 // nil.
 func (s *Store) Exclusive(ctx context.Context, run int, id string, work func(Access) error) error {
-	return transact(ctx, s.patient, func(tx *sql.Tx) error {
-		x := exclusive{row{s, run, id}, tx}
-		if _, err := x.Read(ctx); err != nil {
-			return err
-		}
-		return work(x)
+	return s.inTurn(ctx, func() error {
+		return transact(ctx, s.patient, func(tx *sql.Tx) error {
+			x := exclusive{row{s, run, id}, tx}
+			if _, err := x.Read(ctx); err != nil {
+				return err
+			}
+			return work(x)
+		})
 	})
 }
 

@@ -22,6 +22,11 @@ type Audit struct {
 // Damaged tells whether anything is wrong.
 func (a Audit) Damaged() bool { return a.Oversold != 0 || a.Lost != 0 || a.OffBy != 0 || a.Twice != 0 }
 
+// Wrong counts the entries that did damage, each once, so at most Entries. What
+// is oversold, off or done twice follows from lost updates and is no further
+// damage.
+func (a Audit) Wrong() uint64 { return uint64(max(a.Lost, a.Twice, 0)) }
+
 // Add returns the sum of two runs' audits.
 func (a Audit) Add(b Audit) Audit {
 	return Audit{a.Entries + b.Entries, a.Oversold + b.Oversold, a.Lost + b.Lost, a.OffBy + b.OffBy, a.Twice + b.Twice}
@@ -46,4 +51,15 @@ FROM (
 		err = oneLine(err)
 	}
 	return a, err
+}
+
+// Done counts which of the refs 1 to last were done at least once, over all
+// items of a run.
+func (s *Store) Done(ctx context.Context, run int, last int64) (n int64, err error) {
+	err = s.db.QueryRowContext(ctx,
+		`SELECT COUNT(*) FROM (SELECT DISTINCT item, ref FROM entry WHERE run = $1 AND ref <= $2) AS done`, run, last).Scan(&n)
+	if err != nil {
+		err = oneLine(err)
+	}
+	return n, err
 }

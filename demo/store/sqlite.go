@@ -14,10 +14,6 @@ import (
 	"dlock/lockcore/oneline"
 )
 
-// exclusiveConns is how many transactions may ask SQLite for its lock at once.
-// Others wait for one of them in the order in which they came.
-const exclusiveConns = 8
-
 func openSQLite(ctx context.Context, _ string) (*Store, error) {
 	dir, remove, err := lab.TempDir()
 	if err != nil {
@@ -33,23 +29,16 @@ func openSQLite(ctx context.Context, _ string) (*Store, error) {
 	// Nothing here outlives the program, so nothing is synced to the disk.
 	path := url.URL{Scheme: "file", Path: filepath.ToSlash(filepath.Join(dir, "demo.db")),
 		RawQuery: "_txlock=immediate&_pragma=journal_mode(WAL)&_pragma=synchronous(OFF)&_pragma=busy_timeout(30000)"}
-	s := &Store{guard: guard}
-	for _, pool := range []struct {
-		db    **sql.DB
-		conns int
-	}{
-		// One connection, because SQLite lets one write at a time and makes
-		// the others sleep; a pool of one wakes them in their turn.
-		{&s.db, 1},
-		{&s.patient, exclusiveConns},
-	} {
+	s := &Store{guard: guard, turn: make(chan struct{}, 1)}
+	for _, pool := range []**sql.DB{&s.db, &s.patient} {
 		db, err := sql.Open("sqlite", path.String())
 		if err != nil {
 			return fail(err)
 		}
-		db.SetMaxOpenConns(pool.conns)
-		db.SetMaxIdleConns(pool.conns)
-		*pool.db = db
+		// One connection, because SQLite lets one write at a time and makes
+		// the others sleep; a pool of one wakes them in their turn.
+		db.SetMaxOpenConns(1)
+		*pool = db
 	}
 	var version string
 	if err := s.db.QueryRowContext(ctx, "SELECT sqlite_version()").Scan(&version); err != nil {

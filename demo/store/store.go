@@ -33,6 +33,10 @@ type Store struct {
 	forUpdate   string // what makes a SELECT lock its row
 	guard       *fence.Guard
 	drop        func() error
+	// turn queues those who want the lock of the whole database; nil where
+	// the database has a queue. SQLite has none: its waiters sleep and try
+	// again, starve, and cannot be called off.
+	turn chan struct{}
 }
 
 // Item is a row: what is left of a stock, say.
@@ -94,7 +98,22 @@ func (s *Store) migrate(ctx context.Context) error {
 
 // Add creates an item in a run, unless it is there.
 func (s *Store) Add(ctx context.Context, run int, id string, amount int64) error {
-	_, err := s.db.ExecContext(ctx,
-		`INSERT INTO item (run, id, initial, amount, writes) VALUES ($1, $2, $3, $3, 0) ON CONFLICT DO NOTHING`, run, id, amount)
-	return err
+	return s.inTurn(ctx, func() error {
+		_, err := s.db.ExecContext(ctx,
+			`INSERT INTO item (run, id, initial, amount, writes) VALUES ($1, $2, $3, $3, 0) ON CONFLICT DO NOTHING`, run, id, amount)
+		return err
+	})
+}
+
+// inTurn runs do after those who came before.
+func (s *Store) inTurn(ctx context.Context, do func() error) error {
+	if s.turn != nil {
+		select {
+		case s.turn <- struct{}{}:
+			defer func() { <-s.turn }()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return do()
 }

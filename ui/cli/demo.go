@@ -27,6 +27,13 @@ type demoWish struct {
 	duration time.Duration
 }
 
+// spansModes reports whether the script is longer than one mode's run. Begun
+// anew with each mode, it would never come to its end.
+func (w demoWish) spansModes() bool {
+	script, err := demo.ParseScript(w.conf.Faults)
+	return err == nil && len(w.modes) > 1 && len(script) > 0 && script[len(script)-1].At > w.duration
+}
+
 // demoHelp is made from the demo's own tables.
 func demoHelp() string {
 	var b strings.Builder
@@ -147,6 +154,7 @@ func (p *program) demoCommand() *cobra.Command {
 			if tour {
 				return p.demoTour(c.Context(), *conf)
 			}
+			conf.ScriptOnce = wish.spansModes()
 			return p.demoHeadless(c.Context(), wish)
 		},
 	}

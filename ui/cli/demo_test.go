@@ -50,7 +50,7 @@ func finished(broken ...string) *fakeDemo {
 		Grants: 120, Contended: 45, NoQuorum: 6, Losses: 1,
 		Table: []demo.ModeTally{
 			{Mode: demo.None, Ran: 5 * time.Second, Operations: 100, WaitP50: 5 * time.Microsecond, DoubleEntries: 7, Store: store.Audit{Oversold: 3, Lost: 4}},
-			{Mode: demo.Fenced, Ran: 5 * time.Second, Operations: 20, WaitP50: 12 * time.Millisecond, Contended: 45, NoQuorum: 6, Losses: 1, Refused: 1, Voided: []string{"evict"}, Broken: broken},
+			{Mode: demo.Fenced, Ran: 5 * time.Second, Operations: 20, WaitP50: 12 * time.Millisecond, Contended: 45, NoQuorum: 6, Losses: 1, Refused: 1, Shortfall: "slowed by n1", Why: "n1 was late", Voided: []string{"evict"}, Broken: broken},
 		},
 		Events: []demo.Event{{At: fixedNow.Add(-8 * time.Second), Text: "kill n2"}},
 	}}
@@ -92,11 +92,12 @@ a second                           20              4
 wait, half                        5µs         12.0ms
 somebody was inside                 .             45
 double entries                      7              .
-oversold                            3              .
 lost updates                        4              .
+  hence oversold                    3              .
 refused by the fence                .              1
 locks lost while held               .              1
 attempts without a quorum           .              6
+redlock+fence: slowed by n1: n1 was late
 redlock+fence: what it promises does not cover evict
 what was done:
      2.0s  kill n2
@@ -198,13 +199,16 @@ func TestHeadlessModesAndFaults(t *testing.T) {
 		e := invocation{
 			args: []string{"demo", "--headless", "--duration", "1ms", "--scenario", "flash-sale", "--mode", "none,redlock+fence, single", "--faults", given},
 			demo: func(_ context.Context, conf demo.Config) (demoRun, error) {
-				if conf.Faults != want || conf.Mode != demo.None || conf.Workers != 0 || conf.Rate != 0 {
+				if conf.Faults != want || conf.ScriptOnce != strings.Contains(want, "kill") || conf.Mode != demo.None || conf.Workers != 0 || conf.Rate != 0 {
 					t.Errorf("--faults %q: %+v", given, conf)
 				}
 				return d, nil
 			},
 		}.run(t)
 		wantCode(t, e, exitOK)
+		if strings.Contains(e.out, "no comparison") != strings.Contains(want, "kill") {
+			t.Errorf("--faults %q: %s", given, e.out)
+		}
 		if !slices.Equal(d.modes, []demo.Mode{demo.Fenced, demo.Single}) {
 			t.Errorf("then came %q", d.modes)
 		}

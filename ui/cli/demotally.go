@@ -18,6 +18,7 @@ type demoTally struct {
 	Schema     int             `json:"schema"`
 	Scenario   string          `json:"scenario"`
 	Weather    string          `json:"weather"`
+	SameFaults bool            `json:"same_faults"`
 	Kind       string          `json:"kind"`
 	Store      string          `json:"store"`
 	DurationMS int64           `json:"duration_ms"`
@@ -68,6 +69,17 @@ type demoModeJSON struct {
 	Stalled       uint64   `json:"stalled"`
 	Failed        uint64   `json:"failed"`
 	TurnedAway    uint64   `json:"turned_away"`
+	Visits        uint64   `json:"visits"`
+	Updates       int64    `json:"updates"`
+	WaitMaxUS     int64    `json:"wait_max_us"`
+	Unserved      uint64   `json:"unserved"`
+	StandstillMS  int64    `json:"standstill_ms"`
+	Ticks         uint64   `json:"ticks"`
+	Missed        uint64   `json:"missed_ticks"`
+	Deadlocks     uint64   `json:"deadlocks"`
+	Needed        int      `json:"needed_per_second"`
+	Shortfall     string   `json:"shortfall"`
+	Why           string   `json:"shortfall_cause"`
 	Voided        []string `json:"voided"`
 	Broken        []string `json:"broken"`
 }
@@ -82,6 +94,7 @@ func newTally(s demo.Status, conf demo.Config, now time.Time) demoTally {
 		Schema:     document.Schema,
 		Scenario:   s.Scenario.Name,
 		Weather:    s.Scenario.Weather,
+		SameFaults: !conf.ScriptOnce,
 		Kind:       string(s.Kind),
 		Store:      s.Store,
 		DurationMS: now.Sub(s.Started).Milliseconds(),
@@ -119,6 +132,8 @@ func newModeJSON(m demo.ModeTally) demoModeJSON {
 		Oversold: m.Store.Oversold, LostUpdates: m.Store.Lost, OffBy: m.Store.OffBy, DoneTwice: m.Store.Twice,
 		Refused: m.Refused, Conflicts: m.Conflicts, Losses: m.Losses, NoQuorum: m.NoQuorum, GaveUp: m.GaveUp,
 		Stuck: m.Stuck, Died: m.Died, Stalled: m.Stalled, Failed: m.Failed, TurnedAway: m.TurnedAway,
+		Visits: m.Visits, Updates: m.Store.Entries, WaitMaxUS: m.WaitMax.Microseconds(), Unserved: m.Unserved, StandstillMS: m.Standstill.Milliseconds(),
+		Ticks: m.Ticks, Missed: m.Missed, Deadlocks: m.Deadlocks, Needed: m.Needed, Shortfall: m.Shortfall, Why: m.Why,
 		Voided: append([]string{}, m.Voided...), Broken: append([]string{}, m.Broken...),
 	}
 	if s := m.Ran.Seconds(); s > 0 {
@@ -137,6 +152,9 @@ func (t demoTally) write(w io.Writer) error {
 	if t.Weather != "" {
 		fmt.Fprintf(&b, "weather, the same for every mode: %s\n", t.Weather)
 	}
+	if !t.SameFaults {
+		b.WriteString("no comparison: the script is longer than --duration, so each mode met another part of it\n")
+	}
 
 	rows := []struct {
 		title string
@@ -144,21 +162,30 @@ func (t demoTally) write(w io.Writer) error {
 	}{
 		{"workers that died inside", func(m demoModeJSON) string { return tallied(m.Died) }},
 		{"workers that stalled there", func(m demoModeJSON) string { return tallied(m.Stalled) }},
+		{"visits", func(m demoModeJSON) string { return tallied(m.Visits) }},
 		{"operations", func(m demoModeJSON) string { return tallied(m.Operations) }},
 		{"a second", func(m demoModeJSON) string { return tallied(int64(m.PerSecond)) }},
+		{"  the sale needs", func(m demoModeJSON) string { return tallied(int64(m.Needed)) }},
 		{"wait, half", func(m demoModeJSON) string { return micros(m.WaitP50US) }},
 		{"wait, 99 %", func(m demoModeJSON) string { return micros(m.WaitP99US) }},
+		{"wait, longest", func(m demoModeJSON) string { return micros(m.WaitMaxUS) }},
+		{"still waiting at the end", func(m demoModeJSON) string { return tallied(m.Unserved) }},
+		{"stood still", func(m demoModeJSON) string { return micros(m.StandstillMS * 1000) }},
 		{"somebody was inside", func(m demoModeJSON) string { return tallied(m.Contended) }},
 		{"double entries", func(m demoModeJSON) string { return tallied(m.DoubleEntries) }},
 		{"  both with valid locks", func(m demoModeJSON) string { return tallied(m.Violations) }},
-		{"oversold", func(m demoModeJSON) string { return tallied(m.Oversold) }},
+		{"updates stored", func(m demoModeJSON) string { return tallied(m.Updates) }},
 		{"lost updates", func(m demoModeJSON) string { return tallied(m.LostUpdates) }},
-		{"ledger off by", func(m demoModeJSON) string { return tallied(m.OffBy) }},
-		{"done twice", func(m demoModeJSON) string { return tallied(m.DoneTwice) }},
+		{"  hence oversold", func(m demoModeJSON) string { return tallied(m.Oversold) }},
+		{"  hence ledger off by", func(m demoModeJSON) string { return tallied(m.OffBy) }},
+		{"  hence done twice", func(m demoModeJSON) string { return tallied(m.DoneTwice) }},
+		{"ticks due", func(m demoModeJSON) string { return tallied(m.Ticks) }},
+		{"  missed", func(m demoModeJSON) string { return tallied(m.Missed) }},
 		{"refused by the fence", func(m demoModeJSON) string { return tallied(m.Refused) }},
 		{"refused by the version", func(m demoModeJSON) string { return tallied(m.Conflicts) }},
 		{"locks lost while held", func(m demoModeJSON) string { return tallied(m.Losses) }},
 		{"attempts without a quorum", func(m demoModeJSON) string { return tallied(m.NoQuorum) }},
+		{"deadlocks", func(m demoModeJSON) string { return tallied(m.Deadlocks) }},
 		{"gave up on a second lock", func(m demoModeJSON) string { return tallied(m.GaveUp) }},
 		{"locks stuck for ever", func(m demoModeJSON) string { return tallied(m.Stuck) }},
 		{"failed", func(m demoModeJSON) string { return tallied(m.Failed) }},
@@ -182,9 +209,15 @@ func (t demoTally) write(w io.Writer) error {
 		}
 	}
 	for _, m := range t.Modes {
+		if m.Shortfall != "" {
+			fmt.Fprintf(&b, "%s: %s\n", m.Mode, wrapAt(strings.TrimSuffix(m.Shortfall+": "+m.Why, ": "), len(m.Mode)+2))
+		}
 		if len(m.Voided) > 0 {
 			fmt.Fprintf(&b, "%s: what it promises does not cover %s\n", m.Mode, strings.Join(m.Voided, ", "))
 		}
+	}
+	if t.Scenario == "flash-sale" && len(t.Modes) > 1 {
+		b.WriteString("the store sets the pace of a sale; --scenario cost shows the locks alone\n")
 	}
 	if len(t.Events) > 0 {
 		b.WriteString("what was done:\n")

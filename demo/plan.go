@@ -1,0 +1,155 @@
+package demo
+
+import (
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"dlock/demo/lab"
+)
+
+// faults are what breaks things while a demo runs.
+type faults struct {
+	script Script
+	// random and rough make them up.
+	random, rough bool
+}
+
+// parseFaults reads what a configuration says.
+func parseFaults(c Config) (faults, error) {
+	switch c.Faults {
+	case "", FaultsNone:
+		return faults{}, nil
+	case FaultsRandom:
+		return faults{random: true}, nil
+	case FaultsRough:
+		return faults{random: true, rough: true}, nil
+	}
+	script, err := ParseScript(c.Faults)
+	return faults{script: script}, err
+}
+
+// run breaks things until the demo ends: the same things at the same times in
+// every round.
+func (f faults) run(d *Demo) {
+	if d.config.ScriptOnce && !f.random {
+		for _, act := range f.script {
+			if !sleep(d.life, time.Until(d.started.Add(act.At))) {
+				return
+			}
+			d.perform(act)
+		}
+		return
+	}
+	d.eachRound(func(r *round) {
+		acts := slices.Values(f.script)
+		if f.random {
+			acts = randomActs(d.config, r.setup, f.rough)
+		}
+		for act := range acts {
+			if !sleep(r.ctx, time.Until(r.started.Add(act.At))) {
+				return
+			}
+			info, _ := FindFault(act.Fault)
+			if info.Target == OnNothing && r.mode.Mode != Replica {
+				d.note(act.String() + " is passed over: only the mode replica has a replica")
+				continue
+			}
+			if r.mode.Mode == Replica && act.Target == nodeName(0) {
+				act.Target = d.thePair().lab.Nodes()[0].Name()
+			}
+			if done := (Act{Fault: act.Fault, Target: act.Target}); d.perform(act) && !slices.Contains(r.planned, done) {
+				r.planned = append(r.planned, done)
+			}
+		}
+		<-r.ctx.Done()
+	})
+}
+
+// perform does an act. What cannot be done is noted and passed over.
+func (d *Demo) perform(act Act) bool {
+	f, _ := FindFault(act.Fault)
+	if err := d.checkTarget(f, act.Target); err != nil {
+		d.note(act.String() + " is passed over: " + err.Error())
+		return false
+	}
+	return d.Inject(d.life, act.Fault, act.Target, act.By) == nil
+}
+
+// undoPlanned heals what the script or chance broke in a round that is over.
+// What was broken by hand stays.
+func (d *Demo) undoPlanned(r *round) {
+	// What does not heal is noted, and stays among the faults that last.
+	_ = d.healThose(d.life, func(a ActiveFault) bool { return slices.Contains(r.planned, Act{Fault: a.Name, Target: a.Target}) })
+}
+
+// randomActs is an endless script. It follows from the seed and not from what
+// becomes of its acts, so that it is the same for every mode.
+func randomActs(c Config, u setup, rough bool) iter.Seq[Act] {
+	return func(yield func(Act) bool) {
+		r := randFrom(c.Seed)
+		var active []ActiveFault
+		for at := time.Duration(0); ; {
+			at += time.Duration(200+r.IntN(600)) * time.Millisecond
+			act := nextRandom(r, c, u, active, rough)
+			act.At = at
+			f, ok := FindFault(act.Fault)
+			if !ok || !yield(act) {
+				return
+			}
+			active = lasting(active, f, act.Target, act.By)
+		}
+	}
+}
+
+// randFrom is another stream of random numbers than those of the workers.
+func randFrom(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1<<32)) }
+
+// nextRandom makes up what to do, given what lasts: it heals as often as it
+// breaks, and never has more than a minority of the nodes broken.
+func nextRandom(r *rand.Rand, c Config, u setup, active []ActiveFault, rough bool) Act {
+	broken := map[string]bool{}
+	for _, a := range active {
+		broken[a.Target] = true
+	}
+	minority := (c.Nodes - 1) / 2
+	if len(active) > 0 && (len(broken) >= max(1, minority) || r.IntN(2) == 0) {
+		a := active[r.IntN(len(active))]
+		f, _ := FindFault(a.Name)
+		return Act{Fault: f.HealedBy, Target: a.Target}
+	}
+	var choices []FaultInfo
+	for _, f := range Faults {
+		ok := f.Random || rough && f.Rough
+		switch {
+		case f.Target == OnNode && minority == 0,
+			f.Name == "failover" && broken[""], // no heir is left
+			f.Name == "clock" && c.Kind != lab.Embedded:
+			ok = false
+		}
+		if ok {
+			choices = append(choices, f)
+		}
+	}
+	if len(choices) == 0 {
+		return Act{}
+	}
+	f := choices[r.IntN(len(choices))]
+	a := Act{Fault: f.Name}
+	switch f.Target {
+	case OnNode:
+		// One that is well; the shuffle makes the choice.
+		for _, i := range r.Perm(c.Nodes) {
+			if !broken[nodeName(i)] {
+				a.Target = nodeName(i)
+				break
+			}
+		}
+	case OnWorker:
+		a.Target = Holder
+	case OnResource:
+		a.Target = u.names()[r.IntN(u.resources)]
+	}
+	return a
+}

@@ -1,0 +1,153 @@
+package demo
+
+import (
+	"fmt"
+	"time"
+
+	"dlock/lockcore"
+)
+
+// shortestStandstill tells a standstill from a lock that is being handed on.
+const shortestStandstill = 500 * time.Millisecond
+
+// progress follows who waits and who works. A lock that lets nobody in keeps
+// every promise, so that promises alone say too little. Its tally guards it.
+type progress struct {
+	waiting map[int]time.Time // since when, by worker
+	waits   histogram         // those that are over
+	longest time.Duration
+	working int
+	// stillSince is since when workers wait and none works, zero if that is
+	// not so. still sums the standstills that are over.
+	stillSince time.Time
+	still      time.Duration
+}
+
+// ask begins a worker's wait.
+func (p *progress) ask(worker int, now time.Time) {
+	if p.waiting == nil {
+		p.waiting = make(map[int]time.Time)
+	}
+	p.waiting[worker] = now
+	p.work(0, now)
+}
+
+// endWait ends a worker's wait, with the lock or without, and reports whether
+// the worker was waiting.
+func (p *progress) endWait(worker int, now time.Time) bool {
+	since, ok := p.waiting[worker]
+	if ok {
+		delete(p.waiting, worker)
+		p.addWait(now.Sub(since))
+		p.work(0, now)
+	}
+	return ok
+}
+
+func (p *progress) addWait(d time.Duration) {
+	p.waits.add(d)
+	p.longest = max(p.longest, d, 1)
+}
+
+// work changes the number of workers that work.
+func (p *progress) work(more int, now time.Time) {
+	p.working += more
+	switch still := p.working == 0 && len(p.waiting) > 0; {
+	case still && p.stillSince.IsZero():
+		p.stillSince = now
+	case !still:
+		p.still, p.stillSince = p.standstill(now), time.Time{}
+	}
+}
+
+func (p *progress) standstill(now time.Time) time.Duration {
+	if d := now.Sub(p.stillSince); !p.stillSince.IsZero() && d >= shortestStandstill {
+		return p.still + d
+	}
+	return p.still
+}
+
+// fill writes the figures of a moment. A wait that is on counts with what it
+// has lasted so far.
+func (p *progress) fill(s *ModeTally, now time.Time) {
+	all := progress{waits: p.waits, longest: p.longest}
+	for _, since := range p.waiting {
+		all.addWait(now.Sub(since))
+	}
+	s.WaitP50, s.WaitP99, s.WaitMax = all.waits.quantile(0.50), all.waits.quantile(0.99), all.longest
+	s.Unserved += uint64(len(p.waiting))
+	s.Standstill = p.standstill(now)
+}
+
+// shortfall says what work was left undone, and why if that is known.
+func (t *tally) shortfall(s ModeTally) (what, why string) {
+	switch {
+	case s.Missed > 0:
+		what = fmt.Sprintf("%d of %d ticks missed", s.Missed, s.Ticks)
+	case s.Standstill > s.Ran/10:
+		what = fmt.Sprintf("stood still %.1fs of %.1fs", s.Standstill.Seconds(), s.Ran.Seconds())
+	case t.slowNode != "":
+		what = "slowed by " + t.slowNode
+	default:
+		return "", ""
+	}
+	switch {
+	case s.Stuck > 0:
+		why = "a lock has no expiry, and nobody will ever release it"
+	case s.Deadlocks > 0:
+		why = "deadlock: " + t.circle.String()
+	case t.outage != "":
+		why = t.outage
+	case s.Died+s.Stalled > 0:
+		why = "the others wait for a holder that died or stalled"
+	default:
+		why = t.refusal
+	}
+	return what, why
+}
+
+// noteOutage tells the present mode's tally when too few of the mode's nodes
+// are well. The lock core only knows that an answer is missing, not why.
+func (d *Demo) noteOutage() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	r := d.round
+	if r == nil || !r.mode.Lock {
+		return
+	}
+	only := nodeName(0)
+	switch {
+	case r.mode.Mode == Replica:
+		only = d.pair.primary().Name()
+	case d.outvotes(r.mode.Mode):
+		only = ""
+	}
+	var last ActiveFault
+	ill := make(map[string]bool)
+	for _, a := range d.active {
+		if ailments[a.Name] != "" && (a.Target == only || only == "" && d.standsOn(r.mode.Mode, a.Target)) {
+			last, ill[a.Target] = a, true
+		}
+	}
+	well, need := d.config.Nodes-len(ill), lockcore.Quorum(d.config.Nodes)
+	if len(ill) == 0 || only == "" && well >= need {
+		return
+	}
+	why := fmt.Sprintf("its only node, %s, %s", only, ailments[last.Name])
+	if only == "" {
+		why = fmt.Sprintf("it needs %d of %d nodes and has %d, since %s %s", need, d.config.Nodes, well, last.Target, ailments[last.Name])
+	}
+	r.count(func(t *tally) {
+		if last.Name == "slow" {
+			t.slowNode = last.Target
+			why += fmt.Sprintf(" by %v", last.By)
+			if r.mode.Mode != Naive && last.By >= lockcore.DefaultNodeTimeout {
+				why += fmt.Sprintf(", and an answer is due within %v", lockcore.DefaultNodeTimeout)
+			}
+		}
+		t.outage = why
+	})
+}
+
+// ailments are the faults that keep a node from answering in time.
+var ailments = map[string]string{"kill": "went down", "pause": "hung", "cut": "was cut off", "slow": "was late"}
