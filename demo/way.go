@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo/store"
 	"dlock/lockcore"
+	"dlock/lockcore/fence"
 	"dlock/lockcore/node"
 )
 
@@ -137,7 +138,8 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 	if errors.As(lock.Err(), &lost) {
 		w.round.count(func(t *tally) { t.losses++ })
 		w.demo.set(w, Lost, resource, lock.Fence(), "lock lost: "+string(lost.Reason))
-		if err == nil || errors.Is(err, context.Canceled) {
+		// Drivers have many words for a statement that was called off.
+		if !errors.Is(err, fence.ErrStale) && !errors.Is(err, errGaveUp) {
 			err = lost
 		}
 	}

@@ -164,7 +164,7 @@ func (t demoTally) write(w io.Writer) error {
 		{"workers that stalled there", func(m demoModeJSON) string { return tallied(m.Stalled) }},
 		{"visits", func(m demoModeJSON) string { return tallied(m.Visits) }},
 		{"operations", func(m demoModeJSON) string { return tallied(m.Operations) }},
-		{"a second", func(m demoModeJSON) string { return tallied(int64(m.PerSecond)) }},
+		{"a second", func(m demoModeJSON) string { return perSecond(m.PerSecond) }},
 		{"  the sale needs", func(m demoModeJSON) string { return tallied(int64(m.Needed)) }},
 		{"wait, half", func(m demoModeJSON) string { return micros(m.WaitP50US) }},
 		{"wait, 99 %", func(m demoModeJSON) string { return micros(m.WaitP99US) }},
@@ -237,6 +237,14 @@ func tallied[N int64 | uint64](n N) string {
 		return nothing
 	}
 	return fmt.Sprint(n)
+}
+
+// perSecond writes a rate, so that a small one is not taken for none.
+func perSecond(rate float64) string {
+	if rate > 0 && rate < 1 {
+		return fmt.Sprintf("%.1f", rate)
+	}
+	return tallied(int64(rate))
 }
 
 // micros writes a short time with three digits or less.
