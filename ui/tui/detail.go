@@ -137,6 +137,9 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 			p.Styled(sc.Strong, "ENDS", when)
 		}
 	}
+	if l.Votes.Of > 1 && l.State != inspect.Expired {
+		p.Field("VOTES", words.Tally(l))
+	}
 	p.Field("KIND", kindText(l))
 	if s := words.Doubt(l); s != "" {
 		p.Field("", s)

@@ -203,3 +203,11 @@ func TestReadOnlyPanelAdvisesNoRelease(t *testing.T) {
 		s.mustNotShow(" X")
 	}
 }
+
+func TestLockThatWaitsForItsTurnIsNotSilent(t *testing.T) {
+	snap := onCall("well")
+	snap.At, snap.Scan.Oldest = t0.Add(25*time.Second), t0
+	if got := count(&snap, nil).Silent; got != 1 {
+		t.Errorf("%d are silent, want the backup alone", got)
+	}
+}

@@ -42,7 +42,7 @@ func reach(scan inspect.Progress, w int) text.Safe {
 	case words.AllKeys(scan):
 		forms = []text.Safe{"among all keys"}
 	case scan.Others > 0:
-		more := "about " + text.Count(scan.Others) + " more"
+		more := words.Verb(scan.Others, "likely ", "about ") + text.Count(scan.Others) + " more"
 		forms = []text.Safe{more + " under other names: press a", more + ": press a"}
 	}
 	return fitting(w, forms...)

@@ -12,7 +12,10 @@ import (
 // tally is what is known of all locks of a snapshot together.
 type tally struct {
 	words.Census
-	at            time.Time // the snapshot's moment
+	at time.Time // the snapshot's moment
+	// asked is when every lock had last been asked about. Very many locks take turns, and
+	// a holder is not silent because its renewal has not been seen yet.
+	asked         time.Time
 	gone, trouble int
 	by            [len(words.Conditions)]int
 	// queues has the locks that somebody waits for. It never changes once it is counted.
@@ -28,7 +31,7 @@ type queue struct {
 
 // count tallies a snapshot's locks; before are the queues of the last tally.
 func count(s *inspect.Snapshot, before map[inspect.ID]queue) tally {
-	t := tally{at: s.At, queues: make(map[inspect.ID]queue)}
+	t := tally{at: s.At, asked: earliest(s.At, s.Scan.Oldest), queues: make(map[inspect.ID]queue)}
 	for _, l := range s.Locks {
 		if l.State == inspect.Expired {
 			t.gone++
@@ -46,7 +49,7 @@ func count(s *inspect.Snapshot, before map[inspect.ID]queue) tally {
 		if l.Waiters.Value > 0 {
 			t.addQueue(l, before[l.ID], trouble)
 		}
-		if l.Sign(t.at).Silent() {
+		if l.Sign(t.asked).Silent() {
 			if t.Silent++; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
 				t.Oldest = l
 			}
@@ -110,7 +113,7 @@ func (t *tally) worst(l *inspect.Lock) int64 {
 		return rank(rankTrouble, pick(l.Contested(), 0, c), age) // what is contested may be split
 	case awaited && t.queues[l.ID].long:
 		return rank(rankAwaited, mostFirst, 0)
-	case l.Sign(t.at).Silent():
+	case l.Sign(t.asked).Silent():
 		return rank(rankSilent, 0, age)
 	}
 	return rank(rankWell, 0, 0)

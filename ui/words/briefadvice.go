@@ -68,7 +68,7 @@ func (b Briefing) diagnoseSplit(r *Brief, l *inspect.Lock) {
 	r.Head.Lead = all + " owners may be working right now;"
 	r.Head.Text = none + " has the " + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " votes that hold the lock"
 	r.Head.Short = none + " has the " + Number(l.Votes.Need) + " votes needed"
-	r.Do.Short = "Stop " + all + " owners" + when(b.Releases, ", then press X: it asks whose part to free; choose "+all) + "."
+	r.Do.Short = "Stop " + all + " owners" + when(b.Releases, ", then press X and choose "+all+" when asked whose part to free") + "."
 	r.Do.Text = r.Do.Short
 	if end := l.Ends(); end.At.After(b.Now) {
 		r.Do.Text += " Else the lock stays split until " + b.clock(end.At) + "."

@@ -25,8 +25,13 @@ func Steady(d time.Duration) text.Safe {
 	return text.Duration(d)
 }
 
-// HeldSteady is how long the present owner has had the lock.
+// HeldSteady is how long the present owner has had the lock, or how long it has been split.
 func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
+	for i := len(l.History) - 1; i >= 0 && l.State == inspect.Split; i-- {
+		if e := &l.History[i]; e.Kind == inspect.WentSplit {
+			return Steady(now.Sub(e.At))
+		}
+	}
 	switch {
 	case l.State == inspect.Expired:
 		return "-"
