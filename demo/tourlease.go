@@ -212,7 +212,8 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.is("alice", "HAS LOST the lock", "she must stop her work")
-	return s.say(ctx, "-----", "Alice's lease ends, and she is told that the lock is lost.")
+	// Her attempts to renew may keep the two votes alive for one more lease.
+	return s.say(ctx, "?????", "Alice's lease ends, since two nodes cannot renew it. She is told so.")
 }
 
 // giveUp releases a lock and waits until no node has it.

@@ -122,13 +122,13 @@ func (v NodeVote) letter() byte {
 }
 
 // await reads the nodes until those that live match a pattern, which has a
-// letter for each node.
+// letter for each node, or ? for any vote.
 func (s *stage) await(ctx context.Context, pattern string) ([]NodeVote, error) {
 	votes := make([]NodeVote, len(s.nodes))
 	var differs error
 	err := s.until(ctx, "the votes that the text speaks of", func() bool {
 		for i, n := range s.nodes {
-			if votes[i], differs = n.vote(ctx, s.key()); differs == nil && !votes[i].Dead && votes[i].letter() != pattern[i] {
+			if votes[i], differs = n.vote(ctx, s.key()); differs == nil && !votes[i].Dead && pattern[i] != '?' && votes[i].letter() != pattern[i] {
 				differs = fmt.Errorf("%s says %q", n.label, votes[i].Word())
 			}
 			if differs != nil {
