@@ -221,6 +221,9 @@ func PlanUndo(r Result, now time.Time) (Plan, error) { return judge.PlanUndo(r, 
 // SortLocks sorts things that have a lock as the locks of a Snapshot are sorted.
 func SortLocks[T any](things []T, lock func(T) *Lock) { judge.SortLocks(things, lock) }
 
+// CompareLocks compares two locks by that order.
+func CompareLocks(a, b *Lock) int { return judge.Compare(a, b) }
+
 // Shared puts findings together that say the same of one node each.
 func Shared(findings []NodeFinding) []SharedFinding { return judge.Shared(findings) }
 

@@ -35,6 +35,9 @@ func (p *program) matchArgs(c *cobra.Command, args []string) ([]string, error) {
 	globs, err := keyArgs(c, args)
 	if len(globs) > 0 {
 		p.settings.Look.Match = globs
+		for _, d := range p.fleet {
+			d.settings.Look.Match = globs
+		}
 	}
 	return globs, err
 }

@@ -21,7 +21,7 @@ func (p *program) askPassword(ctx context.Context) error {
 	if p.settings.User != "" {
 		whose = "Redis password of " + string(text.Clean(p.settings.User)) + ": "
 	}
-	password, err := p.readSecret(ctx, whose)
+	password, err := p.readSecret(ctx, string(text.Escaped(p.named("")))+whose)
 	switch {
 	case errors.Is(err, context.Canceled):
 		return quiet(exitInterrupted)

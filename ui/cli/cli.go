@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -50,6 +51,14 @@ type program struct {
 	// strictAges says that something that cannot be undone depends on how long locks have been held.
 	strictAges bool
 	traces     io.WriteCloser
+
+	// fleet has a program for each deployment if there are several, else it is nil.
+	fleet []*program
+	// Only such a program has the following: its name, the width of the longest name,
+	// and its part of a saved document.
+	deployment string
+	nameCells  int
+	saved      *inspect.Snapshot
 }
 
 func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *program {
@@ -145,7 +154,7 @@ func (p *program) unnamed() string {
 // text from a server in it.
 func (p *program) say(format string, args ...any) {
 	line := p.redactor().Redact(fmt.Sprintf(format, args...))
-	fmt.Fprintf(p.stderr, "dlock: %s\n", text.Escaped(line))
+	fmt.Fprintf(p.stderr, "dlock: %s\n", text.Escaped(p.named(line)))
 }
 
 func (p *program) redactor() redactor {

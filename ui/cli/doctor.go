@@ -48,7 +48,7 @@ func (p *program) doctorCommand() *cobra.Command {
 		Short:       "Check the nodes and the locks on them for what loses locks",
 		Long:        doctorHelp,
 		Example:     doctorExamples,
-		Annotations: traits{formats: "text json"},
+		Annotations: traits{several: "yes", formats: "text json"},
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.acl != "" {
 				if len(args) > 0 || o.probe || p.format == "json" {
@@ -77,36 +77,60 @@ type ailment struct {
 }
 
 func (p *program) doctor(ctx context.Context, o doctorOptions) error {
-	if o.probe && p.settings.ReadOnly {
-		return exitWith(exitRefused, "--probe takes a lock, which is refused by %s: nothing was sent", p.settings.ReadOnlyBy())
+	for _, d := range p.deployments() {
+		if o.probe && d.settings.ReadOnly {
+			return d.own(exitWith(exitRefused, "--probe takes a lock, which is refused by %s: nothing was sent", d.settings.ReadOnlyBy()))
+		}
 	}
 	p.survey()
-	in, err := p.open(true)
+	in, err := p.openAll(toLook)
 	if err != nil {
 		return err
 	}
 	defer in.close()
-	s, err := in.Look(ctx)
-	if err := looked(ctx, s, err); err != nil {
+	if p.fleet != nil {
+		return p.doctorAll(ctx, in, o)
+	}
+	d, err := p.examine(ctx, in[0], o)
+	if err != nil {
 		return err
 	}
-	// Who only looks needs no scripts, so that no other command asks about them.
-	s.Findings = append(slices.Clone(s.Findings), in.Scripting(ctx, s.Target)...)
-	var pr probeReport // nil if none was asked for
-	if o.probe {
-		if pr, err = p.probe(ctx); err != nil {
-			return err
-		}
-	}
-	found := diagnose(s, pr)
 	if p.format == "json" {
-		err = document.Write(p.stdout, p.newDiagnosis(s, found, pr), true)
+		err = document.Write(p.stdout, p.newDiagnosis(d.Snapshot, d.found, d.probe), true)
 	} else {
-		err = p.printDiagnosis(s, found, pr)
+		err = p.printDiagnosis(d.Snapshot, d.found, d.probe)
 	}
 	if err != nil {
 		return err
 	}
+	return p.endDoctor(d.Snapshot, d.found)
+}
+
+// diagnosis is what doctor has seen of one deployment.
+type diagnosis struct {
+	inspect.Snapshot
+	found []ailment
+	probe probeReport // nil if none was asked for
+}
+
+func (p *program) examine(ctx context.Context, in inspector, o doctorOptions) (d diagnosis, err error) {
+	d.Snapshot, err = in.Look(ctx)
+	if err := looked(ctx, d.Snapshot, err); err != nil {
+		return d, err
+	}
+	// Who only looks needs no scripts, so that no other command asks about them.
+	d.Findings = append(slices.Clone(d.Findings), in.Scripting(ctx, d.Target)...)
+	if o.probe {
+		if d.probe, err = p.probe(ctx); err != nil {
+			return d, err
+		}
+	}
+	d.found = diagnose(d.Snapshot, d.probe)
+	return d, nil
+}
+
+// endDoctor is the end of the command, once the findings are printed.
+func (p *program) endDoctor(s inspect.Snapshot, found []ailment) error {
 	gap := silent(s)
 	// Findings of low severity are often intended, and do not make doctor fail.
 	if n := len(found) - graded(found, inspect.Low); n > 0 {

@@ -18,6 +18,11 @@ const alikeMost = 5
 
 func (p *program) printDiagnosis(s inspect.Snapshot, found []ailment, pr probeReport) error {
 	pg := p.page(p.stdout)
+	pg.diagnosis(s, found, pr)
+	return pg.print(p.stdout)
+}
+
+func (pg *page) diagnosis(s inspect.Snapshot, found []ailment, pr probeReport) {
 	pg.table(nodeTable(s))
 	for _, n := range s.Target.Nodes {
 		if len(n.Denied) > 0 {
@@ -36,7 +41,6 @@ func (p *program) printDiagnosis(s inspect.Snapshot, found []ailment, pr probeRe
 		pg.paragraph(0, lookedAt(s.Scan))
 	}
 	pg.line("%s", tallyOf(found, s))
-	return pg.print(p.stdout)
 }
 
 // alike groups findings that say the same of different nodes or locks. The groups
@@ -150,6 +154,7 @@ type jsonScan struct {
 // jsonAilment is a finding about nodes (all of them if there are none named),
 // or about a lock where Key is not null.
 type jsonAilment struct {
+	Deployment string `json:"deployment,omitempty"`
 	document.Finding
 	Nodes []string `json:"nodes"`
 	document.Key
@@ -165,7 +170,7 @@ func (p *program) newDiagnosis(s inspect.Snapshot, found []ailment, pr probeRepo
 		d.Scan.Others = &s.Scan.Others
 	}
 	for _, a := range found {
-		one := jsonAilment{Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
+		one := jsonAilment{Deployment: p.deployment, Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
 		if a.lock != nil {
 			one.Key = document.KeyOf(a.lock.Key)
 		}

@@ -44,6 +44,10 @@ until it is interrupted. Each GLOB limits the scan (default lock:*). It only loo
 /healthz   200 while looks follow one another
 /readyz    200 while enough nodes answer and a scan is over; both need no password
 
+With a profile, each series has its name in the label deployment. With several
+(--profile a,b), /readyz is 200 while one of them is ready; ?deployment=NAME asks
+/readyz or /locks about that deployment alone.
+
 Names of locks are put into groups: order:42 is counted in order:*. Numbers, UUIDs,
 hashes and random identifiers are folded; of the groups that are left --groups have
 series of their own, those first that most locks are in.
@@ -66,7 +70,7 @@ func (p *program) exportCommand() *cobra.Command {
 		Short:       "Serve metrics of the locks to Prometheus",
 		Long:        exportHelp,
 		Example:     exportExamples,
-		Annotations: traits{formats: "text"},
+		Annotations: traits{several: "yes", formats: "text"},
 		RunE: func(c *cobra.Command, args []string) error {
 			if _, err := p.matchArgs(c, args); err != nil {
 				return err
@@ -86,7 +90,7 @@ func (p *program) exportCommand() *cobra.Command {
 
 // export looks and serves until ctx ends, which is no failure.
 func (p *program) export(ctx context.Context, o exportOptions) error {
-	protect, err := newProtection(&p.settings, o)
+	protect, err := newProtection(&p.deployments()[0].settings, o)
 	if err != nil {
 		return err
 	}
@@ -94,7 +98,7 @@ func (p *program) export(ctx context.Context, o exportOptions) error {
 	if err != nil {
 		return err
 	}
-	in, err := p.open(true)
+	in, err := p.openAll(toLook)
 	if err != nil {
 		return err
 	}
@@ -109,7 +113,11 @@ func (p *program) export(ctx context.Context, o exportOptions) error {
 		p.say("the password of --web-auth crosses the network readably; give --web-cert and --web-key")
 	}
 
-	e := newExporter(o.groups, p.now)
+	var names []string
+	for _, d := range p.deployments() {
+		names = append(names, d.settings.Deployment())
+	}
+	e := newExporter(o.groups, p.now, names)
 	server := &http.Server{
 		Handler:           protect.handler(e.handler()),
 		TLSConfig:         protect.tls,
@@ -133,8 +141,10 @@ func (p *program) export(ctx context.Context, o exportOptions) error {
 		}
 	}()
 	looking, stop := context.WithCancel(ctx)
-	looked := make(chan error, 1)
-	go func() { looked <- in.Watch(looking, e.saw) }()
+	looked := make(chan error, len(in))
+	for i := range in {
+		go func() { looked <- in[i].Watch(looking, e.all[i].saw) }()
+	}
 
 	var failed error
 	select {
@@ -151,7 +161,9 @@ func (p *program) export(ctx context.Context, o exportOptions) error {
 	}
 	stop()
 	<-served
-	<-looked
+	for range in {
+		<-looked
+	}
 	if ctx.Err() != nil {
 		return nil // to be interrupted is how an exporter ends
 	}

@@ -272,7 +272,7 @@ func TestExportCannotListen(t *testing.T) {
 // An exporter whose looks have stopped says so to whoever may start it anew.
 func TestExportHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := newExporter(0, time.Now)
+		e := newExporter(0, time.Now, []string{""}).all[0]
 		healthy := func(want bool) {
 			t.Helper()
 			if err := e.healthy(); (err == nil) != want {
@@ -303,12 +303,12 @@ func TestExportHealth(t *testing.T) {
 // others for long.
 func TestExportToAReaderThatStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := newExporter(0, time.Now)
+		e := newExporter(0, time.Now, []string{""})
 		locks := make([]inspect.Lock, 500) // more than is buffered on the way
 		for n := range locks {
 			locks[n] = lockOf(fmt.Sprint("lock:", n), in(time.Minute), "t")
 		}
-		e.saw(picture(1, locks))
+		e.all[0].saw(picture(1, locks))
 		ours, theirs := net.Pipe()
 		server := &http.Server{Handler: e.handler()}
 		served := make(chan error, 1)
@@ -371,7 +371,7 @@ func TestExportReady(t *testing.T) {
 	} {
 		s := picture(3, nil)
 		c.change(&s)
-		e := newExporter(0, func() time.Time { return fixedNow })
+		e := newExporter(0, func() time.Time { return fixedNow }, []string{""}).all[0]
 		e.saw(s)
 		if err := e.ready(); errText(err) != c.want && (c.want == "" || !strings.Contains(errText(err), c.want)) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,13 +22,22 @@ import (
 
 // exporter answers HTTP requests with what the newest look saw.
 type exporter struct {
+	all      []*exported
+	registry *prometheus.Registry
+	listing  sync.Mutex
+}
+
+// exported is one deployment of an exporter.
+type exported struct {
+	name      string // "" without a profile
 	collector *metrics.Collector
-	registry  *prometheus.Registry
 	now       func() time.Time
 	started   time.Time
 	last      atomic.Pointer[inspect.Snapshot]
-	listing   sync.Mutex
 }
+
+// deploymentLabel names the deployment in a series and in a query.
+const deploymentLabel = "deployment"
 
 const (
 	// answerMost is how long an answer may take as a whole.
@@ -37,15 +47,24 @@ const (
 	readerPatience = 5 * time.Second
 )
 
-func newExporter(groups int, now func() time.Time) *exporter {
-	e := &exporter{collector: metrics.New(groups), registry: prometheus.NewRegistry(), now: now, started: now()}
-	e.registry.MustRegister(e.collector, collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
+func newExporter(groups int, now func() time.Time, deployments []string) *exporter {
+	e := &exporter{registry: prometheus.NewRegistry()}
+	for _, name := range deployments {
+		d := &exported{name: name, collector: metrics.New(groups), now: now, started: now()}
+		e.all = append(e.all, d)
+		var to prometheus.Registerer = e.registry
+		if name != "" {
+			to = prometheus.WrapRegistererWith(prometheus.Labels{deploymentLabel: name}, to)
+		}
+		to.MustRegister(d.collector)
+	}
+	e.registry.MustRegister(collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return e
 }
 
 // saw takes in the next snapshot.
-func (e *exporter) saw(s inspect.Snapshot) {
+func (e *exported) saw(s inspect.Snapshot) {
 	e.collector.Observe(s)
 	e.last.Store(&s)
 }
@@ -55,14 +74,41 @@ func (e *exporter) handler() http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(e.registry, promhttp.HandlerOpts{
 		MaxRequestsInFlight: 8, Timeout: 10 * time.Second, EnableOpenMetrics: true,
 	}))
-	mux.HandleFunc("GET /locks", e.locks)
-	mux.HandleFunc("GET "+pathHealth, func(w http.ResponseWriter, _ *http.Request) { say(w, e.healthy()) })
-	mux.HandleFunc("GET "+pathReady, func(w http.ResponseWriter, _ *http.Request) { say(w, e.ready()) })
+	mux.HandleFunc("GET /locks", e.about(e.locks))
+	mux.HandleFunc("GET "+pathHealth, e.about(func(w http.ResponseWriter, asked []*exported) { say(w, cmp.Or(checked(asked, (*exported).healthy)...)) }))
+	mux.HandleFunc("GET "+pathReady, e.about(func(w http.ResponseWriter, asked []*exported) {
+		// An exporter that is not ready is not scraped, which would hide the deployments that are well.
+		if why := checked(asked, (*exported).ready); slices.Contains(why, nil) {
+			say(w, nil)
+		} else {
+			say(w, why[0])
+		}
+	}))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, "dlock export\n\n/metrics  for Prometheus\n/locks    the locks, as dlock ls -o json prints them\n"+
 			pathHealth+"  200 while it looks at the nodes\n"+pathReady+"   200 while what it tells is complete enough to rely on\n")
 	})
 	return mux
+}
+
+// about answers about the deployment that a request names, or else about all.
+func (e *exporter) about(answer func(http.ResponseWriter, []*exported)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		name := r.URL.Query().Get(deploymentLabel)
+		asked := slices.DeleteFunc(slices.Clone(e.all), func(d *exported) bool { return name != "" && d.name != name })
+		if len(asked) == 0 {
+			http.Error(w, "there is no such deployment; give the name of its profile", http.StatusNotFound)
+			return
+		}
+		answer(w, asked)
+	}
+}
+
+func checked(all []*exported, check func(*exported) error) (why []error) {
+	for _, d := range all {
+		why = append(why, check(d))
+	}
+	return why
 }
 
 // The paths that need no password, since what probes them has none. They tell
@@ -87,7 +133,7 @@ const lookLate = 30 * time.Second
 
 // healthy tells why the exporter should be restarted; nil while it keeps looking,
 // whatever it sees.
-func (e *exporter) healthy() error {
+func (e *exported) healthy() error {
 	newest, limit := e.started, lookLate
 	if s := e.last.Load(); s != nil {
 		newest, limit = s.At, limit+3*s.Interval
@@ -99,7 +145,7 @@ func (e *exporter) healthy() error {
 }
 
 // ready tells why the metrics cannot be relied on, nil if they can.
-func (e *exporter) ready() error {
+func (e *exported) ready() error {
 	s := e.last.Load()
 	switch {
 	case e.healthy() != nil:
@@ -123,11 +169,15 @@ func needed(nodes int) string {
 
 // locks answers with what ls -o json prints. The text of many locks takes much
 // memory, so they are written one by one, for one reader at a time.
-func (e *exporter) locks(w http.ResponseWriter, _ *http.Request) {
-	s := e.last.Load()
-	if s == nil {
-		say(w, errors.New("the first look has not ended yet"))
-		return
+func (e *exporter) locks(w http.ResponseWriter, asked []*exported) {
+	var parts []document.Part
+	for _, d := range asked {
+		s := d.last.Load()
+		if s == nil {
+			say(w, errors.New("the first look has not ended yet"))
+			return
+		}
+		parts = append(parts, document.Part{Deployment: d.name, Snapshot: *s})
 	}
 	if !e.listing.TryLock() {
 		w.Header().Set("Retry-After", "1")
@@ -137,7 +187,13 @@ func (e *exporter) locks(w http.ResponseWriter, _ *http.Request) {
 	defer e.listing.Unlock()
 	w.Header().Set("Content-Type", "application/json")
 	reader := &pacedWriter{w, http.NewResponseController(w), time.Now().Add(answerMost)}
-	if document.WriteSnapshot(reader, *s) != nil {
+	var err error
+	if len(parts) == 1 {
+		err = document.WriteSnapshot(reader, parts[0].Snapshot)
+	} else {
+		err = document.WriteParts(reader, parts)
+	}
+	if err != nil {
 		panic(http.ErrAbortHandler) // so that nobody takes it for whole
 	}
 }

@@ -46,6 +46,10 @@ func (p *program) openRecording(c *cobra.Command, name string) (*record.Recordin
 	if c.Flags().Changed("node") {
 		return nil, usage("a recording has nodes of its own; leave out --node")
 	}
+	if p.saved != nil {
+		return record.Moment(*p.saved), nil
+	}
+	name = p.recordingIn(name)
 	r, err := record.Open(name)
 	if errors.Is(err, record.ErrNoRecording) {
 		r, err = savedMoment(name)
@@ -102,7 +106,8 @@ func (p *program) openFrom(c *cobra.Command, o *fromOptions, globs []string) (*c
 		r.Close()
 		return nil, exitWith(exitFailure, "the recording cannot be read: %s", err)
 	}
-	if o.damaged = r.DamagedAt(then.index); o.damaged {
+	if r.DamagedAt(then.index) {
+		o.damaged = true
 		p.say("the recording cannot be read at that moment; this is what was seen before it, or else first")
 	}
 	return &connection{inspector: then, close: func() { r.Close() }}, nil
@@ -149,8 +154,8 @@ func (i *past) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) 
 	return record.Only(s, keys), err
 }
 
-// watchPast prints the events of a recording from a moment on.
-func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string) error {
+// watchPast shows the events of a recording from a moment on.
+func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, show func([]inspect.Event) error) error {
 	r, err := p.openRecording(c, o.from.file)
 	if err != nil {
 		return err
@@ -186,7 +191,7 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string) er
 			}
 			wanted = append(wanted, e)
 		}
-		return p.printEvents(wanted)
+		return show(wanted)
 	})
 	switch {
 	case err != nil && !errors.Is(err, errWatchOver):

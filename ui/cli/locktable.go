@@ -71,11 +71,15 @@ func lockTable(columns []lockColumn, locks []*inspect.Lock) *table {
 		t.columns = append(t.columns, c.column)
 	}
 	for _, l := range locks {
-		row := make([]cell, len(columns))
-		for i, c := range columns {
-			row[i] = c.cell(l)
-		}
-		t.rows = append(t.rows, row)
+		t.rows = append(t.rows, lockRow(columns, l))
 	}
 	return t
+}
+
+func lockRow(columns []lockColumn, l *inspect.Lock) []cell {
+	row := make([]cell, len(columns))
+	for i, c := range columns {
+		row[i] = c.cell(l)
+	}
+	return row
 }

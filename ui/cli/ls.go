@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -52,7 +53,7 @@ func (p *program) lsCommand() *cobra.Command {
 		Short:       "List the locks, once",
 		Long:        lsHelp,
 		Example:     lsExamples,
-		Annotations: traits{formats: "table wide json jsonl keys"},
+		Annotations: traits{several: "yes", formats: "table wide json jsonl keys"},
 		RunE: func(c *cobra.Command, args []string) error {
 			if nul {
 				if p.settings.Output != "" && p.format != "keys" {
@@ -65,15 +66,15 @@ func (p *program) lsCommand() *cobra.Command {
 				return err
 			}
 			p.survey()
-			in, err := p.openFrom(c, &from, globs)
+			in, err := p.openAll(func(d *program) (*connection, error) { return d.openFrom(c, &from, globs) })
 			if err != nil {
 				return err
 			}
 			defer in.close()
-			if err := p.ls(c.Context(), in, nul, failOn); err != nil {
-				return err
+			if p.fleet != nil {
+				return cmp.Or(p.lsAll(c.Context(), in, failOn), from.err())
 			}
-			return from.err()
+			return cmp.Or(p.ls(c.Context(), in[0], nul, failOn), from.err())
 		},
 	}
 	f := c.Flags()
@@ -127,6 +128,11 @@ func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []strin
 	if unlistable > 0 {
 		return exitWith(exitIncomplete, "incomplete: %s with a NUL byte inside cannot be listed by -0; use -o keys", count(unlistable, "key"))
 	}
+	return p.endList(s, listed, perhaps, failOn)
+}
+
+// endList says what there is to say after a list, and returns the command's end.
+func (p *program) endList(s inspect.Snapshot, listed, perhaps int, failOn []string) error {
 	p.sayMiscounted(s)
 	p.sayUnlisted(s, listed, perhaps)
 	if err := p.failOn(s, failOn); err != nil {
@@ -178,7 +184,7 @@ func (p *program) printLocks(s inspect.Snapshot, nul bool) error {
 	case "json":
 		return document.WriteSnapshot(p.stdout, s)
 	case "jsonl":
-		return document.WriteLocks(p.stdout, s)
+		return document.WriteLocks(p.stdout, document.Part{Deployment: p.deployment, Snapshot: s})
 	case "keys":
 		return p.printKeys(s.Locks, nul)
 	}

@@ -160,7 +160,7 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 		if err := document.Write(&again, whole, true); err != nil || again.String() != full.String() {
 			rt.Fatalf("it is %q, and read and written again %q, %v", full.String(), again.String(), err)
 		}
-		if err := document.WriteLocks(&lines, s); err != nil {
+		if err := document.WriteLocks(&lines, document.Part{Snapshot: s}); err != nil {
 			rt.Fatal(err)
 		}
 		n := 0

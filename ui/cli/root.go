@@ -43,6 +43,7 @@ type traits = map[string]string
 // The keys of traits.
 const (
 	formats = "formats" // what -o takes, with blanks between, the default first
+	several = "several" // set for a command that takes several deployments
 	needs   = "needs"   // unset for a command that logs in to the configured nodes
 )
 
@@ -84,6 +85,7 @@ Exit codes (dlock help exit-codes says more):
 
 const rootExamples = `  dlock --node redis://10.0.0.1:6379 --node redis://10.0.0.2:6379 --node redis://10.0.0.3:6379
   REDIS_URL=redis://10.0.0.1:6379 dlock ls
+  dlock --profile prod-eu,prod-us
   dlock get lock:orders:42
   dlock watch 'lock:orders:*' --for 1m
   dlock doctor
@@ -165,8 +167,15 @@ func (p *program) prepare(c *cobra.Command) error {
 	if err := p.settings.Resolve(need == looksOnly); err != nil {
 		return usage("%s", err)
 	}
-	if err := p.openDebug(); err != nil || need != "" {
+	switch err := p.openDebug(); {
+	case err != nil:
 		return err
+	case c.Flags().Changed("from"):
+		return p.splitPast(c.Flags().Lookup("from").Value.String())
+	case need != looksOnly && p.settings.Several() != nil:
+		return p.prepareFleet(c)
+	case need != "":
+		return nil
 	}
 	return p.askPassword(c.Context())
 }

@@ -11,7 +11,11 @@ import (
 // What commands say of the names they looked at, and of what else there is.
 
 // survey has the locks under other names counted, unless the person has said where to look.
-func (p *program) survey() { p.settings.Look.Survey = len(p.settings.Look.Match) == 0 }
+func (p *program) survey() {
+	for _, d := range p.deployments() {
+		d.settings.Look.Survey = len(d.settings.Look.Match) == 0
+	}
+}
 
 // sayUnlisted tells what a list lacks. In a pipe only what would mislead is told, since
 // cron mails every line.

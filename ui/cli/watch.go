@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -73,7 +74,7 @@ func (p *program) watchCommand() *cobra.Command {
 		Short:       "Print what happens to the locks, as it happens",
 		Long:        watchHelp,
 		Example:     watchExamples,
-		Annotations: traits{formats: "text jsonl"},
+		Annotations: traits{several: "yes", formats: "text jsonl"},
 		RunE: func(c *cobra.Command, args []string) error {
 			globs, err := p.matchArgs(c, args)
 			if err != nil {
@@ -83,10 +84,15 @@ func (p *program) watchCommand() *cobra.Command {
 				if o.record.file != "" {
 					return usage("--record and --from cannot go together: what --from reads is recorded already")
 				}
-				return p.watchPast(c, o, p.pastGlobs(globs))
+				if p.fleet != nil {
+					return p.watchAllPast(c, o, p.pastGlobs(globs))
+				}
+				return p.watchPast(c, o, p.pastGlobs(globs), p.printEvents)
 			}
-			if p.settings.From("interval").Kind == settings.FromDefault {
-				p.settings.Look.Interval = watchInterval
+			for _, d := range p.deployments() {
+				if d.settings.From("interval").Kind == settings.FromDefault {
+					d.settings.Look.Interval = watchInterval
+				}
 			}
 			return p.watch(c.Context(), o)
 		},
@@ -99,15 +105,37 @@ func (p *program) watchCommand() *cobra.Command {
 	return c
 }
 
-// watch prints events until ctx ends or the time is over. Looking and writing are
-// done by different goroutines: a slow reader delays no look, and misses old events
-// rather than all that happen meanwhile.
-func (p *program) watch(ctx context.Context, o watchOptions) (err error) {
-	nodes, err := p.open(true)
+// watch follows all deployments. A deployment that is down at the start is waited for,
+// unless all are down.
+func (p *program) watch(ctx context.Context, o watchOptions) error {
+	if err := p.makeFolder(o.record); err != nil {
+		return err
+	}
+	in, err := p.openAll(toLook)
 	if err != nil {
 		return err
 	}
-	defer nodes.close()
+	defer in.close()
+	all, stop := context.WithCancel(ctx)
+	defer stop()
+	var down atomic.Int64
+	end := p.endAll(ctx, p.atOnce(func(i int, d *program) error {
+		err := d.follow(all, in[i], o, func() bool { return down.Add(1) == int64(len(in)) })
+		if exit := new(exitError); err != nil && (!errors.As(err, &exit) || exit.code != exitIncomplete) {
+			stop()
+		}
+		return err
+	}))
+	if p.fleet != nil && down.Load() == int64(len(in)) {
+		return quiet(exitNoNode) // each has said why
+	}
+	return end
+}
+
+// follow prints events until ctx ends or the time is over. Looking and writing are
+// done by different goroutines: a slow reader delays no look, and misses old events
+// rather than all that happen meanwhile.
+func (p *program) follow(ctx context.Context, nodes inspector, o watchOptions, giveUp func() bool) (err error) {
 	in, done, err := p.tape(nodes, o.record, func(sentence string) { p.say("%s", sentence) })
 	if err != nil {
 		return err
@@ -129,7 +157,7 @@ func (p *program) watch(ctx context.Context, o watchOptions) (err error) {
 		}
 		written <- err
 	}()
-	w := watcher{program: p, options: o, queue: queue, stop: stop}
+	w := watcher{program: p, options: o, queue: queue, stop: stop, giveUp: giveUp}
 	err = in.Watch(looking, w.saw)
 	queue.close()
 	late := time.NewTimer(watchPatience)
@@ -164,6 +192,8 @@ type watcher struct {
 	options watchOptions
 	queue   *eventQueue
 	stop    context.CancelCauseFunc
+	// giveUp is asked once, if no node answers at the start.
+	giveUp func() bool
 
 	looks int
 	total uint64 // events up to the last snapshot
@@ -185,7 +215,7 @@ func (w *watcher) saw(s inspect.Snapshot) {
 		w.down = quiet.sentence
 	}
 	if w.looks == 1 {
-		if s.Target.Up() == 0 {
+		if s.Target.Up() == 0 && w.giveUp() {
 			w.stop(quiet.err())
 			return
 		}
@@ -258,10 +288,14 @@ func (p *program) printQueued(q *eventQueue) error {
 // printEvents prints a line for each event.
 func (p *program) printEvents(events []inspect.Event) error {
 	pg := p.page(p.stdout)
+	var name text.Safe
+	if p.deployment != "" {
+		name = text.Fit(text.Clean(p.deployment), p.nameCells+gap)
+	}
 	for _, e := range events {
 		if p.format == "text" {
-			pg.line("%s", pg.eventLine(&e, pg.EventSubject(&e)))
-		} else if err := document.WriteEvent(pg, &e); err != nil {
+			pg.line("%s%s", name, pg.eventLine(&e, pg.EventSubject(&e)))
+		} else if err := document.WriteEvent(pg, p.deployment, &e); err != nil {
 			return err
 		}
 	}

@@ -306,7 +306,7 @@ func TestAnyEventIsOneLine(t *testing.T) {
 			rt.Fatalf("%U in %q", r, line)
 		}
 		var b strings.Builder
-		if err := document.WriteEvent(&b, &e); err != nil {
+		if err := document.WriteEvent(&b, "", &e); err != nil {
 			rt.Fatal(err)
 		}
 		if r, ok := inert(b.String()); !ok || strings.Count(b.String(), "\n") != 1 {

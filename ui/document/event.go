@@ -9,7 +9,8 @@ import (
 // jsonEvent is one line of `watch -o jsonl`.
 type jsonEvent struct {
 	Head
-	Event string `json:"event"`
+	Deployment string `json:"deployment,omitempty"`
+	Event      string `json:"event"`
 	Key
 	Node *string `json:"node"`
 	token
@@ -18,9 +19,9 @@ type jsonEvent struct {
 	Doubt inspect.Flag `json:"doubt,omitempty"`
 }
 
-// WriteEvent prints an event as one line.
-func WriteEvent(w io.Writer, e *inspect.Event) error {
-	out := jsonEvent{Head: HeadAt(e.At), Event: string(e.Kind), Node: Text(e.Node), Owner: Text(e.Owner), Text: Text(e.Text)}
+// WriteEvent prints an event as one line. deployment is "" unless there are several.
+func WriteEvent(w io.Writer, deployment string, e *inspect.Event) error {
+	out := jsonEvent{Head: HeadAt(e.At), Deployment: deployment, Event: string(e.Kind), Node: Text(e.Node), Owner: Text(e.Owner), Text: Text(e.Text)}
 	if e.Perhaps {
 		out.Doubt = inspect.Perhaps
 	}

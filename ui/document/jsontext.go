@@ -11,6 +11,9 @@ import (
 // makes of the same values, several times as fast, which counts where a line is
 // printed for each of a million locks.
 type jsonText struct {
+	// deployment is that of the locks, "" unless there are several.
+	deployment string
+
 	b []byte
 	// last is the last string that was found to stand for itself. A token is written
 	// several times for each lock.

@@ -10,6 +10,9 @@ import (
 // lock writes a lock as a [jsonLock] is written.
 func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.b = append(t.b, '{')
+	if t.deployment != "" {
+		t.prose("deployment", t.deployment)
+	}
 	t.raw("key", "key_b64", l.ID.Key)
 	resource, _ := Bytes(l.Resource)
 	t.prose("resource", resource)

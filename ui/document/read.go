@@ -19,13 +19,21 @@ var errNoDocument = errors.New("this is neither a recording nor what dlock ls -o
 // the document does not say is not known in the snapshot.
 func ReadSnapshot(r io.Reader) (inspect.Snapshot, error) {
 	var doc Snapshot
-	if json.NewDecoder(io.LimitReader(r, documentMost)).Decode(&doc) != nil || doc.Schema == 0 || time.Time(doc.At).IsZero() {
-		return inspect.Snapshot{}, errNoDocument
-	}
-	if doc.Schema != Schema {
-		return inspect.Snapshot{}, errors.New("it was written by another version of dlock")
+	if err := read(r, &doc, &doc.Head); err != nil {
+		return inspect.Snapshot{}, err
 	}
 	return doc.snapshot(), nil
+}
+
+// read fills a document and checks its head.
+func read(r io.Reader, doc any, head *Head) error {
+	if json.NewDecoder(io.LimitReader(r, documentMost)).Decode(doc) != nil || head.Schema == 0 || time.Time(head.At).IsZero() {
+		return errNoDocument
+	}
+	if head.Schema != Schema {
+		return errors.New("it was written by another version of dlock")
+	}
+	return nil
 }
 
 func valueOf[T any](p *T) (v T) {

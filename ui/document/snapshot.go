@@ -39,6 +39,7 @@ type jsonNode struct {
 // jsonLock is what a lock is read into. For speed, [jsonText.lock] writes the same
 // members itself; a test holds the two together.
 type jsonLock struct {
+	Deployment string `json:"deployment,omitempty"`
 	Key
 	Resource      string         `json:"resource"`
 	Library       string         `json:"library"`

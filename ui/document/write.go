@@ -33,28 +33,33 @@ func Write(w io.Writer, v any, indent bool) error {
 // WriteSnapshot prints a document lock by lock, since a lock takes many times as
 // much memory as JSON.
 func WriteSnapshot(w io.Writer, s inspect.Snapshot) error {
+	return writeWithLocks(w, Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}, len(s.Locks), func(t *jsonText, i int) { t.lock(s.Locks[i], s.At) })
+}
+
+// writeWithLocks prints a document that ends with an empty list, with n locks in that list.
+func writeWithLocks(w io.Writer, empty any, n int, lock func(t *jsonText, i int)) error {
 	const none = "[]\n}\n" // what a document without locks ends with
 	out := bufio.NewWriterSize(w, 64<<10)
 	var b strings.Builder
-	if err := Write(&b, Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}, true); err != nil {
+	if err := Write(&b, empty, true); err != nil {
 		return err
 	}
 	out.WriteString(strings.TrimSuffix(b.String(), none))
 	between := "[\n    "
 	var one jsonText
 	var indented bytes.Buffer
-	for _, l := range s.Locks {
+	for i := range n {
 		out.WriteString(between)
 		between = ",\n    "
 		one.b = one.b[:0]
-		one.lock(l, s.At)
+		lock(&one, i)
 		indented.Reset()
 		if err := json.Indent(&indented, one.b, "    ", "  "); err != nil {
 			return err
 		}
 		out.Write(indented.Bytes())
 	}
-	if len(s.Locks) > 0 {
+	if n > 0 {
 		out.WriteString("\n  ]\n}\n")
 	} else {
 		out.WriteString(none)
@@ -62,10 +67,10 @@ func WriteSnapshot(w io.Writer, s inspect.Snapshot) error {
 	return out.Flush()
 }
 
-// WriteLocks prints a line for each lock.
-func WriteLocks(w io.Writer, s inspect.Snapshot) error {
+// WriteLocks prints a line for each lock, with its deployment if the part names one.
+func WriteLocks(w io.Writer, s Part) error {
 	const enough = 64 << 10
-	t := jsonText{b: make([]byte, 0, enough+enough/4)}
+	t := jsonText{b: make([]byte, 0, enough+enough/4), deployment: s.Deployment}
 	for _, l := range s.Locks {
 		t.lock(l, s.At)
 		t.b = append(t.b, '\n')

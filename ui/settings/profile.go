@@ -75,6 +75,8 @@ func (s *Settings) chooseProfile() (err error) {
 		}
 		from = Origin{FromProfile, s.file.at(s.file.lines[keyDefaultProfile])}
 	}
+	s.profiles = s.file.listed(name)
+	name = s.profiles[0]
 	s.profile, s.origins["profile"] = name, from
 	s.chosen, err = s.file.profile(name, from.where)
 	return err

@@ -38,6 +38,7 @@ type Settings struct {
 	env      Environment
 	ownNodes bool
 	profile  string            // the name of the profile in force, "" for none
+	profiles []string          // all that were chosen, of which profile is the first
 	file     *configFile       // nil if there is none
 	chosen   map[string]entry  // the profile in force, by key
 	origins  map[string]Origin // by the flag's name; passwords as "password" and "sentinel-password"
@@ -61,7 +62,7 @@ type Access struct {
 func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) {
 	s.flags, s.env, s.origins = f, env, make(map[string]Origin)
 	f.String("config", "", "config `file`, or none (default $XDG_CONFIG_HOME/dlock/config.toml)")
-	f.String("profile", "", "`name` of the profile in it")
+	f.String("profile", "", "`name` of the profile in it; a,b looks at several deployments at once")
 	f.StringArrayVar(&s.Nodes, "node", nil, "Redis `URL`; give it once per independent node (default "+DefaultURL+")")
 	f.Var(option.Count(&s.DB, 0, 0, 1<<20), "db", "database number, where the URL names none")
 	f.StringVar(&s.User, "user", "", "user `name`, where the URL has none")

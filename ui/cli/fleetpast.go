@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"iter"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"dlock/inspect"
+	"dlock/ui/document"
+	"dlock/ui/settings"
+)
+
+// The recording of several deployments is a folder with an ordinary recording of each.
+
+const recordingSuffix = ".rec"
+
+// recordingIn is the file with this program's part of a recording.
+func (p *program) recordingIn(name string) string {
+	if p.deployment == "" {
+		return name
+	}
+	return filepath.Join(name, url.QueryEscape(p.deployment)+recordingSuffix)
+}
+
+// makeFolder makes the folder that several deployments are recorded in.
+func (p *program) makeFolder(o recordOptions) error {
+	if p.fleet == nil || o.file == "" {
+		return nil
+	}
+	if err := os.Mkdir(o.file, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return usage("--record: the folder cannot be made: %s", settings.OSReason(err))
+	}
+	if info, err := os.Stat(o.file); err != nil || !info.IsDir() {
+		return usage("--record: several deployments are recorded in a folder, and a file has that name; choose another name")
+	}
+	return nil
+}
+
+// splitPast makes a program for each deployment of a recording or a saved document that
+// has several. What cannot be opened is left to [program.openRecording], which says why.
+func (p *program) splitPast(name string) error {
+	var names []string
+	switch info, _ := os.Stat(name); {
+	case info == nil:
+	case info.IsDir():
+		files, _ := os.ReadDir(name)
+		for _, f := range files {
+			escaped, ours := strings.CutSuffix(f.Name(), recordingSuffix)
+			deployment, _ := url.QueryUnescape(escaped)
+			switch about, _ := f.Info(); {
+			case !ours || deployment == "" || url.QueryEscape(deployment) != escaped:
+			case about != nil && about.Size() == 0:
+				p.say("%s: nothing was recorded", deployment)
+			default:
+				names = append(names, deployment)
+			}
+		}
+		p.split(names)
+	case info.Mode().IsRegular():
+		f, _ := os.Open(name)
+		if f == nil {
+			break
+		}
+		defer f.Close()
+		parts, err := document.ReadParts(f)
+		if err != nil {
+			return usage("the recording cannot be opened: %s", err)
+		}
+		for _, part := range parts {
+			names = append(names, part.Deployment)
+		}
+		p.split(names)
+		for i, d := range p.fleet {
+			d.saved = &parts[i].Snapshot
+		}
+	}
+	return nil
+}
+
+// watchAllPast prints the events of several recordings in the order of their times.
+func (p *program) watchAllPast(c *cobra.Command, o watchOptions, globs []string) error {
+	ends := make([]error, len(p.fleet))
+	heads, next := make([]*inspect.Event, len(p.fleet)), make([]func() (*inspect.Event, bool), len(p.fleet))
+	for i, d := range p.fleet {
+		pull, stop := iter.Pull(func(yield func(*inspect.Event) bool) {
+			ends[i] = d.watchPast(c, o, globs, func(events []inspect.Event) error {
+				for n := range events {
+					if !yield(&events[n]) {
+						return context.Canceled
+					}
+				}
+				return nil
+			})
+		})
+		defer stop()
+		next[i] = pull
+		heads[i], _ = pull()
+	}
+	for {
+		first := -1
+		for i, e := range heads {
+			if e != nil && (first < 0 || e.At.Before(heads[first].At)) {
+				first = i
+			}
+		}
+		if first < 0 {
+			return p.endAll(c.Context(), ends)
+		}
+		if err := p.fleet[first].printEvents([]inspect.Event{*heads[first]}); err != nil {
+			return err
+		}
+		heads[first], _ = next[first]()
+	}
+}

@@ -1,0 +1,103 @@
+package document
+
+import (
+	"bufio"
+	"io"
+	"regexp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+)
+
+// Part is what was seen of one of several deployments.
+type Part struct {
+	Deployment string
+	inspect.Snapshot
+}
+
+// Row is a lock with the deployment that has the lock.
+type Row struct {
+	Of   *Part
+	Lock *inspect.Lock
+}
+
+// Rows are the locks of all parts, the worst first. Equal locks keep the order of the parts.
+func Rows(parts []Part) (rows []Row) {
+	for i := range parts {
+		for _, l := range parts[i].Locks {
+			rows = append(rows, Row{&parts[i], l})
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b Row) int { return inspect.CompareLocks(a.Lock, b.Lock) })
+	return rows
+}
+
+// Deployment stands in a list, where the document of a single deployment has its target.
+type Deployment struct {
+	Name     string `json:"deployment"`
+	At       moment `json:"at"`
+	Complete bool   `json:"complete"`
+	Target   Target `json:"target"`
+}
+
+// Several begins a document about several deployments, each of which a D describes.
+type Several[D any] struct {
+	Head
+	Complete    bool `json:"complete"`
+	Deployments []D  `json:"deployments"`
+}
+
+// SeveralOf begins a document; describe may add to what is said of the i-th part.
+func SeveralOf[D any](parts []Part, describe func(i int, d Deployment) D) Several[D] {
+	out := Several[D]{Complete: true}
+	var newest time.Time
+	for i, p := range parts {
+		if p.At.After(newest) {
+			newest = p.At
+		}
+		out.Complete = out.Complete && p.Complete
+		out.Deployments = append(out.Deployments, describe(i, Deployment{p.Deployment, moment(p.At), p.Complete, TargetOf(p.Snapshot)}))
+	}
+	out.Head = HeadAt(newest)
+	return out
+}
+
+// jsonParts is what `ls -o json` prints of several deployments.
+type jsonParts struct {
+	Several[Deployment]
+	Locks []jsonLock `json:"locks"`
+}
+
+// WriteParts prints one document with the locks of several deployments.
+func WriteParts(w io.Writer, parts []Part) error {
+	rows := Rows(parts)
+	empty := jsonParts{SeveralOf(parts, func(_ int, d Deployment) Deployment { return d }), []jsonLock{}}
+	return writeWithLocks(w, empty, len(rows), func(t *jsonText, i int) {
+		t.deployment = rows[i].Of.Deployment
+		t.lock(rows[i].Lock, rows[i].Of.At)
+	})
+}
+
+// ReadParts reads what [WriteParts] has printed. Of anything else it reads only the
+// beginning, and returns no part.
+func ReadParts(r io.Reader) ([]Part, error) {
+	in := bufio.NewReader(r)
+	if begin, _ := in.Peek(in.Size()); !regexp.MustCompile(`^\s*\{[^{]*"deployments"\s*:`).Match(begin) {
+		return nil, nil
+	}
+	var doc jsonParts
+	if err := read(in, &doc, &doc.Head); err != nil {
+		return nil, err
+	}
+	locks := make(map[string][]jsonLock)
+	for _, l := range doc.Locks {
+		locks[l.Deployment] = append(locks[l.Deployment], l)
+	}
+	var parts []Part
+	for _, d := range doc.Deployments {
+		parts = append(parts, Part{d.Name, Snapshot{Head{Schema, d.At}, d.Complete, d.Target, locks[d.Name]}.snapshot()})
+		delete(locks, d.Name)
+	}
+	return parts, nil
+}
