@@ -47,7 +47,7 @@ func TestTheRoundTripIsTheShortestOfLate(t *testing.T) {
 	now := time.Now()
 	see := func(took, want time.Duration) {
 		t.Helper()
-		l.observe(now.Add(-took), now)
+		l.observe(now.Add(-took), now, true)
 		if l.rtt != want {
 			t.Errorf("after one of %v it is %v, want %v", took, l.rtt, want)
 		}
