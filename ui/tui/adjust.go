@@ -62,6 +62,7 @@ func (a *App) readAgain() cmd {
 
 func (a *App) sortLocks(by order, reverse bool) cmd {
 	a.locks.by, a.locks.reverse, a.locks.sorted = by, reverse, true
+	a.locks.letGo() // nobody has chosen the row that comes first, so the list must not follow that row
 	return a.fillLocks()
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/inspect"
 )
@@ -135,4 +136,16 @@ func TestSortingBeforeTheFirstLookClaimsNothing(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.press("W")
 	s.mustShow("Asking the nodes.")
+}
+
+func TestASortedListStaysAtItsTop(t *testing.T) {
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.load(renewedLocks(t0, s.now))
+	s.press("j", "T")
+	for range 6 {
+		s.now = s.now.Add(time.Second)
+		if s.load(renewedLocks(t0, s.now)); s.app.locks.Offset != 0 {
+			t.Fatalf("what ends first is out of sight:\n%s", s.view())
+		}
+	}
 }
