@@ -132,6 +132,16 @@ groups:
         annotations:
           summary: Locks of {{ $labels.group }} have no expiry ({{ $value }})
           description: They stay until somebody deletes them. Find out whether their holders live; if not, dlock release KEY --if-no-expiry frees one.
+      - alert: DlockBlocking
+        expr: dlock_locks_blocking > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Locks of {{ $labels.group }} keep clients waiting ({{ $value }})
+          description: They are held for longer than --stuck-after while somebody waits. dlock ls --fail-on blocking,no-expiry names them; dlock get KEY tells who holds and who waits.
+      # For libraries that do not record who waits. It also fires for a healthy leader;
+      # where there are such locks, ask for dlock_locks_silent instead.
       - alert: DlockStuck
         expr: dlock_locks_flagged{flag="stuck"} > 0
         for: 5m

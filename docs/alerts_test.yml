@@ -224,6 +224,7 @@ tests:
       - {series: 'dlock_locks{instance="e",group="order:*",state="split"}', values: '0x4 2x40'}
       - {series: 'dlock_locks_flagged{instance="e",group="order:*",flag="no-expiry"}', values: '3x44'}
       - {series: 'dlock_locks_flagged{instance="e",group="job",flag="stuck"}', values: '1x44'}
+      - {series: 'dlock_locks_blocking{instance="e",group="job"}', values: '0x4 1x40'}
       - {series: 'dlock_locks_flagged{instance="e",group="job",flag="degraded"}', values: '1x10 0x5 1x40'}
     alert_rule_test:
       - {eval_time: 2m, alertname: DlockSplit}
@@ -248,6 +249,14 @@ tests:
             exp_annotations:
               summary: Locks of job are held for too long (1)
               description: Longer than --stuck-after of the exporter. Ask their holders before you release them; dlock get KEY tells who they are.
+      - {eval_time: 2m, alertname: DlockBlocking}
+      - eval_time: 6m
+        alertname: DlockBlocking
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: e, group: job}
+            exp_annotations:
+              summary: Locks of job keep clients waiting (1)
+              description: They are held for longer than --stuck-after while somebody waits. dlock ls --fail-on blocking,no-expiry names them; dlock get KEY tells who holds and who waits.
       - {eval_time: 20m, alertname: DlockDegraded}
       - eval_time: 25m
         alertname: DlockDegraded

@@ -31,6 +31,10 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 		sooner(end.Add(-drift(l.FullTTL)-expiringBelow(l.FullTTL, tr.samples)), true)
 		sooner(end.Add(-longLife), false) // see the finding wrong-unit
 	}
+	if since := l.WaitingSince(); !since.IsZero() {
+		// A wait becomes a finding, whose text tells how long the wait is.
+		sooner(since.Add(max(0, c.now.Sub(since)).Truncate(LongWait)+LongWait), false)
+	}
 	if l.State == Held {
 		c.remarks(func(at time.Time) { sooner(at, false) })
 	}

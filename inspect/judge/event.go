@@ -90,6 +90,20 @@ const unseen = "at some time in the last "
 // event and not about then: the nodes were silent meanwhile, or nobody asked them.
 func (e *Event) Late() bool { return strings.HasPrefix(e.Text, unseen) }
 
+// Earliest is when a [Event.Late] event happened at the earliest, and At of any other.
+func (e *Event) Earliest() time.Time {
+	rest, late := strings.CutPrefix(e.Text, unseen)
+	if !late {
+		return e.At
+	}
+	rest, _, _ = strings.Cut(rest, ";")
+	ago, err := time.ParseDuration(rest)
+	if err != nil {
+		return e.At
+	}
+	return e.At.Add(-ago)
+}
+
 // afterRestart ends the text of a [NodeWentUp] event where the server is another run
 // than the one that had stopped answering.
 const afterRestart = " after a restart"

@@ -187,6 +187,20 @@ func (c *Case) waitersText() string {
 	return fmt.Sprintf("%d %s wait for it%s.", c.lock.Waiters.Value, who, growing)
 }
 
+func (c *Case) waitingText() string {
+	l := c.lock
+	n := l.Waiters.Value
+	who := plural(n, "client waits", "clients wait")
+	if l.WaitersAreProcesses {
+		who = plural(n, "process waits", "processes wait")
+	}
+	text := fmt.Sprintf("%d %s for %s", n, who, clip(l.Resource))
+	if since := l.WaitingSince(); !since.IsZero() && since.Before(c.now) {
+		text += plural(n, ", so far for ", ", the first for ") + human(c.now.Sub(since))
+	}
+	return text + "."
+}
+
 // copiesWithout lists the nodes on which what the holder has does not end by itself.
 func (c *Case) copiesWithout() []string {
 	var names []string

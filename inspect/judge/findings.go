@@ -40,6 +40,7 @@ var rules = []rule{
 	{"no-expiry", High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
 	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithout()) > 0 }, (*Case).copiesWithoutText,
 		say("It will be left over when the lock ends; release that token then.")},
+	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(seeProgress)},
 	{"stuck", Medium, flagged(Stuck), (*Case).stuckText,
 		say("Ask its holder before you release it: a lock that is renewed has a live client, which will not notice that it lost the lock before its next renewal.")},
 	{"degraded", Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
@@ -75,6 +76,8 @@ var rules = []rule{
 		say("Check the time to live in the program that takes it; until then nothing but a release frees it when its holder dies.")},
 	{"waiters", Medium, (*Case).crowded, (*Case).waitersText,
 		say("See whether its holder makes progress; if it always takes this long, the work under the lock is more than it can bear.")},
+	{"waiting", Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.lock.Blocking() }, (*Case).waitingText,
+		say("If this wait is longer than usual, see who has the lock and whether that client still makes progress.")},
 
 	// What is odd about its library.
 	{"lingers", Low, (*Case).marksRun, (*Case).marksRunText, say("Nothing needs doing: the next run has a key of its own.")},
@@ -91,6 +94,8 @@ var rules = []rule{
 const declaredData = "declared-data"
 
 const teach = "Find out which program writes the key; globs under locks or data in the config tell dlock for good."
+
+const seeProgress = "See whether its holder still makes progress. If not, stop the holder, then release the lock or let it expire; a release alone does not stop the holder."
 
 const notOurs = "It belongs to a library that dlock does not know, or is no lock; dlock shows it and does not release it."
 

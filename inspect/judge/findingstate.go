@@ -86,11 +86,13 @@ func (c *Case) splitAdvice() string {
 		return "Nobody can take it while this lasts, and what is no token has no expiry and is not released by dlock: find out which program it belongs to."
 	}
 	if end.Never {
-		return "Nobody can take it while this lasts, and a copy without expiry will not go away: release the token whose holder is gone."
+		return "Nobody can take it while this lasts, and a copy without expiry will not go away. " + freeSplit
 	}
 	left, _ := end.Remaining(c.now)
-	return fmt.Sprintf("Clients that compete will try again; if nothing renews it, all copies are gone in %s.", human(left))
+	return fmt.Sprintf("%s Otherwise, if nothing renews it, all copies are gone in %s.", freeSplit, human(left))
 }
+
+const freeSplit = "To free it now, stop its owners, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN."
 
 func (c *Case) unknownText() string {
 	l := c.lock

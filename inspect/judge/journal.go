@@ -3,8 +3,9 @@ package judge
 import "slices"
 
 // journal keeps the events of a Watch: the newest of all, and for longer those
-// that are rare, which what locks do all the time would push out. What it hands
-// out stays valid and unchanged: it only ever appends behind it, or moves to new
+// that are rare, which what locks do all the time would push out, and those that
+// renewals would. What it hands out
+// stays valid and unchanged: it only ever appends behind it, or moves to new
 // arrays.
 type journal struct {
 	size    int // of the newest at least so many are kept, and up to half as many more
@@ -20,22 +21,36 @@ func (j *journal) add(e Event) {
 	j.events = append(j.events, e)
 }
 
-// shrink drops all but the newest events and, of the others, the newest rare ones.
+// shrink drops all but the newest events and, of the others, the newest rare ones. The
+// room that is left goes to the newest of the rest, one for each renewal that stays.
 func (j *journal) shrink() {
-	total := j.dropped + uint64(len(j.events))
-	from := len(j.events) - j.size
-	events := make([]Event, 0, 2*j.size+2)
-	apart := slices.Clone(j.apart)
-	events = append(events, j.events[:len(apart)]...)
-	for i := len(apart); i < from; i++ {
-		if j.events[i].Kind.Rare() {
-			events = append(events, j.events[i])
-			apart = append(apart, total-uint64(len(j.events)-i))
+	var all Snapshot
+	j.show(&all)
+	total, from := all.EventCount(), len(j.events)-j.size
+	rare, renewals := 0, 0
+	for i := range j.events {
+		if kind := j.events[i].Kind; i < from && kind.Rare() {
+			rare++
+		} else if i >= from && kind == Renewed {
+			renewals++
 		}
 	}
-	if over := len(apart) - j.size/2; over > 0 {
-		events, apart = slices.Delete(events, 0, over), apart[over:]
+	rare = min(rare, j.size/2)
+	others := min(renewals, j.size/2-rare)
+	events := make([]Event, 0, 2*j.size+2)
+	var apart []uint64
+	for i := from - 1; i >= 0 && rare+others > 0; i-- {
+		e, room := &j.events[i], &others
+		if e.Kind.Rare() {
+			room = &rare
+		}
+		if e.Kind != Renewed && *room > 0 {
+			*room--
+			events, apart = append(events, *e), append(apart, all.EventNumber(i))
+		}
 	}
+	slices.Reverse(events)
+	slices.Reverse(apart)
 	j.events, j.apart = append(events, j.events[from:]...), apart
 	j.dropped = total - uint64(len(j.events))
 }

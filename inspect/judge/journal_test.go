@@ -87,3 +87,16 @@ func TestNodesOutliveLocks(t *testing.T) {
 		t.Errorf("%d events, first %+v; %d missed", len(events), events[0], missed)
 	}
 }
+
+func TestRenewalsPushNothingOut(t *testing.T) {
+	j := journal{size: 100}
+	for range 50 {
+		j.add(Event{Kind: Taken})
+		for range 70 {
+			j.add(Event{Kind: Renewed})
+		}
+	}
+	if kept := slices.DeleteFunc(j.events, func(e Event) bool { return e.Kind == Renewed }); len(kept) != 50 {
+		t.Errorf("%d of 50 events are kept", len(kept))
+	}
+}

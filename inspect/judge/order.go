@@ -53,8 +53,12 @@ func (l *Lock) Trouble() int {
 	}
 }
 
-// place is [Lock.Trouble], with what may be data behind the locks.
+// place is [Lock.Trouble], with what blocks before what is only stuck, and what may be
+// data behind the locks.
 func (l *Lock) place() int {
+	if l.Blocking() {
+		return 2*l.Trouble() - 1
+	}
 	if l.Sure() {
 		return 2 * l.Trouble()
 	}

@@ -27,11 +27,12 @@ type Snapshot struct {
 	// very one of the Snapshot before.
 	Locks []*Lock
 	// Events holds the newest events, oldest first, and before them older ones
-	// that are rare: about nodes, gaps, and releases by a person. EventsDropped
+	// that are rare (about nodes, gaps, and releases by a person) or that only
+	// renewals have displaced. EventsDropped
 	// counts the others there were since the start.
 	Events        []Event
 	EventsDropped uint64
-	// EventsApart are the numbers (EventNumber) of the rare ones that Events
+	// EventsApart are the numbers (EventNumber) of the older ones that Events
 	// begins with, between which others were dropped. Those behind them follow one
 	// another up to the newest.
 	EventsApart []uint64

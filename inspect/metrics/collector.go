@@ -201,6 +201,8 @@ func (out sink) tally(t tally) {
 		for i, n := range g.flags {
 			out.gauge(descFlagged, float64(n), name, string(flags[i]))
 		}
+		out.gauge(descBlocking, float64(g.blocking), name)
+		out.gauge(descSilent, float64(g.silent), name)
 		out.number(descWaiters, g.waiters, name)
 		out.seconds(descOldestHold, g.oldest, name)
 	}

@@ -50,6 +50,8 @@ var (
 
 	descLocks      = desc("locks", "Locks by group of names and state: held, split, partial or unknown.", labelGroup, "state")
 	descFlagged    = desc("locks_flagged", "Locks by group of names and flag: no-expiry, stuck, expiring, degraded or leftover.", labelGroup, "flag")
+	descBlocking   = desc("locks_blocking", "Locks that are stuck while somebody is known to wait for them.", labelGroup)
+	descSilent     = desc("locks_silent", "Locks whose holder has stopped renewing, or that are stuck without a renewal.", labelGroup)
 	descWaiters    = desc("waiters", "Who waits for locks, where their library records it.", labelGroup)
 	descOldestHold = desc("oldest_hold_seconds", "For how long the lock has been held at least that has been held longest.", labelGroup)
 	descFindings   = desc("findings", "Findings by id, severity (high, medium or low), and whether they are about locks or nodes; dlock doctor tells them in full.", "id", "severity", "about")

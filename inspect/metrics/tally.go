@@ -23,6 +23,8 @@ type groupTally struct {
 	flags   [len(flags)]int
 	waiters inspect.Maybe[int]           // in sum, known where any lock tells
 	oldest  inspect.Maybe[time.Duration] // hold
+
+	blocking, silent int
 }
 
 // finding is what is counted together.
@@ -77,6 +79,12 @@ func (g *groupTally) add(l *inspect.Lock, now time.Time) {
 		if l.Has(flag) {
 			g.flags[i]++
 		}
+	}
+	if l.Blocking() {
+		g.blocking++
+	}
+	if l.Sign(now).Silent() {
+		g.silent++
 	}
 	if l.Waiters.Known {
 		g.waiters = inspect.Known(g.waiters.Value + l.Waiters.Value)

@@ -86,12 +86,13 @@ func (e *encoder) repeat(step int, s *inspect.Snapshot, fresh uint64) {
 func (e *encoder) recent(s inspect.Snapshot) inspect.Snapshot {
 	apart := len(s.EventsApart)
 	from := sort.Search(len(s.Events), func(i int) bool { return i >= apart && s.EventNumber(i) >= e.first })
-	if from == apart {
+	if from == 0 || s.EventNumber(0) >= e.first {
 		return s
 	}
-	events, numbers := slices.Clone(s.Events[:apart]), slices.Clone(s.EventsApart)
-	for i := apart; i < from; i++ {
-		if s.Events[i].Kind.Rare() {
+	var events []inspect.Event
+	var numbers []uint64
+	for i := range from {
+		if s.Events[i].Kind.Rare() || s.EventNumber(i) >= e.first {
 			events, numbers = append(events, s.Events[i]), append(numbers, s.EventNumber(i))
 		}
 	}

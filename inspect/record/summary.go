@@ -107,6 +107,10 @@ type Found struct {
 	From, To time.Time
 	Over     bool
 	Once     bool
+	// Peak is the finding's last text while most waited for the lock.
+	Peak string
+
+	waiters int // then
 }
 
 // summing makes a summary.
@@ -359,7 +363,7 @@ func (m *summing) findings(f *Frame, fresh bool) {
 	}
 	f.Locks(func(l *inspect.Lock) {
 		for _, one := range l.Findings {
-			add(Found{Finding: one, Key: l.ID.Key})
+			add(Found{Finding: one, Key: l.ID.Key, Peak: one.Text, waiters: l.Waiters.Value})
 			if w := m.of(l.ID.Key); w.Worst.ID == "" || one.Severity.Rank() < w.Worst.Severity.Rank() {
 				w.Worst = one
 			}
@@ -375,6 +379,9 @@ func (m *summing) still(f *Frame, a *Found) (there, other bool) {
 		if l := f.find(a.Key); l != nil {
 			for _, one := range l.Findings {
 				if one.ID == a.ID {
+					if l.Waiters.Value >= a.waiters {
+						a.Peak, a.waiters = one.Text, l.Waiters.Value
+					}
 					return one.Severity == a.Severity, true
 				}
 			}

@@ -20,12 +20,15 @@ const (
 // describe adds everything that is known about one lock.
 func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.line("%s", pg.paint(bold, pg.Key(l.ID.Key)))
-	pg.field("state", words.State(l)+": "+pg.Why(s, l, s.At), stateStyle(l))
+	pg.field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), stateStyle(l))
 	if l.Companion == nil && !l.Has(inspect.Data) {
 		pg.field("votes", words.Tally(l), plain)
 		pg.owners(l, s.At)
 		pg.field("ends", words.Ends(l, s.At), plain)
 		pg.field("held", words.Held(l, s.At), plain)
+		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
+			pg.field("alive", words.SignText(l, s.At), plain)
+		}
 	} else {
 		pg.field("ttl", pg.TimeLeft(l, s.At), plain)
 	}

@@ -8,15 +8,11 @@ import (
 	"dlock/ui/text"
 )
 
-// troubleWords are what --fail-on takes: the flags and the states of locks.
+// troubleWords are what --fail-on takes: see [inspect.Lock.Is].
 var troubleWords = []string{
 	string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Split), string(inspect.Partial), string(inspect.Unknown),
 	string(inspect.Leftover), string(inspect.Degraded), string(inspect.Expiring), string(inspect.Expired), string(inspect.Held),
-}
-
-// is reports whether a word of --fail-on is true of a lock.
-func is(l inspect.Lock, word string) bool {
-	return string(l.State) == word || l.Has(inspect.Flag(word))
+	inspect.WordBlocking, inspect.WordSilent,
 }
 
 // namedMost is how many keys a sentence names before it counts the others.
@@ -28,7 +24,7 @@ func troubled(s *inspect.Snapshot, words []string) string {
 	for _, word := range words {
 		var keys []string
 		for _, l := range s.Locks {
-			if is(*l, word) && s.Watched(l) {
+			if l.Is(word, s.At) && s.Watched(l) {
 				keys = append(keys, string(text.Argument(l.ID.Key)))
 			}
 		}

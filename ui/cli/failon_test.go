@@ -29,6 +29,7 @@ func TestFailOn(t *testing.T) {
 		{"nothing asked", nil, whole, exitOK, nil},
 		{"none of these", []string{"--fail-on", "expiring,partial,unknown,leftover,degraded,expired"}, whole, exitOK, nil},
 		{"a flag", []string{"--fail-on", "stuck"}, whole, exitTrouble, []string{"found 1 lock stuck (lock:a)"}},
+		{"stuck, and nobody waits", []string{"--fail-on", "blocking"}, whole, exitOK, nil},
 		{"a state", []string{"--fail-on", "split"}, whole, exitTrouble, []string{`1 lock split ("lock:split\n")`}},
 		{"several", []string{"--fail-on", "split, stuck", "--fail-on=no-expiry"}, whole, exitTrouble, []string{"1 lock split", "1 lock stuck", "4 locks no-expiry (lock:a, lock:b, lock:c, and 1 more)"}},
 		{"incomplete", []string{"--fail-on", "leftover"}, gapped, exitIncomplete, []string{"incomplete: n3"}},

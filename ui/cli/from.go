@@ -170,7 +170,7 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, sh
 		p.say("%s", told)
 	}
 	in := &past{match: globs}
-	gaps := false
+	gaps, fold := false, p.renewalFold(o)
 	err = r.Scan(r.Index(at), func(f *record.Frame) error {
 		if err := c.Context().Err(); err != nil {
 			return err
@@ -189,12 +189,17 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, sh
 			if !wantedKind(o.kinds, e.Kind) || e.Key != "" && !in.matches(e.Key) || e.Key == "" && len(globs) > 0 && !gap {
 				continue
 			}
-			wanted = append(wanted, e)
+			if !fold.takes(&e) {
+				wanted = append(wanted, e)
+			}
 		}
-		return show(wanted)
+		return show(append(wanted, fold.due(f.At)...))
 	})
+	if err == nil || errors.Is(err, errWatchOver) {
+		err = show(fold.rest())
+	}
 	switch {
-	case err != nil && !errors.Is(err, errWatchOver):
+	case err != nil:
 		return err
 	case r.Damaged() > 0:
 		return exitWith(exitIncomplete, "%s of the recording cannot be read; the events in them are missing", count(r.Damaged(), "line"))

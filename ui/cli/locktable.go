@@ -18,7 +18,7 @@ type lockColumn struct {
 // firstColumns are what every table of locks begins with.
 func firstColumns(v words.Voice, now time.Time) []lockColumn {
 	return []lockColumn{
-		{column{title: "STATE", tight: 8}, func(l *inspect.Lock) cell { return cell{words.State(l), stateStyle(l)} }},
+		{column{title: "STATE", tight: 8}, func(l *inspect.Lock) cell { return cell{words.StateAt(l, now), stateStyle(l)} }},
 		// Most of the width goes to the key, whose ends matter more than its middle.
 		{column{title: "KEY", least: 20, middle: true}, func(l *inspect.Lock) cell { return cell{v.Key(l.ID.Key), plain} }},
 		{column{title: "OWNER", least: 12, drop: 4}, func(l *inspect.Lock) cell { return cell{v.Owners(l), plain} }},

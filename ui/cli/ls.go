@@ -28,6 +28,8 @@ PERHAPS, and data is not listed; dlock get says why.
 
 With --fail-on the exit code is 9 if a lock has one of the flags or states named,
 and a sentence on standard error says which ones; all locks are listed as ever.
+stuck is held for longer than --stuck-after; blocking is stuck while somebody is
+known to wait; silent is stuck with no sign of a renewal.
 A PERHAPS counts only under lock:* or a glob that names it, not by --all or *.
 
 The mark of a node in -o wide: ● stores this token, ◆ another one, ○ none,
@@ -36,7 +38,7 @@ The mark of a node in -o wide: ● stores this token, ◆ another one, ○ none,
 const lsExamples = `  dlock ls
   dlock ls 'lock:orders:*' -o wide
   dlock ls -o json | jq -r '.locks[] | select(.state != "held") | .key'
-  dlock ls --fail-on no-expiry,split,stuck -o keys
+  dlock ls --fail-on blocking,no-expiry -o keys
   dlock ls --all
   dlock ls --from incident.rec --at 12:30:05
   dlock ls -0 | xargs -0 dlock get --`

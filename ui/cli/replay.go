@@ -30,7 +30,7 @@ being written, or what dlock ls -o json has printed. Nothing is connected to, an
 nothing can be released.
 
   space          play, stand still        . ,       next look, look before
-  } {            next event, event before
+  } {            next event, event before; renewals count once R shows them
   ) (            next finding, finding before
   + -            faster, slower           :speed F  from 0.25 to 60 times as fast
   :jump T        to a time of day such as 12:30, by +5m or -30s, to start or end

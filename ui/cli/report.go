@@ -175,10 +175,15 @@ func (r report) overview(s *record.Summary) {
 	}
 	r.forgotten(s)
 	serious := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool { return f.Severity != inspect.High })
+	// Who was kept waiting is what a report is read for.
+	slices.SortStableFunc(serious, func(a, b record.Found) int { return weightInShort(&b) - weightInShort(&a) })
 	for _, f := range serious[:min(reportShort, len(serious))] {
 		when := r.while(f.From, f.To, f.Over)
 		if f.Once {
 			when = "at " + f.From.Format(r.day)
+		}
+		if f.ID == inspect.WordBlocking {
+			when += ". At the worst: **" + inMarkdown(text.CleanMax(f.Peak, 500)) + "**"
 		}
 		r.line("* %s: %s %s", r.about(&f), inMarkdown(text.Clean(f.ID)), when)
 	}
@@ -197,6 +202,13 @@ func (r report) overview(s *record.Summary) {
 	if vain := len(s.Actions) - forced; vain > 0 {
 		r.line("* %s by an operator, in vain", count(vain, "release"))
 	}
+}
+
+func weightInShort(f *record.Found) int {
+	if f.ID == inspect.WordBlocking {
+		return 1
+	}
+	return 0
 }
 
 // forgotten tells which locks were gone when nodes came back.

@@ -31,6 +31,7 @@ const (
 type watchOptions struct {
 	duration time.Duration
 	kinds    []string
+	renewals bool
 	record   recordOptions
 	from     fromOptions
 }
@@ -53,6 +54,9 @@ node-down, node-up        a node stopped answering, or answers again
 operator                  released by force in the live view that was recorded
                           (--from); what other programs release shows as released
 gap                       events are missing here, and why
+
+Renewals are counted in one line a minute. --renewals, --event renewed and -o jsonl
+print each of them.
 
 -o jsonl prints one object per event, as docs/watch.schema.json describes it.
 --record keeps what is seen, for dlock replay; --from prints the events of a
@@ -80,6 +84,9 @@ func (p *program) watchCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if o.renewals && len(o.kinds) > 0 {
+				o.kinds = append(o.kinds, string(inspect.Renewed))
+			}
 			if c.Flags().Changed("from") {
 				if o.record.file != "" {
 					return usage("--record and --from cannot go together: what --from reads is recorded already")
@@ -100,6 +107,7 @@ func (p *program) watchCommand() *cobra.Command {
 	f := c.Flags()
 	f.Var(option.Duration(&o.duration, 0, time.Millisecond), "for", "end after this long (default: when interrupted)")
 	f.Var(option.Words(&o.kinds, eventKinds), "event", "print events of these kinds only, and gaps")
+	f.BoolVar(&o.renewals, "renewals", false, "print each renewal, not their number once a minute")
 	o.record.register(c)
 	o.from.register(c, "the beginning if there is none")
 	return c
@@ -157,8 +165,11 @@ func (p *program) follow(ctx context.Context, nodes inspector, o watchOptions, g
 		}
 		written <- err
 	}()
-	w := watcher{program: p, options: o, queue: queue, stop: stop, giveUp: giveUp}
+	w := watcher{program: p, options: o, queue: queue, stop: stop, giveUp: giveUp, fold: p.renewalFold(o)}
 	err = in.Watch(looking, w.saw)
+	for _, e := range w.fold.rest() {
+		queue.add(e)
+	}
 	queue.close()
 	late := time.NewTimer(watchPatience)
 	defer late.Stop()
@@ -191,6 +202,7 @@ type watcher struct {
 	*program
 	options watchOptions
 	queue   *eventQueue
+	fold    renewalFold
 	stop    context.CancelCauseFunc
 	// giveUp is asked once, if no node answers at the start.
 	giveUp func() bool
@@ -229,9 +241,12 @@ func (w *watcher) saw(s inspect.Snapshot) {
 	}
 	for _, e := range events {
 		w.gaps = w.gaps || e.Kind == inspect.Gap
-		if wantedKind(w.options.kinds, e.Kind) {
+		if wantedKind(w.options.kinds, e.Kind) && !w.fold.takes(&e) {
 			w.queue.add(e)
 		}
+	}
+	for _, e := range w.fold.due(s.At) {
+		w.queue.add(e)
 	}
 }
 

@@ -65,6 +65,8 @@ func TestWatchScreens(t *testing.T) {
 		{"text", nil, false},
 		{"text-colour", []string{"--color", "always"}, false},
 		{"text-ascii", []string{"--ascii"}, false},
+		{"renewals", []string{"--renewals"}, false},
+		{"renewed", []string{"--event", "renewed"}, false},
 		{"jsonl", []string{"-o", "jsonl"}, false},
 		{"some", []string{"--event", "taken,node-down", "--event", "split"}, false},
 	} {

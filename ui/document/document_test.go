@@ -44,3 +44,21 @@ func TestOtherJSONIsNoSnapshot(t *testing.T) {
 		}
 	}
 }
+
+func TestASavedLockShowsTheSameSigns(t *testing.T) {
+	at := time.UnixMilli(1772600767089)
+	for ago, want := range map[time.Duration]inspect.Sign{time.Second: inspect.SignRenewed, 8 * time.Second: inspect.SignStopped} {
+		lock := &inspect.Lock{
+			State: inspect.Held, Flags: []inspect.Flag{inspect.Stuck}, Waiters: inspect.Known(2), Expiry: inspect.Expiry{At: at.Add(time.Second)},
+			Renewals: 9, LastRenewal: at.Add(-ago), RenewalPeriod: 3 * time.Second,
+		}
+		var out strings.Builder
+		if err := WriteSnapshot(&out, inspect.Snapshot{At: at, Locks: []*inspect.Lock{lock}}); err != nil {
+			t.Fatal(err)
+		}
+		s, err := ReadSnapshot(strings.NewReader(out.String()))
+		if err != nil || s.Locks[0].Sign(at) != want || !s.Locks[0].Blocking() {
+			t.Errorf("%v: sign %d is not read from %s", err, want, &out)
+		}
+	}
+}

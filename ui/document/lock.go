@@ -31,6 +31,9 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	}
 	t.end(']')
 	t.proseOr("doubt", doubt)
+	t.truth("blocking", l.Blocking())
+	t.truth("silent", l.Sign(now).Silent())
+	t.lease(l, now)
 
 	// Who holds it is the first owner, and is written there again in the same words.
 	var from, to int
@@ -130,6 +133,20 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.end('}')
 	}
 	t.end(']')
+	t.end('}')
+}
+
+// lease is what "silent" was judged by, so that a saved document is judged alike.
+func (t *jsonText) lease(l *inspect.Lock, now time.Time) {
+	renewed := !l.LastRenewal.IsZero()
+	if !renewed && !l.Has(inspect.Stuck) {
+		t.null("lease")
+		return
+	}
+	t.begin("lease", '{')
+	t.numberOr("full_ms", l.FullTTL.Milliseconds(), l.FullTTL >= time.Millisecond)
+	t.numberOr("renewed_ms", max(0, now.Sub(l.LastRenewal)).Milliseconds(), renewed)
+	t.numberOr("period_ms", l.RenewalPeriod.Milliseconds(), l.RenewalPeriod >= time.Millisecond)
 	t.end('}')
 }
 

@@ -104,6 +104,11 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		return inspect.Expiry{At: at.Add(ofMillis(*ms))}
 	}
 	l.Expiry = ends(j.TTLMS, true)
+	lease := valueOf(j.Lease)
+	l.FullTTL, l.RenewalPeriod = ofMillis(valueOf(lease.FullMS)), ofMillis(valueOf(lease.PeriodMS))
+	if lease.RenewedMS != nil {
+		l.LastRenewal = at.Add(-ofMillis(*lease.RenewedMS))
+	}
 	if j.HeldMS != nil {
 		l.HeldSince = at.Add(-ofMillis(*j.HeldMS))
 	}

@@ -48,6 +48,9 @@ type jsonLock struct {
 	State         string         `json:"state"`
 	Flags         []string       `json:"flags"`
 	Doubt         *string        `json:"doubt"`
+	Blocking      bool           `json:"blocking"`
+	Silent        bool           `json:"silent"`
+	Lease         *jsonLease     `json:"lease"`
 	Holder        *jsonHolder    `json:"holder"`
 	Votes         jsonVotes      `json:"votes"`
 	TTLMS         *int64         `json:"ttl_ms"`
@@ -70,6 +73,12 @@ type jsonLock struct {
 	WaiterList  []jsonWaiter    `json:"waiter_list"`
 	CompanionOf *Key            `json:"companion_of"`
 	Companions  []jsonCompanion `json:"companions"`
+}
+
+type jsonLease struct {
+	FullMS    *int64 `json:"full_ms"`
+	RenewedMS *int64 `json:"renewed_ms"`
+	PeriodMS  *int64 `json:"period_ms"`
 }
 
 type jsonHolder struct {

@@ -38,3 +38,15 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 	}
 	return "not known: no renewal seen so far"
 }
+
+// StateAt is [State], and behind it whether the lock blocks and its holder is silent.
+func StateAt(l *inspect.Lock, now time.Time) text.Safe {
+	s := State(l)
+	if l.Blocking() {
+		s += "," + inspect.WordBlocking
+	}
+	if l.Sure() && l.Sign(now).Silent() {
+		s += "," + inspect.WordSilent
+	}
+	return s
+}

@@ -1,0 +1,60 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+func TestSign(t *testing.T) {
+	const s, hour = time.Second, time.Hour
+	now := time.Unix(1e9, 0)
+	for name, c := range map[string]struct {
+		held, full, left, idle, renewed, period time.Duration
+		want                                    Sign
+	}{
+		"just taken":                 {held: 6 * s, full: 30 * s, left: 24 * s, want: SignTaken},
+		"taken a while ago":          {held: 120 * s, full: hour, left: hour, want: SignNone},
+		"renewed in time":            {held: hour, left: 9 * s, renewed: 21 * s, period: 10 * s, want: SignRenewed},
+		"renewal overdue":            {held: hour, left: 8 * s, renewed: 22 * s, period: 10 * s, want: SignStopped},
+		"renewed once, then no more": {held: 40 * s, full: 30 * s, left: 5 * s, renewed: 25 * s, want: SignStopped},
+		"a leader at the first look": {held: hour, left: 24 * s, idle: 6 * s, want: SignNone},
+		"a dead leader, one look":    {held: hour, left: 5 * s, idle: 25 * s, want: SignUnrenewed},
+		"a dead leader, watched":     {held: hour, full: 30 * s, left: 5 * s, want: SignUnrenewed},
+		"old, with a long lease":     {held: hour, left: hour, want: SignUnrenewed},
+	} {
+		l := Lock{State: Held, HeldSince: now.Add(-c.held), FullTTL: c.full, Expiry: evidence.Expiry{At: now.Add(c.left)}, Idle: evidence.Known(c.idle), RenewalPeriod: c.period}
+		if c.held == hour {
+			l.Flags = []Flag{Stuck}
+		}
+		if c.renewed > 0 {
+			l.LastRenewal = now.Add(-c.renewed)
+		}
+		if got := l.Sign(now); got != c.want || l.Is(WordSilent, now) != c.want.Silent() {
+			t.Errorf("%s: sign %d, want %d", name, got, c.want)
+		}
+		endless, shared, split := l, l, l
+		endless.Expiry, shared.Owners, split.State = evidence.Expiry{Never: true}, []Owner{{Holds: true}, {Holds: true}}, Split
+		if endless.Sign(now) != SignEndless || shared.Sign(now) != SignSeveral || split.Sign(now) != SignNoHolder {
+			t.Errorf("%s: a sign where none can be known", name)
+		}
+	}
+}
+
+func TestBlocking(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	old := Lock{ID: ID{Key: "a"}, State: Held, Flags: []Flag{Stuck}}
+	awaited := Lock{ID: ID{Key: "z"}, Resource: "reports", State: Held, Waiters: evidence.Known(6),
+		WaiterList: []dialect.Waiter{{}, {Since: now.Add(-724 * time.Second)}, {Since: now}}}
+	both := awaited
+	both.Flags = old.Flags
+	if old.Blocking() || awaited.Blocking() || !both.Is(WordBlocking, now) || Compare(&both, &old) >= 0 {
+		t.Error("only a lock that is both stuck and awaited blocks, and it stands first")
+	}
+	c := Case{History: &History{now: now}, lock: &both}
+	if got := c.waitingText(); got != "6 clients wait for reports, the first for 12m04s." {
+		t.Error(got)
+	}
+}
