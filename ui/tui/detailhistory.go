@@ -75,7 +75,7 @@ func (v *detailView) history(sc *scene, l *inspect.Lock, w int) []string {
 	}
 	p := sc.NewPage(w)
 	letters := newLetters()
-	s := storyOf(l)
+	s := wholeStory(sc.snap, l)
 	lanes := []draw.Lane{s.lane(sc, letters, win)}
 	if l.Shared || len(l.Holders()) > 1 {
 		// Holds that overlap cannot be told in one lane.

@@ -3,6 +3,7 @@ package tui
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,9 @@ type eventsView struct {
 	// only, when set, keeps the events of one lock.
 	only   inspect.ID
 	follow bool
+	// renewals says that renewals have rows; else hidden counts those that would.
+	renewals bool
+	hidden   int
 	// past is that lock's story, drawn above its events.
 	past []story
 }
@@ -46,12 +50,18 @@ func (v *eventsView) setData(s *inspect.Snapshot) {
 		ids = append(ids, s.EventNumber(i))
 		return true
 	}
+	v.hidden = 0
+	renewals := v.renewals || slices.ContainsFunc(v.filter.terms, asksForRenewals)
 	if v.only.Key == "" && v.filter.empty() {
-		eventRows(s.Events)(add)
+		eventRows(s.Events, renewals)(add)
+		v.hidden = n - v.count
 	} else {
 		for i := n - 1; i >= 0; i-- {
-			e := &s.Events[i]
-			if (v.only.Key == "" || e.Key == v.only.Key) && (v.filter.empty() || v.filter.event(e)) {
+			switch e := &s.Events[i]; {
+			case v.only.Key != "" && e.Key != v.only.Key, !v.filter.event(e):
+			case e.Kind == inspect.Renewed && !renewals:
+				v.hidden++
+			default:
 				add(i, 1)
 			}
 		}
@@ -62,10 +72,21 @@ func (v *eventsView) setData(s *inspect.Snapshot) {
 	}
 }
 
+// asksForRenewals reports whether a term names the kind, which then is not hidden.
+func asksForRenewals(t filterTerm) bool {
+	return !t.not && strings.HasPrefix(t.value, "ren") && t.event(&inspect.Event{Kind: inspect.Renewed})
+}
+
+func (a *App) toggleRenewals() cmd {
+	a.events.renewals = !a.events.renewals
+	a.events.setData(&a.shown)
+	return a.tell(pick[text.Safe](a.events.renewals, "renewals are shown; R hides them", "renewals are hidden; R shows them"))
+}
+
 // eventRows are the events, newest first, with how many share the row. Those are
 // what one look tells of one node and many locks: a node that comes back empty
 // costs each lock a vote or ends it, and what led to that would be lost among them.
-func eventRows(events []inspect.Event) iter.Seq2[int, int] {
+func eventRows(events []inspect.Event, renewals bool) iter.Seq2[int, int] {
 	type cause struct {
 		kind inspect.EventKind
 		node string
@@ -75,6 +96,9 @@ func eventRows(events []inspect.Event) iter.Seq2[int, int] {
 		look := len(events)         // its first event
 		for i := len(events) - 1; i >= 0; i-- {
 			e := &events[i]
+			if e.Kind == inspect.Renewed && !renewals {
+				continue
+			}
 			if i < look {
 				clear(left)
 				for look = i + 1; look > 0 && events[look-1].At.Equal(e.At); look-- {
@@ -168,6 +192,8 @@ func (v *eventsView) view(sc *scene) []string {
 		switch why := sc.unseen(); {
 		case why != "" && len(sc.snap.Events) == 0:
 			s = why
+		case v.hidden > 0:
+			s = "Nothing but renewals. R shows them."
 		case v.only.Key != "" && v.filter.empty():
 			s = "Nothing has been seen to happen to it since dlock began to watch. esc goes back."
 		case !v.filter.empty():
@@ -180,7 +206,7 @@ func (v *eventsView) view(sc *scene) []string {
 	}
 	title := "Events " + text.Count(v.count)
 	total := len(sc.snap.Events)
-	if v.count != total {
+	if v.count+v.hidden != total {
 		title += " of " + text.Count(total)
 	}
 	if v.only.Key != "" {
@@ -200,9 +226,12 @@ func (v *eventsView) view(sc *scene) []string {
 }
 
 // foot is the event under the cursor with what its row has no room for, once
-// somebody looks through the list.
+// somebody looks through the list. Until then it counts the hidden renewals.
 func (v *eventsView) foot(sc *scene, w, h int) []string {
 	const lines, least = 2, 12
+	if v.follow && v.hidden > 0 && len(v.rows) > 0 && h >= least/2 {
+		return []string{draw.NewLine(w).To(2).Add(sc.Dim, "and "+words.Plural(v.hidden, "renewal", "renewals")+"; R shows renewals").String()}
+	}
 	if v.follow || v.Cursor >= len(v.rows) || h < least {
 		return nil
 	}

@@ -122,22 +122,6 @@ func (k *kit) badge(word text.Safe) (draw.Style, text.Safe) {
 	return st, glyph + " " + word
 }
 
-func (k *kit) eventStyle(e *inspect.Event) draw.Style {
-	if e.Kind == inspect.Released && e.Forgotten() {
-		return k.Weak
-	}
-	switch e.Kind {
-	case inspect.WentSplit, inspect.Operator:
-		return k.Strong
-	case inspect.LostNode, inspect.WentNoTTL, inspect.NodeFell, inspect.Gap, inspect.Ended:
-		return k.Weak
-	case inspect.Renewed:
-		return k.Dim
-	default:
-		return k.Plain
-	}
-}
-
 // severity is the look and the word of a severity.
 func (k *kit) severity(s inspect.Severity) (draw.Style, text.Safe) {
 	switch s {

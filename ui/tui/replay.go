@@ -158,6 +158,20 @@ func seeks(find func(Recording, int) bool, step int, none text.Safe) func(*App) 
 	}
 }
 
+// seeksEvent is a key that looks for an event. It passes over renewals while they are
+// hidden, if the recording has a method ToChange for that.
+func seeksEvent(step int, none text.Safe) func(*App) cmd {
+	return func(a *App) cmd {
+		hidden := !a.events.renewals
+		return seeks(func(r Recording, step int) bool {
+			if c, ok := r.(interface{ ToChange(step int) bool }); ok && hidden {
+				return c.ToChange(step)
+			}
+			return r.ToEvent(step)
+		}, step, none)(a)
+	}
+}
+
 func (a *App) togglePlay() cmd {
 	if a.position.Playing {
 		return steers(Recording.Pause)(a)

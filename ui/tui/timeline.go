@@ -232,6 +232,32 @@ func storyOf(l *inspect.Lock) story {
 	return story{id: l.ID, events: l.History, complete: len(l.History) < historyFull, lock: l}
 }
 
+// wholeStory is the story of a lock with the older events that the snapshot still has:
+// a lock's own history is soon full of renewals.
+func wholeStory(s *inspect.Snapshot, l *inspect.Lock) story {
+	one := storyOf(l)
+	var older []inspect.Event
+	for i := range s.Events {
+		if e := &s.Events[i]; e.Key == l.ID.Key && one.lacks(e) {
+			older = append(older, *e)
+		}
+	}
+	one.prepend(older, s)
+	return one
+}
+
+// lacks reports whether an event is older than all of the story.
+func (s *story) lacks(e *inspect.Event) bool {
+	return len(s.events) == 0 || e.At.Before(s.events[0].At)
+}
+
+// prepend puts the snapshot's older events before the story's.
+func (s *story) prepend(older []inspect.Event, of *inspect.Snapshot) {
+	if len(older) > 0 {
+		s.events, s.complete = append(older, s.events...), of.EventsDropped == 0
+	}
+}
+
 // mostStories is how many locks a timeline has beside those that changed
 // lately.
 const mostStories = 1000
@@ -266,6 +292,7 @@ func gatherStories(s *inspect.Snapshot, only inspect.ID, single bool, after time
 		changed[out[i].id.Key] = i
 	}
 	gone := len(out)
+	older := make(map[int][]inspect.Event)
 	for i := range s.Events {
 		e := &s.Events[i]
 		if e.Key == "" || !e.At.After(after) || single && e.Key != only.Key {
@@ -275,11 +302,14 @@ func gatherStories(s *inspect.Snapshot, only inspect.ID, single bool, after time
 		if n < 0 {
 			n = len(out)
 			changed[e.Key] = n
-			out = append(out, story{id: inspect.ID{DB: only.DB, Key: e.Key}, complete: s.EventsDropped == 0})
+			out = append(out, story{id: inspect.ID{DB: only.DB, Key: e.Key}})
 		}
-		if n >= gone || len(out[n].lock.History) == 0 {
-			out[n].events = append(out[n].events, *e)
+		if out[n].lacks(e) {
+			older[n] = append(older[n], *e)
 		}
+	}
+	for n, events := range older {
+		out[n].prepend(events, s)
 	}
 	slices.SortStableFunc(out[gone:], func(a, b story) int { return b.events[len(b.events)-1].At.Compare(a.events[len(a.events)-1].At) })
 	return out
@@ -293,6 +323,20 @@ type hold struct {
 	early bool
 	// end is how it ended, "" while it lasts or when that is not known.
 	end inspect.EventKind
+}
+
+// began dates a hold whose first event is forgotten or was never seen.
+func (h *hold) began(at time.Time, minimum bool) {
+	if h.early && !at.IsZero() && at.Before(h.from) {
+		h.from, h.early = at, minimum
+	}
+}
+
+// lasted does so by the length that the hold's last event tells.
+func (h *hold) lasted(d inspect.Maybe[time.Duration]) {
+	if d.Known {
+		h.began(h.to.Add(-d.Value), false)
+	}
 }
 
 // holds puts a lock's events together to who held it when. A hold that goes on
@@ -325,6 +369,7 @@ func (s *story) holds(since time.Time) []hold {
 			for j := range out {
 				if out[j].to.IsZero() {
 					out[j].to, out[j].end, closed = e.At, inspect.HandedOver, true
+					out[j].lasted(e.Held)
 				}
 			}
 			if from, ok := handedFrom(e); ok && !closed {
@@ -338,6 +383,7 @@ func (s *story) holds(since time.Time) []hold {
 				j = len(out) - 1
 			}
 			out[j].to, out[j].end = e.At, e.Kind
+			out[j].lasted(e.Held)
 		case inspect.Renewed, inspect.LostNode, inspect.GainedNode, inspect.WentNoTTL:
 			if e.Token != "" && open(e.Token) < 0 {
 				out = append(out, hold{token: e.Token, owner: e.Owner, from: begin(e.At), early: true})
@@ -360,6 +406,9 @@ func (s *story) present(out []hold, open func(token string) int, begin func(time
 		return out
 	}
 	if l.State == inspect.Unknown {
+		if o, ok := l.Holder(); ok && open(o.Token) >= 0 {
+			out[open(o.Token)].began(l.HeldSince, l.HeldIsMinimum)
+		}
 		return out // whoever had it may have it still
 	}
 	var now []hold
@@ -370,7 +419,10 @@ func (s *story) present(out []hold, open func(token string) int, begin func(time
 			continue
 		}
 		holds[o.Token] = true
-		if open(o.Token) >= 0 {
+		if j := open(o.Token); j >= 0 {
+			if i == 0 {
+				out[j].began(l.HeldSince, l.HeldIsMinimum)
+			}
 			continue
 		}
 		from, early := l.HeldSince, l.HeldIsMinimum

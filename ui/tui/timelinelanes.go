@@ -120,10 +120,17 @@ func (s *story) background(sc *scene, l *draw.Lane, holds []hold) {
 	}
 	from := sc.since
 	if !s.complete && len(s.events) > 0 {
-		from = later(from, s.events[0].At)
+		// A rare event outlives the events around it.
+		first := max(0, slices.IndexFunc(s.events, func(e inspect.Event) bool { return !e.Kind.Rare() }))
+		from = later(from, s.events[first].At)
 	}
+	unknown := sc.since
 	if len(holds) > 0 && holds[0].early {
-		from = holds[0].from
+		// Blanks before such a hold would read as its beginning.
+		unknown, from = time.Time{}, holds[0].from
+	}
+	if unknown.Before(from) {
+		l.Stretch(unknown, from, sc.Dim, sc.Glyph.Unknown)
 	}
 	to := sc.now
 	if at, ok := s.untold(sc); ok {
@@ -132,9 +139,14 @@ func (s *story) background(sc *scene, l *draw.Lane, holds []hold) {
 	l.Stretch(from, to, sc.Dim, sc.Glyph.Dot)
 }
 
-// foreground shows what is neither held nor free at present: a split, or that
-// nobody can tell.
+// foreground shows what is neither held nor free: a split at present, or that
+// nobody can or could tell.
 func (s *story) foreground(sc *scene, l *draw.Lane) {
+	for i := range s.events {
+		if e := &s.events[i]; e.Late() {
+			l.Stretch(e.Earliest(), e.At, sc.Dim, sc.Glyph.Unknown)
+		}
+	}
 	if at, ok := s.untold(sc); ok {
 		l.Stretch(at, sc.now, sc.Weak, sc.Glyph.Unknown)
 	}

@@ -569,9 +569,9 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 		}
 		s := newScreen(t, 200, 50, plain, Config{})
 		s.load(snap)
-		s.mustShow("700 locks", "node-up", "node-down")
+		s.mustShow("700 locks", "node-up", "DOWN        n5")
 		s.press("3")
-		s.mustShow("Events 709 ", "700 locks", "node-up", "node-down")
+		s.mustShow("Events 702 ", "700 locks", "node-up", "DOWN        -", "and 7 renewals")
 		s.press("down", "up", "f") // the row itself, without following
 		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: kind, Key: snap.Locks[0].ID.Key, Node: "n5"})
 		s.load(snap)
@@ -585,7 +585,9 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 		s.press("enter")
 		s.mustShow("Events 701 of 710", "kind:"+string(kind)+" node:n5")
 		s.press("esc")
-		s.mustShow("Events 710 ", "700 locks")
+		s.mustShow("Events 703 ", "700 locks")
+		s.press("R")
+		s.mustShow("Events 710 ")
 	}
 }
 

@@ -14,7 +14,11 @@ func (v Voice) Event(e *inspect.Event) text.Safe {
 	case v.Live && takenAgain(e):
 		return "taken again"
 	case v.Live && e.Kind == inspect.Released && e.Forgotten():
-		return "gone" // by whom or what nobody has seen
+		return Lost
+	case v.Live && e.Forced():
+		return "forced"
+	case v.Live && e.Kind == inspect.NodeFell:
+		return "DOWN"
 	}
 	return Prose(string(e.Kind))
 }
@@ -37,6 +41,8 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	switch {
 	case v.Live && takenAgain(e):
 		return "by " + who
+	case v.Live && e.Kind == inspect.HandedOver && who != "":
+		return Join(" ", "to "+who, Prose(e.Text))
 	case v.Live:
 		return Join(": ", who, Prose(e.Text))
 	case e.Key != "":

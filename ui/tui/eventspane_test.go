@@ -1,0 +1,66 @@
+package tui
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/draw"
+)
+
+// renewedOften has a lock that was taken 90 s ago and has only renewals in its history.
+func renewedOften() (inspect.Snapshot, *inspect.Lock) {
+	s, l := incident(), heldBy(90*time.Second, false, "a")
+	s.Events = []inspect.Event{event(90*time.Second, inspect.Taken, "a", "")}
+	for back := 89; back > 0; back-- {
+		s.Events = append(s.Events, event(time.Duration(back)*time.Second, inspect.Renewed, "a", ""))
+	}
+	s.Locks, l.History = []*inspect.Lock{l}, s.Events[len(s.Events)-historyFull:]
+	return s, l
+}
+
+func TestRenewalsHideNoBeginning(t *testing.T) {
+	s, l := renewedOften()
+	sc := sceneOf(&s, 120, 36)
+	sc.now, sc.since = t0, ago(time.Hour)
+	win := draw.Window{From: ago(2 * time.Minute), To: t0, Cells: 12}
+	for _, want := range []string{"···A", "???A"} {
+		for _, one := range []story{wholeStory(&s, l), gatherStories(&s, l.ID, true, time.Time{})[0]} {
+			lane := one.lane(sc, newLetters(), win)
+			if got := drawLane(sc, &lane, win, 4, false); !strings.Contains(got, " "+want) {
+				t.Errorf("%q, want %q", got, want)
+			}
+		}
+		s.Events, s.EventsDropped = l.History, 58
+	}
+}
+
+func TestRenewalsAreRowsOnRequest(t *testing.T) {
+	s, l := renewedOften()
+	for i, c := range []struct {
+		view eventsView
+		rows int
+	}{{eventsView{}, 1}, {eventsView{only: l.ID}, 1}, {eventsView{renewals: true}, 90}, {eventsView{filter: parseFilter("kind:renewed")}, 89}} {
+		if c.view.setData(&s); len(c.view.rows) != c.rows {
+			t.Errorf("case %d: %d rows, want %d", i, len(c.view.rows), c.rows)
+		}
+	}
+}
+
+func TestEventsPane(t *testing.T) {
+	s, _ := renewedOften()
+	s.Events = append(s.Events, event(0, inspect.Operator, "a", "force-release: released"))
+	for range 20 {
+		s.Events = append(s.Events, event(0, inspect.Released, "a", ""), event(0, inspect.Taken, "a", ""))
+	}
+	for range 14 {
+		s.Events = append(s.Events, event(0, inspect.HandedOver, "b", "from a"), event(0, inspect.Renewed, "b", ""))
+	}
+	got := sceneOf(&s, 120, 36).newestEvents(42, 5)
+	for i, want := range []string{"k ×14", "to b from a", "taken", "forced", "and 103 renewals since"} {
+		if len(got) != 5 || !strings.Contains(got[i], want) {
+			t.Fatalf("line %d lacks %q: %q", i, want, got)
+		}
+	}
+}
