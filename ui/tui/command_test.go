@@ -27,7 +27,7 @@ func (s *screen) typeLine(line string) {
 
 func TestCommands(t *testing.T) {
 	for line, want := range map[string]string{
-		"nodes": "Nodes 4/5", "events": "Events 7", "timeline": "imeline", "findings": "Findings", "owners": "OWNER", "filter orders": "filter: orders",
+		"nodes": "Nodes 4/5", "events": "Events 6", "timeline": "imeline", "findings": "Findings", "owners": "OWNER", "filter orders": "filter: orders",
 		"filter trouble": "filter: is:trouble", "sort ttl": "by ttl", "sort name reverse": "by name, reversed", "lock lock:search:reindex": "Lock lock:search:reindex",
 		"lock search": "no lock is called search", "nonsense": "there is no command nonsense", "interval 5s": "looks every 5s", "interval 1ms": "at least 500ms", "pause": "PAUSED",
 		"help": "MOVE", "mark all": "MARKED", "mark what": "mark all, none or owner", "release marked": "no lock is marked", "jump 12:00": "only a recording", "speed 2": "only a recording",

@@ -50,7 +50,7 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 			if s.press("3"); c.said == "" {
 				continue
 			}
-			s.mustShow("gone", "7 locks", "node-up", "node-down")
+			s.mustShow("LOST", "7 locks", "node-up", "DOWN")
 			s.mustNotShow("released  ")
 		}
 	}

@@ -129,7 +129,9 @@ func (s *story) background(sc *scene, l *draw.Lane, holds []hold) {
 		// Blanks before such a hold would read as its beginning.
 		unknown, from = time.Time{}, holds[0].from
 	}
-	if unknown.Before(from) {
+	// The event of a new hold comes a look late; its lane is not to flicker meanwhile.
+	fresh := len(s.events) == 0 && !s.lock.HeldIsMinimum && s.lock.HeldSince.After(sc.since)
+	if unknown.Before(from) && !fresh {
 		l.Stretch(unknown, from, sc.Dim, sc.Glyph.Unknown)
 	}
 	to := sc.now
