@@ -1,11 +1,8 @@
 package tui
 
 import (
-	"cmp"
 	"path/filepath"
 	"reflect"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -31,9 +28,7 @@ func asRecorded(s inspect.Snapshot) inspect.Snapshot {
 			}
 		}
 	}
-	slices.SortFunc(s.Locks, func(a, b *inspect.Lock) int {
-		return cmp.Or(cmp.Compare(a.Trouble(), b.Trouble()), strings.Compare(a.ID.Key, b.ID.Key))
-	})
+	inspect.SortLocks(s.Locks, func(l *inspect.Lock) *inspect.Lock { return l })
 	return s
 }
 
