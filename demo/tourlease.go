@@ -211,7 +211,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "HAS LOST the lock", "she must stop her work")
+	s.is("alice", "HAS LOST the lock", "the time left on two nodes does not count")
 	// Her attempts to renew may keep the two votes alive for one more lease.
 	return s.say(ctx, "?????", "Alice's lease ends, since two nodes cannot renew it. She is told so.")
 }
