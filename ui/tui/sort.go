@@ -44,7 +44,7 @@ func arrange(locks []*inspect.Lock, f filter, by order, reverse bool, all *tally
 		if !f.empty() && !f.lock(l) {
 			continue
 		}
-		rows = append(rows, ranked{int32(i), l.State == inspect.Expired, rank(l, by, all)})
+		rows = append(rows, ranked{int32(i), l.State == inspect.Expired, rank(i, l, by, all)})
 	}
 	defer func() {
 		select {
@@ -95,10 +95,10 @@ var rankings = make(chan []ranked, 1)
 
 // rank is what a column sorts by, smallest first: what ends first, what is
 // held longest, what most wait for.
-func rank(l *inspect.Lock, by order, all *tally) int64 {
+func rank(i int, l *inspect.Lock, by order, all *tally) int64 {
 	switch by {
 	case byTrouble:
-		return all.worst(l)
+		return all.worst(i, l)
 	case byTTL:
 		switch end := l.Ends(); {
 		case l.State == inspect.Expired:

@@ -18,6 +18,8 @@ type tally struct {
 	asked         time.Time
 	gone, trouble int
 	by            [len(words.Conditions)]int
+	// well has a bit for each of the snapshot's locks that needs no second look to be ranked.
+	well []uint8
 	// queues has the locks that somebody waits for. It never changes once it is counted.
 	queues map[inspect.ID]queue
 }
@@ -32,7 +34,8 @@ type queue struct {
 // count tallies a snapshot's locks; before are the queues of the last tally.
 func count(s *inspect.Snapshot, before map[inspect.ID]queue) tally {
 	t := tally{at: s.At, asked: earliest(s.At, s.Scan.Oldest), queues: make(map[inspect.ID]queue)}
-	for _, l := range s.Locks {
+	t.well = make([]uint8, len(s.Locks)/8+1)
+	for i, l := range s.Locks {
 		if l.State == inspect.Expired {
 			t.gone++
 			continue
@@ -53,6 +56,8 @@ func count(s *inspect.Snapshot, before map[inspect.ID]queue) tally {
 			if t.Silent++; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
 				t.Oldest = l
 			}
+		} else if !trouble && l.Waiters.Value == 0 {
+			t.well[i/8] |= 1 << (i % 8)
 		}
 		if end := l.Expiry.At; l.State == inspect.Unknown && end.After(t.at) {
 			t.FirstEnd, t.LastEnd = earliest(t.FirstEnd, end), pick(end.After(t.LastEnd), end, t.LastEnd)
@@ -92,11 +97,14 @@ const (
 	rankMaybe
 )
 
-// worst is a lock's place in the order, as one number: its group, its place within
+// worst is the i-th lock's place in the order, as one number: its group, its place within
 // the group, and the second at which it was taken.
-func (t *tally) worst(l *inspect.Lock) int64 {
+func (t *tally) worst(i int, l *inspect.Lock) int64 {
 	const placeBits, ageBits = 20, 36
 	rank := func(group, place int, age int64) int64 { return int64(group<<placeBits|place)<<ageBits | age }
+	if i/8 < len(t.well) && t.well[i/8]&(1<<(i%8)) != 0 {
+		return rank(rankWell, 0, 0)
+	}
 	age := int64(1<<ageBits - 1)
 	if !l.HeldSince.IsZero() {
 		age = max(0, min(age, l.HeldSince.Unix()))

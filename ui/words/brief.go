@@ -58,7 +58,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 }
 
 // restated are the findings that the facts of every brief tell in other words.
-var restated = []string{"split", "stuck", "blocking", "waiters", "no-expiry", "renewal-stopped", "renewed-forever"}
+var restated = []string{"split", "stuck", "blocking", "waiting", "waiters", "no-expiry", "renewal-stopped", "renewed-forever"}
 
 // owners says who holds the lock and since when, or else who claims it where.
 func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
