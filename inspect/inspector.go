@@ -41,7 +41,10 @@ func Open(servers []store.Server, c Config) *Inspector {
 	case 0:
 		panic("inspect: Open needs at least one server")
 	case 1:
-		l.Topology = Single
+		l.Topology, l.Store = Single, servers[0].Describe().Store
+	}
+	if l.Store != dialect.Redis && len(c.Match) == 0 {
+		c.Match = []string{"*"} // such a store lists nothing but locks
 	}
 	return poll.New(l, c, time.Now)
 }

@@ -16,6 +16,8 @@ type (
 	Companion        = evidence.Companion
 	Expiry           = evidence.Expiry
 	Maybe[T any]     = evidence.Maybe[T]
+	Told             = judge.Told
+	Detail           = evidence.Detail
 	Topology         = evidence.Topology
 	Answer           = judge.Answer
 	Copy             = judge.Copy

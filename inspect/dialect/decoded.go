@@ -116,6 +116,10 @@ type Habits struct {
 	// Lingers says that the library keeps the key on purpose after the work
 	// is done.
 	Lingers bool
+	// Session says that the hold ends with its holder's connection, and so has no expiry.
+	Session bool
+	// Store is where the lock is kept.
+	Store Store
 	// Consequence is what a forced release sets off in the library beside
 	// freeing the lock: a clause that begins in lower case and has no full
 	// stop, "" where it is nothing in particular.

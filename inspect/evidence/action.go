@@ -15,6 +15,8 @@ type Action struct {
 	Script *dialect.Release
 	// Undo stands in the place of Script and Command where the token is put back.
 	Undo *dialect.Undo
+	// Guard is that of the [Ending] which Command says.
+	Guard any
 }
 
 // Releaser says by which command a store other than Redis frees one holder's part of a

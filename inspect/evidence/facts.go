@@ -54,6 +54,11 @@ type Facts struct {
 	OpenSlots        *OpenSlots // nil if it is not known, or no server of a cluster
 
 	Marker Marker
+
+	// Of other stores than Redis: what they find about themselves, nil for nothing, and a
+	// clause after the server's name that says why its list may lack locks ("is a standby").
+	Remarks *[]Remark
+	Lacks   string
 }
 
 // Started is when a server was at the earliest: it is told in whole seconds.
@@ -68,6 +73,8 @@ func (f Facts) Forgets() bool {
 // nothing it told shows that.
 func (f *Facts) Partial(t Topology) string {
 	switch {
+	case f.Lacks != "":
+		return f.Lacks
 	case f.Loading:
 		return "is still reading its data, and has what it has read so far"
 	case f.Behind:

@@ -199,7 +199,7 @@ func (r *Reading) Equal(o *Reading) bool {
 	if r == nil || o == nil || r.Content != o.Content || r.Err != o.Err || r.FieldsEnd != o.FieldsEnd {
 		return false
 	}
-	if r.Recognised().release != nil && !r.Decoded().Equal(o.Decoded()) {
+	if r.Recognised().Listing != o.Recognised().Listing || r.Recognised().release != nil && !r.Decoded().Equal(o.Decoded()) {
 		return false // what was listed need not follow from the entry
 	}
 	a, b := r.Entry(), o.Entry()

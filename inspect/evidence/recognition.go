@@ -15,6 +15,7 @@ type Recognition struct {
 	dialect.Decoded // without its Holders
 	Dialect         dialect.Dialect
 	release         Releaser // instead of a dialect, in other stores than Redis
+	Listing         *Listing // all that such a store has told; nil if it tells no more
 }
 
 // Divided reports whether the lock may consist of several keys.

@@ -40,7 +40,7 @@ func (c *Case) toldSince() (at time.Time, exact bool) {
 		at, exact = dialect.HeldBy(what.Releaser(what.Dialect), c.id.Key, h, c.now)
 	}
 	if at.IsZero() {
-		return at, false
+		return c.listedSince(), false
 	}
 	// The holder's clock may go like ours or like a node's; the lesser age counts. Whole
 	// seconds keep the age from trembling with each measurement.

@@ -133,7 +133,7 @@ func (c *Case) events() {
 			c.changeHeld(changes, h)
 		}
 	}
-	if v.Expiry.Never && !tr.noTTL && (taken || tr.settled) {
+	if v.Expiry.Never && !tr.noTTL && !c.bySession() && (taken || tr.settled) {
 		c.event(WentNoTTL, h, "the copies that make the quorum have no expiry")
 	}
 }

@@ -27,6 +27,9 @@ func (c *Case) fill() {
 		}
 	}
 	c.fillOwners()
+	if c.Store != dialect.Redis {
+		c.fillTold()
+	}
 	c.fillCompanions()
 	c.fillHistory()
 	l.Flags = c.doubt(c.flags())

@@ -104,11 +104,16 @@ func (c *Case) findings() (out []Finding) {
 	if c.lock.State == Expired {
 		return nil
 	}
+	rules := rules
+	if !c.lock.OnRedis() {
+		rules = listedRules
+	}
 	for i := range rules {
 		if r := &rules[i]; (out == nil || out[len(out)-1].ID != r.id) && r.when(c) {
 			out = append(out, Finding{ID: r.id, Severity: r.severity, Text: r.text(c), Advice: r.advice(c)})
 		}
 	}
+	out = c.withRemarks(out)
 	for n := 0; n < len(out) && !c.lock.Sure(); n++ {
 		out[n].Severity = Low // what may be data alarms nobody
 	}

@@ -30,7 +30,7 @@ func (c *Case) flags() []Flag {
 	if l.State == Expired {
 		return nil
 	}
-	if l.Expiry.Never {
+	if l.Expiry.Never && !l.Habits.Session {
 		flags = append(flags, NoExpiry)
 	}
 	if l.State != Held {

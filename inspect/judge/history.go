@@ -12,6 +12,7 @@ import (
 
 // Rules are what locks are judged by. Config in package poll says what each means.
 type Rules struct {
+	Store                 dialect.Store
 	Quorum                int
 	Prefix                string
 	StuckAfter, Tombstone time.Duration

@@ -67,8 +67,8 @@ type Lock struct {
 	// one alone, and Confidence says how sure the decoding is. Habits are how
 	// the library treats its locks, as far as it is known.
 	Candidates []string
-	Confidence dialect.Confidence
 	Habits     dialect.Habits
+	Confidence dialect.Confidence
 	// Shared says that the lock may have several holders at present, and
 	// Anonymous that its library records none, so that it can be held
 	// without an owner.
@@ -134,6 +134,9 @@ type Lock struct {
 
 	// GoneAt is when an Expired lock was first missed.
 	GoneAt time.Time
+
+	// Told is nil on Redis, and while the store does not tell of the lock.
+	Told *Told
 }
 
 // Owner is one token that nodes store for a lock.

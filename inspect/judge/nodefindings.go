@@ -40,6 +40,7 @@ type ServerFacts struct {
 
 // DeploymentFacts is what is known of all nodes when findings are made.
 type DeploymentFacts struct {
+	Store     dialect.Store
 	Topology  evidence.Topology
 	Quorum    int
 	Servers   []ServerFacts
@@ -58,6 +59,9 @@ type EarlierLocks struct {
 
 // Findings says what is worth attention about nodes that have these locks, worst first.
 func (d DeploymentFacts) Findings(locks []*Lock, now time.Time) []NodeFinding {
+	if d.Store != dialect.Redis {
+		return d.listedFindings()
+	}
 	var longest time.Duration
 	for _, l := range locks {
 		longest = max(longest, l.FullTTL)

@@ -65,6 +65,9 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if l.State == Expired {
 		return Plan{}, ErrGone
 	}
+	if !l.OnRedis() {
+		return planEnding(l, token)
+	}
 	if slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == declaredData }) {
 		return Plan{}, ErrCannotRelease{Reason: "the setting data in the config says that this key is no lock."}
 	}
@@ -245,6 +248,8 @@ func whyNoOwner(l Lock) string {
 	return "no node tells what its value is, so there is nothing to compare with."
 }
 
+const oneOfSeveral = "Only this one of %d holders is released; the others keep their parts."
+
 const sparesOthers = " another token, which is not touched."
 
 // WarningsWithOthers are the warnings that hold when the other owners are released too.
@@ -278,7 +283,7 @@ func warnings(l Lock, o Owner) []string {
 		out = append(out, "Beside that, "+c+".")
 	}
 	if len(l.Holders()) > 1 {
-		out = append(out, fmt.Sprintf("Only this one of %d holders is released; the others keep their parts.", len(l.Holders())))
+		out = append(out, fmt.Sprintf(oneOfSeveral, len(l.Holders())))
 	}
 	var silent, others []string
 	for _, c := range l.Copies {

@@ -37,6 +37,11 @@ type Plan struct {
 	// Undo says that the plan is of [PlanUndo]: it puts the token back, and its steps
 	// have no Command.
 	Undo bool
+	// In another Store than Redis a release ends a session or a lease. Does is a clause that
+	// says which, and Also names what else ends with it. Both are raw bytes.
+	Store dialect.Store
+	Does  string
+	Also  []string
 
 	queued *evidence.Reading // of a fair lock; nil for others
 }

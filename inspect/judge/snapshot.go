@@ -4,6 +4,7 @@ import (
 	"sort"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -101,6 +102,8 @@ type Target struct {
 	// cluster one per primary that serves slots. The entry of a sentinel URL is
 	// the master that the sentinels name.
 	Nodes []NodeStatus
+	// Store is what kind of server the nodes are.
+	Store dialect.Store
 }
 
 // Up counts the nodes that answered the last look.

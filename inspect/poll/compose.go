@@ -20,7 +20,7 @@ func (in *inspection) compose() picture {
 	i := in.inspector
 	p := picture{Snapshot: judge.Snapshot{
 		Seq: i.seq.Add(1), At: i.now(), Interval: i.currentInterval(),
-		Target: judge.Target{Topology: in.layout.Topology, Quorum: i.quorum},
+		Target: judge.Target{Topology: in.layout.Topology, Quorum: i.quorum, Store: in.layout.Store},
 	}}
 	if in.purpose != forGet {
 		p.Scan = in.progress()
@@ -109,7 +109,7 @@ func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
 // drawNodes puts the nodes into the picture, says whether the picture is complete, and
 // returns what findings about the nodes are made of.
 func (in *inspection) drawNodes(p *picture) judge.DeploymentFacts {
-	d := judge.DeploymentFacts{Topology: p.Target.Topology, Quorum: p.Target.Quorum, Uncovered: in.layout.Slots(-1)}
+	d := judge.DeploymentFacts{Store: p.Target.Store, Topology: p.Target.Topology, Quorum: p.Target.Quorum, Uncovered: in.layout.Slots(-1)}
 	d.Lost, d.Why = in.inspector.deployment.Trouble()
 	p.Complete = !p.Scan.Cut && p.Scan.Pending == 0 && d.Uncovered == 0 && in.census.elsewhere == 0
 	for n, m := range in.members {

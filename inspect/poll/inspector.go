@@ -58,7 +58,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 
 func (i *Inspector) newHistory() *judge.History {
 	c := i.config
-	return judge.NewHistory(judge.Rules{Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier, UsedBefore: c.UsedBefore, Libraries: i.deployment.Layout().Libraries})
+	return judge.NewHistory(judge.Rules{Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier, UsedBefore: c.UsedBefore, Libraries: i.deployment.Layout().Libraries, Store: i.deployment.Layout().Store})
 }
 
 // Look takes one complete look: it scans all nodes in parallel for

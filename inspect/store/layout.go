@@ -26,6 +26,7 @@ type Deployment interface {
 // never changed. By itself a layout is a [Deployment] that stays as it is.
 type Layout struct {
 	Topology evidence.Topology
+	Store    dialect.Store
 	DB       int
 	Servers  []Server
 	// Owners has for each Slot the number of the server that serves the slot, -1 for none.

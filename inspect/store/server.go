@@ -29,6 +29,8 @@ type Description struct {
 	Timeout time.Duration
 	// Missing says that this stands for a server that has not been found yet.
 	Missing bool
+	// Store is the kind of server. Only servers of Redis vote beside others.
+	Store dialect.Store
 }
 
 // Listener is a server that can tell of keys that were written.

@@ -1,0 +1,159 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// What is different about the locks of other stores than Redis.
+
+// Told is what such a store tells of a lock beyond the fields of [Lock]. Its texts are raw bytes.
+type Told struct {
+	Details []evidence.Detail
+	// Does is a clause that says what a release of the first holder does. Refusal says instead
+	// why there is no release.
+	Does, Refusal string
+}
+
+// Equal reports whether both tell the same. Either may be nil.
+func (t *Told) Equal(o *Told) bool {
+	if t == nil || o == nil {
+		return t == o
+	}
+	return t.Does == o.Does && t.Refusal == o.Refusal && slices.Equal(t.Details, o.Details)
+}
+
+// OnRedis reports whether the lock is a key on nodes that vote.
+func (l *Lock) OnRedis() bool { return l.Habits.Store == dialect.Redis }
+
+// OnRedis reports whether the nodes are servers of Redis.
+func (t Target) OnRedis() bool { return t.Store == dialect.Redis }
+
+// listing is what the store tells of the lock at present; nil for nothing, and on Redis.
+func (c *Case) listing() *evidence.Listing {
+	if c.Store == dialect.Redis || !c.ballots[0].Answers {
+		return nil
+	}
+	return c.ballots[0].Sample.Reading.Recognised().Listing
+}
+
+// bySession reports whether the hold needs no expiry, since it ends with a connection.
+func (c *Case) bySession() bool {
+	listing := c.listing()
+	return listing != nil && listing.Session
+}
+
+func (c *Case) fillTold() {
+	l, listing := c.lock, c.listing()
+	l.Habits.Store, l.Resource = c.Store, l.ID.Key
+	if listing == nil {
+		return
+	}
+	l.Told = &Told{Details: listing.Details, Refusal: listing.Refusal}
+	first, _ := l.Holder()
+	if h, ok := c.ballots[0].Sample.Reading.Holder(first.Token); ok {
+		if end, err := listing.End(h); err != nil {
+			l.Told.Refusal = err.Error()
+		} else {
+			l.Told.Does = end.Does
+		}
+	}
+}
+
+// listedSince is when the subject had the lock already, as its store tells; zero if that is not known.
+func (c *Case) listedSince() time.Time {
+	listing := c.listing()
+	if listing == nil {
+		return time.Time{}
+	}
+	at := listing.HeldBy[c.track.subject.token]
+	if offset := c.ballots[0].Node.ClockOffset; offset.Known && !at.IsZero() {
+		return at.Add(-offset.Value.Round(time.Second)) // whole seconds keep the age from trembling
+	}
+	return at
+}
+
+// listedRules are the findings that hold in every store.
+var listedRules = []rule{
+	{"unknown", High, stateIs(Unknown), func(c *Case) string {
+		return fmt.Sprintf("%s does not tell whether the lock is held: %s.", c.Store.Name(), clip(c.lock.Copies[0].Error))
+	}, say("Do not take the lock for free; look again when the server answers.")},
+	{"no-expiry", High, flagged(NoExpiry), say("No session and no lease ends this lock."), say("Find out which program has left the lock behind.")},
+	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
+	{"stuck", Medium, flagged(Stuck), (*Case).stuckText, say("A leader keeps its lock on purpose. Of any other holder, find out what it is doing.")},
+	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say(stopHolder)},
+	{"renewal-stopped", Medium, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).freeIn},
+	{"waiters", Medium, (*Case).crowded, (*Case).waitersText, say(stopHolder)},
+	{"waiting", Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
+}
+
+const stopHolder = "See whether the holder still makes progress. If not, stop its process; the lock then ends by itself."
+
+// withRemarks puts the store's own findings first, since the store knows the cause.
+func (c *Case) withRemarks(found []Finding) []Finding {
+	listing := c.listing()
+	if listing == nil {
+		return found
+	}
+	var own []Finding
+	for _, r := range listing.Remarks {
+		own = append(own, findingOf(r))
+		found = slices.DeleteFunc(found, func(f Finding) bool { return f.ID == r.ID })
+	}
+	return append(own, found...)
+}
+
+func findingOf(r evidence.Remark) Finding {
+	return Finding{ID: r.ID, Severity: Severity(r.Severity), Text: r.Text, Advice: r.Advice}
+}
+
+// listedFindings are those about the server, worst first.
+func (d DeploymentFacts) listedFindings() (out []NodeFinding) {
+	for _, s := range d.Servers {
+		if s.Refusal != "" {
+			out = append(out, NodeFinding{Finding{"not-serving", High, s.Name + " is there and does not serve at present: " + clip(s.Refusal) + ".", refusalAdvice("")}, []string{s.Name}})
+		}
+		if s.Answers && s.Facts.Remarks != nil {
+			for _, r := range *s.Facts.Remarks {
+				out = append(out, NodeFinding{findingOf(r), []string{s.Name}})
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b NodeFinding) int { return a.Severity.Rank() - b.Severity.Rank() })
+	return out
+}
+
+// planEnding is [PlanRelease] for a hold that is ended with its session or lease.
+func planEnding(l Lock, token string) (Plan, error) {
+	if l.State != Held || len(l.Copies) != 1 || l.Copies[0].read.Recognised().Listing == nil {
+		return Plan{}, ErrCannotRelease{Reason: l.Habits.Store.Name() + " does not tell who holds the lock at present."}
+	}
+	c := l.Copies[0]
+	listing := c.read.Recognised().Listing
+	h, ok := c.read.Holder(token)
+	if !ok && listing.Refusal == "" {
+		return Plan{}, ErrOwnerChanged{Seen: slices.Clone(l.Owners)}
+	}
+	end, err := listing.End(h)
+	if err != nil {
+		return Plan{}, ErrCannotRelease{Reason: err.Error()}
+	}
+	action := evidence.Action{Key: l.ID.Key, Token: token, Command: end.Command, Guard: end.Guard}
+	p := Plan{
+		ID: l.ID, Library: l.Library, Token: token, Owner: h.Owner,
+		Store: listing.Store, Does: end.Does, Also: end.Also, Warnings: slices.Clone(end.Warnings),
+		Steps:  []Step{{Node: c.Node, Key: l.ID.Key, Send: true, Command: end.Command, Expiry: c.Expiry, action: &action}},
+		NoUndo: listing.Store.Name() + " cannot give a lock back to its holder",
+	}
+	if listing.Session {
+		p.Steps[0].Expiry = evidence.Expiry{}
+	}
+	if n := len(l.Holders()); n > 1 {
+		p.Warnings = append(p.Warnings, fmt.Sprintf(oneOfSeveral, n))
+	}
+	return p, nil
+}
