@@ -20,6 +20,9 @@ type Visit struct {
 	LeaseEnded time.Time
 	// Double says that another worker was inside when it entered.
 	Double bool
+	// Died says that the worker died inside.
+	Died    bool
+	Outcome Outcome
 }
 
 // checker sees every worker that enters and leaves, and shares this process's
@@ -37,6 +40,7 @@ type stay struct {
 	Visit
 	checker *checker
 	valid   func() bool
+	left    func() time.Duration
 	row     string // see inside
 	wants   string // the resource that the worker waits for meanwhile
 }
@@ -44,7 +48,7 @@ type stay struct {
 // enter records that a worker is inside. It tells whether another worker is, and
 // whether both have locks that are valid.
 func (c *checker) enter(resource, worker string, in inside) (s *stay, double, violation bool) {
-	s = &stay{Visit: Visit{Worker: worker, Resource: resource, Fence: in.fence, From: time.Now()}, checker: c, valid: in.valid, row: in.row}
+	s = &stay{Visit: Visit{Worker: worker, Resource: resource, Fence: in.fence, From: time.Now()}, checker: c, valid: in.valid, left: in.left, row: in.row}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.within == nil {

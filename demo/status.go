@@ -45,6 +45,10 @@ type Status struct {
 	// Locks are the names of what the workers lock, in an order of their
 	// own.
 	Locks []string
+	// Holds tells by these names how the locks stand in Redis. Only [Demo.Look] fills it.
+	Holds map[string]Hold
+	// Since is when the present mode and scenario began, zero while Mode is "".
+	Since time.Time
 	// Mode is how workers are kept apart at present, "" while it is being
 	// changed and after the end.
 	Mode    Mode
@@ -99,7 +103,7 @@ func (d *Demo) Status() Status {
 	d.mu.Lock()
 	r := d.round
 	if r != nil {
-		s.Mode = r.mode.Mode
+		s.Mode, s.Since = r.mode.Mode, r.started
 	}
 	s.Scenario, s.TTL, s.Locks = d.setup.Scenario, d.setup.ttl, d.setup.names()
 	s.Workers = append(s.Workers, d.workers[:min(d.setup.workers, len(d.workers))]...)

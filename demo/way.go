@@ -27,6 +27,8 @@ type inside struct {
 	fence int64
 	// valid tells whether the worker has a lock whose time is not over.
 	valid func() bool
+	// left tells how long the lease lasts; it is nil where the worker knows of no lease.
+	left func() time.Duration
 	// row is the item where the lock covers that item alone, "" where it
 	// covers the whole resource.
 	row string
@@ -126,7 +128,7 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 	if err != nil {
 		return err
 	}
-	in := inside{fence: lock.Fence(), valid: lock.Valid, rows: w.demo.store.Plain(w.round.run, item)}
+	in := inside{fence: lock.Fence(), valid: lock.Valid, left: lock.Remaining, rows: w.demo.store.Plain(w.round.run, item)}
 	if w.round.mode.Mode == Fenced {
 		in.rows = w.demo.store.Fenced(w.round.run, item, lock.Fence())
 	}

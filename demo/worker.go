@@ -229,6 +229,7 @@ func (w *worker) lock(ctx context.Context, j job, got []held, visit func(context
 			}
 		})()
 		w.entered(double, violation)
+		in.rows = witnessed{in.rows, s, j.items[i]}
 		return w.lock(ctx, j, append(got, held{in, s}), visit)
 	})
 }
@@ -277,6 +278,9 @@ func (w *worker) visit(ctx context.Context, j job, got []held) (did bool, err er
 func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context.Context, error) {
 	switch o := w.demo.takeOrder(w.name, false); {
 	case o.crash:
+		for _, h := range got {
+			h.stay.note(func(v *Visit) { v.Died = true })
+		}
 		return ctx, errCrashed
 	case o.stop > 0:
 		for _, h := range got {

@@ -1,0 +1,176 @@
+package demo
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/lockcore"
+	"dlock/lockcore/node"
+)
+
+// Vote is what a node says about a lock.
+type Vote int
+
+// The votes.
+const (
+	VoteUnknown Vote = iota // the node did not answer in time
+	VoteMissing             // the node is dead, hangs or is cut off
+	VoteFree                // the node stores nothing
+	VoteHolder              // the node stores the holder's token
+	VoteOther               // the node stores another token
+)
+
+// Hold is how a lock stands on the nodes.
+type Hold struct {
+	// Holder has a quorum of the votes, or a lease that has not ended; "" is nobody.
+	Holder string
+	// Until is when the lease ends unless it is renewed, zero for a key without expiry.
+	Until time.Time
+	// Passing says that the lock changed hands while the nodes were asked, so that
+	// their answers do not belong together.
+	Passing bool
+	// Votes are by the names of [Status.Voters].
+	Votes map[string]Vote
+}
+
+// Voters are the nodes on which the present mode keeps its locks.
+func (s Status) Voters() []lab.Status {
+	switch s.Mode {
+	case Redlock, Fenced:
+		return s.Nodes
+	case Naive, Single:
+		return s.Nodes[:min(1, len(s.Nodes))]
+	case Replica:
+		return slices.DeleteFunc(slices.Clone(s.Pair), func(n lab.Status) bool { return n.Name != s.Primary })
+	default:
+		return nil
+	}
+}
+
+// Reaches reports whether workers get answers from a node.
+func (s Status) Reaches(n lab.Status) bool {
+	return n.State == lab.Up && !slices.ContainsFunc(s.Faults, func(f ActiveFault) bool { return f.Name == "cut" && f.Target == n.Name })
+}
+
+// lookPatience is how long Look waits for a node. A screen waits for Look.
+const lookPatience = 250 * time.Millisecond
+
+// Look is Status with Holds, for which it asks the nodes. It waits a quarter of a
+// second at most, and not at all for a node that is known not to answer.
+func (d *Demo) Look(ctx context.Context) Status {
+	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
+	before, began := d.Status(), time.Now()
+	voters, servers := before.Voters(), d.lockServers()
+	read := make([][]lockCopy, len(voters))
+	var wg sync.WaitGroup
+	for i, n := range voters {
+		if j := slices.IndexFunc(servers, func(s *node.Node) bool { return s.Name() == n.Name }); j >= 0 && before.Reaches(n) {
+			wg.Go(func() { read[i] = readCopies(ctx, servers[j], before.Locks) })
+		} else {
+			read[i] = slices.Repeat([]lockCopy{{vote: VoteMissing}}, len(before.Locks))
+		}
+	}
+	wg.Wait()
+	s := d.Status()
+	if len(voters) == 0 || !s.Since.Equal(before.Since) {
+		return s
+	}
+	moved := make(map[string]bool)
+	for i := range s.Inside {
+		if v := &s.Inside[i]; v.From.After(began) || v.To.After(began) {
+			moved[v.Resource] = true
+		}
+	}
+	s.Holds = make(map[string]Hold, len(before.Locks))
+	for i, name := range before.Locks {
+		copies := make(map[string]lockCopy, len(voters))
+		for j, n := range voters {
+			copies[n.Name] = read[j][i]
+		}
+		s.Holds[name] = holdOf(copies, d.checker.leased(name), moved[name])
+	}
+	return s
+}
+
+// lockCopy is what one node stores of a lock.
+type lockCopy struct {
+	vote  Vote // VoteOther for any token: only all copies together tell the holder
+	owner string
+	until time.Time
+}
+
+func readCopies(ctx context.Context, n *node.Node, locks []string) []lockCopy {
+	pipe := n.Client().Pipeline()
+	values, lives := make([]*redis.StringCmd, len(locks)), make([]*redis.DurationCmd, len(locks))
+	for i, name := range locks {
+		key := lockcore.Key(lockcore.DefaultPrefix, name)
+		values[i], lives[i] = pipe.Get(ctx, key), pipe.PTTL(ctx, key)
+	}
+	asked := time.Now()
+	_, _ = pipe.Exec(ctx) // each command has its own error
+	copies := make([]lockCopy, len(locks))
+	for i := range copies {
+		const noKey, noExpiry = -2, -1
+		c, value := &copies[i], values[i].Val()
+		switch left := lives[i].Val(); {
+		case left == 0: // no answer
+		case value == "" || left == noKey:
+			c.vote = VoteFree
+		default:
+			c.vote, c.owner = VoteOther, value
+			if token, ok := lockcore.ParseToken(value); ok {
+				c.owner = token.Owner
+			}
+			if left != noExpiry {
+				c.until = asked.Add(left)
+			}
+		}
+	}
+	return copies
+}
+
+// holdOf counts the votes. leased counts where nobody has a quorum: a lease lasts to its
+// end though the nodes that granted it have died.
+func holdOf(copies map[string]lockCopy, leased Hold, moved bool) Hold {
+	ends := make(map[string][]time.Time)
+	for _, c := range copies {
+		if c.vote == VoteOther {
+			ends[c.owner] = append(ends[c.owner], c.until)
+		}
+	}
+	h, quorum := leased, len(copies)/2+1
+	h.Passing = moved
+	for owner, until := range ends {
+		if len(until) >= quorum {
+			slices.SortFunc(until, time.Time.Compare)
+			h = Hold{Holder: owner, Until: until[len(until)-quorum]}
+		}
+	}
+	h.Votes = make(map[string]Vote, len(copies))
+	for name, c := range copies {
+		if c.vote == VoteOther && c.owner == h.Holder {
+			c.vote = VoteHolder
+		}
+		h.Votes[name] = c.vote
+	}
+	return h
+}
+
+// leased is the worker inside a resource whose lease ends last, if any lease lasts.
+func (c *checker) leased(resource string) (h Hold) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	for s := range c.within[resource] {
+		if s.left != nil && s.valid() && now.Add(s.left()).After(h.Until) {
+			h = Hold{Holder: s.Worker, Until: now.Add(s.left())}
+		}
+	}
+	return h
+}
