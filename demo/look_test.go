@@ -50,10 +50,8 @@ func TestVisitsTellWhatCameOfALateWrite(t *testing.T) {
 		t.Run(string(mode), func(t *testing.T) {
 			t.Parallel()
 			d, holder, _ := stopHolder(t, mode, time.Second)
-			var next demo.Visit
-			until(t, d, "a write of the next holder", func(s demo.Status) bool {
+			before := until(t, d, "a write of the next holder", func(s demo.Status) bool {
 				return slices.ContainsFunc(s.Inside, func(v demo.Visit) bool {
-					next = v
 					return v.Outcome.At.After(s.Faults[0].Since)
 				})
 			})
@@ -68,8 +66,9 @@ func TestVisitsTellWhatCameOfALateWrite(t *testing.T) {
 				})
 			})
 			fenced := mode == demo.Fenced
-			if late.Overwrote(&next) == fenced || next.Overwrote(&late) || (late.Outcome.RefusedFor > late.Fence) != fenced {
-				t.Errorf("the late visit is %+v, the next holder's %+v", late, next)
+			overwrote := slices.ContainsFunc(before.Inside, func(v demo.Visit) bool { return late.Overwrote(&v) && !v.Overwrote(&late) })
+			if overwrote == fenced || (late.Outcome.RefusedFor > late.Fence) != fenced {
+				t.Errorf("the late visit is %+v, overwrote: %v", late, overwrote)
 			}
 		})
 	}

@@ -108,7 +108,7 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(true),
 	},
 	{
-		Name: "deadlock", Does: "the same table, and each takes the left fork first: all hold one and wait for the other until they give up",
+		Name: "deadlock", Does: "each worker needs two forks and takes the left one first: all hold one and wait for the other until they give up",
 		Right: "nothing: order your locks", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},

@@ -53,9 +53,9 @@ func TestNothingIsLeftOfTheDemo(t *testing.T) {
 					if what == "--tour" {
 						y.sees("Three of")
 					} else {
-						y.sees("worker-10")
+						y.sees("worker-")
 						y.types("Fk1")
-						y.sees("KILLED")
+						y.sees("FAULT")
 					}
 					if there, _ := filepath.Glob(filepath.Join(temp, "*")); len(there) == 0 {
 						t.Error("it has no files, so nothing is tested")

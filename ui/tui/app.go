@@ -198,7 +198,10 @@ func (a *App) update(msg tea.Msg) cmd {
 		}
 	case labPolledMsg:
 		a.polling = false
-		a.demo.setData(msg.status)
+		a.demo.setData(msg.status, a.now, a.paused)
+	case labChangedMsg:
+		a.demo.changed(msg.status, a.now, a.paused)
+		return a.update(msg.said)
 	case tourPolledMsg:
 		a.polling = false
 		seen := len(a.tour.latest.Lines)
@@ -441,7 +444,7 @@ func (a *App) lines() []string {
 		out = append(out, sc.header()...)
 	}
 	message := a.messageLine(sc)
-	if a.showsPanel() && !a.lay.boxed && message == sc.message(sc.Plain, "") {
+	if (a.showsPanel() || a.view == viewDemo && a.help == nil) && !a.lay.boxed && message == sc.message(sc.Plain, "") {
 		sc.spare = 1
 	}
 	var body []string
@@ -504,7 +507,7 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Dim, "") // the nodes may have changed since the moment in the picture
 	case a.conf.Tour != nil && a.help == nil:
 		return sc.message(sc.Dim, "these are the tour's nodes as they are now; press 4 for the tour")
-	case a.view == viewNodes && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
+	case a.view&(viewNodes|viewDemo) != 0 && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.rows) == 0 && sc.unlisted():
 		return sc.message(sc.Dim, "") // the view itself says how the quorum stands
 	case !a.showsPanel() && words.QuorumLost(target(sc)):
 		return sc.message(sc.Alarm, words.Quorum(target(sc)))
@@ -517,7 +520,7 @@ func (a *App) messageLine(sc *scene) string {
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil && elsewhere(a.demo.latest.Mode) != "":
 		return sc.message(sc.Dim, elsewhere(a.demo.latest.Mode))
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil:
-		return sc.message(sc.Dim, "this is the demo's Redis: 4 leads back to its workers, F breaks something")
+		return sc.message(sc.Dim, "this is the demo's Redis: 4 leads back to the demo, F breaks something")
 	}
 	return sc.message(sc.Dim, restingMessage(a.view))
 }

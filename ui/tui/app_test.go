@@ -299,7 +299,7 @@ func TestTheAgeOfWhatIsOffScreenIsShown(t *testing.T) {
 func TestLostQuorumIsSaidInEveryView(t *testing.T) {
 	const says = "NO QUORUM: 2 of 5 nodes answer, 3 needed"
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
-		s := newScreen(t, size[0], size[1], plain, Config{Lab: &fakeLab{status: demoStatus()}})
+		s := newScreen(t, size[0], size[1], plain, Config{Lab: &fakeLab{status: demoKilled(3)}})
 		snap := incident()
 		for i := range 3 {
 			snap.Target.Nodes[i].State = inspect.NodeDown
@@ -308,7 +308,7 @@ func TestLostQuorumIsSaidInEveryView(t *testing.T) {
 		s.tick()
 		for _, v := range []string{"1", "2", "3", "4", "1", "enter"} {
 			s.press(v)
-			s.mustShow(pick(v == "1", "NO QUORUM  for", says))
+			s.mustShow(pick(v == "1", "NO QUORUM  for", pick(v == "4", "NO QUORUM", says)))
 		}
 		s.press("?")
 		s.mustShow("NO QUORUM")

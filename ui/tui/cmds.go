@@ -86,7 +86,22 @@ func realPulse(ctx context.Context) func(int, time.Duration) cmd {
 }
 
 func (w *world) pollLab() cmd {
-	return w.guarded(func() tea.Msg { return labPolledMsg{w.lab.Status()} })
+	return w.guarded(func() tea.Msg { return labPolledMsg{w.labStatus()} })
+}
+
+func (w *world) labStatus() demo.Status {
+	if l, ok := w.lab.(looker); ok {
+		return l.Look(w.ctx)
+	}
+	return w.lab.Status()
+}
+
+// changeLab is tellLab for a way or a scenario, which the screen shows as changing until the end.
+func (w *world) changeLab(x wish) cmd {
+	return w.guarded(func() tea.Msg {
+		said := w.tellLab(x)()
+		return labChangedMsg{w.labStatus(), said}
+	})
 }
 
 func (w *world) refresh() cmd {

@@ -90,11 +90,10 @@ func (a *App) onMenuKey(k draw.Key) cmd {
 
 // ask asks something of the demo, which may take a while.
 func (a *App) ask(w wish) cmd {
-	switch {
-	case w.mode != "":
-		a.tell("changing to " + words.Prose(string(w.mode)))
-	case w.scenario != "":
-		a.tell("changing to " + words.Prose(w.scenario))
+	if to := words.Prose(string(w.mode) + w.scenario); to != "" {
+		a.demo.changing, a.demo.waysBack = append(a.demo.changing, to), 0
+		a.tell("changing to " + to)
+		return a.world.changeLab(w)
 	}
 	return a.world.tellLab(w)
 }

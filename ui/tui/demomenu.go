@@ -302,7 +302,7 @@ func labWord(s lab.State) text.Safe {
 	case lab.Up:
 		return "up"
 	case lab.Down:
-		return "KILLED"
+		return "DEAD"
 	case lab.Paused:
 		return "FROZEN"
 	default:
@@ -345,7 +345,7 @@ func (m *demoMenu) title() (title, remark text.Safe) {
 	case menuTargets:
 		return words.Prose(m.fault.Name) + ": " + targetQuestion(m.fault.Target), "esc back"
 	case menuModes:
-		return "How are they kept apart?", "esc closes"
+		return "Ways to lock, compared", "esc closes"
 	case menuScenarios:
 		return "What do they do?", "esc closes"
 	default:
@@ -373,7 +373,7 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 	w := min(100, sc.lay.w-4) - 4
 	choices := m.choices(sc.lab)
 	m.follow(choices)
-	m.list.SetHeight(min(len(choices), max(1, sc.lay.h-2-2-sentence)))
+	m.list.SetHeight(min(len(choices), max(1, sc.lay.h-2-2-sentence-pick(m.kind == menuModes, 1, 0))))
 	nameW, aboutW, stateW := 8, 0, 0
 	for _, c := range choices {
 		nameW = max(nameW, min(w/3, text.Width(c.name)))
@@ -388,9 +388,14 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 	room := w - 5 - nameW - aboutW - stateW - 6
 	from, to := m.list.Window()
 	var lines []string
+	var figures *draw.Table[*demo.ModeTally]
+	if m.kind == menuModes {
+		figures = waysTable(sc, talliesOfWays(sc.lab), w, 9+nameW+stateW)
+		lines = append(lines, figures.Head().String())
+	}
 	for i := from; i < to; i++ {
 		c := &choices[i]
-		ln := sc.row(w, i == m.list.Cursor)
+		ln := sc.NewRow(w, i == m.list.Cursor, " ")
 		st := sc.Plain
 		if c.why != "" {
 			st = sc.Dim
@@ -407,7 +412,9 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 			state = sc.Weak
 		}
 		ln.Add(state, sc.Fit(c.state, stateW)).Add(sc.Plain, "  ")
-		if room >= 16 && m.kind != menuTargets {
+		if t, ran := tallyOfWay(sc.lab, c.wish.mode); ran && figures != nil {
+			figures.Row(ln, &t)
+		} else if room >= 16 && m.kind != menuTargets {
 			ln.Add(st, sc.Truncate(c.does, ln.Room()))
 		}
 		lines = append(lines, ln.String())
@@ -416,6 +423,10 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 	if m.list.Cursor < len(choices) {
 		c := choices[m.list.Cursor]
 		st, s := sc.Plain, c.does
+		if t, ran := tallyOfWay(sc.lab, c.wish.mode); ran {
+			_, verdict, what := promise(sc, &t)
+			s += onlyIf(what != "", "; "+verdict+": "+what) + onlyIf(t.Why != "", " ("+words.Prose(t.Why)+")")
+		}
 		if c.why != "" {
 			st, s = sc.Weak, "not now: "+c.why
 		}
@@ -423,6 +434,7 @@ func (m *demoMenu) view(sc *scene, below []string) []string {
 	}
 	lines = append(lines, draw.Fill(told, w, sentence)...)
 	title, remark := m.title()
+	title = words.Join(": ", title, onlyIf(figures != nil, neededRate(talliesOfWays(sc.lab))))
 	box := sc.Pane(w+4, len(lines)+2, title, m.list.Position(remark), lines)
 	out := text.Overlay(below, box, (sc.lay.w-w-4)/2, max(0, sc.lay.h-2-len(box)))
 	if len(out) > 0 {

@@ -103,7 +103,7 @@ func TestFaultsAreAlwaysVisible(t *testing.T) {
 			s.press(v)
 			s.mustShow("3 FAULTS")
 		}
-		s.mustShow("kill n3", "slow n1 80ms", "stop holder", "contention by redlock+fence", "one inside", "exact", "> redlock+fence")
+		s.mustShow("demo: contention", ": redlock+fence", "✗", "will be paused")
 	}
 }
 

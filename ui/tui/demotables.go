@@ -1,7 +1,7 @@
 package tui
 
 import (
-	"cmp"
+	"slices"
 	"time"
 
 	"dlock/demo"
@@ -10,62 +10,154 @@ import (
 	"dlock/ui/words"
 )
 
-// tallies are the rows of the present scenario: figures of different ones
-// compare nothing.
-func (v *demoView) tallies(s *demo.Status) []demo.ModeTally {
-	var out []demo.ModeTally
+// tallyOfWay is what a way has done in the present scenario: figures of different
+// scenarios compare nothing.
+func tallyOfWay(s *demo.Status, m demo.Mode) (demo.ModeTally, bool) {
+	i := slices.IndexFunc(s.Table, func(t demo.ModeTally) bool { return t.Scenario == s.Scenario.Name && t.Mode == m })
+	if i < 0 {
+		return demo.ModeTally{}, false
+	}
+	return s.Table[i], true
+}
+
+// talliesOfWays are those of the present scenario, with the present way last.
+func talliesOfWays(s *demo.Status) (out []*demo.ModeTally) {
 	for i := range s.Table {
 		if s.Table[i].Scenario == s.Scenario.Name {
-			out = append(out, s.Table[i])
+			out = append(out, &s.Table[i])
 		}
 	}
+	slices.SortStableFunc(out, func(a, b *demo.ModeTally) int { return firstIf(a.Mode != s.Mode, b.Mode != s.Mode) })
 	return out
 }
 
-// modesTable compares the ways to lock that were on: what each did and what it
-// let happen. Of too many the oldest are left out, but never the present one.
-func (v *demoView) modesTable(sc *scene, tallies []demo.ModeTally, w, h int) []string {
-	type tally = *demo.ModeTally
-	var rows []tally
-	skip := len(tallies) + 1 - h
-	for i := range tallies {
-		if skip > 0 && tallies[i].Mode != sc.lab.Mode {
-			skip--
-			continue
+// waysPanel compares the ways to lock that were on.
+func (v *demoView) waysPanel(sc *scene) panel {
+	rows, w := talliesOfWays(&v.shown.Status), sc.lay.inner()
+	return panel{title: words.Join(": ", "Ways to lock, compared", neededRate(rows)), rank: 3, least: 3, want: 1 + len(rows), draw: func(h int) ([]string, text.Safe) {
+		hidden := max(0, len(rows)+1-h)
+		v.waysBack = max(0, min(v.waysBack, hidden))
+		from, to := hidden-v.waysBack, len(rows)-v.waysBack
+		const nameW = 15
+		t := waysTable(sc, rows, w, nameW)
+		lines := text.Overlay([]string{t.Head().String()}, []string{draw.NewLine(nameW).Add(sc.Dim, "  WAY TO LOCK").String()}, 0, 0)
+		for _, r := range rows[from:to] {
+			on := r.Mode == v.shown.Mode
+			name := pick(on, sc.Glyph.Cursor, " ") + " " + words.Prose(string(r.Mode))
+			lines = append(lines, t.Row(draw.NewLine(w).Add(pick(on, sc.Strong, sc.Plain), name), r).String())
 		}
-		rows = append(rows, &tallies[i])
-	}
-	figure := func(title text.Safe, from, width int, of func(tally) text.Safe) draw.Column[tally] {
-		return draw.Column[tally]{Title: title, From: from, Width: width, Align: draw.Right, Cell: func(t tally) (draw.Style, text.Safe) {
-			return sc.Plain, of(t)
-		}}
-	}
-	mishaps := func(title text.Safe, from, width int, bad draw.Style, of func(tally) uint64) draw.Column[tally] {
-		return draw.Column[tally]{Title: title, From: from, Width: width, Align: draw.Right, Cell: func(t tally) (draw.Style, text.Safe) {
-			return sc.cellOr("0", of(t) > 0, bad, text.Count(of(t)))
-		}}
-	}
-	table := draw.Table[tally]{Kit: &sc.Kit, Width: w, Columns: []draw.Column[tally]{
-		{Title: "  MODE", Width: 16, Cell: func(t tally) (draw.Style, text.Safe) {
-			on := t.Mode == sc.lab.Mode
-			return pick(on, sc.Strong, sc.Plain), pick(on, sc.Glyph.Cursor, " ") + " " + words.Prose(string(t.Mode))
-		}},
-		figure("DONE", 72, 7, func(t tally) text.Safe { return text.Count(t.Operations) }),
-		figure("/S", 0, 7, func(t tally) text.Safe {
-			if t.Ran < time.Second {
-				return "-"
-			}
-			return text.Count(uint64(float64(t.Operations) / t.Ran.Seconds()))
-		}),
-		figure("WAIT 50%", 94, 10, func(t tally) text.Safe { return waitText(t.WaitP50) }),
-		figure("99%", 72, 8, func(t tally) text.Safe { return waitText(t.WaitP99) }),
-		mishaps("TWO IN", 0, 8, sc.Weak, func(t tally) uint64 { return t.DoubleEntries }),
-		mishaps("WRONG", 0, 7, sc.Weak, wrong),
-		mishaps("REFUSED", 0, 9, sc.Strong, func(t tally) uint64 { return t.Refused + t.Conflicts }),
-		mishaps("LOST", 94, 6, sc.Strong, func(t tally) uint64 { return t.Losses }),
-		{Title: "PROMISE", Before: 2, Align: draw.Rest, Cell: func(t tally) (draw.Style, text.Safe) { return promise(sc, t) }},
+		if hidden > 0 {
+			return lines, words.Number(from+1) + "-" + words.Number(to) + " of " + words.Number(len(rows)) + "; [ and ] scroll, m shows all"
+		}
+		return lines, "m adds another way"
 	}}
-	return table.Fit(rows).Lines(rows, nil)
+}
+
+// otherMishaps are counted in some scenarios or ways only, and shown where they happened.
+// They are never added up: one late write is a lost update and oversells, too.
+var otherMishaps = []struct {
+	title, one, many text.Safe
+	of               func(*demo.ModeTally) int64
+}{
+	{"OVERSOLD", "oversold", "oversold", func(t *demo.ModeTally) int64 { return t.Store.Oversold }},
+	{"TWICE", "done twice", "done twice", func(t *demo.ModeTally) int64 { return t.Store.Twice }},
+	{"MISSED", "tick missed", "ticks missed", func(t *demo.ModeTally) int64 { return int64(t.Missed) }},
+	{"DEADLOCKS", "deadlock", "deadlocks", func(t *demo.ModeTally) int64 { return int64(t.Deadlocks) }},
+	{"RETRIED", "retry", "retries", func(t *demo.ModeTally) int64 { return int64(t.Conflicts) }},
+}
+
+// waysTable has the figures of ways, behind indent cells for their names.
+func waysTable(sc *scene, rows []*demo.ModeTally, w, indent int) *draw.Table[*demo.ModeTally] {
+	type tally = *demo.ModeTally
+	t := &draw.Table[tally]{Kit: &sc.Kit, Width: w, Indent: indent}
+	const verdictW = 8
+	room, gap := w-indent-verdictW, pick(w < 100, 1, 2)
+	// add adds a column if that leaves some cells for the promise.
+	add := func(title text.Safe, leave int, cell func(tally) (draw.Style, text.Safe)) {
+		width := gap + draw.Widest(rows, text.Width(title), w, func(t tally) text.Safe { _, s := cell(t); return s })
+		if width+leave <= room {
+			room -= width
+			t.Columns = append(t.Columns, draw.Column[tally]{Title: title, Width: width, Align: draw.Right, Cell: cell})
+		}
+	}
+	mishaps := func(title text.Safe, of func(tally) int64) {
+		add(title, 0, func(t tally) (draw.Style, text.Safe) { return sc.cellOr("0", of(t) > 0, sc.Weak, text.Count(of(t))) })
+	}
+	race := slices.ContainsFunc(rows, func(t tally) bool { return t.Needed > 0 })
+	add(pick[text.Safe](race, "SERVED", "UPDATES"), 0, func(t tally) (draw.Style, text.Safe) { return sc.Plain, text.Count(workDone(t)) })
+	add("A SECOND", pick(race, 0, 78), func(t tally) (draw.Style, text.Safe) {
+		rate := float64(workDone(t)) / max(t.Ran, time.Second).Seconds()
+		return sc.cellOr("-", t.Ran >= time.Second, sc.Plain, text.Count(int(rate))+onlyIf(rate < 10, "."+words.Number(int(rate*10)%10)))
+	})
+	mishaps("LOST", func(t tally) int64 { return t.Store.Lost })
+	add("TWO INSIDE", 0, func(t tally) (draw.Style, text.Safe) {
+		info, _ := t.Mode.Info()
+		return sc.cellOr(pick[text.Safe](info.Excludes, "0", "allowed"), t.DoubleEntries > 0, sc.Weak, text.Count(t.DoubleEntries))
+	})
+	for _, x := range otherMishaps {
+		if slices.ContainsFunc(rows, func(t tally) bool { return x.of(t) > 0 }) {
+			mishaps(x.title, x.of)
+		}
+	}
+	mishaps(pick[text.Safe](room >= 56, "LATE WRITES REFUSED", "REFUSED"), func(t tally) int64 { return int64(t.Refused) })
+	add("WAITED", 0, func(t tally) (draw.Style, text.Safe) { return sc.Plain, waitText(t.WaitP99) })
+	t.Columns = append(t.Columns, draw.Column[tally]{Title: "PROMISE", Before: gap, Align: draw.Rest, Cell: func(t tally) (draw.Style, text.Safe) {
+		st, verdict, what := promise(sc, t)
+		return st, firstWithin(room+verdictW-gap, words.Join(": ", verdict, what), pick(t.Shortfall == "", verdict, what), verdict)
+	}})
+	return t
+}
+
+// workDone counts the updates; where a rate must be met, all who were served, with a write or not.
+func workDone(t *demo.ModeTally) uint64 { return pick(t.Needed > 0, t.Operations, t.Writes) }
+
+// neededRate is the rate that ways are measured against, "" if there is none.
+func neededRate(rows []*demo.ModeTally) text.Safe {
+	if len(rows) == 0 || rows[0].Needed == 0 {
+		return ""
+	}
+	return "the sale needs " + text.Count(rows[0].Needed) + " a second"
+}
+
+// promise says whether a way has kept its promise, and what that is or what has ended it.
+func promise(sc *scene, t *demo.ModeTally) (st draw.Style, verdict, what text.Safe) {
+	info, _ := t.Mode.Info()
+	switch {
+	case len(t.Broken) > 0:
+		return sc.Alarm, "BROKEN", words.Prose(t.Broken[0])
+	case t.Shortfall != "" && len(t.Voided) == 0:
+		// A way that does nothing keeps every promise, so "kept" must not stand alone.
+		return sc.Weak, "lagged", words.Prose(t.Shortfall)
+	case !info.PromisesExclusion && !info.PromisesStore:
+		return sc.Dim, "none", ""
+	case len(t.Voided) > 0:
+		return sc.Plain, "off", "does not cover " + words.Listed(t.Voided)
+	case info.PromisesStore:
+		return sc.Plain, "kept", "no update is lost"
+	default:
+		return sc.Plain, "kept", "no two leases overlap"
+	}
+}
+
+// soFar adds the present way's figures in a few words.
+func (m *demoMoment) soFar(sc *scene, ln *draw.Line) *draw.Line {
+	if m.Mode == "" {
+		return ln
+	}
+	t := &m.tally
+	ln.Add(sc.Dim, "so far ").Add(sc.Plain, pick(t.Needed > 0, text.Count(t.Operations)+" served", words.Plural(t.Writes, "update", "updates")))
+	add := func(happened bool, s, otherwise text.Safe) {
+		if happened || otherwise != "" {
+			ln.Add(sc.Plain, ", ").Add(pick(happened, sc.Look, sc.Plain), pick(happened, s, otherwise))
+		}
+	}
+	add(t.Store.Lost > 0, text.Count(t.Store.Lost)+" lost", "none lost")
+	add(t.DoubleEntries > 0, "two inside "+pick(t.DoubleEntries == 1, "once", text.Count(t.DoubleEntries)+" times"), onlyIf(m.way.Excludes, "never two inside"))
+	add(t.Refused > 0, words.Plural(t.Refused, "late write", "late writes")+" refused", "")
+	for _, x := range otherMishaps {
+		add(x.of(t) > 0, words.Plural(x.of(t), x.one, x.many), "")
+	}
+	return ln
 }
 
 // elsewhere says why locks of a mode are not among those that are looked at, ""
@@ -88,196 +180,4 @@ func waitText(d time.Duration) text.Safe {
 		return "-"
 	}
 	return text.Latency(d)
-}
-
-// wrong is what the database has that it should not, in units.
-func wrong(t *demo.ModeTally) uint64 {
-	sum := uint64(0)
-	for _, n := range []int64{t.Store.Oversold, t.Store.Lost, t.Store.Twice} {
-		sum += uint64(max(0, n))
-	}
-	return sum
-}
-
-// promise says whether a mode has kept what it promises.
-func promise(sc *scene, t *demo.ModeTally) (draw.Style, text.Safe) {
-	info, _ := t.Mode.Info()
-	switch {
-	case len(t.Broken) > 0:
-		return sc.Alarm, " BROKEN " + words.Prose(t.Broken[0])
-	case !info.PromisesExclusion && !info.PromisesStore:
-		return sc.Dim, "none"
-	case len(t.Voided) > 0:
-		return sc.Plain, "off: " + words.Names(t.Voided)
-	case t.DoubleEntries > 0 && info.Excludes:
-		// One of the two did not know yet that its lock was over.
-		return sc.Calm, "kept: one lock valid"
-	default:
-		return sc.Calm, "kept"
-	}
-}
-
-// lettersOf gives each lock a letter of its own, by its place. Those beyond the
-// alphabet share a star.
-func lettersOf(locks []string) map[string]text.Safe {
-	letters := make(map[string]text.Safe, len(locks))
-	for i, name := range locks[:min(len(locks), len(alphabet))] {
-		letters[name] = text.Clean(alphabet[i : i+1])
-	}
-	return letters
-}
-
-func letterOf(letters map[string]text.Safe, lock string) text.Safe {
-	if s, ok := letters[lock]; ok {
-		return s
-	}
-	return "*"
-}
-
-// lanes tells for each worker where it was lately, with the letter of the lock
-// where it begins; two lanes with one letter at a time are two at once.
-func (v *demoView) lanes(sc *scene, letters map[string]text.Safe) map[string]*draw.Lane {
-	lanes := make(map[string]*draw.Lane)
-	for i := range sc.lab.Inside {
-		x := &sc.lab.Inside[i]
-		to := x.To
-		if to.IsZero() {
-			to = sc.now
-		}
-		l := lanes[x.Worker]
-		if l == nil {
-			l = &draw.Lane{}
-			lanes[x.Worker] = l
-		}
-		l.Stretch(x.From, to, sc.Calm, sc.Glyph.Hold)
-		if !x.StoppedAt.IsZero() {
-			woken := x.WokenAt
-			if woken.IsZero() {
-				woken = to
-			}
-			l.Stretch(x.StoppedAt, woken, sc.Dim, sc.Glyph.Stopped)
-		}
-		if !x.LeaseEnded.IsZero() {
-			l.Stretch(x.LeaseEnded, to, sc.Weak, "!")
-		}
-		if x.Double {
-			l.Mark(x.From, sc.Alarm, "2", weighOperator)
-		} else {
-			l.Mark(x.From, sc.Strong, letterOf(letters, x.Resource), weighBegin)
-		}
-	}
-	return lanes
-}
-
-// workers is one row per worker: what it does, and where it was lately. told
-// lines at the end say more of the one under the cursor.
-func (v *demoView) workers(sc *scene, w, h, told int) []string {
-	s := sc.lab
-	v.SetHeight(h - 1 - told)
-	letters := lettersOf(s.Locks)
-	t := newTable(sc, []draw.Column[demo.Worker]{
-		{Title: "WORKER", Width: 6, Most: 20, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(k.Name, 60) }},
-		{Title: "DOES", Width: 9, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			glyph, st := sc.workerGlyph(k.State)
-			return st, glyph + " " + words.Prose(string(k.State))
-		}},
-		{Width: 1, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Strong, onlyIf(k.Resource != "", letterOf(letters, k.Resource))
-		}},
-		// A row's lock may be another at every look: the width is that of the longest of all.
-		{Title: "LOCK", Width: draw.Widest(s.Locks, 4, w/4, words.Name), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Plain, words.Name(cmp.Or(k.Resource, "-"))
-		}},
-		{Title: "FENCE", From: 94, Width: 7, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Plain, pick(k.Fence > 0, words.Number(k.Fence), "-")
-		}},
-		{Title: "FOR", From: 72, Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.Dim, words.Age(sc.now, k.Since)
-		}},
-	}).Fit(s.Workers)
-	head := t.Head()
-	win, span := v.span(sc)
-	win.Cells = head.Room()
-	inside := "WHO WAS INSIDE, " + draw.SpanText(span)
-	if text.Width(inside) > w-head.Used-4 {
-		inside = "INSIDE, " + draw.SpanText(span)
-	}
-	head.Add(sc.Dim, sc.Truncate(inside, max(0, w-head.Used-4)))
-	out := []string{head.To(max(head.Used, w-3)).Add(sc.Dim, "now").String()}
-	lanes := v.lanes(sc, letters)
-	rows, cursor := draw.Visible(&v.List, s.Workers)
-	for i, k := range rows {
-		ln := t.Row(sc.NewRow(w, i == cursor, " "), k)
-		ln.Over = nil
-		if l := lanes[k.Name]; l != nil {
-			l.Draw(ln, win)
-		}
-		out = append(out, ln.String())
-	}
-	if told > 0 {
-		ln := draw.NewLine(w)
-		if k, ok := draw.Current(&v.List, s.Workers); ok {
-			note := cmp.Or(words.Prose(k.Note), stateText(k.State))
-			ln.Add(sc.Dim, "  "+text.CleanMax(k.Name, 60)+": "+sc.Truncate(note, w))
-		}
-		out = append(draw.Fill(out, w, h-told), ln.String())
-	}
-	return out
-}
-
-// stateText says what a worker's state means.
-func stateText(s demo.WorkerState) text.Safe {
-	switch s {
-	case demo.Idle:
-		return "thinks before it wants a lock again"
-	case demo.Waiting:
-		return "has asked for the lock and waits for its turn"
-	case demo.Working:
-		return "is inside: it has read, works, and will write"
-	case demo.Lost:
-		return "lost its lock while it was inside"
-	case demo.Stopped:
-		return "stands still inside"
-	case demo.Crashed:
-		return "died inside; a new process comes in its place"
-	default:
-		return ""
-	}
-}
-
-func (k *kit) workerGlyph(s demo.WorkerState) (text.Safe, draw.Style) {
-	switch s {
-	case demo.Working:
-		return k.Glyph.This, k.Calm
-	case demo.Waiting:
-		return k.Glyph.Leftover, k.Plain
-	case demo.Lost:
-		return k.Glyph.Silent, k.Weak
-	case demo.Stopped:
-		return k.Glyph.Stuck, k.Weak
-	case demo.Crashed:
-		return k.Glyph.Split, k.Weak
-	default:
-		return k.Glyph.Free, k.Dim
-	}
-}
-
-// insideSpans are how far back the visits may be shown.
-var insideSpans = []time.Duration{20 * time.Second, 5 * time.Second, time.Second}
-
-// fullVisits is about how many visits the demo remembers. Where there are so
-// many, they do not go back for the whole span.
-const fullVisits = 1900
-
-// span is the time that the lanes show: what the demo remembers of it.
-func (v *demoView) span(sc *scene) (draw.Window, time.Duration) {
-	span := insideSpans[0]
-	if s := sc.lab; len(s.Inside) >= fullVisits {
-		for _, shorter := range insideSpans[1:] {
-			if s.Inside[0].To.After(sc.now.Add(-span)) {
-				span = shorter
-			}
-		}
-	}
-	return draw.Window{From: sc.now.Add(-span), To: sc.now}, span
 }

@@ -1,61 +1,113 @@
 package tui
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"dlock/demo"
-	"dlock/demo/lab"
+	"dlock/inspect"
+	"dlock/lockcore"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
 )
 
-// demoView is the other side of the demo's locks: what each worker does and
-// did, what the ways to lock made of it, and what is broken.
+// demoView is the demo's first screen: who holds which lock, who was inside, what
+// happens, and what the ways to lock made of it.
 type demoView struct {
+	// List has the locks, or the workers while byWorker is set.
 	draw.List[string]
+	filtered
+	byWorker bool
+	// moved says that a key has moved the cursor; no row is marked before.
+	moved bool
+	// busiest are the locks on the screen until then.
+	busiest []string
+	// waysBack is by how many rows the table of ways is scrolled back.
+	waysBack int
+
+	// latest is the newest status and shown the one on the screen; they differ while
+	// the screen is frozen.
 	latest demo.Status
+	shown  demoMoment
 	known  bool
+	news   news
+	// changing are the ways and scenarios that were asked for and are not on yet.
+	changing []text.Safe
 }
 
-func (v *demoView) setData(s demo.Status) {
+func (v *demoView) setData(s demo.Status, now time.Time, frozen bool) {
+	if !frozen || !v.known {
+		before := v.shown
+		v.shown = newDemoMoment(s, now)
+		v.news = v.shown.nextNews(v.news, &before)
+	}
 	v.latest, v.known = s, true
-	ids := each(s.Workers, func(w demo.Worker) string { return w.Name })
-	v.Set(ids)
+	v.rows()
+}
+
+// changed takes the end of a change of way or scenario, whether or not the change worked.
+func (v *demoView) changed(s demo.Status, now time.Time, frozen bool) {
+	v.changing = v.changing[1:]
+	v.setData(s, now, frozen)
 }
 
 func (v *demoView) setSize(l layout) { v.SetHeight(max(1, l.body()/3)) }
 
+// rows are the locks and the workers that pass the filter. The list follows them.
+func (v *demoView) rows() ([]demoLock, []demo.Worker) {
+	locks := keep(v.filter, v.shown.locks, (*filterTerm).demoLock)
+	workers := keep(v.filter, v.shown.Workers, (*filterTerm).worker)
+	v.unfiltered = pick(v.byWorker, len(v.shown.Workers), len(v.shown.locks))
+	v.Set(pick(v.byWorker, workerNames(workers), each(locks, func(l demoLock) string { return l.name })))
+	return locks, workers
+}
+
+// Navigate moves the cursor; the first step only shows it.
+func (v *demoView) Navigate(m draw.Move) {
+	v.rows()
+	if v.moved || m != draw.Down {
+		v.List.Navigate(m)
+	}
+	v.moved = true
+}
+
+func (v *demoView) toggleWorkers() {
+	v.byWorker, v.moved, v.List = !v.byWorker, false, draw.List[string]{}
+}
+
+// openDemoLock shows the row's lock as the inspector sees it.
+func (a *App) openDemoLock() cmd {
+	v := &a.demo
+	_, workers := v.rows()
+	name, _ := v.Selected()
+	if w, _ := draw.Current(&v.List, workers); v.byWorker {
+		name = w.Resource
+	}
+	key := lockcore.Key(lockcore.DefaultPrefix, name)
+	l := first(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key })
+	switch {
+	case name == "":
+		return a.complain("no lock is selected")
+	case elsewhere(v.shown.Mode) != "":
+		return a.complain(elsewhere(v.shown.Mode))
+	case l == nil:
+		return a.tell(words.Name(name) + " was free at the inspector's last look")
+	}
+	a.openLock(*l)
+	return nil
+}
+
 // panel is one part of the demo's screen.
 type panel struct {
-	title, remark text.Safe
+	title text.Safe
 	// want is how many lines it would fill, and least how many it is worth
 	// having with, the title excluded.
 	want, least int
 	// rank is the order in which panels get that: the first ones surely do.
 	rank int
-	draw func(h int) []string
-}
-
-func (v *demoView) view(sc *scene) []string {
-	h, w := sc.lay.body(), sc.lay.w
-	if sc.lab == nil {
-		return draw.Fill([]string{draw.NewLine(w).Add(sc.Dim, "  Asking the demo.").String()}, w, h)
-	}
-	out := v.summary(sc, w)
-	panels := v.panels(sc, sc.lay.inner())
-	room := shareLines(panels, h-len(out), sc.lay.chrome())
-	for i, p := range panels {
-		if room[i] == 0 {
-			continue
-		}
-		lines := p.draw(room[i] - sc.lay.chrome())
-		if i == 0 {
-			p.remark = v.Position(p.remark)
-		}
-		out = append(out, sc.framedIn(room[i], p.title, p.remark, lines)...)
-	}
-	return draw.Fill(out, w, h)
+	draw func(h int) (lines []string, remark text.Safe)
 }
 
 // shareLines divides h lines among panels, each with chrome lines of its own:
@@ -88,221 +140,113 @@ func shareLines(panels []panel, h, chrome int) []int {
 	return room
 }
 
-// panels are the parts of the screen, the workers first.
-func (v *demoView) panels(sc *scene, w int) []panel {
-	s := sc.lab
-	signs := sc.Glyph.Hold + " inside  " + sc.Glyph.Stopped + " stopped  ! past its lease  2 two at once"
-	if w < 100 {
-		signs = sc.Glyph.Stopped + " stopped  ! past lease  2 two inside"
+func (v *demoView) view(sc *scene) []string {
+	if !v.known {
+		return []string{draw.NewLine(sc.lay.w).Add(sc.Dim, "  Asking the demo.").String()}
 	}
-	table := v.tallies(s)
-	faults := v.faultLines(sc, w)
-	told := 0
-	if sc.lay.boxed {
-		told = 1
+	// Without boxes the last line is that of the messages. A message covers the line,
+	// so that nothing else moves.
+	h := sc.lay.body() + pick(sc.lay.boxed, 0, 1)
+	panels := v.panels(sc)
+	var out []string
+	for i, room := range shareLines(panels, h, sc.lay.chrome()) {
+		if room > 0 {
+			lines, remark := panels[i].draw(room - sc.lay.chrome())
+			out = append(out, sc.framedIn(room, panels[i].title, remark, lines)...)
+		}
 	}
-	rows := 1
-	if sc.lay.h >= 22 {
-		rows = 3
-	}
-	out := []panel{{
-		title: "Workers " + words.Number(len(s.Workers)), remark: signs, want: 1 + len(s.Workers) + told, least: 4,
-		draw: func(h int) []string { return v.workers(sc, w, h, told) },
-	}}
-	if len(table) > 0 {
-		out = append(out, panel{
-			title: "Ways to lock", remark: "m another way  s another scenario", want: 1 + len(table), least: 1 + min(rows, len(table)), rank: 1,
-			draw: func(h int) []string { return v.modesTable(sc, table, w, h) },
-		})
-	}
-	out = append(out, panel{
-		title: "Faults", remark: "F breaks and mends", want: len(faults) + min(3, len(s.Events)) + 1, least: len(faults),
-		draw: func(h int) []string { return append(faults, v.doneLines(sc, w, h-len(faults))...) },
-	})
 	return out
 }
 
-// summary is what is played, and what the checker has seen.
-func (v *demoView) summary(sc *scene, w int) []string {
-	s := sc.lab
-	left := draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Strong, words.Prose(s.Scenario.Name))
-	if s.Mode != "" {
-		left.Add(sc.Plain, " by ").Add(sc.Strong, words.Prose(string(s.Mode)))
-	}
-	right := draw.NewLine(w)
-	v.checker(sc, right, w >= 80)
-	right.Add(sc.Plain, " ")
-	for _, more := range []text.Safe{"  ttl " + text.Duration(s.TTL), "  " + words.Prose(string(s.Kind)) + " nodes"} {
-		if left.Used+text.Width(more)+2+right.Used <= w {
-			left.Add(sc.Dim, more)
-		}
-	}
-	out := []string{draw.Ends(w, left, right)}
-	if !sc.lay.boxed {
-		return out
-	}
-	does := draw.NewLine(w).Add(sc.Plain, " ").Add(sc.Dim, words.Prose(s.Scenario.Does))
-	return append(out, draw.Ends(w, does, draw.NewLine(w).Add(sc.Dim, "running "+words.Coarse(sc.now, s.Started)+" ")))
-}
-
-// checker says what the checker and the store's audit make of the present mode.
-func (v *demoView) checker(sc *scene, l *draw.Line, long bool) {
-	s := sc.lab
-	i := slices.IndexFunc(s.Table, func(t demo.ModeTally) bool { return t.Scenario == s.Scenario.Name && t.Mode == s.Mode })
-	if i < 0 {
-		l.Add(sc.Dim, "checker: changing over")
-		return
-	}
-	t := &s.Table[i]
-	info, _ := t.Mode.Info()
-	inside, store, by := text.Safe("one inside at a time"), text.Safe("store "), text.Safe("wrong by ")
-	if long {
-		l.Add(sc.Dim, "checker: ")
+// panels are the parts of the screen, from the top.
+func (v *demoView) panels(sc *scene) []panel {
+	m := &v.shown
+	locks, workers := v.rows()
+	wide := sc.lay.w >= 160
+	// Six locks leave room for all other parts; a tall screen takes more.
+	most := pick(sc.lay.h < 18, 5, 6+max(0, sc.lay.h-50)/2)
+	shown, cursor, part := v.choose(sc, locks, most)
+	picture := m.picture(shown)
+	var out []panel
+	if v.byWorker {
+		out = append(out, v.workersPanel(sc, workers))
 	} else {
-		inside, store, by = "one inside", "", "wrong "
+		out = append(out, v.locksPanel(sc, shown, cursor, part, pick(wide, picture, nil)))
 	}
-	switch {
-	case len(t.Broken) > 0:
-		l.Add(sc.Alarm, " PROMISE BROKEN ")
-		return
-	case t.DoubleEntries > 0 && info.Excludes:
-		l.Add(sc.Weak, "two inside: "+text.Count(t.DoubleEntries))
-	case info.Excludes:
-		l.Add(sc.Calm, inside)
-	default:
-		l.Add(sc.Dim, "all may enter")
+	if len(shown) > 0 && (!wide || v.byWorker) {
+		out = append(out, picture.panel(sc))
 	}
-	l.Add(sc.Plain, ", ")
-	switch damage := wrong(t); {
-	case damage > 0:
-		l.Add(sc.Weak, store+by+text.Count(damage))
-	case t.Store.Damaged():
-		l.Add(sc.Weak, store+"wrong")
-	default:
-		l.Add(sc.Calm, store+"exact")
+	compared := sc.lay.boxed && sc.lay.h >= 34
+	out = append(out, v.newsPanel(sc, !compared))
+	if wide && sc.lay.h >= 40 && !v.byWorker {
+		out = append(out, v.workersPanel(sc, workers))
 	}
+	if compared {
+		out = append(out, v.waysPanel(sc))
+	}
+	return out
 }
 
-// faultLines shows the nodes as the demo has them, and everything that is
-// broken.
-func (v *demoView) faultLines(sc *scene, w int) []string {
-	s := sc.lab
-	f := flow{sc: sc, w: w}
-	if !sc.lay.boxed {
-		f.indent = " "
+// choose cuts the locks down to the most that fit: those around the cursor, and before
+// there is a cursor those with the most waiters. part says which these are.
+func (v *demoView) choose(sc *scene, locks []demoLock, most int) (shown []demoLock, cursor int, part text.Safe) {
+	if v.moved && !v.byWorker {
+		v.SetHeight(most)
+		shown, cursor = draw.Visible(&v.List, locks)
+		return shown, cursor, v.Position("")
 	}
-	node := func(n lab.Status, more text.Safe) {
-		said := nodeWords(s, n)
-		st, glyph := sc.Calm, sc.Glyph.This
-		switch {
-		case n.State == lab.Down:
-			st, glyph = sc.Weak, sc.Glyph.Silent
-		case said != labWord(lab.Up):
-			st, glyph = sc.Weak, sc.Glyph.Stuck
-		}
-		piece := draw.NewLine(w).Add(sc.Plain, text.CleanMax(n.Name, 16)+" ").Add(st, glyph+" "+said)
-		f.add(piece.Add(sc.Strong, more))
+	ranked := slices.Clone(locks)
+	slices.SortStableFunc(ranked, func(a, b demoLock) int {
+		// Of equals those stay that are there, so that the eye can follow them.
+		return cmp.Or(firstIf(a.paused(), b.paused()), b.wanted(v.shown.now)-a.wanted(v.shown.now),
+			firstIf(slices.Contains(v.busiest, a.name), slices.Contains(v.busiest, b.name)))
+	})
+	v.busiest = each(ranked[:min(most, len(ranked))], func(l demoLock) string { return l.name })
+	shown = slices.DeleteFunc(slices.Clone(locks), func(l demoLock) bool { return !slices.Contains(v.busiest, l.name) })
+	if len(shown) > 0 && !v.byWorker {
+		v.SelectID(shown[0].name)
 	}
-	if sc.lay.h >= 22 { // where it is short, the header must do
-		for _, n := range s.Nodes {
-			node(n, "")
-		}
+	return shown, -1, onlyIf(len(locks) > most, words.Number(most)+" of "+words.Number(len(locks))+", most wanted; "+sc.Glyph.UpDown+" scroll")
+}
+
+// newsPanel says what happens and what to press next. Lines to spare list what is
+// broken and what was done.
+func (v *demoView) newsPanel(sc *scene, withTally bool) panel {
+	m, n := &v.shown, v.news
+	if len(v.changing) > 0 {
+		n = news{text: "Changing to " + v.changing[len(v.changing)-1] + ": the workers first leave their locks."}
 	}
-	if len(s.Pair) > 0 {
-		f.end()
-		for _, n := range s.Pair {
-			if n.Name == s.Primary {
-				node(n, " primary")
-			} else {
-				node(n, " replica")
+	line := func() *draw.Line { return draw.NewLine(sc.lay.inner()).To(1) }
+	lines := draw.Hanging(line(), 1, sc.Plain, n.text)
+	var last []string
+	if withTally {
+		last = []string{m.soFar(sc, line()).String()}
+	}
+	least := max(len(lines)+len(last), pick(sc.lay.boxed, 3, 0))
+	for i, t := range n.tips {
+		lines = append(lines, line().Add(sc.Dim, pick[text.Safe](i == 0, "press ", "      ")).Add(sc.Key, t.keys).Add(sc.Plain, "  "+t.does).String())
+	}
+	want := max(len(lines)+len(last), pick(sc.lay.h >= 40, 6, 4))
+	return panel{title: "What happens", least: least, want: want, rank: 1, draw: func(h int) ([]string, text.Safe) {
+		if h -= len(last); h >= 6 {
+			lines = draw.Fill(lines, sc.lay.inner(), max(len(lines), 4))
+			if len(m.Faults) > 0 {
+				lines = append(lines, line().Add(sc.Dim, "broken now: ").Add(sc.Plain, text.Join(each(m.Faults, faultText), ", ")).String())
+			}
+			for _, e := range slices.Backward(m.Events[max(0, len(m.Events)-h):]) {
+				lines = append(lines, line().Add(sc.Dim, words.Clock(e.At, false)+"  "+words.Prose(e.Text)).String())
 			}
 		}
-	}
-	f.end()
-	if s.Scenario.Weather != "" {
-		f.add(draw.NewLine(w).Add(sc.Dim, "weather: "+words.Prose(s.Scenario.Weather)))
-		f.end()
-	}
-	if len(s.Faults) == 0 {
-		f.add(draw.NewLine(w).Add(sc.Dim, "nothing is broken").Add(sc.Dim, hintOfFaults(s)))
-	} else {
-		f.add(draw.NewLine(w).Add(sc.Weak, "on now:"))
-	}
-	for _, a := range s.Faults {
-		name := words.Prose(a.Name)
-		if a.Target != "" {
-			name += " " + text.CleanMax(a.Target, 40)
-		}
-		if a.By != 0 {
-			name += " " + words.Prose(a.By.String())
-		}
-		piece := draw.NewLine(w).Add(sc.Strong, name)
-		if a.Pending {
-			f.add(piece.Add(sc.Dim, " once inside"))
-		} else {
-			f.add(piece.Add(sc.Dim, " for "+words.Coarse(sc.now, a.Since)))
-		}
-	}
-	f.end()
-	return f.lines
+		return append(draw.Fill(lines, sc.lay.inner(), h), last...), ""
+	}}
 }
 
-// hintOfFaults suggests what to look at first.
-func hintOfFaults(s *demo.Status) text.Safe {
-	switch len(s.Nodes) {
-	case 1:
-		return "; F k 1 kills the only node: nobody can take a lock"
-	case 2:
-		return "; F k 1 kills a node: neither can decide alone"
-	default:
-		return "; F k 1 kills a node, F g 0 stops a holder past its lease"
-	}
+func faultText(f demo.ActiveFault) text.Safe {
+	return words.Join(" ", words.Prose(f.Name), words.Prose(f.Target), onlyIf(f.By != 0, words.Prose(f.By.String())), onlyIf(f.Pending, "once inside"))
 }
 
-// flow puts pieces beside one another, and below where there is no room.
-type flow struct {
-	sc     *scene
-	w      int
-	indent text.Safe
-	line   *draw.Line
-	lines  []string
-}
-
-func (f *flow) add(piece *draw.Line) {
-	const gap = 3
-	if f.line != nil && f.line.Used+gap+piece.Used > f.w {
-		f.end()
-	}
-	if f.line == nil {
-		f.line = draw.NewLine(f.w).Add(f.sc.Plain, f.indent)
-		// One that is too long alone is cut.
-		room := f.w - f.line.Used
-		f.line.Raw(text.PadStyled(piece.Piece(), min(room, piece.Used)), min(room, piece.Used))
-		return
-	}
-	f.line.Add(f.sc.Plain, draw.Blanks(gap)).Raw(piece.Piece(), piece.Used)
-}
-
-func (f *flow) end() {
-	if f.line != nil {
-		f.lines = append(f.lines, f.line.String())
-		f.line = nil
-	}
-}
-
-// doneLines is what was done lately, newest first.
-func (v *demoView) doneLines(sc *scene, w, h int) []string {
-	var out []string
-	for _, e := range slices.Backward(sc.lab.Events) {
-		if len(out) >= h {
-			break
-		}
-		ln := draw.NewLine(w)
-		if !sc.lay.boxed {
-			ln.Add(sc.Plain, " ")
-		}
-		ln.Add(sc.Dim, words.Clock(e.At, false)+"  ")
-		out = append(out, ln.Add(sc.Plain, sc.Truncate(words.Prose(e.Text), ln.Room())).String())
-	}
-	return out
+// firstWithin is the first form of a text that has at most w cells, else the last.
+func firstWithin(w int, forms ...text.Safe) text.Safe {
+	i := slices.IndexFunc(forms, func(s text.Safe) bool { return text.Width(s) <= w })
+	return forms[pick(i < 0, len(forms)-1, i)]
 }

@@ -393,6 +393,9 @@ func demoStatus() demo.Status {
 		},
 		Scenario: demo.Scenarios[0], Mode: demo.Fenced, Store: "sqlite",
 		Locks: []string{"stock:phone", "ledger"},
+		Holds: map[string]demo.Hold{
+			"stock:phone": {Holder: "worker-1", Until: t0.Add(2200 * time.Millisecond), Votes: allVote(demo.VoteHolder)}, "ledger": {Votes: allVote(demo.VoteFree)},
+		},
 		Table: []demo.ModeTally{
 			{Scenario: "contention", Mode: demo.Naive, Ran: 12 * time.Second, Operations: 410, Writes: 388, WaitP50: 4 * time.Millisecond, WaitP99: 310 * time.Millisecond, Contended: 90, DoubleEntries: 17, Store: store.Audit{Entries: 388, Oversold: 12, Lost: 5}},
 			{Scenario: "contention", Mode: demo.Redlock, Ran: 9 * time.Second, Operations: 222, Writes: 220, WaitP50: 9 * time.Millisecond, WaitP99: 420 * time.Millisecond, DoubleEntries: 1, Losses: 1, Voided: []string{"stop"}, Store: store.Audit{Lost: 1}},

@@ -47,7 +47,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: (*App).askRelease, off: (*App).noRelease},
 		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events of the lock", hint: "its events", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
-		{name: "locks", keys: keys{"1"}, group: groupViews, label: "locks", hint: "locks", weight: 45,
+		{name: "locks", keys: keys{"1"}, group: groupViews, label: "locks", hint: pick[text.Safe](lab, "inspector", "locks"), weight: pick(lab, 63, 45),
 			do: turnsTo(viewLocks), idle: shows(viewLocks)},
 		{name: "nodes", keys: keys{"2"}, group: groupViews, label: "nodes", hint: "nodes", weight: 44,
 			do: turnsTo(viewNodes), idle: shows(viewNodes)},
@@ -135,14 +135,20 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	}
 	if lab {
 		m = append(m, keyMap{
-			{name: "demo", keys: keys{"4"}, group: groupViews, label: "the demo's workers", hint: "workers", weight: 42,
+			{name: "demo", keys: keys{"4"}, group: groupViews, label: "the demo", hint: "demo", weight: 42,
 				do: turnsTo(viewDemo), idle: shows(viewDemo)},
-			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "break or mend something", hint: "faults", weight: 75,
+			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "break or mend something", hint: "break or mend", weight: 75,
 				do: opens(menuFaults), off: demoSilent},
-			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "lock in another way", hint: "ways to lock", weight: 74,
+			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "lock in another way", hint: "way to lock", weight: 74,
 				do: opens(menuModes), off: demoSilent},
 			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "play another scenario", hint: "scenario", weight: 73,
 				do: opens(menuScenarios), off: demoSilent},
+			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "workers or locks", hint: "workers", weight: 62,
+				do: local(func(a *App) { a.demo.toggleWorkers() }), undo: func(a *App) text.Safe { return onlyIf(a.demo.byWorker, "locks") }},
+			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "the lock in the inspector", hint: "more", weight: 76,
+				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.moved }},
+			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll the ways up", do: local(func(a *App) { a.demo.waysBack++ })},
+			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll the ways down", do: local(func(a *App) { a.demo.waysBack-- })},
 			{name: "heal-all", keys: keys{"H"}, in: viewDemo, group: groupDemo, label: "mend everything", hint: "mend all", weight: 72,
 				do: func(a *App) cmd { return a.ask(wish{heal: true}) }, idle: func(a *App) bool { return len(a.demo.latest.Faults) == 0 }},
 		}...)

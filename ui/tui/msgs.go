@@ -43,6 +43,12 @@ type watchEndedMsg struct{ err error }
 // labPolledMsg brings the demo's state.
 type labPolledMsg struct{ status demo.Status }
 
+// labChangedMsg says that a change of way or scenario is over; said is the message that tells how.
+type labChangedMsg struct {
+	status demo.Status
+	said   any
+}
+
 // tourPolledMsg brings the tour's state; tourDoneMsg says that a step is over.
 type tourPolledMsg struct{ status demo.TourStatus }
 

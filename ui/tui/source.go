@@ -46,6 +46,13 @@ type Lab interface {
 	SetScenario(ctx context.Context, name string) error
 }
 
+// looker is a [Lab] that also tells the leases and votes of its locks.
+type looker interface {
+	Look(ctx context.Context) demo.Status
+}
+
+var _ looker = (*demo.Demo)(nil)
+
 // Tour is a guided tour. *demo.Tour is one. All methods are safe for concurrent
 // use.
 type Tour interface {

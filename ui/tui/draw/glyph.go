@@ -23,7 +23,7 @@ type Glyphs struct {
 	// the order of a sorted column
 	Rising, Falling text.Safe
 	// lanes
-	Hold, Begin, Renewed, Less, More, Stopped text.Safe
+	Hold, Begin, Renewed, Less, More, Stopped, Brief, Several text.Safe
 	// the end of what was cut
 	Ellipsis text.Safe
 }
@@ -34,7 +34,7 @@ func unicodeGlyphs() Glyphs {
 		Split: "◆", NoExpiry: "∞", Stuck: "■", Partial: "□", Expiring: "▼", Leftover: "◇", Degraded: "▲", Held: "●", Gone: "○",
 		Cursor: ">", Dash: "─", Vert: "│", tl: "╭", tr: "╮", bl: "╰", br: "╯", TopLeft: "┌", TopRight: "┐", BottomLeft: "└", BottomRight: "┘",
 		Caret: "_", Arrow: "→", Back: "←", Up: "↑", Down: "↓", UpDown: "↑↓", AtLeast: "≥", Dot: "·", Rising: "▲", Falling: "▼",
-		Hold: "━", Begin: "┣", Renewed: "┿", Less: "↓", More: "↑", Stopped: "░", Ellipsis: ellipsis,
+		Hold: "━", Begin: "┣", Renewed: "┿", Less: "↓", More: "↑", Stopped: "░", Brief: "▪", Several: "▒", Ellipsis: ellipsis,
 	}
 }
 
@@ -44,7 +44,7 @@ func asciiGlyphs() Glyphs {
 		Split: "!", NoExpiry: "@", Stuck: "=", Partial: "%", Expiring: "v", Leftover: "'", Degraded: "-", Held: "#", Gone: ".",
 		Cursor: ">", Dash: "-", Vert: "|", tl: "+", tr: "+", bl: "+", br: "+", TopLeft: "+", TopRight: "+", BottomLeft: "+", BottomRight: "+",
 		Caret: "_", Arrow: ">", Back: "<", Up: "up", Down: "dn", UpDown: "up dn", AtLeast: ">=", Dot: "-", Rising: "^", Falling: "v",
-		Hold: "=", Begin: "[", Renewed: "+", Less: "v", More: "^", Stopped: ":", Ellipsis: "~",
+		Hold: "=", Begin: "[", Renewed: "+", Less: "v", More: "^", Stopped: ":", Brief: "*", Several: "%", Ellipsis: "~",
 	}
 }
 

@@ -1,0 +1,190 @@
+package tui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/charmbracelet/x/exp/golden"
+
+	"dlock/demo"
+	"dlock/demo/lab"
+	"dlock/ui/text"
+)
+
+func TestDemoStates(t *testing.T) {
+	for name, status := range map[string]demo.Status{"well": demoWell(), "node": demoKilled(1), "lost": demoKilled(3), "paused": demoPaused(), "fence": demoWoken(true)} {
+		for _, size := range [][2]int{{80, 24}, {120, 36}, {200, 50}} {
+			t.Run(fmt.Sprintf("%s-%dx%d", name, size[0], size[1]), func(t *testing.T) {
+				s, _ := demoScreen(t, size[0], size[1], status)
+				golden.RequireEqual(t, s.view()+"\n")
+			})
+		}
+	}
+}
+
+func TestDemoKeepsLocksAndNewsAtEverySize(t *testing.T) {
+	s, _ := demoScreen(t, 80, 24, demoPaused())
+	for range 2 {
+		for _, w := range []int{60, 79, 80, 100, 159, 160} {
+			for h := minHeight; h < 56; h++ {
+				s.resize(w, h)
+				s.mustShow("worker-3", "What happens", "wakes.")
+				if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {
+					t.Fatalf("a line is not %d wide:\n%s", w, s.view())
+				}
+			}
+		}
+		s.press("w")
+	}
+}
+
+func TestDemoSaysWhatHappens(t *testing.T) {
+	for want, change := range map[string]func(*demo.Status){
+		"both workers read 7. worker-3 wrote 8, then worker-4 woke up and wrote 8 over it": func(s *demo.Status) { *s = demoWoken(false) },
+		`PROMISE BROKEN: two\x1b`: func(s *demo.Status) { *s = demoWoken(false); s.Table[0].Broken = []string{"two\x1b"} },
+		"DEADLOCK: worker-1 waits for worker-2, 2 for 3, 3 for 1.": func(s *demo.Status) {
+			s.Circle = demo.Circle{{Worker: "worker-1"}, {Worker: "worker-2"}, {Worker: "worker-3"}}
+		},
+		"n2 is not answering and cannot vote": func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },
+		"n1 is dead, and no other node":       func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
+		"worker-4 holds " + mailLock:          func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
+		"worker-4 died in":                    func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
+		"evict x: takes a lock's key away":    func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x"}} },
+		"one writer at a time":                func(s *demo.Status) { s.Mode, s.Holds = demo.Pessimistic, nil },
+		"worker-4 and 1 more":                 func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Holds = demo.None, nil },
+		"off: does not cover evict and empty": func(s *demo.Status) { s.Table[0].Voided = []string{"evict", "empty"} },
+		"11 of 30 ticks missed":               func(s *demo.Status) { s.Table[0].Shortfall = "11 of 30 ticks missed" },
+		"◆ is a vote for a waiter": func(s *demo.Status) {
+			*s = demoKilled(3)
+			s.Holds[mailLock] = demo.Hold{Votes: allVote(demo.VoteOther)}
+		},
+		"the last 5s": func(s *demo.Status) { // more happened than is remembered
+			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, fullVisits)
+		},
+		"▒ several": func(s *demo.Status) {
+			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2)
+		},
+	} {
+		status := demoWell()
+		change(&status)
+		s, _ := demoScreen(t, 200, 50, status)
+		s.mustShow(want)
+	}
+}
+
+func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
+	s, l := demoScreen(t, 200, 50, demoKilled(3))
+	for _, step := range []struct {
+		after  time.Duration
+		status demo.Status
+		want   string
+	}{
+		{0, demoWell(), "worker-4 holds"}, // what is no longer true goes at once
+		{0, demoPaused(), "two are inside"},
+		{time.Second, demoKilled(1), "were inside"},
+		{0, demoWoken(false), "is LOST"},
+		{readingTime - 1, demoKilled(3), "is LOST"},
+		{1, demoKilled(3), "Nobody can take"},
+	} {
+		s.now, l.status = s.now.Add(step.after), step.status
+		s.tick()
+		s.mustShow(step.want)
+	}
+}
+
+func TestDemoTipsDoWhatTheySay(t *testing.T) {
+	for want, status := range map[string]demo.Status{
+		"kill n3, stop holder": demoWell(), "restart n3, kill n4, kill n5": demoKilled(1), "restart n3, heal all": demoKilled(3),
+		"mode redlock+fence, stop holder": demoPaused(), "mode redlock, stop holder": demoWoken(true),
+	} {
+		s, l := demoScreen(t, 80, 24, status)
+		for _, tip := range s.app.demo.news.tips {
+			s.press(strings.Fields(strings.ReplaceAll(string(tip.keys), ",", ""))...)
+		}
+		if got := strings.Join(l.did, ", "); got != want {
+			t.Errorf("the tips do %q, want %q", got, want)
+		}
+	}
+}
+
+func TestDemoKeys(t *testing.T) {
+	for _, c := range []struct{ keys, shows, hides string }{
+		{"down down", "> inventory", "> orders"},
+		{"/ m a i l enter", "filter: mail", "billing"},
+		{"/ m a i l enter esc", "billing", "filter:"},
+		{"/ F k 1 enter", "No lock passes", "kill n1"},
+		{"/ i s : w a i t enter", "search:reindex", "billing"},
+		{"/ s e a r enter enter", "idx-3:991", "What happens"},
+		{"down down enter", "was free", "idx-3"},
+		{"w", "FENCING TOKEN", "HELD BY"},
+		{"w down down enter", "idx-3:991", "What happens"},
+		{"w w", "HELD BY", "FENCING TOKEN"},
+	} {
+		s, _ := demoScreen(t, 120, 36, demoWell())
+		s.press(strings.Fields(c.keys)...)
+		s.mustShow(c.shows)
+		s.mustNotShow(c.hides)
+	}
+	s, l := demoScreen(t, 120, 36, demoWell())
+	s.press("Z")
+	l.status = demoKilled(1)
+	s.tick()
+	s.mustNotShow("DEAD")
+	s.press("Z")
+	s.tick()
+	s.mustShow("n3 ✗ DEAD")
+}
+
+func TestDemoShowsTheMostWantedLocksAndScrollsToAll(t *testing.T) {
+	status := demoWell()
+	status.Locks = append([]string{"a:1", "a:2", "a:3", "a:4"}, status.Locks...)
+	s, _ := demoScreen(t, 80, 24, status)
+	s.mustShow("6 of 10", "search:reindex")
+	s.mustNotShow("cart:")
+	s.press("G")
+	s.mustShow("> cart:")
+}
+
+func TestDemoComparesAllWays(t *testing.T) {
+	status := demoWell()
+	status.Table = []demo.ModeTally{{Scenario: "cron", Mode: demo.Single, Writes: 999}}
+	var all []string
+	for i, m := range demo.Modes {
+		status.Table = append(status.Table, demo.ModeTally{Scenario: "contention", Mode: m.Mode, Writes: uint64(701 + i)})
+		all = append(all, fmt.Sprint(701+i))
+	}
+	s, _ := demoScreen(t, 120, 36, status)
+	s.mustShow("> redlock ")
+	seen := ""
+	for range all {
+		seen += s.view()
+		s.press("[")
+	}
+	if i := slices.IndexFunc(all, func(n string) bool { return !strings.Contains(seen, n) }); i >= 0 || strings.Contains(seen, "999") {
+		t.Errorf("scrolling misses way %d, or shows another scenario", i)
+	}
+	s.press("m")
+	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
+		s.resize(size[0], size[1])
+		s.mustShow(all...)
+	}
+}
+
+func TestDemoAnswersBeforeTheWayHasChanged(t *testing.T) {
+	for _, err := range []error{nil, errBoom} {
+		s, l := demoScreen(t, 80, 24, demoWell())
+		l.err = err
+		change := s.app.ask(wish{mode: demo.Naive})
+		s.now = s.now.Add(time.Minute)
+		s.tick()
+		s.mustShow("Changing to naive", "way: changing")
+		if s.press("q"); !s.quit {
+			t.Error("q waits for the change")
+		}
+		s.run(change)
+		s.mustNotShow("hanging")
+	}
+}

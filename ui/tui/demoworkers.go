@@ -1,0 +1,58 @@
+package tui
+
+import (
+	"cmp"
+
+	"dlock/demo"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/words"
+)
+
+// doings are the workers' states in the words of the rest of the screen.
+var doings = map[demo.WorkerState]text.Safe{
+	demo.Idle: "rests", demo.Waiting: "waits", demo.Working: "inside", demo.Lost: "too late", demo.Stopped: "paused", demo.Crashed: "died",
+}
+
+// workersPanel is one row for each worker. It has the cursor where it stands in place of the locks.
+func (v *demoView) workersPanel(sc *scene, workers []demo.Worker) panel {
+	m, w := &v.shown, sc.lay.inner()
+	t := newTable(sc, []draw.Column[demo.Worker]{
+		{Title: "WORKER", Width: 9, Most: 20, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, words.Name(k.Name) }},
+		{Title: "DOES", Width: 8, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+			return pick(k.State == demo.Lost || k.State == demo.Stopped || k.State == demo.Crashed, sc.Weak, sc.Plain), doings[k.State]
+		}},
+		{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+			return sc.cellOr("-", k.Resource != "", sc.Plain, words.Name(k.Resource))
+		}},
+		{Title: "FENCING TOKEN", From: 94, Width: 13, Most: 19, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+			return sc.cellOr("-", k.Fence > 0, sc.Plain, words.Number(k.Fence))
+		}},
+		{Title: "FOR", Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, words.Age(m.now, k.Since) }},
+		{Title: "WHY", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
+	}).Fit(workers)
+	return panel{
+		title: "Workers " + words.Number(len(m.Workers)) + v.filter.title(), rank: pick(v.byWorker, 0, 4),
+		least: min(11, sc.lay.h-11), want: 1 + max(2, pick(v.byWorker, len(workers), min(12, len(workers)))),
+		draw: func(h int) ([]string, text.Safe) {
+			switch {
+			case len(workers) == 0:
+				return sc.paragraph(w, v.nonePasses(sc, "worker")), ""
+			case !v.byWorker:
+				return t.Lines(workers[:min(h-1, len(workers))], nil), onlyIf(len(workers) >= h, "w shows all")
+			}
+			v.SetHeight(h - 1)
+			rows, cursor := draw.Visible(&v.List, workers)
+			return t.Lines(rows, func(i int) *draw.Line { return sc.NewRow(w, v.moved && i == cursor, " ") }), v.Position("")
+		},
+	}
+}
+
+// why says why a worker does what it does.
+func (m *demoMoment) why(k demo.Worker) text.Safe {
+	// A waiter's own note names the holder of the moment in which the waiter came.
+	if h := m.Holds[k.Resource]; k.State == demo.Waiting && h.Holder != "" && h.Holder != k.Name && !m.noQuorum() {
+		return words.Name(h.Holder) + " has the lock"
+	}
+	return cmp.Or(words.Prose(k.Note), onlyIf(k.State == demo.Working, "reads, works and writes"))
+}
