@@ -138,3 +138,25 @@ func (k *client) close() {
 		locker.Close()
 	}
 }
+
+// markNodes takes a first lock, alone and with patience, which marks all nodes
+// as new. Workers that start together on a busy machine would find some nodes
+// marked and others not yet, and put these into quarantine for nothing.
+func (d *Demo) markNodes(ctx context.Context, u setup) error {
+	k, err := d.connect("demo")
+	if err != nil {
+		return err
+	}
+	defer k.close()
+	locker, err := k.locker(Redlock, d)
+	if err != nil {
+		return err
+	}
+	defer locker.Close() // waits for the nodes that the quorum did not need
+	lock, err := locker.Acquire(ctx, u.names()[0], lockcore.WithTTL(u.ttl), lockcore.WithNodeTimeout(u.ttl*3/4), lockcore.WithWait(time.Minute))
+	if err != nil {
+		return err
+	}
+	lock.Release(ctx) // or the first round sweeps it away
+	return nil
+}

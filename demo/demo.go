@@ -34,12 +34,6 @@ const (
 	MaxTTL       = 24 * time.Hour
 )
 
-// nodeTimeout is how long a lock of this TTL waits for a node: for as long as the
-// answer is worth having. The nodes share this machine's processors with the
-// workers and whatever else runs here, and whoever gives up on one that is late
-// asks again and makes it later.
-func nodeTimeout(ttl time.Duration) time.Duration { return min(ttl*3/4, 2*time.Second) }
-
 // errStopped is why a demo that is over does nothing more.
 var errStopped = errors.New("the demo is over")
 
@@ -183,6 +177,11 @@ func (d *Demo) start(ctx context.Context, u setup, plan faults) (err error) {
 	}
 	if d.operator, err = d.connect("demo"); err != nil {
 		return err
+	}
+	if c.Quarantine {
+		if err := d.markNodes(ctx, u); err != nil {
+			return fmt.Errorf("the new nodes grant no lock: %w", err)
+		}
 	}
 	d.switching.Lock()
 	defer d.switching.Unlock()

@@ -308,3 +308,15 @@ func TestRandomFaultsStayWithinBounds(t *testing.T) {
 		}
 	})
 }
+
+func TestNodeTimeout(t *testing.T) {
+	t.Parallel()
+	for _, s := range Scenarios {
+		for c, byDefault := range map[Config]bool{{Kind: lab.Process}: true, {Kind: lab.Process, Workers: MaxWorkers}: false, {Kind: lab.Embedded}: false} {
+			u := c.setupOf(s)
+			if got := c.nodeTimeout(u); byDefault != (got == lockcore.DefaultNodeTimeout) || got >= u.ttl {
+				t.Errorf("%s with %+v waits %v", s.Name, c, got)
+			}
+		}
+	}
+}

@@ -141,8 +141,8 @@ func (d *Demo) noteOutage() {
 		if last.Name == "slow" {
 			t.slowNode = last.Target
 			why += fmt.Sprintf(" by %v", last.By)
-			if r.mode.Mode != Naive && last.By >= lockcore.DefaultNodeTimeout {
-				why += fmt.Sprintf(", and an answer is due within %v", lockcore.DefaultNodeTimeout)
+			if due := d.config.nodeTimeout(r.setup); r.mode.Mode != Naive && last.By >= due {
+				why += fmt.Sprintf(", and an answer is due within %v", due)
 			}
 		}
 		t.outage = why

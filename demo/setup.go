@@ -5,6 +5,9 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"dlock/demo/lab"
+	"dlock/lockcore"
 )
 
 // setup is a scenario and how large it is played. It is a value: a round keeps
@@ -26,6 +29,19 @@ func (c Config) setupOf(s Scenario) setup {
 		u.Weather = ""
 	}
 	return u
+}
+
+// crowd is the most workers that get the lock core's default node timeout.
+const crowd = 20
+
+// nodeTimeout is how long a worker waits for a node. Embedded nodes, and nodes
+// that share the processors with a crowd, are late without any fault. Whoever
+// gives up on them asks again and makes them later, until nobody gets a lock.
+func (c Config) nodeTimeout(u setup) time.Duration {
+	if u.workers <= crowd && c.Kind != lab.Embedded {
+		return lockcore.DefaultNodeTimeout
+	}
+	return min(max(time.Duration(u.workers)*10*time.Millisecond, 500*time.Millisecond), u.ttl*3/4)
 }
 
 // names are those of all locks.

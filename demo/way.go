@@ -157,7 +157,7 @@ func (w *worker) acquire(ctx context.Context, resource string, patience time.Dur
 		return nil, err
 	}
 	lock, err := locker.Acquire(ctx, resource, lockcore.WithWait(cmp.Or(patience, patient)),
-		lockcore.WithTTL(w.round.ttl),
+		lockcore.WithTTL(w.round.ttl), lockcore.WithNodeTimeout(w.demo.config.nodeTimeout(w.round.setup)),
 		lockcore.WithObserver(lockcore.Observer{Refused: func(_ string, reason error) { w.blocked(ctx, resource, reason) }}))
 	switch {
 	case err == nil:
