@@ -29,7 +29,7 @@ var layers = []string{
 	"inspect/judge inspect/store",
 	"inspect/evidence",
 	"inspect/dialect",
-	"lockcore",
+	"lockcore lockcore/consensus",
 	"lockcore/node",
 	"lockcore/oneline",
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-var errEnded = errors.New("redis-server has ended by itself")
+var errEnded = errors.New("the server has ended by itself")
 
 // child is one process, from its start to its end, with the process group it
 // leads. Exactly one goroutine must call observe.

@@ -3,10 +3,10 @@
 // off from a client or slowed towards it (see [Link]). The demo breaks them in
 // front of people, the tests of every package behind them.
 //
-// Nodes are of one of two kinds. Embedded nodes live in this process and need
+// Redis nodes are of two kinds. Embedded nodes live in this process and need
 // nothing installed. Process nodes are redis-server children, for what only
 // the real thing can show. A node keeps its port from its start to the end of
-// the lab, also while it is down.
+// the lab, also while it is down. The members of [Etcd] and [ZooKeeper] are children too.
 //
 // Nothing is left behind, however the program ends: [Lab.Close] kills the
 // nodes and removes their files, and when the program dies without closing
@@ -102,6 +102,8 @@ type Lab struct {
 	end   context.CancelFunc
 	site  *site // what Process nodes share, nil for Embedded
 
+	ensemble *ensemble // nil for Redis
+
 	closing  sync.Once
 	closeErr error
 }
@@ -116,6 +118,9 @@ func FindServer() (path string, ok bool) {
 // bounds the start only; the lab lives until it is closed. On error nothing is
 // left running or on disk.
 func Start(ctx context.Context, c Config) (*Lab, error) {
+	if c.Kind == Etcd || c.Kind == ZooKeeper {
+		c.Nodes = cmp.Or(c.Nodes, 3)
+	}
 	c.Nodes, c.Kind, c.Prefix = cmp.Or(c.Nodes, DefaultNodes), cmp.Or(c.Kind, Embedded), cmp.Or(c.Prefix, "n")
 	if c.Nodes < 1 || c.Nodes > MaxNodes {
 		return nil, fmt.Errorf("a lab of %d nodes is not possible; ask for 1 to %d", c.Nodes, MaxNodes)
@@ -127,6 +132,8 @@ func Start(ctx context.Context, c Config) (*Lab, error) {
 	switch c.Kind {
 	case Embedded:
 		build = func(_ string, port int) server { return newEmbedded(port) }
+	case Etcd, ZooKeeper:
+		return l.startEnsemble(ctx, c)
 	case Process:
 		var err error
 		if l.site, err = openSite(c.ServerPath, c.Args); err != nil {
@@ -176,7 +183,7 @@ func (l *Lab) Node(name string) (*Node, bool) {
 	return nil, false
 }
 
-// URLs returns redis://127.0.0.1:port for every node, in the order of
+// URLs returns [Node.URL] for every node, in the order of
 // [Lab.Nodes].
 func (l *Lab) URLs() []string {
 	urls := make([]string, len(l.nodes))
@@ -206,6 +213,11 @@ func (l *Lab) Close() error {
 		for _, n := range l.nodes {
 			if n != nil { // a lab whose start failed has gaps
 				errs = append(errs, n.close())
+			}
+		}
+		if l.ensemble != nil {
+			for _, p := range l.ensemble.peers {
+				p.release()
 			}
 		}
 		if l.site != nil {

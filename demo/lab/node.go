@@ -45,7 +45,7 @@ type server interface {
 // of the machine.
 var ErrNoClock = errors.New("a redis-server has the machine's clock, which is not ours to move; use embedded nodes")
 
-// Node is one Redis server of a lab. Its methods may be called from any
+// Node is one server of a lab. Its methods may be called from any
 // goroutine at any time; what changes the node is done one after the other.
 type Node struct {
 	name   string
@@ -54,6 +54,8 @@ type Node struct {
 	server server
 	port   *port
 	turn   chan struct{} // holds one element while somebody changes the node
+
+	ensemble *ensemble // nil for Redis
 }
 
 // startNode starts a server on a port that is free and stays reserved.
@@ -91,8 +93,13 @@ func (n *Node) Name() string { return n.name }
 // Addr returns 127.0.0.1:port. It never changes.
 func (n *Node) Addr() string { return n.addr }
 
-// URL returns redis://127.0.0.1:port. It never changes.
-func (n *Node) URL() string { return "redis://" + n.addr }
+// URL returns redis://127.0.0.1:port, or the same with etcd:// or zk://. It never changes.
+func (n *Node) URL() string {
+	if n.ensemble != nil {
+		return n.ensemble.scheme() + n.addr
+	}
+	return "redis://" + n.addr
+}
 
 // State tells what the node is at present. A node that is being restarted is
 // down until it answers. It does not wait for anything.
@@ -115,13 +122,20 @@ func (n *Node) Kill() error {
 // port, with the data it had or, with wipe, empty. It returns when the node
 // answers, within 20 seconds. On error, also of the context, the node is down;
 // only when the context ends while somebody else still changes the node is it
-// left as it is.
+// left as it is, and with [ErrNoWipe]. A member of etcd or ZooKeeper has 90 seconds.
 func (n *Node) Restart(ctx context.Context, wipe bool) error {
 	if err := n.enter(ctx); err != nil {
 		return err
 	}
 	defer n.leave()
-	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("no answer within %v", startLimit))
+	limit := startLimit
+	if e := n.ensemble; e != nil {
+		if wipe && e.kind == Etcd && len(e.nodes) > 1 {
+			return ErrNoWipe
+		}
+		limit = memberStartLimit
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
 	defer cancel()
 	ctx, interrupt := context.WithCancelCause(ctx)
 	defer interrupt(nil)

@@ -5,10 +5,9 @@ package lab
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -26,11 +25,21 @@ const signalLimit = 10 * time.Second
 // the pipe and goes.
 const launcher = `read -r go && exec "$@" </dev/null`
 
-// process is a redis-server child.
+// program is what a process runs.
+type program interface {
+	name() string
+	// commandLine also writes what the program needs into its folder.
+	commandLine(dir string) ([]string, error)
+	// ready is asked at the program's pace, until the program serves.
+	ready(ctx context.Context, p *process, pid int) (bool, error)
+	pace() time.Duration
+}
+
+// process is a server that runs as a child.
 type process struct {
-	site *site
-	port int
-	dir  string
+	site    *site
+	program program
+	dir     string
 
 	mu    sync.Mutex
 	child *child // nil before the first start
@@ -82,15 +91,14 @@ func (p *process) launch() (*child, error) {
 	defer wait.Close()
 	defer tell.Close()
 
-	argv := []string{"sh", "-c", launcher, "sh", p.site.path,
-		"--port", strconv.Itoa(p.port), "--bind", host, "--protected-mode", "yes", "--daemonize", "no",
-		"--dir", p.dir,
-		// What was acknowledged is in the file when the process is killed,
-		// if not on the disk; that would only matter if the machine fell.
-		"--save", "", "--appendonly", "yes", "--appendfsync", "no", "--auto-aof-rewrite-percentage", "0",
+	command, err := p.program.commandLine(p.dir)
+	if err != nil {
+		return nil, err
 	}
-	started, err := os.StartProcess("/bin/sh", append(argv, p.site.args...), &os.ProcAttr{
-		Dir:   p.dir,
+	started, err := os.StartProcess("/bin/sh", append([]string{"sh", "-c", launcher, "sh"}, command...), &os.ProcAttr{
+		Dir: p.dir,
+		// etcd would take these as settings, which are meant for another server.
+		Env:   slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ETCD_") }),
 		Files: []*os.File{wait, output, output},
 		// A session of its own: neither ctrl+c nor the end of the terminal
 		// reaches it, and the number of its process group is its own.
@@ -114,19 +122,11 @@ func (p *process) launch() (*child, error) {
 }
 
 func (p *process) waitUntilItAnswers(ctx context.Context, c *child) error {
-	addr := net.JoinHostPort(host, strconv.Itoa(p.port))
-	again := time.NewTicker(5 * time.Millisecond)
+	again := time.NewTicker(p.program.pace())
 	defer again.Stop()
 	for {
-		got, err := ask(ctx, addr, c.pid)
-		switch {
-		case err != nil:
+		if ready, err := p.program.ready(ctx, p, c.pid); ready || err != nil {
 			return err
-		case got == ours:
-			return nil
-		case got == unsigned && p.saysReady():
-			// One that wants a password first, as a rule.
-			return nil
 		}
 		select {
 		case <-c.over:
@@ -138,23 +138,17 @@ func (p *process) waitUntilItAnswers(ctx context.Context, c *child) error {
 	}
 }
 
-// saysReady tells whether the log of the server says that it listens.
-func (p *process) saysReady() bool {
-	text, err := os.ReadFile(p.log())
-	return err == nil && strings.Contains(string(text), "eady to accept connections")
-}
-
 // whyItEnded reads the last words of a server that ended by itself.
 func (p *process) whyItEnded() error {
 	text, err := os.ReadFile(p.log())
 	if err != nil {
-		return fmt.Errorf("redis-server ended at once, and its log cannot be read: %w", err)
+		return fmt.Errorf("%s ended at once, and its log cannot be read: %w", p.program.name(), err)
 	}
-	if strings.Contains(string(text), "Address already in use") {
+	if strings.Contains(string(text), "ddress already in use") {
 		return errPortTaken
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return fmt.Errorf("redis-server ended at once; its last words: %q", lines[len(lines)-1])
+	return fmt.Errorf("%s ended at once; its last words: %q", p.program.name(), lines[len(lines)-1])
 }
 
 func (p *process) jump(time.Duration) error { return ErrNoClock }

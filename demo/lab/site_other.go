@@ -8,9 +8,11 @@ import "errors"
 type site struct{}
 
 func openSite(string, []string) (*site, error) {
-	return nil, errors.New("nodes of kind redis-server need Linux or macOS; use embedded nodes")
+	return nil, errors.New("nodes of redis-server, etcd and ZooKeeper need Linux or macOS; use embedded nodes")
 }
 
 func (*site) newServer(string, int) server { panic("lab: a site that cannot be opened was used") }
+
+func (s *site) newMember(name string, _ *ensemble, _ int) server { return s.newServer(name, 0) }
 
 func (*site) close() error { return nil }

@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// site is what the redis-server nodes of a lab share.
+// site is what the child processes of a lab share.
 type site struct {
 	path  string // of redis-server
 	args  []string
@@ -42,7 +42,7 @@ func openSite(path string, args []string) (*site, error) {
 }
 
 func (s *site) newServer(name string, port int) server {
-	return &process{site: s, port: port, dir: filepath.Join(s.guard.dir, fmt.Sprintf("%s-%d", name, port))}
+	return &process{site: s, program: redisServer{s, port}, dir: filepath.Join(s.guard.dir, fmt.Sprintf("%s-%d", name, port))}
 }
 
 // close removes all files. All servers must be down.

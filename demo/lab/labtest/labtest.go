@@ -51,11 +51,14 @@ func HeedSignals() {
 
 // Start starts a lab and closes it when the test is over. A test that wants
 // redis-server processes on a machine without redis-server is skipped, or
-// fails where [RequireRedis] is set.
+// fails where [RequireRedis] is set; for etcd and ZooKeeper see [Need].
 func Start(t testing.TB, c lab.Config) *lab.Lab {
 	t.Helper()
 	if c.Kind == lab.Process && c.ServerPath == "" {
 		NeedServer(t)
+	}
+	if c.Kind == lab.Etcd || c.Kind == lab.ZooKeeper {
+		Need(t, c.Kind)
 	}
 	l, err := lab.Start(t.Context(), c)
 	if err != nil {

@@ -1,0 +1,191 @@
+package consensus
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"dlock/lockcore/node"
+	"dlock/lockcore/oneline"
+)
+
+// Etcd speaks etcd's v3 API as JSON over HTTP, to one member until that member fails. It is
+// safe for concurrent use.
+type Etcd struct {
+	access
+	transport *http.Transport
+	member    atomic.Int64
+	token     atomic.Pointer[string] // nil: not logged in
+}
+
+// OpenEtcd makes a client. o.PoolSize is how many connections are kept for further requests.
+func OpenEtcd(rawURL string, o node.Options) (*Etcd, error) {
+	a, err := newAccess("etcd", rawURL, o)
+	if err != nil {
+		return nil, err
+	}
+	c := &Etcd{access: a}
+	c.transport = &http.Transport{DialContext: c.dial, MaxIdleConnsPerHost: cmp.Or(o.PoolSize, 16), DisableCompression: true}
+	return c, nil
+}
+
+// Close drops the connections. Leases run out by themselves.
+func (c *Etcd) Close() error {
+	c.transport.CloseIdleConnections()
+	return nil
+}
+
+// endpoint is a call of the API.
+type endpoint struct {
+	path   string
+	reads  bool // passes read-only
+	repeat bool // may go to the next member after it was sent without an answer
+	waits  bool // only the caller limits the wait
+}
+
+// object is a request. Keys and values in it are []byte, which JSON writes as base64.
+type object = map[string]any
+
+// answerMost bounds an answer, in bytes.
+const answerMost = 256 << 20
+
+// call sends a request to the members in turn, until one answers.
+func (c *Etcd) call(ctx context.Context, e endpoint, in object, out any) (err error) {
+	if c.options.ReadOnly && !e.reads {
+		return node.ErrReadOnly
+	}
+	first, members := c.member.Load(), int64(len(c.url.Addrs))
+	var answered error // says more than the silence of a later member
+	for n := range members {
+		at := (first + n) % members
+		err = c.callMember(ctx, c.url.Addrs[at], e, in, out)
+		if !KindOf(err).Transient() {
+			return err
+		}
+		c.member.CompareAndSwap(at, (at+1)%members)
+		if _, unsent := errors.AsType[*node.StageError](err); ctx.Err() != nil || !e.repeat && !unsent {
+			return err
+		}
+		if KindOf(err) == node.NotServing {
+			answered = err
+		}
+	}
+	return cmp.Or(answered, err)
+}
+
+// callMember logs in where that is needed, and again when the token has ended.
+func (c *Etcd) callMember(ctx context.Context, addr string, e endpoint, in object, out any) error {
+	if c.options.Username == "" {
+		return c.post(ctx, addr, "", e, in, out)
+	}
+	if token := c.token.Load(); token != nil {
+		if err := c.post(ctx, addr, *token, e, in, out); KindOf(err) != node.Unauthorized {
+			return err
+		}
+	}
+	password, err := c.password(ctx)
+	if err != nil {
+		return err
+	}
+	var login struct{ Token string }
+	err = c.post(ctx, addr, "", endpoint{path: "auth/authenticate"}, object{"name": c.options.Username, "password": password}, &login)
+	if err != nil && !errors.Is(err, errNoUsers) {
+		return err
+	}
+	c.token.Store(&login.Token)
+	return c.post(ctx, addr, login.Token, e, in, out)
+}
+
+func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in object, out any) error {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if !e.waits {
+		// A tunnel connects only while the first request is under way, so a new connection has both times.
+		limit := time.AfterFunc(c.options.DialTimeout+c.options.Timeout, func() { cancel(node.ErrTimeout) })
+		defer limit.Stop()
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+			if got.Reused {
+				limit.Reset(c.options.Timeout)
+			}
+		}})
+	}
+	// TLS is the dialer's, and the bare transport follows neither proxies nor redirects.
+	to := url.URL{Scheme: "http", Host: addr, Path: "/v3/" + e.path}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to.String(), bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	// A member without a leader is to say so at once, instead of waiting for a leader.
+	req.Header.Set("Grpc-Metadata-Hasleader", "true")
+	if token != "" {
+		req.Header.Set("Authorization", token)
+	}
+	resp, err := c.transport.RoundTrip(req)
+	if err != nil {
+		return c.broken(cmp.Or(context.Cause(ctx), err))
+	}
+	defer func() { _ = resp.Body.Close() }()
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, answerMost))
+	switch {
+	case err != nil:
+		return c.broken(cmp.Or(context.Cause(ctx), err))
+	case resp.StatusCode != http.StatusOK:
+		return etcdRefusal(resp.StatusCode, answer, func(s string) string { return node.NewSecrets(token).Redact(c.redact(s)) })
+	case !bytes.Contains(answer, []byte(`"header"`)) || json.Unmarshal(answer, out) != nil:
+		return &Error{Kind: node.Unreachable, Text: "the answer is not one that etcd gives; check the port"}
+	}
+	return nil
+}
+
+var errNoUsers error = &Error{Kind: node.Refused, Text: "etcd has no users"}
+
+// etcdRefusals go by etcd's words, since the codes differ between its services.
+var etcdRefusals = []struct {
+	words string
+	err   error
+}{
+	{"lease not found", ErrGone},
+	{"session is expired", ErrGone},
+	{"authentication is not enabled", errNoUsers},
+	{"user name is empty", &Error{Kind: node.Unauthorized, Text: "etcd needs a user and a password, and none was given"}},
+	{"authentication failed", &Error{Kind: node.Unauthorized, Text: "wrong password, or etcd does not know the user"}},
+	{"invalid auth token", &Error{Kind: node.Unauthorized, Text: "etcd has ended the login; try again"}},
+	{"revision of auth store is old", &Error{Kind: node.Unauthorized, Text: "etcd's users have changed; try again"}},
+	{"CommonName of client", &Error{Kind: node.Unauthorized, Text: "etcd takes a certificate with a CommonName only over gRPC; use a certificate without, and a user and password"}},
+	{"permission denied", &Error{Kind: node.Forbidden, Text: "etcd does not permit this user; see etcdctl role grant-permission"}},
+	{"no leader", &Error{Kind: node.NotServing, Text: "etcd has no leader; a majority of its members must be up"}},
+	{"request timed out", &Error{Kind: node.TimedOut, Text: "etcd's members did not agree in time"}},
+	{"HTTP request to an HTTPS server", &Error{Kind: node.Unreachable, Text: "the server wants TLS; use etcds://"}},
+}
+
+func etcdRefusal(status int, answer []byte, redact func(string) string) error {
+	for _, r := range etcdRefusals {
+		if bytes.Contains(answer, []byte(r.words)) {
+			return r.err
+		}
+	}
+	if status == http.StatusNotFound {
+		return &Error{Kind: node.Refused, Text: "etcd's JSON gateway is not there; check the port, and start etcd with --enable-grpc-gateway"}
+	}
+	var said struct{ Message string }
+	_ = json.Unmarshal(answer, &said) // some refusals are no JSON
+	text := oneline.Text(redact(cmp.Or(strings.TrimPrefix(said.Message, "etcdserver: "), http.StatusText(status))))
+	kind := node.Refused
+	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
+		kind = node.NotServing
+	}
+	return &Error{Kind: kind, Text: "etcd says: " + text[:min(len(text), 200)]}
+}

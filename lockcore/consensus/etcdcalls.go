@@ -1,0 +1,143 @@
+package consensus
+
+import (
+	"context"
+	"strconv"
+	"time"
+)
+
+// KV is a key as etcd stores it.
+type KV struct {
+	Key, Value []byte
+	Created    int64 `json:"create_revision,string"`
+	Modified   int64 `json:"mod_revision,string"`
+	Lease      int64 `json:"lease,string"`
+}
+
+// Page is an answer to a range.
+type Page struct {
+	Header struct {
+		Revision int64 `json:"revision,string"`
+	}
+	KVs  []KV
+	More bool
+}
+
+// pageKeys is how many keys are asked for at once, so that no request keeps a member busy.
+const pageKeys = 2000
+
+var rangeCall = endpoint{path: "kv/range", reads: true, repeat: true}
+
+// number is how a number of 64 bits travels.
+func number(n int64) string { return strconv.FormatInt(n, 10) }
+
+// Keys hands on all keys with a prefix as they were at a revision, without their values.
+func (c *Etcd) Keys(ctx context.Context, prefix string, revision int64, each func(KV)) error {
+	for from := []byte(max(prefix, "\x00")); ; {
+		var p Page
+		in := object{"key": from, "range_end": prefixEnd(prefix), "keys_only": true, "limit": pageKeys, "revision": number(revision)}
+		if err := c.call(ctx, rangeCall, in, &p); err != nil {
+			return err
+		}
+		for _, kv := range p.KVs {
+			each(kv)
+		}
+		if !p.More || len(p.KVs) == 0 {
+			return nil
+		}
+		if revision == 0 {
+			revision = p.Header.Revision
+		}
+		from = append(p.KVs[len(p.KVs)-1].Key, 0)
+	}
+}
+
+// prefixEnd is the first key after all that have the prefix.
+func prefixEnd(prefix string) []byte {
+	end := []byte(prefix)
+	for i := len(end) - 1; i >= 0; i-- {
+		if end[i]++; end[i] != 0 {
+			return end[:i+1]
+		}
+	}
+	return []byte{0}
+}
+
+// Get reads one key, or returns [ErrGone].
+func (c *Etcd) Get(ctx context.Context, key string) (KV, error) {
+	var p Page
+	if err := c.call(ctx, rangeCall, object{"key": []byte(key)}, &p); err != nil {
+		return KV{}, err
+	}
+	if len(p.KVs) == 0 {
+		return KV{}, ErrGone
+	}
+	return p.KVs[0], nil
+}
+
+// Lease is what etcd tells of a lease. Times are whole seconds, rounded down.
+type Lease struct {
+	Left    int64 `json:"TTL,string"`
+	Granted int64 `json:"grantedTTL,string"`
+	Keys    [][]byte
+}
+
+// Lease reads a lease, or returns [ErrGone]. To be told its keys, a user must be permitted to read them all.
+func (c *Etcd) Lease(ctx context.Context, id int64, keys bool) (l Lease, err error) {
+	err = c.call(ctx, endpoint{path: "lease/timetolive", reads: true, repeat: true}, object{"ID": number(id), "keys": keys}, &l)
+	if err == nil && l.Granted == 0 {
+		err = ErrGone
+	}
+	return l, err
+}
+
+// Grant makes a lease. etcd counts whole seconds and has a minimum, so granted may be longer than ttl.
+func (c *Etcd) Grant(ctx context.Context, ttl time.Duration) (lease int64, granted time.Duration, err error) {
+	var out struct {
+		ID  int64 `json:"ID,string"`
+		TTL int64 `json:"TTL,string"`
+	}
+	err = c.call(ctx, endpoint{path: "lease/grant", repeat: true}, object{"TTL": int64((ttl + time.Second - 1) / time.Second)}, &out)
+	return out.ID, time.Duration(out.TTL) * time.Second, err
+}
+
+// KeepAlive renews a lease once, or returns [ErrGone].
+func (c *Etcd) KeepAlive(ctx context.Context, lease int64) error {
+	var out struct{ Result Lease }
+	err := c.call(ctx, endpoint{path: "lease/keepalive", repeat: true}, object{"ID": number(lease)}, &out)
+	if err == nil && out.Result.Left <= 0 {
+		return ErrGone
+	}
+	return err
+}
+
+// Revoke ends a lease and so deletes all its keys, or returns [ErrGone].
+func (c *Etcd) Revoke(ctx context.Context, lease int64) error {
+	return c.call(ctx, endpoint{path: "lease/revoke"}, object{"ID": number(lease)}, &struct{}{})
+}
+
+// Lock waits in line with etcdctl lock and the Mutex of etcd's Go client. A lease is one
+// contender, and the caller keeps it alive. After an error the lease may still stand in
+// line: call Lock again, or give the lease up.
+func (c *Etcd) Lock(ctx context.Context, name string, lease int64) (Hold, error) {
+	var out struct{ Key []byte }
+	if err := c.call(ctx, endpoint{path: "lock/lock", waits: true}, object{"name": []byte(name), "lease": number(lease)}, &out); err != nil {
+		return Hold{}, err
+	}
+	// The answer lacks the fence, and may come though the lease has ended in the line.
+	kv, err := c.Get(ctx, string(out.Key))
+	return Hold{Key: string(kv.Key), Fence: kv.Created}, err
+}
+
+// Unlock gives a lock back, or returns [ErrGone]. The lease stays.
+func (c *Etcd) Unlock(ctx context.Context, h Hold) error {
+	var out struct{ Succeeded bool }
+	err := c.call(ctx, endpoint{path: "kv/txn", repeat: true}, object{
+		"compare": []object{{"key": []byte(h.Key), "target": "CREATE", "create_revision": number(h.Fence)}},
+		"success": []object{{"request_delete_range": object{"key": []byte(h.Key)}}},
+	}, &out)
+	if err == nil && !out.Succeeded {
+		return ErrGone
+	}
+	return err
+}
