@@ -44,7 +44,12 @@ func (c *Case) events() {
 		}
 		return c.event(kind, h, sometime(certain, c.now, pause, text))
 	}
-	votes := func() string { return fmt.Sprintf("%d of %d nodes", v.Agree, len(c.ballots)) }
+	votes := func() string {
+		if c.Store != dialect.Redis {
+			return ""
+		}
+		return fmt.Sprintf("%d of %d nodes", v.Agree, len(c.ballots))
+	}
 	taken := false
 	gone, came := c.comings()
 	switch {
@@ -134,7 +139,11 @@ func (c *Case) events() {
 		}
 	}
 	if v.Expiry.Never && !tr.noTTL && !c.bySession() && (taken || tr.settled) {
-		c.event(WentNoTTL, h, "the copies that make the quorum have no expiry")
+		text := "the copies that make the quorum have no expiry"
+		if c.Store != dialect.Redis {
+			text = "no session and no lease ends it"
+		}
+		c.event(WentNoTTL, h, text)
 	}
 }
 

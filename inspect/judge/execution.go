@@ -163,9 +163,13 @@ func (e *Execution) Finish(queues [][]dialect.Waiter, now time.Time) Event {
 		e.Reserved = e.replicasInTheWay(free)
 	}
 	e.Freed, e.Took = free >= e.quorum && e.Reserved == "", now.Sub(e.At)
+	how := cmp.Or(p.Does, fmt.Sprintf("deleted on %d of %d nodes", countOf(e.Nodes, OutReleased), len(e.Nodes)))
+	if p.Does != "" && e.Outcome != OutReleased {
+		how = "no end of the hold was confirmed"
+	}
 	return Event{
 		At: now, Kind: Operator, Key: p.ID.Key, Token: p.Token, Owner: p.Owner,
-		Text: forceRelease + fmt.Sprintf("%s; deleted on %d of %d nodes", e.Outcome, countOf(e.Nodes, OutReleased), len(e.Nodes)),
+		Text: forceRelease + fmt.Sprintf("%s; %s", e.Outcome, how),
 	}
 }
 

@@ -222,6 +222,7 @@ func (c *Case) stuckText() string {
 	l := c.lock
 	text := fmt.Sprintf("Held for %s, longer than %s", c.heldFor(), human(c.StuckAfter))
 	switch {
+	case l.Habits.Session:
 	case l.Renewals > 0:
 		text += fmt.Sprintf("; %d %s seen, the last %s ago", l.Renewals, plural(l.Renewals, "renewal", "renewals"), human(c.now.Sub(l.LastRenewal)))
 	case l.Idle.Known && l.Idle.Value >= evidence.IdleGrain:

@@ -33,6 +33,11 @@ func (l *Lock) OnRedis() bool { return l.Habits.Store == dialect.Redis }
 // OnRedis reports whether the nodes are servers of Redis.
 func (t Target) OnRedis() bool { return t.Store == dialect.Redis }
 
+// faulted reports whether a lock of such a store has a finding of high severity.
+func (l *Lock) faulted() bool {
+	return !l.OnRedis() && len(l.Findings) > 0 && l.Findings[0].Severity == High
+}
+
 // listing is what the store tells of the lock at present; nil for nothing, and on Redis.
 func (c *Case) listing() *evidence.Listing {
 	if c.Store == dialect.Redis || !c.ballots[0].Answers {
@@ -102,7 +107,7 @@ func (c *Case) withRemarks(found []Finding) []Finding {
 	var own []Finding
 	for _, r := range listing.Remarks {
 		own = append(own, findingOf(r))
-		found = slices.DeleteFunc(found, func(f Finding) bool { return f.ID == r.ID })
+		found = slices.DeleteFunc(found, func(f Finding) bool { return f.ID == r.ID || f.ID == "waiting" && r.Severity == evidence.High })
 	}
 	return append(own, found...)
 }

@@ -13,9 +13,10 @@ import (
 // LongWait is from when on a wait is more than the usual queueing for a busy lock.
 const LongWait = 10 * time.Second
 
-// Blocking reports whether the lock is stuck and somebody is known to wait for it.
+// Blocking reports whether the lock is stuck and somebody is known to wait for it. Where a
+// store finds the holder at fault, the lock need not be old.
 func (l *Lock) Blocking() bool {
-	return l.Waiters.Value > 0 && l.State == Held && l.Has(Stuck) && l.Sure()
+	return l.Waiters.Value > 0 && l.State == Held && (l.Has(Stuck) || l.faulted()) && l.Sure()
 }
 
 // WaitingSince is when the longest wait for the lock began, by that waiter's clock.

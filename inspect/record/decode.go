@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 // apply moves the state on by one line. After an error it is good for nothing.
@@ -50,6 +51,8 @@ func (s *state) member(in *scanner, key string) {
 		s.complete = in.bool()
 	case "iv":
 		s.interval = millis(in)
+	case "so":
+		s.store = dialect.StoreOf(in.text())
 	case "tg":
 		s.target(in)
 	case "nd":

@@ -219,6 +219,8 @@ func (s *state) lockMember(in *scanner, l *lock, key string) {
 		in.list(func(int) { l.Findings = append(l.Findings, s.finding(in)) })
 	case "st":
 		s.stats(in, l)
+	case "to":
+		l.Told = readTold(in)
 	case "ga":
 		l.GoneAt = s.when(in)
 	default:
@@ -393,6 +395,7 @@ const (
 	bitCareless
 	bitEnqueued
 	bitLingers
+	bitSession
 )
 
 // kind reads what many locks have in common: its number, or itself if it is new.
@@ -421,10 +424,13 @@ func (s *state) kind(in *scanner) kind {
 			k.shared, k.anonymous = bits&bitShared != 0, bits&bitAnonymous != 0
 			k.habits.Endless, k.habits.Recreates = bits&bitEndless != 0, bits&bitRecreates != 0
 			k.habits.Careless, k.habits.Enqueued, k.habits.Lingers = bits&bitCareless != 0, bits&bitEnqueued != 0, bits&bitLingers != 0
+			k.habits.Session = bits&bitSession != 0
 		case 5:
 			k.habits.Renews = millis(in)
 		case 6:
 			k.habits.Consequence = s.word(in)
+		case 7:
+			k.habits.Store = dialect.Store(in.index(256))
 		default:
 			in.skip()
 		}

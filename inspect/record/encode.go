@@ -143,7 +143,7 @@ func (e *encoder) newsOf(s *inspect.Snapshot) news {
 func (e *encoder) breaks(s *inspect.Snapshot) bool {
 	st := e.st
 	fresh, missed := s.NewEvents(st.total)
-	if !e.begun || st.topology != s.Target.Topology || st.quorum != s.Target.Quorum || len(st.nodes) != len(s.Target.Nodes) ||
+	if !e.begun || st.topology != s.Target.Topology || st.store != s.Target.Store || st.quorum != s.Target.Quorum || len(st.nodes) != len(s.Target.Nodes) ||
 		s.EventCount() < st.total || missed > 0 || len(s.Events)-len(s.EventsApart) > len(st.events)-len(st.apart)+len(fresh) {
 		return true
 	}
@@ -294,6 +294,9 @@ func (e *encoder) head(s *inspect.Snapshot, key bool) {
 		e.put("iv", func(o *line) { o.int(s.Interval.Milliseconds()) })
 	}
 	if key {
+		if !s.Target.OnRedis() {
+			e.put("so", func(o *line) { o.text(s.Target.Store.String()) })
+		}
 		e.put("tg", func(o *line) {
 			o.open('[')
 			o.text(string(s.Target.Topology))

@@ -175,6 +175,9 @@ func (e *encoder) lock(o *line, l *inspect.Lock, number int, before *lock) {
 		o.close(']')
 	}
 	e.copies(o, l, old)
+	if !l.Told.Equal(old.Told) {
+		e.told(o, l.Told)
+	}
 	if fresh && l.Idle.Known {
 		o.key("id")
 		maybeInt(o, l.Idle, inMillis)
@@ -424,7 +427,7 @@ func (e *encoder) kind(o *line, l *inspect.Lock) {
 	bits := int64(0)
 	for bit, set := range map[int64]bool{
 		bitShared: l.Shared, bitAnonymous: l.Anonymous, bitEndless: h.Endless, bitRecreates: h.Recreates,
-		bitCareless: h.Careless, bitEnqueued: h.Enqueued, bitLingers: h.Lingers,
+		bitCareless: h.Careless, bitEnqueued: h.Enqueued, bitLingers: h.Lingers, bitSession: h.Session,
 	} {
 		if set {
 			bits |= bit
@@ -439,6 +442,9 @@ func (e *encoder) kind(o *line, l *inspect.Lock) {
 	o.int(bits)
 	o.int(h.Renews.Milliseconds())
 	e.word(o, h.Consequence)
+	if !l.OnRedis() {
+		o.int(int64(h.Store))
+	}
 	o.close(']')
 }
 

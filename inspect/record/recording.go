@@ -522,7 +522,7 @@ func (f *Frame) Target() inspect.Target {
 	if f.alone != nil {
 		return f.alone.Target
 	}
-	return inspect.Target{Topology: f.state.topology, Quorum: f.state.quorum, Nodes: f.state.nodes}
+	return inspect.Target{Store: f.state.store, Topology: f.state.topology, Quorum: f.state.quorum, Nodes: f.state.nodes}
 }
 
 // complete is Snapshot.Complete.

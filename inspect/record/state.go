@@ -31,6 +31,7 @@ type state struct {
 	complete bool
 	interval time.Duration
 	topology inspect.Topology
+	store    dialect.Store
 	quorum   int
 	nodes    []inspect.NodeStatus
 	asked    []asked // when each node was last asked about locks
@@ -113,6 +114,7 @@ func newState() *state { return &state{} }
 
 // reset forgets what a key frame says anew.
 func (s *state) reset() {
+	s.store = dialect.Redis
 	s.topology, s.quorum, s.nodes, s.asked, s.findings, s.scan = "", 0, nil, nil, nil, inspect.Progress{}
 	s.events, s.apart, s.stay, s.locks, s.copies = nil, nil, stay{}, nil, 0
 	s.allRecalled()
@@ -343,7 +345,7 @@ func (l *lock) idleAt(now int64) time.Duration {
 func (s *state) snapshot() inspect.Snapshot {
 	out := inspect.Snapshot{
 		Seq: s.seq, At: s.time(s.at), Complete: s.complete, Interval: s.interval,
-		Target:   inspect.Target{Topology: s.topology, Quorum: s.quorum, Nodes: slices.Clone(s.nodes)},
+		Target:   inspect.Target{Store: s.store, Topology: s.topology, Quorum: s.quorum, Nodes: slices.Clone(s.nodes)},
 		Findings: s.findings, Scan: s.scan,
 		Events: s.events[:len(s.events):len(s.events)], EventsDropped: s.total - uint64(len(s.events)),
 		EventsApart: s.apart[:min(len(s.apart), len(s.events))],

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 )
 
@@ -63,6 +64,9 @@ func (p *program) inspected(readOnly bool) ([]*node.Node, error) {
 
 // connectNodes makes an inspector of the configured nodes, with what earlier runs remember.
 func (p *program) connectNodes(readOnly bool) (*connection, error) {
+	if p.settings.Store() != dialect.Redis {
+		return p.connectStore(readOnly)
+	}
 	nodes, err := p.inspected(readOnly)
 	if err != nil {
 		return nil, err

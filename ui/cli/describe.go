@@ -22,8 +22,13 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.line("%s", pg.paint(bold, pg.Key(l.ID.Key)))
 	pg.field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), stateStyle(l))
 	if l.Companion == nil && !l.Has(inspect.Data) {
-		pg.field("votes", words.Tally(l), plain)
+		if l.OnRedis() {
+			pg.field("votes", words.Tally(l), plain)
+		}
 		pg.owners(l, s.At)
+		for _, f := range words.Details(l) {
+			pg.prose(string(f.Label), f.Text, plain)
+		}
 		pg.field("ends", words.Ends(l, s.At), plain)
 		pg.field("held", words.Held(l, s.At), plain)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
@@ -65,8 +70,10 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.prose("finding", findingTitle(f)+": "+text.Clean(f.Text), severityStyle(f.Severity))
 		pg.prose("", text.Clean(f.Advice), plain)
 	}
-	pg.line("")
-	pg.copies(s, l)
+	if l.OnRedis() {
+		pg.line("")
+		pg.copies(s, l)
+	}
 }
 
 func (pg *page) owners(l *inspect.Lock, now time.Time) {

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/document"
 	"dlock/ui/option"
 	"dlock/ui/words"
@@ -53,6 +54,9 @@ func (p *program) doctorCommand() *cobra.Command {
 			if o.acl != "" {
 				if len(args) > 0 || o.probe || p.format == "json" {
 					return usage("--acl prints permissions and checks nothing; leave out the rest")
+				}
+				if s := p.settings.Store(); s != dialect.Redis {
+					return usage("--acl prints permissions for Redis; those for %s stand in docs/stores.md, and dlock doctor tells which are missing", s.Name())
 				}
 				return p.printACL(o.acl)
 			}

@@ -51,6 +51,9 @@ func (p *program) openLocker(l lease) (*locking, error) {
 	if p.settings.ReadOnly {
 		return nil, exitWith(exitRefused, "refused by %s: nothing was sent", p.settings.ReadOnlyBy())
 	}
+	if err := p.needRedis(); err != nil {
+		return nil, err
+	}
 	nodes, err := p.settings.Open(false)
 	if err != nil {
 		return nil, usage("%s", err)

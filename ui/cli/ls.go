@@ -20,6 +20,7 @@ import (
 const lsHelp = `List the locks, once. Each GLOB limits the scan (default lock:*); --all
 searches among all keys. A key that may be a lock or data is listed as
 PERHAPS, and data is not listed; dlock get says why.
+In PostgreSQL, etcd and ZooKeeper the default is all locks.
 
 -o table  one line per lock, cut to the terminal's width, whole in a pipe
 -o wide   the same with token, fence, waiters, idle time, nodes and findings
@@ -193,10 +194,10 @@ func (p *program) printLocks(s inspect.Snapshot, nul bool) error {
 	pg := p.page(p.stdout)
 	if p.format == "wide" {
 		pg.width = 0 // whoever asks for everything gets it whole
-		pg.table(lockTable(wideColumns(pg.Voice, s.At), s.Locks))
+		pg.table(lockTable(withoutVotes(wideColumns(pg.Voice, s.At), s.Target), s.Locks))
 		pg.nodeFindings(s.Findings)
 	} else if len(s.Locks) > 0 || pg.width == 0 { // on a terminal no titles without rows; what was scanned is said instead
-		pg.table(lockTable(listColumns(pg.Voice, s.At), s.Locks))
+		pg.table(lockTable(withoutVotes(listColumns(pg.Voice, s.At), s.Target), s.Locks))
 	}
 	return pg.print(p.stdout)
 }

@@ -17,6 +17,9 @@ func tooYoung(l inspect.Lock, owner inspect.Owner, now time.Time, least time.Dur
 	if first, _ := l.Holder(); first.Token != owner.Token {
 		return "what is known of how long it is held concerns another token"
 	}
+	if !l.OnRedis() {
+		return tooYoungInStore(l, now, least)
+	}
 	doubt, inAge := doubtOfTime(l, owner, now)
 	held, known := time.Duration(0), !l.HeldSince.IsZero() && !inAge
 	if known {

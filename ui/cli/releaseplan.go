@@ -71,6 +71,8 @@ func planOne(l inspect.Lock, now time.Time, o releaseOptions) attempt {
 	switch owner, ok := wanted(l, o); {
 	case o.hasOwner && len(l.Owners) > 0 && l.State != inspect.Expired:
 		return declined(l, "", "it is not of this owner, but of "+nameOrAnother(l.Owners[0]))
+	case !o.hasToken && !l.OnRedis() && len(l.Holders()) > 1 && l.Told != nil && l.Told.Refusal == "":
+		return declined(l, "", "it has "+count(len(l.Holders()), "holder")+"; say which with --token (see dlock get)")
 	case ok:
 		return planOwner(l, owner, now, o)
 	case !o.hasToken && l.Disputed():
@@ -121,7 +123,7 @@ func planRefusal(l inspect.Lock, token string, err error) (outcome inspect.Outco
 		if names := l.Untold(); len(names) > 0 {
 			return inspect.OutAlreadyGone, "from the nodes that tell; a copy may be left on " + strings.Join(names, " "), exitIncomplete
 		}
-		if token == "" {
+		if token == "" && l.OnRedis() {
 			detail = notAKey(l.ID.Key)
 		}
 		return inspect.OutAlreadyGone, detail, exitNotThere
@@ -193,6 +195,9 @@ func means(typed, token string) bool {
 
 // unmet says which condition does not hold, "" when all do.
 func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o releaseOptions) string {
+	if o.ifNoExpiry && l.Habits.Session {
+		return "it ends with its holder's session"
+	}
 	if o.ifNoExpiry {
 		expiry := owner.Expiry
 		if first, ok := l.Holder(); ok && first.Token == owner.Token {

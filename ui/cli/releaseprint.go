@@ -20,6 +20,13 @@ func (pg *page) result(r *attempt, bulk, script bool) {
 		pg.steps(&r.Plan, script)
 		return
 	}
+	if r.Plan.Does != "" && r.Outcome == inspect.OutReleased {
+		pg.prose("with it", pg.Also(&r.Plan, ownersShown), plain)
+		if !bulk && len(r.Plan.Warnings) > 0 {
+			pg.prose("warning", words.Prose(r.Plan.Warnings[0]), plain) // what becomes of the old holder
+		}
+		return
+	}
 	width := 0
 	for _, n := range r.Nodes {
 		width = max(width, text.Width(text.Clean(n.Node)))
@@ -41,8 +48,13 @@ func (pg *page) steps(plan *inspect.Plan, script bool) {
 		}
 		pg.line("  %s\n    %s", words.Listed(g.Nodes), cmp.Or(g.LeftAlone, text.Escaped(g.Command)))
 	}
-	pg.prose("script", words.Does(plan), plain)
-	pg.prose("changes", pg.Changes(plan), plain)
+	if plan.Does != "" {
+		pg.prose("does", words.Does(plan), plain)
+		pg.prose("also ends", pg.Also(plan, len(plan.Also)), warning)
+	} else {
+		pg.prose("script", words.Does(plan), plain)
+		pg.prose("changes", pg.Changes(plan), plain)
+	}
 	for _, w := range plan.Warnings {
 		pg.prose("warning", words.Prose(w), plain)
 	}

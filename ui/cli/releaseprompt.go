@@ -69,12 +69,14 @@ func (p *program) listMatched(s inspect.Snapshot, attempts []attempt) {
 	for i := range attempts {
 		locks[i] = &attempts[i].Before
 	}
-	t := lockTable(firstColumns(pg.Voice, s.At), locks)
+	t := lockTable(withoutVotes(firstColumns(pg.Voice, s.At), s.Target), locks)
 	t.columns = append(t.columns, column{title: "RELEASE", least: 12})
 	for i, it := range attempts {
 		todo := cell{"yes", plain}
 		if !planned(it) {
 			todo = cell{"no: " + whyNot(&it), faint}
+		} else if sweeping(it) {
+			todo = cell{"yes, and with it " + pg.Also(&it.Plan, 3), warning}
 		} else if risky(it) {
 			todo = cell{"yes, but " + words.NotWithMany, warning}
 		}
@@ -131,7 +133,10 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts [
 // the question may have left the screen by then.
 func (l look) summary(lock *inspect.Lock, now time.Time) text.Safe {
 	who := text.Join([]text.Safe{l.Fitter().TruncateMiddle(l.Key(lock.ID.Key), l.width/3), words.State(lock), l.Owners(lock)}, "  ")
-	since := text.Join([]text.Safe{"ttl " + l.TimeLeft(lock, now), "held for " + l.HeldFor(lock, now), "votes " + words.Votes(lock)}, "  ")
+	since := text.Join([]text.Safe{"ttl " + l.TimeLeft(lock, now), "held for " + l.HeldFor(lock, now)}, "  ")
+	if lock.OnRedis() {
+		since += "  votes " + words.Votes(lock)
+	}
 	if l.width > 0 && text.Width(who)+2+text.Width(since) > l.width {
 		return who + "\n" + since
 	}

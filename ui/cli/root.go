@@ -54,12 +54,17 @@ const (
 	noLogin    = "no login"    // all settings count, and nobody is asked for a password
 )
 
-const rootHelp = `dlock shows who holds which distributed lock in Redis, says what is wrong with
-it and why, and releases it safely.
+const rootHelp = `dlock shows who holds which distributed lock in Redis, PostgreSQL, etcd or
+ZooKeeper, says what is wrong with it and why, and releases it safely.
+
+  --node redis://HOST:6379          only here dlock also takes locks itself
+  --node postgres://USER@HOST/DB    advisory locks, and rows that others wait for
+  --node etcd://HOST:2379           mutexes and elections; etcds:// for TLS
+  --node zk://HOST:2181/PATH        locks of Curator and kazoo; no release
 
 Without a command it opens the live view. One --node is one deployment; several
-are independent nodes that vote, and a lock is held if more than half of those
-configured store the same token.
+are independent Redis nodes that vote, and a lock is held if more than half of
+those configured store the same token.
 
 Each setting comes from an option of the command line, else from its variable,
 else from the profile, else it has a default; dlock config shows them all.

@@ -26,6 +26,8 @@ func (p *program) sayUnlisted(s inspect.Snapshot, listed, perhaps int) {
 		p.say("%s; %s", noneFound(s), others)
 	case others != "" && (isTerminal || listed == perhaps):
 		p.say("%s", others)
+	case listed == 0 && isTerminal && silent(s).code == exitOK && !s.Target.OnRedis() && words.AllKeys(s.Scan):
+		p.say("%s", noneFound(s))
 	case listed == 0 && isTerminal && silent(s).code == exitOK:
 		p.say("%s; %s", noneFound(s), whatToTry(s.Scan))
 	}
@@ -43,6 +45,9 @@ func noneFound(s inspect.Snapshot) text.Safe {
 	where := words.Plural(len(s.Target.Nodes), "node", "nodes")
 	if len(s.Target.Nodes) == 1 {
 		where = text.Clean(s.Target.Nodes[0].Addr)
+	}
+	if words.AllKeys(s.Scan) && !s.Target.OnRedis() {
+		return "no lock is held on " + where
 	}
 	if words.AllKeys(s.Scan) {
 		return "no key looks like a lock on " + where

@@ -133,6 +133,9 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.end('}')
 	}
 	t.end(']')
+	if !l.OnRedis() {
+		t.store(l)
+	}
 	t.end('}')
 }
 

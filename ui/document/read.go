@@ -56,6 +56,7 @@ func ofMicros(us int64) time.Duration { return time.Duration(us) * time.Microsec
 func (d Snapshot) snapshot() inspect.Snapshot {
 	at := time.Time(d.At)
 	s := inspect.Snapshot{At: at, Complete: d.Complete, Target: inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum}}
+	s.Target.Store = dialect.StoreOf(d.Target.Store)
 	for _, n := range d.Target.Nodes {
 		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{
 			Name: n.Name, Addr: n.Addr, State: inspect.NodeState(n.State), Error: valueOf(n.Error), Role: valueOf(n.Role), Version: valueOf(n.Version),
@@ -132,6 +133,7 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	if of := j.CompanionOf; of != nil {
 		l.Companion = &inspect.Companion{Key: l.ID.Key, Of: of.raw(), Type: l.Type}
 	}
+	j.Store.addTo(&l)
 	return l
 }
 

@@ -62,6 +62,8 @@ type jsonAttempt struct {
 	Audit    *string           `json:"audit_error"`
 	Warnings []string          `json:"warnings"`
 	Nodes    []jsonAttemptNode `json:"nodes"`
+	// Also names what else ends with the holder's session or lease.
+	Also []string `json:"also,omitempty"`
 }
 
 type jsonAttemptNode struct {
@@ -85,7 +87,7 @@ func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts
 func (a *Attempt) json() jsonAttempt {
 	r := jsonAttempt{
 		Key: KeyOf(a.Before.ID.Key), Library: Text(a.Before.Library), Outcome: outcomeWords[a.Outcome], Detail: Text(a.Detail),
-		ExitCode: a.ExitCode, Warnings: []string{}, Nodes: []jsonAttemptNode{},
+		ExitCode: a.ExitCode, Warnings: []string{}, Nodes: []jsonAttemptNode{}, Also: Texts(a.Plan.Also),
 	}
 	for _, o := range a.Before.Owners {
 		// What was typed and is no token of this lock is not repeated: it may

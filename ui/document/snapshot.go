@@ -20,6 +20,7 @@ type Target struct {
 	Quorum   int               `json:"quorum"`
 	Nodes    []jsonNode        `json:"nodes"`
 	Findings []jsonNodeFinding `json:"findings"`
+	Store    string            `json:"store,omitempty"` // left out for Redis
 }
 
 type jsonNode struct {
@@ -73,6 +74,7 @@ type jsonLock struct {
 	WaiterList  []jsonWaiter    `json:"waiter_list"`
 	CompanionOf *Key            `json:"companion_of"`
 	Companions  []jsonCompanion `json:"companions"`
+	Store       *jsonStore      `json:"store,omitempty"`
 }
 
 type jsonLease struct {
@@ -147,6 +149,9 @@ func TargetOf(s inspect.Snapshot) Target {
 	out := Target{
 		Topology: string(t.Topology), Quorum: t.Quorum,
 		Nodes: make([]jsonNode, 0, len(t.Nodes)), Findings: make([]jsonNodeFinding, 0, len(s.Findings)),
+	}
+	if !t.OnRedis() {
+		out.Store = t.Store.String()
 	}
 	for _, f := range s.Findings {
 		out.Findings = append(out.Findings, jsonNodeFinding{FindingOf(f.Finding), Texts(f.Nodes)})

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/document"
 	"dlock/ui/text"
@@ -58,7 +59,9 @@ func (s *Settings) List() Listing {
 			add("node", false, maskAll(s.Nodes)...)
 		case "match":
 			globs := s.Look.Match
-			if len(globs) == 0 {
+			if len(globs) == 0 && s.Store() != dialect.Redis {
+				globs = []string{"*"}
+			} else if len(globs) == 0 {
 				globs = append([]string{inspect.DefaultMatch}, s.Look.Locks...)
 			}
 			add("match", false, globs...)
@@ -94,7 +97,9 @@ func maskAll(urls []string) []string {
 	var out []string
 	for _, raw := range urls {
 		shown, err := node.Mask(raw)
-		if err != nil {
+		if storeOf(raw) != dialect.Redis {
+			shown = maskStore(raw)
+		} else if err != nil {
 			shown = "(" + err.Error() + ")"
 		}
 		out = append(out, shown)

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strings"
 
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 )
 
@@ -11,6 +12,10 @@ import (
 func (a Access) Secrets() node.Secrets {
 	secrets := []string{a.Password, a.SentinelPassword}
 	for _, raw := range a.Nodes {
+		if storeOf(raw) != dialect.Redis {
+			secrets = append(secrets, storeSecrets(raw)...)
+			continue
+		}
 		user := userinfo(raw)
 		if user == nil {
 			continue

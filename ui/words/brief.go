@@ -40,7 +40,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	told := b.diagnose(&r, l)
 	r.Do.Label = "do"
 	r.Facts = b.owners(l)
-	if l.State == inspect.Held && l.Sure() {
+	if l.State == inspect.Held && l.Sure() && !l.Habits.Session {
 		r.Facts = append(r.Facts, Fact{Label: "alive", Text: SignText(l, b.Snapshot.At)})
 	}
 	if l.State != inspect.Expired && l.Sure() || l.Waiters.Value > 0 {
@@ -49,6 +49,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	if l.State != inspect.Expired {
 		r.Facts = append(r.Facts, b.lease(l))
 	}
+	r.Facts = append(r.Facts, Details(l)...)
 	for _, f := range l.Findings {
 		if f.ID != told && !slices.Contains(restated, f.ID) {
 			r.Facts = append(r.Facts, Fact{Label: "note", Text: Join(" ", Prose(f.Text), Prose(f.Advice)), Short: Prose(f.Text)})

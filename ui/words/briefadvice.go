@@ -11,6 +11,9 @@ import (
 // diagnose writes what is wrong with a lock and what to do into its brief. It returns
 // the finding that it has told, if any.
 func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
+	if !l.OnRedis() {
+		return b.diagnoseInStore(r, l)
+	}
 	c, sign, who := Conditions[ConditionOf(l)], l.Sign(b.Snapshot.At), b.suspect(l)
 	x := func(s text.Safe) text.Safe { return when(b.Releases && len(l.Owners) > 0, s) }
 	f := leading(l, c)

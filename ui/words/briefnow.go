@@ -177,6 +177,10 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		r.Head.Text, r.Facts[0], r.Do.Text = b.failedSince(lastStraw(t)), Fact{Label: "means", Text: "dlock cannot tell who holds a lock"}, refusal
 		return r
 	}
+	if !t.OnRedis() {
+		r.Facts[0] = Fact{Label: "means", Text: "dlock cannot tell who holds a lock"}
+		return r
+	}
 	ends := Fact{Label: "leases", Text: "jobs whose lease has run out may go on unprotected"}
 	if !c.FirstEnd.IsZero() {
 		next := "the next ends in " + Steady(c.FirstEnd.Sub(b.Now))

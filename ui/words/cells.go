@@ -110,6 +110,8 @@ func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
 	switch left, known := end.Remaining(now); {
 	case v.Live && l.State == inspect.Expired:
 		return "-"
+	case l.Habits.Session:
+		return WhileConnected
 	case v.Live && l.State == inspect.Unknown && known && left == 0:
 		return "?" // no look will tell before a silent node is back
 	}
@@ -129,6 +131,9 @@ func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
 
 // Votes is "4/5"; "?/5" when only nodes that do not tell can have the lock.
 func Votes(l *inspect.Lock) text.Safe {
+	if !l.OnRedis() {
+		return "-"
+	}
 	if l.Votes.Agree == 0 && l.State == inspect.Unknown {
 		return "?/" + Number(l.Votes.Of)
 	}

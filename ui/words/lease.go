@@ -14,6 +14,9 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State == inspect.Expired {
 		return "over"
 	}
+	if l.Habits.Session {
+		return "with its holder's session: it is held " + WhileConnected
+	}
 	end := l.Ends()
 	if end.Never && dialect.KeepsKey(l.Library) {
 		return "never: it is held until somebody releases it"
@@ -28,6 +31,9 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "due now by our count; the next look tells"
 	}
 	s := "in " + text.Duration(d) + " if nobody renews it"
+	if !l.OnRedis() {
+		return s
+	}
 	if l.State != inspect.Held {
 		return s + " (its last copy)"
 	}

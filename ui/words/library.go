@@ -26,6 +26,9 @@ func Kind(l *inspect.Lock) []text.Safe {
 	if library == "?" {
 		parts[0] = Join(" of an ", kind, "unknown library")
 	}
+	if library == "?" && !l.OnRedis() {
+		parts[0] = Join(" ", Store(l), kind, "lock of an unknown program")
+	}
 	if l.Shared {
 		parts[0] += ", may be shared"
 	}
@@ -48,6 +51,8 @@ func Doubt(l *inspect.Lock) text.Safe {
 		return "most likely " + Prose(l.Library) + "; written alike by " + Either(l.Candidates)
 	case l.Library == "" || l.Library == dialect.Unknown || l.Library == dialect.Dlock:
 		return ""
+	case !l.OnRedis():
+		return when(l.Confidence != dialect.Certain, "going by its key alone, which another program may use too")
 	case l.Confidence == dialect.Possible:
 		return "possibly " + Prose(l.Library) + ", by the form of its value alone"
 	case l.Confidence == dialect.Likely:

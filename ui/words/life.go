@@ -56,6 +56,8 @@ func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
 		watchedSince = l.HeldSince
 	}
 	switch {
+	case l.Habits.Session:
+		return LifeUnknown, connected
 	case l.Expiry.Never:
 		s := text.Safe("a lock without expiry is never renewed: whether its holder lives cannot be told from here")
 		if l.Idle.Known && l.Idle.Value >= time.Minute {

@@ -37,6 +37,9 @@ func (r *Release) Planned(n inspect.NodeOutcome) bool {
 // OnNode says what happened on one node, or would happen there.
 func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 	what, left := Prose(string(n.Outcome)), text.Safe("")
+	if r.Plan.Does != "" && !r.DryRun {
+		return Join(": ", what, Prose(n.Detail))
+	}
 	switch n.Outcome {
 	case inspect.OutReleased:
 		what = "deleted"
@@ -88,6 +91,8 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	switch {
 	case r.DryRun:
 		return "dry run, nothing was sent"
+	case v.Live && r.Plan.Does != "":
+		return Join(" ", r.doneInStore(), v.aftermath(r))
 	case v.Live:
 		return Join(" ", r.done(where), v.aftermath(r))
 	}
@@ -148,6 +153,8 @@ func (v Voice) aftermath(r *Release) text.Safe {
 		return "Somebody else has taken it already, or is about to."
 	case len(r.Before.Copies) == 1 && silent > 0:
 		return "Whether it is free is not known."
+	case r.Plan.Does != "":
+		return "NOT FREE: it is held still."
 	case len(r.Before.Copies) == 1:
 		return "NOT FREE: the server stores it still."
 	case silent > 0:

@@ -60,7 +60,7 @@ func OnNodes(o inspect.Owner) text.Safe {
 // Where is [OnNodes], except for a lock that is gone, where nothing has to be
 // said about it.
 func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
-	if l.State == inspect.Expired && len(o.Votes) == 0 {
+	if l.State == inspect.Expired && len(o.Votes) == 0 || !l.OnRedis() {
 		return ""
 	}
 	return OnNodes(o)
@@ -97,7 +97,7 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 			parts = append(parts, "its time was over "+Coarse(now, o.Until)+" ago by its clock")
 		}
 	}
-	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() {
+	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() && !l.Habits.Session {
 		switch {
 		case o.Holds:
 			parts = append(parts, "ends "+endText(o.Loss, now))

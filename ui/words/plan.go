@@ -58,6 +58,9 @@ func WithoutScript(command, note string) string {
 
 // Sends names the kind of command that a plan sends.
 func Sends(p *inspect.Plan) text.Safe {
+	if p.Does != "" {
+		return "compare-and-end"
+	}
 	if dialect.KeepsKey(p.Library) {
 		return "compare-and-update"
 	}
@@ -66,6 +69,9 @@ func Sends(p *inspect.Plan) text.Safe {
 
 // Does says what a plan's script does on a node.
 func Does(p *inspect.Plan) text.Safe {
+	if p.Does != "" {
+		return "checks that this holder still has the lock, then " + Prose(p.Does)
+	}
 	does := "deletes the key"
 	if instead := dialect.InsteadOfDelete(p.Library); instead != "" {
 		does = instead + "; the key stays"

@@ -49,6 +49,8 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 		return "gone " + Ago(now, l.GoneAt)
 	case l.State == inspect.Expired:
 		return "-"
+	case l.Habits.Session:
+		return WhileConnected
 	case l.Ends().Never:
 		return "no end"
 	case left == 0:

@@ -30,10 +30,16 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 	case inspect.SignUnrenewed:
 		return "silent: no renewal seen; it is dead, or it never renews"
 	case inspect.SignEndless:
+		if l.Habits.Session {
+			return "not known: " + connected
+		}
 		return "not known: a lock without expiry is never renewed"
 	case inspect.SignSeveral:
 		return "not known: several hold the lock"
 	case inspect.SignNoHolder:
+		if !l.OnRedis() {
+			return "not known: no holder is seen"
+		}
 		return "not known: nobody is seen to have a quorum"
 	}
 	return "not known: no renewal seen so far"

@@ -12,6 +12,8 @@ import (
 // Why says in one sentence what the state of a lock of this snapshot means.
 func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	switch {
+	case !l.OnRedis():
+		return whyInStore(l)
 	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable >= max(1, l.Votes.Need)):
 		// Asked for by its key, a companion may stand beside a lock that is there. So may
 		// one whose lock a silent quorum has.

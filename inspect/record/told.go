@@ -1,0 +1,33 @@
+package record
+
+import "dlock/inspect"
+
+// told writes what another store than Redis tells of a lock; the list is empty for nothing.
+func (e *encoder) told(o *line, t *inspect.Told) {
+	o.key("to").open('[')
+	if t != nil {
+		o.text(t.Does)
+		o.text(t.Refusal)
+		for _, d := range t.Details {
+			o.text(d.Label)
+			o.text(d.Text)
+		}
+	}
+	o.close(']')
+}
+
+func readTold(in *scanner) (t *inspect.Told) {
+	in.list(func(n int) {
+		switch text := in.text(); {
+		case n == 0:
+			t = &inspect.Told{Does: text}
+		case n == 1:
+			t.Refusal = text
+		case n%2 == 0:
+			t.Details = append(t.Details, inspect.Detail{Label: text})
+		default:
+			t.Details[len(t.Details)-1].Text = text
+		}
+	})
+	return t
+}

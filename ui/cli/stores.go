@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/store"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// What commands do otherwise for PostgreSQL, etcd and ZooKeeper.
+
+// connectStore makes an inspector of the configured store.
+func (p *program) connectStore(readOnly bool) (*connection, error) {
+	server, err := p.settings.OpenStore(readOnly)
+	if err != nil {
+		return nil, usage("%s", err)
+	}
+	// No holds are remembered between runs: a session that takes a lock again has the same token.
+	in := inspect.Open([]store.Server{server}, p.settings.Look)
+	return &connection{inspector: in, addrs: []string{server.Describe().Addr}, close: server.Close}, nil
+}
+
+// ownTools are what takes a lock in each store.
+var ownTools = map[dialect.Store]string{
+	dialect.Postgres:  "psql and SELECT pg_advisory_lock(KEY)",
+	dialect.Etcd:      "etcdctl lock NAME COMMAND",
+	dialect.ZooKeeper: "a lock recipe of Curator or kazoo",
+}
+
+// needRedis refuses to take, extend or give back a lock in another store.
+func (p *program) needRedis() error {
+	if s := p.settings.Store(); s != dialect.Redis {
+		return usage("dlock holds locks in Redis only; to hold a lock in %s use %s", s.Name(), ownTools[s])
+	}
+	return nil
+}
+
+// withoutVotes puts the waiters in the place of the columns that only Redis can fill.
+func withoutVotes(columns []lockColumn, t inspect.Target) []lockColumn {
+	if t.OnRedis() {
+		return columns
+	}
+	columns = slices.DeleteFunc(columns, func(c lockColumn) bool {
+		return c.title == "NODES" || c.title == "IDLE" || c.title == "WAITERS" || c.title == "FENCE" && t.Store == dialect.Postgres
+	})
+	columns[slices.IndexFunc(columns, func(c lockColumn) bool { return c.title == "VOTES" })] = lockColumn{
+		column{title: "WAITERS", right: true, drop: 3},
+		func(l *inspect.Lock) cell { return cell{known(l.Waiters, words.Number), plain} },
+	}
+	return columns
+}
+
+// tooYoungInStore is [tooYoung] where the store itself tells the age.
+func tooYoungInStore(l inspect.Lock, now time.Time, least time.Duration) string {
+	switch held := now.Sub(l.HeldSince); {
+	case l.HeldSince.IsZero():
+		return l.Habits.Store.Name() + " does not tell how long it is held; release by --token without --if-held-for"
+	case held < least:
+		return string("there is evidence of " + text.Duration(max(0, held)) + " only, not of " + text.Duration(least))
+	}
+	return ""
+}
+
+// sweeping reports whether a release ends more than the lock that was named.
+func sweeping(a attempt) bool { return planned(a) && len(a.Plan.Also) > 0 }
+
+// spareSweeping refuses such releases where nobody has agreed to them.
+func spareSweeping(attempts []attempt) {
+	for i := range attempts {
+		if a := &attempts[i]; sweeping(*a) {
+			a.Outcome, a.ExitCode = inspect.OutRefused, exitRefused
+			a.Detail = "add --yes to agree that the release " + a.Plan.Does + ", and with it ends " + string(words.Voice{}.Also(&a.Plan, 5))
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package settings
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+
+	"dlock/inspect/access"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+// schemes are those of the URLs of other stores than Redis.
+var schemes = map[string]dialect.Store{
+	"postgres": dialect.Postgres, "postgresql": dialect.Postgres,
+	"etcd": dialect.Etcd, "etcds": dialect.Etcd,
+	"zk": dialect.ZooKeeper, "zookeeper": dialect.ZooKeeper,
+}
+
+// openers open these stores.
+var openers = map[dialect.Store]access.Opener{}
+
+func storeOf(raw string) dialect.Store {
+	if scheme, _, ok := strings.Cut(raw, "://"); ok {
+		return schemes[scheme]
+	}
+	return dialect.Redis
+}
+
+// Store is the kind of store that the nodes' URLs name.
+func (a Access) Store() dialect.Store {
+	for _, raw := range a.Nodes {
+		if store := storeOf(raw); store != dialect.Redis {
+			return store
+		}
+	}
+	return dialect.Redis
+}
+
+// OpenStore is [Settings.Open] for another store than Redis.
+func (s *Settings) OpenStore(readOnly bool) (access.Server, error) {
+	store := s.Store()
+	open := openers[store]
+	switch {
+	case open == nil:
+		return nil, fmt.Errorf("%s: %s cannot be opened in this way", s.From("node"), store.Name())
+	case len(s.Nodes) > 1:
+		return nil, fmt.Errorf("%s: %s does not vote among other nodes; give one URL, with commas between its hosts, or a profile for each store", s.From("node"), store.Name())
+	case s.DB != 0:
+		return nil, fmt.Errorf("%s is the number of a database of Redis; leave it out for %s", s.From("db"), store.Name())
+	}
+	o, err := s.storeOptions(readOnly)
+	if err != nil {
+		return nil, err
+	}
+	server, err := open(s.Nodes[0], o)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %s", s.From("node"), s.Secrets().Redact(err.Error()))
+	}
+	return server, nil
+}
+
+func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
+	o = access.Options{Timeout: s.Timeout, User: s.User, ReadOnly: readOnly || s.ReadOnly}
+	if s.From("timeout").Kind == FromDefault {
+		o.Timeout = storeTimeout
+	}
+	o.DialTimeout = 2 * o.Timeout // a login takes several round trips
+	if o.TLS, err = s.tlsConfig(); o.TLS == nil && s.TLS {
+		o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
+	}
+	// The password of redis-cli is not meant for another server.
+	if password := s.Password; password != "" && s.From("password").where != "REDISCLI_AUTH" {
+		o.Password = func(context.Context) (string, error) { return password, nil }
+	}
+	return o, err
+}
+
+// storeTimeout is the default of --timeout for a store that lists all its locks in one answer.
+const storeTimeout = 2 * time.Second
+
+// Where a password stands in a store's URL. A user without a password is usual there.
+var (
+	afterUser = regexp.MustCompile(`(?s)^([a-z]+://[^:@/]*:)(.*)@`)
+	inQuery   = regexp.MustCompile(`([?&](?:ssl)?password=)([^&]*)`)
+)
+
+// storeSecrets are the passwords in a store's URL, as written and decoded.
+func storeSecrets(raw string) (secrets []string) {
+	for _, m := range append(afterUser.FindAllStringSubmatch(raw, 1), inQuery.FindAllStringSubmatch(raw, -1)...) {
+		decoded, _ := url.PathUnescape(m[2])
+		secrets = append(secrets, m[2], decoded)
+	}
+	return secrets
+}
+
+func maskStore(raw string) string {
+	return afterUser.ReplaceAllString(inQuery.ReplaceAllString(raw, "${1}***"), "${1}***@")
+}
+
+// hasPassword reports whether a node's URL must be kept from others.
+func hasPassword(raw string) bool {
+	if storeOf(raw) != dialect.Redis {
+		return storeSecrets(raw) != nil
+	}
+	return text.HasCredentials(raw)
+}

@@ -1,0 +1,85 @@
+package words
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// The words for locks in other stores than Redis, which have no votes, copies or values.
+
+// WhileConnected stands in the place of the time to live of a lock that ends with its session.
+const WhileConnected text.Safe = "while connected"
+
+// Store names where a lock is kept.
+func Store(l *inspect.Lock) text.Safe { return Prose(l.Habits.Store.Name()) }
+
+// Details are the facts that only the lock's store has.
+func Details(l *inspect.Lock) (facts []Fact) {
+	if l.Told != nil {
+		for _, d := range l.Told.Details {
+			facts = append(facts, Fact{Label: text.CleanMax(d.Label, 9), Text: Prose(d.Text)})
+		}
+	}
+	return facts
+}
+
+// Also names what else a release ends, up to so many; "" for nothing.
+func (v Voice) Also(p *inspect.Plan, most int) (names text.Safe) {
+	for _, key := range p.Also[:min(most, len(p.Also))] {
+		names = Join(", ", names, v.Key(key))
+	}
+	return names + when(len(p.Also) > most, " and "+text.Count(len(p.Also)-most)+" more")
+}
+
+func whyInStore(l *inspect.Lock) text.Safe {
+	switch {
+	case l.State == inspect.Expired:
+		return "nobody holds it"
+	case l.State != inspect.Held:
+		return Store(l) + " does not tell at present whether it is held"
+	}
+	return Store(l) + " has granted it" + when(len(l.Holders()) > 1, " to "+Number(len(l.Holders()))+" holders")
+}
+
+const connected = "its session is open, but so is that of a process that hangs"
+
+// diagnoseInStore is [Briefing.diagnose] by the findings alone, since the store knows the cause best.
+func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
+	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity != inspect.Low && f.ID != "stuck" })
+	if i < 0 {
+		r.Do.Text = when(l.State == inspect.Held, "Nothing.")
+		if l.LongAwaited(b.Now) {
+			r.Do.Text = "If this wait is longer than usual, see whether " + b.suspect(l) + " still makes progress."
+		}
+		return ""
+	}
+	f := l.Findings[i]
+	r.Head.Text, r.Do.Text = Prose(f.Text), Prose(f.Advice)
+	if f.ID == inspect.WordBlocking {
+		r.Head.Lead, r.Head.Text = b.queue(l), ""
+	}
+	if b.Releases && l.Told != nil && l.Told.Does != "" {
+		x := " X " + Prose(l.Told.Does) + "."
+		r.Do.Text, r.Do.Short = r.Do.Text+x, "See whether the holder still needs the lock."+x
+	}
+	return f.ID
+}
+
+// doneInStore spells the outcome of a release out.
+func (r *Release) doneInStore() text.Safe {
+	switch r.Outcome {
+	case inspect.OutReleased:
+		return "Released."
+	case inspect.OutAlreadyGone:
+		return "The lock was gone already; nothing was ended."
+	case inspect.OutChanged:
+		return "The lock has changed hands; nothing was ended."
+	case inspect.OutCameBack:
+		return "The same holder has the lock again."
+	case inspect.OutNotReached:
+		return "The server did not confirm the release."
+	}
+	return "It was " + Prose(string(r.Outcome)) + "."
+}
