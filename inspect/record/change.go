@@ -52,6 +52,7 @@ func (r *Recording) change(n, end int, first bool) int {
 // ToChange is [Player.ToEvent] that passes over renewals. It returns when it has read
 // the lines on the way; the player is not held up meanwhile.
 func (p *Player) ToChange(step int) bool {
-	n := p.rec.FindChange(p.rec.Index(p.Position().Moment), step)
-	return p.find(step, func(int, int) int { return n })
+	at, found := p.nearest(p.Position().Moment, step, (*Recording).FindChange)
+	p.change(func() { p.stopAt(at, found) })
+	return found
 }

@@ -1,11 +1,11 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"dlock/inspect"
@@ -40,30 +40,20 @@ type Position struct {
 // concurrent use, return at once, and take effect with the next snapshot that
 // Watch emits.
 type Player struct {
-	rec  *Recording
-	now  func() time.Time
-	kick chan struct{}
-
-	mu      sync.Mutex
-	moment  time.Time // at since, while playing
-	since   time.Time
-	playing bool
-	follows bool // plays the end, whatever moment and speed say
-	speed   float64
-	again   bool // the snapshot is to be emitted though it is the same
+	*clock
+	rec   *Recording
+	kick  chan struct{}
+	again bool // the snapshot is to be emitted though it is the same; under mu
 }
 
 // NewPlayer plays a recording, which it does not close.
-func NewPlayer(r *Recording) *Player {
-	from, _ := r.Span()
-	return &Player{rec: r, now: time.Now, kick: make(chan struct{}, 1), moment: from, speed: 1}
-}
+func NewPlayer(r *Recording) *Player { return NewPlayers(r)[0] }
 
 // Position tells where the player stands.
 func (p *Player) Position() Position {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	from, to := p.rec.Span()
+	from, to := p.span()
 	began, _ := p.rec.Gone()
 	return Position{Moment: p.place(), From: from, To: to, Began: began, Playing: p.playing, Following: p.playing && p.follows, Speed: p.speed}
 }
@@ -73,7 +63,7 @@ func (p *Player) place() time.Time {
 	if !p.playing {
 		return p.moment
 	}
-	_, to := p.rec.Span()
+	_, to := p.span()
 	if p.follows {
 		return to
 	}
@@ -97,7 +87,9 @@ func (p *Player) change(do func()) {
 	p.follows = false
 	do()
 	p.mu.Unlock()
-	p.wake()
+	for _, one := range p.players {
+		one.wake()
+	}
 }
 
 func (p *Player) wake() {
@@ -110,7 +102,7 @@ func (p *Player) wake() {
 // Play goes on, or begins again at the start when the end is reached.
 func (p *Player) Play() {
 	p.change(func() {
-		from, to := p.rec.Span()
+		from, to := p.span()
 		if !p.moment.Before(to) {
 			p.moment = from
 		}
@@ -129,12 +121,18 @@ func (p *Player) Pause() { p.change(func() { p.playing = false }) }
 // there.
 func (p *Player) Step(n int) {
 	p.change(func() {
+		p.playing = false
+		if len(p.players) > 1 {
+			for step := cmp.Compare(n, 0); n != 0 && p.stopAt(p.nearest(p.moment, step, neighbour)); {
+				n -= step
+			}
+			return
+		}
 		at := p.rec.Index(p.moment)
 		if n < 0 && p.moment.After(p.rec.Time(at)) {
 			n++ // back to the one that is shown, when it was new
 		}
 		p.moment = p.rec.Time(min(max(at+n, 0), p.rec.Len()-1))
-		p.playing = false
 	})
 }
 
@@ -147,7 +145,7 @@ func (p *Player) Speed(factor float64) {
 // JumpTo moves to a moment, or to the nearer end for one outside.
 func (p *Player) JumpTo(at time.Time) {
 	p.change(func() {
-		from, to := p.rec.Span()
+		from, to := p.span()
 		switch {
 		case at.Before(from):
 			at = from
@@ -160,25 +158,28 @@ func (p *Player) JumpTo(at time.Time) {
 
 // ToEvent moves to the nearest snapshot that has a new event, later with a step of
 // 1 and earlier with -1, and stands still there. It reports whether there is one.
-func (p *Player) ToEvent(step int) bool { return p.find(step, p.rec.FindEvent) }
+func (p *Player) ToEvent(step int) bool { return p.find(step, (*Recording).FindEvent) }
 
 // ToFinding does the same for a new finding, of a lock or about nodes.
-func (p *Player) ToFinding(step int) bool { return p.find(step, p.rec.FindFinding) }
+func (p *Player) ToFinding(step int) bool { return p.find(step, (*Recording).FindFinding) }
 
-func (p *Player) find(step int, nearest func(n, step int) int) (found bool) {
-	p.change(func() {
-		n := nearest(p.rec.Index(p.moment), step)
-		if found = n >= 0; found {
-			p.moment, p.playing = p.rec.Time(n), false
-		}
-	})
+func (p *Player) find(step int, find finder) (found bool) {
+	p.change(func() { found = p.stopAt(p.nearest(p.moment, step, find)) })
+	return found
+}
+
+// stopAt stands still at a moment, if one was found. p.mu is held.
+func (p *Player) stopAt(at time.Time, found bool) bool {
+	if found {
+		p.moment, p.playing = at, false
+	}
 	return found
 }
 
 // Watch emits the snapshot of the moment at once, and each time another one is to
 // be shown, until ctx ends.
 func (p *Player) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
-	shown := -1
+	shown := notYet - 1
 	timer, grow := time.NewTimer(0), time.NewTicker(growEvery)
 	defer timer.Stop()
 	defer grow.Stop()
@@ -187,8 +188,8 @@ func (p *Player) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
 		at, again := p.place(), p.again
 		p.again = false
 		p.mu.Unlock()
-		if n := p.rec.Index(at); n != shown || again {
-			s, err := p.rec.At(n)
+		if n := p.index(at); n != shown || again {
+			s, err := p.snapshot(n)
 			if err != nil {
 				return fmt.Errorf("the recording cannot be read: %w", err)
 			}
@@ -239,7 +240,7 @@ func (p *Player) SetVisible([]string) {}
 // Get returns the snapshot of the moment with these locks only. A key that is
 // not in it is left out.
 func (p *Player) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
-	s, err := p.rec.At(p.rec.Index(p.Position().Moment))
+	s, err := p.snapshot(p.index(p.Position().Moment))
 	return Only(s, keys), err
 }
 

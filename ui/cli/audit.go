@@ -36,6 +36,8 @@ type auditRecord struct {
 	SudoUser *string `json:"sudo_user"`
 	Dlock    string  `json:"dlock"`
 	Command  string  `json:"command"`
+	// Deployment is the name of the profile, if its nodes were in force.
+	Deployment string `json:"deployment,omitempty"`
 	// Undo marks the lines of an attempt to put a released lock back.
 	Undo bool `json:"undo,omitempty"`
 	document.Key
@@ -87,11 +89,12 @@ func whoami(env settings.Environment) identity {
 // auditor appends records to the audit file. A nil auditor keeps no record,
 // because --audit none asked for that. It is safe for concurrent use.
 type auditor struct {
-	file     *os.File
-	identity identity
-	command  string
-	reason   string
-	now      func() time.Time
+	file       *os.File
+	identity   identity
+	deployment string
+	command    string
+	reason     string
+	now        func() time.Time
 
 	mu       sync.Mutex
 	attempts map[attemptKey]string // of what is being sent
@@ -131,7 +134,7 @@ func (p *program) openAudit(command, reason string) (*auditor, error) {
 		p.say("others can read or write the audit file; chmod 600 keeps it to its owner")
 	}
 	return &auditor{
-		file: f, identity: p.identity(), command: command, reason: reason, now: p.now,
+		deployment: p.settings.Deployment(), file: f, identity: p.identity(), command: command, reason: reason, now: p.now,
 		attempts: make(map[attemptKey]string),
 	}, nil
 }
@@ -234,13 +237,13 @@ func (a *auditor) record(id inspect.ID, library, owner, token string, at time.Ti
 		Operator: document.Prose(a.identity.name),
 		SudoUser: document.Text(a.identity.sudo),
 		Dlock:    version(),
-		Command:  a.command,
-		Key:      document.KeyOf(id.Key),
-		DB:       id.DB,
-		Library:  document.Prose(library),
-		Owner:    document.Text(unlessToken(owner, token)),
-		Reason:   document.Text(a.reason),
-		Nodes:    []auditNode{},
+		Command:  a.command, Deployment: a.deployment,
+		Key:     document.KeyOf(id.Key),
+		DB:      id.DB,
+		Library: document.Prose(library),
+		Owner:   document.Text(unlessToken(owner, token)),
+		Reason:  document.Text(a.reason),
+		Nodes:   []auditNode{},
 	}
 	if token != "" {
 		rec.TokenSHA256 = new(tokenHash(token))

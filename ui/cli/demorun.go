@@ -80,7 +80,7 @@ func (p *program) watchDemo(ctx context.Context, urls []string, record recordOpt
 	configure(&c)
 	c.ReadOnly = p.settings.ReadOnlyBy()
 	// No audit: the file is a record of what was done to real locks.
-	return p.live(ctx, c, in, record, nil)
+	return p.live(ctx, record, liveSource{screen: c, in: in})
 }
 
 func (p *program) demoHeadless(ctx context.Context, wish demoWish) (err error) {

@@ -2,9 +2,11 @@ package cli
 
 import (
 	"context"
+	"io"
 	"runtime"
 	"strings"
 
+	"dlock/inspect"
 	"dlock/ui/document"
 	"dlock/ui/tui"
 )
@@ -12,37 +14,66 @@ import (
 // tuiRunner is tui.Run.
 type tuiRunner func(ctx context.Context, c tui.Config, s tui.Source) error
 
-// live runs the live view over an inspector, whose watching is recorded if that
-// was asked for. If recording fails, the screen says so, and the last line after
-// it.
-func (p *program) live(ctx context.Context, c tui.Config, in inspector, o recordOptions, audit *auditor) error {
-	notices := make(chan string, 1)
-	var failed string
-	in, done, err := p.tape(in, o, func(sentence string) {
-		failed = sentence
-		notices <- sentence
-	})
-	if err != nil {
-		return err
+// liveSource is one deployment of a live view.
+type liveSource struct {
+	screen tui.Config
+	in     inspector
+	audit  *auditor
+	close  func()
+}
+
+// live runs the live view over a source for each deployment, whose watching is recorded
+// if that was asked for. If recording fails, the screen says so, and the last line after it.
+func (p *program) live(ctx context.Context, o recordOptions, sources ...liveSource) (end error) {
+	notices := make(chan string, len(sources))
+	var all []tui.Other
+	for i, d := range p.deployments() {
+		var failed string
+		in, done, err := d.tape(sources[i].in, o, func(sentence string) {
+			failed = sentence
+			notices <- d.named(sentence)
+		})
+		if err != nil {
+			return d.own(err)
+		}
+		defer func() {
+			if end = done(end); failed != "" { // after done, failed is ours
+				d.say("%s", failed)
+			}
+		}()
+		all = append(all, tui.Other{Config: sources[i].screen, Source: &audited{in, sources[i].audit}})
 	}
-	c.Notices = notices
-	err = done(p.runTUI(ctx, c, &audited{in, audit})) // from here on failed is ours
-	if failed != "" {
-		p.say("%s", failed)
+	return p.show(ctx, all, notices)
+}
+
+// show puts deployments on one screen.
+func (p *program) show(ctx context.Context, all []tui.Other, notices <-chan string) error {
+	c := all[0].Config
+	c.Notices, c.Output = notices, p.stdout
+	if len(all) > 1 {
+		c.Others = all[1:]
+		c.JSONOfAll = func(w io.Writer, snapshots []inspect.Snapshot) error {
+			var parts []document.Part
+			for i, s := range snapshots {
+				parts = append(parts, document.Part{Deployment: all[i].Config.Deployment, Snapshot: s})
+			}
+			return document.WriteParts(w, parts)
+		}
 	}
-	return err
+	return p.runTUI(ctx, c, all[0].Source)
 }
 
 // screen is what every live view has in common.
 func (p *program) screen() tui.Config {
 	c := tui.Config{
-		ASCII:    p.look(p.stdout).ASCII,
-		Theme:    p.settings.Theme,
-		Mouse:    p.settings.Mouse,
-		Operator: p.identity().name,
-		JSON:     document.WriteSnapshot,
-		Input:    p.stdin,
-		Output:   p.stdout,
+		Deployment: p.deployment,
+		ASCII:      p.look(p.stdout).ASCII,
+		Theme:      p.settings.Theme,
+		Mouse:      p.settings.Mouse,
+		Operator:   p.identity().name,
+		JSON:       document.WriteSnapshot,
+		Input:      p.stdin,
+		Output:     p.stdout,
 	}
 	if i := strings.LastIndexByte(c.Operator, '@'); i >= 0 {
 		c.Host = c.Operator[i+1:]

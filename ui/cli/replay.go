@@ -3,11 +3,13 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -27,7 +29,7 @@ func (r replayed) Position() tui.Position { return tui.Position(r.Player.Positio
 const replayHelp = `Play a recording: the live view as it was, with the time in your hand. FILE is
 what --record of dlock, dlock watch or dlock demo has written, also while it is
 being written, or what dlock ls -o json has printed. Nothing is connected to, and
-nothing can be released.
+nothing can be released. The recording of several deployments is a folder.
 
   space          play, stand still        . ,       next look, look before
   } {            next event, event before; renewals count once R shows them
@@ -75,42 +77,22 @@ func (p *program) replayCommand() *cobra.Command {
 					return err
 				}
 			}
-			r, err := p.openRecording(c, args[0])
-			if err != nil {
+			if err := p.splitPast(args[0]); err != nil {
 				return err
 			}
-			defer r.Close()
+			var all []*record.Recording
+			for _, d := range p.deployments() {
+				r, err := d.openRecording(c, args[0])
+				if err != nil {
+					return d.own(err)
+				}
+				defer r.Close()
+				all = append(all, r)
+			}
 			if export != "" {
-				return p.postMortem(r, args[0], export, from.at)
+				return p.postMortem(c.Context(), all, args[0], export, from.at)
 			}
-			start, _ := r.Span()
-			at, told, err := momentIn(r, from.at, start)
-			if err != nil {
-				return err
-			}
-			// Each picture is built anew, and to collect garbage meanwhile would
-			// take as long as building it. So that waits until there is no room for
-			// the picture that is shown, the next one, and as much again.
-			defer debug.SetGCPercent(debug.SetGCPercent(-1))
-			defer debug.SetMemoryLimit(debug.SetMemoryLimit(max(64<<20, 24*r.Largest())))
-			player := record.NewPlayer(r)
-			player.JumpTo(at)
-			screen := p.screen()
-			screen.Title = filepath.Base(args[0])
-			told = cmp.Or(told, goneText(r), twiceText(r))
-			if n := r.Damaged(); n > 0 {
-				told = text.Clean(damagedText(n))
-			}
-			notices := make(chan string, 1)
-			if told != "" {
-				notices <- string(told)
-			}
-			screen.Notices = notices
-			err = p.runTUI(c.Context(), screen, replayed{player})
-			if n := r.Damaged(); n > 0 {
-				p.say("%s", damagedText(n))
-			}
-			return err
+			return p.play(c.Context(), all, args[0], from.at)
 		},
 	}
 	from.registerAt(c, "the beginning if there is none")
@@ -118,13 +100,53 @@ func (p *program) replayCommand() *cobra.Command {
 	return c
 }
 
+// play shows a recording of each deployment, from a moment on if one was given.
+func (p *program) play(ctx context.Context, all []*record.Recording, name, given string) error {
+	oldest := slices.MinFunc(all, func(a, b *record.Recording) int { return a.Time(0).Compare(b.Time(0)) })
+	start, _ := oldest.Span()
+	at, outside, err := momentIn(oldest, given, start)
+	if err != nil {
+		return err
+	}
+	players, notices := record.NewPlayers(all...), make(chan string, len(all))
+	players[0].JumpTo(at)
+	var shown []tui.Other
+	var largest int64
+	for i, d := range p.deployments() {
+		r, screen := all[i], d.screen()
+		screen.Title = filepath.Base(name)
+		shown, largest = append(shown, tui.Other{Config: screen, Source: replayed{players[i]}}), largest+r.Largest()
+		told := cmp.Or(goneText(r), twiceText(r))
+		if n := r.Damaged(); n > 0 {
+			told = text.Clean(damagedText(n))
+		} else if r == oldest {
+			told = cmp.Or(outside, told)
+		}
+		if told != "" {
+			notices <- d.named(string(told))
+		}
+	}
+	// Each picture is built anew, and to collect garbage meanwhile would
+	// take as long as building it. So that waits until there is no room for
+	// the picture that is shown, the next one, and as much again.
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(max(64<<20, 24*largest)))
+	err = p.show(ctx, shown, notices)
+	for i, d := range p.deployments() {
+		if n := all[i].Damaged(); n > 0 {
+			d.say("%s", damagedText(n))
+		}
+	}
+	return err
+}
+
 // damagedText tells that not all that was shown is as it was.
 func damagedText(lines int) string {
 	return count(lines, "line") + " of the recording cannot be read; what was shown before stays in their place"
 }
 
-// postMortem writes the report of a recording, from a moment on if one was given.
-func (p *program) postMortem(r *record.Recording, name, to, given string) error {
+// addReport adds the report of a recording, from a moment on if one was given.
+func (p *program) addReport(b *bytes.Buffer, r *record.Recording, name, given string) error {
 	at, err := p.moment(r, given, time.Time{})
 	if err != nil {
 		return err
@@ -134,12 +156,33 @@ func (p *program) postMortem(r *record.Recording, name, to, given string) error 
 	if err != nil {
 		return exitWith(exitFailure, "the recording cannot be read: %s", err)
 	}
-	var b bytes.Buffer
 	gone := text.Safe("")
 	if sum.From.Equal(first) {
 		gone = goneText(r)
 	}
-	writeReport(&b, text.CleanMax(filepath.Base(name), 200), []text.Safe{gone, twiceText(r)}, sum)
+	name = filepath.Base(name)
+	if p.deployment != "" {
+		name = p.deployment + " in " + name
+	}
+	writeReport(b, text.CleanMax(name, 200), []text.Safe{gone, twiceText(r)}, sum)
+	return nil
+}
+
+// postMortem writes one file with the report of each deployment.
+func (p *program) postMortem(ctx context.Context, all []*record.Recording, name, to, given string) error {
+	var b bytes.Buffer
+	ends := make([]error, len(all))
+	for i, d := range p.deployments() {
+		if i > 0 {
+			b.WriteByte('\n')
+		}
+		if err := d.addReport(&b, all[i], name, given); err != nil {
+			return d.own(err)
+		}
+		if n := all[i].Damaged(); n > 0 {
+			ends[i] = exitWith(exitIncomplete, "%s of the recording cannot be read; what was in them is missing", count(n, "line"))
+		}
+	}
 	if to == "-" {
 		if _, err := p.stdout.Write(b.Bytes()); err != nil {
 			return err
@@ -147,10 +190,7 @@ func (p *program) postMortem(r *record.Recording, name, to, given string) error 
 	} else if err := writeNew(to, func(w io.Writer) error { _, err := b.WriteTo(w); return err }); err != nil {
 		return usage("the file of --export cannot be written: %s", err)
 	}
-	if n := r.Damaged(); n > 0 {
-		return exitWith(exitIncomplete, "%s of the recording cannot be read; what was in them is missing", count(n, "line"))
-	}
-	return nil
+	return p.endAll(ctx, ends)
 }
 
 // writeNew writes a file that only its owner can read, and overwrites none.

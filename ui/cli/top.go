@@ -14,7 +14,8 @@ import (
 
 const topHelp = `Watch the locks live: state, holder, remaining life and quorum of each, and what
 is wrong with it. Press ? there for the keys; a searches among all keys for locks.
-With --record what is seen is kept in a file, which dlock replay plays.`
+With --record what is seen is kept in a file, which dlock replay plays.
+With --profile a,b several deployments share the screen; tab shows each alone.`
 
 const topExamples = `  dlock top
   dlock top --read-only --match 'lock:orders:*'
@@ -24,10 +25,11 @@ const topExamples = `  dlock top
 func (p *program) topCommand(name string) *cobra.Command {
 	var record recordOptions
 	c := &cobra.Command{
-		Use:     name,
-		Short:   "Watch the locks live on a terminal (dlock alone does the same)",
-		Long:    topHelp,
-		Example: topExamples,
+		Use:         name,
+		Short:       "Watch the locks live on a terminal (dlock alone does the same)",
+		Long:        topHelp,
+		Example:     topExamples,
+		Annotations: traits{several: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := noArgs(c, args); err != nil {
 				return err
@@ -46,6 +48,25 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 	if err := p.needTerminal("use dlock ls for a list, dlock watch for events, or -o json in a script"); err != nil {
 		return err
 	}
+	if err := p.makeFolder(record); err != nil {
+		return err
+	}
+	p.survey()
+	var all []liveSource
+	for _, d := range p.deployments() {
+		s, err := d.liveSource()
+		if err != nil {
+			return d.own(err)
+		}
+		defer s.close()
+		all = append(all, s)
+	}
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	return p.live(ctx, record, all...)
+}
+
+// liveSource opens one deployment for the live view. Close it.
+func (p *program) liveSource() (liveSource, error) {
 	c := p.screen()
 	var audit *auditor
 	if c.ReadOnly = p.settings.ReadOnlyBy(); c.ReadOnly == "" {
@@ -54,23 +75,20 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 			// Looking must go on; releasing without a record must not.
 			c.ReadOnly = "the audit file cannot be written: " + err.Error() + "; start with --audit FILE or --audit none"
 		} else {
-			defer audit.close()
 			c.Audit = audit.released
 		}
 	}
-	p.survey()
 	in, err := p.open(c.ReadOnly != "")
 	if err != nil {
-		return err
+		audit.close()
+		return liveSource{}, err
 	}
-	defer in.close()
 	c.Title = title(in.addrs)
 	c.Env, c.EnvColor = p.settings.Tag, p.settings.TagColor
 	if p.settings.Insecure {
 		c.Env = strings.TrimSpace(c.Env + " INSECURE")
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	return p.live(ctx, c, thrifty{in}, record, audit)
+	return liveSource{c, thrifty{in}, audit, func() { in.close(); audit.close() }}, nil
 }
 
 // manyLocks is from how many locks on saving memory is worth the time that

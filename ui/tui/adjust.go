@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
@@ -50,14 +49,16 @@ func (a *App) changeInterval(longer bool) cmd {
 }
 
 func (a *App) looksEvery(d time.Duration) cmd {
-	a.live.Interval, a.shown.Interval = d, d
 	a.tell("looks every " + words.Interval(d))
-	return a.world.setInterval(d)
+	return batch(each(a.onView(), func(o *App) cmd {
+		o.live.Interval, o.shown.Interval = d, d
+		return o.world.setInterval(d)
+	})...)
 }
 
 func (a *App) readAgain() cmd {
 	a.tell("reading again" + onlyIf(a.paused, "; the screen stands still until Z is pressed"))
-	return a.world.refresh()
+	return batch(each(a.onView(), func(o *App) cmd { return o.world.refresh() })...)
 }
 
 func (a *App) sortLocks(by order, reverse bool) cmd {
@@ -84,9 +85,15 @@ func (a *App) sortBeside(d int) cmd {
 // sortAt sorts by the column whose name stands in column x of the screen.
 func (a *App) sortAt(x int) cmd {
 	sc := a.scene()
-	t := a.locks.columns(sc, a.locks.visible(sc))
-	titles := each(t.Columns, func(c draw.Column[*inspect.Lock]) text.Safe { return c.Title })
-	a.locks.markSorted(sc, t) // the sign may move a title
+	if a.fleet.joint() {
+		return sortAtIn(a, sc, a.fleet.lockColumns(sc), x)
+	}
+	return sortAtIn(a, sc, a.locks.columns(sc, a.locks.visible(sc)), x)
+}
+
+func sortAtIn[R any](a *App, sc *scene, t *draw.Table[R], x int) cmd {
+	titles := each(t.Columns, func(c draw.Column[R]) text.Safe { return c.Title })
+	markSorted(&a.locks, sc, t) // the sign may move a title
 	i := t.TitleAt(x - (a.w-a.lay.inner())/2)
 	if i < 0 {
 		return nil
@@ -106,7 +113,11 @@ func (a *App) reverseLocks() cmd {
 func (a *App) toTrouble(d int) cmd {
 	v := &a.locks
 	v.movedAt = a.now
-	for i := v.Cursor + d; i >= 0 && i < len(v.rows); i += d {
+	joint := a.fleet.joint()
+	if joint && a.fleet.toTrouble(d) {
+		return nil
+	}
+	for i := v.Cursor + d; !joint && i >= 0 && i < len(v.rows); i += d {
 		if inTrouble(a.shown.Locks[v.rows[i]]) {
 			v.Move(i - v.Cursor)
 			return nil

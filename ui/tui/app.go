@@ -21,6 +21,7 @@ type App struct {
 	world *world
 	keys  keyMap
 	conf  Config
+	fleet *fleet // nil unless there are several deployments
 
 	w, h int
 	zoom bool
@@ -266,6 +267,9 @@ func (a *App) tell(s text.Safe) cmd {
 
 func (a *App) resize() {
 	a.lay = layoutFor(a.w, a.h, a.zoom)
+	if a.fleet != nil && a.lay.header > 1 {
+		a.lay.header = a.fleet.headerLines(a.h)
+	}
 	a.locks.setSize(a.lay)
 	a.nodes.setSize(a.lay)
 	a.events.setSize(a.lay)
@@ -308,6 +312,9 @@ func (a *App) onSnapshot(s inspect.Snapshot) cmd {
 // onScreen lists the keys that a person can see or has chosen.
 func (a *App) onScreen() []string {
 	from, to := a.locks.Window()
+	if a.fleet.joint() && a.view == viewLocks {
+		from, to = a.fleet.windowOf(a)
+	}
 	keys := make([]string, 0, to-from+2)
 	for _, id := range a.locks.IDs[from:to] {
 		keys = append(keys, id.Key)
@@ -440,6 +447,8 @@ func (a *App) lines() []string {
 	if own, ok := a.pane().(interface{ header(*scene) []string }); ok && a.help == nil {
 		out = append(out, own.header(sc)...)
 		sc.lay.header = len(out)
+	} else if a.fleet != nil {
+		out = append(out, a.fleet.header(sc)...)
 	} else {
 		out = append(out, sc.header()...)
 	}
@@ -450,6 +459,8 @@ func (a *App) lines() []string {
 	var body []string
 	if a.help != nil {
 		body = a.help.view(sc, a)
+	} else if a.fleet.joint() {
+		body = a.fleet.body(sc)
 	} else {
 		body = a.pane().view(sc)
 	}
@@ -474,6 +485,7 @@ func (a *App) scene() *scene {
 		kit: a.kit, lay: a.lay, title: a.conf.Title, env: a.conf.Env, envColor: a.conf.EnvColor, readOnly: a.conf.ReadOnly,
 		snap: &a.shown, loaded: a.loaded, counts: a.counts, lost: a.lost, now: a.sceneNow(), wall: a.now, since: a.started, marks: &a.marks,
 		paused: a.paused, pausedAt: a.pausedAt, broken: a.broken, gathering: a.gathered != a.turned,
+		fleet: a.fleet, in: a.in(), marked: a.marked(),
 	}
 	if a.recorded() {
 		sc.replay, sc.today, sc.wall, sc.since = &a.position, a.now, sc.now, a.position.From
@@ -499,10 +511,12 @@ func (a *App) messageLine(sc *scene) string {
 		return sc.message(sc.Weak, a.notice.text)
 	case a.notice.text != "" && a.now.Before(a.notice.until):
 		return sc.message(sc.Plain, a.notice.text)
-	case a.broken != "" && a.loaded:
+	case a.broken != "" && a.loaded && !a.fleet.joint():
 		return sc.message(sc.Weak, "no new data: "+a.broken)
-	case a.undoOffer(sc) != "":
-		return sc.message(sc.Plain, a.undoOffer(sc))
+	case a.lastReleaser().undoOffer(sc) != "":
+		return sc.message(sc.Plain, a.lastReleaser().undoOffer(sc))
+	case a.fleet.joint():
+		return a.fleet.message(sc)
 	case a.view == viewTour:
 		return sc.message(sc.Dim, "") // the nodes may have changed since the moment in the picture
 	case a.conf.Tour != nil && a.help == nil:

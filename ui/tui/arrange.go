@@ -70,7 +70,7 @@ func (v *locksView) place(locks []*inspect.Lock, rows []int, ids []inspect.ID) {
 	}
 	id, _ := v.Selected()
 	to := v.Cursor
-	if from := slices.Index(ids, id); from > to && !v.unattended() && locks[rows[from]].State == inspect.Expired {
+	if from := slices.Index(ids, id); from > to && !v.unattended() && !v.aside && locks[rows[from]].State == inspect.Expired {
 		row := rows[from]
 		copy(rows[to+1:from+1], rows[to:from])
 		copy(ids[to+1:from+1], ids[to:from])

@@ -52,6 +52,8 @@ type world struct {
 	stop func() error
 	// running counts releases that are on their way.
 	running *tracker
+	// several says that other deployments have worlds beside this one.
+	several bool
 }
 
 // guarded turns work into a command whose panic is reported rather than
@@ -67,7 +69,7 @@ func (w *world) guarded(f func() tea.Msg) cmd {
 		if msg = f(); msg == nil {
 			return nil
 		}
-		return timed{msg, w.now()}
+		return w.address(timed{msg, w.now()})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
@@ -217,9 +218,9 @@ func (a *App) openByName(arg string) cmd {
 	if err != nil || name == "" {
 		return a.complain("lock NAME: a name, in double quotes if it is not plain")
 	}
-	for i := range a.shown.Locks {
-		if l := a.shown.Locks[i]; l.ID.Key == name || l.Resource == name {
-			a.openLock(*l)
+	for _, o := range slices.Compact(append([]*App{a}, a.onView()...)) {
+		if l := first(o.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == name || l.Resource == name }); l != nil {
+			o.focused().openLock(*l)
 			return nil
 		}
 	}

@@ -145,14 +145,18 @@ func (v *findingsView) setSize(l layout) {
 // selected is the finding under the cursor.
 func (v *findingsView) selected() (findingRow, bool) { return draw.Current(&v.List, v.rows) }
 
-func (v *findingsView) view(sc *scene) []string {
-	h, w := sc.lay.body(), sc.lay.inner()
-	t := newTable(sc, []draw.Column[findingRow]{
+func (v *findingsView) columns(sc *scene) []draw.Column[findingRow] {
+	w := sc.lay.inner()
+	return []draw.Column[findingRow]{
 		{Title: "SEVERITY", Width: 8, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.severity(r.Severity) }},
 		{Title: "ABOUT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
 		{Title: "FINDING", From: 94, Width: 17, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Dim, words.Prose(r.ID) }},
 		{Title: "WHAT", Align: draw.Rest, Cell: func(r findingRow) (draw.Style, text.Safe) { return sc.Plain, words.Prose(r.Text) }},
-	})
+	}
+}
+
+func (v *findingsView) view(sc *scene) []string {
+	h, w, t := sc.lay.body(), sc.lay.inner(), newTable(sc, v.columns(sc))
 	rows, cursor := draw.Visible(&v.List, v.rows)
 	content := t.Fit(rows).Lines(rows, sc.cursorAt(cursor))
 	if len(v.rows) == 0 {

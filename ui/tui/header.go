@@ -34,7 +34,7 @@ func (sc *scene) headline() string {
 	if sc.env != "" {
 		tags.Add(sc.Plain, " ").Add(sc.Tag(sc.envColor), " "+words.Prose(sc.env)+" ")
 	}
-	if n := sc.marks.len(); n > 0 {
+	if n := sc.marked; n > 0 {
 		tags.Add(sc.Plain, " ").Add(sc.Notice, " "+text.Count(n)+" MARKED ")
 	}
 	if sc.lab != nil && len(sc.lab.Faults) > 0 {
@@ -123,13 +123,7 @@ func (sc *scene) replayed(l *draw.Line) {
 	default:
 		l.Add(sc.Plain, "  stands still")
 	}
-	// Where lines cannot be read, or nothing was looked at for a while, what was
-	// seen before stays. While it plays the picture comes after the moment.
-	late := staleAfter(sc.snap.Interval)
-	if p.Playing {
-		late += time.Duration(p.Speed * float64(time.Second))
-	}
-	if sc.now.Sub(sc.snap.At) > late {
+	if sc.replayLags() {
 		l.Add(sc.Plain, "  ").Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+words.Coarse(sc.now, sc.snap.At)+" old")
 		return
 	}
@@ -139,6 +133,16 @@ func (sc *scene) replayed(l *draw.Line) {
 	case sc.lay.w >= 80 && !p.Following && p.From.Before(p.To):
 		l.Add(sc.Dim, "  "+text.Duration(sc.now.Sub(p.From))+" of "+text.Duration(p.To.Sub(p.From)))
 	}
+}
+
+// replayLags reports that what was seen before stays, since lines cannot be read or
+// nothing was looked at for a while. While it plays the picture comes after the moment.
+func (sc *scene) replayLags() bool {
+	late := staleAfter(sc.snap.Interval)
+	if p := sc.replay; p.Playing {
+		late += time.Duration(p.Speed * float64(time.Second))
+	}
+	return sc.now.Sub(sc.snap.At) > late
 }
 
 // momentText is a moment of a recording, which may be of any day.

@@ -121,10 +121,18 @@ func (a *App) onClick(x, y int) cmd {
 		return a.sortAt(x)
 	}
 	from, to := a.locks.Window()
+	f := a.fleet
+	if f.joint() {
+		from, to = f.offset, f.offset+len(f.window())
+	}
 	if row < 0 || from+row >= to || x >= a.w-a.lay.beside {
 		return nil
 	}
-	a.locks.Move(from + row - a.locks.Cursor)
+	if f.joint() {
+		f.choose(from + row)
+	} else {
+		a.locks.Move(from + row - a.locks.Cursor)
+	}
 	a.locks.movedAt = a.now
 	return nil
 }

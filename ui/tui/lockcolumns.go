@@ -17,19 +17,22 @@ const (
 	wholeKeys  = 110 // the prefix that all keys share
 )
 
-// columns is the table for these rows. LOCK gets what its longest name needs, and
-// HELD BY the rest.
+// columns is the table for these rows.
 func (v *locksView) columns(sc *scene, rows []*inspect.Lock) *draw.Table[*inspect.Lock] {
 	w := sc.lay.inner() - pick(len(rows) > 0, sc.lay.beside, 0)
 	prefix := pick(w < wholeKeys, sharedPrefix(sc.snap.Scan, rows), "")
-	t := newTable(sc, sc.lockColumns(w, prefix))
+	return fitLocks(newTable(sc, sc.lockColumns(w, prefix)), w, rows)
+}
+
+// fitLocks gives LOCK what its longest name needs, and HELD BY the rest.
+func fitLocks[R any](t *draw.Table[R], w int, rows []R) *draw.Table[R] {
 	t.Width, t.Apart = w, true
 	room := t.Fit(rows).Spare()
-	column := func(title text.Safe) *draw.Column[*inspect.Lock] {
-		return &t.Columns[slices.IndexFunc(t.Columns, func(c draw.Column[*inspect.Lock]) bool { return c.Title == title })]
+	column := func(title text.Safe) *draw.Column[R] {
+		return &t.Columns[slices.IndexFunc(t.Columns, func(c draw.Column[R]) bool { return c.Title == title })]
 	}
 	name, owner := column("LOCK"), column("HELD BY")
-	need := func(c *draw.Column[*inspect.Lock], least, most int) int {
+	need := func(c *draw.Column[R], least, most int) int {
 		return (c.Widest(rows, least, most) + 3) / 4 * 4 // in steps, so that columns seldom move
 	}
 	name.Width = min(need(name, 16, room), max(room*58/100, room-need(owner, 12, 32)))
@@ -42,7 +45,7 @@ var orderTitles = [orders]text.Safe{byTrouble: "STATE", byName: "LOCK", byTTL: "
 
 // markSorted puts a sign behind the title of the sorted column. "Worst first" goes by
 // several columns, and has none.
-func (v *locksView) markSorted(sc *scene, t *draw.Table[*inspect.Lock]) {
+func markSorted[R any](v *locksView, sc *scene, t *draw.Table[R]) {
 	falling := (v.by == byHeld || v.by == byWaiters) != v.reverse
 	for i := range t.Columns {
 		if c := &t.Columns[i]; v.by != byTrouble && c.Title == orderTitles[v.by] {

@@ -15,6 +15,7 @@ type locksView struct {
 	draw.List[inspect.ID]
 	rows    []int // indexes into the shown snapshot's locks, parallel to IDs
 	sorted  bool  // by another column just now: the next rows begin at the top
+	aside   bool  // the cursor is in the rows of another deployment
 	filter  filter
 	by      order
 	reverse bool
@@ -60,33 +61,45 @@ func (v *locksView) visible(sc *scene) []*inspect.Lock {
 
 // table draws the locks into w by h cells: a title, the columns' names, and the visible rows.
 func (v *locksView) table(sc *scene, w, h int) []string {
-	rows := v.visible(sc)
-	t := v.columns(sc, rows)
-	v.markSorted(sc, t)
-	cursor := pick(v.overview(sc.snap, &sc.counts), -1, v.Cursor-v.Offset)
-	content := t.Lines(rows, func(i int) *draw.Line {
-		if i != cursor {
-			return sc.markedRow(t.Width, false, sc.mark(rows[i].ID))
-		}
-		ln := draw.NewLine(t.Width).Add(sc.Strong, sc.Glyph.Cursor+sc.mark(rows[i].ID))
-		ln.Over = &sc.Cursor
-		return ln
-	})
-	if len(rows) == 0 {
-		content = append(content, v.emptiness(sc, t.Width, h-sc.lay.chrome()-1)...)
+	var title, remark text.Safe
+	var content []string
+	if sc.fleet.joint() {
+		title, remark, content = sc.fleet.lockLines(sc, w)
+	} else {
+		title, remark, content = v.lines(sc, w, h)
 	}
-	title, remark := v.titles(sc, w)
 	if w < sc.lay.w {
 		return sc.Pane(w, h, title, remark, content)
 	}
 	return sc.framedIn(h, title, remark, content)
 }
 
-func (v *locksView) titles(sc *scene, w int) (title, remark text.Safe) {
-	scan, n := sc.snap.Scan, sc.counts.Locks
-	if !v.filter.empty() {
-		title, n = text.Count(len(v.rows))+" of ", len(sc.snap.Locks)
+// lockRow begins the row of a lock.
+func (sc *scene) lockRow(w int, l *inspect.Lock, selected bool) *draw.Line {
+	if !selected {
+		return sc.markedRow(w, false, sc.mark(l.ID))
 	}
+	ln := draw.NewLine(w).Add(sc.Strong, sc.Glyph.Cursor+sc.mark(l.ID))
+	ln.Over = &sc.Cursor
+	return ln
+}
+
+func (v *locksView) lines(sc *scene, w, h int) (title, remark text.Safe, content []string) {
+	rows := v.visible(sc)
+	t := v.columns(sc, rows)
+	markSorted(v, sc, t)
+	cursor := pick(v.overview(sc.snap, &sc.counts), -1, v.Cursor-v.Offset)
+	content = t.Lines(rows, func(i int) *draw.Line { return sc.lockRow(t.Width, rows[i], i == cursor) })
+	if len(rows) == 0 {
+		content = append(content, v.emptiness(sc, t.Width, h-sc.lay.chrome()-1)...)
+	}
+	title, remark = v.titlesFor(sc, w, sc.snap.Scan, len(v.rows), pick(v.filter.empty(), sc.counts.Locks, len(sc.snap.Locks)), v.Position)
+	return title, remark, content
+}
+
+// titlesFor is what stands in the border of a table with so many rows of n locks.
+func (v *locksView) titlesFor(sc *scene, w int, scan inspect.Progress, rows, n int, position func(text.Safe) text.Safe) (title, remark text.Safe) {
+	title = onlyIf(!v.filter.empty(), text.Count(rows)+" of ")
 	title += sc.total(n) + words.Verb(n, " lock", " locks")
 	title += onlyIf(len(scan.Match) > 0 && !words.AllKeys(scan), " in "+sc.Truncate(words.Names(scan.Match), w/3))
 	title += onlyIf(!v.filter.empty(), "   filter: "+words.Prose(v.filter.source))
@@ -96,11 +109,11 @@ func (v *locksView) titles(sc *scene, w int) (title, remark text.Safe) {
 	}
 	const frame = 11 // cells of the border around title and remark, and of the gap in the title
 	room := w - frame - text.Width(title)
-	beyond := reach(scan, room-text.Width(v.Position("")))
-	if text.Width(beyond+v.Position(remark)) > room {
+	beyond := reach(scan, room-text.Width(position("")))
+	if text.Width(beyond+position(remark)) > room {
 		remark = "" // that rows are missing matters more than their order
 	}
-	return words.Join(", ", title, beyond), v.Position(remark)
+	return words.Join(", ", title, beyond), position(remark)
 }
 
 // view draws the table and, where there is room, the panel and the newest events.
@@ -111,7 +124,11 @@ func (v *locksView) view(sc *scene) []string {
 		return v.table(sc, w, h) // why there is no row needs the room
 	}
 	p := sc.panelOf(pick(v.overview(sc.snap, &sc.counts), nil, v.selected(sc.snap)))
-	events := func(w, h int) []string { return sc.Pane(w, h, "Events", "[3] all", sc.newestEvents(w-4, h-2)) }
+	rows := len(v.rows)
+	if sc.fleet.joint() {
+		p, rows = sc.fleet.panel(sc), sc.fleet.length()
+	}
+	events := func(w, h int) []string { return sc.Pane(w, h, "Events"+sc.in, "[3] all", sc.newestEvents(w-4, h-2)) }
 	switch {
 	case lay.beside > 0:
 		upper := max(20, h/2)
@@ -121,7 +138,7 @@ func (v *locksView) view(sc *scene) []string {
 		return append(v.table(sc, w, h-lay.below), draw.SideBySide(w, p.boxed(sc, w-side, lay.below), events(side, lay.below))...)
 	}
 	// On a small screen the panel gets what it needs of the rows that the table leaves free.
-	lines := p.lines(sc, w, lay.below-1+sc.spare+max(0, lay.tableHeight()-len(v.rows)))
+	lines := p.lines(sc, w, lay.below-1+sc.spare+max(0, lay.tableHeight()-rows))
 	out := v.table(sc, w, h-max(lay.below, 1+len(lines)-sc.spare))
 	return append(append(out, sc.Rule(w, p.title, p.remark)), lines...)
 }

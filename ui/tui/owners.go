@@ -117,11 +117,13 @@ func groupOwners(locks []*inspect.Lock, byHost bool) []ownerGroup {
 			groups[n].add(l, o, j == 0)
 		}
 	}
-	slices.SortFunc(groups, func(a, b ownerGroup) int {
-		return cmp.Or(firstIf(a.name != "", b.name != ""),
-			cmp.Compare(b.sure(), a.sure()), cmp.Compare(b.troubled, a.troubled), strings.Compare(a.name, b.name))
-	})
+	slices.SortFunc(groups, compareOwners)
 	return groups
+}
+
+func compareOwners(a, b ownerGroup) int {
+	return cmp.Or(firstIf(a.name != "", b.name != ""),
+		cmp.Compare(b.sure(), a.sure()), cmp.Compare(b.troubled, a.troubled), strings.Compare(a.name, b.name))
 }
 
 // add counts a lock for one of its owners. first says that what is known about
@@ -195,9 +197,13 @@ func (v *ownersView) view(sc *scene) []string {
 		content = append(content, sc.paragraph(w, cmp.Or(v.nonePasses(sc, pick[text.Safe](v.byHost, "host", "owner")), sc.unseen(), "No lock is held, so there is no owner."))...)
 	}
 	content = draw.Fill(content, w, sc.lay.body()-sc.lay.chrome()-2)
-	content = append(content, draw.NewLine(w).String(), draw.NewLine(w).Add(sc.Plain, " "+sc.Truncate(v.sentence(sc), max(0, w-2))).String())
+	content = append(content, draw.NewLine(w).String(), v.foot(sc, w))
 	title := pick[text.Safe](v.byHost, "Hosts ", "Owners ") + v.counted(sc, len(v.groups))
 	return sc.framed(title, v.Position("most locks first"), content)
+}
+
+func (v *ownersView) foot(sc *scene, w int) string {
+	return draw.NewLine(w).Add(sc.Plain, " "+sc.Truncate(v.sentence(sc), max(0, w-2))).String()
 }
 
 func ownerGroupName(g *ownerGroup) text.Safe {

@@ -49,7 +49,7 @@ func (a *App) releaseBy(arg string) cmd {
 	case "":
 		return a.keys.named("release").press(a)
 	case "marked":
-		if a.marks.len() == 0 {
+		if a = a.withMarks().focused(); a.marks.len() == 0 {
 			return a.complain("no lock is marked; m marks one")
 		}
 		return a.openRelease(words.Plural(a.marks.len(), "marked lock", "marked locks"), a.marks.of(&a.live), a.marks.token)
@@ -118,7 +118,7 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 // forbidden is why nothing may be written at all.
 func (a *App) forbidden() text.Safe {
 	if a.conf.ReadOnly != "" {
-		return "releasing is off: " + words.Prose(a.conf.ReadOnly)
+		return "releasing is off" + a.in() + ": " + words.Prose(a.conf.ReadOnly)
 	}
 	return ""
 }

@@ -77,14 +77,21 @@ func Run(ctx context.Context, c Config, s Source) error {
 	out = oneWriter(out)
 	control := newJobs()
 	defer control.close()
-	recording, _ := s.(Recording)
-	w := &world{ctx: ctx, source: s, recording: recording, lab: c.Lab, tour: c.Tour, audit: c.Audit, out: out, now: time.Now, pulse: realPulse(ctx), stop: control.stop, running: newTracker()}
-	crash := &crash{}
-	app := newApp(c, k, w, time.Now())
-	app.dress = func(theme string, ascii bool) (*kit, error) {
-		c := c
-		c.Theme, c.ASCII = theme, ascii
-		return newKit(c, os.Getenv)
+	crash, running := &crash{}, newTracker()
+	apps := each(append([]Other{{c, s}}, c.Others...), func(d Other) *App {
+		recording, _ := d.Source.(Recording)
+		w := &world{ctx: ctx, source: d.Source, recording: recording, lab: c.Lab, tour: c.Tour, audit: d.Config.Audit, out: out, now: time.Now, pulse: realPulse(ctx), stop: control.stop, running: running}
+		app := newApp(d.Config, k, w, time.Now())
+		app.dress = func(theme string, ascii bool) (*kit, error) {
+			c := c
+			c.Theme, c.ASCII = theme, ascii
+			return newKit(c, os.Getenv)
+		}
+		return app
+	})
+	var model tea.Model = apps[0]
+	if len(apps) > 1 {
+		model = newFleet(apps)
 	}
 
 	options := []tea.ProgramOption{
@@ -99,7 +106,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 	if c.Mouse {
 		options = append(options, tea.WithMouseCellMotion())
 	}
-	p := tea.NewProgram(app, options...)
+	p := tea.NewProgram(model, options...)
 	over := make(chan struct{})
 	stuck := make(chan struct{}, 1)
 	// leave ends the program from outside its loop. Asking it to quit lets it
@@ -119,7 +126,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 			}
 		}
 	}
-	w.crashed = func(v any) {
+	crashed := func(v any) {
 		crash.record(v, debug.Stack())
 		go leave()
 	}
@@ -131,24 +138,29 @@ func Run(ctx context.Context, c Config, s Source) error {
 			defer feeders.Done()
 			defer func() {
 				if v := recover(); v != nil {
-					w.crashed(v)
+					crashed(v)
 				}
 			}()
 			f()
 		}()
 	}
-	box := newMailbox()
-	guard(func() { watch(ctx, s, box.put, func(err error) { p.Send(timed{watchEndedMsg{err}, time.Now()}) }) })
-	guard(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case snap := <-box:
-				p.Send(timed{snapshotArrivedMsg{snap}, time.Now()})
+	for _, a := range apps {
+		w, box := a.world, newMailbox()
+		w.crashed = crashed
+		guard(func() {
+			watch(ctx, w.source, box.put, func(err error) { p.Send(w.address(timed{watchEndedMsg{err}, time.Now()})) })
+		})
+		guard(func() {
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case snap := <-box:
+					p.Send(w.address(timed{snapshotArrivedMsg{snap}, time.Now()}))
+				}
 			}
-		}
-	})
+		})
+	}
 
 	guard(func() {
 		for {
@@ -184,7 +196,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 	}
 	close(over)
 	asked := ctx.Err() != nil // somebody else wants us to end
-	w.running.wait(10 * time.Second)
+	running.wait(10 * time.Second)
 	cancel()
 	feeders.Wait()
 

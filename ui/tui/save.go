@@ -60,7 +60,16 @@ func (a *App) saveAs(arg string) cmd {
 // asJSON writes the locks that are listed: in the detail the one lock, in the
 // list those that pass the filter, elsewhere all.
 func (a *App) asJSON() func(io.Writer) error {
-	s, write := a.shown, a.conf.JSON
+	if a.fleet.joint() && a.fleet.apps[0].conf.JSONOfAll != nil {
+		all, write := each(a.fleet.apps, (*App).listed), a.fleet.apps[0].conf.JSONOfAll
+		return func(w io.Writer) error { return write(w, all) }
+	}
+	s, write := a.listed(), a.conf.JSON
+	return func(w io.Writer) error { return write(w, s) }
+}
+
+func (a *App) listed() inspect.Snapshot {
+	s := a.shown
 	switch a.view {
 	case viewDetail:
 		l := a.detail.lock()
@@ -68,7 +77,7 @@ func (a *App) asJSON() func(io.Writer) error {
 	case viewLocks:
 		s.Locks = each(a.locks.rows, func(i int) *inspect.Lock { return a.shown.Locks[i] })
 	}
-	return func(w io.Writer) error { return write(w, s) }
+	return s
 }
 
 // maxSavedRows bounds the lines of a view that is saved as text.
@@ -79,7 +88,15 @@ const maxSavedRows = 10_000
 func (a *App) asText() func(io.Writer) error {
 	page := *a // views are values: what the page does to its own stays there
 	page.kit, page.release, page.help, page.menu, page.input, page.line, page.notice = &kit{draw.Kit{Fitter: a.kit.Fitter, Glyph: a.kit.Glyph}}, nil, nil, nil, nil, nil, notice{}
-	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(a.pane().Length(), maxSavedRows)
+	rows := 0
+	for _, o := range a.onView() {
+		rows += o.pane().Length()
+	}
+	if a.fleet != nil {
+		page.fleet = a.fleet.copyFor(&page)
+		rows += len(a.fleet.apps) // the header grows with the page
+	}
+	page.w, page.h = max(a.w, minWidth), max(a.h, minHeight)+min(rows, maxSavedRows)
 	page.marks.clear()
 	return func(w io.Writer) error {
 		page.resize()

@@ -33,7 +33,11 @@ type scene struct {
 	// spare is 1 while the view may use the line for messages too, else 0.
 	spare int
 
-	marks *marks
+	marks  *marks
+	marked int // of all deployments on the screen
+	// fleet is nil unless there are several deployments. Then in is " in NAME".
+	fleet *fleet
+	in    text.Safe
 	// replay is where the player of a recording stands, nil for live data.
 	replay *Position
 	// today is the real time while a recording is shown.

@@ -28,9 +28,14 @@ func (a *App) noSearch() text.Safe {
 
 func (a *App) toggleSearch() cmd {
 	all := !a.searching()
-	a.locks.all = inspect.Known(all)
 	a.tell(pick[text.Safe](all, "searching among all keys; a goes back", "no longer searching among all keys") + onlyIf(a.paused, "; Z shows the result"))
-	return a.world.setAll(all)
+	return batch(each(a.onView(), func(o *App) cmd {
+		if _, ok := o.world.source.(Searcher); !ok {
+			return nil
+		}
+		o.locks.all = inspect.Known(all)
+		return o.world.setAll(all)
+	})...)
 }
 
 // reach says in at most w cells what the table lacks, or that it is about all keys.

@@ -44,7 +44,7 @@ func arrange(locks []*inspect.Lock, f filter, by order, reverse bool, all *tally
 		if !f.empty() && !f.lock(l) {
 			continue
 		}
-		rows = append(rows, ranked{int32(i), l.State == inspect.Expired, rank(i, l, by, all)})
+		rows = append(rows, rankedAt(locks, i, by, all))
 	}
 	defer func() {
 		select {
@@ -52,29 +52,7 @@ func arrange(locks []*inspect.Lock, f filter, by order, reverse bool, all *tally
 		default:
 		}
 	}()
-	slices.SortFunc(rows, func(a, b ranked) int {
-		// What is gone stands below everything that is there.
-		if a.gone != b.gone {
-			return firstIf(!a.gone, !b.gone)
-		}
-		if c := cmp.Compare(a.rank, b.rank); c != 0 {
-			if reverse {
-				return -c
-			}
-			return c
-		}
-		la, lb := locks[a.i], locks[b.i]
-		if by == byOwner && a.rank == 0 {
-			if c := cmp.Compare(ownerName(la), ownerName(lb)); c != 0 {
-				return pick(reverse, -c, c)
-			}
-		}
-		c := cmp.Compare(la.ID.Key, lb.ID.Key)
-		if reverse && by == byName {
-			c = -c
-		}
-		return cmp.Or(c, cmp.Compare(la.ID.DB, lb.ID.DB))
-	})
+	slices.SortFunc(rows, func(a, b ranked) int { return compareRanked(locks, a, b, by, reverse) })
 	out := make([]int, len(rows))
 	for i, r := range rows {
 		out[i] = int(r.i)
@@ -87,6 +65,34 @@ type ranked struct {
 	i    int32
 	gone bool
 	rank int64
+}
+
+func rankedAt(locks []*inspect.Lock, i int, by order, all *tally) ranked {
+	return ranked{int32(i), locks[i].State == inspect.Expired, rank(i, locks[i], by, all)}
+}
+
+func compareRanked(locks []*inspect.Lock, a, b ranked, by order, reverse bool) int {
+	// What is gone stands below everything that is there.
+	if a.gone != b.gone {
+		return firstIf(!a.gone, !b.gone)
+	}
+	if c := cmp.Compare(a.rank, b.rank); c != 0 {
+		if reverse {
+			return -c
+		}
+		return c
+	}
+	la, lb := locks[a.i], locks[b.i]
+	if by == byOwner && a.rank == 0 {
+		if c := cmp.Compare(ownerName(la), ownerName(lb)); c != 0 {
+			return pick(reverse, -c, c)
+		}
+	}
+	c := cmp.Compare(la.ID.Key, lb.ID.Key)
+	if reverse && by == byName {
+		c = -c
+	}
+	return cmp.Or(c, cmp.Compare(la.ID.DB, lb.ID.DB))
 }
 
 // rankings has room for sorting. Very many locks are sorted every second, and a pool

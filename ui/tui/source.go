@@ -65,9 +65,22 @@ type Tour interface {
 // was sent, never for a dry run; its error is shown beside the result.
 type Audit func(inspect.Result) error
 
+// Other is one more deployment on the screen.
+type Other struct {
+	Config Config
+	Source Source
+}
+
 // Config says how the screen looks and what it may do. The zero value is
 // usable on a terminal.
 type Config struct {
+	// Others are further deployments on the same screen, and Deployment then names
+	// this one. The look and the terminal are those of this Config.
+	Others     []Other
+	Deployment string
+	// JSONOfAll writes a snapshot of this deployment and of each other as one document.
+	// Without it one deployment is saved at a time.
+	JSONOfAll func(io.Writer, []inspect.Snapshot) error
 	// Title says what is looked at: a host, a profile. It must not hold a
 	// secret.
 	Title string

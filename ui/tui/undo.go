@@ -82,7 +82,7 @@ func (a *App) undoOffer(sc *scene) text.Safe {
 	if len(a.released.results) == 1 {
 		what = live.Key(a.released.results[0].Plan.ID.Key)
 	}
-	return sc.Truncate("released "+what, max(0, sc.lay.w-5-text.Width(offer))) + ". " + offer
+	return sc.Truncate("released "+what+a.in(), max(0, sc.lay.w-5-text.Width(offer))) + ". " + offer
 }
 
 // noUndo is why there is no release to undo.

@@ -63,7 +63,11 @@ func (a *App) move(m draw.Move) {
 		a.help.scroll.Navigate(m)
 		return
 	}
-	a.pane().Navigate(pick(m == draw.Down && a.inOverview(), draw.Top, m))
+	if m = pick(m == draw.Down && a.inOverview(), draw.Top, m); a.fleet.joint() {
+		a.fleet.navigate(m)
+	} else {
+		a.pane().Navigate(m)
+	}
 	if a.view == viewLocks {
 		a.locks.movedAt = a.now
 	}
@@ -131,7 +135,7 @@ func (a *App) back() cmd {
 		if a.from == viewDetail {
 			a.leaveView()
 		}
-	case a.view == viewLocks && a.marks.len() > 0:
+	case a.view == viewLocks && a.marked() > 0:
 		return a.markBy("none")
 	case a.view == viewLocks && !a.locks.filter.empty():
 		if from := a.from; from == viewOwners {
@@ -142,6 +146,8 @@ func (a *App) back() cmd {
 		a.toggleZoom()
 	case a.view == a.home && a.view == viewLocks && !a.locks.unattended():
 		a.locks.letGo()
+	case a.view == a.home && a.fleet != nil && a.fleet.alone:
+		a.fleet.alone = false
 	case a.view == a.home:
 		a.tell("nothing to go back from; q quits")
 	default:
@@ -151,7 +157,7 @@ func (a *App) back() cmd {
 }
 
 func (a *App) nothingToUndo() bool {
-	return a.view == a.home && !a.zoom && !a.narrowed() && (a.view != viewLocks || a.marks.len() == 0)
+	return a.view == a.home && !a.zoom && !a.narrowed() && (a.view != viewLocks || a.marked() == 0)
 }
 
 // leaveView goes where this view was entered from.

@@ -107,13 +107,21 @@ func Current[ID comparable, R any](l *List[ID], rows []R) (row R, ok bool) {
 
 // Position is a remark, and which part of the rows can be seen if not all.
 func (l *List[ID]) Position(remark text.Safe) text.Safe {
-	if len(l.IDs) <= l.height {
+	return Position(remark, l.Offset, l.height, len(l.IDs))
+}
+
+// Place is the index of the selection, and how many rows can be seen.
+func (l *List[ID]) Place() (cursor, height int) { return l.Cursor, l.height }
+
+// Position is [List.Position] for rows that no List holds.
+func Position(remark text.Safe, offset, height, all int) text.Safe {
+	if all <= height {
 		return remark
 	}
 	if remark != "" {
 		remark += "   "
 	}
-	return remark + partText(l.Offset, l.height, len(l.IDs))
+	return remark + partText(offset, height, all)
 }
 
 // partText is "11-20 of 200".
@@ -122,7 +130,7 @@ func partText(off, height, all int) text.Safe {
 }
 
 // Navigate moves the selection.
-func (l *List[ID]) Navigate(m Move) { l.Move(m.rows(l.height, len(l.IDs))) }
+func (l *List[ID]) Navigate(m Move) { l.Move(m.Rows(l.height, len(l.IDs))) }
 
 // Length is how many rows there are.
 func (l *List[ID]) Length() int { return len(l.IDs) }
@@ -138,10 +146,10 @@ const (
 	Bottom, Top
 )
 
-// rows is how far a move leads down, where height of all rows can be seen.
-func (m Move) rows(height, all int) int {
+// Rows is how far a move leads down, where height of all rows can be seen.
+func (m Move) Rows(height, all int) int {
 	if m < 0 {
-		return -(-m).rows(height, all)
+		return -(-m).Rows(height, all)
 	}
 	return [...]int{Down: 1, HalfDown: max(1, height/2), PageDown: max(1, height-1), Bottom: all}[m]
 }
@@ -158,7 +166,7 @@ func (s *Scroller) Set(total, height int) {
 func (s *Scroller) move(d int) { s.Offset = max(0, min(s.Offset+d, s.Total-s.Height)) }
 
 // Navigate moves the window.
-func (s *Scroller) Navigate(m Move) { s.move(m.rows(s.Height, s.Total)) }
+func (s *Scroller) Navigate(m Move) { s.move(m.Rows(s.Height, s.Total)) }
 
 // Length is how many lines there are.
 func (s *Scroller) Length() int { return s.Total }

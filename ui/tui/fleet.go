@@ -1,0 +1,215 @@
+package tui
+
+import (
+	"slices"
+	"time"
+
+	tea "github.com/charmbracelet/bubbletea"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/words"
+)
+
+// fleet is the model for several deployments. Each has an App of its own, with its
+// source, its marks and its right to write, and snapshots are never merged. Keys go
+// to the App whose row is under the cursor, so a release cannot reach another's nodes.
+type fleet struct {
+	apps  []*App
+	focus *App // has the keyboard and draws the screen
+	// alone says that lists show the focus only.
+	alone bool
+	weave
+}
+
+// addressed is a message for the App of one world.
+type addressed struct {
+	to  *world
+	msg tea.Msg
+}
+
+// address marks a message as that of this world, if there are several.
+func (w *world) address(msg tea.Msg) tea.Msg {
+	if msg == nil || !w.several {
+		return msg
+	}
+	return addressed{w, msg}
+}
+
+func newFleet(apps []*App) *fleet {
+	f := &fleet{apps: apps, focus: apps[0], weave: weave{chosen: make(map[view]*App)}}
+	for _, a := range apps {
+		w, pulse := a.world, a.world.pulse
+		a.fleet, w.several = f, true
+		w.pulse = func(gen int, after time.Duration) cmd {
+			wait := pulse(gen, after)
+			return pick(wait == nil, nil, func() tea.Msg { return w.address(wait()) })
+		}
+		f.rebind(a)
+	}
+	return f
+}
+
+func (f *fleet) Init() tea.Cmd { return batch(each(f.apps, (*App).Init)...) }
+func (f *fleet) View() string  { return f.focus.View() }
+
+func (f *fleet) Update(msg tea.Msg) (model tea.Model, out tea.Cmd) {
+	defer func() {
+		if v := recover(); v != nil {
+			f.focus.world.crashed(v)
+			model, out = f, nil
+		}
+	}()
+	next := []cmd{f.update(msg)}
+	for _, a := range f.apps {
+		next = append(next, a.gather(), a.pulse())
+	}
+	return f, batch(next...)
+}
+
+func (f *fleet) update(msg tea.Msg) cmd {
+	lead := f.focus
+	var next []cmd
+	switch m := msg.(type) {
+	case keysPressedMsg: // the focus may change with each of them
+		return batch(each(m.keys, func(k draw.Key) cmd { return f.update(keyPressedMsg{k}) })...)
+	case keyPressedMsg:
+		if second, ok := afterEsc(m.key); ok && !lead.typing() {
+			return f.update(keysPressedMsg{[]draw.Key{{Name: "esc", At: m.key.At}, second}})
+		}
+		next = append(next, f.onKey(m.key))
+	case tea.WindowSizeMsg:
+		next = each(f.apps, func(a *App) cmd { return a.update(m) })
+	case addressed:
+		next = append(next, first(f.apps, func(a *App) bool { return a.world == m.to }).update(m.msg))
+	default:
+		next = append(next, lead.update(msg))
+	}
+	for _, a := range f.apps {
+		lead.at(a.now)
+	}
+	for _, a := range f.apps {
+		if a != lead {
+			next = append(next, f.follow(a, lead))
+		}
+	}
+	f.reweave()
+	f.handOver(lead)
+	return batch(next...)
+}
+
+func (f *fleet) onKey(k draw.Key) cmd {
+	a := f.focus
+	overview := f.joint() && a.inOverview()
+	next := a.onKey(k)
+	if overview && a.view == viewNodes {
+		f.focus = f.worst() // the panel was about that deployment
+	}
+	return next
+}
+
+// follow has an App show what the leading App shows, in the same way.
+func (f *fleet) follow(a, lead *App) cmd {
+	a.at(lead.now)
+	a.kit, a.conf.Theme, a.mouse, a.past, a.toldOfZ = lead.kit, lead.conf.Theme, lead.mouse, lead.past, lead.toldOfZ
+	a.locks.movedAt = pick(a == f.focus && a.view == viewDetail, a.now, lead.locks.movedAt)
+	if lead.positionAt.After(a.positionAt) {
+		a.position, a.positionAt = lead.position, lead.positionAt
+	}
+	if a.zoom != lead.zoom {
+		a.toggleZoom()
+	}
+	if a.owners.byHost != lead.owners.byHost {
+		a.toggleHosts()
+	}
+	if v, to := &a.events, &lead.events; adopt(&v.filter, to.filter) || v.follow != to.follow || v.renewals != to.renewals || v.only.Key != "" {
+		v.follow, v.renewals, v.only = to.follow, to.renewals, inspect.ID{}
+		v.setData(&a.shown)
+	}
+	if opened := a == f.focus && a.view == viewDetail; !opened && !lead.aboutOneLock() {
+		if a.view != lead.view || a.aboutOneLock() {
+			a.timeline.all()
+			a.goTo(lead.view)
+		}
+		a.from = pick(lead.from == viewDetail, a.home, lead.from)
+	}
+	if adopt(&a.findings.filter, lead.findings.filter) || adopt(&a.owners.filter, lead.owners.filter) {
+		a.fillView()
+	}
+	v, to := &a.locks, &lead.locks
+	if !adopt(&v.filter, to.filter) && v.by == to.by && v.reverse == to.reverse && a.paused == lead.paused {
+		return nil
+	}
+	f.steady, f.toTop = false, v.by != to.by
+	v.by, v.reverse, v.sorted, a.paused, a.pausedAt = to.by, to.reverse, f.toTop, lead.paused, lead.pausedAt
+	return a.fillLocks()
+}
+
+// adopt takes over a filter, and reports whether it is another than before.
+func adopt(own *filter, other filter) bool {
+	changed := own.source != other.source
+	*own = other
+	return changed
+}
+
+// handOver gives the focus what belongs to the screen and to no deployment.
+func (f *fleet) handOver(from *App) {
+	to := f.focus
+	if to != from {
+		to.input, to.line, to.help = from.input, from.line, from.help
+		from.input, from.line, from.help = nil, nil, nil
+	}
+	for _, a := range f.apps {
+		if a.locks.aside = a != to; a == to {
+			continue
+		}
+		if a.notice.until.After(to.notice.until) {
+			to.notice = a.notice
+		}
+		a.notice = notice{}
+	}
+}
+
+func (a *App) aboutOneLock() bool {
+	return a.view == viewDetail || a.view == viewEvents && a.events.only.Key != "" || a.view == viewTimeline && a.timeline.single
+}
+
+// jointViews can list the rows of all deployments.
+const jointViews = viewLocks | viewEvents | viewFindings | viewOwners
+
+// joint reports whether the screen lists the rows of all deployments. f may be nil.
+func (f *fleet) joint() bool {
+	return f != nil && !f.alone && f.focus.view&jointViews != 0 && !f.focus.aboutOneLock()
+}
+
+// onView are the Apps whose rows the screen lists.
+func (a *App) onView() []*App {
+	if a.fleet.joint() {
+		return a.fleet.apps
+	}
+	return []*App{a}
+}
+
+func (a *App) name() text.Safe { return text.CleanMax(a.conf.Deployment, 40) }
+
+// health orders deployments, the worst first.
+func (a *App) health() int {
+	t := a.shown.Target
+	return slices.Index([]bool{a.broken != "" || words.QuorumLost(t), a.counts.trouble > 0, !a.loaded || a.shown.Blind(), a.lost.Text(a.sceneNow()) != "",
+		t.Up() < len(t.Nodes), a.counts.Waiting > 0, a.counts.Silent > 0, a.counts.Locks > 0, true}, true)
+}
+
+func byHealth(a, b *App) int { return a.health() - b.health() }
+func (f *fleet) worst() *App { return slices.MinFunc(f.apps, byHealth) }
+
+// copyFor is a fleet around a copy of the focus, which may be drawn outside the loop.
+func (f *fleet) copyFor(page *App) *fleet {
+	c := &fleet{focus: page, alone: f.alone, weave: weave{seats: slices.Clone(f.seats), taken: slices.Clone(f.taken), cursor: f.cursor}}
+	for _, a := range f.apps {
+		other := *a
+		other.fleet, other.marks = c, marks{}
+		c.apps = append(c.apps, pick(a == f.focus, page, &other))
+	}
+	return c
+}

@@ -1,0 +1,106 @@
+package tui
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// What keys do otherwise where there are several deployments.
+
+func (f *fleet) rebind(a *App) {
+	off := func(a *App) text.Safe { return onlyIf(a.aboutOneLock(), "this is about one lock; esc goes back") }
+	a.keys = slices.Insert(a.keys, 1,
+		&binding{name: "next-deployment", keys: []string{"tab"}, group: groupViews, label: "next deployment, or all", hint: "deployment", weight: 61,
+			do: local(func(*App) { f.turn(1) }), off: off},
+		&binding{name: "previous-deployment", keys: []string{"shift+tab"}, group: groupViews, label: "previous deployment",
+			do: local(func(*App) { f.turn(-1) }), off: off})
+	f.redirect(a.keys.named("release"), (*App).withMarks)
+	f.redirect(a.keys.named("undo"), (*App).lastReleaser)
+}
+
+// redirect has a key go to the App that the key is about, which gets the focus.
+func (f *fleet) redirect(b *binding, to func(*App) *App) {
+	plain := *b
+	b.do = func(a *App) cmd { return plain.do(to(a).focused()) }
+	b.off = func(a *App) text.Safe { return plain.whyOff(to(a)) }
+}
+
+// focused gives the keyboard to an App.
+func (a *App) focused() *App {
+	if f := a.fleet; f != nil {
+		a.at(f.focus.now)
+		f.focus = a
+	}
+	return a
+}
+
+// turn goes through the deployments. In a list, all of them together stand before the first.
+func (f *fleet) turn(d int) {
+	at, n := slices.Index(f.apps, f.focus), len(f.apps)
+	if f.focus.view&jointViews == 0 {
+		f.focus = f.apps[(at+d+n)%n]
+		return
+	}
+	at = (pick(f.alone, at, n) + d + n + 1) % (n + 1)
+	if f.alone = at < n; f.alone {
+		f.focus = f.apps[at]
+	}
+}
+
+// withMarks is the App whose marked locks are released next, else a. One dialog is about
+// one deployment, and those that may be written to come first.
+func (a *App) withMarks() *App {
+	marked := slices.DeleteFunc(append([]*App{a}, a.onView()...), func(o *App) bool { return o.marks.len() == 0 })
+	if a.view != viewLocks || len(marked) == 0 {
+		return a
+	}
+	return cmp.Or(first(marked, func(o *App) bool { return o.forbidden() == "" }), marked[0])
+}
+
+// marked counts the marks of all deployments on the screen.
+func (a *App) marked() (n int) {
+	for _, o := range a.onView() {
+		n += o.marks.len()
+	}
+	return n
+}
+
+// lastReleaser is the App that has released last, else a.
+func (a *App) lastReleaser() *App {
+	if a.fleet == nil {
+		return a
+	}
+	return slices.MaxFunc(append([]*App{a}, a.fleet.apps...), func(x, y *App) int { return x.released.until.Compare(y.released.until) })
+}
+
+// in names the deployment at the end of a phrase, if there are several.
+func (a *App) in() text.Safe { return onlyIf(a.fleet != nil, " in "+a.name()) }
+
+// toTrouble moves to the next or previous lock in trouble, and reports whether there is one.
+func (f *fleet) toTrouble(d int) bool {
+	for i := f.cursor + d; i >= 0 && f.extend(i+1); i += d {
+		if inTrouble(f.lock(f.seats[i])) {
+			f.choose(i)
+			return true
+		}
+	}
+	return false
+}
+
+// message says the worst that there is to say of the nodes of any deployment.
+func (f *fleet) message(sc *scene) string {
+	panel := f.focus.showsPanel()
+	for _, a := range slices.SortedStableFunc(slices.Values(f.apps), byHealth) {
+		t := a.shown.Target
+		if words.QuorumLost(t) && !panel {
+			return sc.message(sc.Alarm, a.name()+": "+words.Quorum(t))
+		}
+		if said := cmp.Or(a.broken, a.lost.Text(sc.now), onlyIf(!panel && a.view != viewFindings, a.scene().nodeTrouble())); said != "" {
+			return sc.message(sc.Weak, a.name()+": "+said)
+		}
+	}
+	return sc.message(sc.Dim, restingMessage(f.focus.view))
+}

@@ -1,0 +1,226 @@
+package tui
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/tui/draw"
+)
+
+// weave is one list made of the lists of all deployments, which are in order already.
+// It is made only as far as somebody looks. The selected row is that of the focus, so it
+// follows its identity as in a single list.
+type weave struct {
+	seats          []seat
+	taken          []int // how many rows of each App have a seat
+	cursor, offset int
+	// view is that of the seats. chosen is whose row a person has chosen in a view.
+	view   view
+	chosen map[view]*App
+	// steady says that order and filter are as when the cursor last moved, and toTop
+	// that the list was just sorted by another column.
+	steady, toTop bool
+}
+
+// seat is a row of an App's list.
+type seat struct{ app, row int }
+
+// strand is the list of one of the jointViews.
+type strand interface {
+	Length() int
+	Place() (cursor, height int)
+	Move(d int)
+}
+
+func (f *fleet) strand(a *App) strand {
+	switch f.focus.view {
+	case viewEvents:
+		return &a.events
+	case viewFindings:
+		return &a.findings
+	case viewOwners:
+		return &a.owners
+	}
+	return &a.locks
+}
+
+func (f *fleet) event(s seat) eventRow     { return f.apps[s.app].events.rows[s.row] }
+func (f *fleet) finding(s seat) findingRow { return f.apps[s.app].findings.rows[s.row] }
+func (f *fleet) owner(s seat) ownerGroup   { return f.apps[s.app].owners.groups[s.row] }
+
+func (f *fleet) lock(s seat) *inspect.Lock {
+	a := f.apps[s.app]
+	return a.shown.Locks[a.locks.rows[s.row]]
+}
+
+// compare is the order of the view, between rows of two deployments.
+func (f *fleet) compare(x, y seat) int {
+	switch f.focus.view {
+	case viewEvents:
+		return f.event(y).At.Compare(f.event(x).At)
+	case viewFindings:
+		a, b := f.finding(x), f.finding(y)
+		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), firstIf(!a.aboutLock, !b.aboutLock))
+	case viewOwners:
+		return compareOwners(f.owner(x), f.owner(y))
+	}
+	v, pair := &f.focus.locks, []*inspect.Lock{f.lock(x), f.lock(y)}
+	in := func(place int32, s seat) ranked {
+		a := f.apps[s.app]
+		r := rankedAt(a.shown.Locks, a.locks.rows[s.row], v.by, &a.counts)
+		r.i = place
+		return r
+	}
+	return compareRanked(pair, in(0, x), in(1, y), v.by, v.reverse)
+}
+
+func (f *fleet) length() (n int) {
+	for _, a := range f.apps {
+		n += f.strand(a).Length()
+	}
+	return n
+}
+
+// extend makes n seats, and reports whether there are so many rows.
+func (f *fleet) extend(n int) bool {
+	for len(f.seats) < n {
+		best := seat{app: -1}
+		for i, a := range f.apps {
+			if s := (seat{i, f.taken[i]}); s.row < f.strand(a).Length() && (best.app < 0 || f.compare(s, best) < 0) {
+				best = s
+			}
+		}
+		if best.app < 0 {
+			return false
+		}
+		f.take(best.app)
+	}
+	return true
+}
+
+// take seats the next row of an App, if there is one.
+func (f *fleet) take(app int) {
+	if f.taken[app] < f.strand(f.apps[app]).Length() {
+		f.seats = append(f.seats, seat{app, f.taken[app]})
+		f.taken[app]++
+	}
+}
+
+// reweave makes the list anew after any change, and settles whose row is under the cursor.
+func (f *fleet) reweave() {
+	a, before := f.focus, f.seats
+	f.seats, f.taken = f.seats[:0], make([]int, len(f.apps))
+	if !f.joint() {
+		if f.view = 0; a.view == viewDetail {
+			f.chosen[viewLocks] = a
+		}
+		return
+	}
+	dialog := a.asking() || a.undoing != nil
+	if f.view != a.view && !dialog {
+		a, before = cmp.Or(f.chosen[a.view], a), nil
+	}
+	f.focus, f.view = a, a.view
+	if f.holdsStill() {
+		for _, s := range before {
+			f.take(s.app)
+		}
+	}
+	switch own := f.strand(a); {
+	case dialog && own.Length() == 0:
+	case f.length() == 0:
+		f.focus, f.cursor = f.worst(), 0
+	case !dialog && f.atTop():
+		f.point(0)
+	case own.Length() == 0:
+		f.point(f.cursor)
+	default:
+		row, _ := own.Place()
+		at := seat{slices.Index(f.apps, a), row}
+		for more := true; more && f.taken[at.app] <= row; {
+			more = f.extend(len(f.seats) + 1)
+		}
+		f.cursor = slices.Index(f.seats, at)
+	}
+	if f.toTop = f.toTop && slices.ContainsFunc(f.apps, func(a *App) bool { return a.arranging }); f.view == viewLocks {
+		f.chosen[viewLocks] = f.focus
+	}
+	f.window()
+}
+
+// holdsStill reports whether the deployments keep their places in the list of locks: under
+// a resting hand, and while the lock under the cursor is gone.
+func (f *fleet) holdsStill() bool {
+	a := f.focus
+	if a.view != viewLocks || a.locks.unattended() {
+		return false
+	}
+	l := a.subject()
+	return a.asking() || f.steady && (a.now.Sub(a.locks.movedAt) < rest || l != nil && l.State == inspect.Expired)
+}
+
+// atTop reports that nobody has chosen a row, so that the cursor is on the first.
+func (f *fleet) atTop() bool {
+	switch a := f.focus; a.view {
+	case viewLocks:
+		return f.toTop || a.locks.movedAt.IsZero()
+	case viewEvents:
+		return a.events.follow
+	}
+	return f.chosen[f.focus.view] == nil
+}
+
+// point puts the cursor on a row, or on the nearer end.
+func (f *fleet) point(i int) {
+	if f.extend(max(0, i) + 1); len(f.seats) == 0 {
+		return
+	}
+	f.cursor = max(0, min(i, len(f.seats)-1))
+	s := f.seats[f.cursor]
+	f.focus = f.apps[s.app]
+	row, _ := f.strand(f.focus).Place()
+	f.strand(f.focus).Move(s.row - row)
+}
+
+// choose is point for a person's move.
+func (f *fleet) choose(i int) {
+	a := f.focus
+	f.point(i)
+	f.chosen[a.view], f.steady, f.toTop = f.focus, true, false
+	if a.view == viewEvents {
+		a.events.follow = f.cursor == 0
+	}
+}
+
+func (f *fleet) navigate(m draw.Move) { f.choose(f.cursor + m.Rows(f.height(), f.length())) }
+
+func (f *fleet) height() int {
+	if lay := f.focus.lay; f.focus.view == viewEvents {
+		return max(1, lay.body()-lay.chrome()-1-pick(f.focus.events.follow, 0, eventsFoot))
+	}
+	_, h := f.strand(f.focus).Place()
+	return max(1, h)
+}
+
+// eventsFoot is how many lines the event under the cursor gets below the list.
+const eventsFoot = 3
+
+// window scrolls to the cursor and returns the rows that can be seen.
+func (f *fleet) window() []seat {
+	h := f.height()
+	f.offset = max(0, min(max(f.offset, f.cursor-h+1), f.cursor, f.length()-h))
+	f.extend(f.offset + h)
+	return f.seats[f.offset:min(len(f.seats), f.offset+h)]
+}
+
+// windowOf is the half-open range of an App's locks that can be seen.
+func (f *fleet) windowOf(a *App) (from, to int) {
+	from = len(a.locks.IDs)
+	for _, s := range f.seats[min(f.offset, len(f.seats)):min(len(f.seats), f.offset+f.height())] {
+		if f.apps[s.app] == a && s.row < len(a.locks.IDs) {
+			from, to = min(from, s.row), s.row+1
+		}
+	}
+	return min(from, to), to
+}
