@@ -69,7 +69,7 @@ func checkExpression(t *testing.T, expr string) {
 	}
 	for _, s := range selector.FindAllStringSubmatch(expr, -1) {
 		for _, m := range matcher.FindAllStringSubmatch(s[2], -1) {
-			if !slices.Contains(append(known[base(s[1])], "job", "instance"), m[1]) {
+			if !slices.Contains(append(known[base(s[1])], "job", "instance", "deployment"), m[1]) {
 				t.Errorf("%s: %s has no label %s", expr, s[1], m[1])
 			}
 			if strings.Contains(m[3], "$") {

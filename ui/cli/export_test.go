@@ -387,11 +387,16 @@ type served struct {
 
 func exportNodes(t *testing.T, urls ...string) *served {
 	t.Helper()
+	return exportWith(t, "DLOCK_NODES="+strings.Join(urls, " "))
+}
+
+func exportWith(t *testing.T, env ...string) *served {
+	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	address, code := make(firstLine, 1), make(chan int, 1)
 	var errs bytes.Buffer
 	go func() {
-		env := []string{"DLOCK_NODES=" + strings.Join(urls, " "), "DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=100ms"}
+		env := append([]string{"DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=100ms"}, env...)
 		code <- Main(ctx, []string{"export", "--listen", "127.0.0.1:0"}, env, strings.NewReader(""), address, &errs)
 	}()
 	x := &served{exporting: &exporting{t: t, client: &http.Client{Transport: &http.Transport{}}}}

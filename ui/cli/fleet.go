@@ -29,7 +29,7 @@ func (p *program) deployments() []*program {
 func (p *program) prepareFleet(c *cobra.Command) error {
 	names := p.settings.Several()
 	if c.Annotations[several] == "" {
-		return usage("%s works on one deployment, and %s names %d; choose one, such as --profile %s", c.CommandPath(), p.settings.From("profile"), len(names), text.Shell(names[0]))
+		return usage("%s works on one deployment, and %s names %d; choose one, such as --profile %s", c.Name(), p.settings.From("profile"), len(names), text.Shell(names[0]))
 	}
 	p.split(names)
 	for _, d := range p.fleet {

@@ -101,10 +101,10 @@ func (f *fleet) update(msg tea.Msg) cmd {
 
 func (f *fleet) onKey(k draw.Key) cmd {
 	a := f.focus
-	overview := f.joint() && a.inOverview()
+	overview := f.joint() && (a.inOverview() || f.atTop() && words.QuorumLost(f.worst().shown.Target))
 	next := a.onKey(k)
-	if overview && a.view == viewNodes {
-		f.focus = f.worst() // the panel was about that deployment
+	if overview && a.view == viewNodes && a.from == a.home { // not by enter on a row
+		f.focus = f.worst() // nobody has chosen a row, and the screen has warned of these nodes
 	}
 	return next
 }

@@ -27,12 +27,16 @@ func (f *fleet) headerLines(h int) int { return 1 + min(len(f.apps), max(2, h/6)
 // header has a line for each deployment. Where those are too many, the worst have a line
 // and the others share the last.
 func (f *fleet) header(sc *scene) []string {
+	dialog := f.focus.asking() || f.focus.undoing != nil
+	if dialog && !sc.lay.boxed {
+		sc.lay.header = 1 // the dialog needs the room, and is about one deployment
+	}
 	top, scenes := *sc, f.scenes(sc)
 	top.title = f.focus.conf.Deployment + "  " + sc.title
 	if sc.env == f.focus.conf.Deployment {
 		top.title = sc.title
 	}
-	if f.joint() && !f.focus.asking() && f.focus.undoing == nil {
+	if f.joint() && !dialog {
 		// The lines below tell of a deployment that lags. Without them the worst has to.
 		top = *slices.MaxFunc(scenes, func(a, b *scene) int {
 			return cmp.Or(firstIf(answered(b.snap), answered(a.snap)), dataAt(a.snap).Compare(dataAt(b.snap)))

@@ -16,7 +16,13 @@ import (
 
 // send gives a message to the app and carries out what comes of it.
 func (s *screen) send(msg tea.Msg) {
-	_, c := s.app.Update(msg)
+	var c tea.Cmd
+	if f := s.app.fleet; f != nil {
+		_, c = f.Update(msg)
+		s.app = f.focus
+	} else {
+		_, c = s.app.Update(msg)
+	}
 	if s.app.asking() {
 		s.view() // as the framework does; the dialog arms only for what was drawn
 	}
