@@ -116,6 +116,10 @@ func (l *Libraries) Identify(c Clues) Identity {
 	var is Identity
 	if home || name&saysLock != 0 {
 		is = calledLock(name, value, life, home)
+		// Trade locks in prices, rates and stock. A small number may also be a process in a container.
+		if is.Is == Lock && !home && (isAmount(e.Value) || isQuantity(e.Value) && !MatchesAny(l.Named, e.Key)) {
+			return Identity{Perhaps, noHolder}
+		}
 	} else {
 		is = notCalledLock(name, value, life, c.Process, known && !slices.Contains(d.Candidates, d.Library))
 	}

@@ -69,6 +69,23 @@ func isQuantity(v string) bool {
 	return n < len(v) || whole != 1 && whole < pidLeast
 }
 
+// isAmount reports a price or a rate: 19.99, $20, 19,99 EUR, 4.5%. A time has more digits.
+func isAmount(v string) bool {
+	v = strings.Trim(v, `"`)
+	number := strings.Trim(v, "$€£¥% ")
+	for _, code := range [...]string{"USD", "EUR", "GBP", "JPY", "CNY", "INR", "CHF"} {
+		number = strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(number, code), code))
+	}
+	n := leadingDigits(number)
+	if n == 0 || n > 9 {
+		return false
+	}
+	if n == len(number) {
+		return number != v
+	}
+	return (number[n] == '.' || number[n] == ',') && n+1+leadingDigits(number[n+1:]) == len(number)
+}
+
 // isService reports a host with a port that servers commonly have, which is no host:pid.
 func isService(v string) bool {
 	switch _, port, _ := strings.Cut(v, ":"); port {

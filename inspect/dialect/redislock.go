@@ -15,6 +15,9 @@ func (redislock) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	token, told := v[:size], v[size:]
+	if told == "==" {
+		return mutex(e, Possible, Holder{}), true // padding names no owner
+	}
 	if told == "" {
 		if all(token, size, isAlnum) {
 			return among(e, Possible, Holder{}, "redislock", "redlock-py"), true

@@ -137,6 +137,8 @@ func (v Voice) aftermath(r *Release) text.Safe {
 	switch {
 	case next.Holds && !old && r.Outcome != inspect.OutCameBack:
 		return v.Owner(next) + " holds it now: a new holder, leave it alone."
+	case r.Freed && r.Before.Has(inspect.Data):
+		return "The key is gone."
 	case r.Freed:
 		return "FREE: a client can take it now."
 	case r.Reserved != "":
