@@ -20,6 +20,8 @@ var layers = []string{
 	"ui/cli",
 	"ui/tui ui/settings",
 	"ui/tui/draw ui/document ui/option",
+	"ui/reach",
+	"ui/shell",
 	"ui/words",
 	"ui/text demo",
 	"inspect/record inspect/metrics",

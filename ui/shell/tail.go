@@ -1,0 +1,73 @@
+package shell
+
+import (
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+)
+
+// tail keeps the end of what a command writes to w.
+type tail struct {
+	r, w *os.File
+	most int
+	read chan struct{}
+
+	mu   sync.Mutex
+	kept []byte
+}
+
+func newTail(most int) (*tail, error) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	t := &tail{r: r, w: w, most: most, read: make(chan struct{})}
+	go func() {
+		defer close(t.read)
+		_, _ = io.Copy(t, r)
+	}()
+	return t, nil
+}
+
+func (t *tail) Write(b []byte) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.kept = append(t.kept, b...)
+	t.kept = t.kept[max(0, len(t.kept)-t.most):]
+	return len(b), nil
+}
+
+// finish returns what was kept, once the command has ended.
+func (t *tail) finish() string {
+	_ = t.w.Close()
+	select {
+	case <-t.read:
+	case <-time.After(parting): // a daemon has inherited the pipe
+	}
+	_ = t.r.Close()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return string(t.kept)
+}
+
+// login matches the user and password of a URL, as of a proxy that a command complains of.
+var login = regexp.MustCompile(`://\S*@`)
+
+// lastWords joins the last lines that fit into a message. Banners come first, and
+// causes last.
+func lastWords(said string) string {
+	const mostLines, mostBytes = 3, 200
+	var lines []string
+	for line := range strings.Lines(login.ReplaceAllString(said, "://[hidden]@")) {
+		if line = strings.TrimSuffix(strings.TrimSpace(line), "."); line != "" {
+			lines = append(lines, strings.ToValidUTF8(line[:min(len(line), mostBytes)], ""))
+		}
+	}
+	for len(lines) > mostLines || len(strings.Join(lines, "; ")) > mostBytes {
+		lines = lines[1:]
+	}
+	return strings.Join(lines, "; ")
+}
