@@ -18,7 +18,7 @@ func (c *cluster) connect(t target, o Options, connected func(context.Context, *
 		pipelinePool = -1 // none: pipelines have the same connections as the rest
 	}
 	c.client = redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs: t.addrs, Username: t.username, Password: t.password, TLSConfig: t.tls, Protocol: 2,
+		Addrs: t.addrs, Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), TLSConfig: t.tls, Protocol: 2,
 		DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
 		PoolSize: o.PoolSize, PipelinePoolSize: pipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 		// MaxRedirects stays: a moved slot is no failure.

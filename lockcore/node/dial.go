@@ -13,16 +13,23 @@ func (o Options) tlsFor(t target) *tls.Config {
 	if t.network == "unix" || t.tls == nil && !o.TLS {
 		return nil
 	}
-	if o.TLSConfig == nil {
-		return &tls.Config{MinVersion: tls.VersionTLS12}
+	c := &tls.Config{MinVersion: tls.VersionTLS12}
+	if o.TLSConfig != nil {
+		c = o.TLSConfig.Clone()
 	}
-	return o.TLSConfig.Clone()
+	c.InsecureSkipVerify = c.InsecureSkipVerify || t.insecure
+	return c
 }
 
 // dialing settles TLS for a target, and returns options whose dialer does it.
-func (o Options) dialing(t *target) Options {
-	t.tls = o.tlsFor(*t)
-	o.Dialer = o.dialer(t.tls)
+func (n *Node) dialing(o Options, t *target) Options {
+	c := o.tlsFor(*t)
+	t.tls, o.Dialer = c, o.dialer(c)
+	if o.Via != nil {
+		o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			return n.tunnel(ctx, network, addr, c)
+		}
+	}
 	return o
 }
 
@@ -43,20 +50,26 @@ func (o Options) dialer(c *tls.Config) func(ctx context.Context, network, addr s
 		if c == nil {
 			return raw, nil
 		}
-		config := c
-		if c.ServerName == "" {
-			config = c.Clone()
-			if config.ServerName, _, err = net.SplitHostPort(addr); err != nil {
-				config.ServerName = addr
-			}
-		}
-		conn := tls.Client(raw, config)
-		if err := conn.HandshakeContext(ctx); err != nil {
+		conn, err := handshake(ctx, raw, addr, c)
+		if err != nil {
 			raw.Close()
 			return nil, &StageError{TLS, err}
 		}
-		return &tlsConn{conn}, nil
+		return conn, nil
 	}
+}
+
+// handshake begins TLS with the server at addr.
+func handshake(ctx context.Context, raw net.Conn, addr string, c *tls.Config) (net.Conn, error) {
+	if c.ServerName == "" {
+		c = c.Clone()
+		var err error
+		if c.ServerName, _, err = net.SplitHostPort(addr); err != nil {
+			c.ServerName = addr
+		}
+	}
+	conn := tls.Client(raw, c)
+	return &tlsConn{conn}, conn.HandshakeContext(ctx)
 }
 
 // noting has a dialer remember whether the server is on this machine.

@@ -54,6 +54,9 @@ type Options struct {
 	// SentinelUsername and SentinelPassword are for the sentinels, which
 	// have accounts of their own. They are not given the data nodes'.
 	SentinelUsername, SentinelPassword string
+	// PasswordSource and SentinelPasswordSource take the place of Password and
+	// SentinelPassword where those change; nil for none.
+	PasswordSource, SentinelPasswordSource PasswordSource
 	// DB is used where the URL names none.
 	DB int
 	// PoolSize bounds the connections to the node, without subscriptions; 0
@@ -80,6 +83,11 @@ type Options struct {
 	// and returns a plain connection: where TLS is asked for, it is spoken
 	// over that. nil means net.Dialer.
 	Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Via takes the place of Dialer for a tunnel that does not tell when it has
+	// connected, as the input and output of ssh -W. A connection counts as made when
+	// the server has answered PING or the TLS handshake. The connection itself must
+	// limit the wait for its first byte, as a rule to less than DialTimeout.
+	Via func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // Topology is what stands behind a URL.
@@ -108,6 +116,8 @@ type Node struct {
 	client   redis.UniversalClient
 	target   target
 	options  Options
+	life     context.Context // ends when the node is closed
+	end      context.CancelFunc
 	nameless atomic.Bool // the server refuses CLIENT SETNAME
 	nearby   atomic.Bool // the host's name was found to mean this machine
 	made     atomic.Int64
@@ -129,6 +139,7 @@ type Node struct {
 //	redis+sentinel://[user:password@]h1,h2,h3/master[/db]
 //	redis+cluster://[user:password@]h1,h2,h3[/db]
 //
+// The forms of other tools are read too; docs/connecting.md lists them.
 // It does no I/O. The error never repeats the URL, which may hold a password.
 func Open(rawURL string, o Options) (*Node, error) {
 	t, err := parse(rawURL)
@@ -139,12 +150,12 @@ func Open(rawURL string, o Options) (*Node, error) {
 		t.username = o.Username
 	}
 	if t.password == "" {
-		t.password = o.Password
+		t.password, t.source = o.Password, o.PasswordSource
 	}
 	if t.db < 0 {
 		t.db = o.DB
 	}
-	if t.username != "" && t.password == "" || o.SentinelUsername != "" && o.SentinelPassword == "" {
+	if t.username != "" && t.password == "" && t.source == nil || o.SentinelUsername != "" && o.SentinelPassword == "" && o.SentinelPasswordSource == nil {
 		return nil, errors.New("a user name is given without its password, so nobody can be logged in; a password alone is written redis://:password@host")
 	}
 	if o.Timeout <= 0 {
@@ -159,21 +170,22 @@ func Open(rawURL string, o Options) (*Node, error) {
 // open makes a node of a target and options that are complete.
 func open(t target, o Options) *Node {
 	n := &Node{name: o.Name, addr: t.display(), topology: t.topology, db: t.db, timeout: o.Timeout, target: t, options: o}
+	n.life, n.end = context.WithCancel(context.Background())
 	if n.name == "" {
 		n.name = n.addr
 	}
 	if t.network == "tcp" {
 		o.Dialer = n.noting(o.Dialer)
 	}
-	o = o.dialing(&t)
+	o = n.dialing(o, &t)
 	if t.topology == Cluster {
 		n.cluster = newCluster(n)
 		n.client = n.cluster.connect(t, o, n.connected)
 	} else {
 		n.client = connect(t, o, n.connected)
 	}
-	if s := NewSecrets(t.username, t.password, o.SentinelUsername, o.SentinelPassword); len(s.words) > 0 {
-		n.client.AddHook(redaction{s})
+	if s := NewSecrets(t.username, t.password, o.SentinelUsername, o.SentinelPassword).With(t.source, o.SentinelPasswordSource); !s.None() {
+		n.client.AddHook(redaction{s, t.source})
 	}
 	watchStages(n.client, t.topology)
 	if o.ReadOnly {
@@ -204,17 +216,21 @@ func connect(t target, o Options, connected func(context.Context, *redis.Conn) e
 	}
 	switch t.topology {
 	case Sentinel:
+		if o.SentinelPasswordSource != nil {
+			connected = o.sentinelLogin(connected)
+			o.SentinelUsername, o.SentinelPassword = "", ""
+		}
 		return redis.NewFailoverClient(&redis.FailoverOptions{
 			MasterName: t.master, SentinelAddrs: t.addrs,
 			SentinelUsername: o.SentinelUsername, SentinelPassword: o.SentinelPassword,
-			Username: t.username, Password: t.password, DB: t.db, TLSConfig: t.tls, Protocol: 2,
+			Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
 			DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: poolTimeout,
 			PoolSize: o.PoolSize, PipelinePoolSize: pipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 			ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, Dialer: o.Dialer, OnConnect: connected,
 		})
 	default:
 		return redis.NewClient(&redis.Options{
-			Network: t.network, Addr: t.addrs[0], Username: t.username, Password: t.password, DB: t.db, TLSConfig: t.tls, Protocol: 2,
+			Network: t.network, Addr: t.addrs[0], Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
 			DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: poolTimeout,
 			PoolSize: o.PoolSize, PipelinePoolSize: pipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 			ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, MaintNotificationsConfig: quiet, Dialer: o.Dialer, OnConnect: connected,
@@ -341,6 +357,7 @@ func (n *Node) introduce(ctx context.Context, cn *redis.Conn) error {
 // Close drops all connections, also those to the node's servers. Commands sent
 // afterwards fail.
 func (n *Node) Close() error {
+	n.end()
 	n.mu.Lock()
 	n.closed = true
 	servers, sentinels := n.servers, n.sentinels

@@ -187,7 +187,7 @@ func TestClassifyGoesByTheErrorCode(t *testing.T) {
 }
 
 func TestAHostIsNoURL(t *testing.T) {
-	for _, host := range []string{"localhost", "127.0.0.1:6379", "localhost:6379", "[::1]:6379", "a:1,b:2", "/run/redis.sock", ""} {
+	for _, host := range []string{"localhost", "user:password", ":6379", "/run/redis.sock", ""} {
 		if _, err := Open(host, Options{}); err == nil || !strings.Contains(err.Error(), "must start with redis://") {
 			t.Errorf("%q: %v", host, err)
 		}

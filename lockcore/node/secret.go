@@ -15,7 +15,29 @@ import (
 // command's arguments, and those of AUTH and HELLO are credentials. The zero
 // value knows none and still cuts such arguments off. It is immutable and safe
 // for concurrent use.
-type Secrets struct{ words []string }
+type Secrets struct {
+	words   []string
+	sources []PasswordSource
+}
+
+// With also hides whatever the sources give out; nil ones are passed over.
+func (s Secrets) With(sources ...PasswordSource) Secrets {
+	s.sources = slices.DeleteFunc(slices.Concat(s.sources, sources), func(p PasswordSource) bool { return p == nil })
+	return s
+}
+
+// in returns the secrets to look for in a text, the longest first.
+func (s Secrets) in(text string) []string {
+	words := s.words
+	for _, source := range s.sources {
+		for _, word := range source.Secrets().words {
+			if strings.Contains(text, word) {
+				words = NewSecrets(append(slices.Clip(words), word)...).words
+			}
+		}
+	}
+	return words
+}
 
 // NewSecrets returns what hides the given words; empty ones are passed over.
 func NewSecrets(words ...string) Secrets {
@@ -35,7 +57,7 @@ func NewSecrets(words ...string) Secrets {
 }
 
 // None reports whether there is nothing to hide.
-func (s Secrets) None() bool { return len(s.words) == 0 }
+func (s Secrets) None() bool { return len(s.words) == 0 && len(s.sources) == 0 }
 
 const hidden = "[hidden]"
 
@@ -70,7 +92,7 @@ func (s Secrets) Redact(text string) string {
 	if before, _, found := strings.Cut(text, echo); found {
 		text = before + "with arguments " + hidden
 	}
-	for _, word := range s.words {
+	for _, word := range s.in(text) {
 		switch {
 		case !strings.Contains(text, word):
 		case slices.Contains(ordinaryWords, word):
@@ -152,7 +174,18 @@ func (e *redactedError) Error() string { return e.text }
 func (e *redactedError) RedisError() {}
 
 // redaction cleans each error that a client returns.
-type redaction struct{ secrets Secrets }
+type redaction struct {
+	secrets Secrets
+	source  PasswordSource // nil for none
+}
+
+// seen cleans an error, and tells the source if its password was refused.
+func (r redaction) seen(err error) error {
+	if r.source != nil && Classify(err) == Unauthorized {
+		r.source.Refused()
+	}
+	return r.secrets.clean(err)
+}
 
 func (redaction) DialHook(next redis.DialHook) redis.DialHook {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) { return next(ctx, network, addr) }
@@ -164,7 +197,7 @@ func (r redaction) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		if err == nil {
 			return nil
 		}
-		err = r.secrets.clean(err)
+		err = r.seen(err)
 		cmd.SetErr(err)
 		return err
 	}
@@ -175,9 +208,9 @@ func (r redaction) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 		err := next(ctx, cmds)
 		for _, cmd := range cmds {
 			if own := cmd.Err(); own != nil {
-				cmd.SetErr(r.secrets.clean(own))
+				cmd.SetErr(r.seen(own))
 			}
 		}
-		return r.secrets.clean(err)
+		return r.seen(err)
 	}
 }

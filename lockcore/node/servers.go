@@ -124,13 +124,14 @@ func (n *Node) sentinel(addr string) (*redis.Client, error) {
 		return c, nil
 	}
 	t := target{topology: Single, network: "tcp", addrs: []string{addr}, username: n.options.SentinelUsername, password: n.options.SentinelPassword, tls: n.target.tls}
-	o := n.options.dialing(&t)
+	t.source, t.insecure = n.options.SentinelPasswordSource, n.target.insecure
+	o := n.dialing(n.options, &t)
 	c, ok := connect(t, o, n.introduce).(*redis.Client)
 	if !ok {
 		return nil, errors.New("no client for a sentinel")
 	}
-	if s := NewSecrets(t.username, t.password); len(s.words) > 0 {
-		c.AddHook(redaction{s})
+	if s := NewSecrets(t.username, t.password).With(t.source); !s.None() {
+		c.AddHook(redaction{s, t.source})
 	}
 	watchStages(c, Single)
 	if n.sentinels == nil {

@@ -24,8 +24,12 @@ const (
 	SentinelLookup Stage = "sentinel lookup"
 	// Dial finds the host and connects to it.
 	Dial Stage = "dial"
+	// Via stands for Dial where a tunnel makes the connection.
+	Via Stage = "via"
 	// TLS agrees on encryption and checks certificates.
 	TLS Stage = "TLS"
+	// Password asks a [PasswordSource].
+	Password Stage = "password"
 	// Hello is the first command.
 	Hello Stage = "HELLO"
 	// Auth is logging in.

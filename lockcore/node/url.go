@@ -1,10 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -18,6 +20,8 @@ type target struct {
 	username, password string
 	db                 int // -1: the URL names none
 	tls                *tls.Config
+	insecure           bool           // the certificate is not checked
+	source             PasswordSource // takes the place of password; nil for none
 }
 
 // display is how the target is shown; it holds no secret.
@@ -37,20 +41,27 @@ const (
 
 var errTwoDatabases = errors.New("the URL names the database twice, as a path and as db=N")
 
+var errSeveralHosts = errors.New("the URL lists several hosts; give --node once per independent server, or use redis+cluster:// or redis+sentinel://")
+
 var errNoScheme = errors.New("the URL must start with redis://, rediss://, unix://, redis+sentinel:// or redis+cluster://")
 
 // parse reads a node URL. Its errors never contain any part of the URL, since
 // every part of a mistyped URL may be a piece of a password.
 func parse(rawURL string) (target, error) {
-	if !strings.Contains(rawURL, "://") {
-		return target{}, errNoScheme
+	rawURL, err := withScheme(rawURL)
+	if err != nil {
+		return target{}, err
 	}
 	rawURL, hosts := splitHosts(rawURL)
 	u, err := url.Parse(rawURL)
 	if err != nil {
 		return target{}, errors.New("the URL cannot be read; it looks like redis://[user:password@]host[:port][/db], and " + hint)
 	}
-	if u.Fragment != "" || u.RawFragment != "" {
+	kind, encrypted, err := readScheme(u.Scheme)
+	if err != nil {
+		return target{}, err
+	}
+	if u.Fragment != "" && (kind != "sentinel" || strings.Contains(u.Fragment, "@")) {
 		return target{}, errors.New("the URL has a '#' in it; " + hint)
 	}
 	t := target{topology: Single, db: -1}
@@ -58,27 +69,30 @@ func parse(rawURL string) (target, error) {
 		t.username = u.User.Username()
 		t.password, _ = u.User.Password()
 	}
-	query := u.Query()
-	for name := range query {
-		if name != "db" {
-			return target{}, errors.New("the URL has an unknown parameter after '?'; only db=N is accepted there, and " + hint)
-		}
+	params, err := readParameters(u.RawQuery, encrypted)
+	if err != nil {
+		return target{}, err
 	}
-	db := query.Get("db")
+	if params.master != "" && kind != "sentinel" {
+		return target{}, errors.New("the URL names a master and no sentinels; write redis+sentinel://h1,h2,h3/mymaster/0")
+	}
+	if params.encrypted && kind != "unix" {
+		t.tls, t.insecure = &tls.Config{MinVersion: tls.VersionTLS12}, params.insecure
+	}
+	db := params.db
 	path := strings.Trim(u.Path, "/")
 
-	switch u.Scheme {
-	case "redis", "rediss":
-		if len(hosts) > 1 {
-			return target{}, errors.New("the URL lists several hosts; give --node once per independent server, or use redis+cluster:// or redis+sentinel://")
+	switch kind {
+	case "":
+		switch {
+		case len(hosts) > 1 && slices.Contains(hosts, ""):
+			return target{}, errNoHost
+		case len(hosts) > 1:
+			return target{}, errSeveralHosts
 		}
 		t.network = "tcp"
 		if t.addrs, err = addresses(hosts, redisPort); err != nil {
 			return target{}, err
-		}
-		if u.Scheme == "rediss" {
-			host, _, _ := net.SplitHostPort(t.addrs[0])
-			t.tls = &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
 		}
 		if path != "" {
 			if db != "" {
@@ -91,12 +105,20 @@ func parse(rawURL string) (target, error) {
 			return target{}, errors.New("a unix URL needs an absolute path: unix:///run/redis.sock")
 		}
 		t.network, t.addrs = "unix", []string{u.Path}
-	case "redis+sentinel":
+	case "sentinel":
 		t.topology = Sentinel
 		if t.addrs, err = addresses(hosts, sentinelPort); err != nil {
 			return target{}, err
 		}
 		master, rest, _ := strings.Cut(path, "/")
+		// Lettuce has the database in the path, and the master behind it.
+		named := cmp.Or(params.master, u.Fragment)
+		if strings.Trim(path, "0123456789") == "" && (named != "" || strings.Contains(u.Scheme, "-")) {
+			master, rest = named, path
+		}
+		if cmp.Or(params.master, master) != master || cmp.Or(u.Fragment, master) != master {
+			return target{}, errors.New("the URL names two masters; write redis+sentinel://h1,h2,h3/mymaster/0")
+		}
 		if master == "" {
 			return target{}, errors.New("a sentinel URL needs the master's name: redis+sentinel://h1,h2,h3/mymaster/0")
 		}
@@ -104,7 +126,7 @@ func parse(rawURL string) (target, error) {
 		if rest != "" {
 			db = rest
 		}
-	case "redis+cluster":
+	case "cluster":
 		t.topology = Cluster
 		if t.addrs, err = addresses(hosts, redisPort); err != nil {
 			return target{}, err
@@ -115,8 +137,6 @@ func parse(rawURL string) (target, error) {
 		if path != "" {
 			db = path
 		}
-	default:
-		return target{}, errNoScheme
 	}
 	if db != "" {
 		n, err := strconv.Atoi(db)
@@ -145,12 +165,24 @@ func splitHosts(rawURL string) (string, []string) {
 	if scheme == "unix" {
 		return rawURL, hosts
 	}
+	for i := range hosts {
+		hosts[i] = strings.TrimSpace(hosts[i])
+	}
 	first := hosts[0]
 	return scheme + "://" + authority[:at] + first + rest[end:], hosts
 }
 
-// addresses completes hosts with a port.
+var errNoHost = errors.New("the URL has a comma with no host beside it; add the host, or take the comma away")
+
+// addresses completes hosts with a port. No host means this machine only in a URL that
+// names no other: a password must not go here because a variable was empty.
 func addresses(hosts []string, port string) ([]string, error) {
+	if len(hosts) > 1 {
+		hosts = slices.DeleteFunc(hosts, func(h string) bool { return h == "" })
+		if len(hosts) == 0 || slices.ContainsFunc(hosts, func(h string) bool { return (h[0] == ':') != (hosts[0][0] == ':') }) {
+			return nil, errNoHost
+		}
+	}
 	var out []string
 	for _, h := range hosts {
 		u, err := url.Parse("redis://" + h)
@@ -172,6 +204,37 @@ func addresses(hosts []string, port string) ([]string, error) {
 	return out, nil
 }
 
+// URL is what a node's URL says, without its secrets.
+type URL struct {
+	Topology Topology
+	// Addrs are of the form host:port, or the path of a socket.
+	Addrs []string
+	// Insecure says that with TLS the certificate is not to be checked.
+	TLS, Insecure bool
+	HasPassword   bool
+}
+
+// ParseURL reads a node's URL. The error is that of [Open].
+func ParseURL(rawURL string) (URL, error) {
+	t, err := parse(rawURL)
+	return URL{Topology: t.topology, Addrs: t.addrs, TLS: t.tls != nil, Insecure: t.insecure, HasPassword: t.password != ""}, err
+}
+
+// scheme is the target's scheme as dlock writes it.
+func (t target) scheme() string {
+	scheme := "redis"
+	switch {
+	case t.network == "unix":
+		return "unix"
+	case t.tls != nil:
+		scheme = "rediss"
+	}
+	if t.topology != Single {
+		scheme += "+" + string(t.topology)
+	}
+	return scheme
+}
+
 // Mask returns a node's URL as it may be shown: complete, and with [hidden] in
 // place of its password. The error is that of [Open].
 func Mask(rawURL string) (string, error) {
@@ -179,9 +242,8 @@ func Mask(rawURL string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	scheme, _, _ := strings.Cut(rawURL, "://")
 	var b strings.Builder
-	b.WriteString(strings.ToLower(scheme) + "://")
+	b.WriteString(t.scheme() + "://")
 	switch {
 	case t.password != "":
 		b.WriteString(t.username + ":[hidden]@")
@@ -199,6 +261,9 @@ func Mask(rawURL string) (string, error) {
 		b.WriteString("?db=" + strconv.Itoa(t.db))
 	default:
 		b.WriteString("/" + strconv.Itoa(t.db))
+	}
+	if t.insecure {
+		b.WriteString("?ssl_cert_reqs=none")
 	}
 	return b.String(), nil
 }

@@ -56,7 +56,7 @@ func aclRoles() []string {
 func (p *program) printACL(name string) error {
 	role := acls[slices.IndexFunc(acls, func(r aclRole) bool { return r.name == name })]
 	lines := role.lines
-	if len(role.cluster) > 0 && slices.ContainsFunc(p.settings.Nodes, func(url string) bool { return strings.HasPrefix(url, "redis+cluster") }) {
+	if len(role.cluster) > 0 && p.settings.OnCluster() {
 		lines = append(slices.Clone(lines), role.cluster...)
 	}
 	_, err := io.WriteString(p.stdout, strings.Join(lines, "\n")+"\n")

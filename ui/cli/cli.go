@@ -16,6 +16,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/option"
 	"dlock/ui/settings"
+	"dlock/ui/shell"
 	"dlock/ui/text"
 	"dlock/ui/tui"
 )
@@ -45,6 +46,8 @@ type program struct {
 	// readSecret asks a person on the terminal and shows nothing of the answer.
 	readSecret func(ctx context.Context, prompt string) (string, error)
 
+	// life ends when the program is asked to.
+	life     context.Context
 	settings settings.Settings
 	format   string // what -o asks for, or the command's default
 	debug    *slog.Logger
@@ -77,6 +80,7 @@ func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *progra
 		debug:      slog.New(slog.DiscardHandler),
 	}
 	p.connect = p.connectNodes
+	p.life, p.settings.Terminal = context.Background(), shell.NewTerminal()
 	return p
 }
 
@@ -102,6 +106,7 @@ func (p *program) main(ctx context.Context, args []string) int {
 }
 
 func (p *program) run(ctx context.Context, args []string) error {
+	p.life = ctx
 	root := p.root()
 	// Without arguments of its own cobra reads those of the process.
 	root.SetArgs(append([]string{}, args...))

@@ -2,11 +2,14 @@ package cli
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
+	"dlock/ui/settings"
 )
 
 // inspector is what the commands need of inspect.Inspector.
@@ -27,6 +30,7 @@ type inspector interface {
 type connection struct {
 	inspector
 	addrs []string
+	nodes []*node.Node // none for a recording
 	close func()
 }
 
@@ -37,14 +41,33 @@ func (p *program) open(readOnly bool) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.settings.Insecure {
-		p.say("%s: the nodes' certificates are not checked, so anybody in between can read and change everything", p.settings.From("insecure"))
+	if by := p.settings.InsecureBy(); by != "" {
+		p.say("%s: the nodes' certificates are not checked, so anybody in between can read and change everything", by)
 	}
 	for _, file := range p.settings.Exposed {
 		p.say("%s can be read by everybody on this machine, and a password is in it; make it yours alone (chmod 600)", file)
 	}
+	if err := p.approach(c.nodes, settings.ToLook); err != nil {
+		c.close()
+		return nil, err
+	}
 	c.inspector = &guarded{inspector: c.inspector, redactor: p.redactor(), debug: p.debug}
 	return c, nil
+}
+
+// approach runs the commands that the nodes need, while a person can still answer them.
+func (p *program) approach(nodes []*node.Node, purpose settings.Purpose) error {
+	if note := p.settings.IgnoredProxy(); note != "" {
+		p.say("%s", note)
+	}
+	err := p.settings.Approach(p.life, nodes, purpose)
+	switch {
+	case err == nil:
+		return nil
+	case p.life.Err() != nil:
+		return quiet(exitInterrupted)
+	}
+	return usage("%s", err)
 }
 
 // inspected makes the configured nodes for inspection. Nothing is sent yet.
@@ -71,7 +94,7 @@ func (p *program) connectNodes(readOnly bool) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{close: func() { node.CloseAll(nodes) }}
+	c := &connection{nodes: nodes, close: func() { node.CloseAll(nodes) }}
 	for _, n := range nodes {
 		c.addrs = append(c.addrs, n.Addr())
 	}
@@ -80,7 +103,12 @@ func (p *program) connectNodes(readOnly bool) (*connection, error) {
 		c.inspector = inspect.New(nodes, config)
 		return c, nil
 	}
-	m := openMemory(p.settings.StateDir, c.addrs, time.Now)
+	place := c.addrs
+	if p.settings.Tunnel != nil {
+		// Behind two bastions the same address is two servers.
+		place = append([]string{fmt.Sprintf("via %x", sha256.Sum256([]byte(p.settings.Via)))}, place...)
+	}
+	m := openMemory(p.settings.StateDir, place, time.Now)
 	m.strict = p.strictAges
 	config.Earlier, config.UsedBefore = m.since, m.usedBefore
 	c.inspector = &remembering{inspect.New(nodes, config), m}

@@ -11,6 +11,7 @@ import (
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 	"dlock/ui/option"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 )
 
@@ -45,8 +46,7 @@ type locking struct {
 	redactor redactor
 }
 
-// openLocker connects the lock core to the configured nodes. Nothing is sent
-// yet. Close the result.
+// openLocker connects the lock core to the configured nodes. Close the result.
 func (p *program) openLocker(l lease) (*locking, error) {
 	if p.settings.ReadOnly {
 		return nil, exitWith(exitRefused, "refused by %s: nothing was sent", p.settings.ReadOnlyBy())
@@ -74,7 +74,13 @@ func (p *program) openLocker(l lease) (*locking, error) {
 		node.CloseAll(nodes)
 		return nil, usage("%s", strings.TrimPrefix(err.Error(), libraryPrefix))
 	}
-	return &locking{Locker: locker, nodes: nodes, redactor: p.redactor()}, nil
+	opened := &locking{Locker: locker, nodes: nodes, redactor: p.redactor()}
+	// After New, which adds what is to be done on each connection.
+	if err := p.approach(nodes, settings.ToLock); err != nil {
+		opened.close()
+		return nil, err
+	}
+	return opened, nil
 }
 
 // fit refuses nodes that are fewer independent servers than they seem to be, before

@@ -72,8 +72,9 @@ else from the profile, else it has a default; dlock config shows them all.
 Environment:
   DLOCK_NODES          node URLs, separated by spaces; then REDIS_URL
   DLOCK_PASSWORD       password where the URL has none; else in the file that
-                       DLOCK_PASSWORD_FILE names, else of the profile, else
-                       REDISCLI_AUTH. --askpass asks for it
+                       DLOCK_PASSWORD_FILE names, else from
+                       DLOCK_PASSWORD_COMMAND, the profile or REDISCLI_AUTH.
+                       --askpass asks for it
   DLOCK_SENTINEL_PASSWORD, DLOCK_SENTINEL_PASSWORD_FILE   for the sentinels
   DLOCK_PROFILE, DLOCK_CONFIG       which profile of which config file
   DLOCK_READ_ONLY, DLOCK_TIMEOUT …  DLOCK_ and the option's name, for most

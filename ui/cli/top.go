@@ -85,7 +85,7 @@ func (p *program) liveSource() (liveSource, error) {
 	}
 	c.Title = title(in.addrs)
 	c.Env, c.EnvColor = p.settings.Tag, p.settings.TagColor
-	if p.settings.Insecure {
+	if p.settings.InsecureBy() != "" {
 		c.Env = strings.TrimSpace(c.Env + " INSECURE")
 	}
 	return liveSource{c, thrifty{in}, audit, func() { in.close(); audit.close() }}, nil

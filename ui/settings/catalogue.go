@@ -10,19 +10,19 @@ type setting struct {
 	key      string // of a profile, "" for none
 	kind     valueKind
 	// reach says what the setting is about.
-	reach reach
+	reach scope
 	// file marks the name of a file: in a profile it is taken from the
 	// profile's folder.
 	file bool
 }
 
-// reach is what a setting is about. It decides whether the value that a profile has
+// scope is what a setting is about. It decides whether the value that a profile has
 // for it counts.
-type reach int
+type scope int
 
 const (
 	// looking is how we look at the locks. The value of a profile always counts.
-	looking reach = iota
+	looking scope = iota
 	// reaching is how the nodes are reached, and as which user. The value of a
 	// profile is meant for the profile's own nodes only: credentials must go to no
 	// others.
@@ -38,6 +38,10 @@ var catalogue = []setting{
 	{flag: "db", variable: "DLOCK_DB", key: "db", kind: numberValue, reach: reaching},
 	{flag: "user", variable: "DLOCK_USER", key: "user", reach: reaching},
 	{flag: "sentinel-user", variable: "DLOCK_SENTINEL_USER", key: "sentinel_user", reach: reaching},
+	{flag: "password-command", variable: "DLOCK_PASSWORD_COMMAND", key: "password_command", reach: reaching},
+	{flag: "password-ttl", variable: "DLOCK_PASSWORD_TTL", key: "password_ttl", kind: unitValue, reach: reaching},
+	{flag: "via", variable: "DLOCK_VIA", key: "via", reach: reaching},
+	{flag: "command-timeout", variable: "DLOCK_COMMAND_TIMEOUT", key: "command_timeout", kind: unitValue, reach: looking},
 	{flag: "tls", variable: "DLOCK_TLS", key: "tls", kind: boolValue, reach: reaching},
 	{flag: "cacert", variable: "DLOCK_CACERT", key: "cacert", reach: reaching, file: true},
 	{flag: "cert", variable: "DLOCK_CERT", key: "cert", reach: reaching, file: true},

@@ -22,10 +22,18 @@ read_only = true
 # user = "ops"
 # password_file = "prod.password"
 # password_env = "PROD_REDIS_PASSWORD"
+# Or a command that prints the password, and how long its answer is kept.
+# password_command = "gcloud auth print-access-token"
+# password_ttl = "5m"
 # The sentinels have accounts of their own.
 # sentinel_user = "ops"
 # sentinel_password_file = "prod-sentinel.password"
 # sentinel_password_env = "PROD_SENTINEL_PASSWORD"
+
+# A command whose input and output are the connection to host %h and port %p,
+# and how long commands may take to answer.
+# via = "ssh -W %h:%p bastion"
+# command_timeout = "15s"
 
 # TLS for URLs other than rediss:// too, a CA of one's own, a client
 # certificate, and the name on the servers' certificates if it is not the host's.

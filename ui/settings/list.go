@@ -65,6 +65,8 @@ func (s *Settings) List() Listing {
 				globs = append([]string{inspect.DefaultMatch}, s.Look.Locks...)
 			}
 			add("match", false, globs...)
+		case "password-command":
+			add(one.flag, true) // the line may have a secret in it
 		case "audit":
 			add("audit", false, s.AuditFile())
 		default:

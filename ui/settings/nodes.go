@@ -16,7 +16,7 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 	if err := s.anonymous(); err != nil {
 		return nil, err
 	}
-	nodes, err := node.OpenAll(s.Nodes, node.Options{
+	o := node.Options{
 		Timeout:          s.Timeout,
 		DialTimeout:      s.Timeout,
 		Username:         s.User,
@@ -27,11 +27,39 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 		TLSConfig:        tlsConfig,
 		DB:               s.DB,
 		ReadOnly:         readOnly,
-	})
+
+		PasswordSource:         s.PasswordSource,
+		SentinelPasswordSource: s.sentinelSource,
+	}
+	if s.Tunnel != nil {
+		if err := s.checkTunnel(); err != nil {
+			return nil, err
+		}
+		// Each connection costs a login, so waiting for the only one is quicker than making another.
+		o.Via, o.PoolSize, o.DialTimeout = s.Tunnel.Dial, 1, s.commandTimeout+s.Timeout
+	}
+	nodes, err := node.OpenAll(s.Nodes, o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s", s.From("node"), err)
 	}
 	return nodes, nil
+}
+
+// urls are those of the nodes' URLs that can be read.
+func (a Access) urls() (urls []node.URL) {
+	for _, raw := range a.Nodes {
+		if u, err := node.ParseURL(raw); err == nil {
+			urls = append(urls, u)
+		}
+	}
+	return urls
+}
+
+func (a Access) anyURL(is func(node.URL) bool) bool { return slices.ContainsFunc(a.urls(), is) }
+
+// OnCluster reports whether the nodes are a cluster.
+func (a Access) OnCluster() bool {
+	return a.anyURL(func(u node.URL) bool { return u.Topology == node.Cluster })
 }
 
 // anonymous refuses a user without a password if a URL has none either: nobody can
@@ -39,7 +67,7 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 func (s *Settings) anonymous() error {
 	bare := slices.ContainsFunc(s.Nodes, func(url string) bool { return userinfo(url) == nil })
 	switch {
-	case s.User != "" && s.Password == "" && bare:
+	case s.User != "" && s.Password == "" && s.PasswordSource == nil && bare:
 		return fmt.Errorf("%s names a user, and there is no password for it; set DLOCK_PASSWORD or DLOCK_PASSWORD_FILE, or add --askpass", s.origins["user"])
 	case s.SentinelUser != "" && s.SentinelPassword == "":
 		return fmt.Errorf("%s names a user of the sentinels, and there is no password for it; set DLOCK_SENTINEL_PASSWORD or DLOCK_SENTINEL_PASSWORD_FILE", s.origins["sentinel-user"])
@@ -48,11 +76,11 @@ func (s *Settings) anonymous() error {
 }
 
 // Repeated are the options to give again for another command to reach the same
-// nodes as the same user. A password may stand in those of --node, so they are
-// left to the person.
+// nodes as the same user. A password may stand in --node and --password-command,
+// so these are left to the person.
 func (s *Settings) Repeated() []string {
 	var options []string
-	for _, name := range []string{"config", "profile", "db", "user", "sentinel-user", "cacert", "cert", "key", "sni", "askpass", "tls", "insecure"} {
+	for _, name := range []string{"config", "profile", "via", "db", "user", "sentinel-user", "cacert", "cert", "key", "sni", "askpass", "tls", "insecure"} {
 		switch f := s.flags.Lookup(name); {
 		case !f.Changed:
 		case f.Value.Type() != "bool":

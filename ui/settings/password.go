@@ -2,8 +2,12 @@ package settings
 
 import (
 	"fmt"
+	"os"
 	"runtime"
 	"strings"
+
+	"dlock/lockcore/node"
+	"dlock/ui/reach"
 )
 
 // maxPassword is far beyond any password: Redis takes none of that size in
@@ -17,17 +21,24 @@ type passwordSource struct {
 	keyEnv, keyFile   string // of the profile
 	lastVar           string // a variable of other programs, after the profile
 	to                *string
+	changing          *node.PasswordSource
 }
 
 // resolvePasswords reads the passwords that no URL has.
 func (s *Settings) resolvePasswords() error {
 	sources := []passwordSource{
-		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv, keyPasswordFile, "REDISCLI_AUTH", &s.Password},
-		{"sentinel-password", "DLOCK_SENTINEL_PASSWORD", "DLOCK_SENTINEL_PASSWORD_FILE", keySentinelPasswordEnv, keySentinelPasswordFile, "", &s.SentinelPassword},
+		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv, keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource},
+		{"sentinel-password", "DLOCK_SENTINEL_PASSWORD", "DLOCK_SENTINEL_PASSWORD_FILE", keySentinelPasswordEnv, keySentinelPasswordFile, "", &s.SentinelPassword, &s.sentinelSource},
 	}
 	for _, source := range sources {
 		if source.name == "password" && s.Askpass {
 			s.origins[source.name] = Origin{FromPrompt, "--askpass"}
+			continue
+		}
+		if source.name == "password" && s.commandCounts(source) {
+			if err := s.resolvePasswordCommand(); err != nil {
+				return err
+			}
 			continue
 		}
 		value, from, err := s.readPassword(source)
@@ -42,12 +53,42 @@ func (s *Settings) resolvePasswords() error {
 	return nil
 }
 
+// commandCounts reports whether the password comes from a command. Only the option goes
+// before the variables with a password or its file.
+func (s *Settings) commandCounts(source passwordSource) bool {
+	return s.passwordCommand != "" && (s.From("password-command").Kind == FromFlag || s.env.First(source.variable, source.fileVar) == "")
+}
+
+func (s *Settings) resolvePasswordCommand() error {
+	from := s.From("password-command")
+	for _, key := range []string{keyPasswordEnv, keyPasswordFile} {
+		if _, has := s.chosen[key]; has && from.Kind == FromProfile {
+			return fmt.Errorf("%s: give password_command or %s, not both", from, key)
+		}
+	}
+	s.PasswordSource, s.origins["password"] = reach.Command(s.passwordCommand, s.Runner(), s.passwordTTL), from
+	return s.trusted(from)
+}
+
+// changingFile reads a password's file, and has it read again for each connection. A pipe
+// can be read only once.
+func (s *Settings) changingFile(source passwordSource, name, what string) (string, error) {
+	first, err := s.PasswordFile(name, what)
+	if info, gone := os.Stat(name); err == nil && gone == nil && info.Mode().IsRegular() {
+		*source.changing = reach.Reread(first, func() (string, error) {
+			password, _, err := readPasswordFile(name, what)
+			return password, err
+		})
+	}
+	return first, err
+}
+
 func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 	if value := s.env[source.variable]; value != "" {
 		return value, Origin{FromEnv, source.variable}, nil
 	}
 	if file := s.env[source.fileVar]; file != "" {
-		value, err := s.PasswordFile(file, "the file that "+source.fileVar+" names")
+		value, err := s.changingFile(source, file, "the file that "+source.fileVar+" names")
 		return value, Origin{FromEnv, source.fileVar}, err
 	}
 	byEnv, hasEnv := s.entry(source.keyEnv, reaching)
@@ -62,7 +103,7 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 		}
 		return value, byEnv.from, nil
 	case hasFile:
-		value, err := s.PasswordFile(s.path(byFile.values[0]), byFile.from.where+": the file that "+source.keyFile+" names")
+		value, err := s.changingFile(source, s.path(byFile.values[0]), byFile.from.where+": the file that "+source.keyFile+" names")
 		return value, byFile.from, err
 	}
 	return s.env[source.lastVar], Origin{FromEnv, source.lastVar}, nil
@@ -73,16 +114,21 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 // by mistake. A file that everybody can read is taken, since that is how
 // containers are given their secrets, and is told once nodes are opened.
 func (s *Settings) PasswordFile(name, what string) (string, error) {
+	password, info, err := readPasswordFile(name, what)
+	if err == nil && runtime.GOOS != "windows" && info.Mode().Perm()&0o004 != 0 {
+		s.Exposed = append(s.Exposed, what)
+	}
+	return password, err
+}
+
+func readPasswordFile(name, what string) (string, os.FileInfo, error) {
 	data, info, err := ReadSmall(name, maxPassword)
 	if err != nil {
-		return "", fmt.Errorf("%s cannot be read: %s", what, OSReason(err))
+		return "", nil, fmt.Errorf("%s cannot be read: %s", what, OSReason(err))
 	}
 	password := strings.TrimSuffix(strings.TrimSuffix(string(data), "\n"), "\r")
 	if password == "" {
-		return "", fmt.Errorf("%s is empty", what)
+		return "", nil, fmt.Errorf("%s is empty", what)
 	}
-	if runtime.GOOS != "windows" && info.Mode().Perm()&0o004 != 0 {
-		s.Exposed = append(s.Exposed, what)
-	}
-	return password, nil
+	return password, info, nil
 }

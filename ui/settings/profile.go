@@ -23,6 +23,7 @@ const maxConfigFile = 1 << 20
 type configFile struct {
 	name   string
 	shared bool // others can read it
+	open   bool // everybody can change it
 	root   map[string]any
 	lines  map[string]int // by the path of a key, see pathOf
 }
@@ -115,6 +116,7 @@ func (s *Settings) readConfig() (*configFile, error) {
 		return nil, fmt.Errorf("the file that %s names cannot be read: %s", by, OSReason(err))
 	}
 	file := &configFile{name: name, shared: runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0}
+	file.open = file.shared && info.Mode().Perm()&0o002 != 0
 	line := 0
 	if file.root, file.lines, line, err = parseTOML(data); err != nil {
 		return nil, fmt.Errorf("%s: %s", file.at(line), err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"dlock/lockcore/node"
 	"dlock/ui/option"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -43,6 +44,9 @@ func (s *Settings) Resolve(ownNodes bool) error {
 	if err := s.resolveTag(); err != nil {
 		return err
 	}
+	if err := s.resolveVia(); err != nil {
+		return err
+	}
 	return s.resolvePasswords()
 }
 
@@ -72,7 +76,7 @@ func (s *Settings) checkGlobs(name string, globs []string) error {
 
 // entry is what the profile says under a key, if that counts. An entry that is meant
 // for other nodes is remembered as unused.
-func (s *Settings) entry(key string, r reach) (entry, bool) {
+func (s *Settings) entry(key string, r scope) (entry, bool) {
 	e, ok := s.chosen[key]
 	switch {
 	case !ok, s.ownNodes && r != showing:
@@ -129,25 +133,38 @@ func (s *Settings) resolveNodes() error {
 	case len(s.Nodes) > 0:
 		from = Origin{FromFlag, "--node"}
 	case len(strings.Fields(s.env["DLOCK_NODES"])) > 0:
-		s.Nodes, from = strings.Fields(s.env["DLOCK_NODES"]), Origin{FromEnv, "DLOCK_NODES"}
+		s.Nodes, from = []string{s.env["DLOCK_NODES"]}, Origin{FromEnv, "DLOCK_NODES"}
 	case s.env["REDIS_URL"] != "":
-		s.Nodes, from = []string{strings.TrimSpace(s.env["REDIS_URL"])}, Origin{FromEnv, "REDIS_URL"}
+		s.Nodes, from = []string{s.env["REDIS_URL"]}, Origin{FromEnv, "REDIS_URL"}
 	case has:
 		s.Nodes, from = own.values, own.from
 		// Refused, since a warning would be one more line that nobody reads.
-		if s.file.shared && slices.ContainsFunc(own.values, text.HasCredentials) {
+		if s.file.shared && slices.ContainsFunc(splitAll(own.values), text.HasCredentials) {
 			return fmt.Errorf("%s: a URL has a password and others can read the file; make it yours alone (chmod 600), or use %s", from, keyPasswordFile)
 		}
 	default:
 		s.Nodes = []string{DefaultURL}
 	}
-	s.origins["node"] = from
+	s.Nodes, s.origins["node"] = splitAll(s.Nodes), from
 	if has && from.Kind == FromEnv && s.origins["profile"].Kind == FromFlag {
 		// The variable counts. But somebody who has just typed the
 		// profile's name would look at other nodes than they think.
 		return fmt.Errorf("the nodes of --profile (%s) do not count while %s is set; unset %s, or give --node", own.from, from.where, from.where)
 	}
 	return nil
+}
+
+// splitAll takes lists of URLs apart. An empty list stays as a URL that is refused, since
+// a node less would change the quorum.
+func splitAll(lists []string) (urls []string) {
+	for _, list := range lists {
+		parts := node.Split(list)
+		if len(parts) == 0 {
+			parts = []string{""}
+		}
+		urls = append(urls, parts...)
+	}
+	return urls
 }
 
 // resolveTag settles how the environment is called on screen: the profile's

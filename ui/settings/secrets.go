@@ -35,7 +35,7 @@ func (a Access) Secrets() node.Secrets {
 			secrets = append(secrets, lines...)
 		}
 	}
-	return node.NewSecrets(secrets...)
+	return node.NewSecrets(secrets...).With(a.PasswordSource, a.sentinelSource)
 }
 
 // userinfo is what stands before the hosts of a node's URL, nil if nothing

@@ -9,6 +9,8 @@ import (
 	"dlock/inspect"
 	"dlock/lockcore/node"
 	"dlock/ui/option"
+	"dlock/ui/reach"
+	"dlock/ui/shell"
 )
 
 // DefaultURL is the node that is meant where none is named.
@@ -34,6 +36,10 @@ type Settings struct {
 	StateDir      string   // has what runs remember; "" is no such folder
 	Exposed       []string // files with a password that everybody can read
 
+	// Terminal is where commands may ask during [Settings.Approach]; nil is nowhere.
+	Terminal       *shell.Terminal
+	commandTimeout time.Duration
+
 	flags    *pflag.FlagSet
 	env      Environment
 	ownNodes bool
@@ -54,8 +60,16 @@ type Access struct {
 	SentinelUser, SentinelPassword string
 	Askpass                        bool
 	TLS, Insecure                  bool
+	// PasswordSource takes the place of Password where that may change; else it is nil.
+	PasswordSource node.PasswordSource
+	// Tunnel makes connections through the command Via; nil for direct ones.
+	Tunnel *reach.Tunnel
+	Via    string
 
 	cacert, cert, key, sni string
+	sentinelSource         node.PasswordSource
+	passwordCommand        string
+	passwordTTL            time.Duration
 }
 
 // Register adds the flags of the settings to f. themes are what --theme takes.
@@ -67,6 +81,10 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.Var(option.Count(&s.DB, 0, 0, 1<<20), "db", "database number, where the URL names none")
 	f.StringVar(&s.User, "user", "", "user `name`, where the URL has none")
 	f.BoolVar(&s.Askpass, "askpass", false, "ask for the password on the terminal")
+	f.StringVar(&s.passwordCommand, "password-command", "", "`command` that prints the password or a token")
+	f.Var(option.Duration(&s.passwordTTL, defaultPasswordTTL, time.Second), "password-ttl", "how long the answer of --password-command is kept")
+	f.StringVar(&s.Via, "via", "", "connect through this `command`, as 'ssh -W %h:%p bastion'")
+	f.Var(option.Duration(&s.commandTimeout, defaultCommandTimeout, time.Millisecond), "command-timeout", "limit for --via to connect and for --password-command to answer")
 	f.StringVar(&s.SentinelUser, "sentinel-user", "", "user `name` for the sentinels, which have accounts of their own")
 	f.BoolVar(&s.TLS, "tls", false, "use TLS with URLs other than rediss:// too")
 	f.StringVar(&s.cacert, "cacert", "", "`file` of the CA that signs the servers' certificates")
@@ -74,7 +92,7 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.StringVar(&s.key, "key", "", "`file` of its private key")
 	f.StringVar(&s.sni, "sni", "", "`name` that the servers' certificates are for, if not the host's")
 	f.BoolVar(&s.Insecure, "insecure", false, "do not check the servers' certificates")
-	f.Var(option.Duration(&s.Timeout, node.DefaultTimeout, time.Millisecond), "timeout", "limit of one round trip to one node")
+	f.Var(option.Duration(&s.Timeout, node.DefaultTimeout, time.Millisecond), "timeout", "limit of one round trip to one node; 2s with --via")
 	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval", "time between two looks of the live view")
 	f.Var(option.Share(&s.Look.ScanBudget, inspect.DefaultScanBudget), "scan-budget", "share of each node's time that the live view may use for scans and for locks off the screen")
 	f.StringArrayVar(&s.Look.Match, "match", nil, "`glob` of the keys to scan for; repeatable (default \""+inspect.DefaultMatch+"\")")

@@ -114,7 +114,7 @@ func TestPrecedenceOfEverySetting(t *testing.T) {
 				if got.From != c.from || c.where != "" && (got.Where == nil || *got.Where != c.where) || c.where == "" && got.Where != nil {
 					t.Errorf("%s: from %s, %v", c.name, got.From, got.Where)
 				}
-				if c.value != "" && !slices.Equal(got.Values, []string{c.value}) {
+				if c.value != "" && !got.Secret && !slices.Equal(got.Values, []string{c.value}) {
 					t.Errorf("%s: %q, want %q", c.name, got.Values, c.value)
 				}
 				if c.value == "" && slices.Equal(got.Values, []string{values[2]}) {

@@ -3,7 +3,6 @@ package settings
 import (
 	"crypto/tls"
 	"fmt"
-	"slices"
 	"strings"
 
 	"dlock/lockcore/node"
@@ -56,5 +55,16 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 
 // encrypts reports whether TLS is used with some node.
 func (s *Settings) encrypts() bool {
-	return s.TLS || slices.ContainsFunc(s.Nodes, func(url string) bool { return strings.HasPrefix(strings.ToLower(url), "rediss:") })
+	return s.TLS || s.anyURL(func(u node.URL) bool { return u.TLS }) || len(s.urls()) < len(s.Nodes) // a wrong URL is told later
+}
+
+// InsecureBy names what says that certificates are not checked, "" if nothing does.
+func (s *Settings) InsecureBy() string {
+	switch {
+	case s.Insecure:
+		return s.From("insecure").String()
+	case s.anyURL(func(u node.URL) bool { return u.Insecure }):
+		return "ssl_cert_reqs=none in " + s.From("node").String()
+	}
+	return ""
 }

@@ -25,8 +25,7 @@ func HasCredentials(arg string) bool {
 	if !ok || !strings.Contains(rest, "@") {
 		return false
 	}
-	switch strings.ToLower(scheme) {
-	case "redis", "rediss", "unix", "redis+cluster", "redis+sentinel":
+	if scheme = strings.ToLower(scheme); scheme == "unix" || strings.HasPrefix(scheme, "redis") || strings.HasPrefix(scheme, "valkey") {
 		return true
 	}
 	u, err := url.Parse(arg)

@@ -1,0 +1,79 @@
+//go:build unix
+
+package labtest
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+// Bastion is an sshd on loopback that forwards to loopback, with keys of its own.
+type Bastion struct {
+	// SSH begins a command line for which the host "bastion" is this sshd.
+	SSH string
+	// Logins counts the connections to the sshd.
+	Logins atomic.Int64
+}
+
+// StartBastion starts a bastion, whose client key has the passphrase. Without an sshd in
+// PATH the test is skipped, unless DLOCK_REQUIRE_SSHD is set.
+func StartBastion(t testing.TB, passphrase string) *Bastion {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	sshd, err := exec.LookPath("sshd")
+	if err != nil && os.Getenv("DLOCK_REQUIRE_SSHD") == "" {
+		t.Skip("sshd is not in PATH")
+	}
+	must(err)
+	dir := t.TempDir()
+	for name, phrase := range map[string]string{"host": "", "id": passphrase} {
+		must(exec.Command("ssh-keygen", "-q", "-a", "1", "-t", "ed25519", "-N", phrase, "-f", filepath.Join(dir, name)).Run())
+	}
+	// Under root sshd needs an account and a folder on the machine.
+	if out, err := exec.Command(sshd, "-t", "-f", os.DevNull, "-h", dir+"/host").CombinedOutput(); err != nil && os.Getenv("DLOCK_REQUIRE_SSHD") == "" {
+		t.Skipf("sshd cannot run here: %s", out)
+	}
+	who, err := user.Current()
+	must(err)
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	must(err)
+	b := &Bastion{SSH: "ssh -F " + dir + "/config"}
+	var served sync.WaitGroup
+	t.Cleanup(func() {
+		_ = l.Close()
+		served.Wait()
+	})
+	served.Go(func() {
+		for {
+			conn, err := l.AcceptTCP()
+			if err != nil {
+				return
+			}
+			b.Logins.Add(1)
+			socket, _ := conn.File()
+			cmd := exec.CommandContext(t.Context(), sshd, "-i", "-e", "-f", os.DevNull, "-h", dir+"/host", "-oAuthorizedKeysFile="+dir+"/id.pub",
+				"-oStrictModes=no", "-oAuthenticationMethods=publickey", "-oPermitOpen=127.0.0.1:*", "-oMaxSessions=0")
+			cmd.Stdin, cmd.Stdout, cmd.Stderr = socket, socket, t.Output()
+			if err := cmd.Start(); err != nil && t.Context().Err() == nil {
+				t.Error(err)
+			}
+			_, _ = socket.Close(), conn.Close()
+			served.Go(func() { _ = cmd.Wait() })
+		}
+	})
+	must(os.WriteFile(dir+"/config", fmt.Appendf(nil, "HostName 127.0.0.1\nPort %d\nUser %s\nIdentityFile %[3]s/id\nUserKnownHostsFile %[3]s/known\n"+
+		"IdentityAgent none\nStrictHostKeyChecking accept-new\nKexAlgorithms curve25519-sha256\n", l.Addr().(*net.TCPAddr).Port, who.Username, dir), 0o600))
+	return b
+}

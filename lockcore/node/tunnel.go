@@ -1,0 +1,82 @@
+package node
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// tunnel makes a connection with Options.Via, and returns it when the server has answered
+// through it. Else the tunnel's start would count against the timeout of a command.
+func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) (net.Conn, error) {
+	raw, err := n.options.Via(ctx, network, addr)
+	if err != nil {
+		return nil, &StageError{Via, err}
+	}
+	defer context.AfterFunc(n.life, func() { _ = raw.Close() })()
+	defer context.AfterFunc(ctx, func() {
+		// The time limit is the tunnel's, which knows whether a person is being asked.
+		if errors.Is(ctx.Err(), context.Canceled) {
+			_ = raw.Close()
+		}
+	})()
+	conn, stage := raw, Hello
+	first := &firstAnswer{Conn: raw, rest: n.options.DialTimeout}
+	if c == nil {
+		err = knock(first)
+	} else {
+		stage = TLS
+		conn, err = handshake(n.life, first, addr, c)
+	}
+	if err == nil {
+		err = raw.SetDeadline(time.Time{})
+	}
+	if err == nil {
+		return conn, nil
+	}
+	_ = raw.Close()
+	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	if !first.came && !hungUp || errors.Is(err, errNoRedis) {
+		stage = Via
+	}
+	return nil, &StageError{stage, err}
+}
+
+// firstAnswer limits the rest of an answer once its first byte has come.
+type firstAnswer struct {
+	net.Conn
+	rest time.Duration
+	came bool
+}
+
+func (f *firstAnswer) Read(b []byte) (int, error) {
+	n, err := f.Conn.Read(b)
+	if n > 0 && !f.came {
+		f.came = true
+		_ = f.SetDeadline(time.Now().Add(f.rest))
+	}
+	return n, err
+}
+
+var errNoRedis = errors.New("what came back is not from Redis; check the port, and that the command prints nothing of its own and uses no terminal (-t)")
+
+// knock has the server say one line. A refusal will do, since nobody is logged in yet.
+func knock(conn net.Conn) error {
+	if _, err := io.WriteString(conn, "*1\r\n$4\r\nPING\r\n"); err != nil {
+		return err
+	}
+	line, err := bufio.NewReader(conn).ReadSlice('\n')
+	switch reply := strings.TrimSpace(string(line)); {
+	case len(line) > 0 && line[0] != '+' && line[0] != '-':
+		return errNoRedis
+	case strings.HasPrefix(reply, "-DENIED"), strings.HasPrefix(reply, "-ERR max number of clients"):
+		return farewell(reply[1:])
+	}
+	return err
+}

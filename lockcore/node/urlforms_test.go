@@ -1,0 +1,61 @@
+package node
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestURLsOfOtherTools(t *testing.T) {
+	for list, want := range map[string]string{
+		"valkey://h":                                "redis://h:6379",
+		"VALKEYS://:p@h/2":                          "rediss://:[hidden]@h:6379/2",
+		"rediss+cluster://a, b:1,":                  "rediss+cluster://a:6379,b:1",
+		"redis+sentinel://,a/m":                     "redis+sentinel://a:26379/m",
+		"redis+sentinel://a/0":                      "redis+sentinel://a:26379/0",
+		"redis-sentinel://a,b/3?sentinelMasterId=m": "redis+sentinel://a:26379,b:26379/m/3",
+		"rediss-sentinel://a#m":                     "rediss+sentinel://a:26379/m",
+		"redis+socket:///a.sock?database=1":         "unix:///a.sock?db=1",
+		"h:1 [::1]:2/3":                             "redis://h:1 redis://[::1]:2/3",
+		"rediss://h?ssl_cert_reqs=CERT_NONE":        "rediss://h:6379?ssl_cert_reqs=none",
+		"redis://h?ssl=true&ssl_cert_reqs=required": "rediss://h:6379",
+		` " redis://h?protocol=3" `:                 "redis://h:6379",
+		`"redis://a redis://b"`:                     "redis://a:6379 redis://b:6379",
+		`'redis://a', 'redis://b'`:                  "redis://a:6379 redis://b:6379",
+		"redis://:p,q@a,redis+sentinel://b,c/m":     "redis://:[hidden]@a:6379 redis+sentinel://b:26379,c:26379/m",
+	} {
+		var got []string
+		for _, url := range Split(list) {
+			shown, err := Mask(url)
+			if err != nil {
+				t.Errorf("%s: %v", list, err)
+			}
+			got = append(got, shown)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: %q", list, got)
+		}
+	}
+}
+
+func TestDoubtfulURLsAreToldTheForm(t *testing.T) {
+	for url, want := range map[string]string{
+		"a:1,b:2":                      "--node once",
+		"redis://a,":                   "comma",
+		"redis+cluster://,":            "comma",
+		"redis+cluster://a,:1":         "comma",
+		"h:1,password=s3cr3t,ssl=True": "redis://:password@",
+		"redis://h?password=s3cr3t":    "redis://:password@",
+		"sentinel://a;sentinel://b":    "redis+sentinel://",
+		"redis-sentinel://a/0":         "master's name",
+		"redis-sentinel://a/m#n":       "two masters",
+		"redis-sentinel://:1#s3cr3t@a": "percent-encoded",
+		"redis://h?master_name=m":      "redis+sentinel://",
+		"redis://h?ssl_cert_reqs=none": "rediss://",
+		"rediss://h?ssl=false":         "in doubt",
+		"rediss://h?ssl_ca_certs=a":    "--cacert",
+	} {
+		if _, err := ParseURL(url); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {
+			t.Errorf("%s: %v", url, err)
+		}
+	}
+}

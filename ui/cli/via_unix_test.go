@@ -1,0 +1,125 @@
+//go:build unix
+
+package cli
+
+import (
+	"crypto/tls"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+)
+
+// inward goes through a bastion. Only this command knows where inside.invalid is.
+func inward(b *labtest.Bastion, options string) string {
+	return b.SSH + " " + options + " -W 127.0.0.1:%p bastion"
+}
+
+// through is the program as a process, on nodes that are named as a bastion knows them.
+func through(t *testing.T, via string, urls []string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), "dlock", args...)
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GORACE=" + os.Getenv("GORACE"), "DLOCK_AUDIT=none", "DLOCK_TIMEOUT=10s", "DLOCK_COMMAND_TIMEOUT=1m", "DLOCK_VIA=" + via,
+		"DLOCK_NODES=" + strings.ReplaceAll(strings.Join(urls, " "), "127.0.0.1", "inside.invalid")}
+	return cmd
+}
+
+func wantEnd(t *testing.T, cmd *exec.Cmd, code int, words string) {
+	t.Helper()
+	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), words) {
+		t.Errorf("%q: %v, want %d and %q: %s", cmd.Args, err, code, words, out)
+	}
+}
+
+func TestViaReachesEachServerOnce(t *testing.T) {
+	t.Parallel()
+	b := labtest.StartBastion(t, "")
+	for url, servers := range map[string]int64{labtest.StartCluster(t, 3).URL: 3, labtest.StartSentinel(t).URL: 2} {
+		via, urls := inward(b, ""), []string{url}
+		wantEnd(t, through(t, via, urls, "acquire", "job", "--ttl", "10m", "--owner", "ana"), exitOK, "")
+		// A bastion of its own, which no late login of the last command reaches.
+		counted := labtest.StartBastion(t, "")
+		wantEnd(t, through(t, inward(counted, ""), urls, "ls"), exitOK, "ana")
+		if got := counted.Logins.Load(); got != servers {
+			t.Errorf("%s: %d logins for %d servers", url, got, servers)
+		}
+	}
+}
+
+func TestViaChecksTheCertificateOfTheFarHost(t *testing.T) {
+	t.Parallel()
+	via, authority := inward(labtest.StartBastion(t, ""), ""), labtest.NewAuthority(t)
+	cert, key := authority.Issue(t, "inside.invalid", time.Hour)
+	pair, err := tls.X509KeyPair(cert, key)
+	trusted := filepath.Join(t.TempDir(), "ca")
+	if err != nil || os.WriteFile(trusted, cert, 0o600) != nil {
+		t.Fatal(err)
+	}
+	urls := []string{"rediss://" + labtest.TLSFront(t, &tls.Config{Certificates: []tls.Certificate{pair}}, newSite(t, lab.Process, 1).lab.Nodes()[0].Addr())}
+	wantEnd(t, through(t, via, urls, "run", "--cacert", trusted, "job", "--", "echo", "held"), exitOK, "held")
+	wantEnd(t, through(t, via, urls, "ls"), exitNoNode, "TLS: the server's certificate is not signed")
+}
+
+func TestViaFailsInTheCommandsWords(t *testing.T) {
+	t.Parallel()
+	b, urls := labtest.StartBastion(t, ""), []string{"redis://" + labtest.FreeAddr(t)}
+	for _, args := range [][]string{{"ls"}, {"acquire", "job"}} {
+		wantEnd(t, through(t, inward(b, "-oPubkeyAuthentication=no"), urls, args...), exitNoNode, "Permission denied (publickey)")
+		wantEnd(t, through(t, inward(b, ""), urls, args...), exitNoNode, "Connection refused")
+		wantEnd(t, through(t, "echo Welcome; cat", urls, args...), exitNoNode, "via: what came back is not from Redis")
+		wantEnd(t, through(t, "sleep 600", urls, append(args, "--command-timeout=20ms")...), exitNoNode, "via: the command brought no answer within 20ms")
+	}
+}
+
+func TestViaAsksAtTheStartAndNotLater(t *testing.T) {
+	t.Parallel()
+	via, s := inward(labtest.StartBastion(t, "sesame"), "-oStrictHostKeyChecking=ask"), newSite(t, lab.Process, 2)
+	s.do([]int{1, 2}, "SET", "lock:job", "token", "PX", 600_000)
+	y := sitDown(t, through(t, via, s.urls, "watch"))
+	y.sees("continue connecting") // once for both nodes
+	y.types("yes\n")
+	for range 2 {
+		y.sees("Enter passphrase")
+		y.types("sesame\n")
+	}
+	y.sees("1 lock at present")
+	s.do([]int{1}, "CLIENT", "KILL", "TYPE", "normal")
+	y.sees("ssh-add")
+	y.types("\x03") // which arrives only if the terminal is dlock's again
+	y.code()
+
+	y = sitDown(t, through(t, via, s.urls, "ls"))
+	y.sees("Enter passphrase")
+	y.types("\x03")
+	if code := y.code(); code != exitInterrupted {
+		t.Errorf("exit code %d after Ctrl-C at the question", code)
+	}
+}
+
+func TestViaLeavesNoProcess(t *testing.T) {
+	t.Parallel()
+	for _, signal := range []os.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		fifo := filepath.Join(t.TempDir(), "alive")
+		cmd := through(t, "trap '' TERM HUP; sleep 600 >"+fifo+" & wait", []string{"redis://" + labtest.FreeAddr(t)}, "ls")
+		if syscall.Mkfifo(fifo, 0o600) != nil || cmd.Start() != nil {
+			t.Fatal("not started")
+		}
+		alive, err := os.Open(fifo)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = cmd.Process.Signal(signal)
+		_ = cmd.Wait()
+		_ = alive.SetReadDeadline(time.Now().Add(labtest.Patience))
+		if _, err := io.ReadAll(alive); err != nil {
+			t.Errorf("%v: a process still has the pipe: %v", signal, err)
+		}
+		_ = alive.Close()
+	}
+}

@@ -1,0 +1,135 @@
+package reach
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dlock/lockcore/node"
+	"dlock/ui/shell"
+)
+
+// mostRemembered is how many earlier passwords stay hidden in what is shown.
+const mostRemembered = 8
+
+// Source gives a password that may change. It is a [node.PasswordSource], and safe for
+// concurrent use.
+type Source struct {
+	fetch   func() (string, error)
+	ttl     time.Duration
+	secrets atomic.Pointer[node.Secrets]
+
+	mu       sync.Mutex
+	fetching chan struct{} // closed when the fetch under way is over; nil if there is none
+	password string
+	err      error
+	fetched  time.Time
+	refused  bool
+	known    []string
+}
+
+// Reread returns a source that calls read for each connection. While read fails, as it
+// may in the middle of a rotation, the last password stands.
+func Reread(first string, read func() (string, error)) *Source {
+	last := first
+	return &Source{fetch: func() (string, error) {
+		if password, err := read(); err == nil {
+			last = password
+		}
+		return last, nil
+	}}
+}
+
+// Command returns a source that keeps the first line that a command prints for ttl.
+func Command(line string, r shell.Runner, ttl time.Duration) *Source {
+	return &Source{ttl: ttl, fetch: func() (string, error) {
+		// The command outlasts a connection that gives up: the next one needs the answer.
+		out, err := r.Output(context.Background(), line)
+		if failed, ok := errors.AsType[*shell.Error](err); ok && failed.Said != "" {
+			return "", errors.New("the command " + failed.What + "; run it by hand to see its message, which may hold a secret")
+		}
+		password, _, _ := strings.Cut(out, "\n")
+		if password = strings.TrimSuffix(password, "\r"); err == nil && password == "" {
+			err = errors.New("the command printed no password in its first line")
+		}
+		return password, err
+	}}
+}
+
+// Password returns the password for a new connection. Those who ask at the same time
+// share one fetch.
+func (s *Source) Password(ctx context.Context) (string, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	keep := s.ttl
+	if s.err != nil || s.refused {
+		keep = min(keep, pause)
+	}
+	if time.Since(s.fetched) >= keep {
+		if s.fetching == nil {
+			s.fetching = make(chan struct{})
+			go s.renew()
+		}
+		// A lock that is being renewed cannot wait for a slow command, and the last password may do.
+		var hurry <-chan time.Time
+		if deadline, ok := ctx.Deadline(); ok && s.usable() {
+			hurry = time.After(time.Until(deadline) / 4)
+		}
+		done := s.fetching
+		s.mu.Unlock()
+		select {
+		case <-done:
+		case <-hurry:
+		case <-ctx.Done():
+		}
+		s.mu.Lock()
+	}
+	switch {
+	case ctx.Err() != nil:
+		return "", ctx.Err()
+	case s.err != nil && !s.usable():
+		return "", s.err
+	}
+	return s.password, nil
+}
+
+// usable reports that there is a password that no server has refused. s is locked.
+func (s *Source) usable() bool { return s.password != "" && !s.refused }
+
+func (s *Source) renew() {
+	password, err := s.fetch()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// By the wall clock: a token also expires while a laptop sleeps.
+	if s.err, s.fetched = err, time.Now().Round(0); err == nil {
+		s.password, s.refused = password, false
+		if !slices.Contains(s.known, password) {
+			s.known = append(s.known[max(0, len(s.known)-mostRemembered):], password)
+			// Of a password with several lines a server may repeat one.
+			lines := strings.FieldsFunc(strings.Join(s.known, "\n"), func(r rune) bool { return r == '\r' || r == '\n' })
+			s.secrets.Store(new(node.NewSecrets(append(lines, s.known...)...)))
+		}
+	}
+	close(s.fetching)
+	s.fetching = nil
+}
+
+// Refused says that a server did not take the password, which is then fetched anew
+// before its time is over.
+func (s *Source) Refused() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refused = true
+}
+
+// Secrets hides the passwords that were given out lately.
+func (s *Source) Secrets() node.Secrets {
+	if known := s.secrets.Load(); known != nil {
+		return *known
+	}
+	return node.Secrets{}
+}

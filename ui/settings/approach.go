@@ -1,0 +1,105 @@
+package settings
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/lockcore/node"
+)
+
+// Purpose is what nodes were opened for. Looking and locking use different connections
+// behind sentinels.
+type Purpose int
+
+// The purposes.
+const (
+	ToLook Purpose = iota
+	ToLock
+)
+
+// Approach runs the commands that the nodes need, which may ask on the terminal meanwhile.
+// So their time counts against no lease, and no question comes into the live view. A node
+// that is not reached says so when it is used.
+func (s *Settings) Approach(ctx context.Context, nodes []*node.Node, purpose Purpose) error {
+	for _, one := range []struct {
+		name   string
+		source node.PasswordSource
+		needs  func(node.URL) bool
+	}{
+		{"password", s.PasswordSource, func(u node.URL) bool { return !u.HasPassword }},
+		{"sentinel-password", s.sentinelSource, func(u node.URL) bool { return u.Topology == node.Sentinel }},
+	} {
+		if one.source == nil || !s.anyURL(one.needs) {
+			continue
+		}
+		var err error
+		s.Terminal.Offer(ctx, func() bool {
+			_, err = one.source.Password(ctx)
+			return false
+		})
+		if err != nil {
+			return fmt.Errorf("%s gave no password: %w", s.From(one.name), err)
+		}
+	}
+	if s.Tunnel == nil {
+		return nil
+	}
+	s.Terminal.Offer(ctx, func() bool { return connectMost(ctx, nodes, purpose) })
+	return ctx.Err()
+}
+
+// connectMost connects to all nodes. Once most are connected, the others get as long again
+// and a second: a node that is gone must not hold up each start.
+func connectMost(ctx context.Context, nodes []*node.Node, purpose Purpose) (timedOut bool) {
+	began := time.Now()
+	results := make(chan node.Kind, len(nodes))
+	for _, n := range nodes {
+		go func() { results <- connect(ctx, n, purpose) }()
+	}
+	var enough <-chan time.Time
+	up := 0
+	for range nodes {
+		select {
+		case kind := <-results:
+			timedOut = timedOut || kind == node.TimedOut
+			if kind == node.OK {
+				up++
+			}
+			if up > len(nodes)/2 && enough == nil {
+				enough = time.After(time.Since(began) + time.Second)
+			}
+		case <-enough:
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return timedOut
+}
+
+// connect connects to the servers of a node that take writes.
+func connect(ctx context.Context, n *node.Node, purpose Purpose) node.Kind {
+	if n.Topology() == node.Single || n.Topology() == node.Sentinel && purpose == ToLock {
+		return node.Classify(n.Ping(ctx))
+	}
+	primaries, err := n.Primaries(ctx)
+	if err != nil {
+		return node.Classify(err)
+	}
+	kinds := make([]node.Kind, len(primaries))
+	var all sync.WaitGroup
+	for i, p := range primaries {
+		all.Go(func() {
+			server, err := n.Server(p.Addr)
+			if err == nil {
+				err = server.Ping(ctx)
+			}
+			kinds[i] = node.Classify(err)
+		})
+	}
+	all.Wait()
+	return slices.Max(kinds)
+}

@@ -1,0 +1,88 @@
+package settings
+
+import (
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"time"
+
+	"dlock/lockcore/node"
+	"dlock/ui/reach"
+	"dlock/ui/shell"
+)
+
+const (
+	defaultCommandTimeout = 15 * time.Second
+	// defaultPasswordTTL is well below the 15 minutes of a token of AWS.
+	defaultPasswordTTL = 5 * time.Minute
+	// farTimeout is the default of --timeout with --via: the way is long, and each timeout
+	// costs a login.
+	farTimeout = 2 * time.Second
+)
+
+// Runner runs the commands of these settings.
+func (s *Settings) Runner() shell.Runner {
+	return shell.Runner{Env: s.env.Entries(), Limit: s.commandTimeout, Terminal: s.Terminal}
+}
+
+// trusted refuses a command out of a file that everybody can change.
+func (s *Settings) trusted(from Origin) error {
+	if from.Kind == FromProfile && s.file.open {
+		return fmt.Errorf("%s: everybody can change this file, so no command in it is run; make it yours alone (chmod 600)", from)
+	}
+	return nil
+}
+
+// urlFirst matches a line that begins with a URL, which the shell would repeat with its password.
+var urlFirst = regexp.MustCompile(`^\s*[^\s=]*://`)
+
+func (s *Settings) resolveVia() (err error) {
+	if s.Via == "" || s.Via == "none" {
+		return nil
+	}
+	if urlFirst.MatchString(s.Via) {
+		return fmt.Errorf("%s takes a command and no URL, as 'ssh -W %%h:%%p bastion', or 'nc -X 5 -x HOST:PORT %%h %%p' for SOCKS", s.From("via"))
+	}
+	if s.Tunnel, err = reach.NewTunnel(s.Via, s.Runner()); err != nil {
+		return fmt.Errorf("%s: %w", s.From("via"), err)
+	}
+	if s.From("timeout").Kind == FromDefault {
+		s.Timeout = farTimeout
+	}
+	return s.trusted(s.From("via"))
+}
+
+// checkTunnel refuses a command that takes different servers to the same place: one
+// server would vote several times.
+func (s *Settings) checkTunnel() error {
+	reached := make(map[string]string)
+	for _, u := range s.urls() {
+		if u.Topology != node.Single {
+			u.Addrs = []string{"one:1", "another:2"} // stand for what will be announced
+		}
+		for _, addr := range u.Addrs {
+			line, err := s.Tunnel.Line(addr)
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.From("via"), err)
+			}
+			if other, ok := reached[line]; ok && other != addr {
+				return fmt.Errorf("%s: the command is the same for different servers; put %%h and %%p where the host and the port belong", s.From("via"))
+			}
+			reached[line] = addr
+		}
+	}
+	return nil
+}
+
+// IgnoredProxy says in a sentence that ALL_PROXY is not heeded, "" where that surprises nobody.
+func (s *Settings) IgnoredProxy() string {
+	far := func(addr string) bool {
+		host, _, err := net.SplitHostPort(addr)
+		return err == nil && host != "localhost" && !net.ParseIP(host).IsLoopback()
+	}
+	if s.Via != "" || s.env.First("ALL_PROXY", "all_proxy") == "" || !s.anyURL(func(u node.URL) bool { return slices.ContainsFunc(u.Addrs, far) }) {
+		return ""
+	}
+	return "ALL_PROXY is ignored; for a SOCKS proxy give --via 'nc -X 5 -x HOST:PORT %h %p', or --via none to connect directly without this line"
+}
