@@ -47,9 +47,11 @@ func (p *program) open(readOnly bool) (*connection, error) {
 	for _, file := range p.settings.Exposed {
 		p.say("%s can be read by everybody on this machine, and a password is in it; make it yours alone (chmod 600)", file)
 	}
-	if err := p.approach(c.nodes, settings.ToLook); err != nil {
-		c.close()
-		return nil, err
+	if p.deployment == "" { // else approachAll follows
+		if err := p.approach(c.nodes, settings.ToLook); err != nil {
+			c.close()
+			return nil, err
+		}
 	}
 	c.inspector = &guarded{inspector: c.inspector, redactor: p.redactor(), debug: p.debug}
 	return c, nil

@@ -101,7 +101,7 @@ func (p *program) atOnce(do func(i int, d *program) error) []error {
 	return ends
 }
 
-// openAll opens one deployment after the other, since each may ask the person something.
+// openAll opens a connection for each deployment.
 func (p *program) openAll(open func(d *program) (*connection, error)) (all connections, err error) {
 	for _, d := range p.deployments() {
 		in, err := open(d)
@@ -111,7 +111,22 @@ func (p *program) openAll(open func(d *program) (*connection, error)) (all conne
 		}
 		all = append(all, in)
 	}
+	p.approachAll(all)
 	return all, nil
+}
+
+// approachAll runs the commands that several deployments need, all at once. A deployment
+// whose command fails is told of, and counts as down until the command works.
+func (p *program) approachAll(all connections) {
+	if p.fleet == nil {
+		return
+	}
+	p.atOnce(func(i int, d *program) error {
+		if len(all[i].addrs) == 0 {
+			return nil // a recording
+		}
+		return d.own(d.approach(all[i].nodes, settings.ToLook))
+	})
 }
 
 func toLook(d *program) (*connection, error) { return d.open(true) }

@@ -35,6 +35,7 @@ func deployed(t *testing.T) (env []string, eu, us *miniredis.Miniredis) {
 		return m
 	}
 	eu, us = start("eu"), start("us")
+	config += fmt.Sprintf("[profile.expired]\nnodes = ['redis://%s']\npassword_command = 'exit 1'\n", us.Addr())
 	name := filepath.Join(t.TempDir(), "config.toml")
 	if err := os.WriteFile(name, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
@@ -61,6 +62,7 @@ func TestFleetCommands(t *testing.T) {
 		{"eu,us ls lock:e* -o jsonl", 0, `^{"deployment":"eu","key":"lock:eu"[^\n]*\n$`},
 		{"down,eu ls -o json", 8, `"complete": false.*"deployment": "down".*"lock:eu".*dlock: down: no node answers`},
 		{"down,us ls --fail-on no-expiry", 9, `dlock: us: found 1 lock`},
+		{"expired,eu ls", 8, `lock:eu.*dlock: expired: .*gave no password`},
 		{"down,gone ls", 6, `^dlock: down: .*dlock: gone: `},
 		{"down,gone watch", 6, `no node answers.*no node answers`},
 		{"eu,us get lock:us", 0, `^== us ==.*--profile us\n`},

@@ -19,7 +19,7 @@ type liveSource struct {
 	screen tui.Config
 	in     inspector
 	audit  *auditor
-	close  func()
+	nodes  *connection
 }
 
 // live runs the live view over a source for each deployment, whose watching is recorded

@@ -53,19 +53,22 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 	}
 	p.survey()
 	var all []liveSource
+	var nodes connections
 	for _, d := range p.deployments() {
 		s, err := d.liveSource()
 		if err != nil {
 			return d.own(err)
 		}
-		defer s.close()
-		all = append(all, s)
+		defer s.audit.close()
+		defer s.nodes.close()
+		all, nodes = append(all, s), append(nodes, s.nodes)
 	}
+	p.approachAll(nodes)
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	return p.live(ctx, record, all...)
 }
 
-// liveSource opens one deployment for the live view. Close it.
+// liveSource opens one deployment for the live view. Close its nodes and its audit file.
 func (p *program) liveSource() (liveSource, error) {
 	c := p.screen()
 	var audit *auditor
@@ -88,7 +91,7 @@ func (p *program) liveSource() (liveSource, error) {
 	if p.settings.InsecureBy() != "" {
 		c.Env = strings.TrimSpace(c.Env + " INSECURE")
 	}
-	return liveSource{c, thrifty{in}, audit, func() { in.close(); audit.close() }}, nil
+	return liveSource{c, thrifty{in}, audit, in}, nil
 }
 
 // manyLocks is from how many locks on saving memory is worth the time that

@@ -46,6 +46,7 @@ func (s *Settings) ResolveAs(all *Settings, profile string, themes []string) (er
 	if from := all.From("node"); from.Kind == FromFlag || from.Kind == FromEnv {
 		return fmt.Errorf("several profiles have their own nodes each; leave out %s", from)
 	}
+	s.Terminal = all.Terminal
 	s.Register(pflag.NewFlagSet(profile, pflag.ContinueOnError), all.env, themes)
 	s.flags.VisitAll(func(f *pflag.Flag) {
 		given := all.flags.Lookup(f.Name)
