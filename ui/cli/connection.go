@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/store"
 	"dlock/lockcore/node"
 	"dlock/ui/settings"
 )
@@ -31,6 +32,7 @@ type connection struct {
 	inspector
 	addrs []string
 	nodes []*node.Node // none for a recording
+	store store.Server // in place of nodes, for another store than Redis
 	close func()
 }
 
@@ -52,6 +54,9 @@ func (p *program) open(readOnly bool) (*connection, error) {
 			c.close()
 			return nil, err
 		}
+	}
+	if c.store != nil {
+		p.settings.ApproachStore(p.life, c.store)
 	}
 	c.inspector = &guarded{inspector: c.inspector, redactor: p.redactor(), debug: p.debug}
 	return c, nil

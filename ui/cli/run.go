@@ -213,6 +213,9 @@ func (p *program) hold(ctx context.Context, o runOptions) error {
 	}
 	code := r.watch(g)
 	g.close()
+	if k.Valid() {
+		p.settings.Reconnect(ctx, locker.nodes)
+	}
 	return r.end(r.ending(code, k.Release(ctx)))
 }
 

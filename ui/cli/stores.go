@@ -21,7 +21,7 @@ func (p *program) connectStore(readOnly bool) (*connection, error) {
 	}
 	// No holds are remembered between runs: a session that takes a lock again has the same token.
 	in := inspect.Open([]store.Server{server}, p.settings.Look)
-	return &connection{inspector: in, addrs: []string{server.Describe().Addr}, close: server.Close}, nil
+	return &connection{store: server, inspector: in, addrs: []string{server.Describe().Addr}, close: server.Close}, nil
 }
 
 // ownTools are what takes a lock in each store.

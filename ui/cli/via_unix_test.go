@@ -81,7 +81,9 @@ func TestViaAsksAtTheStartAndNotLater(t *testing.T) {
 	t.Parallel()
 	via, s := inward(labtest.StartBastion(t, "sesame"), "-oStrictHostKeyChecking=ask"), newSite(t, lab.Process, 2)
 	s.do([]int{1, 2}, "SET", "lock:job", "token", "PX", 600_000)
-	y := sitDown(t, through(t, via, s.urls, "watch"))
+	watch := through(t, via, s.urls)
+	watch.Path, watch.Args = "/bin/sh", []string{"sh", "-c", "trap '' TTIN TTOU; exec dlock watch"} // as tmux starts a program
+	y := sitDown(t, watch)
 	y.sees("continue connecting") // once for both nodes
 	y.types("yes\n")
 	for range 2 {
@@ -99,6 +101,17 @@ func TestViaAsksAtTheStartAndNotLater(t *testing.T) {
 	y.types("\x03")
 	if code := y.code(); code != exitInterrupted {
 		t.Errorf("exit code %d after Ctrl-C at the question", code)
+	}
+}
+
+func TestViaLogsInAgainToRelease(t *testing.T) {
+	t.Parallel()
+	s, pid := newSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "pid")
+	// The second login takes longer than a round trip may.
+	via := "[ -e " + pid + " ] && sleep 2; echo $$ >" + pid + "; exec " + inward(labtest.StartBastion(t, ""), "")
+	wantEnd(t, through(t, via, s.urls, "run", "job", "--timeout=2s", "--ttl=10m", "--", "sh", "-c", "kill -KILL $(cat "+pid+")"), exitOK, "")
+	if s.stored(1, "lock:job") != "" {
+		t.Error("the lock was left behind")
 	}
 }
 

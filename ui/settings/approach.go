@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"dlock/inspect/dialect"
+	"dlock/inspect/store"
 	"dlock/lockcore/node"
 )
 
@@ -27,12 +29,12 @@ func (s *Settings) Approach(ctx context.Context, nodes []*node.Node, purpose Pur
 	for _, one := range []struct {
 		name   string
 		source node.PasswordSource
-		needs  func(node.URL) bool
+		needed bool
 	}{
-		{"password", s.PasswordSource, func(u node.URL) bool { return !u.HasPassword }},
-		{"sentinel-password", s.sentinelSource, func(u node.URL) bool { return u.Topology == node.Sentinel }},
+		{"password", s.PasswordSource, s.anyURL(func(u node.URL) bool { return !u.HasPassword }) || s.Store() != dialect.Redis && !hasPassword(s.Nodes[0])},
+		{"sentinel-password", s.sentinelSource, s.anyURL(func(u node.URL) bool { return u.Topology == node.Sentinel })},
 	} {
-		if one.source == nil || !s.anyURL(one.needs) {
+		if one.source == nil || !one.needed {
 			continue
 		}
 		var err error
@@ -47,20 +49,50 @@ func (s *Settings) Approach(ctx context.Context, nodes []*node.Node, purpose Pur
 	if s.Tunnel == nil {
 		return nil
 	}
-	s.Terminal.Offer(ctx, func() bool { return connectMost(ctx, nodes, purpose) })
+	s.Terminal.Offer(ctx, func() bool {
+		_, timedOut := connectMost(ctx, nodes, purpose)
+		return timedOut
+	})
 	return ctx.Err()
+}
+
+// ApproachStore follows [Settings.Approach] for another store than Redis.
+func (s *Settings) ApproachStore(ctx context.Context, server store.Server) {
+	if s.Tunnel == nil {
+		return
+	}
+	s.Terminal.Offer(ctx, func() bool {
+		began := time.Now()
+		server.Look(ctx, store.Request{})
+		return time.Since(began) >= s.commandTimeout
+	})
+}
+
+// Reconnect replaces tunnels that broke while a lock was held. A release does not wait
+// as long as a login takes.
+func (s *Settings) Reconnect(ctx context.Context, nodes []*node.Node) {
+	if s.Tunnel == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.commandTimeout)
+	defer cancel()
+	// The first round may only find out that a connection is broken.
+	for range 2 {
+		if up, _ := connectMost(ctx, nodes, ToLock); up > len(nodes)/2 {
+			return
+		}
+	}
 }
 
 // connectMost connects to all nodes. Once most are connected, the others get as long again
 // and a second: a node that is gone must not hold up each start.
-func connectMost(ctx context.Context, nodes []*node.Node, purpose Purpose) (timedOut bool) {
+func connectMost(ctx context.Context, nodes []*node.Node, purpose Purpose) (up int, timedOut bool) {
 	began := time.Now()
 	results := make(chan node.Kind, len(nodes))
 	for _, n := range nodes {
 		go func() { results <- connect(ctx, n, purpose) }()
 	}
 	var enough <-chan time.Time
-	up := 0
 	for range nodes {
 		select {
 		case kind := <-results:
@@ -72,12 +104,12 @@ func connectMost(ctx context.Context, nodes []*node.Node, purpose Purpose) (time
 				enough = time.After(time.Since(began) + time.Second)
 			}
 		case <-enough:
-			return true
+			return up, true
 		case <-ctx.Done():
-			return false
+			return up, false
 		}
 	}
-	return timedOut
+	return up, timedOut
 }
 
 // connect connects to the servers of a node that take writes.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/reach"
 	"dlock/ui/shell"
@@ -81,7 +82,8 @@ func (s *Settings) IgnoredProxy() string {
 		host, _, err := net.SplitHostPort(addr)
 		return err == nil && host != "localhost" && !net.ParseIP(host).IsLoopback()
 	}
-	if s.Via != "" || s.env.First("ALL_PROXY", "all_proxy") == "" || !s.anyURL(func(u node.URL) bool { return slices.ContainsFunc(u.Addrs, far) }) {
+	remote := s.Store() != dialect.Redis || s.anyURL(func(u node.URL) bool { return slices.ContainsFunc(u.Addrs, far) })
+	if s.Via != "" || s.env.First("ALL_PROXY", "all_proxy") == "" || !remote {
 		return ""
 	}
 	return "ALL_PROXY is ignored; for a SOCKS proxy give --via 'nc -X 5 -x HOST:PORT %h %p', or --via none to connect directly without this line"

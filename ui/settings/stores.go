@@ -77,6 +77,12 @@ func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
 	if password := s.Password; password != "" && s.From("password").where != "REDISCLI_AUTH" {
 		o.Password = func(context.Context) (string, error) { return password, nil }
 	}
+	if s.PasswordSource != nil {
+		o.Password, o.Refused = s.PasswordSource.Password, s.PasswordSource.Refused
+	}
+	if s.Tunnel != nil {
+		o.Dial, o.DialTimeout = s.Tunnel.Dial, o.DialTimeout+s.commandTimeout
+	}
 	return o, err
 }
 

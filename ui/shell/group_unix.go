@@ -3,12 +3,16 @@
 package shell
 
 import (
+	"bufio"
 	"errors"
 	"io"
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"slices"
+	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -21,7 +25,15 @@ const sh = "/bin/sh"
 // guardScript leads a command's process group and ends the group when its input ends,
 // which happens even if dlock is killed. It also keeps the group's number from being
 // given to strangers. Ctrl-C at a command's question is passed on to dlock.
-const guardScript = `trap '' HUP QUIT TERM TSTP TTIN TTOU; trap 'kill -INT $PPID' INT; echo; read x; kill -TERM 0; kill -CONT 0; sleep 0.2; kill -KILL 0`
+//
+// First the guard prints the signals of the terminal that it can catch: a shell cannot
+// catch a signal that was ignored at its start.
+const guardScript = `trap i=TTIN TTIN; trap o=TTOU TTOU; kill -TTIN $$; kill -TTOU $$
+trap '' HUP QUIT TERM TSTP TTIN TTOU; trap 'kill -INT $PPID' INT; echo $i $o
+read x; kill -TERM 0; kill -CONT 0; sleep 0.2; kill -KILL 0`
+
+// starting guards the process's handling of signals, which a start changes for a moment.
+var starting sync.Mutex
 
 // group is a command in a process group of its own, where Ctrl-C does not reach it: a
 // lock is released through the command after that.
@@ -34,7 +46,9 @@ type group struct {
 }
 
 func startGroup(j job, env []string, stderr *os.File) (*group, error) {
-	guard, err := startGuard()
+	starting.Lock()
+	defer starting.Unlock()
+	guard, heeded, err := startGuard()
 	if err != nil {
 		return nil, err
 	}
@@ -44,6 +58,14 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	cmd.Env = append(slices.Clip(env), "DLOCK_LINE="+j.line)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = j.stdin, j.stdout, stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: g.id}
+	// tmux starts programs with these ignored. A command that inherited that would not be
+	// stopped at the terminal, and would write over the screen. A caught signal is not inherited.
+	for name, s := range map[string]os.Signal{"TTIN": syscall.SIGTTIN, "TTOU": syscall.SIGTTOU} {
+		if !strings.Contains(heeded, name) {
+			signal.Notify(make(chan os.Signal, 1), s)
+			defer signal.Ignore(s)
+		}
+	}
 	if err := cmd.Start(); err != nil {
 		close(g.exited)
 		g.end()
@@ -53,23 +75,23 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	return g, nil
 }
 
-// startGuard returns when the guard has set its traps.
-func startGuard() (*exec.Cmd, error) {
-	guard := exec.Command(sh, "-c", guardScript)
+// startGuard returns what the guard prints, once it has set its traps.
+func startGuard() (guard *exec.Cmd, heeded string, err error) {
+	guard = exec.Command(sh, "-c", guardScript)
 	guard.Env = []string{"PATH=/usr/bin:/bin"}
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if _, err := guard.StdinPipe(); err != nil { // open until Wait
-		return nil, err
+		return nil, "", err
 	}
 	ready, err := guard.StdoutPipe()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if err := guard.Start(); err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	_, _ = ready.Read(make([]byte, 1))
-	return guard, nil
+	heeded, _ = bufio.NewReader(ready).ReadString('\n')
+	return guard, heeded, nil
 }
 
 func (g *group) wait(p *os.Process) {
