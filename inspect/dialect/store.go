@@ -11,6 +11,13 @@ const (
 	ZooKeeper
 )
 
+// The kinds of lock that only a database has. The lock of a Row shows only while somebody
+// waits for it, so its coming and going tell nothing of the hold.
+const (
+	Advisory = "advisory"
+	Row      = "row"
+)
+
 var stores = [...]struct{ word, name string }{
 	Redis:     {"redis", "Redis"},
 	Postgres:  {"postgres", "PostgreSQL"},

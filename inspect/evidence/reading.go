@@ -237,6 +237,8 @@ func (r *Reading) Shared() bool {
 	switch r.Recognised().Kind {
 	case dialect.Semaphore, dialect.Counter:
 		return true
+	case dialect.Row:
+		return len(r.Tokens()) > 1
 	case dialect.ReadWrite:
 		for h := range r.Holders {
 			if h.Mode == "write" {

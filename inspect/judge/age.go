@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,6 +14,9 @@ import (
 func (c *Case) heldSince() (since time.Time, minimum bool) {
 	tr := c.track
 	since, minimum = tr.seenSince(c.now, c.interval)
+	if c.onRow() {
+		return cmp.Or(c.listedSince(), since), true
+	}
 	if !since.IsZero() && !minimum {
 		return since, false
 	}

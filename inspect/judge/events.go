@@ -45,7 +45,9 @@ func (c *Case) events() {
 		return c.event(kind, h, sometime(certain, c.now, pause, text))
 	}
 	votes := func() string {
-		if c.Store != dialect.Redis {
+		if c.onRow() {
+			return "or earlier: a row shows once somebody waits for it"
+		} else if c.Store != dialect.Redis {
 			return ""
 		}
 		return fmt.Sprintf("%d of %d nodes", v.Agree, len(c.ballots))
@@ -73,6 +75,8 @@ func (c *Case) events() {
 		text := ""
 		if v.Agree > 0 {
 			text = votes() + " still " + plural(v.Agree, "stores", "store") + " a token, below the quorum"
+		} else if c.onRow() {
+			text = "or nobody waits for the row any more"
 		}
 		c.ended(over(before, tr.expiry, text), late)
 		for _, g := range tr.contention().also {
@@ -196,7 +200,7 @@ func sometime(last evidence.Moment, now time.Time, pause time.Duration, text str
 // before.
 func (c *Case) ended(end *Event, late bool) {
 	tr := c.track
-	if tr.holder != tr.subject || late {
+	if tr.holder != tr.subject || late || c.onRow() {
 		return
 	}
 	since, minimum := tr.seenSince(c.now, c.interval)

@@ -52,6 +52,14 @@ func (c *Case) bySession() bool {
 	return listing != nil && listing.Session
 }
 
+// onRow reports a lock that shows only while somebody waits for it.
+func (c *Case) onRow() bool {
+	if listing := c.listing(); listing != nil {
+		return listing.Kind == dialect.Row
+	}
+	return c.Store != dialect.Redis && c.track.lastRead.Recognised().Kind == dialect.Row
+}
+
 func (c *Case) fillTold() {
 	l, listing := c.lock, c.listing()
 	l.Habits.Store, l.Resource = c.Store, l.ID.Key

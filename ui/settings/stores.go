@@ -11,6 +11,7 @@ import (
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
+	"dlock/inspect/postgres"
 	"dlock/ui/text"
 )
 
@@ -22,7 +23,9 @@ var schemes = map[string]dialect.Store{
 }
 
 // openers open these stores.
-var openers = map[dialect.Store]access.Opener{}
+var openers = map[dialect.Store]access.Opener{
+	dialect.Postgres: postgres.Open,
+}
 
 func storeOf(raw string) dialect.Store {
 	if scheme, _, ok := strings.Cut(raw, "://"); ok {

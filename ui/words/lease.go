@@ -14,8 +14,10 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State == inspect.Expired {
 		return "over"
 	}
-	if l.Habits.Session {
-		return "with its holder's session: it is held " + WhileConnected
+	if l.Habits.Session && l.Kind == dialect.Row {
+		return "with its holder's transaction"
+	} else if l.Habits.Session {
+		return "when its holder unlocks or disconnects"
 	}
 	end := l.Ends()
 	if end.Never && dialect.KeepsKey(l.Library) {

@@ -139,6 +139,8 @@ func (v Voice) aftermath(r *Release) text.Safe {
 		return v.Owner(next) + " holds it now: a new holder, leave it alone."
 	case r.Freed && r.Before.Has(inspect.Data):
 		return "The key is gone."
+	case r.Freed && r.Before.Kind == dialect.Row:
+		return "Nobody waits for the row any more."
 	case r.Freed:
 		return "FREE: a client can take it now."
 	case r.Reserved != "":

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -35,6 +36,8 @@ func (v Voice) Also(p *inspect.Plan, most int) (names text.Safe) {
 
 func whyInStore(l *inspect.Lock) text.Safe {
 	switch {
+	case l.State == inspect.Expired && l.Kind == dialect.Row:
+		return "nobody waits for the row any more"
 	case l.State == inspect.Expired:
 		return "nobody holds it"
 	case l.State != inspect.Held:

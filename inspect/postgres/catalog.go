@@ -1,0 +1,161 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dlock/inspect/evidence"
+)
+
+// catalog is what the server told in one look. Its times are by the server's clock.
+type catalog struct {
+	asked   time.Time // by our clock
+	clock   evidence.ClockReading
+	queries int
+
+	version, user, database string
+	started                 time.Time
+	standby, seesAll        bool
+	keepalive               int // seconds; 0 is not known
+
+	claims   []claim
+	sessions map[int32]*session
+}
+
+// claim is a row of pg_locks: a session has something, or waits for it.
+type claim struct {
+	kind, database string
+	advisory       advisoryID
+	table, tuple   string
+	xid            string
+	shared, held   bool
+	since          time.Time // of the wait; zero when not known
+	pid            int32     // 0 for a prepared transaction
+	virtual, gid   string    // name the transaction, and a prepared one
+}
+
+// The kinds of claim that make up locks.
+const (
+	onAdvisory    = "advisory"
+	onTuple       = "tuple"
+	onTransaction = "transactionid"
+)
+
+// Times come as microseconds, which no DateStyle changes; 0 stands for null.
+func micros(column string) string {
+	return "coalesce((extract(epoch from " + column + ") * 1000000)::int8, 0)"
+}
+
+func timeOf(micros int64) time.Time {
+	if micros == 0 {
+		return time.Time{}
+	}
+	return time.UnixMicro(micros)
+}
+
+var serverQuery = `select ` + micros("clock_timestamp()") + `, ` + micros("pg_postmaster_start_time()") + `,
+  current_user, current_database(), pg_is_in_recovery(), pg_has_role('pg_read_all_stats', 'usage'), current_setting('tcp_keepalives_idle')`
+
+// claimsQuery lacks the start of a wait. A table has a name only in the database that we are connected to.
+const claimsQuery = `select l.locktype, coalesce(d.datname, ''),
+  coalesce(l.database::int8, 0), coalesce(l.classid::int8, 0), coalesce(l.objid::int8, 0), coalesce(l.objsubid, 0),
+  coalesce(case when d.datname = current_database() then l.relation::regclass::text else l.relation::text end, ''),
+  coalesce(l.page::text || ',' || l.tuple::text, ''), coalesce(l.transactionid::text, ''), l.mode = 'ShareLock', l.granted, %s,
+  coalesce(l.pid, 0), l.virtualtransaction, coalesce(p.gid, '')
+from pg_locks l left join pg_database d on d.oid = l.database left join pg_prepared_xacts p on p.transaction = l.transactionid
+where l.locktype in ('advisory', 'tuple', 'transactionid') or not l.granted`
+
+// sessionsQuery has the server hash the name that a query gives to hashtext, so that the name
+// is believed only of the lock with that number.
+var sessionsQuery = `select a.pid, ` + micros("a.backend_start") + `, ` + micros("a.state_change") + `,
+  coalesce(a.datname, ''), coalesce(a.usename, ''), coalesce(a.application_name, ''), coalesce(host(a.client_addr), ''), coalesce(a.client_port, 0),
+  coalesce(a.state, ''), coalesce(left(a.query, 400), ''), n.name, hashtext(n.name), hashtextextended(n.name, 0::int8),
+  a.pid = pg_backend_pid(), coalesce(r.rolsuper, true) and current_setting('is_superuser') <> 'on',
+  pg_has_role('pg_signal_backend', 'usage') or coalesce(pg_has_role(r.oid, 'usage'), false)
+from pg_stat_activity a left join pg_roles r on r.oid = a.usesysid,
+  coalesce(substring(a.query from '(?i)hashtext(?:extended)?[(] *''([^'']+)'''), '') n(name)
+where a.pid = any($1::int4[])`
+
+// modern reports a server of version 14 or later, which tells since when a session waits.
+func modern(conn *pgx.Conn) bool {
+	var major int
+	_, err := fmt.Sscanf(conn.PgConn().ParameterStatus("server_version"), "%d", &major)
+	return err != nil || major >= 14
+}
+
+// readCatalog reads the sessions after the locks. The other way round, a session that has just
+// taken a lock would seem to have had the lock for as long as it was idle before.
+func readCatalog(ctx context.Context, conn *pgx.Conn) (*catalog, error) {
+	c := &catalog{asked: time.Now(), sessions: make(map[int32]*session)}
+	for _, read := range []func(context.Context, *pgx.Conn) error{c.readClaims, c.readSessions, c.readServer} {
+		if err := read(ctx, conn); err != nil {
+			return nil, err
+		}
+		c.queries++
+	}
+	return c, nil
+}
+
+func (c *catalog) readServer(ctx context.Context, conn *pgx.Conn) error {
+	var now, started int64
+	var keepalive string
+	sent := time.Now()
+	err := conn.QueryRow(ctx, serverQuery).Scan(&now, &started, &c.user, &c.database, &c.standby, &c.seesAll, &keepalive)
+	half := time.Since(sent) / 2
+	c.clock, c.started = evidence.ClockReading{Known: true, Server: timeOf(now), Ours: sent.Add(half), Slack: half}, timeOf(started)
+	c.version, _, _ = strings.Cut(conn.PgConn().ParameterStatus("server_version"), " ")
+	c.keepalive, _ = strconv.Atoi(keepalive)
+	return err
+}
+
+func (c *catalog) readClaims(ctx context.Context, conn *pgx.Conn) error {
+	waitStart := "0"
+	if modern(conn) {
+		waitStart = micros("l.waitstart")
+	}
+	rows, err := conn.Query(ctx, fmt.Sprintf(claimsQuery, waitStart))
+	if err != nil {
+		return err
+	}
+	var one claim
+	var since int64
+	id := &one.advisory
+	_, err = pgx.ForEachRow(rows, []any{
+		&one.kind, &one.database, &id.database, &id.high, &id.low, &id.numbers, &one.table, &one.tuple, &one.xid,
+		&one.shared, &one.held, &since, &one.pid, &one.virtual, &one.gid,
+	}, func() error {
+		one.since = timeOf(since)
+		c.claims = append(c.claims, one)
+		return nil
+	})
+	return err
+}
+
+func (c *catalog) readSessions(ctx context.Context, conn *pgx.Conn) error {
+	pids := make([]int32, len(c.claims))
+	for i := range c.claims {
+		pids[i] = c.claims[i].pid
+	}
+	slices.Sort(pids)
+	rows, err := conn.Query(ctx, sessionsQuery, slices.Compact(pids))
+	if err != nil {
+		return err
+	}
+	var s session
+	var changed int64
+	_, err = pgx.ForEachRow(rows, []any{
+		&s.pid, &s.start, &changed, &s.database, &s.user, &s.application, &s.host, &s.port, &s.state, &s.query,
+		&s.hashed, &s.hash32, &s.hash64, &s.ours, &s.outranks, &s.mayEnd,
+	}, func() error {
+		s.changed = timeOf(changed)
+		c.sessions[s.pid] = new(s)
+		return nil
+	})
+	return err
+}

@@ -1,0 +1,131 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dlock/inspect/evidence"
+)
+
+// patience is how long a wait or a pause is taken for the usual business of a database.
+const patience = 10 * time.Second
+
+// long reports whether something has lasted beyond patience.
+func (c *catalog) long(since time.Time) bool {
+	return !since.IsZero() && c.clock.Server.Sub(since) >= patience
+}
+
+// over is how long such a thing has lasted, coarsely, since a recording keeps each change.
+func (c *catalog) over(since time.Time) string {
+	d := c.clock.Server.Sub(since)
+	if d < time.Minute {
+		return "over " + d.Truncate(patience).String()
+	}
+	return "over " + strings.TrimSuffix(d.Truncate(time.Minute).String(), "0s")
+}
+
+// remarks are the findings about a lock: of each kind that of the first holder.
+func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
+	// Before version 14 a wait has no start, and that of its query stands in.
+	awaited := slices.ContainsFunc(l.waiters, func(w *session) bool { return c.long(cmp.Or(w.wait.since, w.changed)) })
+	for _, h := range l.holders {
+		if r := c.remark(h, len(l.waiters), awaited); r.ID != "" && !slices.ContainsFunc(out, func(o evidence.Remark) bool { return o.ID == r.ID }) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+func (c *catalog) remark(h hold, waiters int, awaited bool) evidence.Remark {
+	switch {
+	case h.prepared():
+		return evidence.Remark{ID: "no-expiry", Severity: evidence.High,
+			Text: "A prepared transaction holds the lock. It has no session, and stays even over a restart.", Advice: h.settle()}
+	case h.hidden() && waiters > 0:
+		return evidence.Remark{ID: "hidden", Severity: evidence.Low,
+			Text: "This user may not see whether the holder's session is idle, nor where it comes from.", Advice: grant(readStats, c.user)}
+	case !awaited:
+	case h.wait != nil:
+		return evidence.Remark{ID: "holder-waits", Severity: evidence.Medium,
+			Text: "The holder itself waits for " + h.chain() + ".", Advice: "Look at the last lock of this chain first: its holder keeps them all waiting."}
+	case !h.idle() || !c.long(h.changed):
+	case h.state == "idle":
+		return evidence.Remark{ID: "idle-holder", Severity: evidence.High,
+			Text:   clientsWait(waiters) + ", and the holder's connection has been idle for " + c.over(h.changed) + ".",
+			Advice: "See whether the holder still works, perhaps on another connection. If not, a pool has kept the lock: release it."}
+	default:
+		return evidence.Remark{ID: "idle-in-transaction", Severity: evidence.High,
+			Text:   clientsWait(waiters) + ", and the holder has been idle in a transaction for " + c.over(h.changed) + ".",
+			Advice: "Have the holder commit or roll back, or release the lock. idle_in_transaction_session_timeout prevents this."}
+	}
+	return evidence.Remark{}
+}
+
+func clientsWait(n int) string {
+	if n == 1 {
+		return "1 client waits"
+	}
+	return strconv.Itoa(n) + " clients wait"
+}
+
+// settle says how a prepared transaction is ended.
+func (s *session) settle() string {
+	name := "its gid in pg_prepared_xacts"
+	if s.gid != "" {
+		name = "'" + strings.ReplaceAll(s.gid, "'", "''") + "'"
+	}
+	return "Ask its transaction manager, then run COMMIT PREPARED or ROLLBACK PREPARED with " + name + "."
+}
+
+// The roles that a user needs for the sessions of others.
+const (
+	readStats     = "pg_read_all_stats"
+	signalBackend = "pg_signal_backend"
+)
+
+func grant(roles, user string) string {
+	return "Have an administrator run: GRANT " + roles + " TO " + pgx.Identifier{user}.Sanitize() + ";"
+}
+
+// slowKeepalive is from how many seconds on tcp_keepalives_idle is worth a finding.
+const slowKeepalive = 1800
+
+// facts tells of the server itself.
+func (c *catalog) facts() evidence.Facts {
+	var remarks []evidence.Remark
+	add := func(id, severity, text, advice string) {
+		remarks = append(remarks, evidence.Remark{ID: id, Severity: severity, Text: text, Advice: advice})
+	}
+	f := evidence.Facts{
+		At: c.asked, Role: "primary", Version: c.version, Clock: c.clock, Remarks: &remarks,
+		RunID: strconv.FormatInt(c.started.UnixMicro(), 10), Uptime: evidence.Known(c.clock.Server.Sub(c.started)),
+	}
+	if c.standby {
+		f.Role, f.Lacks = "standby", "is a standby, which shows none of its primary's locks"
+		add("standby", evidence.High, "The server is a standby: it shows none of its primary's locks, and grants the same advisory locks once more.", "Look at the primary, and take locks only there.")
+	}
+	if !c.seesAll {
+		add("hidden", evidence.Low, "This user sees all locks, but not the address, state and query of other users' sessions.", grant(readStats, c.user))
+	}
+	if c.keepalive >= slowKeepalive {
+		add("slow-keepalive", evidence.Low, fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose machine is cut off keeps its locks at least that long.", c.keepalive/60),
+			"Set tcp_keepalives_idle to about 60 seconds.")
+	}
+	var unlisted []string
+	for i := range c.claims {
+		if one := &c.claims[i]; c.long(one.since) && one.kind != onAdvisory && one.kind != onTuple && one.kind != onTransaction {
+			unlisted = append(unlisted, one.subject())
+		}
+	}
+	if len(unlisted) > 0 {
+		add("other-waits", evidence.High, clientsWait(len(unlisted))+" for what dlock does not list, such as "+slices.Min(unlisted)+".",
+			"To see for whom: SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = 'Lock';")
+	}
+	return f
+}

@@ -1,0 +1,231 @@
+package postgres
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// lock is an advisory lock or a row, with all who claim it.
+type lock struct {
+	key, database string
+	// Of an advisory lock:
+	id      advisoryID
+	number  string
+	program program
+	// row says which row it is, "" for an advisory lock.
+	row string
+
+	holders []hold
+	waiters []*session // first in line first
+}
+
+// hold is one session's part of a lock.
+type hold struct {
+	*session
+	shared bool
+	xid    string // of the transaction that has locked a row
+	place  int    // among the session's locks
+}
+
+// token has all that a release compares.
+func (h hold) token() string {
+	if h.xid != "" {
+		return h.session.token() + "/" + h.xid
+	}
+	return h.session.token()
+}
+
+func (l *lock) grant(h hold) {
+	if at := slices.IndexFunc(l.holders, func(o hold) bool { return o.session == h.session }); at >= 0 {
+		l.holders[at].shared = l.holders[at].shared && h.shared // a session may have both modes
+		return
+	}
+	l.holders = append(l.holders, h)
+}
+
+// blocker is a holder that is in a waiter's way, nil if none is known. l may be nil.
+func (l *lock) blocker(waiter *session) *session {
+	if l != nil {
+		for _, h := range l.holders {
+			if h.session != waiter {
+				return h.session
+			}
+		}
+	}
+	return nil
+}
+
+// subject says what a claim is about that belongs to no listed lock.
+func (c *claim) subject() string {
+	if c.kind == "relation" {
+		return "a lock on the table " + c.table
+	}
+	return "a lock of the type " + c.kind
+}
+
+// claimants finds the session of each claim, nil where the session has ended since.
+func (c *catalog) claimants() []*session {
+	sessions, prepared := make([]*session, len(c.claims)), make(map[string]*session)
+	for i := range c.claims {
+		one := &c.claims[i]
+		if one.pid != 0 {
+			sessions[i] = c.sessions[one.pid]
+			continue
+		}
+		s := cmp.Or(prepared[one.virtual], &session{virtual: one.virtual})
+		s.gid = cmp.Or(s.gid, one.gid)
+		sessions[i], prepared[one.virtual] = s, s
+	}
+	return sessions
+}
+
+// locks puts the claims together, and notes in the sessions what they hold and wait for.
+//
+// A row's lock stands in the row and not in pg_locks. There the first waiter has the tuple
+// and waits for the holder's transaction, and the other waiters wait for the tuple.
+func (c *catalog) locks() []*lock {
+	sessions := c.claimants()
+	running, tuples := make(map[string]*session), make(map[*session]*claim)
+	for i, s := range sessions {
+		switch one := &c.claims[i]; {
+		case s == nil:
+		case !one.held:
+			s.wait = one
+		case one.kind == onTransaction && !one.shared:
+			running[one.xid] = s
+		case one.kind == onTuple:
+			tuples[s] = one
+		}
+	}
+	byKey, names := make(map[string]*lock), make(programs)
+	for i, s := range sessions {
+		one := &c.claims[i]
+		var l *lock
+		switch {
+		case s == nil:
+			continue
+		case one.kind == onAdvisory:
+			l = advisoryLock(one, names)
+		case one.held, one.kind != onTuple && one.kind != onTransaction:
+			continue
+		default:
+			l = c.rowLock(cmp.Or(tuples[s], one), s)
+		}
+		l = cmp.Or(byKey[l.key], l)
+		byKey[l.key] = l
+		if one.held {
+			l.grant(hold{session: s, shared: one.shared})
+			continue
+		}
+		l.waiters, s.awaits = append(l.waiters, s), l
+		if holder := running[one.xid]; holder != nil {
+			l.grant(hold{session: holder, xid: one.xid})
+		}
+	}
+	maps.DeleteFunc(byKey, func(_ string, l *lock) bool { return len(l.holders) == 0 }) // it changes hands right now
+	locks := slices.SortedFunc(maps.Values(byKey), func(a, b *lock) int { return strings.Compare(a.key, b.key) })
+	c.arrange(locks)
+	return locks
+}
+
+// arrange puts holders and waiters in order, and lists each session's locks.
+func (c *catalog) arrange(locks []*lock) {
+	holding := make(map[*session]bool)
+	for _, l := range locks {
+		slices.SortFunc(l.holders, func(a, b hold) int { return strings.Compare(a.token(), b.token()) })
+		// Who waits for a row's transaction goes before those who wait for its tuple. A wait
+		// without a time has only just begun.
+		slices.SortFunc(l.waiters, func(a, b *session) int {
+			now := c.clock.Server
+			return cmp.Or(strings.Compare(a.wait.kind, b.wait.kind), cmp.Or(a.wait.since, now).Compare(cmp.Or(b.wait.since, now)), cmp.Compare(a.pid, b.pid))
+		})
+		for i := range l.holders {
+			h := &l.holders[i]
+			h.place, h.holds, holding[h.session] = len(h.holds), append(h.holds, l.key), true
+		}
+	}
+	for s := range holding {
+		s.holds = append(s.holds, s.holds...)
+	}
+}
+
+func advisoryLock(one *claim, names programs) *lock {
+	l := &lock{database: one.database, id: one.advisory, number: one.advisory.String(), program: names.of(one.database, one.advisory)}
+	l.key = l.database + "/" + l.number
+	if l.program.confidence > dialect.Possible {
+		l.key = l.database + "/" + l.program.name + ":" + l.number
+	}
+	return l
+}
+
+func (c *catalog) rowLock(one *claim, waiter *session) *lock {
+	if one.kind == onTransaction {
+		return &lock{key: waiter.database + "/transaction:" + one.xid, row: "not told by PostgreSQL: one that this transaction has written, such as a unique key"}
+	}
+	l := &lock{key: one.database + "/" + one.table + ":" + one.tuple, row: "SELECT * FROM " + one.table + " WHERE ctid = '(" + one.tuple + ")'"}
+	if one.database != c.database {
+		l.row = "(" + one.tuple + ") of the table with the OID " + one.table + "; with " + one.database + " in the URL the table has its name"
+	}
+	return l
+}
+
+// described is of how many holders of one lock the sessions are described.
+const described = 5
+
+// listing tells all that is known of a lock.
+func (c *catalog) listing(l *lock) *evidence.Listing {
+	name, by := l.name()
+	out := &evidence.Listing{
+		Store:   dialect.Postgres,
+		Decoded: dialect.Decoded{Library: cmp.Or(by.name, dialect.Unknown), Confidence: by.confidence, Kind: dialect.Advisory},
+		Session: slices.ContainsFunc(l.holders, func(h hold) bool { return !h.prepared() }),
+		Extra:   dialect.Extra{Waiting: len(l.waiters), WaitingKnown: true},
+		HeldBy:  make(map[string]time.Time, len(l.holders)),
+		Remarks: c.remarks(l),
+		Ending:  l.ending(c.user),
+	}
+	if name != "" {
+		out.Details = append(out.Details, evidence.Detail{Label: "name", Text: name})
+	}
+	if l.row != "" {
+		out.Kind, out.Details = dialect.Row, append(out.Details, evidence.Detail{Label: "row", Text: l.row})
+	}
+	for i, h := range l.holders {
+		holder := dialect.Holder{Token: h.token(), Owner: h.owner(), Host: h.host, Count: 1}
+		if h.shared {
+			out.Kind, holder.Mode = dialect.ReadWrite, "read"
+		}
+		out.Holders, out.HeldBy[holder.Token] = append(out.Holders, holder), l.heldBy(h)
+		if i < described {
+			out.Details = append(out.Details, h.describe()...)
+		}
+	}
+	if len(l.holders) == 1 && l.holders[0].state == "idle" {
+		// PostgreSQL does not note the scope, but a transaction's lock would be gone.
+		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "a session lock: no commit frees it"})
+	} else if len(l.holders) == 1 && out.Session && l.row == "" {
+		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "the session or its transaction; PostgreSQL does not tell which"})
+	}
+	for _, w := range l.waiters[:min(len(l.waiters), dialect.MaxItems)] {
+		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{Token: w.token(), Owner: w.owner(), Since: w.wait.since})
+	}
+	return out
+}
+
+// heldBy is the earliest moment at which a holder is known to have had the lock. A wait proves
+// that only if it is for the holder's transaction: an advisory lock may have changed hands.
+func (l *lock) heldBy(h hold) time.Time {
+	at := h.still()
+	for _, w := range l.waiters {
+		if since := w.wait.since; h.xid != "" && w.wait.xid == h.xid && !since.IsZero() && (at.IsZero() || since.Before(at)) {
+			at = since
+		}
+	}
+	return at
+}

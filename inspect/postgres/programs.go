@@ -1,0 +1,122 @@
+package postgres
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"dlock/inspect/dialect"
+)
+
+// advisoryID is an advisory lock as pg_locks has it: two unsigned halves, which a client
+// has given as one number or as two.
+type advisoryID struct{ database, high, low, numbers int64 }
+
+func (id advisoryID) number() int64 { return id.high<<32 | id.low }
+
+// String is what the client gave to pg_advisory_lock.
+func (id advisoryID) String() string {
+	if id.numbers == 2 {
+		return fmt.Sprintf("%d,%d", int32(id.high), int32(id.low))
+	}
+	return strconv.FormatInt(id.number(), 10)
+}
+
+// program is who is known to lock a number.
+type program struct {
+	name       string
+	confidence dialect.Confidence
+}
+
+// programs has by database the numbers that programs lock with their default settings.
+type programs map[string]map[int64]program
+
+func crc(s string) int64 { return int64(crc32.ChecksumIEEE([]byte(s))) }
+
+func numbersIn(database string) map[int64]program {
+	boss := sha256.Sum224([]byte(database + ".pgboss.pgboss"))
+	migrate := crc("public\x00schema_migrations\x00"+database) * 1486364155 % (1 << 32)
+	return map[int64]program{
+		2053462845 * crc(database):              {"rails-migrations", dialect.Certain},
+		0x3d32ad9e * crc(database):              {"sqlx-migrations", dialect.Certain},
+		int64(binary.BigEndian.Uint64(boss[:])): {"pg-boss", dialect.Certain},
+		// Numbers of 32 bits may also be the id of a job.
+		migrate:    {"golang-migrate", dialect.Likely},
+		72707369:   {"prisma-migrate", dialect.Likely},
+		4097083626: {"goose", dialect.Likely},
+		-988976779: {"pg_partman", dialect.Likely},
+		1000:       {"authentik", dialect.Possible},
+	}
+}
+
+// flyway is "Flyway" in ASCII, to which that program adds a hash of 32 bits.
+const flyway = 77431708279161
+
+func (p programs) of(database string, id advisoryID) program {
+	if id.numbers != 1 {
+		return program{}
+	}
+	if n := id.number(); n >= flyway-1<<31 && n < flyway+1<<31 {
+		return program{"flyway", dialect.Likely}
+	}
+	if p[database] == nil {
+		p[database] = numbersIn(database)
+	}
+	return p[database][id.number()]
+}
+
+var (
+	comment   = regexp.MustCompile(`/\* (.+?) \*/`)
+	plainName = regexp.MustCompile(`^[A-Za-z][\w:.-]{2,}$`)
+)
+
+// name finds the name that an advisory lock's number was made of, "" if none is found, and
+// the lock's program. A name out of a query counts only if it gives that number.
+func (l *lock) name() (string, program) {
+	if l.row != "" || l.program.name != "" {
+		return "", l.program
+	}
+	sessions := slices.Clone(l.waiters)
+	for _, h := range l.holders {
+		sessions = append(sessions, h.session)
+	}
+	for _, s := range sessions {
+		if l.id.numbers == 1 {
+			if n := l.id.number(); s.hashed != "" && (n == s.hash32 || n == s.hash64) {
+				return s.hashed, program{}
+			}
+			continue
+		}
+		if half := int64(uint32(s.hash32)); s.hashed != "" && (half == l.id.high || half == l.id.low) {
+			return s.hashed, program{}
+		}
+		if m := comment.FindStringSubmatch(s.query); m != nil && crc(m[1])&0x7fffffff == l.id.high {
+			return m[1], program{"with_advisory_lock", dialect.Certain}
+		}
+	}
+	if name := spelled(uint64(l.id.number())); l.id.numbers == 1 && name != "" {
+		return "perhaps " + name, program{"DistributedLock", dialect.Possible}
+	}
+	return "", program{}
+}
+
+// spelled reads a number as DistributedLock for .NET writes a short name: seven bits for
+// each character, a zero, then ones.
+func spelled(n uint64) string {
+	length := 9
+	for ; length > 0 && n&0x7f == 0x7f; length-- {
+		n >>= 7
+	}
+	name := make([]byte, length)
+	for i := range name {
+		name[i] = byte(n>>(1+7*(length-1-i))) & 0x7f
+	}
+	if n&1 != 0 || !plainName.Match(name) {
+		return ""
+	}
+	return string(name)
+}

@@ -1,0 +1,154 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"dlock/inspect/access"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// guard is what must still hold for a session to be ended. It has numbers only, so nothing
+// that a client has named gets into a statement.
+type guard struct {
+	sessionID
+	advisory advisoryID
+	xid      uint64 // instead, for a row
+}
+
+// lock is the condition on pg_locks for anybody's hold of the lock.
+func (g guard) lock() string {
+	if g.xid != 0 {
+		return fmt.Sprintf("granted AND mode = 'ExclusiveLock' AND transactionid = '%d'", g.xid)
+	}
+	id := g.advisory
+	return fmt.Sprintf("granted AND locktype = 'advisory' AND database = %d AND classid = %d AND objid = %d AND objsubid = %d", id.database, id.high, id.low, id.numbers)
+}
+
+// statement compares and ends the session in one step. The call stands in the select list,
+// which is evaluated only for a row that meets all conditions.
+func (g guard) statement() string {
+	return fmt.Sprintf("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid = %d AND backend_start = '%s' AND pid IN (SELECT pid FROM pg_locks WHERE %s);",
+		g.pid, timeOf(g.start).UTC().Format("2006-01-02T15:04:05.000000Z"), g.lock())
+}
+
+// ending returns what says how this user releases a holder of the lock.
+func (l *lock) ending(user string) func(dialect.Holder) (evidence.Ending, error) {
+	return func(holder dialect.Holder) (evidence.Ending, error) {
+		at := slices.IndexFunc(l.holders, func(h hold) bool { return h.token() == holder.Token })
+		if at < 0 {
+			return evidence.Ending{}, errors.New("no holder has this token")
+		}
+		h := l.holders[at]
+		if why := h.refusal(user); why != "" {
+			return evidence.Ending{}, errors.New(why)
+		}
+		g := guard{sessionID: h.sessionID, advisory: l.id}
+		if h.xid != "" {
+			g.xid, _ = strconv.ParseUint(h.xid, 10, 64) // with 0 the guard matches nothing
+		}
+		return evidence.Ending{
+			Command: g.statement(), Guard: g, Also: h.others(h.place), Warnings: h.fate(),
+			Does: fmt.Sprintf("ends the session of server process %d", h.pid),
+		}, nil
+	}
+}
+
+// refusal says why this user cannot end the session, "" if nothing is known against it.
+func (s *session) refusal(user string) string {
+	switch {
+	case s.prepared():
+		return "a prepared transaction has no session to end. " + s.settle()
+	case s.ours:
+		return "a pooler has given dlock the holder's own session. Connect to PostgreSQL directly."
+	case s.outranks:
+		return "only a superuser may end a superuser's session. Connect as a superuser, or stop the holder."
+	case s.hidden() && !s.mayEnd:
+		return "this user may neither see nor end the holder's session. " + grant(readStats+", "+signalBackend, user)
+	case s.hidden():
+		return "this user may not see when the holder's session began, which tells it from a later session. " + grant(readStats, user)
+	case !s.mayEnd:
+		return "this user may not end the holder's session. " + grant(signalBackend, user)
+	}
+	return ""
+}
+
+// fate says what becomes of a holder whose session is ended.
+func (s *session) fate() []string {
+	const unaware = "The holder is not stopped: its next query on this connection fails, and a pool may hide that by reconnecting."
+	switch {
+	case s.state == "idle":
+		return []string{unaware, "Behind a pooler such as PgBouncer the owner shown is the session's last user, who need not have taken the lock."}
+	case s.idle():
+		return []string{unaware + " Its open transaction is rolled back."}
+	}
+	return []string{"The holder is not stopped: its running query fails and its transaction is rolled back. It may reconnect and go on without the lock."}
+}
+
+// A session that was told to end is looked for so often, and for so long.
+const (
+	endingPause = 10 * time.Millisecond
+	endingWait  = 5 * time.Second
+)
+
+func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	g, ok := a.Guard.(guard)
+	if s.ReadOnly {
+		return 0, access.ErrReadOnly
+	} else if !ok {
+		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the plan was not made for PostgreSQL", Unsent: true}
+	}
+	ctx, done, err := s.take(ctx)
+	if err == nil {
+		defer done()
+		// The statement is never repeated, and a person may have thought for long since the last look.
+		err = s.read(ctx, func(ctx context.Context) error { return s.conn.Ping(ctx) })
+	}
+	if err != nil {
+		unsent := *failure(err)
+		unsent.Unsent = true
+		return 0, &unsent
+	}
+	if by, ok := s.ended[g.sessionID]; ok && by != g {
+		return dialect.Deleted, nil // by the release of another lock of that session
+	}
+	effect, err := s.end(ctx, g)
+	if err != nil {
+		return 0, failure(err)
+	}
+	return effect, nil
+}
+
+// end sends the statement, and waits until the session has let go of the lock.
+func (s *server) end(ctx context.Context, g guard) (dialect.Effect, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout+endingWait)
+	defer cancel()
+	tag, err := s.conn.Exec(ctx, g.statement())
+	if err != nil {
+		return 0, err
+	}
+	left := fmt.Sprintf("select count(*), count(*) filter (where pid = %d) from pg_locks where %s", g.pid, g.lock())
+	for pause := endingPause; ; pause *= 2 {
+		var all, own int
+		switch err := s.conn.QueryRow(ctx, left).Scan(&all, &own); {
+		case err != nil:
+			return 0, err
+		case tag.RowsAffected() == 0 && all == 0:
+			return dialect.Gone, nil
+		case tag.RowsAffected() == 0:
+			return dialect.Other, nil
+		case own == 0:
+			s.ended[g.sessionID] = g
+			return dialect.Deleted, nil
+		}
+		if store.Sleep(ctx, pause) != nil {
+			return 0, &evidence.Failure{Cause: evidence.TimedOut, Text: "the session was told to end and has not ended yet"}
+		}
+	}
+}

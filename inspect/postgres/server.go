@@ -1,0 +1,125 @@
+// Package postgres inspects the locks of a PostgreSQL server: advisory locks, and rows that
+// somebody waits for. A look only reads the catalog. A release ends the holder's session,
+// since no session can unlock what another has locked. See docs/stores.md.
+package postgres
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dlock/inspect/access"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// server uses one connection, since a database in trouble is short of them.
+type server struct {
+	target
+	// turn is full while somebody uses the fields below.
+	turn  chan struct{}
+	conn  *pgx.Conn
+	ended map[sessionID]guard // the sessions that we have ended, and for which lock
+
+	life context.Context
+	stop context.CancelFunc
+}
+
+// Open is the [access.Opener] of postgres:// URLs.
+func Open(url string, o access.Options) (access.Server, error) {
+	t, err := parse(url, o)
+	if err != nil {
+		return nil, err
+	}
+	s := &server{target: t, turn: make(chan struct{}, 1), ended: make(map[sessionID]guard)}
+	s.life, s.stop = context.WithCancel(context.Background())
+	return s, nil
+}
+
+func (s *server) Describe() store.Description {
+	return store.Description{Name: "n1", Addr: s.addr, Timeout: s.Timeout, Store: dialect.Postgres}
+}
+
+func (s *server) Look(ctx context.Context, r store.Request) store.Report {
+	ctx, done, err := s.take(ctx)
+	if err != nil {
+		return store.Report{Err: failure(err)}
+	}
+	defer done()
+	var c *catalog
+	if err := s.read(ctx, func(ctx context.Context) (err error) {
+		c, err = readCatalog(ctx, s.conn)
+		return err
+	}); err != nil {
+		return store.Report{Err: failure(err)}
+	}
+	samples := make(map[string]evidence.Sample)
+	for _, l := range c.locks() {
+		one := c.listing(l).Sample(l.key)
+		samples[l.key] = one
+		if r.Find == nil && l.number != "" {
+			// Whoever asks for a key may know only the number, from a log.
+			samples[l.database+"/"+l.number] = one
+			if l.database == c.database {
+				samples[l.number] = one
+			}
+		}
+	}
+	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: time.Now()})
+	report.Facts, report.Commands, report.RTT = c.facts(), c.queries, evidence.Known(2*c.clock.Slack)
+	return report
+}
+
+// take waits until the connection is free. The context that it returns also ends with Close.
+func (s *server) take(ctx context.Context) (_ context.Context, done func(), err error) {
+	select {
+	case s.turn <- struct{}{}:
+	case <-ctx.Done():
+		return nil, nil, ctx.Err()
+	}
+	if err := s.life.Err(); err != nil {
+		<-s.turn
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(s.life, cancel)
+	return ctx, func() { stop(); cancel(); <-s.turn }, nil
+}
+
+// read runs queries that change nothing. They are tried once more on a fresh connection if
+// the old one was closed meanwhile, as by idle_session_timeout.
+func (s *server) read(ctx context.Context, queries func(context.Context) error) (err error) {
+	fresh := s.conn == nil || s.conn.IsClosed()
+	if fresh {
+		s.hangUp()
+		if s.conn, err = s.connect(ctx); err != nil {
+			return err
+		}
+	}
+	limited, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	if err = queries(limited); err != nil && !fresh && s.conn.IsClosed() && limited.Err() == nil {
+		return s.read(ctx, queries)
+	}
+	return err
+}
+
+func (s *server) hangUp() {
+	if s.conn == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), s.Timeout)
+	defer cancel()
+	_ = s.conn.Close(ctx)
+	_ = s.conn.PgConn().Conn().Close() // pgx would wait long for a server that hangs
+	s.conn = nil
+}
+
+func (s *server) Close() {
+	s.stop()
+	s.turn <- struct{}{}
+	s.hangUp()
+	<-s.turn
+}

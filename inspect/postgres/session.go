@@ -1,0 +1,145 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// sessionID names a session for good, which a process number alone does not.
+type sessionID struct {
+	pid   int32 // of the server's process, not the client's; 0 for a prepared transaction
+	start int64 // in microseconds; 0 where we may not see it
+}
+
+// session is a row of pg_stat_activity, or stands for a prepared transaction.
+type session struct {
+	sessionID
+	database, user, application, host string
+	port                              int32
+	state, query                      string
+	changed                           time.Time // when the state began
+	hashed                            string    // the name that the query gives to hashtext
+	hash32, hash64                    int64     // of that name
+	// outranks says that the session is a superuser's, and ours is not.
+	ours, outranks, mayEnd bool
+	virtual, gid           string // of a prepared transaction
+
+	holds  []string // the keys of its locks twice over, see others
+	wait   *claim   // nil if it does not wait
+	awaits *lock    // nil too if it waits for what is not listed
+
+	details []evidence.Detail // made once, since a session may have thousands of locks
+}
+
+func (s *session) prepared() bool { return s.pid == 0 }
+func (s *session) hidden() bool   { return s.start == 0 && !s.prepared() }
+func (s *session) idle() bool     { return strings.HasPrefix(s.state, "idle") }
+
+func (s *session) token() string {
+	switch {
+	case s.prepared():
+		return "prepared:" + s.virtual
+	case s.hidden():
+		return fmt.Sprintf("%d@hidden", s.pid)
+	}
+	return fmt.Sprintf("%d@%d", s.pid, s.start)
+}
+
+// owner has the form label/host, as the owners of dlock's own locks.
+func (s *session) owner() string {
+	if s.prepared() {
+		return strings.TrimSpace("prepared transaction " + s.gid)
+	}
+	name := cmp.Or(s.application, s.user, "the server itself")
+	if s.host != "" {
+		name += "/" + s.host
+	}
+	return name
+}
+
+// others are the keys of the session's locks but the n-th. Since holds has them twice, no
+// list has to be made for each lock.
+func (s *session) others(n int) []string {
+	end := n + len(s.holds)/2
+	return s.holds[n+1 : end : end]
+}
+
+// still is since when the session cannot have taken a lock; zero if it may do so right now.
+func (s *session) still() time.Time {
+	switch {
+	case s.idle():
+		return s.changed
+	case s.wait != nil:
+		return s.wait.since
+	}
+	return time.Time{}
+}
+
+// describe tells what a person needs to find the client, and what the session is doing.
+func (s *session) describe() []evidence.Detail {
+	if s.details != nil || s.prepared() {
+		return s.details
+	}
+	add := func(label, text string) { s.details = append(s.details, evidence.Detail{Label: label, Text: text}) }
+	who := fmt.Sprintf("server process %d", s.pid)
+	if s.state != "" {
+		who += ", " + s.state
+	}
+	if s.user != "" {
+		who += ", user " + s.user
+	}
+	if s.host != "" {
+		who += fmt.Sprintf(", from %s port %d", s.host, s.port)
+	}
+	add("session", who)
+	if s.wait != nil {
+		add("waits", "for "+s.chain())
+	}
+	if query := withoutLiterals(s.query); s.idle() && query != "" {
+		add("last ran", query)
+	} else if !s.hidden() && query != "" {
+		add("runs", query)
+	}
+	if n := len(s.holds) / 2; n > 1 {
+		add("holds", fmt.Sprintf("%d locks in this session; a release frees them all", n))
+	}
+	return s.details
+}
+
+// chain follows who waits for whom, from a session that waits.
+func (s *session) chain() string {
+	const most = 6
+	var links []string
+	for at := s; at.wait != nil; {
+		next := at.awaits.blocker(at)
+		if next == nil {
+			links = append(links, at.wait.subject())
+			break
+		}
+		if len(links) == most {
+			links = append(links, "further locks")
+			break
+		}
+		links = append(links, at.awaits.key+", held by "+next.owner())
+		if at = next; at == s {
+			links[len(links)-1] += ": a deadlock, which PostgreSQL ends after deadlock_timeout"
+			break
+		}
+	}
+	return strings.Join(links, ", which waits for ")
+}
+
+var literal = regexp.MustCompile(`'|\$([^\s\d$][^\s$]*)?\$`)
+
+// withoutLiterals cuts a query at its first string, which may be a password or a person's data.
+func withoutLiterals(query string) string {
+	if at := literal.FindStringIndex(query); at != nil {
+		query = query[:at[1]] + "..."
+	}
+	return strings.Join(strings.Fields(query), " ")
+}
