@@ -139,6 +139,9 @@ func deployment(t inspect.Target) string {
 	for _, n := range t.Nodes {
 		names = append(names, inMarkdown(text.Clean(n.Name))+" "+inMarkdown(text.Clean(n.Addr)))
 	}
+	if !t.OnRedis() {
+		return t.Store.Name() + ": " + strings.Join(names, ", ")
+	}
 	return fmt.Sprintf("%s, quorum %d: %s", capital(inMarkdown(text.Clean(string(t.Topology)))), t.Quorum, strings.Join(names, ", "))
 }
 

@@ -87,8 +87,10 @@ func (v *detailView) content(sc *scene, w, h int) []string {
 			p.Add(sc.quorumStrip(&l, w, boxW, gap, h >= 28)...)
 		}
 	}
-	p.Gap()
-	p.Add(sc.copiesTable(&l, w)...)
+	if l.OnRedis() {
+		p.Gap()
+		p.Add(sc.copiesTable(&l, w)...)
+	}
 	p.Block(sc.ownersTable(&l, w))
 	p.Block(sc.waitersTable(&l, w))
 	p.Block(v.history(sc, &l, w))
@@ -140,6 +142,9 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 	if l.Votes.Of > 1 && l.State != inspect.Expired {
 		p.Field("VOTES", words.Tally(l))
 	}
+	if !v.missing {
+		storeDetails(p, l)
+	}
 	p.Field("KIND", kindText(l))
 	if s := words.Doubt(l); s != "" {
 		p.Field("", s)
@@ -167,7 +172,7 @@ func (sc *scene) claim(l *inspect.Lock) (label, said text.Safe) {
 			who = append(who, words.Number(len(l.Owners)-i)+" more")
 			break
 		}
-		who = append(who, sc.voice().Owner(l.Owners[i])+" "+words.OnNodes(l.Owners[i]))
+		who = append(who, words.Join(" ", sc.voice().Owner(l.Owners[i]), words.Where(l, l.Owners[i])))
 	}
 	label, said = "CLAIMED", words.Join(", ", who...)
 	switch {

@@ -24,6 +24,8 @@ func (v *locksView) emptiness(sc *scene, w, h int) []string {
 		p.Text(sc.Plain, "esc clears it; "+words.Plural(len(sc.snap.Locks), "lock is", "locks are")+" there without it.")
 	case t.Up() < len(t.Nodes) && sc.unlisted():
 		v.unreached(sc, p, h)
+	case !t.OnRedis() && s.Passes > 0:
+		nothingInStore(sc, p)
 	case s.Passes == 0 && words.AllKeys(s):
 		p.Text(sc.Strong, "Searching among all keys for locks.")
 	case s.Passes == 0 && len(s.Match) > 0:
@@ -165,7 +167,7 @@ func (v *locksView) unreached(sc *scene, p *draw.Page, h int) {
 				}
 			}
 			ln.Add(sc.Strong, sc.Truncate(said, room)).Add(sc.Dim, try)
-			if a := stageAdvice(n); a != "" && !slices.Contains(advice, a) {
+			if a := stageAdvice(n); a != "" && t.OnRedis() && !slices.Contains(advice, a) {
 				advice = append(advice, a)
 			}
 		}

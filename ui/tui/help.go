@@ -104,6 +104,15 @@ func legend(sc *scene, w int) []string {
 		ln := draw.NewLine(w).Add(st, glyph)
 		out = append(out, ln.To(12).Add(sc.Plain, sc.Truncate(s, max(0, w-12))).String())
 	}
+	if !target(sc).OnRedis() {
+		head("STATE, worst first")
+		for _, c := range storeStates {
+			st, badge := sc.badge(c.Word)
+			row(st, badge, c.Means)
+		}
+		row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least: it was there before us")
+		return out
+	}
 	head("VOTES")
 	row(sc.Calm, sc.Glyph.This, "stores the owner's token")
 	row(sc.Other, sc.Glyph.Other, "stores another token")

@@ -91,7 +91,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour, group: groupCopy, label: "copy the name", hint: "copy", weight: 22,
 			do: (*App).copyName, off: (*App).noName},
 		{name: "copy-redis-cli", keys: keys{"Y"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy redis-cli lines",
-			do: (*App).copyCommands, off: (*App).noSubject},
+			do: (*App).copyCommands, off: (*App).noRedisLock},
 		{name: "copy-json", keys: keys{"J"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy as JSON",
 			do: (*App).copyJSON, off: (*App).noJSON},
 		{name: "save", keys: keys{"ctrl+s"}, group: groupCopy, label: "save this view to files",

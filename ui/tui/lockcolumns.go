@@ -91,8 +91,8 @@ func (sc *scene) lockColumns(w int, prefix string) []draw.Column[*inspect.Lock] 
 		{Title: "FOR", Width: 5 + text.Width(sc.Glyph.AtLeast), Most: 8, Pad: 2, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
 			return faded(l), sc.voice().HeldSteady(l, sc.now)
 		}},
-		{Title: "ALIVE", From: usualTable, Width: 6, Cell: sc.aliveCell},
-		{Title: "LEASE", From: wideTable, Width: 13, Most: 14, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
+		{Title: "ALIVE", From: usualTable, Hide: bySession(t), Width: 6, Cell: sc.aliveCell},
+		{Title: "LEASE", From: wideTable, Width: pick(bySession(t), text.Width(words.WhileConnected), 13), Most: 14, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
 			return faded(l), words.Lease(l, l.Sign(sc.snap.At), sc.now)
 		}},
 		{Title: "VOTES", From: usualTable, Hide: cluster || len(t.Nodes) < 2, Width: pick(len(t.Nodes) > maxStrip, 5, max(5, len(t.Nodes))), Draw: sc.drawVotes},

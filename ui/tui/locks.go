@@ -93,7 +93,7 @@ func (v *locksView) lines(sc *scene, w, h int) (title, remark text.Safe, content
 	if len(rows) == 0 {
 		content = append(content, v.emptiness(sc, t.Width, h-sc.lay.chrome()-1)...)
 	}
-	title, remark = v.titlesFor(sc, w, sc.snap.Scan, len(v.rows), pick(v.filter.empty(), sc.counts.Locks, len(sc.snap.Locks)), v.Position)
+	title, remark = v.titlesFor(sc, w, searched(sc.snap), len(v.rows), pick(v.filter.empty(), sc.counts.Locks, len(sc.snap.Locks)), v.Position)
 	return title, remark, content
 }
 

@@ -237,16 +237,16 @@ func (sc *scene) nodeColumns(w int) []draw.Column[nodeRow] {
 		{Title: "ROLE", From: 94, Width: 7, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.about(n, "replica-voter", "same-server", "cluster-shard"), orUnknown(n.Role)
 		}},
-		{Title: "REPLICAS", From: replicasFrom, Width: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "REPLICAS", From: replicasFrom, Hide: !t.OnRedis(), Width: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.cellOr("?", n.Replicas.Known, sc.about(n, "no-replicas"), words.Number(n.Replicas.Value))
 		}},
-		{Title: "LAG", From: replicasFrom, Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "LAG", From: replicasFrom, Hide: !t.OnRedis(), Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.cellOr("-", n.ReplicaLag.Known && n.Replicas.Value != 0, sc.Plain, text.Duration(n.ReplicaLag.Value))
 		}},
 		{Title: "VERSION", From: 94, Width: 8, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.about(n, "old-version"), orUnknown(n.Version)
 		}},
-		{Title: "EVICTION", From: 94, Width: 8, Align: draw.Rest, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "EVICTION", From: 94, Hide: !t.OnRedis(), Width: 8, Align: draw.Rest, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.about(n, "eviction", "out-of-memory"), orUnknown(n.Eviction)
 		}},
 	}

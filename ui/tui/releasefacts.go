@@ -40,7 +40,7 @@ func (t *attempt) choosing(sc *scene, p *draw.Page, choice, room int) {
 		if words.Called(&o) != "" && who != token {
 			l.Add(sc.Plain, token+"  ")
 		}
-		l.Add(sc.Plain, words.OnNodes(o)+"  ends "+live.TTL(o.Expiry, sc.wall))
+		l.Add(sc.Plain, onlyIf(t.lock.OnRedis(), words.OnNodes(o)+"  ends "+live.TTL(o.Expiry, sc.wall)))
 		p.Add(l.String())
 	}
 	p.Gap()
@@ -75,6 +75,11 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	p.Field("ends", words.Ends(&ends, sc.wall))
 	p.Field("next", sc.voice().Successor(&t.lock, o, sc.wall))
 	p.Styled(pick(t.plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.plan, &t.lock, sc.wall))
+	if t.plan.Does != "" {
+		gap()
+		t.endingFacts(sc, p)
+		return p.Lines
+	}
 	stores := " this token on " + words.Number(len(o.Votes)) + " of " + words.Number(t.lock.Votes.Of)
 	read := draw.NewLine(w).Add(sc.Dim, text.Fit("read", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.wall, readAt)+"  ")
 	for i := range t.lock.Copies {
@@ -199,6 +204,9 @@ func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, said text.Saf
 		return sc.Glyph.Free, sc.Weak, "left alone: " + t.why
 	}
 	said = "if still " + sc.voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", ends " + live.TTL(pick(t.chosen, t.owner().Expiry, t.lock.Expiry), sc.wall)
+	if t.plan.Does != "" {
+		said = words.Prose(t.plan.Does) + onlyIf(len(t.plan.Also) > 0, ", and with it "+live.Also(&t.plan, len(t.plan.Also)))
+	}
 	if !t.chosen {
 		said += onlyIf(t.lock.Waiters.Value > 0, "; "+sc.voice().Successor(&t.lock, t.owner(), sc.wall)) + onlyIf(t.plan.NoUndo != "", "; NO UNDO")
 	}

@@ -20,6 +20,9 @@ func (a *App) noSearch() text.Safe {
 	if _, ok := a.world.source.(Searcher); !ok {
 		return "this source cannot search"
 	}
+	if t := a.live.Target; !t.OnRedis() && len(a.live.Scan.Match) == 1 && words.AllKeys(a.live.Scan) {
+		return "all locks in " + words.Prose(t.Store.Name()) + " are listed already"
+	}
 	if scan := a.live.Scan; len(scan.Match) == 1 && words.AllKeys(scan) {
 		return "--match '*' searches among all keys already"
 	}

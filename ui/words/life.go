@@ -11,6 +11,9 @@ import (
 // Renewals says what is known about renewals. That none was seen means little
 // if it has not been watched for long: since is when watching began.
 func Renewals(l *inspect.Lock, since, now time.Time) text.Safe {
+	if l.Habits.Session {
+		return ""
+	}
 	if l.Renewals == 0 {
 		from := since
 		if l.HeldSince.After(from) {

@@ -52,6 +52,8 @@ func Quorum(t inspect.Target) text.Safe {
 		return "no node is configured"
 	case t.Topology == inspect.Cluster:
 		return Number(up) + " of " + Plural(n, "shard answers", "shards answer") + "; a lock lives on one of them and is lost with it"
+	case !t.OnRedis() && up > 0:
+		return Prose(t.Store.Name()) + " answers, and decides by itself who holds a lock"
 	case n == 1 && up == 1:
 		return "one server: a lock is lost if it fails before its replica has it"
 	case up < t.Quorum && refusalText(t) != "":

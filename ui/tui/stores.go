@@ -1,0 +1,81 @@
+package tui
+
+import (
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/words"
+)
+
+// What screens show otherwise for PostgreSQL, etcd and ZooKeeper.
+
+// bySession reports a store whose locks end with a connection, so that nobody renews them.
+func bySession(t inspect.Target) bool {
+	return t.Store == dialect.Postgres || t.Store == dialect.ZooKeeper
+}
+
+// searched is a snapshot's scan, which is no search among keys where a store lists its locks.
+func searched(s *inspect.Snapshot) inspect.Progress {
+	scan := s.Scan
+	if !s.Target.OnRedis() && words.AllKeys(scan) {
+		scan.Match = nil
+	}
+	return scan
+}
+
+// storeLists says what counts as a lock in each store.
+var storeLists = map[dialect.Store]text.Safe{
+	dialect.Postgres:  "dlock lists the advisory locks of all databases of this server, and rows that somebody waits for. It does not list locks on tables.",
+	dialect.Etcd:      "dlock lists the locks of etcdctl lock, and mutexes and elections of etcd's clients.",
+	dialect.ZooKeeper: "dlock lists the locks of recipes such as Curator's and kazoo's, below the URL's path.",
+}
+
+// nothingInStore is for a store that answers and has no lock.
+func nothingInStore(sc *scene, p *draw.Page) {
+	t, match := target(sc), searched(sc.snap).Match
+	p.Text(sc.Strong, pick(len(match) > 0, "No lock matches "+words.Names(match)+".", "No lock is held."))
+	for i := range t.Nodes {
+		p.Text(sc.Weak, onlyIf(t.Nodes[i].Partial != "", "But the server "+words.Prose(t.Nodes[i].Partial)+"."))
+	}
+	p.Text(sc.Plain, storeLists[t.Store])
+	if found := sc.snap.Findings; len(found) > 0 && found[0].Severity == inspect.High {
+		p.Block(sc.finding(p.Width, &found[0].Finding, ""))
+	}
+}
+
+// storeDetails adds the facts that only the lock's store has.
+func storeDetails(p *draw.Page, l *inspect.Lock) {
+	for _, f := range words.Details(l) {
+		p.Field(text.Clean(strings.ToUpper(string(f.Label))), f.Text)
+	}
+}
+
+// endingFacts is what a person should read before a session or a lease is ended.
+func (t *attempt) endingFacts(sc *scene, p *draw.Page) {
+	if len(t.plan.Also) > 0 {
+		p.Labelled(sc.Weak, sc.Strong, "ALSO", "ends "+live.Also(&t.plan, len(t.plan.Also)))
+	}
+	for i, s := range t.plan.Warnings {
+		p.Labelled(sc.Weak, sc.Plain, onlyIf(i == 0, "WARNING"), words.Prose(s))
+	}
+	p.Field("does", words.Does(&t.plan))
+}
+
+func (a *App) noRedisLock() text.Safe {
+	if l := a.subject(); l != nil && !l.OnRedis() {
+		return "this lock is in " + words.Store(l) + "; J copies all that is known"
+	}
+	return a.noSubject()
+}
+
+// storeStates are the words of the column STATE that occur without votes.
+var storeStates = []words.Condition{
+	{Word: words.Blocking, Means: "held long or idly; others wait"},
+	{Word: "NO-EXPIRY", Means: "no session and no lease ends it"},
+	{Word: "UNKNOWN", Means: "the server does not tell"},
+	{Word: "HELD", Means: "the server has granted it"},
+	{Word: "RELEASED", Means: "just gone"},
+}
