@@ -17,7 +17,7 @@ func single(n int64) advisoryID {
 
 func TestKeysAreNamedAfterPrograms(t *testing.T) {
 	for number, want := range map[int64]string{
-		737820415147457505: "rails-migrations:", 368907709894077238: "sqlx-migrations:", 143310882: "golang-migrate:",
+		737815420147457505: "rails-migrations:", 368907709894077238: "sqlx-migrations:", 143310882: "golang-migrate:",
 		-6933726825547352964: "pg-boss:", 4097083626: "goose:", -988976779: "pg_partman:", flyway - 12345: "flyway:", 1000: "", -5: "",
 	} {
 		l := advisoryLock(&claim{database: "postgres", advisory: single(number)}, programs{})
