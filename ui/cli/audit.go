@@ -55,6 +55,8 @@ type auditRecord struct {
 	Freed       *bool       `json:"freed"`
 	TookMS      int64       `json:"took_ms"`
 	Nodes       []auditNode `json:"nodes"`
+	// Also names what else ends with the holder's session or lease.
+	Also []string `json:"also,omitempty"`
 }
 
 type auditNode struct {
@@ -178,6 +180,7 @@ func (a *auditor) sending(p inspect.Plan) error {
 	}
 	rec := a.record(p.ID, p.Library, p.Owner, p.Token, a.now())
 	rec.Attempt, rec.Outcome, rec.Undo = new(uuid.NewString()), outcomeSending, p.Undo
+	rec.Also = document.Texts(p.Also)
 	for _, s := range p.Steps {
 		if s.Send {
 			rec.Nodes = append(rec.Nodes, auditNode{Node: s.Node, Outcome: outcomeSending, ExpiresInMS: document.RemainingMS(s.Expiry, a.now())})

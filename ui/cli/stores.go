@@ -34,7 +34,7 @@ var ownTools = map[dialect.Store]string{
 // needRedis refuses to take, extend or give back a lock in another store.
 func (p *program) needRedis() error {
 	if s := p.settings.Store(); s != dialect.Redis {
-		return usage("dlock holds locks in Redis only; to hold a lock in %s use %s", s.Name(), ownTools[s])
+		return usage("this command works on Redis only; to hold a lock in %s use %s", s.Name(), ownTools[s])
 	}
 	return nil
 }

@@ -139,7 +139,7 @@ func (s *Settings) resolveNodes() error {
 	case has:
 		s.Nodes, from = own.values, own.from
 		// Refused, since a warning would be one more line that nobody reads.
-		if s.file.shared && slices.ContainsFunc(splitAll(own.values), text.HasCredentials) {
+		if s.file.shared && slices.ContainsFunc(splitAll(own.values), hasPassword) {
 			return fmt.Errorf("%s: a URL has a password and others can read the file; make it yours alone (chmod 600), or use %s", from, keyPasswordFile)
 		}
 	default:

@@ -94,7 +94,7 @@ const storeTimeout = 2 * time.Second
 
 // Where a password stands in a store's URL. A user without a password is usual there.
 var (
-	afterUser = regexp.MustCompile(`(?s)^([a-z]+://[^:@/]*:)(.*)@`)
+	afterUser = regexp.MustCompile(`(?s)^([a-z]+://[^:/]*:)(.*)@`)
 	inQuery   = regexp.MustCompile(`([?&](?:ssl)?password=)([^&]*)`)
 )
 

@@ -20,7 +20,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "when its holder unlocks or disconnects"
 	}
 	end := l.Ends()
-	if end.Never && dialect.KeepsKey(l.Library) {
+	if end.Never && (dialect.KeepsKey(l.Library) || !l.OnRedis()) {
 		return "never: it is held until somebody releases it"
 	} else if end.Never {
 		return "never: it stays until somebody deletes it"

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"dlock/inspect"
+	"dlock/ui/tui"
+)
+
+func TestLocksAreHeldInRedisOnly(t *testing.T) {
+	for scheme, tool := range map[string]string{"postgres": "pg_advisory_lock", "etcd": "etcdctl lock", "zk": "Curator"} {
+		for _, command := range []string{"run a -- true", "acquire a", "extend a --token t", "unlock a --token t"} {
+			end := invocation{args: strings.Fields("--node " + scheme + "://db.invalid " + command)}.run(t)
+			if end.code != exitUsage || !strings.Contains(end.err, tool) {
+				t.Errorf("%s, %s: %d %s", scheme, command, end.code, end.err)
+			}
+		}
+	}
+}
+
+func TestPasswordsOfStoresAreNotShown(t *testing.T) {
+	for _, url := range []string{"postgres://ann:hunter2@db.invalid/shop", "postgres://ann@corp:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2"} {
+		end := invocation{args: []string{"config", "--node", url}}.run(t)
+		if strings.Contains(end.out+end.err, "hunter2") || !strings.Contains(end.out, "postgres://ann") || strings.Contains(end.out, "lock:*") {
+			t.Error(end.out, end.err)
+		}
+	}
+}
+
+func TestPostgresFromListToRelease(t *testing.T) {
+	url := os.Getenv("DLOCK_TEST_POSTGRES")
+	if url == "" {
+		t.Skip("needs a PostgreSQL server; set DLOCK_TEST_POSTGRES to its URL")
+	}
+	holder, err := pgx.Connect(t.Context(), url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = holder.Close(t.Context()) }()
+	if _, err := holder.Exec(t.Context(), "select pg_advisory_lock(8801), pg_advisory_lock(8802) /* \x1b[2J */"); err != nil {
+		t.Fatal(err)
+	}
+	dir, key := t.TempDir(), holder.Config().Database+"/8801"
+	audit, saved, recording := filepath.Join(dir, "audit"), filepath.Join(dir, "saved"), filepath.Join(dir, "rec")
+	env := []string{"DLOCK_NODES=" + url, "DLOCK_TIMEOUT=1m", "DLOCK_AUDIT=" + audit}
+	foreign := regexp.MustCompile(`(?i)vote|quorum|redis|delete|copy|lock:\*|no-expiry|\x1b`)
+	dlock := func(code int, says string, args ...string) string {
+		t.Helper()
+		var out bytes.Buffer
+		got := Main(t.Context(), args, env, strings.NewReader(""), &out, &out)
+		if got != code || !strings.Contains(out.String(), says) || !json.Valid(out.Bytes()) && foreign.Match(out.Bytes()) {
+			t.Fatalf("%v: exit code %d\n%s", args, got, &out)
+		}
+		return out.String()
+	}
+	dlock(exitOK, key, "ls", "-o", "keys")
+	doc := dlock(exitOK, "while_connected", "get", key, "-o", "json")
+	wantJSON(t, "ls", doc)
+	if err := os.WriteFile(saved, []byte(doc), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	live := newProgram(append(env, "TERM=xterm"), strings.NewReader(""), t.Output(), t.Output())
+	live.terminal = func(any) (int, bool) { return 80, true }
+	live.runTUI = func(ctx context.Context, _ tui.Config, source tui.Source) error {
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
+		_ = source.Watch(ctx, func(s inspect.Snapshot) {
+			if s.Complete {
+				stop()
+			}
+		})
+		return nil
+	}
+	live.main(t.Context(), []string{"--record", recording})
+	for _, from := range [][]string{nil, {"--from", saved}, {"--from", recording}} {
+		dlock(exitOK, "while connected", append([]string{"ls", key}, from...)...)
+		dlock(exitOK, "2 locks in this session", append([]string{"get", key}, from...)...)
+	}
+
+	token := regexp.MustCompile(`\d+@\d+`).FindString(doc)
+	dlock(exitOK, "pg_terminate_backend", "release", key, "--dry-run")
+	dlock(exitRefused, "--read-only", "release", key, "--token", token, "--yes", "--read-only")
+	dlock(exitNotThere, "ends with its holder's session", "release", key, "--if-no-expiry", "--yes")
+	dlock(exitNotThere, "not of 1h", "release", key, "--if-held-for", "1h", "--yes")
+	dlock(exitRefused, "/8802", "release", key, "--token", token)
+	if err := holder.Ping(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	dlock(exitOK, "its next query on this connection fails", "release", key, "--token", token, "--yes")
+	if lines, _ := os.ReadFile(audit); holder.Ping(t.Context()) == nil || !regexp.MustCompile(`"also":\["[^"]+/8802"\]`).Match(lines) {
+		t.Errorf("the holder is still connected, or the audit file lacks the other lock:\n%s", lines)
+	}
+}

@@ -1,0 +1,68 @@
+package tui
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// sessionStore has one lock, until that is released.
+type sessionStore struct{ ended bool }
+
+func (*sessionStore) Describe() store.Description {
+	return store.Description{Name: "n1", Addr: "db:5432/shop", Timeout: time.Minute, Store: dialect.Postgres}
+}
+
+func (s *sessionStore) Look(_ context.Context, r store.Request) store.Report {
+	l := &evidence.Listing{
+		Store: dialect.Postgres, Session: true, Extra: dialect.Extra{Waiting: 2, WaitingKnown: true},
+		Decoded: dialect.Decoded{Holders: []dialect.Holder{{Token: "7@1", Owner: "billing"}}},
+		Details: []evidence.Detail{{Label: "session", Text: "server process 7, idle"}},
+		Remarks: []evidence.Remark{{ID: "idle-holder", Severity: evidence.High, Text: "The holder is idle.", Advice: "Ask why."}},
+		Ending: func(dialect.Holder) (evidence.Ending, error) {
+			return evidence.Ending{Does: "ends session 7", Also: []string{"shop/43"}, Warnings: []string{"Its next query fails."}}, nil
+		},
+	}
+	return r.AnswerFrom(pick(s.ended, nil, map[string]evidence.Sample{"shop/42": l.Sample("shop/42")}), &evidence.Trip{Sent: time.Now(), Received: time.Now()})
+}
+
+func (s *sessionStore) Release(context.Context, evidence.Action) (dialect.Effect, error) {
+	s.ended = true
+	return dialect.Deleted, nil
+}
+
+func TestALockThatEndsWithItsSession(t *testing.T) {
+	in := inspect.Open([]store.Server{new(sessionStore)}, inspect.Config{})
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.app.world.source, s.now = in, time.Now()
+	look := func() {
+		snap, err := in.Look(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.load(snap)
+	}
+	shows := func(phrases ...string) {
+		t.Helper()
+		s.mustShow(phrases...)
+		s.mustNotShow("VOTES", "quorum", "elete", "renew", "expiry", "all keys", "lock:*", "replica")
+	}
+	look()
+	shows("BLOCKING", "while connected", "The holder is idle.", "X ends session 7.")
+	s.press("g", "enter")
+	shows("server process 7, idle", "shop/43")
+	s.press("2")
+	shows("PostgreSQL answers")
+	s.press("1", "X")
+	shows("This ends session 7.", "ends shop/43", "Its next query fails.", "NONE")
+	s.confirm("42")
+	shows("Released. FREE")
+	s.press("esc")
+	look()
+	shows("No lock is held.", "advisory locks")
+}
