@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"dlock/lockcore/typed"
 )
 
 // Names of faults that are made up as they go, for [Config].
@@ -86,7 +88,7 @@ func ParseScript(text string) (Script, error) {
 }
 
 func parseAct(words []string) (a Act, err error) {
-	if a.At, err = time.ParseDuration(words[0]); err != nil || a.At < 0 {
+	if a.At, err = typed.Duration(words[0]); err != nil || a.At < 0 {
 		return a, errors.New("it starts with the time since the start, such as 5s")
 	}
 	if len(words) < 2 {
@@ -105,7 +107,7 @@ func parseAct(words []string) (a Act, err error) {
 		a.Target, rest = rest[0], rest[1:]
 	}
 	if f.Takes && len(rest) > 0 {
-		if a.By, err = time.ParseDuration(strings.TrimPrefix(rest[0], "+")); err != nil || a.By == 0 {
+		if a.By, err = typed.Duration(strings.TrimPrefix(rest[0], "+")); err != nil || a.By == 0 {
 			return a, fmt.Errorf("%s takes a duration, such as 10s", f.Name)
 		}
 		if a.By < 0 && f.Name != "clock" {

@@ -33,7 +33,7 @@ var layers = []string{
 	"inspect/dialect",
 	"lockcore lockcore/consensus",
 	"lockcore/node",
-	"lockcore/oneline",
+	"lockcore/typed lockcore/oneline",
 }
 
 // strangers are what a package must not import though it lies below, with all that is in it.

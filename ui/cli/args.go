@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/lockcore/typed"
 	"dlock/ui/text"
 )
 
@@ -33,19 +35,51 @@ func keyArgs(c *cobra.Command, args []string) ([]string, error) {
 // they take the place of --match.
 func (p *program) matchArgs(c *cobra.Command, args []string) ([]string, error) {
 	globs, err := keyArgs(c, args)
-	if len(globs) > 0 {
-		p.settings.Look.Match = globs
-		for _, d := range p.fleet {
-			d.settings.Look.Match = globs
-		}
+	if len(globs) == 0 {
+		return nil, err
 	}
-	return globs, err
+	loose := len(globs)
+	if dash := c.ArgsLenAtDash(); dash >= 0 {
+		before, _ := keyArgs(c, args[:dash])
+		loose = len(before)
+	}
+	meant := append(typed.Globs(globs[:loose]), globs[loose:]...)
+	for _, d := range append([]*program{p}, p.fleet...) {
+		d.settings.TypedMatch, d.settings.Look.Match = globs, meant
+	}
+	return meant, nil
+}
+
+// matchAsTyped is for a command that deletes: the glob lock:a,* must not become *.
+func (p *program) matchAsTyped() {
+	if s := &p.settings; slices.ContainsFunc(s.TypedMatch, func(glob string) bool { return typed.Parts(glob) != nil }) {
+		s.Look.Match = s.TypedMatch
+		p.say("a release takes each glob as typed, with its commas, quotes and blanks; give --match once for each glob")
+	}
+}
+
+func longDash() error {
+	return usage("a word begins with a long dash, as chat tools write --; type the option's hyphens anew (a name that begins so goes after --)")
+}
+
+// blameDash names a long dash as the cause of wrong usage, which then seems to be a word too many.
+func blameDash(err error, args []string) error {
+	if end := slices.Index(args, "--"); end >= 0 {
+		args = args[:end]
+	}
+	if exit, ok := errors.AsType[*exitError](err); ok && exit.code == exitUsage && slices.ContainsFunc(args, typed.LongDash) {
+		return longDash()
+	}
+	return err
 }
 
 // nameArg reads one name; what is how to speak of it.
 func nameArg(what, arg string, literal bool) (string, error) {
 	name := arg
 	if !literal {
+		if typed.LongDash(arg) {
+			return "", longDash()
+		}
 		var err error
 		if name, err = text.Unquote(arg); err != nil {
 			return "", usage("%s: %s; after -- a name is taken as it is", what, err)
@@ -78,7 +112,7 @@ func noArgs(c *cobra.Command, args []string) error {
 // shellCommand is a dlock command line to paste into a shell.
 func shellCommand(command string, keys []string, options ...string) text.Safe {
 	words := []string{"dlock", command}
-	if slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, "-") || text.HasCredentials(k) }) {
+	if slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, "-") || typed.LongDash(k) || text.HasCredentials(k) }) {
 		words = append(append(append(words, options...), "--"), keys...)
 	} else {
 		words = append(append(words, keys...), options...)

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore"
+	"dlock/lockcore/typed"
 	"dlock/ui/settings"
 )
 
@@ -44,7 +45,7 @@ func (by *claim) read(c *cobra.Command, args []string, env settings.Environment)
 	if by.typed == "" {
 		return usage("%s needs the token of the lock: --token T, or %s", c.CommandPath(), envToken)
 	}
-	token, ok := lockcore.ParseToken(by.typed)
+	token, ok := lockcore.ParseToken(typed.Word(by.typed))
 	if !ok {
 		// It is not repeated: a password may have slipped in here.
 		return usage("%s is no token that dlock acquire printed; what another library has locked is freed by dlock release KEY --token T", from)

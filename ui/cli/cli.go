@@ -33,6 +33,8 @@ func Main(ctx context.Context, args, env []string, stdin io.Reader, stdout, stde
 // program is one run of the command line with everything it touches, so that
 // tests can put something else in its place.
 type program struct {
+	matched map[string]bool // the globs that a listed lock matches
+
 	env      settings.Environment
 	stdin    io.Reader
 	stdout   io.Writer
@@ -117,9 +119,9 @@ func (p *program) run(ctx context.Context, args []string) error {
 		option.Complete(root)
 	}
 	if _, _, err := root.Find(args); err != nil && !completing {
-		return unknownCommand(root, err, args)
+		return blameDash(unknownCommand(root, err, args), args)
 	}
-	return root.ExecuteContext(ctx)
+	return blameDash(root.ExecuteContext(ctx), args)
 }
 
 // report says what went wrong, if anything, and returns the exit code.

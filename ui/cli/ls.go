@@ -94,6 +94,7 @@ func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []strin
 	show := func(s inspect.Snapshot) error {
 		listed += len(s.Locks)
 		perhaps += unsure(s.Locks)
+		p.noteMatches(s.Locks)
 		for _, l := range s.Locks {
 			if nul && hasNUL(l) {
 				unlistable++

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/lockcore/typed"
 	"dlock/ui/document"
 	"dlock/ui/text"
 )
@@ -77,6 +78,8 @@ func planOne(l inspect.Lock, now time.Time, o releaseOptions) attempt {
 		return planOwner(l, owner, now, o)
 	case !o.hasToken && l.Disputed():
 		return declined(l, "", "it is split between "+count(len(l.Owners), "token")+"; say which with --token (see dlock get)")
+	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
+		return declined(l, o.token, "the token is shortened; give the whole token, which dlock get prints")
 	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0:
 		// Of a holder that was not read nothing is known that a condition could go by.
 		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
@@ -188,9 +191,22 @@ func (o releaseOptions) owns(owner inspect.Owner) bool {
 
 // means reports whether what a person has typed is this token, as it is or in the
 // quoted form in which dlock prints it.
-func means(typed, token string) bool {
-	decoded, err := text.Unquote(typed)
-	return token == typed || err == nil && token == decoded
+func means(given, token string) bool {
+	decoded, err := text.Unquote(given)
+	return token == given || err == nil && token == decoded || token != "" && token == typed.Word(given)
+}
+
+// shortens reports whether what a person has typed is this token as a table cuts it, or its start.
+func shortens(given, token string) bool {
+	const longEnough = 8 // for a start that is not by chance another holder's whole token
+	given = typed.Word(given)
+	for _, mark := range []string{"…", "...", "..", "~"} {
+		if head, tail, cut := strings.Cut(given, mark); cut {
+			_, rest, found := strings.Cut(token, head)
+			return found && strings.Contains(rest, tail)
+		}
+	}
+	return len(given) >= longEnough && len(token) >= len(given)+longEnough && strings.HasPrefix(token, given)
 }
 
 // unmet says which condition does not hold, "" when all do.

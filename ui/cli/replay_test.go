@@ -244,7 +244,7 @@ func TestWrongUsageOfRecordings(t *testing.T) {
 		{[]string{"watch", "--record", notes}, []string{"--record", "no recording", "nothing is overwritten"}},
 		{[]string{"watch", "--record", "/no/such/dir/x"}, []string{"--record: the file cannot be written"}},
 		{[]string{"watch", "--record", notes, "--from", rec}, []string{"--record and --from"}},
-		{[]string{"watch", "--record", notes, "--record-max", "100"}, []string{"--record-max needs a whole number with a unit"}},
+		{[]string{"watch", "--record", notes, "--record-max", "100"}, []string{"--record-max needs a number with a unit"}},
 		{[]string{"watch", "--record", notes, "--record-max", "10KB"}, []string{"--record-max must be at least 1MB"}},
 		{[]string{"demo", "--headless", "--record", notes}, []string{"leave out --headless"}},
 	} {

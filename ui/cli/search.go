@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/lockcore/typed"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -30,8 +33,34 @@ func (p *program) sayUnlisted(s inspect.Snapshot, listed, perhaps int) {
 		p.say("%s", noneFound(s))
 	case listed == 0 && isTerminal && silent(s).code == exitOK:
 		p.say("%s; %s", noneFound(s), whatToTry(s.Scan))
+	case len(p.unmatched()) > 0 && silent(s).code == exitOK:
+		rest := s
+		rest.Scan.Match = p.unmatched()
+		p.say("%s", noneFound(rest))
 	}
 	p.sayUnread(s)
+}
+
+// noteMatches takes note of the person's globs that these locks match.
+func (p *program) noteMatches(locks []*inspect.Lock) {
+	if p.matched == nil {
+		p.matched = make(map[string]bool)
+	}
+	for _, glob := range p.settings.Look.Match {
+		p.matched[glob] = p.matched[glob] || slices.ContainsFunc(locks, func(l *inspect.Lock) bool { return dialect.GlobMatches(glob, l.ID.Key) })
+	}
+}
+
+// unmatched lists the person's globs that no listed lock matches. A mistyped glob keeps a check green.
+func (p *program) unmatched() (globs []string) {
+	for _, glob := range p.settings.TypedMatch {
+		meant := slices.DeleteFunc(typed.Parts(glob), func(part string) bool { return !slices.Contains(p.settings.Look.Match, part) })
+		if len(meant) == 0 {
+			meant = []string{glob}
+		}
+		globs = append(globs, slices.DeleteFunc(meant, func(part string) bool { return p.matched[glob] || p.matched[part] })...)
+	}
+	return globs
 }
 
 func (p *program) sayUnread(s inspect.Snapshot) {

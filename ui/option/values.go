@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"dlock/lockcore/typed"
 	"dlock/ui/words"
 )
 
@@ -43,12 +44,9 @@ func Duration(to *time.Duration, value, least time.Duration) pflag.Value {
 		if repeatable(s) && s != "0" {
 			return fmt.Errorf("%s needs a unit: %ss or %sms", s, s, s)
 		}
-		v, err := time.ParseDuration(s)
+		v, err := typed.Duration(s)
 		if err != nil {
-			if number := strings.TrimRight(s, "nuµmsh"); number != s && number != "" && strings.Trim(number, "0123456789") == "" {
-				return errors.New("takes at most 290 years")
-			}
-			return errors.New("needs a duration with a unit, for example 500ms, 10s or 2m")
+			return err
 		}
 		if v < least {
 			return fmt.Errorf("must be at least %s", ShortDuration(least))
@@ -80,7 +78,7 @@ func ShortDuration(d time.Duration) string {
 func Count(to *int, value, least, most int) pflag.Value {
 	*to = value
 	return &checked{kind: "number", show: func() string { return strconv.Itoa(*to) }, set: func(s string) error {
-		v, err := strconv.Atoi(s)
+		v, err := strconv.Atoi(typed.Word(s))
 		if err != nil || v < least || v > most {
 			return fmt.Errorf("needs a whole number from %d to %d", least, most)
 		}
@@ -97,8 +95,8 @@ func Share(to *float64, value float64) pflag.Value {
 	*to = value
 	show := func() string { return strconv.FormatFloat(*to*100, 'g', 4, 64) + "%" }
 	return &checked{kind: "share", show: show, set: func(s string) error {
-		number, marked := strings.CutSuffix(s, "%")
-		v, err := strconv.ParseFloat(number, 64)
+		number, marked := strings.CutSuffix(typed.Word(s), "%")
+		v, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 		switch {
 		case err == nil && !marked && repeatable(s) && v >= leastShare:
 			return fmt.Errorf("%s needs a %%, for example %s%%", s, s)
@@ -115,7 +113,7 @@ func Choice(to *string, value string, known ...string) pflag.Value {
 	*to = value
 	offer := cobra.FixedCompletions(known, cobra.ShellCompDirectiveNoFileComp)
 	return &checked{kind: "word", complete: offer, show: func() string { return *to }, set: func(s string) error {
-		if !slices.Contains(known, s) {
+		if s = strings.ToLower(typed.Word(s)); !slices.Contains(known, s) {
 			return errors.New("must be " + string(words.Either(known)))
 		}
 		*to = s
@@ -128,8 +126,8 @@ func Choice(to *string, value string, known ...string) pflag.Value {
 func Words(to *[]string, known []string) pflag.Value {
 	show := func() string { return strings.Join(*to, ",") }
 	return &checked{kind: "words", complete: completeList(known), show: show, set: func(s string) error {
-		for word := range strings.SplitSeq(s, ",") {
-			word = strings.TrimSpace(word)
+		for word := range strings.SplitSeq(strings.TrimSuffix(typed.Word(s), ","), ",") {
+			word = strings.ToLower(typed.Word(word))
 			if !slices.Contains(known, word) {
 				return errors.New("takes " + string(words.Either(known)) + ", with commas between them")
 			}
@@ -153,7 +151,7 @@ func FileName(to *string) pflag.Value {
 	}}
 }
 
-// sizeUnits are the units of [Size], the largest first.
+// sizeUnits are the units in which a size is shown, the largest first.
 var sizeUnits = []struct {
 	name  string
 	bytes int64
@@ -163,22 +161,15 @@ var sizeUnits = []struct {
 func Size(to *int64, value, least int64) pflag.Value {
 	*to = value
 	return &checked{kind: "size", show: func() string { return sizeText(*to) }, set: func(s string) error {
-		for _, u := range sizeUnits {
-			number, ok := strings.CutSuffix(strings.ToUpper(s), u.name)
-			if !ok {
-				continue
-			}
-			n, err := strconv.ParseInt(number, 10, 32)
-			if err != nil || n < 0 {
-				break
-			}
-			if n*u.bytes < least {
-				return fmt.Errorf("must be at least %s", sizeText(least))
-			}
-			*to = n * u.bytes
-			return nil
+		v, err := typed.Size(s)
+		if err != nil {
+			return err
 		}
-		return errors.New("needs a whole number with a unit, for example 100MB")
+		if v < least {
+			return fmt.Errorf("must be at least %s", sizeText(least))
+		}
+		*to = v
+		return nil
 	}}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/lockcore/node"
+	"dlock/lockcore/typed"
 	"dlock/ui/option"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -59,6 +60,8 @@ func (s *Settings) resolveGlobs() error {
 	if e, ok := s.entry(keyData, looking); ok {
 		s.Look.Data, s.origins[keyData] = e.values, e.from
 	}
+	s.TypedMatch = s.Look.Match
+	s.Look.Match, s.Look.Locks, s.Look.Data = typed.Globs(s.Look.Match), typed.Globs(s.Look.Locks), typed.Globs(s.Look.Data)
 	return cmp.Or(s.checkGlobs("match", s.Look.Match), s.checkGlobs(keyLocks, s.Look.Locks), s.checkGlobs(keyData, s.Look.Data))
 }
 

@@ -19,6 +19,9 @@ const DefaultURL = "redis://127.0.0.1:6379"
 // Settings is what holds for every command. [Settings.Register] ties the fields to
 // flags, and [Settings.Resolve] fills in what no flag has set.
 type Settings struct {
+	// TypedMatch is Look.Match as it was given, without what else those globs may mean.
+	TypedMatch []string
+
 	Access
 	// Look says which keys are looked at, and how.
 	Look     inspect.Config

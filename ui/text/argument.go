@@ -3,6 +3,8 @@ package text
 import (
 	"net/url"
 	"strings"
+
+	"dlock/lockcore/typed"
 )
 
 // Argument is the form in which a key or a token is printed: plain when it is
@@ -10,7 +12,7 @@ import (
 // either way.
 func Argument(raw string) Safe {
 	q := Quote(raw)
-	if strings.HasPrefix(q, "-") || q == raw && HasCredentials(q) {
+	if strings.HasPrefix(q, "-") || typed.LongDash(q) || q == raw && HasCredentials(q) {
 		// Pasted back it would be read as an option, or refused as the URL
 		// of a node.
 		q = `"` + q + `"`

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/lockcore/typed"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
@@ -228,7 +229,7 @@ func (a *App) openByName(arg string) cmd {
 }
 
 func (a *App) setIntervalBy(arg string) cmd {
-	d, err := time.ParseDuration(arg)
+	d, err := typed.Duration(arg)
 	if a.recorded() {
 		return a.complain("a recording has no interval; speed sets how fast it plays")
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/lockcore/typed"
 	"dlock/ui/text"
 )
 
@@ -109,7 +110,7 @@ func (p Position) ParseMoment(s string) (at time.Time, ok bool) {
 		return p.To, true
 	}
 	if strings.HasPrefix(s, "+") || strings.HasPrefix(s, "-") {
-		d, err := time.ParseDuration(s)
+		d, err := typed.Duration(s)
 		return p.Moment.Add(d), err == nil
 	}
 	if t, err := time.Parse(time.RFC3339, s); err == nil {

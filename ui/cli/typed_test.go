@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"dlock/demo/lab"
+)
+
+func TestWordsAsPeopleTypeThem(t *testing.T) {
+	const token = "0f8fad5b-d9cb-469f-a165-70867728950e"
+	s := newSite(t, lab.Embedded, 1)
+	for _, key := range []string{"lock:a", "job:1", "lock:x,y"} {
+		s.do([]int{1}, "SET", key, token)
+	}
+	for _, c := range []struct {
+		args, keys, says string
+		code             int
+	}{
+		{"ls|-okeys|lock:a*,job:*|--fail-on|No-Expiry,", "job:1 lock:a", "no-expiry", exitTrouble},
+		{"ls|-okeys|--match|“job:*”|--stuck-after|10 min", "job:1", "", exitOK},
+		{"ls|-okeys|job:* ", "job:1", "", exitOK},
+		{"ls|-okeys|lock:x,y", "lock:x,y", "", exitOK},
+		{"ls|-okeys|job:*,jbo:*", "job:1", "no lock matches jbo:* on", exitOK},
+		{"ls|-okeys|jbo:*|--fail-on|stuck", "", "no lock matches jbo:* on", exitOK},
+		{"ls|-okeys|--|job:*,jbo:*", "", "no lock matches job:*,jbo:* on", exitOK},
+		{"ls|lock:*|—fail-on|no-expiry", "", "long dash", exitUsage},
+		{"acquire|job|–ttl|5s", "", "long dash", exitUsage},
+		{"—all", "", "long dash", exitUsage},
+	} {
+		e := s.run(strings.Split(c.args, "|")...)
+		keys := slices.Sorted(strings.FieldsSeq(e.out))
+		if e.code != c.code || strings.Join(keys, " ") != c.keys || !strings.Contains(e.err, c.says) || c.says == "" && e.err != "" {
+			t.Errorf("%s: %+v", c.args, e)
+		}
+	}
+	for _, c := range []struct {
+		args, says string
+		code       int
+	}{
+		{"--owner|" + token + "|--match|lock:z,*", "as typed", exitNotThere},
+		{"lock:a|--token|0f8fad5b-d9c…0867728950e", "shortened", exitNotThere},
+		{"lock:a|--token|0f8f...950e", "shortened", exitNotThere},
+		{"lock:a|--token|0f8fad5b-d9cb", "shortened", exitNotThere},
+		{"lock:a|--token| " + token + "\r", "", exitOK},
+	} {
+		if e := s.run(strings.Split("release|--yes|"+c.args, "|")...); e.code != c.code || !strings.Contains(e.out+e.err, c.says) {
+			t.Errorf("%s: %+v", c.args, e)
+		}
+	}
+}
