@@ -19,7 +19,7 @@ var Steps = []Step{
 		Text: "Work may take longer than a lease. So a timer in Alice's program, the watchdog, asks the nodes for a full lease again whenever a third of it has passed. That shows that her program runs, not that her work gets on.",
 	},
 	{
-		Name: "dead-holder", Title: "A holder dies", main: 0, do: showDeadHolder,
+		Name: "dead-holder", Title: "A holder is cut off", main: 0, do: showDeadHolder,
 		Text: "Alice's machine is cut off in the middle of her work. The nodes cannot tell whether she is dead or only out of reach. They need not know: her lease runs out, and Bob goes on.",
 	},
 	{

@@ -155,7 +155,7 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 			return fmt.Errorf("her write was not the damage it should be: %v, %+v", wrote, audit)
 		}
 		s.plays(Role{Name: "alice", Does: "WRITES WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
-		s.plays(Role{Name: "store", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("%d phones are left", stock.Amount-2), Harm: true})
+		s.plays(Role{Name: "store", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("the stock should be %d", stock.Amount-2), Harm: true})
 		return s.say(ctx, "bbbbb", "Alice wakes, sells a phone from the %d she read, and writes %d. Two phones are sold and one is counted.", stock.Amount, stock.Amount-1)
 	}
 	var stale *fence.StaleError

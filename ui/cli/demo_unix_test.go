@@ -51,7 +51,7 @@ func TestNothingIsLeftOfTheDemo(t *testing.T) {
 					cmd.Env = append(os.Environ(), "TMPDIR="+temp, "TERM=xterm", "NO_COLOR=1", "GOTRACEBACK=none")
 					y := sitDown(t, cmd)
 					if what == "--tour" {
-						y.sees("Three of")
+						y.sees("Alice asks")
 					} else {
 						y.sees("worker-")
 						y.types("Fk1")

@@ -134,6 +134,8 @@ func promise(sc *scene, t *demo.ModeTally) (st draw.Style, verdict, what text.Sa
 		return sc.Plain, "off", "does not cover " + words.Listed(t.Voided)
 	case info.PromisesStore:
 		return sc.Plain, "kept", "no update is lost"
+	case t.DoubleEntries > 0:
+		return sc.Plain, "kept", "a worker outstayed its lease"
 	default:
 		return sc.Plain, "kept", "no two leases overlap"
 	}
@@ -152,7 +154,7 @@ func (m *demoMoment) soFar(sc *scene, ln *draw.Line) *draw.Line {
 		}
 	}
 	add(t.Store.Lost > 0, text.Count(t.Store.Lost)+" lost", "none lost")
-	add(t.DoubleEntries > 0, "two inside "+pick(t.DoubleEntries == 1, "once", text.Count(t.DoubleEntries)+" times"), onlyIf(m.way.Excludes, "never two inside"))
+	add(t.DoubleEntries > 0, "two inside "+pick(t.DoubleEntries == 1, "1 time", text.Count(t.DoubleEntries)+" times"), onlyIf(m.way.Excludes, "never two inside"))
 	add(t.Refused > 0, words.Plural(t.Refused, "late write", "late writes")+" refused", "")
 	for _, x := range otherMishaps {
 		add(x.of(t) > 0, words.Plural(x.of(t), x.one, x.many), "")

@@ -135,7 +135,7 @@ func (v *tourView) told(sc *scene, w, h int, s demo.TourStatus) []string {
 			chosen = draw.Hanging(draw.NewLine(w).Add(sc.Strong, " "+sc.Glyph.Cursor+" "+words.Number(i+1)), 5, sc.Strong, words.Prose(l))
 			all = append(all, chosen...)
 		} else {
-			all = append(all, draw.Hanging(draw.NewLine(w).To(3).Add(sc.Dim, words.Number(i+1)), 5, sc.Plain, words.Prose(l))...)
+			all = append(all, draw.Hanging(draw.NewLine(w).To(3).Add(sc.Dim, words.Number(i+1)), 5, pick(i > at, sc.Dim, sc.Plain), words.Prose(l))...)
 		}
 	}
 	if s.Err != nil && !s.Running {
@@ -149,7 +149,10 @@ func (v *tourView) told(sc *scene, w, h int, s demo.TourStatus) []string {
 	if w < tourWidth {
 		seen = " SEEN"
 	}
-	head := []string{draw.Ends(w, draw.NewLine(w).Add(sc.Dim, seen), draw.NewLine(w).Add(sc.Dim, "the picture shows moment "+words.Number(at+1)+" "))}
+	// A picture of an earlier moment is easily taken for a step that hangs.
+	earlier := at < len(s.Lines)-1
+	shows := draw.NewLine(w).Add(pick(earlier, sc.Strong, sc.Dim), "the picture shows moment "+words.Number(at+1)+onlyIf(earlier, " of "+words.Number(len(s.Lines)))+" ")
+	head := []string{draw.Ends(w, draw.NewLine(w).Add(sc.Dim, seen), shows)}
 	// A small screen keeps the chosen line and its picture to the last.
 	for _, lines := range [][]string{
 		slices.Concat(about, gap, votes, gap, roles, gap, head, all, failure),
