@@ -27,6 +27,7 @@ var layers = []string{
 	"inspect/record inspect/metrics",
 	"inspect",
 	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
+	"inspect/ensemble",
 	"inspect/access",
 	"inspect/judge inspect/store",
 	"inspect/evidence",

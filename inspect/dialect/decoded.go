@@ -13,6 +13,7 @@ const (
 	Semaphore = "semaphore"  // up to a number of holders
 	Counter   = "counter"    // permits without names
 	Job       = "job"        // a job that is queued or running, not a section of code
+	Election  = "election"   // the holder is a leader, and the others stand by
 )
 
 // Confidence says how sure it is that an entry is what its decoding says.

@@ -38,6 +38,9 @@ func (l *Lock) faulted() bool {
 	return !l.OnRedis() && len(l.Findings) > 0 && l.Findings[0].Severity == High
 }
 
+// elects reports whether the waiters are candidates, who stand by for as long as the leader lives.
+func (l *Lock) elects() bool { return l.Kind == dialect.Election }
+
 // listing is what the store tells of the lock at present; nil for nothing, and on Redis.
 func (c *Case) listing() *evidence.Listing {
 	if c.Store == dialect.Redis || !c.ballots[0].Answers {
@@ -65,6 +68,9 @@ func (c *Case) fillTold() {
 	l.Habits.Store, l.Resource = c.Store, l.ID.Key
 	if listing == nil {
 		return
+	}
+	if listing.Anonymous {
+		l.describe(c.ballots[0].Sample.Reading)
 	}
 	l.Told = &Told{Details: listing.Details, Refusal: listing.Refusal}
 	first, _ := l.Holder()
@@ -94,7 +100,7 @@ func (c *Case) listedSince() time.Time {
 var listedRules = []rule{
 	{"unknown", High, stateIs(Unknown), func(c *Case) string {
 		return fmt.Sprintf("%s does not tell whether the lock is held: %s.", c.Store.Name(), clip(c.lock.Copies[0].Error))
-	}, say("Do not take the lock for free; look again when the server answers.")},
+	}, say("Do not take the lock for free; remove that cause and look again.")},
 	{"no-expiry", High, flagged(NoExpiry), say("No session and no lease ends this lock."), say("Find out which program has left the lock behind.")},
 	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
 	{"stuck", Medium, flagged(Stuck), (*Case).stuckText, say("A leader keeps its lock on purpose. Of any other holder, find out what it is doing.")},

@@ -16,7 +16,7 @@ const LongWait = 10 * time.Second
 // Blocking reports whether the lock is stuck and somebody is known to wait for it. Where a
 // store finds the holder at fault, the lock need not be old.
 func (l *Lock) Blocking() bool {
-	return l.Waiters.Value > 0 && l.State == Held && (l.Has(Stuck) || l.faulted()) && l.Sure()
+	return l.Waiters.Value > 0 && l.State == Held && (l.Has(Stuck) && !l.elects() || l.faulted()) && l.Sure()
 }
 
 // WaitingSince is when the longest wait for the lock began, by that waiter's clock.
@@ -33,7 +33,7 @@ func (l *Lock) WaitingSince() (since time.Time) {
 // LongAwaited reports whether somebody is known to have waited for [LongWait].
 func (l *Lock) LongAwaited(now time.Time) bool {
 	since := l.WaitingSince()
-	return l.Waiters.Value > 0 && !since.IsZero() && now.Sub(since) >= LongWait
+	return l.Waiters.Value > 0 && !since.IsZero() && now.Sub(since) >= LongWait && !l.elects()
 }
 
 // Sign is the evidence of whether a holder lives. That a holder lives does not show

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"dlock/lockcore/node"
@@ -14,8 +15,9 @@ import (
 
 // access is where the members are, and how to be let in.
 type access struct {
-	url     URL
-	options node.Options
+	url      URL
+	options  node.Options
+	requests *atomic.Int64
 }
 
 func newAccess(scheme, rawURL string, o node.Options) (access, error) {
@@ -28,10 +30,16 @@ func newAccess(scheme, rawURL string, o node.Options) (access, error) {
 	}
 	o.Username, o.Password, o.TLS = cmp.Or(u.Username, o.Username), cmp.Or(u.Password, o.Password), u.TLS || o.TLS
 	o.Timeout, o.DialTimeout = cmp.Or(o.Timeout, node.DefaultTimeout), cmp.Or(o.DialTimeout, node.DefaultDialTimeout)
-	if (o.Username == "") != (o.Password == "") {
+	if u.Password != "" {
+		o.PasswordSource = nil
+	}
+	if o.Via != nil {
+		o.Dialer = o.Via
+	}
+	if (o.Username == "") != (o.Password == "" && o.PasswordSource == nil) {
 		return access{}, fmt.Errorf("a login needs both a user and a password; write %s://user:password@host", scheme)
 	}
-	return access{u, o}, nil
+	return access{u, o, new(atomic.Int64)}, nil
 }
 
 // Addr is the members as the URL names them, without credentials.
@@ -42,10 +50,22 @@ func (a *access) Patience() time.Duration {
 	return time.Duration(len(a.url.Addrs)) * (a.options.DialTimeout + a.options.Timeout)
 }
 
-func (a *access) password(context.Context) (string, error) { return a.options.Password, nil }
+// Requests counts what was sent so far.
+func (a *access) Requests() int { return int(a.requests.Load()) }
+
+func (a *access) password(ctx context.Context) (string, error) {
+	if a.options.PasswordSource == nil {
+		return a.options.Password, nil
+	}
+	password, err := a.options.PasswordSource.Password(ctx)
+	if err != nil {
+		return "", &Error{node.Unauthorized, "password: " + err.Error(), err}
+	}
+	return password, nil
+}
 
 func (a *access) redact(text string) string {
-	return node.NewSecrets(a.options.Password).Redact(text)
+	return node.NewSecrets(a.options.Password).With(a.options.PasswordSource).Redact(text)
 }
 
 // dial connects to a member. Its errors are [node.StageError]s: nothing was sent.

@@ -69,7 +69,7 @@ func contend(t *testing.T, l *lab.Lab, o node.Options) contender {
 		})
 		return h, err
 	}
-	return contender{lock, c.Unlock, func() (n int) { _ = c.Keys(t.Context(), "a/", 0, func(KV) { n++ }); return n }}
+	return contender{lock, c.Unlock, func() (n int) { _ = c.Keys(t.Context(), "a/", func(KV) { n++ }); return n }}
 }
 
 func TestALockOutlivesAMember(t *testing.T) {

@@ -98,6 +98,9 @@ func (c *Etcd) callMember(ctx context.Context, addr string, e endpoint, in objec
 	}
 	var login struct{ Token string }
 	err = c.post(ctx, addr, "", endpoint{path: "auth/authenticate"}, object{"name": c.options.Username, "password": password}, &login)
+	if source := c.options.PasswordSource; source != nil && KindOf(err) == node.Unauthorized {
+		source.Refused()
+	}
 	if err != nil && !errors.Is(err, errNoUsers) {
 		return err
 	}
@@ -133,8 +136,15 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	if token != "" {
 		req.Header.Set("Authorization", token)
 	}
+	c.requests.Add(1)
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {
+		if strings.Contains(err.Error(), "malformed HTTP") {
+			return errNoEtcd
+		}
+		if errors.Is(err, io.EOF) && !c.options.TLS {
+			return &Error{node.Unreachable, "the server hangs up; it may be stopping, want TLS (etcds://), or not be etcd", err}
+		}
 		return c.broken(cmp.Or(context.Cause(ctx), err))
 	}
 	defer func() { _ = resp.Body.Close() }()
@@ -145,10 +155,12 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	case resp.StatusCode != http.StatusOK:
 		return etcdRefusal(resp.StatusCode, answer, func(s string) string { return node.NewSecrets(token).Redact(c.redact(s)) })
 	case !bytes.Contains(answer, []byte(`"header"`)) || json.Unmarshal(answer, out) != nil:
-		return &Error{Kind: node.Unreachable, Text: "the answer is not one that etcd gives; check the port"}
+		return errNoEtcd
 	}
 	return nil
 }
+
+var errNoEtcd error = &Error{Kind: node.Unreachable, Text: "the answer is not one that etcd gives; check the port, and whether it wants TLS (etcds://)"}
 
 var errNoUsers error = &Error{Kind: node.Refused, Text: "etcd has no users"}
 

@@ -10,7 +10,6 @@ import (
 type KV struct {
 	Key, Value []byte
 	Created    int64 `json:"create_revision,string"`
-	Modified   int64 `json:"mod_revision,string"`
 	Lease      int64 `json:"lease,string"`
 }
 
@@ -31,8 +30,9 @@ var rangeCall = endpoint{path: "kv/range", reads: true, repeat: true}
 // number is how a number of 64 bits travels.
 func number(n int64) string { return strconv.FormatInt(n, 10) }
 
-// Keys hands on all keys with a prefix as they were at a revision, without their values.
-func (c *Etcd) Keys(ctx context.Context, prefix string, revision int64, each func(KV)) error {
+// Keys hands on all keys with a prefix as they were at one moment, without their values.
+func (c *Etcd) Keys(ctx context.Context, prefix string, each func(KV)) error {
+	var revision int64
 	for from := []byte(max(prefix, "\x00")); ; {
 		var p Page
 		in := object{"key": from, "range_end": prefixEnd(prefix), "keys_only": true, "limit": pageKeys, "revision": number(revision)}
@@ -50,6 +50,33 @@ func (c *Etcd) Keys(ctx context.Context, prefix string, revision int64, each fun
 		}
 		from = append(p.KVs[len(p.KVs)-1].Key, 0)
 	}
+}
+
+// BatchMost is how many prefixes [Etcd.Below] takes: half of what etcd permits by default.
+const BatchMost = 64
+
+// Below reads the first hundred keys of each prefix, with their values, all at one moment.
+func (c *Etcd) Below(ctx context.Context, prefixes []string) ([]Page, error) {
+	var ranges []object
+	for _, p := range prefixes {
+		ranges = append(ranges, object{"request_range": object{"key": []byte(p), "range_end": prefixEnd(p), "limit": 100}})
+	}
+	var out struct {
+		Responses []struct {
+			Page Page `json:"response_range"`
+		}
+	}
+	if err := c.call(ctx, endpoint{path: "kv/txn", reads: true, repeat: true}, object{"success": ranges}, &out); err != nil {
+		return nil, err
+	}
+	if len(out.Responses) != len(prefixes) {
+		return nil, errNoEtcd
+	}
+	pages := make([]Page, len(prefixes))
+	for n, r := range out.Responses {
+		pages[n] = r.Page
+	}
+	return pages, nil
 }
 
 // prefixEnd is the first key after all that have the prefix.

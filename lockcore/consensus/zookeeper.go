@@ -85,6 +85,7 @@ func ask[T any](ctx context.Context, c *ZooKeeper, request func(*zk.Conn) (T, er
 	}
 	limit := time.NewTimer(patience)
 	defer limit.Stop()
+	c.requests.Add(1)
 	var answer T
 	done := make(chan error, 1)
 	go func() { // ends with the connection at the latest
@@ -127,6 +128,12 @@ func (c *ZooKeeper) failure(s *zkSession, err error) error {
 		}
 	}
 	return c.broken(err)
+}
+
+// Sync returns when the member has all that the leader had.
+func (c *ZooKeeper) Sync(ctx context.Context) error {
+	_, err := ask(ctx, c, func(conn *zk.Conn) (string, error) { return conn.Sync("/") })
+	return err
 }
 
 // Children lists the names below a path, or returns [ErrGone].

@@ -11,7 +11,9 @@ import (
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
+	"dlock/inspect/etcd"
 	"dlock/inspect/postgres"
+	"dlock/inspect/zookeeper"
 	"dlock/ui/text"
 )
 
@@ -19,12 +21,14 @@ import (
 var schemes = map[string]dialect.Store{
 	"postgres": dialect.Postgres, "postgresql": dialect.Postgres,
 	"etcd": dialect.Etcd, "etcds": dialect.Etcd,
-	"zk": dialect.ZooKeeper, "zookeeper": dialect.ZooKeeper,
+	"zk": dialect.ZooKeeper, "zks": dialect.ZooKeeper, "zookeeper": dialect.ZooKeeper,
 }
 
 // openers open these stores.
 var openers = map[dialect.Store]access.Opener{
-	dialect.Postgres: postgres.Open,
+	dialect.Postgres:  postgres.Open,
+	dialect.Etcd:      etcd.Open,
+	dialect.ZooKeeper: zookeeper.Open,
 }
 
 func storeOf(raw string) dialect.Store {

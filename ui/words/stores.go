@@ -42,6 +42,8 @@ func whyInStore(l *inspect.Lock) text.Safe {
 		return "nobody holds it"
 	case l.State != inspect.Held:
 		return Store(l) + " does not tell at present whether it is held"
+	case l.Anonymous:
+		return "no client holds it, and none can take it"
 	}
 	return Store(l) + " has granted it" + when(len(l.Holders()) > 1, " to "+Number(len(l.Holders()))+" holders")
 }

@@ -1,0 +1,193 @@
+// Package ensemble is what the inspection of etcd and of ZooKeeper have in common. In both a
+// lock is a line of keys below a name, among any amount of other data. So names are searched
+// for within a budget, and only the locks that the inspector asks about are read.
+package ensemble
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// Source is a store's part of a look. It is safe for concurrent use.
+type Source interface {
+	// Ping is one round trip that only a store which serves answers.
+	Ping(context.Context) error
+	// Facts asks the store about itself. What fails is left out.
+	Facts(context.Context) evidence.Facts
+	// Search finds the names that begin with one of the prefixes and may be locks.
+	Search(ctx context.Context, prefixes []string) (Found, error)
+	// Read returns a sample for each name. Lives count from the moment at.
+	Read(ctx context.Context, names []string, at time.Time) ([]evidence.Sample, error)
+	// Requests counts what was sent so far.
+	Requests() int
+}
+
+// Found is what came of a search.
+type Found struct {
+	Names  []string // in any order, and perhaps several times
+	Lacks  string   // see [evidence.Facts]
+	Costly bool     // too much was passed over to do that in every look
+}
+
+const (
+	// WaitersNamed is how many waiters of a lock are read; all are counted.
+	WaitersNamed = 20
+
+	factsEvery       = 30 * time.Second
+	searchesApartMax = time.Minute
+)
+
+// Looker answers requests from a source.
+type Looker struct {
+	Source Source
+
+	mu    sync.Mutex
+	facts evidence.Facts
+	lacks string
+}
+
+// Look is that of [store.Server].
+func (l *Looker) Look(ctx context.Context, q store.Request) store.Report {
+	began, sent := time.Now(), l.Source.Requests()
+	r, err := l.look(ctx, q)
+	if err != nil {
+		r = store.Report{Err: Failure(err)}
+	} else if q.Facts && (q.Retry || !q.Answered || time.Since(l.told().At) > factsEvery) {
+		facts := l.Source.Facts(ctx)
+		facts.At = time.Now()
+		l.mu.Lock()
+		l.facts = facts
+		l.mu.Unlock()
+	}
+	r.Facts, r.Commands, r.Wire = l.told(), l.Source.Requests()-sent, time.Since(began)
+	return r
+}
+
+func (l *Looker) told() evidence.Facts {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	facts := l.facts
+	facts.Lacks = l.lacks
+	return facts
+}
+
+func (l *Looker) look(ctx context.Context, q store.Request) (r store.Report, err error) {
+	began := time.Now()
+	if err := l.Source.Ping(ctx); err != nil {
+		return r, err
+	}
+	rtt := time.Since(began)
+
+	var progress *store.Progress
+	if f := q.Find; f != nil && (f.Anew || q.Retry || time.Since(f.Last.Began) >= f.Last.Every) {
+		var names []string
+		if names, progress, err = l.search(ctx, f); err != nil {
+			return r, err
+		}
+		found, _ := f.Sort(names)
+		q.About = append(q.About, found...)
+	}
+	q.Find = nil
+
+	names := make([]string, len(q.About))
+	for n := range names {
+		names[n] = q.About[n].Key
+	}
+	trip := &evidence.Trip{Sent: time.Now()}
+	samples, err := l.Source.Read(ctx, names, trip.Sent)
+	if err != nil {
+		return r, err
+	}
+	trip.Received = time.Now()
+	locks := make(map[string]evidence.Sample, len(names))
+	for n, name := range names {
+		locks[name] = samples[n]
+	}
+	r = q.AnswerFrom(locks, trip)
+	r.Progress, r.RTT = progress, evidence.Known(rtt)
+	each := trip.Received.Sub(trip.Sent) / time.Duration(max(1, len(names)))
+	r.Spent, r.SpentInTurn = spending(len(names)-q.InTurn, each), spending(q.InTurn, each)
+	return r, nil
+}
+
+// spending puts the server's time at a tenth of a millisecond a lock at most: the rest is the network's.
+func spending(keys int, each time.Duration) store.Spending {
+	n := time.Duration(keys)
+	return store.Spending{Keys: keys, Wall: n * each, Server: n * min(each, 100*time.Microsecond)}
+}
+
+func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Progress, error) {
+	p := &store.Progress{Passes: f.Last.Passes + 1, Began: time.Now()}
+	found, err := l.Source.Search(ctx, prefixes(f.Match))
+	if err != nil {
+		return nil, nil, err
+	}
+	slices.Sort(found.Names)
+	names := slices.DeleteFunc(slices.Compact(found.Names), func(name string) bool { return !dialect.MatchesAny(f.Match, name) })
+	p.Names = len(names)
+	if took := time.Since(p.Began); found.Costly && f.Budget > 0 {
+		p.Every = min(time.Duration(float64(took)/f.Budget), took+searchesApartMax)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lacks = found.Lacks
+	return names, p, nil
+}
+
+// prefixes returns the fixed beginnings of globs, none of which begins with another.
+func prefixes(globs []string) (out []string) {
+	var all []string
+	for _, glob := range globs {
+		all = append(all, glob[:strings.IndexAny(glob+"*", `*?[\`)])
+	}
+	slices.Sort(all)
+	for _, p := range all {
+		if len(out) == 0 || !strings.HasPrefix(p, out[len(out)-1]) {
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// Unknown is the sample of a name of which dlock cannot say whether it is held.
+func Unknown(why string) evidence.Sample {
+	return evidence.Sample{Presence: evidence.Forbidden, Reading: &evidence.Reading{Err: why}}
+}
+
+// Each calls do for the numbers below count, width at a time, and stops at the first error.
+func Each(count, width int, do func(n int) error) error {
+	var next atomic.Int64
+	var failed atomic.Pointer[error]
+	var wg sync.WaitGroup
+	for range min(count, width) {
+		wg.Go(func() {
+			for n := int(next.Add(1)); n <= count && failed.Load() == nil; n = int(next.Add(1)) {
+				if err := do(n - 1); err != nil {
+					failed.CompareAndSwap(nil, &err)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	if err := failed.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Owner is a contender's value as its name. A value may be a whole document.
+func Owner(value []byte) string {
+	const most = 200
+	if len(value) > most {
+		return string(value[:most]) + "..."
+	}
+	return string(value)
+}

@@ -1,0 +1,17 @@
+package ensemble
+
+import (
+	"regexp"
+
+	"dlock/inspect/dialect"
+)
+
+var patroniLeader = regexp.MustCompile(`^/service/[^/]+(/\d+)?/leader$`)
+
+// Patroni decodes the leader's key of Patroni in its usual namespace: one key and no line, in either store.
+func Patroni(key string) (d dialect.Decoded, ok bool) {
+	return dialect.Decoded{Library: "patroni", Confidence: dialect.Likely, Kind: dialect.Election}, patroniLeader.MatchString(key)
+}
+
+// PatroniRefusal is why that key is not released.
+const PatroniRefusal = "taking Patroni's leader key away starts a failover of the database. Use patronictl switchover."

@@ -1,0 +1,108 @@
+package etcd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/ensemble"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/consensus"
+)
+
+// lockOf tells for which lock a key contends. Such a key ends in its own lease.
+func lockOf(kv consensus.KV) (name string, d dialect.Decoded, ok bool) {
+	if kv.Lease == 0 {
+		return "", d, false
+	}
+	key := string(kv.Key)
+	if name, ok := strings.CutSuffix(key, "/"+strconv.FormatInt(kv.Lease, 16)); ok {
+		d = dialect.Decoded{Library: "etcd", Confidence: dialect.Certain, Kind: dialect.Mutex}
+		if len(kv.Value) > 0 {
+			d.Kind = dialect.Election
+		}
+		return name, d, true
+	}
+	if name, ok := strings.CutSuffix(key, "/"+strconv.FormatInt(kv.Lease, 10)); ok && strings.HasSuffix(name, "/locks") {
+		return name, dialect.Decoded{Library: "vitess", Confidence: dialect.Likely, Kind: dialect.Mutex}, true
+	}
+	d, ok = ensemble.Patroni(key)
+	return key, d, ok
+}
+
+// line is the keys of one lock.
+type line struct {
+	contenders []consensus.KV // the oldest first
+	// stranger is the oldest other key below the name. Clients wait for all older keys there,
+	// even for data and for the keys of a lock with a longer name.
+	stranger *consensus.KV
+	// unknown says why nothing can be said of the lock.
+	unknown string
+}
+
+func (l *line) add(name string, kv consensus.KV) {
+	if of, _, ok := lockOf(kv); ok && of == name {
+		at, _ := slices.BinarySearchFunc(l.contenders, kv, func(a, b consensus.KV) int { return cmp.Compare(a.Created, b.Created) })
+		l.contenders = slices.Insert(l.contenders, at, kv)
+	} else if l.stranger == nil || kv.Created < l.stranger.Created {
+		l.stranger = &kv
+	}
+}
+
+// holder is the first contender, unless that waits for a stranger.
+func (l *line) holder() (kv consensus.KV, ok bool) {
+	if len(l.contenders) == 0 || l.stranger != nil && l.stranger.Created < l.contenders[0].Created {
+		return kv, false
+	}
+	return l.contenders[0], true
+}
+
+// tokenOf has the revision, since a session writes the same key each time that it locks.
+func tokenOf(kv consensus.KV) string { return fmt.Sprintf("%x/%d", kv.Lease, kv.Created) }
+
+func waiting(waiters []consensus.KV) dialect.Extra {
+	x := dialect.Extra{Waiting: len(waiters), WaitingKnown: true}
+	for _, kv := range waiters[:min(len(waiters), ensemble.WaitersNamed)] {
+		x.Waiters = append(x.Waiters, dialect.Waiter{Token: tokenOf(kv), Owner: ensemble.Owner(kv.Value)})
+	}
+	return x
+}
+
+// listing describes a line that has contenders. first is the lease of its oldest key.
+func (l *line) listing(first lease) *evidence.Listing {
+	name, decoded, _ := lockOf(l.contenders[0])
+	out := &evidence.Listing{Store: dialect.Etcd, Decoded: decoded, Life: first.life}
+	kv, held := l.holder()
+	if !held {
+		l.obstructed(name, out)
+		return out
+	}
+	out.Holders = []dialect.Holder{{Token: tokenOf(kv), Owner: ensemble.Owner(kv.Value), Count: 1, Fence: kv.Created}}
+	out.Extra = waiting(l.contenders[1:])
+	out.Extra.Fence, out.Extra.FenceKnown = kv.Created, true
+	out.Details = []evidence.Detail{{Label: "key", Text: string(kv.Key)}}
+	if len(kv.Value) == 0 {
+		out.Details = append(out.Details, evidence.Detail{Label: "who", Text: "not told: etcd's mutex stores no name and no address"})
+	}
+	first.describe(kv, out)
+	if string(kv.Key) == name { // Patroni's members do not stand in line
+		out.Extra.WaitingKnown, out.Refusal = false, ensemble.PatroniRefusal
+	}
+	return out
+}
+
+// obstructed describes a lock that nobody holds and nobody gets.
+func (l *line) obstructed(name string, out *evidence.Listing) {
+	key := string(l.stranger.Key)
+	advice := "Move that key elsewhere, or give the lock a name with no data below it."
+	if other, _, ok := lockOf(*l.stranger); ok {
+		advice = "See the lock " + other + ", to which that key belongs."
+	}
+	out.Anonymous, out.Extra = true, waiting(l.contenders)
+	out.Refusal = "no client holds this lock: all wait for the key " + key + ". " + advice
+	out.Remarks = []evidence.Remark{{ID: "key-in-the-way", Severity: evidence.High, Advice: advice,
+		Text: fmt.Sprintf("No client holds this lock. All wait for the key %s, since etcd's clients wait for every older key below %s/.", key, name)}}
+}

@@ -1,0 +1,121 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"dlock/inspect/ensemble"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/consensus"
+)
+
+func (s *server) Read(ctx context.Context, names []string, at time.Time) ([]evidence.Sample, error) {
+	samples := make([]evidence.Sample, 0, len(names))
+	leases := make(map[int64]*lease) // a session has one lease for all its locks
+	for batch := range slices.Chunk(names, consensus.BatchMost) {
+		lines, err := s.lines(ctx, batch)
+		if err != nil {
+			return nil, err
+		}
+		var ids []int64
+		for _, l := range lines {
+			if id := l.lease(); leases[id] == nil {
+				leases[id], ids = new(lease), append(ids, id)
+			}
+		}
+		err = ensemble.Each(len(ids), s.width, func(n int) (err error) {
+			*leases[ids[n]], err = s.lease(ctx, ids[n], at)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		for n, l := range lines {
+			var sample evidence.Sample
+			if l.unknown != "" {
+				sample = ensemble.Unknown(l.unknown)
+			} else if len(l.contenders) > 0 {
+				sample = l.listing(*leases[l.lease()]).Sample(batch[n])
+			}
+			samples = append(samples, sample)
+		}
+	}
+	return samples, nil
+}
+
+// lease is that for whose end the line waits, 0 for none.
+func (l *line) lease() int64 {
+	if kv, held := l.holder(); held || len(l.contenders) == 0 {
+		return kv.Lease
+	}
+	return l.stranger.Lease
+}
+
+// lines reads the keys of up to [consensus.BatchMost] locks.
+func (s *server) lines(ctx context.Context, names []string) ([]line, error) {
+	prefixes := make([]string, len(names))
+	for n, name := range names {
+		prefixes[n] = name + "/"
+	}
+	lines := make([]line, len(names))
+	pages, err := s.client.Below(ctx, prefixes)
+	switch {
+	case err == nil:
+		err = ensemble.Each(len(names), s.width, func(n int) error { return s.fill(ctx, &lines[n], names[n], pages[n]) })
+	case !ensemble.Forbidden(err):
+	case len(names) == 1:
+		lines[0].unknown, err = err.Error(), nil
+	default: // one forbidden name fails the whole request
+		err = ensemble.Each(len(names), s.width, func(n int) error {
+			one, err := s.lines(ctx, names[n:n+1])
+			copy(lines[n:], one)
+			return err
+		})
+	}
+	return lines, err
+}
+
+func (s *server) fill(ctx context.Context, l *line, name string, page consensus.Page) error {
+	if page.More {
+		return s.fillLong(ctx, l, name)
+	}
+	for _, kv := range page.KVs {
+		l.add(name, kv)
+	}
+	if len(l.contenders) > 0 || name == "" {
+		return nil
+	}
+	// Before the name is called free: it may be a key itself.
+	kv, err := s.client.Get(ctx, name)
+	switch of, _, ok := lockOf(kv); {
+	case errors.Is(err, consensus.ErrGone), ensemble.Forbidden(err):
+		return nil
+	case ok && of == name:
+		*l = line{contenders: []consensus.KV{kv}}
+	case ok:
+		l.unknown = "this key is a place in the line of the lock " + of
+	case kv.Lease != 0:
+		l.unknown = "this key has a lease, but is of no recipe that dlock knows"
+	}
+	return err
+}
+
+// fillLong reads a line that is more than a page: all keys, and the values of the first in line.
+func (s *server) fillLong(ctx context.Context, l *line, name string) error {
+	if err := s.client.Keys(ctx, name+"/", func(kv consensus.KV) { l.add(name, kv) }); err != nil || len(l.contenders) == 0 {
+		return err
+	}
+	var keys []string
+	for _, kv := range l.contenders[:min(len(l.contenders), 1+ensemble.WaitersNamed)] {
+		keys = append(keys, string(kv.Key))
+	}
+	pages, err := s.client.Below(ctx, keys)
+	for n, p := range pages {
+		if len(p.KVs) > 0 && p.KVs[0].Created == l.contenders[n].Created {
+			l.contenders[n].Value = p.KVs[0].Value
+		}
+	}
+	return err
+}

@@ -1,0 +1,92 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"dlock/inspect/access"
+	"dlock/inspect/dialect"
+	"dlock/inspect/ensemble"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/consensus"
+)
+
+// shown is the guard of a release: the sorted keys of the lease that its plan has shown.
+type shown struct{ keys []string }
+
+func (l lease) ending(kv consensus.KV) evidence.Ending {
+	return evidence.Ending{
+		Command: fmt.Sprintf("etcdctl lease revoke %x", kv.Lease),
+		Does:    fmt.Sprintf("revokes the lease %x", kv.Lease),
+		Also:    without(l.keys, kv),
+		Guard:   &shown{l.keys},
+		Warnings: []string{
+			fmt.Sprintf("The next waiter has the lock at once. The old holder is told only at its next renewal, within about %.0fs, and its work is not stopped: a command under etcdctl lock runs to its end.", math.Ceil(l.granted.Seconds()/3)),
+			"dlock does not just delete the key: the old holder would never be told, and two would hold the lock for good.",
+		},
+	}
+}
+
+// Release revokes the lease if the same grant still holds the lock, and the lease has no key
+// that was not shown. etcd has no revoke in a transaction, so the session may move on between
+// check and revoke. It is the same session even then.
+func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	if s.options.ReadOnly {
+		return 0, access.ErrReadOnly
+	}
+	guard, ok := a.Guard.(*shown)
+	if !ok {
+		return 0, refused("the plan was not made for etcd; make another plan")
+	}
+	lines, err := s.lines(ctx, []string{a.Key})
+	if err != nil {
+		return 0, unsent(err)
+	}
+	kv, held := lines[0].holder()
+	switch {
+	case lines[0].unknown != "":
+		return 0, refused(lines[0].unknown)
+	case len(lines[0].contenders) == 0:
+		return dialect.Gone, nil
+	case !held || tokenOf(kv) != a.Token:
+		return dialect.Other, nil
+	}
+	now, err := s.client.Lease(ctx, kv.Lease, true)
+	if errors.Is(err, consensus.ErrGone) {
+		return dialect.Gone, nil
+	} else if err != nil {
+		return 0, unsent(err)
+	}
+	for _, key := range now.Keys {
+		if _, was := slices.BinarySearch(guard.keys, string(key)); !was {
+			return 0, refused("the lease has a further key by now, " + string(key) + "; release again to see all that would end")
+		}
+	}
+	switch err := s.client.Revoke(ctx, kv.Lease); {
+	case errors.Is(err, consensus.ErrGone):
+		return dialect.Gone, nil
+	case ensemble.Forbidden(err):
+		return 0, refused("this user may not write all keys of the lease; see etcdctl role grant-permission")
+	case err != nil:
+		f := ensemble.Failure(err)
+		if f.Cause == evidence.NotServing { // a leader may fall after it has passed the revoke on
+			f.Cause = evidence.Unreachable
+		}
+		return 0, f
+	}
+	return dialect.Deleted, nil
+}
+
+func refused(why string) error {
+	return &evidence.Failure{Cause: evidence.Denied, Text: why, Unsent: true}
+}
+
+// unsent is the failure of a check before the revoke.
+func unsent(err error) error {
+	f := ensemble.Failure(err)
+	f.Unsent = true
+	return f
+}

@@ -1,0 +1,121 @@
+package zookeeper
+
+import (
+	"fmt"
+	"net"
+	"path"
+	"slices"
+	"strconv"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/ensemble"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/consensus"
+)
+
+const noRelease = "deleting the node would give two holders, since the holder is not told, and no client of ZooKeeper can end another's session."
+
+// lock is the nodes of one lock, as they were read.
+type lock struct {
+	dialect.Decoded
+	holders, waiters []contender
+	heldBy           time.Time // the holders held then already; zero if that is not known
+	permits          int       // of a semaphore that tells them
+	lineless         bool      // one node, for which nobody stands in line
+}
+
+// known reports whether the node was read.
+func (c contender) known() bool      { return c.Czxid != 0 }
+func (c contender) persistent() bool { return c.known() && c.EphemeralOwner == 0 }
+
+// arrived is when the client joined the line, zero if that is not known.
+func (c contender) arrived() time.Time {
+	if !c.known() {
+		return time.Time{}
+	}
+	return time.UnixMilli(c.Ctime)
+}
+
+// token is the node's name. A name without a random id may come again, but its transaction does not.
+func (c contender) token() string {
+	name := path.Base(c.path)
+	if c.id == "" && !kazooLease.MatchString(name) {
+		return fmt.Sprintf("%s/%d", name, c.Czxid)
+	}
+	return name
+}
+
+// listing describes a lock that has holders.
+func (l lock) listing(sessionOf func(int64) consensus.Session) *evidence.Listing {
+	out := &evidence.Listing{Store: dialect.ZooKeeper, Decoded: l.Decoded, Session: true, HeldBy: make(map[string]time.Time)}
+	for n, c := range l.holders {
+		session := sessionOf(c.EphemeralOwner)
+		h := l.holder(c, session)
+		out.Holders, out.HeldBy[h.Token] = append(out.Holders, h), l.heldBy
+		if n < ensemble.WaitersNamed && c.EphemeralOwner != 0 {
+			out.Details = append(out.Details, evidence.Detail{Label: "session", Text: l.sessionText(c, session)})
+		}
+	}
+	first := l.holders[0]
+	out.Extra = dialect.Extra{Waiting: len(l.waiters), WaitingKnown: !l.lineless}
+	if len(l.holders) == 1 && first.known() {
+		out.Extra.Fence, out.Extra.FenceKnown = first.Czxid, true
+		if out.Holders[0].Since.IsZero() {
+			out.Details = append(out.Details, evidence.Detail{Label: "asked", Text: first.arrived().UTC().Format(time.DateTime) + " UTC; the hold began then or later"})
+		}
+	}
+	for _, c := range l.waiters[:min(len(l.waiters), ensemble.WaitersNamed)] {
+		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{Token: c.token(), Owner: ensemble.Owner(c.Data), Since: c.arrived()})
+	}
+	if l.permits > 0 {
+		out.Details = append(out.Details, evidence.Detail{Label: "permits", Text: strconv.Itoa(l.permits)})
+	}
+	l.advise(out, sessionOf(first.EphemeralOwner))
+	return out
+}
+
+func (l lock) holder(c contender, session consensus.Session) dialect.Holder {
+	h := dialect.Holder{Token: c.token(), Owner: ensemble.Owner(c.Data), Count: 1, Fence: c.Czxid}
+	h.Host, _, _ = net.SplitHostPort(session.Addr)
+	if c.number == "" || c.number == "0000000000" { // it did not wait after it had made this node
+		h.Since = c.arrived()
+	}
+	if c.reads() {
+		h.Mode = "read"
+	} else if l.Kind == dialect.ReadWrite {
+		h.Mode = "write"
+	}
+	return h
+}
+
+func (l lock) sessionText(c contender, session consensus.Session) string {
+	text := fmt.Sprintf("%#x", uint64(c.EphemeralOwner))
+	if len(l.holders) > 1 && len(c.Data) > 0 {
+		text += " of " + ensemble.Owner(c.Data)
+	}
+	if session.Addr == "" {
+		return text + "; not connected to these members, or cons is not in their 4lw.commands.whitelist"
+	}
+	return fmt.Sprintf("%s from %s; ends after %v of silence", text, session.Addr, session.Timeout)
+}
+
+// advise says what frees the lock, since dlock does not.
+func (l lock) advise(out *evidence.Listing, session consensus.Session) {
+	switch orphan := slices.IndexFunc(l.holders, contender.persistent); {
+	case orphan >= 0:
+		advice := "Make sure that its program has ended, then delete " + l.holders[orphan].path + " with zkCli.sh."
+		out.Session, out.Refusal = false, "deleting the node would give two holders if its program still runs. "+advice
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: "no-expiry", Severity: evidence.High, Text: "The holder's node is not ephemeral, so no session ends this lock.", Advice: advice})
+	case l.Library == "patroni":
+		out.Refusal = ensemble.PatroniRefusal
+	case session.Addr != "" && len(l.holders) == 1:
+		out.Refusal = fmt.Sprintf("%s Stop the process that is connected from %s; its hold ends about %v later.", noRelease, session.Addr, session.Timeout)
+	default:
+		out.Refusal = noRelease + " Stop the holder's process; its hold ends when its session times out."
+	}
+	if slices.ContainsFunc(l.holders, func(c contender) bool { return c.Hidden }) {
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: "hidden", Severity: evidence.Low,
+			Text: "The node's access list keeps the holder's name from this user.", Advice: "Log in as a user with READ on the node: zk://user:password@host."})
+	}
+}

@@ -1,0 +1,168 @@
+package zookeeper
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strconv"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/ensemble"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/consensus"
+)
+
+func (s *server) Read(ctx context.Context, names []string, _ time.Time) ([]evidence.Sample, error) {
+	samples := make([]evidence.Sample, len(names))
+	return samples, ensemble.Each(len(names), width, func(n int) (err error) {
+		samples[n], err = s.sample(ctx, names[n])
+		return err
+	})
+}
+
+func (s *server) sample(ctx context.Context, name string) (none evidence.Sample, err error) {
+	switch {
+	case !path.IsAbs(name):
+		return ensemble.Unknown("a lock's name is its whole path, as " + path.Join(s.client.Root(), name)), nil
+	case path.Clean(name) != name:
+		return ensemble.Unknown("the path is written " + path.Clean(name)), nil
+	case numbered.MatchString(path.Base(name)):
+		return ensemble.Unknown("this node is a place in the line of the lock " + path.Dir(name)), nil
+	}
+	if whole, ok := semaphoreOf(name); ok {
+		if l, err := s.read(ctx, whole); err == nil && l.Kind == dialect.Semaphore {
+			return none, nil // it is listed as the whole
+		}
+	}
+	l, err := s.read(ctx, name)
+	switch {
+	case ensemble.Forbidden(err):
+		return ensemble.Unknown(err.Error()), nil
+	case err != nil || len(l.holders) == 0:
+		return none, err
+	}
+	return l.listing(func(id int64) consensus.Session { return s.sessions.find(ctx, id) }).Sample(name), nil
+}
+
+// read finds out by which recipe a path is locked, if by any.
+func (s *server) read(ctx context.Context, name string) (lock, error) {
+	children, err := s.children(ctx, name)
+	if err != nil {
+		return lock{}, err
+	}
+	line := lineOf(name, children)
+	switch decoded, leader := leaderNode(name); {
+	case len(line) > 0:
+		return s.readLine(ctx, name, line)
+	case slices.Contains(children, curatorLeases[1:]) && slices.Contains(children, curatorLine[1:]):
+		return s.readCuratorSemaphore(ctx, name)
+	case slices.ContainsFunc(children, kazooLease.MatchString):
+		return s.readKazooSemaphore(ctx, name, children)
+	case leader:
+		holders, err := s.load(ctx, []contender{{path: name}}, 1)
+		return lock{Decoded: decoded, holders: ephemeral(holders), lineless: true}, err
+	}
+	return lock{}, nil
+}
+
+func (s *server) children(ctx context.Context, dir string) ([]string, error) {
+	children, err := s.client.Children(ctx, dir)
+	if errors.Is(err, consensus.ErrGone) {
+		return nil, nil
+	}
+	return children, err
+}
+
+// load reads the nodes of so many contenders from the front, and of the last. Who has left meanwhile is dropped.
+func (s *server) load(ctx context.Context, line []contender, front int) ([]contender, error) {
+	err := ensemble.Each(len(line), 8, func(n int) (err error) {
+		if c := &line[n]; n < front || n == len(line)-1 {
+			switch c.ZNode, err = s.client.Get(ctx, c.path); {
+			case errors.Is(err, consensus.ErrGone):
+				c.path, err = "", nil
+			case ensemble.Forbidden(err):
+				c.Hidden, err = true, nil
+			}
+		}
+		return err
+	})
+	return slices.DeleteFunc(line, func(c contender) bool { return c.path == "" }), err
+}
+
+func ephemeral(nodes []contender) []contender {
+	return slices.DeleteFunc(nodes, contender.persistent)
+}
+
+// loadLine reads the holders and the first waiters below a path.
+func (s *server) loadLine(ctx context.Context, dir string) ([]contender, error) {
+	children, err := s.children(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	line := lineOf(dir, children)
+	return s.load(ctx, line, holding(line)+ensemble.WaitersNamed)
+}
+
+func (s *server) readLine(ctx context.Context, dir string, line []contender) (lock, error) {
+	listed := slices.Clone(line)
+	line, err := s.load(ctx, line, holding(line)+ensemble.WaitersNamed)
+	if err != nil {
+		return lock{}, err
+	}
+	if len(line) == 0 { // the lock changes hands faster than it is read, and is not free for that
+		line = listed
+	}
+	l := lock{Decoded: recipeOf(line), holders: line[:holding(line)], waiters: line[holding(line):]}
+	// If the last change of the line was an arrival, nobody has left since, so the holders held then.
+	parent, err := s.client.Get(ctx, dir)
+	if last := line[len(line)-1]; err == nil && parent.Pzxid == last.Czxid {
+		l.heldBy = last.arrived()
+	}
+	return l, nil
+}
+
+func (s *server) readCuratorSemaphore(ctx context.Context, name string) (l lock, err error) {
+	if l.holders, err = s.loadLine(ctx, name+curatorLeases); err != nil || len(l.holders) == 0 || l.holders[0].word != "lease-" {
+		return lock{}, err
+	}
+	l.Decoded = recipeOf(l.holders)
+	l.waiters, err = s.loadLine(ctx, name+curatorLine)
+	// The first waiter writes its lease before there is room for it.
+	if last := len(l.holders) - 1; len(l.waiters) > 0 && l.holders[last].Czxid > l.waiters[0].Czxid {
+		if last == 0 {
+			l.waiters = l.waiters[1:]
+		} else {
+			l.holders = l.holders[:last]
+		}
+	}
+	return l, err
+}
+
+func (s *server) readKazooSemaphore(ctx context.Context, name string, children []string) (l lock, err error) {
+	parent, err := s.client.Get(ctx, name)
+	if err != nil && !errors.Is(err, consensus.ErrGone) {
+		return l, err
+	}
+	if l.permits, _ = strconv.Atoi(string(parent.Data)); l.permits < len(children) {
+		return lock{}, nil
+	}
+	slices.Sort(children)
+	for _, child := range children {
+		l.holders = append(l.holders, contender{path: path.Join(name, child)})
+	}
+	if l.holders, err = s.load(ctx, l.holders, len(l.holders)); err != nil {
+		return l, err
+	}
+	l.Decoded, l.holders = dialect.Decoded{Library: "kazoo", Confidence: dialect.Likely, Kind: dialect.Semaphore}, ephemeral(l.holders)
+	l.waiters, err = s.loadLine(ctx, name+kazooLine)
+	for n, w := range l.waiters {
+		// kazoo writes these names as Python prints bytes.
+		if inner, ok := bytes.CutPrefix(w.Data, []byte("b'")); ok {
+			l.waiters[n].Data = bytes.TrimSuffix(inner, []byte("'"))
+		}
+	}
+	return l, err
+}

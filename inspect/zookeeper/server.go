@@ -1,0 +1,79 @@
+// Package zookeeper inspects the locks that Curator, kazoo and go-zookeeper keep in ZooKeeper.
+// It never writes: no release is safe over the protocol of ZooKeeper's clients.
+package zookeeper
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"dlock/inspect/access"
+	"dlock/inspect/dialect"
+	"dlock/inspect/ensemble"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+	"dlock/lockcore/consensus"
+)
+
+const (
+	sessionTimeout = 30 * time.Second // of dlock's own session
+	width          = 32               // requests at a time, all on one connection
+)
+
+type server struct {
+	ensemble.Looker
+	client   *consensus.ZooKeeper
+	options  access.Options
+	sessions sessions
+}
+
+// Open is an [access.Opener] for zk:// and zks://.
+func Open(url string, o access.Options) (access.Server, error) {
+	options := ensemble.ClientOptions(o)
+	options.ReadOnly = true
+	client, err := consensus.OpenZooKeeper(url, options, sessionTimeout)
+	if err != nil {
+		return nil, err
+	}
+	s := &server{client: client, options: o, sessions: sessions{client: client, pause: 5 * time.Second}}
+	if o.Dial != nil {
+		s.sessions.pause = time.Minute // each question starts a tunnel
+	}
+	s.Source = s
+	return s, nil
+}
+
+func (s *server) Describe() store.Description {
+	return store.Description{Name: "n1", Addr: s.client.Addr(), Timeout: s.options.Timeout, Store: dialect.ZooKeeper}
+}
+
+func (s *server) Close()        { _ = s.client.Close() }
+func (s *server) Requests() int { return s.client.Requests() }
+
+func (s *server) Release(context.Context, evidence.Action) (dialect.Effect, error) {
+	if s.options.ReadOnly {
+		return 0, access.ErrReadOnly
+	}
+	return 0, &evidence.Failure{Cause: evidence.Denied, Text: noRelease, Unsent: true}
+}
+
+// Ping has the member catch up with the leader, so that what is read next is not old.
+func (s *server) Ping(ctx context.Context) error {
+	err := s.client.Sync(ctx)
+	if consensus.KindOf(err).Unanswered() && strings.Contains(s.client.Addr(), ",") {
+		err = s.client.Sync(ctx) // the session has moved on to the next member
+	}
+	return err
+}
+
+func (s *server) Facts(ctx context.Context) (facts evidence.Facts) {
+	if s.options.Dial == nil {
+		facts = ensemble.FactsOf(s.client.Members(ctx))
+	}
+	if _, err := s.client.Get(ctx, s.client.Root()); errors.Is(err, consensus.ErrGone) {
+		ensemble.Remark(&facts, evidence.Remark{ID: "no-such-path", Severity: evidence.Medium,
+			Text: "ZooKeeper has no node " + s.client.Root() + ".", Advice: "Check the path of the URL. Curator's paths vanish while no lock is below them."})
+	}
+	return facts
+}

@@ -1,0 +1,73 @@
+package zookeeper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"dlock/inspect/ensemble"
+	"dlock/lockcore/consensus"
+)
+
+const (
+	fewNodes  = 200     // so many may be walked in every look
+	nodesMost = 200_000 // a tree may have millions, and each is a request
+)
+
+// Search walks the tree below the URL's path level by level, as far as the prefixes lead.
+func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.Found, err error) {
+	walked := 0
+	for level := []string{s.client.Root()}; len(level) > 0; {
+		if walked += len(level); walked > nodesMost {
+			found.Lacks = fmt.Sprintf("has more than %d nodes to search (name the path of the locks, as in zk://host/locks)", nodesMost)
+			break
+		}
+		children, closed := make([][]string, len(level)), make([]bool, len(level))
+		err := ensemble.Each(len(level), width, func(n int) (err error) {
+			children[n], err = s.client.Children(ctx, level[n])
+			if closed[n] = ensemble.Forbidden(err); closed[n] || errors.Is(err, consensus.ErrGone) {
+				return nil
+			}
+			return err
+		})
+		if err != nil {
+			return found, err
+		}
+		if n := slices.Index(closed, true); n >= 0 && found.Lacks == "" {
+			found.Lacks = "does not let this user read " + level[n] + " (check user, password and path of zk://user:password@host/path)"
+		}
+		var next []string
+		for n, dir := range level {
+			found.Names = append(found.Names, candidates(dir, children[n])...)
+			for _, child := range children[n] {
+				if below := path.Join(dir, child); !numbered.MatchString(child) && wanted(below, prefixes) {
+					next = append(next, below)
+				}
+			}
+		}
+		slices.Sort(next)
+		level = next
+	}
+	found.Costly = walked > fewNodes
+	return found, nil
+}
+
+// wanted reports whether a name with one of the prefixes can be at or below a path.
+func wanted(dir string, prefixes []string) bool {
+	return dir != "/zookeeper" && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(dir, p) || strings.HasPrefix(p, dir+"/") })
+}
+
+// candidates names the locks that a node with these children may be, or be a part of.
+func candidates(dir string, children []string) []string {
+	_, leader := leaderNode(dir)
+	if !leader && !slices.ContainsFunc(children, func(c string) bool { return numbered.MatchString(c) || kazooLease.MatchString(c) }) {
+		return nil
+	}
+	if whole, ok := semaphoreOf(dir); ok {
+		return []string{dir, whole}
+	}
+	return []string{dir}
+}
