@@ -82,17 +82,17 @@ func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
 
 // Run sends the undo once. The effect is [Restored], or [Gone] if the lease is over,
 // [Other] if the key is not free, [Anew] if the lock was granted since the release.
-func (u Undo) Run(ctx context.Context, c redis.Scripter) (Effect, error) {
+func (u Undo) Run(ctx context.Context, c redis.Scripter, now func() time.Time) (Effect, error) {
 	// The end goes by the node's clock: a time to live would count from whenever a node
 	// that hangs gets to the request, and outlive the lease.
 	var end int64
 	if u.Left >= 0 {
-		began := time.Now()
+		began := now()
 		clock, err := clockScript.run.Run(ctx, c, u.keys[:1]).Int64()
 		if err != nil {
 			return 0, err
 		}
-		end = max(1, clock+(u.Left-time.Since(began)).Milliseconds()-1)
+		end = max(1, clock+(u.Left-now().Sub(began)).Milliseconds()-1)
 	}
 	args := []any{end}
 	for _, a := range u.args {

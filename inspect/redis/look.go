@@ -146,7 +146,9 @@ func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect,
 	var send func(context.Context, redis.Scripter) (dialect.Effect, error)
 	switch {
 	case a.Undo != nil:
-		send = a.Undo.Run
+		send = func(ctx context.Context, c redis.Scripter) (dialect.Effect, error) {
+			return a.Undo.Run(ctx, c, time.Now)
+		}
 	case a.Script != nil:
 		send = a.Script.Send
 	default:
