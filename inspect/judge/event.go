@@ -82,6 +82,15 @@ func (e *Event) Forced() bool {
 	return e.Kind == Operator && strings.HasPrefix(e.Text, forceRelease+string(OutReleased))
 }
 
+// splitOver begins the text of an event that ends a split.
+const splitOver = "the split is over"
+
+// EndsSplit reports whether this event ends a split that no hold came before. It ends
+// no hold, and so has no token.
+func (e *Event) EndsSplit() bool {
+	return (e.Kind == Released || e.Kind == Ended) && strings.HasPrefix(e.Text, splitOver)
+}
+
 // unseen begins the text of an event that nobody saw when it happened; for how long
 // nothing was seen follows.
 const unseen = "at some time in the last "

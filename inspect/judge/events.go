@@ -52,6 +52,12 @@ func (c *Case) events() {
 		}
 		return fmt.Sprintf("%d of %d nodes", v.Agree, len(c.ballots))
 	}
+	rest := func(lead string) string {
+		if v.Agree == 0 {
+			return ""
+		}
+		return lead + votes() + " still " + plural(v.Agree, "stores", "store") + " a token, below the quorum"
+	}
 	taken := false
 	gone, came := c.comings()
 	switch {
@@ -72,10 +78,8 @@ func (c *Case) events() {
 	case before.strange && !h.held:
 		return // what was there was no lock
 	case before.held && !h.held:
-		text := ""
-		if v.Agree > 0 {
-			text = votes() + " still " + plural(v.Agree, "stores", "store") + " a token, below the quorum"
-		} else if c.onRow() {
+		text := rest("")
+		if text == "" && c.onRow() {
 			text = "or nobody waits for the row any more"
 		}
 		c.ended(over(before, tr.expiry, text), late)
@@ -84,6 +88,9 @@ func (c *Case) events() {
 		}
 		return
 	case !h.held:
+		if tr.split {
+			c.event(c.lastLoss(), holder{}, splitOver+rest("; "))
+		}
 		return
 	case !before.held:
 		// A lock whose nodes had not all been heard before was not
@@ -342,6 +349,17 @@ func (c *Case) endOf(h holder, e evidence.Expiry) EventKind {
 	}
 	slices.SortFunc(missed, func(a, b *evidence.Trip) int { return a.Begin().Compare(b.Begin()) })
 	return endKind(e, missed[min(len(c.ballots)-c.Quorum, len(missed)-1)])
+}
+
+// lastLoss tells how the copies went that went last: Ended if the time of each had come.
+func (c *Case) lastLoss() EventKind {
+	last := nodeChange{kind: Released}
+	for _, n := range c.track.nodes {
+		if l := n.last; l != nil && (l.kind == Ended && l.at.After(last.at) || l.kind == Released && !l.at.Before(last.at)) {
+			last = *l
+		}
+	}
+	return last.kind
 }
 
 // changeOf names what happened on one node between two answers, "" for

@@ -377,6 +377,9 @@ func (s *story) holds(since time.Time) []hold {
 			}
 			out = append(out, hold{token: e.Token, owner: e.Owner, from: e.At})
 		case inspect.Released, inspect.Ended:
+			if e.EndsSplit() {
+				continue
+			}
 			j := open(e.Token)
 			if j < 0 {
 				out = append(out, hold{token: e.Token, owner: e.Owner, from: begin(e.At), early: true})

@@ -74,7 +74,7 @@ newestFirst:
 		}
 		switch e.Kind {
 		case inspect.Operator:
-			if e.Forced() && (end == nil || end.Token == e.Token) {
+			if e.Forced() && (end == nil || end.EndsSplit() || end.Token == e.Token) {
 				return inspect.Operator, e
 			}
 		case inspect.Released, inspect.Ended:
