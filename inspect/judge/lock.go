@@ -393,3 +393,28 @@ func (l *Lock) Ends() evidence.Expiry {
 	}
 	return end
 }
+
+// LeaseEnd is [Lock.Ends], except in the state Unknown: there it is when the first owner
+// loses the quorum, by what each node told last. Renewals that reach only a minority
+// prolong copies but not the lease. atMost says that no quorum was seen with the token,
+// so that the lease may end at any time before.
+func (l *Lock) LeaseEnd() (end evidence.Expiry, atMost bool) {
+	if l.State != Unknown || len(l.Owners) == 0 || l.Votes.Need < 2 {
+		return l.Ends(), false
+	}
+	var few [fewNodes]evidence.Expiry
+	seen := few[:0]
+	for i := range l.Copies {
+		if c := &l.Copies[i]; c.Stores(l.Owners[0].Token) && c.Expiry.IsKnown() {
+			seen = append(seen, c.Expiry)
+		}
+	}
+	if len(seen) < l.Votes.Need {
+		return l.Ends(), true
+	}
+	slices.SortFunc(seen, evidence.LastFirst)
+	if end = seen[l.Votes.Need-1]; l.Expiry.IsKnown() && l.Expiry.Before(end) {
+		end = l.Expiry // an owner's part may end before the key
+	}
+	return end, false
+}

@@ -93,6 +93,15 @@ func (l *Lock) Sign(now time.Time) Sign {
 	return SignNone
 }
 
+// Silent is [Sign.Silent] for whoever asks it of every lock: most locks are young, or
+// were renewed within their period, and need no closer look.
+func (l *Lock) Silent(now time.Time) bool {
+	if l.LastRenewal.IsZero() {
+		return l.Has(Stuck) && l.Sign(now).Silent()
+	}
+	return now.Sub(l.LastRenewal) > l.RenewalPeriod && l.Sign(now).Silent()
+}
+
 // lease is the longest time to live that the holder was seen with.
 func (l *Lock) lease(now time.Time) time.Duration {
 	left, _ := l.Expiry.Remaining(now)
@@ -131,7 +140,7 @@ func (l *Lock) Is(word string, now time.Time) bool {
 	case WordBlocking:
 		return l.Blocking()
 	case WordSilent:
-		return l.Sign(now).Silent()
+		return l.Silent(now)
 	}
 	return string(l.State) == word || l.Has(Flag(word))
 }

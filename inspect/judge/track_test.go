@@ -954,3 +954,34 @@ func TestEventsOfAHoldWithADeadline(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 }
+
+func TestEndOfASplitIsToldOnce(t *testing.T) {
+	for life, want := range map[time.Duration]EventKind{time.Minute: Released, time.Second: Ended} {
+		a, b := has("aaaa", life), has("bbbb", life)
+		for _, rest := range []says{free, a} {
+			s := newStage(t, 3, Rules{})
+			s.step(a, b, free)
+			if l, events := s.step(rest, free, free); !slices.Equal(events, []EventKind{want}) || !s.track.journal.events[0].EndsSplit() {
+				t.Errorf("%s: %v, want %s", l.State, events, want)
+			}
+			if _, events := s.step(all(3, free)...); len(events) > 0 {
+				t.Errorf("told again: %v", events)
+			}
+		}
+	}
+}
+
+func TestMinorityDoesNotProlongTheLease(t *testing.T) {
+	a, s := has("aaaa", 10*time.Second), newStage(t, 3, Rules{})
+	held, _ := s.step(a, a, a)
+	for range 12 {
+		l, _ := s.step(a, nil, nil)
+		if end, atMost := l.LeaseEnd(); !end.At.Equal(held.Expiry.At) || atMost {
+			t.Fatalf("ends %v (at most: %v), want %v", end, atMost, held.Expiry)
+		}
+	}
+	l, _ := newStage(t, 3, Rules{}).step(a, nil, nil)
+	if _, atMost := l.LeaseEnd(); !atMost {
+		t.Error("sure of a lease whose quorum was never seen")
+	}
+}

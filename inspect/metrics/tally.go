@@ -83,7 +83,7 @@ func (g *groupTally) add(l *inspect.Lock, now time.Time) {
 	if l.Blocking() {
 		g.blocking++
 	}
-	if l.Sign(now).Silent() {
+	if l.Silent(now) {
 		g.silent++
 	}
 	if l.Waiters.Known {

@@ -487,6 +487,7 @@ func (a *App) scene() *scene {
 		paused: a.paused, pausedAt: a.pausedAt, broken: a.broken, gathering: a.gathered != a.turned,
 		fleet: a.fleet, in: a.in(), marked: a.marked(),
 	}
+	sc.panelled = a.showsPanel() && !a.asking()
 	if a.recorded() {
 		sc.replay, sc.today, sc.wall, sc.since = &a.position, a.now, sc.now, a.position.From
 	}

@@ -49,6 +49,10 @@ func (sc *scene) headline() string {
 	title := words.Prose(sc.title)
 	left.Add(sc.Strong, sc.Truncate(title, max(8, w-left.Used-tags.Used-right.Used-2)))
 	left.Raw(tags.Piece(), tags.Used)
+	// A low header has no line for findings, and the panel has taken the message line.
+	if sc.lay.header < 3 && sc.panelled && sc.nodeTrouble() != "" && !words.QuorumLost(target(sc)) {
+		left.Add(sc.Strong, fitting(w-left.Used-right.Used-2, "   HIGH finding on nodes: press 6", "  HIGH finding: press 6", "  HIGH: press 6"))
+	}
 	return draw.Ends(w, left, right)
 }
 

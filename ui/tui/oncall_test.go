@@ -45,6 +45,9 @@ func onCall(state string) inspect.Snapshot {
 	billing, stock := job("billing:invoice-export", "invoice-worker/bill-7:4211", time.Minute), job("inventory:sku:71-2000", "stock-sync/inv-2:31", 3*time.Minute)
 	backup, cart := job("db:backup", "backup-03", 22*time.Minute), job("checkout:cart:88120", "", 2*time.Minute)
 	backup.Renewals, backup.LastRenewal, backup.Expiry = 0, time.Time{}, in(4050*time.Second)
+	for i := range backup.Copies {
+		backup.Copies[i].Expiry = backup.Expiry
+	}
 	backup.Waiters, cart.Waiters = inspect.Maybe[int]{}, inspect.Maybe[int]{}
 	s.Locks = []*inspect.Lock{reports, catalog, billing, stock, backup, cart, job("scheduler:leader", "scheduler/core-1:1", 312*time.Minute)}
 	for i := range 12 {
@@ -107,6 +110,33 @@ func TestWhatToDoIsNeverCut(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestLeasesWithoutQuorum(t *testing.T) {
+	snap := onCall("quorum")
+	for _, n := range []int{1, 3, 4} {
+		snap.Locks[0].Copies[n].Expiry, snap.Locks[1].Copies[n].Expiry = in(-time.Second), in(7*time.Second)
+	}
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(snap)
+	s.mustShow("?      may be over", "?      ends in 7s", "1 may be over; the next ends in 7s", "(lock:catalog:import:acme)")
+}
+
+func TestHighFindingIsHintedBesideALock(t *testing.T) {
+	s := onCallScreen(t, "blocking", 80, 24, plain)
+	s.mustNotShow("HIGH")
+	snap := onCall("blocking")
+	snap.Findings[0].Severity = inspect.High
+	s.load(snap)
+	s.mustShow("> ■ BLOCKING", "HIGH finding")
+}
+
+func TestEscLeavesTheEventsOfALock(t *testing.T) {
+	s := onCallScreen(t, "blocking", 80, 24, plain)
+	s.press("l")
+	s.mustShow("of lock:reports:month-end")
+	s.press("esc")
+	s.mustShow("> ■ BLOCKING")
 }
 
 func TestWorstFirst(t *testing.T) {

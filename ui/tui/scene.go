@@ -15,6 +15,8 @@ import (
 type scene struct {
 	*kit
 	lay layout
+	// panelled says that the locks and their panel are on the screen, under no dialog.
+	panelled bool
 
 	title, env, envColor string
 	readOnly             string

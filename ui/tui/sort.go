@@ -106,7 +106,7 @@ func rank(i int, l *inspect.Lock, by order, all *tally) int64 {
 	case byTrouble:
 		return all.worst(i, l)
 	case byTTL:
-		switch end := l.Ends(); {
+		switch end, _ := l.LeaseEnd(); {
 		case l.State == inspect.Expired:
 			return math.MaxInt64
 		case end.Never:

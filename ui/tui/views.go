@@ -132,9 +132,7 @@ func (a *App) back() cmd {
 	case a.view == viewEvents && a.events.only.Key != "":
 		a.events.only = inspect.ID{}
 		a.events.setData(&a.shown)
-		if a.from == viewDetail {
-			a.leaveView()
-		}
+		a.leaveView()
 	case a.view == viewLocks && a.marked() > 0:
 		return a.markBy("none")
 	case a.view == viewLocks && !a.locks.filter.empty():

@@ -52,15 +52,15 @@ func count(s *inspect.Snapshot, before map[inspect.ID]queue) tally {
 		if l.Waiters.Value > 0 {
 			t.addQueue(l, before[l.ID], trouble)
 		}
-		if l.Sign(t.asked).Silent() {
+		if l.Silent(t.asked) {
 			if t.Silent++; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
 				t.Oldest = l
 			}
 		} else if !trouble && l.Waiters.Value == 0 {
 			t.well[i/8] |= 1 << (i % 8)
 		}
-		if end := l.Expiry.At; l.State == inspect.Unknown && end.After(t.at) {
-			t.FirstEnd, t.LastEnd = earliest(t.FirstEnd, end), pick(end.After(t.LastEnd), end, t.LastEnd)
+		if l.State == inspect.Unknown {
+			t.AddLease(l, t.at)
 		}
 	}
 	return t
@@ -121,7 +121,7 @@ func (t *tally) worst(i int, l *inspect.Lock) int64 {
 		return rank(rankTrouble, pick(l.Contested(), 0, c), age) // what is contested may be split
 	case awaited && t.queues[l.ID].long:
 		return rank(rankAwaited, mostFirst, 0)
-	case l.Sign(t.asked).Silent():
+	case l.Silent(t.asked):
 		return rank(rankSilent, 0, age)
 	}
 	return rank(rankWell, 0, 0)

@@ -134,6 +134,9 @@ func (b Briefing) lease(l *inspect.Lock) Fact {
 	f := Fact{Label: "ends", Text: Ends(l, b.Now)}
 	switch left, _ := l.Ends().Remaining(b.Now); {
 	case left == 0:
+	case l.State == inspect.Unknown && l.Votes.Need > 1:
+		f.Label, f.Short = "lease", Lease(l, inspect.SignNoHolder, b.Now)
+		f.Text = f.Short + "; the last copy ends in " + Steady(left)
 	case l.State != inspect.Held:
 		f.Text = "by itself at " + b.clock(l.Ends().At) + ", in " + Steady(left)
 	case l.Sign(b.Snapshot.At) == inspect.SignRenewed:

@@ -23,6 +23,28 @@ type Census struct {
 	WaitingSince time.Time
 	// FirstEnd and LastEnd are about the leases that still run of locks in the state Unknown.
 	FirstEnd, LastEnd time.Time
+
+	first  *inspect.Lock // whose lease ends at FirstEnd
+	lapsed int           // leases that have run out
+	vague  bool          // some lease may end sooner than is known
+}
+
+// AddLease counts the lease of a lock in the state Unknown.
+func (c *Census) AddLease(l *inspect.Lock, now time.Time) {
+	end, atMost := l.LeaseEnd()
+	switch left, known := end.Remaining(now); {
+	case !known:
+	case left == 0:
+		c.lapsed++
+	default:
+		c.vague = c.vague || atMost
+		if c.first == nil || end.At.Before(c.FirstEnd) {
+			c.first, c.FirstEnd = l, end.At
+		}
+		if end.At.After(c.LastEnd) {
+			c.LastEnd = end.At
+		}
+	}
 }
 
 // The words that sum a deployment up, besides those that name a node.
@@ -134,7 +156,8 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 			r.Do.Text = "Press 6 for what is wrong with the nodes."
 		}
 	}
-	if l := c.Oldest; l != nil {
+	// Beside a node that is down, a lock that never was renewed would read as its victim.
+	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(failed(t)) == 0) {
 		which := b.Key(l.ID.Key) + when(c.Silent > 1, " and "+text.Count(c.Silent-1)+" more") + Verb(c.Silent, " is", " are") + " not being renewed"
 		r.Facts = append(r.Facts, Fact{Label: "silent", Text: which + when(l.Renewals == 0, "; some jobs never renew"), Short: which})
 	}
@@ -182,10 +205,11 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		return r
 	}
 	ends := Fact{Label: "leases", Text: "jobs whose lease has run out may go on unprotected"}
-	if !c.FirstEnd.IsZero() {
-		next := "the next ends in " + Steady(c.FirstEnd.Sub(b.Now))
-		ends.Text = next + when(c.LastEnd.After(c.FirstEnd), ", the last in "+Steady(c.LastEnd.Sub(b.Now))) + "; a job that goes on after its lease is unprotected"
-		ends.Short = next + "; its job may then go on unprotected"
+	if c.first != nil {
+		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may be over; ") + "the next ends in " + when(c.vague, "at most ") + Steady(c.FirstEnd.Sub(b.Now))
+		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
+			when(c.LastEnd.After(c.FirstEnd), ", the last in "+Steady(c.LastEnd.Sub(b.Now))) + "; a job is unprotected after its lease"
+		ends.Short = next + when(c.lapsed == 0, "; its job may then go on unprotected")
 	}
 	r.Facts = append(r.Facts, ends)
 	return r

@@ -44,19 +44,24 @@ func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
 
 // Lease is when a lock ends, unless its holder keeps renewing it.
 func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
-	switch left, _ := l.Ends().Remaining(now); {
+	end, atMost := l.LeaseEnd()
+	switch left, known := end.Remaining(now); {
 	case l.State == inspect.Expired && !l.GoneAt.IsZero():
 		return "gone " + Ago(now, l.GoneAt)
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Habits.Session:
 		return WhileConnected
-	case l.Ends().Never:
+	case end.Never:
 		return "no end"
+	case left == 0 && known && l.State == inspect.Unknown:
+		return "may be over" // the holder may reach nodes that dlock does not
 	case left == 0:
 		return Voice{Live: true}.TimeLeft(l, now)
 	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
 		return "renewed"
+	case atMost:
+		return "at most " + Steady(left)
 	default:
 		return "ends in " + Steady(left)
 	}
