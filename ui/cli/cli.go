@@ -48,6 +48,8 @@ type program struct {
 	// readSecret asks a person on the terminal and shows nothing of the answer.
 	readSecret func(ctx context.Context, prompt string) (string, error)
 
+	only []string // the words of ls --only
+
 	// life ends when the program is asked to.
 	life     context.Context
 	settings settings.Settings

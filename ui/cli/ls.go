@@ -27,8 +27,9 @@ In PostgreSQL, etcd and ZooKeeper the default is all locks.
 -o json   one document; -o jsonl one object per lock
 -o keys   the keys, quoted where they are not plain; with -0 raw, for xargs -0
 
-With --fail-on the exit code is 9 if a lock has one of the flags or states named,
-and a sentence on standard error says which ones; all locks are listed as ever.
+--only lists just the locks that have one of the flags or states named.
+--fail-on takes the same words and hides no lock: if a listed lock matches, the
+exit code is 9, and a sentence on standard error names the lock.
 stuck is held for longer than --stuck-after; blocking is stuck while somebody is
 known to wait; silent is stuck with no sign of a renewal.
 A PERHAPS counts only under lock:* or a glob that names it, not by --all or *.
@@ -39,7 +40,8 @@ The mark of a node in -o wide: ● stores this token, ◆ another one, ○ none,
 const lsExamples = `  dlock ls
   dlock ls 'lock:orders:*' -o wide
   dlock ls -o json | jq -r '.locks[] | select(.state != "held") | .key'
-  dlock ls --fail-on blocking,no-expiry -o keys
+  dlock ls --only split -o keys
+  dlock ls --fail-on blocking,no-expiry
   dlock ls --all
   dlock ls --from incident.rec --at 12:30:05
   dlock ls -0 | xargs -0 dlock get --`
@@ -74,6 +76,7 @@ func (p *program) lsCommand() *cobra.Command {
 				return err
 			}
 			defer in.close()
+			p.listOnly(in)
 			if p.fleet != nil {
 				return cmp.Or(p.lsAll(c.Context(), in, failOn), from.err())
 			}
@@ -83,6 +86,7 @@ func (p *program) lsCommand() *cobra.Command {
 	f := c.Flags()
 	f.BoolVarP(&nul, "null", "0", false, "with -o keys: raw keys, each ended by a NUL byte, for xargs -0")
 	f.Var(option.Words(&failOn, troubleWords), "fail-on", "exit with 9 if a lock has one of these flags or states")
+	f.Var(option.Words(&p.only, troubleWords), "only", "list only locks that have one of these flags or states")
 	from.register(c, "the end if there is none")
 	return c
 }
@@ -104,7 +108,7 @@ func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []strin
 	}
 	// One line per lock: no need to have them all before the first. But not all
 	// of what --fail-on asks about is known of locks that are handed on so.
-	streams := (p.format == "jsonl" || p.format == "keys") && len(failOn) == 0
+	streams := (p.format == "jsonl" || p.format == "keys") && len(failOn)+len(p.only) == 0
 	if streams {
 		var failed error
 		s, err = in.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {

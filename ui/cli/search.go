@@ -23,6 +23,10 @@ func (p *program) survey() {
 // sayUnlisted tells what a list lacks. In a pipe only what would mislead is told, since
 // cron mails every line.
 func (p *program) sayUnlisted(s inspect.Snapshot, listed, perhaps int) {
+	if listed == 0 && len(p.only) > 0 {
+		p.sayNoneIs(s)
+		return
+	}
 	_, isTerminal := p.terminal(p.stdout)
 	switch others := words.ShowsOthers(s.Scan, "--all"); {
 	case others != "" && listed == 0:
