@@ -121,18 +121,34 @@ func (e NodeError) Error() string {
 // Unwrap returns the node's own error.
 func (e NodeError) Unwrap() error { return e.Err }
 
-// NoQuorumError tells why too few nodes answered.
+// NoQuorumError tells why too few nodes voted.
 type NoQuorumError struct {
 	Resource string
-	// Need is the quorum, Reached the nodes that answered, Of all nodes.
+	// Need is the quorum, Reached the nodes that answered and may vote, Of all nodes.
 	Need, Reached, Of int
-	// Nodes has the reason of each node that did not.
+	// Nodes has the reason of each other node.
 	Nodes []NodeError
 }
 
+// Answered counts the nodes that answered: Reached, and those in quarantine.
+func (e *NoQuorumError) Answered() int {
+	answered := e.Reached
+	for _, n := range e.Nodes {
+		var q *QuarantineError
+		if errors.As(n.Err, &q) {
+			answered++
+		}
+	}
+	return answered
+}
+
 func (e *NoQuorumError) Error() string {
-	return fmt.Sprintf("%v for %q: needs %d of %d nodes, reached %d (%s)",
-		ErrNoQuorum, e.Resource, e.Need, e.Of, e.Reached, joinNodes(e.Nodes))
+	got := fmt.Sprintf("reached %d", e.Reached)
+	if n := e.Answered(); n > e.Reached {
+		got = fmt.Sprintf("%d answered, %d may vote", n, e.Reached)
+	}
+	return fmt.Sprintf("%v for %q: needs %d of %d nodes, %s (%s)",
+		ErrNoQuorum, e.Resource, e.Need, e.Of, got, joinNodes(e.Nodes))
 }
 
 // Unwrap makes errors.Is work for ErrNoQuorum and for each node's error, of which

@@ -66,11 +66,11 @@ func (l *locking) why(resource string, err error) failure {
 			f.sentence = fmt.Sprintf("the only node refuses %s: %s", text.Argument(resource), l.reasons(few.Nodes))
 		default:
 			what := "answered"
-			if rests := new(lockcore.QuarantineError); errors.As(err, &rests) {
-				what = "can decide" // those in quarantine have answered
+			if few.Answered() > few.Reached {
+				what = fmt.Sprintf("answered, %d may vote", few.Reached)
 			}
 			f.sentence = fmt.Sprintf("no quorum for %s: it needs %d of %d nodes, and %d %s: %s",
-				text.Argument(resource), few.Need, few.Of, few.Reached, what, l.reasons(few.Nodes))
+				text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
 		}
 		return f
 	case errors.As(err, &taken):

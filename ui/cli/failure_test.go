@@ -62,6 +62,7 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		"down or forbid":      {few(down, noperm, noperm), 7, "refused", "no node lets us lock"},
 		"quarantine":          {few(resting, resting, resting), 5, "no-quorum", "in quarantine for 1s"},
 		"down and resting":    {few(down, down, resting), 5, "no-quorum", "n3 (h3:3) in quarantine"},
+		"two resting":         {few(resting, resting), 5, "no-quorum", "3 answered, 1 may vote: n1"},
 		"too late":            {lockcore.ErrExpiredDuringAcquire, 5, "no-quorum", "longer --ttl"},
 		"taken":               {&lockcore.LostError{Reason: lockcore.LossTaken, Holder: token}, 4, "lost", "web-3:4711 holds it"},
 		"taken by a stranger": {&lockcore.LostError{Reason: lockcore.LossTaken, Holder: "x\x1b"}, 4, "lost", "somebody else holds it"},
