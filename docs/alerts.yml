@@ -1,10 +1,11 @@
-# Alerts on what `dlock export` and the holders of locks tell. docs/monitoring.md says
-# what each means and what to do; docs/alerts_test.yml tests them:
+# Alerts on the metrics of `dlock export` and of the holders. docs/monitoring.md has a
+# paragraph for each alert; docs/alerts_test.yml tests the rules:
 #
 #   promtool check rules alerts.yml && promtool test rules alerts_test.yml
 #
-# They expect the exporter under the job "dlock". Severity critical is worth waking
-# somebody, warning is not.
+# The rules expect the exporter under the job "dlock", and a scrape and an evaluation every 15s.
+# Severity critical is worth waking somebody, warning is not. To make runbook_url a URL, set
+# the external label dlock_docs in prometheus.yml to the address above docs/.
 groups:
   - name: dlock-exporter
     rules:
@@ -14,105 +15,180 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: dlock export is not there
-          description: Nothing is known of the locks, and none of the other alerts can fire. Look whether it runs, and whether Prometheus has its address and password.
+          summary: '{{ or $labels.instance "job dlock" }}: dlock export does not answer'
+          description: >-
+            No alert about the locks or nodes of its deployments can fire. Check that the exporter runs, and that Prometheus has
+            its address and password.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockexporterdown'
       - alert: DlockExporterStale
         expr: time() - dlock_last_look_timestamp_seconds > 60 + 5 * dlock_look_interval_seconds
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: dlock export on {{ $labels.instance }} does not look any more
-          description: Its newest look ended {{ $value | humanizeDuration }} ago, so all its figures are of that time. Start it anew; /healthz tells the same to whoever supervises it.
+          summary: '{{ or $labels.deployment $labels.instance }}: dlock export has stopped looking'
+          description: >-
+            All figures are {{ $value | humanizeDuration }} old. Restart the exporter at {{ $labels.instance }}.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockexporterstale'
       - alert: DlockBlind
         expr: dlock_snapshot_blind == 1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: dlock export on {{ $labels.instance }} does not see all locks
-          description: Too few nodes answer it, or its scan of the keys is not over. Locks that are stuck or split may be missing from the figures; /readyz tells the reason.
+          summary: '{{ or $labels.deployment $labels.instance }}: dlock export does not see all locks'
+          description: >-
+            Stuck or split locks may raise no alert. `curl
+            'http://{{ $labels.instance }}/readyz?deployment={{ urlquery $labels.deployment }}'` tells the reason.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblind'
       - alert: DlockHistoryIncomplete
-        expr: increase(dlock_events_total{kind="gap"}[15m]) > 2 or increase(dlock_events_missed_total[15m]) > 0
-        for: 15m
+        expr: increase(dlock_events_total{kind="gap"}[5m]) > 2 or increase(dlock_events_missed_total[5m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: dlock export on {{ $labels.instance }} misses what happens to locks
-          description: Its looks come too late again and again, or more happens than it can count, so holds and events are too few. Give it more processor time, a longer --interval or fewer names by --match.
+          summary: '{{ or $labels.deployment $labels.instance }}: dlock export misses events'
+          description: >-
+            The counts of holds and events are too low. Give the exporter at {{ $labels.instance }} more processor time, a longer
+            --interval or a narrower --match.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockhistoryincomplete'
 
   - name: dlock-nodes
     rules:
       - alert: DlockNodeDown
-        expr: dlock_node_up == 0
+        expr: dlock_node_votes and ignoring (addr) dlock_node_up == 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: Redis node {{ $labels.node }} does not answer
-          description: Locks need a quorum of the configured nodes, whether or not they answer. dlock doctor tells why the node is silent.
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) does not answer'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}`dlock doctor{{ $profile }}` tells
+            why. Bring the node back, with its data if possible. Restart no other node meanwhile.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknodedown'
+      - alert: DlockLongQuarantine
+        expr: dlock_node_quarantine_end_timestamp_seconds - time() > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) does not vote for another {{ $value | humanizeDuration }}'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}The node is in quarantine after a
+            restart. Restart no other node meanwhile. `dlock doctor{{ $profile }}` tells how to shorten the wait.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklongquarantine'
+      # Counts answers and not votes, so that restarting one node at a time wakes nobody.
       - alert: DlockQuorumAtRisk
         expr: dlock_nodes_up == dlock_nodes_needed and dlock_nodes > dlock_nodes_needed
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: One more node down, and no lock can be taken
-          description: Only {{ $value }} nodes answer, which is the quorum. Bring the others back before anything else is restarted.
+          summary: '{{ or $labels.deployment $labels.instance }}: one more node down, and no lock can be taken'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}Bring these nodes back before you
+            restart any
+            other:{{ range printf "dlock_node_votes{instance=%q,deployment=%q}==0" $labels.instance $labels.deployment | query | sortByLabel "node" }}
+            {{ .Labels.addr }}{{ end }}. `dlock doctor{{ $profile }}` tells why they do not vote.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockquorumatrisk'
       - alert: DlockQuorumLost
-        expr: dlock_nodes_up < dlock_nodes_needed
-        for: 30s
+        expr: dlock_nodes_voting < dlock_nodes_needed
+        for: 15s
         labels:
           severity: critical
         annotations:
-          summary: No lock can be taken or renewed
-          description: Only {{ $value }} nodes answer, fewer than are needed. Holders lose their locks when their time is over.
+          summary: '{{ or $labels.deployment $labels.instance }}: locks cannot be taken, since too few nodes vote ({{ $value }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}These nodes do not
+            vote:{{ range printf "dlock_node_votes{instance=%q,deployment=%q}==0" $labels.instance $labels.deployment | query | sortByLabel "node" }}
+            {{ .Labels.addr }}{{ end }}. `dlock doctor{{ $profile }}` tells which are down, which are in quarantine, and until
+            when. Bring back nodes that are down. Do not restart a node in quarantine: its wait would start again.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockquorumlost'
+      - alert: DlockSlotsUncovered
+        expr: dlock_findings{id="slots-uncovered"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ or $labels.deployment $labels.instance }}: no server serves some slots of the cluster'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}No lock in those slots can be taken.
+            `dlock doctor{{ $profile }}` tells how to assign the slots.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockslotsuncovered'
       - alert: DlockClockOffset
         expr: max without (node) (dlock_node_clock_offset_seconds) - min without (node) (dlock_node_clock_offset_seconds) > 0.1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The clocks of the Redis nodes are {{ $value | humanizeDuration }} apart
-          description: A lock of 10 s allows for 102 ms of drift. A steady difference ends no lock early, one that is put right in a step does. Look at their time synchronisation.
+          summary: '{{ or $labels.deployment $labels.instance }}: the nodes'' clocks are {{ $value | humanizeDuration }} apart'
+          description: >-
+            Check their time synchronisation. Slew the clocks, since a step ends locks
+            early.{{ range printf "dlock_node_clock_offset_seconds{instance=%q,deployment=%q}*on(job,instance,deployment,node)group_left(addr)dlock_node_info" $labels.instance $labels.deployment | query | sortByLabel "node" }}
+            {{ .Labels.addr }} is off by {{ .Value | humanizeDuration }}.{{ end }}
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockclockoffset'
       - alert: DlockClockJump
-        expr: dlock_findings{about="node",id="clock-jump",severity="high"} > 0
+        expr: dlock_node_findings{id="clock-jump",severity="high"} > 0
         labels:
           severity: critical
+          about: node
         annotations:
-          summary: The clock of a Redis node jumped ahead
-          description: Each lock on it ended that much too early. Do not rely on locks that were taken before; dlock doctor names the node.
+          summary: '{{ or $labels.deployment $labels.instance }}: the clock of node {{ $labels.node }} ({{ $labels.addr }}) jumped ahead'
+          description: >-
+            Locks on the node ended too early. Check that earlier holders work alone, and have the clock slewed. Only the exporter
+            saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json -o
+            wide`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockclockjump'
+      # A lost lock may have had weeks to live, so the alert ends after an hour.
       - alert: DlockNodeForgot
-        expr: dlock_findings{about="node",id="restarted",severity="high"} > 0
+        expr: dlock_node_findings{id="restarted",severity="high"} > 0 unless count_over_time(dlock_node_findings{id="restarted",severity="high"}[1h:1m]) >= 60
         labels:
           severity: critical
+          about: node
         annotations:
-          summary: A Redis node was restarted and has forgotten its locks
-          description: It grants again what is still held, so a lock may have two holders. Do not rely on locks that were taken before; dlock doctor names the node.
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) was restarted and has forgotten locks'
+          description: >-
+            A lock may have two holders. Check that holders from before the restart work alone, and why the node lost its data.
+            Only the exporter saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS -o
+            locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json -o wide`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknodeforgot'
       - alert: DlockEviction
-        expr: dlock_findings{about="node",id="eviction",severity="high"} > 0
+        expr: dlock_node_findings{id="eviction",severity="high"} > 0
         for: 5m
         labels:
           severity: warning
+          about: node
         annotations:
-          summary: Redis nodes may drop locks when their memory is full
-          description: Set maxmemory-policy noeviction on {{ $value }} of them, or keep locks on servers of their own. dlock doctor names the nodes.
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) may drop locks when its memory is full'
+          description: >-
+            Set maxmemory-policy noeviction on the node, or keep locks on their own servers.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockeviction'
       - alert: DlockNodeRefusesWrites
-        expr: sum without (id) (dlock_findings{about="node",id=~"misconf|no-replicas|not-serving|out-of-memory",severity="high"}) > 0
+        expr: dlock_node_findings{id=~"misconf|no-replicas|not-serving|out-of-memory",severity="high"} > 0
         for: 1m
         labels:
           severity: critical
+          about: node
         annotations:
-          summary: A Redis node answers and takes no locks
-          description: A full disk or memory, missing replicas, or data that is still being loaded; dlock doctor tells which node and why.
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) refuses locks ({{ $labels.id }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}`dlock doctor{{ $profile }}` tells
+            the cause and the remedy.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoderefuseswrites'
       - alert: DlockVotesNotIndependent
-        expr: sum without (id) (dlock_findings{about="node",id=~"same-server|replica-voter",severity="high"}) > 0
+        expr: dlock_node_findings{id=~"same-server|replica-voter",severity="high"} > 0
         for: 5m
         labels:
           severity: critical
+          about: node
         annotations:
-          summary: Nodes that vote on locks are copies of one another
-          description: Two votes are one server or its replica, so a lock that has a quorum may be on too few servers. dlock doctor names them.
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) has no vote of its own ({{ $labels.id }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}The node is a replica, or is listed
+            twice, so a held lock may be on too few servers. Give each vote its own primary. `dlock doctor{{ $profile }}` names
+            the other server.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockvotesnotindependent'
 
   - name: dlock-locks
     rules:
@@ -122,57 +198,101 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Locks of {{ $labels.group }} are split between owners ({{ $value }})
-          description: The nodes store several tokens and none has a quorum, so nobody holds them and nobody can take them. dlock ls --fail-on split lists them, dlock get tells who they are split between.
+          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} are split between owners ({{ $value }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}No owner has a quorum, and nobody can
+            take these locks. List the locks with `dlock ls --only split{{ $profile }}`. `dlock get KEY{{ $profile }}` shows the
+            owners and when their tokens expire. Wait for that, or stop the owners and run `dlock release KEY --token
+            TOKEN{{ $profile }}` for each token. If a lock is missing from the list, ask the exporter, which has watched longer:
+            `curl -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock
+            ls --from locks.json --only split`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocksplit'
       - alert: DlockNoExpiry
-        expr: dlock_locks_flagged{flag="no-expiry"} > 0
+        expr: dlock_locks_no_expiry_suspect > 0
         for: 5m
         labels:
           severity: warning
+          flag: no-expiry
         annotations:
-          summary: Locks of {{ $labels.group }} have no expiry ({{ $value }})
-          description: They stay until somebody deletes them. Find out whether their holders live; if not, dlock release KEY --if-no-expiry frees one.
+          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} have no expiry ({{ $value }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}These locks stay until somebody
+            deletes them. List the locks with `dlock ls --only no-expiry{{ $profile }}`. Locks of other groups may lack an expiry
+            on purpose. `dlock get KEY{{ $profile }}` shows the holder. Only if the holder is gone, run `dlock release KEY
+            --if-no-expiry{{ $profile }}`. If a lock is missing from the list, ask the exporter, which has watched longer: `curl
+            -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls
+            --from locks.json --only no-expiry`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoexpiry'
       - alert: DlockBlocking
         expr: dlock_locks_blocking > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: Locks of {{ $labels.group }} keep clients waiting ({{ $value }})
-          description: They are held for longer than --stuck-after while somebody waits. dlock ls --fail-on blocking,no-expiry names them; dlock get KEY tells who holds and who waits.
-      # For libraries that do not record who waits. It also fires for a healthy leader;
-      # where there are such locks, ask for dlock_locks_silent instead.
+          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} keep clients waiting ({{ $value }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}These locks are held too long while
+            somebody waits. List the locks with `dlock ls --only blocking{{ $profile }}`. `dlock get KEY{{ $profile }}` shows who
+            holds and who waits. If the holder makes no progress, stop the holder. If the lock then stays, run `dlock release
+            KEY{{ $profile }}`. If a lock is missing from the list, ask the exporter, which has watched longer: `curl -fsS -o
+            locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only blocking`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblocking'
+      # Ends after an hour unless a holder is silent: a leader holds its lock for ever.
       - alert: DlockStuck
-        expr: dlock_locks_flagged{flag="stuck"} > 0
+        expr: dlock_locks_flagged{flag="stuck"} > 0 unless (dlock_locks_flagged{flag="stuck"} <= min_over_time(dlock_locks_flagged{flag="stuck"}[1h]) and dlock_locks_flagged{flag="stuck"} offset 1h and ignoring (flag) dlock_locks_silent == 0)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: Locks of {{ $labels.group }} are held for too long ({{ $value }})
-          description: Longer than --stuck-after of the exporter. Ask their holders before you release them; dlock get KEY tells who they are.
+          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} are held too long ({{ $value }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}These locks are older than the
+            exporter's --stuck-after. List the locks with `dlock ls --only stuck{{ $profile }}`. `dlock get KEY{{ $profile }}`
+            shows the holder. Check the holder before you release a lock. If a lock is missing from the list, ask the exporter,
+            which has watched longer: `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
+            --only stuck`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockstuck'
       - alert: DlockDegraded
         expr: dlock_locks_flagged{flag="degraded"} > 0
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: Locks of {{ $labels.group }} are held by a bare quorum ({{ $value }})
-          description: One vote less ends each of them. If all nodes are up, their holders do not renew them, or cannot reach some node.
+          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} are held by a bare quorum ({{ $value }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}One vote less ends each lock. List
+            the locks with `dlock ls --only degraded{{ $profile }}`. `dlock get KEY{{ $profile }}` shows which nodes lack the
+            lock. Bring those nodes back, or check that the holder renews and reaches them. If a lock is missing from the list,
+            ask the exporter, which has watched longer: `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
+            --only degraded`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockdegraded'
 
   - name: dlock-holders
     rules:
+      # The second part finds a loss that came before a series' first scrape.
       - alert: DlockLockLost
-        expr: sum without (instance) (increase(dlock_client_losses_total{reason=~"expired|gone|taken|suspended"}[10m])) > 0
+        expr: sum without (instance) (increase(dlock_client_losses_total{reason=~"expired|gone|taken|suspended"}[10m]) > 0 or ((dlock_client_losses_total{reason=~"expired|gone|taken|suspended"} > 0 unless last_over_time(dlock_client_losses_total{reason=~"expired|gone|taken|suspended"}[1h] offset 10m)) and on (job) up offset 10m == 1))
         labels:
           severity: warning
         annotations:
-          summary: Holders of {{ $labels.group }} lost locks while they worked ({{ $labels.reason }})
-          description: What they wrote after that is safe only where the storage checks the fencing token. Compare with the alerts about nodes and with the times of pauses.
+          summary: '{{ or $labels.deployment $labels.job }}: holders of {{ $labels.group }} in {{ $labels.job }} lost locks while they worked ({{ $labels.reason }})'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}Check what the holders wrote
+            afterwards: it is safe only if the storage checks the fencing token. Look for pauses of the holders, and run `dlock
+            doctor{{ $profile }}`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklocklost'
+      # irate ends with the outage. The last part is for processes that lock rarely.
       - alert: DlockNoQuorumForHolders
-        expr: sum without (instance) (rate(dlock_client_acquisitions_total{outcome="no_quorum"}[5m])) > 0
-        for: 5m
+        expr: sum without (instance) ((irate(dlock_client_acquisitions_total{outcome="no_quorum"}[3m]) > 0 and dlock_client_acquisitions_total{outcome="no_quorum"}) or (irate(dlock_client_renewals_total{outcome="no_quorum"}[3m]) > 0 and dlock_client_renewals_total{outcome="no_quorum"}) or (increase(dlock_client_acquisitions_total{outcome="no_quorum"}[5m]) >= 2 unless ignoring (outcome) increase(dlock_client_acquisitions_total{outcome=~"acquired|not_acquired"}[5m]) > 0))
+        for: 15s
         labels:
           severity: critical
         annotations:
-          summary: Locks of {{ $labels.group }} cannot be taken, since too few nodes answer
-          description: The processes that lock do not reach a quorum. If dlock export does, look at the network between them, and at their node timeout.
+          summary: '{{ or $labels.deployment $labels.job }}: holders of {{ $labels.group }} in {{ $labels.job }} reach no quorum'
+          description: >-
+            {{ $profile := and $labels.deployment (print " --profile " $labels.deployment) }}The holders cannot take or renew
+            locks. Run `dlock doctor{{ $profile }}`. If all nodes vote, check the holders' network and their node timeout.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoquorumforholders'

@@ -2,288 +2,454 @@
 rule_files:
   - alerts.yml
 
-evaluation_interval: 30s
+evaluation_interval: 15s
 
 tests:
   - name: all is well
-    interval: 30s
+    interval: 1m
     input_series:
-      - {series: 'up{job="dlock",instance="e"}', values: '1x40'}
-      - {series: 'dlock_last_look_timestamp_seconds{job="dlock",instance="e"}', values: '0+30x40'}
-      - {series: 'dlock_look_interval_seconds{job="dlock",instance="e"}', values: '1x40'}
-      - {series: 'dlock_snapshot_blind{job="dlock",instance="e"}', values: '0x40'}
-      - {series: 'dlock_events_total{job="dlock",instance="e",kind="gap"}', values: '0x10 1x30'}
-      - {series: 'dlock_events_total{job="dlock",instance="e",kind="taken"}', values: '0+50x40'}
-      - {series: 'dlock_events_missed_total{job="dlock",instance="e"}', values: '0x40'}
-      - {series: 'dlock_node_up{job="dlock",instance="e",node="n1"}', values: '1x40'}
-      - {series: 'dlock_nodes{job="dlock",instance="e"}', values: '5x40'}
-      - {series: 'dlock_nodes_needed{job="dlock",instance="e"}', values: '3x40'}
-      - {series: 'dlock_nodes_up{job="dlock",instance="e"}', values: '5x40'}
-      - {series: 'dlock_node_clock_offset_seconds{job="dlock",instance="e",node="n1"}', values: '0.02x40'}
-      - {series: 'dlock_node_clock_offset_seconds{job="dlock",instance="e",node="n2"}', values: '-0.02x40'}
-      - {series: 'dlock_findings{job="dlock",instance="e",id="eviction",severity="low",about="node"}', values: '1x40'}
-      - {series: 'dlock_findings{job="dlock",instance="e",id="restarted",severity="medium",about="node"}', values: '1x40'}
-      - {series: 'dlock_locks{job="dlock",instance="e",group="order:*",state="held"}', values: '9x40'}
-      - {series: 'dlock_locks{job="dlock",instance="e",group="order:*",state="split"}', values: '0x40'}
-      - {series: 'dlock_locks_flagged{job="dlock",instance="e",group="order:*",flag="no-expiry"}', values: '0x40'}
-      - {series: 'dlock_client_losses_total{job="web",instance="w",group="order:*",reason="max_hold"}', values: '0+1x40'}
-      - {series: 'dlock_client_acquisitions_total{job="web",instance="w",group="order:*",outcome="not_acquired"}', values: '0+9x40'}
-    alert_rule_test:
-      - {eval_time: 15m, alertname: DlockExporterDown}
-      - {eval_time: 15m, alertname: DlockExporterStale}
-      - {eval_time: 15m, alertname: DlockBlind}
-      - {eval_time: 20m, alertname: DlockHistoryIncomplete}
-      - {eval_time: 15m, alertname: DlockNodeDown}
-      - {eval_time: 15m, alertname: DlockQuorumAtRisk}
-      - {eval_time: 15m, alertname: DlockQuorumLost}
-      - {eval_time: 15m, alertname: DlockClockOffset}
-      - {eval_time: 15m, alertname: DlockClockJump}
-      - {eval_time: 15m, alertname: DlockNodeForgot}
-      - {eval_time: 15m, alertname: DlockEviction}
-      - {eval_time: 15m, alertname: DlockNodeRefusesWrites}
-      - {eval_time: 15m, alertname: DlockVotesNotIndependent}
-      - {eval_time: 15m, alertname: DlockSplit}
-      - {eval_time: 15m, alertname: DlockNoExpiry}
-      - {eval_time: 15m, alertname: DlockStuck}
-      - {eval_time: 15m, alertname: DlockDegraded}
-      - {eval_time: 15m, alertname: DlockLockLost}
-      - {eval_time: 15m, alertname: DlockNoQuorumForHolders}
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_last_look_timestamp_seconds{}', values: '0+60x20'}
+      - {series: 'dlock_look_interval_seconds{}', values: '1x20'}
+      - {series: 'dlock_snapshot_blind{}', values: '1x2 0x20'}
+      - {series: 'dlock_events_total{kind="gap"}', values: '0x5 1x15'}
+      - {series: 'dlock_events_total{kind="taken"}', values: '0+50x20'}
+      - {series: 'dlock_events_missed_total{}', values: '0x20'}
+      - {series: 'dlock_node_clock_offset_seconds{node="n1"}', values: '5.02x20'}
+      - {series: 'dlock_node_clock_offset_seconds{node="n2"}', values: '4.98x20'}
+      - {series: 'dlock_node_findings{id="eviction",severity="low"}', values: '1x20'}
+      - {series: 'dlock_locks{state="held"}', values: '9x20'}
+      - {series: 'dlock_locks{state="split"}', values: '0 1 0x20'}
+      - {series: 'dlock_locks_blocking{}', values: '0 1 0x20'}
+      - {series: 'dlock_locks_flagged{flag="degraded"}', values: '1x5 0 1x14'}
+      - {series: 'dlock_locks_flagged{flag="no-expiry"}', values: '4x20'}
+      - {series: 'dlock_locks_no_expiry_suspect{}', values: '0x20'}
+      - {series: 'dlock_client_losses_total{reason="max_hold",job="web"}', values: '0+1x20'}
+      - {series: 'dlock_client_acquisitions_total{outcome="not_acquired",job="web"}', values: '0+9x20'}
+    promql_expr_test:
+      - {eval_time: 20m, exp_samples: [], expr: 'count_over_time(ALERTS{alertstate="firing"}[20m])'}
 
-  - name: a single server, and a cluster, are at no more risk than ever
-    interval: 30s
+  - name: nodes are restarted one at a time
+    interval: 1m
     input_series:
-      - {series: 'up{job="dlock",instance="single"}', values: '1x40'}
-      - {series: 'dlock_nodes{instance="single"}', values: '1x40'}
-      - {series: 'dlock_nodes_needed{instance="single"}', values: '1x40'}
-      - {series: 'dlock_nodes_up{instance="single"}', values: '1x40'}
-      - {series: 'dlock_nodes{instance="cluster"}', values: '3x40'}
-      - {series: 'dlock_nodes_needed{instance="cluster"}', values: '3x40'}
-      - {series: 'dlock_nodes_up{instance="cluster"}', values: '3x10 2x30'}
-    alert_rule_test:
-      - {eval_time: 15m, alertname: DlockQuorumAtRisk}
-      - eval_time: 15m
-        alertname: DlockQuorumLost
-        exp_alerts:
-          - exp_labels: {severity: critical, instance: cluster}
-            exp_annotations:
-              summary: No lock can be taken or renewed
-              description: Only 2 nodes answer, fewer than are needed. Holders lose their locks when their time is over.
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_nodes{}', values: '3x20'}
+      - {series: 'dlock_nodes_needed{}', values: '2x20'}
+      - {series: 'dlock_nodes_up{}', values: '3 2 3 2 3 2 3x15'}
+      - {series: 'dlock_nodes_voting{}', values: '3 2x5 3x15'}
+      - {series: 'dlock_node_up{node="n1"}', values: '1 0 1x20'}
+      - {series: 'dlock_node_votes{node="n1",addr="r1"}', values: '1 0 0 1x20'}
+      - {series: 'dlock_node_quarantine_end_timestamp_seconds{node="n1"}', values: '_ _ 180 stale'}
+      - {series: 'dlock_node_findings{id="restarted",severity="medium"}', values: '1x20'}
+    promql_expr_test:
+      - {eval_time: 20m, exp_samples: [], expr: 'count_over_time(ALERTS{alertstate="firing"}[20m])'}
 
-  - name: the exporter has gone
-    interval: 30s
+  - name: a majority is restarted at once
+    interval: 1m
     input_series:
-      - {series: 'up{job="dlock",instance="e"}', values: '1x4 0x10 _x20'}
-      - {series: 'dlock_nodes{instance="e"}', values: '1x4'}
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_nodes{}', values: '3x3'}
+      - {series: 'dlock_nodes_needed{}', values: '2x3'}
+      - {series: 'dlock_nodes_up{}', values: '3x3'}
+      - {series: 'dlock_nodes_voting{}', values: '3 1 3'}
+    promql_expr_test:
+      - {eval_time: 75s, exp_samples: [{labels: '{alertname="DlockQuorumLost"}', value: 1}], expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})'}
+      - {eval_time: 2m, exp_samples: [], expr: *firing }
+
+  - name: a cluster is at no risk until a shard fails
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_nodes{}', values: '3x9'}
+      - {series: 'dlock_nodes_needed{}', values: '3x9'}
+      - {series: 'dlock_nodes_up{}', values: '3x5 2'}
+      - {series: 'dlock_nodes_voting{}', values: '3x5 2'}
+    promql_expr_test:
+      - {eval_time: 5m, exp_samples: [], expr: *firing }
+      - {eval_time: 7m, exp_samples: [{labels: '{alertname="DlockQuorumLost"}', value: 1}], expr: *firing }
+
+  - name: the exporter fails, and then leaves the targets
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock",instance="e"}', values: '1 0x4 stale'}
+    promql_expr_test:
+      - {eval_time: 3m, exp_samples: [], expr: *firing }
+      - {eval_time: 5m, exp_samples: [{labels: '{alertname="DlockExporterDown"}', value: 1}], expr: *firing }
+      - {eval_time: 10m, exp_samples: [{labels: '{alertname="DlockExporterDown"}', value: 1}], expr: *firing }
+
+  - name: a burst of events
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_events_missed_total{}', values: '0 50x9'}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [{labels: '{alertname="DlockHistoryIncomplete"}', value: 1}], expr: *firing }
+      - {eval_time: 7m, exp_samples: [], expr: *firing }
+
+  - name: acquisitions fail for a minute
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_client_acquisitions_total{outcome="no_quorum",job="web"}', values: '0x4 5+5x3 20x30'}
+      - {series: 'dlock_client_acquisitions_total{outcome="acquired",job="web"}', values: '0+5x4 20x3 25+5x30'}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing }
+      - {eval_time: 90s, exp_samples: [{labels: '{alertname="DlockNoQuorumForHolders"}', value: 1}], expr: *firing }
+      - {eval_time: 2m, exp_samples: [{labels: '{alertname="DlockNoQuorumForHolders"}', value: 1}], expr: *firing }
+      - {eval_time: 135s, exp_samples: [], expr: *firing }
+      - {eval_time: 6m30s, exp_samples: [], expr: *firing }
+
+  - name: renewals fail for a minute
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_client_renewals_total{outcome="no_quorum",job="web"}', values: '0x4 5+5x3 20x30'}
+      - {series: 'dlock_client_acquisitions_total{outcome="acquired",job="web"}', values: '0+5x4 20x3 25+5x30'}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing }
+      - {eval_time: 90s, exp_samples: [{labels: '{alertname="DlockNoQuorumForHolders"}', value: 1}], expr: *firing }
+      - {eval_time: 2m, exp_samples: [{labels: '{alertname="DlockNoQuorumForHolders"}', value: 1}], expr: *firing }
+      - {eval_time: 135s, exp_samples: [], expr: *firing }
+      - {eval_time: 6m30s, exp_samples: [], expr: *firing }
+
+  - name: a single acquire fails
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_client_acquisitions_total{outcome="no_quorum",job="web"}', values: '0x30 1x60'}
+    promql_expr_test:
+      - {eval_time: 20m, exp_samples: [], expr: 'count_over_time(ALERTS{alertstate="firing"}[20m])'}
+
+  - name: a job fails once a minute, and then succeeds
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_client_acquisitions_total{outcome="no_quorum",job="web"}', values: '0x3 1x3 2x3 3x9'}
+      - {series: 'dlock_client_acquisitions_total{outcome="acquired",job="web"}', values: '1x15 2x5'}
+    promql_expr_test:
+      - {eval_time: 150s, exp_samples: [{labels: '{alertname="DlockNoQuorumForHolders"}', value: 1}], expr: *firing }
+      - {eval_time: 4m, exp_samples: [], expr: *firing }
+
+  - name: a process loses a lock before its first scrape
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'up{job="web"}', values: '1x30'}
+      - {series: 'dlock_client_losses_total{reason="taken",job="web"}', values: '_x12 1x20'}
+    promql_expr_test:
+      - {eval_time: 12m, exp_samples: [{labels: '{alertname="DlockLockLost"}', value: 1}], expr: *firing }
+      - {eval_time: 23m, exp_samples: [], expr: *firing }
+
+  - name: a lost lock had weeks to live
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_node_findings{id="restarted",severity="high"}', values: '1x70'}
+    promql_expr_test:
+      - {eval_time: 0m, exp_samples: [{labels: '{alertname="DlockNodeForgot"}', value: 1}], expr: *firing }
+      - {eval_time: 62m, exp_samples: [], expr: *firing }
+
+  - name: a leader holds for long, and then falls silent
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_locks_flagged{flag="stuck"}', values: '1x80'}
+      - {series: 'dlock_locks_silent{}', values: '0x64 1x15'}
+    promql_expr_test:
+      - {eval_time: 6m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
+      - {eval_time: 62m, exp_samples: [], expr: *firing }
+      - {eval_time: 71m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
+
+  - name: clients wait behind a stuck lock
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_locks_blocking{}', values: '0 1 1 0'}
+    promql_expr_test:
+      - {eval_time: 90s, exp_samples: [], expr: *firing }
+      - {eval_time: 2m, exp_samples: [{labels: '{alertname="DlockBlocking"}', value: 1}], expr: *firing }
+      - {eval_time: 3m, exp_samples: [], expr: *firing }
+
+  - name: the text of each alert
+    interval: 1m
+    external_labels: {dlock_docs: "https://example.com"}
+    input_series:
+      - {series: 'up{job="dlock",instance="e:9187"}', values: '0x20'}
+      - {series: 'dlock_last_look_timestamp_seconds{instance="e:9187",deployment="prod"}', values: '0x20'}
+      - {series: 'dlock_look_interval_seconds{instance="e:9187",deployment="prod"}', values: '1x20'}
+      - {series: 'dlock_snapshot_blind{instance="e:9187",deployment="prod"}', values: '1x20'}
+      - {series: 'dlock_events_total{instance="e:9187",deployment="prod",kind="gap"}', values: '0+1x20'}
+      - {series: 'dlock_nodes{instance="e:9187",deployment="prod"}', values: '3x20'}
+      - {series: 'dlock_nodes_needed{instance="e:9187",deployment="prod"}', values: '2x20'}
+      - {series: 'dlock_nodes_up{instance="e:9187",deployment="prod"}', values: '2x20'}
+      - {series: 'dlock_nodes_voting{instance="e:9187",deployment="prod"}', values: '1x20'}
+      - {series: 'dlock_node_up{instance="e:9187",deployment="prod",node="n1"}', values: '0x20'}
+      - {series: 'dlock_node_votes{instance="e:9187",deployment="prod",node="n1",addr="r1:6379"}', values: '0x20'}
+      - {series: 'dlock_node_votes{instance="e:9187",deployment="prod",node="n2",addr="r2:6379"}', values: '1x20'}
+      - {series: 'dlock_node_info{instance="e:9187",deployment="prod",node="n1",addr="r1:6379"}', values: '1x20'}
+      - {series: 'dlock_node_info{instance="e:9187",deployment="prod",node="n2",addr="r2:6379"}', values: '1x20'}
+      - {series: 'dlock_node_quarantine_end_timestamp_seconds{instance="e:9187",deployment="prod",node="n1",addr="r1:6379"}', values: '3600x20'}
+      - {series: 'dlock_node_clock_offset_seconds{instance="e:9187",deployment="prod",node="n1"}', values: '0.25x20'}
+      - {series: 'dlock_node_clock_offset_seconds{instance="e:9187",deployment="prod",node="n2"}', values: '-0.25x20'}
+      - {series: 'dlock_findings{instance="e:9187",deployment="prod",id="slots-uncovered"}', values: '1x20'}
+      - {series: 'dlock_node_findings{instance="e:9187",deployment="prod",node="n1",addr="r1:6379",id="clock-jump",severity="high"}', values: '1x20'}
+      - {series: 'dlock_node_findings{instance="e:9187",deployment="prod",node="n1",addr="r1:6379",id="restarted",severity="high"}', values: '1x20'}
+      - {series: 'dlock_node_findings{instance="e:9187",deployment="prod",node="n1",addr="r1:6379",id="eviction",severity="high"}', values: '1x20'}
+      - {series: 'dlock_node_findings{instance="e:9187",deployment="prod",node="n1",addr="r1:6379",id="misconf",severity="high"}', values: '1x20'}
+      - {series: 'dlock_node_findings{instance="e:9187",deployment="prod",node="n1",addr="r1:6379",id="same-server",severity="high"}', values: '1x20'}
+      - {series: 'dlock_locks{instance="e:9187",deployment="prod",group="order:*",state="split"}', values: '1x20'}
+      - {series: 'dlock_locks_no_expiry_suspect{instance="e:9187",deployment="prod",group="order:*"}', values: '1x20'}
+      - {series: 'dlock_locks_blocking{instance="e:9187",deployment="prod",group="order:*"}', values: '1x20'}
+      - {series: 'dlock_locks_flagged{instance="e:9187",deployment="prod",group="order:*",flag="stuck"}', values: '1x20'}
+      - {series: 'dlock_locks_flagged{instance="e:9187",deployment="prod",group="order:*",flag="degraded"}', values: '1x20'}
+      - {series: 'dlock_client_losses_total{instance="e:9187",deployment="prod",group="order:*",reason="taken",job="web"}', values: '0x15 1x5'}
+      - {series: 'dlock_client_acquisitions_total{instance="e:9187",deployment="prod",group="order:*",outcome="no_quorum",job="web"}', values: '0+3x20'}
     alert_rule_test:
-      - {eval_time: 4m, alertname: DlockExporterDown}
-      - eval_time: 6m
+      - eval_time: 20m
         alertname: DlockExporterDown
         exp_alerts:
-          - exp_labels: &down {severity: warning, job: dlock, instance: e}
-            exp_annotations: &gone
-              summary: dlock export is not there
-              description: Nothing is known of the locks, and none of the other alerts can fire. Look whether it runs, and whether Prometheus has its address and password.
-      - eval_time: 16m
-        alertname: DlockExporterDown
-        exp_alerts:
-          - exp_labels: {severity: warning, job: dlock}
-            exp_annotations: *gone
-
-  - name: the exporter is there and sees nothing
-    interval: 30s
-    input_series:
-      - {series: 'up{job="dlock",instance="e"}', values: '1x80'}
-      - {series: 'dlock_last_look_timestamp_seconds{instance="e"}', values: '0+30x10 300x70'}
-      - {series: 'dlock_look_interval_seconds{instance="e"}', values: '1x80'}
-      - {series: 'dlock_snapshot_blind{instance="e"}', values: '1x80'}
-      - {series: 'dlock_events_total{instance="e",kind="gap"}', values: '0+1x80'}
-      - {series: 'dlock_events_missed_total{instance="f"}', values: '0+1x80'}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: DlockBlind}
-      - eval_time: 6m
-        alertname: DlockBlind
-        exp_alerts:
-          - exp_labels: {severity: warning, instance: e}
+          - exp_labels: {severity: warning, job: dlock, instance: "e:9187"}
             exp_annotations:
-              summary: dlock export on e does not see all locks
-              description: Too few nodes answer it, or its scan of the keys is not over. Locks that are stuck or split may be missing from the figures; /readyz tells the reason.
-      - {eval_time: 6m, alertname: DlockExporterStale}
-      - eval_time: 10m
+              summary: 'e:9187: dlock export does not answer'
+              description: >-
+                No alert about the locks or nodes of its deployments can fire. Check that the exporter runs, and that Prometheus
+                has its address and password.
+              runbook_url: https://example.com/docs/monitoring.md#dlockexporterdown
+      - eval_time: 20m
         alertname: DlockExporterStale
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: dlock export on e does not look any more
-              description: Its newest look ended 5m 0s ago, so all its figures are of that time. Start it anew; /healthz tells the same to whoever supervises it.
-      - eval_time: 30m
+              summary: 'prod: dlock export has stopped looking'
+              description: >-
+                All figures are 20m 0s old. Restart the exporter at e:9187.
+              runbook_url: https://example.com/docs/monitoring.md#dlockexporterstale
+      - eval_time: 20m
+        alertname: DlockBlind
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod}
+            exp_annotations:
+              summary: 'prod: dlock export does not see all locks'
+              description: >-
+                Stuck or split locks may raise no alert. `curl 'http://e:9187/readyz?deployment=prod'` tells the reason.
+              runbook_url: https://example.com/docs/monitoring.md#dlockblind
+      - eval_time: 20m
         alertname: DlockHistoryIncomplete
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e, kind: gap}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, kind: gap}
             exp_annotations:
-              summary: dlock export on e misses what happens to locks
-              description: &misses Its looks come too late again and again, or more happens than it can count, so holds and events are too few. Give it more processor time, a longer --interval or fewer names by --match.
-          - exp_labels: {severity: warning, instance: f}
-            exp_annotations:
-              summary: dlock export on f misses what happens to locks
-              description: *misses
-
-  - name: nodes go one after the other
-    interval: 30s
-    input_series:
-      - {series: 'dlock_node_up{instance="e",node="n4"}', values: '1x4 0x40'}
-      - {series: 'dlock_nodes{instance="e"}', values: '5x44'}
-      - {series: 'dlock_nodes_needed{instance="e"}', values: '3x44'}
-      - {series: 'dlock_nodes_up{instance="e"}', values: '5x4 4x9 3x9 2x20'}
-    alert_rule_test:
-      - {eval_time: 3m, alertname: DlockNodeDown}
-      - eval_time: 6m
+              summary: 'prod: dlock export misses events'
+              description: >-
+                The counts of holds and events are too low. Give the exporter at e:9187 more processor time, a longer --interval
+                or a narrower --match.
+              runbook_url: https://example.com/docs/monitoring.md#dlockhistoryincomplete
+      - eval_time: 20m
         alertname: DlockNodeDown
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e, node: n4}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379"}
             exp_annotations:
-              summary: Redis node n4 does not answer
-              description: Locks need a quorum of the configured nodes, whether or not they answer. dlock doctor tells why the node is silent.
-      - {eval_time: 6m, alertname: DlockQuorumAtRisk}
-      - eval_time: 11m
+              summary: 'prod: node n1 (r1:6379) does not answer'
+              description: >-
+                `dlock doctor --profile prod` tells why. Bring the node back, with its data if possible. Restart no other node
+                meanwhile.
+              runbook_url: https://example.com/docs/monitoring.md#dlocknodedown
+      - eval_time: 20m
+        alertname: DlockLongQuarantine
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379"}
+            exp_annotations:
+              summary: 'prod: node n1 (r1:6379) does not vote for another 40m 0s'
+              description: >-
+                The node is in quarantine after a restart. Restart no other node meanwhile. `dlock doctor --profile prod` tells
+                how to shorten the wait.
+              runbook_url: https://example.com/docs/monitoring.md#dlocklongquarantine
+      - eval_time: 20m
         alertname: DlockQuorumAtRisk
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: One more node down, and no lock can be taken
-              description: Only 3 nodes answer, which is the quorum. Bring the others back before anything else is restarted.
-      - {eval_time: 11m, alertname: DlockQuorumLost}
-      - eval_time: 15m
+              summary: 'prod: one more node down, and no lock can be taken'
+              description: >-
+                Bring these nodes back before you restart any other: r1:6379. `dlock doctor --profile prod` tells why they do not
+                vote.
+              runbook_url: https://example.com/docs/monitoring.md#dlockquorumatrisk
+      - eval_time: 20m
         alertname: DlockQuorumLost
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: No lock can be taken or renewed
-              description: Only 2 nodes answer, fewer than are needed. Holders lose their locks when their time is over.
-      - {eval_time: 15m, alertname: DlockQuorumAtRisk}
-
-  - name: what is wrong with nodes
-    interval: 30s
-    input_series:
-      - {series: 'dlock_node_clock_offset_seconds{instance="e",node="n1"}', values: '0.25x40'}
-      - {series: 'dlock_node_clock_offset_seconds{instance="e",node="n2"}', values: '-0.25x40'}
-      - {series: 'dlock_node_clock_offset_seconds{instance="alone",node="n1"}', values: '5x40'}
-      - {series: 'dlock_findings{instance="e",id="clock-jump",severity="high",about="node"}', values: '1x40'}
-      - {series: 'dlock_findings{instance="e",id="restarted",severity="high",about="node"}', values: '_x4 1x20'}
-      - {series: 'dlock_findings{instance="e",id="eviction",severity="high",about="node"}', values: '2x40'}
-      - {series: 'dlock_findings{instance="e",id="misconf",severity="high",about="node"}', values: '1x40'}
-      - {series: 'dlock_findings{instance="e",id="same-server",severity="high",about="node"}', values: '1x40'}
-    alert_rule_test:
-      - {eval_time: 9m, alertname: DlockClockOffset}
-      - eval_time: 15m
+              summary: 'prod: locks cannot be taken, since too few nodes vote (1)'
+              description: >-
+                These nodes do not vote: r1:6379. `dlock doctor --profile prod` tells which are down, which are in quarantine, and
+                until when. Bring back nodes that are down. Do not restart a node in quarantine: its wait would start again.
+              runbook_url: https://example.com/docs/monitoring.md#dlockquorumlost
+      - eval_time: 20m
+        alertname: DlockSlotsUncovered
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, id: slots-uncovered}
+            exp_annotations:
+              summary: 'prod: no server serves some slots of the cluster'
+              description: >-
+                No lock in those slots can be taken. `dlock doctor --profile prod` tells how to assign the slots.
+              runbook_url: https://example.com/docs/monitoring.md#dlockslotsuncovered
+      - eval_time: 20m
         alertname: DlockClockOffset
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: The clocks of the Redis nodes are 500ms apart
-              description: A lock of 10 s allows for 102 ms of drift. A steady difference ends no lock early, one that is put right in a step does. Look at their time synchronisation.
-      - eval_time: 1m
+              summary: 'prod: the nodes'' clocks are 500ms apart'
+              description: >-
+                Check their time synchronisation. Slew the clocks, since a step ends locks early. r1:6379 is off by 250ms. r2:6379
+                is off by -250ms.
+              runbook_url: https://example.com/docs/monitoring.md#dlockclockoffset
+      - eval_time: 20m
         alertname: DlockClockJump
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e, id: clock-jump, about: node}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: clock-jump, about: node}
             exp_annotations:
-              summary: The clock of a Redis node jumped ahead
-              description: Each lock on it ended that much too early. Do not rely on locks that were taken before; dlock doctor names the node.
-      - {eval_time: 1m, alertname: DlockNodeForgot}
-      - eval_time: 3m
+              summary: 'prod: the clock of node n1 (r1:6379) jumped ahead'
+              description: >-
+                Locks on the node ended too early. Check that earlier holders work alone, and have the clock slewed. Only the
+                exporter saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS -o locks.json
+                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json -o wide`.
+              runbook_url: https://example.com/docs/monitoring.md#dlockclockjump
+      - eval_time: 20m
         alertname: DlockNodeForgot
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e, id: restarted, about: node}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: restarted, about: node}
             exp_annotations:
-              summary: A Redis node was restarted and has forgotten its locks
-              description: It grants again what is still held, so a lock may have two holders. Do not rely on locks that were taken before; dlock doctor names the node.
-      - eval_time: 15m
+              summary: 'prod: node n1 (r1:6379) was restarted and has forgotten locks'
+              description: >-
+                A lock may have two holders. Check that holders from before the restart work alone, and why the node lost its
+                data. Only the exporter saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS
+                -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json -o wide`.
+              runbook_url: https://example.com/docs/monitoring.md#dlocknodeforgot
+      - eval_time: 20m
         alertname: DlockEviction
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e, id: eviction, about: node}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: eviction, about: node}
             exp_annotations:
-              summary: Redis nodes may drop locks when their memory is full
-              description: Set maxmemory-policy noeviction on 2 of them, or keep locks on servers of their own. dlock doctor names the nodes.
-      - eval_time: 15m
+              summary: 'prod: node n1 (r1:6379) may drop locks when its memory is full'
+              description: >-
+                Set maxmemory-policy noeviction on the node, or keep locks on their own servers.
+              runbook_url: https://example.com/docs/monitoring.md#dlockeviction
+      - eval_time: 20m
         alertname: DlockNodeRefusesWrites
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e, about: node}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: misconf, about: node}
             exp_annotations:
-              summary: A Redis node answers and takes no locks
-              description: A full disk or memory, missing replicas, or data that is still being loaded; dlock doctor tells which node and why.
-      - eval_time: 15m
+              summary: 'prod: node n1 (r1:6379) refuses locks (misconf)'
+              description: >-
+                `dlock doctor --profile prod` tells the cause and the remedy.
+              runbook_url: https://example.com/docs/monitoring.md#dlocknoderefuseswrites
+      - eval_time: 20m
         alertname: DlockVotesNotIndependent
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e, about: node}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: same-server, about: node}
             exp_annotations:
-              summary: Nodes that vote on locks are copies of one another
-              description: Two votes are one server or its replica, so a lock that has a quorum may be on too few servers. dlock doctor names them.
-
-  - name: what is wrong with locks
-    interval: 30s
-    input_series:
-      - {series: 'dlock_locks{instance="e",group="order:*",state="split"}', values: '0x4 2x40'}
-      - {series: 'dlock_locks_flagged{instance="e",group="order:*",flag="no-expiry"}', values: '3x44'}
-      - {series: 'dlock_locks_flagged{instance="e",group="job",flag="stuck"}', values: '1x44'}
-      - {series: 'dlock_locks_blocking{instance="e",group="job"}', values: '0x4 1x40'}
-      - {series: 'dlock_locks_flagged{instance="e",group="job",flag="degraded"}', values: '1x10 0x5 1x40'}
-    alert_rule_test:
-      - {eval_time: 2m, alertname: DlockSplit}
-      - eval_time: 4m
+              summary: 'prod: node n1 (r1:6379) has no vote of its own (same-server)'
+              description: >-
+                The node is a replica, or is listed twice, so a held lock may be on too few servers. Give each vote its own
+                primary. `dlock doctor --profile prod` names the other server.
+              runbook_url: https://example.com/docs/monitoring.md#dlockvotesnotindependent
+      - eval_time: 20m
         alertname: DlockSplit
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e, group: 'order:*', state: split}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, group: "order:*", state: split}
             exp_annotations:
-              summary: Locks of order:* are split between owners (2)
-              description: The nodes store several tokens and none has a quorum, so nobody holds them and nobody can take them. dlock ls --fail-on split lists them, dlock get tells who they are split between.
-      - eval_time: 6m
+              summary: 'prod: locks of order:* are split between owners (1)'
+              description: >-
+                No owner has a quorum, and nobody can take these locks. List the locks with `dlock ls --only split --profile
+                prod`. `dlock get KEY --profile prod` shows the owners and when their tokens expire. Wait for that, or stop the
+                owners and run `dlock release KEY --token TOKEN --profile prod` for each token. If a lock is missing from the
+                list, ask the exporter, which has watched longer: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod'
+                && dlock ls --from locks.json --only split`.
+              runbook_url: https://example.com/docs/monitoring.md#dlocksplit
+      - eval_time: 20m
         alertname: DlockNoExpiry
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e, group: 'order:*', flag: no-expiry}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: no-expiry}
             exp_annotations:
-              summary: Locks of order:* have no expiry (3)
-              description: They stay until somebody deletes them. Find out whether their holders live; if not, dlock release KEY --if-no-expiry frees one.
-      - eval_time: 6m
-        alertname: DlockStuck
-        exp_alerts:
-          - exp_labels: {severity: warning, instance: e, group: job, flag: stuck}
-            exp_annotations:
-              summary: Locks of job are held for too long (1)
-              description: Longer than --stuck-after of the exporter. Ask their holders before you release them; dlock get KEY tells who they are.
-      - {eval_time: 2m, alertname: DlockBlocking}
-      - eval_time: 6m
+              summary: 'prod: locks of order:* have no expiry (1)'
+              description: >-
+                These locks stay until somebody deletes them. List the locks with `dlock ls --only no-expiry --profile prod`.
+                Locks of other groups may lack an expiry on purpose. `dlock get KEY --profile prod` shows the holder. Only if the
+                holder is gone, run `dlock release KEY --if-no-expiry --profile prod`. If a lock is missing from the list, ask the
+                exporter, which has watched longer: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls
+                --from locks.json --only no-expiry`.
+              runbook_url: https://example.com/docs/monitoring.md#dlocknoexpiry
+      - eval_time: 20m
         alertname: DlockBlocking
         exp_alerts:
-          - exp_labels: {severity: critical, instance: e, group: job}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, group: "order:*"}
             exp_annotations:
-              summary: Locks of job keep clients waiting (1)
-              description: They are held for longer than --stuck-after while somebody waits. dlock ls --fail-on blocking,no-expiry names them; dlock get KEY tells who holds and who waits.
-      - {eval_time: 20m, alertname: DlockDegraded}
-      - eval_time: 25m
+              summary: 'prod: locks of order:* keep clients waiting (1)'
+              description: >-
+                These locks are held too long while somebody waits. List the locks with `dlock ls --only blocking --profile prod`.
+                `dlock get KEY --profile prod` shows who holds and who waits. If the holder makes no progress, stop the holder. If
+                the lock then stays, run `dlock release KEY --profile prod`. If a lock is missing from the list, ask the exporter,
+                which has watched longer: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
+                locks.json --only blocking`.
+              runbook_url: https://example.com/docs/monitoring.md#dlockblocking
+      - eval_time: 20m
+        alertname: DlockStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: stuck}
+            exp_annotations:
+              summary: 'prod: locks of order:* are held too long (1)'
+              description: >-
+                These locks are older than the exporter's --stuck-after. List the locks with `dlock ls --only stuck --profile
+                prod`. `dlock get KEY --profile prod` shows the holder. Check the holder before you release a lock. If a lock is
+                missing from the list, ask the exporter, which has watched longer: `curl -fsS -o locks.json
+                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only stuck`.
+              runbook_url: https://example.com/docs/monitoring.md#dlockstuck
+      - eval_time: 20m
         alertname: DlockDegraded
         exp_alerts:
-          - exp_labels: {severity: warning, instance: e, group: job, flag: degraded}
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: degraded}
             exp_annotations:
-              summary: Locks of job are held by a bare quorum (1)
-              description: One vote less ends each of them. If all nodes are up, their holders do not renew them, or cannot reach some node.
-
-  - name: holders suffer
-    interval: 30s
-    input_series:
-      - {series: 'dlock_client_losses_total{job="web",instance="w1",group="order:*",reason="taken"}', values: '0x10 1x30'}
-      - {series: 'dlock_client_acquisitions_total{job="web",instance="w1",group="order:*",outcome="no_quorum"}', values: '0+3x40'}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: DlockLockLost}
-      - eval_time: 8m
+              summary: 'prod: locks of order:* are held by a bare quorum (1)'
+              description: >-
+                One vote less ends each lock. List the locks with `dlock ls --only degraded --profile prod`. `dlock get KEY
+                --profile prod` shows which nodes lack the lock. Bring those nodes back, or check that the holder renews and
+                reaches them. If a lock is missing from the list, ask the exporter, which has watched longer: `curl -fsS -o
+                locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only degraded`.
+              runbook_url: https://example.com/docs/monitoring.md#dlockdegraded
+      - eval_time: 20m
         alertname: DlockLockLost
         exp_alerts:
-          - exp_labels: {severity: warning, job: web, group: 'order:*', reason: taken}
+          - exp_labels: {severity: warning, job: web, deployment: prod, group: "order:*", reason: taken}
             exp_annotations:
-              summary: Holders of order:* lost locks while they worked (taken)
-              description: What they wrote after that is safe only where the storage checks the fencing token. Compare with the alerts about nodes and with the times of pauses.
-      - eval_time: 10m
+              summary: 'prod: holders of order:* in web lost locks while they worked (taken)'
+              description: >-
+                Check what the holders wrote afterwards: it is safe only if the storage checks the fencing token. Look for pauses
+                of the holders, and run `dlock doctor --profile prod`.
+              runbook_url: https://example.com/docs/monitoring.md#dlocklocklost
+      - eval_time: 20m
         alertname: DlockNoQuorumForHolders
         exp_alerts:
-          - exp_labels: {severity: critical, job: web, group: 'order:*', outcome: no_quorum}
+          - exp_labels: {severity: critical, job: web, deployment: prod, group: "order:*", outcome: no_quorum}
             exp_annotations:
-              summary: Locks of order:* cannot be taken, since too few nodes answer
-              description: The processes that lock do not reach a quorum. If dlock export does, look at the network between them, and at their node timeout.
+              summary: 'prod: holders of order:* in web reach no quorum'
+              description: >-
+                The holders cannot take or renew locks. Run `dlock doctor --profile prod`. If all nodes vote, check the holders'
+                network and their node timeout.
+              runbook_url: https://example.com/docs/monitoring.md#dlocknoquorumforholders
+
+  - name: a text without a profile and without dlock_docs
+    interval: 1m
+    input_series:
+      - {series: 'dlock_nodes_needed{instance="e:9187"}', values: '2'}
+      - {series: 'dlock_nodes_voting{instance="e:9187"}', values: '1'}
+      - {series: 'dlock_node_votes{instance="e:9187",node="n1",addr="r1:6379"}', values: '0'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: DlockQuorumLost
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "e:9187"}
+            exp_annotations:
+              summary: 'e:9187: locks cannot be taken, since too few nodes vote (1)'
+              description: >-
+                These nodes do not vote: r1:6379. `dlock doctor` tells which are down, which are in quarantine, and until when.
+                Bring back nodes that are down. Do not restart a node in quarantine: its wait would start again.
+              runbook_url: docs/monitoring.md#dlockquorumlost

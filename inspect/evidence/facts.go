@@ -45,6 +45,7 @@ type Facts struct {
 	UsedMemory       Maybe[int64]
 	Evicted          Maybe[int64]
 	AOF              Maybe[bool]
+	AOFSize          Maybe[int64]
 	SaveFailed       bool
 	AppendFailed     bool
 	Save             Maybe[string]

@@ -36,6 +36,8 @@ type ServerFacts struct {
 	longest time.Duration
 	Lost    evidence.Maybe[time.Duration]
 	Earlier *EarlierLocks
+	// Forgot says that the server was seen to come back from its last restart without locks.
+	Forgot bool
 }
 
 // DeploymentFacts is what is known of all nodes when findings are made.

@@ -99,6 +99,8 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 		severity = Medium
 	}
 	switch {
+	case s.Forgot && !forgets && ago < max(lossShown, longest):
+		severity, result = High, ", and came back without locks that had not run out: they may be granted twice"
 	case ago < longest:
 		severity, result = Medium, fmt.Sprintf(", and locks live for up to %s: what it lost may still be held", human(longest))
 		if s.Lost.Known {

@@ -8,9 +8,36 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// resting is until when a server grants no lock of dlock's own, by our clock, since it
+// The findings about nodes that answer and do not vote.
+const (
+	findingQuarantine = "quarantine"
+	findingForgot     = "forgot"
+)
+
+// Votes reports whether a node answers and may grant a lock. Among several voters, a
+// replica or a node in quarantine may not.
+func (s *Snapshot) Votes(n NodeStatus) bool {
+	if s.Target.Topology != evidence.Redlock {
+		return n.Up()
+	}
+	return n.State == NodeUp && !slices.ContainsFunc(s.Findings, func(f NodeFinding) bool {
+		return (f.ID == findingQuarantine || f.ID == findingForgot) && slices.Contains(f.Nodes, n.Name)
+	})
+}
+
+// Voting counts the nodes of which [Snapshot.Votes] is true.
+func (s *Snapshot) Voting() (voting int) {
+	for _, n := range s.Target.Nodes {
+		if s.Votes(n) {
+			voting++
+		}
+	}
+	return voting
+}
+
+// Resting is until when a server grants no lock of dlock's own, by our clock, since it
 // may have forgotten some; the zero time if it votes, or if that is not known.
-func (s *ServerFacts) resting(now time.Time) time.Time {
+func (s *ServerFacts) Resting(now time.Time) time.Time {
 	f, m := s.Facts, s.Facts.Marker
 	if !s.Answers || !m.There {
 		return time.Time{}
@@ -41,7 +68,7 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	voting := 0
 	for i := range d.Servers {
 		s := &d.Servers[i]
-		switch until := s.resting(now); {
+		switch until := s.Resting(now); {
 		case !s.Answers || s.Facts.Role == "replica":
 		case !until.IsZero():
 			rest, ends = append(rest, s.Name), append(ends, until)
@@ -63,13 +90,13 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 		severity, effect = Medium, " The others are just a quorum: if one more fails, new locks are refused."
 	}
 	if len(rest) > 0 {
-		add("quarantine", severity, rest,
+		add(findingQuarantine, severity, rest,
 			fmt.Sprintf("%s %s in quarantine %s: after a restart or a loss of data %s may have forgotten locks, and %s none until then.%s",
 				list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), plural(len(rest), "it", "they"), plural(len(rest), "grants", "grant"), effect),
 			"Locks that are held stay held. If the wait is long, bring back nodes that are down and allow lock clients SCAN: they end it early once the other nodes tell what was forgotten.")
 	}
 	if len(blank) > 0 {
-		add("forgot", severity, blank,
+		add(findingForgot, severity, blank,
 			fmt.Sprintf("%s %s lost %s data, and with that the locks that %s had granted: %s none until the longest that may have been forgotten is over.%s",
 				list(blank), plural(len(blank), "has", "have"), plural(len(blank), "its", "their"), plural(len(blank), "it", "they"), plural(len(blank), "it grants", "they grant"), effect),
 			"The wait begins when a client of dlock next asks for a lock; nothing else is to be done.")

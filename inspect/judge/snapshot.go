@@ -182,6 +182,9 @@ type NodeStatus struct {
 	SampledAt time.Time
 	// NextTry is when a node that is down will be asked again.
 	NextTry time.Time
+	// QuarantineEnds is when the node votes again; zero if the node is in no quarantine.
+	// Recordings keep the finding instead.
+	QuarantineEnds time.Time
 	// Denied lists commands the node has refused us, upper case.
 	Denied []string
 	// Notices counts the keyspace notifications about known locks that were

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -40,9 +41,9 @@ func New(groups int) *Collector {
 	histogram := func(name, help string, buckets ...float64) *prometheus.HistogramVec {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: namespace, Name: name, Help: help, Buckets: buckets}, []string{labelGroup})
 	}
-	c.hold = histogram("hold_seconds", "How long locks were held that have ended, of holds that were seen from their beginning; what is shorter than the time between two looks is not seen.",
+	c.hold = histogram("hold_seconds", "Duration of holds that were seen from beginning to end. A hold shorter than the time between two looks is not seen.",
 		1, 5, 15, 60, 300, 1800, 7200, 43200)
-	c.wait = histogram("wait_seconds", "How long the holders of these locks had waited for them, where the token tells it, as those of dlock do.",
+	c.wait = histogram("wait_seconds", "Wait before each hold in dlock_hold_seconds, if the token records the wait, as dlock's tokens do.",
 		.01, .1, .5, 1, 5, 15, 60, 300, 1800)
 	return c
 }
@@ -65,9 +66,10 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 			}
 		})
 	}
-	var t tally
+	// A node that does not serve cannot be scanned, and its finding must count all the same.
+	t := count(inspect.Snapshot{Findings: s.Findings}, c.set.Of)
 	if scanned {
-		t = count(s, c.set)
+		t = c.countGroups(s)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,7 +80,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	for _, e := range fresh {
 		c.events[e.Kind]++
 		if e.Held.Known {
-			g := c.set.Of(resource(e.Key))
+			g := c.set.Use(resource(e.Key), s.At, c.drop)
 			c.hold.WithLabelValues(g).Observe(e.Held.Value.Seconds())
 			if e.Waited.Known {
 				c.wait.WithLabelValues(g).Observe(e.Waited.Value.Seconds())
@@ -87,6 +89,33 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	}
 	s.Locks, s.Events = nil, nil
 	c.last = &s
+}
+
+// countGroups adds up a Snapshot, with zeros for groups that have a place and no lock.
+func (c *Collector) countGroups(s inspect.Snapshot) tally {
+	use := func(name string) string { return c.set.Use(name, s.At, c.drop) }
+	// The first count displaces no group: its lock may stand further down the list.
+	t := count(s, c.set.Of)
+	for _, name := range c.set.Groups() {
+		if t.groups[name] != nil {
+			use(name)
+		}
+	}
+	if t.groups[group.Other] != nil && c.set.Yields(s.At) {
+		t = count(s, use)
+	}
+	for _, name := range c.set.Groups() {
+		if t.groups[name] == nil {
+			t.groups[name] = &groupTally{}
+		}
+	}
+	return t
+}
+
+// drop deletes the series of a group that has given up its place.
+func (c *Collector) drop(name string) {
+	c.hold.DeleteLabelValues(name)
+	c.wait.DeleteLabelValues(name)
 }
 
 // Describe implements prometheus.Collector.
@@ -116,8 +145,11 @@ func (c *Collector) Collect(metrics chan<- prometheus.Metric) {
 	}
 	out.look(*c.last)
 	out.target(c.last.Target)
+	out.gauge(descNodesVoting, float64(c.last.Voting()))
 	for _, n := range c.last.Target.Nodes {
 		out.node(n)
+		out.gauge(descNodeVotes, truth(c.last.Votes(n)), label(n.Name), label(n.Addr))
+		out.nodeFindings(n, c.last.Findings)
 	}
 	out.tally(c.tally)
 }
@@ -183,6 +215,7 @@ func (out sink) node(n inspect.NodeStatus) {
 	if !up {
 		return // the rest was true when it answered last
 	}
+	out.moment(descNodeQuarantine, n.QuarantineEnds, name, label(n.Addr))
 	out.seconds(descNodeRTT, n.RTT, name)
 	out.seconds(descNodeOffset, n.ClockOffset, name)
 	out.number(descNodeLocks, n.Locks, name)
@@ -191,6 +224,18 @@ func (out sink) node(n inspect.NodeStatus) {
 	out.gauge(descNodeCommands, float64(n.Commands), name)
 	out.gauge(descNodeLook, n.LookTime.Seconds(), name)
 	out.gauge(descNodeDenied, float64(len(n.Denied)), name)
+}
+
+func (out sink) nodeFindings(n inspect.NodeStatus, all []inspect.NodeFinding) {
+	found := make(map[finding]int)
+	for _, f := range all {
+		if slices.Contains(f.Nodes, n.Name) {
+			found[finding{id: label(f.ID), severity: f.Severity}]++
+		}
+	}
+	for f, times := range found {
+		out.gauge(descNodeFindings, float64(times), label(n.Name), label(n.Addr), f.id, string(f.severity))
+	}
 }
 
 func (out sink) tally(t tally) {
@@ -203,6 +248,7 @@ func (out sink) tally(t tally) {
 		}
 		out.gauge(descBlocking, float64(g.blocking), name)
 		out.gauge(descSilent, float64(g.silent), name)
+		out.gauge(descSuspect, float64(g.suspect), name)
 		out.number(descWaiters, g.waiters, name)
 		out.seconds(descOldestHold, g.oldest, name)
 	}

@@ -280,3 +280,56 @@ func TestWhatMayBeDataCountsOnlyWhereLocksAreExpected(t *testing.T) {
 		}
 	}
 }
+
+// wantLines checks for parts of the exposition; those after a ! must be missing.
+func wantLines(t *testing.T, c *metrics.Collector, parts ...string) {
+	t.Helper()
+	text := exposition(t, c)
+	for _, part := range parts {
+		if part, not := strings.CutPrefix(part, "!"); strings.Contains(text, part) == not {
+			t.Errorf("%s is exported: %v", part, not)
+		}
+	}
+}
+
+func TestTheGroupLongestWithoutALockGivesWay(t *testing.T) {
+	c, s := metrics.New(3), picture()
+	look := func(after time.Duration, keys ...string) {
+		s.At, s.Locks = now.Add(after), nil
+		for _, key := range keys {
+			s.Locks = append(s.Locks, refs(lock(key, inspect.Held))...)
+		}
+		c.Observe(s)
+	}
+	look(0, "order:1", "a", "back")
+	look(time.Minute, "a")
+	look(59*time.Minute, "payments")
+	wantLines(t, c, `hold_seconds_count{group="order:*"} 1`, `"other"`, `!"payments"`)
+	look(2 * time.Hour)
+	wantLines(t, c, `"order:*"`)
+	look(3*time.Hour, "payments", "back")
+	wantLines(t, c, `{group="payments",state="held"} 1`, `{group="back",state="held"} 1`, `{group="a",state="held"} 0`, `!"order:*"`, `!"other"`)
+}
+
+func TestNoExpiryOnPurposeIsNotSuspect(t *testing.T) {
+	c, s := metrics.New(0), picture()
+	s.Locks = refs(lock("lost", inspect.Held, inspect.NoExpiry), lock("awaited", inspect.Held, inspect.NoExpiry), lock("usual", inspect.Held, inspect.NoExpiry),
+		lock("old", inspect.Held, inspect.NoExpiry, inspect.Stuck), lock("remnant", inspect.Partial, inspect.NoExpiry))
+	for _, l := range s.Locks[1:] {
+		l.Habits.Endless = true
+	}
+	s.Locks[1].Waiters = inspect.Known(1)
+	c.Observe(s)
+	for name, n := range map[string]int{"lost": 1, "awaited": 1, "usual": 0, "old": 1, "remnant": 1} {
+		wantLines(t, c, fmt.Sprintf("no_expiry_suspect{group=%q} %d", name, n))
+	}
+}
+
+func TestFindingsAboutNodesNeedNoScan(t *testing.T) {
+	c, s := metrics.New(0), picture()
+	s.Scan.Passes = 0
+	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "not-serving", Severity: inspect.High}, Nodes: []string{"n3"}}}
+	c.Observe(s)
+	wantLines(t, c, `dlock_findings{about="node",id="not-serving",severity="high"} 1`,
+		`node_findings{addr="10.0.0.3:6379",id="not-serving",node="n3",severity="high"} 1`, `!id="not-serving",node="n1"`)
+}

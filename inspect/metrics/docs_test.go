@@ -229,9 +229,9 @@ func TestMonitoringIsDocumented(t *testing.T) {
 		}
 	}
 	alerts := document(t, "alerts.yml")
-	for _, name := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(alerts, -1) {
-		if !strings.Contains(text, "`"+name[1]+"`") {
-			t.Errorf("%s is not told", name[1])
+	for _, name := range regexp.MustCompile(`(?s)- alert: (\w+).*?docs/monitoring.md#(\w+)`).FindAllStringSubmatch(alerts, -1) {
+		if !strings.Contains(text, "\n### "+name[1]+"\n") || name[2] != strings.ToLower(name[1]) {
+			t.Errorf("%s does not lead to a paragraph of its own", name[1])
 		}
 		if !strings.Contains(document(t, "alerts_test.yml"), "alertname: "+name[1]) {
 			t.Errorf("%s is not tested", name[1])

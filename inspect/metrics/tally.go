@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/lockcore/metrics/group"
 )
 
 // states are those that are counted: a lock that has expired is none.
@@ -24,7 +23,7 @@ type groupTally struct {
 	waiters inspect.Maybe[int]           // in sum, known where any lock tells
 	oldest  inspect.Maybe[time.Duration] // hold
 
-	blocking, silent int
+	blocking, silent, suspect int
 }
 
 // finding is what is counted together.
@@ -34,13 +33,9 @@ type finding struct {
 	about    string // "lock" or "node"
 }
 
-// count adds up a Snapshot. Groups that set has are in the tally though no lock
-// may be in them.
-func count(s inspect.Snapshot, set *group.Set) tally {
+// count adds up a Snapshot. Only groups that have a lock are in the tally.
+func count(s inspect.Snapshot, groupOf func(name string) string) tally {
 	t := tally{groups: make(map[string]*groupTally), findings: make(map[finding]int)}
-	for _, name := range set.Groups() {
-		t.groups[name] = &groupTally{}
-	}
 	for _, f := range s.Findings {
 		t.findings[finding{f.ID, f.Severity, "node"}]++
 	}
@@ -58,7 +53,7 @@ func count(s inspect.Snapshot, set *group.Set) tally {
 		if l.State == inspect.Expired {
 			continue
 		}
-		name := set.Of(resource(l.ID.Key))
+		name := groupOf(resource(l.ID.Key))
 		g := t.groups[name]
 		if g == nil {
 			g = &groupTally{}
@@ -79,6 +74,9 @@ func (g *groupTally) add(l *inspect.Lock, now time.Time) {
 		if l.Has(flag) {
 			g.flags[i]++
 		}
+	}
+	if l.Has(inspect.NoExpiry) && (!l.Habits.Endless || l.State != inspect.Held || l.Has(inspect.Stuck) || l.Waiters.Value > 0) {
+		g.suspect++
 	}
 	if l.Blocking() {
 		g.blocking++

@@ -130,7 +130,9 @@ func (in *inspection) drawNodes(p *picture) judge.DeploymentFacts {
 		d.Servers = append(d.Servers, judge.ServerFacts{
 			Name: st.Name, Addr: st.Addr, Answers: m.answers(), Down: st.State == judge.NodeDown, Refusal: m.refusal,
 			Facts: m.facts, Slots: in.layout.Slots(n), Barred: in.census.barred[n], Lost: m.lost, Earlier: &m.earlier,
+			Forgot: m.restart.forgot(&m.facts),
 		})
+		p.Target.Nodes[n].QuarantineEnds = d.Servers[n].Resting(p.At)
 	}
 	return d
 }

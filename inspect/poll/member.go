@@ -42,7 +42,9 @@ type member struct {
 	// it told before does not count any longer. Zero if all does.
 	back time.Time
 
-	run string // the run of the server that last told of itself
+	run     string                // the run of the server that last told of itself
+	aofSize evidence.Maybe[int64] // of that run
+	restart restart
 	// lost is how long the locks had left that the run before had; not known before
 	// there was another one.
 	lost    evidence.Maybe[time.Duration]
@@ -154,6 +156,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 	}
 	if m.run != "" && m.run != f.RunID {
 		m.lost = evidence.Known(in.longestOn(m, now))
+		m.restart = in.restartOf(m, now)
 	}
 	switch silent := m.failures > 0; {
 	case m.run == "":
@@ -163,7 +166,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 		in.history.Away(m.status.Name, f.Replaced)
 		in.history.Add(judge.NodeBack(m.status.Name, "was away between two looks, and answers again", true, now))
 	}
-	m.run = f.RunID
+	m.run, m.aofSize = f.RunID, f.AOFSize
 }
 
 // longestOn is how long the locks had left that a member had when it last told.

@@ -243,8 +243,9 @@ func TestKeepsEveryField(t *testing.T) {
 	var s inspect.Snapshot
 	fill(reflect.ValueOf(&s).Elem(), new(int))
 	l := s.Locks[0]
-	s.Scan.Others, s.Scan.Unread = 0, 0 // hints for who can search again
-	l.History[0].Key = l.ID.Key         // as in every history
+	s.Scan.Others, s.Scan.Unread = 0, 0            // hints for who can search again
+	s.Target.Nodes[0].QuarantineEnds = time.Time{} // a finding tells it
+	l.History[0].Key = l.ID.Key                    // as in every history
 	name := filepath.Join(t.TempDir(), "r")
 	w, err := Create(name, MinMax, "test")
 	if err != nil {

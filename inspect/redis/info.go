@@ -25,6 +25,7 @@ func forgetInfo(f *evidence.Facts) {
 	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
 	f.Replicas, f.Good = evidence.Maybe[int]{}, evidence.Maybe[int]{}
 	f.MaxMemory, f.UsedMemory, f.Evicted = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, evidence.Maybe[int64]{}
+	f.AOFSize = evidence.Maybe[int64]{}
 	f.AOF, f.SaveFailed, f.AppendFailed = evidence.Maybe[bool]{}, false, false
 }
 
@@ -94,6 +95,10 @@ func readInfo(f *evidence.Facts, text string) {
 			}
 		case "aof_enabled":
 			f.AOF = evidence.Known(value != "0")
+		case "aof_current_size":
+			if n, ok := number(); ok {
+				f.AOFSize = evidence.Known(n)
+			}
 		case "rdb_last_bgsave_status":
 			f.SaveFailed = value == "err"
 		case "aof_last_write_status":

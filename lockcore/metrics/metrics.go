@@ -15,7 +15,8 @@ import (
 // Options say how locks are told apart. The zero value is usable.
 type Options struct {
 	// Groups is how many groups of resources have series of their own;
-	// 0 means group.MaxGroups. Each has up to 55.
+	// 0 means group.MaxGroups. Each has up to 55. After group.Grace without an acquire,
+	// a renewal or a release, a group gives way to a new group.
 	Groups int
 	// Group puts a resource into a group; nil means group.Of. Its results are
 	// made valid labels, and bounded by Groups, all the same. It is called
@@ -62,14 +63,14 @@ func New(o Options) *Metrics {
 		m.parts = append(m.parts, h)
 		return h
 	}
-	m.acquisitions = counter("acquisitions_total", "Acquires that have ended, by how: acquired, not_acquired, no_quorum, expired, cancelled or failed.", labelGroup, labelOutcome)
-	m.attempts = counter("attempts_total", "Tokens that acquires have used; more than there are acquires if votes were split or nodes out of reach.", labelGroup)
-	m.wait = histogram("wait_seconds", "How long acquires that got the lock took.", .001, .005, .025, .1, .5, 1, 5, 15, 60)
-	m.hold = histogram("hold_seconds", "How long locks were held that have ended.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
-	m.renewals = counter("renewals_total", "Renewals that have ended, by how: renewed, no_quorum, lost, released or failed.", labelGroup, labelOutcome)
+	m.acquisitions = counter("acquisitions_total", "Finished acquires by outcome: acquired, not_acquired, no_quorum, expired, cancelled or failed.", labelGroup, labelOutcome)
+	m.attempts = counter("attempts_total", "Tokens used by acquires. An acquire uses several if votes are split or nodes are out of reach.", labelGroup)
+	m.wait = histogram("wait_seconds", "Duration of successful acquires.", .001, .005, .025, .1, .5, 1, 5, 15, 60)
+	m.hold = histogram("hold_seconds", "Duration of finished holds.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
+	m.renewals = counter("renewals_total", "Finished renewals by outcome: renewed, no_quorum, lost, released or failed.", labelGroup, labelOutcome)
 	m.losses = counter("losses_total", "Locks that ended without being released, by reason: expired, gone, taken, suspended, closed, max_hold or other.", labelGroup, labelReason)
 	m.renewal = prometheus.NewHistogram(prometheus.HistogramOpts{
-		Namespace: namespace, Name: "renewal_seconds", Help: "How long renewals took that succeeded.",
+		Namespace: namespace, Name: "renewal_seconds", Help: "Duration of successful renewals.",
 		Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1},
 	})
 	m.parts = append(m.parts, m.renewal)
@@ -104,7 +105,7 @@ func (m *Metrics) groupOf(resource string) string {
 	if m.groupBy != nil {
 		resource = m.groupBy(resource)
 	}
-	g := m.set.Of(resource)
+	g := m.set.Use(resource, time.Now(), m.drop)
 	if _, old := m.begun.Load(g); old {
 		return g
 	}
@@ -116,6 +117,16 @@ func (m *Metrics) groupOf(resource string) string {
 	}
 	m.begun.Store(g, true)
 	return g
+}
+
+// drop deletes the series of a group that has given up its place.
+func (m *Metrics) drop(g string) {
+	m.begun.Delete(g)
+	for _, p := range m.parts {
+		if vec, ok := p.(interface{ DeletePartialMatch(prometheus.Labels) int }); ok {
+			vec.DeletePartialMatch(prometheus.Labels{labelGroup: g})
+		}
+	}
 }
 
 // Observer is what to give to lockcore.WithObserver. It takes about a

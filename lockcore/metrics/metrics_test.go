@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -252,4 +253,23 @@ func TestTheLockCoreIsFreeOfPrometheus(t *testing.T) {
 	if !strings.Contains(deps("dlock/lockcore/metrics"), prometheus) {
 		t.Error("this test sees nothing")
 	}
+}
+
+func TestAnIdleGroupGivesWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := metrics.New(metrics.Options{Groups: 2})
+		take := func(name string) { m.Observer().Acquired(lockcore.Acquisition{Resource: name}) }
+		take("leader")
+		take("once")
+		time.Sleep(59 * time.Minute)
+		m.Observer().Renewed("leader", time.Millisecond, nil)
+		take("payments")
+		time.Sleep(time.Minute)
+		take("payments")
+		take("late")
+		for name, n := range map[string]float64{"leader": 1, "once": 0, "payments": 1, "other": 2} {
+			want(t, m, n, "acquisitions_total", name, "acquired")
+			want(t, m, n, "wait_seconds", name)
+		}
+	})
 }

@@ -34,29 +34,29 @@ type exportOptions struct {
 	groups         int
 }
 
-const exportHelp = `Look at the locks again and again, and serve what is seen to Prometheus over HTTP
-until it is interrupted. Each GLOB limits the scan (default lock:*). It only looks.
+const exportHelp = `Watch the locks and serve metrics to Prometheus over HTTP, until interrupted.
+Each GLOB limits the scan (default lock:*). Nothing is written to the nodes.
 
-/metrics   counts of locks by group, state and flag, findings, the longest hold,
-           waiters, holds and waits, and of each node whether it answers, round
-           trip, clock and what looking costs. docs/monitoring.md tells them all
-/locks     the locks, as dlock ls -o json prints them
-/healthz   200 while looks follow one another
-/readyz    200 while enough nodes answer and a scan is over; both need no password
+/metrics   locks by group, state and flag; findings, waiters, holds and waits;
+           each node's health, vote, round trip, clock and cost of a look.
+           docs/monitoring.md lists the metrics and the alerts
+/locks     the locks, as dlock ls -o json prints them; dlock ls --from reads that
+/healthz   200 while the exporter keeps looking; needs no password
+/readyz    200 while enough nodes can vote and a scan is complete; no password
 
-With a profile, each series has its name in the label deployment. With several
-(--profile a,b), /readyz is 200 while one of them is ready; ?deployment=NAME asks
-/readyz or /locks about that deployment alone.
+With a profile, each series has the profile's name in the label deployment. With
+several (--profile a,b), /readyz is 200 while any deployment is ready. Add
+?deployment=NAME to ask /readyz or /locks about a single deployment.
 
-Names of locks are put into groups: order:42 is counted in order:*. Numbers, UUIDs,
-hashes and random identifiers are folded; of the groups that are left --groups have
-series of their own, those first that most locks are in.
+Locks are counted in groups: order:42 is in order:*. Numbers, UUIDs, hashes and
+random identifiers become *. Up to --groups groups have their own series, the
+largest first. After an hour without a lock, a group gives way to a new group.
 
-It listens on this machine only, unless --allow-remote is given. --web-cert is read
-anew with each connection. The first line on standard output tells the address.
+The exporter listens on this machine only, unless --allow-remote is given. It
+reads --web-cert for each connection. The first line of output is the address.
 
-Exit codes: 0 interrupted; 1 it cannot listen; 2 wrong usage. That nodes do not
-answer is a metric and no failure.`
+Exit codes: 0 interrupted; 1 cannot listen; 2 wrong usage. A node that does not
+answer shows in the metrics and does not end the exporter.`
 
 const exportExamples = `  dlock export
   dlock export --listen :9187 --allow-remote --web-cert c.pem --web-key k.pem --web-auth user
@@ -79,11 +79,11 @@ func (p *program) exportCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.listen, "listen", exportListen, "`address` and port to listen on; port 0 is any that is free")
+	f.StringVar(&o.listen, "listen", exportListen, "`address` and port to listen on; port 0 picks a free port")
 	f.BoolVar(&o.allowRemote, "allow-remote", false, "allow an address that other machines can reach")
 	f.Var(option.FileName(&o.cert), "web-cert", "serve TLS with the certificate in this `file`")
-	f.Var(option.FileName(&o.key), "web-key", "`file` of its private key")
-	f.Var(option.FileName(&o.authentication), "web-auth", "ask for the user and the password that stand in this `file` as user:password")
+	f.Var(option.FileName(&o.key), "web-key", "`file` of the certificate's private key")
+	f.Var(option.FileName(&o.authentication), "web-auth", "require the user:password in this `file`")
 	f.Var(option.Count(&o.groups, groups.MaxGroups, 1, 1000), "groups", "groups of names that have series of their own; others are counted as \""+groups.Other+"\"")
 	return c
 }

@@ -86,7 +86,7 @@ func (e *exporter) handler() http.Handler {
 	}))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, "dlock export\n\n/metrics  for Prometheus\n/locks    the locks, as dlock ls -o json prints them\n"+
-			pathHealth+"  200 while it looks at the nodes\n"+pathReady+"   200 while what it tells is complete enough to rely on\n")
+			pathHealth+"  200 while the exporter looks at the nodes\n"+pathReady+"   200 while enough nodes can vote and a scan is complete\n")
 	})
 	return mux
 }
@@ -144,7 +144,7 @@ func (e *exported) healthy() error {
 	return nil
 }
 
-// ready tells why the metrics cannot be relied on, nil if they can.
+// ready tells why the metrics cannot be relied on or no lock can be taken; else it is nil.
 func (e *exported) ready() error {
 	s := e.last.Load()
 	switch {
@@ -154,6 +154,9 @@ func (e *exported) ready() error {
 		return errors.New("the first look has not ended yet")
 	case s.Target.Up() < s.Target.Needed():
 		return fmt.Errorf("%d of %d nodes answer, and %s", s.Target.Up(), len(s.Target.Nodes), needed(s.Target.Needed()))
+	case s.Voting() < s.Target.Needed():
+		return fmt.Errorf("%d of %d nodes answer, %d may vote, and %s; dlock doctor tells why and until when",
+			s.Target.Up(), len(s.Target.Nodes), s.Voting(), needed(s.Target.Needed()))
 	case s.Blind():
 		return errors.New("the scan is not over, or was cut short")
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 )
 
 // Other is the group of all names whose own group found no room in a [Set].
@@ -16,14 +18,24 @@ const Other = "other"
 // the metrics of one process stay far below a thousand series.
 const MaxGroups = 20
 
-// Set is a bounded set of groups. Whatever is in it stays, so that a name is
-// counted in the same group for as long as the process runs. It is safe for
+// Grace is how long an unused group keeps its place at least.
+const Grace = time.Hour
+
+// Set is a bounded set of groups. Only [Set.Use] takes a group out. A Set is safe for
 // concurrent use.
 type Set struct {
 	most int
 
 	mu     sync.RWMutex
-	groups map[string]string // each by itself, so that looking one up allocates nothing
+	groups map[string]*place
+	// calm is until when no group can have been unused for Grace. It spares a search for
+	// each name that finds no room.
+	calm time.Time
+}
+
+type place struct {
+	group string       // so that looking a group up allocates nothing
+	used  atomic.Int64 // Unix milliseconds
 }
 
 // NewSet makes a set of at most so many groups, [Other] not counted; below 1 it
@@ -32,7 +44,7 @@ func NewSet(most int) *Set {
 	if most < 1 {
 		most = MaxGroups
 	}
-	return &Set{most: most, groups: make(map[string]string)}
+	return &Set{most: most, groups: make(map[string]*place)}
 }
 
 // Of returns the group of a name, which is added if there is room, else [Other].
@@ -48,8 +60,64 @@ func (s *Set) Of(name string) string {
 func (s *Set) lookup(folded []byte) (g string, ok bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	g, ok = s.groups[string(folded)]
-	return g, ok
+	if p := s.groups[string(folded)]; p != nil {
+		return p.group, true
+	}
+	return "", false
+}
+
+// Use is like [Set.Of], and notes that the group is in use. If the set is full, the group
+// that has been unused longest gives up its place, after [Grace] at the earliest. That
+// group is passed to drop, which must not call the Set.
+func (s *Set) Use(name string, now time.Time, drop func(group string)) string {
+	var f folder
+	folded := f.fold(name)
+	s.mu.RLock()
+	p := s.groups[string(folded)]
+	if p != nil {
+		defer s.mu.RUnlock()
+		p.used.Store(now.UnixMilli())
+		return p.group
+	}
+	s.mu.RUnlock()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p = s.groups[string(folded)]; p == nil {
+		if len(s.groups) >= s.most {
+			idle := s.idlest(now)
+			if idle == nil {
+				return Other
+			}
+			delete(s.groups, idle.group)
+			drop(idle.group)
+		}
+		p = &place{group: string(folded)}
+		s.groups[p.group] = p
+	}
+	p.used.Store(now.UnixMilli())
+	return p.group
+}
+
+// Yields reports whether the set is full and [Set.Use] would make room.
+func (s *Set) Yields(now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.groups) >= s.most && s.idlest(now) != nil
+}
+
+// idlest is the place of a full set that is given up next, nil while all are within Grace.
+func (s *Set) idlest(now time.Time) *place {
+	if now.Before(s.calm) {
+		return nil
+	}
+	p := slices.MinFunc(slices.Collect(maps.Values(s.groups)), func(a, b *place) int {
+		return cmp.Or(cmp.Compare(a.used.Load(), b.used.Load()), strings.Compare(a.group, b.group))
+	})
+	if s.calm = time.UnixMilli(p.used.Load()).Add(Grace); now.Before(s.calm) {
+		return nil
+	}
+	return p
 }
 
 func (s *Set) add(group string) string {
@@ -61,7 +129,7 @@ func (s *Set) add(group string) string {
 	if len(s.groups) >= s.most {
 		return Other
 	}
-	s.groups[group] = group
+	s.groups[group] = &place{group: group}
 	return group
 }
 

@@ -1,0 +1,105 @@
+package poll
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+const (
+	witnessesMost = 256
+	// steadyHold is the age of a lock that is unlikely to be released just around a restart.
+	steadyHold = time.Minute
+)
+
+// restart finds out whether a restarted server has kept its locks, whatever its settings
+// promise. A missing lock alone proves nothing: its holder may have released the lock
+// between the last look and the restart.
+type restart struct {
+	at      time.Time             // when the restart was noticed
+	aofSize evidence.Maybe[int64] // before the restart
+	open    []witness
+
+	kept, missing, steadyMissing bool // of some witness
+	proven                       bool
+}
+
+// witness is a lock that the server had before the restart.
+type witness struct {
+	key    *knownKey
+	voter  int
+	before evidence.Sample
+	steady bool
+}
+
+func (w witness) livesAt(at time.Time) bool { return w.before.Never || w.before.Expiry().At.After(at) }
+
+func (w witness) storedIn(one evidence.Sample) bool {
+	return one.Presence == evidence.Present && one.Reading.Equal(w.before.Reading)
+}
+
+// restartOf picks the witnesses, before any answer of the member's new run is taken in.
+func (t *table) restartOf(m *member, now time.Time) restart {
+	r := restart{at: now, aofSize: m.aofSize}
+	for _, k := range t.known {
+		voter := t.place(m, k.key)
+		one, ok := k.sample(voter)
+		if !ok || one.Presence != evidence.Present || k.lock == nil || k.lock.Companion != nil {
+			continue
+		}
+		since := k.lock.HeldSince
+		if w := (witness{k, voter, one, !since.IsZero() && one.Received().Sub(since) >= steadyHold}); w.livesAt(now) {
+			r.open = append(r.open, w)
+		}
+		if len(r.open) == witnessesMost {
+			break
+		}
+	}
+	return r
+}
+
+// forgot reports whether the answers so far show that the server has lost locks.
+func (r *restart) forgot(f *evidence.Facts) bool {
+	if len(r.open) == 0 || f.Loading {
+		return r.proven
+	}
+	r.open = slices.DeleteFunc(r.open, r.settle)
+	if len(r.open) == 0 && r.missing && !r.kept && !r.proven {
+		r.proven = r.steadyMissing
+		if r.aofSize.Known && f.AOFSize.Known {
+			r.proven = f.AOFSize.Value <= r.aofSize.Value // releases would have made the file longer
+		}
+	}
+	return r.proven
+}
+
+// settle takes in what became of a witness, and reports whether that is known yet.
+func (r *restart) settle(w witness) bool {
+	after, ok := w.key.sample(w.voter)
+	switch {
+	case !ok || !after.Received().After(w.before.Received()):
+		return w.key.dropped
+	case w.storedIn(after):
+		r.kept = true
+		return true
+	case after.Presence == evidence.Forbidden || !w.livesAt(after.Received().Add(time.Second)):
+		return true
+	}
+	awaited := false
+	for _, other := range w.key.samples {
+		if other.Asked == nil || !w.storedIn(other) {
+			continue
+		}
+		if other.Asked.Sent.After(r.at) {
+			r.proven = true // nobody has released the lock
+			return true
+		}
+		awaited = true
+	}
+	if awaited && !w.key.dropped {
+		return false
+	}
+	r.missing, r.steadyMissing = true, r.steadyMissing || w.steady
+	return true
+}

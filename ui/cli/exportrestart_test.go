@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+)
+
+// durableNodes are servers that promise to keep their data, with a lock that an exporter has seen.
+func durableNodes(t *testing.T, n int) (*lab.Lab, *served) {
+	t.Helper()
+	l := labtest.Start(t, lab.Config{Kind: lab.Process, Nodes: n, Args: []string{"--appendonly", "yes"}})
+	var said strings.Builder
+	env := []string{"DLOCK_TIMEOUT=10s", "DLOCK_NODES=" + strings.Join(l.URLs(), " ")}
+	if code := Main(t.Context(), []string{"acquire", "job", "--ttl", "1h"}, env, strings.NewReader(""), &said, &said); code != exitOK {
+		t.Fatal(said.String())
+	}
+	x := exportNodes(t, l.URLs()...)
+	for _, node := range l.Nodes() {
+		x.await(`dlock_node_locks{node="` + node.Name() + `"} 1`)
+	}
+	return l, x
+}
+
+func restartWatched(t *testing.T, x *served, n *lab.Node, wipe bool) {
+	t.Helper()
+	if err := n.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Restart(t.Context(), wipe); err != nil {
+		t.Fatal(err)
+	}
+	severity := map[bool]string{false: "medium", true: "high"}[wipe]
+	x.await(`dlock_node_findings{addr="` + n.Addr() + `",id="restarted",node="` + n.Name() + `",severity="` + severity + `"} 1`)
+}
+
+func TestExportSeesAMajorityInQuarantine(t *testing.T) {
+	l, x := durableNodes(t, 3)
+	restartWatched(t, x, l.Nodes()[0], false)
+	x.await(`dlock_node_quarantine_end_timestamp_seconds{addr=".*",node="n1"} .*`)
+	x.await("dlock_nodes_voting 2")
+	x.want("/readyz", 200)
+	if x.has(`dlock_node_findings{.*severity="high"} .*`) {
+		t.Error("the restart of one node with its data is an alarm")
+	}
+	restartWatched(t, x, l.Nodes()[1], false)
+	labtest.Eventually(t, "not ready", func() bool {
+		code, body := x.get("/readyz")
+		return code == 503 && strings.Contains(body, "3 of 3 nodes answer, 1 may vote, and 2 are needed")
+	})
+	x.await(`dlock_node_votes{addr=".*",node="n2"} 0`)
+}
+
+func TestExportSeesADurableNodeComeBackEmpty(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		l, x := durableNodes(t, nodes)
+		restartWatched(t, x, l.Nodes()[0], true)
+	}
+}
