@@ -123,6 +123,13 @@ func (c *Case) withRemarks(found []Finding) []Finding {
 		own = append(own, findingOf(r))
 		found = slices.DeleteFunc(found, func(f Finding) bool { return f.ID == r.ID || f.ID == "waiting" && r.Severity == evidence.High })
 	}
+	if at := slices.IndexFunc(own, func(f Finding) bool { return f.Severity != Low }); at >= 0 {
+		for i := range found {
+			if found[i].Advice == stopHolder { // the holder may be a victim itself
+				found[i].Advice = own[at].Advice
+			}
+		}
+	}
 	return append(own, found...)
 }
 

@@ -53,7 +53,7 @@ func (c *catalog) remark(h hold, waiters int, awaited bool) evidence.Remark {
 	case !awaited:
 	case h.wait != nil:
 		return evidence.Remark{ID: "holder-waits", Severity: evidence.Medium,
-			Text: "The holder itself waits for " + h.chain() + ".", Advice: "Look at the last lock of this chain first: its holder keeps them all waiting."}
+			Text: "The holder itself waits for " + h.chain() + ".", Advice: "The holder waits too. Look first at the last lock in that chain of waits, whose holder keeps them all waiting."}
 	case !h.idle() || !c.long(h.changed):
 	case h.state == "idle":
 		return evidence.Remark{ID: "idle-holder", Severity: evidence.High,

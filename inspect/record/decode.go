@@ -52,7 +52,7 @@ func (s *state) member(in *scanner, key string) {
 	case "iv":
 		s.interval = millis(in)
 	case "so":
-		s.store = dialect.StoreOf(in.text())
+		s.store = dialect.Store(in.index(256))
 	case "tg":
 		s.target(in)
 	case "nd":

@@ -295,7 +295,7 @@ func (e *encoder) head(s *inspect.Snapshot, key bool) {
 	}
 	if key {
 		if !s.Target.OnRedis() {
-			e.put("so", func(o *line) { o.text(s.Target.Store.String()) })
+			e.put("so", func(o *line) { o.int(int64(s.Target.Store)) })
 		}
 		e.put("tg", func(o *line) {
 			o.open('[')
