@@ -20,7 +20,7 @@ var layers = []string{
 	"ui/cli",
 	"ui/tui ui/settings",
 	"ui/tui/draw ui/document ui/option",
-	"ui/reach",
+	"ui/holder ui/reach",
 	"ui/shell",
 	"ui/words",
 	"ui/text demo",

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/holder"
 	"dlock/ui/settings"
 )
 
@@ -57,6 +59,8 @@ type auditRecord struct {
 	Nodes       []auditNode `json:"nodes"`
 	// Also names what else ends with the holder's session or lease.
 	Also []string `json:"also,omitempty"`
+	// Holder is the newest answer of the holder command about this token, if there is one.
+	Holder *document.HolderAnswer `json:"holder,omitempty"`
 }
 
 type auditNode struct {
@@ -99,7 +103,8 @@ type auditor struct {
 	now        func() time.Time
 
 	mu       sync.Mutex
-	attempts map[attemptKey]string // of what is being sent
+	attempts map[attemptKey]string        // of what is being sent
+	answers  map[attemptKey]holder.Answer // until the release is recorded
 }
 
 type attemptKey struct {
@@ -137,7 +142,7 @@ func (p *program) openAudit(command, reason string) (*auditor, error) {
 	}
 	return &auditor{
 		deployment: p.settings.Deployment(), file: f, identity: p.identity(), command: command, reason: reason, now: p.now,
-		attempts: make(map[attemptKey]string),
+		attempts: make(map[attemptKey]string), answers: make(map[attemptKey]holder.Answer),
 	}, nil
 }
 
@@ -173,6 +178,25 @@ func (r *audited) Execute(ctx context.Context, p inspect.Plan, dryRun bool) insp
 	return r.inspector.Execute(ctx, p, false)
 }
 
+// heard keeps an answer of the holder command for the lines about that hold.
+func (a *auditor) heard(h holder.Hold, answer holder.Answer) {
+	if a == nil {
+		return
+	}
+	answer.Said = withoutToken(answer.Said, h.Owner.Token)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.answers[attemptKey{h.ID, h.Owner.Token}] = answer
+}
+
+// withoutToken is for what a command says: it may repeat an owner's name that is the token.
+func withoutToken(said, token string) string {
+	if !hasWord(said, token) {
+		return said
+	}
+	return strings.ReplaceAll(said, token, "(the token)")
+}
+
 // sending records that a plan is about to be carried out.
 func (a *auditor) sending(p inspect.Plan) error {
 	if a == nil {
@@ -202,6 +226,7 @@ func (a *auditor) released(r inspect.Result) error {
 	a.mu.Lock()
 	rec.Attempt = document.OrNull(a.attempts[key])
 	delete(a.attempts, key)
+	delete(a.answers, key)
 	a.mu.Unlock()
 	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), new(r.Freed), r.Took.Milliseconds()
 	if r.Plan.Undo {
@@ -231,6 +256,9 @@ func (a *auditor) notSent(tried *attempt, at time.Time) error {
 	}
 	rec := a.record(l.ID, l.Library, owner, tried.Token, at)
 	rec.Outcome, rec.Detail = string(tried.Outcome), document.Text(tried.Detail)
+	if rec.Holder != nil {
+		rec.Detail = document.Text(withoutToken(tried.Detail, tried.Token))
+	}
 	return a.append(rec)
 }
 
@@ -251,6 +279,9 @@ func (a *auditor) record(id inspect.ID, library, owner, token string, at time.Ti
 	if token != "" {
 		rec.TokenSHA256 = new(tokenHash(token))
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	rec.Holder = document.HolderAnswerOf(a.answers[attemptKey{id, token}])
 	return rec
 }
 

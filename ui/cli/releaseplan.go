@@ -80,7 +80,7 @@ func planOne(l inspect.Lock, now time.Time, o releaseOptions) attempt {
 		return declined(l, "", "it is split between "+count(len(l.Owners), "token")+"; say which with --token (see dlock get)")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
 		return declined(l, o.token, "the token is shortened; give the whole token, which dlock get prints")
-	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0:
+	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0 && !o.ifHolderGone:
 		// Of a holder that was not read nothing is known that a condition could go by.
 		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
 			return a

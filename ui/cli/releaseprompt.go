@@ -24,6 +24,9 @@ func (p *program) mustAsk(o releaseOptions, keys []string) (bool, error) {
 	if o.hasOwner && o.owner == "" {
 		return false, usage("--owner is empty; give the name that dlock ls prints")
 	}
+	if o.ifHolderGone && p.settings.Holder == nil {
+		return false, usage("--if-holder-gone has no command to ask; give --holder-command, or holder_command in the profile")
+	}
 	if o.dryRun {
 		return false, nil
 	}
@@ -109,10 +112,15 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts [
 	}
 	word := strconv.Itoa(len(meant))
 	what := "to release these " + count(len(meant), "lock")
+	var names []string
 	if len(meant) == 1 {
+		names = words.WholeNames(&meant[0].Before)
 		word, _ = words.ArmWord(meant[0].Before, meant[0].Token)
 		what = "to release it"
 		pg.line("\n%s", pg.summary(&meant[0].Before, s.At))
+	}
+	for _, line := range p.holderLines(meant) {
+		pg.line("%s", pg.paint(bold, line))
 	}
 	fmt.Fprintf(&pg.Buffer, "\nType %s %s, anything else leaves it as it is: ", pg.paint(bold, text.Argument(word)), what)
 	if err := pg.print(p.stderr); err != nil {
@@ -123,7 +131,7 @@ func (p *program) askRelease(ctx context.Context, s inspect.Snapshot, attempts [
 		fmt.Fprintln(p.stderr)
 		return err
 	}
-	if answer != word && answer != string(text.Argument(word)) {
+	if !slices.ContainsFunc(append(names, word), func(w string) bool { return answer == w || answer == string(text.Argument(w)) }) {
 		return exitWith(exitNotThere, "nothing was released")
 	}
 	return nil

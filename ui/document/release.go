@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/holder"
 	"dlock/ui/words"
 )
 
@@ -18,6 +19,8 @@ type Attempt struct {
 	Executed bool
 	Token    string
 	ExitCode int
+	// Holder is what the holder command said, if it was asked.
+	Holder holder.Answer
 	// AuditErr is why there is no line in the audit file.
 	AuditErr error
 }
@@ -62,6 +65,7 @@ type jsonAttempt struct {
 	Audit    *string           `json:"audit_error"`
 	Warnings []string          `json:"warnings"`
 	Nodes    []jsonAttemptNode `json:"nodes"`
+	Holder   *HolderAnswer     `json:"holder,omitempty"`
 	// Also names what else ends with the holder's session or lease.
 	Also []string `json:"also,omitempty"`
 }
@@ -87,7 +91,7 @@ func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts
 func (a *Attempt) json() jsonAttempt {
 	r := jsonAttempt{
 		Key: KeyOf(a.Before.ID.Key), Library: Text(a.Before.Library), Outcome: outcomeWords[a.Outcome], Detail: Text(a.Detail),
-		ExitCode: a.ExitCode, Warnings: []string{}, Nodes: []jsonAttemptNode{}, Also: Texts(a.Plan.Also),
+		ExitCode: a.ExitCode, Warnings: []string{}, Nodes: []jsonAttemptNode{}, Also: Texts(a.Plan.Also), Holder: HolderAnswerOf(a.Holder),
 	}
 	for _, o := range a.Before.Owners {
 		// What was typed and is no token of this lock is not repeated: it may

@@ -41,6 +41,7 @@ var catalogue = []setting{
 	{flag: "password-command", variable: "DLOCK_PASSWORD_COMMAND", key: "password_command", reach: reaching},
 	{flag: "password-ttl", variable: "DLOCK_PASSWORD_TTL", key: "password_ttl", kind: unitValue, reach: reaching},
 	{flag: "via", variable: "DLOCK_VIA", key: "via", reach: reaching},
+	{flag: "holder-command", variable: "DLOCK_HOLDER_COMMAND", key: "holder_command", reach: reaching},
 	{flag: "command-timeout", variable: "DLOCK_COMMAND_TIMEOUT", key: "command_timeout", kind: unitValue, reach: looking},
 	{flag: "tls", variable: "DLOCK_TLS", key: "tls", kind: boolValue, reach: reaching},
 	{flag: "cacert", variable: "DLOCK_CACERT", key: "cacert", reach: reaching, file: true},

@@ -35,6 +35,10 @@ read_only = true
 # via = "ssh -W %h:%p bastion"
 # command_timeout = "15s"
 
+# A command that prints something if a holder is alive, and nothing if it is gone:
+# %o is the owner, %h its host and %p its process.
+# holder_command = "kubectl --context prod -n shop get pod %o --ignore-not-found -o name"
+
 # TLS for URLs other than rediss:// too, a CA of one's own, a client
 # certificate, and the name on the servers' certificates if it is not the host's.
 # Names of files are taken from this file's folder; ~/ is the home directory.

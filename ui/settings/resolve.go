@@ -45,6 +45,9 @@ func (s *Settings) Resolve(ownNodes bool) error {
 	if err := s.resolveTag(); err != nil {
 		return err
 	}
+	if err := s.resolveHolder(); err != nil {
+		return err
+	}
 	if err := s.resolveVia(); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/holder"
 	"dlock/ui/option"
 	"dlock/ui/reach"
 	"dlock/ui/shell"
@@ -42,6 +43,9 @@ type Settings struct {
 	// Terminal is where commands may ask during [Settings.Approach]; nil is nowhere.
 	Terminal       *shell.Terminal
 	commandTimeout time.Duration
+	// Holder tells whether a holder is alive; nil without such a command.
+	Holder        *holder.Command
+	holderCommand string
 
 	flags    *pflag.FlagSet
 	env      Environment
@@ -87,7 +91,8 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.StringVar(&s.passwordCommand, "password-command", "", "`command` that prints the password or a token")
 	f.Var(option.Duration(&s.passwordTTL, defaultPasswordTTL, time.Second), "password-ttl", "how long the answer of --password-command is kept")
 	f.StringVar(&s.Via, "via", "", "connect through this `command`, as 'ssh -W %h:%p bastion'")
-	f.Var(option.Duration(&s.commandTimeout, defaultCommandTimeout, time.Millisecond), "command-timeout", "limit for --via to connect and for --password-command to answer")
+	f.StringVar(&s.holderCommand, "holder-command", "", "`command` that prints something if owner %o (host %h, process %p) is alive")
+	f.Var(option.Duration(&s.commandTimeout, defaultCommandTimeout, time.Millisecond), "command-timeout", "limit for --via to connect and for other commands to answer")
 	f.StringVar(&s.SentinelUser, "sentinel-user", "", "user `name` for the sentinels, which have accounts of their own")
 	f.BoolVar(&s.TLS, "tls", false, "use TLS with URLs other than rediss:// too")
 	f.StringVar(&s.cacert, "cacert", "", "`file` of the CA that signs the servers' certificates")

@@ -51,6 +51,8 @@ func samples(one setting) [3]string {
 	switch one.flag {
 	case "node":
 		return [3]string{"redis://a:1", "redis://b:1", "redis://c:1"}
+	case "holder-command":
+		return [3]string{"a %o", "b %h", "c %p"}
 	case "color":
 		return [3]string{"always", "never", "always"}
 	case "theme":

@@ -58,7 +58,8 @@ type App struct {
 	// toldOfZ says that the first mark has told which key freezes the screen.
 	toldOfZ bool
 
-	released lastRelease
+	released  lastRelease
+	inquiries inquiries
 
 	// arranging says that rows are being put in order outside the loop, and
 	// next is what to put in order after that.
@@ -219,7 +220,10 @@ func (a *App) update(msg tea.Msg) cmd {
 	case lockReadMsg:
 		if a.asking() && msg.dialog == a.dialog {
 			a.release.onRead(msg.id, msg.snap, msg.err, at)
+			return a.inquireForDialog(false)
 		}
+	case holdersAnsweredMsg:
+		a.onHoldersAnswered(msg)
 	case releasedMsg:
 		return a.onExecuted(msg, at)
 	case noticedMsg:
@@ -485,7 +489,7 @@ func (a *App) scene() *scene {
 		kit: a.kit, lay: a.lay, title: a.conf.Title, env: a.conf.Env, envColor: a.conf.EnvColor, readOnly: a.conf.ReadOnly,
 		snap: &a.shown, loaded: a.loaded, counts: a.counts, lost: a.lost, now: a.sceneNow(), wall: a.now, since: a.started, marks: &a.marks,
 		paused: a.paused, pausedAt: a.pausedAt, broken: a.broken, gathering: a.gathered != a.turned,
-		fleet: a.fleet, in: a.in(), marked: a.marked(),
+		fleet: a.fleet, in: a.in(), marked: a.marked(), inquiries: a.inquiries,
 	}
 	sc.panelled = a.showsPanel() && !a.asking()
 	if a.recorded() {

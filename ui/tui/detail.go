@@ -124,7 +124,10 @@ func (v *detailView) summary(sc *scene, p *draw.Page, l *inspect.Lock) {
 		if label, said := sc.claim(l); said != "" {
 			p.Field(label, said)
 		}
-		if l.State == inspect.Held && l.Sure() {
+		for _, f := range sc.holderFacts(l) {
+			p.Styled(sc.Strong, "ASKED"+f.Label[len("asked"):], sentence(f))
+		}
+		if l.State == inspect.Held && l.Sure() && sc.settledLife(l) == "" {
 			p.Field("ALIVE", words.SignText(l, sc.snap.At))
 		}
 		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("ENDS", draw.LabelWidth))

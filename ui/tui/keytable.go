@@ -125,6 +125,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks}, group: groupShow, label: "freeze the screen", hint: "freeze", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return onlyIf(a.paused, "go on") }},
+			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupShow, label: "is the holder alive?", hint: "alive?", weight: 63,
+				do: (*App).askHolder, off: (*App).noInquiry},
 			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search among all keys", do: (*App).toggleSearch, off: (*App).noSearch},
 			{name: "refresh", keys: keys{"r", "ctrl+r"}, group: groupShow, label: "read again now", hint: "read now", weight: 20, do: (*App).readAgain},
 			{name: "faster", keys: keys{"+"}, group: groupShow, label: "look more often",

@@ -26,7 +26,7 @@ func (sc *scene) panelOf(l *inspect.Lock) briefPanel {
 	b := words.Briefing{Voice: sc.voice(), Snapshot: sc.snap, Now: sc.now, Releases: sc.readOnly == ""}
 	if l != nil {
 		st, _ := sc.stateOf(l)
-		return briefPanel{live.Key(l.ID.Key), "enter: more", pick(st == sc.Plain, sc.Strong, st), b.OfLock(l), l.WaiterList}
+		return briefPanel{live.Key(l.ID.Key), "enter: more", pick(st == sc.Plain, sc.Strong, st), sc.withAnswers(b.OfLock(l), l), l.WaiterList}
 	}
 	p := briefPanel{title: "Now", chip: sc.Warn, brief: b.OfAll(sc.counts.Census, sc.lost)}
 	switch p.brief.Head.Label {

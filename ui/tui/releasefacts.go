@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/holder"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
@@ -67,7 +68,10 @@ func (t *attempt) factLines(sc *scene, w int, readAt time.Time, roomy bool) []st
 	if alive == words.LifeAlive {
 		st = sc.Weak
 	}
-	p.Styled(st, "alive?", hint)
+	// Silence tells less than an answer, but a sign of life is always shown.
+	if said := sc.addAnswer(p, "asked", &facts, o); alive == words.LifeAlive || said != holder.Alive && said != holder.Gone {
+		p.Styled(st, "alive?", hint)
+	}
 	ends := t.lock
 	if ends.Disputed() {
 		ends.Owners, ends.Expiry = []inspect.Owner{o}, o.Expiry // the others' copies stay
@@ -170,6 +174,9 @@ func (d *releaseDialog) list(sc *scene, w int) []string {
 // prospects says of a list who comes next, and whether the release can be undone.
 func (d *releaseDialog) prospects(sc *scene, p *draw.Page) {
 	ready := d.at(stageReady)
+	if d.asksHolders && d.inquiry == nil {
+		p.Field("alive?", "ctrl+r asks the holder command about each holder")
+	}
 	switch {
 	case d.allOwners:
 		free := ready[0].lock
@@ -211,6 +218,10 @@ func (t *attempt) fate(sc *scene) (glyph text.Safe, st draw.Style, said text.Saf
 		said += onlyIf(t.lock.Waiters.Value > 0, "; "+sc.voice().Successor(&t.lock, t.owner(), sc.wall)) + onlyIf(t.plan.NoUndo != "", "; NO UNDO")
 	}
 	facts := t.facts()
+	answer, state := sc.holderFact(&facts, t.owner())
+	if said = words.Join("; ", said, sentence(answer)); state == holder.Alive {
+		return sc.Glyph.This, sc.Weak, said
+	}
 	if alive, _ := words.Alive(&facts, sc.since, sc.wall); alive == words.LifeAlive {
 		return sc.Glyph.This, sc.Weak, said + "; holder probably ALIVE"
 	}

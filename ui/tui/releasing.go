@@ -110,6 +110,7 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 	if a.conf.Audit != nil {
 		d.recorded = words.Join(" as operator ", "Recorded in the audit file", words.Prose(a.conf.Operator)) + "."
 	}
+	d.asksHolders = a.asksHolders()
 	a.dialog++
 	a.release = d
 	return a.perform(e)
@@ -146,7 +147,7 @@ func (a *App) onReleaseKey(k draw.Key) cmd {
 		return a.keys.named("undo").press(a)
 	}
 	if e := d.onKey(k); d.step != releaseClosed {
-		return a.perform(e)
+		return batch(a.perform(e), a.inquireForDialog(e.inquire))
 	}
 	a.closeRelease()
 	return nil
@@ -155,6 +156,9 @@ func (a *App) onReleaseKey(k draw.Key) cmd {
 func (a *App) closeRelease() {
 	d := a.release
 	a.release = nil
+	if d.inquiry != nil {
+		d.inquiry.stop()
+	}
 	if d.oneLock() || len(d.at(stageDone)) == 0 {
 		return
 	}

@@ -35,8 +35,9 @@ type scene struct {
 	// spare is 1 while the view may use the line for messages too, else 0.
 	spare int
 
-	marks  *marks
-	marked int // of all deployments on the screen
+	marks     *marks
+	marked    int // of all deployments on the screen
+	inquiries inquiries
 	// fleet is nil unless there are several deployments. Then in is " in NAME".
 	fleet *fleet
 	in    text.Safe

@@ -116,6 +116,18 @@ func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	return "release", "the word"
 }
 
+// WholeNames confirm a release as [ArmWord] does: who types more of a name than was asked
+// for means the same lock.
+func WholeNames(l *inspect.Lock) (names []string) {
+	if l.ID.Key != "" {
+		names = append(names, l.ID.Key)
+	}
+	if l.Sure() && l.Resource != "" {
+		names = append(names, l.Resource)
+	}
+	return names
+}
+
 // typeable reports whether a word can be typed by anybody who sees it.
 func typeable(s string) bool {
 	if s == "" || len(s) > 24 {

@@ -1,0 +1,110 @@
+//go:build unix
+
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+	"dlock/ui/holder"
+	"dlock/ui/tui"
+)
+
+func twoHolders() *fakeInspector {
+	return &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:orders:42", never, tokenA), lockOf("lock:b", never, "mailer")})}
+}
+
+func TestReleaseAsksAboutTheHolder(t *testing.T) {
+	const one, gone = "lock:orders:42 ", "--if-holder-gone "
+	for _, c := range []struct {
+		command, args string
+		code, sent    int
+		said, audit   string
+	}{
+		{": %o", one + gone, exitOK, 1, "the holder is GONE", `"state":"gone"`},
+		{": %o", one + gone + "--if-held-for 100h", exitNotThere, 0, "evidence", ""},
+		{"echo pod/%o", one + gone, exitNotThere, 0, "ALIVE: pod/web-3", `"state":"alive"`},
+		{"echo pod/%o", "lock:b " + gone, exitNotThere, 0, "pod/mailer", "pod/(the token)"},
+		{"echo %o $DLOCK_PASSWORD >&2; exit 3", one + gone, exitNotThere, 0, "code 3", `"state":"unknown"`},
+		{"echo %o", one + "--if-no-expiry", exitOK, 1, "the holder is ALIVE", `"state":"alive"`},
+		{"echo %o", one + "lock:b --if-no-expiry --yes", exitOK, 2, "not asked about", ""},
+		{"[ %o = mailer ] || echo runs", one + gone + "lock:b --yes", exitNotThere, 1, "ALIVE: runs", `"holder"`},
+		{"none", one + gone, exitUsage, 0, "no command to ask", ""},
+		{"true", one + gone, exitUsage, 0, "the same of every holder", ""},
+		{"echo %x", one + gone, exitUsage, 0, "none of %o, %h, %p", ""},
+	} {
+		t.Run(c.command+" "+c.args, func(t *testing.T) {
+			fake, file := twoHolders(), filepath.Join(t.TempDir(), "audit")
+			e := invocation{
+				args: strings.Fields("release -o json " + c.args), fake: fake,
+				env: []string{"DLOCK_HOLDER_COMMAND=" + c.command, "DLOCK_AUDIT=" + file, "DLOCK_PASSWORD=hunter2hunter2"},
+			}.run(t)
+			wantCode(t, e, c.code)
+			audit, _ := os.ReadFile(file)
+			if all := e.out + e.err; len(fake.executed) != c.sent || !strings.Contains(all, c.said) || strings.Contains(all+string(audit), "hunter2") {
+				t.Errorf("%d sent:\n%s", len(fake.executed), all)
+			}
+			if c.code == exitUsage {
+				return
+			}
+			fits := func(name, doc string) {
+				var v any
+				s, err := namedSchema(t, name), json.Unmarshal([]byte(doc), &v)
+				if faults := s.check(s, name, v); err != nil || len(faults) > 0 {
+					t.Error(err, faults)
+				}
+			}
+			fits("release", e.out)
+			for line := range strings.SplitSeq(strings.TrimSpace(string(audit)), "\n") {
+				fits("audit", line)
+				if !strings.Contains(line, c.audit) || c.audit == "" && strings.Contains(line, `"holder"`) || strings.Contains(line, "mailer") {
+					t.Errorf("the audit line is %s", line)
+				}
+			}
+		})
+	}
+}
+
+func TestALivingHolderBringsTheQuestion(t *testing.T) {
+	for answer, sent := range map[string]int{"": 0, "lock:orders": 0, "42": 1, "lock:orders:42": 1} {
+		fake := twoHolders()
+		e := invocation{
+			args:  []string{"release", "lock:orders:42", "--token", tokenA, "--audit", "none", "--holder-command", "echo %o"},
+			stdin: answer + "\n", fake: fake, inTTY: true, errTTY: true, width: 100,
+		}.run(t)
+		if len(fake.executed) != sent || !strings.Contains(e.err, "the holder is ALIVE") {
+			t.Errorf("%q: %d sent\n%s", answer, len(fake.executed), e.err)
+		}
+	}
+}
+
+func TestAHolderWhoIsBackAfterTheQuestionKeepsTheLock(t *testing.T) {
+	fake := twoHolders()
+	e := invocation{
+		args: []string{"release", "lock:orders:42", "lock:b", "--if-holder-gone", "--audit", "none", "--holder-command", `[ -e "$D/%o" ] && echo back; : >"$D/%o"`},
+		env:  []string{"D=" + t.TempDir()}, stdin: "2\n", fake: fake, inTTY: true, errTTY: true, width: 100,
+	}.run(t)
+	if len(fake.executed) > 0 || !strings.Contains(e.out, "ALIVE: back") {
+		t.Errorf("%d sent\n%s%s", len(fake.executed), e.err, e.out)
+	}
+}
+
+func TestTheLiveViewAsksByTheProfile(t *testing.T) {
+	config := writeConfig(t, "[profile.prod]\nholder_command = \"echo pod/%o\"\n")
+	var said string
+	e := invocation{
+		args: []string{"top", "--config", config, "--profile", "prod", "--read-only"}, inTTY: true, outTTY: true,
+		tui: func(ctx context.Context, _ tui.Config, s tui.Source) error {
+			said = s.(tui.HolderAsker).AskHolders(ctx, []holder.Hold{{Owner: inspect.Owner{Name: "web"}}})[0].Said
+			return nil
+		},
+	}.run(t)
+	if said != "pod/web" {
+		t.Errorf("%q\n%s", said, e.err)
+	}
+}

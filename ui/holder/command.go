@@ -1,0 +1,122 @@
+// Package holder asks a person's command whether the holder of a lock still runs. Redis
+// cannot tell that. Only a command that succeeds gives an answer, and a word that the
+// lock does not tell for sure is never filled in.
+package holder
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/shell"
+)
+
+// Hold is one owner's part in one lock.
+type Hold struct {
+	ID    inspect.ID
+	Owner inspect.Owner
+}
+
+// Command is a command line with the places %o, %h and %p.
+type Command struct {
+	template shell.Template
+	runner   shell.Runner
+}
+
+// NewCommand reads a command line.
+func NewCommand(line string, r shell.Runner) (*Command, error) {
+	t, err := shell.Parse(line, "ohp")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := t.Expand(nil); err == nil {
+		return nil, errors.New("the command would say the same of every holder; put %o, %h or %p where the owner, the host or the process belongs")
+	}
+	return &Command{t, r}, nil
+}
+
+// atOnce stays below the ten logins at a time that sshd allows.
+const atOnce = 4
+
+// Ask returns an answer for each hold. Holds with the same command line share one run.
+func (c *Command) Ask(ctx context.Context, holds []Hold, now func() time.Time) []Answer {
+	answers := make([]Answer, len(holds))
+	byLine := make(map[string][]int)
+	for i, h := range holds {
+		if line, err := c.template.Expand(whoIs(h.Owner).places()); err != nil {
+			answers[i] = Answer{Unknown, err.Error(), now()}
+		} else {
+			byLine[line] = append(byLine[line], i)
+		}
+	}
+	var all sync.WaitGroup
+	busy := make(chan struct{}, atOnce)
+	for line, sharing := range byLine {
+		busy <- struct{}{}
+		all.Go(func() {
+			answer := c.run(ctx, line, now())
+			for _, i := range sharing {
+				answers[i] = answer
+			}
+			<-busy
+		})
+	}
+	all.Wait()
+	return answers
+}
+
+func (c *Command) run(ctx context.Context, line string, at time.Time) Answer {
+	out, err := c.runner.Output(ctx, line)
+	switch {
+	case ctx.Err() != nil:
+		return Answer{Unknown, "the command was interrupted", at}
+	case err != nil:
+		return Answer{Unknown, err.Error(), at}
+	}
+	first, _, _ := strings.Cut(strings.TrimSpace(out), "\n")
+	if first == "" {
+		return Answer{Gone, "", at}
+	}
+	return Answer{Alive, strings.TrimSpace(first), at}
+}
+
+// Few reports whether holds are of one lock or of one holder. A release asks about those
+// by itself; about any other list a person has to ask.
+func Few(holds []Hold) bool {
+	oneLock, oneHolder := true, true
+	for _, h := range holds {
+		oneLock = oneLock && h.ID == holds[0].ID
+		oneHolder = oneHolder && whoIs(h.Owner) == whoIs(holds[0].Owner)
+	}
+	return oneLock || oneHolder
+}
+
+// who is what a command is told of an owner, "" for what is not known.
+type who struct{ name, host, pid string }
+
+func (w who) places() map[byte]string { return map[byte]string{'o': w.name, 'h': w.host, 'p': w.pid} }
+
+// whoIs is strict, since a command that looks for a wrong name finds nothing: "gone".
+func whoIs(o inspect.Owner) who {
+	w := who{name: o.Called(), host: o.Host}
+	if o.PID > 0 {
+		w.pid = strconv.Itoa(o.PID)
+	}
+	switch {
+	case o.Host == "unknown-host": // what lockcore writes on a machine without a name
+		return who{}
+	case w.host == "" || w.pid == "":
+	case w.name == w.host+"-"+w.pid, w.name == w.host+"_"+w.pid:
+		return who{name: w.name} // web-24567 may as well be the name of a pod
+	case strings.Contains(w.name, w.host) && strings.Contains(w.name, w.pid):
+		w.name = w.host // no pod is called web-3:4711
+	}
+	// Before the host may stand a label, as in cron/batch-2 and celery@web-3. ssh would
+	// take the second for a user's name.
+	w.host = w.host[strings.LastIndexAny(w.host, "/@")+1:]
+	return w
+}

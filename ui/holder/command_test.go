@@ -1,0 +1,94 @@
+//go:build unix
+
+package holder
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/shell"
+)
+
+var web = inspect.Owner{Name: "web-3:4711", Host: "web-3", PID: 4711}
+
+func command(t *testing.T, line string) *Command {
+	t.Helper()
+	c, err := NewCommand(line, shell.Runner{Limit: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestAnswers(t *testing.T) {
+	pod := inspect.Owner{Name: "web-24567", Host: "web", PID: 24567}
+	for _, c := range []struct {
+		line  string
+		owner inspect.Owner
+		state State
+		said  string
+	}{
+		{"echo; echo %o %h %p; echo more", web, Alive, "web-3 web-3 4711"},
+		{": %o", web, Gone, ""},
+		{"echo ' '; echo %o >&2", web, Gone, ""},
+		{"false %o", web, Unknown, "the command ended with code 1"},
+		{"echo %o; echo denied >&2; exit 255", web, Unknown, "denied (the command ended with code 255)"},
+		{"echo %o", inspect.Owner{Token: "alice"}, Alive, "alice"},
+		{"echo %o", inspect.Owner{Name: "7@web", Host: "web", PID: 7}, Alive, "web"},
+		{"echo %h", inspect.Owner{Name: "cron/batch-2:7", Host: "cron/batch-2", PID: 7}, Alive, "batch-2"},
+		{"echo %h", inspect.Owner{Name: "celery@web:7", Host: "celery@web", PID: 7}, Alive, "web"},
+		{"echo %o", pod, Alive, "web-24567"},
+		{": %h", pod, Unknown, "the command was not run, since nothing is known for %h"},
+		{": %p", inspect.Owner{Name: "web", Host: "web"}, Unknown, "the command was not run, since nothing is known for %p"},
+		{": %o", inspect.Owner{Token: "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"}, Unknown, "the command was not run, since nothing is known for %o"},
+		{": %o", inspect.Owner{Name: "unknown-host:7", Host: "unknown-host", PID: 7}, Unknown, "the command was not run, since nothing is known for %o"},
+	} {
+		if a := command(t, c.line).Ask(t.Context(), []Hold{{Owner: c.owner}}, time.Now)[0]; a.State != c.state || a.Said != c.said {
+			t.Errorf("%s about %q: %+v", c.line, c.owner.Called(), a)
+		}
+	}
+}
+
+func TestOddNamesReachNoShell(t *testing.T) {
+	twoShells := command(t, `sh -c 'echo %o'`)
+	for _, name := range []string{"-n", "a b", "a;echo", "$(echo a)", "`echo a`", "a'b", `a"b`, "a\n", "*", "../a", "~", "a=b", "%h"} {
+		if a := twoShells.Ask(t.Context(), []Hold{{Owner: inspect.Owner{Name: name}}}, time.Now)[0]; a.State != Unknown || !strings.Contains(a.Said, "was not run") {
+			t.Errorf("%q: %+v", name, a)
+		}
+	}
+}
+
+func TestACommandThatIsCutShortSaysNothing(t *testing.T) {
+	c := command(t, "sleep 600; : %o")
+	c.runner.Limit = time.Millisecond
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, ctx := range []context.Context{t.Context(), ended} {
+		if a := c.Ask(ctx, []Hold{{Owner: web}}, time.Now)[0]; a.State != Unknown {
+			t.Errorf("%+v", a)
+		}
+	}
+}
+
+func TestAHolderIsAskedAboutOnce(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "log")
+	var holds []Hold
+	for _, name := range strings.Fields("a b a c d e f a") {
+		holds = append(holds, Hold{Owner: inspect.Owner{Name: name}})
+	}
+	for i, a := range command(t, "echo %o | tee -a '"+log+"'").Ask(t.Context(), holds, time.Now) {
+		if a.Said != holds[i].Owner.Name {
+			t.Errorf("%d: %+v", i, a)
+		}
+	}
+	ran, err := os.ReadFile(log)
+	if got := strings.Join(slices.Sorted(strings.FieldsSeq(string(ran))), ""); err != nil || got != "abcdef" {
+		t.Errorf("ran for %q, %v", got, err)
+	}
+}

@@ -1,0 +1,109 @@
+package tui
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/holder"
+)
+
+// answering is a source that says the same of every holder.
+type answering struct {
+	*fakeSource
+	screen *screen
+	state  holder.State
+	asked  int
+}
+
+func (a *answering) AskHolders(_ context.Context, holds []holder.Hold) []holder.Answer {
+	a.asked += len(holds)
+	return each(holds, func(holder.Hold) holder.Answer {
+		return holder.Answer{State: a.state, Said: "pod/web\x1b[2J", At: a.screen.now}
+	})
+}
+
+func withHolders(t *testing.T, state holder.State, locks ...inspect.Lock) (*screen, *answering) {
+	s := newScreen(t, 80, 24, plain, Config{})
+	source := &answering{fakeSource: s.source, screen: s, state: state}
+	s.app.world.source, s.source.snap.Locks = source, refs(locks...)
+	s.load(s.source.snap)
+	s.press("down")
+	return s, source
+}
+
+func TestTheAnswerStandsBesideItsOwner(t *testing.T) {
+	s, source := withHolders(t, holder.Alive, heldLock())
+	if s.tick(); source.asked > 0 {
+		t.Fatal("asked without a key")
+	}
+	s.press("i")
+	s.now = s.now.Add(3 * time.Second)
+	s.tick()
+	s.mustShow("the holder is ALIVE (3s ago)")
+	s.press("enter")
+	s.mustShow("ASKED", "the holder is ALIVE (3s ago): pod/web")
+	s.mustNotShow("\x1b[2J")
+
+	source.state = holder.Gone
+	s.press("i")
+	s.mustShow("the holder is GONE")
+	snap, renewed := s.source.snap, heldLock()
+	renewed.LastRenewal = s.now.Add(time.Second)
+	snap.Seq, snap.Locks = snap.Seq+1, refs(renewed)
+	s.load(snap)
+	s.mustShow("DOUBTFUL")
+	snap.Seq, snap.Locks = snap.Seq+1, refs(otherOwner())
+	s.load(snap)
+	s.mustNotShow("ASKED")
+}
+
+func TestBothOwnersOfASplitAreAskedAbout(t *testing.T) {
+	s, _ := withHolders(t, holder.Gone, lockOf("lock:a", "hhoo-", inspect.Split, time.Minute))
+	if s.press("i"); strings.Count(s.view(), "GONE") != 2 {
+		t.Error(s.view())
+	}
+}
+
+func TestWithoutAHolderCommand(t *testing.T) {
+	s := loaded(t, 80, 24, Config{})
+	s.press("i")
+	s.mustShow("needs --holder-command")
+}
+
+func TestTheDialogAsksAboutTheHolder(t *testing.T) {
+	for _, impatient := range []bool{false, true} {
+		s, source := withHolders(t, holder.Gone, heldLock())
+		s.press("i", "X", "pgdown")
+		if s.mustShow("Force-release", "the holder is GONE"); source.asked != 2 {
+			t.Fatalf("asked %d times; the dialog must not go by an old answer", source.asked)
+		}
+		source.state = holder.Alive
+		late := s.app.inquireForDialog(true)
+		s.confirm("reindex")
+		s.mustShow("no answer about the holder yet")
+		if !impatient {
+			s.run(late)
+			s.mustShow("a holder who is ALIVE", "type the word again", "not armed")
+			s.confirm("reindex")
+		} else {
+			s.press("enter")
+		}
+		if s.app.release.step != releaseDone {
+			t.Error(s.view())
+		}
+	}
+}
+
+func TestAListOfHoldersIsAskedAboutByAKey(t *testing.T) {
+	s, source := withHolders(t, holder.Gone, lockOf("lock:a", "hhhhh", inspect.Held, time.Minute), otherOwner())
+	s.press("M", "X")
+	if s.mustShow("ctrl+r asks"); source.asked > 0 {
+		t.Fatal("asked without a key")
+	}
+	if s.press("ctrl+r"); strings.Count(s.view(), "GONE") != 2 {
+		t.Error(s.view())
+	}
+}
