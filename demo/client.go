@@ -3,9 +3,11 @@ package demo
 import (
 	"context"
 	"net"
+	"sync"
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/service"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -39,6 +41,13 @@ type client struct {
 	// line ends when the client hangs up.
 	line    context.Context
 	endLine context.CancelFunc
+
+	// kernel is the cable to PostgreSQL, which a stop does not cut: the kernel of a stopped
+	// process keeps the connection, and PostgreSQL asks for no more.
+	kernel     lab.Link
+	session    *service.Session // the last, nil before the first
+	endSession context.CancelFunc
+	sessions   sync.WaitGroup
 }
 
 // connect makes a client that reaches each node over the link to it that all
@@ -122,14 +131,20 @@ func (k *client) untilHangUp(dial dialer) dialer {
 // node. Any goroutine may call it.
 func (k *client) hangUp() {
 	k.endLine()
-	k.cable.Cut()
-	k.cable.Heal() // closes what lived through the cut
+	for _, l := range []*lab.Link{&k.cable, &k.kernel} {
+		l.Cut()
+		l.Heal() // closes what lived through the cut
+	}
 }
 
 // close ends what the client does and breaks its connections. Locks that it
 // holds end with their TTL.
 func (k *client) close() {
 	k.hangUp()
+	if k.session != nil {
+		k.endSession()
+		k.sessions.Wait()
+	}
 	node.CloseAll(k.nodes)
 	if k.pair != nil {
 		k.pair.Close()

@@ -69,6 +69,9 @@ type Config struct {
 	// Seed makes the workers' choices and those of random faults repeatable.
 	// What the operating system does in between is not.
 	Seed uint64
+	// Etcd and ZooKeeper are the URLs of running servers for those modes, as Store is for
+	// [Advisory]. Without a URL the demo starts the installed program when the mode is first on.
+	Etcd, ZooKeeper string
 }
 
 // withDefaults fills in defaults and checks. Workers, Resources, Rate and TTL may
@@ -103,7 +106,7 @@ func (c Config) withDefaults() (Config, setup, error) {
 	case u.ttl > MaxTTL:
 		return c, u, fmt.Errorf("a TTL of %v is too long to watch; give at most %v", u.ttl, MaxTTL)
 	}
-	return c, u, s.allows(c.Mode)
+	return c, u, cmp.Or(s.allows(c.Mode), c.CheckURLs(), c.lacks(c.Mode))
 }
 
 // Demo is a running demonstration. Its methods are safe for concurrent use.
@@ -125,20 +128,21 @@ type Demo struct {
 	switching, breaking sync.Mutex
 	runs                int // rounds so far; guarded by switching
 
-	mu      sync.Mutex
-	setup   setup         // what is played, or was last
-	mode    Mode          // likewise
-	round   *round        // nil while it is being changed
-	opened  chan struct{} // closed when the next round is on
-	pair    *pair         // nil until it is needed
-	crew    []*worker
-	workers []Worker
-	asleep  map[string]nap     // workers that are stopped
-	orders  map[string][]order // what waits for a worker, or for Holder
-	tallies []*tally           // in the order of first use
-	active  []ActiveFault
-	events  []Event
-	failed  error
+	mu       sync.Mutex
+	setup    setup             // what is played, or was last
+	mode     Mode              // likewise
+	round    *round            // nil while it is being changed
+	opened   chan struct{}     // closed when the next round is on
+	pair     *pair             // nil until it is needed
+	services map[Mode]*servers // likewise; changed under switching, too
+	crew     []*worker
+	workers  []Worker
+	asleep   map[string]nap     // workers that are stopped
+	orders   map[string][]order // what waits for a worker, or for Holder
+	tallies  []*tally           // in the order of first use
+	active   []ActiveFault
+	events   []Event
+	failed   error
 
 	stopOnce sync.Once
 	stopErr  error
@@ -158,7 +162,7 @@ func Start(ctx context.Context, c Config) (*Demo, error) {
 	}
 	d := &Demo{
 		config: c, started: time.Now(), links: make([]lab.Link, c.Nodes), opened: make(chan struct{}),
-		asleep: make(map[string]nap), orders: make(map[string][]order),
+		asleep: make(map[string]nap), orders: make(map[string][]order), services: make(map[Mode]*servers),
 	}
 	d.life, d.end = context.WithCancel(context.WithoutCancel(ctx))
 	if err := d.start(ctx, u, plan); err != nil {
@@ -191,6 +195,7 @@ func (d *Demo) start(ctx context.Context, u setup, plan faults) (err error) {
 	d.spawn(func() { d.eachRound((*round).arrive) })
 	d.spawn(func() { d.eachRound(d.weather) })
 	d.spawn(func() { d.eachRound(d.keepAuditing) })
+	d.spawn(func() { d.eachRound((*round).followLeader) })
 	d.spawn(func() { plan.run(d) })
 	return nil
 }
@@ -278,6 +283,9 @@ func (d *Demo) Stop() error {
 		var errs []error
 		if d.pair != nil {
 			errs = append(errs, d.pair.close())
+		}
+		for _, s := range d.services {
+			errs = append(errs, s.close())
 		}
 		if d.lab != nil {
 			errs = append(errs, d.lab.Close())

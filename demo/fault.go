@@ -19,7 +19,7 @@ type Target string
 
 // The targets.
 const (
-	OnNode     Target = "node"     // n1, n2, …; r1 and r2 are the Redis with a replica
+	OnNode     Target = "node"     // n1, n2, …; r1 and r2 are the Redis with a replica; p1, e1, z1, … those of the services
 	OnWorker   Target = "worker"   // worker-1, …, or Holder
 	OnResource Target = "resource" // the name of a lock
 	OnNothing  Target = ""
@@ -44,7 +44,7 @@ type FaultInfo struct {
 	// Does says in a sentence what it does.
 	Does string
 	// Random says that [FaultsRandom] may choose it: every mode must keep its
-	// promises in spite of it. Rough says that only [FaultsRough] may.
+	// promises in spite of it, but for VoidsExclusion. Rough says that only [FaultsRough] may.
 	Random, Rough bool
 	// VoidsExclusion and VoidsStore are the modes that do not promise exclusion, or
 	// an exact store, once it has been done to a node that they keep locks on.
@@ -56,23 +56,28 @@ type FaultInfo struct {
 // votes are the modes that keep their locks on Redis nodes.
 var votes = []Mode{Single, Replica, Redlock, Fenced}
 
+// connected are the modes whose locks end with a connection. No lease tells the holder when to leave.
+var connected = []Mode{Advisory}
+
 // Faults are all of them. Help, menus, scripts and tests are made from this
 // table.
 var Faults = []FaultInfo{
 	{
 		Name: "kill", Key: "k", Target: OnNode, HealedBy: "restart", Random: true,
-		Does: "stops a node at once, as kill -9 does",
-		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
+		Does:           "stops a node at once, as kill -9 does",
+		VoidsExclusion: connected,
+		do:             onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
 	},
 	{
 		Name: "restart", Key: "r", Target: OnNode,
-		Does: "brings a node back with the data it had",
-		do:   onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
+		Does:           "brings a node back with the data it had",
+		VoidsExclusion: connected,
+		do:             onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
 	},
 	{
 		Name: "empty", Key: "w", Target: OnNode, Rough: true,
 		Does:           "restarts a node without its data: it has forgotten every lock",
-		VoidsExclusion: votes, VoidsStore: []Mode{Fenced},
+		VoidsExclusion: append([]Mode{ZooKeeper}, votes...), VoidsStore: []Mode{Fenced, ZooKeeper},
 		do: onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
 	},
 	{
@@ -87,8 +92,9 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "cut", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
-		Does: "cuts all workers off from a node; you can still see it",
-		do:   onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
+		Does:           "cuts all workers off from a node; you can still see it",
+		VoidsExclusion: connected,
+		do:             onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
 	},
 	{
 		Name: "slow", Key: "l", Target: OnNode, Takes: true, By: 80 * time.Millisecond, HealedBy: "heal", Random: true,
@@ -132,7 +138,7 @@ var Faults = []FaultInfo{
 	{
 		Name: "evict", Key: "e", Target: OnResource, Rough: true,
 		Does:           "takes a lock's key away on every node, as servers short of memory do",
-		VoidsExclusion: votes,
+		VoidsExclusion: append([]Mode{Advisory, Etcd, ZooKeeper}, votes...),
 		do:             evict,
 	},
 	{
@@ -301,10 +307,7 @@ func (d *Demo) suffering() []ActiveFault {
 
 // void takes back what the present mode does not promise under a fault.
 func (d *Demo) void(f FaultInfo, target string) {
-	d.mu.Lock()
-	r := d.round
-	d.mu.Unlock()
-	if r != nil {
+	if r := d.presentRound(); r != nil {
 		d.voidIn(r, f, target)
 	}
 }
@@ -322,7 +325,7 @@ func (d *Demo) voidActive(r *round) {
 }
 
 func (d *Demo) voidIn(r *round, f FaultInfo, target string) {
-	if f.Target == OnNode && !d.standsOn(r.mode.Mode, target) {
+	if f.Target == OnNode && !d.standsOn(r, target) {
 		return
 	}
 	if f.Name == "empty" && d.config.Quarantine && d.outvotes(r.mode.Mode) {
@@ -341,14 +344,18 @@ func (d *Demo) voidIn(r *round, f FaultInfo, target string) {
 // outvotes reports whether a mode asks several nodes.
 func (d *Demo) outvotes(m Mode) bool { return (m == Redlock || m == Fenced) && d.config.Nodes > 1 }
 
-// standsOn reports whether a mode keeps its locks on a node.
-func (d *Demo) standsOn(m Mode, node string) bool {
+// standsOn reports whether a round keeps its locks on a node.
+func (d *Demo) standsOn(r *round, node string) bool {
+	if r.servers != nil {
+		return slices.Contains(r.members, node)
+	}
 	_, quorum := d.lab.Node(node)
-	switch m {
+	switch r.mode.Mode {
 	case Single:
 		return node == nodeName(0)
 	case Replica:
-		return !quorum
+		_, paired := d.pair.lab.Node(node) // set before the round began
+		return paired
 	default:
 		return quorum
 	}
@@ -359,6 +366,12 @@ func (d *Demo) checkTarget(f FaultInfo, target string) error {
 	switch f.Target {
 	case OnNode:
 		n := d.node(target)
+		if _, s := d.member(target); s != nil {
+			return memberRefuses(s.lab.Kind(), f.Name)
+		}
+		if r := d.presentRound(); n == nil && r != nil && len(r.members) > 0 {
+			return fmt.Errorf("the demo has no node of that name; %s has %s", r.mode.Service, strings.Join(slices.Sorted(slices.Values(r.members)), ", "))
+		}
 		switch {
 		case n == nil:
 			return fmt.Errorf("the demo has no node of that name; %s is for one of n1 to n%d", f.Name, d.config.Nodes)
@@ -385,6 +398,19 @@ func (d *Demo) checkTarget(f FaultInfo, target string) error {
 	return nil
 }
 
+// memberRefuses says why a fault cannot be done to a node of a service, nil if it can.
+func memberRefuses(kind lab.Kind, fault string) error {
+	switch {
+	case fault == "clock":
+		return errors.New("only embedded Redis nodes have a clock of their own")
+	case fault == "empty" && kind == lab.Etcd:
+		return lab.ErrNoWipe
+	case fault == "empty" && kind == lab.Postgres:
+		return errors.New("PostgreSQL forgets its locks at every restart; use restart")
+	}
+	return nil
+}
+
 // node returns a node by name, nil if there is none.
 func (d *Demo) node(name string) *lab.Node {
 	if n, ok := d.lab.Node(name); ok {
@@ -395,7 +421,8 @@ func (d *Demo) node(name string) *lab.Node {
 			return n
 		}
 	}
-	return nil
+	n, _ := d.member(name)
+	return n
 }
 
 // link returns the way of all workers to a node.
@@ -404,6 +431,9 @@ func (d *Demo) link(name string) *lab.Link {
 		if nodeName(i) == name {
 			return &d.links[i]
 		}
+	}
+	if n, s := d.member(name); n != nil {
+		return s.links[n.Addr()]
 	}
 	return d.thePair().links[name]
 }
@@ -507,6 +537,9 @@ func (d *Demo) wake(target string) error {
 }
 
 func evict(ctx context.Context, d *Demo, target string, _ time.Duration) error {
+	if r := d.presentRound(); r != nil && r.servers != nil {
+		return r.evict(ctx, target)
+	}
 	key := lockcore.Key(lockcore.DefaultPrefix, target)
 	reached := 0
 	var errs []error

@@ -34,7 +34,7 @@ type Hold struct {
 	// Passing says that the lock changed hands while the nodes were asked, so that
 	// their answers do not belong together.
 	Passing bool
-	// Votes are by the names of [Status.Voters].
+	// Votes are by the names of [Status.Voters], and empty in a mode with a service.
 	Votes map[string]Vote
 }
 
@@ -48,7 +48,7 @@ func (s Status) Voters() []lab.Status {
 	case Replica:
 		return slices.DeleteFunc(slices.Clone(s.Pair), func(n lab.Status) bool { return n.Name != s.Primary })
 	default:
-		return nil
+		return s.Members
 	}
 }
 
@@ -66,6 +66,12 @@ func (d *Demo) Look(ctx context.Context) Status {
 	ctx, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
 	before, began := d.Status(), time.Now()
+	if info, _ := before.Mode.Info(); info.Service != "" {
+		if r := d.presentRound(); r != nil && r.started.Equal(before.Since) {
+			before.Holds = r.holds()
+		}
+		return before
+	}
 	voters, servers := before.Voters(), d.lockServers()
 	read := make([][]lockCopy, len(voters))
 	var wg sync.WaitGroup

@@ -28,6 +28,9 @@ type cell struct {
 func cells() (all []cell) {
 	for _, s := range demo.Scenarios {
 		for _, m := range s.Modes {
+			if info, _ := m.Info(); info.Service != "" {
+				continue // TestServices starts their servers only once
+			}
 			all = append(all, cell{scenario: s, mode: m})
 			for _, f := range demo.Faults {
 				if (*wholeMatrix || s.Name == "wallet") && (f.Random || f.Rough) && (f.Name != "failover" || m == demo.Replica) {
@@ -109,9 +112,9 @@ func agree(t *testing.T, s demo.Status, m demo.ModeTally) {
 	must("promises are kept", len(m.Broken) == 0)
 	must("a visit has one outcome", m.Writes <= m.Operations && m.Operations+m.Refused+m.GaveUp <= m.Visits)
 	must("a double entry is a visit", m.Violations <= m.DoubleEntries && m.DoubleEntries <= m.Visits)
-	must("valid locks meet only where there are locks", info.Lock || m.Violations == 0)
-	must("only locks need nodes", info.Lock || m.Losses+m.NoQuorum+m.Deadlocks == 0)
-	must("only a fence refuses tokens", m.Mode == demo.Fenced || m.Refused == 0)
+	must("valid locks meet only where there are locks", info.Locks() || m.Violations == 0)
+	must("only locks need nodes", info.Locks() || m.Losses+m.NoQuorum+m.Deadlocks == 0)
+	must("only a fence refuses tokens", info.Fenced || m.Refused == 0)
 	must("only versions conflict", m.Mode == demo.Optimistic || m.Conflicts == 0)
 	must("no more is wrong than was stored", m.Store.Wrong() <= uint64(m.Store.Entries))
 	must("all damage is lost updates", m.Store.Damaged() == (m.Store.Lost > 0) && m.Store.Twice <= m.Store.Lost)

@@ -10,7 +10,7 @@ import (
 type Mode string
 
 // The modes, from none at all to what the lock core and the store do together,
-// and what a database does alone.
+// what a database does alone, and the locks of other services.
 const (
 	None        Mode = "none"
 	Naive       Mode = "naive"
@@ -20,6 +20,9 @@ const (
 	Fenced      Mode = "redlock+fence"
 	Optimistic  Mode = "optimistic"
 	Pessimistic Mode = "pessimistic"
+	Advisory    Mode = "advisory"
+	Etcd        Mode = "etcd"
+	ZooKeeper   Mode = "zookeeper"
 )
 
 // ModeInfo describes a mode.
@@ -38,7 +41,14 @@ type ModeInfo struct {
 	// holds until a fault happens that the mode does not cover (see
 	// [FaultInfo]).
 	PromisesExclusion, PromisesStore bool
+	// Service names what keeps the mode's locks in place of Redis, "" if nothing does.
+	Service string
+	// Fenced says that the store checks the mode's fencing tokens.
+	Fenced bool
 }
+
+// Locks reports whether workers take locks by name, in Redis or in a service.
+func (i ModeInfo) Locks() bool { return i.Lock || i.Service != "" }
 
 // Modes are all modes, in the order in which they tell a story.
 var Modes = []ModeInfo{
@@ -47,9 +57,12 @@ var Modes = []ModeInfo{
 	{Mode: Single, Does: "the lock core on the first node alone", Lock: true, Excludes: true, PromisesExclusion: true},
 	{Mode: Replica, Does: "the lock core on a Redis with an asynchronous replica", Lock: true, Excludes: true, PromisesExclusion: true},
 	{Mode: Redlock, Does: "the lock core on a quorum of all nodes", Lock: true, Excludes: true, PromisesExclusion: true},
-	{Mode: Fenced, Does: "the same, and the store refuses stale fencing tokens", Lock: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
+	{Mode: Fenced, Does: "the same, and the store refuses stale fencing tokens", Lock: true, Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: Optimistic, Does: "no lock; the store refuses a write over a newer version", PromisesStore: true},
 	{Mode: Pessimistic, Does: "the database's own lock: SELECT … FOR UPDATE, or BEGIN IMMEDIATE on SQLite", Excludes: true, PromisesExclusion: true, PromisesStore: true},
+	{Mode: Advisory, Does: "PostgreSQL's advisory lock, held while connected; fenced", Service: "PostgreSQL", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
+	{Mode: Etcd, Does: "a lock with a lease in etcd, whose members agree; fenced", Service: "etcd", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
+	{Mode: ZooKeeper, Does: "a lock of a session in ZooKeeper, whose members agree; fenced", Service: "ZooKeeper", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
 }
 
 // Info returns what is known of a mode.

@@ -59,6 +59,13 @@ func (f faults) run(d *Demo) {
 			if r.mode.Mode == Replica && act.Target == nodeName(0) {
 				act.Target = d.thePair().lab.Nodes()[0].Name()
 			}
+			if i := slices.IndexFunc(d.lab.Nodes(), func(n *lab.Node) bool { return n.Name() == act.Target }); i >= 0 && r.servers != nil {
+				if i >= len(r.members) {
+					d.note(act.String() + " is passed over: the demo has started no such node of " + r.mode.Service)
+					continue
+				}
+				act.Target = r.members[i]
+			}
 			if done := (Act{Fault: act.Fault, Target: act.Target}); d.perform(act) && !slices.Contains(r.planned, done) {
 				r.planned = append(r.planned, done)
 			}

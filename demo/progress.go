@@ -1,9 +1,12 @@
 package demo
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/lockcore"
 )
 
@@ -112,11 +115,15 @@ func (d *Demo) noteOutage() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	r := d.round
-	if r == nil || !r.mode.Lock {
+	if r == nil || !r.mode.Locks() {
 		return
 	}
-	only := nodeName(0)
+	only, nodes := nodeName(0), d.config.Nodes
 	switch {
+	case len(r.members) == 1:
+		only = r.members[0]
+	case r.servers != nil:
+		only, nodes = "", len(r.members)
 	case r.mode.Mode == Replica:
 		only = d.pair.primary().Name()
 	case d.outvotes(r.mode.Mode):
@@ -125,23 +132,32 @@ func (d *Demo) noteOutage() {
 	var last ActiveFault
 	ill := make(map[string]bool)
 	for _, a := range d.active {
-		if ailments[a.Name] != "" && (a.Target == only || only == "" && d.standsOn(r.mode.Mode, a.Target)) {
+		if ailments[a.Name] != "" && (a.Target == only || only == "" && d.standsOn(r, a.Target)) {
 			last, ill[a.Target] = a, true
 		}
 	}
-	well, need := d.config.Nodes-len(ill), lockcore.Quorum(d.config.Nodes)
+	well, need := nodes-len(ill), lockcore.Quorum(nodes)
+	if r.servers != nil && well > 0 { // a member that only the workers do not reach still votes
+		members, _ := r.servers.status()
+		well = len(slices.DeleteFunc(members, func(n lab.Status) bool { return n.State != lab.Up }))
+	}
+	if len(ill) > 0 && r.servers != nil && well >= need {
+		r.count(func(t *tally) {
+			t.outage = cmp.Or(t.outage, fmt.Sprintf("its member %s %s", last.Target, ailments[last.Name]))
+		})
+	}
 	if len(ill) == 0 || only == "" && well >= need {
 		return
 	}
 	why := fmt.Sprintf("its only node, %s, %s", only, ailments[last.Name])
 	if only == "" {
-		why = fmt.Sprintf("it needs %d of %d nodes and has %d, since %s %s", need, d.config.Nodes, well, last.Target, ailments[last.Name])
+		why = fmt.Sprintf("it needs %d of %d nodes and has %d, since %s %s", need, nodes, well, last.Target, ailments[last.Name])
 	}
 	r.count(func(t *tally) {
 		if last.Name == "slow" {
 			t.slowNode = last.Target
 			why += fmt.Sprintf(" by %v", last.By)
-			if due := d.config.nodeTimeout(r.setup); r.mode.Mode != Naive && last.By >= due {
+			if due := d.config.nodeTimeout(r.setup); r.mode.Lock && r.mode.Mode != Naive && last.By >= due {
 				why += fmt.Sprintf(", and an answer is due within %v", due)
 			}
 		}

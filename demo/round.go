@@ -33,6 +33,11 @@ type round struct {
 	sales   []atomic.Int64 // per shelf
 	buyers  chan struct{}  // those who queue; nil where nobody arrives
 	restock func(shelf int, sale int64)
+
+	// For a mode with a service:
+	servers *servers
+	members []string // those that the demo has started, the leader of the round's beginning first
+	grants  sync.Map // the last grant of each resource
 }
 
 func (r *round) count(add func(*tally)) { r.tally.count(add) }
@@ -65,6 +70,13 @@ func (r *round) nextSale(shelf int, sale int64) {
 func (d *Demo) newRound(ctx context.Context, u setup, m ModeInfo) (*round, error) {
 	d.runs++
 	r := &round{setup: u, mode: m, run: d.runs, sales: make([]atomic.Int64, u.resources)}
+	if m.Service != "" {
+		var err error
+		if r.servers, err = d.needServers(ctx, m.Mode); err != nil {
+			return nil, err
+		}
+		r.members = r.servers.leaderFirst(ctx)
+	}
 	if u.rate > 0 {
 		r.buyers = make(chan struct{}, u.rate)
 	}

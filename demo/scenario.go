@@ -63,11 +63,11 @@ type job struct {
 }
 
 var (
-	allModes = []Mode{None, Naive, Single, Replica, Redlock, Fenced, Optimistic, Pessimistic}
+	allModes = []Mode{None, Naive, Single, Replica, Redlock, Fenced, Optimistic, Pessimistic, Advisory, Etcd, ZooKeeper}
 	// lockModes are those for scenarios in which one worker holds several
 	// things at once: a transaction that waits inside another one would wait
 	// for its own worker.
-	lockModes = []Mode{None, Naive, Single, Replica, Redlock, Fenced}
+	lockModes = []Mode{None, Naive, Single, Replica, Redlock, Fenced, Advisory, Etcd, ZooKeeper}
 )
 
 // phones is how many there are in each sale.
@@ -114,7 +114,7 @@ var Scenarios = []Scenario{
 	},
 	{
 		Name: "cost", Does: "the locks alone: each worker takes and releases a lock of its own as fast as it can",
-		Right: "more locks a second than the flash sale has buyers", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic}, Workers: 16, Resources: 16,
+		Right: "more locks a second than the flash sale has buyers", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
 		needed: saleRate, item: numbered("shelf"), job: touch,
 	},
 }

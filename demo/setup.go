@@ -64,6 +64,13 @@ func (d *Demo) present() setup {
 	return d.setup
 }
 
+// presentRound is nil while the mode is being changed.
+func (d *Demo) presentRound() *round {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.round
+}
+
 // SetMode changes how workers are kept apart, or, with the present mode, starts
 // it anew. Workers leave what they are in first; it returns when the new mode
 // is on. The tally of a mode goes on when one comes back to it.
@@ -92,7 +99,7 @@ func (d *Demo) SetScenario(ctx context.Context, name string) error {
 
 // play ends the present round and begins the next. The caller holds switching.
 func (d *Demo) play(ctx context.Context, u setup, m Mode) error {
-	if err := u.allows(m); err != nil {
+	if err := cmp.Or(u.allows(m), d.config.lacks(m)); err != nil {
 		return err
 	}
 	if d.life.Err() != nil {

@@ -45,7 +45,7 @@ type Status struct {
 	// Locks are the names of what the workers lock, in an order of their
 	// own.
 	Locks []string
-	// Holds tells by these names how the locks stand in Redis. Only [Demo.Look] fills it.
+	// Holds tells by these names how the locks stand. Only [Demo.Look] fills it.
 	Holds map[string]Hold
 	// Since is when the present mode and scenario began, zero while Mode is "".
 	Since time.Time
@@ -59,6 +59,10 @@ type Status struct {
 	// Primary is the name of the one that clients are sent to.
 	Pair    []lab.Status
 	Primary string
+	// Members are the servers that the demo has started for the present mode's service.
+	// Leader names the member that leads the others, "" if none is known to.
+	Members []lab.Status
+	Leader  string
 	// Table has a row for each mode of each scenario that was on, in the
 	// order in which they first were.
 	Table []ModeTally
@@ -104,6 +108,7 @@ func (d *Demo) Status() Status {
 	r := d.round
 	if r != nil {
 		s.Mode, s.Since = r.mode.Mode, r.started
+		s.Members, s.Leader = r.servers.status()
 	}
 	s.Scenario, s.TTL, s.Locks = d.setup.Scenario, d.setup.ttl, d.setup.names()
 	s.Workers = append(s.Workers, d.workers[:min(d.setup.workers, len(d.workers))]...)

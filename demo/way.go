@@ -55,6 +55,9 @@ var ways = map[Mode]way{
 	Fenced:      coreWay,
 	Optimistic:  optimisticWay,
 	Pessimistic: pessimisticWay,
+	Advisory:    sessionWay,
+	Etcd:        sessionWay,
+	ZooKeeper:   sessionWay,
 }
 
 // noWay lets everybody in.
@@ -129,7 +132,7 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 		return err
 	}
 	in := inside{fence: lock.Fence(), valid: lock.Valid, left: lock.Remaining, rows: w.demo.store.Plain(w.round.run, item)}
-	if w.round.mode.Mode == Fenced {
+	if w.round.mode.Fenced {
 		in.rows = w.demo.store.Fenced(w.round.run, item, lock.Fence())
 	}
 	err = visit(lock.Context(), in)

@@ -196,7 +196,7 @@ func (w *worker) lock(ctx context.Context, j job, got []held, visit func(context
 	}
 	var patience time.Duration
 	if i > 0 {
-		if j.together && w.round.mode.Lock {
+		if j.together && w.round.mode.Locks() {
 			w.awaitTable(ctx)
 		}
 		if !sleep(ctx, j.between) {

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -39,9 +40,11 @@ type ensemble struct {
 	nodes   []*Node
 	peers   []*port     // two for each node, on which the members speak to each other
 	formed  atomic.Bool // all members have served
+
+	password string // of [Postgres], which is an ensemble of one
 }
 
-// Installed returns nil if nodes of the kind [Etcd] or [ZooKeeper] can be run here, and
+// Installed returns nil if nodes of the kind [Postgres], [Etcd] or [ZooKeeper] can be run here, and
 // otherwise says what to install.
 func Installed(kind Kind) error {
 	_, err := memberCommand(kind)
@@ -49,6 +52,9 @@ func Installed(kind Kind) error {
 }
 
 func memberCommand(kind Kind) ([]string, error) {
+	if kind == Postgres {
+		return postgresPrograms()
+	}
 	if kind == Etcd {
 		path, err := exec.LookPath("etcd")
 		if err != nil {
@@ -115,7 +121,7 @@ func (l *Lab) placeMembers(c Config) error {
 	if err != nil {
 		return err
 	}
-	e := &ensemble{kind: c.Kind, command: command, args: c.Args, nodes: l.nodes}
+	e := &ensemble{kind: c.Kind, command: command, args: c.Args, nodes: l.nodes, password: rand.Text()}
 	l.ensemble = e
 	if l.site, err = openSite(command[0], nil); err != nil {
 		return err
@@ -152,6 +158,9 @@ func (e *ensemble) scheme() string {
 func (l *Lab) URL() string {
 	if l.ensemble == nil {
 		return ""
+	}
+	if l.kind == Postgres {
+		return l.nodes[0].URL()
 	}
 	var addrs []string
 	for _, n := range l.nodes {

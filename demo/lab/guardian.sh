@@ -22,6 +22,16 @@ while read -r what pid; do
 	esac
 done
 
+# PostgreSQL gives its shared memory back only if it may end by itself.
+for file in "$dir"/*/data/postmaster.pid; do
+	[ -f "$file" ] || continue
+	for pid in $pids; do
+		kill -s QUIT -- "-$pid"
+		kill -s CONT -- "-$pid"
+	done 2>/dev/null
+	sleep 1
+done
+
 for pid in $pids; do
 	kill -s KILL -- "-$pid"
 done 2>/dev/null

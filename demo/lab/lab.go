@@ -6,7 +6,7 @@
 // Redis nodes are of two kinds. Embedded nodes live in this process and need
 // nothing installed. Process nodes are redis-server children, for what only
 // the real thing can show. A node keeps its port from its start to the end of
-// the lab, also while it is down. The members of [Etcd] and [ZooKeeper] are children too.
+// the lab, also while it is down. [Postgres] and the members of [Etcd] and [ZooKeeper] are children too.
 //
 // Nothing is left behind, however the program ends: [Lab.Close] kills the
 // nodes and removes their files, and when the program dies without closing
@@ -121,6 +121,9 @@ func Start(ctx context.Context, c Config) (*Lab, error) {
 	if c.Kind == Etcd || c.Kind == ZooKeeper {
 		c.Nodes = cmp.Or(c.Nodes, 3)
 	}
+	if c.Kind == Postgres {
+		c.Nodes = 1
+	}
 	c.Nodes, c.Kind, c.Prefix = cmp.Or(c.Nodes, DefaultNodes), cmp.Or(c.Kind, Embedded), cmp.Or(c.Prefix, "n")
 	if c.Nodes < 1 || c.Nodes > MaxNodes {
 		return nil, fmt.Errorf("a lab of %d nodes is not possible; ask for 1 to %d", c.Nodes, MaxNodes)
@@ -132,7 +135,7 @@ func Start(ctx context.Context, c Config) (*Lab, error) {
 	switch c.Kind {
 	case Embedded:
 		build = func(_ string, port int) server { return newEmbedded(port) }
-	case Etcd, ZooKeeper:
+	case Etcd, ZooKeeper, Postgres:
 		return l.startEnsemble(ctx, c)
 	case Process:
 		var err error

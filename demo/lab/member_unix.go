@@ -24,6 +24,9 @@ type member struct {
 }
 
 func (s *site) newMember(name string, e *ensemble, index int) server {
+	if e.kind == Postgres {
+		return s.newPostgres(name, e)
+	}
 	return &process{site: s, program: member{e, index}, dir: filepath.Join(s.guard.dir, name)}
 }
 

@@ -93,8 +93,11 @@ func (n *Node) Name() string { return n.name }
 // Addr returns 127.0.0.1:port. It never changes.
 func (n *Node) Addr() string { return n.addr }
 
-// URL returns redis://127.0.0.1:port, or the same with etcd:// or zk://. It never changes.
+// URL returns redis://127.0.0.1:port, or the same with postgres://, etcd:// or zk://. It never changes.
 func (n *Node) URL() string {
+	if e := n.ensemble; e != nil && e.kind == Postgres {
+		return "postgres://dlock:" + e.password + "@" + n.addr + "/postgres?sslmode=disable"
+	}
 	if n.ensemble != nil {
 		return n.ensemble.scheme() + n.addr
 	}

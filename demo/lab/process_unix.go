@@ -40,6 +40,7 @@ type process struct {
 	site    *site
 	program program
 	dir     string
+	user    *syscall.Credential // nil for our own
 
 	mu    sync.Mutex
 	child *child // nil before the first start
@@ -102,7 +103,7 @@ func (p *process) launch() (*child, error) {
 		Files: []*os.File{wait, output, output},
 		// A session of its own: neither ctrl+c nor the end of the terminal
 		// reaches it, and the number of its process group is its own.
-		Sys: &syscall.SysProcAttr{Setsid: true},
+		Sys: &syscall.SysProcAttr{Setsid: true, Credential: p.user},
 	})
 	if err != nil {
 		return nil, err

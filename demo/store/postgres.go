@@ -57,7 +57,7 @@ func openPostgres(ctx context.Context, url string) (*Store, error) {
 		return fail(err)
 	}
 	return &Store{
-		name: "PostgreSQL " + version, db: db, patient: db, forUpdate: " FOR UPDATE", guard: guard,
+		name: "PostgreSQL " + version, schema: schema, db: db, patient: db, forUpdate: " FOR UPDATE", guard: guard,
 		drop: func() error {
 			ctx, cancel := context.WithTimeout(context.Background(), dropLimit)
 			defer cancel()

@@ -25,7 +25,7 @@ var ErrConflict = errors.New("somebody else has written the row since it was rea
 
 // Store is an open database. It is safe for concurrent use.
 type Store struct {
-	name string
+	name, schema string
 	// db is for what is short, patient for transactions that last while a
 	// worker works. They are the same pool where the database queues
 	// writers itself.
@@ -78,6 +78,9 @@ func Open(ctx context.Context, url string) (*Store, error) {
 
 // Name says which database it is, without its address.
 func (s *Store) Name() string { return s.name }
+
+// Schema is where the tables are in PostgreSQL, "" in SQLite. Close drops all that is in it.
+func (s *Store) Schema() string { return s.schema }
 
 // Close removes what Open created and closes the connections. All other calls
 // must be over.

@@ -44,6 +44,9 @@ func (c *Etcd) Close() error {
 	return nil
 }
 
+// Member is the address that the next request goes to.
+func (c *Etcd) Member() string { return c.url.Addrs[c.member.Load()] }
+
 // endpoint is a call of the API.
 type endpoint struct {
 	path   string

@@ -24,6 +24,7 @@ const (
 type demoWish struct {
 	conf     demo.Config
 	modes    []demo.Mode // in the order in which they are to run
+	all      bool        // a mode whose program does not run here is left out
 	duration time.Duration
 }
 
@@ -56,6 +57,10 @@ Scenarios:
 		fmt.Fprintf(&b, "  %-13s %s\n", m.Mode, wrapAt(m.Does, 16))
 	}
 	b.WriteString(`
+For advisory, etcd and zookeeper the demo starts the installed program, or uses
+the server of --store, --etcd or --zookeeper; --mode all leaves out what is
+missing. The nodes are p1, e1 to e3 and z1 to z3; n1 in a script is the leader.
+
 Faults, for a script such as '5s kill n2; 8s restart n2; 9s stop holder':
 `)
 	for _, f := range demo.Faults {
@@ -113,7 +118,7 @@ func (p *program) demoCommand() *cobra.Command {
 				return usage("--record is for the live view of dlock demo; leave out --headless")
 			}
 			if tour {
-				for _, name := range []string{"scenario", "mode", "faults", "store", "nodes", "workers", "resources", "rate", "ttl", "quarantine", "duration"} {
+				for _, name := range []string{"scenario", "mode", "faults", "store", "etcd", "zookeeper", "nodes", "workers", "resources", "rate", "ttl", "quarantine", "duration"} {
 					if changed(name) {
 						return usage("the tour has steps of its own; leave out --%s, or --tour", name)
 					}
@@ -141,7 +146,10 @@ func (p *program) demoCommand() *cobra.Command {
 			if wish.modes, err = demo.ParseModes(modes, scenario); err != nil {
 				return usage("--mode: %s", err)
 			}
-			conf.Mode = wish.modes[0]
+			conf.Mode, wish.all = wish.modes[0], modes == "all"
+			if err := conf.CheckURLs(); err != nil {
+				return usage("%s", err)
+			}
 			if conf.Faults, err = readFaults(conf.Faults); err != nil {
 				return err
 			}
@@ -163,6 +171,8 @@ func (p *program) demoCommand() *cobra.Command {
 	f.StringVar(&modes, "mode", string(demo.DefaultMode), "how workers are kept apart: `NAME` of a mode; with --headless several with commas, or all")
 	f.StringVar(&conf.Faults, "faults", "", "what breaks: none, random, rough, a `SCRIPT` in quotes, or a file that holds one; by default the scenario's own weather")
 	f.StringVar(&conf.Store, "store", "", "postgres://… `URL` of the store, in place of an SQLite file of our own; the password belongs into PGPASSWORD")
+	f.StringVar(&conf.Etcd, "etcd", "", "etcd://… `URL` of a running etcd for the mode etcd, in place of three members of our own")
+	f.StringVar(&conf.ZooKeeper, "zookeeper", "", "zk://… `URL` of a running ZooKeeper for the mode zookeeper, in place of three members of our own")
 	f.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
 	f.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "contending workers; other scenarios start with other numbers")
 	f.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "resources they contend for; the same holds")

@@ -28,6 +28,7 @@ type fakeDemo struct {
 	done      chan struct{}
 	finishErr error
 	modes     []demo.Mode
+	modeErrs  map[demo.Mode]error
 }
 
 func (f *fakeDemo) Status() demo.Status { return f.status }
@@ -37,7 +38,7 @@ func (f *fakeDemo) URLs() []string {
 func (f *fakeDemo) Stop() error { f.stopped++; return f.stopErr }
 func (f *fakeDemo) SetMode(_ context.Context, m demo.Mode) error {
 	f.modes = append(f.modes, m)
-	return nil
+	return f.modeErrs[m]
 }
 func (f *fakeDemo) Done() <-chan struct{}                       { return f.done }
 func (f *fakeDemo) Finish(context.Context) (demo.Status, error) { return f.status, f.finishErr }
@@ -122,6 +123,35 @@ what was done:
 				wantSentence(t, e, "n1 is a zombie")
 			}
 		})
+	}
+}
+
+func TestAllModesPutFourWaysFirstAndSayWhatIsLeftOut(t *testing.T) {
+	d := finished()
+	d.status.Scenario, d.status.Table, d.modeErrs = demo.Scenarios[1], nil, map[demo.Mode]error{demo.Etcd: errors.New("install etcd")}
+	for i, m := range demo.Modes {
+		if m.Mode != demo.Etcd {
+			d.status.Table = append(d.status.Table, demo.ModeTally{Mode: m.Mode, Store: store.Audit{Entries: int64(i)}})
+		}
+	}
+	for _, c := range []struct {
+		args, want string
+		code       int
+	}{
+		{"all", "a database one Redis Redlock consensus mode advisory single redlock zookeeper sold 8 2 4 10 oversold 0 0 0 0", exitOK},
+		{"all", "etcd: left out: install etcd", exitOK},
+		{"all -o json", `"mode": "etcd", "why": "install etcd"`, exitOK},
+		{"none,etcd", "does not change to etcd", exitFailure},
+		{"all --etcd etcd://127.0.0.1:1", "does not change to etcd", exitFailure},
+	} {
+		e := invocation{
+			args: strings.Fields("demo --headless --duration 1ms --mode " + c.args),
+			demo: func(context.Context, demo.Config) (demoRun, error) { return d, nil },
+		}.run(t)
+		wantCode(t, e, c.code)
+		if !strings.Contains(strings.Join(strings.Fields(e.out+e.err), " "), c.want) {
+			t.Errorf("--mode %s lacks %q: %s%s", c.args, c.want, e.out, e.err)
+		}
 	}
 }
 
@@ -348,6 +378,7 @@ func TestDemoFlags(t *testing.T) {
 		"--tour --mode none": "leave out --mode", "--tour --faults random": "leave out --faults", "--tour --workers 3": "leave out --workers",
 		"--tour --headless --duration 3s": "leave out --duration", "--tour -o json": "--headless", "--tour --scenario cron": "leave out --scenario",
 		"--duration 3s": "--headless", "-o json": "--headless", "--mode none,redlock": "--headless", "--mode all": "--headless",
+		"--etcd zk://127.0.0.1:1": "etcd://", "--zookeeper x": "--zookeeper", "--tour --etcd x": "leave out --etcd",
 		"--node redis://x": "leave out --node", "--mode fast": "none, naive", "--scenario chess": "contention", "--scenario philosophers --mode optimistic": "has no mode optimistic",
 		"--nodes 0": "1", "--nodes 10": "9", "--nodes x": "--nodes", "--nodes -1": "--nodes", "--workers 201": "200", "--resources 0": "1", "--ttl 1ms": "1s", "--ttl never": "--ttl", "--ttl -5s": "--ttl",
 		"--headless --duration 0s": "--duration", "--headless --duration x": "--duration", "--kind podman": "embedded", "--rate 0": "--rate", "--rate 99999999": "--rate", "--seed -1": "--seed", "--seed x": "--seed",

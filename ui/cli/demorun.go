@@ -90,9 +90,14 @@ func (p *program) demoHeadless(ctx context.Context, wish demoWish) (err error) {
 	}
 	defer func() { err = stopDemo(d.Stop, err) }()
 
+	leftOut := []demoLeftOutJSON{}
 	for i, mode := range wish.modes {
 		if i > 0 && ctx.Err() == nil {
 			if err := d.SetMode(ctx, mode); err != nil && ctx.Err() == nil {
+				if wish.all && wish.conf.NeedsProgram(mode) {
+					leftOut = append(leftOut, demoLeftOutJSON{string(mode), err.Error()})
+					continue
+				}
 				return exitWith(exitFailure, "the demo does not change to %s: %s", mode, err)
 			}
 		}
@@ -108,6 +113,7 @@ func (p *program) demoHeadless(ctx context.Context, wish demoWish) (err error) {
 		return exitWith(exitFailure, "the demo ended by itself: %s", err)
 	}
 	tally := newTally(status, wish.conf, p.now())
+	tally.LeftOut = leftOut
 	if p.format == "json" {
 		err = document.Write(p.stdout, tally, true)
 	} else {

@@ -35,6 +35,14 @@ type demoTally struct {
 	Modes      []demoModeJSON  `json:"modes"`
 	Events     []demoEventJSON `json:"events"`
 	Broken     []string        `json:"broken"`
+
+	LeftOut []demoLeftOutJSON `json:"left_out"`
+}
+
+// demoLeftOutJSON is a mode that --mode all could not run here.
+type demoLeftOutJSON struct {
+	Mode string `json:"mode"`
+	Why  string `json:"why"`
 }
 
 type demoNodeJSON struct {
@@ -156,6 +164,43 @@ func (t demoTally) write(w io.Writer) error {
 		b.WriteString("no comparison: the script is longer than --duration, so each mode met another part of it\n")
 	}
 
+	t.writeWays(&b)
+	modes := t.Modes
+	if len(modes) > modesAbreast {
+		writeFigures(&b, modes[:(len(modes)+1)/2])
+		b.WriteByte('\n')
+		modes = modes[(len(modes)+1)/2:]
+	}
+	writeFigures(&b, modes)
+	for _, m := range t.LeftOut {
+		fmt.Fprintf(&b, "%s: %s\n", m.Mode, wrapAt("left out: "+m.Why, len(m.Mode)+2))
+	}
+	for _, m := range t.Modes {
+		if m.Shortfall != "" {
+			fmt.Fprintf(&b, "%s: %s\n", m.Mode, wrapAt(strings.TrimSuffix(m.Shortfall+": "+m.Why, ": "), len(m.Mode)+2))
+		}
+		if len(m.Voided) > 0 {
+			fmt.Fprintf(&b, "%s: what it promises does not cover %s\n", m.Mode, strings.Join(m.Voided, ", "))
+		}
+	}
+	if t.Scenario == "flash-sale" && len(t.Modes) > 1 {
+		b.WriteString("the store sets the pace of a sale; --scenario cost shows the locks alone\n")
+	}
+	if len(t.Events) > 0 {
+		b.WriteString("what was done:\n")
+	}
+	for _, e := range t.Events {
+		fmt.Fprintf(&b, "%9s  %s\n", fmt.Sprintf("%.1fs", float64(e.MS)/1000), string(text.Escaped(e.Text)))
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// modesAbreast is how many modes fit into 120 columns.
+const modesAbreast = 8
+
+// writeFigures writes a column for each mode, and the rows in which anything stands.
+func writeFigures(b *strings.Builder, modes []demoModeJSON) {
 	rows := []struct {
 		title string
 		value func(m demoModeJSON) string
@@ -192,14 +237,14 @@ func (t demoTally) write(w io.Writer) error {
 		{"buyers turned away", func(m demoModeJSON) string { return tallied(m.TurnedAway) }},
 	}
 	width := func(m demoModeJSON) int { return max(len(m.Mode), 9) }
-	fmt.Fprintf(&b, "%-26s", "")
-	for _, m := range t.Modes {
-		fmt.Fprintf(&b, "  %*s", width(m), m.Mode)
+	fmt.Fprintf(b, "%-26s", "")
+	for _, m := range modes {
+		fmt.Fprintf(b, "  %*s", width(m), m.Mode)
 	}
 	b.WriteByte('\n')
 	for _, r := range rows {
 		line, blank := fmt.Sprintf("%-26s", r.title), true
-		for _, m := range t.Modes {
+		for _, m := range modes {
 			value := r.value(m)
 			blank = blank && value == nothing
 			line += fmt.Sprintf("  %*s", width(m), value)
@@ -208,25 +253,6 @@ func (t demoTally) write(w io.Writer) error {
 			b.WriteString(line + "\n")
 		}
 	}
-	for _, m := range t.Modes {
-		if m.Shortfall != "" {
-			fmt.Fprintf(&b, "%s: %s\n", m.Mode, wrapAt(strings.TrimSuffix(m.Shortfall+": "+m.Why, ": "), len(m.Mode)+2))
-		}
-		if len(m.Voided) > 0 {
-			fmt.Fprintf(&b, "%s: what it promises does not cover %s\n", m.Mode, strings.Join(m.Voided, ", "))
-		}
-	}
-	if t.Scenario == "flash-sale" && len(t.Modes) > 1 {
-		b.WriteString("the store sets the pace of a sale; --scenario cost shows the locks alone\n")
-	}
-	if len(t.Events) > 0 {
-		b.WriteString("what was done:\n")
-	}
-	for _, e := range t.Events {
-		fmt.Fprintf(&b, "%9s  %s\n", fmt.Sprintf("%.1fs", float64(e.MS)/1000), string(text.Escaped(e.Text)))
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 // nothing stands for 0, so that what is there is seen.

@@ -43,7 +43,10 @@ func (m *demoMoment) headline(sc *scene) string {
 	workers, locks := words.Plural(len(m.Workers), "worker", "workers"), words.Plural(len(m.Locks), "lock", "locks")
 	want := workers + pick[text.Safe](len(m.Workers) == 1, " wants ", " want ") + locks
 	on := onlyIf(len(m.voters) > 0, " on "+words.Plural(len(m.voters), "Redis node", "Redis nodes"))
-	left.Add(sc.Plain, firstWithin(left.Room()-right.Used-1, want+on+onlyIf(on != "" && m.Kind == lab.Embedded, " (embedded)"), want+on, want, workers+", "+locks, ""))
+	if m.way.Service != "" {
+		on = " in " + words.Prose(m.way.Service)
+	}
+	left.Add(sc.Plain, firstWithin(left.Room()-right.Used-1, want+on+onlyIf(m.way.Lock && m.Kind == lab.Embedded, " (embedded)"), want+on, want, workers+", "+locks, ""))
 	return draw.Ends(w, left, right)
 }
 
@@ -66,7 +69,7 @@ func (m *demoMoment) nodesLine(sc *scene, way text.Safe) string {
 		} else {
 			left.Add(sc.Dim, "nodes")
 		}
-		for i, n := range pick(m.Mode == demo.Replica, m.Pair, m.Nodes) {
+		for i, n := range m.nodes() {
 			left.Add(sc.Plain, onlyIf(i == 0 || detail < nodesAsGlyphs, " ")+onlyIf(detail == nodesInFull, " "))
 			m.addNode(sc, left, n, detail)
 		}
@@ -92,6 +95,7 @@ func (m *demoMoment) addNode(sc *scene, ln *draw.Line, n lab.Status, detail int)
 	default:
 		ln.Add(pick(well, sc.Plain, sc.Weak), sc.Glyph.This)
 	}
+	ln.Add(sc.Dim, onlyIf(n.Name == m.Leader && detail <= nodesWithWords, " leads"))
 	if !well && detail <= nodesWithWords {
 		ln.Add(sc.Plain, " ").Add(sc.Look, said)
 	}
@@ -102,6 +106,8 @@ func (m *demoMoment) quorumForms() []text.Safe {
 	need, up := words.Number(m.quorum()), words.Number(m.up())+" up, "
 	agree := need + " of " + words.Number(len(m.voters)) + " must agree"
 	switch {
+	case len(m.voters) == 0 && m.way.Service != "":
+		return []text.Safe{"your own, which the demo does not break", "your own"}
 	case len(m.voters) == 0:
 		return []text.Safe{onlyIf(m.Mode != "", "no lock in Redis")}
 	case len(m.voters) == 1:

@@ -15,7 +15,7 @@ import (
 // locksPanel is who holds which lock. The picture, if there is one, is its last column.
 func (v *demoView) locksPanel(sc *scene, locks []demoLock, cursor int, part text.Safe, p *visitPicture) panel {
 	m, w := &v.shown, sc.lay.inner()
-	title := pick[text.Safe](m.way.Lock || m.Mode == "", "Who holds which lock", "Who is inside") + v.filter.title()
+	title := pick[text.Safe](m.way.Locks() || m.Mode == "", "Who holds which lock", "Who is inside") + v.filter.title()
 	t := newTable(sc, m.lockColumns(sc)).Fit(locks)
 	head := t.Head()
 	waitW := pick(p == nil, head.Room(), min(38, head.Room()/2))
@@ -46,13 +46,15 @@ func (v *demoView) locksPanel(sc *scene, locks []demoLock, cursor int, part text
 }
 
 // queues reports whether waiters get the lock in the order in which they came.
-func (m *demoMoment) queues() bool { return m.way.Lock && m.Mode != demo.Naive }
+func (m *demoMoment) queues() bool { return m.way.Locks() && m.Mode != demo.Naive }
 
 func (m *demoMoment) leaseRemark(sc *scene, w int) text.Safe {
 	ttl := words.Interval(m.TTL)
 	switch {
-	case !m.way.Lock:
+	case !m.way.Locks():
 		return ""
+	case !m.leased():
+		return firstWithin(w, "no lease: a lock ends with its connection", "no lease")
 	case m.noQuorum() && slices.ContainsFunc(m.locks, demoLock.courted):
 		return firstWithin(w, sc.Glyph.Other+" is a vote for a waiter, which needs "+words.Number(m.quorum()), "too few votes")
 	case m.noQuorum():
@@ -68,7 +70,7 @@ func (m *demoMoment) lockColumns(sc *scene) []draw.Column[demoLock] {
 	// Widths go by all names, so that columns stand still.
 	name := column{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: pick(sc.lay.w < 80, 1, 2), Cell: func(l demoLock) (draw.Style, text.Safe) { return sc.Plain, words.Name(l.name) }}
 	workerW := draw.Widest(workerNames(m.Workers), 9, 12, words.Name)
-	if !m.way.Lock && m.Mode != "" {
+	if !m.way.Locks() && m.Mode != "" {
 		how := pick[text.Safe](m.Mode == demo.Pessimistic && strings.HasPrefix(m.Store, "SQLite"), "one writer at a time", "no lock in Redis")
 		insideW := workerW + pick(m.Mode == demo.Pessimistic, 0, 12)
 		return []column{name,
@@ -78,7 +80,7 @@ func (m *demoMoment) lockColumns(sc *scene) []draw.Column[demoLock] {
 			{From: 80, Width: text.Width(how), Pad: 2, Cell: func(demoLock) (draw.Style, text.Safe) { return sc.Dim, how }},
 		}
 	}
-	nodes := pick(m.Mode == demo.Replica, m.Pair, m.Nodes)
+	nodes := m.nodes()
 	votes := column{Title: "VOTES", Width: max(5, len(nodes)), Pad: 2}
 	apart := sc.lay.w >= 100 && sc.lay.w >= 85+3*len(nodes)
 	if apart {
@@ -90,9 +92,16 @@ func (m *demoMoment) lockColumns(sc *scene) []draw.Column[demoLock] {
 	if sc.lay.w < 80 {
 		lease.Title, lease.Width, lease.Pad = "LEASE", 6, 1
 	}
-	return []column{name, {Title: "HELD BY", Width: workerW, Cell: func(l demoLock) (draw.Style, text.Safe) {
+	if m.Mode == demo.Advisory {
+		lease.Title, lease.Width = "LASTS", pick(sc.lay.w < 80, 9, 15)
+	}
+	columns := []column{name, {Title: "HELD BY", Width: workerW, Cell: func(l demoLock) (draw.Style, text.Safe) {
 		return sc.cellOr(pick[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "changing", "nobody"), l.Holder != "", sc.Strong, words.Name(l.Holder))
-	}}, lease, votes}
+	}}, lease}
+	if m.way.Service != "" { // its members vote among themselves
+		return columns
+	}
+	return append(columns, votes)
 }
 
 func (m *demoMoment) nameWidth(sc *scene) int {
@@ -103,6 +112,8 @@ func (m *demoMoment) nameWidth(sc *scene) int {
 func (m *demoMoment) addLease(sc *scene, ln *draw.Line, l *demoLock, w int) {
 	switch left := min(m.TTL, l.Until.Sub(m.now)); {
 	case l.Holder == "":
+	case m.Mode == demo.Advisory:
+		ln.Add(sc.Plain, firstWithin(w, "while connected", "connected"))
 	case l.Votes == nil:
 		ln.Add(sc.Dim, sc.Glyph.Unknown)
 	case l.Until.IsZero():

@@ -168,6 +168,8 @@ func faultChoices(s *demo.Status) []choice {
 			c.does += "; ended by " + words.Prose(h.Key+" "+h.Name)
 		}
 		switch {
+		case f.Name == "clock" && len(s.Members) > 0:
+			c.why = "only embedded Redis nodes have a clock of their own"
 		case f.Name == "clock" && s.Kind != lab.Embedded:
 			c.why = "a redis-server has the clock of this machine; start the demo with --kind embedded"
 		case f.Target == demo.OnNothing && len(s.Pair) == 0:
@@ -227,7 +229,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 	}
 	switch f.Target {
 	case demo.OnNode:
-		for i, n := range slices.Concat(s.Nodes, s.Pair) {
+		for i, n := range breakable(s) {
 			on := active(s, f.Name, n.Name)
 			switch f.Name {
 			case "kill":
@@ -235,7 +237,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 			case "pause":
 				on = n.State == lab.Paused
 			}
-			add(digit(i+1), n.Name, nodeWords(s, n), on)
+			add(digit(i+1), n.Name, nodeWords(s, n)+onlyIf(n.Name == s.Leader, ", leads"), on)
 			if f.Name == "pause" && n.State == lab.Down {
 				out[len(out)-1].why = "is down; F k brings it back"
 			}
@@ -262,6 +264,9 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 	}
 	return out
 }
+
+// breakable are the nodes in the order of their keys.
+func breakable(s *demo.Status) []lab.Status { return slices.Concat(s.Members, s.Nodes, s.Pair) }
 
 // active reports whether a fault lasts on a target, or waits for it.
 func active(s *demo.Status, fault, target string) bool {
@@ -310,10 +315,16 @@ func labWord(s lab.State) text.Safe {
 	}
 }
 
+// wayKey is a way's number in the menu, or its first letter where the digits are used up.
+func wayKey(way demo.Mode) text.Safe {
+	place := 1 + slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool { return x.Mode == way })
+	return pick(place <= 9, words.Number(place), words.Prose(string(way[:1])))
+}
+
 func modeChoices(s *demo.Status) []choice {
 	out := make([]choice, 0, len(demo.Modes))
-	for i, m := range demo.Modes {
-		c := choice{key: string(words.Number(i + 1)), name: words.Prose(string(m.Mode)), does: words.Prose(m.Does), on: m.Mode == s.Mode, wish: wish{mode: m.Mode}}
+	for _, m := range demo.Modes {
+		c := choice{key: string(wayKey(m.Mode)), name: words.Prose(string(m.Mode)), does: words.Prose(m.Does), on: m.Mode == s.Mode, wish: wish{mode: m.Mode}}
 		if c.on {
 			c.state = "ON"
 		}
@@ -456,7 +467,7 @@ func (m *demoMenu) hints(sc *scene) []hint {
 		out = append(out, hint{"1-9", "do it there", 2})
 		return append(out, hint{"esc", "back", 4})
 	default:
-		out = append(out, hint{"1-9", "change to it", 2})
+		out = append(out, hint{"1-9" + onlyIf(m.kind == menuModes, " e z"), "change to it", 2})
 	}
 	return append(out, hint{"esc", "close", 4})
 }

@@ -67,8 +67,24 @@ func newDemoMoment(s demo.Status, now time.Time) demoMoment {
 }
 
 func (m *demoMoment) quorum() int    { return len(m.voters)/2 + 1 }
-func (m *demoMoment) up() int        { return len(m.voters) - len(m.missing) }
 func (m *demoMoment) noQuorum() bool { return len(m.voters) > 0 && m.up() < m.quorum() }
+
+// up counts the votes that workers can get. Through one member of a service they get those of all that run.
+func (m *demoMoment) up() int {
+	reached := len(m.voters) - len(m.missing)
+	if reached > 0 && m.way.Service != "" {
+		return len(slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return n.State != lab.Up }))
+	}
+	return reached
+}
+
+// nodes are those of the present way, whether or not they all keep locks.
+func (m *demoMoment) nodes() []lab.Status {
+	return pick(m.way.Service != "", m.Members, pick(m.Mode == demo.Replica, m.Pair, m.Nodes))
+}
+
+// leased reports whether locks end by themselves. In PostgreSQL they end with the connection.
+func (m *demoMoment) leased() bool { return m.way.Locks() && m.Mode != demo.Advisory }
 
 // end is how far a visit has come.
 func (m *demoMoment) end(x *demo.Visit) time.Time { return cmp.Or(x.To, m.now) }

@@ -73,13 +73,13 @@ func happened(s text.Safe, tips ...tip) news { return news{text: s, afterwards: 
 
 // wayKeys are the keys that change to a way.
 func wayKeys(way demo.Mode) text.Safe {
-	return "m " + words.Number(1+slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool { return x.Mode == way }))
+	return "m " + wayKey(way)
 }
 
 // nodeKeys are the keys that do a fault to a node, or end that fault.
 func (m *demoMoment) nodeKeys(fault string, n lab.Status) text.Safe {
 	f, _ := demo.FindFault(fault)
-	place := 1 + slices.Index(slices.Concat(m.Nodes, m.Pair), n)
+	place := 1 + slices.Index(breakable(&m.Status), n)
 	return "F " + words.Prose(f.Key) + onlyIf(place <= 9, " "+words.Number(place))
 }
 
@@ -92,7 +92,7 @@ func (m *demoMoment) betterWay() []tip {
 	switch {
 	case m.way.PromisesStore:
 		return nil
-	case !m.way.Lock:
+	case !m.way.Locks():
 		return []tip{{wayKeys(demo.Redlock), "to see the same with a lock"}}
 	}
 	return []tip{{wayKeys(demo.Fenced) + ", " + pauseKeys, "to see a fence: the store refuses a late write"}}
@@ -160,9 +160,9 @@ func (m *demoMoment) twoInside() news {
 			continue
 		}
 		old, next, lock := words.Name(l.inside[0].Worker), words.Name(l.inside[1].Worker), words.Name(l.name)
-		why := pick(m.way.Lock, old+" had lost the lock and did not know", "nothing keeps workers apart")
+		why := pick(m.way.Locks(), old+" had lost the lock and did not know", "nothing keeps workers apart")
 		n := happened(old+" and "+next+" were inside "+lock+" at the same time: "+why+".", m.betterWay()...)
-		if m.way.Lock && standsStill(l.inside[0]) {
+		if m.leased() && standsStill(l.inside[0]) {
 			n.afterwards = old + " was paused in " + lock + " past its lease, and another worker got the lock: two were inside. No lock can prevent that."
 			n.text = old + " is paused in " + lock + ". Its lease ended and " + next + " got the lock: two are inside. " + old + " does not know, and will write when it wakes."
 		}
@@ -195,6 +195,10 @@ func (m *demoMoment) quorumLost() news {
 		back.does += onlyIf(m.up()+1 == m.quorum(), ": with "+words.Number(m.quorum())+" votes the work goes on")
 	}
 	then := text.Safe("")
+	if m.Mode == demo.Advisory {
+		then = pick[text.Safe](m.missing[0].State == lab.Down, " Its locks are gone, and a holder learns that only when it next asks.", " Holders keep their locks while their connections last.")
+		return news{text: m.missingText() + why + then, tips: []tip{back, mendAll}}
+	}
 	if slices.ContainsFunc(m.locks, func(l demoLock) bool { return l.Holder != "" }) && m.queues() {
 		then = " Holders must stop when their leases end, within " + words.Interval(m.TTL) + "."
 	}
@@ -235,10 +239,15 @@ func (m *demoMoment) holderHalted() (n news) {
 			switch {
 			case standsStill(x):
 				then := pick[text.Safe](l.Holder == x.Worker, " It cannot renew: watch its lease run out.", " Its lease has ended, but it does not know, and will write when it wakes.")
-				return news{text: words.Name(x.Worker) + " is paused in " + lock + ", as by a long garbage collection." + onlyIf(m.way.Lock, then), tips: []tip{{"H", "to wake it, and mend all else"}}}
+				if m.Mode == demo.Advisory {
+					then = onlyIf(l.Holder == x.Worker, " Its connection lasts, and so does its lock: the others wait until it wakes.")
+				}
+				return news{text: words.Name(x.Worker) + " is paused in " + lock + ", as by a long garbage collection." + onlyIf(m.way.Locks(), then), tips: []tip{{"H", "to wake it, and mend all else"}}}
+			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
+				n = news{text: words.Name(x.Worker) + " died in " + lock + ". Its connection closed, and PostgreSQL freed the lock at once."}
 			case x.Died && last && l.Holder == x.Worker:
 				n = news{text: words.Name(x.Worker) + " died in " + lock + " and cannot give the lock back. The lock is free when its lease ends: that is what a lease is for."}
-			case m.recent(x.WokenAt) && !x.LeaseEnded.IsZero() && !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To)):
+			case m.leased() && m.recent(x.WokenAt) && !x.LeaseEnded.IsZero() && !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To)):
 				n = news{text: words.Name(x.Worker) + " woke up after its lease had ended. By luck nobody had wanted " + lock + " meanwhile, so nothing is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
 			}
 		}
@@ -259,7 +268,7 @@ func (m *demoMoment) locksForgotten() news {
 			break
 		}
 		name, target, _ := strings.Cut(e.Text, " ")
-		if f, _ := demo.FindFault(name); len(f.VoidsExclusion) > 0 && !strings.Contains(target, " ") {
+		if f, _ := demo.FindFault(name); f.Rough && len(f.VoidsExclusion) > 0 && !strings.Contains(target, " ") {
 			// A failover notes what was lost, just before it is noted itself.
 			if lost := m.Events[max(0, i-1)].Text; name == "failover" && strings.HasPrefix(lost, "the replica") {
 				f.Does = lost
@@ -274,10 +283,14 @@ func (m *demoMoment) nodeMissing() news {
 	if len(m.missing) == 0 {
 		return news{}
 	}
+	if len(m.missing) > len(m.voters)-m.up() {
+		return news{text: m.missingText() + ". A member that only the workers cannot reach still votes, and the workers turn to another member.", tips: []tip{m.bringBack(), mendAll}}
+	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := each(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
 	return news{
-		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes are left and " + words.Number(m.quorum()) + " must agree, a quorum: so the workers still get their locks.",
+		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes are left and " + words.Number(m.quorum()) + " must agree, a quorum: so the workers still get their locks." +
+			onlyIf(len(m.Members) > 1, pick(m.Leader == "", " First the members elect a leader.", " "+words.Name(m.Leader)+" leads.")),
 		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Number(len(more)) + " more: then too few are left"}},
 	}
 }
@@ -290,7 +303,7 @@ func (m *demoMoment) nodeOdd() news {
 		case !slices.ContainsFunc(m.voters, func(n lab.Status) bool { return n.Name == f.Target }):
 		case f.Name == "slow":
 			then := pick(len(m.voters) == 1, "No other node keeps the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes that come in time.")
-			return news{text: node + " answers " + by + " late. " + then + onlyIf(m.queues(), " A vote that comes too late does not count."), tips: []tip{mendAll}}
+			return news{text: node + " answers " + by + " late. " + then + onlyIf(m.way.Lock && m.queues(), " A vote that comes too late does not count."), tips: []tip{mendAll}}
 		case f.Name == "clock":
 			return news{text: "The clock of " + node + " has jumped by " + by + ". The leases that ran at that moment end at the wrong time on " + node + ".", tips: []tip{mendAll}}
 		}
@@ -301,7 +314,7 @@ func (m *demoMoment) nodeOdd() news {
 // contention tells who has the lock that most wait for. It stays with a lock while somebody waits there.
 func (m *demoMoment) contention(stay string) news {
 	n := news{text: words.Prose("The scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."), tips: m.firstTips()}
-	if !m.way.Lock || len(m.locks) == 0 {
+	if !m.way.Locks() || len(m.locks) == 0 {
 		n.text = words.Prose("The way " + string(m.Mode) + ": " + m.way.Does + ".")
 		return n
 	}
@@ -329,9 +342,12 @@ func (m *demoMoment) firstTips() []tip {
 		return []tip{{wayKeys(demo.Redlock), "to see the same with locks in Redis"}, {pauseKeys, "to pause a worker inside"}}
 	}
 	n := m.voters[len(m.voters)/2]
+	if i := slices.IndexFunc(m.voters, func(n lab.Status) bool { return n.Name == m.Leader }); i >= 0 {
+		n = m.voters[i]
+	}
 	breaks := tip{m.nodeKeys("kill", n), "to kill node " + words.Name(n.Name) + "; the same keys again bring it back"}
 	if m.Mode == demo.Replica {
 		breaks = tip{"F f", "to let the replica take over; again brings the old primary back"}
 	}
-	return []tip{breaks, {pauseKeys, "to pause a holder for longer than its lease"}}
+	return []tip{breaks, {pauseKeys, "to pause a holder" + onlyIf(m.leased(), " for longer than its lease")}}
 }

@@ -80,7 +80,7 @@ func (p *visitPicture) paint(sc *scene, width int) {
 				r.second.add(sc, pick(p.way.Excludes, sc.Weak, sc.Plain), x, cell(alone), last+pick(x.To.IsZero(), 1, 0), cell)
 				if x.Outcome.RefusedFor > 0 {
 					r.second[last] = visitCell{sc.Alarm, sc.Glyph.Silent}
-				} else if !x.Outcome.At.IsZero() && p.way.Lock {
+				} else if !x.Outcome.At.IsZero() && p.way.Locks() {
 					r.second[last] = visitCell{sc.Weak, lateWrite}
 				}
 			}

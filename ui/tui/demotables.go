@@ -169,6 +169,8 @@ func elsewhere(m demo.Mode) text.Safe {
 	switch {
 	case m == demo.Replica:
 		return "the mode replica keeps its locks on the pair r1 and r2, which is not looked at here"
+	case info.Service != "":
+		return "these locks are in " + words.Prose(info.Service) + ", and the other views look at Redis"
 	case ok && !info.Lock:
 		return "the mode " + words.Prose(string(m)) + " takes no lock in Redis"
 	default:

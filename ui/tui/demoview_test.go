@@ -110,6 +110,29 @@ func TestDemoTipsDoWhatTheySay(t *testing.T) {
 	}
 }
 
+func TestDemoOfAService(t *testing.T) {
+	status := demoWell()
+	status.Mode, status.Leader = demo.Etcd, "e3"
+	status.Members = []lab.Status{{Name: "e1", State: lab.Up}, {Name: "e2", State: lab.Up}, {Name: "e3", State: lab.Up}}
+	s, l := demoScreen(t, 120, 36, status)
+	s.mustShow("6 locks in etcd", "e3 ● leads", "2 of 3 must agree", "to kill node e3")
+	s.mustNotShow("VOTES", "Redis")
+	s.press("F", "k", "3", "m", "8", "m", "9", "m", "e", "m", "z")
+	if got, want := strings.Join(l.did, ", "), "kill e3, mode pessimistic, mode advisory, mode etcd, mode zookeeper"; got != want {
+		t.Errorf("the keys do %q, want %q", got, want)
+	}
+
+	status.Faults = []demo.ActiveFault{{Name: "cut", Target: "e1"}, {Name: "cut", Target: "e2"}}
+	s, _ = demoScreen(t, 120, 36, status)
+	s.mustShow("still votes")
+	s.mustNotShow("NO QUORUM")
+
+	status = demoWell()
+	status.Mode, status.Inside[len(status.Inside)-1].StoppedAt = demo.Advisory, secondsAgo(8)
+	s, _ = demoScreen(t, 120, 36, status)
+	s.mustShow("while connected", "Its connection lasts", "your own")
+}
+
 func TestDemoKeys(t *testing.T) {
 	for _, c := range []struct{ keys, shows, hides string }{
 		{"down down", "> inventory", "> orders"},
@@ -167,7 +190,7 @@ func TestDemoComparesAllWays(t *testing.T) {
 		t.Errorf("scrolling misses way %d, or shows another scenario", i)
 	}
 	s.press("m")
-	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
+	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 18}} {
 		s.resize(size[0], size[1])
 		s.mustShow(all...)
 	}

@@ -9,7 +9,7 @@ import (
 	"dlock/demo/lab"
 )
 
-// Need skips the test when [lab.Etcd] or [lab.ZooKeeper] cannot be run here.
+// Need skips the test when [lab.Postgres], [lab.Etcd] or [lab.ZooKeeper] cannot be run here.
 func Need(t testing.TB, kind lab.Kind) {
 	t.Helper()
 	if runtime.GOOS == "windows" {
@@ -19,7 +19,7 @@ func Need(t testing.TB, kind lab.Kind) {
 }
 
 // SkipFor skips the test if a server or client of that kind is missing. Where
-// DLOCK_REQUIRE_ETCD or DLOCK_REQUIRE_ZOOKEEPER is 1, the test fails instead.
+// DLOCK_REQUIRE_POSTGRES, DLOCK_REQUIRE_ETCD or DLOCK_REQUIRE_ZOOKEEPER is 1, the test fails instead.
 func SkipFor(t testing.TB, kind lab.Kind, missing error) {
 	t.Helper()
 	if missing == nil {

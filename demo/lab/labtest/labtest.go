@@ -57,7 +57,7 @@ func Start(t testing.TB, c lab.Config) *lab.Lab {
 	if c.Kind == lab.Process && c.ServerPath == "" {
 		NeedServer(t)
 	}
-	if c.Kind == lab.Etcd || c.Kind == lab.ZooKeeper {
+	if c.Kind == lab.Postgres || c.Kind == lab.Etcd || c.Kind == lab.ZooKeeper {
 		Need(t, c.Kind)
 	}
 	l, err := lab.Start(t.Context(), c)
