@@ -203,6 +203,9 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 	// Before it is done: its effect may be seen before do returns.
 	d.void(f, target)
 	if err := f.do(ctx, d, target, by); err != nil {
+		if d.life.Err() != nil { // a restart that the end broke off has not failed
+			return errStopped
+		}
 		d.note(strings.TrimSpace(f.Name+" "+target) + " failed: " + err.Error())
 		return err
 	}

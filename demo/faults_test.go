@@ -334,7 +334,8 @@ func TestFaultsTable(t *testing.T) {
 				t.Errorf("%s is healed by %q", f.Name, f.HealedBy)
 			}
 		}
-		if f.Random && (len(f.VoidsExclusion) > 0 || len(f.VoidsStore) > 0) {
+		// An advisory lock has no lease to outlast a broken connection. Its fence must hold all the same.
+		if f.Random && (len(f.VoidsExclusion) > 0 && !slices.Equal(f.VoidsExclusion, []demo.Mode{demo.Advisory}) || len(f.VoidsStore) > 0) {
 			t.Errorf("%s is random and voids a promise", f.Name)
 		}
 	}

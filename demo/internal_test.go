@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -292,7 +293,7 @@ func TestRandomFaultsStayWithinBounds(t *testing.T) {
 			if !ok || f.Target != OnNothing && act.Target == "" || f.Name == "clock" {
 				t.Fatalf("it does %+v", act)
 			}
-			if !rough && (len(f.VoidsExclusion) > 0 || f.Target == OnWorker) {
+			if !rough && (len(f.VoidsExclusion) > 0 && !slices.Equal(f.VoidsExclusion, []Mode{Advisory}) || f.Target == OnWorker) {
 				t.Fatalf("it does %s", f.Name)
 			}
 			d.record(f, act.Target, act.By)

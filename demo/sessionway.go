@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/demo/service"
 	"dlock/lockcore"
 	"dlock/lockcore/fence"
@@ -108,9 +109,12 @@ func (r *round) granted(resource string) (grant, bool) {
 // holds tells how the locks of a service stand. The members vote among themselves, so there are no votes to show.
 func (r *round) holds() map[string]Hold {
 	all := make(map[string]Hold)
+	members, _ := r.servers.status()
+	// The holders do not know yet that PostgreSQL has taken their locks along.
+	gone := r.mode.Mode == Advisory && len(members) > 0 && members[0].State == lab.Down
 	for _, name := range r.names() {
 		h := Hold{Votes: map[string]Vote{}}
-		if g, ok := r.granted(name); ok {
+		if g, ok := r.granted(name); ok && !gone {
 			h.Holder, h.Until = g.worker, g.session.Expires()
 		}
 		all[name] = h

@@ -76,7 +76,7 @@ func (p *visitPicture) paint(sc *scene, width int) {
 			}
 			r.first.add(sc, sc.Plain, x, cell(x.From), cell(alone)+pick(x.To.IsZero() && alone.Equal(end), 1, 0), cell)
 			if last := cell(end); alone.Before(end) && last >= 0 {
-				r.label = pick[text.Safe](leaseOver, "inside, lease over", "inside as well")
+				r.label = pick(leaseOver, pick[text.Safe](p.leased(), "inside, lease over", "inside, lock lost"), "inside as well")
 				r.second.add(sc, pick(p.way.Excludes, sc.Weak, sc.Plain), x, cell(alone), last+pick(x.To.IsZero(), 1, 0), cell)
 				if x.Outcome.RefusedFor > 0 {
 					r.second[last] = visitCell{sc.Alarm, sc.Glyph.Silent}
