@@ -140,23 +140,16 @@ tests:
       - {eval_time: 12m, exp_samples: [{labels: '{alertname="DlockLockLost"}', value: 1}], expr: *firing }
       - {eval_time: 23m, exp_samples: [], expr: *firing }
 
-  - name: a lost lock had weeks to live
+  - name: alerts about a leader and a lost long lock end; then the leader falls silent
     interval: 1m
     input_series:
       - {series: 'up{job="dlock"}', values: '1x99'}
-      - {series: 'dlock_node_findings{id="restarted",severity="high"}', values: '1x70'}
-    promql_expr_test:
-      - {eval_time: 0m, exp_samples: [{labels: '{alertname="DlockNodeForgot"}', value: 1}], expr: *firing }
-      - {eval_time: 62m, exp_samples: [], expr: *firing }
-
-  - name: a leader holds for long, and then falls silent
-    interval: 1m
-    input_series:
-      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_node_findings{id="restarted",severity="high"}', values: '1x80'}
       - {series: 'dlock_locks_flagged{flag="stuck"}', values: '1x80'}
       - {series: 'dlock_locks_silent{}', values: '0x64 1x15'}
     promql_expr_test:
-      - {eval_time: 6m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
+      - {eval_time: 0m, exp_samples: [{labels: '{alertname="DlockNodeForgot"}', value: 1}], expr: *firing }
+      - {eval_time: 6m, exp_samples: [{labels: '{alertname="DlockNodeForgot"}', value: 1}, {labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
       - {eval_time: 62m, exp_samples: [], expr: *firing }
       - {eval_time: 71m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
 
