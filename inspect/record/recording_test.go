@@ -245,6 +245,7 @@ func TestKeepsEveryField(t *testing.T) {
 	l := s.Locks[0]
 	s.Scan.Others, s.Scan.Unread = 0, 0            // hints for who can search again
 	s.Target.Nodes[0].QuarantineEnds = time.Time{} // a finding tells it
+	s.Target.Store = 1                             // is kept by its name, so it must have one
 	l.History[0].Key = l.ID.Key                    // as in every history
 	name := filepath.Join(t.TempDir(), "r")
 	w, err := Create(name, MinMax, "test")
