@@ -34,7 +34,7 @@ var layers = []string{
 	"inspect/dialect",
 	"lockcore lockcore/consensus",
 	"lockcore/node",
-	"lockcore/typed lockcore/oneline",
+	"lockcore/typed lockcore/oneline inspect/textfile",
 }
 
 // strangers are what a package must not import though it lies below, with all that is in it.

@@ -289,13 +289,10 @@ func (a *auditor) record(id inspect.ID, library, owner, token string, at time.Ti
 // write to one file do not mix.
 func (a *auditor) append(rec auditRecord) error {
 	var line bytes.Buffer
-	if torn(a.file) {
-		line.WriteByte('\n')
-	}
 	if err := document.Write(&line, rec, false); err != nil {
 		return err
 	}
-	if _, err := a.file.Write(line.Bytes()); err != nil {
+	if _, err := a.file.Write(fitted(a.file, line.Bytes())); err != nil {
 		return errors.New("the audit line could not be written: " + settings.OSReason(err))
 	}
 	return nil

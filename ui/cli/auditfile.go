@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"runtime"
 	"syscall"
 
+	"dlock/inspect/textfile"
 	"dlock/ui/settings"
 )
 
@@ -55,19 +57,28 @@ func restrict(f *os.File, own bool) (open bool, err error) {
 	return info.Mode().Perm()&0o007 != 0, nil
 }
 
-// torn reports whether the last line of a file lacks its newline, as after a full
-// disk. What is appended to such a line cannot be read.
-func torn(f *os.File) bool {
+// fitted makes a line fit the end of a file. The line gets the file's encoding, which an
+// editor may have changed, and a newline before it if the last line lacks one, as after a
+// full disk. Else the line could not be read.
+func fitted(f *os.File, line []byte) []byte {
 	info, err := f.Stat()
 	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
-		return false
+		return line
 	}
 	r, err := os.Open(f.Name())
 	if err != nil {
-		return false // it may be written and not read
+		return line // it may be written and not read
 	}
 	defer r.Close()
-	last := make([]byte, 1)
-	_, err = r.ReadAt(last, info.Size()-1)
-	return err == nil && last[0] != '\n'
+	start, newline := make([]byte, textfile.StartBytes), []byte("\n")
+	n, _ := r.ReadAt(start, 0)
+	if wide := textfile.Wide(start[:n]); wide != nil { // which can encode everything
+		line, _ = wide.NewEncoder().Bytes(line)
+		newline, _ = wide.NewEncoder().Bytes(newline)
+	}
+	last := make([]byte, len(newline))
+	if _, err = r.ReadAt(last, info.Size()-int64(len(last))); err == nil && !bytes.Equal(last, newline) {
+		return append(newline, line...)
+	}
+	return line
 }

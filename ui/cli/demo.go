@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/ui/option"
-	"dlock/ui/settings"
 	"dlock/ui/text"
 )
 
@@ -150,7 +148,7 @@ func (p *program) demoCommand() *cobra.Command {
 			if err := conf.CheckURLs(); err != nil {
 				return usage("%s", err)
 			}
-			if conf.Faults, err = readFaults(conf.Faults); err != nil {
+			if conf.Faults, err = p.readFaults(conf.Faults); err != nil {
 				return err
 			}
 			if !headless {
@@ -163,6 +161,7 @@ func (p *program) demoCommand() *cobra.Command {
 				return p.demoTour(c.Context(), *conf)
 			}
 			conf.ScriptOnce = wish.spansModes()
+			p.sayLateFaults(wish)
 			return p.demoHeadless(c.Context(), wish)
 		},
 	}
@@ -186,28 +185,4 @@ func (p *program) demoCommand() *cobra.Command {
 	f.Var(option.Duration(&wish.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long to run, each mode")
 	record.register(c)
 	return c
-}
-
-// readFaults returns what the demo is to be told of faults: a word or a
-// script, which may be in a file.
-func readFaults(given string) (string, error) {
-	script := given
-	switch {
-	case slices.Contains([]string{"", demo.FaultsNone, demo.FaultsRandom, demo.FaultsRough}, given):
-		return given, nil
-	case !strings.ContainsAny(given, " \n"):
-		raw, _, err := settings.ReadSmall(given, demo.MaxScript)
-		if err != nil {
-			return "", usage("--faults is none, random, rough, a script in quotes or a file that holds one; there is no such file to read: %s", settings.OSReason(err))
-		}
-		script = string(raw)
-	}
-	acts, err := demo.ParseScript(script)
-	if err != nil {
-		return "", usage("--faults: %s", err)
-	}
-	if len(acts) == 0 {
-		return demo.FaultsNone, nil
-	}
-	return script, nil
 }

@@ -40,6 +40,7 @@ func newProtection(s *settings.Settings, o exportOptions) (*protection, error) {
 		if err != nil {
 			return nil, usage("%s", err)
 		}
+		line = strings.TrimRight(line, "\r\n")
 		user, password, ok := strings.Cut(line, ":")
 		if !ok || user == "" || password == "" || strings.ContainsAny(line, "\r\n") {
 			return nil, usage("the file of --web-auth must hold one line, user:password")
@@ -103,11 +104,11 @@ type keyPair struct {
 }
 
 func (k *keyPair) load() error {
-	cert, _, err := settings.ReadSmall(k.certFile, settings.MaxPEM)
+	cert, err := settings.ReadPEM(k.certFile)
 	if err != nil {
 		return usage("the file of --web-cert cannot be read: %s", settings.OSReason(err))
 	}
-	key, _, err := settings.ReadSmall(k.keyFile, settings.MaxPEM)
+	key, err := settings.ReadPEM(k.keyFile)
 	if err != nil {
 		return usage("the file of --web-key cannot be read: %s", settings.OSReason(err))
 	}

@@ -106,7 +106,7 @@ func (s *Settings) readConfig() (*configFile, error) {
 		}
 		name = filepath.Join(dir, "dlock", "config.toml")
 	}
-	data, info, err := ReadSmall(name, maxConfigFile)
+	data, info, err := ReadLines(name, maxConfigFile)
 	switch {
 	case usual && errors.Is(err, os.ErrNotExist):
 		return nil, nil

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"runtime"
 	"syscall"
 	"time"
 
+	"dlock/inspect/textfile"
 	"dlock/ui/option"
 )
 
@@ -17,7 +19,7 @@ const patience = 5 * time.Second
 
 // ReadSmall reads a file that a person has named, up to max bytes. It does not
 // hang on what never ends: a device is cut off, and a pipe, as the shell's <(…)
-// makes one, has a moment to deliver.
+// makes one, has a moment to deliver. UTF-16 and a byte order mark are undone.
 func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	flags := os.O_RDONLY
 	if runtime.GOOS != "windows" {
@@ -47,7 +49,19 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	case int64(len(data)) > max:
 		return nil, nil, fmt.Errorf("it is larger than %d KiB", max>>10)
 	}
-	return data, info, nil
+	return textfile.Decode(data), info, nil
+}
+
+// ReadLines is [ReadSmall] for a file of lines, whatever they end with.
+func ReadLines(name string, max int64) ([]byte, os.FileInfo, error) {
+	data, info, err := ReadSmall(name, max)
+	return textfile.Lines(data), info, err
+}
+
+// ReadPEM reads certificates or a key, also where they are indented as in a YAML file.
+func ReadPEM(name string) ([]byte, error) {
+	data, _, err := ReadLines(name, MaxPEM)
+	return regexp.MustCompile(`(?m)^[ \t]+`).ReplaceAll(data, nil), err
 }
 
 // OSReason is why the operating system refused a file, without the file's name.

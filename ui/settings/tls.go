@@ -29,7 +29,7 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 			continue
 		}
 		from := s.origins[one.flag].String()
-		data, _, err := ReadSmall(one.file, MaxPEM)
+		data, err := ReadPEM(one.file)
 		if err != nil {
 			return nil, fmt.Errorf("%s: the file cannot be read: %s", from, OSReason(err))
 		}

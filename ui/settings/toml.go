@@ -9,19 +9,20 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-var errTOML = errors.New(`this is not TOML, or the key is there twice; a value is a "text" in quotes, a number, true or false, or a ["list"]`)
+var errTOML = errors.New(`this is not TOML; a value is a "text" in quotes, a number, true or false, or a ["list"]`)
 
 // parseTOML reads a document and tells the line of each key and table in it.
 // With an error the line is that of the fault. No error repeats what is in the
 // document, which may hold a password.
 func parseTOML(data []byte) (root map[string]any, lines map[string]int, line int, err error) {
-	root = make(map[string]any)
+	root, data = make(map[string]any), []byte(mendTOML(string(data)))
 	if err := toml.Unmarshal(data, &root); err != nil {
 		var fault *toml.DecodeError
 		if errors.As(err, &fault) {
 			line, _ = fault.Position()
 		}
-		return nil, nil, line, errTOML
+		all := strings.Split("\n"+string(data), "\n") // line 0 is not known
+		return nil, nil, line, tomlFault(err, all[min(line, len(all)-1)])
 	}
 	lines = make(map[string]int)
 	var p unstable.Parser

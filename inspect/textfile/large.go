@@ -1,0 +1,107 @@
+package textfile
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+)
+
+// copyMost bounds a copy, since a small file may unpack to any size.
+const copyMost = 8 << 30
+
+// packers are the first bytes of what is not unpacked here.
+var packers = [][2]string{{"PK\x03\x04", "zip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\xfd7zXZ", "xz"}, {"BZh", "bzip2"}, {"7z\xbc\xaf", "7z"}}
+
+// From reads a file from an offset to its end.
+func From(f io.ReaderAt, offset int64) io.Reader {
+	return io.NewSectionReader(f, offset, math.MaxInt64-offset)
+}
+
+// Read returns the text of a file of any size, unpacked and in UTF-8. same says that the
+// text is the file's own bytes.
+func Read(f io.ReaderAt) (text *bufio.Reader, same bool, err error) {
+	const room, tarAt = 64 << 10, 257
+	text, same = bufio.NewReaderSize(From(f, 0), room), true
+	if start, _ := text.Peek(2); string(start) == "\x1f\x8b" {
+		unpacked, err := gzip.NewReader(text)
+		if err != nil {
+			return nil, false, errors.New("it is a damaged gzip file; copy it again")
+		}
+		text, same = bufio.NewReaderSize(unpacked, room), false
+	}
+	start, _ := text.Peek(2 * tarAt)
+	for _, p := range packers {
+		if bytes.HasPrefix(start, []byte(p[0])) {
+			return nil, false, fmt.Errorf("it is packed with %s; unpack it first", p[1])
+		}
+	}
+	if len(start) > tarAt && bytes.HasPrefix(start[tarAt-1:], []byte("\x00ustar")) {
+		return nil, false, errors.New("it is packed with tar; unpack it first")
+	}
+	if wide := Wide(start); wide != nil {
+		text, same = bufio.NewReaderSize(wide.NewDecoder().Reader(text), room), false
+	}
+	return text, same, nil
+}
+
+// Scratch is a temporary file that only its owner can read.
+type Scratch struct {
+	*os.File
+	named bool
+}
+
+// NewScratch makes a Scratch. Where the system allows that, the file has no name from the
+// start, so that no crash leaves tokens behind.
+func NewScratch() (*Scratch, error) {
+	f, err := os.CreateTemp("", "dlock-*")
+	if err != nil {
+		return nil, scratchError(err)
+	}
+	return &Scratch{f, os.Remove(f.Name()) != nil}, nil
+}
+
+func scratchError(err error) error {
+	if path, ok := errors.AsType[*os.PathError](err); ok {
+		return fmt.Errorf("a temporary file cannot be written (%s); name a folder with room in TMPDIR", path.Err.Error())
+	}
+	return err
+}
+
+func (s *Scratch) Write(b []byte) (int, error) {
+	n, err := s.File.Write(b)
+	return n, scratchError(err)
+}
+
+// Close closes and removes the file. A nil Scratch may be closed.
+func (s *Scratch) Close() error {
+	if s == nil {
+		return nil
+	}
+	if s.named {
+		defer os.Remove(s.Name())
+	}
+	return s.File.Close()
+}
+
+// Copy keeps a text in a Scratch, where it can be read at any offset; pass is [io.Copy]
+// or changes the text on the way. cut says that a packed file lacks its end.
+func Copy(text io.Reader, pass func(io.Writer, io.Reader) (int64, error)) (s *Scratch, cut bool, err error) {
+	if s, err = NewScratch(); err != nil {
+		return nil, false, err
+	}
+	limited := &io.LimitedReader{R: text, N: copyMost}
+	_, err = pass(struct{ io.Writer }{s}, limited) // past the file's ReadFrom, for the errors of Write
+	switch cut = errors.Is(err, io.ErrUnexpectedEOF); {
+	case limited.N == 0:
+		err = fmt.Errorf("it holds more than %d GiB of text", copyMost>>30)
+	case err == nil || cut:
+		return s, cut, nil
+	}
+	s.Close()
+	return nil, false, fmt.Errorf("it cannot be unpacked: %w", err)
+}

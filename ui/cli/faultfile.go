@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/demo"
+	"dlock/ui/option"
+	"dlock/ui/settings"
+)
+
+// readFaults returns what the demo is to be told of faults: a word or a
+// script, which may be in a file.
+func (p *program) readFaults(given string) (string, error) {
+	if slices.Contains([]string{"", demo.FaultsNone, demo.FaultsRandom, demo.FaultsRough}, given) {
+		return given, nil
+	}
+	script := given
+	if namesFile(given) {
+		raw, _, err := settings.ReadLines(given, demo.MaxScript)
+		if err != nil {
+			return "", usage("--faults is none, random, rough, a script in quotes or a file that holds one; there is no such file to read: %s", settings.OSReason(err))
+		}
+		script = string(raw)
+	}
+	acts, err := demo.ParseScript(script)
+	if err != nil {
+		return "", usage("--faults: %s", err)
+	}
+	if len(acts) == 0 {
+		p.say("--faults: the script has no fault, so nothing breaks; write lines such as 2s kill n1")
+		return demo.FaultsNone, nil
+	}
+	return script, nil
+}
+
+// namesFile tells the name of a file, which may have spaces, from a script.
+func namesFile(given string) bool {
+	_, err := os.Stat(given)
+	beforeComment, _, _ := strings.Cut(given, "#")
+	return err == nil || !strings.ContainsAny(given, " \t\n") || strings.ContainsAny(beforeComment, `/\`)
+}
+
+// sayLateFaults tells of faults whose time a run without a screen does not reach.
+func (p *program) sayLateFaults(w demoWish) {
+	script, _ := demo.ParseScript(w.conf.Faults) // a word has no times
+	end := w.duration
+	if w.conf.ScriptOnce {
+		end *= time.Duration(len(w.modes))
+	}
+	if first := slices.IndexFunc(script, func(a demo.Act) bool { return a.At >= end }); first >= 0 {
+		p.say("--faults: the run ends after %s, too early for %d of %s; the last is at %s, so give a longer --duration",
+			option.ShortDuration(end), len(script)-first, count(len(script), "fault"), option.ShortDuration(script[len(script)-1].At))
+	}
+}

@@ -1,0 +1,57 @@
+package settings
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// tomlPieces matches texts in quotes, a comment, or a word.
+const tomlPieces = `(?s)"""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\[^\n]|[^"\\\n])*"|'[^'\n]*'|#[^\n]*|[\pL\pM\pN_-]+|\p{Zs}`
+
+// mendTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
+func mendTOML(doc string) string {
+	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[ \t]*=[ \t]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc, func(piece string) string {
+		switch first, _ := utf8.DecodeRuneInString(piece); {
+		case first == '"' || first == '\'':
+		case first == '#': // in whatever encoding
+			return "#"
+		case unicode.IsSpace(first): // a no-break space from a web page
+			return " "
+		case strings.Contains(piece, "="):
+			return windowsPath(piece)
+		case utf8.RuneCountInString(piece) < len(piece): // [profile.büro]
+			return `"` + piece + `"`
+		}
+		return piece
+	})
+}
+
+// windowsPath doubles the backslashes of a file's name that was pasted as Windows shows it.
+// To TOML "C:\Users" is a fault, and "C:\temp\new" has a tab and a newline.
+func windowsPath(s string) string {
+	if !strings.Contains(regexp.MustCompile(`\\(\\|u[[:xdigit:]]{4}|U[[:xdigit:]]{8})`).ReplaceAllString(s, ""), `\`) {
+		return s
+	}
+	return strings.ReplaceAll(s, `\`, `\\`)
+}
+
+// tomlFault names the cause of a parser's complaint about a line, and repeats neither.
+func tomlFault(complaint error, line string) error {
+	said := func(words string) bool { return strings.Contains(complaint.Error(), words) }
+	switch {
+	case !utf8.ValidString(line) || strings.Contains(line, "\x00"):
+		return errors.New("this line is not in UTF-8; save the file as UTF-8")
+	case said("already"):
+		return errors.New("the key is there twice, or the table is; take one of the two out")
+	case strings.ContainsAny(line, "“”„‘’"):
+		return errors.New(`this line has the curly quotes of a word processor; write "straight" ones`)
+	case strings.Contains(line, `\`):
+		return errors.New(`this is not TOML; in "double quotes" a backslash begins an escape, so write it twice or use 'single quotes'`)
+	case strings.HasPrefix(strings.TrimSpace(line), "["):
+		return errors.New(`this is not TOML; a profile begins with [profile.NAME], or [profile."a name with spaces"]`)
+	}
+	return errTOML
+}
