@@ -201,6 +201,7 @@ const (
 // The errors.
 var (
 	ErrNoNode   = poll.ErrNoNode
+	ErrTooMany  = poll.ErrTooMany
 	ErrWatching = poll.ErrWatching
 	ErrGone     = judge.ErrGone
 )
@@ -234,3 +235,6 @@ func EventKinds() []EventKind { return judge.EventKinds() }
 
 // GlobMatches reports whether a key matches a glob as Redis reads it.
 func GlobMatches(glob, key string) bool { return dialect.GlobMatches(glob, key) }
+
+// Sightings tells what happened between looks that know nothing of each other.
+type Sightings = judge.Sightings

@@ -53,9 +53,9 @@ func (l *Lock) Trouble() int {
 	}
 }
 
-// place is [Lock.Trouble], with what blocks before what is only stuck, and what may be
+// Place is [Lock.Trouble], with what blocks before what is only stuck, and what may be
 // data behind the locks.
-func (l *Lock) place() int {
+func (l *Lock) Place() int {
 	if l.Blocking() {
 		return 2*l.Trouble() - 1
 	}
@@ -85,7 +85,7 @@ func SortLocks[T any](things []T, lock func(T) *Lock) {
 	order := make([]ranked, len(things))
 	for n, t := range things {
 		l := lock(t)
-		order[n] = ranked{l.place(), l.ID.Key, t}
+		order[n] = ranked{l.Place(), l.ID.Key, t}
 	}
 	slices.SortFunc(order, func(a, b ranked) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.key, b.key))
@@ -100,5 +100,5 @@ func Sort(locks []*Lock) { SortLocks(locks, func(l *Lock) *Lock { return l }) }
 
 // Compare compares by trouble, then key.
 func Compare(a, b *Lock) int {
-	return cmp.Or(cmp.Compare(a.place(), b.place()), strings.Compare(a.ID.Key, b.ID.Key))
+	return cmp.Or(cmp.Compare(a.Place(), b.Place()), strings.Compare(a.ID.Key, b.ID.Key))
 }

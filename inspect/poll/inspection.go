@@ -32,6 +32,7 @@ type inspection struct {
 	match     []string
 	narrowed  bool           // match has lost a glob, so the table may have keys that nobody wants
 	history   *judge.History // guarded by the table's mutex
+	gaveUp    bool           // a server has more keys than Config.LookMost
 	replies   chan reply
 	shown     []*judge.Lock // of the last snapshot
 }
@@ -163,6 +164,7 @@ func (in *inspection) absorb(ctx context.Context, r reply) {
 		}
 		return
 	}
+	in.gaveUp = in.gaveUp || r.GaveUp
 	in.rerun(m, now)
 	for n := range r.Answers {
 		in.answered(m, &r.Answers[n])

@@ -18,6 +18,9 @@ import (
 // ErrNoNode is returned when no configured node answered at all.
 var ErrNoNode = errors.New("no node answers")
 
+// ErrTooMany is returned by a Look that leaves the locks to a Stream, see Config.LookMost.
+var ErrTooMany = errors.New("there are too many locks for one look")
+
 // ErrWatching is returned by [Inspector.Watch] while another Watch of the same
 // Inspector is running.
 var ErrWatching = errors.New("this inspector is already watching")
@@ -76,8 +79,11 @@ func (i *Inspector) Look(ctx context.Context) (judge.Snapshot, error) {
 }
 
 func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
-	in.ask(ctx, func(_ *member, j *job) { j.find = &store.Find{Budget: j.budget} })
+	in.ask(ctx, func(_ *member, j *job) { j.find = &store.Find{Budget: j.budget, GiveUp: in.inspector.config.LookMost} })
 	in.settle(ctx)
+	if in.gaveUp {
+		return in.compose().Snapshot, ErrTooMany
+	}
 	in.renew(ctx)
 	in.confirm(ctx, false)
 	return in.compose().Snapshot, in.failure(ctx)

@@ -142,7 +142,7 @@ func (i *Inspector) stream(ctx context.Context, out *outlet) (judge.Snapshot, er
 	in.settle(ctx)
 	for _, m := range in.members {
 		if m.failures == 0 {
-			find := store.Find{Match: in.match, Survey: i.config.Survey, Budget: i.config.ScanBudget, Limit: store.Limit{Names: max(1, streamPage/len(in.members))}, Sort: in.sorter(m, firstQuestions)}
+			find := store.Find{Match: in.match, Survey: i.config.Survey, Thorough: i.config.LookMost > 0, Budget: i.config.ScanBudget, Limit: store.Limit{Names: max(1, streamPage/len(in.members))}, Sort: in.sorter(m, firstQuestions)}
 			f.feeds[m] = m.server.(store.Streamer).Feed(ctx, find, f.once)
 		}
 	}

@@ -35,6 +35,7 @@ type encoder struct {
 	words map[string]int
 	kinds map[string]int
 	begun bool
+	place int64 // of the next line, counted from its header; by it a reader misses lines
 
 	out    line
 	number []int       // of the snapshot's locks, -1 for one that is left out
@@ -180,6 +181,9 @@ func (e *encoder) encode(s *inspect.Snapshot, n news, key bool) ([]byte, error) 
 	}
 	if n.findings > 0 {
 		o.key("f").int(int64(n.findings))
+	}
+	if e.place > 0 {
+		o.key("ln").int(e.place)
 	}
 	e.begun = true
 	e.head(s, key)

@@ -76,7 +76,7 @@ func readHeader(b []byte) (h header, ok bool, err error) {
 		Dlock  string `json:"dlock"`
 		Schema int    `json:"schema"`
 	}
-	if json.Unmarshal(b, &says) != nil || says.Dlock != formatName {
+	if json.Unmarshal(b, &says) != nil || says.Dlock != formatName || says.Schema == 0 {
 		return h, false, nil
 	}
 	if says.Schema != Schema {

@@ -3,11 +3,14 @@ package record
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"math"
 	"os"
 	"time"
+
+	"dlock/inspect/textfile"
 )
 
 // maxLines bounds the index of a recording. At one line a second it is weeks.
@@ -21,6 +24,7 @@ type entry struct {
 	file     uint8
 	key      bool
 	damaged  bool
+	gap      bool // lines before this one are lost
 	events   uint16
 	findings uint16
 }
@@ -30,9 +34,12 @@ const startMost = 160
 
 // part is one file of a recording.
 type part struct {
-	file  *os.File
-	end   int64     // of the last line that is in the index
-	began time.Time // when the recording did, if there were older files of it
+	file      *os.File          // nil in a Series
+	tidied    *textfile.Scratch // read in place of the file, if there is one
+	cut, torn bool              // the packed file lacks its end; the last line does
+	place     int64             // of the last line, counted from its header
+	end       int64             // of the last line that is in the index
+	began     time.Time         // when the recording did, if there were older files of it
 	// whole says that a key frame was seen since the last header, so that
 	// differences can be read.
 	whole bool
@@ -43,20 +50,22 @@ type part struct {
 type span struct{ from, to int64 }
 
 // index finds the lines that have come since, and counts those of which not even
-// the moment can be read. What follows the last line end is not looked at: it may
+// the moment can be read. What follows the last line end counts only if it is whole: it may
 // be written at this moment.
 func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error) {
-	in := bufio.NewReaderSize(io.NewSectionReader(p.file, p.end, math.MaxInt64-p.end), 1<<16)
-	for {
+	in := bufio.NewReaderSize(textfile.From(p.text(), p.end), 1<<16)
+	for counted := 0; ; {
 		b, length, err := readLine(in)
 		first := p.end == 0
-		if errors.Is(err, io.EOF) {
+		if last := errors.Is(err, io.EOF); last && !p.isWhole(length) {
 			if first {
-				return nil, 0, ErrNoRecording
+				return nil, 0, errHeader
 			}
+			p.torn = len(bytes.TrimSpace(b)) > 0
 			return into, lost, nil
-		}
-		if err != nil {
+		} else if last {
+			in.Reset(textfile.From(p.text(), p.end+length))
+		} else if err != nil {
 			return nil, 0, reason(err)
 		}
 		h, isHeader, err := readHeader(b)
@@ -64,20 +73,29 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 		case err != nil:
 			return nil, 0, err
 		case first && !isHeader:
-			return nil, 0, ErrNoRecording
+			return nil, 0, errHeader
 		case isHeader:
-			if p.whole = false; first {
+			if p.whole, p.place = false, 0; first {
 				p.began = h.Began.Local() // as all moments here
 			}
 			p.spans = append(p.spans, span{math.MaxInt64, math.MinInt64})
 		case len(bytes.TrimSpace(b)) == 0:
 		default:
-			one, ok := indexLine(b[:min(len(b), startMost)])
+			one, place, ok := indexLine(b[:min(len(b), startMost)])
+			if ok && p.whole && place > 0 && place == p.place && one.at == into[len(into)-1].at {
+				break // the same line twice
+			}
+			p.place++
 			if !ok || length > maxLine {
 				p.whole = false // what follows builds on a line that cannot be read
 				lost++
 				break
 			}
+			if place > 0 && place != p.place {
+				lost += int(min(max(0, place-p.place), maxLines))
+				p.whole, p.place = false, place
+			}
+			one.gap, counted = lost > counted, lost
 			p.whole = p.whole || one.key
 			one.damaged = !p.whole
 			one.offset, one.length, one.file = p.end, int32(length), number
@@ -92,6 +110,13 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 	}
 }
 
+// isWhole reports whether the rest of the part lacks only the end of its line.
+func (p *part) isWhole(length int64) bool {
+	b := make([]byte, min(length, maxLine))
+	n, _ := p.text().ReadAt(b, p.end)
+	return json.Valid(b[:n])
+}
+
 // readLine returns the beginning of a line, up to headerMost, and its length
 // with its end.
 func readLine(in *bufio.Reader) (start []byte, length int64, err error) {
@@ -102,7 +127,7 @@ func readLine(in *bufio.Reader) (start []byte, length int64, err error) {
 		case err == nil && start == nil:
 			return piece, length, nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
-			return nil, 0, err
+			return append(start, piece...), length, err
 		}
 		if len(start) < headerMost {
 			start = append(start, piece...)
@@ -114,8 +139,7 @@ func readLine(in *bufio.Reader) (start []byte, length int64, err error) {
 }
 
 // indexLine reads the members that stand first in a line.
-func indexLine(b []byte) (entry, bool) {
-	var one entry
+func indexLine(b []byte) (one entry, place int64, ok bool) {
 	in := &scanner{b: b}
 	in.need('{')
 	for n := 0; in.err == nil; n++ {
@@ -125,7 +149,7 @@ func indexLine(b []byte) (entry, bool) {
 		key := in.quoted()
 		in.need(':')
 		if key != "t" && n == 0 {
-			return one, false
+			return one, 0, false
 		}
 		switch key {
 		case "t":
@@ -136,11 +160,13 @@ func indexLine(b []byte) (entry, bool) {
 			one.events = count16(in.int64())
 		case "f":
 			one.findings = count16(in.int64())
+		case "ln":
+			place = in.int64()
 		default:
-			return one, in.err == nil
+			return one, place, in.err == nil
 		}
 	}
-	return one, in.err == nil && in.peek() == '}'
+	return one, place, in.err == nil && in.peek() == '}'
 }
 
 func count16(n int64) uint16 { return uint16(min(max(n, 0), 1<<16-1)) }

@@ -72,8 +72,8 @@ func Open(name string) (*Recording, error) {
 	// The older part is opened second: when the file is renamed in between, it
 	// is the same one, and nothing is left out.
 	r := &Recording{name: name, pos: -1}
-	if f, err := open(older(name)); err == nil {
-		if newer != nil && sameFile(f, newer) || r.add(f) != nil {
+	for _, name := range olderOf(name) {
+		if f, err := open(name); err == nil && (len(r.files) > 0 || newer != nil && sameFile(f, newer) || r.add(f) != nil) {
 			f.Close()
 		}
 	}
@@ -113,11 +113,15 @@ func Open(name string) (*Recording, error) {
 // add reads the index of a file, which the recording then closes.
 func (r *Recording) add(f *os.File) error {
 	p := &part{file: f}
-	err := r.index(p, len(r.files))
-	if err == nil {
-		r.files = append(r.files, p)
+	if err := p.tidy(); err != nil {
+		return err
 	}
-	return err
+	if err := r.index(p, len(r.files)); err != nil {
+		p.tidied.Close()
+		return err
+	}
+	r.files = append(r.files, p)
+	return nil
 }
 
 // index takes in the lines that a part has more.
@@ -138,7 +142,7 @@ func (r *Recording) index(p *part, number int) error {
 func (r *Recording) Grow() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.alone != nil {
+	if r.name == "" {
 		return
 	}
 	known := len(r.lines)
@@ -214,7 +218,9 @@ func Moment(s inspect.Snapshot) *Recording {
 func (r *Recording) Close() error {
 	var err error
 	for _, f := range r.files {
-		err = oneline.Join(err, f.file.Close())
+		if err = oneline.Join(err, f.tidied.Close()); f.file != nil {
+			err = oneline.Join(err, f.file.Close())
+		}
 	}
 	return err
 }
@@ -334,6 +340,21 @@ func (r *Recording) DamagedAt(n int) bool {
 	return r.lines[n].damaged
 }
 
+// LostAt reports whether a moment lies between two snapshots between which lines are lost.
+func (r *Recording) LostAt(at time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	n := r.Index(at)
+	return n+1 < len(r.lines) && r.lines[n+1].gap && at.UnixMilli() > r.lines[n].at
+}
+
+// CutOff reports whether a file ends in the middle of a line, which is left out.
+func (r *Recording) CutOff() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.files, func(p *part) bool { return p.cut || p.torn })
+}
+
 // At returns the n-th snapshot, from 0 to below Len. It may be kept like any
 // other. The error is that of the file system.
 func (r *Recording) At(n int) (inspect.Snapshot, error) {
@@ -420,7 +441,7 @@ func (r *Recording) read(n int) ([]byte, error) {
 		r.buf = make([]byte, e.length) // that of a key frame is not kept
 	}
 	b := r.buf[:e.length]
-	if m, err := r.files[e.file].file.ReadAt(b, e.offset); m < len(b) {
+	if m, err := r.files[e.file].text().ReadAt(b, e.offset); m < len(b) {
 		if errors.Is(err, io.EOF) {
 			err = errors.New("the recording has become shorter while it was read")
 		}

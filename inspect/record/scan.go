@@ -101,7 +101,7 @@ func (s *scanner) object(one func(key string)) {
 
 // names are the keys of the format by their letters, 0 for no second one.
 var names = func() (all [128][128]string) {
-	for _, k := range strings.Fields("t k e f q c iv tg nd nv na nf sc rm lk lf as ix ik ed ev en fx hi i d r L cp cs s g o vo oe ov F hs hm rn lr rp fe wt wl wp id fi st ga x n a v hv m y u z w p") {
+	for _, k := range strings.Fields("t k e f ln q c iv tg nd nv na nf sc rm lk lf as ix ik ed ev en fx hi i d r L cp cs s g o vo oe ov F hs hm rn lr rp fe wt wl wp id fi st ga x n a v hv m y u z w p") {
 		all[k[0]][(k + "\x00")[1]] = k
 	}
 	return all

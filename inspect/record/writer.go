@@ -187,6 +187,11 @@ func (w *Writer) Add(s inspect.Snapshot) error {
 	if err := w.isOurs(); err != nil {
 		return err
 	}
+	return w.add(s)
+}
+
+func (w *Writer) add(s inspect.Snapshot) error {
+	w.enc.place++
 	told := uint64(0)
 	if w.enc.begun {
 		told = w.enc.st.total
@@ -208,7 +213,7 @@ func (w *Writer) Add(s inspect.Snapshot) error {
 	}
 	size, headed := w.size, w.headed
 	if err == nil && size+int64(len(b))+1 > w.most && size > 0 {
-		size, headed, key = 0, false, true
+		size, headed, key, w.enc.place = 0, false, true, 1
 		b, err = w.keyFrame(s, n, told)
 	}
 	var head []byte

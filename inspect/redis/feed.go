@@ -18,11 +18,12 @@ type feed struct {
 	sort  func([]string) ([]store.Question, []string) // see store.Find
 	// hasty says that all of the server's time may be used: while some locks are asked
 	// about the next ones are looked for. Otherwise the server has a rest in between.
-	hasty  bool
-	rested time.Duration // the part of scan.spent that it has had a rest for
-	most   int           // names in a lot, of which a page may have more
-	lots   chan report
-	ending atomic.Bool
+	hasty    bool
+	thorough bool          // see store.Find
+	rested   time.Duration // the part of scan.spent that it has had a rest for
+	most     int           // names in a lot, of which a page may have more
+	lots     chan report
+	ending   atomic.Bool
 	// runID is that of the server in which the scan began. One that does not tell it may
 	// have been restarted whenever there is a connection that was not there at linked.
 	runID    string
@@ -55,7 +56,7 @@ func (p *probe) Feed(ctx context.Context, find store.Find, seen *store.NameSet) 
 
 func newFeed(p *probe, find store.Find, seen *store.NameSet) *feed {
 	f := &feed{
-		probe: p, scan: newScan(p, find.Match, find.Budget), sort: find.Sort, hasty: find.Budget >= 1, most: find.Limit.Names,
+		probe: p, scan: newScan(p, find.Match, find.Budget), sort: find.Sort, hasty: find.Budget >= 1, most: find.Limit.Names, thorough: find.Thorough,
 		runID: p.known().RunID, linked: p.lastLink(), lots: make(chan report, 1),
 	}
 	f.scan.seen, f.scan.shared, f.scan.survey = seen, true, find.Survey
@@ -144,7 +145,7 @@ func put(ctx context.Context, to chan<- report, r report) bool {
 // find looks for some locks.
 func (f *feed) find(ctx context.Context) report {
 	// The node has answered before there was a feed.
-	r := report{Report: store.Report{Plain: f.scan.seen.Len() > chatty}, cost: cost{answered: true}}
+	r := report{Report: store.Report{Plain: !f.thorough && f.scan.seen.Len() > chatty}, cost: cost{answered: true}}
 	limit := store.Limit{Names: f.most, Wall: lotTime}
 	if !f.hasty {
 		limit.Server = stretch
@@ -175,7 +176,7 @@ func (f *feed) find(ctx context.Context) report {
 func (f *feed) ask(ctx context.Context, r *report) {
 	if r.Err == nil {
 		r.at = f.probe.Now()
-		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, manner{plain: r.Plain})
+		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, manner{plain: r.Plain, quiet: f.thorough})
 	}
 }
 

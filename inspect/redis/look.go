@@ -86,7 +86,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	s, ok := f.Last.Cursor.(*scanState)
 	if !ok {
 		s = new(newScan(p, f.Match, f.Budget))
-		s.Cursor, s.survey = s, f.Survey
+		s.Cursor, s.survey, s.giveUp = s, f.Survey, f.GiveUp
 	}
 	if s.budget = f.Budget; f.Anew {
 		s.abandon()
@@ -97,6 +97,10 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	names, companions, err := p.search(ctx, &r.cost, s, f.Limit)
 	if r.Progress, r.Companions = new(s.Progress), companions; err != nil {
 		return err
+	}
+	if r.GaveUp = s.givesUp(names); r.GaveUp {
+		r.Companions = nil
+		return nil
 	}
 	found, others := f.Sort(names)
 	s.screen.handOn(found)

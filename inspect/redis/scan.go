@@ -16,6 +16,7 @@ import (
 // scanState is a pass over one node's keyspace that can be taken up again
 // where it was left.
 type scanState struct {
+	giveUp   int      // see store.Find
 	exact    []string // names that are not looked for but asked about in each pass
 	patterns []string
 	budget   float64 // share of the server's time, of repeated passes
@@ -148,7 +149,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 			s.finish()
 			return found, nil
 		}
-		if limit.Names > 0 && len(found) >= limit.Names || limit.Wall > 0 && received.Sub(start) >= limit.Wall || limit.Server > 0 && server >= limit.Server {
+		if s.givesUp(found) || limit.Names > 0 && len(found) >= limit.Names || limit.Wall > 0 && received.Sub(start) >= limit.Wall || limit.Server > 0 && server >= limit.Server {
 			return found, nil
 		}
 		if limit == (store.Limit{}) && page >= calmAfter {
@@ -157,6 +158,12 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 			}
 		}
 	}
+}
+
+// givesUp reports whether these names are too many. A search that has read locks goes on,
+// since a second search would find their idle times reset.
+func (s *scanState) givesUp(found []string) bool {
+	return s.giveUp > 0 && len(found) > s.giveUp && len(s.screen.samples) == 0
 }
 
 // pick keeps those names of a page that are to be asked about as locks. sweep says that the

@@ -48,6 +48,11 @@ type Find struct {
 	Limit  Limit
 	// Survey has the names counted that do not match and look like locks.
 	Survey bool
+	// Thorough has a Feed ask for idle times too, however many locks there are.
+	Thorough bool
+	// GiveUp, if above 0, lets a [Streamer] end a search that has found more names and has
+	// read none of their keys. It then asks about none, and sets Report.GaveUp.
+	GiveUp int
 	// Last is how far the search was. With Anew the pass under way is given up, since the
 	// server was away.
 	Last Progress
@@ -71,6 +76,7 @@ type Report struct {
 	Others     []string            // see Find.Sort
 	Progress   *Progress           // nil if nothing was looked for
 	Plain      bool                // nothing but remaining lives and values was asked for
+	GaveUp     bool                // see Find.GiveUp
 	// Err says that nothing is known of any key, see [evidence.FailureOf].
 	Err error
 

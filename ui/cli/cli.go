@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 	"dlock/ui/shell"
@@ -58,14 +58,15 @@ type program struct {
 	// strictAges says that something that cannot be undone depends on how long locks have been held.
 	strictAges bool
 	traces     io.WriteCloser
+	// saved is the file of --from or replay, if that has what ls -o json has printed.
+	saved  *document.Saved
+	opened []io.Closer // closed at the end
 
 	// fleet has a program for each deployment if there are several, else it is nil.
 	fleet []*program
-	// Only such a program has the following: its name, the width of the longest name,
-	// and its part of a saved document.
+	// Only such a program has the following: its name, and the width of the longest name.
 	deployment string
 	nameCells  int
-	saved      *inspect.Snapshot
 }
 
 func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *program {
@@ -102,6 +103,9 @@ func (p *program) main(ctx context.Context, args []string) int {
 	defer release()
 
 	err := p.run(ctx, args)
+	for _, f := range p.opened {
+		f.Close()
+	}
 	if p.traces != nil {
 		p.debug.Debug("end", "error", errText(err))
 		p.traces.Close()

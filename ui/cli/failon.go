@@ -18,20 +18,41 @@ var troubleWords = []string{
 // namedMost is how many keys a sentence names before it counts the others.
 const namedMost = 3
 
-// troubled says which of the words are true of which locks, "" if none is.
-func troubled(s *inspect.Snapshot, words []string) string {
-	var parts []string
-	for _, word := range words {
-		var keys []string
+// listTally counts the locks of a list, which may come a few at a time.
+type listTally struct {
+	listed, perhaps int
+	// For each word of --fail-on: of how many locks it is true, and the first of those.
+	failOn []string
+	found  []int
+	keys   [][]string
+}
+
+func newListTally(failOn []string) *listTally {
+	return &listTally{failOn: failOn, found: make([]int, len(failOn)), keys: make([][]string, len(failOn))}
+}
+
+func (t *listTally) add(s inspect.Snapshot) *listTally {
+	t.listed, t.perhaps = t.listed+len(s.Locks), t.perhaps+unsure(s.Locks)
+	for i, word := range t.failOn {
 		for _, l := range s.Locks {
 			if l.Is(word, s.At) && s.Watched(l) {
-				keys = append(keys, string(text.Argument(l.ID.Key)))
+				if t.found[i]++; t.found[i] <= namedMost {
+					t.keys[i] = append(t.keys[i], string(text.Argument(l.ID.Key)))
+				}
 			}
 		}
-		if len(keys) == 0 {
+	}
+	return t
+}
+
+// troubled says which of the words are true of which locks, "" if none is.
+func (t *listTally) troubled() string {
+	var parts []string
+	for i, word := range t.failOn {
+		n, keys := t.found[i], t.keys[i]
+		if n == 0 {
 			continue
 		}
-		n := len(keys)
 		if n > namedMost {
 			keys = append(keys[:namedMost], fmt.Sprintf("and %d more", n-namedMost))
 		}
@@ -42,9 +63,9 @@ func troubled(s *inspect.Snapshot, words []string) string {
 
 // failOn ends a listing: with trouble if some of the locks are what --fail-on
 // names, else with what the nodes did not tell.
-func (p *program) failOn(s inspect.Snapshot, words []string) error {
+func (p *program) failOn(s inspect.Snapshot, tally *listTally) error {
 	gap := silent(s)
-	found := troubled(&s, words)
+	found := tally.troubled()
 	if found == "" {
 		return gap.err()
 	}

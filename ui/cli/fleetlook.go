@@ -41,7 +41,7 @@ func (p *program) lsAll(ctx context.Context, in connections, failOn []string) er
 	for i, d := range p.fleet {
 		if s := parts[i].Snapshot; ends[i] == nil {
 			d.noteMatches(s.Locks)
-			ends[i] = d.endList(s, len(s.Locks), unsure(s.Locks), failOn)
+			ends[i] = d.endList(s, newListTally(failOn).add(s))
 		}
 	}
 	return p.endAll(ctx, ends)

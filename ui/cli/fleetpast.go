@@ -8,12 +8,13 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"dlock/inspect"
-	"dlock/ui/document"
+	"dlock/inspect/record"
 	"dlock/ui/settings"
 )
 
@@ -27,6 +28,16 @@ func (p *program) recordingIn(name string) string {
 		return name
 	}
 	return filepath.Join(name, url.QueryEscape(p.deployment)+recordingSuffix)
+}
+
+// orPacked is the name of a file, or the name that gzip has given to the file.
+func orPacked(name string) string {
+	if plain, _ := os.Stat(name); plain == nil {
+		if packed, _ := os.Stat(name + ".gz"); packed != nil {
+			return name + ".gz"
+		}
+	}
+	return name
 }
 
 // makeFolder makes the folder that several deployments are recorded in.
@@ -52,10 +63,10 @@ func (p *program) splitPast(name string) error {
 	case info.IsDir():
 		files, _ := os.ReadDir(name)
 		for _, f := range files {
-			escaped, ours := strings.CutSuffix(f.Name(), recordingSuffix)
+			escaped, ours := strings.CutSuffix(strings.TrimSuffix(f.Name(), ".gz"), recordingSuffix)
 			deployment, _ := url.QueryUnescape(escaped)
 			switch about, _ := f.Info(); {
-			case !ours || deployment == "" || url.QueryEscape(deployment) != escaped:
+			case !ours || deployment == "" || url.QueryEscape(deployment) != escaped || slices.Contains(names, deployment):
 			case about != nil && about.Size() == 0:
 				p.say("%s: nothing was recorded", deployment)
 			default:
@@ -63,23 +74,8 @@ func (p *program) splitPast(name string) error {
 			}
 		}
 		p.split(names)
-	case info.Mode().IsRegular():
-		f, _ := os.Open(name)
-		if f == nil {
-			break
-		}
-		defer f.Close()
-		parts, err := document.ReadParts(f)
-		if err != nil {
-			return usage("the recording cannot be opened: %s", err)
-		}
-		for _, part := range parts {
-			names = append(names, part.Deployment)
-		}
-		p.split(names)
-		for i, d := range p.fleet {
-			d.saved = &parts[i].Snapshot
-		}
+	case info.Mode().IsRegular() && record.IsOther(name):
+		return unopened(p.openSaved(name))
 	}
 	return nil
 }

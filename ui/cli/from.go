@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
-	"dlock/ui/document"
 	"dlock/ui/settings"
 )
 
@@ -43,35 +41,26 @@ func (o *fromOptions) registerAt(c *cobra.Command, moment string) {
 
 // openRecording opens the recording of a command.
 func (p *program) openRecording(c *cobra.Command, name string) (*record.Recording, error) {
-	if c.Flags().Changed("node") {
-		return nil, usage("a recording has nodes of its own; leave out --node")
-	}
-	if p.saved != nil {
-		return record.Moment(*p.saved), nil
-	}
-	name = p.recordingIn(name)
-	r, err := record.Open(name)
-	if errors.Is(err, record.ErrNoRecording) {
-		r, err = savedMoment(name)
-	}
-	if err != nil {
-		return nil, usage("the recording cannot be opened: %s", err)
-	}
-	return r, nil
+	return p.openPast(c, name, true)
 }
 
-// savedMoment reads what ls -o json has printed into a file as a recording of one look.
-func savedMoment(name string) (*record.Recording, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, errors.New(settings.OSReason(err))
+// openPast is [program.openRecording] that may leave the locks of saved looks in their file.
+func (p *program) openPast(c *cobra.Command, name string, withLocks bool) (r *record.Recording, err error) {
+	switch {
+	case c.Flags().Changed("node"):
+		return nil, usage("a recording has nodes of its own; leave out --node")
+	case p.saved != nil:
+		r, err = p.savedRecording(withLocks)
+	default:
+		r, err = record.Open(orPacked(p.recordingIn(name)))
 	}
-	defer f.Close()
-	s, err := document.ReadSnapshot(f)
 	if err != nil {
-		return nil, err
+		return nil, unopened(err)
 	}
-	return record.Moment(s), nil
+	if r.CutOff() {
+		p.say("the recording is cut off in the middle of a look, which is left out")
+	}
+	return r, nil
 }
 
 // past is an inspector that looks into a recording, at one moment.
@@ -88,7 +77,7 @@ func (p *program) openFrom(c *cobra.Command, o *fromOptions, globs []string) (*c
 	if !c.Flags().Changed("from") {
 		return p.open(true)
 	}
-	r, err := p.openRecording(c, o.file)
+	r, err := p.openPast(c, o.file, false)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +95,12 @@ func (p *program) openFrom(c *cobra.Command, o *fromOptions, globs []string) (*c
 		r.Close()
 		return nil, exitWith(exitFailure, "the recording cannot be read: %s", err)
 	}
-	if r.DamagedAt(then.index) {
+	if p.saved != nil {
+		r.Close()
+		o.damaged = p.saved.Lost > 0 // when the lost looks were made is not known
+		return &connection{inspector: &savedPast{then, p.saved.Looks[p.deployment][then.index], p.settings.Look.LookMost}, close: func() {}}, nil
+	}
+	if r.DamagedAt(then.index) || r.LostAt(at) {
 		o.damaged = true
 		p.say("the recording cannot be read at that moment; this is what was seen before it, or else first")
 	}

@@ -71,6 +71,9 @@ func (p *program) lsCommand() *cobra.Command {
 				return err
 			}
 			p.survey()
+			if p.fleet == nil && (!p.listsLines() || len(failOn)+len(p.only) > 0) {
+				p.settings.Look.LookMost = wholeMost
+			}
 			in, err := p.openAll(func(d *program) (*connection, error) { return d.openFrom(c, &from, globs) })
 			if err != nil {
 				return err
@@ -94,11 +97,10 @@ func (p *program) lsCommand() *cobra.Command {
 func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []string) error {
 	var s inspect.Snapshot
 	var err error
-	listed, perhaps, unlistable := 0, 0, 0
+	tally, unlistable := newListTally(failOn), 0
 	show := func(s inspect.Snapshot) error {
-		listed += len(s.Locks)
-		perhaps += unsure(s.Locks)
 		p.noteMatches(s.Locks)
+		tally.add(s)
 		for _, l := range s.Locks {
 			if nul && hasNUL(l) {
 				unlistable++
@@ -108,22 +110,30 @@ func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []strin
 	}
 	// One line per lock: no need to have them all before the first. But not all
 	// of what --fail-on asks about is known of locks that are handed on so.
-	streams := (p.format == "jsonl" || p.format == "keys") && len(failOn)+len(p.only) == 0
+	streams := p.listsLines() && len(failOn)+len(p.only) == 0
+	if !streams {
+		s, err = in.Look(ctx)
+		streams = errors.Is(err, inspect.ErrTooMany)
+	}
+	if streams && !p.listsLines() {
+		if s, err = p.lsMany(ctx, in, s, tally); err != nil {
+			return err
+		}
+		return p.endList(s, tally)
+	}
 	if streams {
 		var failed error
 		s, err = in.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
-			failed = show(inspect.Snapshot{At: at, Locks: locks})
+			failed = show(inspect.Snapshot{At: at, Locks: locks, Scan: s.Scan})
 			return failed
 		})
 		if failed != nil {
 			return failed
 		}
-	} else {
-		s, err = in.Look(ctx)
 	}
 	if err := looked(ctx, s, err); err != nil {
 		var end *exitError
-		if listed > 0 && errors.As(err, &end) && (end.code == exitNoNode || end.code == exitRefused) {
+		if tally.listed > 0 && errors.As(err, &end) && (end.code == exitNoNode || end.code == exitRefused) {
 			return exitWith(exitIncomplete, "incomplete: %s", end.sentence)
 		}
 		return err
@@ -136,14 +146,18 @@ func (p *program) ls(ctx context.Context, in inspector, nul bool, failOn []strin
 	if unlistable > 0 {
 		return exitWith(exitIncomplete, "incomplete: %s with a NUL byte inside cannot be listed by -0; use -o keys", count(unlistable, "key"))
 	}
-	return p.endList(s, listed, perhaps, failOn)
+	return p.endList(s, tally)
 }
 
+// listsLines reports whether each lock is printed without regard to the others.
+func (p *program) listsLines() bool { return p.format == "jsonl" || p.format == "keys" }
+
 // endList says what there is to say after a list, and returns the command's end.
-func (p *program) endList(s inspect.Snapshot, listed, perhaps int, failOn []string) error {
+func (p *program) endList(s inspect.Snapshot, tally *listTally) error {
+	listed, perhaps := tally.listed, tally.perhaps
 	p.sayMiscounted(s)
 	p.sayUnlisted(s, listed, perhaps)
-	if err := p.failOn(s, failOn); err != nil {
+	if err := p.failOn(s, tally); err != nil {
 		return err
 	}
 	if _, isTerminal := p.terminal(p.stdout); isTerminal && p.format == "table" {

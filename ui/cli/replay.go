@@ -28,8 +28,9 @@ func (r replayed) Position() tui.Position { return tui.Position(r.Player.Positio
 
 const replayHelp = `Play a recording: the live view as it was, with the time in your hand. FILE is
 what --record of dlock, dlock watch or dlock demo has written, also while it is
-being written, or what dlock ls -o json has printed. Nothing is connected to, and
-nothing can be released. The recording of several deployments is a folder.
+being written, or what dlock ls -o json has printed, once or many times; gzip may
+have packed it. Nothing is connected to, and nothing can be released.
+The recording of several deployments is a folder.
 
   space          play, stand still        . ,       next look, look before
   } {            next event, event before; renewals count once R shows them

@@ -98,5 +98,8 @@ func looked(ctx context.Context, s inspect.Snapshot, err error) error {
 		}
 		return exitWith(exitNoNode, "no node answers")
 	}
+	if end, worded := errors.AsType[*exitError](err); worded {
+		return end
+	}
 	return exitWith(exitFailure, "%s", text.Clean(err.Error()))
 }

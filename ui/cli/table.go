@@ -46,14 +46,18 @@ const (
 // table adds a table. If the page has a width, no line is wider; else nothing is cut.
 func (pg *page) table(t *table) {
 	widths := t.fit(pg.width - t.indent)
+	t.line(&pg.Buffer, pg.look, widths, t.titles())
+	for _, row := range t.rows {
+		t.line(&pg.Buffer, pg.look, widths, row)
+	}
+}
+
+func (t *table) titles() []cell {
 	head := make([]cell, len(t.columns))
 	for i, c := range t.columns {
 		head[i] = cell{text: c.title, style: bold}
 	}
-	t.line(&pg.Buffer, pg.look, widths, head)
-	for _, row := range t.rows {
-		t.line(&pg.Buffer, pg.look, widths, row)
-	}
+	return head
 }
 
 func (t *table) line(b *bytes.Buffer, l look, widths []int, row []cell) {

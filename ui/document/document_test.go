@@ -1,12 +1,22 @@
 package document
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"dlock/inspect"
 )
+
+func readSnapshot(r io.ReaderAt) (inspect.Snapshot, error) {
+	saved, err := OpenSaved(r)
+	if err != nil {
+		return inspect.Snapshot{}, err
+	}
+	defer saved.Close()
+	return saved.Looks[""][0].Snapshot(nil)
+}
 
 func TestASnapshotIsReadBackWithItsBytes(t *testing.T) {
 	at := time.UnixMilli(1772600767089)
@@ -20,7 +30,7 @@ func TestASnapshotIsReadBackWithItsBytes(t *testing.T) {
 		if err := WriteSnapshot(&first, inspect.Snapshot{At: at, Locks: []*inspect.Lock{lock}}); err != nil {
 			t.Fatal(err)
 		}
-		s, err := ReadSnapshot(strings.NewReader(first.String()))
+		s, err := readSnapshot(strings.NewReader(first.String()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,11 +45,11 @@ func TestASnapshotIsReadBackWithItsBytes(t *testing.T) {
 
 func TestOtherJSONIsNoSnapshot(t *testing.T) {
 	for content, want := range map[string]string{
-		"":             "neither",
+		"":             "empty",
 		`{"schema":1}`: "neither",
 		`{"schema":2,"at":"2026-03-04T05:06:07Z"}`: "another version",
 	} {
-		if _, err := ReadSnapshot(strings.NewReader(content)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := readSnapshot(strings.NewReader(content)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", content, err)
 		}
 	}
@@ -56,7 +66,7 @@ func TestASavedLockShowsTheSameSigns(t *testing.T) {
 		if err := WriteSnapshot(&out, inspect.Snapshot{At: at, Locks: []*inspect.Lock{lock}}); err != nil {
 			t.Fatal(err)
 		}
-		s, err := ReadSnapshot(strings.NewReader(out.String()))
+		s, err := readSnapshot(strings.NewReader(out.String()))
 		if err != nil || s.Locks[0].Sign(at) != want || !s.Locks[0].Blocking() {
 			t.Errorf("%v: sign %d is not read from %s", err, want, &out)
 		}

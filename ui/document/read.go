@@ -1,40 +1,11 @@
 package document
 
 import (
-	"encoding/json"
-	"errors"
-	"io"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 )
-
-// documentMost is how large a saved document may be, in bytes.
-const documentMost = 256 << 20
-
-var errNoDocument = errors.New("this is neither a recording nor what dlock ls -o json prints")
-
-// ReadSnapshot reads what ls -o json or get -o json has printed. What
-// the document does not say is not known in the snapshot.
-func ReadSnapshot(r io.Reader) (inspect.Snapshot, error) {
-	var doc Snapshot
-	if err := read(r, &doc, &doc.Head); err != nil {
-		return inspect.Snapshot{}, err
-	}
-	return doc.snapshot(), nil
-}
-
-// read fills a document and checks its head.
-func read(r io.Reader, doc any, head *Head) error {
-	if json.NewDecoder(io.LimitReader(r, documentMost)).Decode(doc) != nil || head.Schema == 0 || time.Time(head.At).IsZero() {
-		return errNoDocument
-	}
-	if head.Schema != Schema {
-		return errors.New("it was written by another version of dlock")
-	}
-	return nil
-}
 
 func valueOf[T any](p *T) (v T) {
 	if p != nil {
@@ -53,7 +24,8 @@ func maybeOf[T, U any](p *T, convert func(T) U) inspect.Maybe[U] {
 func ofMillis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 func ofMicros(us int64) time.Duration { return time.Duration(us) * time.Microsecond }
 
-func (d Snapshot) snapshot() inspect.Snapshot {
+// snapshot has no locks yet.
+func (d Deployment) snapshot() inspect.Snapshot {
 	at := time.Time(d.At)
 	s := inspect.Snapshot{At: at, Complete: d.Complete, Target: inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum}}
 	s.Target.Store = dialect.StoreOf(d.Target.Store)
@@ -65,10 +37,6 @@ func (d Snapshot) snapshot() inspect.Snapshot {
 	}
 	for _, f := range d.Target.Findings {
 		s.Findings = append(s.Findings, inspect.NodeFinding{Finding: f.finding(), Nodes: f.Nodes})
-	}
-	for i := range d.Locks {
-		l := d.Locks[i].lock(at)
-		s.Locks = append(s.Locks, &l)
 	}
 	return s
 }

@@ -1,9 +1,7 @@
 package document
 
 import (
-	"bufio"
 	"io"
-	"regexp"
 	"slices"
 	"time"
 
@@ -77,27 +75,4 @@ func WriteParts(w io.Writer, parts []Part) error {
 		t.deployment = rows[i].Of.Deployment
 		t.lock(rows[i].Lock, rows[i].Of.At)
 	})
-}
-
-// ReadParts reads what [WriteParts] has printed. Of anything else it reads only the
-// beginning, and returns no part.
-func ReadParts(r io.Reader) ([]Part, error) {
-	in := bufio.NewReader(r)
-	if begin, _ := in.Peek(in.Size()); !regexp.MustCompile(`^\s*\{[^{]*"deployments"\s*:`).Match(begin) {
-		return nil, nil
-	}
-	var doc jsonParts
-	if err := read(in, &doc, &doc.Head); err != nil {
-		return nil, err
-	}
-	locks := make(map[string][]jsonLock)
-	for _, l := range doc.Locks {
-		locks[l.Deployment] = append(locks[l.Deployment], l)
-	}
-	var parts []Part
-	for _, d := range doc.Deployments {
-		parts = append(parts, Part{d.Name, Snapshot{Head{Schema, d.At}, d.Complete, d.Target, locks[d.Name]}.snapshot()})
-		delete(locks, d.Name)
-	}
-	return parts, nil
 }

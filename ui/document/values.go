@@ -3,6 +3,7 @@ package document
 import (
 	"encoding/base64"
 	"encoding/json"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -28,12 +29,19 @@ type moment time.Time
 
 func (t moment) MarshalJSON() ([]byte, error) { return appendMoment(nil, time.Time(t)), nil }
 
-// UnmarshalJSON reads what MarshalJSON writes.
+// UnmarshalJSON reads what MarshalJSON writes, also as other programs spell it.
 func (t *moment) UnmarshalJSON(b []byte) error {
-	var at time.Time
-	err := json.Unmarshal(b, &at)
-	*t = moment(at.Local())
-	return err
+	var s string
+	if json.Unmarshal(b, &s) == nil && s == "" {
+		return nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} {
+		if at, err := time.Parse(layout, strings.Replace(s, " ", "T", 1)); err == nil {
+			*t = moment(at.Local())
+			return nil
+		}
+	}
+	return errTime
 }
 
 // Key is the two members that name a key. Of the zero Key both are null.

@@ -1,0 +1,96 @@
+package judge
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Sightings tells what happened between looks that know nothing of each other, such as
+// those that cron has saved. The zero value has seen nothing.
+type Sightings struct {
+	locks map[string]sighted
+	up    map[string]bool
+	sure  time.Time // of the last look that would have shown any lock that was held
+}
+
+// sighted is a lock when its state was last known.
+type sighted struct {
+	*Lock
+	at time.Time
+}
+
+// holding is who holds the lock, if anybody does.
+func (s sighted) holding() (Owner, bool) {
+	if s.Lock == nil || s.State != Held {
+		return Owner{}, false
+	}
+	o, _ := s.Holder()
+	return o, true
+}
+
+// Next takes in the next look, and returns the events since the look before.
+func (v *Sightings) Next(s *Snapshot) (events []Event) {
+	// Where all nodes answer, a look is incomplete because it was cut short.
+	sure := s.Complete || !s.Blind() && s.Target.Up() < len(s.Target.Nodes)
+	up := make(map[string]bool)
+	for _, n := range s.Target.Nodes {
+		up[n.Name] = n.Up()
+		switch was, known := v.up[n.Name]; {
+		case was && !n.Up():
+			events = append(events, Event{At: s.At, Kind: NodeFell, Node: n.Name, Text: n.Error})
+		case known && !was && n.Up():
+			events = append(events, NodeBack(n.Name, "answers again", false, s.At))
+		}
+	}
+	locks := make(map[string]sighted, len(s.Locks))
+	for _, l := range s.Locks {
+		was, now := v.locks[l.ID.Key], sighted{l, s.At}
+		delete(v.locks, l.ID.Key)
+		if l.State == Unknown && was.Lock != nil {
+			now = was
+		} else if !v.sure.IsZero() {
+			was.at = cmp.Or(was.at, v.sure)
+			events = appendChange(events, l, was, now)
+		}
+		locks[l.ID.Key] = now
+	}
+	for _, key := range slices.Sorted(maps.Keys(v.locks)) {
+		if was := v.locks[key]; sure {
+			events = appendChange(events, was.Lock, was, sighted{at: s.At})
+		} else {
+			locks[key] = was
+		}
+	}
+	if v.locks, v.up = locks, up; sure {
+		v.sure = s.At
+	}
+	return events
+}
+
+func appendChange(events []Event, l *Lock, was, now sighted) []Event {
+	add := func(kind EventKind, o Owner, more string) []Event {
+		text := unseen + human(max(time.Second, now.at.Sub(was.at).Round(time.Second))) + more
+		return append(events, Event{At: now.at, Kind: kind, Key: l.ID.Key, Token: o.Token, Owner: o.Name, Text: text, Perhaps: !l.Sure()})
+	}
+	before, wasHeld := was.holding()
+	holder, held := now.holding()
+	switch {
+	case now.Lock != nil && now.State == Split && (was.Lock == nil || was.State != Split):
+		return add(WentSplit, before, "")
+	case held && !wasHeld && (was.Lock == nil || was.State != Unknown):
+		return add(Taken, holder, "")
+	case !wasHeld:
+	case held && !slices.ContainsFunc(now.Owners, func(o Owner) bool { return o.Holds && o.Token == before.Token }) && holder.Token != before.Token:
+		return add(HandedOver, holder, "; from "+cmp.Or(before.Name, "another token"))
+	case held && now.Has(NoExpiry) && !was.Has(NoExpiry):
+		return add(WentNoTTL, holder, "")
+	case held:
+	case was.Expiry.Never || was.Expiry.At.After(now.at):
+		return add(Released, before, "")
+	default:
+		return add(Ended, before, "; or released before its time was over")
+	}
+	return events
+}

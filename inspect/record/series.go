@@ -1,0 +1,60 @@
+package record
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/textfile"
+)
+
+// seriesEvents is how many of the earlier events a look of a series keeps.
+const seriesEvents = 1000
+
+// Series makes a recording of so many looks that were made apart from each other, the
+// oldest first. Its events are the differences between the looks. lost counts looks that
+// could not be read. Only two looks are in memory at a time.
+func Series(looks, lost int, look func(n int) (inspect.Snapshot, error)) (*Recording, error) {
+	if looks == 1 {
+		s, err := look(0)
+		r := Moment(s)
+		r.lost = lost
+		return r, err
+	}
+	f, err := textfile.NewScratch()
+	if err != nil {
+		return nil, err
+	}
+	r := &Recording{pos: -1, lost: lost, files: []*part{{tidied: f}}}
+	if err = writeSeries(f, looks, look); err == nil {
+		err = r.index(r.files[0], 0)
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+func writeSeries(f *textfile.Scratch, looks int, look func(n int) (inspect.Snapshot, error)) error {
+	w := &Writer{file: f.File, most: 1 << 60, enc: newEncoder()}
+	var seen inspect.Sightings
+	var before inspect.Snapshot
+	for n := range looks {
+		s, err := look(n)
+		if err != nil {
+			return err
+		}
+		fresh := seen.Next(&s)
+		events := slices.Concat(before.Events[max(0, len(before.Events)-seriesEvents):], fresh)
+		s.Seq, s.Events = uint64(n+1), events[max(0, len(events)-maxEvents/2):]
+		s.EventsDropped = before.EventCount() + uint64(len(fresh)) - uint64(len(s.Events))
+		if n > 0 {
+			s.Interval = s.At.Sub(before.At)
+		}
+		if err := w.add(s); err != nil {
+			return err
+		}
+		before = s
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/record"
+	"dlock/ui/document"
+	"dlock/ui/settings"
+)
+
+// openSaved opens a file with what ls -o json has printed, for as long as the program runs.
+func (p *program) openSaved(name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return errors.New(settings.OSReason(err))
+	}
+	if p.saved, err = document.OpenSaved(f); err != nil {
+		f.Close()
+		return err
+	}
+	p.opened = append(p.opened, p.saved, f)
+	if p.saved.Lost > 0 {
+		p.say("%s of the file cannot be read: %s", count(p.saved.Lost, "look"), p.saved.Why)
+	}
+	if p.saved.Deployments[0] != "" {
+		p.split(p.saved.Deployments)
+	}
+	return nil
+}
+
+// savedRecording makes a recording of this deployment's saved looks. One without locks
+// serves to choose a moment.
+func (p *program) savedRecording(withLocks bool) (*record.Recording, error) {
+	looks := p.saved.Looks[p.deployment]
+	return record.Series(len(looks), p.saved.Lost, func(n int) (inspect.Snapshot, error) {
+		if !withLocks {
+			return looks[n].Head, nil
+		}
+		s, err := looks[n].Snapshot(nil)
+		slices.SortStableFunc(s.Locks, inspect.CompareLocks) // jq may have sorted them otherwise
+		return s, err
+	})
+}
+
+// savedPast looks into one saved document, and keeps only the locks that are asked for.
+type savedPast struct {
+	*past
+	look document.SavedLook
+	most int // see inspect.Config.LookMost
+}
+
+func (i *savedPast) Look(ctx context.Context) (inspect.Snapshot, error) {
+	var all []*inspect.Lock
+	s, err := i.Stream(ctx, func(_ time.Time, locks []*inspect.Lock) error {
+		if all = append(all, locks...); i.most > 0 && len(all) > i.most {
+			all = nil
+			return inspect.ErrTooMany
+		}
+		return nil
+	})
+	s.Locks = all
+	return s, err
+}
+
+func (i *savedPast) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+	s, lot := i.look.Head, make([]*inspect.Lock, 0, 1000)
+	s.Scan.Match = i.match
+	var ended error
+	err := i.look.Each(func(l *inspect.Lock) error {
+		if i.matches(l.ID.Key) {
+			lot = append(lot, l)
+		}
+		if full := lot; len(full) == cap(full) {
+			lot = lot[:0]
+			ended = emit(s.At, full)
+		}
+		return cmp.Or(ended, ctx.Err())
+	})
+	if err != nil {
+		return s, cmp.Or(ended, unopened(err))
+	}
+	return s, emit(s.At, lot)
+}
+
+// unopened is the end of a command whose file is refused, nil for nil.
+func unopened(err error) error {
+	if err == nil {
+		return nil
+	}
+	return usage("the recording cannot be opened: %s", err)
+}
+
+func (i *savedPast) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
+	sorted := slices.Sorted(slices.Values(keys))
+	s, err := i.look.Snapshot(func(key string) bool { _, found := slices.BinarySearch(sorted, key); return found })
+	return record.Only(s, keys), unopened(err)
+}

@@ -1,0 +1,162 @@
+package document
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/textfile"
+)
+
+// Saved is a file with what ls -o json or get -o json has printed, once or many times.
+// The locks stay in the file until they are asked for, so the file may have any size.
+type Saved struct {
+	// Deployments are in the order of the file. A single deployment is called "".
+	Deployments []string
+	// Looks has the looks at each deployment, the oldest first.
+	Looks map[string][]SavedLook
+	// Lost counts the documents that cannot be read, and Why is the fault of the first.
+	Lost int
+	Why  error
+
+	text     io.ReaderAt
+	unpacked *textfile.Scratch
+}
+
+// SavedLook is what one document says of one deployment.
+type SavedLook struct {
+	// Head is the snapshot without its locks.
+	Head inspect.Snapshot
+
+	deployment string
+	text       io.ReaderAt
+	offset     int64
+}
+
+// OpenSaved finds the documents of a file, which has to stay open until Close. Lines of
+// other text between documents, as 2>&1 and date leave them, are passed over.
+func OpenSaved(f io.ReaderAt) (*Saved, error) {
+	s := &Saved{text: f, Looks: make(map[string][]SavedLook)}
+	in, same, err := textfile.Read(f)
+	cut := false
+	if err == nil && !same {
+		s.unpacked, cut, err = textfile.Copy(in, io.Copy)
+		s.text = s.unpacked
+	}
+	if err != nil {
+		return nil, err
+	}
+	for at, more := nextObject(s.text, 0); more; {
+		if length, err := s.add(at); err == nil {
+			at, more = nextObject(s.text, at+length)
+		} else {
+			s.Lost, s.Why = s.Lost+1, cmp.Or(s.Why, err)
+			at, more = nextHead(s.text, at+1)
+		}
+	}
+	if cut && s.Lost == 0 {
+		s.Lost, s.Why = 1, errCut
+	}
+	if err := s.check(); err != nil {
+		s.Close()
+		return nil, err
+	}
+	for _, looks := range s.Looks {
+		slices.SortStableFunc(looks, func(a, b SavedLook) int { return a.Head.At.Compare(b.Head.At) })
+	}
+	return s, nil
+}
+
+func (s *Saved) check() error {
+	switch n, _ := s.text.ReadAt(make([]byte, 1), 0); {
+	case n == 0:
+		return errors.New("the file is empty")
+	case len(s.Looks) == 0:
+		return cmp.Or(s.Why, errNoDocument)
+	case len(s.Looks) > 1 && s.Looks[""] != nil:
+		return errors.New("it has looks at one deployment and looks at several; keep each kind in a file of its own")
+	}
+	return nil
+}
+
+// Close removes the copy of a packed file.
+func (s *Saved) Close() error { return s.unpacked.Close() }
+
+// add takes in the document at an offset.
+func (s *Saved) add(offset int64) (length int64, err error) {
+	w := newWalk(s.text, offset)
+	if err := w.document(nil); err != nil {
+		if s.Why == nil { // to find the line of each fault would read the file again and again
+			err = w.explain(err)
+		}
+		return 0, err
+	}
+	if len(w.several) == 0 {
+		w.several = []Deployment{w.single}
+	}
+	for _, d := range w.several {
+		if s.Looks[d.Name] == nil {
+			s.Deployments = append(s.Deployments, d.Name)
+		}
+		if time.Time(d.At).IsZero() {
+			d.At = w.single.At
+		}
+		s.Looks[d.Name] = append(s.Looks[d.Name], SavedLook{d.snapshot(), d.Name, s.text, offset})
+	}
+	return w.InputOffset(), nil
+}
+
+// Each reads the locks one by one. It ends with an error of take.
+func (l SavedLook) Each(take func(*inspect.Lock) error) error {
+	w := newWalk(l.text, l.offset)
+	return w.explain(w.document(func(j *jsonLock) error {
+		if l.deployment != "" && j.Deployment != l.deployment {
+			return nil
+		}
+		return take(new(j.lock(l.Head.At)))
+	}))
+}
+
+// Snapshot reads the look with those locks whose keys are wanted; nil wants all. What the
+// document does not say is not known in the snapshot.
+func (l SavedLook) Snapshot(wanted func(key string) bool) (inspect.Snapshot, error) {
+	s := l.Head
+	err := l.Each(func(lock *inspect.Lock) error {
+		if wanted == nil || wanted(lock.ID.Key) {
+			s.Locks = append(s.Locks, lock)
+		}
+		return nil
+	})
+	return s, err
+}
+
+// nextObject finds the next JSON object, also one in UTF-16, which is then told to be damaged.
+func nextObject(f io.ReaderAt, from int64) (int64, bool) {
+	return nextBrace(f, from, func(rest []byte) bool { return len(rest) == 0 || rest[0] == '"' || rest[0] == 0 || rest[0] >= 0x80 })
+}
+
+// nextHead finds the next document behind damage. No key or token can look like a head,
+// since its quotes would be escaped.
+func nextHead(f io.ReaderAt, from int64) (int64, bool) {
+	return nextBrace(f, from, func(rest []byte) bool { return bytes.HasPrefix(rest, []byte(`"schema"`)) })
+}
+
+func nextBrace(f io.ReaderAt, at int64, fits func(rest []byte) bool) (int64, bool) {
+	for in := bufio.NewReader(textfile.From(f, at)); ; {
+		passed, err := in.ReadSlice('{')
+		at += int64(len(passed))
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		} else if err != nil {
+			return 0, false
+		}
+		if rest, _ := in.Peek(64); fits(bytes.TrimSpace(rest)) {
+			return at - 1, true
+		}
+	}
+}

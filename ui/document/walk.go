@@ -1,0 +1,160 @@
+package document
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/textfile"
+)
+
+// valueMost bounds what is in memory of a document at a time: a lock, or another member.
+const valueMost = 256 << 20
+
+var (
+	errNoDocument = errors.New("this is neither a recording nor what dlock ls -o json prints")
+	errCut        = errors.New("the file ends in the middle of a document")
+	errLines      = errors.New("it has single locks or events, as of -o jsonl or the audit log, and no whole look; save one with dlock ls -o json or --record")
+	errLock       = errors.New("a lock lacks its key, or has a state that dlock does not know")
+	errTime       = errors.New("a time is not like 2026-03-14T12:30:05Z")
+)
+
+// walk goes through one document, whose members may have any order.
+type walk struct {
+	*json.Decoder
+	text   io.ReaderAt
+	offset int64
+	room   io.LimitedReader
+	value  int64 // where the value begins that was read last
+
+	member  string // the one being read, if it is known
+	schema  int
+	single  Deployment
+	several []Deployment
+}
+
+func newWalk(text io.ReaderAt, offset int64) *walk {
+	w := &walk{text: text, offset: offset, room: io.LimitedReader{R: bufio.NewReaderSize(textfile.From(text, offset), 16<<10), N: valueMost}}
+	w.Decoder = json.NewDecoder(&w.room)
+	return w
+}
+
+func (w *walk) decode(into any) error {
+	w.More() // passes over white space
+	w.room.N, w.value = valueMost, w.InputOffset()
+	return w.Decode(into)
+}
+
+func (w *walk) token() (json.Token, error) {
+	t, err := w.Token()
+	w.value = w.InputOffset()
+	return t, err
+}
+
+// document reads the head, and hands each lock to take. Without take locks are passed over.
+func (w *walk) document(take func(*jsonLock) error) error {
+	known := map[string]any{"schema": &w.schema, "at": &w.single.At, "complete": &w.single.Complete, "target": &w.single.Target, "deployments": &w.several}
+	listed, line := false, false
+	_, err := w.token()
+	for err == nil && w.More() {
+		var t json.Token
+		if t, err = w.token(); err != nil {
+			break
+		}
+		switch name, _ := t.(string); {
+		case name == "locks":
+			w.member, listed = name, true
+			err = w.locks(take)
+		case known[name] != nil:
+			w.member = name
+			err = w.decode(known[name])
+		default:
+			line = line || name == "key"
+			err = w.decode(new(json.RawMessage))
+		}
+	}
+	if err == nil {
+		_, err = w.token()
+	}
+	switch {
+	case w.schema > Schema:
+		return fmt.Errorf("it was written by another version of dlock, in schema %d; this one reads schema %d", w.schema, Schema)
+	case line && !listed:
+		return errLines
+	case err != nil:
+		return err
+	case !listed:
+		return errNoDocument
+	case w.schema != Schema || time.Time(w.single.At).IsZero():
+		return errors.New(`it lacks "schema" or "at", which dlock ls -o json prints before the locks`)
+	}
+	return nil
+}
+
+func (w *walk) locks(take func(*jsonLock) error) error {
+	if t, err := w.token(); err != nil {
+		return err
+	} else if t != json.Delim('[') {
+		return errNoDocument
+	}
+	var passed json.RawMessage
+	for w.More() {
+		var err error
+		if take == nil {
+			err = w.decode(&passed)
+		} else {
+			err = w.lock(take)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	_, err := w.token()
+	return err
+}
+
+// lock refuses states that are not known, since such a lock would pass for healthy.
+func (w *walk) lock(take func(*jsonLock) error) error {
+	var j jsonLock
+	if err := w.decode(&j); err != nil {
+		return err
+	}
+	states := []inspect.State{inspect.Held, inspect.Split, inspect.Partial, inspect.Unknown, inspect.Expired}
+	answers := []inspect.Answer{inspect.AnswerHeld, inspect.AnswerOther, inspect.AnswerFree, inspect.AnswerUnreachable, inspect.AnswerDenied, inspect.AnswerPending, inspect.AnswerReplica}
+	if j.Value == nil || !slices.Contains(states, inspect.State(j.State)) ||
+		slices.ContainsFunc(j.Nodes, func(n jsonLockNode) bool { return !slices.Contains(answers, inspect.Answer(n.State)) }) {
+		return errLock
+	}
+	return take(&j)
+}
+
+// explain words a fault, and repeats nothing of the file.
+func (w *walk) explain(err error) error {
+	_, syntax := errors.AsType[*json.SyntaxError](err)
+	switch kind, mistyped := errors.AsType[*json.UnmarshalTypeError](err); {
+	case w.room.N == 0:
+		err = fmt.Errorf("a value is larger than %d MiB", valueMost>>20)
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return errCut
+	case syntax:
+		err = errors.New("the text is no valid JSON")
+	case mistyped:
+		err = fmt.Errorf("%s has another type than dlock wrote, such as 1.0 or \"1\" for 1", strings.TrimSuffix(w.member+"."+kind.Field, "."))
+	case !errors.Is(err, errLock) && !errors.Is(err, errTime):
+		return err
+	}
+	line := 1
+	for in := bufio.NewReader(io.NewSectionReader(w.text, 0, w.offset+w.value)); ; {
+		if _, end := in.ReadSlice('\n'); end == nil {
+			line++
+		} else if !errors.Is(end, bufio.ErrBufferFull) {
+			return fmt.Errorf("at line %d or soon after, %w", line, err)
+		}
+	}
+}
