@@ -92,7 +92,9 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 				break
 			}
 			if place > 0 && place != p.place {
-				lost += int(min(max(0, place-p.place), maxLines))
+				if p.place > 1 || one.key { // else the header may be what is out of place
+					lost += int(min(max(0, place-p.place), maxLines))
+				}
 				p.whole, p.place = false, place
 			}
 			one.gap, counted = lost > counted, lost

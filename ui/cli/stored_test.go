@@ -64,8 +64,7 @@ func wantAllOf(t *testing.T, got, old string) {
 	}
 	has := flat(got)
 	for path, want := range flat(old) {
-		// valid_ms is worked out anew, from a full lease that old documents do not have.
-		if v, ok := has[path]; !ok || v != want && !strings.HasSuffix(path, ".valid_ms") {
+		if v, ok := has[path]; !ok || v != want {
 			t.Errorf("%s is %v, and was %v", path, v, want)
 		}
 	}
