@@ -75,6 +75,22 @@ type Event struct {
 // forceRelease begins the text of an [Operator] event; the outcome follows.
 const forceRelease = "force-release: "
 
+// undone begins the text of an undo. sentBy stands before the operator, who ends the text.
+const (
+	undone = "undo: "
+	sentBy = "; sent by "
+)
+
+// Deed takes the text of an [Operator] event apart: what came of the release or the undo,
+// and who sent it, "" if the event does not tell.
+func (e *Event) Deed() (outcome, operator string, undo bool) {
+	outcome, undo = strings.CutPrefix(strings.TrimPrefix(e.Text, forceRelease), undone)
+	if n := strings.LastIndex(outcome, sentBy); n >= 0 {
+		return outcome[:n], outcome[n+len(sentBy):], undo
+	}
+	return outcome, "", undo
+}
+
 // Forced reports whether a person's release took the lock from the event's token,
 // which ended its hold. The end is an event of its own as well, before or after
 // this one. Only the Inspector that released knows: to others it is [Released].

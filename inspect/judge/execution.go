@@ -167,10 +167,17 @@ func (e *Execution) Finish(queues [][]dialect.Waiter, now time.Time) Event {
 	if p.Does != "" && e.Outcome != OutReleased {
 		how = "no end of the hold was confirmed"
 	}
-	return Event{
-		At: now, Kind: Operator, Key: p.ID.Key, Token: p.Token, Owner: p.Owner,
-		Text: forceRelease + fmt.Sprintf("%s; %s", e.Outcome, how),
+	return e.event(forceRelease + fmt.Sprintf("%s; %s", e.Outcome, how))
+}
+
+// event tells of a result. Its time is that of the sending: the outcome is known only
+// seconds later, after the hand-over that a release causes.
+func (r *Result) event(text string) Event {
+	p := &r.Plan
+	if p.Operator != "" {
+		text += sentBy + p.Operator
 	}
+	return Event{At: r.At, Kind: Operator, Key: p.ID.Key, Token: p.Token, Owner: p.Owner, Text: text}
 }
 
 // replicasInTheWay tells in a clause that too many nodes are replicas for anybody to take

@@ -15,6 +15,8 @@ const (
 	// gatheringLeast is how often their number must have grown before a
 	// smaller number is.
 	gatheringLeast = 3
+	// growingFor is how long after the last new waiter their number is said to grow.
+	growingFor = 10 * time.Second
 	// holdsLeast is how many holds make a history that one can be compared
 	// with.
 	holdsLeast = 3
@@ -181,7 +183,7 @@ func (c *Case) waitersText() string {
 	if c.lock.WaitersAreProcesses {
 		who = "processes"
 	}
-	if c.track.contention().gathering >= gatheringLeast {
+	if cont := c.track.contention(); cont.gathering >= gatheringLeast && !cont.level {
 		growing = ", and their number keeps growing"
 	}
 	return fmt.Sprintf("%d %s wait for it%s.", c.lock.Waiters.Value, who, growing)

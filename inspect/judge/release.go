@@ -42,6 +42,8 @@ type Plan struct {
 	Store dialect.Store
 	Does  string
 	Also  []string
+	// Operator is who carries the plan out. The caller may set it, for the event to tell.
+	Operator string
 
 	queued *evidence.Reading // of a fair lock; nil for others
 }

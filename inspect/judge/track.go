@@ -51,10 +51,12 @@ type Track struct {
 // contention is what is remembered of a lock that several hold, that nodes disagree
 // about or that somebody waits for.
 type contention struct {
-	also      []Hold // those who hold it beside the holder, as last seen
-	dispute   string // the disagreement of nodes that was last believed
-	waiting   int    // the last count of waiters
-	gathering int    // how often the waiters grew in number without ever falling
+	also      []Hold          // those who hold it beside the holder, as last seen
+	dispute   string          // the disagreement of nodes that was last believed
+	waiting   int             // the last count of waiters
+	gathering int             // how often the waiters grew in number without ever falling
+	grew      evidence.Moment // when they last did
+	level     bool            // that was long ago
 	// forgot has the nodes that came back without the holder's token, while it is open
 	// whether it holds the lock.
 	forgot []string
@@ -265,10 +267,11 @@ func (c *Case) gather() {
 		switch {
 		case n.Value > cont.waiting:
 			cont.gathering++
+			cont.grew = evidence.MomentOf(c.now)
 		case n.Value < cont.waiting:
 			cont.gathering = 0
 		}
-		cont.waiting = n.Value
+		cont.waiting, cont.level = n.Value, c.now.Sub(cont.grew.Time()) > growingFor
 		tr.contend(cont)
 	}
 }

@@ -172,5 +172,5 @@ func (u *Undoing) Finish(now time.Time) Event {
 	if u.Outcome != OutPutBack {
 		said = "not put back; " + u.Why
 	}
-	return Event{At: now, Kind: Operator, Key: u.Plan.ID.Key, Token: u.Plan.Token, Owner: u.Plan.Owner, Text: "undo: " + said}
+	return u.event(undone + said)
 }

@@ -32,6 +32,15 @@ type Summary struct {
 	Findings []Found
 	// Actions are the releases by a person, Gaps when nothing was looked at.
 	Actions, Gaps []inspect.Event
+	// Releases are the Actions together with what [Recording.SummariseWith] was told,
+	// oldest first.
+	Releases []Release
+	// Waits are when somebody waited for a lock, the longest first. Of each lock the three
+	// longest are kept; WaitCount counts all.
+	Waits     []Wait
+	WaitCount int
+	// Breaks are the times that nobody recorded, oldest first.
+	Breaks []Break
 	// Missed counts the events that were not recorded.
 	Missed uint64
 }
@@ -57,6 +66,8 @@ type LockSummary struct {
 	// back.
 	Worst            inspect.Finding
 	Acted, Forgotten bool
+	// Awaited says that somebody waited for the lock.
+	Awaited bool
 }
 
 // Perhaps reports whether the key may be data.
@@ -65,6 +76,7 @@ func (l *LockSummary) Perhaps() bool { return l.Worst.ID == string(inspect.Perha
 // Hold is one time that somebody held a lock. What was held at an end of the
 // recording was so for longer: Before is set if it may have begun earlier, and
 // Ended is empty if it had not ended, and Operator if it was released by force.
+// Ended is Gap if the hold was last seen at To, before a [Break].
 // Late is set if it may have ended earlier, unseen. Text is what the event said that
 // ended it.
 type Hold struct {
@@ -80,7 +92,7 @@ func (h Hold) For() time.Duration { return h.To.Sub(h.From) }
 
 // Longer reports whether it may have been held for longer than that: it had begun
 // before the recording, or had not ended with it.
-func (h Hold) Longer() bool { return h.Before || h.Ended == "" }
+func (h Hold) Longer() bool { return h.Before || h.Ended == "" || h.Ended == inspect.Gap }
 
 // Shortage is a time for which fewer nodes answered than are needed. Up is how
 // many did at the worst moment, of Of; Over is false if it was so at the end.
@@ -88,6 +100,7 @@ type Shortage struct {
 	Up, Needed, Of int
 	From, To       time.Time
 	Over           bool
+	Cut            bool // a [Break] began at To, so the end was not seen
 }
 
 // Outage is a time for which a node did not answer. Over is false if it had not
@@ -96,6 +109,7 @@ type Outage struct {
 	Node, Addr, Why string
 	From, To        time.Time
 	Over            bool
+	Cut             bool // a [Break] began at To, so the end was not seen
 }
 
 // Found is a finding and for how long it held. Key is empty for one about nodes.
@@ -107,20 +121,27 @@ type Found struct {
 	From, To time.Time
 	Over     bool
 	Once     bool
-	// Peak is the finding's last text while most waited for the lock.
-	Peak string
+	Cut      bool // a [Break] began at To, so the end was not seen
+	// Most is the largest number of waiters meanwhile, which was reached at Grew.
+	Most int
+	Grew time.Time
 
-	waiters int // then
+	token string // of the holder when the finding was last seen
 }
 
 // summing makes a summary.
 type summing struct {
 	out    *Summary
-	locks  map[string]*LockSummary
-	open   map[string]*Hold
-	down   map[string]*Outage
-	active []*Found
-	short  *Shortage // the present one, nil for none
+	locks  map[string]*lockSum
+	course course
+	// carried are the holds from before a seam, until it is known whether they go on.
+	carried  map[string]*Hold
+	queues   map[string]*queue
+	releases map[string][]*Release // by key
+	open     map[string]*Hold
+	down     map[string]*Outage
+	active   []*Found
+	short    *Shortage // the present one, nil for none
 	// early counts the looks until one knew all locks; see heldBefore.
 	early int
 	// What happened at one moment, and the last of each kind and node.
@@ -132,19 +153,27 @@ type summing struct {
 
 func newSumming() *summing {
 	return &summing{
-		out: &Summary{}, locks: make(map[string]*LockSummary), open: make(map[string]*Hold), down: make(map[string]*Outage),
+		out: &Summary{}, locks: make(map[string]*lockSum), open: make(map[string]*Hold), down: make(map[string]*Outage),
 		moments: make(map[string]*moment), restarted: make(map[string]bool),
+		carried: make(map[string]*Hold), queues: make(map[string]*queue), releases: make(map[string][]*Release),
 	}
 }
 
 // Summarise goes through the recording from a moment on, from its beginning if
 // that is the zero time.
-func (r *Recording) Summarise(from time.Time) (*Summary, error) {
+func (r *Recording) Summarise(from time.Time) (*Summary, error) { return r.SummariseWith(from, nil) }
+
+// SummariseWith also takes in releases that are known from elsewhere, as from an audit file.
+func (r *Recording) SummariseWith(from time.Time, told []Release) (*Summary, error) {
 	first := 0
 	if !from.IsZero() {
 		first = r.Index(from)
 	}
 	m := newSumming()
+	m.course.starts = r.starts()
+	for _, one := range told {
+		m.releases[one.Key] = append(m.releases[one.Key], &one)
+	}
 	n := first
 	err := r.Scan(first, func(f *Frame) error {
 		m.frame(f, n == first, n == first || f.found)
@@ -163,7 +192,11 @@ func (m *summing) frame(f *Frame, first, fresh bool) {
 	if s.Looks++; first {
 		s.From = f.At
 	}
-	s.To, s.Missed = f.At, s.Missed+f.Missed
+	if !first && m.course.stale(f) {
+		return
+	}
+	seam := !first && m.seam(f)
+	s.To, s.Missed = later(s.To, f.At), s.Missed+f.Missed
 	m.nodes(f, first)
 	m.shortage(f)
 	if !first { // what was before the beginning is no part of it
@@ -177,33 +210,9 @@ func (m *summing) frame(f *Frame, first, fresh bool) {
 	}
 	s.Target = f.Target()
 	s.Target.Nodes = slices.Clone(s.Target.Nodes)
-	m.findings(f, fresh)
-}
-
-// earlyMost is how many looks are gone through for locks that were held before, where
-// none knows all locks, as when a node is down from the beginning.
-const earlyMost = 30
-
-// heldBefore finds the locks that were held when the recording began. No event tells
-// of them, and of very many the nodes have not all been asked in the first look.
-func (m *summing) heldBefore(f *Frame) {
-	if m.early >= earlyMost {
-		return
-	}
-	if m.early++; f.complete() {
-		m.early = earlyMost
-	}
-	f.Locks(func(l *inspect.Lock) {
-		o, ok := l.Holder()
-		if !ok || !o.Holds || m.open[l.ID.Key] != nil {
-			return
-		}
-		h := &Hold{Owner: o.Name, Token: o.Token, From: l.HeldSince, Before: l.HeldIsMinimum}
-		if h.From.IsZero() {
-			h.From, h.Before = f.At, true
-		}
-		m.open[l.ID.Key] = h
-	})
+	m.waits(f)
+	m.findings(f, fresh || seam, seam)
+	m.course.pass(f)
 }
 
 // targetsMost is how many deployments before the last are kept.
@@ -238,7 +247,7 @@ func (m *summing) shortage(f *Frame) {
 	t := f.Target()
 	up, needed := t.Up(), t.Needed()
 	switch {
-	case slices.ContainsFunc(t.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }):
+	case f.pending():
 	case up < needed && m.short == nil:
 		m.short = &Shortage{Up: up, Needed: needed, Of: len(t.Nodes), From: f.At}
 	case up < needed:
@@ -251,21 +260,13 @@ func (m *summing) shortage(f *Frame) {
 
 func (m *summing) event(e *inspect.Event) {
 	switch e.Kind {
-	case inspect.Taken:
-		m.close(e, "")
-		m.open[e.Key] = &Hold{Owner: e.Owner, Token: e.Token, From: e.At, Before: e.Late()}
-	case inspect.HandedOver:
-		m.close(e, inspect.HandedOver)
-		m.of(e.Key).HandOvers++
-		m.open[e.Key] = &Hold{Owner: e.Owner, Token: e.Token, From: e.At, Before: e.Late()}
+	case inspect.Taken, inspect.HandedOver:
+		m.taken(e)
 	case inspect.Released, inspect.Ended, inspect.WentSplit:
+		m.resume(e.Key, e.Token, time.Time{})
 		m.close(e, e.Kind)
 	case inspect.Operator:
-		if e.Forced() {
-			m.forced(e)
-		}
-		m.of(e.Key).Acted = true
-		m.out.Actions = append(m.out.Actions, *e)
+		m.acted(*e)
 	case inspect.NodeWentUp:
 		m.restarted[e.Node] = e.Restarted()
 	case inspect.Gap:
@@ -273,70 +274,20 @@ func (m *summing) event(e *inspect.Event) {
 	}
 }
 
-func (m *summing) of(key string) *LockSummary {
-	l, ok := m.locks[key]
-	if !ok {
-		l = &LockSummary{Key: key}
-		m.locks[key] = l
-	}
-	return l
-}
-
-// close ends the hold of an event's lock, if it was held.
-func (m *summing) close(e *inspect.Event, how inspect.EventKind) {
-	h, ok := m.open[e.Key]
-	if !ok {
-		return
-	}
-	delete(m.open, e.Key)
-	if e.Forgotten() {
-		m.of(e.Key).Forgotten = true
-	}
-	h.To, h.Ended, h.Text, h.Late = e.At, how, e.Text, e.Late()
-	if to := h.From.Add(e.Held.Value); e.Held.Known && !h.Before && to.Before(h.To) {
-		h.To = to // it had ended before anybody looked
-	}
-	m.add(e.Key, *h)
-}
-
-// forced ends the hold of an event's token by the hand of an operator, also if its
-// end was seen before that was told.
-func (m *summing) forced(e *inspect.Event) {
-	if h, ok := m.open[e.Key]; ok && h.Token == e.Token {
-		m.close(e, inspect.Operator)
-		return
-	}
-	holds := m.of(e.Key).Holds
-	for n := len(holds) - 1; n >= 0; n-- {
-		if holds[n].Token == e.Token {
-			holds[n].Ended = inspect.Operator
-			return
-		}
-	}
-}
-
-func (m *summing) add(key string, h Hold) {
-	l := m.of(key)
-	l.Count++
-	l.Total += h.For()
-	l.Longer, l.Shorter = l.Longer || h.Longer(), l.Shorter || h.Late
-	if l.Count == 1 || h.For() > l.Longest.For() {
-		l.Longest = h
-	}
-	l.Holds = append(l.Holds[max(0, len(l.Holds)+1-holdsKept):], h)
-}
-
-func (m *summing) findings(f *Frame, fresh bool) {
+func (m *summing) findings(f *Frame, fresh, seam bool) {
 	kept := m.active[:0]
 	for _, a := range m.active {
+		was := *a
 		there, other := m.still(f, a)
-		if there {
+		if there && (!seam || a.token == was.token) {
 			kept = append(kept, a)
 			continue
 		}
 		fresh = fresh || other
-		a.To, a.Over = f.At, true
-		m.out.Findings = append(m.out.Findings, *a)
+		if was.To, was.Over, was.Cut = f.At, true, seam; seam {
+			was.To = m.course.last
+		}
+		m.out.Findings = append(m.out.Findings, was)
 	}
 	m.active = kept
 	lasting := make([]*inspect.NodeFinding, 0, 16)
@@ -362,8 +313,11 @@ func (m *summing) findings(f *Frame, fresh bool) {
 		add(Found{Finding: n.Finding, Nodes: n.Nodes})
 	}
 	f.Locks(func(l *inspect.Lock) {
+		for n := range l.Owners { // also without a quorum, as in a split
+			m.saw(l.ID.Key, l.Owners[n].Token)
+		}
 		for _, one := range l.Findings {
-			add(Found{Finding: one, Key: l.ID.Key, Peak: one.Text, waiters: l.Waiters.Value})
+			add(Found{Finding: one, Key: l.ID.Key, Most: l.Waiters.Value, Grew: f.At, token: holderToken(l)})
 			if w := m.of(l.ID.Key); w.Worst.ID == "" || one.Severity.Rank() < w.Worst.Severity.Rank() {
 				w.Worst = one
 			}
@@ -379,8 +333,8 @@ func (m *summing) still(f *Frame, a *Found) (there, other bool) {
 		if l := f.find(a.Key); l != nil {
 			for _, one := range l.Findings {
 				if one.ID == a.ID {
-					if l.Waiters.Value >= a.waiters {
-						a.Peak, a.waiters = one.Text, l.Waiters.Value
+					if a.token = holderToken(l); l.Waiters.Value > a.Most {
+						a.Most, a.Grew = l.Waiters.Value, f.At
 					}
 					return one.Severity == a.Severity, true
 				}
@@ -393,15 +347,18 @@ func (m *summing) still(f *Frame, a *Found) (there, other bool) {
 			return n.Severity == a.Severity, true
 		}
 	}
-	return slices.ContainsFunc(a.Nodes, func(name string) bool { _, silent := m.down[name]; return silent }), false
+	return f.pending() || slices.ContainsFunc(a.Nodes, func(name string) bool { _, silent := m.down[name]; return silent }), false
 }
 
 func (m *summing) end() {
 	s := m.out
+	m.dropCarried()
 	for key, h := range m.open {
-		h.To = s.To
-		m.add(key, *h)
+		h.To = m.course.last
+		m.add(key, h)
 	}
+	m.endWaits()
+	m.endReleases()
 	if m.short != nil {
 		m.short.To = s.To
 		s.Shortages = append(s.Shortages, *m.short)
@@ -426,7 +383,7 @@ func (m *summing) end() {
 	s.Findings = together(s.Findings)
 	for _, l := range m.locks {
 		if l.Count > 0 || l.Acted || l.Worst.ID != "" {
-			s.Locks = append(s.Locks, *l)
+			s.Locks = append(s.Locks, l.summary())
 		}
 	}
 	trouble := func(l *LockSummary) int {

@@ -76,6 +76,13 @@ type identity struct {
 	sudo string // the user who became name by sudo, "" for none
 }
 
+func (i identity) String() string {
+	if i.sudo != "" {
+		return i.sudo + " as " + i.name
+	}
+	return i.name
+}
+
 func whoami(env settings.Environment) identity {
 	name := env.First("USER", "LOGNAME", "USERNAME")
 	if u, err := user.Current(); err == nil && u.Username != "" {
@@ -174,6 +181,9 @@ func (r *audited) Execute(ctx context.Context, p inspect.Plan, dryRun bool) insp
 			})
 		}
 		return refused
+	}
+	if r.audit != nil {
+		p.Operator = r.audit.identity.String()
 	}
 	return r.inspector.Execute(ctx, p, false)
 }

@@ -39,18 +39,20 @@ The recording of several deployments is a folder.
   :jump T        to a time of day such as 12:30, by +5m or -30s, to start or end
   F              follow the end of a recording that is still being written
 
---export writes a report of what was held, by whom and how long, of nodes that
-did not answer, of findings, and of what operators did. No file is overwritten.
+--export writes a report: who waited for which lock, who held it, which nodes did
+not answer, what operators released, and what nobody recorded. No file is
+overwritten. A release by another dlock process stands in that process's audit
+file. With --audit FILE the report has its time, operator and reason.
 
-docs/recording.md describes the format. A recording holds the tokens of locks, so
-its file is its owner's alone.
+A recording holds the tokens of locks, so only its owner can read the file.
+docs/recording.md tells more.
 
-Exit codes: 2 the file cannot be opened; 8 --export: parts of it cannot be read.`
+Exit codes: 2 the file cannot be opened; 8 --export: some lines cannot be read.`
 
 const replayExamples = `  dlock --record incident.rec
   dlock replay incident.rec
   dlock replay incident.rec --at 12:30
-  dlock replay incident.rec --export report.md
+  dlock replay incident.rec --export report.md --audit audit.jsonl
   dlock ls --from incident.rec --at 12:30:05
   dlock watch --from incident.rec --event split,node-down`
 
@@ -153,7 +155,11 @@ func (p *program) addReport(b *bytes.Buffer, r *record.Recording, name, given st
 		return err
 	}
 	first, _ := r.Span()
-	sum, err := r.Summarise(at)
+	audit, err := p.readAudit()
+	if err != nil {
+		return usage("the file of --audit cannot be read: %s", err)
+	}
+	sum, err := r.SummariseWith(at, audit.releases)
 	if err != nil {
 		return exitWith(exitFailure, "the recording cannot be read: %s", err)
 	}
@@ -165,7 +171,7 @@ func (p *program) addReport(b *bytes.Buffer, r *record.Recording, name, given st
 	if p.deployment != "" {
 		name = p.deployment + " in " + name
 	}
-	writeReport(b, text.CleanMax(name, 200), []text.Safe{gone, twiceText(r)}, sum)
+	writeReport(b, text.CleanMax(name, 200), []text.Safe{gone, twiceText(r), audit.note()}, sum, audit.read)
 	return nil
 }
 

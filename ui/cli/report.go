@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,12 +29,14 @@ type report struct {
 	b *bytes.Buffer
 	// day is the layout of moments: with the date if there are several.
 	day string
+	// audited says that an audit file was read.
+	audited bool
 }
 
 // writeReport writes the report of a recording of that name. notes say what is to be
 // known of the recording itself; empty ones are left out.
-func writeReport(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary) {
-	r := report{b: b, day: "15:04:05"}
+func writeReport(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary, audited bool) {
+	r := report{b: b, day: "15:04:05", audited: audited}
 	if s.From.Format(time.DateOnly) != s.To.Format(time.DateOnly) {
 		r.day = "2006-01-02 15:04:05"
 	}
@@ -53,8 +54,9 @@ func writeReport(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.S
 	}
 	r.target(s)
 	r.overview(s)
-	r.actions(s)
+	r.waits(s)
 	r.nodes(s)
+	r.actions(s)
 	r.findings(s)
 	r.locks(s)
 	r.holds(s)
@@ -152,90 +154,6 @@ func capital(s string) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-func (r report) overview(s *record.Summary) {
-	locks, holds, handOvers, perhaps := 0, 0, 0, 0
-	for _, l := range s.Locks {
-		if l.Perhaps() {
-			perhaps++
-		} else if l.Count > 0 {
-			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
-		}
-	}
-	r.heading("In short")
-	r.line("* %s held %s, with %s", count(locks, "lock"), count(holds, "time"), count(handOvers, "hand-over"))
-	if perhaps > 0 {
-		r.line("* Not counted: %s", words.Unsure(perhaps))
-	}
-	for _, o := range s.Shortages[:min(reportShort, len(s.Shortages))] {
-		which := "no lock"
-		if s.Target.Topology == inspect.Cluster {
-			which = "not every lock"
-		}
-		r.line("* **Too few nodes answered** %s: %d of %d, and %s, so %s could be taken or renewed", r.while(o.From, o.To, o.Over), o.Up, o.Of, needed(o.Needed), which)
-	}
-	for _, o := range s.Outages[:min(reportShort, len(s.Outages))] {
-		r.line("* %s did not answer %s", inMarkdown(text.Clean(o.Node)), r.while(o.From, o.To, o.Over))
-	}
-	r.forgotten(s)
-	serious := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool { return f.Severity != inspect.High })
-	// Who was kept waiting is what a report is read for.
-	slices.SortStableFunc(serious, func(a, b record.Found) int { return weightInShort(&b) - weightInShort(&a) })
-	for _, f := range serious[:min(reportShort, len(serious))] {
-		when := r.while(f.From, f.To, f.Over)
-		if f.Once {
-			when = "at " + f.From.Format(r.day)
-		}
-		if f.ID == inspect.WordBlocking {
-			when += ". At the worst: **" + inMarkdown(text.CleanMax(f.Peak, 500)) + "**"
-		}
-		r.line("* %s: %s %s", r.about(&f), inMarkdown(text.Clean(f.ID)), when)
-	}
-	if more := max(0, len(s.Shortages)-reportShort) + max(0, len(s.Outages)-reportShort) + max(0, len(serious)-reportShort); more > 0 {
-		r.line("* %s, see below", count(more, "more such thing"))
-	}
-	forced := 0
-	for i := range s.Actions {
-		if s.Actions[i].Forced() {
-			forced++
-		}
-	}
-	if forced > 0 {
-		r.line("* %s by an operator", count(forced, "release"))
-	}
-	if vain := len(s.Actions) - forced; vain > 0 {
-		r.line("* %s by an operator, in vain", count(vain, "release"))
-	}
-}
-
-func weightInShort(f *record.Found) int {
-	if f.ID == inspect.WordBlocking {
-		return 1
-	}
-	return 0
-}
-
-// forgotten tells which locks were gone when nodes came back.
-func (r report) forgotten(s *record.Summary) {
-	n, keys := 0, []string{}
-	for _, l := range s.Locks {
-		if l.Forgotten {
-			if n++; n <= reportShort {
-				keys = append(keys, reportKey(l.Key))
-			}
-		}
-	}
-	if n > reportShort {
-		keys = append(keys, "…")
-	}
-	least := ""
-	if s.Missed > 0 {
-		least = "at least "
-	}
-	if n > 0 {
-		r.line("* **"+least+"%s gone when nodes came back**, whose holders may have worked on: %s", count(n, "held lock"), strings.Join(keys, ", "))
-	}
-}
-
 // about is what a finding is about.
 func (r report) about(f *record.Found) string {
 	if f.Key != "" {
@@ -244,17 +162,58 @@ func (r report) about(f *record.Found) string {
 	return inMarkdown(text.Clean(strings.Join(f.Nodes, ", ")))
 }
 
+// waits lists the waiters that are known by name.
+func (r report) waits(s *record.Summary) {
+	rows := 0
+	for _, w := range s.Waits {
+		for _, one := range w.Waiters {
+			if rows++; rows == 1 {
+				r.heading("Who waited longest")
+				r.table("Lock", "Waiter", "From", "For", "Then")
+			}
+			if rows <= reportLocks {
+				r.row(reportKey(w.Key), r.who(one.Owner, one.Token), r.clock(one.From), string(words.Lasted(one.For(), one.Longer(), false)), r.waitEnd(one))
+			}
+		}
+	}
+	r.more(reportLocks, rows)
+}
+
+func (r report) waitEnd(w record.Hold) string {
+	switch w.Ended {
+	case inspect.Taken:
+		return "got the lock at " + r.clock(w.To)
+	case inspect.Gap:
+		return "last seen waiting at " + r.clock(w.To) + ", before a gap"
+	case "":
+		return "still waited at the end"
+	}
+	return "left the queue at " + r.clock(w.To) + ", and was not seen to hold the lock"
+}
+
+func (r report) clock(at time.Time) string { return at.Format(r.day) }
+
 func (r report) actions(s *record.Summary) {
-	if len(s.Actions) == 0 {
+	if len(s.Releases) == 0 {
 		return
 	}
 	r.heading("What operators did")
-	r.table("When", "Lock", "Holder", "What")
-	for _, e := range s.Actions[:min(reportEvents, len(s.Actions))] {
-		r.row(e.At.Format(r.day), reportKey(e.Key), r.who(e.Owner, e.Token), inMarkdown(text.CleanMax(e.Text, 300)))
+	r.table("Sent", "Lock", "Holder", "Operator", "Reason", "Outcome")
+	for _, e := range s.Releases[:min(reportEvents, len(s.Releases))] {
+		holder, outcome := r.who(e.Owner, e.Token), prose(e.Outcome)
+		if !e.Seen {
+			holder += " (not in the recording)"
+		}
+		if e.Undo {
+			outcome = "undo: " + outcome
+		}
+		r.row(r.clock(e.At), reportKey(e.Key), holder, cmp.Or(prose(e.Operator), "not known"), cmp.Or(prose(e.Reason), "-"), outcome)
 	}
-	r.more(reportEvents, len(s.Actions))
+	r.more(reportEvents, len(s.Releases))
 }
+
+// prose is a sentence from outside, for a report.
+func prose(raw string) string { return inMarkdown(text.CleanMax(raw, 300)) }
 
 func (r report) nodes(s *record.Summary) {
 	if len(s.Outages) == 0 {
@@ -264,14 +223,16 @@ func (r report) nodes(s *record.Summary) {
 	r.line("A silent node is asked again every few seconds only, so it may have been back a little earlier.\n")
 	r.table("Node", "From", "For", "Why")
 	for _, o := range s.Outages[:min(reportEvents, len(s.Outages))] {
-		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day), r.lasted(o.To.Sub(o.From), o.Over), inMarkdown(text.CleanMax(o.Why, 300)))
+		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day), r.lasted(o.To.Sub(o.From), o.Over, o.Cut), inMarkdown(text.CleanMax(o.Why, 300)))
 	}
 	r.more(reportEvents, len(s.Outages))
 }
 
 // while is when something was so, in a sentence.
-func (r report) while(from, to time.Time, over bool) string {
+func (r report) while(from, to time.Time, over, cut bool) string {
 	switch {
+	case cut:
+		return "from " + r.clock(from) + " until a gap began at " + r.clock(to)
 	case over:
 		return "from " + from.Format(r.day) + " on for " + string(text.Duration(to.Sub(from)))
 	case from.Equal(to):
@@ -281,8 +242,10 @@ func (r report) while(from, to time.Time, over bool) string {
 }
 
 // lasted is how long something was so; what was so at the end may go on.
-func (r report) lasted(d time.Duration, over bool) string {
+func (r report) lasted(d time.Duration, over, cut bool) string {
 	switch {
+	case cut:
+		return string(text.Duration(d)) + ", up to a gap"
 	case over:
 		return string(text.Duration(d))
 	case d == 0:
@@ -296,12 +259,16 @@ func (r report) findings(s *record.Summary) {
 		return
 	}
 	r.heading("Findings")
-	r.line("Each in the words in which it was told at first.\n")
+	r.line("Each finding has the words and figures of the moment in From.\n")
 	r.table("From", "For", "Severity", "About", "What", "Advice")
 	for _, f := range s.Findings[:min(reportFindings, len(s.Findings))] {
-		lasted := r.lasted(f.To.Sub(f.From), f.Over)
+		lasted := r.lasted(f.To.Sub(f.From), f.Over, f.Cut)
 		if f.Once {
 			lasted = "-"
+		}
+		// What was said at first would seem to hold for as long as the finding did.
+		if before, ok := strings.CutSuffix(f.Text, ", and their number keeps growing."); ok {
+			f.Text = fmt.Sprintf("%s. Their number grew until %s, to %d.", before, r.clock(f.Grew), f.Most)
 		}
 		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f),
 			inMarkdown(text.Clean(f.ID))+": "+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
@@ -314,7 +281,7 @@ func (r report) locks(s *record.Summary) {
 		return
 	}
 	r.heading("Locks")
-	r.line("Those in trouble first, then by the longest hold.\n")
+	r.line("Locks in trouble come first, then the locks with the longest holds.\n")
 	r.table("Lock", "Held", "In all", "Longest", "By", "Hand-overs", "Worst finding")
 	for _, l := range s.Locks[:min(reportLocks, len(s.Locks))] {
 		held, all, longest, by := "-", "-", "-", "-"
@@ -340,10 +307,10 @@ func (r report) holdFor(h record.Hold) string {
 func (r report) holds(s *record.Summary) {
 	shown := 0
 	for _, l := range s.Locks {
-		if shown == reportDetails || !l.Acted && !l.Forgotten && (l.Worst.ID == "" || l.Perhaps()) {
-			break // those in trouble come first
+		if shown == reportDetails {
+			break
 		}
-		if len(l.Holds) == 0 {
+		if len(l.Holds) == 0 || !l.Acted && !l.Forgotten && !l.Awaited && (l.Worst.ID == "" || l.Perhaps()) {
 			continue
 		}
 		if shown == 0 {
@@ -355,18 +322,52 @@ func (r report) holds(s *record.Summary) {
 			r.line("The last %d of %s.\n", len(l.Holds), count(l.Count, "hold"))
 		}
 		r.table("From", "For", "Holder", "Ended")
-		for _, h := range l.Holds {
+		for n, h := range l.Holds {
+			if n > 0 {
+				r.breaksBetween(s, l.Holds[n-1], h)
+			}
 			r.row(h.From.Format(r.day), r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HowEnded(h.Ended, h.Text)))
 		}
 		r.line("")
 	}
 }
 
+// breaksBetween adds a row for each gap in which others may have held a lock.
+func (r report) breaksBetween(s *record.Summary, before, after record.Hold) {
+	for _, b := range s.Breaks {
+		from, to := b.From, b.To
+		if before.To.After(from) {
+			from = before.To
+		}
+		if after.From.Before(to) {
+			to = after.From
+		}
+		if from.Before(to) {
+			r.row(r.clock(from), string(text.Duration(to.Sub(from))), "*not known*", "*gap: nobody recorded*")
+		}
+	}
+}
+
+func (r report) breakText(b record.Break) string {
+	return fmt.Sprintf("from %s to %s (%s)", r.clock(b.From), r.clock(b.To), text.Duration(b.To.Sub(b.From)))
+}
+
 func (r report) gaps(s *record.Summary) {
-	if len(s.Gaps) == 0 && s.Missed == 0 {
+	if len(s.Gaps)+len(s.Breaks) == 0 && s.Missed == 0 {
 		return
 	}
 	r.heading("What was not seen")
+	if len(s.Breaks) > 0 {
+		r.line("A hold or a wait that began and ended within a gap is missing. A holder or a waiter with the same token on both sides of a gap counts as having stayed.\n")
+	}
+	for _, b := range s.Breaks[:min(reportEvents, len(s.Breaks))] {
+		why := "nobody recorded"
+		if b.Damaged {
+			why = "the recording cannot be read"
+		}
+		r.line("* Gap %s: %s", r.breakText(b), why)
+	}
+	r.more(reportEvents, len(s.Breaks))
 	for _, e := range s.Gaps[:min(reportEvents, len(s.Gaps))] {
 		r.line("* %s: %s", e.At.Format(r.day), inMarkdown(text.CleanMax(e.Text, 300)))
 	}

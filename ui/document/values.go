@@ -64,6 +64,9 @@ func (k Key) raw() string {
 	return valueOf(k.Value)
 }
 
+// RawKey is the key's own bytes.
+func RawKey(k Key) string { return k.raw() }
+
 // token is a [Key] under the names that a token has.
 type token struct {
 	Value  *string `json:"token"`

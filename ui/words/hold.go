@@ -28,6 +28,8 @@ func HowEnded(kind inspect.EventKind, said string) text.Safe {
 	switch kind {
 	case "":
 		return "not before the end"
+	case inspect.Gap:
+		return "not seen, because of a gap"
 	case inspect.Operator:
 		return "released by force"
 	case inspect.WentSplit:

@@ -1,0 +1,153 @@
+package record
+
+import (
+	"time"
+
+	"dlock/inspect"
+)
+
+// lockSum is a LockSummary in the making. Holds are shared with the waits that they
+// caused, since a release by force is told after the hold has ended.
+type lockSum struct {
+	LockSummary
+	holds   []*Hold
+	longest *Hold
+	waits   []*queue
+}
+
+func (l *lockSum) summary() LockSummary {
+	out := l.LockSummary
+	for _, h := range l.holds {
+		out.Holds, out.Longest = append(out.Holds, *h), *l.longest
+	}
+	return out
+}
+
+func (m *summing) of(key string) *lockSum {
+	l, ok := m.locks[key]
+	if !ok {
+		l = &lockSum{LockSummary: LockSummary{Key: key}}
+		m.locks[key] = l
+	}
+	return l
+}
+
+func holderToken(l *inspect.Lock) string {
+	o, _ := l.Holder()
+	return o.Token
+}
+
+// earlyMost is how many looks are gone through for locks that were held before, where
+// none knows all locks, as when a node is down from the beginning.
+const earlyMost = 30
+
+// heldBefore finds the locks that were held when a run began. No event tells
+// of them, and of very many the nodes have not all been asked in the first look.
+func (m *summing) heldBefore(f *Frame) {
+	if m.early >= earlyMost {
+		return
+	}
+	f.Locks(func(l *inspect.Lock) {
+		key := l.ID.Key
+		o, ok := l.Holder()
+		if !ok || !o.Holds || m.open[key] != nil || m.resume(key, o.Token, o.Since) {
+			return
+		}
+		h := &Hold{Owner: o.Name, Token: o.Token, From: l.HeldSince, Before: l.HeldIsMinimum}
+		if h.From.IsZero() {
+			h.From, h.Before = f.At, true
+		}
+		// A new run may take the time in a token for the grant, while the run before
+		// saw that somebody else still had the lock then.
+		if old := m.of(key).holds; len(old) > 0 && !l.Shared {
+			if last := old[len(old)-1]; h.From.Before(last.To) && last.To.Before(f.At) {
+				h.From, h.Before = f.At, true
+			}
+		}
+		m.open[key] = h
+	})
+	if m.early++; f.complete() || m.early == earlyMost {
+		m.early = earlyMost
+		m.dropCarried()
+	}
+}
+
+// resume reports whether the hold from before a seam goes on with this token, and ends
+// the hold if not. since is when the token says it was taken, if it does.
+func (m *summing) resume(key, token string, since time.Time) bool {
+	h := m.carried[key]
+	if h == nil {
+		return false
+	}
+	if h.Token != token || since.After(h.To.Add(clocksApart)) {
+		m.drop(key, h)
+		return false
+	}
+	delete(m.carried, key)
+	m.open[key] = h
+	return true
+}
+
+// drop ends a hold that was not seen again after a seam.
+func (m *summing) drop(key string, h *Hold) {
+	delete(m.carried, key)
+	h.Ended = inspect.Gap
+	m.explain(key, h, h.To, m.out.To)
+	m.add(key, h)
+}
+
+func (m *summing) dropCarried() {
+	for key, h := range m.carried {
+		m.drop(key, h)
+	}
+}
+
+// taken begins the hold of an event's token.
+func (m *summing) taken(e *inspect.Event) {
+	if m.resume(e.Key, e.Token, time.Time{}) {
+		return
+	}
+	var how inspect.EventKind
+	if e.Kind == inspect.HandedOver {
+		how = e.Kind
+		m.of(e.Key).HandOvers++
+	}
+	m.close(e, how)
+	m.open[e.Key] = &Hold{Owner: e.Owner, Token: e.Token, From: e.At, Before: e.Late()}
+}
+
+// close ends the hold of an event's lock, if it was held.
+func (m *summing) close(e *inspect.Event, how inspect.EventKind) {
+	h, ok := m.open[e.Key]
+	if !ok {
+		return
+	}
+	delete(m.open, e.Key)
+	if e.Forgotten() {
+		m.of(e.Key).Forgotten = true
+	}
+	h.To, h.Ended, h.Text, h.Late = e.At, how, e.Text, e.Late()
+	// It may have ended before anybody looked, but not before the last look of another run.
+	if to := h.From.Add(e.Held.Value); e.Held.Known && !h.Before && to.Before(h.To) && !m.brokenSince(h.From) {
+		h.To = to
+	}
+	m.explain(e.Key, h, e.Earliest().Add(-m.course.pause), e.At)
+	m.add(e.Key, h)
+}
+
+func (m *summing) brokenSince(at time.Time) bool {
+	all := m.out.Breaks
+	return len(all) > 0 && all[len(all)-1].To.After(at)
+}
+
+func (m *summing) add(key string, h *Hold) {
+	l := m.of(key)
+	l.Count++
+	l.Total += h.For()
+	l.Longer, l.Shorter = l.Longer || h.Longer(), l.Shorter || h.Late
+	if l.Count == 1 || h.For() > l.longest.For() {
+		l.longest = h
+	}
+	l.holds = append(l.holds[max(0, len(l.holds)+1-holdsKept):], h)
+	m.saw(key, h.Token)
+}

@@ -1,0 +1,125 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+)
+
+// Release is a release by force that an operator tried, or the undo of a release.
+type Release struct {
+	At         time.Time // when it was sent
+	Key, Owner string
+	// Names reports whether a token is the one that was meant. An audit file has only a hash.
+	Names func(token string) bool
+	// Operator and Reason are "" where they are not known.
+	Operator, Reason, Outcome string
+	// Done says that the lock was released, or put back by an Undo.
+	Undo, Done bool
+	// Seen says that the recording knows the holder, whose Token this is.
+	Seen  bool
+	Token string
+
+	ended, recorded bool // it has ended a hold; an event tells of it
+}
+
+const (
+	// clocksApart is by how much the clocks of two machines are taken to differ.
+	clocksApart = 2 * time.Second
+	// toldWithin is how long after its sending a release shows in a recording.
+	toldWithin = 10 * time.Second
+)
+
+func (r *Release) names(token string) bool { return r.Names != nil && r.Names(token) }
+
+// saw notes that the recording knows a token of a lock.
+func (m *summing) saw(key, token string) {
+	for _, r := range m.releases[key] {
+		if !r.Seen && r.names(token) {
+			r.Seen, r.Token = true, token
+		}
+	}
+}
+
+// explain looks for the release that ended a hold, whose end lies between two moments.
+func (m *summing) explain(key string, h *Hold, earliest, latest time.Time) {
+	var cause *Release
+	for _, r := range m.releases[key] {
+		switch {
+		case !r.Done || r.ended || !r.names(h.Token):
+		case r.At.Before(later(h.From, earliest.Add(-toldWithin)).Add(-clocksApart)) || r.At.After(latest.Add(clocksApart)):
+		case !r.Undo:
+			cause = cmp.Or(cause, r)
+		case r.At.Before(latest):
+			cause = nil
+		}
+	}
+	if cause == nil {
+		return
+	}
+	cause.ended, h.Ended, h.Late = true, inspect.Operator, false
+	if h.To = later(h.From, cause.At); h.To.After(latest) {
+		h.To = latest
+	}
+}
+
+// acted takes in what an operator did in the process that recorded.
+func (m *summing) acted(e inspect.Event) {
+	if e.Forced() {
+		m.forced(&e)
+	}
+	m.out.Actions = append(m.out.Actions, e)
+	outcome, operator, undo := e.Deed()
+	done := e.Forced() || undo && strings.HasPrefix(outcome, string(inspect.OutPutBack))
+	n := slices.IndexFunc(m.releases[e.Key], func(r *Release) bool {
+		return !r.recorded && r.Undo == undo && r.Done == done && r.names(e.Token) && e.At.Sub(r.At).Abs() < toldWithin
+	})
+	if n < 0 {
+		n = len(m.releases[e.Key])
+		m.releases[e.Key] = append(m.releases[e.Key], &Release{At: e.At, Key: e.Key, Owner: e.Owner, Operator: operator, Undo: undo, Done: done})
+	}
+	r := m.releases[e.Key][n]
+	r.recorded, r.Seen, r.Token, r.Outcome = true, true, e.Token, outcome
+}
+
+// forced ends the hold of an event's token, also if that end was seen before the event
+// came. Some recordings have the time of the outcome in the event, seconds after the
+// sending. The event then gets the time of the hold's end, which is nearer.
+func (m *summing) forced(e *inspect.Event) {
+	if h, ok := m.open[e.Key]; ok && h.Token == e.Token && !h.From.After(e.At) {
+		m.close(e, inspect.Operator)
+		return
+	}
+	l := m.of(e.Key)
+	for _, h := range slices.Backward(l.holds) {
+		if h.Token != e.Token || h.From.After(e.At) {
+			continue
+		}
+		h.Ended = inspect.Operator
+		if late := e.At.Sub(h.To); late < 0 {
+			h.To, l.Total = e.At, l.Total+late
+		} else if late < toldWithin {
+			e.At = h.To
+		}
+		return
+	}
+}
+
+// endReleases lists the releases of the time that was summed up.
+func (m *summing) endReleases() {
+	s := m.out
+	for key, all := range m.releases {
+		for _, r := range all {
+			if !r.recorded && !r.ended && (r.At.Before(s.From) || r.At.After(s.To)) {
+				continue
+			}
+			if s.Releases = append(s.Releases, *r); r.Seen {
+				m.of(key).Acted = true
+			}
+		}
+	}
+	slices.SortStableFunc(s.Releases, func(a, b Release) int { return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Key, b.Key)) })
+}

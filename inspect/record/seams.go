@@ -1,0 +1,96 @@
+package record
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+)
+
+// Break is a time that nobody recorded, from the last look before it to the first look
+// after it. Damaged says that there are lines of that time, which cannot be read.
+type Break struct {
+	From, To time.Time
+	Damaged  bool
+}
+
+// course follows the looks to find seams. At a seam no events tell how a look came from
+// the look before: another run begins, or lines are lost.
+type course struct {
+	starts  map[int64]bool // the moments of the looks that follow a header
+	last    time.Time
+	seq     uint64
+	pause   time.Duration // the longest that is usual between two looks
+	damaged bool          // since last
+}
+
+func (r *Recording) starts() map[int64]bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	starts := make(map[int64]bool)
+	for _, p := range r.files {
+		for _, run := range p.spans {
+			starts[run.from] = true
+		}
+	}
+	return starts
+}
+
+// stale reports whether a frame only repeats the last look, in place of a damaged line.
+func (c *course) stale(f *Frame) bool {
+	c.damaged = c.damaged || f.damaged
+	return f.damaged
+}
+
+func (c *course) pass(f *Frame) {
+	if c.last, c.damaged = f.At, false; f.state != nil {
+		c.seq, c.pause = f.state.seq, 3*f.state.interval+time.Second
+	}
+}
+
+// seam reports whether there is a seam before a frame, and ends what cannot be followed
+// across it.
+func (m *summing) seam(f *Frame) bool {
+	c, s := &m.course, m.out
+	if f.state == nil {
+		return false
+	}
+	// A run also writes a header when its file is full, but then counts its looks on.
+	anew := c.starts[f.state.at] && (f.state.seq <= c.seq || f.At.Sub(c.last) > c.pause)
+	if !anew && !c.damaged && !f.At.Before(c.last) && f.state.seq >= c.seq {
+		return false
+	}
+	if f.At.After(s.To) {
+		s.Breaks = append(s.Breaks, Break{From: s.To, To: f.At, Damaged: c.damaged})
+	}
+	for key, h := range m.open {
+		h.To, m.carried[key] = c.last, h
+	}
+	for _, q := range m.queues {
+		q.Cut = true
+	}
+	for _, o := range m.down {
+		o.To, o.Over, o.Cut = c.last, true, true
+		s.Outages = append(s.Outages, *o)
+	}
+	if o := m.short; o != nil {
+		o.To, o.Over, o.Cut = c.last, true, true
+		s.Shortages = append(s.Shortages, *o)
+	}
+	clear(m.open)
+	clear(m.down)
+	m.short, m.early = nil, 0
+	return true
+}
+
+// pending reports whether a node has not been heard from yet, as when a run begins.
+func (f *Frame) pending() bool {
+	return slices.ContainsFunc(f.Target().Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending })
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

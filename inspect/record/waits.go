@@ -1,0 +1,217 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+)
+
+// What a summary keeps of waits: a busy lock has thousands.
+const (
+	waitsKept    = 3
+	waitersKept  = 10
+	blockersKept = 3
+)
+
+// Wait is a time during which the queue of a lock was never seen empty.
+type Wait struct {
+	Key      string
+	From, To time.Time
+	// Over is false if somebody waited at the end. Cut says that a [Break] began at To.
+	Over, Cut bool
+	// Most is the largest number of waiters at a time. Processes says that each of them
+	// may stand for several threads.
+	Most      int
+	Processes bool
+	// Holders are the holds that were in the way for longest, the worst first, of Holds in all.
+	Holders []Hold
+	Holds   int
+	// Waiters are the longest stays in the queue, the longest first, of Named in all. Ended
+	// is Taken for a waiter that got the lock, Released for a waiter that was not seen
+	// to, and else as in any [Hold].
+	Waiters []Hold
+	Named   int
+}
+
+// queue is a Wait in the making. To is when it was last seen, and Cut says that there
+// was a seam since.
+type queue struct {
+	Wait
+	look     int
+	waiting  map[string]*Hold // by token
+	holder   *Hold
+	blockers []*Hold // before holder
+}
+
+// awaited calls each for the locks that have waiters, without the cost of [Frame.Locks].
+func (f *Frame) awaited(each func(*inspect.Lock)) {
+	if f.alone != nil {
+		for _, l := range f.alone.Locks {
+			if l.Waiters.Value > 0 {
+				each(l)
+			}
+		}
+		return
+	}
+	for _, l := range f.state.locks {
+		if l != nil && l.Waiters.Value > 0 {
+			each(&l.Lock)
+		}
+	}
+}
+
+func (m *summing) waits(f *Frame) {
+	f.awaited(func(l *inspect.Lock) {
+		key := l.ID.Key
+		q, holder := m.queues[key], m.open[key]
+		if q != nil && q.Cut && !q.goesOn(l, holder) {
+			m.endWait(q, f.At)
+			q = nil
+		}
+		if q == nil {
+			q = &queue{Wait: Wait{Key: key, From: f.At}}
+			m.queues[key] = q
+		}
+		q.heldBy(holder)
+		q.see(l.WaiterList, holder, f.At)
+		q.look, q.To, q.Cut = m.out.Looks, f.At, false
+		q.Most, q.Processes = max(q.Most, l.Waiters.Value), l.WaitersAreProcesses
+	})
+	for key, q := range m.queues {
+		if q.look == m.out.Looks {
+			continue
+		}
+		// Neither silent nodes nor a run that has not asked yet tell that a queue is empty.
+		l := f.find(key)
+		if l != nil && l.State == inspect.Unknown || q.Cut && l == nil && m.early < earlyMost {
+			continue
+		}
+		m.endWait(q, f.At)
+	}
+}
+
+// goesOn reports whether a queue is still the same after a seam.
+func (q *queue) goesOn(l *inspect.Lock, holder *Hold) bool {
+	if len(l.WaiterList) == 0 {
+		return holder == q.holder
+	}
+	return slices.ContainsFunc(l.WaiterList, func(w dialect.Waiter) bool { return q.waiting[w.Token] != nil })
+}
+
+func (q *queue) heldBy(h *Hold) {
+	if h == q.holder {
+		return
+	}
+	if q.holder != nil && !slices.Contains(q.blockers, q.holder) {
+		q.Holds++
+		q.blockers = longest(append(q.blockers, q.holder), blockersKept, func(h *Hold) time.Duration {
+			to := q.To
+			if h.Ended != "" && h.To.Before(to) {
+				to = h.To
+			}
+			return to.Sub(later(h.From, q.From))
+		})
+	}
+	q.holder = h
+}
+
+// see takes in who stands in the queue at a moment.
+func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
+	now := make(map[string]*Hold, len(list))
+	for _, w := range list {
+		stay := cmp.Or(q.waiting[w.Token], now[w.Token])
+		if stay == nil {
+			stay = &Hold{Owner: w.Owner, Token: w.Token, From: w.Since}
+			if w.Since.IsZero() || w.Since.After(at) {
+				stay.From, stay.Before = at, true
+			}
+			if q.Named++; stay.From.Before(q.From) {
+				q.From = stay.From
+			}
+		}
+		stay.To, now[w.Token] = at, stay
+	}
+	for token, stay := range q.waiting {
+		switch {
+		case now[token] != nil:
+			continue
+		case q.Cut:
+			stay.Ended = inspect.Gap
+		case holder != nil && (holder.Token == token || holder.Owner != "" && holder.Owner == stay.Owner && holder.From.After(stay.From)):
+			stay.Ended, stay.To = inspect.Taken, later(stay.From, holder.From)
+		default:
+			stay.Ended, stay.To = inspect.Released, at
+		}
+		q.keep(*stay)
+	}
+	q.waiting = now
+}
+
+func (q *queue) keep(stay Hold) {
+	q.Waiters = append(q.Waiters, stay)
+	slices.SortFunc(q.Waiters, func(a, b Hold) int { return cmp.Or(cmp.Compare(b.For(), a.For()), strings.Compare(a.Token, b.Token)) })
+	q.Waiters = q.Waiters[:min(waitersKept, len(q.Waiters))]
+}
+
+// endWait ends a wait whose queue is found empty at a moment.
+func (m *summing) endWait(q *queue, at time.Time) {
+	q.see(nil, m.open[q.Key], at)
+	if q.Over = true; !q.Cut {
+		q.To = at
+	}
+	m.keepWait(q)
+}
+
+func (m *summing) keepWait(q *queue) {
+	delete(m.queues, q.Key)
+	q.heldBy(nil)
+	m.out.WaitCount++
+	l := m.of(q.Key)
+	l.Awaited, l.waits = true, longest(append(l.waits, q), waitsKept, func(q *queue) time.Duration { return q.To.Sub(q.From) })
+}
+
+func (m *summing) endWaits() {
+	s := m.out
+	for _, q := range m.queues {
+		if q.Cut {
+			m.endWait(q, s.To)
+			continue
+		}
+		for _, stay := range q.waiting {
+			q.keep(*stay)
+		}
+		m.keepWait(q)
+	}
+	for _, l := range m.locks {
+		for _, q := range l.waits {
+			for _, h := range q.blockers {
+				q.Holders = append(q.Holders, *h)
+			}
+			s.Waits = append(s.Waits, q.Wait)
+		}
+	}
+	slices.SortStableFunc(s.Waits, func(a, b Wait) int { return cmp.Or(cmp.Compare(b.worst(), a.worst()), strings.Compare(a.Key, b.Key)) })
+}
+
+// worst is for how long somebody was kept waiting. The queue of a busy lock is never
+// empty, yet nobody waits there for long.
+func (w *Wait) worst() time.Duration {
+	all := w.To.Sub(w.From)
+	switch {
+	case len(w.Waiters) > 0:
+		return w.Waiters[0].For()
+	case len(w.Holders) > 0:
+		return min(all, w.Holders[0].For())
+	}
+	return all
+}
+
+// longest keeps the n longest, the longest first.
+func longest[T any](all []T, n int, length func(T) time.Duration) []T {
+	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(length(b), length(a)) })
+	return all[:min(n, len(all))]
+}

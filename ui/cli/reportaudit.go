@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	"bufio"
+	"dlock/inspect"
+	"dlock/inspect/record"
+	"dlock/inspect/textfile"
+	"dlock/ui/document"
+	"dlock/ui/settings"
+	"dlock/ui/text"
+)
+
+// auditLineMost bounds a line of an audit file, which may be any file by mistake.
+const auditLineMost = 16 << 20
+
+// auditTrail is what a report takes from an audit file.
+type auditTrail struct {
+	read       bool
+	releases   []record.Release // oldest first
+	unreadable int              // lines
+}
+
+func (t auditTrail) note() text.Safe {
+	if t.unreadable == 0 {
+		return ""
+	}
+	return text.Clean(count(t.unreadable, "line") + " of the audit file cannot be read, so releases may be missing")
+}
+
+// readAudit reads the file that --audit names. The usual file is not read unasked: a
+// report is given away, and that file also tells of other deployments.
+func (p *program) readAudit() (t auditTrail, err error) {
+	name := p.settings.Audit
+	if name == "" || name == "none" {
+		return t, nil
+	}
+	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
+		return t, errNoFile
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return t, errors.New(settings.OSReason(err))
+	}
+	defer f.Close()
+	in, _, err := textfile.Read(f)
+	if err != nil {
+		return t, err
+	}
+	lines, attempts, records := bufio.NewScanner(in), make(map[string]int), 0
+	for lines.Buffer(nil, auditLineMost); lines.Scan(); {
+		line := bytes.Trim(lines.Bytes(), "\ufeff \t\r")
+		if len(line) == 0 {
+			continue
+		}
+		var rec auditRecord
+		if json.Unmarshal(line, &rec) != nil || rec.Operator == "" || rec.Outcome == "" {
+			t.unreadable++
+			continue
+		}
+		if records++; p.deployment != "" && rec.Deployment != "" && rec.Deployment != p.deployment {
+			continue
+		}
+		if n, known := attempts[stated(rec.Attempt)]; !known || rec.Attempt == nil {
+			attempts[stated(rec.Attempt)], t.releases = len(t.releases), append(t.releases, rec.release())
+		} else if rec.Outcome != outcomeSending {
+			t.releases[n] = rec.release()
+		}
+	}
+	if lines.Err() != nil {
+		t.unreadable++
+	}
+	if records == 0 && t.unreadable > 0 {
+		return t, errors.New("it has no line of an audit file; dlock config shows where that file is")
+	}
+	slices.SortStableFunc(t.releases, func(a, b record.Release) int { return a.At.Compare(b.At) })
+	t.read = true
+	return t, nil
+}
+
+func (rec *auditRecord) release() record.Release {
+	hash, outcome := stated(rec.TokenSHA256), rec.Outcome
+	if outcome == outcomeSending {
+		outcome = "not known: dlock ended while it sent"
+	} else if rec.Detail != nil {
+		outcome += ": " + *rec.Detail
+	}
+	return record.Release{
+		At: time.Time(rec.At), Key: document.RawKey(rec.Key), Owner: stated(rec.Owner),
+		Names:    func(token string) bool { return tokenHash(token) == hash },
+		Operator: identity{rec.Operator, stated(rec.SudoUser)}.String(), Reason: stated(rec.Reason), Outcome: outcome,
+		Undo: rec.Undo, Done: rec.Outcome == string(inspect.OutReleased) || rec.Outcome == string(inspect.OutPutBack),
+	}
+}
+
+// stated is a text of an audit line, "" for null.
+func stated(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return *s
+}

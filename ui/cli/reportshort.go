@@ -1,0 +1,223 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/record"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// overview writes "In short", in the order in which people ask after an incident.
+func (r report) overview(s *record.Summary) {
+	r.heading("In short")
+	for _, w := range firstFew(s.Waits) {
+		r.shortWait(&w)
+	}
+	if more := s.WaitCount - len(firstFew(s.Waits)); more > 0 {
+		r.line("* Not listed here: %s", count(more, "shorter wait"))
+	} else if s.WaitCount == 0 {
+		r.line("* Nobody was seen waiting for a lock. Not every library shows its waiters")
+	}
+	r.shortNodes(s)
+	r.shortReleases(s)
+	r.shortFindings(s, func(f *record.Found) bool { return f.Key != "" && f.ID != inspect.WordBlocking })
+	r.shortGaps(s)
+	r.totals(s)
+}
+
+func firstFew[T any](all []T) []T { return all[:min(reportShort, len(all))] }
+
+// seeBelow says that only the first few of so many things were told.
+func (r report) seeBelow(all int, thing string) {
+	if all > reportShort {
+		r.line("* %s, see below", count(all-reportShort, "more "+thing))
+	}
+}
+
+func (r report) shortWait(w *record.Wait) {
+	who := words.Plural(w.Most, "client", "clients")
+	if w.Processes {
+		who = words.Plural(w.Most, "process", "processes")
+	}
+	if w.Most > 1 {
+		who = "Up to " + who
+	}
+	r.line("* **%s waited for %s** %s", who, reportKey(w.Key), r.while(w.From, w.To, w.Over, w.Cut))
+	for n, h := range w.Holders {
+		lead := "Also in the way: " + r.who(h.Owner, h.Token)
+		if n == 0 {
+			lead = "**" + r.who(h.Owner, h.Token) + "**"
+		}
+		since := r.clock(h.From)
+		if h.Before {
+			since += " or earlier"
+		}
+		r.line("  * %s held the lock for %s, from %s. %s", lead, r.holdFor(h), since, r.holdEnd(h))
+	}
+	if more := w.Holds - len(w.Holders); more > 0 {
+		r.line("  * Also in the way: %s", count(more, "shorter hold"))
+	} else if w.Holds == 0 {
+		r.line("  * Nobody was seen to hold the lock meanwhile")
+	}
+	var names []string
+	for _, one := range firstFew(w.Waiters) {
+		names = append(names, fmt.Sprintf("%s (%s)", r.who(one.Owner, one.Token), words.Lasted(one.For(), one.Longer(), false)))
+	}
+	if more := max(w.Named, w.Most) - len(names); len(names) == 0 {
+		names = []string{"their names are not known"}
+	} else if more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
+	}
+	r.line("  * Who waited: %s", strings.Join(names, ", "))
+}
+
+func (r report) holdEnd(h record.Hold) string {
+	at := "at " + r.clock(h.To)
+	if h.Late {
+		at += " or earlier"
+	}
+	switch h.Ended {
+	case "":
+		return "The hold lasted to the end"
+	case inspect.Gap:
+		return "The hold was last seen " + at + ", before a gap"
+	case inspect.Operator:
+		return "The lock was released by force " + at
+	case inspect.Ended:
+		return "The lock expired " + at
+	case inspect.WentSplit:
+		return "The lock was split " + at
+	}
+	return "The hold ended " + at
+}
+
+func (r report) shortNodes(s *record.Summary) {
+	which := "no lock"
+	if s.Target.Topology == inspect.Cluster {
+		which = "not every lock"
+	}
+	for _, o := range firstFew(s.Shortages) {
+		r.line("* **Too few nodes answered** %s: %d of %d, and %s, so %s could be taken or renewed", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, needed(o.Needed), which)
+	}
+	r.seeBelow(len(s.Shortages), "such time")
+	for _, o := range firstFew(s.Outages) {
+		r.line("* %s did not answer %s", prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut))
+	}
+	r.seeBelow(len(s.Outages), "outage")
+	r.forgotten(s)
+	r.shortFindings(s, func(f *record.Found) bool { return f.Key == "" })
+}
+
+func (r report) shortFindings(s *record.Summary, wanted func(*record.Found) bool) {
+	serious := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool { return f.Severity != inspect.High || !wanted(&f) })
+	for _, f := range firstFew(serious) {
+		when := r.while(f.From, f.To, f.Over, f.Cut)
+		if f.Once {
+			when = "at " + r.clock(f.From)
+		}
+		r.line("* %s: %s %s", r.about(&f), inMarkdown(text.Clean(f.ID)), when)
+	}
+	r.seeBelow(len(serious), "serious finding")
+}
+
+func (r report) shortReleases(s *record.Summary) {
+	var done []record.Release
+	var failed, unseen int
+	for _, e := range s.Releases {
+		switch {
+		case !e.Done:
+			failed++
+		case !e.Seen:
+			unseen++
+		default:
+			done = append(done, e)
+		}
+	}
+	for _, e := range firstFew(done) {
+		who, did, more := prose(e.Operator), "released "+reportKey(e.Key)+" by force", ""
+		if e.Undo {
+			did = "undid the release of " + reportKey(e.Key)
+		}
+		if who == "" {
+			who, more = "An operator", ". The operator's name is not known"
+		}
+		if e.Reason != "" {
+			more += `. Reason: "` + prose(e.Reason) + `"`
+		}
+		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.who(e.Owner, e.Token), more)
+	}
+	r.seeBelow(len(done), "release")
+	if failed > 0 {
+		r.line("* %s by an operator had no confirmed success, see below", count(failed, "attempt"))
+	}
+	if unseen > 0 {
+		r.line("* The audit file has %s whose holder is not in the recording, perhaps of another deployment; see below", count(unseen, "release"))
+	}
+	if !slices.ContainsFunc(s.Locks, endedByAnybody) {
+		return
+	}
+	if r.audited {
+		r.line("* A release by force that is neither in the audit file nor in the recording looks like the holder's own release")
+	} else {
+		r.line("* Where no operator is named, it is not known by whom a lock was released: by its holder, or by force from another process. `--audit FILE` reads that process's audit file")
+	}
+}
+
+// endedByAnybody reports whether a hold has ended that another process may have ended by force.
+func endedByAnybody(l record.LockSummary) bool {
+	return l.Count > len(l.Holds) || slices.ContainsFunc(l.Holds, func(h record.Hold) bool {
+		return h.Ended == inspect.Released || h.Ended == inspect.HandedOver || h.Ended == inspect.Gap
+	})
+}
+
+func (r report) shortGaps(s *record.Summary) {
+	for _, b := range firstFew(s.Breaks) {
+		r.line("* **Gap**: nothing was seen %s", r.breakText(b))
+	}
+	r.seeBelow(len(s.Breaks), "gap")
+	for _, e := range firstFew(s.Gaps) {
+		r.line("* **Gap** until %s: %s", r.clock(e.At), prose(e.Text))
+	}
+	r.seeBelow(len(s.Gaps), "gap")
+}
+
+func (r report) totals(s *record.Summary) {
+	locks, holds, handOvers, perhaps := 0, 0, 0, 0
+	for _, l := range s.Locks {
+		if l.Perhaps() {
+			perhaps++
+		} else if l.Count > 0 {
+			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
+		}
+	}
+	r.line("* Seen in all: %s held %s, with %s", count(locks, "lock"), count(holds, "time"), count(handOvers, "hand-over"))
+	if perhaps > 0 {
+		r.line("* Not counted: %s", words.Unsure(perhaps))
+	}
+}
+
+// forgotten tells which locks were gone when nodes came back.
+func (r report) forgotten(s *record.Summary) {
+	n, keys := 0, []string{}
+	for _, l := range s.Locks {
+		if l.Forgotten {
+			if n++; n <= reportShort {
+				keys = append(keys, reportKey(l.Key))
+			}
+		}
+	}
+	if n > reportShort {
+		keys = append(keys, "…")
+	}
+	least := ""
+	if s.Missed > 0 {
+		least = "at least "
+	}
+	if n > 0 {
+		r.line("* **"+least+"%s gone when nodes came back**, whose holders may have worked on: %s", count(n, "held lock"), strings.Join(keys, ", "))
+	}
+}
