@@ -127,6 +127,13 @@ func TestGather(t *testing.T) {
 	if !slices.Contains(findingIDs(l), "waiters") || l.Waiters != evidence.Known(4) {
 		t.Errorf("%v %v", l.Waiters, findingIDs(l))
 	}
+	for quiet := time.Second; quiet < 2*growingFor; quiet += time.Second {
+		l, _ = s.step(waiting(4))
+		grows := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Text, "keeps growing") })
+		if grows != (quiet <= growingFor) {
+			t.Errorf("%s after the last new waiter: %v", quiet, l.Findings)
+		}
+	}
 	if l, _ = s.step(waiting(3)); slices.Contains(findingIDs(l), "waiters") {
 		t.Error("they are becoming fewer")
 	}

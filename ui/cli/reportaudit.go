@@ -11,7 +11,6 @@ import (
 	"bufio"
 	"dlock/inspect"
 	"dlock/inspect/record"
-	"dlock/inspect/textfile"
 	"dlock/ui/document"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -49,11 +48,7 @@ func (p *program) readAudit() (t auditTrail, err error) {
 		return t, errors.New(settings.OSReason(err))
 	}
 	defer f.Close()
-	in, _, err := textfile.Read(f)
-	if err != nil {
-		return t, err
-	}
-	lines, attempts, records := bufio.NewScanner(in), make(map[string]int), 0
+	lines, attempts, records := bufio.NewScanner(f), make(map[string]int), 0
 	for lines.Buffer(nil, auditLineMost); lines.Scan(); {
 		line := bytes.Trim(lines.Bytes(), "\ufeff \t\r")
 		if len(line) == 0 {

@@ -56,7 +56,7 @@ func (v *eventsView) setData(s *inspect.Snapshot) {
 		eventRows(s.Events, renewals)(add)
 		v.hidden = n - v.count
 	} else {
-		for i := n - 1; i >= 0; i-- {
+		for i := range newestFirst(s.Events) {
 			switch e := &s.Events[i]; {
 			case v.only.Key != "" && e.Key != v.only.Key, !v.filter.event(e):
 			case e.Kind == inspect.Renewed && !renewals:
@@ -94,7 +94,7 @@ func eventRows(events []inspect.Event, renewals bool) iter.Seq2[int, int] {
 	return func(yield func(i, alike int) bool) {
 		left := make(map[cause]int) // of the look, -1 for those that have their row
 		look := len(events)         // its first event
-		for i := len(events) - 1; i >= 0; i-- {
+		for i := range newestFirst(events) {
 			e := &events[i]
 			if e.Kind == inspect.Renewed && !renewals {
 				continue
@@ -114,6 +114,28 @@ func eventRows(events []inspect.Event, renewals bool) iter.Seq2[int, int] {
 				continue
 			}
 			if !yield(i, alike) {
+				return
+			}
+		}
+	}
+}
+
+// newestFirst are the places of the events. A release by force comes in when its outcome
+// is known, but belongs before the hand-over that it caused.
+func newestFirst(events []inspect.Event) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		var late []int
+		for i := len(events) - 1; i >= -1; i-- {
+			if i >= 0 && events[i].Kind == inspect.Operator {
+				late = append(late, i)
+				continue
+			}
+			for ; len(late) > 0 && (i < 0 || !events[i].At.After(events[late[0]].At)); late = late[1:] {
+				if !yield(late[0]) {
+					return
+				}
+			}
+			if i >= 0 && !yield(i) {
 				return
 			}
 		}
