@@ -47,10 +47,10 @@ func (r report) shortWait(w *record.Wait) {
 		who = "Up to " + who
 	}
 	r.line("* **%s waited for %s** %s", who, reportKey(w.Key), r.while(w.From, w.To, w.Over, w.Cut))
-	for n, h := range w.Holders {
-		lead := "Also in the way: " + r.who(h.Owner, h.Token)
-		if n == 0 {
-			lead = "**" + r.who(h.Owner, h.Token) + "**"
+	for _, h := range slices.SortedStableFunc(slices.Values(w.Holders), func(a, b record.Hold) int { return a.From.Compare(b.From) }) {
+		lead := r.who(h.Owner, h.Token)
+		if h == w.Holders[0] {
+			lead = "**" + lead + "**"
 		}
 		since := r.clock(h.From)
 		if h.Before {
@@ -73,6 +73,9 @@ func (r report) shortWait(w *record.Wait) {
 		names = append(names, fmt.Sprintf("and %d more", more))
 	}
 	r.line("  * Who waited: %s", strings.Join(names, ", "))
+	if w.Cut {
+		r.line("  * After the gap this queue was not seen again")
+	}
 }
 
 func (r report) holdEnd(h record.Hold) string {
