@@ -35,6 +35,9 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 		// A wait becomes a finding, whose text tells how long the wait is.
 		sooner(since.Add(max(0, c.now.Sub(since)).Truncate(LongWait)+LongWait), false)
 	}
+	if cont := tr.contention(); cont.gathering >= gatheringLeast {
+		sooner(cont.grew.Time().Add(growingFor+1), false) // the waiters no longer grow in number
+	}
 	if l.State == Held {
 		c.remarks(func(at time.Time) { sooner(at, false) })
 	}
