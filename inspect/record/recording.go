@@ -475,7 +475,7 @@ func (r *Recording) Scan(n int, each func(*Frame) error) error {
 			return err
 		}
 		st, one := own.state, own.lines[n]
-		f := Frame{At: st.time(st.at), state: st, found: one.findings > 0, damaged: one.damaged}
+		f := Frame{At: st.time(st.at), state: st, found: one.findings > 0, damaged: one.damaged, gap: one.gap}
 		if !one.damaged {
 			f.Events = st.events[len(st.events)-min(int(one.events), len(st.events)):]
 			if more := uint64(len(f.Events)); n > first && st.total > seen+more && more+uint64(len(st.apart)) >= uint64(len(st.events)) {
@@ -502,7 +502,8 @@ type Frame struct {
 	alone *inspect.Snapshot
 	found bool // there are new findings
 	// damaged says that the line cannot be read, so that the state is of another look.
-	damaged bool
+	// gap says that lines before this line are lost.
+	damaged, gap bool
 }
 
 // Locks calls each for every lock of the snapshot, in no certain order. When the

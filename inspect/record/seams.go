@@ -38,7 +38,7 @@ func (r *Recording) starts() map[int64]bool {
 
 // stale reports whether a frame only repeats the last look, in place of a damaged line.
 func (c *course) stale(f *Frame) bool {
-	c.damaged = c.damaged || f.damaged
+	c.damaged = c.damaged || f.damaged || f.gap
 	return f.damaged
 }
 

@@ -11,6 +11,7 @@ import (
 	"bufio"
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/inspect/textfile"
 	"dlock/ui/document"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -48,7 +49,11 @@ func (p *program) readAudit() (t auditTrail, err error) {
 		return t, errors.New(settings.OSReason(err))
 	}
 	defer f.Close()
-	lines, attempts, records := bufio.NewScanner(f), make(map[string]int), 0
+	in, _, err := textfile.Read(f)
+	if err != nil {
+		return t, err
+	}
+	lines, attempts, records := bufio.NewScanner(in), make(map[string]int), 0
 	for lines.Buffer(nil, auditLineMost); lines.Scan(); {
 		line := bytes.Trim(lines.Bytes(), "\ufeff \t\r")
 		if len(line) == 0 {
