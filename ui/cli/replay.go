@@ -26,10 +26,10 @@ type replayed struct{ *record.Player }
 
 func (r replayed) Position() tui.Position { return tui.Position(r.Player.Position()) }
 
-const replayHelp = `Play a recording: the live view as it was, with the time in your hand. FILE is
-what --record of dlock, dlock watch or dlock demo has written, also while it is
-being written, or what dlock ls -o json has printed, once or many times; gzip may
-have packed it. Nothing is connected to, and nothing can be released.
+const replayHelp = `Play a recording: the live view as it was, while you move the time.
+FILE comes from --record of dlock, dlock watch or dlock demo, and may grow.
+FILE may hold one or many looks of dlock ls -o json, or be packed by gzip.
+A replay connects to nothing and cannot release locks.
 The recording of several deployments is a folder.
 
   space          play, stand still        . ,       next look, look before
