@@ -10,7 +10,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/store"
 	"dlock/lockcore/node"
-	"dlock/ui/settings"
 )
 
 // inspector is what the commands need of inspect.Inspector.
@@ -49,32 +48,14 @@ func (p *program) open(readOnly bool) (*connection, error) {
 	for _, file := range p.settings.Exposed {
 		p.say("%s can be read by everybody on this machine, and a password is in it; make it yours alone (chmod 600)", file)
 	}
-	if p.deployment == "" { // else approachAll follows
-		if err := p.approach(c.nodes, settings.ToLook); err != nil {
+	if p.deployment == "" { // else approachAll or approachAside follows
+		if err := p.approachToLook(c); err != nil {
 			c.close()
 			return nil, err
 		}
 	}
-	if c.store != nil {
-		p.settings.ApproachStore(p.life, c.store)
-	}
 	c.inspector = &guarded{inspector: c.inspector, redactor: p.redactor(), debug: p.debug}
 	return c, nil
-}
-
-// approach runs the commands that the nodes need, while a person can still answer them.
-func (p *program) approach(nodes []*node.Node, purpose settings.Purpose) error {
-	if note := p.settings.IgnoredProxy(); note != "" {
-		p.say("%s", note)
-	}
-	err := p.settings.Approach(p.life, nodes, purpose)
-	switch {
-	case err == nil:
-		return nil
-	case p.life.Err() != nil:
-		return quiet(exitInterrupted)
-	}
-	return usage("%s", err)
 }
 
 // inspected makes the configured nodes for inspection. Nothing is sent yet.

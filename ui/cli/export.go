@@ -98,11 +98,12 @@ func (p *program) export(ctx context.Context, o exportOptions) error {
 	if err != nil {
 		return err
 	}
-	in, err := p.openAll(toLook)
+	in, err := p.openEach(toLook)
 	if err != nil {
 		return err
 	}
 	defer in.close()
+	defer p.approachAside(in)()
 	listener, err := net.Listen("tcp", addr.String())
 	if err != nil {
 		return exitWith(exitFailure, "cannot listen on %s: %s; give another --listen", addr, listenReason(err))

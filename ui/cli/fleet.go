@@ -101,8 +101,17 @@ func (p *program) atOnce(do func(i int, d *program) error) []error {
 	return ends
 }
 
-// openAll opens a connection for each deployment.
-func (p *program) openAll(open func(d *program) (*connection, error)) (all connections, err error) {
+// openAll opens a connection for each deployment, and waits for the commands of all.
+func (p *program) openAll(open func(d *program) (*connection, error)) (connections, error) {
+	all, err := p.openEach(open)
+	if err == nil {
+		p.approachAll(all)
+	}
+	return all, err
+}
+
+// openEach opens a connection for each deployment. approachAll or approachAside follows.
+func (p *program) openEach(open func(d *program) (*connection, error)) (all connections, err error) {
 	for _, d := range p.deployments() {
 		in, err := open(d)
 		if err != nil {
@@ -111,22 +120,7 @@ func (p *program) openAll(open func(d *program) (*connection, error)) (all conne
 		}
 		all = append(all, in)
 	}
-	p.approachAll(all)
 	return all, nil
-}
-
-// approachAll runs the commands that several deployments need, all at once. A deployment
-// whose command fails is told of, and counts as down until the command works.
-func (p *program) approachAll(all connections) {
-	if p.fleet == nil {
-		return
-	}
-	p.atOnce(func(i int, d *program) error {
-		if len(all[i].addrs) == 0 {
-			return nil // a recording
-		}
-		return d.own(d.approach(all[i].nodes, settings.ToLook))
-	})
 }
 
 func toLook(d *program) (*connection, error) { return d.open(true) }

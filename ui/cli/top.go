@@ -63,7 +63,8 @@ func (p *program) top(ctx context.Context, record recordOptions) error {
 		defer s.nodes.close()
 		all, nodes = append(all, s), append(nodes, s.nodes)
 	}
-	p.approachAll(nodes)
+	defer p.approachAside(nodes)()
+	p.settings.Terminal.Withdraw() // no question may come into the live view
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	return p.live(ctx, record, all...)
 }

@@ -104,6 +104,29 @@ func TestViaAsksAtTheStartAndNotLater(t *testing.T) {
 	}
 }
 
+func TestHangingCommandsHoldUpNoOtherDeployment(t *testing.T) {
+	t.Parallel()
+	s, config := newSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "config.toml")
+	s.do([]int{1}, "SET", "lock:job", "token", "PX", 600_000)
+	var profiles strings.Builder
+	for name, command := range map[string]string{
+		"asks":    "via = '''" + inward(labtest.StartBastion(t, "sesame"), "") + "'''",
+		"bastion": "via = 'sleep 3600'",
+		"token":   "password_command = 'sleep 3600'",
+	} {
+		profiles.WriteString("[profile." + name + "]\nnodes = ['" + s.urls[0] + "']\n" + command + "\n")
+	}
+	if err := os.WriteFile(config, []byte(profiles.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	y := sitDown(t, through(t, "", nil, "watch", "--config", config, "--profile=bastion,token,asks", "--command-timeout=1h"))
+	y.sees("Enter passphrase")
+	y.types("sesame\n")
+	y.sees("1 lock at present")
+	y.types("\x03")
+	y.code()
+}
+
 func TestViaLogsInAgainToRelease(t *testing.T) {
 	t.Parallel()
 	s, pid := newSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "pid")

@@ -119,11 +119,12 @@ func (p *program) watch(ctx context.Context, o watchOptions) error {
 	if err := p.makeFolder(o.record); err != nil {
 		return err
 	}
-	in, err := p.openAll(toLook)
+	in, err := p.openEach(toLook)
 	if err != nil {
 		return err
 	}
 	defer in.close()
+	defer p.approachAside(in)()
 	all, stop := context.WithCancel(ctx)
 	defer stop()
 	var down atomic.Int64

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Terminal lends the program's terminal to commands that ask a person, one at a time.
@@ -13,9 +14,10 @@ type Terminal struct {
 	turn chan struct{}
 	lent atomic.Int64
 
-	mu       sync.Mutex
-	offers   int
-	recalled <-chan struct{}
+	mu        sync.Mutex
+	offers    int
+	withdrawn bool
+	recalled  <-chan struct{}
 }
 
 // NewTerminal returns a terminal that is not on offer.
@@ -44,6 +46,39 @@ func (t *Terminal) Offer(ctx context.Context, try func() (timedOut bool)) {
 		}
 		<-t.turn
 	}
+}
+
+// AwaitLull returns when done is closed, or no command has had the terminal for a lull.
+// An answer begins the lull anew, since one question often leads to the next.
+func (t *Terminal) AwaitLull(done <-chan struct{}, lull time.Duration) {
+	for {
+		before := t.loans()
+		select {
+		case <-done:
+			return
+		case <-time.After(lull):
+		}
+		if t != nil {
+			t.turn <- struct{}{}
+			<-t.turn
+		}
+		if t.loans() == before {
+			return
+		}
+	}
+}
+
+// Withdraw ends all offers for good, and returns when the terminal is ours again.
+// Commands that do not ask go on.
+func (t *Terminal) Withdraw() {
+	if t == nil {
+		return
+	}
+	t.turn <- struct{}{}
+	t.mu.Lock()
+	t.withdrawn = true
+	t.mu.Unlock()
+	<-t.turn
 }
 
 // loans counts how often the terminal was given back.
@@ -75,7 +110,7 @@ func (l *loan) await(ctx context.Context) bool {
 	l.from.mu.Lock()
 	defer l.from.mu.Unlock()
 	l.hasTurn, l.recalled = true, l.from.recalled
-	return l.from.offers > 0
+	return l.from.offers > 0 && !l.from.withdrawn
 }
 
 // give lets the command go on with the terminal, and reports whether that was possible.
