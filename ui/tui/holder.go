@@ -79,6 +79,7 @@ func (a *App) askHolder() cmd {
 	if unchosen {
 		return a.tell("no lock was selected; i again asks about the first")
 	}
+	a.notice = notice{} // it may still ask for this key
 	holds := slices.DeleteFunc(holdsOf(a.subject()), func(h holder.Hold) bool { return a.inquiries[idOfHold(h)].open() })
 	if len(holds) == 0 {
 		return nil
