@@ -60,6 +60,7 @@ func TestFleetCommands(t *testing.T) {
 		{"eu,us ls", 0, `DEPLOYMENT.* us +lock:us .* eu +lock:both .* us +lock:both .* eu +lock:eu `},
 		{"eu,us ls --match lock:u* -o jsonl", 0, `^{"deployment":"us","key":"lock:us"[^\n]*\n$`},
 		{"eu,us ls lock:e* -o jsonl", 0, `^{"deployment":"eu","key":"lock:eu"[^\n]*\n$`},
+		{"eu,us ls lock:e*,lokc:* -o jsonl", 0, `^{[^\n]*\ndlock: no lock matches lokc:\* in any deployment\n$`},
 		{"down,eu ls -o json", 8, `"complete": false.*"deployment": "down".*"lock:eu".*dlock: down: no node answers`},
 		{"down,us ls --fail-on no-expiry", 9, `dlock: us: found 1 lock`},
 		{"expired,eu ls", 8, `lock:eu.*dlock: expired: .*gave no password`},

@@ -30,7 +30,7 @@ func (p *program) lsAll(ctx context.Context, in connections, failOn []string) er
 	case "keys":
 		return usage("a key alone does not say in which deployment it is; use -o jsonl, or look at one deployment")
 	case "jsonl":
-		return p.endAll(ctx, p.atOnce(func(i int, d *program) error { return d.ls(ctx, in[i], false, failOn) }))
+		return p.endLists(ctx, p.atOnce(func(i int, d *program) error { return d.ls(ctx, in[i], false, failOn) }))
 	}
 	parts, ends := p.lookAtAll(ctx, func(i int) (inspect.Snapshot, error) { return in[i].Look(ctx) })
 	if slices.Contains(ends, nil) {
@@ -43,6 +43,14 @@ func (p *program) lsAll(ctx context.Context, in connections, failOn []string) er
 			d.noteMatches(s.Locks)
 			ends[i] = d.endList(s, newListTally(failOn).add(s))
 		}
+	}
+	return p.endLists(ctx, ends)
+}
+
+// endLists ends the lists of all deployments. Only a check that is green can mislead by a mistyped glob.
+func (p *program) endLists(ctx context.Context, ends []error) error {
+	if cmp.Or(ends...) == nil {
+		p.sayUnmatchedAnywhere()
 	}
 	return p.endAll(ctx, ends)
 }

@@ -37,7 +37,7 @@ func (p *program) sayUnlisted(s inspect.Snapshot, listed, perhaps int) {
 		p.say("%s", noneFound(s))
 	case listed == 0 && isTerminal && silent(s).code == exitOK:
 		p.say("%s; %s", noneFound(s), whatToTry(s.Scan))
-	case len(p.unmatched()) > 0 && silent(s).code == exitOK:
+	case p.deployment == "" && len(p.unmatched()) > 0 && silent(s).code == exitOK:
 		rest := s
 		rest.Scan.Match = p.unmatched()
 		p.say("%s", noneFound(rest))
@@ -65,6 +65,21 @@ func (p *program) unmatched() (globs []string) {
 		globs = append(globs, slices.DeleteFunc(meant, func(part string) bool { return p.matched[glob] || p.matched[part] })...)
 	}
 	return globs
+}
+
+// sayUnmatchedAnywhere tells of the globs that match in none of several deployments.
+func (p *program) sayUnmatchedAnywhere() {
+	var globs []string
+	for _, d := range p.fleet {
+		for _, glob := range d.unmatched() {
+			if !slices.Contains(globs, glob) && !slices.ContainsFunc(p.fleet, func(other *program) bool { return other.matched[glob] }) {
+				globs = append(globs, glob)
+			}
+		}
+	}
+	if len(globs) > 0 {
+		p.say("no lock matches %s in any deployment", globList(inspect.Progress{Match: globs}))
+	}
 }
 
 func (p *program) sayUnread(s inspect.Snapshot) {
