@@ -172,6 +172,6 @@ func (d *Demo) markNodes(ctx context.Context, u setup) error {
 	if err != nil {
 		return err
 	}
-	lock.Release(ctx) // or the first round sweeps it away
+	_ = lock.Release(ctx) // or the first round sweeps it away
 	return nil
 }

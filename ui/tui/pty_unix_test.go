@@ -382,10 +382,12 @@ func TestNothingElseIsWritten(t *testing.T) {
 func TestOnlyChangesReachTheTerminal(t *testing.T) {
 	u := startChild(t, "plain")
 	u.waitFor("lock:orders:settle:eu-west")
-	u.pty.WriteString("4")
-	u.waitFor("dlock demo")
-	u.pty.WriteString("q")
-	u.waitFor("the end")
+	for _, step := range [][2]string{{"4", "dlock demo"}, {"q", "the end"}} {
+		if _, err := u.pty.WriteString(step[0]); err != nil {
+			t.Fatal(err)
+		}
+		u.waitFor(step[1])
+	}
 	if strings.Contains(u.output(), "dlock demo"+strings.Repeat(" ", 80)) {
 		t.Error("a short message was sent as a whole line")
 	}
