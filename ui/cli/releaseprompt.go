@@ -80,8 +80,6 @@ func (p *program) listMatched(s inspect.Snapshot, attempts []attempt) {
 			todo = cell{"no: " + whyNot(&it), faint}
 		} else if sweeping(it) {
 			todo = cell{"yes, and with it " + pg.Also(&it.Plan, 3), warning}
-		} else if risky(it) {
-			todo = cell{"yes, but " + words.NotWithMany, warning}
 		}
 		t.rows[i] = append(t.rows[i], todo)
 	}
