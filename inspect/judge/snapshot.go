@@ -27,6 +27,9 @@ type Snapshot struct {
 	// Locks is sorted by trouble, then key. A lock of which nothing is new is the
 	// very one of the Snapshot before.
 	Locks []*Lock
+	// Companions is set only at the end of a Stream that stands in for a Look. A scan may
+	// find a companion long after its lock was handed on, so they are here by the lock's key.
+	Companions map[string][]evidence.Companion
 	// Events holds the newest events, oldest first, and before them older ones
 	// that are rare (about nodes, gaps, and releases by a person) or that only
 	// renewals have displaced. EventsDropped

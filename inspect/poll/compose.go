@@ -93,7 +93,7 @@ func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
 		k.track = in.room.tracks.One()
 	}
 	r := in.history.Step(k.track, id, ballots)
-	r.Lock.Companions = in.companionsOf(k.key)
+	r.Lock.Companions = in.folds.companionsOf(k.key)
 	if r.Over {
 		k.track, p.over = nil, append(p.over, k.key)
 	}

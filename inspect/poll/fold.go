@@ -53,18 +53,7 @@ func (t *table) fold(sights []evidence.Sighting, now time.Time) {
 		case dialect.RoleMarker:
 			continue
 		}
-		list := f.companions[one.Of]
-		at := slices.IndexFunc(list, func(c companionSeen) bool { return c.Key == one.Key })
-		switch {
-		case at >= 0:
-			list[at].at = now
-			if one.Type != "" && one.Type != list[at].Type {
-				list[at].Type = one.Type
-				t.mark(t.known[one.Of])
-			}
-		case f.count < companionsMost:
-			f.companions[one.Of] = append(list, companionSeen{one.Companion, now})
-			f.count++
+		if f.note(one.Companion, now) {
 			t.mark(t.known[one.Of])
 		}
 		if _, listed := t.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < orphansMost && !t.known[one.Of].there() {
@@ -72,6 +61,25 @@ func (t *table) fold(sights []evidence.Sighting, now time.Time) {
 			t.mark(t.enter(one.Key))
 		}
 	}
+}
+
+// note keeps a companion, and reports whether that is news.
+func (f *folds) note(one evidence.Companion, now time.Time) bool {
+	list := f.companions[one.Of]
+	at := slices.IndexFunc(list, func(c companionSeen) bool { return c.Key == one.Key })
+	switch {
+	case at >= 0:
+		list[at].at = now
+		if one.Type != "" && one.Type != list[at].Type {
+			list[at].Type = one.Type
+			return true
+		}
+	case f.count < companionsMost:
+		f.companions[one.Of] = append(list, companionSeen{one, now})
+		f.count++
+		return true
+	}
+	return false
 }
 
 // addPart makes a key one of those that make up a lock.
@@ -157,8 +165,8 @@ func (t *table) sweep() {
 }
 
 // companionsOf lists the companions of a lock that were found.
-func (t *table) companionsOf(lock string) []evidence.Companion {
-	list := t.folds.companions[lock]
+func (f *folds) companionsOf(lock string) []evidence.Companion {
+	list := f.companions[lock]
 	if len(list) == 0 {
 		return nil
 	}

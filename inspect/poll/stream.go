@@ -124,6 +124,7 @@ type stream struct {
 	// partial tells by node why it had not all its locks when some were handed on.
 	partial map[string]string
 	snap    judge.Snapshot
+	beside  folds // the companions of all rounds, where the Stream stands in for a Look
 }
 
 func (i *Inspector) stream(ctx context.Context, out *outlet) (judge.Snapshot, error) {
@@ -136,7 +137,7 @@ func (i *Inspector) stream(ctx context.Context, out *outlet) (judge.Snapshot, er
 		snap.Locks = nil
 		return snap, cmp.Or(out.put(all), err)
 	}
-	f := &stream{everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed), later: make(map[string]string), partial: make(map[string]string)}
+	f := &stream{everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed), later: make(map[string]string), partial: make(map[string]string), beside: newFolds()}
 	in.agenda, in.room, in.history.Room = f, newKeyRoom(), out.room()
 	in.ask(ctx, func(*member, *job) {})
 	in.settle(ctx)
@@ -155,6 +156,12 @@ func (i *Inspector) stream(ctx context.Context, out *outlet) (judge.Snapshot, er
 	err := in.failure(ctx)
 	if err == nil {
 		err = f.handOnKept(ctx)
+	}
+	if f.beside.count > 0 {
+		f.snap.Companions = make(map[string][]evidence.Companion, len(f.beside.companions))
+		for lock := range f.beside.companions {
+			f.snap.Companions[lock] = f.beside.companionsOf(lock)
+		}
 	}
 	return f.snap, err
 }
@@ -213,6 +220,9 @@ func (f *stream) reported(_ *member, r *store.Report) {
 			f.keep(one.Of, "")
 		case one.Role.Waits():
 			f.keep(one.Key, one.Of)
+		}
+		if f.inspector.config.LookMost > 0 && one.Role != dialect.RolePart && one.Role != dialect.RoleMarker {
+			f.beside.note(one.Companion, time.Time{})
 		}
 	}
 	r.Companions = nil

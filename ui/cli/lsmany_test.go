@@ -1,13 +1,25 @@
 package cli
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"dlock/demo/lab"
 	"dlock/inspect"
 )
+
+func TestALongListHasCompanions(t *testing.T) {
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "EVAL", `for i = 0, ARGV[1] do redis.call('SET', 'lock:'..i, 'web-1:7', 'EX', 3600) end
+		for i = 1, 50 do redis.call('RPUSH', 'lock-signal:'..i, 1) end return 1`, 0, wholeMost)
+	e := s.run("ls", "lock*", "-o", "json", "--timeout", "1m")
+	if n := strings.Count(e.out, `"key": "lock-signal:`); n != 50 || !json.Valid([]byte(e.out)) {
+		t.Errorf("%d companions of 50, exit code %d: %s", n, e.code, e.err)
+	}
+}
 
 func TestALongListIsPrintedAsAShortOne(t *testing.T) {
 	folder := t.TempDir()

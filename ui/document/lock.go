@@ -124,8 +124,16 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	} else {
 		t.null("companion_of")
 	}
+	t.companions(l.Companions)
+	if !l.OnRedis() {
+		t.store(l)
+	}
+	t.end('}')
+}
+
+func (t *jsonText) companions(all []inspect.Companion) {
 	t.begin("companions", '[')
-	for _, c := range l.Companions {
+	for _, c := range all {
 		t.item()
 		t.raw("key", "key_b64", c.Key)
 		t.prose("role", string(c.Role))
@@ -133,10 +141,6 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.end('}')
 	}
 	t.end(']')
-	if !l.OnRedis() {
-		t.store(l)
-	}
-	t.end('}')
 }
 
 // lease is what "silent" was judged by, so that a saved document is judged alike.

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"slices"
@@ -64,6 +65,12 @@ func (d *Long) Print(s inspect.Snapshot) error {
 			copy(t.b, d.rest[l.offset-d.size:])
 		} else if _, failed = d.file.ReadAt(t.b, l.offset); failed != nil {
 			t.b = nil // which is no JSON, and ends the writing
+		}
+		// Companions are the last member of a lock on Redis.
+		if head, none := bytes.CutSuffix(t.b, []byte(`,"companions":[]}`)); none {
+			t.b = head
+			t.companions(s.Companions[l.key])
+			t.end('}')
 		}
 	})
 	return cmp.Or(failed, err)
