@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,21 +96,23 @@ func TestMutationsAreCaught(t *testing.T) {
 // that it gave back. Random schedules come to this once in a hundred, so it is
 // played.
 func TestATokenCountsForOneEpochOnly(t *testing.T) {
-	t.Run("as it is", func(t *testing.T) {
-		for _, what := range lateNews(t, nil) {
-			t.Error(what)
+	// The pauses between epochs are random, so the news comes at several moments.
+	noticed := 0
+	for late := 250 * time.Millisecond; late < time.Second; late += 125 * time.Millisecond {
+		for _, what := range lateNews(t, late, nil) {
+			t.Errorf("%v late: %s", late, what)
 		}
-	})
-	t.Run("no epoch", func(t *testing.T) {
-		bad := lateNews(t, lockcore.Mutations["no epoch"])
-		if !slices.ContainsFunc(bad, func(what string) bool { return strings.Contains(what, "before the end of") }) {
-			t.Errorf("two holders at once were not noticed: %q", bad)
+		if bad := lateNews(t, late, lockcore.Mutations["no epoch"]); strings.Contains(strings.Join(bad, "\n"), "before the end of") {
+			t.Logf("without epochs, %v late: %s", late, bad[0])
+			noticed++
 		}
-		t.Log(strings.Join(bad, "\n"))
-	})
+	}
+	if noticed == 0 {
+		t.Error("without epochs, two holders at once were not noticed")
+	}
 }
 
-func lateNews(t *testing.T, mutation lockcore.Option) (bad []string) {
+func lateNews(t *testing.T, late time.Duration, mutation lockcore.Option) (bad []string) {
 	p := plan{
 		nodes: 3, ttl: 3 * time.Second, nodeTimeout: 200 * time.Millisecond, latency: time.Millisecond,
 		durable: true, calm: true, mutation: mutation,
@@ -144,11 +145,14 @@ func lateNews(t *testing.T, mutation lockcore.Option) (bad []string) {
 		// The young one does not hear from node 1 in time, yields, asks anew,
 		// and node 0, too, when node 1 is silent again.
 		// What node 1 said then comes only now.
-		time.Sleep(5 * p.nodeTimeout / 2)
+		time.Sleep(late)
+		young.links[2].frozen.close() // or the young one would do without node 1, which lags
+		time.Sleep(3 * p.nodeTimeout)
 		young.links[1].frozen.open()
 		o := <-olds
 		time.Sleep(time.Second)
 		o.release()
+		young.links[2].frozen.open()
 		(<-youngs).release()
 		for _, c := range []*client{holder, old, young} {
 			for _, l := range c.links {
