@@ -39,10 +39,21 @@ func Split(list string) []string {
 	var urls []string
 	from := 0
 	for _, at := range nextURL.FindAllStringSubmatchIndex(list, -1) {
-		urls = append(urls, unquote(list[from:at[2]]))
+		urls = append(urls, apart(list[from:at[2]])...)
 		from = at[3]
 	}
-	return append(urls, unquote(list[from:]))
+	return append(urls, apart(list[from:])...)
+}
+
+// apart parts a URL from the words without a scheme that follow. A space may also stand in a
+// password, a query or a list of hosts, and then nothing is parted.
+func apart(text string) []string {
+	text = unquote(text)
+	if words := strings.Fields(text); len(words) > 1 && !strings.ContainsAny(words[0], ",?") && !strings.Contains(text, ":///") &&
+		!strings.ContainsAny(text[len(words[0]):], "@,") {
+		return words
+	}
+	return []string{text}
 }
 
 // withScheme returns a URL without what is around it, and host:port as a URL.

@@ -21,6 +21,7 @@ func TestURLsOfOtherTools(t *testing.T) {
 		` " redis://h?protocol=3" `:                 "redis://h:6379",
 		`"redis://a redis://b"`:                     "redis://a:6379 redis://b:6379",
 		`'redis://a', 'redis://b'`:                  "redis://a:6379 redis://b:6379",
+		"redis://a:1 b:2":                           "redis://a:1 redis://b:2",
 		"redis://:p,q@a,redis+sentinel://b,c/m":     "redis://:[hidden]@a:6379 redis+sentinel://b:26379,c:26379/m",
 	} {
 		var got []string
