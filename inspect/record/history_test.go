@@ -349,7 +349,7 @@ func differ(a, b reflect.Value, slack time.Duration) string {
 	case reflect.Struct:
 		for i := range a.NumField() {
 			name := a.Type().Field(i).Name
-			if !a.Type().Field(i).IsExported() || name == "Entry" || name == "Parts" {
+			if !a.Type().Field(i).IsExported() || name == "Entry" || name == "Parts" || a.Field(i).Kind() == reflect.Map {
 				continue
 			}
 			slack := slack

@@ -27,10 +27,14 @@ func TestCutAtAnyByte(t *testing.T) {
 		full := opened(t, name)
 		cut := filepath.Join(t.TempDir(), "cut")
 		n := rapid.IntRange(0, len(whole)).Draw(rt, "bytes")
+		if rapid.IntRange(0, 3).Draw(rt, "at a line's end") == 0 {
+			n += max(0, bytes.IndexByte(whole[n:], '\n'))
+		}
 		if err := os.WriteFile(cut, whole[:n], 0o600); err != nil {
 			rt.Fatal(err)
 		}
-		lines := bytes.Count(whole[:n], []byte("\n")) - 1 // without the header
+		// Without the header. A line that lacks only its newline is whole.
+		lines := bytes.Count(whole[:min(n+1, len(whole))], []byte("\n")) - 1
 		r, err := Open(cut)
 		if lines < 1 {
 			if err == nil {
