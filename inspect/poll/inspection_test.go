@@ -126,12 +126,12 @@ func TestSweep(t *testing.T) {
 	s.fold([]evidence.Sighting{one("f2")}, base.Add(time.Minute))
 	s.members[0].scanned.Began = base.Add(time.Second)
 	s.sweep()
-	if len(s.companionsOf("l")) != 2 {
+	if len(s.folds.companionsOf("l")) != 2 {
 		t.Error("forgotten before all nodes were scanned")
 	}
 	s.members[1].scanned.Began = base.Add(2 * time.Second)
 	s.sweep()
-	if got := s.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.folds.count != 1 {
+	if got := s.folds.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.folds.count != 1 {
 		t.Errorf("%+v, %d", got, s.folds.count)
 	}
 	s.members[0].scanned.Began, s.members[1].scanned.Began = base.Add(time.Hour), base.Add(time.Hour)
