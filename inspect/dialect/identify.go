@@ -54,19 +54,21 @@ const (
 	noLockWord
 	notRead
 	noSign
+	nameOfMeasure
 )
 
 // String is a clause about the key.
 func (d Doubt) String() string {
 	return [...]string{
-		noDoubt:    "nothing speaks against it",
-		Taught:     "the setting data names it",
-		nameOfData: "its name is like that of a lock-out, a setting or a mark that something was done",
-		noHolder:   "what it holds is not like a holder's token",
-		noLease:    "its value is no token, and it lives longer than locks do",
-		noLockWord: "it lives as briefly as a lock, but its name does not say that it is one",
-		notRead:    "its name suggests a lock, but its value was not read",
-		noSign:     "its name does not say that it is one, and its value and life together do not either",
+		noDoubt:       "nothing speaks against it",
+		Taught:        "the setting data names it",
+		nameOfData:    "its name is like that of a lock-out, a setting or a mark that something was done",
+		noHolder:      "what it holds is not like a holder's token",
+		noLease:       "its value is no token, and it lives longer than locks do",
+		noLockWord:    "it lives as briefly as a lock, but its name does not say that it is one",
+		notRead:       "its name suggests a lock, but its value was not read",
+		noSign:        "its name does not say that it is one, and its value and life together do not either",
+		nameOfMeasure: "its name is like that of a figure or a checksum about locks",
 	}[d]
 }
 
@@ -119,6 +121,9 @@ func (l *Libraries) Identify(c Clues) Identity {
 		// Trade locks in prices, rates and stock. A small number may also be a process in a container.
 		if is.Is == Lock && !home && (isAmount(e.Value) || isQuantity(e.Value) && !MatchesAny(l.Named, e.Key)) {
 			return Identity{Perhaps, noHolder}
+		}
+		if is.Is == Lock && !home && name&saysMeasure != 0 && !c.Process {
+			return Identity{Perhaps, nameOfMeasure}
 		}
 	} else {
 		is = notCalledLock(name, value, life, c.Process, known && !slices.Contains(d.Candidates, d.Library))

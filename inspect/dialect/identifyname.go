@@ -15,6 +15,7 @@ const (
 	saysAbout                             // a setting or a count that is about locks
 	saysSetting                           // a switch that people set may be called a lock too
 	saysKept                              // something is kept there to be looked up
+	saysMeasure                           // the lock word only tells what was measured: lock_wait_ms, lockfile_hash
 )
 
 var clueWords = func() map[string]nameClues {
@@ -26,6 +27,7 @@ var clueWords = func() map[string]nameClues {
 		saysSetting: "config setting settings preferences feature flag flags",
 		saysKept: "route routes routing cache cached caches upstream endpoint endpoints registry discovery dns sticky affinity mapping " +
 			"lookup alias redirect location status profile count counter counters hits views visits rate quota score stats metrics typing",
+		saysMeasure:                  "ms millis seconds secs total avg mean max sum bytes size latency contention waits acquired errors timeouts hash digest checksum sha",
 		saysLocked:                   "locked",
 		saysBarred:                   "login logins signin lockout otp totp mfa captcha attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
 		saysMaybeBarred:              "account ip sms idem idempotency idempotent",
@@ -48,9 +50,11 @@ func cluesOfName(key string) (clues nameClues) {
 	var room [24]byte
 	var last nameClues  // of the word before
 	otherSense := false // the word before gives "lock" or "lease" another sense
+	compound := false   // a lock word stands before, with no colon between
 	key = key[:min(len(key), 512)]
 	for i := 0; i < len(key); {
 		if !isLetter(key[i]) {
+			compound = compound && key[i] != ':' && key[i] != '/'
 			i++
 			continue
 		}
@@ -79,7 +83,10 @@ func cluesOfName(key string) (clues nameClues) {
 		if string(word) == "id" && i < len(key) {
 			clue = 0
 		}
-		clues, last = clues|clue, clue
+		if !compound {
+			clue &^= saysMeasure
+		}
+		clues, last, compound = clues|clue, clue, compound || clue&saysLock != 0
 	}
 	return clues
 }
