@@ -71,6 +71,9 @@ func waiting(waiters []consensus.KV) dialect.Extra {
 	return x
 }
 
+// trace names no lease, so that doctor can tell it once for many locks.
+const trace = "To find the process, look for the lease that dlock get shows: in the clients' logs, or in ETCD_LOCK_KEY of a command under etcdctl lock."
+
 // listing describes a line that has contenders. first is the lease of its oldest key.
 func (l *line) listing(first lease) *evidence.Listing {
 	name, decoded, _ := lockOf(l.contenders[0])
@@ -85,7 +88,10 @@ func (l *line) listing(first lease) *evidence.Listing {
 	out.Extra.Fence, out.Extra.FenceKnown = kv.Created, true
 	out.Details = []evidence.Detail{{Label: "key", Text: string(kv.Key)}}
 	if len(kv.Value) == 0 {
-		out.Details = append(out.Details, evidence.Detail{Label: "who", Text: "not told: etcd's mutex stores no name and no address"})
+		out.Trace = trace
+		out.Details = append(out.Details,
+			evidence.Detail{Label: "who", Text: "not told: etcd's mutex stores no name and no address"},
+			evidence.Detail{Label: "find", Text: fmt.Sprintf("on the clients' machines, for a command under etcdctl lock: grep -ls %x /proc/*/environ", kv.Lease)})
 	}
 	first.describe(kv, out)
 	if string(kv.Key) == name { // Patroni's members do not stand in line

@@ -26,6 +26,8 @@ type Listing struct {
 	// place of dlock's own finding with the same ID.
 	Details []Detail
 	Remarks []Remark
+	// Trace says in whole sentences how to find the process of a holder that has no name.
+	Trace string
 	// Refusal says why no holder can be released and what to do instead: sentences, of which
 	// the first begins in lower case. Where it is "", Ending says what releases a holder, or
 	// refuses that holder in the same form.

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -15,7 +14,10 @@ func (c *Case) heldSince() (since time.Time, minimum bool) {
 	tr := c.track
 	since, minimum = tr.seenSince(c.now, c.interval)
 	if c.onRow() {
-		return cmp.Or(c.listedSince(), since), true
+		if tr.atLeast != 0 {
+			since = min(tr.atLeast, tr.firstSeen).Time()
+		}
+		return since, true
 	}
 	if !since.IsZero() && !minimum {
 		return since, false
@@ -61,6 +63,11 @@ func (c *Case) toldSince() (at time.Time, exact bool) {
 func (c *Case) recall() {
 	tr := c.track
 	token, used := tr.subject.token, c.lastUse()
+	if c.Store != dialect.Redis {
+		if token = c.holdName(); token == "" {
+			return
+		}
+	}
 	at, word := c.Earlier(c.id, token, c.verdict.Expiry, used)
 	if !at.Equal(word) && tr.lastRead.Repeats(token) {
 		at = word
@@ -120,6 +127,7 @@ func (c *Case) rememberAge() {
 	if tr.subject.blind {
 		return
 	}
+	c.rememberListed()
 	var few [fewNodes]time.Time
 	touched := kthTime(c.ballots.collect(few[:0], tr.subject, func(b *Ballot) time.Time {
 		if b.Sample.Touched == nil {

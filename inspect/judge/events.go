@@ -132,7 +132,7 @@ func (c *Case) events() {
 		if c.endOf(before, tr.expiry) == Ended {
 			changes.forgot = nil
 		}
-		e := c.event(HandedOver, h, withoutIt("from "+cmp.Or(c.ownerName(before), "another token"), changes.forgot))
+		e := c.event(HandedOver, h, withoutIt("from "+cmp.Or(c.ownerName(before), unnamed(c.Store, before.token)), changes.forgot))
 		c.ended(e, late)
 	default:
 		for _, g := range gone {

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -96,6 +97,40 @@ func (c *Case) listedSince() time.Time {
 	return at
 }
 
+// rememberListed keeps the earliest such moment, since PostgreSQL's moves on with each query of the holder.
+func (c *Case) rememberListed() {
+	told := c.listedSince()
+	if told.IsZero() || told.After(c.now) {
+		return
+	}
+	tr, at := c.track, evidence.MomentOf(told)
+	// A row is held before it shows. Any other lock that was seen without this holder is younger.
+	if (at >= tr.absentAt || c.onRow()) && (tr.atLeast == 0 || at < tr.atLeast) {
+		tr.atLeast = at
+	}
+}
+
+// AwaitedUntimed reports whether clients wait in a store that does not tell since when.
+func (l *Lock) AwaitedUntimed() bool {
+	return !l.OnRedis() && l.Waiters.Value > 0 && !l.elects() && l.WaitingSince().IsZero()
+}
+
+func (c *Case) untimedText() string {
+	text := c.waitingText() + " " + c.Store.Name() + " does not tell since when"
+	if c.lock.HeldSince.IsZero() || c.lock.HeldIsMinimum {
+		text += ", nor how old the hold is"
+	}
+	return text + "."
+}
+
+// unnamed stands for the name of a holder that has none.
+func unnamed(store dialect.Store, token string) string {
+	if lease, _, ok := strings.Cut(token, "/"); ok && store == dialect.Etcd {
+		return "the lease " + lease
+	}
+	return "another token"
+}
+
 // listedRules are the findings that hold in every store.
 var listedRules = []rule{
 	{"unknown", High, stateIs(Unknown), func(c *Case) string {
@@ -108,6 +143,7 @@ var listedRules = []rule{
 	{"renewal-stopped", Medium, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).freeIn},
 	{"waiters", Medium, (*Case).crowded, (*Case).waitersText, say(stopHolder)},
 	{"waiting", Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
+	{"waiting", Low, func(c *Case) bool { return c.lock.AwaitedUntimed() && !c.lock.Blocking() }, (*Case).untimedText, say(stopHolder)},
 }
 
 const stopHolder = "See whether the holder still makes progress. If not, stop its process; the lock then ends by itself."
@@ -129,6 +165,9 @@ func (c *Case) withRemarks(found []Finding) []Finding {
 				found[i].Advice = own[at].Advice
 			}
 		}
+	}
+	if at := slices.IndexFunc(found, func(f Finding) bool { return f.Advice == stopHolder }); at >= 0 && listing.Trace != "" {
+		found[at].Advice += " " + listing.Trace
 	}
 	return append(own, found...)
 }

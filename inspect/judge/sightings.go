@@ -83,7 +83,7 @@ func appendChange(events []Event, l *Lock, was, now sighted) []Event {
 		return add(Taken, holder, "")
 	case !wasHeld:
 	case held && !slices.ContainsFunc(now.Owners, func(o Owner) bool { return o.Holds && o.Token == before.Token }) && holder.Token != before.Token:
-		return add(HandedOver, holder, "; from "+cmp.Or(before.Name, "another token"))
+		return add(HandedOver, holder, "; from "+cmp.Or(before.Name, unnamed(l.Habits.Store, before.Token)))
 	case held && now.Has(NoExpiry) && !was.Has(NoExpiry):
 		return add(WentNoTTL, holder, "")
 	case held:

@@ -63,7 +63,7 @@ type Config struct {
 	// by several goroutines at a time. The same token may be another hold: which it is
 	// shows in when it ends, and in when anybody used the key last, zero if that is
 	// not known. own counts for a token that no other hold has, word for one that others
-	// may have.
+	// may have. In other stores than Redis the token is [judge.Lock.HoldName].
 	Earlier func(id judge.ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
 	// UsedBefore is asked about a hold that Earlier knows. If the last use of the key was an
 	// earlier look, it tells the last use by anybody else, and else the zero time. It may be nil.

@@ -32,14 +32,38 @@ func (c *catalog) over(since time.Time) string {
 
 // remarks are the findings about a lock: of each kind that of the first holder.
 func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
-	// Before version 14 a wait has no start, and that of its query stands in.
-	awaited := slices.ContainsFunc(l.waiters, func(w *session) bool { return c.long(cmp.Or(w.wait.since, w.changed)) })
+	since := l.waitingSince()
+	awaited, advice := c.long(since), seeProgress
 	for _, h := range l.holders {
 		if r := c.remark(h, len(l.waiters), awaited); r.ID != "" && !slices.ContainsFunc(out, func(o evidence.Remark) bool { return o.ID == r.ID }) {
 			out = append(out, r)
 		}
+		if h.wait != nil {
+			advice = followChain
+		}
+	}
+	// The wait alone decides the severity. Else each query of the holder would end the alarm.
+	if awaited && !slices.ContainsFunc(out, func(r evidence.Remark) bool { return r.Severity == evidence.High }) {
+		out = append(out, evidence.Remark{ID: "blocking", Severity: evidence.High, Advice: advice,
+			Text: clientsWait(len(l.waiters)) + ". The longest wait is " + c.over(since) + ", and may have begun under an earlier holder."})
 	}
 	return out
+}
+
+const (
+	seeProgress = "See whether the holder still makes progress, perhaps on another connection. If not, stop its process or release the lock."
+	followChain = "The holder waits too. Look first at the last lock in that chain of waits, whose holder keeps them all waiting."
+)
+
+// waitingSince is when the longest wait began; zero if that is not known.
+func (l *lock) waitingSince() (since time.Time) {
+	for _, w := range l.waiters {
+		// Before version 14 a wait has no start, and that of its query stands in.
+		if at := cmp.Or(w.wait.since, w.changed); !at.IsZero() && (since.IsZero() || at.Before(since)) {
+			since = at
+		}
+	}
+	return since
 }
 
 func (c *catalog) remark(h hold, waiters int, awaited bool) evidence.Remark {
@@ -53,16 +77,16 @@ func (c *catalog) remark(h hold, waiters int, awaited bool) evidence.Remark {
 	case !awaited:
 	case h.wait != nil:
 		return evidence.Remark{ID: "holder-waits", Severity: evidence.Medium,
-			Text: "The holder itself waits for " + h.chain() + ".", Advice: "The holder waits too. Look first at the last lock in that chain of waits, whose holder keeps them all waiting."}
+			Text: "The holder itself waits for " + h.chain() + ".", Advice: followChain}
 	case !h.idle() || !c.long(h.changed):
 	case h.state == "idle":
 		return evidence.Remark{ID: "idle-holder", Severity: evidence.High,
 			Text:   clientsWait(waiters) + ", and the holder's connection has been idle for " + c.over(h.changed) + ".",
-			Advice: "See whether the holder still works, perhaps on another connection. If not, a pool has kept the lock: release it."}
+			Advice: seeProgress + " A pool may have kept the lock."}
 	default:
 		return evidence.Remark{ID: "idle-in-transaction", Severity: evidence.High,
 			Text:   clientsWait(waiters) + ", and the holder has been idle in a transaction for " + c.over(h.changed) + ".",
-			Advice: "Have the holder commit or roll back, or release the lock. idle_in_transaction_session_timeout prevents this."}
+			Advice: seeProgress + " idle_in_transaction_session_timeout ends forgotten transactions."}
 	}
 	return evidence.Remark{}
 }

@@ -50,9 +50,9 @@ func TestFindings(t *testing.T) {
 	}{
 		{"idle", old, old, nil, "high idle-holder: 1 client waits, and the holder's connection has been idle for over 12m."},
 		{"idle in transaction", old, old, nil, "high idle-in-transaction"},
-		{"idle", now, old, nil, "none"},
+		{"idle", now, old, nil, "high blocking: 1 client waits. The longest wait is over 12m"},
 		{"idle", old, now, nil, "none"},
-		{"active", old, old, nil, "none"},
+		{"active", old, old, nil, "high blocking"},
 		{"active", old, old, []claim{{kind: "relation", table: "orders", pid: 1}}, "medium holder-waits: The holder itself waits for a lock on the table orders."},
 		{"active", old, old, []claim{{kind: onAdvisory, advisory: single(2), pid: 1}, {kind: onAdvisory, advisory: single(2), pid: 2, held: true}},
 			"medium holder-waits: The holder itself waits for /2, held by bob, which waits for /1, held by ann: a deadlock"},
@@ -66,8 +66,11 @@ func TestFindings(t *testing.T) {
 			},
 		}
 		got := "none"
-		for _, r := range c.remarks(c.locks()[0]) {
-			got = r.Severity + " " + r.ID + ": " + r.Text
+		if all := c.remarks(c.locks()[0]); len(all) > 0 {
+			got = all[0].Severity + " " + all[0].ID + ": " + all[0].Text
+			if last := all[len(all)-1]; last.Severity != evidence.High || last.Advice != all[0].Advice {
+				t.Errorf("a long wait is not high, or has two kinds of advice: %+v", all)
+			}
 		}
 		if !strings.HasPrefix(got, one.want) {
 			t.Errorf("%s, want %s", got, one.want)
@@ -88,9 +91,9 @@ func TestAPreparedTransactionIsNamedAndNotEnded(t *testing.T) {
 
 func TestStringsOfQueriesAreNotShown(t *testing.T) {
 	for query, want := range map[string]string{
-		"alter role a password 'secret'": "alter role a password '...",
-		"select $x$secret$x$":            "select $x$...",
-		"select $$secret$$":              "select $$...",
+		"alter role a password 'secret'": "alter role a password " + restHidden,
+		"select $x$secret$x$":            "select " + restHidden,
+		"select $$secret$$":              "select " + restHidden,
 		"select f($1,$2),\n  $3":         "select f($1,$2), $3",
 	} {
 		if got := withoutLiterals(query); got != want {

@@ -136,10 +136,12 @@ func (s *session) chain() string {
 
 var literal = regexp.MustCompile(`'|\$([^\s\d$][^\s$]*)?\$`)
 
+const restHidden = "[hidden from the first string on]"
+
 // withoutLiterals cuts a query at its first string, which may be a password or a person's data.
 func withoutLiterals(query string) string {
 	if at := literal.FindStringIndex(query); at != nil {
-		query = query[:at[1]] + "..."
+		query = query[:at[0]] + " " + restHidden
 	}
 	return strings.Join(strings.Fields(query), " ")
 }

@@ -35,7 +35,7 @@ func (p *program) acquireCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:               "acquire RESOURCE [options]",
 		SuggestFor:        []string{"lock", "take", "grab"},
-		Short:             "Take a lock and print its token, for scripts",
+		Short:             "Take a lock and print its token, for scripts (Redis only)",
 		Long:              acquireHelp,
 		Example:           acquireExamples,
 		Annotations:       traits{formats: "text env json"},

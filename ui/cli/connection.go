@@ -91,12 +91,7 @@ func (p *program) connectNodes(readOnly bool) (*connection, error) {
 		c.inspector = inspect.New(nodes, config)
 		return c, nil
 	}
-	place := c.addrs
-	if p.settings.Tunnel != nil {
-		// Behind two bastions the same address is two servers.
-		place = append([]string{fmt.Sprintf("via %x", sha256.Sum256([]byte(p.settings.Via)))}, place...)
-	}
-	m := openMemory(p.settings.StateDir, place, time.Now)
+	m := p.memoryOf(c.addrs)
 	m.strict = p.strictAges
 	config.Earlier, config.UsedBefore = m.since, m.usedBefore
 	c.inspector = &remembering{inspect.New(nodes, config), m}
@@ -105,4 +100,13 @@ func (p *program) connectNodes(readOnly bool) (*connection, error) {
 		node.CloseAll(nodes)
 	}
 	return c, nil
+}
+
+// memoryOf reads what is remembered of the servers with these addresses.
+func (p *program) memoryOf(place []string) *memory {
+	if p.settings.Tunnel != nil {
+		// Behind two bastions the same address is two servers.
+		place = append([]string{fmt.Sprintf("via %x", sha256.Sum256([]byte(p.settings.Via)))}, place...)
+	}
+	return openMemory(p.settings.StateDir, place, time.Now)
 }

@@ -131,6 +131,9 @@ func nodeTable(s inspect.Snapshot) *table {
 			{known(n.Locks, words.Number), plain}, {trouble, faint},
 		})
 	}
+	if !s.Target.OnRedis() {
+		dropUntold(t, "ROLE", "VERSION", "CLOCK")
+	}
 	return t
 }
 

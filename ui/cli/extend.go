@@ -30,7 +30,7 @@ func (p *program) extendCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:               "extend RESOURCE --token T [options]",
 		SuggestFor:        []string{"renew", "refresh", "keep"},
-		Short:             "Give a lock that acquire has taken a new time to live",
+		Short:             "Give a lock from acquire a new time to live (Redis only)",
 		Long:              extendHelp,
 		Example:           extendExamples,
 		Annotations:       traits{formats: "text json"},

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -31,6 +32,8 @@ type memory struct {
 	// strict is set where something that cannot be undone depends on ages: only what is
 	// surely the same hold counts then, and of a word only what this run sees.
 	strict bool
+	// watched is set once ages may rest on more than one look.
+	watched atomic.Bool
 
 	mu      sync.Mutex
 	known   sightings
@@ -189,6 +192,10 @@ func (m *memory) note(at time.Time, locks []*inspect.Lock) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, l := range locks {
+		if !l.OnRedis() {
+			m.noteNamed(at, l)
+			continue
+		}
 		o, ok := l.Holder()
 		tellsItsAge := !o.Since.IsZero() && !l.HeldSince.IsZero() && !l.HeldIsMinimum
 		if !ok || !o.Holds || tellsItsAge || !l.Expiry.IsKnown() {
@@ -277,11 +284,16 @@ func (r *remembering) Stream(ctx context.Context, emit func(time.Time, []*inspec
 	})
 }
 
-// Watch takes in only the last snapshot, which knows since when all it has is held.
+// Watch takes in only the last snapshot, which knows since when all it has is held. Of
+// PostgreSQL each snapshot counts, since a hold has its name only while somebody waits.
 func (r *remembering) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
 	var last inspect.Snapshot
 	err := r.inspector.Watch(ctx, func(s inspect.Snapshot) {
 		last = s
+		if s.Target.Store == dialect.Postgres && len(s.Locks) > 0 {
+			r.memory.note(s.At, s.Locks)
+			r.memory.watched.Store(true)
+		}
 		emit(s)
 	})
 	r.memory.note(last.At, last.Locks)

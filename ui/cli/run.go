@@ -74,7 +74,7 @@ func (p *program) runCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:         "run RESOURCE [options] -- COMMAND [ARG…]",
 		SuggestFor:  []string{"exec", "with", "flock", "hold"},
-		Short:       "Run a command while holding a lock, as flock does on one machine",
+		Short:       "Run a command while holding a lock, like flock (Redis only)",
 		Long:        runHelp,
 		Example:     runExamples,
 		Annotations: traits{formats: "text json"},

@@ -19,9 +19,19 @@ func (p *program) connectStore(readOnly bool) (*connection, error) {
 	if err != nil {
 		return nil, usage("%s", err)
 	}
-	// No holds are remembered between runs: a session that takes a lock again has the same token.
-	in := inspect.Open([]store.Server{server}, p.settings.Look)
-	return &connection{store: server, inspector: in, addrs: []string{server.Describe().Addr}, close: server.Close}, nil
+	c, config := &connection{store: server, addrs: []string{server.Describe().Addr}, close: server.Close}, p.settings.Look
+	if p.settings.StateDir == "" {
+		c.inspector = inspect.Open([]store.Server{server}, config)
+		return c, nil
+	}
+	m := p.memoryOf(c.addrs)
+	config.Earlier = m.sinceNamed
+	c.inspector = &remembering{inspect.Open([]store.Server{server}, config), m}
+	c.close = func() {
+		_ = m.save() // a folder that cannot be written to costs only this
+		server.Close()
+	}
+	return c, nil
 }
 
 // ownTools are what takes a lock in each store.
@@ -54,13 +64,34 @@ func withoutVotes(columns []lockColumn, t inspect.Target) []lockColumn {
 	return columns
 }
 
+// dropUntold takes those of the named columns out of a table that no row can fill.
+func dropUntold(t *table, titles ...string) {
+	for i := len(t.columns) - 1; i >= 0; i-- {
+		if !slices.Contains(titles, string(t.columns[i].title)) || slices.ContainsFunc(t.rows, func(row []cell) bool { return row[i].text != "?" }) {
+			continue
+		}
+		t.columns = slices.Delete(t.columns, i, i+1)
+		for n := range t.rows {
+			t.rows[n] = slices.Delete(t.rows[n], i, i+1)
+		}
+	}
+}
+
 // tooYoungInStore is [tooYoung] where the store itself tells the age.
 func tooYoungInStore(l inspect.Lock, now time.Time, least time.Duration) string {
 	switch held := now.Sub(l.HeldSince); {
 	case l.HeldSince.IsZero():
 		return l.Habits.Store.Name() + " does not tell how long it is held; release by --token without --if-held-for"
 	case held < least:
-		return string("there is evidence of " + text.Duration(max(0, held)) + " only, not of " + text.Duration(least))
+		only := string("there is evidence of " + text.Duration(max(0, held)) + " only, not of " + text.Duration(least))
+		if !l.HeldIsMinimum {
+			return only
+		}
+		only += ": " + l.Habits.Store.Name() + " does not tell when a hold began"
+		if l.Waiters.Value > 0 {
+			only += ", and the waiters may have waited for an earlier holder"
+		}
+		return only + "; release by --token without --if-held-for"
 	}
 	return ""
 }

@@ -27,7 +27,7 @@ func (p *program) unlockCommand() *cobra.Command {
 	var by claim
 	c := &cobra.Command{
 		Use:               "unlock RESOURCE --token T [options]",
-		Short:             "Give back a lock that acquire has taken",
+		Short:             "Give back a lock that acquire has taken (Redis only)",
 		Long:              unlockHelp,
 		Example:           unlockExamples,
 		Annotations:       traits{formats: "text json"},

@@ -44,7 +44,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "who waits", weight: 58,
 			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return onlyIf(a.onlyWaitedFor(), "all locks") }},
 		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (asks)", hint: "release", weight: 62,
-			do: (*App).askRelease, off: (*App).noRelease},
+			do: (*App).askRelease, off: (*App).noRelease, idle: (*App).storeRefuses},
 		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events of the lock", hint: "its events", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 		{name: "locks", keys: keys{"1"}, group: groupViews, label: "locks", hint: pick[text.Safe](lab, "inspector", "locks"), weight: pick(lab, 63, 45),
@@ -98,7 +98,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
 
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
-			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease},
+			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: (*App).storeRefuses},
 		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo a release (asks)", do: (*App).askUndo, off: (*App).noUndo},
 	}
 	if recording {

@@ -71,9 +71,18 @@ func (a *App) noRedisLock() text.Safe {
 	return a.noSubject()
 }
 
+// storeRefuses reports whether X would only tell why there is no release.
+func (a *App) storeRefuses() bool {
+	if a.shown.Target.Store == dialect.ZooKeeper {
+		return true
+	}
+	l := a.subject()
+	return l != nil && l.Told != nil && l.Told.Refusal != "" && len(l.Owners) < 2 && a.marks.len() == 0
+}
+
 // storeStates are the words of the column STATE that occur without votes.
 var storeStates = []words.Condition{
-	{Word: words.Blocking, Means: "held long or idly; others wait"},
+	{Word: words.Blocking, Means: "others wait; long hold or wait"},
 	{Word: "NO-EXPIRY", Means: "no session and no lease ends it"},
 	{Word: "UNKNOWN", Means: "the server does not tell"},
 	{Word: "HELD", Means: "the server has granted it"},

@@ -66,3 +66,40 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 	look()
 	shows("No lock is held.", "advisory locks")
 }
+
+// refusingStore has one lock that two wait for, and no release.
+type refusingStore struct {
+	sessionStore
+	kind  string
+	since time.Time
+}
+
+func (s *refusingStore) Look(_ context.Context, r store.Request) store.Report {
+	l := &evidence.Listing{
+		Store: dialect.Postgres, Session: true, Refusal: "stop the holder.",
+		Extra:   dialect.Extra{Waiting: 2, WaitingKnown: true, Waiters: []dialect.Waiter{{Token: "8", Since: s.since}}},
+		Decoded: dialect.Decoded{Kind: s.kind, Holders: []dialect.Holder{{Token: "7", Owner: "billing"}}},
+	}
+	return r.AnswerFrom(map[string]evidence.Sample{"a": l.Sample("a")}, &evidence.Trip{Sent: time.Now(), Received: time.Now()})
+}
+
+func TestWaitsInAStoreAreSummedUp(t *testing.T) {
+	for says, server := range map[string]*refusingStore{
+		"2 clients wait, the first for": {kind: dialect.Mutex, since: time.Now().Add(-time.Minute)},
+		"does not tell since when":      {kind: dialect.Mutex},
+		"NO TROUBLE":                    {kind: dialect.Election, since: time.Now().Add(-time.Minute)},
+	} {
+		snap, err := inspect.Open([]store.Server{server}, inspect.Config{}).Look(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := newScreen(t, 120, 36, plain, Config{})
+		s.now = snap.At
+		s.load(snap)
+		do := pick(server.kind == dialect.Election, "Nothing.", "See whether billing still makes progress.")
+		s.mustShow(says, do)
+		s.press("g")
+		s.mustShow(do)
+		s.mustNotShow("X release")
+	}
+}

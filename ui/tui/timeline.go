@@ -479,5 +479,5 @@ func later(a, b time.Time) time.Time {
 // handedFrom is the owner that a hand-over names as the one before.
 func handedFrom(e *inspect.Event) (string, bool) {
 	owner, ok := strings.CutPrefix(e.Text, "from ")
-	return owner, ok && owner != "another token"
+	return owner, ok && owner != "another token" && !strings.HasPrefix(owner, "the lease ")
 }

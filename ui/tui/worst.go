@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/words"
 )
 
@@ -73,6 +74,10 @@ func (t *tally) addQueue(l *inspect.Lock, q queue, trouble bool) {
 	since := l.WaitingSince()
 	// Where a library does not write down since when one waits, what we saw has to do.
 	q.long = q.long || t.at.Sub(pick(since.IsZero(), q.seen, since)) >= inspect.LongWait
+	if !l.OnRedis() {
+		// Behind a hold of unknown age a wait may be of any length. Candidates stand by on purpose.
+		q.long = l.Kind != dialect.Election && (q.long || l.AwaitedUntimed() && (l.HeldSince.IsZero() || l.HeldIsMinimum))
+	}
 	if t.queues[l.ID] = q; !q.long && !trouble {
 		return // short waits are normal
 	}

@@ -141,6 +141,8 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		r.Do.Text = "Give each vote a server of its own; press 2 for the nodes."
 	case b.Snapshot.Blind():
 		r.Head = Fact{Label: NotAllYet, Text: "no trouble among " + Plural(c.Locks, "lock", "locks") + ", but there may be more locks"}
+	case c.Awaited != nil && !t.OnRedis():
+		b.waitsInStore(&r, c)
 	}
 	r.Do.Label = "do"
 	if l := c.Awaited; l != nil {

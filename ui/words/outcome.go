@@ -136,6 +136,9 @@ func (v Voice) aftermath(r *Release) text.Safe {
 	old := next.Token == r.Plan.Token || slices.ContainsFunc(r.Before.Owners, func(o inspect.Owner) bool { return o.Token == next.Token })
 	switch {
 	case next.Holds && !old && r.Outcome != inspect.OutCameBack:
+		if n := r.After.Waiters.Value; n > 0 && !r.After.OnRedis() { // the lock may be blocking still
+			return v.Owner(next) + " holds it now: a new holder, behind which " + ClientsWait(n, "") + "."
+		}
 		return v.Owner(next) + " holds it now: a new holder, leave it alone."
 	case r.Freed && r.Before.Has(inspect.Data):
 		return "The key is gone."

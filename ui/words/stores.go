@@ -55,8 +55,8 @@ func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
 	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity != inspect.Low && f.ID != "stuck" })
 	if i < 0 {
 		r.Do.Text = when(l.State == inspect.Held, "Nothing.")
-		if l.LongAwaited(b.Now) {
-			r.Do.Text = "If this wait is longer than usual, see whether " + b.suspect(l) + " still makes progress."
+		if l.LongAwaited(b.Now) || l.AwaitedUntimed() {
+			r.Do.Text = b.seeProgress(l)
 		}
 		return ""
 	}
@@ -67,9 +67,22 @@ func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
 	}
 	if b.Releases && l.Told != nil && l.Told.Does != "" {
 		x := " X " + Prose(l.Told.Does) + "."
-		r.Do.Text, r.Do.Short = r.Do.Text+x, "See whether the holder still needs the lock."+x
+		r.Do.Text, r.Do.Short = r.Do.Text+x, "See whether the holder still makes progress."+x
 	}
 	return f.ID
+}
+
+func (b Briefing) seeProgress(l *inspect.Lock) text.Safe {
+	return "See whether " + b.suspect(l) + " still makes progress. If not, stop its process."
+}
+
+// waitsInStore sums up a store where clients wait and no lock is known to be at fault.
+func (b Briefing) waitsInStore(r *Brief, c Census) {
+	r.Head = Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, "") + "; " + Store(c.Awaited) + " does not tell since when"}
+	if !c.WaitingSince.IsZero() {
+		r.Head.Text = ClientsWait(c.Waiting, Coarse(b.Now, c.WaitingSince))
+	}
+	r.Do.Text = b.seeProgress(c.Awaited) + " Press " + b.choose("↓", "j") + " and enter for what is known of the holder."
 }
 
 // doneInStore spells the outcome of a release out.

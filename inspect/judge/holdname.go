@@ -1,0 +1,37 @@
+package judge
+
+import (
+	"fmt"
+
+	"dlock/inspect/dialect"
+)
+
+// HoldName tells a hold in another store than Redis from every later hold, so that two looks
+// which find the same name have seen one unbroken hold. It is "" where nothing proves that.
+func (l *Lock) HoldName() string {
+	if l.OnRedis() || l.State != Held || len(l.Owners) != 1 {
+		return ""
+	}
+	return holdName(l.ID.Key, l.Kind, l.Owners[0].Token, dialect.Extra{Fence: l.Fence.Value, FenceKnown: l.Fence.Known, Waiters: l.WaiterList})
+}
+
+func holdName(key, kind, token string, x dialect.Extra) string {
+	switch {
+	case x.FenceKnown:
+		return fmt.Sprintf("%q %q %d", key, token, x.Fence)
+	case kind == dialect.Advisory && len(x.Waiters) > 0 && !x.Waiters[0].Since.IsZero():
+		// A session that locks again has the same token. But had it let go, the first in line
+		// would have got the lock. That wait also names the lock, whose key has several spellings.
+		return fmt.Sprintf("%q %q %d", token, x.Waiters[0].Token, x.Waiters[0].Since.UnixMicro())
+	}
+	return ""
+}
+
+// holdName is [Lock.HoldName] before the lock is filled in.
+func (c *Case) holdName() string {
+	listing := c.listing()
+	if listing == nil || len(listing.Holders) != 1 {
+		return ""
+	}
+	return holdName(c.id.Key, listing.Kind, listing.Holders[0].Token, listing.Extra)
+}
