@@ -385,6 +385,17 @@ func TestScriptErrors(t *testing.T) {
 	}
 }
 
+func TestScriptAsPeopleTypeIt(t *testing.T) {
+	for text, want := range map[string]string{
+		"40 ms Slow N3 5 ms": "40ms slow n3 5ms", "0 s KILL n1": "0s kill n1",
+		"1 min clock n1 +2 s": "1m0s clock n1 2s", "1s Evict Orders": "1s evict Orders",
+	} {
+		if got, err := demo.ParseScript(text); err != nil || len(got) != 1 || got[0].String() != want {
+			t.Errorf("%q reads as %v, %v", text, got, err)
+		}
+	}
+}
+
 func FuzzParseScript(f *testing.F) {
 	f.Add("2s kill n2\n8s restart n2 # back\n")
 	f.Add("1s slow n1 80ms; 2s heal n1")

@@ -88,32 +88,34 @@ func ParseScript(text string) (Script, error) {
 }
 
 func parseAct(words []string) (a Act, err error) {
-	if a.At, err = typed.Duration(words[0]); err != nil || a.At < 0 {
-		return a, errors.New("it starts with the time since the start, such as 5s")
+	if a.At, words, err = typed.LeadingDuration(words); err != nil || a.At < 0 {
+		return a, errors.New("it starts with the time since the start, such as 5s, and has spaces between its words")
 	}
-	if len(words) < 2 {
+	if len(words) == 0 {
 		return a, errors.New("a time is followed by a fault")
 	}
-	f, ok := FindFault(words[1])
+	f, ok := FindFault(strings.ToLower(words[0]))
 	if !ok {
 		return a, fmt.Errorf("there is no such fault; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
 	}
 	a.Fault = f.Name
-	rest := words[2:]
+	rest := words[1:]
 	if f.Target != OnNothing {
 		if len(rest) == 0 {
 			return a, fmt.Errorf("%s needs a %s", f.Name, f.Target)
 		}
 		a.Target, rest = rest[0], rest[1:]
+		if f.Target != OnResource { // in the name of a lock, case counts
+			a.Target = strings.ToLower(a.Target)
+		}
 	}
 	if f.Takes && len(rest) > 0 {
-		if a.By, err = typed.Duration(strings.TrimPrefix(rest[0], "+")); err != nil || a.By == 0 {
+		if a.By, rest, err = typed.LeadingDuration(rest); err != nil || a.By == 0 {
 			return a, fmt.Errorf("%s takes a duration, such as 10s", f.Name)
 		}
 		if a.By < 0 && f.Name != "clock" {
 			return a, fmt.Errorf("%s takes a duration above 0", f.Name)
 		}
-		rest = rest[1:]
 	}
 	if len(rest) > 0 {
 		return a, fmt.Errorf("there is a word too many after %s", f.Name)

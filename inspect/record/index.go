@@ -32,11 +32,15 @@ type entry struct {
 // startMost is how much of a line is looked at for the index.
 const startMost = 160
 
+// noLook is what a line may consist of without a loss. A line of zeros may have been a look.
+const noLook = " \t\r\n\x1a`"
+
 // part is one file of a recording.
 type part struct {
 	file      *os.File          // nil in a Series
 	tidied    *textfile.Scratch // read in place of the file, if there is one
 	cut, torn bool              // the packed file lacks its end; the last line does
+	recoded   bool              // some of its text is not UTF-8
 	place     int64             // of the last line, counted from its header
 	end       int64             // of the last line that is in the index
 	began     time.Time         // when the recording did, if there were older files of it
@@ -53,15 +57,22 @@ type span struct{ from, to int64 }
 // the moment can be read. What follows the last line end counts only if it is whole: it may
 // be written at this moment.
 func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error) {
-	in := bufio.NewReaderSize(textfile.From(p.text(), p.end), 1<<16)
+	from, checked := p.end, &textfile.Checked{R: textfile.From(p.text(), p.end)}
+	in := bufio.NewReaderSize(checked, 1<<16)
 	for counted := 0; ; {
 		b, length, err := readLine(in)
 		first := p.end == 0
-		if last := errors.Is(err, io.EOF); last && !p.isWhole(length) {
+		last := errors.Is(err, io.EOF)
+		if last && length == int64(len(b)) {
+			b = bytes.TrimRight(b, textfile.Padding)
+			length = int64(len(b))
+		}
+		if last && !p.isWhole(length) {
 			if first {
 				return nil, 0, errHeader
 			}
-			p.torn = len(bytes.TrimSpace(b)) > 0
+			p.torn = len(bytes.Trim(b, noLook+textfile.Padding)) > 0
+			p.recoded = p.recoded || checked.BadBefore(p.end-from)
 			return into, lost, nil
 		} else if last {
 			in.Reset(textfile.From(p.text(), p.end+length))
@@ -79,7 +90,7 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 				p.began = h.Began.Local() // as all moments here
 			}
 			p.spans = append(p.spans, span{math.MaxInt64, math.MinInt64})
-		case len(bytes.TrimSpace(b)) == 0:
+		case len(bytes.Trim(b, noLook)) == 0:
 		default:
 			one, place, ok := indexLine(b[:min(len(b), startMost)])
 			if ok && p.whole && place > 0 && place == p.place && one.at == into[len(into)-1].at {

@@ -99,6 +99,9 @@ func Open(name string) (*Recording, error) {
 		r.apart = older(name)
 	}
 	switch {
+	case len(r.lines) > 0 && r.files[0].tidied != nil && errors.Is(r.seek(0), errUnreadable):
+		r.Close()
+		return nil, errRewritten
 	case len(r.lines) > 0:
 	case r.lost > 0:
 		r.Close()
@@ -353,6 +356,13 @@ func (r *Recording) CutOff() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.ContainsFunc(r.files, func(p *part) bool { return p.cut || p.torn })
+}
+
+// Recoded reports whether some text of the recording is not the UTF-8 that was written.
+func (r *Recording) Recoded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.files, func(p *part) bool { return p.recoded })
 }
 
 // At returns the n-th snapshot, from 0 to below Len. It may be kept like any

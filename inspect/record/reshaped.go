@@ -1,9 +1,7 @@
 package record
 
 import (
-	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -15,7 +13,8 @@ import (
 
 var (
 	errReordered = errors.New("its members were put in another order, as by jq -S, and a recording depends on their order; take the file that dlock wrote")
-	errHeader    = errors.New("its first line is damaged, or a program has rewritten its numbers; take the file that dlock wrote")
+	errHeader    = errors.New("its first line is damaged, or a program has rewritten its values; take the file that dlock wrote")
+	errRewritten = errors.New("no look in it can be read: it is damaged, or a mail or a terminal has broken its long lines; take the file that dlock wrote")
 	errHeadless  = errors.New(`it lacks its first line, which begins with {"dlock":"recording"; take the whole file`)
 )
 
@@ -38,7 +37,7 @@ func (p *part) text() io.ReaderAt {
 func (p *part) tidy() error {
 	in, err := reshaped(p.file)
 	if err == nil && in != nil {
-		p.tidied, p.cut, err = textfile.Copy(in, compact)
+		p.tidied, p.cut, err = textfile.Copy(in, func(w io.Writer, r io.Reader) (int64, error) { return textfile.Compact(w, r, beginsLine) })
 	}
 	return err
 }
@@ -54,10 +53,15 @@ func reshaped(f io.ReaderAt) (io.Reader, error) {
 	if _, ok, _ := readHeader(first); ok && same {
 		return nil, nil
 	}
+	if err := textfile.Rewritten(first); err != nil && bytes.Contains(start, headerStart) && !bytes.HasPrefix(first, []byte("$ ")) {
+		return nil, err
+	}
 	found := regexp.MustCompile(`[{,]\s*"dlock"\s*:\s*"recording"`).FindIndex(start)
 	switch {
 	case beginsLine(start) && (found == nil || found[0] > 0) && !bytes.HasPrefix(start, headerStart):
 		return nil, errHeadless
+	case found == nil && regexp.MustCompile(`^[^{]*\{\s*"dlock"\s*:[^{}]*"schema"|\{"t":\d+,"k":1,`).Match(start):
+		return nil, errHeader
 	case found == nil:
 		return nil, ErrNoRecording
 	case start[found[0]] == ',':
@@ -80,46 +84,6 @@ func IsOther(name string) bool {
 	}
 	_, err = reshaped(f)
 	return errors.Is(err, ErrNoRecording)
-}
-
-// compact writes each JSON object on a line of its own, without white space. What is
-// damaged stays damaged, for the index to count, and ends where a line begins an object.
-func compact(w io.Writer, r io.Reader) (read int64, err error) {
-	in, out := bufio.NewReaderSize(r, 1<<16), bufio.NewWriterSize(w, 1<<16)
-	depth, quoted, escaped := 0, false, false
-	for ; ; read++ {
-		c, err := in.ReadByte()
-		if errors.Is(err, io.EOF) {
-			return read, out.Flush()
-		} else if err != nil {
-			return read, cmp.Or(out.Flush(), err)
-		}
-		switch {
-		case c == '\n' || c == '\r':
-			if next, _ := in.Peek(32); depth > 0 && !quoted && !beginsLine(next) {
-				continue
-			}
-			c, depth, quoted, escaped = '\n', 0, false, false
-		case quoted:
-			quoted, escaped = escaped || c != '"', !escaped && c == '\\'
-		case c == ' ' || c == '\t':
-			continue
-		case depth == 0 && strings.IndexByte("[],`"+textfile.Mark, c) >= 0: // of jq -s, a chat tool, joined files
-			continue
-		case c == '"':
-			quoted = true
-		case c == '{':
-			depth++
-		case c == '}' && depth > 0:
-			if depth--; depth == 0 {
-				_ = out.WriteByte(c) // the next write has the same error
-				c = '\n'
-			}
-		}
-		if err := out.WriteByte(c); err != nil {
-			return read, err
-		}
-	}
 }
 
 // beginsLine reports whether a look or a header begins here.

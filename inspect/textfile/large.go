@@ -14,18 +14,32 @@ import (
 // copyMost bounds a copy, since a small file may unpack to any size.
 const copyMost = 8 << 30
 
-// packers are the first bytes of what is not unpacked here.
-var packers = [][2]string{{"PK\x03\x04", "zip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\xfd7zXZ", "xz"}, {"BZh", "bzip2"}, {"7z\xbc\xaf", "7z"}}
+// packers are the first bytes of packed files.
+var packers = [][2]string{{"\x1f\x8b", "gzip"}, {"PK\x03\x04", "zip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\xfd7zXZ", "xz"}, {"BZh", "bzip2"}, {"7z\xbc\xaf", "7z"}}
+
+// Packed is an error if these are the first bytes of a packed file.
+func Packed(start []byte) error {
+	const tarAt = 257
+	for _, p := range packers {
+		if bytes.HasPrefix(start, []byte(p[0])) {
+			return fmt.Errorf("it is packed with %s; unpack it first", p[1])
+		}
+	}
+	if len(start) > tarAt && bytes.HasPrefix(start[tarAt-1:], []byte("\x00ustar")) {
+		return errors.New("it is packed with tar; unpack it first")
+	}
+	return nil
+}
 
 // From reads a file from an offset to its end.
 func From(f io.ReaderAt, offset int64) io.Reader {
 	return io.NewSectionReader(f, offset, math.MaxInt64-offset)
 }
 
-// Read returns the text of a file of any size, unpacked and in UTF-8. same says that the
-// text is the file's own bytes.
+// Read returns the text of a JSON file of any size: unpacked, in UTF-8, and without colours
+// and margins. same says that the text is the file's own bytes.
 func Read(f io.ReaderAt) (text *bufio.Reader, same bool, err error) {
-	const room, tarAt = 64 << 10, 257
+	const room = 64 << 10
 	text, same = bufio.NewReaderSize(From(f, 0), room), true
 	if start, _ := text.Peek(2); string(start) == "\x1f\x8b" {
 		unpacked, err := gzip.NewReader(text)
@@ -34,17 +48,15 @@ func Read(f io.ReaderAt) (text *bufio.Reader, same bool, err error) {
 		}
 		text, same = bufio.NewReaderSize(unpacked, room), false
 	}
-	start, _ := text.Peek(2 * tarAt)
-	for _, p := range packers {
-		if bytes.HasPrefix(start, []byte(p[0])) {
-			return nil, false, fmt.Errorf("it is packed with %s; unpack it first", p[1])
-		}
-	}
-	if len(start) > tarAt && bytes.HasPrefix(start[tarAt-1:], []byte("\x00ustar")) {
-		return nil, false, errors.New("it is packed with tar; unpack it first")
+	start, _ := text.Peek(StartBytes)
+	if err := Packed(start); err != nil {
+		return nil, false, err
 	}
 	if wide := Wide(start); wide != nil {
 		text, same = bufio.NewReaderSize(wide.NewDecoder().Reader(text), room), false
+	}
+	if plain := unpaste(text); plain != nil {
+		text, same = bufio.NewReaderSize(plain, room), false
 	}
 	return text, same, nil
 }

@@ -14,15 +14,18 @@ import (
 // Mark is the byte order mark in UTF-8. Files that were joined have it in the middle, too.
 const Mark = "\xef\xbb\xbf"
 
-// StartBytes is how much of a file [Wide] looks at.
-const StartBytes = 4
+// StartBytes is how much of a file [Wide] and [Packed] look at.
+const StartBytes = 512
+
+// Padding may follow a text: the Ctrl-Z of copy on Windows, and zeros that fill a block.
+const Padding = "\x1a\x00"
 
 // Wide tells UTF-16 and UTF-32 by the first bytes of a file. It is nil for all else.
 func Wide(start []byte) encoding.Encoding {
 	has := func(mark string) bool { return bytes.HasPrefix(start, []byte(mark)) }
 	// Without a mark, two letters of ASCII show the order.
 	letters := func(at int) bool {
-		return len(start) >= StartBytes && start[1-at] == 0 && start[3-at] == 0 && start[at]-1 < 127 && start[at+2]-1 < 127
+		return len(start) >= 4 && start[1-at] == 0 && start[3-at] == 0 && start[at]-1 < 127 && start[at+2]-1 < 127
 	}
 	switch {
 	case has("\xff\xfe\x00\x00"):
@@ -48,9 +51,10 @@ func Decode(data []byte) []byte {
 	return bytes.TrimPrefix(data, []byte(Mark))
 }
 
-// Lines ends each line with a newline alone, and takes out byte order marks and the code
+// Lines ends each line with a newline alone, and takes out invisible marks, padding and the code
 // fence of a chat tool. Each line keeps its number.
 func Lines(text []byte) []byte {
-	text = regexp.MustCompile(`\r+\n|\r`).ReplaceAll(text, []byte("\n"))
-	return regexp.MustCompile("(?m)^"+Mark+"|^```\\w* *$").ReplaceAll(text, nil)
+	text = regexp.MustCompile(`\r+\n|\r`).ReplaceAll(bytes.TrimRight(text, Padding), []byte("\n"))
+	text = regexp.MustCompile("(?m)^["+invisible+"]+|["+invisible+"]+$").ReplaceAll(text, nil)
+	return regexp.MustCompile("(?m)^```\\w* *$|\\A```|```\\s*\\z").ReplaceAll(text, nil)
 }

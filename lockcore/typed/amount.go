@@ -71,6 +71,17 @@ func Duration(s string) (time.Duration, error) {
 	return time.Duration(sum), nil
 }
 
+// LeadingDuration reads the [Duration] that one or more words begin with. The unit may be a
+// word of its own.
+func LeadingDuration(words []string) (d time.Duration, rest []string, err error) {
+	n := 1
+	if len(words) > 1 && timeUnit(words[1]) != 0 {
+		n = 2
+	}
+	d, err = Duration(strings.Join(words[:n], " "))
+	return d, words[n:], err
+}
+
 func timeUnit(name string) time.Duration {
 	switch strings.ToLower(name) {
 	case "ns":

@@ -14,9 +14,13 @@ const (
 	longDashes = "‐‑‒–—―−－"
 )
 
+func blank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+
+// Unbroken is the [Word] without the blanks, line breaks and invisible marks inside it.
+func Unbroken(s string) string { return strings.Join(strings.FieldsFunc(Word(s), blank), "") }
+
 // Word returns s without the blanks, invisible marks and pair of quotes around it.
 func Word(s string) string {
-	blank := func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 	s = strings.TrimFunc(s, blank)
 	first, head := utf8.DecodeRuneInString(s)
 	last, tail := utf8.DecodeLastRuneInString(s)

@@ -29,12 +29,24 @@ func openAppend(name string) (*os.File, error) {
 	info, err := f.Stat()
 	if err == nil && !storable(info) {
 		err = errNoFile
+	} else if err == nil && info.Mode().IsRegular() {
+		err = refusePacked(name)
 	}
 	if err != nil {
 		f.Close()
 		return nil, err
 	}
 	return f, nil
+}
+
+// refusePacked keeps lines from the end of a packed file, where nothing could read them.
+func refusePacked(name string) error {
+	start, n := make([]byte, textfile.StartBytes), 0
+	if r, err := os.Open(name); err == nil { // it may be written and not read
+		defer r.Close()
+		n, _ = r.Read(start)
+	}
+	return textfile.Packed(start[:n])
 }
 
 var errNoFile = errors.New("it is a pipe, a folder or a socket, not a file")

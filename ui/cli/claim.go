@@ -46,6 +46,9 @@ func (by *claim) read(c *cobra.Command, args []string, env settings.Environment)
 		return usage("%s needs the token of the lock: --token T, or %s", c.CommandPath(), envToken)
 	}
 	token, ok := lockcore.ParseToken(typed.Word(by.typed))
+	if _, broken := lockcore.ParseToken(typed.Unbroken(by.typed)); !ok && broken {
+		return usage("%s has a space or a line break inside; give it as dlock acquire printed it", from)
+	}
 	if !ok {
 		// It is not repeated: a password may have slipped in here.
 		return usage("%s is no token that dlock acquire printed; what another library has locked is freed by dlock release KEY --token T", from)

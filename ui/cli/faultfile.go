@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"cmp"
+	"errors"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"dlock/demo"
+	"dlock/inspect/textfile"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 )
@@ -20,14 +23,16 @@ func (p *program) readFaults(given string) (string, error) {
 	script := given
 	if namesFile(given) {
 		raw, _, err := settings.ReadLines(given, demo.MaxScript)
-		if err != nil {
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			return "", usage("the file of --faults cannot be read: %s", settings.OSReason(err))
+		} else if err != nil {
 			return "", usage("--faults is none, random, rough, a script in quotes or a file that holds one; there is no such file to read: %s", settings.OSReason(err))
 		}
 		script = string(raw)
 	}
 	acts, err := demo.ParseScript(script)
 	if err != nil {
-		return "", usage("--faults: %s", err)
+		return "", usage("--faults: %s", cmp.Or(textfile.Rewritten([]byte(script)), err))
 	}
 	if len(acts) == 0 {
 		p.say("--faults: the script has no fault, so nothing breaks; write lines such as 2s kill n1")

@@ -81,15 +81,66 @@ func indentedValues(s, indent string) (values []string) {
 	return values
 }
 
+// formsOfJSON are the forms of a file of JSON that have to mean the same.
+func formsOfJSON(s string) map[string]string {
+	forms := resaved(s)
+	forms["gzip"], forms["gzip of UTF-16"] = gzipOf(s), gzipOf(forms["UTF-16"])
+	forms["jq"] = strings.Join(indentedValues(s, "  "), "\n")
+	forms["jq -s"] = "[\n" + strings.Join(indentedValues(s, "\t"), ",\n") + "\n]\n"
+	forms["chat"] = "```json\n" + strings.Join(indentedValues(s, ""), "\n") + "\n```\n"
+	forms["chat with words"], forms["tight fence"] = "Here:\n```text\n"+s+"```\nthanks\n", "```"+strings.TrimSpace(s)+"```"
+	forms["Ctrl-Z"], forms["zeros"] = strings.TrimSpace(s)+"\x1a", s+"\x00\x00\x00"
+	forms["no-break spaces"] = strings.Join(indentedValues(s, "\u00a0"), "\n")
+	for line := range strings.SplitSeq(strings.TrimSpace(s), "\n") {
+		forms["mail"] += "> " + line + "\n"
+		forms["colours"] += "\x1b[1;39m" + line + "\x1b[0m\n"
+		forms["spreadsheet"] += `"` + strings.ReplaceAll(line, `"`, `""`) + "\"\r\n"
+	}
+	return forms
+}
+
+func TestFileFormsOfAudits(t *testing.T) {
+	rec := recordRuns(t, []inspect.Snapshot{queuedLook(0, "batch", 0), queuedLook(9, "web", 8)})
+	report := func(audit string) []string {
+		return []string{"replay", rec, "--export", "-", "--audit", fileHolding(t, audit)}
+	}
+	s := auditedAt(5, "batch", "sending") + auditedAt(5, "batch", "released")
+	want := printedBy(t, report(s)...)
+	wantPhrases(t, want, "hangs")
+	for form, content := range formsOfJSON(s) {
+		if got := printedBy(t, report(content)...); got != want {
+			t.Errorf("%s: %s", form, got)
+		}
+	}
+	for content, said := range map[string]string{
+		s[:len(s)-9]: "1 line", `{"schema":1,` + "\n" + s: "1 line", "\x00\x00\n" + s: "1 line",
+		strings.ReplaceAll(s, "hangs", "h\xe4ngt"): "code page",
+	} {
+		wantPhrases(t, invocation{args: report(content)}.run(t).err, said)
+	}
+	_, err := openAppend(fileHolding(t, gzipOf(s)))
+	wantPhrases(t, fmt.Sprint(err), "packed with gzip")
+}
+
+func TestFileOfLinesPasted(t *testing.T) {
+	const s = "# one\n1s kill n1"
+	for _, content := range []string{"\u200b" + s, s + "\x1a", s + "\x00\x00", "```" + s + "```\n"} {
+		if got, _, err := settings.ReadLines(fileHolding(t, content), 100); string(got) != s || err != nil {
+			t.Errorf("%q reads as %q, %v", content, got, err)
+		}
+	}
+	for content, said := range map[string]string{gzipOf(s): "gzip", "> " + s: "mail", `{\rtf1 ` + s: "RTF", "  1\t" + s: "line numbers", "\"# one\"\n": "spreadsheet"} {
+		name := fileHolding(t, content)
+		_, err := new(program).readFaults(name)
+		wantPhrases(t, fmt.Sprint(err), said)
+		wantPhrases(t, invocation{args: []string{"config", "--config", name}}.run(t).err, said)
+	}
+}
+
 func TestFileFormsOfLooks(t *testing.T) {
 	for _, name := range []string{incident(t), storedFolder + "recording-3/sample.rec", storedFolder + "json-1/ls.json"} {
 		s, want := contentOf(t, name), printedBy(t, "ls", "--from", name, "-o", "json")
-		forms := resaved(s)
-		forms["gzip"], forms["gzip of UTF-16"] = gzipOf(s), gzipOf(forms["UTF-16"])
-		forms["jq"] = strings.Join(indentedValues(s, "  "), "\n")
-		forms["jq -s"] = "[\n" + strings.Join(indentedValues(s, "\t"), ",\n") + "\n]\n"
-		forms["chat"] = "```json\n" + strings.Join(indentedValues(s, ""), "\n") + "\n```\n"
-		for form, content := range forms {
+		for form, content := range formsOfJSON(s) {
 			t.Run(filepath.Base(name)+" "+form, func(t *testing.T) {
 				if got := printedBy(t, "ls", "--from", fileHolding(t, content), "-o", "json"); got != want {
 					t.Errorf("got %s", got)
@@ -117,6 +168,11 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{doc + resaved(doc)["UTF-16"], "1 look of the file cannot be read", exitIncomplete},
 		{`{"at":"","dlock":"recording","schema":3}`, "jq -S", exitUsage},
 		{strings.Join(lines[1:], ""), "first line", exitUsage},
+		{strings.Replace(rec, "recording", "RECORDING", 1), "first line is damaged", exitUsage},
+		{strings.ReplaceAll(strings.Replace(rec, ",", ",\n", 1), "lock:", "lo\nck:"), "long lines", exitUsage},
+		{strings.ReplaceAll(rec, "lock:", "lock:\xc9"), "code page", exitOK},
+		{strings.ReplaceAll(doc, `"key": "`, "\"key\": \"\xc9"), "code page", exitOK},
+		{strings.ReplaceAll(doc, " ", "\u00a0"), "no-break spaces", exitUsage},
 		{rec[:len(rec)-9], "cut off", exitOK},
 		{packed[:len(packed)-20], "cut off", exitOK},
 	} {

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/inspect/textfile"
 	"dlock/ui/settings"
 )
 
@@ -56,6 +57,9 @@ func (p *program) openPast(c *cobra.Command, name string, withLocks bool) (r *re
 	}
 	if err != nil {
 		return nil, unopened(err)
+	}
+	if r.Recoded() {
+		p.say("the recording %s", textfile.NotUTF8)
 	}
 	if r.CutOff() {
 		p.say("the recording is cut off in the middle of a look, which is left out")

@@ -78,6 +78,8 @@ func planOne(l inspect.Lock, now time.Time, o releaseOptions) attempt {
 		return planOwner(l, owner, now, o)
 	case !o.hasToken && l.Disputed():
 		return declined(l, "", "it is split between "+count(len(l.Owners), "token")+"; say which with --token (see dlock get)")
+	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return breaks(o.token, one.Token) }):
+		return declined(l, o.token, "the token differs from the holder's by a space or a line break; give it as dlock get prints it")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
 		return declined(l, o.token, "the token is shortened; give the whole token, which dlock get prints")
 	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0 && !o.ifHolderGone:
@@ -194,6 +196,12 @@ func (o releaseOptions) owns(owner inspect.Owner) bool {
 func means(given, token string) bool {
 	decoded, err := text.Unquote(given)
 	return token == given || err == nil && token == decoded || token != "" && token == typed.Word(given)
+}
+
+// breaks reports whether what a person has typed is this token but for blanks. Tokens may
+// have blanks, so it could be another holder's.
+func breaks(given, token string) bool {
+	return typed.Word(given) != typed.Word(token) && typed.Unbroken(given) == typed.Unbroken(token)
 }
 
 // shortens reports whether what a person has typed is this token as a table cuts it, or its start.

@@ -1,14 +1,18 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
+	"regexp"
 	"slices"
 	"time"
+	"unicode/utf8"
 
-	"bufio"
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
@@ -53,10 +57,27 @@ func (p *program) readAudit() (t auditTrail, err error) {
 	if err != nil {
 		return t, err
 	}
-	lines, attempts, records := bufio.NewScanner(in), make(map[string]int), 0
+	start, _ := in.Peek(textfile.StartBytes)
+	rewritten := textfile.Rewritten(start)
+	compact, w := io.Pipe()
+	defer compact.Close()
+	go func() {
+		_, err := textfile.Compact(w, in, regexp.MustCompile(`^[ \t]*\{\s*"(schema|at)"`).Match) // "at" is first after jq -S
+		w.CloseWithError(err)
+	}()
+	lines, attempts, records := bufio.NewScanner(compact), make(map[string]int), 0
+	heading, recoded, zeros := false, false, 0
 	for lines.Buffer(nil, auditLineMost); lines.Scan(); {
-		line := bytes.Trim(lines.Bytes(), "\ufeff \t\r")
+		line := bytes.Trim(lines.Bytes(), textfile.Padding)
+		if bytes.HasPrefix(lines.Bytes(), []byte{0, 0}) {
+			zeros = 1
+		}
 		if len(line) == 0 {
+			continue
+		}
+		t.unreadable, zeros = t.unreadable+zeros, 0 // zeros before the end may have been a line
+		if records == 0 && !bytes.ContainsAny(line, `{}"`) {
+			heading = true
 			continue
 		}
 		var rec auditRecord
@@ -64,6 +85,7 @@ func (p *program) readAudit() (t auditTrail, err error) {
 			t.unreadable++
 			continue
 		}
+		recoded = recoded || !utf8.Valid(line)
 		if records++; p.deployment != "" && rec.Deployment != "" && rec.Deployment != p.deployment {
 			continue
 		}
@@ -76,8 +98,14 @@ func (p *program) readAudit() (t auditTrail, err error) {
 	if lines.Err() != nil {
 		t.unreadable++
 	}
-	if records == 0 && t.unreadable > 0 {
-		return t, errors.New("it has no line of an audit file; dlock config shows where that file is")
+	if records == 0 && (heading || t.unreadable > 0) {
+		return t, cmp.Or(rewritten, errors.New("it has no whole line of an audit file; dlock config shows where that file is"))
+	}
+	if recoded {
+		p.say("the audit file %s", textfile.NotUTF8)
+	}
+	if t.unreadable > 0 {
+		p.say("%s", t.note())
 	}
 	slices.SortStableFunc(t.releases, func(a, b record.Release) int { return a.At.Compare(b.At) })
 	t.read = true

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/inspect/textfile"
 	"dlock/ui/document"
 	"dlock/ui/settings"
 )
@@ -25,6 +26,9 @@ func (p *program) openSaved(name string) error {
 		return err
 	}
 	p.opened = append(p.opened, p.saved, f)
+	if p.saved.Recoded {
+		p.say("the file %s", textfile.NotUTF8)
+	}
 	if p.saved.Lost > 0 {
 		p.say("%s of the file cannot be read: %s", count(p.saved.Lost, "look"), p.saved.Why)
 	}

@@ -43,6 +43,8 @@ func TestWordsAsPeopleTypeThem(t *testing.T) {
 		{"lock:a|--token|0f8fad5b-d9c…0867728950e", "shortened", exitNotThere},
 		{"lock:a|--token|0f8f...950e", "shortened", exitNotThere},
 		{"lock:a|--token|0f8fad5b-d9cb", "shortened", exitNotThere},
+		{"lock:a|--token|" + token[:16] + " " + token[16:], "line break", exitNotThere},
+		{"lock:a|--token|" + token[:16] + "\r\n" + token[16:], "line break", exitNotThere},
 		{"lock:a|--token| " + token + "\r", "", exitOK},
 	} {
 		if e := s.run(strings.Split("release|--yes|"+c.args, "|")...); e.code != c.code || !strings.Contains(e.out+e.err, c.says) {

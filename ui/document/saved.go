@@ -23,6 +23,8 @@ type Saved struct {
 	// Lost counts the documents that cannot be read, and Why is the fault of the first.
 	Lost int
 	Why  error
+	// Recoded says that some text of the looks is not UTF-8.
+	Recoded bool
 
 	text     io.ReaderAt
 	unpacked *textfile.Scratch
@@ -73,11 +75,12 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 }
 
 func (s *Saved) check() error {
-	switch n, _ := s.text.ReadAt(make([]byte, 1), 0); {
+	start := make([]byte, textfile.StartBytes)
+	switch n, _ := s.text.ReadAt(start, 0); {
 	case n == 0:
 		return errors.New("the file is empty")
 	case len(s.Looks) == 0:
-		return cmp.Or(s.Why, errNoDocument)
+		return cmp.Or(textfile.Rewritten(start[:n]), s.Why, errNoDocument)
 	case len(s.Looks) > 1 && s.Looks[""] != nil:
 		return errors.New("it has looks at one deployment and looks at several; keep each kind in a file of its own")
 	}
@@ -96,6 +99,7 @@ func (s *Saved) add(offset int64) (length int64, err error) {
 		}
 		return 0, err
 	}
+	s.Recoded = s.Recoded || w.checked.BadBefore(w.InputOffset())
 	if len(w.several) == 0 {
 		w.several = []Deployment{w.single}
 	}

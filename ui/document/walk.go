@@ -28,10 +28,11 @@ var (
 // walk goes through one document, whose members may have any order.
 type walk struct {
 	*json.Decoder
-	text   io.ReaderAt
-	offset int64
-	room   io.LimitedReader
-	value  int64 // where the value begins that was read last
+	text    io.ReaderAt
+	offset  int64
+	room    io.LimitedReader
+	checked textfile.Checked
+	value   int64 // where the value begins that was read last
 
 	member  string // the one being read, if it is known
 	schema  int
@@ -40,7 +41,8 @@ type walk struct {
 }
 
 func newWalk(text io.ReaderAt, offset int64) *walk {
-	w := &walk{text: text, offset: offset, room: io.LimitedReader{R: bufio.NewReaderSize(textfile.From(text, offset), 16<<10), N: valueMost}}
+	w := &walk{text: text, offset: offset, checked: textfile.Checked{R: textfile.From(text, offset)}}
+	w.room = io.LimitedReader{R: bufio.NewReaderSize(&w.checked, 16<<10), N: valueMost}
 	w.Decoder = json.NewDecoder(&w.room)
 	return w
 }

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -55,7 +56,7 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 // ReadLines is [ReadSmall] for a file of lines, whatever they end with.
 func ReadLines(name string, max int64) ([]byte, os.FileInfo, error) {
 	data, info, err := ReadSmall(name, max)
-	return textfile.Lines(data), info, err
+	return textfile.Lines(data), info, cmp.Or(err, textfile.Packed(data))
 }
 
 // ReadPEM reads certificates or a key, also where they are indented as in a YAML file.

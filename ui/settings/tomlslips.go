@@ -2,10 +2,13 @@ package settings
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"dlock/inspect/textfile"
 )
 
 // tomlPieces matches texts in quotes, a comment, or a word.
@@ -41,7 +44,9 @@ func windowsPath(s string) string {
 // tomlFault names the cause of a parser's complaint about a line, and repeats neither.
 func tomlFault(complaint error, line string) error {
 	said := func(words string) bool { return strings.Contains(complaint.Error(), words) }
-	switch {
+	switch rewritten := textfile.Rewritten([]byte(line)); {
+	case rewritten != nil:
+		return fmt.Errorf("this is not TOML: %w", rewritten)
 	case !utf8.ValidString(line) || strings.Contains(line, "\x00"):
 		return errors.New("this line is not in UTF-8; save the file as UTF-8")
 	case said("already"):

@@ -1,0 +1,53 @@
+package textfile
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"io"
+	"strings"
+)
+
+// Compact writes each JSON object on a line of its own, without white space. What is
+// damaged stays damaged, for the reader to count, and ends where beginsLine knows an object.
+// The words behind a code fence are left out.
+func Compact(w io.Writer, r io.Reader, beginsLine func([]byte) bool) (read int64, err error) {
+	in, out := bufio.NewReaderSize(r, 1<<16), bufio.NewWriterSize(w, 1<<16)
+	depth, quoted, escaped, chat := 0, false, false, false
+	for ; ; read++ {
+		c, err := in.ReadByte()
+		if errors.Is(err, io.EOF) {
+			return read, out.Flush()
+		} else if err != nil {
+			return read, cmp.Or(out.Flush(), err)
+		}
+		if chat = chat && c != '{' && c != '}' || depth == 0 && c == '`' && skip(in, "``"); chat && c != '\n' {
+			continue
+		}
+		switch {
+		case c == '\n' || c == '\r':
+			if next, _ := in.Peek(32); depth > 0 && !quoted && !beginsLine(next) {
+				continue
+			}
+			c, depth, quoted, escaped = '\n', 0, false, false
+		case quoted:
+			quoted, escaped = escaped || c != '"', !escaped && c == '\\'
+		case c == ' ' || c == '\t':
+			continue
+		case depth == 0 && strings.IndexByte("[],`"+invisible, c) >= 0: // of jq -s, a chat tool, joined files
+			continue
+		case c == '"':
+			quoted = true
+		case c == '{':
+			depth++
+		case c == '}' && depth > 0:
+			if depth--; depth == 0 {
+				_ = out.WriteByte(c) // the next write has the same error
+				c = '\n'
+			}
+		}
+		if err := out.WriteByte(c); err != nil {
+			return read, err
+		}
+	}
+}

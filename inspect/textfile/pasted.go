@@ -1,0 +1,105 @@
+package textfile
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"regexp"
+	"strings"
+)
+
+const (
+	// invisible are the marks without width that web pages and joined files leave.
+	invisible = "\ufeff\u200b\u200e\u200f\u2060"
+	// margin may stand before a line of JSON: indentation of any kind, and the > of a mail.
+	margin = " \t\u00a0>" + invisible
+	// lineStart also matches behind a lone CR.
+	lineStart = `(?:^|[\r\n])`
+)
+
+// Rewritten names what another program has done to a text that cannot be read, nil if
+// nothing shows. It repeats nothing of the text.
+func Rewritten(text []byte) error {
+	for _, sign := range [][2]string{
+		{`^\{\\rtf`, "it is saved as rich text (RTF); save it as plain text"},
+		{`\x1b\[`, "it has the colour codes of a terminal; save it without colours"},
+		{`^ +\d+\t`, "it has line numbers, as of cat -n; take them out"},
+		{`^>`, "it is quoted with > as in a mail; take those marks out"},
+		{`^\$ [^{]*$`, "it begins with the prompt of a shell; take that line out"},
+		{`^[^"]*&quot;`, "it has the &quot; of a web page for quotes; copy the plain text"},
+		{`^[^"]*\{\s*[“„]`, `it has the curly quotes of a word processor; write "straight" ones`},
+		{`^(?:"(?:[^"\n]|"")*"|[^"\n]*,,)(?:\n|$)`, "it has the quotes or commas of a spreadsheet; save it as plain text"},
+		{`\w":\x{a0}`, "its spaces have become no-break spaces; take the file that dlock wrote"},
+	} {
+		if regexp.MustCompile(sign[0]).Match(text) {
+			return errors.New(sign[1])
+		}
+	}
+	return nil
+}
+
+// pasted reads JSON without colour codes, margins and a spreadsheet's quotes around lines.
+// No key or token can change by that, since JSON escapes line ends and ESC in its texts.
+type pasted struct {
+	in            *bufio.Reader
+	cells         bool // a quote that begins a line is a spreadsheet's
+	begun, inCell bool // of this line
+}
+
+// unpaste returns nil if the beginning of a text shows nothing to take out.
+func unpaste(in *bufio.Reader) *pasted {
+	start, _ := in.Peek(4 << 10)
+	start = bytes.TrimPrefix(start, []byte(Mark))
+	cells := regexp.MustCompile(lineStart + `"[ \t{]*""\w+"":`).Match(start)
+	if cells || regexp.MustCompile(`\x1b\[[\d;]*m[{\[]|`+lineStart+` *[>\x{a0}`+invisible+`][`+margin+`]*[{"]`).Match(start) {
+		return &pasted{in: in, cells: cells}
+	}
+	return nil
+}
+
+func (p *pasted) Read(b []byte) (n int, err error) {
+	for n < len(b) {
+		if !p.begun {
+			r, _, err := p.in.ReadRune()
+			if err != nil {
+				return n, err
+			}
+			p.begun, p.inCell = !strings.ContainsRune(margin, r), p.cells && r == '"'
+			if p.begun && !p.inCell {
+				_ = p.in.UnreadRune() // cannot fail after ReadRune
+			}
+			continue
+		}
+		c, err := p.in.ReadByte()
+		switch {
+		case err != nil:
+			return n, err
+		case c == '\n' || c == '\r':
+			p.begun = false
+		case c == '\x1b' && p.skipColour():
+			continue
+		case c == '"' && p.inCell:
+			if p.inCell = skip(p.in, `"`); !p.inCell {
+				continue
+			}
+		}
+		b[n] = c
+		n++
+	}
+	return n, nil
+}
+
+func (p *pasted) skipColour() bool {
+	next, _ := p.in.Peek(32)
+	code := len(next) - len(bytes.TrimLeft(next, "[0123456789;"))
+	return skip(p.in, string(next[:code])+"m")
+}
+
+// skip passes over s if s comes next.
+func skip(in *bufio.Reader, s string) bool {
+	if next, _ := in.Peek(len(s)); string(next) != s {
+		return false
+	}
+	_, err := in.Discard(len(s))
+	return err == nil
+}
