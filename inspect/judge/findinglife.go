@@ -28,6 +28,9 @@ const (
 	// longLife is the remaining life beyond which a lock's expiry looks as if
 	// it had been given in a wrong unit.
 	longLife = 24 * time.Hour
+	// longIdle is from when on an idle time is worth telling. A shorter idle time is mostly
+	// the time since a waiter or another dlock read the key.
+	longIdle = time.Minute
 )
 
 // usualHold is how long the lock may be held before it is longer than it used to
@@ -57,7 +60,7 @@ func (c *Case) noExpiryText() string {
 	if dialect.KeepsKey(c.lock.Library) {
 		return "It has no expiry: it is held until somebody releases it."
 	}
-	if idle := c.lock.Idle; idle.Known && idle.Value >= evidence.IdleGrain {
+	if idle := c.lock.Idle; idle.Known && idle.Value >= longIdle {
 		return fmt.Sprintf("It has no expiry and nobody has used it for %s: it stays until somebody deletes it.", human(idle.Value))
 	}
 	return "It has no expiry: it stays until somebody deletes it."
@@ -227,10 +230,23 @@ func (c *Case) stuckText() string {
 	case l.Habits.Session:
 	case l.Renewals > 0:
 		text += fmt.Sprintf("; %d %s seen, the last %s ago", l.Renewals, plural(l.Renewals, "renewal", "renewals"), human(c.now.Sub(l.LastRenewal)))
-	case l.Idle.Known && l.Idle.Value >= evidence.IdleGrain:
-		text += fmt.Sprintf("; no renewal seen, not used by anybody for %s", human(l.Idle.Value))
-	default:
-		text += "; no renewal seen"
+	case l.Sign(c.now) == SignUnrenewed:
+		text += "; not renewed for at least " + human(l.quiet(c.now))
+	case c.left() > 0 && c.age()-l.quiet(c.now) > c.left()+evidence.IdleGrain:
+		text += fmt.Sprintf(". With %s left, the lock was either renewed or taken for %s or more", human(c.left()), human(c.age()+c.left()))
 	}
 	return text + "."
+}
+
+func (c *Case) stuckAdvice() string {
+	const ask = "Ask its holder before you release it"
+	switch sign := c.lock.Sign(c.now); {
+	case c.lock.Renewals > 0:
+		return ask + ": a lock that is renewed has a live client, which will not notice that it lost the lock before its next renewal."
+	case sign == SignEndless:
+		return ask + ": a lock without expiry is never renewed, so dlock cannot tell whether the holder lives."
+	case sign == SignUnrenewed:
+		return ask + ": the holder is dead, or never renews and may still be working."
+	}
+	return ask + ". One look cannot tell whether the holder lives: dlock watch KEY --renewals shows each renewal."
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -50,7 +51,7 @@ const (
 	SignRenewed               // renewed within two periods and a second
 	SignTaken                 // taken within that time
 	SignStopped               // renewed before, and not within that time
-	SignUnrenewed             // stuck, and no renewal was seen
+	SignUnrenewed             // stuck, and known to have gone without a renewal for too long
 )
 
 // Alive reports whether the sign is a sign of life.
@@ -62,8 +63,11 @@ func (s Sign) Silent() bool { return s == SignStopped || s == SignUnrenewed }
 const (
 	// usualPeriod stands in for the period of a holder that has not renewed yet.
 	usualPeriod = 10 * time.Second
-	// watchdogLease is the longest lease that is taken for a watchdog's.
-	watchdogLease = 5 * time.Minute
+	// longestPeriod is how long a renewal is waited for, however long the lease.
+	longestPeriod = 5 * time.Minute
+	// longestOwnPeriod is the same for dlock's locks, whose watchdog renews long leases too.
+	// The alert DlockStuck needs the answer within its first hour.
+	longestOwnPeriod = 30 * time.Minute
 )
 
 // Sign weighs whether the holder lives at a moment, which is that of the Snapshot:
@@ -85,7 +89,7 @@ func (l *Lock) Sign(now time.Time) Sign {
 		return SignStopped
 	case l.Renewals > 0: // a saved document that does not say when
 		return SignNone
-	case l.Has(Stuck) && !l.mayRenewUnseen(now):
+	case l.Has(Stuck) && l.overdue(now):
 		return SignUnrenewed
 	case !l.HeldSince.IsZero() && !l.HeldIsMinimum && within(l.HeldSince, cmp.Or(min(l.lease(now)/3, usualPeriod), usualPeriod)):
 		return SignTaken
@@ -108,12 +112,21 @@ func (l *Lock) lease(now time.Time) time.Duration {
 	return max(l.FullTTL, left)
 }
 
-// mayRenewUnseen reports whether an old hold looks like a watchdog's whose next renewal
-// is still to come. Without this every leader would be silent at the first look.
-func (l *Lock) mayRenewUnseen(now time.Time) bool {
+// overdue reports whether a watchdog would have renewed the lock by now. Age and the length
+// of the lease do not tell that: only a time that is known to have had no renewal does.
+func (l *Lock) overdue(now time.Time) bool {
 	left, _ := l.Expiry.Remaining(now)
-	lease := l.lease(now)
-	quiet := lease - left
+	longest := longestPeriod
+	if l.Library == dialect.Dlock {
+		longest = longestOwnPeriod
+	}
+	return l.quiet(now) > min(2*left+evidence.IdleGrain, longest)
+}
+
+// quiet is for how long the lease was seen to run down, or the key is known to be unused.
+func (l *Lock) quiet(now time.Time) time.Duration {
+	left, _ := l.Expiry.Remaining(now)
+	quiet := l.lease(now) - left
 	if l.Idle.Known {
 		// Idle is as of the lock's last judgement, which may be long before now.
 		var judged time.Time
@@ -124,8 +137,7 @@ func (l *Lock) mayRenewUnseen(now time.Time) bool {
 		}
 		quiet = max(quiet, now.Sub(cmp.Or(judged, now))+l.Idle.Value)
 	}
-	untouched := quiet+evidence.IdleGrain >= now.Sub(l.HeldSince)
-	return lease <= watchdogLease && !untouched && quiet <= 2*left+evidence.IdleGrain
+	return quiet
 }
 
 // The words for what [Lock.Blocking] and [Sign.Silent] report.

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -23,9 +24,11 @@ func TestSign(t *testing.T) {
 		"a leader at the first look": {held: hour, left: 24 * s, idle: 6 * s, want: SignNone},
 		"a dead leader, one look":    {held: hour, left: 5 * s, idle: 25 * s, want: SignUnrenewed},
 		"a dead leader, watched":     {held: hour, full: 30 * s, left: 5 * s, want: SignUnrenewed},
-		"old, with a long lease":     {held: hour, left: hour, want: SignUnrenewed},
+		"old, with a long lease":     {held: hour, left: hour, want: SignNone},
+		"a long lease, not due yet":  {held: hour, left: 2 * hour / 3, idle: hour / 3, want: SignNone},
+		"a long lease, long unused":  {held: hour, left: 9 * hour, idle: hour, want: SignUnrenewed},
 	} {
-		l := Lock{State: Held, HeldSince: now.Add(-c.held), FullTTL: c.full, Expiry: evidence.Expiry{At: now.Add(c.left)}, Idle: evidence.Known(c.idle), RenewalPeriod: c.period}
+		l := Lock{State: Held, Library: dialect.Dlock, HeldSince: now.Add(-c.held), FullTTL: c.full, Expiry: evidence.Expiry{At: now.Add(c.left)}, Idle: evidence.Known(c.idle), RenewalPeriod: c.period}
 		if c.held == hour {
 			l.Flags = []Flag{Stuck}
 		}
@@ -56,5 +59,30 @@ func TestBlocking(t *testing.T) {
 	c := Case{History: &History{now: now}, lock: &both}
 	if got := c.waitingText(); got != "6 clients wait for reports, the first for 12m04s." {
 		t.Error(got)
+	}
+}
+
+func TestOneLookSaysNoMoreThanItKnows(t *testing.T) {
+	const s = time.Second
+	now := time.Unix(1e9, 0)
+	for _, one := range []struct {
+		left, idle   time.Duration // no time left stands for no expiry
+		text, advice string
+	}{
+		{20 * s, 2 * s, "20s. With 20s left, the lock was either renewed or taken for 2m40s or more.", "dlock watch KEY"},
+		{time.Hour, 140 * s, "longer than 20s.", "dlock watch KEY"},
+		{5 * s, 25 * s, "; not renewed for at least 25s.", "dead, or never renews"},
+		{0, 2 * s, "longer than 20s.", "Ask its holder"},
+	} {
+		l := Lock{State: Held, Flags: []Flag{Stuck}, HeldSince: now.Add(-140 * s), Idle: evidence.Known(one.idle), Expiry: evidence.Expiry{At: now.Add(one.left)}}
+		c := Case{History: &History{now: now, Rules: Rules{StuckAfter: 20 * s}}, lock: &l}
+		if one.left == 0 {
+			if l.Expiry = (evidence.Expiry{Never: true}); strings.Contains(c.noExpiryText(), "used") {
+				t.Error(c.noExpiryText())
+			}
+		}
+		if !strings.HasSuffix(c.stuckText(), one.text) || !strings.Contains(c.stuckAdvice(), one.advice) {
+			t.Errorf("%+v: %s %s", one, c.stuckText(), c.stuckAdvice())
+		}
 	}
 }

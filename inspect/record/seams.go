@@ -48,16 +48,37 @@ func (c *course) pass(f *Frame) {
 	}
 }
 
-// seam reports whether there is a seam before a frame, and ends what cannot be followed
-// across it.
-func (m *summing) seam(f *Frame) bool {
-	c, s := &m.course, m.out
+func (c *course) seam(f *Frame) bool {
 	if f.state == nil {
 		return false
 	}
 	// A run also writes a header when its file is full, but then counts its looks on.
 	anew := c.starts[f.state.at] && (f.state.seq <= c.seq || f.At.Sub(c.last) > c.pause)
-	if !anew && !c.damaged && !f.At.Before(c.last) && f.state.seq >= c.seq {
+	return anew || c.damaged || f.At.Before(c.last) || f.state.seq < c.seq
+}
+
+// Breaks returns a function that is given each frame of one [Recording.Scan], and tells
+// whether a break ends with that frame.
+func (r *Recording) Breaks() func(*Frame) (Break, bool) {
+	c := course{starts: r.starts()}
+	var seen time.Time
+	return func(f *Frame) (Break, bool) {
+		first := seen.IsZero()
+		if !first && c.stale(f) {
+			return Break{}, false
+		}
+		b, broken := Break{From: seen, To: f.At, Damaged: c.damaged}, !first && c.seam(f) && f.At.After(seen)
+		seen = later(seen, f.At)
+		c.pass(f)
+		return b, broken
+	}
+}
+
+// seam reports whether there is a seam before a frame, and ends what cannot be followed
+// across it.
+func (m *summing) seam(f *Frame) bool {
+	c, s := &m.course, m.out
+	if !c.seam(f) {
 		return false
 	}
 	if f.At.After(s.To) {

@@ -125,6 +125,8 @@ type Found struct {
 	// Most is the largest number of waiters meanwhile, which was reached at Grew.
 	Most int
 	Grew time.Time
+	// Alike are those of Nodes that had the same finding, and that Text does not speak of.
+	Alike []string
 
 	token string // of the holder when the finding was last seen
 }
@@ -417,6 +419,7 @@ func together(all []Found) []Found {
 		}
 		for _, node := range f.Nodes {
 			if !slices.Contains(out[n].Nodes, node) {
+				out[n].Alike = append(out[n].Alike, node)
 				out[n].Nodes = append(slices.Clip(out[n].Nodes), node)
 				slices.SortFunc(out[n].Nodes, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
 			}

@@ -31,6 +31,7 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 		}
 		pg.field("ends", words.Ends(l, s.At), plain)
 		pg.field("held", words.Held(l, s.At), plain)
+		pg.prose("", whyYounger(l), faint)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
 			pg.field("alive", words.SignText(l, s.At), plain)
 		}
@@ -44,7 +45,7 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.waiters(l, s.At)
 	}
 	if l.Idle.Known {
-		pg.field("idle", text.Duration(l.Idle.Value), plain)
+		pg.field("idle", text.Duration(l.Idle.Value)+" since a client, perhaps dlock, read or wrote the key", plain)
 	}
 	if l.Has(inspect.Data) {
 		pg.field("type", text.Clean(l.Type), plain)
@@ -74,6 +75,15 @@ func (pg *page) describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.line("")
 		pg.copies(s, l)
 	}
+}
+
+// whyYounger explains a hold that is known for less long than its token is old.
+func whyYounger(l *inspect.Lock) text.Safe {
+	o, _ := l.Holder()
+	if !l.OnRedis() || !o.Holds || o.Since.IsZero() || !l.HeldSince.IsZero() && (!l.HeldIsMinimum || l.HeldSince.Sub(o.Since) < 2*time.Second) {
+		return ""
+	}
+	return "perhaps since the owner asked for it; that time does not count, because the owner may have waited first"
 }
 
 func (pg *page) owners(l *inspect.Lock, now time.Time) {

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
 	"dlock/ui/settings"
+	"dlock/ui/text"
 )
 
 // fromOptions say which recording, and which moment of it, a command is about
@@ -169,9 +172,15 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, sh
 	}
 	in := &past{match: globs}
 	gaps, fold := false, p.renewalFold(o)
+	breaks, order := r.Breaks(), eventOrder{}
+	refused := false // show takes no more
 	err = r.Scan(r.Index(at), func(f *record.Frame) error {
 		if err := c.Context().Err(); err != nil {
 			return err
+		}
+		if b, ok := breaks(f); ok {
+			gaps = true
+			order.add(append(fold.rest(), breakEvent(b)))
 		}
 		if o.duration > 0 && f.At.After(at.Add(o.duration)) {
 			return errWatchOver
@@ -191,10 +200,16 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, sh
 				wanted = append(wanted, e)
 			}
 		}
-		return show(append(wanted, fold.due(f.At)...))
+		order.add(append(wanted, fold.due(f.At)...))
+		err := show(order.due(f.At))
+		refused = err != nil
+		return err
 	})
-	if err == nil || errors.Is(err, errWatchOver) {
-		err = show(fold.rest())
+	if errors.Is(err, errWatchOver) {
+		err = nil
+	}
+	if !refused {
+		err = cmp.Or(err, show(append(order.held, fold.rest()...)))
 	}
 	switch {
 	case err != nil:
@@ -205,4 +220,16 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, sh
 		return exitWith(exitIncomplete, "some events are missing; the lines of kind gap say when")
 	}
 	return nil
+}
+
+// breakEvent stands for a time that nobody recorded.
+func breakEvent(b record.Break) inspect.Event {
+	return inspect.Event{At: b.To, Kind: inspect.Gap, Text: fmt.Sprintf("%s for %s, since %s", whyBroken(b), text.Duration(b.To.Sub(b.From)), b.From.Format(time.TimeOnly))}
+}
+
+func whyBroken(b record.Break) string {
+	if b.Damaged {
+		return "the recording cannot be read"
+	}
+	return "nobody recorded"
 }

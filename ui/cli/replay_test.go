@@ -361,6 +361,7 @@ func TestTellsWhatIsGoneOfARecording(t *testing.T) {
 	}
 	large := picture(3, []inspect.Lock{lockOf(strings.Repeat("k", record.MinMax/3), in(time.Minute), "t")})
 	for n := range 4 {
+		large.Interval = time.Minute
 		large.Target.Quorum = n + 1 // each needs a key frame
 		if err := w.Add(later(large, time.Duration(n)*time.Minute)); err != nil {
 			t.Fatal(err)

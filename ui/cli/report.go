@@ -270,6 +270,9 @@ func (r report) findings(s *record.Summary) {
 		if before, ok := strings.CutSuffix(f.Text, ", and their number keeps growing."); ok {
 			f.Text = fmt.Sprintf("%s. Their number grew until %s, to %d.", before, r.clock(f.Grew), f.Most)
 		}
+		if len(f.Alike) > 0 {
+			f.Text += " The same was found on " + strings.Join(f.Alike, ", ") + "."
+		}
 		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f),
 			inMarkdown(text.Clean(f.ID))+": "+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
 	}
@@ -326,7 +329,7 @@ func (r report) holds(s *record.Summary) {
 			if n > 0 {
 				r.breaksBetween(s, l.Holds[n-1], h)
 			}
-			r.row(h.From.Format(r.day), r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HowEnded(h.Ended, h.Text)))
+			r.row(r.clock(h.From)+unseenStart(s, h), r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HowEnded(h.Ended, h.Text)))
 		}
 		r.line("")
 	}
@@ -350,29 +353,4 @@ func (r report) breaksBetween(s *record.Summary, before, after record.Hold) {
 
 func (r report) breakText(b record.Break) string {
 	return fmt.Sprintf("from %s to %s (%s)", r.clock(b.From), r.clock(b.To), text.Duration(b.To.Sub(b.From)))
-}
-
-func (r report) gaps(s *record.Summary) {
-	if len(s.Gaps)+len(s.Breaks) == 0 && s.Missed == 0 {
-		return
-	}
-	r.heading("What was not seen")
-	if len(s.Breaks) > 0 {
-		r.line("A hold or a wait that began and ended within a gap is missing. A holder or a waiter with the same token on both sides of a gap counts as having stayed.\n")
-	}
-	for _, b := range s.Breaks[:min(reportEvents, len(s.Breaks))] {
-		why := "nobody recorded"
-		if b.Damaged {
-			why = "the recording cannot be read"
-		}
-		r.line("* Gap %s: %s", r.breakText(b), why)
-	}
-	r.more(reportEvents, len(s.Breaks))
-	for _, e := range s.Gaps[:min(reportEvents, len(s.Gaps))] {
-		r.line("* %s: %s", e.At.Format(r.day), inMarkdown(text.CleanMax(e.Text, 300)))
-	}
-	if s.Missed > 0 {
-		r.line("* %s happened and were not recorded", count(int(s.Missed), "event"))
-	}
-	r.more(reportEvents, len(s.Gaps))
 }

@@ -93,6 +93,8 @@ func TestReportOfSeveralRuns(t *testing.T) {
 		"ended in a gap":     {recordRuns(t, first, third), "", "| ≥ 3.0s | batch | not seen, because of a gap |", "42.0s | batch"},
 		"taken in a gap":     {recordRuns(t, run{picture(1, nil)}, third), "", "1 lock held 1 time", "by whom"},
 		"released in a gap":  {recordRuns(t, first, third), released, "| 21.0s | batch | released by force |", "by whom"},
+		"taken before":       {recordRuns(t, third), "", "1 lock held 1 time", "What was not seen"},
+		"awaited before":     {recordRuns(t, second), "", "05:06:07 (before the first look, by the time stored with the lock)", "in a gap"},
 		"a full file":        {recordRuns(t, first, run{nextFile}), "", "1 lock held 1 time", "Gap"},
 		"another holder":     {all, auditedAt(21, "other", "released"), "(not in the recording)", "released by force"},
 		"another day":        {all, auditedAt(-90000, "batch", "released"), "The hold ended at", "ana"},
@@ -105,5 +107,20 @@ func TestReportOfSeveralRuns(t *testing.T) {
 		if got := exportReport(t, c.rec, c.audit, exitOK); !strings.Contains(got, c.has) || strings.Contains(got, c.lacks) {
 			t.Errorf("%s: want %q and no %q:\n%s", name, c.has, c.lacks, got)
 		}
+	}
+}
+
+func TestWatchOfSeveralRuns(t *testing.T) {
+	handOver := inspect.Event{At: atSecond(22), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1"}
+	forced := inspect.Event{At: atSecond(21), Kind: inspect.Operator, Key: "lock:pay", Token: "batch", Text: "force-release: released"}
+	rec := recordRuns(t, []inspect.Snapshot{queuedLook(0, "batch", 0), queuedLook(3, "batch", 0)}, []inspect.Snapshot{
+		queuedLook(20, "batch", 0), withEvents(queuedLook(22, "web-1", 22), 0, handOver), withEvents(queuedLook(24, "web-1", 22), 0, handOver, forced),
+	})
+	const gap, release = `\S+ +gap +nobody recorded for 17.0s, since 05:06:10\n`, `\S+ +operator .*\n\S+ +handed-over .*\n`
+	for _, c := range []struct {
+		option, want string
+		code         int
+	}{{"--renewals", gap + release, exitIncomplete}, {"--for=10s", gap, exitIncomplete}, {"--at=+20s", release, exitOK}} {
+		wantPrinted(t, invocation{args: []string{"watch", "--from", rec, c.option}}.run(t), c.code, "^"+c.want)
 	}
 }

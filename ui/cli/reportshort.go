@@ -15,7 +15,7 @@ import (
 func (r report) overview(s *record.Summary) {
 	r.heading("In short")
 	for _, w := range firstFew(s.Waits) {
-		r.shortWait(&w)
+		r.shortWait(s, &w)
 	}
 	if more := s.WaitCount - len(firstFew(s.Waits)); more > 0 {
 		r.line("* Not listed here: %s", count(more, "shorter wait"))
@@ -38,7 +38,7 @@ func (r report) seeBelow(all int, thing string) {
 	}
 }
 
-func (r report) shortWait(w *record.Wait) {
+func (r report) shortWait(s *record.Summary, w *record.Wait) {
 	who := words.Plural(w.Most, "client", "clients")
 	if w.Processes {
 		who = words.Plural(w.Most, "process", "processes")
@@ -56,7 +56,7 @@ func (r report) shortWait(w *record.Wait) {
 		if h.Before {
 			since += " or earlier"
 		}
-		r.line("  * %s held the lock for %s, from %s. %s", lead, r.holdFor(h), since, r.holdEnd(h))
+		r.line("  * %s held the lock for %s, from %s. %s", lead, r.holdFor(h), since+unseenStart(s, h), r.holdEnd(h))
 	}
 	if more := w.Holds - len(w.Holders); more > 0 {
 		r.line("  * Also in the way: %s", count(more, "shorter hold"))
@@ -160,13 +160,8 @@ func (r report) shortReleases(s *record.Summary) {
 	if unseen > 0 {
 		r.line("* The audit file has %s whose holder is not in the recording, perhaps of another deployment; see below", count(unseen, "release"))
 	}
-	if !slices.ContainsFunc(s.Locks, endedByAnybody) {
-		return
-	}
-	if r.audited {
-		r.line("* A release by force that is neither in the audit file nor in the recording looks like the holder's own release")
-	} else {
-		r.line("* Where no operator is named, it is not known by whom a lock was released: by its holder, or by force from another process. `--audit FILE` reads that process's audit file")
+	if !r.audited && slices.ContainsFunc(s.Locks, endedByAnybody) {
+		r.line("* No audit file was read, so releases by force may be missing; see \"What was not seen\"")
 	}
 }
 

@@ -45,6 +45,7 @@ func onCall(state string) inspect.Snapshot {
 	billing, stock := job("billing:invoice-export", "invoice-worker/bill-7:4211", time.Minute), job("inventory:sku:71-2000", "stock-sync/inv-2:31", 3*time.Minute)
 	backup, cart := job("db:backup", "backup-03", 22*time.Minute), job("checkout:cart:88120", "", 2*time.Minute)
 	backup.Renewals, backup.LastRenewal, backup.Expiry = 0, time.Time{}, in(4050*time.Second)
+	backup.Library, backup.Idle = "redis-py", inspect.Known(22*time.Minute)
 	for i := range backup.Copies {
 		backup.Copies[i].Expiry = backup.Expiry
 	}

@@ -145,7 +145,7 @@ func (v Voice) aftermath(r *Release) text.Safe {
 	case r.Freed && r.Before.Kind == dialect.Row:
 		return "Nobody waits for the row any more."
 	case r.Freed:
-		return "FREE: a client can take it now."
+		return "FREE: a client can take it now." + r.leftBehind()
 	case r.Reserved != "":
 		return "NOT FREE for all: " + Prose(r.Reserved) + "."
 	case r.Outcome == inspect.OutReleased && len(r.Before.Holders()) > 1:
@@ -168,6 +168,21 @@ func (v Voice) aftermath(r *Release) text.Safe {
 		return "NOT FREE yet: too many nodes may still store something for it."
 	}
 	return "NOT FREE yet: too many nodes still store something for it."
+}
+
+// leftBehind tells of the other tokens of a split, which may be free before all are released.
+func (r *Release) leftBehind() text.Safe {
+	var nodes []string
+	for _, n := range r.Nodes {
+		token := slices.ContainsFunc(r.Before.Copies, func(c inspect.Copy) bool { return c.Node == n.Node && c.HasToken })
+		if token && n.Outcome == inspect.OutChanged && !r.Planned(n) && !slices.Contains(nodes, n.Node) {
+			nodes = append(nodes, n.Node)
+		}
+	}
+	if len(nodes) == 0 {
+		return ""
+	}
+	return " Another token stays on " + Listed(nodes) + ": release that token too, or the next holder gets no vote there."
 }
 
 // Blocked reports whether the token is out of the way and somebody else seems to have
