@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -53,7 +54,7 @@ func contended(t *testing.T) *lab.Node {
 }
 
 func open(t *testing.T, url string, o access.Options, match ...string) *inspect.Inspector {
-	o.Timeout, o.DialTimeout = labtest.Patience, labtest.Patience
+	o.Timeout, o.DialTimeout = cmp.Or(o.Timeout, labtest.Patience), cmp.Or(o.Timeout, labtest.Patience)
 	s, err := Open(url, o)
 	must(t, err)
 	t.Cleanup(s.Close)
@@ -77,9 +78,9 @@ func TestOnAServer(t *testing.T) {
 	t.Run("recipes", func(t *testing.T) { recipes(t, n) })
 	t.Run("what is seen", func(t *testing.T) { seen(t, n) })
 	t.Run("a server that comes back empty", func(t *testing.T) {
-		in := open(t, n.URL()+"/kazoo", access.Options{})
-		_, err := in.Look(t.Context())
-		must(t, err)
+		// A server that is starting may accept a connection and never greet. The time limit ends that wait.
+		in := open(t, n.URL()+"/kazoo", access.Options{Timeout: 2 * time.Second})
+		labtest.Eventually(t, "the locks", func() bool { snap, _ := in.Look(t.Context()); return len(snap.Locks) > 0 })
 		must(t, n.Kill())
 		if snap, _ := in.Look(t.Context()); snap.Complete {
 			t.Errorf("%+v", snap)
