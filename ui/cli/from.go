@@ -178,8 +178,7 @@ func (p *program) watchPast(c *cobra.Command, o watchOptions, globs []string, sh
 		if err := c.Context().Err(); err != nil {
 			return err
 		}
-		if b, ok := breaks(f); ok {
-			gaps = true
+		if b, ok := breaks(f); ok { // no failure: the recording is whole
 			order.add(append(fold.rest(), breakEvent(b)))
 		}
 		if o.duration > 0 && f.At.After(at.Add(o.duration)) {

@@ -120,7 +120,7 @@ func TestWatchOfSeveralRuns(t *testing.T) {
 	for _, c := range []struct {
 		option, want string
 		code         int
-	}{{"--renewals", gap + release, exitIncomplete}, {"--for=10s", gap, exitIncomplete}, {"--at=+20s", release, exitOK}} {
+	}{{"--renewals", gap + release, exitOK}, {"--for=10s", gap, exitOK}, {"--at=+20s", release, exitOK}} {
 		wantPrinted(t, invocation{args: []string{"watch", "--from", rec, c.option}}.run(t), c.code, "^"+c.want)
 	}
 }
