@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -79,6 +80,8 @@ func (p *program) lsCommand() *cobra.Command {
 				return err
 			}
 			defer in.close()
+			// Half of what a long list keeps is hashes, which cost a collection nothing to look through.
+			defer debug.SetGCPercent(debug.SetGCPercent(70))
 			p.listOnly(in)
 			if p.fleet != nil {
 				return cmp.Or(p.lsAll(c.Context(), in, failOn), from.err())
