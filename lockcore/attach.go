@@ -63,6 +63,7 @@ func (l *Locker) ReleaseToken(ctx context.Context, resource string, token Token,
 // a round of extend has made one that is confirmed.
 func (l *Locker) unproven(ctx context.Context, resource string, token Token, fence int64, opts []Option) (*Lock, error) {
 	changed := l.cfg.with(opts)
+	changed.minHold = 0 // nobody knows when the lock was granted
 	cfg := &changed
 	if err := l.check(cfg, resource); err != nil {
 		return nil, err

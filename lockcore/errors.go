@@ -28,6 +28,9 @@ var (
 	// ErrNotReleased: so many nodes could not be reached that the lock
 	// stays taken until its TTL ends.
 	ErrNotReleased = errors.New("lock not released")
+	// ErrNotKept: too few nodes confirmed the time of WithMinHold, so the lock
+	// may end with its TTL. The lock was held until its release.
+	ErrNotKept = errors.New("lock not kept")
 	// ErrClosed: the Locker was closed.
 	ErrClosed = errors.New("locker closed")
 )

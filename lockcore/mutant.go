@@ -11,6 +11,10 @@ type mutant struct {
 	rashRecall       bool       // a node that forgot is told by whoever answers, however few
 	silenceIsConsent bool       // a node that did not answer in time counts as a yes
 	lateBase         bool       // validity counts from when the answer came
+	unsorted         bool       // several locks are taken in the order given
+	shorten          bool       // a late renewal cuts a least hold short
+	firstAnswer      bool       // Holder believes one node
+	keep             *luaScript // instead of keep.lua
 	release          *luaScript // instead of release.lua
 }
 

@@ -30,6 +30,9 @@ type config struct {
 	drift       float64
 	watchdog    bool
 	maxHold     time.Duration
+	minHold     time.Duration
+	revotes     uint8 // how often to ask again after split votes, see WithoutWait
+	roomy       bool  // nodeTimeout follows the TTL, see Open
 	durable     bool
 	observer    observers
 	replicas    int
@@ -47,7 +50,7 @@ func defaults() config {
 	}
 }
 
-// Option sets up a [Locker], or, given to Acquire or TryAcquire, one grant. Of
+// Option sets up a [Locker], or, given to Acquire, Do or their like, one grant. Of
 // two of a kind the later one counts, but for [WithObserver]. One that makes no sense is an error of
 // New, Acquire or TryAcquire; that error is none of this package's kinds.
 type Option func(*config)
@@ -62,13 +65,15 @@ func WithTTL(d time.Duration) Option { return func(c *config) { c.ttl = d } }
 // WithWait sets how long Acquire waits for a lock that somebody else holds, or
 // for nodes that cannot be reached. Default 10 s; 0 means one attempt. However
 // short it is, each node is given its time (see WithNodeTimeout) once.
-func WithWait(d time.Duration) Option { return func(c *config) { c.wait = d } }
+func WithWait(d time.Duration) Option { return func(c *config) { c.wait, c.revotes = d, 0 } }
 
 // WithNodeTimeout sets how long one node's answer is waited for before it counts
 // as a no. An answer that comes a little later still counts for an Acquire that
-// goes on waiting. Default 50 ms; it must be more than 0 and less than the TTL. The
+// goes on waiting. Default 50 ms, but see [Open]; it must be more than 0 and less than the TTL. The
 // limit of the command itself is the node's own, see node.Options.
-func WithNodeTimeout(d time.Duration) Option { return func(c *config) { c.nodeTimeout = d } }
+func WithNodeTimeout(d time.Duration) Option {
+	return func(c *config) { c.nodeTimeout, c.roomy = d, false }
+}
 
 // WithPrefix sets what stands before the resource's name in its key. Default
 // "lock:"; it must not be empty, and must be the same for all clients of a
@@ -109,6 +114,9 @@ func (c config) with(opts []Option) config {
 			o(&c)
 		}
 	}
+	if c.roomy {
+		c.nodeTimeout = min(openTimeout, c.ttl/4)
+	}
 	return c
 }
 
@@ -130,6 +138,9 @@ func (c *config) validate() error {
 	}
 	if c.replicas < 0 || c.replicas > 0 && (c.replicaWait <= 0 || c.replicaWait >= c.ttl) {
 		return fmt.Errorf("lockcore: waiting for %d replicas for %v makes no sense; the wait must be more than 0 and less than the TTL of %v", c.replicas, c.replicaWait, c.ttl)
+	}
+	if c.minHold < 0 {
+		return fmt.Errorf("lockcore: the least hold of %v is negative; 0 means none", c.minHold)
 	}
 	if c.wait < 0 || c.maxHold < 0 {
 		return fmt.Errorf("lockcore: a wait or a maximum hold time is negative")

@@ -41,7 +41,7 @@ func (l *Locker) awaitReplicas(ctx context.Context, c *candidate, nodes []int) i
 				return
 			}
 			pipe := server.Client().Pipeline()
-			extend := bundle{calls: []*call{e.call(extendScript, c.fence, 0)}}
+			extend := bundle{calls: []*call{e.call(e.extend, c.fence, 0)}}
 			extend.prepare(ctx, true)
 			_ = pipe.Process(ctx, extend.cmd)
 			// Less than the connection waits for an answer.

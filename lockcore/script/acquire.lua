@@ -39,8 +39,11 @@ end
 
 if holder == token then
   -- Ours already. It gets its full time again, so that every answer of
-  -- "granted" means: at least a TTL from when this was asked.
-  redis.call('PEXPIRE', LOCK, TTL)
+  -- "granted" means: at least a TTL from when this was asked. A longer time is
+  -- that of keep.lua, which has overtaken this request.
+  if redis.call('PTTL', LOCK) < tonumber(TTL) then
+    redis.call('PEXPIRE', LOCK, TTL)
+  end
   return '1 ' .. int(fence) .. ' ' .. TTL .. ' 0 ' .. longest .. ' '
 end
 

@@ -1,0 +1,164 @@
+package lockcore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/lockcore/oneline"
+)
+
+// Do takes the lock as Acquire does, calls work, and releases the lock, also if work
+// panics or ctx has ended. The context of work has the values and the deadline of ctx,
+// and ends when the lock does; context.Cause tells why. fence is [Lock.Fence].
+//
+// If the lock was not to be had, work is not called and the error is Acquire's.
+// [ErrNotAcquired] always means that, see [WorkError]. Otherwise Do returns the error
+// of work. A *LostError is joined if the lock was lost meanwhile, even if work returned
+// nil; so is [ErrNotKept]. A release that reaches too few nodes is no error of Do: the
+// work was done under the lock, which ends with its TTL.
+//
+// Locks are not reentrant: work that asks for its own lock waits like anybody else.
+func (l *Locker) Do(ctx context.Context, name string, work func(ctx context.Context, fence int64) error, opts ...Option) error {
+	if work == nil {
+		return errNoWork
+	}
+	return l.do(ctx, []string{name}, func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }, opts)
+}
+
+// DoAll is [Locker.Do] under several locks. work gets the fencing token of each name,
+// and a context that ends when any of the locks does. A name that is given twice counts once.
+//
+// The locks are taken in the order of their names, so calls of DoAll cannot deadlock.
+// Earlier locks are held while a later lock is awaited, and [WithWait] limits the wait
+// for all together. If a lock is not to be had, or is lost before all are there, the
+// others are released at once and work is not called.
+func (l *Locker) DoAll(ctx context.Context, names []string, work func(ctx context.Context, fences map[string]int64) error, opts ...Option) error {
+	if work == nil {
+		return errNoWork
+	}
+	return l.do(ctx, names, func(ctx context.Context, locks []*Lock) error {
+		fences := make(map[string]int64, len(locks))
+		for _, k := range locks {
+			fences[k.resource] = k.Fence()
+		}
+		return work(ctx, fences)
+	}, opts)
+}
+
+var errNoWork = errors.New("lockcore: the work is nil; give the function that is to run under the lock")
+
+// task is work under locks.
+type task func(context.Context, []*Lock) error
+
+func (l *Locker) do(ctx context.Context, names []string, work task, opts []Option) error {
+	if len(names) == 0 {
+		return errors.New("lockcore: no name was given; name at least one lock")
+	}
+	cfg := l.cfg.with(opts)
+	if !cfg.mutant.unsorted {
+		names = slices.Compact(slices.Sorted(slices.Values(names)))
+	}
+	for _, name := range names {
+		if err := l.check(&cfg, name); err != nil {
+			return err
+		}
+	}
+	g := guard{ctx: ctx}
+	asked := cfg.now()
+	for _, name := range names {
+		rest := func(c *config) {
+			*c = cfg
+			c.wait = max(0, cfg.wait-cfg.now().Sub(asked))
+		}
+		k, err := l.Acquire(g.ctx, name, rest)
+		if err != nil {
+			_ = g.release() // a loss has ended g.ctx, so err tells of it
+			return err
+		}
+		g.add(k)
+	}
+	worked, ended := g.run(work)
+	if errors.Is(worked, ErrNotAcquired) {
+		worked = &WorkError{worked}
+	}
+	if ended == nil || errors.Is(worked, ended) {
+		return worked
+	}
+	return joined(worked, ended)
+}
+
+// guard is the locks of one piece of work.
+type guard struct {
+	ctx   context.Context // ends with any of the locks
+	locks []*Lock
+	began time.Time // of the work; zero before
+}
+
+func (g *guard) add(k *Lock) {
+	g.ctx, g.locks = k.Within(g.ctx), append(g.locks, k)
+}
+
+// run calls work unless it is too late for that, and releases the locks. It returns the
+// error of work, and what went wrong besides.
+func (g *guard) run(work task) (worked, ended error) {
+	defer func() {
+		if err := g.release(); ended == nil {
+			ended = err
+		}
+	}()
+	for _, k := range g.locks {
+		if !k.Valid() {
+			k.tend() // ends the lock, whose alarm is late after a pause of the process
+		}
+		if err := k.Err(); err != nil {
+			return nil, err
+		}
+	}
+	if err := context.Cause(g.ctx); err != nil {
+		return nil, err
+	}
+	g.began = g.locks[0].cfg.now()
+	return work(g.ctx, g.locks), nil
+}
+
+// release lets go of all locks at once, so that nodes which hang are waited for only once.
+func (g *guard) release() error {
+	errs := make([]error, len(g.locks))
+	one := func(i int) {
+		if err := g.locks[i].finish(g.ctx, g.began); !errors.Is(err, ErrNotReleased) {
+			errs[i] = err
+		}
+	}
+	if len(g.locks) == 1 {
+		one(0)
+		return errs[0]
+	}
+	var all sync.WaitGroup
+	for i := range g.locks {
+		all.Go(func() { one(i) })
+	}
+	all.Wait()
+	return oneline.Join(errs...)
+}
+
+// WorkError is what Do and DoAll return in place of an error of work that is
+// [ErrNotAcquired], as when work asks for another lock in vain. The caller would take
+// that error for a sign that somebody else does the work. errors.Is and errors.As find
+// all of Err but ErrNotAcquired and a *NotAcquiredError.
+type WorkError struct{ Err error }
+
+func (e *WorkError) Error() string { return e.Err.Error() }
+
+// Is is for errors.Is.
+func (e *WorkError) Is(target error) bool {
+	return target != ErrNotAcquired && errors.Is(e.Err, target)
+}
+
+// As is for errors.As.
+func (e *WorkError) As(target any) bool {
+	_, hidden := target.(**NotAcquiredError)
+	return !hidden && errors.As(e.Err, target)
+}

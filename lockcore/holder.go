@@ -1,0 +1,149 @@
+package lockcore
+
+import (
+	"context"
+	"time"
+
+	"dlock/lockcore/node"
+)
+
+// Holding is what the nodes say of a lock. The zero value means that a quorum finds the
+// lock free.
+type Holding struct {
+	// Held says that a quorum stores the same value. The fields from Value on are set only then.
+	Held bool
+	// Split says that enough nodes answered, but no quorum agrees. The lock may be changing
+	// hands, or its holder's quorum includes a node that did not answer.
+	Split bool
+	// Value is a Token's text, or whatever a client of another kind has stored; of a long
+	// value the first 4096 bytes. Raw bytes from Redis.
+	Value string
+	// Owner is the owner part of Value, "" if Value is no Token.
+	Owner string
+	// Type is the Redis type of a key that is no string, such as "hash"; else "". Such keys
+	// are compared by their type alone. Raw bytes from Redis.
+	Type string
+	// Remaining is how long the quorum that answered first keeps the value unless the lock
+	// is renewed or released; negative without an expiry.
+	Remaining time.Duration
+}
+
+var (
+	holderScript = lockScript([]string{"token"}, 0, prelude{}, "common", "holder")
+	holderStep   = stepOf(0, "holder")
+)
+
+// Holder tells who holds a lock, without taking the lock or queueing for it. The answer
+// may be out of date when it arrives: show it or route by it, but guard no work with it.
+//
+// Holder returns as soon as a quorum agrees, and waits as long as [Lock.Release] at most.
+// The error is a *NoQuorumError if too few nodes answered. A node that may have forgotten
+// the lock does not count as one that finds the lock free.
+func (l *Locker) Holder(ctx context.Context, name string) (Holding, error) {
+	if err := l.check(&l.cfg, name); err != nil {
+		return Holding{}, err
+	}
+	if err := context.Cause(ctx); err != nil {
+		return Holding{}, err
+	}
+	select {
+	case <-l.closing:
+		return Holding{}, ErrClosed
+	default:
+	}
+	e := newEntry(&l.cfg, l.marker, Key(l.cfg.prefix, name), Token{}, "").carrying(ctx)
+	answers, votes := make(chan event, len(l.voters)), make([]vote, len(l.voters))
+	for i, v := range l.voters {
+		votes[i].err = errNodeTimeout
+		v.holder(e, true, func(got vote) { answers <- event{node: i, vote: got} })
+	}
+	timer := time.NewTimer(max(l.cfg.nodeTimeout, l.slowest()))
+	defer timer.Stop()
+	for range votes {
+		select {
+		case a := <-answers:
+			if votes[a.node] = a.vote; a.vote.err != nil {
+				continue
+			}
+			l.sawMarker(a.vote.longest)
+			if h, ok := l.agreed(votes, a.vote); ok {
+				return h, nil
+			}
+		case <-timer.C:
+			return l.undecided(name, votes)
+		case <-ctx.Done():
+			return Holding{}, context.Cause(ctx)
+		case <-l.closing:
+			return Holding{}, ErrClosed
+		}
+	}
+	return l.undecided(name, votes)
+}
+
+// agreed reports whether a quorum says what one node said.
+func (l *Locker) agreed(votes []vote, said vote) (Holding, bool) {
+	same, left := 0, said.left
+	for _, v := range votes {
+		if v.err == nil && v.verdict == said.verdict && v.found == said.found && v.kind == said.kind {
+			same++
+			if left < 0 || v.left >= 0 && v.left < left {
+				left = v.left
+			}
+		}
+	}
+	if same < l.quorum && !l.cfg.mutant.firstAnswer {
+		return Holding{}, false
+	}
+	if said.verdict != refused {
+		return Holding{}, said.verdict == granted
+	}
+	t, _ := ParseToken(said.found)
+	return Holding{Held: true, Value: said.found, Owner: t.Owner, Type: said.kind, Remaining: left}, true
+}
+
+// undecided is the answer of Holder when no more nodes are waited for.
+func (l *Locker) undecided(name string, votes []vote) (Holding, error) {
+	var silent []NodeError
+	fresh := 0 // nodes of a new deployment, which have forgotten nothing
+	for i, v := range votes {
+		switch {
+		case v.err != nil:
+			silent = append(silent, NodeError{l.voters[i].Name(), v.err})
+		case v.verdict == unborn && l.longest.Load() == 0:
+			fresh++
+		case v.verdict == unborn:
+			silent = append(silent, NodeError{l.voters[i].Name(), &QuarantineError{}})
+		case v.verdict == quarantined:
+			silent = append(silent, NodeError{l.voters[i].Name(), &QuarantineError{Left: v.left}})
+		}
+	}
+	if reached := len(votes) - len(silent); reached < l.quorum {
+		return Holding{}, &NoQuorumError{Resource: name, Need: l.quorum, Reached: reached, Of: len(votes), Nodes: silent}
+	}
+	return Holding{Split: fresh < l.quorum}, nil
+}
+
+// holder asks what the node has under the lock's key. again is to ask once more if the
+// connection breaks, see acquire.
+func (v voter) holder(e *entry, again bool, done func(vote)) {
+	c := e.call(holderScript)
+	c.done = func(reply string, _ bool, err error) {
+		switch {
+		case err == nil:
+			done(readVote(reply))
+		case v.slotIsOpen(err):
+			v.lane.background.Go(func() {
+				if r, err := v.step(holderStep, e)(); err != nil {
+					done(vote{err: err})
+				} else {
+					done(readVote(r.rest))
+				}
+			})
+		case again && node.Classify(err) == node.Unreachable:
+			v.holder(e, false, done)
+		default:
+			done(vote{err: err})
+		}
+	}
+	v.send(c, 0)
+}

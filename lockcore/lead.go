@@ -1,0 +1,117 @@
+package lockcore
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	// standbyPause is the longest time between two looks of a standby.
+	standbyPause = time.Second
+	// rejectedFor is how long nodes that have served may reject a candidate before Lead ends.
+	// A fail-over or a change of password looks like that for a while.
+	rejectedFor = time.Minute
+)
+
+// Lead takes part in an election: of all that call Lead with one name, one at a time runs
+// work, as in [Locker.Do]. work must return when its context ends. If the lock was lost,
+// Lead drops the error of work and campaigns again, through outages of any length. So
+// work is called once for each term, with a larger fence.
+//
+// Lead releases the lock and returns
+//   - what work returned, nil too, if work ends while it leads;
+//   - the cause of ctx when ctx ends, joined to any error of work's own;
+//   - [ErrClosed], or what is wrong with an argument;
+//   - a *NoQuorumError if too many nodes reject this client, as for a wrong password:
+//     at once if the nodes have never served this call, else after a minute.
+//
+// Standbys do not queue, so the inspector does not call the leader blocking. They look once
+// or twice a second, and more often with a TTL below 3 s. An [Observer] is told of grants,
+// losses and outages; standing by is no failed acquisition. WithMaxHold limits a term.
+// WithWait, WithMinHold and WithWatchdog are ignored.
+func (l *Locker) Lead(ctx context.Context, name string, work func(ctx context.Context, fence int64) error, opts ...Option) error {
+	if work == nil {
+		return errNoWork
+	}
+	return l.lead(ctx, name, func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }, opts)
+}
+
+func (l *Locker) lead(ctx context.Context, name string, work task, opts []Option) error {
+	cfg := l.cfg.with(opts)
+	cfg.wait, cfg.revotes, cfg.minHold, cfg.watchdog = 0, 0, 0, true
+	if err := l.check(&cfg, name); err != nil {
+		return err
+	}
+	served := false
+	var rejected time.Time // since when; zero while the nodes do not reject us
+	for {
+		k, err := l.campaign(ctx, &cfg, name, served)
+		served = served || err == nil
+		switch {
+		case !l.rejects(err):
+			rejected = time.Time{}
+		case served && rejected.IsZero():
+			rejected = cfg.now()
+		case !served || cfg.now().Sub(rejected) >= rejectedFor:
+			return err
+		}
+		if k != nil {
+			g := guard{ctx: ctx}
+			g.add(k)
+			worked, ended := g.run(work)
+			if cause := context.Cause(ctx); cause != nil {
+				if errors.Is(worked, ctx.Err()) {
+					return cause
+				}
+				return joined(worked, cause)
+			}
+			if ended == nil {
+				return worked
+			}
+		}
+		pause := min(standbyPause, cfg.ttl/3)
+		if err := l.sleep(ctx, pause/2+rand.N(pause/2+1)); err != nil {
+			return err
+		}
+	}
+}
+
+// campaign asks for the lock once. It returns nil, nil if somebody else is in the way.
+//
+// look is to ask only if nobody leads. An attempt counts up the fence on a node that the
+// leader has lost, and the leader would then never get that node back. Only the attempt
+// shows whether this client may lock at all, so a candidate begins with an attempt.
+func (l *Locker) campaign(ctx context.Context, cfg *config, name string, look bool) (*Lock, error) {
+	if look {
+		if h, err := l.Holder(ctx, name); err == nil && h.Held {
+			return nil, nil
+		}
+	}
+	asked := cfg.now()
+	k, attempts, err := l.acquire(ctx, cfg, name, asked)
+	if errors.Is(err, ErrNotAcquired) {
+		return nil, nil
+	}
+	cfg.observer.acquired(Acquisition{Resource: name, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: err})
+	return k, err
+}
+
+// rejects reports whether no quorum is left beside the nodes whose failure does not pass by itself.
+func (l *Locker) rejects(err error) bool {
+	var few *NoQuorumError
+	if !errors.As(err, &few) {
+		return false
+	}
+	lasting := 0
+	for _, n := range few.Nodes {
+		_, waits := n.Err.(*QuarantineError)
+		var untrusted *tls.CertificateVerificationError
+		if !waits && !passing(n.Err) || errors.As(n.Err, &untrusted) {
+			lasting++
+		}
+	}
+	return lasting > len(l.voters)-l.quorum
+}
