@@ -31,10 +31,10 @@ var layers = []string{
 	"inspect/access",
 	"inspect/judge inspect/store",
 	"inspect/evidence",
-	"inspect/dialect",
+	"inspect/dialect lockcore/locktest",
 	"lockcore lockcore/consensus",
 	"lockcore/node",
-	"lockcore/typed lockcore/oneline inspect/textfile",
+	"lockcore/internal/rig lockcore/typed lockcore/oneline inspect/textfile",
 }
 
 // strangers are what a package must not import though it lies below, with all that is in it.

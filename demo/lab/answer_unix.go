@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"dlock/lockcore/locktest/port"
 )
 
 // answerLimit bounds one attempt to get an answer.
@@ -27,7 +29,7 @@ const (
 	ours                   // the process that was asked for
 )
 
-// ask finds out what serves clients at addr. It returns errPortTaken when
+// ask finds out what serves clients at addr. It returns port.ErrTaken when
 // that is another process than pid.
 func ask(ctx context.Context, addr string, pid int) (answer, error) {
 	dialer := net.Dialer{Timeout: answerLimit}
@@ -70,7 +72,7 @@ func readAnswer(r *bufio.Reader, pid int) (answer, error) {
 	case id == nil:
 		return unsigned, nil
 	case string(id[1]) != strconv.Itoa(pid):
-		return silence, errPortTaken
+		return silence, port.ErrTaken
 	default:
 		return ours, nil
 	}

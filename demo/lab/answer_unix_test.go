@@ -7,6 +7,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"dlock/lockcore/locktest/port"
 )
 
 func TestReadAnswer(t *testing.T) {
@@ -34,7 +36,7 @@ func TestReadAnswer(t *testing.T) {
 	}
 	for _, c := range cases {
 		got, err := readAnswer(bufio.NewReader(strings.NewReader(c.text)), 4711)
-		if got != c.want || errors.Is(err, errPortTaken) != c.taken {
+		if got != c.want || errors.Is(err, port.ErrTaken) != c.taken {
 			t.Errorf("%s: %v, %v; want %v, port taken %v", c.name, got, err, c.want, c.taken)
 		}
 	}

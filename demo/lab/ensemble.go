@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dlock/lockcore/locktest/port"
 	"dlock/lockcore/oneline"
 )
 
@@ -38,8 +39,8 @@ type ensemble struct {
 	command []string
 	args    []string
 	nodes   []*Node
-	peers   []*port     // two for each node, on which the members speak to each other
-	formed  atomic.Bool // all members have served
+	peers   []*port.Port // two for each node, on which the members speak to each other
+	formed  atomic.Bool  // all members have served
 
 	password string // of [Postgres], which is an ensemble of one
 }
@@ -127,20 +128,20 @@ func (l *Lab) placeMembers(c Config) error {
 		return err
 	}
 	for range 2 * len(l.nodes) {
-		p, err := reservePort()
+		p, err := port.Reserve()
 		if err != nil {
 			return err
 		}
 		e.peers = append(e.peers, p)
 	}
 	for i := range l.nodes {
-		p, err := reservePort()
+		p, err := port.Reserve()
 		if err != nil {
 			return err
 		}
 		name := c.Prefix + strconv.Itoa(i+1)
 		l.nodes[i] = &Node{
-			name: name, addr: net.JoinHostPort(host, strconv.Itoa(p.number)), life: l.life, port: p,
+			name: name, addr: net.JoinHostPort(host, strconv.Itoa(p.Number)), life: l.life, port: p,
 			turn: make(chan struct{}, 1), ensemble: e, server: l.site.newMember(name, e, i),
 		}
 	}

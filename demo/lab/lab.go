@@ -220,7 +220,7 @@ func (l *Lab) Close() error {
 		}
 		if l.ensemble != nil {
 			for _, p := range l.ensemble.peers {
-				p.release()
+				p.Release()
 			}
 		}
 		if l.site != nil {

@@ -44,7 +44,7 @@ func (m member) commandLine(dir string) ([]string, error) {
 
 // As with Redis, nothing waits for the disk: that would only matter if the machine fell.
 func (m member) etcdArgs(dir string) []string {
-	peer := func(i int) string { return fmt.Sprintf("http://%s:%d", host, m.peers[2*i].number) }
+	peer := func(i int) string { return fmt.Sprintf("http://%s:%d", host, m.peers[2*i].Number) }
 	var all []string
 	for i, n := range m.nodes {
 		all = append(all, n.name+"="+peer(i))
@@ -58,12 +58,12 @@ func (m member) etcdArgs(dir string) []string {
 }
 
 func (m member) zooKeeperConfig(dir string) string {
-	lines := []string{"dataDir=" + dir, "clientPortAddress=" + host, fmt.Sprint("clientPort=", m.nodes[m.index].port.number),
+	lines := []string{"dataDir=" + dir, "clientPortAddress=" + host, fmt.Sprint("clientPort=", m.nodes[m.index].port.Number),
 		"tickTime=100", "initLimit=200", "syncLimit=20", "maxSessionTimeout=600000", "maxClientCnxns=0",
 		"forceSync=no", "preAllocSize=1024", "autopurge.purgeInterval=1", "admin.enableServer=false", "4lw.commands.whitelist=srvr,cons"}
 	if len(m.nodes) > 1 {
 		for i := range m.nodes {
-			lines = append(lines, fmt.Sprintf("server.%d=%s:%d:%d", i+1, host, m.peers[2*i].number, m.peers[2*i+1].number))
+			lines = append(lines, fmt.Sprintf("server.%d=%s:%d:%d", i+1, host, m.peers[2*i].Number, m.peers[2*i+1].Number))
 		}
 	}
 	return strings.Join(append(lines, m.args...), "\n") + "\n"

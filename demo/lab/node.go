@@ -4,27 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
 	"time"
+
+	"dlock/lockcore/locktest/port"
 )
 
-const (
-	// startLimit bounds how long a node may take until it answers, so that
-	// a server that never does cannot hold its node for good.
-	startLimit = 20 * time.Second
-	// portTries is how many ports are tried for a node before giving up.
-	portTries = 20
-	// lingering is how long the port of a node that was killed may stay taken.
-	// A process that was just being started has a copy of the listener until
-	// it runs: of an embedded node, any program that this one starts, and of a
-	// redis-server the child that was to write a file for it.
-	lingering = 3 * time.Second
-)
+// host is where all nodes listen.
+const host = port.Host
 
-// errPortTaken is why a server could not start when another program listens
-// on its port.
-var errPortTaken = errors.New("another program has taken its port")
+// startLimit bounds how long a node may take until it answers, so that
+// a server that never does cannot hold its node for good.
+const startLimit = 20 * time.Second
 
 // server is what a node is made of. A node makes its calls one after the
 // other; only state and pid may be called at any time.
@@ -52,7 +42,7 @@ type Node struct {
 	addr   string
 	life   context.Context // the lab's
 	server server
-	port   *port
+	port   *port.Port
 	turn   chan struct{} // holds one element while somebody changes the node
 
 	ensemble *ensemble // nil for Redis
@@ -62,29 +52,16 @@ type Node struct {
 func startNode(ctx, life context.Context, name string, build func(name string, port int) server) (*Node, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("no answer within %v", startLimit))
 	defer cancel()
+	n := &Node{name: name, life: life, turn: make(chan struct{}, 1)}
 	var err error
-	for range portTries {
-		var p *port
-		if p, err = reservePort(); err != nil {
-			break
-		}
-		n := &Node{
-			name:   name,
-			addr:   net.JoinHostPort(host, strconv.Itoa(p.number)),
-			life:   life,
-			server: build(name, p.number),
-			port:   p,
-			turn:   make(chan struct{}, 1),
-		}
-		if err = n.server.start(ctx, true); err == nil {
-			return n, nil
-		}
-		p.release()
-		if !errors.Is(err, errPortTaken) {
-			break
-		}
+	n.port, err = port.Take(func(number int) error {
+		n.addr, n.server = port.Addr(number), build(name, number)
+		return n.server.start(ctx, true)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s could not be started: %w", name, err)
 	}
-	return nil, fmt.Errorf("%s could not be started: %w", name, err)
+	return n, nil
 }
 
 // Name returns n1, n2, …
@@ -154,17 +131,7 @@ func (n *Node) Restart(ctx context.Context, wipe bool) error {
 
 // comeBack starts a server that is down, as soon as its port is free.
 func (n *Node) comeBack(ctx context.Context, wipe bool) error {
-	for killed := time.Now(); ; {
-		err := n.server.start(ctx, wipe)
-		if !errors.Is(err, errPortTaken) || time.Since(killed) > lingering {
-			return err
-		}
-		select {
-		case <-time.After(lingering / 300):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return port.WhenFree(ctx, func() error { return n.server.start(ctx, wipe) })
 }
 
 // Pause makes the node hang: it keeps its connections and accepts new ones,
@@ -234,6 +201,6 @@ func (n *Node) do(what string, change func() error) error {
 // close takes the node down for good. The lab's life is over by then, so
 // nobody brings it up again.
 func (n *Node) close() error {
-	defer n.port.release()
+	defer n.port.Release()
 	return n.Kill()
 }

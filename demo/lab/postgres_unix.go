@@ -53,7 +53,7 @@ func (p *postgres) commandLine(dir string) ([]string, error) {
 		err = oneline.Join(os.Chown(data, nobody, nobody), os.Chown(password, nobody, nobody), os.Chmod(dir, 0o711), os.Chmod(filepath.Dir(dir), 0o711))
 	}
 	return slices.Concat([]string{"/bin/sh", "-c", postgresScript}, p.command, []string{
-		"-D", "data", "-h", host, "-p", strconv.Itoa(p.nodes[0].port.number), "--unix_socket_directories=", "--fsync=off",
+		"-D", "data", "-h", host, "-p", strconv.Itoa(p.nodes[0].port.Number), "--unix_socket_directories=", "--fsync=off",
 		"--max_connections=450", "--shared_buffers=16MB", "--dynamic_shared_memory_type=mmap", "--log_min_messages=fatal",
 	}, p.args), err
 }

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"dlock/lockcore/locktest/port"
 	"dlock/lockcore/oneline"
 )
 
@@ -146,7 +147,7 @@ func (p *process) whyItEnded() error {
 		return fmt.Errorf("%s ended at once, and its log cannot be read: %w", p.program.name(), err)
 	}
 	if strings.Contains(string(text), "ddress already in use") {
-		return errPortTaken
+		return port.ErrTaken
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return fmt.Errorf("%s ended at once; its last words: %q", p.program.name(), lines[len(lines)-1])

@@ -9,6 +9,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -23,6 +24,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
+	"dlock/lockcore/internal/rig"
 	"dlock/lockcore/oneline"
 )
 
@@ -157,6 +159,9 @@ func Open(rawURL string, o Options) (*Node, error) {
 	}
 	if t.username != "" && t.password == "" && t.source == nil || o.SentinelUsername != "" && o.SentinelPassword == "" && o.SentinelPasswordSource == nil {
 		return nil, errors.New("a user name is given without its password, so nobody can be logged in; a password alone is written redis://:password@host")
+	}
+	if rig.HasNode(t.display()) {
+		o.Timeout, o.DialTimeout = cmp.Or(o.Timeout, rig.Patience), cmp.Or(o.DialTimeout, rig.Patience)
 	}
 	if o.Timeout <= 0 {
 		o.Timeout = DefaultTimeout

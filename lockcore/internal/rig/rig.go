@@ -1,0 +1,40 @@
+// Package rig is what the lock core and locktest tell each other, so that the lock core
+// need neither import locktest nor export anything for it.
+package rig
+
+import (
+	"sync"
+	"time"
+)
+
+// Patience takes the place of the default timeouts on the nodes of locktest. Those nodes
+// share their processors with the tests, and a busy machine would look like a dead node.
+const Patience = time.Second
+
+var nodes sync.Map // by address; empty in a program that does not call locktest.Start
+
+// AddNode records that a node of locktest has this address.
+func AddNode(addr string) { nodes.Store(addr, nil) }
+
+// RemoveNode undoes AddNode.
+func RemoveNode(addr string) { nodes.Delete(addr) }
+
+// HasNode reports whether a node of locktest in this process has the address.
+func HasNode(addr string) bool {
+	_, ok := nodes.Load(addr)
+	return ok
+}
+
+var scripts sync.Map // sources by SHA-1
+
+// NoteScript records a script of the lock core.
+func NoteScript(hash, source string) { scripts.Store(hash, source) }
+
+// Scripts returns the sources of the lock core's scripts by their SHA-1.
+func Scripts() map[string]string {
+	all := make(map[string]string)
+	for hash, source := range scripts.Range {
+		all[hash.(string)] = source.(string)
+	}
+	return all
+}
