@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"dlock/lockcore/node"
 )
 
 // A node's marker tells whether the node may have forgotten grants: a node
@@ -99,10 +101,11 @@ func infoField(info, name string) string {
 }
 
 // passRefusal drops the error of a server that does not let us look, which
-// must not keep us from connecting, and keeps that of a broken connection.
+// must not keep us from connecting, and keeps that of a broken connection. It also
+// keeps a refusal that passes, such as LOADING: the connection would vote unchecked afterwards.
 func passRefusal(err error) error {
 	var reply redis.Error
-	if errors.As(err, &reply) {
+	if errors.As(err, &reply) && node.Classify(err) != node.NotServing {
 		return nil
 	}
 	return err
