@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -26,6 +28,8 @@ type world struct {
 	// addresses; "" where each site is a node that votes.
 	cluster string
 	servers []string
+	// lend makes the program's own client of a node; nil where nodes are opened by URL.
+	lend func(addr string, l *link) *redis.Client
 }
 
 // pause waits, and reports whether it was cut short because all is over.
@@ -48,6 +52,7 @@ type client struct {
 	skew   time.Duration // its clock minus the true one
 	links  []*link
 	nodes  []*node.Node
+	lent   []*redis.Client
 	locker *lockcore.Locker
 	began  int // incarnations
 }
@@ -71,9 +76,11 @@ func (w *world) newClient(id int, rng *rand.Rand) *client {
 func (c *client) start() {
 	c.name = fmt.Sprintf("c%d.%d", c.id, c.began)
 	c.began++
-	c.nodes = nil
+	c.nodes, c.lent = nil, nil
 	if c.w.cluster != "" {
 		c.open(c.w.cluster, func(addr string) *link { return c.links[slices.Index(c.w.servers, addr)] })
+	} else if c.w.lend != nil {
+		c.borrow()
 	} else {
 		for i, l := range c.links {
 			c.open(fmt.Sprintf("redis://10.0.0.%d", i+1), func(string) *link { return l })
@@ -111,10 +118,25 @@ func (c *client) open(url string, to func(addr string) *link) {
 	c.nodes = append(c.nodes, n)
 }
 
+// borrow makes the nodes of the program's own clients.
+func (c *client) borrow() {
+	for i, l := range c.links {
+		own := c.w.lend(fmt.Sprint("127.0.0.1:", i+1), l) // only a name: the link connects
+		n, err := node.FromClient(own, node.ClientOptions{Timeout: time.Second})
+		if err != nil {
+			panic(err)
+		}
+		c.nodes, c.lent = append(c.nodes, n), append(c.lent, own)
+	}
+}
+
 // stop ends the process as a crash does: what it holds stays in Redis.
 func (c *client) stop() {
 	c.locker.Close()
 	node.CloseAll(c.nodes)
+	for _, own := range c.lent {
+		_ = own.Close()
+	}
 }
 
 func (c *client) close() {

@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -146,23 +147,66 @@ func (l *Locker) delivers(i int, key string) bool {
 // listen hears what one server has to say until ctx ends. ready is true while
 // that server delivers.
 func (l *Locker) listen(ctx context.Context, i int, server subscriber, ready *atomic.Bool) {
-	sub := server.Subscribe(ctx) // connects with the first channel, below
-	defer sub.Close()
-	stop := context.AfterFunc(ctx, func() { sub.Close() })
-	defer stop()
-	// An error here is not the end: the channel below connects again and
-	// subscribes to what it was asked for.
-	_ = sub.Subscribe(ctx, l.ear.channel)
-	for message := range sub.ChannelWithSubscriptions(redis.WithChannelSize(1024)) {
+	messages := l.ear.messages(ctx, server)
+	if l.voters[i].Borrowed() {
+		// The program's dialer may heed no context, and must not hold up Close.
+		messages = detached(ctx, messages)
+	}
+	for message := range messages {
 		switch m := message.(type) {
 		case *redis.Subscription:
 			ready.Store(m.Kind == "subscribe")
 		case *redis.Message:
-			l.heard(i, m.Payload)
+			if u := l.voters[i].usher; u == nil || u.trusts() {
+				l.heard(i, m.Payload)
+			}
 		}
 	}
 	if ctx.Err() != nil {
 		ready.Store(false)
+	}
+}
+
+// messages yields what a subscription to a server delivers, until ctx ends.
+func (e *ear) messages(ctx context.Context, server subscriber) iter.Seq[any] {
+	return func(yield func(any) bool) {
+		sub := server.Subscribe(ctx) // connects with the first channel, below
+		defer sub.Close()
+		stop := context.AfterFunc(ctx, func() { sub.Close() })
+		defer stop()
+		// An error here is not the end: the channel below connects again and
+		// subscribes to what it was asked for.
+		_ = sub.Subscribe(ctx, e.channel)
+		for message := range sub.ChannelWithSubscriptions(redis.WithChannelSize(1024)) {
+			if !yield(message) {
+				return
+			}
+		}
+	}
+}
+
+// detached yields the messages and ends with ctx, without waiting for their source to end.
+func detached(ctx context.Context, messages iter.Seq[any]) iter.Seq[any] {
+	return func(yield func(any) bool) {
+		passed := make(chan any)
+		go func() {
+			for message := range messages {
+				select {
+				case passed <- message:
+				case <-ctx.Done():
+				}
+			}
+		}()
+		for {
+			select {
+			case message := <-passed:
+				if !yield(message) {
+					return
+				}
+			case <-ctx.Done():
+				return
+			}
+		}
 	}
 }
 

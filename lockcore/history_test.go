@@ -38,6 +38,7 @@ type history struct {
 	t     *testing.T
 	lab   *lab.Lab
 	admin []*redis.Client
+	lasts time.Duration
 }
 
 // Whatever goes wrong with real servers, within what is promised for: no two
@@ -70,7 +71,7 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 }
 
 func newHistory(t *testing.T, p plan, l *lab.Lab) *history {
-	h := &history{t: t, lab: l, world: world{plan: p, book: newBook(), tolerance: 5 * time.Second, stop: make(chan struct{})}}
+	h := &history{t: t, lab: l, lasts: *historyTime, world: world{plan: p, book: newBook(), tolerance: 5 * time.Second, stop: make(chan struct{})}}
 	var dials []func(context.Context) (net.Conn, error)
 	for _, n := range l.Nodes() {
 		h.admin = append(h.admin, labtest.Client(t, n))
@@ -97,7 +98,7 @@ func (h *history) run(nemesis func(clients []*client)) {
 	working.Go(func() {
 		// A busy machine gets more time to show as much.
 		const enough = 50
-		for began := time.Now(); time.Since(began) < *historyTime || h.granted() < enough && time.Since(began) < 3**historyTime; {
+		for began := time.Now(); time.Since(began) < h.lasts || h.granted() < enough && time.Since(began) < 3**historyTime; {
 			time.Sleep(*historyTime / 100)
 		}
 		close(h.stop)

@@ -17,9 +17,16 @@ const openTimeout = time.Second
 // A program that asks only once must connect within the node timeout. So the default
 // of [WithNodeTimeout] is a second here, or a quarter of the TTL if that is less.
 func Open(urls []string, opts ...Option) (*Locker, error) {
+	return owning(opts, func(timeout time.Duration) ([]*node.Node, error) {
+		return node.OpenAll(urls, node.Options{Timeout: timeout, DialTimeout: timeout})
+	})
+}
+
+// owning builds a Locker that closes the nodes which open makes.
+func owning(opts []Option, open func(timeout time.Duration) ([]*node.Node, error)) (*Locker, error) {
 	opts = append([]Option{func(c *config) { c.roomy = true }}, opts...)
 	timeout := max(openTimeout, defaults().with(opts).nodeTimeout)
-	nodes, err := node.OpenAll(urls, node.Options{Timeout: timeout, DialTimeout: timeout})
+	nodes, err := open(timeout)
 	if err != nil {
 		return nil, fmt.Errorf("lockcore: %w", err)
 	}

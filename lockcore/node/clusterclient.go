@@ -13,14 +13,10 @@ import (
 // connect makes the client that a cluster's node hands out. go-redis sends what
 // is no script by itself (see routing), from the same map.
 func (c *cluster) connect(t target, o Options, connected func(context.Context, *redis.Conn) error) *redis.ClusterClient {
-	pipelinePool := 0
-	if o.PoolSize > 0 {
-		pipelinePool = -1 // none: pipelines have the same connections as the rest
-	}
 	c.client = redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: t.addrs, Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), TLSConfig: t.tls, Protocol: 2,
 		DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
-		PoolSize: o.PoolSize, PipelinePoolSize: pipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
+		PoolSize: o.PoolSize, PipelinePoolSize: o.pipelinePool(), ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 		// MaxRedirects stays: a moved slot is no failure.
 		ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
 		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
@@ -31,7 +27,7 @@ func (c *cluster) connect(t target, o Options, connected func(context.Context, *
 				opt.Addr = net.JoinHostPort(strings.TrimSuffix(host, asItIs), port)
 			}
 			opt.DB = t.db
-			return redis.NewClient(opt)
+			return c.node.newClient(opt)
 		},
 		Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if !c.names(ctx, addr) {

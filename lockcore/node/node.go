@@ -123,8 +123,10 @@ type Node struct {
 	nameless atomic.Bool // the server refuses CLIENT SETNAME
 	nearby   atomic.Bool // the host's name was found to mean this machine
 	made     atomic.Int64
-	cluster  *cluster // nil for another topology
-	whole    *Node    // of a cluster's server, the cluster
+	cluster  *cluster             // nil for another topology
+	whole    *Node                // of a cluster's server, the cluster
+	borrowed bool                 // see FromClient
+	lender   *redis.ClusterClient // the program's, of a borrowed cluster and its servers
 
 	mu        sync.Mutex
 	onConnect []func(context.Context, *redis.Conn) error
@@ -172,13 +174,19 @@ func Open(rawURL string, o Options) (*Node, error) {
 	return open(t, o), nil
 }
 
-// open makes a node of a target and options that are complete.
-func open(t target, o Options) *Node {
+// newNode makes a node that has no client yet.
+func newNode(t target, o Options) *Node {
 	n := &Node{name: o.Name, addr: t.display(), topology: t.topology, db: t.db, timeout: o.Timeout, target: t, options: o}
 	n.life, n.end = context.WithCancel(context.Background())
 	if n.name == "" {
 		n.name = n.addr
 	}
+	return n
+}
+
+// open makes a node of a target and options that are complete.
+func open(t target, o Options) *Node {
+	n := newNode(t, o)
 	if t.network == "tcp" {
 		o.Dialer = n.noting(o.Dialer)
 	}
@@ -213,12 +221,6 @@ func open(t target, o Options) *Node {
 //   - DisableIdentity, no maintenance notifications: servers older than 7.2
 //     and some proxies answer that handshake with errors, for nothing we use.
 func connect(t target, o Options, connected func(context.Context, *redis.Conn) error) redis.UniversalClient {
-	quiet := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
-	poolTimeout := o.Timeout + o.DialTimeout
-	pipelinePool := 0
-	if o.PoolSize > 0 {
-		pipelinePool = -1 // none: pipelines have the same connections as the rest
-	}
 	switch t.topology {
 	case Sentinel:
 		if o.SentinelPasswordSource != nil {
@@ -229,18 +231,32 @@ func connect(t target, o Options, connected func(context.Context, *redis.Conn) e
 			MasterName: t.master, SentinelAddrs: t.addrs,
 			SentinelUsername: o.SentinelUsername, SentinelPassword: o.SentinelPassword,
 			Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
-			DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: poolTimeout,
-			PoolSize: o.PoolSize, PipelinePoolSize: pipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
+			DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
+			PoolSize: o.PoolSize, PipelinePoolSize: o.pipelinePool(), ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 			ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, Dialer: o.Dialer, OnConnect: connected,
 		})
 	default:
-		return redis.NewClient(&redis.Options{
-			Network: t.network, Addr: t.addrs[0], Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
-			DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: poolTimeout,
-			PoolSize: o.PoolSize, PipelinePoolSize: pipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
-			ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, MaintNotificationsConfig: quiet, Dialer: o.Dialer, OnConnect: connected,
-		})
+		return redis.NewClient(serverOptions(t, o, connected))
 	}
+}
+
+// serverOptions are connect's settings for one server.
+func serverOptions(t target, o Options, connected func(context.Context, *redis.Conn) error) *redis.Options {
+	quiet := &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
+	return &redis.Options{
+		Network: t.network, Addr: t.addrs[0], Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
+		DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
+		PoolSize: o.PoolSize, PipelinePoolSize: o.pipelinePool(), ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
+		ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, MaintNotificationsConfig: quiet, Dialer: o.Dialer, OnConnect: connected,
+	}
+}
+
+// pipelinePool is go-redis' PipelinePoolSize.
+func (o Options) pipelinePool() int {
+	if o.PoolSize > 0 {
+		return -1 // none: pipelines have the same connections as the rest
+	}
+	return 0
 }
 
 // OpenAll opens one node per URL and names them n1, n2, … in order. It refuses
@@ -360,7 +376,7 @@ func (n *Node) introduce(ctx context.Context, cn *redis.Conn) error {
 }
 
 // Close drops all connections, also those to the node's servers. Commands sent
-// afterwards fail.
+// afterwards fail. A client that was given to [FromClient] stays open.
 func (n *Node) Close() error {
 	n.end()
 	n.mu.Lock()
@@ -372,7 +388,10 @@ func (n *Node) Close() error {
 		n.cluster.stop()
 		defer n.cluster.readings.Wait() // which end with the connections
 	}
-	err := n.client.Close()
+	var err error
+	if !n.borrowed || n.lender != nil { // else the pool is the program's
+		err = n.client.Close()
+	}
 	for _, s := range servers {
 		err = oneline.Join(err, s.Close())
 	}

@@ -197,22 +197,28 @@ func (c *cluster) ownerIn(m *slotMap, slot int) (*Node, error) {
 // scriptSlot returns the slot of a script's keys; false for another command, or a
 // script without keys.
 func scriptSlot(cmd redis.Cmder) (int, bool) {
+	key, ok := scriptKey(cmd)
+	return Slot(key), ok
+}
+
+// scriptKey returns the first key of a script.
+func scriptKey(cmd redis.Cmder) (string, bool) {
 	switch strings.ToLower(cmd.Name()) {
 	case "eval", "evalsha", "eval_ro", "evalsha_ro":
 	default:
-		return 0, false
+		return "", false
 	}
 	args := cmd.Args()
 	if len(args) < 4 || args[2] == 0 || args[2] == "0" {
-		return 0, false
+		return "", false
 	}
 	switch key := args[3].(type) {
 	case string:
-		return Slot(key), true
+		return key, true
 	case *string:
-		return Slot(*key), true
+		return *key, true
 	case []byte:
-		return Slot(string(key)), true
+		return string(key), true
 	}
-	return 0, false
+	return "", false
 }

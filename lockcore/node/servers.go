@@ -38,6 +38,9 @@ const maxServers = 1024
 func (n *Node) Primaries(ctx context.Context, also ...string) ([]Primary, error) {
 	switch n.topology {
 	case Sentinel:
+		if n.borrowed {
+			return nil, errBorrowed
+		}
 		return n.askSentinels(ctx)
 	case Cluster:
 		m, err := n.cluster.ask(ctx, also)
@@ -73,6 +76,8 @@ func (n *Node) Server(addr string) (*Node, error) {
 	switch {
 	case n.closed:
 		return nil, redis.ErrClosed
+	case n.borrowed && n.lender == nil:
+		return nil, errBorrowed
 	case len(n.servers) >= maxServers:
 		return nil, fmt.Errorf("the deployment names more than %d servers", maxServers)
 	}
@@ -80,7 +85,12 @@ func (n *Node) Server(addr string) (*Node, error) {
 	t.topology, t.network, t.addrs = Single, "tcp", []string{addr}
 	o := n.options
 	o.Name = ""
-	s := open(t, o)
+	var s *Node
+	if n.borrowed {
+		s = n.borrowServer(t, o)
+	} else {
+		s = open(t, o)
+	}
 	if n.topology == Cluster {
 		s.whole = n
 	}

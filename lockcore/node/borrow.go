@@ -1,0 +1,146 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// ClientOptions says how a program's own client is used. The zero value is usable.
+type ClientOptions struct {
+	// Name is how the node is called in errors. Empty means its address.
+	Name string
+	// Timeout bounds each of the node's commands on the wire, whatever the
+	// client's own timeouts are. 0 means DefaultTimeout.
+	Timeout time.Duration
+	// DialTimeout is how much longer a command may take that has to wait for a
+	// connection. 0 means DefaultDialTimeout.
+	DialTimeout time.Duration
+}
+
+// failoverAddr is the address of every client of redis.NewFailoverClient.
+const failoverAddr = "FailoverClient"
+
+var (
+	errNilClient   = errors.New("the client is nil; make it with redis.NewClient, NewFailoverClient or NewClusterClient")
+	errRing        = errors.New("a redis.Ring moves keys to another server when one is down, so two programs could hold one lock; give a redis.Client for each server")
+	errNoDeadlines = errors.New("the client sets no deadlines (a ReadTimeout or WriteTimeout of -2), so a server that hangs would hold up the lock; use -1 for no timeout")
+	errOwnSlots    = errors.New("the cluster client has a ClusterSlots function, so its servers need not agree on who has a key; use redis.NewFailoverClient for sentinels, or a cluster client without ClusterSlots")
+	errNoSeeds     = errors.New("the cluster client has no address; set Addrs in its options")
+	errBorrowed    = errors.New("a program's own client leads to no other servers; open the node by its URL")
+)
+
+// FromClient makes a node for the lock core of a client that the program has already: one
+// of redis.NewClient, NewFailoverClient or NewClusterClient. It does no I/O.
+//
+// The node's commands use the client's pool, TLS, credentials, database and hooks. They
+// have the node's timeouts and are never retried by go-redis. The program's own
+// commands stay as they were, and [Node.Close] leaves the client open. docs/own-client.md
+// has the details, and says which clients are refused.
+func FromClient(client redis.UniversalClient, o ClientOptions) (*Node, error) {
+	options := Options{
+		Name:        o.Name,
+		Timeout:     cmp.Or(max(o.Timeout, 0), DefaultTimeout),
+		DialTimeout: cmp.Or(max(o.DialTimeout, 0), DefaultDialTimeout),
+	}
+	switch c := client.(type) {
+	case nil:
+		return nil, errNilClient
+	case *redis.Client:
+		return borrowClient(c, options)
+	case *redis.ClusterClient:
+		return borrowCluster(c, options)
+	case *redis.Ring:
+		return nil, errRing
+	}
+	return nil, fmt.Errorf("a %T hides its timeouts and retries, which a lock depends on; give the *redis.Client or *redis.ClusterClient inside", client)
+}
+
+func borrowClient(c *redis.Client, o Options) (*Node, error) {
+	if c == nil {
+		return nil, errNilClient
+	}
+	theirs := c.Options()
+	if theirs.ReadTimeout < 0 || theirs.WriteTimeout < 0 {
+		return nil, errNoDeadlines
+	}
+	t := target{topology: Single, addrs: []string{theirs.Addr}, db: theirs.DB, username: theirs.Username, password: theirs.Password}
+	n := newNode(t, o)
+	if theirs.Addr == failoverAddr {
+		// The client tells neither its sentinels nor its master's name.
+		n.topology, n.addr = Sentinel, fmt.Sprintf("failover client %p", c)
+		n.name = cmp.Or(o.Name, "failover client")
+	}
+	n.borrow(n.view(c), hooksOf(c))
+	return n, nil
+}
+
+// Borrowed reports whether the node was made by [FromClient]. The program makes
+// connections that such a node never hears of, so [Node.OnConnect] and
+// [Node.Connections] do not work. Never close the [Node.Client] of such a node.
+func (n *Node) Borrowed() bool { return n.borrowed }
+
+// borrow makes client the node's client. Its commands end up in last.
+func (n *Node) borrow(client redis.UniversalClient, last relay) {
+	n.client, n.borrowed = client, true
+	client.AddHook(redaction{secrets: NewSecrets(n.target.username, n.target.password)})
+	watchStages(client, Single)
+	client.AddHook(relay(n.bound))
+	client.AddHook(last)
+}
+
+// view returns a client with c's pools, the settings that connect gives its reasons
+// for, and no hooks. WithTimeout copies the options, so c keeps its own.
+func (n *Node) view(c *redis.Client) *redis.Client {
+	view := c.WithTimeout(n.timeout)
+	o := view.Options()
+	o.ContextTimeoutEnabled, o.MaxRetries = true, 0
+	return view
+}
+
+// hooksOf leads requests through the hooks that c has at that moment. A redis.Conn
+// starts with a copy of them, and takes no connection as long as no command gets past them.
+func hooksOf(c *redis.Client) relay {
+	return func(ctx context.Context, r request, next sender) error {
+		hooks, send := c.Conn(), r.once(next)
+		defer func() { _ = hooks.Close() }()
+		hooks.AddHook(relay(func(ctx context.Context, r request, _ sender) error { return send(ctx, r) }))
+		return r.sendBy(ctx, hooks)
+	}
+}
+
+// bound limits the wait for the program's pool and dialer, and has a request fail as
+// it would with a client of our own.
+func (n *Node) bound(ctx context.Context, r request, next sender) error {
+	limit := n.timeout + n.options.DialTimeout
+	if end, ok := ctx.Deadline(); !ok || time.Until(end) > limit {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	err := redis.ErrClosed
+	if n.life.Err() == nil {
+		r.spellOut()
+		err = next(ctx, r)
+	}
+	if err == nil {
+		return nil
+	}
+	// A hook that turns a pipeline down need not tell the commands.
+	told := slices.ContainsFunc(r.cmds, func(cmd redis.Cmder) bool { return cmd.Err() != nil })
+	if op, ok := err.(*net.OpError); ok && op.Op == "dial" && n.cluster == nil {
+		err, told = &StageError{Dial, err}, false
+	}
+	if !told {
+		for _, cmd := range r.cmds {
+			cmd.SetErr(err)
+		}
+	}
+	return err
+}

@@ -1,0 +1,154 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// borrowCluster makes a node whose scripts pass the hooks of the program's cluster
+// client, are routed by our own map, and leave by the program's client of that server.
+func borrowCluster(c *redis.ClusterClient, o Options) (*Node, error) {
+	if c == nil {
+		return nil, errNilClient
+	}
+	theirs := c.Options()
+	switch {
+	case theirs.ClusterSlots != nil:
+		return nil, errOwnSlots
+	case len(theirs.Addrs) == 0:
+		return nil, errNoSeeds
+	case theirs.ReadTimeout < 0 || theirs.WriteTimeout < 0:
+		return nil, errNoDeadlines
+	}
+	t := target{topology: Cluster, network: "tcp", addrs: slices.Clone(theirs.Addrs), username: theirs.Username, password: theirs.Password, tls: theirs.TLSConfig}
+	n := newNode(t, o)
+	n.lender, n.cluster = c, newCluster(n)
+	o.Dialer = n.lentDialer()
+	n.borrow(n.cluster.connect(t, o, nil), exitsOf(c).through(c))
+	n.client.AddHook(routing{n.cluster})
+	return n, nil
+}
+
+// lentDialer connects as the program's cluster client does.
+func (n *Node) lentDialer() func(ctx context.Context, network, addr string) (net.Conn, error) {
+	theirs := n.lender.Options()
+	if theirs.Dialer != nil {
+		return theirs.Dialer // which speaks TLS itself
+	}
+	return Options{}.dialer(theirs.TLSConfig)
+}
+
+// newClient makes the client of one server of a cluster. Of a borrowed cluster it logs
+// in as the program does.
+func (n *Node) newClient(o *redis.Options) *redis.Client {
+	if n.lender == nil {
+		return redis.NewClient(o)
+	}
+	theirs := n.lender.Options()
+	o.ClientName, o.OnConnect = theirs.ClientName, theirs.OnConnect
+	o.CredentialsProvider, o.CredentialsProviderContext = theirs.CredentialsProvider, theirs.CredentialsProviderContext
+	o.StreamingCredentialsProvider = theirs.StreamingCredentialsProvider
+	return theirs.NewClient(o)
+}
+
+// borrowServer makes the node of one server of a borrowed cluster. Our map cannot wait
+// for the program's, so the server has a spare client: for reading the map, for
+// subscriptions, and for scripts while the program's client does not know the server.
+func (n *Node) borrowServer(t target, o Options) *Node {
+	s := newNode(t, o)
+	s.lender = n.lender
+	o.Dialer = s.noting(s.lentDialer())
+	spare := s.newClient(serverOptions(t, o, nil))
+	l := &loan{server: s, spare: hooksOf(spare), pause: shortestPause}
+	s.borrow(s.view(spare), l.send)
+	return s
+}
+
+// loan finds the program's client of one server of a cluster.
+type loan struct {
+	server *Node
+	spare  relay
+
+	mu      sync.Mutex
+	found   relay         // nil while the program's client does not know the server
+	looking chan struct{} // closed when the search that is under way is over
+	began   time.Time     // of the last search
+	pause   time.Duration // from one search to the next
+}
+
+func (l *loan) send(ctx context.Context, r request, next sender) error {
+	for _, cmd := range r.cmds {
+		key, ok := scriptKey(cmd)
+		if !ok {
+			continue
+		}
+		err := l.way(ctx, key)(ctx, r, next)
+		if !errors.Is(err, redis.ErrClosed) {
+			return err
+		}
+		// go-redis closes the client of a server that has left its map for a while.
+		// Nothing was sent.
+		l.mu.Lock()
+		l.found, l.began = nil, time.Time{}
+		l.mu.Unlock()
+		return l.way(ctx, key)(ctx, r, next)
+	}
+	return l.spare(ctx, r, next)
+}
+
+// way returns how to send a script on a key that this server has. The program's client may
+// have to read its map first, from a server that hangs, so the wait is short.
+func (l *loan) way(ctx context.Context, key string) relay {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.found == nil && l.looking == nil && time.Since(l.began) >= l.pause {
+		l.looking, l.began = make(chan struct{}), time.Now()
+		go l.search(key)
+	}
+	if over := l.looking; over != nil {
+		ctx, cancel := context.WithDeadline(ctx, l.began.Add(l.server.options.DialTimeout/2))
+		defer cancel()
+		l.mu.Unlock()
+		select {
+		case <-over:
+		case <-ctx.Done():
+		}
+		l.mu.Lock()
+	}
+	if l.found == nil {
+		return l.spare
+	}
+	return l.found
+}
+
+// search asks the program's client for the server of a key.
+func (l *loan) search(key string) {
+	s := l.server
+	var found relay
+	switch c, err := s.lender.MasterForKey(s.life, key); {
+	case errors.Is(err, redis.ErrClosed):
+		found = func(context.Context, request, sender) error { return err }
+	case err != nil:
+	case c.Options().Addr == s.addr || c.NodeAddress() == s.addr:
+		view := s.view(c)
+		watchStages(view, Single)
+		view.AddHook(hooksOf(c))
+		found = func(ctx context.Context, r request, _ sender) error { return r.sendBy(ctx, view) }
+	case strings.HasPrefix(c.Options().Addr, ":"):
+		// The cluster told no host, so that pool leads to this machine.
+		found = hooksOf(c)
+	default:
+		s.lender.ReloadState(s.life)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.looking)
+	l.found, l.looking, l.pause = found, nil, min(2*l.pause, longestPause)
+}

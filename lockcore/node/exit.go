@@ -1,0 +1,72 @@
+package node
+
+import (
+	"context"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"weak"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// exit is a hook on a program's cluster client, whose hooks cannot be copied as those of a
+// plain client can. Our requests leave by the exit after the program's hooks and before
+// go-redis routes them. All other requests pass.
+type exit struct {
+	relay
+	chained atomic.Int32 // more than once: another hook stands behind the exit
+}
+
+// DialHook is called for every hook whenever a hook is added.
+func (e *exit) DialHook(next redis.DialHook) redis.DialHook {
+	e.chained.Add(1)
+	return next
+}
+
+// departure is in the context of a request that is to leave, with the exit as its key.
+type departure struct {
+	request
+	send sender
+}
+
+func (e *exit) divert(ctx context.Context, r request, next sender) error {
+	// A hook may send commands of its own with our context.
+	if d, ok := ctx.Value(e).(departure); ok && d.within(r) {
+		return d.send(ctx, r)
+	}
+	return next(ctx, r)
+}
+
+// exits keeps an exit behind the last hook of one client. Hooks cannot be removed, so all
+// nodes of a client share the exit.
+type exits struct {
+	mu   sync.Mutex
+	last *exit
+}
+
+var allExits sync.Map // from weak.Pointer[redis.ClusterClient] to *exits
+
+func exitsOf(c *redis.ClusterClient) *exits {
+	key := weak.Make(c)
+	all, known := allExits.LoadOrStore(key, new(exits))
+	if !known {
+		runtime.AddCleanup(c, allExits.Delete, any(key))
+	}
+	return all.(*exits)
+}
+
+// through leads requests through the hooks that c has at that moment.
+func (all *exits) through(c *redis.ClusterClient) relay {
+	return func(ctx context.Context, r request, next sender) error {
+		all.mu.Lock()
+		if all.last == nil || all.last.chained.Load() > 1 {
+			all.last = new(exit)
+			all.last.relay = all.last.divert
+			c.AddHook(all.last)
+		}
+		e := all.last
+		all.mu.Unlock()
+		return r.sendBy(context.WithValue(ctx, e, departure{r, r.once(next)}), c)
+	}
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// request is one command or one pipeline.
+type request struct {
+	cmds  []redis.Cmder
+	piped bool
+}
+
+// sender takes a request further.
+type sender func(context.Context, request) error
+
+// processor is a client or a connection.
+type processor interface {
+	Process(context.Context, redis.Cmder) error
+	Pipeline() redis.Pipeliner
+}
+
+// sendBy gives the request to a client.
+func (r request) sendBy(ctx context.Context, client processor) error {
+	if !r.piped {
+		return client.Process(ctx, r.cmds[0])
+	}
+	pipe := client.Pipeline()
+	for _, cmd := range r.cmds {
+		_ = pipe.Process(ctx, cmd)
+	}
+	_, err := pipe.Exec(ctx)
+	return err
+}
+
+// within reports whether another request carries this one.
+func (r request) within(other request) bool { return slices.Contains(other.cmds, r.cmds[0]) }
+
+// spellOut puts values in the place of the lock core's pointers, which a program's
+// hooks would print as addresses.
+func (r request) spellOut() {
+	for _, cmd := range r.cmds {
+		args := cmd.Args()
+		for i, arg := range args {
+			switch p := arg.(type) {
+			case *string:
+				if p != nil {
+					args[i] = *p
+				}
+			case *int64:
+				if p != nil {
+					args[i] = *p
+				}
+			}
+		}
+	}
+}
+
+// once returns a sender that sends the request no second time. A hook that retries
+// would hide that the first request may still arrive.
+func (r request) once(next sender) sender {
+	var sent bool
+	var outcome error
+	return func(ctx context.Context, got request) error {
+		if !r.within(got) {
+			return next(ctx, got)
+		}
+		if !sent {
+			sent = true
+			outcome = next(ctx, got)
+		}
+		return outcome
+	}
+}
+
+// relay is a hook that treats commands and pipelines alike.
+type relay func(ctx context.Context, r request, next sender) error
+
+func (relay) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (h relay) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	send := func(ctx context.Context, r request) error { return next(ctx, r.cmds[0]) }
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		return h(ctx, request{cmds: []redis.Cmder{cmd}}, send)
+	}
+}
+
+func (h relay) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	send := func(ctx context.Context, r request) error { return next(ctx, r.cmds) }
+	return func(ctx context.Context, cmds []redis.Cmder) error {
+		return h(ctx, request{cmds, true}, send)
+	}
+}
