@@ -1,0 +1,73 @@
+// Package locklog writes what a Locker does to a logger of log/slog.
+//
+//	locker, err := lockcore.Open(urls, lockcore.WithObserver(locklog.Observer(logger)))
+//
+// No record has a password, or a token, with which a reader could release the lock.
+// docs/observing.md lists the records.
+package locklog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"dlock/lockcore"
+)
+
+// Observer logs to logger; nil means slog's default logger at the time of each record.
+// Renewals and single attempts have the level debug. Grants, releases and a lock that
+// somebody else holds have info, trouble with nodes has warn, and a lost lock has error.
+func Observer(logger *slog.Logger) lockcore.Observer {
+	log := func(level slog.Level, message, resource string, err error, more ...slog.Attr) {
+		to, ctx := cmp.Or(logger, slog.Default()), context.Background()
+		if !to.Enabled(ctx, level) {
+			return
+		}
+		attrs := append([]slog.Attr{slog.String("lock", resource)}, more...)
+		if err != nil {
+			// The text alone: the error's fields have the holder's token, and a handler may print them.
+			attrs = append(attrs, slog.String("reason", err.Error()))
+		}
+		to.LogAttrs(ctx, level, message, attrs...)
+	}
+	return lockcore.Observer{
+		Refused: func(resource string, reason error) {
+			log(slog.LevelDebug, "lock attempt refused", resource, reason)
+		},
+		Acquired: func(a lockcore.Acquisition) {
+			level, message := slog.LevelInfo, "lock acquired"
+			if a.Err != nil {
+				level, message = levelOf(a.Err, slog.LevelInfo), "lock not acquired"
+			}
+			log(level, message, a.Resource, a.Err, slog.Duration("waited", a.Waited), slog.Int("attempts", a.Attempts))
+		},
+		Renewed: func(resource string, took time.Duration, err error) {
+			level, message := slog.LevelDebug, "lock renewed"
+			if err != nil {
+				level, message = levelOf(err, slog.LevelDebug), "lock not renewed"
+			}
+			log(level, message, resource, err, slog.Duration("took", took))
+		},
+		Ended: func(resource string, held time.Duration, cause error) {
+			level, message := slog.LevelError, "lock lost"
+			if errors.Is(cause, lockcore.ErrReleased) {
+				level, message, cause = slog.LevelInfo, "lock released", nil
+			} else if lost, ok := errors.AsType[*lockcore.LostError](cause); ok && (lost.Reason == lockcore.LossClosed || lost.Reason == lockcore.LossMaxHold) {
+				level = slog.LevelWarn // the program's own doing
+			}
+			log(level, message, resource, cause, slog.Duration("held", held))
+		},
+	}
+}
+
+// levelOf is calm for a failure that healthy programs have or that gets a record of its own.
+func levelOf(err error, calm slog.Level) slog.Level {
+	for _, usual := range []error{lockcore.ErrNotAcquired, lockcore.ErrReleased, lockcore.ErrLost, lockcore.ErrClosed, context.Canceled} {
+		if errors.Is(err, usual) && !errors.Is(err, lockcore.ErrNoQuorum) {
+			return calm
+		}
+	}
+	return slog.LevelWarn
+}
