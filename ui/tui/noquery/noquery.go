@@ -7,14 +7,24 @@
 // most programs that only pretend to be a terminal). It does so even for a
 // command that never draws a screen.
 //
-// The question is skipped when lipgloss has been told the answer before. Go
-// initialises packages whose imports are ready in the order of their import
-// paths, and this one needs nothing but lipgloss and has a path that sorts
-// before bubbletea's, so it speaks first. The answer itself does not matter:
-// the colours of the terminal interface are chosen to be readable on light
-// and on dark.
+// Whether this package is initialised before bubbletea or after it depends on
+// the module's path, so both orders are covered. Until this package has its
+// turn, package early keeps a name in TERM for which the question is skipped.
+// From then on lipgloss has been told the answer. The answer itself does not
+// matter: the colours of the terminal interface are chosen to be readable on
+// light and on dark.
 package noquery
 
-import "github.com/charmbracelet/lipgloss"
+import (
+	"github.com/charmbracelet/lipgloss"
+	"github.com/muesli/termenv"
 
-func init() { lipgloss.SetHasDarkBackground(true) }
+	"dlock/ui/tui/noquery/early"
+)
+
+func init() {
+	lipgloss.SetHasDarkBackground(true)
+	early.Restore()
+	// termenv has chosen its colours by the other name.
+	termenv.DefaultOutput().Profile = termenv.EnvColorProfile()
+}
