@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"io"
 	"log/slog"
 	"os"
 	"slices"
@@ -121,12 +122,18 @@ Options:
 dlock --help lists the options that every command has, such as --node and -o.{{end}}
 `
 
+// Commands returns the command tree, to write documentation from. [Main] runs commands.
+func Commands() *cobra.Command {
+	return newProgram(nil, strings.NewReader(""), io.Discard, io.Discard).root()
+}
+
 // root builds the command tree.
 func (p *program) root() *cobra.Command {
 	root := p.topCommand("dlock")
 	root.SetIn(p.stdin)
 	root.SetOut(p.stdout)
 	root.SetErr(p.stderr)
+	root.Short = "See, hold and release distributed locks"
 	root.Long = rootHelp
 	root.Example = rootExamples
 	root.Version = version()

@@ -8,9 +8,16 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// version is the module's version as the Go tool has recorded it, with the
-// commit where there is one.
+// packagedVersion is set by the linker for a release (.goreleaser.yaml), so that
+// the program says what its package says.
+var packagedVersion string
+
+// version is the release. In other builds it is the module's version as the Go
+// tool has recorded it, with the commit where there is one.
 func version() string {
+	if packagedVersion != "" {
+		return packagedVersion
+	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "unknown"
