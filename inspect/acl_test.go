@@ -338,6 +338,7 @@ func TestLeastUserLocks(t *testing.T) {
 					permit(t, labtest.Client(t, n), user, append(slices.Clone(g.needed), rules...)...)
 				}
 				lockAndHandOver(t, as(t, user, l.URLs()...))
+				keepAndAsk(t, as(t, user, l.URLs()...))
 				for _, n := range l.Nodes() {
 					// Whatever was tried in vain stands in the server's log.
 					log := labtest.Client(t, n).Do(t.Context(), "acl", "log").Val()
@@ -352,6 +353,26 @@ func TestLeastUserLocks(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// keepAndAsk leaves a lock to its least hold, and asks who holds the lock.
+func keepAndAsk(t *testing.T, nodes []*node.Node) {
+	t.Helper()
+	l, err := lockcore.New(nodes, lockcore.WithNodeTimeout(2*time.Second), lockcore.WithMinHold(time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	k, err := l.Acquire(t.Context(), "tick")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if renewed, kept := k.Extend(t.Context()), k.Release(t.Context()); renewed != nil || kept != nil {
+		t.Errorf("renewing: %v; keeping: %v", renewed, kept)
+	}
+	if h, err := l.Holder(t.Context(), "tick"); err != nil || h.Value != k.Token().String() || h.Remaining < time.Minute {
+		t.Errorf("the holder: %+v, %v", h, err)
 	}
 }
 

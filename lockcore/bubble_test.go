@@ -55,6 +55,7 @@ type plan struct {
 	greedy      bool // every holder is paused past its lease
 	brisk       bool // most holders hold for a moment only
 	shared      bool // a client of another kind takes the locks, too
+	guarded     bool // half of the rounds go by Do, DoAll or Lead
 	crashes     int  // of 20 holders, how many crash instead of releasing
 	weights     map[string]int
 	odds        odds
@@ -460,6 +461,7 @@ func TestRandomSchedules(t *testing.T) {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {
 				t.Parallel()
 				p := newPlan(seed)
+				p.guarded = seed%3 == 0
 				for _, what := range p.run(t, &total) {
 					t.Error(what)
 				}

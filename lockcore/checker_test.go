@@ -46,6 +46,7 @@ type grantRecord struct {
 	called   time.Time // before Acquire
 	granted  time.Time // after it
 	end      time.Time // the earliest of: Release called, Done closed, validity over
+	kept     time.Time // until when a least hold keeps others out
 	settled  chan struct{}
 }
 
@@ -282,6 +283,9 @@ func judge(resource string, grants []*grantRecord, s strictness) []string {
 			}
 		}
 		for i := 1; i < len(held); i++ {
+			if a, b := held[i-1], held[i]; b.granted.Before(a.kept) {
+				bad = append(bad, fmt.Sprintf("%q: %s was granted %v before the least hold of %s was over", resource, b.client, a.kept.Sub(b.granted), a.client))
+			}
 			if a, b := held[i-1], held[i]; b.fence <= a.fence {
 				bad = append(bad, fmt.Sprintf("%q: fence %d (%s) came after %d (%s)", resource, b.fence, b.client, a.fence, a.client))
 			}

@@ -158,6 +158,10 @@ func (c *client) work() {
 			return
 		default:
 		}
+		if c.w.plan.guarded && c.rng.IntN(2) == 0 {
+			c.guardedRound(round)
+			continue
+		}
 		ctx, cancel := context.WithCancel(context.Background())
 		wait := []time.Duration{0, ttl, 10 * ttl, 30 * ttl}[c.rng.IntN(4)]
 		if c.rng.IntN(8) == 0 {

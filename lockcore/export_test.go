@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -79,6 +80,8 @@ var Mutations = map[string]Option{
 	"no quarantine":           func(c *config) { c.mutant.noQuarantine = true },
 	"rash recall":             func(c *config) { c.mutant.rashRecall = true },
 	"silence is consent":      func(c *config) { c.mutant.silenceIsConsent = true },
+	"first answer":            func(c *config) { c.mutant.firstAnswer = true },
+	"no least hold":           keepWith("redis.call('PEXPIRE', LOCK, TTL)", ""),
 	"late base":               func(c *config) { c.mutant.lateBase = true },
 	"release without compare": func(c *config) { c.mutant.release = blindRelease },
 }
@@ -96,9 +99,59 @@ var blindRelease = func() *luaScript {
 }()
 
 // ScriptSource is the text of a script as it is sent: acquire, extend, raise,
-// release or birth.
+// release, birth, keep, holder or lengthen.
 func ScriptSource(name string) string {
 	return map[string]*luaScript{
 		"acquire": acquireScript, "extend": extendScript, "raise": raiseScript, "release": releaseScript, "birth": birthScript,
+		"keep": keepScript, "holder": holderScript, "lengthen": lengthenScript,
 	}[name].source
+}
+
+// Granted is when the lock was granted, by the Locker's clock.
+func (k *Lock) Granted() time.Time { return k.granted }
+
+// DoLocks is DoAll with work that sees its locks.
+func (l *Locker) DoLocks(ctx context.Context, names []string, work task, opts ...Option) error {
+	return l.do(ctx, names, work, opts)
+}
+
+// LeadLocks is Lead with work that sees its lock.
+func (l *Locker) LeadLocks(ctx context.Context, name string, work task) error {
+	return l.lead(ctx, name, work, nil)
+}
+
+// Remembered counts the tokens and alarms that the Locker keeps.
+func (l *Locker) Remembered() int {
+	l.ear.mu.Lock()
+	defer l.ear.mu.Unlock()
+	l.schedule.mu.Lock()
+	defer l.schedule.mu.Unlock()
+	return len(l.ear.hearers) + len(l.schedule.alarms)
+}
+
+// AskLate has node 0 get an acquire and a renewal of a lock that has ended.
+func AskLate(k *Lock) {
+	done := make(chan bool, 2)
+	k.locker.voters[0].acquire(k.candidate.entry, 1, 0, 0, func(vote) { done <- true })
+	k.locker.voters[0].extend(k.candidate.entry.warily(), k.Fence(), false, func(answer) { done <- true })
+	<-done
+	<-done
+}
+
+// Mutations that a written scene catches.
+var (
+	Unsorted   Option = func(c *config) { c.mutant.unsorted = true }
+	Shorten    Option = func(c *config) { c.mutant.shorten = true }
+	Unrecorded        = keepWith("if MARKER and out == 0", "if false")
+)
+
+func keepWith(old, changed string) Option {
+	mutate := func(s *luaScript) *luaScript {
+		m := luaText(strings.Replace(s.source, old, changed, 1))
+		m.own, m.terms = s.own, s.terms
+		return m
+	}
+	m := mutate(keepScript)
+	m.many = mutate(keepScript.many)
+	return func(c *config) { c.mutant.keep = m }
 }

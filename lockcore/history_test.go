@@ -50,11 +50,11 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 	t.Parallel()
 	for name, p := range map[string]plan{
 		// A restarted node votes at once.
-		"durable": {durable: true, ttl: time.Second},
+		"durable": {durable: true, ttl: time.Second, guarded: true},
 		// A restarted node stays out for a TTL.
 		"quarantined": {ttl: 600 * time.Millisecond},
 		// A restarted node is told of what it may have forgotten, and votes sooner.
-		"recalled": {ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond},
+		"recalled": {ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, guarded: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -39,14 +39,16 @@ func (k *Lock) keep(ctx context.Context, since time.Time) (kept bool, err error)
 		return false, nil
 	}
 	hold := lease{base: since, length: k.cfg.minHold}
-	var round tally
-	for try := 0; try < keepRounds && round.ours < l.quorum; try++ {
-		if hold.remaining(k.cfg.now()) <= 0 {
-			return false, nil
-		}
-		if round = k.keepAll(k.entry(ctx), hold); k.gone(round) != nil {
-			return false, nil
-		}
+	if hold.remaining(k.cfg.now()) <= 0 {
+		return false, nil
+	}
+	round := k.keepAll(k.entry(ctx), hold)
+	if k.gone(round) != nil {
+		return false, nil
+	}
+	// From here on a missing entry shows no loss: the first round may have had it expire.
+	for try := 1; try < keepRounds && round.ours < l.quorum && hold.remaining(k.cfg.now()) > 0; try++ {
+		round = k.keepAll(k.entry(ctx), hold)
 	}
 	// Late news of a hand-over to a token that nobody listens for is answered with a release.
 	token := k.candidate.entry.token

@@ -105,6 +105,12 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 			if err := l.ReleaseToken(background, c.what, k.Token()); !errors.Is(err, lockcore.ErrLost) {
 				t.Errorf("releasing what was released: %v", err)
 			}
+			k = d.acquire(l, c.what, lockcore.WithMinHold(time.Hour))
+			kept := k.Release(background)
+			h, err := other.Holder(background, c.what)
+			if err = errors.Join(kept, err, l.ReleaseToken(background, c.what, k.Token())); err != nil || h.Owner != "tester:1" || h.Remaining <= time.Minute {
+				t.Errorf("a least hold: %+v, %v", h, err)
+			}
 			k = d.acquire(l, c.what)
 			granted(k)
 

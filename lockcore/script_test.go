@@ -212,7 +212,8 @@ func (m *nodeModel) raise(c contender, fence int64) string {
 	return "1"
 }
 
-func (m *nodeModel) release(c contender, fence int64, late bool, gap int) string {
+// leave is what a release and a keep begin with.
+func (m *nodeModel) leave(c contender, fence int64, late bool) {
 	m.fence = max(m.fence, fence)
 	if late {
 		// Waiters whose time is over are swept along.
@@ -223,6 +224,37 @@ func (m *nodeModel) release(c contender, fence int64, late bool, gap int) string
 			m.shared = nil
 		}
 	}
+}
+
+func (m *nodeModel) keep(c contender, fence int64, late bool, left int64) string {
+	m.leave(c, fence, late)
+	if m.holder == c.token {
+		if m.votes() {
+			m.longest = max(m.longest, left)
+		}
+		return "1 0 "
+	}
+	delete(m.waiters, c.token)
+	if m.holder == "" {
+		return "0 0 "
+	}
+	return "-1 0 " + m.holder
+}
+
+func (m *nodeModel) tell() string {
+	switch {
+	case m.holder != "":
+		return fmt.Sprintf("0 0 -1 0 %d %s", m.longest, m.holder)
+	case !m.marked:
+		return "2 0 0 0 0 "
+	case m.quarantined:
+		return fmt.Sprintf("3 0 -1 0 %d ", m.longest)
+	}
+	return fmt.Sprintf("1 0 0 0 %d ", m.longest)
+}
+
+func (m *nodeModel) release(c contender, fence int64, late bool, gap int) string {
+	m.leave(c, fence, late)
 	if m.holder == c.token {
 		m.holder = ""
 		if gap == 1 || gap == 2 && len(m.waiters) > 0 {
@@ -423,7 +455,8 @@ func (n *scriptNode) check(t *rapid.T) {
 		},
 		"extend": func(t *rapid.T) {
 			c, fence, back := holder(t), number.Draw(t, "fence"), flag.Draw(t, "back")
-			compare(t, "extend", n.run(t, "extend", noTime, c.token, fence, bit[back], life.Draw(t, "life"), ttl.Draw(t, "ttl")), m.extend(c, fence, back))
+			script := rapid.SampledFrom([]string{"extend", "lengthen"}).Draw(t, "script")
+			compare(t, script, n.run(t, script, noTime, c.token, fence, bit[back], life.Draw(t, "life"), ttl.Draw(t, "ttl")), m.extend(c, fence, back))
 		},
 		"raise": func(t *rapid.T) {
 			c, fence := holder(t), number.Draw(t, "fence")
@@ -435,6 +468,11 @@ func (n *scriptNode) check(t *rapid.T) {
 			got := n.run(t, "release", 1, c.token, fence, int64(bit[late])*modelTTL, gap, life.Draw(t, "life"))
 			compare(t, "release", got, m.release(c, fence, late, gap))
 		},
+		"keep": func(t *rapid.T) {
+			c, fence, late, left := holder(t), rapid.SampledFrom([]int64{0, 5}).Draw(t, "fence"), flag.Draw(t, "late"), ttl.Draw(t, "left")*3/2
+			compare(t, "keep", n.run(t, "keep", noTime, c.token, fence, int64(bit[late])*modelTTL, life.Draw(t, "life"), left), m.keep(c, fence, late, left))
+		},
+		"holder": func(t *rapid.T) { compare(t, "holder", n.run(t, "holder", 2, ""), m.tell()) },
 		"plain release": func(t *rapid.T) {
 			c := holder(t)
 			compare(t, "plain release", n.run(t, "release", 1, c.token), m.release(c, 0, false, 0))

@@ -28,6 +28,7 @@ const defaultGrace = 5 * time.Second
 type runOptions struct {
 	lease
 	noWait     bool
+	minHold    time.Duration
 	maxHold    time.Duration
 	grace      time.Duration
 	takenCode  int
@@ -42,6 +43,9 @@ command runs the lock is renewed; when it has ended, the lock goes to whoever
 waits for it next. The exit code is the command's, 128 + N if signal N ended it.
 A name that looks like another one, since it ends in a space or has an invisible
 character, is refused, unless it is written in double quotes with escapes.
+
+With --min-hold a short cron job runs once a tick although clocks differ: dlock
+ends with the command, and the lock stays until that long after it was taken.
 
 The command gets the three streams, the terminal and the environment of dlock
 itself, passwords in it too, and beside them
@@ -66,7 +70,7 @@ Exit codes of dlock itself: 3 (or -E N) somebody else holds the lock, and with
 
 const runExamples = `  dlock run nightly-report -- ./report.sh --all
   dlock run nightly-report --wait 10m --max-hold 1h -- ./report.sh
-  dlock run nightly-report -E 0 -- ./report.sh
+  dlock run nightly-report -E 0 --min-hold 5m -- ./report.sh
   dlock run orders:42 --ttl 5s -- sh -c 'psql -v fence="$DLOCK_FENCE" -f settle.sql'`
 
 func (p *program) runCommand() *cobra.Command {
@@ -104,6 +108,7 @@ func (p *program) runCommand() *cobra.Command {
 	o.registerWait(f)
 	f.BoolVarP(&o.noWait, "no-wait", "n", false, "do not wait for the lock (the default)")
 	o.registerTTL(f)
+	f.Var(option.Duration(&o.minHold, 0, time.Millisecond), "min-hold", "keep others out for at least this long")
 	f.Var(option.Duration(&o.maxHold, 0, time.Millisecond), "max-hold", "end the command after this long (default: never)")
 	f.Var(option.Duration(&o.grace, defaultGrace, 0), "grace", "time between SIGTERM and SIGKILL")
 	f.VarP(option.Count(&o.takenCode, exitNotAcquired, 0, 255), "conflict-exit-code", "E", "exit code when somebody else holds the lock")
@@ -185,7 +190,11 @@ func (p *program) hold(ctx context.Context, o runOptions) error {
 		return err
 	}
 	r := &run{program: p, options: o, locker: locker, json: p.format == "json", signals: signals, asked: p.now()}
-	k, err := locker.Acquire(ctx, o.resource)
+	opts := []lockcore.Option{lockcore.WithMinHold(o.minHold)}
+	if o.wait == 0 {
+		opts = append(opts, lockcore.WithoutWait())
+	}
+	k, err := locker.Acquire(ctx, o.resource, opts...)
 	r.waited = p.now().Sub(r.asked)
 	if err != nil {
 		f := locker.why(o.resource, err)
@@ -202,13 +211,13 @@ func (p *program) hold(ctx context.Context, o runOptions) error {
 	}
 	r.lock, r.taken = k, p.now()
 	if ctx.Err() != nil || len(signals) > 0 {
-		r.sayKept(k.Release(ctx))
+		r.giveUp(ctx)
 		return quiet(exitInterrupted)
 	}
 	p.debug.Debug("acquired", "resource", string(text.Argument(o.resource)), "fence", k.Fence(), "waited", r.waited)
 	g, err := startGroup(r.command(), signals)
 	if err != nil {
-		r.sayKept(k.Release(ctx))
+		r.giveUp(ctx)
 		return r.end(cannotRun(o.command[0], err))
 	}
 	code := r.watch(g)
@@ -251,6 +260,15 @@ func (r *run) command() *exec.Cmd {
 	}
 }
 
+// giveUp releases a lock under which nothing has run, whatever --min-hold says.
+func (r *run) giveUp(ctx context.Context) {
+	if r.options.minHold > 0 {
+		r.sayKept(r.locker.ReleaseToken(ctx, r.options.resource, r.lock.Token()))
+		return
+	}
+	r.sayKept(r.lock.Release(ctx))
+}
+
 // ending sums up: the command's exit code, and what became of the lock.
 func (r *run) ending(code int, released error) failure {
 	var kept *lockcore.NotReleasedError
@@ -264,6 +282,9 @@ func (r *run) ending(code int, released error) failure {
 		return f
 	case errors.As(released, &kept):
 		return failure{code: code, outcome: outcomeNotReleased, sentence: r.kept(kept)}
+	case errors.Is(released, lockcore.ErrNotKept):
+		return failure{code: code, outcome: outcomeNotReleased, sentence: fmt.Sprintf(
+			"too few nodes confirmed --min-hold, so the lock on %s may end with its --ttl; see dlock doctor", text.Argument(r.options.resource))}
 	case released != nil:
 		f := r.locker.why(r.options.resource, released)
 		f.sentence += fmt.Sprintf("; that was found only when the command had ended (with exit code %d)", code)

@@ -1,0 +1,77 @@
+package lockcore_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"testing"
+	"time"
+
+	"dlock/lockcore"
+)
+
+// The work fails, the process ends, and a waiter is queued. All times are fake.
+func TestMinHoldOutlivesTheProcess(t *testing.T) {
+	const works = 200 * time.Millisecond
+	for _, least := range []time.Duration{works / 2, 2 * works, 5 * time.Second} {
+		playScene(t, nil, func(s *scene) {
+			l, waiter := s.process(), s.process()
+			var began time.Time
+			next := make(chan error)
+			s.is("the work", l.Do(background, "a", func(context.Context, int64) error {
+				began = time.Now()
+				go func() { next <- waiter.Do(background, "a", noWork) }()
+				time.Sleep(works)
+				return io.EOF
+			}, lockcore.WithMinHold(least)), io.EOF)
+			if took := time.Since(began); took > works+50*time.Millisecond {
+				t.Errorf("Do took %v", took)
+			}
+			s.clients[0].stop()
+			s.is("the waiter", <-next, nil)
+			if late := time.Since(began) - max(least, works); late < 0 || late > 100*time.Millisecond {
+				t.Errorf("the waiter was done %v after a least hold of %v", late, least)
+			}
+		})
+	}
+}
+
+func TestMinHoldOutlivesNodesThatForget(t *testing.T) {
+	for want, mutation := range map[error]lockcore.Option{lockcore.ErrNotAcquired: nil, nil: lockcore.Unrecorded} {
+		playScene(t, mutation, func(s *scene) {
+			s.is("the work", s.process().Do(background, "a", noWork, lockcore.WithMinHold(time.Hour)), nil)
+			other := s.process()
+			for _, n := range s.nodes {
+				n.redis.FlushAll()
+				for range 12 {
+					s.is("another lock", other.Do(background, "b", noWork), nil)
+					time.Sleep(2 * time.Second)
+				}
+			}
+			s.is("when each node was emptied", s.try("a"), want)
+			time.Sleep(time.Hour)
+			s.is("after the hour", s.try("a"), nil)
+		})
+	}
+}
+
+func TestMinHoldOutlivesLateMessages(t *testing.T) {
+	for want, mutation := range map[error]lockcore.Option{lockcore.ErrNotAcquired: nil, nil: lockcore.Shorten} {
+		playScene(t, mutation, func(s *scene) {
+			l := s.process()
+			h := s.clients[0].take("a", 0, lockcore.WithMinHold(time.Hour))
+			h.release()
+			k := h.lock
+			s.nodes[1].redis.Del(k.Key()) // so that node 0 decides
+			lockcore.AskLate(k)
+			l.Hear(0, fmt.Sprintf("granted %d %s %s", k.Fence(), k.Token(), k.Key()))
+			time.Sleep(time.Minute)
+			if n := l.Remembered(); n != 0 {
+				t.Errorf("%d tokens are remembered", n)
+			}
+			s.is("after a minute", s.try("a"), want)
+			_ = l.ReleaseToken(background, "a", k.Token(), lockcore.WithMinHold(time.Hour))
+			s.is("after ReleaseToken", s.try("a"), nil)
+		})
+	}
+}
