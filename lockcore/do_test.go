@@ -143,6 +143,9 @@ func TestDoRunsOnceAlthoughVotesSplit(t *testing.T) {
 			var runs atomic.Int32
 			for i := range 3 {
 				l := s.process()
+				for _, link := range s.clients[i].links {
+					link.latency = time.Millisecond
+				}
 				s.clients[i].links[i].latency = time.Microsecond
 				s.is("connecting", l.Do(background, fmt.Sprint(i), noWork), nil)
 			}

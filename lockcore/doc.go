@@ -2,16 +2,16 @@
 // one server, or on several independent ones that vote (Redlock), or on what
 // Sentinel or a Cluster make look like one.
 //
-//	nodes, err := node.OpenAll([]string{"redis://10.0.0.1", "redis://10.0.0.2", "redis://10.0.0.3"}, node.Options{Timeout: time.Second})
+//	locker, err := lockcore.Open([]string{"redis://10.0.0.1", "redis://10.0.0.2", "redis://10.0.0.3"})
 //	…
-//	locker, err := lockcore.New(nodes)
-//	…
-//	lock, err := locker.Acquire(ctx, "orders:42")
-//	if err != nil {
-//		return err // errors.Is(err, lockcore.ErrNotAcquired), ErrNoQuorum, …
-//	}
-//	defer lock.Release(ctx)
-//	work(lock.Within(ctx), lock.Fence()) // ends with the lock and with ctx
+//	defer locker.Close()
+//	err = locker.Do(ctx, "orders:42", func(ctx context.Context, fence int64) error {
+//		return save(ctx, order, fence) // ctx ends with the lock, too
+//	}) // errors.Is(err, lockcore.ErrNotAcquired), ErrNoQuorum, ErrLost, …
+//
+// [WithoutWait] and [WithMinHold] make that the guard of a cron job. [Locker.DoAll] takes
+// several locks, [Locker.Lead] runs an election, and [Locker.Holder] tells who holds a
+// lock. [Locker.Acquire] is for a lock that outlives one function.
 //
 // # What it does
 //

@@ -80,7 +80,6 @@ var Mutations = map[string]Option{
 	"no quarantine":           func(c *config) { c.mutant.noQuarantine = true },
 	"rash recall":             func(c *config) { c.mutant.rashRecall = true },
 	"silence is consent":      func(c *config) { c.mutant.silenceIsConsent = true },
-	"first answer":            func(c *config) { c.mutant.firstAnswer = true },
 	"no least hold":           keepWith("redis.call('PEXPIRE', LOCK, TTL)", ""),
 	"late base":               func(c *config) { c.mutant.lateBase = true },
 	"release without compare": func(c *config) { c.mutant.release = blindRelease },
@@ -140,9 +139,10 @@ func AskLate(k *Lock) {
 
 // Mutations that a written scene catches.
 var (
-	Unsorted   Option = func(c *config) { c.mutant.unsorted = true }
-	Shorten    Option = func(c *config) { c.mutant.shorten = true }
-	Unrecorded        = keepWith("if MARKER and out == 0", "if false")
+	Unsorted    Option = func(c *config) { c.mutant.unsorted = true }
+	Shorten     Option = func(c *config) { c.mutant.shorten = true }
+	FirstAnswer Option = func(c *config) { c.mutant.firstAnswer = true }
+	Unrecorded         = keepWith("if MARKER and out == 0", "if false")
 )
 
 func keepWith(old, changed string) Option {

@@ -78,3 +78,16 @@ func TestHolderGoesByQuorum(t *testing.T) {
 		})
 	}
 }
+
+func TestHolderDoesNotBelieveTheFastestNode(t *testing.T) {
+	for want, mutation := range map[bool]lockcore.Option{false: nil, true: lockcore.FirstAnswer} {
+		playScene(t, mutation, func(s *scene) {
+			l := s.process()
+			s.clients[0].links[0].latency = time.Microsecond
+			s.is("a leftover", s.nodes[0].redis.Set("lock:a", "leftover"), nil)
+			if h, err := l.Holder(background, "a"); err != nil || h.Held != want {
+				t.Errorf("%+v, %v; want held: %v", h, err, want)
+			}
+		})
+	}
+}

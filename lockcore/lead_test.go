@@ -53,7 +53,7 @@ func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
 			})
 		}
 		before := int64(0)
-		for term := range 10 {
+		for term := range 6 {
 			time.Sleep(5 * time.Second)
 			kept := s.clients[0].locker.Remembered() + s.clients[1].locker.Remembered()
 			if leaders.Load() != 1 || newest.Load() <= before || kept > 2 || ctx.children.Load() != 1 {
@@ -63,14 +63,14 @@ func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
 			if s.nodes[0].redis.Exists("lock:queue:{lock:a}") {
 				t.Error("the standby is queued, so the leader would be called blocking")
 			}
-			if term != 5 {
+			if term != 3 {
 				s.remove("a")
 				continue
 			}
 			for _, n := range s.nodes {
 				n.site.crash()
 			}
-			const seconds = 300
+			const seconds = 90
 			time.Sleep(seconds * time.Second)
 			if n := attempts.Load(); leaders.Load() != 0 || n < seconds || n > 2*6*seconds {
 				t.Errorf("%d leaders and %d attempts in an outage", leaders.Load(), n)

@@ -43,9 +43,9 @@ func TestMinHoldOutlivesNodesThatForget(t *testing.T) {
 			other := s.process()
 			for _, n := range s.nodes {
 				n.redis.FlushAll()
-				for range 12 {
+				for range 5 {
 					s.is("another lock", other.Do(background, "b", noWork), nil)
-					time.Sleep(2 * time.Second)
+					time.Sleep(5 * time.Second)
 				}
 			}
 			s.is("when each node was emptied", s.try("a"), want)

@@ -45,11 +45,6 @@ var weather = map[string]func(*plan){
 		p.calm, p.nodes, p.weights, p.odds = true, 5, nil, odds{}
 		p.nodeTimeout = p.ttl / 3
 	},
-	// Holders that lack a node.
-	"first answer": func(p *plan) {
-		p.guarded, p.nodes, p.resources, p.calm, p.wild, p.weights = true, 5, 1, false, false, nil
-		p.odds = odds{cutBefore: 0.2}
-	},
 	"no least hold":      func(p *plan) { p.guarded, p.resources, p.wild, p.weights = true, 1, false, nil },
 	"silence is consent": func(p *plan) { p.wild = false },
 }
