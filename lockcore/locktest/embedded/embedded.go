@@ -124,6 +124,11 @@ func (e *Server) Kill() {
 	}
 	e.run = nil
 	r.kill()
+	// Commands that are running must end first: Close takes away the server, which they use.
+	e.redis.Lock()
+	e.redis.CtxCancel()
+	e.redis.Unlock()
+	r.server.Close()
 	e.redis.Close()
 	e.flush()
 	e.become(Down)

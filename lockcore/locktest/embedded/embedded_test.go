@@ -10,8 +10,29 @@ import (
 	"testing"
 	"time"
 
+	redisserver "github.com/alicebob/miniredis/v2/server"
+
 	"dlock/lockcore/locktest/port"
 )
+
+func start(t *testing.T) (*Server, net.Conn) {
+	var e *Server
+	p, err := port.Take(func(number int) error {
+		e = New(Config{Port: number})
+		return e.Start(t.Context(), true)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Release)
+	t.Cleanup(e.Kill)
+	conn, err := net.Dial("tcp", port.Addr(p.Number))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	return e, conn
+}
 
 func TestGate(t *testing.T) {
 	g := newGate()
@@ -83,21 +104,7 @@ func TestPauseHoldsReplies(t *testing.T) {
 // What is stored is not charged with time that has passed before it came, and what is
 // asked about is, however late the ticker is that counts times to live down.
 func TestNewKeysHaveTheirWholeTime(t *testing.T) {
-	var e *Server
-	p, err := port.Take(func(number int) error {
-		e = New(Config{Port: number})
-		return e.Start(t.Context(), true)
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer p.Release()
-	defer e.Kill()
-	conn, err := net.Dial("tcp", port.Addr(p.Number))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
+	e, conn := start(t)
 	e.ageing.Lock() // as if it had not been its turn for a minute
 	e.aged = e.aged.Add(-time.Minute)
 	e.ageing.Unlock()
@@ -117,5 +124,27 @@ func TestNewKeysHaveTheirWholeTime(t *testing.T) {
 	var left int
 	if _, err := fmt.Fscanf(conn, ":%d\r\n", &left); err != nil || left > 10 {
 		t.Errorf("20 s later %d s of 30 are left, %v", left, err)
+	}
+}
+
+// INFO and scripts use the server, and would crash the process if a kill took it from them.
+func TestKillLetsRunningCommandsEnd(t *testing.T) {
+	e, conn := start(t)
+	running, had := make(chan struct{}), make(chan bool, 1)
+	err := e.run.server.Register("BLOCK", func(*redisserver.Peer, string, []string) {
+		close(running)
+		<-e.redis.Ctx.Done() // as BLPOP does
+		e.redis.Lock()
+		defer e.redis.Unlock()
+		had <- e.redis.Server() != nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fprint(conn, "*1\r\n$5\r\nBLOCK\r\n")
+	<-running
+	e.Kill()
+	if !<-had {
+		t.Error("the server was gone before the command ended")
 	}
 }
