@@ -3,6 +3,8 @@ package lockcore
 import (
 	"fmt"
 	"time"
+
+	"dlock/lockcore/internal/rig"
 )
 
 // Defaults of the options.
@@ -33,6 +35,7 @@ type config struct {
 	minHold     time.Duration
 	revotes     uint8 // how often to ask again after split votes, see WithoutWait
 	roomy       bool  // nodeTimeout follows the TTL, see Open
+	testNodes   bool  // the nodes are locktest's
 	durable     bool
 	observer    observers
 	replicas    int
@@ -114,7 +117,9 @@ func (c config) with(opts []Option) config {
 			o(&c)
 		}
 	}
-	if c.roomy {
+	if c.roomy && c.testNodes {
+		c.nodeTimeout = min(rig.Patience, c.ttl/3)
+	} else if c.roomy {
 		c.nodeTimeout = min(openTimeout, c.ttl/4)
 	}
 	return c

@@ -11,9 +11,9 @@
 // # Timeouts
 //
 // A busy machine must not look like a dead node. So each locker of the process that uses
-// these nodes has the default timeouts of lockcore.Open, however the locker was made: a
-// second for a node, or a quarter of the TTL if that is less. A timeout that the code
-// sets itself stays as it is.
+// these nodes has a default node timeout of 3 s, or a third of the TTL if that is less,
+// however the locker was made. Commands and connections are given at least 3 s.
+// A timeout from lockcore.WithNodeTimeout stays as it is.
 //
 // docs/testing.md tells where the nodes differ from real servers.
 package locktest

@@ -3,6 +3,7 @@ package locktest_test
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"dlock/lockcore"
 	"dlock/lockcore/locktest"
@@ -27,11 +28,11 @@ func ExampleNodes_Pause() {
 	nodes := locktest.Start(t, 1)
 	locker := nodes.Locker()
 	nodes.Pause(0)
-	if _, err := locker.TryAcquire(t.Context(), "report"); !errors.Is(err, lockcore.ErrNoQuorum) {
+	if _, err := locker.TryAcquire(t.Context(), "report", lockcore.WithNodeTimeout(50*time.Millisecond)); !errors.Is(err, lockcore.ErrNoQuorum) {
 		t.Fatalf("got %v", err)
 	}
 	nodes.Resume(0)
-	if _, err := locker.Acquire(t.Context(), "report"); err != nil {
+	if _, err := locker.Acquire(t.Context(), "report", lockcore.WithWait(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 }

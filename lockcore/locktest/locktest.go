@@ -3,6 +3,7 @@ package locktest
 import (
 	"context"
 	"errors"
+	"net"
 	"sync"
 	"testing"
 	"time"
@@ -107,7 +108,16 @@ func (n *Nodes) URLs() []string {
 // sense end the test, so call Locker from the goroutine of the test that called [Start].
 func (n *Nodes) Locker(opts ...lockcore.Option) *lockcore.Locker {
 	n.t.Helper()
-	nodes, err := node.OpenAll(n.URLs(), node.Options{PoolSize: poolSize})
+	life, hangUp := context.WithCancel(context.Background())
+	defer n.t.Cleanup(hangUp) // runs before Close, which would wait for paused nodes
+	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+		if err == nil {
+			context.AfterFunc(life, func() { conn.Close() })
+		}
+		return conn, err
+	}
+	nodes, err := node.OpenAll(n.URLs(), node.Options{PoolSize: poolSize, Dialer: dial})
 	if err != nil {
 		n.t.Fatalf("locktest: %v", err)
 	}
@@ -117,8 +127,8 @@ func (n *Nodes) Locker(opts ...lockcore.Option) *lockcore.Locker {
 		n.t.Fatalf("locktest: %v", err)
 	}
 	n.t.Cleanup(func() {
-		node.CloseAll(nodes) // first, or the locker would wait for paused nodes
 		locker.Close()
+		node.CloseAll(nodes)
 	})
 	return locker
 }

@@ -106,16 +106,27 @@ func TestALockerOfTheTestedCodeWaitsForASlowNode(t *testing.T) {
 	own, err := node.OpenAll(nodes.URLs(), node.Options{})
 	must(t, err)
 	defer node.CloseAll(own)
-	locker, err := lockcore.New(own)
-	must(t, err)
-	defer locker.Close()
 	nodes.Pause(0)
-	time.AfterFunc(2*lockcore.DefaultNodeTimeout, func() { nodes.Resume(0) })
-	_, err = locker.TryAcquire(t.Context(), "a")
-	must(t, err)
+	var all sync.WaitGroup
+	defer all.Wait()
+	for way, open := range map[string]func() (*lockcore.Locker, error){
+		"New":        func() (*lockcore.Locker, error) { return lockcore.New(own) },
+		"Open":       func() (*lockcore.Locker, error) { return lockcore.Open(nodes.URLs()) },
+		"FromClient": func() (*lockcore.Locker, error) { return lockcore.FromClient(client(t, nodes)) },
+	} {
+		locker, err := open()
+		must(t, err)
+		all.Go(func() {
+			defer locker.Close()
+			if _, err := locker.TryAcquire(t.Context(), way); err != nil {
+				t.Errorf("%s: %v", way, err)
+			}
+		})
+	}
+	time.AfterFunc(1100*time.Millisecond, func() { nodes.Resume(0) }) // later than any default on real servers
 }
 
-func TestOnlyDefaultTimeoutsChangeAndOnlyDuringTheTest(t *testing.T) {
+func TestTimeoutsAreRaisedOnlyDuringTheTest(t *testing.T) {
 	var url string
 	check := func(given, want time.Duration) {
 		n, err := node.Open(url, node.Options{Timeout: given})
@@ -127,8 +138,8 @@ func TestOnlyDefaultTimeoutsChangeAndOnlyDuringTheTest(t *testing.T) {
 	}
 	t.Cleanup(func() { check(0, node.DefaultTimeout) })
 	url = locktest.Start(t, 1).URLs()[0]
-	check(0, time.Second)
-	check(time.Millisecond, time.Millisecond)
+	check(0, 3*time.Second)
+	check(time.Minute, time.Minute)
 }
 
 func TestNodesKnowTheScriptsAlsoAfterARestart(t *testing.T) {

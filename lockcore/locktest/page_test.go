@@ -46,7 +46,7 @@ func TestWorkStopsWhenTheLockIsLost(t *testing.T) {
 		nodes.Empty(0)
 		<-ctx.Done() // at the next renewal, after a third of the TTL
 		return nil
-	}, lockcore.WithTTL(3*time.Second))
+	}, lockcore.WithTTL(6*time.Second))
 	if !errors.Is(err, lockcore.ErrLost) {
 		t.Fatalf("got %v", err)
 	}

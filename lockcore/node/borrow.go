@@ -71,7 +71,7 @@ func borrowClient(c *redis.Client, o Options) (*Node, error) {
 		return nil, errNoDeadlines
 	}
 	t := target{topology: Single, addrs: []string{theirs.Addr}, db: theirs.DB, username: theirs.Username, password: theirs.Password}
-	n := newNode(t, o)
+	n := newNode(t, o.patientWith(t))
 	if theirs.Addr == failoverAddr {
 		// The client tells neither its sentinels nor its master's name.
 		n.topology, n.addr = Sentinel, fmt.Sprintf("failover client %p", c)

@@ -9,7 +9,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -162,16 +161,21 @@ func Open(rawURL string, o Options) (*Node, error) {
 	if t.username != "" && t.password == "" && t.source == nil || o.SentinelUsername != "" && o.SentinelPassword == "" && o.SentinelPasswordSource == nil {
 		return nil, errors.New("a user name is given without its password, so nobody can be logged in; a password alone is written redis://:password@host")
 	}
-	if rig.HasNode(t.display()) {
-		o.Timeout, o.DialTimeout = cmp.Or(o.Timeout, rig.Patience), cmp.Or(o.DialTimeout, rig.Patience)
-	}
 	if o.Timeout <= 0 {
 		o.Timeout = DefaultTimeout
 	}
 	if o.DialTimeout <= 0 {
 		o.DialTimeout = DefaultDialTimeout
 	}
-	return open(t, o), nil
+	return open(t, o.patientWith(t)), nil
+}
+
+// patientWith raises the timeouts for a node of locktest.
+func (o Options) patientWith(t target) Options {
+	if rig.HasNode(t.display()) {
+		o.Timeout, o.DialTimeout = max(o.Timeout, rig.Patience), max(o.DialTimeout, rig.Patience)
+	}
+	return o
 }
 
 // newNode makes a node that has no client yet.

@@ -9,7 +9,7 @@ import (
 
 // Patience takes the place of the default timeouts on the nodes of locktest. Those nodes
 // share their processors with the tests, and a busy machine would look like a dead node.
-const Patience = time.Second
+const Patience = 3 * time.Second
 
 var nodes sync.Map // by address; empty in a program that does not call locktest.Start
 
