@@ -65,7 +65,7 @@ func (e *NotAcquiredError) Error() string {
 		left = "without an expiry"
 	}
 	if e.Type != "" {
-		return fmt.Sprintf("%v: the key of %q is no lock but has the type %q, %s", ErrNotAcquired, e.Resource, e.Type, left)
+		return fmt.Sprintf("%v: the key of %q has the type %q and may be another library's lock or data, %s", ErrNotAcquired, e.Resource, e.Type, left)
 	}
 	return fmt.Sprintf("%v: %q is held by %s, %s", ErrNotAcquired, e.Resource, who, left)
 }

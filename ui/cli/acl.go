@@ -4,6 +4,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"dlock/ui/text"
 )
 
 // aclRole is a role and the lines for redis-cli that make a user with the
@@ -52,6 +54,11 @@ func aclRoles() []string {
 	return names
 }
 
+// aclCommand is the command that prints what a user needs to take locks.
+func (p *program) aclCommand() string {
+	return string(shellCommand("doctor", nil, append([]string{"--acl", "lock"}, p.settings.RepeatedPrefix()...)...))
+}
+
 // printACL prints a role's lines. It connects to nothing.
 func (p *program) printACL(name string) error {
 	role := acls[slices.IndexFunc(acls, func(r aclRole) bool { return r.name == name })]
@@ -59,6 +66,17 @@ func (p *program) printACL(name string) error {
 	if len(role.cluster) > 0 && p.settings.OnCluster() {
 		lines = append(slices.Clone(lines), role.cluster...)
 	}
-	_, err := io.WriteString(p.stdout, strings.Join(lines, "\n")+"\n")
+	glob := globOf(p.settings.Prefix())
+	patterns := strings.NewReplacer("~lock:*", aclPattern("~"+glob+"*"), "&lock:wake:*", aclPattern("&"+glob+"wake:*"))
+	_, err := io.WriteString(p.stdout, patterns.Replace(strings.Join(lines, "\n"))+"\n")
 	return err
+}
+
+// aclPattern writes a pattern for redis-cli. Redis takes no blank and no zero byte in a
+// pattern, so ? stands for these.
+func aclPattern(pattern string) string {
+	for _, b := range " \t\n\v\f\r\x00" {
+		pattern = strings.ReplaceAll(pattern, string(b), "?")
+	}
+	return string(text.Argument(pattern))
 }

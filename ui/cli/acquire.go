@@ -41,7 +41,7 @@ func (p *program) acquireCommand() *cobra.Command {
 		Annotations:       traits{formats: "text env json"},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
-			resource, err := oneResource(c, args)
+			resource, err := oneResource(c, args, p.settings.Prefix())
 			if err != nil {
 				return err
 			}

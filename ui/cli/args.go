@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dlock/lockcore"
 	"dlock/lockcore/typed"
 	"dlock/ui/text"
 )
@@ -123,16 +123,16 @@ func shellCommand(command string, keys []string, options ...string) text.Safe {
 // resourceArg reads the name of a resource from the command line, as keyArgs
 // reads keys. Where it is not literal, the full key of a lock is refused: it
 // would lock something else than what dlock ls shows under that name.
-func resourceArg(arg string, literal bool) (string, error) {
+func resourceArg(prefix, arg string, literal bool) (string, error) {
 	name, err := nameArg("the resource", arg, literal)
 	if err != nil {
 		return "", err
 	}
-	if rest, isKey := strings.CutPrefix(name, lockcore.DefaultPrefix); isKey && !literal {
+	if rest, isKey := strings.CutPrefix(name, prefix); isKey && !literal {
 		if rest == "" {
-			rest = "orders:42"
+			rest = cmp.Or(strings.TrimPrefix("orders:42", prefix), "42")
 		}
-		return "", usage("a resource is named without %s, so %s; a name that does begin with it goes after --", lockcore.DefaultPrefix, text.Argument(rest))
+		return "", usage("a resource is named without %s, so %s; a name that does begin with it goes after --", text.Argument(prefix), text.Argument(rest))
 	}
 	return name, nil
 }
@@ -150,10 +150,10 @@ func takeable(typed, resource string) error {
 }
 
 // oneResource reads the only argument of a command.
-func oneResource(c *cobra.Command, args []string) (string, error) {
+func oneResource(c *cobra.Command, args []string, prefix string) (string, error) {
 	switch len(args) {
 	case 1:
-		return resourceArg(args[0], c.ArgsLenAtDash() == 0)
+		return resourceArg(prefix, args[0], c.ArgsLenAtDash() == 0)
 	case 0:
 		return "", usage("%s needs a resource, for example: %s orders:42", c.CommandPath(), c.CommandPath())
 	default:

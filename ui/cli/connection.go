@@ -87,6 +87,7 @@ func (p *program) connectNodes(readOnly bool) (*connection, error) {
 		c.addrs = append(c.addrs, n.Addr())
 	}
 	config := p.settings.Look
+	config.Match = p.settings.Globs()
 	if p.settings.StateDir == "" {
 		c.inspector = inspect.New(nodes, config)
 		return c, nil

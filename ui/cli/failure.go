@@ -60,7 +60,7 @@ func (l *locking) why(resource string, err error) failure {
 		case f.code == exitRefused:
 			f.sentence = "no node lets us lock: " + l.reasons(few.Nodes)
 			if slices.ContainsFunc(few.Nodes, func(n lockcore.NodeError) bool { return node.Classify(n.Err) == node.Forbidden }) {
-				f.sentence += "; dlock doctor --acl lock prints what the user has to be permitted"
+				f.sentence += "; " + l.aclCommand + " prints what the user has to be permitted"
 			}
 		case few.Of == 1:
 			f.sentence = fmt.Sprintf("the only node refuses %s: %s", text.Argument(resource), l.reasons(few.Nodes))
@@ -74,7 +74,7 @@ func (l *locking) why(resource string, err error) failure {
 		}
 		return f
 	case errors.As(err, &taken):
-		return notAcquired(resource, taken)
+		return l.notAcquired(resource, taken)
 	case errors.Is(err, lockcore.ErrExpiredDuringAcquire):
 		return failure{code: exitNoQuorum, outcome: outcomeNoQuorum,
 			sentence: fmt.Sprintf("the nodes granted %s so late that nothing of its time was left; give a longer --ttl", text.Argument(resource))}
@@ -86,7 +86,7 @@ func (l *locking) why(resource string, err error) failure {
 }
 
 // notAcquired says who holds the lock, and for how long.
-func notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
+func (l *locking) notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
 	f := failure{code: exitNotAcquired, outcome: outcomeNotAcquired, holder: &stepHolderJSON{Owner: document.Text(e.Owner)}}
 	who := text.Clean(e.Owner)
 	switch {
@@ -101,8 +101,9 @@ func notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
 		f.holder.TTLMS = new(e.Remaining.Milliseconds())
 	}
 	if e.Type != "" {
-		f.sentence = fmt.Sprintf("not acquired: %s is no lock but %s that somebody else has stored there, %s; take another name, or delete it if nobody needs it",
-			text.Argument(lockcore.Key(lockcore.DefaultPrefix, resource)), typeWords(e.Type), left)
+		key := lockcore.Key(l.prefix, resource)
+		f.sentence = fmt.Sprintf("not acquired: %s is %s, which may be another library's lock or data, %s; to see which: %s",
+			text.Argument(key), typeWords(e.Type), left, shellCommand("get", []string{key}, l.repeated...))
 		return f
 	}
 	f.sentence = fmt.Sprintf("not acquired: %s is held by %s, %s", text.Argument(resource), who, left)

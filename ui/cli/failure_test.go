@@ -24,7 +24,7 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer node.CloseAll(nodes)
-	l := &locking{nodes: nodes, redactor: newRedactor(nil, "hunter22")}
+	l := &locking{nodes: nodes, prefix: "lock:", redactor: newRedactor(nil, "hunter22")}
 	at := func(errs ...error) []lockcore.NodeError {
 		var list []lockcore.NodeError
 		for i, err := range errs {
@@ -50,9 +50,9 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		"held":                {&lockcore.NotAcquiredError{Holder: token, Owner: "web-3:4711", Remaining: 8 * time.Second}, 3, "not-acquired", "held by web-3:4711, for at most 8.0s more"},
 		"held a little":       {&lockcore.NotAcquiredError{Holder: token, Owner: "web-3:4711", Remaining: time.Millisecond}, 3, "not-acquired", "for at most 0.1s more"},
 		"held for ever":       {&lockcore.NotAcquiredError{Holder: "x", Remaining: -1}, 3, "not-acquired", "held by a client of another kind, without an expiry"},
-		"a list":              {&lockcore.NotAcquiredError{Type: "list", Remaining: -1}, 3, "not-acquired", "lock:job is no lock but a list that somebody else has stored there, without an expiry"},
-		"a sorted set":        {&lockcore.NotAcquiredError{Type: "zset", Remaining: time.Second}, 3, "not-acquired", "but a sorted set that somebody else has stored there, for at most 1.0s more"},
-		"a module's type":     {&lockcore.NotAcquiredError{Type: "x\x1b", Remaining: -1}, 3, "not-acquired", `but a value of type x\x1b that`},
+		"a list":              {&lockcore.NotAcquiredError{Type: "list", Remaining: -1}, 3, "not-acquired", "lock:job is a list, which may be another library's lock or data, without an expiry; to see which: dlock get lock:job"},
+		"a sorted set":        {&lockcore.NotAcquiredError{Type: "zset", Remaining: time.Second}, 3, "not-acquired", "is a sorted set, which"},
+		"a module's type":     {&lockcore.NotAcquiredError{Type: "x\x1b", Remaining: -1}, 3, "not-acquired", `is a value of type x\x1b, which`},
 		"split votes":         {&lockcore.NotAcquiredError{Votes: 1}, 3, "not-acquired", "held by several clients at once"},
 		"interrupted too":     {errors.Join(&lockcore.NotAcquiredError{Holder: token, Owner: "a:1"}, context.Canceled), 3, "not-acquired", "held by a:1"},
 		"two down":            {few(down, slow), 5, "no-quorum", "needs 2 of 3 nodes, and 1 answered: n1 (h1:1) connection refused; n2 (h2:2) no answer in time"},

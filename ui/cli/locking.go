@@ -42,8 +42,11 @@ func (l *lease) registerWait(f *pflag.FlagSet) {
 // locking is a Locker on the configured nodes.
 type locking struct {
 	*lockcore.Locker
-	nodes    []*node.Node
-	redactor redactor
+	nodes      []*node.Node
+	redactor   redactor
+	prefix     string
+	repeated   []string // the options that a suggested command needs
+	aclCommand string
 }
 
 // openLocker connects the lock core to the configured nodes. Close the result.
@@ -60,6 +63,7 @@ func (p *program) openLocker(l lease) (*locking, error) {
 	}
 	ttl := cmp.Or(l.ttl, defaultLease)
 	opts := []lockcore.Option{
+		lockcore.WithPrefix(p.settings.Prefix()),
 		lockcore.WithTTL(ttl),
 		lockcore.WithWait(l.wait),
 		// A program that has just been started connects first, so a node is
@@ -74,7 +78,10 @@ func (p *program) openLocker(l lease) (*locking, error) {
 		node.CloseAll(nodes)
 		return nil, usage("%s", strings.TrimPrefix(err.Error(), libraryPrefix))
 	}
-	opened := &locking{Locker: locker, nodes: nodes, redactor: p.redactor()}
+	opened := &locking{
+		Locker: locker, nodes: nodes, redactor: p.redactor(),
+		prefix: p.settings.Prefix(), repeated: p.settings.Repeated(), aclCommand: p.aclCommand(),
+	}
 	// After New, which adds what is to be done on each connection.
 	if err := p.approach(nodes, settings.ToLock); err != nil {
 		opened.close()

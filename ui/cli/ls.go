@@ -21,6 +21,7 @@ import (
 const lsHelp = `List the locks, once. Each GLOB limits the scan (default lock:*); --all
 searches among all keys. A key that may be a lock or data is listed as
 PERHAPS, and data is not listed; dlock get says why.
+With --prefix the default is that prefix and *.
 In PostgreSQL, etcd and ZooKeeper the default is all locks.
 
 -o table  one line per lock, cut to the terminal's width, whole in a pipe

@@ -28,6 +28,7 @@ type probeStep struct {
 	name    string
 	took    time.Duration
 	failure string // in one sentence, "" if it was done
+	advice  string
 }
 
 // probe takes a lock on a name that nobody uses, renews and releases it. The
@@ -46,6 +47,7 @@ func (p *program) probe(ctx context.Context) (probeReport, error) {
 		s := probeStep{name: name, took: time.Since(began)}
 		if err != nil {
 			s.failure = locker.why(probeResource, err).sentence
+			s.advice = "Programs that lock as this user meet the same; " + locker.aclCommand + " prints what it must be permitted."
 		}
 		r = append(r, s)
 	}
@@ -70,7 +72,7 @@ func (r probeReport) finding() (f inspect.Finding, ok bool) {
 	}
 	return inspect.Finding{
 		ID: "probe", Severity: inspect.High, Text: "The step " + r[i].name + " of a lock failed: " + r[i].failure + ".",
-		Advice: "Programs that lock as this user meet the same; dlock doctor --acl lock prints what it must be permitted.",
+		Advice: r[i].advice,
 	}, false
 }
 

@@ -84,11 +84,11 @@ func planOne(l inspect.Lock, now time.Time, o releaseOptions) attempt {
 		return declined(l, o.token, "the token is shortened; give the whole token, which dlock get prints")
 	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0 && !o.ifHolderGone:
 		// Of a holder that was not read nothing is known that a condition could go by.
-		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
+		if a := planBy(inspect.PlanUnread, l, o.prefix, o.token); planned(a) {
 			return a
 		}
 	}
-	return planBy(inspect.PlanRelease, l, o.token)
+	return planBy(inspect.PlanRelease, l, o.prefix, o.token)
 }
 
 // planOwner decides what to do about one token.
@@ -96,7 +96,7 @@ func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o releaseOpti
 	if why := unmet(l, owner, now, o); why != "" {
 		return declined(l, owner.Token, why)
 	}
-	return planBy(inspect.PlanRelease, l, owner.Token)
+	return planBy(inspect.PlanRelease, l, o.prefix, owner.Token)
 }
 
 // declined is an attempt whose lock is not what the command line means.
@@ -107,11 +107,11 @@ func declined(l inspect.Lock, token, why string) attempt {
 }
 
 // planBy has the plan to take a token off the nodes, or why there is none.
-func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Lock, token string) (a attempt) {
+func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Lock, prefix, token string) (a attempt) {
 	a.Before, a.Token = l, token
 	var err error
 	if a.Plan, err = plan(l, token); err != nil {
-		a.Outcome, a.Detail, a.ExitCode = planRefusal(l, token, err)
+		a.Outcome, a.Detail, a.ExitCode = planRefusal(l, prefix, token, err)
 	}
 	return a
 }
@@ -119,7 +119,7 @@ func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Loc
 // planRefusal turns the reason why there is no plan into an outcome. It goes by the
 // lock rather than by the error: what a script needs to know is what is in Redis
 // now.
-func planRefusal(l inspect.Lock, token string, err error) (outcome inspect.Outcome, detail string, code int) {
+func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspect.Outcome, detail string, code int) {
 	known := slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
 	switch {
 	case l.Companion != nil:
@@ -129,7 +129,7 @@ func planRefusal(l inspect.Lock, token string, err error) (outcome inspect.Outco
 			return inspect.OutAlreadyGone, "from the nodes that tell; a copy may be left on " + strings.Join(names, " "), exitIncomplete
 		}
 		if token == "" && l.OnRedis() {
-			detail = notAKey(l.ID.Key)
+			detail = notAKey(prefix, l.ID.Key)
 		}
 		return inspect.OutAlreadyGone, detail, exitNotThere
 	case len(l.Owners) > 0 && !known && l.MoreOwners():

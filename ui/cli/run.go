@@ -92,7 +92,7 @@ func (p *program) runCommand() *cobra.Command {
 			if o.noWait && o.wait > 0 {
 				return usage("-n and --wait contradict each other")
 			}
-			if o.resource, o.command, err = runArgs(c, args); err != nil {
+			if o.resource, o.command, err = p.runArgs(c, args); err != nil {
 				return err
 			}
 			// A command that cannot be run is found out before anybody has
@@ -117,7 +117,7 @@ func (p *program) runCommand() *cobra.Command {
 
 // runArgs takes the arguments of run apart: RESOURCE -- COMMAND…, or, for a
 // name that is to be taken literally, -- RESOURCE -- COMMAND….
-func runArgs(c *cobra.Command, args []string) (resource string, command []string, err error) {
+func (p *program) runArgs(c *cobra.Command, args []string) (resource string, command []string, err error) {
 	const form = "dlock run RESOURCE -- COMMAND"
 	dash := c.ArgsLenAtDash()
 	literal := dash == 0 && len(args) > 1 && args[1] == "--"
@@ -136,7 +136,7 @@ func runArgs(c *cobra.Command, args []string) (resource string, command []string
 	if len(command) == 0 || command[0] == "" {
 		return "", nil, usage("there is no command after --, as in: %s", form)
 	}
-	if resource, err = resourceArg(args[0], literal); err != nil {
+	if resource, err = resourceArg(p.settings.Prefix(), args[0], literal); err != nil {
 		return "", nil, err
 	}
 	if err = takeable(args[0], resource); err != nil {

@@ -36,7 +36,7 @@ func (p *program) sayUnlisted(s inspect.Snapshot, listed, perhaps int) {
 	case listed == 0 && isTerminal && silent(s).code == exitOK && !s.Target.OnRedis() && words.AllKeys(s.Scan):
 		p.say("%s", noneFound(s))
 	case listed == 0 && isTerminal && silent(s).code == exitOK:
-		p.say("%s; %s", noneFound(s), whatToTry(s.Scan))
+		p.say("%s; %s", noneFound(s), p.whatToTry(s.Scan))
 	case p.deployment == "" && len(p.unmatched()) > 0 && silent(s).code == exitOK:
 		rest := s
 		rest.Scan.Match = p.unmatched()
@@ -103,14 +103,15 @@ func noneFound(s inspect.Snapshot) text.Safe {
 	return "no lock matches " + globList(s.Scan) + " on " + where
 }
 
-func whatToTry(scan inspect.Progress) text.Safe {
+func (p *program) whatToTry(scan inspect.Progress) text.Safe {
+	options := p.settings.RepeatedPrefix()
 	switch m := scan.Match; {
 	case words.AllKeys(scan):
-		return "if you know the names of your locks, give them: " + shellCommand("ls", []string{"NAME:*"})
+		return "if you know the names of your locks, give them: " + shellCommand("ls", []string{"NAME:*"}, options...)
 	case len(m) == 1 && !strings.ContainsAny(m[0], `*?[\`):
-		return "try another glob, for example: " + shellCommand("ls", []string{"*" + m[0] + "*"})
+		return "try another glob, for example: " + shellCommand("ls", []string{"*" + m[0] + "*"}, options...)
 	}
-	return "to search among all keys: " + shellCommand("ls", nil, "--all")
+	return "to search among all keys: " + shellCommand("ls", nil, append(options, "--all")...)
 }
 
 func globList(scan inspect.Progress) (globs text.Safe) {

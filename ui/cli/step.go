@@ -34,7 +34,7 @@ type stepHolderJSON struct {
 func (p *program) newStep(resource, outcome string) stepJSON {
 	s := stepJSON{Head: document.HeadAt(p.now()), Outcome: outcome}
 	s.Resource, _ = document.Bytes(resource)
-	s.Key = document.KeyOf(lockcore.Key(lockcore.DefaultPrefix, resource))
+	s.Key = document.KeyOf(lockcore.Key(p.settings.Prefix(), resource))
 	return s
 }
 

@@ -33,7 +33,7 @@ func (p *program) unlockCommand() *cobra.Command {
 		Annotations:       traits{formats: "text json"},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := cmp.Or(p.needRedis(), by.read(c, args, p.env)); err != nil {
+			if err := cmp.Or(p.needRedis(), by.read(c, args, p.settings.Prefix(), p.env)); err != nil {
 				return err
 			}
 			return p.unlock(c.Context(), by)

@@ -37,7 +37,7 @@ type watchOptions struct {
 }
 
 const watchHelp = `Print what happens to the locks, one line per event, until it is interrupted or
---for is over. Each GLOB limits the scan (default lock:*).
+--for is over. Each GLOB limits the scan (default lock:*, or by --prefix).
 
 Events are differences between looks, which are --interval apart (here 400ms unless it
 is given): what was taken and released between two of them is not seen. A new

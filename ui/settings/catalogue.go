@@ -52,6 +52,7 @@ var catalogue = []setting{
 	{flag: "timeout", variable: "DLOCK_TIMEOUT", key: "timeout", kind: unitValue, reach: looking},
 	{flag: "interval", variable: "DLOCK_INTERVAL", key: "interval", kind: unitValue, reach: looking},
 	{flag: "scan-budget", variable: "DLOCK_SCAN_BUDGET", key: "scan_budget", kind: unitValue, reach: looking},
+	{flag: "prefix", variable: "DLOCK_PREFIX", key: "prefix", reach: looking},
 	{flag: "match", variable: "DLOCK_MATCH", key: "match", kind: listValue, reach: looking},
 	{flag: "all", variable: "DLOCK_ALL", key: "all", kind: boolValue, reach: looking},
 	{flag: "read-only", variable: "DLOCK_READ_ONLY", key: "read_only", kind: boolValue, reach: looking},

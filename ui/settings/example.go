@@ -49,13 +49,16 @@ read_only = true
 # sni = "redis.internal"
 # insecure = false
 
+# What stands before a resource's name in the keys of dlock's locks.
+# prefix = "lock:"
+
 # Which keys, and which database where the URL names none.
 # match = ["lock:*", "job:*"]
 # all = true   # search among all keys for locks too
 # db = 0
 
 # Keys that are locks, and keys that are none, whatever they look like. data goes
-# first. Without match, dlock looks at lock:* and at the globs of locks.
+# first. Without match, dlock looks under the prefix and at the globs of locks.
 # locks = ["task:*:owner"]
 # data = ["lock:settings:*"]
 

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/document"
@@ -58,13 +57,7 @@ func (s *Settings) List() Listing {
 		case "node":
 			add("node", false, maskAll(s.Nodes)...)
 		case "match":
-			globs := s.Look.Match
-			if len(globs) == 0 && s.Store() != dialect.Redis {
-				globs = []string{"*"}
-			} else if len(globs) == 0 {
-				globs = append([]string{inspect.DefaultMatch}, s.Look.Locks...)
-			}
-			add("match", false, globs...)
+			add("match", false, s.Globs()...)
 		case "password-command":
 			add(one.flag, true) // the line may have a secret in it
 		case "audit":

@@ -76,7 +76,7 @@ func (s *Settings) anonymous() error {
 }
 
 // Repeated are the options to give again for another command to reach the same
-// nodes as the same user. A password may stand in --node and --password-command,
+// locks as the same user. A password may stand in --node and --password-command,
 // so these are left to the person.
 func (s *Settings) Repeated() []string {
 	var options []string
@@ -89,5 +89,5 @@ func (s *Settings) Repeated() []string {
 			options = append(options, "--"+name)
 		}
 	}
-	return options
+	return append(options, s.RepeatedPrefix()...)
 }

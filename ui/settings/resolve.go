@@ -41,6 +41,9 @@ func (s *Settings) Resolve(ownNodes bool) error {
 	if ownNodes {
 		return nil
 	}
+	if err := s.resolvePrefix(); err != nil {
+		return err
+	}
 	s.StateDir = s.env.stateDir()
 	if err := s.resolveTag(); err != nil {
 		return err

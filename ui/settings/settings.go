@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/inspect"
+	"dlock/lockcore"
 	"dlock/lockcore/node"
 	"dlock/ui/holder"
 	"dlock/ui/option"
@@ -22,6 +23,8 @@ const DefaultURL = "redis://127.0.0.1:6379"
 type Settings struct {
 	// TypedMatch is Look.Match as it was given, without what else those globs may mean.
 	TypedMatch []string
+	// typedPrefix is Look.Prefix as it was given, perhaps in quotes.
+	typedPrefix string
 
 	Access
 	// Look says which keys are looked at, and how.
@@ -103,7 +106,8 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.Var(option.Duration(&s.Timeout, node.DefaultTimeout, time.Millisecond), "timeout", "limit of one round trip to one node; 2s with --via")
 	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval", "time between two looks of the live view")
 	f.Var(option.Share(&s.Look.ScanBudget, inspect.DefaultScanBudget), "scan-budget", "share of each node's time that the live view may use for scans and for locks off the screen")
-	f.StringArrayVar(&s.Look.Match, "match", nil, "`glob` of the keys to scan for; repeatable (default \""+inspect.DefaultMatch+"\")")
+	f.StringVar(&s.typedPrefix, "prefix", lockcore.DefaultPrefix, "`text` before a resource's name in the keys of dlock's locks")
+	f.StringArrayVar(&s.Look.Match, "match", nil, "`glob` of the keys to scan for; repeatable (default: the prefix and *, so \""+inspect.DefaultMatch+"\")")
 	f.BoolVar(&s.Look.All, "all", false, "search among all keys for locks, whatever their names")
 	f.BoolVar(&s.ReadOnly, "read-only", false, "refuse everything that writes")
 	f.Var(option.Duration(&s.Look.StuckAfter, inspect.DefaultStuckAfter, time.Second), "stuck-after", "flag a lock that is held longer")

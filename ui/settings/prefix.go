@@ -1,0 +1,57 @@
+package settings
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"dlock/inspect/dialect"
+	"dlock/lockcore"
+	"dlock/ui/text"
+)
+
+// Prefix is what stands before a resource's name in the keys of dlock's locks.
+func (s *Settings) Prefix() string { return cmp.Or(s.Look.Prefix, lockcore.DefaultPrefix) }
+
+// Globs are the globs that are scanned for: those given, or else the default.
+func (s *Settings) Globs() []string {
+	switch {
+	case len(s.Look.Match) > 0:
+		return s.Look.Match
+	case s.Store() != dialect.Redis:
+		return []string{"*"}
+	}
+	return append(dialect.Dlocks(s.Prefix(), 1).Patterns(), s.Look.Locks...)
+}
+
+// RepeatedPrefix is the option --prefix for another command, if this command was given it.
+func (s *Settings) RepeatedPrefix() []string {
+	if s.From("prefix").Kind != FromFlag {
+		return nil
+	}
+	return []string{"--prefix", s.typedPrefix}
+}
+
+// resolvePrefix reads the prefix as a name is read. A slip is refused, since under another
+// prefix a job gets its lock while the lock that was meant is held.
+func (s *Settings) resolvePrefix() error {
+	given, from := s.typedPrefix, s.From("prefix")
+	prefix, err := text.Unquote(given)
+	const meant = `a prefix that is meant so goes in double quotes, in a shell '"…"'`
+	switch bare := prefix == given; {
+	case err != nil:
+		return fmt.Errorf("%s: %w", from, err)
+	case prefix == "":
+		return fmt.Errorf("%s: the prefix is empty; give what the keys begin with, such as %s", from, lockcore.DefaultPrefix)
+	case text.HasCredentials(prefix):
+		return fmt.Errorf("%s: a URL stands where a prefix is expected; it goes after --node", from)
+	case text.Hidden(given) != "":
+		return fmt.Errorf("%s: the prefix has %s, so leave that out; %s", from, text.Hidden(given), meant)
+	case bare && strings.ContainsAny(prefix, "*?"):
+		return fmt.Errorf("%s: a prefix is no glob, so give only what the keys begin with, as orders: for orders:*; %s", from, meant)
+	case bare && strings.IndexAny(prefix, `-–—'"‘’“”„`) == 0:
+		return fmt.Errorf("%s: the prefix begins with a dash or a quote, so give only what the keys begin with; %s", from, meant)
+	}
+	s.Look.Prefix = prefix
+	return nil
+}
