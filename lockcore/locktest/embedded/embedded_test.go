@@ -83,11 +83,15 @@ func TestPauseHoldsReplies(t *testing.T) {
 		wrote <- err
 	}()
 	reply := make([]byte, 3)
-	client.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
+	if err := client.SetReadDeadline(time.Now().Add(20 * time.Millisecond)); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := client.Read(reply); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatalf("during the pause: %q, %v", reply, err)
 	}
-	client.SetReadDeadline(time.Time{})
+	if err := client.SetReadDeadline(time.Time{}); err != nil {
+		t.Fatal(err)
+	}
 	r.replies.reopen()
 	if _, err := io.ReadFull(client, reply); err != nil || string(reply) != "+OK" {
 		t.Fatalf("after the pause: %q, %v", reply, err)
@@ -120,7 +124,9 @@ func TestNewKeysHaveTheirWholeTime(t *testing.T) {
 	e.ageing.Lock()
 	e.aged = e.aged.Add(-20 * time.Second)
 	e.ageing.Unlock()
-	io.WriteString(conn, "*2\r\n$3\r\nTTL\r\n$1\r\nk\r\n")
+	if _, err := io.WriteString(conn, "*2\r\n$3\r\nTTL\r\n$1\r\nk\r\n"); err != nil {
+		t.Fatal(err)
+	}
 	var left int
 	if _, err := fmt.Fscanf(conn, ":%d\r\n", &left); err != nil || left > 10 {
 		t.Errorf("20 s later %d s of 30 are left, %v", left, err)
