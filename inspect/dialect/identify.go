@@ -18,8 +18,8 @@ import (
 type Libraries struct {
 	// Own is asked before all others, see [Dlocks]; nil is none.
 	Own Dialect
-	// Prefix is that of dlock's own locks, under which a key is taken for a lock unless
-	// something speaks against that.
+	// Prefix is that of dlock's own locks. If the prefix has a lock word, a key there is taken
+	// for a lock unless something speaks against that.
 	Prefix string
 	// Locks and Data are globs by which a person has said what keys are; Data goes first.
 	// Named are globs under which a person looks for locks, see [Names].
@@ -198,8 +198,9 @@ func notCalledLock(name nameClues, value shape, life time.Duration, process, kno
 	return Identity{Data, noSign}
 }
 
+// home reports whether a key is where only locks are kept. A prefix such as orders: is shared with data.
 func (l *Libraries) home(key string) bool {
-	return strings.HasPrefix(key, DlockPrefix) || l.Prefix != "" && strings.HasPrefix(key, l.Prefix)
+	return strings.HasPrefix(key, DlockPrefix) || strings.HasPrefix(key, l.Prefix) && SaysLock(l.Prefix)
 }
 
 // Names reports whether a glob says where a person's locks are. One that is open at both
