@@ -48,9 +48,8 @@ With --min-hold a short cron job runs once a tick although clocks differ: dlock
 ends with the command, and the lock stays until that long after it was taken.
 
 The command gets the three streams, the terminal and the environment of dlock
-itself, passwords in it too, and beside them
-  DLOCK_RESOURCE, DLOCK_TOKEN, DLOCK_FENCE
-The last is a number that grows from run to run: storage that refuses smaller
+itself, passwords in it too, and also DLOCK_RESOURCE, DLOCK_TOKEN and
+DLOCK_FENCE. The fence grows from run to run: storage that refuses smaller
 numbers is safe from a run that was paused and comes back too late.
 
 HUP, INT, QUIT, TERM, USR1, USR2, WINCH, TSTP and CONT are passed on. The command
