@@ -123,8 +123,14 @@ func (l *Libraries) Identify(c Clues) Identity {
 			return Identity{Perhaps, noHolder}
 		}
 		if is.Is == Lock && !home && name&saysMeasure != 0 && !c.Process {
-			return Identity{Perhaps, nameOfMeasure}
+			is = Identity{Perhaps, nameOfMeasure}
+			if life > leaseUsual && !MatchesAny(l.Named, e.Key) {
+				is.Is = Data
+			}
+			return is
 		}
+	} else if name&saysWork == 0 && !known && (isService(e.Value) || name&saysKept != 0 && c.Process) {
+		is = Identity{Data, noSign} // where something is to be reached, not who works on it
 	} else {
 		is = notCalledLock(name, value, life, c.Process, known && !slices.Contains(d.Candidates, d.Library))
 	}

@@ -33,7 +33,7 @@ var clueWords = func() map[string]nameClues {
 		saysMaybeBarred:              "account ip sms idem idempotency idempotent",
 		saysMaybeBarred | saysSecret: "pin password pwd fail fails failed failures ban banned seen sent notified used door screen",
 		saysSecret: "session sessions sess sid token tokens secret cookie csrf xsrf etag hash digest checksum code verify verifier verification " +
-			"confirm reset auth oauth sso jwt jti ticket state challenge pkce invite apikey access version latest last current result " +
+			"confirm reset auth oauth sso jwt jti ticket state challenge pkce invite magic activation unsubscribe apikey access version latest last current result " +
 			"socket conn connection presence online heartbeat id uuid",
 		saysAbout: "timeout ttl version count counter counters stats metrics config settings enabled duration history log owners reason fence fencing seq last",
 	} {
