@@ -96,10 +96,10 @@ func (a *arena) verdict() error {
 
 func (a *arena) broken() error {
 	if a.overlaps > 0 {
-		return fmt.Errorf("two were inside at one time, %d times", a.overlaps)
+		return fmt.Errorf("mutual exclusion was violated %d times", a.overlaps)
 	}
 	if a.repeats > 0 {
-		return fmt.Errorf("the fencing token did not grow, %d times", a.repeats)
+		return fmt.Errorf("the fencing token failed to increase %d times", a.repeats)
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func handoffScenario() scenario {
 	return scenario{
 		name: "handoff",
 		title: func(p plan) string {
-			return fmt.Sprintf("%d clients on one name, none twice in a row: from calling release to the next one having it", p.clients)
+			return fmt.Sprintf("%d clients contend for one lock, none twice in a row; time from release to the next holder", p.clients)
 		},
 		columns: []column{{"gap p50", millis}, {"gap p99", millis}, {"gap max", millis}, {"gaps", whole}},
 		may:     whoWaits,
@@ -69,7 +69,7 @@ func remoteHandoffScenario() scenario {
 	return scenario{
 		name: "remote-handoff",
 		title: func(p plan) string {
-			return fmt.Sprintf("%d clients on one name, none twice in a row, through a round trip of %v", p.clients, 2*p.delay)
+			return fmt.Sprintf("%d clients contend for one lock, none twice in a row, with a %v round trip", p.clients, 2*p.delay)
 		},
 		columns: handoffScenario().columns,
 		may:     whoWaits,
@@ -118,7 +118,7 @@ func (f *field) watch(ctx context.Context, t *turn, scenario string, a *arena, w
 	if err := sleep(ctx, f.plan.slice); err != nil {
 		return err
 	}
-	waiting, cancel := context.WithTimeoutCause(ctx, standstill, fmt.Errorf("the lock did not change hands within %v", standstill))
+	waiting, cancel := context.WithTimeoutCause(ctx, standstill, fmt.Errorf("no handoff within %v", standstill))
 	defer cancel()
 	err := a.awaitGap(waiting)
 	if err != nil && ctx.Err() == nil {
@@ -136,7 +136,7 @@ func waitersScenario() scenario {
 	return scenario{
 		name: "waiters",
 		title: func(p plan) string {
-			return fmt.Sprintf("%d clients on one name: server commands per grant and node, and how even the grants are", p.clients)
+			return fmt.Sprintf("%d clients contend for one lock; commands per acquisition and node, and fairness", p.clients)
 		},
 		columns: []column{{"commands", count}, {"grants", perSecond}, {"luckiest/unluckiest", times}},
 		may:     whoWaits,
@@ -150,7 +150,7 @@ func crowdScenario() scenario {
 	return scenario{
 		name: "crowd",
 		title: func(p plan) string {
-			return fmt.Sprintf("%s waiters on one name, in %d clients: server commands per grant and node", group(fmt.Sprint(p.crowd)), p.clients)
+			return fmt.Sprintf("%s waiters in %d clients contend for one lock; commands per acquisition and node", group(fmt.Sprint(p.crowd)), p.clients)
 		},
 		columns: []column{{"commands", count}, {"grants", perSecond}},
 		may:     whoWaits,

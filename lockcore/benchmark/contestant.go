@@ -56,6 +56,8 @@ func contestants() []contestant {
 		{name: "redsync", waits: true, slow: true, commands: []string{"set", "evalsha", "eval"}, open: openRedsync(false)},
 		{name: "redsync-failfast", waits: true, slow: true, commands: []string{"set", "evalsha", "eval"}, open: openRedsync(true)},
 		{name: "redislock", most: 1, waits: true, commands: []string{"evalsha", "eval"}, open: openRedislock},
+		{name: "rueidislock", most: 1, waits: true, commands: []string{"evalsha", "eval"}, open: openRueidislock(false)},
+		{name: "rueidislock-tuned", most: 1, commands: []string{"evalsha", "eval"}, open: openRueidislock(true)},
 		{name: "floor", commands: []string{"set", "evalsha", "eval"}, open: openFloor},
 	}
 }

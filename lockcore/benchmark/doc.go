@@ -6,10 +6,11 @@
 //	go run . -only parallel -contestants dlock -nodes 1 -cpuprofile cpu.out
 //
 // The contestants are dlock (with fencing, watchdog and fair hand-over, as it
-// comes), redsync, redsync with WithFailFast, redislock (on one node), and a
+// comes), redsync, redsync with WithFailFast, redislock, rueidislock with its
+// recommended options and tuned for throughput (these three on one node), and a
 // floor: SET NX PX and a compare-and-delete script on all nodes in parallel,
-// waiting for a quorum, with nothing around them. No lock built on go-redis'
-// connection pool can be faster than the floor.
+// waiting for a quorum, with nothing around them. Only a lock that pipelines its
+// callers' commands can be faster than the floor. The targets are in target.go.
 //
 // It is a module of its own, so that a program that imports the lock core does
 // not carry the other libraries. Its tests also hold what the inspector says of
@@ -21,8 +22,9 @@
 // that rotates, so that what else the machine does hits all alike. Percentiles
 // are taken from all samples, not from averages of slices. Every scenario opens
 // its own connections and warms them up before it measures. All connection pools
-// have the same size. The other libraries get the client that their READMEs
-// show; the floor gets the same client as dlock.
+// have the same size, except that rueidislock always uses one connection. The
+// other libraries get the client that their READMEs show; the floor gets the
+// same client as dlock.
 //
 // Where clients contend, each is a client of its own, with its own connections:
 // what is measured is how a lock goes from one process to another. Every grant

@@ -18,7 +18,7 @@ import (
 var deleteOwn = redis.NewScript(`if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0`)
 
 var (
-	errTaken       = errors.New("the lock is taken")
+	errTaken       = errors.New("the lock is held")
 	errNotReleased = errors.New("the lock was not released on a quorum of nodes")
 )
 

@@ -64,7 +64,7 @@ func commandCalls(ctx context.Context, asking []*redis.Client, commands []string
 	for _, c := range asking {
 		info, err := c.Info(ctx, "commandstats").Result()
 		if err != nil {
-			return 0, fmt.Errorf("a node does not tell its command statistics: %w", err)
+			return 0, fmt.Errorf("cannot read INFO commandstats: %w", err)
 		}
 		sum += calls(info, commands)
 	}

@@ -16,7 +16,7 @@ type fact struct {
 }
 
 // libraries are the modules whose versions matter.
-var libraries = []string{"github.com/redis/go-redis/v9", "github.com/go-redsync/redsync/v4", "github.com/bsm/redislock"}
+var libraries = []string{"github.com/redis/go-redis/v9", "github.com/go-redsync/redsync/v4", "github.com/bsm/redislock", "github.com/redis/rueidis"}
 
 // facts collects what is known of the machine and the programs.
 func facts(p plan) []fact {
@@ -28,7 +28,7 @@ func facts(p plan) []fact {
 	// What else runs shows in the figures, so it should show in their head.
 	if load, err := os.ReadFile("/proc/loadavg"); err == nil {
 		if fields := strings.Fields(string(load)); len(fields) >= 3 {
-			all = append(all, fact{"load average before", strings.Join(fields[:3], " ")})
+			all = append(all, fact{"load average at start", strings.Join(fields[:3], " ")})
 		}
 	}
 	if build, ok := debug.ReadBuildInfo(); ok {
@@ -47,7 +47,7 @@ func facts(p plan) []fact {
 func (f *field) serverFact(ctx context.Context) (fact, error) {
 	info, err := f.asking[0].Info(ctx, "server").Result()
 	if err != nil {
-		return fact{}, fmt.Errorf("the server does not tell its version: %w", err)
+		return fact{}, fmt.Errorf("cannot read INFO server: %w", err)
 	}
 	version, ok := infoField(info, "redis_version")
 	if !ok {

@@ -44,26 +44,26 @@ type choice struct {
 func choose(args []string, usage io.Writer) (choice, error) {
 	flags := flag.NewFlagSet("benchmark", flag.ContinueOnError)
 	flags.SetOutput(usage)
-	short := flags.Bool("quick", false, "short slices: to see that everything works, not for figures")
-	only := flags.String("only", "", "scenarios to run, separated by commas: "+strings.Join(names(scenarios(), func(s scenario) string { return s.name }), ","))
-	who := flags.String("contestants", "", "contestants to run, separated by commas: "+strings.Join(names(contestants(), func(c contestant) string { return c.name }), ","))
-	sizes := flags.String("nodes", "1,5", "numbers of nodes, separated by commas")
-	rounds := flags.Int("rounds", 0, "slices per contestant and scenario; 0 means the usual number")
-	pool := flags.Int("pool", 10*runtime.GOMAXPROCS(0), "connections per node and client")
-	jsonFile := flags.String("json", "", "file to write all figures to")
-	profile := flags.String("cpuprofile", "", "file to write a CPU profile of the run to")
+	short := flags.Bool("quick", false, "smoke test: runs are too short for reliable results")
+	only := flags.String("only", "", "comma-separated scenarios to run (default all): "+strings.Join(names(scenarios(), func(s scenario) string { return s.name }), ","))
+	who := flags.String("contestants", "", "comma-separated libraries to run (default all): "+strings.Join(names(contestants(), func(c contestant) string { return c.name }), ","))
+	sizes := flags.String("nodes", "1,5", "comma-separated node counts")
+	rounds := flags.Int("rounds", 0, fmt.Sprintf("measured runs per library and scenario (default %d, or %d with -quick)", full().rounds, quick().rounds))
+	pool := flags.Int("pool", 10*runtime.GOMAXPROCS(0), "connection pool size per node and client; rueidislock always uses one connection")
+	jsonFile := flags.String("json", "", "write all results as JSON to `file`")
+	profile := flags.String("cpuprofile", "", "write a CPU profile to `file`")
 	if err := flags.Parse(args); err != nil {
 		return choice{}, err
 	}
 	if flags.NArg() > 0 {
-		return choice{}, fmt.Errorf("%q is not understood; everything is given by flags", flags.Arg(0))
+		return choice{}, fmt.Errorf("unexpected argument %q; the benchmark takes only flags", flags.Arg(0))
 	}
 	c := choice{plan: full(), json: *jsonFile, cpuProfile: *profile}
 	if *short {
 		c.plan = quick()
 	}
 	if *rounds < 0 || *pool < 1 {
-		return choice{}, errors.New("-rounds and -pool cannot be negative, and a pool has at least one connection")
+		return choice{}, errors.New("-rounds cannot be negative, and -pool needs at least one connection")
 	}
 	if *rounds > 0 {
 		c.plan.rounds = *rounds
@@ -82,7 +82,7 @@ func choose(args []string, usage io.Writer) (choice, error) {
 	if c.scenarios, err = pick(scenarios(), *only, "scenario", func(s scenario) string { return s.name }); err != nil {
 		return choice{}, err
 	}
-	c.contestants, err = pick(contestants(), *who, "contestant", func(c contestant) string { return c.name })
+	c.contestants, err = pick(contestants(), *who, "library", func(c contestant) string { return c.name })
 	return c, err
 }
 
@@ -103,7 +103,7 @@ func pick[T any](all []T, list, what string, name func(T) string) ([]T, error) {
 	wanted := strings.Split(list, ",")
 	for _, w := range wanted {
 		if !slices.Contains(names(all, name), w) {
-			return nil, fmt.Errorf("there is no %s %q; there are %s", what, w, strings.Join(names(all, name), ", "))
+			return nil, fmt.Errorf("unknown %s %q; choose from %s", what, w, strings.Join(names(all, name), ", "))
 		}
 	}
 	return slices.DeleteFunc(all, func(x T) bool { return !slices.Contains(wanted, name(x)) }), nil

@@ -45,7 +45,7 @@ func TestEveryScenarioFillsItsTable(t *testing.T) {
 					continue
 				}
 				for _, column := range s.columns {
-					if _, known := cpuTime(); column.unit == percent && !known {
+					if _, known := cpuTime(); strings.HasPrefix(column.name, "client CPU") && !known {
 						continue
 					}
 					if _, ok := r.value(s.name, nodes, who.name, column.name); !ok {
@@ -128,7 +128,7 @@ func contended(t *testing.T, l locker, hold time.Duration) error {
 
 func TestLocksThatDoNotExcludeAreFoundOut(t *testing.T) {
 	err := contended(t, free{func() int64 { return 0 }}, time.Hour)
-	if err == nil || !strings.Contains(err.Error(), "two were inside") {
+	if err == nil || !strings.Contains(err.Error(), "mutual exclusion was violated") {
 		t.Errorf("a lock that everybody gets is judged %v", err)
 	}
 }
@@ -174,8 +174,8 @@ func TestChoose(t *testing.T) {
 		{"-nodes 0", "not a list of numbers"},
 		{"-nodes 1,x", "not a list of numbers"},
 		{"-nodes 65", "not a list of numbers"},
-		{"-only serail", `no scenario "serail"`},
-		{"-contestants all", `no contestant "all"`},
+		{"-only serail", `unknown scenario "serail"`},
+		{"-contestants all", `unknown library "all"`},
 		{"-rounds -1", "cannot be negative"},
 		{"-pool 0", "at least one connection"},
 		{"quick", "flags"},

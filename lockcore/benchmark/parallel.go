@@ -12,11 +12,14 @@ func parallelScenario() scenario {
 	return scenario{
 		name: "parallel",
 		title: func(p plan) string {
-			return fmt.Sprintf("%d parallel callers on names of their own: acquire and release", p.callers)
+			return fmt.Sprintf("%d concurrent callers, uncontended; one op is an acquire and a release", p.callers)
 		},
-		columns: []column{{"cycles", perSecond}, {"slowest slice", perSecond}, {"fastest slice", perSecond}},
-		may:     everyone,
-		run:     runParallel,
+		columns: []column{
+			{"cycles", perSecond}, {"slowest slice", perSecond}, {"fastest slice", perSecond},
+			{"client CPU/op", micros}, {"server CPU/op", micros},
+		},
+		may: everyone,
+		run: runParallel,
 	}
 }
 
@@ -30,6 +33,7 @@ func runParallel(ctx context.Context, f *field) error {
 		cycles         int64
 		took           time.Duration
 		slowest, quick float64
+		cpu            cpuUsage
 	}
 	tallies := make(map[string]*tally)
 	err := f.rotate(ctx, scenario, f.plan.rounds, f.direct(), 1, everyone, func(ctx context.Context, t *turn, measured bool) error {
@@ -37,7 +41,12 @@ func runParallel(ctx context.Context, f *field) error {
 		if !measured {
 			span = f.plan.warm
 		}
-		n, took, err := f.hammer(ctx, t, scenario, span)
+		var n int64
+		var took time.Duration
+		cpu, err := f.measureCPU(ctx, func() (err error) {
+			n, took, err = f.hammer(ctx, t, scenario, span)
+			return err
+		})
 		if err != nil || !measured {
 			return err
 		}
@@ -49,6 +58,8 @@ func runParallel(ctx context.Context, f *field) error {
 		}
 		sum.cycles += n
 		sum.took += took
+		sum.cpu.client += cpu.client
+		sum.cpu.server += cpu.server
 		sum.slowest, sum.quick = min(sum.slowest, rate), max(sum.quick, rate)
 		return nil
 	})
@@ -56,6 +67,10 @@ func runParallel(ctx context.Context, f *field) error {
 		f.note(scenario, name, "cycles", float64(t.cycles)/t.took.Seconds())
 		f.note(scenario, name, "slowest slice", t.slowest)
 		f.note(scenario, name, "fastest slice", t.quick)
+		if _, known := cpuTime(); known {
+			f.note(scenario, name, "client CPU/op", float64(t.cpu.client.Microseconds())/float64(t.cycles))
+		}
+		f.note(scenario, name, "server CPU/op", float64(t.cpu.server.Microseconds())/float64(t.cycles))
 	}
 	return err
 }
@@ -107,4 +122,4 @@ func (f *field) hammer(ctx context.Context, t *turn, scenario string, span time.
 }
 
 // errNothing is why a scenario has no figures.
-var errNothing = errors.New("not one lock could be taken and released")
+var errNothing = errors.New("no lock was acquired and released")

@@ -92,7 +92,7 @@ type redislockClient struct {
 
 func openRedislock(c connect) (locker, error) {
 	if len(c.addrs) != 1 {
-		return nil, fmt.Errorf("redislock locks on one node, not on %d", len(c.addrs))
+		return nil, fmt.Errorf("redislock supports one node, not %d", len(c.addrs))
 	}
 	client := peerClient(c.addrs[0], c.pool)
 	return &redislockClient{client: client, locks: redislock.New(client)}, nil

@@ -23,7 +23,7 @@ func (f *field) remotely(ctx context.Context, scenario string, do func(connect) 
 	for _, n := range f.lab.Nodes() {
 		p, err := newProxy(way, n.Addr())
 		if err != nil {
-			return fmt.Errorf("the proxy of %s does not start: %w", n.Name(), err)
+			return fmt.Errorf("cannot start the proxy for %s: %w", n.Name(), err)
 		}
 		defer p.close()
 		c.addrs = append(c.addrs, p.addr())
@@ -44,7 +44,7 @@ func (f *field) remarkRoundTrip(ctx context.Context, scenario string, c connect)
 	for i := range roundTrips + 1 {
 		began := time.Now()
 		if err := client.Ping(ctx).Err(); err != nil {
-			return fmt.Errorf("no answer through the proxy: %w", err)
+			return fmt.Errorf("no reply through the proxy: %w", err)
 		}
 		if i > 0 { // the first one connects
 			s.add(time.Since(began))
@@ -59,7 +59,7 @@ func (f *field) remarkRoundTrip(ctx context.Context, scenario string, c connect)
 func hungScenario() scenario {
 	return scenario{
 		name:    "hung",
-		title:   func(plan) string { return "One caller while one node hangs: acquire, release, and both" },
+		title:   func(plan) string { return "latency of one caller while one node is unresponsive" },
 		columns: serialScenario().columns,
 		least:   3,
 		may:     whoBears,

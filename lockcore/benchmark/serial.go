@@ -10,7 +10,7 @@ import (
 func serialScenario() scenario {
 	return scenario{
 		name:  "serial",
-		title: func(plan) string { return "One caller: acquire, release, and both" },
+		title: func(plan) string { return "latency of one caller, uncontended" },
 		columns: []column{
 			{"cycle p50", millis}, {"cycle p99", millis},
 			{"acquire p50", millis}, {"acquire p99", millis}, {"release p50", millis}, {"release p99", millis},
@@ -24,7 +24,7 @@ func remoteScenario() scenario {
 	return scenario{
 		name: "remote",
 		title: func(p plan) string {
-			return fmt.Sprintf("One caller, through a round trip of %v: acquire, release, and both", 2*p.delay)
+			return fmt.Sprintf("latency of one caller, uncontended, with a %v round trip", 2*p.delay)
 		},
 		columns: serialScenario().columns,
 		may:     everyone,

@@ -30,7 +30,7 @@ func (r *report) printScenario(b *strings.Builder, s scenario, p plan) {
 	for _, n := range r.sizes() {
 		head := []string{fmt.Sprintf("N=%d", n)}
 		for _, c := range s.columns {
-			head = append(head, c.name)
+			head = append(head, label(c.name))
 		}
 		rows := [][]string{head}
 		for _, c := range contestants() {
@@ -75,7 +75,7 @@ func (r *report) printTargets(b *strings.Builder) {
 	}
 	verdicts := r.verdicts()
 	for _, t := range targets {
-		row := []string{t.name}
+		row := []string{label(t.name)}
 		measured := false
 		for _, v := range verdicts {
 			if v.Target == t.name {
@@ -119,9 +119,9 @@ func (v verdict) cells() []string {
 func (r *report) printProblems(b *strings.Builder) {
 	for i, p := range r.problems {
 		if i == 0 {
-			b.WriteString("\nerrors that did not end the run:\n")
+			b.WriteString("\nnon-fatal errors:\n")
 		}
-		fmt.Fprintf(b, "  %s, N=%d, %s: %d, the first: %q\n", p.Scenario, p.Nodes, p.Contestant, p.Count, p.First)
+		fmt.Fprintf(b, "  %s, N=%d, %s: %d, first: %q\n", p.Scenario, p.Nodes, p.Contestant, p.Count, p.First)
 	}
 }
 

@@ -21,6 +21,12 @@ func example() *report {
 		r.add(figure{Scenario: scenario, Nodes: nodes, Contestant: contestant, Name: name, Value: value})
 	}
 	add("parallel", 1, dlock, "cycles", 50123.4)
+	add("parallel", 1, dlock, "client CPU/op", 12.34)
+	add("parallel", 1, dlock, "server CPU/op", 9.876)
+	add("parallel", 1, "rueidislock", "cycles", 40000)
+	add("serial", 5, dlock, "cycle p50", 0.6)
+	add("serial", 5, "redsync-failfast", "cycle p50", 0.4)
+	add("serial", 5, "floor", "cycle p50", 0.5)
 	add("parallel", 1, "redsync", "cycles", 10000)
 	add("parallel", 5, dlock, "cycles", 9000)
 	add("parallel", 5, "redsync", "cycles", 2000)
@@ -73,6 +79,10 @@ func TestVerdicts(t *testing.T) {
 		{"parallel: rate against redsync", 1, result{false, true, false}},
 		{"parallel: rate against redsync", 5, result{true, true, true}},
 		{"parallel: rate against redislock", 1, result{true, false, false}},
+		{"parallel: ops/s vs rueidislock", 1, result{true, true, false}}, // 1.25 times
+		{"parallel: ops/s vs rueidislock", 5, result{false, false, false}},
+		{"serial: p50 vs floor", 1, result{false, false, false}},
+		{"serial: p50 vs floor", 5, result{true, true, true}},    // although slower than redsync-failfast
 		{"10 ms away: acquire p50", 5, result{true, true, true}}, // exactly the limit
 		{"10 ms away: release p50", 5, result{true, true, false}},
 		{"few waiters: luckiest over unluckiest client", 1, result{true, true, true}},
@@ -104,6 +114,23 @@ func TestTargetsAreMeasured(t *testing.T) {
 	}
 }
 
+func TestEveryLabelIsUsed(t *testing.T) {
+	used := make(map[string]bool)
+	for _, s := range scenarios() {
+		for _, c := range s.columns {
+			used[c.name] = true
+		}
+	}
+	for _, target := range targets {
+		used[target.name] = true
+	}
+	for name := range labels {
+		if !used[name] {
+			t.Errorf("%q has a label but is neither a metric nor a target", name)
+		}
+	}
+}
+
 func TestJSONHasEverything(t *testing.T) {
 	r := example()
 	var out bytes.Buffer
@@ -120,7 +147,7 @@ func TestJSONHasEverything(t *testing.T) {
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Machine) != 1 || len(got.Figures) != 10 || len(got.Targets) != 2*len(targets) || len(got.Remarks) != 1 {
+	if len(got.Machine) != 1 || len(got.Figures) != 16 || len(got.Targets) != 2*len(targets) || len(got.Remarks) != 1 {
 		t.Errorf("something is missing in %s", out.String())
 	}
 	if len(got.Problems) != 1 || got.Problems[0].Count != 2 || got.Problems[0].First != "first\n" {
@@ -139,7 +166,7 @@ func TestShow(t *testing.T) {
 	}{
 		{count, 0, "0"}, {count, 2, "2.00"}, {count, 12.345, "12.3"}, {count, 1234567.8, "1,234,568"},
 		{millis, 0.01234, "0.0123 ms"}, {millis, 0.000012, "0.0000 ms"}, {millis, 99.96, "100.0 ms"}, {millis, 100, "100 ms"}, {millis, 5003.2, "5,003 ms"},
-		{times, 0.05, "0.0500×"}, {perSecond, 999.6, "1,000/s"}, {percent, 7.5, "7.50 %"}, {whole, 12, "12"}, {whole, 1000, "1,000"},
+		{times, 0.05, "0.0500×"}, {perSecond, 999.6, "1,000"}, {micros, 12.34, "12.3 µs"}, {percent, 7.5, "7.50 %"}, {whole, 12, "12"}, {whole, 1000, "1,000"},
 		{count, -1234, "-1,234"},
 	} {
 		if got := c.unit.show(c.v); got != c.want {

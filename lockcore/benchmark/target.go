@@ -53,9 +53,11 @@ var nodeTimeout = float64(lockcore.DefaultNodeTimeout) / float64(time.Millisecon
 
 var targets = []target{
 	{"parallel: rate against redislock", times, true, map[int]float64{1: 1.5}, against("parallel", "cycles", "redislock")},
+	{"parallel: ops/s vs rueidislock", times, true, map[int]float64{1: 1.3}, against("parallel", "cycles", "rueidislock")},
+	{"parallel: ops/s vs rueidislock-tuned", times, true, map[int]float64{1: 1.3}, against("parallel", "cycles", "rueidislock-tuned")},
 	{"parallel: rate against redsync", times, true, map[int]float64{5: 4}, against("parallel", "cycles", "redsync")},
 	{"serial: p50 against redislock", times, false, map[int]float64{1: 1.25}, against("serial", "cycle p50", "redislock")},
-	{"serial: p50 against redsync-failfast", times, false, map[int]float64{5: 1}, against("serial", "cycle p50", "redsync-failfast")},
+	{"serial: p50 vs floor", times, false, map[int]float64{5: 1.3}, against("serial", "cycle p50", "floor")},
 	{"hand-off: p50 against redsync", times, false, onOneAndFive(1.0/20, 1.0/10), against("handoff", "gap p50", "redsync")},
 	{"10 ms away: acquire p50", millis, false, always(12.5), own("remote", "acquire p50")},
 	{"10 ms away: release p50", millis, false, always(12.5), own("remote", "release p50")},

@@ -12,6 +12,7 @@ type unit string
 const (
 	perSecond unit = "1/s"
 	millis    unit = "ms"
+	micros    unit = "µs"
 	times     unit = "×"
 	count     unit = ""
 	percent   unit = "%"
@@ -30,12 +31,10 @@ func (u unit) show(v float64) string {
 		text = group(text)
 	}
 	switch u {
-	case millis, percent:
+	case millis, micros, percent:
 		return fmt.Sprintf("%s %s", text, u)
 	case times:
 		return text + string(u)
-	case perSecond:
-		return text + "/s"
 	default:
 		return text
 	}

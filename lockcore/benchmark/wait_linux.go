@@ -17,7 +17,7 @@ import (
 func newAlarm() (sleep func(time.Duration), stop func() error, err error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the system gives no timer: %w", err)
+		return nil, nil, fmt.Errorf("cannot create a timer: %w", err)
 	}
 	timer := os.NewFile(uintptr(fd), "timer")
 	sleep = func(d time.Duration) {

@@ -14,7 +14,7 @@ func watchdogScenario() scenario {
 	return scenario{
 		name: "watchdog",
 		title: func(p plan) string {
-			return fmt.Sprintf("%s locks held with a TTL of %v: what the watchdog costs", group(fmt.Sprint(p.held)), p.heldTTL)
+			return fmt.Sprintf("cost of renewing %s locks with a TTL of %v", group(fmt.Sprint(p.held)), p.heldTTL)
 		},
 		columns: []column{
 			{"renewals", perSecond}, {"commands, all nodes", perSecond}, {"client CPU", percent},
