@@ -35,7 +35,7 @@ const (
 )
 
 // errStopped is why a demo that is over does nothing more.
-var errStopped = errors.New("the demo is over")
+var errStopped = errors.New("the demo has stopped")
 
 // Config says what to run. Zero values mean the defaults.
 type Config struct {
@@ -94,19 +94,19 @@ func (c Config) withDefaults() (Config, setup, error) {
 	}
 	switch {
 	case c.Nodes < 1 || c.Nodes > MaxNodes:
-		return c, u, fmt.Errorf("the demo runs 1 to %d nodes, not %d", MaxNodes, c.Nodes)
+		return c, u, fmt.Errorf("the demo supports 1 to %d nodes, not %d", MaxNodes, c.Nodes)
 	case u.workers < 1 || u.workers > MaxWorkers:
-		return c, u, fmt.Errorf("the demo runs 1 to %d workers, not %d", MaxWorkers, u.workers)
+		return c, u, fmt.Errorf("the demo supports 1 to %d workers, not %d", MaxWorkers, u.workers)
 	case u.resources < 1 || u.resources > MaxResources:
-		return c, u, fmt.Errorf("the demo has 1 to %d resources, not %d", MaxResources, u.resources)
+		return c, u, fmt.Errorf("the demo supports 1 to %d resources, not %d", MaxResources, u.resources)
 	case c.Rate < 0 || c.Rate > MaxRate:
-		return c, u, fmt.Errorf("the rate is at most %d requests/s, not %d", MaxRate, c.Rate)
+		return c, u, fmt.Errorf("the rate must be at most %d requests/s, not %d", MaxRate, c.Rate)
 	case c.Rate > 0 && s.Rate == 0:
-		return c, u, fmt.Errorf("the scenario %s has no request rate; --rate is for flash-sale", s.Name)
+		return c, u, fmt.Errorf("scenario %s has no request rate; --rate applies only to flash-sale", s.Name)
 	case u.ttl < time.Second:
-		return c, u, fmt.Errorf("a TTL of %v is too short to watch; give at least 1s", u.ttl)
+		return c, u, fmt.Errorf("a TTL of %v is too short to watch; use at least 1s", u.ttl)
 	case u.ttl > MaxTTL:
-		return c, u, fmt.Errorf("a TTL of %v is too long to watch; give at most %v", u.ttl, MaxTTL)
+		return c, u, fmt.Errorf("a TTL of %v is too long to watch; use at most %v", u.ttl, MaxTTL)
 	}
 	return c, u, cmp.Or(s.allows(c.Mode), c.CheckURLs(), c.lacks(c.Mode))
 }
@@ -186,7 +186,7 @@ func (d *Demo) start(ctx context.Context, u setup, plan faults) (err error) {
 	}
 	if c.Quarantine {
 		if err := d.markNodes(ctx, u); err != nil {
-			return fmt.Errorf("the new nodes grant no lock: %w", err)
+			return fmt.Errorf("cannot acquire a lock on the new nodes: %w", err)
 		}
 	}
 	d.switching.Lock()
@@ -228,7 +228,7 @@ func (d *Demo) spawn(part func()) {
 	d.running.Go(func() {
 		defer func() {
 			if p := recover(); p != nil {
-				d.fail(fmt.Errorf("a part of the demo panicked: %v\n%s", p, debug.Stack()))
+				d.fail(fmt.Errorf("a demo goroutine panicked: %v\n%s", p, debug.Stack()))
 			}
 		}()
 		part()

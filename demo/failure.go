@@ -27,7 +27,7 @@ type Failure struct {
 // Failures are all classic failures, in the order of the menu.
 var Failures = []Failure{
 	{
-		Name: "failover", Title: "Replica failover gives two holders", play: playFailover,
+		Name: "failover", Title: "A failover results in two holders", play: playFailover,
 		Intro:  "A and B each sell one of 10 phones under a lock. Replication is asynchronous: a primary grants a lock before its replica has the key.",
 		Broken: "primary and replica", Fixed: "Redlock on 5 independent nodes",
 	},
@@ -43,12 +43,12 @@ var Failures = []Failure{
 	},
 	{
 		Name: "plain-del", Title: "A plain DEL removes another client's lock", play: playPlainDel,
-		Intro:  "B and C each sell one of 10 phones under a lock on one Redis. A held the lock before them, and its work takes longer than the TTL.",
+		Intro:  "B and C each sell one of 10 phones under a lock on one Redis. A acquires the lock first, and its work takes longer than the TTL.",
 		Broken: "release with DEL", Fixed: "release with compare-and-delete",
 	},
 	{
 		Name: "pool", Title: "Database locks exhaust a connection pool", play: playPool,
-		Intro:  "10 buyers want the lock on one stock. They share a pool of 10 database connections with the rest of the shop, such as its home page.",
+		Intro:  "10 buyers contend for one row. They share a pool of 10 database connections with the rest of the shop, including its home page.",
 		Broken: "wait in the database", Fixed: "wait in Redis",
 	},
 }
@@ -100,14 +100,14 @@ const (
 const reproduceLimit = time.Minute
 
 // errTooSlow says that a TTL ran out before the machine reached the step that needs the lock.
-var errTooSlow = errors.New("the machine is too busy: a lock expired before its step")
+var errTooSlow = errors.New("the machine is too busy: a lock expired too early")
 
 // Reproduce runs one of [Failures] on servers and storage of its own, which it removes before
 // it returns. The workers are not affected. A run takes up to a few seconds.
 func (d *Demo) Reproduce(ctx context.Context, name string, fixed bool) (Trace, error) {
 	i := slices.IndexFunc(Failures, func(f Failure) bool { return f.Name == name })
 	if i < 0 {
-		return Trace{}, fmt.Errorf("there is no failure of that name; use %s", listed(Failures, func(f Failure) string { return f.Name }))
+		return Trace{}, fmt.Errorf("unknown failure; use %s", listed(Failures, func(f Failure) string { return f.Name }))
 	}
 	// Stop takes this lock too, so it returns only when the servers of the run are gone.
 	d.switching.Lock()

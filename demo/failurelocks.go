@@ -58,7 +58,7 @@ func (s *shop) sellTwice(first, second *seller) {
 	s.step(first.lane, storageLane, "%s sells a phone and writes stock %d.", first.name, wrote)
 	wrote, _ = s.sell(second)
 	s.set(second.lane, LaneHarm, fmt.Sprint("write ", wrote))
-	s.step(second.lane, storageLane, "%s sells a phone and also writes stock %d, over %s's update.", second.name, wrote, first.name)
+	s.step(second.lane, storageLane, "%s sells a phone and also writes stock %d, overwriting %s's update.", second.name, wrote, first.name)
 }
 
 func playNodeLoss(ctx context.Context, r *recorder) error {
@@ -75,7 +75,7 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 
 	s.do(nodes[0].Kill)
 	s.await("xA")
-	s.step("", "", "n1 dies. No replica replaces it, and 4 nodes still store A's lock.")
+	s.step("", "", "n1 dies. There is no failover, and 4 nodes still have A's lock.")
 
 	s.do(func() error {
 		if err := s.tryLock(b, shopTTL); !errors.Is(err, lockcore.ErrNotAcquired) {
@@ -83,7 +83,7 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 		}
 		return nil
 	})
-	s.set(b.lane, LaneIdle, "waits")
+	s.set(b.lane, LaneIdle, "waiting")
 	s.step(b.lane, "n2-n5", "B needs 3 of 5 nodes and gets none, so it waits.")
 
 	wrote, _ := s.sell(a)
@@ -127,7 +127,7 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.await("?--")
 	s.set("n3", LaneIdle, "expired")
-	s.step("", "", "n3 expires the key early. By A's clock the lock is valid for %d ms more.", s.validity(a))
+	s.step("", "", "n3 expires the key early. By A's clock, the lock still has %d ms left.", s.validity(a))
 
 	s.acquire(b, shopTTL)
 	s.await("?BB")
@@ -168,12 +168,12 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 	stock := s.readStock(a)
 	s.validity(a)
 	s.set(a.lane, LaneHolds, fmt.Sprint("read ", stock))
-	s.step(a.lane, storageLane, "A reads stock %d%s.%s", stock, s.withToken(a), ifFixed(" The storage keeps the highest token."))
+	s.step(a.lane, storageLane, "A reads stock %d%s.%s", stock, s.withToken(a), ifFixed(" The storage records the highest token."))
 
 	s.await("-")
 	s.set(service, LaneIdle, "expired")
 	s.set(a.lane, LanePaused, "paused")
-	s.step("", "", "A is paused, as by a long garbage collection. Its lock expires.")
+	s.step("", "", "A is paused, as in a long GC pause. Its lock expires.")
 
 	s.acquire(b, shopTTL)
 	s.await("B")
@@ -189,7 +189,7 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 		return s.conclude(fencingLesson)
 	}
 	s.set(a.lane, LaneHarm, fmt.Sprint("write ", wrote))
-	s.step(a.lane, storageLane, "A resumes, sells a phone and also writes stock %d, over B's update.", wrote)
+	s.step(a.lane, storageLane, "A resumes, sells a phone and writes stock %d, overwriting B's update.", wrote)
 	return s.conclude("No lock can stop a paused holder's write. Only the storage can reject it.")
 }
 
@@ -213,7 +213,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	setNX := func(k *seller, ttl time.Duration) {
 		s.do(func() error {
 			granted, err := k.nodes[0].Client().SetNX(ctx, key, k.name, ttl).Result()
-			if s.set(k.lane, LaneIdle, "waits"); granted {
+			if s.set(k.lane, LaneIdle, "waiting"); granted {
 				s.set(k.lane, LaneHolds, "acquired")
 			}
 			return err
@@ -239,23 +239,23 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	setNX(b, shopTTL)
 	s.await("B")
 	s.set(a.lane, LaneIdle, "overdue")
-	s.step(b.lane, service, "A's lock expires while A works. B acquires it and reads stock %d.", s.readStock(b))
+	s.step(b.lane, service, "A's lock expires while A is working. B acquires it and reads stock %d.", s.readStock(b))
 
 	deleted := release(a)
 	if !fixed {
-		r.trace.Code = "DEL " + key + "  -- deletes the lock, whichever client holds it"
+		r.trace.Code = "DEL " + key + "  -- deletes the lock, no matter which client holds it"
 		s.await("-")
 		s.set(a.lane, LaneHarm, "DEL")
 		s.set(b.lane, LaneHarm, "no lock")
-		s.step(a.lane, service, "A finishes and sends DEL. The reply is %d: it has deleted B's lock.", deleted)
+		s.step(a.lane, service, "A finishes and sends DEL. The reply is %d: it deleted B's lock.", deleted)
 
 		setNX(c, shopTTL)
 		s.await("C")
 		s.set(a.lane, LaneIdle, "")
-		s.step(c.lane, service, "C acquires the lock and reads stock %d while B still works.", s.readStock(c))
+		s.step(c.lane, service, "C acquires the lock and reads stock %d while B is still working.", s.readStock(c))
 
 		s.sellTwice(c, b)
-		return s.conclude("A release must check whose lock it deletes.")
+		return s.conclude("A client must check that it still holds a lock before deleting it.")
 	}
 	r.trace.Code = compareAndDelete
 	s.await("B")

@@ -60,7 +60,7 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 		}
 	})
 	s.until(locked.Load)
-	s.set(holderLane, LaneHolds, "has lock")
+	s.set(holderLane, LaneHolds, "holding")
 	if s.showPool(); fixed {
 		s.step(holderLane, poolLane, "Buyer 1 acquires a Redis lock, then a connection. Its payment is slow.")
 	} else {
@@ -72,11 +72,11 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 		s.buy(i, func() {})
 	}
 	s.until(func() bool { return s.inUse() == poolSize || s.queued.Load() == poolSize-1 })
-	s.set(waitersLane, LaneIdle, "wait")
+	s.set(waitersLane, LaneIdle, "waiting")
 	if s.showPool(); fixed {
 		s.step("", "", "9 more buyers wait for the lock in Redis, without a database connection.")
 	} else {
-		s.step(waitersLane, poolLane, "9 more buyers wait for the lock in the database. Each keeps a connection.")
+		s.step(waitersLane, poolLane, "9 more buyers wait for the lock in the database. Each holds a connection.")
 	}
 	r.trace.Damaged = !s.viewPage()
 
@@ -88,14 +88,14 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 	s.set(holderLane, LaneIdle, "done")
 	s.set(waitersLane, LaneIdle, "done")
 	s.showPool()
-	s.step("", "", "Buyer 1 commits. The others buy in turn, and all connections are free.")
+	s.step("", "", "Buyer 1 commits. The others buy in turn and release their connections.")
 	s.viewPage()
 
 	s.do(func() error {
 		books, err := s.store.Audit(ctx, 0)
 		r.trace.Result = fmt.Sprintf("%d sold, and the home page stayed up. Only the holder needs a connection.", books.Entries)
 		if r.trace.Damaged {
-			r.trace.Result = fmt.Sprintf("%d sold, but the home page was down. Waiting for a database lock takes a connection from everything else.", books.Entries)
+			r.trace.Result = fmt.Sprintf("%d sold, but the home page was down. Every client waiting for a database lock ties up a connection.", books.Entries)
 		}
 		return err
 	})

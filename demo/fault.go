@@ -64,7 +64,7 @@ var connected = []Mode{Advisory}
 var Faults = []FaultInfo{
 	{
 		Name: "kill", Key: "k", Target: OnNode, HealedBy: "restart", Random: true,
-		Does:           "kills a node, as kill -9 does",
+		Does:           "kills a node with SIGKILL",
 		VoidsExclusion: connected,
 		do:             onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
 	},
@@ -76,13 +76,13 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "empty", Key: "w", Target: OnNode, Rough: true,
-		Does:           "restarts a node without its data and locks",
+		Does:           "restarts a node, losing its data and locks",
 		VoidsExclusion: append([]Mode{ZooKeeper}, votes...), VoidsStore: []Mode{Single, Fenced, ZooKeeper},
 		do: onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
 	},
 	{
 		Name: "pause", Key: "p", Target: OnNode, HealedBy: "resume", Random: true,
-		Does: "pauses a node: it connects but does not reply",
+		Does: "freezes a node: connected, but no replies",
 		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
 	},
 	{
@@ -92,7 +92,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "cut", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
-		Does:           "cuts the link from all workers to a node",
+		Does:           "cuts a node off from all workers",
 		VoidsExclusion: connected,
 		do:             onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
 	},
@@ -108,13 +108,13 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "clock", Key: "c", Target: OnNode, Takes: true, By: 10 * time.Second, HealedBy: "heal", Rough: true,
-		Does:           "makes the clock of an embedded node jump",
+		Does:           "shifts an embedded node's clock",
 		VoidsExclusion: votes,
 		do:             onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
 	},
 	{
 		Name: "stop", Key: "g", Target: OnWorker, Takes: true, HealedBy: "wake", Rough: true,
-		Does: "pauses a holder past its TTL; then it writes",
+		Does: "pauses a holder past its TTL, before a write",
 		// Without a fence the store is as good as its last writer.
 		do: func(_ context.Context, d *Demo, target string, by time.Duration) error {
 			if by == 0 {
@@ -130,7 +130,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "crash", Key: "d", Target: OnWorker, Rough: true,
-		Does: "crashes a holder before it releases its lock",
+		Does: "crashes a worker while it holds a lock",
 		do: func(_ context.Context, d *Demo, target string, _ time.Duration) error {
 			return d.orderTo(target, order{crash: true, since: time.Now()})
 		},
@@ -143,7 +143,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "failover", Key: "f", Target: OnNothing, HealedBy: "rejoin", Rough: true,
-		Does:           "kills the primary, promotes a lagging replica",
+		Does:           "fails over to a lagging replica",
 		VoidsExclusion: []Mode{Replica},
 		do:             failover,
 	},
@@ -160,7 +160,7 @@ var Faults = []FaultInfo{
 	},
 }
 
-var errNoPair = errors.New("there is no Redis with a replica; change to the mode replica first")
+var errNoPair = errors.New("no replica is running; switch to replica mode first")
 
 // FindFault returns a fault by its name.
 func FindFault(name string) (FaultInfo, bool) {
@@ -187,7 +187,7 @@ type ActiveFault struct {
 func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration) error {
 	f, ok := FindFault(name)
 	if !ok {
-		return fmt.Errorf("there is no fault of that name; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
+		return fmt.Errorf("unknown fault; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
 	}
 	if err := d.checkTarget(f, target); err != nil {
 		return err
@@ -370,25 +370,25 @@ func (d *Demo) checkTarget(f FaultInfo, target string) error {
 			return memberRefuses(s.lab.Kind(), f.Name)
 		}
 		if r := d.presentRound(); n == nil && r != nil && len(r.members) > 0 {
-			return fmt.Errorf("the demo has no node of that name; %s has %s", r.mode.Service, strings.Join(slices.Sorted(slices.Values(r.members)), ", "))
+			return fmt.Errorf("unknown node; %s has %s", r.mode.Service, strings.Join(slices.Sorted(slices.Values(r.members)), ", "))
 		}
 		switch {
 		case n == nil:
-			return fmt.Errorf("the demo has no node of that name; %s is for one of n1 to n%d", f.Name, d.config.Nodes)
+			return fmt.Errorf("unknown node; %s applies to n1 to n%d", f.Name, d.config.Nodes)
 		case f.Name != "clock":
 		// One that cannot be done takes back no promise.
 		case d.config.Kind != lab.Embedded:
-			return fmt.Errorf("%s keeps its clock: %w", target, lab.ErrNoClock)
+			return fmt.Errorf("cannot set the clock of %s: %w", target, lab.ErrNoClock)
 		case n.State() != lab.Up:
-			return fmt.Errorf("%s is not up, so that its clock cannot be set; bring it back first", target)
+			return fmt.Errorf("cannot set the clock of %s: it is not up; restart or resume it first", target)
 		}
 	case OnWorker:
 		if target != Holder && d.worker(target) == nil {
-			return fmt.Errorf("the demo has no worker of that name; %s is for one of worker-1 to worker-%d, or %s", f.Name, d.present().workers, Holder)
+			return fmt.Errorf("unknown worker; %s applies to worker-1 to worker-%d, or %s", f.Name, d.present().workers, Holder)
 		}
 	case OnResource:
 		if names := d.present().names(); !slices.Contains(names, target) {
-			return fmt.Errorf("no worker locks a resource of that name; %s is for one such as %s", f.Name, names[0])
+			return fmt.Errorf("unknown resource; %s needs one that the workers lock, such as %s", f.Name, names[0])
 		}
 	default:
 		if target != "" {
@@ -402,11 +402,11 @@ func (d *Demo) checkTarget(f FaultInfo, target string) error {
 func memberRefuses(kind lab.Kind, fault string) error {
 	switch {
 	case fault == "clock":
-		return errors.New("only embedded Redis nodes have a clock of their own")
+		return errors.New("only embedded Redis nodes have their own clock")
 	case fault == "empty" && kind == lab.Etcd:
 		return lab.ErrNoWipe
 	case fault == "empty" && kind == lab.Postgres:
-		return errors.New("PostgreSQL loses its locks at every restart; use restart")
+		return errors.New("PostgreSQL loses its locks on every restart; use restart")
 	}
 	return nil
 }
@@ -458,7 +458,7 @@ func onNode(do func(ctx context.Context, n *lab.Node, by time.Duration) error) f
 func onLink(do func(l *lab.Link, by time.Duration)) func(context.Context, *Demo, string, time.Duration) error {
 	return func(_ context.Context, d *Demo, target string, by time.Duration) error {
 		if by < 0 {
-			return errors.New("a link cannot be faster than it is; give a duration above 0")
+			return errors.New("the delay must be greater than 0")
 		}
 		do(d.link(target), by)
 		return nil
@@ -545,7 +545,7 @@ func evict(ctx context.Context, d *Demo, target string, _ time.Duration) error {
 	var errs []error
 	servers := d.lockServers()
 	if len(servers) == 0 {
-		return errors.New("no node is up; bring one back first")
+		return errors.New("no node is up; restart or resume one first")
 	}
 	for _, n := range servers {
 		if err := n.Client().Del(ctx, key).Err(); err != nil {
@@ -566,7 +566,7 @@ func failover(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
 		return errNoPair
 	}
 	if _, replica := p.both(); replica.State() != lab.Up {
-		return errors.New("the replica is not up; rejoin first")
+		return errors.New("the replica is not up; use rejoin first")
 	}
 	m, err := p.fail(ctx, keysOf(d.present()))
 	switch {
@@ -575,7 +575,7 @@ func failover(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
 	case m.grant:
 		d.note("the replica was promoted without the key " + m.key + ", so a second worker can acquire that lock")
 	case m.key != "":
-		d.note("the replica was promoted without the release of " + m.key + ", so that lock is blocked until it expires")
+		d.note("the replica was promoted before the release of " + m.key + " reached it, so that lock is blocked until it expires")
 	}
 	return nil
 }

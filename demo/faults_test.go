@@ -367,12 +367,12 @@ func TestScriptErrors(t *testing.T) {
 		"1s kill n1\n2s":       "line 2",
 		"1s explode n1":        "kill, restart",
 		"1s kill":              "needs a node",
-		"1s kill n1 5s":        "a word too many",
+		"1s kill n1 5s":        "too many arguments",
 		"1s slow n1 fast":      "a duration",
-		"1s slow n1 -1s":       "above 0",
-		"-1s kill n1":          "the time",
-		"1s failover n1":       "a word too many",
-		"1s stop holder 1s 2s": "a word too many",
+		"1s slow n1 -1s":       "greater than 0",
+		"-1s kill n1":          "a time offset",
+		"1s failover n1":       "too many arguments",
+		"1s stop holder 1s 2s": "too many arguments",
 	} {
 		_, err := demo.ParseScript(text)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {

@@ -70,13 +70,13 @@ func (i ModeInfo) Locks() bool { return i.Lock || i.Service != "" }
 // Modes are all modes, in the order in which they tell a story.
 var Modes = []ModeInfo{
 	{Mode: None, Does: "no lock", Excludes: true},
-	{Mode: Naive, Does: "SETNX, then EXPIRE, then a plain DEL, on one Redis node", Lock: true, Excludes: true},
+	{Mode: Naive, Does: "SETNX, EXPIRE and a plain DEL on one Redis node", Lock: true, Excludes: true},
 	{Mode: Single, Does: "a lock on one Redis node", Lock: true, Excludes: true, PromisesExclusion: true},
-	{Mode: Replica, Does: "a lock on a Redis primary with an asynchronous replica", Lock: true, Excludes: true, PromisesExclusion: true},
-	{Mode: Redlock, Does: "Redlock: a lock on a quorum of the Redis nodes", Lock: true, Excludes: true, PromisesExclusion: true},
-	{Mode: Fenced, Does: "Redlock, and the database rejects stale fencing tokens", Lock: true, Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
-	{Mode: Optimistic, Does: "no lock; the database rejects a write if the row has changed", PromisesStore: true},
-	{Mode: Pessimistic, Does: "a row lock: SELECT … FOR UPDATE (SQLite: BEGIN IMMEDIATE)", Excludes: true, PromisesExclusion: true, PromisesStore: true},
+	{Mode: Replica, Does: "a lock on a Redis primary with an async replica", Lock: true, Excludes: true, PromisesExclusion: true},
+	{Mode: Redlock, Does: "Redlock: a lock on a quorum of Redis nodes", Lock: true, Excludes: true, PromisesExclusion: true},
+	{Mode: Fenced, Does: "Redlock, with fencing tokens", Lock: true, Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
+	{Mode: Optimistic, Does: "no lock; a version check rejects stale writes", PromisesStore: true},
+	{Mode: Pessimistic, Does: "SELECT … FOR UPDATE (SQLite: BEGIN IMMEDIATE)", Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: Advisory, Does: "a PostgreSQL advisory lock, with fencing tokens", Service: "PostgreSQL", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: Etcd, Does: "an etcd lock, with fencing tokens", Service: "etcd", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: ZooKeeper, Does: "a ZooKeeper lock, with fencing tokens", Service: "ZooKeeper", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
@@ -120,7 +120,7 @@ func (s Scenario) allows(m Mode) error {
 	if _, known := m.Info(); !known {
 		return fmt.Errorf("unknown mode; use %s", listed(s.Modes, func(m Mode) string { return string(m) }))
 	}
-	return fmt.Errorf("the scenario %s has no mode %s; use %s", s.Name, m, listed(s.Modes, func(m Mode) string { return string(m) }))
+	return fmt.Errorf("scenario %s does not support mode %s; use %s", s.Name, m, listed(s.Modes, func(m Mode) string { return string(m) }))
 }
 
 // listed writes "a, b or c".

@@ -112,7 +112,7 @@ func (p *pair) follow(ctx context.Context) error {
 	}
 	c := p.clients[replica].Client()
 	if err := c.Do(ctx, "REPLICAOF", host, port).Err(); err != nil {
-		return fmt.Errorf("%s cannot be made a replica: %w", replica.Name(), err)
+		return fmt.Errorf("cannot make %s a replica: %w", replica.Name(), err)
 	}
 	tick := time.NewTicker(lag)
 	defer tick.Stop()
@@ -143,7 +143,7 @@ func (p *pair) detach(ctx context.Context) error {
 	p.unfollow()
 	if _, replica := p.both(); p.lab.Kind() == lab.Process {
 		if err := p.clients[replica].Client().Do(ctx, "REPLICAOF", "NO", "ONE").Err(); err != nil {
-			return fmt.Errorf("%s cannot be promoted: %w", replica.Name(), err)
+			return fmt.Errorf("cannot promote %s: %w", replica.Name(), err)
 		}
 	}
 	return nil
@@ -226,7 +226,7 @@ func (p *pair) wait(ctx context.Context, ok func(ctx context.Context) bool) erro
 func (p *pair) rejoin(ctx context.Context) error {
 	primary, replica := p.both()
 	if primary.State() != lab.Up {
-		return fmt.Errorf("the primary, %s, is not up; bring it back first", primary.Name())
+		return fmt.Errorf("the primary, %s, is not up; restart or resume it first", primary.Name())
 	}
 	if replica.State() == lab.Up && p.copying != nil {
 		return nil
@@ -334,7 +334,7 @@ func (d *Demo) needPair(ctx context.Context) error {
 	}
 	p, err := startPair(ctx, d.config.Kind)
 	if err != nil {
-		return fmt.Errorf("the Redis with a replica does not start: %w", err)
+		return fmt.Errorf("cannot start the primary and replica: %w", err)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

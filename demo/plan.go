@@ -53,7 +53,7 @@ func (f faults) run(d *Demo) {
 			}
 			info, _ := FindFault(act.Fault)
 			if info.Target == OnNothing && r.mode.Mode != Replica {
-				d.note(act.String() + " is skipped: only the mode replica has a replica")
+				d.note(act.String() + " skipped: it requires replica mode")
 				continue
 			}
 			if r.mode.Mode == Replica && act.Target == nodeName(0) {
@@ -61,7 +61,7 @@ func (f faults) run(d *Demo) {
 			}
 			if i := slices.IndexFunc(d.lab.Nodes(), func(n *lab.Node) bool { return n.Name() == act.Target }); i >= 0 && r.servers != nil {
 				if i >= len(r.members) {
-					d.note(act.String() + " is skipped: the demo has started no such node of " + r.mode.Service)
+					d.note(act.String() + " skipped: the demo did not start that " + r.mode.Service + " node")
 					continue
 				}
 				act.Target = r.members[i]
@@ -78,7 +78,7 @@ func (f faults) run(d *Demo) {
 func (d *Demo) perform(act Act) bool {
 	f, _ := FindFault(act.Fault)
 	if err := d.checkTarget(f, act.Target); err != nil {
-		d.note(act.String() + " is skipped: " + err.Error())
+		d.note(act.String() + " skipped: " + err.Error())
 		return false
 	}
 	return d.Inject(d.life, act.Fault, act.Target, act.By) == nil

@@ -143,7 +143,7 @@ func (d *Demo) noteOutage() {
 	}
 	if len(ill) > 0 && r.servers != nil && well >= need {
 		r.count(func(t *tally) {
-			t.outage = cmp.Or(t.outage, fmt.Sprintf("its member %s %s", last.Target, ailments[last.Name]))
+			t.outage = cmp.Or(t.outage, fmt.Sprintf("cluster member %s %s", last.Target, ailments[last.Name]))
 		})
 	}
 	if len(ill) == 0 || only == "" && well >= need {
@@ -151,7 +151,7 @@ func (d *Demo) noteOutage() {
 	}
 	why := fmt.Sprintf("its only node, %s, %s", only, ailments[last.Name])
 	if only == "" {
-		why = fmt.Sprintf("it needs %d of %d nodes and has %d, since %s %s", need, nodes, well, last.Target, ailments[last.Name])
+		why = fmt.Sprintf("needs %d of %d nodes but has %d, because %s %s", need, nodes, well, last.Target, ailments[last.Name])
 	}
 	r.count(func(t *tally) {
 		if last.Name == "slow" {

@@ -175,7 +175,7 @@ func (d *Demo) endRound(ctx context.Context) *round {
 	r.cancel()
 	r.turns.Wait()
 	if err := d.audit(ctx, r); err != nil {
-		d.note("the database could not be audited: " + err.Error())
+		d.note("cannot audit the database: " + err.Error())
 	}
 	r.count(func(t *tally) {
 		t.ran += r.now().Sub(r.started)

@@ -55,7 +55,7 @@ func (s Sale) Oversold() int64 { return max(0, s.Sold-s.Phones) }
 func (s Sale) Verdict() (word, why string) {
 	switch {
 	case s.Stuck:
-		return "STUCK", "crash left a lock, no TTL"
+		return "STUCK", "orphaned lock with no TTL"
 	case s.Oversold() > 0 && s.Race.Paused:
 		return "OVERSOLD", "paused holder, no fencing"
 	case s.Oversold() > 0:

@@ -86,7 +86,7 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
 	},
 	{
-		Name: "flash-sale", Does: "100 phones go on sale at 5,000 requests/s; the shop restocks when they are sold out",
+		Name: "flash-sale", Does: "100 phones go on sale at 5,000 requests/s; the shop restocks when they sell out",
 		Right: "exactly 100 phones are sold", Modes: saleModes, Workers: 12, Resources: 1, Rate: saleRate, TTL: time.Second, first: phones,
 		Weather: "after order 30 a holder pauses for longer than the TTL, then writes; after order 80 a holder crashes",
 		item:    numbered("sale:phone"), job: buy,
@@ -113,7 +113,7 @@ var Scenarios = []Scenario{
 	},
 	{
 		Name: "cost", Does: "lock throughput: each worker acquires and releases its own lock as fast as it can",
-		Right: "more ops/s than the flash sale has requests", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
+		Right: "ops/s above the flash sale's request rate", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
 		needed: saleRate, item: numbered("shelf"), job: touch,
 	},
 }

@@ -95,14 +95,14 @@ func namesWorker(target string) bool { return target == Holder || strings.HasPre
 
 func parseAct(words []string) (a Act, err error) {
 	if a.At, words, err = typed.LeadingDuration(words); err != nil || a.At < 0 {
-		return a, errors.New("it starts with the time since the start, such as 5s, and has spaces between its words")
+		return a, errors.New("expected a time offset such as 5s, followed by space-separated fields")
 	}
 	if len(words) == 0 {
-		return a, errors.New("a time is followed by a fault")
+		return a, errors.New("expected a fault after the time")
 	}
 	f, ok := FindFault(strings.ToLower(words[0]))
 	if !ok {
-		return a, fmt.Errorf("there is no such fault; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
+		return a, fmt.Errorf("unknown fault; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
 	}
 	rest := words[1:]
 	if name, ok := workerFaults[f.Name]; ok && len(rest) > 0 && namesWorker(strings.ToLower(rest[0])) {
@@ -123,11 +123,11 @@ func parseAct(words []string) (a Act, err error) {
 			return a, fmt.Errorf("%s takes a duration, such as 10s", f.Name)
 		}
 		if a.By < 0 && f.Name != "clock" {
-			return a, fmt.Errorf("%s takes a duration above 0", f.Name)
+			return a, fmt.Errorf("%s needs a duration greater than 0", f.Name)
 		}
 	}
 	if len(rest) > 0 {
-		return a, fmt.Errorf("there is a word too many after %s", f.Name)
+		return a, fmt.Errorf("too many arguments for %s", f.Name)
 	}
 	return a, nil
 }

@@ -52,7 +52,7 @@ func (c Config) CheckURLs() error {
 		case err != nil:
 			return fmt.Errorf("--%s: %w", m, err)
 		case u.Scheme != scheme:
-			return fmt.Errorf("--%s: the URL must begin with %s:// or %[2]ss://", m, scheme)
+			return fmt.Errorf("--%s: the URL must start with %s:// or %[2]ss://", m, scheme)
 		}
 	}
 	return nil
@@ -67,7 +67,7 @@ func (c Config) NeedsProgram(m Mode) bool {
 func (c Config) lacks(m Mode) error {
 	if m = m.Base(); c.NeedsProgram(m) {
 		if err := lab.Installed(serverKinds[m].kind); err != nil {
-			return fmt.Errorf("%w; or name a running server with %s", err, serverKinds[m].option)
+			return fmt.Errorf("%w; or specify a running server with %s", err, serverKinds[m].option)
 		}
 	}
 	return nil
@@ -120,7 +120,7 @@ func (d *Demo) needServers(ctx context.Context, m Mode) (s *servers, err error) 
 		if s.lab != nil {
 			return nil, oneline.Join(err, s.lab.Close())
 		}
-		return nil, fmt.Errorf("the server of %s cannot be used: %w", serverKinds[m].option, err)
+		return nil, fmt.Errorf("cannot use the server given with %s: %w", serverKinds[m].option, err)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -135,7 +135,7 @@ func (s *servers) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), servicePatience)
 	defer cancel()
 	if err := s.Clean(ctx); err != nil {
-		return fmt.Errorf("%s could not be removed from the server, remove it by hand: %w", s.space, err)
+		return fmt.Errorf("cannot remove %s from the server; remove it manually: %w", s.space, err)
 	}
 	return nil
 }

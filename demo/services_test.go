@@ -103,7 +103,7 @@ func TestRunningEtcdIsLeftAsItWas(t *testing.T) {
 		Faults: "0s kill n1; 0s crash holder",
 	})
 	s := until(t, d, "a lock that is left behind", func(s demo.Status) bool { return s.Table[0].Died > 0 })
-	if len(s.Members) > 0 || !strings.Contains(s.Events[0].Text, "kill n1 is skipped") {
+	if len(s.Members) > 0 || !strings.Contains(s.Events[0].Text, "kill n1 skipped") {
 		t.Errorf("members %v, events %v", s.Members, s.Events)
 	}
 	finish(t, d)

@@ -200,7 +200,7 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 	}
 	if a.Validity > 0 {
 		if latest.Before(start) || earliest.After(lastSent(hooks).Add(time.Millisecond)) {
-			return Acquisition{}, fmt.Errorf("the lock core's validity of %v is not TTL - elapsed - drift; has the clock been set?", a.Validity)
+			return Acquisition{}, fmt.Errorf("the validity of %v does not equal TTL - elapsed - drift; did the system clock change?", a.Validity)
 		}
 		start = earliest
 	}
@@ -337,7 +337,7 @@ func (t roundTrip) since(start time.Time, name string) Request {
 	case code == "2" || code == "3":
 		r.Result = resultQuarantined
 	default:
-		r.Result = "not ours"
+		r.Result = "not holder"
 	}
 	return r
 }

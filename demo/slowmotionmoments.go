@@ -59,39 +59,39 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 	}
 	replies := slices.SortedStableFunc(slices.Values(a.Requests), func(x, y Request) int { return cmp.Compare(x.Done, y.Done) })
 	add(0, "Alice reads the start time from her own clock.")
-	add(replies[0].Done*2/3, "Alice asks all nodes at once to store her token if the key is free (NX), and to delete it after the TTL (PX).")
+	add(replies[0].Done*2/3, "Alice sends SET to all nodes in parallel: store her token if the key does not exist (NX), with a TTL (PX).")
 	votes := 0
 	for ; len(replies) > 0 && votes < need; replies = replies[1:] {
 		switch r := replies[0]; {
 		case r.OK && votes+1 == need && a.Validity > 0:
 			votes++
-			add(max(r.Done, a.Elapsed), "This OK makes %d of %d: a quorum. Alice reads her clock again, and waits for no other node.", need, of)
+			add(max(r.Done, a.Elapsed), "This OK makes %d of %d: a quorum. Alice reads her clock again and does not wait for the rest.", need, of)
 		case r.OK:
 			votes++
-			add(r.Done, "A node has stored the key and replies OK: vote %d of the %d that she needs.", votes, need)
+			add(r.Done, "A node stores the key and replies OK: vote %d of the %d she needs.", votes, need)
 		case len(replies) > 1 && replies[1].Result == r.Result: // one event with the next
 		case r.Result == resultTimeout:
-			add(r.Done, "A node that does not reply within the timeout gives no vote. The timeout is far shorter than the TTL.")
+			add(r.Done, "A node that times out does not count as a vote. The timeout is much shorter than the TTL.")
 		case r.Replied:
-			add(r.Done, "A node that is in quarantine, or stores another client's token, gives no vote.")
+			add(r.Done, "A node that is quarantined or has another client's token does not vote for her.")
 		default:
-			add(r.Done, "A node that cannot be reached gives no vote.")
+			add(r.Done, "An unreachable node cannot vote.")
 		}
 	}
 	if a.Validity > 0 {
 		if len(replies) > 0 {
-			add(lastDone(replies), "The other nodes reply or fail in the background. That changes nothing: she has her quorum.")
+			add(lastDone(replies), "The other nodes reply or fail in the background. She already has a quorum.")
 		}
 		a.Decided = true
-		add(0, "Alice holds the lock, but for less than the TTL. She must finish her work or renew the lock within this validity.")
+		add(0, "Alice holds the lock, but for less than the TTL. She must finish her work or renew the lock within the validity time.")
 		return lines, moments
 	}
 	a.Decided = true
-	add(a.Elapsed, "Without a quorum in time the attempt has failed. Alice does not enter the critical section.")
-	to := "all nodes"
+	add(a.Elapsed, "The attempt fails: no quorum was reached in time. Alice does not enter the critical section.")
+	to := "every node"
 	if slices.ContainsFunc(a.Releases, func(r Request) bool { return r.Result == "" }) {
-		to = "each node that did not refuse"
+		to = "every node that did not reject her"
 	}
-	add(lastDone(a.Releases), "She sends a release to %s, even without a reply: a node may have stored the key although its reply was lost.", to)
+	add(lastDone(a.Releases), "She sends a release to %s, even without a reply: the key may have been stored and the reply lost.", to)
 	return lines, moments
 }

@@ -8,66 +8,66 @@ var Steps = []Step{
 	},
 	{
 		Name: "refuse", Title: "Mutual exclusion", main: 0, do: showRefusal,
-		Text: "Only the holder may run the code that the lock protects, the critical section. A node votes for one client at a time, and two quorums would take six votes of five. So while Alice has a quorum, Bob cannot have one.",
+		Text: "Only the holder may run the code that the lock protects, the critical section. A node votes for one client at a time, and two quorums would need six votes out of five. While Alice has a quorum, Bob cannot have one.",
 	},
 	{
 		Name: "ttl", Title: "A lock expires: the TTL", main: 0, do: showLease,
-		Text: "Every lock has a time to live, the TTL. Each node counts it down and then deletes the key. So a holder that never comes back cannot block the others for ever.",
+		Text: "Every lock has a time to live, the TTL. Each node counts it down and then deletes the key. This keeps a crashed holder from blocking other clients forever.",
 	},
 	{
 		Name: "watchdog", Title: "The watchdog renews it", main: 1, do: showRenewal,
-		Text: "Work may take longer than the TTL. So a timer in Alice's program, the watchdog, resets the TTL whenever a third of it has passed. That shows that her program runs, not that her work makes progress.",
+		Text: "Work may take longer than the TTL, so a timer in Alice's program, the watchdog, resets the TTL whenever a third of it has passed. This shows that her program is running, not that it is making progress.",
 	},
 	{
 		Name: "dead-holder", Title: "A holder is cut off", main: 0, do: showDeadHolder,
-		Text: "Alice's machine is cut off in the critical section. The nodes cannot tell whether she has crashed or is only unreachable. They need not know: her lock expires, and Bob acquires it.",
+		Text: "Alice's machine is cut off in the critical section. The nodes cannot tell whether she has crashed or is just unreachable. Either way, her lock expires and Bob acquires it.",
 	},
 	{
 		Name: "minority", Title: "Two nodes fail", main: 1, do: showMinority,
-		Text: "Two of the five nodes are killed. Three are still a quorum, so the lock stays held and other locks can be acquired. That is why a lock needs a majority of the votes and not all of them.",
+		Text: "Two of the five nodes are killed. Three are still a quorum, so the lock stays held and other locks can be acquired. That is why a lock needs a majority of the votes rather than all of them.",
 	},
 	{
 		Name: "no-quorum", Title: "Three nodes fail", main: 1, do: showNoQuorum,
-		Text: "Three nodes are killed. Two are no quorum: no lock is acquired or renewed. The holder is told before her keys expire, but only if her program runs and the clocks keep the same rate. Later steps break both.",
+		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps break both.",
 	},
 	{
 		Name: "late-votes", Title: "A failed attempt", main: 6, do: showFailedAttempt,
-		Text: "Three of the nodes do not reply to Alice in time. Her two votes are no lock, but two nodes now store her key. So every failed attempt ends with a release.",
+		Text: "Three nodes do not reply to Alice in time. Two votes are not a quorum, but two nodes now have her key, so every failed attempt ends with a release.",
 	},
 	{
 		Name: "failover", Title: "Failover: why not one Redis", main: 3, do: showFailover,
-		Text: "One Redis could keep the lock, with a replica that takes over when it fails: a failover. But the primary replies OK before the replica has a copy. This is why Redlock, the algorithm of this tour, uses independent nodes.",
+		Text: "One Redis could store the lock, with a replica that takes over when it fails: a failover. But the primary replies OK before the replica has a copy. This is why Redlock, the algorithm in this tour, uses independent nodes.",
 	},
 	{
 		Name: "empty-node", Title: "A node loses its data", main: 2, do: showEmptyNode,
-		Text: "A quorum excludes others only while the nodes keep their keys. A node that restarts without its data can vote a second time. dlock's guard against that is turned off for this step.",
+		Text: "A quorum guarantees mutual exclusion only while the nodes keep their keys. A node that restarts without its data can vote a second time. dlock's protection against this is disabled for this step.",
 	},
 	{
-		Name: "quarantine", Title: "What helps: a quarantine", main: 2, do: showQuarantine,
-		Text: "The same, with the guard on, as it is outside the demo. A node that has lost its data does not vote until all locks that it may have lost have expired: a quarantine.",
+		Name: "quarantine", Title: "The fix: quarantine", main: 2, do: showQuarantine,
+		Text: "The same failure with the protection enabled, as it is outside the demo. A node that has lost its data is quarantined: it does not vote until every lock it may have lost has expired.",
 	},
 	{
 		Name: "clock-jump", Title: "A clock jumps", main: 2, do: showClockJump,
-		Text: "Each node expires a key by its own clock. If that clock is set forward, the key expires early and the holder does not know. No quarantine helps: the node has lost no data.",
+		Text: "Each node expires a key by its own clock. If that clock is set forward, the key expires early without the holder noticing. Quarantine does not help: the node has lost no data.",
 	},
 	{
 		Name: "two-steps", Title: "SETNX and then EXPIRE", main: 0, do: showTwoSteps,
-		Text: "Mallory writes her own lock on one Redis, with two commands: SETNX stores her name if the key is free, and EXPIRE then sets the TTL. She crashes between the two.",
+		Text: "Mallory writes her own lock on one Redis, with two commands: SETNX stores her name if the key does not exist, and EXPIRE then sets the TTL. She crashes between the two.",
 	},
 	{
 		Name: "bare-del", Title: "Release with a plain DEL", main: 1, do: showBareDel,
-		Text: "Mallory releases her lock with DEL, which deletes whatever is stored. But her work took longer than her TTL. Then Alice is just as late, with a release that compares the stored token before it deletes.",
+		Text: "Mallory releases her lock with DEL, which deletes whatever is stored. But her work took longer than her TTL. Alice then releases late too, but compares the stored token before deleting.",
 	},
 	{
 		Name: "paused-holder", Title: "A holder is paused", main: 2, do: showPausedHolder,
-		Text: "The lock protects a stock of phones in a database, the store. Alice reads the stock. Then her whole program is paused, by a garbage collection say, for longer than the TTL. No lock can prevent what follows.",
+		Text: "The lock protects the phone stock in a database (the store). Alice reads the stock. Then her whole program pauses for longer than the TTL, as in a long GC pause. No lock can prevent what happens next.",
 	},
 	{
-		Name: "fence", Title: "What helps: a fencing token", main: 2, do: showFence,
-		Text: "Each new holder gets a higher number, its fencing token, and sends it with every read and write. The store keeps the highest it has seen and rejects a lower one. Redlock as published has no fencing tokens: dlock adds them.",
+		Name: "fence", Title: "The fix: fencing tokens", main: 2, do: showFence,
+		Text: "Each new holder gets a higher number, its fencing token, and sends it with every read and write. The store records the highest token and rejects lower ones. Standard Redlock has no fencing tokens; dlock adds them.",
 	},
 	{
 		Name: "summary", Title: "Summary", main: 2, do: showSummary,
-		Text: "The quorum decides who holds the lock. The TTL frees the lock when its holder is gone. The fencing token protects the data when two clients both believe that they hold the lock, provided that the store checks it.",
+		Text: "The quorum decides who holds the lock. The TTL releases the lock when its holder is gone. The fencing token protects the data when two clients both believe that they hold the lock, provided that the store checks it.",
 	},
 }

@@ -172,7 +172,7 @@ func (t *Tour) Do(ctx context.Context, step int) (Seen, error) {
 		}
 	}
 	if err != nil {
-		err = fmt.Errorf("step %d of the tour, %s: %w", step+1, Steps[step].Name, err)
+		err = fmt.Errorf("tour step %d (%s): %w", step+1, Steps[step].Name, err)
 	}
 	t.tell(func(s *TourStatus) { s.Running, s.Err = false, err })
 	return t.Status().Seen, err

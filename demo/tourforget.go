@@ -30,8 +30,8 @@ func (s *stage) secondHolder(ctx context.Context, hers *lockcore.Lock) error {
 	if !hers.Valid() {
 		return fmt.Errorf("%w: two holders at once", errMissed)
 	}
-	s.plays(Role{Name: "alice", Does: "HOLDS " + s.resource, Note: "so she believes: her validity has not ended", Harm: true})
-	s.plays(Role{Name: "bob", Does: "HOLDS " + s.resource, Note: "both work at once", Harm: true})
+	s.plays(Role{Name: "alice", Does: "HOLDS " + s.resource, Note: "she assumes her lock is still valid", Harm: true})
+	s.plays(Role{Name: "bob", Does: "HOLDS " + s.resource, Note: "both are in the critical section", Harm: true})
 	return nil
 }
 
@@ -51,7 +51,7 @@ func showFailover(ctx context.Context, s *stage) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := s.say(ctx, "aa", "Usually the replica soon has a copy of Alice's lock."); err != nil {
+	if err := s.say(ctx, "aa", "Normally, Alice's lock reaches the replica almost at once."); err != nil {
 		return err
 	}
 	if err := s.giveUp(ctx, first); err != nil {
@@ -67,19 +67,19 @@ func showFailover(ctx context.Context, s *stage) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := s.say(ctx, "a-", "The next time she acquires it, the copy has not arrived yet."); err != nil {
+	if err := s.say(ctx, "a-", "The next time she acquires it, replication is lagging."); err != nil {
 		return err
 	}
 	if err := primary.Kill(); err != nil {
 		return err
 	}
-	if err := s.say(ctx, "--", "The primary fails. The replica takes over and knows of no lock."); err != nil {
+	if err := s.say(ctx, "--", "The primary fails. The replica is promoted without her lock."); err != nil {
 		return err
 	}
 	if err := s.secondHolder(ctx, lock); err != nil {
 		return err
 	}
-	return s.say(ctx, "-b", "Bob asks the replica and gets the lock: the failover made two holders.")
+	return s.say(ctx, "-b", "Bob acquires the lock on the new primary. There are now two holders.")
 }
 
 // emptied has Alice hold the lock with three votes, of which n3 then loses one.
@@ -94,7 +94,7 @@ func (s *stage) emptied(ctx context.Context, lease time.Duration) (*lockcore.Loc
 	if err := s.nodes[2].Restart(ctx, true); err != nil {
 		return nil, err
 	}
-	s.holds("alice", "she does not know that a vote is gone")
+	s.holds("alice", "unaware that she has lost a vote")
 	return lock, s.say(ctx, "aa---", "n3 crashes and restarts empty. It has lost her key.")
 }
 
@@ -106,7 +106,7 @@ func showEmptyNode(ctx context.Context, s *stage) error {
 	if err := s.secondHolder(ctx, lock); err != nil {
 		return err
 	}
-	return s.say(ctx, "aabbb", "Bob gets n3, n4 and n5, also a quorum. The lock has two holders.")
+	return s.say(ctx, "aabbb", "Bob locks n3, n4 and n5, also a quorum. The lock has two holders.")
 }
 
 func showQuarantine(ctx context.Context, s *stage) error {
@@ -132,9 +132,9 @@ func showQuarantine(ctx context.Context, s *stage) error {
 	if err := oneline.Join(s.refused(ctx), lock.Err()); err != nil {
 		return err
 	}
-	s.holds("alice", "her validity has not ended")
-	s.is("bob", "IS REJECTED", "he cannot win a quorum")
-	return s.say(ctx, "aaq--", "Bob asks. n3 is found empty and abstains. n4 and n5 are too few, so he releases them.")
+	s.holds("alice", "her lock is still valid")
+	s.is("bob", "IS REJECTED", "he cannot reach a quorum")
+	return s.say(ctx, "aaq--", "Bob tries. n3 is empty, so it is quarantined. n4 and n5 are not a quorum, so he releases them.")
 }
 
 func showClockJump(ctx context.Context, s *stage) error {
@@ -150,18 +150,18 @@ func showClockJump(ctx context.Context, s *stage) error {
 	case err == nil:
 		s.undo = append(s.undo, func() { _ = n3.JumpClock(-time.Minute) }) // nothing kills n3 in this step
 	case errors.Is(err, lab.ErrNoClock):
-		how = "n3 has this machine's clock, so the tour takes a minute off the TTL there, as a jump would"
+		how = "n3 uses the system clock, so the tour simulates a jump by cutting its TTL by a minute"
 		err = n3.client.PExpire(ctx, s.key(), longLease-time.Minute).Err()
 	}
 	if err != nil {
 		return err
 	}
-	s.holds("alice", "she does not know that a vote is gone")
-	if err := s.say(ctx, "aa---", "%s. On n3 her key has expired.", how); err != nil {
+	s.holds("alice", "unaware that she has lost a vote")
+	if err := s.say(ctx, "aa---", "%s. Her key on n3 expires.", how); err != nil {
 		return err
 	}
 	if err := s.secondHolder(ctx, lock); err != nil {
 		return err
 	}
-	return s.say(ctx, "aabbb", "Bob gets n3, n4 and n5: two holders. What protects the data then is the fencing token, at the end of this tour.")
+	return s.say(ctx, "aabbb", "Bob locks n3, n4 and n5: two holders. Fencing tokens, shown at the end of the tour, protect the data in this case.")
 }

@@ -27,23 +27,23 @@ func showTwoSteps(ctx context.Context, s *stage) error {
 		return err
 	}
 	if got, err := server.SetNX(ctx, s.key(), "bob", longLease).Result(); err != nil || got {
-		return oneline.Join(errors.New("bob was not refused"), err)
+		return oneline.Join(errors.New("bob was not rejected"), err)
 	}
-	s.is("mallory", "HAS CRASHED", "she never sent EXPIRE")
-	s.plays(Role{Name: "bob", Does: "IS REJECTED", Note: "until the key is deleted by hand", Harm: true})
-	if err := s.say(ctx, "m", "The lock has no TTL. It never expires, and Bob is blocked for ever."); err != nil {
+	s.is("mallory", "CRASHED", "she never sent EXPIRE")
+	s.plays(Role{Name: "bob", Does: "REJECTED", Note: "until the key is deleted manually", Harm: true})
+	if err := s.say(ctx, "m", "The lock has no TTL. It never expires, and Bob is blocked forever."); err != nil {
 		return err
 	}
 	s.resource = "tour:invoice"
 	if err := server.Do(ctx, "SET", s.key(), "mallory", "NX", "PX", s.lease.Milliseconds()).Err(); err != nil {
 		return err
 	}
-	s.is("mallory", "HAS CRASHED", "but her lock has a TTL")
-	s.is("bob", "does nothing yet", "")
-	if err := s.say(ctx, "m", "Again, with one command that does both: SET key value NX PX ttl."); err != nil {
+	s.is("mallory", "CRASHED", "but her lock has a TTL")
+	s.is("bob", "idle", "")
+	if err := s.say(ctx, "m", "Now with one atomic command: SET key value NX PX ttl."); err != nil {
 		return err
 	}
-	return s.say(ctx, "-", "This lock expires, whenever Mallory crashes.")
+	return s.say(ctx, "-", "This lock expires no matter when Mallory crashes.")
 }
 
 func showBareDel(ctx context.Context, s *stage) error {
@@ -54,7 +54,7 @@ func showBareDel(ctx context.Context, s *stage) error {
 	if err := s.until(ctx, "bob's turn", func() bool { return server.SetNX(ctx, s.key(), "bob", longLease).Val() }); err != nil {
 		return err
 	}
-	s.is("mallory", "STILL WORKS", "her lock has expired")
+	s.is("mallory", "STILL WORKING", "her lock has expired")
 	s.holds("bob", "")
 	if err := s.say(ctx, "b", "Mallory's lock has expired, and Bob has acquired it."); err != nil {
 		return err
@@ -62,9 +62,9 @@ func showBareDel(ctx context.Context, s *stage) error {
 	if err := server.Del(ctx, s.key()).Err(); err != nil {
 		return err
 	}
-	s.is("mallory", "IS DONE", "she sent DEL")
-	s.plays(Role{Name: "bob", Does: "WORKS WITHOUT A LOCK", Note: "and does not know it", Harm: true})
-	if err := s.say(ctx, "-", "Her DEL deletes Bob's lock. Any client can acquire it while he works."); err != nil {
+	s.is("mallory", "DONE", "she sent DEL")
+	s.plays(Role{Name: "bob", Does: "WORKING WITHOUT A LOCK", Note: "he has not noticed", Harm: true})
+	if err := s.say(ctx, "-", "Her DEL deletes Bob's lock. Any client can acquire it while he is working."); err != nil {
 		return err
 	}
 	s.roles[0].Name = "alice"
@@ -79,10 +79,10 @@ func showBareDel(ctx context.Context, s *stage) error {
 		return err
 	}
 	if err := lock.Release(ctx); !errors.Is(err, lockcore.ErrLost) {
-		return oneline.Join(errors.New("alice's late release did not say that the lock was lost"), err)
+		return oneline.Join(errors.New("alice's late release did not report the lock as lost"), err)
 	}
-	s.is("alice", "IS DONE", "she is told that she had lost the lock")
-	return s.say(ctx, "b", "Alice's late release deletes only what is hers. Bob's lock stays.")
+	s.is("alice", "DONE", "the release reports the lock as lost")
+	return s.say(ctx, "b", "Alice's late release deletes only her own token. Bob's lock stays.")
 }
 
 func showPausedHolder(ctx context.Context, s *stage) error { return s.pausedHolder(ctx, false) }
@@ -121,7 +121,7 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 	if err != nil {
 		return err
 	}
-	s.is("alice", "IS PAUSED", token("fencing token %d; ", lock)+"she holds the lock")
+	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"she holds the lock")
 	s.is("store", fmt.Sprintf("stock %d", stock.Amount), token("highest token seen: %d", lock))
 	if err := s.say(ctx, "aaaaa", "Alice%s reads a stock of %d and is paused.", token(", with token %d,", lock), stock.Amount); err != nil {
 		return err
@@ -138,10 +138,10 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 	if err := his.Write(ctx, read, store.Entry{Worker: "bob", Amount: -1}); err != nil {
 		return err
 	}
-	s.is("alice", "IS PAUSED", token("fencing token %d; ", lock)+"her lock has expired")
+	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"her lock has expired")
 	s.holds("bob", token("fencing token %d", theirs))
 	s.is("store", fmt.Sprintf("stock %d", read.Amount-1), token("highest token seen: %d", theirs))
-	if err := s.say(ctx, "bbbbb", "Her lock expires. Bob gets the lock%s and sells a phone: the stock is %d.", token(", with token %d,", theirs), read.Amount-1); err != nil {
+	if err := s.say(ctx, "bbbbb", "Her lock expires. Bob acquires it%s and sells a phone: the stock is %d.", token(", with token %d,", theirs), read.Amount-1); err != nil {
 		return err
 	}
 
@@ -152,16 +152,16 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 	}
 	if !fenced {
 		if wrote != nil || audit.Lost != 1 {
-			return fmt.Errorf("her write was not the damage it should be: %v, %+v", wrote, audit)
+			return fmt.Errorf("her write did not cause the expected lost update: %v, %+v", wrote, audit)
 		}
-		s.plays(Role{Name: "alice", Does: "WRITES WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
+		s.plays(Role{Name: "alice", Does: "WRITING WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
 		s.plays(Role{Name: "store", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("the stock should be %d", stock.Amount-2), Harm: true})
-		return s.say(ctx, "bbbbb", "Alice wakes, sells a phone from the %d she read, and writes %d. Two phones are sold and one is counted: a lost update.", stock.Amount, stock.Amount-1)
+		return s.say(ctx, "bbbbb", "Alice resumes, sells one of the %d phones she read, and writes %d. Two are sold but only one is counted: a lost update.", stock.Amount, stock.Amount-1)
 	}
 	var stale *fence.StaleError
 	if !errors.As(wrote, &stale) || audit.Damaged() || audit.Entries != 1 {
-		return fmt.Errorf("her write was not refused: %v, %+v", wrote, audit)
+		return fmt.Errorf("her write was not rejected: %v, %+v", wrote, audit)
 	}
-	s.is("alice", "IS REJECTED by the store", token("fencing token %d is too low", lock))
-	return s.say(ctx, "bbbbb", "Alice wakes and writes with token %d. The store has seen %d and rejects the write: her sale fails, and the stock is right.", stale.Token, theirs.Fence())
+	s.is("alice", "REJECTED by the store", token("fencing token %d is too low", lock))
+	return s.say(ctx, "bbbbb", "Alice resumes and writes with token %d. The store has seen %d and rejects the write: her sale fails, and the stock is correct.", stale.Token, theirs.Fence())
 }

@@ -32,7 +32,7 @@ func (s *stage) inSlowMotion(ctx context.Context, fail bool) error {
 		return err
 	}
 	if t.disturbed(a) {
-		return fmt.Errorf("%w: a reply in time from each node that Alice can reach", errMissed)
+		return fmt.Errorf("%w: a timely reply from each node that Alice can reach", errMissed)
 	}
 	if fail {
 		if _, err := s.await(ctx, "-----"); err != nil {
@@ -48,7 +48,7 @@ func (s *stage) refused(ctx context.Context) error {
 	_, err := s.take(ctx, s.bob, lockcore.DefaultTTL)
 	var held *lockcore.NotAcquiredError
 	if !errors.As(err, &held) || held.Owner != "alice" {
-		return oneline.Join(errors.New("bob was not told that alice holds the lock"), err)
+		return oneline.Join(errors.New("bob's attempt did not report alice as the holder"), err)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (s *stage) succeed(ctx context.Context, hers *lockcore.Lock) (*lockcore.Loc
 	case err != nil:
 		return nil, err
 	case hers.Valid():
-		return nil, errors.New("alice's lease has outlasted her votes")
+		return nil, errors.New("alice's lock is still valid after her keys expired")
 	case his.Fence() <= hers.Fence():
 		return nil, errors.New("bob's fencing token is not higher than alice's")
 	}
@@ -90,8 +90,8 @@ func showRefusal(ctx context.Context, s *stage) error {
 	if err := s.refused(ctx); err != nil {
 		return err
 	}
-	s.is("bob", "IS REJECTED", "no vote is left for him")
-	if err := s.say(ctx, "aaaaa", "Bob is rejected, and told that Alice holds the lock."); err != nil {
+	s.is("bob", "REJECTED", "all votes are taken")
+	if err := s.say(ctx, "aaaaa", "Bob is rejected. The reply names Alice as the holder."); err != nil {
 		return err
 	}
 	got := make(chan error, 1)
@@ -104,7 +104,7 @@ func showRefusal(ctx context.Context, s *stage) error {
 	if err := s.until(ctx, "bob in the queue", func() bool { return !slices.ContainsFunc(s.nodes, lacksBob) }); err != nil {
 		return err
 	}
-	s.is("bob", "WAITS", "first in the queue")
+	s.is("bob", "WAITING", "first in the queue")
 	if err := s.say(ctx, "aaaaa", "Bob waits. The nodes keep his place in a queue."); err != nil {
 		return err
 	}
@@ -114,9 +114,9 @@ func showRefusal(ctx context.Context, s *stage) error {
 	if err := <-got; err != nil {
 		return err
 	}
-	s.is("alice", "IS DONE", "")
+	s.is("alice", "DONE", "")
 	s.holds("bob", "")
-	return s.say(ctx, "bbbbb", "Alice releases the lock, and the nodes hand their votes to Bob.")
+	return s.say(ctx, "bbbbb", "Alice releases the lock, and the nodes grant it to Bob.")
 }
 
 func showLease(ctx context.Context, s *stage) error {
@@ -131,7 +131,7 @@ func showLease(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "HAS LOST the lock", "she counted the validity down too")
+	s.is("alice", "LOST the lock", "she tracks the validity time too")
 	return s.say(ctx, "-----", "The TTL has expired. The lock is free, without any cleanup.")
 }
 
@@ -141,17 +141,17 @@ func showRenewal(ctx context.Context, s *stage) error {
 		return err
 	}
 	began := time.Now()
-	if err := s.say(ctx, "aaaaa", "Alice acquires the lock with the same short TTL, and works."); err != nil {
+	if err := s.say(ctx, "aaaaa", "Alice acquires the lock with the same short TTL and starts working."); err != nil {
 		return err
 	}
-	if err := s.until(ctx, "work longer than the lease", func() bool { return time.Since(began) > s.lease && lock.Renewals() > 0 }); err != nil {
+	if err := s.until(ctx, "work that outlasts the TTL", func() bool { return time.Since(began) > s.lease && lock.Renewals() > 0 }); err != nil {
 		return err
 	}
 	if err := lock.Err(); err != nil {
 		return err
 	}
 	s.holds("alice", "her watchdog resets the TTL")
-	return s.say(ctx, "aaaaa", "Her first TTL would have expired. Each renewal sets it back to full.")
+	return s.say(ctx, "aaaaa", "Her first TTL would have expired. Each renewal resets it.")
 }
 
 func showDeadHolder(ctx context.Context, s *stage) error {
@@ -160,15 +160,15 @@ func showDeadHolder(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.alice.cutFrom(0)
-	s.is("alice", "IS CUT OFF", "she can neither renew nor release")
+	s.is("alice", "CUT OFF", "she can neither renew nor release")
 	if err := s.say(ctx, "aaaaa", "Alice is cut off. Her keys stay for the rest of the TTL."); err != nil {
 		return err
 	}
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "HAS LOST the lock", "she must stop her work")
-	if err := s.say(ctx, "-----", "The TTL expires. Her program still runs, so her own clock tells her."); err != nil {
+	s.is("alice", "LOST the lock", "she must stop working")
+	if err := s.say(ctx, "-----", "The TTL expires. Her program is still running, so it detects this."); err != nil {
 		return err
 	}
 	if _, err := s.succeed(ctx, lock); err != nil {
@@ -186,7 +186,7 @@ func showMinority(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	if err := s.say(ctx, "aaaaa", "%s are dead.", dead); err != nil {
+	if err := s.say(ctx, "aaaaa", "%s are down.", dead); err != nil {
 		return err
 	}
 	if err := lock.Extend(ctx); err != nil {
@@ -215,24 +215,24 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.is("alice", "CANNOT RENEW", "she holds the lock until it expires")
-	if err := s.say(ctx, "aaaaa", "%s are dead.", dead); err != nil {
+	if err := s.say(ctx, "aaaaa", "%s are down.", dead); err != nil {
 		return err
 	}
 	_, err = s.bob.locker.TryAcquire(ctx, "tour:invoice", lockcore.WithTTL(longLease), lockcore.WithNodeTimeout(s.lease/2))
 	var few *lockcore.NoQuorumError
 	if !errors.As(err, &few) {
-		return oneline.Join(errors.New("bob was not told that there is no quorum"), err)
+		return oneline.Join(errors.New("bob's attempt did not report a missing quorum"), err)
 	}
-	s.is("bob", "CANNOT GET tour:invoice", "although that lock is free")
+	s.is("bob", "CANNOT LOCK tour:invoice", "even though that lock is free")
 	if err := s.say(ctx, "aaaaa", "Bob cannot acquire another lock: %d of %d nodes must reply.", few.Need, few.Of); err != nil {
 		return err
 	}
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "HAS LOST the lock", "keys on two nodes are no lock")
+	s.is("alice", "LOST the lock", "two nodes are not a quorum")
 	// Her attempts to renew may keep the two votes alive for one more lease.
-	return s.say(ctx, "?????", "Alice's lock expires, since two nodes cannot renew it. She is told so.")
+	return s.say(ctx, "?????", "Two nodes cannot renew Alice's lock, so it expires. She is notified.")
 }
 
 // giveUp releases a lock and waits until no node has it.
@@ -250,10 +250,10 @@ func showSummary(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("alice", fmt.Sprintf("fencing token %d", hers.Fence()))
-	if err := s.say(ctx, "aaa--", "QUORUM: a majority of the nodes. Alice has 3 votes of 5, so no other client can have 3, and two nodes may be unreachable."); err != nil {
+	if err := s.say(ctx, "aaa--", "QUORUM: a majority of the nodes. Alice has 3 of 5 votes, so no other client can have 3, and two nodes may be unreachable."); err != nil {
 		return err
 	}
-	s.is("alice", "HAS LOST the lock", fmt.Sprintf("fencing token %d", hers.Fence()))
+	s.is("alice", "LOST the lock", fmt.Sprintf("fencing token %d", hers.Fence()))
 	if err := s.say(ctx, "-----", "TTL: the time after which a lock expires. Alice did not renew hers, so the lock is free again."); err != nil {
 		return err
 	}
@@ -262,5 +262,5 @@ func showSummary(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("bob", fmt.Sprintf("fencing token %d", his.Fence()))
-	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that grows with each holder. A store that has seen Bob's %d rejects a stale write with Alice's %d.", his.Fence(), hers.Fence())
+	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that increases with each holder. A store that has seen Bob's %d rejects a stale write with Alice's %d.", his.Fence(), hers.Fence())
 }

@@ -41,7 +41,7 @@ type NodeVote struct {
 func (v NodeVote) Word() string {
 	switch {
 	case v.Dead:
-		return "DEAD"
+		return "DOWN"
 	case v.Owner != "":
 		return v.Owner
 	case v.Quarantined:
@@ -60,7 +60,7 @@ type Role struct {
 // Caption says what the votes are for and how they stand.
 func (m Moment) Caption() string {
 	if m.Need == 1 {
-		return "the holder that is stored for " + m.Resource
+		return "stored holder of " + m.Resource
 	}
 	var owners []string
 	count := map[string]int{}
@@ -135,10 +135,10 @@ func (v NodeVote) letter() byte {
 func (s *stage) await(ctx context.Context, pattern string) ([]NodeVote, error) {
 	votes := make([]NodeVote, len(s.nodes))
 	var differs error
-	err := s.until(ctx, "the votes that the text speaks of", func() bool {
+	err := s.until(ctx, "the expected votes", func() bool {
 		for i, n := range s.nodes {
 			if votes[i], differs = n.vote(ctx, s.key()); differs == nil && !votes[i].Dead && pattern[i] != '?' && votes[i].letter() != pattern[i] {
-				differs = fmt.Errorf("%s says %q", n.label, votes[i].Word())
+				differs = fmt.Errorf("%s reports %q", n.label, votes[i].Word())
 			}
 			if differs != nil {
 				return false

@@ -76,8 +76,8 @@ func (s *stage) build(ctx context.Context) error {
 		}
 		s.nodes = append(s.nodes, stageNode{n, n.Name(), operator.Client()})
 	}
-	s.is("alice", "does nothing yet", "")
-	s.is("bob", "does nothing yet", "")
+	s.is("alice", "idle", "")
+	s.is("bob", "idle", "")
 	// Durable: fencing tokens count 1, 2, 3, and an empty node votes at once.
 	return s.cast(s.nodes, s.nodes, lockcore.WithDurable())
 }
@@ -155,7 +155,7 @@ func (s *stage) kill(count int) (string, error) {
 }
 
 // errMissed says that a moment did not come, or was over before it was looked at.
-var errMissed = errors.New("this was never seen")
+var errMissed = errors.New("not observed")
 
 // until asks again and again, until ok says yes.
 func (s *stage) until(ctx context.Context, what string, ok func() bool) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/store"
+	"dlock/internal/wording"
 	"dlock/lockcore"
 	"dlock/lockcore/fence"
 	"dlock/lockcore/node"
@@ -38,7 +39,7 @@ type inside struct {
 }
 
 // errGaveUp is why a worker that already holds something did not wait longer.
-var errGaveUp = errors.New("gave up waiting")
+var errGaveUp = errors.New("timed out waiting")
 
 // errCrashed ends a visit of a worker that died in it. Nothing is given back.
 var errCrashed = errors.New("the worker crashed")
@@ -114,9 +115,9 @@ func (w *worker) held(ctx context.Context, redis redis.UniversalClient, key, res
 	if err != nil {
 		return // gone meanwhile
 	}
-	note := holder + " is inside"
+	note := holder + " holds the lock"
 	if left, err := redis.PTTL(ctx, key).Result(); err == nil && left == pttlEndless {
-		note = "the key of " + holder + " has no TTL"
+		note = holder + "'s key has no TTL"
 	}
 	w.demo.set(w, Waiting, resource, 0, note)
 }
@@ -142,7 +143,7 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 	var lost *lockcore.LostError
 	if errors.As(lock.Err(), &lost) {
 		w.round.count(func(t *tally) { t.losses++ })
-		w.demo.set(w, Lost, resource, lock.Fence(), "lock lost: "+string(lost.Reason))
+		w.demo.set(w, Lost, resource, lock.Fence(), "lock lost: "+wording.Display(string(lost.Reason)))
 		// Drivers have many words for a statement that was called off.
 		if !errors.Is(err, fence.ErrStale) && !errors.Is(err, errGaveUp) {
 			err = lost
@@ -184,10 +185,10 @@ func (w *worker) blocked(ctx context.Context, resource string, err error) {
 	case errors.As(err, &nq):
 		note = fmt.Sprintf("no quorum: needs %d of %d nodes, reached %d", nq.Need, nq.Of, nq.Reached)
 		if nq.Of == 1 && len(nq.Nodes) == 1 {
-			note = "its only node fails: " + node.Explain(nq.Nodes[0].Err)
+			note = "its only node failed: " + node.Explain(nq.Nodes[0].Err)
 		}
 	case errors.As(err, &held) && held.Owner != "":
-		note = held.Owner + " is inside"
+		note = held.Owner + " holds the lock"
 	case errors.As(err, &held):
 		note = "another client holds the lock"
 	}

@@ -105,7 +105,7 @@ func (w *worker) turn(ctx context.Context) error {
 	note := ""
 	if other := d.checker.inside(j.locks[0]); other != "" {
 		w.round.count(func(t *tally) { t.contended++ })
-		note = other + " is inside"
+		note = other + " is in the critical section"
 	}
 	d.set(w, Waiting, j.locks[0], 0, note)
 	r := w.round
@@ -144,7 +144,7 @@ func (w *worker) turn(ctx context.Context) error {
 		return err
 	case errors.Is(err, fence.ErrStale):
 		d.set(w, Lost, j.locks[0], 0, "its write was rejected: "+err.Error())
-		d.note("the database rejects a write of " + w.name + ": stale fencing token")
+		d.note("the database rejected a write by " + w.name + ": stale fencing token")
 		sleep(ctx, min(time.Second, w.round.ttl/4))
 	case lost(err):
 		sleep(ctx, min(time.Second, w.round.ttl/4))
@@ -290,7 +290,7 @@ func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context
 		for _, h := range got {
 			h.stay.note(func(v *Visit) { v.StoppedAt = time.Now() })
 		}
-		w.demo.set(w, Stopped, got[0].stay.Resource, got[0].fence, "stopped, as by a garbage collection: it neither renews nor learns")
+		w.demo.set(w, Stopped, got[0].stay.Resource, got[0].fence, "as in a GC pause: it cannot renew its lock or notice expiry")
 		w.round.count(func(t *tally) { t.stalled++ })
 		w.stop(o)
 		for _, h := range got {

@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: '{{ or $labels.instance "job dlock" }}: dlock export is unreachable'
           description: >-
-            No alert about the locks or nodes of its deployments can fire. Check that the exporter runs, and that Prometheus has
+            Lock and node alerts for its deployments cannot fire. Check that the exporter is running, and that Prometheus has
             its address and password.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockexporterdown'
       - alert: DlockExporterStale
@@ -38,9 +38,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: dlock export does not see all locks'
+          summary: '{{ or $labels.deployment $labels.instance }}: dlock export cannot see all locks'
           description: >-
-            Stuck or split locks may raise no alert. `curl
+            Stuck or split locks may not trigger an alert. `curl
             'http://{{ $labels.instance }}/readyz?deployment={{ urlquery $labels.deployment }}'` shows the reason.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblind'
       - alert: DlockHistoryIncomplete
@@ -48,9 +48,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: dlock export misses events'
+          summary: '{{ or $labels.deployment $labels.instance }}: dlock export is missing events'
           description: >-
-            The counts of holds and events are too low. Give the exporter at {{ $labels.instance }} more processor time, a longer
+            Acquisition and event counts are too low. Give the exporter at {{ $labels.instance }} more CPU, a longer
             --interval or a narrower --match.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockhistoryincomplete'
 
@@ -65,7 +65,7 @@ groups:
           summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) is unreachable'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}`dlock doctor{{ $target }}` shows
-            why. Bring the node back, with its data if possible. Restart no other node meanwhile.
+            why. Bring the node back, with its data if possible. Do not restart other nodes until then.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknodedown'
       - alert: DlockNodeUnreadable
         expr: dlock_node_votes and on (job, instance, deployment, node) dlock_node_info{state="denied"}
@@ -84,10 +84,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) does not vote for another {{ $value | humanizeDuration }}'
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) cannot vote for another {{ $value | humanizeDuration }}'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}The node is in quarantine after a
-            restart. Restart no other node meanwhile. `dlock doctor{{ $target }}` shows how to shorten the wait.
+            restart. Do not restart other nodes until then. `dlock doctor{{ $target }}` shows how to shorten the wait.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklongquarantine'
       # Counts answers and not votes, so that restarting one node at a time wakes nobody.
       - alert: DlockQuorumAtRisk
@@ -96,12 +96,12 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: one more node down, and no lock can be acquired'
+          summary: '{{ or $labels.deployment $labels.instance }}: one more node failure will prevent acquiring locks'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}Bring these nodes back before you
             restart any
             other:{{ range printf "dlock_node_votes{instance=%q,deployment=%q}==0" $labels.instance $labels.deployment | query | sortByLabel "node" }}
-            {{ .Labels.addr }}{{ end }}. `dlock doctor{{ $target }}` shows why they do not vote.
+            {{ .Labels.addr }}{{ end }}. `dlock doctor{{ $target }}` shows why they cannot vote.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockquorumatrisk'
       - alert: DlockQuorumLost
         expr: dlock_nodes_voting < dlock_nodes_needed unless dlock_nodes_voting + dlock_nodes_unreadable >= dlock_nodes_needed
@@ -109,12 +109,12 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks cannot be acquired, since too few nodes vote ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks cannot be acquired because too few nodes can vote ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These nodes do not
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These nodes cannot
             vote:{{ range printf "dlock_node_votes{instance=%q,deployment=%q}==0" $labels.instance $labels.deployment | query | sortByLabel "node" }}
             {{ .Labels.addr }}{{ end }}. `dlock doctor{{ $target }}` shows which are down, which are in quarantine, and until
-            when. Bring back nodes that are down. Do not restart a node in quarantine: its wait would start again.
+            when. Bring back nodes that are down. Do not restart a node in quarantine: its quarantine would start over.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockquorumlost'
       # A counter, so that an outage between two scrapes is not missed.
       - alert: DlockQuorumWasLost
@@ -125,7 +125,7 @@ groups:
           summary: '{{ or $labels.deployment $labels.instance }}: no quorum for about {{ printf "%.0f" $value }}s in the last 5 minutes'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}Too
-            few nodes voted: they were down or in quarantine. Holders may have lost their locks, so check that they work alone.
+            few nodes could vote: they were down or in quarantine. Holders may have lost their locks, so check for overlapping work.
             `dlock doctor{{ $target }}` shows which nodes were restarted.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockquorumwaslost'
       - alert: DlockSlotsUncovered
@@ -134,7 +134,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: no server serves some slots of the cluster'
+          summary: '{{ or $labels.deployment $labels.instance }}: some cluster slots are not covered'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}No lock in those slots can be acquired.
             `dlock doctor{{ $target }}` shows how to assign the slots.
@@ -159,7 +159,7 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: the clock of node {{ $labels.node }} ({{ $labels.addr }}) jumped ahead'
           description: >-
-            Locks on the node expired too early. Check that earlier holders work alone, and have the clock slewed. Only the exporter
+            Locks on the node expired too early. Check for overlap with earlier holders, and slew the clock instead of stepping it. Only the exporter
             saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS -o locks.json
             'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json -o
             wide`.
@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) restarted and lost locks'
           description: >-
-            A lock may have two holders. Check that holders from before the restart work alone, and why the node lost its data.
+            A lock may have two holders. Check for overlap with holders from before the restart, and find out why the node lost its data.
             Only the exporter saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS -o
             locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
             locks.json -o wide`.
@@ -185,7 +185,7 @@ groups:
           severity: warning
           about: node
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) may drop locks when its memory is full'
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) may evict locks when its memory is full'
           description: >-
             Set maxmemory-policy noeviction on the node, or keep locks on their own servers.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockeviction'
@@ -199,7 +199,7 @@ groups:
           summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) rejects commands ({{ $labels.id }})'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}`dlock doctor{{ $target }}` shows
-            the cause and the remedy.
+            the cause and the fix.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoderefuseswrites'
       - alert: DlockVotesNotIndependent
         expr: dlock_node_findings{id=~"same-server|replica-voter",severity="high"} > 0
@@ -208,10 +208,10 @@ groups:
           severity: critical
           about: node
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) has no vote of its own ({{ $labels.id }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) is not an independent voter ({{ $labels.id }})'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}The node is a replica, or is listed
-            twice, so a held lock may be on too few servers. Give each vote its own primary. `dlock doctor{{ $target }}` names
+            twice, so a held lock may be on too few servers. Use a separate primary for each node. `dlock doctor{{ $target }}` names
             the other server.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockvotesnotindependent'
 
@@ -223,12 +223,12 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} are split between owners ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are split between holders ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}No owner has a quorum, and no client can
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}No holder has a quorum, and no client can
             acquire these locks. List the locks with `dlock ls --only split{{ $target }}`. `dlock get KEY{{ $target }}` shows the
-            owners and when their tokens expire. Wait for that, or stop the owners and run `dlock release KEY --token
-            TOKEN{{ $target }}` for each token. If a lock is missing from the list, ask the exporter, which has watched longer:
+            holders and when their tokens expire. Wait for that, or stop the holders and run `dlock release KEY --token
+            TOKEN{{ $target }}` for each token. If a lock is missing from the list, query the exporter, which has a longer history:
             `curl -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock
             ls --from locks.json --only split`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocksplit'
@@ -239,12 +239,12 @@ groups:
           severity: warning
           flag: no-expiry
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} have no expiry ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} have no expiry ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks stay until a client
-            deletes them. List the locks with `dlock ls --only no-expiry{{ $target }}`. Locks of other groups may lack an expiry
-            on purpose. `dlock get KEY{{ $target }}` shows the holder. Only if the holder is gone, run `dlock release KEY
-            --if-no-expiry{{ $target }}`. If a lock is missing from the list, ask the exporter, which has watched longer: `curl
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks remain until a client
+            deletes them. List the locks with `dlock ls --only no-expiry{{ $target }}`. Locks in other groups may have no TTL
+            by design. `dlock get KEY{{ $target }}` shows the holder. Only if the holder is gone, run `dlock release KEY
+            --if-no-expiry{{ $target }}`. If a lock is missing from the list, query the exporter, which has a longer history: `curl
             -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls
             --from locks.json --only no-expiry`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoexpiry'
@@ -254,12 +254,12 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} keep clients waiting ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are blocking clients ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks are held too long while
-            a client waits. List the locks with `dlock ls --only blocking{{ $target }}`. `dlock get KEY{{ $target }}` shows who
-            holds and who waits. If the holder makes no progress, stop the holder. If the lock then stays, run `dlock release
-            KEY{{ $target }}`. If a lock is missing from the list, ask the exporter, which has watched longer: `curl -fsS -o
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks have been held too long
+            and clients are waiting. List the locks with `dlock ls --only blocking{{ $target }}`. `dlock get KEY{{ $target }}` shows the
+            holder and the waiters. If the holder is not making progress, stop it. If the lock remains, run `dlock release
+            KEY{{ $target }}`. If a lock is missing from the list, query the exporter, which has a longer history: `curl -fsS -o
             locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
             locks.json --only blocking`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblocking'
@@ -270,12 +270,12 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} are held too long ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} have been held too long ({{ $value }})'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks are older than the
             exporter's --stuck-after. List the locks with `dlock ls --only stuck{{ $target }}`. `dlock get KEY{{ $target }}`
-            shows the holder. Check the holder before you release a lock. If a lock is missing from the list, ask the exporter,
-            which has watched longer: `curl -fsS -o locks.json
+            shows the holder. Check the holder before you release a lock. If a lock is missing from the list, query the exporter,
+            which has a longer history: `curl -fsS -o locks.json
             'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
             --only stuck`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockstuck'
@@ -285,12 +285,12 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks of {{ $labels.group }} are held by a bare quorum ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are held by a bare quorum ({{ $value }})'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}Each lock loses quorum if one more of its nodes fails. List
             the locks with `dlock ls --only degraded{{ $target }}`. `dlock get KEY{{ $target }}` shows which nodes lack the
-            lock. Restart no other node: most libraries do not restore a lost copy. If a lock is missing from the list,
-            ask the exporter, which has watched longer: `curl -fsS -o locks.json
+            lock. Do not restart other nodes: most libraries do not restore a lost copy. If a lock is missing from the list,
+            query the exporter, which has a longer history: `curl -fsS -o locks.json
             'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
             --only degraded`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockdegraded'
@@ -303,10 +303,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.job }}: holders of {{ $labels.group }} in {{ $labels.job }} lost locks while they worked ({{ $labels.reason }})'
+          summary: '{{ or $labels.deployment $labels.job }}: holders of {{ $labels.group }} in {{ $labels.job }} lost locks while working ({{ $labels.reason }})'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}Check what the holders wrote
-            afterwards: it is safe only if the storage checks the fencing token. Look for pauses of the holders, and run `dlock
+            afterwards: it is safe only if the storage checks the fencing token. Check the holders for pauses, and run `dlock
             doctor{{ $target }}`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklocklost'
       # irate ends with the outage. The last part is for processes that lock rarely.
@@ -316,8 +316,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ or $labels.deployment $labels.job }}: holders of {{ $labels.group }} in {{ $labels.job }} reach no quorum'
+          summary: '{{ or $labels.deployment $labels.job }}: holders of {{ $labels.group }} in {{ $labels.job }} cannot reach a quorum'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}The holders cannot acquire or renew
-            locks. Run `dlock doctor{{ $target }}`. If all nodes vote, check the holders' network and their node timeout.
+            locks. Run `dlock doctor{{ $target }}`. If all nodes can vote, check the holders' network and their node timeout.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoquorumforholders'

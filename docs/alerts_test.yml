@@ -75,8 +75,8 @@ tests:
             exp_annotations:
               summary: 'e:9187: no quorum for about 23s in the last 5 minutes'
               description: >-
-                Too few nodes voted: they were down or in quarantine. Holders may have lost their locks, so check that they work
-                alone. `dlock doctor <your --node options>` shows which nodes were restarted.
+                Too few nodes could vote: they were down or in quarantine. Holders may have lost their locks, so check for overlapping
+                work. `dlock doctor <your --node options>` shows which nodes were restarted.
               runbook_url: docs/monitoring.md#dlockquorumwaslost
 
   - name: a wrong password is no outage
@@ -255,7 +255,7 @@ tests:
             exp_annotations:
               summary: 'e:9187: dlock export is unreachable'
               description: >-
-                No alert about the locks or nodes of its deployments can fire. Check that the exporter runs, and that Prometheus
+                Lock and node alerts for its deployments cannot fire. Check that the exporter is running, and that Prometheus
                 has its address and password.
               runbook_url: https://example.com/docs/monitoring.md#dlockexporterdown
       - eval_time: 20m
@@ -272,18 +272,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: 'prod: dlock export does not see all locks'
+              summary: 'prod: dlock export cannot see all locks'
               description: >-
-                Stuck or split locks may raise no alert. `curl 'http://e:9187/readyz?deployment=prod'` shows the reason.
+                Stuck or split locks may not trigger an alert. `curl 'http://e:9187/readyz?deployment=prod'` shows the reason.
               runbook_url: https://example.com/docs/monitoring.md#dlockblind
       - eval_time: 20m
         alertname: DlockHistoryIncomplete
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, kind: gap}
             exp_annotations:
-              summary: 'prod: dlock export misses events'
+              summary: 'prod: dlock export is missing events'
               description: >-
-                The counts of holds and events are too low. Give the exporter at e:9187 more processor time, a longer --interval
+                Acquisition and event counts are too low. Give the exporter at e:9187 more CPU, a longer --interval
                 or a narrower --match.
               runbook_url: https://example.com/docs/monitoring.md#dlockhistoryincomplete
       - eval_time: 20m
@@ -293,17 +293,17 @@ tests:
             exp_annotations:
               summary: 'prod: node n1 (r1:6379) is unreachable'
               description: >-
-                `dlock doctor --profile prod` shows why. Bring the node back, with its data if possible. Restart no other node
-                meanwhile.
+                `dlock doctor --profile prod` shows why. Bring the node back, with its data if possible. Do not restart other
+                nodes until then.
               runbook_url: https://example.com/docs/monitoring.md#dlocknodedown
       - eval_time: 20m
         alertname: DlockLongQuarantine
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379"}
             exp_annotations:
-              summary: 'prod: node n1 (r1:6379) does not vote for another 40m 0s'
+              summary: 'prod: node n1 (r1:6379) cannot vote for another 40m 0s'
               description: >-
-                The node is in quarantine after a restart. Restart no other node meanwhile. `dlock doctor --profile prod` shows
+                The node is in quarantine after a restart. Do not restart other nodes until then. `dlock doctor --profile prod` shows
                 how to shorten the wait.
               runbook_url: https://example.com/docs/monitoring.md#dlocklongquarantine
       - eval_time: 20m
@@ -311,9 +311,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: 'prod: one more node down, and no lock can be acquired'
+              summary: 'prod: one more node failure will prevent acquiring locks'
               description: >-
-                Bring these nodes back before you restart any other: r1:6379. `dlock doctor --profile prod` shows why they do not
+                Bring these nodes back before you restart any other: r1:6379. `dlock doctor --profile prod` shows why they cannot
                 vote.
               runbook_url: https://example.com/docs/monitoring.md#dlockquorumatrisk
       - eval_time: 20m
@@ -321,17 +321,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187", deployment: prod}
             exp_annotations:
-              summary: 'prod: locks cannot be acquired, since too few nodes vote (1)'
+              summary: 'prod: locks cannot be acquired because too few nodes can vote (1)'
               description: >-
-                These nodes do not vote: r1:6379. `dlock doctor --profile prod` shows which are down, which are in quarantine, and
-                until when. Bring back nodes that are down. Do not restart a node in quarantine: its wait would start again.
+                These nodes cannot vote: r1:6379. `dlock doctor --profile prod` shows which are down, which are in quarantine, and
+                until when. Bring back nodes that are down. Do not restart a node in quarantine: its quarantine would start over.
               runbook_url: https://example.com/docs/monitoring.md#dlockquorumlost
       - eval_time: 20m
         alertname: DlockSlotsUncovered
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, id: slots-uncovered}
             exp_annotations:
-              summary: 'prod: no server serves some slots of the cluster'
+              summary: 'prod: some cluster slots are not covered'
               description: >-
                 No lock in those slots can be acquired. `dlock doctor --profile prod` shows how to assign the slots.
               runbook_url: https://example.com/docs/monitoring.md#dlockslotsuncovered
@@ -352,7 +352,7 @@ tests:
             exp_annotations:
               summary: 'prod: the clock of node n1 (r1:6379) jumped ahead'
               description: >-
-                Locks on the node expired too early. Check that earlier holders work alone, and have the clock slewed. Only the
+                Locks on the node expired too early. Check for overlap with earlier holders, and slew the clock instead of stepping it. Only the
                 exporter saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS -o locks.json
                 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json -o wide`.
               runbook_url: https://example.com/docs/monitoring.md#dlockclockjump
@@ -363,7 +363,7 @@ tests:
             exp_annotations:
               summary: 'prod: node n1 (r1:6379) restarted and lost locks'
               description: >-
-                A lock may have two holders. Check that holders from before the restart work alone, and why the node lost its
+                A lock may have two holders. Check for overlap with holders from before the restart, and find out why the node lost its
                 data. Only the exporter saw this, so dlock doctor may not show it. For the details and the holders, run `curl -fsS
                 -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json -o wide`.
               runbook_url: https://example.com/docs/monitoring.md#dlocknodeforgot
@@ -372,7 +372,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: eviction, about: node}
             exp_annotations:
-              summary: 'prod: node n1 (r1:6379) may drop locks when its memory is full'
+              summary: 'prod: node n1 (r1:6379) may evict locks when its memory is full'
               description: >-
                 Set maxmemory-policy noeviction on the node, or keep locks on their own servers.
               runbook_url: https://example.com/docs/monitoring.md#dlockeviction
@@ -383,29 +383,29 @@ tests:
             exp_annotations:
               summary: 'prod: node n1 (r1:6379) rejects commands (misconf)'
               description: >-
-                `dlock doctor --profile prod` shows the cause and the remedy.
+                `dlock doctor --profile prod` shows the cause and the fix.
               runbook_url: https://example.com/docs/monitoring.md#dlocknoderefuseswrites
       - eval_time: 20m
         alertname: DlockVotesNotIndependent
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, node: n1, addr: "r1:6379", id: same-server, about: node}
             exp_annotations:
-              summary: 'prod: node n1 (r1:6379) has no vote of its own (same-server)'
+              summary: 'prod: node n1 (r1:6379) is not an independent voter (same-server)'
               description: >-
-                The node is a replica, or is listed twice, so a held lock may be on too few servers. Give each vote its own
-                primary. `dlock doctor --profile prod` names the other server.
+                The node is a replica, or is listed twice, so a held lock may be on too few servers. Use a separate primary for
+                each node. `dlock doctor --profile prod` names the other server.
               runbook_url: https://example.com/docs/monitoring.md#dlockvotesnotindependent
       - eval_time: 20m
         alertname: DlockSplit
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, group: "order:*", state: split}
             exp_annotations:
-              summary: 'prod: locks of order:* are split between owners (1)'
+              summary: 'prod: locks in order:* are split between holders (1)'
               description: >-
-                No owner has a quorum, and no client can acquire these locks. List the locks with `dlock ls --only split --profile
-                prod`. `dlock get KEY --profile prod` shows the owners and when their tokens expire. Wait for that, or stop the
-                owners and run `dlock release KEY --token TOKEN --profile prod` for each token. If a lock is missing from the
-                list, ask the exporter, which has watched longer: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod'
+                No holder has a quorum, and no client can acquire these locks. List the locks with `dlock ls --only split --profile
+                prod`. `dlock get KEY --profile prod` shows the holders and when their tokens expire. Wait for that, or stop the
+                holders and run `dlock release KEY --token TOKEN --profile prod` for each token. If a lock is missing from the
+                list, query the exporter, which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod'
                 && dlock ls --from locks.json --only split`.
               runbook_url: https://example.com/docs/monitoring.md#dlocksplit
       - eval_time: 20m
@@ -413,12 +413,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: no-expiry}
             exp_annotations:
-              summary: 'prod: locks of order:* have no expiry (1)'
+              summary: 'prod: locks in order:* have no expiry (1)'
               description: >-
-                These locks stay until a client deletes them. List the locks with `dlock ls --only no-expiry --profile prod`.
-                Locks of other groups may lack an expiry on purpose. `dlock get KEY --profile prod` shows the holder. Only if the
-                holder is gone, run `dlock release KEY --if-no-expiry --profile prod`. If a lock is missing from the list, ask the
-                exporter, which has watched longer: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls
+                These locks remain until a client deletes them. List the locks with `dlock ls --only no-expiry --profile prod`.
+                Locks in other groups may have no TTL by design. `dlock get KEY --profile prod` shows the holder. Only if the
+                holder is gone, run `dlock release KEY --if-no-expiry --profile prod`. If a lock is missing from the list, query the
+                exporter, which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls
                 --from locks.json --only no-expiry`.
               runbook_url: https://example.com/docs/monitoring.md#dlocknoexpiry
       - eval_time: 20m
@@ -426,12 +426,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, group: "order:*"}
             exp_annotations:
-              summary: 'prod: locks of order:* keep clients waiting (1)'
+              summary: 'prod: locks in order:* are blocking clients (1)'
               description: >-
-                These locks are held too long while a client waits. List the locks with `dlock ls --only blocking --profile prod`.
-                `dlock get KEY --profile prod` shows who holds and who waits. If the holder makes no progress, stop the holder. If
-                the lock then stays, run `dlock release KEY --profile prod`. If a lock is missing from the list, ask the exporter,
-                which has watched longer: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
+                These locks have been held too long and clients are waiting. List the locks with `dlock ls --only blocking --profile prod`.
+                `dlock get KEY --profile prod` shows the holder and the waiters. If the holder is not making progress, stop it. If
+                the lock remains, run `dlock release KEY --profile prod`. If a lock is missing from the list, query the exporter,
+                which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
                 locks.json --only blocking`.
               runbook_url: https://example.com/docs/monitoring.md#dlockblocking
       - eval_time: 20m
@@ -439,11 +439,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: stuck}
             exp_annotations:
-              summary: 'prod: locks of order:* are held too long (1)'
+              summary: 'prod: locks in order:* have been held too long (1)'
               description: >-
                 These locks are older than the exporter's --stuck-after. List the locks with `dlock ls --only stuck --profile
                 prod`. `dlock get KEY --profile prod` shows the holder. Check the holder before you release a lock. If a lock is
-                missing from the list, ask the exporter, which has watched longer: `curl -fsS -o locks.json
+                missing from the list, query the exporter, which has a longer history: `curl -fsS -o locks.json
                 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only stuck`.
               runbook_url: https://example.com/docs/monitoring.md#dlockstuck
       - eval_time: 20m
@@ -451,10 +451,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: degraded}
             exp_annotations:
-              summary: 'prod: locks of order:* are held by a bare quorum (1)'
+              summary: 'prod: locks in order:* are held by a bare quorum (1)'
               description: >-
                 Each lock loses quorum if one more of its nodes fails. List the locks with `dlock ls --only degraded --profile prod`. `dlock get KEY
-                --profile prod` shows which nodes lack the lock. Restart no other node: most libraries do not restore a lost copy. If a lock is missing from the list, ask the exporter, which has watched longer: `curl -fsS -o
+                --profile prod` shows which nodes lack the lock. Do not restart other nodes: most libraries do not restore a lost copy. If a lock is missing from the list, query the exporter, which has a longer history: `curl -fsS -o
                 locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only degraded`.
               runbook_url: https://example.com/docs/monitoring.md#dlockdegraded
       - eval_time: 20m
@@ -462,19 +462,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: web, deployment: prod, group: "order:*", reason: taken}
             exp_annotations:
-              summary: 'prod: holders of order:* in web lost locks while they worked (taken)'
+              summary: 'prod: holders of order:* in web lost locks while working (taken)'
               description: >-
-                Check what the holders wrote afterwards: it is safe only if the storage checks the fencing token. Look for pauses
-                of the holders, and run `dlock doctor --profile prod`.
+                Check what the holders wrote afterwards: it is safe only if the storage checks the fencing token. Check the holders
+                for pauses, and run `dlock doctor --profile prod`.
               runbook_url: https://example.com/docs/monitoring.md#dlocklocklost
       - eval_time: 20m
         alertname: DlockNoQuorumForHolders
         exp_alerts:
           - exp_labels: {severity: critical, job: web, deployment: prod, group: "order:*", outcome: no_quorum}
             exp_annotations:
-              summary: 'prod: holders of order:* in web reach no quorum'
+              summary: 'prod: holders of order:* in web cannot reach a quorum'
               description: >-
-                The holders cannot acquire or renew locks. Run `dlock doctor --profile prod`. If all nodes vote, check the holders'
+                The holders cannot acquire or renew locks. Run `dlock doctor --profile prod`. If all nodes can vote, check the holders'
                 network and their node timeout.
               runbook_url: https://example.com/docs/monitoring.md#dlocknoquorumforholders
 
@@ -490,8 +490,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "e:9187"}
             exp_annotations:
-              summary: 'e:9187: locks cannot be acquired, since too few nodes vote (1)'
+              summary: 'e:9187: locks cannot be acquired because too few nodes can vote (1)'
               description: >-
-                These nodes do not vote: r1:6379. `dlock doctor <your --node options>` shows which are down, which are in
-                quarantine, and until when. Bring back nodes that are down. Do not restart a node in quarantine: its wait would start again.
+                These nodes cannot vote: r1:6379. `dlock doctor <your --node options>` shows which are down, which are in
+                quarantine, and until when. Bring back nodes that are down. Do not restart a node in quarantine: its quarantine would start over.
               runbook_url: docs/monitoring.md#dlockquorumlost

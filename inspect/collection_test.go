@@ -190,7 +190,7 @@ func TestOneLockOnSeveralNodes(t *testing.T) {
 	if differ.State != Unknown || len(differ.Owners) != 0 || !slices.Equal(findingIDs(differ), []string{"unknown"}) || !strings.Contains(differ.Findings[0].Text, "redisson") {
 		t.Errorf("%s by %+v: %+v", differ.State, differ.Owners, differ.Findings)
 	}
-	if _, err := PlanRelease(differ, thread1); err == nil || !strings.Contains(err.Error(), "each node by itself") {
+	if _, err := PlanRelease(differ, thread1); err == nil || !strings.Contains(err.Error(), "each node separately") {
 		t.Errorf("a release of what cannot be told apart: %v", err)
 	}
 	if same.State != Held || same.Votes.Agree != 3 || len(same.Holders()) != 1 {
@@ -505,7 +505,7 @@ func TestPermitsEndThoughTheirKeyDoesNot(t *testing.T) {
 			t.Errorf("findings %q", got)
 		}
 		for _, one := range l.Findings {
-			if one.ID == "leftover" && strings.Contains(one.Text, "without expiry") {
+			if one.ID == "leftover" && strings.Contains(one.Text, "with no TTL") {
 				t.Errorf("of a permit that ends: %s", one.Text)
 			}
 		}

@@ -169,7 +169,7 @@ func TestWhatAPersonNamesAndTeaches(t *testing.T) {
 	if err != nil || standings(snap.Locks) != "blocked:ip[data]" {
 		t.Fatalf("%s, %v", standings(snap.Locks), err)
 	}
-	if p, err := PlanRelease(*snap.Locks[0], "web-1"); err != nil || !strings.Contains(p.Warnings[0], "not known to be a lock") {
+	if p, err := PlanRelease(*snap.Locks[0], "web-1"); err != nil || !strings.Contains(p.Warnings[0], "may not be a lock") {
 		t.Errorf("%q, %v", p.Warnings, err)
 	}
 	snap, _ = New(f.nodes, Config{Data: []string{"*job"}}).Get(t.Context(), "lock:job")

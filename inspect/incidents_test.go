@@ -83,7 +83,7 @@ func TestHoldersOfSharedLocksAreShown(t *testing.T) {
 	f.exec(1, "hset", "sessionInfos", "23", `{"HostName":"web-2","ProcessID":48}`)
 	s := f.look()
 	for key, want := range map[string]string{
-		"pulp:resource_lock:a": "[1@web-1 1@web-2]", "report:lock": "[web-1:47 web-2:48]", "lockf7": "[ended session 17 web-2:48]",
+		"pulp:resource_lock:a": "[1@web-1 1@web-2]", "report:lock": "[web-1:47 web-2:48]", "lockf7": "[closed session 17 web-2:48]",
 	} {
 		l := lock(t, s, key)
 		var names []string

@@ -21,7 +21,7 @@ func New(nodes []*node.Node, c Config) *Inspector {
 		panic("inspect: New needs at least one node")
 	}
 	if len(nodes) > 1 && slices.ContainsFunc(nodes, func(n *node.Node) bool { return n.Topology() == node.Cluster }) {
-		panic("inspect: a cluster is no voter among others")
+		panic("inspect: a cluster cannot be combined with other nodes")
 	}
 	return onRedis(nodes, c, time.Now)
 }

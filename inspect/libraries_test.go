@@ -41,12 +41,12 @@ func TestWhatTheDefaultsOfALibraryTell(t *testing.T) {
 		words      string
 		said       bool
 	}{
-		{"redbeat::lock", beat, 15 * time.Minute, "the lock was not renewed", true},
-		{"redbeat::lock", beat, 24 * time.Minute, "the lock was not renewed", false},
-		{"redbeat::lock", beat, 2 * time.Minute, "the lock was not renewed", false},
-		{task, "b:1;", 210 * time.Minute, "it began 20h", true},
-		{task, "b:1;", 48 * time.Hour, "it began", false},
-		{task + "0315", "b:1;", time.Hour, "the run of 03:15", true},
+		{"redbeat::lock", beat, 15 * time.Minute, "the lock has not been renewed", true},
+		{"redbeat::lock", beat, 24 * time.Minute, "the lock has not been renewed", false},
+		{"redbeat::lock", beat, 2 * time.Minute, "the lock has not been renewed", false},
+		{task, "b:1;", 210 * time.Minute, "it started 20h", true},
+		{task, "b:1;", 48 * time.Hour, "it started", false},
+		{task + "0315", "b:1;", time.Hour, "the run for 03:15", true},
 	} {
 		f.set(tt.key, tt.value, tt.left, 1)
 		got, err := f.Get(t.Context(), tt.key)

@@ -22,7 +22,7 @@ func TestAnOpenSlotIsFoundAndClosed(t *testing.T) {
 	if at < 0 {
 		t.Fatalf("%+v", snap.Findings)
 	}
-	if got := snap.Findings[at]; !slices.Equal(got.Nodes, []string{"n1", "n3"}) || !strings.HasPrefix(got.Text, "Slot 100 is open, on the way from n1 to n3: ") {
+	if got := snap.Findings[at]; !slices.Equal(got.Nodes, []string{"n1", "n3"}) || !strings.HasPrefix(got.Text, "Slot 100 is migrating from n1 to n3: ") {
 		t.Errorf("%+v", got)
 	}
 	d.CloseSlot(t, 100, 2)

@@ -140,7 +140,7 @@ func TestClusterWithALockOnSeveralShards(t *testing.T) {
 		t.Errorf("%d rows", len(locks))
 	}
 	for _, l := range locks {
-		if l.State != Unknown || !strings.Contains(l.Copies[0].Error, "does not answer") {
+		if l.State != Unknown || !strings.Contains(l.Copies[0].Error, "unreachable") {
 			t.Errorf("with a silent shard: %s %+v", l.State, l.Copies)
 		}
 	}
@@ -428,7 +428,7 @@ func TestSentinelThatDoesNotTell(t *testing.T) {
 	d := labtest.StartSentinel(t)
 	i := New(open(t, []string{"redis+sentinel://" + d.Sentinel + "/other"}, node.Options{}), Config{})
 	snap, err := i.Look(t.Context())
-	if n := snap.Target.Nodes[0]; err == nil || !strings.Contains(n.Error, "no sentinel knows a master") {
+	if n := snap.Target.Nodes[0]; err == nil || !strings.Contains(n.Error, "no sentinel monitors a primary") {
 		t.Errorf("%+v %v", n, err)
 	}
 	// One that does not answer beside one that does changes nothing.

@@ -67,7 +67,7 @@ func TestUndoWritesWhatWasThere(t *testing.T) {
 			"redisson": {write: []any{"hset", thread, 3}},
 			"writer":   {write: []any{"hset", "mode", "write", thread + ":write", 1}},
 			"symfony":  {write: []any{"zadd", until, member, until, "__write__"}},
-			"readers":  {[]any{"zadd", until, member, until, "A" + member[1:]}, "others share the key"},
+			"readers":  {[]any{"zadd", until, member, until, "A" + member[1:]}, "the key is shared with other holders"},
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -172,7 +172,7 @@ func TestUndoOfOwnLocks(t *testing.T) {
 		// Somebody had the lock meanwhile, on two nodes. The third cannot know.
 		r := forced(t, i, "lock:a")
 		giveBack(ownLock(t, i, f.lab.URLs()[:2], "a"))
-		if u := undone(t, i, r, OutNotPutBack, OutNotPutBack, OutNotPutBack, OutTakenBack); !strings.Contains(u.Why, "it was acquired meanwhile") {
+		if u := undone(t, i, r, OutNotPutBack, OutNotPutBack, OutNotPutBack, OutTakenBack); !strings.Contains(u.Why, "it was acquired in the meantime") {
 			t.Error(u.Why)
 		}
 		if err := second.Extend(t.Context()); !errors.Is(err, lockcore.ErrLost) || seenBy(t, i, "lock:a").State != Expired {

@@ -149,7 +149,7 @@ func TestWatchNodeGoesAndComes(t *testing.T) {
 			t.Errorf("lock:b: %v", got)
 		}
 		// Nobody gave it back.
-		if text := textOf(snap.Events, "lock:b", Released); !strings.HasSuffix(text, "below the quorum; n3 came back without it") {
+		if text := textOf(snap.Events, "lock:b", Released); !strings.HasSuffix(text, "below quorum; n3 came back without it") {
 			t.Errorf("lock:b: %q", text)
 		}
 	})

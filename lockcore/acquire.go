@@ -123,14 +123,14 @@ func (l *Locker) check(cfg *config, resource string) error {
 			return err
 		}
 		if cfg.prefix != l.cfg.prefix || cfg.durable != l.cfg.durable {
-			return errors.New("lockcore: the prefix and whether nodes are durable are those of the whole Locker; give these options to New")
+			return errors.New("lockcore: the prefix and durability apply to the whole Locker; pass these options to New")
 		}
 	}
 	if err := checkResource(cfg.prefix, resource); err != nil {
 		return fmt.Errorf("lockcore: %w", err)
 	}
 	if l.voters[0].Topology() == node.Cluster && !sharesSlot(Key(cfg.prefix, resource)) {
-		return fmt.Errorf("lockcore: on a cluster a resource name with a '}' needs a hash tag, such as {orders}:42, so that what belongs to the lock stays on one shard")
+		return fmt.Errorf("lockcore: on a cluster a resource name with a '}' needs a hash tag, such as {orders}:42, so that all of the lock's keys are on one shard")
 	}
 	return nil
 }

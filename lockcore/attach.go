@@ -26,7 +26,7 @@ import (
 // token, since it may have loaded a snapshot of any age. ctx governs the round only.
 func (l *Locker) Attach(ctx context.Context, resource string, token Token, fence int64, opts ...Option) (*Lock, error) {
 	if fence < 0 || fence > largestFence {
-		return nil, fmt.Errorf("lockcore: %d cannot be the fencing token of a grant", fence)
+		return nil, fmt.Errorf("lockcore: %d is not a valid fencing token", fence)
 	}
 	k, err := l.unproven(ctx, resource, token, fence, opts)
 	if err != nil {
@@ -74,7 +74,7 @@ func (l *Locker) unproven(ctx context.Context, resource string, token Token, fen
 		return nil, err
 	}
 	if _, ok := ParseToken(token.String()); !ok {
-		return nil, errors.New("lockcore: this is no token that a lock was ever given")
+		return nil, errors.New("lockcore: this is not a valid lock token")
 	}
 	att := l.newAttempt(cfg, resource, token, fence, make([]sequencer, len(l.voters)))
 	att.fence, att.entry.values = fence, valuesOf(ctx)

@@ -418,7 +418,7 @@ func (a *attempt) agree(ctx context.Context, nodes []int) error {
 				continue
 			}
 			if o.err == nil {
-				o.err = fmt.Errorf("the entry was gone again")
+				o.err = fmt.Errorf("the key no longer exists")
 			}
 			failed = append(failed, NodeError{l.voters[o.node].Name(), o.err})
 		case <-timer.C:

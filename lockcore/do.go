@@ -48,14 +48,14 @@ func (l *Locker) DoAll(ctx context.Context, names []string, work func(ctx contex
 	}, opts)
 }
 
-var errNoWork = errors.New("lockcore: the work is nil; give the function that is to run under the lock")
+var errNoWork = errors.New("lockcore: the work function is nil; pass the function to run under the lock")
 
 // task is work under locks.
 type task func(context.Context, []*Lock) error
 
 func (l *Locker) do(ctx context.Context, names []string, work task, opts []Option) error {
 	if len(names) == 0 {
-		return errors.New("lockcore: no name was given; name at least one lock")
+		return errors.New("lockcore: no lock name given; pass at least one")
 	}
 	cfg := l.cfg.with(opts)
 	if !cfg.faults.unsorted {

@@ -122,11 +122,11 @@ func TestDoTellsErrorsApart(t *testing.T) {
 		}
 		none := func(context.Context, map[string]int64) error { return nil }
 		for want, err := range map[string]error{
-			"work is nil": l.Do(background, "a", nil),
-			"negative":    l.Do(background, "a", noWork, lockcore.WithMinHold(-1)),
-			"no name":     l.DoAll(background, nil, none),
-			"reserved":    l.DoAll(background, []string{"a", "node"}, none),
-			"empty":       l.Lead(background, "", noWork),
+			"work function is nil": l.Do(background, "a", nil),
+			"negative":             l.Do(background, "a", noWork, lockcore.WithMinHold(-1)),
+			"no lock name":         l.DoAll(background, nil, none),
+			"reserved":             l.DoAll(background, []string{"a", "node"}, none),
+			"empty":                l.Lead(background, "", noWork),
 		} {
 			if !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("%v, want %q", err, want)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"dlock/internal/wording"
 	"dlock/lockcore/node"
 	"dlock/lockcore/oneline"
 )
@@ -59,16 +60,16 @@ type NotAcquiredError struct {
 }
 
 func (e *NotAcquiredError) Error() string {
-	who := "somebody"
+	who := "another client"
 	if e.Owner != "" {
 		who = e.Owner
 	}
 	left := fmt.Sprintf("for at most %v more if not renewed", e.Remaining.Round(time.Millisecond))
 	if e.Remaining < 0 {
-		left = "without an expiry"
+		left = "with no TTL"
 	}
 	if e.Type != "" {
-		return fmt.Sprintf("%v: the key of %q has the type %q and may be another library's lock or data, %s", ErrNotAcquired, e.Resource, e.Type, left)
+		return fmt.Sprintf("%v: the key for %q has type %q and may be another library's lock or data, %s", ErrNotAcquired, e.Resource, e.Type, left)
 	}
 	return fmt.Sprintf("%v: %q is held by %s, %s", ErrNotAcquired, e.Resource, who, left)
 }
@@ -83,7 +84,7 @@ type expiredError struct {
 }
 
 func (e *expiredError) Error() string {
-	return fmt.Sprintf("%v: %q: taking it used up %v of a TTL of %v",
+	return fmt.Sprintf("%v: %q: acquiring it took %v of a %v TTL",
 		ErrExpiredDuringAcquire, e.resource, e.took.Round(time.Millisecond), e.ttl)
 }
 
@@ -99,9 +100,9 @@ type QuarantineError struct {
 }
 
 func (e *QuarantineError) Error() string {
-	text := fmt.Sprintf("in quarantine for %v, since it was restarted and may have forgotten locks", e.Left.Round(time.Millisecond))
+	text := fmt.Sprintf("in quarantine for %v, because it restarted and may have lost locks", e.Left.Round(time.Millisecond))
 	if e.Left > time.Minute {
-		text += ", or less once the other nodes tell what that was and this user may SCAN"
+		text += ", or less if they can be recovered from the other nodes (requires SCAN)"
 	}
 	return text
 }
@@ -151,7 +152,7 @@ func (e *NoQuorumError) Answered() int {
 func (e *NoQuorumError) Error() string {
 	got := fmt.Sprintf("reached %d", e.Reached)
 	if n := e.Answered(); n > e.Reached {
-		got = fmt.Sprintf("%d answered, %d may vote", n, e.Reached)
+		got = fmt.Sprintf("%d replied, %d can vote", n, e.Reached)
 	}
 	return fmt.Sprintf("%v for %q: needs %d of %d nodes, %s (%s)",
 		ErrNoQuorum, e.Resource, e.Need, e.Of, got, joinNodes(e.Nodes))
@@ -198,7 +199,7 @@ type LostError struct {
 }
 
 func (e *LostError) Error() string {
-	msg := fmt.Sprintf("%v: %q: %s", ErrLost, e.Resource, e.Reason)
+	msg := fmt.Sprintf("%v: %q: %s", ErrLost, e.Resource, wording.Display(string(e.Reason)))
 	if t, ok := ParseToken(e.Holder); ok {
 		msg += " (" + t.Owner + ")"
 	}
@@ -223,7 +224,7 @@ type NotReleasedError struct {
 }
 
 func (e *NotReleasedError) Error() string {
-	return fmt.Sprintf("%v: %q stays taken for at most %v more (%s)",
+	return fmt.Sprintf("%v: %q remains locked for at most %v more (%s)",
 		ErrNotReleased, e.Resource, e.Within.Round(time.Millisecond), joinNodes(e.Nodes))
 }
 

@@ -9,9 +9,9 @@ import (
 func TestANodeInQuarantineHasAnswered(t *testing.T) {
 	resting, down := NodeError{"n2", &QuarantineError{}}, NodeError{"n3", io.EOF}
 	for want, nodes := range map[string][]NodeError{
-		"3 answered, 1 may vote (": {resting, resting},
-		"2 answered, 1 may vote (": {resting, down},
-		"reached 1 (":              {down, down},
+		"3 replied, 1 can vote (": {resting, resting},
+		"2 replied, 1 can vote (": {resting, down},
+		"reached 1 (":             {down, down},
 	} {
 		if got := (&NoQuorumError{Need: 2, Reached: 1, Of: 3, Nodes: nodes}).Error(); !strings.Contains(got, want) {
 			t.Errorf("%s: want %s", got, want)

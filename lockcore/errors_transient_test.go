@@ -42,7 +42,7 @@ func TestAcquireDoesNotWaitForClosedNodes(t *testing.T) {
 			if !errors.Is(err, c.want) || errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("got %v, want %v at once", err, c.want)
 			}
-			if err != nil && !strings.Contains(err.Error(), "this program has closed the node") {
+			if err != nil && !strings.Contains(err.Error(), "the node's client is closed") {
 				t.Errorf("the error does not say that the node was closed: %v", err)
 			}
 		})

@@ -135,7 +135,7 @@ func checkResource(prefix, resource string) error {
 		return fmt.Errorf("the resource name is empty")
 	}
 	if resource == nodeName {
-		return fmt.Errorf("the resource name %q is reserved for dlock's own bookkeeping", resource)
+		return fmt.Errorf("the resource name %q is reserved for dlock's internal use", resource)
 	}
 	// Every companion has a '{'. Other names need no key built for the test.
 	if !strings.Contains(resource, "{") {

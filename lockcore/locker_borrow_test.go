@@ -143,11 +143,11 @@ func TestBorrowedClientsThatAreRefused(t *testing.T) {
 		"2: the client is nil":  {plain, (*redis.Client)(nil)},
 		"is nil":                {(*redis.ClusterClient)(nil)},
 		"redis.Ring":            {closedLater(t, redis.NewRing(&redis.RingOptions{}))},
-		"ClusterClient inside":  {struct{ *redis.Client }{plain}},
+		"pass the underlying":   {struct{ *redis.Client }{plain}},
 		"no deadlines":          {closedLater(t, redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: -2}))},
 		"ClusterSlots":          {closedLater(t, redis.NewFailoverClusterClient(sentinels))},
 		"no address":            {closedLater(t, redis.NewClusterClient(&redis.ClusterOptions{}))},
-		"cannot vote":           {failover, closedLater(t, redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}}))},
+		"cannot be combined":    {failover, closedLater(t, redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}}))},
 		"same server, " + addr:  {plain, closedLater(t, redis.NewClient(&redis.Options{Addr: addr, DB: 1}))},
 		"same server, failover": {failover, failover},
 	} {

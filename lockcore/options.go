@@ -176,28 +176,28 @@ func (c config) with(opts []Option) config {
 
 func (c *config) validate() error {
 	if c.prefix == "" {
-		return fmt.Errorf("lockcore: the key prefix is empty; the usual one is %q", DefaultPrefix)
+		return fmt.Errorf("lockcore: the key prefix is empty; the default is %q", DefaultPrefix)
 	}
 	if err := checkOwner(c.owner); err != nil {
 		return fmt.Errorf("lockcore: %w", err)
 	}
 	if !(c.drift >= 0 && c.drift < 1) { // NaN too
-		return fmt.Errorf("lockcore: a drift of %g makes no sense; it is a share of the TTL, for example 0.01", c.drift)
+		return fmt.Errorf("lockcore: invalid drift %g; it must be a fraction of the TTL, for example 0.01", c.drift)
 	}
 	if c.ttl < time.Millisecond || c.allowance() >= c.ttl {
 		return fmt.Errorf("lockcore: a TTL of %v is not longer than the drift allowance of %v, so no lock could ever be valid", c.ttl, c.allowance())
 	}
 	if c.nodeTimeout <= 0 || c.nodeTimeout >= c.ttl {
-		return fmt.Errorf("lockcore: the node timeout is %v; it must be more than 0 and less than the TTL of %v", c.nodeTimeout, c.ttl)
+		return fmt.Errorf("lockcore: the node timeout is %v; it must be greater than 0 and less than the TTL of %v", c.nodeTimeout, c.ttl)
 	}
 	if c.replicas < 0 || c.replicas > 0 && (c.replicaWait <= 0 || c.replicaWait >= c.ttl) {
-		return fmt.Errorf("lockcore: waiting for %d replicas for %v makes no sense; the wait must be more than 0 and less than the TTL of %v", c.replicas, c.replicaWait, c.ttl)
+		return fmt.Errorf("lockcore: cannot wait for %d replicas for %v; the wait must be greater than 0 and less than the TTL of %v", c.replicas, c.replicaWait, c.ttl)
 	}
 	if c.minHold < 0 {
-		return fmt.Errorf("lockcore: the least hold of %v is negative; 0 means none", c.minHold)
+		return fmt.Errorf("lockcore: the minimum hold time of %v is negative; 0 means none", c.minHold)
 	}
 	if c.retention <= 0 {
-		return fmt.Errorf("lockcore: the fence retention is %v; it must be more than 0, for example the default of %v", c.retention, defaultFenceRetention)
+		return fmt.Errorf("lockcore: the fence retention is %v; it must be greater than 0, for example the default of %v", c.retention, defaultFenceRetention)
 	}
 	if c.wait < 0 || c.maxHold < 0 {
 		return fmt.Errorf("lockcore: a wait or a maximum hold time is negative")

@@ -429,7 +429,7 @@ func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch)
 	}
 }
 
-var errUnchecked = errors.New("does not vote for the longest TTL, since it refused the check for a restart")
+var errUnchecked = errors.New("cannot vote until the longest TTL has elapsed, because it rejected the restart check")
 
 // voteError returns why the node's replies do not count, or nil if they do.
 func (g *restartGuard) voteError() error {
@@ -442,7 +442,7 @@ func (g *restartGuard) voteError() error {
 	run := g.run.load()
 	for _, v := range g.locker.voters {
 		if run != "" && v.run != g.run && v.run.load() == run {
-			return fmt.Errorf("is the same server as %s; each voter must be a server of its own", v.Name())
+			return fmt.Errorf("is the same server as %s; each node must be a separate server", v.Name())
 		}
 	}
 	return nil

@@ -36,7 +36,7 @@ const (
 	leaseRecoveryChunk = 128
 )
 
-var errLeaseRecovery = errors.New("the other nodes do not tell what this one may have forgotten")
+var errLeaseRecovery = errors.New("cannot recover this node's locks from the other nodes")
 
 // recoverLeases copies the long leases of the other nodes to node i, and makes its
 // quarantine end when brief leases have expired. marker is the node's current marker.

@@ -260,7 +260,7 @@ func (k *Lock) keep(ctx context.Context, since time.Time) (kept bool, err error)
 	case lost != nil:
 		return true, lost
 	case round.ours < l.quorum:
-		return true, fmt.Errorf("%w: %q may be free before %v are over, since only %d of %d nodes confirmed that time (%s)",
+		return true, fmt.Errorf("%w: %q may expire in less than %v, because only %d of %d nodes confirmed that TTL (%s)",
 			ErrNotKept, k.resource, k.cfg.minHold, round.ours, len(l.voters), joinNodes(k.silent(round.got)))
 	}
 	return true, nil

@@ -81,13 +81,13 @@ func checkOwner(owner string) error {
 	case owner == "":
 		return fmt.Errorf("the owner label is empty")
 	case len(owner) > MaxOwner:
-		return fmt.Errorf("the owner label has %d bytes, at most %d are accepted", len(owner), MaxOwner)
+		return fmt.Errorf("the owner label is %d bytes long; the maximum is %d", len(owner), MaxOwner)
 	case !utf8.ValidString(owner):
 		return fmt.Errorf("the owner label is not valid UTF-8")
 	}
 	for _, r := range owner {
 		if unicode.IsSpace(r) || !unicode.IsGraphic(r) {
-			return fmt.Errorf("the owner label has the character %U, which is not printable or is a space", r)
+			return fmt.Errorf("the owner label contains the character %U, which is not printable or is a space", r)
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-var errEnded = errors.New("the server has ended by itself")
+var errEnded = errors.New("the server exited unexpectedly")
 
 // child is one process, from its start to its end, with the process group it
 // leads. Exactly one goroutine must call observe.
@@ -89,7 +89,7 @@ func (c *child) kill() error {
 	case <-c.over:
 		return nil
 	case <-time.After(signalLimit):
-		return fmt.Errorf("process %d did not end within %v of kill -9", c.pid, signalLimit)
+		return fmt.Errorf("process %d did not exit within %v of kill -9", c.pid, signalLimit)
 	}
 }
 

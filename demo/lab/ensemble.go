@@ -31,7 +31,7 @@ const (
 const memberStartLimit = 90 * time.Second
 
 // ErrNoWipe is why a member of etcd is not restarted empty.
-var ErrNoWipe = errors.New("a member of etcd that has lost its data cannot join the others again; restart it with its data")
+var ErrNoWipe = errors.New("an etcd member that has lost its data cannot rejoin the cluster; restart it with its data")
 
 // ensemble is what the members of etcd or ZooKeeper know of each other.
 type ensemble struct {
@@ -59,7 +59,7 @@ func memberCommand(kind Kind) ([]string, error) {
 	if kind == Etcd {
 		path, err := exec.LookPath("etcd")
 		if err != nil {
-			return nil, errors.New("the program etcd is not on your PATH; apt install etcd-server, or brew install etcd")
+			return nil, errors.New("etcd was not found in PATH; apt install etcd-server, or brew install etcd")
 		}
 		return []string{path}, nil
 	}
@@ -96,7 +96,7 @@ func (l *Lab) startEnsemble(ctx context.Context, c Config) (*Lab, error) {
 	if err := l.placeMembers(c); err != nil {
 		return nil, oneline.Join(err, l.Close())
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, memberStartLimit, fmt.Errorf("%s did not answer within %v", c.Kind, memberStartLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, memberStartLimit, fmt.Errorf("%s did not respond within %v", c.Kind, memberStartLimit))
 	defer cancel()
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)

@@ -37,7 +37,7 @@ type guardian struct {
 func startGuardian() (*guardian, error) {
 	parent, err := filepath.Abs(os.TempDir())
 	if err != nil {
-		return nil, fmt.Errorf("the folder for temporary files is not known: %w", err)
+		return nil, fmt.Errorf("cannot determine the temporary directory: %w", err)
 	}
 	cmd := exec.Command("/bin/sh", "-c", guardianScript, "dlock-lab-guardian", parent)
 	cmd.Dir = "/"
@@ -48,19 +48,19 @@ func startGuardian() (*guardian, error) {
 	cmd.Stderr = &complaint
 	lines, err := cmd.StdinPipe()
 	if err != nil {
-		return nil, fmt.Errorf("the lab's guardian process could not be started: %w", err)
+		return nil, fmt.Errorf("cannot start the demo's cleanup process: %w", err)
 	}
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return nil, fmt.Errorf("the lab's guardian process could not be started: %w", err)
+		return nil, fmt.Errorf("cannot start the demo's cleanup process: %w", err)
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("the lab's guardian process could not be started: %w", err)
+		return nil, fmt.Errorf("cannot start the demo's cleanup process: %w", err)
 	}
 	dir, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		lines.Close()
-		return nil, fmt.Errorf("no folder for the lab could be made in %s: %w", parent, oneline.Join(cmd.Wait(), said(complaint.String())))
+		return nil, fmt.Errorf("cannot create the demo's directory in %s: %w", parent, oneline.Join(cmd.Wait(), said(complaint.String())))
 	}
 	return &guardian{dir: strings.TrimSuffix(dir, "\n"), cmd: cmd, lines: lines}, nil
 }
@@ -77,7 +77,7 @@ func (g *guardian) watch(pid int) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if _, err := fmt.Fprintf(g.lines, "+ %d\n", pid); err != nil {
-		return fmt.Errorf("the lab's guardian process is gone; close this lab and start another one: %w", err)
+		return fmt.Errorf("the demo's cleanup process has exited; restart the demo: %w", err)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (g *guardian) close() error {
 	g.mu.Unlock()
 	_ = g.cmd.Wait()
 	if err != nil {
-		return fmt.Errorf("the lab's folder could not be removed: %w", err)
+		return fmt.Errorf("cannot remove the demo's directory: %w", err)
 	}
 	return nil
 }

@@ -248,7 +248,7 @@ func TestGuardianUnderAttack(t *testing.T) {
 
 	must(t, syscall.Kill(l.GuardianPID(), syscall.SIGKILL))
 	labtest.Eventually(t, "the end of the guardian", func() bool { return !alive(l.GuardianPID()) })
-	if err := n.Restart(t.Context(), false); err == nil || !strings.Contains(err.Error(), "guardian") {
+	if err := n.Restart(t.Context(), false); err == nil || !strings.Contains(err.Error(), "cleanup process") {
 		t.Errorf("a restart without a guardian: %v", err)
 	}
 	wantState(t, n, lab.Down)

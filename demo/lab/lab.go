@@ -73,7 +73,7 @@ const MaxNodes = 64
 
 // ErrClosed is returned for what is asked of a lab, or of a node of a lab,
 // that was closed.
-var ErrClosed = errors.New("the lab is closed")
+var ErrClosed = errors.New("the demo's nodes have been shut down")
 
 // Config says what lab to start. The zero value is usable.
 type Config struct {
@@ -126,7 +126,7 @@ func Start(ctx context.Context, c Config) (*Lab, error) {
 	}
 	c.Nodes, c.Kind, c.Prefix = cmp.Or(c.Nodes, DefaultNodes), cmp.Or(c.Kind, Embedded), cmp.Or(c.Prefix, "n")
 	if c.Nodes < 1 || c.Nodes > MaxNodes {
-		return nil, fmt.Errorf("a lab of %d nodes is not possible; ask for 1 to %d", c.Nodes, MaxNodes)
+		return nil, fmt.Errorf("cannot start %d nodes; use 1 to %d", c.Nodes, MaxNodes)
 	}
 	l := &Lab{kind: c.Kind, nodes: make([]*Node, c.Nodes)}
 	l.life, l.end = context.WithCancel(context.Background())
@@ -146,7 +146,7 @@ func Start(ctx context.Context, c Config) (*Lab, error) {
 		build = l.site.newServer
 	default:
 		l.end()
-		return nil, fmt.Errorf("there is no kind of node %q; use %q or %q", c.Kind, Embedded, Process)
+		return nil, fmt.Errorf("unknown node kind %q; use %q or %q", c.Kind, Embedded, Process)
 	}
 
 	// The first failure stops the others: they would mostly fail for the same

@@ -659,7 +659,7 @@ func TestRestartOnTakenPort(t *testing.T) {
 				conn.Close()
 			}
 		}()
-		if err := n.Restart(t.Context(), false); err == nil || !strings.Contains(err.Error(), "another program has taken its port") {
+		if err := n.Restart(t.Context(), false); err == nil || !strings.Contains(err.Error(), "its port is in use by another process") {
 			t.Errorf("the restart says %v", err)
 		}
 		wantState(t, n, lab.Down)

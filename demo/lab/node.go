@@ -33,7 +33,7 @@ type server interface {
 
 // ErrNoClock is why a node's clock cannot be moved: a redis-server reads that
 // of the machine.
-var ErrNoClock = errors.New("a redis-server has the machine's clock, which is not ours to move; use embedded nodes")
+var ErrNoClock = errors.New("redis-server uses the system clock, which the demo does not change; use embedded nodes")
 
 // Node is one server of a lab. Its methods may be called from any
 // goroutine at any time; what changes the node is done one after the other.
@@ -50,7 +50,7 @@ type Node struct {
 
 // startNode starts a server on a port that is free and stays reserved.
 func startNode(ctx, life context.Context, name string, build func(name string, port int) server) (*Node, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("no answer within %v", startLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("no response within %v", startLimit))
 	defer cancel()
 	n := &Node{name: name, life: life, turn: make(chan struct{}, 1)}
 	var err error
@@ -115,7 +115,7 @@ func (n *Node) Restart(ctx context.Context, wipe bool) error {
 		}
 		limit = memberStartLimit
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no response within %v", limit))
 	defer cancel()
 	ctx, interrupt := context.WithCancelCause(ctx)
 	defer interrupt(nil)
@@ -155,9 +155,9 @@ func (n *Node) JumpClock(d time.Duration) error {
 	}
 	defer n.leave()
 	if n.server.state() != Up {
-		return fmt.Errorf("%s is not up, so that its clock cannot be set; bring it back first", n.name)
+		return fmt.Errorf("cannot set the clock of %s: it is not up; restart or resume it first", n.name)
 	}
-	return n.do("set to another time", func() error { return n.server.jump(d) })
+	return n.do("set to a different time", func() error { return n.server.jump(d) })
 }
 
 func (n *Node) toggle(what string, from, to State, change func() error) error {

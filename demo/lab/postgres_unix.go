@@ -111,7 +111,7 @@ func childrenOf(parent int) (children []int, err error) {
 	list, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", parent))
 	if err != nil {
 		if list, err = exec.Command("pgrep", "-P", strconv.Itoa(parent)).Output(); err != nil {
-			return nil, fmt.Errorf("pgrep does not list the server's processes: %w", err)
+			return nil, fmt.Errorf("cannot list the server's processes with pgrep: %w", err)
 		}
 	}
 	for word := range strings.FieldsSeq(string(list)) {

@@ -144,13 +144,13 @@ func (p *process) waitUntilItAnswers(ctx context.Context, c *child) error {
 func (p *process) whyItEnded() error {
 	text, err := os.ReadFile(p.log())
 	if err != nil {
-		return fmt.Errorf("%s ended at once, and its log cannot be read: %w", p.program.name(), err)
+		return fmt.Errorf("%s exited immediately, and its log cannot be read: %w", p.program.name(), err)
 	}
 	if strings.Contains(string(text), "ddress already in use") {
 		return port.ErrTaken
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return fmt.Errorf("%s ended at once; its last words: %q", p.program.name(), lines[len(lines)-1])
+	return fmt.Errorf("%s exited immediately; last log line: %q", p.program.name(), lines[len(lines)-1])
 }
 
 func (p *process) jump(time.Duration) error { return ErrNoClock }

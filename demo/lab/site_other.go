@@ -8,7 +8,7 @@ import "errors"
 type site struct{}
 
 func openSite(string, []string) (*site, error) {
-	return nil, errors.New("nodes of redis-server, PostgreSQL, etcd and ZooKeeper need Linux or macOS; use embedded nodes")
+	return nil, errors.New("redis-server, PostgreSQL, etcd and ZooKeeper nodes require Linux or macOS; use embedded nodes")
 }
 
 func (*site) newServer(string, int) server { panic("lab: a site that cannot be opened was used") }

@@ -28,11 +28,11 @@ func openSite(path string, args []string) (*site, error) {
 	}
 	path, err := exec.LookPath(path)
 	if err != nil {
-		return nil, fmt.Errorf("redis-server cannot be run: %w", err)
+		return nil, fmt.Errorf("cannot run redis-server: %w", err)
 	}
 	// Children run in folders of their own.
 	if path, err = filepath.Abs(path); err != nil {
-		return nil, fmt.Errorf("redis-server cannot be run: %w", err)
+		return nil, fmt.Errorf("cannot run redis-server: %w", err)
 	}
 	guard, err := startGuardian()
 	if err != nil {

@@ -74,7 +74,7 @@ func (c *etcdConn) renew(ctx context.Context) error {
 	err := c.client.KeepAlive(ctx, c.id)
 	// A wait on a member that hangs would never end, and its place in line would block all others.
 	if end := c.endWait.Load(); end != nil && c.client.Member() != member {
-		(*end)(errors.New("its member of etcd does not answer"))
+		(*end)(errors.New("its etcd member is unreachable"))
 	}
 	return err
 }

@@ -24,7 +24,7 @@ func (p Postgres) sequence() string { return pgx.Identifier{p.Schema, "fencing_t
 func (p Postgres) dial(ctx context.Context, o Options) (*pgx.Conn, error) {
 	config, err := pgx.ParseConfig(p.URL)
 	if err != nil { // the driver's error repeats parts of the URL
-		return nil, errors.New("the URL of PostgreSQL cannot be read; write postgres://user@host:port/database")
+		return nil, errors.New("invalid PostgreSQL URL; use postgres://user@host:port/database")
 	}
 	config.ConnectTimeout, config.RuntimeParams["application_name"] = 10*time.Second, "dlock demo "+o.Owner
 	if o.Dial != nil {
@@ -40,7 +40,7 @@ func brief(err error) error {
 		return nil
 	}
 	if said, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return errors.New("PostgreSQL says: " + said.Message)
+		return errors.New("PostgreSQL error: " + said.Message)
 	}
 	return errors.New(node.Explain(err))
 }

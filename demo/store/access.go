@@ -33,7 +33,7 @@ type querier interface {
 func (r row) read(ctx context.Context, q querier, suffix string) (it Item, err error) {
 	err = q.QueryRowContext(ctx, `SELECT amount, writes FROM item WHERE run = $1 AND id = $2`+suffix, r.run, r.id).Scan(&it.Amount, &it.Writes)
 	if err != nil {
-		err = fmt.Errorf("%s cannot be read: %w", r.id, err)
+		err = fmt.Errorf("cannot read %s: %w", r.id, err)
 	}
 	return it, err
 }

@@ -25,12 +25,12 @@ const (
 
 func openPostgres(ctx context.Context, url string) (*Store, error) {
 	if !strings.HasPrefix(url, "postgres://") && !strings.HasPrefix(url, "postgresql://") {
-		return nil, errors.New("the demo's store is SQLite or a postgres:// URL; what was given is neither")
+		return nil, errors.New("the demo's store must be a postgres:// URL; omit it to use SQLite")
 	}
 	config, err := pgx.ParseConfig(url)
 	if err != nil {
 		// The driver's error repeats parts of the URL.
-		return nil, errors.New("the URL of the demo's store cannot be read; write postgres://user@host:port/database and put the password into PGPASSWORD or a .pgpass file")
+		return nil, errors.New("invalid URL for the demo's store; use postgres://user@host:port/database and put the password in PGPASSWORD or a .pgpass file")
 	}
 	config.ConnectTimeout = connectLimit
 	var random [6]byte
@@ -48,7 +48,7 @@ func openPostgres(ctx context.Context, url string) (*Store, error) {
 	db.SetMaxIdleConns(postgresConns)
 	fail := func(err error) (*Store, error) {
 		db.Close()
-		return nil, without(config.Password, fmt.Errorf("the demo's store does not work: %w", oneLine(err)))
+		return nil, without(config.Password, fmt.Errorf("cannot use the demo's store: %w", oneLine(err)))
 	}
 	var version string
 	if err := db.QueryRowContext(ctx, "SHOW server_version").Scan(&version); err != nil {
@@ -65,7 +65,7 @@ func openPostgres(ctx context.Context, url string) (*Store, error) {
 			defer cancel()
 			_, err := db.ExecContext(ctx, "DROP SCHEMA "+schema+" CASCADE")
 			if err != nil {
-				err = without(config.Password, fmt.Errorf("the demo's schema %s could not be dropped, drop it by hand: %w", schema, oneLine(err)))
+				err = without(config.Password, fmt.Errorf("cannot drop the demo's schema %s; drop it manually: %w", schema, oneLine(err)))
 			}
 			return oneline.Join(err, db.Close())
 		},

@@ -17,10 +17,10 @@ import (
 func openSQLite(ctx context.Context, _ string) (*Store, error) {
 	dir, remove, err := lab.TempDir()
 	if err != nil {
-		return nil, fmt.Errorf("there is no place for the demo's database: %w", err)
+		return nil, fmt.Errorf("cannot create a directory for the demo's database: %w", err)
 	}
 	fail := func(err error) (*Store, error) {
-		return nil, oneline.Join(fmt.Errorf("the demo's SQLite database cannot be opened: %w", err), remove())
+		return nil, oneline.Join(fmt.Errorf("cannot open the demo's SQLite database: %w", err), remove())
 	}
 	guard, err := fence.New(fence.SQLite, "fence")
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 
 // ErrConflict is why a versioned write was refused: the row has been written
 // since it was read. Read it again and try again.
-var ErrConflict = errors.New("somebody else has written the row since it was read")
+var ErrConflict = errors.New("another client changed the row after it was read")
 
 // Store is an open database. It is safe for concurrent use.
 type Store struct {
@@ -72,7 +72,7 @@ func Open(ctx context.Context, url string) (*Store, error) {
 		return nil, err
 	}
 	if err := s.migrate(ctx); err != nil {
-		return nil, oneline.Join(fmt.Errorf("the tables of the demo cannot be created in %s: %w", s.name, err), s.Close())
+		return nil, oneline.Join(fmt.Errorf("cannot create the demo's tables in %s: %w", s.name, err), s.Close())
 	}
 	return s, nil
 }

@@ -43,7 +43,7 @@ func atlantisCommand(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Certain, Holder{Since: since})
-	d.Habits = Habits{Endless: true, Consequence: "all pull requests can be applied again, which was turned off on purpose"}
+	d.Habits = Habits{Endless: true, Consequence: "apply is enabled again for all pull requests, although it was disabled on purpose"}
 	return d, true
 }
 
@@ -71,7 +71,7 @@ func atlantisProject(e Entry) (Decoded, bool) {
 	}
 	d.Habits = Habits{
 		Endless: true, Careless: true,
-		Consequence: "the pull request keeps its plan, which the comment atlantis unlock would discard",
+		Consequence: "the pull request keeps its plan, which an atlantis unlock comment would discard",
 	}
 	return d, true
 }

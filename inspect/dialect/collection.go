@@ -26,14 +26,14 @@ var (
 func known(d Dialect, e Entry, h Holder) (Holder, error) {
 	decoded, ok := d.Recognise(e)
 	if !ok {
-		return Holder{}, fmt.Errorf("the key does not have the form of a %s lock, so it is not known what a safe release of it has to compare; check it again", d.Name())
+		return Holder{}, fmt.Errorf("the key does not match the %s lock format, so dlock cannot verify the holder; check it again", d.Name())
 	}
 	for _, holder := range decoded.Holders {
 		if holder.Token == h.Token {
 			return holder, nil
 		}
 	}
-	return Holder{}, fmt.Errorf("the key holds nothing of the holder to be released; check it again")
+	return Holder{}, fmt.Errorf("the key has no entry for this holder; check it again")
 }
 
 // ReleaseUnread says how to free a holder that is not among those of an entry that
@@ -57,7 +57,7 @@ func ReleaseUnread(d Dialect, e Entry, token string) (Release, error) {
 			}
 		}
 	}
-	return Release{}, errors.New("the holder is not among those that were read, and without its details from the lock there is too little to compare")
+	return Release{}, errors.New("the holder is not among the entries that were read, so dlock cannot verify it")
 }
 
 // The commands that read and remove one part, by the type of a collection.

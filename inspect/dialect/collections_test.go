@@ -416,7 +416,7 @@ func TestRedissonReadersWithoutALease(t *testing.T) {
 		{"the first entry is over", []any{nil, "1", "1"}, []string{vOther, vThread}},
 		{"the second entry is over", []any{"1", nil, nil}, []string{vThread}},
 		{"one has none", []any{nil, nil, "1"}, []string{vOther}},
-		{"nobody has one, and the key is there", []any{nil, nil, nil}, []string{vOther, vThread}},
+		{"nobody has one, and the key exists", []any{nil, nil, nil}, []string{vOther, vThread}},
 		{"refused", errNameless, []string{vOther, vThread}},
 	} {
 		d, _ := redisson{}.Recognise(e)

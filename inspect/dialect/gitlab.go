@@ -20,7 +20,7 @@ func (gitLab) Recognise(e Entry) (Decoded, bool) {
 	d := mutex(e, Certain, Holder{})
 	d.Habits = Habits{
 		Lingers:     strings.HasPrefix(name, "el:throttle:"),
-		Consequence: "work that GitLab spaces out by this lease can run again at once",
+		Consequence: "work that GitLab throttles with this lease can run again immediately",
 	}
 	return d, true
 }

@@ -24,8 +24,8 @@ const (
 	gocraftPoolID = 24      // hexadecimal digits
 )
 
-var errGocraftShares = errors.New("the key seems to count running jobs of gocraft/work, and deleting it would let too many run at once; " +
-	"dlock only subtracts a worker pool's share, and found none in the hash :lock_info beside it, which it reads with HSCAN")
+var errGocraftShares = errors.New("the key appears to count running gocraft/work jobs, and deleting it would let too many run at once; " +
+	"dlock only subtracts a worker pool's share, and found none in the related :lock_info hash (read with HSCAN)")
 
 func (gocraft) Name() string { return "gocraft-work" }
 
@@ -55,7 +55,7 @@ func (gocraft) Recognise(e Entry) (Decoded, bool) {
 	return Decoded{Confidence: Likely, Kind: Semaphore, Anonymous: running > 0, Habits: Habits{
 		Endless: true,
 		Consequence: "the pool's share is subtracted from the counter and its unfinished jobs may be queued again, " +
-			"as gocraft/work does for a dead pool; the release is refused while the pool's heartbeat is live",
+			"as gocraft/work does for a dead pool; the release is rejected while the pool's heartbeat is live",
 	}}, true
 }
 
@@ -123,5 +123,5 @@ func (g gocraft) Release(e Entry, h Holder) (Release, error) {
 }
 
 func (gocraft) lostExpiry() string {
-	return "The key counts running jobs, and :lock_info has each worker pool's share. Never delete the counter, or too many jobs run at once: release the share of a pool that is dead."
+	return "The key counts running jobs, and :lock_info has each worker pool's share. Never delete the counter, or too many jobs will run at once: release the dead pool's share instead."
 }

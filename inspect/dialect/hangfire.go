@@ -17,7 +17,7 @@ func (hangfire) Patterns() []string { return []string{"{hangfire}:*lock*", "{han
 
 var hangfireHabits = Habits{
 	Renews:      15 * time.Second,
-	Consequence: "the holder's job runs on, and its process may try to renew the lock without a pause until the process is restarted",
+	Consequence: "the holder's job keeps running, and its process may retry the renewal in a tight loop until it is restarted",
 }
 
 func (hangfire) Recognise(e Entry) (Decoded, bool) {

@@ -69,19 +69,19 @@ const (
 // String is a clause about the key.
 func (d Doubt) String() string {
 	return [...]string{
-		noDoubt:       "nothing speaks against it",
-		Taught:        "the setting data names it",
-		nameOfData:    "its name is like that of a lock-out, a setting or a mark that something was done",
-		noHolder:      "what it holds is not like a holder's token",
+		noDoubt:       "nothing suggests otherwise",
+		Taught:        "it matches the data setting",
+		nameOfData:    "its name suggests a lockout, a setting or a completion marker",
+		noHolder:      "its value does not look like a lock token",
 		noLease:       "its value is not a token, and its TTL is long for a lock",
-		noLockWord:    "its TTL is short like a lock, but its name does not say that it is one",
+		noLockWord:    "its TTL is short, but its name does not suggest a lock",
 		notRead:       "its name suggests a lock, but its value was not read",
-		noSign:        "its name does not say that it is one, and its value and TTL together do not either",
-		nameOfMeasure: "its name is like that of a metric or a checksum about locks",
-		nameOfID:      "its name is like that of a field that holds an ID",
-		valueOff:      "its value may mean that it is free, but the key alone blocks a client that uses SET NX",
-		bareNumber:    "its value is a number, and it has no TTL or one of more than a day",
-		longLived:     "its value is like a holder's, but its name does not say that it is a lock",
+		noSign:        "neither its name nor its value and TTL suggest a lock",
+		nameOfMeasure: "its name suggests a lock metric or a checksum",
+		nameOfID:      "its name suggests an ID field",
+		valueOff:      "its value may mean unlocked, but the key still blocks clients that use SET NX",
+		bareNumber:    "its value is a number, and it has no TTL or a TTL of over a day",
+		longLived:     "its value looks like a lock token, but its name does not suggest a lock",
 	}[d]
 }
 

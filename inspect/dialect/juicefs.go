@@ -43,7 +43,7 @@ func (juiceFS) Recognise(e Entry) (Decoded, bool) {
 	}
 	d := Decoded{Confidence: Certain, Kind: ReadWrite, Habits: Habits{
 		Endless:     true,
-		Consequence: "a process that still has the file open is not told, and may go on writing",
+		Consequence: "a process that still has the file open is not notified and may keep writing",
 	}}
 	for _, i := range e.Items {
 		h, ok := juiceHolder(i, posix)
@@ -125,7 +125,7 @@ func (juiceFS) Learn(_ Entry, d *Decoded, answers []any) Extra {
 		info, _ := answers[2+2*at].(string)
 		switch {
 		case registered > 0 && answers[1+2*at] == nil:
-			h.Owner = "ended session " + id
+			h.Owner = "closed session " + id
 		case json.Unmarshal([]byte(info), &mount) == nil && mayName(mount.HostName):
 			if h.PID == 0 { // flock does not record its process; this is the mount's
 				h.PID = int(mount.ProcessID & (1<<31 - 1))

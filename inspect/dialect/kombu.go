@@ -19,6 +19,6 @@ func (kombu) Recognise(e Entry) (Decoded, bool) {
 	h, _ := redisPyHolder(e.Value)
 	d := mutex(e, Certain, h)
 	d.Library = "kombu/redis-py"
-	d.Habits.Consequence = "another worker of Celery can queue unacknowledged tasks again"
+	d.Habits.Consequence = "another Celery worker can requeue unacknowledged tasks"
 	return d, true
 }

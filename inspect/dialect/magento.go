@@ -43,7 +43,7 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	}
 	h.Token, h.Count, h.Mode = process, 1, forRequest(request)
 	return Decoded{Confidence: Certain, Kind: Mutex, Holders: []Holder{h}, Habits: Habits{
-		Consequence: "the session stays, and only its field lock is set to 0; once another request has the lock, the old request cannot save its changes",
+		Consequence: "the session is kept, and only its lock field is set to 0; once another request acquires the lock, the old request cannot save its changes",
 	}}, true
 }
 

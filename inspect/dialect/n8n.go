@@ -22,7 +22,7 @@ func (n8n) Recognise(e Entry) (Decoded, bool) {
 	d := mutex(e, Certain, Holder{Owner: e.Value})
 	d.Habits = Habits{
 		Renews: 3 * time.Second, Recreates: true, Careless: true,
-		Consequence: "the leader stops its triggers and pollers, and the first main process to ask starts them",
+		Consequence: "the leader stops its triggers and pollers, and the next main process to acquire the lock starts them",
 	}
 	return d, true
 }

@@ -4,7 +4,7 @@ import "errors"
 
 // errNameless refuses the release of a lock whose value is the same whoever
 // holds it.
-var errNameless = errors.New("the value is the same for every holder, so a release could hit the next holder; stop the holder and let the key expire")
+var errNameless = errors.New("the value is the same for every holder, so a release could delete the next holder's lock; stop the holder and let the key expire")
 
 // arq is the Python job queue: a mark that a job is being worked on.
 type arq struct{ unique }

@@ -22,7 +22,7 @@ func (nextcloud) Recognise(e Entry) (Decoded, bool) {
 	h := Holder{Token: e.Value, Count: 1}
 	switch readers, counted := countIn(e.text()); {
 	case e.text() == `"exclusive"`:
-		h.Mode, d.Habits.Consequence = "write", "only this file is unlocked; other files and the cache stay as they are"
+		h.Mode, d.Habits.Consequence = "write", "only this file is unlocked; other files and the cache are not affected"
 	case !counted:
 		return Decoded{}, false
 	case readers == 0:
@@ -31,7 +31,7 @@ func (nextcloud) Recognise(e Entry) (Decoded, bool) {
 		h.Mode, h.Owner = "read", "1 reader"
 	default:
 		h.Mode, h.Owner, h.Count = "read", e.Value+" readers", readers
-		d.Habits.Consequence = "all readers of this file lose their shares at once, since the key only counts them"
+		d.Habits.Consequence = "all readers of this file lose their locks, because the key only stores a count"
 	}
 	d.Holders = []Holder{h}
 	return d, true
@@ -41,5 +41,5 @@ func (nextcloud) Recognise(e Entry) (Decoded, bool) {
 func (nextcloud) repeats(string) bool { return true }
 
 func (nextcloud) lostExpiry() string {
-	return "Nextcloud usually gives a lock an hour, so the request probably died before it set the expiry: a release frees this one file, and no FLUSHALL is needed."
+	return "Nextcloud usually sets a one-hour TTL, so the request probably died before setting it: a release unlocks only this file, and no FLUSHALL is needed."
 }

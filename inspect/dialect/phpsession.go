@@ -22,7 +22,7 @@ func (phpSession) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Certain, h)
-	d.Habits.Consequence = "the session stays; if the old request still runs, its changes to the session are lost or overwrite those of the next request"
+	d.Habits.Consequence = "the session is kept; if the old request is still running, its changes to the session are lost or overwrite those of the next request"
 	return d, true
 }
 
@@ -30,5 +30,5 @@ func (phpSession) Recognise(e Entry) (Decoded, bool) {
 func (phpSession) repeats(string) bool { return true }
 
 func (phpSession) lostExpiry() string {
-	return "PHP sets no expiry where redis.session.lock_expire and max_execution_time are 0: release the lock if its process is gone, and set one of them."
+	return "PHP sets no TTL if redis.session.lock_expire and max_execution_time are 0: release the lock if its process is gone, and set one of them."
 }

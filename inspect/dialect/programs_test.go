@@ -181,7 +181,7 @@ func TestMagentoKeepsTheSession(t *testing.T) {
 		s.do("HINCRBY", s.key, "lock", "1") // a waiter tries again
 		s.frees(r, "sess_a  data cart lock 0 pid web-1|47 req / wait 2")
 		if d, _ := Recognise(entryOn(s.T, s.c, s.key)); s.do("TTL", s.key) == int64(-1) || d.Anonymous || len(d.Holders) > 0 {
-			s.Error("the session has no expiry, or is not free")
+			s.Error("the session has no TTL, or is not free")
 		}
 		s.spares(r, Gone)
 		s.do("HSET", s.key, "lock", "1", "pid", "web-2|8")

@@ -38,7 +38,7 @@ func (quartz) repeats(string) bool { return true }
 
 func (q quartz) Release(e Entry, h Holder) (Release, error) {
 	if quartzKey(e.Key, "job_blocked:") {
-		return Release{}, errors.New("the job is also in sets of blocked jobs and triggers, which a release of this key alone would leave as they are; start a scheduler again and let it clean up after the dead one")
+		return Release{}, errors.New("the job is also in the sets of blocked jobs and triggers, which releasing this key would not update; restart a scheduler and let it clean up after the dead one")
 	}
 	return q.text.Release(e, h)
 }

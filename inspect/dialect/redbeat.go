@@ -15,7 +15,7 @@ func (redbeat) Patterns() []string { return []string{"redbeat::lock"} }
 
 var redbeatHabits = Habits{
 	Renews:      300 * time.Second,
-	Consequence: "a beat still running exits with a LockNotOwnedError at its next tick, and has to be started again",
+	Consequence: "a beat still running exits with a LockNotOwnedError at its next tick and must be restarted",
 }
 
 // Recognise also takes a prefix of the application's that has the library's name in it.

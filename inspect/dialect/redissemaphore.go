@@ -19,7 +19,7 @@ func (redisSemaphore) Patterns() []string { return []string{"mutex:*", "semaphor
 // The library throws from a timer, where the application cannot catch the error.
 var redisSemaphoreHabits = Habits{
 	Renews:      8 * time.Second,
-	Consequence: "a holder that uses redis-semaphore throws a LostLockError at its next renewal, which ends its Node process unless the application has set onLockLost",
+	Consequence: "a holder that uses redis-semaphore throws a LostLockError at its next renewal, which terminates its Node process unless the application has set onLockLost",
 }
 
 func (redisSemaphore) Recognise(e Entry) (Decoded, bool) {

@@ -27,7 +27,7 @@ var redissonHabits = Habits{
 }
 
 // A transaction locks for as long as its timeout, so nothing renews the lock.
-var redissonTransactionHabits = Habits{Consequence: "others can change what the holder's transaction works on before the transaction commits"}
+var redissonTransactionHabits = Habits{Consequence: "other clients can modify the data in the holder's transaction before it commits"}
 
 func outsideTransaction(h Holder) bool { return strings.Count(h.Owner, ":") < 2 }
 

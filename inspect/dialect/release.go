@@ -187,7 +187,7 @@ func (r Release) Send(ctx context.Context, c redis.Scripter) (Effect, error) {
 	case -3:
 		return Anew, nil
 	default:
-		return 0, fmt.Errorf("the server's release reply was %d, which its script never returns", n)
+		return 0, fmt.Errorf("unexpected reply %d from the release script", n)
 	}
 }
 
@@ -196,11 +196,11 @@ func (r Release) Send(ctx context.Context, c redis.Scripter) (Effect, error) {
 func compareAndDelete(e Entry, h Holder) (Release, error) {
 	switch {
 	case e.Type != "" && e.Type != "string":
-		return Release{}, fmt.Errorf("the key is a %s, not a string; dlock does not know what a safe release of it has to compare", e.Type)
+		return Release{}, fmt.Errorf("the key is a %s, not a string; dlock cannot verify its holder", e.Type)
 	case !e.HasValue:
-		return Release{}, errors.New("the value could not be read, so there is nothing to compare with")
+		return Release{}, errors.New("the value could not be read, so dlock cannot verify the holder")
 	case h.Token != e.Value:
-		return Release{}, errors.New("the key holds another token than the one to be released")
+		return Release{}, errors.New("the key now holds a different token")
 	}
 	return Release{script: deleteScript, keys: []string{e.Key}, args: []string{e.Value}, life: 1}, nil
 }
@@ -213,7 +213,7 @@ func KeepsKey(library string) bool { return InsteadOfDelete(library) != "" }
 func InsteadOfDelete(library string) string {
 	switch library {
 	case magento{}.Name():
-		return "sets the session's field lock to 0"
+		return "sets the session's lock field to 0"
 	case gocraft{}.Name():
 		return "subtracts the pool's share from the counter"
 	}

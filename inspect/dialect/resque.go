@@ -34,5 +34,5 @@ func (resqueScheduler) Recognise(e Entry) (Decoded, bool) {
 func (resqueScheduler) repeats(string) bool { return true }
 
 func (resqueScheduler) lostExpiry() string {
-	return "The scheduler sets the expiry right after it takes the lock, so it probably died between SETNX and EXPIRE: nothing is scheduled until the lock is released."
+	return "The scheduler sets the TTL right after it acquires the lock, so it probably died between SETNX and EXPIRE: nothing is scheduled until the lock is released."
 }

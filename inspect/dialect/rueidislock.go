@@ -22,7 +22,7 @@ func (r rueidislock) Patterns() []string { return []string{r.name + ":*"} }
 func (r rueidislock) usual() Habits {
 	return Habits{
 		Renews:      2500 * time.Millisecond,
-		Consequence: "the holder's context is cancelled as soon as no majority of its keys is left",
+		Consequence: "the holder's context is cancelled as soon as it loses the majority of its keys",
 	}
 }
 

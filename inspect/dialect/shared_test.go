@@ -52,9 +52,9 @@ func TestJuiceFSNamesItsSessions(t *testing.T) {
 	const info = `{"HostName":"web-1","ProcessID":47}`
 	refused := errors.New("NOPERM")
 	for want, answers := range map[string][]any{
-		"ended session 17, web-1:47": {int64(1), nil, nil, "1796118080", info},
-		"session 17, web-1:47":       {int64(0), nil, nil, nil, info},
-		"session 17, session 23":     {int64(1), refused, refused, refused, refused},
+		"closed session 17, web-1:47": {int64(1), nil, nil, "1796118080", info},
+		"session 17, web-1:47":        {int64(0), nil, nil, nil, info},
+		"session 17, session 23":      {int64(1), refused, refused, refused, refused},
 	} {
 		d, _ := juiceFS{}.Recognise(e)
 		if (juiceFS{}).Learn(e, &d, answers); d.Holders[0].Owner+", "+d.Holders[1].Owner != want {

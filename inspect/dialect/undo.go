@@ -48,17 +48,17 @@ func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
 	by, _ := ByName(d.Library)
 	switch by.(type) {
 	case bullMQ, bull:
-		return Undo{}, errors.New("the queue may give the job to another worker at once")
+		return Undo{}, errors.New("the queue may immediately assign the job to another worker")
 	}
 	switch {
 	case len(d.Holders) != 1 || e.Cut || d.Kind == Counter || is(removeScript) && len(e.Items) != 1:
-		return Undo{}, errors.New("others share the key")
+		return Undo{}, errors.New("the key is shared with other holders")
 	case is(evictScript) && d.Holders[0].Fence > 0:
 		return Undo{script: undoEvictScript, keys: r.keys, args: r.args}, nil
 	case d.Library == Dlock || fenced:
-		return Undo{}, errors.New("its fencing token cannot be checked, and could go back")
+		return Undo{}, errors.New("its fencing token cannot be checked and could decrease")
 	case !slices.ContainsFunc(reversible, is) || is(redissonRWScript) && d.Holders[0].Mode != "write":
-		return Undo{}, fmt.Errorf("dlock cannot write this lock of %s again as it was", d.Library)
+		return Undo{}, fmt.Errorf("dlock cannot restore this %s lock exactly", d.Library)
 	}
 	u := Undo{script: undoScript, keys: []string{e.Key}}
 	switch e.Type {
@@ -75,7 +75,7 @@ func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
 			u.args = append(u.args, i.Value, i.Name)
 		}
 	default:
-		return Undo{}, fmt.Errorf("dlock does not write a %s", e.Type)
+		return Undo{}, fmt.Errorf("dlock cannot restore a %s", e.Type)
 	}
 	return u, nil
 }
@@ -104,7 +104,7 @@ func (u Undo) Run(ctx context.Context, c redis.Scripter, now func() time.Time) (
 	}
 	effect, ok := map[int64]Effect{1: Restored, 0: Gone, -1: Other, -3: Anew}[n]
 	if !ok {
-		return 0, fmt.Errorf("the server's undo reply was %d, which its script never returns", n)
+		return 0, fmt.Errorf("unexpected reply %d from the undo script", n)
 	}
 	return effect, nil
 }

@@ -54,7 +54,7 @@ func waiting(waiters []consensus.KV) dialect.Extra {
 }
 
 // trace names no lease, so that doctor can tell it once for many locks.
-const trace = "To find the process, look for the lease that dlock get shows: in the clients' logs, or in ETCD_LOCK_KEY of a command under etcdctl lock."
+const trace = "To find the process, search for the lease ID from dlock get in the client logs, or in ETCD_LOCK_KEY of a command run by etcdctl lock."
 
 // listing describes a line that has contenders. first is the lease of its oldest key.
 func (l *line) listing(first lease) *evidence.Listing {
@@ -75,8 +75,8 @@ func (l *line) listing(first lease) *evidence.Listing {
 	if len(kv.Value) == 0 && kv.Lease != 0 && decoded.Library == "etcd" {
 		out.Trace = trace
 		out.Details = append(out.Details,
-			evidence.Detail{Label: "who", Text: "unknown: etcd's mutex stores no name and no address"},
-			evidence.Detail{Label: "find", Text: fmt.Sprintf("on the clients' machines, for a command under etcdctl lock: grep -ls %x /proc/*/environ", kv.Lease)})
+			evidence.Detail{Label: "client", Text: "unknown: etcd's mutex stores no name or address"},
+			evidence.Detail{Label: "find", Text: fmt.Sprintf("on the client hosts, for a command run by etcdctl lock: grep -ls %x /proc/*/environ", kv.Lease)})
 	}
 	single := string(kv.Key) == name // its clients do not queue
 	out.Extra.WaitingKnown = !single
@@ -95,20 +95,20 @@ func (l *line) listing(first lease) *evidence.Listing {
 
 // describeLeaseless says what frees a lock that has no lease to revoke.
 func describeLeaseless(kv consensus.KV, out *evidence.Listing) {
-	advice := "Make sure that its program exited, then run etcdctl del " + dialect.Quote(string(kv.Key)) + "."
-	out.Refusal = "the key has no lease, and deleting it would give two holders if its program still runs. " + advice
+	advice := "Make sure that its process has exited, then run etcdctl del " + dialect.Quote(string(kv.Key)) + "."
+	out.Refusal = "the key has no lease, and deleting it would allow two holders if its process is still running. " + advice
 	out.Remarks = append(out.Remarks, evidence.Remark{ID: "no-expiry", Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice})
 }
 
 // obstructed describes a lock that nobody holds and nobody gets.
 func (l *line) obstructed(name string, out *evidence.Listing) {
 	key := string(l.stranger.Key)
-	advice := "Move that key elsewhere, or give the lock a name with no data below it."
+	advice := "Move that key elsewhere, or use a lock name with no data under it."
 	if other, _, ok := lockOf(*l.stranger); ok {
-		advice = "See the lock " + other + ", to which that key belongs."
+		advice = "That key belongs to the lock " + other + "; check that lock."
 	}
 	out.Anonymous, out.Extra = true, waiting(l.contenders)
-	out.Refusal = "no client holds this lock: all wait for the key " + key + ". " + advice
+	out.Refusal = "no client holds this lock: all are waiting for the key " + key + ". " + advice
 	out.Remarks = []evidence.Remark{{ID: "key-in-the-way", Severity: evidence.High, Advice: advice,
-		Text: fmt.Sprintf("No client holds this lock. All wait for the key %s, since etcd's clients wait for every older key below %s/.", key, name)}}
+		Text: fmt.Sprintf("No client holds this lock. All are waiting for the key %s, because etcd clients wait for every older key under %s/.", key, name)}}
 }

@@ -53,7 +53,7 @@ func TestALearnerIsSkipped(t *testing.T) {
 	cluster, _, _ = strings.Cut(cluster, `"`)
 	r.start("--name", "learner", "--initial-cluster-state", "existing", "--initial-cluster", cluster,
 		"--listen-client-urls", "http://"+addr, "--advertise-client-urls", "http://"+addr, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
-	r.says(r.open("etcd://"+addr, access.Options{}), "name a voting member")
+	r.says(r.open("etcd://"+addr, access.Options{}), "use a voting member")
 
 	both := "etcd://" + addr + "," + r.node.Addr()
 	if snap, err := r.open(both, access.Options{}).Look(t.Context()); err != nil || !snap.Complete || len(snap.Locks) != 1 {

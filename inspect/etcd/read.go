@@ -96,9 +96,9 @@ func (s *server) fill(ctx context.Context, l *line, name string, page consensus.
 		return nil
 	}
 	if l.stranger != nil {
-		l.unrecognised = fmt.Sprintf("this name has keys of no known lock recipe, such as %s", l.stranger.Key)
+		l.unrecognised = fmt.Sprintf("this prefix has keys that match no known lock recipe, such as %s", l.stranger.Key)
 		if of, _, ok := lockOf(*l.stranger); ok {
-			l.unrecognised = "the keys below this name include those of the lock " + of
+			l.unrecognised = "the keys under this prefix include those of the lock " + of
 		}
 	}
 	// Before the name is called free: it may be a key itself.

@@ -20,12 +20,12 @@ type shown struct{ keys []string }
 func (l lease) ending(kv consensus.KV) evidence.Ending {
 	return evidence.Ending{
 		Command: fmt.Sprintf("etcdctl lease revoke %x", kv.Lease),
-		Does:    fmt.Sprintf("revokes the lease %x", kv.Lease),
+		Does:    fmt.Sprintf("revokes lease %x", kv.Lease),
 		Also:    without(l.keys, kv),
 		Guard:   &shown{l.keys},
 		Warnings: []string{
-			fmt.Sprintf("The next waiter has the lock at once. The old holder is told only at its next renewal, within about %.0fs, and its work is not stopped: a command under etcdctl lock runs to its end.", math.Ceil(l.granted.Seconds()/3)),
-			"dlock does not just delete the key: the old holder would never be told, and two would hold the lock for good.",
+			fmt.Sprintf("The next waiter acquires the lock immediately. The old holder only finds out at its next renewal, within about %.0fs, and is not stopped: a command run by etcdctl lock runs to completion.", math.Ceil(l.granted.Seconds()/3)),
+			"dlock does not just delete the key: the old holder would never find out, and the lock would have two holders indefinitely.",
 		},
 	}
 }
@@ -39,7 +39,7 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	}
 	guard, ok := a.Guard.(*shown)
 	if !ok {
-		return 0, refused("the plan was not made for etcd; make another plan")
+		return 0, refused("the release plan is not for etcd; create a new plan")
 	}
 	lines, err := s.lines(ctx, []string{a.Key})
 	if err != nil {
@@ -69,7 +69,7 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	case errors.Is(err, consensus.ErrGone):
 		return dialect.Gone, nil
 	case ensemble.Forbidden(err):
-		return 0, refused("this user may not write all keys of the lease; see etcdctl role grant-permission")
+		return 0, refused("this user cannot write all keys attached to the lease; see etcdctl role grant-permission")
 	case err != nil:
 		f := ensemble.Failure(err)
 		if f.Cause == evidence.NotServing { // a leader may fall after it has passed the revoke on

@@ -59,7 +59,7 @@ func (s *server) Facts(ctx context.Context) evidence.Facts {
 	for _, m := range members {
 		if len(m.Alarms) > 0 {
 			ensemble.Remark(&facts, evidence.Remark{ID: "alarm", Severity: evidence.High,
-				Text:   "etcd has raised an alarm, and may refuse new locks: " + strings.TrimSpace(m.Alarms[0]) + ".",
+				Text:   "etcd has raised an alarm and may reject new locks: " + strings.TrimSpace(m.Alarms[0]) + ".",
 				Advice: "See etcdctl alarm list. For NOSPACE: compact, defrag, then alarm disarm."})
 			break
 		}
@@ -86,7 +86,7 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 			}
 		})
 		if ensemble.Forbidden(err) {
-			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' (name a permitted prefix with --match 'PREFIX*', or: etcdctl role grant-permission ROLE --prefix read '%[1]s')", prefix)
+			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' (specify a permitted prefix with --match 'PREFIX*', or: etcdctl role grant-permission ROLE --prefix read '%[1]s')", prefix)
 		} else if err != nil {
 			return found, err
 		}

@@ -81,11 +81,11 @@ func (f *Facts) Partial(t Topology) string {
 	case f.Lacks != "":
 		return f.Lacks
 	case f.Loading:
-		return "is still reading its data, and has what it has read so far"
+		return "is still loading its data, so keys may be missing"
 	case f.Behind:
-		return "is a replica whose link to its master is down, so what it has may be old, or nothing"
+		return "is a replica whose link to its primary is down, so its data may be stale or missing"
 	case f.Cluster && t != Cluster:
-		return "is one shard of a cluster and has only part of the keys"
+		return "is one shard of a cluster and has only some of the keys"
 	default:
 		return ""
 	}

@@ -14,9 +14,9 @@ func (r *Reading) Undo(key, token string, fence int64, fenced bool) (dialect.Und
 	case err != nil:
 		return dialect.Undo{}, err
 	case a.Script == nil:
-		return dialect.Undo{}, errors.New("in this store only the holder itself can take the lock")
+		return dialect.Undo{}, errors.New("in this store only the holder itself can acquire the lock")
 	case r.FieldsEnd:
-		return dialect.Undo{}, errors.New("its fields have expiries of their own")
+		return dialect.Undo{}, errors.New("its fields have their own TTLs")
 	}
 	return a.Script.Undo(r.Entry(), r.Decoded(), fenced)
 }

@@ -42,7 +42,7 @@ func (ballots Ballots) contents() string {
 	} else if more > 0 {
 		rest = fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Sprintf(" The %s on %s holds %s%s.", e.Type, ballots[n].Node.Name, strings.Join(shown, ", "), rest)
+	return fmt.Sprintf(" The %s on %s contains %s%s.", e.Type, ballots[n].Node.Name, strings.Join(shown, ", "), rest)
 }
 
 // excerpt is the beginning of a text, raw like all that findings take from servers.

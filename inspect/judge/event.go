@@ -99,12 +99,12 @@ func (e *Event) Forced() bool {
 }
 
 // splitOver begins the text of an event that ends a split.
-const splitOver = "the split is over"
+const splitOver, oldSplitOver = "split resolved", "the split is over" // older recordings have the second
 
 // EndsSplit reports whether this event ends a split that no hold came before. It ends
 // no hold, and so has no token.
 func (e *Event) EndsSplit() bool {
-	return (e.Kind == Released || e.Kind == Ended) && strings.HasPrefix(e.Text, splitOver)
+	return (e.Kind == Released || e.Kind == Ended) && (strings.HasPrefix(e.Text, splitOver) || strings.HasPrefix(e.Text, oldSplitOver))
 }
 
 // unseen begins the text of an event that nobody saw when it happened; for how long

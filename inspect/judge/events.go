@@ -49,7 +49,7 @@ func (c *Case) events() {
 	}
 	votes := func() string {
 		if c.onRow() {
-			return "or earlier: a row shows once somebody waits for it"
+			return "or earlier: a row lock is visible only while it has waiters"
 		} else if c.Store != dialect.Redis {
 			return ""
 		}
@@ -59,7 +59,7 @@ func (c *Case) events() {
 		if v.Agree == 0 {
 			return ""
 		}
-		return lead + votes() + " still " + plural(v.Agree, "stores", "store") + " a token, below the quorum"
+		return lead + votes() + " still " + plural(v.Agree, "stores", "store") + " a token, below quorum"
 	}
 	taken := false
 	gone, came := c.comings()
@@ -83,7 +83,7 @@ func (c *Case) events() {
 	case before.held && !h.held:
 		text := rest("")
 		if text == "" && c.onRow() {
-			text = "or nobody waits for it any more"
+			text = "or it no longer has waiters"
 		}
 		c.ended(over(before, tr.expiry, text), late)
 		for _, g := range tr.contention().also {
@@ -107,19 +107,19 @@ func (c *Case) events() {
 			c.event(Taken, h, sometime(evidence.MomentOf(c.notBefore(h)), c.now, pause, text))
 			for _, token := range came {
 				if token != h.token {
-					c.event(Taken, holder{held: true, token: token}, "beside others")
+					c.event(Taken, holder{held: true, token: token}, "shared with other holders")
 				}
 			}
 		}
 	case before.blind != h.blind:
 		// A token that cannot be read may be there still; what is no token has taken
 		// its place.
-		const what = "something that is no token"
+		const what = "a non-token value"
 		switch {
 		case v.Strange:
-			c.ended(over(before, tr.expiry, "there is "+what+" now"), late)
+			c.ended(over(before, tr.expiry, "replaced by "+what), late)
 		case before.strange:
-			c.event(Taken, h, votes()+"; there was "+what+" before")
+			c.event(Taken, h, votes()+"; previously "+what)
 			taken = true
 		}
 		if !taken {
@@ -140,22 +140,22 @@ func (c *Case) events() {
 	default:
 		for _, g := range gone {
 			other := holder{held: true, token: g.Token}
-			e := c.event(c.endOf(other, g.Expiry), other, sometime(certain, c.now, pause, "others hold it still"))
+			e := c.event(c.endOf(other, g.Expiry), other, sometime(certain, c.now, pause, "other holders remain"))
 			if g.Token == before.token {
 				c.ended(e, late)
 			}
 		}
 		for _, token := range came {
-			c.event(Taken, holder{held: true, token: token}, "beside others")
+			c.event(Taken, holder{held: true, token: token}, "shared with other holders")
 		}
 		if before == h {
 			c.changeHeld(changes, h)
 		}
 	}
 	if v.Expiry.Never && !tr.noTTL && !c.bySession() && (taken || tr.settled) {
-		text := "the copies that make the quorum have no expiry"
+		text := "the copies that form the quorum have no TTL"
 		if c.Store != dialect.Redis {
-			text = "no session and no lease ends it"
+			text = "not tied to a session or lease"
 		}
 		c.event(WentNoTTL, h, text)
 	}
@@ -251,7 +251,7 @@ func (c *Case) changeHeld(changes nodeChanges, h holder) {
 		if tr.lastRead.Repeats(h.token) {
 			// What is certain begins here.
 			tr.firstSeen, tr.atLeast, tr.granted, tr.absentAt = evidence.MomentOf(c.now), 0, 0, 0
-			text += "; or taken anew, as its value is not unique"
+			text += "; or reacquired, as its value is not unique"
 		}
 		c.event(Renewed, h, text)
 	}

@@ -53,7 +53,7 @@ func (c *Case) changeVotes(changes nodeChanges, h holder) {
 	if l := tr.lack; l != nil && (back && len(l.nodes) > 0 || telling && c.now.Sub(l.since) >= nodeByNode && c.news) {
 		text, nodes := fmt.Sprintf("%d of %d nodes left", have-len(changes.gained), len(c.ballots)), l.nodes
 		if len(nodes) > 0 {
-			text += ", without " + strings.Join(nodes, ", ")
+			text += ", lost " + strings.Join(nodes, ", ")
 		} else {
 			nodes = c.ballots.silentWith(h)
 		}
@@ -63,7 +63,7 @@ func (c *Case) changeVotes(changes nodeChanges, h holder) {
 	if back || tr.doubt && !open {
 		text := fmt.Sprintf("%d of %d nodes now", have, len(c.ballots))
 		if len(changes.gained) > 0 {
-			text += ", with " + strings.Join(changes.gained, ", ")
+			text += ", gained " + strings.Join(changes.gained, ", ")
 		}
 		about(c.event(GainedNode, h, text+c.ballots.doubtText(open)), changes.gained)
 	}
@@ -84,7 +84,7 @@ func (ballots Ballots) doubtText(open bool) string {
 	}
 	silent := ballots.replying(Silent)
 	if len(silent) == 0 {
-		return ": it may be held or not"
+		return ": it may or may not be held"
 	}
-	return fmt.Sprintf("; %s %s not tell, so it may be held or not", list(silent), plural(len(silent), "does", "do"))
+	return fmt.Sprintf("; %s %s unreadable, so it may or may not be held", list(silent), plural(len(silent), "is", "are"))
 }

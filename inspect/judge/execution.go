@@ -39,10 +39,10 @@ func NewExecution(p Plan, quorum int, dryRun, stopped bool, now time.Time) (e *E
 		o := NodeOutcome{Node: s.Node, Key: s.Key, Outcome: OutNotSent, Detail: s.Why, Expiry: s.Expiry}
 		switch {
 		case forged:
-			e.Outcome, o.Outcome, o.Detail = OutRefused, OutRefused, "the plan does not say what is to be compared; make one with PlanRelease"
+			e.Outcome, o.Outcome, o.Detail = OutRefused, OutRefused, "the plan has nothing to compare; create one with PlanRelease"
 		case dryRun:
 		case stopped:
-			o.Detail = "stopped before anything was sent"
+			o.Detail = "canceled before anything was sent"
 		default:
 			o.Outcome = unsent(s)
 		}
@@ -70,9 +70,9 @@ func (e *Execution) Sent(step int, effect dialect.Effect, err error) {
 	case dialect.Gone:
 		o.Outcome = OutAlreadyGone
 	case dialect.Anew:
-		o.Detail, o.stays = "it was taken or renewed since it was read", true
+		o.Detail, o.stays = "it was acquired or renewed after it was read", true
 	case dialect.OtherType:
-		o.Detail = "the key is of another type now"
+		o.Detail = "the key's type has changed"
 	}
 }
 
@@ -196,7 +196,7 @@ func (e *Execution) replicasInTheWay(free int) string {
 	if free+len(replicas) < e.quorum {
 		return ""
 	}
-	return fmt.Sprintf("nobody can take it while %s %s", list(replicas), plural(len(replicas), "is a replica", "are replicas"))
+	return fmt.Sprintf("no client can acquire it while %s %s", list(replicas), plural(len(replicas), "is a replica", "are replicas"))
 }
 
 // whoseTurn tells in a clause who alone can take a fair lock, "" if anybody can: the first
@@ -212,9 +212,9 @@ func (e *Execution) whoseTurn(queues [][]dialect.Waiter, free int, now time.Time
 	if free >= e.quorum {
 		return ""
 	}
-	clause := fmt.Sprintf("only %s, the first in its queue, can take it", cmp.Or(first.Owner, dialect.Quote(first.Token)))
+	clause := fmt.Sprintf("only %s, the first in its queue, can acquire it", cmp.Or(first.Owner, dialect.Quote(first.Token)))
 	if !first.Until.IsZero() {
-		clause += fmt.Sprintf("; if that one is dead, others can in %s", human(first.Until.Sub(now).Round(time.Second)))
+		clause += fmt.Sprintf("; if that client is dead, others can in %s", human(first.Until.Sub(now).Round(time.Second)))
 	}
 	return clause
 }
@@ -255,15 +255,15 @@ func corrected(o NodeOutcome, s evidence.Sample, step Step, p Plan) NodeOutcome 
 	case s.Presence == evidence.Forbidden || s.Presence == evidence.Present && s.Content() == evidence.Unread:
 	case o.Outcome == OutNotReached && step.Send:
 		// Only the answer to the release was lost or late.
-		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "its reply came too late, and the token is gone"
+		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "it replied too late, but the token is gone"
 	case o.Outcome == OutNotReached && step.follows:
-		o.Outcome, o.Expiry, o.Detail = OutAlreadyGone, evidence.Expiry{}, "it followed its primary"
+		o.Outcome, o.Expiry, o.Detail = OutAlreadyGone, evidence.Expiry{}, "replicated from its primary"
 	case o.Outcome == OutNotReached:
-		o.Outcome, o.Expiry, o.Detail = OutAlreadyGone, evidence.Expiry{}, "was not reachable before, and has no such token now"
+		o.Outcome, o.Expiry, o.Detail = OutAlreadyGone, evidence.Expiry{}, "was unreachable, and does not have the token now"
 	case o.Outcome == OutRefused && strings.Contains(o.Detail, "script"):
 		// A server before 7.0 stops a script at the first command that the user
 		// may not run, and what was done before that stays done.
-		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "the token is gone, but the rest of the release was refused: "+o.Detail
+		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "the token is gone, but the rest of the release was rejected: "+o.Detail
 	case o.Outcome == OutCameBack || o.Outcome == OutRefused:
 		o.Expiry = evidence.Expiry{}
 	}

@@ -49,7 +49,7 @@ func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
 		first = v.Tallies[0].Token
 	}
 	if b.Master != "" {
-		one := Copy{Node: b.Node.Name, Answer: AnswerReplica, Error: "is a replica of " + b.Master + ", and has no vote of its own"}
+		one := Copy{Node: b.Node.Name, Answer: AnswerReplica, Error: "is a replica of " + b.Master + " and cannot vote"}
 		if b.Sampled && s.Presence == evidence.Present {
 			one.Expiry = s.Expiry()
 		} else if b.Sampled && s.Presence == evidence.Forbidden {
@@ -80,11 +80,11 @@ func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
 	case !b.Answers && b.Node.State == NodeDenied:
 		one.Answer, one.Error = AnswerDenied, b.Node.Error
 	case !b.Answers && b.Node.Up():
-		one.Answer, one.Error = AnswerPending, "not asked about this key since it is back"
+		one.Answer, one.Error = AnswerPending, "key not read since the node came back"
 	case !b.Answers:
 		one.Answer, one.Error = AnswerUnreachable, b.Node.Error
 	case !b.Sampled:
-		one.Answer, one.Error = AnswerPending, "not asked about this key yet"
+		one.Answer, one.Error = AnswerPending, "key not read yet"
 	case o.Reply == Silent:
 		one.Answer = AnswerDenied
 	case o.Reply == Free:

@@ -53,36 +53,36 @@ func (c *Case) endlessByHabit() bool {
 
 func (c *Case) endlessAdvice() string {
 	return cmp.Or(dialect.LostExpiry(c.lock.Library),
-		c.lock.Library+" locks without expiry by design: find out whether its holder is alive, and release it if not, since nothing else will.")
+		c.lock.Library+" sets no TTL by design. Check whether the holder is alive; if not, release the lock manually.")
 }
 
 func (c *Case) noExpiryText() string {
 	if dialect.KeepsKey(c.lock.Library) {
-		return "It has no expiry: it is held until it is released."
+		return "It has no TTL: it is held until it is released."
 	}
 	if idle := c.lock.Idle; idle.Known && idle.Value >= longIdle {
-		return fmt.Sprintf("It has no expiry and has been idle for %s: it stays until it is deleted.", human(idle.Value))
+		return fmt.Sprintf("It has no TTL and has been idle for %s: it stays until it is deleted.", human(idle.Value))
 	}
-	return "It has no expiry: it stays until it is deleted."
+	return "It has no TTL: it stays until it is deleted."
 }
 
 func (c *Case) noExpiryAdvice() string {
 	switch {
 	case len(c.verdict.Tallies) == 0 && c.anyWrongType():
-		return "Find out which program it belongs to, and remove it with that."
+		return "Find the program that created it, and use that program to remove it."
 	case len(c.lock.Owners) == 0:
-		return "Find out whose it is: without its value dlock cannot tell, and cannot release it safely."
+		return "Find its holder: without the value, dlock cannot identify the holder or release it safely."
 	case c.lock.Library == dialect.Dlock:
-		return "dlock always sets an expiry, so something removed it: release the lock if its holder is gone."
+		return "dlock always sets a TTL, so something removed it: release the lock if its holder is gone."
 	default:
 		return cmp.Or(dialect.LostExpiry(c.lock.Library),
-			"Some libraries lock without expiry on purpose: find out whether its holder is alive, and release it if not, since nothing else will.")
+			"Some libraries set no TTL by design. Check whether the holder is alive; if not, release the lock manually.")
 	}
 }
 
 func (c *Case) copiesWithoutText() string {
 	names := c.copiesWithout()
-	return fmt.Sprintf("The %s on %s %s no expiry, while the quorum has one.", plural(len(names), "copy", "copies"), list(names), plural(len(names), "has", "have"))
+	return fmt.Sprintf("The %s on %s %s no TTL, unlike the quorum.", plural(len(names), "copy", "copies"), list(names), plural(len(names), "has", "have"))
 }
 
 // age is for how long the lock has been held, 0 if that is not known or nobody holds it.
@@ -122,7 +122,7 @@ func (c *Case) heldLong() bool {
 func (c *Case) heldLongText() string {
 	s := c.lock.Stats
 	mean, _ := s.MeanHold()
-	return fmt.Sprintf("Held for %s; the %d holds seen before took %s on average and %s at most.", c.heldFor(), s.Holds, human(mean), human(s.Longest))
+	return fmt.Sprintf("Held for %s; the previous %d acquisitions lasted %s on average and %s at most.", c.heldFor(), s.Holds, human(mean), human(s.Longest))
 }
 
 func (c *Case) renewedForever() bool {
@@ -135,7 +135,7 @@ func (c *Case) renewedForeverText() string {
 	if p := c.lock.RenewalPeriod; p > 0 {
 		every = ", about every " + human(p)
 	}
-	return fmt.Sprintf("It was renewed %d times while watched%s, and is held for %s: its client is alive, or a watchdog still renews for ended work.", c.lock.Renewals, every, c.heldFor())
+	return fmt.Sprintf("Renewed %d times while dlock was watching%s, and held for %s: its client is alive, or a watchdog is still renewing it after the work ended.", c.lock.Renewals, every, c.heldFor())
 }
 
 // renews is how often the lock was seen to be renewed, or else how often its library renews.
@@ -161,18 +161,18 @@ func (c *Case) renewalStopped() bool {
 }
 
 func (c *Case) renewalStoppedText() string {
-	how := fmt.Sprintf("%s renews a lock every %s while its holder lives", c.lock.Library, human(c.lock.renews()))
+	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive", c.lock.Library, human(c.lock.renews()))
 	if p := c.lock.RenewalPeriod; p != 0 {
-		how = "it was renewed every " + human(p) + " before"
+		how = "it used to be renewed every " + human(p)
 	}
-	return fmt.Sprintf("Not renewed for %s, though %s: its holder took it for a fixed time, or is dead or stalled.", human(c.unrenewed()), how)
+	return fmt.Sprintf("Not renewed for %s, though %s: its holder acquired it with a fixed TTL, or is dead or stalled.", human(c.unrenewed()), how)
 }
 
-func (c *Case) freeIn() string { return "If nothing renews it, it is free in " + human(c.left()) + "." }
+func (c *Case) freeIn() string { return "Unless renewed, it expires in " + human(c.left()) + "." }
 
 func (c *Case) apartText() string {
 	earliest, latest := ends(c.lock)
-	return fmt.Sprintf("Its copies expire up to %s apart, more than clocks drift: some nodes were taken or renewed later than others.", human(latest.Sub(earliest)))
+	return fmt.Sprintf("Its copies expire up to %s apart, more than clock drift explains: it was acquired or renewed later on some nodes.", human(latest.Sub(earliest)))
 }
 
 func (c *Case) wrongUnit() bool {
@@ -181,7 +181,7 @@ func (c *Case) wrongUnit() bool {
 }
 
 func (c *Case) wrongUnitText() string {
-	return fmt.Sprintf("It expires only in %s, which is long for a lock: a time to live in milliseconds may have been given as seconds.", human(c.left()))
+	return fmt.Sprintf("Its TTL is %s, which is long for a lock: a value in milliseconds may have been passed as seconds.", human(c.left()))
 }
 
 func (c *Case) crowded() bool {
@@ -190,26 +190,26 @@ func (c *Case) crowded() bool {
 }
 
 func (c *Case) waitersText() string {
-	who, growing := "waiters", ""
+	who, growing := "clients", ""
 	if c.lock.WaitersAreProcesses {
 		who = "processes"
 	}
 	if cont := c.track.contention(); cont.gathering >= gatheringLeast && !cont.level {
 		growing = ", and their number keeps growing"
 	}
-	return fmt.Sprintf("%d %s wait for it%s.", c.lock.Waiters.Value, who, growing)
+	return fmt.Sprintf("%d %s are waiting for it%s.", c.lock.Waiters.Value, who, growing)
 }
 
 func (c *Case) waitingText() string {
 	l := c.lock
 	n := l.Waiters.Value
-	who := plural(n, "client waits", "clients wait")
+	who := plural(n, "client is waiting", "clients are waiting")
 	if l.WaitersAreProcesses {
-		who = plural(n, "process waits", "processes wait")
+		who = plural(n, "process is waiting", "processes are waiting")
 	}
 	text := fmt.Sprintf("%d %s for %s", n, who, clip(l.Resource))
 	if since := l.WaitingSince(); !since.IsZero() && since.Before(c.now) {
-		text += plural(n, ", so far for ", ", the first for ") + human(c.now.Sub(since))
+		text += plural(n, ", wait time ", ", longest wait ") + human(c.now.Sub(since))
 	}
 	return text + "."
 }
@@ -241,22 +241,22 @@ func (c *Case) stuckText() string {
 	case l.Sign(c.now) == SignUnrenewed:
 		text += "; not renewed for at least " + human(l.quiet(c.now))
 	case c.left() > 0 && c.age()-l.quiet(c.now) > c.left()+evidence.IdleGrain:
-		text += fmt.Sprintf(". With %s left, the lock was either renewed or taken for %s or more", human(c.left()), human(c.age()+c.left()))
+		text += fmt.Sprintf(". With %s left, the lock was either renewed or acquired with a TTL of %s or more", human(c.left()), human(c.age()+c.left()))
 	}
 	return text + "."
 }
 
 func (c *Case) stuckAdvice() string {
-	const ask = "Ask its holder before you release it"
+	const ask = "Check with its holder before releasing it"
 	switch sign := c.lock.Sign(c.now); {
 	case sign == SignStopped:
 		return ask + ": its renewals have stopped, but a holder that is only paused may resume its work."
 	case c.lock.Renewals > 0:
-		return ask + ": a lock that is renewed has a live client, which will not notice that it lost the lock before its next renewal."
+		return ask + ": a lock that is renewed has a live client, which will not notice the loss until its next renewal."
 	case sign == SignEndless:
-		return ask + ": a lock without expiry is never renewed, so dlock cannot tell whether the holder lives."
+		return ask + ": a lock with no TTL is never renewed, so dlock cannot check whether the holder is alive."
 	case sign == SignUnrenewed:
 		return ask + ": the holder is dead, or never renews and may still be working."
 	}
-	return ask + ". One scan can't show if the holder is alive: dlock watch KEY --renewals, with the same connection options, shows each renewal."
+	return ask + ". One scan cannot show if the holder is alive: dlock watch KEY --renewals, with the same connection options, shows each renewal."
 }

@@ -24,14 +24,14 @@ var rules = []rule{
 	{"perhaps", Low, flagged(Perhaps), becauseOf("This key may be a lock or data: "), say(teach)},
 	{"data", Low, flagged(Data), becauseOf("This key does not look like a lock: "), say(teach)},
 	{declaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
-		say("dlock releases no key that the setting data names."), say("If the key is a lock, remove its glob from that setting.")},
+		say("dlock never releases keys that match the data setting."), say("If the key is a lock, remove its glob from that setting.")},
 
 	// Why nobody holds the lock, or why that is not known.
 	{"split", High, stateIs(Split), (*Case).splitText, (*Case).splitAdvice},
 	{"unknown", High, func(c *Case) bool { return c.untold() && c.lock.Contested() }, (*Case).contestedText, (*Case).untoldAdvice},
 	{"unknown", High, (*Case).untold, (*Case).unknownText, (*Case).untoldAdvice},
 	{"unknown", Low, (*Case).separate, (*Case).separateText,
-		say("Nobody else can have a quorum while this lasts. Look at each node by itself to see who holds it there, and to release it.")},
+		say("No other client can reach quorum in this state. Connect to each node separately to see its holder and release the lock.")},
 	{"unknown", Medium, stateIs(Unknown), (*Case).incomparableText, say("Find out which program this key belongs to before you rely on the lock.")},
 	{"partial", Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
@@ -39,7 +39,7 @@ var rules = []rule{
 	{"no-expiry", Medium, (*Case).endlessByHabit, (*Case).noExpiryText, (*Case).endlessAdvice},
 	{"no-expiry", High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
 	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithout()) > 0 }, (*Case).copiesWithoutText,
-		say("It will be left over when the lock ends; release that token then.")},
+		say("It will remain after the lock expires; release that token then.")},
 	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(seeProgress)},
 	{findingLikelyWaiters, Medium, func(c *Case) bool { return c.lock.Has(Stuck) && c.polled() }, say(polledText), say(seeProgress)},
 	{findingLikelyWaiters, Low, (*Case).polled, say(polledText), say(seeProgress)},
@@ -47,20 +47,20 @@ var rules = []rule{
 	{"degraded", Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
 	{"leftover", Low, flagged(Leftover), (*Case).leftoverText, (*Case).leftoverAdvice},
 	{"unreadable", Low, func(c *Case) bool { return len(c.ballots.replying(Blind)) > 0 }, (*Case).unreadableText,
-		say("Allow the user GETRANGE or GET on the lock's keys to see holders and to compare votes.")},
+		say("Grant the user GETRANGE or GET on the lock keys to see holders and compare votes.")},
 	{"wrong-type", Medium, func(c *Case) bool { return !c.held() && c.onlyWrongType() }, (*Case).wrongTypeText, say(notOurs)},
 	{"wrong-type", Low, (*Case).anyWrongType, (*Case).wrongTypeText, say(notOurs)},
 	{"anonymous", Low, func(c *Case) bool {
 		return c.held() && c.lock.Anonymous && len(c.lock.Owners) == 0 && !c.anyWrongType()
 	},
-		say("Its library records no holders, so the holder is unknown."), say("Check the programs that use it.")},
-	{"cut", Low, func(c *Case) bool { return c.lock.MoreOwners() }, (*Case).cutText, say("Look at the key with its own program to see all of them.")},
+		say("Its library does not record holders, so the holder is unknown."), say("Check the programs that use it.")},
+	{"cut", Low, func(c *Case) bool { return c.lock.MoreOwners() }, (*Case).cutText, say("Use the program that created the key to see all of them.")},
 
 	// A lock of several keys.
 	{"parts", High, partsAre(func(p partCount) bool { return p.lost && p.tokens > 1 }), (*Case).partsText,
-		say("Clients that compete will try again; if nothing renews the keys, they expire.")},
+		say("Competing clients will retry; the keys expire unless renewed.")},
 	{"parts", Medium, partsAre(func(p partCount) bool { return p.lost }), (*Case).partsText,
-		say("Its holder has lost it or is taking it right now; the remaining copies will expire.")},
+		say("Its holder has lost it or is acquiring it right now; the remaining copies will expire.")},
 	{"parts", Low, partsAre(func(p partCount) bool { return p.tokens > 1 || p.keys < partsUsual }), (*Case).partsText, (*Case).partsAdvice},
 
 	// Its life.
@@ -70,41 +70,41 @@ var rules = []rule{
 	{findingRetaken, Medium, lostHoldIs(func(h *lostHold) bool { return h.retaken }), (*Case).lostText, say(overlapAdvice)},
 	{findingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, say(retakenAdvice)},
 	{findingHot, Low, func(c *Case) bool { return c.hot }, say(hotText), say(hotAdvice)},
-	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say("Ask its holder what it is doing: this is unusual for this lock.")},
+	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
 	{"renewed-forever", Low, (*Case).renewedForever, (*Case).renewedForeverText,
-		say("Unless this lock is kept on purpose, check whether its holder is still working.")},
+		say("Unless this lock is held intentionally, check whether its holder is still working.")},
 	{"renewal-stopped", Medium, func(c *Case) bool { return c.lock.RenewalPeriod != 0 && c.renewalStopped() }, (*Case).renewalStoppedText, (*Case).freeIn},
 	{"renewal-stopped", Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).freeIn},
 	{"renewal-stopped", Low, (*Case).overdue, (*Case).overdueText, (*Case).freeIn},
-	{"default-life", Low, (*Case).agesByDefault, (*Case).agesByDefaultText, say("Check if the task still runs: its next runs are skipped while the key is there.")},
+	{"default-life", Low, (*Case).agesByDefault, (*Case).agesByDefaultText, say("Check if the task is still running: later runs are skipped while the key exists.")},
 	{"ttl-apart", Low, func(c *Case) bool { return c.held() && c.track.apart >= apartLeast }, (*Case).apartText,
-		say("Rely only on the quorum's TTL; look for nodes that answer slowly or that a renewal does not reach.")},
+		say("Rely only on the quorum's TTL; look for nodes that respond slowly or miss renewals.")},
 	{"wrong-unit", Medium, (*Case).wrongUnit, (*Case).wrongUnitText,
-		say("Check the time to live in the program that takes it; until then nothing but a release frees it when its holder dies.")},
+		say("Check the TTL in the program that acquires it; until that is fixed, the lock must be released manually if its holder dies.")},
 	{"waiters", Medium, (*Case).crowded, (*Case).waitersText,
-		say("See whether its holder makes progress; if it always takes this long, too much work is done under the lock.")},
+		say("Check that its holder is making progress; if it always takes this long, the critical section is too long.")},
 	{"waiting", Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.lock.Blocking() }, (*Case).waitingText,
-		say("If this wait is longer than usual, see who has the lock and whether that client still makes progress.")},
+		say("If this wait is longer than usual, check that the holder is making progress.")},
 
 	// What is odd about its library.
-	{"lingers", Low, (*Case).marksRun, (*Case).marksRunText, say("No action needed: the next run has a key of its own.")},
+	{"lingers", Low, (*Case).marksRun, (*Case).marksRunText, say("No action needed: the next run uses a different key.")},
 	{"lingers", Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
-		ofLibrary("%s keeps the key on purpose after the work is done."), say("The key's presence does not mean that work is running.")},
+		ofLibrary("%s keeps the key after the work is done, by design."), say("The key's presence does not mean that work is running.")},
 	{"enqueued", Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },
-		ofLibrary("%s takes the lock when work is queued, so its holder may not be running."), say("Look for the job in its queue before you release the lock.")},
+		ofLibrary("%s acquires the lock when a job is queued, so its holder may not be running."), say("Look for the job in its queue before you release the lock.")},
 	{"recreates", Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
-		ofLibrary("%s re-creates the key at the next renewal after it was deleted."), say("Stop the holder; a release alone does not free the lock while it lives.")},
+		ofLibrary("%s re-creates a deleted key on the next renewal."), say("Stop the holder; a release alone does not free the lock while the holder is running.")},
 	{"careless", Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
-		ofLibrary("The release of %s does not check whose lock it deletes."), say("After a forced release, the old holder can still release the next holder's lock.")},
+		ofLibrary("%s releases without checking the holder."), say("After a forced release, the old holder can still release the next holder's lock.")},
 }
 
 const declaredData = "declared-data"
 
 const teach = "Find out which program writes the key; to classify it, add a glob to locks or data in the config."
 
-const seeProgress = "See whether its holder still makes progress. If not, stop the holder, then release the lock or let it expire; a release alone does not stop the holder."
+const seeProgress = "Check that its holder is making progress. If not, stop the holder, then release the lock or let it expire; a release alone does not stop the holder."
 
-const notOurs = "It belongs to a library that dlock does not know, or is no lock; dlock shows it and does not release it."
+const notOurs = "It belongs to a library that dlock does not recognize, or is not a lock; dlock shows it but cannot release it."
 
 // findings says what is worth attention about the lock, worst first.
 func (c *Case) findings() (out []Finding) {

@@ -44,13 +44,13 @@ func TestLockFindings(t *testing.T) {
 		}), Track{}, "", ""},
 		{"renewed for ever", base(func(l *Lock) {
 			l.HeldSince, l.HeldIsMinimum, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(10*time.Minute), true, 60, ago(time.Second), 10*time.Second
-		}), Track{samples: 600}, "renewed-forever low", "60 times while watched, about every 10s, and is held for at least 10m"},
+		}), Track{samples: 600}, "renewed-forever low", "60 times while dlock was watching, about every 10s, and held for at least 10m"},
 		{"renewed for a while", base(func(l *Lock) {
 			l.HeldSince, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(4*time.Minute), 24, ago(time.Second), 10*time.Second
 		}), Track{samples: 240}, "", ""},
 		{"renewals stopped", base(func(l *Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(20*time.Second), 10*time.Second, in(10*time.Second)
-		}), Track{samples: 70}, "renewal-stopped medium", "Not renewed for 20s, though it was renewed every 10s before"},
+		}), Track{samples: 70}, "renewal-stopped medium", "Not renewed for 20s, though it used to be renewed every 10s:"},
 		{"a renewal is not due yet", base(func(l *Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(14*time.Second), 10*time.Second, in(16*time.Second)
 		}), Track{samples: 70}, "", ""},
@@ -63,18 +63,18 @@ func TestLockFindings(t *testing.T) {
 			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)}, Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})
 		}), Track{apart: 2}, "ttl-apart low", "up to 5s apart"},
 		{"ends far apart in one sample", base(func(*Lock) {}), Track{apart: 1}, "", ""},
-		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), Track{}, "wrong-unit medium", "expires only in 83h20m"},
-		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), Track{}, "lingers low", "keeps the key on purpose"},
-		{"a crowd", base(func(l *Lock) { l.Waiters = evidence.Known(11) }), Track{}, "waiters medium", "11 waiters wait"},
+		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), Track{}, "wrong-unit medium", "Its TTL is 83h20m"},
+		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), Track{}, "lingers low", "keeps the key"},
+		{"a crowd", base(func(l *Lock) { l.Waiters = evidence.Known(11) }), Track{}, "waiters medium", "11 clients are waiting"},
 		{"some wait", base(func(l *Lock) { l.Waiters = evidence.Known(10) }), Track{}, "", ""},
-		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = evidence.Known(3), true }), Track{contended: &contention{gathering: 3}}, "waiters medium", "3 processes wait for it, and their number keeps growing"},
-		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), Track{}, "anonymous low", "records no holders"},
+		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = evidence.Known(3), true }), Track{contended: &contention{gathering: 3}}, "waiters medium", "3 processes are waiting for it, and their number keeps growing"},
+		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), Track{}, "anonymous low", "does not record holders"},
 		{"more than was read", base(func(l *Lock) {
 			l.Copies[0].read = evidence.Listed(dialect.Entry{Cut: true}, dialect.Decoded{}, nil)
 		}), Track{}, "cut low", "n1"},
-		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), Track{}, "recreates low", "re-creates the key at the next renewal"},
+		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), Track{}, "recreates low", "re-creates a deleted key on the next renewal"},
 		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), Track{}, "enqueued low", "may not be running"},
-		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), Track{}, "careless low", "does not check whose"},
+		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), Track{}, "careless low", "without checking the holder"},
 		{"a healthy lock of such", base(func(l *Lock) { l.Habits = dialect.Habits{Recreates: true, Careless: true, Enqueued: true} }), Track{}, "", ""},
 	}
 	for _, tt := range tests {

@@ -37,9 +37,9 @@ func called(l *Lock, n int) string {
 	name := l.Owners[n].Name
 	switch {
 	case name != "" && n == 0:
-		return "a token of " + name
+		return "a token from " + name
 	case name != "":
-		return "another of " + name
+		return "another from " + name
 	case n == 0:
 		return "one token"
 	default:
@@ -48,7 +48,7 @@ func called(l *Lock, n int) string {
 }
 
 func (c *Case) splitText() string {
-	return c.seenText() + fmt.Sprintf("; none has the %d of %d that are needed, so nobody holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
+	return c.seenText() + fmt.Sprintf("; none has the %d of %d votes needed, so no client holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
 }
 
 // contestedText says who has what, and who could still have a quorum.
@@ -68,8 +68,8 @@ func (c *Case) contestedText() string {
 	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
 		could = append(could, what)
 	}
-	return c.seenText() + fmt.Sprintf("; %s %s not tell, and with %s %s could have the %d of %d that are needed.",
-		list(untold), plural(len(untold), "does", "do"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
+	return c.seenText() + fmt.Sprintf("; %s %s unreadable, and counting %s, %s could have the %d of %d votes needed.",
+		list(untold), plural(len(untold), "is", "are"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
 }
 
 func (c *Case) splitAdvice() string {
@@ -83,30 +83,30 @@ func (c *Case) splitAdvice() string {
 		stays = stays || one.Expiry.Never && !one.HasToken
 	}
 	if stays {
-		return "Nobody can take it while this lasts, and the non-token value has no TTL and is not released by dlock: find out which program it belongs to."
+		return "No client can acquire it in this state, and the non-token value has no TTL and dlock cannot release it: find out which program it belongs to."
 	}
 	if end.Never {
-		return "Nobody can take it while this lasts, and a copy without expiry will not go away. " + freeSplit
+		return "No client can acquire it in this state, and a copy with no TTL will never expire. " + freeSplit
 	}
 	left, _ := end.Remaining(c.now)
-	return fmt.Sprintf("%s Otherwise, if nothing renews it, all copies are gone in %s.", freeSplit, human(left))
+	return fmt.Sprintf("%s Otherwise, unless renewed, all copies expire in %s.", freeSplit, human(left))
 }
 
-const freeSplit = "To free it now, stop its owners, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
+const freeSplit = "To release it now, stop its holders, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
 
 func (c *Case) unknownText() string {
 	l := c.lock
 	untold := l.Untold()
-	do := plural(len(untold), "does", "do")
+	do := plural(len(untold), "is", "are")
 	if l.Votes.Agree == 0 {
-		text := fmt.Sprintf("%s %s not tell, and %d of %d nodes %s: it may be held or free.",
-			list(untold), do, l.Votes.Need, l.Votes.Of, plural(l.Votes.Need, "decides", "decide"))
+		text := fmt.Sprintf("%s %s unreadable, and %d of %d nodes %s: it may be held or free.",
+			list(untold), do, l.Votes.Need, l.Votes.Of, plural(l.Votes.Need, "is needed", "are needed"))
 		if c.ranOut() {
-			text = strings.TrimSuffix(text, ".") + "; every copy that was seen should have expired, unless it was renewed where we cannot see."
+			text = strings.TrimSuffix(text, ".") + "; every known copy should have expired, unless it was renewed on nodes that dlock cannot read."
 		}
 		return text
 	}
-	return fmt.Sprintf("%d of %d nodes %s it and %s %s not tell: with %s it may be held by up to %d.",
+	return fmt.Sprintf("%d of %d nodes %s it and %s %s unreadable: counting %s, it may have up to %d votes.",
 		l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), list(untold), do, plural(len(untold), "it", "them"), l.Votes.Agree+len(untold))
 }
 
@@ -134,20 +134,20 @@ func (c *Case) untoldAdvice() string {
 	refuses, silent, follows := some(AnswerDenied), some(AnswerUnreachable), slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
 	wait := ", or wait until every copy has expired"
 	if c.ranOut() {
-		wait = ", or ask its holder"
+		wait = ", or check with its holder"
 	}
 	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere })
 	switch {
 	case elsewhere && !silent:
-		return "Don't assume it is free: ask the whole cluster, with a redis+cluster:// URL."
+		return "Don't assume it is free: query the whole cluster with a redis+cluster:// URL."
 	case silent:
-		return "Don't assume it is free until these nodes reply: bring them back" + wait + "."
+		return "Don't assume it is free until these nodes reply: restore them" + wait + "."
 	case refuses:
 		return "Don't assume it is free: dlock cannot read the lock there. Fix the cause that each node reports" + wait + "."
 	case follows:
-		return "Don't assume it is free: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. Give each vote a server of its own."
+		return "Don't assume it is free: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. Use an independent primary for each node."
 	default:
-		return "Don't assume it is free: these nodes are about to be asked."
+		return "Don't assume it is free: these nodes have not been queried yet."
 	}
 }
 
@@ -159,12 +159,12 @@ func (c *Case) leftoverText() string {
 			end = evidence.Later(end, c.ballots[n].lastEnd())
 		}
 	}
-	text := fmt.Sprintf("%s %s something else beside the majority's token", list(names), plural(len(names), "keeps", "keep"))
+	text := fmt.Sprintf("%s %s a value other than the majority's token", list(names), plural(len(names), "stores", "store"))
 	if end.Never {
-		return text + ", without expiry."
+		return text + ", with no TTL."
 	}
 	if left, ok := end.Remaining(c.now); ok {
-		return text + ", for " + human(left) + " more at most."
+		return text + ", for at most another " + human(left) + "."
 	}
 	return text + "."
 }
@@ -182,20 +182,20 @@ func (c *Case) leftoverAdvice() string {
 	const doubt = "That token has no quorum, but if it had one before, its client may still be working. "
 	switch {
 	case odd && stays:
-		return "dlock does not release a value that is not a token, and one without expiry stays until it is deleted."
+		return "dlock does not release a value that is not a token, and one with no TTL stays until it is deleted."
 	case odd:
 		return "It has no quorum, and stays until it expires."
 	case stays:
-		return doubt + "It has no expiry: release that token once its client has stopped."
+		return doubt + "It has no TTL: release that token once its client has stopped."
 	default:
 		return doubt + "It stays until it expires, or until you release that token."
 	}
 }
 
 func (c *Case) partialAdvice() string {
-	const check = "Check whether its client still runs. "
+	const check = "Check whether its client is still running. "
 	if c.lock.Expiry.Never {
-		return check + "It has no expiry, so it will not go away: release that token if its holder is gone."
+		return check + "It has no TTL, so it will never expire: release that token if its holder is gone."
 	}
 	if left, ok := c.lock.Expiry.Remaining(c.now); ok {
 		return check + fmt.Sprintf("The key expires in %s unless it is renewed.", human(left))
@@ -210,15 +210,15 @@ func (ballots Ballots) noToken() (names []string, what string) {
 	for _, b := range ballots {
 		switch reply, got := b.observe().Reply, b.Sample.Reading; {
 		case reply == Separate:
-			what = "a token that is another one on each node"
+			what = "a token that differs on each node"
 		case reply != Foreign:
 			continue
 		case !b.wrongType():
-			what = "a " + got.Recognised().Kind + " that names no holders"
+			what = "a " + got.Recognised().Kind + " that does not record holders"
 		case got.Type() == "string" && got.Content == evidence.Foreign:
 			what = "a string of more than 4096 bytes"
 		default:
-			what = "a " + cmp.Or(got.Type(), "key that is no string")
+			what = "a " + cmp.Or(got.Type(), "non-string key")
 		}
 		names, kinds = append(names, b.Node.Name), append(kinds, what)
 	}
@@ -236,18 +236,18 @@ func (c *Case) separate() bool {
 }
 
 func (c *Case) separateText() string {
-	return fmt.Sprintf("%s have tokens that differ, as %s writes them when it locks several nodes as one: it is unknown whether that is one holder or several.", list(c.ballots.replying(Separate)), c.lock.Library)
+	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes: it is unknown whether that is one holder or several.", list(c.ballots.replying(Separate)), c.lock.Library)
 }
 
 func (c *Case) incomparableText() string {
 	names, what := c.ballots.noToken()
-	return fmt.Sprintf("%s, and %s is on %d of %d nodes: what is not a token that all nodes share cannot be compared.", c.seenText(), what, len(names), len(c.ballots))
+	return fmt.Sprintf("%s, and %s is on %d of %d nodes: only a token shared by all nodes can be compared.", c.seenText(), what, len(names), len(c.ballots))
 }
 
 func (c *Case) partialText() string {
 	l := c.lock
 	names := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown() })
-	stored := "There is something under the key on only " + outOf(names, l.Votes.Of)
+	stored := "The key exists on only " + outOf(names, l.Votes.Of)
 	if o, ok := l.Holder(); ok {
 		stored = fmt.Sprintf("Only %s %s it", outOf(o.Votes, l.Votes.Of), plural(len(o.Votes), "stores", "store"))
 	}
@@ -257,8 +257,8 @@ func (c *Case) partialText() string {
 func (c *Case) unreadableText() string {
 	names := c.ballots.replying(Blind)
 	first := slices.IndexFunc(c.answers, func(o Observation) bool { return o.Reply == Blind })
-	return fmt.Sprintf("The value could not be read on %s (%s), so %s not tell who holds it.",
-		list(names), cmp.Or(c.lock.Copies[first].Error, "refused"), plural(len(names), "that node does", "these nodes do"))
+	return fmt.Sprintf("The value could not be read on %s (%s), so the holder on %s is unknown.",
+		list(names), cmp.Or(c.lock.Copies[first].Error, "rejected"), plural(len(names), "that node", "these nodes"))
 }
 
 // wrongType reports whether a node has something under the key that no known library
@@ -276,11 +276,11 @@ func (c *Case) onlyWrongType() bool {
 
 func (c *Case) wrongTypeText() string {
 	names, what := slices.DeleteFunc(slices.Clone(c.ballots), func(b *Ballot) bool { return !b.wrongType() }).noToken()
-	return fmt.Sprintf("On %s there is %s under the key, where a lock has a token.", list(names), what) + c.ballots.contents()
+	return fmt.Sprintf("On %s the value is %s, not a lock token.", list(names), what) + c.ballots.contents()
 }
 
 func (c *Case) cutText() string {
-	return fmt.Sprintf("It has more than %d parts on %s, of which not all were read.", dialect.MaxItems, list(c.lock.nodes((*Copy).cut)))
+	return fmt.Sprintf("It has more than %d entries on %s; not all were read.", dialect.MaxItems, list(c.lock.nodes((*Copy).cut)))
 }
 
 // partCount is what the first node that has a lock of several keys has of them.
@@ -315,24 +315,24 @@ func partsAre(meets func(partCount) bool) func(*Case) bool {
 func (c *Case) partsText() string {
 	switch p := c.countParts(); {
 	case p.lost && p.tokens > 1:
-		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none of them in most keys, so nobody holds it.", p.keys, p.node, p.tokens)
+		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none with a majority, so no client holds it.", p.keys, p.node, p.tokens)
 	case p.lost:
-		return fmt.Sprintf("Of its keys on %s only %d %s left, which are not most of them, so nobody holds it.", p.node, p.keys, plural(p.keys, "is", "are"))
+		return fmt.Sprintf("On %s, only %d of its keys %s left, less than a majority, so no client holds it.", p.node, p.keys, plural(p.keys, "is", "are"))
 	case p.tokens > 1:
-		return fmt.Sprintf("Of its %d keys on %s not all hold the holder's token.", p.keys, p.node)
+		return fmt.Sprintf("Not all of its %d keys on %s contain the holder's token.", p.keys, p.node)
 	default:
-		return fmt.Sprintf("Of this lock %d %s seen on %s, where its library usually has %d.", p.keys, plural(p.keys, "key was", "keys were"), p.node, partsUsual)
+		return fmt.Sprintf("%d %s found for this lock on %s; its library usually creates %d.", p.keys, plural(p.keys, "key was", "keys were"), p.node, partsUsual)
 	}
 }
 
 func (c *Case) partsAdvice() string {
 	switch p := c.countParts(); {
 	case p.tokens > 1:
-		return "It is held as long as most keys do; the others end with their expiry."
+		return "It stays held while a majority of keys do; the others will expire."
 	case p.keys > partsUsual/2:
-		return "Most of them are enough to hold it. Others may have gone to a client that asked at the same time, and the holder does not ask for them again."
+		return "A majority is enough to hold it. A competing client may have acquired the others, and the holder does not retry them."
 	default:
-		return "If its library is set to fewer keys all is well; otherwise some are lost, and it ends when most of them are."
+		return "This is fine if its library is configured for fewer keys; otherwise some were lost, and losing a majority loses the lock."
 	}
 }
 

@@ -76,7 +76,7 @@ func (t *History) Begin(now time.Time, interval time.Duration) {
 		return
 	}
 	if pause := now.Round(0).Sub(t.last.Round(0)); pause > longPause(interval) {
-		t.Add(Event{At: now, Kind: Gap, Text: "no samples for " + human(pause) + "; what happened meanwhile was not seen"})
+		t.Add(Event{At: now, Kind: Gap, Text: "no samples for " + human(pause) + "; events may have been missed"})
 	}
 }
 

@@ -25,9 +25,12 @@ const (
 )
 
 const (
-	hotText      = "The lock changes hands faster than dlock reads it. Hold times are unknown, and votes may show an acquire or a release in progress."
-	hotAdvice    = "This is normal for short holds. dlock reports a problem when two reads find the same tokens."
-	hotEventText = "hot: changes hands faster than dlock reads it; its holds are not listed until one lasts longer"
+	hotText      = "The holder changes faster than dlock refreshes. Hold times are unknown, and votes may show an acquire or a release in progress."
+	hotAdvice    = "This is normal for short-lived locks. dlock reports a problem when two reads find the same tokens."
+	hotEventText = "hot: holder changes faster than dlock refreshes; acquisitions are not listed until one lasts longer"
+
+	// What older recordings have.
+	oldHotEventText = "hot: changes hands faster than dlock reads it; its holds are not listed until one lasts longer"
 )
 
 // Hot reports whether the lock changes hands faster than it is read. Its State is that
@@ -37,7 +40,9 @@ func (l *Lock) Hot() bool { return l.hasFinding(findingHot) }
 
 // Hot reports whether this event stands for all holds of a lock that has become
 // [Lock.Hot]. It ends the hold before and begins none; the next [Taken] does.
-func (e *Event) Hot() bool { return e.Kind == HandedOver && e.Text == hotEventText }
+func (e *Event) Hot() bool {
+	return e.Kind == HandedOver && (e.Text == hotEventText || e.Text == oldHotEventText)
+}
 
 // turnover is what is remembered of a lock whose tokens change quickly. It is replaced,
 // never changed, since clones of a track share it.

@@ -83,7 +83,7 @@ func TestRetaken(t *testing.T) {
 		"released, free, then taken":          {[]says{a(4 * s), a(3 * s), free, free, free, b}, false},
 		"a TTL shorter than the interval":     {[]says{free, a(900 * ms), b}, false},
 		"half of its TTL was not seen":        {[]says{free, a(1900 * ms), a(900 * ms), b}, false},
-		"taken again with the same token":     {[]says{a(2400 * ms), a(1400 * ms), a(400 * ms), free, a(10 * s)}, false},
+		"reacquired with the same token":      {[]says{a(2400 * ms), a(1400 * ms), a(400 * ms), free, a(10 * s)}, false},
 		"taken minutes later":                 {slices.Concat([]says{a(2400 * ms), a(1400 * ms), a(400 * ms)}, all(90, free), []says{b}), false},
 	} {
 		st := newStage(t, 1, Rules{})

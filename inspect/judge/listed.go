@@ -116,9 +116,9 @@ func (l *Lock) AwaitedUntimed() bool {
 }
 
 func (c *Case) untimedText() string {
-	text := c.waitingText() + " " + c.Store.Name() + " does not tell since when"
+	text := c.waitingText() + " " + c.Store.Name() + " does not report wait times"
 	if c.lock.HeldSince.IsZero() || c.lock.HeldIsMinimum {
-		text += ", nor how old the hold is"
+		text += " or the lock's age"
 	}
 	return text + "."
 }
@@ -134,11 +134,11 @@ func unnamed(store dialect.Store, token string) string {
 // listedRules are the findings that hold in every store.
 var listedRules = []rule{
 	{"unknown", High, stateIs(Unknown), func(c *Case) string {
-		return fmt.Sprintf("%s does not tell whether the lock is held: %s.", c.Store.Name(), clip(c.lock.Copies[0].Error))
-	}, say("Don't assume the lock is free; fix that cause and retry.")},
-	{"no-expiry", High, flagged(NoExpiry), say("No session and no lease ends this lock."), say("Find out which program has left the lock behind.")},
+		return fmt.Sprintf("%s does not report whether the lock is held: %s.", c.Store.Name(), clip(c.lock.Copies[0].Error))
+	}, say("Don't assume the lock is free; fix the cause and retry.")},
+	{"no-expiry", High, flagged(NoExpiry), say("This lock is not tied to a session or lease, so it never expires."), say("Find out which program left the lock behind.")},
 	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
-	{"stuck", Medium, flagged(Stuck), (*Case).stuckText, say("A leader keeps its lock on purpose. Of any other holder, find out what it is doing.")},
+	{"stuck", Medium, flagged(Stuck), (*Case).stuckText, say("This is normal for a leader. For any other holder, check what it is doing.")},
 	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say(stopHolder)},
 	{"renewal-stopped", Medium, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).freeIn},
 	{"waiters", Medium, (*Case).crowded, (*Case).waitersText, say(stopHolder)},
@@ -146,7 +146,7 @@ var listedRules = []rule{
 	{"waiting", Low, func(c *Case) bool { return c.lock.AwaitedUntimed() && !c.lock.Blocking() }, (*Case).untimedText, say(stopHolder)},
 }
 
-const stopHolder = "See whether the holder still makes progress. If not, stop its process; the lock then ends by itself."
+const stopHolder = "Check that the holder is making progress. If not, stop its process; the lock is then released automatically."
 
 // withRemarks puts the store's own findings first, since the store knows the cause.
 func (c *Case) withRemarks(found []Finding) []Finding {
@@ -180,7 +180,7 @@ func findingOf(r evidence.Remark) Finding {
 func (d DeploymentFacts) listedFindings() (out []NodeFinding) {
 	for _, s := range d.Servers {
 		if s.Refusal != "" {
-			out = append(out, NodeFinding{Finding{"not-serving", High, s.Name + " is there and does not serve at present: " + clip(s.Refusal) + ".", refusalAdvice("")}, []string{s.Name}})
+			out = append(out, NodeFinding{Finding{"not-serving", High, s.Name + " is reachable but not serving requests: " + clip(s.Refusal) + ".", refusalAdvice("")}, []string{s.Name}})
 		}
 		if s.Answers && s.Facts.Remarks != nil {
 			for _, r := range *s.Facts.Remarks {
@@ -195,7 +195,7 @@ func (d DeploymentFacts) listedFindings() (out []NodeFinding) {
 // planEnding is [PlanRelease] for a hold that is ended with its session or lease.
 func planEnding(l Lock, token string) (Plan, error) {
 	if l.State != Held || len(l.Copies) != 1 || l.Copies[0].read.Recognised().Listing == nil {
-		return Plan{}, ErrCannotRelease{Reason: l.Habits.Store.Name() + " does not tell who holds the lock at present."}
+		return Plan{}, ErrCannotRelease{Reason: l.Habits.Store.Name() + " is not reporting who holds the lock."}
 	}
 	c := l.Copies[0]
 	listing := c.read.Recognised().Listing
@@ -212,7 +212,7 @@ func planEnding(l Lock, token string) (Plan, error) {
 		ID: l.ID, Library: l.Library, Token: token, Owner: h.Owner,
 		Store: listing.Store, Does: end.Does, Also: end.Also, Note: end.Note, Warnings: slices.Clone(end.Warnings),
 		Steps:  []Step{{Node: c.Node, Key: l.ID.Key, Send: true, Command: end.Command, Expiry: c.Expiry, action: &action}},
-		NoUndo: listing.Store.Name() + " cannot give a lock back to its holder",
+		NoUndo: listing.Store.Name() + " cannot restore a released lock",
 	}
 	if listing.Session {
 		p.Steps[0].Expiry = evidence.Expiry{}

@@ -290,11 +290,11 @@ func (c Copy) Entry() (e dialect.Entry, ok bool) {
 // took the lock before the node became one may have its vote still; else it is only its
 // master's once more. A replica that forbids us the key is taken to have a copy.
 func (c Copy) Repeats() bool {
-	return c.Answer == AnswerReplica && (c.Expiry.IsKnown() || strings.HasSuffix(c.Error, replicaForbids))
+	return c.Answer == AnswerReplica && (c.Expiry.IsKnown() || strings.HasSuffix(c.Error, replicaForbids) || strings.HasSuffix(c.Error, oldReplicaForbids))
 }
 
 // replicaForbids ends the Error of such a replica's copy.
-const replicaForbids = "; it does not tell whether it has the key"
+const replicaForbids, oldReplicaForbids = "; access to the key is denied", "; it does not tell whether it has the key" // older recordings have the second
 
 // Parts are the keys of a lock that has several, else nil.
 func (c Copy) Parts() []Part {

@@ -21,7 +21,7 @@ const (
 	// evictedSuffix ends the text of an event whose key may have been evicted.
 	evictedSuffix = "possibly evicted; the holder may still be working"
 	// lostSuffix ends the text of the next holder's event.
-	lostSuffix = "no release was seen of the previous holder, so it may still be working"
+	lostSuffix, oldLostSuffix = "the previous holder was not seen releasing it, so it may still be working", "no release was seen of the previous holder, so it may still be working" // older recordings have the second
 )
 
 // PossiblyEvicted reports whether this event ended a hold before its TTL while a node that
@@ -139,13 +139,13 @@ func (c *Case) lostText() string {
 	}
 	who, then := "Its holder", ""
 	if h.retaken {
-		who, then = "The previous holder", ", and taken again"
+		who, then = "The previous holder", ", and was then reacquired"
 	}
 	return fmt.Sprintf("%s may still be working: the lock was %s at %s with %s%s.",
 		cmp.Or(clip(h.owner), who), how, h.at.Format(time.TimeOnly), left, then)
 }
 
 const (
-	lostAdvice    = "Check whether that holder still runs, and stop it: the lock no longer keeps other clients out."
-	overlapAdvice = "Check whether the previous holder still runs, and stop one of the two."
+	lostAdvice    = "Check whether that holder is still running, and stop it: the lock no longer excludes other clients."
+	overlapAdvice = "Check whether the previous holder is still running, and stop one of the two."
 )

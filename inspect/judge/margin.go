@@ -90,7 +90,7 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	}
 	return NodeFinding{Finding{
 		ID: findingBareQuorum, Severity: Medium, Text: m.String() + ".",
-		Advice: "Restart none of these nodes while the locks are held. Most libraries do not restore a copy that a node has lost.",
+		Advice: "Do not restart these nodes while the locks are held. Most libraries do not restore a copy that a node has lost.",
 	}, m.voters()}, true
 }
 
@@ -115,25 +115,25 @@ func (c *Case) degradedText() string {
 	l := c.lock
 	voters := l.nodes(func(c *Copy) bool { return c.Answer == AnswerHeld })
 	if unread := l.unread(); len(unread) > 0 {
-		return fmt.Sprintf("It is seen on %d of %d nodes, which is the quorum. dlock could not read %s, so it may have more votes.", l.Votes.Agree, l.Votes.Of, list(unread))
+		return fmt.Sprintf("Found on %d of %d nodes, a bare quorum. dlock could not read %s, so it may have more votes.", l.Votes.Agree, l.Votes.Of, list(unread))
 	}
 	return fmt.Sprintf("Exactly %d of %d nodes %s it: it loses quorum if %s fails.", l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), either(voters))
 }
 
 func (c *Case) degradedAdvice() string {
 	l := c.lock
-	advice := "Restart no node that stores it."
+	advice := "Do not restart any node that stores it."
 	switch unread, untold := l.unread(), l.Untold(); {
 	case len(unread) > 0:
-		return "Restart no node that stores it until dlock can read the others."
+		return "Do not restart any node that stores it until dlock can read the others."
 	case len(untold) > 0:
-		advice = "Bring the missing nodes back, and restart no other."
+		advice = "Restore the missing nodes, and do not restart any others."
 	}
 	switch {
 	case !l.heals():
-		return advice + " Its library is not known to restore lost copies."
+		return advice + " Its library may not restore lost copies."
 	case l.Library == dialect.Dlock:
-		return advice + " If its holder renews, it restores lost copies on free nodes that are out of quarantine."
+		return advice + " If its holder renews, it restores lost copies on nodes that are free and out of quarantine."
 	}
-	return advice + " If its holder renews, " + l.Library + " restores lost copies on free nodes."
+	return advice + " If its holder renews, " + l.Library + " restores lost copies on nodes where the key is free."
 }

@@ -75,14 +75,14 @@ func TestNoNewLocks(t *testing.T) {
 	}{
 		{evidence.Single, "u", "", false},
 		{evidence.Single, "?", "", false},
-		{evidence.Single, "f", "no new lock can be taken: maxmemory reached on n1", true},
+		{evidence.Single, "f", "no new lock can be acquired: maxmemory reached on n1", true},
 		{evidence.Single, "v", "new locks may be rejected: maxmemory reached on n1", false},
 		{evidence.Redlock, "fuu", "", false},
 		{evidence.Redlock, "f?u", "", false},
-		{evidence.Redlock, "fxu", "no new lock can be taken: maxmemory reached on n1", true},
+		{evidence.Redlock, "fxu", "no new lock can be acquired: maxmemory reached on n1", true},
 		{evidence.Redlock, "fxx", "", false}, // the lost quorum is reported instead
-		{evidence.Redlock, "qqu", "dlock's clients can take no new lock: quarantine on n1 and n2", true},
-		{evidence.Cluster, "ufu", "no new lock can be taken on n2: maxmemory reached", true},
+		{evidence.Redlock, "qqu", "dlock clients cannot acquire new locks: quarantine on n1 and n2", true},
+		{evidence.Cluster, "ufu", "no new lock can be acquired on n2: maxmemory reached", true},
 	} {
 		s := Snapshot{Target: Target{Topology: c.topology, Quorum: Quorum(len(c.nodes))}}
 		for i, mark := range c.nodes {

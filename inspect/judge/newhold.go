@@ -16,10 +16,10 @@ func (p Plan) NewHold(l *Lock) string {
 	}
 	read := lastRead(p.from)
 	if slices.ContainsFunc(l.History, func(e Event) bool { return e.At.After(read) && p.endedBy(e) }) {
-		return "it was released and taken again since it was shown"
+		return "it was released and reacquired after it was shown"
 	}
 	if p.Weak && lastRead(l).After(read) && (p.rewritten(l) || p.regranted(l)) {
-		return "it was taken or renewed since it was shown"
+		return "it was acquired or renewed after it was shown"
 	}
 	return ""
 }

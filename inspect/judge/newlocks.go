@@ -76,10 +76,10 @@ func (s *Snapshot) NoNewLocks() (clause string, certain bool) {
 		if len(names) == 0 || !shards && (granting >= t.Quorum || granting+len(names) < t.Quorum) {
 			continue
 		}
-		clause = "no new lock can be taken"
+		clause = "no new lock can be acquired"
 		switch least {
 		case rejectsDlock:
-			clause = "dlock's clients can take no new lock"
+			clause = "dlock clients cannot acquire new locks"
 		case rejectsPossibly:
 			clause = "new locks may be rejected"
 		}

@@ -9,11 +9,11 @@ func (d DeploymentFacts) failover(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Promoted {
-		one("promoted", Low, "was a replica and was promoted to primary at an unknown time: a client that got a lock from the old primary just before may think it still holds it, alongside a new holder.",
-			"Find the time in the server's log, and check the work that was done under locks then. If all that work is over, nothing to do.")
+		one("promoted", Low, "was a replica and was promoted to primary at an unknown time: a client that acquired a lock from the old primary just before may think it still holds it, alongside a new holder.",
+			"Find the time in the server's log, and check the work done under locks at that time. If all of it has finished, no action is needed.")
 	}
 	if f.Replicas.Value > 0 {
-		one("has-replicas", Low, "is a primary with replicas, which get a lock only after it was granted: a failover in between loses the lock, and a second holder can take it.",
-			"Where two holders do harm, have the storage check fencing tokens. WAIT after taking a lock makes the loss rarer, not impossible.")
+		one("has-replicas", Low, "is a primary with asynchronous replicas: a failover before a lock is replicated loses it, and a second client can acquire it.",
+			"If two holders would cause harm, check fencing tokens in your storage. WAIT after acquiring a lock reduces the risk but does not remove it.")
 	}
 }

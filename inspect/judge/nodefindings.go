@@ -134,17 +134,17 @@ func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
 		}
 		switch {
 		case s.Refusal != "":
-			one("not-serving", High, "is there and does not serve at present: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
+			one("not-serving", High, "is reachable but not serving requests: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
 		case s.Down && d.Topology == evidence.Cluster:
-			one("shard-down", High, fmt.Sprintf("(%s) does not answer: what is locked in its %d of 16384 slots cannot be seen or taken.", s.Addr, s.Slots),
-				"Bring it back, or let a replica take over; until then no lock there is known to be free.")
+			one("shard-down", High, fmt.Sprintf("(%s) is unreachable: locks in its %d of 16384 slots cannot be read or acquired.", s.Addr, s.Slots),
+				"Restore it or fail over to a replica; until then, don't assume any lock there is free.")
 		}
 		if !s.Answers {
 			continue
 		}
 		if s.Barred > 0 {
-			one("forbidden-keys", Medium, fmt.Sprintf("does not let this user ask about %d %s that %s: what they are is not known.", s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
-				"Allow the user these keys, or give a pattern that has none of them.")
+			one("forbidden-keys", Medium, fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.", s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
+				"Grant the user access to these keys, or use a pattern that excludes them.")
 		}
 		d.writes(s, one)
 		d.memory(s, one)
@@ -215,7 +215,7 @@ func (d DeploymentFacts) independence(add addFinding) {
 	n := len(d.Servers)
 	votes := ""
 	if n > independent {
-		votes = fmt.Sprintf(" Of %d votes only %d %s independent, so the quorum of %d is not what it seems.", n, independent, plural(independent, "is", "are"), d.Quorum)
+		votes = fmt.Sprintf(" Of %d votes, only %d %s independent, so the quorum of %d is misleading.", n, independent, plural(independent, "is", "are"), d.Quorum)
 	}
 	for i, s := range d.Servers {
 		if same[i] || !s.Answers {
@@ -228,8 +228,8 @@ func (d DeploymentFacts) independence(add addFinding) {
 			}
 		}
 		if len(names) > 1 {
-			add("same-server", High, names, fmt.Sprintf("%s are one server, and its vote counts %d times.", list(names), len(names))+votes,
-				"Give each vote a server of its own; until then a lock that is shown as held may be on too few of them.")
+			add("same-server", High, names, fmt.Sprintf("%s are the same server, so its vote counts %d times.", list(names), len(names))+votes,
+				"Use an independent primary for each node; until then a lock shown as held may lack a real quorum.")
 		}
 	}
 	for i, s := range d.Servers {
@@ -244,11 +244,11 @@ func (d DeploymentFacts) independence(add addFinding) {
 			of = " of " + clip(s.Facts.Master)
 		}
 		if n == 1 {
-			add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be taken or released there.", s.Name, of),
+			add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.", s.Name, of),
 				"Use the primary instead.")
 			continue
 		}
-		add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it copies its primary's vote and has none of its own.", s.Name, of)+votes,
+		add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
 			"Replace it with a server that is not a replica.")
 	}
 }
@@ -274,8 +274,8 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 		slack := most.Facts.Clock.Slack + least.Facts.Clock.Slack
 		if apart-slack > allowance {
 			add("clock-offset", Medium, d.inOrder(least.Name, most.Name),
-				fmt.Sprintf("The clock of %s is %s (± %s) ahead of that of %s, and a lock of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
-				"A steady difference ends no lock early; keep the clocks together all the same, since a clock that is put right in one step does.")
+				fmt.Sprintf("The clock of %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
+				"A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.")
 		}
 	}
 	for _, s := range d.Servers {
@@ -283,13 +283,13 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 		if !s.Answers || f.Jumped.IsZero() || now.Sub(f.Jumped) > jumpShown {
 			continue
 		}
-		where, effect, severity := "ahead", "every lock on it ends that much too early", High
+		where, effect, severity := "forward", "every lock on it expires that much earlier", High
 		if f.Jump < 0 {
-			where, effect, severity = "back", "every lock on it ends that much too late", Medium
+			where, effect, severity = "back", "every lock on it expires that much later", Medium
 		}
 		add("clock-jump", severity, []string{s.Name},
 			fmt.Sprintf("The clock of %s jumped %s by %s, %s ago: %s.", s.Name, where, millis(f.Jump.Abs()), human(max(0, now.Sub(f.Jumped))), effect),
-			"Have its clock slewed and not stepped, and do not rely on locks that were taken before.")
+			"Slew its clock instead of stepping it, and do not rely on locks acquired before the jump.")
 	}
 }
 
@@ -297,13 +297,13 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 func (d DeploymentFacts) lookups(add addFinding) {
 	for i, name := range d.Lost {
 		if d.Topology == evidence.Cluster {
-			add("lookup-failed", Medium, nil, "No server currently reports the slot map: "+clip(d.Why[i])+".", "What is shown is where they were last; bring the servers back, or allow the user CLUSTER SLOTS.")
+			add("lookup-failed", Medium, nil, "No server currently reports the slot map: "+clip(d.Why[i])+".", "Showing the last known slot map; restore the servers, or grant the user CLUSTER SLOTS.")
 			continue
 		}
-		add("lookup-failed", Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".", "A failover would not be noticed; bring the sentinels back.")
+		add("lookup-failed", Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".", "A failover would not be noticed; restore the sentinels.")
 	}
 	if d.Uncovered > 0 {
-		add("slots-uncovered", High, nil, fmt.Sprintf("%d of 16384 slots are served by no server, or by one whose address the cluster does not tell, so nothing in them can be locked.", d.Uncovered), "Assign the slots, as redis-cli --cluster fix does; where CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
+		add("slots-uncovered", High, nil, fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.", d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix; if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
 	}
 }
 
@@ -339,7 +339,7 @@ func (d DeploymentFacts) silent(add addFinding) {
 		unless = "unless only dlock is cut off, "
 	}
 	add("no-quorum", High, down,
-		fmt.Sprintf("%s %s not answer, and the quorum is %d of %d nodes: %sno lock can be taken or renewed, and held locks expire when their TTL runs out.",
-			list(down), plural(len(down), "does", "do"), d.Quorum, len(d.Servers), unless),
-		fmt.Sprintf("Bring back at least %d of them.", missing))
+		fmt.Sprintf("%s %s unreachable, and the quorum is %d of %d nodes: %sno lock can be acquired or renewed, and held locks will expire.",
+			list(down), plural(len(down), "is", "are"), d.Quorum, len(d.Servers), unless),
+		fmt.Sprintf("Restore at least %d of them.", missing))
 }

@@ -17,16 +17,16 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Paused {
-		one("paused", High, "has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that take, renew or release a lock there are blocked.",
+		one("paused", High, "has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that acquire, renew or release a lock there are blocked.",
 			"Wait for the pause to end, or end a CLIENT PAUSE with CLIENT UNPAUSE.")
 	}
 	if f.Good.Known && (f.MinReplicas.Known && f.Good.Value < f.MinReplicas.Value || !f.MinReplicas.Known && f.Good.Value == 0) {
-		need := "those that min-replicas-to-write asks for"
+		need := "min-replicas-to-write requires"
 		if f.MinReplicas.Known {
-			need = fmt.Sprintf("the %d that min-replicas-to-write asks for", f.MinReplicas.Value)
+			need = fmt.Sprintf("the %d required by min-replicas-to-write", f.MinReplicas.Value)
 		}
-		one("no-replicas", High, fmt.Sprintf("refuses writes (NOREPLICAS): %d %s in time, fewer than %s, so no lock can be taken, renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica follows", "replicas follow"), need),
-			"Bring the replicas back, or lower min-replicas-to-write.")
+		one("no-replicas", High, fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
+			"Restore the replicas, or lower min-replicas-to-write.")
 	}
 	saving := f.SaveFailed && f.StopsOnSaveError.Known && f.StopsOnSaveError.Value && f.Save.Known && f.Save.Value != ""
 	if saving || f.AppendFailed {
@@ -34,7 +34,7 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if !saving {
 			what = "its append-only file"
 		}
-		one("misconf", High, "refuses writes (MISCONF): "+what+" could not be written, so no lock can be taken, renewed or released there.", "Check its log; usually the disk is full or not writable.")
+		one("misconf", High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.", "Check its log; usually the disk is full or not writable.")
 	}
 }
 
@@ -46,9 +46,9 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	if full && f.Role != "replica" && (f.Eviction == "noeviction" || strings.HasPrefix(f.Eviction, "volatile")) {
 		unless := ""
 		if f.Eviction != "noeviction" {
-			unless = " unless keys are dropped for it"
+			unless = " unless keys are evicted"
 		}
-		one("out-of-memory", High, fmt.Sprintf("uses %d of %d bytes and refuses what needs more (OOM): no lock can be taken there%s. Locks that are held can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
+		one("out-of-memory", High, fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. Held locks can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
 			"Free memory or raise maxmemory.")
 	}
 	if f.Eviction == "" || f.Eviction == "noeviction" {
@@ -56,17 +56,17 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	}
 	which := "any key"
 	if strings.HasPrefix(f.Eviction, "volatile") {
-		which = "keys that have an expiry, which locks have"
+		which = "keys with a TTL, including locks"
 	}
-	severity, when := High, "when its memory is full"
+	severity, when := High, "when memory is full"
 	if f.MaxMemory.Known && !limited {
-		severity, when = Low, "as soon as maxmemory is set, which it is not"
+		severity, when = Low, "if maxmemory is set (currently unset)"
 	}
-	text := fmt.Sprintf("drops %s (%s) %s: a lock can vanish before expiry.", which, clip(f.Eviction), when)
+	text := fmt.Sprintf("evicts %s (%s) %s: a lock can vanish before expiry.", which, clip(f.Eviction), when)
 	if f.Evicted.Known && f.Evicted.Value > 0 {
-		text += fmt.Sprintf(" It has dropped %d so far.", f.Evicted.Value)
+		text += fmt.Sprintf(" It has evicted %d so far.", f.Evicted.Value)
 	}
-	one("eviction", severity, text, "Set maxmemory-policy noeviction, or keep locks on a server of their own.")
+	one("eviction", severity, text, "Set maxmemory-policy noeviction, or keep locks on a dedicated server.")
 }
 
 // persistence finds what a restart forgets, and that there was one.
@@ -74,12 +74,12 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	f := s.Facts
 	forgets := f.Forgets()
 	if forgets {
-		severity, quarantine := Low, "With one node for each lock there is no quarantine, not even for dlock's own locks."
+		severity, quarantine := Low, "Single-node locks have no quarantine, not even dlock's own."
 		if d.Topology == evidence.Redlock {
-			severity, quarantine = Medium, "dlock's clients do that for their own locks (quarantine); other libraries do not."
+			severity, quarantine = Medium, "dlock clients do this automatically (quarantine); other libraries do not."
 		}
-		one("no-persistence", severity, "has persistence off (no append-only file, no save points): after a restart it has no locks, and grants them again.",
-			"Set appendonly yes, or keep it out of use for the longest TTL after each restart. "+quarantine)
+		one("no-persistence", severity, "has persistence off (no append-only file, no save points): a restart loses its locks, and it can grant them again.",
+			"Set appendonly yes, or keep it out of service for the longest TTL after each restart. "+quarantine)
 	}
 	ago, seen, longest := f.Uptime.Value, false, s.longest
 	if !f.Restarted.IsZero() {
@@ -94,9 +94,9 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	if !seen && (!f.Uptime.Known || ago >= max(RestartShown, longest)) {
 		return
 	}
-	text := "was started " + human(ago) + " ago"
+	text := "started " + human(ago) + " ago"
 	if seen {
-		text = "restarted " + human(ago) + " ago, while dlock watched"
+		text = "restarted " + human(ago) + " ago, while dlock was watching"
 	}
 	severity, result := Low, ""
 	if seen {
@@ -104,19 +104,19 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	}
 	switch {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
-		severity, result = High, ", and came back without unexpired locks: they may be granted twice"
+		severity, result = High, ", and lost unexpired locks: they may be granted twice"
 	case ago < longest:
-		severity, result = Medium, fmt.Sprintf(", and locks live for up to %s: lost locks may still be held", human(longest))
+		severity, result = Medium, fmt.Sprintf(", and lock TTLs are up to %s: lost locks may still be held", human(longest))
 		if s.Lost.Known {
-			result = ", and some of the locks that it had have not expired since: lost locks may still be held"
+			result = ", and some of its locks have not expired yet: lost locks may still be held"
 		}
 		if forgets {
 			severity = High
 		}
 	case forgets && seen && ago < lossShown && s.Lost != evidence.Known[time.Duration](0):
-		severity, result = High, ", without the locks that it had: what was held then may have been granted twice"
+		severity, result = High, ", and lost its locks: those held at the time may have been granted twice"
 	}
-	one("restarted", severity, text+result+".", "If it did not keep its data, do not count its votes before the longest time to live is over.")
+	one("restarted", severity, text+result+".", "If it lost data, keep it out of the quorum until the longest TTL has elapsed.")
 }
 
 // identity finds servers that are not what they are used as.
@@ -134,9 +134,9 @@ func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 	}
 	switch {
 	case olderThan(f.Version, 2, 8):
-		one("old-version", High, "runs version "+clip(f.Version)+", which cannot list keys by SCAN.", "Ask about keys by name, and upgrade the server to 5.0 or later.")
+		one("old-version", High, "runs version "+clip(f.Version)+", which does not support SCAN.", "Query keys by name, and upgrade the server to 5.0 or later.")
 	case olderThan(f.Version, 5, 0):
-		one("old-version", Medium, "runs version "+clip(f.Version)+", where dlock can read but its own locks do not work.", "Upgrade the server to 5.0 or later.")
+		one("old-version", Medium, "runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.", "Upgrade the server to 5.0 or later.")
 	}
 }
 
@@ -159,9 +159,9 @@ func refusalAdvice(word string) string {
 	case "LOADING":
 		return "It is loading its data; wait for it to finish, or check its log."
 	case "BUSY", "UNKILLABLE":
-		return "A script runs for too long; SCRIPT KILL or FUNCTION KILL ends one that has not written yet."
+		return "A script is running too long; SCRIPT KILL or FUNCTION KILL stops one that has not written yet."
 	case "CLUSTERDOWN":
-		return "Too few of the cluster's servers are up, or slots are served by none; redis-cli --cluster check tells which."
+		return "Too few cluster nodes are up, or some slots are not served; run redis-cli --cluster check."
 	case "MASTERDOWN":
 		return "It is a replica that has lost its primary; use the primary instead."
 	default:
@@ -178,11 +178,11 @@ func ScriptingFindings(where map[evidence.Scripting][]string) []NodeFinding {
 			out = append(out, NodeFinding{f, names})
 		}
 	}
-	add(evidence.ScriptsMissing, High, "lacks", "lack", "EVAL or EVALSHA: no lock can be taken, renewed or released there, by anybody.",
-		"Take the rename-command lines for them out of the server's configuration, or keep locks on another server.")
-	add(evidence.ScriptsDenied, High, "does", "do", "not permit this user to run scripts: no lock can be taken, renewed or released there as this user.",
-		"Allow the user EVAL and EVALSHA.")
-	add(evidence.ScriptsUnsettled, Low, "does", "do", "not permit this user to run scripts: no lock can be taken, renewed or released there as this user.",
-		"That is fine for a read-only user; one that locks needs EVAL and EVALSHA.")
+	add(evidence.ScriptsMissing, High, "lacks", "lack", "EVAL or EVALSHA: no lock can be acquired, renewed or released there by any client.",
+		"Remove their rename-command lines from the server's configuration, or keep locks on another server.")
+	add(evidence.ScriptsDenied, High, "does", "do", "not permit this user to run scripts: no lock can be acquired, renewed or released there as this user.",
+		"Grant the user EVAL and EVALSHA.")
+	add(evidence.ScriptsUnsettled, Low, "does", "do", "not permit this user to run scripts: no lock can be acquired, renewed or released there as this user.",
+		"That is fine for a read-only user; a user that acquires locks needs EVAL and EVALSHA.")
 	return out
 }

@@ -85,24 +85,24 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	severity, effect := Low, ""
 	switch {
 	case unread > 0 && missing >= 0 && missing <= unread:
-		severity, effect = Medium, " Whether the others are a quorum is not known, since dlock cannot read all of them."
+		severity, effect = Medium, " dlock cannot read all the other nodes, so it is unknown whether they form a quorum."
 	case missing-unread > len(ends):
-		severity, effect = High, fmt.Sprintf(" New locks are refused: %d of %d nodes %s, and the quorum is %d.", voting, len(d.Servers), plural(voting, "votes", "vote"), d.Quorum)
+		severity, effect = High, fmt.Sprintf(" New locks are rejected: %d of %d nodes can vote, and the quorum is %d.", voting, len(d.Servers), d.Quorum)
 	case missing > 0:
-		severity, effect = High, fmt.Sprintf(" New locks may be refused %s: %d of %d nodes %s, and the quorum is %d.", until(ends[missing-unread-1], now), voting, len(d.Servers), plural(voting, "votes", "vote"), d.Quorum)
+		severity, effect = High, fmt.Sprintf(" New locks may be rejected %s: %d of %d nodes can vote, and the quorum is %d.", until(ends[missing-unread-1], now), voting, len(d.Servers), d.Quorum)
 	case missing == 0:
-		severity, effect = Medium, " The others are just a quorum: if one more fails, new locks are refused."
+		severity, effect = Medium, " The others are a bare quorum: if one more fails, new locks are rejected."
 	}
 	if len(rest) > 0 {
 		add(findingQuarantine, severity, rest,
-			fmt.Sprintf("%s %s in quarantine %s: after a restart or a loss of data %s may have forgotten locks, and %s none until then.%s",
+			fmt.Sprintf("%s %s in quarantine %s: after a restart or data loss, %s may have lost locks, and %s no new ones until then.%s",
 				list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), plural(len(rest), "it", "they"), plural(len(rest), "grants", "grant"), effect),
-			"Only dlock's clients observe a quarantine, and it ends no lock that is held. If the wait is long, bring back nodes that are down and allow lock clients SCAN: they end it early once the other nodes tell what was forgotten.")
+			"Quarantine applies only to dlock clients and does not affect held locks. To shorten it, restore any nodes that are down and grant lock clients SCAN: it ends early once the other nodes show which locks were lost.")
 	}
 	if len(blank) > 0 {
 		add(findingForgot, severity, blank,
-			fmt.Sprintf("%s %s lost %s data, and with that the locks that %s had granted: %s none until the longest that may have been forgotten is over.%s",
+			fmt.Sprintf("%s %s lost %s data, including the locks %s had granted: %s no new ones until all lost locks would have expired.%s",
 				list(blank), plural(len(blank), "has", "have"), plural(len(blank), "its", "their"), plural(len(blank), "it", "they"), plural(len(blank), "it grants", "they grant"), effect),
-			"The wait begins when a client of dlock next asks for a lock; no other action is needed.")
+			"The wait starts when a dlock client next requests a lock; no other action is needed.")
 	}
 }

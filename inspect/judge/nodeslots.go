@@ -42,9 +42,9 @@ func (d DeploymentFacts) openSlots(add addFinding) {
 		slices.Sort(slots[w])
 		in := slices.Compact(slots[w])
 		add("open-slot", Medium, d.inOrder(w.from, w.to),
-			fmt.Sprintf("%s %s %s open, on the way from %s to %s: locks there can be taken, renewed and released, but may not be handed over to waiters, which then find them free by polling.",
+			fmt.Sprintf("%s %s %s migrating from %s to %s: locks there can be acquired, renewed and released, but may not be handed over to waiters, which then fall back to polling.",
 				plural(len(in), "Slot", "Slots"), slotList(in), plural(len(in), "is", "are"), clip(w.from), clip(w.to)),
-			"Let the resharding finish; if none is running, redis-cli --cluster fix does what is left.")
+			"Let the resharding finish; if none is running, run redis-cli --cluster fix.")
 	}
 }
 

@@ -16,7 +16,7 @@ type answer struct {
 	name    string
 	silent  bool // unreachable, a replica that is not asked, or not permitted: may have anything
 	holds   []string
-	shared  bool // what it has may be shared
+	shared  bool // its data may be shared
 	alien   bool // something that cannot be compared
 	opaque  bool // something whose token is not known
 	partial bool // has tokens of which none is the node's own vote

@@ -100,16 +100,16 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 	if c.Role == dialect.RoleQueue {
 		severity = Medium
 	}
-	advice := "If clients wait though the lock is free, remove this key with its own program."
+	advice := "If clients are waiting although the lock is free, remove this key with the program that created it."
 	if left, ok := l.Expiry.Remaining(now); ok {
-		advice = fmt.Sprintf("It goes away by itself in %s if nothing renews it; if clients wait though the lock is free, remove it with its own program.", human(left))
+		advice = fmt.Sprintf("It expires in %s unless renewed; if clients are waiting although the lock is free, remove it with the program that created it.", human(left))
 	}
 	if dialect.IsFairQueue(c.Key, c.Of) {
-		advice = fmt.Sprintf("dlock get of the lock %s, with the same connection options, tells whose turn it is, if anybody's. %s", dialect.Quote(c.Of), advice)
+		advice = fmt.Sprintf("Run dlock get on %s, with the same connection options, to see which waiter is next, if any. %s", dialect.Quote(c.Of), advice)
 	}
 	l.Findings = []Finding{{
 		ID: "orphan", Severity: severity, Advice: advice,
-		Text: fmt.Sprintf("On %s there is the %s of the lock %s, which is not there itself: its waiters are gone, or are waiting in vain.", list(names), c.Role, dialect.Quote(c.Of)),
+		Text: fmt.Sprintf("On %s, this is the %s of lock %s, which does not exist: its waiters are gone or stuck.", list(names), c.Role, dialect.Quote(c.Of)),
 	}}
 	return l
 }

@@ -77,7 +77,7 @@ func until(end, now time.Time) string {
 	if end.Sub(now) >= 12*time.Hour {
 		layout = "Jan 2 15:04"
 	}
-	return fmt.Sprintf("until %s (%s more)", end.Format(layout), human(end.Sub(now)))
+	return fmt.Sprintf("until %s (%s left)", end.Format(layout), human(end.Sub(now)))
 }
 
 // clip shortens what a server said.

@@ -20,7 +20,7 @@ var ErrGone = errors.New("the lock is already gone; there is nothing to release"
 type ErrOwnerChanged struct{ Seen []Owner }
 
 func (e ErrOwnerChanged) Error() string {
-	return "no node stores that token any more: the lock has changed hands; look again before you release it"
+	return "no node stores that token now: the holder has changed; check the lock again before releasing it"
 }
 
 // ErrCannotRelease is returned by [PlanRelease] for a lock that cannot be
@@ -31,9 +31,9 @@ func (e ErrCannotRelease) Error() string { return "dlock cannot release this saf
 
 // Why nothing is sent to a node that can be reached.
 const (
-	whyFree    = "has no such key"
+	whyFree    = "key not found"
 	whyOther   = "stores another token"
-	whyForeign = "stores something that is no token"
+	whyForeign = "stores a non-token value"
 )
 
 // MoreOwners reports whether a node has more holders than are read of one key, so
@@ -58,9 +58,9 @@ func PlanUnread(l Lock, token string) (Plan, error) { return planRelease(l, toke
 
 func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if c := l.Companion; c != nil && c.Role == dialect.RoleMarker {
-		return Plan{}, ErrCannotRelease{Reason: "this is the marker by which dlock's locks tell what a node may have forgotten, and no lock itself."}
+		return Plan{}, ErrCannotRelease{Reason: "this is not a lock, but the marker dlock uses to detect data loss on a node."}
 	} else if c != nil {
-		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("this is the %s of the lock %s and no lock itself.", c.Role, dialect.Quote(c.Of))}
+		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("this is the %s of lock %s, not a lock itself.", c.Role, dialect.Quote(c.Of))}
 	}
 	if l.State == Expired {
 		return Plan{}, ErrGone
@@ -69,7 +69,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 		return planEnding(l, token)
 	}
 	if slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == declaredData }) {
-		return Plan{}, ErrCannotRelease{Reason: "the setting data in the config says that this key is no lock."}
+		return Plan{}, ErrCannotRelease{Reason: "the data setting in the config marks this key as data."}
 	}
 	at := slices.IndexFunc(l.Owners, func(o Owner) bool { return o.Token == token })
 	owner := Owner{Token: token}
@@ -81,7 +81,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	case !l.MoreOwners():
 		return Plan{}, ErrOwnerChanged{Seen: slices.Clone(l.Owners)}
 	case !unread:
-		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("the lock has more holders than the %d that are read, and this token is not among those, so it is not known whether it is there.", dialect.MaxItems)}
+		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("the lock has more holders than the %d that dlock reads, and this token is not among them, so it is unknown whether it holds the lock.", dialect.MaxItems)}
 	}
 	model, fence := modelOf(l, token), fenceOf(l, token)
 	p := Plan{
@@ -120,14 +120,14 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	p.NoUndo = p.prepareUndo(l, owner, model, fence)
 	p.Warnings = warnings(l, owner)
 	if _, err := strconv.Atoi(l.StoredToken(token)); err == nil && p.Weak && owner.Expiry.Never {
-		p.Warnings = append(p.Warnings, "A number that does not expire may be no lock but a counter, such as the permits that a semaphore has left: without it, clients needing one wait forever.")
+		p.Warnings = append(p.Warnings, "A number with no TTL may be a counter, not a lock, such as a semaphore's remaining permits: without it, clients that need a permit wait forever.")
 	}
 	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
 	switch {
 	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
-		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may have the same; the TTL is compared too, and any change cancels the release.")
+		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may use the same one; the TTL is compared too, and any change cancels the release.")
 	case p.Weak:
-		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may have the same; a client that acquired it since it was read would lose it instead.")
+		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may use the same one; a client that acquired it since it was read would lose it instead.")
 	}
 	return p, nil
 }
@@ -203,7 +203,7 @@ func stepOf(c Copy, key string, read, model *evidence.Reading, owner Owner, fenc
 	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command, Expiry: c.Expiry, action: &release, seen: seen}
 	switch {
 	case c.Answer == AnswerUnreachable:
-		step.Send, step.Why = false, cmp.Or(c.Error, "no answer")
+		step.Send, step.Why = false, cmp.Or(c.Error, "no reply")
 		if c.HasToken && !same {
 			step.Expiry = evidence.Expiry{}
 		}
@@ -225,7 +225,7 @@ func whyNoOwner(l Lock) string {
 	for _, c := range l.Copies {
 		switch {
 		case c.read.Usable() && c.read.Recognised().Separate && len(l.Copies) > 1:
-			return fmt.Sprintf("%s writes another token on each node, so dlock cannot tell which of them belong together; look at each node by itself and release it there.", l.Library)
+			return fmt.Sprintf("%s writes a different token to each node, so dlock cannot match them; connect to each node separately and release it there.", l.Library)
 		case c.read.Usable() && !c.read.Recognised().Anonymous:
 		case c.read.Usable() && c.read.Recognised().Library != dialect.Unknown:
 			// The library knows best why what records no holders is not
@@ -233,11 +233,11 @@ func whyNoOwner(l Lock) string {
 			if _, err := c.read.Release(l.ID.Key, "", 0); err != nil {
 				return err.Error()
 			}
-			return "its library records no holders, so there is nothing to compare before deleting."
+			return "its library does not record holders, so there is nothing to compare before deleting."
 		case c.Error == evidence.WhyLongValue, c.Error == evidence.WhyNoString, c.Error == evidence.WhyTooLarge:
 			return c.Error + "."
 		case c.Type != "" && c.Type != "string":
-			return fmt.Sprintf("the key is a %s, not a string with a token, and its library is not known, so there is nothing to compare before deleting.", c.Type)
+			return fmt.Sprintf("the key is a %s, not a string with a token, and its library is unknown, so there is nothing to compare before deleting.", c.Type)
 		}
 	}
 	for _, c := range l.Copies {
@@ -248,9 +248,9 @@ func whyNoOwner(l Lock) string {
 	return "no node reports its value, so there is nothing to compare with."
 }
 
-const oneOfSeveral = "Only this one of %d holders is released; the others keep their parts."
+const oneOfSeveral = "Only 1 of %d holders is released; the others keep the lock."
 
-const sparesOthers = " another token, which is not touched."
+const sparesOthers = " another token, which is left unchanged."
 
 // WarningsWithOthers are the warnings that hold when the other owners are released too.
 func (p Plan) WarningsWithOthers() []string {
@@ -259,12 +259,12 @@ func (p Plan) WarningsWithOthers() []string {
 
 // warnings lists the consequences a person should read before saying yes.
 func warnings(l Lock, o Owner) []string {
-	out := []string{"Its holder keeps running, even once another client has the lock."}
+	out := []string{"Its holder keeps running even if another client acquires the lock."}
 	if !l.Sure() {
-		out = slices.Insert(out, 0, "This key is not known to be a lock: if it is data, the release deletes that data.")
+		out = slices.Insert(out, 0, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
 	if l.Renewals > 0 && !l.Habits.Recreates {
-		out = append(out, fmt.Sprintf("It was renewed %s while watched, so its client is alive; some libraries create the key again at the next renewal.", times(l.Renewals)))
+		out = append(out, fmt.Sprintf("It was renewed %s while dlock was watching, so its client is alive; some libraries re-create the key on the next renewal.", times(l.Renewals)))
 	}
 	if h := l.Habits; h.Recreates {
 		within := ""
@@ -274,13 +274,13 @@ func warnings(l Lock, o Owner) []string {
 		out = append(out, fmt.Sprintf("%s re-creates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.Library, within))
 	}
 	if l.Habits.Careless {
-		out = append(out, fmt.Sprintf("The release of %s does not check whose lock it deletes: the old holder can still release the next holder's lock.", l.Library))
+		out = append(out, fmt.Sprintf("%s releases without checking the holder: the old holder can still release the next holder's lock.", l.Library))
 	}
 	if l.Habits.Enqueued {
-		out = append(out, fmt.Sprintf("%s takes the lock when work is queued: if that work still runs later, it runs without the lock.", l.Library))
+		out = append(out, fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.", l.Library))
 	}
 	if c := l.Habits.Consequence; c != "" {
-		out = append(out, "Beside that, "+c+".")
+		out = append(out, "In addition, "+c+".")
 	}
 	if len(l.Holders()) > 1 {
 		out = append(out, fmt.Sprintf(oneOfSeveral, len(l.Holders())))
@@ -297,15 +297,15 @@ func warnings(l Lock, o Owner) []string {
 	if len(silent) > 0 {
 		until := "it expires"
 		if o.Expiry.Never {
-			until = "it is deleted, since it has no expiry"
+			until = "it is deleted, since it has no TTL"
 		}
-		out = append(out, fmt.Sprintf("%s cannot be reached; a copy that is there stays until %s.", list(silent), until))
+		out = append(out, fmt.Sprintf("%s cannot be reached; any copy there stays until %s.", list(silent), until))
 	}
 	if len(others) > 0 {
 		out = append(out, fmt.Sprintf("%s %s"+sparesOthers, list(others), plural(len(others), "stores", "store")))
 	}
 	if l.Library == dialect.Unknown {
-		out = append(out, "The library is not known; clients that wait for a message instead of polling may not be woken.")
+		out = append(out, "The library is unknown; clients that wait for a message instead of polling may not be woken.")
 	}
 	return out
 }

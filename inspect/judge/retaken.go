@@ -32,7 +32,7 @@ func (e *Event) Retaken() bool {
 	if e.Kind == HandedOver && (e.Forgotten() || e.PossiblyEvicted()) {
 		return true
 	}
-	return (e.Kind == Taken || e.Kind == HandedOver) && (strings.HasSuffix(e.Text, retakenSuffix) || strings.HasSuffix(e.Text, lostSuffix))
+	return (e.Kind == Taken || e.Kind == HandedOver) && (strings.HasSuffix(e.Text, retakenSuffix) || strings.HasSuffix(e.Text, lostSuffix) || strings.HasSuffix(e.Text, oldLostSuffix))
 }
 
 // expiredHold is a hold that ran to the end of its TTL. It is never changed.
@@ -88,7 +88,7 @@ func (c *Case) retaken() *expiredHold {
 
 func (c *Case) retakenText() string {
 	h := c.retaken()
-	return fmt.Sprintf("The lock expired at %s with no release seen, and was taken again: %s may still be working.",
+	return fmt.Sprintf("The lock expired at %s with no release seen, and was reacquired: %s may still be working.",
 		h.at.Format(time.TimeOnly), cmp.Or(clip(h.owner), "the previous holder"))
 }
 

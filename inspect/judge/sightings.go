@@ -41,7 +41,7 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 		case was && !n.Up():
 			events = append(events, Event{At: s.At, Kind: NodeFell, Node: n.Name, Text: n.Error})
 		case known && !was && n.Up():
-			events = append(events, NodeBack(n.Name, "answers again", false, s.At))
+			events = append(events, NodeBack(n.Name, "reachable again", false, s.At))
 		}
 	}
 	locks := make(map[string]sighted, len(s.Locks))
@@ -90,7 +90,7 @@ func appendChange(events []Event, l *Lock, was, now sighted) []Event {
 	case was.Expiry.Never || was.Expiry.At.After(now.at):
 		return add(Released, before, "")
 	default:
-		return add(Ended, before, "; or released before its time was over")
+		return add(Ended, before, "; or released before it expired")
 	}
 	return events
 }

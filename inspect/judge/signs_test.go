@@ -57,7 +57,7 @@ func TestBlocking(t *testing.T) {
 		t.Error("only a lock that is both stuck and awaited blocks, and it stands first")
 	}
 	c := Case{History: &History{now: now}, lock: &both}
-	if got := c.waitingText(); got != "6 clients wait for reports, the first for 12m04s." {
+	if got := c.waitingText(); got != "6 clients are waiting for reports, longest wait 12m04s." {
 		t.Error(got)
 	}
 }
@@ -69,10 +69,10 @@ func TestOneLookSaysNoMoreThanItKnows(t *testing.T) {
 		left, idle   time.Duration // no time left stands for no expiry
 		text, advice string
 	}{
-		{20 * s, 2 * s, "20s. With 20s left, the lock was either renewed or taken for 2m40s or more.", "dlock watch KEY"},
+		{20 * s, 2 * s, "20s. With 20s left, the lock was either renewed or acquired with a TTL of 2m40s or more.", "dlock watch KEY"},
 		{time.Hour, 140 * s, "longer than 20s.", "dlock watch KEY"},
 		{5 * s, 25 * s, "; not renewed for at least 25s.", "dead, or never renews"},
-		{0, 2 * s, "longer than 20s.", "Ask its holder"},
+		{0, 2 * s, "longer than 20s.", "Check with its holder"},
 	} {
 		l := Lock{State: Held, Flags: []Flag{Stuck}, HeldSince: now.Add(-140 * s), Idle: evidence.Known(one.idle), Expiry: evidence.Expiry{At: now.Add(one.left)}}
 		c := Case{History: &History{now: now, Rules: Rules{StuckAfter: 20 * s}}, lock: &l}

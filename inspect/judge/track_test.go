@@ -238,7 +238,7 @@ func TestEvents(t *testing.T) {
 			{sec, []says{old, old, seven, seven, seven}, nil, Held},
 			{sec, all(5, a), []EventKind{Renewed}, Held},
 		}},
-		{"below the quorum it has ended", 5, []step{
+		{"below quorum it has ended", 5, []step{
 			{sec, all(5, a), nil, Held},
 			{sec, []says{old, old, free, free, free}, []EventKind{Released}, Partial},
 			{sec, all(5, free), nil, Expired},
@@ -390,7 +390,7 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 		lost  bool
 		text  string
 	}{
-		{"it had time left", []says{long, long, free}, long, Released, true, "at some time in the last 8s; 1 of 3 nodes still stores a token, below the quorum; n2 came back without it"},
+		{"it had time left", []says{long, long, free}, long, Released, true, "at some time in the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
 		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "at some time in the last 7s"},
 		{"it had run out", all(3, short), free, Ended, false, "at some time in the last 7s"},
 	} {
@@ -750,21 +750,21 @@ func TestFindingTexts(t *testing.T) {
 		id      string
 		parts   []string
 	}{
-		{"split", []says{a, a, b, b, free}, "split", []string{"n1 and n2", "n3 and n4", "nobody holds it"}},
-		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 does not tell", "with it each of these tokens could have the 3 of 5"}},
-		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "with it the one on n1 and n2 could have"}},
-		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 do not tell", "with them each"}},
-		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"1 of 5 nodes stores it", "with them it may be held by up to 3"}},
+		{"split", []says{a, a, b, b, free}, "split", []string{"n1 and n2", "n3 and n4", "no client holds it"}},
+		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreadable", "counting it, each of these tokens could have the 3 of 5"}},
+		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "counting it, the one on n1 and n2 could have"}},
+		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "counting them, each"}},
+		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"1 of 5 nodes stores it", "counting them, it may have up to 3"}},
 		{"partial", []says{a, a, free, free, free}, "partial", []string{"Only 2 of 5 nodes (n1, n2) store it", "3 of 5 are needed"}},
 		{"partial of one", []says{a, free, free, free, free}, "partial", []string{"Only 1 of 5 nodes (n1) stores it"}},
-		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 do not tell", "up to 4"}},
-		{"unknown without a word", []says{nil, nil, nil, free, free}, "unknown", []string{"n1, n2 and n3 do not tell", "3 of 5"}},
-		{"leftover", []says{a, a, a, a, b}, "leftover", []string{"n5", "1m more at most"}},
+		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "up to 4"}},
+		{"unknown without a word", []says{nil, nil, nil, free, free}, "unknown", []string{"n1, n2 and n3 are unreadable", "3 of 5"}},
+		{"leftover", []says{a, a, a, a, b}, "leftover", []string{"n5", "at most another 1m"}},
 		{"degraded", []says{a, a, a, free, free}, "degraded", []string{"Exactly 3 of 5"}},
 		{"hash", []says{hash, free, free, free, free}, "wrong-type", []string{"n1", "a hash"}},
 		{"of several types", []says{hash, set, hash, free, free}, "wrong-type", []string{"n1, n2 and n3", "a hash or a set"}},
-		{"no expiry", all(5, hasForever("aaaa")), "no-expiry", []string{"no expiry"}},
-		{"one copy without expiry", []says{a, a, a, a, hasForever("aaaa")}, "no-expiry-copy", []string{"n5"}},
+		{"no expiry", all(5, hasForever("aaaa")), "no-expiry", []string{"no TTL"}},
+		{"one copy with no TTL", []says{a, a, a, a, hasForever("aaaa")}, "no-expiry-copy", []string{"n5"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l, _ := newStage(t, 5, Rules{}).step(tt.answers...)
@@ -790,7 +790,7 @@ func TestDegradedAdvice(t *testing.T) {
 	}{{free, false}, {nil, true}} {
 		l, _ := newStage(t, 3, Rules{}).step(a, a, tt.third)
 		at := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == "degraded" })
-		if at < 0 || strings.Contains(l.Findings[at].Advice, "back") != tt.back {
+		if at < 0 || strings.Contains(l.Findings[at].Advice, "Restore the") != tt.back {
 			t.Errorf("%+v", l.Findings)
 		}
 	}
@@ -816,7 +816,7 @@ func TestFindingsOfWrongTypes(t *testing.T) {
 		}
 		for _, f := range l.Findings {
 			words := f.Text + " " + f.Advice
-			for _, wrong := range []string{"not tell", "do not answer", "release it if", "held or free", "release that token"} {
+			for _, wrong := range []string{"unreadable", "unreachable", "release the lock manually", "held or free", "release that token"} {
 				if strings.Contains(words, wrong) {
 					t.Errorf("%d answers, %s: %q in %q", len(answers), l.State, wrong, words)
 				}
@@ -851,7 +851,7 @@ func TestOnlySilentNodesHaveIt(t *testing.T) {
 		t.Errorf("%s, held since %v, %q", l.State, l.HeldSince, text)
 	}
 	l, _ = s.after(10*time.Second, nil, nil, free)
-	if f := l.Findings[0]; l.State != Unknown || !l.HeldSince.IsZero() || !strings.Contains(f.Text, "every copy that was seen should have expired") || strings.Contains(f.Advice, "expired") {
+	if f := l.Findings[0]; l.State != Unknown || !l.HeldSince.IsZero() || !strings.Contains(f.Text, "every known copy should have expired") || strings.Contains(f.Advice, "expired") {
 		t.Errorf("%s, %+v", l.State, l.Findings)
 	}
 }

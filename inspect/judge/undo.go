@@ -18,8 +18,8 @@ const (
 )
 
 const (
-	whyTaken   = "another client has it"
-	whyGranted = "its fencing token has changed: it was acquired meanwhile, or a node lost data"
+	whyTaken   = "another client holds it"
+	whyGranted = "its fencing token has changed: it was acquired in the meantime, or a node lost data"
 )
 
 // Undoing is the plan of an undo while it is carried out: look, write, and below a quorum
@@ -39,9 +39,9 @@ func NewUndoing(p Plan, quorum int, dryRun, stopped bool, now time.Time) (u *Und
 	}
 	switch {
 	case slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Send && s.undo == nil }):
-		u.Outcome, u.Why = OutRefused, "the plan does not say what is to be written; make one with PlanUndo"
+		u.Outcome, u.Why = OutRefused, "the plan has nothing to write; create one with PlanUndo"
 	case stopped:
-		u.Why = "stopped before anything was sent"
+		u.Why = "canceled before anything was sent"
 	}
 	return u, u.Why == "" && !dryRun
 }
@@ -68,9 +68,9 @@ func (u *Undoing) Clear() bool {
 		switch _, same := s.Reading.Holder(u.Plan.Token); {
 		case same && !step.Send:
 			u.kept++
-			u.Nodes[n].Detail = "has its copy still"
+			u.Nodes[n].Detail = "still has its copy"
 		case same:
-			u.Why = cmp.Or(u.Why, "it was taken again with the same value")
+			u.Why = cmp.Or(u.Why, "it was reacquired with the same value")
 		case step.Why == whyOther || step.Why == whyForeign: // it stood beside the holder before
 		default:
 			u.Why, u.Nodes[n].Detail = whyTaken, whyOther
@@ -134,12 +134,12 @@ func (u *Undoing) Stands() bool {
 
 // fail sums up an undo that only so many nodes take.
 func (u *Undoing) fail(nodes int) {
-	u.Outcome, u.Why = OutNotReached, "the node does not answer"
+	u.Outcome, u.Why = OutNotReached, "the node is unreachable"
 	if countOf(u.Nodes, OutRefused) > 0 {
-		u.Outcome, u.Why = OutRefused, "the node refuses it"
+		u.Outcome, u.Why = OutRefused, "the node rejected it"
 	}
 	if u.quorum > 1 {
-		u.Why = fmt.Sprintf("only %d of the %d nodes that are needed can take it", nodes+u.kept, u.quorum)
+		u.Why = fmt.Sprintf("only %d of the %d required nodes can accept it", nodes+u.kept, u.quorum)
 	}
 	if n := slices.IndexFunc(u.Nodes, func(o NodeOutcome) bool { return o.Outcome == OutNotPutBack }); n >= 0 {
 		u.Outcome, u.Why = OutNotPutBack, u.Nodes[n].Detail
@@ -160,9 +160,9 @@ func (u *Undoing) TookBack(step int, effect dialect.Effect, err error) {
 	case o.unsure && effect != dialect.Deleted: // the write may arrive yet
 		o.Expiry = u.Plan.Steps[step].Expiry
 	case err != nil:
-		o.Detail = "could not be taken back: " + evidence.FailureOf(err).Text
+		o.Detail = "could not be rolled back: " + evidence.FailureOf(err).Text
 	case effect == dialect.Anew:
-		o.Detail = "was renewed since, and stays"
+		o.Detail = "was renewed since, so it is kept"
 	default:
 		o.Outcome, o.Detail, o.Expiry = OutTakenBack, "", evidence.Expiry{}
 	}
@@ -171,9 +171,9 @@ func (u *Undoing) TookBack(step int, effect dialect.Effect, err error) {
 // Finish makes the result final, and returns the event that tells of it.
 func (u *Undoing) Finish(now time.Time) Event {
 	u.Took = now.Sub(u.At)
-	said := fmt.Sprintf("put back on %d of %d nodes", countOf(u.Nodes, OutPutBack), len(u.Nodes))
+	said := fmt.Sprintf("restored on %d of %d nodes", countOf(u.Nodes, OutPutBack), len(u.Nodes))
 	if u.Outcome != OutPutBack {
-		said = "not put back; " + u.Why
+		said = "not restored; " + u.Why
 	}
 	return u.event(undone + said)
 }

@@ -15,7 +15,7 @@ const whyLeaseOver = "its TTL has expired"
 // returns why the release cannot be undone, "" if it can.
 func (p *Plan) prepareUndo(l Lock, o Owner, model *evidence.Reading, fence int64) (why string) {
 	if len(o.Votes) < l.Votes.Need {
-		return "this owner is not seen on a quorum of the nodes"
+		return "this holder was not found on a quorum of nodes"
 	}
 	if l.nodes(func(c *Copy) bool { return len(c.Parts()) > 0 }) != nil {
 		return "the lock consists of several keys"
@@ -59,12 +59,12 @@ func PlanUndo(r Result, now time.Time) (Plan, error) {
 	for n, s := range was.Steps {
 		s.Command = ""
 		if s.Send && (s.undo == nil || !r.Nodes[n].confirmed) {
-			s.Send, s.Why = false, "has not confirmed the whole release"
+			s.Send, s.Why = false, "did not confirm the full release"
 		}
 		p.Steps = append(p.Steps, s)
 	}
 	if !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Send }) {
-		return Plan{}, errors.New("no node has confirmed the whole release")
+		return Plan{}, errors.New("no node confirmed the full release")
 	}
 	return p, nil
 }

@@ -230,7 +230,7 @@ func TestJudgeExpiry(t *testing.T) {
 		{"smallest of just a quorum", []Observation{has("a", in(7)), has("a", in(5)), has("a", in(9)), {Reply: Free}, {Reply: Silent}}, in(5)},
 		{"two without expiry do not make it last", []Observation{has("a", never), has("a", never), has("a", in(3)), has("a", in(2)), has("b", never)}, in(3)},
 		{"three without expiry do", []Observation{has("a", never), has("a", never), has("a", in(3)), has("a", in(2)), has("a", never)}, never},
-		{"below the quorum the last copy", []Observation{has("a", in(3)), has("a", in(9)), {}, {Reply: Free}, {Reply: Free}}, in(9)},
+		{"below quorum the last copy", []Observation{has("a", in(3)), has("a", in(9)), {}, {Reply: Free}, {Reply: Free}}, in(9)},
 		{"a split goes by the first", []Observation{has("b", in(90)), has("a", in(3)), has("a", in(9)), {Reply: Free}, {Reply: Free}}, in(9)},
 		{"nothing", []Observation{{Reply: Free}, {Reply: Free}, {Reply: Free}, {Reply: Free}, {Reply: Free}}, evidence.Expiry{}},
 		{"unreadable", []Observation{{Reply: Blind, Expiry: in(4)}, {Reply: Blind, Expiry: in(5)}, {Reply: Free}, {Reply: Free}, {Reply: Free}}, in(5)},

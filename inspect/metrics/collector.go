@@ -42,9 +42,9 @@ func New(groups int) *Collector {
 	histogram := func(name, help string, buckets ...float64) *prometheus.HistogramVec {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: namespace, Name: name, Help: help, Buckets: buckets}, []string{labelGroup})
 	}
-	c.hold = histogram("hold_seconds", "Duration of holds observed from start to end. Holds seen in fewer than two polls appear only in the client metrics.",
+	c.hold = histogram("hold_seconds", "Hold time of locks observed from start to end. Locks observed in fewer than two polls appear only in the client metrics.",
 		1, 5, 15, 60, 300, 1800, 7200, 43200)
-	c.wait = histogram("wait_seconds", "Wait time before each hold in dlock_hold_seconds, if the token records the wait, as dlock's tokens do.",
+	c.wait = histogram("wait_seconds", "Wait time before each acquisition in dlock_hold_seconds, if the token records the wait, as dlock's tokens do.",
 		.01, .1, .5, 1, 5, 15, 60, 300, 1800)
 	return c
 }

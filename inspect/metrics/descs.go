@@ -35,9 +35,9 @@ var (
 	descNodes       = desc("nodes", "Configured nodes; in a cluster, the primaries that serve slots.")
 	descNodesUp     = desc("nodes_up", "Reachable nodes.")
 	descNodesVoting = desc("nodes_voting", "Nodes that are reachable and can vote.")
-	descNodesNeeded = desc("nodes_needed", "Nodes needed to see and take every lock: the quorum, or all primaries of a cluster.")
+	descNodesNeeded = desc("nodes_needed", "Nodes needed to read and acquire every lock: the quorum, or all primaries of a cluster.")
 	descNodesUnread = desc("nodes_unreadable", "Reachable nodes that the exporter cannot read (wrong password, no permission, BUSY). They count as neither up nor down, and clients may be locking on them.")
-	descNoQuorum    = desc("no_quorum_seconds_total", "Time during which too few nodes voted, quarantine included. Unreadable nodes are assumed to vote. A recovered node may be detected a few seconds late.")
+	descNoQuorum    = desc("no_quorum_seconds_total", "Time during which too few nodes could vote, including quarantine. Unreadable nodes are assumed to vote. A recovered node may be detected a few seconds late.")
 
 	descNodeInfo       = desc("node_info", "A node's address, state (up, down, denied, replica or pending), role, version and maxmemory-policy. Always 1.", labelNode, "addr", "state", "role", "version", "eviction")
 	descNodeUp         = desc("node_up", "1 if the node replied to the last poll.", labelNode)

@@ -125,7 +125,7 @@ func (in *inspection) drawNodes(p *picture) judge.DeploymentFacts {
 			st.Locks = evidence.Known(in.census.locks[n])
 		}
 		if !m.back.IsZero() && st.Partial == "" {
-			st.Partial = "is back; all its locks are still being reread"
+			st.Partial = "is back, and its locks are still being rescanned"
 		}
 		if !st.Up() || st.Partial != "" || in.purpose != forGet && m.scanned.Passes == 0 || in.census.barred[n] > 0 {
 			p.Complete = false

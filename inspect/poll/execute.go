@@ -78,7 +78,7 @@ func (i *Inspector) newHold(ctx context.Context, p judge.Plan) string {
 	return ""
 }
 
-var errNoSuchNode = &evidence.Failure{Text: "there is no node of that name", Unsent: true}
+var errNoSuchNode = &evidence.Failure{Text: "no node has that name", Unsent: true}
 
 // eachStep does something for all steps at a time. The server is nil for a node that is
 // no part of the deployment.

@@ -41,7 +41,7 @@ type inspection struct {
 func newInspection(i *Inspector, p purpose) *inspection {
 	in := &inspection{inspector: i, purpose: p, match: i.globs(), history: i.newHistory(), replies: make(chan reply)}
 	in.known, in.most, in.folds, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newFolds(), everything{in}
-	in.nobody = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no server of the cluster serves the slot of this key"}}}
+	in.nobody = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no cluster node serves this key's slot"}}}
 	in.adopt(i.deployment.Layout())
 	return in
 }

@@ -16,10 +16,10 @@ import (
 )
 
 // ErrNoNode is returned when no configured node answered at all.
-var ErrNoNode = errors.New("no node answers")
+var ErrNoNode = errors.New("no node is reachable")
 
 // ErrTooMany is returned by a Look that leaves the locks to a Stream, see Config.LookMost.
-var ErrTooMany = errors.New("there are too many locks for one scan")
+var ErrTooMany = errors.New("too many locks for one scan")
 
 // ErrWatching is returned by [Inspector.Watch] while another Watch of the same
 // Inspector is running.

@@ -149,7 +149,7 @@ func (in *inspection) become(m *member, state judge.NodeState, why string, now t
 		in.history.Add(judge.NodeBack(m.status.Name, m.moved, false, now))
 		m.moved = ""
 	case up(state) && !up(old):
-		in.history.Add(judge.NodeBack(m.status.Name, "answers again", !m.facts.Restarted.Before(since), now))
+		in.history.Add(judge.NodeBack(m.status.Name, "reachable again", !m.facts.Restarted.Before(since), now))
 	case !up(state) && (up(old) || state == judge.NodeDenied && old == judge.NodeDown || state == judge.NodeDown && old == judge.NodeDenied):
 		// Clients may be locking on a node that rejects dlock, but not on one that is down.
 		in.history.Add(judge.NodeLost(m.status, now))
@@ -174,7 +174,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 		in.history.RanOn(m.status.Name)
 	case !silent && m.run != f.RunID:
 		in.history.Away(m.status.Name, f.Replaced)
-		in.history.Add(judge.NodeBack(m.status.Name, "was away between two looks, and answers again", true, now))
+		in.history.Add(judge.NodeBack(m.status.Name, "went down between refreshes, reachable again", true, now))
 	}
 	m.run, m.aofSize = f.RunID, f.AOFSize
 }

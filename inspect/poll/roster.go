@@ -59,7 +59,7 @@ func (in *inspection) adopt(l *store.Layout) {
 		m := old.at(server)
 		if m == nil {
 			d := server.Describe()
-			m = &member{server: server, status: judge.NodeStatus{Name: d.Name, Addr: d.Addr, State: judge.NodePending, Since: in.inspector.now(), Error: "not asked yet"}}
+			m = &member{server: server, status: judge.NodeStatus{Name: d.Name, Addr: d.Addr, State: judge.NodePending, Since: in.inspector.now(), Error: "not queried yet"}}
 			if at := slices.IndexFunc(old.members, func(m *member) bool { return m.status.Name == d.Name }); at >= 0 {
 				m.succeed(old.members[at])
 			}
@@ -86,7 +86,7 @@ func (m *member) succeed(before *member) {
 		m.status.State, m.status.Since, m.status.Error = before.status.State, before.status.Since, before.status.Error
 		return
 	}
-	m.moved = fmt.Sprintf("is %s now, and was %s", m.status.Addr, before.status.Addr)
+	m.moved = fmt.Sprintf("is now %s (was %s)", m.status.Addr, before.status.Addr)
 	m.was = before.status.State
 }
 

@@ -165,7 +165,7 @@ func nameRoots(roots []root) string {
 	})
 	name := r.owner()
 	if !r.prepared() {
-		name += " (" + strings.TrimSuffix(fmt.Sprintf("server process %d, %s", r.pid, r.state), ", ") + ")"
+		name += " (" + strings.TrimSuffix(fmt.Sprintf("backend PID %d, %s", r.pid, r.state), ", ") + ")"
 	}
 	if r.of != nil {
 		name += " on " + r.of.key
@@ -183,7 +183,7 @@ func (l *lock) describeQueue() []evidence.Detail {
 		held |= h.modes
 	}
 	first := l.waiters[0]
-	text := fmt.Sprintf("%s (server process %d) wants %s", first.owner(), first.pid, first.wait.mode)
+	text := fmt.Sprintf("%s (backend PID %d) requests %s", first.owner(), first.pid, first.wait.mode)
 	if query := withoutLiterals(first.query); query != "" && !first.hidden() {
 		text += ": " + query
 	}

@@ -58,7 +58,7 @@ func TestQueuesAndTheirRootBlockers(t *testing.T) {
 		labtest.Eventually(t, "the table is blocking", func() bool { l = d.only(in, "table:"); return l.Blocking() })
 		details := fmt.Sprint(l.Told.Details)
 		if line(l) != "ann < migrate web" || l.ID.Key != d.key("table:orders") || l.Kind != "table" || !strings.HasPrefix(l.Findings[0].Advice, "The root blocker is ann") ||
-			!strings.Contains(details, "wants AccessExclusiveLock: alter table orders") || strings.Contains(details, "secret") {
+			!strings.Contains(details, "requests AccessExclusiveLock: alter table orders") || strings.Contains(details, "secret") {
 			t.Errorf("%s: %+v %s", line(l), l.Findings, details)
 		}
 		if s, err := in.Get(t.Context(), "orders"); err != nil || s.Locks[0].State != inspect.Held {

@@ -35,7 +35,7 @@ type target struct {
 	addr   string
 }
 
-var errURL = errors.New("the URL cannot be read; write postgres://USER@HOST:5432/DATABASE?sslmode=MODE, with %XX for special characters in a password")
+var errURL = errors.New("invalid URL; use postgres://USER@HOST:5432/DATABASE?sslmode=MODE, with %XX for special characters in a password")
 
 func parse(raw string, o access.Options) (target, error) {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
@@ -57,7 +57,7 @@ func parse(raw string, o access.Options) (target, error) {
 		raw = withParam(raw, "user", o.User)
 	}
 	if o.TLS != nil && slices.ContainsFunc([]string{"sslmode", "sslrootcert", "sslcert"}, query.Has) {
-		return target{}, errors.New("both the URL and dlock's options say how TLS is used; leave out the URL's ssl parameters, or the options")
+		return target{}, errors.New("TLS is configured in both the URL and dlock's options; remove either the URL's ssl parameters or the options")
 	}
 	config, err := pgx.ParseConfig(raw)
 	// Without a host's name, the address stands for it; pgx would take the local socket.
@@ -72,7 +72,7 @@ func parse(raw string, o access.Options) (target, error) {
 		config, err = pgx.ParseConfig(raw)
 	}
 	if file, ok := errors.AsType[*os.PathError](err); ok {
-		return target{}, errors.New("a file that the URL names cannot be read: " + file.Err.Error())
+		return target{}, errors.New("cannot read a file named in the URL: " + file.Err.Error())
 	} else if err != nil {
 		return target{}, errURL // the error of pgx repeats the URL
 	}
@@ -254,7 +254,7 @@ func failure(err error) *evidence.Failure {
 		return f
 	}
 	if pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded) {
-		return &evidence.Failure{Cause: evidence.TimedOut, Text: "no answer in time"}
+		return &evidence.Failure{Cause: evidence.TimedOut, Text: "no reply in time"}
 	}
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return &evidence.Failure{Text: "TLS: " + e.Err.Error() + "; see --cacert and --sni"}

@@ -75,7 +75,7 @@ func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
 }
 
 const (
-	seeProgress = "See whether the holder still makes progress, perhaps on another connection. If not, stop its process or release the lock."
+	seeProgress = "Check whether the holder is still making progress, possibly on another connection. If not, stop its process or release the lock."
 	poolerLeak  = "Behind a pool or a pooler such as PgBouncer, an earlier client may have leaked the lock."
 	fixPooling  = "Release the lock over a direct connection. With transaction pooling, use pg_advisory_xact_lock instead of session locks."
 )
@@ -83,9 +83,9 @@ const (
 // followChain is the advice about a holder that waits.
 func (s *session) followChain() string {
 	if root := s.rootBlocker(); root != "" {
-		return "The holder waits too. Check the root blocker first: " + root + "."
+		return "The holder is also waiting. Check the root blocker first: " + root + "."
 	}
-	return "The holder waits too. First check the last lock in that chain of waits, whose holder keeps them all waiting."
+	return "The holder is also waiting. Check the last lock in the wait chain first: its holder blocks all the others."
 }
 
 // waitingSince is when the longest wait began; zero if that is not known.
@@ -107,7 +107,7 @@ func (c *catalog) remark(l *lock, h hold, awaited bool) evidence.Remark {
 			Text: "A prepared transaction holds the lock. It has no session, and survives a restart.", Advice: h.settle()}
 	case h.hidden() && waiters > 0:
 		return evidence.Remark{ID: "hidden", Severity: evidence.Low,
-			Text: "This user may not see whether the holder's session is idle, nor where it comes from.", Advice: grant(readStats, c.user)}
+			Text: "This user cannot see the state or client address of the holder's session.", Advice: grant(readStats, c.user)}
 	case h.committing && (awaited || c.noSyncStandby || c.long(h.changed)):
 		return c.standbyRemark()
 	case h.pooled && !awaited:
@@ -116,7 +116,7 @@ func (c *catalog) remark(l *lock, h hold, awaited bool) evidence.Remark {
 		return evidence.Remark{ID: "pooler-leak", Severity: evidence.High, Text: clientsWait(waiters) + ". " + leakText, Advice: fixPooling}
 	case h.wait != nil && (awaited || c.long(h.wait.since) || h.awaits != nil && c.awaited(h.awaits)):
 		return evidence.Remark{ID: "holder-waits", Severity: evidence.Medium,
-			Text: "The holder itself waits for " + h.chain() + ".", Advice: h.followChain()}
+			Text: "The holder itself is waiting for " + h.chain() + ".", Advice: h.followChain()}
 	case !awaited, !h.idle() || !c.long(h.changed):
 	case h.state == "idle":
 		return evidence.Remark{ID: "idle-holder", Severity: evidence.High,
@@ -125,15 +125,15 @@ func (c *catalog) remark(l *lock, h hold, awaited bool) evidence.Remark {
 	default:
 		return evidence.Remark{ID: "idle-in-transaction", Severity: evidence.High,
 			Text:   clientsWait(waiters) + ", and the holder has been idle in a transaction for " + c.over(h.changed) + ".",
-			Advice: seeProgress + " idle_in_transaction_session_timeout ends forgotten transactions."}
+			Advice: seeProgress + " idle_in_transaction_session_timeout terminates abandoned transactions."}
 	}
 	return evidence.Remark{}
 }
 
-const leakText = "A pooler has lent the holder's session to dlock, so the client that took the lock has left it on a shared session."
+const leakText = "A pooler assigned the holder's session to dlock, so the client that acquired the lock left it on a shared session."
 
 func (c *catalog) standbyRemark() evidence.Remark {
-	text := "The holder waits for " + standbyWait + " (synchronous_standby_names: " + c.syncNames + ")."
+	text := "The holder is waiting for " + standbyWait + " (synchronous_standby_names: " + c.syncNames + ")."
 	if c.noSyncStandby {
 		text += " No such standby is connected."
 	}
@@ -143,9 +143,9 @@ func (c *catalog) standbyRemark() evidence.Remark {
 
 func clientsWait(n int) string {
 	if n == 1 {
-		return "1 client waits"
+		return "1 client is waiting"
 	}
-	return strconv.Itoa(n) + " clients wait"
+	return strconv.Itoa(n) + " clients are waiting"
 }
 
 // settle says how a prepared transaction is ended.
@@ -154,7 +154,7 @@ func (s *session) settle() string {
 	if s.gid != "" {
 		name = "'" + strings.ReplaceAll(s.gid, "'", "''") + "'"
 	}
-	return "Ask its transaction manager, then run COMMIT PREPARED or ROLLBACK PREPARED with " + name + "."
+	return "Check with its transaction manager, then run COMMIT PREPARED or ROLLBACK PREPARED with " + name + "."
 }
 
 // The roles that a user needs for the sessions of others.
@@ -181,14 +181,14 @@ func (c *catalog) facts() evidence.Facts {
 		RunID: strconv.FormatInt(c.started.UnixMicro(), 10), Uptime: evidence.Known(c.clock.Server.Sub(c.started)),
 	}
 	if c.standby {
-		f.Role, f.Lacks = "standby", "is a standby, which shows none of its primary's locks"
-		add("standby", evidence.High, "The server is a standby: it shows none of its primary's locks, and grants the same advisory locks again.", "Use the primary, and acquire locks only there.")
+		f.Role, f.Lacks = "standby", "is a standby and does not show its primary's locks"
+		add("standby", evidence.High, "The server is a standby: it does not show its primary's locks, and grants the same advisory locks independently.", "Use the primary, and acquire locks only there.")
 	}
 	if !c.seesAll {
-		add("hidden", evidence.Low, "This user sees all locks, but not the address, state and query of other users' sessions.", grant(readStats, c.user))
+		add("hidden", evidence.Low, "This user can see all locks, but not the address, state and query of other users' sessions.", grant(readStats, c.user))
 	}
 	if c.keepalive >= slowKeepalive {
-		add("slow-keepalive", evidence.Low, fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose machine is cut off keeps its locks at least that long.", c.keepalive/60),
+		add("slow-keepalive", evidence.Low, fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose host becomes unreachable keeps its locks at least that long.", c.keepalive/60),
 			"Set tcp_keepalives_idle to about 60 seconds.")
 	}
 	var unlisted []string
@@ -198,8 +198,8 @@ func (c *catalog) facts() evidence.Facts {
 		}
 	}
 	if len(unlisted) > 0 {
-		add("other-waits", evidence.High, clientsWait(len(unlisted))+" for what dlock does not list, such as "+slices.Min(unlisted)+".",
-			"To see for whom: SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = 'Lock';")
+		add("other-waits", evidence.High, clientsWait(len(unlisted))+" for locks that dlock does not list, such as "+slices.Min(unlisted)+".",
+			"To find the blockers: SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = 'Lock';")
 	}
 	return f
 }

@@ -113,7 +113,7 @@ func TestStandbys(t *testing.T) {
 	if f := finding(lock, "sync-standby"); !strings.Contains(f.Text, "gone") || !strings.Contains(f.Text, "No such standby is connected") {
 		t.Errorf("%+v", lock.Findings)
 	}
-	if all := strings.Join(p.Warnings, " "); !strings.Contains(all, "commit stands") || strings.Contains(all, "rolled back") || p.Note != commitStands || open.Note != "" {
+	if all := strings.Join(p.Warnings, " "); !strings.Contains(all, "commit is not rolled back") || strings.Contains(all, "is rolled back") || p.Note != commitStands || open.Note != "" {
 		t.Error(all)
 	}
 	d.release(in, p, inspect.OutReleased)

@@ -69,9 +69,9 @@ func (l *lock) grant(h hold) {
 // subject says what a claim is about that belongs to no listed lock.
 func (c *claim) subject() string {
 	if c.kind == onTable {
-		return "a lock on the table " + c.table
+		return "a lock on table " + c.table
 	}
-	return "a lock of the type " + c.kind
+	return "a lock of type " + c.kind
 }
 
 // claimants finds the session of each claim, nil where the session has ended since.
@@ -186,11 +186,11 @@ func advisoryLock(one *claim, names programs) *lock {
 
 func (c *catalog) rowLock(one *claim, waiter *session) *lock {
 	if one.kind == onTransaction {
-		return &lock{key: waiter.database + "/transaction:" + one.xid, kind: dialect.Row, what: "not reported: one that this transaction has written, such as a unique key"}
+		return &lock{key: waiter.database + "/transaction:" + one.xid, kind: dialect.Row, what: "not reported: a row written by this transaction, such as a unique key"}
 	}
 	l := &lock{key: one.database + "/" + one.table + ":" + one.tuple, kind: dialect.Row, what: "SELECT * FROM " + one.table + " WHERE ctid = '(" + one.tuple + ")'"}
 	if one.database != c.database {
-		l.what = "(" + one.tuple + ") of the table with the OID " + one.table + "; with " + one.database + " in the URL the table has its name"
+		l.what = "(" + one.tuple + ") in the table with OID " + one.table + "; use database " + one.database + " in the URL to see the table name"
 	}
 	return l
 }
@@ -202,7 +202,7 @@ func (c *catalog) objectLock(one *claim, s *session) *lock {
 	switch one.kind {
 	case onVirtual:
 		return &lock{key: cmp.Or(s.database, database) + "/transaction:" + one.xid, kind: dialect.Object,
-			what:   "an older transaction, whose end a statement such as CREATE INDEX CONCURRENTLY waits for",
+			what:   "an older transaction that blocks a statement such as CREATE INDEX CONCURRENTLY",
 			target: "virtualxid = '" + strings.ReplaceAll(one.xid, "'", "") + "'"}
 	case onObject:
 		return &lock{key: fmt.Sprintf("%s/%s:%d", database, one.table, id.low), kind: dialect.Object,
@@ -216,7 +216,7 @@ func (c *catalog) objectLock(one *claim, s *session) *lock {
 	} else if one.database == c.database {
 		l.what = "OID " + one.table + ", created by a transaction that is still open"
 	} else {
-		l.what = "OID " + one.table + "; with " + one.database + " in the URL the table has its name"
+		l.what = "OID " + one.table + "; use database " + one.database + " in the URL to see the table name"
 	}
 	return l
 }
@@ -262,9 +262,9 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 	}
 	if len(l.holders) == 1 && l.advisory() && l.holders[0].state == "idle" {
 		// PostgreSQL does not note the scope, but a transaction's lock would be gone.
-		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "a session lock: no commit frees it. Behind a pooler such as PgBouncer, an earlier client may have leaked it"})
+		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "session lock: not released on commit. Behind a pooler such as PgBouncer, an earlier client may have leaked it"})
 	} else if len(l.holders) == 1 && out.Session && l.advisory() {
-		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "the session or its transaction; PostgreSQL does not say which. Behind a pooler such as PgBouncer, an earlier client may have leaked it"})
+		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "session or transaction; PostgreSQL does not report which. Behind a pooler such as PgBouncer, an earlier client may have leaked it"})
 	}
 	for _, w := range l.waiters[:min(len(l.waiters), dialect.MaxItems)] {
 		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{Token: w.token(), Owner: w.owner(), Since: w.wait.since})

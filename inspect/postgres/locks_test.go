@@ -30,7 +30,7 @@ func TestKeysAreNamedAfterPrograms(t *testing.T) {
 func TestANameMustGiveTheNumber(t *testing.T) {
 	s := &session{query: "SELECT pg_try_advisory_lock(1, 0) AS t1 /* report */", hashed: "sync", hash32: -7}
 	for id, want := range map[advisoryID]string{
-		single(-2474940688006070273): "perhaps nightly", single(-7): "sync", single(8): "", single(-1): "",
+		single(-2474940688006070273): "possibly nightly", single(-7): "sync", single(8): "", single(-1): "",
 		{high: crc("report") & 0x7fffffff, numbers: 2}: "report", {high: 1, numbers: 2}: "",
 	} {
 		if got, _ := (&lock{id: id, waiters: []*session{s}}).name(); got != want {
@@ -48,14 +48,14 @@ func TestFindings(t *testing.T) {
 		more          []claim
 		want          string
 	}{
-		{"idle", old, old, nil, "high idle-holder: 1 client waits, and the holder's connection has been idle for over 12m."},
+		{"idle", old, old, nil, "high idle-holder: 1 client is waiting, and the holder's connection has been idle for over 12m."},
 		{"idle in transaction", old, old, nil, "high idle-in-transaction"},
-		{"idle", now, old, nil, "high blocking: 1 client waits. The longest wait is over 12m"},
+		{"idle", now, old, nil, "high blocking: 1 client is waiting. The longest wait is over 12m"},
 		{"idle", old, now, nil, "none"},
 		{"active", old, old, nil, "high blocking"},
-		{"active", old, old, []claim{{kind: "relation", table: "orders", pid: 1}}, "medium holder-waits: The holder itself waits for a lock on the table orders."},
+		{"active", old, old, []claim{{kind: "relation", table: "orders", pid: 1}}, "medium holder-waits: The holder itself is waiting for a lock on table orders."},
 		{"active", old, old, []claim{{kind: onAdvisory, advisory: single(2), pid: 1}, {kind: onAdvisory, advisory: single(2), pid: 2, held: true}},
-			"medium holder-waits: The holder itself waits for /2, held by bob, which waits for /1, held by ann: a deadlock"},
+			"medium holder-waits: The holder itself is waiting for /2, held by bob, which is waiting for /1, held by ann: a deadlock"},
 	} {
 		c := &catalog{
 			clock:  evidence.ClockReading{Server: now},

@@ -42,7 +42,7 @@ func (t *target) applyParams(params map[string]string) error {
 	switch params["gssencmode"] {
 	case "", "disable", "prefer":
 	case "require":
-		return errors.New("gssencmode=require cannot be met, since dlock has no GSSAPI encryption; use gssencmode=disable with sslmode=verify-full")
+		return errors.New("gssencmode=require is not supported: dlock has no GSSAPI encryption; use gssencmode=disable with sslmode=verify-full")
 	default:
 		return errors.New("gssencmode must be disable or prefer")
 	}
@@ -53,7 +53,7 @@ func (t *target) applyParams(params map[string]string) error {
 	for _, try := range attempts(t.config) {
 		switch c, socket := try.TLSConfig, isSocket(try.Host); {
 		case socket && params["requirepeer"] != "":
-			return errors.New("requirepeer cannot be met, since dlock does not check who owns a socket's server; leave it out, or connect by TCP with sslmode=verify-full")
+			return errors.New("requirepeer is not supported: dlock does not check the server's OS user; remove it, or connect over TCP with sslmode=verify-full")
 		case c == nil && !socket && strings.HasPrefix(params["requiressl"], "1"):
 			return errors.New("requiressl is obsolete, and sslmode permits a connection without TLS; use sslmode=require")
 		case c != nil:
@@ -75,7 +75,7 @@ func tlsVersions(params map[string]string) (least, most uint16, err error) {
 	least, leastKnown := versions[strings.ToLower(params["ssl_min_protocol_version"])]
 	most, mostKnown := versions[strings.ToLower(params["ssl_max_protocol_version"])]
 	if !leastKnown || !mostKnown || most != 0 && most < cmp.Or(least, tls.VersionTLS12) {
-		return 0, 0, errors.New("ssl_min_protocol_version and ssl_max_protocol_version must give a range within TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3")
+		return 0, 0, errors.New("ssl_min_protocol_version and ssl_max_protocol_version must specify a range within TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3")
 	}
 	return least, most, nil
 }
@@ -85,7 +85,7 @@ func keepaliveDialer(params map[string]string) (*net.Dialer, error) {
 	for name, to := range map[string]*int{"keepalives": &on, "keepalives_idle": &idle, "keepalives_interval": &interval, "keepalives_count": &count} {
 		var err error
 		if *to, err = strconv.Atoi(cmp.Or(strings.TrimSpace(params[name]), "0")); err != nil {
-			return nil, fmt.Errorf("%s must be a whole number", name)
+			return nil, fmt.Errorf("%s must be an integer", name)
 		}
 	}
 	if on == 0 && params["keepalives"] != "" {

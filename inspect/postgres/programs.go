@@ -99,7 +99,7 @@ func (l *lock) name() (string, program) {
 		}
 	}
 	if name := spelled(uint64(l.id.number())); l.id.numbers == 1 && name != "" {
-		return "perhaps " + name, program{"DistributedLock", dialect.Possible}
+		return "possibly " + name, program{"DistributedLock", dialect.Possible}
 	}
 	return "", program{}
 }

@@ -69,7 +69,7 @@ func (c *catalog) readHashes(ctx context.Context, conn *pgx.Conn) error {
 
 var literal = regexp.MustCompile(`'|\$([^\s\d$][^\s$]*)?\$`)
 
-const restHidden = "[hidden from the first string on]"
+const restHidden = "[rest of query hidden]"
 
 // withoutLiterals cuts a query at its first string, which may be a password or a person's data.
 func withoutLiterals(query string) string {

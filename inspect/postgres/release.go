@@ -26,12 +26,12 @@ func (l *lock) ending(user string) func(dialect.Holder) (evidence.Ending, error)
 			return evidence.Ending{}, errors.New(why)
 		}
 		g := guard{sessionID: h.sessionID, advisory: l.id, target: l.target, virtual: h.virtual, locks: h.digest, committing: h.committing}
-		end := evidence.Ending{Also: h.others(h.place), Warnings: []string{h.fate()}, Does: fmt.Sprintf("ends the session of server process %d", h.pid)}
+		end := evidence.Ending{Also: h.others(h.place), Warnings: []string{h.fate()}, Does: fmt.Sprintf("terminates the session of backend PID %d", h.pid)}
 		if h.committing {
 			end.Note = commitStands
 		}
 		if root := h.rootBlocker(); root != "" {
-			end.Does += ", which itself waits for the root blocker " + root
+			end.Does += ", which is itself waiting for the root blocker " + root
 			end.Warnings = append(end.Warnings, "This holder is itself blocked. The root blocker is "+root+". Check that session first.")
 		}
 		if l.kind == dialect.Row {
@@ -48,19 +48,19 @@ func (l *lock) ending(user string) func(dialect.Holder) (evidence.Ending, error)
 func (s *session) refusal(user string) string {
 	switch {
 	case s.prepared():
-		return "a prepared transaction has no session to end. " + s.settle()
+		return "a prepared transaction has no session to terminate. " + s.settle()
 	case s.backend == "startup":
-		return "the holder is the standby's recovery, which replays a lock of the primary. End that transaction on the primary."
+		return "the holder is the standby's recovery process, which is replaying a lock from the primary. End that transaction on the primary."
 	case s.ours:
-		return "a pooler has given dlock the holder's own session. Connect to PostgreSQL directly."
+		return "a pooler assigned the holder's own session to dlock. Connect to PostgreSQL directly."
 	case s.outranks:
-		return "only a superuser may end a superuser's session. Connect as a superuser, or stop the holder."
+		return "only a superuser can terminate a superuser's session. Connect as a superuser, or stop the holder."
 	case s.hidden() && !s.mayEnd:
-		return "this user may neither see nor end the holder's session. " + grant(readStats+", "+signalBackend, user)
+		return "this user cannot see or terminate the holder's session. " + grant(readStats+", "+signalBackend, user)
 	case s.hidden():
-		return "this user may not see when the holder's session began, which tells it from a later session. " + grant(readStats, user)
+		return "this user cannot see the session's start time, which is needed to distinguish it from a later session. " + grant(readStats, user)
 	case !s.mayEnd:
-		return "this user may not end the holder's session. " + grant(signalBackend, user)
+		return "this user cannot terminate the holder's session. " + grant(signalBackend, user)
 	}
 	return ""
 }
@@ -72,21 +72,21 @@ func (s *session) fate() string {
 	case s.committing:
 		return commitStands + " The holder gets an error and may repeat the work."
 	case s.backend == "autovacuum worker":
-		return "The server starts this vacuum again, and one that prevents wraparound must finish eventually."
+		return "The server will restart this vacuum; an anti-wraparound vacuum must finish eventually."
 	case !s.inTransaction():
 		return unaware
 	case s.idle():
 		return unaware + " Its open transaction is rolled back."
 	}
-	return "The holder is not stopped: its running query fails and its transaction is rolled back. It may reconnect and go on without the lock."
+	return "The holder is not stopped: its running query fails and its transaction is rolled back. It may reconnect and continue without the lock."
 }
 
-const commitStands = "The holder's commit stands: it was only waiting for a synchronous standby, and a failover may lose it."
+const commitStands = "The holder's commit is not rolled back: it was only waiting for a synchronous standby, and a failover may lose it."
 
 // poolerWarning applies in every state of a session, since the server does not show whether its client is a pooler.
 const poolerWarning = "Behind a pooler such as PgBouncer, this session may now serve an unrelated client, which the release would disconnect."
 
-const sessionChanged = "the session's transaction or locks have changed since they were read, so it was not ended; check the lock again"
+const sessionChanged = "the session's transaction or locks have changed since they were read, so it was not terminated; check the lock again"
 
 // A session that was told to end is looked for so often, and for so long.
 const (
@@ -99,7 +99,7 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	if s.ReadOnly {
 		return 0, access.ErrReadOnly
 	} else if !ok {
-		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the plan was not made for PostgreSQL", Unsent: true}
+		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is not for PostgreSQL", Unsent: true}
 	}
 	ctx, done, err := s.take(ctx)
 	if err == nil {
@@ -151,7 +151,7 @@ func (s *server) end(ctx context.Context, g guard) (dialect.Effect, error) {
 			return dialect.Deleted, nil
 		}
 		if store.Sleep(ctx, pause) != nil {
-			return 0, &evidence.Failure{Cause: evidence.TimedOut, Text: "the session was signalled but has not ended yet"}
+			return 0, &evidence.Failure{Cause: evidence.TimedOut, Text: "the session was signalled but has not terminated yet"}
 		}
 	}
 }

@@ -82,12 +82,12 @@ func checkChain(sent []*x509.Certificate, roots *x509.CertPool, lists []*x509.Re
 				continue
 			}
 			if slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(chain[i].SerialNumber) == 0 }) {
-				return errors.New("the server's certificate, or that of its issuer, is revoked")
+				return errors.New("the server's certificate or its issuer's certificate has been revoked")
 			}
 			current = current || list.NextUpdate.IsZero() || time.Now().Before(list.NextUpdate)
 		}
 		if !current {
-			return fmt.Errorf("there is no current revocation list from the issuer %q; renew the file of sslcrl", issuer.Subject.CommonName)
+			return fmt.Errorf("there is no current revocation list from the issuer %q; update the sslcrl file", issuer.Subject.CommonName)
 		}
 	}
 	return nil

@@ -208,7 +208,7 @@ func TestRowsThatBlock(t *testing.T) {
 	if got := line(d.lock(in, strings.TrimPrefix(p.Also[0], d.key("")))); got != "ann < dee" {
 		t.Error(got)
 	}
-	if got := fmt.Sprint(d.lock(in, "9301").Told.Details); !strings.Contains(got, "waits for "+l.ID.Key+", held by ann") {
+	if got := fmt.Sprint(d.lock(in, "9301").Told.Details); !strings.Contains(got, "waiting for "+l.ID.Key+", held by ann") {
 		t.Error(got)
 	}
 	d.release(in, p, inspect.OutReleased)

@@ -112,7 +112,7 @@ func (s *session) describe() []evidence.Detail {
 		return s.details
 	}
 	add := func(label, text string) { s.details = append(s.details, evidence.Detail{Label: label, Text: text}) }
-	who := fmt.Sprintf("server process %d", s.pid)
+	who := fmt.Sprintf("backend PID %d", s.pid)
 	if s.state != "" {
 		who += ", " + s.state
 	}
@@ -124,21 +124,21 @@ func (s *session) describe() []evidence.Detail {
 	}
 	add("session", who)
 	if s.wait != nil {
-		add("waits", "for "+s.chain())
+		add("waiting", "for "+s.chain())
 		if root := s.rootBlocker(); root != "" {
 			add("root", root)
 		}
 	}
 	if s.committing {
-		add("waits", "for "+standbyWait)
+		add("waiting", "for "+standbyWait)
 	}
 	if query := withoutLiterals(s.query); s.idle() && query != "" {
 		add("last ran", query)
 	} else if !s.hidden() && query != "" {
-		add("runs", query)
+		add("running", query)
 	}
 	if n := len(s.holds) / 2; n > 1 {
-		add("holds", fmt.Sprintf("%d locks in this session; a release frees them all", n))
+		add("holds", fmt.Sprintf("%d locks in this session; releasing one releases all", n))
 	}
 	return s.details
 }
@@ -156,18 +156,18 @@ func (s *session) chain() string {
 			break
 		}
 		if len(links) == most {
-			links = append(links, "further locks")
+			links = append(links, "more locks")
 			break
 		}
 		next := blockers[0]
 		links = append(links, at.awaits.key+", held by "+next.owner())
 		if at = next; at == s {
-			links[len(links)-1] += ": a deadlock, which PostgreSQL ends after deadlock_timeout"
+			links[len(links)-1] += ": a deadlock, which PostgreSQL resolves after deadlock_timeout"
 			break
 		}
 		if at.committing {
 			links = append(links, standbyWait)
 		}
 	}
-	return strings.Join(links, ", which waits for ")
+	return strings.Join(links, ", which is waiting for ")
 }

@@ -27,7 +27,7 @@ const (
 	numbersMost = 100_000
 )
 
-var errLarge = errors.New("there are too many locks to record")
+var errLarge = errors.New("too many locks to record")
 
 // encoder turns snapshots into lines. It is not safe for concurrent use.
 type encoder struct {

@@ -18,7 +18,7 @@ const Schema = 3
 const formatName = "recording"
 
 // ErrNoRecording is returned for a file that does not begin as a recording does.
-var ErrNoRecording = errors.New("this is no recording of dlock")
+var ErrNoRecording = errors.New("not a dlock recording")
 
 // header is the first line of a file, and of each run that was appended to it.
 type header struct {
@@ -80,7 +80,7 @@ func readHeader(b []byte) (h header, ok bool, err error) {
 		return h, false, nil
 	}
 	if says.Schema != Schema {
-		return h, true, fmt.Errorf("it was recorded in format %d and this dlock reads format %d; use the dlock that recorded it", says.Schema, Schema)
+		return h, true, fmt.Errorf("it was recorded in format %d and this dlock reads format %d; use the dlock version that recorded it", says.Schema, Schema)
 	}
 	_ = json.Unmarshal(b, &h) // what cannot be read of the rest is not known
 	return h, true, nil

@@ -119,7 +119,7 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 			run.from, run.to = min(run.from, one.at), max(run.to, one.at)
 		}
 		if len(into)+skipped > maxLines {
-			return nil, 0, errors.New("the recording has too many lines to be opened, more than 4,000,000")
+			return nil, 0, errors.New("the recording has too many lines to open (more than 4,000,000)")
 		}
 		p.end += length
 	}

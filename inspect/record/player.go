@@ -251,7 +251,7 @@ func Only(s inspect.Snapshot, keys []string) inspect.Snapshot {
 }
 
 // ErrPast is why nothing can be released.
-var ErrPast = errors.New("this is a recording: what it shows is over")
+var ErrPast = errors.New("this is a recording: it is not live")
 
 // Execute refuses: there is nobody to send anything to.
 func (p *Player) Execute(_ context.Context, plan inspect.Plan, dryRun bool) inspect.Result {

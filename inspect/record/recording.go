@@ -58,7 +58,7 @@ type Recording struct {
 	alone *inspect.Snapshot // a recording of one moment has no file
 }
 
-var errUnreadable = errors.New("no picture of the recording can be read; the file is damaged")
+var errUnreadable = errors.New("no snapshot in the recording can be read; the file is damaged")
 
 // Open opens a recording, with the older part that may stand beside it under the
 // same name and ".1". It reads the file once. An error is [ErrNoRecording] or
@@ -108,7 +108,7 @@ func Open(name string) (*Recording, error) {
 		return nil, errUnreadable
 	default:
 		r.Close()
-		return nil, errors.New("nothing has been recorded in it yet")
+		return nil, errors.New("nothing has been recorded yet")
 	}
 	return r, nil
 }
@@ -203,7 +203,7 @@ func open(name string) (*os.File, error) {
 		return nil, reason(err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, errors.New("it is a pipe, a folder or a device, not a file")
+		return nil, errors.New("it is a pipe, a directory or a device, not a file")
 	}
 	f, err := os.Open(name)
 	if err != nil {
@@ -374,7 +374,7 @@ func (r *Recording) At(n int) (inspect.Snapshot, error) {
 		return *r.alone, nil
 	}
 	if n < 0 || n >= len(r.lines) {
-		return inspect.Snapshot{}, fmt.Errorf("the recording has no picture %d", n)
+		return inspect.Snapshot{}, fmt.Errorf("the recording has no snapshot %d", n)
 	}
 	if err := r.seek(n); err != nil {
 		return inspect.Snapshot{}, err
@@ -453,7 +453,7 @@ func (r *Recording) read(n int) ([]byte, error) {
 	b := r.buf[:e.length]
 	if m, err := r.files[e.file].text().ReadAt(b, e.offset); m < len(b) {
 		if errors.Is(err, io.EOF) {
-			err = errors.New("the recording has become shorter while it was read")
+			err = errors.New("the recording was truncated while being read")
 		}
 		return nil, reason(err)
 	}

@@ -12,10 +12,10 @@ import (
 )
 
 var (
-	errReordered = errors.New("its members were put in another order, as by jq -S, and a recording depends on their order; take the file that dlock wrote")
-	errHeader    = errors.New("its first line is damaged, or a program has rewritten its values; take the file that dlock wrote")
-	errRewritten = errors.New("no look in it can be read: it is damaged, or a mail or a terminal has broken its long lines; take the file that dlock wrote")
-	errHeadless  = errors.New(`it lacks its first line, which begins with {"dlock":"recording"; take the whole file`)
+	errReordered = errors.New("its JSON fields were reordered (for example by jq -S), and recordings depend on field order; use the original file")
+	errHeader    = errors.New("its first line is damaged, or a program has rewritten its values; use the original file")
+	errRewritten = errors.New("no snapshot in it can be read: it is damaged, or an email client or terminal wrapped its long lines; use the original file")
+	errHeadless  = errors.New(`its first line, which starts with {"dlock":"recording", is missing; use the complete file`)
 )
 
 // olderOf is the name of a recording's older part, also after gzip has packed both.

@@ -53,10 +53,10 @@ type Writer struct {
 }
 
 // ErrRoom is returned for a snapshot that alone is too large for a file.
-var ErrRoom = errors.New("one picture of all locks takes more than half of what the recording may take")
+var ErrRoom = errors.New("one snapshot of all locks exceeds half of the recording's size limit")
 
 // errHeld is returned for a file that another program, or another Writer, has open.
-var errHeld = errors.New("something else is recording to it")
+var errHeld = errors.New("another process is recording to it")
 
 // Create opens a recording to write to. A recording that is there already is
 // continued; any other file, and one that something else records to, is left
@@ -64,11 +64,11 @@ var errHeld = errors.New("something else is recording to it")
 // disk, at least MinMax; version is that of the program.
 func Create(name string, most int64, version string) (*Writer, error) {
 	if most < MinMax {
-		return nil, fmt.Errorf("a recording needs room for %d bytes at least", MinMax)
+		return nil, fmt.Errorf("a recording needs a size limit of at least %d bytes", MinMax)
 	}
 	before, err := mayReplace(older(name))
 	if err != nil {
-		return nil, fmt.Errorf("%s, which is where an older part would go: %w", older(name), err)
+		return nil, fmt.Errorf("%s, where the rotated file would go: %w", older(name), err)
 	}
 	w := &Writer{name: name, version: version, most: most / 2, enc: newEncoder()}
 	present, err := mayReplace(name)
@@ -108,7 +108,7 @@ func mayReplace(name string) (h header, err error) {
 	case err != nil:
 		return h, reason(err)
 	case !info.Mode().IsRegular():
-		return h, errors.New("it is a pipe, a folder or a device, not a file")
+		return h, errors.New("it is a pipe, a directory or a device, not a file")
 	case info.Size() == 0:
 		return h, nil
 	}

@@ -253,7 +253,7 @@ func TestRecorderStopsWhenWritingFails(t *testing.T) {
 	huge := steady(1)
 	huge.Locks[0].Resource = strings.Repeat("x", MinMax)
 	r.Add(huge)
-	if err := <-told; !strings.Contains(err.Error(), "more than half") {
+	if err := <-told; !strings.Contains(err.Error(), "exceeds half") {
 		t.Error(err)
 	}
 	for n := range 9 {

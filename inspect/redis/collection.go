@@ -166,7 +166,7 @@ func (p *probe) askItemsOf(ctx context.Context, c *cost, questions []*question) 
 	}
 	for n, q := range questions {
 		if q.items == nil {
-			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: "the server refuses the commands that read a " + q.collection}, q.collection, at)
+			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: "the server rejects the commands that read a " + q.collection}, q.collection, at)
 			continue
 		}
 		e.Key, e.Type, e.Items, e.Cut = q.Key, q.collection, nil, false
@@ -196,14 +196,14 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 	if command == how.page {
 		cursor, page, ok := readCursorPage(reply)
 		if !ok {
-			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": the reply is not a valid Redis reply"}, q.collection, at)
+			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
 			return
 		}
 		e.Cut, reply = cursor != 0, page
 	}
 	items, ok := readItemList(reply, how.pairs)
 	if !ok {
-		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": the reply is not a valid Redis reply"}, q.collection, at)
+		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
 		return
 	}
 	if len(items) == 0 && !e.Cut {

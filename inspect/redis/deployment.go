@@ -31,7 +31,7 @@ const (
 )
 
 // errNotLookedUp is why a deployment has no server yet.
-var errNotLookedUp = errors.New("not asked yet")
+var errNotLookedUp = errors.New("not queried yet")
 
 // layout says which servers are asked, and which of them about a key. It is
 // never changed once it was made.

@@ -120,13 +120,13 @@ func TestOpenSlotFindings(t *testing.T) {
 		{what: "none", servers: []judge.ServerFacts{shard("n1"), shard("n2")}},
 		{what: "not permitted", servers: []judge.ServerFacts{voter("n1"), voter("n2")}},
 		{what: "told by both", servers: []judge.ServerFacts{shard("n1", "[5->-id-n2]"), shard("n2", "[5-<-id-n1]")},
-			want: []string{"open-slot/medium/n1+n2"}, says: "Slot 5 is open, on the way from n1 to n2: "},
+			want: []string{"open-slot/medium/n1+n2"}, says: "Slot 5 is migrating from n1 to n2: "},
 		{what: "told by one", servers: []judge.ServerFacts{voter("n1"), shard("n2", "[5-<-id-n1]", "[6-<-id-far]")},
-			want: []string{"open-slot/medium/n2", "open-slot/medium/n2"}, says: "Slot 6 is open, on the way from 10.0.0.9:6379 to n2: "},
+			want: []string{"open-slot/medium/n2", "open-slot/medium/n2"}, says: "Slot 6 is migrating from 10.0.0.9:6379 to n2: "},
 		{what: "to a server that is gone", servers: []judge.ServerFacts{shard("n1", "[5->-id-gone]")},
 			want: []string{"open-slot/medium/n1"}, says: "from n1 to a server that has left the cluster: "},
 		{what: "several", servers: []judge.ServerFacts{shard("n1", "[5->-id-n2]", "[7->-id-n2]", "[6->-id-n2]", "[99->-id-n2]"), shard("n2", "[5-<-id-n1]", "[50->-id-n1]")},
-			want: []string{"open-slot/medium/n1+n2", "open-slot/medium/n1+n2"}, says: "Slots 5-7 and 99 are open, on the way from n1 to n2: "},
+			want: []string{"open-slot/medium/n1+n2", "open-slot/medium/n1+n2"}, says: "Slots 5-7 and 99 are migrating from n1 to n2: "},
 		{what: "a silent server has no findings of old facts", servers: []judge.ServerFacts{voter("n1", func(s *judge.ServerFacts) {
 			s.Answers, s.Facts.OpenSlots = false, readOpenSlots("a b:1@2 myself - 0 0 0 connected [5->-c]")
 		})}},

@@ -156,7 +156,7 @@ func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect,
 	case a.Script != nil:
 		send = a.Script.Send
 	default:
-		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the plan was made for another kind of store"}
+		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is for a different type of store"}
 	}
 	client := p.node.Client()
 	if p.of.topology == evidence.Cluster {

@@ -70,7 +70,7 @@ const (
 	surveyEvery = time.Minute
 )
 
-var errBadPage = errors.New("the reply to SCAN is not a valid Redis reply")
+var errBadPage = errors.New("invalid reply to SCAN")
 
 // due reports whether the scan has something to do.
 func (s *scanState) due(now time.Time) bool {

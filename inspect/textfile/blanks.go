@@ -10,7 +10,7 @@ import (
 // megabytes of gzip or a preallocated file hold gigabytes of them.
 const maxBlankRun = 64 << 20
 
-var errBlankRun = fmt.Errorf("it has more than %d MiB of blanks or zeros in a row; cut them out", maxBlankRun>>20)
+var errBlankRun = fmt.Errorf("it has more than %d MiB of consecutive whitespace or zero bytes; remove them", maxBlankRun>>20)
 
 // blankLimiter fails once the text has had more than maxBlankRun blanks in a row. It counts whole
 // reads only, so that it costs other text one byte a read.

@@ -22,11 +22,11 @@ func Packed(start []byte) error {
 	const tarAt = 257
 	for _, p := range packers {
 		if bytes.HasPrefix(start, []byte(p[0])) {
-			return fmt.Errorf("it is packed with %s; unpack it first", p[1])
+			return fmt.Errorf("it is compressed with %s; decompress it first", p[1])
 		}
 	}
 	if len(start) > tarAt && bytes.HasPrefix(start[tarAt-1:], []byte("\x00ustar")) {
-		return errors.New("it is packed with tar; unpack it first")
+		return errors.New("it is a tar archive; extract it first")
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func NewScratch() (*Scratch, error) {
 
 func scratchError(err error) error {
 	if path, ok := errors.AsType[*os.PathError](err); ok {
-		return fmt.Errorf("a temporary file cannot be written (%s); name a folder with room in TMPDIR", path.Err.Error())
+		return fmt.Errorf("cannot write a temporary file (%s); set TMPDIR to a directory with free space", path.Err.Error())
 	}
 	return err
 }
@@ -110,10 +110,10 @@ func Copy(text io.Reader, pass func(io.Writer, io.Reader) (int64, error)) (s *Sc
 	_, err = pass(struct{ io.Writer }{s}, limited) // past the file's ReadFrom, for the errors of Write
 	switch cut = errors.Is(err, io.ErrUnexpectedEOF); {
 	case limited.N == 0:
-		err = fmt.Errorf("it holds more than %d GiB of text", copyMost>>30)
+		err = fmt.Errorf("it contains more than %d GiB of text", copyMost>>30)
 	case err == nil || cut:
 		return s, cut, nil
 	}
 	s.Close()
-	return nil, false, fmt.Errorf("it cannot be unpacked: %w", err)
+	return nil, false, fmt.Errorf("it cannot be decompressed: %w", err)
 }

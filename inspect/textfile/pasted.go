@@ -22,14 +22,14 @@ const (
 func Rewritten(text []byte) error {
 	for _, sign := range [][2]string{
 		{`^\{\\rtf`, "it is saved as rich text (RTF); save it as plain text"},
-		{`\x1b\[`, "it has the colour codes of a terminal; save it without colours"},
-		{`^ +\d+\t`, "it has line numbers, as of cat -n; take them out"},
-		{`^>`, "it is quoted with > as in a mail; take those marks out"},
-		{`^\$ [^{]*$`, "it begins with the prompt of a shell; take that line out"},
-		{`^[^"]*&quot;`, "it has the &quot; of a web page for quotes; copy the plain text"},
-		{`^[^"]*\{\s*[“„]`, `it has the curly quotes of a word processor; write "straight" ones`},
-		{`^(?:"(?:[^"\n]|"")*"|[^"\n]*,,)(?:\n|$)`, "it has the quotes or commas of a spreadsheet; save it as plain text"},
-		{`\w":\x{a0}`, "its spaces have become no-break spaces; take the file that dlock wrote"},
+		{`\x1b\[`, "it contains terminal color codes; save it without color"},
+		{`^ +\d+\t`, "it contains line numbers, as from cat -n; remove them"},
+		{`^>`, "it is quoted with > as in an email; remove the quote markers"},
+		{`^\$ [^{]*$`, "it begins with a shell prompt; remove that line"},
+		{`^[^"]*&quot;`, "it contains HTML &quot; instead of quotes; copy the plain text"},
+		{`^[^"]*\{\s*[“„]`, `it contains curly quotes; use "straight" ones`},
+		{`^(?:"(?:[^"\n]|"")*"|[^"\n]*,,)(?:\n|$)`, "it contains quotes or commas added by a spreadsheet; save it as plain text"},
+		{`\w":\x{a0}`, "it contains non-breaking spaces; use the original file that dlock wrote"},
 	} {
 		if regexp.MustCompile(sign[0]).Match(text) {
 			return errors.New(sign[1])

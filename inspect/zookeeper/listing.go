@@ -16,7 +16,7 @@ import (
 	"dlock/lockcore/consensus"
 )
 
-const noRelease = "deleting the node would give two holders, since the holder is not told, and no client of ZooKeeper can end another's session."
+const noRelease = "deleting the node would allow two holders, because the holder is not notified and a ZooKeeper client cannot close another client's session."
 
 // lock is the nodes of one lock, as they were read.
 type lock struct {
@@ -66,7 +66,7 @@ func (l lock) listing(sessionOf func(int64) consensus.Session) *evidence.Listing
 	if len(l.holders) == 1 && first.known() {
 		out.Extra.Fence, out.Extra.FenceKnown = first.Czxid, true
 		if out.Holders[0].Since.IsZero() {
-			out.Details = append(out.Details, evidence.Detail{Label: "asked", Text: first.arrived().UTC().Format(time.DateTime) + " UTC; the hold began then or later"})
+			out.Details = append(out.Details, evidence.Detail{Label: "queued", Text: first.arrived().UTC().Format(time.DateTime) + " UTC; acquired then or later"})
 		}
 	}
 	for _, c := range l.waiters[:min(len(l.waiters), ensemble.WaitersNamed)] {
@@ -124,20 +124,20 @@ func (l lock) sessionText(c contender, session consensus.Session) string {
 func (l lock) advise(out *evidence.Listing, session consensus.Session) {
 	switch orphan := slices.IndexFunc(l.holders, contender.persistent); {
 	case orphan >= 0:
-		advice := cmp.Or(l.ownRelease(true), "Make sure that its program exited, then delete "+l.holders[orphan].path+" with zkCli.sh.")
-		out.Session, out.Refusal = false, "deleting the node would give two holders if its program still runs. "+advice
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: "no-expiry", Severity: evidence.High, Text: "The holder's node is not ephemeral, so no session ends this lock.", Advice: advice})
+		advice := cmp.Or(l.ownRelease(true), "Make sure that its process has exited, then delete "+l.holders[orphan].path+" with zkCli.sh.")
+		out.Session, out.Refusal = false, "deleting the node would allow two holders if its process is still running. "+advice
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: "no-expiry", Severity: evidence.High, Text: "The holder's node is not ephemeral, so this lock does not expire with a session.", Advice: advice})
 	case l.Library == "patroni":
 		out.Refusal = ensemble.PatroniRefusal
 	case l.ownRelease(false) != "":
 		out.Refusal = "dlock does not write to ZooKeeper. " + l.ownRelease(false)
 	case session.Addr != "" && len(l.holders) == 1:
-		out.Refusal = fmt.Sprintf("%s Stop the process that is connected from %s; its hold ends about %v later.", noRelease, session.Addr, session.Timeout)
+		out.Refusal = fmt.Sprintf("%s Stop the process connected from %s; its lock expires about %v later.", noRelease, session.Addr, session.Timeout)
 	default:
-		out.Refusal = noRelease + " Stop the holder's process; its hold ends when its session times out."
+		out.Refusal = noRelease + " Stop the holder's process; its lock is released when its session times out."
 	}
 	if slices.ContainsFunc(l.holders, func(c contender) bool { return c.Hidden }) {
 		out.Remarks = append(out.Remarks, evidence.Remark{ID: "hidden", Severity: evidence.Low,
-			Text: "The node's access list hides the holder's name from this user.", Advice: "Log in as a user with READ on the node: zk://user:password@host."})
+			Text: "The node's ACL hides the holder's name from this user.", Advice: "Log in as a user with READ on the node: zk://user:password@host."})
 	}
 }

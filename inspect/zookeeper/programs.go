@@ -69,13 +69,13 @@ func (l lock) ownRelease(persistent bool) string {
 	case l.Library == kafka && persistent:
 		return "A KRaft controller keeps this node during a migration. Delete " + node + " with zkCli.sh only to revert the migration, after stopping the KRaft controllers."
 	case l.Library == kafka:
-		return "To have the brokers elect a controller again, restart that broker or delete " + node + " with zkCli.sh."
+		return "To trigger a new controller election, restart that broker or delete " + node + " with zkCli.sh."
 	case l.Library == hadoop:
 		return "Use hdfs haadmin -failover, or stop the active ResourceManager."
 	case l.Library == hive && persistent:
-		return "LOCK TABLE or LOCK DATABASE took this lock. Run UNLOCK for " + path.Base(path.Dir(node)) + " in Hive."
+		return "LOCK TABLE or LOCK DATABASE acquired this lock. Run UNLOCK for " + path.Base(path.Dir(node)) + " in Hive."
 	case l.Library == hive:
-		return "End the holder's query in Hive. If it has ended already, delete its node below " + path.Dir(node) + " with zkCli.sh."
+		return "Cancel the holder's query in Hive. If it has already finished, delete its node under " + path.Dir(node) + " with zkCli.sh."
 	}
 	return ""
 }

@@ -27,15 +27,15 @@ func (s *server) Read(ctx context.Context, names []string, _ time.Time) ([]evide
 func (s *server) sample(ctx context.Context, name string) (none evidence.Sample, err error) {
 	switch {
 	case !path.IsAbs(name):
-		return ensemble.Unknown("a lock's name is its whole path, as " + path.Join(s.client.Root(), name)), nil
+		return ensemble.Unknown("a lock's name is its full path, such as " + path.Join(s.client.Root(), name)), nil
 	case path.Clean(name) != name:
-		return ensemble.Unknown("the path is written " + path.Clean(name)), nil
+		return ensemble.Unknown("write the path as " + path.Clean(name)), nil
 	case numbered.MatchString(path.Base(name)):
 		return ensemble.Unknown("this node is a queue entry of the lock " + path.Dir(name)), nil
 	}
 	if whole, ok := semaphoreOf(name); ok {
 		if l, err := s.read(ctx, whole); err == nil && l.Kind == dialect.Semaphore {
-			return recipe.Unrecognised("this node is a part of the semaphore " + whole), nil
+			return recipe.Unrecognised("this node is part of the semaphore " + whole), nil
 		}
 	}
 	l, err := s.read(ctx, name)

@@ -73,7 +73,7 @@ func (s *server) Facts(ctx context.Context) (facts evidence.Facts) {
 	}
 	if _, err := s.client.Get(ctx, s.client.Root()); errors.Is(err, consensus.ErrGone) {
 		ensemble.Remark(&facts, evidence.Remark{ID: "no-such-path", Severity: evidence.Medium,
-			Text: "ZooKeeper has no node " + s.client.Root() + ".", Advice: "Check the path of the URL. Curator's paths vanish while no lock is below them."})
+			Text: "ZooKeeper has no node " + s.client.Root() + ".", Advice: "Check the path in the URL. Curator's paths are removed when they contain no locks."})
 	}
 	return facts
 }

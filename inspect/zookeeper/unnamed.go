@@ -42,7 +42,7 @@ func queueKind(node string, ephemeral bool) (l lock, ok bool) {
 	case saysLock, ephemeral && kind != "":
 		return l, true
 	case ephemeral:
-		l.doubt = "its sequential nodes end with their sessions, like those of a lock or of a list of members"
+		l.doubt = "its sequential nodes are ephemeral, as in a lock or a membership list"
 		return l, !recipe.Registry(node)
 	}
 	l.doubt = "it is named like a lock, but its sequential nodes are persistent"
@@ -89,7 +89,7 @@ func (s *server) readSingle(ctx context.Context, name string) (l lock, err error
 	case c.persistent() && !recipe.MayBeLock(name):
 		return lock{}, nil
 	case c.persistent():
-		l.doubt = "it is named like a lock, but no session ends it"
+		l.doubt = "it is named like a lock, but it is not ephemeral"
 	case base == hadoopLock:
 		l.Library, l.Confidence, l.Kind = hadoop, dialect.Certain, dialect.Election
 	case base == "leader":
@@ -108,7 +108,7 @@ func (s *server) readSingle(ctx context.Context, name string) (l lock, err error
 func (s *server) unrecognised(ctx context.Context, name string, node consensus.ZNode, children []string) (string, error) {
 	if len(children) == 0 {
 		if node.EphemeralOwner != 0 {
-			return fmt.Sprintf("this node belongs to the session %#x, but matches no known lock recipe", uint64(node.EphemeralOwner)), nil
+			return fmt.Sprintf("this node belongs to session %#x, but matches no known lock recipe", uint64(node.EphemeralOwner)), nil
 		}
 		node, err := s.client.Get(ctx, name)
 		if errors.Is(err, consensus.ErrGone) {
@@ -128,7 +128,7 @@ func (s *server) unrecognised(ctx context.Context, name string, node consensus.Z
 				continue
 			}
 		}
-		return fmt.Sprintf("this node has children of no known lock recipe, such as %s; dlock ls '%s/*' lists the locks below it", child, strings.TrimSuffix(name, "/")), nil
+		return fmt.Sprintf("this node has children that match no known lock recipe, such as %s; dlock ls '%s/*' lists the locks under it", child, strings.TrimSuffix(name, "/")), nil
 	}
 	return "", nil
 }

@@ -22,7 +22,7 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 	walked := 0
 	for level := []string{s.client.Root()}; len(level) > 0; {
 		if walked += len(level); walked > nodesMost {
-			found.Lacks = fmt.Sprintf("has more than %d nodes to search (name the path of the locks, as in zk://host/locks)", nodesMost)
+			found.Lacks = fmt.Sprintf("has more than %d nodes to search (specify the lock path, as in zk://host/locks)", nodesMost)
 			break
 		}
 		nodes, children, closed := make([]consensus.ZNode, len(level)), make([][]string, len(level)), make([]bool, len(level))
@@ -37,7 +37,7 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 			return found, err
 		}
 		if n := slices.Index(closed, true); n >= 0 && found.Lacks == "" {
-			found.Lacks = "does not let this user read " + level[n] + " (check user, password and path of zk://user:password@host/path)"
+			found.Lacks = "does not let this user read " + level[n] + " (check the user, password and path in zk://user:password@host/path)"
 		}
 		var next []string
 		for n, dir := range level {

@@ -37,7 +37,7 @@ func newAccess(scheme, rawURL string, o node.Options) (access, error) {
 		o.Dialer = o.Via
 	}
 	if (o.Username == "") != (o.Password == "" && o.PasswordSource == nil) {
-		return access{}, fmt.Errorf("a login needs both a user and a password; write %s://user:password@host", scheme)
+		return access{}, fmt.Errorf("a login needs both a user and a password; use %s://user:password@host", scheme)
 	}
 	return access{u, o, new(atomic.Int64)}, nil
 }

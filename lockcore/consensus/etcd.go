@@ -152,7 +152,7 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 			return errNoEtcd
 		}
 		if errors.Is(err, io.EOF) && !c.options.TLS {
-			return &Error{node.Unreachable, "the server hangs up; it may be stopping, want TLS (etcds://), or not be etcd", err}
+			return &Error{node.Unreachable, "the server closed the connection; it may be shutting down, require TLS (etcds://), or not be etcd", err}
 		}
 		return c.broken(cmp.Or(context.Cause(ctx), err))
 	}
@@ -171,7 +171,7 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	return nil
 }
 
-var errNoEtcd error = &Error{Kind: node.Unreachable, Text: "the answer is not one that etcd gives; check the port, and whether it wants TLS (etcds://)"}
+var errNoEtcd error = &Error{Kind: node.Unreachable, Text: "not a valid etcd reply; check the port, and whether it requires TLS (etcds://)"}
 
 var errNoUsers error = &Error{Kind: node.Refused, Text: "etcd has no users"}
 
@@ -191,7 +191,7 @@ func gatewayRejected(conn net.Conn, answer []byte) bool {
 }
 
 // errLearner rejects a request before it has any effect.
-var errLearner error = &Error{Kind: node.NotServing, Text: "this member of etcd is a learner; name a voting member in the URL"}
+var errLearner error = &Error{Kind: node.NotServing, Text: "this etcd member is a learner; use a voting member in the URL"}
 
 // etcdRefusals go by etcd's words, since the codes differ between its services.
 var etcdRefusals = []struct {
@@ -201,16 +201,16 @@ var etcdRefusals = []struct {
 	{"lease not found", ErrGone},
 	{"session is expired", ErrGone},
 	{"authentication is not enabled", errNoUsers},
-	{"user name is empty", &Error{Kind: node.Unauthorized, Text: "etcd needs a user and a password, and none was given"}},
-	{"authentication failed", &Error{Kind: node.Unauthorized, Text: "wrong password, or etcd does not know the user"}},
-	{"invalid auth token", &Error{Kind: node.Unauthorized, Text: "etcd has ended the login; try again"}},
+	{"user name is empty", &Error{Kind: node.Unauthorized, Text: "etcd requires a user and a password, but none was given"}},
+	{"authentication failed", &Error{Kind: node.Unauthorized, Text: "wrong password, or unknown etcd user"}},
+	{"invalid auth token", &Error{Kind: node.Unauthorized, Text: "the etcd login has expired; try again"}},
 	{"revision of auth store is old", &Error{Kind: node.Unauthorized, Text: "etcd's users have changed; try again"}},
-	{"CommonName of client", &Error{Kind: node.Unauthorized, Text: "etcd takes a certificate with a CommonName only over gRPC; use a certificate without, and a user and password"}},
-	{"permission denied", &Error{Kind: node.Forbidden, Text: "etcd does not permit this user; see etcdctl role grant-permission"}},
+	{"CommonName of client", &Error{Kind: node.Unauthorized, Text: "etcd accepts a certificate with a CommonName only over gRPC; use a certificate without one, plus a user and password"}},
+	{"permission denied", &Error{Kind: node.Forbidden, Text: "etcd denied permission to this user; see etcdctl role grant-permission"}},
 	{"no leader", &Error{Kind: node.NotServing, Text: "etcd has no leader; a majority of its members must be up"}},
 	{"not supported for learner", errLearner},
-	{"request timed out", &Error{Kind: node.TimedOut, Text: "etcd's members did not agree in time"}},
-	{"HTTP request to an HTTPS server", &Error{Kind: node.Unreachable, Text: "the server wants TLS; use etcds://"}},
+	{"request timed out", &Error{Kind: node.TimedOut, Text: "etcd did not reach consensus in time"}},
+	{"HTTP request to an HTTPS server", &Error{Kind: node.Unreachable, Text: "the server requires TLS; use etcds://"}},
 }
 
 func etcdRefusal(status int, answer []byte, redact func(string) string) error {
@@ -220,7 +220,7 @@ func etcdRefusal(status int, answer []byte, redact func(string) string) error {
 		}
 	}
 	if status == http.StatusNotFound {
-		return &Error{Kind: node.Refused, Text: "etcd's JSON gateway is not there; check the port, and start etcd with --enable-grpc-gateway"}
+		return &Error{Kind: node.Refused, Text: "etcd's JSON gateway was not found; check the port, and start etcd with --enable-grpc-gateway"}
 	}
 	var said struct{ Message string }
 	_ = json.Unmarshal(answer, &said) // some refusals are no JSON
@@ -229,5 +229,5 @@ func etcdRefusal(status int, answer []byte, redact func(string) string) error {
 	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
 		kind = node.NotServing
 	}
-	return &Error{Kind: kind, Text: "etcd says: " + text[:min(len(text), 200)]}
+	return &Error{Kind: kind, Text: "etcd error: " + text[:min(len(text), 200)]}
 }

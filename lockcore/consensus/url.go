@@ -50,28 +50,28 @@ func Parse(raw string) (URL, error) {
 		u.Username, badUser = url.PathUnescape(user)
 		u.Password, badPassword = url.PathUnescape(password)
 		if badUser != nil || badPassword != nil || strings.ContainsAny(rest[:at], "/?#") {
-			return URL{}, errors.New("the URL's user and password cannot be told from the rest; write % as %25, / as %2F, ? as %3F, # as %23 and @ as %40")
+			return URL{}, errors.New("the URL's user and password cannot be parsed; write % as %25, / as %2F, ? as %3F, # as %23 and @ as %40")
 		}
 		rest = rest[at+1:]
 	}
 	if strings.ContainsAny(rest, "?#") {
-		return URL{}, fmt.Errorf("%s:// takes no parameters; leave out what follows ? or #", u.Scheme)
+		return URL{}, fmt.Errorf("%s:// takes no parameters; remove everything after ? or #", u.Scheme)
 	}
 	hosts, root, _ := strings.Cut(rest, "/")
 	for host := range strings.SplitSeq(hosts, ",") {
 		addr, ok := address(host, defaultPorts[u.Scheme])
 		if !ok {
-			return URL{}, fmt.Errorf("a host or port of the URL cannot be read; write %s://host1:%s,host2:%[2]s", u.Scheme, defaultPorts[u.Scheme])
+			return URL{}, fmt.Errorf("the URL has an invalid host or port; use %s://host1:%s,host2:%[2]s", u.Scheme, defaultPorts[u.Scheme])
 		}
 		u.Addrs = append(u.Addrs, addr)
 	}
 	switch root, err := url.PathUnescape(root); {
 	case err != nil || strings.ContainsFunc(root, unicode.IsControl):
-		return URL{}, errors.New("the URL's path cannot be read; write % as %25, and no control characters")
+		return URL{}, errors.New("the URL has an invalid path; write % as %25, and remove control characters")
 	case u.Scheme == "zk":
 		u.Root = path.Clean("/" + root)
 	case root != "":
-		return URL{}, errors.New("etcd:// takes no path; write etcd://host1,host2 and choose keys with --match 'PREFIX*'")
+		return URL{}, errors.New("etcd:// takes no path; use etcd://host1,host2 and select keys with --match 'PREFIX*'")
 	}
 	return u, nil
 }

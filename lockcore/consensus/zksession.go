@@ -151,7 +151,7 @@ func (w *zkWire) greeting() error {
 	case !limit.Stop():
 		err = node.ErrTimeout
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		err = &Error{Kind: node.NotServing, Text: "the server hangs up; it may lack a quorum, want TLS (zks://), or not be ZooKeeper"}
+		err = &Error{Kind: node.NotServing, Text: "the server closed the connection; it may lack a quorum, require TLS (zks://), or not be ZooKeeper"}
 	}
 	if err != nil {
 		w.session.why.Store(&err)
@@ -167,7 +167,7 @@ func (w *zkWire) receive(most uint32) error {
 	}
 	size := binary.BigEndian.Uint32(length[:])
 	if size < header || size > most {
-		return &Error{Kind: node.Unreachable, Text: "the answer is not one that ZooKeeper gives; check the port"}
+		return &Error{Kind: node.Unreachable, Text: "not a valid ZooKeeper reply; check the port"}
 	}
 	packet := append(length[:], make([]byte, size)...)
 	if _, err := io.ReadFull(w.Conn, packet[len(length):]); err != nil {

@@ -52,7 +52,7 @@ func (c *ZooKeeper) current() (s *zkSession, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
-		return nil, &Error{Kind: node.Refused, Text: "the client of ZooKeeper is closed"}
+		return nil, &Error{Kind: node.Refused, Text: "the ZooKeeper client is closed"}
 	}
 	if c.session == nil {
 		c.session, err = newZKSession(&c.access, c.timeout)
@@ -114,10 +114,10 @@ func (c *ZooKeeper) failure(s *zkSession, err error) error {
 	case errors.Is(err, zk.ErrNoNode), errors.Is(err, zk.ErrInvalidPath):
 		return ErrGone
 	case errors.Is(err, zk.ErrNoAuth):
-		return &Error{Kind: node.Forbidden, Text: "the node's access list does not permit this; check the user and password of zk://user:password@host"}
+		return &Error{Kind: node.Forbidden, Text: "the node's ACL does not permit this; check the user and password in zk://user:password@host"}
 	case errors.Is(err, zk.ErrAuthFailed):
 		c.drop(s)
-		return &Error{Kind: node.Unauthorized, Text: "ZooKeeper refuses a login by digest, and dlock knows no SASL"}
+		return &Error{Kind: node.Unauthorized, Text: "ZooKeeper rejected the digest login, and dlock does not support SASL"}
 	case errors.Is(err, zk.ErrNoServer):
 		// Servers that have lost their data refuse a session for good that has seen later data.
 		if c.options.ReadOnly || s.lapsed(c.timeout) {

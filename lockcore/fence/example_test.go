@@ -91,7 +91,7 @@ func ExampleGuard_AdmitOnce() {
 	fmt.Println(pay(1))
 	// Output:
 	// <nil>
-	// stale fencing token: "invoice:7" has token 1 on record already, and each grant may write once
+	// stale fencing token: "invoice:7" already has token 1 on record, and each acquisition may write only once
 }
 
 // Where a lock guards one row, the row can keep the fence itself.

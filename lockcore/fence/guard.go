@@ -57,7 +57,7 @@ func New(dialect Dialect, table string) (*Guard, error) {
 }
 
 func badTable(table string) error {
-	return fmt.Errorf("fence: %q cannot be the table: use table or schema.table, each of at most %d lower-case letters, digits and '_', not starting with a digit",
+	return fmt.Errorf("fence: invalid table name %q: use table or schema.table, each of at most %d lower-case letters, digits and '_', not starting with a digit",
 		table, maxIdentifier)
 }
 
@@ -101,7 +101,7 @@ func (g *Guard) Migrate(ctx context.Context, db *sql.DB) error {
 	case err != nil:
 		return fmt.Errorf("fence: cannot create table %s: %w", g.table, err)
 	default:
-		return fmt.Errorf("fence: table %s cannot be read as a fence table; if it is something else choose another name: %w", g.table, probed)
+		return fmt.Errorf("fence: table %s cannot be read as a fence table; if it has another purpose, choose another name: %w", g.table, probed)
 	}
 }
 
@@ -144,11 +144,11 @@ func (g *Guard) admit(ctx context.Context, tx *sql.Tx, resource string, token in
 func (g *Guard) check(ctx context.Context, tx *sql.Tx, resource string, token int64, once bool) error {
 	switch {
 	case resource == "":
-		return errors.New("fence: the resource has no name")
+		return errors.New("fence: the resource name is empty")
 	case len(resource) > MaxResource:
-		return fmt.Errorf("fence: the resource's name has %d bytes, at most %d are possible", len(resource), MaxResource)
+		return fmt.Errorf("fence: the resource name is %d bytes long; the maximum is %d", len(resource), MaxResource)
 	case token <= 0:
-		return fmt.Errorf("fence: %d is not a fencing token of %q: pass the number its lock was granted with, which is 1 or more", token, resource)
+		return fmt.Errorf("fence: %d is not a valid fencing token for %q: pass the token returned with the lock, which is 1 or greater", token, resource)
 	}
 	key := []byte(resource)
 	if g.sql.seed != "" {
@@ -185,7 +185,7 @@ func (g *Guard) failed(resource string, token int64, err error) error {
 // what went wrong in rolling back, if anything did.
 func rollBack(tx *sql.Tx, cause error) error {
 	if err := tx.Rollback(); err != nil && !errors.Is(err, sql.ErrTxDone) {
-		return oneline.Join(cause, fmt.Errorf("fence: the rollback failed as well: %w", err))
+		return oneline.Join(cause, fmt.Errorf("fence: the rollback also failed: %w", err))
 	}
 	return cause
 }

@@ -25,9 +25,9 @@ type StaleError struct {
 // Error says what was refused and what to do.
 func (e *StaleError) Error() string {
 	if e.Newest == e.Token {
-		return fmt.Sprintf("%v: %q has token %d on record already, and each grant may write once", ErrStale, e.Resource, e.Token)
+		return fmt.Sprintf("%v: %q already has token %d on record, and each acquisition may write only once", ErrStale, e.Resource, e.Token)
 	}
-	return fmt.Sprintf("%v: %q has token %d on record, so %d is refused: a newer holder has the lock, stop working under this grant",
+	return fmt.Sprintf("%v: %q has token %d on record, so %d is rejected: a newer holder has acquired the lock; stop using this token",
 		ErrStale, e.Resource, e.Newest, e.Token)
 }
 
@@ -41,10 +41,10 @@ func (e *StaleError) Unwrap() error { return ErrStale }
 func Applied(result sql.Result) error {
 	n, err := result.RowsAffected()
 	if err != nil {
-		return fmt.Errorf("fence: cannot tell whether the update was applied: %w", err)
+		return fmt.Errorf("fence: cannot determine whether the update was applied: %w", err)
 	}
 	if n == 0 {
-		return fmt.Errorf("%w: no row was changed, since its fence is above the token or there is no such row", ErrStale)
+		return fmt.Errorf("%w: no row was changed, because its fence is greater than the token or the row does not exist", ErrStale)
 	}
 	return nil
 }

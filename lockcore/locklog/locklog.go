@@ -34,7 +34,7 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 	}
 	return lockcore.Observer{
 		Refused: func(resource string, reason error) {
-			log(slog.LevelDebug, "lock attempt refused", resource, reason)
+			log(slog.LevelDebug, "lock attempt rejected", resource, reason)
 		},
 		Acquired: func(a lockcore.Acquisition) {
 			level, message := slog.LevelInfo, "lock acquired"

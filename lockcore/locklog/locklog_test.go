@@ -74,7 +74,7 @@ func TestTheLifeOfALock(t *testing.T) {
 	token := k.Token().String()
 	log.await(t, `INFO msg="lock acquired" lock=job waited=`, token)
 	_, _ = l.TryAcquire(ctx, "job")
-	log.await(t, `DEBUG msg="lock attempt refused" lock=job reason=`, token)
+	log.await(t, `DEBUG msg="lock attempt rejected" lock=job reason=`, token)
 	log.await(t, `INFO msg="lock not acquired"`, token)
 	_ = k.Extend(ctx)
 	log.await(t, `DEBUG msg="lock renewed" lock=job took=`, token)

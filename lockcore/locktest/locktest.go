@@ -41,7 +41,7 @@ type Nodes struct {
 func Start(t testing.TB, count int) *Nodes {
 	t.Helper()
 	if count < 1 || count > mostNodes {
-		t.Fatalf("locktest: %d nodes are not possible; ask for 1 to %d", count, mostNodes)
+		t.Fatalf("locktest: cannot start %d nodes; use 1 to %d", count, mostNodes)
 	}
 	scripts, err := compiled()
 	if err != nil {
@@ -173,7 +173,7 @@ func (n *Nodes) Resume(i int) {
 // forgotten a lock.
 func (n *Nodes) Empty(i int) {
 	n.t.Helper()
-	n.change(i, "emptied", func(s *embedded.Server) error {
+	n.change(i, "flushed", func(s *embedded.Server) error {
 		s.Empty()
 		return nil
 	})

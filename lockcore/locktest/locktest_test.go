@@ -197,8 +197,8 @@ func (w *witness) Fatalf(format string, args ...any) { w.Errorf(format, args...)
 
 func TestMistakesFailTheTest(t *testing.T) {
 	for want, mistake := range map[string]func(testing.TB){
-		"0 nodes are not possible":           func(t testing.TB) { locktest.Start(t, 0) },
-		"65 nodes are not possible":          func(t testing.TB) { locktest.Start(t, 65) },
+		"cannot start 0 nodes":               func(t testing.TB) { locktest.Start(t, 0) },
+		"cannot start 65 nodes":              func(t testing.TB) { locktest.Start(t, 65) },
 		"no node 3; the nodes are 0 to 2":    func(t testing.TB) { locktest.Start(t, 3).Kill(3) },
 		"no node -1":                         func(t testing.TB) { locktest.Start(t, 1).Empty(-1) },
 		"paused: the node is down; restart":  func(t testing.TB) { change(locktest.Start(t, 1), "kill pause") },

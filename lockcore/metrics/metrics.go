@@ -66,9 +66,9 @@ func New(o Options) *Metrics {
 	m.acquisitions = counter("acquisitions_total", "Completed acquisition calls by outcome: acquired, not_acquired, no_quorum, expired, cancelled or failed.", labelGroup, labelOutcome)
 	m.attempts = counter("attempts_total", "Acquisition attempts, one per token. A call makes several if votes are split or nodes are unreachable.", labelGroup)
 	m.wait = histogram("wait_seconds", "Duration of successful acquisitions.", .001, .005, .025, .1, .5, 1, 5, 15, 60)
-	m.hold = histogram("hold_seconds", "Duration of completed holds.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
+	m.hold = histogram("hold_seconds", "Hold time of locks that were released or lost.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
 	m.renewals = counter("renewals_total", "Completed renewals, including the watchdog's, by outcome: renewed, no_quorum, lost, released or failed.", labelGroup, labelOutcome)
-	m.losses = counter("losses_total", "Locks that ended without being released, by reason: expired, gone, taken, suspended, closed, max_hold or other.", labelGroup, labelReason)
+	m.losses = counter("losses_total", "Locks lost before they were released, by reason: expired, gone, taken, suspended, closed, max_hold or other.", labelGroup, labelReason)
 	m.renewal = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "renewal_seconds", Help: "Duration of successful renewals.",
 		Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1},

@@ -28,12 +28,12 @@ type ClientOptions struct {
 const failoverAddr = "FailoverClient"
 
 var (
-	errNilClient   = errors.New("the client is nil; make it with redis.NewClient, NewFailoverClient or NewClusterClient")
-	errRing        = errors.New("a redis.Ring moves keys to another server when one is down, so two programs could hold one lock; give a redis.Client for each server")
-	errNoDeadlines = errors.New("the client sets no deadlines (a ReadTimeout or WriteTimeout of -2), so a server that hangs would hold up the lock; use -1 for no timeout")
-	errOwnSlots    = errors.New("the cluster client has a ClusterSlots function, so its servers need not agree on who has a key; use redis.NewFailoverClient for sentinels, or a cluster client without ClusterSlots")
+	errNilClient   = errors.New("the client is nil; create it with redis.NewClient, NewFailoverClient or NewClusterClient")
+	errRing        = errors.New("a redis.Ring moves keys to another server when one is down, so two programs could hold one lock; pass a redis.Client for each server")
+	errNoDeadlines = errors.New("the client sets no deadlines (a ReadTimeout or WriteTimeout of -2), so a server that hangs would block lock operations; use -1 for no timeout")
+	errOwnSlots    = errors.New("the cluster client has a ClusterSlots function, so its servers may disagree on which one owns a key; use redis.NewFailoverClient for sentinels, or a cluster client without ClusterSlots")
 	errNoSeeds     = errors.New("the cluster client has no address; set Addrs in its options")
-	errBorrowed    = errors.New("a program's own client leads to no other servers; open the node by its URL")
+	errBorrowed    = errors.New("a caller-provided client cannot connect to other servers; open the node by its URL")
 )
 
 // FromClient makes a node for the lock core of a client that the program has already: one
@@ -59,7 +59,7 @@ func FromClient(client redis.UniversalClient, o ClientOptions) (*Node, error) {
 	case *redis.Ring:
 		return nil, errRing
 	}
-	return nil, fmt.Errorf("a %T hides its timeouts and retries, which a lock depends on; give the *redis.Client or *redis.ClusterClient inside", client)
+	return nil, fmt.Errorf("a %T hides its timeouts and retries, which a lock depends on; pass the underlying *redis.Client or *redis.ClusterClient", client)
 }
 
 func borrowClient(c *redis.Client, o Options) (*Node, error) {

@@ -96,15 +96,15 @@ func TestTLSStage(t *testing.T) {
 		words      []string // nil: it works
 	}{
 		{"a CA of one's own", plain, node.TLSParts{CA: ca.PEM}, nil},
-		{"no CA", plain, node.TLSParts{}, []string{"not signed by an authority", "CA"}},
-		{"another CA", plain, node.TLSParts{CA: other.PEM}, []string{"not signed by an authority"}},
+		{"no CA", plain, node.TLSParts{}, []string{"not signed by a trusted authority", "CA"}},
+		{"another CA", plain, node.TLSParts{CA: other.PEM}, []string{"not signed by a trusted authority"}},
 		{"unchecked", plain, node.TLSParts{CA: other.PEM, Insecure: true}, nil},
-		{"another name", named, node.TLSParts{CA: ca.PEM}, []string{"not for 127.0.0.1", "server name"}},
+		{"another name", named, node.TLSParts{CA: ca.PEM}, []string{"not valid for 127.0.0.1", "server name"}},
 		{"the name given", named, node.TLSParts{CA: ca.PEM, ServerName: "redis.internal"}, nil},
 		{"expired", expired, node.TLSParts{CA: ca.PEM}, []string{"expired"}},
-		{"no client certificate", mutual, node.TLSParts{CA: ca.PEM}, []string{"asks for a client certificate"}},
+		{"no client certificate", mutual, node.TLSParts{CA: ca.PEM}, []string{"requires a client certificate"}},
 		{"a client certificate", mutual, node.TLSParts{CA: ca.PEM, Cert: cert, Key: key}, nil},
-		{"a foreign client certificate", mutual, node.TLSParts{CA: ca.PEM, Cert: foreign, Key: foreignKey}, []string{"refused by the server", "client certificate"}},
+		{"a foreign client certificate", mutual, node.TLSParts{CA: ca.PEM, Cert: foreign, Key: foreignKey}, []string{"rejected by the server", "client certificate"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for url, o := range map[string]node.Options{"rediss://": {}, "redis://": {TLS: true}} {
@@ -119,7 +119,7 @@ func TestTLSStage(t *testing.T) {
 		})
 	}
 	t.Run("without TLS on a port with TLS", func(t *testing.T) {
-		want(t, try(t, "redis://"+plain, node.Options{}), node.Hello, "may want TLS")
+		want(t, try(t, "redis://"+plain, node.Options{}), node.Hello, "may require TLS")
 	})
 	t.Run("without TLS through a socket", func(t *testing.T) {
 		err := try(t, "unix:///no/such/socket", node.Options{TLS: true})
@@ -137,13 +137,13 @@ func TestTLSParts(t *testing.T) {
 		parts node.TLSParts
 		words string
 	}{
-		{"no CA in the file", node.TLSParts{CA: key}, "the CA file holds no certificate"},
-		{"no PEM at all", node.TLSParts{CA: []byte("hunter22")}, "the CA file holds no certificate"},
-		{"no key", node.TLSParts{Cert: cert}, "without its private key"},
-		{"no certificate", node.TLSParts{Key: key}, "without its client certificate"},
-		{"another key", node.TLSParts{Cert: cert, Key: another}, "does not belong"},
-		{"mixed up", node.TLSParts{Cert: key, Key: cert}, "holds no certificate"},
-		{"twice the certificate", node.TLSParts{Cert: cert, Key: cert}, "holds no private key"},
+		{"no CA in the file", node.TLSParts{CA: key}, "the CA file contains no PEM certificate"},
+		{"no PEM at all", node.TLSParts{CA: []byte("hunter22")}, "the CA file contains no PEM certificate"},
+		{"no key", node.TLSParts{Cert: cert}, "requires its private key"},
+		{"no certificate", node.TLSParts{Key: key}, "requires its client certificate"},
+		{"another key", node.TLSParts{Cert: cert, Key: another}, "does not match"},
+		{"mixed up", node.TLSParts{Cert: key, Key: cert}, "contains no PEM certificate"},
+		{"twice the certificate", node.TLSParts{Cert: cert, Key: cert}, "contains no PEM private key"},
 		{"a passphrase", node.TLSParts{Cert: cert, Key: locked}, "passphrase"},
 		{"broken", node.TLSParts{Cert: cert, Key: []byte(strings.Replace(string(key), "M", "N", 1))}, "cannot be read"},
 	} {
@@ -181,29 +181,29 @@ func TestStages(t *testing.T) {
 		kind    node.Kind
 		words   []string
 	}{
-		{"nobody there", "redis://" + down, node.Options{}, node.Dial, node.Unreachable, []string{"connection refused", "nothing listens"}},
+		{"nobody there", "redis://" + down, node.Options{}, node.Dial, node.Unreachable, []string{"connection refused", "nothing is listening"}},
 		{"no such name", "redis://h", fails(&net.OpError{Op: "dial", Err: &net.DNSError{IsNotFound: true}}), node.Dial, node.Unreachable, []string{"host name not found"}},
 		{"no route", "redis://h", fails(&net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)}), node.Dial, node.Unreachable, []string{"no route to host"}},
-		{"dropped packets", "redis://h", fails(context.DeadlineExceeded), node.Dial, node.TimedOut, []string{"no connection in time"}},
+		{"dropped packets", "redis://h", fails(context.DeadlineExceeded), node.Dial, node.TimedOut, []string{"connection timeout"}},
 		{"no socket", "unix:///no/such/socket", node.Options{}, node.Dial, node.Unreachable, []string{"no such socket"}},
 		{"hangs up", "redis://" + scripted(t, nil), node.Options{}, node.Hello, node.Unreachable, []string{"closed by the server", "TLS"}},
-		{"another protocol", "redis://" + scripted(t, map[string]string{"hello": "HTTP/1.1 400 Bad Request\r\n\r\n"}), node.Options{}, node.Hello, node.Unreachable, []string{"not one that Redis gives"}},
-		{"silent", "redis://" + scripted(t, map[string]string{"hello": ""}), node.Options{Timeout: 20 * time.Millisecond}, node.Hello, node.TimedOut, []string{"no answer in time"}},
+		{"another protocol", "redis://" + scripted(t, map[string]string{"hello": "HTTP/1.1 400 Bad Request\r\n\r\n"}), node.Options{}, node.Hello, node.Unreachable, []string{"not a valid Redis reply"}},
+		{"silent", "redis://" + scripted(t, map[string]string{"hello": ""}), node.Options{Timeout: 20 * time.Millisecond}, node.Hello, node.TimedOut, []string{"no reply in time"}},
 		{"protected mode", "redis://" + scripted(t, map[string]string{"hello": "-DENIED Redis is running in protected mode because …\r\n"}), node.Options{}, node.Auth, node.Unauthorized, []string{"protected mode"}},
 		{"too many clients", "redis://" + scripted(t, map[string]string{"hello": "-ERR max number of clients reached\r\n"}), node.Options{}, node.Hello, node.NotServing, []string{"max number of clients"}},
 		{"no such database", "redis://" + scripted(t, map[string]string{"hello": hello, "select": "-ERR DB index is out of range\r\n"}) + "/99", node.Options{}, node.Select, node.Refused, []string{"out of range"}},
 		{"database forbidden", "redis://" + scripted(t, map[string]string{"hello": hello, "select": "-NOPERM this user has no permissions to run the 'select' command\r\n"}) + "/1", node.Options{}, node.Select, node.Forbidden, []string{"NOPERM"}},
-		{"no password", "redis://" + scripted(t, map[string]string{"hello": "-NOAUTH HELLO must be called with the client already authenticated\r\n", "pttl": "-NOAUTH Authentication required.\r\n"}), node.Options{}, node.Auth, node.Unauthorized, []string{"none was given"}},
+		{"no password", "redis://" + scripted(t, map[string]string{"hello": "-NOAUTH HELLO must be called with the client already authenticated\r\n", "pttl": "-NOAUTH Authentication required.\r\n"}), node.Options{}, node.Auth, node.Unauthorized, []string{"password required"}},
 		{"an old server", "redis://" + scripted(t, map[string]string{"hello": "-ERR unknown command `HELLO`\r\n", "auth": "-ERR invalid password\r\n"}), node.Options{Password: "p"}, node.Auth, node.Unauthorized, []string{"wrong password"}},
 		{"a password too many", "redis://" + scripted(t, map[string]string{"hello": "-ERR unknown command `HELLO`\r\n", "auth": "-ERR Client sent AUTH, but no password is set: called without any password configured\r\n"}), node.Options{Password: "p"}, node.Auth, node.Unauthorized, []string{"the server has none"}},
-		{"a server that repeats what it hears", "redis://" + scripted(t, map[string]string{"hello": "-ERR no\r\n", "auth": "-ERR you said p\r\n"}), node.Options{Password: "p"}, node.Auth, node.Refused, []string{"AUTH: refused by the server"}},
+		{"a server that repeats what it hears", "redis://" + scripted(t, map[string]string{"hello": "-ERR no\r\n", "auth": "-ERR you said p\r\n"}), node.Options{Password: "p"}, node.Auth, node.Refused, []string{"AUTH: rejected by the server"}},
 		{"no cluster", "redis+cluster://" + scripted(t, map[string]string{"hello": hello, "cluster": "-ERR This instance has cluster support disabled\r\n"}), node.Options{}, node.ClusterSlots, node.Refused, []string{"not part of a cluster", "redis://"}},
 		{"no cluster node there", "redis+cluster://" + down, node.Options{}, node.Dial, node.Unreachable, []string{"refused"}},
 		{"no sentinel there", "redis+sentinel://" + down + "," + "127.0.0.1:2/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"sentinel lookup: dial: connection refused"}},
-		{"no such master", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"no sentinel knows a master of this name"}},
-		{"the sentinel wants a password", "redis+sentinel://" + scripted(t, map[string]string{"hello": "-NOAUTH HELLO must\r\n", "sentinel": "-NOAUTH Authentication required.\r\n"}) + "/m", node.Options{}, node.SentinelLookup, node.Unauthorized, []string{"sentinel lookup: AUTH: a password is needed"}},
-		{"a sentinel and another one", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "," + down + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"dial: connection refused (nothing listens there); no sentinel knows"}},
-		{"the master is down", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*2\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n"}) + "/m", node.Options{}, node.Dial, node.Unreachable, []string{"connection refused"}},
+		{"no such master", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"no sentinel monitors a primary with this name"}},
+		{"the sentinel wants a password", "redis+sentinel://" + scripted(t, map[string]string{"hello": "-NOAUTH HELLO must\r\n", "sentinel": "-NOAUTH Authentication required.\r\n"}) + "/m", node.Options{}, node.SentinelLookup, node.Unauthorized, []string{"sentinel lookup: AUTH: password required"}},
+		{"a sentinel and another one", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "," + down + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"dial: connection refused (nothing is listening); no sentinel monitors"}},
+		{"the primary is down", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*2\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n"}) + "/m", node.Options{}, node.Dial, node.Unreachable, []string{"connection refused"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := try(t, c.url, c.options)
@@ -251,7 +251,7 @@ func TestUsersOnAServer(t *testing.T) {
 		{"by name", "default", "main", "/3", "", ""},
 		{"least privilege", "viewer", "look only", "", "", ""},
 		{"a user without a password takes any", "open", "any", "", "", ""},
-		{"no password", "", "", "", node.Auth, "none was given"},
+		{"no password", "", "", "", node.Auth, "password required"},
 		{"wrong", "", "no", "", node.Auth, "wrong password"},
 		{"wrong for the user", "viewer", "no", "", node.Auth, "wrong password, or the user is unknown or disabled"},
 		{"unknown", "nobody", "main", "", node.Auth, "unknown"},
@@ -277,7 +277,7 @@ func TestAUserNeedsAPassword(t *testing.T) {
 		"redis+sentinel://h/m": {SentinelUsername: "hunter22"},
 	} {
 		_, err := node.Open(url, o)
-		if err == nil || !strings.Contains(err.Error(), "without its password") || strings.Contains(err.Error(), "hunter22") {
+		if err == nil || !strings.Contains(err.Error(), "without a password") || strings.Contains(err.Error(), "hunter22") {
 			t.Errorf("%s: %v", url, err)
 		}
 	}
@@ -326,19 +326,19 @@ func TestTLSOnAServer(t *testing.T) {
 	if err := try(t, "rediss://:main@"+addr+"/2", node.Options{TLSConfig: mutual}); err != nil {
 		t.Error(err)
 	}
-	want(t, try(t, "rediss://"+addr, node.Options{TLSConfig: mutual}), node.Auth, "none was given")
+	want(t, try(t, "rediss://"+addr, node.Options{TLSConfig: mutual}), node.Auth, "password required")
 	want(t, try(t, "rediss://:no@"+addr, node.Options{TLSConfig: mutual}), node.Auth, "wrong password")
 	want(t, try(t, "rediss://:main@"+addr, node.Options{TLSConfig: parts(t, node.TLSParts{CA: ca.PEM})}), node.TLS, "client certificate")
 	want(t, try(t, "rediss://:main@"+addr, node.Options{TLSConfig: parts(t, node.TLSParts{CA: ca.PEM, Cert: stale, Key: staleKey})}), node.TLS, "client certificate", "expired")
-	want(t, try(t, "rediss://:main@"+addr, node.Options{}), node.TLS, "not signed by an authority")
-	want(t, try(t, "redis://:main@"+addr, node.Options{}), node.Hello, "may want TLS")
+	want(t, try(t, "rediss://:main@"+addr, node.Options{}), node.TLS, "not signed by a trusted authority")
+	want(t, try(t, "redis://:main@"+addr, node.Options{}), node.Hello, "may require TLS")
 }
 
 func TestTLSOnAPortWithout(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	// The server takes the handshake for the start of a command.
 	err := try(t, "rediss://"+l.Nodes()[0].Addr(), node.Options{DialTimeout: 100 * time.Millisecond})
-	want(t, err, node.TLS, "may not speak TLS")
+	want(t, err, node.TLS, "may not use TLS")
 }
 
 // Sentinels have accounts of their own, and are not given those of the master.
@@ -376,10 +376,10 @@ func TestSentinelWithAPasswordOfItsOwn(t *testing.T) {
 	}{
 		{"its password", url, node.Options{SentinelPassword: "sentinel-pw"}, ""},
 		{"its user", url, node.Options{SentinelUsername: "watcher", SentinelPassword: "watcher-pw"}, ""},
-		{"none", url, node.Options{}, "sentinel lookup: AUTH: a password is needed, and none was given"},
+		{"none", url, node.Options{}, "sentinel lookup: AUTH: password required"},
 		{"the master's", url, node.Options{SentinelPassword: "data-pw"}, "sentinel lookup: AUTH: wrong password"},
-		{"none for the master", "redis+sentinel://" + addr + "/mymaster", node.Options{SentinelPassword: "sentinel-pw"}, "AUTH: a password is needed, and none was given"},
-		{"another name", "redis+sentinel://:data-pw@" + addr + "/other", node.Options{SentinelPassword: "sentinel-pw"}, "no sentinel knows a master of this name"},
+		{"none for the master", "redis+sentinel://" + addr + "/mymaster", node.Options{SentinelPassword: "sentinel-pw"}, "AUTH: password required"},
+		{"another name", "redis+sentinel://:data-pw@" + addr + "/other", node.Options{SentinelPassword: "sentinel-pw"}, "no sentinel monitors a primary with this name"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := try(t, c.url, c.o)

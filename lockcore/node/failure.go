@@ -70,7 +70,7 @@ var notServing = []string{
 // ErrTimeout is what errors.Is finds in the errors of package lockcore where a node did
 // not answer in time. It finds context.DeadlineExceeded there only if the caller's own
 // context has ended.
-var ErrTimeout = errors.New("no answer in time")
+var ErrTimeout = errors.New("no reply in time")
 
 // unauthenticated is in what a server says in place of NOAUTH when the first
 // command has more arguments than it reads from somebody who has not logged in,
@@ -193,21 +193,21 @@ func explainStage(s *StageError) string {
 	case errors.Is(s.Err, errProxy):
 	case s.Stage == Auth && kind != TimedOut && what == s.Err.Error():
 		// What was sent are credentials, and these words may repeat them.
-		what = "refused by the server, or it is not Redis"
+		what = "rejected by the server, or it is not Redis"
 	case s.Stage == Hello && kind == Unreachable && what == s.Err.Error():
-		what = "the answer is not one that Redis gives"
+		what = "not a valid Redis reply"
 	case s.Stage == Dial && kind == TimedOut:
-		what = "no connection in time"
+		what = "connection timeout"
 	case s.Stage == Dial && errors.Is(s.Err, syscall.ECONNREFUSED):
-		what += " (nothing listens there)"
+		what += " (nothing is listening)"
 	case s.Stage == TLS:
 		what = explainTLS(s.Err)
 	case s.Stage == Hello && kind == Unreachable:
-		what += " (it may want TLS, or not be Redis)"
+		what += " (it may require TLS, or not be Redis)"
 	case s.Stage == ClusterSlots && strings.Contains(s.Err.Error(), "cluster support disabled"):
 		what = "the server is not part of a cluster; use redis:// for it"
 	case s.Stage == Select && strings.Contains(s.Err.Error(), "not allowed in cluster mode"):
-		what = "this cluster has only database 0; leave the database out"
+		what = "this cluster has only database 0; remove the database number"
 	}
 	return string(s.Stage) + ": " + what
 }
@@ -223,21 +223,21 @@ func explainTLS(err error) string {
 	)
 	switch {
 	case errors.As(err, &authority):
-		return "the server's certificate is not signed by an authority that is trusted here; give the file of its CA"
+		return "the server's certificate is not signed by a trusted authority; specify its CA file"
 	case errors.As(err, &name):
-		return "the server's certificate is not for " + name.Host + "; give the server name that it is for"
+		return "the server's certificate is not valid for " + name.Host + "; specify the correct server name"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "the server's certificate has expired or is not valid yet"
 	case errors.As(err, &plain):
-		return "the server does not speak TLS on this port"
+		return "the server does not use TLS on this port"
 	case errors.As(err, &remote) && remote.Op == "remote error":
 		alert := strings.TrimPrefix(remote.Err.Error(), "tls: ")
 		if strings.Contains(alert, "certificate required") {
-			return "the server asks for a client certificate"
+			return "the server requires a client certificate"
 		}
-		return "refused by the server, which may want another client certificate: " + alert
+		return "rejected by the server, which may require a different client certificate: " + alert
 	case Classify(err) == TimedOut:
-		return "no answer in time (the port may not speak TLS)"
+		return "no reply in time (the port may not use TLS)"
 	}
 	return explainCause(err)
 }
@@ -248,9 +248,9 @@ func explainCause(err error) string {
 	case TimedOut:
 		var op *net.OpError
 		if errors.As(err, &op) && op.Op == "dial" {
-			return "no connection in time"
+			return "connection timeout"
 		}
-		return "no answer in time"
+		return "no reply in time"
 	case Unreachable:
 		var dns *net.DNSError
 		switch {
@@ -265,7 +265,7 @@ func explainCause(err error) string {
 		case errors.As(err, &dns):
 			return "host name not found"
 		case errors.Is(err, redis.ErrClosed):
-			return "this program has closed the node; open it anew to use it"
+			return "the node's client is closed; reopen it to use it"
 		}
 		var op *net.OpError
 		if errors.As(err, &op) {
@@ -301,11 +301,11 @@ func explainAuth(err error) string {
 	}
 	switch code, _, _ := strings.Cut(text, " "); {
 	case code == "NOAUTH", strings.Contains(text, unauthenticated):
-		return "AUTH: a password is needed, and none was given (NOAUTH)"
+		return "AUTH: password required (NOAUTH)"
 	case code == "DENIED":
-		return "AUTH: the server is in protected mode; without a password it takes connections from its own host only"
+		return "AUTH: the server is in protected mode; without a password it accepts only local connections"
 	case strings.Contains(text, "without any password configured"):
-		return "AUTH: a password was given, and the server has none"
+		return "AUTH: a password was given, but the server has none configured"
 	case code == "WRONGPASS":
 		return "AUTH: wrong password, or the user is unknown or disabled (WRONGPASS)"
 	default:

@@ -27,7 +27,7 @@ const monitorChannel = "dlock:sample"
 // process. MONITOR is not sent to a server that rejects either precaution.
 func (n *Node) Monitor(ctx context.Context, d time.Duration) (io.ReadCloser, error) {
 	if n.topology != Single || n.borrowed {
-		return nil, errors.New("MONITOR needs a connection of its own to one server")
+		return nil, errors.New("MONITOR requires a dedicated connection to a single server")
 	}
 	t := n.target
 	dialCtx, cancel := context.WithTimeout(ctx, n.options.DialTimeout)
@@ -118,7 +118,7 @@ func (m *monitor) call(timeout time.Duration, commands ...[]string) error {
 	return m.skipReply()
 }
 
-var errNoReply = errors.New("the reply is not one that Redis gives")
+var errNoReply = errors.New("not a valid Redis reply")
 
 // skipReply reads one RESP3 reply and returns it if it is an error.
 func (m *monitor) skipReply() error {

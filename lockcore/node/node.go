@@ -161,7 +161,7 @@ func Open(rawURL string, o Options) (*Node, error) {
 		t.db = o.DB
 	}
 	if t.username != "" && t.password == "" && t.source == nil || o.SentinelUsername != "" && o.SentinelPassword == "" && o.SentinelPasswordSource == nil {
-		return nil, errors.New("a user name is given without its password, so nobody can be logged in; a password alone is written redis://:password@host")
+		return nil, errors.New("a user name was given without a password; for a password alone, use redis://:password@host")
 	}
 	if o.Timeout <= 0 {
 		o.Timeout = DefaultTimeout
@@ -284,7 +284,7 @@ func OpenAll(urls []string, o Options) ([]*Node, error) {
 		nodes = append(nodes, n)
 		if other, dup := seen[n.addr]; dup {
 			CloseAll(nodes)
-			return nil, fmt.Errorf("node %d: %s is the same server as %s; each voter must be a server of its own", i+1, n.addr, other)
+			return nil, fmt.Errorf("node %d: %s is the same server as %s; each node must be a separate server", i+1, n.addr, other)
 		}
 		seen[n.addr] = n.name
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrReadOnly is returned for a command that a read-only node does not send.
-var ErrReadOnly = errors.New("refused by --read-only")
+var ErrReadOnly = errors.New("rejected by --read-only")
 
 // reads are the commands that a read-only node lets through, with the
 // subcommands that are harmless where not all are. It is a list of what is

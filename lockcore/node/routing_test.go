@@ -199,7 +199,7 @@ func TestASlotWithoutAServer(t *testing.T) {
 	if err := script(n, "bar"); err != nil {
 		t.Error(err)
 	}
-	if err := script(n, "foo"); node.Classify(err) != node.NotServing || !strings.Contains(err.Error(), "no server of the cluster serves") {
+	if err := script(n, "foo"); node.Classify(err) != node.NotServing || !strings.Contains(err.Error(), "no cluster node currently serves") {
 		t.Errorf("got %v", err)
 	}
 	if got := w.commands("10.0.0.5:7000"); len(got) != 1 {

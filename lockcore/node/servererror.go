@@ -49,11 +49,11 @@ func (e *routingError) Error() string { return e.text }
 
 // ErrSentAround is the error of a command that each server of a cluster sends on to
 // another one, as they do while they move the key's slot.
-var ErrSentAround error = &routingError{"the servers of the cluster send us from one to the other; the key's slot is about to move", NotServing}
+var ErrSentAround error = &routingError{"too many cluster redirects; the key's slot is about to move", NotServing}
 
 var (
-	errNoOwner = &routingError{"no server of the cluster serves this key's slot at present", NotServing}
+	errNoOwner = &routingError{"no cluster node currently serves this key's slot", NotServing}
 	// It may be that the others have not heard of the name yet.
-	errNoAddress = &routingError{"the cluster does not tell the address of a server; set cluster-announce-hostname there, or cluster-preferred-endpoint-type to ip", NotServing}
-	errStranger  = &routingError{"a server of the cluster names an address that is none of the cluster's", Unreachable}
+	errNoAddress = &routingError{"the cluster does not report a server's address; set cluster-announce-hostname on it, or cluster-preferred-endpoint-type to ip", NotServing}
+	errStranger  = &routingError{"a cluster node named an address outside the cluster", Unreachable}
 )

@@ -61,7 +61,7 @@ func (n *Node) Primaries(ctx context.Context, also ...string) ([]Primary, error)
 func (n *Node) Server(addr string) (*Node, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if p, bad := strconv.Atoi(port); err != nil || bad != nil || host == "" || p < 1 || p > 65535 {
-		return nil, errors.New("a server was named that has no usable address")
+		return nil, errors.New("an announced server has no usable address")
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -79,7 +79,7 @@ func (n *Node) Server(addr string) (*Node, error) {
 	case n.borrowed && n.lender == nil:
 		return nil, errBorrowed
 	case len(n.servers) >= maxServers:
-		return nil, fmt.Errorf("the deployment names more than %d servers", maxServers)
+		return nil, fmt.Errorf("the deployment reports more than %d servers", maxServers)
 	}
 	t := n.target
 	t.topology, t.network, t.addrs = Single, "tcp", []string{addr}
@@ -214,7 +214,7 @@ func (n *Node) askSentinels(ctx context.Context) ([]Primary, error) {
 }
 
 // errNoMaster is the sentinels' answer about a name they do not know.
-var errNoMaster = errors.New("no sentinel knows a master of this name (SENTINEL MASTERS lists the names)")
+var errNoMaster = errors.New("no sentinel monitors a primary with this name (SENTINEL MASTERS lists the names)")
 
 func readMaster(reply any, err error) (string, error) {
 	if errors.Is(err, redis.Nil) {
@@ -225,12 +225,12 @@ func readMaster(reply any, err error) (string, error) {
 	}
 	parts, ok := reply.([]any)
 	if !ok || len(parts) != 2 {
-		return "", errors.New("a sentinel's answer is not one that sentinels give")
+		return "", errors.New("invalid reply from a sentinel")
 	}
 	host, ok1 := parts[0].(string)
 	port, ok2 := parts[1].(string)
 	if !ok1 || !ok2 || host == "" {
-		return "", errors.New("a sentinel's answer is not one that sentinels give")
+		return "", errors.New("invalid reply from a sentinel")
 	}
 	return net.JoinHostPort(host, port), nil
 }

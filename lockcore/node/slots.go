@@ -86,7 +86,7 @@ type slotMap struct {
 	shards []shard // by slot
 }
 
-var errBadSlots = errors.New("the answer to CLUSTER SLOTS is not one that a cluster gives")
+var errBadSlots = errors.New("invalid reply to CLUSTER SLOTS")
 
 // readSlots reads the answer to CLUSTER SLOTS.
 func readSlots(reply any, from informant) (*slotMap, error) {
@@ -130,11 +130,11 @@ func readSlots(reply any, from informant) (*slotMap, error) {
 	}
 	switch {
 	case len(m.shards) == 0:
-		return nil, errors.New("no server of the cluster serves a slot; it is not set up, or the URL names a server that has left it")
+		return nil, errors.New("no cluster node serves any slot; the cluster is not set up, or the URL names a server that has left it")
 	case len(primaries) == 1 && primaries[""]:
 		return nil, errNoAddress
 	case len(primaries) > maxServers:
-		return nil, fmt.Errorf("the deployment names more than %d servers", maxServers)
+		return nil, fmt.Errorf("the deployment reports more than %d servers", maxServers)
 	}
 	return m, nil
 }

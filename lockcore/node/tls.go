@@ -32,16 +32,16 @@ func (p TLSParts) Config() (*tls.Config, error) {
 	if len(p.CA) > 0 {
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(p.CA) {
-			return nil, errors.New("the CA file holds no certificate in PEM form")
+			return nil, errors.New("the CA file contains no PEM certificate")
 		}
 	}
 	switch {
 	case len(p.Cert) == 0 && len(p.Key) == 0:
 		return c, nil
 	case len(p.Key) == 0:
-		return nil, errors.New("a client certificate is of no use without its private key; give both")
+		return nil, errors.New("a client certificate requires its private key; provide both")
 	case len(p.Cert) == 0:
-		return nil, errors.New("a private key is of no use without its client certificate; give both")
+		return nil, errors.New("a private key requires its client certificate; provide both")
 	}
 	pair, err := tls.X509KeyPair(p.Cert, p.Key)
 	if err != nil {
@@ -54,18 +54,18 @@ func (p TLSParts) Config() (*tls.Config, error) {
 // keyPairFault says what is wrong with a certificate and its key.
 func keyPairFault(p TLSParts, err error) string {
 	if !hasBlock(p.Cert, func(b *pem.Block) bool { return b.Type == "CERTIFICATE" }) {
-		return "the client certificate's file holds no certificate in PEM form"
+		return "the client certificate file contains no PEM certificate"
 	}
 	if hasBlock(p.Key, func(b *pem.Block) bool {
 		return b.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED")
 	}) {
-		return "the private key is encrypted with a passphrase; give a key without one, in a file that only you can read"
+		return "the private key is encrypted with a passphrase; use an unencrypted key, in a file that only you can read"
 	}
 	if !hasBlock(p.Key, func(b *pem.Block) bool { return strings.HasSuffix(b.Type, "PRIVATE KEY") }) {
-		return "the key's file holds no private key in PEM form"
+		return "the key file contains no PEM private key"
 	}
 	if strings.Contains(err.Error(), "does not match") {
-		return "the private key does not belong to the client certificate"
+		return "the private key does not match the client certificate"
 	}
 	return "the client certificate or its private key cannot be read"
 }

@@ -62,7 +62,7 @@ func (f *firstAnswer) Read(b []byte) (int, error) {
 	return n, err
 }
 
-var errNoRedis = errors.New("what came back is not from Redis; check the port, and that the command prints nothing of its own and uses no terminal (-t)")
+var errNoRedis = errors.New("the reply is not from Redis; check the port, and that the command prints no extra output and uses no terminal (-t)")
 
 // knock has the server say one line. A refusal will do, since nobody is logged in yet.
 func knock(conn net.Conn) error {

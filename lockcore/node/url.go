@@ -34,14 +34,14 @@ func (t target) display() string {
 }
 
 const (
-	hint         = "in a user name or password spaces, letters outside ASCII and \" # % / : < > ? @ [ \\ ] ^ ` { | } must be percent-encoded"
+	hint         = "in a user name or password, spaces, non-ASCII characters and \" # % / : < > ? @ [ \\ ] ^ ` { | } must be percent-encoded"
 	redisPort    = "6379"
 	sentinelPort = "26379"
 )
 
-var errTwoDatabases = errors.New("the URL names the database twice, as a path and as db=N")
+var errTwoDatabases = errors.New("the URL specifies the database twice, as a path and as db=N")
 
-var errSeveralHosts = errors.New("the URL lists several hosts; give --node once per independent server, or use redis+cluster:// or redis+sentinel://")
+var errSeveralHosts = errors.New("the URL lists several hosts; pass --node once per independent server, or use redis+cluster:// or redis+sentinel://")
 
 var errNoScheme = errors.New("the URL must start with redis://, rediss://, unix://, redis+sentinel:// or redis+cluster://")
 
@@ -55,14 +55,14 @@ func parse(rawURL string) (target, error) {
 	rawURL, hosts := splitHosts(rawURL)
 	u, err := url.Parse(rawURL)
 	if err != nil {
-		return target{}, errors.New("the URL cannot be read; it looks like redis://[user:password@]host[:port][/db], and " + hint)
+		return target{}, errors.New("the URL is invalid; the format is redis://[user:password@]host[:port][/db], and " + hint)
 	}
 	kind, encrypted, err := readScheme(u.Scheme)
 	if err != nil {
 		return target{}, err
 	}
 	if u.Fragment != "" && (kind != "sentinel" || strings.Contains(u.Fragment, "@")) {
-		return target{}, errors.New("the URL has a '#' in it; " + hint)
+		return target{}, errors.New("the URL contains a '#'; " + hint)
 	}
 	t := target{topology: Single, db: -1}
 	if u.User != nil {
@@ -74,7 +74,7 @@ func parse(rawURL string) (target, error) {
 		return target{}, err
 	}
 	if params.master != "" && kind != "sentinel" {
-		return target{}, errors.New("the URL names a master and no sentinels; write redis+sentinel://h1,h2,h3/mymaster/0")
+		return target{}, errors.New("the URL has a master name but no sentinels; use redis+sentinel://h1,h2,h3/mymaster/0")
 	}
 	if params.encrypted && kind != "unix" {
 		t.tls, t.insecure = &tls.Config{MinVersion: tls.VersionTLS12}, params.insecure
@@ -117,10 +117,10 @@ func parse(rawURL string) (target, error) {
 			master, rest = named, path
 		}
 		if cmp.Or(params.master, master) != master || cmp.Or(u.Fragment, master) != master {
-			return target{}, errors.New("the URL names two masters; write redis+sentinel://h1,h2,h3/mymaster/0")
+			return target{}, errors.New("the URL has two master names; use redis+sentinel://h1,h2,h3/mymaster/0")
 		}
 		if master == "" {
-			return target{}, errors.New("a sentinel URL needs the master's name: redis+sentinel://h1,h2,h3/mymaster/0")
+			return target{}, errors.New("a sentinel URL needs the master name: redis+sentinel://h1,h2,h3/mymaster/0")
 		}
 		t.master = master
 		if rest != "" {
@@ -141,7 +141,7 @@ func parse(rawURL string) (target, error) {
 	if db != "" {
 		n, err := strconv.Atoi(db)
 		if err != nil || n < 0 {
-			return target{}, errors.New("the database in the URL is not a number; write redis://host:port/0, and " + hint)
+			return target{}, errors.New("the database in the URL is not a number; use redis://host:port/0, and " + hint)
 		}
 		t.db = n
 	}
@@ -172,7 +172,7 @@ func splitHosts(rawURL string) (string, []string) {
 	return scheme + "://" + authority[:at] + first + rest[end:], hosts
 }
 
-var errNoHost = errors.New("the URL has a comma with no host beside it; add the host, or take the comma away")
+var errNoHost = errors.New("the URL has a comma without a host; add the host, or remove the comma")
 
 // addresses completes hosts with a port. No host means this machine only in a URL that
 // names no other: a password must not go here because a variable was empty.
@@ -187,7 +187,7 @@ func addresses(hosts []string, port string) ([]string, error) {
 	for _, h := range hosts {
 		u, err := url.Parse("redis://" + h)
 		if err != nil || u.User != nil {
-			return nil, errors.New("the URL has a host that cannot be read; " + hint)
+			return nil, errors.New("the URL has an invalid host; " + hint)
 		}
 		host, p := u.Hostname(), u.Port()
 		if host == "" {

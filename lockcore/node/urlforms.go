@@ -62,15 +62,15 @@ func withScheme(raw string) (string, error) {
 	first, rest, _ := strings.Cut(raw, ",")
 	switch {
 	case strings.HasPrefix(raw, "sentinel://"):
-		return "", errors.New("sentinels are written in one URL, with the master's name: redis+sentinel://h1,h2,h3/mymaster/0")
+		return "", errors.New("list all sentinels in one URL, with the master name: redis+sentinel://h1,h2,h3/mymaster/0")
 	case strings.Count(raw, "://") > 1:
-		return "", errors.New("several URLs stand in the place of one; give --node once per independent server")
+		return "", errors.New("expected one URL but got several; pass --node once per independent server")
 	case strings.Contains(raw, "://"):
 		return raw, nil
 	case hostAndPort.MatchString(raw):
 		return "redis://" + raw, nil
 	case strings.Contains(rest, "="):
-		return "", errors.New("a connection string is no URL; write redis://:password@host:port, and rediss:// for ssl=true")
+		return "", errors.New("expected a URL but got a connection string; use redis://:password@host:port, and rediss:// for ssl=true")
 	case hostAndPort.MatchString(first):
 		return "", errSeveralHosts
 	}
@@ -110,7 +110,7 @@ var elsewhere = map[string]string{
 // readParameters reads a URL's query. encrypted is what the scheme says.
 func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 	p := parameters{encrypted: encrypted}
-	unknown := errors.New("the URL has an unknown parameter after '?'; write db=N if it selects the database, else leave it out, and " + hint)
+	unknown := errors.New("the URL has an unknown parameter after '?'; use db=N if it selects the database, otherwise remove it; " + hint)
 	query, err := url.ParseQuery(rawQuery)
 	if err != nil || strings.Contains(rawQuery, "@") {
 		return p, unknown
@@ -122,14 +122,14 @@ func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 		switch name {
 		case "db", "database", "virtual_host", "dbindex": // the last two are Celery's and Symfony's
 			if p.db != "" && p.db != value {
-				return p, errors.New("the URL names two databases; keep db=N")
+				return p, errors.New("the URL specifies two databases; keep db=N")
 			}
 			p.db = value
 		case "sentinelmasterid", "master_name":
 			p.master = value
 		case "ssl", "tls":
 			if word != "true" && (word != "false" || p.encrypted) {
-				return p, errors.New("the URL leaves in doubt whether TLS is meant; write rediss:// or redis://, without " + name + "=")
+				return p, errors.New("the URL's TLS setting is ambiguous; use rediss:// or redis://, without " + name + "=")
 			}
 			p.encrypted = word == "true"
 		case "ssl_cert_reqs":
@@ -139,7 +139,7 @@ func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 			p.insecure, aboutTLS = word == "none", true
 		default:
 			if form, ok := elsewhere[name]; ok {
-				return p, errors.New("the parameter " + name + " is not taken from a URL; use " + form)
+				return p, errors.New("the parameter " + name + " is not supported in a URL; use " + form)
 			}
 			if !slices.Contains(tunings, name) {
 				return p, unknown
@@ -147,7 +147,7 @@ func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 		}
 	}
 	if aboutTLS && !p.encrypted {
-		return p, errors.New("the URL has ssl_cert_reqs and does not ask for TLS; write rediss://")
+		return p, errors.New("the URL has ssl_cert_reqs but does not enable TLS; use rediss://")
 	}
 	return p, nil
 }

@@ -60,12 +60,12 @@ func TestDoubtfulURLsAreToldTheForm(t *testing.T) {
 		"h:1,password=s3cr3t,ssl=True": "redis://:password@",
 		"redis://h?password=s3cr3t":    "redis://:password@",
 		"sentinel://a;sentinel://b":    "redis+sentinel://",
-		"redis-sentinel://a/0":         "master's name",
-		"redis-sentinel://a/m#n":       "two masters",
+		"redis-sentinel://a/0":         "master name",
+		"redis-sentinel://a/m#n":       "two master names",
 		"redis-sentinel://:1#s3cr3t@a": "percent-encoded",
 		"redis://h?master_name=m":      "redis+sentinel://",
 		"redis://h?ssl_cert_reqs=none": "rediss://",
-		"rediss://h?ssl=false":         "in doubt",
+		"rediss://h?ssl=false":         "ambiguous",
 		"rediss://h?ssl_ca_certs=a":    "--cacert",
 	} {
 		if _, err := ParseURL(url); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {

@@ -12,7 +12,7 @@ import (
 // The errors continue a sentence that begins with the name of an option.
 var (
 	errDuration = errors.New("needs a duration with a unit, for example 500ms, 10s or 2m")
-	errTooLong  = errors.New("takes at most 290 years")
+	errTooLong  = errors.New("must be at most 290 years")
 	errMonths   = errors.New("cannot tell whether M is minutes or months; write m or d")
 	errSize     = errors.New("needs a number with a unit, for example 100MB")
 	errComma    = errors.New("cannot tell whether the comma marks thousands or a fraction; write 1500 or 1.5")

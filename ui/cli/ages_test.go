@@ -57,10 +57,10 @@ func TestAnEarlyTimeGetsNoFreshLockReleased(t *testing.T) {
 		life  int
 		why   string
 	}{
-		{fmt.Sprint("ana::", hour+7), 600, "older than this lease"},
-		{fmt.Sprint(hour), 80_000, "a full hour"},
+		{fmt.Sprint("ana::", hour+7), 600, "predate this lock"},
+		{fmt.Sprint(hour), 80_000, "exactly on the hour"},
 		{fmt.Sprint("web-1:7:", hour+7), 80_000, "when the holder started"},
-		{"web-1", 600, "does not say when"},
+		{"web-1", 600, "does not show when"},
 	} {
 		s.do([]int{1}, "SET", "lock:a", c.value, "EX", c.life)
 		if e := s.run("release", "lock:a", "--if-held-for", "1h"); !strings.Contains(e.out, c.why) || s.stored(1, "lock:a") == "" {
@@ -90,7 +90,7 @@ func TestAShorterLifeGetsNoLockReleased(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	key := "cache:framework/schedule-" + strings.Repeat("a1", 20)
 	s.do([]int{1}, "SET", key, "b:1;", "EX", 20*3600)
-	if e := s.run("release", key, "--token", "b:1;", "--if-held-for", "1h", "--yes"); !strings.Contains(e.out, "evidence") || s.stored(1, key) == "" {
+	if e := s.run("release", key, "--token", "b:1;", "--if-held-for", "1h", "--yes"); !strings.Contains(e.out, "confirmed hold time") || s.stored(1, key) == "" {
 		t.Errorf("%+v", e)
 	}
 }
@@ -103,7 +103,7 @@ func TestFillersAreNoOwners(t *testing.T) {
 		if e := s.run("ls"); !strings.Contains(strings.Join(strings.Fields(e.out), " "), "lock:a ? ") {
 			t.Errorf("%s: %s", value, e.out)
 		}
-		if e := s.run("get", "lock:a"); !strings.Contains(e.out, "(unknown owner)") {
+		if e := s.run("get", "lock:a"); !strings.Contains(e.out, "(unknown holder)") {
 			t.Errorf("%s: %s", value, e.out)
 		}
 		if e := s.run("release", "--owner", value, "--yes"); s.stored(1, "lock:a") != value {

@@ -72,7 +72,7 @@ func TestModeOfTheAuditFile(t *testing.T) {
 	}{
 		{"the usual one", false, 0o644, 0o600, ""},
 		{"the usual one, as it should be", false, 0o600, 0o600, ""},
-		{"named, read by all", true, 0o644, 0o644, "others can read or write the audit file; chmod 600"},
+		{"named, read by all", true, 0o644, 0o644, "other users can read or write the audit log; restrict it (chmod 600)"},
 		{"named, read by a group", true, 0o640, 0o640, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -80,7 +80,7 @@ func TestLocksOnABareQuorum(t *testing.T) {
 	const margin = "26 locks lose quorum if n1, n3 or n4 fails"
 	wantOnEitherStream(t, s.run("ls"), margin)
 	wantOnEitherStream(t, s.run("doctor"), margin, "!next renewal")
-	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "not known to restore lost copies")
+	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "may not restore lost copies")
 	_, report := s.watchUntil(margin, func() {})
 	wantOnEitherStream(t, report, margin)
 	exportNodes(t, s.urls...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)
@@ -107,7 +107,7 @@ func TestANodeThatCannotBeReadIsNotDown(t *testing.T) {
 			s.urls = []string{strings.Replace(s.urls[0], "redis://", "redis://viewer:look-only@", 1)}
 			watch, report := s.watchUntil("dlock cannot read this node", func() { spoil(s) })
 			wantOnEitherStream(t, watch, cause)
-			wantOnEitherStream(t, report, "dlock could not read n1", cause, "!did not answer", "!could be taken")
+			wantOnEitherStream(t, report, "dlock could not read n1", cause, "!was unreachable", "!could be acquired")
 			for _, command := range []string{"ls", "doctor"} {
 				e := s.run(command)
 				wantCode(t, e, exit.Refused)
@@ -130,22 +130,22 @@ func TestAFullServerGrantsNoLock(t *testing.T) {
 	s.do([]int{1}, "CONFIG", "SET", "maxmemory", 1<<30)
 	wantOnEitherStream(t, s.run("ls"), "!no new lock")
 	s.do([]int{1}, "CONFIG", "SET", "maxmemory", 1)
-	const banner = "no new lock can be taken: maxmemory reached on n1"
+	const banner = "no new lock can be acquired: maxmemory reached on n1"
 	wantOnEitherStream(t, s.run("ls"), banner)
 	wantOnEitherStream(t, s.run("get", "lock:a"), banner)
 	_, report := s.watchUntil(banner, func() {})
-	wantOnEitherStream(t, report, "no lock can be taken there")
+	wantOnEitherStream(t, report, "no lock can be acquired there")
 	e := s.run("release", "lock:a", "--token", "token-a")
 	wantCode(t, e, exit.OK)
-	wantOnEitherStream(t, e, "FREE, but "+banner, "!a client can take it now")
+	wantOnEitherStream(t, e, "FREE, but "+banner, "!a client can acquire it now")
 }
 
 func TestDoctorPromisesAQuarantineOnlyAmongSeveralNodes(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 3, "--save", "", "--appendonly", "no")
-	wantOnEitherStream(t, s.run("doctor"), "dlock's clients do that for their own locks")
+	wantOnEitherStream(t, s.run("doctor"), "dlock clients do this automatically")
 	s.urls = s.urls[:1]
-	wantOnEitherStream(t, s.run("doctor"), "no-persistence", "there is no quarantine", "!dlock's clients do that")
+	wantOnEitherStream(t, s.run("doctor"), "no-persistence", "have no quarantine", "!dlock clients do this")
 }
 
 func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {

@@ -40,19 +40,19 @@ func TestReleaseOfAnOwner(t *testing.T) {
 		said  string
 	}{
 		{"all it has", []string{"--owner", "1@worker-8a", "--yes"}, workerPicture(), "", false,
-			[]string{"pulp:shared 1@worker-8a", "task:1 1@worker-8a", "task:2 1@worker-8a"}, exit.OK, "in all: 3 released", ""},
+			[]string{"pulp:shared 1@worker-8a", "task:1 1@worker-8a", "task:2 1@worker-8a"}, exit.OK, "total: 3 released", ""},
 		{"by name", []string{"--owner", "web-3:4711", "--yes"}, workerPicture(), "", false, []string{"task:4 " + tokenA}, exit.OK, "task:4: released", "task:4"},
 		{"and a condition", []string{"--owner", "1@worker-8a", "--if-no-expiry", "--yes"}, workerPicture(), "", false,
-			[]string{"pulp:shared 1@worker-8a", "task:1 1@worker-8a"}, exit.NotThere, "in all: 2 released; 1 not released", "it has an expiry"},
+			[]string{"pulp:shared 1@worker-8a", "task:1 1@worker-8a"}, exit.NotThere, "total: 2 released; 1 not released", "it has a TTL"},
 		{"of given keys", []string{"task:1", "task:3", "task:9", "--owner", "1@worker-8a", "--yes"}, workerPicture(), "", false,
-			[]string{"task:1 1@worker-8a"}, exit.NotThere, "it is not of this owner, but of another token", "already gone"},
+			[]string{"task:1 1@worker-8a"}, exit.NotThere, "it has a different holder: another token", "already gone"},
 		{"a condition picks none of several holders", []string{"pulp:shared", "--if-no-expiry", "--yes"}, workerPicture(), "", false,
-			nil, exit.NotThere, "it has 2 holders; say which with --token", ""},
-		{"with a token", []string{"--owner", "1@worker-8a", "--token", "2@worker-9", "--yes"}, workerPicture(), "", false, nil, exit.NotThere, "", "no lock of 1@worker-8a was found"},
-		{"nobody's", []string{"--owner", "3@x", "--yes"}, workerPicture(), "", false, nil, exit.NotThere, "", "no lock of 3@x was found"},
+			nil, exit.NotThere, "it has 2 holders; select one with --token", ""},
+		{"with a token", []string{"--owner", "1@worker-8a", "--token", "2@worker-9", "--yes"}, workerPicture(), "", false, nil, exit.NotThere, "", "no lock held by 1@worker-8a was found"},
+		{"nobody's", []string{"--owner", "3@x", "--yes"}, workerPicture(), "", false, nil, exit.NotThere, "", "no lock held by 3@x was found"},
 		{"nobody's, as far as is seen", []string{"--owner", "3@x", "--yes"}, workerPicture(2), "", false, nil, exit.Incomplete, "", "incomplete: n3"},
 		{"a node is silent", []string{"--owner", "2@worker-9", "--yes"}, workerPicture(2), "", false,
-			[]string{"pulp:shared 2@worker-9", "task:3 2@worker-9"}, exit.Incomplete, "in all: 2 released", "incomplete: n3"},
+			[]string{"pulp:shared 2@worker-9", "task:3 2@worker-9"}, exit.Incomplete, "total: 2 released", "incomplete: n3"},
 		{"asked", []string{"--owner", "1@worker-8a"}, workerPicture(), "3\n", true,
 			[]string{"pulp:shared 1@worker-8a", "task:1 1@worker-8a", "task:2 1@worker-8a"}, exit.OK, "released", "to release these 3 locks"},
 		{"declined", []string{"--owner", "1@worker-8a"}, workerPicture(), "y\n", true, nil, exit.NotThere, "", "nothing was released"},
@@ -88,7 +88,7 @@ func TestDryRunOfAnOwner(t *testing.T) {
 	state := t.TempDir()
 	e := invocation{args: []string{"release", "--owner", "1@worker-8a", "--dry-run"}, env: []string{"XDG_STATE_HOME=" + state}, fake: fake}.run(t)
 	wantCode(t, e, exit.OK)
-	if !slices.Equal(fake.dry, []bool{true, true, true}) || !strings.Contains(e.out, "in all: 3 would be released") {
+	if !slices.Equal(fake.dry, []bool{true, true, true}) || !strings.Contains(e.out, "total: 3 would be released") {
 		t.Errorf("%v %s", fake.dry, e.out)
 	}
 }
@@ -115,7 +115,7 @@ func TestBulkGoesOnAfterAFailure(t *testing.T) {
 	}
 	e := invocation{args: args, fake: fake}.run(t)
 	wantCode(t, e, exit.Refused)
-	if len(fake.executed) != 40 || !strings.Contains(e.out, "in all: 39 released; 1 refused\n") {
+	if len(fake.executed) != 40 || !strings.Contains(e.out, "total: 39 released; 1 refused\n") {
 		t.Errorf("executed %d: %s", len(fake.executed), e.out)
 	}
 	lines := strings.Split(e.out, "\n")
@@ -139,11 +139,11 @@ func TestReleaseNamesWhoHasItNow(t *testing.T) {
 		now  inspect.Lock
 		out  string
 	}{
-		{"taken since", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released. api-2:9 holds it now: a new holder, leave it alone.\n"},
-		{"taken by bytes", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released. "\xff\\x" holds it now: a new holder, leave it alone.` + "\n"},
-		{"blocked", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released. NOT FREE yet: copies of api-2:9 keep it from being taken.\n"},
-		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: owner changed, not touched. api-2:9 holds it now: a new holder, leave it alone.\n"},
-		{"gone where nodes answer", outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the nodes that answer. FREE: a client can take it now.\n"},
+		{"taken since", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released. api-2:9 is the new holder; do not release it.\n"},
+		{"taken by bytes", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released. "\xff\\x" is the new holder; do not release it.` + "\n"},
+		{"blocked", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released. NOT FREE yet: keys from api-2:9 still block it.\n"},
+		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: holder changed, not released. api-2:9 is the new holder; do not release it.\n"},
+		{"gone where nodes answer", outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the reachable nodes. FREE: a client can acquire it now.\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			later := picture(3, []inspect.Lock{c.now})
@@ -165,7 +165,7 @@ func TestGoneIsNotGoneWhereANodeIsSilent(t *testing.T) {
 	fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{gone}, 2)}
 	e := invocation{args: []string{"release", "lock:a", "--token", "t", "--audit", "none"}, fake: fake}.run(t)
 	wantCode(t, e, exit.Incomplete)
-	if e.out != "lock:a: already gone: from the readable nodes; a copy may be left on n3\n" {
+	if e.out != "lock:a: already gone: from the readable nodes; a copy may remain on n3\n" {
 		t.Errorf("%q", e.out)
 	}
 }

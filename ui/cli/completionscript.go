@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,6 +52,7 @@ func addCompletion(root *cobra.Command) {
 		for _, shell := range c.Commands() {
 			shell.Args, shell.Annotations = cmdutil.NoArgs, c.Annotations
 			if shell.Name() == "bash" {
+				shell.Long = strings.Replace(shell.Long, "If it is not installed already, you can install it via", "If it is missing, install it with", 1)
 				generate := shell.RunE
 				shell.RunE = func(c *cobra.Command, args []string) error {
 					if _, err := io.WriteString(root.OutOrStdout(), bashHelpers); err != nil {

@@ -78,11 +78,11 @@ func TestProfileWithTLSAndAUser(t *testing.T) {
 		code      int
 		words     []string
 	}{
-		{nil, []string{"--cacert", filepath.Join(dir, "other.pem")}, exit.NoNode, []string{"TLS: the server's certificate is not signed", "CA by --cacert"}},
-		{nil, []string{"--sni", "elsewhere"}, exit.NoNode, []string{"TLS: the server's certificate is not for elsewhere", "by --sni"}},
-		{nil, []string{"--key", filepath.Join(dir, "client.pem")}, exit.Usage, []string{"--key", "holds no private key"}},
+		{nil, []string{"--cacert", filepath.Join(dir, "other.pem")}, exit.NoNode, []string{"TLS: the server's certificate is not signed", "CA file with --cacert"}},
+		{nil, []string{"--sni", "elsewhere"}, exit.NoNode, []string{"TLS: the server's certificate is not valid for elsewhere", "with --sni"}},
+		{nil, []string{"--key", filepath.Join(dir, "client.pem")}, exit.Usage, []string{"--key", "contains no PEM private key"}},
 		{nil, []string{"--tls=false"}, exit.Usage, []string{"is a TLS setting but no node uses TLS"}},
-		{nil, []string{"--profile", "bare"}, exit.NoNode, []string{"TLS: the server asks for a client certificate", "--cert and --key"}},
+		{nil, []string{"--profile", "bare"}, exit.NoNode, []string{"TLS: the server requires a client certificate", "--cert and --key"}},
 		{nil, []string{"--config", "none", "--node", "redis://" + addr}, exit.NoNode, []string{"HELLO: ", "add --tls"}},
 		{[]string{"DLOCK_PASSWORD=no"}, nil, exit.Refused, []string{"AUTH: wrong password"}},
 		{[]string{"DLOCK_USER=nobody"}, nil, exit.Refused, []string{"AUTH: ", "unknown"}},
@@ -102,7 +102,7 @@ func TestInsecureIsSaid(t *testing.T) {
 	fake := func() *fakeInspector { return &fakeInspector{snapshot: picture(1, nil)} }
 	e := invocation{args: []string{"ls", "--node", "rediss://h", "--insecure"}, fake: fake()}.run(t)
 	wantCode(t, e, exit.OK)
-	wantSentence(t, e, "--insecure", "not checked")
+	wantSentence(t, e, "--insecure", "not verified")
 	var tag string
 	e = invocation{
 		args: []string{"--config", writeConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"rediss://h\"]\ninsecure = true\ntag = \"PROD\"\ntag_color = \"red\"\naudit = \"none\"\n")},
@@ -123,7 +123,7 @@ func TestReadOnlyProfile(t *testing.T) {
 	config := writeConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"redis://h\"]\nread_only = true\n")
 	e := invocation{args: []string{"release", "lock:a", "--token", tokenA, "--config", config}}.run(t)
 	wantCode(t, e, exit.Refused)
-	wantSentence(t, e, "refused by read_only in "+config+":4", "nothing was sent")
+	wantSentence(t, e, "rejected by read_only in "+config+":4", "nothing was sent")
 	fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(8*time.Second), tokenA, tokenA, tokenA)})}
 	e = invocation{args: []string{"release", "lock:a", "--token", tokenA, "--config", config, "--read-only=false", "--audit", "none"}, fake: fake}.run(t)
 	wantCode(t, e, exit.OK)
@@ -215,7 +215,7 @@ func TestOutputsAreThoseOfTheCommands(t *testing.T) {
 		}
 		seen++
 		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, "-o must be "+string(words.Either(known))+" here")
+		wantSentence(t, e, "-o must be "+string(words.Either(known))+" for this command")
 	}
 	if seen < 13 {
 		t.Errorf("only %d commands name their formats", seen)

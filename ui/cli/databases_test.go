@@ -29,7 +29,7 @@ func TestCommandsNameOtherDatabases(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	s.database(1).Set(t.Context(), "cache", "x", 0)
 	s.database(3).Set(t.Context(), "lock:a", "token", time.Minute)
-	const others = "there are keys in databases 1 (1 key), 3 (1 key)"
+	const others = "keys also exist in databases 1 (1 key), 3 (1 key)"
 	for line, want := range map[string]string{
 		"ls": others, "ls -o keys": others, "ls -o json": others, "doctor": others, "get lock:b": others,
 		"get lock:a": "lock:a is in database 3, not in 0; use --db 3",

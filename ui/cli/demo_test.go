@@ -150,8 +150,8 @@ func TestAllModesPairEachLockWithItsFencingAndSayWhatIsSkipped(t *testing.T) {
 		{"all -o json", `"stale_writes_accepted": 1, "stale_writes_rejected": 0, "verdict": "oversold"`, exit.OK},
 		{"all", "etcd: skipped: install etcd", exit.OK},
 		{"all -o json", `"mode": "etcd", "why": "install etcd"`, exit.OK},
-		{"none,etcd", "does not change to etcd", exit.Failure},
-		{"all --etcd etcd://127.0.0.1:1", "does not change to etcd", exit.Failure},
+		{"none,etcd", "cannot switch the demo to etcd", exit.Failure},
+		{"all --etcd etcd://127.0.0.1:1", "cannot switch the demo to etcd", exit.Failure},
 	} {
 		e := invocation{
 			args: strings.Fields("demo --headless --duration 1ms --mode " + c.args),
@@ -170,7 +170,7 @@ func TestDemoThatDoesNotStart(t *testing.T) {
 		demo: func(context.Context, demo.Config) (democmd.Demo, error) { return nil, errors.New("no port is free") },
 	}.run(t)
 	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "the demo does not start: no port is free")
+	wantSentence(t, e, "cannot start the demo: no port is free")
 }
 
 func TestInterruptedDemoStillTells(t *testing.T) {
@@ -245,7 +245,7 @@ func TestHeadlessModesAndFaults(t *testing.T) {
 			},
 		}.run(t)
 		wantCode(t, e, exit.OK)
-		if strings.Contains(e.out, "no comparison") != strings.Contains(want, "kill") {
+		if strings.Contains(e.out, "not comparable") != strings.Contains(want, "kill") {
 			t.Errorf("--faults %q: %s", given, e.out)
 		}
 		if !slices.Equal(d.modes, []demo.Mode{demo.Fenced, demo.Single}) {
@@ -348,7 +348,7 @@ func TestLiveDemoThatEnds(t *testing.T) {
 		},
 	}.run(t)
 	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "the demo ended by itself: a worker panicked")
+	wantSentence(t, e, "the demo stopped unexpectedly: a worker panicked")
 	if d.stopped != 1 {
 		t.Errorf("stopped %d times", d.stopped)
 	}
@@ -403,11 +403,11 @@ func TestDemoLeavesForTheTour(t *testing.T) {
 // Flags that make no sense are refused in one sentence.
 func TestDemoFlags(t *testing.T) {
 	for args, want := range map[string]string{
-		"--tour --mode none": "leave out --mode", "--tour --faults random": "leave out --faults", "--tour --workers 3": "leave out --workers",
-		"--tour --headless --duration 3s": "leave out --duration", "--tour -o json": "--headless", "--tour --scenario cron": "leave out --scenario",
+		"--tour --mode none": "--mode cannot be used", "--tour --faults random": "--faults cannot be used", "--tour --workers 3": "--workers cannot be used",
+		"--tour --headless --duration 3s": "--duration cannot be used", "--tour -o json": "--headless", "--tour --scenario cron": "--scenario cannot be used",
 		"--duration 3s": "--headless", "-o json": "--headless", "--mode none,redlock": "--headless", "--mode all": "--headless",
-		"--etcd zk://127.0.0.1:1": "etcd://", "--zookeeper x": "--zookeeper", "--tour --etcd x": "leave out --etcd",
-		"--node redis://x": "leave out --node", "--mode fast": "none, naive", "--scenario chess": "contention", "--scenario philosophers --mode optimistic": "has no mode optimistic",
+		"--etcd zk://127.0.0.1:1": "etcd://", "--zookeeper x": "--zookeeper", "--tour --etcd x": "--etcd cannot be used",
+		"--node redis://x": "omit --node", "--mode fast": "none, naive", "--scenario chess": "contention", "--scenario philosophers --mode optimistic": "does not support mode optimistic",
 		"--nodes 0": "1", "--nodes 10": "9", "--nodes x": "--nodes", "--nodes -1": "--nodes", "--workers 201": "200", "--resources 0": "1", "--ttl 1ms": "1s", "--ttl never": "--ttl", "--ttl -5s": "--ttl",
 		"--headless --duration 0s": "--duration", "--headless --duration x": "--duration", "--kind podman": "embedded", "--rate 0": "--rate", "--rate 99999999": "--rate", "--seed -1": "--seed", "--seed x": "--seed",
 		"--headless --scenario cron --rate 5": "flash-sale", "--scenario cron --rate 5": "flash-sale", "--faults nosuchfile": "--faults", "--store mysql://x": "postgres",

@@ -19,7 +19,7 @@ func ailing() inspect.Snapshot {
 	s := everyKind()
 	for i := range 7 { // two more than doctor shows of one finding
 		l := lockOf(fmt.Sprintf("lock:forever:%d", i), never, "t", "t", "t", "t", "!")
-		l.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High, Text: "It has no expiry.", Advice: "Find its holder."}}
+		l.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High, Text: "It has no TTL.", Advice: "Find its holder."}}
 		s.Locks = append(s.Locks, &l)
 	}
 	return s
@@ -111,7 +111,7 @@ func TestServersThatRefuseAreNotUnreachable(t *testing.T) {
 func TestProbeWritesNothingWhenReadOnly(t *testing.T) {
 	e := invocation{args: []string{"doctor", "--probe", "--read-only"}, fake: &fakeInspector{}}.run(t)
 	wantCode(t, e, exit.Refused)
-	wantSentence(t, e, "--probe takes a lock", "refused by --read-only")
+	wantSentence(t, e, "--probe acquires a lock", "rejected by --read-only")
 	if len(e.readOnly) != 0 {
 		t.Error("it went to the nodes")
 	}

@@ -143,7 +143,7 @@ func TestExport(t *testing.T) {
 		s.Target.Nodes[i].State = inspect.NodeDown
 	}
 	x.see(s)
-	x.want("/readyz", 503, "1 of 5 nodes answer, and 3 are needed")
+	x.want("/readyz", 503, "1 of 5 nodes are reachable, and 3 are needed")
 	x.want("/healthz", 200)
 
 	if code, _ := x.get("/metrics", func(r *http.Request) { r.Method = "POST" }); code != http.StatusMethodNotAllowed {
@@ -226,7 +226,7 @@ func TestExportServesTLS(t *testing.T) {
 	write(cert, other)
 	e := invocation{args: []string{"export", "--listen", "127.0.0.1:0", "--web-cert", certFile, "--web-key", keyFile}}.run(t)
 	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "--web-cert and --web-key do not make a certificate")
+	wantSentence(t, e, "--web-cert and --web-key are not a valid key pair")
 
 	write(cert, key)
 	x := startExport(t, "--web-cert", certFile, "--web-key", keyFile)
@@ -370,7 +370,7 @@ func TestExportWithoutNodes(t *testing.T) {
 	x.await("dlock_nodes_up 0")
 	x.await("dlock_snapshot_blind 1")
 	x.want("/healthz", 200)
-	x.want("/readyz", 503, "0 of 1 nodes answer")
+	x.want("/readyz", 503, "0 of 1 nodes are reachable")
 	if _, body := x.get("/metrics"); strings.Contains(body, "\ndlock_locks{") {
 		t.Error("locks are counted that nobody could see")
 	}

@@ -49,7 +49,7 @@ func TestExportSeesAMajorityInQuarantine(t *testing.T) {
 	restartWatched(t, x, l.Nodes()[1], false)
 	labtest.Eventually(t, "not ready", func() bool {
 		code, body := x.get("/readyz")
-		return code == 503 && strings.Contains(body, "3 of 3 nodes answer, 1 may vote, and 2 are needed")
+		return code == 503 && strings.Contains(body, "3 of 3 nodes are reachable, 1 can vote, and 2 are needed")
 	})
 	x.await(`dlock_node_votes{addr=".*",node="n2"} 0`)
 	x.await(`dlock_no_quorum_seconds_total (0\.[0-9]*)?[1-9].*`)

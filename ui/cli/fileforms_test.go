@@ -54,7 +54,7 @@ func formsOfJSON(s string) map[string]string {
 	forms["chat"] = "```json\n" + strings.Join(indentedValues(s, ""), "\n") + "\n```\n"
 	forms["chat with words"], forms["tight fence"] = "Here:\n```text\n"+s+"```\nthanks\n", "```"+strings.TrimSpace(s)+"```"
 	forms["Ctrl-Z"], forms["zeros"] = strings.TrimSpace(s)+"\x1a", s+"\x00\x00\x00"
-	forms["no-break spaces"] = strings.Join(indentedValues(s, "\u00a0"), "\n")
+	forms["non-breaking spaces"] = strings.Join(indentedValues(s, "\u00a0"), "\n")
 	for line := range strings.SplitSeq(strings.TrimSpace(s), "\n") {
 		forms["mail"] += "> " + line + "\n"
 		forms["colours"] += "\x1b[1;39m" + line + "\x1b[0m\n"
@@ -122,21 +122,21 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{"", "is empty", exit.Usage},
 		{"PK\x03\x04", "zip", exit.Usage},
 		{doc[:len(doc)/2], "ends in the middle", exit.Usage},
-		{strings.Replace(doc, "true,", "true,,", 1), "line 4 ", exit.Usage},
+		{strings.Replace(doc, "true,", "true,,", 1), "line 4:", exit.Usage},
 		{strings.Replace(doc, `"quorum": 2`, `"quorum": "2"`, 1), "target.quorum", exit.Usage},
-		{strings.Replace(doc, `"state": "split"`, `"state": "Split"`, 1), "a state that dlock does not know", exit.Usage},
+		{strings.Replace(doc, `"state": "split"`, `"state": "Split"`, 1), "an unrecognized state", exit.Usage},
 		{contentOf(t, storedFolder+"audit-1/audit.jsonl"), "audit log", exit.Usage},
-		{doc[:len(doc)/2] + doc, "1 look of the file cannot be read", exit.Incomplete},
-		{doc + clitest.Encodings(doc)["UTF-16"], "1 look of the file cannot be read", exit.Incomplete},
+		{doc[:len(doc)/2] + doc, "1 snapshot of the file cannot be read", exit.Incomplete},
+		{doc + clitest.Encodings(doc)["UTF-16"], "1 snapshot of the file cannot be read", exit.Incomplete},
 		{`{"at":"","dlock":"recording","schema":3}`, "jq -S", exit.Usage},
 		{strings.Join(lines[1:], ""), "first line", exit.Usage},
 		{strings.Replace(rec, "recording", "RECORDING", 1), "first line is damaged", exit.Usage},
 		{strings.ReplaceAll(strings.Replace(rec, ",", ",\n", 1), "lock:", "lo\nck:"), "long lines", exit.Usage},
 		{strings.ReplaceAll(rec, "lock:", "lock:\xc9"), "code page", exit.OK},
 		{strings.ReplaceAll(doc, `"key": "`, "\"key\": \"\xc9"), "code page", exit.OK},
-		{strings.ReplaceAll(doc, " ", "\u00a0"), "no-break spaces", exit.Usage},
-		{rec[:len(rec)-9], "cut off", exit.OK},
-		{packed[:len(packed)-20], "cut off", exit.OK},
+		{strings.ReplaceAll(doc, " ", "\u00a0"), "non-breaking spaces", exit.Usage},
+		{rec[:len(rec)-9], "truncated", exit.OK},
+		{packed[:len(packed)-20], "truncated", exit.OK},
 	} {
 		t.Run(c.said, func(t *testing.T) {
 			e := invocation{args: []string{"ls", "--from", fileHolding(t, c.content)}}.run(t)
@@ -159,7 +159,7 @@ func TestFileLinesAreMissed(t *testing.T) {
 			t.Errorf("with line %d twice: %s%s", n, twice.out, twice.err)
 		}
 		without := fileHolding(t, strings.Join(slices.Concat(lines[:n], lines[n+1:]), ""))
-		wantPhrases(t, invocation{args: []string{"ls", "--from", without, "--at", fmt.Sprintf("+%ds", 10*(n-1))}}.run(t).err, "at that moment")
+		wantPhrases(t, invocation{args: []string{"ls", "--from", without, "--at", fmt.Sprintf("+%ds", 10*(n-1))}}.run(t).err, "at that time")
 	}
 }
 
@@ -192,7 +192,7 @@ func TestFileOfSeveralLooks(t *testing.T) {
 		if strings.Count(events, "\n") != 3 {
 			t.Errorf("more happened:\n%s", events)
 		}
-		wantPhrases(t, printedBy(t, "replay", name, "--export", "-"), "seen in 4 looks")
+		wantPhrases(t, printedBy(t, "replay", name, "--export", "-"), ", 4 snapshots.")
 	}
 }
 

@@ -49,7 +49,7 @@ func TestEndlessBlanksAreRefused(t *testing.T) {
 		}
 		e := invocation{args: []string{"ls", "--from", name}}.run(t)
 		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, "more than 64 MiB of blanks or zeros")
+		wantSentence(t, e, "more than 64 MiB of consecutive whitespace")
 	}
 }
 

@@ -83,7 +83,7 @@ func everyKind() inspect.Snapshot {
 	}, 4)
 	s.Target.Nodes[1].Denied = []string{"CONFIG", "INFO"}
 	s.Findings = []inspect.NodeFinding{
-		{Finding: inspect.Finding{ID: "same-server", Severity: inspect.High, Text: "n1, n2 are one server, and its vote counts 2 times.", Advice: "Give each vote a server of its own."}, Nodes: []string{"n1", "n2"}},
+		{Finding: inspect.Finding{ID: "same-server", Severity: inspect.High, Text: "n1, n2 are the same server, so its vote counts 2 times.", Advice: "Use an independent primary for each node."}, Nodes: []string{"n1", "n2"}},
 		{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clocks differ\x1b[2J.", Advice: "Keep them together."}},
 		{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Low, Text: "n3 keeps nothing on disk.", Advice: "Set appendonly yes."}, Nodes: []string{"n3"}},
 	}

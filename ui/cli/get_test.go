@@ -43,7 +43,7 @@ func TestGetSaysNoMoreThanItKnows(t *testing.T) {
 	}{
 		{ahead, "by its clock, which is wrong", " ago"},
 		{list, "HELD: the server stores the key", "one token"},
-		{barred, "2 of 3 nodes do not tell", "not answer"},
+		{barred, "2 of 3 nodes are unreadable", "unreachable"},
 	} {
 		e := invocation{args: []string{"get", c.lock.ID.Key}, fake: &fakeInspector{snapshot: picture(len(c.lock.Copies), []inspect.Lock{c.lock})}}.run(t)
 		if !strings.Contains(e.out, c.says) || strings.Contains(e.out, c.not) {
@@ -106,10 +106,10 @@ func TestGetExitCodes(t *testing.T) {
 		{"a node is silent", []string{"lock:a"}, picture(3, []inspect.Lock{here}, 2), exit.Incomplete, []string{"n3 (127.0.0.1:7003)"}},
 		{"silent nodes decide", []string{"lock:b"}, picture(3, []inspect.Lock{open}, 1, 2), exit.Incomplete, []string{"n2", "n3"}},
 		{"no node", []string{"lock:a"}, picture(3, nil, 0, 1, 2), exit.NoNode, []string{"no node reachable"}},
-		{"not permitted", []string{"lock:d"}, picture(3, []inspect.Lock{denied}), exit.Refused, []string{"may not be read: lock:d: NOPERM"}},
-		{"a resource", []string{"deploy"}, picture(3, nil), exit.NotThere, []string{"no such lock: deploy (what dlock run deploy takes is lock:deploy)"}},
-		{"a pattern", []string{"lock:a*"}, picture(3, nil), exit.NotThere, []string{"in full"}},
-		{"quotes lost", []string{`lock:a\nb`}, picture(3, nil), exit.NotThere, []string{`"lock:a\\nb"`, "quotes around its quotes"}},
+		{"not permitted", []string{"lock:d"}, picture(3, []inspect.Lock{denied}), exit.Refused, []string{"read denied: lock:d: NOPERM"}},
+		{"a resource", []string{"deploy"}, picture(3, nil), exit.NotThere, []string{"no such lock: deploy (dlock run deploy uses the key lock:deploy)"}},
+		{"a pattern", []string{"lock:a*"}, picture(3, nil), exit.NotThere, []string{"an exact key"}},
+		{"quotes lost", []string{`lock:a\nb`}, picture(3, nil), exit.NotThere, []string{`"lock:a\\nb"`, "wrap a quoted key in single quotes"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := invocation{args: append([]string{"get"}, c.keys...), fake: &fakeInspector{snapshot: c.snap}}.run(t)

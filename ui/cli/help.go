@@ -190,7 +190,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   3    not acquired: another client holds the lock (run: change with -E N)
   4    get: no such lock
        release: not released because the holder changed, the lock was already
-       gone or came back, or a condition was not met
+       gone or reappeared, or a condition was not met
        extend, unlock: the token does not hold the lock
        run: the lock was lost
   5    no quorum: too few nodes replied, agreed or accepted the lock
@@ -198,7 +198,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   7    rejected by a server (permission, replica, loading) or by --read-only,
        or dlock cannot release this kind of lock safely
   8    incomplete: some nodes were unreachable or still have a copy; dlock
-       printed what it knows and did what it could
+       printed partial results or completed only part of the operation
   9    doctor or ls --fail-on found a problem; demo: a guarantee was violated
   126  run: the command cannot be executed
   127  run: command not found

@@ -28,16 +28,16 @@ func TestReleaseAsksAboutTheHolder(t *testing.T) {
 		said, audit   string
 	}{
 		{": %o", one + gone, exit.OK, 1, "the holder is GONE", `"state":"gone"`},
-		{": %o", one + gone + "--if-held-for 100h", exit.NotThere, 0, "evidence", ""},
+		{": %o", one + gone + "--if-held-for 100h", exit.NotThere, 0, "hold time", ""},
 		{"echo pod/%o", one + gone, exit.NotThere, 0, "ALIVE: pod/web-3", `"state":"alive"`},
 		{"echo pod/%o", "lock:b " + gone, exit.NotThere, 0, "pod/mailer", "pod/(the token)"},
 		{"echo %o $DLOCK_PASSWORD >&2; exit 3", one + gone, exit.NotThere, 0, "code 3", `"state":"unknown"`},
 		{"echo %o", one + "--if-no-expiry", exit.OK, 1, "the holder is ALIVE", `"state":"alive"`},
-		{"echo %o", one + "lock:b --if-no-expiry --yes", exit.OK, 2, "not asked about", ""},
+		{"echo %o", one + "lock:b --if-no-expiry --yes", exit.OK, 2, "were not checked", ""},
 		{"[ %o = mailer ] || echo runs", one + gone + "lock:b --yes", exit.NotThere, 1, "ALIVE: runs", `"holder"`},
-		{"none", one + gone, exit.Usage, 0, "no command to ask", ""},
-		{"true", one + gone, exit.Usage, 0, "the same of every holder", ""},
-		{"echo %x", one + gone, exit.Usage, 0, "none of %o, %h, %p", ""},
+		{"none", one + gone, exit.Usage, 0, "needs --holder-command", ""},
+		{"true", one + gone, exit.Usage, 0, "the same result for every holder", ""},
+		{"echo %x", one + gone, exit.Usage, 0, "other than %o, %h, %p", ""},
 	} {
 		t.Run(c.command+" "+c.args, func(t *testing.T) {
 			fake, file := twoHolders(), filepath.Join(t.TempDir(), "audit")

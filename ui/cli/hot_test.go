@@ -78,7 +78,7 @@ func TestHotLockRaisesNoAlarm(t *testing.T) {
 		rec = filepath.Join(t.TempDir(), "hot.rec")
 		watched = s.run("watch", "--for", "2500ms", "--interval", "200ms", "--record", rec)
 		lines := strings.Split(strings.TrimSpace(watched.out), "\n")
-		return strings.Contains(lines[len(lines)-1], "hot: changes hands") && strings.Count(watched.out, "hot: ") == 1 && !strings.Contains(watched.out, "split")
+		return strings.Contains(lines[len(lines)-1], "hot: holder changes") && strings.Count(watched.out, "hot: ") == 1 && !strings.Contains(watched.out, "split")
 	})
 	if listed := s.run("ls", "--from", rec, "--fail-on", alarms, "-o", "json"); listed.code != exit.OK && !strings.Contains(listed.out, `"degraded"`) {
 		t.Errorf("the recording: %+v", listed)

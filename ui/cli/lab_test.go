@@ -182,7 +182,7 @@ func TestReleaseOnNodes(t *testing.T) {
 
 		e := s.run("release", "lock:a", "--token", "another")
 		wantCode(t, e, exit.NotThere)
-		if !strings.Contains(e.out, "owner changed, not touched") || s.stored(1, "lock:a") != "token-of-a" {
+		if !strings.Contains(e.out, "holder changed, not released") || s.stored(1, "lock:a") != "token-of-a" {
 			t.Errorf("%s; n1 has %q", e.out, s.stored(1, "lock:a"))
 		}
 		e = s.run("release", "lock:a", "--if-no-expiry")
@@ -208,7 +208,7 @@ func TestReleaseOnNodes(t *testing.T) {
 
 		e = s.run("release", "lock:a", "--token", "token-of-a", "--reason", "test")
 		wantCode(t, e, exit.OK)
-		wantSentence(t, e, "does not identify one hold")
+		wantSentence(t, e, "--token is not unique")
 		for n := range all {
 			if v := s.stored(n+1, "lock:a"); v != "" {
 				t.Errorf("n%d still has %q", n+1, v)
@@ -296,7 +296,7 @@ func TestReleaseOfALockThatComesBack(t *testing.T) {
 	<-taken
 	e := s.run("release", "lock:a", "--token", tokenA)
 	wantCode(t, e, exit.NotThere)
-	if !strings.Contains(e.out, "came back") {
+	if !strings.Contains(e.out, "re-created by its holder") {
 		t.Errorf("%s", e.out)
 	}
 }
@@ -324,7 +324,7 @@ func TestHostileNamesOnNodes(t *testing.T) {
 		}
 		raw := s.run("ls", "*", taught, "-0")
 		wantCode(t, raw, exit.Incomplete)
-		wantSentence(t, raw, "1 key with a NUL byte")
+		wantSentence(t, raw, "1 key containing a NUL byte")
 		got := strings.Split(strings.TrimSuffix(raw.out, "\x00"), "\x00")
 		slices.Sort(got)
 		want := slices.DeleteFunc(slices.Sorted(slices.Values(names)), func(n string) bool { return strings.Contains(n, "\x00") })
@@ -364,7 +364,7 @@ func TestOneServerUnderTwoNames(t *testing.T) {
 	s := newSite(t, lab.Process, 2)
 	s.urls = append(s.urls, strings.Replace(s.urls[0], "127.0.0.1", "[::ffff:127.0.0.1]", 1))
 	s.do([]int{1}, "SET", "lock:a", "token-a", "PX", 60_000)
-	const words = "n1 and n3 are one server, and its vote counts 2 times. Of 3 votes only 2 are independent"
+	const words = "n1 and n3 are the same server, so its vote counts 2 times. Of 3 votes, only 2 are independent"
 	for _, args := range [][]string{{"ls"}, {"ls", "-o", "wide"}, {"ls", "-o", "json"}, {"ls", "-o", "jsonl"}, {"get", "lock:a"}, {"get", "lock:a", "-o", "json"}, {"get", "lock:a", "-o", "jsonl"}} {
 		e := s.run(args...)
 		wantCode(t, e, exit.OK)

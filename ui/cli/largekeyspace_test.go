@@ -19,7 +19,7 @@ func TestWatchExplainsALongFirstScan(t *testing.T) {
 		return nil
 	}}
 	e := invocation{args: []string{"watch", "--node", "redis://" + closedAddr(t)}, fake: fake, outTTY: true}.run(t)
-	for _, want := range []string{"0 locks found so far", "no taken event", "the first scan is complete"} {
+	for _, want := range []string{"0 locks found so far", "not reported as", "the first scan is complete"} {
 		if strings.Count(e.err, want) != 1 {
 			t.Errorf("want %q once: %s", want, e.err)
 		}

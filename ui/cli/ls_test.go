@@ -48,7 +48,7 @@ func TestListScreens(t *testing.T) {
 			wantCode(t, e, exit.Incomplete)
 			said := "dlock: incomplete: n5 (127.0.0.1:7005) connection refused\n"
 			if !strings.Contains(e.out, "same-server") && c.name != "keys" {
-				said = "dlock: n1, n2 are one server, and its vote counts 2 times (see dlock doctor)\n" + said
+				said = "dlock: n1, n2 are the same server, so its vote counts 2 times (see dlock doctor)\n" + said
 			}
 			if e.err != said {
 				t.Errorf("stderr is %q, want %q", e.err, said)
@@ -218,7 +218,7 @@ func TestListSaysWhatIsWrongWithTheNodes(t *testing.T) {
 	find := func(id, sentence string) inspect.NodeFinding {
 		return inspect.NodeFinding{Finding: inspect.Finding{ID: id, Severity: inspect.High, Text: sentence}, Nodes: []string{"n1", "n2"}}
 	}
-	full, restarted, twice := find("eviction", "n1 is full."), find("restarted", "n1 was started."), find("same-server", "n1 and n2 are one server.")
+	full, restarted, twice := find("eviction", "n1 is full."), find("restarted", "n1 was started."), find("same-server", "n1 and n2 are the same server.")
 	s := picture(3, []inspect.Lock{lockOf("lock:a", in(1e9), "t", "t", "t")})
 	const more = " (see dlock doctor)\n"
 	for _, c := range []struct {
@@ -226,8 +226,8 @@ func TestListSaysWhatIsWrongWithTheNodes(t *testing.T) {
 		piped, seen string
 	}{
 		{[]inspect.NodeFinding{full, restarted}, "", "dlock: n1 is full" + more},
-		{[]inspect.NodeFinding{twice}, "dlock: n1 and n2 are one server" + more, "dlock: n1 and n2 are one server" + more},
-		{[]inspect.NodeFinding{full, restarted, twice}, "dlock: n1 and n2 are one server" + more, "dlock: n1 and n2 are one server" + more + "dlock: n1 is full" + more},
+		{[]inspect.NodeFinding{twice}, "dlock: n1 and n2 are the same server" + more, "dlock: n1 and n2 are the same server" + more},
+		{[]inspect.NodeFinding{full, restarted, twice}, "dlock: n1 and n2 are the same server" + more, "dlock: n1 and n2 are the same server" + more + "dlock: n1 is full" + more},
 	} {
 		s.Findings = c.findings
 		e := invocation{args: []string{"ls"}, fake: &fakeInspector{snapshot: s}, outTTY: true, width: 80}.run(t)
@@ -313,7 +313,7 @@ func TestRawKeysAfterAnUnlistableOne(t *testing.T) {
 		return &cmdutil.Connection{Inspector: inTwo{&fakeInspector{snapshot: s}}, Close: func() {}}, nil
 	}
 	code := p.main(t.Context(), []string{"ls", "-0"})
-	if code != exit.Incomplete || out.String() != "lock:a\x00lock:b\x00" || !strings.Contains(errs.String(), "2 keys with a NUL byte") {
+	if code != exit.Incomplete || out.String() != "lock:a\x00lock:b\x00" || !strings.Contains(errs.String(), "2 keys containing a NUL byte") {
 		t.Errorf("exit code %d, %q, %s", code, out.String(), errs.String())
 	}
 }

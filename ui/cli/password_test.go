@@ -78,13 +78,13 @@ func TestAskpass(t *testing.T) {
 		t.Errorf("asked: %q", e.prompts)
 	}
 	e = invocation{args: []string{"ls", "--askpass", "--user", "a\x1b[31m"}, secret: "p", fake: fake()}.run(t)
-	if len(e.prompts) != 1 || !strings.HasPrefix(e.prompts[0], "Redis password of a") {
+	if len(e.prompts) != 1 || !strings.HasPrefix(e.prompts[0], "Redis password for a") {
 		t.Errorf("asked: %q", e.prompts)
 	}
 	checkPrintable(t, strings.Join(e.prompts, ""))
 	e = invocation{args: []string{"ls", "--askpass"}}.run(t)
 	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "no password was given")
+	wantSentence(t, e, "no password entered")
 	// Nothing is asked where nothing is logged in to, or the line is wrong.
 	for _, args := range [][]string{{"config", "--askpass"}, {"version", "--askpass"}, {"get", "--askpass"}, {"--askpass", "--help"}} {
 		if e := (invocation{args: args}).run(t); len(e.prompts) > 0 {
@@ -102,7 +102,7 @@ func TestAskpassWithoutATerminal(t *testing.T) {
 	var out, errs bytes.Buffer
 	code := Main(context.Background(), []string{"ls", "--askpass"}, nil, strings.NewReader("typed\n"), &out, &errs)
 	wantCode(t, ending{code: code, out: out.String(), err: errs.String()}, exit.Usage)
-	wantSentence(t, ending{err: errs.String()}, "there is no terminal", "DLOCK_PASSWORD_FILE")
+	wantSentence(t, ending{err: errs.String()}, "no terminal available", "DLOCK_PASSWORD_FILE")
 }
 
 // A password that everybody on the machine can read is used, and that is told.

@@ -128,9 +128,9 @@ func TestFaultsOfAConfigFile(t *testing.T) {
 		{"inline", "[profile]\n\np = {user = \"a\",  db = true}\n", []string{":3: db must be an integer"}},
 		{"the first fault", "[profile.p]\ndb = \"1\"\nascii = 1\n", []string{":2: db must be"}},
 		{"a CA and no TLS", "[profile.p]\ncacert = \"config.toml\"\n", []string{":2 is a TLS setting but no node uses TLS"}},
-		{"a CA that is none", "[profile.p]\ntls = true\ncacert = \"config.toml\"\n", []string{":3: the CA file holds no certificate"}},
+		{"a CA that is none", "[profile.p]\ntls = true\ncacert = \"config.toml\"\n", []string{":3: the CA file contains no PEM certificate"}},
 		{"a CA that is not there", "[profile.p]\ntls = true\ncacert = \"no-such\"\n", []string{":3: the file cannot be read"}},
-		{"a certificate alone", "[profile.p]\ntls = true\ncert = \"config.toml\"\n", []string{":3: a client certificate is of no use without its private key"}},
+		{"a certificate alone", "[profile.p]\ntls = true\ncert = \"config.toml\"\n", []string{":3: a client certificate requires its private key"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := invocation{args: []string{"ls", "--profile", "p", "--config", writeConfig(t, c.content)}}.run(t)

@@ -25,9 +25,9 @@ func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 		"ls -h cache -a s3cr3t":                 "--node redis://cache:6379, and set DLOCK_PASSWORD",
 		"ls -h cache:6380,password=s3cr3t":      "--node URL",
 		"run job df -h":                         "go after --",
-		"ls cache:6380,password=s3cr3t,ssl=1":   "goes after --node",
-		"get cache,ssl=True,Password=s3cr3t":    "goes after --node",
-		"watch redis://cache?password=s3cr3t":   "goes after --node",
+		"ls cache:6380,password=s3cr3t,ssl=1":   "pass a URL with --node",
+		"get cache,ssl=True,Password=s3cr3t":    "pass a URL with --node",
+		"watch redis://cache?password=s3cr3t":   "pass a URL with --node",
 		"ls --match cache:6380,password=s3cr3t": "--node",
 	} {
 		e := invocation{args: strings.Fields(line)}.run(t)

@@ -122,7 +122,7 @@ func TestReleaseDocumentWithoutARecord(t *testing.T) {
 	e := invocation{args: []string{"release", "lock:a", "--token", tokenA, "-o", "json", "--audit", full}, fake: fake}.run(t)
 	wantCode(t, e, exit.Failure)
 	wantJSON(t, "release", e.out)
-	if !strings.Contains(e.out, `"audit_error": "the audit line could not be written`) || !strings.Contains(e.out, `"exit_code": 1,`) || len(fake.executed) != 0 {
+	if !strings.Contains(e.out, `"audit_error": "cannot write to the audit log`) || !strings.Contains(e.out, `"exit_code": 1,`) || len(fake.executed) != 0 {
 		t.Errorf("%d executed: %s", len(fake.executed), e.out)
 	}
 }

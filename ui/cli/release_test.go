@@ -49,17 +49,17 @@ func TestReleaseResults(t *testing.T) {
 		code  int
 		words []string
 	}{
-		{"everywhere", outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. FREE: a client can take it now.", "n1  deleted"}},
-		{"one had nothing", outcomes(rel, true, rel, rel, gone), exit.OK, []string{"n3  was already gone"}},
-		{"one down", outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; its copy ends in at most 12.0s"}},
+		{"everywhere", outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. FREE: a client can acquire it now.", "n1  deleted"}},
+		{"one had nothing", outcomes(rel, true, rel, rel, gone), exit.OK, []string{"n3  already gone"}},
+		{"one down", outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; its copy expires in at most 12.0s"}},
 		{"one refuses", outcomes(rel, true, rel, rel, ref), exit.Incomplete, []string{"n3  refused: NOPERM", "no expiry"}},
-		{"still blocked", outcomes(rel, false, rel, chg, chg), exit.OK, []string{"NOT FREE yet: too many nodes still store"}},
+		{"still blocked", outcomes(rel, false, rel, chg, chg), exit.OK, []string{"NOT FREE yet: too many nodes still have"}},
 		{"free for one", func(inspect.Plan) inspect.Result {
 			return inspect.Result{Outcome: rel, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Node: "n1", Outcome: rel}}}
-		}, exit.OK, []string{`lock:a: released. NOT FREE for all: only b\x1b can take it`}},
+		}, exit.OK, []string{`lock:a: released. NOT FREE for all clients: only b\x1b can take it`}},
 		{"gone", outcomes(gone, true, gone, gone, gone), exit.NotThere, []string{"lock:a: already gone"}},
-		{"changed", outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"owner changed, not touched"}},
-		{"back", outcomes(back, false, back, back, back), exit.NotThere, []string{"came back (its holder re-created it)"}},
+		{"changed", outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"holder changed, not released"}},
+		{"back", outcomes(back, false, back, back, back), exit.NotThere, []string{"re-created by its holder"}},
 		{"refused", outcomes(ref, false, ref, ref, ref), exit.Refused, []string{"lock:a: refused"}},
 		{"none reached", outcomes(nope, false, nope, nope, nope), exit.NoNode, []string{"not reached"}},
 		{"too few reached", outcomes(nope, false, gone, nope, nope), exit.Incomplete, []string{"not reached"}},
@@ -83,7 +83,7 @@ func TestReleaseResults(t *testing.T) {
 
 // Whoever mistakes a pattern or the name of a job for a key is told.
 func TestReleaseOfWhatIsNoKey(t *testing.T) {
-	for key, words := range map[string]string{"deploy": "takes is lock:deploy", "lock:a*": "in full", "lock:a": "already gone\n"} {
+	for key, words := range map[string]string{"deploy": "uses the key lock:deploy", "lock:a*": "an exact key", "lock:a": "already gone\n"} {
 		s := picture(3, []inspect.Lock{lockOf(key, inspect.Expiry{}, "", "", "")})
 		e := invocation{args: []string{"release", key, "--if-no-expiry", "--audit", "none"}, fake: &fakeInspector{snapshot: s}}.run(t)
 		wantCode(t, e, exit.NotThere)
@@ -102,7 +102,7 @@ func TestNotSeenIsNotGone(t *testing.T) {
 		words   string
 	}{
 		{"", exit.NotThere, "lock:a: already gone\n"},
-		{"is still reading its data", exit.Incomplete, "already gone: or not seen: n2 is still reading its data\n"},
+		{"is still loading its data", exit.Incomplete, "already gone: or not visible: n2 is still loading its data\n"},
 	} {
 		s := picture(3, []inspect.Lock{gone})
 		s.Target.Nodes[1].Partial = c.partial
@@ -128,7 +128,7 @@ func TestReadOnlyReleasesNothing(t *testing.T) {
 			args: append(c.args, "release", "lock:a", "--token", "t"), env: append(c.env, "XDG_STATE_HOME="+state), fake: fake,
 		}.run(t)
 		wantCode(t, e, exit.Refused)
-		wantSentence(t, e, "refused by "+c.word, "nothing was sent")
+		wantSentence(t, e, "rejected by "+c.word, "nothing was sent")
 		if len(e.readOnly) != 0 || len(fake.executed) != 0 {
 			t.Error("it went to the nodes")
 		}
@@ -264,7 +264,7 @@ func TestSeveralKeys(t *testing.T) {
 				t.Errorf("executed %d", len(fake.executed))
 			}
 			// What was matched is listed before anything is done.
-			for _, w := range []string{"lock:a", "lock:b", "no: not released: it has an expiry, in 5.0s", "lock:missing", "no: already gone"} {
+			for _, w := range []string{"lock:a", "lock:b", "no: not released: it has a TTL and expires in 5.0s", "lock:missing", "no: already gone"} {
 				if !strings.Contains(e.err, w) {
 					t.Errorf("the list lacks %q:\n%s", w, e.err)
 				}

@@ -37,13 +37,13 @@ func TestReleaseOfAnOwnerInLargeCollections(t *testing.T) {
 		e := s.run("release", "--owner", dead, "--all", last)
 		wantCode(t, e, exit.Refused)
 		wantSaid(t, e, "workers: refused", "beats: refused", "tasks: refused", "queue: refused", "; 4 refused",
-			dead+" may still be named in 2 keys that dlock did not read whole: lock:others, log\n")
+			dead+" may still appear in 2 keys that dlock did not read completely: lock:others, log\n")
 	}
 }
 
 func TestAValueThatIsNotUniqueIsNotAdvisedAsAToken(t *testing.T) {
 	t.Parallel()
-	const warning = "does not identify one hold"
+	const warning = "--token is not unique"
 	s := newSite(t, lab.Embedded, 1)
 	s.do([]int{1}, "SET", "lock:job", "locked", "EX", 300)
 	s.do([]int{1}, "SET", "lock:own", uniqueToken, "EX", 300)
@@ -84,7 +84,7 @@ func TestReleaseOfMaskedValues(t *testing.T) {
 	s.do([]int{1}, "SET", "import_lock", "billing", "EX", 300)
 	s.do([]int{1}, "SET", "export_lock", "billing:SECRET9Qm2Lp7Zt5Rw8", "EX", 300)
 	e := s.run("release", "--owner", "billing", "--all", "--yes")
-	wantSaid(t, e, "in all: 2 released")
+	wantSaid(t, e, "total: 2 released")
 	wantUnsaid(t, e, "SECRET")
 }
 

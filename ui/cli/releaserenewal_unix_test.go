@@ -21,7 +21,7 @@ func TestRenewalOutweighsTheHolderCommand(t *testing.T) {
 	}{
 		"renewed":     {lockOf("lock:a", in(time.Hour), tokenA), lockOf("lock:a", in(2*time.Hour), tokenA), "just renewed", 0},
 		"not renewed": {lockOf("lock:a", short, tokenA), lockOf("lock:a", short, tokenA), "released", 1},
-		"unreadable":  {lockOf("lock:a", short, tokenA), lockOf("lock:a", short, "!"), "not known whether", 0},
+		"unreadable":  {lockOf("lock:a", short, tokenA), lockOf("lock:a", short, "!"), "cannot determine whether", 0},
 	} {
 		fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{c.first}), later: new(picture(1, []inspect.Lock{c.later}))}
 		e := invocation{args: []string{"release", "lock:a", "--if-holder-gone", "--holder-command", ": %o", "--audit", "none"}, fake: fake}.run(t)

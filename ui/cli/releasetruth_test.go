@@ -33,14 +33,14 @@ func TestNameWithoutItsPrefix(t *testing.T) {
 		} {
 			e := s.run(args...)
 			wantCode(t, e, exit.NotThere)
-			wantSaid(t, e, string(text.Argument(key))+" exists; give the whole key")
+			wantSaid(t, e, string(text.Argument(key))+" exists; use the full key")
 			if strings.Contains(e.out, name+": already gone") || s.stored(1, key) == "" {
 				t.Errorf("%q: %s", args, e.out)
 			}
 		}
 	}
 	wantSaid(t, s.run("release", "lock:absent", "--token", uniqueToken), "lock:absent: already gone\n")
-	wantSaid(t, s.run("release", "lock:s*", "--token", uniqueToken), "keys in full")
+	wantSaid(t, s.run("release", "lock:s*", "--token", uniqueToken), "an exact key")
 }
 
 func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {
@@ -92,7 +92,7 @@ func TestReleaseOfAnOwnerListsWhatStillNamesIt(t *testing.T) {
 	s.do(one, "SET", "task:18", alive)
 	e := s.run("release", "--owner", dead, "--all", "--yes")
 	wantCode(t, e, exit.Refused)
-	wantSaid(t, e, "app:resource_lock:repo: released", "task:17: refused: it may be data", "app:resource_lock:domain: refused", "in all: 2 refused; 1 released")
+	wantSaid(t, e, "app:resource_lock:repo: released", "task:17: refused: it may be data", "app:resource_lock:domain: refused", "total: 2 refused; 1 released")
 	if strings.Contains(e.out+e.err, "task:18") || s.stored(1, "task:17") != dead {
 		t.Errorf("%s%s", e.out, e.err)
 	}
@@ -105,7 +105,7 @@ func TestTokensOfOneSplitGetOneVerdict(t *testing.T) {
 	s.do([]int{2}, "SET", "lock:a", "web-3:6"+uniqueToken[1:])
 	e := s.run("release", "--owner", "web-3", "--yes")
 	wantCode(t, e, exit.OK)
-	if want := "lock:a: released. FREE: a client can take it now.\nin all: 2 released\n"; e.out != want {
+	if want := "lock:a: released. FREE: a client can acquire it now.\ntotal: 2 released\n"; e.out != want {
 		t.Errorf("got:\n%s", e.out)
 	}
 }

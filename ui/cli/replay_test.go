@@ -69,12 +69,12 @@ func TestReportGoesToANewFile(t *testing.T) {
 	to := filepath.Join(t.TempDir(), "report.md")
 	e := invocation{args: []string{"replay", rec, "--export", to, "--at", "+20s"}}.run(t)
 	wantCode(t, e, exit.OK)
-	if b, err := os.ReadFile(to); err != nil || !strings.Contains(string(b), "seen in 2 looks") {
+	if b, err := os.ReadFile(to); err != nil || !strings.Contains(string(b), ", 2 snapshots.") {
 		t.Errorf("the report is %q (%v)", b, err)
 	}
 	e = invocation{args: []string{"replay", rec, "--export", to}}.run(t)
 	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "--export", "nothing is overwritten")
+	wantSentence(t, e, "--export", "will not be overwritten")
 }
 
 func TestLooksIntoARecording(t *testing.T) {
@@ -188,7 +188,7 @@ func TestWatchFailsWithItsRecording(t *testing.T) {
 	wantCode(t, invocation{args: args, fake: watched(picture(1, nil))}.run(t), exit.OK)
 	e := invocation{args: args, fake: watched(huge)}.run(t)
 	wantCode(t, e, exit.Incomplete)
-	wantSentence(t, e, "recording has stopped", "--record-max")
+	wantSentence(t, e, "recording stopped", "--record-max")
 }
 
 // A live view that cannot go on recording goes on, and says so once it is left.
@@ -199,7 +199,7 @@ func TestRecordingStopsAndTheScreenGoesOn(t *testing.T) {
 	screen := func(ctx context.Context, c tui.Config, s tui.Source) error {
 		ctx, cancel := context.WithCancel(ctx)
 		go func() {
-			if s := <-c.Notices; !strings.Contains(s, "recording has stopped") {
+			if s := <-c.Notices; !strings.Contains(s, "recording stopped") {
 				t.Errorf("the screen is told %q", s)
 			}
 			cancel()
@@ -209,7 +209,7 @@ func TestRecordingStopsAndTheScreenGoesOn(t *testing.T) {
 	}
 	e := invocation{args: []string{"top", "--record", name, "--record-max", "1MB", "--audit", "none"}, inTTY: true, outTTY: true, tui: screen, fake: watched(huge, huge)}.run(t)
 	wantCode(t, e, exit.Incomplete)
-	wantSentence(t, e, "recording has stopped", "nothing new was recorded", "--record-max")
+	wantSentence(t, e, "recording stopped", "nothing new was recorded", "--record-max")
 	if shown != 2 {
 		t.Errorf("%d snapshots were shown", shown)
 	}
@@ -225,28 +225,28 @@ func TestWrongUsageOfRecordings(t *testing.T) {
 		args  []string
 		words []string
 	}{
-		{[]string{"replay"}, []string{"needs the file"}},
+		{[]string{"replay"}, []string{"needs exactly one recording file"}},
 		{[]string{"replay", rec}, []string{"stdout is not a terminal", "--from FILE"}},
 		{[]string{"replay", rec, "-o", "json"}, []string{"-o is for"}},
-		{[]string{"replay", rec, "--export", "-", "--node", "redis://h"}, []string{"leave out --node"}},
+		{[]string{"replay", rec, "--export", "-", "--node", "redis://h"}, []string{"--node cannot be used"}},
 		{[]string{"ls", "--from", rec, "--at", "soon"}, []string{"--at needs a time such as"}},
 		{[]string{"ls", "--at", "12:30"}, []string{"--at", "add --from FILE"}},
 		{[]string{"get", "k", "--at", "-5m"}, []string{"--at", "add --from FILE"}},
 		{[]string{"watch", "--at", "12:30"}, []string{"--at", "add --from FILE"}},
-		{[]string{"ls", "--from", rec, "--node", "redis://h"}, []string{"leave out --node"}},
-		{[]string{"ls", "--from", "/no/such/file"}, []string{"cannot be opened: no such file"}},
+		{[]string{"ls", "--from", rec, "--node", "redis://h"}, []string{"--node cannot be used"}},
+		{[]string{"ls", "--from", "/no/such/file"}, []string{"cannot open the recording: no such file"}},
 		{[]string{"ls", "--from", notes}, []string{"neither a recording nor"}},
 		{[]string{"ls", "--from", filepath.Dir(notes)}, []string{"not a file"}},
 		{[]string{"export", "--web-auth", ""}, []string{"--web-auth needs a file name"}},
 		{[]string{"export", "--web-cert", "", "--web-key", ""}, []string{"--web-cert needs a file name"}},
 		{[]string{"watch", "--record", ""}, []string{"--record needs a file name"}},
 		{[]string{"replay", rec, "--export", ""}, []string{"--export needs a file name"}},
-		{[]string{"watch", "--record", notes}, []string{"--record", "not a recording", "nothing is overwritten"}},
-		{[]string{"watch", "--record", "/no/such/dir/x"}, []string{"--record: the file cannot be written"}},
+		{[]string{"watch", "--record", notes}, []string{"--record", "not a recording", "will not be overwritten"}},
+		{[]string{"watch", "--record", "/no/such/dir/x"}, []string{"--record: cannot write the file"}},
 		{[]string{"watch", "--record", notes, "--from", rec}, []string{"--record and --from"}},
 		{[]string{"watch", "--record", notes, "--record-max", "100"}, []string{"--record-max needs a number with a unit"}},
 		{[]string{"watch", "--record", notes, "--record-max", "10KB"}, []string{"--record-max must be at least 1MB"}},
-		{[]string{"demo", "--headless", "--record", notes}, []string{"leave out --headless"}},
+		{[]string{"demo", "--headless", "--record", notes}, []string{"omit --headless"}},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
 			e := invocation{args: c.args, fake: watched()}.run(t)
@@ -297,15 +297,15 @@ func TestMomentsThatAreNotThere(t *testing.T) {
 		code  int
 		words string
 	}{
-		{[]string{"ls", "--from", rec, "--at", before}, exit.OK, "this is the beginning"},
-		{[]string{"ls", "--from", rec, "--at", after}, exit.OK, "this is the end"},
-		{[]string{"watch", "--from", rec, "--at", after, "--event", "taken"}, exit.OK, "this is the end"},
-		{[]string{"replay", rec, "--export", "-", "--at", after}, exit.OK, "this is the end"},
+		{[]string{"ls", "--from", rec, "--at", before}, exit.OK, "showing the start"},
+		{[]string{"ls", "--from", rec, "--at", after}, exit.OK, "showing the end"},
+		{[]string{"watch", "--from", rec, "--at", after, "--event", "taken"}, exit.OK, "showing the end"},
+		{[]string{"replay", rec, "--export", "-", "--at", after}, exit.OK, "showing the end"},
 		{[]string{"ls", "--from", rec, "--at", "-1h"}, exit.OK, ""},
 		{[]string{"ls", "--from", rec, "--at", fixedNow.Truncate(time.Second).Format(time.RFC3339)}, exit.OK, ""},
 		{[]string{"ls", "--from", torn, "--at", "+0s"}, exit.OK, ""},
-		{[]string{"ls", "--from", torn, "--at", "+20s"}, exit.Incomplete, "cannot be read at that moment"},
-		{[]string{"get", "lock:orders:42", "--from", torn, "--at", "+20s"}, exit.Incomplete, "cannot be read at that moment"},
+		{[]string{"ls", "--from", torn, "--at", "+20s"}, exit.Incomplete, "unreadable at that time"},
+		{[]string{"get", "lock:orders:42", "--from", torn, "--at", "+20s"}, exit.Incomplete, "unreadable at that time"},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
 			e := invocation{args: c.args}.run(t)
@@ -332,7 +332,7 @@ func TestATimeOfSeveralDays(t *testing.T) {
 	}
 	w.Close()
 	for at, words := range map[string]string{
-		"19:07": "several days of the recording have that time, and this is the first, 2026-03-04 19:07:00", "2026-03-05 19:07": "", "-1h": "", "+1h": "", "end": "",
+		"19:07": "that time occurs on several days of the recording; showing the first, 2026-03-04 19:07:00", "2026-03-05 19:07": "", "-1h": "", "+1h": "", "end": "",
 	} {
 		e := invocation{args: []string{"ls", "--from", name, "--at", at}}.run(t)
 		if wantCode(t, e, exit.OK); !strings.Contains(e.err, words) || words == "" && e.err != "" {
@@ -357,12 +357,12 @@ func TestTellsWhatIsGoneOfARecording(t *testing.T) {
 		}
 	}
 	w.Close()
-	const gone = "hat was recorded before 2026-03-04 05:08:07 was dropped to make room; it began at 2026-03-04 05:06:07"
+	const gone = "ata recorded before 2026-03-04 05:08:07 was dropped to stay within the size limit; recording started at 2026-03-04 05:06:07"
 	for _, c := range []struct {
 		args []string
 		has  string
 	}{
-		{[]string{"replay", name, "--export", "-"}, "W" + gone + "."},
+		{[]string{"replay", name, "--export", "-"}, "D" + gone + "."},
 		{[]string{"ls", "--from", name, "--at", "05:07:00", "-o", "keys"}, gone},
 		{[]string{"watch", "--from", name, "--at", "05:07:00"}, gone},
 	} {
@@ -376,7 +376,7 @@ func TestTellsWhatIsGoneOfARecording(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := invocation{args: []string{"replay", name, "--export", "-"}}.run(t)
-	if want := "would be in long.rec.1, which is not beside it"; !strings.Contains(e.out, want) {
+	if want := "belongs to long.rec.1, which is not in the same directory"; !strings.Contains(e.out, want) {
 		t.Errorf("the report lacks %q:\n%.500s", want, e.out)
 	}
 }
@@ -393,7 +393,7 @@ func TestTellsOfSeveralRecordingsInOne(t *testing.T) {
 	if err := os.WriteFile(both, append(one, one...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const words = "everal recordings of the same time are in this one, so what happened from 2026-03-04 05:06:07 to 2026-03-04 05:06:37 may be counted more than once"
+	const words = "his file contains overlapping recordings, so events from 2026-03-04 05:06:07 to 2026-03-04 05:06:37 may be counted more than once"
 	for _, args := range [][]string{{"replay", "FILE", "--export", "-"}, {"watch", "--from", "FILE"}} {
 		for file, told := range map[string]bool{name: false, both: true} {
 			e := invocation{args: strings.Split(strings.ReplaceAll(strings.Join(args, "\n"), "FILE", file), "\n")}.run(t)
@@ -423,7 +423,7 @@ func TestReportTellsOtherNodes(t *testing.T) {
 	w.Close()
 	e := invocation{args: []string{"replay", name, "--export", "-"}}.run(t)
 	wantCode(t, e, exit.OK)
-	if n := strings.Count(e.out, "Before that other nodes were monitored:"); n != 1 || !strings.Contains(e.out, "n1 127.0.0.1:7001") || !strings.Contains(e.out, "10.9.9.9:6379") {
+	if n := strings.Count(e.out, "Previously monitored:"); n != 1 || !strings.Contains(e.out, "n1 127.0.0.1:7001") || !strings.Contains(e.out, "10.9.9.9:6379") {
 		t.Errorf("told %d times:\n%s", n, e.out)
 	}
 }
@@ -455,9 +455,9 @@ func TestReportOfAnOutage(t *testing.T) {
 		}
 		switch n {
 		case 2:
-			s.Findings = append(s.Findings, about("n2", "restarted", inspect.Medium, "n2 was replaced by another run 2s ago, while dlock watched."))
+			s.Findings = append(s.Findings, about("n2", "restarted", inspect.Medium, "n2 was replaced by another run 2s ago, while dlock was watching."))
 		case 3:
-			s.Findings = append(s.Findings, about("n2", "restarted", inspect.High, "n2 was replaced by another run 12s ago, while dlock watched, and forgets."))
+			s.Findings = append(s.Findings, about("n2", "restarted", inspect.High, "n2 was replaced by another run 12s ago, while dlock was watching, and forgets."))
 		}
 		if err := w.Add(later(s, time.Duration(n)*10*time.Second)); err != nil {
 			t.Fatal(err)
@@ -467,12 +467,12 @@ func TestReportOfAnOutage(t *testing.T) {
 	e := invocation{args: []string{"replay", name, "--export", "-"}}.run(t)
 	wantCode(t, e, exit.OK)
 	for _, line := range []string{
-		"* **Too few nodes answered** from 05:06:17 on for 10.0s: 1 of 3, and 2 are needed, so no lock could be taken or renewed",
+		"* **Too few nodes were reachable** from 05:06:17 for 10.0s: 1 of 3, and 2 are needed, so no lock could be acquired or renewed",
 		"* n2: restarted at 05:06:25",
 		"| 05:06:06 | - | low | n2 | restarted: n2 was started. |  |",
-		"| 05:06:25 | - | high | n2 | restarted: n2 was replaced by another run, while dlock watched, and forgets. |  |",
+		"| 05:06:25 | - | high | n2 | restarted: n2 was replaced by another run, while dlock was watching, and forgets. |  |",
 		"| 05:06:07 | 30.0s, to the end | medium | n1 | no-persistence: n1 keeps nothing on disk. |  |",
-		"* **1 held lock gone when nodes came back**, whose holders may have kept running: `lock:a`",
+		"* **1 held lock missing after nodes recovered**; the holders may have kept running: `lock:a`",
 		"released: n1 and n2 came back without it |",
 	} {
 		if strings.Count(e.out, line) != 1 {

@@ -90,20 +90,20 @@ func TestReportOfSeveralRuns(t *testing.T) {
 	nextFile := queuedLook(4, "batch", 0)
 	nextFile.Seq = 3
 	for name, c := range map[string]struct{ rec, audit, has, lacks string }{
-		"no audit file":      {all, "", "it is not known by whom", "released by force"},
-		"ended in a gap":     {recordRuns(t, first, third), "", "| ≥ 3.0s | batch | not seen, because of a gap |", "42.0s | batch"},
-		"taken in a gap":     {recordRuns(t, run{picture(1, nil)}, third), "", "1 lock held 1 time", "by whom"},
-		"released in a gap":  {recordRuns(t, first, third), released, "| 21.0s | batch | released by force |", "by whom"},
-		"taken before":       {recordRuns(t, third), "", "1 lock held 1 time", "What was not seen"},
-		"awaited before":     {recordRuns(t, second), "", "05:06:07 (before the first scan, by the time stored with the lock)", "in a gap"},
+		"no audit file":      {all, "", "Where no operator is listed", "was force-released"},
+		"ended in a gap":     {recordRuns(t, first, third), "", "| ≥ 3.0s | batch | unknown (gap in the recording) |", "42.0s | batch"},
+		"taken in a gap":     {recordRuns(t, run{picture(1, nil)}, third), "", "1 lock held 1 time", "Where no operator is listed"},
+		"released in a gap":  {recordRuns(t, first, third), released, "| 21.0s | batch | force-released |", "Where no operator is listed"},
+		"taken before":       {recordRuns(t, third), "", "1 lock held 1 time", "Missing data"},
+		"awaited before":     {recordRuns(t, second), "", "05:06:07 (before the first scan, from the lock's timestamp)", "in a gap"},
 		"a full file":        {recordRuns(t, first, run{nextFile}), "", "1 lock held 1 time", "Gap"},
-		"another holder":     {all, auditedAt(21, "other", "released"), "(not in the recording)", "released by force"},
-		"another day":        {all, auditedAt(-90000, "batch", "released"), "The hold ended at", "ana"},
-		"no outcome":         {all, auditedAt(21, "batch", "sending"), "no confirmed success", "released by force"},
-		"a torn audit line":  {all, released + `{"sch`, "1 line of the audit file cannot be read", "by whom"},
-		"own release":        {own(21, "; sent by kim@desk"), "", "**kim@desk released `lock:pay` by force** at 05:06:28", "22.0s | batch"},
-		"own, told late":     {own(24, ""), "", "**An operator released `lock:pay` by force** at 05:06:29", "kim"},
-		"own, late, audited": {own(24, ""), released, "by force** at 05:06:28", "An operator"},
+		"another holder":     {all, auditedAt(21, "other", "released"), "(not in the recording)", "force-released"},
+		"another day":        {all, auditedAt(-90000, "batch", "released"), "It stopped holding the lock at", "ana"},
+		"no outcome":         {all, auditedAt(21, "batch", "sending"), "may not have succeeded", "force-released"},
+		"a torn audit line":  {all, released + `{"sch`, "1 line of the audit log cannot be read", "Where no operator is listed"},
+		"own release":        {own(21, "; sent by kim@desk"), "", "**kim@desk force-released `lock:pay`** at 05:06:28", "22.0s | batch"},
+		"own, told late":     {own(24, ""), "", "**An operator force-released `lock:pay`** at 05:06:29", "kim"},
+		"own, late, audited": {own(24, ""), released, "force-released `lock:pay`** at 05:06:28", "An operator"},
 	} {
 		if got := exportReport(t, c.rec, c.audit, exit.OK); !strings.Contains(got, c.has) || strings.Contains(got, c.lacks) {
 			t.Errorf("%s: want %q and no %q:\n%s", name, c.has, c.lacks, got)

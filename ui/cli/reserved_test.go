@@ -32,9 +32,9 @@ func TestGetSaysWhoseTurnItIs(t *testing.T) {
 		s.do(most, "rpush", "redisson_lock_queue:{odd}", "\x1b[2J\n"+strings.Repeat("x", 9000))
 		s.do(most, "set", "redisson_lock_queue:{string}", "1")
 		for key, says := range map[string][]string{
-			"pay":      {"free, but reserved: pay", "Only " + waitingClient + "77,", soon.UTC().Format(time.DateTime), "1 more waits", "newcomer waits"},
+			"pay":      {"free, but reserved: pay", "Only " + waitingClient + "77,", soon.UTC().Format(time.DateTime), "1 more is queued", "new client must wait"},
 			"a{tag}":   {"Only " + waitingClient + "5,"},
-			"odd":      {"a time that is not known"},
+			"odd":      {"an unknown time"},
 			"over":     {"no such lock"},
 			"minority": {"no such lock"},
 			"string":   {"no such lock"},
@@ -46,7 +46,7 @@ func TestGetSaysWhoseTurnItIs(t *testing.T) {
 				t.Errorf("%s: %q, %q", key, e.out, e.err)
 			}
 		}
-		if e := s.run("get", "redisson_lock_queue:{pay}"); !strings.Contains(e.out, "dlock get of the lock") {
+		if e := s.run("get", "redisson_lock_queue:{pay}"); !strings.Contains(e.out, "dlock get on") {
 			t.Errorf("the queue does not lead to its lock: %s", e.out)
 		}
 		if kind != lab.Embedded {

@@ -29,25 +29,25 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 	for key, said := range map[string]struct{ ls, get, report []string }{
 		"lock:orders:settle:eu-west": {
 			ls:     []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
-			get:    []string{"no majority; several clients may believe they hold it", "on n3 and n4", "in 9.1s unless renewed (its last copy)", "redsync? mutex", "possibly redsync, by the form of its value alone"},
+			get:    []string{"no majority; several clients may believe they hold it", "on n3 and n4", "in 9.1s unless renewed (last copy)", "redsync? mutex", "possibly redsync, based only on its value format"},
 			report: []string{"two owners, none has the 3 nodes it needs", "wait 9.1s, or release one of them"},
 		},
 		"lock:billing:invoice:run": {
 			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
-			get:    []string{"4 of 5 nodes store one token, 3 needed", "never: it stays until deleted", "for at least 1h02m"},
+			get:    []string{"4 of 5 nodes store the same token, 3 needed", "never: it stays until deleted", "for at least 1h02m"},
 			report: []string{"the key has no time to live"},
 		},
 		"lock:quota:reset:hourly": {
 			ls:  []string{"UNKNOWN", "?/5"},
-			get: []string{"4 of 5 nodes do not tell, so it is unknown whether it is held"},
+			get: []string{"4 of 5 nodes are unreadable, so the lock's state is unknown"},
 		},
 		"lock:rw": {
 			ls:     []string{"web-3:4711"},
-			get:    []string{"redisson read-write, may be shared", "entered 2 times", "3 processes wait", "waits for 3s"},
+			get:    []string{"redisson read-write, may be shared", "reentrant count 2", "3 processes wait", "waiting for 3s"},
 			report: []string{"web-3:4711"},
 		},
 		"redisson_lock_queue:{lock:gone}": {
-			get:    []string{"NO-LOCK", "no lock, but the queue of lock:gone, which is not there"},
+			get:    []string{"NO-LOCK", "not a lock: the queue of lock:gone, which does not exist"},
 			report: []string{"a queue without its lock"},
 		},
 	} {

@@ -24,7 +24,7 @@ var changing = []struct {
 	{regexp.MustCompile(`("fence": ?|DLOCK_FENCE=)[0-9]+`), "${1}FENCE"},
 	{regexp.MustCompile(`("at": ?)"[^"]+"`), `${1}"AT"`},
 	{regexp.MustCompile(`("(?:valid|ttl|waited|held)_ms": ?)[0-9]+`), "${1}MS"},
-	{regexp.MustCompile(`(valid for |for at most )[0-9]+m?[0-9.]*s?`), "${1}TIME"},
+	{regexp.MustCompile(`(valid for |expiring within )[0-9]+m?[0-9.]*s?`), "${1}TIME"},
 	{regexp.MustCompile(`(in quarantine for )[0-9.]+m?[0-9.]*s`), "${1}TIME"},
 	{regexp.MustCompile(`127\.0\.0\.1:[0-9]+`), "ADDR"},
 }

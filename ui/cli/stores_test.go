@@ -90,8 +90,8 @@ func TestPostgresFromListToRelease(t *testing.T) {
 	token := regexp.MustCompile(`\d+@\d+`).FindString(doc)
 	dlock(exit.OK, "pg_terminate_backend", "release", key, "--dry-run")
 	dlock(exit.Refused, "--read-only", "release", key, "--token", token, "--yes", "--read-only")
-	dlock(exit.NotThere, "ends with its holder's session", "release", key, "--if-no-expiry", "--yes")
-	dlock(exit.NotThere, "not of 1h", "release", key, "--if-held-for", "1h", "--yes")
+	dlock(exit.NotThere, "when its holder's session ends", "release", key, "--if-no-expiry", "--yes")
+	dlock(exit.NotThere, "less than 1h", "release", key, "--if-held-for", "1h", "--yes")
 	dlock(exit.Refused, "/8802", "release", key, "--token", token)
 	if err := holder.Ping(t.Context()); err != nil {
 		t.Fatal(err)

@@ -72,7 +72,7 @@ func TestCommandsOnACluster(t *testing.T) {
 		}
 	}
 	other := labtest.Client(t, s.lab.Nodes()[0])
-	if e := s.run("ls", "--node", s.urls[0], "--node", "redis://"+other.Options().Addr); e.code != exit.Usage || !strings.Contains(e.err, "give it alone") {
+	if e := s.run("ls", "--node", s.urls[0], "--node", "redis://"+other.Options().Addr); e.code != exit.Usage || !strings.Contains(e.err, "as the only node") {
 		t.Errorf("a cluster as a voter: %+v", e)
 	}
 	n, _ := s.lab.Node("n2")

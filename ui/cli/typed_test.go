@@ -40,10 +40,10 @@ func TestWordsAsPeopleTypeThem(t *testing.T) {
 		args, says string
 		code       int
 	}{
-		{"--owner|" + token + "|--match|lock:z,*", "as typed", exit.NotThere},
-		{"lock:a|--token|0f8fad5b-d9c…0867728950e", "shortened", exit.NotThere},
-		{"lock:a|--token|0f8f...950e", "shortened", exit.NotThere},
-		{"lock:a|--token|0f8fad5b-d9cb", "shortened", exit.NotThere},
+		{"--owner|" + token + "|--match|lock:z,*", "each glob literally", exit.NotThere},
+		{"lock:a|--token|0f8fad5b-d9c…0867728950e", "truncated", exit.NotThere},
+		{"lock:a|--token|0f8f...950e", "truncated", exit.NotThere},
+		{"lock:a|--token|0f8fad5b-d9cb", "truncated", exit.NotThere},
 		{"lock:a|--token|" + token[:16] + " " + token[16:], "line break", exit.NotThere},
 		{"lock:a|--token|" + token[:16] + "\r\n" + token[16:], "line break", exit.NotThere},
 		{"lock:a|--token| " + token + "\r", "", exit.OK},

@@ -30,27 +30,27 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"wach"}, []string{"did you mean watch?"}},
 		{[]string{"events"}, []string{"did you mean watch?"}},
 		{[]string{"watch", "--for", "10"}, []string{"--for 10 needs a unit"}},
-		{[]string{"watch", "--event", "taken,eaten"}, []string{"--event takes taken,", "node-down"}},
+		{[]string{"watch", "--event", "taken,eaten"}, []string{"--event must be one or more of taken,", "node-down"}},
 		{[]string{"watch", "-o", "json"}, []string{"-o must be text or jsonl"}},
 		{[]string{"export", "-o", "json"}, []string{"-o must be text"}},
 		{[]string{"export", "--listen", "9187"}, []string{"--listen needs an address and a port", "127.0.0.1:9187"}},
 		{[]string{"export", "--listen", "127.0.0.1:99999"}, []string{"--listen needs a port"}},
-		{[]string{"export", "--listen", ":9187"}, []string{"other machines can reach", "--allow-remote", "--web-auth"}},
-		{[]string{"export", "--listen", "0.0.0.0:9187"}, []string{"other machines can reach"}},
-		{[]string{"export", "--listen", "[::]:9187"}, []string{"other machines can reach"}},
-		{[]string{"export", "--listen", "192.0.2.1:9187"}, []string{"other machines can reach"}},
+		{[]string{"export", "--listen", ":9187"}, []string{"reachable from other machines", "--allow-remote", "--web-auth"}},
+		{[]string{"export", "--listen", "0.0.0.0:9187"}, []string{"reachable from other machines"}},
+		{[]string{"export", "--listen", "[::]:9187"}, []string{"reachable from other machines"}},
+		{[]string{"export", "--listen", "192.0.2.1:9187"}, []string{"reachable from other machines"}},
 		{[]string{"export", "--groups", "0"}, []string{"--groups must be an integer from 1 to 1000"}},
-		{[]string{"export", "--web-cert", "c.pem"}, []string{"--web-cert and --web-key go together"}},
-		{[]string{"export", "--web-cert", "/nowhere/c.pem", "--web-key", "k.pem"}, []string{"--web-cert cannot be read", "no such file"}},
-		{[]string{"export", "--web-auth", "/nowhere/auth"}, []string{"--web-auth cannot be read"}},
+		{[]string{"export", "--web-cert", "c.pem"}, []string{"--web-cert and --web-key must be used together"}},
+		{[]string{"export", "--web-cert", "/nowhere/c.pem", "--web-key", "k.pem"}, []string{"cannot read the --web-cert file", "no such file"}},
+		{[]string{"export", "--web-auth", "/nowhere/auth"}, []string{"--web-auth file cannot be read"}},
 		{[]string{"metrics"}, []string{"did you mean export?"}},
 		{[]string{"doctor", "--acl", "all"}, []string{"--acl must be look, release, lock, who or sentinel"}},
-		{[]string{"doctor", "--acl", "look", "--probe"}, []string{"leave out the rest"}},
+		{[]string{"doctor", "--acl", "look", "--probe"}, []string{"cannot be combined"}},
 		{[]string{"doctor", "-o", "wide"}, []string{"-o must be text or json"}},
-		{[]string{"ls", "--fail-on", "stuck,no-ttl"}, []string{"--fail-on takes no-expiry, stuck, split"}},
-		{[]string{"ls", "--fail-on", ""}, []string{"--fail-on takes"}},
+		{[]string{"ls", "--fail-on", "stuck,no-ttl"}, []string{"--fail-on must be one or more of no-expiry, stuck, split"}},
+		{[]string{"ls", "--fail-on", ""}, []string{"--fail-on must be one or more of"}},
 		{[]string{"release", "--owner", ""}, []string{"--owner is empty"}},
-		{[]string{"release", "--owner", "a"}, []string{"all of an owner, needs --yes"}},
+		{[]string{"release", "--owner", "a"}, []string{"all of a holder's locks, needs --yes"}},
 		{[]string{"release", "k", "--owner", "a"}, []string{"needs --yes", "--dry-run"}},
 		{[]string{"release", "k", "l", "--if-no-expiry"}, []string{"needs --yes", "--dry-run"}},
 		{[]string{"help", "frobnicate"}, []string{"unknown help topic"}},
@@ -67,7 +67,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"ls", "--timeout", "-1"}, []string{"--timeout needs a duration with a unit, for example 500ms"}},
 		{[]string{"ls", "--timeout", "12345678901"}, []string{"--timeout needs a duration with a unit, for example 500ms"}},
 		{[]string{"ls", "--timeout", "Inf"}, []string{"--timeout needs a duration with a unit, for example 500ms"}},
-		{[]string{"ls", "--timeout", "9999999h"}, []string{"--timeout takes at most 290 years"}},
+		{[]string{"ls", "--timeout", "9999999h"}, []string{"--timeout must be at most 290 years"}},
 		{[]string{"ls", "--scan-budget", "0"}, []string{"--scan-budget must be a percentage from 0.1% to 100%"}},
 		{[]string{"ls", "--scan-budget", "-5"}, []string{"--scan-budget must be a percentage from 0.1% to 100%"}},
 		{[]string{"ls", "--match", ""}, []string{"--match: a glob is empty"}},
@@ -100,8 +100,8 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"release", "k", "--yes"}, []string{"--yes alone"}},
 		{[]string{"release", "k", "--token", ""}, []string{"--token is empty"}},
 		{[]string{"release", "k", "--if-held-for", "10"}, []string{"--if-held-for 10 needs a unit"}},
-		{[]string{"release", "k", "l", "--token", "T"}, []string{"several keys, or all of an owner, needs --yes"}},
-		{[]string{"demo", "--node", "redis://h"}, []string{"nodes of its own"}},
+		{[]string{"release", "k", "l", "--token", "T"}, []string{"several keys, or all of a holder's locks, needs --yes"}},
+		{[]string{"demo", "--node", "redis://h"}, []string{"its own nodes"}},
 		{[]string{"demo", "--duration", "1s"}, []string{"--headless"}},
 		{[]string{"demo", "--nodes", "0"}, []string{"--nodes must be an integer from 1 to"}},
 		{[]string{"demo", "--kind", "x"}, []string{"--kind must be auto, embedded or redis-server"}},
@@ -110,7 +110,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"demo", "--scenario", "x"}, []string{"--scenario", "flash-sale"}},
 		{[]string{"demo", "--mode", "x"}, []string{"--mode", "redlock+fence"}},
 		{[]string{"demo", "--mode", "none,single"}, []string{"--headless"}},
-		{[]string{"demo", "--scenario", "philosophers", "--mode", "optimistic"}, []string{"philosophers has no mode optimistic"}},
+		{[]string{"demo", "--scenario", "philosophers", "--mode", "optimistic"}, []string{"philosophers does not support mode optimistic"}},
 		{[]string{"demo", "--faults", "/no/such/file"}, []string{"--faults", "no such file"}},
 		{[]string{"demo", "--faults", "1s explode n1"}, []string{"--faults", "line 1"}},
 		{[]string{"demo", "--headless", "-o", "keys"}, []string{"-o must be text or json"}},
@@ -137,7 +137,7 @@ func TestWrongUsage(t *testing.T) {
 // Who has named no node is told so when the default one does not answer, and
 // nobody else is.
 func TestNoNodeWasNamed(t *testing.T) {
-	const hint = "no node was named: give --node"
+	const hint = "no node was specified: use --node"
 	for _, c := range []struct {
 		args []string
 		want bool
@@ -217,11 +217,14 @@ func TestExamplesParse(t *testing.T) {
 		if c.Example == "" {
 			t.Errorf("%s has no examples", name)
 		}
-		for line := range strings.Lines(c.Example) {
+		for line := range strings.Lines(strings.ReplaceAll(c.Example, "\\\n", "")) {
 			t.Run(name+"/"+strings.TrimSpace(line), func(t *testing.T) {
 				line, _, _ := strings.Cut(strings.TrimSpace(line), " | ")
 				line, _, _ = strings.Cut(line, " > ")
 				words := shellSplit(t, line)
+				if words[0] == "mkdir" {
+					t.Skip("prepares the next example")
+				}
 				var env []string
 				for words[0] != "dlock" {
 					env, words = append(env, words[0]), words[1:]
@@ -359,7 +362,7 @@ func TestTopStartsTheLiveView(t *testing.T) {
 		{"read-only", []string{"--read-only"}, nil, true, "--read-only", false},
 		{"read-only variable", []string{"top"}, []string{"DLOCK_READ_ONLY=true"}, true, "DLOCK_READ_ONLY", false},
 		{"no record wanted", []string{"--audit", "none"}, nil, false, "", false},
-		{"no record possible", []string{"--audit", "/no/such/dir/x"}, nil, true, "the audit file cannot be written", false},
+		{"no record possible", []string{"--audit", "/no/such/dir/x"}, nil, true, "cannot write the audit log", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			started := 0

@@ -73,8 +73,8 @@ func TestViaFailsInTheCommandsWords(t *testing.T) {
 	for _, args := range [][]string{{"ls"}, {"acquire", "job"}} {
 		wantEnd(t, through(t, inward(b, "-oPubkeyAuthentication=no"), urls, args...), exit.NoNode, "Permission denied (publickey)")
 		wantEnd(t, through(t, inward(b, ""), urls, args...), exit.NoNode, "Connection refused")
-		wantEnd(t, through(t, "echo Welcome; cat", urls, args...), exit.NoNode, "via: what came back is not from Redis")
-		wantEnd(t, through(t, "sleep 600", urls, append(args, "--command-timeout=20ms")...), exit.NoNode, "via: the command brought no answer within 20ms")
+		wantEnd(t, through(t, "echo Welcome; cat", urls, args...), exit.NoNode, "via: the reply is not from Redis")
+		wantEnd(t, through(t, "sleep 600", urls, append(args, "--command-timeout=20ms")...), exit.NoNode, "via: the command timed out after 20ms")
 	}
 }
 
@@ -91,7 +91,7 @@ func TestViaAsksAtTheStartAndNotLater(t *testing.T) {
 		y.sees("Enter passphrase")
 		y.types("sesame\n")
 	}
-	y.sees("1 lock at present")
+	y.sees("1 lock found;")
 	s.do([]int{1}, "CLIENT", "KILL", "TYPE", "normal")
 	y.sees("ssh-add")
 	y.types("\x03") // which arrives only if the terminal is dlock's again
@@ -123,7 +123,7 @@ func TestHangingCommandsHoldUpNoOtherDeployment(t *testing.T) {
 	y := sitDown(t, through(t, "", nil, "watch", "--config", config, "--profile=bastion,token,asks", "--command-timeout=1h"))
 	y.sees("Enter passphrase")
 	y.types("sesame\n")
-	y.sees("1 lock at present")
+	y.sees("1 lock found;")
 	y.types("\x03")
 	y.code()
 }

@@ -36,7 +36,7 @@ func happenings() []inspect.Event {
 		{At: at(9), Kind: inspect.NodeFell, Node: "n2", Text: "connection refused"},
 		{At: at(10), Kind: inspect.NodeWentUp, Node: "n2", Text: "answers again"},
 		{At: at(11), Kind: inspect.Operator, Key: "lock:orders:42", Token: tokenA, Owner: "web-3:4711", Text: "force-release: released; deleted on 3 of 3 nodes"},
-		{At: at(12), Kind: inspect.Gap, Text: "no samples for 4s; what happened meanwhile was not seen"},
+		{At: at(12), Kind: inspect.Gap, Text: "no samples for 4s; events may have been missed"},
 	}
 }
 
@@ -130,7 +130,7 @@ func TestWatchSaysWhatWasPushedOut(t *testing.T) {
 	fake := watched(withEvents(picture(1, nil), 0), withEvents(picture(1, nil), 7, many...))
 	e := invocation{args: []string{"watch", "--for", "50ms", "--event", "released"}, fake: fake}.run(t)
 	wantCode(t, e, exit.Incomplete)
-	if !strings.Contains(e.out, "gap") || !strings.Contains(e.out, "7 events left out") || strings.Contains(e.out, "taken") {
+	if !strings.Contains(e.out, "gap") || !strings.Contains(e.out, "7 events dropped") || strings.Contains(e.out, "taken") {
 		t.Errorf("%s", e.out)
 	}
 }
@@ -144,7 +144,7 @@ func TestWatchEnds(t *testing.T) {
 	denied := picture(1, nil)
 	denied.Target.Nodes[0].State, denied.Target.Nodes[0].Error = inspect.NodeDenied, "NOAUTH Authentication required."
 	behind := picture(1, nil)
-	behind.Target.Nodes[0].Partial = "is a replica whose link to its master is down"
+	behind.Target.Nodes[0].Partial = "is a replica whose link to its primary is down"
 	for _, c := range []struct {
 		name  string
 		steps []inspect.Snapshot // the end comes after them
@@ -152,16 +152,16 @@ func TestWatchEnds(t *testing.T) {
 		words []string
 	}{
 		{"all well", []inspect.Snapshot{up, up}, exit.OK, nil},
-		{"nothing was seen", nil, exit.Incomplete, []string{"no node answered within --for"}},
+		{"nothing was seen", nil, exit.Incomplete, []string{"no node replied within --for"}},
 		{"no node at the start", []inspect.Snapshot{none}, exit.NoNode, []string{"no node reachable", "n1", "n3"}},
 		{"not asked yet, then up", []inspect.Snapshot{pending, up, up}, exit.OK, nil},
 		{"not asked yet, then none", []inspect.Snapshot{pending, none}, exit.NoNode, []string{"no node reachable: n1 (127.0.0.1:7001) connection refused"}},
-		{"never asked", []inspect.Snapshot{pending}, exit.Incomplete, []string{"no node answered within --for"}},
+		{"never asked", []inspect.Snapshot{pending}, exit.Incomplete, []string{"no node replied within --for"}},
 		{"not permitted", []inspect.Snapshot{denied}, exit.Refused, []string{"NOAUTH"}},
 		{"no node later on", []inspect.Snapshot{up, none, up}, exit.Incomplete, []string{"some events may be missing", "n3"}},
 		{"a node down at the end", []inspect.Snapshot{up, down}, exit.Incomplete, []string{"some events may be missing", "n2"}},
 		{"a node down all the time", []inspect.Snapshot{down, down}, exit.Incomplete, []string{"incomplete: n2"}},
-		{"a node that may lack locks", []inspect.Snapshot{behind, behind}, exit.Incomplete, []string{"incomplete: n1", "whose link to its master is down"}},
+		{"a node that may lack locks", []inspect.Snapshot{behind, behind}, exit.Incomplete, []string{"incomplete: n1", "whose link to its primary is down"}},
 		{"a node that lacks some later on", []inspect.Snapshot{picture(1, nil), behind}, exit.Incomplete, []string{"some events may be missing", "n1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -43,7 +43,7 @@ func TestWhoNamesClientsAndShowsNoValue(t *testing.T) {
 
 	asText := who("lock:report", "report")
 	wantCode(t, asText, exit.NotThere)
-	wantSentence(t, asText, "no client was heard using it: report", "lock:report exists")
+	wantSentence(t, asText, "no client was observed using it: report", "lock:report exists")
 	for _, want := range []string{"holder    from 127.0.0.1:", "(certain, user default", "renewed with the stored token", "waiters   from 127.0.0.1:", "one host, or a proxy"} {
 		if !strings.Contains(asText.out, want) {
 			t.Errorf("%q is missing from:\n%s", want, asText.out)
@@ -72,5 +72,5 @@ func TestWhoCanBeForbidden(t *testing.T) {
 	config := writeConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"redis://"+labtest.FreeAddr(t)+"\"]\nno_monitor = true\n")
 	e := invocation{args: []string{"who", "--config", config}}.run(t)
 	wantCode(t, e, exit.Refused)
-	wantSentence(t, e, "MONITOR is forbidden by no_monitor in "+config+":4")
+	wantSentence(t, e, "MONITOR is disabled by no_monitor in "+config+":4")
 }

@@ -78,14 +78,14 @@ func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)
 	liveOn(t, s, func(_ context.Context, c tui.Config, _ tui.Source) error {
-		if c.Sample != nil || c.NoSample != "MONITOR is forbidden by --no-monitor" {
+		if c.Sample != nil || c.NoSample != "MONITOR is disabled by --no-monitor" {
 			t.Errorf("with --no-monitor: %q", c.NoSample)
 		}
 		return nil
 	}, "--no-monitor")
 	s.do([]int{1}, "ACL", "SETUSER", "default", "-monitor")
 	liveOn(t, s, func(ctx context.Context, c tui.Config, _ tui.Source) error {
-		if err := c.Sample(ctx, nil); err == nil || !strings.Contains(err.Error(), "the user may not run MONITOR") {
+		if err := c.Sample(ctx, nil); err == nil || !strings.Contains(err.Error(), "the user is not allowed to run MONITOR") {
 			t.Errorf("without the permission: %v", err)
 		}
 		return nil

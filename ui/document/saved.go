@@ -110,7 +110,7 @@ func (s *Saved) check() error {
 	case len(s.Looks) == 0:
 		return cmp.Or(textfile.Rewritten(start[:n]), s.Why, errNoDocument)
 	case len(s.Looks) > 1 && s.Looks[""] != nil:
-		return errors.New("it has looks at one deployment and looks at several; keep each kind in a file of its own")
+		return errors.New("it mixes single-deployment and multi-deployment snapshots; keep them in separate files")
 	}
 	return nil
 }

@@ -18,11 +18,11 @@ import (
 const valueMost = 256 << 20
 
 var (
-	errNoDocument = errors.New("this is neither a recording nor what dlock ls -o json prints")
+	errNoDocument = errors.New("this is neither a recording nor the output of dlock ls -o json")
 	errCut        = errors.New("the file ends in the middle of a document")
-	errLines      = errors.New("it has single locks or events, as of -o jsonl or the audit log, and no whole look; save one with dlock ls -o json or --record")
-	errLock       = errors.New("a lock lacks its key, or has a state that dlock does not know")
-	errTime       = errors.New("a time is not like 2026-03-14T12:30:05Z")
+	errLines      = errors.New("it contains individual locks or events (as in -o jsonl or the audit log), not a full snapshot; save one with dlock ls -o json or --record")
+	errLock       = errors.New("a lock has no key or an unrecognized state")
+	errTime       = errors.New("a timestamp is not in the format 2026-03-14T12:30:05Z")
 )
 
 // walk goes through one document, whose members may have any order.
@@ -94,7 +94,7 @@ func (w *walk) document(take func(*jsonLock) error) error {
 	case !listed:
 		return errNoDocument
 	case w.schema != Schema || time.Time(w.single.At).IsZero():
-		return errors.New(`it lacks "schema" or "at", which dlock ls -o json prints before the locks`)
+		return errors.New(`it is missing "schema" or "at", which dlock ls -o json prints before the locks`)
 	}
 	return nil
 }
@@ -145,9 +145,9 @@ func (w *walk) explain(err error) error {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return errCut
 	case syntax:
-		err = errors.New("the text is no valid JSON")
+		err = errors.New("invalid JSON")
 	case mistyped:
-		err = fmt.Errorf("%s has another type than dlock wrote, such as 1.0 or \"1\" for 1", strings.TrimSuffix(w.member+"."+kind.Field, "."))
+		err = fmt.Errorf("%s has the wrong type, such as 1.0 or \"1\" instead of 1", strings.TrimSuffix(w.member+"."+kind.Field, "."))
 	case !errors.Is(err, errLock) && !errors.Is(err, errTime):
 		return err
 	}
@@ -156,7 +156,7 @@ func (w *walk) explain(err error) error {
 		if _, end := in.ReadSlice('\n'); end == nil {
 			line++
 		} else if !errors.Is(end, bufio.ErrBufferFull) {
-			return fmt.Errorf("at line %d or soon after, %w", line, err)
+			return fmt.Errorf("at or shortly after line %d: %w", line, err)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (a Answer) Verdict() text.Safe {
 	case Gone:
 		return "the holder is GONE"
 	}
-	return "not known whether the holder is alive"
+	return "the holder's status is unknown"
 }
 
 // Age is how old the answer is, in brackets.

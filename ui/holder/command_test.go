@@ -37,17 +37,17 @@ func TestAnswers(t *testing.T) {
 		{"echo; echo %o %h %p; echo more", web, Alive, "web-3 web-3 4711"},
 		{": %o", web, Gone, ""},
 		{"echo ' '; echo %o >&2", web, Gone, ""},
-		{"false %o", web, Unknown, "the command ended with code 1"},
-		{"echo %o; echo denied >&2; exit 255", web, Unknown, "denied (the command ended with code 255)"},
+		{"false %o", web, Unknown, "the command exited with code 1"},
+		{"echo %o; echo denied >&2; exit 255", web, Unknown, "denied (the command exited with code 255)"},
 		{"echo %o", inspect.Owner{Token: "alice"}, Alive, "alice"},
 		{"echo %o", inspect.Owner{Name: "7@web", Host: "web", PID: 7}, Alive, "web"},
 		{"echo %h", inspect.Owner{Name: "cron/batch-2:7", Host: "cron/batch-2", PID: 7}, Alive, "batch-2"},
 		{"echo %h", inspect.Owner{Name: "celery@web:7", Host: "celery@web", PID: 7}, Alive, "web"},
 		{"echo %o", pod, Alive, "web-24567"},
-		{": %h", pod, Unknown, "the command was not run, since nothing is known for %h"},
-		{": %p", inspect.Owner{Name: "web", Host: "web"}, Unknown, "the command was not run, since nothing is known for %p"},
-		{": %o", inspect.Owner{Token: "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"}, Unknown, "the command was not run, since nothing is known for %o"},
-		{": %o", inspect.Owner{Name: "unknown-host:7", Host: "unknown-host", PID: 7}, Unknown, "the command was not run, since nothing is known for %o"},
+		{": %h", pod, Unknown, "the command was not run, since the value for %h is unknown"},
+		{": %p", inspect.Owner{Name: "web", Host: "web"}, Unknown, "the command was not run, since the value for %p is unknown"},
+		{": %o", inspect.Owner{Token: "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"}, Unknown, "the command was not run, since the value for %o is unknown"},
+		{": %o", inspect.Owner{Name: "unknown-host:7", Host: "unknown-host", PID: 7}, Unknown, "the command was not run, since the value for %o is unknown"},
 	} {
 		if a := command(t, c.line).Ask(t.Context(), []Hold{{Owner: c.owner}}, time.Now)[0]; a.State != c.state || a.Said != c.said {
 			t.Errorf("%s about %q: %+v", c.line, c.owner.Called(), a)

@@ -94,7 +94,7 @@ const leastShare = 0.1
 func Share(to *float64, value float64) pflag.Value {
 	*to = value
 	show := func() string { return strconv.FormatFloat(*to*100, 'g', 4, 64) + "%" }
-	return &checked{kind: "share", show: show, set: func(s string) error {
+	return &checked{kind: "percent", show: show, set: func(s string) error {
 		number, marked := strings.CutSuffix(typed.Word(s), "%")
 		v, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 		switch {
@@ -129,7 +129,7 @@ func Words(to *[]string, known []string) pflag.Value {
 		for word := range strings.SplitSeq(strings.TrimSuffix(typed.Word(s), ","), ",") {
 			word = strings.ToLower(typed.Word(word))
 			if !slices.Contains(known, word) {
-				return errors.New("takes " + string(words.Either(known)) + ", separated by commas")
+				return errors.New("must be one or more of " + string(words.Either(known)) + ", separated by commas")
 			}
 			if !slices.Contains(*to, word) {
 				*to = append(*to, word)

@@ -50,11 +50,11 @@ func Command(line string, r shell.Runner, ttl time.Duration) *Source {
 		// The command outlasts a connection that gives up: the next one needs the answer.
 		out, err := r.Output(context.Background(), line)
 		if failed, ok := errors.AsType[*shell.Error](err); ok && failed.Said != "" {
-			return "", errors.New("the command " + failed.What + "; run it by hand to see its message, which may hold a secret")
+			return "", errors.New("the command " + failed.What + "; run it manually to see its output, which may contain a secret")
 		}
 		password, _, _ := strings.Cut(out, "\n")
 		if password = strings.TrimSuffix(password, "\r"); err == nil && password == "" {
-			err = errors.New("the command printed no password in its first line")
+			err = errors.New("the command printed no password on its first line")
 		}
 		return password, err
 	}}

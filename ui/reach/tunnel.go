@@ -43,7 +43,7 @@ func (t *Tunnel) Line(addr string) (string, error) {
 	host, port, err := net.SplitHostPort(addr)
 	// With @ a server could choose the user of ssh.
 	if err != nil || strings.Contains(host, "@") || strings.Trim(port, "0123456789") != "" {
-		return "", errors.New("the command reaches a host and a port, and this address is none")
+		return "", errors.New("the command needs a host and port, which this address does not have")
 	}
 	return t.command.Expand(map[byte]string{'h': host, 'p': port})
 }

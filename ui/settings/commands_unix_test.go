@@ -69,16 +69,16 @@ func TestWrongCommandsAreTold(t *testing.T) {
 		mode      os.FileMode
 		want      string
 	}{
-		{"redis://A", `password_command = "echo s3cr3t; echo s3cr3t >&2; exit 4"`, 0o600, ":3 returned no password: the command ended with code 4; run it by hand"},
+		{"redis://A", `password_command = "echo s3cr3t; echo s3cr3t >&2; exit 4"`, 0o600, ":3 returned no password: the command exited with code 4; run it manually"},
 		{"redis://A", `password_command = "true"`, 0o600, "printed no password"},
 		{"redis://:own@A", `password_command = "false"`, 0o600, "<nil>"},
 		{"redis://A", "password_command = 'true'\npassword_env = 'X'", 0o600, "not both"},
 		{"redis://A", `password_command = "true"`, 0o666, "world-writable"},
 		{"redis://A", `via = "true"`, 0o666, "world-writable"},
-		{"redis://A", `via = "true %r"`, 0o600, "none of %h, %p"},
+		{"redis://A", `via = "true %r"`, 0o600, "other than %h, %p"},
 		{"redis+cluster://A", `via = "true"`, 0o600, "same for different servers"},
 		{"redis://a:1,redis://b:1", `via = "true %p"`, 0o600, "same for different servers"},
-		{"unix:///a.sock", `via = "true"`, 0o600, "a host and a port"},
+		{"unix:///a.sock", `via = "true"`, 0o600, "a host and port"},
 	} {
 		file := writeFile(t, fmt.Sprintf("[profile.p]\nnodes = [%q]\n%s\n", c.url, c.keys))
 		if err := os.Chmod(file, c.mode); err != nil {

@@ -41,8 +41,8 @@ const (
 	// parting is how long a command has to end by itself, and to have its last words read.
 	parting = time.Second
 
-	cannotAsk = "wants to ask on the terminal, which it can only while dlock starts in the foreground; " +
-		"log in elsewhere (ssh-add, ControlMaster), or start dlock again"
+	cannotAsk = "needs to prompt on the terminal, which is possible only while dlock is starting in the foreground; " +
+		"authenticate separately (ssh-add, ControlMaster), or restart dlock"
 )
 
 // Output runs a command without input and returns what it printed, if its exit code is 0.
@@ -121,7 +121,7 @@ func (r Runner) attend(ctx context.Context, j job, g *group, l *loan) error {
 		case <-l.recalled:
 			return &Error{What: "was interrupted"}
 		case <-limit.C:
-			return &Error{What: "brought no answer within " + allowed.String()}
+			return &Error{What: "timed out after " + allowed.String()}
 		case <-j.answered:
 			limit.Stop()
 			l.end()
@@ -140,7 +140,7 @@ func (r Runner) attend(ctx context.Context, j job, g *group, l *loan) error {
 			limit.Reset(allowed)
 		case <-g.exited:
 			if g.code != 0 {
-				return &Error{What: fmt.Sprintf("ended with code %d", g.code)}
+				return &Error{What: fmt.Sprintf("exited with code %d", g.code)}
 			}
 			return nil
 		}

@@ -52,10 +52,10 @@ func TestFailuresAreTold(t *testing.T) {
 		limit time.Duration
 		want  string
 	}{
-		{`printf 'a\nb\n\nc\r\nDenied.\n' >&2; exit 3`, time.Minute, "b; c; Denied (the command ended with code 3)"},
-		{"echo no http://u:p@h >&2; false", time.Minute, "no http://[hidden]@h (the command ended with code 1)"},
+		{`printf 'a\nb\n\nc\r\nDenied.\n' >&2; exit 3`, time.Minute, "b; c; Denied (the command exited with code 3)"},
+		{"echo no http://u:p@h >&2; false", time.Minute, "no http://[hidden]@h (the command exited with code 1)"},
 		{"head -c 70000 /dev/zero", time.Minute, "the command printed more than 64 KiB"},
-		{"sleep 600", time.Millisecond, "the command brought no answer within 1ms"},
+		{"sleep 600", time.Millisecond, "the command timed out after 1ms"},
 	} {
 		if _, err := (Runner{Limit: c.limit}).Output(t.Context(), c.line); err == nil || err.Error() != c.want {
 			t.Errorf("%s: %v", c.line, err)

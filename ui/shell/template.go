@@ -19,7 +19,7 @@ func Parse(line, letters string) (Template, error) {
 	for _, p := range place.FindAllString(line, -1) {
 		if len(p) != 2 || !strings.Contains(letters+"%", p[1:]) {
 			known := "%" + strings.Join(strings.Split(letters, ""), ", %")
-			return Template{}, fmt.Errorf("the command has a %% that is none of %s; write %%%% for a percent sign", known)
+			return Template{}, fmt.Errorf("the command has a %% placeholder other than %s; write %%%% for a percent sign", known)
 		}
 	}
 	return Template{line}, nil
@@ -39,9 +39,9 @@ func (t Template) Expand(words map[byte]string) (string, error) {
 		case p == "%%":
 			return "%"
 		case word == "":
-			err = fmt.Errorf("the command was not run, since nothing is known for %s", p)
+			err = fmt.Errorf("the command was not run, since the value for %s is unknown", p)
 		case !plain.MatchString(word):
-			err = fmt.Errorf("the command was not run, since the word for %s could be taken for an option or for shell code", p)
+			err = fmt.Errorf("the command was not run, since the value for %s could be interpreted as an option or as shell code", p)
 		}
 		return word
 	})

@@ -28,9 +28,9 @@ func Hidden(name string) string {
 		}
 		switch {
 		case blank(r) && before < 0:
-			return called(r) + " at its beginning"
+			return called(r) + " at the start"
 		case blank(r) && after < 0:
-			return called(r) + " at its end"
+			return called(r) + " at the end"
 		case unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp), invisible(r) && !belongs(before, r, after):
 			return called(r)
 		}

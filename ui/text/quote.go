@@ -70,14 +70,14 @@ func Unquote(arg string) (string, error) {
 	for i := 1; i < len(in); {
 		switch in[i] {
 		case '"':
-			return "", fmt.Errorf(`the quoted argument has a quote inside, at byte %d: write it as \"`, i)
+			return "", fmt.Errorf(`the quoted argument has an unescaped quote at byte %d: write it as \"`, i)
 		case '\\':
 			var (
 				n   int
 				err error
 			)
 			if out, n, err = appendDecoded(out, in[i:]); err != nil {
-				return "", fmt.Errorf("the quoted argument is wrong at byte %d: %w", i, err)
+				return "", fmt.Errorf("the quoted argument is invalid at byte %d: %w", i, err)
 			}
 			i += n
 		default:
@@ -92,7 +92,7 @@ func Unquote(arg string) (string, error) {
 // of s it took.
 func appendDecoded(out []byte, s string) ([]byte, int, error) {
 	if len(s) < 2 {
-		return out, 0, errors.New(`it ends within an escape; write a backslash as \\`)
+		return out, 0, errors.New(`incomplete escape sequence; write a backslash as \\`)
 	}
 	digits := 0
 	switch s[1] {
@@ -115,7 +115,7 @@ func appendDecoded(out []byte, s string) ([]byte, int, error) {
 	case 'U':
 		digits = 8
 	default:
-		return out, 0, errors.New(`there is no such escape; write a backslash as \\`)
+		return out, 0, errors.New(`unknown escape sequence; write a backslash as \\`)
 	}
 	value, err := strconv.ParseUint(s[2:min(len(s), 2+digits)], 16, 32)
 	switch {
@@ -124,7 +124,7 @@ func appendDecoded(out []byte, s string) ([]byte, int, error) {
 	case digits == 2:
 		return append(out, byte(value)), 4, nil
 	case value > utf8.MaxRune || !utf8.ValidRune(rune(value)):
-		return out, 0, fmt.Errorf(`\%c does not name a character; write single bytes as \xHH`, s[1])
+		return out, 0, fmt.Errorf(`\%c is not a valid character; write single bytes as \xHH`, s[1])
 	default:
 		return utf8.AppendRune(out, rune(value)), 2 + digits, nil
 	}

@@ -54,15 +54,15 @@ func TestUnquoteTable(t *testing.T) {
 
 func TestUnquoteErrors(t *testing.T) {
 	for in, want := range map[string]string{
-		`"a"b"`:           "has a quote inside, at byte 2",
-		`"abc\"`:          "at byte 4: it ends within an escape",
-		`"\q"`:            "there is no such escape",
+		`"a"b"`:           "has an unescaped quote at byte 2",
+		`"abc\"`:          "at byte 4: incomplete escape sequence",
+		`"\q"`:            "unknown escape sequence",
 		`"a\x1"`:          `at byte 2: \x needs 2 hexadecimal digits`,
 		`"\xg0"`:          `\x needs 2 hexadecimal digits`,
 		`"\u20"`:          `\u needs 4 hexadecimal digits`,
-		`"\ud800"`:        `\u does not name a character`,
-		`"\U00110000"`:    `\U does not name a character`,
-		`"\Uffffffff"`:    `\U does not name a character`,
+		`"\ud800"`:        `\u is not a valid character`,
+		`"\U00110000"`:    `\U is not a valid character`,
+		`"\Uffffffff"`:    `\U is not a valid character`,
 		`"s3cret-token\q`: "",
 	} {
 		_, err := Unquote(in)

@@ -45,13 +45,13 @@ func (a *App) changeInterval(longer bool) cmd {
 	now := a.live.Interval
 	next := neighbour(intervals, now, longer)
 	if next == now {
-		return a.tell("polls every " + words.Interval(now) + " already, the limit")
+		return a.tell("refreshing every " + words.Interval(now) + " (limit reached)")
 	}
 	return a.looksEvery(next)
 }
 
 func (a *App) looksEvery(d time.Duration) cmd {
-	a.tell("polls every " + words.Interval(d))
+	a.tell("refreshing every " + words.Interval(d))
 	return batch(fn.Map(a.onView(), func(o *App) cmd {
 		o.live.Interval, o.shown.Interval = d, d
 		return o.backend.setInterval(d)
@@ -59,7 +59,7 @@ func (a *App) looksEvery(d time.Duration) cmd {
 }
 
 func (a *App) readAgain() cmd {
-	a.tell("reading again" + fn.OnlyIf(a.paused, "; the screen is frozen until Z is pressed"))
+	a.tell("refreshing" + fn.OnlyIf(a.paused, "; the screen is frozen, press Z to resume"))
 	return batch(fn.Map(a.onView(), func(o *App) cmd { return o.backend.refresh() })...)
 }
 
@@ -115,7 +115,7 @@ func (a *App) toTrouble(d int) cmd {
 			return nil
 		}
 	}
-	return a.tell(fn.If[text.Safe](d > 0, "no problems below; N goes up", "no problems above; n goes down"))
+	return a.tell(fn.If[text.Safe](d > 0, "no problems below; press N to search up", "no problems above; press n to search down"))
 }
 
 func (a *App) toggleFollow() {
@@ -152,5 +152,5 @@ func (a *App) toggleMouse() cmd {
 func (a *App) toggleRenewals() cmd {
 	a.events.Renewals = !a.events.Renewals
 	a.events.SetData(&a.shown)
-	return a.tell(fn.If[text.Safe](a.events.Renewals, "renewals are shown; R hides them", "renewals are hidden; R shows them"))
+	return a.tell(fn.If[text.Safe](a.events.Renewals, "showing renewals; press R to hide", "hiding renewals; press R to show"))
 }

@@ -196,7 +196,7 @@ func (a *App) update(msg tea.Msg) cmd {
 			a.tell(msg.said)
 		}
 	case watchEndedMsg:
-		a.broken = "watching has stopped"
+		a.broken = "monitoring has stopped"
 		if msg.err != nil {
 			a.broken = words.Prose(msg.err.Error())
 		}
@@ -241,7 +241,7 @@ func (a *App) update(msg tea.Msg) cmd {
 		if msg.err != nil {
 			a.complain(words.Prose(msg.err.Error()))
 		} else {
-			a.complain("was stopped for " + words.Interval(max(gap.Round(time.Second), time.Second)) + "; what happened meanwhile was not seen")
+			a.complain("suspended for " + words.Interval(max(gap.Round(time.Second), time.Second)) + "; events in that time were not observed")
 		}
 		return tea.Batch(tea.ClearScreen, a.backend.refresh(), a.perform(a.dialog.OnTick(a.now)))
 	}
@@ -517,7 +517,7 @@ func (a *App) messageLine(sc *screen.Context) string {
 	case a.view&(viewTour|viewSlowMotion) != 0:
 		return sc.MessageLine(sc.Dim, "") // the nodes may have changed since the moment in the picture
 	case a.conf.Tour != nil && a.help == nil:
-		return sc.MessageLine(sc.Dim, "these are the tour's nodes as they are now; press 4 for the tour")
+		return sc.MessageLine(sc.Dim, "live view of the tour's nodes; press 4 to return to the tour")
 	case a.view&(viewNodes|viewDemo) != 0 && a.help == nil, a.view == viewLocks && a.help == nil && len(a.locks.Rows) == 0 && sc.MayMissLocks():
 		return sc.MessageLine(sc.Dim, "") // the view itself says how the quorum stands
 	case !a.showsPanel() && words.QuorumLost(sc.Target()):
@@ -531,7 +531,7 @@ func (a *App) messageLine(sc *screen.Context) string {
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil && demoview.WhyNotInspected(a.demo.Latest.Mode) != "":
 		return sc.MessageLine(sc.Dim, demoview.WhyNotInspected(a.demo.Latest.Mode))
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil:
-		return sc.MessageLine(sc.Dim, "this is the demo's Redis: 4 leads back to the demo, F adds a fault")
+		return sc.MessageLine(sc.Dim, "inspecting the demo's Redis; press 4 to return, F to add a fault")
 	}
 	return sc.MessageLine(sc.Dim, restingMessage(a.view))
 }
@@ -545,7 +545,7 @@ func (a *App) showsPanel() bool {
 func restingMessage(v view) text.Safe {
 	switch v {
 	case viewEvents:
-		return "events come from polling: a lock acquired and released between two polls is not seen"
+		return "events are polled: locks acquired and released between two polls are missed"
 	case viewDetail:
 		return "details stay on this lock even if its row moves"
 	}

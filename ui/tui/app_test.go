@@ -93,9 +93,9 @@ func TestReadOnlyNeverExecutes(t *testing.T) {
 	})
 	s := loaded(t, 120, 36, Config{ReadOnly: "--read-only"})
 	s.press("X")
-	s.mustShow("releasing is off: --read-only", "READ-ONLY")
+	s.mustShow("release is disabled: --read-only", "READ-ONLY")
 	s.press("?")
-	s.mustShow("not now: releasing is")
+	s.mustShow("disabled: release is")
 }
 
 func TestReleaseFromTheScreen(t *testing.T) {
@@ -115,8 +115,8 @@ func TestReleaseFromTheScreen(t *testing.T) {
 	if len(audited) != 1 {
 		t.Fatalf("%d audit lines", len(audited))
 	}
-	s.mustShow("deleted", "was already gone", "not reached: no answer in time; its copy ends in at most", "came back", `refused: NOPERM \x1b[2J`,
-		"FREE: a client can take it now", "NOT RECORDED: boom")
+	s.mustShow("deleted", "already gone", "not reached: no answer in time; its copy expires in at most", "re-created by its holder", `refused: NOPERM \x1b[2J`,
+		"FREE: a client can acquire it now", "NOT RECORDED: boom")
 	s.press("enter")
 	if s.app.asking() {
 		t.Fatal("the dialog is still open")
@@ -126,7 +126,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 func TestDryRunFromTheScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Operator: "ana", Audit: func(inspect.Result) error { t.Error("a dry run is audited"); return nil }})
 	s.press("j", "j", "X", "ctrl+d")
-	s.mustShow("Nothing was sent", "n1   → would be sent the command", "n3   ○ would be left alone: no answer in time")
+	s.mustShow("Nothing was sent", "n1   → would receive the command", "n3   ○ would be skipped: no answer in time")
 	if s.source.dryRuns != 1 || len(s.source.executed) != 0 {
 		t.Fatalf("%d dry runs, %d releases", s.source.dryRuns, len(s.source.executed))
 	}
@@ -220,7 +220,7 @@ func TestPauseFreezesTheScreen(t *testing.T) {
 	if got := body(); got != before {
 		t.Fatalf("the screen moved:\n%s", got)
 	}
-	s.mustShow("PAUSED", "12 changes waiting")
+	s.mustShow("PAUSED", "12 changes pending")
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} { // the way back is on every screen
 		s.resize(size[0], size[1])
 		s.mustShow("Z go on")
@@ -250,15 +250,15 @@ func TestStaleDataIsMarked(t *testing.T) {
 
 func TestTheAgeOfWhatIsOffScreenIsShown(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
-	s.mustNotShow("off screen")
+	s.mustNotShow("other rows")
 	snap := incident()
 	snap.Scan.Oldest = s.now.Add(-7 * time.Second)
 	s.load(snap)
-	s.mustShow("LIVE", "off screen up to 7s")
+	s.mustShow("LIVE", "other rows up to 7s")
 }
 
 func TestLostQuorumIsSaidInEveryView(t *testing.T) {
-	const says = "NO QUORUM: 2 of 5 nodes answer, 3 needed"
+	const says = "NO QUORUM: 2 of 5 nodes up, 3 needed"
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
 		s := newScreen(t, size[0], size[1], plain, Config{Lab: &fakeLab{status: demoKilled(3)}})
 		snap := incident()
@@ -293,15 +293,15 @@ func TestFilterAndEscape(t *testing.T) {
 	if s.quit || s.app.asking() || s.app.view != viewLocks {
 		t.Fatal("letters typed into the filter did something else")
 	}
-	s.mustShow("No lock matches filter")
+	s.mustShow("No locks match the filter")
 }
 
 func TestARemarkGoesWithItsView(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("esc")
-	s.mustShow("nothing to go back from")
+	s.mustShow("already at the top level")
 	s.press("2")
-	s.mustNotShow("nothing to go back from")
+	s.mustNotShow("already at the top level")
 }
 
 func FuzzFilter(f *testing.F) {
@@ -343,7 +343,7 @@ func TestSorting(t *testing.T) {
 func TestDetailFollowsItsLock(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("j", "j", "enter")
-	s.mustShow("Lock lock:search:reindex", "OWNER")
+	s.mustShow("Lock lock:search:reindex", "HOLDER ")
 	snap := incident()
 	slices.Reverse(snap.Locks)
 	s.load(snap)
@@ -353,7 +353,7 @@ func TestDetailFollowsItsLock(t *testing.T) {
 	s.load(snap)
 	s.mustShow("Lock lock:search:reindex", "EXPIRED", "no longer on any node; last seen 10s ago")
 	s.press("X")
-	s.mustShow("this lock is gone already")
+	s.mustShow("this lock no longer exists")
 	s.press("esc")
 	s.mustShow("locks in lock:*")
 }

@@ -68,7 +68,7 @@ func TestHelpListsTheFilterTerms(t *testing.T) {
 		for _, field := range filter.Fields {
 			s.mustShow(fn.If(field == "lib", "library", field) + ":")
 		}
-		s.app.setFilter("regular")
+		s.app.setFilter("regex")
 		s.mustShow("orders|cart")
 		s.mustNotShow("^orders")
 	}
@@ -84,7 +84,7 @@ func TestAgeOfANodeIsTheSameInEveryView(t *testing.T) {
 	s := newScreen(t, 160, 36, plain, Config{})
 	s.load(snap)
 	s.pressNow("2")
-	s.mustShow("n4 ✗ DOWN 14s", "n4 has not answered for 14s", "n5 ✗ DOWN ≥33s", "n5 has not answered for ≥33s")
+	s.mustShow("n4 ✗ DOWN 14s", "n4 unreachable for 14s", "n5 ✗ DOWN ≥33s", "n5 unreachable for ≥33s")
 	for node, age := range map[string]string{"n1": "≥2h00m", "n2": "21s", "n4": "14s", "n5": "≥33s"} {
 		if row := s.lineWith(node + "   redis"); !slices.Contains(strings.Fields(row), age) {
 			t.Errorf("want %s in %q", age, row)

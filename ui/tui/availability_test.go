@@ -71,7 +71,7 @@ func TestAnUnreadableNodeIsNoOutage(t *testing.T) {
 			for _, view := range []string{"1", "2"} {
 				s.press(view)
 				s.mustShow("dlock cannot read this node", cause, remedy)
-				s.mustNotShow("no lock can", "NO ANSWER", "0/1 nodes up", " DOWN")
+				s.mustNotShow("no lock can", "UNREACHABLE", "0/1 nodes up", " DOWN")
 			}
 		}
 	}
@@ -99,8 +99,8 @@ func TestAFullServerHasABanner(t *testing.T) {
 	for _, s := range []*testScreen{narrow, wide} {
 		for _, view := range []string{"1", "3"} {
 			s.press(view)
-			s.mustShow("no new lock can be taken: maxmemory reached on n1")
-			s.mustNotShow("none in trouble", "NO TROUBLE")
+			s.mustShow("no new lock can be acquired: maxmemory reached on n1")
+			s.mustNotShow("no problems", "NO PROBLEMS")
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestMarksAndBulkReleaseFromTheScreen(t *testing.T) {
 	s.mustShow("Force-release 6 marked locks")
 	s.press(strings.Split("release 6", "")...)
 	s.press("tab", "enter")
-	s.mustShow("6 not released. They stay marked; X goes on.")
+	s.mustShow("6 not released. They stay marked; press X to retry.")
 	s.press("esc")
 	s.mustShow("6 MARKED")
 
@@ -58,9 +58,9 @@ func TestMarksAndBulkReleaseFromTheScreen(t *testing.T) {
 	s.mustShow("Force-release 6 marked locks")
 	s.press(strings.Split("release 6", "")...)
 	s.press("tab", "enter")
-	s.mustShow("0 released, 6 reacquired meanwhile.")
+	s.mustShow("0 released, 6 reacquired.")
 	s.press("esc")
-	s.mustNotShow("X goes on", "MARKED")
+	s.mustNotShow("press X to retry", "MARKED")
 }
 
 func TestMarkIsAboutOneHold(t *testing.T) {
@@ -74,7 +74,7 @@ func TestMarkIsAboutOneHold(t *testing.T) {
 	s.source.snap = snap
 	s.load(snap)
 	s.press("X")
-	s.mustShow("left alone: the owner changed", "release 1")
+	s.mustShow("skipped: the holder changed", "release 1")
 	s.press("esc")
 	snap.Locks = refs(locks[1:]...)
 	s.load(snap)
@@ -94,16 +94,16 @@ func TestBulkOfOneOwner(t *testing.T) {
 	s.source.snap = snap
 	s.load(snap)
 	s.typeLine("release owner")
-	s.mustShow("Force-release 3 locks of worker-7f9c:4411")
-	s.mustShow("This takes 3 locks")
-	s.mustNotShow("left alone")
+	s.mustShow("Force-release 3 locks held by worker-7f9c:4411")
+	s.mustShow("This releases 3 locks")
+	s.mustNotShow("skipped")
 	s.press("esc", "7", "X")
-	s.mustShow("Force-release 3 locks of worker-7f9c:4411, found so far")
+	s.mustShow("Force-release 3 locks held by worker-7f9c:4411 (found so far)")
 	s.press("esc")
 	snap.Scan.Passes = 1
 	s.load(snap)
 	s.press("X")
-	s.mustShow("Force-release 3 locks of worker-7f9c:4411 ─")
+	s.mustShow("Force-release 3 locks held by worker-7f9c:4411 ─")
 }
 
 // A release of an owner's locks is about what the screen shows as the owner's:
@@ -126,7 +126,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 				s.press(k)
 			}
 		}
-		s.mustShow("left alone: the owner changed", "This takes 2 locks", "release 2")
+		s.mustShow("skipped: the holder changed", "This releases 2 locks", "release 2")
 	}
 
 	s := newScreen(t, 120, 36, plain, Config{})
@@ -135,7 +135,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 	s.source.snap = snap
 	s.load(snap)
 	s.press("7", "G", "X")
-	s.mustShow("Force-release 1 lock of api-2:88", "left alone: the owner changed")
+	s.mustShow("Force-release 1 lock held by api-2:88", "skipped: the holder changed")
 }
 
 // Of a lock that several hold together it is asked whose part is meant, and a
@@ -160,13 +160,13 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 		return s
 	}
 	s := open("X")
-	s.mustShow("Whose part is to be released?", "reader-00", "This is 1 of 60")
+	s.mustShow("Select the holder to release.", "reader-00", "(1 of 60)")
 	for range 40 {
 		s.press("down")
 	}
-	s.mustShow("> O  reader-40", "This is 41 of 60")
+	s.mustShow("> O  reader-40", "(41 of 60)")
 	s.press("enter")
-	s.mustShow("from one of its holders", "Only this one of 60 holders is released")
+	s.mustShow("one of the lock's holders", "Only 1 of 60 holders is released")
 	s.now = s.now.Add(3 * time.Second) // the dialog reads the lock again
 	s.tick()
 	s.mustNotShow("CANCELLED", "WAITING:")
@@ -174,12 +174,12 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 	s.source.result = inspect.Result{Outcome: inspect.OutReleased}
 	s.press(strings.Split(s.confirmationWord(), "")...)
 	s.press("tab", "enter")
-	s.mustShow("The others hold it still: reader-00")
+	s.mustShow("Other holders remain: reader-00")
 	s.mustNotShow("NOT FREE")
 	s.mustHaveReleased("token-40")
 
 	s = open("7", "j", "j", "X")
-	s.mustShow("Force-release 1 lock of reader-02", "release 1")
+	s.mustShow("Force-release 1 lock held by reader-02", "release 1")
 	// Going on after a failure is about the same holder's part.
 	s.source.result = inspect.Result{Outcome: inspect.OutNotReached}
 	s.press(strings.Split("release 1", "")...)
@@ -188,14 +188,14 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 	s.press("tab", "enter")
 	s.mustHaveReleased("token-02", "token-02")
 	s = open("m", "X")
-	s.mustShow("left alone: several owners claim it")
+	s.mustShow("skipped: multiple holders")
 }
 
 func TestBulkTakesNoMoreThanCanBeRead(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(lots(1001))
 	s.press("M", "X")
-	s.mustShow("at most 1000 locks are released at a time")
+	s.mustShow("at most 1000 locks can be reviewed and released")
 	if s.app.asking() {
 		t.Fatal("the dialog opens")
 	}

@@ -174,7 +174,7 @@ func (w *backend) copied(s string, what text.Safe) tea.Msg {
 	if _, err := osc52.New(s).WriteTo(w.out); err != nil {
 		return failed("could not copy", err)
 	}
-	return noticed("copied " + what + ", where the terminal lets programs set its clipboard")
+	return noticed("copied " + what + " (if the terminal allows clipboard access)")
 }
 
 // copyJSON hands a snapshot to the clipboard as JSON.
@@ -227,7 +227,7 @@ func (w *backend) tellLab(x demoview.Action) cmd {
 		var what, done text.Safe
 		switch {
 		case x.Heal:
-			err, what, done = w.lab.HealAll(ctx), "heal all", "all faults are healed"
+			err, what, done = w.lab.HealAll(ctx), "heal all", "all faults healed"
 		case x.Mode != "":
 			err, what = w.lab.SetMode(ctx, x.Mode), words.Prose(string(x.Mode))
 			m, _ := x.Mode.Info()

@@ -186,9 +186,9 @@ func (a *App) runLine(line string) cmd {
 	case c != nil:
 		return c.run(a, arg)
 	case b == nil || b.label == "":
-		return a.complain("there is no command " + text.CleanMax(name, 40) + "; tab lists them")
+		return a.complain("unknown command " + text.CleanMax(name, 40) + "; press tab for a list")
 	case !slices.Contains(a.typedActions(), name):
-		return a.complain(words.Prose(name) + " does not work here")
+		return a.complain(words.Prose(name) + " is not available here")
 	case arg != "":
 		return a.complain(words.Prose(name) + " takes no arguments")
 	default:
@@ -210,7 +210,7 @@ func (a *App) sortBy(arg string) cmd {
 	word, rest, _ := strings.Cut(arg, " ")
 	i := slices.Index(lockview.OrderWords, word)
 	if i < 0 || rest != "" && rest != "reverse" {
-		return a.complain("sort by " + words.Join(", ", screen.CleanAll(lockview.OrderWords)...) + "; reverse may follow")
+		return a.complain("sort by " + words.Join(", ", screen.CleanAll(lockview.OrderWords)...) + "; optionally add reverse")
 	}
 	a.goTo(viewLocks)
 	return a.sortLocks(lockview.Order(i), rest == "reverse")
@@ -220,7 +220,7 @@ func (a *App) sortBy(arg string) cmd {
 func (a *App) openByName(arg string) cmd {
 	name, err := text.Unquote(arg)
 	if err != nil || name == "" {
-		return a.complain("lock NAME: a name, in double quotes if it is not plain")
+		return a.complain("usage: lock NAME (double-quote names with special characters)")
 	}
 	for _, o := range slices.Compact(append([]*App{a}, a.onView()...)) {
 		if l := fn.Find(o.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == name || l.Resource == name }); l != nil {
@@ -228,16 +228,16 @@ func (a *App) openByName(arg string) cmd {
 			return nil
 		}
 	}
-	return a.complain("no lock is called " + screen.Live.Key(name))
+	return a.complain("no lock named " + screen.Live.Key(name))
 }
 
 func (a *App) setIntervalBy(arg string) cmd {
 	d, err := typed.Duration(arg)
 	if a.recorded() {
-		return a.complain("a recording has no interval; speed sets how fast it plays")
+		return a.complain("a recording has no interval; use :speed to set the playback speed")
 	}
 	if err != nil || d < intervals[0] || d > time.Hour {
-		return a.complain("interval: a time such as 2s, at least " + words.Interval(intervals[0]))
+		return a.complain("interval must be a duration such as 2s, at least " + words.Interval(intervals[0]))
 	}
 	return a.looksEvery(d)
 }
@@ -246,7 +246,7 @@ func (a *App) setTheme(arg string) cmd { return a.dressIn(arg, a.styles.ASCII) }
 
 func (a *App) setASCII(arg string) cmd {
 	if arg != "on" && arg != "off" {
-		return a.complain("ascii on or off")
+		return a.complain("usage: ascii on|off")
 	}
 	return a.dressIn(a.conf.Theme, arg == "on")
 }
@@ -264,10 +264,10 @@ func (a *App) dressIn(theme string, ascii bool) cmd {
 func (a *App) copyBy(arg string) cmd {
 	b := a.keys.named(map[string]string{"": "copy", "name": "copy", "cli": "copy-redis-cli", "json": "copy-json"}[arg])
 	if b == nil {
-		return a.complain("copy name, cli or json")
+		return a.complain("usage: copy [name|cli|json]")
 	}
 	if !b.worksIn(a.view) {
-		return a.complain("there is nothing of that kind to copy in this view")
+		return a.complain("cannot copy that in this view")
 	}
 	return b.press(a)
 }
@@ -278,7 +278,7 @@ func (a *App) jumpTo(arg string) cmd {
 	}
 	at, ok := a.position.ParseMoment(arg)
 	if !ok {
-		return a.complain("jump to a time such as 12:04:31, +30s or -2m, to start or end")
+		return a.complain("jump to a time (12:04:31), an offset (+30s, -2m), start or end")
 	}
 	return a.backend.steer(func(r Recording) text.Safe { r.JumpTo(at); return screen.OutsideRecording(r.Position(), at) })
 }
@@ -289,9 +289,9 @@ func (a *App) setSpeed(arg string) cmd {
 	}
 	f, err := strconv.ParseFloat(strings.TrimPrefix(arg, "x"), 64)
 	if err != nil || !(f >= speeds[0] && f <= speeds[len(speeds)-1]) {
-		return a.complain("speed: from " + screen.SpeedText(speeds[0]) + " to " + screen.SpeedText(speeds[len(speeds)-1]))
+		return a.complain("speed must be from " + screen.SpeedText(speeds[0]) + " to " + screen.SpeedText(speeds[len(speeds)-1]))
 	}
-	return a.backend.steer(func(r Recording) text.Safe { r.Speed(f); return "plays at " + screen.SpeedText(f) })
+	return a.backend.steer(func(r Recording) text.Safe { r.Speed(f); return "playback speed " + screen.SpeedText(f) })
 }
 
-const notRecording text.Safe = "this is live: only a recording can be played"
+const notRecording text.Safe = "only available when replaying a recording"

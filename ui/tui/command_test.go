@@ -29,12 +29,12 @@ func (s *testScreen) typeLine(line string) {
 
 func TestCommands(t *testing.T) {
 	for line, want := range map[string]string{
-		"nodes": "Nodes 4/5", "events": "Events 6", "timeline": "imeline", "findings": "Findings", "owners": "OWNER", "filter orders": "filter: orders",
+		"nodes": "Nodes 4/5", "events": "Events 6", "timeline": "imeline", "findings": "Findings", "owners": "Owners", "filter orders": "filter: orders",
 		"filter trouble": "filter: is:trouble", "sort ttl": "by ttl", "sort name reverse": "by name, reversed", "lock lock:search:reindex": "Lock lock:search:reindex",
-		"lock search": "no lock is called search", "nonsense": "there is no command nonsense", "interval 5s": "polls every 5s", "interval 1ms": "at least 500ms", "pause": "PAUSED",
-		"help": "VIEWS", "mark all": "MARKED", "mark what": "mark all, none or owner", "release marked": "no lock is marked", "jump 12:00": "only a recording", "speed 2": "only a recording",
-		"pause now": "pause takes no arguments", "follow": "follow does not work here", "sort sideways": "sort by trouble, name", "copy json": "there is no JSON", "release": "Force-release",
-		"theme solarized": "", "quite": "there is no command quite",
+		"lock search": "no lock named search", "nonsense": "unknown command nonsense", "interval 5s": "refreshing every 5s", "interval 1ms": "at least 500ms", "pause": "PAUSED",
+		"help": "VIEWS", "mark all": "MARKED", "mark what": "usage: mark [all|none|owner]", "release marked": "no locks marked", "jump 12:00": "replaying a recording", "speed 2": "replaying a recording",
+		"pause now": "pause takes no arguments", "follow": "follow is not available here", "sort sideways": "sort by trouble, name", "copy json": "JSON is not available", "release": "Force-release",
+		"theme solarized": "", "quite": "unknown command quite",
 	} {
 		s := loaded(t, 120, 36, Config{})
 		s.typeLine(line)
@@ -66,10 +66,10 @@ func TestComplaintGoesWithTheNextLine(t *testing.T) {
 func TestReadingAgainMovesNoPausedScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("r")
-	s.mustShow("reading again")
+	s.mustShow("refreshing")
 	s.mustNotShow("is frozen")
 	s.press("Z", "r")
-	s.mustShow("reading again; the screen is frozen until Z is pressed")
+	s.mustShow("refreshing; the screen is frozen, press Z to resume")
 }
 
 func TestCommandsAreCompleted(t *testing.T) {
@@ -121,7 +121,7 @@ func TestWhatIsOfferedIsUnderstood(t *testing.T) {
 			s := loaded(t, 120, 36, Config{})
 			s.press(v)
 			s.app.runLine(o)
-			if strings.Contains(string(s.app.notice.text), "no command") || strings.Contains(string(s.app.notice.text), "no use") {
+			if strings.Contains(string(s.app.notice.text), "unknown command") || strings.Contains(string(s.app.notice.text), "no use") {
 				t.Errorf("in view %s %q: %s", v, o, s.app.notice.text)
 			}
 		}
@@ -191,7 +191,7 @@ func TestSaving(t *testing.T) {
 	}
 	// Nothing is overwritten.
 	s.typeLine("save " + names[0])
-	s.mustShow("is there already")
+	s.mustShow("already exists")
 	s.press("enter")
 	s.typeLine("save one.json")
 	if data, _ := os.ReadFile("one.json"); string(data) != "1 locks" {
@@ -206,7 +206,7 @@ func TestSavedTextIsWhole(t *testing.T) {
 	for key, last := range map[string]string{
 		"5":     "lock:tenant:00199",
 		"7":     "owner-199",
-		"enter": "what X would send",
+		"enter": "X sends this",
 	} {
 		s := loaded(t, 120, 24, Config{})
 		many := lots(200)
@@ -270,7 +270,7 @@ func TestThemesAtRunTime(t *testing.T) {
 		}
 	}
 	s.typeLine("theme solarized")
-	s.mustShow("there is no theme", "solarized")
+	s.mustShow("unknown theme", "solarized")
 }
 
 // With many locks rows are put in order outside the loop; what stands there

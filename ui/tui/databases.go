@@ -45,7 +45,7 @@ func (a *App) noDatabases() text.Safe {
 	case a.conf.Databases != nil:
 		return ""
 	case a.fleet != nil:
-		return "with several deployments, each profile sets its database"
+		return "with multiple deployments, each profile sets its own database"
 	}
 	return "this source has no other databases"
 }
@@ -60,7 +60,7 @@ func (a *App) nextDatabase() cmd {
 	numbers := append(fn.Map(others, func(db inspect.Database) int { return db.Number }), a.conf.Databases.First)
 	numbers = slices.DeleteFunc(numbers, func(db int) bool { return db == current })
 	if len(numbers) == 0 {
-		return a.complain("no other database is known to have keys; :db NUMBER opens any")
+		return a.complain("no keys observed in other databases; use :db NUMBER to switch anyway")
 	}
 	slices.Sort(numbers)
 	after, _ := slices.BinarySearch(numbers, current)
@@ -78,9 +78,9 @@ func (a *App) showDatabaseBy(arg string) cmd {
 	db, err := strconv.ParseUint(arg, 10, 20)
 	switch {
 	case err != nil:
-		return a.complain("db NUMBER, such as db 1")
+		return a.complain("usage: db NUMBER, for example db 1")
 	case int(db) == a.currentDatabase():
-		return a.tell("this is database " + words.Number(int(db)))
+		return a.tell("already on database " + words.Number(int(db)))
 	}
 	return a.showDatabase(int(db))
 }

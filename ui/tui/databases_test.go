@@ -65,7 +65,7 @@ func TestEmptyDefaultPatternWidensTheSearch(t *testing.T) {
 	wide := snap
 	wide.Scan.Match = []string{"lock:*", "*"}
 	s.load(wide)
-	s.wantShown("among all keys (none in lock:* at first)")
+	s.wantShown("in all keys (initially none in lock:*)")
 	s.press("a")
 	if s.load(snap); s.source.all {
 		t.Error("the key does not end the search")
@@ -83,7 +83,7 @@ func TestAnOldScanIsNotCalledCurrent(t *testing.T) {
 	snap.Scan.AsOf, snap.Scan.Untracked = snap.At.Add(-23*time.Second), "the server is near maxmemory"
 	s.load(snap)
 	s.wantShown("scan 23s old: --scan-budget", "Newer locks may be", "maxmemory")
-	if view := s.view(); strings.Contains(view, "No lock is held") || strings.Contains(view, "next refresh") {
+	if view := s.view(); strings.Contains(view, "No locks are held") || strings.Contains(view, "next refresh") {
 		t.Errorf("it promises too much:\n%s", view)
 	}
 }

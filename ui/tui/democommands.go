@@ -20,7 +20,7 @@ import (
 
 // What can be asked of a demo or a tour, by a key or on the command line.
 
-const notDemo = "there is no demo here: only dlock demo can be broken"
+const notDemo = "only available in dlock demo"
 
 // ofDemo tells the commands that make sense in a demo only.
 func ofDemo(name string) bool { return name == "fault" || name == "mode" || name == "scenario" }
@@ -58,7 +58,7 @@ func (a *App) breakBy(arg string) cmd {
 	acts, err := demo.ParseScript("0s " + arg)
 	switch {
 	case arg == "":
-		return a.complain("fault NAME, where it needs one a target, and a time such as 5s")
+		return a.complain("usage: fault NAME [TARGET] [TIME], with a time such as 5s")
 	case err != nil:
 		// The line of a script is this one.
 		_, why, _ := strings.Cut(err.Error(), ": ")
@@ -71,14 +71,14 @@ func (a *App) breakBy(arg string) cmd {
 
 func (a *App) setMode(arg string) cmd {
 	if !slices.Contains(modeWords(a), arg) {
-		return a.complain("mode: one of " + words.Join(", ", screen.CleanAll(modeWords(a))...))
+		return a.complain("mode must be one of " + words.Join(", ", screen.CleanAll(modeWords(a))...))
 	}
 	return a.ask(demoview.Action{Mode: demo.Mode(arg)})
 }
 
 func (a *App) setScenario(arg string) cmd {
 	if !slices.Contains(scenarioWords(), arg) {
-		return a.complain("scenario: one of " + words.Join(", ", screen.CleanAll(scenarioWords())...))
+		return a.complain("scenario must be one of " + words.Join(", ", screen.CleanAll(scenarioWords())...))
 	}
 	return a.ask(demoview.Action{Scenario: arg})
 }
@@ -104,7 +104,7 @@ func (a *App) ask(w demoview.Action) cmd {
 	}
 	if to := words.Prose(string(w.Mode) + w.Scenario); to != "" {
 		a.demo.BeginChange(to)
-		a.tell("changing to " + to)
+		a.tell("switching to " + to)
 		return a.backend.changeLab(w)
 	}
 	return a.backend.tellLab(w)
@@ -114,7 +114,7 @@ func (a *App) ask(w demoview.Action) cmd {
 func (a *App) turn(by int) cmd {
 	to := a.tour.Wanted + by
 	if to < 0 || to >= len(demo.Steps) {
-		return a.tell("the tour has no step there; a does this one again")
+		return a.tell("no more steps in that direction; press a to repeat this one")
 	}
 	a.tour.Wanted = to
 	return a.goOn()
@@ -196,7 +196,7 @@ func (a *App) slowMotion(fail bool) cmd {
 
 func (a *App) leaveForTour() cmd {
 	if a.conf.LeaveForTour == nil {
-		return a.tell("the guided tour is dlock demo --tour")
+		return a.tell("run dlock demo --tour for the guided tour")
 	}
 	a.conf.LeaveForTour()
 	return quit

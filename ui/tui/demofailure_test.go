@@ -65,7 +65,7 @@ func TestDemoFailureKeys(t *testing.T) {
 		{"right right right", 0, "CORRECT", "WRONG"},
 		{"r", 0, "Step 1 of 3", "CORRECT"},
 		{"esc", 0, "> 2", "Step"},
-		{"1 q", 0, "What happens", "Classic failures,"},
+		{"1 q", 0, "Explanation", "Classic failures and"},
 	} {
 		for key := range strings.FieldsSeq(c.keys) {
 			s.press(strings.Replace(key, "space", " ", 1))

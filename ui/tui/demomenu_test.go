@@ -137,7 +137,7 @@ func TestDemoCommands(t *testing.T) {
 		s.press(":")
 		s.press(strings.Split(line, "")...)
 		s.press("enter")
-		s.mustShow("there is no demo here")
+		s.mustShow("only available in dlock demo")
 	}
 	s = loaded(t, 120, 36, Config{Lab: &fakeLab{status: demoStatus()}})
 	for line, want := range map[string]string{"fault k": "fault kill", "fault kill n": "fault kill n1", "fault evict l": "fault evict ledger", "mode opt": "mode optimistic", "scenario w": "scenario wallet"} {

@@ -34,7 +34,7 @@ func TestDemoKeepsLocksAndNewsAtEverySize(t *testing.T) {
 		for _, w := range []int{60, 79, 80, 100, 159, 160} {
 			for h := screen.MinHeight; h < 56; h++ {
 				s.resize(w, h)
-				s.mustShow("worker-3", "What happens", "resumes.")
+				s.mustShow("worker-3", "Explanation", "resumes.")
 				if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {
 					t.Fatalf("a line is not %d wide:\n%s", w, s.view())
 				}
@@ -46,13 +46,13 @@ func TestDemoKeepsLocksAndNewsAtEverySize(t *testing.T) {
 
 func TestDemoSaysWhatHappens(t *testing.T) {
 	for want, change := range map[string]func(*demo.Status){
-		"both workers read 7. worker-3 wrote 8, then worker-4 resumed and wrote 8 over it": func(s *demo.Status) { *s = demoWoken(false) },
-		`GUARANTEE BROKEN: two\x1b`: func(s *demo.Status) { *s = demoWoken(false); s.Table[0].Broken = []string{"two\x1b"} },
+		"both workers read 7. worker-3 wrote 8, then worker-4 resumed and wrote 8, overwriting it": func(s *demo.Status) { *s = demoWoken(false) },
+		`GUARANTEE VIOLATED: two\x1b`: func(s *demo.Status) { *s = demoWoken(false); s.Table[0].Broken = []string{"two\x1b"} },
 		"DEADLOCK: worker-1 waits for worker-2, 2 for 3, 3 for 1.": func(s *demo.Status) {
 			s.Circle = demo.Circle{{Worker: "worker-1"}, {Worker: "worker-2"}, {Worker: "worker-3"}}
 		},
 		"n2 is unreachable and cannot vote":       func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },
-		"n1 is dead, and no other node":           func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
+		"n1 is down, and no other node":           func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
 		"worker-4 holds " + mailLock:              func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
 		"worker-4 crashed in":                     func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
 		"evict x: deletes a lock's key":           func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x"}} },
@@ -64,7 +64,7 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 			*s = demoKilled(3)
 			s.Holds[mailLock] = demo.Hold{Votes: allVote(demo.VoteOther)}
 		},
-		"the last 5s": func(s *demo.Status) { // more happened than is remembered
+		"last 5s": func(s *demo.Status) { // more happened than is remembered
 			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2000)
 		},
 		"▒ several": func(s *demo.Status) {
@@ -88,8 +88,8 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 		{0, demoWell(), "worker-4 holds"}, // what is no longer true goes at once
 		{0, demoPaused(), "acquired it: two holders"},
 		{time.Second, demoKilled(1), "acquired the lock: two holders"},
-		{0, demoWoken(false), "is LOST"},
-		{8*time.Second - 1, demoKilled(3), "is LOST"},
+		{0, demoWoken(false), "LOST UPDATE"},
+		{8*time.Second - 1, demoKilled(3), "LOST UPDATE"},
 		{1, demoKilled(3), "No worker can acquire"},
 	} {
 		s.now, l.status = s.now.Add(step.after), step.status
@@ -137,7 +137,7 @@ func TestDemoOfAService(t *testing.T) {
 	status = demoWell()
 	status.Mode, status.Inside[len(status.Inside)-1].StoppedAt = demo.Advisory, secondsAgo(8)
 	s, _ = demoScreen(t, 120, 36, status)
-	s.mustShow("while connected", "Its connection stays open", "your own")
+	s.mustShow("while connected", "Its connection stays open", "external")
 }
 
 func TestDemoKeys(t *testing.T) {
@@ -145,12 +145,12 @@ func TestDemoKeys(t *testing.T) {
 		{"down down", "> inventory", "> orders"},
 		{"/ m a i l enter", "filter: mail", "billing"},
 		{"/ m a i l enter esc", "billing", "filter:"},
-		{"/ F k 1 enter", "No lock matches filter", "kill n1"},
+		{"/ F k 1 enter", "No locks match the filter", "kill n1"},
 		{"/ i s : w a i t enter", "search:reindex", "billing"},
-		{"/ s e a r enter enter", "idx-3:991", "What happens"},
+		{"/ s e a r enter enter", "idx-3:991", "Explanation"},
 		{"down down enter", "was free", "idx-3"},
 		{"w", "FENCING TOKEN", "HOLDER"},
-		{"w down down enter", "idx-3:991", "What happens"},
+		{"w down down enter", "idx-3:991", "Explanation"},
 		{"w w", "HOLDER", "FENCING TOKEN"},
 	} {
 		s, _ := demoScreen(t, 120, 36, demoWell())
@@ -162,10 +162,10 @@ func TestDemoKeys(t *testing.T) {
 	s.press("Z")
 	l.status = demoKilled(1)
 	s.tick()
-	s.mustNotShow("DEAD")
+	s.mustNotShow("DOWN")
 	s.press("Z")
 	s.tick()
-	s.mustShow("n3 ✗ DEAD")
+	s.mustShow("n3 ✗ DOWN")
 }
 
 func TestDemoShowsTheMostWantedLocksAndScrollsToAll(t *testing.T) {
@@ -210,11 +210,11 @@ func TestDemoAnswersBeforeTheWayHasChanged(t *testing.T) {
 		change := s.app.ask(demoview.Action{Mode: demo.Naive})
 		s.now = s.now.Add(time.Minute)
 		s.tick()
-		s.mustShow("Changing to naive", "mode: changing")
+		s.mustShow("Switching to naive", "mode: switching")
 		if s.press("q"); !s.quit {
 			t.Error("q waits for the change")
 		}
 		s.run(change)
-		s.mustNotShow("hanging")
+		s.mustNotShow("witching")
 	}
 }

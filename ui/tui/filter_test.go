@@ -29,7 +29,7 @@ func TestPresetsGoRound(t *testing.T) {
 	s.press("p")
 	s.mustShow("filter: is:trouble")
 	s.press("p", "p", "p", "p")
-	s.mustShow("filter: is:mine", "No lock matches filter")
+	s.mustShow("filter: is:mine", "No locks match the filter")
 	s.press("p")
 	s.mustNotShow("filter:")
 }
@@ -41,7 +41,7 @@ func TestFilterOffersItsWords(t *testing.T) {
 	s.press(strings.Split("state:", "")...)
 	s.mustShow("tab  held  split  partial")
 	s.press("s", "p", "tab")
-	s.mustShow("filter: state:split", "─ 1 of", "enter keep")
+	s.mustShow("filter: state:split", "─ 1 of", "enter apply")
 	s.press("enter")
 	s.mustShow("filter: state:split")
 }
@@ -52,7 +52,7 @@ func TestMineIsKnownWhileItIsTyped(t *testing.T) {
 		s := loaded(t, 120, 36, Config{Host: host})
 		s.press("/", "i", "s", ":", "m", "i", "n", "e")
 		s.mustShow("/ is:mine_")
-		if said := strings.Contains(s.view(), "this machine's name is not known"); said == known {
+		if said := strings.Contains(s.view(), "cannot determine the local hostname"); said == known {
 			t.Errorf("on %q it is said: %v", host, said)
 		}
 	}

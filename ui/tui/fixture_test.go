@@ -109,7 +109,7 @@ func cluster() inspect.Snapshot {
 	l := lockOf("lock:{slotn3}:job", "u", inspect.Unknown, 12*time.Second)
 	l.Copies[0].Node = "n3"
 	s.Locks[2], s.Complete = &l, false
-	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "shard-down", Severity: inspect.High, Text: "n3 (redis-c.prod:6379) does not answer: what is locked in its 5461 of 16384 slots cannot be seen or taken.", Advice: "Bring it back, or let a replica take over; until then no lock there is known to be free."}, Nodes: []string{"n3"}}}
+	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "shard-down", Severity: inspect.High, Text: "n3 (redis-c.prod:6379) is unreachable: locks in its 5461 of 16384 slots cannot be read or acquired.", Advice: "Restore it or fail over to a replica; until then, don't assume any lock there is free."}, Nodes: []string{"n3"}}}
 	return s
 }
 
@@ -254,7 +254,7 @@ func tourStatus() demo.TourStatus {
 				{Node: "n1", Owner: "alice", Left: left}, {Node: "n2", Owner: "alice", Left: left}, {Node: "n3", Dead: true},
 				{Node: "n4", Owner: "alice", Left: left}, {Node: "n5", Dead: true},
 			},
-			Roles: []demo.Role{{Name: "alice", Does: "HOLDS tour:order", Note: "three votes are enough"}, {Name: "bob", Does: "does nothing yet"}},
+			Roles: []demo.Role{{Name: "alice", Does: "HOLDS tour:order", Note: "three votes are enough"}, {Name: "bob", Does: "idle"}},
 		}
 	}
 	return demo.TourStatus{
@@ -272,7 +272,7 @@ func demoStatus() demo.Status {
 		Started: ago(41 * time.Second), Kind: lab.Embedded, TTL: 3 * time.Second,
 		Workers: []demo.Worker{
 			{Name: "worker-1", State: demo.Working, Resource: "stock:phone", Fence: 212, Since: ago(800 * time.Millisecond)},
-			{Name: "worker-2", State: demo.Waiting, Resource: "stock:phone", Since: ago(100 * time.Millisecond), Note: "worker-1 is inside"},
+			{Name: "worker-2", State: demo.Waiting, Resource: "stock:phone", Since: ago(100 * time.Millisecond), Note: "worker-1 holds the lock"},
 			{Name: "worker-3", State: demo.Lost, Resource: "ledger", Fence: 207, Since: ago(1100 * time.Millisecond), Note: "needs 3 of 5, reached 2"},
 			{Name: "worker-4", State: demo.Idle, Since: ago(1300 * time.Millisecond)},
 		},

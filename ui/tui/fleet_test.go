@@ -53,7 +53,7 @@ func TestFleetReleasesAndUndoesInTheRowsDeployment(t *testing.T) {
 		}
 	}
 	s.press("L", "g", "X")
-	s.mustShow("releasing is off in d0")
+	s.mustShow("release is disabled in d0")
 	s.press("j", "X")
 	s.mustShow("d1: Force-release")
 	s.confirm("job")
@@ -110,7 +110,7 @@ func TestFleetKeepsTheChosenRow(t *testing.T) {
 
 func TestFleetTellsOfADeploymentThatIsDown(t *testing.T) {
 	s, f := showing(t, 120, 36, nothing(), unreached())
-	s.mustShow("d0: None.", "d1: Not known")
+	s.mustShow("d0: None.", "d1: Unknown")
 	s.loadInto(f.apps[0], incident())
 	if s.press("2"); s.app != f.apps[1] {
 		t.Error("2 does not lead to the nodes that are down")

@@ -14,7 +14,9 @@ import (
 // What keys do otherwise where there are several deployments.
 
 func (f *fleet) rebind(a *App) {
-	off := func(a *App) text.Safe { return fn.OnlyIf(a.aboutOneLock(), "this is about one lock; esc goes back") }
+	off := func(a *App) text.Safe {
+		return fn.OnlyIf(a.aboutOneLock(), "showing a single lock; press esc to go back")
+	}
 	a.keys = slices.Insert(a.keys, 1,
 		&binding{name: "next-deployment", keys: []string{"tab"}, group: groupViews, label: "next deployment, or all", hint: "deployment", weight: 61,
 			do: local(func(*App) { f.turn(1) }), off: off},

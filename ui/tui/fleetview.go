@@ -67,7 +67,7 @@ func (f *fleet) Header(sc *screen.Context) []string {
 		} else if words.NoNewLocks(&a.shown) != "" {
 			l.Add(sc.Plain, " ").Add(sc.Alarm, " "+words.NewLocksBlocked+" ")
 		} else if a.counts.Trouble > 0 {
-			l.Add(sc.Plain, " ").Add(sc.Look, text.Count(a.counts.Trouble)+" in trouble")
+			l.Add(sc.Plain, " ").Add(sc.Look, text.Count(a.counts.Trouble)+" unhealthy")
 		}
 	}
 	return append(out, l.String())

@@ -43,9 +43,9 @@ func (a *App) noInquiry() text.Safe {
 	case l == nil:
 		return a.noSubject()
 	case l.State == inspect.Expired:
-		return "this lock is gone already"
+		return "this lock no longer exists"
 	default:
-		return fn.OnlyIf(len(l.Owners) == 0, "no holder of this lock is known")
+		return fn.OnlyIf(len(l.Owners) == 0, "this lock's holder is unknown")
 	}
 }
 
@@ -54,7 +54,7 @@ func (a *App) askHolder() cmd {
 	unchosen := a.inOverview()
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	if unchosen {
-		return a.tell("no lock was selected; i again asks about the first")
+		return a.tell("no lock was selected; press i again to check the first one")
 	}
 	a.notice = notice{} // it may still ask for this key
 	holds := slices.DeleteFunc(screen.HoldsOf(a.subject()), func(h holder.Hold) bool { return a.inquiries[screen.HoldIDOf(h)].Open() })

@@ -46,7 +46,7 @@ func TestTheAnswerStandsBesideItsOwner(t *testing.T) {
 	s.tick()
 	s.mustShow("the holder is ALIVE (3s ago)")
 	s.press("enter")
-	s.mustShow("ASKED", "the holder is ALIVE (3s ago): pod/web")
+	s.mustShow("CHECK", "the holder is ALIVE (3s ago): pod/web")
 	s.mustNotShow("\x1b[2J")
 
 	source.state = holder.Gone
@@ -56,10 +56,10 @@ func TestTheAnswerStandsBesideItsOwner(t *testing.T) {
 	renewed.LastRenewal = s.now.Add(time.Second)
 	snap.Seq, snap.Locks = snap.Seq+1, refs(renewed)
 	s.load(snap)
-	s.mustShow("DOUBTFUL")
+	s.mustShow("UNCERTAIN")
 	snap.Seq, snap.Locks = snap.Seq+1, refs(otherOwner())
 	s.load(snap)
-	s.mustNotShow("ASKED")
+	s.mustNotShow("CHECK")
 }
 
 func TestBothOwnersOfASplitAreAskedAbout(t *testing.T) {
@@ -86,11 +86,11 @@ func TestTheDialogAsksAboutTheHolder(t *testing.T) {
 		s.now = s.now.Add(time.Second)
 		late := s.app.onKey(draw.Key{Name: "ctrl+r", At: s.now})
 		s.confirm("reindex")
-		s.mustShow("no answer about the holder yet")
+		s.mustShow("holder check still running")
 		if !impatient {
 			s.run(late)
-			s.mustShow("a holder who is ALIVE", "type the word again")
-			s.mustNotShow("enter releases")
+			s.mustShow("whose holder is ALIVE", "confirm again")
+			s.mustNotShow("enter to release")
 			s.confirm("reindex")
 		} else {
 			s.press("enter")
@@ -102,7 +102,7 @@ func TestTheDialogAsksAboutTheHolder(t *testing.T) {
 func TestAListOfHoldersIsAskedAboutByAKey(t *testing.T) {
 	s, source := withHolders(t, holder.Gone, lockOf("lock:a", "hhhhh", inspect.Held, time.Minute), otherOwner())
 	s.press("M", "X")
-	if s.mustShow("ctrl+r asks"); source.asked > 0 {
+	if s.mustShow("ctrl+r to run"); source.asked > 0 {
 		t.Fatal("asked without a key")
 	}
 	if s.press("ctrl+r"); strings.Count(s.view(), "GONE") != 2 {

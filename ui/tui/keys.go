@@ -26,7 +26,7 @@ const (
 	groupDemo  group = "DEMO"
 	groupTour  group = "TOUR"
 	groupTime  group = "RECORDING"
-	groupLeave group = "LEAVE"
+	groupLeave group = "GENERAL"
 )
 
 // groups are the headings in order: first what people came for.
@@ -129,7 +129,7 @@ func (a *App) keyHints() []screen.Hint {
 			h.Word, h.Weight = b.undo(a), undoWeight
 		}
 		if b.name == "tour-again" {
-			hints = append(hints, screen.Hint{Key: a.styles.Glyph.UpDown, Word: "moment", Weight: b.weight + 1})
+			hints = append(hints, screen.Hint{Key: a.styles.Glyph.UpDown, Word: "frame", Weight: b.weight + 1})
 		}
 		if a.view == viewSlowMotion && b.group != groupDemo && b.group != groupLeave {
 			continue

@@ -26,8 +26,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		moving("down", draw.Down, "down", "down", "j"),
 		moving("page-up", draw.PageUp, "page up", "pgup"),
 		moving("page-down", draw.PageDown, "page down", "pgdown"),
-		moving("half-up", draw.HalfUp, "half a page up", "ctrl+u"),
-		moving("half-down", draw.HalfDown, "half a page down", "ctrl+d"),
+		moving("half-up", draw.HalfUp, "half page up", "ctrl+u"),
+		moving("half-down", draw.HalfDown, "half page down", "ctrl+d"),
 		moving("top", draw.Top, "first", "g", "home"),
 		moving("bottom", draw.Bottom, "last", "G", "end"),
 		{name: "previous-lock", keys: keys{"["}, in: viewDetail, group: groupMove, label: "previous lock", hint: "prev", weight: 40,
@@ -43,49 +43,49 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: local((*App).openFilter), inHelp: local((*App).openFilter), idle: func(a *App) bool { return a.activeFilter() == nil }},
 		{name: "next-preset", keys: keys{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
 			do: func(a *App) cmd { return a.setFilter(filter.NextPreset(a.locks.Filter.Source)) }},
-		{name: "open", keys: keys{"enter", "d"}, in: viewLocks | viewEvents | linkingViews(), group: groupViews, label: "details", hint: "more", weight: 70,
+		{name: "open", keys: keys{"enter", "d"}, in: viewLocks | viewEvents | linkingViews(), group: groupViews, label: "details", hint: "open", weight: 70,
 			do: (*App).open, off: (*App).noDestination},
-		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "who waits", weight: 58,
+		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "waiters", weight: 58,
 			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") }},
-		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (asks)", hint: "release", weight: 62,
+		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (prompts)", hint: "release", weight: 62,
 			do: (*App).askRelease, off: (*App).noRelease, idle: (*App).storeRefuses},
-		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events of the lock", hint: "its events", weight: 35,
+		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events for this lock", hint: "history", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
 	m = append(m, viewKeys(allViews&^viewDemo&^viewTour, "")...)
 	m = append(m, keyMap{
 		{name: "mark", keys: fn.If(recording, keys{"m"}, keys{" ", "m"}), in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 42,
 			do: local((*App).toggleMark), off: (*App).noMark},
-		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all, or none", do: (*App).toggleAllMarks},
+		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark or unmark all", do: (*App).toggleAllMarks},
 		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
 			do: local((*App).openLine), inHelp: local((*App).openLine)},
 
 		{name: "renewals", keys: keys{"R"}, in: viewEvents, group: groupShow, label: "toggle renewals", hint: "renewals", weight: 49, do: (*App).toggleRenewals},
-		{name: "follow", keys: keys{"f"}, in: viewEvents, group: groupShow, label: "follow the newest", hint: "follow", weight: 50,
+		{name: "follow", keys: keys{"f"}, in: viewEvents, group: groupShow, label: "follow new events", hint: "follow", weight: 50,
 			do: local((*App).toggleFollow)},
-		{name: "sort", keys: keys{"s", "f6"}, in: viewLocks, group: groupSort, label: "next column to sort by", hint: "sort", weight: 30,
+		{name: "sort", keys: keys{"s", "f6"}, in: viewLocks, group: groupSort, label: "next sort column", hint: "sort", weight: 30,
 			do: func(a *App) cmd { return a.sortLocks((a.locks.By+1)%lockview.NumOrders, false) }},
 		{name: "reverse", keys: keys{"S"}, in: viewLocks, group: groupSort, label: "reverse sort", do: (*App).reverseLocks},
 		sorting("W", lockview.ByWaiters, "by waiters"),
 		sorting("A", lockview.ByHeld, "by age"),
-		sorting("T", lockview.ByTTL, "by time left"),
-		sorting("L", lockview.ByName, "by lock"),
-		sorting("O", lockview.ByOwner, "by owner"),
-		{name: "sort-left", keys: keys{"<"}, in: viewLocks, group: groupSort, label: "one column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
-		{name: "sort-right", keys: keys{">"}, in: viewLocks, group: groupSort, label: "one column to the right", do: func(a *App) cmd { return a.sortBeside(1) }},
-		{name: "shorter-time", keys: keys{"<"}, in: viewTimeline, group: groupShow, label: "zoom in", hint: "shorter", weight: 46,
+		sorting("T", lockview.ByTTL, "by TTL"),
+		sorting("L", lockview.ByName, "by name"),
+		sorting("O", lockview.ByOwner, "by holder"),
+		{name: "sort-left", keys: keys{"<"}, in: viewLocks, group: groupSort, label: "by column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
+		{name: "sort-right", keys: keys{">"}, in: viewLocks, group: groupSort, label: "by column to the right", do: func(a *App) cmd { return a.sortBeside(1) }},
+		{name: "shorter-time", keys: keys{"<"}, in: viewTimeline, group: groupShow, label: "zoom in", hint: "zoom in", weight: 46,
 			do: func(a *App) cmd { return a.zoomTime(-1) }},
-		{name: "longer-time", keys: keys{">"}, in: viewTimeline, group: groupShow, label: "zoom out", hint: "longer", weight: 47,
+		{name: "longer-time", keys: keys{">"}, in: viewTimeline, group: groupShow, label: "zoom out", hint: "zoom out", weight: 47,
 			do: func(a *App) cmd { return a.zoomTime(1) }},
-		{name: "by-host", keys: keys{"h"}, in: viewOwners, group: groupShow, label: "by host or by name", hint: "by host", weight: 46,
+		{name: "by-host", keys: keys{"h"}, in: viewOwners, group: groupShow, label: "group by host or name", hint: "by host", weight: 46,
 			do: local((*App).toggleHosts), undo: func(a *App) text.Safe { return fn.OnlyIf(a.owners.ByHost, "by name") }},
 		{name: "zoom", keys: keys{"z"}, group: groupShow, label: "full screen", do: local((*App).toggleZoom)},
-		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "mouse on or off", do: (*App).toggleMouse},
+		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "toggle mouse", do: (*App).toggleMouse},
 		{name: "redraw", keys: keys{"ctrl+l"}, group: groupShow, label: "redraw", do: runs(redraw), inHelp: runs(redraw)},
 
-		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy, label: "copy the name", hint: "copy", weight: 22,
+		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy, label: "copy name", hint: "copy", weight: 22,
 			do: (*App).copyName, off: (*App).noName},
-		{name: "copy-redis-cli", keys: keys{"Y"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy redis-cli lines",
+		{name: "copy-redis-cli", keys: keys{"Y"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy redis-cli commands",
 			do: (*App).copyCommands, off: (*App).noRedisLock},
 		{name: "copy-json", keys: keys{"J"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy as JSON",
 			do: (*App).copyJSON, off: (*App).noJSON},
@@ -94,24 +94,24 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
 			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: (*App).storeRefuses},
-		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo a release (asks)", do: (*App).askUndo, off: (*App).noUndo},
+		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo release (prompts)", do: (*App).askUndo, off: (*App).noUndo},
 	}...)
 	if recording {
 		m = append(m, keyMap{
-			{name: "play", keys: keys{" ", "Z"}, group: groupTime, label: "play, stop", hint: "play", weight: 66,
-				do: (*App).togglePlay, undo: func(a *App) text.Safe { return fn.OnlyIf(a.position.Playing, "stop") }},
+			{name: "play", keys: keys{" ", "Z"}, group: groupTime, label: "play or pause", hint: "play", weight: 66,
+				do: (*App).togglePlay, undo: func(a *App) text.Safe { return fn.OnlyIf(a.position.Playing, "pause") }},
 			{name: "step-back", keys: keys{","}, group: groupTime, label: "step back", hint: "back", weight: 64,
 				do: steers(func(r Recording) { r.Step(-1) })},
-			{name: "step-on", keys: keys{"."}, group: groupTime, label: "step ahead", hint: "on", weight: 65,
+			{name: "step-on", keys: keys{"."}, group: groupTime, label: "step forward", hint: "step", weight: 65,
 				do: steers(func(r Recording) { r.Step(1) })},
-			{name: "next-event", keys: keys{"}"}, group: groupTime, label: "to the next event", hint: "next event", weight: 34,
-				do: seeksEvent(1, "there is no later event")},
+			{name: "next-event", keys: keys{"}"}, group: groupTime, label: "next event", hint: "next event", weight: 34,
+				do: seeksEvent(1, "no later event")},
 			{name: "previous-event", keys: keys{"{"}, group: groupTime, label: "previous event",
-				do: seeksEvent(-1, "there is no earlier event")},
+				do: seeksEvent(-1, "no earlier event")},
 			{name: "next-finding", keys: keys{")"}, group: groupTime, label: "next finding",
-				do: seeks(Recording.ToFinding, 1, "there is no later finding")},
+				do: seeks(Recording.ToFinding, 1, "no later finding")},
 			{name: "previous-finding", keys: keys{"("}, group: groupTime, label: "previous finding",
-				do: seeks(Recording.ToFinding, -1, "there is no earlier finding")},
+				do: seeks(Recording.ToFinding, -1, "no earlier finding")},
 			{name: "follow-end", keys: keys{"F"}, group: groupTime, label: "follow new data", do: steers(Recording.Follow)},
 			{name: "faster", keys: keys{"+"}, group: groupTime, label: "faster", do: func(a *App) cmd { return a.changeSpeed(true) }},
 			{name: "slower", keys: keys{"-"}, group: groupTime, label: "slower", do: func(a *App) cmd { return a.changeSpeed(false) }},
@@ -120,11 +120,11 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion}, group: groupShow, label: "freeze the screen", hint: "freeze", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "go on") }},
-			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupShow, label: "who holds, who waits", hint: "listen", weight: 61,
+			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupShow, label: "trace with MONITOR", hint: "trace", weight: 61,
 				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep},
-			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupShow, label: "is the holder alive?", hint: "alive?", weight: 63,
+			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupShow, label: "check holder liveness", hint: "check", weight: 63,
 				do: (*App).askHolder, off: (*App).noInquiry},
-			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search among all keys", do: (*App).toggleSearch, off: (*App).noSearch},
+			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
 			{name: "next-db", keys: keys{"b"}, in: viewLocks, group: groupFind, label: "next database", do: (*App).nextDatabase, off: (*App).noDatabases},
 			{name: "refresh", keys: keys{"r", "ctrl+r"}, group: groupShow, label: "refresh now", hint: "refresh", weight: 20, do: (*App).readAgain},
 			{name: "faster", keys: keys{"+"}, group: groupShow, label: "refresh faster",
@@ -140,32 +140,32 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "add or heal a fault", hint: "faults", weight: 75,
 				do: opens(demoview.MenuFaults), off: demoSilent},
-			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "another mode of locking", hint: "mode", weight: 72,
+			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "change locking mode", hint: "mode", weight: 72,
 				do: opens(demoview.MenuModes), off: demoSilent},
-			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "another scenario", hint: "scenario", weight: 73,
+			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "change scenario", hint: "scenario", weight: 73,
 				do: opens(demoview.MenuScenarios), off: demoSilent},
 			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "classic failures", hint: "failures", weight: 74,
 				do: opens(demoview.MenuFailures), off: demoSilent},
 			{name: "slow-motion", keys: keys{"a"}, in: viewDemo, group: groupDemo, label: "acquire in slow motion", hint: "slow motion", weight: 74,
 				do: func(a *App) cmd { return a.slowMotion(false) }, off: demoSilent},
-			{name: "tour", keys: keys{"t"}, in: viewDemo, group: groupDemo, label: "leave for the guided tour", hint: "tour", weight: 73,
+			{name: "tour", keys: keys{"t"}, in: viewDemo, group: groupDemo, label: "start the guided tour", hint: "tour", weight: 73,
 				do: (*App).leaveForTour},
 			{name: "slow-motion-pause", keys: keys{" "}, in: viewSlowMotion, group: groupDemo, label: "pause or resume", hint: "pause", weight: 78,
 				do: local(func(a *App) { a.slow.TogglePause() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.slow.Paused(), "play") }},
-			{name: "slow-motion-next", keys: keys{"right"}, in: viewSlowMotion, group: groupDemo, label: "the next moment", hint: "step", weight: 78,
+			{name: "slow-motion-next", keys: keys{"right"}, in: viewSlowMotion, group: groupDemo, label: "step forward", hint: "step", weight: 78,
 				do: local(func(a *App) { a.slow.Navigate(draw.Down) })},
-			{name: "slow-motion-back", keys: keys{"left"}, in: viewSlowMotion, group: groupDemo, label: "the moment before", hint: "step back", weight: 70,
+			{name: "slow-motion-back", keys: keys{"left"}, in: viewSlowMotion, group: groupDemo, label: "step back", hint: "step back", weight: 70,
 				do: local(func(a *App) { a.slow.Navigate(draw.Up) })},
-			{name: "slow-motion-again", keys: keys{"a"}, in: viewSlowMotion, group: groupDemo, label: "a new attempt", hint: "again", weight: 76,
+			{name: "slow-motion-again", keys: keys{"a"}, in: viewSlowMotion, group: groupDemo, label: "new attempt", hint: "again", weight: 76,
 				do: func(a *App) cmd { return a.slowMotion(false) }},
-			{name: "slow-motion-fail", keys: keys{"f"}, in: viewSlowMotion, group: groupDemo, label: "an attempt that fails", hint: "failure", weight: 76,
+			{name: "slow-motion-fail", keys: keys{"f"}, in: viewSlowMotion, group: groupDemo, label: "show a failed attempt", hint: "failure", weight: 76,
 				do: func(a *App) cmd { return a.slowMotion(true) }},
-			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "workers or locks", hint: "workers", weight: 62,
+			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "show workers or locks", hint: "workers", weight: 62,
 				do: local(func(a *App) { a.demo.ToggleWorkers() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.demo.ByWorker, "locks") }},
-			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "the lock in the inspector", hint: "more", weight: 76,
+			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "open in the inspector", hint: "open", weight: 76,
 				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},
-			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll the modes up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
-			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll the modes down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
+			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll modes up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
+			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll modes down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
 			{name: "heal-all", keys: keys{"H"}, in: viewDemo, group: groupDemo, label: "heal all faults", hint: "heal all", weight: 74,
 				do: func(a *App) cmd { return a.ask(demoview.Action{Heal: true}) }, idle: func(a *App) bool { return len(a.demo.Latest.Faults) == 0 }},
 		}...)
@@ -173,21 +173,21 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	if tour {
 		m = append(m, viewKeys(viewTour, "the ")...)
 		m = append(m, keyMap{
-			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "the next step", hint: "next step", weight: 76,
+			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "next step", hint: "next step", weight: 76,
 				do: func(a *App) cmd { return a.turn(1) }, idle: func(a *App) bool { return a.tour.Wanted == len(demo.Steps)-1 }},
-			{name: "tour-back", keys: keys{"left"}, in: viewTour, group: groupTour, label: "the step before", hint: "back", weight: 75,
+			{name: "tour-back", keys: keys{"left"}, in: viewTour, group: groupTour, label: "previous step", hint: "back", weight: 75,
 				do: func(a *App) cmd { return a.turn(-1) }, idle: func(a *App) bool { return a.tour.Wanted == 0 }},
 			{name: "tour-pause", keys: keys{" "}, in: viewTour, group: groupTour, label: "pause or resume", hint: "pause", weight: 75,
 				do: local(func(a *App) { a.tour.TogglePause() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.tour.Paused(), "play") }},
-			{name: "tour-again", keys: keys{"a"}, in: viewTour, group: groupTour, label: "this step again", hint: "again", weight: 73,
+			{name: "tour-again", keys: keys{"a"}, in: viewTour, group: groupTour, label: "repeat this step", hint: "again", weight: 73,
 				do: func(a *App) cmd { return a.turn(0) }},
 		}...)
 	}
 	if !lab && !tour {
-		m = append(m, &binding{name: "demo-hint", keys: keys{"4"}, do: func(a *App) cmd { return a.tell("4 is the demo's view: dlock demo") }})
+		m = append(m, &binding{name: "demo-hint", keys: keys{"4"}, do: func(a *App) cmd { return a.tell("view 4 is only available in dlock demo") }})
 	}
 	return append(m, keyMap{
-		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, clear the filter", hint: "back", weight: 90,
+		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
 			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo},
 		{name: "quit", keys: keys{"q", "f10"}, group: groupLeave, label: "back, then quit", hint: "quit", weight: 80,
 			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
@@ -196,7 +196,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	}...)
 }
 
-const releaseHint = "to force-release a lock press capital X; it asks before it sends anything"
+const releaseHint = "press capital X to force-release a lock; you will be prompted to confirm"
 
 // moving is the row of keys that move through a view or through the help.
 func moving(name string, m draw.Move, label text.Safe, keys ...string) *binding {
@@ -232,9 +232,9 @@ var closeHelp = local(func(a *App) { a.help = nil })
 // When rows are idle or off.
 
 func shows(v view) func(*App) bool { return func(a *App) bool { return a.view == v } }
-func notLoaded(a *App) text.Safe   { return fn.OnlyIf(!a.loaded, "nothing has been read yet") }
-func demoSilent(a *App) text.Safe  { return fn.OnlyIf(!a.demo.Known, "the demo has not answered yet") }
+func notLoaded(a *App) text.Safe   { return fn.OnlyIf(!a.loaded, "no data yet") }
+func demoSilent(a *App) text.Safe  { return fn.OnlyIf(!a.demo.Known, "the demo has not responded yet") }
 
 func cannotSuspend(*App) text.Safe {
-	return fn.OnlyIf(runtime.GOOS == "windows", "Windows cannot suspend a program")
+	return fn.OnlyIf(runtime.GOOS == "windows", "suspend is not supported on Windows")
 }

@@ -31,10 +31,10 @@ func TestKeysOfOtherPrograms(t *testing.T) {
 func TestSpaceMarksLocksAndFreezesTheRest(t *testing.T) {
 	s := loaded(t, 80, 24, Config{})
 	s.press(" ")
-	s.mustShow("marked; Z freezes the screen")
+	s.mustShow("marked; press Z to freeze the screen")
 	s.now = s.now.Add(noticeTime)
 	s.press(" ")
-	s.mustNotShow("Z freezes")
+	s.mustNotShow("Z to freeze")
 	if a := s.app; a.paused || a.marks.Len() != 2 || a.locks.Cursor != 2 {
 		t.Fatalf("two presses do not mark two rows:\n%s", s.view())
 	}
@@ -96,7 +96,7 @@ func TestKeysThatSort(t *testing.T) {
 
 func TestKeysWithNothingToDoSaySo(t *testing.T) {
 	for keys, said := range map[string]string{
-		"G n": "no problems below; N goes up", "g N": "no problems above; n goes down", "4": "4 is the demo's view: dlock demo",
+		"G n": "no problems below; press N to search up", "g N": "no problems above; press n to search down", "4": "view 4 is only available in dlock demo",
 	} {
 		s := loaded(t, 80, 24, Config{})
 		s.press(strings.Fields(keys)...)
@@ -141,7 +141,7 @@ func TestAClickOnAColumnsNameSorts(t *testing.T) {
 func TestSortingBeforeTheFirstLookClaimsNothing(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.press("W")
-	s.mustShow("Asking the nodes.")
+	s.mustShow("Querying nodes.")
 }
 
 func TestASortedListStaysAtItsTop(t *testing.T) {

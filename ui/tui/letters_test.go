@@ -24,12 +24,12 @@ func TestOwnersKeepTheirLettersWhenVotesChange(t *testing.T) {
 		}
 	}
 	s.load(onNodes(5, &before))
-	shows(`owner A +worker-7f9c.*\n.*owner B +api-2`)
+	shows(`holder A +worker-7f9c.*\n.*holder B +api-2`)
 	s.source.snap = onNodes(5, &after)
 	s.load(s.source.snap)
-	shows(`owner A +worker-7f9c.*\n.*owner B +api-2`)
+	shows(`holder A +worker-7f9c.*\n.*holder B +api-2`)
 	s.press("g", "enter")
-	shows(`OWNER A +worker-7f9c`, `OWNER B +api-2`, `A a91f`, `B 77be`)
+	shows(`HOLDER A +worker-7f9c`, `HOLDER B +api-2`, `A a91f`, `B 77be`)
 	s.press("esc", "X")
 	shows(`  A +worker-7f9c`, ` B +api-2`)
 }

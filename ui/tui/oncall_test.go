@@ -79,7 +79,7 @@ func onCall(state string) inspect.Snapshot {
 			if l.Votes.Agree--; l.Votes.Agree < l.Votes.Need {
 				l.State, l.Flags = inspect.Unknown, nil
 				l.Findings = []inspect.Finding{{ID: "unknown", Severity: inspect.High,
-					Advice: "Do not take it for free before these nodes answer: bring them back, or wait until every copy has expired."}}
+					Advice: "Do not take it for free before these nodes answer: restore them, or wait until every copy has expired."}}
 			}
 		}
 	}
@@ -107,8 +107,8 @@ func TestWhatToDoIsNeverCut(t *testing.T) {
 		for _, size := range [][2]int{{60, 16}, {79, 21}, {60, 24}, {80, 24}, {100, 24}, {160, 40}} {
 			s := onCallScreen(t, state, size[0], size[1], plain)
 			for range 7 {
-				s.mustShow(" do    ")
-				s.mustNotShow("shows the rest")
+				s.mustShow(" action  ")
+				s.mustNotShow("enter for more")
 				s.press("down")
 			}
 		}
@@ -122,7 +122,7 @@ func TestLeasesWithoutQuorum(t *testing.T) {
 	}
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
-	s.mustShow(" 0s?   ─", " 7s   ━", "1 may be over; the next ends in 7s", "(lock:catalog:import:acme)")
+	s.mustShow(" 0s?   ─", " 7s   ━", "1 may have expired; next expiry in 7s", "(lock:catalog:import:acme)")
 }
 
 func TestHighFindingIsHintedBesideALock(t *testing.T) {

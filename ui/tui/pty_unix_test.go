@@ -348,7 +348,7 @@ func TestResizeStorm(t *testing.T) {
 		size(1+i*37%200, 1+i*23%70)
 	}
 	size(44, 11)
-	u.waitFor("now     44 x 11")
+	u.waitFor("current 44 x 11")
 	size(120, 36)
 	for !strings.Contains(u.since("44 x 11"), "lock:orders:settle:eu-west") {
 		u.waitForMore()

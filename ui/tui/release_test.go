@@ -22,11 +22,11 @@ func TestReleaseNamesEachOwnerOnce(t *testing.T) {
 	s.load(snap)
 	s.press("X")
 	for _, row := range s.lines() {
-		if strings.Contains(row, "ends ") && (strings.Count(row, "first-one") > 1 || strings.Count(row, "other-one") > 1) {
+		if strings.Contains(row, "  TTL ") && (strings.Count(row, "first-one") > 1 || strings.Count(row, "other-one") > 1) {
 			t.Errorf("twice the same: %s", row)
 		}
 	}
-	s.mustShow("Which token", "A  first-one", "B  other-one")
+	s.mustShow("Select the token", "A  first-one", "B  other-one")
 }
 
 // Nothing arms before everything has been on the screen.
@@ -39,7 +39,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 		s.press("j", "j", "X")
 		s.mustShow("This deletes the key")
 		s.press(strings.Split("reindex", "")...)
-		if got := strings.Contains(s.view(), "enter releases"); got != size.fits {
+		if got := strings.Contains(s.view(), "enter to release"); got != size.fits {
 			t.Fatalf("%dx%d: armed %v", size.w, size.h, got)
 		}
 		if size.fits {
@@ -52,10 +52,10 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 			s.mustShow("This deletes the key")
 		}
 		s.mustShow("compare-and-delete", "Type the last part")
-		s.mustNotShow("enter releases", "not the word") // no letters were collected before the field was there
+		s.mustNotShow("enter to release", "no match") // no letters were collected before the field was there
 		s.press(strings.Split("reindex", "")...)
 		s.press("pgup")
-		if !strings.Contains(s.view(), "enter releases") {
+		if !strings.Contains(s.view(), "enter to release") {
 			t.Fatalf("%dx%d: not armed after everything was read", size.w, size.h)
 		}
 	}
@@ -99,7 +99,7 @@ func TestResultOfAReleaseIsNotCutOff(t *testing.T) {
 	s.press(strings.Split("jjXreindex", "")...)
 	s.press("tab", "enter")
 	s.resize(60, 16)
-	s.mustShow("FREE: a client", "NOT RECORDED: boom", "pgdn read on")
+	s.mustShow("FREE: a client", "NOT RECORDED: boom", "pgdn more")
 	s.press("pgdown", "pgdown")
 	s.mustShow("node8", "NOT RECORDED: boom")
 }
@@ -113,8 +113,8 @@ func TestReleaseTellsTheEndOfTheChosenToken(t *testing.T) {
 		s.source.snap = fresh(4, l)
 		s.load(s.source.snap)
 		s.press("X", "enter")
-		s.mustShow("ends      in ")
+		s.mustShow("expires   in ")
 		s.press("esc", "X", "down", "enter")
-		s.mustShow("ends      never")
+		s.mustShow("expires   never")
 	}
 }

@@ -24,11 +24,11 @@ func (a *App) noRelease() text.Safe {
 		return ""
 	case a.view == viewOwners && a.loaded:
 		// Those who are not named are not one owner.
-		return fn.OnlyIf(a.owners.SelectedOwner() == "", "these name no owner: enter lists them, m marks one")
+		return fn.OnlyIf(a.owners.SelectedOwner() == "", "unknown holder: press enter to list these locks, then m to mark")
 	case l == nil:
 		return a.noSubject()
 	case l.State == inspect.Expired:
-		return "this lock is gone already"
+		return "this lock no longer exists"
 	default:
 		return words.WhyNoOwner(l)
 	}
@@ -44,7 +44,7 @@ func (a *App) askRelease() cmd {
 		return a.releaseBy("marked")
 	case a.inOverview():
 		a.locks.MovedAt = a.now
-		return a.tell("no lock was selected; X again asks about the first")
+		return a.tell("no lock was selected; press X again for the first one")
 	}
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)
@@ -56,7 +56,7 @@ func (a *App) releaseBy(arg string) cmd {
 		return a.keys.named("release").press(a)
 	case "marked":
 		if a = a.withMarks().focused(); a.marks.Len() == 0 {
-			return a.complain("no lock is marked; m marks one")
+			return a.complain("no locks marked; press m to mark one")
 		}
 		return a.openRelease(words.Plural(a.marks.Len(), "marked lock", "marked locks"), a.marks.Locks(&a.live), a.marks.Tokens)
 	case "owner":
@@ -64,13 +64,13 @@ func (a *App) releaseBy(arg string) cmd {
 		if why != "" {
 			return a.complain(why)
 		}
-		what := words.Plural(owned.Len(), "lock", "locks") + " of " + name
+		what := words.Plural(owned.Len(), "lock", "locks") + " held by " + name
 		if a.live.Scan.Passes == 0 {
-			what += ", found so far"
+			what += " (found so far)"
 		}
 		return a.openRelease(what, owned.Locks(&a.live), owned.Tokens)
 	}
-	return a.complain("release, release marked or release owner")
+	return a.complain("usage: release [marked|owner]")
 }
 
 // ownersLocks are the locks whose owner is that of the lock at hand, each with
@@ -88,7 +88,7 @@ func (a *App) ownersLocks() (owned lockinfo.Marks, name, why text.Safe) {
 	}
 	o, ok := l.Holder()
 	if !ok || o.Name == "" {
-		return owned, "", "its value names no owner: mark the locks one by one"
+		return owned, "", "unknown holder: mark the locks individually"
 	}
 	for _, other := range a.shown.Locks {
 		if h, ok := other.Holder(); ok && h.Name == o.Name && other.State != inspect.Expired {
@@ -111,7 +111,7 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 // forbidden is why nothing may be written at all.
 func (a *App) forbidden() text.Safe {
 	if a.conf.ReadOnly != "" {
-		return "releasing is off" + a.in() + ": " + words.Prose(a.conf.ReadOnly)
+		return "release is disabled" + a.in() + ": " + words.Prose(a.conf.ReadOnly)
 	}
 	return ""
 }

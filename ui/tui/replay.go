@@ -67,10 +67,10 @@ func (a *App) momentNow() time.Time {
 func (a *App) changeSpeed(faster bool) cmd {
 	next := neighbour(speeds, a.position.Speed, faster)
 	if next == a.position.Speed {
-		return a.tell("plays at " + screen.SpeedText(next) + " already, the limit")
+		return a.tell("playback speed " + screen.SpeedText(next) + " (limit reached)")
 	}
 	a.position.Speed = next // for a key that comes before the answer
-	return a.backend.steer(func(r Recording) text.Safe { r.Speed(next); return "plays at " + screen.SpeedText(next) })
+	return a.backend.steer(func(r Recording) text.Safe { r.Speed(next); return "playback speed " + screen.SpeedText(next) })
 }
 
 // steers is a key that tells the player something.

@@ -59,7 +59,7 @@ func replayed(t testing.TB) (*testScreen, *fakeRecording) {
 
 func TestReplayShowsItsMoment(t *testing.T) {
 	s, rec := replayed(t)
-	s.mustShow("REPLAY", "Mar 14 12:04:31", "stands still", "of Mar 14 11:04:31 to Mar 14 13:04:31", " 12s   ")
+	s.mustShow("REPLAY", "Mar 14 12:04:31", "paused", "of Mar 14 11:04:31 to Mar 14 13:04:31", " 12s   ")
 	s.mustNotShow(" LIVE", "STALE", "READ-ONLY")
 	s.now = s.now.Add(time.Hour)
 	s.tick()
@@ -81,12 +81,12 @@ func TestReplayShowsItsMoment(t *testing.T) {
 		t.Errorf("- plays at %v", rec.pos.Speed)
 	}
 	s.press("}")
-	s.mustShow("there is no later event")
+	s.mustShow("no later event")
 	s.press("(")
-	s.mustShow("there is no earlier finding")
+	s.mustShow("no earlier finding")
 	rec.pos.To = s.now.Add(-2 * time.Second) // it is still being written
 	s.press("F")
-	s.mustShow(rec.pos.To.Format(time.Stamp), "follows the end, 2s old")
+	s.mustShow(rec.pos.To.Format(time.Stamp), "following, 2s old")
 }
 
 // Nobody asks the nodes of a recording again, whatever key is pressed.
@@ -100,7 +100,7 @@ func TestReplayDoesNotPromiseToAskNodes(t *testing.T) {
 		s.load(snap)
 		for _, key := range []string{"1", "2", "3", "5", "6", "7"} {
 			s.press(key)
-			s.mustNotShow("r tries", "r retries", "next try", "trying")
+			s.mustNotShow("r to retry now", "r to retry all", "retry in", "trying")
 		}
 	}
 }
@@ -124,14 +124,14 @@ func TestReplayReleasesNothing(t *testing.T) {
 	for _, keys := range [][]string{{"X"}, {"m", "X"}, {"7", "X"}, {"enter", "X"}} {
 		s, rec := replayed(t)
 		s.press(keys...)
-		s.mustShow("releasing is off: this is a recording")
+		s.mustShow("release is disabled: this is a recording")
 		if s.app.asking() || len(rec.executed)+rec.dryRuns > 0 {
 			t.Errorf("%q opens a dialog", keys)
 		}
 	}
 	s, _ := replayed(t)
 	s.typeLine("release owner")
-	s.mustShow("releasing is off")
+	s.mustShow("release is disabled")
 }
 
 func TestReplayJumps(t *testing.T) {
@@ -147,9 +147,9 @@ func TestReplayJumps(t *testing.T) {
 	}
 	s, rec := replayed(t)
 	s.typeLine("jump soon")
-	s.mustShow("jump to a time such as")
+	s.mustShow("jump to a time (")
 	s.typeLine("speed 61")
-	s.mustShow("speed: from x0.25 to x60")
+	s.mustShow("speed must be from x0.25 to x60")
 	s.typeLine("speed 10")
 	if rec.pos.Speed != 10 {
 		t.Errorf("plays at %v", rec.pos.Speed)
@@ -157,7 +157,7 @@ func TestReplayJumps(t *testing.T) {
 	s.typeLine("jump end")
 	s.mustShow("end")
 	for typed, want := range map[string]string{
-		"start": "start, older gone", "10:00": "what was recorded from Mar 14 09:04:31 to Mar 14 11:04:31 is gone", "20:00": "nothing was recorded after Mar 14 13:04:31",
+		"start": "start (truncated)", "10:00": "data from Mar 14 09:04:31 to Mar 14 11:04:31 is no longer available", "20:00": "nothing was recorded after Mar 14 13:04:31",
 	} {
 		rec.pos.Began = rec.pos.From.Add(-2 * time.Hour)
 		s.typeLine("jump " + typed)

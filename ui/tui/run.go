@@ -214,7 +214,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 	if err == nil || asked && !errors.Is(err, tea.ErrProgramPanic) {
 		return nil
 	}
-	return fmt.Errorf("the terminal cannot be used: %w", err)
+	return fmt.Errorf("cannot use the terminal: %w", err)
 }
 
 // watch keeps the stream of snapshots going. A source that gives up is asked

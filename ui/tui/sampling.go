@@ -59,7 +59,7 @@ func (a *App) staysSampling() bool {
 
 // nextSamplingStep is the key's hint during a sample.
 func (a *App) nextSamplingStep() text.Safe {
-	return fn.If(a.staysSampling(), "stop", fn.OnlyIf(a.sampling != nil, "stay on"))
+	return fn.If(a.staysSampling(), "stop", fn.OnlyIf(a.sampling != nil, "keep on"))
 }
 
 // toggleSampling listens for a while, then keeps listening, then stops.
@@ -68,7 +68,7 @@ func (a *App) toggleSampling() cmd {
 		for _, o := range a.allApps() {
 			o.stopSampling()
 		}
-		return a.tell("stopped listening; results stay while their hold lasts")
+		return a.tell("MONITOR stopped; results are kept until each lock is released or expires")
 	}
 	var l *inspect.Lock
 	if !a.inOverview() {
@@ -86,9 +86,9 @@ func (a *App) toggleSampling() cmd {
 	}
 	if s := apps[0].sampling; s != nil && (s.keys == nil || slices.Equal(s.keys, keys)) {
 		keys, until = nil, time.Time{}
-		a.tell("MONITOR stays on for all locks, within its budget; o stops it")
+		a.tell("MONITOR stays on for all locks, within its budget; press o to stop")
 	} else {
-		a.tell("MONITOR listens to " + what + " for " + words.Interval(samplingTime) + "; o again keeps it on")
+		a.tell("MONITOR: tracing " + what + " for " + words.Interval(samplingTime) + "; press o to keep it on")
 	}
 	return batch(fn.Map(apps, func(o *App) cmd { return o.startSampling(keys, until) })...)
 }
@@ -134,11 +134,11 @@ func (a *App) focus() *App {
 // samplingTag is the header's tag while any deployment is sampled, else "".
 func (a *App) samplingTag() text.Safe {
 	if a.staysSampling() {
-		return "LISTENING"
+		return "TRACING"
 	}
 	for _, o := range a.allApps() {
 		if o.sampling != nil {
-			return "LISTENING " + words.Coarse(o.sampling.until, a.now)
+			return "TRACING " + words.Coarse(o.sampling.until, a.now)
 		}
 	}
 	return ""

@@ -45,9 +45,9 @@ func TestSamplesOnTheScreen(t *testing.T) {
 	}{
 		"not sampled": {nil, []string{"Press o to find the holder and waiters."}, nil, ""},
 		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
-			[]string{"BLOCKING", "10.2.4.17:5122 (certain, heard 40s ago", "≥3 certain, heard 40s ago: 10.2.4.31"}, []string{"10.2.4.17:5122 (certain", "at least 3 waiters"}, "10.2.4.17"},
+			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "≥3 confirmed, seen 40s ago: 10.2.4.31"}, []string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
 		"likely":    {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
-		"not heard": {&inspect.Heard{At: at}, []string{"not heard, sampled 40s ago", "Press o twice"}, []string{"not heard"}, ""},
+		"not heard": {&inspect.Heard{At: at}, []string{"not seen, sampled 40s ago", "Press o twice"}, []string{"not seen"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{80, 24}, {120, 36}} {
@@ -80,14 +80,14 @@ func TestTheSampleKeyListensKeepsOnAndStops(t *testing.T) {
 	s.load(sampledLock(nil))
 	s.press("j")
 	var calls []cmd
-	for _, want := range []string{"LISTENING 30s", "o stop", "stopped listening"} {
+	for _, want := range []string{"TRACING 30s", "o stop", "MONITOR stopped"} {
 		calls = append(calls, s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}))
 		s.mustShow(want)
 	}
 	for _, call := range calls {
 		s.run(call) // returns only if its sample was stopped
 	}
-	s.mustNotShow("LISTENING")
+	s.mustNotShow("TRACING")
 	if !slices.EqualFunc(asked, [][]string{{"lock:report"}, nil}, slices.Equal) {
 		t.Errorf("sampled %q", asked)
 	}
@@ -101,6 +101,6 @@ func TestTheSampleKeySaysWhyItFails(t *testing.T) {
 		s.load(sampledLock(nil))
 		s.press("o")
 		s.mustShow(why)
-		s.mustNotShow("LISTENING")
+		s.mustNotShow("TRACING")
 	}
 }

@@ -39,7 +39,7 @@ func (a *App) saveName() string {
 // plain text. Without a name it writes both.
 func (a *App) saveAs(arg string) cmd {
 	if !a.loaded {
-		return a.complain("there is nothing to save yet")
+		return a.complain("nothing to save yet")
 	}
 	plainText := file{arg, a.asText()}
 	asJSON := file{arg, a.asJSON()}
@@ -51,7 +51,7 @@ func (a *App) saveAs(arg string) cmd {
 		plainText.name, asJSON.name = a.saveName()+".txt", a.saveName()+".json"
 		return a.backend.save([]file{plainText, asJSON})
 	case strings.HasSuffix(arg, ".json") && a.conf.JSON == nil:
-		return a.complain("this view cannot be written as JSON")
+		return a.complain("this view cannot be saved as JSON")
 	case strings.HasSuffix(arg, ".json"):
 		return a.backend.save([]file{asJSON})
 	default:
@@ -138,7 +138,7 @@ func listedPaths(paths []string) text.Safe {
 func writeFile(f file) (err error) {
 	out, err := os.OpenFile(f.name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return errors.New(string(text.Clean(f.name)) + " is there already; name another file")
+		return errors.New(string(text.Clean(f.name)) + " already exists; choose another name")
 	}
 	if err != nil {
 		return err

@@ -19,20 +19,20 @@ func (a *App) searching() bool {
 
 func (a *App) noSearch() text.Safe {
 	if _, ok := a.backend.source.(Searcher); !ok {
-		return "this source cannot search"
+		return "this source does not support searching"
 	}
 	if t := a.live.Target; !t.OnRedis() && len(a.live.Scan.Match) == 1 && words.AllKeys(a.live.Scan) {
-		return "all locks in " + words.Prose(t.Store.Name()) + " are listed already"
+		return "all locks in " + words.Prose(t.Store.Name()) + " are already listed"
 	}
 	if scan := a.live.Scan; len(scan.Match) == 1 && words.AllKeys(scan) {
-		return "--match '*' searches among all keys already"
+		return "--match '*' already searches all keys"
 	}
 	return notLoaded(a)
 }
 
 func (a *App) toggleSearch() cmd {
 	all := !a.searching()
-	a.tell(fn.If[text.Safe](all, "searching among all keys; a goes back", "no longer searching among all keys") + fn.OnlyIf(a.paused, "; Z shows the result"))
+	a.tell(fn.If[text.Safe](all, "searching all keys; press a to go back", "no longer searching all keys") + fn.OnlyIf(a.paused, "; press Z to see the results"))
 	return batch(fn.Map(a.onView(), func(o *App) cmd {
 		if _, ok := o.backend.source.(Searcher); !ok {
 			return nil

@@ -31,20 +31,20 @@ func TestOtherNamesAreOneKeyAway(t *testing.T) {
 	snap.Seq++
 	snap.Scan.Unread = 40
 	s.load(snap)
-	s.wantShown("40 keys not read")
+	s.wantShown("skipped 40 likely non-lock keys")
 	s.app.backend.source = struct{ Source }{s.source}
 	s.press("a")
-	s.wantShown("this source cannot search")
+	s.wantShown("this source does not support searching")
 }
 
 func TestWhatMayBeDataIsNoTrouble(t *testing.T) {
 	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
 	snap.Locks = refs(append(several(2), lockOf("a:lock", "hhoof", inspect.Split, time.Minute, inspect.Perhaps))...)
 	s.load(snap)
-	s.wantShown("2 locks  1 maybe", "? maybe     a:lock")
+	s.wantShown("2 locks  1 PERHAPS", "? PERHAPS   a:lock")
 	if lockinfo.InTrouble(snap.Locks[2]) || s.app.locks.IDs[2].Key != "a:lock" {
 		t.Errorf("it is trouble, or not last:\n%s", s.view())
 	}
 	s.press("M")
-	s.wantShown("2 locks are marked; 1 that may be data left out")
+	s.wantShown("2 locks marked; skipped 1 that may be data")
 }

@@ -74,16 +74,16 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 			s.view()
 		}
 	}
-	s.mustShow("Faults: kill n3.", "moment 1 of 3", "0 of 5")
+	s.mustShow("Faults: kill n3.", "event 1 of 3", "0 of 5")
 	s.press(" ")
 	play()
-	s.mustShow("PAUSED", "moment 1 of 3")
+	s.mustShow("PAUSED", "event 1 of 3")
 	s.press("right")
-	s.mustShow("moment 2 of 3", "OK after 30 ms", "1 of 5")
+	s.mustShow("event 2 of 3", "OK after 30 ms", "1 of 5")
 	s.mustNotShow("42 ms", "9,856")
 	s.press("left", " ")
 	play()
-	s.mustShow("moment 3 of 3", "3 of 5: quorum", "validity = TTL 10,000 − elapsed 42 − drift 102 = 9,856 ms")
+	s.mustShow("event 3 of 3", "3 of 5: quorum", "validity = TTL 10,000 − elapsed 42 − drift 102 = 9,856 ms")
 	for _, w := range []int{60, 99, 100, 200} {
 		for h := screen.MinHeight; h < 45; h++ {
 			s.resize(w, h)
@@ -97,9 +97,9 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 	}
 	l.err = errBoom
 	s.press("a")
-	s.mustShow("could not be recorded: boom")
+	s.mustShow("Cannot record the attempt: boom")
 	s.press("esc")
-	s.mustShow("Who holds which lock")
+	s.mustShow("Locks and holders")
 }
 
 func TestTheDemoLeadsToTheTour(t *testing.T) {

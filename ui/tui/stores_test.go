@@ -58,14 +58,14 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 	s.press("g", "enter")
 	shows("server process 7, idle", "shop/43")
 	s.press("2")
-	shows("PostgreSQL answers")
+	shows("PostgreSQL is up")
 	s.press("1", "X")
-	shows("This ends session 7.", "ends shop/43", "Its next query fails.", "NONE")
+	shows("This ends session 7.", "releases shop/43", "Its next query fails.", "NONE")
 	s.confirm("42")
 	shows("Released. FREE")
 	s.press("esc")
 	look()
-	shows("No lock is held.", "advisory locks")
+	shows("No locks are held.", "advisory locks")
 }
 
 // refusingStore has one lock that two wait for, and no release.
@@ -86,9 +86,9 @@ func (s *refusingStore) Look(_ context.Context, r store.Request) store.Report {
 
 func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 	for says, server := range map[string]*refusingStore{
-		"2 clients wait, the first for": {kind: dialect.Mutex, since: time.Now().Add(-time.Minute)},
-		"does not say how long":         {kind: dialect.Mutex},
-		"NO TROUBLE":                    {kind: dialect.Election, since: time.Now().Add(-time.Minute)},
+		"2 clients waiting, longest": {kind: dialect.Mutex, since: time.Now().Add(-time.Minute)},
+		"does not report wait times": {kind: dialect.Mutex},
+		"NO PROBLEMS":                {kind: dialect.Election, since: time.Now().Add(-time.Minute)},
 	} {
 		snap, err := inspect.Open([]store.Server{server}, inspect.Config{}).Look(t.Context())
 		if err != nil {
@@ -97,7 +97,7 @@ func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 		s := newScreen(t, 120, 36, plain, Config{})
 		s.now = snap.At
 		s.load(snap)
-		do := fn.If(server.kind == dialect.Election, "Nothing.", "See whether billing still makes progress.")
+		do := fn.If(server.kind == dialect.Election, "None needed.", "Check that billing is making progress.")
 		s.mustShow(says, do)
 		s.press("g")
 		s.mustShow(do)

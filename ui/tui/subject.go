@@ -32,7 +32,7 @@ func (a *App) noSubject() text.Safe { return fn.OnlyIf(a.subject() == nil, "no l
 func (a *App) destination() (to screen.Link, why text.Safe) {
 	if v, ok := a.pane().(screen.Linker); ok {
 		to, ok = v.Link()
-		return to, fn.OnlyIf(!ok, "no details for the row")
+		return to, fn.OnlyIf(!ok, "no details for this row")
 	}
 	l, why := a.subject(), a.noSubject()
 	if a.view == viewEvents {
@@ -43,7 +43,7 @@ func (a *App) destination() (to screen.Link, why text.Safe) {
 		if key == "" {
 			return to, "this event is not about a lock"
 		}
-		l, why = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), "that lock is gone"
+		l, why = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), "that lock no longer exists"
 	}
 	if l == nil {
 		return to, why
@@ -70,7 +70,7 @@ func (a *App) open() cmd {
 		a.enter(viewNodes)
 		a.nodes.SelectID(to.Node)
 	case l == nil:
-		return a.complain("that lock is gone")
+		return a.complain("that lock no longer exists")
 	default:
 		a.openLock(*l)
 	}
@@ -86,7 +86,7 @@ func (a *App) rowName() (name string, what, why text.Safe) {
 		return n.Addr, "the address of " + text.CleanMax(n.Name, 40), fn.OnlyIf(!ok, "no node is selected")
 	case viewEvents:
 		key := a.events.LockKey()
-		return text.Quote(key), screen.Live.Key(key), fn.OnlyIf(key == "", "this is not about one lock")
+		return text.Quote(key), screen.Live.Key(key), fn.OnlyIf(key == "", "this row is not about a single lock")
 	}
 	to, why := a.destination()
 	switch {
@@ -112,7 +112,7 @@ func (a *App) copyName() cmd {
 
 // copyCommands copies redis-cli lines that look at the lock and change nothing.
 func (a *App) copyCommands() cmd {
-	return a.backend.copyText(screen.InDatabase(lookCommands(a.subject().ID.Key), a.subject().ID.DB), "two redis-cli commands to read it")
+	return a.backend.copyText(screen.InDatabase(lookCommands(a.subject().ID.Key), a.subject().ID.DB), "two redis-cli commands")
 }
 
 func lookCommands(key string) string {
@@ -120,7 +120,7 @@ func lookCommands(key string) string {
 }
 
 func (a *App) noJSON() text.Safe {
-	return cmp.Or(fn.OnlyIf(a.conf.JSON == nil, "there is no JSON of this view"), a.noSubject())
+	return cmp.Or(fn.OnlyIf(a.conf.JSON == nil, "JSON is not available for this view"), a.noSubject())
 }
 
 func (a *App) copyJSON() cmd {
@@ -131,7 +131,7 @@ func (a *App) copyJSON() cmd {
 
 func (a *App) noRedisLock() text.Safe {
 	if l := a.subject(); l != nil && !l.OnRedis() {
-		return "this lock is in " + words.Store(l) + "; J copies all that is known"
+		return "this lock is in " + words.Store(l) + "; press J to copy it as JSON"
 	}
 	return a.noSubject()
 }

@@ -91,7 +91,7 @@ func TestStoppedByASignalOrAKeyAndContinued(t *testing.T) {
 					t.Fatal("it stopped before it had left the screen")
 				}
 				u.signal(syscall.SIGUSR1)
-				for !strings.Contains(u.since(stopped), "was stopped for") {
+				for !strings.Contains(u.since(stopped), "suspended for") {
 					u.waitForMore()
 				}
 				again := u.since(stopped)
@@ -120,7 +120,7 @@ func TestDrawnAnewAfterSIGSTOP(t *testing.T) {
 		t.Fatal(err)
 	}
 	u.signal(syscall.SIGUSR1)
-	for !strings.Contains(u.since(stopped), "was stopped for") {
+	for !strings.Contains(u.since(stopped), "suspended for") {
 		u.waitForMore()
 	}
 	if !strings.Contains(u.since(stopped), "lock:orders:settle:eu-west") {
@@ -141,7 +141,7 @@ func TestGoesOnWhereNothingCanStopIt(t *testing.T) {
 	u := startChild(t, "plain")
 	u.waitFor("lock:orders:settle:eu-west")
 	u.pty.WriteString("\x1a")
-	u.waitFor("there is no shell to go back to")
+	u.waitFor("no shell to return to")
 	u.pty.WriteString("q")
 	if code := u.exit(); code != 0 {
 		t.Errorf("exit code %d", code)

@@ -45,11 +45,11 @@ func TestTimelineSaysWhatIsNotKnown(t *testing.T) {
 	if row := lineWith(t, lines, "quota:reset:hourly"); !strings.Contains(row, "?") || strings.ContainsAny(row, "━·") {
 		t.Errorf("a lock that nobody tells of: %q", row)
 	}
-	if row := lineWith(t, lines, "node n3 silent"); !strings.Contains(row, "✗") {
+	if row := lineWith(t, lines, "node n3 down"); !strings.Contains(row, "✗") {
 		t.Errorf("a silent node: %q", row)
 	}
 	snap = nothing()
 	snap.Locks = nil
 	v.Load(&snap, t0)()()
-	lineWith(t, v.Render(sc), "No lock is held and none has been")
+	lineWith(t, v.Render(sc), "No locks observed since")
 }

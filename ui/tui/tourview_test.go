@@ -25,7 +25,7 @@ func TestTour(t *testing.T) {
 	if want := []int{0, 1, 2, 2, 1, 0}; !slices.Equal(tour.did, want) {
 		t.Errorf("did %v, want %v", tour.did, want)
 	}
-	s.mustShow("the tour has no step there")
+	s.mustShow("no more steps in that direction")
 	for range demo.Steps {
 		s.press("right")
 	}
@@ -52,10 +52,10 @@ func TestTourTellsWhatIsSeen(t *testing.T) {
 		s.app.tour.Wanted = 5
 		s.load(incident())
 		s.tick()
-		s.mustShow("6. Two nodes fail", "other three.", "DEAD", "playing")
+		s.mustShow("6. Two nodes fail", "other three.", "DOWN", "playing")
 		tour.status.Running, tour.status.Err = false, errBoom
 		s.tick()
-		s.mustShow("This is not what should be seen: boom")
+		s.mustShow("Unexpected result: boom")
 		tour.status.Err = nil
 		s.tick()
 		s.mustShow("→ next")
@@ -79,20 +79,20 @@ func TestTourCountsDownAndPauses(t *testing.T) {
 		s.tick()
 		s.mustShow(want...)
 	}
-	after(time.Second, "> 2 Alice", "moment 2 of 2", "TTL 8.0s")
+	after(time.Second, "> 2 Alice", "event 2 of 2", "TTL 8.0s")
 	s.mustNotShow("LIVE", "nodes up")
 	tour.status.Running = false
 	after(2*time.Second, "> 2 Alice", "TTL 7.0s")
 	s.press(" ")
 	after(4*time.Second, "PAUSED", "TTL 7.0s")
 	s.press("up")
-	after(6*time.Second, "> 1 n3 and", "moment 1 of 2", "TTL 4.0s")
+	after(6*time.Second, "> 1 n3 and", "event 1 of 2", "TTL 4.0s")
 	s.press(" ")
 	after(8*time.Second, "> 2 Alice", "TTL 1.0s")
 	after(9*time.Second, "expired", "held tour:order")
 	s.mustNotShow("HOLDS", "alice has 3")
 	s.press("1")
-	s.mustShow("as they are now")
+	s.mustShow("live view of the tour's nodes")
 }
 
 // Each step is really done, and each of its moments is whole on the screen.
@@ -132,7 +132,7 @@ func TestTourSteps(t *testing.T) {
 			s.press("g")
 			for n, m := range seen.Moments {
 				if flowing := strings.Join(strings.Fields(s.view()), " "); size[0] == 80 && (!strings.Contains(flowing, seen.Text) || !strings.Contains(flowing, seen.Lines[n])) {
-					t.Errorf("moment %d of step %d lacks its text:\n%s", n+1, i+1, s.view())
+					t.Errorf("event %d of step %d lacks its text:\n%s", n+1, i+1, s.view())
 				}
 				if a := m.Acquisition; a != nil {
 					s.mustShow(fn.If(a.Decided, strings.ReplaceAll(a.Sum(), " - ", " − "), "validity = TTL − elapsed − drift"))

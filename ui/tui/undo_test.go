@@ -50,18 +50,18 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.press("u")
 	s.mustShow("no release to undo")
 	s.press("X")
-	s.mustShow("waiters of this lock are not visible", "u, for a minute, unless it is acquired first")
+	s.mustShow("waiters are not visible", "u, within a minute, unless it is acquired first")
 	s.confirm(key)
 	s.press("esc")
-	s.mustShow("released lock:geoip:update. u puts it back (60s)")
+	s.mustShow("released lock:geoip:update. press u to undo (60s)")
 	s.press("u")
 	s.pressNow("y")
-	s.mustShow("Put it back for", "left? y/n")
+	s.mustShow("Restore the lock for", "left? y/n")
 	if s.press("n"); m.Exists(key) {
 		t.Fatal("put back without a yes")
 	}
 	s.press("u", "y")
-	s.mustShow("1 of 1 lock put back")
+	s.mustShow("1 of 1 lock restored")
 	if !m.Exists(key) || len(*audited) != 2 || (*audited)[1].Outcome != inspect.OutPutBack {
 		t.Fatalf("%d records", len(*audited))
 	}
@@ -81,12 +81,12 @@ func TestUndoOfManyLocks(t *testing.T) {
 	s, m, _ := onServer(t, "lock:a", "lock:b", "lock:c")
 	s.press("M", "X")
 	s.confirm("release 3")
-	s.mustShow("u puts them back")
+	s.mustShow("press u to undo")
 	if err := m.Set("lock:b", "etl/batch-4:2207"); err != nil {
 		t.Fatal(err)
 	}
 	s.press("u", "y")
-	s.mustShow("2 of 3 locks put back", "etl/batch-4:2207 has it now")
+	s.mustShow("2 of 3 locks restored", "etl/batch-4:2207 now holds it")
 	m.CheckGet(t, "lock:a", tokenA)
 	m.CheckGet(t, "lock:b", "etl/batch-4:2207")
 	m.CheckGet(t, "lock:c", tokenA)

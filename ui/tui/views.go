@@ -222,7 +222,7 @@ func (a *App) back() cmd {
 	case a.view == a.home && a.fleet != nil && a.fleet.alone:
 		a.fleet.alone = false
 	case a.view == a.home:
-		a.tell("nothing to go back from; q quits")
+		a.tell("already at the top level; press q to quit")
 	default:
 		a.leaveView()
 	}

@@ -21,7 +21,7 @@ func TestNoFindingsIsNotSaidOfWhatCannotBeSeen(t *testing.T) {
 	for name, c := range map[string]struct {
 		snap inspect.Snapshot
 		want string
-	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), "Not known: too few nodes report"}} {
+	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), "Unknown: too few nodes are reporting"}} {
 		t.Run(name, func(t *testing.T) {
 			v := &findingview.View{}
 			v.Load(&c.snap, t0)()()
@@ -95,12 +95,12 @@ func TestEmptyListExplainsItself(t *testing.T) {
 		words []string
 		not   string
 	}{
-		"nothing":   {nothing(), []string{"No lock is held: no key matches lock:*.", "on 5 nodes, 3 passes so far", "--all", "--match", "another database"}, "may be locks"},
-		"scanning":  {scanning, []string{"Looking for locks: 17 keys found so far"}, "No lock is held"},
-		"cut short": {cut, []string{"there may be locks that are not listed"}, ""},
-		"denied":    {denied, []string{"some commands are refused"}, ""},
-		"no locks":  {others, []string{"3 keys match lock:* and none is a lock"}, ""},
-		"unreached": {unreached(), []string{"1 of 5 nodes can be asked and 3 are needed", "connection refused", "nothing listens on it", "no such host", "spelled as it should be", "no connection in time", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "next try in 4s"}, "No lock is held"},
+		"nothing":      {nothing(), []string{"No locks are held: no keys match lock:*.", "on 5 nodes, 3 passes so far", "--all", "--match", "another database"}, "may be locks"},
+		"scanning":     {scanning, []string{"Scanning for locks: 17 keys found so far"}, "No locks are held"},
+		"scan stopped": {cut, []string{"list may be incomplete"}, ""},
+		"denied":       {denied, []string{"some commands are denied"}, ""},
+		"no locks":     {others, []string{"3 keys match lock:* but none is a lock"}, ""},
+		"unreached":    {unreached(), []string{"1 of 5 nodes readable, 3 needed", "connection refused", "nothing is listening", "no such host", "hostname is correct", "no connection in time", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks are held"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{120, 36}, {100, 30}} {
@@ -232,7 +232,7 @@ func TestMajorityOfEchoes(t *testing.T) {
 	snap := incident() // n5 is a replica
 	for answers, doubtful := range map[string]bool{"hhhhh": false, "hhhuf": false, "hhffh": true} {
 		l := lockOf("k", answers, inspect.Held, time.Second)
-		if got := screen.Live.Why(&snap, &l, t0); strings.Contains(string(got), "n5 is a replica and no vote") != doubtful {
+		if got := screen.Live.Why(&snap, &l, t0); strings.Contains(string(got), "n5 is a replica and cannot vote") != doubtful {
 			t.Errorf("%s: %q", answers, got)
 		}
 	}
@@ -259,7 +259,7 @@ func TestWhatIsNotKnownIsNotSaidToBeNone(t *testing.T) {
 		s.load(unreached())
 		for _, key := range []string{"1", "3", "5", "6", "7"} {
 			s.press(key)
-			s.mustNotShow("0 locks", "Owners 0", "Findings 0", "No lock is held", "No events since", "Nothing is found")
+			s.mustNotShow("0 locks", "Owners 0", "Findings 0", "No locks are held", "No events since", "Nothing is found")
 		}
 	}
 }
@@ -269,7 +269,7 @@ func TestRowsOfManyLocksFollow(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(lots(manyLocks))
 	for _, c := range []struct{ key, before, after string }{
-		{"5", "Going through 4.0k locks", "lock:tenant:00000:migrate"}, {"7", "Going through 4.0k locks", "worker-7f9c:4411"},
+		{"5", "Processing 4.0k locks", "lock:tenant:00000:migrate"}, {"7", "Processing 4.0k locks", "worker-7f9c:4411"},
 	} {
 		s.now = s.now.Add(time.Second)
 		_, later := s.app.Update(keyPressedMsg{draw.Key{Name: c.key, Typed: c.key, At: s.now}})
@@ -350,5 +350,5 @@ func TestNobodysLocksAreNotReleasedTogether(t *testing.T) {
 	if s.app.asking() {
 		t.Fatal("a dialog offers to release them")
 	}
-	s.mustShow("these name no owner")
+	s.mustShow("unknown holder: press enter")
 }

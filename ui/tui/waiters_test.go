@@ -145,7 +145,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	s.inspector.SetVisible([]string{"lock:job:00", "lock:job:01", "lock:job:02"})
 
 	s.until("all locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 40 })
-	s.want("waiters are not visible for 40 of 40 locks", "!NO TROUBLE", "!none in trouble", "!do Nothing", "!nobody")
+	s.want("waiters are not visible for 40 of 40 locks", "!NO PROBLEMS", "!no problems", "!action None needed", "!nobody")
 	s.until("both polled locks", func(snap inspect.Snapshot) bool {
 		for _, l := range snap.Locks {
 			if l.LikelyAwaited() && !slices.Contains(polled, l.ID.Key) {
@@ -157,7 +157,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	if first := slices.Sorted(slices.Values(s.keys()[:2])); !slices.Equal(first, polled) {
 		t.Errorf("first are %v", first)
 	}
-	s.want(`job:37 [^●]* likely`, "WAITERS likely for lock:job:3[78] and 1 more", "not visible for 38 of 40 locks", "waiters likely for 2 locks")
+	s.want(`job:37 [^●]* likely`, "WAITERS likely for lock:job:3[78] and 1 more", "not visible for 38 of 40 locks", "waiters likely on 2 locks")
 	if s.press("w"); len(s.keys()) != 2 {
 		t.Errorf("w shows %v", s.keys())
 	}
@@ -170,7 +170,7 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 		s.set(key, fmt.Sprintf(`{"owner":"web-1","lockedAt":%q}`, time.Now().Add(-age).UTC().Format(time.RFC3339)), time.Hour)
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
-	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "NO ALARM waiters are not visible for 3 of 3 locks", "lock:c is held for 3h")
+	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "NO ALARM waiters are not visible for 3 of 3 locks", "lock:c held for 3h")
 	if s.app.setFilter("is:stuck"); !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
 	}
@@ -184,7 +184,7 @@ func TestStuckPolledLockIsLikelyBlocking(t *testing.T) {
 	l.Flags, l.Findings = []inspect.Flag{inspect.Stuck}, []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Medium}}
 	s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 	s.load(onNodes(1, plainLock("lock:a", "h", time.Minute), l))
-	s.want(`BLOCKING\? z .* likely .* HELD a`, "clients are likely waiting", "!Nothing")
+	s.want(`BLOCKING\? z .* likely .* HELD a`, "clients are likely waiting", "!None needed")
 	if l.Is(inspect.WordBlocking, t0) {
 		t.Error("a hint counts for --fail-on blocking")
 	}
@@ -203,7 +203,7 @@ func TestLateRenewerIsNotSilent(t *testing.T) {
 		}
 		l := snap.Locks[0]
 		left, _ := l.Expiry.Remaining(snap.At)
-		if l.Silent(snap.At) || s.shows("silent") {
+		if l.Silent(snap.At) || s.shows("idle") {
 			t.Fatalf("silent with %v left:\n%s", left, s.view())
 		}
 		if left < 500*time.Millisecond {
@@ -226,7 +226,7 @@ func TestExpiredAndRetakenLockIsReported(t *testing.T) {
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 2 })
 	s.set("lock:released", uuidToken(1), time.Hour)
 	snap := s.until("the next holder", func(inspect.Snapshot) bool { return s.shows("RETAKEN overrun") })
-	s.want("lock:overrun was taken again with no release seen: the previous holder may still be working", "HELD released", "!NO TROUBLE")
+	s.want("lock:overrun was reacquired with no release seen: the previous holder may still be working", "HELD released", "!NO PROBLEMS")
 	if !slices.ContainsFunc(snap.Events, func(e inspect.Event) bool { return e.Retaken() && e.Key == "lock:overrun" }) {
 		t.Errorf("events: %+v", snap.Events)
 	}
@@ -241,6 +241,6 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
 		s.want("2 locks 1 HOT", "HOT a .* HELD b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
 		s.press("down")
-		s.want("changes hands faster than dlock reads it", "!Stop")
+		s.want("holder changes faster than dlock refreshes", "!Stop")
 	}
 }

@@ -23,7 +23,7 @@ func foreign(kind string) inspect.Lock {
 }
 
 func TestForeignValuesAreShownAndNotReleased(t *testing.T) {
-	const says = "the key is a hash (another library's lock?): dlock shows it and does not release it"
+	const says = "the key is a hash (another library's lock?): dlock shows it but cannot release it"
 	for _, state := range []inspect.State{inspect.Held, inspect.Unknown, inspect.Partial} {
 		s := newScreen(t, 120, 36, plain, Config{})
 		snap := incident()
@@ -36,7 +36,7 @@ func TestForeignValuesAreShownAndNotReleased(t *testing.T) {
 			t.Fatal("the dialog opens for a key that is never released")
 		}
 		s.mustShow(says)
-		s.mustNotShow("do not answer")
+		s.mustNotShow("unreachable")
 		s.press("enter")
 		s.mustShow(says)
 	}
@@ -56,7 +56,7 @@ func TestForeignValuesAreShownAndNotReleased(t *testing.T) {
 	for i := range separate.Copies {
 		separate.Copies[i].Token, separate.Copies[i].HasToken = string(rune('a'+i)), true
 	}
-	if s := words.WhyNoOwner(&separate); !strings.Contains(string(s), "another token on each node") {
+	if s := words.WhyNoOwner(&separate); !strings.Contains(string(s), "a different token to each node") {
 		t.Errorf("a known library that locks node by node: %q", s)
 	}
 	if l := heldLock(); words.WhyNoOwner(&l) != "" {
@@ -76,13 +76,13 @@ func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 	s.load(snap)
 	s.mustShow("1 HIGH: press 6")
 	s.press("3")
-	s.mustShow("see 6: n1 was started 13s ago")
+	s.mustShow("press 6: n1 was started 13s ago")
 	s.press("6")
-	s.mustNotShow("see 6")
+	s.mustNotShow("press 6:")
 }
 
 func TestIncompleteIsSaidOnlyWhereLocksCanHide(t *testing.T) {
-	for down, want := range map[int]string{0: "1 lock in lock:*", 2: "locking stops if 1 more fails", 3: "incomplete: locks may exist that are not listed"} {
+	for down, want := range map[int]string{0: "1 lock in lock:*", 2: "locking stops if 1 more fails", 3: "incomplete: some locks may not be listed"} {
 		s := newScreen(t, 120, 36, plain, Config{})
 		snap := incident()
 		snap.Complete = down == 0
@@ -105,7 +105,7 @@ func TestIncompleteIsSaidOnlyWhereLocksCanHide(t *testing.T) {
 		}
 		snap.Locks = nil
 		s.load(snap)
-		if got := strings.Contains(s.view(), "nothing is known about any lock"); got != (down >= 3) {
+		if got := strings.Contains(s.view(), "the state of all locks is unknown"); got != (down >= 3) {
 			t.Errorf("%d down, nothing listed: says that something may be missing: %v", down, got)
 		}
 	}
@@ -123,7 +123,7 @@ func TestRefusingNodeIsNotSilent(t *testing.T) {
 		}
 		s.load(snap)
 		s.mustShow("set DLOCK_PASSWORD, and --user")
-		s.mustNotShow("NO ANSWER", "No node answers")
+		s.mustNotShow("UNREACHABLE", "No node answers")
 		if got := strings.Count(s.view(), "NOAUTH"); got != n {
 			t.Errorf("said %d times, not once for each node", got)
 		}
@@ -230,7 +230,7 @@ func TestFilterSaysWhatItDoesNotKnow(t *testing.T) {
 	s.press(strings.Split("/state:foo", "")...)
 	s.mustShow("/ state:foo_   no such state: foo")
 	s.press("enter")
-	s.mustShow("No lock matches filter: no such state: foo.")
+	s.mustShow("No locks match the filter: no such state: foo.")
 }
 
 func TestSortingGoesToTheTop(t *testing.T) {
@@ -244,7 +244,7 @@ func TestSortingGoesToTheTop(t *testing.T) {
 func TestHintOfTheSmallLetterIsTheReason(t *testing.T) {
 	s := loaded(t, 120, 36, Config{ReadOnly: "--read-only"})
 	s.press("x")
-	s.mustShow("releasing is off: --read-only")
+	s.mustShow("release is disabled: --read-only")
 }
 
 func TestWordsAgreeInNumber(t *testing.T) {
@@ -253,8 +253,8 @@ func TestWordsAgreeInNumber(t *testing.T) {
 	two := lockOf("k", "hhuff", inspect.Unknown, time.Second)
 	k := plainKit()
 	for got, want := range map[string]string{
-		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "1 of 3 nodes stores it, 2 needed; the 2 that do not answer could decide",
-		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "2 of 5 nodes store it, 3 needed; the one that does not answer could decide",
+		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "1 of 3 nodes stores it, 2 needed; 2 are unreachable and may store it too",
+		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "2 of 5 nodes store it, 3 needed; 1 is unreachable and may store it too",
 		string(words.Renewals(&inspect.Lock{HeldSince: ago(time.Hour)}, ago(3*time.Second), t0)):                          "no renewal seen in 3s",
 		string(words.Renewals(&inspect.Lock{HeldSince: ago(2 * time.Minute)}, ago(time.Hour), t0)):                        "no renewal seen in 2m00s",
 		string(words.Renewals(&inspect.Lock{}, time.Time{}, t0)):                                                          "no renewal seen",
@@ -262,7 +262,7 @@ func TestWordsAgreeInNumber(t *testing.T) {
 		string(words.OnNodes(inspect.Owner{Votes: []string{"n1", "n2"}})):                                                 "on n1 and n2",
 		string(k.Voice().HeldFor(&inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "<1s",
 		string(k.Voice().EventDetail(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "by worker-2",
-		string(screen.Live.Event(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})):     "taken again",
+		string(screen.Live.Event(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})):     "reacquired",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
@@ -275,7 +275,7 @@ func TestSuspendAndContinue(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.now = s.now.Add(42 * time.Second)
 	s.send(timed{resumedMsg{nil}, s.now})
-	s.mustShow("was stopped for 42s; what happened meanwhile was not seen")
+	s.mustShow("suspended for 42s; events in that time were not observed")
 	if s.source.refresh == 0 {
 		t.Error("nothing is read again")
 	}
@@ -288,7 +288,7 @@ func TestFreeRowsGoToThePanel(t *testing.T) {
 	snap := incident()
 	snap.Locks = snap.Locks[:2]
 	s.load(snap)
-	s.mustShow("by itself at 12:05:00", "stays split until")
+	s.mustShow("at 12:05:00", "stays split until")
 }
 
 // What a row of the events has no room for can be read all the same.

@@ -42,12 +42,12 @@ type Briefing struct {
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	r := Brief{Head: Fact{Label: Headline(b.Snapshot, l), Text: b.Why(b.Snapshot, l, b.Now)}}
 	told := b.diagnose(&r, l)
-	r.Do.Label = "do"
+	r.Do.Label = "action"
 	b.offerSample(&r, l)
-	activity := Fact{Label: "heard", Text: HeardActivity(l, b.Now)}
+	activity := Fact{Label: "activity", Text: HeardActivity(l, b.Now)}
 	if r.Head.Label == Hot {
 		// Holder, age and TTL are those of a hold that is long over.
-		r.Facts = []Fact{{Label: "holds", Text: "too short to measure; votes may show an acquire in progress"}, b.waiting(l)}
+		r.Facts = []Fact{{Label: "duration", Text: "too short to measure; votes may show an acquire in progress"}, b.waiting(l)}
 		if l.Heard != nil {
 			r.Facts = []Fact{activity, r.Facts[1], r.Facts[0]}
 		}
@@ -91,15 +91,15 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 		return nil
 	}
 	if !l.Disputed() {
-		f := Fact{Label: "owner", Lead: b.HeldBy(l)}
+		f := Fact{Label: "client", Lead: b.HeldBy(l)}
 		if n := len(l.Holders()); n > 2 {
-			f.Lead = b.Owner(l.Owners[0]) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more owners"
+			f.Lead = b.Owner(l.Owners[0]) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more holders"
 		}
 		switch {
 		case !l.Sure():
 			f.Label, f.Lead = "value", b.Owners(l)
 		case l.State == inspect.Held:
-			f.Label, f.Text = "held by", Held(l, b.Now)
+			f.Label, f.Text = "holder", Held(l, b.Now)
 		default:
 			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero() && l.State != inspect.Expired, Held(l, b.Now)))
 		}
@@ -108,10 +108,10 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 	const most = 3
 	for i, o := range l.Owners {
 		if i == most-1 && len(l.Owners) > most {
-			return append(facts, Fact{Text: "and " + Number(len(l.Owners)-i) + " more owners"})
+			return append(facts, Fact{Text: "and " + Number(len(l.Owners)-i) + " more holders"})
 		}
 		facts = append(facts, Fact{
-			Label: "owner " + b.OwnerLetter(l, i), Lead: cmp.Or(Name(o.Called()), "token "+b.ShortToken(l, o.Token)),
+			Label: "holder " + b.OwnerLetter(l, i), Lead: cmp.Or(Name(o.Called()), "token "+b.ShortToken(l, o.Token)),
 			Text: OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)), Short: OnNodes(o),
 		})
 		slices.SortFunc(facts, func(x, y Fact) int { return cmp.Compare(x.Label, y.Label) }) // lines stay in place too
@@ -130,9 +130,9 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 	case UnrecordedWaiters(l) != "":
 		f.Text = UnrecordedWaiters(l)
 	case n == 0:
-		f.Text = "nobody"
+		f.Text = "none"
 	case len(l.WaiterList) == 0:
-		f.Text = b.queue(l) + "; no names are recorded"
+		f.Text = b.queue(l) + "; names are not recorded"
 	default:
 		since := l.WaiterList[0].Since
 		first := who(0) + when(!since.IsZero(), " for "+Coarse(b.Now, since))
@@ -155,22 +155,22 @@ func (b Briefing) queue(l *inspect.Lock) text.Safe {
 
 // ClientsWait counts who waits, with the longest wait unless that is "".
 func ClientsWait(n int, longest text.Safe) text.Safe {
-	return Plural(n, "client waits", "clients wait") + when(longest != "", Verb(n, ", for ", ", the first for ")+longest)
+	return Plural(n, "client waiting", "clients waiting") + when(longest != "", Verb(n, " for ", ", longest ")+longest)
 }
 
 func (b Briefing) lease(l *inspect.Lock) Fact {
-	f := Fact{Label: "ends", Text: Ends(l, b.Now)}
+	f := Fact{Label: "expires", Text: Ends(l, b.Now)}
 	switch left, _ := l.Ends().Remaining(b.Now); {
 	case left == 0:
 	case l.State == inspect.Unknown && l.Votes.Need > 1:
-		f.Label, f.Short = "lease", Lease(l, inspect.SignNoHolder, b.Now)
-		f.Text = f.Short + "; the last copy ends in " + Steady(left)
+		f.Label, f.Short = "TTL", Lease(l, inspect.SignNoHolder, b.Now)
+		f.Text = f.Short + "; the last copy expires in " + Steady(left)
 	case l.State != inspect.Held:
-		f.Text = "by itself at " + b.clock(l.Ends().At) + ", in " + Steady(left)
+		f.Text = "at " + b.clock(l.Ends().At) + ", in " + Steady(left)
 	case l.Sign(b.Snapshot.At) == inspect.SignRenewed:
-		f.Label, f.Text = "lease", Steady(left)+" left, and each renewal starts it again"
+		f.Label, f.Text = "TTL", Steady(left)+" left, reset by each renewal"
 	default:
-		f.Text = "in " + Steady(left) + ", unless it is renewed"
+		f.Text = "in " + Steady(left) + " unless renewed"
 	}
 	return f
 }

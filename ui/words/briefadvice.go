@@ -22,26 +22,26 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	}
 	polled := l.LikelyAwaited() && (!c.Trouble || c.Word == LikelyBlocking)
 	if polled {
-		r.Head.Lead, r.Head.Text = "clients are likely waiting:", "the key is polled"
+		r.Head.Lead, r.Head.Text = "clients are likely waiting:", "the key is being polled"
 	}
 	switch {
 	case polled && sign.Alive():
-		r.Do.Text = "See whether " + who + " still makes progress; if not, stop it." + x(" X frees the lock, but does not stop the holder.")
+		r.Do.Text = "Check that " + who + " is making progress; if not, stop it." + x(" X releases the lock, but does not stop the holder.")
 	case c.Word == Blocking && sign.Alive():
-		r.Do.Text = "See whether " + who + " still makes progress. If not, stop it" + when(!l.WaitersHeard(), ": the next in line gets the lock") + "." + x(" X frees the lock, but does not stop the holder.")
-		r.Do.Short = "See whether the holder still makes progress; if not, stop it." + x(" X frees the lock, but does not stop the holder.")
+		r.Do.Text = "Check that " + who + " is making progress. If not, stop it" + when(!l.WaitersHeard(), ": the next waiter acquires the lock") + "." + x(" X releases the lock, but does not stop the holder.")
+		r.Do.Short = "Check that the holder is making progress; if not, stop it." + x(" X releases the lock, but does not stop the holder.")
 	case c.Word == Blocking, polled:
-		rest := " still runs." + x(" If it is dead, press X to free the lock.") + b.byItself(l)
-		r.Do.Text, r.Do.Short = "See whether "+who+rest, "See whether the holder"+rest
+		rest := " is still running." + x(" If it is dead, press X to release the lock.") + b.byItself(l)
+		r.Do.Text, r.Do.Short = "Check if "+who+rest, "Check if the holder"+rest
 	case c.Word == Hot:
 		r.Head.Text = whyHot
-		r.Do.Text = "None of this is a fault. dlock warns when two reads find the same tokens."
+		r.Do.Text = "This is not a problem. dlock warns when two reads find the same tokens."
 	case c.State == inspect.Split && l.Disputed():
 		b.diagnoseSplit(r, l)
 	// Where locks never expire by their library's habit, the finding is milder and knows better.
 	case c.Flag == inspect.NoExpiry && l.State == inspect.Held && (f == nil || f.Severity == inspect.High):
 		r.Head.Text = "the lock never expires"
-		r.Do.Text = "See whether " + who + " still runs." + x(" If it is dead, press X to free the lock.")
+		r.Do.Text = "Check if " + who + " is still running." + x(" If it is dead, press X to release the lock.")
 	case f != nil:
 		if f.ID != string(c.State) {
 			r.Head.Text = Prose(f.Text)
@@ -52,11 +52,11 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	case l.LongAwaited(b.Now):
 		r.Do.Text = b.seeProgress(l)
 	case !l.Waiters.Known, l.WaitersHeard():
-		r.Do.Text = "If a client hangs on this lock, see whether " + who + " still runs." + x(when(sign.Silent() || c.Word == LongHeld, " X frees the lock."))
+		r.Do.Text = "If a client hangs on this lock, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " X releases the lock."))
 	case sign.Silent():
-		r.Do.Text = "Nothing, unless something hangs: then see whether " + who + " still runs." + x(" X frees the lock.")
+		r.Do.Text = "None needed. If a client hangs, check if " + who + " is still running." + x(" X releases the lock.")
 	default:
-		r.Do.Text = "Nothing."
+		r.Do.Text = "None needed."
 	}
 	return ""
 }
@@ -88,13 +88,13 @@ func (b Briefing) diagnoseSplit(r *Brief, l *inspect.Lock) {
 	if len(l.Owners) > 2 {
 		all, none = "all", "none"
 	}
-	r.Head.Lead = all + " owners may be working right now;"
-	r.Head.Text = none + " has the " + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " votes that hold the lock"
+	r.Head.Lead = all + " holders may be working right now;"
+	r.Head.Text = none + " has the " + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " votes needed"
 	r.Head.Short = none + " has the " + Number(l.Votes.Need) + " votes needed"
-	r.Do.Short = "Stop " + all + " owners" + when(b.Releases, ", then press X and choose "+all+" when asked whose part to free") + "."
+	r.Do.Short = "Stop " + all + " holders" + when(b.Releases, ", then press X and choose "+all+" at the prompt") + "."
 	r.Do.Text = r.Do.Short
 	if end := l.Ends(); end.At.After(b.Now) {
-		r.Do.Text += " Else the lock stays split until " + b.clock(end.At) + "."
+		r.Do.Text += " Otherwise the lock stays split until " + b.clock(end.At) + "."
 	}
 }
 
@@ -104,7 +104,7 @@ func (b Briefing) byItself(l *inspect.Lock) text.Safe {
 		return " The lock never expires."
 	}
 	left, _ := l.Ends().Remaining(b.Now)
-	return when(left > 0, " Lock expires in "+Steady(left)+" unless renewed.")
+	return when(left > 0, " It expires in "+Steady(left)+" unless renewed.")
 }
 
 // suspect is whom to look for: "reports-cron on batch-2".

@@ -24,19 +24,19 @@ func (b Briefing) gaps() (all []gap) {
 	switch {
 	case !s.Blind():
 	case s.Scan.Cut:
-		all = append(all, gap{"the scan was cut short, so locks may be missing", "Use a narrower pattern."})
+		all = append(all, gap{"the scan stopped early, so locks may be missing", "Use a narrower pattern."})
 	case len(s.Scan.Match) > 0 && s.Scan.Passes == 0:
 		done := when(s.Scan.Percent > 0, " ("+Number(s.Scan.Percent)+"%)")
 		all = append(all, gap{"the first scan is not complete" + done + ", so locks may be missing", "Wait for the scan to finish."})
 	default:
-		all = append(all, gap{"not all keys have been read, so locks may be missing", "Wait, or press 2 for the nodes."})
+		all = append(all, gap{"not all keys have been read, so locks may be missing", "Wait, or press 2 to view nodes."})
 	}
 	if n, which := otherDatabases(s.Target, func(db inspect.Database) bool { return db.Locks > 0 }); n > 0 {
 		do := "Connect to " + which + " too."
 		if b.SwitchesDatabase {
 			do = "Press b to check " + which + "."
 		}
-		all = append(all, gap{which + Verb(n, " has", " have") + " locks that are not checked" + when(b.SwitchesDatabase, " (press b)"), do})
+		all = append(all, gap{which + Verb(n, " has", " have") + " unchecked locks" + when(b.SwitchesDatabase, " (press b)"), do})
 	}
 	return all
 }
@@ -47,7 +47,7 @@ func (b Briefing) unsearched() text.Safe {
 	if n, which := otherDatabases(s.Target, func(db inspect.Database) bool { return db.Locks == 0 && !db.Scanned }); n > 0 {
 		return which + Verb(n, " has", " have") + " not been fully scanned for locks"
 	}
-	return when(!s.Scan.AsOf.IsZero(), "locks taken in the last "+Coarse(b.Now, s.Scan.AsOf)+" may be missing")
+	return when(!s.Scan.AsOf.IsZero(), "locks acquired in the last "+Coarse(b.Now, s.Scan.AsOf)+" may be missing")
 }
 
 // otherDatabases counts and names the other databases that meet a condition.
@@ -70,7 +70,7 @@ func (b Briefing) addLimits(r *Brief) {
 	if QuorumLost(b.Snapshot.Target) {
 		return
 	}
-	calm := r.Head.Label == NoTrouble || r.Head.Label == NoAlarm
+	calm := r.Head.Label == noProblems || r.Head.Label == NoAlarm
 	var facts []Fact
 	lead := func(head Fact, do text.Safe) {
 		if r.Head.Label == NoAlarm {
@@ -90,12 +90,12 @@ func (b Briefing) addLimits(r *Brief) {
 		f := Fact{Label: "also", Text: said, Short: b.Fitter().Truncate(said, 55)}
 		if calm {
 			f.Label = nodeWarning
-			lead(f, "Press 6 for what is wrong with the nodes.")
+			lead(f, "Press 6 to view node problems.")
 		} else {
 			facts = append(facts, f)
 		}
 	}
-	if where := b.unsearched(); where != "" && r.Head.Label == NoTrouble {
+	if where := b.unsearched(); where != "" && r.Head.Label == noProblems {
 		lead(Fact{Label: NoAlarm, Text: where}, hangAdvice)
 	} else if where != "" && r.Head.Label == NoAlarm {
 		facts = append(facts, Fact{Label: "also", Text: where})

@@ -27,12 +27,12 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		head    string
 		says    []string
 	}{
-		"all is known":             {nil, "NO TROUBLE", nil},
-		"a database without locks": {changes{database(inspect.Database{Number: 1, Keys: 9, Scanned: true})}, "NO TROUBLE", nil},
+		"all is known":             {nil, "NO PROBLEMS", nil},
+		"a database without locks": {changes{database(inspect.Database{Number: 1, Keys: 9, Scanned: true})}, "NO PROBLEMS", nil},
 		"the first scan":           {changes{firstScan}, "INCOMPLETE", []string{"the first scan is not complete (40%)", "Wait for the scan"}},
-		"a scan cut short":         {changes{func(s *inspect.Snapshot) { s.Scan.Cut = true }}, "INCOMPLETE", []string{"cut short"}},
-		"locks in database 1":      {changes{locked}, "INCOMPLETE", []string{"database 1 has locks that are not checked (press b)"}},
-		"both":                     {changes{firstScan, locked, evicts}, "INCOMPLETE", []string{"first scan", "database 1 has locks", "n1 drops"}},
+		"a scan cut short":         {changes{func(s *inspect.Snapshot) { s.Scan.Cut = true }}, "INCOMPLETE", []string{"stopped early"}},
+		"locks in database 1":      {changes{locked}, "INCOMPLETE", []string{"database 1 has unchecked locks (press b)"}},
+		"both":                     {changes{firstScan, locked, evicts}, "INCOMPLETE", []string{"first scan", "database 1 has unchecked locks", "n1 drops"}},
 		"an unscanned database":    {changes{database(inspect.Database{Number: 1, Keys: 9})}, "NO ALARM", []string{"database 1 has not been fully scanned"}},
 		"an old scan":              {changes{func(s *inspect.Snapshot) { s.Scan.AsOf = ago(20 * time.Second) }}, "NO ALARM", []string{"last 20s may be missing"}},
 		"a HIGH finding":           {changes{evicts}, "WARNING", []string{"n1 drops any key", "Press 6"}},
@@ -49,7 +49,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 			if hidden > 0 && strings.HasPrefix(head, "NO ") {
 				head = "NO ALARM"
 			}
-			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "Nothing") != (head == "NO TROUBLE") {
+			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "None needed") != (head == "NO PROBLEMS") {
 				t.Errorf("%s: want %s, got %v", name, head, r)
 			}
 			for _, want := range c.says {
@@ -63,7 +63,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 
 func TestTakingALockIsNoSignOfLife(t *testing.T) {
 	l := &inspect.Lock{State: inspect.Held, HeldSince: ago(19 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)}}
-	if got := SignText(l, now); got != "not known: took the lock 19s ago" || l.Sign(now).Alive() {
+	if got := SignText(l, now); got != "unknown: acquired the lock 19s ago" || l.Sign(now).Alive() {
 		t.Errorf("%q, alive %v", got, l.Sign(now).Alive())
 	}
 }
@@ -71,7 +71,7 @@ func TestTakingALockIsNoSignOfLife(t *testing.T) {
 func TestANewTTLProvesLifeOnlyWithAUniqueToken(t *testing.T) {
 	for token, want := range map[string]string{
 		"5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa": "yes: it renewed the lock 4s ago",
-		"locked":                               "likely: the lock was renewed or taken again 4s ago",
+		"locked":                               "likely: the lock was renewed or reacquired 4s ago",
 	} {
 		l := &inspect.Lock{
 			ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: token}},

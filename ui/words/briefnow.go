@@ -56,6 +56,9 @@ const (
 	NotAllYet text.Safe = "INCOMPLETE"
 )
 
+// noProblems is shown in place of [NoTrouble], whose value is released.
+const noProblems text.Safe = "NO PROBLEMS"
+
 // NoQuorum is the word for a deployment of which too few nodes can be read.
 func NoQuorum(t inspect.Target) text.Safe {
 	switch {
@@ -64,7 +67,7 @@ func NoQuorum(t inspect.Target) text.Safe {
 	case len(t.Nodes) != 1:
 		return "NO QUORUM"
 	}
-	return "NO ANSWER"
+	return "UNREACHABLE"
 }
 
 // failed are the nodes that are down or refuse us, the first to fail first.
@@ -106,7 +109,7 @@ func namesOf(nodes []inspect.NodeStatus) (names []string) {
 func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	t := b.Snapshot.Target
 	r := Brief{
-		Head:  Fact{Label: NoTrouble, Text: Plural(c.Locks, "lock is", "locks are") + " held" + when(c.AllVisible(), ", and no client has waited long")},
+		Head:  Fact{Label: noProblems, Text: Plural(c.Locks, "lock is", "locks are") + " held" + when(c.AllVisible(), ", and no client has waited long")},
 		Facts: []Fact{{Label: "nodes", Text: c.Margin(b.Snapshot)}},
 		Do:    Fact{Text: b.doNothing()},
 	}
@@ -115,29 +118,29 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		r = b.withoutQuorum(c, down)
 	case NoNewLocks(b.Snapshot) != "":
 		r.Head, r.Facts = Fact{Label: NewLocksBlocked, Text: NoNewLocks(b.Snapshot)}, nil
-		r.Do.Text = "Press 6 for the cause and the remedy."
+		r.Do.Text = "Press 6 for the cause and the fix."
 	case len(down) > 0:
 		r = b.withoutNodes(c, down)
 	case lost.Text(b.Now) != "":
 		r.Head = Fact{Label: lost.word(b.Now), Text: lost.Text(b.Now)}
 		r.Do.Text = "Press 3 to see which locks were lost, and check on their holders."
 	case t.Up()-len(Voiceless(t)) < t.Quorum && !Pending(t):
-		r.Head = Fact{Label: NoQuorum(t), Text: "replicas answer, but have no vote"}
-		r.Do.Text = "Give each vote a server of its own; press 2 for the nodes."
+		r.Head = Fact{Label: NoQuorum(t), Text: "replicas are up, but cannot vote"}
+		r.Do.Text = "Use independent primaries; press 2 to view nodes."
 	case c.Awaited != nil && !t.OnRedis():
 		b.waitsInStore(&r, c)
 	}
-	r.Do.Label = "do"
+	r.Do.Label = "action"
 	if l := c.Awaited; l != nil {
 		f := b.waiting(l)
-		others := when(c.Waiting > l.Waiters.Value, "; "+text.Count(c.Waiting-l.Waiters.Value)+" more at other locks")
-		f.Text, f.Short = "at "+b.Key(l.ID.Key)+": "+cmp.Or(f.Short, f.Text)+others, ClientsWait(c.Waiting, "")+"; press w to see where"
+		others := when(c.Waiting > l.Waiters.Value, "; "+text.Count(c.Waiting-l.Waiters.Value)+" more on other locks")
+		f.Text, f.Short = "on "+b.Key(l.ID.Key)+": "+cmp.Or(f.Short, f.Text)+others, ClientsWait(c.Waiting, "")+"; press w for details"
 		r.Facts = append(r.Facts, f)
 	}
 	// Beside a node that is down, a lock that never was renewed would read as its victim.
 	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(failed(t)) == 0) {
 		which := b.Key(l.ID.Key) + when(c.Silent > 1, " and "+text.Count(c.Silent-1)+" more") + Verb(c.Silent, " is", " are") + " not being renewed"
-		r.Facts = append(r.Facts, Fact{Label: "silent", Text: which + when(l.Renewals == 0, "; some jobs never renew"), Short: which})
+		r.Facts = append(r.Facts, Fact{Label: "idle", Text: which + when(l.Renewals == 0, "; some jobs never renew"), Short: which})
 	}
 	b.qualify(&r, c)
 	b.addLimits(&r)
@@ -151,8 +154,8 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 	t, n, names := b.Snapshot.Target, down[0], Listed(namesOf(down))
 	r := Brief{
 		Head:  Fact{Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State), Text: Join(": ", b.failedSince(n), Prose(n.Error)), Short: b.failedSince(n)},
-		Facts: []Fact{{Label: "means", Text: "locking goes on: each lock that is listed has its quorum"}, {Label: "nodes", Text: c.Margin(b.Snapshot)}},
-		Do:    Fact{Text: "Bring " + names + when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")") + " back; press 2 for the nodes."},
+		Facts: []Fact{{Label: "impact", Text: "locking still works: every listed lock has quorum"}, {Label: "nodes", Text: c.Margin(b.Snapshot)}},
+		Do:    Fact{Text: "Restore " + names + when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")") + "; press 2 to view nodes."},
 	}
 	if len(down) > 1 {
 		r.Head = Fact{Label: "NODES DOWN", Text: names + "; the first " + b.failedSince(n)}
@@ -162,7 +165,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 		r.Head = Fact{Label: cannotReadWord, Text: Join(": ", names+" "+b.failedSince(n), cause(&n)), Short: names + " " + b.failedSince(n)}
 	}
 	if t.Up()-len(Voiceless(t)) < t.Needed() {
-		r.Facts[0].Text = "locks that need " + names + " cannot be seen" + when(!onlyUnread, " or taken")
+		r.Facts[0].Text = "locks that need " + names + " cannot be read" + when(!onlyUnread, " or acquired")
 	}
 	if onlyUnread {
 		r.Do.Text = refusalText(t)
@@ -175,13 +178,13 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	if unreadable(t) {
 		return Brief{
 			Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + cannotRead(t)},
-			Facts: []Fact{{Label: "means", Text: "dlock cannot tell who holds a lock, or whether clients can lock", Short: "dlock cannot tell who holds a lock"}},
+			Facts: []Fact{{Label: "impact", Text: "dlock cannot see lock holders, or whether locking works", Short: "dlock cannot see lock holders"}},
 			Do:    Fact{Text: refusalText(t)},
 		}
 	}
 	names := namesOf(slices.DeleteFunc(down, func(n inspect.NodeStatus) bool { return n.State == inspect.NodeDenied }))
 	reachable := t.Up() + t.Unreadable()
-	means := when(reachable == 0, "unless only dlock is cut off, ") + "nobody can take or renew a lock"
+	means := when(reachable == 0, "unless only dlock is cut off, ") + "no lock can be acquired or renewed"
 	back := Listed(names)
 	if missing := t.Quorum - reachable; missing == 1 {
 		back = Either(names)
@@ -189,20 +192,20 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		back = Number(missing) + " of " + back
 	}
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + Verb(len(names), " does", " do") + " not answer"},
-		Facts: []Fact{{Label: "means", Text: means + when(len(t.Nodes) > 1, ": a quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
-		Do:    Fact{Text: "Bring back " + back + "; press 2 for the nodes." + when(b.Releases, " X releases nothing until then.")},
+		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + " unreachable"},
+		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
+		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " X cannot release until then.")},
 	}
 	if !t.OnRedis() {
-		r.Facts[0] = Fact{Label: "means", Text: "dlock cannot tell who holds a lock"}
+		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
 		return r
 	}
-	ends := Fact{Label: "leases", Text: "jobs whose lock expired may continue unprotected"}
+	ends := Fact{Label: "TTLs", Text: "jobs whose lock expired may continue unprotected"}
 	if c.first != nil {
-		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may be over; ") + "the next ends in " + when(c.vague, "at most ") + Steady(c.FirstEnd.Sub(b.Now))
+		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expiry in " + when(c.vague, "at most ") + Steady(c.FirstEnd.Sub(b.Now))
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", the last in "+Steady(c.LastEnd.Sub(b.Now))) + "; a job is unprotected after its lease"
-		ends.Short = next + when(c.lapsed == 0, "; its job may then go on unprotected")
+			when(c.LastEnd.After(c.FirstEnd), ", last in "+Steady(c.LastEnd.Sub(b.Now))) + "; jobs are unprotected after expiry"
+		ends.Short = next + when(c.lapsed == 0, "; its job may then run unprotected")
 	}
 	r.Facts = append(r.Facts, ends)
 	return r

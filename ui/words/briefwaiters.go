@@ -70,7 +70,7 @@ func (b Briefing) some(s sample) text.Safe {
 // qualify adds the hints to the brief of a deployment. If the brief says that there is no
 // trouble, the strongest hint takes the place of that claim.
 func (b Briefing) qualify(r *Brief, c Census) {
-	calm := r.Head.Label == NoTrouble
+	calm := r.Head.Label == noProblems
 	lead := func(head Fact, do text.Safe) {
 		r.Head, r.Do.Text, calm = head, do, false
 	}
@@ -78,16 +78,16 @@ func (b Briefing) qualify(r *Brief, c Census) {
 	details := " Press " + b.choose("↓", "j") + " for details."
 	if calm && c.Awaited != nil {
 		since := when(!c.WaitingSince.IsZero(), Coarse(b.Now, c.WaitingSince))
-		lead(Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, since)}, "See whether "+b.suspect(c.Awaited)+" still makes progress."+details)
+		lead(Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, since)}, "Check that "+b.suspect(c.Awaited)+" is making progress."+details)
 	}
 	if s := c.hints.likely; s.n > 0 && calm {
-		lead(Fact{Label: "WAITERS", Lead: "likely for " + b.some(s) + ":", Text: Verb(s.n, "its key is", "their keys are") + " polled"},
-			"See whether "+b.suspect(s.oldest)+" still makes progress."+details)
+		lead(Fact{Label: "WAITERS", Lead: "likely for " + b.some(s) + ":", Text: Verb(s.n, "its key is", "their keys are") + " being polled"},
+			"Check that "+b.suspect(s.oldest)+" is making progress."+details)
 	} else if s.n > 0 {
 		facts = append(facts, Fact{Label: "waiters", Text: "likely for " + b.some(s)})
 	}
 	if s := c.hints.retaken; s.n > 0 {
-		f := Fact{Label: "retaken", Text: b.some(s) + Verb(s.n, " was", " were") + " taken again with no release seen: the previous holder may still be working"}
+		f := Fact{Label: "retaken", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be working"}
 		if calm {
 			lead(Fact{Label: Retaken, Text: f.Text}, "Check that the previous holder has stopped."+details)
 		} else {
@@ -95,13 +95,13 @@ func (b Briefing) qualify(r *Brief, c Census) {
 		}
 	}
 	hidden := c.HiddenWaiters()
-	if hidden != "" && r.Head.Label == NoTrouble {
+	if hidden != "" && r.Head.Label == noProblems {
 		r.Head = Fact{Label: NoAlarm, Text: hidden}
-		r.Do.Text, r.Do.Short = hangAdvice+" Polled locks and long holds move to the top.", hangAdvice
+		r.Do.Text, r.Do.Short = hangAdvice+" Polled and long-held locks are listed first.", hangAdvice
 		hidden = ""
 	}
 	if s := c.hints.long; s.n > 0 {
-		facts = append(facts, Fact{Label: "long", Text: b.Fitter().TruncateMiddle(b.Key(s.oldest.ID.Key), 30) + " is held for " + b.HeldSteady(s.oldest, b.Now) +
+		facts = append(facts, Fact{Label: "longest", Text: b.Fitter().TruncateMiddle(b.Key(s.oldest.ID.Key), 30) + " held for " + b.HeldSteady(s.oldest, b.Now) +
 			when(s.n > 1, "; is:stuck lists all "+text.Count(s.n)), Short: b.some(s)})
 	}
 	if hidden != "" {
@@ -116,7 +116,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 }
 
 func (b Briefing) doNothing() text.Safe {
-	return "Nothing. Press " + b.choose("↓", "j") + " to read about a lock here."
+	return "None needed. Press " + b.choose("↓", "j") + " to view a lock's details."
 }
 
 // UnrecordedWaiters says what is known about the waiters of a lock that records none.
@@ -124,9 +124,9 @@ func (b Briefing) doNothing() text.Safe {
 func UnrecordedWaiters(l *inspect.Lock) text.Safe {
 	switch {
 	case l.LikelyAwaited():
-		return "likely, from the idle time; their number is unknown"
+		return "likely, based on idle time; count unknown"
 	case !l.Waiters.Known:
-		return "not visible: there may be some"
+		return "not visible; there may be some"
 	}
 	return ""
 }

@@ -82,7 +82,7 @@ func (v Voice) nobody(l *inspect.Lock) text.Safe {
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Anonymous:
-		return "(recorded nowhere)"
+		return "(not recorded)"
 	}
 	return "?"
 }

@@ -54,21 +54,21 @@ const (
 // AllConditions are all conditions, the worst first.
 var AllConditions = []Condition{
 	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no majority"},
-	isBlocking:       {Trouble: true, Word: Blocking, Means: "held for long, and others wait"},
-	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "held for long; waiters likely"},
-	isOverlap:        {Trouble: true, Word: Overlap, Means: "lost in a restart, taken again"},
-	isLost:           {Trouble: true, Word: Lost, Means: "lost in a restart, not released"},
-	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "stays until somebody deletes it"},
+	isBlocking:       {Trouble: true, Word: Blocking, Means: "long-held, with clients waiting"},
+	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "long-held; waiters likely"},
+	isOverlap:        {Trouble: true, Word: Overlap, Means: "lost on restart, then reacquired"},
+	isLost:           {Trouble: true, Word: Lost, Means: "lost on restart, not released"},
+	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
-	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "silent nodes could decide"},
-	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "held, with no vote to spare"},
-	isRetaken:        {Word: Retaken, Means: "last holder may still be working"},
-	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "nearly over and not renewed"},
-	isLongHeld:       {Word: LongHeld, Means: "held for long; waiters unknown"},
-	isHot:            {Word: Hot, Means: "changes hands between two reads"},
-	isHeld:           {State: inspect.Held, Word: "HELD", Means: "a majority stores one token"},
-	isMaybe:          {Flag: inspect.Perhaps, Word: Maybe, Means: "may be a lock, may be data"},
-	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "just gone"},
+	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "too few nodes readable to know"},
+	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "held with a bare quorum"},
+	isRetaken:        {Word: Retaken, Means: "old holder may still be working"},
+	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "about to expire, not renewed"},
+	isLongHeld:       {Word: LongHeld, Means: "long-held; waiters unknown"},
+	isHot:            {Word: Hot, Means: "holder changes between reads"},
+	isHeld:           {State: inspect.Held, Word: "HELD", Means: "same token on a majority"},
+	isMaybe:          {Flag: inspect.Perhaps, Word: Perhaps, Means: "possible lock; may be data"},
+	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "just expired or released"},
 }
 
 // ConditionRank is the place in [AllConditions] of the worst that is to be said about a lock.
@@ -132,7 +132,7 @@ const (
 // Words for a key that is no sure lock. They take the place of its state.
 const (
 	Perhaps text.Safe = "PERHAPS"
-	Maybe   text.Safe = "maybe" // Perhaps in the live view, where capitals ask for a look
+	Maybe   text.Safe = "maybe" // no longer shown; Perhaps is
 	Data    text.Safe = "DATA"
 )
 

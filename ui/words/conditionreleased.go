@@ -12,7 +12,7 @@ import (
 // Deprecated: Use [AllConditions].
 var Conditions = [...]Condition{
 	AllConditions[isSplit], AllConditions[isBlocking], AllConditions[isEndless], AllConditions[isPartial], AllConditions[isUnknown],
-	AllConditions[isDegraded], AllConditions[isExpiring], AllConditions[isHeld], AllConditions[isMaybe], AllConditions[isGone],
+	AllConditions[isDegraded], AllConditions[isExpiring], AllConditions[isHeld], released(isMaybe), AllConditions[isGone],
 }
 
 // ConditionOf is the place in [Conditions] of the worst of them that applies to a lock.
@@ -40,5 +40,14 @@ func ConditionOf(l *inspect.Lock) int {
 	case l.Has(inspect.Expiring):
 		rank = isExpiring
 	}
-	return slices.Index(Conditions[:], AllConditions[rank])
+	return slices.Index(Conditions[:], released(rank))
+}
+
+// released is a condition with the word that the first releases had for it.
+func released(rank int) Condition {
+	c := AllConditions[rank]
+	if rank == isMaybe {
+		c.Word = Maybe
+	}
+	return c
 }

@@ -30,7 +30,7 @@ func (v Voice) Mark(a inspect.Answer) text.Safe {
 func (v Voice) Copy(l *inspect.Lock, c *inspect.Copy, now time.Time) (answer, token, ttl text.Safe) {
 	answer = Prose(string(c.Answer))
 	if c.Answer == inspect.AnswerUnreachable {
-		answer = "silent"
+		answer = "down"
 	}
 	if ttl = "-"; !v.Live && c.Answer != inspect.AnswerFree {
 		ttl = "?" // in print no colour sets a silent node apart from a free one
@@ -80,12 +80,12 @@ func (v Voice) ShortCopy(l *inspect.Lock, c *inspect.Copy, now time.Time) (what,
 	case inspect.AnswerReplica:
 		return "replica", "-"
 	case inspect.AnswerPending:
-		return "asking", "-"
+		return "pending", "-"
 	default:
 		when = "-"
 		if c.Token != "" {
 			when = "was " + v.TinyToken(l, c.Token)
 		}
-		return "silent", when
+		return "down", when
 	}
 }

@@ -22,7 +22,7 @@ func DatabasesWithKeys(t inspect.Target) text.Safe {
 	if more := len(t.Databases) - databasesNamed; more > 0 {
 		list += " and " + Number(more) + " more"
 	}
-	return "this is database " + Number(t.DB) + "; there are keys in " + Verb(len(t.Databases), "database ", "databases ") + list
+	return "this is database " + Number(t.DB) + "; keys also exist in " + Verb(len(t.Databases), "database ", "databases ") + list
 }
 
 // ScanAge says how late a new lock may appear and why, "" if new locks appear at once.
@@ -32,7 +32,7 @@ func ScanAge(p inspect.Progress, now time.Time) text.Safe {
 	}
 	why := Prose(p.Untracked)
 	if why == "" && p.Tracking {
-		why = "tracking began later"
+		why = "tracking started later"
 	}
-	return Join(", and ", "the last complete scan began "+Coarse(now, p.AsOf)+" ago", why) + "; a higher --scan-budget scans more often"
+	return Join(", and ", "the last complete scan started "+Coarse(now, p.AsOf)+" ago", why) + "; a higher --scan-budget scans more often"
 }

@@ -18,7 +18,7 @@ func (v Voice) Event(e *inspect.Event) text.Safe {
 	case v.Live && e.Retaken():
 		return Retaken
 	case v.Live && takenAgain(e):
-		return "taken again"
+		return "reacquired"
 	case v.Live && e.Kind == inspect.Released && e.Forgotten():
 		return Lost
 	case v.Live && e.PossiblyEvicted():
@@ -46,13 +46,13 @@ func (v Voice) EventSubject(e *inspect.Event) text.Safe {
 func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	who, node := v.Who(e.Owner, e.Token), text.Safe("")
 	if e.Perhaps {
-		who = Join(" ", who, "(perhaps a lock)")
+		who = Join(" ", who, "(possible lock)")
 	}
 	switch {
 	case v.Live && e.Hot():
 		return Prose(strings.TrimPrefix(e.Text, "hot: "))
 	case v.Live && e.Retaken():
-		return "the previous holder may still be working: " + howEnded(e) + ", and " + cmp.Or(who, "another client") + " has the lock"
+		return "the previous holder may still be working: " + howEnded(e) + ", and " + cmp.Or(who, "another client") + " now holds the lock"
 	case v.Live && takenAgain(e):
 		return "by " + who
 	case v.Live && e.Kind == inspect.HandedOver && who != "":
@@ -71,7 +71,7 @@ func howEnded(e *inspect.Event) text.Safe {
 	case e.Forgotten():
 		return "it lost the lock in a restart"
 	case e.PossiblyEvicted():
-		return "its key was possibly evicted"
+		return "its key may have been evicted"
 	case strings.Contains(e.Text, "TTL expired"):
 		return "its TTL expired"
 	}

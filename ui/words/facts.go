@@ -14,7 +14,7 @@ var plainFacts = []struct {
 	label text.Safe
 	text  func(l *inspect.Lock, now time.Time) text.Safe
 }{
-	{"seen", func(l *inspect.Lock, _ time.Time) text.Safe { return Stats(l.Stats) }},
+	{"stats", func(l *inspect.Lock, _ time.Time) text.Safe { return Stats(l.Stats) }},
 }
 
 // Facts returns the facts about a lock that need no layout beyond a label and a text.

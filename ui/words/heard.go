@@ -13,7 +13,7 @@ import (
 // Certainty grades a client that was heard.
 func Certainty(c inspect.HeardClient) text.Safe {
 	if c.Certain {
-		return "certain"
+		return "confirmed"
 	}
 	return "likely"
 }
@@ -38,7 +38,7 @@ func ClientText(c inspect.HeardClient, now time.Time) text.Safe {
 }
 
 func clientSummary(c inspect.HeardClient, now time.Time) text.Safe {
-	return Certainty(c) + ", heard " + Coarse(now, c.At) + " ago" + when(c.Closed, "; connection closed")
+	return Certainty(c) + ", seen " + Coarse(now, c.At) + " ago" + when(c.Closed, "; connection closed")
 }
 
 // HeardFrom says from which address an owner was heard. It is empty for a lock that was not sampled.
@@ -48,16 +48,16 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	case named:
 		return Fact{
 			Label: "from", Lead: text.CleanMax(c.Addr, 60), Short: "(" + clientSummary(c, now) + ")",
-			Text: "(" + ClientText(c, now) + ")" + when(c.Closed, "; that does not prove that the holder is gone"),
+			Text: "(" + ClientText(c, now) + ")" + when(c.Closed, "; the holder may still be running"),
 		}
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
-	last := "not heard, sampled " + Coarse(now, l.Heard.At) + " ago"
+	last := "not seen, sampled " + Coarse(now, l.Heard.At) + " ago"
 	if l.Habits.Enqueued {
-		return Fact{Label: "from", Short: last, Text: last + ": the client that queued the job need not be its worker"}
+		return Fact{Label: "from", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
 	}
-	return Fact{Label: "from", Short: last, Text: last + ": a holder is heard only by its token, not by a bare EXPIRE"}
+	return Fact{Label: "from", Short: last, Text: last + ": holders are identified by token, which a plain EXPIRE lacks"}
 }
 
 // LikelyWaiters counts the waiters that were heard, if none of them counts as the lock's.
@@ -77,7 +77,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		return f, false
 	}
 	if len(h.Waiters) == 0 {
-		none := "not heard, sampled " + Coarse(b.Now, h.At) + " ago"
+		none := "not seen, sampled " + Coarse(b.Now, h.At) + " ago"
 		return Fact{Label: "waiting", Short: none, Text: none + "; clients that sleep or retry rarely may be missing"}, true
 	}
 	const named = 3
@@ -96,10 +96,10 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	}
 	head := Number(LikelyWaiters(l)) + " likely"
 	if h.Counted {
-		head = b.atLeast() + text.Count(l.Waiters.Value) + " certain"
+		head = b.atLeast() + text.Count(l.Waiters.Value) + " confirmed"
 	}
 	from := func(n int) text.Safe {
-		return head + ", heard " + Coarse(b.Now, last) + " ago: " + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, " and "+Number(len(hosts)-n)+" more")
+		return head + ", seen " + Coarse(b.Now, last) + " ago: " + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, " and "+Number(len(hosts)-n)+" more")
 	}
 	return Fact{Label: "waiting", Text: from(named), Short: from(1)}, true
 }
@@ -111,7 +111,7 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 		return ""
 	}
 	return Plural(h.Acquisitions, "acquisition", "acquisitions") + " and " + Plural(h.FailedAttempts, "failed attempt", "failed attempts") +
-		" in " + Steady(h.For) + ", until " + Coarse(now, h.At) + " ago"
+		" in " + Steady(h.For) + ", ending " + Coarse(now, h.At) + " ago"
 }
 
 // offerSample puts the key that samples before the advice, where a sample could tell more.
@@ -135,7 +135,7 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 }
 
 func offer(r *Brief, sentence text.Safe) {
-	if r.Do.Text == "Nothing." {
+	if r.Do.Text == "None needed." {
 		r.Do.Text = ""
 	}
 	r.Do.Text, r.Do.Short = Join(" ", sentence, r.Do.Text), when(r.Do.Short != "", sentence+" "+r.Do.Short)

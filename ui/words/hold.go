@@ -27,11 +27,11 @@ func Lasted(d time.Duration, longer, shorter bool) text.Safe {
 func HowEnded(kind inspect.EventKind, said string) text.Safe {
 	switch kind {
 	case "":
-		return "not before the end"
+		return "still held at the end"
 	case inspect.Gap:
-		return "not seen, because of a gap"
+		return "unknown (gap in the recording)"
 	case inspect.Operator:
-		return "released by force"
+		return "force-released"
 	case inspect.WentSplit:
 		said = "" // the findings say between whom
 	case inspect.HandedOver:

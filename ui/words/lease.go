@@ -12,10 +12,10 @@ import (
 // stands after the word "ends".
 func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State == inspect.Expired {
-		return "over"
+		return "ended"
 	}
 	if l.Habits.Session && dialect.ListedWhileAwaited(l.Kind) {
-		return "with its holder's transaction"
+		return "when its holder's transaction ends"
 	} else if l.Habits.Session {
 		return "when its holder unlocks or disconnects"
 	}
@@ -27,7 +27,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	}
 	d, ok := end.Remaining(now)
 	if !ok {
-		return "not known"
+		return "unknown"
 	}
 	if d == 0 {
 		return "now (estimated, not yet confirmed)"
@@ -37,10 +37,10 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return s
 	}
 	if l.State != inspect.Held {
-		return s + " (its last copy)"
+		return s + " (last copy)"
 	}
 	if safe, ok := l.Valid(now); ok {
-		s += ", safe for " + text.Duration(safe)
+		s += ", valid for " + text.Duration(safe)
 	}
 	return s
 }
@@ -65,9 +65,9 @@ func Stats(s *inspect.Stats) text.Safe {
 	if !ok {
 		return ""
 	}
-	out := Plural(s.Holds, "hold", "holds") + " seen in full, about " + text.Duration(mean) + " on average, " + text.Duration(s.Longest) + " at most"
+	out := Plural(s.Holds, "acquisition", "acquisitions") + " timed, held about " + text.Duration(mean) + " avg, " + text.Duration(s.Longest) + " max"
 	if wait, ok := s.MeanWait(); ok {
-		out += "; waited for " + text.Duration(wait) + " on average, " + text.Duration(s.LongestWait) + " at most"
+		out += "; waited " + text.Duration(wait) + " avg, " + text.Duration(s.LongestWait) + " max"
 	}
 	return out
 }

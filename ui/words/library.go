@@ -24,10 +24,10 @@ func Kind(l *inspect.Lock) []text.Safe {
 	library, kind := Library(l), Prose(l.Kind)
 	parts := []text.Safe{Join(" ", library, kind)}
 	if library == "?" {
-		parts[0] = Join(" of an ", kind, "unknown library")
+		parts[0] = Join(" from an ", kind, "unknown library")
 	}
 	if library == "?" && !l.OnRedis() {
-		parts[0] = Join(" ", Store(l), kind, "lock of an unknown program")
+		parts[0] = Join(" ", Store(l), kind, "lock from an unknown program")
 	}
 	if l.Shared {
 		parts[0] += ", may be shared"
@@ -52,11 +52,11 @@ func Doubt(l *inspect.Lock) text.Safe {
 	case l.Library == "" || l.Library == dialect.Unknown || l.Library == dialect.Dlock:
 		return ""
 	case !l.OnRedis():
-		return when(l.Confidence != dialect.Certain, "going by its key alone, which another program may use too")
+		return when(l.Confidence != dialect.Certain, "based only on its key, which other programs may also use")
 	case l.Confidence == dialect.Possible:
-		return "possibly " + Prose(l.Library) + ", by the form of its value alone"
+		return "possibly " + Prose(l.Library) + ", based only on its value format"
 	case l.Confidence == dialect.Likely:
-		return "likely " + Prose(l.Library) + ", by its name and the form of its value"
+		return "likely " + Prose(l.Library) + ", based on its name and value format"
 	default:
 		return ""
 	}
@@ -69,19 +69,19 @@ func Habits(h dialect.Habits) text.Safe {
 		parts = append(parts, "a live holder renews every "+text.Duration(h.Renews))
 	}
 	if h.Endless {
-		parts = append(parts, "locks without expiry as a matter of course")
+		parts = append(parts, "sets no TTL by design")
 	}
 	if h.Recreates {
-		parts = append(parts, "makes a deleted lock again at its next renewal")
+		parts = append(parts, "re-creates a deleted lock on the next renewal")
 	}
 	if h.Careless {
-		parts = append(parts, "releases without asking whose lock it is")
+		parts = append(parts, "releases without checking the holder")
 	}
 	if h.Enqueued {
-		parts = append(parts, "is taken when work is queued, so its holder may not run")
+		parts = append(parts, "locks on enqueue, so the holder may not be running")
 	}
 	if h.Lingers {
-		parts = append(parts, "stays on purpose after the work is done")
+		parts = append(parts, "keeps the key after the work is done, by design")
 	}
 	return Join("; ", parts...)
 }

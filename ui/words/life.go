@@ -65,7 +65,7 @@ func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
 	case l.Habits.Session:
 		return LifeUnknown, connected
 	case l.Expiry.Never:
-		s := text.Safe("a lock without expiry is never renewed: dlock cannot check whether its holder is alive")
+		s := text.Safe("a lock with no TTL is never renewed: dlock cannot check whether its holder is alive")
 		if l.Idle.Known && l.Idle.Value >= time.Minute {
 			s += "; the key has been idle for " + text.Duration(l.Idle.Value)
 		}
@@ -75,7 +75,7 @@ func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
 	case !l.LastRenewal.IsZero():
 		return LifeSilent, "no sign of life: last renewed " + Age(now, l.LastRenewal) + " ago"
 	case !l.HeldIsMinimum && !l.HeldSince.IsZero() && now.Sub(l.HeldSince) <= recent:
-		return LifeAlive, "taken " + Age(now, l.HeldSince) + " ago: the holder is probably ALIVE"
+		return LifeAlive, "acquired " + Age(now, l.HeldSince) + " ago: the holder is probably ALIVE"
 	case watchedSince.IsZero() || l.HeldSince.IsZero() || now.Sub(watchedSince) < enough:
 		return LifeUnknown, "not watched long enough to know if the holder is alive"
 	case period > 0:

@@ -21,8 +21,8 @@ func TestDoubtAboutTheLibrary(t *testing.T) {
 	for want, l := range map[string]inspect.Lock{
 		"dlock|": {Library: dialect.Dlock, Confidence: dialect.Certain},
 		"?|":     {Library: dialect.Unknown},
-		"redsync?|possibly redsync, by the form of its value alone": {Library: "redsync", Confidence: dialect.Possible},
-		"bull|likely bull, by its name and the form of its value":   {Library: "bull", Confidence: dialect.Likely},
+		"redsync?|possibly redsync, based only on its value format": {Library: "redsync", Confidence: dialect.Possible},
+		"bull|likely bull, based on its name and value format":      {Library: "bull", Confidence: dialect.Likely},
 		"redisson|":                  {Library: "redisson", Confidence: dialect.Certain},
 		"?|format matches a, b or c": {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
 		"a/b?|most likely a/b; format matches a or b": {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
@@ -39,12 +39,12 @@ func TestReplicasAreNoVotes(t *testing.T) {
 		up, replicas, down int
 		says               text.Safe
 	}{
-		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes answer, 3 needed: can lose 2 more"},
+		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, 3 needed: can lose 2 more"},
 		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, 3 needed: can lose 1 more; n5 is a replica"},
-		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, 3 needed: one more lost and no lock can be taken; n4 is a replica"},
-		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, 2 needed: no lock can be taken; n2 and n3 are replicas"},
-		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes answer, 3 needed; no lock can be taken or proven held"},
-		{inspect.Single, 0, 1, 0, "one server: a lock is lost if it fails before its replica has it"},
+		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, 3 needed: one more failure stops locking; n4 is a replica"},
+		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, 2 needed: no lock can be acquired; n2 and n3 are replicas"},
+		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes up, 3 needed; no lock can be acquired or verified"},
+		{inspect.Single, 0, 1, 0, "one server: if it fails, locks not yet replicated are lost"},
 	} {
 		tg := inspect.Target{Topology: c.topology}
 		for i := range c.up + c.replicas + c.down {
@@ -166,7 +166,7 @@ func TestAliveHint(t *testing.T) {
 // A node that another owner's token is on from the beginning has not changed.
 func TestOthersCopyHasNotChanged(t *testing.T) {
 	n := inspect.NodeOutcome{Node: "n1", Outcome: inspect.OutChanged, Detail: "stores another token"}
-	for planned, want := range map[bool]text.Safe{true: "owner changed, not touched: stores another token", false: "not touched: stores another token"} {
+	for planned, want := range map[bool]text.Safe{true: "holder changed, not released: stores another token", false: "unchanged: stores another token"} {
 		r := Release{Result: inspect.Result{Plan: inspect.Plan{Steps: []inspect.Step{{Node: "n1", Send: planned}}}}}
 		if got := r.OnNode(n, now); got != want {
 			t.Errorf("planned %v: %q", planned, got)

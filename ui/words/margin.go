@@ -28,7 +28,7 @@ func Quorum(t inspect.Target) text.Safe { return Census{}.Quorum(&inspect.Snapsh
 func (c Census) Margin(s *inspect.Snapshot) text.Safe {
 	t := s.Target
 	n, up, votes := len(t.Nodes), t.Up(), s.Granting()
-	said := Number(up) + " of " + Number(n) + " " + Verb(up, "answers", "answer")
+	said := Number(up) + " of " + Number(n) + " up"
 	if t.Unreadable() > 0 {
 		said = Number(up) + " of " + Number(n) + " readable"
 	}
@@ -67,7 +67,7 @@ func (c Census) exception(s *inspect.Snapshot) text.Safe {
 	case c.weakest != nil && c.weakest.Locks > 0 && c.weakest.Spare < t.Up()-len(Voiceless(t))-t.Quorum && c.weakest.Spare <= spare:
 		return Prose(c.weakest.String())
 	case spare > 0 && s.Blind():
-		return "the locks' margin is not known yet"
+		return "fault tolerance not yet known"
 	}
 	return ""
 }
@@ -82,23 +82,23 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case blocked != "":
 		return blocked
 	case t.Topology == inspect.Cluster:
-		return Number(up) + " of " + Plural(n, "shard answers", "shards answer") + "; a lock lives on one of them and is lost with it"
+		return Number(up) + " of " + Plural(n, "shard up", "shards up") + "; each lock is on one shard and is lost if it fails"
 	case !t.OnRedis() && up > 0:
-		return Prose(t.Store.Name()) + " answers, and decides by itself who holds a lock"
+		return Prose(t.Store.Name()) + " is up and manages its own locks"
 	case n == 1 && up == 1 && t.Nodes[0].Replicas == inspect.Known(0):
 		return "one server without a replica: locking stops if it fails"
 	case n == 1 && up == 1:
-		return "one server: a lock is lost if it fails before its replica has it"
+		return "one server: if it fails, locks not yet replicated are lost"
 	case unreadable(t):
 		return refusalText(t)
 	case n == 1:
-		return "NO ANSWER: dlock cannot reach the only node, so no lock can be proven held"
+		return "UNREACHABLE: the only node is not responding, so no lock can be verified"
 	case Pending(t) && up < t.Quorum:
-		return Number(up) + " of " + Number(n) + " nodes have answered so far, " + Number(t.Quorum) + " needed"
+		return Number(up) + " of " + Number(n) + " nodes have replied so far, " + Number(t.Quorum) + " needed"
 	case up < t.Quorum:
-		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes " + Verb(up, "answers", "answer") + ", " + Number(t.Quorum) + " needed; no lock can be " + when(up > 0, "taken or ") + "proven held"
+		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, " + Number(t.Quorum) + " needed; no lock can be " + when(up > 0, "acquired or ") + "verified"
 	}
-	said := Number(votes) + " of " + Number(n) + " nodes answer, "
+	said := Number(votes) + " of " + Number(n) + " nodes up, "
 	if votes < up {
 		said = Number(votes) + " of " + Number(n) + " nodes can vote, "
 	}
@@ -107,9 +107,9 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case exception != "":
 		said += exception
 	case votes < t.Quorum:
-		said += "no lock can be taken"
+		said += "no lock can be acquired"
 	case votes == t.Quorum:
-		said += "one more lost and no lock can be taken"
+		said += "one more failure stops locking"
 	default:
 		said += "can lose " + Number(votes-t.Quorum) + " more"
 	}
@@ -132,9 +132,9 @@ func Outage(t inspect.Target) text.Safe {
 	case unreadable(t):
 		return cannotRead(t)
 	case t.Up()+t.Unreadable() == 0:
-		return "dlock reaches no node"
+		return "no node is reachable"
 	}
-	return "no lock can be taken or renewed"
+	return "no lock can be acquired or renewed"
 }
 
 // bareQuorum is the margin of all locks, for the brief of a lock that shares it with others.
@@ -143,5 +143,5 @@ func (b Briefing) bareQuorum(l *inspect.Lock) []Fact {
 	if i < 0 || ConditionRank(l) != isDegraded {
 		return nil
 	}
-	return []Fact{{Label: "in all", Text: Prose(b.Snapshot.Findings[i].Text)}}
+	return []Fact{{Label: "overall", Text: Prose(b.Snapshot.Findings[i].Text)}}
 }

@@ -54,7 +54,7 @@ func NodeState(s inspect.NodeState) text.Safe {
 	case inspect.NodeReplica:
 		return "REPLICA"
 	default:
-		return "ASKING"
+		return "PENDING"
 	}
 }
 

@@ -44,25 +44,25 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 	case inspect.OutReleased:
 		what = "deleted"
 		if dialect.KeepsKey(r.Plan.Library) {
-			what = "released, and the key stays"
+			what = "released, key kept"
 		}
 	case inspect.OutAlreadyGone:
-		what = "was already gone"
+		what = "already gone"
 	case inspect.OutChanged:
 		if !r.Planned(n) { // the copy was another's from the beginning
-			what = "not touched"
+			what = "unchanged"
 		}
 	case inspect.OutCameBack:
-		what, left = "came back: its holder re-created it", copyLeft(n.Expiry, now)
+		what, left = "re-created by its holder", copyLeft(n.Expiry, now)
 	case inspect.OutNotReached, inspect.OutRefused:
 		if !dialect.KeepsKey(r.Plan.Library) {
 			left = copyLeft(n.Expiry, now)
 		}
 	case inspect.OutNotSent:
 		if r.DryRun && r.Planned(n) {
-			return "would be sent the command"
+			return "would receive the command"
 		} else if r.DryRun {
-			what = "would be left alone"
+			what = "would be skipped"
 		}
 	}
 	return Join(": ", what, Prose(n.Detail)) + left
@@ -76,17 +76,17 @@ func copyLeft(e inspect.Expiry, now time.Time) text.Safe {
 	case !known:
 		return ""
 	case left > 0:
-		return "; its copy ends in at most " + text.Duration(left)
+		return "; its copy expires in at most " + text.Duration(left)
 	}
 	return "; its copy has now expired"
 }
 
 // Outcome says what became of a release, and whether anybody can take the lock now.
-// Printed, it begins with the outcome as the audit file has it.
+// Printed, it begins with the outcome.
 func (v Voice) Outcome(r *Release) text.Safe {
 	where := text.Safe("")
 	if r.Outcome == inspect.OutAlreadyGone && r.Count(inspect.OutNotReached) > 0 {
-		where = " from the nodes that answer"
+		where = " from the reachable nodes"
 	}
 	switch {
 	case r.DryRun:
@@ -105,29 +105,29 @@ func (r *Release) done(where text.Safe) text.Safe {
 	switch r.Outcome {
 	case inspect.OutReleased:
 		if dialect.KeepsKey(r.Plan.Library) {
-			return "Released, and the key stays."
+			return "Released; the key is kept."
 		}
 		return "Deleted on " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
 	case inspect.OutAlreadyGone:
-		return "It was gone already" + where + "; nothing had to be deleted."
+		return "It was already gone" + where + "; nothing to delete."
 	case inspect.OutChanged:
 		if r.Plan.Weak {
-			return "It was taken or renewed since it was shown, and was not touched."
+			return "It was acquired or renewed after it was shown; nothing changed."
 		}
-		return "It has another token by now, which was not touched."
+		return "It now has a different token; nothing changed."
 	case inspect.OutCameBack:
-		return "It came back: its holder is alive and re-created it. Stop that process first."
+		return "Its holder is alive and re-created it. Stop that process first."
 	case inspect.OutRefused, inspect.OutNotReached:
 		// That is the outcome on most nodes, not on all.
 		switch {
 		case deleted > 0:
 			return "Deleted on only " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
 		case r.Outcome == inspect.OutRefused:
-			return "It was refused."
+			return "The release was rejected."
 		case r.Count(inspect.OutNotReached) < len(r.Nodes):
-			return "Too few nodes were reached."
+			return "Too few nodes were reachable."
 		}
-		return "No node was reached."
+		return "No node was reachable."
 	}
 	return Prose(string(r.Outcome)) + "."
 }
@@ -140,39 +140,39 @@ func (v Voice) aftermath(r *Release) text.Safe {
 	switch {
 	case next.Holds && !old && r.Outcome != inspect.OutCameBack:
 		if n := r.After.Waiters.Value; n > 0 && !r.After.OnRedis() { // the lock may be blocking still
-			return v.Owner(next) + " holds it now: a new holder, behind which " + ClientsWait(n, "") + "."
+			return v.Owner(next) + " is the new holder, with " + ClientsWait(n, "") + "."
 		}
-		return v.Owner(next) + " holds it now: a new holder, leave it alone."
+		return v.Owner(next) + " is the new holder; do not release it."
 	case r.Freed && r.Before.Has(inspect.Data):
 		return "The key is gone."
 	case r.Freed && dialect.ListedWhileAwaited(r.Before.Kind):
-		return "Nobody waits for the " + text.Clean(r.Before.Kind) + " any more."
+		return "No client is waiting for the " + text.Clean(r.Before.Kind) + " now."
 	case r.Freed && r.Rejected != "":
 		return "FREE, but " + Prose(r.Rejected) + "." + r.leftBehind()
 	case r.Freed:
-		return "FREE: a client can take it now." + r.leftBehind()
+		return "FREE: a client can acquire it now." + r.leftBehind()
 	case r.Reserved != "":
-		return "NOT FREE for all: " + Prose(r.Reserved) + "."
+		return "NOT FREE for all clients: " + Prose(r.Reserved) + "."
 	case r.Outcome == inspect.OutReleased && len(r.Before.Holders()) > 1:
-		return Join(": ", "The others hold it still", others) + "."
+		return Join(": ", "Other holders remain", others) + "."
 	case others != "" && r.After.State == inspect.Held:
 		return "NOT FREE: it is held by " + others + "."
 	case others != "":
-		return "NOT FREE yet: copies of " + others + " keep it from being taken."
+		return "NOT FREE yet: keys from " + others + " still block it."
 	case r.Outcome == inspect.OutChanged, r.Outcome == inspect.OutNotSent:
 		return ""
 	case deleted > 0 && deleted == len(r.Nodes):
 		return "Another client has acquired it, or is about to."
 	case len(r.Before.Copies) == 1 && silent > 0:
-		return "Whether it is free is not known."
+		return "It is unknown whether it is free."
 	case r.Plan.Does != "":
-		return "NOT FREE: it is held still."
+		return "NOT FREE: it is still held."
 	case len(r.Before.Copies) == 1:
-		return "NOT FREE: the server stores it still."
+		return "NOT FREE: the server still stores it."
 	case silent > 0:
-		return "NOT FREE yet: too many nodes may still store something for it."
+		return "NOT FREE yet: too many nodes may still have the key."
 	}
-	return "NOT FREE yet: too many nodes still store something for it."
+	return "NOT FREE yet: too many nodes still have the key."
 }
 
 // leftBehind tells of the other tokens of a split, which may be free before all are released.
@@ -187,7 +187,7 @@ func (r *Release) leftBehind() text.Safe {
 	if len(nodes) == 0 {
 		return ""
 	}
-	return " Another token stays on " + Listed(nodes) + ": release that token too, or the next holder gets no vote there."
+	return " Another token remains on " + Listed(nodes) + ": release that token too, or the next holder gets no vote there."
 }
 
 // Blocked reports whether the token is out of the way and somebody else seems to have

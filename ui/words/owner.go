@@ -13,7 +13,7 @@ import (
 const Nameless text.Safe = "(the value names nobody)"
 
 // UnknownOwner is what screens show in place of [Nameless].
-const UnknownOwner text.Safe = "(unknown owner)"
+const UnknownOwner text.Safe = "(unknown holder)"
 
 // longName is how many bytes of a name are printed within a line.
 const longName = 200
@@ -55,7 +55,7 @@ func Called(o *inspect.Owner) string { return o.Called() }
 // OnNodes says which nodes store an owner's token.
 func OnNodes(o inspect.Owner) text.Safe {
 	if len(o.Votes) == 0 {
-		return "on no responding node"
+		return "not on any reachable node"
 	}
 	return "on " + Listed(o.Votes)
 }
@@ -86,22 +86,22 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	}
 	parts = append(parts, Where(l, *o))
 	if o.Count > 1 {
-		parts = append(parts, "entered "+text.Count(o.Count)+" times")
+		parts = append(parts, "reentrant count "+text.Count(o.Count))
 	}
 	parts = append(parts, ownerTime(l, o, now)...)
 	if !o.Until.IsZero() {
 		if left := o.Until.Sub(now); left > 0 {
-			parts = append(parts, "its part ends in "+text.Duration(left)+" by its clock")
+			parts = append(parts, "its entry expires in "+text.Duration(left)+" by its clock")
 		} else {
-			parts = append(parts, "its time was over "+Coarse(now, o.Until)+" ago by its clock")
+			parts = append(parts, "its entry expired "+Coarse(now, o.Until)+" ago by its clock")
 		}
 	}
 	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() && !l.Habits.Session {
 		switch {
 		case o.Holds:
-			parts = append(parts, "ends "+endText(o.Loss, now))
+			parts = append(parts, "expires "+endText(o.Loss, now))
 		case len(o.Votes) > 0:
-			parts = append(parts, "last copy ends "+endText(o.Expiry, now))
+			parts = append(parts, "last copy expires "+endText(o.Expiry, now))
 		}
 	}
 	return parts
@@ -110,7 +110,7 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 // Waiters counts who waits for a lock.
 func Waiters(l *inspect.Lock) text.Safe {
 	if l.WaitersAreProcesses {
-		return Plural(l.Waiters.Value, "process waits", "processes wait")
+		return Plural(l.Waiters.Value, "process waiting", "processes waiting")
 	}
 	return Plural(l.Waiters.Value, "waiter", "waiters")
 }
@@ -119,13 +119,13 @@ func Waiters(l *inspect.Lock) text.Safe {
 // if it is not known.
 func Waits(w *dialect.Waiter, now time.Time) (waited, givesUp text.Safe) {
 	if !w.Since.IsZero() {
-		waited = "waits for " + Coarse(now, w.Since)
+		waited = "waiting for " + Coarse(now, w.Since)
 	}
 	switch {
 	case w.Until.After(now):
-		givesUp = "gives up in " + text.Duration(w.Until.Sub(now))
+		givesUp = "times out in " + text.Duration(w.Until.Sub(now))
 	case !w.Until.IsZero():
-		givesUp = "should have given up " + Coarse(now, w.Until) + " ago"
+		givesUp = "should have timed out " + Coarse(now, w.Until) + " ago"
 	}
 	return waited, givesUp
 }

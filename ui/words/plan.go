@@ -28,8 +28,8 @@ func Steps(p *inspect.Plan) []StepGroup {
 			sent = grouped(sent, StepGroup{Command: s.Command}, s.Node)
 			continue
 		}
-		why := cmp.Or(strings.TrimRight(s.Why, ". "), "nothing to do there")
-		spared = grouped(spared, StepGroup{LeftAlone: "left alone, " + Prose(why)}, s.Node)
+		why := cmp.Or(strings.TrimRight(s.Why, ". "), "nothing to do")
+		spared = grouped(spared, StepGroup{LeftAlone: "skipped, " + Prose(why)}, s.Node)
 	}
 	return append(sent, spared...)
 }
@@ -59,7 +59,7 @@ func WithoutScript(command, note string) string {
 // Sends names the kind of command that a plan sends.
 func Sends(p *inspect.Plan) text.Safe {
 	if p.Does != "" {
-		return "compare-and-end"
+		return "compare-and-terminate"
 	}
 	if dialect.KeepsKey(p.Library) {
 		return "compare-and-update"
@@ -70,13 +70,13 @@ func Sends(p *inspect.Plan) text.Safe {
 // Does says what a plan's script does on a node.
 func Does(p *inspect.Plan) text.Safe {
 	if p.Does != "" {
-		return "checks that this holder still has the lock, then " + Prose(p.Does)
+		return "checks that this holder still holds the lock, then " + Prose(p.Does)
 	}
 	does := "deletes the key"
 	if instead := dialect.InsteadOfDelete(p.Library); instead != "" {
-		does = instead + "; the key stays"
+		does = instead + "; the key is kept"
 	} else if p.Type != "" && p.Type != "string" {
-		does = "takes this holder out of the lock"
+		does = "removes this holder from the lock"
 	}
 	return "compares the token, then " + Prose(does)
 }
@@ -94,7 +94,7 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 // data it is the whole name, if that can be typed.
 func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	if !l.Sure() && typeable(l.ID.Key) {
-		return l.ID.Key, "the whole name"
+		return l.ID.Key, "the full name"
 	}
 	name := cmp.Or(l.Resource, l.ID.Key)
 	i := strings.LastIndexAny(name, ":/")

@@ -63,9 +63,9 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 	case l.Habits.Session:
 		return WhileConnected
 	case end.Never:
-		return "no end"
+		return "no TTL"
 	case left == 0 && known && l.State == inspect.Unknown:
-		return "may be over" // the holder may reach nodes that dlock does not
+		return "expired?" // the holder may reach nodes that dlock does not
 	case left == 0:
 		return Voice{Live: true}.TimeLeft(l, now)
 	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
@@ -73,7 +73,7 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 	case atMost:
 		return "at most " + Steady(left)
 	default:
-		return "ends in " + Steady(left)
+		return Steady(left) + " left"
 	}
 }
 

@@ -35,7 +35,7 @@ func Unread(p inspect.Progress) text.Safe {
 	if p.Unread == 0 {
 		return ""
 	}
-	return Plural(p.Unread, "key was", "keys were") + " not read, since many similar keys are data; --match 'NAME:*' reads all keys of a name"
+	return Plural(p.Unread, "key was", "keys were") + " skipped because many similar keys are data; --match 'NAME:*' reads all keys with that prefix"
 }
 
 // Unsure counts keys that are only perhaps locks.

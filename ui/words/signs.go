@@ -13,7 +13,7 @@ func SignWord(s inspect.Sign) text.Safe {
 	case s.Alive():
 		return "yes"
 	case s.Silent():
-		return inspect.WordSilent
+		return "idle"
 	}
 	return "?"
 }
@@ -25,32 +25,32 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		holder, _ := l.Holder()
 		if plan, err := inspect.PlanRelease(*l, holder.Token); err == nil && plan.Weak {
 			// The next holder writes the same value, so a new TTL does not tell whose it is.
-			return "likely: the lock was renewed or taken again " + Coarse(now, l.LastRenewal) + " ago"
+			return "likely: the lock was renewed or reacquired " + Coarse(now, l.LastRenewal) + " ago"
 		}
 		if c, named := l.HeardHolder(holder.Token); named && c.Closed {
-			return "not known: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago, but its connection has closed"
+			return "unknown: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago, but its connection has closed"
 		}
 		return "yes: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignTaken:
-		return "not known: took the lock " + Coarse(now, l.HeldSince) + " ago"
+		return "unknown: acquired the lock " + Coarse(now, l.HeldSince) + " ago"
 	case inspect.SignStopped:
-		return "silent: it used to renew the lock, and has not for " + Coarse(now, l.LastRenewal)
+		return "stopped renewing: last renewal " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignUnrenewed:
-		return "silent: no renewal seen; it is dead, or it never renews"
+		return "no renewal seen: it is dead, or it never renews"
 	case inspect.SignEndless:
 		if l.Habits.Session {
-			return "not known: " + connected
+			return "unknown: " + connected
 		}
-		return "not known: a lock without expiry is never renewed"
+		return "unknown: a lock with no TTL is never renewed"
 	case inspect.SignSeveral:
-		return "not known: several hold the lock"
+		return "unknown: the lock has several holders"
 	case inspect.SignNoHolder:
 		if !l.OnRedis() {
-			return "not known: no holder is seen"
+			return "unknown: no holder is visible"
 		}
-		return "not known: no owner seen with a quorum"
+		return "unknown: no holder seen with a quorum"
 	}
-	return "not known: no renewal seen so far" + when(l.RenewsLate(), "; it may renew just before the expiry")
+	return "unknown: no renewal seen so far" + when(l.RenewsLate(), "; it may renew just before expiry")
 }
 
 // StateAt is [State], and behind it whether the lock blocks, is silent or is hot.

@@ -37,24 +37,24 @@ func (v Voice) Also(p *inspect.Plan, most int) (names text.Safe) {
 func whyInStore(l *inspect.Lock) text.Safe {
 	switch {
 	case l.State == inspect.Expired && dialect.ListedWhileAwaited(l.Kind):
-		return "nobody waits for the " + text.Clean(l.Kind) + " any more"
+		return "no client is waiting for the " + text.Clean(l.Kind) + " now"
 	case l.State == inspect.Expired:
-		return "nobody holds it"
+		return "no client holds it"
 	case l.State != inspect.Held:
 		return Store(l) + " is not reporting whether it is held"
 	case l.Anonymous:
-		return "no client holds it, and none can take it"
+		return "no client holds it, and none can acquire it"
 	}
 	return Store(l) + " has granted it" + when(len(l.Holders()) > 1, " to "+Number(len(l.Holders()))+" holders")
 }
 
-const connected = "its session is open, but so is that of a process that hangs"
+const connected = "its session is open, but the process could be hung"
 
 // diagnoseInStore is [Briefing.diagnose] by the findings alone, since the store knows the cause best.
 func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
 	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity != inspect.Low && f.ID != "stuck" })
 	if i < 0 {
-		r.Do.Text = when(l.State == inspect.Held, "Nothing.")
+		r.Do.Text = when(l.State == inspect.Held, "None needed.")
 		if l.LongAwaited(b.Now) || l.AwaitedUntimed() {
 			r.Do.Text = b.seeProgress(l)
 		}
@@ -67,22 +67,22 @@ func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
 	}
 	if b.Releases && l.Told != nil && l.Told.Does != "" {
 		x := " X " + Prose(l.Told.Does) + "."
-		r.Do.Text, r.Do.Short = r.Do.Text+x, "See whether the holder still makes progress."+x
+		r.Do.Text, r.Do.Short = r.Do.Text+x, "Check that the holder is making progress."+x
 	}
 	return f.ID
 }
 
 func (b Briefing) seeProgress(l *inspect.Lock) text.Safe {
-	return "See whether " + b.suspect(l) + " still makes progress. If not, stop its process."
+	return "Check that " + b.suspect(l) + " is making progress. If not, stop its process."
 }
 
 // waitsInStore sums up a store where clients wait and no lock is known to be at fault.
 func (b Briefing) waitsInStore(r *Brief, c Census) {
-	r.Head = Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, "") + "; " + Store(c.Awaited) + " does not say how long"}
+	r.Head = Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, "") + "; " + Store(c.Awaited) + " does not report wait times"}
 	if !c.WaitingSince.IsZero() {
 		r.Head.Text = ClientsWait(c.Waiting, Coarse(b.Now, c.WaitingSince))
 	}
-	r.Do.Text = b.seeProgress(c.Awaited) + " Press " + b.choose("↓", "j") + " and enter for what is known of the holder."
+	r.Do.Text = b.seeProgress(c.Awaited) + " Press " + b.choose("↓", "j") + " then enter for holder details."
 }
 
 // doneInStore spells the outcome of a release out.
@@ -91,13 +91,13 @@ func (r *Release) doneInStore() text.Safe {
 	case inspect.OutReleased:
 		return Join(" ", "Released.", Prose(r.Plan.Note))
 	case inspect.OutAlreadyGone:
-		return "The lock was gone already; nothing was ended."
+		return "The lock was already gone; nothing was terminated."
 	case inspect.OutChanged:
-		return "The lock has changed hands; nothing was ended."
+		return "The lock has a new holder; nothing was terminated."
 	case inspect.OutCameBack:
-		return "The same holder has the lock again."
+		return "The same holder has reacquired the lock."
 	case inspect.OutNotReached:
 		return "The server did not confirm the release."
 	}
-	return "It was " + Prose(string(r.Outcome)) + "."
+	return "Result: " + Prose(string(r.Outcome)) + "."
 }

@@ -71,7 +71,7 @@ func (v Voice) TTL(e inspect.Expiry, now time.Time) text.Safe {
 		return "?"
 	case left == 0 && v.Live:
 		// By our count the time is over; only the next sample knows of a renewal.
-		return "check"
+		return "0s?"
 	default:
 		return text.Duration(left)
 	}

@@ -17,21 +17,21 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 	at := slices.IndexFunc(l.WaiterList, func(w dialect.Waiter) bool { return w.Until.IsZero() || w.Until.After(now) })
 	switch {
 	case l.Disputed():
-		return "another owner keeps its copies, and may get the lock"
+		return "another client keeps its copies and may acquire the lock"
 	case len(l.Holders()) > 1 && o.Holds && l.Kind != dialect.Semaphore:
 		return "the other holders keep the lock"
 	case at >= 0:
-		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " gets the lock"
+		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock"
 	case l.WaitersHeard():
-		return "at least " + Waiters(l) + ", sampled " + Coarse(now, l.Heard.At) + " ago: the quickest gets the lock"
+		return "at least " + Waiters(l) + ", sampled " + Coarse(now, l.Heard.At) + " ago: the first to retry acquires it"
 	case l.Waiters.Value > 0:
-		return Waiters(l) + ": the quickest gets the lock"
+		return Waiters(l) + ": the first to retry acquires it"
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
-		return "waiters are likely: the quickest gets the lock"
+		return "waiters are likely: the first to retry acquires it"
 	case !l.Waiters.Known:
-		return "unknown: waiters of this lock are not visible"
+		return "unknown: waiters are not visible for this lock"
 	}
-	return "no client waits"
+	return "no clients waiting"
 }
 
 // UndoChance says before a release whether it can be undone.
@@ -40,18 +40,18 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	case p.NoUndo != "":
 		return "NONE: " + Prose(p.NoUndo)
 	case l.Waiters.Value > 0, l.LikelyAwaited():
-		return "do not count on u: a waiter takes the lock at once"
+		return "unlikely (u): a waiter acquires the lock immediately"
 	case ends && left < UndoTime:
 		return "u, until it expires, unless a client acquires it first"
 	}
-	return "u, for a minute, unless it is acquired first"
+	return "u, within a minute, unless it is acquired first"
 }
 
 // UndoCaveat says what an undo cannot do for these plans.
 func UndoCaveat(plans ...inspect.Plan) text.Safe {
-	said := text.Safe("A holder that has not noticed the release goes on as before. A holder that has noticed, or has finished, is not told: ")
+	said := text.Safe("A holder that has not noticed the release continues as before. One that has noticed, or has finished, is not notified: ")
 	if slices.ContainsFunc(plans, func(p inspect.Plan) bool { return p.Lease.Never }) {
-		said += "a lock without expiry then blocks others until it is released again."
+		said += "a lock with no TTL then blocks others until it is released again."
 	} else {
 		said += "the lock then only blocks others until it expires."
 	}
@@ -66,16 +66,17 @@ func LeaseLeft(p *inspect.Plan, now time.Time) text.Safe {
 	if left, ends := p.Lease.Remaining(now); ends {
 		return text.Duration(left) + " left"
 	}
-	return "without expiry"
+	return "no TTL"
 }
 
 // Undone says what became of an undo, and what it has left on nodes if it failed.
 func (v Voice) Undone(r *inspect.Result, now time.Time) text.Safe {
 	if r.Outcome == inspect.OutPutBack {
-		return "put back for " + v.Who(r.Plan.Owner, r.Plan.Token) + ", " + LeaseLeft(&r.Plan, now)
+		return "restored for " + v.Who(r.Plan.Owner, r.Plan.Token) + ", " + LeaseLeft(&r.Plan, now)
 	}
 	if r.Taker.Token != "" {
-		return "not put back: " + v.Owner(r.Taker) + " has it now"
+		// Taker has no votes, so the live voice would name it as a former holder.
+		return "not restored: " + Voice{ASCII: v.ASCII}.Owner(r.Taker) + " now holds it"
 	}
 	var takenBack []string
 	var failed []StepGroup
@@ -87,9 +88,9 @@ func (v Voice) Undone(r *inspect.Result, now time.Time) text.Safe {
 			failed = grouped(failed, StepGroup{LeftAlone: Prose(n.Detail) + copyLeft(n.Expiry, now)}, n.Node)
 		}
 	}
-	said := Join(": ", "not put back", Prose(r.Why))
+	said := Join(": ", "not restored", Prose(r.Why))
 	if len(takenBack) > 0 {
-		said += ". What was written on " + Listed(takenBack) + " was taken back"
+		said += ". Writes to " + Listed(takenBack) + " were rolled back"
 	}
 	for _, g := range failed {
 		said += ". " + Listed(g.Nodes) + ": " + g.LeftAlone

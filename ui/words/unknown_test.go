@@ -13,7 +13,7 @@ func TestSilenceIsNoAbsence(t *testing.T) {
 	l := &inspect.Lock{State: inspect.Expired, Companion: &inspect.Companion{Of: "lock:a", Role: "queue"}, Findings: []inspect.Finding{{ID: "orphan"}}}
 	for silent, gone := range []bool{true, true, false} {
 		l.Votes = inspect.Votes{Need: 2, Of: 3, Unreachable: silent}
-		if why := (Voice{}).Why(&inspect.Snapshot{}, l, time.Time{}); strings.Contains(string(why), "not there") != gone {
+		if why := (Voice{}).Why(&inspect.Snapshot{}, l, time.Time{}); strings.Contains(string(why), "does not exist") != gone {
 			t.Errorf("%d silent: %s", silent, why)
 		}
 	}

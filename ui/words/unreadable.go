@@ -21,7 +21,7 @@ func NoAnswer(t inspect.Target) text.Safe {
 	if t.Unreadable() > 0 {
 		return cannotReadWord
 	}
-	return "NO ANSWER"
+	return "UNREACHABLE"
 }
 
 func denied(t inspect.Target) []inspect.NodeStatus {
@@ -55,15 +55,15 @@ const RefusalAdvice text.Safe = "set DLOCK_PASSWORD, and --user where the server
 func Remedy(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	switch said := strings.ToLower(n.Error); {
 	case strings.Contains(said, "auth"), strings.Contains(said, "wrongpass"):
-		return RefusalAdvice
+		return "set DLOCK_PASSWORD, and --user if the server has user accounts"
 	case !t.OnRedis():
 		return ""
 	case strings.Contains(said, "busy "):
-		return "wait for the script, or end it with SCRIPT KILL"
+		return "wait for the script, or stop it with SCRIPT KILL"
 	case strings.Contains(said, "max number of clients"):
 		return "close idle connections, or raise maxclients"
 	case strings.Contains(said, "noperm"):
-		return "grant this user SCAN and PTTL on the locks' keys"
+		return "grant this user SCAN and PTTL on the lock keys"
 	}
 	return ""
 }

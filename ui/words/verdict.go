@@ -17,11 +17,11 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable >= max(1, l.Votes.Need)):
 		// Asked for by its key, a companion may stand beside a lock that is there. So may
 		// one whose lock a silent quorum has.
-		return "no lock, but the " + v.companion(l.Companion)
+		return "not a lock: the " + v.companion(l.Companion)
 	case l.Companion != nil:
-		return "no lock, but the " + v.companion(l.Companion) + ", which is not there"
+		return "not a lock: the " + v.companion(l.Companion) + ", which does not exist"
 	case l.State != inspect.Held && l.Hot():
-		return whyHot + "; read between two holders"
+		return whyHot + "; last read between two holders"
 	case l.State == inspect.Expired:
 		return whyGone(s, l, now)
 	case l.Has(inspect.Data):
@@ -40,7 +40,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	return whyUnknown(l)
 }
 
-const whyHot text.Safe = "it changes hands faster than dlock reads it"
+const whyHot text.Safe = "its holder changes faster than dlock refreshes"
 
 // Tally is [Votes] with the quorum, and with how many nodes do not say what they have.
 func Tally(l *inspect.Lock) text.Safe {
@@ -69,13 +69,13 @@ func storing(v inspect.Votes) text.Safe {
 // refuses us, or repeats its master, has answered all the same.
 func keepSilent(l *inspect.Lock, n int) text.Safe {
 	if slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerDenied || c.Repeats() }) {
-		return Verb(n, "does", "do") + " not tell"
+		return Verb(n, "is", "are") + " unreadable"
 	}
-	return Verb(n, "does", "do") + " not answer"
+	return Verb(n, "is", "are") + " unreachable"
 }
 
 func whyHeld(l *inspect.Lock) text.Safe {
-	what := text.Safe("one token")
+	what := Verb(l.Votes.Of, "one token", "the same token")
 	if len(l.Owners) == 0 {
 		what = "the key"
 	}
@@ -96,28 +96,28 @@ func butReplicas(t inspect.Target, l *inspect.Lock) text.Safe {
 	if len(echoes) == 0 || len(holder.Votes)-len(echoes) >= l.Votes.Need {
 		return ""
 	}
-	return "; but " + Listed(echoes) + Verb(len(echoes), " is a replica", " are replicas") + " and no vote, so it may not be held"
+	return "; but " + Listed(echoes) + Verb(len(echoes), " is a replica", " are replicas") + " and cannot vote, so it may not be held"
 }
 
 func whyUnknown(l *inspect.Lock) text.Safe {
 	of, need, silent := Number(l.Votes.Of), Number(l.Votes.Need), l.Votes.Unreachable
 	switch {
 	case silent == 0 && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerPending }):
-		return "not every node has been asked about it yet"
+		return "not all nodes have been queried yet"
 	case silent == 0:
-		return "what a quorum of " + Plural(l.Votes.Of, "node", "nodes") + " has under the key cannot be compared"
+		return "the values on a quorum of " + Plural(l.Votes.Of, "node", "nodes") + " cannot be compared"
 	case l.Votes.Of == 1:
-		return "the server " + keepSilent(l, 1) + ", so it is unknown whether it is held"
+		return "the server " + keepSilent(l, 1) + ", so the lock's state is unknown"
 	case l.Disputed():
 		return "several tokens, and a node that " + keepSilent(l, 1) + " could give one of them the " + need + " of " + of + " it needs"
 	case l.Votes.Agree == 0:
-		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so it is unknown whether it is held"
+		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so the lock's state is unknown"
 	}
-	return storing(l.Votes) + " it, " + need + " needed; the " + Verb(silent, "one", Number(silent)) + " that " + keepSilent(l, silent) + " could decide"
+	return storing(l.Votes) + " it, " + need + " needed; " + Number(silent) + " " + keepSilent(l, silent) + " and may store it too"
 }
 
 func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
-	why := text.Safe("nobody holds it")
+	why := text.Safe("no client holds it")
 	if l.Votes.Of == 1 {
 		why += ": the key is gone"
 	} else if !l.GoneAt.IsZero() {
@@ -144,11 +144,11 @@ func WhyNoOwner(l *inspect.Lock) text.Safe {
 		switch {
 		case c.Answer != inspect.AnswerHeld && c.Answer != inspect.AnswerOther:
 		case c.HasToken && Library(l) != "?":
-			s = "its library writes another token on each node, so one holder cannot be told from several"
+			s = "its library writes a different token to each node, so the number of holders is unknown"
 		case c.Type != "" && c.Type != "string":
-			return "the key is a " + Prose(c.Type) + " (another library's lock?): dlock shows it and does not release it"
+			return "the key is a " + Prose(c.Type) + " (another library's lock?): dlock shows it but cannot release it"
 		case !c.HasToken && c.Error != "" && s == "":
-			s = "its value cannot be read (" + Prose(c.Error) + "): dlock shows it and does not release it"
+			s = "its value cannot be read (" + Prose(c.Error) + "): dlock shows it but cannot release it"
 		}
 	}
 	return s

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"dlock/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -39,8 +40,9 @@ const (
 // Name cleans a name that came from a server.
 func Name(s string) text.Safe { return text.CleanName(s, maxKeyBytes) }
 
-// Prose cleans a sentence that may have bytes of a server in it.
-func Prose(s string) text.Safe { return text.CleanMax(s, maxTextBytes) }
+// Prose cleans a sentence that may have bytes of a server in it. Released constants in it
+// are replaced by their display text.
+func Prose(s string) text.Safe { return text.CleanMax(wording.Display(s), maxTextBytes) }
 
 // Key is a key as it is shown, never empty.
 func (v Voice) Key(key string) text.Safe {

@@ -46,13 +46,13 @@ func TestWhyClaimsNoMoreThanIsKnown(t *testing.T) {
 		lock inspect.Lock
 		want text.Safe
 	}{
-		{unknown(1, inspect.Copy{Answer: inspect.AnswerDenied}), "the server does not tell, so it is unknown whether it is held"},
-		{unknown(0, inspect.Copy{Answer: inspect.AnswerPending}), "not every node has been asked about it yet"},
-		{unknown(1, hash, down), "1 of 2 nodes does not answer, so it is unknown whether it is held"},
-		{unknown(1, down, hash), "1 of 2 nodes does not answer, so it is unknown whether it is held"},
-		{beside(queue), "no lock, but the queue of lock:a"},
-		{beside(queue, inspect.Finding{}), "no lock, but the queue of lock:a, which is not there"},
-		{beside(inspect.Companion{Role: "marker"}), "no lock, but the marker of the node"},
+		{unknown(1, inspect.Copy{Answer: inspect.AnswerDenied}), "the server is unreadable, so the lock's state is unknown"},
+		{unknown(0, inspect.Copy{Answer: inspect.AnswerPending}), "not all nodes have been queried yet"},
+		{unknown(1, hash, down), "1 of 2 nodes is unreachable, so the lock's state is unknown"},
+		{unknown(1, down, hash), "1 of 2 nodes is unreachable, so the lock's state is unknown"},
+		{beside(queue), "not a lock: the queue of lock:a"},
+		{beside(queue, inspect.Finding{}), "not a lock: the queue of lock:a, which does not exist"},
+		{beside(inspect.Companion{Role: "marker"}), "not a lock: the marker of the node"},
 		{readers, "the server stores a token for each holder"},
 	} {
 		for _, v := range []Voice{printed, live} {
@@ -72,7 +72,7 @@ func TestPrintedCellsAreExactAndLiveCellsAreShort(t *testing.T) {
 	for v, want := range map[Voice]text.Safe{
 		printed:       `"a b"|0123456789abcdef0123|0.0s|≥2.5s`,
 		{ASCII: true}: `"a b"|0123456789abcdef0123|0.0s|>=2.5s`,
-		live:          "a b|0123…0123 (r)|check|≥2s",
+		live:          "a b|0123…0123 (r)|0s?|≥2s",
 	} {
 		if got := Join("|", v.Key(l.ID.Key), v.Owners(l), v.TimeLeft(l, now), v.HeldFor(l, now)); got != want {
 			t.Errorf("%+v says %q, want %q", v, got, want)
@@ -87,7 +87,7 @@ func TestWhatWasNotSent(t *testing.T) {
 		dry  bool
 		key  string
 		want text.Safe
-	}{{true, "a", "would be left alone"}, {true, "b", "would be sent the command"}, {false, "b", "not sent"}} {
+	}{{true, "a", "would be skipped"}, {true, "b", "would receive the command"}, {false, "b", "not sent"}} {
 		r := Release{Result: inspect.Result{Plan: plan, DryRun: c.dry}}
 		if got := r.OnNode(inspect.NodeOutcome{Node: "n1", Key: c.key, Outcome: inspect.OutNotSent}, now); got != c.want {
 			t.Errorf("%+v: %q", c, got)

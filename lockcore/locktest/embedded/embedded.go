@@ -269,7 +269,7 @@ func forgetScripts(redis *miniredis.Miniredis) error {
 		return err
 	}
 	if reply != "+OK\r\n" {
-		return fmt.Errorf("SCRIPT FLUSH was answered with %q", strings.TrimSpace(reply))
+		return fmt.Errorf("SCRIPT FLUSH returned %q", strings.TrimSpace(reply))
 	}
 	return nil
 }

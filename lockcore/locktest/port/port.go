@@ -38,7 +38,7 @@ const (
 
 // ErrTaken is why a server could not start when another program listens
 // on its port.
-var ErrTaken = errors.New("another program has taken its port")
+var ErrTaken = errors.New("its port is in use by another process")
 
 // Addr is the address of a port.
 func Addr(number int) string { return net.JoinHostPort(Host, strconv.Itoa(number)) }

@@ -30,7 +30,7 @@ func write(dir, version string) error {
 	for shell, name := range map[string]string{"bash": "dlock.bash", "zsh": "_dlock", "fish": "dlock.fish", "powershell": "dlock.ps1"} {
 		var script bytes.Buffer
 		if code := cli.Main(context.Background(), []string{"completion", shell}, nil, os.Stdin, &script, os.Stderr); code != 0 {
-			return fmt.Errorf("dlock completion %s ended with exit code %d", shell, code)
+			return fmt.Errorf("dlock completion %s exited with code %d", shell, code)
 		}
 		if err := writeFile(filepath.Join(dir, "completions", name), script.Bytes()); err != nil {
 			return err

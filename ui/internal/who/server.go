@@ -112,7 +112,7 @@ func (s *server) check(ctx context.Context, force bool) error {
 	case keyDB:
 		return &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR"}
 	case major > 0 && (major < 6 || major == 6 && minor < 2):
-		return &Refusal{Unsupported, "a sample that the server ends by itself needs Redis 6.2 or later"}
+		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later"}
 	case info["role"] == "slave":
 		return &Refusal{Unsupported, "it is a replica, and clients send their commands to the primary"}
 	case force:
@@ -124,7 +124,7 @@ func (s *server) check(ctx context.Context, force bool) error {
 		}
 		return s.check(ctx, force)
 	case elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU:
-		return &Refusal{Risky, fmt.Sprintf("it is %.0f %% busy, and MONITOR slows every command", min(100, 100*used/elapsed.Seconds()))}
+		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy, and MONITOR slows every command", min(100, 100*used/elapsed.Seconds()))}
 	}
 	return nil
 }
@@ -165,11 +165,11 @@ func monitorError(err error) error {
 	switch kind := node.Classify(err); {
 	case !ok:
 	case kind == node.Forbidden:
-		return &Refusal{Denied, fmt.Sprintf("the user may not run %s; grant it with ACL SETUSER <user> %s", staged.Stage, Permissions)}
+		return &Refusal{Denied, fmt.Sprintf("the user is not allowed to run %s; grant it with ACL SETUSER <user> %s", staged.Stage, Permissions)}
 	case kind == node.Refused && staged.Stage == node.Auth:
-		return &Refusal{Unsupported, "the server rejects HELLO 3, which a bounded sample needs"}
+		return &Refusal{Unsupported, "the server rejects HELLO 3, which time-limited sampling requires"}
 	case kind == node.Refused:
-		return &Refusal{Unsupported, fmt.Sprintf("the server does not offer %s, which a sample needs (ACL rules: %s)", staged.Stage, Permissions)}
+		return &Refusal{Unsupported, fmt.Sprintf("the server does not support %s, which sampling requires (ACL rules: %s)", staged.Stage, Permissions)}
 	}
 	return errors.New(node.Explain(err))
 }

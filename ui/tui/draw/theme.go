@@ -112,7 +112,7 @@ func newTheme(name string, d Depth) (Theme, error) {
 	case "mono":
 		d = min(d, DepthAttrs)
 	default:
-		return Theme{}, fmt.Errorf("there is no theme %q; use default, dark, light, mono or high-contrast", name)
+		return Theme{}, fmt.Errorf("unknown theme %q; use default, dark, light, mono or high-contrast", name)
 	}
 	if d == DepthNone {
 		return Theme{}, nil

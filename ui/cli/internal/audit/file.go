@@ -119,7 +119,7 @@ func checkAuditLog(name string) error {
 	return nil
 }
 
-var errNoFile = errors.New("it is a pipe, a folder or a socket, not a file")
+var errNoFile = errors.New("it is a pipe, directory or socket, not a file")
 
 func storable(info os.FileInfo) bool {
 	return info.Mode().IsRegular() || info.Mode()&os.ModeCharDevice != 0

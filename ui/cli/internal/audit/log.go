@@ -160,7 +160,7 @@ func (log *Log) Execute(ctx context.Context, in executor, p inspect.Plan, dryRun
 				s.Expiry = inspect.Expiry{} // the node has no copy
 			}
 			refused.Nodes = append(refused.Nodes, inspect.NodeOutcome{
-				Node: s.Node, Key: s.Key, Outcome: inspect.OutRefused, Detail: "nothing was sent: " + err.Error() + "; --audit names another file", Expiry: s.Expiry,
+				Node: s.Node, Key: s.Key, Outcome: inspect.OutRefused, Detail: "nothing was sent: " + err.Error() + "; use --audit to choose another file", Expiry: s.Expiry,
 			})
 		}
 		return refused
@@ -287,7 +287,7 @@ func (log *Log) append(rec entry) error {
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	if err := log.file.append(line.Bytes()); err != nil {
-		return errors.New("the audit line could not be written: " + err.Error())
+		return errors.New("cannot write to the audit log: " + err.Error())
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func TestNoIntentNothingSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := a.Execute(context.Background(), fake, plan, false)
-	if len(fake.executed) != 0 || r.Outcome != inspect.OutRefused || len(r.Nodes) != 3 || !strings.Contains(r.Nodes[0].Detail, "nothing was sent: the audit line could not be written") {
+	if len(fake.executed) != 0 || r.Outcome != inspect.OutRefused || len(r.Nodes) != 3 || !strings.Contains(r.Nodes[0].Detail, "nothing was sent: cannot write to the audit log") {
 		t.Errorf("executed %d: %+v", len(fake.executed), r)
 	}
 	if (*Log)(nil).Execute(context.Background(), fake, plan, false); len(fake.executed) != 1 {
@@ -144,7 +144,7 @@ func TestAppendsInTheEncodingOfTheFile(t *testing.T) {
 }
 
 func TestAPackedFileIsNotAppendedTo(t *testing.T) {
-	if _, err := openAppend(clitest.TempFile(t, clitest.Gzip(clitest.AuditLine))); !strings.Contains(fmt.Sprint(err), "packed with gzip") {
+	if _, err := openAppend(clitest.TempFile(t, clitest.Gzip(clitest.AuditLine))); !strings.Contains(fmt.Sprint(err), "compressed with gzip") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -39,7 +39,7 @@ func (t Trail) Note() text.Safe {
 	if t.unreadable == 0 {
 		return ""
 	}
-	return text.Clean(output.Count(t.unreadable, "line") + " of the audit file cannot be read, so releases may be missing")
+	return text.Clean(output.Count(t.unreadable, "line") + " of the audit log cannot be read, so releases may be missing")
 }
 
 // Read returns the releases in an audit file. Lines of other deployments are left out,
@@ -102,7 +102,7 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 		t.unreadable++
 	}
 	if records == 0 && (heading || t.unreadable > 0) {
-		return t, cmp.Or(rewritten, errors.New("it has no whole line of an audit file; dlock config shows where that file is"))
+		return t, cmp.Or(rewritten, errors.New("it contains no complete audit log entry; dlock config shows the path of the log"))
 	}
 	slices.SortStableFunc(t.Releases, func(a, b record.Release) int { return a.At.Compare(b.At) })
 	t.WasRead = true
@@ -112,7 +112,7 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 func (rec *entry) release() record.Release {
 	hash, outcome := orEmpty(rec.TokenSHA256), rec.Outcome
 	if outcome == outcomeSending {
-		outcome = "not known: dlock ended while it sent"
+		outcome = "unknown: dlock exited while sending"
 	} else if rec.Detail != nil {
 		outcome += ": " + *rec.Detail
 	}

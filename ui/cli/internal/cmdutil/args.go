@@ -51,7 +51,7 @@ func (f *Factory) MatchArgs(c *cobra.Command, args []string) ([]string, error) {
 }
 
 func longDash() error {
-	return exit.Usagef("a word begins with a long dash, as chat tools write --; retype the option's hyphens (a name that begins so goes after --)")
+	return exit.Usagef("an argument starts with a long dash, which chat tools substitute for --; retype the hyphens (if it is a name, put it after --)")
 }
 
 // ExplainLongDash replaces a usage error if an argument begins with a long dash, which would
@@ -75,10 +75,10 @@ func NameArg(what, arg string, literal bool) (string, error) {
 		}
 		var err error
 		if name, err = text.Unquote(arg); err != nil {
-			return "", exit.Usagef("%s: %s; after -- a name is taken as it is", what, err)
+			return "", exit.Usagef("%s: %s; names after -- are taken literally", what, err)
 		}
 		if name == arg && text.HasCredentials(arg) {
-			return "", exit.Usagef("a URL or connection string was given where a name is expected; a URL goes after --node (a name that looks like a URL goes after --)")
+			return "", exit.Usagef("a URL or connection string was given where a name is expected; pass a URL with --node (if it is a name, put it after --)")
 		}
 	}
 	if name == "" {

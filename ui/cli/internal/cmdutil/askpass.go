@@ -20,16 +20,16 @@ func (f *Factory) askPassword(ctx context.Context) error {
 	}
 	whose := "Redis password: "
 	if f.Settings.User != "" {
-		whose = "Redis password of " + string(text.Clean(f.Settings.User)) + ": "
+		whose = "Redis password for " + string(text.Clean(f.Settings.User)) + ": "
 	}
 	password, err := f.ReadSecret(ctx, string(text.Escaped(f.WithDeployment("")))+whose)
 	switch {
 	case errors.Is(err, context.Canceled):
 		return exit.Silent(exit.Interrupted)
 	case err != nil:
-		return exit.Usagef("--askpass cannot ask: %s; use DLOCK_PASSWORD or DLOCK_PASSWORD_FILE", err)
+		return exit.Usagef("--askpass cannot prompt: %s; use DLOCK_PASSWORD or DLOCK_PASSWORD_FILE", err)
 	case password == "":
-		return exit.Usagef("no password was given")
+		return exit.Usagef("no password entered")
 	}
 	f.Settings.Password = password
 	return nil
@@ -74,4 +74,4 @@ func readTerminal(ctx context.Context, prompt string) (string, error) {
 	return line, err
 }
 
-var errNoTerminal = errors.New("there is no terminal")
+var errNoTerminal = errors.New("no terminal available")

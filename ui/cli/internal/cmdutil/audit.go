@@ -9,7 +9,7 @@ import (
 	"dlock/ui/holder"
 )
 
-var errNoStateDir = errors.New("there is no home directory to keep it in")
+var errNoStateDir = errors.New("no home directory to store it in")
 
 // OpenAudit checks the audit file before anything is sent, so that a release
 // that could not be recorded does not happen.
@@ -26,7 +26,7 @@ func (f *Factory) OpenAudit(command, reason string) (*audit.Log, error) {
 		Deployment: f.Settings.Deployment(), Command: command, Reason: reason, Now: f.Now,
 	})
 	if public {
-		f.Warnf("others can read or write the audit file; chmod 600 makes it private")
+		f.Warnf("other users can read or write the audit log; restrict it (chmod 600)")
 	}
 	return log, err
 }

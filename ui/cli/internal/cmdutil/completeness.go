@@ -40,7 +40,7 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 	case len(parts) > 0:
 		return Completeness{exit.Incomplete, "incomplete: " + strings.Join(parts, "; ")}
 	case s.Scan.Cut:
-		return Completeness{exit.Incomplete, "incomplete: the scan stopped after " + output.Count(int(s.Scan.Keys), "key") + "; give a narrower glob"}
+		return Completeness{exit.Incomplete, "incomplete: the scan stopped after " + output.Count(int(s.Scan.Keys), "key") + "; use a narrower glob"}
 	case !s.Complete:
 		return Completeness{exit.Incomplete, "incomplete: some keys could not be read"}
 	}
@@ -56,24 +56,24 @@ func nodeTrouble(n inspect.NodeStatus) string {
 		reason = n.Partial
 	}
 	if reason == "" {
-		reason = "no answer"
+		reason = "no reply"
 	}
 	return string(text.Clean(n.Name) + " (" + text.Clean(n.Addr) + ") " + text.CleanMax(WithOptionHint(reason), 300))
 }
 
-// WithOptionHint appends to a connection error the option that would fix it. The lock core
+// WithOptionHint rewords a connection error with the option that would fix it. The lock core
 // cannot name options, since libraries use it too.
 func WithOptionHint(reason string) string {
 	for _, one := range []struct{ says, give string }{
-		{"give the file of its CA", " by --cacert"},
-		{"give the server name that it is for", " by --sni"},
-		{"the server asks for a client certificate", "; give it by --cert and --key"},
-		{"sentinel lookup: AUTH: a password is needed, and none was given (NOAUTH)", "; set DLOCK_SENTINEL_PASSWORD"},
-		{"AUTH: a password is needed, and none was given (NOAUTH)", "; set DLOCK_PASSWORD, or add --askpass"},
-		{"connection closed by the server (it may want TLS, or not be Redis)", "; for TLS add --tls"},
+		{"specify its CA file", "specify its CA file with --cacert"},
+		{"specify the correct server name", "specify the correct server name with --sni"},
+		{"the server requires a client certificate", "the server requires a client certificate; use --cert and --key"},
+		{"sentinel lookup: AUTH: password required (NOAUTH)", "sentinel lookup: AUTH: password required (NOAUTH); set DLOCK_SENTINEL_PASSWORD"},
+		{"AUTH: password required (NOAUTH)", "AUTH: password required (NOAUTH); set DLOCK_PASSWORD, or add --askpass"},
+		{"connection closed by the server (it may require TLS, or not be Redis)", "connection closed by the server (it may require TLS, or not be Redis); for TLS, add --tls"},
 	} {
 		if before, ok := strings.CutSuffix(reason, one.says); ok {
-			return before + one.says + one.give
+			return before + one.give
 		}
 	}
 	return reason

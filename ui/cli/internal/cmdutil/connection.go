@@ -44,7 +44,7 @@ func (f *Factory) Open(readOnly bool) (*Connection, error) {
 		return nil, err
 	}
 	if by := f.Settings.InsecureBy(); by != "" {
-		f.Warnf("%s: the nodes' certificates are not checked, so traffic can be intercepted and modified", by)
+		f.Warnf("%s: server certificates are not verified, so traffic can be intercepted and modified", by)
 	}
 	for _, file := range f.Settings.Exposed {
 		f.Warnf("%s is world-readable and contains a password; restrict it (chmod 600)", file)
@@ -68,7 +68,7 @@ func (f *Factory) openNodes(readOnly bool) ([]*node.Node, error) {
 	for i, n := range nodes {
 		if n.Topology() == node.Cluster && len(nodes) > 1 {
 			node.CloseAll(nodes)
-			return nil, exit.Usagef("%s: node %d: a cluster cannot vote among other nodes; give it alone", f.Settings.From("node"), i+1)
+			return nil, exit.Usagef("%s: node %d: a cluster cannot be part of a quorum; use it as the only node", f.Settings.From("node"), i+1)
 		}
 	}
 	return nodes, nil

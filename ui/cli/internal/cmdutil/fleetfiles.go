@@ -42,10 +42,10 @@ func (f *Factory) MakeRecordFolder(o RecordOptions) error {
 		return nil
 	}
 	if err := os.Mkdir(o.File, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return exit.Usagef("--record: the folder cannot be made: %s", settings.OSReason(err))
+		return exit.Usagef("--record: cannot create the directory: %s", settings.OSReason(err))
 	}
 	if info, err := os.Stat(o.File); err != nil || !info.IsDir() {
-		return exit.Usagef("--record: several deployments are recorded in a folder, and a file has that name; choose another name")
+		return exit.Usagef("--record: recording several deployments requires a directory, but a file with that name exists; choose another name")
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func (f *Factory) SplitRecording(name string) error {
 	switch info, _ := os.Stat(name); {
 	case info == nil && isWebAddress(name):
 		// The URL is not repeated: it may hold a password.
-		return exit.Usagef("--from and replay take a file, not a URL; save the exporter's page with curl -fsS -o locks.json http://HOST:PORT/locks, then give locks.json")
+		return exit.Usagef("--from and replay take a file, not a URL; save the exporter's page with curl -fsS -o locks.json http://HOST:PORT/locks, then use locks.json")
 	case info == nil:
 	case info.IsDir():
 		files, _ := os.ReadDir(name)

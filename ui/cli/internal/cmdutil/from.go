@@ -10,6 +10,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
+	"dlock/internal/wording"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/settings"
@@ -52,7 +53,7 @@ func (f *Factory) OpenRecording(c *cobra.Command, name string) (*record.Recordin
 func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks bool) (r *record.Recording, err error) {
 	switch {
 	case c.Flags().Changed("node"):
-		return nil, exit.Usagef("a recording has nodes of its own; leave out --node")
+		return nil, exit.Usagef("--node cannot be used with a recording")
 	case f.saved != nil:
 		r, err = f.savedRecording(withLocks)
 	default:
@@ -62,10 +63,10 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 		return nil, openError(err)
 	}
 	if r.Recoded() {
-		f.Warnf("the recording %s", textfile.NotUTF8)
+		f.Warnf("the recording %s", wording.Display(textfile.NotUTF8))
 	}
 	if r.CutOff() {
-		f.Warnf("the recording is cut off in the middle of a refresh, which is left out")
+		f.Warnf("the recording is truncated; its last, incomplete snapshot was skipped")
 	}
 	return r, nil
 }
@@ -96,11 +97,11 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 	}
 	then := &replayInspector{recording: r, index: r.Index(at), match: f.RecordingGlobs(globs)}
 	if _, isTerminal := f.Terminal(f.Stdout); isTerminal && r.Len() > 1 {
-		f.Warnf("as it was at %s, of %s to %s", output.Timestamp(r.Time(then.index)), output.Timestamp(from), output.Timestamp(to))
+		f.Warnf("snapshot at %s (recorded from %s to %s)", output.Timestamp(r.Time(then.index)), output.Timestamp(from), output.Timestamp(to))
 	}
 	if _, err := r.At(then.index); err != nil {
 		r.Close()
-		return nil, exit.Errorf(exit.Failure, "the recording cannot be read: %s", err)
+		return nil, exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
 	}
 	if f.saved != nil {
 		r.Close()
@@ -109,7 +110,7 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 	}
 	if r.DamagedAt(then.index) || r.LostAt(at) {
 		o.damaged = true
-		f.Warnf("the recording cannot be read at that moment; this is what was seen before it, or else first")
+		f.Warnf("the recording is unreadable at that time; showing the previous snapshot, or the first if there is none")
 	}
 	return &Connection{Inspector: then, Close: func() { r.Close() }}, nil
 }

@@ -44,7 +44,7 @@ func IsStored(l *inspect.Lock) bool {
 
 // WholeKeyHint returns the advice for a key that [Factory.WholeKeys] has found.
 func WholeKeyHint(key string) string {
-	return string(text.Argument(key)) + " exists; give the whole key"
+	return string(text.Argument(key)) + " exists; use the full key"
 }
 
 // LocksByKey indexes locks by their keys.
@@ -67,11 +67,11 @@ func AllDenied(l inspect.Lock) bool {
 func MissingKeyHint(prefix, key string) string {
 	switch {
 	case strings.Contains(key, `\`):
-		return `in a shell a quoted key needs quotes around its quotes: '"…"'`
+		return `in a shell, wrap a quoted key in single quotes: '"…"'`
 	case strings.ContainsAny(key, "*?"):
-		return "it takes keys in full; ls and watch take patterns"
+		return "an exact key is required; ls and watch accept patterns"
 	case !strings.HasPrefix(key, prefix):
-		return "what dlock run " + string(text.Argument(key)) + " takes is " + string(text.Argument(prefix+key))
+		return "dlock run " + string(text.Argument(key)) + " uses the key " + string(text.Argument(prefix+key))
 	}
 	return ""
 }

@@ -54,7 +54,7 @@ func (f *Factory) MonitorScans(in Connections) (end func()) {
 			}
 			if late && !warned && s.Scan.Untracked != "" {
 				warned = true
-				d.Warnf("new locks are found late: %s", words.ScanAge(s.Scan, s.At))
+				d.Warnf("new locks appear with a delay: %s", words.ScanAge(s.Scan, s.At))
 			}
 		}}
 	}

@@ -43,7 +43,7 @@ func (f *Factory) Report(ctx context.Context, err error) int {
 // NoNodeHint returns the advice to name a node, or nothing if one was named.
 func (f *Factory) NoNodeHint() string {
 	if f.Settings.From("node").Kind == settings.FromDefault {
-		return "; no node was named: give --node redis://HOST:6379, or set DLOCK_NODES"
+		return "; no node was specified: use --node redis://HOST:6379, or set DLOCK_NODES"
 	}
 	return ""
 }
@@ -80,7 +80,7 @@ func (f *Factory) withTargetHint(message string) string {
 		if strings.Contains(message, " --"+option+" ") {
 			return message
 		}
-		return message + "; give that command the same --" + option + " options"
+		return message + "; run that command with the same --" + option + " options"
 	}
 	return message
 }

@@ -31,14 +31,14 @@ func ParseMoment(r *record.Recording, at string, usual time.Time) (t time.Time, 
 	case relative:
 	case t.Before(from.Truncate(time.Second)):
 		if told = output.MissingStart(r); told == "" {
-			told = "nothing was recorded at " + output.Timestamp(t) + "; this is the beginning, " + output.Timestamp(from)
+			told = "nothing was recorded at " + output.Timestamp(t) + "; showing the start, " + output.Timestamp(from)
 		}
 	case t.After(to.Add(time.Second)):
-		told = "nothing was recorded at " + output.Timestamp(t) + " any more; this is the end, " + output.Timestamp(to)
+		told = "nothing was recorded at " + output.Timestamp(t) + "; showing the end, " + output.Timestamp(to)
 	default:
 		place.Moment = to
 		if last, _ := place.ParseMoment(at); !last.Equal(t) {
-			told = "several days of the recording have that time, and this is the first, " + output.Timestamp(t) + "; with a date it is another"
+			told = "that time occurs on several days of the recording; showing the first, " + output.Timestamp(t) + "; add a date to select another"
 		}
 	}
 	return t, told, nil

@@ -36,7 +36,7 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 	if known := strings.Fields(c.Annotations[TraitFormats]); len(known) > 0 {
 		f.Format = cmp.Or(f.Settings.Output, known[0])
 		if !slices.Contains(known, f.Format) {
-			return exit.Usagef("-o must be %s here", words.Either(known))
+			return exit.Usagef("-o must be %s for this command", words.Either(known))
 		}
 	}
 	need := c.Annotations[TraitNeeds]
@@ -46,7 +46,7 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 	case c.Flags().Changed("from"):
 		need = NeedsAppearance
 	case c.Flags().Changed("at") && need != NeedsAppearance:
-		return exit.Usagef("--at is a moment of a recording, which has to be named: add --from FILE")
+		return exit.Usagef("--at requires a recording: add --from FILE")
 	}
 	if err := f.Settings.Resolve(need == NeedsAppearance); err != nil {
 		return exit.Usagef("%s", err)
@@ -71,7 +71,7 @@ func (f *Factory) openDebug() error {
 	}
 	file, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
-		return exit.Usagef("the file of --debug cannot be written: %s", settings.OSReason(err))
+		return exit.Usagef("cannot write the --debug file: %s", settings.OSReason(err))
 	}
 	f.DebugFile = file
 	f.Debug = slog.New(slog.NewJSONHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -49,23 +49,23 @@ func (f *Factory) Record(in Inspector, o RecordOptions, failed func(sentence str
 	}
 	w, err := record.Create(f.recordingIn(o.File), o.max, f.Version)
 	if errors.Is(err, record.ErrNoRecording) {
-		return nil, nil, exit.Usagef("--record: the file exists and is not a recording; choose another name, since nothing is overwritten")
+		return nil, nil, exit.Usagef("--record: the file exists and is not a recording; it will not be overwritten, so choose another name")
 	}
 	if err != nil {
-		return nil, nil, exit.Usagef("--record: the file cannot be written: %s", err)
+		return nil, nil, exit.Usagef("--record: cannot write the file: %s", err)
 	}
 	var stopped error
 	r := record.Start(w, func(err error) {
 		stopped = exit.Silent(exit.Incomplete)
 		remedy := ""
 		if errors.Is(err, record.ErrRoom) {
-			remedy = "; give a larger --record-max"
+			remedy = "; increase --record-max"
 		}
 		kept := "nothing new was recorded"
 		if from, to := w.Kept(); !to.IsZero() {
-			kept = fmt.Sprintf("what was recorded before is intact, from %s to %s", output.Timestamp(from), output.Timestamp(to))
+			kept = fmt.Sprintf("the earlier recording is intact, from %s to %s", output.Timestamp(from), output.Timestamp(to))
 		}
-		failed(fmt.Sprintf("recording has stopped: %s; %s%s", err, kept, remedy))
+		failed(fmt.Sprintf("recording stopped: %s; %s%s", err, kept, remedy))
 	})
 	return &recordingInspector{in, r}, func(err error) error {
 		_ = r.Close() // what went wrong was told; from here on stopped is ours

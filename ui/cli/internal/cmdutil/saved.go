@@ -11,6 +11,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
+	"dlock/internal/wording"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -29,10 +30,10 @@ func (f *Factory) openSaved(name string) error {
 	}
 	f.opened = append(f.opened, f.saved, file)
 	if f.saved.Recoded {
-		f.Warnf("the file %s", textfile.NotUTF8)
+		f.Warnf("the file %s", wording.Display(textfile.NotUTF8))
 	}
 	if f.saved.Lost > 0 {
-		f.Warnf("%s of the file cannot be read: %s", output.Count(f.saved.Lost, "look"), f.saved.Why)
+		f.Warnf("%s of the file cannot be read: %s", output.Count(f.saved.Lost, "snapshot"), f.saved.Why)
 	}
 	if f.saved.Deployments[0] != "" {
 		f.split(f.saved.Deployments)
@@ -99,7 +100,7 @@ func openError(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
-	return exit.Usagef("the recording cannot be opened: %s", err)
+	return exit.Usagef("cannot open the recording: %s", err)
 }
 
 func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {

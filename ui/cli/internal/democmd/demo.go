@@ -41,10 +41,10 @@ func demoHelp() string {
 	var b strings.Builder
 	b.WriteString(`Start Redis nodes, a database and workers that contend for locks, and show them
 live. Inject faults to see what the TTL, the quorum and fencing tokens prevent.
-Nothing is left running or on disk afterwards. The guide is docs/demo.md.
+Nothing is left running or on disk afterwards. See docs/demo.md.
 New to distributed locks? --tour explains them step by step.
 
-With --headless, run without a screen and print the results. Exit codes:
+With --headless, run without the UI and print the results. Exit codes:
   0  done, even if a mode without guarantees lost updates
   9  a mode violated its guarantee
 
@@ -59,7 +59,7 @@ Scenarios:
 	}
 	b.WriteString(`
 For advisory, etcd and zookeeper the demo starts the installed program, or uses
-the server of --store, --etcd or --zookeeper; --mode all skips what is missing.
+the server at --store, --etcd or --zookeeper; --mode all skips missing ones.
 Their nodes are p1, e1 to e3 and z1 to z3; n1 in a script is the leader.
 
 Faults, for a script such as '5s kill n2; 8s restart n2; 9s pause holder':
@@ -108,21 +108,21 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			changed := c.Flags().Changed
 			if changed("node") {
-				return exit.Usagef("dlock demo starts nodes of its own; leave out --node, or use dlock top to watch yours")
+				return exit.Usagef("dlock demo starts its own nodes; omit --node, or use dlock top to watch yours")
 			}
 			if !headless && changed("duration") {
-				return exit.Usagef("--duration is for dlock demo --headless; the live view ends when you leave it")
+				return exit.Usagef("--duration requires --headless; the live view runs until you quit")
 			}
 			if !headless && f.Settings.Output != "" {
-				return exit.Usagef("-o is for dlock demo --headless; the live view has no other format")
+				return exit.Usagef("-o requires --headless; the live view has no output formats")
 			}
 			if headless && record.File != "" {
-				return exit.Usagef("--record is for the live view of dlock demo; leave out --headless")
+				return exit.Usagef("--record requires the live view; omit --headless")
 			}
 			if tour {
 				for _, name := range []string{"scenario", "mode", "faults", "store", "etcd", "zookeeper", "nodes", "workers", "resources", "rate", "ttl", "quarantine", "duration"} {
 					if changed(name) {
-						return exit.Usagef("the tour has steps of its own; leave out --%s, or --tour", name)
+						return exit.Usagef("--%s cannot be used with --tour", name)
 					}
 				}
 			}
@@ -157,7 +157,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 			}
 			if !headless {
 				if len(opts.modes) > 1 {
-					return exit.Usagef("several modes need dlock demo --headless; give the live view one mode")
+					return exit.Usagef("multiple modes require --headless; the live view takes one mode")
 				}
 				conf.Paced = true
 				return demoLive(c.Context(), f, start, *conf, record)
@@ -176,19 +176,19 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags.StringVar(&modes, "mode", string(demo.DefaultMode), "`NAME` of the locking mode; with --headless, a comma-separated list or all")
 	flags.StringVar(&conf.Faults, "faults", "", "faults to inject: none, random, rough, a `SCRIPT` in quotes, or a script file; replaces the scenario's default faults")
 	flags.StringVar(&conf.Store, "store", "", "postgres://… `URL` of the database, instead of a temporary SQLite file; put the password in PGPASSWORD")
-	flags.StringVar(&conf.Etcd, "etcd", "", "etcd://… `URL` of a running etcd for the mode etcd, instead of starting three members")
-	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "zk://… `URL` of a running ZooKeeper for the mode zookeeper, instead of starting three members")
+	flags.StringVar(&conf.Etcd, "etcd", "", "etcd://… `URL` of a running etcd for etcd mode, instead of starting three members")
+	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "zk://… `URL` of a running ZooKeeper for zookeeper mode, instead of starting three members")
 	flags.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
 	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers; the default depends on the scenario")
 	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; the default depends on the scenario")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
 	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "kind of nodes: embedded, redis-server, or auto for redis-server if it is installed")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "TTL of the locks; 1s in the flash sale")
-	flags.BoolVar(&conf.Quarantine, "quarantine", false, "keep restarted nodes from voting for a TTL and seed fencing tokens from the clock, as dlock does outside the demo")
+	flags.BoolVar(&conf.Quarantine, "quarantine", false, "keep restarted nodes from voting for one TTL and seed fencing tokens from the clock, as dlock does outside the demo")
 	flags.Uint64Var(&conf.Seed, "seed", 0, "`number` that makes the workers' choices and random faults repeatable")
-	flags.BoolVar(&headless, "headless", false, "run without a screen and print the results")
-	flags.BoolVar(&tour, "tour", false, "go through the guided tour, step by step; with --headless, print it")
-	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long each mode runs; without it, flash-sale compares modes on one sale each")
+	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
+	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour; with --headless, print it")
+	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long each mode runs; if unset, flash-sale compares modes on one sale each")
 	record.Register(c)
 	return c
 }

@@ -27,9 +27,9 @@ func readFaults(f *cmdutil.Factory, given string) (string, error) {
 	if namesFile(given) {
 		raw, _, err := settings.ReadLines(given, demo.MaxScript)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return "", exit.Usagef("the file of --faults cannot be read: %s", settings.OSReason(err))
+			return "", exit.Usagef("cannot read the --faults file: %s", settings.OSReason(err))
 		} else if err != nil {
-			return "", exit.Usagef("--faults is none, random, rough, a script in quotes or a file that holds one; there is no such file to read: %s", settings.OSReason(err))
+			return "", exit.Usagef("--faults must be none, random, rough, a quoted script or a script file; cannot read the file: %s", settings.OSReason(err))
 		}
 		script = string(raw)
 	}
@@ -38,7 +38,7 @@ func readFaults(f *cmdutil.Factory, given string) (string, error) {
 		return "", exit.Usagef("--faults: %s", cmp.Or(textfile.Rewritten([]byte(script)), err))
 	}
 	if len(acts) == 0 {
-		f.Warnf("--faults: the script has no fault, so nothing breaks; write lines such as 2s kill n1")
+		f.Warnf("--faults: the script contains no faults; add lines such as 2s kill n1")
 		return demo.FaultsNone, nil
 	}
 	return script, nil
@@ -59,7 +59,7 @@ func warnLateFaults(f *cmdutil.Factory, opts options) {
 		end *= time.Duration(len(opts.modes))
 	}
 	if first := slices.IndexFunc(script, func(a demo.Act) bool { return a.At >= end }); first >= 0 {
-		f.Warnf("--faults: the run ends after %s, too early for %d of %s; the last is at %s, so give a longer --duration",
+		f.Warnf("--faults: the run ends after %s, too early for %d of %s; the last is at %s, so increase --duration",
 			option.ShortDuration(end), len(script)-first, output.Count(len(script), "fault"), option.ShortDuration(script[len(script)-1].At))
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestFileOfFaultsThatNeverHappen(t *testing.T) {
-	for script, want := range map[string]string{"": "no fault", "# 1s kill n1": "no fault", "1s kill n1\n9s kill n2": "1 of 2 faults; the last is at 9s", "1s kill n1": ""} {
+	for script, want := range map[string]string{"": "no faults", "# 1s kill n1": "no faults", "1s kill n1\n9s kill n2": "1 of 2 faults; the last is at 9s", "1s kill n1": ""} {
 		var said strings.Builder
 		f, opts := cmdutil.NewFactory(nil, nil, nil, &said), options{duration: 5 * time.Second}
 		opts.conf.Faults, _ = readFaults(f, clitest.TempFile(t, script))

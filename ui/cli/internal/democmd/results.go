@@ -168,7 +168,7 @@ func (t results) write(w io.Writer) error {
 		fmt.Fprintf(&b, "%s\n", wrapAt("default faults, the same in every mode: "+t.Weather, 2))
 	}
 	if !t.SameFaults {
-		b.WriteString("no comparison: the script is longer than --duration, so each mode got different faults\n")
+		b.WriteString("not comparable: the script is longer than --duration, so each mode got different faults\n")
 	}
 
 	sale := slices.ContainsFunc(t.Modes, func(m demoModeJSON) bool { return m.Sale != nil })
@@ -204,7 +204,7 @@ func (t results) writeDetails(b *strings.Builder) {
 	for _, m := range t.Modes {
 		note := func(s string) { fmt.Fprintf(b, "%s\n", wrapAt(m.Mode+": "+s, 2)) }
 		if fencing(demo.Mode(m.Mode)) == "no" && m.LostUpdates > 0 && m.Sale == nil {
-			note("lost updates: a worker wrote after it had lost its lock, and the database checks no fencing token")
+			note("lost updates: a worker wrote after losing its lock, and the database does not check fencing tokens")
 		}
 		if m.Shortfall != "" && t.Weather == "" { // the default faults stall every lock
 			note(strings.TrimSuffix(m.Shortfall+": "+m.Why, ": "))

@@ -75,7 +75,7 @@ func showDemo(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.
 	select {
 	case <-d.Done():
 		if _, err := d.Finish(context.WithoutCancel(ctx)); err != nil {
-			return exit.Errorf(exit.Failure, "the demo ended by itself: %s", err)
+			return exit.Errorf(exit.Failure, "the demo stopped unexpectedly: %s", err)
 		}
 	default:
 	}
@@ -87,7 +87,7 @@ func noSample(kind lab.Kind) string {
 	if kind == lab.Process {
 		return ""
 	}
-	return "embedded nodes have no MONITOR; start the demo with --kind redis-server"
+	return "embedded nodes do not support MONITOR; start the demo with --kind redis-server"
 }
 
 // watchDemo shows nodes that dlock has started itself.
@@ -121,7 +121,7 @@ func demoHeadless(ctx context.Context, f *cmdutil.Factory, start Starter, opts o
 					leftOut = append(leftOut, demoLeftOutJSON{string(mode), err.Error()})
 					continue
 				}
-				return exit.Errorf(exit.Failure, "the demo does not change to %s: %s", mode, err)
+				return exit.Errorf(exit.Failure, "cannot switch the demo to %s: %s", mode, err)
 			}
 		}
 		if opts.oneSale {
@@ -137,7 +137,7 @@ func demoHeadless(ctx context.Context, f *cmdutil.Factory, start Starter, opts o
 	// An interrupted run tells what it has seen, too.
 	status, err := d.Finish(context.WithoutCancel(ctx))
 	if err != nil {
-		return exit.Errorf(exit.Failure, "the demo ended by itself: %s", err)
+		return exit.Errorf(exit.Failure, "the demo stopped unexpectedly: %s", err)
 	}
 	res := newResults(status, opts.conf, f.Now())
 	res.LeftOut, res.oneSale = leftOut, opts.oneSale
@@ -163,7 +163,7 @@ func startOrExplain(ctx context.Context, f *cmdutil.Factory, start Starter, conf
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		return nil, exit.Errorf(exit.Failure, "the demo does not start: %s", err)
+		return nil, exit.Errorf(exit.Failure, "cannot start the demo: %s", err)
 	}
 	return d, nil
 }

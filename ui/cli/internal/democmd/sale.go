@@ -44,7 +44,7 @@ var saleOrder = []struct {
 // writeSales writes a row for each mode's worst sale, and then the cause of each verdict.
 func (t results) writeSales(b *strings.Builder) {
 	const row = "%-9s %-17s %-7s %5v %8v %8v %8v  %s\n"
-	fmt.Fprintf(b, "\n%-54s%s\n", "the worst sale of each mode", "stale writes")
+	fmt.Fprintf(b, "\n%-54s%s\n", "worst sale per mode", "stale writes")
 	fmt.Fprintf(b, row, "approach", "mode", "fencing", "sold", "oversold", "accepted", "rejected", "verdict")
 	var verdicts []string
 	modesOf := make(map[string][]string)
@@ -71,7 +71,7 @@ func (t results) writeSales(b *strings.Builder) {
 		fmt.Fprintf(b, "%s\n", wrapAt(v+" ("+strings.Join(modesOf[v], ", ")+")", 2))
 	}
 	fmt.Fprintf(b, "\n%s\n", wrapAt("A write is stale if the stock changed after the buyer read it. If the database accepts it, sold phones go back on sale. "+
-		"Each holder of a lock gets a higher fencing token, so a database that checks tokens can reject a former holder's write.", 0))
+		"Each lock holder gets a higher fencing token, so a database that checks tokens can reject a former holder's write.", 0))
 }
 
 func fencing(mode demo.Mode) string {

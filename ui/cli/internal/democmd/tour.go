@@ -63,7 +63,7 @@ func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record 
 	}
 	tour, err := demo.StartTour(ctx, demo.TourConfig{Kind: conf.Kind, Seed: conf.Seed, Pace: tourPace})
 	if err != nil {
-		return exit.Errorf(exit.Failure, "the tour does not start: %s", err)
+		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)
 	}
 	defer func() { err = stopDemo(tour.Close, err) }()
 	return watchDemo(ctx, f, tour.URLs(), record, func(c *tui.Config) { c.Title, c.Tour, c.NoSample = "the tour", tour, noSample(conf.Kind) })
@@ -73,7 +73,7 @@ func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record 
 func demoTour(ctx context.Context, f *cmdutil.Factory, conf demo.Config) (err error) {
 	tour, err := demo.StartTour(ctx, demo.TourConfig{Kind: conf.Kind, Seed: conf.Seed})
 	if err != nil {
-		return exit.Errorf(exit.Failure, "the tour does not start: %s", err)
+		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)
 	}
 	defer func() { err = stopDemo(tour.Close, err) }()
 	var steps []tourStepJSON

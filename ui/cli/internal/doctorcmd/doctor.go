@@ -63,7 +63,7 @@ func NewCmdDoctor(f *cmdutil.Factory) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.acl != "" {
 				if len(args) > 0 || o.probe || f.Format == "json" {
-					return exit.Usagef("--acl prints permissions and checks nothing; leave out the rest")
+					return exit.Usagef("--acl only prints permissions; it cannot be combined with a glob, --probe or -o json")
 				}
 				if s := f.Settings.Store(); s != dialect.Redis {
 					return exit.Usagef("--acl prints permissions for Redis; those for %s are in docs/stores.md, and dlock doctor shows which are missing", s.Name())
@@ -92,7 +92,7 @@ type finding struct {
 func doctor(ctx context.Context, f *cmdutil.Factory, o options) error {
 	for _, d := range f.Deployments() {
 		if o.probe && d.Settings.ReadOnly {
-			return d.ReportOwn(exit.Errorf(exit.Refused, "--probe takes a lock, which is refused by %s: nothing was sent", d.Settings.ReadOnlyBy()))
+			return d.ReportOwn(exit.Errorf(exit.Refused, "--probe acquires a lock, which is rejected by %s: nothing was sent", d.Settings.ReadOnlyBy()))
 		}
 	}
 	f.EnableSurvey()

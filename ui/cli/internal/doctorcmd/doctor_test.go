@@ -18,7 +18,7 @@ func TestDoctorTellsOfWaitsWithoutTimes(t *testing.T) {
 		Decoded: dialect.Decoded{Kind: dialect.Mutex, Holders: []dialect.Holder{{Token: "2f/7"}}},
 	}
 	s, err := inspect.Open([]store.Server{clitest.OneLockStore{List: func() *evidence.Listing { return l }}}, inspect.Config{}).Look(t.Context())
-	if f := diagnose(s, nil); err != nil || len(f) != 1 || !strings.Contains(f[0].Text, "nor how old the hold is") || !strings.HasSuffix(f[0].Advice, l.Trace) {
+	if f := diagnose(s, nil); err != nil || len(f) != 1 || !strings.Contains(f[0].Text, "or the lock's age") || !strings.HasSuffix(f[0].Advice, l.Trace) {
 		t.Errorf("%+v, %v", f, err)
 	}
 	for _, c := range nodeTable(s).Columns {

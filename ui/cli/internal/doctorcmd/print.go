@@ -28,7 +28,7 @@ func writeDiagnosis(pg *output.Page, s inspect.Snapshot, found []finding, pr pro
 	pg.Table(nodeTable(s))
 	for _, n := range s.Target.Nodes {
 		if len(n.Denied) > 0 {
-			pg.Line("%s: not permitted, so what it would show was not checked: %s", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, " ")))
+			pg.Line("%s: some checks were skipped because these commands are denied: %s", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, " ")))
 		}
 	}
 	if pr != nil {
@@ -103,7 +103,7 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 		in += ", and " + string(words.Unsure(perhaps))
 	}
 	if len(found) == 0 {
-		return "nothing found on " + in
+		return "no problems found on " + in
 	}
 	var parts []string
 	for _, severity := range []inspect.Severity{inspect.High, inspect.Medium, inspect.Low} {
@@ -118,7 +118,7 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 func nodeTable(s inspect.Snapshot) *output.Table {
 	t := &output.Table{Columns: []output.Column{
 		{Title: "NODE"}, {Title: "ADDRESS", DropOrder: 2}, {Title: "STATE"}, {Title: "ROLE", DropOrder: 3}, {Title: "VERSION", DropOrder: 1},
-		{Title: "ROUND TRIP", AlignRight: true}, {Title: "CLOCK", AlignRight: true}, {Title: "LOCKS", AlignRight: true}, {Title: "ERROR", MinWidth: 12},
+		{Title: "LATENCY", AlignRight: true}, {Title: "CLOCK", AlignRight: true}, {Title: "LOCKS", AlignRight: true}, {Title: "ERROR", MinWidth: 12},
 	}}
 	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
 	for _, n := range s.Target.Nodes {

@@ -50,7 +50,7 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 		s := probeStep{name: name, took: time.Since(began)}
 		if err != nil {
 			s.failure = locker.Explain(probeResource, err)
-			s.advice = "Programs that lock as this user fail too; " + locker.ACLCommand + " prints the required permissions."
+			s.advice = "Applications that acquire locks as this user will also fail; " + locker.ACLCommand + " prints the required permissions."
 		}
 		r = append(r, s)
 	}
@@ -74,7 +74,7 @@ func (r probeReport) finding() (f inspect.Finding, ok bool) {
 		return f, true
 	}
 	return inspect.Finding{
-		ID: "probe", Severity: inspect.High, Text: "The step " + r[i].name + " of a lock failed: " + r[i].failure + ".",
+		ID: "probe", Severity: inspect.High, Text: "Failed to " + r[i].name + " the test lock: " + r[i].failure + ".",
 		Advice: r[i].advice,
 	}, false
 }

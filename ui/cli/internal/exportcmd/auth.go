@@ -27,7 +27,7 @@ type serverAuth struct {
 func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
 	auth := &serverAuth{}
 	if (o.cert == "") != (o.key == "") {
-		return nil, exit.Usagef("--web-cert and --web-key go together")
+		return nil, exit.Usagef("--web-cert and --web-key must be used together")
 	}
 	if o.cert != "" {
 		pair := &keyPair{certFile: o.cert, keyFile: o.key}
@@ -37,14 +37,14 @@ func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
 		auth.tls = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: pair.certificate}
 	}
 	if o.authentication != "" {
-		line, err := s.PasswordFile(o.authentication, "the file of --web-auth")
+		line, err := s.PasswordFile(o.authentication, "the --web-auth file")
 		if err != nil {
 			return nil, exit.Usagef("%s", err)
 		}
 		line = strings.TrimRight(line, "\r\n")
 		user, password, ok := strings.Cut(line, ":")
 		if !ok || user == "" || password == "" || strings.ContainsAny(line, "\r\n") {
-			return nil, exit.Usagef("the file of --web-auth must hold one line, user:password")
+			return nil, exit.Usagef("the --web-auth file must contain one line, user:password")
 		}
 		sum := sha256.Sum256([]byte(line))
 		auth.password = &sum
@@ -68,11 +68,11 @@ func (auth *serverAuth) handler(next http.Handler) http.Handler {
 		switch {
 		case auth.password != nil && !probe && !auth.authenticates(r):
 			w.Header().Set("WWW-Authenticate", `Basic realm="dlock", charset="UTF-8"`)
-			http.Error(w, "user and password needed", http.StatusUnauthorized)
+			http.Error(w, "authentication required", http.StatusUnauthorized)
 		case auth.password == nil && auth.localOnly && !ownName(r.Host):
 			// A page in a browser of this machine can have its own name point
 			// here, and would be given what we tell.
-			http.Error(w, "ask for localhost or 127.0.0.1; for other names start with --allow-remote", http.StatusForbidden)
+			http.Error(w, "use localhost or 127.0.0.1; to allow other hostnames, start dlock with --allow-remote", http.StatusForbidden)
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -107,15 +107,15 @@ type keyPair struct {
 func (k *keyPair) load() error {
 	cert, err := settings.ReadPEM(k.certFile)
 	if err != nil {
-		return exit.Usagef("the file of --web-cert cannot be read: %s", settings.OSReason(err))
+		return exit.Usagef("cannot read the --web-cert file: %s", settings.OSReason(err))
 	}
 	key, err := settings.ReadPEM(k.keyFile)
 	if err != nil {
-		return exit.Usagef("the file of --web-key cannot be read: %s", settings.OSReason(err))
+		return exit.Usagef("cannot read the --web-key file: %s", settings.OSReason(err))
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return exit.Usagef("--web-cert and --web-key do not make a certificate: %s", strings.TrimPrefix(err.Error(), "tls: "))
+		return exit.Usagef("--web-cert and --web-key are not a valid key pair: %s", strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -67,7 +67,8 @@ Exit codes:
   2  usage error`
 
 const exportExamples = `  dlock export
-  dlock export --listen :9187 --allow-remote --web-cert c.pem --web-key k.pem --web-auth user
+  dlock export --listen :9187 --allow-remote --web-auth auth.txt \
+    --web-cert cert.pem --web-key key.pem
   dlock export 'lock:orders:*' --interval 5s --groups 50`
 
 // NewCmdExport returns dlock export.
@@ -116,12 +117,12 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	defer f.MonitorScans(in)()
 	listener, err := net.Listen("tcp", addr.String())
 	if err != nil {
-		return exit.Errorf(exit.Failure, "cannot listen on %s: %s; give another --listen", addr, listenReason(err))
+		return exit.Errorf(exit.Failure, "cannot listen on %s: %s; choose another --listen address", addr, listenReason(err))
 	}
 	defer listener.Close()
 	auth.localOnly = addr.Addr().IsLoopback() && !o.allowRemote
 	if auth.password != nil && auth.tls == nil && !addr.Addr().IsLoopback() {
-		f.Warnf("the password of --web-auth is sent in cleartext; give --web-cert and --web-key")
+		f.Warnf("the --web-auth password is sent in cleartext; add --web-cert and --web-key")
 	}
 
 	var names []string
@@ -200,12 +201,12 @@ func listenAddr(ctx context.Context, listen string, allowRemote bool) (netip.Add
 		case ctx.Err() != nil:
 			return netip.AddrPort{}, ctx.Err()
 		case err != nil || len(ips) == 0:
-			return netip.AddrPort{}, exit.Usagef("the host of --listen has no address; give one of this machine's, for example %s", exportListen)
+			return netip.AddrPort{}, exit.Usagef("cannot resolve the --listen host; use an address of this machine, for example %s", exportListen)
 		}
 		ip = ips[0].Unmap()
 	}
 	if !ip.IsLoopback() && !allowRemote {
-		return netip.AddrPort{}, exit.Usagef("--listen names an address that other machines can reach; add --allow-remote if they may, best with --web-cert, --web-key and --web-auth")
+		return netip.AddrPort{}, exit.Usagef("the --listen address is reachable from other machines; add --allow-remote to allow this, preferably with --web-cert, --web-key and --web-auth")
 	}
 	return netip.AddrPortFrom(ip, uint16(port)), nil
 }

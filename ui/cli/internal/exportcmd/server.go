@@ -100,7 +100,7 @@ func (e *exporter) about(answer func(http.ResponseWriter, []*deployment)) http.H
 		name := r.URL.Query().Get(deploymentLabel)
 		asked := slices.DeleteFunc(slices.Clone(e.all), func(d *deployment) bool { return name != "" && d.name != name })
 		if len(asked) == 0 {
-			http.Error(w, "there is no such deployment; give the name of its profile", http.StatusNotFound)
+			http.Error(w, "no such deployment; use the profile name", http.StatusNotFound)
 			return
 		}
 		answer(w, asked)
@@ -154,16 +154,16 @@ func (e *deployment) ready() error {
 	case e.healthy() != nil:
 		return e.healthy()
 	case s == nil || slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) && s.Target.Up() < s.Target.Needed():
-		return errors.New("the first refresh is not done yet")
+		return errors.New("the first refresh has not finished yet")
 	case s.Target.Up() < s.Target.Needed() && s.Target.Unreadable() > 0:
-		return fmt.Errorf("dlock can read %d of %d nodes, and %s; /locks has the cause", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
+		return fmt.Errorf("dlock can read %d of %d nodes, and %s; /locks shows why", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
 	case s.Target.Up() < s.Target.Needed():
-		return fmt.Errorf("%d of %d nodes answer, and %s", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
+		return fmt.Errorf("%d of %d nodes are reachable, and %s", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
 	case s.Voting() < s.Target.Needed():
-		return fmt.Errorf("%d of %d nodes answer, %d may vote, and %s; /locks shows why and until when",
+		return fmt.Errorf("%d of %d nodes are reachable, %d can vote, and %s; /locks shows why and until when",
 			s.Target.Up(), len(s.Target.Nodes), s.Voting(), output.NodesNeeded(s.Target.Needed()))
 	case s.Blind():
-		return errors.New("the scan is not over, or was cut short")
+		return errors.New("the scan is still running or stopped early")
 	}
 	return nil
 }
@@ -175,7 +175,7 @@ func (e *exporter) locks(w http.ResponseWriter, asked []*deployment) {
 	for _, d := range asked {
 		s := d.last.Load()
 		if s == nil {
-			writeStatus(w, errors.New("the first refresh is not done yet"))
+			writeStatus(w, errors.New("the first refresh has not finished yet"))
 			return
 		}
 		parts = append(parts, document.Part{Deployment: d.name, Snapshot: *s})

@@ -101,13 +101,13 @@ func TestExportReady(t *testing.T) {
 		want   string
 	}{
 		"whole":    {func(*inspect.Snapshot) {}, ""},
-		"scanning": {func(s *inspect.Snapshot) { s.Scan.Passes = 0 }, "the scan is not over"},
-		"cut":      {func(s *inspect.Snapshot) { s.Scan.Cut = true }, "cut short"},
+		"scanning": {func(s *inspect.Snapshot) { s.Scan.Passes = 0 }, "the scan is still running"},
+		"cut":      {func(s *inspect.Snapshot) { s.Scan.Cut = true }, "stopped early"},
 		"not asked yet": {func(s *inspect.Snapshot) {
 			for n := range s.Target.Nodes {
 				s.Target.Nodes[n].State = inspect.NodePending
 			}
-		}, "the first refresh is not done yet"},
+		}, "the first refresh has not finished yet"},
 		"one not asked yet": {func(s *inspect.Snapshot) { s.Target.Nodes[0].State = inspect.NodePending }, ""},
 		"one down":          {func(s *inspect.Snapshot) { s.Target.Nodes[0].State = inspect.NodeDown }, ""},
 		"two down": {func(s *inspect.Snapshot) {
@@ -115,7 +115,7 @@ func TestExportReady(t *testing.T) {
 		}, "dlock can read 1 of 3 nodes, and 2 are needed"},
 		"a shard": {func(s *inspect.Snapshot) {
 			s.Target.Topology, s.Target.Nodes[0].State = inspect.Cluster, inspect.NodeDown
-		}, "2 of 3 nodes answer, and 3 are needed"},
+		}, "2 of 3 nodes are reachable, and 3 are needed"},
 	} {
 		s := clitest.Snapshot(3, nil)
 		c.change(&s)

@@ -29,7 +29,7 @@ func snapshotAll(ctx context.Context, f *cmdutil.Factory, look func(i int) (insp
 func lsAll(ctx context.Context, f *cmdutil.Factory, all []*lister, in cmdutil.Connections, failOn []string) error {
 	switch f.Format {
 	case "keys":
-		return exit.Usagef("a key alone does not say in which deployment it is; use -o jsonl, or select one deployment")
+		return exit.Usagef("-o keys cannot show which deployment a key is in; use -o jsonl, or select one deployment")
 	case "jsonl":
 		return endLists(ctx, f, all, f.ForEach(func(i int, _ *cmdutil.Factory) error { return all[i].ls(ctx, in[i], false, failOn) }))
 	}

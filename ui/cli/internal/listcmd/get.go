@@ -94,12 +94,12 @@ func endGet(f *cmdutil.Factory, s inspect.Snapshot, found []*inspect.Lock, missi
 	for _, key := range missing {
 		line := "no such lock: " + string(text.Argument(key))
 		if gap.Code != exit.OK && !elsewhere {
-			line = "not seen: " + string(text.Argument(key))
+			line = "not found on the readable nodes: " + string(text.Argument(key))
 		}
 		if turn := whoseTurn(asked[key]); turn != "" {
 			line = "free, but reserved: " + string(text.Argument(key)) + ": " + string(turn)
 		} else if !s.Target.OnRedis() {
-			line += " (dlock ls shows the keys in full)"
+			line += " (dlock ls shows the full keys)"
 		} else if whole[key] != "" {
 			line += " (" + cmdutil.WholeKeyHint(whole[key]) + ")"
 		} else if hint := cmdutil.MissingKeyHint(f.Settings.Prefix(), key); hint != "" {
@@ -111,7 +111,7 @@ func endGet(f *cmdutil.Factory, s inspect.Snapshot, found []*inspect.Lock, missi
 	f.WarnKeysElsewhere(s.Target, missing)
 	for _, l := range found {
 		if cmdutil.AllDenied(*l) {
-			what := "may not be read"
+			what := "read denied"
 			if !s.Target.OnRedis() { // also a key that is not recognised
 				what = "state unknown"
 			}
@@ -196,7 +196,7 @@ func releaseHint(f *cmdutil.Factory, pg *output.Page, lock *inspect.Lock) {
 		var cannot inspect.ErrCannotRelease
 		plan, err := inspect.PlanRelease(*lock, o.Token)
 		if errors.As(err, &cannot) {
-			pg.Prose("release", "not by dlock: "+words.Prose(cannot.Reason), output.Faint)
+			pg.Prose("release", "not possible with dlock: "+words.Prose(cannot.Reason), output.Faint)
 			return
 		}
 		// A value that the next holder has too would release that holder's lock if pasted later.
@@ -212,7 +212,7 @@ func releaseHint(f *cmdutil.Factory, pg *output.Page, lock *inspect.Lock) {
 		pg.Prose("", words.Prose(lock.Told.Does)+"; --dry-run shows the consequences", output.Faint)
 	}
 	if name == next && !lock.Sure() {
-		pg.Field("", "only if you know that this key is a lock: else it deletes data", output.Warning)
+		pg.Field("", "only if you are sure this key is a lock; otherwise it deletes data", output.Warning)
 	}
 }
 

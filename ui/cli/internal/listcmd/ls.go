@@ -79,7 +79,7 @@ func NewCmdLs(f *cmdutil.Factory) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			if nul {
 				if f.Settings.Output != "" && f.Format != "keys" {
-					return exit.Usagef("-0 is for -o keys")
+					return exit.Usagef("-0 works only with -o keys")
 				}
 				f.Format = "keys"
 			}
@@ -181,7 +181,7 @@ func (r *lister) ls(ctx context.Context, in cmdutil.Inspector, nul bool, failOn 
 		}
 	}
 	if unlistable > 0 {
-		return exit.Errorf(exit.Incomplete, "incomplete: %s with a NUL byte inside cannot be listed by -0; use -o keys", output.Count(unlistable, "key"))
+		return exit.Errorf(exit.Incomplete, "incomplete: %s containing a NUL byte cannot be listed with -0; use -o keys", output.Count(unlistable, "key"))
 	}
 	return r.endList(s, counts)
 }
@@ -200,7 +200,7 @@ func (r *lister) endList(s inspect.Snapshot, counts *listCounts) error {
 	}
 	if _, isTerminal := r.Terminal(r.Stdout); isTerminal && r.Format == "table" {
 		if perhaps > 0 {
-			r.Warnf("%s marks %s; dlock get KEY says why", words.Perhaps, words.Unsure(perhaps))
+			r.Warnf("%s marks %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
 		}
 		warnWorst(r.Factory, s)
 	}

@@ -46,7 +46,7 @@ func (r *lister) warnNoneMatch(s inspect.Snapshot) {
 		r.WarnUnread(s)
 		return
 	}
-	said := "found no lock that is " + strings.Join(r.only, " or ")
+	said := "no lock matches --only " + strings.Join(r.only, ",")
 	if len(s.Scan.Match) > 0 { // a saved document has no globs
 		said += "; " + string(output.ScanScope(s.Scan))
 	}

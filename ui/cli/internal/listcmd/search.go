@@ -95,9 +95,9 @@ func whatToTry(f *cmdutil.Factory, scan inspect.Progress) text.Safe {
 	options := f.Settings.Repeated()
 	switch m := scan.Match; {
 	case words.AllKeys(scan):
-		return "if you know the names of your locks, give them: " + cmdutil.ShellCommand("ls", []string{"NAME:*"}, options...)
+		return "if you know your lock names, specify a glob: " + cmdutil.ShellCommand("ls", []string{"NAME:*"}, options...)
 	case len(m) == 1 && !strings.ContainsAny(m[0], `*?[\`):
 		return "try another glob, for example: " + cmdutil.ShellCommand("ls", []string{"*" + m[0] + "*"}, options...)
 	}
-	return "to search among all keys: " + cmdutil.ShellCommand("ls", nil, append(options, "--all")...)
+	return "to search all keys: " + cmdutil.ShellCommand("ls", nil, append(options, "--all")...)
 }

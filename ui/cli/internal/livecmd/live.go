@@ -117,9 +117,9 @@ func requireCursor(f *cmdutil.Factory) error {
 	name := f.Env["TERM"]
 	switch {
 	case name == "dumb":
-		return exit.Usagef("TERM=dumb says that this terminal cannot show a live view; use dlock ls for a list")
+		return exit.Usagef("this terminal cannot show the live view (TERM=dumb); use dlock ls for a list")
 	case name == "" && runtime.GOOS != "windows":
-		return exit.Usagef("TERM is not set, so nothing is known about this terminal; use dlock ls for a list, or set TERM")
+		return exit.Usagef("TERM is not set, so the terminal type is unknown; use dlock ls for a list, or set TERM")
 	}
 	return nil
 }

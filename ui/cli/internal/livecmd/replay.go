@@ -73,10 +73,10 @@ func NewCmdReplay(f *cmdutil.Factory) *cobra.Command {
 		Annotations: cmdutil.Traits{cmdutil.TraitNeeds: cmdutil.NeedsAppearance},
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return exit.Usagef("replay needs the file of one recording")
+				return exit.Usagef("replay needs exactly one recording file")
 			}
 			if f.Settings.Output != "" {
-				return exit.Usagef("-o is for dlock ls, get and watch, which take --from FILE; a report is written by --export")
+				return exit.Usagef("-o is for dlock ls, get and watch, which accept --from FILE; use --export to write a report")
 			}
 			if export == "" {
 				if err := RequireTerminal(f, "use dlock ls, get or watch with --from FILE, or --export a report"); err != nil {
@@ -148,5 +148,5 @@ func play(ctx context.Context, f *cmdutil.Factory, all []*record.Recording, name
 
 // damagedText tells that not all that was shown is as it was.
 func damagedText(lines int) string {
-	return output.Count(lines, "line") + " of the recording cannot be read; what was shown before stays in their place"
+	return output.Count(lines, "line") + " of the recording cannot be read; the previous snapshot is shown instead"
 }

@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
+	"dlock/internal/wording"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -33,7 +34,7 @@ func exportReport(ctx context.Context, f *cmdutil.Factory, all []*record.Recordi
 			return d.ReportOwn(err)
 		}
 		if n := all[i].Damaged(); n > 0 {
-			ends[i] = exit.Errorf(exit.Incomplete, "%s of the recording cannot be read; what was in them is missing", output.Count(n, "line"))
+			ends[i] = exit.Errorf(exit.Incomplete, "%s of the recording cannot be read; that data is missing", output.Count(n, "line"))
 		}
 	}
 	if to == "-" {
@@ -41,7 +42,7 @@ func exportReport(ctx context.Context, f *cmdutil.Factory, all []*record.Recordi
 			return err
 		}
 	} else if err := writeNew(to, func(w io.Writer) error { _, err := b.WriteTo(w); return err }); err != nil {
-		return exit.Usagef("the file of --export cannot be written: %s", err)
+		return exit.Usagef("cannot write the --export file: %s", err)
 	}
 	return f.ReportAll(ctx, ends)
 }
@@ -57,11 +58,11 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	if errors.Is(err, context.Canceled) {
 		return err
 	} else if err != nil {
-		return exit.Usagef("the file of --audit cannot be read: %s", err)
+		return exit.Usagef("cannot read the --audit file: %s", err)
 	}
 	sum, err := r.SummariseWith(at, audit.Releases)
 	if err != nil {
-		return exit.Errorf(exit.Failure, "the recording cannot be read: %s", err)
+		return exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
 	}
 	gone := text.Safe("")
 	if sum.From.Equal(first) {
@@ -86,7 +87,7 @@ func readAudit(f *cmdutil.Factory) (t audit.Trail, err error) {
 		return t, err
 	}
 	if t.Recoded {
-		f.Warnf("the audit file %s", textfile.NotUTF8)
+		f.Warnf("the audit log %s", wording.Display(textfile.NotUTF8))
 	}
 	if note := t.Note(); note != "" {
 		f.Warnf("%s", note)
@@ -98,7 +99,7 @@ func readAudit(f *cmdutil.Factory) (t audit.Trail, err error) {
 func writeNew(name string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if os.IsExist(err) {
-		return errors.New("it is there already, and nothing is overwritten")
+		return errors.New("it already exists and will not be overwritten")
 	}
 	if err != nil {
 		return errors.New(settings.OSReason(err))

@@ -87,7 +87,7 @@ func openLiveSource(f *cmdutil.Factory) (liveSource, error) {
 		var err error
 		if auditLog, err = f.OpenAudit("top", ""); err != nil {
 			// Looking must go on; releasing without a record must not.
-			c.ReadOnly = "the audit file cannot be written: " + err.Error() + "; start with --audit FILE or --audit none"
+			c.ReadOnly = "cannot write the audit log: " + err.Error() + "; start with --audit FILE or --audit none"
 		} else if auditLog != nil { // nil with --audit none
 			c.Audit = auditLog.RecordResult
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"dlock/internal/wording"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
@@ -102,7 +103,7 @@ func (l *Locker) notAcquired(resource string, e *lockcore.NotAcquiredError) fail
 	}
 	left := text.Safe("with no TTL")
 	if e.Remaining >= 0 {
-		left = "for at most " + upTo(e.Remaining) + " more unless renewed"
+		left = "expiring within " + upTo(e.Remaining) + " unless renewed"
 		f.holder.TTLMS = new(e.Remaining.Milliseconds())
 	}
 	if e.Type != "" {
@@ -136,7 +137,7 @@ func lossHolder(e *lockcore.LostError) *stepHolderJSON {
 
 // loss says why a lock was lost, after "is lost: ".
 func (l *Locker) loss(e *lockcore.LostError) string {
-	why := string(e.Reason)
+	why := wording.Display(string(e.Reason))
 	if t, ok := lockcore.ParseToken(e.Holder); ok {
 		why = string(text.Clean(t.Owner)) + " holds it"
 	}

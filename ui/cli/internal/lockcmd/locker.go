@@ -56,7 +56,7 @@ type Locker struct {
 // OpenLocker connects the lock core to the configured nodes. Close the result.
 func OpenLocker(f *cmdutil.Factory, l Lease) (*Locker, error) {
 	if f.Settings.ReadOnly {
-		return nil, exit.Errorf(exit.Refused, "refused by %s: nothing was sent", f.Settings.ReadOnlyBy())
+		return nil, exit.Errorf(exit.Refused, "rejected by %s: nothing was sent", f.Settings.ReadOnlyBy())
 	}
 	if err := requireRedis(f); err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ A name with trailing spaces or invisible characters is rejected, unless it is
 written in double quotes with escapes.
 
 --min-hold keeps a short cron job from running twice when clocks differ: dlock
-exits with the command, but the lock stays until that long after it was taken.
+exits with the command, but the lock is held for at least that long in total.
 
 Environment:
 The command inherits stdin, stdout, stderr, the terminal and the environment,
@@ -324,7 +324,7 @@ func (r *run) ending(code int, released error) failure {
 
 // kept says until when others wait for a lock that could not be released.
 func (r *run) kept(e *lockcore.NotReleasedError) string {
-	return r.locker.why(r.options.resource, e).sentence + "; other clients wait for at most " + string(upTo(e.Within))
+	return r.locker.why(r.options.resource, e).sentence + "; other clients must wait up to " + string(upTo(e.Within))
 }
 
 // warnKept is for a release that is not what the command ended with.

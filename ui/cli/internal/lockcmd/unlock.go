@@ -14,7 +14,7 @@ import (
 	"dlock/ui/text"
 )
 
-const unlockHelp = `Release a lock taken with "dlock acquire", if --token still holds it. The next
+const unlockHelp = `Release a lock from "dlock acquire", if --token still holds it. The next
 waiter gets the lock immediately. If you do not have the token, or the lock
 belongs to another library, use "dlock release".
 
@@ -56,7 +56,7 @@ func unlock(ctx context.Context, f *cmdutil.Factory, by claim) error {
 	if err := locker.ReleaseToken(ctx, by.resource, by.token); err != nil {
 		fail := locker.why(by.resource, err)
 		if errors.Is(err, lockcore.ErrNotReleased) {
-			fail.sentence += "; other clients wait until it expires"
+			fail.sentence += "; other clients must wait until it expires"
 		}
 		return reportFailure(ctx, f, by.resource, fail)
 	}

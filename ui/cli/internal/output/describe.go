@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -30,7 +31,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		for _, f := range words.Details(l) {
 			pg.Prose(string(f.Label), f.Text, Plain)
 		}
-		pg.Field("ends", words.Ends(l, s.At), Plain)
+		pg.Field("expires", words.Ends(l, s.At), Plain)
 		pg.Field("held", words.Held(l, s.At), Plain)
 		pg.Prose("", whyYounger(l), Faint)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
@@ -48,7 +49,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.Field("waiters", said, Plain)
 	}
 	if l.Idle.Known {
-		pg.Field("idle", text.Duration(l.Idle.Value)+" since a client, perhaps dlock, read or wrote the key", Plain)
+		pg.Field("idle", text.Duration(l.Idle.Value)+" since a client (possibly dlock) read or wrote the key", Plain)
 	}
 	if l.Has(inspect.Data) {
 		pg.Field("type", text.Clean(l.Type), Plain)
@@ -60,7 +61,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	for _, c := range l.Companions {
 		beside = append(beside, pg.Key(c.Key)+" ("+text.Clean(string(c.Role))+")")
 	}
-	pg.Field("beside it", text.Join(beside, ", "), Plain)
+	pg.Field("related", text.Join(beside, ", "), Plain)
 	for _, f := range words.Facts(l, s.At) {
 		pg.Field(string(f.Label), f.Text, Plain)
 	}
@@ -89,16 +90,16 @@ func whyYounger(l *inspect.Lock) text.Safe {
 		return ""
 	}
 	if _, made := dialect.ValueMade(l.Library, o.Token); made {
-		return "at most since its value was made; the holder may have waited first, or reused an older value"
+		return "at most since its value was created; the holder may have waited first, or reused an older value"
 	}
-	return "perhaps since the owner asked for it; that time does not count, because the owner may have waited first"
+	return "possibly since the holder requested it; that time is ignored because the holder may have waited first"
 }
 
 func (pg *Page) owners(l *inspect.Lock, now time.Time) {
 	for i, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
-		name := "owner"
+		name := "holder"
 		if len(l.Owners) > 1 {
-			name = fmt.Sprintf("owner %d", i+1)
+			name = fmt.Sprintf("holder %d", i+1)
 		}
 		who := cmp.Or(words.Name(words.Called(&o)), words.UnknownOwner)
 		pg.Field(name, words.Join(", ", who, words.Join(", ", words.OwnerFacts(l, &o, now)...)), Plain)
@@ -113,7 +114,7 @@ func (pg *Page) owners(l *inspect.Lock, now time.Time) {
 func (pg *Page) waiters(l *inspect.Lock, now time.Time) {
 	all := words.Waiters(l)
 	if l.WaitersAreProcesses {
-		all += "; a process may wait for several threads"
+		all += "; each process may have several threads waiting"
 	}
 	pg.Field("waiters", all, Plain)
 	named := l.WaiterList[:min(waitersShown, len(l.WaiterList))]
@@ -133,12 +134,12 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 		addr[n.Name] = n.Addr
 	}
 	t := &Table{indent: 2, Columns: []Column{
-		{Title: "NODE"}, {Title: "ADDRESS", DropOrder: 1}, {Title: "ANSWER"},
+		{Title: "NODE"}, {Title: "ADDRESS", DropOrder: 1}, {Title: "REPLY"},
 		{Title: "TTL", AlignRight: true}, {Title: "TOKEN OR REASON", MinWidth: 12, CutMiddle: true},
 	}}
 	for _, c := range l.Copies {
 		answer, token, ttl := pg.Copy(l, &c, s.At)
-		said := cmp.Or(words.Join(": ", token, text.CleanMax(c.Error, 300)), "-")
+		said := cmp.Or(words.Join(": ", token, text.CleanMax(wording.Display(c.Error), 300)), "-")
 		t.Rows = append(t.Rows, []Cell{
 			{text.Clean(c.Node), Plain}, {text.Clean(addr[c.Node]), Faint}, {answer, answerStyles[c.Answer]}, {ttl, Plain}, {said, Plain},
 		})

@@ -19,11 +19,11 @@ func MissingStart(r *record.Recording) text.Safe {
 		return ""
 	}
 	from, _ := r.Span()
-	where := text.Safe("was dropped to make room")
+	where := text.Safe("was dropped to stay within the size limit")
 	if apart != "" {
-		where = "would be in " + text.Clean(filepath.Base(apart)) + ", which is not beside it"
+		where = "belongs to " + text.Clean(filepath.Base(apart)) + ", which is not in the same directory"
 	}
-	return "what was recorded before " + Timestamp(from) + " " + where + "; it began at " + Timestamp(began)
+	return "data recorded before " + Timestamp(from) + " " + where + "; recording started at " + Timestamp(began)
 }
 
 // Overlap says for which time a recording has the events of several, "" for none.
@@ -32,7 +32,7 @@ func Overlap(r *record.Recording) text.Safe {
 	if from.IsZero() {
 		return ""
 	}
-	return "several recordings of the same time are in this one, so what happened from " + Timestamp(from) + " to " + Timestamp(to) + " may be counted more than once; replay each separately"
+	return "this file contains overlapping recordings, so events from " + Timestamp(from) + " to " + Timestamp(to) + " may be counted more than once; replay each separately"
 }
 
 // GapCause returns why a recording has a gap.

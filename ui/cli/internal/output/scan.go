@@ -22,9 +22,9 @@ func GlobList(scan inspect.Progress) (globs text.Safe) {
 func ScanScope(scan inspect.Progress) text.Safe {
 	names := GlobList(scan)
 	if words.AllKeys(scan) {
-		names = "all names"
+		names = "all keys"
 	}
-	return words.Join("; ", "looked at "+names, words.ShowsOthers(scan, "--all"), words.Unread(scan))
+	return words.Join("; ", "scanned "+names, words.ShowsOthers(scan, "--all"), words.Unread(scan))
 }
 
 // CountUnsure counts the rows that may be data.

@@ -38,7 +38,7 @@ func warnSpared(f *cmdutil.Factory, attempts []attempt) {
 		}
 	}
 	if keys = slices.Compact(keys); len(keys) > 0 {
-		f.Warnf("left out %s that may be data; release such a key alone, with --token or at the prompt (%s), or name it under locks in the config",
+		f.Warnf("skipped %s that may be data; release such keys one at a time, with --token or at the prompt (%s), or list them under \"locks\" in the config file",
 			output.Count(len(keys), "key"), cmdutil.ShellCommand("release", keys[:1], f.Settings.Repeated()...))
 	}
 }

@@ -27,7 +27,7 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 		}
 	}
 	if !mustBeGone && !holder.Few(holds) {
-		f.Warnf("the holders of these locks were not asked about; --if-holder-gone does that")
+		f.Warnf("the holders of these locks were not checked; add --if-holder-gone to check them")
 		return
 	}
 	var answers []holder.Answer

@@ -53,7 +53,7 @@ func planMentioned(l inspect.Lock, now time.Time, o options) attempt {
 	case !l.Sure():
 		return refused(l, "", string(words.NotWithMany))
 	}
-	return refused(l, "", "its value contains the name, but not as its holder; release it alone, with the command that dlock get prints")
+	return refused(l, "", "its value contains the name, but not as its holder; release it separately, with the command that dlock get prints")
 }
 
 // similarOwners is the advice for a name that no owner has. A host's name is not taken for
@@ -69,7 +69,7 @@ func similarOwners(locks []*inspect.Lock, name string) text.Safe {
 		}
 	}
 	if len(held) == 0 {
-		return "dlock ls shows the owners"
+		return "dlock ls shows the holders"
 	}
 	var list text.Safe
 	for _, owner := range slices.Sorted(maps.Keys(held))[:min(shown, len(held))] {
@@ -78,5 +78,5 @@ func similarOwners(locks []*inspect.Lock, name string) text.Safe {
 	if len(held) > shown {
 		list += " and " + text.Count(len(held)-shown) + " more"
 	}
-	return "--owner takes the whole name: " + list
+	return "--owner needs the full name: " + list
 }

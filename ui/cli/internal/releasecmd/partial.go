@@ -66,5 +66,5 @@ func warnOfPartialKeys(f *cmdutil.Factory, o options, s inspect.Snapshot, attemp
 	if len(keys) > shown {
 		list += " and " + text.Count(len(keys)-shown) + " more"
 	}
-	f.Warnf("%s may still be named in %s that dlock did not read whole: %s", text.Argument(o.ownerName()), output.Count(len(keys), "key"), list)
+	f.Warnf("%s may still appear in %s that dlock did not read completely: %s", text.Argument(o.ownerName()), output.Count(len(keys), "key"), list)
 }

@@ -57,7 +57,7 @@ func doubted(a attempt, nodes []inspect.NodeStatus) attempt {
 	for _, n := range nodes {
 		asked := slices.ContainsFunc(a.Before.Copies, func(c inspect.Copy) bool { return c.Node == n.Name })
 		if a.Outcome == inspect.OutAlreadyGone && a.ExitCode == exit.NotThere && asked && n.Up() && cmdutil.NodeIncomplete(n) {
-			a.Detail, a.ExitCode = "or not seen: "+n.Name+" "+n.Partial, exit.Incomplete
+			a.Detail, a.ExitCode = "or not visible: "+n.Name+" "+n.Partial, exit.Incomplete
 		}
 	}
 	return a
@@ -92,7 +92,7 @@ func inOtherDatabases(t inspect.Target, attempts []attempt) (keys []string) {
 		a := &attempts[i]
 		key := a.Before.ID.Key
 		if a.Outcome == inspect.OutAlreadyGone && slices.ContainsFunc(t.Databases, func(db inspect.Database) bool { return slices.Contains(db.Found, key) }) {
-			a.Outcome, a.Detail = document.NotReleased, "no such key in database "+string(words.Number(t.DB))+", but in another one"
+			a.Outcome, a.Detail = document.NotReleased, "no such key in database "+string(words.Number(t.DB))+", but it exists in another database"
 			keys = append(keys, key)
 		}
 	}
@@ -104,19 +104,19 @@ func inOtherDatabases(t inspect.Target, attempts []attempt) (keys []string) {
 func planOne(l inspect.Lock, now time.Time, o options) attempt {
 	switch owner, ok := wanted(l, o); {
 	case o.hasOwner && len(l.Owners) > 0 && l.State != inspect.Expired:
-		return declined(l, "", "it is not of this owner, but of "+nameOrAnother(l.Owners[0]))
+		return declined(l, "", "it has a different holder: "+nameOrAnother(l.Owners[0]))
 	case !o.hasToken && len(l.Holders()) > 1 && (l.OnRedis() && o.conditional() || l.Told != nil && l.Told.Refusal == ""):
-		return declined(l, "", "it has "+output.Count(len(l.Holders()), "holder")+"; say which with --token (see dlock get)")
+		return declined(l, "", "it has "+output.Count(len(l.Holders()), "holder")+"; select one with --token (see dlock get)")
 	case ok:
 		return planOwner(l, owner, now, o)
 	case o.ofEarlierTransaction(l):
-		return declined(l, o.token, "the transaction in the token has ended, and the session has the lock still or again; check it with dlock get")
+		return declined(l, o.token, "the transaction in the token has ended, and the session still holds the lock or has reacquired it; check it with dlock get")
 	case !o.hasToken && l.Disputed():
-		return declined(l, "", "it is split between "+output.Count(len(l.Owners), "token")+"; say which with --token (see dlock get)")
+		return declined(l, "", "it is split between "+output.Count(len(l.Owners), "token")+"; select one with --token (see dlock get)")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return breaks(o.token, one.Token) }):
-		return declined(l, o.token, "the token differs from the holder's by a space or a line break; give it as dlock get prints it")
+		return declined(l, o.token, "the token differs from the holder's by a space or a line break; pass it exactly as dlock get prints it")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
-		return declined(l, o.token, "the token is shortened; give the whole token, which dlock get prints")
+		return declined(l, o.token, "the token is truncated; use the full token from dlock get")
 	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0 && !o.ifHolderGone:
 		// Of a holder that was not read nothing is known that a condition could go by.
 		if a := planBy(inspect.PlanUnread, l, o.prefix, o.token); planned(a) {
@@ -168,7 +168,7 @@ func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspe
 		return inspect.OutRefused, err.Error(), exit.Refused
 	case l.State == inspect.Expired:
 		if names := l.Untold(); len(names) > 0 {
-			return inspect.OutAlreadyGone, "from the readable nodes; a copy may be left on " + strings.Join(names, " "), exit.Incomplete
+			return inspect.OutAlreadyGone, "from the readable nodes; a copy may remain on " + strings.Join(names, " "), exit.Incomplete
 		}
 		if l.OnRedis() && (token == "" || strings.ContainsAny(l.ID.Key, "*?")) {
 			detail = cmdutil.MissingKeyHint(prefix, l.ID.Key)
@@ -181,7 +181,7 @@ func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspe
 	case cmdutil.AllDenied(l):
 		return inspect.OutRefused, l.Copies[0].Error, exit.Refused
 	case !cmdutil.IsStored(&l):
-		return inspect.OutNotReached, "the nodes that answer do not have it, the others may", exit.Incomplete
+		return inspect.OutNotReached, "the reachable nodes do not have it, but the others may", exit.Incomplete
 	default:
 		return inspect.OutRefused, err.Error(), exit.Refused
 	}
@@ -254,7 +254,7 @@ func shortens(given, token string) bool {
 // unmet says which condition does not hold, "" when all do.
 func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o options) string {
 	if o.ifNoExpiry && l.Habits.Session {
-		return "it ends with its holder's session"
+		return "it is released when its holder's session ends"
 	}
 	if o.ifNoExpiry {
 		expiry := owner.Expiry
@@ -263,9 +263,9 @@ func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o options) string
 		}
 		if !expiry.Never {
 			if left, known := expiry.Remaining(now); known {
-				return "it has an expiry, in " + string(text.Duration(left))
+				return "it has a TTL and expires in " + string(text.Duration(left))
 			}
-			return "it is not known whether it has an expiry"
+			return "cannot determine whether it has a TTL"
 		}
 	}
 	if o.ifHeldFor > 0 {

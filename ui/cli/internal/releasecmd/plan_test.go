@@ -53,15 +53,15 @@ func TestPlanOne(t *testing.T) {
 		{"whoever, when asked", held, options{}, clitest.TokenA, "", "", 0},
 
 		{"no expiry", forever, options{ifNoExpiry: true}, "t", "", "", 0},
-		{"has an expiry", held, options{ifNoExpiry: true}, "", "not released", "has an expiry, in 8.0s", exit.NotThere},
-		{"expiry not known", untold, options{ifNoExpiry: true}, "", "not released", "not known", exit.NotThere},
+		{"has an expiry", held, options{ifNoExpiry: true}, "", "not released", "has a TTL and expires in 8.0s", exit.NotThere},
+		{"expiry not known", untold, options{ifNoExpiry: true}, "", "not released", "cannot determine", exit.NotThere},
 		{"held long enough", old, options{ifHeldFor: 10 * time.Minute}, clitest.TokenA, "", "", 0},
-		{"not held long enough", old, options{ifHeldFor: 12 * time.Minute}, "", "not released", "11m00s only, not of 12m00s", exit.NotThere},
+		{"not held long enough", old, options{ifHeldFor: 12 * time.Minute}, "", "not released", "only 11m00s, less than 12m00s", exit.NotThere},
 		{"idle long enough", idle, options{ifHeldFor: 10 * time.Minute}, "t", "", "", 0},
-		{"the other token was held long enough", leftover, options{token: clitest.TokenB, hasToken: true, ifHeldFor: 10 * time.Minute}, "", "not released", "another token", exit.NotThere},
-		{"no evidence", held, options{ifHeldFor: time.Second}, "", "not released", "no evidence", exit.NotThere},
+		{"the other token was held long enough", leftover, options{token: clitest.TokenB, hasToken: true, ifHeldFor: 10 * time.Minute}, "", "not released", "a different token", exit.NotThere},
+		{"no evidence", held, options{ifHeldFor: time.Second}, "", "not released", "hold time is unknown", exit.NotThere},
 		{"all must hold", idle, options{token: "t", hasToken: true, ifNoExpiry: true, ifHeldFor: 10 * time.Minute}, "t", "", "", 0},
-		{"one does not hold", old, options{token: clitest.TokenA, hasToken: true, ifNoExpiry: true}, "", "not released", "has an expiry", exit.NotThere},
+		{"one does not hold", old, options{token: clitest.TokenA, hasToken: true, ifNoExpiry: true}, "", "not released", "has a TTL", exit.NotThere},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			it := planOne(c.lock, clitest.Now, c.options)

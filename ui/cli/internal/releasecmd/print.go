@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"dlock/inspect"
+	"dlock/internal/wording"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -37,7 +38,7 @@ func writeResult(pg *output.Page, r *attempt, bulk, script bool) {
 		return
 	}
 	if r.Plan.Does != "" && r.Outcome == inspect.OutReleased {
-		pg.Prose("with it", pg.Also(&r.Plan, output.MaxOwners), output.Plain)
+		pg.Prose("including", pg.Also(&r.Plan, output.MaxOwners), output.Plain)
 		if !bulk && len(r.Plan.Warnings) > 0 {
 			pg.Prose("warning", words.Prose(r.Plan.Warnings[0]), output.Plain) // what becomes of the old holder
 		}
@@ -65,8 +66,8 @@ func writeSteps(pg *output.Page, plan *inspect.Plan, script bool) {
 		pg.Line("  %s\n    %s", words.Listed(g.Nodes), cmp.Or(g.LeftAlone, text.Escaped(g.Command)))
 	}
 	if plan.Does != "" {
-		pg.Prose("does", words.Does(plan), output.Plain)
-		pg.Prose("also ends", pg.Also(plan, len(plan.Also)), output.Warning)
+		pg.Prose("effect", words.Does(plan), output.Plain)
+		pg.Prose("including", pg.Also(plan, len(plan.Also)), output.Warning)
 	} else {
 		pg.Prose("script", words.Does(plan), output.Plain)
 		pg.Prose("changes", pg.Changes(plan), output.Plain)
@@ -77,7 +78,9 @@ func writeSteps(pg *output.Page, plan *inspect.Plan, script bool) {
 }
 
 // whyNot says why nothing is sent for an attempt.
-func whyNot(a *attempt) text.Safe { return words.Join(": ", fate(a), text.CleanMax(a.Detail, 500)) }
+func whyNot(a *attempt) text.Safe {
+	return words.Join(": ", fate(a), text.CleanMax(wording.Display(a.Detail), 500))
+}
 
 // fate is the outcome that an attempt is counted under.
 func fate(a *attempt) text.Safe {
@@ -87,7 +90,7 @@ func fate(a *attempt) text.Safe {
 	case a.Outcome == inspect.OutNotSent && !a.Executed:
 		return "not released"
 	}
-	return text.Clean(string(a.Outcome))
+	return words.Prose(string(a.Outcome))
 }
 
 // inAll counts outcomes, in the order in which they first came.

@@ -22,20 +22,20 @@ import (
 // line that says neither which holder is meant nor leaves anybody to ask.
 func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 	if o.hasToken && o.token == "" {
-		return false, exit.Usagef("--token is empty; give the value that dlock get prints")
+		return false, exit.Usagef("--token is empty; use the value that dlock get prints")
 	}
 	if o.hasOwner && o.owner == "" {
-		return false, exit.Usagef("--owner is empty; give the name that dlock ls prints")
+		return false, exit.Usagef("--owner is empty; use the name that dlock ls prints")
 	}
 	if o.ifHolderGone && f.Settings.Holder == nil {
-		return false, exit.Usagef("--if-holder-gone has no command to ask; give --holder-command, or holder_command in the profile")
+		return false, exit.Usagef("--if-holder-gone needs --holder-command, or holder_command in the profile")
 	}
 	if o.dryRun {
 		return false, nil
 	}
 	if o.yes {
 		if !o.conditional() {
-			return false, exit.Usagef("--yes alone does not say which holder is meant; add --token T, --owner NAME, --if-no-expiry or --if-held-for 10m")
+			return false, exit.Usagef("--yes alone does not select a holder; add --token T, --owner NAME, --if-no-expiry or --if-held-for 10m")
 		}
 		return false, nil
 	}
@@ -46,9 +46,9 @@ func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 	case canAsk(f):
 		return true, nil
 	case !o.conditional():
-		return false, exit.Usagef("release needs --token T (see dlock get), --if-no-expiry or --if-held-for 10m, since there is no terminal to ask on")
+		return false, exit.Usagef("release needs --token T (see dlock get), --if-no-expiry or --if-held-for 10m, since there is no terminal to prompt on")
 	default:
-		return false, exit.Usagef("releasing several keys, or all of an owner, needs --yes, since there is no terminal to ask on; see what it would do with --dry-run")
+		return false, exit.Usagef("releasing several keys, or all of a holder's locks, needs --yes, since there is no terminal to prompt on; preview with --dry-run")
 	}
 }
 
@@ -69,8 +69,8 @@ func weak(attempts []attempt) bool {
 // warnOfWeakToken is for a user who is not asked, and whose --token may be an earlier holder's too.
 func warnOfWeakToken(f *cmdutil.Factory, o options, attempts []attempt) {
 	if o.hasToken && weak(attempts) {
-		f.Warnf("the value in --token does not identify one hold: if the lock was taken again since you read it, this releases the new holder's lock; " +
-			"on a terminal and without --yes, release shows the hold and asks first")
+		f.Warnf("the value in --token is not unique: if the lock was acquired again since you read it, this releases the new holder's lock; " +
+			"on a terminal and without --yes, release shows the lock and prompts first")
 	}
 }
 
@@ -90,7 +90,7 @@ func listMatched(f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt) {
 		if !planned(it) {
 			todo = output.Cell{Text: "no: " + whyNot(&it), Style: output.Faint}
 		} else if sweeping(it) {
-			todo = output.Cell{Text: "yes, and with it " + pg.Also(&it.Plan, 3), Style: output.Warning}
+			todo = output.Cell{Text: "yes, and also " + pg.Also(&it.Plan, 3), Style: output.Warning}
 		}
 		t.Rows[i] = append(t.Rows[i], todo)
 	}
@@ -113,11 +113,11 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, att
 		} else {
 			pg.Line("\n%s", pg.Paint(output.Bold, text.Argument(it.Before.ID.Key)))
 		}
-		pg.Line("\n  will be sent, where the token is still %s:", text.Argument(it.Token))
+		pg.Line("\n  commands to send (applied only if the token is still %s):", text.Argument(it.Token))
 		writeSteps(pg, &it.Plan, script)
 	}
 	if more := len(meant) - planShown; more > 0 {
-		pg.Line("\nand likewise for the other %s, each with its own token", output.Count(more, "lock"))
+		pg.Line("\nand the same for the other %s, each with its own token", output.Count(more, "lock"))
 	}
 	word := strconv.Itoa(len(meant))
 	what := "to release these " + output.Count(len(meant), "lock")
@@ -131,7 +131,7 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, att
 	for _, line := range holderLines(f, meant) {
 		pg.Line("%s", pg.Paint(output.Bold, line))
 	}
-	fmt.Fprintf(&pg.Buffer, "\nType %s %s, anything else leaves it as it is: ", pg.Paint(output.Bold, text.Argument(word)), what)
+	fmt.Fprintf(&pg.Buffer, "\nType %s %s (anything else cancels): ", pg.Paint(output.Bold, text.Argument(word)), what)
 	if err := pg.Print(f.Stderr); err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func readLine(ctx context.Context, f *cmdutil.Factory) (string, error) {
 	line, err := cmdutil.Await(ctx, func() (string, error) {
 		line, err := bufio.NewReader(io.LimitReader(f.Stdin, 4096)).ReadString('\n')
 		if err != nil && line == "" {
-			return "", exit.Errorf(exit.NotThere, "nothing was released: no answer")
+			return "", exit.Errorf(exit.NotThere, "nothing was released: no input")
 		}
 		return line, nil
 	})

@@ -57,7 +57,7 @@ Selecting the holder:
 Use --token, --owner, --if-no-expiry, --if-held-for or --if-holder-gone (all
 given conditions must be met), or confirm at the prompt. --owner without a key
 selects every lock of that holder that a scan finds (see --match and --all).
-Other keys that contain the name, such as a set of an unknown library or a key
+Other keys that contain the name, such as an unknown library's set or a key
 that may be data, are kept and listed with the reason (exit code 7). Keys too
 large to read completely are named in a warning.
 
@@ -71,9 +71,9 @@ Checking the holder:
 With --holder-command (holder_command in the profile), releasing one lock or one
 holder's locks first checks whether the holder is alive. If it is, dlock prompts
 on a terminal even with --token. Only --if-holder-gone makes the check binding:
-every holder is checked, and "alive" or "unknown" exits with 4. So does a
-renewal, which overrides the check. On Redis, dlock watches for one for 90% of
-the TTL, at most 30s.
+every holder is checked, and "alive" or "unknown" exits with 4. A renewal
+overrides the check and also exits with 4. On Redis, dlock watches for a renewal
+for 90% of the TTL, up to 30s.
 
 Keys that may be data:
 A PERHAPS or DATA key can only be released on its own, with --token or at the
@@ -104,7 +104,7 @@ nothing if no release was attempted. The schema is docs/release.schema.json.
 
 Exit codes:
   0  released
-  4  not released: the holder changed, the lock was already gone or came back,
+  4  not released: the holder changed, the lock was already gone or reappeared,
      or a condition was not met
   6  no node reachable
   7  rejected by a server or by --read-only, or this kind of lock cannot be
@@ -174,12 +174,12 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		return unclear
 	}
 	if f.Settings.ReadOnly && !o.dryRun {
-		return exit.Errorf(exit.Refused, "refused by %s: nothing was sent", f.Settings.ReadOnlyBy())
+		return exit.Errorf(exit.Refused, "rejected by %s: nothing was sent", f.Settings.ReadOnlyBy())
 	}
 	var auditLog *audit.Log // a dry run leaves no record
 	if !o.dryRun {
 		if auditLog, err = f.OpenAudit("release", o.reason); err != nil {
-			return exit.Errorf(exit.Failure, "nothing was released, since the audit file cannot be written: %s; name another with --audit FILE, or --audit none", err)
+			return exit.Errorf(exit.Failure, "nothing was released, since the audit log cannot be written: %s; use --audit FILE or --audit none", err)
 		}
 	}
 	f.StrictAges = o.ifHeldFor > 0
@@ -251,7 +251,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		f.WarnUnread(s)
 		warnOfPartialKeys(f, o, s, attempts)
 		if len(attempts) == 0 {
-			f.Warnf("no lock of %s was found; %s", text.Argument(o.owner), similarOwners(s.Locks, o.owner))
+			f.Warnf("no lock held by %s was found; %s", text.Argument(o.owner), similarOwners(s.Locks, o.owner))
 			code = exit.Worse(code, exit.NotThere)
 		}
 		if gap := cmdutil.CompletenessOf(s); gap.Code != exit.OK {
@@ -275,6 +275,6 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 func matchAsTyped(f *cmdutil.Factory) {
 	if s := &f.Settings; slices.ContainsFunc(s.TypedMatch, func(glob string) bool { return typed.Parts(glob) != nil }) {
 		s.Look.Match = s.TypedMatch
-		f.Warnf("a release takes each glob as typed, with its commas, quotes and blanks; give --match once for each glob")
+		f.Warnf("release takes each glob literally, including commas, quotes and spaces; repeat --match for each glob")
 	}
 }

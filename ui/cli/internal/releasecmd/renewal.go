@@ -73,9 +73,9 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 		watched = slices.DeleteFunc(watched, func(a *attempt) bool {
 			switch l := locks[a.Before.ID.Key]; {
 			case renewed(a, l):
-				a.Detail = "the lock was just renewed, so its holder is ALIVE; the holder command, which says gone, may query the wrong place"
+				a.Detail = "the lock was just renewed, so its holder is ALIVE; the holder command reported it gone and may be checking the wrong place"
 			case last && (l == nil || l.State == inspect.Unknown && !cmdutil.IsStored(l)):
-				a.Detail = "the lock could not be read again, so it is not known whether it is being renewed"
+				a.Detail = "the lock could not be read again, so dlock cannot determine whether it is being renewed"
 			default:
 				return last
 			}

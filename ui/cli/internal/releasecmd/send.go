@@ -46,7 +46,7 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 			writeResults(pg, attempts[first:i+1], bulk, o.showScript)
 			first = i + 1
 			if i > 0 && i == len(attempts)-1 {
-				pg.Line("in all: %s", inAll(attempts))
+				pg.Line("total: %s", inAll(attempts))
 			}
 			failed = cmp.Or(failed, pg.Print(f.Stdout))
 		}

@@ -40,7 +40,7 @@ func (o options) unproven(a attempt) bool {
 func (o options) spareUnproven(attempts []attempt) {
 	for i, a := range attempts {
 		if o.unproven(a) {
-			attempts[i] = refused(a.Before, a.Token, "the session has an open transaction that the token does not name, and may have begun another job; use the token that dlock get prints now, or add --yes")
+			attempts[i] = refused(a.Before, a.Token, "the session has an open transaction that the token does not name, and may have started another job; use the token that dlock get prints now, or add --yes")
 		}
 	}
 }
@@ -70,7 +70,7 @@ func spareSweeping(attempts []attempt) {
 	for i := range attempts {
 		if a := &attempts[i]; sweeping(*a) {
 			a.Outcome, a.ExitCode = inspect.OutRefused, exit.Refused
-			a.Detail = "add --yes to agree that the release " + a.Plan.Does + ", and with it ends " + string(words.Voice{}.Also(&a.Plan, 5))
+			a.Detail = "add --yes to confirm that the release " + a.Plan.Does + ", which also releases " + string(words.Voice{}.Also(&a.Plan, 5))
 		}
 	}
 }

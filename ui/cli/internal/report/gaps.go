@@ -10,7 +10,7 @@ import (
 
 // unseenStart marks the beginning of a hold that nobody recorded.
 func unseenStart(s *record.Summary, h record.Hold) string {
-	by := ", by the time stored with the lock)"
+	by := ", from the lock's timestamp)"
 	if h.Before {
 		by = ", inferred)" // from an idle time, an earlier look or a time that is no grant's
 	}
@@ -29,9 +29,9 @@ func (r report) gaps(s *record.Summary) {
 	if len(s.Gaps)+len(s.Breaks)+len(s.Outages) == 0 && s.Missed == 0 && !ended {
 		return
 	}
-	r.heading("What was not seen")
+	r.heading("Missing data")
 	if len(s.Breaks) > 0 {
-		r.line("A hold or a wait that began and ended within a gap is missing. A holder or a waiter with the same token on both sides of a gap counts as having stayed.\n")
+		r.line("Locks held and waits completed entirely within a gap are missing. A holder or waiter with the same token before and after a gap is assumed to have been there throughout.\n")
 	}
 	for _, b := range s.Breaks[:min(maxEvents, len(s.Breaks))] {
 		r.line("* Gap %s: %s", r.breakText(b), output.GapCause(b))
@@ -41,17 +41,17 @@ func (r report) gaps(s *record.Summary) {
 		r.line("* %s: %s", e.At.Format(r.day), inMarkdown(text.CleanMax(e.Text, 300)))
 	}
 	if s.Missed > 0 {
-		r.line("* %s happened and were not recorded", output.Count(int(s.Missed), "event"))
+		r.line("* %s occurred but could not be recorded", output.Count(int(s.Missed), "event"))
 	}
 	r.more(maxEvents, len(s.Gaps))
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
-		r.line("* What %s stored %s: %s", prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
+		r.line("* Keys on %s %s: %s", prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
 	}
 	r.more(maxEvents, len(s.Outages))
 	if ended && r.audited {
-		r.line("* Whether an operator with another audit file, or with none, released a lock by force. That would look like the holder's own release")
+		r.line("* Force-releases by operators who use another audit log, or none. These look like normal releases by the holder")
 	} else if ended {
-		r.line("* Where no operator is named, it is not known by whom a lock was released: by its holder, or by force from another process. `--audit FILE` reads that process's audit file")
+		r.line("* Where no operator is listed, a lock may have been released by its holder or force-released by another process. Use `--audit FILE` to include that process's audit log")
 	}
 }
 
@@ -60,5 +60,5 @@ func outageText(o record.Outage, name string) string {
 	if o.Unreadable {
 		return "dlock could not read " + name
 	}
-	return name + " did not answer"
+	return name + " was unreachable"
 }

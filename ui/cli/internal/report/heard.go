@@ -27,7 +27,7 @@ func (r report) shortHeard(s *record.Summary) {
 			}
 			switch {
 			case len(all) == 0:
-				return "not seen for certain"
+				return "not identified with certainty"
 			case len(all) > maxInOverview:
 				all = append(firstFew(all), "and others")
 			}
@@ -59,6 +59,6 @@ func (r report) heard(s *record.Summary) {
 	}
 	r.more(maxEvents, len(s.Heard))
 	if s.HeardCut {
-		r.line("\nOf locks with many clients, those seen for the shortest time are left out.")
+		r.line("\nFor locks with many clients, the clients observed most briefly are omitted.")
 	}
 }

@@ -21,7 +21,7 @@ func (r report) overview(s *record.Summary) {
 	if more := s.WaitCount - len(firstFew(s.Waits)); more > 0 {
 		r.line("* Not listed here: %s", output.Count(more, "shorter wait"))
 	} else if s.WaitCount == 0 && !slices.ContainsFunc(s.Heard, func(u record.HeardUse) bool { return !u.Holder && u.Certain }) {
-		r.line("* No lock recorded a waiter. Most libraries record none, so clients may have waited")
+		r.line("* No waiters were recorded. Most libraries do not record waiters, so clients may still have waited")
 	}
 	r.shortHeard(s)
 	r.shortNodes(s)
@@ -61,7 +61,7 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 		r.line("  * %s held the lock for %s, from %s. %s", lead, r.holdFor(h), since+unseenStart(s, h), r.holdEnd(h)+r.heldAfterGap(s, w.Key, h))
 	}
 	if more := w.Holds - len(w.Holders); more > 0 {
-		r.line("  * Also blocked by: %s", output.Count(more, "shorter hold"))
+		r.line("  * Also blocked by: %s", output.Count(more, "shorter acquisition"))
 	} else if w.Holds == 0 {
 		r.line("  * No holder was seen during this time")
 	}
@@ -70,13 +70,13 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 		names = append(names, fmt.Sprintf("%s (%s)", r.who(one.Owner, one.Token), words.Lasted(one.For(), one.Longer(), one.Late)))
 	}
 	if more := max(w.Named, w.Most) - len(names); len(names) == 0 {
-		names = []string{"their names are not known"}
+		names = []string{"names unknown"}
 	} else if more > 0 {
 		names = append(names, fmt.Sprintf("and %d more", more))
 	}
-	r.line("  * Who waited: %s", strings.Join(names, ", "))
+	r.line("  * Waiters: %s", strings.Join(names, ", "))
 	if w.Cut {
-		r.line("  * After the gap this queue was not seen again")
+		r.line("  * This queue was not seen again after the gap")
 	}
 }
 
@@ -87,17 +87,17 @@ func (r report) holdEnd(h record.Hold) string {
 	}
 	switch h.Ended {
 	case "":
-		return "The hold lasted to the end"
+		return "The lock was still held when the recording ended"
 	case inspect.Gap:
-		return "The hold was last seen " + at + ", before a gap"
+		return "The holder was last seen " + at + ", before a gap"
 	case inspect.Operator:
-		return "The lock was released by force " + at
+		return "The lock was force-released " + at
 	case inspect.Ended:
 		return "The lock expired " + at
 	case inspect.WentSplit:
 		return "The lock was split " + at
 	}
-	return "The hold ended " + at
+	return "It stopped holding the lock " + at
 }
 
 // heldAfterGap names the next holder that was seen after a hold which ended in a gap.
@@ -122,16 +122,16 @@ func (r report) shortNodes(s *record.Summary) {
 	}
 	for _, o := range firstFew(s.Shortages) {
 		if o.Unreadable {
-			r.line("* **dlock could read too few nodes** %s: %d of %d, and %s. Whether clients could lock is not known", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed))
+			r.line("* **Too few nodes were readable** %s: %d of %d, and %s. It is unknown whether clients could acquire locks", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed))
 			continue
 		}
 		unless := ""
 		if o.Up == 0 {
-			unless = ", unless only dlock was cut off"
+			unless = ", unless only dlock lost connectivity"
 		}
-		r.line("* **Too few nodes answered** %s: %d of %d, and %s, so %s could be taken or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed), which, unless)
+		r.line("* **Too few nodes were reachable** %s: %d of %d, and %s, so %s could be acquired or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed), which, unless)
 	}
-	r.seeBelow(len(s.Shortages), "such time")
+	r.seeBelow(len(s.Shortages), "such period")
 	for _, o := range firstFew(s.Outages) {
 		r.line("* %s %s", outageText(o, prose(o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
 	}
@@ -166,12 +166,12 @@ func (r report) shortReleases(s *record.Summary) {
 		}
 	}
 	for _, e := range firstFew(done) {
-		who, did, more := prose(e.Operator), "released "+keyInMarkdown(e.Key)+" by force", ""
+		who, did, more := prose(e.Operator), "force-released "+keyInMarkdown(e.Key), ""
 		if e.Undo {
 			did = "undid the release of " + keyInMarkdown(e.Key)
 		}
 		if who == "" {
-			who, more = "An operator", ". The operator's name is not known"
+			who, more = "An operator", ". The operator's name is unknown"
 		}
 		if e.Reason != "" {
 			more += `. Reason: "` + prose(e.Reason) + `"`
@@ -180,13 +180,13 @@ func (r report) shortReleases(s *record.Summary) {
 	}
 	r.seeBelow(len(done), "release")
 	if failed > 0 {
-		r.line("* %s by an operator had no confirmed success, see below", output.Count(failed, "attempt"))
+		r.line("* %s by an operator may not have succeeded, see below", output.Count(failed, "attempt"))
 	}
 	if unseen > 0 {
-		r.line("* The audit file has %s whose holder is not in the recording, perhaps of another deployment; see below", output.Count(unseen, "release"))
+		r.line("* The audit log has %s whose holder is not in the recording, possibly from another deployment; see below", output.Count(unseen, "release"))
 	}
 	if !r.audited && slices.ContainsFunc(s.Locks, endedByAnybody) {
-		r.line("* No audit file was read, so releases by force may be missing; see \"What was not seen\"")
+		r.line("* No audit log was read, so force-releases may be missing; see \"Missing data\"")
 	}
 }
 
@@ -199,7 +199,7 @@ func endedByAnybody(l record.LockSummary) bool {
 
 func (r report) shortGaps(s *record.Summary) {
 	for _, b := range firstFew(s.Breaks) {
-		r.line("* **Gap**: nothing was seen %s", r.breakText(b))
+		r.line("* **Gap**: no data %s", r.breakText(b))
 	}
 	r.seeBelow(len(s.Breaks), "gap")
 	for _, e := range firstFew(s.Gaps) {
@@ -217,7 +217,7 @@ func (r report) totals(s *record.Summary) {
 			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
 		}
 	}
-	r.line("* Seen in all: %s held %s, with %s", output.Count(locks, "lock"), output.Count(holds, "time"), output.Count(handOvers, "hand-over"))
+	r.line("* Total observed: %s held %s, with %s", output.Count(locks, "lock"), output.Count(holds, "time"), output.Count(handOvers, "handover"))
 	if perhaps > 0 {
 		r.line("* Not counted: %s", words.Unsure(perhaps))
 	}
@@ -241,6 +241,6 @@ func (r report) forgotten(s *record.Summary) {
 		least = "at least "
 	}
 	if n > 0 {
-		r.line("* **"+least+"%s gone when nodes came back**, whose holders may have kept running: %s", output.Count(n, "held lock"), strings.Join(keys, ", "))
+		r.line("* **"+least+"%s missing after nodes recovered**; the holders may have kept running: %s", output.Count(n, "held lock"), strings.Join(keys, ", "))
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/internal/wording"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -45,9 +46,9 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 	r.line("# Locks: %s", inMarkdown(name))
 	r.line("")
 	if s.Looks == 1 {
-		r.line("As it was at %s.", s.From.Format("2006-01-02 15:04:05 MST"))
+		r.line("Snapshot at %s.", s.From.Format("2006-01-02 15:04:05 MST"))
 	} else {
-		r.line("From %s to %s (%s), seen in %s.", s.From.Format("2006-01-02 15:04:05 MST"), s.To.Format(r.day), text.Duration(s.To.Sub(s.From)), output.Count(s.Looks, "look"))
+		r.line("From %s to %s (%s), %s.", s.From.Format("2006-01-02 15:04:05 MST"), s.To.Format(r.day), text.Duration(s.To.Sub(s.From)), output.Count(s.Looks, "snapshot"))
 	}
 	for _, note := range notes {
 		if note != "" {
@@ -135,7 +136,7 @@ func (r report) who(owner, token string) string {
 func (r report) target(s *record.Summary) {
 	r.line("\n%s.", deployment(s.Target))
 	for _, t := range s.Before {
-		r.line("\nBefore that other nodes were monitored: %s.", deployment(t))
+		r.line("\nPreviously monitored: %s.", deployment(t))
 	}
 }
 
@@ -171,8 +172,8 @@ func (r report) waits(s *record.Summary) {
 	for _, w := range s.Waits {
 		for _, one := range w.Waiters {
 			if rows++; rows == 1 {
-				r.heading("Who waited longest")
-				r.table("Lock", "Waiter", "From", "For", "Then")
+				r.heading("Longest waits")
+				r.table("Lock", "Waiter", "Start", "Duration", "Outcome")
 			}
 			if rows <= maxLocks {
 				r.row(keyInMarkdown(w.Key), r.who(one.Owner, one.Token), r.clock(one.From), string(words.Lasted(one.For(), one.Longer(), one.Late)), r.waitEnd(s, one))
@@ -186,15 +187,15 @@ func (r report) waitEnd(s *record.Summary, w record.Hold) string {
 	switch w.Ended {
 	case inspect.Taken:
 		if w.Late {
-			return "got the lock in a gap, at " + r.clock(w.To) + " or earlier"
+			return "acquired the lock during a gap, at " + r.clock(w.To) + " or earlier"
 		}
-		return "got the lock at " + r.clock(w.To) + unseenStart(s, record.Hold{From: w.To})
+		return "acquired the lock at " + r.clock(w.To) + unseenStart(s, record.Hold{From: w.To})
 	case inspect.Gap:
 		return "last seen waiting at " + r.clock(w.To) + ", before a gap"
 	case "":
-		return "still waited at the end"
+		return "still waiting at the end"
 	}
-	return "left the queue at " + r.clock(w.To) + ", and was not seen to hold the lock"
+	return "left the queue at " + r.clock(w.To) + "; not seen holding the lock"
 }
 
 func (r report) clock(at time.Time) string { return at.Format(r.day) }
@@ -206,14 +207,14 @@ func (r report) actions(s *record.Summary) {
 	r.heading("Operator actions")
 	r.table("Sent", "Lock", "Holder", "Operator", "Reason", "Outcome")
 	for _, e := range s.Releases[:min(maxEvents, len(s.Releases))] {
-		holder, outcome := r.who(e.Owner, e.Token), prose(e.Outcome)
+		holder, outcome := r.who(e.Owner, e.Token), prose(wording.Display(e.Outcome))
 		if !e.Seen {
 			holder += " (not in the recording)"
 		}
 		if e.Undo {
 			outcome = "undo: " + outcome
 		}
-		r.row(r.clock(e.At), keyInMarkdown(e.Key), holder, cmp.Or(prose(e.Operator), "not known"), cmp.Or(prose(e.Reason), "-"), outcome)
+		r.row(r.clock(e.At), keyInMarkdown(e.Key), holder, cmp.Or(prose(e.Operator), "unknown"), cmp.Or(prose(e.Reason), "-"), outcome)
 	}
 	r.more(maxEvents, len(s.Releases))
 }
@@ -226,12 +227,12 @@ func (r report) nodes(s *record.Summary) {
 		return
 	}
 	if slices.ContainsFunc(s.Outages, func(o record.Outage) bool { return o.Unreadable }) {
-		r.heading("Nodes that dlock could not read")
+		r.heading("Unreadable nodes")
 	} else {
-		r.heading("Nodes that did not answer")
+		r.heading("Unreachable nodes")
 	}
-	r.line("An unreachable node is retried only every few seconds, so it may have been back a little earlier.\n")
-	r.table("Node", "From", "For", "Why")
+	r.line("An unreachable node is retried only every few seconds, so it may have recovered slightly earlier.\n")
+	r.table("Node", "Start", "Duration", "Reason")
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
 		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day), r.lasted(o.To.Sub(o.From), o.Over, o.Cut), inMarkdown(text.CleanMax(o.Why, 300)))
 	}
@@ -244,7 +245,7 @@ func (r report) while(from, to time.Time, over, cut bool) string {
 	case cut:
 		return "from " + r.clock(from) + " until a gap began at " + r.clock(to)
 	case over:
-		return "from " + from.Format(r.day) + " on for " + string(text.Duration(to.Sub(from)))
+		return "from " + from.Format(r.day) + " for " + string(text.Duration(to.Sub(from)))
 	case from.Equal(to):
 		return "at the end"
 	}
@@ -255,7 +256,7 @@ func (r report) while(from, to time.Time, over, cut bool) string {
 func (r report) lasted(d time.Duration, over, cut bool) string {
 	switch {
 	case cut:
-		return string(text.Duration(d)) + ", up to a gap"
+		return string(text.Duration(d)) + ", until a gap"
 	case over:
 		return string(text.Duration(d))
 	case d == 0:
@@ -269,8 +270,8 @@ func (r report) findings(s *record.Summary) {
 		return
 	}
 	r.heading("Findings")
-	r.line("Each finding shows its text and values as of the time in From.\n")
-	r.table("From", "For", "Severity", "About", "What", "Advice")
+	r.line("Each finding is shown as of its start time.\n")
+	r.table("Start", "Duration", "Severity", "Subject", "Finding", "Action")
 	for _, f := range s.Findings[:min(maxFindings, len(s.Findings))] {
 		lasted := r.lasted(f.To.Sub(f.From), f.Over, f.Cut)
 		if f.Once {
@@ -281,7 +282,7 @@ func (r report) findings(s *record.Summary) {
 			f.Text = fmt.Sprintf("%s. Their number grew until %s, to %d.", before, r.clock(f.Grew), f.Most)
 		}
 		if len(f.Alike) > 0 {
-			f.Text += " The same was found on " + strings.Join(f.Alike, ", ") + "."
+			f.Text += " Also found on " + strings.Join(f.Alike, ", ") + "."
 		}
 		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f),
 			inMarkdown(text.Clean(f.ID))+": "+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
@@ -294,8 +295,8 @@ func (r report) locks(s *record.Summary) {
 		return
 	}
 	r.heading("Locks")
-	r.line("Problem locks come first, then the locks with the longest holds.\n")
-	r.table("Lock", "Held", "Total", "Longest", "By", "Hand-overs", "Worst finding")
+	r.line("Problem locks come first, then the locks with the longest hold times.\n")
+	r.table("Lock", "Held", "Total", "Longest", "Holder", "Handovers", "Worst finding")
 	for _, l := range s.Locks[:min(maxLocks, len(s.Locks))] {
 		held, all, longest, by := "-", "-", "-", "-"
 		if l.Count > 0 {
@@ -332,9 +333,9 @@ func (r report) holds(s *record.Summary) {
 		shown++
 		r.line("### %s\n", keyInMarkdown(l.Key))
 		if l.Count > len(l.Holds) {
-			r.line("The last %d of %s.\n", len(l.Holds), output.Count(l.Count, "hold"))
+			r.line("The last %d of %s.\n", len(l.Holds), output.Count(l.Count, "acquisition"))
 		}
-		r.table("From", "For", "Holder", "Ended")
+		r.table("Start", "Duration", "Holder", "Outcome")
 		for n, h := range l.Holds {
 			if n > 0 {
 				r.breaksBetween(s, l.Holds[n-1], h)
@@ -357,7 +358,7 @@ func (r report) breaksBetween(s *record.Summary, before, after record.Hold) {
 			to = after.From
 		}
 		if to.Sub(from) >= time.Second {
-			r.row(r.clock(from), string(text.Duration(to.Sub(from))), "*not known*", "*gap: not recorded*")
+			r.row(r.clock(from), string(text.Duration(to.Sub(from))), "*unknown*", "*gap: not recorded*")
 		}
 	}
 }

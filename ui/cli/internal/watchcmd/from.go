@@ -76,9 +76,9 @@ func watchRecording(f *cmdutil.Factory, c *cobra.Command, o options, globs []str
 	case err != nil:
 		return err
 	case r.Damaged() > 0:
-		return exit.Errorf(exit.Incomplete, "%s of the recording cannot be read; the events in them are missing", output.Count(r.Damaged(), "line"))
+		return exit.Errorf(exit.Incomplete, "%s of the recording cannot be read; those events are missing", output.Count(r.Damaged(), "line"))
 	case gaps:
-		return exit.Errorf(exit.Incomplete, "some events are missing; the lines of kind gap say when")
+		return exit.Errorf(exit.Incomplete, "some events are missing; the gap events show when")
 	}
 	return nil
 }

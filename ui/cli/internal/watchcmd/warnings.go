@@ -20,7 +20,7 @@ func (w *warned) warnChanges(f *cmdutil.Factory, s *inspect.Snapshot) {
 	case blocked != "":
 		f.Warnf("%s", blocked)
 	case s.Granting() >= s.Target.Needed():
-		f.Warnf("enough nodes grant new locks again")
+		f.Warnf("enough nodes are granting new locks again")
 	default:
 		blocked = w.blocked // the nodes are down or unreadable, so the end was not seen
 	}

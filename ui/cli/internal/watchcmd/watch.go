@@ -52,7 +52,7 @@ Events:
                           with a note, when nodes come back without the lock,
                           as after a restart without persistence
   lost-node, gained-node  a node lost or gained the holder's token; the line
-                          says if it is now unknown whether the lock is held
+                          notes if the lock's state is now unknown
   split, no-expiry        a lock entered that state
   node-down, node-up      a node became unreachable, or reachable again
   operator                force-released in the recorded live view (--from);
@@ -63,7 +63,7 @@ Renewals are summarized once a minute. --renewals, --event renewed and -o jsonl
 print each one. The schema of -o jsonl is docs/watch.schema.json.
 
 --record saves a recording for "dlock replay". --from prints the events of a
-recording, starting at --at, for --for of recorded time.
+recording, starting at --at; --for then counts recorded time.
 
 Exit codes:
   0  interrupted, or --for elapsed
@@ -95,7 +95,7 @@ func NewCmdWatch(f *cmdutil.Factory) *cobra.Command {
 			}
 			if c.Flags().Changed("from") {
 				if o.record.File != "" {
-					return exit.Usagef("--record and --from cannot go together: what --from reads is recorded already")
+					return exit.Usagef("--record and --from cannot be used together")
 				}
 				if f.Fleet != nil {
 					return watchRecordings(f, c, o, f.RecordingGlobs(globs))
@@ -203,7 +203,7 @@ func follow(ctx context.Context, f *cmdutil.Factory, nodes cmdutil.Inspector, o 
 	}
 }
 
-var errWatchOver = errors.New("the time of --for is over")
+var errWatchOver = errors.New("--for elapsed")
 
 // watcher takes events out of snapshots.
 type watcher struct {
@@ -265,7 +265,7 @@ func (w *watcher) observe(s inspect.Snapshot) {
 
 // missedEvent stands for events that nobody is told.
 func missedEvent(at time.Time, n uint64) inspect.Event {
-	return inspect.Event{At: at, Kind: inspect.Gap, Text: output.Count(int(n), "event") + " left out: the output could not keep up"}
+	return inspect.Event{At: at, Kind: inspect.Gap, Text: output.Count(int(n), "event") + " dropped: the output could not keep up"}
 }
 
 // wantedKind reports whether an event is to be printed. That something is
@@ -282,7 +282,7 @@ func (w *watcher) announce(s inspect.Snapshot, gap cmdutil.Completeness) {
 		w.Warnf("%s", w.said)
 	}
 	if _, isTerminal := w.Terminal(w.Stdout); isTerminal {
-		when := "at present"
+		when := "found"
 		if s.Scan.Percent > 0 {
 			when = "found so far"
 		}
@@ -296,7 +296,7 @@ func (w *watcher) announceFirstScan(s inspect.Snapshot) {
 	switch {
 	case w.looks == 1 && s.Scan.Percent > 0:
 		w.scanning = true
-		w.Warnf("the first scan is under way; until it is complete, newly found locks get no taken event")
+		w.Warnf("the first scan is in progress; until it is complete, newly found locks are not reported as \"taken\"")
 	case w.scanning && s.Scan.Passes > 0:
 		w.scanning = false
 		w.Warnf("the first scan is complete: %s", output.Count(len(s.Locks), "lock"))
@@ -307,7 +307,7 @@ func (w *watcher) announceFirstScan(s inspect.Snapshot) {
 func (w *watcher) ending() error {
 	switch {
 	case w.looks == 0:
-		return exit.Errorf(exit.Incomplete, "incomplete: no node answered within --for")
+		return exit.Errorf(exit.Incomplete, "incomplete: no node replied within --for")
 	case w.unread:
 		return exit.Errorf(exit.Incomplete, "incomplete: the last events were not read")
 	case w.down != w.said:
@@ -315,7 +315,7 @@ func (w *watcher) ending() error {
 	case w.down != "":
 		return exit.Silent(exit.Incomplete)
 	case w.gaps || w.queue.lost() > 0:
-		return exit.Errorf(exit.Incomplete, "some events are missing; the lines of kind gap say when")
+		return exit.Errorf(exit.Incomplete, "some events are missing; the gap events show when")
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func printText(f *cmdutil.Factory, r result) error {
 	p.servers()
 	p.Line("")
 	if len(r.Locks) == 0 {
-		p.Paragraph(0, "No lock was found, and no client was heard using one.")
+		p.Paragraph(0, "No lock was found, and no client was observed using one.")
 		return p.Print(f.Stdout)
 	}
 	p.table()
@@ -49,7 +49,7 @@ func (p printer) servers() {
 		if s.Samples == 0 {
 			continue
 		}
-		line := safef("Heard %s for %s of %s: %s, %d kB.", text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
+		line := safef("Sampled %s for %s of %s: %s, %d kB.", text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
 			output.Count(s.Commands, "command"), (s.Bytes+999)/1000)
 		if s.Throttled {
 			line += " The server's traffic allows only short samples."
@@ -125,9 +125,9 @@ func rate(l who.Lock) text.Safe {
 func holderCell(l who.Lock) output.Cell {
 	switch {
 	case l.State.State == inspect.Expired:
-		return output.Cell{Text: "free now", Style: output.Faint}
+		return output.Cell{Text: "now free", Style: output.Faint}
 	case len(l.Holders) == 0:
-		return output.Cell{Text: text.Clean(string(who.NotHeard)), Style: output.Faint}
+		return output.Cell{Text: "not seen", Style: output.Faint}
 	}
 	cell := text.Clean(l.Holders[0].Host())
 	if l.Certainty() == who.Likely {
@@ -149,7 +149,7 @@ func (p printer) details(l who.Lock) {
 			what = "blocked until a release"
 		}
 		if ago := p.At.Sub(w.Last); ago > 2*time.Second {
-			what += ", last heard " + duration(ago) + " ago"
+			what += ", last seen " + duration(ago) + " ago"
 		}
 		if w.Connection == who.Closed {
 			what += ", connection closed"
@@ -161,7 +161,7 @@ func (p printer) details(l who.Lock) {
 		p.Field("", safef("and %d more", more), output.Faint)
 	}
 	if len(l.Waiters) == 0 {
-		p.Field(label, "none heard waiting now", output.Faint)
+		p.Field(label, "none observed waiting now", output.Faint)
 	}
 	if l.Acquisitions > 0 {
 		var hosts []string
@@ -211,17 +211,17 @@ func (p printer) holders(l who.Lock) {
 	case l.State.State == inspect.Expired:
 		p.Field(label, "none: the lock was free after the last sample", output.Faint)
 	case len(l.State.Owners) == 0:
-		p.Prose(label, "not heard: the lock's token is unknown, so no client can be matched with it; dlock get shows why", output.Plain)
+		p.Prose(label, "not seen: the lock's token is unknown, so no client can be matched to it; dlock get shows why", output.Plain)
 	case l.State.Habits.Enqueued:
-		p.Prose(label, "not heard: this library acquires the lock when a job is queued, so that client need not be the worker", output.Plain)
+		p.Prose(label, "not seen: this library acquires the lock when a job is queued, so that client may not be the worker", output.Plain)
 	case l.State.Expiry.Never:
-		p.Prose(label, "not heard: a lock without a TTL is never renewed, so its holder cannot be named. Search the application logs for its token.", output.Plain)
+		p.Prose(label, "not seen: a lock without a TTL is never renewed, so its holder cannot be identified. Search the application logs for its token.", output.Plain)
 	default:
 		advice, length := text.Safe("To catch the next holder:"), "10m"
 		if left, known := l.State.Expiry.Remaining(p.At); known && left > 0 && left < 10*time.Minute {
-			advice, length = "Within its TTL it renews the lock or loses it to the next holder. To hear either:", fmt.Sprintf("%ds", left/time.Second+5)
+			advice, length = "Within the TTL, it must renew the lock or lose it to the next holder. To catch either:", fmt.Sprintf("%ds", left/time.Second+5)
 		}
-		p.Prose(label, "not heard: no client was heard sending this token. A holder that never renews, or renews with a bare EXPIRE, cannot be named. "+advice, output.Plain)
+		p.Prose(label, "not seen: no sampled client sent this token. A holder that never renews, or renews with a bare EXPIRE, cannot be identified. "+advice, output.Plain)
 		p.Field("", cmdutil.ShellCommand("who", []string{cmdutil.EscapeGlob(l.Key)}, append([]string{"--for", length}, p.repeated...)...), output.Faint)
 	}
 	if o, ok := l.State.Holder(); ok && o.Name != "" && l.State.State != inspect.Expired {

@@ -33,9 +33,9 @@ and for up to 32s if a holder must renew by then. Ctrl+C prints the results so
 far. The server itself ends each sample, a byte budget limits the load, and
 values are never stored or shown. In the live view, press o for the same result.
 
-A holder is reported as certain, likely or not heard. A client that acquired the
-lock before the sample and never renews cannot be identified; use --for to catch
-the next holder.
+A holder is reported as certain, likely or not seen. A client that acquired
+the lock before the sample and never renews cannot be identified; use --for to
+catch the next holder.
 
 The schema of -o json is docs/who.schema.json.
 
@@ -111,7 +111,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	}
 	request.Force = o.force
 
-	status.show("Listening")
+	status.show("Sampling")
 	listen, listening, limit := session.Sample, ctx, who.MaxPatience
 	if o.duration > 0 {
 		var cancel context.CancelFunc
@@ -128,7 +128,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		return exit.Errorf(exit.Incomplete, "no sample was taken in %s; give a longer --for", text.Duration(limit))
+		return exit.Errorf(exit.Incomplete, "no sample was taken in %s; increase --for", text.Duration(limit))
 	}
 
 	r := result{Report: report, named: named}
@@ -213,7 +213,7 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r
 		}
 	}
 	if r.Truncated {
-		f.Warnf("only the most active locks were followed; give a KEY or a narrower GLOB for others")
+		f.Warnf("only the most active locks were tracked; specify a KEY or a narrower GLOB for others")
 	}
 	if incomplete(in, r) {
 		return exit.Silent(exit.Incomplete)
@@ -229,7 +229,7 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r
 		if whole[key] != "" {
 			hint = " (" + cmdutil.WholeKeyHint(whole[key]) + ")"
 		}
-		f.Warnf("not held, and no client was heard using it: %s%s", text.Argument(key), hint)
+		f.Warnf("not held, and no client was observed using it: %s%s", text.Argument(key), hint)
 		code = exit.NotThere
 	}
 	return exit.Silent(code)
@@ -295,6 +295,6 @@ func progress(r who.Report, limit time.Duration) string {
 			named += min(1, len(l.Holders))
 		}
 	}
-	return fmt.Sprintf("Listening, %ds of at most %s: %d of %s named, %s. Ctrl+C stops.",
+	return fmt.Sprintf("Sampling, %ds of up to %s: %d of %s found, %s. Ctrl+C stops.",
 		int(r.At.Sub(r.Began).Seconds()), limit, named, output.Count(held, "holder"), output.Count(waiters, "waiter"))
 }

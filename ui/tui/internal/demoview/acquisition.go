@@ -109,16 +109,16 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	st, sum := sc.Strong, "validity = TTL - elapsed - drift"
 	terms := [][2]text.Safe{
 		{"TTL", "time to live: how long each node keeps the key"},
-		{"elapsed", "start to quorum: the nodes may have counted since the start"},
+		{"elapsed", "time to reach quorum; the TTL may already be counting down"},
 		{"drift", words.Number(int(100*lockcore.DefaultDrift)) + "% of the TTL + " + millis(lockcore.DriftFloor) + ": a node's clock may run faster than hers"},
 	}
 	switch {
 	case a.Decided && a.Validity > 0:
 		st, sum = sc.Notice, " "+a.Sum()+" "
 	case a.Decided:
-		st, sum = sc.Warn, " no quorum: no lock, and no validity "
+		st, sum = sc.Warn, " no quorum: lock not acquired "
 		terms = [][2]text.Safe{
-			{"problem", "her keys would take votes from other clients for a whole TTL"},
+			{"problem", "her keys would block other clients' votes for a full TTL"},
 			{"release", "deletes the key on a node only if it stores her token"},
 			{"TTL", "removes a key that the release does not reach"},
 		}
@@ -174,10 +174,10 @@ func (v *SlowMotion) Render(sc *screen.Context) []string {
 	sc = forProjector(sc)
 	v.advance(v.seen, sc.Now)
 	about := "Alice, a new client, tries to acquire a lock with Redlock on the demo's nodes. " +
-		fn.If(len(v.faults) == 0, "No node had a fault; F adds one.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".") +
+		fn.If(len(v.faults) == 0, "No node faults; press F to add one.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".") +
 		fn.OnlyIf(v.Fail, " She is cut off from a majority.")
 	if v.err != nil {
-		about = "The attempt could not be recorded: " + words.Prose(v.err.Error())
+		about = "Cannot record the attempt: " + words.Prose(v.err.Error())
 	}
 	h := sc.Layout.Body()
 	return sc.FramedIn(h, fn.If[text.Safe](v.Fail, "A failed attempt", "One acquisition")+" in slow motion", v.state(v.seen), v.render(sc, sc.Layout.Inner(), h-sc.Layout.Chrome(), about, v.seen))

@@ -202,7 +202,7 @@ func (v *View) choose(sc *screen.Context, locks []lockRow, most int) (shown []lo
 func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 	m, n := &v.shown, v.news
 	if len(v.changing) > 0 {
-		n = news{text: "Changing to " + v.changing[len(v.changing)-1] + ": the workers first release their locks."}
+		n = news{text: "Switching to " + v.changing[len(v.changing)-1] + ": the workers release their locks first."}
 	}
 	line := func() *draw.Line { return draw.NewLine(sc.Layout.Inner()).To(1) }
 	lines := draw.Hanging(line(), 1, sc.Plain, n.text)
@@ -215,7 +215,7 @@ func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 		lines = append(lines, line().Add(sc.Dim, fn.If[text.Safe](i == 0, "press ", "      ")).Add(sc.Key, t.keys).Add(sc.Plain, "  "+t.does).String())
 	}
 	want := max(len(lines)+len(last), fn.If(sc.Layout.Height >= 40, 6, 4))
-	return panel{title: "What happens", least: least, want: want, rank: 1, draw: func(h int) ([]string, text.Safe) {
+	return panel{title: "Explanation", least: least, want: want, rank: 1, draw: func(h int) ([]string, text.Safe) {
 		if h -= len(last); h >= 6 {
 			lines = draw.Fill(lines, sc.Layout.Inner(), max(len(lines), 4))
 			if len(m.Faults) > 0 {

@@ -20,9 +20,9 @@ func (v *View) Header(sc *screen.Context) []string {
 	}
 	sc = forProjector(sc)
 	m := &v.shown
-	way := cmp.Or(words.Prose(string(m.modeInfo.Mode)), "changing")
+	way := cmp.Or(words.Prose(string(m.modeInfo.Mode)), "switching")
 	if len(v.changing) > 0 {
-		way = "changing"
+		way = "switching"
 	}
 	// The first line says all there is to the first scenario.
 	lines := min(sc.Layout.Header, fn.If(m.Scenario.Name == demo.Scenarios[0].Name, 2, 3))
@@ -44,12 +44,12 @@ func (m *moment) headline(sc *screen.Context) string {
 	right.Add(sc.Plain, " ")
 	left := draw.NewLine(w).Add(sc.Brand, " dlock ").Add(sc.Strong, " demo: "+words.Prose(m.Scenario.Name)+"  ")
 	workers, locks := words.Plural(len(m.Workers), "worker", "workers"), words.Plural(len(m.Locks), "lock", "locks")
-	want := workers + fn.If[text.Safe](len(m.Workers) == 1, " wants ", " want ") + locks
+	counts := workers + ", " + locks
 	on := fn.OnlyIf(len(m.voters) > 0, " on "+words.Plural(len(m.voters), "Redis node", "Redis nodes"))
 	if m.modeInfo.Service != "" {
 		on = " in " + words.Prose(m.modeInfo.Service)
 	}
-	left.Add(sc.Plain, screen.FirstWithin(left.Room()-right.Used-1, want+on+fn.OnlyIf(m.modeInfo.Lock && m.Kind == lab.Embedded, " (embedded)"), want+on, want, workers+", "+locks, ""))
+	left.Add(sc.Plain, screen.FirstWithin(left.Room()-right.Used-1, counts+on+fn.OnlyIf(m.modeInfo.Lock && m.Kind == lab.Embedded, " (embedded)"), counts+on, counts, ""))
 	return draw.Ends(w, left, right)
 }
 
@@ -110,11 +110,11 @@ func (m *moment) quorumForms() []text.Safe {
 	agree := need + " of " + words.Number(len(m.voters)) + " must agree"
 	switch {
 	case len(m.voters) == 0 && m.modeInfo.Service != "":
-		return []text.Safe{"your own, which the demo does not break", "your own"}
+		return []text.Safe{"external server, no fault injection", "external"}
 	case len(m.voters) == 0:
 		return []text.Safe{fn.OnlyIf(m.Mode != "", "no lock in Redis")}
 	case len(m.voters) == 1:
-		return []text.Safe{words.Name(m.voters[0].Name) + " alone decides"}
+		return []text.Safe{words.Name(m.voters[0].Name) + " is the only node"}
 	case m.noQuorum():
 		return []text.Safe{up + "but " + agree, up + need + " needed"}
 	}

@@ -17,7 +17,7 @@ import (
 // locksPanel is who holds which lock. The picture, if there is one, is its last column.
 func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part text.Safe, p *visitPicture) panel {
 	m, w := &v.shown, sc.Layout.Inner()
-	title := fn.If[text.Safe](m.modeInfo.Locks() || m.Mode == "", "Who holds which lock", "Who is in the critical section") + v.Filter.Title()
+	title := fn.If[text.Safe](m.modeInfo.Locks() || m.Mode == "", "Locks and holders", "Workers in the critical section") + v.Filter.Title()
 	t := screen.NewTable(sc, m.lockColumns(sc)).Fit(locks)
 	head := t.Head()
 	waitW := fn.If(p == nil, head.Room(), min(38, head.Room()/2))
@@ -26,7 +26,7 @@ func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part 
 	remark := m.leaseRemark(sc, sc.Layout.Width-text.Width(title)-10)
 	if p != nil {
 		p.paint(sc, w-x)
-		head.To(x).Add(sc.Strong, "CRITICAL SECTIONS, the last "+draw.SpanText(p.span)).To(w-3).Add(sc.Dim, "now")
+		head.To(x).Add(sc.Strong, "CRITICAL SECTIONS, last "+draw.SpanText(p.span)).To(w-3).Add(sc.Dim, "now")
 		remark = words.Join("   ", remark, p.legend(sc, w/2))
 	}
 	lines := []string{head.String()}
@@ -56,13 +56,13 @@ func (m *moment) leaseRemark(sc *screen.Context, w int) text.Safe {
 	case !m.modeInfo.Locks():
 		return ""
 	case !m.leased():
-		return screen.FirstWithin(w, "no TTL: a lock ends with its connection", "no TTL")
+		return screen.FirstWithin(w, "no TTL: locks are released on disconnect", "no TTL")
 	case m.noQuorum() && slices.ContainsFunc(m.locks, lockRow.courted):
 		return screen.FirstWithin(w, sc.Glyph.Other+" is a vote for a waiter, which needs "+words.Number(m.quorum()), "too few votes")
 	case m.noQuorum():
 		return "no lock can be renewed"
 	case m.Mode == demo.Naive:
-		return "the TTL of " + ttl + " is not renewed"
+		return "the " + ttl + " TTL is not renewed"
 	}
 	return screen.FirstWithin(w, "a lock expires after "+ttl+", its time to live (TTL), unless the holder renews it", "a lock expires after "+ttl+" (TTL) unless renewed", "holders renew the TTL", "")
 }
@@ -99,7 +99,7 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		lease.Width, lease.Pad = 6, 1
 	}
 	if m.Mode == demo.Advisory {
-		lease.Title, lease.Width = "LASTS", fn.If(sc.Layout.Width < 80, 9, 15)
+		lease.Title, lease.Width = "HELD", fn.If(sc.Layout.Width < 80, 9, 15)
 	}
 	columns := []column{name, {Title: "HOLDER", Width: workerW, Cell: func(l lockRow) (draw.Style, text.Safe) {
 		return sc.CellOr(fn.If[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "changing", "none"), l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))

@@ -208,17 +208,17 @@ func faultChoices(s *demo.Status) []choice {
 		// A fault that these nodes cannot have runs as the classic failure of the same name.
 		classic := func(needs text.Safe) {
 			c.opens, c.action = "", Action{Failure: &FailureRun{Failure: demo.Failures[failureIndex(f.Name)]}}
-			c.more = "; among the workers it needs " + needs + ", so it runs on separate nodes"
+			c.more = "; this requires " + needs + ", so it runs separately on its own nodes"
 		}
 		switch {
 		case f.Name == "clock" && (len(s.Members) > 0 || s.Kind != lab.Embedded):
 			classic("embedded Redis nodes")
 		case f.Name == "failover" && len(s.Pair) == 0:
-			classic("the mode replica")
+			classic("replica mode")
 		}
 		out = append(out, c)
 	}
-	all := choice{key: "A", name: "heal all", does: "ends all active faults", action: Action{Heal: true}}
+	all := choice{key: "A", name: "heal all", does: "heals all active faults", action: Action{Heal: true}}
 	if len(s.Faults) == 0 {
 		all.why = "no fault is active"
 	} else {
@@ -274,7 +274,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 			}
 			add(digit(i+1), n.Name, nodeWords(s, n)+fn.OnlyIf(n.Name == s.Leader, ", leader"), on)
 			if f.Name == "pause" && n.State == lab.Down {
-				out[len(out)-1].why = "is down; F k restarts it"
+				out[len(out)-1].why = "node is down; F k restarts it"
 			}
 		}
 	case demo.OnWorker:
@@ -291,7 +291,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 			state := text.Safe("free")
 			for _, w := range s.Workers {
 				if w.Resource == name && (w.State == demo.Working || w.State == demo.Stopped) {
-					state = "held by " + text.CleanMax(w.Name, 40)
+					state = "holder " + text.CleanMax(w.Name, 40)
 				}
 			}
 			add(digit(i+1), name, state, false)
@@ -342,7 +342,7 @@ func labWord(s lab.State) text.Safe {
 	case lab.Up:
 		return "up"
 	case lab.Down:
-		return "DEAD"
+		return "DOWN"
 	case lab.Paused:
 		return "PAUSED"
 	default:
@@ -371,7 +371,7 @@ func modeChoices(s *demo.Status) []choice {
 			if m.Mode != m.Mode.Base() {
 				continue
 			}
-			c.why = "the scenario " + words.Prose(s.Scenario.Name) + " has no such mode"
+			c.why = "not supported in the " + words.Prose(s.Scenario.Name) + " scenario"
 		}
 		out = append(out, c)
 	}
@@ -402,7 +402,7 @@ func (m *Menu) title() (title, remark text.Safe) {
 	case MenuScenarios:
 		return "Scenarios", "esc closes"
 	case MenuFailures:
-		return "Classic failures, each with its fix", "esc closes"
+		return "Classic failures and their fixes", "esc closes"
 	default:
 		return "Faults", "esc closes"
 	}

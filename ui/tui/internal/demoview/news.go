@@ -91,9 +91,9 @@ const pauseKeys text.Safe = "F g 0"
 
 var healAll = tip{"H", "to heal all faults"}
 
-var twoHolders = tip{failureKeys("failover"), "to see a failover give two holders, step by step"}
+var twoHolders = tip{failureKeys("failover"), "to see a failover cause two holders, step by step"}
 
-var classicFailures = tip{"c", "to see the classic failures step by step, each with its fix"}
+var classicFailures = tip{"c", "to step through classic failures and their fixes"}
 
 // betterMode leads to the mode that prevents the present one's damage.
 func (m *moment) betterMode() []tip {
@@ -101,7 +101,7 @@ func (m *moment) betterMode() []tip {
 	case m.modeInfo.PromisesStore:
 		return nil
 	case !m.modeInfo.Locks():
-		return []tip{{modeKeys(demo.Redlock), "to see the same with a lock"}}
+		return []tip{{modeKeys(demo.Redlock), "to try it with a lock"}}
 	}
 	return []tip{{modeKeys(demo.Fenced) + ", " + pauseKeys, "to see fencing: the storage rejects a stale write"}}
 }
@@ -110,7 +110,7 @@ func (m *moment) promiseBroken() news {
 	if len(m.result.Broken) == 0 {
 		return news{}
 	}
-	return news{text: "GUARANTEE BROKEN: " + words.Prose(m.result.Broken[0]) + "."}
+	return news{text: "GUARANTEE VIOLATED: " + words.Prose(m.result.Broken[0]) + "."}
 }
 
 func (m *moment) updateLost() news {
@@ -134,13 +134,13 @@ func (m *moment) updateLost() news {
 				early, late = late, early
 			}
 			if late.Overwrote(early) && m.recent(late.Outcome.At) {
-				return happened("An update of "+words.Name(l.name)+" is LOST: both workers read "+words.Number(late.Outcome.Read.Amount)+". "+
-					wroteText(early)+", then "+wroteText(late)+" over it.", m.betterMode()...)
+				return happened("LOST UPDATE on "+words.Name(l.name)+": both workers read "+words.Number(late.Outcome.Read.Amount)+". "+
+					wroteText(early)+", then "+wroteText(late)+", overwriting it.", m.betterMode()...)
 			}
 		}
 	}
 	if m.newlyLost > 0 { // where much happens, the visits are forgotten already
-		return happened("An update is LOST: a worker overwrote another worker's write.", m.betterMode()...)
+		return happened("LOST UPDATE: a worker overwrote another worker's write.", m.betterMode()...)
 	}
 	return news{}
 }
@@ -153,9 +153,9 @@ func (m *moment) writeRefused() news {
 	for _, l := range m.locks {
 		for _, x := range slices.Backward(l.visits) {
 			if o := &x.Outcome; o.RefusedFor > 0 && m.recent(o.At) {
-				return happened("Each new holder gets a higher number, its fencing token. "+words.Name(x.Worker)+" wrote late with "+words.Number(x.Fence)+
+				return happened("Each new holder gets a higher number, its fencing token. "+words.Name(x.Worker)+" wrote late with token "+words.Number(x.Fence)+
 					"; the storage had seen "+words.Number(o.RefusedFor)+" and REJECTED the write. No update is lost.",
-					tip{modeKeys(demo.Redlock) + ", " + pauseKeys, "to see the same without fencing: an update is lost"})
+					tip{modeKeys(demo.Redlock) + ", " + pauseKeys, "to try it without fencing: an update is lost"})
 			}
 		}
 	}
@@ -168,7 +168,7 @@ func (m *moment) twoInside() news {
 			continue
 		}
 		old, next, lock := words.Name(l.inside[0].Worker), words.Name(l.inside[1].Worker), words.Name(l.name)
-		why := fn.If(m.modeInfo.Locks(), old+" had lost the lock and did not know", "there is no lock")
+		why := fn.If(m.modeInfo.Locks(), old+" had lost the lock without noticing", "there is no lock")
 		n := happened(old+" and "+next+" were both in the critical section of "+lock+": "+why+".", m.betterMode()...)
 		if m.leased() && standsStill(l.inside[0]) {
 			n.afterwards = old + " was paused in " + lock + " past its TTL, and another worker acquired the lock: two holders. No lock can prevent that."
@@ -183,34 +183,34 @@ func (m *moment) twoInside() news {
 func (m *moment) missingText() text.Safe {
 	dead := !slices.ContainsFunc(m.missing, func(n lab.Status) bool { return n.State != lab.Down })
 	names := fn.Map(m.missing, func(n lab.Status) string { return n.Name })
-	return words.Listed(names) + fn.If[text.Safe](len(names) == 1, " is ", " are ") + fn.If[text.Safe](dead, "dead", "unreachable")
+	return words.Listed(names) + fn.If[text.Safe](len(names) == 1, " is ", " are ") + fn.If[text.Safe](dead, "down", "unreachable")
 }
 
 // bringBack is the tip that ends the fault of the first node that is missing.
 func (m *moment) bringBack() tip {
 	n := m.missing[0]
 	fault := map[lab.State]string{lab.Down: "kill", lab.Paused: "pause", lab.Up: "cut"}[n.State]
-	return tip{m.nodeKeys(fault, n), "again to bring " + words.Name(n.Name) + " back"}
+	return tip{m.nodeKeys(fault, n), "again to restore " + words.Name(n.Name)}
 }
 
 func (m *moment) quorumLost() news {
 	if !m.noQuorum() {
 		return news{}
 	}
-	why, back := text.Safe(", and no other node keeps the locks."), m.bringBack()
+	why, back := text.Safe(", and no other node stores the locks."), m.bringBack()
 	if len(m.voters) > 1 {
 		why = ": " + words.Plural(m.up(), "vote is", "votes are") + " left, and a quorum is " + words.Number(m.quorum()) + "."
-		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), ": with "+words.Number(m.quorum())+" votes the work goes on")
+		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), ": work resumes with "+words.Number(m.quorum())+" votes")
 	}
 	then := text.Safe("")
 	if m.Mode == demo.Advisory {
-		then = fn.If[text.Safe](m.missing[0].State == lab.Down, " Its locks are gone, and a holder finds out only at its next query.", " Holders keep their locks while their connections last.")
+		then = fn.If[text.Safe](m.missing[0].State == lab.Down, " Its locks are gone, and a holder finds out only at its next query.", " Holders keep their locks while they stay connected.")
 		return news{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
 	if slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" }) && m.queues() {
 		then = " Held locks expire within " + words.Interval(m.TTL) + "."
 	}
-	return news{text: m.missingText() + why + " No worker can acquire or renew a lock." + cmp.Or(then, " The workers wait."), tips: []tip{back, healAll}}
+	return news{text: m.missingText() + why + " No worker can acquire or renew a lock." + cmp.Or(then, " The workers are waiting."), tips: []tip{back, healAll}}
 }
 
 func (m *moment) deadlock() news {
@@ -246,17 +246,17 @@ func (m *moment) holderHalted() (n news) {
 			last := i == len(l.visits)-1
 			switch {
 			case standsStill(x):
-				then := fn.If[text.Safe](l.Holder == x.Worker, " It cannot renew the lock: watch the TTL run out.", " Its lock has expired, but it will write when it resumes.")
+				then := fn.If[text.Safe](l.Holder == x.Worker, " It cannot renew the lock: watch the TTL count down.", " Its lock has expired, but it will write when it resumes.")
 				if m.Mode == demo.Advisory {
 					then = fn.OnlyIf(l.Holder == x.Worker, " Its connection stays open, so it keeps the lock until it resumes.")
 				}
-				return news{text: words.Name(x.Worker) + " is paused in " + lock + ", as by a long garbage collection." + fn.OnlyIf(m.modeInfo.Locks(), then), tips: []tip{{"H", "to resume it and heal all faults"}}}
+				return news{text: words.Name(x.Worker) + " is paused in " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then), tips: []tip{{"H", "to resume it and heal all faults"}}}
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
-				n = news{text: words.Name(x.Worker) + " crashed in " + lock + ". Its connection closed, and PostgreSQL freed the lock at once."}
+				n = news{text: words.Name(x.Worker) + " crashed in " + lock + ". Its connection closed, and PostgreSQL released the lock immediately."}
 			case x.Died && last && l.Holder == x.Worker:
-				n = news{text: words.Name(x.Worker) + " crashed in " + lock + " and cannot release the lock. The TTL frees it: that is what a TTL is for."}
+				n = news{text: words.Name(x.Worker) + " crashed in " + lock + " and cannot release the lock. It will expire: this is why locks have a TTL."}
 			case m.leased() && m.recent(x.WokenAt) && !x.LeaseEnded.IsZero() && !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To)):
-				n = news{text: words.Name(x.Worker) + " resumed after its lock had expired. By luck no other worker acquired " + lock + ", so no update is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
+				n = news{text: words.Name(x.Worker) + " resumed after its lock had expired. Luckily, no other worker acquired " + lock + ", so no update is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
 			}
 		}
 	}
@@ -296,14 +296,14 @@ func (m *moment) nodeMissing() news {
 		return news{}
 	}
 	if len(m.missing) > len(m.voters)-m.up() {
-		return news{text: m.missingText() + ". A member that only the workers cannot reach still votes, and the workers turn to another member.", tips: []tip{m.bringBack(), healAll}}
+		return news{text: m.missingText() + ". A member cut off only from the workers still votes, and the workers switch to another member.", tips: []tip{m.bringBack(), healAll}}
 	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
 	return news{
-		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes are left and " + words.Number(m.quorum()) + " make a quorum, so the workers still get their locks." +
-			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " First the members elect a leader.", " "+words.Name(m.Leader)+" is the leader.")),
-		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Number(len(more)) + " more: then too few are left"}},
+		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes are left and " + words.Number(m.quorum()) + " make a quorum, so the workers can still acquire locks." +
+			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
+		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Number(len(more)) + " more and lose the quorum"}},
 	}
 }
 
@@ -314,10 +314,10 @@ func (m *moment) nodeOdd() news {
 		switch {
 		case !slices.ContainsFunc(m.voters, func(n lab.Status) bool { return n.Name == f.Target }):
 		case f.Name == "slow":
-			then := fn.If(len(m.voters) == 1, "No other node keeps the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes that come in time.")
-			return news{text: node + " replies " + by + " late. " + then + fn.OnlyIf(m.modeInfo.Lock && m.queues(), " A vote that comes too late does not count."), tips: []tip{healAll}}
+			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes in time.")
+			return news{text: node + " replies " + by + " late. " + then + fn.OnlyIf(m.modeInfo.Lock && m.queues(), " Late votes do not count."), tips: []tip{healAll}}
 		case f.Name == "clock":
-			return news{text: "The clock of " + node + " has jumped by " + by + ". The keys that it stored then expire at the wrong time.", tips: []tip{{failureKeys("clock"), "to see a clock jump give two holders, step by step"}, healAll}}
+			return news{text: "The clock of " + node + " has jumped by " + by + ". Its existing keys will expire at the wrong time.", tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll}}
 		}
 	}
 	return news{}
@@ -325,9 +325,9 @@ func (m *moment) nodeOdd() news {
 
 // contention tells who has the lock that most wait for. It stays with a lock while somebody waits there.
 func (m *moment) contention(stay string) news {
-	n := news{text: words.Prose("The scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."), tips: m.firstTips()}
+	n := news{text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."), tips: m.firstTips()}
 	if !m.modeInfo.Locks() || len(m.locks) == 0 {
-		n.text = words.Prose("The mode " + string(m.Mode) + ": " + m.modeInfo.Does + ".")
+		n.text = words.Prose("Mode " + string(m.Mode) + ": " + m.modeInfo.Does + ".")
 		return n
 	}
 	if m.Scenario.Name != demo.Scenarios[0].Name { // names would change faster than they can be read
@@ -341,9 +341,9 @@ func (m *moment) contention(stay string) news {
 	}
 	n.lock, n.text = l.name, words.Name(l.Holder)+" holds "+words.Name(l.name)+". "
 	if len(l.waiting) == 0 {
-		n.text += "Any other worker must wait: one at a time enters the critical section."
+		n.text += "Other workers must wait: only one at a time can be in the critical section."
 	} else {
-		n.text += someOf(workerNames(l.waiting), 3) + fn.If[text.Safe](len(l.waiting) == 1, " waits", " wait") + " for it: one worker at a time enters the critical section."
+		n.text += someOf(workerNames(l.waiting), 3) + fn.If[text.Safe](len(l.waiting) == 1, " is", " are") + " waiting: only one worker at a time can be in the critical section."
 	}
 	return n
 }
@@ -351,15 +351,15 @@ func (m *moment) contention(stay string) news {
 // firstTips suggest what to break while all is well.
 func (m *moment) firstTips() []tip {
 	if len(m.voters) == 0 {
-		return []tip{{modeKeys(demo.Redlock), "to see the same with locks in Redis"}, classicFailures, {pauseKeys, "to pause a worker in the critical section"}}
+		return []tip{{modeKeys(demo.Redlock), "to try it with Redis locks"}, classicFailures, {pauseKeys, "to pause a worker in the critical section"}}
 	}
 	n := m.voters[len(m.voters)/2]
 	if i := slices.IndexFunc(m.voters, func(n lab.Status) bool { return n.Name == m.Leader }); i >= 0 {
 		n = m.voters[i]
 	}
-	breaks := tip{m.nodeKeys("kill", n), "to kill node " + words.Name(n.Name) + "; the same keys again restart it"}
+	breaks := tip{m.nodeKeys("kill", n), "to kill node " + words.Name(n.Name) + "; repeat to restart it"}
 	if m.Mode == demo.Replica {
-		return []tip{twoHolders, {"F f", "to fail over while these workers run; the same keys again to rejoin"}}
+		return []tip{twoHolders, {"F f", "to fail over while these workers run; repeat to rejoin"}}
 	}
 	return []tip{breaks, classicFailures, {pauseKeys, "to pause a holder" + fn.OnlyIf(m.leased(), " past its TTL")}}
 }

@@ -146,8 +146,8 @@ func (p *visitPicture) legend(sc *screen.Context, w int) (out text.Safe) {
 	g := &sc.Glyph
 	example := fn.If[text.Safe](p.workerLetter(sc, "worker-1") == "", "w4", "D")
 	for _, sign := range [][2]text.Safe{
-		{g.Silent, " write rejected"}, {lateWrite, " stale write"}, {g.Stopped, " paused"}, {g.Several, " several, one after the other"},
-		{g.Hold, " is worker-4"}, {g.Brief, " briefly"},
+		{g.Silent, " write rejected"}, {lateWrite, " stale write"}, {g.Stopped, " paused"}, {g.Several, " several in sequence"},
+		{g.Hold, " is worker-4"}, {g.Brief, " short hold"},
 	} {
 		has := func(c visitCell) bool { return c.glyph == sign[0] }
 		used := slices.ContainsFunc(p.rows, func(r visitRow) bool { return slices.ContainsFunc(r.first, has) || slices.ContainsFunc(r.second, has) })

@@ -73,7 +73,7 @@ func countedDown(m demo.Moment, now time.Time) *demo.Moment {
 	for i, r := range m.Roles {
 		owns := func(v demo.NodeVote) bool { return v.Owner == r.Name }
 		if lock, holds := strings.CutPrefix(r.Does, "HOLDS "); holds && slices.ContainsFunc(before, owns) && !slices.ContainsFunc(m.Votes, owns) {
-			m.Roles[i] = demo.Role{Name: r.Name, Does: "held " + lock, Note: "the TTL has expired since"}
+			m.Roles[i] = demo.Role{Name: r.Name, Does: "held " + lock, Note: "the TTL has since expired"}
 		}
 	}
 	return &m
@@ -120,7 +120,7 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 			break
 		}
 	}
-	position := "moment " + words.Number(p.at+1) + " of " + words.Number(len(s.Lines))
+	position := "event " + words.Number(p.at+1) + " of " + words.Number(len(s.Lines))
 	switch room := h - len(lines); {
 	case roomy && room >= 5:
 		return append(lines, sc.Pane(w, room, "Events", position, p.events(sc, w-4, room-2, s.Lines))...)

@@ -51,7 +51,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 		about text.Safe
 	}{
 		{"stock", stock, harm(stock < 0), words.Number(s.Phones) + " minus orders accepted"},
-		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database says "+words.Number(s.Stock)+" left")},
+		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" left")},
 		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "orders without a phone")},
 		{"rejected", s.Rejected, sc.Strong, "queue full or sold out"},
 	} {
@@ -124,7 +124,7 @@ func (m *moment) racePanel(sc *screen.Context) panel {
 	p := panel{title: "Race condition", rank: 2, least: height, want: height}
 	if r.Late == "" {
 		p.draw = func(int) ([]string, text.Safe) {
-			return draw.Hanging(draw.NewLine(w).To(1), 1, sc.Dim, "None in this sale so far: no buyer has written over another buyer's order."), ""
+			return draw.Hanging(draw.NewLine(w).To(1), 1, sc.Dim, "None in this sale so far: no buyer has overwritten another buyer's order."), ""
 		}
 		return p
 	}
@@ -210,23 +210,23 @@ func (m *moment) saleNews() news {
 		n.text = "A holder crashed between SETNX and EXPIRE. Its lock has no TTL and is never released, so the shop cannot sell another phone."
 	case r.Late == "":
 		n.text = fn.If[text.Safe](s.Number > 1 && s.SoldOut.IsZero(), "RESTOCK: "+words.Number(s.Phones)+" new phones. ", "") + "Each buyer " +
-			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") + "reads the stock and writes back one less."
+			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") + "reads the stock, subtracts one and writes it back."
 	case r.Paused && !r.Accepted && !r.Rejected:
-		n.text = late + " read a stock of " + read + " and is paused, as by a long garbage collection." +
-			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers wait for its lock."), " Other buyers are selling again, and "+late+" does not know.")
+		n.text = late + " read a stock of " + read + " and is paused, as in a long GC pause." +
+			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers are waiting for its lock."), " Other buyers are buying again, and "+late+" has not noticed.")
 	case r.Rejected && !m.modeInfo.Fenced:
 		n.text = "Two buyers read a stock of " + read + ". The row's version had changed when " + late + " wrote, so the database rejected that stale write and " + late + " read the stock again."
 	case r.Rejected:
 		n.text = late + lost + " during a pause, and its stock of " + read + " was stale. Each holder gets a higher fencing token, and the database had seen one above " +
 			words.Number(r.LateToken) + ", so it rejected the write. Nothing is oversold."
 	case r.First == "":
-		n.text = late + " was paused, and no other buyer sold a phone meanwhile." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. But every buyer had to wait.")
+		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. But every buyer had to wait.")
 	case r.Paused && m.modeInfo.Locks():
 		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. Then " + late + " wrote its stale stock of " + wrote +
 			", which put sold phones back on sale. No lock prevents this; a fencing token does."
 	default:
 		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") + first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +
-			": two phones sold, but only one subtracted. Each such race condition oversells."
+			": two phones sold, but only one subtracted. This race condition causes overselling."
 	}
 	return n
 }

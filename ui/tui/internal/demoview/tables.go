@@ -125,9 +125,9 @@ func neededRate(rows []*demo.ModeTally) text.Safe {
 	case len(rows) == 0 || rows[0].Needed == 0:
 		return ""
 	case rows[0].Sale.Number > 0:
-		return "the worst sale of each"
+		return "worst sale per mode"
 	}
-	return "the flash sale has " + grouped(int64(rows[0].Needed)) + " requests/s"
+	return "the flash sale needs " + grouped(int64(rows[0].Needed)) + " requests/s"
 }
 
 // promise is a mode's verdict and its cause. Lost updates come before a guarantee that was
@@ -183,11 +183,11 @@ func WhyNotInspected(m demo.Mode) text.Safe {
 	info, ok := m.Info()
 	switch {
 	case m == demo.Replica:
-		return "the mode replica keeps its locks on the pair r1 and r2, which the inspector does not scan"
+		return "replica mode stores its locks on r1 and r2, which the inspector does not scan"
 	case info.Service != "":
 		return "these locks are in " + words.Prose(info.Service) + ", and the other views show Redis"
 	case ok && !info.Lock:
-		return "the mode " + words.Prose(string(m)) + " takes no lock in Redis"
+		return "mode " + words.Prose(string(m)) + " does not use Redis locks"
 	default:
 		return ""
 	}

@@ -63,14 +63,14 @@ func (v *Tour) step() demo.TourStatus {
 func (v *Tour) Render(sc *screen.Context) []string {
 	h, w := sc.Layout.Body(), sc.Layout.Width
 	if !v.known {
-		return draw.Fill([]string{draw.NewLine(w).Add(sc.Dim, "  The tour begins.").String()}, w, h)
+		return draw.Fill([]string{draw.NewLine(w).Add(sc.Dim, "  Starting the tour.").String()}, w, h)
 	}
 	sc = forProjector(sc)
 	s := v.step()
 	v.advance(s.Seen, sc.Now)
 	about := words.Prose(s.Text)
 	if s.Err != nil && !s.Running {
-		about = "This is not what should be seen: " + words.Prose(s.Err.Error())
+		about = "Unexpected result: " + words.Prose(s.Err.Error())
 	}
 	inner, room := sc.Layout.Inner(), h-sc.Layout.Chrome()
 	var told []string
@@ -79,7 +79,7 @@ func (v *Tour) Render(sc *screen.Context) []string {
 	} else {
 		told = v.render(sc, inner, room, about, s.Seen)
 	}
-	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), fn.If(s.Step == s.Of-1, "the end; q quits", sc.Glyph.Arrow+" next step"))
+	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), fn.If(s.Step == s.Of-1, "finished; q quits", sc.Glyph.Arrow+" next step"))
 	return sc.FramedIn(h, words.Number(s.Step+1)+". "+words.Prose(s.Title), remark, told)
 }
 

@@ -33,7 +33,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 			return sc.CellOr("-", k.Fence > 0, sc.Plain, words.Number(k.Fence))
 		}},
 		{Title: "AGE", Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, words.Age(m.now, k.Since) }},
-		{Title: "WHY", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
+		{Title: "REASON", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
 	}).Fit(workers)
 	return panel{
 		title: "Workers " + words.Number(len(m.Workers)) + v.Filter.Title(), rank: fn.If(v.ByWorker, 0, 4),

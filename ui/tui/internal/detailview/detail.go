@@ -134,12 +134,12 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 			addFrom(sc, p, "FROM", l, l.Owners[0])
 		}
 		for _, f := range sc.HolderFacts(l) {
-			p.Styled(sc.Strong, "ASKED"+f.Label[len("asked"):], screen.FactText(f))
+			p.Styled(sc.Strong, "CHECK"+f.Label[len("check"):], screen.FactText(f))
 		}
 		if l.State == inspect.Held && l.Sure() && sc.HolderState(l) == "" {
 			p.Field("ALIVE", words.SignText(l, sc.Snap.At))
 		}
-		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("ENDS", draw.LabelWidth))
+		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("EXPIRES", draw.LabelWidth))
 		when := words.Ends(l, sc.Now)
 		if f, ok := screen.TTLFraction(l, sc.Now); ok && draw.LabelWidth+12+2+text.Width(when) <= w {
 			sc.AddBar(ends, sc.Gauge, f, 12)
@@ -148,7 +148,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		if ends.Used+text.Width(when) <= w {
 			p.Add(ends.Add(sc.Strong, when).String())
 		} else {
-			p.Styled(sc.Strong, "ENDS", when)
+			p.Styled(sc.Strong, "EXPIRES", when)
 		}
 	}
 	if l.Votes.Of > 1 && l.State != inspect.Expired {
@@ -158,14 +158,14 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		addFacts(p, words.Details(l))
 	}
 	if l.Heard != nil {
-		p.Field("HEARD", words.HeardActivity(l, sc.Now))
+		p.Field("LAST SEEN", words.HeardActivity(l, sc.Now))
 	}
 	p.Field("KIND", kindText(l))
 	if s := words.Doubt(l); s != "" {
 		p.Field("", s)
 	}
 	if s := words.Habits(l.Habits); s != "" && l.State != inspect.Expired {
-		p.Field("HABITS", s)
+		p.Field("PATTERN", s)
 	}
 	addFacts(p, words.Facts(l, sc.Now))
 }
@@ -193,7 +193,7 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 	case lockinfo.HasCopies(l):
 		said = "by " + said
 	default:
-		label = "OWNER" // the last that was seen
+		label = "HOLDER" // the last that was seen
 	}
 	if since := words.SplitSince(l); !since.IsZero() {
 		said = words.Join("   ", said, "split for "+words.Coarse(sc.Now, since))

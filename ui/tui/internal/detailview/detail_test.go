@@ -24,7 +24,7 @@ func TestVeryManyHolders(t *testing.T) {
 	var v View
 	v.Open(l, tuitest.Now)
 	all := strings.Join(v.content(sc, 116, 29), "\n")
-	for _, want := range []string{"worker-0 ", "and 2.9k more owners", "and 4.9k more"} {
+	for _, want := range []string{"worker-0 ", "and 2.9k more holders", "and 4.9k more"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is missing", want)
 		}
@@ -71,19 +71,19 @@ func TestSamplesOfTimeToLiveAreBounded(t *testing.T) {
 }
 
 func TestReleaseIsShownNodeByNode(t *testing.T) {
-	steps := []inspect.Step{{Node: "n1", Send: true, Command: "A"}, {Node: "n2", Why: "has no such key"}, {Node: "n3", Send: true, Command: "A"}, {Node: "n3", Send: true, Command: "B"}, {Node: "n4", Why: "has no such key"}}
+	steps := []inspect.Step{{Node: "n1", Send: true, Command: "A"}, {Node: "n2", Why: "key not found"}, {Node: "n3", Send: true, Command: "A"}, {Node: "n3", Send: true, Command: "B"}, {Node: "n4", Why: "key not found"}}
 	var got []string
 	for _, g := range words.Steps(&inspect.Plan{Steps: steps}) {
 		got = append(got, strings.Join(g.Nodes, "+")+" "+g.Command+string(g.LeftAlone))
 	}
-	if want := []string{"n1+n3 A", "n3 B", "n2+n4 left alone, has no such key"}; !slices.Equal(got, want) {
+	if want := []string{"n1+n3 A", "n3 B", "n2+n4 skipped, key not found"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	snap := tuitest.Incident()
 	sc := tuitest.ContextOf(&snap, 120, 36)
 	held := snap.Locks[8]
 	all := strings.Join(releaseLines(sc, held, 116), "\n")
-	for _, want := range []string{"n1, n2, n4 and n5:", "EVAL", "n3: left alone, no answer in time", "BEWARE"} {
+	for _, want := range []string{"n1, n2, n4 and n5:", "EVAL", "n3: skipped, no answer in time", "WARNING"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is missing:\n%s", want, all)
 		}
@@ -98,7 +98,7 @@ func TestLastOwnerSeenClaimsNothing(t *testing.T) {
 	l := tuitest.LockOf("k", "uuuff", inspect.Unknown, 9*time.Second)
 	l.Owners = []inspect.Owner{{Token: tuitest.TokenA, Name: "worker-7f9c:4411", Count: 1}}
 	snap := tuitest.Incident()
-	if label, said := claim(tuitest.ContextOf(&snap, 120, 36), &l); label != "OWNER" || !strings.HasPrefix(string(said), "was worker-7f9c:4411") {
+	if label, said := claim(tuitest.ContextOf(&snap, 120, 36), &l); label != "HOLDER" || !strings.HasPrefix(string(said), "was worker-7f9c:4411") {
 		t.Errorf("%s %s", label, said)
 	}
 }

@@ -41,7 +41,7 @@ func quorumStrip(sc *screen.Context, l *inspect.Lock, w, boxW, gap int, boxed bo
 		st, glyph := sc.AnswerGlyph(c.Answer)
 		what, when := sc.Voice().ShortCopy(l, c, sc.Now)
 		if c.Answer == inspect.AnswerUnreachable {
-			what = "SILENT"
+			what = "DOWN"
 			if !c.SampledAt.IsZero() && when == "-" {
 				when = words.Coarse(sc.Now, c.SampledAt) + " ago"
 			}
@@ -82,10 +82,10 @@ func quorumStrip(sc *screen.Context, l *inspect.Lock, w, boxW, gap int, boxed bo
 		who := make(map[text.Safe][]string)
 		sides := map[inspect.Answer]text.Safe{inspect.AnswerHeld: "agree", inspect.AnswerOther: "differ", inspect.AnswerFree: "free"}
 		for _, c := range l.Copies {
-			side := cmp.Or(sides[c.Answer], "silent")
+			side := cmp.Or(sides[c.Answer], "unknown")
 			who[side] = append(who[side], c.Node)
 		}
-		for i, side := range []text.Safe{"agree", "differ", "free", "silent"} {
+		for i, side := range []text.Safe{"agree", "differ", "free", "unknown"} {
 			ln, nodes := lines[rows-4+i].To(x), who[side]
 			if len(nodes) == 0 {
 				ln.Add(sc.Dim, text.Fit(side, 8)+"0")
@@ -113,7 +113,7 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		{Title: "ADDRESS", Width: fn.If(w >= wide, 26, 20), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			return sc.Dim, text.CleanMax(addr[c.Node], 80)
 		}},
-		{Title: "ANSWER", Width: 8, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+		{Title: "REPLY", Width: 8, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			st, _ := sc.AnswerGlyph(c.Answer)
 			answer, _, _ := sc.Voice().Copy(l, &c, sc.Now)
 			return st, answer

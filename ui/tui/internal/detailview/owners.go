@@ -45,12 +45,12 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 	p := sc.NewPage(w)
 	for i := range l.Owners {
 		if i == screen.MaxOwners {
-			p.Field("", "and "+text.Count(len(l.Owners)-i)+" more owners")
+			p.Field("", "and "+text.Count(len(l.Owners)-i)+" more holders")
 			break
 		}
 		o := &l.Owners[i]
 		name := cmp.Or(words.Name(words.Called(o)), words.UnknownOwner)
-		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("OWNER"+fn.OnlyIf(len(l.Owners) > 1, " "+sc.Voice().OwnerLetter(l, i)), draw.LabelWidth))
+		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("HOLDER"+fn.OnlyIf(len(l.Owners) > 1, " "+sc.Voice().OwnerLetter(l, i)), draw.LabelWidth))
 		// A name is cut before what it does is.
 		facts := words.Join("  ", "token "+sc.Voice().ShortToken(l, o.Token), words.Join("  ", words.OwnerFacts(l, o, sc.Now)...))
 		ln.Add(sc.Strong, sc.Truncate(name, max(24, w-draw.LabelWidth-text.Width(facts)-2)))
@@ -115,7 +115,7 @@ func companionsTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			break
 		}
 		c := &all[i]
-		ln := p.Item("BESIDE IT").Add(sc.Plain, sc.Fit(words.Prose(string(c.Role)), 8)+" ")
+		ln := p.Item("RELATED").Add(sc.Plain, sc.Fit(words.Prose(string(c.Role)), 8)+" ")
 		ln.Add(sc.Dim, sc.Fit(screen.OrUnknown(c.Type), 8)+" ").Add(sc.Plain, sc.TruncateMiddle(screen.Live.Key(c.Key), ln.Room()))
 		p.Add(ln.String())
 	}
@@ -143,7 +143,7 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 	}
 	p := sc.NewPage(w)
 	if len(l.Owners) > 0 && l.Disputed() {
-		p.Field("RELEASE", "X asks which of the tokens is meant; this is what it sends for "+sc.Voice().Owner(l.Owners[0])+":")
+		p.Field("RELEASE", "X prompts you to choose a token. Commands sent for "+sc.Voice().Owner(l.Owners[0])+":")
 	}
 	if told := l.Told; told != nil && sc.Replay != nil { // a recording has no commands
 		p.Field("RELEASE", words.Prose(cmp.Or(told.Refusal, told.Does)))
@@ -156,7 +156,7 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 		return p.Lines
 	}
 	if len(p.Lines) == 0 {
-		p.Field("RELEASE", "what X would send, after it has asked, only where the token is still "+sc.Voice().ShortToken(l, holder.Token)+":")
+		p.Field("RELEASE", "after you confirm, X sends this, only where the token is still "+sc.Voice().ShortToken(l, holder.Token)+":")
 	}
 	for _, g := range words.Steps(&plan) {
 		if g.LeftAlone != "" {
@@ -167,10 +167,10 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 		p.Field("", commandText(g.Command))
 	}
 	if len(plan.Also) > 0 {
-		p.Field("ALSO ENDS", screen.Live.Also(&plan, mostCompanions))
+		p.Field("AFFECTS", screen.Live.Also(&plan, mostCompanions))
 	}
 	for i, s := range plan.Warnings {
-		p.Field(fn.OnlyIf(i == 0, "BEWARE"), words.Prose(s))
+		p.Field(fn.OnlyIf(i == 0, "WARNING"), words.Prose(s))
 	}
 	return p.Lines
 }
@@ -180,12 +180,12 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 func commandText(command string) text.Safe {
 	const most = 4096
 	if script, rest, ok := cutScript(command); ok {
-		command = "EVAL (a Lua script of " + strconv.Itoa(len(script)) + " bytes; ctrl+y in the dialog of X copies it)" + rest
+		command = "EVAL (a Lua script of " + strconv.Itoa(len(script)) + " bytes; copy with ctrl+y in the release dialog)" + rest
 	}
 	if len(command) <= most {
 		return text.Escaped(command)
 	}
-	return text.Escaped(strings.ToValidUTF8(command[:most], "")) + " (and " + text.Count(len(command)-most) + " more bytes; the dialog of X copies all of it)"
+	return text.Escaped(strings.ToValidUTF8(command[:most], "")) + " (and " + text.Count(len(command)-most) + " more bytes; copy it in full from the release dialog)"
 }
 
 // cutScript takes the quoted script out of an EVAL.

@@ -198,7 +198,7 @@ func (v *View) columns(sc *screen.Context, w int) []draw.Column[eventRow] {
 			return sc.Plain, screen.Live.Key(cmp.Or(e.Key, "-"))
 		}},
 		{Title: "NODE", Width: 4, Most: 10, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(cmp.Or(e.Node, "-"), 40) }},
-		{Title: "OWNER, DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
+		{Title: "HOLDER, DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
 			if e.alike > 1 {
 				return sc.Plain, "such as " + screen.Live.Key(e.Key)
 			}
@@ -216,16 +216,16 @@ func (v *View) Render(sc *screen.Context) []string {
 	rows, cursor := draw.Visible(&v.List, v.rows)
 	content = append(content, screen.NewTable(sc, v.columns(sc, w)).Fit(rows).Lines(rows, sc.CursorAt(fn.If(v.Follow, -1, cursor)))...)
 	if len(v.rows) == 0 {
-		s := text.Safe("No events since watching began.")
+		s := text.Safe("No events since monitoring started.")
 		switch why := sc.WhyIncomplete(); {
 		case why != "" && len(sc.Snap.Events) == 0:
 			s = why
 		case v.hidden > 0:
-			s = "Only renewals. R shows them."
+			s = "Only renewals so far. Press R to show them."
 		case v.Only.Key != "" && v.Filter.Empty():
-			s = "No events seen for this lock since watching began. esc goes back."
+			s = "No events for this lock since monitoring started. Press esc to go back."
 		case !v.Filter.Empty():
-			s = words.Join(": ", "No event matches filter", v.Filter.Unknown(sc.Target().Nodes)) + ". esc clears it."
+			s = words.Join(": ", "No events match the filter", v.Filter.Unknown(sc.Target().Nodes)) + ". Press esc to clear it."
 		}
 		content = append(content, sc.Paragraph(w, s)...)
 	}
@@ -258,7 +258,7 @@ func (v *View) Render(sc *screen.Context) []string {
 func (v *View) foot(sc *screen.Context, w, h int) []string {
 	const lines, least = 2, 12
 	if v.Follow && v.hidden > 0 && len(v.rows) > 0 && h >= least/2 {
-		return []string{draw.NewLine(w).To(2).Add(sc.Dim, "and "+words.Plural(v.hidden, "renewal", "renewals")+"; R shows renewals").String()}
+		return []string{draw.NewLine(w).To(2).Add(sc.Dim, "and "+words.Plural(v.hidden, "renewal", "renewals")+"; press R to show").String()}
 	}
 	if v.Follow || v.Cursor >= len(v.rows) || h < least {
 		return nil
@@ -297,7 +297,7 @@ func (v *View) lanes(sc *screen.Context, w, room int) []string {
 	if len(out) == 0 {
 		return nil
 	}
-	head := draw.NewLine(w).Add(sc.Dim, "  "+text.Fit("OWNER", labelW)+" ")
+	head := draw.NewLine(w).Add(sc.Dim, "  "+text.Fit("HOLDER", labelW)+" ")
 	win.Ruler(head, sc.Dim)
 	return append(append([]string{head.String()}, out...), draw.NewLine(w).String())
 }

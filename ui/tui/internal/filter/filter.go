@@ -78,7 +78,7 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 			return "no such node: " + words.Prose(t.Value)
 		case "is":
 			if t.Value == "mine" && f.host == "" {
-				return "this machine's name is not known"
+				return "cannot determine the local hostname"
 			}
 			known = Presets
 		default:

@@ -149,9 +149,9 @@ func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 	w := sc.Layout.Inner()
 	return []draw.Column[Row]{
 		{Title: "SEVERITY", Width: 8, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Severity(r.Severity) }},
-		{Title: "ABOUT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
+		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
 		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Dim, words.Prose(r.ID) }},
-		{Title: "WHAT", Align: draw.Rest, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, words.Prose(r.Text) }},
+		{Title: "DESCRIPTION", Align: draw.Rest, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, words.Prose(r.Text) }},
 	}
 }
 

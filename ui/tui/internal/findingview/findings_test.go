@@ -53,8 +53,8 @@ func TestFindingsAboutNodesAreFolded(t *testing.T) {
 		of("restarted", "n2 was started 7s ago.", "n2"),
 		of("down", "n3: no answer in time.", "n3"),
 		of("restarted", "n3 was started 2s ago.", "n3"),
-		of("same-server", "n1 and n2 are one server.", "n1", "n2"),
-		of("same-server", "n3 and n4 are one server.", "n3", "n4"),
+		of("same-server", "n1 and n2 are the same server.", "n1", "n2"),
+		of("same-server", "n3 and n4 are the same server.", "n3", "n4"),
 	}}
 	var got []string
 	for _, r := range loadRows(s, filter.Filter{}) {

@@ -81,7 +81,7 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 			ln.Add(sc.Key, sc.Fit(b.Keys, 9)).Add(st, " "+sc.Truncate(b.Label, colW-10))
 			block = append(block, ln.String())
 			if b.WhyOff != "" {
-				block = append(block, draw.Hanging(draw.NewLine(colW), 12, sc.Dim, "not now: "+b.WhyOff)...)
+				block = append(block, draw.Hanging(draw.NewLine(colW), 12, sc.Dim, "disabled: "+b.WhyOff)...)
 			}
 		}
 		if block != nil {
@@ -128,13 +128,13 @@ func legend(sc *screen.Context, w int) []string {
 		return out
 	}
 	head("VOTES")
-	row(sc.Calm, sc.Glyph.This, "stores the owner's token")
-	row(sc.Other, sc.Glyph.Other, "stores another token")
-	row(sc.Dim, sc.Glyph.Free, "stores nothing")
-	row(sc.Weak, sc.Glyph.Silent, "does not answer")
+	row(sc.Calm, sc.Glyph.This, "has the holder's token")
+	row(sc.Other, sc.Glyph.Other, "has another token")
+	row(sc.Dim, sc.Glyph.Free, "key not present")
+	row(sc.Weak, sc.Glyph.Silent, "unreachable")
 	row(sc.Weak, sc.Glyph.Unknown, "dlock cannot read it")
 	replica, st := sc.NodeGlyph(inspect.NodeReplica)
-	row(st, replica, "is a replica: it has no vote")
+	row(st, replica, "replica; has no vote")
 	out = append(out, draw.NewLine(w).String())
 	head("STATE, worst first")
 	for _, c := range append(slices.Clip(words.AllConditions), words.Condition{Word: words.Evicted, Means: "gone early; possibly evicted"}) {
@@ -143,13 +143,13 @@ func legend(sc *screen.Context, w int) []string {
 	}
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
-	row(sc.Plain, "TTL", "time left unless it is renewed")
-	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed; its work may still hang")
-	row(sc.Plain, "silent", "not renewed by its holder")
+	row(sc.Plain, "TTL", "time left unless renewed")
+	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed; holder could be stuck")
+	row(sc.Plain, "idle", "not renewed by its holder")
 	row(sc.Plain, "0s, check", "probably expired")
-	row(sc.Plain, "WAITERS ?", "not visible; no column if all are")
+	row(sc.Plain, "WAITERS ?", "not visible; hidden if all are ?")
 	row(sc.Plain, "quorum", "more than half of the nodes")
-	row(sc.Plain, "safe for", "how long the holder can trust it")
+	row(sc.Plain, "valid for", "time the holder can rely on it")
 	row(sc.Plain, "fence", "increases with each acquisition")
 	return out
 }
@@ -162,16 +162,16 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 	}
 	var out []string
 	for _, row := range [][2]text.Safe{
-		{"orders", "the key or the holder contains this"},
-		{"orders:*", "matches this glob"},
+		{"orders", "key or holder contains the text"},
+		{"orders:*", "glob pattern"},
 		{"^orders 42$", "starts with, ends with"},
-		{"orders|cart", "either; no other regular expressions"},
-		{"!orders", "the others; works before any term"},
+		{"orders|cart", "either one; no other regex syntax"},
+		{"!orders", "exclude matches; ! negates any term"},
 		{`"a b"`, "text with spaces"},
 		{"is:", oneOf(filter.Presets)},
 		{"state:", oneOf(filter.StateWords)},
 		{"flag:", oneOf(filter.SignWords, filter.FlagWords)},
-		{"owner:web", "a holder's name or token contains this"},
+		{"owner:web", "holder name or token contains the text"},
 		{"node:n2", "stored on this node"},
 		{"library:", "by library; also kind: and finding:"},
 	} {
@@ -182,14 +182,14 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 	if out == nil {
 		return nil
 	}
-	return append([]string{draw.NewLine(w).Add(sc.Strong, "FILTER TERMS").Add(sc.Plain, " after /; all must match").String()}, out...)
+	return append([]string{draw.NewLine(w).Add(sc.Strong, "FILTER TERMS").Add(sc.Plain, " press /; all must match").String()}, out...)
 }
 
 // storeStates are the words of the column STATE that occur without votes.
 var storeStates = []words.Condition{
-	{Word: words.Blocking, Means: "others wait; long hold or wait"},
+	{Word: words.Blocking, Means: "has waiters; long hold or wait"},
 	{Word: "NO-EXPIRY", Means: "no session or lease to expire"},
 	{Word: "UNKNOWN", Means: "not reported by server"},
-	{Word: "HELD", Means: "the server has granted it"},
-	{Word: "RELEASED", Means: "just gone"},
+	{Word: "HELD", Means: "granted by the server"},
+	{Word: "RELEASED", Means: "recently released"},
 }

@@ -24,22 +24,22 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 	case !sc.Loaded:
 		p.Text(sc.Strong, sc.WhyIncomplete())
 	case !v.Filter.Empty() && len(sc.Snap.Locks) > 0:
-		p.Text(sc.Strong, words.Join(": ", "No lock matches filter", v.Filter.Unknown(t.Nodes))+".")
+		p.Text(sc.Strong, words.Join(": ", "No locks match the filter", v.Filter.Unknown(t.Nodes))+".")
 		if _, found := filter.WithoutPresets(v.Filter.Source, "waiting"); found >= 0 && sc.Counts.HiddenWaiters() != "" {
-			p.Text(sc.Plain, "But "+sc.Counts.HiddenWaiters()+". Clients that poll a key show after about 7 s; others never do.")
+			p.Text(sc.Plain, "Note: "+sc.Counts.HiddenWaiters()+". Clients that poll a key appear after about 7s; other waiters never appear.")
 		}
-		p.Text(sc.Plain, "esc clears it; "+words.Plural(len(sc.Snap.Locks), "lock is", "locks are")+" there without it.")
+		p.Text(sc.Plain, "Press esc to clear it and show "+words.Plural(len(sc.Snap.Locks), "lock", "locks")+".")
 	case t.Up() < len(t.Nodes) && sc.MayMissLocks():
 		v.unreached(sc, p, h)
 	case !t.OnRedis() && s.Passes > 0:
 		nothingInStore(sc, p)
 	case s.Passes == 0 && words.AllKeys(s):
-		p.Text(sc.Strong, fn.OnlyIf(v.Widened, "No lock matches "+words.Names(s.Match[:len(s.Match)-1])+". ")+"Searching among all keys for locks.")
+		p.Text(sc.Strong, fn.OnlyIf(v.Widened, "No locks match "+words.Names(s.Match[:len(s.Match)-1])+". ")+"Searching all keys for locks.")
 	case s.Passes == 0 && s.Percent > 0 && s.Keys == 0:
 		p.Text(sc.Strong, "Scanning for "+words.Names(s.Match)+": no match in the first "+words.Number(s.Percent)+"% of the keys.")
 	case s.Passes == 0 && len(s.Match) > 0:
-		p.Text(sc.Strong, "Looking for locks: "+words.Plural(s.Keys, "key", "keys")+" found so far that "+words.Verb(s.Keys, "matches", "match")+" "+words.Names(s.Match)+".")
-		p.Text(sc.Dim, "They are shown when every node has been asked about them.")
+		p.Text(sc.Strong, "Scanning for locks: "+words.Plural(s.Keys, "key", "keys")+" found so far that "+words.Verb(s.Keys, "matches", "match")+" "+words.Names(s.Match)+".")
+		p.Text(sc.Dim, "Results appear once every node has been queried.")
 	default:
 		v.nothingFound(sc, p)
 	}
@@ -62,41 +62,41 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 	s := sc.Snap.Scan
 	t := sc.Target()
-	what := "no key matches " + words.Names(s.Match)
+	what := "no keys match " + words.Names(s.Match)
 	if len(s.Match) == 0 {
-		what = "none of the keys asked for is there"
+		what = "none of the requested keys exist"
 	} else if s.Keys > 0 {
-		what = words.Plural(s.Keys, "key matches ", "keys match ") + words.Names(s.Match) + " and " + words.Verb(s.Keys, "is no lock", "none is a lock")
+		what = words.Plural(s.Keys, "key matches ", "keys match ") + words.Names(s.Match) + " but " + words.Verb(s.Keys, "is not a lock", "none is a lock")
 	}
 	switch {
 	case words.AllKeys(s):
-		p.Text(sc.Strong, "No key looks like a lock.")
+		p.Text(sc.Strong, "No keys look like locks.")
 	case s.Others > 0:
-		p.Text(sc.Strong, "No lock matches "+words.Names(s.Match)+"; "+words.ShowsOthers(s, "a")+".")
+		p.Text(sc.Strong, "No locks match "+words.Names(s.Match)+"; "+words.ShowsOthers(s, "a")+".")
 	case !s.AsOf.IsZero() || len(t.Databases) > 0:
-		p.Text(sc.Strong, "No lock was found: "+what+".")
+		p.Text(sc.Strong, "No locks found: "+what+".")
 	default:
-		p.Text(sc.Strong, "No lock is held: "+what+".")
+		p.Text(sc.Strong, "No locks are held: "+what+".")
 	}
 	p.Text(sc.Weak, fn.OnlyIf(s.Unread > 0, words.Unread(s)+"."))
 	where := "on " + words.Plural(t.Up(), "node", "nodes")
 	if t.Up() == 1 && len(t.Nodes) == 1 {
 		where = "on " + text.CleanMax(t.Nodes[0].Addr, 80)
 	}
-	scanned := "Scanned every name " + where
+	scanned := "Scanned all keys " + where
 	if s.Passes > 0 {
 		scanned += ", " + words.Plural(s.Passes, "pass", "passes") + " so far"
 	}
 	if sc.Replay != nil {
-		p.Text(sc.Plain, scanned+". } goes to the next event, space plays.")
+		p.Text(sc.Plain, scanned+". Press } for the next event or space to play.")
 		return
 	}
 	p.Text(sc.Plain, scanned+". "+newLocksNote(sc))
 	if sc.MayMissLocks() || s.Cut {
-		p.Text(sc.Weak, "Not everything could be read, so there may be locks that are not listed: 2 shows the nodes.")
+		p.Text(sc.Weak, "Some data could not be read, so the list may be incomplete. Press 2 for node status.")
 	}
 	p.Gap()
-	p.Text(sc.Dim, "If there should be some:")
+	p.Text(sc.Dim, "If you expected locks, check:")
 	for _, tip := range v.tips(sc) {
 		p.Add(draw.Hanging(draw.NewLine(p.Width).Add(sc.Dim, sc.Glyph.Dot+" "), 2, sc.Plain, tip)...)
 	}
@@ -106,22 +106,22 @@ func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 func (v *View) tips(sc *screen.Context) []text.Safe {
 	var out []text.Safe
 	if words.AllKeys(sc.Snap.Scan) {
-		out = append(out, "locks that look like data: --match 'NAME:*', or locks in the config")
+		out = append(out, "locks that look like data: use --match 'NAME:*' or set locks in the config")
 	} else {
-		out = append(out, "other names: a searches among all keys, as --all does", "another prefix: --match 'NAME:*', as often as needed")
+		out = append(out, "other key names: press a to search all keys (same as --all)", "another prefix: --match 'NAME:*' (repeatable)")
 	}
 	if sc.Target().Topology != inspect.Cluster {
 		out = append(out, databaseTip(sc))
 	}
 	for i := range sc.Snap.Findings {
 		if f := &sc.Snap.Findings[i]; f.ID == "forbidden-keys" {
-			out = append(out, "permission: "+words.Prose(f.Text))
+			out = append(out, "permissions: "+words.Prose(f.Text))
 		}
 	}
 	if slices.ContainsFunc(sc.Target().Nodes, func(n inspect.NodeStatus) bool { return len(n.Denied) > 0 }) {
-		out = append(out, "permission: some commands are refused, 2 shows which")
+		out = append(out, "permissions: some commands are denied; press 2 for details")
 	}
-	return append(out, "r refreshes now")
+	return append(out, "stale data: press r to refresh")
 }
 
 // unreached is for nodes that cannot be asked: at which stage it fails on each,
@@ -136,11 +136,11 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	case words.Pending(t):
 		p.Text(sc.Strong, "Connecting to "+words.Plural(len(t.Nodes), "node", "nodes")+".")
 	case t.Up()+t.Unreadable() >= t.Needed() && t.Up() < t.Needed():
-		p.Text(st, words.Outage(t)+", so nothing is known about any lock.")
+		p.Text(st, words.Outage(t)+", so the state of all locks is unknown.")
 	case t.Up() == 0:
-		p.Text(st, "No node can be asked, so nothing is known about any lock.")
+		p.Text(st, "No nodes are readable, so the state of all locks is unknown.")
 	default:
-		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" can be asked and "+words.Number(t.Quorum)+" are needed, so nothing is known about any lock.")
+		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" readable, "+words.Number(t.Quorum)+" needed, so the state of all locks is unknown.")
 	}
 	p.Gap()
 	nameW, addrW := 4, 8
@@ -152,7 +152,7 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	for i := range t.Nodes {
 		n := &t.Nodes[i]
 		if len(p.Lines) > h-4 && i < len(t.Nodes)-1 {
-			p.Text(sc.Dim, "and "+words.Number(len(t.Nodes)-i)+" more; 2 shows them all")
+			p.Text(sc.Dim, "and "+words.Number(len(t.Nodes)-i)+" more; press 2 to see all")
 			break
 		}
 		var below []text.Safe // what a node says, where its line is too short
@@ -161,13 +161,13 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 		ln.Add(sc.Dim, sc.FitMiddle(text.CleanMax(n.Addr, 80), addrW)+"  ")
 		switch n.State {
 		case inspect.NodeUp, inspect.NodeReplica:
-			ln.Add(sc.Plain, "answers")
+			ln.Add(sc.Plain, "reachable")
 		case inspect.NodePending:
 			ln.Add(sc.Plain, "connecting")
 		default:
 			said := words.Prose(strings.TrimRight(n.Error, ". "))
 			if said == "" {
-				said = "no answer"
+				said = "no reply"
 			}
 			try := text.Safe("")
 			if n.State == inspect.NodeDown {
@@ -201,7 +201,7 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 		p.Text(sc.Plain, a)
 	}
 	if sc.Replay == nil {
-		p.Text(sc.Dim, "Still retrying; r retries all of them now.")
+		p.Text(sc.Dim, "Still retrying; press r to retry all nodes now.")
 	}
 }
 
@@ -215,13 +215,13 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	case n.State == inspect.NodeDenied:
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Action: "+words.Remedy(t, n)+".")
 	case has("no such host", "name", "lookup", "resolve"):
-		return "The name: is the host spelled as it should be, and known to this machine's resolver?"
+		return "DNS: check that the hostname is correct and resolves on this machine."
 	case has("refused"):
-		return "The port: the machine is there and nothing listens on it; is the server running, and on that port?"
+		return "Port: the host is up but nothing is listening. Check that the server is running on that port."
 	case has("tls", "certificate", "x509"):
-		return "TLS: rediss:// for a server that speaks it, redis:// for one that does not; --cacert for its authority."
+		return "TLS: use rediss:// if the server uses TLS, otherwise redis://. Set its CA certificate with --cacert."
 	case has("timeout", "in time", "deadline", "unreachable", "no route"):
-		return "The network: no reply in time; a firewall, another network, or a server that hangs."
+		return "Network: no reply. Check for a firewall, a routing problem or a hung server."
 	default:
 		return ""
 	}
@@ -236,7 +236,7 @@ func databaseTip(sc *screen.Context) text.Safe {
 	case sc.CanSwitchDatabase():
 		return "another database: :db 1, :db 2, and so on"
 	}
-	return words.Join(": ", "another database: a URL that ends in /1, /2, and so on", others)
+	return words.Join(": ", "another database: use a URL ending in /1, /2, and so on", others)
 }
 
 // newLocksNote says when a new lock appears.
@@ -244,11 +244,11 @@ func newLocksNote(sc *screen.Context) text.Safe {
 	p := sc.Snap.Scan
 	switch {
 	case p.AsOf.IsZero():
-		return "A new lock appears with the next refresh, if it is still held then."
+		return "New locks appear on the next refresh if they are still held."
 	case p.Tracking && p.Untracked != "":
 		named := slices.DeleteFunc(slices.Clone(p.Match), func(glob string) bool { return strings.IndexAny(glob, "*?[") == 0 })
 		p.Tracking, p.Untracked = false, "" // the sentence gives the reason
-		return "A new key in " + words.Names(named) + " appears with the next refresh. Other locks wait for a scan: " + words.ScanAge(p, sc.Now) + "."
+		return "New keys in " + words.Names(named) + " appear on the next refresh. Other locks appear after a scan: " + words.ScanAge(p, sc.Now) + "."
 	}
 	return "Newer locks may be missing: " + words.ScanAge(p, sc.Now) + "."
 }
@@ -265,9 +265,9 @@ func searched(s *inspect.Snapshot) inspect.Progress {
 // nothingInStore is for a store that answers and has no lock.
 func nothingInStore(sc *screen.Context, p *draw.Page) {
 	t, match := sc.Target(), searched(sc.Snap).Match
-	p.Text(sc.Strong, fn.If(len(match) > 0, "No lock matches "+words.Names(match)+".", "No lock is held."))
+	p.Text(sc.Strong, fn.If(len(match) > 0, "No locks match "+words.Names(match)+".", "No locks are held."))
 	for i := range t.Nodes {
-		p.Text(sc.Weak, fn.OnlyIf(t.Nodes[i].Partial != "", "But the server "+words.Prose(t.Nodes[i].Partial)+"."))
+		p.Text(sc.Weak, fn.OnlyIf(t.Nodes[i].Partial != "", "Note: the server "+words.Prose(t.Nodes[i].Partial)+"."))
 	}
 	p.Text(sc.Plain, stores.Of(t.Store).Scope)
 	if found := sc.Snap.Findings; len(found) > 0 && found[0].Severity == inspect.High {

@@ -175,14 +175,14 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, w int) text.
 	// Each list has its longest form first.
 	scope, names := []text.Safe{""}, []text.Safe{""}
 	if words.AllKeys(scan) {
-		scope = []text.Safe{"among all keys"}
+		scope = []text.Safe{"in all keys"}
 		if v.Widened {
-			scope = slices.Insert(scope, 0, "among all keys (none in "+words.Names(scan.Match[:len(scan.Match)-1])+" at first)")
+			scope = slices.Insert(scope, 0, "in all keys (initially none in "+words.Names(scan.Match[:len(scan.Match)-1])+")")
 		}
 	}
 	switch {
 	case scan.Unread > 0:
-		names = []text.Safe{words.Plural(scan.Unread, "key", "keys") + " not read: similar keys are data", text.Count(scan.Unread) + " not read"}
+		names = []text.Safe{"skipped " + words.Plural(scan.Unread, "likely non-lock key", "likely non-lock keys"), text.Count(scan.Unread) + " skipped"}
 	case scan.Others > 0 && !words.AllKeys(scan):
 		more := words.Verb(scan.Others, "likely ", "about ") + text.Count(scan.Others) + " more"
 		names = []text.Safe{more + " under other names: press a", more + ": press a"}

@@ -32,7 +32,7 @@ func TestPanelCountsVeryManyHolders(t *testing.T) {
 	l, snap := tuitest.CrowdedLock(), tuitest.Incident()
 	snap.Locks = tuitest.Refs(l)
 	sc := tuitest.ContextOf(&snap, 120, 36)
-	tuitest.LineWith(t, panelOf(sc, &l).boxed(sc, sc.Layout.Width, sc.Layout.Below), "and 2999 more owners")
+	tuitest.LineWith(t, panelOf(sc, &l).boxed(sc, sc.Layout.Width, sc.Layout.Below), "and 2999 more holders")
 }
 
 // Owners share a cell fairly, and it never says fewer than there are.
@@ -83,12 +83,12 @@ func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 	for _, severity := range []inspect.Severity{inspect.Medium, inspect.Low} {
 		for _, size := range [][2]int{{120, 36}, {100, 30}, {80, 24}, {60, 16}} {
 			l := tuitest.LockOf("k", "hhh", inspect.Held, 9*time.Second)
-			l.Findings = []inspect.Finding{{ID: "waiters", Severity: severity, Text: "40 clients wait.", Advice: "See whether its holder makes progress; if it always takes this long, the work under the lock is more than it can bear."}}
+			l.Findings = []inspect.Finding{{ID: "waiters", Severity: severity, Text: "40 clients wait.", Advice: "Check that its holder is making progress; if it always takes this long, the work under the lock is more than it can bear."}}
 			snap := tuitest.Incident()
 			snap.Locks = []*inspect.Lock{&l}
 			sc := tuitest.ContextOf(&snap, size[0], size[1])
 			said := strings.Join(strings.Fields(strings.Join(panelOf(sc, &l).lines(sc, size[0], sc.Layout.Below), " ")), " ")
-			if strings.Contains(said, "See whether") && !strings.Contains(said, "40 clients wait") {
+			if strings.Contains(said, "Check that") && !strings.Contains(said, "40 clients wait") {
 				t.Errorf("%s, %dx%d: %s", severity, size[0], size[1], said)
 			}
 			if severity == inspect.Medium && size[1] > 16 && !strings.Contains(said, "40 clients wait") {

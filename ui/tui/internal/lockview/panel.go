@@ -29,11 +29,11 @@ func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 	b := words.Briefing{Voice: sc.Voice(), Snapshot: sc.Snap, Now: sc.Now, Releases: sc.ReadOnly == "", SwitchesDatabase: sc.CanSwitchDatabase(), Samples: sc.CanSample}
 	if l != nil {
 		st, _ := stateOf(sc, l)
-		return infoPanel{screen.Live.Key(l.ID.Key), "enter: more", fn.If(st == sc.Plain, sc.Strong, st), withAnswers(sc, b.OfLock(l), l), l.WaiterList}
+		return infoPanel{screen.Live.Key(l.ID.Key), "enter: details", fn.If(st == sc.Plain, sc.Strong, st), withAnswers(sc, b.OfLock(l), l), l.WaiterList}
 	}
 	p := infoPanel{title: "Now", chip: sc.Warn, brief: b.OfAll(sc.Counts.Census, sc.Lost)}
 	switch p.brief.Head.Label {
-	case words.NoTrouble, words.NoAlarm, words.NotAllYet:
+	case "NO PROBLEMS", words.NoAlarm, words.NotAllYet:
 		p.chip = sc.Strong
 	case words.NoQuorum(sc.Target()), words.NewLocksBlocked:
 		p.chip = sc.Alarm
@@ -51,7 +51,7 @@ func (p infoPanel) boxed(sc *screen.Context, w, h int) []string {
 // from the last up. What to do stays.
 func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 	head, do := p.brief.Head, p.brief.Do
-	x := max(len(" owner A  "), text.Width(head.Label)+3)
+	x := max(len(" holder A  "), text.Width(head.Label)+3)
 	var long, short [][]string
 	add := func(st draw.Style, f words.Fact) {
 		long = append(long, fact(sc, w, x, st, f))
@@ -95,7 +95,7 @@ func fact(sc *screen.Context, w, x int, label draw.Style, f words.Fact) (out []s
 		for ln.To(x); rest != ""; {
 			end := strings.IndexByte(string(rest)+" ", ' ')
 			word, next := string(rest[:end]), min(len(rest), end+1)
-			st := fn.If(lead > 0, sc.Strong, fn.If(pressed || word == "X" && f.Label == "do", sc.Key, sc.Plain))
+			st := fn.If(lead > 0, sc.Strong, fn.If(pressed || word == "X" && f.Label == "action", sc.Key, sc.Plain))
 			ln.Add(st, rest[:next])
 			rest, lead, pressed = rest[next:], lead-end, strings.EqualFold(word, "press")
 		}
@@ -114,7 +114,7 @@ func (p infoPanel) waiters(sc *screen.Context, w, h int) []string {
 		{Title: "NEXT IN LINE", Width: 12, Most: w - 14, Align: draw.Middle, Cell: func(r dialect.Waiter) (draw.Style, text.Safe) {
 			return sc.Plain, sc.Voice().Who(r.Owner, r.Token)
 		}},
-		{Title: "HAS WAITED", Width: 10, Align: draw.Right, Cell: func(r dialect.Waiter) (draw.Style, text.Safe) {
+		{Title: "WAIT TIME", Width: 10, Align: draw.Right, Cell: func(r dialect.Waiter) (draw.Style, text.Safe) {
 			return sc.CellOr("?", !r.Since.IsZero(), sc.Plain, words.Steady(sc.Now.Sub(r.Since)))
 		}},
 	}}
@@ -144,9 +144,9 @@ func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief
 	switch {
 	case l.Habits.Session: // its store has advice of its own, and may allow no release
 	case state == holder.Gone:
-		b.Do = words.Fact{Label: "do", Text: fn.If[text.Safe](sc.ReadOnly == "", "Press X to free the lock.", "Free the lock where releasing is not off.")}
+		b.Do = words.Fact{Label: "action", Text: fn.If[text.Safe](sc.ReadOnly == "", "Press X to release the lock.", "Release the lock from a session that is not read-only.")}
 	case l.Blocking() || l.LikelyAwaited() || l.Expiry.Never:
-		b.Do = words.Fact{Label: "do", Text: "See whether the holder still makes progress; if not, stop it."}
+		b.Do = words.Fact{Label: "action", Text: "Check that the holder is making progress; if not, stop it."}
 	}
 	return b
 }

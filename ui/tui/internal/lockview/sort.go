@@ -30,7 +30,7 @@ const (
 // OrderWords are the orders as they are typed, orderLabels as the table's border has them.
 var (
 	OrderWords  = []string{"trouble", "name", "ttl", "held", "waiters", "owner"}
-	orderLabels = [NumOrders]text.Safe{"trouble, name", "name", "ttl", "age", "waiters", "holder"}
+	orderLabels = [NumOrders]text.Safe{"state, name", "name", "ttl", "age", "waiters", "holder"}
 )
 
 // sortedRows returns the indexes of the locks that pass the filter, in order.

@@ -131,7 +131,7 @@ func (v *View) Render(sc *screen.Context) []string {
 			p.Text(sc.Dim, s)
 		}
 		if len(n.Denied) > 0 {
-			p.Text(sc.Plain, text.CleanMax(n.Name, 40)+" does not permit us "+words.Names(n.Denied)+", so their data is not shown")
+			p.Text(sc.Plain, text.CleanMax(n.Name, 40)+" denies access to "+words.Names(n.Denied)+", so some data is missing")
 		}
 	}
 	// HIGH findings stand first and take their room first; the sentences above are kept.
@@ -158,7 +158,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	}
 	out = append(out, draw.Indented(w, append(first, p.Lines...))...)
 	title := "Nodes " + words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + " up" + v.Filter.Title()
-	return sc.Framed(title, v.Position(fn.OnlyIf(v.Filter.Empty(), "each node has its own deadline and its own retry")), out)
+	return sc.Framed(title, v.Position(fn.OnlyIf(v.Filter.Empty(), "timeouts and retries are per node")), out)
 }
 
 // isAboutCursor reports whether a finding is about the node under the cursor.
@@ -214,7 +214,7 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 		case len(out) == h:
 			return out
 		case len(out) == 0:
-			return []string{draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), "finding", "findings")).Add(sc.Plain, ": 6 lists them").String()}
+			return []string{draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), "finding", "findings")).Add(sc.Plain, ": press 6").String()}
 		default:
 			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+words.Plural(left+1, "more finding", "more findings")).String())
 		}
@@ -310,7 +310,7 @@ func nodeSentence(sc *screen.Context, n *inspect.NodeStatus) text.Safe {
 	name := text.CleanMax(n.Name, 40)
 	switch n.State {
 	case inspect.NodeDown:
-		s := name + " has not answered for " + sc.NodeAge(n)
+		s := name + " unreachable for " + sc.NodeAge(n)
 		if n.Error != "" {
 			s += ": " + words.Prose(n.Error)
 		}
@@ -319,16 +319,16 @@ func nodeSentence(sc *screen.Context, n *inspect.NodeStatus) text.Safe {
 		}
 		try := screen.RetryText(sc, n)
 		if try != screen.RetryingNow {
-			try = words.Join("; ", try, "r tries now")
+			try = words.Join("; ", try, "press r to retry now")
 		}
 		return words.Join("; ", s, try)
 	case inspect.NodeDenied:
 		return words.Join("; ", "dlock cannot read "+name+": "+words.Prose(strings.TrimRight(n.Error, ". ")), words.Remedy(sc.Target(), n))
 	case inspect.NodePending:
-		return name + " has not been asked yet"
+		return name + " has not been queried yet"
 	}
 	if n.Error != "" {
-		return name + " answers: " + words.Prose(n.Error)
+		return name + " replied: " + words.Prose(n.Error)
 	}
 	return ""
 }
@@ -338,9 +338,9 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 	if !n.Replicas.Known || n.Replicas.Value < 1 {
 		return ""
 	}
-	s := words.Plural(n.Replicas.Value, "replica follows ", "replicas follow ") + text.CleanMax(n.Name, 40)
+	s := words.Plural(n.Replicas.Value, "replica of ", "replicas of ") + text.CleanMax(n.Name, 40)
 	if n.ReplicaLag.Known {
-		s += ", " + words.Verb(n.Replicas.Value, "", "the last of them ") + text.Duration(n.ReplicaLag.Value) + " behind"
+		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + text.Duration(n.ReplicaLag.Value) + " behind"
 	}
 	return s
 }

@@ -178,11 +178,11 @@ func (v *View) columns(sc *screen.Context) []draw.Column[ownerRow] {
 		}}
 	}
 	return []draw.Column[ownerRow]{
-		{Title: fn.If[text.Safe](v.ByHost, "HOST", "OWNER"), Width: 12, Flex: true, Align: draw.Middle, Cell: func(g ownerRow) (draw.Style, text.Safe) {
+		{Title: fn.If[text.Safe](v.ByHost, "HOST", "HOLDER"), Width: 12, Flex: true, Align: draw.Middle, Cell: func(g ownerRow) (draw.Style, text.Safe) {
 			return sc.Plain, rowName(&g)
 		}},
 		count("LOCKS", 0, 6, sc.Strong, ownerRow.sure),
-		count("HOLDS", 94, 8, sc.Plain, func(g ownerRow) int { return g.held }),
+		count("HELD", 94, 8, sc.Plain, func(g ownerRow) int { return g.held }),
 		count("COPIES", 94, 8, sc.Plain, func(g ownerRow) int { return g.copies }),
 		count("NO EXPIRY", 94, 10, sc.Weak, func(g ownerRow) int { return g.noExpiry }),
 		count("ISSUES", 0, 9, sc.Weak, func(g ownerRow) int { return g.troubled }),
@@ -207,7 +207,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	rows, cursor := draw.Visible(&v.List, v.rows)
 	content := t.Fit(rows).Lines(rows, sc.CursorAt(cursor))
 	if len(v.rows) == 0 {
-		content = append(content, sc.Paragraph(w, cmp.Or(v.NoMatchText(sc, fn.If[text.Safe](v.ByHost, "host", "owner")), sc.WhyIncomplete(), "No lock is held, so there is no owner."))...)
+		content = append(content, sc.Paragraph(w, cmp.Or(v.NoMatchText(sc, fn.If[text.Safe](v.ByHost, "host", "holder")), sc.WhyIncomplete(), "No locks are held."))...)
 	}
 	content = draw.Fill(content, w, sc.Layout.Body()-sc.Layout.Chrome()-2)
 	content = append(content, draw.NewLine(w).String(), v.foot(sc, w))
@@ -224,7 +224,7 @@ func rowName(g *ownerRow) text.Safe {
 	case g.name != "":
 		return words.Name(g.name)
 	case g.host:
-		return "(the value names no host)"
+		return "(unknown host)"
 	default:
 		return words.UnknownOwner
 	}
@@ -239,16 +239,16 @@ func (v *View) sentence(sc *screen.Context) text.Safe {
 	s := rowName(&g) + ": " + words.Plural(g.sure(), "lock", "locks") + fn.OnlyIf(g.perhaps > 0, " and "+text.Count(g.perhaps)+" "+words.Perhaps)
 	switch {
 	case len(g.locks) == 1 && g.renewed == 1:
-		s += ", seen being renewed"
+		s += ", renewals observed"
 	case g.renewed > 0:
-		s += ", " + text.Count(g.renewed) + " seen being renewed"
+		s += ", " + text.Count(g.renewed) + " with renewals observed"
 	default:
-		s += ", none seen being renewed since watching began " + words.Coarse(sc.Now, sc.Since) + " ago"
+		s += ", no renewals observed in " + words.Coarse(sc.Now, sc.Since)
 	}
 	if g.host && g.name == "" {
 		return s // no filter tells them from the others
 	}
-	return s + "; enter lists them"
+	return s + "; press enter to list"
 }
 
 // matchingOwners are the groups that pass, by their name or by one of their locks. A group

@@ -103,7 +103,7 @@ func (t *attempt) whyNotShown(l *inspect.Lock, plan *inspect.Plan) text.Safe {
 	}
 	same := slices.EqualFunc(plan.Steps, t.shown.Steps, func(a, b inspect.Step) bool { return a.Command == b.Command })
 	more := slices.ContainsFunc(plan.Also, func(also string) bool { return !slices.Contains(t.shown.Also, also) })
-	return fn.OnlyIf(!same || more, "what the release would end has changed since it was shown")
+	return fn.OnlyIf(!same || more, "the affected locks have changed since they were shown")
 }
 
 // onWatched takes the lock as the live view knows it, which may show a new hold between two reads.
@@ -150,12 +150,12 @@ func (t *attempt) stop(s stage, why text.Safe) {
 func whyUnreliable(t inspect.Target, err error) text.Safe {
 	switch {
 	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
-		return "only " + words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes answered the fresh read and " + words.Number(t.Quorum) +
-			" are needed to know who holds it"
+		return "only " + words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied to the recheck and " + words.Number(t.Quorum) +
+			" are needed to identify the holder"
 	case errors.Is(err, context.DeadlineExceeded):
-		return "the nodes took too long to answer the fresh read; try again"
+		return "timed out rechecking the lock; try again"
 	case err != nil:
-		return "the fresh read failed: " + reason(err)
+		return "could not recheck the lock: " + reason(err)
 	}
 	return ""
 }
@@ -163,13 +163,13 @@ func whyUnreliable(t inspect.Target, err error) text.Safe {
 // whyNoHolder is why a lock has no token that could be released, "" if it has.
 func whyNoHolder(l *inspect.Lock) text.Safe {
 	if l == nil || l.State == inspect.Expired {
-		return "the lock is gone already: no node stores it any more"
+		return "the lock no longer exists on any node"
 	}
 	if _, ok := l.Holder(); ok {
 		return ""
 	}
 	if l.State == inspect.Unknown && !lockinfo.HasCopies(l) {
-		return "no node that answers stores it, and the others are unreachable"
+		return "not found on any reachable node, but some nodes are unreachable"
 	}
 	_, err := inspect.PlanRelease(*l, "")
 	if err == nil {
@@ -182,11 +182,11 @@ func whyNoHolder(l *inspect.Lock) text.Safe {
 func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
 	switch holder, _ := l.Holder(); {
 	case t.chosen:
-		return fn.OnlyIf(lockinfo.OwnerIndex(l.Owners, t.token) < 0, "the owner changed: no node stores the chosen token any more")
+		return fn.OnlyIf(lockinfo.OwnerIndex(l.Owners, t.token) < 0, "the holder changed: the selected token is no longer on any node")
 	case holder.Token != t.token && lockinfo.OwnerIndex(l.Holders(), t.token) < 0:
-		return "the owner changed: it was reacquired" + fn.OnlyIf(holder.Name != "", " by "+words.Name(holder.Name))
+		return "the holder changed: the lock was reacquired" + fn.OnlyIf(holder.Name != "", " by "+words.Name(holder.Name))
 	}
-	return fn.OnlyIf(l.Disputed(), "a second owner has appeared: which of them holds it is not settled")
+	return fn.OnlyIf(l.Disputed(), "a second client now claims the lock, so its holder is unclear")
 }
 
 // reason is an error's text as part of a sentence of ours.
@@ -251,10 +251,10 @@ func (t *attempt) hold() holder.Hold {
 // endingFacts is what a person should read before a session or a lease is ended.
 func (t *attempt) endingFacts(sc *screen.Context, p *draw.Page) {
 	if len(t.plan.Also) > 0 {
-		p.Labelled(sc.Weak, sc.Strong, "ALSO", "ends "+screen.Live.Also(&t.plan, len(t.plan.Also)))
+		p.Labelled(sc.Weak, sc.Strong, "ALSO", "releases "+screen.Live.Also(&t.plan, len(t.plan.Also)))
 	}
 	for i, s := range t.plan.Warnings {
 		p.Labelled(sc.Weak, sc.Plain, fn.OnlyIf(i == 0, "WARNING"), words.Prose(s))
 	}
-	p.Field("does", words.Does(&t.plan))
+	p.Field("effect", words.Does(&t.plan))
 }

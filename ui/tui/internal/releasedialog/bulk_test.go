@@ -52,7 +52,7 @@ func TestBulkListsEverythingBeforeItSends(t *testing.T) {
 	}
 	sc := drawnOn(120, 36)
 	all := strings.Join(d.lines(sc, 100, 40), "\n")
-	for _, want := range []string{"lock:batch:00", "owner changed", "several owners", "the lock is gone", "if still a91f", "release 3"} {
+	for _, want := range []string{"lock:batch:00", "holder changed", "multiple holders", "the lock no longer exists", "if token is a91f", "release 3"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is not listed:\n%s", want, all)
 		}
@@ -96,7 +96,7 @@ func TestBulkOfNoneSaysSo(t *testing.T) {
 	d.onRead(e.ID, tuitest.Fresh(5), nil, now)
 	sc := &screen.Context{Styles: tuitest.PlainStyles(), Now: now, Snap: &inspect.Snapshot{}}
 	shown := strings.Join(d.lines(sc, 80, 20), "\n")
-	if !strings.Contains(shown, "None of them can be released; nothing is sent.") || strings.Contains(shown, "deletes the keys") {
+	if !strings.Contains(shown, "None of these can be released; nothing will be sent.") || strings.Contains(shown, "deletes the keys") {
 		t.Fatalf("with nothing to release it shows:\n%s", shown)
 	}
 }

@@ -71,9 +71,9 @@ func (d *Dialog) TakesText() bool { return d.release != nil && d.release.step ==
 func (d *Dialog) OpenRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time) (e Effect) {
 	switch {
 	case len(locks) == 0:
-		return Effect{Refusal: "this lock is gone already"}
+		return Effect{Refusal: "this lock no longer exists"}
 	case len(locks) > maxBulk:
-		return Effect{Refusal: "at most " + words.Number(maxBulk) + " locks are released at a time, so that their list can be read: mark fewer"}
+		return Effect{Refusal: "at most " + words.Number(maxBulk) + " locks can be reviewed and released at once; mark fewer"}
 	}
 	d.release, e = newRelease(what, locks, tokens, now)
 	d.release.recorded, d.release.asksHolders = recorded, asksHolders

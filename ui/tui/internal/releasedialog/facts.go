@@ -17,9 +17,9 @@ import (
 
 // choosing lists the owners, of very many those around the cursor.
 func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
-	ask, rest := text.Safe("Several owners claim this lock. Which token is to be deleted?"), text.Safe("A token that is not chosen stays where it is.")
+	ask, rest := text.Safe("Multiple clients claim this lock. Select the token to delete."), text.Safe("Other tokens are not affected.")
 	if !t.lock.Disputed() {
-		ask, rest = "Several hold this lock together. Whose part is to be released?", "The others keep their parts."
+		ask, rest = "This lock is shared. Select the holder to release.", "Other holders are not affected."
 	}
 	p.Text(sc.Strong, ask)
 	p.Gap()
@@ -29,12 +29,12 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 	rows := max(1, room-len(p.Lines)-4) // below them stand two more lines, and at times a remark
 	from := max(0, min(choice-rows/2, t.choices()-rows))
 	if rows < t.choices() {
-		rest += " This is " + words.Number(choice+1) + " of " + words.Number(t.choices()) + "."
+		rest += " (" + words.Number(choice+1) + " of " + words.Number(t.choices()) + ")"
 	}
 	for i := from; i < min(from+rows, t.choices()); i++ {
 		l := sc.NewRow(p.Width, i == choice, " ")
 		if i == len(t.lock.Owners) {
-			p.Add(l.Add(sc.Strong, t.everybody()).Add(sc.Plain, ": frees the lock; stop the owners first").String())
+			p.Add(l.Add(sc.Strong, t.everybody()).Add(sc.Plain, ": releases the lock; stop the holders first").String())
 			break
 		}
 		o := t.lock.Owners[i]
@@ -43,7 +43,7 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 		if words.Called(&o) != "" && who != token {
 			l.Add(sc.Plain, token+"  ")
 		}
-		l.Add(sc.Plain, fn.OnlyIf(t.lock.OnRedis(), words.OnNodes(o)+"  ends "+screen.Live.TTL(o.Expiry, sc.Wall)))
+		l.Add(sc.Plain, fn.OnlyIf(t.lock.OnRedis(), words.OnNodes(o)+"  TTL "+screen.Live.TTL(o.Expiry, sc.Wall)))
 		p.Add(l.String())
 	}
 	p.Gap()
@@ -72,7 +72,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	who, token := sc.Voice().Owner(o), sc.Voice().ShortToken(&t.lock, t.token)
 	if who == token {
-		who = "not named"
+		who = "unknown"
 	}
 	p.Field("holder", who+"   token "+token+"   "+words.Held(&facts, sc.Wall))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
@@ -84,14 +84,14 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		st = sc.Weak
 	}
 	// Silence tells less than an answer, but a sign of life is always shown.
-	if said := sc.AddAnswer(p, "asked", &facts, o); alive == words.LifeAlive || said != holder.Alive && said != holder.Gone {
+	if said := sc.AddAnswer(p, "check", &facts, o); alive == words.LifeAlive || said != holder.Alive && said != holder.Gone {
 		p.Styled(st, "alive?", hint)
 	}
 	ends := t.lock
 	if ends.Disputed() {
 		ends.Owners, ends.Expiry = []inspect.Owner{o}, o.Expiry // the others' copies stay
 	}
-	p.Field("ends", words.Ends(&ends, sc.Wall))
+	p.Field("expires", words.Ends(&ends, sc.Wall))
 	p.Field("next", sc.Voice().Successor(&t.lock, o, sc.Wall))
 	p.Styled(fn.If(t.plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.plan, &t.lock, sc.Wall))
 	if t.plan.Does != "" {
@@ -121,7 +121,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	gap()
 	warnings := screen.CleanAll(t.plan.Warnings)
 	if len(warnings) == 0 {
-		warnings = append(warnings, "After a release another client can enter while this one still works.")
+		warnings = append(warnings, "Another client can acquire the lock while this one is still running.")
 	}
 	if fit >= concise {
 		warnings = warnings[1:] // that the key may be data, or else that the holder keeps running
@@ -132,7 +132,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	gap()
 	to := t.recipients()
 	if len(to) == 0 {
-		p.Text(sc.Strong, "There is no node to send anything to.")
+		p.Text(sc.Strong, "No nodes to send the release to.")
 		return p.Lines
 	}
 	if fit == essential {
@@ -171,10 +171,10 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 		{Title: "LOCK", Width: 4, Most: w - 2 - ownerW - max(20, w*40/100), Align: draw.Middle, Cell: func(t attempt) (draw.Style, text.Safe) {
 			return sc.Plain, screen.Live.Key(t.id.Key)
 		}},
-		{Title: "OWNER", Width: ownerW, Cell: func(t attempt) (draw.Style, text.Safe) { return sc.Plain, t.ownerText(sc) }},
+		{Title: "HOLDER", Width: ownerW, Cell: func(t attempt) (draw.Style, text.Safe) { return sc.Plain, t.ownerText(sc) }},
 	}}
 	head := table.Fit(d.items).Head()
-	title := fn.If[text.Safe](d.step == releaseConfirming, "WHAT WOULD HAPPEN", "WHAT HAPPENED")
+	title := fn.If[text.Safe](d.step == releaseConfirming, "PLAN", "RESULT")
 	p.Add(head.Add(sc.Dim, text.Fit(title, head.Room())).String())
 	for _, t := range d.items {
 		glyph, st, fate := t.outcomeCell(sc, d.allOwners)
@@ -200,16 +200,16 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 func (d *releaseDialog) prospects(sc *screen.Context, p *draw.Page) {
 	ready := d.at(stageReady)
 	if d.asksHolders && d.inquiry == nil {
-		p.Field("alive?", "ctrl+r asks the holder command about each holder")
+		p.Field("alive?", "press ctrl+r to run the holder command for each holder")
 	}
 	switch {
 	case d.allOwners:
 		free := ready[0].lock
 		free.Owners = nil
 		p.Field("next", sc.Voice().Successor(&free, inspect.Owner{}, sc.Wall))
-		p.Styled(sc.Strong, "undo", "NONE: a split is not put back")
+		p.Styled(sc.Strong, "undo", "NONE: a split lock cannot be restored")
 	case slices.ContainsFunc(ready, func(t *attempt) bool { return t.plan.NoUndo == "" }):
-		p.Field("undo", "u, for a minute, while a lock is free and its lease lasts")
+		p.Field("undo", "press u within 1m, if the lock is free and its TTL has not expired")
 	}
 }
 
@@ -249,11 +249,11 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Sa
 	case t.stage == stageDone:
 		return sc.Glyph.Silent, sc.Weak, outcome()
 	case t.why != "":
-		return sc.Glyph.Free, sc.Weak, "left alone: " + t.why
+		return sc.Glyph.Free, sc.Weak, "skipped: " + t.why
 	}
-	said = "if still " + sc.Voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", ends " + screen.Live.TTL(fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry), sc.Wall)
+	said = "if token is " + sc.Voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", TTL " + screen.Live.TTL(fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry), sc.Wall)
 	if t.plan.Does != "" {
-		said = words.Prose(t.plan.Does) + fn.OnlyIf(len(t.plan.Also) > 0, ", and with it "+screen.Live.Also(&t.plan, len(t.plan.Also)))
+		said = words.Prose(t.plan.Does) + fn.OnlyIf(len(t.plan.Also) > 0, ", along with "+screen.Live.Also(&t.plan, len(t.plan.Also)))
 	}
 	if !t.chosen {
 		said += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.plan.NoUndo != "", "; NO UNDO")
@@ -291,10 +291,10 @@ func (d *releaseDialog) summary() text.Safe {
 		}
 	}
 	some := func(n int, are text.Safe) text.Safe { return fn.OnlyIf(n > 0, ", "+text.Count(n)+" "+are) }
-	s := text.Count(released) + " released" + some(gone, "were gone already") + some(anew, "reacquired meanwhile") + some(alone, "left alone") +
-		some(inFlight, "in flight") + some(waiting, "to go") + some(left, "not released") + "."
+	s := text.Count(released) + " released" + some(gone, "already gone") + some(anew, "reacquired") + some(alone, "skipped") +
+		some(inFlight, "in flight") + some(waiting, "pending") + some(left, "not released") + "."
 	if d.step == releaseDone && left > 0 && !d.allOwners {
-		s += " " + words.Verb(left, "It stays", "They stay") + " marked; X goes on."
+		s += " " + words.Verb(left, "It stays", "They stay") + " marked; press X to retry."
 	}
 	return s
 }

@@ -200,7 +200,7 @@ func (d *releaseDialog) onSnapshot(locks []*inspect.Lock) {
 func (d *releaseDialog) recount(before int) {
 	if d.count() != before {
 		d.askWord()
-		d.note = fn.OnlyIf(d.single() == nil, "the list has changed: read it again")
+		d.note = fn.OnlyIf(d.single() == nil, "the list has changed: review it again")
 	}
 }
 
@@ -231,11 +231,11 @@ func (d *releaseDialog) onRead(id int, s inspect.Snapshot, err error, now time.T
 		t := &d.items[i]
 		t.onRead(found[t.id], doubt)
 		if t.stage == stageUndecided && d.single() == nil {
-			t.stop(stageRefused, "several owners claim it: release it by itself")
+			t.stop(stageRefused, "multiple holders: release it individually")
 		}
 		// Watching knows how long the key has lived, and the fresh read what it holds now.
 		if sure := t.lock.Sure() && t.history.Sure(); !sure && t.stage < stageRefused && d.single() == nil {
-			t.stop(stageRefused, words.NotWithMany+": X on its row releases it alone")
+			t.stop(stageRefused, words.NotWithMany+": release it individually with X")
 		}
 		if t.why == "" {
 			d.readAt = now
@@ -295,7 +295,7 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 	case d.step == releaseConfirming:
 		return d.edit(k)
 	case d.step == releaseSending && (k.Name == "esc" || k.Name == "q"):
-		d.stopped, d.note = true, "stops after those that are in flight"
+		d.stopped, d.note = true, "stopping after in-flight releases finish"
 		if d.single() != nil {
 			d.note = "the release is in flight; ctrl+c quits without showing the result"
 		}
@@ -329,7 +329,7 @@ func (d *releaseDialog) choose(k draw.Key) {
 		if d.choice < len(t.lock.Owners) {
 			*t = t.of(t.lock.Owners[d.choice])
 		} else {
-			d.items, d.what, d.allOwners = fn.Map(t.lock.Owners, t.of), t.everybody()+" owners", true
+			d.items, d.what, d.allOwners = fn.Map(t.lock.Owners, t.of), t.everybody()+" holders", true
 		}
 		d.present(k.At)
 	}
@@ -339,11 +339,11 @@ func (d *releaseDialog) choose(k draw.Key) {
 func (d *releaseDialog) edit(k draw.Key) Effect {
 	switch t := d.single(); {
 	case k.Paste:
-		d.note = "paste is ignored here: type the word"
+		d.note = "paste is disabled: type the confirmation"
 	case k.Name == "enter":
 		return d.press(k.At)
 	case k.Name == "ctrl+d" && t != nil && t.stage != stageReady:
-		d.note = "not now: " + t.why
+		d.note = "unavailable: " + t.why
 	case k.Name == "ctrl+d" && t != nil:
 		d.step, d.scroll = releaseDryRun, draw.Scroller{}
 		return Effect{Send: []Request{d.newRequest(t)}, DryRun: true}
@@ -353,9 +353,9 @@ func (d *releaseDialog) edit(k draw.Key) Effect {
 		return Effect{Copy: d.commands()}
 	case k.Typed != "" && d.count() == 0:
 		// There is no field now, and letters must not collect out of sight.
-		d.note = "typing has no effect now"
+		d.note = "input is disabled for now"
 	case k.Typed != "" && !d.seen:
-		d.note = "read it all: pgdn"
+		d.note = "press pgdn to read to the end first"
 	default:
 		if d.typed == "" {
 			d.began = k.At
@@ -368,16 +368,16 @@ func (d *releaseDialog) edit(k draw.Key) Effect {
 func (d *releaseDialog) press(now time.Time) Effect {
 	switch {
 	case !d.armed() && d.typed != "":
-		d.note = "that is not the word, so nothing is released; esc cancels"
+		d.note = "confirmation does not match; nothing released (esc cancels)"
 	case !d.armed():
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:
 		d.note = "too fast, may be accidental: press enter again"
 	case d.inquiry.Open() && !d.impatient:
 		d.impatient, d.began = true, now
-		d.note = "no answer about the holder yet: wait, or press enter again"
+		d.note = "holder check still running: wait, or press enter again"
 	case now.Sub(d.readAt) > freshness:
-		d.note = "the facts are older than " + words.Interval(freshness) + ": reading again"
+		d.note = "data is older than " + words.Interval(freshness) + ": refreshing"
 		return d.read(now)
 	default:
 		d.step, d.scroll = releaseSending, draw.Scroller{}
@@ -487,7 +487,7 @@ func (d *releaseDialog) holdsToQuery(requested bool) []holder.Hold {
 func (d *releaseDialog) onAnswers(q *screen.Inquiry) {
 	if d.inquiry == q && d.step == releaseConfirming && d.typed != "" && d.takesFromLiving() {
 		d.askWord()
-		d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + " holder is ALIVE: type the word again to release all the same"
+		d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + " holder is ALIVE: confirm again to release anyway"
 	}
 }
 

@@ -28,13 +28,13 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		want  text.Safe
 	}{
 		{done, []inspect.Outcome{done}, "Deleted on 1 of 1. Another client has acquired it, or is about to."},
-		{refused, []inspect.Outcome{refused}, "It was refused. NOT FREE: the server stores it still."},
-		{silent, []inspect.Outcome{silent}, "No node was reached. Whether it is free is not known."},
-		{refused, []inspect.Outcome{refused, refused, refused}, "It was refused. NOT FREE yet: too many nodes still store something for it."},
-		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3. NOT FREE yet: too many nodes still store something for it."},
-		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3. NOT FREE yet: too many nodes may still store something for it."},
-		{silent, []inspect.Outcome{gone, silent, silent}, "Too few nodes were reached. NOT FREE yet: too many nodes may still store something for it."},
-		{silent, []inspect.Outcome{silent, silent, silent}, "No node was reached. NOT FREE yet: too many nodes may still store something for it."},
+		{refused, []inspect.Outcome{refused}, "The release was rejected. NOT FREE: the server still stores it."},
+		{silent, []inspect.Outcome{silent}, "No node was reachable. It is unknown whether it is free."},
+		{refused, []inspect.Outcome{refused, refused, refused}, "The release was rejected. NOT FREE yet: too many nodes still have the key."},
+		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3. NOT FREE yet: too many nodes still have the key."},
+		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3. NOT FREE yet: too many nodes may still have the key."},
+		{silent, []inspect.Outcome{gone, silent, silent}, "Too few nodes were reachable. NOT FREE yet: too many nodes may still have the key."},
+		{silent, []inspect.Outcome{silent, silent, silent}, "No node was reachable. NOT FREE yet: too many nodes may still have the key."},
 	} {
 		d := &attempt{lock: inspect.Lock{Copies: make([]inspect.Copy, len(c.nodes))}, result: inspect.Result{Outcome: c.sum}}
 		for _, o := range c.nodes {
@@ -45,13 +45,13 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		}
 	}
 	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
-	if got := sc.Voice().Outcome(d.release()); got != `Deleted on 1 of 1. NOT FREE for all: only b\x1b can take it.` {
+	if got := sc.Voice().Outcome(d.release()); got != `Deleted on 1 of 1. NOT FREE for all clients: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
 	// Whoever has taken it meanwhile is not to be released next.
 	d.result.Plan.Token = "old"
 	d.history = inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}
-	if got := sc.Voice().Outcome(d.release()); got != "Deleted on 1 of 1. worker-9 holds it now: a new holder, leave it alone." {
+	if got := sc.Voice().Outcome(d.release()); got != "Deleted on 1 of 1. worker-9 is the new holder; do not release it." {
 		t.Errorf("%q", got)
 	}
 }
@@ -156,16 +156,16 @@ func TestReleaseIsRefused(t *testing.T) {
 		err  error
 		says text.Safe
 	}{
-		"too few nodes":      {tuitest.Fresh(2, tuitest.HeldLock()), nil, "only 2 of 5 nodes answered"},
+		"too few nodes":      {tuitest.Fresh(2, tuitest.HeldLock()), nil, "only 2 of 5 nodes replied"},
 		"no node":            {tuitest.Fresh(0), errors.New("no node answered"), "only 0 of 5"},
-		"read failed":        {inspect.Snapshot{}, errors.New("dial: \x1b[2J"), `the fresh read failed: dial: \x1b[2J`},
-		"no time left":       {tuitest.Fresh(3, tuitest.HeldLock()), fmt.Errorf("look: %w", context.DeadlineExceeded), "took too long to answer the fresh read; try again"},
-		"gone":               {tuitest.Fresh(5, gone), nil, "gone already"},
-		"not listed":         {tuitest.Fresh(5), nil, "gone already"},
-		"another owner":      {tuitest.Fresh(5, tuitest.OtherOwner()), nil, "the owner changed: it was reacquired by api-2:88"},
-		"same owner anew":    {tuitest.Fresh(5, anew), nil, "it was reacquired by worker-7f9c:4411"},
+		"could not recheck":  {inspect.Snapshot{}, errors.New("dial: \x1b[2J"), `could not recheck the lock: dial: \x1b[2J`},
+		"no time left":       {tuitest.Fresh(3, tuitest.HeldLock()), fmt.Errorf("look: %w", context.DeadlineExceeded), "timed out rechecking the lock; try again"},
+		"gone":               {tuitest.Fresh(5, gone), nil, "no longer exists"},
+		"not listed":         {tuitest.Fresh(5), nil, "no longer exists"},
+		"another owner":      {tuitest.Fresh(5, tuitest.OtherOwner()), nil, "the holder changed: the lock was reacquired by api-2:88"},
+		"same owner anew":    {tuitest.Fresh(5, anew), nil, "the lock was reacquired by worker-7f9c:4411"},
 		"value not read":     {tuitest.Fresh(5, unreadable), nil, "cannot release this safely: the key is a hash"},
-		"only silent stores": {tuitest.Fresh(3, silent), nil, "no node that answers stores it"},
+		"only silent stores": {tuitest.Fresh(3, silent), nil, "not found on any reachable node"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := openRig(t, tuitest.HeldLock())
@@ -338,11 +338,11 @@ func TestReleaseDisarms(t *testing.T) {
 		err   error
 		final bool
 	}{
-		"owner changed": {tuitest.Fresh(5, tuitest.OtherOwner()), nil, true},
-		"went split":    {tuitest.Fresh(5, split), nil, true},
-		"gone":          {tuitest.Fresh(5, gone), nil, true},
-		"nodes lost":    {tuitest.Fresh(2, tuitest.HeldLock()), nil, false},
-		"read failed":   {inspect.Snapshot{}, tuitest.ErrBoom, false},
+		"holder changed":    {tuitest.Fresh(5, tuitest.OtherOwner()), nil, true},
+		"went split":        {tuitest.Fresh(5, split), nil, true},
+		"gone":              {tuitest.Fresh(5, gone), nil, true},
+		"nodes lost":        {tuitest.Fresh(2, tuitest.HeldLock()), nil, false},
+		"could not recheck": {inspect.Snapshot{}, tuitest.ErrBoom, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := confirming(t)
@@ -357,7 +357,7 @@ func TestReleaseDisarms(t *testing.T) {
 				t.Fatal("still armed")
 			}
 			r.key("tab")
-			if strings.Contains(string(r.d.note), "type the word") {
+			if strings.Contains(string(r.d.note), "type the confirmation") {
 				t.Error("asks for a word that cannot be typed now")
 			}
 			if eff := r.key("enter"); eff.Sends() {

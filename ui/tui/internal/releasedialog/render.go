@@ -57,7 +57,7 @@ func dialogOver(sc *screen.Context, below []string, w, room int, title, remark t
 // frame is what stands in the dialog's border and in its key line.
 func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hints []screen.Hint) {
 	t, more := d.single(), d.scroll.Below()
-	readOn, cancel, quit := screen.Hint{Key: "pgdn", Word: "read on", Weight: 9}, screen.Hint{Key: "esc", Word: "cancel", Weight: 10}, screen.Hint{Key: "ctrl+c", Word: "quit", Weight: 1}
+	readOn, cancel, quit := screen.Hint{Key: "pgdn", Word: "more", Weight: 9}, screen.Hint{Key: "esc", Word: "cancel", Weight: 10}, screen.Hint{Key: "ctrl+c", Word: "quit", Weight: 1}
 	closing := []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
 	if t == nil || more > 0 {
 		closing = slices.Insert(closing, 0, readOn)
@@ -67,7 +67,7 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	case d.step == releaseReading:
 		return title, remark, []screen.Hint{quit}
 	case d.step == releaseChoosing:
-		return title, remark, []screen.Hint{{Key: sc.Glyph.UpDown, Word: "which owner", Weight: 9}, {Key: "enter", Word: "this one", Weight: 8}, cancel}
+		return title, remark, []screen.Hint{{Key: sc.Glyph.UpDown, Word: "move", Weight: 9}, {Key: "enter", Word: "select", Weight: 8}, cancel}
 	case d.step == releaseDryRun:
 		return "Dry run: nothing is sent", "esc back", closing
 	case d.step == releaseSending && t == nil:
@@ -75,7 +75,7 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	case d.step == releaseSending:
 		return "Releasing", "", []screen.Hint{quit}
 	case d.step == releaseDone && t == nil:
-		return "Force-release: the result", "esc closes", closing
+		return "Force-release result", "esc closes", closing
 	case d.step == releaseDone && t.result.Outcome == inspect.OutReleased:
 		return "Released", "esc closes", closing
 	case d.step != releaseConfirming:
@@ -87,15 +87,15 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	if more > 0 {
 		remark, hints = "pgdn: "+words.Plural(more, "more line", "more lines"), []screen.Hint{readOn}
 	} else if d.scroll.Offset > 0 {
-		remark = "pgup: back up"
+		remark = "pgup: scroll up"
 	}
 	if t != nil {
 		hints = append(hints, screen.Hint{Key: "ctrl+d", Word: "dry run", Weight: 6})
 	}
 	if d.asksHolders {
-		hints = append(hints, screen.Hint{Key: "ctrl+r", Word: "alive?", Weight: 6})
+		hints = append(hints, screen.Hint{Key: "ctrl+r", Word: "check", Weight: 6})
 	}
-	return title, remark, append(hints, screen.Hint{Key: "ctrl+y", Word: "copy the commands", Weight: 5}, cancel)
+	return title, remark, append(hints, screen.Hint{Key: "ctrl+y", Word: "copy commands", Weight: 5}, cancel)
 }
 
 // lines is the dialog's content, at most room lines. Head and foot are always there.
@@ -108,7 +108,7 @@ func (d *releaseDialog) lines(sc *screen.Context, w, room int) []string {
 	}
 	switch t := d.single(); {
 	case d.step == releaseReading:
-		head.Text(sc.Plain, "Reading "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+" again from all nodes.")
+		head.Text(sc.Plain, "Rechecking "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+" on all nodes.")
 	case t == nil:
 		d.renderList(sc, head, body, foot)
 	default:
@@ -139,13 +139,13 @@ func (d *releaseDialog) renderList(sc *screen.Context, head, body, foot *draw.Pa
 		}
 		foot.Add(draw.NewLine(foot.Width).Add(sc.Weak, d.note).String())
 	case n > 0 && d.takesFromLiving():
-		head.Text(sc.Weak, "At least one of these holders is ALIVE, and would lose a lock.")
+		head.Text(sc.Weak, "At least one of these holders is ALIVE and would lose a lock.")
 	case n > 0 && d.allOwners:
-		head.Text(sc.Strong, "This deletes the copies of "+words.Plural(n, "owner", "owners")+", who may still be working.")
+		head.Text(sc.Strong, "This deletes the keys of "+words.Plural(n, "holder", "holders")+" that may still be running.")
 	case n == 0:
-		head.Text(sc.Weak, "None of them can be released; nothing is sent.")
+		head.Text(sc.Weak, "None of these can be released; nothing will be sent.")
 	default:
-		head.Text(sc.Strong, "This takes "+words.Plural(n, "lock", "locks")+" from holders who may still be working.")
+		head.Text(sc.Strong, "This releases "+words.Plural(n, "lock", "locks")+" whose "+words.Verb(n, "holder", "holders")+" may still be running.")
 	}
 }
 
@@ -161,17 +161,17 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 	case releaseConfirming:
 		switch {
 		case !t.lock.Sure() || !t.history.Sure():
-			head.Text(sc.Weak, "This key may be data, not a lock: the release would delete that data.")
+			head.Text(sc.Weak, "This key may be data, not a lock: releasing it would delete that data.")
 		case t.plan.Does != "":
-			head.Text(sc.Strong, "This "+words.Prose(t.plan.Does)+fn.If[text.Safe](d.takesFromLiving(), ". The holder is ALIVE.", ". The holder may still be working."))
+			head.Text(sc.Strong, "This "+words.Prose(t.plan.Does)+fn.If[text.Safe](d.takesFromLiving(), ". The holder is ALIVE.", ". The holder may still be running."))
 		case d.takesFromLiving(): // the answer itself may be scrolled out of sight
-			head.Text(sc.Weak, "This takes the lock from a holder who is ALIVE.")
+			head.Text(sc.Weak, "This releases a lock whose holder is ALIVE.")
 		case len(t.lock.Holders()) > 1:
-			head.Text(sc.Strong, "This takes the lock from one of its holders, who may still be working.")
+			head.Text(sc.Strong, "This removes one of the lock's holders, which may still be running.")
 		case dialect.KeepsKey(t.plan.Library):
-			head.Text(sc.Strong, "This takes the lock from its holder, who may still be working. The key stays.")
+			head.Text(sc.Strong, "This releases the lock but keeps the key. The holder may still be running.")
 		default:
-			head.Text(sc.Strong, "This deletes the key while its holder may still be working.")
+			head.Text(sc.Strong, "This deletes the key while its holder may still be running.")
 		}
 		body.Block(t.factLines(sc, body.Width, d.readAt, spacious))
 		body.Gap()
@@ -184,11 +184,11 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 	case releaseDryRun:
 		body.Field("lock", name)
 		if t.pending != 0 {
-			foot.Paragraph(sc.Plain, "Working out what would be sent.")
+			foot.Paragraph(sc.Plain, "Preparing the dry run.")
 			break
 		}
 		t.outcomes(sc, body)
-		foot.Paragraph(sc.Strong, "Nothing was sent. Any key goes back.")
+		foot.Paragraph(sc.Strong, "Nothing was sent. Press any key to go back.")
 	case releaseSending:
 		body.Text(sc.Plain, "Releasing "+name+" and checking that it stays free.")
 		foot.Paragraph(sc.Weak, d.note)
@@ -210,11 +210,11 @@ func (d *releaseDialog) arming(sc *screen.Context, w int) []string {
 	switch t := d.single(); {
 	case t != nil && t.stage != stageReady:
 		p.Text(sc.Weak, fn.If[text.Safe](t.stage == stageOvertaken, "CANCELLED: ", "WAITING: ")+t.why+".")
-		p.Text(sc.Plain, fn.OnlyIf(t.stage == stageOvertaken, "Nothing was sent. esc closes; X shows the lock as it is now."))
+		p.Text(sc.Plain, fn.OnlyIf(t.stage == stageOvertaken, "Nothing was sent. Press esc to close, then X to recheck the lock."))
 	case d.count() == 0:
 	case !d.seen:
 		p.Add(draw.NewLine(w).Add(sc.Weak, sc.Glyph.Down+" "+words.Plural(d.scroll.Below(), "more line", "more lines")+" to read: pgdn").String())
-		p.Add(draw.NewLine(w).Add(sc.Dim, "  then type the word to confirm").String())
+		p.Add(draw.NewLine(w).Add(sc.Dim, "  then type the confirmation").String())
 	default:
 		p.Add(draw.NewLine(w).Add(sc.Plain, "Type "+d.hint+" to confirm:  ").Add(sc.Strong, text.Clean(d.word)).String(), d.field(sc, w))
 	}
@@ -226,9 +226,9 @@ func (d *releaseDialog) field(sc *screen.Context, w int) string {
 	l := draw.NewLine(w).Add(sc.Plain, "  "+sc.Glyph.Cursor+" ").Add(sc.Strong, text.Clean(d.typed)).Add(sc.Button, sc.Glyph.Caret)
 	switch {
 	case d.armed():
-		l.Add(sc.Plain, "  ").Add(sc.Alarm, "enter releases")
+		l.Add(sc.Plain, "  ").Add(sc.Alarm, "enter to release")
 	case d.typed != "" && !slices.ContainsFunc(d.answers(), func(w string) bool { return strings.HasPrefix(w, d.typed) }):
-		l.Add(sc.Weak, "  not the word")
+		l.Add(sc.Weak, "  no match")
 	}
 	return l.String()
 }

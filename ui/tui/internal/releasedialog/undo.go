@@ -58,7 +58,7 @@ func (r *lastRelease) offer(now time.Time) text.Safe {
 	if left <= 0 {
 		return ""
 	}
-	return "u puts " + words.Verb(len(r.results), "it", "them") + " back (" + words.Number(int64((left+time.Second-1)/time.Second)) + "s)"
+	return "press u to undo (" + words.Number(int64((left+time.Second-1)/time.Second)) + "s)"
 }
 
 // keepForUndo starts the minute in which the finished release can be undone. One that has
@@ -97,7 +97,7 @@ func (d *Dialog) WhyNoUndo(now time.Time) text.Safe {
 	if len(d.last.results) == 0 {
 		return "no release to undo"
 	}
-	return fn.OnlyIf(!now.Before(d.last.until), "too late: a release can be undone for a minute")
+	return fn.OnlyIf(!now.Before(d.last.until), "too late: a release can only be undone within a minute")
 }
 
 // OpenUndo opens the undo dialog, unless the newest locks show that the one released lock
@@ -112,14 +112,14 @@ func (d *Dialog) OpenUndo(locks []*inspect.Lock, now time.Time) Effect {
 		case err != nil:
 			t.why = reason(err)
 		case l != nil && len(l.Holders()) > 0 && l.State == inspect.Held && lockinfo.OwnerIndex(l.Holders(), plan.Token) < 0:
-			t.why = screen.Live.Owner(l.Owners[0]) + " has it now"
+			t.why = screen.Live.Owner(l.Owners[0]) + " now holds it"
 		default:
 			t.stage, t.plan = stageReady, plan
 		}
 		u.items = append(u.items, t)
 	}
 	if u.done = u.count(stageReady) == 0; u.done && len(u.items) == 1 {
-		return Effect{Refusal: "not put back: " + u.items[0].why}
+		return Effect{Refusal: "not restored: " + u.items[0].why}
 	}
 	d.undo = u
 	return Effect{}

@@ -21,18 +21,18 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 			plans = append(plans, t.plan)
 		}
 	}
-	hints := []screen.Hint{{Key: "y", Word: "put back", Weight: 9}, {Key: "n", Word: "leave released", Weight: 10}}
+	hints := []screen.Hint{{Key: "y", Word: "restore", Weight: 9}, {Key: "n", Word: "cancel", Weight: 10}}
 	switch n := len(plans); {
 	case d.done:
 		hints = []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
-		head.Text(sc.Strong, words.Number(n)+" of "+words.Plural(len(d.items), "lock", "locks")+" put back.")
+		head.Text(sc.Strong, words.Number(n)+" of "+words.Plural(len(d.items), "lock", "locks")+" restored.")
 	case d.agreed:
 		hints = []screen.Hint{{Key: "esc", Word: "stop", Weight: 10}}
-		head.Text(sc.Strong, "Putting back what is still free.")
+		head.Text(sc.Strong, "Restoring locks that are still free.")
 	case len(d.items) == 1:
-		head.Text(sc.Strong, "Put it back for "+sc.Voice().Who(plans[0].Owner, plans[0].Token)+", "+words.LeaseLeft(&plans[0], sc.Wall)+"? y/n")
+		head.Text(sc.Strong, "Restore the lock for "+sc.Voice().Who(plans[0].Owner, plans[0].Token)+", "+words.LeaseLeft(&plans[0], sc.Wall)+"? y/n")
 	default:
-		head.Text(sc.Strong, "Put "+words.Plural(n, "lock", "locks")+" back? y/n")
+		head.Text(sc.Strong, "Restore "+words.Plural(n, "lock", "locks")+"? y/n")
 	}
 	if len(plans) > 0 && !d.agreed {
 		body.Paragraph(sc.Plain, words.UndoCaveat(plans...))
@@ -50,19 +50,19 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 		body.Add(draw.Hanging(l, l.Used, st, said)...)
 	}
 	if len(plans) > 0 && d.done {
-		body.Paragraph(sc.Plain, "See whether the holder still works: it may have noticed the release.")
+		body.Paragraph(sc.Plain, "Check that the holder is still running: it may have noticed the release.")
 	}
 	d.scroll.Set(len(body.Lines), max(1, room-len(head.Lines)))
 	more := fn.OnlyIf(d.scroll.Below() > 0, "pgdn: "+words.Plural(d.scroll.Below(), "more line", "more lines"))
 	content := slices.Concat(head.Lines, d.scroll.Show(body.Lines))
-	return dialogOver(sc, below, w, room, "Undo the release", more, content[:min(len(content), room)], hints)
+	return dialogOver(sc, below, w, room, "Undo release", more, content[:min(len(content), room)], hints)
 }
 
 // outcomeCell is what would become, or has become, of a lock.
 func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, text.Safe) {
 	switch {
 	case t.stage == stageRefused:
-		return sc.Weak, "stays released: " + t.why
+		return sc.Weak, "not restored: " + t.why
 	case t.stage == stageSent:
 		return sc.Plain, "in flight"
 	case t.auditErr != "":
@@ -70,7 +70,7 @@ func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, t
 	case t.stage == stageDone:
 		return fn.If(t.result.Outcome == inspect.OutPutBack, sc.Plain, sc.Weak), sc.Voice().Undone(&t.result, sc.Wall)
 	case d.stopped:
-		return sc.Weak, "stays released: stopped"
+		return sc.Weak, "not restored: cancelled"
 	}
 	return sc.Plain, "for " + sc.Voice().Who(t.plan.Owner, t.plan.Token) + ", " + words.LeaseLeft(&t.plan, sc.Wall)
 }

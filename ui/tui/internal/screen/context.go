@@ -83,13 +83,13 @@ func (sc *Context) WhyIncomplete() text.Safe {
 	case !sc.Loaded && sc.StreamError != "":
 		return "No data: " + sc.StreamError
 	case !sc.Loaded:
-		return "Asking the nodes."
+		return "Querying nodes."
 	case sc.Loading:
-		return "Going through " + words.Plural(len(sc.Snap.Locks), "lock", "locks") + "."
+		return "Processing " + words.Plural(len(sc.Snap.Locks), "lock", "locks") + "."
 	case sc.MayMissLocks():
-		return "Not known: too few nodes report their locks. 2 shows the nodes."
+		return "Unknown: too few nodes are reporting locks. Press 2 for node status."
 	case sc.Snap.Blind():
-		return "Not everything has been seen yet."
+		return "Results are still incomplete."
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func (sc *Context) CompletionLine(f *draw.TextField, options []string, usage tex
 		if usage != "" {
 			return l.Add(sc.Dim, usage).String()
 		}
-		return sc.HintLine([]Hint{{"enter", "do it", 3}, {"esc", "undo", 4}})
+		return sc.HintLine([]Hint{{"enter", "run", 3}, {"esc", "cancel", 4}})
 	}
 	l.Add(sc.Key, "tab").Add(sc.Plain, "  ")
 	for _, o := range options {

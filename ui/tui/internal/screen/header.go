@@ -75,7 +75,7 @@ func (sc *Context) AddLiveness(l *draw.Line) {
 		l.Add(sc.Warn, " NO DATA ")
 		return
 	case !sc.Loaded:
-		l.Add(sc.Strong, "WAITING").Add(sc.Dim, " for the first answer")
+		l.Add(sc.Strong, "WAITING").Add(sc.Dim, " for the first reply")
 		return
 	case sc.Replay != nil:
 		sc.replayed(l)
@@ -83,7 +83,7 @@ func (sc *Context) AddLiveness(l *draw.Line) {
 	case sc.Paused:
 		l.Add(sc.Warn, " PAUSED ").Add(sc.Plain, " "+words.Coarse(sc.Wall, sc.PausedAt))
 		if sc.PendingEvents > 0 {
-			l.Add(sc.Plain, ", "+words.Plural(sc.PendingEvents, "change", "changes")+" waiting")
+			l.Add(sc.Plain, ", "+words.Plural(sc.PendingEvents, "change", "changes")+" pending")
 		}
 		return
 	}
@@ -110,7 +110,7 @@ func (sc *Context) AddLiveness(l *draw.Line) {
 		// What is on screen is asked about each time; the rest takes turns
 		// where there is much of it.
 		if oldest := sc.Snap.Scan.Oldest; !oldest.IsZero() && sc.Layout.Width >= 100 {
-			l.Add(sc.Dim, ", off screen up to "+words.Coarse(sc.Now, oldest)+" old")
+			l.Add(sc.Dim, ", other rows up to "+words.Coarse(sc.Now, oldest)+" old")
 		}
 	}
 	if sc.Snap.Interval > 2*time.Second && sc.Layout.Width >= 80 { // the clock alone would promise too much
@@ -124,7 +124,7 @@ func (sc *Context) replayed(l *draw.Line) {
 	l.Add(sc.Notice, " REPLAY ").Add(sc.Strong, " "+momentText(sc.Now))
 	switch {
 	case p.Following:
-		l.Add(sc.Plain, "  follows the end, "+words.Coarse(sc.RealNow, p.To)+" old")
+		l.Add(sc.Plain, "  following, "+words.Coarse(sc.RealNow, p.To)+" old")
 	case p.Playing:
 		l.Add(sc.Plain, "  "+SpeedText(p.Speed))
 	case p.From.Equal(p.To):
@@ -132,11 +132,11 @@ func (sc *Context) replayed(l *draw.Line) {
 	case !p.Moment.Before(p.To):
 		l.Add(sc.Plain, "  end")
 	case !p.Moment.After(p.From) && !p.Began.IsZero():
-		l.Add(sc.Plain, "  start, older gone")
+		l.Add(sc.Plain, "  start (truncated)")
 	case !p.Moment.After(p.From):
 		l.Add(sc.Plain, "  start")
 	default:
-		l.Add(sc.Plain, "  stands still")
+		l.Add(sc.Plain, "  paused")
 	}
 	if sc.ReplayLags() {
 		l.Add(sc.Plain, "  ").Add(sc.Warn, " STALE ").Add(sc.Plain, " data "+words.Coarse(sc.Now, sc.Snap.At)+" old")
@@ -170,18 +170,18 @@ func (sc *Context) addCounts(l *draw.Line) {
 		if sc.StreamError != "" {
 			l.Add(sc.Weak, sc.StreamError)
 		} else {
-			l.Add(sc.Dim, "reading")
+			l.Add(sc.Dim, "loading")
 		}
 		return
 	}
 	if sc.noneKnown() {
-		l.Add(sc.Strong, "locks not known")
+		l.Add(sc.Strong, "locks unknown")
 		return
 	}
 	c := &sc.Counts
 	l.Add(sc.Strong, words.Plural(c.Locks, "lock", "locks"))
 	blocked := sc.addNoNewLocks(l)
-	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible(), ", none in trouble"))
+	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible(), ", no problems"))
 	var calm []text.Safe
 	for i, n := range c.ByCondition {
 		is := &words.AllConditions[i]
@@ -197,14 +197,14 @@ func (sc *Context) addCounts(l *draw.Line) {
 		}
 	}
 	longest := fn.OnlyIf(sc.Layout.Boxed && !c.WaitingSince.IsZero(), words.Steady(sc.Now.Sub(c.WaitingSince)))
-	waiting := fn.OnlyIf(c.Waiting > 0, Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+words.Plural(c.Waiting, "waits", "wait")))
+	waiting := fn.OnlyIf(c.Waiting > 0, Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+text.Count(c.Waiting)+" waiting"))
 	if n := c.Likely(); n > 0 {
-		waiting += Fitting(l.Room()-text.Width(waiting), "   waiters likely for "+words.Plural(n, "lock", "locks"), "  "+text.Count(n)+" polled")
+		waiting += Fitting(l.Room()-text.Width(waiting), "   waiters likely on "+words.Plural(n, "lock", "locks"), "  "+text.Count(n)+" polled")
 	}
 	for _, s := range calm {
 		l.Add(sc.Plain, Fitting(l.Room()-text.Width(waiting), s))
 	}
-	l.Add(sc.Strong, waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" just gone")))
+	l.Add(sc.Strong, waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" released or expired", "  "+text.Count(c.Gone)+" removed")))
 }
 
 func (sc *Context) countsLine() (line string) {
@@ -236,9 +236,9 @@ func (sc *Context) addScan(l *draw.Line, long bool) {
 	case p.Passes == 0 && (!missing || words.Pending(sc.Target())):
 		l.Add(sc.Strong, "first scan: "+text.Count(p.Keys)+" keys so far ")
 	case p.Cut:
-		l.Add(sc.Weak, "scan cut short at "+text.Count(p.Keys)+" keys ")
+		l.Add(sc.Weak, "scan stopped at "+text.Count(p.Keys)+" keys ")
 	default:
-		l.Add(sc.Strong, "incomplete: locks may exist that are not listed ")
+		l.Add(sc.Strong, "incomplete: some locks may not be listed ")
 	}
 }
 
@@ -275,7 +275,7 @@ func (sc *Context) NodeTrouble() text.Safe {
 	if !sc.Loaded || len(found) == 0 || found[0].Severity != inspect.High {
 		return ""
 	}
-	return "see 6: " + words.Prose(found[0].Text)
+	return "press 6: " + words.Prose(found[0].Text)
 }
 
 // noneKnown reports whether there may be locks and none is known.
@@ -353,7 +353,7 @@ func (sc *Context) addNode(l *draw.Line, n *inspect.NodeStatus, detail int) {
 	case n.State == inspect.NodeUp:
 		l.Add(sc.Plain, fn.OnlyIf(n.RTT.Value > slowNode, " "+words.RTT(n.RTT)))
 	case n.State == inspect.NodePending:
-		l.Add(sc.Dim, " asking")
+		l.Add(sc.Dim, " querying")
 	default:
 		l.Add(sc.Plain, " ").Add(sc.Look, words.NodeState(n.State)+fn.OnlyIf(!n.Up(), " "+sc.NodeAge(n)))
 	}

@@ -18,17 +18,17 @@ func (sc *Context) HolderFact(l *inspect.Lock, o inspect.Owner) (words.Fact, hol
 	case q == nil, l.State == inspect.Expired:
 		return words.Fact{}, ""
 	case q.Open():
-		return words.Fact{Label: "asked", Text: "waiting for the holder command, " + words.Coarse(sc.Wall, q.Began)}, ""
+		return words.Fact{Label: "check", Text: "waiting for the holder command, " + words.Coarse(sc.Wall, q.Began)}, ""
 	}
 	a := q.Answers[id]
-	f := words.Fact{Label: "asked", Lead: a.Verdict(), Text: a.Age(sc.Wall) + ": " + a.Ground(), Short: a.Age(sc.Wall)}
+	f := words.Fact{Label: "check", Lead: a.Verdict(), Text: a.Age(sc.Wall) + ": " + a.Ground(), Short: a.Age(sc.Wall)}
 	if a.State == holder.Unknown {
-		f.Lead = "not known" // leaves room for the cause
+		f.Lead = "unknown" // leaves room for the cause
 		f.Short = sc.Truncate(f.Text, max(20, sc.Layout.Width-26))
 	}
 	// The command may have looked in the wrong place, or a holder of that name is back.
 	if a.State == holder.Gone && len(l.Owners) == 1 && (l.LastRenewal.After(a.At) || l.Sign(sc.Snap.At) == inspect.SignTaken && l.HeldSince.After(a.At)) {
-		return words.Fact{Label: "asked", Lead: "DOUBTFUL:", Text: "not found " + a.Age(sc.Wall) + ", but renewed or taken since"}, holder.Unknown
+		return words.Fact{Label: "check", Lead: "UNCERTAIN:", Text: "not found " + a.Age(sc.Wall) + ", but renewed or acquired since"}, holder.Unknown
 	}
 	return f, a.State
 }
@@ -61,8 +61,8 @@ func (sc *Context) HolderFacts(l *inspect.Lock) (facts []words.Fact) {
 	some := func(s holder.State, are text.Safe) text.Safe {
 		return fn.OnlyIf(counts[s] > 0, words.Number(counts[s])+are)
 	}
-	sum := words.Join(", ", some(holder.Alive, " ALIVE"), some(holder.Gone, " GONE"), some(holder.Unknown, " not known"), some("", " awaited"))
-	return []words.Fact{{Label: "asked", Lead: sum, Text: holder.Answer{At: oldest}.Age(sc.Wall)}}
+	sum := words.Join(", ", some(holder.Alive, " ALIVE"), some(holder.Gone, " GONE"), some(holder.Unknown, " unknown"), some("", " pending"))
+	return []words.Fact{{Label: "check", Lead: sum, Text: holder.Answer{At: oldest}.Age(sc.Wall)}}
 }
 
 // HolderState is the answer about a lock's only holder, where that tells more than the

@@ -95,12 +95,12 @@ func (m *MergedRows) Render(sc *Context, title, order text.Safe, f filter.Filter
 func (m *MergedRows) RenderEmpty(sc *Context, title text.Safe, f filter.Filter, more func(deployment, w int) text.Safe) []string {
 	p := sc.NewPage(sc.Layout.Inner() - 4)
 	p.Gap()
-	none := fn.If[text.Safe](f.Empty(), "None.", "Nothing matches filter. esc clears it.")
+	none := fn.If[text.Safe](f.Empty(), "None.", "No matches. Press esc to clear the filter.")
 	for i, own := range m.Contexts {
 		if m.Views[i].Length() == 0 {
 			p.Text(sc.Plain, own.Deployment+": "+cmp.Or(own.WhyIncomplete(), words.Join(" ", none, more(i, p.Width))))
 		}
 	}
-	p.Paragraph(sc.Dim, "tab shows one deployment at a time, in more detail.")
+	p.Paragraph(sc.Dim, "Press tab to view each deployment in detail.")
 	return sc.Framed(title+f.Title(), "", draw.Indented(sc.Layout.Inner(), p.Lines))
 }

@@ -29,7 +29,7 @@ func (sc *Context) NodeAge(n *inspect.NodeStatus) text.Safe {
 const FewNodes = 3
 
 // RetryingNow is the RetryText of a node whose next try is due.
-const RetryingNow text.Safe = "trying now"
+const RetryingNow text.Safe = "retrying"
 
 // RetryText is when a silent node is asked again, which over a recording it is
 // not.
@@ -38,7 +38,7 @@ func RetryText(sc *Context, n *inspect.NodeStatus) text.Safe {
 	case n.NextTry.IsZero(), sc.Replay != nil:
 		return ""
 	case d >= time.Second:
-		return "next try in " + words.Number(int(d/time.Second)) + "s"
+		return "retry in " + words.Number(int(d/time.Second)) + "s"
 	default:
 		return RetryingNow
 	}

@@ -27,7 +27,7 @@ func OutsideRecording(p Position, at time.Time) text.Safe {
 	case !at.Before(p.From.Truncate(time.Second)):
 		return ""
 	case !p.Began.IsZero():
-		return "what was recorded from " + momentText(p.Began) + " to " + momentText(p.From) + " is gone"
+		return "data from " + momentText(p.Began) + " to " + momentText(p.From) + " is no longer available"
 	}
 	return "nothing was recorded before " + momentText(p.From)
 }

@@ -88,7 +88,7 @@ func (sc *Context) FindingLines(w int, f *inspect.Finding, about text.Safe) []st
 	if f.Advice == "" {
 		return out
 	}
-	return append(out, draw.Hanging(draw.NewLine(w).Add(sc.Dim, "  do"), draw.LabelWidth, sc.Plain, words.Prose(f.Advice))...)
+	return append(out, draw.Hanging(draw.NewLine(w).Add(sc.Dim, "  action"), draw.LabelWidth, sc.Plain, words.Prose(f.Advice))...)
 }
 
 // Fitting is the first of some forms that fits into w cells, "" if none does.
@@ -115,7 +115,7 @@ func (sc *Context) CutOff(lines []string, w, h int) []string {
 		return lines
 	}
 	lines = lines[:h]
-	lines[h-1] = draw.NewLine(w).Add(sc.Dim, sc.Truncate(sc.Glyph.Ellipsis+" enter shows the rest", w)).String()
+	lines[h-1] = draw.NewLine(w).Add(sc.Dim, sc.Truncate(sc.Glyph.Ellipsis+" press enter for more", w)).String()
 	return lines
 }
 

@@ -90,7 +90,7 @@ func (k *Styles) Badge(word text.Safe) (draw.Style, text.Safe) {
 		st, glyph = k.Look, k.Glyph.Degraded
 	case "HELD", words.Hot:
 		st, glyph = k.Calm, k.Glyph.Held
-	case words.Maybe, words.Data:
+	case words.Perhaps, words.Data:
 		glyph = k.Glyph.Unknown
 	case words.Lost:
 		st = k.Warn

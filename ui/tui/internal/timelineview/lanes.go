@@ -67,7 +67,7 @@ func (s *LockHistory) OwnerLanes(sc *screen.Context, win draw.Window) []draw.Lan
 			out[n].Mark(h.from, sc.Strong, sc.Glyph.Begin, weighBegin)
 		}
 	}
-	whole := draw.Lane{Label: "(the lock as a whole)"}
+	whole := draw.Lane{Label: "(overall)"}
 	if len(out) == 0 {
 		s.background(sc, &whole, holds)
 	}
@@ -110,7 +110,7 @@ func (h *hold) label(k *screen.Styles) text.Safe {
 	case h.token != "":
 		return "token " + k.Voice().Token(h.token)
 	default:
-		return "(unknown owner)"
+		return "(unknown holder)"
 	}
 }
 
@@ -276,7 +276,7 @@ func (s *LockHistory) marks(sc *screen.Context, l *draw.Lane, of func(*inspect.E
 func nodeLanes(sc *screen.Context, events []inspect.Event, win draw.Window) []draw.Lane {
 	var out []draw.Lane
 	for _, n := range sc.Target().Nodes {
-		l := draw.Lane{Label: "node " + text.CleanMax(n.Name, 24) + " silent"}
+		l := draw.Lane{Label: "node " + text.CleanMax(n.Name, 24) + " down"}
 		for _, s := range silences(&n, events, sc.Since, sc.Now) {
 			if s.to.After(win.From) {
 				l.Stretch(s.from, s.to, sc.Weak, sc.Glyph.Silent)
@@ -286,7 +286,7 @@ func nodeLanes(sc *screen.Context, events []inspect.Event, win draw.Window) []dr
 			out = append(out, l)
 		}
 	}
-	gaps := draw.Lane{Label: "not watched until"}
+	gaps := draw.Lane{Label: "monitoring resumed"}
 	for i := range events {
 		if e := &events[i]; e.Kind == inspect.Gap && e.At.After(win.From) {
 			gaps.Mark(e.At, sc.Weak, sc.Glyph.Unknown, weighEnd)
@@ -383,7 +383,7 @@ func laneLegend(sc *screen.Context, w int, lanes []string) string {
 		glyph, what text.Safe
 	}{
 		{sc.Calm, sc.Glyph.Hold, "held"}, {sc.Calm, sc.Glyph.Renewed, "renewed"}, {sc.Dim, sc.Glyph.Dot, "not held"}, {sc.Weak, "!", "expired"}, {sc.Other, sc.Glyph.Other, "split"},
-		{sc.Weak, sc.Glyph.Unknown, "not known"}, {sc.Weak, sc.Glyph.Partial, "partial"}, {sc.Weak, sc.Glyph.Silent, "no answer"}, {sc.Strong, "X", "released by force"}, {sc.Weak, sc.Glyph.Less, "vote lost"}, {sc.Plain, sc.Glyph.More, "vote gained"}, {sc.Weak, sc.Glyph.NoExpiry, "no expiry"},
+		{sc.Weak, sc.Glyph.Unknown, "unknown"}, {sc.Weak, sc.Glyph.Partial, "partial"}, {sc.Weak, sc.Glyph.Silent, "no reply"}, {sc.Strong, "X", "force-released"}, {sc.Weak, sc.Glyph.Less, "vote lost"}, {sc.Plain, sc.Glyph.More, "vote gained"}, {sc.Weak, sc.Glyph.NoExpiry, "no expiry"},
 	}
 	all := ln.Used
 	for _, s := range signs {

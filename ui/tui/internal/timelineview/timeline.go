@@ -174,7 +174,7 @@ func (v *View) Render(sc *screen.Context) []string {
 
 func (v *View) heading() text.Safe {
 	if v.Single {
-		return "OWNER"
+		return "HOLDER"
 	}
 	return "LOCK"
 }
@@ -186,9 +186,9 @@ func (v *View) nothing(sc *screen.Context) text.Safe {
 	case s != "":
 		return s
 	case v.Single:
-		return "Nothing is known of this lock."
+		return "No data for this lock."
 	default:
-		return "No lock is held and none has been since watching began."
+		return "No locks observed since monitoring started."
 	}
 }
 

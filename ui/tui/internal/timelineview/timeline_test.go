@@ -50,7 +50,7 @@ func TestHoldsFromEvents(t *testing.T) {
 		"only renewals are left":     {events: []inspect.Event{tuitest.Event(45*time.Second, inspect.Renewed, "a", "")}, lock: tuitest.HeldBy(90*time.Second, false, "a"), dropped: true, expected: []string{"a 1m30s.."}},
 		"older events are forgotten": {events: []inspect.Event{tuitest.Event(20*time.Second, inspect.Renewed, "a", "")}, lock: tuitest.HeldBy(0, true, "a"), dropped: true, expected: []string{"a 20s.. early"}},
 		"ended, beginning unseen":    {events: []inspect.Event{tuitest.Event(9*time.Second, inspect.Ended, "a", "")}, lock: gone, expected: []string{"a 5m0s..9s early"}},
-		"two readers, one leaves": {events: []inspect.Event{tuitest.Event(40*time.Second, inspect.Taken, "a", ""), tuitest.Event(30*time.Second, inspect.Taken, "b", "beside others"), tuitest.Event(9*time.Second, inspect.Released, "a", "others hold it still")},
+		"two readers, one leaves": {events: []inspect.Event{tuitest.Event(40*time.Second, inspect.Taken, "a", ""), tuitest.Event(30*time.Second, inspect.Taken, "b", "beside others"), tuitest.Event(9*time.Second, inspect.Released, "a", "other holders remain")},
 			lock: tuitest.HeldBy(30*time.Second, false, "b"), expected: []string{"a 40s..9s", "b 30s.."}},
 		"nobody can tell whether it ended": {events: []inspect.Event{tuitest.Event(40*time.Second, inspect.Taken, "a", "")}, lock: unknown, expected: []string{"a 40s.."}},
 		"split":                            {events: []inspect.Event{tuitest.Event(40*time.Second, inspect.Taken, "a", ""), tuitest.Event(9*time.Second, inspect.WentSplit, "a", "")}, lock: split, expected: []string{"a 40s..9s"}},

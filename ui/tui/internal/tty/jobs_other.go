@@ -7,7 +7,7 @@ import (
 	"errors"
 )
 
-var errNotStopped = errors.New("this system cannot suspend a program")
+var errNotStopped = errors.New("suspend is not supported on this system")
 
 // Jobs is the job control of systems that have none.
 type Jobs struct{}

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-var errNotStopped = errors.New("nothing has stopped dlock: there is no shell to go back to")
+var errNotStopped = errors.New("cannot suspend: no shell to return to")
 
 // stopPatience is how long a stop may take to happen. Where no shell watches
 // over this process the system ignores the wish to stop, and nothing would

@@ -1,0 +1,28 @@
+// Package wording holds the display text of exported constants whose values cannot change,
+// because programs compare them and recordings and audit logs store them.
+package wording
+
+import "strings"
+
+var display = strings.NewReplacer(
+	// lockcore.LossReason
+	"its validity ended before it could be renewed", "it expired before it could be renewed",
+	"it is gone from too many nodes", "it is missing from too many nodes",
+	"somebody else holds it", "another client holds it",
+	"the machine was suspended or its clock was set", "the machine was suspended or its clock was changed",
+	"it was held for the maximum time", "it reached the maximum hold time",
+	// evidence.WhyNoString and evidence.WhyTooLarge
+	"the key is no string and cannot be a lock token", "the key is not a string and cannot be a lock token",
+	"what the key holds is too large to be a lock's, so it was not read", "the value is too large to be a lock, so it was not read",
+	// ensemble.PatroniRefusal
+	"taking Patroni's leader key away starts a failover of the database", "deleting Patroni's leader key starts a database failover",
+	// textfile.NotUTF8
+	"has text that is not UTF-8, as from a Windows code page, so names with letters outside ASCII are wrong",
+	"is not valid UTF-8 (possibly a Windows code page), so names with non-ASCII characters are wrong",
+	// inspect.Outcome
+	"owner changed, not touched", "holder changed, not released",
+	"came back (its holder re-created it)", "re-created by its holder",
+)
+
+// Display returns s with each such constant replaced by its display text.
+func Display(s string) string { return display.Replace(s) }
