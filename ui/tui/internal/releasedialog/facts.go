@@ -251,7 +251,9 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Sa
 	case t.why != "":
 		return sc.Glyph.Free, sc.Weak, "skipped: " + t.why
 	}
-	said = "if token is " + sc.Voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", TTL " + screen.Live.TTL(fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry), sc.Wall)
+	expiry := fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry)
+	ttl := fn.If(expiry.Never, "no TTL", "TTL "+screen.Live.TTL(expiry, sc.Wall))
+	said = "if token is " + sc.Voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", " + ttl
 	if t.plan.Does != "" {
 		said = words.Prose(t.plan.Does) + fn.OnlyIf(len(t.plan.Also) > 0, ", along with "+screen.Live.Also(&t.plan, len(t.plan.Also)))
 	}
