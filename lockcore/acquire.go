@@ -171,7 +171,7 @@ func (a *attempt) run(ctx context.Context, until time.Time, last error) (lease, 
 	ask()
 	var events []event
 	try, unreached := 0, 0
-	markerWaits := 0
+	markerWaits, repeated := 0, false
 	for {
 		timedOut := false
 		// The first round is not cut short: without its answers there would be
@@ -277,11 +277,17 @@ func (a *attempt) run(ctx context.Context, until time.Time, last error) (lease, 
 			ask()
 			continue
 		}
+		took := a.lapsed()
+		if took > 0 && took < a.validity() && !repeated {
+			// Too slow only for a long lease, perhaps because the connections were new.
+			repeated = true
+			ask()
+			continue
+		}
 		last = a.refusal(s)
 		a.cfg.observer.refused(ctx, &l.reporter, a.resource, last)
-		if took := a.lapsed(); took > 0 {
-			last = &expiredError{resource: a.resource, ttl: a.cfg.ttl, took: took}
-			return lease{}, yield, last
+		if took > 0 {
+			return lease{}, yield, a.tooLate(took)
 		}
 		if a.cfg.wait == 0 || a.lastTry {
 			return lease{}, failed, last
@@ -462,7 +468,7 @@ func (a *attempt) split(refusal error) bool {
 
 // leaseRecoveryWait is how long WithoutWait allows lease recovery to shorten a long
 // quarantine.
-const leaseRecoveryWait = leaseRecoveryPause + admissionPause
+const leaseRecoveryWait = longLeaseRound + leaseRecoveryPause + admissionPause
 
 // revotes decides whether an acquisition of WithoutWait asks again.
 type revotes struct {

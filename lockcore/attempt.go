@@ -331,7 +331,7 @@ func (a *attempt) counting(now time.Time) []int {
 	nodes := make([]int, 0, len(a.ballots))
 	for i := range a.ballots {
 		b := &a.ballots[i]
-		if b.granted && !b.slow && (lease{base: b.since(), length: a.validity()}).remaining(now) > 0 {
+		if b.granted && !b.slow && a.inTime(elapsed(b.since(), now)) {
 			nodes = append(nodes, i)
 		}
 	}
@@ -340,14 +340,25 @@ func (a *attempt) counting(now time.Time) []int {
 
 func (a *attempt) validity() time.Duration { return a.cfg.ttl - a.cfg.allowance() }
 
+// inTime reports whether a grant that was requested so long ago still counts.
+func (a *attempt) inTime(took time.Duration) bool {
+	return took < a.validity() && !a.locker.tooSlow(a.cfg, took)
+}
+
+// tooLate is the error of a quorum that did not grant in time.
+func (a *attempt) tooLate(took time.Duration) error {
+	if took < a.validity() {
+		return fmt.Errorf("%w: %q: a quorum took %v, and the limit for a TTL above %v is %v",
+			ErrExpiredDuringAcquire, a.resource, took.Round(time.Millisecond), a.cfg.brief, a.cfg.longRound)
+	}
+	return &expiredError{resource: a.resource, ttl: a.cfg.ttl, took: took}
+}
+
 // win makes the grants of a quorum a lease. The lease counts from the quorum's
 // own moments: of all that granted, the quorum that was asked last.
 func (a *attempt) win(ctx context.Context, nodes []int) (lease, error) {
 	if err := a.agree(ctx, nodes); err != nil {
 		return lease{}, err
-	}
-	if a.cfg.replicas > 0 {
-		a.replicas = a.locker.awaitReplicas(ctx, a, nodes)
 	}
 	bases := make([]time.Time, 0, 8) // a constant size stays on the stack
 	for _, n := range nodes {
@@ -355,8 +366,15 @@ func (a *attempt) win(ctx context.Context, nodes []int) (lease, error) {
 	}
 	slices.SortFunc(bases, func(x, y time.Time) int { return y.Compare(x) })
 	won := lease{base: bases[a.locker.quorum-1], length: a.validity()}
-	if left := won.remaining(a.cfg.now()); left <= 0 {
-		return lease{}, &expiredError{resource: a.resource, ttl: a.cfg.ttl, took: a.cfg.ttl - left}
+	took := elapsed(won.base, a.cfg.now())
+	if !a.inTime(took) {
+		return lease{}, a.tooLate(took)
+	}
+	if a.cfg.replicas > 0 {
+		a.replicas = a.locker.awaitReplicas(ctx, a, nodes)
+		if took = elapsed(won.base, a.cfg.now()); took >= won.length {
+			return lease{}, a.tooLate(took)
+		}
 	}
 	return won, nil
 }
@@ -442,7 +460,7 @@ func (a *attempt) abandon() {
 		if b.asked.IsZero() {
 			continue
 		}
-		if !b.inFlight && !b.lost && !b.queued && !b.granted && b.vote.err == nil {
+		if !b.inFlight && !b.lost && !b.queued && !b.granted && b.vote.err == nil && b.vote.found != a.entry.token {
 			continue // the node has said that it stores nothing of ours
 		}
 		a.sequencers[i].then(func(done func()) {

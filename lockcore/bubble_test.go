@@ -31,30 +31,31 @@ const longSeeds = 150
 // follows from its seed. The order of what happens at one instant does not, so
 // that a seed which failed may have to be run a few times to fail again.
 type plan struct {
-	seed        uint64
-	nodes       int
-	clients     int
-	resources   int
-	rounds      int // per client
-	ttl         time.Duration
-	longTTL     time.Duration // of some leases after the first round; 0 for none
-	brief       time.Duration // see recovery.go; 0 for one that no lease is longer than
-	nodeTimeout time.Duration
-	durable     bool
-	latency     time.Duration
-	calm        bool // nothing goes wrong at all
-	wild        bool // nodes' clocks jump
-	greedy      bool // every holder is paused past its lease
-	brisk       bool // most holders hold for a moment only
-	shared      bool // a client of another kind takes the locks, too
-	guarded     bool // half of the rounds go by Do, DoAll or Lead
-	identified  bool // nodes report their run ids, also without snapshots
-	observed    bool // clients have an observer, which may block
-	reattaching bool // the first client releases a long lease early, and attaches its token later
-	crashes     int  // of 20 holders, how many crash instead of releasing
-	weights     map[string]int
-	odds        odds
-	mutation    lockcore.Option
+	seed          uint64
+	nodes         int
+	clients       int
+	resources     int
+	rounds        int // per client
+	ttl           time.Duration
+	longTTL       time.Duration // of some leases after the first round; 0 for none
+	brief         time.Duration // see recovery.go; 0 for one that no lease is longer than
+	nodeTimeout   time.Duration
+	durable       bool
+	latency       time.Duration
+	calm          bool // nothing goes wrong at all
+	wild          bool // nodes' clocks jump
+	greedy        bool // every holder is paused past its lease
+	brisk         bool // most holders hold for a moment only
+	shared        bool // a client of another kind takes the locks, too
+	guarded       bool // half of the rounds go by Do, DoAll or Lead
+	identified    bool // nodes report their run ids, also without snapshots
+	observed      bool // clients have an observer, which may block
+	reattaching   bool // the first client releases a long lease early, and attaches its token later
+	quickRestarts bool // a node is down for less than the node timeout
+	crashes       int  // of 20 holders, how many crash instead of releasing
+	weights       map[string]int
+	odds          odds
+	mutation      lockcore.Option
 }
 
 // Faults that the nemesis deals out.
@@ -214,6 +215,9 @@ type bubble struct {
 // run runs the schedule in a bubble of fake time and returns what was wrong.
 func (p plan) run(t *testing.T, total *summary) (bad []string) {
 	p.bubble(t, func(b *bubble) {
+		if p.strictness() == inModel {
+			b.world.voteOf = b.voteOf
+		}
 		clients := make([]*client, p.clients)
 		for i := range clients {
 			clients[i] = b.newClient(i, rand.New(rand.NewPCG(p.seed, 100+uint64(i))))
@@ -433,7 +437,7 @@ func (b *bubble) nemesis(clients []*client) {
 			if kind == faultSnapshot {
 				from = anySnapshot(rng, snapshots[i])
 			}
-			if b.plan.losesExclusion() {
+			if b.plan.losesExclusion() || b.plan.quickRestarts {
 				for_ = b.plan.nodeTimeout / 4 // so that the snapshot's waiters are still due
 			}
 			repairs.Go(func() {

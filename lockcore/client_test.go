@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ type world struct {
 	tolerance time.Duration // how late a holder may learn of its loss
 	stop      chan struct{} // closed when it is over
 	loose     atomic.Int32  // locks that clients left behind when they crashed
+	voteOf    voteOf        // nil where entries are not checked, see watchEntries
 	// cluster is the URL of the cluster whose servers the sites are, at these
 	// addresses; "" where each site is a node that votes.
 	cluster string
@@ -61,7 +63,8 @@ type client struct {
 func (w *world) newClient(id int, rng *rand.Rand) *client {
 	c := &client{w: w, id: id, rng: rng}
 	if !w.plan.calm && !w.plan.losesExclusion() {
-		c.skew = time.Duration((rng.Float64() - 0.5) * 0.5 * float64(w.plan.ttl)) // less than the quarantine
+		quarantine := min(w.plan.ttl, cmp.Or(w.plan.brief, w.plan.ttl))
+		c.skew = time.Duration((rng.Float64() - 0.5) * 0.5 * float64(quarantine)) // fencing tokens need less than that
 	}
 	for _, s := range w.net.sites {
 		c.links = append(c.links, &link{

@@ -70,7 +70,7 @@ func ReleaseBehindARenewal(renewed, released *Lock) (bool, error) {
 func WithNow(now func() time.Time) Option { return withNow(now) }
 
 // WithBrief sets up to which length leases are waited for without a search.
-func WithBrief(d time.Duration) Option { return func(c *config) { c.brief = d } }
+func WithBrief(d time.Duration) Option { return func(c *config) { c.brief, c.longRound = d, d/2 } }
 
 // Mutations are the ways to break the protocol, by name.
 var Mutations = map[string]Option{
@@ -82,6 +82,8 @@ var Mutations = map[string]Option{
 	"stale entries stay":      func(c *config) { c.faults.keepStale = true },
 	"quarantine confirms":     func(c *config) { c.faults.trustQuarantine = true },
 	"rash recall":             func(c *config) { c.faults.uncheckedRecovery = true },
+	"early recovery":          func(c *config) { c.faults.earlyRecovery = true },
+	"slow rounds count":       func(c *config) { c.faults.slowRounds = true },
 	"silence is consent":      func(c *config) { c.faults.silenceIsConsent = true },
 	"no least hold":           keepWith("redis.call('PEXPIRE', LOCK, TTL)", ""),
 	"observer before alarm":   func(c *config) { c.faults.reportFirst = true },

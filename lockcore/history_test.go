@@ -69,6 +69,7 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 			}
 			// A database file that cannot be written, for MISCONF.
 			h := newHistory(t, p, labtest.Start(t, lab.Config{Nodes: p.nodes, Kind: lab.Process, Args: []string{"--dbfilename", "appendonlydir"}}))
+			h.voteOf = h.entryReader()
 			h.run(h.nemesis)
 			h.judge()
 		})

@@ -47,6 +47,7 @@ type config struct {
 	replicas    int
 	replicaWait time.Duration
 	brief       time.Duration // leases up to this length are waited out, longer ones recovered; see recovery.go
+	longRound   time.Duration // the longest that a round for a longer lease may take; see recovery.go
 	now         func() time.Time
 	faults      faultInjection
 }
@@ -55,7 +56,7 @@ func defaults() config {
 	return config{
 		prefix: DefaultPrefix, owner: defaultOwner(),
 		ttl: DefaultTTL, wait: DefaultWait, nodeTimeout: DefaultNodeTimeout, drift: DefaultDrift,
-		watchdog: true, brief: DefaultTTL, retention: defaultFenceRetention, now: time.Now,
+		watchdog: true, brief: DefaultTTL, longRound: longLeaseRound, retention: defaultFenceRetention, now: time.Now,
 	}
 }
 
@@ -68,7 +69,7 @@ type Option func(*config)
 // vanished. It is also what each renewal grants anew. Default 10 s; it must be
 // larger than the drift allowance, see [WithDrift], and than the node timeout.
 // Nodes count in whole milliseconds. The clients of one set of nodes may use
-// different ones.
+// different ones. With several nodes and a TTL above 10 s, a quorum must reply within 2 s.
 func WithTTL(d time.Duration) Option { return func(c *config) { c.ttl = d } }
 
 // WithWait sets how long Acquire waits for a lock that somebody else holds, or
@@ -80,7 +81,7 @@ func WithWait(d time.Duration) Option { return func(c *config) { c.wait, c.revot
 // [ErrNotAcquired]. Clients that ask at the same moment, as cron jobs do, may split the
 // nodes' votes so that nobody wins. Unlike WithWait(0), WithoutWait then asks again, with
 // pauses of about a second in all. If a quorum needs nodes that are in quarantine after a
-// restart, and no node shows a holder, it waits for them: for about the TTL, or 10 s if that
+// restart, and no node shows a holder, it waits for them: for about the TTL, or 12 s if that
 // is longer. Of WithWait and WithoutWait the later counts.
 func WithoutWait() Option { return func(c *config) { c.wait, c.revotes = 0, mostRevotes } }
 
@@ -244,6 +245,8 @@ type faultInjection struct {
 	keepStale         bool       // a recovery leaves the entries that a snapshot has brought back
 	trustQuarantine   bool       // a node in quarantine confirms the token of Attach
 	uncheckedRecovery bool       // a node that forgot is told by whoever answers, however few
+	earlyRecovery     bool       // a recovery does not wait for the rounds in flight
+	slowRounds        bool       // a round for a long lease counts however long it took
 	silenceIsConsent  bool       // a node that did not answer in time counts as a yes
 	lateBase          bool       // validity counts from when the answer came
 	unsorted          bool       // several locks are taken in the order given

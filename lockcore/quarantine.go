@@ -281,6 +281,7 @@ func (l *Locker) followQuarantine(i int, a *admission) (again bool) {
 	case left < 0:
 		pause = shortestPause
 	case long && !time.Now().Before(a.nextRecovery):
+		l.awaitRounds(marker, left)
 		failure := l.recoverLeases(i, marker)
 		if failure == nil {
 			long, pause = false, shortestPause
@@ -433,7 +434,7 @@ var errUnchecked = errors.New("cannot vote until the longest TTL has elapsed, be
 
 // voteError returns why the node's replies do not count, or nil if they do.
 func (g *restartGuard) voteError() error {
-	// A token gets the same grant again, even in a quarantine that began after the grant.
+	// What was granted unchecked stays on the node, and would confirm a renewal.
 	longest := max(g.locker.cfg.ttl, time.Duration(g.locker.longest.Load()))
 	if at := g.unchecked.Load(); at != nil && time.Since(*at) < longest+longest/100 {
 		return errUnchecked

@@ -21,8 +21,14 @@ import (
 // quarantine longer than config.brief copies the long leases from the other nodes, and
 // deletes those that a snapshot has brought back. The node then waits only for brief leases,
 // which are not worth a scan. See "Nodes that lose data" in docs/internals/protocol.md.
+//
+// A lease whose quorum is completed after the copy would be missed, although it counts a vote
+// that the node has lost. So the votes for a long lease count only within longLeaseRound of
+// their request, and a recovery begins no sooner than that after the loss.
 
 const (
+	// longLeaseRound allows Open's timeout for both the grant and the raise of its fencing token.
+	longLeaseRound = 2 * openTimeout
 	// leaseRecoveryPause is the delay after a failed recovery, and how long other clients
 	// leave the node to the client that began one.
 	leaseRecoveryPause   = 2 * time.Second
@@ -37,6 +43,21 @@ const (
 )
 
 var errLeaseRecovery = errors.New("cannot recover this node's locks from the other nodes")
+
+// tooSlow reports whether a vote that was requested so long ago may have been missed by a
+// recovery. A lease that the quarantine outlasts needs no recovery.
+func (l *Locker) tooSlow(cfg *config, took time.Duration) bool {
+	return took > cfg.longRound && cfg.ttl > cfg.brief && l.marker != "" && !cfg.faults.slowRounds
+}
+
+// awaitRounds waits until no round can still count a vote that the node has lost. left is
+// the rest of its quarantine. Close does not cut that short, see followQuarantine.
+func (l *Locker) awaitRounds(marker string, left time.Duration) {
+	if m, ok := ParseMarker(marker); ok && !l.cfg.faults.earlyRecovery {
+		passed := m.Longest + m.Longest/100 - left
+		time.Sleep(l.cfg.longRound + l.cfg.longRound/100 - max(0, passed))
+	}
+}
 
 // recoverLeases copies the long leases of the other nodes to node i, and makes its
 // quarantine end when brief leases have expired. marker is the node's current marker.
@@ -163,20 +184,27 @@ type longLease struct {
 	token Token // zero for none of ours
 	left  time.Duration
 	fence int64
-	life  time.Duration // of the counter
-	votes bool          // the node is in no quarantine
+	life  counterLife
+	votes bool // the node is in no quarantine
 }
 
-// readLeases reads the node's entry and counter for each of the keys.
-func (v voter) readLeases(prefix string, keys []string) ([]longLease, error) {
+// counterLife bounds a counter's TTL as of one moment for all nodes, which are read in turn
+// and may reply late.
+type counterLife struct{ least, most time.Duration }
+
+// readLeases reads the node's entry and counter for each of the keys. The counters' TTLs
+// count from began.
+func (v voter) readLeases(prefix string, keys []string, began time.Time) ([]longLease, error) {
 	all, errs := make([]longLease, len(keys)), make(chan error, len(keys))
+	sent := time.Since(began)
 	for at, key := range keys {
 		v.pipeliner.send(&call{
 			script: holdsScript, args: []any{3, key, CompanionKey(prefix, FenceCompanion, key), NodeKey(prefix)},
 			done: func(reply string, _ bool, err error) {
 				if err == nil {
 					r := replyReader{rest: reply}
-					all[at] = longLease{key: key, votes: r.int() == 1, life: r.ms(), left: r.ms(), fence: r.int()}
+					votes, life := r.int() == 1, r.ms()
+					all[at] = longLease{key: key, votes: votes, life: counterLife{life + sent, life + time.Since(began)}, left: r.ms(), fence: r.int()}
 					r.int() // since when
 					all[at].token, _ = ParseToken(r.rest)
 					err = r.err
@@ -196,6 +224,9 @@ func (v voter) readLeases(prefix string, keys []string) ([]longLease, error) {
 
 // discard deletes entries from node i, if it is still in quarantine.
 func (l *Locker) discard(i int, stale []longLease) (err error) {
+	if l.cfg.faults.keepStale {
+		return nil
+	}
 	errs := make(chan error, len(stale))
 	for _, lease := range stale {
 		c := newEntry(&l.cfg, l.marker, lease.key, lease.token, "").call(discardScript)
@@ -212,18 +243,13 @@ func (l *Locker) discard(i int, stale []longLease) (err error) {
 // that it may have forgotten.
 func (l *Locker) restore(ctx context.Context, i int, others []int, keys []string) error {
 	leases, stale, err := l.liveLeases(ctx, i, others, keys)
-	if err == nil && !l.cfg.faults.keepStale {
+	if err == nil {
 		err = l.discard(i, stale)
 	}
 	if err != nil {
 		return err
 	}
-	type known struct {
-		lease longLease
-		there bool
-		err   error
-	}
-	answers, sent := make(chan known, len(leases)), 0
+	errs, sent := make(chan error, len(leases)), 0
 	for _, lease := range leases {
 		if lease.left <= l.cfg.brief {
 			continue
@@ -232,35 +258,27 @@ func (l *Locker) restore(ctx context.Context, i int, others []int, keys []string
 		e := newEntry(&l.cfg, l.marker, lease.key, lease.token, "")
 		e.terms.life = l.cfg.fenceLife(lease.left)
 		c := e.call(restoreScript, lease.fence, lease.left.Milliseconds())
-		c.done = func(reply string, _ bool, err error) { answers <- known{lease, reply == "1", err} }
+		c.done = func(reply string, _ bool, err error) {
+			if err == nil && reply != "1" {
+				err = errLeaseRecovery // another value is there, which may end before the lease does
+			}
+			errs <- err
+		}
 		l.voters[i].pipeliner.send(c)
 	}
-	restored := make(map[longLease]bool)
-	var occupied error
+	if sent == 0 {
+		return nil
+	}
+	var failed error
 	for range sent {
-		a := <-answers
-		err = cmp.Or(err, a.err)
-		if a.there {
-			restored[longLease{key: a.lease.key, token: a.lease.token}] = true
-		} else {
-			occupied = errLeaseRecovery // by a value that may end before the lease does
-		}
+		failed = cmp.Or(failed, <-errs)
 	}
-	if err != nil || len(restored) == 0 {
-		return cmp.Or(err, occupied)
+	// A release that was under way may have come to node i before the entry did. That the
+	// other nodes lack the entry does not show this: one of them may just have lost it.
+	if _, stale, err = l.liveLeases(ctx, i, others, keys); err == nil {
+		err = l.discard(i, stale)
 	}
-	// A release that was under way may have come to node i before the entry did.
-	leases, _, err = l.liveLeases(ctx, i, others, keys)
-	if err != nil {
-		return err
-	}
-	for _, lease := range leases {
-		delete(restored, longLease{key: lease.key, token: lease.token})
-	}
-	for lease := range restored {
-		l.voters[i].release(newEntry(&l.cfg, l.marker, lease.key, lease.token, ""), 0, 0, 0, 0, func(answer) {})
-	}
-	return occupied
+	return cmp.Or(failed, err)
 }
 
 // liveLeases lists the leases that may still be held: those that too few nodes have
@@ -273,11 +291,12 @@ func (l *Locker) restore(ctx context.Context, i int, others []int, keys []string
 // for one lock leave that open and are an error; competing attempts end soon.
 func (l *Locker) liveLeases(ctx context.Context, i int, others []int, keys []string) (live, stale []longLease, err error) {
 	told := make([][]longLease, 0, 1+len(others))
-	for _, j := range append(slices.Clip(others), i) { // i last, or its counters would seem to live longer
+	began := time.Now()
+	for _, j := range append(slices.Clip(others), i) {
 		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
 		}
-		all, err := l.voters[j].readLeases(l.cfg.prefix, keys)
+		all, err := l.voters[j].readLeases(l.cfg.prefix, keys, began)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -292,7 +311,7 @@ func (l *Locker) liveLeases(ctx context.Context, i int, others []int, keys []str
 				known := most[one.token]
 				most[one.token] = longLease{
 					key: key, token: one.token, left: max(known.left, one.left),
-					fence: max(known.fence, one.fence), life: max(known.life, one.life),
+					fence: max(known.fence, one.fence), life: counterLife{most: max(known.life.most, one.life.most)},
 				}
 			}
 		}
@@ -345,7 +364,7 @@ func (l *Locker) isOver(lease longLease, views []longLease) bool {
 func (lease longLease) releasedOn(views []longLease, slack time.Duration) int {
 	n := 0
 	for _, v := range views {
-		current := v.votes || v.life > lease.life || v.fence == lease.fence && v.life > lease.life-slack
+		current := v.votes || v.life.least > lease.life.most || v.fence == lease.fence && v.life.least > lease.life.most-slack
 		if current && v.token != lease.token && v.fence >= lease.fence {
 			n++
 		}

@@ -125,7 +125,7 @@ func TestALongLeaseSurvivesRestartsFromOldSnapshots(t *testing.T) {
 			s.acquire("job", long, unrenewed)
 			for i := range 2 {
 				s.forget(i)
-				time.Sleep(15 * time.Second)
+				time.Sleep(18 * time.Second)
 			}
 			s.is("the short lock", short.Release(background), nil)
 		},
@@ -319,7 +319,7 @@ func TestATickRunsOnceAfterAQuorumRestartedEmpty(t *testing.T) {
 	}{
 		{3, 0, 3500 * time.Millisecond},
 		{5, 2 * time.Second, 3500 * time.Millisecond},
-		{3, 5 * time.Minute, 11 * time.Second}, // a long lease: the nodes wait for short ones
+		{3, 5 * time.Minute, 13 * time.Second}, // a long lease: the nodes wait for rounds in flight, then for short leases
 	} {
 		t.Run(fmt.Sprint(c.nodes, " nodes, hold ", c.minHold), func(t *testing.T) {
 			playRestarts(t, c.nodes, nil, func(s *scene) {

@@ -158,11 +158,11 @@ func (m *nodeModel) acquire(c contender, least, ttl, life int64, queue bool) str
 	if m.holder != c.token && least > m.fence+1 && least > seedNow()+time.Hour.Microseconds() {
 		return ahead
 	}
-	if m.holder == c.token {
-		return fmt.Sprintf("1 %d -1 0 %d ", m.fence, m.longest)
-	}
 	if m.quarantined {
 		return fmt.Sprintf("3 %d -1 0 %d %s", m.fence, m.longest, m.holder)
+	}
+	if m.holder == c.token {
+		return fmt.Sprintf("1 %d -1 0 %d ", m.fence, m.longest)
 	}
 	if m.gone[c.token] {
 		return fmt.Sprintf("4 %d 0 0 %d %s", m.fence, m.longest, m.holder)

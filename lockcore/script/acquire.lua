@@ -8,7 +8,7 @@
 -- gap.lua); fence the node's counter; left the ms that what was found
 -- or the quarantine lasts; ahead how many waiters asked before; longest the
 -- longest TTL the node was asked for; found the value that is there, left out
--- where it is the token; in a gap who is next. 7 is 0 for a key that is no string, and
+-- where the token is granted; in a gap who is next. 7 is 0 for a key that is no string, and
 -- found is the type of that.
 -- Asking twice with one token answers the same grant, so that a lost reply
 -- does not turn the caller's own key into somebody else's.
@@ -37,6 +37,11 @@ if holder ~= token and wanted > fence + 1 and wanted > math.max(0, now() - 17672
   return redis.error_reply("ERR the client's clock is more than an hour ahead of this node's, so no fencing token was granted; set both clocks right")
 end
 
+-- Not even our own entry counts here: it may come from a snapshot, and a recovery may delete it.
+if out > 0 then
+  return '3 ' .. int(fence) .. ' ' .. int(out) .. ' 0 ' .. longest .. ' ' .. (holder or '')
+end
+
 if holder == token then
   -- Ours already. It gets its full time again, so that every answer of
   -- "granted" means: at least a TTL from when this was asked. A longer time is
@@ -50,9 +55,6 @@ if holder == token then
   return '1 ' .. int(fence) .. ' ' .. TTL .. ' 0 ' .. longest .. ' '
 end
 
-if out > 0 then
-  return '3 ' .. int(fence) .. ' ' .. int(out) .. ' 0 ' .. longest .. ' ' .. (holder or '')
-end
 local record = redis.call('HGET', WAIT, token)
 if record and string.sub(record, 1, 4) == 'gone' then
   -- The record stays: more than one acquire of the token may be on its way.

@@ -1,0 +1,97 @@
+package lockcore_test
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/lockcore"
+)
+
+// Two holders show only if a second client happens to acquire the lock during a fault. This
+// check needs no second client: the voting nodes that lack a valid lease's entry must be too
+// few to deny it a quorum.
+
+// voteOf returns the value of a key on node i, and whether that node is up and votes.
+type voteOf func(i int, key string) (value string, votes bool)
+
+// watchEntries checks the nodes until the lock ends.
+func (h *holding) watchEntries(read voteOf) {
+	p := h.client.w.plan
+	for {
+		select {
+		case <-h.lock.Done():
+			return
+		case <-time.After(p.ttl / 20):
+		}
+		since := h.lock.ValidSince()
+		var lacking []int
+		for i := range p.nodes {
+			if value, votes := read(i, h.lock.Key()); votes && value != h.lock.Token().String() {
+				lacking = append(lacking, i)
+			}
+		}
+		// A renewal during the reads may stand on other nodes.
+		if len(lacking) > p.nodes-lockcore.Quorum(p.nodes) && h.lock.ValidSince().Equal(since) && h.lock.Valid() {
+			h.book.wrong("%s: %q (fence %d, %d renewals) is valid for %v more, but the voting nodes %v lack its entry",
+				h.record.client, h.record.resource, h.record.fence, h.lock.Renewals(), h.lock.Remaining(), lacking)
+			return
+		}
+	}
+}
+
+func (b *bubble) voteOf(i int, key string) (string, bool) {
+	n := b.nodes[i]
+	_, votes := n.marked()
+	value, _ := n.redis.Get(key)
+	return value, votes && !n.site.isDown() || b.plan.durable
+}
+
+// entryReader reads the servers through clients of its own.
+func (h *history) entryReader() voteOf {
+	const script = `return {redis.call('GET', KEYS[1]) or '', redis.call('GET', KEYS[2]) or '', redis.call('INFO', 'server')}`
+	var clients []*redis.Client
+	for _, admin := range h.admin {
+		options := *admin.Options()
+		options.PoolSize = 10_000 // after as many failed dials a pool pauses for a second
+		c := redis.NewClient(&options)
+		h.t.Cleanup(func() { _ = c.Close() })
+		clients = append(clients, c)
+	}
+	return func(i int, key string) (string, bool) {
+		got, err := clients[i].Eval(background, script, []string{key, "lock:node"}).StringSlice()
+		if err != nil {
+			return "", false
+		}
+		m, marked := lockcore.ParseMarker(got[1])
+		return got[0], h.plan.durable || marked && m.Until.IsZero() && strings.Contains(got[2], "run_id:"+m.Run)
+	}
+}
+
+// recoveryRaces is a plan in which nodes lose data and are recovered while votes for long
+// leases are in flight.
+func recoveryRaces(p *plan) {
+	rng := rand.New(rand.NewPCG(p.seed, 4))
+	*p = plan{
+		seed: p.seed, nodes: 3, clients: 4, resources: 1, rounds: 4, guarded: p.seed%2 == 0,
+		ttl: 1200 * time.Millisecond, brief: 150 * time.Millisecond, nodeTimeout: 200 * time.Millisecond, latency: time.Millisecond,
+		quickRestarts: true, weights: map[string]int{faultSnapshot: 2, faultWipe: rng.IntN(2), faultFreeze: 4, faultCrash: rng.IntN(2)},
+		odds: odds{spike: rng.Float64() * 0.1, spikes: 200 * time.Millisecond, cutBefore: rng.Float64() * 0.02, latePush: 0.2},
+	}
+}
+
+func TestRandomSchedulesWithRecoveries(t *testing.T) {
+	t.Parallel()
+	var total summary
+	for seed := range uint64(max(1, *seeds/25)) {
+		p := plan{seed: seed}
+		recoveryRaces(&p)
+		for _, what := range p.run(t, &total) {
+			t.Errorf("seed %d: %s", seed, what)
+		}
+	}
+	t.Log(&total)
+}
