@@ -11,7 +11,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/store"
-	"dlock/internal/wording"
 	"dlock/lockcore"
 	"dlock/lockcore/fence"
 	"dlock/lockcore/node"
@@ -143,7 +142,7 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 	var lost *lockcore.LostError
 	if errors.As(lock.Err(), &lost) {
 		w.round.count(func(t *tally) { t.losses++ })
-		w.demo.set(w, Lost, resource, lock.Fence(), "lock lost: "+wording.Display(string(lost.Reason)))
+		w.demo.set(w, Lost, resource, lock.Fence(), "lock lost: "+lost.Reason.Text())
 		// Drivers have many words for a statement that was called off.
 		if !errors.Is(err, fence.ErrStale) && !errors.Is(err, errGaveUp) {
 			err = lost

@@ -38,7 +38,7 @@ var layers = []string{
 	"ui/holder ui/reach",
 	"ui/shell",
 	"ui/words ui/internal/stores",
-	"ui/text ui/internal/who ui/internal/reftest demo",
+	"ui/text ui/internal/wording ui/internal/who ui/internal/reftest demo",
 	"inspect/record inspect/metrics",
 	"inspect",
 	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
@@ -49,7 +49,7 @@ var layers = []string{
 	"inspect/dialect lockcore/locktest",
 	"lockcore lockcore/consensus",
 	"lockcore/node",
-	"lockcore/internal/rig lockcore/typed lockcore/oneline inspect/textfile internal/wording",
+	"lockcore/internal/rig lockcore/typed lockcore/oneline inspect/textfile",
 }
 
 // strangers are what a package must not import though it lies below, with all that is in it.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"dlock/internal/wording"
 	"dlock/lockcore/node"
 	"dlock/lockcore/oneline"
 )
@@ -186,6 +185,23 @@ const (
 	LossMaxHold LossReason = "it was held for the maximum time"
 )
 
+// Text is the reason as messages show it. Programs compare the constants, whose values stay.
+func (r LossReason) Text() string {
+	switch r {
+	case LossExpired:
+		return "it expired before it could be renewed"
+	case LossGone:
+		return "it is missing from too many nodes"
+	case LossTaken:
+		return "another client holds it"
+	case LossSuspended:
+		return "the machine was suspended or its clock was changed"
+	case LossMaxHold:
+		return "it reached the maximum hold time"
+	}
+	return string(r)
+}
+
 // LostError is the cause of a lost lock's context.
 type LostError struct {
 	Resource string
@@ -199,7 +215,7 @@ type LostError struct {
 }
 
 func (e *LostError) Error() string {
-	msg := fmt.Sprintf("%v: %q: %s", ErrLost, e.Resource, wording.Display(string(e.Reason)))
+	msg := fmt.Sprintf("%v: %q: %s", ErrLost, e.Resource, e.Reason.Text())
 	if t, ok := ParseToken(e.Holder); ok {
 		msg += " (" + t.Owner + ")"
 	}

@@ -1,7 +1,7 @@
 package words
 
 import (
-	"dlock/internal/wording"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 

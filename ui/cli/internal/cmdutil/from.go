@@ -10,9 +10,9 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
-	"dlock/internal/wording"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/settings"
 )
 

@@ -11,10 +11,10 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
-	"dlock/internal/wording"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/wording"
 	"dlock/ui/settings"
 )
 

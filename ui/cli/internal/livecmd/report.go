@@ -12,12 +12,12 @@ import (
 
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
-	"dlock/internal/wording"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/cli/internal/report"
+	"dlock/ui/internal/wording"
 	"dlock/ui/settings"
 	"dlock/ui/text"
 )

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"dlock/internal/wording"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
@@ -137,7 +136,7 @@ func lossHolder(e *lockcore.LostError) *stepHolderJSON {
 
 // loss says why a lock was lost, after "is lost: ".
 func (l *Locker) loss(e *lockcore.LostError) string {
-	why := wording.Display(string(e.Reason))
+	why := e.Reason.Text()
 	if t, ok := lockcore.ParseToken(e.Holder); ok {
 		why = string(text.Clean(t.Owner)) + " holds it"
 	}

@@ -8,7 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/internal/wording"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"dlock/inspect"
-	"dlock/internal/wording"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )

@@ -10,8 +10,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
-	"dlock/internal/wording"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )

@@ -5,12 +5,6 @@ package wording
 import "strings"
 
 var display = strings.NewReplacer(
-	// lockcore.LossReason
-	"its validity ended before it could be renewed", "it expired before it could be renewed",
-	"it is gone from too many nodes", "it is missing from too many nodes",
-	"somebody else holds it", "another client holds it",
-	"the machine was suspended or its clock was set", "the machine was suspended or its clock was changed",
-	"it was held for the maximum time", "it reached the maximum hold time",
 	// evidence.WhyNoString and evidence.WhyTooLarge
 	"the key is no string and cannot be a lock token", "the key is not a string and cannot be a lock token",
 	"what the key holds is too large to be a lock's, so it was not read", "the value is too large to be a lock, so it was not read",
