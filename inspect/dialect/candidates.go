@@ -66,7 +66,7 @@ func guess(e Entry) (Decoded, bool) {
 	value := e.text()
 	switch {
 	case isUUID4(value):
-		names := []string{"aioredlock", "redlock-rb", "stackexchange.redis"}
+		names := append(make([]string, 0, 4), "aioredlock", "redlock-rb", "stackexchange.redis")
 		if strings.Contains(e.Key, ":") {
 			names = append(names, "spring")
 		}

@@ -24,10 +24,24 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
 
-func isAlnum(c byte) bool { return isDigit(c) || isLetter(c) }
+// Tokens mix letters and digits at random, so comparisons would be branches that the
+// processor cannot predict.
+var (
+	alnums    = byteTable("0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ")
+	hexDigits = byteTable("0123456789abcdef")
+)
+
+func byteTable(members string) (table [256]bool) {
+	for i := range len(members) {
+		table[members[i]] = true
+	}
+	return table
+}
+
+func isAlnum(c byte) bool { return alnums[c] }
 
 // isHexDigit takes lower case only, as every library writes it.
-func isHexDigit(c byte) bool { return isDigit(c) || 'a' <= c && c <= 'f' }
+func isHexDigit(c byte) bool { return hexDigits[c] }
 
 // isURLSafe takes the alphabet of base64url.
 func isURLSafe(c byte) bool { return isAlnum(c) || c == '-' || c == '_' }
@@ -41,15 +55,12 @@ func isDigits(s string) bool { return len(s) > 0 && len(s) <= 18 && all(s, len(s
 
 // isUUID reports a UUID of any version in lower case with dashes.
 func isUUID(s string) bool {
-	_, ok := undashed(s)
-	return ok
+	return len(s) == 36 && s[8] == '-' && s[13] == '-' && s[18] == '-' && s[23] == '-' &&
+		isHex(s[:8], 8) && isHex(s[9:13], 4) && isHex(s[14:18], 4) && isHex(s[19:23], 4) && isHex(s[24:], 12)
 }
 
 // isUUID4 reports a random UUID in lower case with dashes.
-func isUUID4(s string) bool {
-	h, ok := undashed(s)
-	return ok && isUUID4Hex(h)
-}
+func isUUID4(s string) bool { return isUUID(s) && s[14] == '4' && isVariant(s[19]) }
 
 // isUUID4Hex reports a random UUID in lower case without dashes.
 func isUUID4Hex(s string) bool { return isHex(s, 32) && s[12] == '4' && isVariant(s[16]) }
@@ -57,15 +68,6 @@ func isUUID4Hex(s string) bool { return isHex(s, 32) && s[12] == '4' && isVarian
 // isVariant takes the digit that begins the fourth group of every UUID that
 // follows the standard.
 func isVariant(c byte) bool { return c == '8' || c == '9' || c == 'a' || c == 'b' }
-
-// undashed takes the dashes out of a UUID.
-func undashed(s string) (string, bool) {
-	if len(s) != 36 || s[8] != '-' || s[13] != '-' || s[18] != '-' || s[23] != '-' {
-		return "", false
-	}
-	h := s[:8] + s[9:13] + s[14:18] + s[19:23] + s[24:]
-	return h, isHex(h, 32)
-}
 
 // uuid1 reads a UUID made from the time and a network address, in lower case
 // without dashes. mac is "" where the address is a random one, which says

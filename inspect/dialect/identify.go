@@ -398,6 +398,25 @@ func (l Libraries) Recognise(e Entry) (Decoded, Dialect) {
 // Recognise finds the dialect of an entry. There always is one: what no
 // library recognises is [Unknown].
 func Recognise(e Entry) (Decoded, Dialect) {
+	if e.Type != "string" || len(e.Items) > 0 {
+		return recogniseAny(e)
+	}
+	keyBytes := bytesOf(e.Key)
+	for i := range stringFormats {
+		f := &stringFormats[i]
+		if !f.passes(e.Key, e.Value, keyBytes) {
+			continue
+		}
+		if decoded, ok := f.library.Recognise(e); ok {
+			decoded.Library = cmp.Or(decoded.Library, f.library.Name())
+			return decoded, f.library
+		}
+	}
+	return Decoded{Library: Unknown}, unknown{}
+}
+
+// recogniseAny is [Recognise] without the prefilters.
+func recogniseAny(e Entry) (Decoded, Dialect) {
 	for _, d := range dialects {
 		if decoded, ok := d.Recognise(e); ok {
 			if decoded.Library == "" {

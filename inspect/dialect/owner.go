@@ -140,8 +140,11 @@ func mayName(s string) bool {
 func readsAsName(s string) bool {
 	found := false
 	for at := 0; at < len(s); at++ {
+		if uuidLength(s[at:]) > 0 {
+			return false
+		}
 		word := wordAt(s, at)
-		if byChance(word) || uuidLength(s[at:]) > 0 {
+		if byChance(word) {
 			return false
 		}
 		found = found || spoken(word)
@@ -189,6 +192,9 @@ func byChance(word string) bool {
 // uuidLength is the length of the UUID with which a text begins, with dashes or without
 // and in either case; 0 for none.
 func uuidLength(s string) int {
+	if isUUID(s) {
+		return len(s) // the usual token
+	}
 	n := 32
 	if len(s) > 8 && s[8] == '-' {
 		n = 36

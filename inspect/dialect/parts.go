@@ -1,6 +1,9 @@
 package dialect
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // Divided is a dialect whose locks consist of several keys, each of which is
 // written like a lock of its own and told apart by [Companioned] as a
@@ -37,6 +40,9 @@ func PartsUpTo(key string, others int) []string {
 }
 
 func (r rueidislock) parts(key string, others int) []string {
+	if !strings.HasPrefix(key, r.name) {
+		return nil // the usual case for each key of a list
+	}
 	prefix, number, name, ok := numbered(key)
 	if !ok || prefix != r.name || number != "0" {
 		return nil

@@ -11,7 +11,7 @@ func (redislock) Name() string { return "redislock" }
 func (redislock) Recognise(e Entry) (Decoded, bool) {
 	const size = 22
 	v := e.text()
-	if len(v) < size || !isBase64URL(v[:size], 16) {
+	if len(v) < size || isUUID(v) || !isBase64URL(v[:size], 16) {
 		return Decoded{}, false
 	}
 	token, told := v[:size], v[size:]

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -61,15 +62,31 @@ func askSpring(e Entry, d Decoded) [][]string {
 	if !slices.Contains(d.Candidates, spring{}.Name()) {
 		return nil
 	}
+	stem := e.Key[:strings.LastIndexByte(e.Key, ':')+1]
+	if last := lastSpringQuestion.Load(); last != nil && last.stem == stem {
+		return last.questions
+	}
 	question := []string{"PUBSUB", "NUMSUB"}
-	for _, r := range springRegistries(e.Key) {
+	for _, r := range springRegistries(stem) {
 		question = append(question, r+"-channel")
 	}
 	if len(question) == 2 {
 		return nil
 	}
-	return [][]string{question}
+	questions := [][]string{question}
+	lastSpringQuestion.Store(&springQuestion{stem, questions})
+	return questions
 }
+
+// springQuestion is what [askSpring] returns for all keys with one stem, the part up to the
+// last colon. It is never changed.
+type springQuestion struct {
+	stem      string
+	questions [][]string
+}
+
+// lastSpringQuestion saves building the same question for each lock of a long list.
+var lastSpringQuestion atomic.Pointer[springQuestion]
 
 // learnSpring takes subscribers of such a channel as a sign of Spring. They stay
 // when they no longer wait, so they are not counted as waiters.
