@@ -62,7 +62,8 @@ type Config struct {
 	// 1,000,000. A look that reaches it is not Complete.
 	MaxKeys int
 	// LookMost, if above 0, has a Look end with [ErrTooMany] when a node has more keys,
-	// before those are read. A Stream then asks about each lock all that such a Look would.
+	// before those are read. A Stream then asks about each lock all that such a Look would,
+	// and leaves the sorting of more locks than this to its caller.
 	LookMost int
 	// EventRing is how many of the newest events are kept at least; 5000 by
 	// default. Of older ones half as many stay that are rare, see

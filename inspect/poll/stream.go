@@ -232,7 +232,8 @@ func (f *stream) due(*picture) []*knownKey { return f.order }
 
 // finish drops no key: all are forgotten at once, and stay in the census.
 func (f *stream) finish(p *picture) {
-	if !f.plain {
+	// A caller that sets LookMost sorts a longer list itself.
+	if most := f.inspector.config.LookMost; !f.plain && (most == 0 || f.once.Len() <= most) {
 		judge.Sort(p.Locks)
 	}
 }

@@ -37,7 +37,7 @@ func (p *probe) askSize(ctx context.Context, c *cost, questions []*question) err
 		if q.collection == "" {
 			continue
 		}
-		p.askIdle(ctx, b, q)
+		p.askIdle(b, q)
 		if size := collections[q.collection].size; p.allowed(size) {
 			q.size = b.ask(ctx, size, q.Key)
 		}

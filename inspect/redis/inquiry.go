@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -14,9 +15,15 @@ import (
 
 // inquiry is what a dialect wants to know beyond the key itself.
 type inquiry struct {
-	about    *evidence.Reading
-	commands []string // for each question
-	answers  []*redis.Cmd
+	about   *evidence.Reading
+	answers []*answer
+}
+
+// answer is a question and its reply. Several locks may share one.
+type answer struct {
+	words   []string
+	command string     // as refusals are remembered
+	cmd     *redis.Cmd // nil if the server does not permit the command
 }
 
 const (
@@ -39,26 +46,50 @@ func (p *probe) inquire(ctx context.Context, b *batch, about *evidence.Reading) 
 	}
 	questions := curious.Questions(about.Entry(), about.Decoded())
 	for _, words := range questions[:min(len(questions), questionsMost)] {
-		if len(words) == 0 {
-			continue
+		if len(words) > 0 {
+			q.answers = append(q.answers, p.question(ctx, b, words))
 		}
-		command := upper(words[0])
-		if command == "PUBSUB" && len(words) > 1 {
-			// Servers may know one of its subcommands and not another.
-			command += " " + upper(words[1])
+	}
+	return q
+}
+
+// question adds one question to a batch, unless it is about channels and already there.
+func (p *probe) question(ctx context.Context, b *batch, words []string) *answer {
+	last := words[len(words)-1]
+	if same := b.pubsub[last]; same != nil && slices.Equal(same.words, words) {
+		return same
+	}
+	a := &answer{words: words, command: upper(words[0])}
+	if a.command == "PUBSUB" && len(words) > 1 {
+		// Servers may know one of its subcommands and not another.
+		a.command += " " + upper(words[1])
+		if b.pubsub == nil {
+			b.pubsub = make(map[string]*answer)
 		}
-		q.commands = append(q.commands, command)
-		if !p.allowed(command) {
-			q.answers = append(q.answers, nil)
-			continue
-		}
+		b.pubsub[last] = a
+	}
+	if p.allowed(a.command) {
 		args := make([]any, len(words))
 		for n, w := range words {
 			args[n] = w
 		}
-		q.answers = append(q.answers, b.ask(ctx, args...))
+		a.cmd = b.ask(ctx, args...)
 	}
-	return q
+	return a
+}
+
+// noSubscribers reports whether the question was about channels, and none has a subscriber.
+func (a *answer) noSubscribers() bool {
+	if a.cmd == nil || a.command != "PUBSUB NUMSUB" {
+		return false
+	}
+	pairs, err := a.cmd.Slice()
+	for n := 1; n < len(pairs); n += 2 {
+		if count, ok := pairs[n].(int64); !ok || count != 0 {
+			return false
+		}
+	}
+	return err == nil
 }
 
 // askMore asks what the dialects want to know of locks that were just read.
@@ -86,17 +117,20 @@ func (p *probe) learnMore(q *question) {
 	if len(q.more.answers) == 0 || about != q.Sample.Reading {
 		return
 	}
+	if q.decoded && len(q.more.answers) == 1 && q.more.answers[0].noSubscribers() {
+		return // the usual plain lock: nothing to add to its decoding, and nothing outdated in it
+	}
 	replies := make([]any, len(q.more.answers))
-	for n, cmd := range q.more.answers {
-		if cmd == nil {
+	for n, a := range q.more.answers {
+		if a.cmd == nil {
 			replies[n] = errNotPermitted
 			continue
 		}
-		reply, err := cmd.Result()
+		reply, err := a.cmd.Result()
 		switch {
 		case nilReply(err):
 		case err != nil:
-			p.note(q.more.commands[n], err)
+			p.note(a.command, err)
 			replies[n] = err
 		default:
 			replies[n] = plain(reply)

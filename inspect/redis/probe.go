@@ -147,6 +147,9 @@ type batch struct {
 	pipe   redis.Pipeliner
 	cmds   []redis.Cmder
 	asking bool
+	// pubsub has the questions about channels by their last word. Locks with the same prefix
+	// have the same question, which is sent once.
+	pubsub map[string]*answer
 }
 
 // ask adds a command and returns it; its result is there after send.

@@ -36,8 +36,9 @@ type question struct {
 	*store.Question
 	keys int // how many the look is about
 
-	first                                       *firstCommands
-	idle, value, get, kind, size, memory, items *redis.Cmd
+	first                                 *firstCommands
+	idle                                  *redis.IntCmd
+	value, get, kind, size, memory, items *redis.Cmd
 
 	lastTouch time.Time // as the idle time tells
 	read      bool      // the value is to be read
@@ -51,6 +52,7 @@ type question struct {
 	idles         bool  // the idle time told before is recent enough
 	plain         bool  // no idle time is wanted
 	early         bool  // the value is asked for together with the remaining life
+	decoded       bool  // the reading was decoded for this sample, not taken from another one
 	moved         error // the server's word that another one serves the key
 }
 
@@ -65,9 +67,9 @@ var questionRooms = sync.Pool{New: func() any { return new(questionRoom) }}
 // firstCommands are what is asked about each key in any case, and often again and
 // again: making commands anew takes longer than to carry them out.
 type firstCommands struct {
-	key   string
-	pttl  *redis.IntCmd
-	value *redis.StringCmd
+	key        string
+	pttl, idle *redis.IntCmd
+	value      *redis.StringCmd
 }
 
 // about has the commands ask about a key.
@@ -75,9 +77,11 @@ func (c *firstCommands) about(key string) {
 	c.key = key
 	if c.pttl == nil {
 		c.pttl = redis.NewIntCmd(context.Background(), "pttl", &c.key)
+		c.idle = redis.NewIntCmd(context.Background(), "object", "idletime", &c.key)
 		c.value = redis.NewStringCmd(context.Background(), "getrange", &c.key, 0, dialect.MaxToken)
 	}
 	c.pttl.SetErr(nil)
+	c.idle.SetErr(nil)
 	c.value.SetErr(nil)
 }
 
@@ -91,6 +95,9 @@ type manner struct {
 	// plain says that nothing is known and nothing but lives and values is
 	// wanted, which then come in one round trip.
 	plain bool
+	// early has the values of new keys read in the first round trip, as plain does, but
+	// with their idle times.
+	early bool
 }
 
 // sample asks one node about keys and fills in their samples. It reads a
@@ -129,8 +136,8 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 		*q = question{Question: a, first: &room.first[n], keys: how.keys, length: -1, bytes: -1}
 		questions = append(questions, q)
 	}
-	if how.plain {
-		p.plan(questions)
+	if how.plain || how.early {
+		p.plan(questions, how.plain)
 	}
 	if err := p.askLife(ctx, c, questions, curious); err != nil {
 		return err
@@ -156,7 +163,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 		var turned []*question
 		for _, q := range reads {
 			if q.turned && q.collection == "" && q.size != nil {
-				q.size, q.memory, q.length, q.bytes = nil, nil, -1, -1
+				q.size, q.memory, q.length, q.bytes, q.early = nil, nil, -1, -1, false
 				turned = append(turned, q)
 			}
 		}
@@ -180,16 +187,18 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 // touching it when it was last used and what its companions tell.
 func (p *probe) askLife(ctx context.Context, c *cost, questions []*question, curious bool) error {
 	b := p.batch()
-	idle := p.allowed("OBJECT")
+	idle, early, bytes := p.allowed("OBJECT"), 0, 0
+	b.cmds = make([]redis.Cmder, 0, 3*len(questions))
 	for _, q := range questions {
 		q.first.about(q.Key)
 		b.add(q.first.pttl)
-		if q.early {
-			b.add(q.first.value)
-		}
 		polled := curious && (q.keys <= fewKeys || q.Before.Active()) // it may be, also off screen
 		if idle && !q.plain && (q.Companions || !q.Known || q.Before.Never || polled) {
-			q.idle = b.ask(ctx, "object", "idletime", q.Key)
+			q.askIdle(b)
+		}
+		if q.early { // after the idle time, which it resets
+			b.add(q.first.value)
+			early++
 		}
 		if q.Companions {
 			q.more = p.inquire(ctx, b, q.Before.Reading)
@@ -197,6 +206,7 @@ func (p *probe) askLife(ctx context.Context, c *cost, questions []*question, cur
 	}
 	sent, received, err := p.send(ctx, c, b)
 	if err != nil {
+		p.fitted("GETRANGE", batchBytes*early, early) // the replies may have been too large
 		return err
 	}
 	now, clock := &evidence.Trip{Sent: sent, Received: received}, p.nodeTime(received)
@@ -225,18 +235,22 @@ func (p *probe) askLife(ctx context.Context, c *cost, questions []*question, cur
 		p.decideRead(q)
 		if q.early {
 			value, err := q.first.value.Result()
-			p.readValue(q, "GETRANGE", value, err, now, clock)
+			bytes += p.readValue(q, "GETRANGE", value, err, now, clock)
 		}
 	}
+	p.fitted("GETRANGE", bytes, early)
 	return nil
 }
 
 // plan has values asked for together with the remaining lives as far as is known
 // to be safe: where the last values were small.
-func (p *probe) plan(questions []*question) {
-	small := p.allowed("GETRANGE") && p.fit("GETRANGE") >= len(questions)
+func (p *probe) plan(questions []*question, plain bool) {
+	p.mu.Lock()
+	_, tried := p.sizes["GETRANGE"]
+	p.mu.Unlock()
+	small := tried && p.allowed("GETRANGE") && p.fit("GETRANGE") >= len(questions)
 	for _, q := range questions {
-		q.plain, q.early = true, small && !q.Known
+		q.plain, q.early = plain, small && !q.Known
 	}
 }
 
@@ -254,7 +268,7 @@ func (p *probe) readIdle(q *question, at *evidence.Trip) {
 	if q.idle == nil {
 		return
 	}
-	seconds, err := q.idle.Int64()
+	seconds, err := q.idle.Result()
 	switch {
 	case nilReply(err):
 		return
@@ -309,7 +323,7 @@ func (p *probe) askValues(ctx context.Context, c *cost, questions []*question) e
 func (p *probe) askValue(ctx context.Context, c *cost, command string, questions []*question) error {
 	b := p.batch()
 	for _, q := range questions {
-		p.askIdle(ctx, b, q)
+		p.askIdle(b, q)
 		switch {
 		case !p.allowed(command):
 		case command == "GET":
@@ -347,10 +361,15 @@ func (p *probe) askValue(ctx context.Context, c *cost, command string, questions
 
 // askIdle asks for the idle time of a key whose value is about to be read, if
 // that was not done before.
-func (p *probe) askIdle(ctx context.Context, b *batch, q *question) {
+func (p *probe) askIdle(b *batch, q *question) {
 	if q.idle == nil && !q.plain && p.allowed("OBJECT") {
-		q.idle = b.ask(ctx, "object", "idletime", q.Key)
+		q.askIdle(b)
 	}
+}
+
+func (q *question) askIdle(b *batch) {
+	q.idle = q.first.idle
+	b.add(q.idle)
 }
 
 // readValue takes in the answer to GETRANGE or GET, which came when it was clock on
@@ -386,7 +405,7 @@ func (p *probe) readValue(q *question, command, value string, err error, at *evi
 // keepEntry records what was read. Where it is what was known before, that
 // stands on.
 func (p *probe) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
-	q.Sample.Read, q.Sample.Barred = at, false
+	q.Sample.Read, q.Sample.Barred, q.decoded = at, false, false
 	if e.Type == "string" && q.Before.Content() == evidence.Legible && q.Before.Reading.Type() == "string" && q.Before.Reading.Entry().Value == e.Value {
 		q.Sample.Reading = q.Before.Reading
 		return
@@ -395,7 +414,7 @@ func (p *probe) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
 		q.Sample.Reading = q.Twin
 		return
 	}
-	q.Sample.Reading = evidence.Decode(e, p.of.libraries)
+	q.Sample.Reading, q.decoded = evidence.Decode(e, p.of.libraries), true
 }
 
 // keep records why nothing was read.
@@ -535,6 +554,9 @@ func (p *probe) goAhead(ctx context.Context, c *cost, questions []*question, how
 	}
 	there := make(map[node.Redirect][]*question)
 	for _, q := range questions {
+		if q.moved == nil {
+			continue
+		}
 		if r, ok := p.node.Redirected(q.moved); ok {
 			there[r] = append(there[r], q)
 		}

@@ -53,9 +53,14 @@ func (p *probe) askScripts(ctx context.Context, c *cost, questions []*question) 
 	if known.ran == nil {
 		return nil
 	}
+	var unchanged *evidence.Recognition // which most locks share
 	for _, q := range questions {
-		if q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous() {
-			q.Sample.Reading = q.Sample.Reading.Refined(q.Sample.Reading.Decoded().Narrow(known.ran))
+		r := q.Sample.Reading
+		if q.Sample.Presence != evidence.Present || r.Recognised() == unchanged || !r.Ambiguous() {
+			continue
+		}
+		if q.Sample.Reading = r.Refined(r.Decoded().Narrow(known.ran)); q.Sample.Reading == r {
+			unchanged = r.Recognised()
 		}
 	}
 	return nil

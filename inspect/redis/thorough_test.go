@@ -1,0 +1,73 @@
+package redis
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/inspect/store"
+)
+
+// A long table reads TTL, idle time and value in one round trip, and asks about each
+// channel once. The results are those of separate questions.
+func TestEarlyValuesKeepIdleTimesAndLibraries(t *testing.T) {
+	t.Parallel()
+	const uuid, idle = "0f8fad5b-d9cb-469f-a165-70867728950e", 300
+	ctx := t.Context()
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	client.Set(ctx, "model", uuid, 0)
+	dump := client.Dump(ctx, "model").Val()
+	subscriber := client.Subscribe(ctx, "registry-channel")
+	defer func() { _ = subscriber.Close() }()
+	if _, err := subscriber.ReceiveTimeout(ctx, labtest.Patience); err != nil {
+		t.Fatal(err)
+	}
+	list := func(round int) ([]store.Question, cost) {
+		var about []store.Question
+		for n := range 6 {
+			key := fmt.Sprintf("%s:%d-%d", []string{"registry", "lock"}[n%2], round, n)
+			if err := client.Do(ctx, "restore", key, time.Hour.Milliseconds(), dump, "idletime", idle).Err(); err != nil {
+				t.Fatal(err)
+			}
+			about = append(about, store.Question{Key: key})
+		}
+		var c cost
+		if err := p.sample(ctx, &c, about, manner{quiet: true, early: true}); err != nil {
+			t.Fatal(err)
+		}
+		return about, c
+	}
+	for round := range 2 { // in the first, the size of values is not known yet
+		about, c := list(round)
+		for _, q := range about {
+			want := "unknown"
+			if strings.HasPrefix(q.Key, "registry:") {
+				want = "spring"
+			}
+			if s := q.Sample; s.Idle < idle-1 || s.Reading.OnlyToken() != uuid || s.Reading.Recognised().Library != want {
+				t.Errorf("%s: idle for %d s, %+v", q.Key, s.Idle, s.Reading.Decoded())
+			}
+		}
+		if round == 1 && (c.trips != 2 || c.commands != 3*len(about)+2) {
+			t.Errorf("%d commands in %d round trips", c.commands, c.trips)
+		}
+	}
+}
+
+// Large values that follow small ones make the next round trips smaller.
+func TestEarlyValuesLimitTheSizeOfReplies(t *testing.T) {
+	t.Parallel()
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 1)
+	client.Set(t.Context(), "lock:large", strings.Repeat("x", 4000), time.Hour)
+	for _, key := range []string{"lock:0", "lock:large"} {
+		if err := p.sample(t.Context(), &cost{}, []store.Question{{Key: key}}, manner{early: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := p.fit("GETRANGE"); n*4000 > batchBytes {
+		t.Errorf("%d values are read at once", n)
+	}
+}
