@@ -108,7 +108,7 @@ func (f Fitter) truncateMiddle(s Safe, w int) (Safe, int) {
 // nothing, the end of a shortened token or the count of bytes of [CleanMax]: the
 // new cut takes the place of the old one, so that no text has two.
 func earlierCut(s Safe) (start int, ok bool) {
-	i := strings.LastIndexAny(string(s), ellipsisRune+"~")
+	i := max(strings.LastIndex(string(s), ellipsisRune), strings.LastIndexByte(string(s), '~'))
 	if i < 0 {
 		return 0, false
 	}

@@ -64,7 +64,12 @@ func Repeat(s Safe, n int) Safe { return Safe(strings.Repeat(string(s), max(0, n
 
 // Join puts sep between the parts.
 func Join(parts []Safe, sep Safe) Safe {
+	size := 0
+	for _, p := range parts {
+		size += len(p) + len(sep)
+	}
 	var b strings.Builder
+	b.Grow(size)
 	for i, p := range parts {
 		if i > 0 {
 			b.WriteString(string(sep))

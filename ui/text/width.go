@@ -62,8 +62,9 @@ func cluster(s string) (size, width int) {
 func loneWidth(r rune) int {
 	switch {
 	case ' ' <= r && r <= '~',
-		0xC0 <= r && r <= 0x24F,    // Latin
-		0x0400 <= r && r <= 0x0481, // Cyrillic
+		0xC0 <= r && r <= 0x24F,      // Latin
+		0x0400 <= r && r <= 0x0481,   // Cyrillic
+		r == '…', r == '≤', r == '≥', // in most rows of a table
 		0x2500 <= r && r <= 0x259F: // lines and blocks
 		return 1
 	case 0x4E00 <= r && r <= 0x9FFF, // Han
@@ -122,6 +123,10 @@ func head(s string, w int) (size, width int) {
 // and its width; total is the width of s.
 func tail(s string, w, total int) (start, width int) {
 	width = total
+	if total == len(s) && asciiPrefix(s) == len(s) && !strings.Contains(s, `\`) {
+		width = min(total, max(0, w)) // each byte is one cell, as in most tokens
+		return total - width, width
+	}
 	for start < len(s) && width > w {
 		n, cells := unit(s[start:])
 		start += n

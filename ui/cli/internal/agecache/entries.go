@@ -37,9 +37,18 @@ func (all *entries) get(h holdHash) (s entry, ok bool) {
 	return s, ok
 }
 
-func (all *entries) put(h holdHash, s entry) {
+// reserve makes room in an empty map for so many holds.
+func (all *entries) reserve(holds int) {
+	const usualSize = 16
 	if all.places == nil {
-		all.places, all.origin = make(map[[8]byte]uint32), s.last
+		all.places, all.packed = make(map[[8]byte]uint32, holds), make([]byte, 0, holds*usualSize)
+	}
+}
+
+func (all *entries) put(h holdHash, s entry) {
+	if all.len() == 0 {
+		all.reserve(0)
+		all.origin = s.last
 	}
 	b := make([]byte, 0, 5*binary.MaxVarintLen64)
 	for _, n := range [...]int64{s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since} {

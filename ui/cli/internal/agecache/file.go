@@ -18,8 +18,8 @@ import (
 const (
 	// commonFile is where older builds keep the holds of all deployments.
 	commonFile = "seen"
-	// maxLineBytes is more than a line takes.
-	maxLineBytes = 128
+	// maxLineBytes is more than a line takes, and usualLineBytes about what it takes.
+	maxLineBytes, usualLineBytes = 128, 75
 	// maxLockWait is how long a run waits for another one, which may have been killed.
 	maxLockWait = 3 * time.Second
 )
@@ -43,6 +43,7 @@ func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
 	}
 	defer f.Close()
 	now := c.now()
+	into.reserve(int(min(info.Size()/usualLineBytes, maxEntries)))
 	for lines := bufio.NewScanner(io.LimitReader(f, maxLineBytes*maxEntries)); lines.Scan(); {
 		h, s, ok := parseEntry(lines.Text())
 		if have, _ := into.get(h); ok && !s.expired(now) && s.last > have.last {

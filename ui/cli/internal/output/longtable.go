@@ -2,6 +2,7 @@ package output
 
 import (
 	"cmp"
+	"encoding/binary"
 	"io"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ type LongTable struct {
 
 type packedRow struct {
 	place, styles int32
+	head          uint64 // eight bytes of the key, set by sort
 	key           string
 	cells         text.Safe // each ended by a newline, which no cell has
 }
@@ -49,12 +51,11 @@ func (t *LongTable) Add(at time.Time, locks []*inspect.Lock) {
 	if t.widest == nil {
 		t.widest, t.widths = make([]Cell, len(columns)), make([]int, len(columns))
 	}
-	styles := make([]Style, len(columns))
+	styles, cells := make([]Style, len(columns)), make([]text.Safe, len(columns)+1) // the last one stays empty
 	for _, l := range locks {
-		var cells text.Safe
 		for i, column := range columns {
 			c := column.cell(l)
-			cells, styles[i] = cells+c.Text+"\n", c.Style
+			cells[i], styles[i] = c.Text, c.Style
 			if w := text.Width(c.Text); w > t.widths[i] && (t.page.Width > 0 || w <= maxPadding) {
 				t.widest[i], t.widths[i] = c, w
 			}
@@ -63,13 +64,41 @@ func (t *LongTable) Add(at time.Time, locks []*inspect.Lock) {
 		if n < 0 {
 			n, t.styles = len(t.styles), append(t.styles, slices.Clone(styles))
 		}
-		t.rows = append(t.rows, packedRow{int32(l.Place()), int32(n), strings.Clone(l.ID.Key), cells})
+		t.rows = append(t.rows, packedRow{place: int32(l.Place()), styles: int32(n), key: l.ID.Key, cells: text.Join(cells, "\n")})
 	}
+}
+
+// sort orders the rows as a snapshot does. Most comparisons need only the bytes that follow
+// the keys' common prefix; with these in the row they do not wait for memory.
+func (t *LongTable) sort() {
+	if len(t.rows) == 0 {
+		return
+	}
+	common := t.rows[0].key
+	for i := range t.rows {
+		for !strings.HasPrefix(t.rows[i].key, common) {
+			common = common[:len(common)-1]
+		}
+	}
+	for i := range t.rows {
+		var head [8]byte
+		copy(head[:], t.rows[i].key[len(common):])
+		t.rows[i].head = binary.BigEndian.Uint64(head[:])
+	}
+	slices.SortFunc(t.rows, func(a, b packedRow) int {
+		if a.place != b.place {
+			return cmp.Compare(a.place, b.place)
+		}
+		if a.head != b.head {
+			return cmp.Compare(a.head, b.head)
+		}
+		return strings.Compare(a.key, b.key)
+	})
 }
 
 // Print sorts the rows and writes the table.
 func (t *LongTable) Print(s inspect.Snapshot) error {
-	slices.SortFunc(t.rows, func(a, b packedRow) int { return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(a.key, b.key)) })
+	t.sort()
 	pg, shape := t.page, lockTable(t.columns(s.At), nil)
 	shape.Rows = [][]Cell{t.widest}
 	widths, row := shape.fit(pg.Width), shape.titles()
