@@ -69,8 +69,10 @@ func TestQueuesAndTheirRootBlockers(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		if list, err := inspect.Open([]store.Server{s}, inspect.Config{Match: []string{d.key("orders")}}).Look(t.Context()); err != nil || len(list.Locks) != 1 {
-			t.Errorf("listed by the table's name: %d locks, %v", len(list.Locks), err)
+		for name, want := range map[string]int{d.key("orders"): 1, d.key("public.orders"): 1, d.key("table:public.orders"): 1, "public.orders": 1, d.key("other.orders"): 0, d.key("*orders"): 1} {
+			if list, err := inspect.Open([]store.Server{s}, inspect.Config{Match: []string{name}}).Look(t.Context()); err != nil || len(list.Locks) != want {
+				t.Errorf("listed as %s: %d locks, %v", name, len(list.Locks), err)
+			}
 		}
 		if other := server.sub(t).inspector(access.Options{}); line(d.only(other, "table:")) != line(l) {
 			t.Error("another database sees another queue")

@@ -37,6 +37,7 @@ type claim struct {
 	advisory       advisoryID
 	relation       int64
 	table, tuple   string // for an object, table is the system catalog that lists it
+	qualified      string // the table's name with its schema, "" outside our database
 	xid            string // a virtual one for onVirtual
 	mode           string
 	held           bool
@@ -89,7 +90,9 @@ select l.locktype, coalesce(d.datname, ''),
   coalesce(case when l.locktype = 'object' then l.classid::regclass::text
     when d.datname = current_database() or l.database = 0 then l.relation::regclass::text else l.relation::text end, ''),
   coalesce(l.page::text || ',' || l.tuple::text, ''), coalesce(l.transactionid::text, l.virtualxid, ''), l.mode, l.granted, %s,
-  coalesce(l.pid, 0), l.virtualtransaction, coalesce(p.gid, ''), coalesce(l.digest, 0)
+  coalesce(l.pid, 0), l.virtualtransaction, coalesce(p.gid, ''), coalesce(l.digest, 0),
+  coalesce((select quote_ident(n.nspname) || '.' || quote_ident(c.relname) from pg_class c join pg_namespace n on n.oid = c.relnamespace
+    where c.oid = l.relation and (d.datname = current_database() or l.database = 0)), '')
 from l left join pg_database d on d.oid = l.database left join pg_prepared_xacts p on p.transaction = l.transactionid
 where l.mode <> 'SIReadLock' and (l.locktype in ('advisory', 'tuple', 'transactionid') or not l.granted
   or l.relation in (select relation from l where not granted) or l.virtualxid in (select virtualxid from l where not granted)
@@ -151,7 +154,7 @@ func (c *catalog) readClaims(ctx context.Context, conn *pgx.Conn) error {
 	id := &one.advisory
 	_, err = pgx.ForEachRow(rows, []any{
 		&one.kind, &one.database, &id.database, &id.high, &id.low, &id.numbers, &one.relation, &one.table, &one.tuple, &one.xid,
-		&one.mode, &one.held, &since, &one.pid, &one.virtual, &one.gid, &one.digest,
+		&one.mode, &one.held, &since, &one.pid, &one.virtual, &one.gid, &one.digest, &one.qualified,
 	}, func() error {
 		one.since = timeOf(since)
 		c.claims = append(c.claims, one)

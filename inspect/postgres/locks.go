@@ -21,10 +21,10 @@ type lock struct {
 	number  string
 	program program
 	// Of any other lock:
-	kind   string // see [dialect.ListedWhileAwaited]
-	what   string // which row, table or object it is
-	target string // of a table or object, its condition on pg_locks
-	alias  string // a shorter name that a user may ask for
+	kind    string   // see [dialect.ListedWhileAwaited]
+	what    string   // which row, table or object it is
+	target  string   // of a table or object, its condition on pg_locks
+	aliases []string // other names that a user may give after the database
 
 	holders []hold
 	waiters []*session // first in line first
@@ -212,7 +212,10 @@ func (c *catalog) objectLock(one *claim, s *session) *lock {
 	l := &lock{key: database + "/table:" + one.table, kind: dialect.Table, what: one.table,
 		target: fmt.Sprintf("locktype = 'relation' AND database = %d AND relation = %d", id.database, one.relation)}
 	if one.table != strconv.FormatInt(one.relation, 10) {
-		l.alias, l.database = one.table, database
+		l.aliases, l.database = []string{one.table}, database
+		if one.qualified != "" && one.qualified != one.table {
+			l.aliases = append(l.aliases, one.qualified, "table:"+one.qualified)
+		}
 	} else if one.database == c.database {
 		l.what = "OID " + one.table + ", created by a transaction that is still open"
 	} else {

@@ -4,7 +4,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -63,7 +62,11 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	for _, l := range c.locks() {
 		one := c.listing(l).Sample(l.key)
 		samples[l.key] = one
-		if short := cmp.Or(l.number, l.alias); short != "" {
+		shorts := l.aliases
+		if l.number != "" {
+			shorts = []string{l.number}
+		}
+		for _, short := range shorts {
 			// Whoever asks for a key may know only the number or the table, from a log.
 			if name := l.database + "/" + short; named(r, name) {
 				samples[name] = one
