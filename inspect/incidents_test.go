@@ -22,7 +22,7 @@ func TestAKeyIsTheSameInEveryCommand(t *testing.T) {
 	}
 	for want, c := range map[string]Config{
 		"cart_lock[perhaps] rescan[perhaps] site:lock:worker[perhaps]": {All: true},
-		"order:7[perhaps]": {Match: []string{"*order*"}},
+		"order:7[data]": {Match: []string{"*order*"}},
 	} {
 		if f.Inspector = New(f.nodes, c); standings(f.look().Locks) != want {
 			t.Errorf("%s, want %s", standings(f.look().Locks), want)

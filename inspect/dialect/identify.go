@@ -64,10 +64,15 @@ const (
 	valueOff
 	bareNumber
 	longLived
+	// Sought is data that is listed, since it has a token or marker and a glob such as *job* matches it.
+	Sought
 )
 
 // String is a clause about the key.
 func (d Doubt) String() string {
+	if d == Sought {
+		d = noSign
+	}
 	return [...]string{
 		noDoubt:       "nothing suggests otherwise",
 		Taught:        "it matches the data setting",
@@ -169,10 +174,13 @@ func (l *Libraries) identify(c Clues) Identity {
 	} else if name&saysWork == 0 && !known && (isService(e.Value) || name&saysKept != 0 && c.Process) {
 		is = Identity{Data, noSign} // where something is to be reached, not who works on it
 	} else {
-		if l.searchedFor(e.Key) {
-			name |= saysJob | saysRunning // the person expects a lock under this word
+		oneLibrary := known && !slices.Contains(d.Candidates, d.Library)
+		is = notCalledLock(name, value, c, oneLibrary)
+		// The user expects a lock under the searched word. That gives the key a row, and
+		// not another state than it has when given in full.
+		if is.Is == Data && l.searchedFor(e.Key) && notCalledLock(name|saysJob|saysRunning, value, c, oneLibrary).Is != Data {
+			is.Why = Sought
 		}
-		is = notCalledLock(name, value, c, known && !slices.Contains(d.Candidates, d.Library))
 	}
 	switch shared := l.SharesPrefix(e.Key); {
 	case is.Is == Lock || !shared && !globbed:
@@ -280,8 +288,9 @@ func (l *Libraries) underGlob(key string) bool {
 }
 
 // Lists reports whether a key has a row even if it looks like data, since a person has given its name.
+// Of those that a search for a word has found, the scan keeps only locks and [Sought] data.
 func (l *Libraries) Lists(key string) bool {
-	return l != nil && MatchesAny(l.Named, key) && !MatchesAny(l.Data, key)
+	return l != nil && (MatchesAny(l.Named, key) || l.searchedFor(key) && !l.Expects(key)) && !MatchesAny(l.Data, key)
 }
 
 // searchedFor reports a key that a glob such as *job* matches by a word. *lock* matches

@@ -59,11 +59,13 @@ func TestLocksWithALongTTLOrNone(t *testing.T) {
 
 func TestASearchForAWordShowsTokensAndMarks(t *testing.T) {
 	of := Libraries{Searched: []string{"*", "*lock*", "*invoice*"}}
-	for e, want := range map[[2]string]What{
-		{"invoice:7", vRandomUUID}: Perhaps, {"invoice:7", "1"}: Perhaps, {"invoice:7", "{}"}: Data, {"invoice:7", "19"}: Data,
-		{"invoice:7:token", vRandomUUID}: Data, {"blocked:7", "1"}: Data, {"order:7", vRandomUUID}: Data,
+	listed, hidden := Identity{Data, Sought}, Identity{Data, noSign}
+	for e, want := range map[[2]string]Identity{
+		{"invoice:7", vRandomUUID}: listed, {"invoice:7", "1"}: listed, {"invoice:7", "{}"}: hidden, {"invoice:7", "19"}: hidden,
+		{"invoice:7:token", vRandomUUID}: hidden, {"blocked:7", "1"}: hidden, {"order:7", vRandomUUID}: hidden,
+		{"myjob:42", vRandomUUID}: {Perhaps, longLived},
 	} {
-		if got := identityOf(of, Text(e[0], e[1]), 6*time.Hour); got.Is != want {
+		if got := identityOf(of, Text(e[0], e[1]), 6*time.Hour); got != want {
 			t.Errorf("%q is %d: %s", e, got.Is, got.Why)
 		}
 	}
@@ -78,6 +80,9 @@ func TestOneDecisionForAllCommands(t *testing.T) {
 		found := identityOf(Libraries{}, e, life)
 		if given := identityOf(Libraries{Named: []string{globbed(e.Key)}}, e, life); given != found {
 			t.Fatalf("%+v is %v when found and %v when given", e, found, given)
+		}
+		if searched := identityOf(Libraries{Searched: []string{"*e*", "*o*"}}, e, life); searched.Is != found.Is {
+			t.Fatalf("%+v is %v when found and %v when searched for by a word", e, found, searched)
 		}
 		if found.Is == Data && new(Libraries).Suggests(e.Key) {
 			t.Fatalf("%+v is counted and not listed", e)

@@ -76,6 +76,9 @@ func cluesOfName(key string) (clues nameClues) {
 		if !known && gluedLock(string(word)) {
 			clue = saysLock
 		}
+		if !known && strings.HasSuffix(string(word), "job") { // myjob, nightlyjob
+			clue = saysJob
+		}
 		if string(word) == "in" && strings.HasPrefix(strings.ToLower(strings.TrimLeft(key[i:], "_- ")), "progress") {
 			clue = saysWork | saysRunning
 		}

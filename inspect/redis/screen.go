@@ -204,10 +204,11 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, susp
 		return nil, err
 	}
 	for n, one := range suspects {
-		switch sample := about[n].Sample; {
+		sample := about[n].Sample
+		switch is := sample.Identify(&p.of.libraries, one.name, 0); {
 		case sample.Presence == evidence.Absent:
 			s.misses[one.family]-- // what ends so soon may well have been a lock
-		case sample.Identify(&p.of.libraries, one.name, 0).Is == dialect.Data:
+		case is.Is == dialect.Data && is.Why != dialect.Sought:
 			s.data.Add(one.name)
 		default:
 			s.count(&one, -1)

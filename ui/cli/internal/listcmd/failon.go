@@ -24,6 +24,7 @@ const maxNamedKeys = 3
 // listCounts counts the locks of a list, which may come a few at a time.
 type listCounts struct {
 	listed, perhaps int
+	data            int // those among perhaps that have the state DATA
 	// For each word of --fail-on: of how many locks it is true, and the first of those.
 	failOn []string
 	found  []int
@@ -36,6 +37,11 @@ func newListCounts(failOn []string) *listCounts {
 
 func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 	t.listed, t.perhaps = t.listed+len(s.Locks), t.perhaps+output.CountUnsure(s.Locks)
+	for _, l := range s.Locks {
+		if l.Has(inspect.Data) {
+			t.data++
+		}
+	}
 	for i, word := range t.failOn {
 		for _, l := range s.Locks {
 			if l.Is(word, s.At) && s.Watched(l) {
