@@ -43,7 +43,7 @@ var layers = []string{
 	"inspect",
 	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
 	"inspect/ensemble",
-	"inspect/access inspect/internal/recipe",
+	"inspect/access inspect/internal/recipe internal/lockcache",
 	"inspect/judge inspect/store",
 	"inspect/evidence",
 	"inspect/dialect lockcore/locktest",

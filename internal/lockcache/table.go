@@ -1,0 +1,82 @@
+// Package lockcache keeps what was derived from each lock of a snapshot for the next snapshot.
+//
+// A lock of which nothing is new is the same pointer in both, and locks are immutable. So only
+// the changed locks are read; the rest costs a pass over pointers and small values, which is far
+// cheaper than the cache misses of reading every lock.
+package lockcache
+
+import (
+	"slices"
+
+	"dlock/inspect/judge"
+)
+
+// Edit turns one list of locks into the next. Removed has indexes into the first list and Added
+// into the second, both ascending. A lock that changed is in both.
+type Edit struct{ Removed, Added []int }
+
+// Table has a value for each lock of the last snapshot. The zero Table is empty.
+type Table[T any] struct {
+	locks  []*judge.Lock
+	Values []T // parallel to the locks
+}
+
+// Update moves on to the next snapshot's locks. It calls derive, in the order of the list, for
+// each new lock and each lock whose value is stale; stale may be nil. Any order of locks is
+// correct, and the order of a snapshot is fast.
+func (t *Table[T]) Update(locks []*judge.Lock, stale func(*T) bool, derive func(*judge.Lock) T) Edit {
+	e := t.diff(locks, stale)
+	t.locks, t.Values = locks, Insert(remove(t.Values, e.Removed), e.Added)
+	for _, i := range e.Added {
+		t.Values[i] = derive(locks[i])
+	}
+	return e
+}
+
+func (t *Table[T]) diff(locks []*judge.Lock, stale func(*T) bool) (e Edit) {
+	for i, j := 0, 0; i < len(t.locks) || j < len(locks); {
+		order := 0
+		switch {
+		case j == len(locks):
+			order = -1
+		case i == len(t.locks):
+			order = 1
+		case t.locks[i] != locks[j]:
+			order = judge.Compare(t.locks[i], locks[j])
+		case stale == nil || !stale(&t.Values[i]):
+			i, j = i+1, j+1
+			continue
+		}
+		if order <= 0 {
+			e.Removed, i = append(e.Removed, i), i+1
+		}
+		if order >= 0 {
+			e.Added, j = append(e.Added, j), j+1
+		}
+	}
+	return e
+}
+
+// remove deletes the elements at ascending indexes, in place.
+func remove[T any](s []T, at []int) []T {
+	for n, i := range at {
+		end := len(s)
+		if n+1 < len(at) {
+			end = at[n+1]
+		}
+		copy(s[i-n:], s[i+1:end])
+	}
+	return s[:len(s)-len(at)]
+}
+
+// Insert makes room for elements at ascending indexes of the result, in place if it can. The
+// caller sets those elements.
+func Insert[T any](s []T, at []int) []T {
+	s = slices.Grow(s, len(at))[:len(s)+len(at)]
+	end := len(s)
+	for n, i := range slices.Backward(at) {
+		copy(s[i+1:end], s[i-n:])
+		end = i
+	}
+	return s
+}
