@@ -27,11 +27,11 @@ const (
 // samples of all nodes that tell the same share one reading; it is never
 // changed.
 type Reading struct {
+	Err         string // why it could not be read
+	Elsewhere   bool   // because another server of the cluster has the key
+	FieldsEnd   bool   // the expiry is that of a hash's last field; the key itself has none
 	Content     Content
 	recognition *Recognition // nil before it was decoded
-	Err         string       // why it could not be read
-	Elsewhere   bool         // because another server of the cluster has the key
-	FieldsEnd   bool         // the expiry is that of a hash's last field; the key itself has none
 	simple      simple
 	more        *more // instead of simple, nil for none
 }

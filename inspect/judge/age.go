@@ -99,7 +99,7 @@ func (c *Case) lastUse() (used time.Time) {
 }
 
 // seenSince is when the subject got the lock, by what the nodes have shown.
-func (tr *Track) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
+func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
 	if tr.subject.blind {
 		// Without the token it may have changed hands at any time.
 		return time.Time{}, false

@@ -12,7 +12,7 @@ import (
 type Case struct {
 	*History
 	id      ID
-	track   *Track
+	track   *openTrack
 	ballots Ballots
 	answers []Observation // what each ballot amounts to
 	news    bool          // a node was asked since the last step
@@ -40,7 +40,10 @@ type Ruling struct {
 
 // Step judges one lock by what the nodes say, and moves its track on. A track is zero
 // before its first step.
-func (t *History) Step(tr *Track, id ID, ballots Ballots) Ruling {
+func (t *History) Step(track *Track, id ID, ballots Ballots) Ruling {
+	tr := &t.opened
+	*tr = track.open()
+	defer tr.close()
 	if tr.nodes == nil {
 		tr.nodes = t.Room.nodes.Take(len(ballots))
 	}

@@ -23,8 +23,9 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 	case l.State == Expired:
 		sooner(tr.goneAt.Time().Add(c.Tombstone), false)
 		return due, ask
-	case tr.firstSeen == evidence.MomentOf(c.now):
-		// From the next moment on it has been held for some time at least.
+	case tr.firstSeen == evidence.MomentOf(c.now) && (tr.atLeast == 0 || tr.atLeast >= tr.firstSeen):
+		// From the next moment on it has been held for some time at least. Where the idle
+		// time has shown that already, judging again would only double the memory of new locks.
 		return c.now.Add(1), false
 	case l.State == Held:
 		sooner(l.HeldSince.Add(c.StuckAfter), false)
@@ -99,7 +100,8 @@ func (tr *Track) Stands(l *Lock, voter int, before, one evidence.Sample) bool {
 // unsettled reports whether the next answer is evidence in any case: one more shows
 // how long the life is, that ends are far apart, or that votes stay away.
 func (tr *Track) unsettled() bool {
-	return tr.samples == 1 || tr.far && tr.apart < apartLeast || tr.lack != nil
+	d := tr.unusual
+	return tr.samples == 1 || d != nil && (d.far && d.apart < apartLeast || d.lack != nil)
 }
 
 // runsLow reports whether an answer that comes at a moment and tells nothing new has

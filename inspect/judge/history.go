@@ -40,7 +40,8 @@ type History struct {
 	pending  []Event   // of the step under way
 	Room     Room
 	bench    bench
-	current  Case // the lock that is worked on
+	current  Case      // the lock that is worked on
+	opened   openTrack // and its track
 	// absent is when each node last fell silent or was found to be another run than
 	// before: it may have forgotten what it told until then.
 	absent map[string]time.Time

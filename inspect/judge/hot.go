@@ -74,7 +74,7 @@ func (t *turnover) persisted(token string) time.Duration {
 func (t *turnover) confirms(token string) bool { return t.persisted(token) >= confirmedAfter }
 
 // nextTurnover is the track's turnover with the tokens that the nodes store now.
-func (tr *Track) nextTurnover(ballots Ballots) *turnover {
+func (tr *openTrack) nextTurnover(ballots Ballots) *turnover {
 	var before turnover
 	if tr.turnover != nil {
 		before = *tr.turnover
@@ -125,14 +125,16 @@ func (ballots Ballots) exclusive(quorum int) bool {
 // before their tokens count as persistent. If so, it remembers those tokens for the
 // next Step. A hot lock needs no extra read: its next Step is the second read.
 func (tr *Track) Recheck(ballots Ballots, quorum int) bool {
-	if tr.turnover.hot() || !ballots.exclusive(quorum) {
+	open := tr.open()
+	if open.turnover.hot() || !ballots.exclusive(quorum) {
 		return false
 	}
-	t := tr.nextTurnover(ballots)
+	t := open.nextTurnover(ballots)
 	if !slices.ContainsFunc(t.tokens, func(s tokenSeen) bool { return !t.confirms(s.token) }) {
 		return false
 	}
-	t.rechecked, tr.turnover = true, t
+	t.rechecked, open.turnover = true, t
+	open.close()
 	return true
 }
 

@@ -49,7 +49,7 @@ func (r *rhythm) period() time.Duration {
 // inRound reports whether what last happened on a node is part of the renewal under
 // way. A holder renews node by node, and a look may fall in between: it is one
 // renewal until a node is renewed for the second time.
-func (tr *Track) inRound(last *nodeChange) bool {
+func (tr *details) inRound(last *nodeChange) bool {
 	return last != nil && last.kind == Renewed && evidence.MomentOf(last.at) >= tr.round
 }
 

@@ -13,13 +13,8 @@ import (
 // locks have stands apart, and small fields stand side by side.
 type Track struct {
 	there      bool // some node has had it at some time
-	gone       bool
 	settled    bool // the holder was ever known
-	split      bool // it was split when that was last known for sure
 	noTTL      bool
-	far        bool  // its copies ended far apart, as last seen
-	doubt      bool  // that the holder may not hold it any more was told
-	apart      uint8 // samples in a row with ends far apart, up to apartLeast
 	identity   dialect.Identity
 	identified bool
 	opaque     bool // its value has no known form, see [Case.classifyValues]
@@ -27,28 +22,17 @@ type Track struct {
 	// samples and renewals are of the token that has most votes.
 	samples, renewals int32
 
-	goneAt    evidence.Moment
-	nodes     []nodeTrack
-	lack      *lack       // of the holder's votes; nil for none, and once it was told
-	contended *contention // nil for none; see [Track.contention]
-	turnover  *turnover   // nil unless its tokens have changed quickly
-
-	holder    holder            // who held it when that was last known for sure
-	expiry    evidence.Expiry   // of that holder's quorum, as last seen
-	lastOwner string            // the token that was first last time, to show when nobody answers
-	lastRead  *evidence.Reading // where it was found; nil when there was none
+	nodes    []nodeTrack
+	unusual  *details          // nil for most locks
+	expiry   evidence.Expiry   // of the holder's quorum, as last seen
+	lastRead *evidence.Reading // where lastOwner was found; nil when there was none
 
 	// What follows is about the token that has most votes.
-	subject     holder
-	firstSeen   evidence.Moment
-	atLeast     evidence.Moment // it was there at this moment, from idle times
-	granted     evidence.Moment // when the quorum was granted, from fence companions
-	absentAt    evidence.Moment // it did not have its quorum yet at this moment
-	usedBefore  evidence.Moment // the last use of the key, where an earlier look has reset the idle time
-	fullLife    time.Duration
-	lastRenewal evidence.Moment
-	round       evidence.Moment // when the renewal under way began, or the last one
-	rhythm      rhythm
+	firstSeen  evidence.Moment
+	atLeast    evidence.Moment // it was there at this moment, from idle times
+	absentAt   evidence.Moment // it did not have its quorum yet at this moment
+	usedBefore evidence.Moment // the last use of the key, where an earlier look has reset the idle time
+	fullLife   time.Duration
 }
 
 // contention is what is remembered of a lock that several hold, that nodes disagree
@@ -68,7 +52,7 @@ type contention struct {
 }
 
 // contention returns what is remembered of it, zero for nothing.
-func (tr *Track) contention() contention {
+func (tr *details) contention() contention {
 	if tr.contended == nil {
 		return contention{}
 	}
@@ -76,7 +60,7 @@ func (tr *Track) contention() contention {
 }
 
 // contend records it.
-func (tr *Track) contend(c contention) {
+func (tr *details) contend(c contention) {
 	if c.also == nil && c.dispute == "" && c.waiting == 0 && c.gathering == 0 && c.forgot == nil && c.certain == 0 {
 		tr.contended = nil
 		return
@@ -129,6 +113,9 @@ func (tr *Track) Clone() *Track {
 	}
 	c := *tr
 	c.nodes = slices.Clone(tr.nodes)
+	if tr.unusual != nil {
+		c.unusual = new(*tr.unusual)
+	}
 	return &c
 }
 
@@ -239,20 +226,24 @@ func (c *Case) remember() {
 
 // Dispute returns the disagreement of the nodes that was last believed, see [Ballots.Dispute].
 func (tr *Track) Dispute() string {
-	if tr == nil {
+	if tr == nil || tr.unusual == nil {
 		return ""
 	}
-	return tr.contention().dispute
+	return tr.unusual.contention().dispute
 }
 
 // RenewalPeriod is how often the holder of a token was seen to renew it, 0 when that is
 // not known.
 func (tr *Track) RenewalPeriod(token string) time.Duration {
-	if tr == nil || tr.subject != (holder{held: true, token: token}) || tr.renewals == 0 {
+	if tr == nil || tr.renewals == 0 {
+		return 0
+	}
+	open := tr.open()
+	if open.subject != (holder{held: true, token: token}) {
 		return 0
 	}
 	// One renewal tells no period; it is not longer than the life.
-	return cmp.Or(tr.rhythm.period(), tr.fullLife)
+	return cmp.Or(open.rhythm.period(), tr.fullLife)
 }
 
 // gather takes in what this sample adds to the evidence about a lock.
