@@ -11,13 +11,20 @@ type census struct {
 	locks, barred []int
 	// elsewhere counts the keys of which another server of a cluster has the word.
 	elsewhere int
+
+	patterns []pattern
+	numbers  map[pattern]counted
+	last     counted // spares most lookups
 }
 
-// counted is how one key stands in the census.
-type counted struct {
-	as   []standing  // by voter; nil while the key is not counted
-	few  [8]standing // memory for as
-	base int         // the number of the first voter among the members
+// counted is how one key stands in the census: its place in census.patterns from 1 on, and 0
+// while it is not counted.
+type counted uint32
+
+// pattern is a standing for each voter. Very many keys have the same few.
+type pattern struct {
+	base int    // the number of the first voter among the members
+	as   string // one byte for each standing
 }
 
 type standing uint8
@@ -31,7 +38,7 @@ const (
 
 // add counts a key by its ballots. base is as [roster.voters] returns it.
 func (c *census) add(k *knownKey, base int, ballots judge.Ballots) {
-	k.counted.base, k.counted.as = base, k.counted.few[:0]
+	all := make([]byte, 0, 8)
 	for _, b := range ballots {
 		as := barred
 		switch s := &b.Sample; {
@@ -42,24 +49,44 @@ func (c *census) add(k *knownKey, base int, ballots judge.Ballots) {
 		case s.Reading != nil && s.Reading.Elsewhere:
 			as = elsewhere
 		}
-		k.counted.as = append(k.counted.as, as)
+		all = append(all, byte(as))
 	}
+	if c.last == 0 || c.patterns[c.last-1].base != base || c.patterns[c.last-1].as != string(all) {
+		c.last = c.number(pattern{base, string(all)})
+	}
+	k.counted = c.last
 	c.count(k, 1)
+}
+
+func (c *census) number(p pattern) counted {
+	if c.numbers[p] == 0 {
+		if c.numbers == nil {
+			c.numbers = make(map[pattern]counted)
+		}
+		c.patterns = append(c.patterns, p)
+		c.numbers[p] = counted(len(c.patterns))
+	}
+	return c.numbers[p]
 }
 
 func (c *census) remove(k *knownKey) {
 	c.count(k, -1)
-	k.counted.as = nil
+	k.counted = 0
 }
 
 func (c *census) count(k *knownKey, by int) {
-	for n, as := range k.counted.as {
+	if k.counted == 0 {
+		return
+	}
+	p := c.patterns[k.counted-1]
+	for n := range len(p.as) {
+		as := standing(p.as[n])
 		if as != notThere {
-			c.locks[k.counted.base+n] += by
+			c.locks[p.base+n] += by
 		}
 		switch as {
 		case barred:
-			c.barred[k.counted.base+n] += by
+			c.barred[p.base+n] += by
 		case elsewhere:
 			c.elsewhere += by
 		}

@@ -53,7 +53,11 @@ func (in *inspection) compose() picture {
 
 	nodes := in.drawNodes(&p)
 	in.agenda.finish(&p)
-	p.Findings, in.shown = nodes.Findings(p.Locks, p.At), p.Locks
+	decisive := p.Locks
+	if in.purpose == forWatch {
+		decisive = in.nodeLocks.pick(p.Locks, nodes.Servers)
+	}
+	p.Findings, in.shown = nodes.Findings(decisive, p.At), p.Locks
 	if in.purpose != forGet {
 		in.history.ShowEvents(&p.Snapshot)
 	}

@@ -36,6 +36,7 @@ type inspection struct {
 	rechecks  int            // pauses made so far, see recheck
 	replies   chan reply
 	shown     []*judge.Lock // of the last snapshot
+	nodeLocks nodeLocks
 }
 
 func newInspection(i *Inspector, p purpose) *inspection {

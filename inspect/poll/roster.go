@@ -74,7 +74,7 @@ func (in *inspection) adopt(l *store.Layout) {
 	}
 	in.census = census{locks: make([]int, len(in.members)), barred: make([]int, len(in.members))}
 	for _, k := range in.known {
-		k.counted = counted{}
+		k.counted = 0
 	}
 }
 

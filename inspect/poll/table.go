@@ -33,10 +33,10 @@ type knownKey struct {
 	samples []evidence.Sample
 	track   *judge.Track // its history, nil before it was judged
 	lock    *judge.Lock  // its row in the last snapshot, nil if it has none there
+	turn    keyTurn      // only turns read it
 	counted counted
-	turn    keyTurn // only turns read it
-	news    bool    // the agenda has noted that something is new
-	dropped bool    // the table has forgotten it
+	news    bool // the agenda has noted that something is new
+	dropped bool // the table has forgotten it
 }
 
 // share makes a sample use the reading that another node's sample of the key

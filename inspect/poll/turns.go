@@ -31,6 +31,7 @@ type turns struct {
 	all       bool          // all keys are judged anew for the picture under way
 	gone      []*judge.Lock // rows of the last snapshot that are not to be in that picture
 	lingering []*knownKey   // see retire; the newest last
+	remarks   remarks
 }
 
 // keyTurn is what turns note about one key.
@@ -133,6 +134,9 @@ func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
 	if k.turn.judged++; before != nil && !t.all {
 		t.gone = append(t.gone, before)
 	}
+	if r.Lock != nil {
+		t.remarks.share(r.Lock)
+	}
 	if r.Disputed {
 		t.rotation.hurry(k)
 	}
@@ -185,33 +189,24 @@ func (o outlook) equal(p outlook) bool {
 // are gone from it, and with fresh ones. All of them are sorted but gone, which is
 // part of before; and so is what is returned, a new slice.
 func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
-	out := make([]*judge.Lock, 0, len(before)+len(fresh))
-	places := make([]int, len(gone))
-	for n, l := range gone {
-		places[n], _ = slices.BinarySearchFunc(before, l, judge.Compare)
-	}
-	slices.Sort(places)
-	from := 0
-	upTo := func(end int) {
-		out = append(out, before[from:end]...)
-		from = end
-	}
-	for len(places) > 0 || len(fresh) > 0 {
-		next := len(before)
-		if len(fresh) > 0 {
-			next, _ = slices.BinarySearchFunc(before[from:], fresh[0], judge.Compare)
-			next += from
-		}
-		if len(places) > 0 && places[0] <= next {
-			upTo(places[0])
-			places, from = places[1:], from+1
+	out := make([]*judge.Lock, 0, len(before)-len(gone)+len(fresh))
+	judge.Sort(gone)
+	for len(gone) > 0 || len(fresh) > 0 {
+		if len(fresh) == 0 || len(gone) > 0 && judge.Compare(gone[0], fresh[0]) <= 0 {
+			// Comparing pointers reads no lock. Most fresh locks take the place of a gone one.
+			at := slices.Index(before, gone[0])
+			out, before = append(out, before[:at]...), before[at+1:]
+			if len(fresh) > 0 && judge.Compare(gone[0], fresh[0]) == 0 {
+				out, fresh = append(out, fresh[0]), fresh[1:]
+			}
+			gone = gone[1:]
 			continue
 		}
-		upTo(next)
-		out, fresh = append(out, fresh[0]), fresh[1:]
+		at, _ := slices.BinarySearchFunc(before, fresh[0], judge.Compare)
+		out = append(append(out, before[:at]...), fresh[0])
+		before, fresh = before[at:], fresh[1:]
 	}
-	upTo(len(before))
-	return out
+	return append(out, before...)
 }
 
 // dues is a heap of the keys that time changes, the next one on top.

@@ -71,7 +71,7 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 	for n := range first {
 		first[n] /= 2
 	}
-	var keys []*knownKey
+	keys := make([]*knownKey, 0, min(slices.Max(room), len(t.known)))
 	t.picks++
 	// take reports whether there was room for a key.
 	take := func(k *knownKey, room []int) bool {

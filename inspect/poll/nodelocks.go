@@ -1,0 +1,65 @@
+package poll
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/internal/lockcache"
+)
+
+// nodeLocks picks the locks that decide the findings about nodes, so that a Watch need not
+// read all locks for each snapshot.
+type nodeLocks struct{ table lockcache.Table[lockSpan] }
+
+// lockSpan is what those findings need of a lock that lacks no vote.
+type lockSpan struct {
+	ttl   time.Duration   // FullTTL, or alwaysPicked
+	since evidence.Moment // 0 if the lock is gone or its age is unknown
+}
+
+const alwaysPicked = -1
+
+func spanOf(l *judge.Lock) lockSpan {
+	switch {
+	case l.Has(judge.Degraded):
+		return lockSpan{ttl: alwaysPicked}
+	case l.State == judge.Expired:
+		return lockSpan{ttl: l.FullTTL}
+	case slices.ContainsFunc(l.Copies, func(c judge.Copy) bool { return c.Answer == judge.AnswerFree }):
+		return lockSpan{ttl: alwaysPicked}
+	}
+	return lockSpan{l.FullTTL, evidence.MomentOf(l.HeldSince)}
+}
+
+// pick returns a subset of locks for which [judge.DeploymentFacts.Findings] is the same: those
+// that lack a vote, the one with the longest TTL, and for each server the one with the longest
+// TTL among those taken before the server started.
+func (n *nodeLocks) pick(locks []*judge.Lock, servers []judge.ServerFacts) (picked []*judge.Lock) {
+	n.table.Update(locks, nil, spanOf)
+	var longest time.Duration
+	for i, span := range n.table.Values {
+		if span.ttl == alwaysPicked || span.ttl > longest {
+			picked, longest = append(picked, locks[i]), max(longest, span.ttl)
+		}
+	}
+	for _, s := range servers {
+		if !s.Facts.Uptime.Known {
+			continue
+		}
+		started, best := evidence.MomentOf(s.Facts.Started()), -1
+		longest = 0
+		for i, span := range n.table.Values {
+			if span.since != 0 && span.since < started && span.ttl > longest &&
+				slices.ContainsFunc(locks[i].Copies, func(c judge.Copy) bool { return c.Node == s.Name }) {
+				best, longest = i, span.ttl
+			}
+		}
+		// Those that are always picked are not among these, so none counts twice for the margin.
+		if best >= 0 {
+			picked = append(picked, locks[best])
+		}
+	}
+	return picked
+}

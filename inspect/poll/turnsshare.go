@@ -1,0 +1,40 @@
+package poll
+
+import (
+	"slices"
+
+	"dlock/inspect/judge"
+)
+
+// remarks lets the locks that are judged for one snapshot share equal flags and findings. Very
+// many locks of about the same age all become stuck, with the same few texts.
+type remarks struct {
+	flags    []judge.Flag
+	findings map[judge.Finding][]judge.Finding // by the first
+}
+
+// share must be called before the lock is in a snapshot.
+func (r *remarks) share(l *judge.Lock) {
+	if len(l.Flags) > 0 {
+		if !slices.Equal(l.Flags, r.flags) {
+			r.flags = slices.Clip(l.Flags)
+		}
+		l.Flags = r.flags
+	}
+	if len(l.Findings) == 0 {
+		return
+	}
+	if same := r.findings[l.Findings[0]]; slices.Equal(same, l.Findings) {
+		l.Findings = same
+		return
+	}
+	if r.findings == nil {
+		r.findings = make(map[judge.Finding][]judge.Finding)
+	}
+	const most = 1000 // texts that name a key are never shared
+	if len(r.findings) == most {
+		clear(r.findings)
+	}
+	l.Findings = slices.Clip(l.Findings)
+	r.findings[l.Findings[0]] = l.Findings
+}
