@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dlock/inspect"
+	"dlock/internal/lockcache"
 	"dlock/lockcore"
 	"dlock/lockcore/metrics/group"
 )
@@ -21,6 +22,10 @@ import (
 type Collector struct {
 	set        *group.Set
 	hold, wait *prometheus.HistogramVec
+
+	// Only Observe uses these. The classes hold for these globs and the present groups.
+	classes lockcache.Classes[class]
+	match   []string
 
 	mu     sync.Mutex
 	last   *inspect.Snapshot // without its locks and events; nil before the first
@@ -49,9 +54,9 @@ func New(groups int) *Collector {
 	return c
 }
 
-// Observe takes in the next Snapshot of the Watch. It takes time in proportion to
-// the number of locks, and holds up no scrape meanwhile. Of s it keeps what is
-// about the nodes.
+// Observe takes in the next Snapshot of the Watch. It reads only the locks that are not
+// the same pointers as in the previous Snapshot, and holds up no scrape meanwhile. It
+// keeps the locks of s until the next call.
 func (c *Collector) Observe(s inspect.Snapshot) {
 	c.mu.Lock()
 	ranked := c.ranked
@@ -68,9 +73,12 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 		})
 	}
 	// A node that does not serve cannot be scanned, and its finding must count all the same.
-	t := count(inspect.Snapshot{Findings: s.Findings}, c.set.Of)
+	t := count(&s, lockcache.Each(nil), c.set.Of)
+	if !scanned || !slices.Equal(c.match, s.Scan.Match) {
+		c.classes, c.match = lockcache.Classes[class]{}, s.Scan.Match
+	}
 	if scanned {
-		t = c.countGroups(s)
+		t = c.countGroups(&s)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -94,17 +102,18 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 }
 
 // countGroups adds up a Snapshot, with zeros for groups that have a place and no lock.
-func (c *Collector) countGroups(s inspect.Snapshot) tally {
+func (c *Collector) countGroups(s *inspect.Snapshot) tally {
 	use := func(name string) string { return c.set.Use(name, s.At, c.drop) }
 	// The first count displaces no group: its lock may stand further down the list.
-	t := count(s, c.set.Of)
+	c.classes.Update(s.Locks, s.At, func(l *inspect.Lock) (class, bool) { return classOf(s, l, c.set.Of), true })
+	t := count(s, c.classes.Representatives(), c.set.Of)
 	for _, name := range c.set.Groups() {
 		if t.groups[name] != nil {
 			use(name)
 		}
 	}
 	if t.groups[group.Other] != nil && c.set.Yields(s.At) {
-		t = count(s, use)
+		t = count(s, lockcache.Each(s.Locks), use)
 	}
 	for _, name := range c.set.Groups() {
 		if t.groups[name] == nil {
@@ -116,6 +125,7 @@ func (c *Collector) countGroups(s inspect.Snapshot) tally {
 
 // drop deletes the series of a group that has given up its place.
 func (c *Collector) drop(name string) {
+	c.classes = lockcache.Classes[class]{} // locks that counted as "other" may have a group
 	c.hold.DeleteLabelValues(name)
 	c.wait.DeleteLabelValues(name)
 }

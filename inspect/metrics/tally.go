@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"iter"
 	"time"
 
 	"dlock/inspect"
@@ -33,22 +34,22 @@ type finding struct {
 	about    string // "lock" or "node"
 }
 
-// count adds up a Snapshot. Only groups that have a lock are in the tally.
-func count(s inspect.Snapshot, groupOf func(name string) string) tally {
+// count adds up a Snapshot from locks that each stand for n locks. Only groups that have a lock
+// are in the tally.
+func count(s *inspect.Snapshot, locks iter.Seq2[*inspect.Lock, int], groupOf func(name string) string) tally {
 	t := tally{groups: make(map[string]*groupTally), findings: make(map[finding]int)}
 	for _, f := range s.Findings {
 		t.findings[finding{f.ID, f.Severity, "node"}]++
 	}
-	for i := range s.Locks {
-		l := s.Locks[i]
+	for l, n := range locks {
 		if !s.Watched(l) {
 			if l.State != inspect.Expired {
-				t.findings[finding{string(inspect.Perhaps), inspect.Low, "lock"}]++
+				t.findings[finding{string(inspect.Perhaps), inspect.Low, "lock"}] += n
 			}
 			continue
 		}
 		for _, f := range l.Findings {
-			t.findings[finding{f.ID, f.Severity, "lock"}]++
+			t.findings[finding{f.ID, f.Severity, "lock"}] += n
 		}
 		if l.State == inspect.Expired {
 			continue
@@ -59,33 +60,56 @@ func count(s inspect.Snapshot, groupOf func(name string) string) tally {
 			g = &groupTally{}
 			t.groups[name] = g
 		}
-		g.add(l, s.At)
+		g.add(l, n, s.At)
 	}
 	return t
 }
 
-func (g *groupTally) add(l *inspect.Lock, now time.Time) {
+// class is what count makes of one lock, apart from its age.
+type class struct {
+	watched, expired bool
+	findings, group  string
+	sums             groupTally
+}
+
+func classOf(s *inspect.Snapshot, l *inspect.Lock, groupOf func(name string) string) class {
+	c := class{watched: s.Watched(l), expired: l.State == inspect.Expired}
+	if !c.watched {
+		return c
+	}
+	for _, f := range l.Findings {
+		c.findings += f.ID + "\x00" + string(f.Severity) + "\x00"
+	}
+	if !c.expired {
+		c.group = groupOf(resource(l.ID.Key))
+		c.sums.add(l, 1, s.At)
+		c.sums.oldest.Value = 0
+	}
+	return c
+}
+
+func (g *groupTally) add(l *inspect.Lock, n int, now time.Time) {
 	for i, state := range states {
 		if l.Is(string(state), now) {
-			g.states[i]++
+			g.states[i] += n
 		}
 	}
 	for i, flag := range flags {
 		if l.Has(flag) {
-			g.flags[i]++
+			g.flags[i] += n
 		}
 	}
 	if l.Has(inspect.NoExpiry) && (!l.Habits.Endless || l.State != inspect.Held || l.Has(inspect.Stuck) || l.Waiters.Value > 0) {
-		g.suspect++
+		g.suspect += n
 	}
 	if l.Blocking() {
-		g.blocking++
+		g.blocking += n
 	}
 	if l.Silent(now) {
-		g.silent++
+		g.silent += n
 	}
 	if l.Waiters.Known {
-		g.waiters = inspect.Known(g.waiters.Value + l.Waiters.Value)
+		g.waiters = inspect.Known(g.waiters.Value + n*l.Waiters.Value)
 	}
 	if l.State == inspect.Held && !l.HeldSince.IsZero() {
 		g.oldest = inspect.Known(max(g.oldest.Value, now.Sub(l.HeldSince)))
