@@ -18,8 +18,8 @@ type sample struct {
 	oldest *inspect.Lock
 }
 
-func (s *sample) add(l *inspect.Lock) {
-	if s.n++; s.oldest == nil || !l.HeldSince.IsZero() && l.HeldSince.Before(s.oldest.HeldSince) {
+func (s *sample) add(l *inspect.Lock, n int) {
+	if s.n += n; s.oldest == nil || !l.HeldSince.IsZero() && l.HeldSince.Before(s.oldest.HeldSince) {
 		s.oldest = l
 	}
 }
@@ -30,18 +30,18 @@ type hints struct {
 	likely, long, retaken sample
 }
 
-// AddHints counts what is known, and what is not, about the waiters of a lock.
-func (c *Census) AddHints(l *inspect.Lock) {
+// AddHints counts what is known, and what is not, about the waiters of n locks like l.
+func (c *Census) AddHints(l *inspect.Lock, n int) {
 	if l.LikelyAwaited() {
-		c.hints.likely.add(l)
+		c.hints.likely.add(l, n)
 	} else if !l.Waiters.Known {
-		c.hints.hidden++
+		c.hints.hidden += n
 	}
 	if longHeld(l) {
-		c.hints.long.add(l)
+		c.hints.long.add(l, n)
 	}
 	if l.Retaken() {
-		c.hints.retaken.add(l)
+		c.hints.retaken.add(l, n)
 	}
 }
 

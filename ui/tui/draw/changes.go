@@ -90,8 +90,8 @@ func isDrawing(r rune) bool { return 0x2500 <= r && r <= 0x25EF || r == '↻' }
 // glyphsOf takes a line apart. It returns nil unless each character surely takes one
 // cell: terminals disagree on others, and a change would land in the wrong column.
 func glyphsOf(line string) []styledGlyph {
-	var out []styledGlyph
-	style := ""
+	width := ansi.StringWidth(line)
+	out, style := make([]styledGlyph, 0, width), ""
 	for s := line; s != ""; {
 		if params, ok := strings.CutPrefix(s, "\x1b["); ok {
 			left, ok := strings.CutPrefix(strings.TrimLeft(params, "0123456789;"), "m")
@@ -114,7 +114,7 @@ func glyphsOf(line string) []styledGlyph {
 		}
 		out, s = append(out, styledGlyph{r, style}), s[size:]
 	}
-	if len(out) != ansi.StringWidth(line) {
+	if len(out) != width {
 		return nil // a locale in which some of these are wide
 	}
 	return out

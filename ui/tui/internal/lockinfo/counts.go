@@ -1,10 +1,13 @@
 package lockinfo
 
 import (
+	"iter"
+	"slices"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/internal/lockcache"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
@@ -20,8 +23,6 @@ type Counts struct {
 	asked         time.Time
 	Gone, Trouble int
 	ByCondition   []int // as words.AllConditions
-	// well has a bit for each of the snapshot's locks that needs no second look to be ranked.
-	well []uint8
 	// Queues has the locks that somebody waits for. It never changes once it is counted.
 	Queues map[inspect.ID]Queue
 }
@@ -35,34 +36,70 @@ type Queue struct {
 
 // Count counts a snapshot's locks; before are the queues of the previous Counts.
 func Count(s *inspect.Snapshot, before map[inspect.ID]Queue) Counts {
-	t := Counts{at: s.At, asked: fn.Earliest(s.At, s.Scan.Oldest), Queues: make(map[inspect.ID]Queue)}
-	t.well = make([]uint8, len(s.Locks)/8+1)
+	return count(s, before, lockcache.Each(s.Locks))
+}
+
+// Counter counts one snapshot after another, and reads only the locks that changed.
+type Counter struct{ classes lockcache.Classes[class] }
+
+// Count returns the same as the function [Count]. The edit since the previous call has every
+// lock whose [Counts.Rank] may have changed.
+func (c *Counter) Count(s *inspect.Snapshot, before map[inspect.ID]Queue) (Counts, lockcache.Edit) {
+	edit := c.classes.Update(s.Locks, askedAt(s), classOf)
+	return count(s, before, c.classes.Representatives()), edit
+}
+
+// class is what count reads of a lock that has no queue, lacks no vote and has a known state.
+type class struct {
+	condition                   int
+	gone, sure, allVotes        bool
+	waitersKnown, likelyAwaited bool
+	stuck, retaken              bool
+}
+
+func classOf(l *inspect.Lock) (class, bool) {
+	if IsGone(l) {
+		return class{gone: true}, true
+	}
+	lacksVote := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther }
+	if l.Waiters.Value > 0 || l.State == inspect.Unknown || slices.ContainsFunc(l.Copies, lacksVote) {
+		return class{}, false
+	}
+	return class{
+		condition: words.ConditionRank(l), sure: l.Sure(), allVotes: l.Votes.Agree == l.Votes.Of,
+		waitersKnown: l.Waiters.Known, likelyAwaited: l.LikelyAwaited(), stuck: l.Has(inspect.Stuck), retaken: l.Retaken(),
+	}, true
+}
+
+func askedAt(s *inspect.Snapshot) time.Time { return fn.Earliest(s.At, s.Scan.Oldest) }
+
+// count adds up locks that each stand for n locks. What it reads of them must be in [class].
+func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*inspect.Lock, int]) Counts {
+	t := Counts{at: s.At, asked: askedAt(s), Queues: make(map[inspect.ID]Queue)}
 	t.ByCondition = make([]int, len(words.AllConditions))
-	for i, l := range s.Locks {
+	for l, n := range locks {
 		if IsGone(l) {
-			t.Gone++
+			t.Gone += n
 			continue
 		}
 		c := words.ConditionRank(l)
-		if t.ByCondition[c]++; !l.Sure() {
+		if t.ByCondition[c] += n; !l.Sure() {
 			continue
 		}
-		t.Locks++
+		t.Locks += n
 		t.AddVotes(l)
-		t.AddHints(l)
+		t.AddHints(l, n)
 		trouble := words.AllConditions[c].Trouble
 		if trouble {
-			t.Trouble++
+			t.Trouble += n
 		}
 		if l.Waiters.Value > 0 {
 			t.addQueue(l, before[l.ID], trouble)
 		}
 		if l.Silent(t.asked) {
-			if t.Silent++; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
+			if t.Silent += n; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
 				t.Oldest = l
 			}
-		} else if !trouble && l.Waiters.Value == 0 && len(l.Findings) == 0 && !l.Has(inspect.Stuck) {
-			t.well[i/8] |= 1 << (i % 8)
 		}
 		if l.State == inspect.Unknown && !l.Hot() {
 			t.AddLease(l, t.at)
@@ -109,14 +146,11 @@ const (
 	rankMaybe
 )
 
-// Rank is the i-th lock's place in the order, as one number: its group, its place within
+// Rank is a lock's place in the order, as one number: its group, its place within
 // the group, and the second at which it was taken.
-func (t *Counts) Rank(i int, l *inspect.Lock) int64 {
+func (t *Counts) Rank(l *inspect.Lock) int64 {
 	const placeBits, ageBits = 20, 36
 	rank := func(group, place int, age int64) int64 { return int64(group<<placeBits|place)<<ageBits | age }
-	if i/8 < len(t.well) && t.well[i/8]&(1<<(i%8)) != 0 {
-		return rank(rankWell, 0, 0)
-	}
 	age := int64(1<<ageBits - 1)
 	if !l.HeldSince.IsZero() {
 		age = max(0, min(age, l.HeldSince.Unix()))

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
 )
@@ -22,8 +21,7 @@ type Arrangement struct {
 	queues  map[inspect.ID]lockinfo.Queue
 	// before is the order that known rows keep, nil if they may move.
 	before []inspect.ID
-	// last is what is on the screen, to be kept if nothing has moved.
-	last []inspect.ID
+	sorter *sorter
 }
 
 // Arranged is what became of it. Counts is about all locks.
@@ -38,7 +36,10 @@ type Arranged struct {
 // Arrangement is the work of putting a snapshot's locks in order. With keep, the rows that are
 // shown keep their order.
 func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
-	o := Arrangement{Snap: s, filter: v.Filter.ForSnapshot(&s), by: v.By, reverse: v.Reverse, queues: v.counts.Queues, last: v.IDs}
+	if v.sorter == nil {
+		v.sorter = new(sorter)
+	}
+	o := Arrangement{Snap: s, filter: v.Filter.ForSnapshot(&s), by: v.By, reverse: v.Reverse, queues: v.counts.Queues, sorter: v.sorter}
 	if keep && len(v.IDs) > 0 {
 		o.before = v.IDs
 	}
@@ -55,32 +56,14 @@ func (v *View) Outdated(r Arranged) bool {
 
 // Arrange filters, counts and sorts. It may run outside the event loop.
 func (o Arrangement) Arrange() Arranged {
-	r := Arranged{Arrangement: o, Counts: lockinfo.Count(&o.Snap, o.queues), Lost: words.LossOf(&o.Snap)}
-	r.rows = sortedRows(o.Snap.Locks, o.filter, o.by, o.reverse, &r.Counts)
-	if o.before != nil {
-		r.rows = keepOrder(o.before, o.Snap.Locks, r.rows)
-	}
-	r.ids = o.identities(r.rows)
+	r := Arranged{Arrangement: o, Lost: words.LossOf(&o.Snap)}
+	r.rows, r.ids, r.Counts = o.sorter.arrange(o)
 	return r
-}
-
-// identities names the locks of some rows. Where they are those on the screen it
-// is the very same list: of very many locks a new one every second is a burden.
-func (o Arrangement) identities(rows []int) []inspect.ID {
-	same := len(rows) == len(o.last)
-	for i := 0; same && i < len(rows); i++ {
-		same = o.Snap.Locks[rows[i]].ID == o.last[i]
-	}
-	if same {
-		return o.last
-	}
-	return fn.Map(rows, func(row int) inspect.ID { return o.Snap.Locks[row].ID })
 }
 
 // SetRows takes rows that are in order. A lock that went away under the cursor
 // stays there until the cursor leaves it, instead of taking the cursor along to
-// the end of the list. The identities may be those that are shown already, which
-// then stay as they are.
+// the end of the list.
 func (v *View) SetRows(r Arranged) {
 	locks, rows, ids := r.Snap.Locks, r.rows, r.ids
 	v.locks, v.counts = locks, r.Counts
@@ -93,6 +76,7 @@ func (v *View) SetRows(r Arranged) {
 	to := v.Cursor
 	if from := slices.Index(ids, id); from > to && !v.NothingChosen() && !v.CursorElsewhere && locks[rows[from]].State == inspect.Expired {
 		row := rows[from]
+		rows, ids = slices.Clone(rows), slices.Clone(ids) // the sorter keeps both
 		copy(rows[to+1:from+1], rows[to:from])
 		copy(ids[to+1:from+1], ids[to:from])
 		rows[to], ids[to] = row, id

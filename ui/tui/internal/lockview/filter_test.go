@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -36,12 +35,12 @@ func TestFilterTerms(t *testing.T) {
 		"is:trouble": 2, "is:no-expiry": 1, "is:waiting": 1, "is:mine": 2, "!is:mine": 4, "is:tr": 2, "is:nonsense": 0, "is:": 6,
 	} {
 		f := filter.Parse(text).OnHost("mybox.example.org")
-		if got := len(sortedRows(tuitest.Refs(locks...), f, ByTrouble, false, &lockinfo.Counts{})); got != want {
+		if got := len(sortedRows(tuitest.Refs(locks...), f, ByTrouble, false)); got != want {
 			t.Errorf("%q lets %d pass, want %d", text, got, want)
 		}
 	}
 	nobody := filter.Parse("is:mine")
-	if got := len(sortedRows(tuitest.Refs(locks...), nobody, ByTrouble, false, &lockinfo.Counts{})); got != 0 || nobody.Unknown(nil) == "" {
+	if got := len(sortedRows(tuitest.Refs(locks...), nobody, ByTrouble, false)); got != 0 || nobody.Unknown(nil) == "" {
 		t.Errorf("on a machine without a name %d locks are mine, and it says %q", got, nobody.Unknown(nil))
 	}
 }
@@ -54,7 +53,7 @@ func TestFilterAlternativesAndAnchors(t *testing.T) {
 		"orders": 3, "^orders": 2, "^lock:orders": 2, "^rders": 0, "orders$": 1, "^search$": 1, "^sea$": 0, "^orders|^back": 3, "^": 8,
 		`"search|maybe"`: 0, `"^orders"`: 0, `"a|b"`: 1, "b^c$": 1, "|": 1, "$": 1, "^$": 0,
 	} {
-		if got := len(sortedRows(tuitest.Refs(locks...), filter.Parse(text), ByTrouble, false, &lockinfo.Counts{})); got != want {
+		if got := len(sortedRows(tuitest.Refs(locks...), filter.Parse(text), ByTrouble, false)); got != want {
 			t.Errorf("%q matches %d locks, want %d", text, got, want)
 		}
 	}

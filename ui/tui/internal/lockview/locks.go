@@ -25,6 +25,7 @@ type View struct {
 	// locks and counts are those of the shown snapshot.
 	locks  []*inspect.Lock
 	counts lockinfo.Counts
+	sorter *sorter
 
 	Rows            []int // indexes into the shown snapshot's locks, parallel to IDs
 	Resorted        bool  // by another column just now: the next rows begin at the top

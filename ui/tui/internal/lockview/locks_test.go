@@ -10,7 +10,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -102,7 +101,7 @@ func TestTombstonesStandLast(t *testing.T) {
 	locks := tuitest.Refs(tuitest.LockOf("lock:a", "fffff", inspect.Expired, 0), tuitest.HeldLock())
 	for by := Order(0); by < NumOrders; by++ {
 		for _, reverse := range []bool{false, true} {
-			if rows := sortedRows(locks, filter.Filter{}, by, reverse, &lockinfo.Counts{}); rows[1] != 0 {
+			if rows := sortedRows(locks, filter.Filter{}, by, reverse); rows[1] != 0 {
 				t.Errorf("by %s, reversed %v: what is gone stands first", orderLabels[by], reverse)
 			}
 		}

@@ -3,12 +3,10 @@ package lockview
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
-	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
@@ -33,36 +31,6 @@ var (
 	orderLabels = [NumOrders]text.Safe{"state, name", "name", "ttl", "age", "waiters", "holder"}
 )
 
-// sortedRows returns the indexes of the locks that pass the filter, in order.
-// Equal locks are ordered by key. The locks must be in the order of a
-// snapshot.
-func sortedRows(locks []*inspect.Lock, f filter.Filter, by Order, reverse bool, all *lockinfo.Counts) []int {
-	var rows []ranked
-	select {
-	case rows = <-rankings:
-	default:
-	}
-	rows = slices.Grow(rows[:0], len(locks))
-	for i, l := range locks {
-		if !f.Empty() && !f.MatchLock(l) {
-			continue
-		}
-		rows = append(rows, rankedAt(locks, i, by, all))
-	}
-	defer func() {
-		select {
-		case rankings <- rows:
-		default:
-		}
-	}()
-	slices.SortFunc(rows, func(a, b ranked) int { return compareRanked(locks, a, b, by, reverse) })
-	out := make([]int, len(rows))
-	for i, r := range rows {
-		out[i] = int(r.i)
-	}
-	return out
-}
-
 // ranked is a lock with what it is sorted by.
 type ranked struct {
 	i    int32
@@ -71,9 +39,10 @@ type ranked struct {
 }
 
 func rankedAt(locks []*inspect.Lock, i int, by Order, all *lockinfo.Counts) ranked {
-	return ranked{int32(i), lockinfo.IsGone(locks[i]), rank(i, locks[i], by, all)}
+	return ranked{int32(i), lockinfo.IsGone(locks[i]), rank(locks[i], by, all)}
 }
 
+// compareRanked orders equal locks by key.
 func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) int {
 	// What is gone stands below everything that is there.
 	if a.gone != b.gone {
@@ -98,16 +67,12 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 	return cmp.Or(c, cmp.Compare(la.ID.DB, lb.ID.DB))
 }
 
-// rankings has room for sorting. Very many locks are sorted every second, and a pool
-// would be emptied with the garbage each time.
-var rankings = make(chan []ranked, 1)
-
 // rank is what a column sorts by, smallest first: what ends first, what is
 // held longest, what most wait for.
-func rank(i int, l *inspect.Lock, by Order, all *lockinfo.Counts) int64 {
+func rank(l *inspect.Lock, by Order, all *lockinfo.Counts) int64 {
 	switch by {
 	case ByTrouble:
-		return all.Rank(i, l)
+		return all.Rank(l)
 	case ByTTL:
 		switch end, _ := l.LeaseEnd(); {
 		case l.State == inspect.Expired:

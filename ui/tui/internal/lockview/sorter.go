@@ -1,0 +1,124 @@
+package lockview
+
+import (
+	"slices"
+	"sync"
+
+	"dlock/inspect"
+	"dlock/internal/lockcache"
+	"dlock/ui/tui/internal/filter"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/lockinfo"
+)
+
+// sorter keeps the counts and the order of the last snapshot that was arranged, so that only
+// the changed locks of the next one are counted and sorted.
+type sorter struct {
+	mu      sync.Mutex // few locks are arranged in the event loop, many outside it
+	counter lockinfo.Counter
+	by      Order
+	reverse bool
+	order   []ranked // all locks, whatever the filter
+	moved   []int32  // the new index of each lock of the previous snapshot, or dropped
+	// The last result, which is shared and never changed.
+	rows []int
+	ids  []inspect.ID
+}
+
+const dropped = -1
+
+func (s *sorter) arrange(o Arrangement) (rows []int, ids []inspect.ID, counts lockinfo.Counts) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	locks := o.Snap.Locks
+	counts, edit := s.counter.Count(&o.Snap, o.queues)
+	s.follow(edit)
+	added := edit.Added
+	if o.by != s.by || o.reverse != s.reverse {
+		s.by, s.reverse, s.order, added = o.by, o.reverse, s.order[:0], make([]int, len(locks))
+		for i := range added {
+			added[i] = i
+		}
+	}
+	s.insert(locks, fn.Map(added, func(i int) ranked { return rankedAt(locks, i, s.by, &counts) }))
+	rows = s.matching(locks, o.filter)
+	if o.before != nil {
+		rows = keepOrder(o.before, locks, rows)
+	}
+	if !s.sameIDs(locks, rows) {
+		s.ids = fn.Map(rows, func(row int) inspect.ID { return locks[row].ID })
+	}
+	s.rows = rows
+	return rows, s.ids, counts
+}
+
+// follow takes the removed locks out of the order, and gives the others their new indexes.
+func (s *sorter) follow(e lockcache.Edit) {
+	s.moved = slices.Grow(s.moved[:0], len(s.order))[:len(s.order)]
+	next := 0
+	for i := range s.moved {
+		if len(e.Removed) > 0 && e.Removed[0] == i {
+			s.moved[i], e.Removed = dropped, e.Removed[1:]
+			continue
+		}
+		for len(e.Added) > 0 && e.Added[0] == next {
+			next, e.Added = next+1, e.Added[1:]
+		}
+		s.moved[i], next = int32(next), next+1
+	}
+	kept := s.order[:0]
+	for _, r := range s.order {
+		if r.i = s.moved[r.i]; r.i != dropped {
+			kept = append(kept, r)
+		}
+	}
+	s.order = kept
+}
+
+// insert merges locks into the order.
+func (s *sorter) insert(locks []*inspect.Lock, added []ranked) {
+	compare := func(a, b ranked) int { return compareRanked(locks, a, b, s.by, s.reverse) }
+	slices.SortFunc(added, compare)
+	at, from := make([]int, len(added)), 0
+	for n, r := range added {
+		skip, _ := slices.BinarySearchFunc(s.order[from:], r, compare)
+		from += skip
+		at[n] = from + n
+	}
+	s.order = lockcache.Insert(s.order, at)
+	for n, r := range added {
+		s.order[at[n]] = r
+	}
+}
+
+// matching returns the indexes of the locks that pass the filter, in order. It shares the last
+// result if it can: a new list of very many rows every second is much garbage.
+func (s *sorter) matching(locks []*inspect.Lock, f filter.Filter) []int {
+	rows, shared, all := s.rows[:0], true, f.Empty()
+	for done, r := range s.order {
+		i, n := int(r.i), len(rows)
+		switch {
+		case !all && !f.MatchLock(locks[i]):
+		case shared && n < len(s.rows) && s.rows[n] == i:
+			rows = s.rows[:n+1]
+		case shared:
+			rows, shared = append(slices.Grow(slices.Clip(rows), len(s.order)-done), i), false
+		default:
+			rows = append(rows, i)
+		}
+	}
+	return rows
+}
+
+// sameIDs reports whether rows has the locks of the last result, in the same order.
+func (s *sorter) sameIDs(locks []*inspect.Lock, rows []int) bool {
+	if len(rows) != len(s.rows) {
+		return false
+	}
+	for n, row := range rows {
+		if int(s.moved[s.rows[n]]) != row && locks[row].ID != s.ids[n] {
+			return false
+		}
+	}
+	return true
+}
