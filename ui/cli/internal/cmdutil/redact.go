@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/internal/lockcache"
 	"dlock/lockcore/node"
 )
 
@@ -28,20 +29,41 @@ func (r redactor) snapshot(s inspect.Snapshot) inspect.Snapshot {
 // locks returns the locks with their texts redacted. The list and its locks are not
 // changed.
 func (r redactor) locks(list []*inspect.Lock) []*inspect.Lock {
+	return replaced(list, func(i int) *inspect.Lock { return r.lock(list[i]) })
+}
+
+// changedLocks is like locks for one snapshot after another, and reads only the locks that changed.
+func (r redactor) changedLocks(kept *lockcache.Table[*inspect.Lock], list []*inspect.Lock) []*inspect.Lock {
+	if r.None() {
+		return list
+	}
+	kept.Update(list, nil, r.lock)
+	return replaced(list, func(i int) *inspect.Lock { return kept.Values[i] })
+}
+
+// lock returns a redacted copy, or nil if the lock has no secret.
+func (r redactor) lock(l *inspect.Lock) *inspect.Lock {
+	copies, inCopies := redacted(r, l.Copies, func(c *inspect.Copy) *string { return &c.Error })
+	findings, inFindings := redacted(r, l.Findings, func(f *inspect.Finding) *string { return &f.Text })
+	history, inHistory := redacted(r, l.History, eventText)
+	if !inCopies && !inFindings && !inHistory {
+		return nil
+	}
+	clean := *l
+	clean.Copies, clean.Findings, clean.History = copies, findings, history
+	return &clean
+}
+
+// replaced returns the list itself, or a copy if by returns a lock for some index.
+func replaced(list []*inspect.Lock, by func(i int) *inspect.Lock) []*inspect.Lock {
 	copied := false
-	for i, l := range list {
-		copies, inCopies := redacted(r, l.Copies, func(c *inspect.Copy) *string { return &c.Error })
-		findings, inFindings := redacted(r, l.Findings, func(f *inspect.Finding) *string { return &f.Text })
-		history, inHistory := redacted(r, l.History, eventText)
-		if !inCopies && !inFindings && !inHistory {
-			continue
+	for i := range list {
+		if clean := by(i); clean != nil {
+			if !copied {
+				list, copied = slices.Clone(list), true
+			}
+			list[i] = clean
 		}
-		if !copied {
-			list, copied = slices.Clone(list), true
-		}
-		clean := *l
-		clean.Copies, clean.Findings, clean.History = copies, findings, history
-		list[i] = &clean
 	}
 	return list
 }

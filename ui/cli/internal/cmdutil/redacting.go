@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/internal/lockcache"
 	"dlock/ui/text"
 )
 
@@ -34,7 +35,14 @@ func (g *redactingInspector) Get(ctx context.Context, keys ...string) (inspect.S
 }
 
 func (g *redactingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
-	return g.Inspector.Watch(ctx, func(s inspect.Snapshot) { emit(g.redactAndLog("watch", s, nil)) })
+	var kept lockcache.Table[*inspect.Lock]
+	return g.Inspector.Watch(ctx, func(s inspect.Snapshot) {
+		locks := g.redactor.changedLocks(&kept, s.Locks)
+		s.Locks = nil
+		s = g.redactor.snapshot(s)
+		s.Locks = locks
+		emit(g.log("watch", s, nil))
+	})
 }
 
 func (g *redactingInspector) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
@@ -48,7 +56,10 @@ func (g *redactingInspector) Scripting(ctx context.Context, t inspect.Target) []
 }
 
 func (g *redactingInspector) redactAndLog(what string, s inspect.Snapshot, err error) inspect.Snapshot {
-	s = g.redactor.snapshot(s)
+	return g.log(what, g.redactor.snapshot(s), err)
+}
+
+func (g *redactingInspector) log(what string, s inspect.Snapshot, err error) inspect.Snapshot {
 	if !g.debug.Enabled(context.Background(), slog.LevelDebug) {
 		return s
 	}

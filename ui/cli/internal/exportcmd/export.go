@@ -155,7 +155,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	looking, stop := context.WithCancel(ctx)
 	looked := make(chan error, len(in))
 	for i := range in {
-		go func() { looked <- in[i].Watch(looking, e.all[i].observe) }()
+		go func() { looked <- cmdutil.SaveMemory(in[i]).Watch(looking, e.all[i].observe) }()
 	}
 
 	var failed error

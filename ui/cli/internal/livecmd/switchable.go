@@ -44,7 +44,7 @@ func withDatabases(f *cmdutil.Factory, s *liveSource, in cmdutil.Inspector, reco
 		if err != nil {
 			return nil, err
 		}
-		return s.samplers.wrap(other, gcTuningInspector{other}), nil
+		return s.samplers.wrap(other, cmdutil.SaveMemory(other)), nil
 	}}
 	s.samplers.shown = sw.shownDatabase
 	s.screen.Databases = &tui.Databases{First: home, Recorded: recorded, Switch: sw.switchTo}

@@ -2,14 +2,11 @@ package livecmd
 
 import (
 	"context"
-	"runtime/debug"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"dlock/inspect"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -73,7 +70,6 @@ func top(ctx context.Context, f *cmdutil.Factory, record cmdutil.RecordOptions) 
 	}
 	defer f.PreconnectInBackground(nodes)()
 	f.Settings.Terminal.Withdraw() // no question may come into the live view
-	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	return live(ctx, f, record, all...)
 }
 
@@ -101,36 +97,7 @@ func openLiveSource(f *cmdutil.Factory) (liveSource, error) {
 	if f.Settings.InsecureBy() != "" {
 		c.Env = strings.TrimSpace(c.Env + " INSECURE")
 	}
-	return liveSource{screen: c, in: gcTuningInspector{in}, audit: auditLog, nodes: in}, nil
-}
-
-// manyLocks is from how many locks on saving memory is worth the time that
-// collecting garbage takes.
-const manyLocks = 20_000
-
-// gcTuningInspector makes garbage collection more frequent while there are many locks, to
-// bound the memory in use.
-type gcTuningInspector struct{ cmdutil.Inspector }
-
-func (t gcTuningInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
-	many := false
-	var freed time.Time
-	return t.Inspector.Watch(ctx, func(s inspect.Snapshot) {
-		now := len(s.Locks) >= manyLocks
-		switch {
-		case now && !many:
-			debug.SetGCPercent(15)
-		case many && !now:
-			debug.SetGCPercent(100)
-		}
-		many = now
-		// What loading them took is not needed again, and the runtime would keep it.
-		if many && s.At.Sub(freed) >= time.Minute {
-			freed = s.At
-			go debug.FreeOSMemory()
-		}
-		emit(s)
-	})
+	return liveSource{screen: c, in: cmdutil.SaveMemory(in), audit: auditLog, nodes: in}, nil
 }
 
 // title names the nodes by their addresses, since their URLs may have passwords in

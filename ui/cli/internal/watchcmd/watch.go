@@ -174,7 +174,7 @@ func follow(ctx context.Context, f *cmdutil.Factory, nodes cmdutil.Inspector, o 
 		written <- err
 	}()
 	w := watcher{Factory: f, options: o, queue: queue, stop: stop, giveUp: giveUp, fold: newRenewalFold(f, o)}
-	err = in.Watch(looking, w.observe)
+	err = cmdutil.SaveMemory(in).Watch(looking, w.observe)
 	for _, e := range w.fold.rest() {
 		queue.add(e)
 	}

@@ -1,0 +1,105 @@
+package cmdutil
+
+import (
+	"context"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+
+	"dlock/inspect"
+)
+
+const (
+	// manyLocks is from how many locks on saving memory is worth more garbage collections.
+	manyLocks = 20_000
+	// memoryBudget is what the Go runtime may use while the live heap fits in. With the
+	// program's code, that is a resident size of 250 MB.
+	memoryBudget = 212 << 20
+	// The heap may grow by these percentages of the live heap between two collections.
+	leastGrowth, mostGrowth = 12, 50
+)
+
+// SaveMemory bounds the memory of the process while a Watch of in has many locks, unless GOGC or
+// GOMEMLIMIT is set. By default the heap would grow to twice the size of the locks.
+func SaveMemory(in Inspector) Inspector {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+		return in
+	}
+	return memorySavingInspector{in}
+}
+
+type memorySavingInspector struct{ Inspector }
+
+func (t memorySavingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
+	locks := 0
+	defer func() { heapLimit.add(-locks) }()
+	return t.Inspector.Watch(ctx, func(s inspect.Snapshot) {
+		heapLimit.add(len(s.Locks) - locks)
+		locks = len(s.Locks)
+		emit(s)
+	})
+}
+
+// heapLimit is shared by all deployments and databases, since the process has one heap.
+var heapLimit heapLimiter
+
+// heapLimiter keeps a memory limit just above the live heap. A low GC percentage alone would not
+// do: without a limit the runtime keeps a tenth more than it needs.
+type heapLimiter struct {
+	mu      sync.Mutex
+	locks   int
+	restore func() // nil while there is no limit
+	waiting bool   // for the end of a collection
+}
+
+func (h *heapLimiter) add(locks int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch h.locks += locks; {
+	case h.locks >= manyLocks && h.restore == nil:
+		percent, limit := debug.SetGCPercent(mostGrowth), debug.SetMemoryLimit(-1)
+		h.restore = func() {
+			debug.SetGCPercent(percent)
+			debug.SetMemoryLimit(limit)
+		}
+		h.adjust()
+	case h.locks < manyLocks && h.restore != nil:
+		h.restore()
+		h.restore = nil
+	}
+}
+
+// adjust sets the limit, and again after each collection. The live heap can double between two
+// snapshots, and a limit below it would make the collector run without pause.
+func (h *heapLimiter) adjust() {
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/metadata/other:bytes"},
+		{Name: "/memory/classes/metadata/mspan/inuse:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"},
+		{Name: "/memory/classes/heap/unused:bytes"}, // gaps between objects
+	}
+	metrics.Read(samples)
+	var overhead uint64
+	for _, s := range samples[1:] {
+		overhead += s.Value.Uint64()
+	}
+	debug.SetMemoryLimit(memoryLimit(int64(samples[0].Value.Uint64()), int64(overhead)))
+	if !h.waiting {
+		h.waiting = true
+		runtime.AddCleanup(new(*byte), (*heapLimiter).collected, h)
+	}
+}
+
+func (h *heapLimiter) collected() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.waiting = false; h.restore != nil {
+		h.adjust()
+	}
+}
+
+func memoryLimit(live, overhead int64) int64 {
+	const reserve = 3 // the percentage of a limit that the runtime leaves unused
+	return max(memoryBudget, live+live*(leastGrowth+reserve)/100+overhead)
+}
