@@ -170,6 +170,7 @@ func TestListNobodyHasTouchedStaysAtItsTop(t *testing.T) {
 			s.press("j", "k")
 			s.now = s.now.Add(cursorRest)
 		}
+		locks = several(60) // those of a snapshot never change
 		for i := 1; i < 40; i++ {
 			locks[i].State = inspect.Split
 		}
