@@ -3,6 +3,7 @@ package demo_test
 import (
 	"context"
 	"os"
+	"runtime"
 	"testing"
 	"time"
 
@@ -14,6 +15,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if labtest.Quick() {
+		labtest.SideBySide(max(4, runtime.GOMAXPROCS(0)))
+	}
 	goleak.VerifyTestMain(m,
 		// A go-redis pool that could not connect sleeps for a second between
 		// two tries and notices only then that it was closed.
@@ -66,6 +70,9 @@ func onEachKind(t *testing.T, test func(t *testing.T, kind lab.Kind)) {
 // Not in parallel with others, as the next one: nodes that are starved of the
 // processor answer too late for a quorum.
 func TestWorkersContendAndNeverMeet(t *testing.T) {
+	if labtest.Quick() {
+		t.Parallel()
+	}
 	onEachKind(t, func(t *testing.T, kind lab.Kind) {
 		d := start(t, demo.Config{Kind: kind, TTL: 2 * time.Second, Seed: 1})
 		s := until(t, d, "a dozen grants, some of them contended", func(s demo.Status) bool { return s.Grants >= 12 && s.Contended > 0 })

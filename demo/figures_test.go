@@ -9,6 +9,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 )
 
 func setMode(t *testing.T, d *demo.Demo, m demo.Mode) {
@@ -36,7 +37,7 @@ func TestRowLocksAreJudgedByRow(t *testing.T) {
 		t.Skip("DLOCK_TEST_POSTGRES is not set")
 	}
 	d := run(t, demo.Config{Scenario: "flash-sale", Mode: demo.Pessimistic, Faults: demo.FaultsNone, Nodes: 1, Store: url})
-	until(t, d, "five sales", func(s demo.Status) bool { return s.Table[0].Writes > 500 })
+	until(t, d, "several sales", func(s demo.Status) bool { return s.Table[0].Writes > labtest.Size[uint64](200, 500) })
 	if got := finish(t, d); got.DoubleEntries != 0 {
 		t.Error("two were in one row")
 	}

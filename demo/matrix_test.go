@@ -51,7 +51,7 @@ func TestMatrix(t *testing.T) {
 		if labtest.UnderRace && !*wholeMatrix && (i%9 != 0 || c.fault.Name == "clock") {
 			continue
 		}
-		if !*wholeMatrix && i%labtest.Size(3, 1) != 0 {
+		if labtest.Quick() && !*wholeMatrix && i%7 != 0 {
 			continue
 		}
 		room <- struct{}{}

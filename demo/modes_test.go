@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/demo/lab/labtest"
 )
 
 // run starts a demo with a short TTL, on redis-server nodes where they can be had:
@@ -64,7 +65,7 @@ func TestModesThatPromiseAnExactStoreKeepIt(t *testing.T) {
 		t.Run(string(m), func(t *testing.T) {
 			t.Parallel()
 			d := run(t, demo.Config{Scenario: "flash-sale", Mode: m, Faults: demo.FaultsNone, Seed: 1, Nodes: 3, Workers: 6})
-			until(t, d, "two hundred buyers", func(s demo.Status) bool { return s.Table[0].Operations > 200 })
+			until(t, d, "more buyers than phones", func(s demo.Status) bool { return s.Table[0].Operations > labtest.Size[uint64](110, 200) })
 			got := finish(t, d)
 			if got.Store.Damaged() || len(got.Broken) != 0 || got.Violations != 0 {
 				t.Error("damage")

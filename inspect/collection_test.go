@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/lockcore/node"
@@ -278,7 +279,8 @@ func TestCollectionPermissions(t *testing.T) {
 func TestLargeValues(t *testing.T) {
 	f := newField(t, lab.Process, 1, Config{})
 	big := strings.Repeat("x", 1<<20)
-	for n := range 100 {
+	large := labtest.Size(20, 100)
+	for n := range large {
 		f.set(fmt.Sprintf("lock:%03d", n), big, time.Minute, 1)
 	}
 	f.set("lock:small", "token", time.Minute, 1)
@@ -287,7 +289,7 @@ func TestLargeValues(t *testing.T) {
 	}
 	for name, url := range map[string]string{"getrange": "redis://" + f.nodes[0].Addr(), "get": "redis://eye:pw@" + f.nodes[0].Addr()} {
 		snap, err := New(open(t, []string{url}, node.Options{}), Config{}).Look(t.Context())
-		if err != nil || !snap.Complete || len(snap.Locks) != 101 {
+		if err != nil || !snap.Complete || len(snap.Locks) != large+1 {
 			t.Fatalf("%s: %v, complete %v, %d locks", name, err, snap.Complete, len(snap.Locks))
 		}
 		if l := lock(t, snap, "lock:small"); l.Owners[0].Token != "token" {

@@ -23,6 +23,7 @@ func random(c byte) string { return "\xff\xfe" + strings.Repeat(string(rune('a'+
 // A lock of several keys is one row: held while most of its keys hold one
 // token, torn apart when none has most, and released key by key.
 func TestSeveralKeys(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		minute := time.Minute
 		keys := []string{"rueidislock:0:job", "rueidislock:1:job", "rueidislock:2:job"}

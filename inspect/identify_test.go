@@ -262,6 +262,7 @@ func TestLocksOfWellKnownPrograms(t *testing.T) {
 
 // Whatever is in a Redis can be watched from its first look to its end.
 func TestAllKindsOfKeysAreWatched(t *testing.T) {
+	parallelIfQuick(t)
 	for _, file := range []string{"keys.jsonl", "second.jsonl", "stuck.jsonl", "ordinary.jsonl"} {
 		t.Run(file, func(t *testing.T) {
 			f := newField(t, lab.Process, 1, Config{Locks: []string{"*"}, Interval: MinInterval, Tombstone: time.Millisecond})

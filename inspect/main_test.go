@@ -10,5 +10,15 @@ import (
 
 func TestMain(m *testing.M) {
 	labtest.SideBySide(6)
+	if labtest.Quick() {
+		labtest.SideBySide(8)
+	}
 	goleak.VerifyTestMain(m)
+}
+
+// parallelIfQuick is for a test whose result does not depend on the machine's speed.
+func parallelIfQuick(t *testing.T) {
+	if labtest.Quick() {
+		t.Parallel()
+	}
 }

@@ -1,16 +1,19 @@
 package inspect
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 )
 
 // Among twenty thousand locks a change of one that is visible is in the next
 // snapshot, and one that is not comes in its turn.
 func TestWatchManyLocks(t *testing.T) {
-	const locks = 20_000
+	locks := labtest.Size(inTurnFrom+1000, 20_000)
+	hidden := fmt.Sprint("lock:", locks-1)
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, Tombstone: time.Second, ScanBudget: 0.2})
 	f.fill(locks)
 	w := f.watch()
@@ -19,7 +22,7 @@ func TestWatchManyLocks(t *testing.T) {
 	w.until("a turn", func(s Snapshot) bool { return !s.Scan.Oldest.IsZero() })
 
 	f.set("lock:7", "another", time.Hour, 1, 2, 3)
-	f.set("lock:19999", "another", time.Hour, 1, 2, 3)
+	f.set(hidden, "another", time.Hour, 1, 2, 3)
 	changed := time.Now()
 	// The look under way may not show it, and the next one does.
 	for tries := 0; ; tries++ {
@@ -40,7 +43,7 @@ func TestWatchManyLocks(t *testing.T) {
 		break
 	}
 	w.until("the other one, in its turn", func(s Snapshot) bool {
-		l := lock(t, s, "lock:19999")
+		l := lock(t, s, hidden)
 		o, _ := l.Holder()
 		return o.Token == "another"
 	})
@@ -56,6 +59,7 @@ func TestWatchManyLocks(t *testing.T) {
 // of some is lost: it does not fall for that, and when it was away it is back with
 // its first answers, and is asked about everything in pieces.
 func TestNodeThatLosesAnswersIsUp(t *testing.T) {
+	parallelIfQuick(t)
 	const locks = 3 * inTurnFrom
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, ScanBudget: 0.5})
 	f.fill(locks)

@@ -160,6 +160,7 @@ func TestPlanReleaseGoesToTheNodesOfTheChosenOwner(t *testing.T) {
 }
 
 func TestExecute(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, i := hand(t, kind, 3)
 		ctx := t.Context()
@@ -320,6 +321,7 @@ func TestExecuteRefusedByServer(t *testing.T) {
 // The connection that breaks may have taken only the answer with it. A server that is there
 // again soon is asked.
 func TestExecuteWhoseAnswerIsLost(t *testing.T) {
+	parallelIfQuick(t)
 	for away, want := range map[int64]Outcome{2: OutReleased, 1 << 40: OutNotReached} {
 		var left atomic.Int64 // commands for which the server is away; below 0 the release has not come
 		left.Store(-1)

@@ -39,6 +39,7 @@ func TestServerStates(t *testing.T) {
 		{name: "ok", into: func(*testing.T, *lab.Lab, *redis.Client) {}, state: NodeUp},
 		{name: "replica", state: NodeReplica, finding: "replica-voter", answer: AnswerReplica, into: func(t *testing.T, l *lab.Lab, c *redis.Client) {
 			host, port, _ := net.SplitHostPort(l.Nodes()[0].Addr())
+			do(t, labtest.Client(t, l.Nodes()[0]), "config", "set", "repl-diskless-sync-delay", 0)
 			do(t, c, "replicaof", host, port)
 			labtest.Eventually(t, "the replica follows", func() bool {
 				return strings.Contains(c.Info(t.Context(), "replication").Val(), "master_link_status:up")

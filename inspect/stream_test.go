@@ -47,7 +47,7 @@ func TestStreamIsALookBitByBit(t *testing.T) {
 		if kind == lab.Embedded {
 			many = 300 // they answer a SCAN in one page, and slowly
 		}
-		f := newField(t, kind, 3, Config{Match: []string{"*"}})
+		f := newField(t, kind, 3, Config{Match: []string{"*"}, ScanBudget: labtest.Size(0.5, DefaultScanBudget)})
 		ctx := t.Context()
 		for n, c := range f.clients {
 			pipe := c.Pipeline()
@@ -159,9 +159,9 @@ func TestStreamLosesNothingWithANode(t *testing.T) {
 		"killed":  func(f *field) error { return f.lab.Nodes()[1].Kill() },
 		"flushed": func(f *field) error { return f.clients[1].FlushAll(f.t.Context()).Err() },
 	} {
-		for _, budget := range []float64{0.5, 1} {
+		for _, budget := range labtest.Size([]float64{0.5}, []float64{0.5, 1}) {
 			t.Run(fmt.Sprint(name, budget), func(t *testing.T) {
-				const many = 10 * streamLot
+				many := labtest.Size(4, 10) * streamLot
 				f := newField(t, lab.Process, 3, Config{ScanBudget: budget, ScanCount: 100})
 				f.fill(many)
 				listed := make(map[string]bool)
@@ -190,7 +190,7 @@ func TestStreamLosesNothingWithANode(t *testing.T) {
 // that whoever takes the locks wants more.
 func TestStreamLosesNothingInARestart(t *testing.T) {
 	parallelUnlessRace(t)
-	for _, budget := range []float64{0.5, 1} {
+	for _, budget := range labtest.Size([]float64{0.5}, []float64{0.5, 1}) {
 		t.Run(fmt.Sprint(budget), func(t *testing.T) {
 			const many = 20 * streamLot
 			f := newField(t, lab.Process, 1, Config{ScanBudget: budget})
@@ -263,6 +263,7 @@ func TestStreamStaysIncomplete(t *testing.T) {
 	parallelUnlessRace(t)
 	f := newField(t, lab.Process, 2, Config{})
 	ctx, c := t.Context(), f.clients[1]
+	f.exec(1, "config", "set", "repl-diskless-sync-delay", 0)
 	f.fill(10 * streamLot)
 	if err := c.Do(ctx, "replicaof", "127.0.0.1", "1").Err(); err != nil {
 		t.Fatal(err)
@@ -288,9 +289,7 @@ func TestStreamStaysIncomplete(t *testing.T) {
 func TestStreamHandsOnNothingThatRanOut(t *testing.T) {
 	parallelUnlessRace(t)
 	f := newField(t, lab.Process, 1, Config{ScanBudget: 1})
-	for k := range 10 * streamLot {
-		f.set(fmt.Sprint("lock:", k), "x", 2*time.Second, 1)
-	}
+	f.exec(1, "eval", `for k = 1, ARGV[1] do redis.call("set", "lock:" .. k, "x", "ex", 2) end return 1`, 0, 10*streamLot)
 	f.set("outlives-them", "", 3*time.Second, 1) // for longer than an answer takes
 	var over time.Time                           // when all of them had ended
 	_, err := f.Stream(t.Context(), func(at time.Time, some []*Lock) error {
@@ -370,7 +369,7 @@ func TestStreamTellsThatKeysAreBarred(t *testing.T) {
 // of several keys are asked about.
 func TestStreamIsIncompleteWithoutANodeAtItsEnd(t *testing.T) {
 	parallelUnlessRace(t)
-	f := newField(t, lab.Process, 3, Config{All: true})
+	f := newField(t, lab.Process, 3, Config{All: true, ScanBudget: labtest.Size(0.5, DefaultScanBudget)})
 	for _, c := range f.clients {
 		pipe := c.Pipeline()
 		for k := range 3 * streamLot {

@@ -368,6 +368,7 @@ func TestReplicaOutOfStep(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	// In step it is only no voter.
+	f.exec(3, "config", "set", "repl-diskless-sync-delay", 0)
 	host, port, _ = net.SplitHostPort(f.lab.Nodes()[2].Addr())
 	if err := f.clients[0].SlaveOf(t.Context(), host, port).Err(); err != nil {
 		t.Fatal(err)

@@ -8,14 +8,17 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
 // A waiter that skips a node is granted the lock without it, and that makes the other
 // waiters skip the node in turn. This must end soon after the node is back.
 func TestGrantsReturnToAllNodesAfterARestart(t *testing.T) {
+	parallelIfQuick(t)
 	const hold = 700 * time.Millisecond
-	for _, c := range []struct{ nodes, clients int }{{3, 2}, {3, 3}, {5, 3}} {
+	cases := []struct{ nodes, clients int }{{3, 2}, {3, 3}, {5, 3}}
+	for _, c := range labtest.Size(cases[:1], cases) {
 		t.Run(fmt.Sprintf("%d nodes, %d clients", c.nodes, c.clients), func(t *testing.T) {
 			playRestarts(t, c.nodes, nil, func(s *scene) {
 				const counted = 12

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,7 +22,7 @@ import (
 	"dlock/lockcore"
 )
 
-var seeds = flag.Int("lockcore.seeds", labtest.Size(12, longSeeds), "random schedules to run on fake time; 2000 take a few minutes")
+var seeds = flag.Int("lockcore.seeds", labtest.Size(4, longSeeds), "random schedules to run on fake time; 2000 take a few minutes")
 
 const longSeeds = 150
 
@@ -485,8 +484,8 @@ func (b *bubble) mayForget() bool {
 // once, fencing tokens grow, holders are told of their loss in time, and
 // nothing is left behind.
 func TestRandomSchedules(t *testing.T) {
+	parallelIfQuick(t)
 	var total summary
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the servers' Lua makes much garbage
 	t.Run("seeds", func(t *testing.T) {
 		for seed := range uint64(*seeds) {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -558,6 +558,7 @@ func TestExtendWaitsForAnotherOneNoLongerThanItsContext(t *testing.T) {
 }
 
 func TestRenewalGoesOnAfterEachTransientFailure(t *testing.T) {
+	parallelIfQuick(t)
 	const ttl = 3 * time.Second
 	for name, fail := range map[string]func(b *bubble, on bool){
 		"BUSY":        refuseWith("BUSY Redis is busy running a script"),

@@ -3,6 +3,7 @@ package lockcore_test
 import (
 	"context"
 	"fmt"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -18,11 +19,22 @@ import (
 
 func TestMain(m *testing.M) {
 	labtest.SideBySide(4)
+	if labtest.Quick() {
+		labtest.SideBySide(8) // tests on fake time compute while those on real time wait
+	}
+	debug.SetGCPercent(400) // the Lua of embedded nodes makes much garbage
 	labtest.PropertyChecks()
 	goleak.VerifyTestMain(m,
 		// A go-redis pool that could not connect sleeps for a second between
 		// two tries and notices only then that it was closed.
 		goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
+}
+
+// parallelIfQuick is for a test whose result does not depend on the machine's speed.
+func parallelIfQuick(t *testing.T) {
+	if labtest.Quick() {
+		t.Parallel()
+	}
 }
 
 // deployment is a lab with everything a test needs to look at it.

@@ -20,7 +20,7 @@ import (
 	"dlock/lockcore"
 )
 
-var historyTime = flag.Duration("lockcore.history", labtest.Size(4*time.Second, 12*time.Second), "how long to run each history on redis-server; 10m gives more than 10,000 grants")
+var historyTime = flag.Duration("lockcore.history", labtest.Size(3*time.Second, 12*time.Second), "how long to run each history on redis-server; 10m gives more than 10,000 grants")
 
 var historyNodes = flag.Int("lockcore.nodes", 5, "how many nodes vote in the histories on redis-server")
 

@@ -35,6 +35,7 @@ func (c *counted) AfterFunc(f func()) func() bool {
 
 // The bubble fails if a goroutine is left.
 func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
+	parallelIfQuick(t)
 	playScene(t, nil, func(s *scene) {
 		parent, cancel := context.WithCancel(background)
 		ctx := &counted{Context: parent}

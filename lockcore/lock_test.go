@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -466,7 +467,8 @@ func TestAForeignTypeUnderTheKeyIsARefusal(t *testing.T) {
 func TestExclusionAndFenceUnderNodeLoss(t *testing.T) {
 	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
-		const workers, rounds = 6, 12
+		const workers = 6
+		rounds := labtest.Size(4, 12)
 		granted := make(chan struct{}, workers*rounds)
 		var inside atomic.Int32
 		var mu sync.Mutex

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,18 +59,25 @@ var weather = map[string]func(*plan){
 	"silence is consent": func(p *plan) { p.wild = false },
 }
 
+// quickMutations are those of the short form: a short first schedule catches each.
+var quickMutations = []string{"late base", "no ping timeout", "no raise"}
+
 // Each way to break the protocol is noticed within the seeds of a normal run,
 // and the unbroken protocol passes the same schedules.
 func TestMutationsAreCaught(t *testing.T) {
 	if labtest.UnderRace {
 		t.Skip("the mutations are of the protocol; without the race detector they are caught too")
 	}
+	parallelIfQuick(t)
 	tried := max(*seeds, longSeeds) // at most; the first seeds usually suffice
 	for name, mutation := range lockcore.Mutations {
 		switch name {
 		case "no epoch", "rash recall", "stored seed", "quarantine confirms", "early recovery", "slow rounds count":
 			// See TestATokenCountsForOneEpochOnly, TestARecallIsNotRash, TestAHandOverAfterARestartHasANewFencingToken,
 			// TestANodeInQuarantineConfirmsNoToken and TestARecoveryMissesNoVoteInFlight.
+			continue
+		}
+		if labtest.Quick() && !*survey && !slices.Contains(quickMutations, name) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -110,6 +118,7 @@ func TestMutationsAreCaught(t *testing.T) {
 // that it gave back. Random schedules come to this once in a hundred, so it is
 // played.
 func TestATokenCountsForOneEpochOnly(t *testing.T) {
+	parallelIfQuick(t)
 	// The pauses between attempts are random, so the late reply comes at several moments.
 	noticed := 0
 	for late := 250 * time.Millisecond; late < time.Second; late += 125 * time.Millisecond {

@@ -13,6 +13,7 @@ import (
 // Node 0 votes for a long lease and loses its data. Node 1 votes only later, so a recovery
 // in between finds nothing, or an earlier expiry, to restore.
 func TestARecoveryMissesNoVoteInFlight(t *testing.T) {
+	parallelIfQuick(t)
 	const ttl, brief = 20 * time.Second, time.Second
 	// Each scene returns the lease that stands on nodes 0 and 1, or nil if there is none.
 	scenes := map[string]func(b *bubble, holder, other *client, late time.Duration) *holding{

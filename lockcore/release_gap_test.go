@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -148,7 +149,7 @@ func (c *crew) end() {
 // A client that does not queue gets its turns beside those that hand the lock on
 // to each other.
 func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
-	for _, n := range []int{1, 3} {
+	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			onEach(t, n, func(t *testing.T, d *deployment) {
 				const hold, grants = 3 * time.Millisecond, 300
@@ -207,7 +208,8 @@ func (s *stranger) close() {
 // has left no trace yet. It gets its first turn all the same, and a share from then on;
 // our own lose next to nothing before it comes and after it has gone.
 func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
-	for _, n := range []int{1, 3} {
+	parallelIfQuick(t)
+	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			played(t, n, 3*time.Second, func(t *testing.T, b *bubble) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -72,6 +73,7 @@ func (s *scene) granted(name string, wait time.Duration) bool {
 var unrenewed = lockcore.WithWatchdog(false)
 
 func TestALongLeaseSurvivesRestartsFromOldSnapshots(t *testing.T) {
+	parallelIfQuick(t)
 	long := lockcore.WithTTL(10 * time.Minute)
 	twoNodes := func(s *scene, old []snapshot) {
 		for i := range 2 {
@@ -284,7 +286,8 @@ func TestAHolderRegainsANodeThatLooksEvicted(t *testing.T) {
 }
 
 func TestContendedLocksDoNotStayOnABareQuorum(t *testing.T) {
-	for _, nodes := range []int{3, 5} {
+	parallelIfQuick(t)
+	for _, nodes := range labtest.Size([]int{3}, []int{3, 5}) {
 		playRestarts(t, nodes, nil, func(s *scene) {
 			const clients, rounds = 4, 5
 			var partial atomic.Int32

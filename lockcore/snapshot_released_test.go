@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -64,13 +65,14 @@ func (s *scene) attach(k *lockcore.Lock) error {
 }
 
 func TestASnapshotDoesNotBringAReleasedLeaseBack(t *testing.T) {
+	parallelIfQuick(t)
 	for name, next := range map[string][]lockcore.Option{
 		"a longer lease":  {lockcore.WithTTL(10 * time.Minute), unrenewed},
 		"a shorter lease": {lockcore.WithTTL(100 * time.Second), unrenewed},
 		"a brief lease":   {},
 		"no lease":        nil,
 	} {
-		for _, nodes := range []int{3, 5} {
+		for _, nodes := range labtest.Size([]int{3}, []int{3, 5}) {
 			t.Run(fmt.Sprint(name, " follows on ", nodes), func(t *testing.T) {
 				playRestarts(t, nodes, nil, func(s *scene) {
 					released, old := s.releasedInSnapshots(2 * time.Minute)

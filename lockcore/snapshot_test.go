@@ -197,6 +197,7 @@ func (c *client) longRound() {
 }
 
 func TestRandomSchedulesWithSnapshots(t *testing.T) {
+	parallelIfQuick(t)
 	for name, change := range map[string]func(*plan){"long leases": longLeaseSnapshots, "released leases": releasedLeaseSnapshots, "one node": singleNodeSnapshots} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

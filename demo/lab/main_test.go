@@ -22,5 +22,6 @@ func TestMain(m *testing.M) {
 		return
 	}
 	labtest.HeedSignals()
+	labtest.PropertyChecks()
 	goleak.VerifyTestMain(m)
 }

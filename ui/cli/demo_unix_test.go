@@ -19,7 +19,7 @@ import (
 func TestNothingIsLeftOfTheDemo(t *testing.T) {
 	kinds := []lab.Kind{lab.Embedded}
 	if _, ok := lab.FindServer(); ok {
-		kinds = append(kinds, lab.Process)
+		kinds = labtest.Size([]lab.Kind{lab.Process}, []lab.Kind{lab.Embedded, lab.Process})
 	}
 	signal := func(s syscall.Signal) func(*typist) {
 		return func(y *typist) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/exit"
 )
@@ -31,7 +32,8 @@ func TestConfigsPastALimitAreRefused(t *testing.T) {
 		wantCode(t, e, exit.Usage)
 		wantSentence(t, e, c.want)
 	}
-	wantPhrases(t, printedBy(t, "config", "--config", fileHolding(t, profiles(5000)), "--profile", "p4999"), "a file:10000")
+	n := labtest.Size(500, 5000) // 5000 have as many keys as are allowed
+	wantPhrases(t, printedBy(t, "config", "--config", fileHolding(t, profiles(n)), "--profile", fmt.Sprint("p", n-1)), fmt.Sprint("a file:", 2*n))
 }
 
 func TestEndlessBlanksAreRefused(t *testing.T) {

@@ -84,7 +84,7 @@ func TestCronAndAKeyThatWasUsed(t *testing.T) {
 }
 
 func TestCronWithManyLocksAndTwoDeployments(t *testing.T) {
-	const many = 30_000
+	many := labtest.Size(3000, 30_000)
 	small, large := newSite(t, lab.Process, 1), newSite(t, lab.Process, 1)
 	large.state = small.state
 	small.do([]int{1}, "SET", "lock:a", "4a4e9cb1ffce11f181680242ac11000c", "EX", 7200) // its time is no age

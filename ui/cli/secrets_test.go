@@ -54,7 +54,7 @@ func TestNoPasswordIsPrinted(t *testing.T) {
 	blurt := tattler(t, func(args []string) string { return "-ERR you said " + strings.Join(args, " ") + " and no" })
 	wrong := tattler(t, func(args []string) string { return "-WRONGPASS invalid password " + strings.Join(args, ",") })
 	for i, password := range passwords {
-		if i%labtest.Size(8, 1) > 0 {
+		if labtest.Size(password != "acht hundert", false) { // the short form has one that URLs escape
 			continue
 		}
 		t.Run(strconv.Itoa(i), func(t *testing.T) {

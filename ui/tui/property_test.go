@@ -187,7 +187,7 @@ func TestEverySize(t *testing.T) {
 		s.tick()
 		s.press(keys...)
 		for w := 1; w <= 200; w += labtest.Size(29, 7) {
-			for h := 1; h <= 70; h += 3 {
+			for h := 1; h <= 70; h += labtest.Size(7, 3) {
 				s.resize(w, h)
 				checkScreen(t, s.view(), w, h)
 			}

@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 	} else if mode != "" {
 		os.Exit(child(mode))
 	}
+	labtest.PropertyChecks()
 	os.Exit(m.Run())
 }
 

@@ -137,12 +137,12 @@ func Eventually(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// Kinds are the kinds of nodes on which to test what uses them: both, but under
-// the race detector only redis-server processes, where there are any. It watches
-// embedded nodes too, which are part of the test's process and then answer so late
-// on a busy machine that nobody reaches a quorum.
+// Kinds are the kinds of nodes on which to test what uses them: both in the long form
+// (see [Size]), and otherwise only redis-server processes, where there are any. Embedded
+// nodes cost more processor time, and under the race detector they answer so late on a
+// busy machine that no client reaches a quorum.
 func Kinds() []lab.Kind {
-	if _, ok := lab.FindServer(); ok && UnderRace {
+	if _, ok := lab.FindServer(); ok && runtime.GOOS != "windows" && !longForm() {
 		return []lab.Kind{lab.Process}
 	}
 	return []lab.Kind{lab.Embedded, lab.Process}

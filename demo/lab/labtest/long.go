@@ -8,11 +8,17 @@ import (
 // Size is how much of something a test tries: seeds, sizes, seconds. It is short unless
 // DLOCK_LONG_TESTS is 1, as in the gate. Under the race detector it is always short.
 func Size[T any](short, long T) T {
-	if os.Getenv("DLOCK_LONG_TESTS") == "1" && !UnderRace {
+	if longForm() {
 		return long
 	}
 	return short
 }
+
+func longForm() bool { return os.Getenv("DLOCK_LONG_TESTS") == "1" && !UnderRace }
+
+// Quick reports whether the tests run in their short form and without the race detector.
+// They then leave enough processor time for more of them to run in parallel.
+func Quick() bool { return !longForm() && !UnderRace }
 
 // PropertyChecks gives the tests of pgregory.net/rapid a short form too, for a package in
 // which they are slow. It is for TestMain; RAPID_CHECKS and -rapid.checks still count.

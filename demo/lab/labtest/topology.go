@@ -141,7 +141,8 @@ func (d Deployment) KillPrimary(t testing.TB, n *lab.Node) {
 // the master is mymaster.
 func StartSentinel(t testing.TB, args ...string) Deployment {
 	t.Helper()
-	l := Start(t, lab.Config{Nodes: 2, Kind: lab.Process, Args: args})
+	// Redis 7 otherwise waits five seconds for more replicas before the first synchronisation.
+	l := Start(t, lab.Config{Nodes: 2, Kind: lab.Process, Args: append([]string{"--repl-diskless-sync-delay", "0"}, args...)})
 	ctx := t.Context()
 	host, port, _ := net.SplitHostPort(l.Nodes()[0].Addr())
 	replica := Client(t, l.Nodes()[1])
