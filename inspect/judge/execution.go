@@ -253,7 +253,7 @@ func corrected(o NodeOutcome, s evidence.Sample, step Step, p Plan) NodeOutcome 
 	case same:
 		o.Expiry = s.Expiry()
 	case s.Presence == evidence.Forbidden || s.Presence == evidence.Present && s.Content() == evidence.Unread:
-	case o.Outcome == OutNotReached && step.Send:
+	case o.Outcome == OutNotReached && step.Send && !o.unsent:
 		// Only the answer to the release was lost or late.
 		o.Outcome, o.Expiry, o.Detail = OutReleased, evidence.Expiry{}, "it replied too late, but the token is gone"
 	case o.Outcome == OutNotReached && step.follows:

@@ -186,6 +186,7 @@ type NodeOutcome struct {
 
 	stays     bool // the token is there, though perhaps another holder's: OutChanged
 	unsure    bool // the release was sent and not answered: OutNotReached
+	unsent    bool // the release is known not to have reached the node: OutNotReached
 	confirmed bool // the node has answered that it carried out all of the release
 }
 
@@ -193,7 +194,7 @@ type NodeOutcome struct {
 func (o *NodeOutcome) failed(err error, done string) {
 	f := evidence.FailureOf(err)
 	if o.Outcome, o.Detail = OutRefused, f.Text; f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
-		o.Outcome, o.unsure = OutNotReached, !f.Unsent
+		o.Outcome, o.unsure, o.unsent = OutNotReached, !f.Unsent, f.Unsent
 	}
 	if o.unsure {
 		o.Detail += ", so it may have been " + done

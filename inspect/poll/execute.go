@@ -24,58 +24,76 @@ import (
 // The end of ctx stops it before the first command, and afterwards only
 // shortens the looking: what was begun is carried out on all nodes, within
 // their timeouts.
+//
+// To release many locks, call it concurrently. At most 16 plans are sent at a time, and their
+// reads are batched. A server that has not responded for two seconds gets one release at a time
+// until it does; for the others its outcome is [judge.OutNotReached].
 func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
-	if !dryRun && slices.ContainsFunc(i.deployment.Layout().Servers, func(s store.Server) bool { return s.Describe().Missing }) {
-		i.deployment.LookUp(ctx, nil) // another Inspector has made the plan
-	}
+	defer i.throttle.enter()()
 	if p.Undo {
-		return i.undo(ctx, p, dryRun)
+		var r judge.Result
+		i.throttle.inSlot(ctx, func() { r = i.undo(ctx, p, dryRun) })
+		return r
 	}
-	changed := ""
-	if p.Weak && !dryRun {
-		changed = i.newHold(ctx, p)
-	}
-	e, send := judge.NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
-	if !send {
+	var e *judge.Execution
+	var sent bool
+	i.throttle.inSlot(ctx, func() { e, sent = i.release(ctx, p, dryRun) })
+	if !sent {
 		return e.Result
 	}
-	detached := context.WithoutCancel(ctx)
-	i.eachStep(p, func(n int, server store.Server) {
-		if p.Steps[n].Send && changed != "" {
-			e.Withheld(n, changed)
-		} else if p.Steps[n].Send {
-			effect, err := act(detached, server, e.Action(n, i.now()))
-			e.Sent(n, effect, err)
-		}
-	})
-	start := i.now()
+	detached, start := context.WithoutCancel(ctx), i.now()
 	for _, at := range e.LooksBack(i.renewalPeriod(p.ID.Key, p.Token)) {
 		stopped := store.Sleep(ctx, max(0, at-i.now().Sub(start))) != nil
 		if i.lookBack(detached, e); stopped || e.Settled() {
 			break
 		}
 	}
-	queues, was := make([][]dialect.Waiter, len(p.Steps)), e.Queued()
-	i.eachStep(p, func(n int, server store.Server) {
-		if q, ok := server.(store.Queuer); ok && was != nil {
-			queues[n] = q.Queue(detached, was)
-		}
-	})
+	queues := make([][]dialect.Waiter, len(p.Steps))
+	if was := e.Queued(); was != nil {
+		i.throttle.inSlot(detached, func() {
+			i.eachStep(p, func(n int, server store.Server) {
+				if q, ok := server.(store.Queuer); ok && !e.Hangs(n) {
+					queues[n] = q.Queue(detached, was)
+				}
+			})
+		})
+	}
 	i.note(e.Finish(queues, i.now()))
 	return e.Result
 }
 
-// newHold is [judge.Plan.NewHold] for the lock as it is now. The script cannot see all of
-// that, such as a shorter TTL or what a Watch has recorded.
-func (i *Inspector) newHold(ctx context.Context, p judge.Plan) string {
-	_, masked := dialect.Masked(p.Token)
-	s, _ := i.get(ctx, []string{p.ID.Key}, masked) // a node that cannot be read still compares in the script
-	for _, l := range s.Locks {
-		if l.ID.Key == p.ID.Key {
-			return p.NewHold(l)
+// release sends the steps of a plan. If sent is false, the result is final.
+func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *judge.Execution, sent bool) {
+	changed := ""
+	if !dryRun {
+		i.findServers(ctx)
+	}
+	if p.Weak && !dryRun {
+		// The script cannot see all signs of a new hold, such as a shorter TTL or what a Watch has recorded.
+		if l := i.reread(ctx, p); l != nil {
+			changed = p.NewHold(l)
 		}
 	}
-	return ""
+	if e, sent = judge.NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now()); !sent {
+		return e, false
+	}
+	detached := context.WithoutCancel(ctx)
+	i.eachStep(p, func(n int, server store.Server) {
+		if p.Steps[n].Send && changed != "" {
+			e.Withheld(n, changed)
+		} else if p.Steps[n].Send {
+			effect, err := i.send(detached, server, e.Action(n, i.now()))
+			e.Sent(n, effect, err)
+		}
+	})
+	return e, true
+}
+
+// findServers is needed where another Inspector has made the plan.
+func (i *Inspector) findServers(ctx context.Context) {
+	if ctx.Err() == nil && slices.ContainsFunc(i.deployment.Layout().Servers, func(s store.Server) bool { return s.Describe().Missing }) {
+		i.deployment.LookUp(ctx, nil)
+	}
 }
 
 var errNoSuchNode = &evidence.Failure{Text: "no node has that name", Unsent: true}
@@ -98,26 +116,18 @@ func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.E
 	return server.Release(ctx, a)
 }
 
-// lookAt reads a key from the server of a step.
-func lookAt(ctx context.Context, server store.Server, key string) store.Report {
-	if server == nil {
-		return store.Report{Err: errNoSuchNode}
-	}
-	return server.Look(ctx, store.Request{About: []store.Question{{Key: key, Companions: true}}})
-}
-
 // lookBack reads each step's key once.
 func (i *Inspector) lookBack(ctx context.Context, e *judge.Execution) {
 	i.eachStep(e.Plan, func(n int, server store.Server) {
 		if e.Hangs(n) {
 			return
 		}
-		r := lookAt(ctx, server, cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key))
-		if r.Err != nil {
-			e.Missed(n, r.Err)
+		sample, facts, err := i.read(ctx, server, cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key))
+		if err != nil {
+			e.Missed(n, err)
 		} else {
-			e.Saw(n, r.Answers[0].Sample)
-			e.SawServer(n, r.Facts)
+			e.Saw(n, sample)
+			e.SawServer(n, facts)
 		}
 	})
 }

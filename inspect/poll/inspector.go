@@ -35,6 +35,7 @@ type Inspector struct {
 	seq        atomic.Uint64
 	all        atomic.Bool                // see SetAll
 	live       atomic.Pointer[inspection] // of the running Watch
+	throttle   throttle
 
 	refresh chan struct{} // somebody wants a look at once
 	nudge   chan struct{} // a Get has read what a running Watch does not know
@@ -54,6 +55,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
 	i.all.Store(c.All)
+	i.throttle.slots = make(chan struct{}, maxSending)
 	if l := d.Layout(); l.Topology == evidence.Redlock {
 		i.quorum = judge.Quorum(len(l.Servers))
 	}
@@ -114,6 +116,7 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	for _, key := range in.expect(live, wanted) {
 		in.enter(key)
 	}
+	i.throttle.skipUnresponsive(in)
 	in.ask(ctx, func(_ *member, j *job) { j.fresh = everyKey })
 	in.settle(ctx)
 	in.findParts(ctx, wanted)

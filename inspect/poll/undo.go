@@ -9,16 +9,19 @@ import (
 
 // undo is Execute for a plan of [judge.PlanUndo].
 func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
+	if !dryRun {
+		i.findServers(ctx)
+	}
 	u, goOn := judge.NewUndoing(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
 	if !goOn {
 		return u.Result
 	}
 	ctx = context.WithoutCancel(ctx) // half an undo must be taken back
 	i.eachStep(p, func(n int, server store.Server) {
-		if r := lookAt(ctx, server, p.Steps[n].Key); r.Err != nil {
-			u.Missed(n, r.Err)
+		if sample, _, err := i.read(ctx, server, p.Steps[n].Key); err != nil {
+			u.Missed(n, err)
 		} else {
-			u.Saw(n, r.Answers[0].Sample)
+			u.Saw(n, sample)
 		}
 	})
 	if u.Clear() {

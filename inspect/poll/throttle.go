@@ -1,0 +1,189 @@
+package poll
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+	"dlock/internal/batch"
+)
+
+const (
+	// maxSending is how many plans are sent at a time. The next one waits for a reply, so a slow
+	// server slows the release instead of collecting a backlog.
+	maxSending = 16
+	// unresponsiveAfter is how long all requests to a server have to fail before releases stop
+	// waiting for it. A shorter stall, such as a fork, only delays them.
+	unresponsiveAfter = 2 * time.Second
+)
+
+// throttle bounds the load that concurrent calls of Execute put on the servers.
+type throttle struct {
+	slots chan struct{} // one for each plan that is being sent
+	// A read either masks all values or none.
+	plain, masked batch.Group[string, reread]
+
+	mu     sync.Mutex
+	active int                    // calls of Execute
+	links  map[store.Server]*link // dropped after the last call, so that old failures decide nothing
+}
+
+// reread is the result of reading the locks of several Weak plans again.
+type reread struct {
+	locks    map[string]*judge.Lock
+	canceled bool
+}
+
+// link is what concurrent releases share about one server.
+type link struct {
+	reads batch.Group[store.Question, store.Report]
+
+	// The rest is guarded by the throttle's mutex.
+	firstFailure time.Time         // of those since the last reply; zero if there are none
+	unresponsive *evidence.Failure // the latest, once they have lasted for unresponsiveAfter
+	probing      bool              // a release is in flight although the server is unresponsive
+}
+
+// enter counts a call of Execute until leave is called.
+func (t *throttle) enter() (leave func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.active++; t.active == 1 {
+		t.links = make(map[store.Server]*link)
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.active--; t.active == 0 {
+			t.links = nil
+		}
+	}
+}
+
+// inSlot calls do when a slot is free. After the end of ctx it calls do without one, and do must
+// then send nothing.
+func (t *throttle) inSlot(ctx context.Context, do func()) {
+	select {
+	case t.slots <- struct{}{}:
+		defer func() { <-t.slots }()
+	case <-ctx.Done():
+	}
+	do()
+}
+
+func (t *throttle) link(server store.Server) *link {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.links[server] == nil {
+		t.links[server] = new(link)
+	}
+	return t.links[server]
+}
+
+// record takes in the result of a request. An error reply is a reply.
+func (t *throttle) record(l *link, err error, now time.Time) {
+	var f *evidence.Failure
+	if err != nil {
+		f = evidence.FailureOf(err)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case f == nil || f.Cause != evidence.Unreachable && f.Cause != evidence.TimedOut:
+		l.firstFailure, l.unresponsive = time.Time{}, nil
+	case l.firstFailure.IsZero():
+		l.firstFailure = now
+	case now.Sub(l.firstFailure) >= unresponsiveAfter:
+		l.unresponsive = f
+	}
+}
+
+// admit decides whether a release is sent. An unresponsive server gets one at a time, which shows
+// when it is back. The others fail at once: each would hold a slot until its timeout.
+func (t *throttle) admit(l *link) (done func(), err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case l.unresponsive == nil:
+		return func() {}, nil
+	case l.probing:
+		return nil, &evidence.Failure{Cause: l.unresponsive.Cause, Text: "not sent, since the node has stopped responding", Unsent: true}
+	}
+	l.probing = true
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		l.probing = false
+	}, nil
+}
+
+// skipUnresponsive keeps a read from waiting for servers that releases have stopped waiting for.
+func (t *throttle) skipUnresponsive(in *inspection) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range in.members {
+		if l := t.links[m.server]; l != nil && l.unresponsive != nil {
+			in.failed(m, l.unresponsive, in.inspector.now())
+		}
+	}
+}
+
+// send is [act] for a release, which an unresponsive server may be spared.
+func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Action) (dialect.Effect, error) {
+	l := i.throttle.link(server)
+	done, err := i.throttle.admit(l)
+	if err != nil {
+		return 0, err
+	}
+	defer done()
+	effect, err := act(ctx, server, a)
+	i.throttle.record(l, err, i.now())
+	return effect, err
+}
+
+// read reads a key from the server of a step. A server has one such request in flight, with the
+// keys of all plans that were waiting. Since it is shared, ctx must not be cancelable.
+func (i *Inspector) read(ctx context.Context, server store.Server, key string) (evidence.Sample, evidence.Facts, error) {
+	if server == nil {
+		return evidence.Sample{}, evidence.Facts{}, errNoSuchNode
+	}
+	l := i.throttle.link(server)
+	r, n := l.reads.Do(store.Question{Key: key, Companions: true}, func(about []store.Question) store.Report {
+		// Answered has a timeout retried once, so that one late reply does not end the checks of many locks.
+		r := server.Look(ctx, store.Request{About: about, Answered: len(about) > 1})
+		i.throttle.record(l, r.Err, i.now())
+		return r
+	})
+	if r.Err != nil {
+		return evidence.Sample{}, evidence.Facts{}, r.Err
+	}
+	return r.Answers[n].Sample, r.Facts, nil
+}
+
+// reread reads the lock of a plan again, together with those of concurrent plans. It returns nil
+// if the lock is not listed or ctx has ended.
+func (i *Inspector) reread(ctx context.Context, p judge.Plan) *judge.Lock {
+	group := &i.throttle.plain
+	_, masked := dialect.Masked(p.Token)
+	if masked {
+		group = &i.throttle.masked
+	}
+	for ctx.Err() == nil {
+		r, _ := group.Do(p.ID.Key, func(keys []string) reread {
+			s, _ := i.get(ctx, keys, masked) // a node that cannot be read still compares in the script
+			locks := make(map[string]*judge.Lock, len(s.Locks))
+			for _, l := range s.Locks {
+				locks[l.ID.Key] = l
+			}
+			return reread{locks, ctx.Err() != nil}
+		})
+		if !r.canceled { // possibly by the context of another plan
+			return r.locks[p.ID.Key]
+		}
+	}
+	return nil
+}
