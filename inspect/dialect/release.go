@@ -30,6 +30,7 @@ var deleteScript = withStrict(deleteSource, deleteUnchangedSource)
 // script is a Lua script in the form in which it is both sent and shown.
 type script struct {
 	text string
+	eval string // the start of its commands, which a large release builds by the thousand
 	run  *redis.Script
 	// strict is the one that also compares how long the holder's part has to
 	// live; nil where there is none.
@@ -55,7 +56,7 @@ func newScript(source string) script {
 		}
 	}
 	text := strings.Join(parts, " ")
-	return script{text: text, run: redis.NewScript(text)}
+	return script{text: text, eval: "EVAL " + Quote(text), run: redis.NewScript(text)}
 }
 
 // Effect is what a release did on one node.
@@ -136,16 +137,12 @@ func (r Release) Unchanged(most time.Duration) (stricter Release, ok bool) {
 
 // Command returns the release as one would type it into redis-cli.
 func (r Release) Command() string {
-	var b strings.Builder
-	b.WriteString("EVAL ")
-	b.WriteString(Quote(r.script.text))
-	b.WriteByte(' ')
-	b.WriteString(strconv.Itoa(len(r.keys)))
-	for _, word := range append(append([]string(nil), r.keys...), r.args...) {
-		b.WriteByte(' ')
-		b.WriteString(Quote(word))
+	words := make([]string, 0, 2+len(r.keys)+len(r.args))
+	words = append(words, r.script.eval, strconv.Itoa(len(r.keys)))
+	for _, word := range slices.Concat(r.keys, r.args) {
+		words = append(words, Quote(word))
 	}
-	return b.String()
+	return strings.Join(words, " ")
 }
 
 // Run sends the release once: EVALSHA, and EVAL where the server does not know

@@ -38,6 +38,15 @@ func Listed(e dialect.Entry, d dialect.Decoded, release Releaser) *Reading {
 // key. fence is the largest fencing token that any node tells for that grant. For a masked
 // token the script has the stored value, and the command that is shown has the hash.
 func (r *Reading) Release(key, token string, fence int64) (Action, error) {
+	a, err := r.action(key, token, fence)
+	if a.Script != nil {
+		a = a.with(*a.Script)
+	}
+	return a, err
+}
+
+// action is Release without the Command of a script, which takes kilobytes.
+func (r *Reading) action(key, token string, fence int64) (Action, error) {
 	a, e := Action{Key: key, Token: token}, r.Entry()
 	e.Key = key
 	h, read := r.Holder(token)
@@ -57,7 +66,8 @@ func (r *Reading) Release(key, token string, fence int64) (Action, error) {
 	default:
 		script, err = r.releaser().Release(e, h)
 	}
-	return a.with(script), err
+	a.Script = &script
+	return a, err
 }
 
 func (a Action) with(script dialect.Release) Action {

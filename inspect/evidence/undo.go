@@ -9,7 +9,7 @@ import (
 // Undo says what takes back the [Reading.Release] of a token, or in a clause why nothing
 // does. fenced says that the lock has a fencing token.
 func (r *Reading) Undo(key, token string, fence int64, fenced bool) (dialect.Undo, error) {
-	a, err := r.Release(key, token, fence)
+	a, err := r.action(key, token, fence)
 	switch {
 	case err != nil:
 		return dialect.Undo{}, err

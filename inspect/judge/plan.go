@@ -91,6 +91,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if l.Kind == dialect.Fair {
 		p.queued = model
 	}
+	made := &actions{model: model, token: owner.Token, fence: fence}
 	for _, c := range l.Copies {
 		if c.Answer == AnswerReplica {
 			if c.Repeats() {
@@ -99,7 +100,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 			continue
 		}
 		if len(c.Parts()) == 0 {
-			step, err := stepOf(c, l.ID.Key, c.read, model, owner, fence)
+			step, err := stepOf(c, l.ID.Key, c.read, made, owner)
 			if err != nil {
 				return Plan{}, ErrCannotRelease{Reason: err.Error()}
 			}
@@ -107,7 +108,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 			continue
 		}
 		for _, part := range c.Parts() {
-			step, err := stepOf(partCopy(c, part, token), part.Key, part.read, model, owner, fence)
+			step, err := stepOf(partCopy(c, part, token), part.Key, part.read, made, owner)
 			if err != nil {
 				return Plan{}, ErrCannotRelease{Reason: err.Error()}
 			}
@@ -130,6 +131,33 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may use the same one; a client that acquired it since it was read would lose it instead.")
 	}
 	return p, nil
+}
+
+// actions makes the actions of one plan. Nodes with the same entry share one, since its command
+// takes kilobytes.
+type actions struct {
+	model *evidence.Reading // stands in for a node that does not show the token
+	token string
+	fence int64
+
+	read *evidence.Reading // what last was made from
+	last *evidence.Action
+}
+
+func (m *actions) of(key string, read *evidence.Reading) (*evidence.Action, error) {
+	if m.last == nil || m.last.Key != key || !sameEntry(m.read, read) {
+		a, err := read.Release(key, m.token, m.fence)
+		if err != nil {
+			return nil, err
+		}
+		m.read, m.last = read, &a
+	}
+	return m.last, nil
+}
+
+// sameEntry reports whether two readings have the same release.
+func sameEntry(a, b *evidence.Reading) bool {
+	return a == b || a.Type() == "string" && b.Type() == "string" && a.Entry().Value == b.Entry().Value && a.Decoded().Equal(b.Decoded())
 }
 
 // modelOf is a reading that has the token, or else may have it: what a node that
@@ -184,11 +212,11 @@ func partCopy(c Copy, part Part, token string) Copy {
 
 // stepOf says what to send to a node about a key: the release of exactly what
 // it has of the token, or of what another node has where it does not tell.
-func stepOf(c Copy, key string, read, model *evidence.Reading, owner Owner, fence int64) (Step, error) {
+func stepOf(c Copy, key string, read *evidence.Reading, made *actions, owner Owner) (Step, error) {
 	if _, ok := read.Holder(owner.Token); !ok {
-		read = model
+		read = made.model
 	}
-	release, err := read.Release(key, owner.Token, fence)
+	release, err := made.of(key, read)
 	if err != nil {
 		return Step{}, err
 	}
@@ -197,10 +225,10 @@ func stepOf(c Copy, key string, read, model *evidence.Reading, owner Owner, fenc
 	if same && c.Expiry.IsKnown() && !c.SampledAt.IsZero() && read.Repeats(owner.Token) {
 		life := seenLife{at: c.SampledAt, rtt: c.RTT, never: c.Expiry.Never || read.FieldsEnd, left: c.Expiry.At.Sub(c.SampledAt)}
 		if stricter, ok := release.Unchanged(life.shown()); ok {
-			release, seen = stricter, &life
+			release, seen = &stricter, &life
 		}
 	}
-	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command, Expiry: c.Expiry, action: &release, seen: seen}
+	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command, Expiry: c.Expiry, action: release, seen: seen}
 	switch {
 	case c.Answer == AnswerUnreachable:
 		step.Send, step.Why = false, cmp.Or(c.Error, "no reply")
@@ -257,6 +285,13 @@ func (p Plan) WarningsWithOthers() []string {
 	return slices.DeleteFunc(slices.Clone(p.Warnings), func(w string) bool { return strings.HasSuffix(w, sparesOthers) })
 }
 
+// endsWithLastReader reports whether the release of an owner deletes the entries of other
+// holders too, unless they have timeout keys. Redisson's own unlock does that, except under a writer.
+func endsWithLastReader(l Lock, o Owner) bool {
+	writerStays := slices.ContainsFunc(l.Holders(), func(h Owner) bool { return h.Mode == "write" && h.Token != o.Token })
+	return l.Library == "redisson" && l.Kind == dialect.ReadWrite && !writerStays
+}
+
 // warnings lists the consequences a person should read before saying yes.
 func warnings(l Lock, o Owner) []string {
 	out := []string{"Its holder keeps running even if another client acquires the lock."}
@@ -282,8 +317,11 @@ func warnings(l Lock, o Owner) []string {
 	if c := l.Habits.Consequence; c != "" {
 		out = append(out, "In addition, "+c+".")
 	}
-	if len(l.Holders()) > 1 {
-		out = append(out, fmt.Sprintf(oneOfSeveral, len(l.Holders())))
+	switch n := len(l.Holders()); {
+	case n > 1 && endsWithLastReader(l, o):
+		out = append(out, fmt.Sprintf("Only 1 of %d holders is released, but the whole lock is deleted if no other reader has a rwlock_timeout key left.", n))
+	case n > 1:
+		out = append(out, fmt.Sprintf(oneOfSeveral, n))
 	}
 	var silent, others []string
 	for _, c := range l.Copies {

@@ -19,7 +19,7 @@ import (
 func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 	ask, rest := text.Safe("Multiple clients claim this lock. Select the token to delete."), text.Safe("Other tokens are not affected.")
 	if !t.lock.Disputed() {
-		ask, rest = "This lock is shared. Select the holder to release.", "Other holders are not affected."
+		ask, rest = "This lock is shared. Select the holder to release.", "Other active holders are not affected."
 	}
 	p.Text(sc.Strong, ask)
 	p.Gap()
