@@ -85,7 +85,7 @@ func TestBulkMustBeReadToItsEnd(t *testing.T) {
 	if !d.armed() {
 		t.Fatalf("not armed: %q", d.typed)
 	}
-	if e := d.onKey(draw.Key{Name: "enter", At: now}); len(e.Send) != maxInFlight {
+	if e := d.onKey(draw.Key{Name: "enter", At: now}); len(e.Send) != minInFlight {
 		t.Fatalf("%d are sent at once", len(e.Send))
 	}
 }

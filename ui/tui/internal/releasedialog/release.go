@@ -66,7 +66,8 @@ const (
 // Limits of the dialog.
 const (
 	maxBulk     = 1000 // locks in one dialog: more than that nobody reads
-	maxInFlight = 4    // locks that are released at a time
+	minInFlight = 4    // locks that are released at a time at first
+	maxInFlight = 64   // and at most
 	maxTyped    = 64   // bytes typed at the word
 )
 
@@ -395,9 +396,10 @@ func (d *releaseDialog) newRequest(t *attempt) Request {
 // sendMore lets as many releases go as may be on their way at once, and ends
 // the sending when none is left.
 func (d *releaseDialog) sendMore(now time.Time) (e Effect) {
-	inFlight := len(d.at(stageSent))
+	// The limit grows with each result, so that esc right after enter still stops most of a list.
+	inFlight, limit := len(d.at(stageSent)), min(minInFlight+len(d.at(stageDone)), maxInFlight)
 	for _, t := range d.at(stageReady) {
-		if !d.stopped && inFlight < maxInFlight {
+		if !d.stopped && inFlight < limit {
 			t.stage = stageSent
 			e.Send = append(e.Send, d.newRequest(t))
 			inFlight++

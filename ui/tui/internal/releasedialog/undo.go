@@ -152,7 +152,7 @@ func (d *Dialog) sendUndos() (e Effect) {
 	u := d.undo
 	inFlight := u.count(stageSent)
 	for i := range u.items {
-		if t := &u.items[i]; t.stage == stageReady && !u.stopped && inFlight < maxInFlight {
+		if t := &u.items[i]; t.stage == stageReady && !u.stopped && inFlight < minInFlight {
 			t.stage = stageSent
 			e.Send = append(e.Send, Request{i, t.plan})
 			inFlight++
