@@ -33,6 +33,7 @@ type Config struct {
 	Keep func(dialect.Entry) bool
 	// Member is looked up in each collection that is too large to read whole, and is among
 	// its items if it is there. It costs one more command for each such key; "" is none.
+	// Of dlock's own locks, only those that name it have their fencing token and waiters read.
 	Member string
 	// MaskNamed has Get mask values as a search does.
 	MaskNamed bool

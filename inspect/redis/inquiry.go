@@ -96,7 +96,7 @@ func (a *answer) noSubscribers() bool {
 func (p *probe) askMore(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
 	for _, q := range questions {
-		if q.Sample.Presence == evidence.Present {
+		if q.Sample.Presence == evidence.Present && !p.ofAnotherHolder(q.Sample.Reading) {
 			q.more = p.inquire(ctx, b, q.Sample.Reading)
 		}
 	}

@@ -2,11 +2,14 @@ package redis
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/typed"
 )
 
 // listSearched bounds LPOS, the only one of these commands whose cost grows with the key.
@@ -36,4 +39,13 @@ func (p *probe) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
 	}
 	value, _ := reply.(string)
 	return append(e.Items[:min(len(e.Items), dialect.MaxItems-1)], dialect.Item{Name: p.Member, Value: value})
+}
+
+// ofAnotherHolder reports whether a search for Options.Member can do without a lock's fencing
+// token and waiters, which are half of the commands for one of dlock's locks. Other libraries
+// may name the holder only in a companion key.
+func (p *probe) ofAnotherHolder(r *evidence.Reading) bool {
+	return p.Member != "" && r.Usable() && r.Recognised().Library == dialect.Dlock &&
+		!strings.Contains(r.Entry().Value, typed.Word(p.Member)) &&
+		!slices.ContainsFunc(r.Decoded().Holders, func(h dialect.Holder) bool { return h.Owner == p.Member })
 }

@@ -366,8 +366,8 @@ func TestInterruptBetweenReleases(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var locks []inspect.Lock
 	args := []string{"release", "--token", "t", "--yes", "--audit", "none"}
-	const concurrent = 16 // releases that are under way at once
-	for i := range 4 * concurrent {
+	const concurrent = 1000 // releases that are under way at once
+	for i := range concurrent + 50 {
 		locks = append(locks, lockOf(fmt.Sprintf("lock:%d", i), never, "t"))
 		args = append(args, locks[i].ID.Key)
 	}

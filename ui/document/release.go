@@ -1,6 +1,8 @@
 package document
 
 import (
+	"bytes"
+	"cmp"
 	"io"
 	"time"
 
@@ -23,6 +25,17 @@ type Attempt struct {
 	Holder holder.Answer
 	// AuditErr is why there is no line in the audit file.
 	AuditErr error
+}
+
+// FullPlan is Plan with its steps. Their commands take kilobytes, so a caller with thousands of
+// attempts may set Plan.Steps to nil; they are then planned again from Before and Token.
+func (a *Attempt) FullPlan() inspect.Plan {
+	if a.Plan.Steps == nil {
+		if p, err := inspect.PlanUnread(a.Before, a.Token); err == nil {
+			return p
+		}
+	}
+	return a.Plan
 }
 
 // NotReleased is the outcome when a condition of the command line does not hold.
@@ -79,13 +92,16 @@ type jsonAttemptNode struct {
 	ExpiresInMS *int64  `json:"expires_in_ms"`
 }
 
-// WriteRelease prints what became of all attempts of one command.
+// WriteRelease prints what became of all attempts of one command. It encodes one at a time,
+// since the commands of a large dry run take much memory.
 func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts []Attempt) error {
-	doc := jsonRelease{HeadAt(at), dryRun, exitCode, make([]jsonAttempt, len(attempts))}
-	for i := range attempts {
-		doc.Results[i] = attempts[i].json()
-	}
-	return Write(w, doc, true)
+	var failed error
+	err := writeWithLocks(w, jsonRelease{HeadAt(at), dryRun, exitCode, []jsonAttempt{}}, len(attempts), func(t *jsonText, i int) {
+		b := bytes.NewBuffer(t.b)
+		failed = cmp.Or(failed, Write(b, attempts[i].json(), false))
+		t.b = bytes.TrimSpace(b.Bytes())
+	})
+	return cmp.Or(failed, err)
 }
 
 func (a *Attempt) json() jsonAttempt {
@@ -106,7 +122,7 @@ func (a *Attempt) json() jsonAttempt {
 	switch {
 	case a.DryRun:
 		r.Outcome, r.Warnings = "would-release", Texts(a.Plan.Warnings)
-		for _, s := range a.Plan.Steps {
+		for _, s := range a.FullPlan().Steps {
 			n := jsonAttemptNode{Node: Prose(s.Node), Key: KeyOf(s.Key), Outcome: "nothing-to-send", Detail: Text(s.Why), ExpiresInMS: RemainingMS(s.Expiry, a.At)}
 			if s.Send {
 				n.Outcome, n.Command = "would-send", Text(s.Command)

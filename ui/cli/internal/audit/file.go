@@ -17,7 +17,7 @@ import (
 	"dlock/ui/settings"
 )
 
-// logFile is opened for each line, since it may be rotated or removed while the live view runs.
+// logFile is opened for each write, since it may be rotated or removed while the live view runs.
 type logFile struct {
 	name string
 	own  bool // the default file, whose directory and mode dlock manages
@@ -40,7 +40,7 @@ func (a logFile) open() (f *os.File, public bool, err error) {
 	return f, public, nil
 }
 
-// append writes the line in one call, so that lines of several processes do not mix.
+// append writes whole lines in one call, so that lines of several processes do not mix.
 func (a logFile) append(line []byte) error {
 	f, _, err := a.open()
 	if err != nil {
@@ -102,7 +102,9 @@ func checkAuditLog(name string) error {
 		return nil // it may be write-only
 	}
 	defer func() { _ = f.Close() }()
-	start, _ := io.ReadAll(io.LimitReader(f, 16<<10))
+	start := make([]byte, 16<<10)
+	n, _ := io.ReadFull(f, start)
+	start = start[:n]
 	if err := textfile.Packed(start); err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/internal/batch"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 	"dlock/ui/holder"
@@ -106,6 +107,7 @@ func CurrentIdentity(env settings.Environment) Identity {
 type Log struct {
 	file    logFile
 	options Options
+	writes  batch.Group[[]byte, error] // concurrent lines share one opening of the file
 
 	mu       sync.Mutex
 	attempts map[attemptKey]string        // of what is being sent
@@ -284,9 +286,8 @@ func (log *Log) append(rec entry) error {
 	if err := document.Write(&line, rec, false); err != nil {
 		return err
 	}
-	log.mu.Lock()
-	defer log.mu.Unlock()
-	if err := log.file.append(line.Bytes()); err != nil {
+	err, _ := log.writes.Do(line.Bytes(), func(lines [][]byte) error { return log.file.append(bytes.Join(lines, nil)) })
+	if err != nil {
 		return errors.New("cannot write to the audit log: " + err.Error())
 	}
 	return nil

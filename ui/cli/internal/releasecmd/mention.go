@@ -56,18 +56,19 @@ func planMentioned(l inspect.Lock, now time.Time, o options) attempt {
 	return refused(l, "", "its value contains the name, but not as its holder; release it separately, with the command that dlock get prints")
 }
 
-// similarOwners is the advice for a name that no owner has. A host's name is not taken for
-// all of its processes, since some of them may be alive.
-func similarOwners(locks []*inspect.Lock, name string) text.Safe {
-	const shown = 5
-	held := make(map[string]int)
-	for _, l := range locks {
-		for _, o := range l.Owners {
-			if called := o.Called(); l.State != inspect.Expired && called != "" && called != name && (strings.EqualFold(o.Host, name) || output.ContainsWord(called, name)) {
-				held[called]++
-			}
+// countSimilar counts a lock for each of its owners whose name resembles --owner.
+func (r *search) countSimilar(l *inspect.Lock) {
+	for _, o := range l.Owners {
+		if called := o.Called(); l.State != inspect.Expired && called != "" && called != r.owner && (strings.EqualFold(o.Host, r.owner) || output.ContainsWord(called, r.owner)) {
+			r.similar[called]++
 		}
 	}
+}
+
+// similarOwners is the advice for a name that no owner has. A host's name is not taken for
+// all of its processes, since some of them may be alive.
+func similarOwners(held map[string]int) text.Safe {
+	const shown = 5
 	if len(held) == 0 {
 		return "dlock ls shows the holders"
 	}

@@ -37,18 +37,21 @@ func (o options) keep(e dialect.Entry) bool {
 	return o.mentionedBy(e)
 }
 
-// warnOfPartialKeys names the partly read keys that the result does not list.
-func warnOfPartialKeys(f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt) {
-	const shown = 5
-	for _, l := range s.Locks {
-		for _, c := range l.Copies {
-			stores := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
-			if e, _ := c.Entry(); stores && l.OnRedis() && (e.Cut || !c.HasToken) {
-				e.Key = l.ID.Key
-				o.partial.note(e)
-			}
+// noteCopies notes a listed lock if a node's copy was not read whole.
+func (p *partialKeys) noteCopies(l *inspect.Lock) {
+	for i := range l.Copies {
+		c := &l.Copies[i]
+		stores := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
+		if e, _ := c.Entry(); stores && l.OnRedis() && (e.Cut || !c.HasToken) {
+			e.Key = l.ID.Key
+			p.note(e)
 		}
 	}
+}
+
+// warnOfPartialKeys names the partly read keys that the result does not list.
+func warnOfPartialKeys(f *cmdutil.Factory, o options, attempts []attempt) {
+	const shown = 5
 	o.partial.mu.Lock()
 	defer o.partial.mu.Unlock()
 	for i := range attempts {

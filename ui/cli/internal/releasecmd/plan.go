@@ -26,9 +26,9 @@ type attempt = document.Attempt
 // planned reports whether there is something to send.
 func planned(a attempt) bool { return a.Outcome == "" }
 
-// planAll decides what to do about each key; without keys, about each lock of the owner.
-func planAll(s inspect.Snapshot, keys []string, o options) (all []attempt) {
-	locks := cmdutil.LocksByKey(s.Locks)
+// planAll decides what to do about each key.
+func planAll(s inspect.Snapshot, keys []string, o options) []attempt {
+	all, locks := make([]attempt, 0, len(keys)), cmdutil.LocksByKey(s.Locks)
 	for _, key := range keys {
 		l := cmp.Or(locks[key], &inspect.Lock{ID: inspect.ID{Key: key}, State: inspect.Expired})
 		o := o.resolved(l)
@@ -36,16 +36,6 @@ func planAll(s inspect.Snapshot, keys []string, o options) (all []attempt) {
 			all = append(all, owned...)
 		} else {
 			all = append(all, doubted(planOne(*l, s.At, o), s.Target.Nodes))
-		}
-	}
-	if len(keys) == 0 {
-		for _, l := range s.Locks {
-			o := o.resolved(l)
-			if owned := planOwned(*l, s.At, o); len(owned) > 0 {
-				all = append(all, owned...)
-			} else if o.mentionedIn(*l) {
-				all = append(all, planMentioned(*l, s.At, o))
-			}
 		}
 	}
 	return all
@@ -68,11 +58,16 @@ func doubted(a attempt, nodes []inspect.NodeStatus) attempt {
 // no owner was named.
 func planOwned(l inspect.Lock, now time.Time, o options) (owned []attempt) {
 	for _, owner := range l.Owners {
-		if o.hasOwner && (o.owns(owner) || o.owns(unmasked(&l, owner))) && (!o.hasToken || means(o.token, owner.Token)) && l.State != inspect.Expired {
+		if o.selects(&l, owner) {
 			owned = append(owned, planOwner(l, owner, now, o))
 		}
 	}
 	return owned
+}
+
+// selects reports whether --owner, and --token if given, name this owner of a lock.
+func (o options) selects(l *inspect.Lock, owner inspect.Owner) bool {
+	return o.hasOwner && (o.owns(owner) || o.owns(unmasked(l, owner))) && (!o.hasToken || means(o.token, owner.Token)) && l.State != inspect.Expired
 }
 
 // unmasked is the owner of a sure lock as its stored value names it. It is for comparison only.
@@ -155,6 +150,7 @@ func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Loc
 	if a.Plan, err = plan(l, token); err != nil {
 		a.Outcome, a.Detail, a.ExitCode = planRefusal(l, prefix, token, err)
 	}
+	a.Plan.Steps = nil // see FullPlan
 	return a
 }
 

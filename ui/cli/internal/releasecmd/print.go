@@ -34,7 +34,7 @@ func writeResult(pg *output.Page, r *attempt, bulk, script bool) {
 	}
 	pg.Line("%s: %s", pg.Key(r.Plan.ID.Key), pg.Outcome(&r.Release))
 	if r.DryRun {
-		writeSteps(pg, &r.Plan, script)
+		writeSteps(pg, new(r.FullPlan()), script)
 		return
 	}
 	if r.Plan.Does != "" && r.Outcome == inspect.OutReleased {

@@ -114,7 +114,7 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, att
 			pg.Line("\n%s", pg.Paint(output.Bold, text.Argument(it.Before.ID.Key)))
 		}
 		pg.Line("\n  commands to send (applied only if the token is still %s):", text.Argument(it.Token))
-		writeSteps(pg, &it.Plan, script)
+		writeSteps(pg, new(it.FullPlan()), script)
 	}
 	if more := len(meant) - planShown; more > 0 {
 		pg.Line("\nand the same for the other %s, each with its own token", output.Count(more, "lock"))

@@ -2,6 +2,7 @@ package releasecmd
 
 import (
 	"context"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -147,6 +148,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 				matchAsTyped(f)
 				o.partial = new(partialKeys)
 				f.Settings.Look.Keep, f.Settings.Look.Member = o.keep, o.ownerName()
+				f.Settings.Look.LookMost = maxInMemory
 			}
 			f.Settings.Look.OtherDatabases = len(keys) > 0
 			// A user who gives the hash has not seen the value, and does not expect it in a log.
@@ -182,6 +184,10 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 			return exit.Errorf(exit.Failure, "nothing was released, since the audit log cannot be written: %s; use --audit FILE or --audit none", err)
 		}
 	}
+	if o.dryRun {
+		// The commands that a dry run prints are large, and garbage at once.
+		defer debug.SetGCPercent(debug.SetGCPercent(25))
+	}
 	f.StrictAges = o.ifHeldFor > 0
 	nodes, err := f.Open(o.dryRun)
 	if err != nil {
@@ -190,16 +196,22 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	defer nodes.Close()
 	in := &cmdutil.AuditedInspector{Inspector: nodes, Log: auditLog}
 	var s inspect.Snapshot
+	found := search{options: o, similar: make(map[string]int)}
 	if len(keys) > 0 {
 		s, err = in.Get(ctx, keys...)
 	} else {
-		s, err = in.Look(ctx)
+		s, err = found.run(ctx, f, in)
 	}
 	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
 		return err
 	}
 
-	attempts := planAll(s, keys, o)
+	var attempts []attempt
+	if len(keys) > 0 {
+		attempts = planAll(s, keys, o)
+	} else {
+		attempts = found.plan()
+	}
 	if unclear != nil && slices.ContainsFunc(attempts, planned) {
 		return unclear
 	}
@@ -249,9 +261,9 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	if len(keys) == 0 {
 		// What the scan did not see was not released either.
 		f.WarnUnread(s)
-		warnOfPartialKeys(f, o, s, attempts)
+		warnOfPartialKeys(f, o, attempts)
 		if len(attempts) == 0 {
-			f.Warnf("no lock held by %s was found; %s", text.Argument(o.owner), similarOwners(s.Locks, o.owner))
+			f.Warnf("no lock held by %s was found; %s", text.Argument(o.owner), similarOwners(found.similar))
 			code = exit.Worse(code, exit.NotThere)
 		}
 		if gap := cmdutil.CompletenessOf(s); gap.Code != exit.OK {

@@ -3,78 +3,192 @@ package releasecmd
 import (
 	"cmp"
 	"context"
-	"sync"
+	"fmt"
+	"sync/atomic"
 	"time"
 
 	"dlock/inspect"
+	"dlock/internal/batch"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
 
-// maxConcurrent is how many releases are under way at the same time. Each looks back
-// for a while, so that a thousand one after the other would take very long.
-const maxConcurrent = 16
+const (
+	// maxInProgress is how many releases may have begun and not have a result. Nearly all of
+	// them only wait to see whether their lock comes back; the inspector sends a few at a time.
+	maxInProgress = 1000
+	// progressFrom is the smallest number of releases that shows progress.
+	progressFrom = 50
+	// printAt is how many bytes of results are collected at most before they are printed.
+	printAt = 32 << 10
+)
 
-// executeAll executes the attempts, a few at a time, and prints what became of each
-// in their order, if it is to be text. A reader that went away does not stop a
-// release that is under way. at is when the locks were read.
+// sender executes attempts concurrently.
+type sender struct {
+	in     *cmdutil.AuditedInspector
+	at     time.Time // when the locks were read
+	dryRun bool
+
+	rereads batch.Group[string, map[string]*inspect.Lock]
+	// finished counts the attempts that have a result, and failed those of them with an exit code.
+	finished, failed atomic.Int64
+}
+
+// executeAll executes the attempts and prints what became of each in their order, if it is to
+// be text. A reader that went away does not stop a release that is under way. at is when the
+// locks were read.
 func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInspector, at time.Time, attempts []attempt, o options, bulk bool) (code int, failed error) {
-	done := make([]sync.WaitGroup, len(attempts))
-	for i := range done {
-		done[i].Add(1)
-	}
-	go func() {
-		free := make(chan struct{}, maxConcurrent)
-		for i := range attempts {
-			free <- struct{}{}
-			go func() {
-				executeOne(ctx, in, at, &attempts[i], o.dryRun)
-				<-free
-				done[i].Done()
-			}()
+	s := &sender{in: in, at: at, dryRun: o.dryRun}
+	done := s.start(ctx, attempts)
+	pg, progress, began := f.NewPage(f.Stdout), newProgress(f), f.Now()
+	defer progress.clear()
+	flush := func() {
+		if pg.Len() > 0 {
+			progress.clear()
+			failed = cmp.Or(failed, pg.Print(f.Stdout))
+			pg.Reset() // after a failure
 		}
-	}()
+	}
+	tick := time.NewTicker(redrawEvery)
+	defer tick.Stop()
 	first := 0 // of the attempts that are not printed yet
 	for i := range attempts {
-		done[i].Wait()
+		for !closed(done[i]) {
+			flush()
+			if len(attempts) >= progressFrom && !o.dryRun {
+				progress.show(s.state(ctx, len(attempts), f.Now().Sub(began)))
+			}
+			select {
+			case <-done[i]:
+			case <-tick.C:
+			}
+		}
 		a := &attempts[i]
 		// The tokens of one key get one verdict, after the last of them.
 		if last := i == len(attempts)-1 || attempts[i+1].Before.ID != a.Before.ID; last && f.Format == "text" {
-			pg := f.NewPage(f.Stdout)
 			writeResults(pg, attempts[first:i+1], bulk, o.showScript)
 			first = i + 1
 			if i > 0 && i == len(attempts)-1 {
 				pg.Line("total: %s", inAll(attempts))
 			}
-			failed = cmp.Or(failed, pg.Print(f.Stdout))
+		}
+		if pg.Len() >= printAt || a.AuditErr != nil {
+			flush()
 		}
 		code = exit.Worse(code, a.ExitCode)
 		if a.AuditErr != nil {
+			progress.clear()
 			f.Warnf("%s: %s", text.Argument(a.Before.ID.Key), a.AuditErr)
 			code = exit.Worse(code, exit.Failure)
 		}
 	}
+	flush()
 	return code, failed
 }
 
-// executeOne releases one token, records that, and notes in the attempt what became of it.
-func executeOne(ctx context.Context, r *cmdutil.AuditedInspector, at time.Time, a *attempt, dryRun bool) {
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// start executes the attempts in the background. Each has a channel that is closed at its end.
+func (s *sender) start(ctx context.Context, attempts []attempt) []chan struct{} {
+	done := make([]chan struct{}, len(attempts))
+	for i := range done {
+		done[i] = make(chan struct{})
+	}
+	workers := min(maxInProgress, len(attempts))
+	if s.dryRun {
+		workers = 1 // nothing waits
+	}
+	var next atomic.Int64
+	for range workers {
+		go func() {
+			for i := int(next.Add(1)) - 1; i < len(attempts); i = int(next.Add(1)) - 1 {
+				s.execute(ctx, &attempts[i])
+				if attempts[i].ExitCode != exit.OK {
+					s.failed.Add(1)
+				}
+				s.finished.Add(1)
+				close(done[i])
+			}
+		}()
+	}
+	return done
+}
+
+// state describes the progress after some time.
+func (s *sender) state(ctx context.Context, total int, elapsed time.Duration) string {
+	if ctx.Err() != nil {
+		return "interrupted; waiting for the releases that were already sent"
+	}
+	failed, finished := s.failed.Load(), s.finished.Load()
+	state := fmt.Sprintf("releasing: %d/%d (%d%%)", finished, total, 100*finished/int64(total))
+	if failed > 0 {
+		state += fmt.Sprintf(", %d with problems", failed)
+	}
+	if finished > 0 && elapsed > 0 {
+		rate := float64(finished) / elapsed.Seconds()
+		left := time.Duration(float64(int64(total)-finished)/rate+1) * time.Second
+		state += fmt.Sprintf(", %.0f/s, ETA %s", rate, left)
+	}
+	return state
+}
+
+// execute releases one token, records that, and notes in the attempt what became of it.
+func (s *sender) execute(ctx context.Context, a *attempt) {
 	switch {
 	case ctx.Err() != nil:
-		a.Outcome, a.Detail, a.ExitCode = inspect.OutNotSent, "interrupted before anything was sent", exit.Interrupted
+		interrupt(a)
+		return
 	case !planned(*a):
-		a.AuditErr = r.Log.RecordNotSent(a, at)
-	default:
-		a.Result, a.Executed = r.Execute(ctx, a.Plan, dryRun), true
-		a.ExitCode, a.AuditErr = resultCode(&a.Release), r.Log.RecordResult(a.Result)
-		if a.Blocked() && ctx.Err() == nil {
-			if s, err := r.Get(ctx, a.Plan.ID.Key); err == nil && len(s.Locks) == 1 {
-				a.After = *s.Locks[0]
+		a.AuditErr = s.in.Log.RecordNotSent(a, s.at)
+		return
+	}
+	r := s.in.Execute(ctx, a.FullPlan(), s.dryRun)
+	a.AuditErr = s.in.Log.RecordResult(r)
+	if r.Outcome == inspect.OutNotSent && !r.DryRun {
+		interrupt(a) // while it waited for its turn
+		return
+	}
+	a.Result, a.Executed = r, true
+	a.ExitCode = resultCode(&a.Release)
+	dropCommands(a)
+	if a.Blocked() && ctx.Err() == nil {
+		// Where clients wait, each released lock has a new holder to name.
+		locks, _ := s.rereads.Do(a.Plan.ID.Key, func(keys []string) map[string]*inspect.Lock {
+			read, err := s.in.Get(ctx, keys...)
+			if err != nil {
+				return nil
 			}
+			return cmdutil.LocksByKey(read.Locks)
+		})
+		if l := locks[a.Plan.ID.Key]; l != nil {
+			a.After = *l
 		}
 	}
+}
+
+// dropCommands frees most of the memory of an executed plan. A result needs to know only where
+// something was sent, and a dry run is planned again when it is printed.
+func dropCommands(a *attempt) {
+	var steps []inspect.Step
+	if !a.DryRun {
+		for _, s := range a.Plan.Steps {
+			steps = append(steps, inspect.Step{Node: s.Node, Key: s.Key, Send: s.Send})
+		}
+	}
+	a.Plan.Steps = steps
+}
+
+func interrupt(a *attempt) {
+	a.Outcome, a.Detail, a.ExitCode = inspect.OutNotSent, "interrupted before anything was sent", exit.Interrupted
 }
 
 // resultCode is the exit code of one release.
@@ -101,8 +215,6 @@ func resultCode(r *words.Release) int {
 			return exit.NoNode
 		}
 		return exit.Incomplete
-	case inspect.OutNotSent:
-		return exit.Interrupted
 	default:
 		return exit.Failure
 	}

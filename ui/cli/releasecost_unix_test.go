@@ -1,0 +1,110 @@
+//go:build unix
+
+package cli
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"os/exec"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+)
+
+// What releasing all locks of a dead worker costs, on redis-server processes:
+//
+//	go test ./ui/cli -run - -bench ReleaseOwner -benchtime 1x
+var (
+	releaseOwned    = flag.Int("release.owned", 10_000, "how many locks the dead worker has in BenchmarkReleaseOwner")
+	releaseOthers   = flag.Int("release.others", 100_000, "how many locks other holders have in BenchmarkReleaseOwner")
+	releaseBaseline = flag.String("release.baseline", "", "another dlock binary for BenchmarkReleaseOwner to compare the speed with")
+)
+
+// processCost is what one run of a program has used.
+type processCost struct {
+	wall, cpu time.Duration
+	peakMB    float64
+}
+
+// tailWriter keeps the end of what is written to it.
+type tailWriter struct{ end []byte }
+
+func (w *tailWriter) Write(b []byte) (int, error) {
+	w.end = append(w.end, b...)
+	w.end = w.end[max(0, len(w.end)-200):]
+	return len(b), nil
+}
+
+// runRelease runs a program on the dead worker's locks, and checks the end of its output.
+func runRelease(b *testing.B, program string, l *lab.Lab, want string, args ...string) processCost {
+	b.Helper()
+	var out, errs tailWriter
+	cmd := exec.Command(program, append([]string{"release", "--owner", deadWorker}, args...)...)
+	cmd.Env = []string{"DLOCK_NODES=" + strings.Join(l.URLs(), " "), "XDG_STATE_HOME=" + b.TempDir(), "DLOCK_TIMEOUT=10s"}
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	began := time.Now()
+	if err := cmd.Run(); err != nil || !bytes.HasSuffix(out.end, []byte(want)) {
+		b.Fatalf("%v\nstdout: %s\nstderr: %s", err, out.end, errs.end)
+	}
+	peak := float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
+	if runtime.GOOS != "darwin" {
+		peak *= 1024
+	}
+	return processCost{time.Since(began), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), peak / 1e6}
+}
+
+// BenchmarkReleaseOwner measures the whole command, with its scan and its audit log.
+func BenchmarkReleaseOwner(b *testing.B) {
+	self, err := exec.LookPath("dlock") // this test binary, see TestMain
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, nodes := range []int{1, 5} {
+		b.Run(fmt.Sprintf("nodes=%d", nodes), func(b *testing.B) {
+			l := labtest.Start(b, lab.Config{Nodes: nodes, Kind: lab.Process})
+			labtest.Fill(b, l, *releaseOthers)
+			for _, values := range []struct {
+				name  string
+				token func(int) string
+			}{{"unique", deadToken}, {"non-unique", func(int) string { return deadWorker }}} {
+				b.Run("values="+values.name, func(b *testing.B) {
+					for b.Loop() {
+						measureRelease(b, self, l, values.token)
+					}
+				})
+			}
+		})
+	}
+}
+
+func measureRelease(b *testing.B, self string, l *lab.Lab, token func(int) string) {
+	owned := *releaseOwned
+	fillDeadWorker(b, l, owned, token)
+	dry := runRelease(b, self, l, fmt.Sprintf("total: %d would be released\n", owned), "--dry-run")
+	dryJSON := runRelease(b, self, l, "]\n}\n", "--dry-run", "-o", "json")
+	sent := runRelease(b, self, l, fmt.Sprintf("total: %d released\n", owned), "--yes")
+	if left := labtest.Client(b, l.Nodes()[0]).DBSize(b.Context()).Val(); left != int64(*releaseOthers) {
+		b.Fatalf("%d keys are left", left)
+	}
+	rate := float64(owned) / sent.wall.Seconds()
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(rate, "locks/s")
+	b.ReportMetric(sent.cpu.Seconds(), "cpu-s")
+	b.ReportMetric(sent.peakMB, "peak-MB")
+	b.ReportMetric(float64(owned)/dry.wall.Seconds(), "dry-run-locks/s")
+	b.ReportMetric(max(dry.peakMB, dryJSON.peakMB), "dry-run-peak-MB")
+	if *releaseBaseline == "" {
+		return
+	}
+	// A slow baseline would take minutes, so it releases a sample and does not read the other locks.
+	sample := min(owned, 160)
+	fillDeadWorker(b, l, sample, token)
+	before := runRelease(b, *releaseBaseline, l, fmt.Sprintf("total: %d released\n", sample), "--yes", "--match", "lock:job:*")
+	b.ReportMetric(rate/(float64(sample)/before.wall.Seconds()), "x-baseline")
+}
