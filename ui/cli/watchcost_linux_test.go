@@ -24,7 +24,7 @@ import (
 
 var (
 	watchLocks  = flag.Int("cli.watchlocks", 100_000, "how many locks BenchmarkWatchCost watches")
-	watchSettle = flag.Duration("cli.watchsettle", 45*time.Second, "how long BenchmarkWatchCost waits before it measures CPU time")
+	watchSettle = flag.Duration("cli.watchsettle", 30*time.Second, "how long BenchmarkWatchCost waits after the first scan before it measures CPU time")
 	watchFor    = flag.Duration("cli.watchfor", 2*time.Minute, "how long BenchmarkWatchCost measures CPU time")
 	watchBeside = flag.String("cli.watchbeside", "", "another dlock binary that BenchmarkWatchCost runs at the same time")
 	watchArgs   = flag.String("cli.watchargs", "", "options for each command of BenchmarkWatchCost, such as --stuck-after 20s")
@@ -62,9 +62,14 @@ func BenchmarkWatchCost(b *testing.B) {
 			running["other-"+command] = startWatchProcess(b, *watchBeside, command, l.URLs()[0])
 		}
 	}
+	deadline := time.Now().Add(5 * time.Minute)
+	for _, p := range running {
+		for !p.hasAllLocks(b) && time.Now().Before(deadline) {
+			time.Sleep(time.Second)
+		}
+	}
 	time.Sleep(*watchSettle)
 	for _, p := range running {
-		p.checkScanned(b)
 		p.share = p.cpuSeconds(b)
 	}
 	began := time.Now()
@@ -73,7 +78,9 @@ func BenchmarkWatchCost(b *testing.B) {
 		for range scrapes {
 			time.Sleep(*watchFor / scrapes)
 			for _, p := range running {
-				p.checkScanned(b)
+				if !p.hasAllLocks(b) {
+					b.Fatalf("%s does not export all locks as held", p.Path)
+				}
 			}
 		}
 	}
@@ -135,10 +142,10 @@ func startWatchProcess(b *testing.B, binary, command, url string) *watchProcess 
 	return p
 }
 
-// checkScanned scrapes an exporter, which must have all locks.
-func (p *watchProcess) checkScanned(b *testing.B) {
+// hasAllLocks scrapes an exporter. It is true of the other commands.
+func (p *watchProcess) hasAllLocks(b *testing.B) bool {
 	if p.metrics == "" {
-		return
+		return true
 	}
 	answer, err := http.Get(p.metrics)
 	if err != nil {
@@ -148,9 +155,7 @@ func (p *watchProcess) checkScanned(b *testing.B) {
 	if err := cmp.Or(err, answer.Body.Close()); err != nil {
 		b.Fatal(err)
 	}
-	if want := fmt.Sprintf("state=\"held\"} %v\n", float64(*watchLocks)); !strings.Contains(string(body), want) {
-		b.Fatalf("%s does not export all locks as held; give a longer -cli.watchsettle", p.Path)
-	}
+	return strings.Contains(string(body), fmt.Sprintf("state=\"held\"} %v\n", float64(*watchLocks)))
 }
 
 // procNumbers adds up the numbers that a pattern captures in a file about the process.

@@ -18,7 +18,8 @@ const (
 	// program's code, that is a resident size of 250 MB.
 	memoryBudget = 212 << 20
 	// The heap may grow by these percentages of the live heap between two collections.
-	leastGrowth, mostGrowth = 12, 50
+	// With 100,000 locks, half the least growth saves 25 MB and costs another 4 % of a core.
+	leastGrowth, mostGrowth = 25, 50
 )
 
 // SaveMemory bounds the memory of the process while a Watch of in has many locks, unless GOGC or
@@ -45,7 +46,7 @@ func (t memorySavingInspector) Watch(ctx context.Context, emit func(inspect.Snap
 // heapLimit is shared by all deployments and databases, since the process has one heap.
 var heapLimit heapLimiter
 
-// heapLimiter keeps a memory limit just above the live heap. A low GC percentage alone would not
+// heapLimiter keeps a memory limit a little above the live heap. A low GC percentage alone would not
 // do: without a limit the runtime keeps a tenth more than it needs.
 type heapLimiter struct {
 	mu      sync.Mutex
