@@ -86,9 +86,9 @@ func BenchmarkReleaseOwner(b *testing.B) {
 func measureRelease(b *testing.B, self string, l *lab.Lab, token func(int) string) {
 	owned := *releaseOwned
 	fillDeadWorker(b, l, owned, token)
-	dry := runRelease(b, self, l, fmt.Sprintf("total: %d would be released\n", owned), "--dry-run")
+	dry := runRelease(b, self, l, fmt.Sprintf(": %d would be released\n", owned), "--dry-run")
 	dryJSON := runRelease(b, self, l, "]\n}\n", "--dry-run", "-o", "json")
-	sent := runRelease(b, self, l, fmt.Sprintf("total: %d released\n", owned), "--yes")
+	sent := runRelease(b, self, l, fmt.Sprintf(": %d released\n", owned), "--yes")
 	if left := labtest.Client(b, l.Nodes()[0]).DBSize(b.Context()).Val(); left != int64(*releaseOthers) {
 		b.Fatalf("%d keys are left", left)
 	}
@@ -102,9 +102,13 @@ func measureRelease(b *testing.B, self string, l *lab.Lab, token func(int) strin
 	if *releaseBaseline == "" {
 		return
 	}
-	// A slow baseline would take minutes, so it releases a sample and does not read the other locks.
+	// A slow baseline would take minutes, so it releases a sample by name, without a scan.
 	sample := min(owned, 160)
 	fillDeadWorker(b, l, sample, token)
-	before := runRelease(b, *releaseBaseline, l, fmt.Sprintf("total: %d released\n", sample), "--yes", "--match", "lock:job:*")
+	args := []string{"--yes"}
+	for n := range sample {
+		args = append(args, deadKey(n))
+	}
+	before := runRelease(b, *releaseBaseline, l, fmt.Sprintf(": %d released\n", sample), args...)
 	b.ReportMetric(rate/(float64(sample)/before.wall.Seconds()), "x-baseline")
 }
