@@ -73,9 +73,6 @@ func (b *book) granted(c *client, called time.Time, k *lockcore.Lock) *holding {
 	b.grants = append(b.grants, h.record)
 	b.mu.Unlock()
 	go h.watch()
-	if c.w.voteOf != nil {
-		go h.watchEntries(c.w.voteOf)
-	}
 	return h
 }
 

@@ -111,6 +111,9 @@ func (c *client) start() {
 		panic(err)
 	}
 	c.locker = locker
+	if c.w.voteOf != nil {
+		go c.w.watchEntries(c.name, locker)
+	}
 }
 
 // open opens a node, to whose servers the links lead.

@@ -142,6 +142,20 @@ func (l *Locker) Remembered() int {
 	return len(l.handoffs.handlers) + len(l.schedule.alarms)
 }
 
+// Held lists the locks that the Locker holds, except those being renewed at this moment.
+func (l *Locker) Held() []*Lock {
+	l.schedule.mu.Lock()
+	defer l.schedule.mu.Unlock()
+	var locks []*Lock
+	for _, a := range l.schedule.alarms {
+		locks = append(locks, a.lock)
+	}
+	return locks
+}
+
+// Closing is closed when the Locker is.
+func (l *Locker) Closing() <-chan struct{} { return l.closing }
+
 // AskLate has node 0 get an acquire and a renewal of a lock that has ended.
 func AskLate(k *Lock) {
 	done := make(chan bool, 2)

@@ -18,26 +18,39 @@ import (
 // voteOf returns the value of a key on node i, and whether that node is up and votes.
 type voteOf func(i int, key string) (value string, votes bool)
 
-// watchEntries checks the nodes until the lock ends.
-func (h *holding) watchEntries(read voteOf) {
-	p := h.client.w.plan
+// watchEntries checks a client's locks until its Locker is closed. That includes the locks
+// which DoAll holds while it waits for the next one.
+func (w *world) watchEntries(client string, l *lockcore.Locker) {
 	for {
 		select {
-		case <-h.lock.Done():
+		case <-l.Closing():
 			return
-		case <-time.After(p.ttl / 20):
+		case <-time.After(w.plan.ttl / 20):
 		}
-		since := h.lock.ValidSince()
-		var lacking []int
-		for i := range p.nodes {
-			if value, votes := read(i, h.lock.Key()); votes && value != h.lock.Token().String() {
-				lacking = append(lacking, i)
-			}
+		for _, k := range l.Held() {
+			go w.checkEntries(client, k)
+		}
+	}
+}
+
+func (w *world) checkEntries(client string, k *lockcore.Lock) {
+	since := k.ValidSince()
+	lacks := make(chan bool, w.plan.nodes)
+	for i := range w.plan.nodes {
+		go func() { // a node that hangs must not delay the verdict
+			value, votes := w.voteOf(i, k.Key())
+			lacks <- votes && value != k.Token().String()
+		}()
+	}
+	lacking := 0
+	for range w.plan.nodes {
+		if <-lacks {
+			lacking++
 		}
 		// A renewal during the reads may stand on other nodes.
-		if len(lacking) > p.nodes-lockcore.Quorum(p.nodes) && h.lock.ValidSince().Equal(since) && h.lock.Valid() {
-			h.book.wrong("%s: %q (fence %d, %d renewals) is valid for %v more, but the voting nodes %v lack its entry",
-				h.record.client, h.record.resource, h.record.fence, h.lock.Renewals(), h.lock.Remaining(), lacking)
+		if lacking > w.plan.nodes-lockcore.Quorum(w.plan.nodes) && k.ValidSince().Equal(since) && k.Valid() {
+			w.book.wrong("%s: %q (fence %d, %d renewals) is valid for %v more, but %d voting nodes lack its entry",
+				client, k.Resource(), k.Fence(), k.Renewals(), k.Remaining(), lacking)
 			return
 		}
 	}

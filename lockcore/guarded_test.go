@@ -28,8 +28,9 @@ func (c *client) guardedRound(round int) {
 		}
 		h := held[c.rng.IntN(len(held))]
 		c.hold(h, round, true)
+		since := h.lock.ValidSince() // a renewal may move the lock to nodes that were read already
 		got, err := c.locker.Holder(ctx, h.lock.Resource())
-		if err == nil && !got.Split && got.Value != h.lock.Token().String() && h.lock.Valid() && !p.wild {
+		if err == nil && !got.Split && got.Value != h.lock.Token().String() && h.lock.Valid() && h.lock.ValidSince().Equal(since) && !p.wild {
 			book.wrong("%s holds the lock, and Holder said %+v", c.name, got)
 		}
 		for _, h := range held {
