@@ -81,7 +81,7 @@ const balance = 10_000
 // Scenarios are all scenarios. The first is the default.
 var Scenarios = []Scenario{
 	{
-		Name: "contention", Does: "workers contend for a few locks, slowly enough to follow; some work takes longer than the TTL",
+		Name: "contention", Does: "workers contend for a few locks at a slow pace; some work takes longer than the TTL",
 		Right: "no update is lost", Modes: allModes, Workers: DefaultWorkers, Resources: DefaultResources,
 		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
 	},
@@ -92,27 +92,27 @@ var Scenarios = []Scenario{
 		item:    numbered("sale:phone"), job: buy,
 	},
 	{
-		Name: "cron", Does: "every worker wakes at each tick, and exactly one must run the job",
+		Name: "cron", Does: "exactly one worker must run the job per tick; all workers try",
 		Right: "the job runs once per tick", Modes: allModes, Workers: 8, Resources: 1,
 		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: tick, period: tickLength,
 	},
 	{
-		Name: "wallet", Does: "withdrawals and deposits, with a delay between reading and writing the balance",
+		Name: "wallet", Does: "concurrent withdrawals and deposits; each has a delay between reading and writing the balance",
 		Right: "the balance matches the ledger and is never negative", Modes: allModes, Workers: 10, Resources: 2, first: balance,
 		idle: [2]time.Duration{0, 20 * time.Millisecond}, item: numbered("wallet"), job: book,
 	},
 	{
-		Name: "philosophers", Does: "each worker needs two locks (forks), and all acquire them in the same order",
+		Name: "philosophers", Does: "each worker needs two locks (forks); all acquire them in the same order",
 		Right: "no deadlock, and no fork has two holders", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(true),
 	},
 	{
-		Name: "deadlock", Does: "each worker acquires its left fork first: all hold one lock and wait for another until they time out",
+		Name: "deadlock", Does: "each worker acquires its left fork first; all hold one lock and wait for another until they time out",
 		Right: "no guarantee; acquire locks in a fixed order", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},
 	{
-		Name: "cost", Does: "lock throughput: each worker acquires and releases its own lock as fast as it can",
+		Name: "cost", Does: "measures lock throughput; each worker acquires and releases its own lock as fast as it can",
 		Right: "ops/s above the flash sale's request rate", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
 		needed: saleRate, item: numbered("shelf"), job: touch,
 	},

@@ -28,7 +28,7 @@ func TestDeadlineIsTheCallersOwn(t *testing.T) {
 				t.Errorf("%s without a deadline, on nodes that hang: %v", what, err)
 				continue
 			}
-			if node.Classify(err) != node.TimedOut || node.Classify(few.Nodes[0].Err) != node.TimedOut || !strings.Contains(node.Explain(err), "in time") {
+			if node.Classify(err) != node.TimedOut || node.Classify(few.Nodes[0].Err) != node.TimedOut || !strings.Contains(node.Explain(err), "timed out") {
 				t.Errorf("%s: package node does not see the timeout: %v", what, err)
 			}
 			var timeout net.Error

@@ -56,7 +56,7 @@ func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
 	case is(evictScript) && d.Holders[0].Fence > 0:
 		return Undo{script: undoEvictScript, keys: r.keys, args: r.args}, nil
 	case d.Library == Dlock || fenced:
-		return Undo{}, errors.New("its fencing token cannot be checked and could decrease")
+		return Undo{}, errors.New("it could restore a stale fencing token")
 	case !slices.ContainsFunc(reversible, is) || is(redissonRWScript) && d.Holders[0].Mode != "write":
 		return Undo{}, fmt.Errorf("dlock cannot restore this %s lock exactly", d.Library)
 	}

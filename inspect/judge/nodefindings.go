@@ -136,7 +136,7 @@ func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
 		case s.Refusal != "":
 			one("not-serving", High, "is reachable but not serving requests: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
 		case s.Down && d.Topology == evidence.Cluster:
-			one("shard-down", High, fmt.Sprintf("(%s) is unreachable: locks in its %d of 16384 slots cannot be read or acquired.", s.Addr, s.Slots),
+			one("shard-down", High, fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.", s.Addr, s.Slots),
 				"Restore it or fail over to a replica; until then, don't assume any lock there is free.")
 		}
 		if !s.Answers {
@@ -228,7 +228,11 @@ func (d DeploymentFacts) independence(add addFinding) {
 			}
 		}
 		if len(names) > 1 {
-			add("same-server", High, names, fmt.Sprintf("%s are the same server, so its vote counts %d times.", list(names), len(names))+votes,
+			times := "twice"
+			if len(names) > 2 {
+				times = fmt.Sprintf("%d times", len(names))
+			}
+			add("same-server", High, names, fmt.Sprintf("%s are the same server, so its vote counts %s.", list(names), times)+votes,
 				"Use an independent primary for each node; until then a lock shown as held may lack a real quorum.")
 		}
 	}

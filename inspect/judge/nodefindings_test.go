@@ -57,7 +57,7 @@ func TestNodeFindings(t *testing.T) {
 		{what: "silent nodes have no findings of old facts", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Answers = false; s.Facts.Eviction = "allkeys-lru"; s.Facts.RunID = "run-n2" }), voter("n2")}},
 
 		{what: "one server twice", servers: []ServerFacts{voter("n1"), voter("n2"), voter("n3", fact(func(f *evidence.Facts) { f.RunID, f.ReplID = "run-n1", "repl-n1" }))},
-			want: []string{"same-server/high/n1+n3"}, says: "n1 and n3 are the same server, so its vote counts 2 times. Of 3 votes, only 2 are independent, so the quorum of 2 is misleading."},
+			want: []string{"same-server/high/n1+n3"}, says: "n1 and n3 are the same server, so its vote counts twice. Of 3 votes, only 2 are independent, so the quorum of 2 is misleading."},
 		{what: "one server three times", servers: []ServerFacts{voter("n1"), voter("n2", fact(func(f *evidence.Facts) { f.RunID = "run-n1" })), voter("n3", fact(func(f *evidence.Facts) { f.RunID = "run-n1" }))},
 			want: []string{"same-server/high/n1+n2+n3"}, says: "only 1 is independent"},
 		{what: "master and replica by address", servers: []ServerFacts{voter("n1"), voter("n2", replicaOf("10.0.0.1:6379", "")), voter("n3")},
@@ -87,7 +87,7 @@ func TestNodeFindings(t *testing.T) {
 		{what: "evicts any", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.Eviction, f.MaxMemory, f.Evicted = "allkeys-lru", evidence.Known[int64](1<<30), evidence.Known[int64](7)
 		}))},
-			want: []string{"eviction/high/n1"}, says: "any key (allkeys-lru) when memory is full: a lock can vanish before expiry. It has evicted 7 so far."},
+			want: []string{"eviction/high/n1"}, says: "any key (allkeys-lru) when memory is full: a lock can be evicted before it expires. It has evicted 7 so far."},
 		{what: "evicts what expires", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Eviction, f.MaxMemory = "volatile-ttl", evidence.Maybe[int64]{} }))}, want: []string{"eviction/high/n1"}, says: "including locks"},
 		{what: "without a limit", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Eviction = "volatile-lru" }))}, want: []string{"eviction/low/n1"}, says: "currently unset"},
 		{what: "full", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory = evidence.Known[int64](1 << 20) }))}, want: []string{"out-of-memory/high/n1"}, says: "(OOM): no lock can be acquired there. Held locks can still be released"},
@@ -138,7 +138,7 @@ func TestNodeFindings(t *testing.T) {
 
 		{what: "not serving", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Answers, s.Down, s.Refusal = false, true, "LOADING Redis is loading" })}, want: []string{"not-serving/high/n1"}, says: "LOADING Redis is loading."},
 		{what: "keys that are off limits", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Barred = 3 })}, want: []string{"forbidden-keys/medium/n1"}, says: "3 keys that match"},
-		{what: "a shard is down", topology: evidence.Cluster, servers: []ServerFacts{voter("n1"), voter("n2", func(s *ServerFacts) { s.Answers, s.Down, s.Slots = false, true, 5461 })}, want: []string{"shard-down/high/n2"}, says: "(10.0.0.2:6379) is unreachable: locks in its 5461 of"},
+		{what: "a shard is down", topology: evidence.Cluster, servers: []ServerFacts{voter("n1"), voter("n2", func(s *ServerFacts) { s.Answers, s.Down, s.Slots = false, true, 5461 })}, want: []string{"shard-down/high/n2"}, says: "(10.0.0.2:6379) is unreachable: locks in its slots (5461 of"},
 		{what: "slots without a server", topology: evidence.Cluster, servers: []ServerFacts{voter("n1")}, change: func(d *DeploymentFacts) { d.Uncovered = 1 }, want: []string{"slots-uncovered/high/"}},
 		{what: "sentinels are silent", topology: evidence.Sentinel, servers: []ServerFacts{voter("n1")}, change: func(d *DeploymentFacts) { d.Lost, d.Why = []string{"n1"}, []string{"connection refused"} }, want: []string{"lookup-failed/medium/n1"}},
 		{what: "worst first", servers: []ServerFacts{

@@ -62,7 +62,7 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	if f.MaxMemory.Known && !limited {
 		severity, when = Low, "if maxmemory is set (currently unset)"
 	}
-	text := fmt.Sprintf("evicts %s (%s) %s: a lock can vanish before expiry.", which, clip(f.Eviction), when)
+	text := fmt.Sprintf("evicts %s (%s) %s: a lock can be evicted before it expires.", which, clip(f.Eviction), when)
 	if f.Evicted.Known && f.Evicted.Value > 0 {
 		text += fmt.Sprintf(" It has evicted %d so far.", f.Evicted.Value)
 	}

@@ -254,7 +254,7 @@ func failure(err error) *evidence.Failure {
 		return f
 	}
 	if pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded) {
-		return &evidence.Failure{Cause: evidence.TimedOut, Text: "no reply in time"}
+		return &evidence.Failure{Cause: evidence.TimedOut, Text: "timed out"}
 	}
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return &evidence.Failure{Text: "TLS: " + e.Err.Error() + "; see --cacert and --sni"}

@@ -188,7 +188,7 @@ func TestStages(t *testing.T) {
 		{"no socket", "unix:///no/such/socket", node.Options{}, node.Dial, node.Unreachable, []string{"no such socket"}},
 		{"hangs up", "redis://" + scripted(t, nil), node.Options{}, node.Hello, node.Unreachable, []string{"closed by the server", "TLS"}},
 		{"another protocol", "redis://" + scripted(t, map[string]string{"hello": "HTTP/1.1 400 Bad Request\r\n\r\n"}), node.Options{}, node.Hello, node.Unreachable, []string{"not a valid Redis reply"}},
-		{"silent", "redis://" + scripted(t, map[string]string{"hello": ""}), node.Options{Timeout: 20 * time.Millisecond}, node.Hello, node.TimedOut, []string{"no reply in time"}},
+		{"silent", "redis://" + scripted(t, map[string]string{"hello": ""}), node.Options{Timeout: 20 * time.Millisecond}, node.Hello, node.TimedOut, []string{"timed out"}},
 		{"protected mode", "redis://" + scripted(t, map[string]string{"hello": "-DENIED Redis is running in protected mode because …\r\n"}), node.Options{}, node.Auth, node.Unauthorized, []string{"protected mode"}},
 		{"too many clients", "redis://" + scripted(t, map[string]string{"hello": "-ERR max number of clients reached\r\n"}), node.Options{}, node.Hello, node.NotServing, []string{"max number of clients"}},
 		{"no such database", "redis://" + scripted(t, map[string]string{"hello": hello, "select": "-ERR DB index is out of range\r\n"}) + "/99", node.Options{}, node.Select, node.Refused, []string{"out of range"}},

@@ -70,7 +70,7 @@ var notServing = []string{
 // ErrTimeout is what errors.Is finds in the errors of package lockcore where a node did
 // not answer in time. It finds context.DeadlineExceeded there only if the caller's own
 // context has ended.
-var ErrTimeout = errors.New("no reply in time")
+var ErrTimeout = errors.New("timed out")
 
 // unauthenticated is in what a server says in place of NOAUTH when the first
 // command has more arguments than it reads from somebody who has not logged in,
@@ -237,7 +237,7 @@ func explainTLS(err error) string {
 		}
 		return "rejected by the server, which may require a different client certificate: " + alert
 	case Classify(err) == TimedOut:
-		return "no reply in time (the port may not use TLS)"
+		return "timed out (the port may not use TLS)"
 	}
 	return explainCause(err)
 }
@@ -250,7 +250,7 @@ func explainCause(err error) string {
 		if errors.As(err, &op) && op.Op == "dial" {
 			return "connection timeout"
 		}
-		return "no reply in time"
+		return "timed out"
 	case Unreachable:
 		var dns *net.DNSError
 		switch {

@@ -14,13 +14,13 @@ const hostileKey = "lock:x\x1b[31mRED\nsecond\tline\r\u202eabc\\"
 func everyKind() inspect.Snapshot {
 	split := lockOf("lock:orders:settle:eu-west", in(9100*time.Millisecond), tokenA, tokenA, tokenB, tokenB, "!")
 	split.Library = "redsync"
-	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High, Text: "two owners, none has the 3 nodes it needs", Advice: "wait 9.1s, or release one of them"}}
+	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High, Text: "two holders; neither has the 3 of 5 votes needed", Advice: "wait 9.1s, or release one of them"}}
 
 	forever := lockOf("lock:billing:invoice:run", never, "cron-01", "cron-01", "cron-01", "cron-01", "!")
 	forever.Flags = []inspect.Flag{inspect.NoExpiry, inspect.Stuck}
 	forever.HeldSince, forever.HeldIsMinimum = fixedNow.Add(-62*time.Minute), true
 	forever.Idle = inspect.Known(62 * time.Minute)
-	forever.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High, Text: "the key has no time to live", Advice: "release it once its holder is known to be gone"}}
+	forever.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High, Text: "the key has no TTL", Advice: "release it after confirming that its holder is gone"}}
 
 	held := lockOf("lock:orders:42", in(8123*time.Millisecond), tokenA, tokenA, tokenA, tokenA, "!")
 	held.Resource, held.Library = "orders:42", "dlock"
@@ -71,7 +71,7 @@ func everyKind() inspect.Snapshot {
 	for i := range 4 {
 		orphan.Copies[i].Answer, orphan.Copies[i].Type, orphan.Copies[i].Expiry = inspect.AnswerOther, "list", in(time.Minute)
 	}
-	orphan.Findings = []inspect.Finding{{ID: "orphan", Severity: inspect.Medium, Text: "a queue without its lock", Advice: "delete it once nobody waits"}}
+	orphan.Findings = []inspect.Finding{{ID: "orphan", Severity: inspect.Medium, Text: "a wait queue whose lock does not exist", Advice: "delete it when no clients are waiting"}}
 
 	s := picture(5, []inspect.Lock{
 		split, forever, partial, unknown, held, hash,
@@ -83,9 +83,9 @@ func everyKind() inspect.Snapshot {
 	}, 4)
 	s.Target.Nodes[1].Denied = []string{"CONFIG", "INFO"}
 	s.Findings = []inspect.NodeFinding{
-		{Finding: inspect.Finding{ID: "same-server", Severity: inspect.High, Text: "n1, n2 are the same server, so its vote counts 2 times.", Advice: "Use an independent primary for each node."}, Nodes: []string{"n1", "n2"}},
-		{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clocks differ\x1b[2J.", Advice: "Keep them together."}},
-		{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Low, Text: "n3 keeps nothing on disk.", Advice: "Set appendonly yes."}, Nodes: []string{"n3"}},
+		{Finding: inspect.Finding{ID: "same-server", Severity: inspect.High, Text: "n1, n2 are the same server, so its vote counts twice.", Advice: "Use an independent primary for each node."}, Nodes: []string{"n1", "n2"}},
+		{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clocks are out of sync\x1b[2J.", Advice: "Sync them with NTP."}},
+		{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Low, Text: "n3 has persistence off.", Advice: "Set appendonly yes."}, Nodes: []string{"n3"}},
 	}
 	return s
 }

@@ -119,7 +119,7 @@ Other Redis URLs:
 
   rediss://HOST:6379/DB      TLS; see also --cacert, --cert, --key and --sni
   unix:///PATH               Unix socket
-  redis+sentinel://H1,H2/M   the primary M, through Sentinel
+  redis+sentinel://H1,H2/M   primary named M, via Sentinel
   redis+cluster://H1,H2      Redis Cluster
 
 One --node is one deployment. Several are independent Redis nodes (Redlock): a
@@ -151,7 +151,7 @@ Nodes and passwords, each in order of precedence:
   REDIS_URL                     node URL
   DLOCK_PASSWORD                password, if not in the URL
   DLOCK_PASSWORD_FILE           file that contains the password
-  REDISCLI_AUTH                 password, if the profile has none either
+  REDISCLI_AUTH                 fallback password, as in redis-cli
   DLOCK_SENTINEL_PASSWORD       password for Sentinel
   DLOCK_SENTINEL_PASSWORD_FILE  file that contains the Sentinel password
 
@@ -171,8 +171,8 @@ Set by run and acquire -o env, and read by extend and unlock:
   DLOCK_FENCE                   fencing token
 
 Files and display:
-  XDG_CONFIG_HOME               base directory of the config file
-  XDG_STATE_HOME                base directory of the audit log and lock ages
+  XDG_CONFIG_HOME               base directory for the config file
+  XDG_STATE_HOME                base directory for the audit log and age cache
   NO_COLOR                      disables color, as do CLICOLOR=0 and TERM=dumb`
 }
 

@@ -364,7 +364,7 @@ func TestOneServerUnderTwoNames(t *testing.T) {
 	s := newSite(t, lab.Process, 2)
 	s.urls = append(s.urls, strings.Replace(s.urls[0], "127.0.0.1", "[::ffff:127.0.0.1]", 1))
 	s.do([]int{1}, "SET", "lock:a", "token-a", "PX", 60_000)
-	const words = "n1 and n3 are the same server, so its vote counts 2 times. Of 3 votes, only 2 are independent"
+	const words = "n1 and n3 are the same server, so its vote counts twice. Of 3 votes, only 2 are independent"
 	for _, args := range [][]string{{"ls"}, {"ls", "-o", "wide"}, {"ls", "-o", "json"}, {"ls", "-o", "jsonl"}, {"get", "lock:a"}, {"get", "lock:a", "-o", "json"}, {"get", "lock:a", "-o", "jsonl"}} {
 		e := s.run(args...)
 		wantCode(t, e, exit.OK)

@@ -48,7 +48,7 @@ func TestListScreens(t *testing.T) {
 			wantCode(t, e, exit.Incomplete)
 			said := "dlock: incomplete: n5 (127.0.0.1:7005) connection refused\n"
 			if !strings.Contains(e.out, "same-server") && c.name != "keys" {
-				said = "dlock: n1, n2 are the same server, so its vote counts 2 times (see dlock doctor)\n" + said
+				said = "dlock: n1, n2 are the same server, so its vote counts twice (see dlock doctor)\n" + said
 			}
 			if e.err != said {
 				t.Errorf("stderr is %q, want %q", e.err, said)

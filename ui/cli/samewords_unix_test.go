@@ -29,13 +29,13 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 	for key, said := range map[string]struct{ ls, get, report []string }{
 		"lock:orders:settle:eu-west": {
 			ls:     []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
-			get:    []string{"no majority; several clients may believe they hold it", "on n3 and n4", "in 9.1s unless renewed (last copy)", "redsync? mutex", "possibly redsync, based only on its value format"},
-			report: []string{"two owners, none has the 3 nodes it needs", "wait 9.1s, or release one of them"},
+			get:    []string{"no quorum; several clients may believe they hold it", "on n3 and n4", "in 9.1s unless renewed (last copy)", "redsync? mutex", "possibly redsync, based only on its value format"},
+			report: []string{"two holders; neither has the 3 of 5 votes needed", "wait 9.1s, or release one of them"},
 		},
 		"lock:billing:invoice:run": {
 			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
 			get:    []string{"4 of 5 nodes store the same token, 3 needed", "never: it stays until deleted", "for at least 1h02m"},
-			report: []string{"the key has no time to live"},
+			report: []string{"the key has no TTL"},
 		},
 		"lock:quota:reset:hourly": {
 			ls:  []string{"UNKNOWN", "?/5"},
@@ -47,8 +47,8 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 			report: []string{"web-3:4711"},
 		},
 		"redisson_lock_queue:{lock:gone}": {
-			get:    []string{"NO-LOCK", "not a lock: the queue of lock:gone, which does not exist"},
-			report: []string{"a queue without its lock"},
+			get:    []string{"NO-LOCK", "not a lock: queue key for lock:gone, which does not exist"},
+			report: []string{"a wait queue whose lock does not exist"},
 		},
 	} {
 		t.Run(key, func(t *testing.T) {

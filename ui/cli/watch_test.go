@@ -26,15 +26,15 @@ func happenings() []inspect.Event {
 	return []inspect.Event{
 		{At: at(0), Kind: inspect.Taken, Key: "lock:orders:42", Token: tokenA, Owner: "web-3:4711", Text: "3 of 3 nodes"},
 		{At: at(1), Kind: inspect.Renewed, Key: "lock:orders:42", Token: tokenA, Owner: "web-3:4711", Text: "9.9s left"},
-		{At: at(2), Kind: inspect.LostNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "2 of 3 nodes left, without n3"},
-		{At: at(3), Kind: inspect.GainedNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "3 of 3 nodes now, with n3"},
+		{At: at(2), Kind: inspect.LostNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "2 of 3 nodes left, lost n3"},
+		{At: at(3), Kind: inspect.GainedNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "3 of 3 nodes now, gained n3"},
 		{At: at(4), Kind: inspect.HandedOver, Key: "lock:orders:42", Token: tokenB, Owner: "api-2:9", Text: "from web-3:4711"},
 		{At: at(5), Kind: inspect.Released, Key: "lock:orders:42", Token: tokenB, Owner: "api-2:9"},
 		{At: at(6), Kind: inspect.Ended, Key: hostileKey, Token: "t\x1b]0;owned\a"},
 		{At: at(7), Kind: inspect.WentSplit, Key: "lock:\xff", Token: "\x80tok", Text: "two\nlines\x1b[2J"},
 		{At: at(8), Kind: inspect.WentNoTTL, Key: "-n", Token: "t", Owner: "o\u202e"},
 		{At: at(9), Kind: inspect.NodeFell, Node: "n2", Text: "connection refused"},
-		{At: at(10), Kind: inspect.NodeWentUp, Node: "n2", Text: "answers again"},
+		{At: at(10), Kind: inspect.NodeWentUp, Node: "n2", Text: "reachable again"},
 		{At: at(11), Kind: inspect.Operator, Key: "lock:orders:42", Token: tokenA, Owner: "web-3:4711", Text: "force-release: released; deleted on 3 of 3 nodes"},
 		{At: at(12), Kind: inspect.Gap, Text: "no samples for 4s; events may have been missed"},
 	}

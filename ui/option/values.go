@@ -112,7 +112,7 @@ func Share(to *float64, value float64) pflag.Value {
 func Choice(to *string, value string, known ...string) pflag.Value {
 	*to = value
 	offer := cobra.FixedCompletions(known, cobra.ShellCompDirectiveNoFileComp)
-	return &checked{kind: "word", complete: offer, show: func() string { return *to }, set: func(s string) error {
+	return &checked{kind: "name", complete: offer, show: func() string { return *to }, set: func(s string) error {
 		if s = strings.ToLower(typed.Word(s)); !slices.Contains(known, s) {
 			return errors.New("must be " + string(words.Either(known)))
 		}
@@ -125,7 +125,7 @@ func Choice(to *string, value string, known ...string) pflag.Value {
 // by being given again.
 func Words(to *[]string, known []string) pflag.Value {
 	show := func() string { return strings.Join(*to, ",") }
-	return &checked{kind: "words", complete: completeList(known), show: show, set: func(s string) error {
+	return &checked{kind: "list", complete: completeList(known), show: show, set: func(s string) error {
 		for word := range strings.SplitSeq(strings.TrimSuffix(typed.Word(s), ","), ",") {
 			word = strings.ToLower(typed.Word(word))
 			if !slices.Contains(known, word) {

@@ -60,7 +60,8 @@ read_only = true
 # db = 0
 
 # Override lock detection: keys that are always locks, and keys that never are.
-# data takes precedence. Without match, dlock scans the prefix and the locks globs.
+# "data" takes precedence. If "match" is unset, dlock scans the prefix and the
+# globs in "locks".
 # locks = ["task:*:owner"]
 # data = ["lock:settings:*"]
 

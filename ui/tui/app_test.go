@@ -103,7 +103,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Operator: "ana", Audit: func(r inspect.Result) error { audited = append(audited, r); return errBoom }})
 	s.source.result = inspect.Result{Outcome: inspect.OutReleased, Freed: true, Nodes: []inspect.NodeOutcome{
 		{Node: "n1", Outcome: inspect.OutReleased}, {Node: "n2", Outcome: inspect.OutAlreadyGone},
-		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "no answer in time", Expiry: in(30 * time.Second)},
+		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "timed out", Expiry: in(30 * time.Second)},
 		{Node: "n4", Outcome: inspect.OutCameBack}, {Node: "n5", Outcome: inspect.OutRefused, Detail: "NOPERM \x1b[2J"}}}
 	s.press("j", "j", "X")
 	s.mustShow("lock:search:reindex", "Type the last part of the name to confirm:  reindex", "probably ALIVE", "compare-and-delete to")
@@ -115,7 +115,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 	if len(audited) != 1 {
 		t.Fatalf("%d audit lines", len(audited))
 	}
-	s.mustShow("deleted", "already gone", "not reached: no answer in time; its copy expires in at most", "re-created by its holder", `refused: NOPERM \x1b[2J`,
+	s.mustShow("deleted", "already gone", "not reached: timed out; its copy expires in at most", "re-created by its holder", `refused: NOPERM \x1b[2J`,
 		"FREE: a client can acquire it now", "NOT RECORDED: boom")
 	s.press("enter")
 	if s.app.asking() {
@@ -126,7 +126,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 func TestDryRunFromTheScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Operator: "ana", Audit: func(inspect.Result) error { t.Error("a dry run is audited"); return nil }})
 	s.press("j", "j", "X", "ctrl+d")
-	s.mustShow("Nothing was sent", "n1   → would receive the command", "n3   ○ would be skipped: no answer in time")
+	s.mustShow("Nothing was sent", "n1   → would receive the command", "n3   ○ would be skipped: timed out")
 	if s.source.dryRuns != 1 || len(s.source.executed) != 0 {
 		t.Fatalf("%d dry runs, %d releases", s.source.dryRuns, len(s.source.executed))
 	}
@@ -140,7 +140,7 @@ func TestReleaseIsRecordedByName(t *testing.T) {
 	s.press("j", "j", "X")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
-	s.mustShow(`Recorded in the audit file as operator ana\x1b.`, "NOT FREE yet")
+	s.mustShow(`Recorded in the audit log as operator ana\x1b.`, "NOT FREE yet")
 }
 
 func TestReleaseKeepsTheRowStill(t *testing.T) {
@@ -366,7 +366,7 @@ func TestDetailSteps(t *testing.T) {
 	s.press("[")
 	s.mustShow("Lock lock:orders:settle:eu-west")
 	s.press("e")
-	s.mustShow("Events 1 of 7   of lock:orders:settle:eu-west")
+	s.mustShow("Events 1 of 7   for lock:orders:settle:eu-west")
 	s.press("esc")
 	s.mustShow("Lock lock:orders:settle:eu-west")
 	s.press("q", "q")

@@ -20,7 +20,7 @@ func withHighFinding(locks ...*inspect.Lock) inspect.Snapshot {
 		return inspect.NodeFinding{Nodes: []string{node}, Finding: inspect.Finding{ID: id, Severity: severity, Text: said, Advice: advice}}
 	}
 	s.Findings = []inspect.NodeFinding{
-		about("n5", "eviction", inspect.High, "n5 evicts any key (allkeys-lru) when its memory is full: a lock can vanish before its time.", "Set maxmemory-policy noeviction."),
+		about("n5", "eviction", inspect.High, "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.", "Set maxmemory-policy noeviction."),
 		about("n1", "no-persistence", inspect.Medium, strings.Repeat("Persistence is off on n1. ", 8), strings.Repeat("Set appendonly yes. ", 8)),
 		about("n1", "restarted", inspect.Low, "n1 was started 21s ago.", strings.Repeat("Wait for the longest TTL. ", 5)),
 	}
@@ -33,7 +33,7 @@ func TestNodesViewShowsTheHighFindingFirstAndInFull(t *testing.T) {
 		s := newScreen(t, size[0], size[1], plain, Config{})
 		s.load(withHighFinding())
 		s.press("2")
-		s.mustShow("n5 evicts any key", " time.", fn.If(size[0] >= 80, "Set maxmemory-policy noeviction.", "findings"), "3 needed")
+		s.mustShow("n5 evicts any key", "expires.", fn.If(size[0] >= 80, "Set maxmemory-policy noeviction.", "findings"), "3 needed")
 		lines := s.lines()
 		lastNode := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "n5   red") })
 		if next := strings.Trim(strings.Join(lines[lastNode+1:], ""), " │"); !strings.HasPrefix(next, "HIGH") {

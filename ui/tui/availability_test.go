@@ -49,7 +49,7 @@ func TestTheMarginIsThatOfTheLocks(t *testing.T) {
 		for _, view := range []string{"1", "2"} {
 			s.press(view)
 			s.mustShow("26 locks lose quorum if n1, n3 or n4 fails")
-			s.mustNotShow("still works", "can lose", "next renewal")
+			s.mustNotShow("tolerates", "can lose", "next renewal")
 		}
 	}
 	fill(2)
@@ -57,7 +57,7 @@ func TestTheMarginIsThatOfTheLocks(t *testing.T) {
 	wide.mustShow("26 locks lose quorum if 2 of n1, n2, n3 and n4 fail")
 	fill(5)
 	_, wide = screensOf(t, l.URLs())
-	wide.mustShow("still works if 2 fail")
+	wide.mustShow("tolerates 2 failures")
 }
 
 func TestAnUnreadableNodeIsNoOutage(t *testing.T) {

@@ -34,7 +34,7 @@ func TestMarksAndBulkReleaseFromTheScreen(t *testing.T) {
 	if len(s.source.executed) != 3 || len(audited) != 3 {
 		t.Fatalf("%d executed, %d recorded", len(s.source.executed), len(audited))
 	}
-	s.mustShow("3 released.", "Recorded in the audit file as operator ana")
+	s.mustShow("3 released.", "Recorded in the audit log as operator ana")
 	s.press("enter")
 	if s.app.asking() || s.app.marks.Len() != 0 {
 		t.Fatalf("%d are marked still", s.app.marks.Len())
@@ -208,5 +208,5 @@ func TestBulkClaimsNoRecordThatFailed(t *testing.T) {
 	s.press(strings.Split("MXrelease 2", "")...)
 	s.press("tab", "enter")
 	s.mustShow("2 released.", "boom")
-	s.mustNotShow("Recorded in the audit file")
+	s.mustNotShow("Recorded in the audit log")
 }

@@ -35,7 +35,7 @@ func TestDemoMenus(t *testing.T) {
 		{"F g 1", "stop worker-1", nil}, {"F g 0", "wake holder", nil}, {"F g 2", "wake worker-2", stopped}, {"F d 3", "wake worker-3", stopped}, {"F v 2", "wake worker-2", stopped},
 		{"F d 4", "crash worker-4", nil}, {"F e 2", "evict ledger", nil},
 		{"F f", "failover false", nil}, {"F f", "failover", withPair}, {"F f", "rejoin", failedOver}, {"F j", "rejoin", failedOver}, {"F k 7", "kill r2", withPair},
-		{"F A", "heal all", nil}, {"F A", "", well}, {"4 H", "heal all", nil},
+		{"F H", "heal all", nil}, {"F H", "", well}, {"F A", "heal all", nil}, {"F A", "", well}, {"4 H", "heal all", nil},
 		{"F p 3", "", nil}, {"F k 9", "", nil}, {"F 1", "", nil}, {"F esc k 1", "", nil}, {"F k esc 1", "", nil}, {"F k esc esc k 1", "", nil}, {"F q k 1", "", nil},
 		{"F down enter down enter", "empty n2", nil}, {"F end enter", "heal all", nil}, {"F enter end enter", "kill n5", nil},
 		{"4 m 1", "mode none", nil}, {"4 m down enter", "mode naive", nil}, {"4 m 7", "", func(st *demo.Status) { st.Scenario = demo.Scenarios[4] }}, {"4 m 0", "", nil},
@@ -97,7 +97,7 @@ func TestTheMenuHasEveryFault(t *testing.T) {
 	}
 	s := loaded(t, 120, 36, Config{Lab: &fakeLab{status: demoStatus()}})
 	s.press("F")
-	s.mustShow("ON n3", "ON n1", "pending for holder", "3 faults")
+	s.mustShow("active: n3", "active: n1", "pending: next holder", "3 faults")
 }
 
 // Faults are seen in every view and at every size.
@@ -144,5 +144,15 @@ func TestDemoCommands(t *testing.T) {
 		if got := s.app.options(line); len(got) == 0 || got[0] != want {
 			t.Errorf("%q goes on as %q", line, got)
 		}
+	}
+}
+
+func TestScenarioMenuFits80Columns(t *testing.T) {
+	t.Parallel()
+	s := loaded(t, 80, 24, Config{Lab: &fakeLab{status: demoStatus()}})
+	s.press("4", "s")
+	for _, x := range demo.Scenarios {
+		summary, _, _ := strings.Cut(x.Does, "; ")
+		s.mustShow(summary)
 	}
 }

@@ -122,7 +122,7 @@ func TestDemoOfAService(t *testing.T) {
 	status.Mode, status.Leader = demo.Etcd, "e3"
 	status.Members = []lab.Status{{Name: "e1", State: lab.Up}, {Name: "e2", State: lab.Up}, {Name: "e3", State: lab.Up}}
 	s, l := demoScreen(t, 120, 36, status)
-	s.mustShow("6 locks in etcd", "e3 ● leader", "2 of 3 must agree", "to kill node e3")
+	s.mustShow("6 locks in etcd", "e3 ● leader", "quorum is 2 of 3", "to kill node e3")
 	s.mustNotShow("VOTES", "Redis")
 	s.press("F", "k", "3", "m", "8", "m", "9", "m", "e", "m", "z")
 	if got, want := strings.Join(l.did, ", "), "kill e3, mode pessimistic, mode advisory, mode etcd, mode zookeeper"; got != want {

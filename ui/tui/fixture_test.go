@@ -83,7 +83,7 @@ func nothing() inspect.Snapshot {
 func unreached() inspect.Snapshot {
 	s := nothing()
 	s.Complete = false
-	for i, why := range []string{"dial: connect: connection refused (nothing listens there)", "dial: lookup redis-b.prod: no such host", "dial: no connection in time", "NOAUTH Authentication required."} {
+	for i, why := range []string{"connection refused", "no such host", "connection timeout", "NOAUTH Authentication required."} {
 		n := &s.Target.Nodes[i]
 		n.State, n.Error, n.Since, n.NextTry = inspect.NodeDown, why, ago(9*time.Second), t0.Add(time.Duration(i)*4*time.Second)
 	}
@@ -104,12 +104,12 @@ func cluster() inspect.Snapshot {
 		s.Locks = append(s.Locks, &l)
 	}
 	down := &s.Target.Nodes[2]
-	down.State, down.Error, down.Since = inspect.NodeDown, "no answer in time", ago(9*time.Second)
+	down.State, down.Error, down.Since = inspect.NodeDown, "timed out", ago(9*time.Second)
 	down.Replicas, down.ReplicaLag = inspect.Maybe[int]{}, inspect.Maybe[time.Duration]{}
 	l := lockOf("lock:{slotn3}:job", "u", inspect.Unknown, 12*time.Second)
 	l.Copies[0].Node = "n3"
 	s.Locks[2], s.Complete = &l, false
-	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "shard-down", Severity: inspect.High, Text: "n3 (redis-c.prod:6379) is unreachable: locks in its 5461 of 16384 slots cannot be read or acquired.", Advice: "Restore it or fail over to a replica; until then, don't assume any lock there is free."}, Nodes: []string{"n3"}}}
+	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "shard-down", Severity: inspect.High, Text: "n3 (redis-c.prod:6379) is unreachable: locks in its slots (5461 of 16384) cannot be read or acquired.", Advice: "Restore it or fail over to a replica; until then, don't assume any lock there is free."}, Nodes: []string{"n3"}}}
 	return s
 }
 
@@ -260,7 +260,7 @@ func tourStatus() demo.TourStatus {
 	return demo.TourStatus{
 		Seen: demo.Seen{
 			Step: 5, Of: len(demo.Steps), Title: demo.Steps[5].Title, Text: demo.Steps[5].Text,
-			Lines:   []string{"n3 and n5 are dead.", "Alice's lock was extended on the other three."},
+			Lines:   []string{"n3 and n5 are down.", "Alice's lock was extended on the other three."},
 			Moments: []demo.Moment{moment(4 * time.Second), moment(9 * time.Second)},
 		},
 		Running: true, Nodes: demoStatus().Nodes,
@@ -291,7 +291,7 @@ func demoStatus() demo.Status {
 			{Scenario: "contention", Mode: demo.Fenced, Ran: 20 * time.Second, Operations: 580, Writes: 571, WaitP50: 9 * time.Millisecond, WaitP99: 433 * time.Millisecond, Refused: 2, Losses: 2},
 		},
 		Faults: []demo.ActiveFault{{Name: "kill", Target: "n3", Since: ago(8 * time.Second)}, {Name: "slow", Target: "n1", By: 80 * time.Millisecond, Since: ago(3 * time.Second)}, {Name: "stop", Target: demo.Holder, By: 9 * time.Second, Since: ago(time.Second), Pending: true}},
-		Events: []demo.Event{{At: ago(8 * time.Second), Text: "n3 was killed"}, {At: ago(3 * time.Second), Text: "everything sent to n1 arrives 80ms later"}},
+		Events: []demo.Event{{At: ago(8 * time.Second), Text: "n3 was killed"}, {At: ago(3 * time.Second), Text: "requests to n1 are delayed by 80ms"}},
 		Inside: []demo.Visit{
 			{Worker: "worker-2", Resource: "stock:phone", Fence: 210, From: ago(18 * time.Second), To: ago(14 * time.Second)},
 			{Worker: "worker-1", Resource: "stock:phone", Fence: 211, From: ago(13 * time.Second), To: ago(6 * time.Second), StoppedAt: ago(11 * time.Second), WokenAt: ago(7 * time.Second), LeaseEnded: ago(8 * time.Second)},

@@ -71,7 +71,7 @@ func TestScreens(t *testing.T) {
 						c = Config{Title: "demo", Lab: &fakeLab{status: demoStatus()}}
 					}
 					if sc.tour {
-						c = Config{Title: "the tour", Tour: &fakeTour{status: tourStatus()}}
+						c = Config{Title: "tour", Tour: &fakeTour{status: tourStatus()}}
 					}
 					s := newScreen(t, size.w, size.h, l, c)
 					s.app.tour.Wanted = tourStatus().Step

@@ -169,7 +169,7 @@ func TestAwaitedLockStaysUpUntilNobodyWaits(t *testing.T) {
 func TestNowUntilARowIsChosen(t *testing.T) {
 	s := onCallScreen(t, "well", 80, 24, plain)
 	for _, key := range []string{"down", "X"} {
-		s.mustShow("─ Now ")
+		s.mustShow("─ Summary ")
 		s.mustNotShow("> ●")
 		s.press(key)
 		s.mustShow("> ■ LONG-HELD db:backup", "─ lock:db:backup ")

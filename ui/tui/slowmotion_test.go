@@ -34,7 +34,7 @@ func (l recordingLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error
 		a.Requests[3], a.Elapsed, a.Validity, end = lost("n4", 0), 100*ms, 0, 200*ms
 		a.Releases = []demo.Request{ok("n1", 100, 130), ok("n2", 100, 142), {Node: "n3", Sent: 100 * ms, Done: 101 * ms, Result: "unreachable"}, lost("n4", 100), lost("n5", 100)}
 	}
-	seen := demo.Seen{Lines: []string{"The start.", "The first vote.", "The end."}}
+	seen := demo.Seen{Lines: []string{"Requests sent.", "First vote received.", "Lock acquired."}}
 	for _, a.Shown = range []time.Duration{0, 30 * ms, end} {
 		a.Decided = a.Shown == end
 		seen.Moments = append(seen.Moments, demo.Moment{Resource: "slow-motion", Need: 3, Acquisition: new(a)})
@@ -87,7 +87,7 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 	for _, w := range []int{60, 99, 100, 200} {
 		for h := screen.MinHeight; h < 45; h++ {
 			s.resize(w, h)
-			s.mustShow("n5", "9,856 ms", "The end.")
+			s.mustShow("n5", "9,856 ms", "Lock acquired.")
 			for _, line := range s.lines() {
 				if text.AnsiWidth(line) != w {
 					t.Fatalf("a line is not %d wide:\n%s", w, s.view())

@@ -60,7 +60,7 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 	s.press("2")
 	shows("PostgreSQL is up")
 	s.press("1", "X")
-	shows("This ends session 7.", "releases shop/43", "Its next query fails.", "NONE")
+	shows("This ends session 7.", "releases shop/43", "Its next query fails.", "not possible")
 	s.confirm("42")
 	shows("Released. FREE")
 	s.press("esc")

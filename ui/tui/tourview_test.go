@@ -123,7 +123,7 @@ func TestTourSteps(t *testing.T) {
 			}
 		}
 		for _, size := range [][2]int{{80, 24}, {120, 36}} {
-			s := newScreen(t, size[0], size[1], plain, Config{Title: "the tour", Tour: &fakeTour{status: demo.TourStatus{Seen: seen}}})
+			s := newScreen(t, size[0], size[1], plain, Config{Title: "tour", Tour: &fakeTour{status: demo.TourStatus{Seen: seen}}})
 			s.app.tour.Wanted = i
 			s.tick()
 			if s.press("G"); size[0] == 80 && seen.Moments[0].Acquisition == nil { // the times of those differ from run to run

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -43,6 +44,8 @@ type viewSpec struct {
 	id view
 	// name is the view's word on the command line, in the key line and in the names of saved files.
 	name string
+	// label replaces name in the help and the key line, if it is not "".
+	label string
 	// key turns to the view, "" if no key does. weight is that of the key's hint.
 	key    string
 	weight int
@@ -63,7 +66,7 @@ var viewTable = []viewSpec{
 	{id: viewSlowMotion, name: "slow-motion", create: func() screen.View { return &demoview.SlowMotion{} }},
 	{id: viewTimeline, name: "timeline", key: "5", weight: 26, create: func() screen.View { return &timelineview.View{} }, open: (*App).openTimeline},
 	{id: viewFindings, name: "findings", key: "6", weight: 39, create: func() screen.View { return &findingview.View{} }},
-	{id: viewOwners, name: "owners", key: "7", weight: 25, create: func() screen.View { return &ownerview.View{} }},
+	{id: viewOwners, name: "owners", label: "holders", key: "7", weight: 25, create: func() screen.View { return &ownerview.View{} }},
 }
 
 func (v view) name() string {
@@ -74,7 +77,8 @@ func (v view) name() string {
 func viewKeys(of view, article text.Safe) (m keyMap) {
 	for _, s := range viewTable {
 		if s.id&of != 0 && s.key != "" {
-			m = append(m, &binding{name: s.name, keys: []string{s.key}, group: groupViews, label: article + text.Clean(s.name), hint: text.Clean(s.name), weight: s.weight,
+			label := text.Clean(cmp.Or(s.label, s.name))
+			m = append(m, &binding{name: s.name, keys: []string{s.key}, group: groupViews, label: article + label, hint: label, weight: s.weight,
 				do: fn.If(s.open != nil, local(s.open), turnsTo(s.id)), idle: shows(s.id)})
 		}
 	}

@@ -100,7 +100,7 @@ func TestEmptyListExplainsItself(t *testing.T) {
 		"scan stopped": {cut, []string{"list may be incomplete"}, ""},
 		"denied":       {denied, []string{"some commands are denied"}, ""},
 		"no locks":     {others, []string{"3 keys match lock:* but none is a lock"}, ""},
-		"unreached":    {unreached(), []string{"1 of 5 nodes readable, 3 needed", "connection refused", "nothing is listening", "no such host", "hostname is correct", "no connection in time", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks are held"},
+		"unreached":    {unreached(), []string{"1 of 5 nodes readable, 3 needed", "connection refused", "nothing is listening", "no such host", "hostname is correct", "connection timeout", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks are held"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{120, 36}, {100, 30}} {
@@ -259,7 +259,7 @@ func TestWhatIsNotKnownIsNotSaidToBeNone(t *testing.T) {
 		s.load(unreached())
 		for _, key := range []string{"1", "3", "5", "6", "7"} {
 			s.press(key)
-			s.mustNotShow("0 locks", "Owners 0", "Findings 0", "No locks are held", "No events since", "Nothing is found")
+			s.mustNotShow("0 locks", "Holders 0", "Findings 0", "No locks are held", "No events since", "Nothing is found")
 		}
 	}
 }
@@ -316,7 +316,7 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 		s.load(snap)
 		s.mustShow("700 locks", "node-up", "DOWN        n5")
 		s.press("3")
-		s.mustShow("Events 702 ", "700 locks", "node-up", "DOWN        -", "and 7 renewals")
+		s.mustShow("Events 702 ", "700 locks", "node-up", "DOWN        -", "7 renewals hidden")
 		s.press("down", "up", "f") // the row itself, without following
 		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: kind, Key: snap.Locks[0].ID.Key, Node: "n5"})
 		s.load(snap)

@@ -88,10 +88,10 @@ func (b Briefing) diagnoseSplit(r *Brief, l *inspect.Lock) {
 	if len(l.Owners) > 2 {
 		all, none = "all", "none"
 	}
-	r.Head.Lead = all + " holders may be working right now;"
+	r.Head.Lead = all + " holders may still be running;"
 	r.Head.Text = none + " has the " + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " votes needed"
 	r.Head.Short = none + " has the " + Number(l.Votes.Need) + " votes needed"
-	r.Do.Short = "Stop " + all + " holders" + when(b.Releases, ", then press X and choose "+all+" at the prompt") + "."
+	r.Do.Short = "Stop " + all + " holders" + when(b.Releases, ", then press X and select \""+all+"\"") + "."
 	r.Do.Text = r.Do.Short
 	if end := l.Ends(); end.At.After(b.Now) {
 		r.Do.Text += " Otherwise the lock stays split until " + b.clock(end.At) + "."

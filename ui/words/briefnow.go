@@ -194,7 +194,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	r := Brief{
 		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + " unreachable"},
 		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
-		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " X cannot release until then.")},
+		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Until then, X (release) is unavailable.")},
 	}
 	if !t.OnRedis() {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}

@@ -53,7 +53,7 @@ const (
 
 // AllConditions are all conditions, the worst first.
 var AllConditions = []Condition{
-	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no majority"},
+	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no quorum"},
 	isBlocking:       {Trouble: true, Word: Blocking, Means: "long-held, with clients waiting"},
 	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "long-held; waiters likely"},
 	isOverlap:        {Trouble: true, Word: Overlap, Means: "lost on restart, then reacquired"},
@@ -66,7 +66,7 @@ var AllConditions = []Condition{
 	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "about to expire, not renewed"},
 	isLongHeld:       {Word: LongHeld, Means: "long-held; waiters unknown"},
 	isHot:            {Word: Hot, Means: "holder changes between reads"},
-	isHeld:           {State: inspect.Held, Word: "HELD", Means: "same token on a majority"},
+	isHeld:           {State: inspect.Held, Word: "HELD", Means: "same token on a quorum"},
 	isMaybe:          {Flag: inspect.Perhaps, Word: Perhaps, Means: "possible lock; may be data"},
 	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "just expired or released"},
 }

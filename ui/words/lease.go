@@ -65,9 +65,9 @@ func Stats(s *inspect.Stats) text.Safe {
 	if !ok {
 		return ""
 	}
-	out := Plural(s.Holds, "acquisition", "acquisitions") + " timed, held about " + text.Duration(mean) + " avg, " + text.Duration(s.Longest) + " max"
+	out := Plural(s.Holds, "acquisition", "acquisitions") + " measured; hold time about " + text.Duration(mean) + " avg, " + text.Duration(s.Longest) + " max"
 	if wait, ok := s.MeanWait(); ok {
-		out += "; waited " + text.Duration(wait) + " avg, " + text.Duration(s.LongestWait) + " max"
+		out += "; wait time " + text.Duration(wait) + " avg, " + text.Duration(s.LongestWait) + " max"
 	}
 	return out
 }

@@ -66,7 +66,7 @@ func Doubt(l *inspect.Lock) text.Safe {
 func Habits(h dialect.Habits) text.Safe {
 	var parts []text.Safe
 	if h.Renews > 0 {
-		parts = append(parts, "a live holder renews every "+text.Duration(h.Renews))
+		parts = append(parts, "renews every "+text.Duration(h.Renews)+" while the holder is alive")
 	}
 	if h.Endless {
 		parts = append(parts, "sets no TTL by design")

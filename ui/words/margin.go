@@ -46,7 +46,7 @@ func (c Census) Margin(s *inspect.Snapshot) text.Safe {
 	case spare == 0:
 		return said + ": locking stops if 1" + when(votes < n, " more") + " fails"
 	default:
-		return said + ": still works if " + Number(spare) + when(votes < n, " more") + Verb(spare, " fails", " fail")
+		return said + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures")
 	}
 }
 
@@ -82,7 +82,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case blocked != "":
 		return blocked
 	case t.Topology == inspect.Cluster:
-		return Number(up) + " of " + Plural(n, "shard up", "shards up") + "; each lock is on one shard and is lost if it fails"
+		return Number(up) + " of " + Plural(n, "shard up", "shards up") + "; a shard failure loses the locks on that shard"
 	case !t.OnRedis() && up > 0:
 		return Prose(t.Store.Name()) + " is up and manages its own locks"
 	case n == 1 && up == 1 && t.Nodes[0].Replicas == inspect.Known(0):
@@ -109,7 +109,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case votes < t.Quorum:
 		said += "no lock can be acquired"
 	case votes == t.Quorum:
-		said += "one more failure stops locking"
+		said += "1 more failure loses quorum"
 	default:
 		said += "can lose " + Number(votes-t.Quorum) + " more"
 	}

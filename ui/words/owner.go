@@ -91,9 +91,9 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	parts = append(parts, ownerTime(l, o, now)...)
 	if !o.Until.IsZero() {
 		if left := o.Until.Sub(now); left > 0 {
-			parts = append(parts, "its entry expires in "+text.Duration(left)+" by its clock")
+			parts = append(parts, "its entry expires in "+text.Duration(left)+" (client clock)")
 		} else {
-			parts = append(parts, "its entry expired "+Coarse(now, o.Until)+" ago by its clock")
+			parts = append(parts, "its entry expired "+Coarse(now, o.Until)+" ago (client clock)")
 		}
 	}
 	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() && !l.Habits.Session {

@@ -32,7 +32,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		}
 		return "yes: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignTaken:
-		return "unknown: acquired the lock " + Coarse(now, l.HeldSince) + " ago"
+		return "unknown: lock acquired " + Coarse(now, l.HeldSince) + " ago"
 	case inspect.SignStopped:
 		return "stopped renewing: last renewal " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignUnrenewed:

@@ -38,7 +38,7 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	switch left, ends := p.Lease.Remaining(now); {
 	case p.NoUndo != "":
-		return "NONE: " + Prose(p.NoUndo)
+		return "not possible: " + Prose(p.NoUndo)
 	case l.Waiters.Value > 0, l.LikelyAwaited():
 		return "unlikely (u): a waiter acquires the lock immediately"
 	case ends && left < UndoTime:

@@ -14,12 +14,12 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		return nil
 	}
 	mac, made := dialect.ValueMade(l.Library, o.Token)
-	what, clock := text.Safe("acquired or requested "), text.Safe(" by its clock")
+	what, clock := text.Safe("acquired or requested "), text.Safe(" (client clock)")
 	if made {
 		what, clock = "value created ", when(mac != "", " on MAC address "+text.Clean(mac))
 	}
 	if o.Since.After(now.Add(time.Minute)) {
-		return []text.Safe{what + "at " + text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC by its clock, which is wrong"}
+		return []text.Safe{what + "at " + text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC (client clock is wrong)"}
 	}
 	return []text.Safe{what + Ago(now, o.Since) + clock}
 }

@@ -17,9 +17,9 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable >= max(1, l.Votes.Need)):
 		// Asked for by its key, a companion may stand beside a lock that is there. So may
 		// one whose lock a silent quorum has.
-		return "not a lock: the " + v.companion(l.Companion)
+		return "not a lock: " + v.companion(l.Companion)
 	case l.Companion != nil:
-		return "not a lock: the " + v.companion(l.Companion) + ", which does not exist"
+		return "not a lock: " + v.companion(l.Companion) + ", which does not exist"
 	case l.State != inspect.Held && l.Hot():
 		return whyHot + "; last read between two holders"
 	case l.State == inspect.Expired:
@@ -33,7 +33,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.State == inspect.Held:
 		return whyHeld(l) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
-		return "no majority; several clients may believe they hold it"
+		return "no quorum; several clients may believe they hold it"
 	case l.State == inspect.Partial:
 		return "no quorum: " + storing(l.Votes) + " it, " + Number(l.Votes.Need) + " needed; its client may still be working"
 	}
@@ -51,13 +51,13 @@ func Tally(l *inspect.Lock) text.Safe {
 	return s
 }
 
-// companion says what a key beside a lock is: "queue of lock:a".
+// companion says what a key beside a lock is: "queue key for lock:a".
 func (v Voice) companion(c *inspect.Companion) text.Safe {
 	role := cmp.Or(Prose(string(c.Role)), "companion") // a saved document has no role
 	if c.Of == "" {
-		return role + " of the node"
+		return role + " key for the node"
 	}
-	return role + " of " + v.Key(c.Of)
+	return role + " key for " + v.Key(c.Of)
 }
 
 // storing counts the nodes that agree: "1 of 5 nodes stores", "3 of 5 nodes store".

@@ -50,9 +50,9 @@ func TestWhyClaimsNoMoreThanIsKnown(t *testing.T) {
 		{unknown(0, inspect.Copy{Answer: inspect.AnswerPending}), "not all nodes have been queried yet"},
 		{unknown(1, hash, down), "1 of 2 nodes is unreachable, so the lock's state is unknown"},
 		{unknown(1, down, hash), "1 of 2 nodes is unreachable, so the lock's state is unknown"},
-		{beside(queue), "not a lock: the queue of lock:a"},
-		{beside(queue, inspect.Finding{}), "not a lock: the queue of lock:a, which does not exist"},
-		{beside(inspect.Companion{Role: "marker"}), "not a lock: the marker of the node"},
+		{beside(queue), "not a lock: queue key for lock:a"},
+		{beside(queue, inspect.Finding{}), "not a lock: queue key for lock:a, which does not exist"},
+		{beside(inspect.Companion{Role: "marker"}), "not a lock: marker key for the node"},
 		{readers, "the server stores a token for each holder"},
 	} {
 		for _, v := range []Voice{printed, live} {

@@ -47,7 +47,7 @@ var All = []Store{
 	{
 		Kind:    dialect.Redis,
 		URL:     "redis://HOST:6379",
-		Summary: "the only store where dlock also takes locks",
+		Summary: "also supports run, acquire and extend",
 	},
 	{
 		Kind:               dialect.Postgres,
@@ -73,7 +73,7 @@ var All = []Store{
 	{
 		Kind:               dialect.ZooKeeper,
 		URL:                "zk://HOST:2181/PATH",
-		Summary:            "Curator and kazoo locks; no release",
+		Summary:            "Curator and kazoo locks; read-only",
 		Schemes:            []string{"zk", "zks", "zookeeper"},
 		Open:               zookeeper.Open,
 		LockTool:           "a lock recipe of Curator or kazoo",

@@ -18,5 +18,13 @@ var display = strings.NewReplacer(
 	"came back (its holder re-created it)", "re-created by its holder",
 )
 
+// Role returns the display text of a replication role as the server reports it.
+func Role(role string) string {
+	if role == "master" {
+		return "primary"
+	}
+	return role
+}
+
 // Display returns s with each such constant replaced by its display text.
 func Display(s string) string { return display.Replace(s) }

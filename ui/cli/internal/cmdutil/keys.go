@@ -71,7 +71,7 @@ func MissingKeyHint(prefix, key string) string {
 	case strings.ContainsAny(key, "*?"):
 		return "an exact key is required; ls and watch accept patterns"
 	case !strings.HasPrefix(key, prefix):
-		return "dlock run " + string(text.Argument(key)) + " uses the key " + string(text.Argument(prefix+key))
+		return "try " + string(text.Argument(prefix+key)) + "; dlock run adds the prefix"
 	}
 	return ""
 }

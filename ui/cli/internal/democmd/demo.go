@@ -58,7 +58,7 @@ Scenarios:
 		fmt.Fprintf(&b, "  %-17s %s\n", m.Mode, wrapAt(m.Does, 20))
 	}
 	b.WriteString(`
-For advisory, etcd and zookeeper the demo starts the installed program, or uses
+For advisory, etcd and zookeeper the demo starts a local server, or uses
 the server at --store, --etcd or --zookeeper; --mode all skips missing ones.
 Their nodes are p1, e1 to e3 and z1 to z3; n1 in a script is the leader.
 
@@ -172,20 +172,20 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(&conf.Scenario, "scenario", demo.Scenarios[0].Name, "`NAME` of the scenario")
-	flags.StringVar(&modes, "mode", string(demo.DefaultMode), "`NAME` of the locking mode; with --headless, a comma-separated list or all")
-	flags.StringVar(&conf.Faults, "faults", "", "faults to inject: none, random, rough, a `SCRIPT` in quotes, or a script file; replaces the scenario's default faults")
-	flags.StringVar(&conf.Store, "store", "", "postgres://… `URL` of the database, instead of a temporary SQLite file; put the password in PGPASSWORD")
-	flags.StringVar(&conf.Etcd, "etcd", "", "etcd://… `URL` of a running etcd for etcd mode, instead of starting three members")
-	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "zk://… `URL` of a running ZooKeeper for zookeeper mode, instead of starting three members")
+	flags.StringVar(&conf.Scenario, "scenario", demo.Scenarios[0].Name, "scenario `name`")
+	flags.StringVar(&modes, "mode", string(demo.DefaultMode), "locking mode `name`; with --headless, a comma-separated list or all")
+	flags.StringVar(&conf.Faults, "faults", "", "faults to inject: none, random, rough, an inline `script`, or a script file; replaces the scenario's default faults")
+	flags.StringVar(&conf.Store, "store", "", "database `URL` (postgres://…), instead of a temporary SQLite file; put the password in PGPASSWORD")
+	flags.StringVar(&conf.Etcd, "etcd", "", "`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
+	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
 	flags.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
 	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers; the default depends on the scenario")
 	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; the default depends on the scenario")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
-	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "kind of nodes: embedded, redis-server, or auto for redis-server if it is installed")
-	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "TTL of the locks; 1s in the flash sale")
+	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server, or auto for redis-server if it is installed")
+	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
 	flags.BoolVar(&conf.Quarantine, "quarantine", false, "keep restarted nodes from voting for one TTL and seed fencing tokens from the clock, as dlock does outside the demo")
-	flags.Uint64Var(&conf.Seed, "seed", 0, "`number` that makes the workers' choices and random faults repeatable")
+	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
 	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour; with --headless, print it")
 	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long each mode runs; if unset, flash-sale compares modes on one sale each")

@@ -22,7 +22,7 @@ type options struct {
 	acl   string
 }
 
-const doctorHelp = `Check nodes and their locks for problems that can lose locks: nodes that are not
+const doctorHelp = `Check nodes and their locks for possible causes of lock loss: nodes that are not
 independent, replicas, eviction, restarts, missing persistence, clock drift,
 rejected writes or scripts, locks without a TTL, split locks, and more. Prints a
 summary of each node, then each finding with its evidence and a recommended
@@ -56,7 +56,7 @@ func NewCmdDoctor(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "doctor [GLOB…] [options]",
 		SuggestFor:  []string{"check", "diagnose", "health", "lint", "acl", "ping"},
-		Short:       "Check nodes and locks for problems that can lose locks",
+		Short:       "Check nodes and locks for possible causes of lock loss",
 		Long:        doctorHelp,
 		Example:     doctorExamples,
 		Annotations: cmdutil.Traits{cmdutil.TraitSeveral: "yes", cmdutil.TraitFormats: "text json"},
@@ -78,7 +78,7 @@ func NewCmdDoctor(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.BoolVar(&o.probe, "probe", false, "acquire, renew and release a test lock (writes to the nodes)")
-	flags.Var(option.Choice(&o.acl, "", aclRoles()...), "acl", "print the ACL commands for a role: "+string(words.Either(aclRoles())))
+	flags.Var(option.Choice(&o.acl, "", aclRoles()...), "acl", "print the ACL commands for a `role`: "+string(words.Either(aclRoles())))
 	return c
 }
 

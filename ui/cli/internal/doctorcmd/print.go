@@ -10,6 +10,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -28,7 +29,7 @@ func writeDiagnosis(pg *output.Page, s inspect.Snapshot, found []finding, pr pro
 	pg.Table(nodeTable(s))
 	for _, n := range s.Target.Nodes {
 		if len(n.Denied) > 0 {
-			pg.Line("%s: some checks were skipped because these commands are denied: %s", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, " ")))
+			pg.Line("%s: some checks were skipped because these commands are denied: %s", text.Clean(n.Name), text.Clean(strings.Join(n.Denied, ", ")))
 		}
 	}
 	if pr != nil {
@@ -127,7 +128,7 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 			st = output.Warning
 		}
 		t.Rows = append(t.Rows, []output.Cell{
-			{Text: text.Clean(n.Name), Style: output.Plain}, {Text: text.Clean(n.Addr), Style: output.Faint}, {Text: text.Clean(string(n.State)), Style: st}, {Text: word(n.Role), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
+			{Text: text.Clean(n.Name), Style: output.Plain}, {Text: text.Clean(n.Addr), Style: output.Faint}, {Text: text.Clean(string(n.State)), Style: st}, {Text: word(wording.Role(n.Role)), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
 			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
 			{Text: output.OrUnknown(n.ClockOffset, func(d time.Duration) text.Safe { return text.Clean(fmt.Sprintf("%+dms", d.Milliseconds())) }), Style: output.Plain},
 			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain}, {Text: trouble, Style: output.Faint},

@@ -36,13 +36,13 @@ Output formats:
   -o jsonl  one JSON object per lock
   -o keys   keys only, quoted if needed; add -0 for raw keys for xargs -0
 
---only lists only the locks with one of the given flags or states. --fail-on
-takes the same values but does not filter: if a listed lock matches, dlock names
+--only filters for locks with one of the given flags or states. --fail-on
+takes the same values but does not filter: if a listed lock matches, dlock lists
 it on stderr and exits with 9. These values include:
   stuck     held longer than --stuck-after
   blocking  stuck, with known waiters
   silent    stuck, with no sign of renewal
-A PERHAPS key matches only under lock:* or a glob that names it, not when found
+A PERHAPS key matches only under lock:* or an explicit glob, not when found
 by --all or *.
 
 Node symbols in -o wide (with --ascii in parentheses):

@@ -23,8 +23,8 @@ type replayed struct{ *record.Player }
 
 func (r replayed) Position() tui.Position { return tui.Position(r.Player.Position()) }
 
-const replayHelp = `Replay a recording in the live view. FILE is written by --record (of dlock,
-dlock watch or dlock demo) and may still be growing. It can also contain one or
+const replayHelp = `Replay a recording in the live view. FILE is written by --record (in the
+live view, watch or demo) and may still be growing. It can also contain one or
 more snapshots from "dlock ls -o json", and may be gzipped. A recording of
 several deployments is a directory. A replay makes no connections and cannot
 release locks.

@@ -13,7 +13,7 @@ import (
 	"dlock/ui/text"
 )
 
-const extendHelp = `Reset the TTL of a lock from "dlock acquire", if --token still holds it.
+const extendHelp = `Reset the TTL of a lock from "dlock acquire" if its token matches --token.
 The new TTL starts now and may be shorter than the old one.
 
 Do not shorten a lock held by "dlock run": it renews the lock itself and would

@@ -72,9 +72,9 @@ func (l *Locker) why(resource string, err error) failure {
 		default:
 			what := "replied"
 			if few.Answered() > few.Reached {
-				what = fmt.Sprintf("replied, %d can vote", few.Reached)
+				what = fmt.Sprintf("replied but %d can vote", few.Reached)
 			}
-			f.sentence = fmt.Sprintf("no quorum for %s: %d of %d nodes are required, and %d %s: %s",
+			f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes; %d %s: %s",
 				text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
 		}
 		return f

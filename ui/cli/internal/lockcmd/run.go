@@ -51,7 +51,8 @@ A name with trailing spaces or invisible characters is rejected, unless it is
 written in double quotes with escapes.
 
 --min-hold keeps a short cron job from running twice when clocks differ: dlock
-exits with the command, but the lock is held for at least that long in total.
+exits when the command does, but the lock is held for at least that long in
+total.
 
 Environment:
 The command inherits stdin, stdout, stderr, the terminal and the environment,

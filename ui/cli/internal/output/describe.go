@@ -135,7 +135,7 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 	t := &Table{indent: 2, Columns: []Column{
 		{Title: "NODE"}, {Title: "ADDRESS", DropOrder: 1}, {Title: "REPLY"},
-		{Title: "TTL", AlignRight: true}, {Title: "TOKEN OR REASON", MinWidth: 12, CutMiddle: true},
+		{Title: "TTL", AlignRight: true}, {Title: "TOKEN / DETAIL", MinWidth: 12, CutMiddle: true},
 	}}
 	for _, c := range l.Copies {
 		answer, token, ttl := pg.Copy(l, &c, s.At)

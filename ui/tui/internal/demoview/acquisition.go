@@ -110,7 +110,7 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	terms := [][2]text.Safe{
 		{"TTL", "time to live: how long each node keeps the key"},
 		{"elapsed", "time to reach quorum; the TTL may already be counting down"},
-		{"drift", words.Number(int(100*lockcore.DefaultDrift)) + "% of the TTL + " + millis(lockcore.DriftFloor) + ": a node's clock may run faster than hers"},
+		{"drift", words.Number(int(100*lockcore.DefaultDrift)) + "% of the TTL + " + millis(lockcore.DriftFloor) + ": a node's clock may run faster than Alice's"},
 	}
 	switch {
 	case a.Decided && a.Validity > 0:
@@ -118,7 +118,7 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	case a.Decided:
 		st, sum = sc.Warn, " no quorum: lock not acquired "
 		terms = [][2]text.Safe{
-			{"problem", "her keys would block other clients' votes for a full TTL"},
+			{"problem", "her keys would block other clients for a full TTL"},
 			{"release", "deletes the key on a node only if it stores her token"},
 			{"TTL", "removes a key that the release does not reach"},
 		}

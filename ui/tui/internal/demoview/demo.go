@@ -230,7 +230,7 @@ func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 }
 
 func faultText(f demo.ActiveFault) text.Safe {
-	return words.Join(" ", FaultName(f.Name), words.Prose(f.Target), fn.OnlyIf(f.By != 0, words.Prose(f.By.String())), fn.OnlyIf(f.Pending, "pending"))
+	return words.Join(" ", FaultName(f.Name), words.Prose(f.Target), fn.OnlyIf(f.By != 0, words.Prose(f.By.String())), fn.OnlyIf(f.Pending, "(pending)"))
 }
 
 // BeginChange shows that the mode or the scenario is changing, until Changed is called.

@@ -107,7 +107,7 @@ func (m *moment) addNode(sc *screen.Context, ln *draw.Line, n lab.Status, detail
 // quorumForms say how many nodes a lock needs, the longest form first.
 func (m *moment) quorumForms() []text.Safe {
 	need, up := words.Number(m.quorum()), words.Number(m.up())+" up, "
-	agree := need + " of " + words.Number(len(m.voters)) + " must agree"
+	quorum := "quorum is " + need + " of " + words.Number(len(m.voters))
 	switch {
 	case len(m.voters) == 0 && m.modeInfo.Service != "":
 		return []text.Safe{"external server, no fault injection", "external"}
@@ -116,7 +116,7 @@ func (m *moment) quorumForms() []text.Safe {
 	case len(m.voters) == 1:
 		return []text.Safe{words.Name(m.voters[0].Name) + " is the only node"}
 	case m.noQuorum():
-		return []text.Safe{up + "but " + agree, up + need + " needed"}
+		return []text.Safe{up + "but " + quorum, up + need + " needed"}
 	}
-	return []text.Safe{up + agree + ": a quorum", agree + ": a quorum", agree, up + need + " needed"}
+	return []text.Safe{up + quorum + " nodes", quorum + " nodes", quorum, up + need + " needed"}
 }

@@ -22,7 +22,7 @@ func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part 
 	head := t.Head()
 	waitW := fn.If(p == nil, head.Room(), min(38, head.Room()/2))
 	x := head.Used + waitW + 1
-	head.Add(sc.Strong, screen.FirstWithin(waitW, "WAITING"+fn.OnlyIf(m.queues(), ", in order"), "WAITING"))
+	head.Add(sc.Strong, screen.FirstWithin(waitW, "WAITING"+fn.OnlyIf(m.queues(), " (in order)"), "WAITING"))
 	remark := m.leaseRemark(sc, sc.Layout.Width-text.Width(title)-10)
 	if p != nil {
 		p.paint(sc, w-x)

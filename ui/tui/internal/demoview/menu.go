@@ -50,6 +50,14 @@ type choice struct {
 // id tells rows apart: two faults are called pause.
 func (c choice) id() string { return c.opens + string(c.name) }
 
+// summary is the row's sentence, or its first clause if the whole is wider than w.
+func (c choice) summary(w int) text.Safe {
+	if i := strings.Index(string(c.does), "; "); i >= 0 && text.Width(c.does) > w {
+		return c.does[:i]
+	}
+	return c.does
+}
+
 // Action is what is asked of the demo. One of its parts is set.
 type Action struct {
 	Act      demo.Act // a fault and its target
@@ -83,6 +91,9 @@ func (m *Menu) OnKey(k draw.Key, s *demo.Status) MenuResult {
 		return MenuResult{Closed: true}
 	case "q", "F":
 		return MenuResult{Closed: true}
+	}
+	if m.Kind == MenuFaults && k.Name == "A" {
+		k.Name = healAllKey
 	}
 	choices := m.choices(s)
 	m.follow(choices)
@@ -171,6 +182,9 @@ func FaultName(name string) text.Safe {
 	return words.Prose(name)
 }
 
+// healAllKey is the same in the fault menu as outside it. The menu also accepts A.
+const healAllKey = "H"
+
 // faultChoices are what can be broken, with what heals it.
 func faultChoices(s *demo.Status) []choice {
 	var out []choice
@@ -192,9 +206,9 @@ func faultChoices(s *demo.Status) []choice {
 		c.on = len(on)+len(waits) > 0
 		switch {
 		case len(on) > 0:
-			c.state = text.Safe("ON ") + words.Names(on)
+			c.state = text.Safe("active: ") + words.Names(on)
 		case len(waits) > 0:
-			c.state = text.Safe("pending for ") + words.Names(waits)
+			c.state = "pending: " + words.Join(", ", fn.Map(waits, pendingTarget)...)
 		}
 		if h, ok := demo.FindFault(f.HealedBy); ok {
 			c.more = "; to undo it, press the same keys again, or " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
@@ -218,7 +232,7 @@ func faultChoices(s *demo.Status) []choice {
 		}
 		out = append(out, c)
 	}
-	all := choice{key: "A", name: "heal all", does: "heals all active faults", action: Action{Heal: true}}
+	all := choice{key: healAllKey, name: "heal all", does: "heals all active faults", action: Action{Heal: true}}
 	if len(s.Faults) == 0 {
 		all.why = "no fault is active"
 	} else {
@@ -227,16 +241,21 @@ func faultChoices(s *demo.Status) []choice {
 	return append(out, all)
 }
 
+// pendingTarget names the worker that a fault waits for.
+func pendingTarget(target string) text.Safe {
+	return fn.If(target == demo.Holder, "next holder", words.Name(target))
+}
+
 func targetWord(t demo.Target) text.Safe {
 	switch t {
 	case demo.OnNode:
-		return "a node"
+		return "NODE"
 	case demo.OnWorker:
-		return "a worker"
+		return "WORKER"
 	case demo.OnResource:
-		return "a lock"
+		return "LOCK"
 	default:
-		return "replica"
+		return ""
 	}
 }
 
@@ -478,7 +497,7 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 		} else if m.Kind == MenuFaults && c.state != "" {
 			ln.Add(state, sc.Truncate(c.state, ln.Room()))
 		} else if room >= 16 && m.Kind != menuTargets && m.Kind != MenuFailures {
-			ln.Add(st, sc.Truncate(c.does, ln.Room()))
+			ln.Add(st, sc.Truncate(c.summary(ln.Room()), ln.Room()))
 		}
 		lines = append(lines, ln.String())
 	}

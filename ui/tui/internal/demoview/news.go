@@ -103,7 +103,7 @@ func (m *moment) betterMode() []tip {
 	case !m.modeInfo.Locks():
 		return []tip{{modeKeys(demo.Redlock), "to try it with a lock"}}
 	}
-	return []tip{{modeKeys(demo.Fenced) + ", " + pauseKeys, "to see fencing: the storage rejects a stale write"}}
+	return []tip{{modeKeys(demo.Fenced) + ", " + pauseKeys, "to see fencing: the database rejects a stale write"}}
 }
 
 func (m *moment) promiseBroken() news {
@@ -154,7 +154,7 @@ func (m *moment) writeRefused() news {
 		for _, x := range slices.Backward(l.visits) {
 			if o := &x.Outcome; o.RefusedFor > 0 && m.recent(o.At) {
 				return happened("Each new holder gets a higher number, its fencing token. "+words.Name(x.Worker)+" wrote late with token "+words.Number(x.Fence)+
-					"; the storage had seen "+words.Number(o.RefusedFor)+" and REJECTED the write. No update is lost.",
+					"; the database had seen "+words.Number(o.RefusedFor)+" and REJECTED the write. No update is lost.",
 					tip{modeKeys(demo.Redlock) + ", " + pauseKeys, "to try it without fencing: an update is lost"})
 			}
 		}
@@ -171,8 +171,8 @@ func (m *moment) twoInside() news {
 		why := fn.If(m.modeInfo.Locks(), old+" had lost the lock without noticing", "there is no lock")
 		n := happened(old+" and "+next+" were both in the critical section of "+lock+": "+why+".", m.betterMode()...)
 		if m.leased() && standsStill(l.inside[0]) {
-			n.afterwards = old + " was paused in " + lock + " past its TTL, and another worker acquired the lock: two holders. No lock can prevent that."
-			n.text = old + " is paused in " + lock + ". Its lock expired and " + next + " acquired it: two holders. " + old + " will write when it resumes."
+			n.afterwards = old + " paused past the TTL of " + lock + ", and another worker acquired the lock: two holders. No lock can prevent that."
+			n.text = old + " paused while holding " + lock + ". Its lock expired and " + next + " acquired it: two holders. " + old + " will write when it resumes."
 		}
 		return n
 	}
@@ -199,7 +199,7 @@ func (m *moment) quorumLost() news {
 	}
 	why, back := text.Safe(", and no other node stores the locks."), m.bringBack()
 	if len(m.voters) > 1 {
-		why = ": " + words.Plural(m.up(), "vote is", "votes are") + " left, and a quorum is " + words.Number(m.quorum()) + "."
+		why = ": " + words.Plural(m.up(), "vote is", "votes are") + " left, but quorum is " + words.Number(m.quorum()) + "."
 		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), ": work resumes with "+words.Number(m.quorum())+" votes")
 	}
 	then := text.Safe("")
@@ -250,7 +250,7 @@ func (m *moment) holderHalted() (n news) {
 				if m.Mode == demo.Advisory {
 					then = fn.OnlyIf(l.Holder == x.Worker, " Its connection stays open, so it keeps the lock until it resumes.")
 				}
-				return news{text: words.Name(x.Worker) + " is paused in " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then), tips: []tip{{"H", "to resume it and heal all faults"}}}
+				return news{text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then), tips: []tip{{"H", "to resume it and heal all faults"}}}
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
 				n = news{text: words.Name(x.Worker) + " crashed in " + lock + ". Its connection closed, and PostgreSQL released the lock immediately."}
 			case x.Died && last && l.Holder == x.Worker:
@@ -301,7 +301,7 @@ func (m *moment) nodeMissing() news {
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
 	return news{
-		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes are left and " + words.Number(m.quorum()) + " make a quorum, so the workers can still acquire locks." +
+		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) + ", so the workers can still acquire locks." +
 			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
 		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Number(len(more)) + " more and lose the quorum"}},
 	}

@@ -147,7 +147,7 @@ func (p *visitPicture) legend(sc *screen.Context, w int) (out text.Safe) {
 	example := fn.If[text.Safe](p.workerLetter(sc, "worker-1") == "", "w4", "D")
 	for _, sign := range [][2]text.Safe{
 		{g.Silent, " write rejected"}, {lateWrite, " stale write"}, {g.Stopped, " paused"}, {g.Several, " several in sequence"},
-		{g.Hold, " is worker-4"}, {g.Brief, " short hold"},
+		{g.Hold, " worker-4"}, {g.Brief, " short hold"},
 	} {
 		has := func(c visitCell) bool { return c.glyph == sign[0] }
 		used := slices.ContainsFunc(p.rows, func(r visitRow) bool { return slices.ContainsFunc(r.first, has) || slices.ContainsFunc(r.second, has) })

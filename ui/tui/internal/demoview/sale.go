@@ -52,7 +52,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 	}{
 		{"stock", stock, harm(stock < 0), words.Number(s.Phones) + " minus orders accepted"},
 		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" left")},
-		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "orders without a phone")},
+		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "orders beyond the stock")},
 		{"rejected", s.Rejected, sc.Strong, "queue full or sold out"},
 	} {
 		ln := draw.NewLine(w).To(x-text.Width(counter[i])).Add(harm(stock < 0), counter[i]).To(x + 2)
@@ -223,7 +223,7 @@ func (m *moment) saleNews() news {
 		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. But every buyer had to wait.")
 	case r.Paused && m.modeInfo.Locks():
 		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. Then " + late + " wrote its stale stock of " + wrote +
-			", which put sold phones back on sale. No lock prevents this; a fencing token does."
+			", which put sold phones back on sale. A lock alone cannot prevent this; fencing can."
 	default:
 		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") + first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +
 			": two phones sold, but only one subtracted. This race condition causes overselling."
@@ -232,16 +232,16 @@ func (m *moment) saleNews() news {
 }
 
 func (m *moment) saleTips() []tip {
-	noLock := tip{modeKeys(demo.None), "to sell without a lock"}
+	noLock := tip{modeKeys(demo.None), "to rerun the sale without a lock"}
 	other := slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool {
 		sameLock := x.Mode.Base() == m.Mode || x.Mode == demo.Fenced && m.Mode == demo.Redlock || x.Mode == demo.Redlock && m.Mode == demo.Fenced
 		return sameLock && x.Fenced != m.modeInfo.Fenced
 	})
 	switch {
 	case m.Mode == demo.None:
-		return []tip{{modeKeys(demo.Redlock), "to sell with a lock"}, {modeKeys(demo.Fenced), "to sell with a lock and fencing tokens"}}
+		return []tip{{modeKeys(demo.Redlock), "to rerun the sale with a lock"}, {modeKeys(demo.Fenced), "to rerun the sale with a lock and fencing tokens"}}
 	case other < 0:
-		return []tip{{modeKeys(demo.Fenced), "to sell with Redlock and fencing tokens"}, noLock}
+		return []tip{{modeKeys(demo.Fenced), "to rerun the sale with Redlock and fencing tokens"}, noLock}
 	}
-	return []tip{{modeKeys(demo.Modes[other].Mode), "to sell with the same lock, " + fn.If[text.Safe](m.modeInfo.Fenced, "without", "with") + " fencing tokens"}, noLock}
+	return []tip{{modeKeys(demo.Modes[other].Mode), "to rerun the sale " + fn.If[text.Safe](m.modeInfo.Fenced, "without", "with") + " fencing tokens"}, noLock}
 }

@@ -53,7 +53,7 @@ func (v *View) modesPanel(sc *screen.Context) panel {
 		if hidden > 0 {
 			return lines, words.Number(from+1) + "-" + words.Number(to) + " of " + words.Number(len(rows)) + "; [ and ] scroll, m shows all"
 		}
-		return lines, "m adds another mode"
+		return lines, "press m to add a mode"
 	}}
 }
 
@@ -162,7 +162,7 @@ func (m *moment) soFar(sc *screen.Context, ln *draw.Line) *draw.Line {
 		return ln
 	}
 	t := &m.result
-	ln.Add(sc.Dim, "so far ").Add(sc.Plain, fn.If(t.Needed > 0, text.Count(t.Operations)+" served", words.Plural(t.Writes, "update", "updates")))
+	ln.Add(sc.Dim, "total: ").Add(sc.Plain, fn.If(t.Needed > 0, text.Count(t.Operations)+" served", words.Plural(t.Writes, "update", "updates")))
 	add := func(happened bool, s, otherwise text.Safe) {
 		if happened || otherwise != "" {
 			ln.Add(sc.Plain, ", ").Add(fn.If(happened, sc.Look, sc.Plain), fn.If(happened, s, otherwise))

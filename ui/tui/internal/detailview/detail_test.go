@@ -83,7 +83,7 @@ func TestReleaseIsShownNodeByNode(t *testing.T) {
 	sc := tuitest.ContextOf(&snap, 120, 36)
 	held := snap.Locks[8]
 	all := strings.Join(releaseLines(sc, held, 116), "\n")
-	for _, want := range []string{"n1, n2, n4 and n5:", "EVAL", "n3: skipped, no answer in time", "WARNING"} {
+	for _, want := range []string{"n1, n2, n4 and n5:", "EVAL", "n3: skipped, timed out", "WARNING"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is missing:\n%s", want, all)
 		}

@@ -198,7 +198,7 @@ func (v *View) columns(sc *screen.Context, w int) []draw.Column[eventRow] {
 			return sc.Plain, screen.Live.Key(cmp.Or(e.Key, "-"))
 		}},
 		{Title: "NODE", Width: 4, Most: 10, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(cmp.Or(e.Node, "-"), 40) }},
-		{Title: "HOLDER, DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
+		{Title: "HOLDER / DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
 			if e.alike > 1 {
 				return sc.Plain, "such as " + screen.Live.Key(e.Key)
 			}
@@ -238,7 +238,7 @@ func (v *View) Render(sc *screen.Context) []string {
 		title += " of " + text.Count(total)
 	}
 	if v.Only.Key != "" {
-		title += "   of " + sc.TruncateMiddle(screen.Live.Key(v.Only.Key), max(12, w/3))
+		title += "   for " + sc.TruncateMiddle(screen.Live.Key(v.Only.Key), max(12, w/3))
 	}
 	if !v.Filter.Empty() {
 		title += "   filter: " + words.Prose(v.Filter.Source)
@@ -258,7 +258,7 @@ func (v *View) Render(sc *screen.Context) []string {
 func (v *View) foot(sc *screen.Context, w, h int) []string {
 	const lines, least = 2, 12
 	if v.Follow && v.hidden > 0 && len(v.rows) > 0 && h >= least/2 {
-		return []string{draw.NewLine(w).To(2).Add(sc.Dim, "and "+words.Plural(v.hidden, "renewal", "renewals")+"; press R to show").String()}
+		return []string{draw.NewLine(w).To(2).Add(sc.Dim, words.Plural(v.hidden, "renewal", "renewals")+" hidden; press R to show").String()}
 	}
 	if v.Follow || v.Cursor >= len(v.rows) || h < least {
 		return nil

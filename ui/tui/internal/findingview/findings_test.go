@@ -38,7 +38,7 @@ func TestFindingsWorstFirst(t *testing.T) {
 		t.Errorf("the cursor went from %v to %v", r.id(), again.id())
 	}
 	sc := tuitest.ContextOf(&snap, 120, 36)
-	tuitest.LineWith(t, v.Render(sc), "Wait for the shorter copy to end")
+	tuitest.LineWith(t, v.Render(sc), "To release it now, stop its holders")
 }
 
 // What is said of several nodes in the same words is one row, which names them

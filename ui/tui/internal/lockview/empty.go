@@ -213,14 +213,14 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	}
 	switch {
 	case n.State == inspect.NodeDenied:
-		return fn.OnlyIf(words.Remedy(t, n) != "", "Action: "+words.Remedy(t, n)+".")
+		return fn.OnlyIf(words.Remedy(t, n) != "", "Access: "+words.Remedy(t, n)+".")
 	case has("no such host", "name", "lookup", "resolve"):
 		return "DNS: check that the hostname is correct and resolves on this machine."
 	case has("refused"):
 		return "Port: the host is up but nothing is listening. Check that the server is running on that port."
 	case has("tls", "certificate", "x509"):
 		return "TLS: use rediss:// if the server uses TLS, otherwise redis://. Set its CA certificate with --cacert."
-	case has("timeout", "in time", "deadline", "unreachable", "no route"):
+	case has("timeout", "timed out", "in time", "deadline", "unreachable", "no route"):
 		return "Network: no reply. Check for a firewall, a routing problem or a hung server."
 	default:
 		return ""

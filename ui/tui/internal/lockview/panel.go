@@ -31,7 +31,7 @@ func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 		st, _ := stateOf(sc, l)
 		return infoPanel{screen.Live.Key(l.ID.Key), "enter: details", fn.If(st == sc.Plain, sc.Strong, st), withAnswers(sc, b.OfLock(l), l), l.WaiterList}
 	}
-	p := infoPanel{title: "Now", chip: sc.Warn, brief: b.OfAll(sc.Counts.Census, sc.Lost)}
+	p := infoPanel{title: "Summary", chip: sc.Warn, brief: b.OfAll(sc.Counts.Census, sc.Lost)}
 	switch p.brief.Head.Label {
 	case "NO PROBLEMS", words.NoAlarm, words.NotAllYet:
 		p.chip = sc.Strong

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
@@ -263,7 +264,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		count("DIFFER", 6, sc.Weak, func(n nodeRow) int { return n.differ }),
 		count("MISSING", 7, sc.Weak, func(n nodeRow) int { return n.missing }),
 		{Title: "ROLE", From: 94, Width: 7, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return about(sc, n, "replica-voter", "same-server", "cluster-shard"), screen.OrUnknown(n.Role)
+			return about(sc, n, "replica-voter", "same-server", "cluster-shard"), screen.OrUnknown(wording.Role(n.Role))
 		}},
 		{Title: "REPLICAS", From: replicasFrom, Hide: !t.OnRedis(), Width: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("?", n.Replicas.Known, about(sc, n, "no-replicas"), words.Number(n.Replicas.Value))
@@ -376,7 +377,7 @@ func matchNode(t *filter.Term, n *inspect.NodeStatus) bool {
 	state := string(words.NodeState(n.State))
 	switch t.Field {
 	case "":
-		return t.Contains(n.Name, n.Addr, state, n.Role, n.Version, n.Eviction, n.Error)
+		return t.Contains(n.Name, n.Addr, state, n.Role, wording.Role(n.Role), n.Version, n.Eviction, n.Error)
 	case "node":
 		return t.Equals(n.Name)
 	case "state":

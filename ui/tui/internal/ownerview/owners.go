@@ -185,7 +185,7 @@ func (v *View) columns(sc *screen.Context) []draw.Column[ownerRow] {
 		count("HELD", 94, 8, sc.Plain, func(g ownerRow) int { return g.held }),
 		count("COPIES", 94, 8, sc.Plain, func(g ownerRow) int { return g.copies }),
 		count("NO EXPIRY", 94, 10, sc.Weak, func(g ownerRow) int { return g.noExpiry }),
-		count("ISSUES", 0, 9, sc.Weak, func(g ownerRow) int { return g.troubled }),
+		count("PROBLEMS", 0, 9, sc.Weak, func(g ownerRow) int { return g.troubled }),
 		{Title: "OLDEST", Width: 9, Align: draw.Right, Cell: func(g ownerRow) (draw.Style, text.Safe) {
 			return sc.Plain, sc.Voice().Lasting(sc.Now, g.oldest, g.oldestIsMinimum)
 		}},
@@ -211,7 +211,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	}
 	content = draw.Fill(content, w, sc.Layout.Body()-sc.Layout.Chrome()-2)
 	content = append(content, draw.NewLine(w).String(), v.foot(sc, w))
-	title := fn.If[text.Safe](v.ByHost, "Hosts ", "Owners ") + v.CountTitle(sc, len(v.rows))
+	title := fn.If[text.Safe](v.ByHost, "Hosts ", "Holders ") + v.CountTitle(sc, len(v.rows))
 	return sc.Framed(title, v.Position("most locks first"), content)
 }
 
@@ -288,7 +288,7 @@ func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	t := screen.MergedTable(sc, m, func(v *View, i int) ownerRow { return v.rows[i] }, v.columns)
 	t.Gap, t.Columns[1].Before = 0, 1
-	return m.Render(sc, fn.If[text.Safe](v.ByHost, "Hosts", "Owners"), "most locks first", v.Filter, t, []string{v.foot(sc, sc.Layout.Inner())})
+	return m.Render(sc, fn.If[text.Safe](v.ByHost, "Hosts", "Holders"), "most locks first", v.Filter, t, []string{v.foot(sc, sc.Layout.Inner())})
 }
 
 // SelectedOwner is the owner or host under the cursor, "" if the row names none.

@@ -80,7 +80,7 @@ func LockOf(key, answers string, state inspect.State, ttl time.Duration, flags .
 			cp.Answer, cp.Token, cp.HasToken, cp.Expiry, cp.Type = inspect.AnswerOther, TokenB, true, ExpiresIn(28700*time.Millisecond), "string"
 			b.Votes = append(b.Votes, cp.Node)
 		case 'u':
-			cp.Answer, cp.Token, cp.Expiry, cp.Error = inspect.AnswerUnreachable, TokenA, ExpiresIn(ttl), "no answer in time"
+			cp.Answer, cp.Token, cp.Expiry, cp.Error = inspect.AnswerUnreachable, TokenA, ExpiresIn(ttl), "timed out"
 			cp.SampledAt = Ago(14 * time.Second)
 			l.Votes.Unreachable++
 		case 'd':
@@ -106,8 +106,8 @@ func Incident() inspect.Snapshot {
 	split := LockOf("lock:orders:settle:eu-west", "hhuof", inspect.Split, 9100*time.Millisecond)
 	split.HeldSince = Ago(2*time.Minute + 10*time.Second)
 	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High,
-		Text:   "Two tokens share the nodes and neither has 3 of 5: at most 3 if n3 still stores the first.",
-		Advice: "Wait for the shorter copy to end, or find out which client is still at work before you release the other."}}
+		Text:   "The nodes disagree; n3 is unreadable, and counting it, one token could have the 3 of 5 votes needed.",
+		Advice: "To release it now, stop its holders, which may still be working, then release each token."}}
 	noTTL := LockOf("lock:billing:invoice:run", "hhuhh", inspect.Held, 0, inspect.NoExpiry, inspect.Stuck)
 	noTTL.Expiry = inspect.Expiry{Never: true}
 	for i := range noTTL.Copies {
@@ -120,8 +120,8 @@ func Incident() inspect.Snapshot {
 	noTTL.Library, noTTL.Idle = "unknown", inspect.Known(41*time.Minute)
 	noTTL.Waiters = inspect.Known(14)
 	noTTL.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.Medium,
-		Text:   "The key has no expiry and nobody has touched it for 41m, so it stays if its holder is gone.",
-		Advice: "Ask whether cron-01:4411 still runs; if not, release it."}}
+		Text:   "It has no TTL and has been idle for 41m: it stays until it is deleted.",
+		Advice: "Check whether cron-01:4411 is still running; if not, release it."}}
 	stuck := LockOf("lock:search:reindex", "hhuhh", inspect.Held, 27800*time.Millisecond, inspect.Stuck)
 	stuck.HeldSince, stuck.HeldIsMinimum, stuck.Renewals, stuck.LastRenewal = Ago(62*time.Minute), true, 388, Ago(2200*time.Millisecond)
 	stuck.Owners[0].Name, stuck.Waiters, stuck.Fence = "idx-3:991", inspect.Known(6), inspect.Known(int64(212))
@@ -157,7 +157,7 @@ func Incident() inspect.Snapshot {
 	nodes := []inspect.NodeStatus{
 		{Name: "n1", Addr: "redis-a.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2", RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(2 * time.Millisecond), Eviction: "noeviction", Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond},
 		{Name: "n2", Addr: "redis-b.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2", RTT: inspect.Known(500 * time.Microsecond), ClockOffset: inspect.Known(-1 * time.Millisecond), Eviction: "noeviction", Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond},
-		{Name: "n3", Addr: "redis-c.prod:6379", State: inspect.NodeDown, Since: Ago(14 * time.Second), Error: "no answer in time", Version: "7.4.2", SampledAt: Ago(14 * time.Second), NextTry: Now.Add(4 * time.Second)},
+		{Name: "n3", Addr: "redis-c.prod:6379", State: inspect.NodeDown, Since: Ago(14 * time.Second), Error: "timed out", Version: "7.4.2", SampledAt: Ago(14 * time.Second), NextTry: Now.Add(4 * time.Second)},
 		{Name: "n4", Addr: "redis-d.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2", RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(time.Duration(0)), Eviction: "noeviction", Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond},
 		{Name: "n5", Addr: "redis-e.prod:6379", State: inspect.NodeReplica, Since: Ago(90 * time.Second), Role: "replica", Version: "7.2.5", RTT: inspect.Known(2100 * time.Microsecond), ClockOffset: inspect.Known(380 * time.Millisecond), Eviction: "allkeys-lru", Locks: inspect.Known(9), SampledAt: Ago(300 * time.Millisecond), Commands: 20, LookTime: 9 * time.Millisecond, Denied: []string{"INFO", "OBJECT"}},
 	}
@@ -166,18 +166,18 @@ func Incident() inspect.Snapshot {
 		Target: inspect.Target{Topology: inspect.Redlock, Quorum: 3, Nodes: nodes},
 		Locks:  Refs(split, noTTL, stuck, weak, unknown, exp, left, long, held, hostile, cjk, gone),
 		Findings: []inspect.NodeFinding{
-			{Finding: inspect.Finding{ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it repeats its master's vote and has none of its own. Of 5 votes only 4 are independent, so the quorum of 3 is not what it seems.", Advice: "Replace it by a server that replicates nothing."}, Nodes: []string{"n5"}},
-			{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n5 drops any key (allkeys-lru) when its memory is full: a lock can vanish before its time.", Advice: "Set maxmemory-policy noeviction, or keep locks on a server of their own."}, Nodes: []string{"n5"}},
-			{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clock of n5 is 381ms (± 2ms) ahead of that of n2, and a lock of 10s allows for 102ms of drift.", Advice: "A steady difference ends no lock early; keep the clocks together all the same, since a clock that is put right in one step does."}, Nodes: []string{"n2", "n5"}},
-			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 keeps nothing on disk (no append-only file, no save points): after a restart it has no locks, and grants them again.", Advice: "Set appendonly yes, or keep it out of use for the longest time to live after each restart."}, Nodes: []string{"n1"}},
+			{Finding: inspect.Finding{ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.", Advice: "Replace it with a server that is not a replica."}, Nodes: []string{"n5"}},
+			{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.", Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server."}, Nodes: []string{"n5"}},
+			{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clock of n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for 102ms of drift.", Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync."}, Nodes: []string{"n2", "n5"}},
+			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence off (no append-only file, no save points): a restart loses its locks, and it can grant them again.", Advice: "Set appendonly yes, or keep it out of service for the longest TTL after each restart."}, Nodes: []string{"n1"}},
 		},
 		Scan: inspect.Progress{Match: []string{"lock:*"}, Keys: 12400, Passes: 3},
 		Events: []inspect.Event{
 			{At: Ago(51 * time.Second), Kind: inspect.NodeWentUp, Node: "n5"},
 			{At: Ago(40 * time.Second), Kind: inspect.Released, Key: "lock:cart:checkout:88017", Owner: "api-4:12", Text: "held for 8.2s"},
 			{At: Ago(33 * time.Second), Kind: inspect.WentNoTTL, Key: "lock:billing:invoice:run", Owner: "cron-01:4411"},
-			{At: Ago(29 * time.Second), Kind: inspect.LostNode, Key: "lock:cart:checkout:88120", Node: "n5", Owner: "api-9:3", Text: "2 of 5 left"},
-			{At: Ago(14 * time.Second), Kind: inspect.NodeFell, Node: "n3", Text: "no answer in time"},
+			{At: Ago(29 * time.Second), Kind: inspect.LostNode, Key: "lock:cart:checkout:88120", Node: "n5", Owner: "api-9:3", Text: "2 of 5 nodes left, lost n5"},
+			{At: Ago(14 * time.Second), Kind: inspect.NodeFell, Node: "n3", Text: "timed out"},
 			{At: Ago(2200 * time.Millisecond), Kind: inspect.Renewed, Key: "lock:search:reindex", Owner: "idx-3:991"},
 			{At: Ago(1300 * time.Millisecond), Kind: inspect.WentSplit, Key: "lock:orders:settle:eu-west", Node: "n4", Owner: "api-2:88", Text: "worker-7f9c:4411 lost n4"},
 		},
