@@ -170,7 +170,7 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 		s.set(key, fmt.Sprintf(`{"owner":"web-1","lockedAt":%q}`, time.Now().Add(-age).UTC().Format(time.RFC3339)), time.Hour)
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
-	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "NO ALARM waiters are not visible for 3 of 3 locks", "lock:c held for 3h")
+	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "NO ALERTS waiters are not visible for 3 of 3 locks", "lock:c held for 3h")
 	if s.app.setFilter("is:stuck"); !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
 	}

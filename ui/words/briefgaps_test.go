@@ -33,8 +33,8 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		"a scan cut short":         {changes{func(s *inspect.Snapshot) { s.Scan.Cut = true }}, "INCOMPLETE", []string{"stopped early"}},
 		"locks in database 1":      {changes{locked}, "INCOMPLETE", []string{"database 1 has unchecked locks (press b)"}},
 		"both":                     {changes{firstScan, locked, evicts}, "INCOMPLETE", []string{"first scan", "database 1 has unchecked locks", "n1 drops"}},
-		"an unscanned database":    {changes{database(inspect.Database{Number: 1, Keys: 9})}, "NO ALARM", []string{"database 1 has not been fully scanned"}},
-		"an old scan":              {changes{func(s *inspect.Snapshot) { s.Scan.AsOf = ago(20 * time.Second) }}, "NO ALARM", []string{"last 20s may be missing"}},
+		"an unscanned database":    {changes{database(inspect.Database{Number: 1, Keys: 9})}, "NO ALERTS", []string{"database 1 has not been fully scanned"}},
+		"an old scan":              {changes{func(s *inspect.Snapshot) { s.Scan.AsOf = ago(20 * time.Second) }}, "NO ALERTS", []string{"last 20s may be missing"}},
 		"a HIGH finding":           {changes{evicts}, "WARNING", []string{"n1 drops any key", "Press 6"}},
 		"an evicted lock":          {changes{evicts, evicted}, "EVICTED?", []string{"1 lock possibly evicted", "may still be working"}},
 	} {
@@ -47,7 +47,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 			r := Briefing{Snapshot: &s, Now: now, SwitchesDatabase: true}.OfAll(Census{Locks: 1, hints: hints{hidden: hidden}}, LossOf(&s))
 			head := c.head
 			if hidden > 0 && strings.HasPrefix(head, "NO ") {
-				head = "NO ALARM"
+				head = "NO ALERTS"
 			}
 			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "None needed") != (head == "NO PROBLEMS") {
 				t.Errorf("%s: want %s, got %v", name, head, r)

@@ -8,7 +8,7 @@ import (
 // What is said about waiters that no library records, and about holds that may block them.
 
 // NoAlarm takes the place of [NoTrouble] where clients may be waiting unseen.
-const NoAlarm text.Safe = "NO ALARM"
+const NoAlarm text.Safe = "NO ALERTS"
 
 const hangAdvice text.Safe = "If a client hangs, press / to find its lock."
 
@@ -97,7 +97,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 	hidden := c.HiddenWaiters()
 	if hidden != "" && r.Head.Label == noProblems {
 		r.Head = Fact{Label: NoAlarm, Text: hidden}
-		r.Do.Text, r.Do.Short = hangAdvice+" Polled and long-held locks are listed first.", hangAdvice
+		r.Do.Text, r.Do.Short = hangAdvice+" Likely contended and long-held locks come first.", hangAdvice
 		hidden = ""
 	}
 	if s := c.hints.long; s.n > 0 {
@@ -126,7 +126,7 @@ func UnrecordedWaiters(l *inspect.Lock) text.Safe {
 	case l.LikelyAwaited():
 		return "likely, based on idle time; count unknown"
 	case !l.Waiters.Known:
-		return "not visible; there may be some"
+		return "unknown (not visible to dlock)"
 	}
 	return ""
 }

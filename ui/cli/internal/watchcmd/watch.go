@@ -44,7 +44,7 @@ GLOB limits the scan (default lock:*, or --prefix followed by *).
 Events are the differences between polls, which are --interval apart (400ms by
 default for this command). A lock acquired and released between two polls is
 missed. New locks are found by scanning, which takes longer in a large keyspace.
-Keys given in full and recently locked keys are read on every poll.
+Exact key names and recently locked keys are read on every poll.
 
 Events:
   taken, released, expired, handed-over, renewed
@@ -57,7 +57,7 @@ Events:
   node-down, node-up      a node became unreachable, or reachable again
   operator                force-released in the recorded live view (--from);
                           releases by other programs appear as released
-  gap                     events are missing here, with the reason
+  gap                     events were missed; includes the reason
 
 Renewals are summarized once a minute. --renewals, --event renewed and -o jsonl
 print each one. The schema of -o jsonl is docs/watch.schema.json.
