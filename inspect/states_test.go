@@ -45,12 +45,12 @@ func TestServerStates(t *testing.T) {
 				return strings.Contains(c.Info(t.Context(), "replication").Val(), "master_link_status:up")
 			})
 		}},
-		{name: "SIGSTOP", state: NodeDown, says: "no reply in time", answer: AnswerUnreachable, into: func(t *testing.T, l *lab.Lab, _ *redis.Client) {
+		{name: "SIGSTOP", state: NodeDown, says: "timed out", answer: AnswerUnreachable, into: func(t *testing.T, l *lab.Lab, _ *redis.Client) {
 			if err := l.Nodes()[2].Pause(); err != nil {
 				t.Fatal(err)
 			}
 		}},
-		{name: "CLIENT PAUSE ALL", state: NodeDown, says: "no reply in time", answer: AnswerUnreachable, into: func(t *testing.T, _ *lab.Lab, c *redis.Client) {
+		{name: "CLIENT PAUSE ALL", state: NodeDown, says: "timed out", answer: AnswerUnreachable, into: func(t *testing.T, _ *lab.Lab, c *redis.Client) {
 			do(t, c, "client", "pause", 600_000, "all")
 		}},
 		{name: "CLIENT PAUSE WRITE", state: NodeUp, into: func(t *testing.T, _ *lab.Lab, c *redis.Client) {

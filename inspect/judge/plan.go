@@ -128,7 +128,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
 		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may use the same one; the TTL is compared too, and any change cancels the release.")
 	case p.Weak:
-		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may use the same one; a client that acquired it since it was read would lose it instead.")
+		p.Warnings = append(p.Warnings, "Its value is not unique: if another client has since acquired the lock with the same value, this releases that client's lock.")
 	}
 	return p, nil
 }
@@ -337,13 +337,13 @@ func warnings(l Lock, o Owner) []string {
 		if o.Expiry.Never {
 			until = "it is deleted, since it has no TTL"
 		}
-		out = append(out, fmt.Sprintf("%s cannot be reached; any copy there stays until %s.", list(silent), until))
+		out = append(out, fmt.Sprintf("%s %s unreachable; any copy there stays until %s.", list(silent), plural(len(silent), "is", "are"), until))
 	}
 	if len(others) > 0 {
 		out = append(out, fmt.Sprintf("%s %s"+sparesOthers, list(others), plural(len(others), "stores", "store")))
 	}
 	if l.Library == dialect.Unknown {
-		out = append(out, "The library is unknown; clients that wait for a message instead of polling may not be woken.")
+		out = append(out, "The library is unknown; clients that wait for a message instead of polling may not be notified.")
 	}
 	return out
 }

@@ -83,7 +83,7 @@ func TestReleaseResults(t *testing.T) {
 
 // Whoever mistakes a pattern or the name of a job for a key is told.
 func TestReleaseOfWhatIsNoKey(t *testing.T) {
-	for key, words := range map[string]string{"deploy": "uses the key lock:deploy", "lock:a*": "an exact key", "lock:a": "already gone\n"} {
+	for key, words := range map[string]string{"deploy": "try lock:deploy", "lock:a*": "an exact key", "lock:a": "already gone\n"} {
 		s := picture(3, []inspect.Lock{lockOf(key, inspect.Expiry{}, "", "", "")})
 		e := invocation{args: []string{"release", key, "--if-no-expiry", "--audit", "none"}, fake: &fakeInspector{snapshot: s}}.run(t)
 		wantCode(t, e, exit.NotThere)
@@ -264,7 +264,7 @@ func TestSeveralKeys(t *testing.T) {
 				t.Errorf("executed %d", len(fake.executed))
 			}
 			// What was matched is listed before anything is done.
-			for _, w := range []string{"lock:a", "lock:b", "no: not released: it has a TTL and expires in 5.0s", "lock:missing", "no: already gone"} {
+			for _, w := range []string{"lock:a", "lock:b", "no: it has a TTL and expires in 5.0s", "lock:missing", "no: already gone"} {
 				if !strings.Contains(e.err, w) {
 					t.Errorf("the list lacks %q:\n%s", w, e.err)
 				}

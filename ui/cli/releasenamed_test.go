@@ -37,7 +37,7 @@ func TestReleaseOfAnOwnerInLargeCollections(t *testing.T) {
 		e := s.run("release", "--owner", dead, "--all", last)
 		wantCode(t, e, exit.Refused)
 		wantSaid(t, e, "workers: refused", "beats: refused", "tasks: refused", "queue: refused", "; 4 refused",
-			dead+" may still appear in 2 keys that dlock did not read completely: lock:others, log\n")
+			"2 keys could only be partly read and may still list "+dead+": lock:others, log\n")
 	}
 }
 

@@ -69,5 +69,5 @@ func warnOfPartialKeys(f *cmdutil.Factory, o options, attempts []attempt) {
 	if len(keys) > shown {
 		list += " and " + text.Count(len(keys)-shown) + " more"
 	}
-	f.Warnf("%s may still appear in %s that dlock did not read completely: %s", text.Argument(o.ownerName()), output.Count(len(keys), "key"), list)
+	f.Warnf("%s could only be partly read and may still list %s: %s", output.Count(len(keys), "key"), text.Argument(o.ownerName()), list)
 }

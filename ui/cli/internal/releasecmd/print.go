@@ -82,6 +82,14 @@ func whyNot(a *attempt) text.Safe {
 	return words.Join(": ", fate(a), text.CleanMax(wording.Display(a.Detail), 500))
 }
 
+// reasonNot is whyNot for the RELEASE column, where "no" already says that nothing is released.
+func reasonNot(a *attempt) text.Safe {
+	if a.Detail != "" && (a.Outcome == inspect.OutNotSent || a.Outcome == inspect.OutRefused) {
+		return text.CleanMax(wording.Display(a.Detail), 500)
+	}
+	return whyNot(a)
+}
+
 // fate is the outcome that an attempt is counted under.
 func fate(a *attempt) text.Safe {
 	switch {

@@ -88,7 +88,7 @@ func listMatched(f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt) {
 	for i, it := range attempts {
 		todo := output.Cell{Text: "yes", Style: output.Plain}
 		if !planned(it) {
-			todo = output.Cell{Text: "no: " + whyNot(&it), Style: output.Faint}
+			todo = output.Cell{Text: "no: " + reasonNot(&it), Style: output.Faint}
 		} else if sweeping(it) {
 			todo = output.Cell{Text: "yes, and also " + pg.Also(&it.Plan, 3), Style: output.Warning}
 		}

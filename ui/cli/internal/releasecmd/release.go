@@ -59,39 +59,39 @@ Use --token, --owner, --if-no-expiry, --if-held-for or --if-holder-gone (all
 given conditions must be met), or confirm at the prompt. --owner without a key
 selects every lock of that holder that a scan finds (see --match and --all).
 Other keys that contain the name, such as an unknown library's set or a key
-that may be data, are kept and listed with the reason (exit code 7). Keys too
-large to read completely are named in a warning.
+that may be data, are skipped and listed with the reason (exit code 7). Keys too
+large to read completely are listed in a warning.
 
 Several locks:
 They are listed first and confirmed once. --yes skips the prompt, but each lock
-is still compared with the listed token. --dry-run sends nothing. An interrupt
-finishes the releases in progress and starts no more; rerun the command to
+is still compared with the listed token. --dry-run sends nothing. On Ctrl+C,
+releases in progress finish and the rest are skipped; rerun the command to
 continue.
 
 Checking the holder:
 With --holder-command (holder_command in the profile), releasing one lock or one
 holder's locks first checks whether the holder is alive. If it is, dlock prompts
-on a terminal even with --token. Only --if-holder-gone makes the check binding:
+on a terminal even with --token. Only --if-holder-gone enforces the result:
 every holder is checked, and "alive" or "unknown" exits with 4. A renewal
 overrides the check and also exits with 4. On Redis, dlock watches for a renewal
 for 90% of the TTL, up to 30s.
 
 Keys that may be data:
 A PERHAPS or DATA key can only be released on its own, with --token or at the
-prompt; --yes is not enough. Otherwise it is kept (exit code 7). To declare such
+prompt; --yes is not enough. Otherwise it is skipped (exit code 7). To mark such
 keys as locks, add a glob under "locks" in the config file.
 
 Non-unique values:
 A value such as a hostname or job name cannot identify one acquisition. Any sign
 of a new acquisition, such as a changed TTL on any node, cancels the release,
 and dlock prompts on a terminal even with --token. Without a terminal or with
---yes, such a --token releases the current holder's lock, with a warning.
+--yes, a non-unique --token releases the current holder's lock, with a warning.
 
 Other stores:
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. This needs confirmation or --yes if it also releases other
-locks, or if the session has an open transaction that --token does not name.
-In ZooKeeper, no release is safe; dlock explains what to do instead.
+locks, or if the session has an open transaction not identified by --token.
+ZooKeeper locks cannot be released safely; dlock explains what to do instead.
 
 Audit log:
 Each release writes one line with the outcome "sending" before it is sent, and
@@ -110,7 +110,7 @@ Exit codes:
   6  no node reachable
   7  rejected by a server or by --read-only, or this kind of lock cannot be
      released safely
-  8  a node was unreachable, rejected the release or has the lock again;
+  8  a node was unreachable or rejected the release, or the key reappeared;
      a copy may remain until it expires`
 
 const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
@@ -158,10 +158,10 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
-	flags.StringVar(&o.owner, "owner", "", "release only locks of this holder `name` (the OWNER column of ls); without a key, all of them")
+	flags.StringVar(&o.owner, "owner", "", "release only locks held by `name` (the OWNER column of ls); without a key, all of them")
 	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
-	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports the holder gone and no renewal is seen")
+	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
 	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source, as --dry-run does when piped")
 	flags.BoolVar(&o.yes, "yes", false, "skip the prompt (tokens are still compared)")

@@ -85,7 +85,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	}
 	// Silence tells less than an answer, but a sign of life is always shown.
 	if said := sc.AddAnswer(p, "check", &facts, o); alive == words.LifeAlive || said != holder.Alive && said != holder.Gone {
-		p.Styled(st, "alive?", hint)
+		p.Styled(st, "alive", hint)
 	}
 	ends := t.lock
 	if ends.Disputed() {
@@ -200,14 +200,14 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 func (d *releaseDialog) prospects(sc *screen.Context, p *draw.Page) {
 	ready := d.at(stageReady)
 	if d.asksHolders && d.inquiry == nil {
-		p.Field("alive?", "press ctrl+r to run the holder command for each holder")
+		p.Field("alive", "press ctrl+r to run the holder command for each holder")
 	}
 	switch {
 	case d.allOwners:
 		free := ready[0].lock
 		free.Owners = nil
 		p.Field("next", sc.Voice().Successor(&free, inspect.Owner{}, sc.Wall))
-		p.Styled(sc.Strong, "undo", "NONE: a split lock cannot be restored")
+		p.Styled(sc.Strong, "undo", "not possible: a split lock cannot be restored")
 	case slices.ContainsFunc(ready, func(t *attempt) bool { return t.plan.NoUndo == "" }):
 		p.Field("undo", "press u within 1m, if the lock is free and its TTL has not expired")
 	}
@@ -253,7 +253,7 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Sa
 	}
 	expiry := fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry)
 	ttl := fn.If(expiry.Never, "no TTL", "TTL "+screen.Live.TTL(expiry, sc.Wall))
-	said = "if token is " + sc.Voice().TinyToken(&t.lock, t.token) + ", on " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + ", " + ttl
+	said = "token " + sc.Voice().TinyToken(&t.lock, t.token) + ", " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + " nodes, " + ttl
 	if t.plan.Does != "" {
 		said = words.Prose(t.plan.Does) + fn.OnlyIf(len(t.plan.Also) > 0, ", along with "+screen.Live.Also(&t.plan, len(t.plan.Also)))
 	}
