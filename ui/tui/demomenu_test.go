@@ -68,7 +68,7 @@ func TestDemoMenus(t *testing.T) {
 // Every fault of the table can be reached, and so can what ends it; menus say
 // what it does and whether it is on.
 func TestTheMenuHasEveryFault(t *testing.T) {
-	targets := map[demo.Target]string{demo.OnNode: "a node", demo.OnWorker: "a worker", demo.OnResource: "a lock", demo.OnNothing: "replica"}
+	targets := map[demo.Target]string{demo.OnNode: "NODE", demo.OnWorker: "WORKER", demo.OnResource: "LOCK", demo.OnNothing: ""}
 	for _, f := range demo.Faults {
 		l := &fakeLab{status: demoStatus()}
 		l.status.Pair = []lab.Status{{Name: "r1", State: lab.Up}, {Name: "r2", State: lab.Up}}

@@ -131,13 +131,13 @@ func TestHighFindingIsHintedBesideALock(t *testing.T) {
 	snap := onCall("blocking")
 	snap.Findings[0].Severity = inspect.High
 	s.load(snap)
-	s.mustShow("> ■ BLOCKING", "HIGH finding")
+	s.mustShow("> ■ BLOCKING", "HIGH node finding")
 }
 
 func TestEscLeavesTheEventsOfALock(t *testing.T) {
 	s := onCallScreen(t, "blocking", 80, 24, plain)
 	s.press("l")
-	s.mustShow("of lock:reports:month-end")
+	s.mustShow("for lock:reports:month-end")
 	s.press("esc")
 	s.mustShow("> ■ BLOCKING")
 }

@@ -119,7 +119,7 @@ func TestKeyWithoutItsLockIsNoLock(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(kinds())
 	row := lineWith(t, s.lines(), "redisson_lock_queue")
-	if !strings.Contains(row, "NO-LOCK") || !strings.Contains(row, "queue of pay") || strings.Contains(row, "gone") {
+	if !strings.Contains(row, "NO-LOCK") || !strings.Contains(row, "queue key for pay") || strings.Contains(row, "gone") {
 		t.Errorf("%q", row)
 	}
 }

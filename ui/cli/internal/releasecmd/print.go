@@ -84,7 +84,7 @@ func whyNot(a *attempt) text.Safe {
 
 // reasonNot is whyNot for the RELEASE column, where "no" already says that nothing is released.
 func reasonNot(a *attempt) text.Safe {
-	if a.Detail != "" && (a.Outcome == inspect.OutNotSent || a.Outcome == inspect.OutRefused) {
+	if a.Detail != "" && (fate(a) == "not released" || a.Outcome == inspect.OutRefused) {
 		return text.CleanMax(wording.Display(a.Detail), 500)
 	}
 	return whyNot(a)

@@ -532,7 +532,7 @@ func TestReleaseCountsEachNodeOnce(t *testing.T) {
 	plan.Steps = append(plan.Steps, plan.Steps...)
 	sc := drawnOn(120, 36)
 	tuitest.LineWith(t, r.d.lines(sc, 100, 40), "to n1, n2, n3, n4 and n5, if")
-	tuitest.LineWith(t, r.d.list(sc, 100), "on 5/5")
+	tuitest.LineWith(t, r.d.list(sc, 100), "5/5 nodes")
 }
 
 func TestReleaseOfBothOwnersOfASplit(t *testing.T) {
