@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -43,13 +44,13 @@ var layers = []string{
 	"inspect",
 	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
 	"inspect/ensemble",
-	"inspect/access inspect/internal/recipe internal/lockcache",
+	"inspect/access inspect/internal/recipe inspect/internal/lockcache",
 	"inspect/judge inspect/store",
 	"inspect/evidence",
 	"inspect/dialect lockcore/locktest",
 	"lockcore lockcore/consensus",
 	"lockcore/node",
-	"lockcore/internal/rig lockcore/typed lockcore/oneline inspect/textfile internal/batch",
+	"lockcore/internal/rig lockcore/typed lockcore/oneline inspect/textfile",
 }
 
 // strangers are what a package must not import though it lies below, with all that is in it.
@@ -135,6 +136,24 @@ func TestManyLocksStayBehindTheAgenda(t *testing.T) {
 			}
 			if id, ok := n.(*ast.Ident); ok && (id.Name == "turns" || id.Name == "everyLook") {
 				t.Errorf("%s uses %s", name, id.Name)
+			}
+		}
+	}
+}
+
+// A package that two of these folders share belongs to the lower one.
+func TestTheTopLevelHasNoFurtherCodeFolders(t *testing.T) {
+	entries, err := os.ReadDir("..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || slices.Contains([]string{"demo", "inspect", "lockcore", "ui"}, e.Name()) {
+			continue
+		}
+		for _, pattern := range []string{"*.go", "*/*.go"} {
+			if found, _ := filepath.Glob(filepath.Join("..", e.Name(), pattern)); len(found) > 0 && e.Name() != "vendor" {
+				t.Errorf("%s is outside demo, inspect, lockcore and ui", found[0])
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dlock/inspect"
-	"dlock/internal/lockcache"
+	"dlock/inspect/internal/lockcache"
 	"dlock/lockcore"
 	"dlock/lockcore/metrics/group"
 )

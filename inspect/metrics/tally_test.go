@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"dlock/internal/lockcache"
-	"dlock/internal/lockcache/churntest"
+	"dlock/inspect/internal/lockcache"
+	"dlock/inspect/testdata/churntest"
 )
 
 // The locks are in five groups, so that with fewer places groups also displace one another.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/lockcache"
 	"dlock/inspect/judge"
-	"dlock/internal/lockcache"
 )
 
 // nodeLocks picks the locks that decide the findings about nodes, so that a Watch need not

@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
-	"dlock/internal/lockcache/churntest"
+	"dlock/inspect/testdata/churntest"
 )
 
 func TestPickedLocksGiveTheSameNodeFindings(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
-	"dlock/internal/batch"
 )
 
 const (
@@ -25,7 +24,7 @@ const (
 type throttle struct {
 	slots chan struct{} // one for each plan that is being sent
 	// A read either masks all values or none.
-	plain, masked batch.Group[string, reread]
+	plain, masked store.Batcher[string, reread]
 
 	mu     sync.Mutex
 	active int                    // calls of Execute
@@ -40,7 +39,7 @@ type reread struct {
 
 // link is what concurrent releases share about one server.
 type link struct {
-	reads batch.Group[store.Question, store.Report]
+	reads store.Batcher[store.Question, store.Report]
 
 	// The rest is guarded by the throttle's mutex.
 	firstFailure time.Time         // of those since the last reply; zero if there are none

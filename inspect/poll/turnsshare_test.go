@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect/judge"
-	"dlock/internal/lockcache/churntest"
+	"dlock/inspect/testdata/churntest"
 )
 
 func TestSharingRemarksChangesNoLock(t *testing.T) {

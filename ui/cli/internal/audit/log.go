@@ -16,7 +16,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/internal/batch"
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 	"dlock/ui/holder"
@@ -107,7 +107,7 @@ func CurrentIdentity(env settings.Environment) Identity {
 type Log struct {
 	file    logFile
 	options Options
-	writes  batch.Group[[]byte, error] // concurrent lines share one opening of the file
+	writes  store.Batcher[[]byte, error] // concurrent lines share one opening of the file
 
 	mu       sync.Mutex
 	attempts map[attemptKey]string        // of what is being sent

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/internal/lockcache"
 	"dlock/lockcore/node"
 )
 
@@ -33,7 +32,7 @@ func (r redactor) locks(list []*inspect.Lock) []*inspect.Lock {
 }
 
 // changedLocks is like locks for one snapshot after another, and reads only the locks that changed.
-func (r redactor) changedLocks(kept *lockcache.Table[*inspect.Lock], list []*inspect.Lock) []*inspect.Lock {
+func (r redactor) changedLocks(kept *inspect.LockTable[*inspect.Lock], list []*inspect.Lock) []*inspect.Lock {
 	if r.None() {
 		return list
 	}

@@ -6,15 +6,14 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/internal/lockcache"
-	"dlock/internal/lockcache/churntest"
+	"dlock/inspect/testdata/churntest"
 	"dlock/lockcore/node"
 )
 
 func TestRedactingChangedLocksEqualsRedactingAll(t *testing.T) {
 	t.Parallel()
 	r := redactor{node.NewSecrets("hunter2")}
-	var kept lockcache.Table[*inspect.Lock]
+	var kept inspect.LockTable[*inspect.Lock]
 	leaking, redactions := make(map[*inspect.Lock]*inspect.Lock), 0
 	for s := range churntest.Snapshots(1, 100) {
 		locks := slices.Clone(s.Locks)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/internal/lockcache"
 	"dlock/ui/text"
 )
 
@@ -35,7 +34,7 @@ func (g *redactingInspector) Get(ctx context.Context, keys ...string) (inspect.S
 }
 
 func (g *redactingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
-	var kept lockcache.Table[*inspect.Lock]
+	var kept inspect.LockTable[*inspect.Lock]
 	return g.Inspector.Watch(ctx, func(s inspect.Snapshot) {
 		locks := g.redactor.changedLocks(&kept, s.Locks)
 		s.Locks = nil

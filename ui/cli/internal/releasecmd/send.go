@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/internal/batch"
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
@@ -31,7 +31,7 @@ type sender struct {
 	at     time.Time // when the locks were read
 	dryRun bool
 
-	rereads batch.Group[string, map[string]*inspect.Lock]
+	rereads store.Batcher[string, map[string]*inspect.Lock]
 	// finished counts the attempts that have a result, and failed those of them with an exit code.
 	finished, failed atomic.Int64
 }

@@ -7,7 +7,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/internal/lockcache"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
@@ -36,15 +35,15 @@ type Queue struct {
 
 // Count counts a snapshot's locks; before are the queues of the previous Counts.
 func Count(s *inspect.Snapshot, before map[inspect.ID]Queue) Counts {
-	return count(s, before, lockcache.Each(s.Locks))
+	return count(s, before, inspect.EachLock(s.Locks))
 }
 
 // Counter counts one snapshot after another, and reads only the locks that changed.
-type Counter struct{ classes lockcache.Classes[class] }
+type Counter struct{ classes inspect.LockClasses[class] }
 
 // Count returns the same as the function [Count]. The edit since the previous call has every
 // lock whose [Counts.Rank] may have changed.
-func (c *Counter) Count(s *inspect.Snapshot, before map[inspect.ID]Queue) (Counts, lockcache.Edit) {
+func (c *Counter) Count(s *inspect.Snapshot, before map[inspect.ID]Queue) (Counts, inspect.LockEdit) {
 	edit := c.classes.Update(s.Locks, askedAt(s), classOf)
 	return count(s, before, c.classes.Representatives()), edit
 }

@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"dlock/inspect"
-	"dlock/internal/lockcache"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
@@ -53,7 +52,7 @@ func (s *sorter) arrange(o Arrangement) (rows []int, ids []inspect.ID, counts lo
 }
 
 // follow takes the removed locks out of the order, and gives the others their new indexes.
-func (s *sorter) follow(e lockcache.Edit) {
+func (s *sorter) follow(e inspect.LockEdit) {
 	s.moved = slices.Grow(s.moved[:0], len(s.order))[:len(s.order)]
 	next := 0
 	for i := range s.moved {
@@ -85,7 +84,7 @@ func (s *sorter) insert(locks []*inspect.Lock, added []ranked) {
 		from += skip
 		at[n] = from + n
 	}
-	s.order = lockcache.Insert(s.order, at)
+	s.order = inspect.InsertAt(s.order, at)
 	for n, r := range added {
 		s.order[at[n]] = r
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/internal/lockcache/churntest"
+	"dlock/inspect/testdata/churntest"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"

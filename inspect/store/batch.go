@@ -1,16 +1,15 @@
-// Package batch merges concurrent calls into one, such as reads into one pipeline or log lines
-// into one write.
-package batch
+package store
 
 import (
 	"runtime"
 	"sync"
 )
 
-// Group runs one batch at a time. Calls that arrive meanwhile form the next batch, so a lone
-// call is not delayed, and no call gets a result that is older than the call. The zero value is
-// ready for use.
-type Group[In, Out any] struct {
+// Batcher merges concurrent calls into one, such as reads into one pipeline or log lines into
+// one write. It runs one batch at a time. Calls that arrive meanwhile form the next batch, so a
+// lone call is not delayed, and no call gets a result that is older than the call. The zero
+// value is ready for use.
+type Batcher[In, Out any] struct {
 	mu   sync.Mutex
 	open *batch[In, Out] // still takes calls; nil if there is none
 	last chan struct{}   // closed when the newest batch has run
@@ -24,7 +23,7 @@ type batch[In, Out any] struct {
 
 // Do adds in to the next batch, and returns the result of that batch and the index of in within
 // it. The first caller of a batch runs it, with its own run.
-func (g *Group[In, Out]) Do(in In, run func([]In) Out) (out Out, index int) {
+func (g *Batcher[In, Out]) Do(in In, run func([]In) Out) (out Out, index int) {
 	g.mu.Lock()
 	previous := g.last
 	if g.open == nil {

@@ -1,4 +1,4 @@
-package batch
+package store
 
 import (
 	"slices"
@@ -9,7 +9,7 @@ import (
 
 func TestCallsDuringABatchFormTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var g Group[int, []int]
+		var g Batcher[int, []int]
 		var sizes []int
 		proceed := make(chan struct{})
 		var calls sync.WaitGroup

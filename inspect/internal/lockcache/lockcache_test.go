@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/judge"
-	"dlock/internal/lockcache/churntest"
+	"dlock/inspect/testdata/churntest"
 )
 
 func TestTableDerivesOnlyChangedLocks(t *testing.T) {
