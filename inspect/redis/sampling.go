@@ -37,7 +37,7 @@ type question struct {
 	keys int // how many the look is about
 
 	first                                 *firstCommands
-	idle                                  *redis.IntCmd
+	idle                                  *redis.Cmd
 	value, get, kind, size, memory, items *redis.Cmd
 
 	lastTouch time.Time // as the idle time tells
@@ -67,9 +67,10 @@ var questionRooms = sync.Pool{New: func() any { return new(questionRoom) }}
 // firstCommands are what is asked about each key in any case, and often again and
 // again: making commands anew takes longer than to carry them out.
 type firstCommands struct {
-	key        string
-	pttl, idle *redis.IntCmd
-	value      *redis.StringCmd
+	key   string
+	pttl  *redis.IntCmd
+	idle  *redis.Cmd // a typed command would fail the whole pipeline on a reply of another type
+	value *redis.StringCmd
 }
 
 // about has the commands ask about a key.
@@ -77,7 +78,7 @@ func (c *firstCommands) about(key string) {
 	c.key = key
 	if c.pttl == nil {
 		c.pttl = redis.NewIntCmd(context.Background(), "pttl", &c.key)
-		c.idle = redis.NewIntCmd(context.Background(), "object", "idletime", &c.key)
+		c.idle = redis.NewCmd(context.Background(), "object", "idletime", &c.key)
 		c.value = redis.NewStringCmd(context.Background(), "getrange", &c.key, 0, dialect.MaxToken)
 	}
 	c.pttl.SetErr(nil)
@@ -268,7 +269,7 @@ func (p *probe) readIdle(q *question, at *evidence.Trip) {
 	if q.idle == nil {
 		return
 	}
-	seconds, err := q.idle.Result()
+	seconds, err := q.idle.Int64()
 	switch {
 	case nilReply(err):
 		return
