@@ -123,7 +123,7 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 	s.do(func() error { return nodes[2].JumpClock(clockError) })
 	s.await("AA-")
 	s.set("n3", LaneHolds, fmt.Sprintf("+%d ms", clockError.Milliseconds()))
-	s.step("", "", "The clock of n3 jumps %d ms ahead.", clockError.Milliseconds())
+	s.step("", "", "n3's clock jumps %d ms ahead.", clockError.Milliseconds())
 
 	s.await("?--")
 	s.set("n3", LaneIdle, "expired")

@@ -145,7 +145,7 @@ func showClockJump(ctx context.Context, s *stage) error {
 	if err := s.say(ctx, "aaa--", bareQuorumLine); err != nil {
 		return err
 	}
-	n3, how := s.nodes[2], "The clock of n3 jumps a minute ahead"
+	n3, how := s.nodes[2], "n3's clock jumps a minute ahead"
 	switch err = n3.JumpClock(time.Minute); {
 	case err == nil:
 		s.undo = append(s.undo, func() { _ = n3.JumpClock(-time.Minute) }) // nothing kills n3 in this step

@@ -23,6 +23,7 @@ type slowStore struct {
 	sending, reading          int
 	mostSending, mostReading  int
 	reads, releasesThatFailed int
+	failedDials               map[string]bool // keys whose next release cannot connect
 }
 
 func (s *slowStore) wait(inFlight, most *int) error {
@@ -52,6 +53,11 @@ func (s *slowStore) Look(ctx context.Context, q store.Request) store.Report {
 }
 
 func (s *slowStore) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	var fails bool
+	s.change(func() { fails, s.failedDials[a.Key] = s.failedDials[a.Key], false })
+	if fails {
+		return 0, &evidence.Failure{Cause: evidence.TimedOut, Text: "connection timeout", Unsent: true}
+	}
 	if err := s.wait(&s.sending, &s.mostSending); err != nil {
 		s.change(func() { s.releasesThatFailed++ })
 		return 0, err
@@ -74,7 +80,7 @@ func TestConcurrentReleasesSpareTheServer(t *testing.T) {
 				for n := range locks {
 					lines["lock:"+strconv.Itoa(n)] = []string{"ann"}
 				}
-				s := &slowStore{listStore: newListStore("db", lines)}
+				s := &slowStore{listStore: newListStore("db", lines), failedDials: map[string]bool{"lock:100": c.outage == 0}}
 				i := Open([]store.Server{s}, Config{})
 				snap, err := i.Look(t.Context())
 				if err != nil || len(snap.Locks) != locks {
@@ -105,6 +111,8 @@ func TestConcurrentReleasesSpareTheServer(t *testing.T) {
 						if skipped++; !strings.HasSuffix(key, "7") {
 							retry = r.Plan
 						}
+					case r.Outcome == OutReleased && r.Freed == r.Nodes[0].Unchecked:
+						t.Errorf("%s: freed: %v, although %+v", key, r.Freed, r.Nodes[0])
 					case r.Outcome == OutNotReached && stored:
 						unsure++
 					case r.Outcome == OutReleased && !stored:

@@ -105,13 +105,23 @@ func (e *Execution) Hangs(step int) bool { return e.hangs[step] }
 // Saw corrects the outcome of a step by a look back at its key.
 func (e *Execution) Saw(step int, s evidence.Sample) {
 	e.empty[step] = s.Free() && !e.Plan.Steps[step].follows
+	if o := &e.Nodes[step]; o.Unchecked {
+		if o.Unchecked = false; o.Detail == checkFailed {
+			o.Detail = ""
+		}
+	}
 	e.Nodes[step] = corrected(e.Nodes[step], s, e.Plan.Steps[step], e.Plan)
 }
 
 // Missed takes in a look back that failed.
 func (e *Execution) Missed(step int, err error) {
 	e.empty[step], e.hangs[step] = false, evidence.FailureOf(err).Cause != evidence.Unreachable
+	if o := &e.Nodes[step]; o.Outcome == OutReleased {
+		o.Unchecked, o.Detail = true, cmp.Or(o.Detail, checkFailed)
+	}
 }
+
+const checkFailed = "the follow-up check failed"
 
 // Settled reports whether further looks back would change nothing.
 func (e *Execution) Settled() bool {

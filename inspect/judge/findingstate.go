@@ -68,7 +68,7 @@ func (c *Case) contestedText() string {
 	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
 		could = append(could, what)
 	}
-	return c.seenText() + fmt.Sprintf("; %s %s unreadable, and counting %s, %s could have the %d of %d votes needed.",
+	return c.seenText() + fmt.Sprintf("; %s %s unreadable; including %s, %s could have the %d of %d votes needed.",
 		list(untold), plural(len(untold), "is", "are"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
 }
 
@@ -106,7 +106,7 @@ func (c *Case) unknownText() string {
 		}
 		return text
 	}
-	return fmt.Sprintf("%d of %d nodes %s it and %s %s unreadable: counting %s, it may have up to %d votes.",
+	return fmt.Sprintf("%d of %d nodes %s it and %s %s unreadable; including %s, the lock may have up to %d votes.",
 		l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), list(untold), do, plural(len(untold), "it", "them"), l.Votes.Agree+len(untold))
 }
 
@@ -133,7 +133,7 @@ func (c *Case) untoldAdvice() string {
 	}
 	refuses, silent, follows := some(AnswerDenied), some(AnswerUnreachable), slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
 	wait := ", or wait until every copy has expired"
-	if c.ranOut() {
+	if c.ranOut() || slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Expiry.Never }) {
 		wait = ", or check with its holder"
 	}
 	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere })

@@ -278,7 +278,7 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 		slack := most.Facts.Clock.Slack + least.Facts.Clock.Slack
 		if apart-slack > allowance {
 			add("clock-offset", Medium, d.inOrder(least.Name, most.Name),
-				fmt.Sprintf("The clock of %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
+				fmt.Sprintf("The clock on %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
 				"A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.")
 		}
 	}
@@ -292,7 +292,7 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 			where, effect, severity = "back", "every lock on it expires that much later", Medium
 		}
 		add("clock-jump", severity, []string{s.Name},
-			fmt.Sprintf("The clock of %s jumped %s by %s, %s ago: %s.", s.Name, where, millis(f.Jump.Abs()), human(max(0, now.Sub(f.Jumped))), effect),
+			fmt.Sprintf("The clock on %s jumped %s by %s, %s ago: %s.", s.Name, where, millis(f.Jump.Abs()), human(max(0, now.Sub(f.Jumped))), effect),
 			"Slew its clock instead of stepping it, and do not rely on locks acquired before the jump.")
 	}
 }

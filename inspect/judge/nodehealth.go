@@ -74,7 +74,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	f := s.Facts
 	forgets := f.Forgets()
 	if forgets {
-		severity, quarantine := Low, "Single-node locks have no quarantine, not even dlock's own."
+		severity, quarantine := Low, "A single node grants locks again immediately after a restart."
 		if d.Topology == evidence.Redlock {
 			severity, quarantine = Medium, "dlock clients do this automatically (quarantine); other libraries do not."
 		}

@@ -183,6 +183,8 @@ type NodeOutcome struct {
 	Outcome Outcome
 	Detail  string
 	Expiry  evidence.Expiry
+	// Unchecked says that the node deleted the token, but could not be read afterwards.
+	Unchecked bool
 
 	stays     bool // the token is there, though perhaps another holder's: OutChanged
 	unsure    bool // the release was sent and not answered: OutNotReached

@@ -83,6 +83,9 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 			e.Withheld(n, changed)
 		} else if p.Steps[n].Send {
 			effect, err := i.send(detached, server, e.Action(n, i.now()))
+			if i.throttle.worthResending(err) {
+				effect, err = i.send(detached, server, e.Action(n, i.now()))
+			}
 			e.Sent(n, effect, err)
 		}
 	})

@@ -120,6 +120,14 @@ func (t *throttle) admit(l *link) (done func(), err error) {
 	}, nil
 }
 
+// worthResending reports whether a release never left, and concurrent ones may be the cause: they
+// open connections at once, which can time out on a busy machine.
+func (t *throttle) worthResending(err error) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return err != nil && t.active > 1 && evidence.FailureOf(err).Unsent
+}
+
 // skipUnresponsive keeps a read from waiting for servers that releases have stopped waiting for.
 func (t *throttle) skipUnresponsive(in *inspection) {
 	t.mu.Lock()

@@ -145,7 +145,7 @@ func TestDoctorPromisesAQuarantineOnlyAmongSeveralNodes(t *testing.T) {
 	s := newSite(t, lab.Process, 3, "--save", "", "--appendonly", "no")
 	wantOnEitherStream(t, s.run("doctor"), "dlock clients do this automatically")
 	s.urls = s.urls[:1]
-	wantOnEitherStream(t, s.run("doctor"), "no-persistence", "have no quarantine", "!dlock clients do this")
+	wantOnEitherStream(t, s.run("doctor"), "no-persistence", "grants locks again immediately", "!dlock clients do this")
 }
 
 func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {

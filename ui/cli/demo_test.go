@@ -395,7 +395,7 @@ func TestDemoLeavesForTheTour(t *testing.T) {
 		},
 	}.run(t)
 	wantCode(t, e, exit.OK)
-	if got := strings.Join(shown, ", "); got != "demo, the tour" {
+	if got := strings.Join(shown, ", "); got != "demo, tour" {
 		t.Errorf("the screens were %q", got)
 	}
 }

@@ -42,7 +42,7 @@ func TestGetSaysNoMoreThanItKnows(t *testing.T) {
 		says, not string
 	}{
 		{ahead, "(client clock is wrong)", " ago"},
-		{list, "HELD: the server stores the key", "one token"},
+		{list, "HELD: the key exists", "token"},
 		{barred, "2 of 3 nodes are unreadable", "unreachable"},
 	} {
 		e := invocation{args: []string{"get", c.lock.ID.Key}, fake: &fakeInspector{snapshot: picture(len(c.lock.Copies), []inspect.Lock{c.lock})}}.run(t)

@@ -103,7 +103,7 @@ func TestOurOwnLookIsNoUseOfTheKey(t *testing.T) {
 	s.do([]int{1}, "SET", "lock:a", "worker-7")
 	s.leaveAlone("lock:a")
 	for look := range 3 {
-		if e := s.run("get", "lock:a"); !strings.Contains(strings.Join(strings.Fields(e.out), " "), "idle 5m") {
+		if e := s.run("get", "lock:a"); !strings.Contains(strings.Join(strings.Fields(e.out), " "), "accessed 5m") {
 			t.Errorf("look %d: %s", look, e.out)
 		}
 	}

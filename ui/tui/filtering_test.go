@@ -67,7 +67,7 @@ func TestEveryListHasAFilter(t *testing.T) {
 		{"1", "orders:*", "us-east", 2}, {"3", "lock:cart:*", "88120", 2},
 		{"2", "redis-d", "redis-d.prod", 1}, {"2", "state: down", "redis-c.prod", 1}, {"2", "is:trouble", "redis-e.prod", 2},
 		{"5", "reindex", "search:reindex", 1}, {"5", "owner:api-9", "88120", 1}, {"5", "state:split", "eu-west", 1},
-		{"6", "clock", "The clock of n5", 1}, {"6", "billing", "no TTL", 1}, {"6", "high !split", "evicts any key", 2},
+		{"6", "clock", "The clock on n5", 1}, {"6", "billing", "no TTL", 1}, {"6", "high !split", "evicts any key", 2},
 		{"7", "cron", "cron-01", 1}, {"7", "reindex", "idx-3", 1}, {"7", "state:split", "api-2:88: 2 locks", 2},
 		{"?", "waiters", "w F2 F3", -1},
 	} {

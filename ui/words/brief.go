@@ -164,7 +164,7 @@ func (b Briefing) lease(l *inspect.Lock) Fact {
 	case left == 0:
 	case l.State == inspect.Unknown && l.Votes.Need > 1:
 		f.Label, f.Short = "TTL", Lease(l, inspect.SignNoHolder, b.Now)
-		f.Text = f.Short + "; the last copy expires in " + Steady(left)
+		f.Text = f.Short + "; the last copy expires within " + steadyBound(left)
 	case l.State != inspect.Held:
 		f.Text = "at " + b.clock(l.Ends().At) + ", in " + Steady(left)
 	case l.Sign(b.Snapshot.At) == inspect.SignRenewed:

@@ -202,9 +202,13 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	}
 	ends := Fact{Label: "TTLs", Text: "jobs whose lock expired may continue unprotected"}
 	if c.first != nil {
-		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expiry in " + when(c.vague, "at most ") + Steady(c.FirstEnd.Sub(b.Now))
+		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
+		if c.vague {
+			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
+		}
+		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expiry " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", last in "+Steady(c.LastEnd.Sub(b.Now))) + "; jobs are unprotected after expiry"
+			when(c.LastEnd.After(c.FirstEnd), ", last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; jobs are unprotected after expiry"
 		ends.Short = next + when(c.lapsed == 0, "; its job may then run unprotected")
 	}
 	r.Facts = append(r.Facts, ends)

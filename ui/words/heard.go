@@ -29,7 +29,7 @@ func ClientHost(c inspect.HeardClient) text.Safe {
 // ClientNames is what CLIENT LIST says of a client, "" if nothing.
 func ClientNames(c inspect.HeardClient) text.Safe {
 	const longest = 40
-	return Join(", ", text.CleanMax(c.Library, longest), when(c.User != "", "user "+text.CleanMax(c.User, longest)), when(c.Name != "", "name "+text.CleanMax(c.Name, longest)))
+	return Join(", ", text.CleanMax(c.Library, longest), when(c.User != "", "user="+text.CleanMax(c.User, longest)), when(c.Name != "", "name="+text.CleanMax(c.Name, longest)))
 }
 
 // ClientText is all that is known of a client, after its address.
@@ -47,17 +47,17 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	switch {
 	case named:
 		return Fact{
-			Label: "from", Lead: text.CleanMax(c.Addr, 60), Short: "(" + clientSummary(c, now) + ")",
+			Label: "address", Lead: text.CleanMax(c.Addr, 60), Short: "(" + clientSummary(c, now) + ")",
 			Text: "(" + ClientText(c, now) + ")" + when(c.Closed, "; the holder may still be running"),
 		}
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
-	last := "not seen, sampled " + Coarse(now, l.Heard.At) + " ago"
+	last := "unknown (sampled " + Coarse(now, l.Heard.At) + " ago)"
 	if l.Habits.Enqueued {
-		return Fact{Label: "from", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
+		return Fact{Label: "address", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
 	}
-	return Fact{Label: "from", Short: last, Text: last + ": holders are identified by token, which a plain EXPIRE lacks"}
+	return Fact{Label: "address", Short: last, Text: last + ": no sampled command contained the token"}
 }
 
 // LikelyWaiters counts the waiters that were heard, if none of them counts as the lock's.

@@ -161,6 +161,8 @@ func (v Voice) aftermath(r *Release) text.Safe {
 		return "NOT FREE yet: keys from " + others + " still block it."
 	case r.Outcome == inspect.OutChanged, r.Outcome == inspect.OutNotSent:
 		return ""
+	case r.Outcome == inspect.OutReleased && slices.ContainsFunc(r.Nodes, func(n inspect.NodeOutcome) bool { return n.Unchecked }):
+		return "The follow-up check failed, so it is unknown whether it is free."
 	case deleted > 0 && deleted == len(r.Nodes):
 		return "Another client has acquired it, or is about to."
 	case len(r.Before.Copies) == 1 && silent > 0:

@@ -83,10 +83,15 @@ func Does(p *inspect.Plan) text.Safe {
 
 // Changes names the keys that a plan may change.
 func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
+	var related text.Safe
 	for _, key := range p.Keys() {
-		keys = Join(", ", keys, v.Key(key))
+		if key == p.ID.Key || keys == "" {
+			keys = Join(", ", keys, v.Key(key))
+		} else {
+			related = Join(", ", related, v.Key(key))
+		}
 	}
-	return keys
+	return keys + when(related != "", "; related: "+related)
 }
 
 // ArmWord is what has to be typed: the last segment of the name, or, where

@@ -25,6 +25,17 @@ func Steady(d time.Duration) text.Safe {
 	return text.Duration(d)
 }
 
+// steadyBound is Steady rounded up, for a time that a reader may wait out.
+func steadyBound(d time.Duration) text.Safe {
+	unit := time.Second
+	if d >= 24*time.Hour {
+		unit = time.Hour
+	} else if d >= time.Minute {
+		unit = time.Minute
+	}
+	return Steady((d + unit - 1).Truncate(unit))
+}
+
 // SplitSince is when a lock that is split was seen to become so, else zero.
 func SplitSince(l *inspect.Lock) time.Time {
 	for i := len(l.History) - 1; i >= 0 && l.State == inspect.Split; i-- {

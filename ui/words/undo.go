@@ -29,7 +29,7 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
 		return "waiters are likely: the first to retry acquires it"
 	case !l.Waiters.Known:
-		return "unknown: waiters are not visible for this lock"
+		return "holder unknown: waiters are not visible for this lock"
 	}
 	return "no clients waiting"
 }

@@ -75,7 +75,7 @@ func keepSilent(l *inspect.Lock, n int) text.Safe {
 }
 
 func whyHeld(l *inspect.Lock) text.Safe {
-	what := Verb(l.Votes.Of, "one token", "the same token")
+	what := text.Safe("the same token")
 	if len(l.Owners) == 0 {
 		what = "the key"
 	}
@@ -85,7 +85,7 @@ func whyHeld(l *inspect.Lock) text.Safe {
 	case len(l.Holders()) > 1:
 		return "the server stores a token for each holder"
 	}
-	return "the server stores " + what
+	return "the key exists"
 }
 
 // butReplicas is a reservation where a majority counts replicas: what a replica

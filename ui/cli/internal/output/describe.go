@@ -49,7 +49,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.Field("waiters", said, Plain)
 	}
 	if l.Idle.Known {
-		pg.Field("idle", text.Duration(l.Idle.Value)+" since a client (possibly dlock) read or wrote the key", Plain)
+		pg.Field("accessed", text.Duration(l.Idle.Value)+" ago, by a client (possibly dlock)", Plain)
 	}
 	if l.Has(inspect.Data) {
 		pg.Field("type", text.Clean(l.Type), Plain)

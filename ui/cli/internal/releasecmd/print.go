@@ -2,8 +2,10 @@ package releasecmd
 
 import (
 	"cmp"
+	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
@@ -115,4 +117,27 @@ func inAll(attempts []attempt) text.Safe {
 		order[i] = words.Number(counts[outcome]) + " " + outcome
 	}
 	return text.Join(order, "; ")
+}
+
+// writeLeftovers counts the copies that the total does not show, since a lock counts as released
+// without the nodes that were not reached.
+func writeLeftovers(pg *output.Page, attempts []attempt) {
+	locks := 0
+	var nodes []string
+	for i := range attempts {
+		a := &attempts[i]
+		if a.Outcome != inspect.OutReleased && a.Outcome != inspect.OutAlreadyGone || a.ExitCode != exit.Incomplete {
+			continue
+		}
+		locks++
+		for _, n := range a.Nodes {
+			left := n.Outcome == inspect.OutNotReached || n.Outcome == inspect.OutRefused || n.Outcome == inspect.OutCameBack
+			if left && !slices.Contains(nodes, n.Node) {
+				nodes = append(nodes, n.Node)
+			}
+		}
+	}
+	if len(nodes) > 0 {
+		pg.Line("incomplete: %s may remain on %s; fix the cause and run the command again", words.Plural(locks, "lock", "locks"), words.Listed(nodes))
+	}
 }

@@ -72,6 +72,7 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 			first = i + 1
 			if i > 0 && i == len(attempts)-1 {
 				pg.Line("total: %s", inAll(attempts))
+				writeLeftovers(pg, attempts)
 			}
 		}
 		if pg.Len() >= printAt || a.AuditErr != nil {
@@ -133,7 +134,7 @@ func (s *sender) state(ctx context.Context, total int, elapsed time.Duration) st
 	if failed > 0 {
 		state += fmt.Sprintf(", %d with problems", failed)
 	}
-	if finished > 0 && elapsed > 0 {
+	if 20*finished >= int64(total) && elapsed > 0 { // the first results say little about the rate
 		rate := float64(finished) / elapsed.Seconds()
 		left := time.Duration(float64(int64(total)-finished)/rate+1) * time.Second
 		state += fmt.Sprintf(", %.0f/s, ETA %s", rate, left)

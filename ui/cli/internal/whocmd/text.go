@@ -231,7 +231,7 @@ func (p printer) holders(l who.Lock) {
 
 func client(c who.Client, certainty who.Certainty) text.Safe {
 	about := []text.Safe{text.Clean(string(certainty))}
-	for _, field := range [][2]string{{"", c.Library}, {"user ", c.User}, {"name ", c.Name}} {
+	for _, field := range [][2]string{{"", c.Library}, {"user=", c.User}, {"name=", c.Name}} {
 		if field[1] != "" {
 			about = append(about, text.Clean(field[0])+text.CleanMax(field[1], maxName))
 		}

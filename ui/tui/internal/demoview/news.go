@@ -317,7 +317,7 @@ func (m *moment) nodeOdd() news {
 			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes in time.")
 			return news{text: node + " replies " + by + " late. " + then + fn.OnlyIf(m.modeInfo.Lock && m.queues(), " Late votes do not count."), tips: []tip{healAll}}
 		case f.Name == "clock":
-			return news{text: "The clock of " + node + " has jumped by " + by + ". Its existing keys will expire at the wrong time.", tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll}}
+			return news{text: node + "'s clock has jumped by " + by + ". Its existing keys will expire at the wrong time.", tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll}}
 		}
 	}
 	return news{}

@@ -100,8 +100,8 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		return p.Lines
 	}
 	beforeRead := len(p.Lines)
-	stores := " this token on " + words.Number(len(o.Votes)) + " of " + words.Number(t.lock.Votes.Of)
-	read := draw.NewLine(w).Add(sc.Dim, text.Fit("read", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.Wall, readAt)+"  ")
+	stores := " token found on " + words.Number(len(o.Votes)) + "/" + words.Number(t.lock.Votes.Of)
+	read := draw.NewLine(w).Add(sc.Dim, text.Fit("checked", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.Wall, readAt)+"  ")
 	for i := range t.lock.Copies {
 		c := &t.lock.Copies[i]
 		node := text.CleanMax(c.Node, 12)

@@ -44,6 +44,10 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 			t.Errorf("%v: %q, want %q", c.nodes, got, c.want)
 		}
 	}
+	unchecked := &attempt{result: inspect.Result{Outcome: done, Nodes: []inspect.NodeOutcome{{Outcome: done, Unchecked: true}}}}
+	if got := sc.Voice().Outcome(unchecked.release()); got != "Deleted on 1 of 1. The follow-up check failed, so it is unknown whether it is free." {
+		t.Errorf("%q", got)
+	}
 	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
 	if got := sc.Voice().Outcome(d.release()); got != `Deleted on 1 of 1. NOT FREE for all clients: only b\x1b can take it.` {
 		t.Errorf("%q", got)
