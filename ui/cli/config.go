@@ -67,7 +67,7 @@ func printConfig(p *cmdutil.Factory, c settings.Listing) error {
 	pg.Field("file", text.Escaped(none(c.ConfigFile, "none")), output.Plain)
 	pg.Field("profile", text.Escaped(none(c.Profile, "none")), output.Plain)
 	pg.Line("")
-	t := &output.Table{Columns: []output.Column{{Title: "SETTING"}, {Title: "VALUE", MinWidth: 20, CutMiddle: true}, {Title: "SOURCE", MinWidth: 12, CutMiddle: true}}}
+	t := &output.Table{Columns: []output.Column{{Title: "SETTING"}, {Title: "VALUE", MinWidth: 20, CutMiddle: true}, {Title: "FROM", MinWidth: 12, CutMiddle: true}}}
 	for _, one := range c.Settings {
 		values, st := one.Values, output.Plain
 		switch {

@@ -131,7 +131,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 			p.Field(label, said)
 		}
 		if len(l.Owners) == 1 {
-			addFrom(sc, p, "FROM", l, l.Owners[0])
+			addFrom(sc, p, "ADDRESS", l, l.Owners[0])
 		}
 		for _, f := range sc.HolderFacts(l) {
 			p.Styled(sc.Strong, "CHECK"+f.Label[len("check"):], screen.FactText(f))
