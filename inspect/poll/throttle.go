@@ -27,8 +27,8 @@ type throttle struct {
 	plain, masked store.Batcher[string, reread]
 
 	mu     sync.Mutex
-	active int                    // calls of Execute
-	links  map[store.Server]*link // dropped after the last call, so that old failures decide nothing
+	active int              // calls of Execute
+	links  map[string]*link // by server name; dropped after the last call, so that old failures decide nothing
 }
 
 // reread is the result of reading the locks of several Weak plans again.
@@ -52,7 +52,7 @@ func (t *throttle) enter() (leave func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.active++; t.active == 1 {
-		t.links = make(map[store.Server]*link)
+		t.links = make(map[string]*link)
 	}
 	return func() {
 		t.mu.Lock()
@@ -75,12 +75,16 @@ func (t *throttle) inSlot(ctx context.Context, do func()) {
 }
 
 func (t *throttle) link(server store.Server) *link {
+	name := "" // a program's own Server type need not be comparable
+	if server != nil {
+		name = server.Describe().Name
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.links[server] == nil {
-		t.links[server] = new(link)
+	if t.links[name] == nil {
+		t.links[name] = new(link)
 	}
-	return t.links[server]
+	return t.links[name]
 }
 
 // record takes in the result of a request. An error reply is a reply.
@@ -133,7 +137,7 @@ func (t *throttle) skipUnresponsive(in *inspection) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, m := range in.members {
-		if l := t.links[m.server]; l != nil && l.unresponsive != nil {
+		if l := t.links[m.server.Describe().Name]; l != nil && l.unresponsive != nil {
 			in.failed(m, l.unresponsive, in.inspector.now())
 		}
 	}
