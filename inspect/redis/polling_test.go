@@ -51,7 +51,7 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 				Presence: evidence.Present, Life: expires.Sub(now), Asked: trip,
 				Idle: uint32(now.Unix() - accessed.Unix()), Touched: trip, IdleAsked: true,
 			}
-			q.idle, q.lastTouch = new(redis.IntCmd), q.Sample.TouchedAt()
+			q.idle, q.lastTouch = new(redis.Cmd), q.Sample.TouchedAt()
 			if new(probe).decideRead(q); q.read {
 				accessed, q.Sample.Read, q.Sample.Reading = now, trip, reading
 			}
