@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -131,7 +132,7 @@ func (a *Attempt) json() jsonAttempt {
 		}
 	case a.Executed:
 		r.Detail, r.Warnings = Text(a.Reserved+a.Rejected), Texts(a.Plan.Warnings)
-		r.Freed, r.TookMS = new(a.Freed), new(a.Took.Milliseconds())
+		r.Freed, r.TookMS = Freed(&a.Result), new(a.Took.Milliseconds())
 		r.HeldBy = Text(string(words.Voice{}.Others(&a.Release)))
 		for _, o := range a.Nodes {
 			r.Nodes = append(r.Nodes, jsonAttemptNode{
@@ -140,4 +141,12 @@ func (a *Attempt) json() jsonAttempt {
 		}
 	}
 	return r
+}
+
+// Freed is whether a release has left the lock free, or nil if the check afterwards failed.
+func Freed(r *inspect.Result) *bool {
+	if !r.Freed && slices.ContainsFunc(r.Nodes, func(n inspect.NodeOutcome) bool { return n.Unchecked }) {
+		return nil
+	}
+	return new(r.Freed)
 }

@@ -146,7 +146,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: opens(demoview.MenuScenarios), off: demoSilent},
 			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "classic failures", hint: "examples", weight: 74,
 				do: opens(demoview.MenuFailures), off: demoSilent},
-			{name: "slow-motion", keys: keys{"a"}, in: viewDemo, group: groupDemo, label: "acquire in slow motion", hint: "slow motion", weight: 74,
+			{name: "slow-motion", keys: keys{"a"}, in: viewDemo, group: groupDemo, label: "slow-motion acquisition", hint: "slow motion", weight: 74,
 				do: func(a *App) cmd { return a.slowMotion(false) }, off: demoSilent},
 			{name: "tour", keys: keys{"t"}, in: viewDemo, group: groupDemo, label: "start the guided tour", hint: "tour", weight: 73,
 				do: (*App).leaveForTour},

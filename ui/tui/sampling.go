@@ -59,7 +59,7 @@ func (a *App) staysSampling() bool {
 
 // nextSamplingStep is the key's hint during a sample.
 func (a *App) nextSamplingStep() text.Safe {
-	return fn.If(a.staysSampling(), "stop", fn.OnlyIf(a.sampling != nil, "keep on"))
+	return fn.If(a.staysSampling(), "stop", fn.OnlyIf(a.sampling != nil, "keep tracing"))
 }
 
 // toggleSampling listens for a while, then keeps listening, then stops.

@@ -50,13 +50,13 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.press("u")
 	s.mustShow("no release to undo")
 	s.press("X")
-	s.mustShow("waiters are not visible", "u, within a minute, unless it is acquired first")
+	s.mustShow("waiters are not visible", "press u within 1m, unless the lock is reacquired")
 	s.confirm(key)
 	s.press("esc")
 	s.mustShow("released lock:geoip:update. press u to undo (60s)")
 	s.press("u")
 	s.pressNow("y")
-	s.mustShow("Restore the lock for", "left? y/n")
+	s.mustShow("Restore the lock (holder", "left)? y/n")
 	if s.press("n"); m.Exists(key) {
 		t.Fatal("put back without a yes")
 	}

@@ -3,6 +3,7 @@ package words
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -95,11 +96,18 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 		if n := len(l.Holders()); n > 2 {
 			f.Lead = b.Owner(l.Owners[0]) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more holders"
 		}
+		unnamed := f.Lead == "?"
+		if unnamed {
+			f.Lead = "unknown"
+		}
 		switch {
 		case !l.Sure():
 			f.Label, f.Lead = "value", b.Owners(l)
 		case l.State == inspect.Held:
 			f.Label, f.Text = "holder", Held(l, b.Now)
+			if unnamed {
+				f.Text = "(" + when(strings.HasPrefix(string(f.Text), "for "), "held ") + f.Text + ")"
+			}
 		default:
 			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero() && l.State != inspect.Expired, Held(l, b.Now)))
 		}

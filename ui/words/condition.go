@@ -61,7 +61,7 @@ var AllConditions = []Condition{
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
 	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "too few nodes readable to know"},
-	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "bare quorum and a missing copy"},
+	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "minimum quorum; a node lacks it"},
 	isRetaken:        {Word: Retaken, Means: "old holder may still be working"},
 	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "about to expire, not renewed"},
 	isLongHeld:       {Word: LongHeld, Means: "long-held; waiters unknown"},

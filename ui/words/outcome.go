@@ -107,7 +107,7 @@ func (r *Release) done(where text.Safe) text.Safe {
 		if dialect.KeepsKey(r.Plan.Library) {
 			return "Released; the key is kept."
 		}
-		return "Deleted on " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
+		return "Deleted on " + Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
 	case inspect.OutAlreadyGone:
 		return "It was already gone" + where + "; nothing to delete."
 	case inspect.OutChanged:
@@ -121,7 +121,7 @@ func (r *Release) done(where text.Safe) text.Safe {
 		// That is the outcome on most nodes, not on all.
 		switch {
 		case deleted > 0:
-			return "Deleted on only " + Number(deleted) + " of " + Number(len(r.Nodes)) + "."
+			return "Deleted on only " + Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
 		case r.Outcome == inspect.OutRefused:
 			return "The release was rejected."
 		case r.Count(inspect.OutNotReached) < len(r.Nodes):

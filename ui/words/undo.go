@@ -29,7 +29,7 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
 		return "waiters are likely: the first to retry acquires it"
 	case !l.Waiters.Known:
-		return "holder unknown: waiters are not visible for this lock"
+		return "unknown: waiters are not visible for this lock"
 	}
 	return "no clients waiting"
 }
@@ -44,7 +44,7 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	case ends && left < UndoTime:
 		return "u, until it expires, unless a client acquires it first"
 	}
-	return "u, within a minute, unless it is acquired first"
+	return "press u within 1m, unless the lock is reacquired"
 }
 
 // UndoCaveat says what an undo cannot do for these plans.
@@ -72,7 +72,7 @@ func LeaseLeft(p *inspect.Plan, now time.Time) text.Safe {
 // Undone says what became of an undo, and what it has left on nodes if it failed.
 func (v Voice) Undone(r *inspect.Result, now time.Time) text.Safe {
 	if r.Outcome == inspect.OutPutBack {
-		return "restored for " + v.Who(r.Plan.Owner, r.Plan.Token) + ", " + LeaseLeft(&r.Plan, now)
+		return "restored for holder " + v.Who(r.Plan.Owner, r.Plan.Token) + ", " + LeaseLeft(&r.Plan, now)
 	}
 	if r.Taker.Token != "" {
 		// Taker has no votes, so the live voice would name it as a former holder.

@@ -223,7 +223,7 @@ func (log *Log) RecordResult(r inspect.Result) error {
 	delete(log.attempts, key)
 	delete(log.answers, key)
 	log.mu.Unlock()
-	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), new(r.Freed), r.Took.Milliseconds()
+	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), document.Freed(&r), r.Took.Milliseconds()
 	if r.Plan.Undo {
 		rec.Undo, rec.Freed, rec.Detail = true, nil, document.Text(r.Why)
 	}

@@ -119,14 +119,14 @@ func inAll(attempts []attempt) text.Safe {
 	return text.Join(order, "; ")
 }
 
-// writeLeftovers counts the copies that the total does not show, since a lock counts as released
-// without the nodes that were not reached.
+// writeLeftovers counts the locks that a release may have missed on some node. The total does not
+// show that, since a lock counts as released without the nodes that were not reached.
 func writeLeftovers(pg *output.Page, attempts []attempt) {
 	locks := 0
 	var nodes []string
 	for i := range attempts {
 		a := &attempts[i]
-		if a.Outcome != inspect.OutReleased && a.Outcome != inspect.OutAlreadyGone || a.ExitCode != exit.Incomplete {
+		if a.ExitCode != exit.Incomplete && a.ExitCode != exit.NoNode {
 			continue
 		}
 		locks++

@@ -230,7 +230,7 @@ func (p printer) holders(l who.Lock) {
 }
 
 func client(c who.Client, certainty who.Certainty) text.Safe {
-	about := []text.Safe{text.Clean(string(certainty))}
+	about := []text.Safe{text.Clean(strings.Replace(string(certainty), string(who.Certain), "confirmed", 1))}
 	for _, field := range [][2]string{{"", c.Library}, {"user=", c.User}, {"name=", c.Name}} {
 		if field[1] != "" {
 			about = append(about, text.Clean(field[0])+text.CleanMax(field[1], maxName))

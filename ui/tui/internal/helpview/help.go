@@ -137,7 +137,7 @@ func legend(sc *screen.Context, w int) []string {
 	row(st, replica, "replica; has no vote")
 	out = append(out, draw.NewLine(w).String())
 	head("STATE, worst first")
-	for _, c := range append(slices.Clip(words.AllConditions), words.Condition{Word: words.Evicted, Means: "gone early; possibly evicted"}) {
+	for _, c := range append(slices.Clip(words.AllConditions), words.Condition{Word: words.Evicted, Means: "deleted early; possibly evicted"}) {
 		st, badge := sc.Badge(c.Word)
 		row(st, badge, c.Means)
 	}

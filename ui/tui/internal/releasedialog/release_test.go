@@ -27,12 +27,12 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		nodes []inspect.Outcome
 		want  text.Safe
 	}{
-		{done, []inspect.Outcome{done}, "Deleted on 1 of 1. Another client has acquired it, or is about to."},
+		{done, []inspect.Outcome{done}, "Deleted on 1 of 1 node. Another client has acquired it, or is about to."},
 		{refused, []inspect.Outcome{refused}, "The release was rejected. NOT FREE: the server still stores it."},
 		{silent, []inspect.Outcome{silent}, "No node was reachable. It is unknown whether it is free."},
 		{refused, []inspect.Outcome{refused, refused, refused}, "The release was rejected. NOT FREE yet: too many nodes still have the key."},
-		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3. NOT FREE yet: too many nodes still have the key."},
-		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3. NOT FREE yet: too many nodes may still have the key."},
+		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3 nodes. NOT FREE yet: too many nodes still have the key."},
+		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3 nodes. NOT FREE yet: too many nodes may still have the key."},
 		{silent, []inspect.Outcome{gone, silent, silent}, "Too few nodes were reachable. NOT FREE yet: too many nodes may still have the key."},
 		{silent, []inspect.Outcome{silent, silent, silent}, "No node was reachable. NOT FREE yet: too many nodes may still have the key."},
 	} {
@@ -45,17 +45,17 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		}
 	}
 	unchecked := &attempt{result: inspect.Result{Outcome: done, Nodes: []inspect.NodeOutcome{{Outcome: done, Unchecked: true}}}}
-	if got := sc.Voice().Outcome(unchecked.release()); got != "Deleted on 1 of 1. The follow-up check failed, so it is unknown whether it is free." {
+	if got := sc.Voice().Outcome(unchecked.release()); got != "Deleted on 1 of 1 node. The follow-up check failed, so it is unknown whether it is free." {
 		t.Errorf("%q", got)
 	}
 	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
-	if got := sc.Voice().Outcome(d.release()); got != `Deleted on 1 of 1. NOT FREE for all clients: only b\x1b can take it.` {
+	if got := sc.Voice().Outcome(d.release()); got != `Deleted on 1 of 1 node. NOT FREE for all clients: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
 	// Whoever has taken it meanwhile is not to be released next.
 	d.result.Plan.Token = "old"
 	d.history = inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}
-	if got := sc.Voice().Outcome(d.release()); got != "Deleted on 1 of 1. worker-9 is the new holder; do not release it." {
+	if got := sc.Voice().Outcome(d.release()); got != "Deleted on 1 of 1 node. worker-9 is the new holder; do not release it." {
 		t.Errorf("%q", got)
 	}
 }
