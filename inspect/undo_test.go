@@ -89,12 +89,13 @@ func TestUndoWritesWhatWasThere(t *testing.T) {
 				} else if err != nil {
 					return
 				}
-				undone(t, i, r, OutPutBack)
+				undo := undone(t, i, r, OutPutBack)
 				if after := content(); after != before {
 					t.Errorf("%q came back as %q", before, after)
 				}
-				// Embedded nodes keep no moment at which a key ends.
-				if now := client.PExpireTime(t.Context(), key).Val(); (now < 0) != (end < 0) || kind != lab.Embedded && now > end {
+				// Embedded nodes keep no moment at which a key ends. The script reads the server's
+				// clock and then sets a TTL, so the key is late by any delay between the two.
+				if now := client.PExpireTime(t.Context(), key).Val(); (now < 0) != (end < 0) || kind != lab.Embedded && now > end+undo.Took {
 					t.Errorf("ended at %d, and now at %d", end, now)
 				}
 				if _, err := PlanUndo(r, time.Now().Add(2*time.Hour)); (err == nil) != (name == "endless") {
