@@ -169,7 +169,7 @@ func (s *LockHistory) holds(since time.Time) []hold {
 					out[j].lasted(e.Held)
 				}
 			}
-			if from, ok := handedFrom(e); ok && !closed {
+			if from, ok := handedFrom(e); ok && !closed && (from != "" || len(out) == 0) {
 				out = append(out, hold{owner: from, from: begin(e.At), to: e.At, early: true, end: inspect.HandedOver})
 			}
 			if !e.Hot() {
@@ -268,9 +268,12 @@ func sampledAt(l *inspect.Lock) time.Time {
 	return at
 }
 
-// handedFrom is the owner that a hand-over names as the one before.
+// handedFrom returns the previous holder of a hand-over: "" if it has no name, as with a plain token.
 func handedFrom(e *inspect.Event) (string, bool) {
 	owner, ok := strings.CutPrefix(e.Text, "from ")
 	owner, _, _ = strings.Cut(owner, "; ")
-	return owner, ok && owner != "another token" && !strings.HasPrefix(owner, "the lease ")
+	if owner == "another token" || strings.HasPrefix(owner, "the lease ") {
+		owner = ""
+	}
+	return owner, ok
 }

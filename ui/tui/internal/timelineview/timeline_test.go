@@ -44,6 +44,7 @@ func TestHoldsFromEvents(t *testing.T) {
 		"taken and released":         {events: []inspect.Event{tuitest.Event(40*time.Second, inspect.Taken, "a", ""), tuitest.Event(9*time.Second, inspect.Released, "a", "")}, lock: gone, expected: []string{"a 40s..9s"}},
 		"handed over":                {events: []inspect.Event{tuitest.Event(40*time.Second, inspect.Taken, "a", ""), tuitest.Event(9*time.Second, inspect.HandedOver, "b", "from a")}, lock: tuitest.HeldBy(9*time.Second, false, "b"), expected: []string{"a 40s..9s", "b 9s.."}},
 		"handed over by one unseen":  {events: []inspect.Event{tuitest.Event(9*time.Second, inspect.HandedOver, "b", "from a")}, lock: tuitest.HeldBy(9*time.Second, false, "b"), expected: []string{"a 5m0s..9s early", "b 9s.."}},
+		"handed over by a token":     {events: []inspect.Event{tuitest.Event(9*time.Second, inspect.HandedOver, "b", "from another token")}, lock: tuitest.HeldBy(9*time.Second, false, "b"), expected: []string{" 5m0s..9s early", "b 9s.."}},
 		"its event is to come":       {lock: tuitest.HeldBy(time.Second, false, "a"), expected: []string{"a 1s.. early"}},
 		"there before us":            {lock: tuitest.HeldBy(time.Hour, true, "a"), expected: []string{"a 1h0m0s.. early"}},
 		"renewed, there before us":   {events: []inspect.Event{tuitest.Event(20*time.Second, inspect.Renewed, "a", "")}, lock: tuitest.HeldBy(time.Hour, true, "a"), expected: []string{"a 1h0m0s.. early"}},
