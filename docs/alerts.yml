@@ -1,11 +1,11 @@
-# Alerts on the metrics of `dlock export` and of the holders. docs/monitoring.md has a
+# Alerts on the metrics of `dlock export` and of lock holders. docs/monitoring.md has a
 # paragraph for each alert; docs/alerts_test.yml tests the rules:
 #
 #   promtool check rules alerts.yml && promtool test rules alerts_test.yml
 #
 # The rules expect the exporter under the job "dlock", and a scrape and an evaluation every 15s.
-# Severity critical is worth waking somebody, warning is not. To make runbook_url a URL, set
-# the external label dlock_docs in prometheus.yml to the address above docs/.
+# Page on severity critical, but not on warning. To make runbook_url a URL, set
+# the external label dlock_docs in prometheus.yml to the parent URL of docs/.
 # Without a profile, suggested commands end in a placeholder that no shell accepts, so that
 # a pasted command cannot go to the default server.
 groups:
@@ -89,7 +89,7 @@ groups:
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}The node is in quarantine after a
             restart. Do not restart other nodes until then. `dlock doctor{{ $target }}` shows how to shorten the wait.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklongquarantine'
-      # Counts answers and not votes, so that restarting one node at a time wakes nobody.
+      # Counts reachable nodes, not votes, so that a rolling restart does not page.
       - alert: DlockQuorumAtRisk
         expr: (dlock_nodes_up + dlock_nodes_unreadable or dlock_nodes_up) == dlock_nodes_needed and dlock_nodes > dlock_nodes_needed
         for: 2m
@@ -164,7 +164,7 @@ groups:
             'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json -o
             wide`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockclockjump'
-      # A lost lock may have had weeks to live, so the alert ends after an hour.
+      # A lost lock's TTL may be weeks, so the alert resolves after an hour.
       - alert: DlockNodeForgot
         expr: dlock_node_findings{id="restarted",severity="high"} > 0 unless count_over_time(dlock_node_findings{id="restarted",severity="high"}[1h:1m]) >= 60
         labels:
@@ -263,7 +263,7 @@ groups:
             locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
             locks.json --only blocking`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblocking'
-      # Ends after an hour unless a holder is silent: a leader holds its lock for ever.
+      # Resolves after an hour unless a holder is not renewing: leaders hold locks forever.
       - alert: DlockStuck
         expr: dlock_locks_flagged{flag="stuck"} > 0 unless (dlock_locks_flagged{flag="stuck"} <= min_over_time(dlock_locks_flagged{flag="stuck"}[1h]) and dlock_locks_flagged{flag="stuck"} offset 1h and ignoring (flag) dlock_locks_silent == 0)
         for: 5m
@@ -297,7 +297,7 @@ groups:
 
   - name: dlock-holders
     rules:
-      # The second part finds a loss that came before a series' first scrape.
+      # The second part detects a loss before a series' first scrape.
       - alert: DlockLockLost
         expr: sum without (instance) (increase(dlock_client_losses_total{reason=~"expired|gone|taken|suspended"}[10m]) > 0 or ((dlock_client_losses_total{reason=~"expired|gone|taken|suspended"} > 0 unless last_over_time(dlock_client_losses_total{reason=~"expired|gone|taken|suspended"}[1h] offset 10m)) and on (job) up offset 10m == 1))
         labels:
@@ -309,7 +309,7 @@ groups:
             afterwards: it is safe only if the storage checks the fencing token. Check the holders for pauses, and run `dlock
             doctor{{ $target }}`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklocklost'
-      # irate ends with the outage. The last part is for processes that lock rarely.
+      # irate resets when the outage ends. The last part is for processes that lock rarely.
       - alert: DlockNoQuorumForHolders
         expr: sum without (instance) ((irate(dlock_client_acquisitions_total{outcome="no_quorum"}[3m]) > 0 and dlock_client_acquisitions_total{outcome="no_quorum"}) or (irate(dlock_client_renewals_total{outcome="no_quorum"}[3m]) > 0 and dlock_client_renewals_total{outcome="no_quorum"}) or (increase(dlock_client_acquisitions_total{outcome="no_quorum"}[5m]) >= 2 unless ignoring (outcome) increase(dlock_client_acquisitions_total{outcome=~"acquired|not_acquired"}[5m]) > 0))
         for: 15s
