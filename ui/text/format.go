@@ -52,25 +52,22 @@ type Integer interface {
 	~int | ~int32 | ~int64 | ~uint | ~uint32 | ~uint64
 }
 
-// Count writes a number in at most five characters, six with a minus sign:
-// 999, 1.2k, 12.4k, 124k, 1.5M, and so on in steps of a thousand (k, M, G, T,
-// P, E). It rounds towards zero.
+// Count writes a number in at most five characters, six with a minus sign: exactly
+// up to 99999, and then with three digits, as in 124k, 1.69M and 12.4M, in steps of a
+// thousand (k, M, G, T, P, E). It rounds towards zero, so a lower bound stays one.
 func Count[N Integer](n N) Safe {
 	sign, u := "", uint64(n)
 	if n < 0 {
 		sign, u = "-", -u
 	}
-	if u < 1000 {
-		return Safe(sign + strconv.FormatUint(u, 10))
+	digits := strconv.FormatUint(u, 10)
+	if len(digits) <= 5 {
+		return Safe(sign + digits)
 	}
-	unit, i := uint64(1000), 0
-	for u/unit >= 1000 {
-		unit *= 1000
-		i++
+	thousands, whole := (len(digits)-1)/3, (len(digits)-1)%3+1
+	short := digits[:whole]
+	if whole < 3 {
+		short += "." + digits[whole:3]
 	}
-	whole := strconv.FormatUint(u/unit, 10)
-	if u/unit < 100 {
-		whole += "." + strconv.FormatUint(u%unit/(unit/10), 10)
-	}
-	return Safe(sign + whole + "kMGTPE"[i:i+1])
+	return Safe(sign + short + "kMGTPE"[thousands-1:thousands])
 }

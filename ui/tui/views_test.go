@@ -269,7 +269,7 @@ func TestRowsOfManyLocksFollow(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(lots(manyLocks))
 	for _, c := range []struct{ key, before, after string }{
-		{"5", "Processing 4.0k locks", "lock:tenant:00000:migrate"}, {"7", "Processing 4.0k locks", "worker-7f9c:4411"},
+		{"5", "Processing 4000 locks", "lock:tenant:00000:migrate"}, {"7", "Processing 4000 locks", "worker-7f9c:4411"},
 	} {
 		s.now = s.now.Add(time.Second)
 		_, later := s.app.Update(keyPressedMsg{draw.Key{Name: c.key, Typed: c.key, At: s.now}})

@@ -9,7 +9,7 @@ import (
 // Number is a number with all its digits.
 func Number[N int | int64](n N) text.Safe { return text.Clean(strconv.FormatInt(int64(n), 10)) }
 
-// Plural is "1 lock", "2 locks", "1.2k locks".
+// Plural is "1 lock", "2 locks", "120k locks".
 func Plural[N text.Integer](n N, one, many text.Safe) text.Safe {
 	return text.Count(n) + " " + Verb(n, one, many)
 }

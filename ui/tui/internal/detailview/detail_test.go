@@ -24,7 +24,7 @@ func TestVeryManyHolders(t *testing.T) {
 	var v View
 	v.Open(l, tuitest.Now)
 	all := strings.Join(v.content(sc, 116, 29), "\n")
-	for _, want := range []string{"worker-0 ", "and 2.9k more holders", "and 4.9k more"} {
+	for _, want := range []string{"worker-0 ", "and 2900 more holders", "and 4950 more"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is missing", want)
 		}
