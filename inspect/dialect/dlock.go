@@ -55,7 +55,7 @@ func (dlock) Recognise(e Entry) (Decoded, bool) {
 }
 
 func (d dlock) LockOf(key string) (Place, bool) {
-	if key == lockcore.NodeKey(d.prefix) {
+	if rest, ok := strings.CutPrefix(key, d.prefix); ok && rest == lockcore.NodeKey("") {
 		return Place{Role: RoleMarker, Type: "string", Wrote: lockcore.IsMarker}, true
 	}
 	lock, kind, ok := lockcore.CompanionOf(d.prefix, key)

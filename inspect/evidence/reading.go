@@ -155,7 +155,11 @@ func (r *Reading) Recognised() *Recognition {
 // Decoded is what the dialect made of the entry.
 func (r *Reading) Decoded() dialect.Decoded {
 	d := r.Recognised().Decoded
-	d.Holders = slices.Collect(r.Holders)
+	if r.simple.value != "" {
+		d.Holders = []dialect.Holder{r.simple.holder()}
+	} else {
+		d.Holders = slices.Collect(r.Holders)
+	}
 	return d
 }
 

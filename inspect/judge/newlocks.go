@@ -96,7 +96,7 @@ func (e *Execution) SawServer(step int, f evidence.Facts) { e.facts[step] = f }
 
 // rejected is [Snapshot.NoNewLocks] of the nodes on which the lock is free.
 func (e *Execution) rejected(now time.Time) string {
-	d := DeploymentFacts{Topology: evidence.Single, Quorum: e.quorum}
+	d := DeploymentFacts{Topology: evidence.Single, Quorum: e.quorum, Servers: make([]ServerFacts, 0, len(e.Nodes))}
 	if e.quorum > 1 {
 		d.Topology = evidence.Redlock
 	}
@@ -107,7 +107,17 @@ func (e *Execution) rejected(now time.Time) string {
 			s.Target.Nodes = append(s.Target.Nodes, NodeStatus{Name: o.Node, State: NodeUp, Eviction: e.facts[n].Eviction})
 		}
 	}
-	s.Findings = nodeFindings(d, now)
+	// Only the findings that [Snapshot.rejection] reads: a large release gets here for each lock.
+	add := func(id string, severity Severity, nodes []string, _, _ string) {
+		s.Findings = append(s.Findings, NodeFinding{Finding{ID: id, Severity: severity}, nodes})
+	}
+	d.quarantine(add, now)
+	for _, server := range d.Servers {
+		one := func(id string, severity Severity, _, _ string) { add(id, severity, []string{server.Name}, "", "") }
+		d.writes(server, one)
+		d.memory(server, one)
+	}
+	s.Findings = worstFirst(s.Findings)
 	clause, _ := s.NoNewLocks()
 	return clause
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -21,17 +22,24 @@ func (p *Plan) prepareUndo(l Lock, o Owner, model *evidence.Reading, fence int64
 		return "the lock consists of several keys"
 	}
 	var ends []evidence.Expiry
+	var from *evidence.Reading // nodes with the same reading share an undo
+	var undo *dialect.Undo
 	for _, c := range l.Copies {
 		n := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Node == c.Node && s.Send })
 		if n < 0 || !c.Stores(o.Token) || !c.Expiry.IsKnown() {
 			continue
 		}
-		undo, err := cmp.Or(c.read, model).Undo(l.ID.Key, o.Token, fence, l.Fence.Known)
-		if err != nil {
-			why = err.Error()
-			continue
+		if read := cmp.Or(c.read, model); read != from {
+			from, undo = read, nil
+			if u, err := read.Undo(l.ID.Key, o.Token, fence, l.Fence.Known); err != nil {
+				why = err.Error()
+			} else {
+				undo = &u
+			}
 		}
-		p.Steps[n].undo, ends = &undo, append(ends, c.Expiry)
+		if undo != nil {
+			p.Steps[n].undo, ends = undo, append(ends, c.Expiry)
+		}
 	}
 	need := max(1, l.Votes.Need)
 	if len(ends) < need {

@@ -121,16 +121,21 @@ func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.E
 
 // lookBack reads each step's key once.
 func (i *Inspector) lookBack(ctx context.Context, e *judge.Execution) {
-	i.eachStep(e.Plan, func(n int, server store.Server) {
-		if e.Hangs(n) {
-			return
+	reads := make([]func() (*evidence.Sample, *evidence.Facts, error), len(e.Plan.Steps))
+	for n, s := range e.Plan.Steps {
+		if !e.Hangs(n) {
+			reads[n] = i.startRead(ctx, i.deployment.Layout().Named(s.Node), cmp.Or(s.Key, e.Plan.ID.Key))
 		}
-		sample, facts, err := i.read(ctx, server, cmp.Or(e.Plan.Steps[n].Key, e.Plan.ID.Key))
-		if err != nil {
+	}
+	for n, wait := range reads {
+		if wait == nil {
+			continue
+		}
+		if sample, facts, err := wait(); err != nil {
 			e.Missed(n, err)
 		} else {
-			e.Saw(n, sample)
-			e.SawServer(n, facts)
+			e.Saw(n, *sample)
+			e.SawServer(n, *facts)
 		}
-	})
+	}
 }

@@ -93,9 +93,11 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 		Find: j.find, Total: len(in.known), Passed: m.scanned.Began, PassedAll: m.scanned.Unread == 0, Facts: j.facts, Plain: j.plain,
 		Retry: j.retry || m.failures > 0, Answered: m.failures == 0 && m.status.State != judge.NodePending,
 	}
-	full := in.questions(slices.Grow(m.room, len(j.keys)+len(j.rest)), m, j.keys, &j)
-	q.About, m.room = in.questions(full, m, j.rest, &j), nil
-	q.InTurn = len(q.About) - len(full)
+	if j.feed == nil {
+		full := in.questions(slices.Grow(m.room, len(j.keys)+len(j.rest)), m, j.keys, &j)
+		q.About, m.room = in.questions(full, m, j.rest, &j), nil
+		q.InTurn = len(q.About) - len(full)
+	}
 	if f := q.Find; f != nil {
 		f.Match, f.Last, f.Anew, f.Sort = in.match, m.scanned, m.interrupted, in.sorter(m, in.recall)
 		f.Sort = withNames(f.Sort, j.also)
@@ -174,7 +176,7 @@ func (in *inspection) absorb(ctx context.Context, r reply) {
 	for n := range r.Answers {
 		in.answered(m, &r.Answers[n])
 	}
-	if cap(r.Answers) <= roomMost {
+	if cap(m.room) < cap(r.Answers) && cap(r.Answers) <= roomMost {
 		m.room = r.Answers[:0]
 	}
 	for _, key := range r.Others {

@@ -39,7 +39,7 @@ type reread struct {
 
 // link is what concurrent releases share about one server.
 type link struct {
-	reads store.Batcher[store.Question, store.Report]
+	reads store.Batcher[string, *store.Report]
 
 	// The rest is guarded by the throttle's mutex.
 	firstFailure time.Time         // of those since the last reply; zero if there are none
@@ -156,23 +156,27 @@ func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Ac
 	return effect, err
 }
 
-// read reads a key from the server of a step. A server has one such request in flight, with the
-// keys of all plans that were waiting. Since it is shared, ctx must not be cancelable.
-func (i *Inspector) read(ctx context.Context, server store.Server, key string) (evidence.Sample, evidence.Facts, error) {
+// startRead starts to read a key from the server of a step. A server has one such request in flight,
+// with the keys of all plans that were waiting. Since it is shared, ctx must not be cancelable, and
+// the results of wait must not be changed.
+func (i *Inspector) startRead(ctx context.Context, server store.Server, key string) (wait func() (*evidence.Sample, *evidence.Facts, error)) {
 	if server == nil {
-		return evidence.Sample{}, evidence.Facts{}, errNoSuchNode
+		return func() (*evidence.Sample, *evidence.Facts, error) { return nil, nil, errNoSuchNode }
 	}
 	l := i.throttle.link(server)
-	r, n := l.reads.Do(store.Question{Key: key, Companions: true}, func(about []store.Question) store.Report {
+	report := l.reads.Start(key, func(keys []string) *store.Report {
 		// Answered has a timeout retried once, so that one late reply does not end the checks of many locks.
-		r := server.Look(ctx, store.Request{About: about, Answered: len(about) > 1})
+		r := server.Look(ctx, store.Request{About: firstQuestions(nil, keys), Answered: len(keys) > 1})
 		i.throttle.record(l, r.Err, i.now())
-		return r
+		return &r
 	})
-	if r.Err != nil {
-		return evidence.Sample{}, evidence.Facts{}, r.Err
+	return func() (*evidence.Sample, *evidence.Facts, error) {
+		r, n := report()
+		if r.Err != nil {
+			return nil, nil, r.Err
+		}
+		return &r.Answers[n].Sample, &r.Facts, nil
 	}
-	return r.Answers[n].Sample, r.Facts, nil
 }
 
 // reread reads the lock of a plan again, together with those of concurrent plans. It returns nil

@@ -18,10 +18,10 @@ func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.R
 	}
 	ctx = context.WithoutCancel(ctx) // half an undo must be taken back
 	i.eachStep(p, func(n int, server store.Server) {
-		if sample, _, err := i.read(ctx, server, p.Steps[n].Key); err != nil {
+		if sample, _, err := i.startRead(ctx, server, p.Steps[n].Key)(); err != nil {
 			u.Missed(n, err)
 		} else {
-			u.Saw(n, sample)
+			u.Saw(n, *sample)
 		}
 	})
 	if u.Clear() {

@@ -2,7 +2,6 @@ package redis
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -45,7 +44,13 @@ func (p *probe) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
 // token and waiters, which are half of the commands for one of dlock's locks. Other libraries
 // may name the holder only in a companion key.
 func (p *probe) ofAnotherHolder(r *evidence.Reading) bool {
-	return p.Member != "" && r.Usable() && r.Recognised().Library == dialect.Dlock &&
-		!strings.Contains(r.Entry().Value, typed.Word(p.Member)) &&
-		!slices.ContainsFunc(r.Decoded().Holders, func(h dialect.Holder) bool { return h.Owner == p.Member })
+	if p.Member == "" || !r.Usable() || r.Recognised().Library != dialect.Dlock || strings.Contains(r.Entry().Value, typed.Word(p.Member)) {
+		return false
+	}
+	for h := range r.Holders {
+		if h.Owner == p.Member {
+			return false
+		}
+	}
+	return true
 }

@@ -71,6 +71,7 @@ type firstCommands struct {
 	pttl  *redis.IntCmd
 	idle  *redis.Cmd // a typed command would fail the whole pipeline on a reply of another type
 	value *redis.StringCmd
+	later *redis.Cmd // the value in a round trip of its own
 }
 
 // about has the commands ask about a key.
@@ -80,6 +81,7 @@ func (c *firstCommands) about(key string) {
 		c.pttl = redis.NewIntCmd(context.Background(), "pttl", &c.key)
 		c.idle = redis.NewCmd(context.Background(), "object", "idletime", &c.key)
 		c.value = redis.NewStringCmd(context.Background(), "getrange", &c.key, 0, dialect.MaxToken)
+		c.later = redis.NewCmd(context.Background(), c.value.Args()...)
 	}
 	c.pttl.SetErr(nil)
 	c.idle.SetErr(nil)
@@ -322,15 +324,18 @@ func (p *probe) askValues(ctx context.Context, c *cost, questions []*question) e
 }
 
 func (p *probe) askValue(ctx context.Context, c *cost, command string, questions []*question) error {
-	b := p.batch()
+	b, allowed := p.batch(), p.allowed(command)
+	b.cmds = make([]redis.Cmder, 0, len(questions))
 	for _, q := range questions {
 		p.askIdle(b, q)
 		switch {
-		case !p.allowed(command):
+		case !allowed:
 		case command == "GET":
 			q.get = b.ask(ctx, "get", q.Key)
 		default:
-			q.value = b.ask(ctx, "getrange", q.Key, 0, dialect.MaxToken)
+			q.value = q.first.later
+			q.value.SetErr(nil)
+			b.add(q.value)
 		}
 	}
 	sent, received, err := p.send(ctx, c, b)

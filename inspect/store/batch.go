@@ -16,35 +16,54 @@ type Batcher[In, Out any] struct {
 }
 
 type batch[In, Out any] struct {
-	in   []In
-	out  Out
-	done chan struct{}
+	in             []In
+	out            Out
+	previous, done chan struct{}
 }
 
 // Do adds in to the next batch, and returns the result of that batch and the index of in within
 // it. The first caller of a batch runs it, with its own run.
 func (g *Batcher[In, Out]) Do(in In, run func([]In) Out) (out Out, index int) {
-	g.mu.Lock()
-	previous := g.last
-	if g.open == nil {
-		g.open = &batch[In, Out]{done: make(chan struct{})}
-		g.last = g.open.done
+	b, index := g.join(in)
+	if index == 0 {
+		g.run(b, run)
 	}
-	b := g.open
-	index, b.in = len(b.in), append(b.in, in)
-	g.mu.Unlock()
-	if index > 0 {
+	<-b.done
+	return b.out, index
+}
+
+// Start is Do for a caller of several Batchers: it returns at once, and wait returns the result.
+// It takes one goroutine for each batch, not for each call.
+func (g *Batcher[In, Out]) Start(in In, run func([]In) Out) (wait func() (out Out, index int)) {
+	b, index := g.join(in)
+	if index == 0 {
+		go g.run(b, run)
+	}
+	return func() (Out, int) {
 		<-b.done
 		return b.out, index
 	}
+}
+
+func (g *Batcher[In, Out]) join(in In) (b *batch[In, Out], index int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.open == nil {
+		g.open = &batch[In, Out]{previous: g.last, done: make(chan struct{})}
+		g.last = g.open.done
+	}
+	g.open.in = append(g.open.in, in)
+	return g.open, len(g.open.in) - 1
+}
+
+func (g *Batcher[In, Out]) run(b *batch[In, Out], run func([]In) Out) {
 	defer close(b.done)
-	if previous != nil {
-		<-previous
+	if b.previous != nil {
+		<-b.previous
 	}
 	runtime.Gosched() // on a busy machine, callers that are ready to run join first
 	g.mu.Lock()
 	g.open = nil
 	g.mu.Unlock()
 	b.out = run(b.in)
-	return b.out, index
 }

@@ -36,3 +36,24 @@ func TestCallsDuringABatchFormTheNext(t *testing.T) {
 		}
 	})
 }
+
+func TestStartDoesNotWaitForTheBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g Batcher[int, []int]
+		proceed := make(chan struct{})
+		var waits []func() ([]int, int)
+		for n := range 4 {
+			waits = append(waits, g.Start(n, func(in []int) []int {
+				<-proceed
+				return in
+			}))
+			synctest.Wait()
+		}
+		close(proceed)
+		for n, want := range [][]int{{0}, {1, 2, 3}, {1, 2, 3}, {1, 2, 3}} {
+			if out, i := waits[n](); !slices.Equal(out, want) || out[i] != n {
+				t.Errorf("call %d got %v at %d", n, out, i)
+			}
+		}
+	})
+}

@@ -46,8 +46,10 @@ func onlyReads(cmd redis.Cmder) error {
 	if ok && subs == nil {
 		return nil
 	}
-	if len(args) > 1 && slices.Contains(subs, strings.ToLower(fmt.Sprint(args[1]))) {
-		return nil
+	if len(args) > 1 {
+		if sub, _ := args[1].(string); slices.Contains(subs, strings.ToLower(sub)) {
+			return nil
+		}
 	}
 	if runsNothing(name, args) {
 		return nil

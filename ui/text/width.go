@@ -108,6 +108,9 @@ func unit(s string) (size, width int) {
 // head returns the longest start of s that takes at most w cells, as its length
 // in bytes and its width.
 func head(s string, w int) (size, width int) {
+	if 0 <= w && w < len(s) && asciiPrefix(s[:w+1]) > w && !strings.Contains(s[:w], `\`) {
+		return w, w // each byte is one cell, as in most tokens
+	}
 	for size < len(s) {
 		n, cells := unit(s[size:])
 		if width+cells > w {
