@@ -34,7 +34,7 @@ func TestPair(t *testing.T) {
 			}
 		}()
 		locker := func(name string) *lockcore.Locker {
-			n, err := node.Open(p.url(), node.Options{Dialer: p.dialer(&lab.Link{})})
+			n, err := node.Open(p.url(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second, Dialer: p.dialer(&lab.Link{})})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -129,7 +129,7 @@ func TestACopyOfWhatEndsHasATimeOrIsNone(t *testing.T) {
 	defer l.Close()
 	var clients [3]redis.UniversalClient // of the primary, of its replica, and another one of the primary
 	for i, url := range []string{l.URLs()[0], l.URLs()[1], l.URLs()[0]} {
-		n, err := node.Open(url, node.Options{})
+		n, err := node.Open(url, node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 		if err != nil {
 			t.Fatal(err)
 		}

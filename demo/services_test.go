@@ -107,7 +107,7 @@ func TestRunningEtcdIsLeftAsItWas(t *testing.T) {
 		t.Errorf("members %v, events %v", s.Members, s.Events)
 	}
 	finish(t, d)
-	c, err := consensus.OpenEtcd(url, node.Options{Timeout: labtest.Patience})
+	c, err := consensus.OpenEtcd(url, node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 	if err != nil {
 		t.Fatal(err)
 	}

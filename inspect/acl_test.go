@@ -113,7 +113,7 @@ func TestLeastUserLooks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	full, err := lockcore.New(open(t, l.URLs(), node.Options{}))
+	full, err := lockcore.New(open(t, l.URLs(), node.Options{}), lockcore.WithNodeTimeout(patient))
 	if err != nil {
 		t.Fatal(err)
 	}

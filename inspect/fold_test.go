@@ -240,7 +240,7 @@ func TestLocksNamedLikeCompanions(t *testing.T) {
 		all.Wait()
 
 		writable := open(t, f.lab.URLs(), node.Options{})
-		locker, err := lockcore.New(writable)
+		locker, err := lockcore.New(writable, lockcore.WithNodeTimeout(patient))
 		if err != nil {
 			t.Fatal(err)
 		}

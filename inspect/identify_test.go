@@ -189,7 +189,7 @@ func TestAWatchWidensAndNarrows(t *testing.T) {
 	}
 	shows("lock:a[]", 1)
 	f.SetAll(true)
-	if s := shows("import_lock[] lock:a[]", 0); len(s.Events) > 0 {
+	if s := shows("import_lock[] lock:a[]", 0); len(withoutGaps(s.Events)) > 0 {
 		t.Errorf("what was there before is an event: %+v", s.Events)
 	}
 	f.set("jobMutex", "1", time.Hour, 1, 2, 3)

@@ -194,6 +194,11 @@ func kinds(events []Event, key string) []EventKind {
 	return out
 }
 
+// withoutGaps drops the events that only a stalled machine causes.
+func withoutGaps(events []Event) []Event {
+	return slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Kind == Gap })
+}
+
 func hasEvent(events []Event, key string, kind EventKind) bool {
 	return slices.Contains(kinds(events, key), kind)
 }

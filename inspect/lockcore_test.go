@@ -18,7 +18,7 @@ func TestRealLock(t *testing.T) {
 		f, i := hand(t, kind, 3)
 		i.SetInterval(MinInterval)
 		locker, err := lockcore.New(open(t, f.lab.URLs(), node.Options{}),
-			lockcore.WithTTL(3*time.Second), lockcore.WithNodeTimeout(time.Second), lockcore.WithOwner("web-3:4711"), lockcore.WithDurable())
+			lockcore.WithTTL(3*time.Second), lockcore.WithNodeTimeout(2*time.Second), lockcore.WithOwner("web-3:4711"), lockcore.WithDurable())
 		if err != nil {
 			t.Fatal(err)
 		}

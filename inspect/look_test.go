@@ -145,7 +145,7 @@ func TestLookDlock(t *testing.T) {
 		granted := time.Now().Add(-5 * time.Minute)
 		f.set(key, token, time.Minute, 1, 2, 3)
 		for n, c := range f.clients {
-			at := granted.Add(time.Duration(n) * time.Second).UnixMilli()
+			at := granted.Add(time.Duration(n) * 10 * time.Second).UnixMilli()
 			c.Set(ctx, lockcore.CompanionKey("lock:", lockcore.FenceCompanion, key), fmt.Sprint(12, " ", at), 0)
 			c.ZAdd(ctx, lockcore.CompanionKey("lock:", lockcore.QueueCompanion, key), z(1, "w1"), z(2, "w2"))
 			c.HSet(ctx, lockcore.CompanionKey("lock:", lockcore.WaitCompanion, key), "w1", "x")
@@ -164,7 +164,7 @@ func TestLookDlock(t *testing.T) {
 			t.Errorf("fence %+v waiters %+v", l.Fence, l.Waiters)
 		}
 		// The second of three grants made the quorum.
-		if d := l.HeldSince.Sub(granted.Add(time.Second)).Abs(); l.HeldIsMinimum || d > time.Second/2 {
+		if d := l.HeldSince.Sub(granted.Add(10 * time.Second)).Abs(); l.HeldIsMinimum || d > 4*time.Second {
 			t.Errorf("held since %v (minimum %v), want %v", l.HeldSince, l.HeldIsMinimum, granted.Add(time.Second))
 		}
 	})

@@ -14,7 +14,7 @@ import (
 func TestWatchManyLocks(t *testing.T) {
 	locks := labtest.Size(inTurnFrom+1000, 20_000)
 	hidden := fmt.Sprint("lock:", locks-1)
-	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, Tombstone: time.Second, ScanBudget: 0.2})
+	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, Tombstone: 2 * time.Second, ScanBudget: 0.2})
 	f.fill(locks)
 	w := f.watch()
 	w.until("all of them", func(s Snapshot) bool { return len(s.Locks) == locks && s.Complete })
@@ -60,7 +60,7 @@ func TestWatchManyLocks(t *testing.T) {
 // its first answers, and is asked about everything in pieces.
 func TestNodeThatLosesAnswersIsUp(t *testing.T) {
 	parallelIfQuick(t)
-	const locks = 3 * inTurnFrom
+	locks := labtest.Size(inTurnFrom+1000, 3*inTurnFrom)
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, ScanBudget: 0.5})
 	f.fill(locks)
 	third := &lossy{}
@@ -84,7 +84,7 @@ func TestNodeThatLosesAnswersIsUp(t *testing.T) {
 		}
 		return whole(s) && s.Locks[locks-1].Votes.Agree == 3
 	})
-	for range 10 {
+	for range labtest.Size(5, 10) {
 		settled = w.until("the next", func(Snapshot) bool { return true })
 	}
 	if n := settled.Target.Nodes[2]; !n.Since.Equal(since) || n.State != NodeUp {

@@ -81,16 +81,12 @@ func TestGetAndRefreshReadValues(t *testing.T) {
 	if err != nil || !ownedBy("OWNER-B")(lock(t, snap, "lock:a")) {
 		t.Fatalf("Get: %v %+v", err, snap.Locks)
 	}
-	snap = w.until("the next snapshot, long before the interval is over", func(Snapshot) bool { return true })
-	if l := lock(t, snap, "lock:a"); !ownedBy("OWNER-B")(l) || !hasEvent(snap.Events, "lock:a", HandedOver) {
-		t.Errorf("%+v %v", l.Owners, kinds(snap.Events, "lock:a"))
-	}
+	w.until("the second owner, long before the interval is over", func(s Snapshot) bool {
+		return ownedBy("OWNER-B")(lock(t, s, "lock:a")) && hasEvent(s.Events, "lock:a", HandedOver)
+	})
 	f.replace("lock:a", "OWNER-C")
 	f.Refresh()
-	snap = w.until("the snapshot after a refresh", func(Snapshot) bool { return true })
-	if l := lock(t, snap, "lock:a"); !ownedBy("OWNER-C")(l) {
-		t.Errorf("%+v", l.Owners)
-	}
+	w.untilLock("the third owner, after a refresh", "lock:a", ownedBy("OWNER-C"))
 }
 
 // A node that hangs does not hold back whoever gives up, however long its

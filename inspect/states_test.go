@@ -21,7 +21,7 @@ import (
 // the one is in is told in words.
 func TestServerStates(t *testing.T) {
 	t.Parallel()
-	const slow = time.Second // how long we wait for an answer
+	const slow = time.Second // how long we wait for a node that hangs
 	do := func(t *testing.T, c *redis.Client, args ...any) {
 		t.Helper()
 		if err := c.Do(context.Background(), args...).Err(); err != nil {
@@ -125,7 +125,11 @@ func TestServerStates(t *testing.T) {
 				}
 			}
 			c.into(t, l, clients[2])
-			i := New(open(t, l.URLs(), node.Options{Timeout: slow, DialTimeout: slow, ReadOnly: true}), Config{Interval: MinInterval})
+			nodes := open(t, l.URLs(), node.Options{ReadOnly: true})
+			if c.says == "timed out" {
+				nodes = append(nodes[:2:2], open(t, l.URLs(), node.Options{Timeout: slow, ReadOnly: true})[2])
+			}
+			i := New(nodes, Config{Interval: MinInterval})
 			snap, err := i.Look(t.Context())
 			if err != nil {
 				t.Fatal(err)
@@ -169,12 +173,16 @@ func TestServerStates(t *testing.T) {
 			})
 			check(first)
 			for range 5 {
-				snap = w.until("the next", func(Snapshot) bool { return true })
-				for _, n := range snap.Target.Nodes[:2] {
-					if n.State != NodeUp || !n.SampledAt.After(first.Target.Nodes[0].SampledAt) {
-						t.Errorf("%s was not asked again: %+v", n.Name, n)
+				snap = w.until("new samples of n1 and n2", func(s Snapshot) bool {
+					fresh := true
+					for at, n := range s.Target.Nodes[:2] {
+						if n.State != NodeUp {
+							t.Fatalf("%s is not up: %+v", n.Name, n)
+						}
+						fresh = fresh && n.SampledAt.After(first.Target.Nodes[at].SampledAt)
 					}
-				}
+					return fresh
+				})
 				first = snap
 			}
 			check(snap)

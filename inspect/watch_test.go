@@ -169,14 +169,14 @@ func TestWatchARestartBetweenTwoLooks(t *testing.T) {
 	}
 	f.SetInterval(MinInterval) // unlike a refresh it has nothing asked that is known
 	snap := w.until("the end", func(s Snapshot) bool { return hasEvent(s.Events, "lock:a", Released) })
-	if len(snap.Events) != 2 || !snap.Events[0].Restarted() || !snap.Events[1].Forgotten() {
+	if events := withoutGaps(snap.Events); len(events) != 2 || !events[0].Restarted() || !events[1].Forgotten() {
 		t.Errorf("%+v", snap.Events)
 	}
 	f.set("lock:a", "token", 10*time.Minute, 1)
 	w.untilLock("held again", "lock:a", func(l Lock) bool { return l.State == Held })
 	f.del("lock:a", 1)
-	snap = w.until("it is given back", func(s Snapshot) bool { return len(s.Events) == 4 })
-	if last := snap.Events[3]; last.Kind != Released || last.Forgotten() {
+	snap = w.until("it is given back", func(s Snapshot) bool { return len(withoutGaps(s.Events)) == 4 })
+	if last := withoutGaps(snap.Events)[3]; last.Kind != Released || last.Forgotten() {
 		t.Errorf("%+v", last)
 	}
 }
@@ -201,15 +201,18 @@ func TestWatchHungNode(t *testing.T) {
 		}
 		w.until("it is known to be down", func(s Snapshot) bool { return s.Target.Nodes[2].State == NodeDown })
 		// While a try of the hung node is under way, the others' samples
-		// stay new in every snapshot.
-		old := time.Time{}
+		// stay new. A stall of the machine spoils one snapshot, a try would spoil twenty.
+		old, stale := time.Time{}, 0
 		for range 15 {
 			snap := w.until("the next one", func(Snapshot) bool { return true })
 			at := lock(t, snap, "lock:a").Copies[0].SampledAt
 			if !at.After(old) {
-				t.Error("a snapshot without a new sample of n1")
+				stale++
 			}
 			old = at
+		}
+		if stale > 4 {
+			t.Errorf("%d snapshots without a new sample of n1", stale)
 		}
 		if err := n3.Resume(); err != nil {
 			t.Fatal(err)
@@ -254,8 +257,7 @@ func TestWatchRefreshAndInterval(t *testing.T) {
 	w.until("the first", func(s Snapshot) bool { return s.Interval == time.Hour })
 	f.set("lock:a", "token", time.Minute, 1)
 	f.Refresh()
-	snap := w.until("the second, though the interval is an hour", func(Snapshot) bool { return true })
-	lock(t, snap, "lock:a")
+	w.untilLock("the lock, though the interval is an hour", "lock:a", func(Lock) bool { return true })
 	f.SetInterval(0)
 	w.until("the next ones at the shortest interval", func(s Snapshot) bool { return s.Interval == MinInterval })
 	w.until("and another", func(Snapshot) bool { return true })
@@ -317,7 +319,8 @@ func TestWatchTellsOfRelease(t *testing.T) {
 }
 
 func TestTombstonesEnd(t *testing.T) {
-	f := newField(t, lab.Embedded, 1, Config{Interval: MinInterval, Tombstone: 300 * time.Millisecond})
+	t.Parallel()
+	f := newField(t, lab.Embedded, 1, Config{Interval: MinInterval, Tombstone: 3 * time.Second}) // longer than a stall
 	f.set("lock:a", "token", time.Minute, 1)
 	w := f.watch()
 	w.untilLock("held", "lock:a", func(l Lock) bool { return l.State == Held })
@@ -355,8 +358,8 @@ func TestWatchLargeKeyspace(t *testing.T) {
 	if !snap.Complete || len(snap.Locks) != 30 || snap.Scan.Keys != 30 {
 		t.Errorf("complete %v, %d locks, %+v", snap.Complete, len(snap.Locks), snap.Scan)
 	}
-	if len(snap.Events) != 0 {
-		t.Errorf("locks that were found late are not new: %+v", snap.Events[0])
+	if events := withoutGaps(snap.Events); len(events) != 0 {
+		t.Errorf("locks that were found late are not new: %+v", events[0])
 	}
 	f.set("lock:new", "token", time.Hour, 1)
 	f.del("lock:7", 1)

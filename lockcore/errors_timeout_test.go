@@ -37,9 +37,7 @@ func TestDeadlineIsTheCallersOwn(t *testing.T) {
 			}
 		}
 
-		ctx, cancel := context.WithTimeout(background, 100*time.Millisecond)
-		defer cancel()
-		_, err := l.Acquire(ctx, "job", lockcore.WithWait(time.Hour))
+		_, err := acquireUntilDeadline(l, "job", lockcore.ErrNoQuorum)
 		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, lockcore.ErrNoQuorum) {
 			t.Errorf("the deadline has passed, on nodes that hang: %v", err)
 		}

@@ -17,7 +17,7 @@ func exampleNodes() (nodes []*node.Node, done func()) {
 	if err != nil {
 		panic(err)
 	}
-	nodes, err = node.OpenAll(l.URLs(), node.Options{Timeout: time.Second})
+	nodes, err = node.OpenAll(l.URLs(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		panic(err)
 	}

@@ -722,7 +722,7 @@ func TestAnACLOfOnePatternIsEnough(t *testing.T) {
 		}
 		urls = append(urls, "redis://locker:secret@"+n.Addr())
 	}
-	nodes, err := node.OpenAll(urls, node.Options{Timeout: time.Second})
+	nodes, err := node.OpenAll(urls, node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -762,7 +762,7 @@ func TestAllKeysAreInOneClusterSlot(t *testing.T) {
 	eventually(t, "the cluster to be ready", func() bool {
 		return strings.Contains(admin.ClusterInfo(background).Val(), "cluster_state:ok")
 	})
-	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: time.Second})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

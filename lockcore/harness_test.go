@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"strings"
@@ -177,6 +178,20 @@ func ended(t testing.TB, what string, done <-chan struct{}) {
 	case <-done:
 	case <-time.After(labtest.Patience):
 		t.Fatalf("never happened: %s", what)
+	}
+}
+
+// acquireUntilDeadline calls Acquire with a context that expires, and returns that context
+// and the error. A short deadline may pass before the attempt has found out want, so it is
+// doubled until the error includes want.
+func acquireUntilDeadline(l *lockcore.Locker, resource string, want error) (context.Context, error) {
+	for limit := 100 * time.Millisecond; ; limit *= 2 {
+		ctx, cancel := context.WithTimeout(context.Background(), limit)
+		_, err := l.Acquire(ctx, resource, lockcore.WithWait(time.Hour))
+		cancel()
+		if errors.Is(err, want) || limit > patient {
+			return ctx, err
+		}
 	}
 }
 

@@ -27,7 +27,7 @@ func TestNumbersThatNoScriptAnswers(t *testing.T) {
 		peer.WriteBulk(strings.ReplaceAll(strings.TrimPrefix(args[2], DefaultPrefix), "_", " "))
 		return true
 	})
-	n, err := node.Open("redis://"+redis.Addr(), node.Options{Timeout: 10 * time.Second})
+	n, err := node.Open("redis://"+redis.Addr(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -104,13 +104,10 @@ func TestWaitEndsWithTheContextAndSaysBoth(t *testing.T) {
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker()
 		d.acquire(l, "job")
-		ctx, cancel := context.WithTimeout(background, 200*time.Millisecond)
-		defer cancel()
-		_, err := l.Acquire(ctx, "job", lockcore.WithWait(time.Hour))
+		ctx, err := acquireUntilDeadline(l, "job", lockcore.ErrNotAcquired)
 		if !errors.Is(err, lockcore.ErrNotAcquired) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v; both the contention and the deadline must be told", err)
 		}
-		cancel()
 		if _, err := l.Acquire(ctx, "free"); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockcore.ErrNotAcquired) {
 			t.Errorf("with a context that has ended: %v; nothing is known about a holder", err)
 		}

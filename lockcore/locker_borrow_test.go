@@ -173,7 +173,7 @@ func TestBorrowedClientRetriesOnlyForTheProgram(t *testing.T) {
 		}
 		return send()
 	}))
-	n, err := node.FromClient(c, node.ClientOptions{Timeout: time.Minute})
+	n, err := node.FromClient(c, node.ClientOptions{Timeout: time.Minute, DialTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

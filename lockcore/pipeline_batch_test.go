@@ -26,7 +26,7 @@ type stillNode struct {
 func newStillNode(t *testing.T, bundled int) *stillNode {
 	t.Helper()
 	redis := miniredis.RunT(t)
-	n, err := node.Open("redis://"+redis.Addr(), node.Options{Timeout: 10 * time.Second})
+	n, err := node.Open("redis://"+redis.Addr(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

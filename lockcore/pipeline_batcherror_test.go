@@ -22,7 +22,7 @@ func TestBatchedAndSingleCallsFailAlike(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := node.Open(servers.URLs()[0], node.Options{Timeout: labtest.Patience, PoolSize: 1})
+	n, err := node.Open(servers.URLs()[0], node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience, PoolSize: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

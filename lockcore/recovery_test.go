@@ -147,11 +147,10 @@ func TestARefusedAttemptIsNotRemembered(t *testing.T) {
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker(brief()...)
 		d.everywhere(l, "job")
-		k := d.acquire(l, "job")
-		defer func() { _ = k.Release(background) }()
-		eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })
+		// A real lease of one second could expire on a busy machine, and a longer one is remembered.
+		d.do([]int{0, 1, 2}, "SET", "lock:job", lockcore.Token{Ticket: 1, Owner: "holder:1"}.String())
 		for range 3 {
-			if _, err := d.locker(brief()...).TryAcquire(background, "job", lockcore.WithTTL(12*time.Hour)); !errors.Is(err, lockcore.ErrNotAcquired) {
+			if _, err := d.locker(brief()...).TryAcquire(background, "job", lockcore.WithTTL(12*time.Hour), lockcore.WithNodeTimeout(patient)); !errors.Is(err, lockcore.ErrNotAcquired) {
 				t.Fatal(err)
 			}
 		}
@@ -175,9 +174,7 @@ func TestALongLeaseDoesNotBringAQuarantineBack(t *testing.T) {
 		backup := d.acquire(l, "backup", lockcore.WithTTL(12*time.Hour))
 		defer func() { _ = backup.Release(background) }()
 		eventually(t, "the long lease everywhere", func() bool { return d.count(backup.Key(), backup.Token().String()) == 3 })
-		k := d.acquire(l, "job")
-		defer func() { _ = k.Release(background) }()
-		eventually(t, "the job's lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })
+		d.everywhere(l, "job")
 	})
 }
 

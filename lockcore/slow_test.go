@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -74,7 +75,7 @@ func TestConnectionsThatTakeLongerThanACommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	k, err := l.Acquire(background, "job", lockcore.WithWait(20*time.Second))
+	k, err := l.Acquire(background, "job", lockcore.WithWait(labtest.Patience))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 // openOne opens a deployment that is one node to the lock core.
 func openOne(t *testing.T, url string) *deployment {
 	t.Helper()
-	n, err := node.Open(url, node.Options{Timeout: 2 * time.Second, DialTimeout: time.Second})
+	n, err := node.Open(url, node.Options{Timeout: patient, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestCheckFindsPoorVoters(t *testing.T) {
 	}
 	urls := l.URLs()
 	_, last, _ := net.SplitHostPort(l.Nodes()[3].Addr())
-	nodes, err := node.OpenAll(append(urls[:4:4], "redis://localhost:"+last, urls[0]+"/")[:5], node.Options{Timeout: time.Second})
+	nodes, err := node.OpenAll(append(urls[:4:4], "redis://localhost:"+last, urls[0]+"/")[:5], node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestCheckFindsPoorVoters(t *testing.T) {
 		info, err := labtest.Client(t, l.Nodes()[0]).Info(ctx, "replication").Result()
 		return err == nil && strings.Contains(info, "connected_slaves:1")
 	})
-	locker, err := lockcore.New(nodes)
+	locker, err := lockcore.New(nodes, lockcore.WithNodeTimeout(patient))
 	if err != nil {
 		t.Fatal(err)
 	}

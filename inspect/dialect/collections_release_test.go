@@ -504,7 +504,7 @@ func TestDlockReleaseServesTheNext(t *testing.T) {
 		l := labtest.Start(t, lab.Config{Nodes: 1, Kind: kind})
 		c := labtest.Client(t, l.Nodes()[0])
 		locker := func(owner string) *lockcore.Locker {
-			nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second})
+			nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 			if err != nil {
 				t.Fatal(err)
 			}

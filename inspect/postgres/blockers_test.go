@@ -64,7 +64,7 @@ func TestQueuesAndTheirRootBlockers(t *testing.T) {
 		if s, err := in.Get(t.Context(), "orders"); err != nil || s.Locks[0].State != inspect.Held {
 			t.Errorf("by the table's name: %v", err)
 		}
-		s, err := Open(d.url.String(), access.Options{Timeout: time.Minute})
+		s, err := Open(d.url.String(), access.Options{Timeout: time.Minute, DialTimeout: time.Minute})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -92,7 +92,7 @@ func (d *database) as(suffix string) *database {
 }
 
 func (d *database) inspector(o access.Options) *inspect.Inspector {
-	o.Timeout = time.Minute
+	o.Timeout, o.DialTimeout = time.Minute, time.Minute
 	s, err := Open(d.url.String(), o)
 	if err != nil {
 		d.Fatal(err)

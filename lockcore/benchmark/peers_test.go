@@ -39,7 +39,7 @@ func TestTheInspectorKnowsTheLocksOfOthers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			nodes, err := node.OpenAll(l.URLs(), node.Options{})
+			nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -113,7 +113,7 @@ func releaseRueidislock(t *testing.T, majority int32) {
 		}
 		next <- err
 	}()
-	nodes, err := node.OpenAll(l.URLs(), node.Options{})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 	if err != nil {
 		t.Fatal(err)
 	}

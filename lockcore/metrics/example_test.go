@@ -24,7 +24,7 @@ func Example() {
 		panic(err)
 	}
 	defer l.Close()
-	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 2 * time.Second})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		panic(err)
 	}

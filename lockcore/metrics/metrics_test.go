@@ -65,7 +65,7 @@ func want(t *testing.T, c prometheus.Collector, n float64, name string, labels .
 
 func TestLockerIsCounted(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 3})
-	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestLockerIsCounted(t *testing.T) {
 // counts that grant once.
 func TestMetricsGivenTwiceCountOnce(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 1})
-	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -84,7 +84,7 @@ func TestLiveViewSwitchesDatabases(t *testing.T) {
 			until("database 0 again", func(s inspect.Snapshot) bool { return s.Target.DB == 0 && len(s.Locks) == 1 })
 			return one.Set(ctx, "lock:a", "token", time.Hour).Err()
 		}
-		args := append([]string{"top", "--node", s.urls[0], "--timeout", "10s", "--interval", "100ms"}, record...)
+		args := append([]string{"top", "--node", s.urls[0], "--timeout", "10s", "--interval", "500ms"}, record...)
 		if code := p.main(t.Context(), args); code != exit.OK {
 			t.Fatalf("exit code %d: %s", code, errs.String())
 		}

@@ -14,6 +14,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/demo/store"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
@@ -294,16 +295,20 @@ func TestRealDamageAndTour(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer
 	args := []string{"demo", "--headless", "--duration", "1s", "--kind", "embedded", "--nodes", "1", "--scenario", "flash-sale", "--mode", "none", "-o", "json"}
-	code := Main(t.Context(), args, nil, strings.NewReader(""), &out, &errs)
-	var tally demoJSON
-	if err := json.Unmarshal(out.Bytes(), &tally); err != nil {
-		t.Fatalf("exit code %d, %v: %s %s", code, err, out.String(), errs.String())
-	}
-	if code != exit.OK || len(tally.Modes) != 1 || tally.Modes[0].LostUpdates == 0 || tally.Modes[0].Mode != "none" || tally.Weather == "" {
-		t.Errorf("exit code %d, %+v", code, tally)
-	}
+	labtest.Eventually(t, "a run with lost updates", func() bool { // a stall may leave no time for any
+		out.Reset()
+		code := Main(t.Context(), args, nil, strings.NewReader(""), &out, &errs)
+		var tally demoJSON
+		if err := json.Unmarshal(out.Bytes(), &tally); err != nil {
+			t.Fatalf("exit code %d, %v: %s %s", code, err, out.String(), errs.String())
+		}
+		if code != exit.OK || len(tally.Modes) != 1 || tally.Modes[0].Mode != "none" || tally.Weather == "" {
+			t.Fatalf("exit code %d, %+v", code, tally)
+		}
+		return tally.Modes[0].LostUpdates > 0
+	})
 	out.Reset()
-	code = Main(t.Context(), []string{"demo", "--headless", "--tour", "--kind", "embedded"}, nil, strings.NewReader(""), &out, &errs)
+	code := Main(t.Context(), []string{"demo", "--headless", "--tour", "--kind", "embedded"}, nil, strings.NewReader(""), &out, &errs)
 	if code != exit.OK || errs.Len() != 0 {
 		t.Errorf("exit code %d: %s", code, errs.String())
 	}

@@ -99,7 +99,7 @@ func TestEveryExitCode(t *testing.T) {
 		{exit.Interrupted, "ls, interrupted", interrupted("ls")},
 		{exit.Interrupted, "release, interrupted", interrupted("release", "lock:a", "--token", "token-of-a")},
 		{exit.BrokenPipe, "ls without a reader", func() int {
-			return Main(t.Context(), []string{"ls"}, []string{"DLOCK_NODES=" + strings.Join(whole.urls, " ")}, strings.NewReader(""),
+			return Main(t.Context(), []string{"ls"}, []string{"DLOCK_NODES=" + strings.Join(whole.urls, " "), "DLOCK_TIMEOUT=10s"}, strings.NewReader(""),
 				&brokenWriter{fmt.Errorf("write: %w", syscall.EPIPE)}, &bytes.Buffer{})
 		}},
 	} {

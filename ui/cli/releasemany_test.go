@@ -46,7 +46,7 @@ func TestReleaseOfAnOwnerAmongManyLocks(t *testing.T) {
 	client := labtest.Client(t, s.lab.Nodes()[0])
 	// The scan itself resets the idle time, which is this lock's only evidence of its age.
 	s.do([]int{1}, "SET", "lock:idle", deadWorker, "EX", 36_000)
-	s.do([]int{1}, "RESTORE", "lock:idle", 36_000_000, client.Dump(t.Context(), "lock:idle").Val(), "REPLACE", "IDLETIME", 7170)
+	s.do([]int{1}, "RESTORE", "lock:idle", 36_000_000, client.Dump(t.Context(), "lock:idle").Val(), "REPLACE", "IDLETIME", 7145)
 
 	e := s.run("release", "--owner", deadWorker, "--yes")
 	wantCode(t, e, exit.Refused)

@@ -36,7 +36,7 @@ func TestReadOnlyWritesNothing(t *testing.T) {
 		sent = append(sent, strings.ToUpper(cmd)+" "+strings.Join(args, " "))
 		return false
 	})
-	n, err := node.Open("redis://"+m.Addr(), node.Options{Name: "n1"})
+	n, err := node.Open("redis://"+m.Addr(), node.Options{Name: "n1", Timeout: time.Minute, DialTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
