@@ -190,6 +190,7 @@ func TestCompanions(t *testing.T) {
 // of another library's, is a lock like any other: it is listed, and released.
 // What the names are meant for stays what it is.
 func TestLocksNamedLikeCompanions(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, executor := hand(t, kind, 3)
 		taken := []string{

@@ -207,6 +207,7 @@ func calls(t *testing.T, c *redis.Client, command string) (n int) {
 
 // Very many keys that could be locks by their lives hide no lock, and few of them are read.
 func TestASearchAmongManyKeysIsBounded(t *testing.T) {
+	parallelIfQuick(t)
 	const sessions, many = 60_000, 4000
 	f := newField(t, lab.Process, 1, Config{All: true})
 	f.exec(1, "eval", `for i = 1, ARGV[1] do redis.call("set", "session:" .. i, "{}", "ex", 600) end

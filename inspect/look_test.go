@@ -261,6 +261,7 @@ func TestLookEndsWithContext(t *testing.T) {
 }
 
 func TestHostileBytes(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{})
 		nasty := []string{"\x1b]0;x\a", "\x00\xff\xfe", "a b\r\n\"'\\{}*?[x]", "{", "}{", "é\u202e", ":fence:{lock:x", strings.Repeat("k", 3000)}
@@ -426,6 +427,7 @@ func TestLeastPrivilege(t *testing.T) {
 // can take or release a lock there. But whoever took a lock before it became one may
 // have its vote still. Looked at alone it stands for its master.
 func TestReplica(t *testing.T) {
+	parallelIfQuick(t)
 	f := newFieldOf(t, lab.Config{Nodes: 5, Kind: lab.Process, Args: []string{"--repl-diskless-sync-delay", "0"}}, Config{Interval: MinInterval})
 	host, port, _ := strings.Cut(f.nodes[0].Addr(), ":")
 	f.set("lock:a", "token", time.Minute, 1, 2)
@@ -478,6 +480,7 @@ func TestReplica(t *testing.T) {
 
 // A replica whose link to its master is down keeps its copy, and is a voter again later.
 func TestReleaseLeavesACopyOnAReplica(t *testing.T) {
+	parallelIfQuick(t)
 	f := newField(t, lab.Process, 3, Config{})
 	f.set("lock:a", "token", time.Minute, 1, 2, 3)
 	if err := f.clients[0].Do(t.Context(), "acl", "setuser", "default", "-psync", "-sync").Err(); err != nil {

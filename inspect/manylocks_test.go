@@ -12,6 +12,7 @@ import (
 // Among twenty thousand locks a change of one that is visible is in the next
 // snapshot, and one that is not comes in its turn.
 func TestWatchManyLocks(t *testing.T) {
+	parallelIfQuick(t)
 	locks := labtest.Size(inTurnFrom+1000, 20_000)
 	hidden := fmt.Sprint("lock:", locks-1)
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, Tombstone: 2 * time.Second, ScanBudget: 0.2})

@@ -14,6 +14,7 @@ import (
 
 // What is told of a quarantine is what the lock core does.
 func TestAQuarantineIsSeen(t *testing.T) {
+	parallelIfQuick(t)
 	l := labtest.Start(t, lab.Config{Nodes: 3})
 	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {

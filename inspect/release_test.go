@@ -301,6 +301,7 @@ func TestExecute(t *testing.T) {
 }
 
 func TestExecuteRefusedByServer(t *testing.T) {
+	parallelIfQuick(t)
 	f := newField(t, lab.Process, 1, Config{})
 	f.set("lock:a", "token", time.Minute, 1)
 	for _, rules := range [][]any{{"+@read", "+eval", "+evalsha"}, {"+@read"}} {
@@ -377,6 +378,7 @@ func TestExecuteBadPlan(t *testing.T) {
 // A word is no token of one holder: what the next one has taken with the same
 // word since it was looked at is not touched.
 func TestReleaseOfAWord(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		const word = "nightly-backup"
 		f, i := hand(t, kind, 3)
@@ -427,6 +429,7 @@ func TestReleaseOfAWord(t *testing.T) {
 // A lock that several libraries may have written is released as the one does it
 // that was singled out: with a message to those who wait, if it sends one.
 func TestReleaseByTheLibraryThatWasSingledOut(t *testing.T) {
+	parallelIfQuick(t)
 	f, i := hand(t, lab.Embedded, 1)
 	const token = "c6488a7a-4172-4c43-8e7e-795733fe3de7"
 	for _, tt := range []struct {

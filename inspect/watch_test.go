@@ -14,6 +14,7 @@ import (
 )
 
 func TestWatchEvents(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{Interval: MinInterval})
 		f.set("lock:old", "before", time.Minute, 1, 2, 3)
@@ -97,6 +98,7 @@ func textOf(events []Event, key string, kind EventKind) string {
 }
 
 func TestWatchNodeGoesAndComes(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{Interval: MinInterval})
 		f.set("lock:a", "token", time.Minute, 1, 2, 3)
@@ -298,6 +300,7 @@ func TestGetBesideWatch(t *testing.T) {
 }
 
 func TestWatchTellsOfRelease(t *testing.T) {
+	parallelIfQuick(t)
 	f, i := hand(t, lab.Embedded, 1)
 	i.SetInterval(time.Hour)
 	f.set("lock:a", "token-1234", time.Minute, 1)

@@ -84,6 +84,7 @@ func TestAttachedLockIsWatched(t *testing.T) {
 // Nobody gets a lock by a token that does not hold it, and whoever holds it
 // keeps it.
 func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
+	parallelIfQuick(t)
 	for name, use := range map[string]func(*lockcore.Locker, lockcore.Token) error{
 		"attach": func(l *lockcore.Locker, token lockcore.Token) error {
 			_, err := l.Attach(background, "job", token, 0)

@@ -627,6 +627,7 @@ func refuseWith(text string) func(*bubble, bool) {
 // else, and cannot reach a quorum until one node of the earlier grant has
 // forgotten it and served its quarantine.
 func TestALongWaitDoesNotAgeTheFence(t *testing.T) {
+	parallelIfQuick(t)
 	const ttl = time.Second
 	played(t, 5, ttl, func(t *testing.T, b *bubble) {
 		patient, other := b.actor(0), b.actor(1)

@@ -47,6 +47,7 @@ func TestHolderReadsWhateverIsStored(t *testing.T) {
 }
 
 func TestHolderGoesByQuorum(t *testing.T) {
+	parallelIfQuick(t)
 	// A node has the lock, is free, is emptied, is in quarantine, is dead or stands still.
 	for nodes, want := range map[string]string{
 		"hhd": "held", "hhs": "held", "hff": "free", "ffs": "free",

@@ -88,6 +88,7 @@ func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
 }
 
 func TestLeadEnds(t *testing.T) {
+	parallelIfQuick(t)
 	playScene(t, nil, func(s *scene) {
 		l := s.process()
 		for _, own := range []error{nil, io.EOF} {

@@ -20,6 +20,7 @@ import (
 var background = context.Background()
 
 func TestAcquireStoresOneTokenEverywhereAndReleaseLeavesNothing(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithTTL(30 * time.Second))
 		k := d.acquire(l, "orders:42")
@@ -194,6 +195,7 @@ func TestHungMinorityDoesNotHoldAnybodyUp(t *testing.T) {
 }
 
 func TestHungMajorityIsNoQuorumAndLeavesNothing(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithNodeTimeout(50 * time.Millisecond))
 		d.pause(1, 2)
@@ -350,6 +352,7 @@ func TestForcedReleaseIsNoticedAndNotUndone(t *testing.T) {
 }
 
 func TestExtendPutsBackWhatAMinorityForgotAndFailsWithoutAMajority(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		k := d.acquire(d.locker(lockcore.WithTTL(time.Minute), lockcore.WithNodeTimeout(5*time.Second), lockcore.WithWatchdog(false)), "job")
 		eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -332,6 +333,7 @@ func TestANewcomerDoesNotOvertakeTheQueue(t *testing.T) {
 }
 
 func TestTheHolderDiesAndTheFirstWaiterFollows(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		dying := d.locker(lockcore.WithTTL(700*time.Millisecond), lockcore.WithNodeTimeout(500*time.Millisecond), lockcore.WithWatchdog(false))
 		d.acquire(dying, "job") // and never released
@@ -382,7 +384,7 @@ func TestAHungNodeIsLeftWithNothing(t *testing.T) {
 	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithTTL(10 * time.Minute))
-		for range 2 {
+		for range labtest.Size(1, 2) {
 			d.pause(2)
 			k := d.acquire(l, "job")
 			if err := k.Release(background); err != nil {

@@ -155,6 +155,7 @@ func TestASlowRoundForALongLeaseIsRepeated(t *testing.T) {
 // A recovery reads the other nodes twice. If one of them loses the lease in between, the
 // recovered node has the only entry, and must keep it.
 func TestARecoveryKeepsALeaseThatAnotherNodeLoses(t *testing.T) {
+	parallelIfQuick(t)
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.nodes[2].refuse("OOM command not allowed when used memory > 'maxmemory'")
 		k := s.acquire("job", lockcore.WithTTL(10*time.Minute), unrenewed)

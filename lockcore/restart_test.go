@@ -169,6 +169,7 @@ func TestRestartedNodesWaitForAnUnreachableNode(t *testing.T) {
 
 // In the snapshot a waiter has raised the counter of a node that the holder regains later.
 func TestASnapshotsCounterDoesNotEndALease(t *testing.T) {
+	parallelIfQuick(t)
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", lockcore.WithTTL(10*time.Minute), unrenewed)
 		s.nodes[0].redis.Del(k.Key())
@@ -187,6 +188,7 @@ func TestASnapshotsCounterDoesNotEndALease(t *testing.T) {
 
 // A release misses one node, and another node restarts with its data.
 func TestARestartDoesNotReviveAReleasedLease(t *testing.T) {
+	parallelIfQuick(t)
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", lockcore.WithTTL(time.Hour), unrenewed)
 		s.nodes[0].redis.Del(k.Key())
@@ -247,6 +249,7 @@ func TestAHandOverAfterARestartHasANewFencingToken(t *testing.T) {
 }
 
 func TestAWaiterDoesNotCostAHolderARollingRestart(t *testing.T) {
+	parallelIfQuick(t)
 	for name, skew := range map[string]time.Duration{"younger ticket": 0, "older ticket": -time.Second} {
 		t.Run(name, func(t *testing.T) {
 			playRestarts(t, 3, nil, func(s *scene) {
@@ -316,6 +319,7 @@ func TestContendedLocksDoNotStayOnABareQuorum(t *testing.T) {
 }
 
 func TestATickRunsOnceAfterAQuorumRestartedEmpty(t *testing.T) {
+	parallelIfQuick(t)
 	for _, c := range []struct {
 		nodes         int
 		minHold, late time.Duration

@@ -107,6 +107,7 @@ func TestASnapshotDoesNotBringAReleasedLeaseBack(t *testing.T) {
 
 // The release has missed one node, so with one snapshot the entry is on a quorum.
 func TestANodeInQuarantineConfirmsNoToken(t *testing.T) {
+	parallelIfQuick(t)
 	for confirms, mutation := range map[bool]lockcore.Option{false: nil, true: lockcore.Mutations["quarantine confirms"]} {
 		playRestarts(t, 3, mutation, func(s *scene) {
 			released, old := s.releasedInSnapshots(time.Minute)
@@ -136,6 +137,7 @@ func TestANodeInQuarantineConfirmsNoToken(t *testing.T) {
 
 // The holder's entry on the last node is all that keeps the snapshots' lease from being restored.
 func TestANodeInQuarantineDeniesNoToken(t *testing.T) {
+	parallelIfQuick(t)
 	for denies, mutation := range map[bool]lockcore.Option{false: nil, true: lockcore.Mutations["quarantine confirms"]} {
 		playRestarts(t, 3, mutation, func(s *scene) {
 			released, old := s.releasedInSnapshots(time.Minute)

@@ -38,6 +38,7 @@ func restartWatched(t *testing.T, x *served, n *lab.Node, wipe bool) {
 }
 
 func TestExportSeesAMajorityInQuarantine(t *testing.T) {
+	parallelIfQuick(t)
 	l, x := durableNodes(t, 3)
 	restartWatched(t, x, l.Nodes()[0], false)
 	x.await(`dlock_node_quarantine_end_timestamp_seconds{addr=".*",node="n1"} .*`)
@@ -56,6 +57,7 @@ func TestExportSeesAMajorityInQuarantine(t *testing.T) {
 }
 
 func TestExportSeesADurableNodeComeBackEmpty(t *testing.T) {
+	parallelIfQuick(t)
 	for _, nodes := range []int{1, 3} {
 		l, x := durableNodes(t, nodes)
 		restartWatched(t, x, l.Nodes()[0], true)

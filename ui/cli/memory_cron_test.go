@@ -84,6 +84,7 @@ func TestCronAndAKeyThatWasUsed(t *testing.T) {
 }
 
 func TestCronWithManyLocksAndTwoDeployments(t *testing.T) {
+	parallelIfQuick(t)
 	many := labtest.Size(3000, 30_000)
 	small, large := newSite(t, lab.Process, 1), newSite(t, lab.Process, 1)
 	large.state = small.state

@@ -37,6 +37,9 @@ type leakChecked struct{ *testing.M }
 
 func (m leakChecked) Run() int {
 	labtest.SideBySide(6)
+	if labtest.Quick() {
+		labtest.SideBySide(8)
+	}
 	labtest.HeedSignals()
 	code := m.M.Run()
 	if code == 0 {
@@ -48,6 +51,13 @@ func (m leakChecked) Run() int {
 		}
 	}
 	return code
+}
+
+// parallelIfQuick is for a test whose result does not depend on the machine's speed.
+func parallelIfQuick(t *testing.T) {
+	if labtest.Quick() {
+		t.Parallel()
+	}
 }
 
 // TestScripts runs the program as people and cron do, on redis-server

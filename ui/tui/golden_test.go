@@ -45,6 +45,7 @@ var scenes = []struct {
 }
 
 func TestScreens(t *testing.T) {
+	parallelIfQuick(t)
 	for _, size := range []struct {
 		w, h  int
 		looks map[string]look

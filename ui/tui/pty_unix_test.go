@@ -33,6 +33,9 @@ func TestMain(m *testing.M) {
 		os.Exit(child(mode))
 	}
 	labtest.PropertyChecks()
+	if labtest.Quick() {
+		labtest.SideBySide(8) // screens are drawn while the tests on servers wait
+	}
 	os.Exit(m.Run())
 }
 
