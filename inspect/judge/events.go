@@ -22,9 +22,9 @@ func (c *Case) events() {
 	if before.held && (!settled || h != before) {
 		certain = c.certainly(before)
 	}
-	if open := tr.contention(); !settled || open.forgot != nil || open.certain != 0 {
-		if open.forgot, open.certain = nil, 0; !settled {
-			open.forgot, open.certain = changes.forgot, certain
+	if open := tr.contention(); !settled || open.forgot != nil || tr.certain != 0 {
+		if open.forgot, tr.certain = nil, 0; !settled {
+			open.forgot, tr.certain = changes.forgot, certain
 		}
 		tr.contend(open)
 	}

@@ -17,7 +17,7 @@ const (
 // full life leaves locks alone whose watchdog renews at a third or at half of
 // it, which would otherwise blink with each renewal. After one sample the full
 // life is not known, and only an end that is truly near is worth a remark.
-func expiringBelow(full time.Duration, samples int32) time.Duration {
+func expiringBelow(full time.Duration, samples int16) time.Duration {
 	if samples < 2 {
 		return expiringLeast
 	}

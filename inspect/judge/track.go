@@ -2,6 +2,7 @@ package judge
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -19,13 +20,18 @@ type Track struct {
 	identified bool
 	opaque     bool // its value has no known form, see [Case.classifyValues]
 	masked     bool // the value of holder was masked
-	// samples and renewals are of the token that has most votes.
-	samples, renewals int32
+	endless    bool // with expiresAt, see [openTrack]
+	// samples and renewals are of the token that has most votes. samples stops at its maximum.
+	samples  int16
+	renewals int32
 
-	nodes    []nodeTrack
-	unusual  *details          // nil for most locks
-	expiry   evidence.Expiry   // of the holder's quorum, as last seen
-	lastRead *evidence.Reading // where lastOwner was found; nil when there was none
+	nodes     []nodeTrack
+	unusual   *details // nil for most locks
+	expiresAt time.Time
+	lastRead  *evidence.Reading // where lastOwner was found; nil when there was none
+	// certain is when the holder last held it for sure, if that is open. When a node fails, that
+	// can be so for all locks.
+	certain evidence.Moment
 
 	// What follows is about the token that has most votes.
 	firstSeen  evidence.Moment
@@ -47,8 +53,6 @@ type contention struct {
 	// forgot has the nodes that came back without the holder's token, while it is open
 	// whether it holds the lock.
 	forgot []string
-	// certain is when the holder last held it for sure, if that is open.
-	certain evidence.Moment
 }
 
 // contention returns what is remembered of it, zero for nothing.
@@ -61,7 +65,7 @@ func (tr *details) contention() contention {
 
 // contend records it.
 func (tr *details) contend(c contention) {
-	if c.also == nil && c.dispute == "" && c.waiting == 0 && c.gathering == 0 && c.forgot == nil && c.certain == 0 {
+	if c.also == nil && c.dispute == "" && c.waiting == 0 && c.gathering == 0 && c.forgot == nil {
 		tr.contended = nil
 		return
 	}
@@ -122,7 +126,7 @@ func (tr *Track) Clone() *Track {
 // certainly is the last moment at which so many nodes as make a quorum had the holder's
 // token, by what they told before this step; zero if they never told that.
 func (c *Case) certainly(h holder) evidence.Moment {
-	if at := c.track.contention().certain; at != 0 {
+	if at := c.track.certain; at != 0 {
 		return at
 	}
 	var few [fewNodes]evidence.Moment
@@ -192,7 +196,7 @@ func (c *Case) remember() {
 			tr.apart = 0
 			tr.absentAt = evidence.MomentOf(c.notBefore(s))
 		}
-		if tr.samples == 0 || c.news {
+		if tr.samples == 0 || c.news && tr.samples < math.MaxInt16 {
 			tr.samples++
 		}
 		tr.lastOwner, tr.lastRead = s.token, c.ballots.readingOf(s)

@@ -31,6 +31,7 @@ type details struct {
 type openTrack struct {
 	*Track
 	details
+	expiry evidence.Expiry // of the holder's quorum, as last seen; a Track stores it without padding
 }
 
 func (tr *Track) usualDetails() details {
@@ -42,13 +43,15 @@ func (tr *Track) usualDetails() details {
 }
 
 func (tr *Track) open() openTrack {
+	expiry := evidence.Expiry{At: tr.expiresAt, Never: tr.endless}
 	if tr.unusual != nil {
-		return openTrack{tr, *tr.unusual}
+		return openTrack{tr, *tr.unusual, expiry}
 	}
-	return openTrack{tr, tr.usualDetails()}
+	return openTrack{tr, tr.usualDetails(), expiry}
 }
 
 func (tr *openTrack) close() {
+	tr.expiresAt, tr.endless = tr.expiry.At, tr.expiry.Never
 	switch {
 	case tr.details == tr.usualDetails():
 		tr.unusual = nil
