@@ -94,7 +94,13 @@ func (tr *Track) Stands(l *Lock, voter int, before, one evidence.Sample) bool {
 	if !evidence.SameAnswer(before, one) || !tr.nodes[voter].answered() || tr.unsettled() || tr.runsLow(l, one.Received()) {
 		return false
 	}
-	return one.Presence != evidence.Present || one.Never || one.Expiry().At.Sub(l.Copies[voter].Expiry.At).Abs() <= shownApart
+	if one.Presence != evidence.Present || one.Never {
+		return true
+	}
+	// The server computed the TTL at some time during the round trip, so a slow reply that allows
+	// the expiry that is shown is no reason to replace it by a less exact one.
+	later := l.Copies[voter].Expiry.At.Sub(one.Expiry().At)
+	return -shownApart <= later && later <= shownApart+one.Received().Sub(one.Sent())
 }
 
 // unsettled reports whether the next answer is evidence in any case: one more shows

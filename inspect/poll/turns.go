@@ -24,6 +24,8 @@ type turns struct {
 
 	news      []*knownKey // of which something is new since the last snapshot
 	repeated  []repeated  // answers that told nothing new since then
+	aged      []*knownKey // whose locks are unchanged but due to be rebuilt; see [turns.rebuildAged]
+	agedSince time.Time
 	dues      dues
 	began     time.Time     // when all keys were last judged anew
 	seen      outlook       // at that time
@@ -102,7 +104,7 @@ func (t *turns) due(p *picture) []*knownKey {
 		t.onScreen(t.mark)
 	default:
 		t.all, t.behind, t.began, t.seen = true, false, p.At, seen
-		t.news, t.repeated, t.dues = nil, nil, nil
+		t.news, t.repeated, t.aged, t.dues = nil, nil, nil, nil
 		for _, k := range t.known {
 			k.turn.at, k.news = 0, false
 		}
@@ -117,6 +119,7 @@ func (t *turns) due(p *picture) []*knownKey {
 	for key := range t.folds.orphans {
 		t.mark(t.known[key])
 	}
+	t.rebuildAged(p.At)
 	for n := 0; n < len(t.news); n++ {
 		if lock, part := t.folds.partOf[t.news[n].key]; part {
 			t.mark(t.known[lock])
@@ -187,8 +190,11 @@ func (o outlook) equal(p outlook) bool {
 
 // merge puts together the list of a snapshot: the one before without the locks that
 // are gone from it, and with fresh ones. All of them are sorted but gone, which is
-// part of before; and so is what is returned, a new slice.
+// part of before; and so is what is returned, a new slice unless nothing has changed.
 func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
+	if len(gone) == 0 && len(fresh) == 0 && len(before) > 0 {
+		return slices.Clip(before)
+	}
 	out := make([]*judge.Lock, 0, len(before)-len(gone)+len(fresh))
 	judge.Sort(gone)
 	for len(gone) > 0 || len(fresh) > 0 {

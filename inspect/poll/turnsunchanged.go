@@ -14,6 +14,8 @@ const (
 	// everything is, up to shownMost.
 	shownFor  = 10 * time.Second
 	shownMost = 2 * time.Minute
+	// agedWait is how much longer such a lock may wait for others, see [turns.rebuildAged].
+	agedWait = 2 * time.Second
 	// companionsAge is how old what companions tell of a lock that is not on screen
 	// may be.
 	companionsAge = 10 * time.Second
@@ -39,11 +41,30 @@ func (t *turns) repeats(m *member, k *knownKey, at int, before, one evidence.Sam
 		return false
 	}
 	age := min(shownMost, time.Duration(1+len(t.known)/everyLook)*shownFor)
-	if len(t.folds.parts[k.key]) > 0 || one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(age, k.key) {
+	aged := one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(age, k.key)
+	if len(t.folds.parts[k.key]) > 0 || aged && len(t.known) <= everyLook {
 		return false
+	}
+	if aged {
+		if len(t.aged) == 0 {
+			t.agedSince = one.Sent()
+		}
+		t.aged = append(t.aged, k)
 	}
 	t.repeated = append(t.repeated, repeated{k, k.turn.judged, m, at, one.Life, one.Asked})
 	return true
+}
+
+// rebuildAged has the aged locks judged together, or along with other changes. Each snapshot
+// with a rebuilt lock needs a new list of all locks, which among very many is most of the garbage.
+func (t *turns) rebuildAged(now time.Time) {
+	if len(t.news) == 0 && now.Sub(t.agedSince) < agedWait {
+		return
+	}
+	for _, k := range t.aged {
+		t.mark(k)
+	}
+	t.aged = nil
 }
 
 // takeRepeated moves the histories on by the answers that told nothing new, but not

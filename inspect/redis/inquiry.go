@@ -117,7 +117,8 @@ func (p *probe) learnMore(q *question) {
 	if len(q.more.answers) == 0 || about != q.Sample.Reading {
 		return
 	}
-	if q.decoded && len(q.more.answers) == 1 && q.more.answers[0].noSubscribers() {
+	// Earlier answers have added nothing to a reading that is still ambiguous.
+	if (q.decoded || q.read && about.Ambiguous()) && len(q.more.answers) == 1 && q.more.answers[0].noSubscribers() {
 		return // the usual plain lock: nothing to add to its decoding, and nothing outdated in it
 	}
 	replies := make([]any, len(q.more.answers))

@@ -19,6 +19,9 @@ type Edit struct{ Removed, Added []int }
 type Table[T any] struct {
 	locks  []*judge.Lock
 	Values []T // parallel to the locks
+	// removed and added are the sizes of the last edit. While a node is down, each edit can have all
+	// locks, and growing such lists would allocate five times their size.
+	removed, added int
 }
 
 // Update moves on to the next snapshot's locks. It calls derive, in the order of the list, for
@@ -26,6 +29,7 @@ type Table[T any] struct {
 // correct, and the order of a snapshot is fast.
 func (t *Table[T]) Update(locks []*judge.Lock, stale func(*T) bool, derive func(*judge.Lock) T) Edit {
 	e := t.diff(locks, stale)
+	t.removed, t.added = len(e.Removed), len(e.Added)
 	t.locks, t.Values = locks, Insert(remove(t.Values, e.Removed), e.Added)
 	for _, i := range e.Added {
 		t.Values[i] = derive(locks[i])
@@ -34,6 +38,10 @@ func (t *Table[T]) Update(locks []*judge.Lock, stale func(*T) bool, derive func(
 }
 
 func (t *Table[T]) diff(locks []*judge.Lock, stale func(*T) bool) (e Edit) {
+	if stale == nil && len(locks) > 0 && len(locks) == len(t.locks) && &locks[0] == &t.locks[0] {
+		return e // snapshots without a change share their list
+	}
+	e.Removed, e.Added = slices.Grow(e.Removed, t.removed), slices.Grow(e.Added, t.added)
 	for i, j := 0, 0; i < len(t.locks) || j < len(locks); {
 		order := 0
 		switch {
