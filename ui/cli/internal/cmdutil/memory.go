@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"time"
 
 	"dlock/inspect"
 )
@@ -18,8 +19,10 @@ const (
 	// program's code, that is a resident size of 250 MB.
 	memoryBudget = 212 << 20
 	// The heap may grow by these percentages of the live heap between two collections.
-	// With 100,000 locks, half the least growth saves 25 MB and costs another 4 % of a core.
-	leastGrowth, mostGrowth = 25, 50
+	// With 100,000 locks, a third of the least growth saves 10 MB and costs over 10 % of a core.
+	leastGrowth, mostGrowth = 12, 50
+	// recheckAfter is how soon a collection that found a much larger live heap is repeated.
+	recheckAfter = 3 * time.Second
 )
 
 // SaveMemory bounds the memory of the process while a Watch of in has many locks, unless GOGC or
@@ -53,6 +56,8 @@ type heapLimiter struct {
 	locks   int
 	restore func() // nil while there is no limit
 	waiting bool   // for the end of a collection
+	live    int64  // the live heap at the last adjustment
+	recheck *time.Timer
 }
 
 func (h *heapLimiter) add(locks int) {
@@ -85,7 +90,15 @@ func (h *heapLimiter) adjust() {
 	for _, s := range samples[1:] {
 		overhead += s.Value.Uint64()
 	}
-	debug.SetMemoryLimit(memoryLimit(int64(samples[0].Value.Uint64()), int64(overhead)))
+	live := int64(samples[0].Value.Uint64())
+	debug.SetMemoryLimit(memoryLimit(live, int64(overhead)))
+	if h.recheck != nil {
+		h.recheck.Stop()
+	}
+	if mayBeTransient(h.live, live) {
+		h.recheck = time.AfterFunc(recheckAfter, runtime.GC)
+	}
+	h.live = live
 	if !h.waiting {
 		h.waiting = true
 		runtime.AddCleanup(new(*byte), (*heapLimiter).collected, h)
@@ -99,6 +112,11 @@ func (h *heapLimiter) collected() {
 		h.adjust()
 	}
 }
+
+// mayBeTransient reports whether the live heap has grown so that it should be measured again. When
+// a node fails, the old and the new version of all locks are live for a moment, and garbage would
+// later fill a limit that was set then.
+func mayBeTransient(before, live int64) bool { return live > memoryBudget && live > before+before/20 }
 
 func memoryLimit(live, overhead int64) int64 {
 	const reserve = 3 // the percentage of a limit that the runtime leaves unused
