@@ -40,11 +40,16 @@ type Reading struct {
 // Nearly all locks are that, and there may be a million of them.
 type simple struct {
 	key, value string
-	owner      string
-	host       int32 // how much of the owner is the host
-	pid        int32
-	since      Moment
-	fence      int64
+	details    *tokenDetails // nil for a random token, which most locks have
+}
+
+// tokenDetails is what a token tells of its holder.
+type tokenDetails struct {
+	owner string
+	host  int32 // how much of the owner is the host
+	pid   int32
+	since Moment
+	fence int64
 }
 
 // more is anything else: what was read, and who holds it. Of what is not known
@@ -88,15 +93,20 @@ func simpleOf(e dialect.Entry, holders []dialect.Holder) (s simple, ok bool) {
 		return s, false
 	}
 	h := holders[0]
-	s = simple{
-		key: e.Key, value: e.Value, owner: h.Owner, host: int32(min(len(h.Host), len(h.Owner))), pid: int32(h.PID),
-		since: MomentOf(h.Since), fence: h.Fence,
+	s = simple{key: e.Key, value: e.Value}
+	d := tokenDetails{owner: h.Owner, host: int32(min(len(h.Host), len(h.Owner))), pid: int32(h.PID), since: MomentOf(h.Since), fence: h.Fence}
+	if d != (tokenDetails{}) {
+		s.details = new(d)
 	}
 	return s, s.holder() == h
 }
 
 func (s *simple) holder() dialect.Holder {
-	return dialect.Holder{Token: s.value, Owner: s.owner, Host: s.owner[:s.host], PID: int(s.pid), Since: s.since.Time(), Count: 1, Fence: s.fence}
+	d := s.details
+	if d == nil {
+		return dialect.Holder{Token: s.value, Count: 1}
+	}
+	return dialect.Holder{Token: s.value, Owner: d.owner, Host: d.owner[:d.host], PID: int(d.pid), Since: d.since.Time(), Count: 1, Fence: d.fence}
 }
 
 // Entry is what was read, of what is not known no more than key and type.
