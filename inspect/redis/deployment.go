@@ -98,7 +98,9 @@ func Open(nodes []*node.Node, o Options) store.Deployment {
 }
 
 func (d *deployment) newProbe(name string, n *node.Node) *probe {
-	return &probe{name: name, node: n, of: d, Options: d.options}
+	p := &probe{name: name, node: n, of: d, Options: d.options}
+	p.releases.Overlap = true // see pipelinedScripts
+	return p
 }
 
 func (d *deployment) Layout() *store.Layout {

@@ -161,6 +161,8 @@ func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect,
 	client := p.node.Client()
 	if p.of.topology == evidence.Cluster {
 		client = p.of.nodes[0].Client() // which goes where the slot is by then
+	} else if ctx.Done() == nil { // a shared round trip must not end with one caller
+		client = pipelinedScripts{client, p}
 	}
 	effect, err := send(ctx, client)
 	if err != nil {

@@ -31,8 +31,9 @@ type probe struct {
 	// any further, and asking if a slot is on its way to that server.
 	sentTo, asking bool
 
-	hints   hints
-	counter counter
+	hints    hints
+	counter  counter
+	releases store.Batcher[*redis.Cmd, struct{}]
 
 	mu      sync.Mutex
 	refused map[string]string // command -> the server's word

@@ -10,6 +10,10 @@ import (
 // lone call is not delayed, and no call gets a result that is older than the call. The zero
 // value is ready for use.
 type Batcher[In, Out any] struct {
+	// Overlap lets a batch run while earlier ones still do. It then has only the calls that were
+	// ready at the same time.
+	Overlap bool
+
 	mu   sync.Mutex
 	open *batch[In, Out] // still takes calls; nil if there is none
 	last chan struct{}   // closed when the newest batch has run
@@ -58,7 +62,7 @@ func (g *Batcher[In, Out]) join(in In) (b *batch[In, Out], index int) {
 
 func (g *Batcher[In, Out]) run(b *batch[In, Out], run func([]In) Out) {
 	defer close(b.done)
-	if b.previous != nil {
+	if b.previous != nil && !g.Overlap {
 		<-b.previous
 	}
 	runtime.Gosched() // on a busy machine, callers that are ready to run join first

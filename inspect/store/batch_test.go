@@ -57,3 +57,19 @@ func TestStartDoesNotWaitForTheBatch(t *testing.T) {
 		}
 	})
 }
+
+func TestOverlappingBatchesDoNotWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := Batcher[int, []int]{Overlap: true}
+		proceed := make(chan struct{})
+		defer close(proceed)
+		g.Start(1, func([]int) []int {
+			<-proceed
+			return nil
+		})
+		synctest.Wait()
+		if out, _ := g.Do(2, slices.Clone); !slices.Equal(out, []int{2}) {
+			t.Errorf("a batch of %v", out)
+		}
+	})
+}
