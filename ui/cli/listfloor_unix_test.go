@@ -30,11 +30,13 @@ var floorLocks = flag.Int("cli.plainlocks", 200_000, "how many locks BenchmarkLi
 
 // BenchmarkListAgainstFloor compares the CPU time of ls with its floor: a bare client
 // that scans for the same keys and reads them with pipelined PTTL and GET. The locks are
-// plain ones, with a UUID as the value. Each metric is the median over the iterations:
+// plain ones, with a UUID as the value. The table also needs OBJECT IDLETIME, for HELD FOR;
+// idletime-server-x-floor is what that costs the server when the bare client sends it.
+// Each metric is the median over the iterations:
 //
 //	go test ./ui/cli -run - -bench ListAgainstFloor -benchtime 5x
 //
-// In a CPU profile, the label "run" is floor, jsonl or table.
+// In a CPU profile, the label "run" is floor, idletime, jsonl or table.
 func BenchmarkListAgainstFloor(b *testing.B) {
 	l := labtest.Start(b, lab.Config{Nodes: 1, Kind: lab.Process})
 	client := labtest.Client(b, l.Nodes()[0])
@@ -57,15 +59,19 @@ func BenchmarkListAgainstFloor(b *testing.B) {
 	for b.Loop() {
 		// The floor is short and therefore noisy, so it runs around each list.
 		floor := func() cpuUse {
-			return measureCPU(b, client, "floor", func() { scanAndRead(b, client, *floorLocks) })
+			return measureCPU(b, client, "floor", func() { scanAndRead(b, client, *floorLocks, false) })
 		}
-		first, jsonl, second, table, third := floor(), ls("jsonl", 0), floor(), ls("table", 1), floor()
+		first, jsonl, second, table := floor(), ls("jsonl", 0), floor(), ls("table", 1)
+		idle := measureCPU(b, client, "idletime", func() { scanAndRead(b, client, *floorLocks, true) })
+		third := floor()
 		own, server := (first.own+second.own+third.own)/3, (first.server+second.server+third.server)/3
 		for unit, value := range map[string]float64{
-			"floor-cpu-s":          own,
-			"jsonl-x-floor":        jsonl.own / own,
-			"table-x-floor":        table.own / own,
-			"table-server-x-floor": table.server / server,
+			"floor-cpu-s":             own,
+			"jsonl-x-floor":           jsonl.own / own,
+			"table-x-floor":           table.own / own,
+			"table-server-x-floor":    table.server / server,
+			"idletime-x-floor":        idle.own / own,
+			"idletime-server-x-floor": idle.server / server,
 		} {
 			metrics[unit] = append(metrics[unit], value)
 		}
@@ -91,7 +97,7 @@ func setPlainLocks(b *testing.B, client *redis.Client, locks int) {
 }
 
 // scanAndRead is the floor. Its pages are as large as those of ls.
-func scanAndRead(b *testing.B, client *redis.Client, locks int) {
+func scanAndRead(b *testing.B, client *redis.Client, locks int, idleTime bool) {
 	ctx, read := context.Background(), 0
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		keys, next, err := client.Scan(ctx, cursor, "lock:*", 500).Result()
@@ -101,6 +107,9 @@ func scanAndRead(b *testing.B, client *redis.Client, locks int) {
 		pipe := client.Pipeline()
 		for _, key := range keys {
 			pipe.PTTL(ctx, key)
+			if idleTime {
+				pipe.ObjectIdleTime(ctx, key)
+			}
 			pipe.Get(ctx, key)
 		}
 		if _, err := pipe.Exec(ctx); err != nil {
