@@ -11,9 +11,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -131,6 +133,27 @@ func TestASignalDuringALargeRelease(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The exit code is that of the worst lock, so a message has to say that others were released.
+func TestExitCode6SaysWhatWasReleased(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{"text", "json"} {
+		fake := &fakeInspector{
+			snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(time.Hour), tokenA), lockOf("lock:b", in(time.Hour), tokenA)}),
+			execute: func(p inspect.Plan) inspect.Result {
+				if p.ID.Key == "lock:a" {
+					return outcomes(inspect.OutReleased, true, inspect.OutReleased)(p)
+				}
+				return outcomes(inspect.OutNotReached, false, inspect.OutNotReached)(p)
+			},
+		}
+		e := invocation{args: []string{"release", "lock:a", "lock:b", "--token", tokenA, "--yes", "--audit", "none", "-o", format}, fake: fake}.run(t)
+		wantCode(t, e, exit.NoNode)
+		if !strings.Contains(e.err, "released 1 of 2 locks; for 1, no node was reachable") {
+			t.Errorf("-o %s: %s", format, e.err)
+		}
 	}
 }
 

@@ -54,6 +54,7 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 	tick := time.NewTicker(redrawEvery)
 	defer tick.Stop()
 	first := 0 // of the attempts that are not printed yet
+	scripts := make(printedScripts)
 	for i := range attempts {
 		for !closed(done[i]) {
 			flush()
@@ -68,7 +69,11 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 		a := &attempts[i]
 		// The tokens of one key get one verdict, after the last of them.
 		if last := i == len(attempts)-1 || attempts[i+1].Before.ID != a.Before.ID; last && f.Format == "text" {
-			writeResults(pg, attempts[first:i+1], bulk, o.showScript)
+			ofKey := attempts[first : i+1]
+			if o.scriptOnce {
+				ofKey = scripts.shortened(ofKey)
+			}
+			writeResults(pg, ofKey, bulk, o.showScript)
 			first = i + 1
 			if i > 0 && i == len(attempts)-1 {
 				pg.Line("total: %s", inAll(attempts))
@@ -86,7 +91,25 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 		}
 	}
 	flush()
+	progress.clear()
+	warnPartlyReleased(f, attempts)
 	return code, failed
+}
+
+// warnPartlyReleased keeps the exit code for "no node reachable" from being taken to mean that
+// nothing was released.
+func warnPartlyReleased(f *cmdutil.Factory, attempts []attempt) {
+	released, unreached := 0, 0
+	for i := range attempts {
+		if a := &attempts[i]; a.Outcome == inspect.OutReleased {
+			released++
+		} else if a.ExitCode == exit.NoNode {
+			unreached++
+		}
+	}
+	if released > 0 && unreached > 0 {
+		f.Warnf("released %d of %d locks; for %d, no node was reachable", released, len(attempts), unreached)
+	}
 }
 
 func closed(c <-chan struct{}) bool {
