@@ -27,16 +27,16 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 	t.Parallel()
 	const lost = "stock 10; stock 9; 9, not 8"
 	lanes := map[string]map[string]string{
-		"failover false":      {"primary": "free; lock: A; down", "replica": "free; promoted; lock: B", "client B": "2 holders; write 9", "storage": lost},
-		"failover true":       {"n2-n5": "lock: A; lock: B", "client B": "waiting; acquired; write 8", "storage": "stock 10; stock 9; stock 8"},
-		"clock false":         {"n3": "lock: A; +500 ms; expired; lock: B", "client B": "2 holders; write 9", "storage": lost},
-		"clock true":          {"client A": "token 1; REJECTED", "max token": "1; 2", "storage": "stock 10; stock 9"},
-		"paused-holder false": {"Redis": "lock: A; expired; lock: B", "client A": "acquired; read 10; paused; write 9", "storage": lost},
-		"paused-holder true":  {"client A": "token 1; read 10; paused; REJECTED", "client B": "token 2; write 9", "storage": "stock 10; stock 9"},
+		"failover false":      {"primary": "free; lock: A; down", "replica": "free; promoted; lock: B", "client B": "2 holders; write 9", "database": lost},
+		"failover true":       {"n2-n5": "lock: A; lock: B", "client B": "waiting; acquired; write 8", "database": "stock 10; stock 9; stock 8"},
+		"clock false":         {"n3": "lock: A; +500 ms; expired; lock: B", "client B": "2 holders; write 9", "database": lost},
+		"clock true":          {"client A": "token 1; REJECTED", "max token": "1; 2", "database": "stock 10; stock 9"},
+		"paused-holder false": {"Redis": "lock: A; expired; lock: B", "client A": "acquired; read 10; paused; write 9", "database": lost},
+		"paused-holder true":  {"client A": "token 1; read 10; paused; REJECTED", "client B": "token 2; write 9", "database": "stock 10; stock 9"},
 		"pool false":          {"pool": "1 of 10; 10 of 10; 0 of 10", "home page": "1 served; TIMEOUT; 2 served"},
 		"pool true":           {"pool": "1 of 10; 0 of 10", "home page": "1 served; 2 served; 3 served", "9 buyers": "waiting; done"},
-		"plain-del false":     {"Redis": "lock: A; lock: B; free; lock: C", "storage": lost},
-		"plain-del true":      {"Redis": "lock: A; lock: B; lock: C", "client C": "waiting; write 8", "storage": "stock 10; stock 9; stock 8"},
+		"plain-del false":     {"Redis": "lock: A; lock: B; free; lock: C", "database": lost},
+		"plain-del true":      {"Redis": "lock: A; lock: B; lock: C", "client C": "waiting; write 8", "database": "stock 10; stock 9; stock 8"},
 	}
 	kinds := []lab.Kind{lab.Embedded}
 	if _, ok := lab.FindServer(); ok {

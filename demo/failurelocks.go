@@ -35,7 +35,7 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.acquire(a, shopTTL)
 	s.await("A-")
-	s.step(a.lane, "primary", "A acquires the lock and reads stock %d. The replica does not get the key.", s.readStock(a))
+	s.step(a.lane, "primary", "A acquires the lock and reads stock=%d. The replica does not get the key.", s.readStock(a))
 
 	s.do(primary.Kill)
 	s.await("x-")
@@ -46,7 +46,7 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 	s.await("xB")
 	s.validity(a)
 	s.set(b.lane, LaneHarm, "2 holders")
-	s.step(b.lane, "replica", "B acquires the same lock and reads stock %d: two holders.", s.readStock(b))
+	s.step(b.lane, "replica", "B acquires the same lock and reads stock=%d: two holders.", s.readStock(b))
 
 	s.sellTwice(a, b)
 	return s.conclude("A failover can lose a lock that was granted.")
@@ -55,10 +55,10 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 // sellTwice has two clients write what they made of the same stock.
 func (s *shop) sellTwice(first, second *seller) {
 	wrote, _ := s.sell(first)
-	s.step(first.lane, storageLane, "%s sells a phone and writes stock %d.", first.name, wrote)
+	s.step(first.lane, storageLane, "%s sells a phone and writes stock=%d.", first.name, wrote)
 	wrote, _ = s.sell(second)
 	s.set(second.lane, LaneHarm, fmt.Sprint("write ", wrote))
-	s.step(second.lane, storageLane, "%s sells a phone and also writes stock %d, overwriting %s's update.", second.name, wrote, first.name)
+	s.step(second.lane, storageLane, "%s sells a phone and also writes stock=%d, overwriting %s's update.", second.name, wrote, first.name)
 }
 
 func playNodeLoss(ctx context.Context, r *recorder) error {
@@ -71,7 +71,7 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 
 	s.acquire(a, shopTTL)
 	s.await("AA")
-	s.step(a.lane, "n2-n5", "A acquires the lock on all 5 nodes and reads stock %d.", s.readStock(a))
+	s.step(a.lane, "n2-n5", "A acquires the lock on all 5 nodes and reads stock=%d.", s.readStock(a))
 
 	s.do(nodes[0].Kill)
 	s.await("xA")
@@ -87,24 +87,24 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 	s.step(b.lane, "n2-n5", "B needs 3 of 5 nodes and gets none, so it waits.")
 
 	wrote, _ := s.sell(a)
-	s.step(a.lane, storageLane, "A sells a phone and writes stock %d.", wrote)
+	s.step(a.lane, storageLane, "A sells a phone and writes stock=%d.", wrote)
 
 	s.do(func() error { return a.lock.Release(ctx) })
 	s.await("x-")
 	s.set(a.lane, LaneIdle, "released")
 	s.acquire(b, shopTTL)
 	s.await("xB")
-	s.step(b.lane, "n2-n5", "A releases the lock. B acquires it on 4 nodes and reads stock %d.", s.readStock(b))
+	s.step(b.lane, "n2-n5", "A releases the lock. B acquires it on 4 nodes and reads stock=%d.", s.readStock(b))
 
 	wrote, _ = s.sell(b)
-	s.step(b.lane, storageLane, "B sells a phone and writes stock %d.", wrote)
+	s.step(b.lane, storageLane, "B sells a phone and writes stock=%d.", wrote)
 	return s.conclude("A majority of independent nodes keeps the lock when one node dies.")
 }
 
 // clockError is how far the clock of one node jumps.
 const clockError = 500 * time.Millisecond
 
-const fencingLesson = "A's sale fails and no update is lost: the storage rejects any fencing token below the highest it has seen."
+const fencingLesson = "A's sale fails and no update is lost: the database rejects any fencing token below the highest it has seen."
 
 func playClock(ctx context.Context, r *recorder, fixed bool) error {
 	s := openShop(ctx, r, fixed)
@@ -140,9 +140,9 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 		return s.conclude("Redlock's drift allowance, 1% of the TTL, does not cover a clock jump.")
 	}
 	wrote, newest := s.sell(a)
-	s.step(a.lane, storageLane, "A writes stock %d%s. The storage has seen %d and rejects it.", wrote, s.withToken(a), newest)
+	s.step(a.lane, storageLane, "A writes stock=%d%s. The database has seen %d and rejects it.", wrote, s.withToken(a), newest)
 	wrote, _ = s.sell(b)
-	s.step(b.lane, storageLane, "B writes stock %d%s. The storage accepts it.", wrote, s.withToken(b))
+	s.step(b.lane, storageLane, "B writes stock=%d%s. The database accepts it.", wrote, s.withToken(b))
 	return s.conclude(fencingLesson)
 }
 
@@ -168,7 +168,7 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 	stock := s.readStock(a)
 	s.validity(a)
 	s.set(a.lane, LaneHolds, fmt.Sprint("read ", stock))
-	s.step(a.lane, storageLane, "A reads stock %d%s.%s", stock, s.withToken(a), ifFixed(" The storage records the highest token."))
+	s.step(a.lane, storageLane, "A reads stock=%d%s.%s", stock, s.withToken(a), ifFixed(" The database records the highest token."))
 
 	s.await("-")
 	s.set(service, LaneIdle, "expired")
@@ -181,16 +181,16 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 
 	stock = s.readStock(b)
 	wrote, _ := s.sell(b)
-	s.step(b.lane, storageLane, "B reads stock %d, sells a phone and writes stock %d%s.", stock, wrote, s.withToken(b))
+	s.step(b.lane, storageLane, "B reads stock=%d, sells a phone and writes stock=%d%s.", stock, wrote, s.withToken(b))
 
 	wrote, newest := s.sell(a)
 	if fixed {
-		s.step(a.lane, storageLane, "A resumes and writes%s. The storage has seen %d and rejects it.", s.withToken(a), newest)
+		s.step(a.lane, storageLane, "A resumes and writes%s. The database has seen %d and rejects it.", s.withToken(a), newest)
 		return s.conclude(fencingLesson)
 	}
 	s.set(a.lane, LaneHarm, fmt.Sprint("write ", wrote))
-	s.step(a.lane, storageLane, "A resumes, sells a phone and writes stock %d, overwriting B's update.", wrote)
-	return s.conclude("No lock can stop a paused holder's write. Only the storage can reject it.")
+	s.step(a.lane, storageLane, "A resumes, sells a phone and writes stock=%d, overwriting B's update.", wrote)
+	return s.conclude("No lock can stop a paused holder's write. Only the database can reject it.")
 }
 
 // compareAndDelete is both shown and sent to the server.
@@ -239,7 +239,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	setNX(b, shopTTL)
 	s.await("B")
 	s.set(a.lane, LaneIdle, "overdue")
-	s.step(b.lane, service, "A's lock expires while A is working. B acquires it and reads stock %d.", s.readStock(b))
+	s.step(b.lane, service, "A's lock expires while A is working. B acquires it and reads stock=%d.", s.readStock(b))
 
 	deleted := release(a)
 	if !fixed {
@@ -252,7 +252,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 		setNX(c, shopTTL)
 		s.await("C")
 		s.set(a.lane, LaneIdle, "")
-		s.step(c.lane, service, "C acquires the lock and reads stock %d while B is still working.", s.readStock(c))
+		s.step(c.lane, service, "C acquires the lock and reads stock=%d while B is still working.", s.readStock(c))
 
 		s.sellTwice(c, b)
 		return s.conclude("A client must check that it still holds a lock before deleting it.")
@@ -267,13 +267,13 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	s.step(c.lane, service, "C tries SET NX and has to wait.")
 
 	wrote, _ := s.sell(b)
-	s.step(b.lane, storageLane, "B writes stock %d and runs the script, which returns %d: released.", wrote, release(b))
+	s.step(b.lane, storageLane, "B writes stock=%d and runs the script, which returns %d: released.", wrote, release(b))
 
 	s.set(b.lane, LaneIdle, "released")
 	setNX(c, shopTTL)
 	s.await("C")
 	stock := s.readStock(c)
 	wrote, _ = s.sell(c)
-	s.step(c.lane, storageLane, "C acquires the lock, reads stock %d and writes %d.", stock, wrote)
+	s.step(c.lane, storageLane, "C acquires the lock, reads stock=%d and writes %d.", stock, wrote)
 	return s.conclude("A late release cannot delete another client's lock.")
 }

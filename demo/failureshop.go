@@ -21,7 +21,7 @@ const (
 	// shopTTL outlasts a run.
 	shopTTL = 2 * reproduceLimit
 
-	storageLane = "storage"
+	storageLane = "database"
 	tokenLane   = "max token"
 )
 

@@ -65,7 +65,7 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 		switch r := replies[0]; {
 		case r.OK && votes+1 == need && a.Validity > 0:
 			votes++
-			add(max(r.Done, a.Elapsed), "This OK makes %d of %d: a quorum. Alice reads her clock again and does not wait for the rest.", need, of)
+			add(max(r.Done, a.Elapsed), "She now has %d of %d votes: a quorum. Alice reads her clock again and does not wait for the rest.", need, of)
 		case r.OK:
 			votes++
 			add(r.Done, "A node stores the key and replies OK: vote %d of the %d she needs.", votes, need)

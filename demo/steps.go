@@ -11,11 +11,11 @@ var Steps = []Step{
 		Text: "Only the holder may run the code that the lock protects, the critical section. A node votes for one client at a time, and two quorums would need six votes out of five. While Alice has a quorum, Bob cannot have one.",
 	},
 	{
-		Name: "ttl", Title: "A lock expires: the TTL", main: 0, do: showLease,
+		Name: "ttl", Title: "The TTL expires a lock", main: 0, do: showLease,
 		Text: "Every lock has a time to live, the TTL. Each node counts it down and then deletes the key. This keeps a crashed holder from blocking other clients forever.",
 	},
 	{
-		Name: "watchdog", Title: "The watchdog renews it", main: 1, do: showRenewal,
+		Name: "watchdog", Title: "A watchdog renews the lock", main: 1, do: showRenewal,
 		Text: "Work may take longer than the TTL, so a timer in Alice's program, the watchdog, resets the TTL whenever a third of it has passed. This shows that her program is running, not that it is making progress.",
 	},
 	{
@@ -28,14 +28,14 @@ var Steps = []Step{
 	},
 	{
 		Name: "no-quorum", Title: "Three nodes fail", main: 1, do: showNoQuorum,
-		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps break both.",
+		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps show both failing.",
 	},
 	{
 		Name: "late-votes", Title: "A failed attempt", main: 6, do: showFailedAttempt,
 		Text: "Three nodes do not reply to Alice in time. Two votes are not a quorum, but two nodes now have her key, so every failed attempt ends with a release.",
 	},
 	{
-		Name: "failover", Title: "Failover: why not one Redis", main: 3, do: showFailover,
+		Name: "failover", Title: "A failover loses a lock", main: 3, do: showFailover,
 		Text: "One Redis could store the lock, with a replica that takes over when it fails: a failover. But the primary replies OK before the replica has a copy. This is why Redlock, the algorithm in this tour, uses independent nodes.",
 	},
 	{
@@ -60,14 +60,14 @@ var Steps = []Step{
 	},
 	{
 		Name: "paused-holder", Title: "A holder is paused", main: 2, do: showPausedHolder,
-		Text: "The lock protects the phone stock in a database (the store). Alice reads the stock. Then her whole program pauses for longer than the TTL, as in a long GC pause. No lock can prevent what happens next.",
+		Text: "The lock protects the phone stock in a database. Alice reads the stock. Then her whole program pauses for longer than the TTL, as in a long GC pause. No lock can prevent what happens next.",
 	},
 	{
 		Name: "fence", Title: "The fix: fencing tokens", main: 2, do: showFence,
-		Text: "Each new holder gets a higher number, its fencing token, and sends it with every read and write. The store records the highest token and rejects lower ones. Standard Redlock has no fencing tokens; dlock adds them.",
+		Text: "Each new holder gets a higher number, its fencing token, and sends it with every read and write. The database records the highest token and rejects lower ones. Standard Redlock has no fencing tokens; dlock adds them.",
 	},
 	{
 		Name: "summary", Title: "Summary", main: 2, do: showSummary,
-		Text: "The quorum decides who holds the lock. The TTL releases the lock when its holder is gone. The fencing token protects the data when two clients both believe that they hold the lock, provided that the store checks it.",
+		Text: "The quorum decides who holds the lock. The TTL releases the lock when its holder is gone. The fencing token protects the data when two clients both believe that they hold the lock, if the database checks it.",
 	},
 }

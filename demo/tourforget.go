@@ -133,7 +133,7 @@ func showQuarantine(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("alice", "her lock is still valid")
-	s.is("bob", "IS REJECTED", "he cannot reach a quorum")
+	s.is("bob", "REJECTED", "he cannot reach a quorum")
 	return s.say(ctx, "aaq--", "Bob tries. n3 is empty, so it is quarantined. n4 and n5 are not a quorum, so he releases them.")
 }
 

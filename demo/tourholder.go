@@ -122,7 +122,7 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 		return err
 	}
 	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"she holds the lock")
-	s.is("store", fmt.Sprintf("stock %d", stock.Amount), token("highest token seen: %d", lock))
+	s.is("database", fmt.Sprintf("stock %d", stock.Amount), token("highest token seen: %d", lock))
 	if err := s.say(ctx, "aaaaa", "Alice%s reads a stock of %d and is paused.", token(", with token %d,", lock), stock.Amount); err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 	}
 	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"her lock has expired")
 	s.holds("bob", token("fencing token %d", theirs))
-	s.is("store", fmt.Sprintf("stock %d", read.Amount-1), token("highest token seen: %d", theirs))
+	s.is("database", fmt.Sprintf("stock %d", read.Amount-1), token("highest token seen: %d", theirs))
 	if err := s.say(ctx, "bbbbb", "Her lock expires. Bob acquires it%s and sells a phone: the stock is %d.", token(", with token %d,", theirs), read.Amount-1); err != nil {
 		return err
 	}
@@ -155,13 +155,13 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 			return fmt.Errorf("her write did not cause the expected lost update: %v, %+v", wrote, audit)
 		}
 		s.plays(Role{Name: "alice", Does: "WRITING WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
-		s.plays(Role{Name: "store", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("the stock should be %d", stock.Amount-2), Harm: true})
+		s.plays(Role{Name: "database", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("the stock should be %d", stock.Amount-2), Harm: true})
 		return s.say(ctx, "bbbbb", "Alice resumes, sells one of the %d phones she read, and writes %d. Two are sold but only one is counted: a lost update.", stock.Amount, stock.Amount-1)
 	}
 	var stale *fence.StaleError
 	if !errors.As(wrote, &stale) || audit.Damaged() || audit.Entries != 1 {
 		return fmt.Errorf("her write was not rejected: %v, %+v", wrote, audit)
 	}
-	s.is("alice", "REJECTED by the store", token("fencing token %d is too low", lock))
-	return s.say(ctx, "bbbbb", "Alice resumes and writes with token %d. The store has seen %d and rejects the write: her sale fails, and the stock is correct.", stale.Token, theirs.Fence())
+	s.is("alice", "REJECTED by the database", token("fencing token %d is too low", lock))
+	return s.say(ctx, "bbbbb", "Alice resumes and writes with token %d. The database has seen %d and rejects the write: her sale fails, and the stock is correct.", stale.Token, theirs.Fence())
 }

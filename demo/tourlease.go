@@ -262,5 +262,5 @@ func showSummary(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("bob", fmt.Sprintf("fencing token %d", his.Fence()))
-	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that increases with each holder. A store that has seen Bob's %d rejects a stale write with Alice's %d.", his.Fence(), hers.Fence())
+	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that increases with each holder. A database that has seen Bob's %d rejects a stale write with Alice's %d.", his.Fence(), hers.Fence())
 }

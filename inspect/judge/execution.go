@@ -178,8 +178,11 @@ func (e *Execution) Finish(queues [][]dialect.Waiter, now time.Time) Event {
 		e.Rejected = e.rejected(now)
 	}
 	how := cmp.Or(p.Does, fmt.Sprintf("deleted on %d of %d nodes", countOf(e.Nodes, OutReleased), len(e.Nodes)))
-	if p.Does != "" && e.Outcome != OutReleased {
+	switch single := len(e.Nodes) == 1; {
+	case (single || p.Does != "") && e.Outcome != OutReleased:
 		how = "no release was confirmed"
+	case single && p.Does == "":
+		how = "key deleted"
 	}
 	return e.event(forceRelease + fmt.Sprintf("%s; %s", e.Outcome, how))
 }

@@ -58,12 +58,12 @@ func (c *Case) endlessAdvice() string {
 
 func (c *Case) noExpiryText() string {
 	if dialect.KeepsKey(c.lock.Library) {
-		return "It has no TTL: it is held until it is released."
+		return "It has no TTL, so it is held until it is released."
 	}
 	if idle := c.lock.Idle; idle.Known && idle.Value >= longIdle {
 		return fmt.Sprintf("It has no TTL and has been idle for %s: it stays until it is deleted.", human(idle.Value))
 	}
-	return "It has no TTL: it stays until it is deleted."
+	return "It has no TTL, so it stays until it is deleted."
 }
 
 func (c *Case) noExpiryAdvice() string {
@@ -172,7 +172,7 @@ func (c *Case) freeIn() string { return "Unless renewed, it expires in " + human
 
 func (c *Case) apartText() string {
 	earliest, latest := ends(c.lock)
-	return fmt.Sprintf("Its copies expire up to %s apart, more than clock drift explains: it was acquired or renewed later on some nodes.", human(latest.Sub(earliest)))
+	return fmt.Sprintf("Its TTLs differ by up to %s between nodes, more than clock drift explains: it was acquired or renewed later on some nodes.", human(latest.Sub(earliest)))
 }
 
 func (c *Case) wrongUnit() bool {

@@ -60,7 +60,7 @@ var rules = []rule{
 	{"parts", High, partsAre(func(p partCount) bool { return p.lost && p.tokens > 1 }), (*Case).partsText,
 		say("Competing clients will retry; the keys expire unless renewed.")},
 	{"parts", Medium, partsAre(func(p partCount) bool { return p.lost }), (*Case).partsText,
-		say("Its holder has lost it or is acquiring it right now; the remaining copies will expire.")},
+		say("Its holder has lost it or is acquiring it right now; the remaining keys will expire.")},
 	{"parts", Low, partsAre(func(p partCount) bool { return p.tokens > 1 || p.keys < partsUsual }), (*Case).partsText, (*Case).partsAdvice},
 
 	// Its life.

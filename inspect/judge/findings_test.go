@@ -61,7 +61,7 @@ func TestLockFindings(t *testing.T) {
 			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},
 		{"ends far apart", base(func(l *Lock) {
 			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)}, Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})
-		}), Track{unusual: &details{apart: 2}}, "ttl-apart low", "up to 5s apart"},
+		}), Track{unusual: &details{apart: 2}}, "ttl-apart low", "differ by up to 5s"},
 		{"ends far apart in one sample", base(func(*Lock) {}), Track{unusual: &details{apart: 1}}, "", ""},
 		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), Track{}, "wrong-unit medium", "Its TTL is 83h20m"},
 		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), Track{}, "lingers low", "keeps the key"},

@@ -68,7 +68,7 @@ func (c *Case) contestedText() string {
 	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
 		could = append(could, what)
 	}
-	return c.seenText() + fmt.Sprintf("; %s %s unreadable; including %s, %s could have the %d of %d votes needed.",
+	return c.seenText() + fmt.Sprintf("; %s %s unreadable; with %s, %s could have the %d of %d votes needed.",
 		list(untold), plural(len(untold), "is", "are"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
 }
 
@@ -86,10 +86,10 @@ func (c *Case) splitAdvice() string {
 		return "No client can acquire it in this state, and the non-token value has no TTL and dlock cannot release it: find out which program it belongs to."
 	}
 	if end.Never {
-		return "No client can acquire it in this state, and a copy with no TTL will never expire. " + freeSplit
+		return "No client can acquire it in this state, and a key with no TTL will never expire. " + freeSplit
 	}
 	left, _ := end.Remaining(c.now)
-	return fmt.Sprintf("%s Otherwise, unless renewed, all copies expire in %s.", freeSplit, human(left))
+	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, human(left))
 }
 
 const freeSplit = "To release it now, stop its holders, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
@@ -97,17 +97,18 @@ const freeSplit = "To release it now, stop its holders, which may still be worki
 func (c *Case) unknownText() string {
 	l := c.lock
 	untold := l.Untold()
-	do := plural(len(untold), "is", "are")
-	if l.Votes.Agree == 0 {
-		text := fmt.Sprintf("%s %s unreadable, and %d of %d nodes %s: it may be held or free.",
-			list(untold), do, l.Votes.Need, l.Votes.Of, plural(l.Votes.Need, "is needed", "are needed"))
-		if c.ranOut() {
-			text = strings.TrimSuffix(text, ".") + "; every known copy should have expired, unless it was renewed on nodes that dlock cannot read."
-		}
-		return text
+	why := list(untold) + plural(len(untold), " is", " are") + " unreadable"
+	if l.Votes.Agree > 0 {
+		return fmt.Sprintf("It may or may not be held: %d of %d nodes %s it and %s, so it has up to %d votes.",
+			l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), why, l.Votes.Agree+len(untold))
 	}
-	return fmt.Sprintf("%d of %d nodes %s it and %s %s unreadable; including %s, the lock may have up to %d votes.",
-		l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), list(untold), do, plural(len(untold), "it", "them"), l.Votes.Agree+len(untold))
+	if l.Votes.Of > 1 {
+		why += fmt.Sprintf(", and quorum is %d of %d nodes", l.Votes.Need, l.Votes.Of)
+	}
+	if c.ranOut() {
+		why += ". It should have expired, unless it was renewed since dlock last read it"
+	}
+	return "It may be held or free: " + why + "."
 }
 
 // ranOut reports whether all copies that were ever seen have ended if nobody
@@ -132,7 +133,10 @@ func (c *Case) untoldAdvice() string {
 		return slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Answer == a })
 	}
 	refuses, silent, follows := some(AnswerDenied), some(AnswerUnreachable), slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
-	wait := ", or wait until every copy has expired"
+	wait, restore, cause := ", or wait for the lock to expire on all nodes", "the unreachable nodes", "each node"
+	if c.lock.Votes.Of == 1 {
+		wait, restore, cause = ", or wait for the lock to expire", "the server", "the server"
+	}
 	if c.ranOut() || slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Expiry.Never }) {
 		wait = ", or check with its holder"
 	}
@@ -141,13 +145,13 @@ func (c *Case) untoldAdvice() string {
 	case elsewhere && !silent:
 		return "Don't assume it is free: query the whole cluster with a redis+cluster:// URL."
 	case silent:
-		return "Don't assume it is free until these nodes reply: restore them" + wait + "."
+		return "Don't assume it is free. Restore " + restore + wait + "."
 	case refuses:
-		return "Don't assume it is free: dlock cannot read the lock there. Fix the cause that each node reports" + wait + "."
+		return "Don't assume it is free: dlock cannot read the lock. Fix the error that " + cause + " reports" + wait + "."
 	case follows:
 		return "Don't assume it is free: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. Use an independent primary for each node."
 	default:
-		return "Don't assume it is free: these nodes have not been queried yet."
+		return "Don't assume it is free until dlock has read it."
 	}
 }
 
@@ -200,7 +204,7 @@ func (c *Case) partialAdvice() string {
 	if left, ok := c.lock.Expiry.Remaining(c.now); ok {
 		return check + fmt.Sprintf("The key expires in %s unless it is renewed.", human(left))
 	}
-	return check + "The key stays until its copies expire."
+	return check + "The key stays until it expires."
 }
 
 // noToken lists the nodes that have something under the key that cannot be

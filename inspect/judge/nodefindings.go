@@ -340,7 +340,7 @@ func (d DeploymentFacts) silent(add addFinding) {
 	}
 	unless := ""
 	if len(down) == len(d.Servers) {
-		unless = "unless only dlock is cut off, "
+		unless = "if clients are affected too, "
 	}
 	add("no-quorum", High, down,
 		fmt.Sprintf("%s %s unreachable, and the quorum is %d of %d nodes: %sno lock can be acquired or renewed, and held locks will expire.",

@@ -74,12 +74,12 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	f := s.Facts
 	forgets := f.Forgets()
 	if forgets {
-		severity, quarantine := Low, "A single node grants locks again immediately after a restart."
+		severity, quarantine := Low, "; otherwise it grants locks again immediately."
 		if d.Topology == evidence.Redlock {
-			severity, quarantine = Medium, "dlock clients do this automatically (quarantine); other libraries do not."
+			severity, quarantine = Medium, ". dlock clients do this automatically (quarantine); other libraries do not."
 		}
-		one("no-persistence", severity, "has persistence off (no append-only file, no save points): a restart loses its locks, and it can grant them again.",
-			"Set appendonly yes, or keep it out of service for the longest TTL after each restart. "+quarantine)
+		one("no-persistence", severity, "has persistence off (no AOF or RDB): a restart loses its locks, so they can be granted twice.",
+			"Set appendonly yes, or keep it out of service for the longest TTL after each restart"+quarantine)
 	}
 	ago, seen, longest := f.Uptime.Value, false, s.longest
 	if !f.Restarted.IsZero() {
@@ -116,7 +116,11 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	case forgets && seen && ago < lossShown && s.Lost != evidence.Known[time.Duration](0):
 		severity, result = High, ", and lost its locks: those held at the time may have been granted twice"
 	}
-	one("restarted", severity, text+result+".", "If it lost data, keep it out of the quorum until the longest TTL has elapsed.")
+	advice := "If it lost data, check the jobs that held locks at the time: they may have run twice."
+	if d.Topology == evidence.Redlock {
+		advice = "If it lost data, keep it out of the quorum until the longest TTL has elapsed."
+	}
+	one("restarted", severity, text+result+".", advice)
 }
 
 // identity finds servers that are not what they are used as.

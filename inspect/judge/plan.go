@@ -126,7 +126,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
 	switch {
 	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
-		p.Warnings = append(p.Warnings, "Its value is not unique, so the next holder may use the same one; the TTL is compared too, and any change cancels the release.")
+		p.Warnings = append(p.Warnings, "The value is not unique, so dlock also compares the TTL: any change cancels the release.")
 	case p.Weak:
 		p.Warnings = append(p.Warnings, "Its value is not unique: if another client has since acquired the lock with the same value, this releases that client's lock.")
 	}
@@ -294,7 +294,7 @@ func endsWithLastReader(l Lock, o Owner) bool {
 
 // warnings lists the consequences a person should read before saying yes.
 func warnings(l Lock, o Owner) []string {
-	out := []string{"Its holder keeps running even if another client acquires the lock."}
+	out := []string{"The holder keeps running even if another client acquires the lock."}
 	if !l.Sure() {
 		out = slices.Insert(out, 0, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
@@ -337,13 +337,13 @@ func warnings(l Lock, o Owner) []string {
 		if o.Expiry.Never {
 			until = "it is deleted, since it has no TTL"
 		}
-		out = append(out, fmt.Sprintf("%s %s unreachable; any copy there stays until %s.", list(silent), plural(len(silent), "is", "are"), until))
+		out = append(out, fmt.Sprintf("%s %s unreachable; the key may remain there until %s.", list(silent), plural(len(silent), "is", "are"), until))
 	}
 	if len(others) > 0 {
 		out = append(out, fmt.Sprintf("%s %s"+sparesOthers, list(others), plural(len(others), "stores", "store")))
 	}
 	if l.Library == dialect.Unknown {
-		out = append(out, "The library is unknown; clients that wait for a message instead of polling may not be notified.")
+		out = append(out, "The library is unknown, so waiters that use Pub/Sub or BLPOP instead of polling may not be notified.")
 	}
 	return out
 }

@@ -751,10 +751,10 @@ func TestFindingTexts(t *testing.T) {
 		parts   []string
 	}{
 		{"split", []says{a, a, b, b, free}, "split", []string{"n1 and n2", "n3 and n4", "no client holds it"}},
-		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreadable", "including it, each of these tokens could have the 3 of 5"}},
-		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "including it, the one on n1 and n2 could have"}},
-		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "including them, each"}},
-		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"1 of 5 nodes stores it", "including them, the lock may have up to 3"}},
+		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreadable", "with it, each of these tokens could have the 3 of 5"}},
+		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "with it, the one on n1 and n2 could have"}},
+		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "with them, each"}},
+		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"1 of 5 nodes stores it", "so it has up to 3"}},
 		{"partial", []says{a, a, free, free, free}, "partial", []string{"Only 2 of 5 nodes (n1, n2) store it", "3 of 5 are needed"}},
 		{"partial of one", []says{a, free, free, free, free}, "partial", []string{"Only 1 of 5 nodes (n1) stores it"}},
 		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "up to 4"}},
@@ -851,7 +851,7 @@ func TestOnlySilentNodesHaveIt(t *testing.T) {
 		t.Errorf("%s, held since %v, %q", l.State, l.HeldSince, text)
 	}
 	l, _ = s.after(10*time.Second, nil, nil, free)
-	if f := l.Findings[0]; l.State != Unknown || !l.HeldSince.IsZero() || !strings.Contains(f.Text, "every known copy should have expired") || strings.Contains(f.Advice, "expired") {
+	if f := l.Findings[0]; l.State != Unknown || !l.HeldSince.IsZero() || !strings.Contains(f.Text, "It should have expired") || strings.Contains(f.Advice, "expired") {
 		t.Errorf("%s, %+v", l.State, l.Findings)
 	}
 }

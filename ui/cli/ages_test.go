@@ -35,7 +35,7 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 		{"ana@" + then.Format(time.DateTime), "ana", false},                   // it is that time now further west
 	} {
 		s.do([]int{1}, "SET", "lock:a", c.value, "EX", 21*3600)
-		for command, owner := range map[string]string{"ls": c.owner + " ", "get lock:a": c.owner + ",", "ls -o jsonl": `"owner":"` + c.owner + `"`} {
+		for command, owner := range map[string]string{"ls": c.owner + " ", "get lock:a": "holder    " + c.owner, "ls -o jsonl": `"owner":"` + c.owner + `"`} {
 			e := s.run(strings.Fields(command)...)
 			if !strings.Contains(e.out, owner) || strings.Contains(e.out, "stuck") != c.old || strings.Contains(e.out, "is wrong") {
 				t.Errorf("%s, %s: %s", c.value, command, e.out)
@@ -103,7 +103,7 @@ func TestFillersAreNoOwners(t *testing.T) {
 		if e := s.run("ls"); !strings.Contains(strings.Join(strings.Fields(e.out), " "), "lock:a ? ") {
 			t.Errorf("%s: %s", value, e.out)
 		}
-		if e := s.run("get", "lock:a"); !strings.Contains(e.out, "(unknown holder)") {
+		if e := s.run("get", "lock:a"); !strings.Contains(e.out, "holder    unknown") {
 			t.Errorf("%s: %s", value, e.out)
 		}
 		if e := s.run("release", "--owner", value, "--yes"); s.stored(1, "lock:a") != value {

@@ -80,7 +80,7 @@ func TestLocksOnABareQuorum(t *testing.T) {
 	const margin = "26 locks lose quorum if n1, n3 or n4 fails"
 	wantOnEitherStream(t, s.run("ls"), margin)
 	wantOnEitherStream(t, s.run("doctor"), margin, "!next renewal")
-	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "may not restore lost copies")
+	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "may not re-create lost keys")
 	_, report := s.watchUntil(margin, func() {})
 	wantOnEitherStream(t, report, margin)
 	exportNodes(t, s.urls...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)
@@ -170,7 +170,7 @@ func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.Warnf("%s", message)
-		if got := said.String(); strings.HasSuffix(got, fmt.Sprintln("the same --node options")) != reminds {
+		if got := said.String(); strings.HasSuffix(got, fmt.Sprintln("the same --node options)")) != reminds {
 			t.Errorf("%q", got)
 		}
 	}

@@ -20,7 +20,7 @@ const helpWidth = 80
 // commandGroups is the order of the commands in the root help.
 var commandGroups = []struct{ title, names string }{
 	{"Inspect and release locks", "top ls get who watch release doctor replay export"},
-	{"Hold locks", "run acquire extend unlock"},
+	{"Acquire locks", "run acquire extend unlock"},
 	{"Other commands", "demo config completion version help"},
 }
 
@@ -122,8 +122,8 @@ Other Redis URLs:
   redis+sentinel://H1,H2/M   primary named M, via Sentinel
   redis+cluster://H1,H2      Redis Cluster
 
-One --node is one deployment. Several are independent Redis nodes (Redlock): a
-lock is held if more than half of the configured nodes have the same token.
+Repeat --node for independent Redis nodes (Redlock): a lock is then held if
+more than half of the configured nodes have the same token.
 
 Without --node, dlock uses DLOCK_NODES, then REDIS_URL, then the profile, then
 redis://127.0.0.1:6379. Every other setting comes from its option, then its
@@ -197,7 +197,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   6    no node reachable
   7    rejected by a server (permission, replica, loading) or by --read-only,
        or dlock cannot release this kind of lock safely
-  8    incomplete: some nodes were unreachable or still have a copy; dlock
+  8    incomplete: some nodes were unreachable or still have the key; dlock
        printed partial results or completed only part of the operation
   9    doctor or ls --fail-on found a problem; demo: a guarantee was violated
   126  run: the command cannot be executed

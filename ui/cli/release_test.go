@@ -51,8 +51,8 @@ func TestReleaseResults(t *testing.T) {
 	}{
 		{"everywhere", outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. FREE: a client can acquire it now.", "n1  deleted"}},
 		{"one had nothing", outcomes(rel, true, rel, rel, gone), exit.OK, []string{"n3  already gone"}},
-		{"one down", outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; its copy expires in at most 12.0s"}},
-		{"one refuses", outcomes(rel, true, rel, rel, ref), exit.Incomplete, []string{"n3  refused: NOPERM", "no expiry"}},
+		{"one down", outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; the key there expires within 12.0s"}},
+		{"one refuses", outcomes(rel, true, rel, rel, ref), exit.Incomplete, []string{"n3  refused: NOPERM", "no TTL"}},
 		{"still blocked", outcomes(rel, false, rel, chg, chg), exit.OK, []string{"NOT FREE yet: too many nodes still have"}},
 		{"free for one", func(inspect.Plan) inspect.Result {
 			return inspect.Result{Outcome: rel, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Node: "n1", Outcome: rel}}}

@@ -448,7 +448,7 @@ func TestReportOfAnOutage(t *testing.T) {
 		withEvents(picture(3, nil), 0, inspect.Event{At: fixedNow.Add(20 * time.Second), Kind: inspect.Released, Key: "lock:a", Token: tokenA, Text: "n1 and n2 came back without it"}),
 	} {
 		if n != 1 {
-			s.Findings = append(s.Findings, about("n1", "no-persistence", inspect.Medium, "n1 keeps nothing on disk."))
+			s.Findings = append(s.Findings, about("n1", "no-persistence", inspect.Medium, "n1 has persistence off."))
 		}
 		if n == 0 {
 			s.Findings = append(s.Findings, about("n2", "restarted", inspect.Low, "n2 was started 1s ago."))
@@ -471,7 +471,7 @@ func TestReportOfAnOutage(t *testing.T) {
 		"* n2: restarted at 05:06:25",
 		"| 05:06:06 | - | low | n2 | restarted: n2 was started. |  |",
 		"| 05:06:25 | - | high | n2 | restarted: n2 was replaced by another run, while dlock was watching, and forgets. |  |",
-		"| 05:06:07 | 30.0s, to the end | medium | n1 | no-persistence: n1 keeps nothing on disk. |  |",
+		"| 05:06:07 | 30.0s, to the end | medium | n1 | no-persistence: n1 has persistence off. |  |",
 		"* **1 held lock missing after nodes recovered**; the holders may have kept running: `lock:a`",
 		"released: n1 and n2 came back without it |",
 	} {

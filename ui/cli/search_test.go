@@ -14,7 +14,7 @@ func TestUnreadKeysAreTold(t *testing.T) {
 			Target: inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}},
 		}
 		e := invocation{args: strings.Fields(command), fake: &fakeInspector{snapshot: s}}.run(t)
-		if !strings.Contains(e.out+e.err, "40 keys were skipped") {
+		if !strings.Contains(e.out+e.err, "skipped 40 likely non-lock keys") {
 			t.Errorf("%s: %s%s", command, e.out, e.err)
 		}
 	}

@@ -547,7 +547,7 @@ func restingMessage(v view) text.Safe {
 	case viewEvents:
 		return "events are polled: locks acquired and released between two polls are missed"
 	case viewDetail:
-		return "details stay on this lock even if its row moves"
+		return "press [ or ] for the previous or next lock"
 	}
 	return ""
 }
@@ -559,7 +559,7 @@ func (a *App) bottomLine(sc *screen.Context) string {
 	case a.line != nil:
 		return sc.CompletionLine(a.line, a.options(a.line.Partly()), usage(a.line.Text))
 	case a.help != nil:
-		return sc.HintLine([]screen.Hint{{Key: "?", Word: "close", Weight: 2}, {Key: sc.Glyph.UpDown, Word: "scroll", Weight: 1}, {Key: "/", Word: "find a key", Weight: 0}})
+		return sc.HintLine([]screen.Hint{{Key: "?", Word: "close", Weight: 2}, {Key: sc.Glyph.UpDown, Word: "scroll", Weight: 1}, {Key: "/", Word: "search", Weight: 0}})
 	}
 	return sc.HintLine(a.keyHints())
 }

@@ -115,7 +115,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 	if len(audited) != 1 {
 		t.Fatalf("%d audit lines", len(audited))
 	}
-	s.mustShow("deleted", "already gone", "not reached: timed out; its copy expires in at most", "re-created by its holder", `refused: NOPERM \x1b[2J`,
+	s.mustShow("deleted", "already gone", "not reached: timed out; the key there expires within", "re-created by its holder", `refused: NOPERM \x1b[2J`,
 		"FREE: a client can acquire it now", "NOT RECORDED: boom")
 	s.press("enter")
 	if s.app.asking() {
@@ -224,7 +224,7 @@ func TestPauseFreezesTheScreen(t *testing.T) {
 	s.mustShow("PAUSED", "12 changes pending")
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} { // the way back is on every screen
 		s.resize(size[0], size[1])
-		s.mustShow("Z go on")
+		s.mustShow("Z resume")
 	}
 	s.resize(120, 36)
 	s.press("Z")

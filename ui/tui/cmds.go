@@ -231,18 +231,17 @@ func (w *backend) tellLab(x demoview.Action) cmd {
 		case x.Mode != "":
 			err, what = w.lab.SetMode(ctx, x.Mode), words.Prose(string(x.Mode))
 			m, _ := x.Mode.Info()
-			done = what + ": " + words.Prose(m.Does)
+			done = "mode " + what + ": " + words.Prose(m.Does)
 		case x.Scenario != "":
 			err, what = w.lab.SetScenario(ctx, x.Scenario), words.Prose(x.Scenario)
 			s, _ := demo.FindScenario(x.Scenario)
-			done = what + ": " + words.Prose(s.Does)
+			done = "scenario " + what + ": " + words.Prose(s.Does)
 		default:
 			err, what = w.lab.Inject(ctx, x.Act.Fault, x.Act.Target, x.Act.By), demoview.FaultName(x.Act.Fault)
-			f, _ := demo.FindFault(x.Act.Fault)
 			if x.Act.Target != "" {
 				what += " " + text.CleanMax(x.Act.Target, 40)
 			}
-			done = what + ": " + words.Prose(f.Does)
+			done = demoview.FaultDone(x.Act)
 		}
 		if err != nil {
 			return failed(what, err)

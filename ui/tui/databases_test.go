@@ -82,7 +82,7 @@ func TestAnOldScanIsNotCalledCurrent(t *testing.T) {
 	snap.Locks = nil
 	snap.Scan.AsOf, snap.Scan.Untracked = snap.At.Add(-23*time.Second), "the server is near maxmemory"
 	s.load(snap)
-	s.wantShown("scan 23s old: --scan-budget", "Newer locks may be", "maxmemory")
+	s.wantShown("scanned 23s ago (throttled)", "Newer locks may be", "maxmemory")
 	if view := s.view(); strings.Contains(view, "No locks are held") || strings.Contains(view, "next refresh") {
 		t.Errorf("it promises too much:\n%s", view)
 	}

@@ -60,7 +60,7 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		"worker-4 and 1 more":                     func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Holds = demo.None, nil },
 		"at risk: does not cover evict and empty": func(s *demo.Status) { s.Table[0].Voided = []string{"evict", "empty"} },
 		"11 of 30 ticks missed":                   func(s *demo.Status) { s.Table[0].Shortfall = "11 of 30 ticks missed" },
-		"◆ is a vote for a waiter": func(s *demo.Status) {
+		"◆ = vote for a waiter": func(s *demo.Status) {
 			*s = demoKilled(3)
 			s.Holds[mailLock] = demo.Hold{Votes: allVote(demo.VoteOther)}
 		},
@@ -107,7 +107,7 @@ func TestDemoTipsDoWhatTheySay(t *testing.T) {
 		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
 			s.press(strings.Fields(strings.ReplaceAll(tip[1], ",", ""))...)
 			if tip[1] == "c " {
-				s.mustShow("Classic failures")
+				s.mustShow("Examples: classic failures")
 				s.press("esc")
 			}
 		}

@@ -16,13 +16,13 @@ import (
 type group = text.Safe
 
 const (
-	groupMove  group = "MOVE"
+	groupMove  group = "NAVIGATION"
 	groupViews group = "VIEWS"
-	groupFind  group = "FIND"
+	groupFind  group = "SELECT"
 	groupSort  group = "SORT"
-	groupShow  group = "SHOW"
+	groupShow  group = "DISPLAY"
 	groupCopy  group = "COPY"
-	groupWrite group = "WRITE"
+	groupWrite group = "ACTIONS"
 	groupDemo  group = "DEMO"
 	groupTour  group = "TOUR"
 	groupTime  group = "RECORDING"
@@ -129,7 +129,7 @@ func (a *App) keyHints() []screen.Hint {
 			h.Word, h.Weight = b.undo(a), undoWeight
 		}
 		if b.name == "tour-again" {
-			hints = append(hints, screen.Hint{Key: a.styles.Glyph.UpDown, Word: "frame", Weight: b.weight + 1})
+			hints = append(hints, screen.Hint{Key: a.styles.Glyph.UpDown, Word: "event", Weight: b.weight + 1})
 		}
 		if a.view == viewSlowMotion && b.group != groupDemo && b.group != groupLeave {
 			continue

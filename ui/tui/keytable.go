@@ -11,6 +11,7 @@ import (
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/helpview"
 	"dlock/ui/tui/internal/lockview"
+	"dlock/ui/words"
 )
 
 // newKeyMap is the key map. That of a demo or a tour has their keys as well, and
@@ -47,8 +48,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: (*App).open, off: (*App).noDestination},
 		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "waiters", weight: 58,
 			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") }},
-		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release (prompts)", hint: "release", weight: 62,
-			do: (*App).askRelease, off: (*App).noRelease, idle: (*App).storeRefuses},
+		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release a lock", hint: "release", weight: 62,
+			do: (*App).askRelease, off: (*App).noRelease, idle: func(a *App) bool { return a.storeRefuses() || words.QuorumLost(a.shown.Target) }},
 		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events for this lock", hint: "history", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
@@ -93,8 +94,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
 
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
-			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: (*App).storeRefuses},
-		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo release (prompts)", do: (*App).askUndo, off: (*App).noUndo},
+			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: func(a *App) bool { return a.storeRefuses() || words.QuorumLost(a.shown.Target) }},
+		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo the last release", do: (*App).askUndo, off: (*App).noUndo},
 	}...)
 	if recording {
 		m = append(m, keyMap{
@@ -119,9 +120,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	} else {
 		m = append(m, keyMap{
 			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion}, group: groupShow, label: "freeze the screen", hint: "freeze", weight: 32,
-				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "go on") }},
+				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") }},
 			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupShow, label: "trace with MONITOR", hint: "trace", weight: 61,
-				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep},
+				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
+				idle: func(a *App) bool { return a.sampling == nil && a.shown.Target.Up() == 0 }},
 			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupShow, label: "check holder liveness", hint: "check", weight: 63,
 				do: (*App).askHolder, off: (*App).noInquiry},
 			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
@@ -144,7 +146,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: opens(demoview.MenuModes), off: demoSilent},
 			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "change scenario", hint: "scenario", weight: 73,
 				do: opens(demoview.MenuScenarios), off: demoSilent},
-			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "classic failures", hint: "examples", weight: 74,
+			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "examples of failures", hint: "examples", weight: 74,
 				do: opens(demoview.MenuFailures), off: demoSilent},
 			{name: "slow-motion", keys: keys{"a"}, in: viewDemo, group: groupDemo, label: "slow-motion acquisition", hint: "slow motion", weight: 74,
 				do: func(a *App) cmd { return a.slowMotion(false) }, off: demoSilent},
@@ -164,8 +166,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: local(func(a *App) { a.demo.ToggleWorkers() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.demo.ByWorker, "locks") }},
 			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "open in the inspector", hint: "open", weight: 76,
 				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},
-			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll modes up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
-			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll modes down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
+			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll mode table up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
+			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll mode table down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
 			{name: "heal-all", keys: keys{"H"}, in: viewDemo, group: groupDemo, label: "heal all faults", hint: "heal all", weight: 74,
 				do: func(a *App) cmd { return a.ask(demoview.Action{Heal: true}) }, idle: func(a *App) bool { return len(a.demo.Latest.Faults) == 0 }},
 		}...)
@@ -189,7 +191,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	return append(m, keyMap{
 		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
 			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo},
-		{name: "quit", keys: keys{"q", "f10"}, group: groupLeave, label: "back, then quit", hint: "quit", weight: 80,
+		{name: "quit", keys: keys{"q", "f10"}, group: groupLeave, label: "back, or quit", hint: "quit", weight: 80,
 			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
 		{name: "quit-now", keys: keys{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},
 		{name: "suspend", keys: keys{"ctrl+z"}, group: groupLeave, label: "suspend", do: suspend, inHelp: suspend, off: cannotSuspend},

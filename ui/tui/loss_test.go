@@ -16,9 +16,9 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 		up, end string
 		said    string // "" if nothing was lost
 	}{
-		{"answers again after a restart", "n1 came back without it", "n1 restarted 5s ago without 7 locks: their holders may still be working"},
-		{"answers again", "n1 came back without it", "nodes came back 4s ago without 7 locks: their holders may still be working"}, // it does not tell its run
-		{"answers again after a restart", "", ""},
+		{"reachable again after a restart", "n1 came back without it", "n1 restarted 5s ago and lost 7 locks: their holders may still be working"},
+		{"reachable again", "n1 came back without it", "7 locks missing after an outage 4s ago: their holders may still be working"}, // it does not tell its run
+		{"reachable again after a restart", "", ""},
 	} {
 		snap := incident()
 		snap.Locks = refs(heldLock())
@@ -45,13 +45,13 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 				more := snap
 				more.EventsDropped, more.EventsApart = 9, []uint64{3, 8}
 				s.load(more)
-				s.mustShow("without at least 7 locks")
+				s.mustShow("at least 7 locks")
 				s.load(snap)
 			}
 			if s.press("3"); c.said == "" {
 				continue
 			}
-			s.mustShow("LOST", "7 locks", "node-up", "DOWN")
+			s.mustShow("LOST", "7 locks", "node-up", "node-down")
 			s.mustNotShow("released  ")
 		}
 	}

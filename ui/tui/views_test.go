@@ -21,7 +21,7 @@ func TestNoFindingsIsNotSaidOfWhatCannotBeSeen(t *testing.T) {
 	for name, c := range map[string]struct {
 		snap inspect.Snapshot
 		want string
-	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), "Unknown: too few nodes are reporting"}} {
+	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), "Unknown: too few nodes are readable"}} {
 		t.Run(name, func(t *testing.T) {
 			v := &findingview.View{}
 			v.Load(&c.snap, t0)()()
@@ -314,9 +314,9 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 		}
 		s := newScreen(t, 200, 50, plain, Config{})
 		s.load(snap)
-		s.mustShow("700 locks", "node-up", "DOWN        n5")
+		s.mustShow("700 locks", "node-up", "node-down   n5")
 		s.press("3")
-		s.mustShow("Events 702 ", "700 locks", "node-up", "DOWN        -", "7 renewals hidden")
+		s.mustShow("Events 702 ", "700 locks", "node-up", "node-down   -", "7 renewals hidden")
 		s.press("down", "up", "f") // the row itself, without following
 		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: kind, Key: snap.Locks[0].ID.Key, Node: "n5"})
 		s.load(snap)

@@ -48,7 +48,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	activity := Fact{Label: "activity", Text: HeardActivity(l, b.Now)}
 	if r.Head.Label == Hot {
 		// Holder, age and TTL are those of a hold that is long over.
-		r.Facts = []Fact{{Label: "duration", Text: "too short to measure; votes may show an acquire in progress"}, b.waiting(l)}
+		r.Facts = []Fact{{Label: "duration", Text: "too short to measure" + when(l.Votes.Of > 1, "; votes may show an acquire in progress")}, b.waiting(l)}
 		if l.Heard != nil {
 			r.Facts = []Fact{activity, r.Facts[1], r.Facts[0]}
 		}
@@ -108,6 +108,8 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			if unnamed {
 				f.Text = "(" + when(strings.HasPrefix(string(f.Text), "for "), "held ") + f.Text + ")"
 			}
+		case unverifiable(l):
+			f.Label, f.Text = "holder", when(!unnamed, Where(l, l.Owners[0]))
 		default:
 			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero() && l.State != inspect.Expired, Held(l, b.Now)))
 		}
@@ -132,7 +134,7 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 	if f, ok := b.heardWaiting(l); ok {
 		return f
 	}
-	f, n := Fact{Label: "waiting"}, l.Waiters.Value
+	f, n := Fact{Label: "waiters"}, l.Waiters.Value
 	who := func(i int) text.Safe { return b.Who(l.WaiterList[i].Owner, l.WaiterList[i].Token) }
 	switch {
 	case UnrecordedWaiters(l) != "":
@@ -172,13 +174,13 @@ func (b Briefing) lease(l *inspect.Lock) Fact {
 	case left == 0:
 	case l.State == inspect.Unknown && l.Votes.Need > 1:
 		f.Label, f.Short = "TTL", Lease(l, inspect.SignNoHolder, b.Now)
-		f.Text = f.Short + "; the last copy expires within " + steadyBound(left)
+		f.Text = f.Short + "; expires on all nodes within " + steadyBound(left)
 	case l.State != inspect.Held:
-		f.Text = "at " + b.clock(l.Ends().At) + ", in " + Steady(left)
+		f.Text = "at " + b.clock(l.Ends().At) + ", " + steadyIn(left)
 	case l.Sign(b.Snapshot.At) == inspect.SignRenewed:
 		f.Label, f.Text = "TTL", Steady(left)+" left, reset by each renewal"
 	default:
-		f.Text = "in " + Steady(left) + " unless renewed"
+		f.Text = steadyIn(left) + " unless renewed"
 	}
 	return f
 }

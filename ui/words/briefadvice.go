@@ -51,8 +51,14 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	case l.State != inspect.Held || !l.Sure():
 	case l.LongAwaited(b.Now):
 		r.Do.Text = b.seeProgress(l)
+	case l.WaitersHeard() && l.Waiters.Value > 0 && sign.Alive():
+		r.Do.Text = "Check that " + who + " is making progress; if not, stop it." + x(" X releases the lock, but does not stop the holder.")
+	case l.WaitersHeard() && l.Waiters.Value > 0:
+		r.Do.Text = "Check if " + who + " is still running." + x(" If it is dead, press X to release the lock.")
 	case !l.Waiters.Known, l.WaitersHeard():
 		r.Do.Text = "If a client hangs on this lock, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " X releases the lock."))
+	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
+		r.Do.Text = "Restore the missing nodes; press 2 to view them."
 	case sign.Silent():
 		r.Do.Text = "None needed. If a client hangs, check if " + who + " is still running." + x(" X releases the lock.")
 	default:
@@ -104,7 +110,7 @@ func (b Briefing) byItself(l *inspect.Lock) text.Safe {
 		return " The lock never expires."
 	}
 	left, _ := l.Ends().Remaining(b.Now)
-	return when(left > 0, " It expires in "+Steady(left)+" unless renewed.")
+	return when(left > 0, " It expires "+steadyIn(left)+" unless renewed.")
 }
 
 // suspect is whom to look for: "reports-cron on batch-2".

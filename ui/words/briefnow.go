@@ -184,7 +184,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	}
 	names := namesOf(slices.DeleteFunc(down, func(n inspect.NodeStatus) bool { return n.State == inspect.NodeDenied }))
 	reachable := t.Up() + t.Unreadable()
-	means := when(reachable == 0, "unless only dlock is cut off, ") + "no lock can be acquired or renewed"
+	means := when(reachable == 0, "if clients are affected too, ") + "no lock can be acquired or renewed"
 	back := Listed(names)
 	if missing := t.Quorum - reachable; missing == 1 {
 		back = Either(names)
@@ -192,7 +192,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		back = Number(missing) + " of " + back
 	}
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + " unreachable"},
+		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + Verb(len(names), " is", " are") + " not responding"},
 		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
 		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Until then, X (release) is unavailable.")},
 	}

@@ -105,7 +105,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 			when(s.n > 1, "; is:stuck lists all "+text.Count(s.n)), Short: b.some(s)})
 	}
 	if hidden != "" {
-		facts = append(facts, Fact{Label: "unknown", Text: hidden})
+		facts = append(facts, Fact{Label: "note", Text: hidden})
 	}
 	switch {
 	case r.Head.Label == "WAITERS", r.Head.Label == Retaken, r.Head.Label == NoAlarm:

@@ -28,7 +28,7 @@ func (v Voice) Event(e *inspect.Event) text.Safe {
 	case v.Live && e.Unreadable():
 		return "UNREADABLE"
 	case v.Live && e.Kind == inspect.NodeFell:
-		return "DOWN"
+		return "node-down"
 	}
 	return Prose(string(e.Kind))
 }
@@ -53,6 +53,8 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 		return Prose(strings.TrimPrefix(e.Text, "hot: "))
 	case v.Live && e.Retaken():
 		return "the previous holder may still be working: " + howEnded(e) + ", and " + cmp.Or(who, "another client") + " now holds the lock"
+	case v.Live && e.Forced():
+		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "force-release: released; "))) // the event's name says that
 	case v.Live && takenAgain(e):
 		return "by " + who
 	case v.Live && e.Kind == inspect.HandedOver && who != "":

@@ -78,7 +78,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	}
 	if len(h.Waiters) == 0 {
 		none := "not seen, sampled " + Coarse(b.Now, h.At) + " ago"
-		return Fact{Label: "waiting", Short: none, Text: none + "; clients that sleep or retry rarely may be missing"}, true
+		return Fact{Label: "waiters", Short: none, Text: none + "; clients that sleep or retry rarely may be missing"}, true
 	}
 	const named = 3
 	var hosts []text.Safe
@@ -101,7 +101,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	from := func(n int) text.Safe {
 		return head + ", seen " + Coarse(b.Now, last) + " ago: " + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, " and "+Number(len(hosts)-n)+" more")
 	}
-	return Fact{Label: "waiting", Text: from(named), Short: from(1)}, true
+	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }
 
 // HeardActivity sums the samples of a lock up, "" if there are none.
@@ -119,6 +119,9 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	if !b.Samples || !l.OnRedis() || l.State == inspect.Expired && !l.Hot() || !l.Sure() {
 		return
 	}
+	if l.State == inspect.Unknown && l.Votes.Unreachable > 0 {
+		return // the nodes come first
+	}
 	o, _ := l.Holder()
 	_, named := l.HeardHolder(o.Token)
 	holder, waiters := o.Called() == "" && !named, !l.Waiters.Known && l.Heard == nil
@@ -130,7 +133,7 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	case holder && l.Heard == nil:
 		offer(r, "Press o to find the holder.")
 	case waiters:
-		offer(r, "Press o to find the waiters.")
+		offer(r, "Press o to check for waiters.")
 	}
 }
 

@@ -37,10 +37,10 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return s
 	}
 	if l.State != inspect.Held {
-		return s + " (last copy)"
+		return s + when(l.Votes.Of > 1, " (longest TTL)")
 	}
 	if safe, ok := l.Valid(now); ok {
-		s += ", valid for " + text.Duration(safe)
+		s += " (" + text.Duration(safe) + " with clock drift)"
 	}
 	return s
 }

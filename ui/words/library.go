@@ -24,10 +24,10 @@ func Kind(l *inspect.Lock) []text.Safe {
 	library, kind := Library(l), Prose(l.Kind)
 	parts := []text.Safe{Join(" ", library, kind)}
 	if library == "?" {
-		parts[0] = Join(" from an ", kind, "unknown library")
+		parts[0] = "unknown" + when(kind != "", " ("+kind+")")
 	}
 	if library == "?" && !l.OnRedis() {
-		parts[0] = Join(" ", Store(l), kind, "lock from an unknown program")
+		parts[0] = "unknown (" + Join(" ", Store(l), kind, "lock") + ")"
 	}
 	if l.Shared {
 		parts[0] += ", may be shared"

@@ -77,7 +77,7 @@ func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
 	case !l.HeldIsMinimum && !l.HeldSince.IsZero() && now.Sub(l.HeldSince) <= recent:
 		return LifeAlive, "acquired " + Age(now, l.HeldSince) + " ago: the holder is probably ALIVE"
 	case watchedSince.IsZero() || l.HeldSince.IsZero() || now.Sub(watchedSince) < enough:
-		return LifeUnknown, "not watched long enough to know if the holder is alive"
+		return LifeUnknown, "unknown: not observed long enough"
 	case period > 0:
 		return LifeSilent, "no sign of life: no renewal seen in " + Coarse(now, watchedSince) + ", and a live holder renews every " + text.Duration(period)
 	default:

@@ -82,10 +82,10 @@ func (l Loss) Text(now time.Time) text.Safe {
 		return least + Plural(l.evicted, "lock", "locks") + " possibly evicted " + Coarse(now, l.evictedAt) + " ago: " +
 			Verb(l.evicted, "its holder", "their holders") + " may still be working"
 	}
-	who := text.Safe("nodes came back ")
+	locks, ago := least+Plural(l.locks, "lock", "locks"), Coarse(now, l.at)+" ago"
+	what := locks + " missing after an outage " + ago
 	if len(l.nodes) > 0 {
-		who = Listed(l.nodes) + " restarted "
+		what = Listed(l.nodes) + " restarted " + ago + " and lost " + locks
 	}
-	return who + Coarse(now, l.at) + " ago without " + least + Plural(l.locks, "lock", "locks") + ": " +
-		Verb(l.locks, "its holder", "their holders") + " may still be working"
+	return what + ": " + Verb(l.locks, "its holder", "their holders") + " may still be working"
 }

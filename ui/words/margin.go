@@ -86,13 +86,13 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case !t.OnRedis() && up > 0:
 		return Prose(t.Store.Name()) + " is up and manages its own locks"
 	case n == 1 && up == 1 && t.Nodes[0].Replicas == inspect.Known(0):
-		return "one server without a replica: locking stops if it fails"
+		return "single server, no replica: locking stops if it fails"
 	case n == 1 && up == 1:
-		return "one server: if it fails, locks not yet replicated are lost"
+		return "single primary: if it fails, locks not yet replicated are lost"
 	case unreadable(t):
 		return refusalText(t)
 	case n == 1:
-		return "UNREACHABLE: the only node is not responding, so no lock can be verified"
+		return "UNREACHABLE: the server is not responding, so no lock can be verified"
 	case Pending(t) && up < t.Quorum:
 		return Number(up) + " of " + Number(n) + " nodes have replied so far, " + Number(t.Quorum) + " needed"
 	case up < t.Quorum:
@@ -131,6 +131,8 @@ func Outage(t inspect.Target) text.Safe {
 	switch {
 	case unreadable(t):
 		return cannotRead(t)
+	case t.Up()+t.Unreadable() == 0 && len(t.Nodes) == 1:
+		return "no reply from the server"
 	case t.Up()+t.Unreadable() == 0:
 		return "no node is reachable"
 	}

@@ -72,13 +72,13 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 func copyLeft(e inspect.Expiry, now time.Time) text.Safe {
 	switch left, known := e.Remaining(now); {
 	case e.Never:
-		return "; its copy has no expiry and stays until deleted"
+		return "; the key there has no TTL and stays until deleted"
 	case !known:
 		return ""
 	case left > 0:
-		return "; its copy expires in at most " + text.Duration(left)
+		return "; the key there expires within " + text.Duration(left)
 	}
-	return "; its copy has now expired"
+	return "; the key there has now expired"
 }
 
 // Outcome says what became of a release, and whether anybody can take the lock now.
@@ -96,6 +96,10 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	case v.Live:
 		return Join(" ", r.done(where), v.aftermath(r))
 	}
+	if deleted := r.Count(inspect.OutReleased); deleted > 0 && r.Plan.Does == "" && (r.Outcome == inspect.OutNotReached || r.Outcome == inspect.OutRefused) {
+		// The outcome is that of most nodes, and would read as if nothing had changed.
+		return Join(". ", "released on only "+Number(deleted)+" of "+Number(len(r.Nodes))+" nodes", v.aftermath(r))
+	}
 	return Join(". ", Prose(string(r.Outcome))+where, v.aftermath(r))
 }
 
@@ -106,6 +110,9 @@ func (r *Release) done(where text.Safe) text.Safe {
 	case inspect.OutReleased:
 		if dialect.KeepsKey(r.Plan.Library) {
 			return "Released; the key is kept."
+		}
+		if len(r.Nodes) == 1 {
+			return "Key deleted."
 		}
 		return "Deleted on " + Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
 	case inspect.OutAlreadyGone:
@@ -126,6 +133,9 @@ func (r *Release) done(where text.Safe) text.Safe {
 			return "The release was rejected."
 		case r.Count(inspect.OutNotReached) < len(r.Nodes):
 			return "Too few nodes were reachable."
+		}
+		if len(r.Nodes) == 1 {
+			return "The server did not reply."
 		}
 		return "No node was reachable."
 	}

@@ -60,13 +60,23 @@ func OnNodes(o inspect.Owner) text.Safe {
 	return "on " + Listed(o.Votes)
 }
 
-// Where is [OnNodes], except for a lock that is gone, where nothing has to be
-// said about it.
+// Where is [OnNodes], except for a lock that is gone or on a single server, where
+// there is nothing to add.
 func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
-	if l.State == inspect.Expired && len(o.Votes) == 0 || !l.OnRedis() {
+	switch {
+	case l.State == inspect.Expired && len(o.Votes) == 0, !l.OnRedis():
+		return ""
+	case unverifiable(l):
+		return "(last known)"
+	case l.Votes.Of == 1 && len(o.Votes) == 1:
 		return ""
 	}
 	return OnNodes(o)
+}
+
+// unverifiable reports that no node can be read, so that all facts of the lock are from earlier reads.
+func unverifiable(l *inspect.Lock) bool {
+	return l.State == inspect.Unknown && l.Votes.Unreachable > 0 && l.Votes.Unreachable >= l.Votes.Of
 }
 
 // OwnerFacts is what is known of an owner beside name and token, as parts for [Join].
@@ -101,7 +111,7 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		case o.Holds:
 			parts = append(parts, "expires "+endText(o.Loss, now))
 		case len(o.Votes) > 0:
-			parts = append(parts, "last copy expires "+endText(o.Expiry, now))
+			parts = append(parts, "expires on the last node "+endText(o.Expiry, now))
 		}
 	}
 	return parts

@@ -108,9 +108,11 @@ func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 		i = strings.LastIndexAny(name[:i], ":/")
 	}
 	if i >= 0 && i < len(name)-1 {
-		word, what = name[i+1:], "the last part of the name"
-	} else {
-		word, what = name, "the name"
+		name = name[i+1:]
+	}
+	word, what = name, "the last part of the name"
+	if word == l.ID.Key || word == l.Resource && !strings.HasSuffix(l.ID.Key, word) {
+		what = "the name"
 	}
 	if typeable(word) {
 		return word, what

@@ -36,6 +36,14 @@ func steadyBound(d time.Duration) text.Safe {
 	return Steady((d + unit - 1).Truncate(unit))
 }
 
+// steadyIn says when something happens. Minutes are rounded up: "in 8m" would understate 8m50s.
+func steadyIn(d time.Duration) text.Safe {
+	if d < time.Minute {
+		return "in " + Steady(d)
+	}
+	return "within " + steadyBound(d)
+}
+
 // SplitSince is when a lock that is split was seen to become so, else zero.
 func SplitSince(l *inspect.Lock) time.Time {
 	for i := len(l.History) - 1; i >= 0 && l.State == inspect.Split; i-- {

@@ -12,26 +12,32 @@ import (
 // UndoTime is for how long a release can be undone.
 const UndoTime = time.Minute
 
-// Successor says who gets a lock when an owner's token is released.
+// Successor says who gets a lock when an owner's token is released. It follows the label
+// "waiters", or "others" where [OthersStay].
 func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.Safe {
 	at := slices.IndexFunc(l.WaiterList, func(w dialect.Waiter) bool { return w.Until.IsZero() || w.Until.After(now) })
 	switch {
 	case l.Disputed():
-		return "another client keeps its copies and may acquire the lock"
-	case len(l.Holders()) > 1 && o.Holds && l.Kind != dialect.Semaphore:
+		return "the other client keeps its keys and may acquire the lock"
+	case OthersStay(l, o):
 		return "the other holders keep the lock"
 	case at >= 0:
-		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock"
+		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock next"
 	case l.WaitersHeard():
 		return "at least " + Waiters(l) + ", sampled " + Coarse(now, l.Heard.At) + " ago: the first to retry acquires it"
 	case l.Waiters.Value > 0:
 		return Waiters(l) + ": the first to retry acquires it"
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
-		return "waiters are likely: the first to retry acquires it"
+		return "likely: the first to retry acquires it"
 	case !l.Waiters.Known:
-		return "unknown: waiters are not visible for this lock"
+		return UnrecordedWaiters(l)
 	}
-	return "no clients waiting"
+	return "none"
+}
+
+// OthersStay reports that other holders or claimants keep waiters out when o is released.
+func OthersStay(l *inspect.Lock, o inspect.Owner) bool {
+	return l.Disputed() || len(l.Holders()) > 1 && o.Holds && l.Kind != dialect.Semaphore
 }
 
 // UndoChance says before a release whether it can be undone.
@@ -40,9 +46,9 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	case p.NoUndo != "":
 		return "not possible: " + Prose(p.NoUndo)
 	case l.Waiters.Value > 0, l.LikelyAwaited():
-		return "unlikely (u): a waiter acquires the lock immediately"
+		return "unlikely to work: a waiter acquires the lock immediately"
 	case ends && left < UndoTime:
-		return "u, until it expires, unless a client acquires it first"
+		return "press u before the TTL ends, unless the lock is reacquired"
 	}
 	return "press u within 1m, unless the lock is reacquired"
 }

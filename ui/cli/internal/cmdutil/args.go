@@ -90,7 +90,7 @@ func NameArg(what, arg string, literal bool) (string, error) {
 // RequireKeys refuses a command line without a key.
 func RequireKeys(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
-		return exit.Usagef("%s needs a key, for example: %s lock:orders:42", c.CommandPath(), c.CommandPath())
+		return exit.Usagef("%s needs a key, for example: %s lock:orders:42", c.Name(), c.CommandPath())
 	}
 	return nil
 }

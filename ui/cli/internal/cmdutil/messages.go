@@ -80,7 +80,7 @@ func (f *Factory) withTargetHint(message string) string {
 		if strings.Contains(message, " --"+option+" ") {
 			return message
 		}
-		return message + "; run that command with the same --" + option + " options"
+		return message + " (with the same --" + option + " options)"
 	}
 	return message
 }

@@ -59,8 +59,9 @@ Scenarios:
 	}
 	b.WriteString(`
 For advisory, etcd and zookeeper the demo starts a local server, or uses
-the server at --store, --etcd or --zookeeper; --mode all skips missing ones.
-Their nodes are p1, e1 to e3 and z1 to z3; n1 in a script is the leader.
+the server at --store, --etcd or --zookeeper; --mode all skips those that are
+not installed. Their nodes are p1, e1 to e3 and z1 to z3. In a script, n1 means
+the leader.
 
 Faults, for a script such as '5s kill n2; 8s restart n2; 9s pause holder':
 `)

@@ -44,7 +44,7 @@ var saleOrder = []struct {
 // writeSales writes a row for each mode's worst sale, and then the cause of each verdict.
 func (t results) writeSales(b *strings.Builder) {
 	const row = "%-9s %-17s %-7s %5v %8v %8v %8v  %s\n"
-	fmt.Fprintf(b, "\n%-54s%s\n", "worst sale per mode", "stale writes")
+	fmt.Fprintf(b, "\n%-54s%s\n", "worst result per mode", "stale writes")
 	fmt.Fprintf(b, row, "approach", "mode", "fencing", "sold", "oversold", "accepted", "rejected", "verdict")
 	var verdicts []string
 	modesOf := make(map[string][]string)

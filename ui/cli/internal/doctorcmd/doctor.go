@@ -30,7 +30,7 @@ action, most severe first.
 
 --probe acquires, renews and releases the lock ` + probeResource + ` and reports
 the latency of each step. It is the only check that writes. Its key,
-lock:` + probeResource + `, expires within 10s in any case, and its fencing
+lock:` + probeResource + `, always expires within 10s, and its fencing
 counter after a few days.
 
 --acl prints the redis-cli commands that create a least-privilege user, without

@@ -22,7 +22,7 @@ func TestDoctorTellsOfWaitsWithoutTimes(t *testing.T) {
 		t.Errorf("%+v, %v", f, err)
 	}
 	for _, c := range nodeTable(s).Columns {
-		if c.Title == "ROLE" || c.Title == "CLOCK" {
+		if c.Title == "ROLE" || c.Title == "SKEW" {
 			t.Errorf("the column %s is empty", c.Title)
 		}
 	}

@@ -104,7 +104,7 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 		in += ", and " + string(words.Unsure(perhaps))
 	}
 	if len(found) == 0 {
-		return "no problems found on " + in
+		return "checked " + in + ": no problems found"
 	}
 	var parts []string
 	for _, severity := range []inspect.Severity{inspect.High, inspect.Medium, inspect.Low} {
@@ -112,14 +112,14 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, severity))
 		}
 	}
-	return strings.Join(parts, ", ") + " on " + in
+	return "checked " + in + ": " + strings.Join(parts, ", ")
 }
 
 // nodeTable has a row for each node.
 func nodeTable(s inspect.Snapshot) *output.Table {
 	t := &output.Table{Columns: []output.Column{
 		{Title: "NODE"}, {Title: "ADDRESS", DropOrder: 2}, {Title: "STATE"}, {Title: "ROLE", DropOrder: 3}, {Title: "VERSION", DropOrder: 1},
-		{Title: "LATENCY", AlignRight: true}, {Title: "CLOCK", AlignRight: true}, {Title: "LOCKS", AlignRight: true}, {Title: "ERROR", MinWidth: 12},
+		{Title: "LATENCY", AlignRight: true}, {Title: "SKEW", AlignRight: true}, {Title: "LOCKS", AlignRight: true}, {Title: "ERROR", MinWidth: 12},
 	}}
 	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
 	for _, n := range s.Target.Nodes {
@@ -135,7 +135,7 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 		})
 	}
 	if !s.Target.OnRedis() {
-		output.DropUnknownColumns(t, "ROLE", "VERSION", "CLOCK")
+		output.DropUnknownColumns(t, "ROLE", "VERSION", "SKEW")
 	}
 	return t
 }

@@ -16,7 +16,7 @@ import (
 	"dlock/ui/words"
 )
 
-const getHelp = `Show the details of locks on each node. Reads only the given keys; never scans.
+const getHelp = `Show the details of locks. Reads only the given keys; never scans.
 
 A key in double quotes is unescaped, so quoted keys from dlock's output can be
 pasted. Keys after -- are taken literally.
@@ -36,7 +36,7 @@ func NewCmdGet(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use:               "get KEY… [options]",
 		SuggestFor:        []string{"show", "inspect", "describe", "info"},
-		Short:             "Show the details of a lock on each node",
+		Short:             "Show the details of a lock",
 		Long:              getHelp,
 		Example:           getExamples,
 		Annotations:       cmdutil.Traits{cmdutil.TraitSeveral: "yes", cmdutil.TraitFormats: "text json jsonl"},

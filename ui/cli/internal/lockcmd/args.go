@@ -46,7 +46,7 @@ func oneResource(c *cobra.Command, args []string, prefix string) (string, error)
 	case 1:
 		return resourceArg(prefix, args[0], c.ArgsLenAtDash() == 0)
 	case 0:
-		return "", exit.Usagef("%s needs a resource, for example: %s orders:42", c.CommandPath(), c.CommandPath())
+		return "", exit.Usagef("%s needs a resource, for example: %s orders:42", c.Name(), c.CommandPath())
 	default:
 		return "", exit.Usagef("%s takes one resource", c.CommandPath())
 	}

@@ -14,7 +14,7 @@ import (
 	"dlock/ui/text"
 )
 
-const unlockHelp = `Release a lock from "dlock acquire", if --token still holds it. The next
+const unlockHelp = `Release a lock from "dlock acquire" if its token matches --token. The next
 waiter gets the lock immediately. If you do not have the token, or the lock
 belongs to another library, use "dlock release".
 

@@ -24,7 +24,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.Line("%s", pg.Paint(Bold, pg.Key(l.ID.Key)))
 	pg.Field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), stateStyle(l))
 	if l.Companion == nil && !l.Has(inspect.Data) {
-		if l.OnRedis() {
+		if l.OnRedis() && l.Votes.Of != 1 {
 			pg.Field("votes", words.Tally(l), Plain)
 		}
 		pg.owners(l, s.At)
@@ -32,7 +32,11 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 			pg.Prose(string(f.Label), f.Text, Plain)
 		}
 		pg.Field("expires", words.Ends(l, s.At), Plain)
-		pg.Field("held", words.Held(l, s.At), Plain)
+		held := words.Held(l, s.At)
+		if !strings.HasPrefix(string(held), "for ") {
+			held = "for an unknown time; " + held
+		}
+		pg.Field("held", held, Plain)
 		pg.Prose("", whyYounger(l), Faint)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
 			pg.Field("alive", words.SignText(l, s.At), Plain)
@@ -46,10 +50,13 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	if said := words.UnrecordedWaiters(l); said == "" {
 		pg.waiters(l, s.At)
 	} else if l.State == inspect.Held && l.Sure() {
+		if l.OnRedis() {
+			said += "; try dlock who"
+		}
 		pg.Field("waiters", said, Plain)
 	}
 	if l.Idle.Known {
-		pg.Field("accessed", text.Duration(l.Idle.Value)+" ago, by a client (possibly dlock)", Plain)
+		pg.Field("accessed", text.Duration(l.Idle.Value)+" ago (possibly by dlock)", Plain)
 	}
 	if l.Has(inspect.Data) {
 		pg.Field("type", text.Clean(l.Type), Plain)
@@ -101,7 +108,7 @@ func (pg *Page) owners(l *inspect.Lock, now time.Time) {
 		if len(l.Owners) > 1 {
 			name = fmt.Sprintf("holder %d", i+1)
 		}
-		who := cmp.Or(words.Name(words.Called(&o)), words.UnknownOwner)
+		who := cmp.Or(words.Name(words.Called(&o)), "unknown")
 		pg.Field(name, words.Join(", ", who, words.Join(", ", words.OwnerFacts(l, &o, now)...)), Plain)
 		pg.Field("token", text.Argument(l.ReleaseToken(o.Token)), Plain)
 	}

@@ -164,7 +164,7 @@ func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspe
 		return inspect.OutRefused, err.Error(), exit.Refused
 	case l.State == inspect.Expired:
 		if names := l.Untold(); len(names) > 0 {
-			return inspect.OutAlreadyGone, "from the readable nodes; a copy may remain on " + strings.Join(names, " "), exit.Incomplete
+			return inspect.OutAlreadyGone, "from the readable nodes; the key may remain on " + strings.Join(names, " "), exit.Incomplete
 		}
 		if l.OnRedis() && (token == "" || strings.ContainsAny(l.ID.Key, "*?")) {
 			detail = cmdutil.MissingKeyHint(prefix, l.ID.Key)
@@ -173,7 +173,10 @@ func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspe
 	case len(l.Owners) > 0 && !known && l.MoreOwners():
 		return inspect.OutRefused, err.Error(), exit.Refused
 	case len(l.Owners) > 0 && !known:
-		return inspect.OutChanged, "now " + nameOrAnother(l.Owners[0]), exit.NotThere
+		if name := audit.OwnerName(l.Owners[0].Name, l.Owners[0].Token); name != "" {
+			return inspect.OutChanged, "now " + name, exit.NotThere
+		}
+		return inspect.OutChanged, "the lock has a different token", exit.NotThere
 	case cmdutil.AllDenied(l):
 		return inspect.OutRefused, l.Copies[0].Error, exit.Refused
 	case !cmdutil.IsStored(&l):

@@ -46,7 +46,7 @@ func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 	case canAsk(f):
 		return true, nil
 	case !o.conditional():
-		return false, exit.Usagef("release needs --token T (see dlock get), --if-no-expiry or --if-held-for 10m, since there is no terminal to prompt on")
+		return false, exit.Usagef("no terminal to prompt on, so release needs --if-no-expiry, --if-held-for 10m, or --token T from dlock get")
 	default:
 		return false, exit.Usagef("releasing several keys, or all of a holder's locks, needs --yes, since there is no terminal to prompt on; preview with --dry-run")
 	}

@@ -53,7 +53,7 @@ const releaseHelp = `Force-release a lock on every node. Each node compares the 
 lock atomically, so a holder with a different token is never affected.
 
 The old holder may still be running. Make sure it has stopped, or that a fencing
-token protects what it writes to.
+token protects the data it writes.
 
 Selecting the holder:
 Use --token, --owner, --if-no-expiry, --if-held-for or --if-holder-gone (all
@@ -112,7 +112,7 @@ Exit codes:
   7  rejected by a server or by --read-only, or this kind of lock cannot be
      released safely
   8  a node was unreachable or rejected the release, or the key reappeared;
-     a copy may remain until it expires`
+     the key may remain until it expires`
 
 const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
   dlock release lock:orders:42 --if-no-expiry --reason 'INC-4711, holder died'

@@ -286,7 +286,7 @@ func (w *watcher) announce(s inspect.Snapshot, gap cmdutil.Completeness) {
 		if s.Scan.Percent > 0 {
 			when = "found so far"
 		}
-		w.Warnf("watching %s, %s %s; press Ctrl-C to stop", output.Count(len(s.Target.Nodes), "node"), output.Count(len(s.Locks), "lock"), when)
+		w.Warnf("watching %s, %s %s; press Ctrl+C to stop", output.Count(len(s.Target.Nodes), "node"), output.Count(len(s.Locks), "lock"), when)
 	}
 }
 

@@ -161,7 +161,7 @@ func (p printer) details(l who.Lock) {
 		p.Field("", safef("and %d more", more), output.Faint)
 	}
 	if len(l.Waiters) == 0 {
-		p.Field(label, "none observed waiting now", output.Faint)
+		p.Field(label, "none seen", output.Faint)
 	}
 	if l.Acquisitions > 0 {
 		var hosts []string

@@ -76,7 +76,7 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	flags := c.Flags()
 	flags.Var(option.Duration(&o.duration, 0, 100*time.Millisecond), "for", "how long to sample (default: until the holders are identified, at most 32s)")
 	flags.BoolVar(&o.force, "force", false, "sample even if the server is busy or near maxmemory")
-	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each holder identified as certain")
+	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each holder identified with certainty")
 	return c
 }
 

@@ -99,7 +99,7 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 		label = sc.Glyph.BottomLeft + text.Repeat(sc.Glyph.Dash, fill/2) + " " + label + " " + text.Repeat(sc.Glyph.Dash, fill-fill/2) + sc.Glyph.BottomRight
 	}
 	count := draw.NewLine(w).Add(sc.Plain, "votes ").Add(alice, text.Repeat(sc.Glyph.This, votes)).Add(sc.Plain, text.Repeat(sc.Glyph.Free, len(a.Requests)-votes))
-	count.Add(sc.Strong, " "+words.Number(votes)+" of "+words.Number(len(a.Requests))+fn.If(votes >= m.Need, ": quorum ", ", needs "+words.Number(m.Need)+" "))
+	count.Add(sc.Strong, " "+words.Number(votes)+" of "+words.Number(len(a.Requests))+fn.If(votes >= m.Need, ": quorum ", ", need "+words.Number(m.Need)+" "))
 	return append(out, draw.Ends(w, clock.Add(sc.Strong, label), count))
 }
 

@@ -112,9 +112,9 @@ func (m *moment) quorumForms() []text.Safe {
 	case len(m.voters) == 0 && m.modeInfo.Service != "":
 		return []text.Safe{"external server, no fault injection", "external"}
 	case len(m.voters) == 0:
-		return []text.Safe{fn.OnlyIf(m.Mode != "", "no lock in Redis")}
+		return []text.Safe{fn.OnlyIf(m.Mode != "", "Redis not used")}
 	case len(m.voters) == 1:
-		return []text.Safe{words.Name(m.voters[0].Name) + " is the only node"}
+		return []text.Safe{"only " + words.Name(m.voters[0].Name) + " is used"}
 	case m.noQuorum():
 		return []text.Safe{up + "but " + quorum, up + need + " needed"}
 	}

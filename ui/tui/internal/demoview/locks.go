@@ -58,7 +58,7 @@ func (m *moment) leaseRemark(sc *screen.Context, w int) text.Safe {
 	case !m.leased():
 		return screen.FirstWithin(w, "no TTL: locks are released on disconnect", "no TTL")
 	case m.noQuorum() && slices.ContainsFunc(m.locks, lockRow.courted):
-		return screen.FirstWithin(w, sc.Glyph.Other+" is a vote for a waiter, which needs "+words.Number(m.quorum()), "too few votes")
+		return screen.FirstWithin(w, sc.Glyph.Other+" = vote for a waiter; quorum is "+words.Number(m.quorum()), "too few votes")
 	case m.noQuorum():
 		return "no lock can be renewed"
 	case m.Mode == demo.Naive:
@@ -73,7 +73,7 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 	name := column{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: fn.If(sc.Layout.Width < 80, 1, 2), Cell: func(l lockRow) (draw.Style, text.Safe) { return sc.Plain, words.Name(l.name) }}
 	workerW := draw.Widest(workerNames(m.Workers), 9, 12, func(name string) text.Safe { return m.workerLabel(sc, name) })
 	if !m.modeInfo.Locks() && m.Mode != "" {
-		how := fn.If[text.Safe](m.Mode == demo.Pessimistic && strings.HasPrefix(m.Store, "SQLite"), "one writer at a time", "no lock in Redis")
+		how := fn.If[text.Safe](m.Mode == demo.Pessimistic && strings.HasPrefix(m.Store, "SQLite"), "one writer at a time", "Redis not used")
 		insideW := workerW + fn.If(m.Mode == demo.Pessimistic, 0, 12)
 		return []column{name,
 			{Title: "WORKER", Width: insideW, Cell: func(l lockRow) (draw.Style, text.Safe) {

@@ -182,6 +182,21 @@ func FaultName(name string) text.Safe {
 	return words.Prose(name)
 }
 
+// FaultDone confirms that a fault was injected or healed.
+func FaultDone(a demo.Act) text.Safe {
+	target := text.CleanMax(a.Target, 40)
+	if a.Target == demo.Holder {
+		target = "the next holder"
+	}
+	done := map[string]text.Safe{
+		"kill": "killed", "restart": "restarted", "empty": "restarted without its data", "pause": "paused", "resume": "resumed",
+		"cut": "cut off from all workers", "slow": "slowed down", "heal": "healed", "clock": "has a skewed clock",
+		"stop": "will pause before its next write", "wake": "resumed", "crash": "will crash while holding a lock",
+		"evict": "deleted on every node", "failover": "failed over to the replica", "rejoin": "the old primary rejoined as a replica",
+	}
+	return words.Join(" ", target, done[a.Fault])
+}
+
 // healAllKey is the same in the fault menu as outside it. The menu also accepts A.
 const healAllKey = "H"
 
@@ -211,7 +226,7 @@ func faultChoices(s *demo.Status) []choice {
 			c.state = "pending: " + words.Join(", ", fn.Map(waits, pendingTarget)...)
 		}
 		if h, ok := demo.FindFault(f.HealedBy); ok {
-			c.more = "; to undo it, press the same keys again, or " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
+			c.more = "; repeat to undo, or press " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
 		}
 		if f.Target == demo.OnNothing {
 			c.opens, c.action.Act.Fault = "", f.Name
@@ -272,7 +287,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 			}
 			c.action.Act.Fault, c.does = h.Name, words.Prose(h.Does)
 		}
-		c.about = FaultName(c.action.Act.Fault)
+		c.state += fn.OnlyIf(on, " (select to "+FaultName(c.action.Act.Fault)+")")
 		out = append(out, c)
 	}
 	digit := func(i int) string {
@@ -384,7 +399,7 @@ func modeChoices(s *demo.Status) []choice {
 	for _, m := range demo.Modes {
 		c := choice{key: string(modeKey(m.Mode)), name: words.Prose(string(m.Mode)), does: words.Prose(m.Does), on: m.Mode == s.Mode, action: Action{Mode: m.Mode}}
 		if c.on {
-			c.state = "ON"
+			c.state = "active"
 		}
 		if !slices.Contains(s.Scenario.Modes, m.Mode) {
 			if m.Mode != m.Mode.Base() {
@@ -405,7 +420,7 @@ func scenarioChoices(s *demo.Status) []choice {
 			does: words.Prose(x.Does), more: ". Expected: " + words.Prose(x.Right),
 		}
 		if c.on {
-			c.state = "ON"
+			c.state = "active"
 		}
 		out = append(out, c)
 	}
@@ -415,26 +430,26 @@ func scenarioChoices(s *demo.Status) []choice {
 func (m *Menu) title() (title, remark text.Safe) {
 	switch m.Kind {
 	case menuTargets:
-		return FaultName(m.fault.Name) + ": " + targetQuestion(m.fault.Target), "esc back"
+		return FaultName(m.fault.Name) + ": " + targetPrompt(m.fault.Target), "esc back"
 	case MenuModes:
-		return "Modes compared", "esc closes"
+		return "Modes", "esc closes"
 	case MenuScenarios:
 		return "Scenarios", "esc closes"
 	case MenuFailures:
-		return "Classic failures and their fixes", "esc closes"
+		return "Examples: classic failures and their fixes", "esc closes"
 	default:
 		return "Faults", "esc closes"
 	}
 }
 
-func targetQuestion(t demo.Target) text.Safe {
+func targetPrompt(t demo.Target) text.Safe {
 	switch t {
 	case demo.OnNode:
-		return "which node?"
+		return "select a node"
 	case demo.OnWorker:
-		return "which worker?"
+		return "select a worker"
 	default:
-		return "which lock?"
+		return "select a lock"
 	}
 }
 
@@ -450,7 +465,9 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 	w := min(100, sc.Layout.Width-4) - 4
 	choices := m.choices(sc.Lab)
 	m.follow(choices)
-	m.list.SetHeight(min(len(choices), max(1, sc.Layout.Height-2-2-sentence-fn.If(m.Kind == MenuModes, 1, 0))))
+	// The rows describe the modes until there are results to compare.
+	compares := m.Kind == MenuModes && len(modeResults(sc.Lab)) > 1
+	m.list.SetHeight(min(len(choices), max(1, sc.Layout.Height-2-2-sentence-fn.If(compares, 1, 0))))
 	nameW, aboutW, stateW := 8, 0, 0
 	for _, c := range choices {
 		nameW = max(nameW, min(fn.If(m.Kind == MenuFailures, w-6, w/3), text.Width(c.name)))
@@ -469,7 +486,7 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 	from, to := m.list.Window()
 	var lines []string
 	var figures *draw.Table[*demo.ModeTally]
-	if m.Kind == MenuModes {
+	if compares {
 		figures = modesTable(sc, modeResults(sc.Lab), w, 9+nameW+stateW)
 		lines = append(lines, figures.Head().String())
 	}
@@ -494,6 +511,8 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 		ln.Add(state, sc.Fit(c.state, stateW)).Add(sc.Plain, "  ")
 		if t, ran := resultOfMode(sc.Lab, c.action.Mode); ran && figures != nil {
 			figures.Row(ln, &t)
+		} else if compares {
+			ln.Add(sc.Dim, fn.If[text.Safe](c.why == "", "not run yet", "unavailable"))
 		} else if m.Kind == MenuFaults && c.state != "" {
 			ln.Add(state, sc.Truncate(c.state, ln.Room()))
 		} else if room >= 16 && m.Kind != menuTargets && m.Kind != MenuFailures {
@@ -540,7 +559,7 @@ func (m *Menu) hints(sc *screen.Context) []screen.Hint {
 	case MenuFailures:
 		out = append(out, screen.Hint{Key: "1-" + words.Number(len(demo.Failures)), Word: "run", Weight: 2})
 	default:
-		out = append(out, screen.Hint{Key: "1-9" + fn.OnlyIf(m.Kind == MenuModes, " or letter"), Word: "switch", Weight: 2})
+		out = append(out, screen.Hint{Key: "1-9" + fn.OnlyIf(m.Kind == MenuModes, ",e,z"), Word: "switch", Weight: 2})
 	}
 	return append(out, screen.Hint{Key: "esc", Word: "close", Weight: 4})
 }

@@ -53,7 +53,7 @@ func (v *View) modesPanel(sc *screen.Context) panel {
 		if hidden > 0 {
 			return lines, words.Number(from+1) + "-" + words.Number(to) + " of " + words.Number(len(rows)) + "; [ and ] scroll, m shows all"
 		}
-		return lines, "press m to add a mode"
+		return lines, "press m to try another"
 	}}
 }
 
@@ -125,7 +125,7 @@ func neededRate(rows []*demo.ModeTally) text.Safe {
 	case len(rows) == 0 || rows[0].Needed == 0:
 		return ""
 	case rows[0].Sale.Number > 0:
-		return "worst sale per mode"
+		return "worst result per mode"
 	}
 	return "the flash sale needs " + grouped(int64(rows[0].Needed)) + " requests/s"
 }

@@ -13,7 +13,7 @@ import (
 
 // doings are the workers' states in the words of the rest of the screen.
 var doings = map[demo.WorkerState]text.Safe{
-	demo.Idle: "idle", demo.Waiting: "waiting", demo.Working: "working", demo.Lost: "too late", demo.Stopped: "paused", demo.Crashed: "crashed",
+	demo.Idle: "idle", demo.Waiting: "waiting", demo.Working: "working", demo.Lost: "failed", demo.Stopped: "paused", demo.Crashed: "crashed",
 }
 
 // workersPanel is one row for each worker. It has the cursor where it stands in place of the locks.
@@ -33,7 +33,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 			return sc.CellOr("-", k.Fence > 0, sc.Plain, words.Number(k.Fence))
 		}},
 		{Title: "AGE", Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, words.Age(m.now, k.Since) }},
-		{Title: "REASON", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
+		{Title: "DETAIL", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
 	}).Fit(workers)
 	return panel{
 		title: "Workers " + words.Number(len(m.Workers)) + v.Filter.Title(), rank: fn.If(v.ByWorker, 0, 4),

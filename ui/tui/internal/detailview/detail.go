@@ -158,14 +158,14 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		addFacts(p, words.Details(l))
 	}
 	if l.Heard != nil {
-		p.Field("LAST SEEN", words.HeardActivity(l, sc.Now))
+		p.Field("ACTIVITY", words.HeardActivity(l, sc.Now))
 	}
-	p.Field("KIND", kindText(l))
+	p.Field("LIBRARY", kindText(l))
 	if s := words.Doubt(l); s != "" {
 		p.Field("", s)
 	}
 	if s := words.Habits(l.Habits); s != "" && l.State != inspect.Expired {
-		p.Field("PATTERN", s)
+		p.Field("BEHAVIOR", s)
 	}
 	addFacts(p, words.Facts(l, sc.Now))
 }

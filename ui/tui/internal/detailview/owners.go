@@ -49,7 +49,7 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			break
 		}
 		o := &l.Owners[i]
-		name := cmp.Or(words.Name(words.Called(o)), words.UnknownOwner)
+		name := cmp.Or(words.Name(words.Called(o)), "unknown")
 		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("HOLDER"+fn.OnlyIf(len(l.Owners) > 1, " "+sc.Voice().OwnerLetter(l, i)), draw.LabelWidth))
 		// A name is cut before what it does is.
 		facts := words.Join("  ", "token "+sc.Voice().ShortToken(l, o.Token), words.Join("  ", words.OwnerFacts(l, o, sc.Now)...))
@@ -156,7 +156,7 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 		return p.Lines
 	}
 	if len(p.Lines) == 0 {
-		p.Field("RELEASE", "after you confirm, X sends this, only where the token is still "+sc.Voice().ShortToken(l, holder.Token)+":")
+		p.Field("RELEASE", "after you confirm, X sends this; it applies only if the token is "+sc.Voice().ShortToken(l, holder.Token)+":")
 	}
 	for _, g := range words.Steps(&plan) {
 		if g.LeftAlone != "" {

@@ -63,7 +63,7 @@ func NewestEvents(sc *screen.Context, w, h int) (out []string) {
 	}
 	switch {
 	case renewals != "":
-		renewals = fn.If[text.Safe](len(out) > 0, "and ", "only ") + renewals
+		renewals += " (hidden)"
 		out = append(out, draw.NewLine(w).Add(sc.Dim, sc.Truncate(renewals, w)).String())
 	case len(out) == 0:
 		out = append(out, draw.NewLine(w).Add(sc.Dim, sc.Truncate("no events so far", w)).String())

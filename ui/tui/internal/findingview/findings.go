@@ -151,7 +151,9 @@ func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 		{Title: "SEVERITY", Width: 8, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Severity(r.Severity) }},
 		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
 		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Dim, words.Prose(r.ID) }},
-		{Title: "DESCRIPTION", Align: draw.Rest, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, words.Prose(r.Text) }},
+		{Title: "DESCRIPTION", Align: draw.Rest, Draw: func(ln *draw.Line, r Row, _ int) {
+			ln.Add(sc.Plain, sc.Truncate(r.description(ln.Room()), ln.Room()))
+		}},
 	}
 }
 
@@ -182,7 +184,7 @@ func (r *Row) about() text.Safe {
 		all := slices.Concat(r.Nodes, r.Alike)
 		return words.Verb(len(all), "node ", "nodes ") + words.Listed(all)
 	default:
-		return "the deployment"
+		return "deployment"
 	}
 }
 
@@ -219,7 +221,7 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 		switch {
 		case t.Field == "finding":
 			return t.Contains(r.ID)
-		case t.Field == "" && (t.Contains(r.ID, r.Text, severityWord(r)) || t.Contains(r.Nodes...) || t.Contains(r.Alike...)):
+		case t.Field == "" && (t.Contains(r.ID, r.Text, string(r.Severity)) || t.Contains(r.Nodes...) || t.Contains(r.Alike...)):
 			return true
 		case l != nil:
 			return t.MatchLock(l, &f)
@@ -232,17 +234,12 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 func locksFilter(f filter.Filter, r *Row) string {
 	terms := []string{"finding:" + r.ID}
 	for _, t := range f.Terms {
-		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) && t.Contains(r.ID, r.Text, severityWord(r))
+		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) && t.Contains(r.ID, r.Text, string(r.Severity))
 		if !aboutFinding {
 			terms = append(terms, t.Typed)
 		}
 	}
 	return strings.Join(terms, " ")
-}
-
-// severityWord is the severity of a finding as its row has it.
-func severityWord(r *Row) string {
-	return fn.If(r.Severity == inspect.Low, "note", string(r.Severity))
 }
 
 func (v *View) Link() (screen.Link, bool) {

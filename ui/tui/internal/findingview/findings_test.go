@@ -65,3 +65,23 @@ func TestFindingsAboutNodesAreFolded(t *testing.T) {
 		t.Fatalf("the rows are\n%s", strings.Join(got, "\n"))
 	}
 }
+
+func TestLongFindingsShowTheirTitle(t *testing.T) {
+	t.Parallel()
+	snap := tuitest.Incident()
+	v := &View{}
+	v.Resize(screen.NewLayout(80, 24, false))
+	v.Load(&snap, tuitest.Now)()()
+	shown := strings.Join(v.Render(tuitest.ContextOf(&snap, 80, 24)), "\n")
+	for _, want := range []string{"Persistence is off", "The lock never expires", "it only mirrors"} {
+		if !strings.Contains(shown, want) {
+			t.Errorf("%q is not in:\n%s", want, shown)
+		}
+	}
+	for w, want := range map[int]string{80: "n1 started 5s ago.", 10: string(titles["restarted"])} {
+		r := Row{Finding: inspect.Finding{ID: "restarted", Text: "n1 started 5s ago."}}
+		if got := string(r.description(w)); got != want {
+			t.Errorf("in %d cells: %q, want %q", w, got, want)
+		}
+	}
+}

@@ -127,17 +127,30 @@ func legend(sc *screen.Context, w int) []string {
 		row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
 		return out
 	}
-	head("VOTES")
-	row(sc.Calm, sc.Glyph.This, "has the holder's token")
-	row(sc.Other, sc.Glyph.Other, "has another token")
-	row(sc.Dim, sc.Glyph.Free, "key not present")
-	row(sc.Weak, sc.Glyph.Silent, "unreachable")
-	row(sc.Weak, sc.Glyph.Unknown, "dlock cannot read it")
-	replica, st := sc.NodeGlyph(inspect.NodeReplica)
-	row(st, replica, "replica; has no vote")
-	out = append(out, draw.NewLine(w).String())
+	voting := sc.Several || len(sc.Target().Nodes) > 1
+	if voting {
+		head("VOTES")
+		row(sc.Calm, sc.Glyph.This, "has the holder's token")
+		row(sc.Other, sc.Glyph.Other, "has another token")
+		row(sc.Dim, sc.Glyph.Free, "key not present")
+		row(sc.Weak, sc.Glyph.Silent, "unreachable")
+		row(sc.Weak, sc.Glyph.Unknown, "dlock cannot read it")
+		replica, st := sc.NodeGlyph(inspect.NodeReplica)
+		row(st, replica, "replica; has no vote")
+		out = append(out, draw.NewLine(w).String())
+	}
 	head("STATE, worst first")
 	for _, c := range append(slices.Clip(words.AllConditions), words.Condition{Word: words.Evicted, Means: "deleted early; possibly evicted"}) {
+		switch {
+		case voting:
+		case c.State == inspect.Held:
+			c.Means = "the key exists"
+		case c.Flag == inspect.Degraded, c.State == inspect.Split, c.State == inspect.Partial:
+			// On one server, only a lock of several keys can be in these states.
+			if !slices.ContainsFunc(sc.Snap.Locks, func(l *inspect.Lock) bool { return l.State == c.State }) {
+				continue
+			}
+		}
 		st, badge := sc.Badge(c.Word)
 		row(st, badge, c.Means)
 	}
@@ -148,9 +161,11 @@ func legend(sc *screen.Context, w int) []string {
 	row(sc.Plain, "idle", "not renewed by its holder")
 	row(sc.Plain, "0s, 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown (not visible to dlock)")
-	row(sc.Plain, "quorum", "more than half of the nodes")
-	row(sc.Plain, "valid for", "time the holder can rely on it")
-	row(sc.Plain, "fence", "increases with each acquisition")
+	if voting {
+		row(sc.Plain, "quorum", "more than half of the nodes")
+	}
+	row(sc.Plain, "drift", "allowance for clock error")
+	row(sc.Plain, "fence", "fencing token")
 	return out
 }
 
@@ -182,7 +197,7 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 	if out == nil {
 		return nil
 	}
-	return append([]string{draw.NewLine(w).Add(sc.Strong, "FILTER TERMS").Add(sc.Plain, " press /; all must match").String()}, out...)
+	return append([]string{draw.NewLine(w).Add(sc.Strong, "FILTER TERMS").Add(sc.Plain, " (press /; all terms must match)").String()}, out...)
 }
 
 // storeStates are the words of the column STATE that occur without votes.

@@ -137,6 +137,8 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 		p.Text(sc.Strong, "Connecting to "+words.Plural(len(t.Nodes), "node", "nodes")+".")
 	case t.Up()+t.Unreadable() >= t.Needed() && t.Up() < t.Needed():
 		p.Text(st, words.Outage(t)+", so the state of all locks is unknown.")
+	case t.Up() == 0 && len(t.Nodes) == 1:
+		p.Text(st, "Cannot read the server, so the state of all locks is unknown.")
 	case t.Up() == 0:
 		p.Text(st, "No nodes are readable, so the state of all locks is unknown.")
 	default:
@@ -201,7 +203,7 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 		p.Text(sc.Plain, a)
 	}
 	if sc.Replay == nil {
-		p.Text(sc.Dim, "Still retrying; press r to retry all nodes now.")
+		p.Text(sc.Dim, "Still retrying; press r to retry now.")
 	}
 }
 

@@ -114,6 +114,9 @@ func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, con
 func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows, n int, position func(text.Safe) text.Safe) (title, remark text.Safe) {
 	title = fn.OnlyIf(!v.Filter.Empty(), text.Count(rows)+" of ")
 	title += sc.CountText(n) + words.Verb(n, " lock", " locks")
+	if sc.CountText(n) == "?" {
+		title = "Locks"
+	}
 	title += fn.OnlyIf(len(scan.Match) > 0 && !words.AllKeys(scan), " in "+sc.Truncate(words.Names(scan.Match), w/3))
 	title += fn.OnlyIf(!v.Filter.Empty(), "   filter: "+words.Prose(v.Filter.Source))
 	remark = "by " + orderLabels[v.By] + fn.OnlyIf(v.Reverse, ", reversed")

@@ -159,7 +159,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	}
 	out = append(out, draw.Indented(w, append(first, p.Lines...))...)
 	title := "Nodes " + words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + " up" + v.Filter.Title()
-	return sc.Framed(title, v.Position(fn.OnlyIf(v.Filter.Empty(), "timeouts and retries are per node")), out)
+	return sc.Framed(title, v.Position(""), out)
 }
 
 // isAboutCursor reports whether a finding is about the node under the cursor.
@@ -254,7 +254,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		{Title: "RTT", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("-", n.heard, sc.Plain, words.RTT(n.RTT))
 		}},
-		{Title: "CLOCK", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "SKEW", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("?", n.heard, about(sc, n, "clock-offset", "clock-jump"), words.Offset(n.ClockOffset))
 		}},
 		{Title: "LOCKS", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {

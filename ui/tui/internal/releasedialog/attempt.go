@@ -149,9 +149,10 @@ func (t *attempt) stop(s stage, why text.Safe) {
 // whyUnreliable is why a read is not good enough to act on, "" if the read is.
 func whyUnreliable(t inspect.Target, err error) text.Safe {
 	switch {
+	case len(t.Nodes) == 1 && t.Up() < t.Quorum:
+		return "cannot read the server to verify the holder"
 	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
-		return "only " + words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied to the recheck and " + words.Number(t.Quorum) +
-			" are needed to identify the holder"
+		return words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied, and verifying the holder needs " + words.Number(t.Quorum)
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timed out rechecking the lock; try again"
 	case err != nil:

@@ -71,7 +71,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	facts, o := t.facts(), t.owner()
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	who, token := sc.Voice().Owner(o), sc.Voice().ShortToken(&t.lock, t.token)
-	if who == token {
+	if who == "?" || who == token && o.Called() == "" {
 		who = "unknown"
 	}
 	p.Field("holder", who+"   token "+token+"   "+words.Held(&facts, sc.Wall))
@@ -92,7 +92,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		ends.Owners, ends.Expiry = []inspect.Owner{o}, o.Expiry // the others' copies stay
 	}
 	p.Field("expires", words.Ends(&ends, sc.Wall))
-	p.Field("next", sc.Voice().Successor(&t.lock, o, sc.Wall))
+	p.Field(fn.If[text.Safe](words.OthersStay(&t.lock, o), "others", "waiters"), sc.Voice().Successor(&t.lock, o, sc.Wall))
 	p.Styled(fn.If(t.plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.plan, &t.lock, sc.Wall))
 	if t.plan.Does != "" {
 		gap()
@@ -101,6 +101,9 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	}
 	beforeRead := len(p.Lines)
 	stores := " token found on " + words.Number(len(o.Votes)) + "/" + words.Number(t.lock.Votes.Of)
+	if t.lock.Votes.Of == 1 && len(o.Votes) == 1 {
+		stores = " token found"
+	}
 	read := draw.NewLine(w).Add(sc.Dim, text.Fit("checked", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.Wall, readAt)+"  ")
 	for i := range t.lock.Copies {
 		c := &t.lock.Copies[i]
@@ -142,7 +145,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	// and the facts would be lost to it. ctrl+y has it in full.
 	p.Field("sends", words.Sends(&t.plan)+" to "+words.Listed(to)+fn.If(roomy, ", if its token is still "+token, ", only for this token"))
 	if len(t.plan.Keys()) > 1 {
-		p.Field("changes", screen.Live.Changes(&t.plan))
+		p.Field("modifies", screen.Live.Changes(&t.plan))
 	}
 	return p.Lines
 }
@@ -206,7 +209,7 @@ func (d *releaseDialog) prospects(sc *screen.Context, p *draw.Page) {
 	case d.allOwners:
 		free := ready[0].lock
 		free.Owners = nil
-		p.Field("next", sc.Voice().Successor(&free, inspect.Owner{}, sc.Wall))
+		p.Field("waiters", sc.Voice().Successor(&free, inspect.Owner{}, sc.Wall))
 		p.Styled(sc.Strong, "undo", "not possible: a split lock cannot be restored")
 	case slices.ContainsFunc(ready, func(t *attempt) bool { return t.plan.NoUndo == "" }):
 		p.Field("undo", "press u within 1m, if the lock is free and its TTL has not expired")
@@ -253,7 +256,8 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Sa
 	}
 	expiry := fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry)
 	ttl := fn.If(expiry.Never, "no TTL", "TTL "+screen.Live.TTL(expiry, sc.Wall))
-	said = "token " + sc.Voice().TinyToken(&t.lock, t.token) + ", " + words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + " nodes, " + ttl
+	said = "token " + sc.Voice().TinyToken(&t.lock, t.token) + ", " +
+		fn.OnlyIf(t.lock.Votes.Of > 1, words.Number(len(t.recipients()))+"/"+words.Number(t.lock.Votes.Of)+" nodes, ") + ttl
 	if t.plan.Does != "" {
 		said = words.Prose(t.plan.Does) + fn.OnlyIf(len(t.plan.Also) > 0, ", along with "+screen.Live.Also(&t.plan, len(t.plan.Also)))
 	}

@@ -286,7 +286,9 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 	switch {
 	case k.Name == "esc" && d.step != releaseSending && !dryRunShown:
 		d.step = releaseClosed
-	case d.ignores(k.At), d.scrolled(k):
+	case d.ignores(k.At):
+		d.note = fn.OnlyIf(k.Typed != "", "early keystrokes are ignored for safety: wait a second, then type")
+	case d.scrolled(k):
 	case dryRunShown && k.Name != "":
 		d.step, d.scroll = releaseConfirming, draw.Scroller{}
 		d.askWord()
@@ -354,7 +356,7 @@ func (d *releaseDialog) edit(k draw.Key) Effect {
 		return Effect{Copy: d.commands()}
 	case k.Typed != "" && d.count() == 0:
 		// There is no field now, and letters must not collect out of sight.
-		d.note = "input is disabled for now"
+		d.note = "nothing to confirm: no lock can be released right now"
 	case k.Typed != "" && !d.seen:
 		d.note = "press pgdn to read to the end first"
 	default:
@@ -373,7 +375,7 @@ func (d *releaseDialog) press(now time.Time) Effect {
 	case !d.armed():
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:
-		d.note = "too fast, may be accidental: press enter again"
+		d.note = "typed too fast to be sure: press enter again to confirm"
 	case d.inquiry.Open() && !d.impatient:
 		d.impatient, d.began = true, now
 		d.note = "holder check still running: wait, or press enter again"

@@ -27,9 +27,9 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		nodes []inspect.Outcome
 		want  text.Safe
 	}{
-		{done, []inspect.Outcome{done}, "Deleted on 1 of 1 node. Another client has acquired it, or is about to."},
+		{done, []inspect.Outcome{done}, "Key deleted. Another client has acquired it, or is about to."},
 		{refused, []inspect.Outcome{refused}, "The release was rejected. NOT FREE: the server still stores it."},
-		{silent, []inspect.Outcome{silent}, "No node was reachable. It is unknown whether it is free."},
+		{silent, []inspect.Outcome{silent}, "The server did not reply. It is unknown whether it is free."},
 		{refused, []inspect.Outcome{refused, refused, refused}, "The release was rejected. NOT FREE yet: too many nodes still have the key."},
 		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3 nodes. NOT FREE yet: too many nodes still have the key."},
 		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3 nodes. NOT FREE yet: too many nodes may still have the key."},
@@ -45,17 +45,17 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		}
 	}
 	unchecked := &attempt{result: inspect.Result{Outcome: done, Nodes: []inspect.NodeOutcome{{Outcome: done, Unchecked: true}}}}
-	if got := sc.Voice().Outcome(unchecked.release()); got != "Deleted on 1 of 1 node. The follow-up check failed, so it is unknown whether it is free." {
+	if got := sc.Voice().Outcome(unchecked.release()); got != "Key deleted. The follow-up check failed, so it is unknown whether it is free." {
 		t.Errorf("%q", got)
 	}
 	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
-	if got := sc.Voice().Outcome(d.release()); got != `Deleted on 1 of 1 node. NOT FREE for all clients: only b\x1b can take it.` {
+	if got := sc.Voice().Outcome(d.release()); got != `Key deleted. NOT FREE for all clients: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
 	// Whoever has taken it meanwhile is not to be released next.
 	d.result.Plan.Token = "old"
 	d.history = inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}
-	if got := sc.Voice().Outcome(d.release()); got != "Deleted on 1 of 1 node. worker-9 is the new holder; do not release it." {
+	if got := sc.Voice().Outcome(d.release()); got != "Key deleted. worker-9 is the new holder; do not release it." {
 		t.Errorf("%q", got)
 	}
 }
@@ -160,8 +160,8 @@ func TestReleaseIsRefused(t *testing.T) {
 		err  error
 		says text.Safe
 	}{
-		"too few nodes":      {tuitest.Fresh(2, tuitest.HeldLock()), nil, "only 2 of 5 nodes replied"},
-		"no node":            {tuitest.Fresh(0), errors.New("no node answered"), "only 0 of 5"},
+		"too few nodes":      {tuitest.Fresh(2, tuitest.HeldLock()), nil, "2 of 5 nodes replied"},
+		"no node":            {tuitest.Fresh(0), errors.New("no node answered"), "0 of 5"},
 		"could not recheck":  {inspect.Snapshot{}, errors.New("dial: \x1b[2J"), `could not recheck the lock: dial: \x1b[2J`},
 		"no time left":       {tuitest.Fresh(3, tuitest.HeldLock()), fmt.Errorf("look: %w", context.DeadlineExceeded), "timed out rechecking the lock; try again"},
 		"gone":               {tuitest.Fresh(5, gone), nil, "no longer exists"},
@@ -262,6 +262,20 @@ func TestReleaseWordCannotBePasted(t *testing.T) {
 	}
 	if eff := r.keyNow("enter"); eff.Sends() {
 		t.Fatal("a paste with a newline in it releases")
+	}
+}
+
+func TestEarlyTypingIsExplained(t *testing.T) {
+	r := confirming(t)
+	r.d.startQuiet(r.now)
+	r.keyNow("r")
+	if r.d.typed != "" || !strings.Contains(string(r.d.note), "ignored") {
+		t.Fatalf("typed %q, with the note %q", r.d.typed, r.d.note)
+	}
+	r.wait(quiet)
+	r.keyNow("r")
+	if r.d.typed != "r" || r.d.note != "" {
+		t.Fatalf("after a pause: typed %q, with the note %q", r.d.typed, r.d.note)
 	}
 }
 

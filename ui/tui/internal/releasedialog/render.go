@@ -108,7 +108,7 @@ func (d *releaseDialog) lines(sc *screen.Context, w, room int) []string {
 	}
 	switch t := d.single(); {
 	case d.step == releaseReading:
-		head.Text(sc.Plain, "Rechecking "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+" on all nodes.")
+		head.Text(sc.Plain, "Rechecking "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+fn.If[text.Safe](len(sc.Target().Nodes) > 1, " on all nodes.", "."))
 	case t == nil:
 		d.renderList(sc, head, body, foot)
 	default:

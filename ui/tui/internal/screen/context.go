@@ -86,8 +86,10 @@ func (sc *Context) WhyIncomplete() text.Safe {
 		return "Querying nodes."
 	case sc.Loading:
 		return "Processing " + words.Plural(len(sc.Snap.Locks), "lock", "locks") + "."
+	case sc.MayMissLocks() && len(sc.Target().Nodes) == 1:
+		return "Unknown: cannot read all locks from the server. Press 2 for its status."
 	case sc.MayMissLocks():
-		return "Unknown: too few nodes are reporting locks. Press 2 for node status."
+		return "Unknown: too few nodes are readable. Press 2 for node status."
 	case sc.Snap.Blind():
 		return "Results are still incomplete."
 	}

@@ -181,7 +181,7 @@ func (sc *Context) addCounts(l *draw.Line) {
 	c := &sc.Counts
 	l.Add(sc.Strong, words.Plural(c.Locks, "lock", "locks"))
 	blocked := sc.addNoNewLocks(l)
-	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible(), ", no problems"))
+	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible() && sc.Target().Up() == len(sc.Target().Nodes), ", no problems"))
 	var calm []text.Safe
 	for i, n := range c.ByCondition {
 		is := &words.AllConditions[i]

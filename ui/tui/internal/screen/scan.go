@@ -15,7 +15,7 @@ func (sc *Context) scanNote() text.Safe {
 	case p.Passes == 0 && p.Percent > 0:
 		return "first scan " + words.Number(p.Percent) + "%"
 	case !p.AsOf.IsZero():
-		return "scan " + words.Coarse(sc.Now, p.AsOf) + " old" + fn.OnlyIf(sc.Layout.Width >= 80, ": --scan-budget")
+		return "scanned " + words.Coarse(sc.Now, p.AsOf) + " ago" + fn.OnlyIf(sc.Layout.Width >= 80, " (throttled)")
 	}
 	return ""
 }

@@ -108,7 +108,7 @@ func (k *Styles) Severity(s inspect.Severity) (draw.Style, text.Safe) {
 	case inspect.Medium:
 		return k.Weak, "MEDIUM"
 	default:
-		return k.Dim, "NOTE"
+		return k.Dim, "LOW"
 	}
 }
 

@@ -1,0 +1,89 @@
+package findingview
+
+import (
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// description is the text of a finding if it fits into w cells, otherwise its title:
+// a truncated sentence often ends before its point. The selected row is shown in full below.
+func (r *Row) description(w int) text.Safe {
+	full := words.Prose(r.Text)
+	if title, ok := titles[r.ID]; ok && text.Width(full) > w {
+		return title
+	}
+	return full
+}
+
+// titles are by finding ID. Each must hold for every severity and store that uses the ID.
+var titles = map[string]text.Safe{
+	"alarm":               "etcd has raised an alarm",
+	"anonymous":           "The library does not record holders",
+	"bare-quorum":         "Locks are stored on a bare quorum",
+	"blocking":            "Clients are blocked by this lock",
+	"careless":            "The library releases without a token check",
+	"clock-jump":          "The clock jumped, which affects TTLs",
+	"clock-offset":        "Clock skew exceeds the allowed drift",
+	"cut":                 "Too many holders to read them all",
+	"data":                "The key does not look like a lock",
+	"declared-data":       "The config marks this key as data",
+	"default-life":        "A task is running or has died",
+	"degraded":            "One more node failure may lose quorum",
+	"enqueued":            "The holder may be a job that is still queued",
+	"eviction":            "The maxmemory-policy allows evicting locks",
+	"forbidden-keys":      "Access to some matching keys is denied",
+	"forgot":              "Lost its data; dlock clients get no vote",
+	"has-replicas":        "A failover can lose locks",
+	"held-long":           "Held much longer than usual",
+	"hidden":              "Some details are hidden from this user",
+	"holder-waits":        "The holder is waiting for another lock",
+	"hot":                 "The holder changes faster than dlock refreshes",
+	"idle-holder":         "The holder is idle while clients wait",
+	"idle-in-transaction": "The holder is idle in a transaction",
+	"key-in-the-way":      "Clients are blocked by an unrelated key",
+	"leftover":            "A minority of nodes has another value",
+	"likely-waiters":      "Clients are likely waiting",
+	"lingers":             "The key is kept after the work is done",
+	"lookup-failed":       "Cannot look up the current servers",
+	"lost":                "Lock lost; its holder may still be working",
+	"member-down":         "A member is unreachable",
+	"misconf":             "Rejects writes: cannot write to disk",
+	"no-expiry":           "The lock never expires",
+	"no-expiry-copy":      "The key has no TTL on some nodes",
+	"no-persistence":      "Persistence is off: a restart loses locks",
+	"no-quorum":           "Too few nodes are reachable for locking",
+	"no-replicas":         "Rejects writes: too few replicas",
+	"no-scripts":          "Lua scripts are disabled or denied",
+	"not-serving":         "Reachable, but not serving requests",
+	"old-version":         "The server version is too old",
+	"open-slot":           "Slots are being migrated",
+	"orphan":              "A key for waiters exists without its lock",
+	"out-of-memory":       "Out of memory: new locks may be rejected",
+	"partial":             "Stored on fewer nodes than the quorum",
+	"parts":               "Some keys of the lock are missing or differ",
+	"paused":              "Writes are paused",
+	"perhaps":             "The key may be a lock or data",
+	"promoted":            "Promoted from replica; locks may have been lost",
+	"quarantine":          "In quarantine; dlock clients get no vote",
+	"recreates":           "The library re-creates deleted keys",
+	"renewal-stopped":     "The holder is not renewing the lock",
+	"renewed-forever":     "Renewed for an unusually long time",
+	"replica-voter":       "Read-only replica; cannot grant locks",
+	"reserved":            "Reserved for the first waiter in the queue",
+	"restarted":           "Started recently; locks may have been lost",
+	"retaken":             "Reacquired; old holder may still be working",
+	"same-server":         "Several nodes are the same server",
+	"shard-down":          "The shard is unreachable",
+	"slots-uncovered":     "Some slots have no known server",
+	"slow-keepalive":      "Disconnected holders are detected slowly",
+	"split":               "Several tokens, and none has quorum",
+	"standby":             "The server is a standby, not the primary",
+	"stuck":               "Held longer than --stuck-after",
+	"sync-standby":        "The holder is waiting for a synchronous standby",
+	"ttl-apart":           "The TTL differs between nodes",
+	"unknown":             "Cannot determine whether the lock is held",
+	"unreadable":          "The value cannot be read",
+	"waiters":             "The wait queue is long or growing",
+	"wrong-type":          "The value is not a lock token",
+	"wrong-unit":          "Very long TTL; possibly the wrong unit",
+}
