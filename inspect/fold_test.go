@@ -133,6 +133,7 @@ func TestAnOrphanIsFoundAgain(t *testing.T) {
 // without its lock is a row that is no lock, and a lock whose name only looks
 // like a companion's is a lock.
 func TestCompanions(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		config := Config{Match: []string{"*"}, Interval: MinInterval}
 		f := newField(t, kind, 1, config)

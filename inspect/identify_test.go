@@ -80,6 +80,7 @@ func stored(text string) string {
 // Of keys as public code writes them four in five locks are found, and nine in ten rows are
 // locks. A row that says "perhaps" counts as shown.
 func TestLocksAmongAllKeys(t *testing.T) {
+	parallelIfQuick(t)
 	for _, file := range []string{"keys.jsonl", "second.jsonl"} {
 		t.Run(file, func(t *testing.T) {
 			f := newField(t, lab.Process, 1, Config{All: true})

@@ -19,6 +19,7 @@ import (
 )
 
 func TestLook(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 5, Config{})
 		minute := time.Minute
@@ -136,6 +137,7 @@ func TestLookSingle(t *testing.T) {
 }
 
 func TestLookDlock(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{})
 		ctx := t.Context()
@@ -171,6 +173,7 @@ func TestLookDlock(t *testing.T) {
 }
 
 func TestLookNodeDown(t *testing.T) {
+	parallelIfQuick(t)
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 5, Config{})
 		f.set("lock:decides", "token", time.Minute, 1, 2, 5)
@@ -302,6 +305,7 @@ func TestHostileBytes(t *testing.T) {
 }
 
 func TestLeastPrivilege(t *testing.T) {
+	parallelIfQuick(t)
 	f := newField(t, lab.Process, 3, Config{})
 	f.set("lock:a", "token", time.Minute, 1, 2, 3)
 	f.set("lock:never", "token", 0, 1, 2, 3)

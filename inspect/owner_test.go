@@ -137,7 +137,6 @@ func TestEndOfContextIsAtOnce(t *testing.T) {
 // While a large keyspace is scanned for the first time on healthy nodes, no
 // lock is shown in a state that it is not in.
 func TestNoFalseStateDuringTheFirstScan(t *testing.T) {
-	parallelIfQuick(t)
 	f := newField(t, lab.Process, 3, Config{Interval: MinInterval, ScanCount: 10, ScanBudget: 0.06})
 	const locks = 3000
 	f.fill(locks)

@@ -19,6 +19,7 @@ import (
 
 // Nodes that never had the token say nothing about what became of its release.
 func TestReleaseOfOneSideOfASplit(t *testing.T) {
+	parallelIfQuick(t)
 	f, i := hand(t, lab.Embedded, 5)
 	f.set("lock:a", "token-aaaa", time.Minute, 1, 2)
 	f.set("lock:a", "token-bbbb", time.Minute, 3, 4)

@@ -73,7 +73,9 @@ func TestWatchEvents(t *testing.T) {
 		// enough for nodes to be told of; what must be there is there in order and
 		// once.
 		got := slices.DeleteFunc(kinds(last.Events, "lock:a"), func(k EventKind) bool { return k == GainedNode || k == LostNode })
-		if want := []EventKind{Taken, Renewed, HandedOver, Released}; !slices.Equal(got, want) {
+		// Across a gap, a hand-over is reported as a release and an acquisition.
+		acrossGap := hasEvent(last.Events, "", Gap) && slices.Equal(got, []EventKind{Taken, Renewed, Released, Taken, Released})
+		if want := []EventKind{Taken, Renewed, HandedOver, Released}; !slices.Equal(got, want) && !acrossGap {
 			t.Errorf("lock:a: %v, want %v", got, want)
 		}
 		if text := textOf(last.Events, "lock:a", Released); strings.Contains(text, "came back") {
@@ -269,6 +271,7 @@ func TestWatchRefreshAndInterval(t *testing.T) {
 }
 
 func TestGetBesideWatch(t *testing.T) {
+	parallelIfQuick(t)
 	f := newField(t, lab.Process, 3, Config{Interval: MinInterval})
 	ctx := t.Context()
 	f.set("lock:a", "token", time.Minute, 1, 2, 3)
@@ -377,6 +380,7 @@ func TestWatchLargeKeyspace(t *testing.T) {
 // A refusal is remembered until somebody asks for everything, or until the
 // node was away.
 func TestRefusalsAreForgotten(t *testing.T) {
+	parallelIfQuick(t)
 	f := newField(t, lab.Process, 1, Config{})
 	f.set("lock:a", "token", time.Minute, 1)
 	grant := func(rules ...any) {

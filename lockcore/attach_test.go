@@ -28,6 +28,7 @@ func (d *deployment) left(resource string, nodes int, opts ...lockcore.Option) (
 }
 
 func TestAttachGoesOnWithALock(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 5)
 		l := d.locker()
@@ -121,6 +122,7 @@ func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
 }
 
 func TestAttachNeedsAQuorum(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 5)
 		l := d.locker()
@@ -147,6 +149,7 @@ func TestAttachNeedsAQuorum(t *testing.T) {
 // that a lock that is extended from outside does not wear away; without it,
 // nobody can tell whether somebody else was granted the lock there.
 func TestAttachPutsBackByFence(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 3)
 		d.do([]int{2}, "DEL", "lock:job")
@@ -171,6 +174,7 @@ func TestAttachPutsBackByFence(t *testing.T) {
 }
 
 func TestReleaseTokenHandsOver(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		token, _ := d.left("job", 3)
 		waiter := d.locker(lockcore.WithOwner("waiter:1"))

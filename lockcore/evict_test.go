@@ -26,6 +26,7 @@ func (d *deployment) evict(e lockcore.Eviction, nodes ...int) []int64 {
 }
 
 func TestEvictionServesTheNextWithALargerFence(t *testing.T) {
+	parallelIfQuick(t)
 	for _, nodes := range []int{1, 3} {
 		onEach(t, nodes, func(t *testing.T, d *deployment) {
 			stuck := d.acquire(d.locker(lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false)), "job")
@@ -72,6 +73,7 @@ func TestEvictionServesTheNextWithALargerFence(t *testing.T) {
 }
 
 func TestAHolderDoesNotComeBackWhereItWasEvicted(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false))
 		k := d.acquire(l, "job")

@@ -713,6 +713,7 @@ func TestAClockThatIsFarAheadGrantsNothing(t *testing.T) {
 
 // A user that may touch nothing but lock:* can do all there is to do.
 func TestAnACLOfOnePatternIsEnough(t *testing.T) {
+	parallelIfQuick(t)
 	l := labtest.Start(t, lab.Config{Nodes: 3, Kind: lab.Process})
 	var urls []string
 	for _, n := range l.Nodes() {

@@ -88,6 +88,7 @@ func TestALongValueCanBeEvicted(t *testing.T) {
 }
 
 func TestAKeyOfAnotherTypeIsNamed(t *testing.T) {
+	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		for kind, words := range map[string][]any{
 			"list": {"RPUSH", "lock:job", "x"}, "set": {"SADD", "lock:job", "x"}, "hash": {"HSET", "lock:job", "x", "y"}, "zset": {"ZADD", "lock:job", 1, "x"}, "": {"SET", "lock:job", ""},

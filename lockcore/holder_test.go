@@ -11,6 +11,7 @@ import (
 )
 
 func TestHolderReadsWhateverIsStored(t *testing.T) {
+	parallelIfQuick(t)
 	const token = "6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711"
 	huge := strings.Repeat("x", 1<<20)
 	onEach(t, 3, func(t *testing.T, d *deployment) {

@@ -423,6 +423,7 @@ func TestANodeThatForgotStaysOutAndComesBack(t *testing.T) {
 }
 
 func TestFenceSurvivesNodesThatForget(t *testing.T) {
+	parallelIfQuick(t)
 	played(t, 3, time.Second, func(t *testing.T, b *bubble) {
 		c := b.actor(0)
 		defer c.close()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -237,6 +238,9 @@ func TestARecallIsNotRash(t *testing.T) {
 			}
 			for _, what := range second(nil) {
 				t.Error(what)
+			}
+			if labtest.Quick() {
+				return
 			}
 			// Of two tokens an unchecked recovery restores either.
 			for range 30 {

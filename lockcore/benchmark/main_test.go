@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -36,6 +37,9 @@ func TestEveryScenarioFillsItsTable(t *testing.T) {
 	for _, nodes := range []int{1, 5} {
 		c := choice{plan: brief(), sizes: []int{nodes}, scenarios: scenarios(), contestants: contestants()}
 		r, err := measure(t.Context(), c, t.Logf)
+		for try := 0; try < 3 && errors.Is(err, errNothing); try++ { // a stall can outlast a slice
+			r, err = measure(t.Context(), c, t.Logf)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}

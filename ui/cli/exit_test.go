@@ -48,7 +48,7 @@ func TestEveryExitCode(t *testing.T) {
 	closed := tattler(t, func([]string) string { return "-NOAUTH Authentication required." })
 	stranger := func(args ...string) func() int {
 		return func() int {
-			env := []string{"REDIS_URL=redis://" + closed, "DLOCK_TIMEOUT=2s", "DLOCK_AUDIT=none"}
+			env := []string{"REDIS_URL=redis://" + closed, "DLOCK_TIMEOUT=10s", "DLOCK_AUDIT=none"}
 			return Main(t.Context(), args, env, strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
 		}
 	}

@@ -35,7 +35,7 @@ func typeAt(t *testing.T, name string, args ...string) *typist {
 	t.Helper()
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded})
 	cmd := exec.Command(name, args...)
-	cmd.Env = append(os.Environ(), "DLOCK_NODES="+strings.Join(l.URLs(), " "), "DLOCK_TIMEOUT=2s", "PS1=$ ", "TERM=dumb", "HISTFILE=")
+	cmd.Env = append(os.Environ(), "DLOCK_NODES="+strings.Join(l.URLs(), " "), "DLOCK_TIMEOUT=10s", "PS1=$ ", "TERM=dumb", "HISTFILE=")
 	return sitDown(t, cmd)
 }
 

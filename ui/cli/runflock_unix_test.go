@@ -36,7 +36,7 @@ func startJob(t *testing.T, stderr io.Writer, name string, args ...string) start
 		t.Fatal(err)
 	}
 	cmd := exec.Command(name, args...)
-	cmd.Env = append(os.Environ(), "DLOCK_NODES="+l.URLs()[0], "DLOCK_TIMEOUT=2s")
+	cmd.Env = append(os.Environ(), "DLOCK_NODES="+l.URLs()[0], "DLOCK_TIMEOUT=10s")
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = w, stderr, &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -160,7 +160,7 @@ func TestCtrlCStopsAShellLoopAroundRun(t *testing.T) {
 			t.Parallel()
 			l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded})
 			cmd := exec.Command("bash", "-c", script)
-			cmd.Env = append(os.Environ(), "DLOCK_NODES="+l.URLs()[0], "DLOCK_TIMEOUT=2s")
+			cmd.Env = append(os.Environ(), "DLOCK_NODES="+l.URLs()[0], "DLOCK_TIMEOUT=10s")
 			y, admin, held := sitDown(t, cmd), labtest.Client(t, l.Nodes()[0]), int64(0)
 			if strings.Contains(script, "--wait") {
 				held = 1

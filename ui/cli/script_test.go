@@ -84,7 +84,7 @@ func TestScripts(t *testing.T) {
 			env.Values[siteKey{}] = &scriptSite{t: env.T().(testing.TB)}
 			// Room for a busy machine; nothing waits for it but where a
 			// node hangs.
-			env.Setenv("DLOCK_TIMEOUT", "2s")
+			env.Setenv("DLOCK_TIMEOUT", "10s")
 			env.Setenv("XDG_STATE_HOME", env.WorkDir)
 			env.Setenv("GORACE", os.Getenv("GORACE")) // options of the race detector
 			return nil
