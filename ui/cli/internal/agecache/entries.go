@@ -3,8 +3,6 @@ package agecache
 import (
 	"encoding/binary"
 	"iter"
-	"math/bits"
-	"math/rand/v2"
 )
 
 // entry holds the times of one hold, in milliseconds since 1970.
@@ -17,84 +15,52 @@ type entry struct {
 }
 
 // entries is a map of holds in less than half the room. A plain map of all that may be
-// remembered would be a fifth of the memory that a list of a million locks takes, and its
-// cache misses a tenth of the CPU time.
+// remembered would be a fifth of the memory that a list of a million locks takes.
 type entries struct {
-	// slots has each hold at the first free index from where its hash points. A quarter at least is free.
-	slots  []slot
-	used   int
-	seed   uint64
-	packed []byte // the times of each hold, as short differences
+	places map[[8]byte]uint32 // a key of bytes needs no padding
+	packed []byte             // the times of each hold, as short differences
 	origin int64
 }
 
-type slot struct {
-	low, high uint32 // of the hash; halves need no padding
-	place     uint32 // in packed; 0 for a free slot
+func (h holdHash) bytes() (b [8]byte) {
+	binary.LittleEndian.PutUint64(b[:], uint64(h))
+	return b
 }
 
-func (s slot) hash() holdHash { return holdHash(s.high)<<32 | holdHash(s.low) }
-
-func (all *entries) len() int { return all.used }
-
-// find returns the slot of a hold, or the free one where it belongs.
-func (all *entries) find(h holdHash) *slot {
-	// Seeded, since a file in the order of the slots would fill a smaller table from one end.
-	i, _ := bits.Mul64(uint64(h)*all.seed, uint64(len(all.slots)))
-	for all.slots[i].place != 0 && all.slots[i].hash() != h {
-		if i++; i == uint64(len(all.slots)) {
-			i = 0
-		}
-	}
-	return &all.slots[i]
-}
+func (all *entries) len() int { return len(all.places) }
 
 func (all *entries) get(h holdHash) (s entry, ok bool) {
-	if all.used == 0 {
-		return s, false
-	}
-	place := all.find(h).place
-	if place != 0 {
+	place, ok := all.places[h.bytes()]
+	if ok {
 		s, _ = all.unpack(place)
 	}
-	return s, place != 0
+	return s, ok
 }
 
-// reserve makes room for so many holds in all.
+// reserve makes room in an empty map for so many holds.
 func (all *entries) reserve(holds int) {
 	const usualSize = 16
-	if 4*holds <= 3*len(all.slots) {
-		return
-	}
-	if all.packed == nil {
-		all.packed = make([]byte, 1, 1+holds*usualSize)
-	}
-	old := all.slots
-	all.slots, all.seed = make([]slot, 2*holds), rand.Uint64()|1
-	for _, s := range old {
-		if s.place != 0 {
-			*all.find(s.hash()) = s
-		}
+	if all.places == nil {
+		all.places, all.packed = make(map[[8]byte]uint32, holds), make([]byte, 0, holds*usualSize)
 	}
 }
 
 func (all *entries) put(h holdHash, s entry) {
-	if all.used == 0 {
+	if all.len() == 0 {
+		all.reserve(0)
 		all.origin = s.last
 	}
 	b := make([]byte, 0, 5*binary.MaxVarintLen64)
 	for _, n := range [...]int64{s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since} {
 		b = binary.AppendVarint(b, n)
 	}
-	all.reserve(all.used + 1)
-	at := all.find(h)
-	if at.place == 0 {
-		all.used++
-	} else if _, size := all.unpack(at.place); len(b) <= size {
-		copy(all.packed[at.place:], b)
-		return
+	if place, ok := all.places[h.bytes()]; ok {
+		if _, size := all.unpack(place); len(b) <= size {
+			copy(all.packed[place:], b)
+			return
+		}
 	}
-	*at = slot{uint32(h), uint32(h >> 32), uint32(len(all.packed))}
+	all.places[h.bytes()] = uint32(len(all.packed))
 	all.packed = append(all.packed, b...)
 }
 
@@ -114,11 +80,8 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 
 func (all *entries) each() iter.Seq2[holdHash, entry] {
 	return func(yield func(holdHash, entry) bool) {
-		for _, at := range all.slots {
-			if at.place == 0 {
-				continue
-			}
-			if s, _ := all.unpack(at.place); !yield(at.hash(), s) {
+		for h, place := range all.places {
+			if s, _ := all.unpack(place); !yield(holdHash(binary.LittleEndian.Uint64(h[:])), s) {
 				return
 			}
 		}

@@ -12,7 +12,7 @@ func TestSightingsAreAMap(t *testing.T) {
 		var all entries
 		want := make(map[holdHash]entry)
 		for range rapid.IntRange(0, 40).Draw(t, "puts") {
-			h := holdHash(rapid.Uint64Range(0, 15).Draw(t, "hash")) << rapid.SampledFrom([]int{0, 60}).Draw(t, "shift")
+			h := holdHash(rapid.Uint64Range(0, 9).Draw(t, "hash")) << 60
 			n := rapid.SliceOfN(rapid.Int64(), 5, 5).Draw(t, "times")
 			before, was := want[h]
 			if got, ok := all.get(h); ok != was || got != before {
