@@ -3,24 +3,27 @@ package judge
 // Shelf has memory for things that are all forgotten at once, so that the next ones
 // need no new memory. A nil shelf has none: what is taken from it lasts.
 type Shelf[T any] struct {
-	items []T
-	used  int
+	blocks [][]T
+	next   int // the first block that nothing was taken from
+	free   []T // the rest of the one before
 }
 
-// shelfLeast is for how many things a shelf has room at first.
-const shelfLeast = 256
+// shelfBlock is by how many things a shelf grows.
+const shelfBlock = 256
 
 // Take returns some zero values side by side.
 func (s *Shelf[T]) Take(n int) []T {
 	if s == nil {
 		return make([]T, n)
 	}
-	if s.used+n > len(s.items) {
-		// What was taken before stays where it is.
-		s.items, s.used = make([]T, max(2*len(s.items), n, shelfLeast)), 0
+	for ; len(s.free) < n; s.next++ {
+		if s.next == len(s.blocks) {
+			s.blocks = append(s.blocks, make([]T, max(n, shelfBlock)))
+		}
+		s.free = s.blocks[s.next]
 	}
-	out := s.items[s.used : s.used+n : s.used+n]
-	s.used += n
+	out := s.free[:n:n]
+	s.free = s.free[n:]
 	clear(out)
 	return out
 }
@@ -36,7 +39,7 @@ func (s *Shelf[T]) One() *T {
 // Reset takes back all that was taken.
 func (s *Shelf[T]) Reset() {
 	if s != nil {
-		s.used = 0
+		s.next, s.free = 0, nil
 	}
 }
 

@@ -39,8 +39,10 @@ func (v Voice) Owner(o inspect.Owner) text.Safe {
 	switch {
 	case name == "" && (dialect.Filler(o.Token) || dialect.OnlyTime(o.Token)):
 		return "?"
+	case !v.Live && name != "":
+		return text.Clean(name)
 	case !v.Live:
-		return cmp.Or(text.Clean(name), v.Token(o.Token))
+		return v.Token(o.Token)
 	}
 	who := cmp.Or(Name(name), v.Token(o.Token))
 	if len(o.Votes) == 0 {
