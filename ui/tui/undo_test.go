@@ -53,7 +53,7 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.mustShow("unknown (not visible to dlock)", "press u within 1m, unless the lock is reacquired")
 	s.confirm(key)
 	s.press("esc")
-	s.mustShow("released lock:geoip:update. press u to undo (60s)")
+	s.mustShow("released lock:geoip:update; press u to undo (60s)")
 	s.press("u")
 	s.pressNow("y")
 	s.mustShow("Restore the lock (holder", "left)? y/n")

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
@@ -170,12 +171,17 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	addFacts(p, words.Facts(l, sc.Now))
 }
 
+// spelledOut replaces the question mark that tables show for a holder without a name.
+func spelledOut(holder text.Safe) text.Safe {
+	return fn.If(holder == "?", "an unknown client", holder)
+}
+
 // claim says who holds the lock and since when, or else who claims it, after a
 // label for it: what is asked first of a lock that is in the way.
 func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 	held := l.State == inspect.Held || !l.HeldSince.IsZero() || l.Renewals > 0
 	if l.State == inspect.Held && len(l.Owners) > 0 {
-		who := "by " + sc.Voice().Owners(l)
+		who := "by " + spelledOut(sc.Voice().Owners(l))
 		return "HELD", words.Join("   ", who, words.Held(l, sc.Now), words.Renewals(l, sc.Since, sc.Now))
 	}
 	const most = 3
@@ -185,7 +191,7 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 			who = append(who, words.Number(len(l.Owners)-i)+" more")
 			break
 		}
-		who = append(who, words.Join(" ", sc.Voice().Owner(l.Owners[i]), words.Where(l, l.Owners[i])))
+		who = append(who, words.Join(" ", spelledOut(sc.Voice().Owner(l.Owners[i])), words.Where(l, l.Owners[i])))
 	}
 	label, said = "CLAIMED", words.Join(", ", who...)
 	switch {

@@ -89,7 +89,7 @@ func (d *Dialog) UndoOffer(sc *screen.Context, in text.Safe, now time.Time) text
 	if len(d.last.results) == 1 {
 		what = screen.Live.Key(d.last.results[0].Plan.ID.Key)
 	}
-	return sc.Truncate("released "+what+in, max(0, sc.Layout.Width-5-text.Width(offer))) + ". " + offer
+	return sc.Truncate("released "+what+in, max(0, sc.Layout.Width-5-text.Width(offer))) + "; " + offer
 }
 
 // WhyNoUndo is why there is no release to undo, "" if there is one.
