@@ -76,7 +76,7 @@ func TestPlanRelease(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 
-	for never, says := range map[bool]string{false: "stays until it expires", true: "stays until it is deleted"} {
+	for never, says := range map[bool]string{false: "remain there until it expires", true: "remain there until it is deleted"} {
 		l := l
 		l.Owners = slices.Clone(l.Owners)
 		for i := range l.Owners {
