@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -65,6 +66,8 @@ func BenchmarkReleaseOwner(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	// On Linux a child's peak RSS is at least that of its parent, so GOGC must not enlarge this process.
+	defer debug.SetGCPercent(debug.SetGCPercent(50))
 	for _, nodes := range []int{1, 5} {
 		b.Run(fmt.Sprintf("nodes=%d", nodes), func(b *testing.B) {
 			l := labtest.Start(b, lab.Config{Nodes: nodes, Kind: lab.Process})
