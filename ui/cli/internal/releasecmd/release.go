@@ -33,7 +33,6 @@ type options struct {
 	ifHolderGone bool
 	dryRun       bool
 	showScript   bool
-	scriptOnce   bool // later commands with the same script have its hash
 	yes          bool
 	reason       string
 
@@ -143,7 +142,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			if _, isTerminal := f.Terminal(f.Stdout); o.dryRun && !isTerminal && !c.Flags().Changed("show-script") {
-				o.showScript, o.scriptOnce = true, true // a program may hand the commands to redis-cli
+				o.showScript = true // a program may hand the commands to redis-cli
 			}
 			if len(keys) == 0 {
 				matchAsTyped(f)
@@ -164,7 +163,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
-	flags.BoolVar(&o.showScript, "show-script", false, "print each command with its Lua source (a piped --dry-run prints each script once)")
+	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source, as --dry-run does when piped")
 	flags.BoolVar(&o.yes, "yes", false, "skip the prompt (tokens are still compared)")
 	flags.StringVar(&o.reason, "reason", "", "`text` to record in the audit log")
 	return c

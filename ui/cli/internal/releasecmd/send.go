@@ -54,7 +54,6 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 	tick := time.NewTicker(redrawEvery)
 	defer tick.Stop()
 	first := 0 // of the attempts that are not printed yet
-	scripts := make(printedScripts)
 	for i := range attempts {
 		for !closed(done[i]) {
 			flush()
@@ -69,11 +68,7 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 		a := &attempts[i]
 		// The tokens of one key get one verdict, after the last of them.
 		if last := i == len(attempts)-1 || attempts[i+1].Before.ID != a.Before.ID; last && f.Format == "text" {
-			ofKey := attempts[first : i+1]
-			if o.scriptOnce {
-				ofKey = scripts.shortened(ofKey)
-			}
-			writeResults(pg, ofKey, bulk, o.showScript)
+			writeResults(pg, attempts[first:i+1], bulk, o.showScript)
 			first = i + 1
 			if i > 0 && i == len(attempts)-1 {
 				pg.Line("total: %s", inAll(attempts))
