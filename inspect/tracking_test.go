@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -211,7 +212,8 @@ func TestServerDropsAStalledTracker(t *testing.T) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
 		return &stallingConn{Conn: conn, gate: &gate}, err
 	}})
-	w := watchOf(t, New(nodes, rareScans))
+	var ahead atomic.Int64
+	w := watchOf(t, onRedis(nodes, rareScans, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }))
 	w.untilTracking()
 
 	gate.Lock()
@@ -225,9 +227,9 @@ func TestServerDropsAStalledTracker(t *testing.T) {
 		return len(trackers(t, c)) == 0
 	})
 	resume()
-	f.set("lock:missed", "a", time.Minute, 1)
+	f.set("lock:missed", "a", 24*time.Hour, 1)
 	w.until("that tracking has ended", func(s Snapshot) bool { return s.Scan.Untracked != "" })
-	f.Refresh()
+	ahead.Add(int64(time.Hour)) // the next scan is due after a thousand times the duration of the first
 	w.untilLock("the lock that was not reported", "lock:missed", func(l Lock) bool { return l.State == Held })
 }
 

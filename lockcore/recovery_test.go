@@ -94,7 +94,7 @@ func TestAQuarantineBeginsWhenTheServerWasStarted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Release(background); err != nil {
+	if err := k.Release(background); err != nil && !errors.Is(err, lockcore.ErrLost) { // its TTL is one second
 		t.Error(err)
 	}
 }

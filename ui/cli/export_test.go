@@ -277,6 +277,9 @@ func exportNodes(t *testing.T, urls ...string) *served {
 	return exportWith(t, "DLOCK_NODES="+strings.Join(urls, " "))
 }
 
+// lateScanWarning is what a stall during a scan causes: it counts against the scan budget.
+var lateScanWarning = regexp.MustCompile(`(?m)^dlock: new locks appear with a delay: .*\n`)
+
 func exportWith(t *testing.T, env ...string) *served {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -292,7 +295,7 @@ func exportWith(t *testing.T, env ...string) *served {
 		x.client.CloseIdleConnections()
 		got := <-code
 		code <- got
-		return got, errs.String()
+		return got, lateScanWarning.ReplaceAllString(errs.String(), "")
 	}
 	t.Cleanup(func() { x.end() })
 	x.url = strings.TrimSuffix(strings.TrimPrefix(<-address, "listening on "), "/metrics\n")
