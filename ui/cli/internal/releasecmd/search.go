@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"time"
 
@@ -46,8 +45,6 @@ func (r *search) run(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspect
 		progress.show(fmt.Sprintf("scanning: %d locks read, %d selected", r.read, len(r.matches)))
 		return nil
 	})
-	// The plans are large blocks, which would come on top of the stream's small ones.
-	debug.FreeOSMemory()
 	inspect.SortLocks(r.matches, func(m match) *inspect.Lock { return m.lock })
 	return s, err
 }
