@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -162,9 +163,18 @@ var Faults = []FaultInfo{
 
 var errNoPair = errors.New("no replica is running; switch to replica mode first")
 
-// FindFault returns a fault by its name.
+// preferredNames are what screens and help call the faults whose Name, which results contain, cannot change.
+var preferredNames = map[string]string{"empty": "wipe", "cut": "partition", "stop": "gc-pause"}
+
+func (f FaultInfo) preferredName() string { return cmp.Or(preferredNames[f.Name], f.Name) }
+
+func errUnknownFault() error {
+	return fmt.Errorf("unknown fault; use %s", listed(Faults, FaultInfo.preferredName))
+}
+
+// FindFault returns a fault by its name, or by wipe, partition or gc-pause for empty, cut or stop.
 func FindFault(name string) (FaultInfo, bool) {
-	i := slices.IndexFunc(Faults, func(f FaultInfo) bool { return f.Name == name })
+	i := slices.IndexFunc(Faults, func(f FaultInfo) bool { return f.Name == name || f.preferredName() == name })
 	if i < 0 {
 		return FaultInfo{}, false
 	}
@@ -187,7 +197,7 @@ type ActiveFault struct {
 func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration) error {
 	f, ok := FindFault(name)
 	if !ok {
-		return fmt.Errorf("unknown fault; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
+		return errUnknownFault()
 	}
 	if err := d.checkTarget(f, target); err != nil {
 		return err
@@ -374,7 +384,7 @@ func (d *Demo) checkTarget(f FaultInfo, target string) error {
 		}
 		switch {
 		case n == nil:
-			return fmt.Errorf("unknown node; %s applies to n1 to n%d", f.Name, d.config.Nodes)
+			return fmt.Errorf("unknown node; %s applies to n1 to n%d", f.preferredName(), d.config.Nodes)
 		case f.Name != "clock":
 		// One that cannot be done takes back no promise.
 		case d.config.Kind != lab.Embedded:
@@ -384,7 +394,7 @@ func (d *Demo) checkTarget(f FaultInfo, target string) error {
 		}
 	case OnWorker:
 		if target != Holder && d.worker(target) == nil {
-			return fmt.Errorf("unknown worker; %s applies to worker-1 to worker-%d, or %s", f.Name, d.present().workers, Holder)
+			return fmt.Errorf("unknown worker; %s applies to worker-1 to worker-%d, or %s", f.preferredName(), d.present().workers, Holder)
 		}
 	case OnResource:
 		if names := d.present().names(); !slices.Contains(names, target) {

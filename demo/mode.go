@@ -75,7 +75,7 @@ var Modes = []ModeInfo{
 	{Mode: Replica, Does: "a lock on a Redis primary with an async replica", Lock: true, Excludes: true, PromisesExclusion: true},
 	{Mode: Redlock, Does: "Redlock: a lock on a quorum of Redis nodes", Lock: true, Excludes: true, PromisesExclusion: true},
 	{Mode: Fenced, Does: "Redlock, with fencing tokens", Lock: true, Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
-	{Mode: Optimistic, Does: "no lock; a version check rejects stale writes", PromisesStore: true},
+	{Mode: Optimistic, Does: "a version check on write, instead of a lock", PromisesStore: true},
 	{Mode: Pessimistic, Does: "SELECT … FOR UPDATE (SQLite: BEGIN IMMEDIATE)", Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: Advisory, Does: "a PostgreSQL advisory lock, with fencing tokens", Service: "PostgreSQL", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: Etcd, Does: "an etcd lock, with fencing tokens", Service: "etcd", Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},

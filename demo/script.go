@@ -100,9 +100,10 @@ func parseAct(words []string) (a Act, err error) {
 	if len(words) == 0 {
 		return a, errors.New("expected a fault after the time")
 	}
-	f, ok := FindFault(strings.ToLower(words[0]))
+	typedName := strings.ToLower(words[0])
+	f, ok := FindFault(typedName)
 	if !ok {
-		return a, fmt.Errorf("unknown fault; use %s", listed(Faults, func(f FaultInfo) string { return f.Name }))
+		return a, errUnknownFault()
 	}
 	rest := words[1:]
 	if name, ok := workerFaults[f.Name]; ok && len(rest) > 0 && namesWorker(strings.ToLower(rest[0])) {
@@ -111,7 +112,7 @@ func parseAct(words []string) (a Act, err error) {
 	a.Fault = f.Name
 	if f.Target != OnNothing {
 		if len(rest) == 0 {
-			return a, fmt.Errorf("%s needs a %s", f.Name, f.Target)
+			return a, fmt.Errorf("%s needs a %s", typedName, f.Target)
 		}
 		a.Target, rest = rest[0], rest[1:]
 		if f.Target != OnResource { // in the name of a lock, case counts
@@ -120,14 +121,14 @@ func parseAct(words []string) (a Act, err error) {
 	}
 	if f.Takes && len(rest) > 0 {
 		if a.By, rest, err = typed.LeadingDuration(rest); err != nil || a.By == 0 {
-			return a, fmt.Errorf("%s takes a duration, such as 10s", f.Name)
+			return a, fmt.Errorf("%s takes a duration, such as 10s", typedName)
 		}
 		if a.By < 0 && f.Name != "clock" {
-			return a, fmt.Errorf("%s needs a duration greater than 0", f.Name)
+			return a, fmt.Errorf("%s needs a duration greater than 0", typedName)
 		}
 	}
 	if len(rest) > 0 {
-		return a, fmt.Errorf("too many arguments for %s", f.Name)
+		return a, fmt.Errorf("too many arguments for %s", typedName)
 	}
 	return a, nil
 }

@@ -11,7 +11,7 @@ var Steps = []Step{
 		Text: "Only the holder may run the code that the lock protects, the critical section. A node votes for one client at a time, and two quorums would need six votes out of five. While Alice has a quorum, Bob cannot have one.",
 	},
 	{
-		Name: "ttl", Title: "The TTL expires a lock", main: 0, do: showLease,
+		Name: "ttl", Title: "A lock expires after its TTL", main: 0, do: showLease,
 		Text: "Every lock has a time to live, the TTL. Each node counts it down and then deletes the key. This keeps a crashed holder from blocking other clients forever.",
 	},
 	{

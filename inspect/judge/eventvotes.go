@@ -86,5 +86,5 @@ func (ballots Ballots) doubtText(open bool) string {
 	if len(silent) == 0 {
 		return ": it may or may not be held"
 	}
-	return fmt.Sprintf("; %s %s unreadable, so it may or may not be held", list(silent), plural(len(silent), "is", "are"))
+	return fmt.Sprintf("; %s cannot be read, so it may or may not be held", list(silent))
 }

@@ -68,8 +68,8 @@ func (c *Case) contestedText() string {
 	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
 		could = append(could, what)
 	}
-	return c.seenText() + fmt.Sprintf("; %s %s unreadable; with %s, %s could have the %d of %d votes needed.",
-		list(untold), plural(len(untold), "is", "are"), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
+	return c.seenText() + fmt.Sprintf("; %s; with %s, %s could have the %d of %d votes needed.",
+		c.untoldText(), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
 }
 
 func (c *Case) splitAdvice() string {
@@ -94,10 +94,19 @@ func (c *Case) splitAdvice() string {
 
 const freeSplit = "To release it now, stop its holders, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
 
+// untoldText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
+func (c *Case) untoldText() string {
+	untold := c.lock.Untold()
+	if down := c.lock.nodes(func(c *Copy) bool { return c.Answer == AnswerUnreachable }); len(down) < len(untold) {
+		return list(untold) + " cannot be read"
+	}
+	return list(untold) + plural(len(untold), " is", " are") + " unreachable"
+}
+
 func (c *Case) unknownText() string {
 	l := c.lock
 	untold := l.Untold()
-	why := list(untold) + plural(len(untold), " is", " are") + " unreadable"
+	why := c.untoldText()
 	if l.Votes.Agree > 0 {
 		return fmt.Sprintf("It may or may not be held: %d of %d nodes %s it and %s, so it has up to %d votes.",
 			l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), why, l.Votes.Agree+len(untold))

@@ -103,6 +103,9 @@ func TestNodeFindings(t *testing.T) {
 		{what: "started lately", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime = evidence.Known(10 * time.Minute) }))}, want: []string{"restarted/low/n1"}, says: "n1 started 10m ago."},
 		{what: "started within a lock's life", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime = evidence.Known(2 * time.Hour) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/medium/n1"}, says: "may still be held"},
 		{what: "and it forgets", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.AOF = evidence.Known(2*time.Hour), evidence.Known(false) }))}, change: func(d *DeploymentFacts) { d.Servers[0].longest = 3 * time.Hour }, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}},
+		{what: "restarted, with an outdated uptime", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.Uptime, f.Restarted = evidence.Known[time.Duration](0), now.Add(-4*time.Second)
+		}))}, want: []string{"restarted/medium/n1"}, says: "restarted 4s ago"},
 		{what: "restarted before our eyes", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Restarted = evidence.Known(time.Minute), now.Add(-time.Minute) }))}, want: []string{"restarted/medium/n1"}, says: "while dlock was watching"},
 		{what: "and it forgot", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted, f.AOF = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)

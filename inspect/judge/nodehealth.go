@@ -86,10 +86,8 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 		if s.Lost.Known {
 			longest = s.Lost.Value
 		}
-		if since := max(0, now.Sub(f.Restarted)); !f.Uptime.Known || since < ago {
-			ago = since
-		}
-		seen = now.Sub(f.Restarted) < max(RestartShown, longest)
+		ago = max(0, now.Sub(f.Restarted)) // the uptime is as old as the last INFO
+		seen = ago < max(RestartShown, longest)
 	}
 	if !seen && (!f.Uptime.Known || ago >= max(RestartShown, longest)) {
 		return

@@ -751,14 +751,14 @@ func TestFindingTexts(t *testing.T) {
 		parts   []string
 	}{
 		{"split", []says{a, a, b, b, free}, "split", []string{"n1 and n2", "n3 and n4", "no client holds it"}},
-		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreadable", "with it, each of these tokens could have the 3 of 5"}},
+		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreachable", "with it, each of these tokens could have the 3 of 5"}},
 		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "with it, the one on n1 and n2 could have"}},
-		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "with them, each"}},
+		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "with them, each"}},
 		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"1 of 5 nodes stores it", "so it has up to 3"}},
 		{"partial", []says{a, a, free, free, free}, "partial", []string{"Only 2 of 5 nodes (n1, n2) store it", "3 of 5 are needed"}},
 		{"partial of one", []says{a, free, free, free, free}, "partial", []string{"Only 1 of 5 nodes (n1) stores it"}},
-		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 are unreadable", "up to 4"}},
-		{"unknown without a word", []says{nil, nil, nil, free, free}, "unknown", []string{"n1, n2 and n3 are unreadable", "3 of 5"}},
+		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "up to 4"}},
+		{"unknown without a word", []says{nil, nil, nil, free, free}, "unknown", []string{"n1, n2 and n3 are unreachable", "3 of 5"}},
 		{"leftover", []says{a, a, a, a, b}, "leftover", []string{"n5", "at most another 1m"}},
 		{"degraded", []says{a, a, a, free, free}, "degraded", []string{"Exactly 3 of 5"}},
 		{"hash", []says{hash, free, free, free, free}, "wrong-type", []string{"n1", "a hash"}},

@@ -200,7 +200,7 @@ func (a *App) filterBy(arg string) cmd {
 	if a.activeFilter() == nil {
 		a.goTo(viewLocks)
 	}
-	if slices.Contains(filter.Presets, arg) {
+	if slices.Contains(filter.Presets, arg) || arg == "trouble" {
 		arg = "is:" + arg
 	}
 	return a.setFilter(arg)
@@ -208,7 +208,7 @@ func (a *App) filterBy(arg string) cmd {
 
 func (a *App) sortBy(arg string) cmd {
 	word, rest, _ := strings.Cut(arg, " ")
-	i := slices.Index(lockview.OrderWords, word)
+	i := max(slices.Index(lockview.OrderWords, word), slices.Index(lockview.OrderAliases, word))
 	if i < 0 || rest != "" && rest != "reverse" {
 		return a.complain("sort by " + words.Join(", ", screen.CleanAll(lockview.OrderWords)...) + "; optionally add reverse")
 	}

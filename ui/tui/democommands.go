@@ -11,6 +11,7 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/lockcore"
+	"dlock/ui/internal/wording"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/fn"
@@ -43,11 +44,18 @@ func faultOptions(a *App, begun string) []string {
 	var out []string
 	if !inTarget {
 		for _, f := range demo.Faults {
-			out = append(out, f.Name)
+			if shown := wording.Fault(f.Name); !slices.Contains(out, shown) {
+				out = append(out, shown)
+			}
 		}
 	} else if f, ok := demo.FindFault(name); ok {
-		for _, t := range demoview.FaultTargets(f, &a.demo.Latest) {
-			out = append(out, f.Name+" "+t)
+		targets := demoview.FaultTargets(f, &a.demo.Latest)
+		if name == "resume" {
+			wake, _ := demo.FindFault("wake")
+			targets = append(targets, demoview.FaultTargets(wake, &a.demo.Latest)...)
+		}
+		for _, t := range targets {
+			out = append(out, name+" "+t)
 		}
 	}
 	return slices.DeleteFunc(out, func(s string) bool { return !strings.HasPrefix(s, strings.TrimRight(name+" "+target, " ")) })

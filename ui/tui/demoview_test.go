@@ -51,15 +51,15 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		"DEADLOCK: worker-1 waits for worker-2, 2 for 3, 3 for 1.": func(s *demo.Status) {
 			s.Circle = demo.Circle{{Worker: "worker-1"}, {Worker: "worker-2"}, {Worker: "worker-3"}}
 		},
-		"n2 is unreachable and cannot vote":       func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },
-		"n1 is down, and no other node":           func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
-		"worker-4 holds " + mailLock:              func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
-		"worker-4 crashed in":                     func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
-		"evict x: deletes a lock's key":           func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x"}} },
-		"one writer at a time":                    func(s *demo.Status) { s.Mode, s.Holds = demo.Pessimistic, nil },
-		"worker-4 and 1 more":                     func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Holds = demo.None, nil },
-		"at risk: does not cover evict and empty": func(s *demo.Status) { s.Table[0].Voided = []string{"evict", "empty"} },
-		"11 of 30 ticks missed":                   func(s *demo.Status) { s.Table[0].Shortfall = "11 of 30 ticks missed" },
+		"n2 is unreachable and cannot vote":      func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },
+		"n1 is down, and no other node":          func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
+		"worker-4 holds " + mailLock:             func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
+		"worker-4 crashed in":                    func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
+		"evict x: deletes a lock's key":          func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x"}} },
+		"one writer at a time":                   func(s *demo.Status) { s.Mode, s.Holds = demo.Pessimistic, nil },
+		"worker-4 and 1 more":                    func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Holds = demo.None, nil },
+		"at risk: does not cover evict and wipe": func(s *demo.Status) { s.Table[0].Voided = []string{"evict", "empty"} },
+		"11 of 30 ticks missed":                  func(s *demo.Status) { s.Table[0].Shortfall = "11 of 30 ticks missed" },
 		"◆ = vote for a waiter": func(s *demo.Status) {
 			*s = demoKilled(3)
 			s.Holds[mailLock] = demo.Hold{Votes: allVote(demo.VoteOther)}

@@ -27,7 +27,7 @@ func TestPresetsGoRound(t *testing.T) {
 	})
 	s := loaded(t, 120, 36, Config{Host: "nowhere"})
 	s.press("p")
-	s.mustShow("filter: is:trouble")
+	s.mustShow("filter: is:problem")
 	s.press("p", "p", "p", "p")
 	s.mustShow("filter: is:mine", "No locks match the filter")
 	s.press("p")

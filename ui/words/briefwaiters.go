@@ -87,7 +87,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 		facts = append(facts, Fact{Label: "waiters", Text: "likely for " + b.some(s)})
 	}
 	if s := c.hints.retaken; s.n > 0 {
-		f := Fact{Label: "retaken", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be working"}
+		f := Fact{Label: "warning", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be working"}
 		if calm {
 			lead(Fact{Label: Retaken, Text: f.Text}, "Check that the previous holder has stopped."+details)
 		} else {

@@ -45,7 +45,7 @@ const Blocking text.Safe = "BLOCKING"
 // Words for what the idle time and the history of a lock suggest.
 const (
 	LikelyBlocking text.Safe = "BLOCKING?"
-	Retaken        text.Safe = "RETAKEN"
+	Retaken        text.Safe = "REACQUIRED"
 	Overlap        text.Safe = "OVERLAP?"
 	LongHeld       text.Safe = "LONG-HELD"
 	Hot            text.Safe = "HOT"

@@ -17,14 +17,19 @@ func (v Voice) Event(e *inspect.Event) text.Safe {
 		return Hot
 	case v.Live && e.Retaken():
 		return Retaken
-	case v.Live && takenAgain(e):
-		return "reacquired"
+	case v.Live && (e.Kind == inspect.Taken || takenAgain(e)):
+		return "acquired"
 	case v.Live && e.Kind == inspect.Released && e.Forgotten():
 		return Lost
 	case v.Live && e.PossiblyEvicted():
 		return Evicted
 	case v.Live && e.Forced():
 		return "forced"
+	case v.Live && e.Kind == inspect.Operator:
+		if _, _, undo := e.Deed(); undo {
+			return "undo"
+		}
+		return "attempted" // a force-release that did not release the lock
 	case v.Live && e.Unreadable():
 		return "UNREADABLE"
 	case v.Live && e.Kind == inspect.NodeFell:
@@ -56,7 +61,7 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	case v.Live && e.Forced():
 		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "force-release: released; "))) // the event's name says that
 	case v.Live && takenAgain(e):
-		return "by " + who
+		return "again by " + who
 	case v.Live && e.Kind == inspect.HandedOver && who != "":
 		return Join(" ", "to "+who, Prose(e.Text))
 	case v.Live:

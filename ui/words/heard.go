@@ -127,7 +127,7 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	holder, waiters := o.Called() == "" && !named, !l.Waiters.Known && l.Heard == nil
 	switch {
 	case l.Heard != nil && holder && !l.Hot():
-		offer(r, "Press o twice to catch the next holder.")
+		offer(r, "Press o twice to keep tracing and identify the next holder.")
 	case holder && waiters:
 		offer(r, "Press o to find the holder and waiters.")
 	case holder && l.Heard == nil:

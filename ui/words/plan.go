@@ -83,15 +83,19 @@ func Does(p *inspect.Plan) text.Safe {
 
 // Changes names the keys that a plan may change.
 func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
-	var related text.Safe
+	var related, signal text.Safe
 	for _, key := range p.Keys() {
-		if key == p.ID.Key || keys == "" {
+		switch {
+		case key == p.ID.Key || keys == "":
 			keys = Join(", ", keys, v.Key(key))
-		} else {
+		case key == "lock-signal:"+strings.TrimPrefix(p.ID.Key, "lock:"):
+			// Any string under lock: may be that library's, so most users have never seen this key.
+			signal = "may push to " + v.Key(key) + " to wake python-redis-lock waiters"
+		default:
 			related = Join(", ", related, v.Key(key))
 		}
 	}
-	return keys + when(related != "", "; related: "+related)
+	return Join("; ", keys, when(related != "", "related: "+related), signal)
 }
 
 // ArmWord is what has to be typed: the last segment of the name, or, where

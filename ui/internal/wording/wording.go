@@ -2,7 +2,10 @@
 // because programs compare them and recordings and audit logs store them.
 package wording
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 var display = strings.NewReplacer(
 	// evidence.WhyNoString and evidence.WhyTooLarge
@@ -24,6 +27,12 @@ func Role(role string) string {
 		return "primary"
 	}
 	return role
+}
+
+// Fault returns the display name of a demo fault. Scripts accept both names, except that
+// resume stands for wake only before a worker.
+func Fault(name string) string {
+	return cmp.Or(map[string]string{"empty": "wipe", "cut": "partition", "stop": "gc-pause", "wake": "resume"}[name], name)
 }
 
 // Display returns s with each such constant replaced by its display text.

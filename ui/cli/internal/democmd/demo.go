@@ -11,6 +11,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/wording"
 	"dlock/ui/option"
 	"dlock/ui/text"
 )
@@ -63,17 +64,17 @@ the server at --store, --etcd or --zookeeper; --mode all skips those that are
 not installed. Their nodes are p1, e1 to e3 and z1 to z3. In a script, n1 means
 the leader.
 
-Faults, for a script such as '5s kill n2; 8s restart n2; 9s pause holder':
+Faults, for a script such as '5s kill n2; 8s restart n2; 9s gc-pause holder':
 `)
 	for _, f := range demo.Faults {
-		usage := f.Name
+		usage := wording.Fault(f.Name)
 		if f.Target != demo.OnNothing {
 			usage += " " + strings.ToUpper(string(f.Target))
 		}
 		if f.Takes {
 			usage += " [TIME]"
 		}
-		fmt.Fprintf(&b, "  %-20s %s\n", usage, wrapAt(f.Does, 23))
+		fmt.Fprintf(&b, "  %-22s %s\n", usage, wrapAt(f.Does, 25))
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }

@@ -26,7 +26,7 @@ const lsHelp = `List locks. Each GLOB limits the scan. The default is lock:* (or
 followed by *) in Redis, and all locks in PostgreSQL, etcd and ZooKeeper.
 --all searches all keys.
 
-A key that could be either a lock or data has the state PERHAPS. Data keys are
+A possible lock (state PERHAPS) could be either a lock or data. Data keys are
 not listed. "dlock get KEY" explains how a key was classified.
 
 Output formats:
@@ -42,7 +42,7 @@ it on stderr and exits with 9. These values include:
   stuck     held longer than --stuck-after
   blocking  stuck, with known waiters
   silent    stuck, with no sign of renewal
-A PERHAPS key matches only under lock:* or an explicit glob, not when found
+A possible lock matches only under lock:* or an explicit glob, not when found
 by --all or *.
 
 Node symbols in -o wide (with --ascii in parentheses):

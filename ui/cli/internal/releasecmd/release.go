@@ -77,9 +77,10 @@ overrides the check and also exits with 4. On Redis, dlock watches for a renewal
 for 90% of the TTL, up to 30s.
 
 Keys that may be data:
-A PERHAPS or DATA key can only be released on its own, with --token or at the
-prompt; --yes is not enough. Otherwise it is skipped (exit code 7). To mark such
-keys as locks, add a glob under "locks" in the config file.
+A possible lock (PERHAPS) or a DATA key can only be released on its own, with
+--token or at the prompt; --yes is not enough. Otherwise it is skipped (exit
+code 7). To mark such keys as locks, add a glob under "locks" in the config
+file.
 
 Non-unique values:
 A value such as a hostname or job name cannot identify one acquisition. Any sign
@@ -124,7 +125,7 @@ const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c
 func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	var o options
 	c := &cobra.Command{
-		Use:               "release KEY… --token T [options]",
+		Use:               "release KEY… [--token T] [options]",
 		SuggestFor:        []string{"delete", "del", "rm", "clear", "free", "force-release"},
 		Short:             "Force-release a stuck lock, unless its holder has changed",
 		Long:              releaseHelp,

@@ -217,9 +217,9 @@ func (p printer) holders(l who.Lock) {
 	case l.State.Expiry.Never:
 		p.Prose(label, "not seen: a lock without a TTL is never renewed, so its holder cannot be identified. Search the application logs for its token.", output.Plain)
 	default:
-		advice, length := text.Safe("To catch the next holder:"), "10m"
+		advice, length := text.Safe("To identify the next holder:"), "10m"
 		if left, known := l.State.Expiry.Remaining(p.At); known && left > 0 && left < 10*time.Minute {
-			advice, length = "Within the TTL, it must renew the lock or lose it to the next holder. To catch either:", fmt.Sprintf("%ds", left/time.Second+5)
+			advice, length = "Within the TTL, it must renew the lock or lose it to the next holder. To sample until then:", fmt.Sprintf("%ds", left/time.Second+5)
 		}
 		p.Prose(label, "not seen: no sampled client sent this token. A holder that never renews, or renews with a bare EXPIRE, cannot be identified. "+advice, output.Plain)
 		p.Field("", cmdutil.ShellCommand("who", []string{cmdutil.EscapeGlob(l.Key)}, append([]string{"--for", length}, p.repeated...)...), output.Faint)

@@ -28,14 +28,14 @@ any lock library. Locks are sorted by wait time, longest first. Without a KEY or
 GLOB, it covers the locks that ls lists, and active locks whose key contains a
 word such as "lock" or "mutex".
 
-It samples with MONITOR for 1s, extended up to 12s to catch a renewal, or up to
+It samples with MONITOR for 1s, extended up to 12s to see a renewal, or up to
 32s if one is due in that time. Ctrl+C prints the results so far. Each sample is
 stopped server-side, and the total size is capped to limit the load.
 Values are never stored or shown. In the live view, press o for the same result.
 
 A holder is reported as certain, likely or not seen. A client that acquired
 the lock before the sample and never renews cannot be identified; use --for to
-catch the next holder.
+identify the next holder.
 
 The schema of -o json is docs/who.schema.json.
 

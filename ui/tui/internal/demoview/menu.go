@@ -6,6 +6,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -47,7 +48,7 @@ type choice struct {
 	opens       string // the fault whose targets come next
 }
 
-// id tells rows apart: two faults are called pause.
+// id tells rows apart.
 func (c choice) id() string { return c.opens + string(c.name) }
 
 // summary is the row's sentence, or its first clause if the whole is wider than w.
@@ -172,14 +173,9 @@ func heals(f demo.FaultInfo) bool {
 }
 
 // FaultName is what the screens call a fault, or an event that begins with a fault's name.
-// Workers are paused and resumed, as nodes are; scripts accept both names.
-func FaultName(name string) text.Safe {
-	for script, shown := range map[string]string{"stop": "pause", "wake": "resume"} {
-		if rest, ok := strings.CutPrefix(name, script); ok && (rest == "" || rest[0] == ' ') {
-			return words.Prose(shown + rest)
-		}
-	}
-	return words.Prose(name)
+func FaultName(s string) text.Safe {
+	name, _, _ := strings.Cut(s, " ")
+	return words.Prose(wording.Fault(name) + s[len(name):])
 }
 
 // FaultDone confirms that a fault was injected or healed.
@@ -550,7 +546,7 @@ func (m *Menu) hints(sc *screen.Context) []screen.Hint {
 	case MenuFaults:
 		for _, f := range demo.Faults {
 			if heals(f) {
-				out = append(out, screen.Hint{Key: words.Prose(f.Key), Word: FaultName(f.Name) + fn.OnlyIf(f.Target == demo.OnWorker, " worker"), Weight: 2})
+				out = append(out, screen.Hint{Key: words.Prose(f.Key), Word: FaultName(f.Name) + fn.OnlyIf(f.Target == demo.OnWorker, " worker") + fn.OnlyIf(f.Name == "heal", " node"), Weight: 2})
 			}
 		}
 	case menuTargets:

@@ -126,7 +126,7 @@ func matchLock(t *filter.Term, l *lockRow) bool {
 	case "state":
 		return t.Contains(fn.If(l.Holder == "", "free", "held"))
 	case "is":
-		return strings.HasPrefix("waiting", t.Value) && len(l.waiting) > 0 || strings.HasPrefix("trouble", t.Value) && (len(l.inside) > 1 || l.paused())
+		return strings.HasPrefix("waiting", t.Value) && len(l.waiting) > 0 || strings.HasPrefix("problem", t.Value) && (len(l.inside) > 1 || l.paused())
 	case "node":
 		for name, vote := range l.Votes {
 			if t.Equals(name) && (vote == demo.VoteHolder || vote == demo.VoteOther) {

@@ -281,7 +281,7 @@ func (m *moment) locksForgotten() news {
 			if lost := m.Events[max(0, i-1)].Text; name == "failover" && strings.HasPrefix(lost, "the replica") {
 				f.Does = lost
 			}
-			n := news{text: words.Prose(e.Text + ": " + f.Does + ".")}
+			n := news{text: FaultName(e.Text + ": " + f.Does + ".")}
 			if name == "failover" {
 				n.tips = []tip{twoHolders, healAll}
 			}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -143,7 +144,7 @@ func promise(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, wha
 	case t.Store.Lost > 0:
 		return sc.Weak, "unsafe", fn.If[text.Safe](info.Locks(), "stale write accepted", "no lock")
 	case len(t.Voided) > 0:
-		return sc.Plain, "at risk", "does not cover " + words.Listed(t.Voided)
+		return sc.Plain, "at risk", "does not cover " + words.Listed(fn.Map(t.Voided, wording.Fault))
 	case t.Shortfall != "":
 		// A mode that does no work loses no update, so "correct" must not stand alone.
 		return sc.Weak, "slow", words.Prose(t.Shortfall)

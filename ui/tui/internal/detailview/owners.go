@@ -35,7 +35,7 @@ func kindText(l *inspect.Lock) text.Safe {
 		parts = append(parts, fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
 	}
 	if l.Idle.Known {
-		parts = append(parts, "idle "+text.Duration(l.Idle.Value))
+		parts = append(parts, "accessed "+text.Duration(l.Idle.Value)+" ago")
 	}
 	return words.Join("   ", parts...)
 }

@@ -53,7 +53,7 @@ type Term struct {
 var Fields = []string{"state", "owner", "node", "flag", "library", "lib", "kind", "finding", "is"}
 
 // Presets are the operands of is:, the questions that are asked most often.
-var Presets = []string{"trouble", "no-expiry", "waiting", "stuck", "mine"}
+var Presets = []string{"problem", "no-expiry", "waiting", "stuck", "mine"}
 
 // Unknown says which operand there is nothing of, such as a state that no lock
 // can be in; "" if all are known.
@@ -68,9 +68,9 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 		var known []string
 		switch t.Field {
 		case "state":
-			known = slices.Concat(StateWords, SignWords, FlagWords, kindWords, NodeStateWords)
+			known = slices.Concat(StateWords, SignWords, FlagWords, kindWords, NodeStateWords, signAliases)
 		case "flag":
-			known = slices.Concat(SignWords, FlagWords, kindWords)
+			known = slices.Concat(SignWords, FlagWords, kindWords, signAliases)
 		case "node":
 			if slices.ContainsFunc(nodes, func(n inspect.NodeStatus) bool { return t.Equals(n.Name) }) {
 				continue
@@ -91,14 +91,19 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 	return ""
 }
 
+// idle is what the table of locks calls [inspect.WordSilent].
+const idle = "idle"
+
 // The words that state: and flag: look for, of locks, nodes and events.
 var (
 	StateWords     = []string{string(inspect.Held), string(inspect.Split), string(inspect.Partial), string(inspect.Unknown), string(inspect.Expired)}
 	FlagWords      = []string{string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Expiring), string(inspect.Degraded), string(inspect.Leftover)}
-	SignWords      = []string{inspect.WordBlocking, inspect.WordSilent}
+	SignWords      = []string{inspect.WordBlocking, idle}
+	signAliases    = []string{inspect.WordSilent}
 	NodeStateWords = []string{string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica), string(inspect.NodeDenied), string(inspect.NodePending)}
 	kindWords      = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released), string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
-		string(inspect.GainedNode), string(inspect.WentSplit), string(inspect.WentNoTTL), string(inspect.NodeWentUp), string(inspect.NodeFell), string(inspect.Operator), string(inspect.Gap)}
+		string(inspect.GainedNode), string(inspect.WentSplit), string(inspect.WentNoTTL), string(inspect.NodeWentUp), string(inspect.NodeFell), string(inspect.Operator), string(inspect.Gap),
+		"acquired", "reacquired", "forced", "attempted", "undo"}
 )
 
 // Empty reports that every row matches.

@@ -50,7 +50,7 @@ func isPreset(l *inspect.Lock, value, self string) bool {
 			continue
 		}
 		switch name {
-		case "trouble":
+		case "problem":
 			return lockinfo.InTrouble(l)
 		case "no-expiry":
 			return l.State != inspect.Expired && l.Has(inspect.NoExpiry)
@@ -78,7 +78,7 @@ func ofHost(o *inspect.Owner, self string) bool {
 }
 
 func hasFlag(l *inspect.Lock, t *Term, at time.Time) bool {
-	return slices.ContainsFunc(SignWords, func(word string) bool { return t.Contains(word) && l.Is(word, at) }) ||
+	return t.Contains(inspect.WordBlocking) && l.Blocking() || t.Contains(idle, inspect.WordSilent) && l.Silent(at) ||
 		slices.ContainsFunc(l.Flags, func(f inspect.Flag) bool { return t.Contains(string(f)) })
 }
 
@@ -115,7 +115,7 @@ func (f Filter) MatchEvent(e *inspect.Event) bool {
 func (t *Term) MatchEvent(e *inspect.Event) bool {
 	switch t.Field {
 	case "state", "flag", "kind":
-		return t.Contains(string(e.Kind))
+		return hasKind(e, t)
 	case "owner":
 		return t.Contains(e.Owner, e.Token)
 	case "node":
@@ -123,8 +123,13 @@ func (t *Term) MatchEvent(e *inspect.Event) bool {
 	case "library", "finding":
 		return false
 	case "is":
-		return t.Value == "no-expiry" && e.Kind == inspect.WentNoTTL || t.Value == "trouble" && lockinfo.Notable(e.Kind)
+		return t.Value == "no-expiry" && e.Kind == inspect.WentNoTTL || t.Value == "problem" && lockinfo.Notable(e.Kind)
 	default:
-		return t.Contains(e.Key, string(e.Kind), e.Node, e.Owner, e.Text, string(words.Voice{Live: true}.Event(e)))
+		return t.Contains(e.Key, e.Node, e.Owner, e.Text) || hasKind(e, t)
 	}
+}
+
+// hasKind matches an event's name on the screen, in dlock watch, or that of its finding.
+func hasKind(e *inspect.Event, t *Term) bool {
+	return t.Contains(string(e.Kind), string(words.Voice{Live: true}.Event(e))) || e.Retaken() && t.Contains("retaken")
 }

@@ -38,7 +38,7 @@ func readTerms(s string) (terms []Term) {
 		}
 		opening, _ := utf8.DecodeRuneInString(left)
 		t.Value, left = cutValue(left)
-		t.Value = fold(t.Value)
+		t.Value = resolveAlias(t.Field, fold(t.Value))
 		if t.globs = globsIn(t.Value); closingQuotes[opening] == "" {
 			t.readOperators()
 		}
@@ -46,6 +46,11 @@ func readTerms(s string) (terms []Term) {
 		terms = append(terms, t)
 	}
 	return terms
+}
+
+// resolveAlias reads is:trouble, which may be typed in part, as is:problem.
+func resolveAlias(field, value string) string {
+	return fn.If(field == "is" && value != "" && strings.HasPrefix("trouble", value), "problem", value)
 }
 
 // globsIn are the globs that a value may be meant as, nil for plain text.
@@ -65,6 +70,7 @@ func (t *Term) readOperators() {
 			if field, value := cutField(part); field != "" {
 				alt = Term{Field: field, Value: value}
 			}
+			alt.Value = resolveAlias(alt.Field, alt.Value)
 			if alt.globs = globsIn(alt.Value); alt.Value != "" {
 				alt.readOperators()
 				t.Either = append(t.Either, alt)

@@ -115,7 +115,7 @@ func legend(sc *screen.Context, w int) []string {
 	head := func(s text.Safe) { out = append(out, draw.NewLine(w).Add(sc.Strong, s).String()) }
 	row := func(st draw.Style, glyph, s text.Safe) {
 		ln := draw.NewLine(w).Add(st, glyph)
-		out = append(out, ln.To(12).Add(sc.Plain, sc.Truncate(s, max(0, w-12))).String())
+		out = append(out, ln.To(13).Add(sc.Plain, sc.Truncate(s, max(0, w-13))).String())
 	}
 	if !sc.Target().OnRedis() {
 		head("STATE, worst first")

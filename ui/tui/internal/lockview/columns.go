@@ -62,7 +62,7 @@ func lockColumns(sc *screen.Context, w int, prefix string) []draw.Column[*inspec
 	waitW := fn.If(wide, 11, 7)
 	votesW := fn.If(len(t.Nodes) > screen.MaxStrip || w < screen.UsualTable, 5, max(5, len(t.Nodes)))
 	return []draw.Column[*inspect.Lock]{
-		{Title: "STATE", Width: 11, Pad: 1, Draw: drawer(sc, drawState)},
+		{Title: "STATE", Width: 11, Most: 12, Pad: 1, Cell: cell(sc, stateOf), Draw: drawer(sc, drawState)},
 		{Title: "LOCK", Before: fn.If(wide, 1, 0), Align: draw.Middle, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
 			return faded(sc, l), screen.Live.Key(l.ID.Key[len(prefix):])
 		}},

@@ -25,10 +25,11 @@ const (
 	NumOrders // how many there are
 )
 
-// OrderWords are the orders as they are typed, orderLabels as the table's border has them.
+// OrderWords and OrderAliases are the orders as they are typed, orderLabels as the table's border has them.
 var (
-	OrderWords  = []string{"trouble", "name", "ttl", "held", "waiters", "owner"}
-	orderLabels = [NumOrders]text.Safe{"state, name", "name", "ttl", "age", "waiters", "holder"}
+	OrderWords   = []string{"state", "name", "ttl", "age", "waiters", "holder"}
+	OrderAliases = []string{"trouble", "name", "ttl", "held", "waiters", "owner"}
+	orderLabels  = [NumOrders]text.Safe{"state, name", "name", "ttl", "age", "waiters", "holder"}
 )
 
 // ranked is a lock with what it is sorted by.

@@ -383,7 +383,7 @@ func matchNode(t *filter.Term, n *inspect.NodeStatus) bool {
 	case "state":
 		return t.Contains(state, string(n.State))
 	case "is":
-		return strings.HasPrefix("trouble", t.Value) && (n.State != inspect.NodeUp || n.Error != "")
+		return strings.HasPrefix("problem", t.Value) && (n.State != inspect.NodeUp || n.Error != "")
 	}
 	return false
 }

@@ -236,14 +236,16 @@ func (v *View) sentence(sc *screen.Context) text.Safe {
 	if !ok {
 		return ""
 	}
-	s := rowName(&g) + ": " + words.Plural(g.sure(), "lock", "locks") + fn.OnlyIf(g.perhaps > 0, " and "+text.Count(g.perhaps)+" "+words.Perhaps)
+	s := rowName(&g) + ": " + words.Plural(g.sure(), "lock", "locks") + fn.OnlyIf(g.perhaps > 0, " and "+words.Plural(g.perhaps, "possible lock", "possible locks"))
 	switch {
 	case len(g.locks) == 1 && g.renewed == 1:
 		s += ", renewals observed"
 	case g.renewed > 0:
 		s += ", " + text.Count(g.renewed) + " with renewals observed"
 	default:
-		s += ", no renewals observed in " + words.Coarse(sc.Now, sc.Since)
+		// No lock has been observed for longer than it has been held.
+		from := fn.If(g.oldest.After(sc.Since), g.oldest, sc.Since)
+		s += ", no renewals observed" + fn.OnlyIf(!g.oldest.IsZero() && sc.Now.Sub(from) >= time.Second, " in "+words.Coarse(sc.Now, from))
 	}
 	if g.host && g.name == "" {
 		return s // no filter tells them from the others

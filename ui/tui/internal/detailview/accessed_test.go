@@ -1,0 +1,19 @@
+package detailview
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+// In the table of locks and in the help, idle means that the holder does not renew.
+func TestLastAccessIsNotCalledIdle(t *testing.T) {
+	l := tuitest.HeldLock()
+	l.Idle = inspect.Known(time.Second)
+	if got := string(kindText(&l)); !strings.Contains(got, "accessed 1.0s ago") || strings.Contains(got, "idle") {
+		t.Error(got)
+	}
+}
