@@ -33,7 +33,7 @@ func TestCommands(t *testing.T) {
 		"filter trouble": "filter: is:trouble", "filter problem": "filter: is:problem", "sort age": "by age", "sort held": "by age", "sort holder": "by holder", "sort owner": "by holder", "sort ttl": "by ttl", "sort name reverse": "by name, reversed", "lock lock:search:reindex": "Lock lock:search:reindex",
 		"lock search": "no lock named search", "nonsense": "unknown command nonsense", "interval 5s": "refreshing every 5s", "interval 1ms": "at least 500ms", "pause": "PAUSED",
 		"help": "VIEWS", "mark all": "MARKED", "mark what": "usage: mark [all|none|owner]", "release marked": "no locks marked", "jump 12:00": "replaying a recording", "speed 2": "replaying a recording",
-		"pause now": "pause takes no arguments", "follow": "follow is not available here", "sort sideways": "sort by trouble, name", "copy json": "JSON is not available", "release": "Force-release",
+		"pause now": "pause takes no arguments", "follow": "follow is not available here", "sort sideways": "sort by state, name", "copy json": "JSON is not available", "release": "Force-release",
 		"theme solarized": "", "quite": "unknown command quite",
 	} {
 		s := loaded(t, 120, 36, Config{})
@@ -58,9 +58,9 @@ func TestCommands(t *testing.T) {
 func TestComplaintGoesWithTheNextLine(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.typeLine("sort sideways")
-	s.mustShow("sort by trouble, name")
+	s.mustShow("sort by state, name")
 	s.typeLine("sort ttl")
-	s.mustNotShow("sort by trouble, name")
+	s.mustNotShow("sort by state, name")
 }
 
 func TestReadingAgainMovesNoPausedScreen(t *testing.T) {

@@ -200,7 +200,7 @@ func (r *lister) endList(s inspect.Snapshot, counts *listCounts) error {
 	}
 	if _, isTerminal := r.Terminal(r.Stdout); isTerminal && r.Format == "table" {
 		if perhaps -= counts.data; perhaps > 0 {
-			r.Warnf("%s marks %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
+			r.Warnf("%s (possible lock) marks %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
 		}
 		warnWorst(r.Factory, s)
 	}

@@ -1,10 +1,11 @@
-package filter
+package lockview
 
 import (
 	"testing"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -16,7 +17,7 @@ func TestEventsMatchShownAndPrintedNames(t *testing.T) {
 		"acquired": &acquired, "taken": &acquired, "state:acquired": &acquired, "kind:taken": &acquired,
 		"state:attempted": &failed, "state:operator": &failed, "state:undo": &undone,
 	} {
-		f := Parse(source)
+		f := filter.Parse(source)
 		if !f.MatchEvent(e) || f.MatchEvent(&inspect.Event{Kind: inspect.Released}) || f.Unknown(nil) != "" {
 			t.Errorf("%s does not select only its event", source)
 		}
@@ -29,7 +30,7 @@ func TestIdleIsAnAliasOfSilent(t *testing.T) {
 	renewed := stopped
 	renewed.LastRenewal = tuitest.Now
 	for _, source := range []string{"flag:idle", "flag:silent", "state:idle", "state:silent"} {
-		f := Parse(source).ForSnapshot(&inspect.Snapshot{At: tuitest.Now})
+		f := filter.Parse(source).ForSnapshot(&inspect.Snapshot{At: tuitest.Now})
 		if !f.MatchLock(&stopped) || f.MatchLock(&renewed) || f.Unknown(nil) != "" {
 			t.Errorf("%s does not select only the lock that is not renewed", source)
 		}
