@@ -18,6 +18,7 @@ import (
 	"dlock/demo/store"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/wording"
 	"dlock/ui/tui"
 )
 
@@ -324,7 +325,7 @@ func TestRealDamageAndTour(t *testing.T) {
 func TestDemoHelpIsComplete(t *testing.T) {
 	e := invocation{args: []string{"demo", "--help"}}.run(t)
 	for _, f := range demo.Faults {
-		if !strings.Contains(e.out, "\n  "+f.Name+" ") {
+		if !strings.Contains(e.out, "\n  "+wording.Fault(f.Name)+" ") {
 			t.Errorf("the help lacks the fault %s", f.Name)
 		}
 	}
