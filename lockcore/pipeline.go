@@ -16,8 +16,8 @@ import (
 
 // pipeliner sends scripts to one node. Calls that arrive while others are in flight
 // share a pipeline, so that many concurrent callers cost few round trips; a single call
-// is sent at once. The number of pipelines in flight depends on the round-trip time: one
-// or two on a fast link (see mayStart), so that they fill up, and more on a slow link,
+// is sent at once. The number of pipelines in flight depends on the round-trip time: up
+// to four on a fast link (see mayStart), so that they fill up, and more on a slow link,
 // so that no call waits a whole round trip to be sent. Within a pipeline, calls of one
 // script share a run; see scriptBatch.
 //
@@ -84,9 +84,10 @@ const (
 	longestFast = 20 * time.Millisecond // after which a pipeline on such a link is taken to hang
 	mostHanging = 8                     // of which no more are sent beside them
 	rttSpan     = 5 * time.Second       // how far back the round trip is remembered, and up to twice that
-	fastWindow  = 2                     // pipelines on their way that do not hang
+	fastWindow  = 4                     // pipelines on their way that do not hang
 	slowWindow  = 32
 	largestPipe = 512 // calls in one pipeline
+	fullPipe    = 16  // calls that are worth a pipeline of their own on a fast link
 
 	// Bounds of gather. In a program that keeps its processors busy one yield takes long.
 	mostYields    = 5
@@ -132,11 +133,16 @@ func (p *pipeliner) do(c *call, limit time.Duration) {
 // send queues a call and returns at once.
 func (p *pipeliner) send(c *call) {
 	c.queued = time.Now()
-	var pl *pipeline
 	p.mu.Lock()
 	p.queue = append(p.queue, c)
-	if p.mayStart(c.queued) {
-		pl = p.newPipeline(c.queued, 0)
+	p.unlockAndStart(c.queued)
+}
+
+// unlockAndStart releases p.mu, and starts a pipeline for the queued calls if one may start.
+func (p *pipeliner) unlockAndStart(now time.Time) {
+	var pl *pipeline
+	if len(p.queue) > 0 && p.mayStart(now) {
+		pl = p.newPipeline(now, 0)
 		p.inFlight = append(p.inFlight, pl)
 	}
 	p.mu.Unlock()
@@ -146,8 +152,8 @@ func (p *pipeliner) send(c *call) {
 }
 
 // mayStart reports whether what is queued is to be sent in a pipeline of its
-// own, beside those on their way. On a fast link a second one waits until it is
-// half as long as the first: else the second is a trickle of single calls, each
+// own, beside those on their way. On a fast link it waits until it is full or
+// half as long as the others: else it is a trickle of single calls, each
 // of which costs both sides as much as a pipeline. Pipelines that hang hold up
 // no others, unless there are so many that the node must be what hangs.
 func (p *pipeliner) mayStart(now time.Time) bool {
@@ -164,7 +170,7 @@ func (p *pipeliner) mayStart(now time.Time) bool {
 	if len(p.inFlight)-active >= mostHanging {
 		return false
 	}
-	return active == 0 || active < fastWindow && 2*len(p.queue) >= calls
+	return active == 0 || active < fastWindow && (2*len(p.queue) >= calls || len(p.queue) >= fullPipe)
 }
 
 // retire returns a finished pipeline to the pool. p.mu must be held.
@@ -182,6 +188,7 @@ func (p *pipeliner) run(pl *pipeline) {
 		batch := pl.calls
 		clear(batch)
 		p.mu.Lock()
+		pl.size = 0
 		if p.usual > 1 {
 			p.gather()
 		}
@@ -190,18 +197,46 @@ func (p *pipeliner) run(pl *pipeline) {
 			p.mu.Unlock()
 			return
 		}
-		if len(p.queue) <= largestPipe {
-			// All of it, and the next ones go where the last batch was.
-			batch, p.queue = p.queue, batch[:0]
-		} else {
-			batch = append(batch[:0], p.queue[:largestPipe]...)
-			p.queue = append(p.queue[:0], p.queue[largestPipe:]...)
-		}
+		batch = p.dequeue(batch[:0])
 		pl.started, pl.size, pl.calls = time.Now(), len(batch), batch
 		p.usual = max(len(batch), p.usual/2)
-		p.mu.Unlock()
+		p.unlockAndStart(pl.started)
 		p.flush(pl, p.timeout+p.dialing)
 	}
+}
+
+// capacity is how many calls the next pipeline may carry. If all callers on a fast link
+// shared one pipeline, client and server would take turns instead of working at the same time.
+func (p *pipeliner) capacity() int {
+	if p.rtt > slowestFast {
+		return largestPipe
+	}
+	calls := len(p.queue)
+	for _, pl := range p.inFlight {
+		calls += pl.size
+	}
+	return min(largestPipe, max(fullPipe, calls/fastWindow))
+}
+
+// dequeue returns the calls of the next pipeline, reusing the empty slice spare. If not all fit,
+// it takes the oldest and others of the same script, which can share a run. p.mu must be held.
+func (p *pipeliner) dequeue(spare []*call) (calls []*call) {
+	most := p.capacity()
+	if len(p.queue) <= most {
+		calls, p.queue = p.queue, spare
+		return calls
+	}
+	calls, rest, script := spare, p.queue[:0], p.queue[0].script
+	for _, c := range p.queue {
+		if c.script == script && len(calls) < most {
+			calls = append(calls, c)
+		} else {
+			rest = append(rest, c)
+		}
+	}
+	clear(p.queue[len(rest):])
+	p.queue = rest
+	return calls
 }
 
 // gather yields to other goroutines for as long as they add to the queue. Callers that
@@ -211,6 +246,9 @@ func (p *pipeliner) gather() {
 	began := time.Now()
 	for range mostYields {
 		queued := len(p.queue)
+		if queued >= p.capacity() {
+			return
+		}
 		p.mu.Unlock()
 		runtime.Gosched()
 		p.mu.Lock()

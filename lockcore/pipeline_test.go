@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 )
@@ -25,11 +26,12 @@ func TestWhenALaneStartsAnotherPipeline(t *testing.T) {
 	}{
 		{"nothing is on its way", nil, 1, 0, true},
 		{"one call is on its way", inFlight(1, 1, 0), 1, 0, true},
-		{"a long pipeline is on its way", inFlight(1, 40, 0), 19, 0, false},
-		{"and half as much has come", inFlight(1, 40, 0), 20, 0, true},
+		{"a long pipeline is on its way", inFlight(1, 20, 0), 9, 0, false},
+		{"and half as much has come", inFlight(1, 20, 0), 10, 0, true},
+		{"a full one is queued", inFlight(1, 100, 0), fullPipe, 0, true},
 		{"it hangs", inFlight(1, 40, old), 1, 0, true},
 		{"and another is on its way", append(inFlight(1, 40, old), inFlight(1, 1, 0)...), 1, 0, true},
-		{"two are on their way", inFlight(2, 20, 0), 400, 0, false},
+		{"the window is full", inFlight(fastWindow, 20, 0), 400, 0, false},
 		{"two hang", inFlight(2, 20, old), 1, 0, true},
 		{"all hang", inFlight(mostHanging, 1, old), 400, 0, false},
 		{"the link is slow", inFlight(3, 40, 0), 1, slowestFast + 1, true},
@@ -38,6 +40,41 @@ func TestWhenALaneStartsAnotherPipeline(t *testing.T) {
 		p := &pipeliner{inFlight: c.inFlight, queue: make([]*call, c.queued), rtt: c.rtt}
 		if got := p.mayStart(now); got != c.want {
 			t.Errorf("%s: %v", c.name, got)
+		}
+	}
+}
+
+func TestManyCallsAreSpreadOverPipelines(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		queued int
+		rtt    time.Duration
+		want   []int // calls of each pipeline
+	}{
+		{"few calls share one", fullPipe, 0, []int{fullPipe}},
+		{"many on a fast link", 64, 0, []int{16, 16, 16, 16}},
+		{"very many on a fast link", 1000, 0, []int{250, 250, 250, 250}},
+		{"a slow link", 64, slowestFast + 1, []int{64}},
+		{"more than one can carry", 2 * largestPipe, slowestFast + 1, []int{largestPipe, largestPipe}},
+	} {
+		p, sent := &pipeliner{rtt: c.rtt}, make(map[*call]bool)
+		for i := range c.queued {
+			p.queue = append(p.queue, &call{script: []*luaScript{acquireScript, releaseScript}[i%2]})
+		}
+		var got []int
+		for len(p.queue) > 0 {
+			oldest := p.queue[0]
+			calls := p.dequeue(nil)
+			if calls[0] != oldest {
+				t.Errorf("%s: the oldest call was passed over", c.name)
+			}
+			for _, one := range calls {
+				sent[one] = true
+			}
+			got, p.inFlight = append(got, len(calls)), append(p.inFlight, &pipeline{size: len(calls)})
+		}
+		if !slices.Equal(got, c.want) || len(sent) != c.queued {
+			t.Errorf("%s: pipelines of %v with %d distinct calls, want %v", c.name, got, len(sent), c.want)
 		}
 	}
 }
