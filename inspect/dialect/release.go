@@ -164,7 +164,8 @@ func (r Release) Send(ctx context.Context, c redis.Scripter) (Effect, error) {
 	n, err := r.script.run.Run(ctx, c, r.keys, args...).Int64()
 	if refused, begun := lockcore.OpenSlot(err); refused && r.alone != nil {
 		effect, err := r.alone.Run(ctx, c)
-		if effect == Deleted || begun && effect == Gone {
+		// A script that was stopped halfway has deleted the lock, and a waiter may have it by now.
+		if effect == Deleted || begun && (effect == Gone || effect == Other) {
 			effect = DeletedAlone
 		}
 		return effect, err
