@@ -118,7 +118,7 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.acquire(a, r.ttl)
 	s.await("AA-")
-	s.step(a.lane, "n1, n2", "A cannot reach n4, n5. It locks n1-n3 for %v%s and reads %d.", r.ttl, s.withToken(a), s.readStock(a))
+	s.step(a.lane, "n1, n2", "A cannot reach n4, n5. It acquires the lock on n1-n3 (TTL %v)%s and reads %d.", r.ttl, s.withToken(a), s.readStock(a))
 
 	s.do(func() error { return nodes[2].JumpClock(clockError) })
 	s.await("AA-")
@@ -140,7 +140,7 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 		return s.conclude("Redlock's drift allowance, 1% of the TTL, does not cover a clock jump.")
 	}
 	wrote, newest := s.sell(a)
-	s.step(a.lane, storageLane, "A writes stock=%d%s. The database has seen %d and rejects it.", wrote, s.withToken(a), newest)
+	s.step(a.lane, storageLane, "A writes stock=%d%s. The database has seen token %d, so it rejects the write.", wrote, s.withToken(a), newest)
 	wrote, _ = s.sell(b)
 	s.step(b.lane, storageLane, "B writes stock=%d%s. The database accepts it.", wrote, s.withToken(b))
 	return s.conclude(fencingLesson)
@@ -185,7 +185,7 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 
 	wrote, newest := s.sell(a)
 	if fixed {
-		s.step(a.lane, storageLane, "A resumes and writes%s. The database has seen %d and rejects it.", s.withToken(a), newest)
+		s.step(a.lane, storageLane, "A resumes and writes%s. The database has seen token %d, so it rejects the write.", s.withToken(a), newest)
 		return s.conclude(fencingLesson)
 	}
 	s.set(a.lane, LaneHarm, fmt.Sprint("write ", wrote))
@@ -238,7 +238,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	s.await("-")
 	setNX(b, shopTTL)
 	s.await("B")
-	s.set(a.lane, LaneIdle, "overdue")
+	s.set(a.lane, LaneIdle, "expired")
 	s.step(b.lane, service, "A's lock expires while A is working. B acquires it and reads stock=%d.", s.readStock(b))
 
 	deleted := release(a)

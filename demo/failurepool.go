@@ -62,9 +62,9 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 	s.until(locked.Load)
 	s.set(holderLane, LaneHolds, "holding")
 	if s.showPool(); fixed {
-		s.step(holderLane, poolLane, "Buyer 1 acquires a Redis lock, then a connection. Its payment is slow.")
+		s.step(holderLane, poolLane, "Buyer 1 acquires a Redis lock, then a connection. The payment call is slow.")
 	} else {
-		s.step(holderLane, poolLane, "Buyer 1 locks the stock with %s. Its payment is slow.", lock)
+		s.step(holderLane, poolLane, "Buyer 1 locks the stock with %s. The payment call is slow.", lock)
 	}
 	s.viewPage()
 

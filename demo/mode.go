@@ -73,7 +73,7 @@ var Modes = []ModeInfo{
 	{Mode: Naive, Does: "SETNX, EXPIRE and a plain DEL on one Redis node", Lock: true, Excludes: true},
 	{Mode: Single, Does: "a lock on one Redis node", Lock: true, Excludes: true, PromisesExclusion: true},
 	{Mode: Replica, Does: "a lock on a Redis primary with an async replica", Lock: true, Excludes: true, PromisesExclusion: true},
-	{Mode: Redlock, Does: "Redlock: a lock on a quorum of Redis nodes", Lock: true, Excludes: true, PromisesExclusion: true},
+	{Mode: Redlock, Does: "a lock on a quorum of Redis nodes", Lock: true, Excludes: true, PromisesExclusion: true},
 	{Mode: Fenced, Does: "Redlock, with fencing tokens", Lock: true, Fenced: true, Excludes: true, PromisesExclusion: true, PromisesStore: true},
 	{Mode: Optimistic, Does: "a version check on write, instead of a lock", PromisesStore: true},
 	{Mode: Pessimistic, Does: "SELECT … FOR UPDATE (SQLite: BEGIN IMMEDIATE)", Excludes: true, PromisesExclusion: true, PromisesStore: true},

@@ -97,7 +97,7 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: tick, period: tickLength,
 	},
 	{
-		Name: "wallet", Does: "concurrent withdrawals and deposits; each has a delay between reading and writing the balance",
+		Name: "wallet", Does: "concurrent withdrawals and deposits; each reads, waits, then writes",
 		Right: "the balance matches the ledger and is never negative", Modes: allModes, Workers: 10, Resources: 2, first: balance,
 		idle: [2]time.Duration{0, 20 * time.Millisecond}, item: numbered("wallet"), job: book,
 	},
@@ -107,13 +107,13 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(true),
 	},
 	{
-		Name: "deadlock", Does: "each worker acquires its left fork first; all hold one lock and wait for another until they time out",
+		Name: "deadlock", Does: "each worker acquires its left fork first; all then block until they time out",
 		Right: "no guarantee; acquire locks in a fixed order", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},
 	{
-		Name: "cost", Does: "measures lock throughput; each worker acquires and releases its own lock as fast as it can",
-		Right: "ops/s above the flash sale's request rate", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
+		Name: "cost", Does: "measures lock throughput; each worker acquires and releases its own lock in a loop",
+		Right: "the 5,000 ops/s that the flash sale needs", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
 		needed: saleRate, item: numbered("shelf"), job: touch,
 	},
 }

@@ -92,6 +92,6 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 	if slices.ContainsFunc(a.Releases, func(r Request) bool { return r.Result == "" }) {
 		to = "every node that did not reject her"
 	}
-	add(lastDone(a.Releases), "She sends a release to %s, even without a reply: the key may have been stored and the reply lost.", to)
+	add(lastDone(a.Releases), "She releases on %s, even those that did not reply: the key may have been stored and the reply lost.", to)
 	return lines, moments
 }

@@ -28,7 +28,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "no-quorum", Title: "Three nodes fail", main: 1, do: showNoQuorum,
-		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps show both failing.",
+		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps show what happens when either fails.",
 	},
 	{
 		Name: "late-votes", Title: "A failed attempt", main: 6, do: showFailedAttempt,
@@ -36,7 +36,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "failover", Title: "A failover loses a lock", main: 3, do: showFailover,
-		Text: "One Redis could store the lock, with a replica that takes over when it fails: a failover. But the primary replies OK before the replica has a copy. This is why Redlock, the algorithm in this tour, uses independent nodes.",
+		Text: "A single primary could store the lock and fail over to a replica if it goes down. But the primary replies OK before the replica has a copy. This is why Redlock, the algorithm in this tour, uses independent nodes.",
 	},
 	{
 		Name: "empty-node", Title: "A node loses its data", main: 2, do: showEmptyNode,
@@ -44,7 +44,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "quarantine", Title: "The fix: quarantine", main: 2, do: showQuarantine,
-		Text: "The same failure with the protection enabled, as it is outside the demo. A node that has lost its data is quarantined: it does not vote until every lock it may have lost has expired.",
+		Text: "The same failure with the protection enabled, which is the default outside the demo. A node that has lost its data is quarantined: it does not vote until every lock it may have lost has expired.",
 	},
 	{
 		Name: "clock-jump", Title: "A clock jumps", main: 2, do: showClockJump,
@@ -52,7 +52,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "two-steps", Title: "SETNX and then EXPIRE", main: 0, do: showTwoSteps,
-		Text: "Mallory writes her own lock on one Redis, with two commands: SETNX stores her name if the key does not exist, and EXPIRE then sets the TTL. She crashes between the two.",
+		Text: "Mallory implements her own lock on one node, with two commands: SETNX stores her name if the key does not exist, and EXPIRE then sets the TTL. She crashes between the two.",
 	},
 	{
 		Name: "bare-del", Title: "Release with a plain DEL", main: 1, do: showBareDel,

@@ -156,12 +156,12 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 		}
 		s.plays(Role{Name: "alice", Does: "WRITING WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
 		s.plays(Role{Name: "database", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("the stock should be %d", stock.Amount-2), Harm: true})
-		return s.say(ctx, "bbbbb", "Alice resumes, sells one of the %d phones she read, and writes %d. Two are sold but only one is counted: a lost update.", stock.Amount, stock.Amount-1)
+		return s.say(ctx, "bbbbb", "Alice resumes, sells a phone and writes %d, based on her stale read. Two are sold but only one is counted: a lost update.", stock.Amount-1)
 	}
 	var stale *fence.StaleError
 	if !errors.As(wrote, &stale) || audit.Damaged() || audit.Entries != 1 {
 		return fmt.Errorf("her write was not rejected: %v, %+v", wrote, audit)
 	}
 	s.is("alice", "REJECTED by the database", token("fencing token %d is too low", lock))
-	return s.say(ctx, "bbbbb", "Alice resumes and writes with token %d. The database has seen %d and rejects the write: her sale fails, and the stock is correct.", stale.Token, theirs.Fence())
+	return s.say(ctx, "bbbbb", "Alice resumes and writes with token %d. The database has seen token %d, so it rejects the write: her sale fails, and the stock is correct.", stale.Token, theirs.Fence())
 }

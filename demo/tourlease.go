@@ -131,7 +131,7 @@ func showLease(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "LOST the lock", "she tracks the validity time too")
+	s.is("alice", "LOST the lock", "her own timer has expired too")
 	return s.say(ctx, "-----", "The TTL has expired. The lock is free, without any cleanup.")
 }
 
@@ -232,7 +232,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	}
 	s.is("alice", "LOST the lock", "two nodes are not a quorum")
 	// Her attempts to renew may keep the two votes alive for one more lease.
-	return s.say(ctx, "?????", "Two nodes cannot renew Alice's lock, so it expires. She is notified.")
+	return s.say(ctx, "?????", "Two votes are too few to renew, so Alice's lock expires. She is notified.")
 }
 
 // giveUp releases a lock and waits until no node has it.
@@ -250,7 +250,7 @@ func showSummary(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("alice", fmt.Sprintf("fencing token %d", hers.Fence()))
-	if err := s.say(ctx, "aaa--", "QUORUM: a majority of the nodes. Alice has 3 of 5 votes, so no other client can have 3, and two nodes may be unreachable."); err != nil {
+	if err := s.say(ctx, "aaa--", "QUORUM: a majority of the nodes. Alice has 3 of 5 votes, so no other client can have 3. This works even if two nodes are down."); err != nil {
 		return err
 	}
 	s.is("alice", "LOST the lock", fmt.Sprintf("fencing token %d", hers.Fence()))
@@ -262,5 +262,5 @@ func showSummary(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("bob", fmt.Sprintf("fencing token %d", his.Fence()))
-	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that increases with each holder. A database that has seen Bob's %d rejects a stale write with Alice's %d.", his.Fence(), hers.Fence())
+	return s.say(ctx, "bbbbb", "FENCING TOKEN: a number that increases with each holder. Once the database has seen token %d, it rejects writes with token %d.", his.Fence(), hers.Fence())
 }

@@ -37,7 +37,7 @@ type NodeVote struct {
 	Dead, Quarantined bool
 }
 
-// Word is the vote in one word: the owner's name, or why there is none.
+// Word is the vote in brief: the owner's name, or why there is none.
 func (v NodeVote) Word() string {
 	switch {
 	case v.Dead:
@@ -45,7 +45,7 @@ func (v NodeVote) Word() string {
 	case v.Owner != "":
 		return v.Owner
 	case v.Quarantined:
-		return "abstains"
+		return "no vote"
 	}
 	return "free"
 }
@@ -60,7 +60,7 @@ type Role struct {
 // Caption says what the votes are for and how they stand.
 func (m Moment) Caption() string {
 	if m.Need == 1 {
-		return "stored holder of " + m.Resource
+		return "holder of " + m.Resource
 	}
 	var owners []string
 	count := map[string]int{}

@@ -235,7 +235,8 @@ func (w *backend) tellLab(x demoview.Action) cmd {
 		case x.Scenario != "":
 			err, what = w.lab.SetScenario(ctx, x.Scenario), words.Prose(x.Scenario)
 			s, _ := demo.FindScenario(x.Scenario)
-			done = "scenario " + what + ": " + words.Prose(s.Does)
+			summary, _, _ := strings.Cut(s.Does, "; ")
+			done = "scenario " + what + ": " + words.Prose(summary)
 		default:
 			err, what = w.lab.Inject(ctx, x.Act.Fault, x.Act.Target, x.Act.By), demoview.FaultName(x.Act.Fault)
 			if x.Act.Target != "" {

@@ -153,6 +153,10 @@ func TestScenarioMenuFits80Columns(t *testing.T) {
 	s.press("4", "s")
 	for _, x := range demo.Scenarios {
 		summary, _, _ := strings.Cut(x.Does, "; ")
-		s.mustShow(summary)
+		s.mustShow(summary, "1-7 switch")
+		if flowing := strings.Join(strings.Fields(strings.ReplaceAll(s.view(), "│", " ")), " "); !strings.Contains(flowing, x.Right) {
+			t.Errorf("the description of %s is cut:\n%s", x.Name, s.view())
+		}
+		s.press("down")
 	}
 }

@@ -102,6 +102,20 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 	s.mustShow("Locks and holders")
 }
 
+func TestSlowMotionAnnouncesAVoteOnceItIsCounted(t *testing.T) {
+	s, _ := slowMotionScreen(t, 80, 24)
+	for range 60 {
+		s.now = s.now.Add(200 * time.Millisecond)
+		s.tick()
+		view := s.view()
+		if strings.Contains(view, "First vote received.") && strings.Contains(view, "0 of 5") ||
+			strings.Contains(view, "Lock acquired.") && !strings.Contains(view, "3 of 5: quorum") {
+			t.Fatalf("the text is ahead of the counter:\n%s", view)
+		}
+	}
+	s.mustShow("Lock acquired.")
+}
+
 func TestTheDemoLeadsToTheTour(t *testing.T) {
 	asked := false
 	s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}, LeaveForTour: func() { asked = true }})

@@ -39,7 +39,7 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 	}
 
 	command := draw.NewLine(w).Add(alice, " alice").Add(sc.Plain, ": SET "+words.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
-	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2, "real requests, latency added ", "latency added "))
+	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2, "real requests, with added latency ", "with added latency ", "added latency "))
 	limit := "timeout " + millis(a.Timeout)
 	axis := draw.NewLine(w).To(laneAt).Add(sc.Strong, "start").To(max(laneAt+6, laneAt+cell(a.Timeout)+1-text.Width(limit))).Add(sc.Strong, limit)
 	axis.To(replyAt).Add(sc.Strong, "REPLY").To(replyAt+replyW).Add(sc.Strong, fn.OnlyIf(releasing, "RELEASE"))
@@ -174,8 +174,8 @@ func (v *SlowMotion) Render(sc *screen.Context) []string {
 	sc = forProjector(sc)
 	v.advance(v.seen, sc.Now)
 	about := "Alice, a new client, tries to acquire a lock with Redlock on the demo's nodes. " +
-		fn.If(len(v.faults) == 0, "No node faults; press F to add one.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".") +
-		fn.OnlyIf(v.Fail, " She is cut off from a majority.")
+		fn.OnlyIf(v.Fail, "She cannot reach a majority. ") +
+		fn.If(len(v.faults) == 0, "Press F to inject your own fault.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".")
 	if v.err != nil {
 		about = "Cannot record the attempt: " + words.Prose(v.err.Error())
 	}

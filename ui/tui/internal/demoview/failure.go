@@ -137,7 +137,7 @@ func (r *FailureRun) render(sc *screen.Context) []string {
 	return append(draw.Fill(out, w, h), sc.HintLine([]screen.Hint{
 		{Key: sc.Glyph.Back + " " + sc.Glyph.Arrow, Word: "step", Weight: 3},
 		{Key: "space", Word: fn.If[text.Safe](r.paused, "play", "pause"), Weight: 1},
-		{Key: "f", Word: fn.If[text.Safe](r.WithFix, "without the fix", "with the fix"), Weight: 4},
+		{Key: "f", Word: fn.If[text.Safe](r.WithFix, "show failure", "show fix"), Weight: 4},
 		{Key: "r", Word: "run again", Weight: 2},
 		{Key: "esc", Word: "back", Weight: 5},
 	}))
@@ -170,7 +170,7 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 	}
 	margin := draw.Fill(nil, w, fn.If(spare >= 4, 1, 0))
 
-	legend := sc.Glyph.Hold + " believes it holds the lock"
+	legend := sc.Glyph.Hold + fn.If[text.Safe](r.Name == "pool" && !r.WithFix, " lock held, pool full or timeout", " assumes it holds the lock")
 	out := slices.Concat(margin, []string{sc.Rule(w, title, fn.OnlyIf(text.Width(title+legend)+10 <= w, legend))}, margin, timeline(sc, r.trace, current, gap), margin)
 	out = append(out, sc.Rule(w, "Step "+words.Number(current+1)+" of "+words.Number(len(r.trace.Steps)), ""))
 	return slices.Concat(out, draw.Fill(steps[max(0, shown-room):shown], w, room), code, margin, result)

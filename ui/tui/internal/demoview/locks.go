@@ -168,7 +168,7 @@ func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes [
 func (m *moment) waitersText(all []demo.Worker, w int) text.Safe {
 	timed := func(n int) text.Safe {
 		return text.Join(fn.Map(all[:min(n, len(all))], func(k demo.Worker) text.Safe {
-			return words.Name(k.Name) + " for " + words.Age(m.now, k.Since)
+			return words.Name(k.Name) + " (" + words.Age(m.now, k.Since) + ")"
 		}), ", ") + fn.OnlyIf(len(all) > n, " and "+words.Number(len(all)-n)+" more")
 	}
 	return screen.FirstWithin(w, timed(2), timed(1), someOf(workerNames(all), 1), words.Plural(len(all), "worker", "workers"))

@@ -1,6 +1,7 @@
 package demoview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -233,7 +234,7 @@ func faultChoices(s *demo.Status) []choice {
 		// A fault that these nodes cannot have runs as the classic failure of the same name.
 		classic := func(needs text.Safe) {
 			c.opens, c.action = "", Action{Failure: &FailureRun{Failure: demo.Failures[failureIndex(f.Name)]}}
-			c.more = "; this requires " + needs + ", so it runs separately on its own nodes"
+			c.more = "; needs " + needs + ", so it opens as a separate example"
 		}
 		switch {
 		case f.Name == "clock" && (len(s.Members) > 0 || s.Kind != lab.Embedded):
@@ -428,13 +429,13 @@ func (m *Menu) title() (title, remark text.Safe) {
 	case menuTargets:
 		return FaultName(m.fault.Name) + ": " + targetPrompt(m.fault.Target), "esc back"
 	case MenuModes:
-		return "Modes", "esc closes"
+		return "Modes", "esc close"
 	case MenuScenarios:
-		return "Scenarios", "esc closes"
+		return "Scenarios", "esc close"
 	case MenuFailures:
-		return "Examples: classic failures and their fixes", "esc closes"
+		return "Examples: classic failures and their fixes", "esc close"
 	default:
-		return "Faults", "esc closes"
+		return "Faults", "esc close"
 	}
 }
 
@@ -535,12 +536,24 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 	box := sc.Pane(w+4, len(lines)+2, title, m.list.Position(remark), lines)
 	out := text.Overlay(below, box, (sc.Layout.Width-w-4)/2, max(0, sc.Layout.Height-2-len(box)))
 	if len(out) > 0 {
-		out[len(out)-1] = sc.HintLine(m.hints(sc))
+		out[len(out)-1] = sc.HintLine(m.hints(sc, choices))
 	}
 	return out
 }
 
-func (m *Menu) hints(sc *screen.Context) []screen.Hint {
+// digitKeys is the range of the digits that select a row, such as "1-5".
+func digitKeys(choices []choice) text.Safe {
+	var first, last text.Safe
+	for _, c := range choices {
+		if c.key >= "0" && c.key <= "9" {
+			last = words.Prose(c.key)
+			first = cmp.Or(first, last)
+		}
+	}
+	return first + fn.OnlyIf(last != first, "-"+last)
+}
+
+func (m *Menu) hints(sc *screen.Context, choices []choice) []screen.Hint {
 	out := []screen.Hint{{Key: sc.Glyph.UpDown, Word: "move", Weight: 1}, {Key: "enter", Word: "select", Weight: 3}}
 	switch m.Kind {
 	case MenuFaults:
@@ -550,12 +563,12 @@ func (m *Menu) hints(sc *screen.Context) []screen.Hint {
 			}
 		}
 	case menuTargets:
-		out = append(out, screen.Hint{Key: "1-9", Word: "apply", Weight: 2})
+		out = append(out, screen.Hint{Key: digitKeys(choices), Word: "apply", Weight: 2})
 		return append(out, screen.Hint{Key: "esc", Word: "back", Weight: 4})
 	case MenuFailures:
-		out = append(out, screen.Hint{Key: "1-" + words.Number(len(demo.Failures)), Word: "run", Weight: 2})
+		out = append(out, screen.Hint{Key: digitKeys(choices), Word: "run", Weight: 2})
 	default:
-		out = append(out, screen.Hint{Key: "1-9" + fn.OnlyIf(m.Kind == MenuModes, ",e,z"), Word: "switch", Weight: 2})
+		out = append(out, screen.Hint{Key: digitKeys(choices) + fn.OnlyIf(m.Kind == MenuModes, ",e,z"), Word: "switch", Weight: 2})
 	}
 	return append(out, screen.Hint{Key: "esc", Word: "close", Weight: 4})
 }

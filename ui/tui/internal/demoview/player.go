@@ -52,11 +52,22 @@ func (p *player) advance(s demo.Seen, now time.Time) {
 	case p.paused || last < 0:
 	case s.Moments[p.at].Acquisition == nil:
 		p.at, p.live = last, countedDown(s.Moments[last], now)
-	case p.at < last && p.held >= time.Second+time.Duration(len(s.Lines[p.at]))*25*time.Millisecond:
+	case p.at < last && p.held >= p.duration(s):
 		p.at, p.held = p.at+1, 0
 	default:
 		p.held += passed
 	}
+}
+
+// duration is how long the present moment of an acquisition is played.
+func (p *player) duration(s demo.Seen) time.Duration {
+	reading := time.Second + time.Duration(len(s.Lines[p.at]))*25*time.Millisecond
+	return reading + fn.If(votePending(s.Moments[p.at].Acquisition, s.Moments[max(0, p.at-1)].Acquisition.Shown), sweepTime, 0)
+}
+
+// votePending reports whether a moment has a vote that arrives after the time drawn so far.
+func votePending(a *demo.Acquisition, drawn time.Duration) bool {
+	return slices.ContainsFunc(a.Requests, func(r demo.Request) bool { return r.OK && drawn < r.Done && r.Done <= a.Shown })
 }
 
 // countedDown is a moment as it stands at a later time.
@@ -98,10 +109,14 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 	}
 	roomy, gap := h >= roomyHeight, []string{draw.NewLine(w).String()}
 	var top, bottom []string
+	event := p.at
 	if m := s.Moments[p.at]; m.Acquisition != nil {
 		from := s.Moments[max(0, p.at-1)].Acquisition.Shown
 		a := *m.Acquisition
 		a.Shown = from + time.Duration(float64(a.Shown-from)*min(1, float64(p.held)/float64(sweepTime)))
+		if votePending(m.Acquisition, a.Shown) {
+			event-- // the text must not announce a vote before the counter has it
+		}
 		top, bottom = requestLanes(sc, w, m, a, roomy), validitySum(sc, w, m)
 	} else {
 		m = *fn.If(p.live == nil, &m, p.live)
@@ -120,26 +135,26 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 			break
 		}
 	}
-	position := "event " + words.Number(p.at+1) + " of " + words.Number(len(s.Lines))
+	position := "event " + words.Number(event+1) + " of " + words.Number(len(s.Lines))
 	switch room := h - len(lines); {
 	case roomy && room >= 5:
-		return append(lines, sc.Pane(w, room, "Events", position, p.events(sc, w-4, room-2, s.Lines))...)
+		return append(lines, sc.Pane(w, room, "Events", position, eventLines(sc, w-4, room-2, s.Lines, event))...)
 	case room >= eventRoom:
-		return slices.Concat(lines, []string{sc.Rule(w, "Events", position)}, p.events(sc, w, room-1, s.Lines))
+		return slices.Concat(lines, []string{sc.Rule(w, "Events", position)}, eventLines(sc, w, room-1, s.Lines, event))
 	}
-	current := p.events(sc, w, 0, s.Lines)
+	current := eventLines(sc, w, 0, s.Lines, event)
 	return append(lines[:max(0, min(len(lines), h-len(current)))], current...)
 }
 
-// events lists the present event, and as many before it as fit into h lines.
-func (p *player) events(sc *screen.Context, w, h int, all []string) (out []string) {
-	for i := p.at; i >= 0; i-- {
-		st, mark := fn.If(i == p.at, sc.Strong, sc.Plain), fn.If(i == p.at, sc.Glyph.Cursor, " ")
+// eventLines lists the event at an index, and as many before it as fit into h lines.
+func eventLines(sc *screen.Context, w, h int, all []string, at int) (out []string) {
+	for i := at; i >= 0; i-- {
+		st, mark := fn.If(i == at, sc.Strong, sc.Plain), fn.If(i == at, sc.Glyph.Cursor, " ")
 		event := draw.Hanging(draw.NewLine(w).Add(st, mark+text.FitRight(words.Number(i+1), 2)), 4, st, words.Prose(all[i]))
-		if i < p.at && 3*len(all) <= h+1 {
+		if i < at && 3*len(all) <= h+1 {
 			event = append(event, draw.NewLine(w).String())
 		}
-		if i < p.at && len(out)+len(event) > h {
+		if i < at && len(out)+len(event) > h {
 			break
 		}
 		out = append(event, out...)

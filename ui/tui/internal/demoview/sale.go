@@ -33,7 +33,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 	stock := s.Phones - s.Sold
 	title := "Sale " + words.Number(s.Number) + ": " + words.Number(s.Phones) + " phones, " + grouped(int64(m.result.Needed)) + " requests/s" +
 		fn.OnlyIf(len(m.Locks) > 1, ", first of "+words.Number(len(m.Locks))+" products")
-	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "slowed down for display", "")
+	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "in slow motion", "")
 	switch {
 	case !s.Restock.IsZero():
 		remark = "SOLD OUT; restock in " + words.Number(int(max(0, s.Restock.Sub(m.now).Seconds())+1)) + "s"
@@ -50,7 +50,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 		st    draw.Style
 		about text.Safe
 	}{
-		{"stock", stock, harm(stock < 0), words.Number(s.Phones) + " minus orders accepted"},
+		{"stock", stock, harm(stock < 0), "initial stock minus sold"},
 		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" left")},
 		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "orders beyond the stock")},
 		{"rejected", s.Rejected, sc.Strong, "queue full or sold out"},
@@ -217,7 +217,7 @@ func (m *moment) saleNews() news {
 	case r.Rejected && !m.modeInfo.Fenced:
 		n.text = "Two buyers read a stock of " + read + ". The row's version had changed when " + late + " wrote, so the database rejected that stale write and " + late + " read the stock again."
 	case r.Rejected:
-		n.text = late + lost + " during a pause, and its stock of " + read + " was stale. Each holder gets a higher fencing token, and the database had seen one above " +
+		n.text = late + lost + " during a pause, and the stock it read (" + read + ") was stale. Each holder gets a higher fencing token, and the database had seen one above " +
 			words.Number(r.LateToken) + ", so it rejected the write. Nothing is oversold."
 	case r.First == "":
 		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. But every buyer had to wait.")

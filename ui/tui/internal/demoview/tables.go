@@ -153,7 +153,7 @@ func promise(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, wha
 	case t.DoubleEntries > 0 && !info.PromisesStore:
 		return sc.Plain, "at risk", "a holder outlived its lock"
 	default:
-		return sc.Plain, "correct", "no update lost"
+		return sc.Plain, "correct", "no lost updates so far"
 	}
 }
 
