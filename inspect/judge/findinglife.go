@@ -63,7 +63,7 @@ func (c *Case) noExpiryText() string {
 	if idle := c.lock.Idle; idle.Known && idle.Value >= longIdle {
 		return fmt.Sprintf("It has no TTL and has been idle for %s: it stays until it is deleted.", human(idle.Value))
 	}
-	return "It has no TTL, so it stays until it is deleted."
+	return "The lock has no TTL and never expires."
 }
 
 func (c *Case) noExpiryAdvice() string {

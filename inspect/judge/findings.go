@@ -93,7 +93,7 @@ var rules = []rule{
 	{"enqueued", Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },
 		ofLibrary("%s acquires the lock when a job is queued, so its holder may not be running."), say("Look for the job in its queue before you release the lock.")},
 	{"recreates", Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
-		ofLibrary("%s re-creates a deleted key on the next renewal."), say("Stop the holder; a release alone does not free the lock while the holder is running.")},
+		ofLibrary("%s recreates a deleted key on the next renewal."), say("Stop the holder; a release alone does not free the lock while the holder is running.")},
 	{"careless", Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
 		ofLibrary("%s releases without checking the holder."), say("After a forced release, the old holder can still release the next holder's lock.")},
 }

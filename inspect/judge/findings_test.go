@@ -72,7 +72,7 @@ func TestLockFindings(t *testing.T) {
 		{"more than was read", base(func(l *Lock) {
 			l.Copies[0].read = evidence.Listed(dialect.Entry{Cut: true}, dialect.Decoded{}, nil)
 		}), Track{}, "cut low", "n1"},
-		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), Track{}, "recreates low", "re-creates a deleted key on the next renewal"},
+		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), Track{}, "recreates low", "recreates a deleted key on the next renewal"},
 		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), Track{}, "enqueued low", "may not be running"},
 		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), Track{}, "careless low", "without checking the holder"},
 		{"a healthy lock of such", base(func(l *Lock) { l.Habits = dialect.Habits{Recreates: true, Careless: true, Enqueued: true} }), Track{}, "", ""},

@@ -117,7 +117,7 @@ func (c *Case) unknownText() string {
 	if c.ranOut() {
 		why += ". It should have expired, unless it was renewed since dlock last read it"
 	}
-	return "It may be held or free: " + why + "."
+	return "Lock state unknown: " + why + "."
 }
 
 // ranOut reports whether all copies that were ever seen have ended if nobody

@@ -90,7 +90,7 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	}
 	return NodeFinding{Finding{
 		ID: findingBareQuorum, Severity: Medium, Text: m.String() + ".",
-		Advice: "Do not restart these nodes while the locks are held. Most libraries do not re-create a key that a node has lost.",
+		Advice: "Do not restart these nodes while the locks are held. Most libraries do not recreate a key that a node has lost.",
 	}, m.voters()}, true
 }
 
@@ -131,9 +131,9 @@ func (c *Case) degradedAdvice() string {
 	}
 	switch {
 	case !l.heals():
-		return advice + " Its library may not re-create lost keys."
+		return advice + " Its library may not recreate lost keys."
 	case l.Library == dialect.Dlock:
-		return advice + " If its holder renews, it re-creates lost keys on nodes where the key is free, unless they restarted recently."
+		return advice + " If its holder renews, it recreates lost keys on nodes where the key is free, unless they restarted recently."
 	}
-	return advice + " If its holder renews, " + l.Library + " re-creates lost keys on nodes where the key is free."
+	return advice + " If its holder renews, " + l.Library + " recreates lost keys on nodes where the key is free."
 }

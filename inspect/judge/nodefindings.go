@@ -338,12 +338,12 @@ func (d DeploymentFacts) silent(add addFinding) {
 	if missing <= 0 {
 		return
 	}
-	unless := ""
+	impact := "no lock can be acquired or renewed, and held locks will expire"
 	if len(down) == len(d.Servers) {
-		unless = "if clients are affected too, "
+		impact = "clients may be unable to acquire or renew locks"
 	}
 	add("no-quorum", High, down,
-		fmt.Sprintf("%s %s unreachable, and the quorum is %d of %d nodes: %sno lock can be acquired or renewed, and held locks will expire.",
-			list(down), plural(len(down), "is", "are"), d.Quorum, len(d.Servers), unless),
+		fmt.Sprintf("%s %s unreachable, and the quorum is %d of %d nodes: %s.",
+			list(down), plural(len(down), "is", "are"), d.Quorum, len(d.Servers), impact),
 		fmt.Sprintf("Restore at least %d of them.", missing))
 }

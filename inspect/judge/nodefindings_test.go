@@ -106,7 +106,7 @@ func TestNodeFindings(t *testing.T) {
 		{what: "restarted, with an outdated uptime", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted = evidence.Known[time.Duration](0), now.Add(-4*time.Second)
 		}))}, want: []string{"restarted/medium/n1"}, says: "restarted 4s ago"},
-		{what: "restarted before our eyes", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Restarted = evidence.Known(time.Minute), now.Add(-time.Minute) }))}, want: []string{"restarted/medium/n1"}, says: "while dlock was watching"},
+		{what: "restarted before our eyes", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Restarted = evidence.Known(time.Minute), now.Add(-time.Minute) }))}, want: []string{"restarted/medium/n1"}, says: "restarted 1m ago"},
 		{what: "and it forgot", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted, f.AOF = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
 		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "granted twice"},
@@ -115,7 +115,7 @@ func TestNodeFindings(t *testing.T) {
 		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},
 		{what: "and forgot what lives on", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Lost = evidence.Known(3 * time.Hour) }, fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted, f.AOF = evidence.Known(2*time.Hour), now.Add(-2*time.Hour), evidence.Known(false)
-		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "lost locks may still be held"},
+		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "clients may still hold locks that it lost"},
 		{what: "that was long ago", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted, f.AOF = evidence.Known(lossShown), now.Add(-lossShown), evidence.Known(false)
 		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},

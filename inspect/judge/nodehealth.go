@@ -79,7 +79,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 			severity, quarantine = Medium, ". dlock clients do this automatically (quarantine); other libraries do not."
 		}
 		one("no-persistence", severity, "has persistence off (no AOF or RDB): a restart loses its locks, so they can be granted twice.",
-			"Set appendonly yes, or keep it out of service for the longest TTL after each restart"+quarantine)
+			"Set appendonly yes, or keep the node offline for the longest TTL after each restart"+quarantine)
 	}
 	ago, seen, longest := f.Uptime.Value, false, s.longest
 	if !f.Restarted.IsZero() {
@@ -94,7 +94,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	}
 	text := "started " + human(ago) + " ago"
 	if seen {
-		text = "restarted " + human(ago) + " ago, while dlock was watching"
+		text = "restarted " + human(ago) + " ago"
 	}
 	severity, result := Low, ""
 	if seen {
@@ -104,9 +104,9 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
 		severity, result = High, ", and lost unexpired locks: they may be granted twice"
 	case ago < longest:
-		severity, result = Medium, fmt.Sprintf(", and lock TTLs are up to %s: lost locks may still be held", human(longest))
+		severity, result = Medium, fmt.Sprintf(", and lock TTLs are up to %s: clients may still hold locks that it lost", human(longest))
 		if s.Lost.Known {
-			result = ", and some of its locks have not expired yet: lost locks may still be held"
+			result = ": clients may still hold locks that it lost"
 		}
 		if forgets {
 			severity = High

@@ -299,14 +299,14 @@ func warnings(l Lock, o Owner) []string {
 		out = slices.Insert(out, 0, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
 	if l.Renewals > 0 && !l.Habits.Recreates {
-		out = append(out, fmt.Sprintf("It was renewed %s while dlock was watching, so its client is alive; some libraries re-create the key on the next renewal.", times(l.Renewals)))
+		out = append(out, fmt.Sprintf("It was renewed %s while dlock was watching, so its client is alive; some libraries recreate the key on the next renewal.", times(l.Renewals)))
 	}
 	if h := l.Habits; h.Recreates {
 		within := ""
 		if p := max(l.RenewalPeriod, h.Renews); p > 0 {
 			within = ", within " + human(p)
 		}
-		out = append(out, fmt.Sprintf("%s re-creates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.Library, within))
+		out = append(out, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.Library, within))
 	}
 	if l.Habits.Careless {
 		out = append(out, fmt.Sprintf("%s releases without checking the holder: the old holder can still release the next holder's lock.", l.Library))

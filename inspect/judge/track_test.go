@@ -816,7 +816,7 @@ func TestFindingsOfWrongTypes(t *testing.T) {
 		}
 		for _, f := range l.Findings {
 			words := f.Text + " " + f.Advice
-			for _, wrong := range []string{"unreadable", "cannot be read", "unreachable", "release the lock manually", "held or free", "release that token"} {
+			for _, wrong := range []string{"unreadable", "cannot be read", "unreachable", "release the lock manually", "state unknown", "release that token"} {
 				if strings.Contains(words, wrong) {
 					t.Errorf("%d answers, %s: %q in %q", len(answers), l.State, wrong, words)
 				}

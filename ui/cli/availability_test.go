@@ -80,7 +80,7 @@ func TestLocksOnABareQuorum(t *testing.T) {
 	const margin = "26 locks lose quorum if n1, n3 or n4 fails"
 	wantOnEitherStream(t, s.run("ls"), margin)
 	wantOnEitherStream(t, s.run("doctor"), margin, "!next renewal")
-	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "may not re-create lost keys")
+	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "may not recreate lost keys")
 	_, report := s.watchUntil(margin, func() {})
 	wantOnEitherStream(t, report, margin)
 	exportNodes(t, s.urls...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)
@@ -111,7 +111,7 @@ func TestANodeThatCannotBeReadIsNotDown(t *testing.T) {
 			for _, command := range []string{"ls", "doctor"} {
 				e := s.run(command)
 				wantCode(t, e, exit.Refused)
-				wantOnEitherStream(t, e, "cannot read this node", cause, "!no node reachable", "!no lock can")
+				wantOnEitherStream(t, e, "cannot read this node", cause, "!no node reachable", "!no lock can", "!unable to acquire")
 			}
 			x := exportNodes(t, s.urls...)
 			x.await("dlock_nodes_unreadable 1")
@@ -137,7 +137,7 @@ func TestAFullServerGrantsNoLock(t *testing.T) {
 	wantOnEitherStream(t, report, "no lock can be acquired there")
 	e := s.run("release", "lock:a", "--token", "token-a")
 	wantCode(t, e, exit.OK)
-	wantOnEitherStream(t, e, "FREE, but "+banner, "!a client can acquire it now")
+	wantOnEitherStream(t, e, "The lock is free, but "+banner, "!The lock is free.")
 }
 
 func TestDoctorPromisesAQuarantineOnlyAmongSeveralNodes(t *testing.T) {

@@ -190,7 +190,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   3    not acquired: another client holds the lock (run: change with -E N)
   4    get: no such lock
        release: not released because the holder changed, the lock was already
-       gone or reappeared, or a condition was not met
+       gone or was recreated, or a condition was not met
        extend, unlock: the token does not hold the lock
        run: the lock was lost
   5    no quorum: too few nodes replied, agreed or accepted the lock

@@ -49,17 +49,17 @@ func TestReleaseResults(t *testing.T) {
 		code  int
 		words []string
 	}{
-		{"everywhere", outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. FREE: a client can acquire it now.", "n1  deleted"}},
+		{"everywhere", outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. The lock is free.", "n1  deleted"}},
 		{"one had nothing", outcomes(rel, true, rel, rel, gone), exit.OK, []string{"n3  already gone"}},
 		{"one down", outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; the key there expires within 12.0s"}},
 		{"one refuses", outcomes(rel, true, rel, rel, ref), exit.Incomplete, []string{"n3  refused: NOPERM", "no TTL"}},
-		{"still blocked", outcomes(rel, false, rel, chg, chg), exit.OK, []string{"NOT FREE yet: too many nodes still have"}},
+		{"still blocked", outcomes(rel, false, rel, chg, chg), exit.OK, []string{"It is not free yet: too many nodes still have"}},
 		{"free for one", func(inspect.Plan) inspect.Result {
 			return inspect.Result{Outcome: rel, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Node: "n1", Outcome: rel}}}
-		}, exit.OK, []string{`lock:a: released. NOT FREE for all clients: only b\x1b can take it`}},
+		}, exit.OK, []string{`lock:a: released. It is not free for all clients: only b\x1b can take it`}},
 		{"gone", outcomes(gone, true, gone, gone, gone), exit.NotThere, []string{"lock:a: already gone"}},
 		{"changed", outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"holder changed, not released"}},
-		{"back", outcomes(back, false, back, back, back), exit.NotThere, []string{"re-created by its holder"}},
+		{"back", outcomes(back, false, back, back, back), exit.NotThere, []string{"recreated by its holder"}},
 		{"refused", outcomes(ref, false, ref, ref, ref), exit.Refused, []string{"lock:a: refused"}},
 		{"none reached", outcomes(nope, false, nope, nope, nope), exit.NoNode, []string{"not reached"}},
 		{"too few reached", outcomes(nope, false, gone, nope, nope), exit.Incomplete, []string{"not reached"}},

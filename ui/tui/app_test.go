@@ -115,8 +115,8 @@ func TestReleaseFromTheScreen(t *testing.T) {
 	if len(audited) != 1 {
 		t.Fatalf("%d audit lines", len(audited))
 	}
-	s.mustShow("deleted", "already gone", "not reached: timed out; the key there expires within", "re-created by its holder", `refused: NOPERM \x1b[2J`,
-		"FREE: a client can acquire it now", "NOT RECORDED: boom")
+	s.mustShow("deleted", "already gone", "not reached: timed out; the key there expires within", "recreated by its holder", `refused: NOPERM \x1b[2J`,
+		"The lock is free", "NOT RECORDED: boom")
 	s.press("enter")
 	if s.app.asking() {
 		t.Fatal("the dialog is still open")
@@ -140,7 +140,7 @@ func TestReleaseIsRecordedByName(t *testing.T) {
 	s.press("j", "j", "X")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
-	s.mustShow(`Recorded in the audit log as operator ana\x1b.`, "NOT FREE yet")
+	s.mustShow(`Recorded in the audit log as operator ana\x1b.`, "It is not free yet")
 }
 
 func TestReleaseKeepsTheRowStill(t *testing.T) {

@@ -71,7 +71,7 @@ func TestAnUnreadableNodeIsNoOutage(t *testing.T) {
 			for _, view := range []string{"1", "2"} {
 				s.press(view)
 				s.mustShow("dlock cannot read this node", cause, remedy)
-				s.mustNotShow("no lock can", "UNREACHABLE", "0/1 nodes up", " DOWN")
+				s.mustNotShow("no lock can", "unable to acquire", "UNREACHABLE", "0/1 nodes up", " DOWN")
 			}
 		}
 	}

@@ -175,7 +175,7 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 	s.press(strings.Split(s.confirmationWord(), "")...)
 	s.press("tab", "enter")
 	s.mustShow("Other holders remain: reader-00")
-	s.mustNotShow("NOT FREE")
+	s.mustNotShow("not free")
 	s.mustHaveReleased("token-40")
 
 	s = open("7", "j", "j", "X")

@@ -47,7 +47,7 @@ func (a *App) noDatabases() text.Safe {
 	case a.fleet != nil:
 		return "with multiple deployments, each profile sets its own database"
 	}
-	return "this source has no other databases"
+	return "only one database is available"
 }
 
 // nextDatabase goes through the databases with locks and the first one. If no other has

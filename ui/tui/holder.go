@@ -39,7 +39,7 @@ func (a *App) asksHolders() bool {
 func (a *App) noInquiry() text.Safe {
 	switch l := a.subject(); {
 	case !a.asksHolders():
-		return "needs --holder-command"
+		return "set --holder-command to check holders"
 	case l == nil:
 		return a.noSubject()
 	case l.State == inspect.Expired:
@@ -54,7 +54,7 @@ func (a *App) askHolder() cmd {
 	unchosen := a.inOverview()
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	if unchosen {
-		return a.tell("no lock was selected; press i again to check the first one")
+		return a.tell("first lock selected; press i again to check its holder")
 	}
 	a.notice = notice{} // it may still ask for this key
 	holds := slices.DeleteFunc(screen.HoldsOf(a.subject()), func(h holder.Hold) bool { return a.inquiries[screen.HoldIDOf(h)].Open() })

@@ -72,7 +72,7 @@ func TestBothOwnersOfASplitAreAskedAbout(t *testing.T) {
 func TestWithoutAHolderCommand(t *testing.T) {
 	s := loaded(t, 80, 24, Config{})
 	s.press("i")
-	s.mustShow("needs --holder-command")
+	s.mustShow("set --holder-command to check holders")
 }
 
 func TestTheDialogAsksAboutTheHolder(t *testing.T) {

@@ -90,7 +90,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: (*App).copyCommands, off: (*App).noRedisLock},
 		{name: "copy-json", keys: keys{"J"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy as JSON",
 			do: (*App).copyJSON, off: (*App).noJSON},
-		{name: "save", keys: keys{"ctrl+s"}, group: groupCopy, label: "save this view to files",
+		{name: "save", keys: keys{"ctrl+s"}, group: groupCopy, label: "export this view",
 			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
 
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
@@ -137,7 +137,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	}
 	if lab {
 		locks := m.named("locks")
-		locks.hint, locks.weight = "inspector", 63
+		locks.hint, locks.weight = "locks", 63
 		m = append(m, viewKeys(viewDemo, "the ")...)
 		m = append(m, keyMap{
 			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "add or heal a fault", hint: "faults", weight: 75,

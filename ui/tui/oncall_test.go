@@ -132,7 +132,7 @@ func TestHighFindingIsHintedBesideALock(t *testing.T) {
 	snap := onCall("blocking")
 	snap.Findings[0].Severity = inspect.High
 	s.load(snap)
-	s.mustShow("> ■ BLOCKING", "HIGH node finding")
+	s.mustShow("> ■ BLOCKING", "node alert")
 }
 
 func TestEscLeavesTheEventsOfALock(t *testing.T) {

@@ -99,7 +99,7 @@ func TestResultOfAReleaseIsNotCutOff(t *testing.T) {
 	s.press(strings.Split("jjXreindex", "")...)
 	s.press("tab", "enter")
 	s.resize(60, 16)
-	s.mustShow("FREE: a client", "NOT RECORDED: boom", "pgdn more")
+	s.mustShow("The lock is free.", "NOT RECORDED: boom", "pgdn more")
 	s.press("pgdown", "pgdown")
 	s.mustShow("node8", "NOT RECORDED: boom")
 }

@@ -80,6 +80,6 @@ func TestBothOwnersOfASplitGetOneVerdict(t *testing.T) {
 	s.press(strings.Split("report", "")...)
 	s.tick()
 	s.press("enter")
-	s.mustShow("Deleted on 2 of 3 nodes. FREE: a client can acquire it now.")
-	s.mustNotShow("Another token", "NOT FREE")
+	s.mustShow("Deleted on 2 of 3 nodes. The lock is free.")
+	s.mustNotShow("Another token", "not free")
 }

@@ -44,7 +44,7 @@ func (a *App) askRelease() cmd {
 		return a.releaseBy("marked")
 	case a.inOverview():
 		a.locks.MovedAt = a.now
-		return a.tell("no lock was selected; press X again for the first one")
+		return a.tell("first lock selected; press X again to release it")
 	}
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)

@@ -45,7 +45,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 	}{
 		"not sampled": {nil, []string{"Press o to find the holder and waiters."}, nil, ""},
 		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
-			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "≥3 confirmed, seen 40s ago: 10.2.4.31"}, []string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
+			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "at least 3, seen 40s ago: 10.2.4.31"}, []string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
 		"likely":    {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
 		"not heard": {&inspect.Heard{At: at}, []string{"not seen, sampled 40s ago", "unknown (sampled 40s ago)", "Press o twice"}, []string{"no sampled command contained the token"}, ""},
 	} {

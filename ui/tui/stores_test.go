@@ -62,7 +62,7 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 	s.press("1", "X")
 	shows("This ends session 7.", "releases shop/43", "Its next query fails.", "not possible")
 	s.confirm("42")
-	shows("Released. FREE")
+	shows("Released. The lock is free")
 	s.press("esc")
 	look()
 	shows("No locks are held.", "advisory locks")

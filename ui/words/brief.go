@@ -110,6 +110,9 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			}
 		case unverifiable(l):
 			f.Label, f.Text = "holder", when(!unnamed, Where(l, l.Owners[0]))
+			if b.Live && len(l.Owners[0].Votes) == 0 && strings.HasPrefix(string(f.Lead), "was ") { // "(last known)" makes "was" redundant
+				f.Lead = f.Lead[len("was "):]
+			}
 		default:
 			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero() && l.State != inspect.Expired, Held(l, b.Now)))
 		}

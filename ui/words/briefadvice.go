@@ -56,7 +56,7 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	case l.WaitersHeard() && l.Waiters.Value > 0:
 		r.Do.Text = "Check if " + who + " is still running." + x(" If it is dead, press X to release the lock.")
 	case !l.Waiters.Known, l.WaitersHeard():
-		r.Do.Text = "If a client hangs on this lock, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " X releases the lock."))
+		r.Do.Text = "If this lock is blocking a client, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " X releases the lock."))
 	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
 		r.Do.Text = "Restore the missing nodes; press 2 to view them."
 	case sign.Silent():

@@ -184,7 +184,10 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	}
 	names := namesOf(slices.DeleteFunc(down, func(n inspect.NodeStatus) bool { return n.State == inspect.NodeDenied }))
 	reachable := t.Up() + t.Unreadable()
-	means := when(reachable == 0, "if clients are affected too, ") + "no lock can be acquired or renewed"
+	means := text.Safe("no lock can be acquired or renewed")
+	if reachable == 0 { // only dlock may be cut off
+		means = "clients may be unable to acquire or renew locks"
+	}
 	back := Listed(names)
 	if missing := t.Quorum - reachable; missing == 1 {
 		back = Either(names)
@@ -200,7 +203,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
 		return r
 	}
-	ends := Fact{Label: "TTLs", Text: "jobs whose lock expired may continue unprotected"}
+	ends := Fact{Label: "TTLs", Text: "jobs whose lock expired may continue without it"}
 	if c.first != nil {
 		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
 		if c.vague {
@@ -208,8 +211,8 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		}
 		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expiry " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; jobs are unprotected after expiry"
-		ends.Short = next + when(c.lapsed == 0, "; its job may then run unprotected")
+			when(c.LastEnd.After(c.FirstEnd), ", last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; jobs then run without a lock"
+		ends.Short = next + when(c.lapsed == 0, "; its job may then run without a lock")
 	}
 	r.Facts = append(r.Facts, ends)
 	return r

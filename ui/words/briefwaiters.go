@@ -124,7 +124,7 @@ func (b Briefing) doNothing() text.Safe {
 func UnrecordedWaiters(l *inspect.Lock) text.Safe {
 	switch {
 	case l.LikelyAwaited():
-		return "likely, based on idle time; count unknown"
+		return "likely (the key is being polled); count unknown"
 	case !l.Waiters.Known:
 		return "unknown (not visible to dlock)"
 	}

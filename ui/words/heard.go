@@ -78,7 +78,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	}
 	if len(h.Waiters) == 0 {
 		none := "not seen, sampled " + Coarse(b.Now, h.At) + " ago"
-		return Fact{Label: "waiters", Short: none, Text: none + "; clients that sleep or retry rarely may be missing"}, true
+		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that seldom retry may not be listed"}, true
 	}
 	const named = 3
 	var hosts []text.Safe
@@ -96,7 +96,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	}
 	head := Number(LikelyWaiters(l)) + " likely"
 	if h.Counted {
-		head = b.atLeast() + text.Count(l.Waiters.Value) + " confirmed"
+		head = "at least " + text.Count(l.Waiters.Value)
 	}
 	from := func(n int) text.Safe {
 		return head + ", seen " + Coarse(b.Now, last) + " ago: " + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, " and "+Number(len(hosts)-n)+" more")
@@ -111,7 +111,7 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 		return ""
 	}
 	return Plural(h.Acquisitions, "acquisition", "acquisitions") + " and " + Plural(h.FailedAttempts, "failed attempt", "failed attempts") +
-		" in " + Steady(h.For) + ", ending " + Coarse(now, h.At) + " ago"
+		" in " + Steady(h.For) + ", last sampled " + Coarse(now, h.At) + " ago"
 }
 
 // offerSample puts the key that samples before the advice, where a sample could tell more.

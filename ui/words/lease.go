@@ -40,7 +40,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return s + when(l.Votes.Of > 1, " (longest TTL)")
 	}
 	if safe, ok := l.Valid(now); ok {
-		s += " (" + text.Duration(safe) + " with clock drift)"
+		s += " (" + text.Duration(safe) + " after drift margin)"
 	}
 	return s
 }
@@ -65,7 +65,7 @@ func Stats(s *inspect.Stats) text.Safe {
 	if !ok {
 		return ""
 	}
-	out := Plural(s.Holds, "acquisition", "acquisitions") + " measured; hold time about " + text.Duration(mean) + " avg, " + text.Duration(s.Longest) + " max"
+	out := Plural(s.Holds, "acquisition", "acquisitions") + "; hold time ~" + text.Duration(mean) + " avg, " + text.Duration(s.Longest) + " max"
 	if wait, ok := s.MeanWait(); ok {
 		out += "; wait time " + text.Duration(wait) + " avg, " + text.Duration(s.LongestWait) + " max"
 	}

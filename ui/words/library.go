@@ -72,7 +72,7 @@ func Habits(h dialect.Habits) text.Safe {
 		parts = append(parts, "sets no TTL by design")
 	}
 	if h.Recreates {
-		parts = append(parts, "re-creates a deleted lock on the next renewal")
+		parts = append(parts, "recreates a deleted lock on the next renewal")
 	}
 	if h.Careless {
 		parts = append(parts, "releases without checking the holder")

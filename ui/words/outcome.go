@@ -53,7 +53,7 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 			what = "unchanged"
 		}
 	case inspect.OutCameBack:
-		what, left = "re-created by its holder", copyLeft(n.Expiry, now)
+		what, left = "recreated by its holder", copyLeft(n.Expiry, now)
 	case inspect.OutNotReached, inspect.OutRefused:
 		if !dialect.KeepsKey(r.Plan.Library) {
 			left = copyLeft(n.Expiry, now)
@@ -123,7 +123,7 @@ func (r *Release) done(where text.Safe) text.Safe {
 		}
 		return "It now has a different token; nothing changed."
 	case inspect.OutCameBack:
-		return "Its holder is alive and re-created it. Stop that process first."
+		return "Its holder is alive and recreated it. Stop that process first."
 	case inspect.OutRefused, inspect.OutNotReached:
 		// That is the outcome on most nodes, not on all.
 		switch {
@@ -158,17 +158,17 @@ func (v Voice) aftermath(r *Release) text.Safe {
 	case r.Freed && dialect.ListedWhileAwaited(r.Before.Kind):
 		return "No client is waiting for the " + text.Clean(r.Before.Kind) + " now."
 	case r.Freed && r.Rejected != "":
-		return "FREE, but " + Prose(r.Rejected) + "." + r.leftBehind()
+		return "The lock is free, but " + Prose(r.Rejected) + "." + r.leftBehind()
 	case r.Freed:
-		return "FREE: a client can acquire it now." + r.leftBehind()
+		return "The lock is free." + r.leftBehind()
 	case r.Reserved != "":
-		return "NOT FREE for all clients: " + Prose(r.Reserved) + "."
+		return "It is not free for all clients: " + Prose(r.Reserved) + "."
 	case r.Outcome == inspect.OutReleased && len(r.Before.Holders()) > 1:
 		return Join(": ", "Other holders remain", others) + "."
 	case others != "" && r.After.State == inspect.Held:
-		return "NOT FREE: it is held by " + others + "."
+		return "It is not free: it is held by " + others + "."
 	case others != "":
-		return "NOT FREE yet: keys from " + others + " still block it."
+		return "It is not free yet: keys from " + others + " still block it."
 	case r.Outcome == inspect.OutChanged, r.Outcome == inspect.OutNotSent:
 		return ""
 	case r.Outcome == inspect.OutReleased && slices.ContainsFunc(r.Nodes, func(n inspect.NodeOutcome) bool { return n.Unchecked }):
@@ -178,13 +178,13 @@ func (v Voice) aftermath(r *Release) text.Safe {
 	case len(r.Before.Copies) == 1 && silent > 0:
 		return "It is unknown whether it is free."
 	case r.Plan.Does != "":
-		return "NOT FREE: it is still held."
+		return "The lock is still held."
 	case len(r.Before.Copies) == 1:
-		return "NOT FREE: the server still stores it."
+		return "It is not free: the key still exists."
 	case silent > 0:
-		return "NOT FREE yet: too many nodes may still have the key."
+		return "It is not free yet: too many nodes may still have the key."
 	}
-	return "NOT FREE yet: too many nodes still have the key."
+	return "It is not free yet: too many nodes still have the key."
 }
 
 // leftBehind tells of the other tokens of a split, which may be free before all are released.

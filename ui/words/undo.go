@@ -24,11 +24,11 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 	case at >= 0:
 		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock next"
 	case l.WaitersHeard():
-		return "at least " + Waiters(l) + ", sampled " + Coarse(now, l.Heard.At) + " ago: the first to retry acquires it"
+		return "at least " + Waiters(l) + ", sampled " + Coarse(now, l.Heard.At) + " ago: the first to retry gets the lock"
 	case l.Waiters.Value > 0:
-		return Waiters(l) + ": the first to retry acquires it"
+		return Waiters(l) + ": the first to retry gets the lock"
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
-		return "likely: the first to retry acquires it"
+		return "likely: the first to retry gets the lock"
 	case !l.Waiters.Known:
 		return UnrecordedWaiters(l)
 	}
@@ -55,14 +55,14 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 
 // UndoCaveat says what an undo cannot do for these plans.
 func UndoCaveat(plans ...inspect.Plan) text.Safe {
-	said := text.Safe("A holder that has not noticed the release continues as before. One that has noticed, or has finished, is not notified: ")
+	said := text.Safe("The holder is not notified. If it has already stopped, ")
 	if slices.ContainsFunc(plans, func(p inspect.Plan) bool { return p.Lease.Never }) {
-		said += "a lock with no TTL then blocks others until it is released again."
+		said += "a restored lock with no TTL blocks other clients until it is released again."
 	} else {
-		said += "the lock then only blocks others until it expires."
+		said += "the restored lock blocks other clients until it expires or is released again."
 	}
 	if slices.ContainsFunc(plans, func(p inspect.Plan) bool { return p.Library != dialect.Dlock }) {
-		said += " It is unknown whether a client held it in between."
+		said += " Another client may have held it in the meantime."
 	}
 	return said
 }

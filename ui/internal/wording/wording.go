@@ -18,7 +18,7 @@ var display = strings.NewReplacer(
 	"is not valid UTF-8 (possibly a Windows code page), so names with non-ASCII characters are wrong",
 	// inspect.Outcome
 	"owner changed, not touched", "holder changed, not released",
-	"came back (its holder re-created it)", "re-created by its holder",
+	"came back (its holder re-created it)", "recreated by its holder",
 )
 
 // Role returns the display text of a replication role as the server reports it.

@@ -46,9 +46,9 @@ func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 	case canAsk(f):
 		return true, nil
 	case !o.conditional():
-		return false, exit.Usagef("no terminal to prompt on, so release needs --if-no-expiry, --if-held-for 10m, or --token T from dlock get")
+		return false, exit.Usagef("cannot prompt without a terminal: use --token TOKEN (see dlock get), --if-no-expiry or --if-held-for 10m")
 	default:
-		return false, exit.Usagef("releasing several keys, or all of a holder's locks, needs --yes, since there is no terminal to prompt on; preview with --dry-run")
+		return false, exit.Usagef("cannot prompt without a terminal: releasing several keys, or all of a holder's locks, needs --yes; preview with --dry-run")
 	}
 }
 

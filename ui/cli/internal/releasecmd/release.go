@@ -72,9 +72,9 @@ Checking the holder:
 With --holder-command (holder_command in the profile), releasing one lock or one
 holder's locks first checks whether the holder is alive. If it is, dlock prompts
 on a terminal even with --token. Only --if-holder-gone enforces the result:
-every holder is checked, and "alive" or "unknown" exits with 4. A renewal
-overrides the check and also exits with 4. On Redis, dlock watches for a renewal
-for 90% of the TTL, up to 30s.
+every holder is checked, and "alive" or "unknown" exits with 4. A lock that is
+renewed meanwhile is not released (exit code 4). On Redis, dlock watches for a
+renewal for 90% of the TTL, up to 30s.
 
 Keys that may be data:
 A possible lock (PERHAPS) or a DATA key can only be released on its own, with
@@ -106,13 +106,13 @@ nothing if no release was attempted. The schema is docs/release.schema.json.
 
 Exit codes:
   0  released
-  4  not released: the holder changed, the lock was already gone or reappeared,
-     or a condition was not met
+  4  not released: the holder changed, the lock was already gone, its holder
+     recreated it, or a condition was not met
   6  no node reachable for some lock; other locks may have been released
   7  rejected by a server or by --read-only, or this kind of lock cannot be
      released safely
-  8  a node was unreachable or rejected the release, or the key reappeared;
-     the key may remain until it expires`
+  8  a node was unreachable or rejected the release, or the key was recreated
+     on only some nodes; the key may remain until it expires`
 
 const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
   dlock release lock:orders:42 --if-no-expiry --reason 'INC-4711, holder died'

@@ -40,7 +40,7 @@ func printText(f *cmdutil.Factory, r result) error {
 		}
 	}
 	p.Line("")
-	p.Paragraph(0, "Waiters that sleep or retry rarely may be missing.")
+	p.Paragraph(0, "Waiters that seldom retry may not be listed.")
 	return p.Print(f.Stdout)
 }
 
@@ -219,9 +219,9 @@ func (p printer) holders(l who.Lock) {
 	default:
 		advice, length := text.Safe("To identify the next holder:"), "10m"
 		if left, known := l.State.Expiry.Remaining(p.At); known && left > 0 && left < 10*time.Minute {
-			advice, length = "Within the TTL, it must renew the lock or lose it to the next holder. To sample until then:", fmt.Sprintf("%ds", left/time.Second+5)
+			advice, length = "To sample until the lock is renewed or expires:", fmt.Sprintf("%ds", left/time.Second+5)
 		}
-		p.Prose(label, "not seen: no sampled client sent this token. A holder that never renews, or renews with a bare EXPIRE, cannot be identified. "+advice, output.Plain)
+		p.Prose(label, "not seen: no sampled client sent this token. A holder that never renews, or renews with EXPIRE alone, cannot be identified. "+advice, output.Plain)
 		p.Field("", cmdutil.ShellCommand("who", []string{cmdutil.EscapeGlob(l.Key)}, append([]string{"--for", length}, p.repeated...)...), output.Faint)
 	}
 	if o, ok := l.State.Holder(); ok && o.Name != "" && l.State.State != inspect.Expired {

@@ -29,9 +29,10 @@ GLOB, it covers the locks that ls lists, and active locks whose key contains a
 word such as "lock" or "mutex".
 
 It samples with MONITOR for 1s, extended up to 12s to see a renewal, or up to
-32s if one is due in that time. Ctrl+C prints the results so far. Each sample is
-stopped server-side, and the total size is capped to limit the load.
-Values are never stored or shown. In the live view, press o for the same result.
+32s if one is due in that time. Ctrl+C prints the results so far. The server
+closes the MONITOR connection after each sample, and the total size is capped to
+limit the load. Values are never stored or shown. In the live view, press o for
+a similar trace.
 
 A holder is reported as certain, likely or not seen. A client that acquired
 the lock before the sample and never renews cannot be identified; use --for to

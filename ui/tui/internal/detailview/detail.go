@@ -191,7 +191,11 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 			who = append(who, words.Number(len(l.Owners)-i)+" more")
 			break
 		}
-		who = append(who, words.Join(" ", spelledOut(sc.Voice().Owner(l.Owners[i])), words.Where(l, l.Owners[i])))
+		name, where := sc.Voice().Owner(l.Owners[i]), words.Where(l, l.Owners[i])
+		if where != "" && len(l.Owners[i].Votes) == 0 && strings.HasPrefix(string(name), "was ") { // where makes "was" redundant
+			name = name[len("was "):]
+		}
+		who = append(who, words.Join(" ", spelledOut(name), where))
 	}
 	label, said = "CLAIMED", words.Join(", ", who...)
 	switch {

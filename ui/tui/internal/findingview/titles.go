@@ -65,7 +65,7 @@ var titles = map[string]text.Safe{
 	"perhaps":             "The key may be a lock or data",
 	"promoted":            "Promoted from replica; locks may have been lost",
 	"quarantine":          "In quarantine; dlock clients get no vote",
-	"recreates":           "The library re-creates deleted keys",
+	"recreates":           "The library recreates deleted keys",
 	"renewal-stopped":     "The holder is not renewing the lock",
 	"renewed-forever":     "Renewed for an unusually long time",
 	"replica-voter":       "Read-only replica; cannot grant locks",

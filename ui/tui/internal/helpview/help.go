@@ -109,6 +109,13 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 	return draw.SideBySide(w, left, right)
 }
 
+// goneStates are the states that replace EXPIRED when the cause is known or suspected.
+var goneStates = []words.Condition{
+	{Word: "RELEASED", Means: "recently released"},
+	{Word: "FORCED", Means: "recently force-released"},
+	{Word: words.Evicted, Means: "deleted early; possibly evicted"},
+}
+
 // legend says what glyphs and words mean.
 func legend(sc *screen.Context, w int) []string {
 	var out []string
@@ -140,7 +147,7 @@ func legend(sc *screen.Context, w int) []string {
 		out = append(out, draw.NewLine(w).String())
 	}
 	head("STATE, worst first")
-	for _, c := range append(slices.Clip(words.AllConditions), words.Condition{Word: words.Evicted, Means: "deleted early; possibly evicted"}) {
+	for _, c := range append(slices.Clip(words.AllConditions), goneStates...) {
 		switch {
 		case voting:
 		case c.State == inspect.Held:
@@ -157,7 +164,7 @@ func legend(sc *screen.Context, w int) []string {
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
 	row(sc.Plain, "TTL", "time left unless renewed")
-	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed; holder could be stuck")
+	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed (no proof of progress)")
 	row(sc.Plain, "idle", "not renewed by its holder")
 	row(sc.Plain, "0s, 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown (not visible to dlock)")

@@ -100,11 +100,12 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		return p.Lines
 	}
 	beforeRead := len(p.Lines)
-	stores := " token found on " + words.Number(len(o.Votes)) + "/" + words.Number(t.lock.Votes.Of)
+	stores := " token matches on " + words.Number(len(o.Votes)) + "/" + words.Number(t.lock.Votes.Of)
 	if t.lock.Votes.Of == 1 && len(o.Votes) == 1 {
-		stores = " token found"
+		stores = " token matches"
 	}
-	read := draw.NewLine(w).Add(sc.Dim, text.Fit("checked", draw.FieldWidth)+" ").Add(sc.Plain, words.Ago(sc.Wall, readAt)+"  ")
+	ago := words.Ago(sc.Wall, readAt)
+	read := draw.NewLine(w).Add(sc.Dim, text.Fit("checked", draw.FieldWidth)+" ").Add(sc.Plain, fn.If(ago == "now", "just now", ago)+"  ")
 	for i := range t.lock.Copies {
 		c := &t.lock.Copies[i]
 		node := text.CleanMax(c.Node, 12)

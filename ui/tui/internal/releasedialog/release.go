@@ -375,7 +375,7 @@ func (d *releaseDialog) press(now time.Time) Effect {
 	case !d.armed():
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:
-		d.note = "typed too fast to be sure: press enter again to confirm"
+		d.note = "possible paste: press enter again to confirm"
 	case d.inquiry.Open() && !d.impatient:
 		d.impatient, d.began = true, now
 		d.note = "holder check still running: wait, or press enter again"

@@ -28,13 +28,13 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		want  text.Safe
 	}{
 		{done, []inspect.Outcome{done}, "Key deleted. Another client has acquired it, or is about to."},
-		{refused, []inspect.Outcome{refused}, "The release was rejected. NOT FREE: the server still stores it."},
+		{refused, []inspect.Outcome{refused}, "The release was rejected. It is not free: the key still exists."},
 		{silent, []inspect.Outcome{silent}, "The server did not reply. It is unknown whether it is free."},
-		{refused, []inspect.Outcome{refused, refused, refused}, "The release was rejected. NOT FREE yet: too many nodes still have the key."},
-		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3 nodes. NOT FREE yet: too many nodes still have the key."},
-		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3 nodes. NOT FREE yet: too many nodes may still have the key."},
-		{silent, []inspect.Outcome{gone, silent, silent}, "Too few nodes were reachable. NOT FREE yet: too many nodes may still have the key."},
-		{silent, []inspect.Outcome{silent, silent, silent}, "No node was reachable. NOT FREE yet: too many nodes may still have the key."},
+		{refused, []inspect.Outcome{refused, refused, refused}, "The release was rejected. It is not free yet: too many nodes still have the key."},
+		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3 nodes. It is not free yet: too many nodes still have the key."},
+		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3 nodes. It is not free yet: too many nodes may still have the key."},
+		{silent, []inspect.Outcome{gone, silent, silent}, "Too few nodes were reachable. It is not free yet: too many nodes may still have the key."},
+		{silent, []inspect.Outcome{silent, silent, silent}, "No node was reachable. It is not free yet: too many nodes may still have the key."},
 	} {
 		d := &attempt{lock: inspect.Lock{Copies: make([]inspect.Copy, len(c.nodes))}, result: inspect.Result{Outcome: c.sum}}
 		for _, o := range c.nodes {
@@ -49,7 +49,7 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	d := &attempt{result: inspect.Result{Outcome: done, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Outcome: done}}}}
-	if got := sc.Voice().Outcome(d.release()); got != `Key deleted. NOT FREE for all clients: only b\x1b can take it.` {
+	if got := sc.Voice().Outcome(d.release()); got != `Key deleted. It is not free for all clients: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
 	// Whoever has taken it meanwhile is not to be released next.

@@ -72,5 +72,5 @@ func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, t
 	case d.stopped:
 		return sc.Weak, "not restored: cancelled"
 	}
-	return sc.Plain, "for " + sc.Voice().Who(t.plan.Owner, t.plan.Token) + ", " + words.LeaseLeft(&t.plan, sc.Wall)
+	return sc.Plain, sc.Voice().Who(t.plan.Owner, t.plan.Token) + ", " + words.LeaseLeft(&t.plan, sc.Wall)
 }

@@ -59,7 +59,7 @@ func (sc *Context) Headline() string {
 	left.Raw(tags.Piece(), tags.Used)
 	// A low header has no line for findings, and the panel has taken the message line.
 	if sc.Layout.Header < 3 && sc.PanelShown && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
-		hint := Fitting(w-left.Used-right.Used-4, "HIGH node finding: press 6", "HIGH finding: press 6", "HIGH: press 6")
+		hint := Fitting(w-left.Used-right.Used-4, "node alert: press 6", "alert: press 6")
 		left.Add(sc.Plain, fn.OnlyIf(hint != "", "  ")).Add(sc.Look, hint)
 	}
 	return draw.Ends(w, left, right)

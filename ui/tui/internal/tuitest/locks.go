@@ -169,7 +169,7 @@ func Incident() inspect.Snapshot {
 			{Finding: inspect.Finding{ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.", Advice: "Replace it with a server that is not a replica."}, Nodes: []string{"n5"}},
 			{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.", Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server."}, Nodes: []string{"n5"}},
 			{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clock on n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for 102ms of drift.", Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync."}, Nodes: []string{"n2", "n5"}},
-			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence off (no AOF or RDB): a restart loses its locks, so they can be granted twice.", Advice: "Set appendonly yes, or keep it out of service for the longest TTL after each restart."}, Nodes: []string{"n1"}},
+			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence off (no AOF or RDB): a restart loses its locks, so they can be granted twice.", Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart."}, Nodes: []string{"n1"}},
 		},
 		Scan: inspect.Progress{Match: []string{"lock:*"}, Keys: 12400, Passes: 3},
 		Events: []inspect.Event{
