@@ -192,7 +192,7 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 			break
 		}
 		name, where := sc.Voice().Owner(l.Owners[i]), words.Where(l, l.Owners[i])
-		if where != "" && len(l.Owners[i].Votes) == 0 && strings.HasPrefix(string(name), "was ") { // where makes "was" redundant
+		if where == "(last known)" && len(l.Owners[i].Votes) == 0 && strings.HasPrefix(string(name), "was ") { // where makes "was" redundant
 			name = name[len("was "):]
 		}
 		who = append(who, words.Join(" ", spelledOut(name), where))
