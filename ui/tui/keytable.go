@@ -140,7 +140,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		locks.hint, locks.weight = "locks", 63
 		m = append(m, viewKeys(viewDemo, "the ")...)
 		m = append(m, keyMap{
-			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "add or heal a fault", hint: "faults", weight: 75,
+			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "inject or heal a fault", hint: "faults", weight: 75,
 				do: opens(demoview.MenuFaults), off: demoSilent},
 			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "change locking mode", hint: "mode", weight: 72,
 				do: opens(demoview.MenuModes), off: demoSilent},
@@ -166,8 +166,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: local(func(a *App) { a.demo.ToggleWorkers() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.demo.ByWorker, "locks") }},
 			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "open in the inspector", hint: "open", weight: 76,
 				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},
-			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll mode table up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
-			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll mode table down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
+			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll results up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
+			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll results down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
 			{name: "heal-all", keys: keys{"H"}, in: viewDemo, group: groupDemo, label: "heal all faults", hint: "heal all", weight: 74,
 				do: func(a *App) cmd { return a.ask(demoview.Action{Heal: true}) }, idle: func(a *App) bool { return len(a.demo.Latest.Faults) == 0 }},
 		}...)
