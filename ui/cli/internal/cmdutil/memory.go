@@ -19,8 +19,8 @@ const (
 	// program's code, that is a resident size of 250 MB.
 	memoryBudget = 212 << 20
 	// The heap may grow by these percentages of the live heap between two collections.
-	// With 100,000 locks, two thirds of the least growth save 10 MB and cost another 1 to 2 % of a core.
-	leastGrowth, mostGrowth = 18, 50
+	// With 100,000 locks, less growth saves a few MB, and collections then dominate the CPU time.
+	leastGrowth, mostGrowth = 30, 50
 	// recheckAfter is how soon a collection that found a much larger live heap is repeated.
 	recheckAfter = 3 * time.Second
 )
