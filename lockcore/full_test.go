@@ -17,8 +17,9 @@ func TestServersThatAreFull(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()
-			d := deploy(t, lab.Process, nodes)
-			l := d.locker(lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false))
+			const timeout = 30 * time.Second // no node hangs here, but the test process may stall
+			d := deployWithTimeout(t, lab.Process, nodes, timeout)
+			l := d.locker(lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(timeout), lockcore.WithWatchdog(false))
 			k := d.acquire(l, "job")
 			eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == nodes })
 			for i := range nodes {

@@ -54,8 +54,13 @@ func onEach(t *testing.T, n int, test func(t *testing.T, d *deployment)) {
 
 func deploy(t testing.TB, kind lab.Kind, n int) *deployment {
 	t.Helper()
+	return deployWithTimeout(t, kind, n, patient)
+}
+
+func deployWithTimeout(t testing.TB, kind lab.Kind, n int, timeout time.Duration) *deployment {
+	t.Helper()
 	l := labtest.Start(t, lab.Config{Nodes: n, Kind: kind})
-	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: patient, DialTimeout: 10 * time.Second})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: timeout, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
