@@ -56,6 +56,7 @@ func (s *slowStore) Release(ctx context.Context, a evidence.Action) (dialect.Eff
 	var fails bool
 	s.change(func() { fails, s.failedDials[a.Key] = s.failedDials[a.Key], false })
 	if fails {
+		time.Sleep(time.Millisecond) // on the simulated clock: by then all other calls have started
 		return 0, &evidence.Failure{Cause: evidence.TimedOut, Text: "connection timeout", Unsent: true}
 	}
 	if err := s.wait(&s.sending, &s.mostSending); err != nil {
