@@ -42,8 +42,12 @@ func (s *Session) absorb(ctx context.Context, r Request, samples map[*server]*sa
 			}
 			f := s.locks[key]
 			if f == nil || f.server != srv { // addresses and clocks do not carry over to another server
-				f = &followed{server: srv}
-				f.heard = srv.Heard - got.length
+				// A new lock was idle in this request's earlier samples, unless its commands were discarded.
+				var idle time.Duration
+				if f == nil && !s.truncated {
+					idle = srv.Heard - srv.heardBefore - got.length
+				}
+				f = &followed{server: srv, track: track{heard: idle}}
 				s.locks[key] = f
 			}
 			stored := storedTokens(state)

@@ -114,7 +114,7 @@ type Lock struct {
 	// State is the lock as it was read after the last sample.
 	State *inspect.Lock
 	At    time.Time // when that was
-	// Node names the server that was sampled, and Heard is for how long in all.
+	// Node names the server that was sampled, and Heard is the sampled time that the counts cover.
 	Node  string
 	Heard time.Duration
 
@@ -127,7 +127,8 @@ type Lock struct {
 	Acquirers                    []Acquirer // the most frequent first
 	// Hold covers the holds whose start was heard, and Wait the waits after a failed attempt.
 	Hold, Wait Times
-	// Waited is the time that all waiters together were heard to wait.
+	// Waited is the time that all waiters together were heard to wait. Unlike Wait, it leaves out
+	// the time between samples.
 	Waited time.Duration
 
 	storesNames bool
@@ -159,6 +160,14 @@ func (l Lock) Rate() float64 {
 	return float64(l.Acquisitions) / l.Heard.Seconds()
 }
 
+// AverageWaiters is the mean number of waiters during the time heard.
+func (l Lock) AverageWaiters() float64 {
+	if l.Heard <= 0 {
+		return 0
+	}
+	return l.Waited.Seconds() / l.Heard.Seconds()
+}
+
 // Server is what sampling one server has yielded so far.
 type Server struct {
 	Name, Addr string
@@ -177,7 +186,7 @@ type Report struct {
 	// Began is the start of the session's first sample, and At the end of its last.
 	Began, At time.Time
 	Servers   []Server
-	// Locks is sorted by the time waited, the longest first.
+	// Locks is sorted by [Lock.AverageWaiters], the highest first.
 	Locks []Lock
 	// Truncated says that there were more locks than a session follows.
 	Truncated bool

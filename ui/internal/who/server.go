@@ -60,6 +60,8 @@ type server struct {
 	node   *node.Node
 	voter  int // index of the session's node
 	budget budget
+	// heardBefore is the part of Heard that was sampled for earlier requests.
+	heardBefore time.Duration
 
 	cpu   float64 // seconds used, as of cpuAt
 	cpuAt time.Time

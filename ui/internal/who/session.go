@@ -112,12 +112,23 @@ func (s *Session) Follow(ctx context.Context, r Request, progress func(Report)) 
 	return s.run(ctx, r, progress, func() bool { return false })
 }
 
+// ResetCounts makes each lock's counts and their duration start again with its next sample.
+// Known holders and waiters are kept, since a holder may never be heard again.
+func (s *Session) ResetCounts() {
+	for _, f := range s.locks {
+		f.resetCounts()
+	}
+}
+
 func (s *Session) run(ctx context.Context, r Request, progress func(Report), enough func() bool) (Report, error) {
 	if s.began.IsZero() {
 		s.began = time.Now()
 	}
 	if len(r.Keys) > maxLocks {
 		r.Keys, s.truncated = r.Keys[:maxLocks], true
+	}
+	for _, srv := range s.servers {
+		srv.heardBefore = srv.Heard
 	}
 	s.chooseVoters(ctx, r)
 	report, sampled := s.report(), false
@@ -321,10 +332,8 @@ func (s *Session) report() Report {
 	for _, f := range s.locks {
 		r.Locks = append(r.Locks, f.last)
 	}
-	// Shards may have been heard for different times.
-	load := func(l Lock) float64 { return l.Waited.Seconds() / max(l.Heard, time.Millisecond).Seconds() }
 	slices.SortFunc(r.Locks, func(a, b Lock) int {
-		return cmp.Or(cmp.Compare(load(b), load(a)), cmp.Compare(len(b.Waiters), len(a.Waiters)),
+		return cmp.Or(cmp.Compare(b.AverageWaiters(), a.AverageWaiters()), cmp.Compare(len(b.Waiters), len(a.Waiters)),
 			cmp.Compare(b.Acquisitions, a.Acquisitions), cmp.Compare(a.Key, b.Key))
 	})
 	return r

@@ -98,6 +98,44 @@ func TestServersNameHolderAndWaiter(t *testing.T) {
 	awaitNames(t, openSession(t, node.Options{Username: "who", Password: "pw"}, l.URLs()...))
 }
 
+func TestCountsAndTheirDurationCoverOnePeriod(t *testing.T) {
+	t.Parallel()
+	l := startServers(t, 1)
+	contend(t, l.URLs()...)
+	s := openSession(t, node.Options{}, l.URLs()...)
+	// follow returns the lock once it is done, and for how long this call has sampled.
+	follow := func(key string, done func(Lock) bool) (Lock, time.Duration) {
+		t.Helper()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var before time.Duration
+		for _, srv := range s.servers {
+			before = srv.Heard
+		}
+		r, err := s.Follow(ctx, Request{Keys: []string{key}, Force: true}, func(r Report) {
+			if got, ok := r.Lock(key); ok && done(got) {
+				cancel()
+			}
+		})
+		got, ok := r.Lock(key)
+		if err != nil || !ok {
+			t.Fatalf("%s: %v: %+v", key, err, r)
+		}
+		return got, r.Servers[0].Heard - before
+	}
+	follow(testKey, func(l Lock) bool { return l.FailedAttempts > 0 && l.Certainty() == Certain })
+	if got, sampled := follow("lock:other", func(Lock) bool { return true }); got.Heard > sampled {
+		t.Errorf("another lock: counts of %v, sampled for %v", got.Heard, sampled)
+	}
+	s.ResetCounts()
+	if kept := s.locks[testKey].result(); kept.FailedAttempts != 0 || kept.Waited != 0 || kept.Certainty() != Certain {
+		t.Errorf("after the reset: %+v", kept)
+	}
+	if got, sampled := follow(testKey, func(Lock) bool { return true }); got.Heard > sampled {
+		t.Errorf("the same lock again: counts of %v, sampled for %v", got.Heard, sampled)
+	}
+}
+
 func TestTopologies(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(t *testing.T) *Session{

@@ -44,11 +44,13 @@ type wait struct {
 	startHeard  bool
 	asleep      bool          // it blocks until a release
 	heard       time.Duration // the track's, before the window of the last attempt
+	counted     time.Duration // the track's time heard up to which this wait is in track.waited
 }
 
 // track accumulates the windows of one lock on one server.
 type track struct {
 	heard, waited time.Duration
+	countsFrom    time.Duration // the time heard at which the counts began
 	offset        time.Duration
 	end           time.Time // of the last window
 
@@ -94,7 +96,7 @@ func (t *track) add(w window) {
 			}
 			t.current, free, known = nil, true, false
 		case o.kind == opTry && (free || won[i]), o.kind == opTake && (!own || !known), o.kind == opWrite && (free || known && !own):
-			t.acquire(o)
+			t.acquire(o, w)
 			t.claim(o, Acquired)
 			free, known = false, true
 		case o.kind == opTry, o.kind == opFail, o.kind == opSleep:
@@ -204,7 +206,7 @@ func winners(w window) map[int]bool {
 	return won
 }
 
-func (t *track) acquire(o op) {
+func (t *track) acquire(o op, w window) {
 	t.acquisitions++
 	t.current = &hold{op: o}
 	if o.ttl > 0 {
@@ -217,12 +219,23 @@ func (t *track) acquire(o op) {
 		t.acquirers[host]++
 	}
 	if x := t.waitOf(o, false); x != nil {
-		if x.heard == t.heard {
-			t.waited += o.at.Sub(x.last)
-		}
+		t.countWait(x, o, w)
 		t.waitTimes.add(Span{o.at.Sub(x.first), !x.startHeard})
 		t.waits = slices.DeleteFunc(t.waits, func(other *wait) bool { return other == x })
 	}
+}
+
+// countWait adds the time since a waiter's last attempt. Only time that was heard counts, so
+// that all locks of a server compare fairly.
+func (t *track) countWait(x *wait, o op, w window) {
+	heard := t.heard + w.length - w.end.Sub(o.at)
+	t.waited += max(0, min(o.at.Sub(x.last), heard-max(x.counted, t.countsFrom)))
+	x.counted = heard
+}
+
+// resetCounts starts the counts again, with the time that they refer to.
+func (t *track) resetCounts() {
+	t.countsFrom, t.waited, t.acquisitions, t.failures, t.acquirers = t.heard, 0, 0, 0, nil
 }
 
 // waitOf finds the wait that an attempt continues: by its token, or else by its connection,
@@ -259,8 +272,7 @@ func (t *track) fail(o op, w window, reused bool) {
 		x.linked = reused && o.token().unique
 		t.waits = append(t.waits, x)
 	}
-	// Only time that was heard counts, so that all locks of a server compare fairly.
-	t.waited += max(0, min(o.at.Sub(x.last), o.at.Sub(w.end.Add(-w.length))))
+	t.countWait(x, o, w)
 	x.client, x.last, x.heard, x.asleep = o.client, o.at, t.heard, o.kind == opSleep
 	if o.kind != opSleep {
 		x.token = o.token()
@@ -271,7 +283,7 @@ func (t *track) fail(o op, w window, reused bool) {
 
 // result fills in what was heard. Clients have their addresses only.
 func (t *track) result() Lock {
-	l := Lock{Heard: t.heard, Waited: t.waited, Acquisitions: t.acquisitions, FailedAttempts: t.failures, Holders: t.holders(), storesNames: t.storesNames()}
+	l := Lock{Heard: t.heard - t.countsFrom, Waited: t.waited, Acquisitions: t.acquisitions, FailedAttempts: t.failures, Holders: t.holders(), storesNames: t.storesNames()}
 	holds, waits := t.holds.clone(), t.waitTimes.clone()
 	if t.current != nil {
 		holds.add(Span{max(0, t.end.Sub(t.current.at)), true})

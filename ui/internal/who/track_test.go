@@ -136,6 +136,24 @@ func TestHoldAndWaitTimes(t *testing.T) {
 	}
 }
 
+func TestWaitedIsTheSampledPartOfAWait(t *testing.T) {
+	for name, c := range map[string]struct {
+		second int // at which the second window ends
+		rows   string
+		want   time.Duration
+	}{
+		"a retry in the next window":        {2, "1100 2 SET k $B NX EX 10", time.Second},
+		"an acquisition in the next window": {2, "1050 1 DEL k; 1100 2 SET k $B NX EX 10", time.Second},
+		"a retry after a gap":               {9, "8100 2 SET k $B NX EX 10", time.Second},
+	} {
+		var tr track
+		play(t, &tr, 1, "100 2 SET k $B NX EX 10", tokenA, 10000)
+		if l := play(t, &tr, c.second, c.rows, tokenA, 10000); l.Waited != c.want || l.AverageWaiters() != 0.5 {
+			t.Errorf("%s: waited %v of %v, want %v", name, l.Waited, l.Heard, c.want)
+		}
+	}
+}
+
 func TestTheParserSkipsWhatIsNoLockCommand(t *testing.T) {
 	p := parser{db: 3, wanted: func(key string) bool { return key == "a\"\n\xff" }}
 	const line = `+1.000001 [%d %s] "SET" "a\"\n\xff" "%s" "NX"` + "\r\n"

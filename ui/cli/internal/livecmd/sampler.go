@@ -101,6 +101,7 @@ func (s *sampler) SetVisible(keys []string) {
 func (s *sampler) sample(ctx context.Context, keys []string) error {
 	s.running.Lock()
 	defer s.running.Unlock()
+	s.session.ResetCounts()
 	warned, sampled := make(map[string]bool), false
 	var shown time.Time
 	progress := func(r who.Report) {

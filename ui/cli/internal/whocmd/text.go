@@ -82,11 +82,11 @@ func (p printer) span(s who.Span) text.Safe {
 func (p printer) table() {
 	t := &output.Table{Columns: []output.Column{
 		{Title: "LOCK", MinWidth: 16, CutMiddle: true}, {Title: "HOLDER"}, {Title: "WAITERS", AlignRight: true},
-		{Title: "WAITED", AlignRight: true}, {Title: "ACQ/S", AlignRight: true, DropOrder: 3},
+		{Title: "AVG WAITERS", AlignRight: true}, {Title: "ACQ/S", AlignRight: true, DropOrder: 3},
 		{Title: "HOLD P50", AlignRight: true, DropOrder: 2}, {Title: "WAIT P50", AlignRight: true, DropOrder: 1},
 	}}
 	for _, l := range p.result.Locks[:min(len(p.result.Locks), maxRows)] {
-		var waiters, waited, hold, wait text.Safe = "-", "-", "-", "-"
+		var waiters, average, hold, wait text.Safe = "-", "-", "-", "-"
 		switch certain, all := l.Waiting(); {
 		case certain > 0:
 			waiters = p.atLeast() + text.Count(certain)
@@ -94,7 +94,7 @@ func (p printer) table() {
 			waiters = text.Count(all) + " likely"
 		}
 		if l.Waited > 0 {
-			waited = duration(l.Waited)
+			average = tenths(l.AverageWaiters())
 		}
 		if l.Hold.N > 0 {
 			hold = p.span(l.Hold.P50)
@@ -103,7 +103,7 @@ func (p printer) table() {
 			wait = p.span(l.Wait.P50)
 		}
 		t.Rows = append(t.Rows, []output.Cell{
-			{Text: p.Key(l.Key)}, holderCell(l), {Text: waiters}, {Text: waited}, {Text: rate(l)}, {Text: hold}, {Text: wait},
+			{Text: p.Key(l.Key)}, holderCell(l), {Text: waiters}, {Text: average}, {Text: rate(l)}, {Text: hold}, {Text: wait},
 		})
 	}
 	p.Table(t)
@@ -116,10 +116,15 @@ func rate(l who.Lock) text.Safe {
 	if l.Acquisitions == 0 {
 		return "0"
 	}
-	if l.Rate() < 0.1 {
+	return tenths(l.Rate())
+}
+
+// tenths formats a positive number.
+func tenths(x float64) text.Safe {
+	if x < 0.1 {
 		return "<0.1"
 	}
-	return safef("%.1f", l.Rate())
+	return safef("%.1f", x)
 }
 
 func holderCell(l who.Lock) output.Cell {

@@ -24,9 +24,9 @@ import (
 )
 
 const whoHelp = `Identify the clients that hold or wait for Redis locks, by address. Works with
-any lock library. Locks are sorted by wait time, longest first. Without a KEY or
-GLOB, it covers the locks that ls lists, and active locks whose key contains a
-word such as "lock" or "mutex".
+any lock library. Locks are sorted by their average number of waiters. Without a
+KEY or GLOB, it covers the locks that ls lists, and active locks whose key
+contains a word such as "lock" or "mutex".
 
 It samples with MONITOR for 1s, extended up to 12s to see a renewal, or up to
 32s if one is due in that time. Ctrl+C prints the results so far. The server
