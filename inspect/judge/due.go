@@ -44,6 +44,9 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 	}
 	if h := c.lost(); h != nil {
 		sooner(h.until, false)
+		if end := h.expiry.At; end.After(c.now) {
+			sooner(end, false)
+		}
 	}
 	if cont := tr.contention(); cont.gathering >= gatheringLeast {
 		sooner(cont.grew.Time().Add(growingFor+1), false) // the waiters no longer grow in number

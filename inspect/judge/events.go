@@ -22,9 +22,9 @@ func (c *Case) events() {
 	if before.held && (!settled || h != before) {
 		certain = c.certainly(before)
 	}
-	if open := tr.contention(); !settled || open.forgot != nil || tr.certain != 0 {
-		if open.forgot, tr.certain = nil, 0; !settled {
-			open.forgot, tr.certain = changes.forgot, certain
+	if open := tr.contention(); !settled || open.forgot != nil || open.released || tr.certain != 0 {
+		if open.forgot, open.released, tr.certain = nil, false, 0; !settled {
+			open.forgot, open.released, tr.certain = changes.forgot, changes.released, certain
 		}
 		tr.contend(open)
 	}
@@ -264,6 +264,8 @@ type nodeChanges struct {
 	// data, perhaps, so that nobody need have given the lock back. Those that came back
 	// before it was known how the lock stands are among them.
 	forgot []string
+	// released says that the holder's release was seen before any client held the lock again.
+	released bool
 	// late says that one of those that gained it was seen without it after the
 	// token had been there for a while.
 	late    bool
@@ -320,7 +322,8 @@ func (c *Case) changeNodes() nodeChanges {
 			others++
 		}
 	}
-	if others > len(c.ballots)-c.Quorum {
+	changes.released = c.verdict.State != Held && c.releaseSeen(had) || tr.contention().released && !c.stillStored(had)
+	if changes.released || others > len(c.ballots)-c.Quorum {
 		changes.forgot = nil
 	}
 	return changes

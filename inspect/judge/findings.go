@@ -69,6 +69,7 @@ var rules = []rule{
 	{findingRetaken, High, lostHoldIs(func(h *lostHold) bool { return h.retaken && !h.evicted }), (*Case).lostText, say(overlapAdvice)},
 	{findingRetaken, Medium, lostHoldIs(func(h *lostHold) bool { return h.retaken }), (*Case).lostText, say(overlapAdvice)},
 	{findingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, say(retakenAdvice)},
+	{findingRetaken, Medium, func(c *Case) bool { h := c.lost(); return h != nil && h.retaken }, (*Case).pastOverlapText, say(pastOverlapAdvice)},
 	{findingHot, Low, func(c *Case) bool { return c.hot }, say(hotText), say(hotAdvice)},
 	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
 	{"renewed-forever", Low, (*Case).renewedForever, (*Case).renewedForeverText,

@@ -34,11 +34,16 @@ func (e *Event) PossiblyEvicted() bool {
 type lostHold struct {
 	token, owner string
 	at           time.Time // when it was missed
-	until        time.Time // how long it is reported
+	until        time.Time // how long it is reported at most
 	expiry       evidence.Expiry
 	evicted      bool // possibly; else it was lost in a restart
 	retaken      bool
+	released     bool // its remaining copies were deleted since
+	unique       bool // no later holder writes the same token
 }
+
+// holder is the holder for comparisons with the nodes. It holds nothing if its token could be another's.
+func (h *lostHold) holder() holder { return holder{held: h.unique, token: h.token} }
 
 // Evicted takes in when a node's count of evicted keys was last seen to have risen.
 func (t *History) Evicted(node string, at time.Time) {
@@ -60,6 +65,15 @@ func (c *Case) trackLoss(events []Event) {
 			c.noteLoss(e)
 		}
 	}
+	c.noteNextHolder(events)
+	if h := c.lost(); h != nil && c.releaseSeen(h.holder()) {
+		next := *h
+		next.released, c.past.of(c.id.Key).lost = true, &next
+	}
+}
+
+// noteNextHolder looks for a client that holds the lock after a loss.
+func (c *Case) noteNextHolder(events []Event) {
 	now, _ := c.verdict.holder()
 	h := c.lost()
 	if h == nil || h.retaken || !now.held {
@@ -87,16 +101,44 @@ func (c *Case) noteLoss(e *Event) {
 		e.addText(evictedSuffix)
 	}
 	// A shared lock has room for others. A sure loss is not replaced by a possible one.
-	if old := c.lost(); tr.lastRead.Shared() || old != nil && !old.evicted && !e.Forgotten() {
+	if old := c.lost(); tr.lastRead.Shared() || old != nil && c.mayRelyOn(old) && !old.evicted && !e.Forgotten() {
 		return
 	}
 	h := &lostHold{token: tr.holder.token, owner: c.ownerName(tr.holder), at: c.now, expiry: tr.expiry, evicted: !e.Forgotten()}
+	h.unique = !tr.holder.blind && !tr.lastRead.Repeats(h.token)
 	if h.until = c.now.Add(retakenFor); h.expiry.Never {
 		h.until = c.now.Add(lostForever)
 	} else if h.expiry.At.After(h.until) {
 		h.until = h.expiry.At
 	}
 	c.past.open(c.id.Key).lost = h
+}
+
+// releaseSeen reports whether the last reachable copy of a token has just gone before its
+// expiry, from a node that has neither restarted nor evicted keys. A release without a quorum
+// leaves no other trace. A token that is not unique may be that of a waiter that gave up.
+func (c *Case) releaseSeen(h holder) bool {
+	if !h.held || h.blind || c.stillStored(h) {
+		return false
+	}
+	for n, b := range c.ballots {
+		nt := c.track.nodes[n]
+		if !b.tells() || !nt.answered() || nt.torn {
+			continue
+		}
+		last := nt.ballot(b.Node)
+		read := last.Sample.Received()
+		if last.stores(h.token) && !nt.got.Repeats(h.token) && !read.Before(c.absent[b.Node.Name]) && !read.Before(c.evicted[b.Node.Name]) &&
+			endKind(last.Sample.Expiry(), b.Sample.Asked) == Released {
+			return true
+		}
+	}
+	return false
+}
+
+// stillStored reports whether a reachable node has the holder's token.
+func (c *Case) stillStored(h holder) bool {
+	return h.held && slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.tells() && b.has(h) })
 }
 
 // evictedSince reports whether a node that lacks the holder's token has evicted keys since
@@ -115,21 +157,28 @@ func (e *Event) addText(clause string) {
 	e.Text += clause
 }
 
-// lost is the lost hold whose holder may still be working, nil if there is none.
+// mayRelyOn reports whether the holder of a lost hold may still count on it: no release was
+// seen, and its TTL is not over or is being renewed on a minority.
+func (c *Case) mayRelyOn(h *lostHold) bool {
+	return c.stillStored(h.holder()) || !h.released && (h.expiry.At.IsZero() || c.now.Before(h.expiry.At))
+}
+
+// lost is the lost hold to report, nil if there is none. One that overlapped with the next
+// hold is reported beyond its end, because the work may have been done twice.
 func (c *Case) lost() *lostHold {
-	if s := c.past.of(c.id.Key); s != nil && s.lost != nil && c.now.Before(s.lost.until) {
+	if s := c.past.of(c.id.Key); s != nil && s.lost != nil && c.now.Before(s.lost.until) && (s.lost.retaken || c.mayRelyOn(s.lost)) {
 		return s.lost
 	}
 	return nil
 }
 
-// lostHoldIs is the condition of a finding about a lost hold.
+// lostHoldIs is the condition of a finding about a lost hold that its holder may rely on.
 func lostHoldIs(meets func(*lostHold) bool) func(*Case) bool {
-	return func(c *Case) bool { h := c.lost(); return h != nil && meets(h) }
+	return func(c *Case) bool { h := c.lost(); return h != nil && c.mayRelyOn(h) && meets(h) }
 }
 
-func (c *Case) lostText() string {
-	h := c.lost()
+// loss says how and when the hold was lost.
+func (h *lostHold) loss() string {
 	how, left := "lost in a restart", "no TTL"
 	if h.evicted {
 		how = "possibly evicted"
@@ -137,15 +186,28 @@ func (c *Case) lostText() string {
 	if d, ok := h.expiry.Remaining(h.at); ok {
 		left = human(d.Round(time.Second)) + " left"
 	}
+	return fmt.Sprintf("%s at %s with %s", how, h.at.Format(time.TimeOnly), left)
+}
+
+func (c *Case) lostText() string {
+	h := c.lost()
 	who, then := "Its holder", ""
 	if h.retaken {
 		who, then = "The previous holder", ", and was then reacquired"
 	}
-	return fmt.Sprintf("%s may still be working: the lock was %s at %s with %s%s.",
-		cmp.Or(clip(h.owner), who), how, h.at.Format(time.TimeOnly), left, then)
+	return fmt.Sprintf("%s may still be working: the lock was %s%s. No release was seen.", cmp.Or(clip(h.owner), who), h.loss(), then)
+}
+
+func (c *Case) pastOverlapText() string {
+	h, end := c.lost(), "TTL has since run out"
+	if h.released {
+		end = "token has since been deleted"
+	}
+	return fmt.Sprintf("Two holders may have overlapped: the lock was %s, and was then reacquired. The earlier %s.", h.loss(), end)
 }
 
 const (
-	lostAdvice    = "Check whether that holder is still running, and stop it: the lock no longer excludes other clients."
-	overlapAdvice = "Check whether the previous holder is still running, and stop one of the two."
+	lostAdvice        = "Check whether that holder is still running, and stop it: the lock no longer excludes other clients."
+	overlapAdvice     = "Check whether the previous holder is still running, and stop one of the two."
+	pastOverlapAdvice = "Check that the previous holder has stopped, and whether work was done twice."
 )

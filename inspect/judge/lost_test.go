@@ -56,6 +56,66 @@ func TestHoldLostInARestart(t *testing.T) {
 	}
 }
 
+func TestALossIsReportedWhileItsHolderMayRelyOnTheLock(t *testing.T) {
+	const first, second = "7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", "77bebbbb-93aa-4c1e-8e0b-55d1c02f0142"
+	const ttl = 10 * time.Second
+	a, b := has(first, ttl), has(second, time.Hour)
+	down, empty, taken := []says{nil, nil, nil, a, a}, []says{free, free, free, a, a}, []says{b, b, b, a, a}
+	released := []says{nil, nil, nil, free, free}
+	for name, c := range map[string]struct {
+		reads   [][]says
+		pause   time.Duration // before the last read
+		last    []says
+		retaken Severity
+		noLoss  bool
+	}{
+		"released during the outage":       {reads: [][]says{down, released, all(5, free)}, last: all(5, b), noLoss: true},
+		"released, and taken at once":      {reads: [][]says{down, released}, last: all(5, b), noLoss: true},
+		"released, waiters on a minority":  {reads: [][]says{down, {nil, nil, nil, b, b}, released}, last: all(5, b), noLoss: true},
+		"released as the nodes return":     {reads: [][]says{down, all(5, free)}, last: all(5, b), noLoss: true},
+		"released after the loss":          {reads: [][]says{down, empty, all(5, free)}, last: all(5, b)},
+		"released after the next acquire":  {reads: [][]says{down, taken}, last: []says{b, b, b, free, free}, retaken: Medium},
+		"released and taken, in any order": {reads: [][]says{down}, last: all(5, b), retaken: Medium},
+		"deleted on one of two nodes":      {reads: [][]says{down, {nil, nil, nil, free, a}}, last: []says{b, b, b, b, a}, retaken: High},
+		"deleted, then restored":           {reads: [][]says{down, released, down}, last: taken, retaken: High},
+		"all nodes restarted":              {reads: [][]says{down, {nil, nil, nil, nil, nil}}, last: all(5, b), retaken: High},
+		"taken after the TTL":              {reads: [][]says{down, empty}, pause: 2 * ttl, last: all(5, b)},
+		"taken within a TTL that is over":  {reads: [][]says{down, taken}, pause: 2 * ttl, last: all(5, b), retaken: Medium},
+		"still renewed on a minority":      {reads: [][]says{down, taken}, pause: 2 * ttl, last: taken, retaken: High},
+	} {
+		s := newStage(t, 5, Rules{})
+		s.step(all(5, a)...)
+		for _, read := range c.reads {
+			for n, answer := range read {
+				if answer == nil {
+					s.track.Away(s.nodes[n].Name, s.now.Add(time.Second))
+				}
+			}
+			s.step(read...)
+		}
+		l, _ := s.after(max(c.pause, time.Second), c.last...)
+		forgotten := slices.ContainsFunc(s.track.journal.events, func(e Event) bool { return e.Forgotten() })
+		if l.hasFinding(findingLost) || severityOf(l, findingRetaken) != c.retaken || forgotten == c.noLoss {
+			t.Errorf("%s: findings %v, events %v", name, l.Findings, s.track.journal.events)
+		}
+	}
+}
+
+func TestAWaiterWithTheSameValueIsNotTakenForTheHolder(t *testing.T) {
+	s, one := newStage(t, 5, Rules{}), has("locked", time.Minute)
+	s.step(one, one, one, free, free)
+	for _, rest := range []says{one, free} {
+		for _, n := range s.nodes[:3] {
+			s.track.Away(n.Name, s.now.Add(time.Second))
+		}
+		s.step(nil, nil, nil, rest, rest)
+	}
+	s.step(all(5, free)...)
+	if events := s.track.journal.events; !events[len(events)-1].Forgotten() {
+		t.Errorf("events %v", events)
+	}
+}
+
 func TestMinorityTokenMayBeAHolder(t *testing.T) {
 	a, b := has("aaaa", time.Minute), has("bbbb", time.Minute)
 	for id, read := range map[string][]says{"partial": {free, free, free, a, a}, "leftover": {b, b, b, a, a}} {

@@ -57,7 +57,7 @@ var AllConditions = []Condition{
 	isBlocking:       {Trouble: true, Word: Blocking, Means: "old lock; clients waiting"},
 	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "old lock; waiters likely"},
 	isOverlap:        {Trouble: true, Word: Overlap, Means: "may have two holders (restart)"},
-	isLost:           {Trouble: true, Word: Lost, Means: "lost on restart, not released"},
+	isLost:           {Trouble: true, Word: Lost, Means: "lost on restart, no release seen"},
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
 	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "its state cannot be read"},
