@@ -29,7 +29,7 @@ func (c *Case) overdue() bool {
 
 func (c *Case) overdueText() string {
 	return fmt.Sprintf("By default %s renews its lock to %s every %s. Unless that was changed, the lock has not been renewed for %s: its holder is dead or stalled.",
-		c.lock.Library, human(c.defaultLife()), human(c.lock.Habits.Renews), human(c.defaultLife()-c.left()))
+		c.lock.libraryPhrase(), human(c.defaultLife()), human(c.lock.Habits.Renews), human(c.defaultLife()-c.left()))
 }
 
 // agesByDefault reports a lock that nothing renews and that may have the default life.
@@ -40,7 +40,7 @@ func (c *Case) agesByDefault() bool {
 
 func (c *Case) agesByDefaultText() string {
 	return fmt.Sprintf("A task is running, or has died. Unless the task sets a TTL other than the %s default of %s, it started %s ago.",
-		human(c.defaultLife()), c.lock.Library, human(max(0, c.defaultLife()-c.left())))
+		human(c.defaultLife()), c.lock.libraryPhrase(), human(max(0, c.defaultLife()-c.left())))
 }
 
 func (c *Case) markedRun() string { return dialect.MarkedRun(c.lock.Library, c.lock.ID.Key) }
@@ -48,5 +48,5 @@ func (c *Case) markedRun() string { return dialect.MarkedRun(c.lock.Library, c.l
 func (c *Case) marksRun() bool { return c.lock.Habits.Lingers && c.held() && c.markedRun() != "" }
 
 func (c *Case) marksRunText() string {
-	return fmt.Sprintf("A server has claimed the run for %s; %s keeps the key for an hour by design.", c.markedRun(), c.lock.Library)
+	return fmt.Sprintf("A server has claimed the run for %s; %s keeps the key for an hour by design.", c.markedRun(), c.lock.libraryPhrase())
 }

@@ -53,7 +53,7 @@ func (c *Case) endlessByHabit() bool {
 
 func (c *Case) endlessAdvice() string {
 	return cmp.Or(dialect.LostExpiry(c.lock.Library),
-		c.lock.Library+" sets no TTL by design. Check whether the holder is alive; if not, release the lock manually.")
+		c.lock.libraryPhrase()+" sets no TTL by design. Check whether the holder is alive; if not, release the lock manually.")
 }
 
 func (c *Case) noExpiryText() string {
@@ -161,7 +161,7 @@ func (c *Case) renewalStopped() bool {
 }
 
 func (c *Case) renewalStoppedText() string {
-	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive", c.lock.Library, human(c.lock.renews()))
+	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive", c.lock.libraryPhrase(), human(c.lock.renews()))
 	if p := c.lock.RenewalPeriod; p != 0 {
 		how = "it used to be renewed every " + human(p)
 	}

@@ -137,7 +137,7 @@ func say(sentence string) func(*Case) string { return func(*Case) string { retur
 
 // ofLibrary is a sentence with the name of the lock's library in it.
 func ofLibrary(format string) func(*Case) string {
-	return func(c *Case) string { return fmt.Sprintf(format, c.lock.Library) }
+	return func(c *Case) string { return fmt.Sprintf(format, c.lock.libraryPhrase()) }
 }
 
 func flagged(f Flag) func(*Case) bool { return func(c *Case) bool { return c.lock.Has(f) } }

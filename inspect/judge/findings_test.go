@@ -19,7 +19,7 @@ func TestLockFindings(t *testing.T) {
 	in := func(d time.Duration) evidence.Expiry { return evidence.Expiry{At: now.Add(d)} }
 	base := func(change func(*Lock)) Lock {
 		l := Lock{
-			ID: ID{Key: "lock:x"}, State: Held, Library: "redisson", FullTTL: 30 * time.Second, Expiry: in(25 * time.Second),
+			ID: ID{Key: "lock:x"}, State: Held, Library: "redisson", Confidence: dialect.Certain, FullTTL: 30 * time.Second, Expiry: in(25 * time.Second),
 			Owners: []Owner{{Token: "t", Holds: true}}, Votes: Votes{Need: 1, Agree: 1, Of: 1},
 			Copies: []Copy{{Node: "n1", Answer: AnswerHeld, Token: "t", HasToken: true, Expiry: in(25 * time.Second)}},
 		}
@@ -56,6 +56,8 @@ func TestLockFindings(t *testing.T) {
 		}), Track{samples: 70}, "", ""},
 		{"its library renews, and this one was not used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(22*time.Second), in(8*time.Second) }),
 			Track{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
+		{"a guessed library", base(func(l *Lock) { l.Confidence, l.Flags, l.Habits.Careless = dialect.Possible, []Flag{NoExpiry}, true }),
+			Track{}, "careless low", "redisson (if that is the library) releases"},
 		{"its library renews, and this one was used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(8*time.Second), in(22*time.Second) }), Track{samples: 1}, "", ""},
 		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = habits, in(8*time.Second) }),
 			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},

@@ -249,7 +249,7 @@ func (c *Case) separate() bool {
 }
 
 func (c *Case) separateText() string {
-	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes: it is unknown whether that is one holder or several.", list(c.ballots.replying(Separate)), c.lock.Library)
+	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes: it is unknown whether that is one holder or several.", list(c.ballots.replying(Separate)), c.lock.libraryPhrase())
 }
 
 func (c *Case) incomparableText() string {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"dlock/inspect/dialect"
 )
 
 func list(names []string) string {
@@ -88,4 +90,12 @@ func clip(s string) string {
 		s = s[:most] + "…"
 	}
 	return s
+}
+
+// libraryPhrase names the lock's library in a sentence about what that library does.
+func (l *Lock) libraryPhrase() string {
+	if l.Confidence == dialect.Possible && l.Library != dialect.Dlock {
+		return l.Library + " (if that is the library)"
+	}
+	return l.Library
 }

@@ -253,7 +253,7 @@ func whyNoOwner(l Lock) string {
 	for _, c := range l.Copies {
 		switch {
 		case c.read.Usable() && c.read.Recognised().Separate && len(l.Copies) > 1:
-			return fmt.Sprintf("%s writes a different token to each node, so dlock cannot match them; connect to each node separately and release it there.", l.Library)
+			return fmt.Sprintf("%s writes a different token to each node, so dlock cannot match them; connect to each node separately and release it there.", l.libraryPhrase())
 		case c.read.Usable() && !c.read.Recognised().Anonymous:
 		case c.read.Usable() && c.read.Recognised().Library != dialect.Unknown:
 			// The library knows best why what records no holders is not
@@ -306,13 +306,13 @@ func warnings(l Lock, o Owner) []string {
 		if p := max(l.RenewalPeriod, h.Renews); p > 0 {
 			within = ", within " + human(p)
 		}
-		out = append(out, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.Library, within))
+		out = append(out, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.libraryPhrase(), within))
 	}
 	if l.Habits.Careless {
-		out = append(out, fmt.Sprintf("%s releases without checking the holder: the old holder can still release the next holder's lock.", l.Library))
+		out = append(out, fmt.Sprintf("%s releases without checking the holder: the old holder can still release the next holder's lock.", l.libraryPhrase()))
 	}
 	if l.Habits.Enqueued {
-		out = append(out, fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.", l.Library))
+		out = append(out, fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.", l.libraryPhrase()))
 	}
 	if c := l.Habits.Consequence; c != "" {
 		out = append(out, "In addition, "+c+".")

@@ -3,7 +3,9 @@ package output
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dlock/inspect"
 	"dlock/ui/document"
@@ -24,17 +26,52 @@ func firstColumns(v words.Voice, now time.Time) []lockColumn {
 		{Column{Title: "STATE", tightWidth: 8}, func(l *inspect.Lock) Cell { return Cell{words.StateAt(l, now), stateStyle(l)} }},
 		// Most of the width goes to the key, whose ends matter more than its middle.
 		{Column{Title: "KEY", MinWidth: 20, CutMiddle: true}, func(l *inspect.Lock) Cell { return Cell{v.Key(l.ID.Key), Plain} }},
-		{Column{Title: "OWNER", MinWidth: 12, DropOrder: 4}, func(l *inspect.Lock) Cell { return Cell{v.Owners(l), Plain} }},
+		{Column{Title: "OWNER", MinWidth: 12, DropOrder: 4, cut: cutOwners}, func(l *inspect.Lock) Cell { return Cell{v.Owners(l), Plain} }},
 		{Column{Title: "TTL", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{v.TimeLeft(l, now), stateStyle(l)} }},
 		{Column{Title: "HELD FOR", AlignRight: true, DropOrder: 2}, func(l *inspect.Lock) Cell { return Cell{v.HeldFor(l, now), Plain} }},
 		{Column{Title: "VOTES", AlignRight: true, DropOrder: 3}, func(l *inspect.Lock) Cell { return Cell{words.Votes(l), Plain} }},
 	}
 }
 
+// cutOwners fits [words.Voice.Owners] into a width. A token that is already shortened loses
+// more of its middle, so that it keeps both ends and has one ellipsis.
+func cutOwners(f text.Fitter, owners text.Safe, width int) text.Safe {
+	const separator, leastToken = " + ", 7
+	ellipsis := f.Truncate("..", 1)
+	if text.Width(owners) <= width || !strings.Contains(string(owners), string(ellipsis)) {
+		return f.Truncate(owners, width)
+	}
+	first, more := owners, text.Safe("")
+	if i := strings.Index(string(owners), separator); i >= 0 {
+		first, more = owners[:i], separator+ellipsis
+		if room := width - text.Width(first) - len(separator); room >= leastToken+text.Width(more) {
+			return first + separator + cutOwners(f, owners[i+len(separator):], room)
+		}
+	}
+	room, at := width-text.Width(more), strings.Index(string(first), string(ellipsis))
+	if at < 0 || room < leastToken {
+		return f.Truncate(f.Truncate(first, max(room, leastToken))+more, width)
+	}
+	tail := first[at+len(ellipsis):]
+	for text.Width(tail) > max((room-1)/2, room-1-text.Width(first[:at])) {
+		_, size := utf8.DecodeRuneInString(string(tail))
+		tail = tail[size:]
+	}
+	return f.Truncate(first[:at]+ellipsis, room-text.Width(tail)) + tail + more
+}
+
+// library is [words.Library], but with the word that scripts expect for an unknown library.
+func library(l *inspect.Lock) text.Safe {
+	if name := words.Library(l); name != "?" {
+		return name
+	}
+	return text.Clean(l.Library)
+}
+
 // listColumns are the columns of ls.
 func listColumns(v words.Voice, now time.Time) []lockColumn {
 	return append(firstColumns(v, now),
-		lockColumn{Column{Title: "LIBRARY", DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Faint} }})
+		lockColumn{Column{Title: "LIBRARY", DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{library(l), Faint} }})
 }
 
 // wideColumns are the columns of ls -o wide.
@@ -54,7 +91,7 @@ func wideColumns(v words.Voice, now time.Time) []lockColumn {
 			return Cell{OrUnknown(l.Waiters, words.Number), Plain}
 		}},
 		{Column{Title: "IDLE", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Idle, text.Duration), Plain} }},
-		{Column{Title: "LIBRARY"}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Plain} }},
+		{Column{Title: "LIBRARY"}, func(l *inspect.Lock) Cell { return Cell{library(l), Plain} }},
 		{Column{Title: "KIND"}, func(l *inspect.Lock) Cell { return Cell{cmp.Or(text.Clean(l.Kind), "?"), Plain} }},
 		{Column{Title: "TOKEN"}, func(l *inspect.Lock) Cell {
 			if o, ok := l.Holder(); ok {

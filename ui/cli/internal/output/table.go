@@ -19,6 +19,8 @@ type Column struct {
 	MinWidth, tightWidth int
 	// CutMiddle cuts out the middle rather than the end.
 	CutMiddle bool
+	// cut shortens a cell in its own way, if set.
+	cut func(f text.Fitter, s text.Safe, width int) text.Safe
 	// DropOrder orders the columns that may go entirely: 1 goes first, 0 never. Columns
 	// with the same number go together.
 	DropOrder int
@@ -79,6 +81,8 @@ func (t *Table) line(b *bytes.Buffer, l Options, widths []int, row []Cell) {
 		s := row[i].Text
 		switch {
 		case l.Width <= 0:
+		case t.Columns[i].cut != nil:
+			s = t.Columns[i].cut(fit, s, w)
 		case t.Columns[i].CutMiddle:
 			s = fit.TruncateMiddle(s, w)
 		default:

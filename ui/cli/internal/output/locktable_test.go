@@ -1,0 +1,66 @@
+package output
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+func TestATokenIsShortenedOnce(t *testing.T) {
+	for _, ascii := range []bool{false, true} {
+		var o Options
+		o.ASCII = ascii
+		ellipsis := string(o.Fitter().Truncate("ab", 1))
+		for _, token := range []string{"0f8fad5b-d9cb-469f-a165-70867728950f", "q83vEjRWeJCrze8SNFZ4kAq83vEj/WeJCrze8SNFZ4k"} {
+			lock := &inspect.Lock{ID: inspect.ID{Key: "lock:x"}, State: inspect.Held, Owners: []inspect.Owner{{Token: token}}}
+			for o.Width = 50; o.Width <= 100; o.Width++ {
+				pg := &Page{Options: o}
+				pg.Locks(inspect.Snapshot{Locks: []*inspect.Lock{lock}}, false)
+				cell := strings.Fields(strings.Split(pg.String(), "\n")[1])[2]
+				head, tail, _ := strings.Cut(cell, ellipsis)
+				if len(head) < 4 || len(tail) < 4 || !strings.HasPrefix(token, head) || !strings.HasSuffix(token, tail) {
+					t.Errorf("%d columns: %s", o.Width, cell)
+				}
+			}
+		}
+	}
+}
+
+func TestOwnersAreCutOneByOne(t *testing.T) {
+	const two = "11111111-d9c…0867728950f + 22222222-d9c…0867728950e"
+	for _, c := range []struct {
+		owners text.Safe
+		width  int
+		want   text.Safe
+	}{
+		{two, 51, two},
+		{two, 40, "11111111-d9c…0867728950f + 222222…28950e"},
+		{two, 30, "11111111-d9c…0867728950f + …"},
+		{two, 13, "1111…950f + …"},
+		{"worker-1 + worker-2", 15, "worker-1 + wor…"},
+		{"billing-worker-17", 12, "billing-wor…"},
+	} {
+		if got := cutOwners(text.Fitter{}, c.owners, c.width); got != c.want {
+			t.Errorf("%s in %d cells: %s, want %s", c.owners, c.width, got, c.want)
+		}
+	}
+}
+
+func TestAGuessedLibraryIsMarked(t *testing.T) {
+	for want, l := range map[text.Safe]*inspect.Lock{
+		"redsync?": {Library: "redsync", Confidence: dialect.Possible},
+		"redisson": {Library: "redisson", Confidence: dialect.Certain},
+		"unknown":  {Library: dialect.Unknown},
+	} {
+		for _, c := range append(listColumns(words.Voice{}, time.Time{}), wideColumns(words.Voice{}, time.Time{})...) {
+			if c.Title == "LIBRARY" && c.cell(l).Text != want {
+				t.Errorf("%s, want %s", c.cell(l).Text, want)
+			}
+		}
+	}
+}
