@@ -18,6 +18,8 @@ type LockHistory struct {
 	// lock is how it is now, nil when it is gone for longer than a tombstone
 	// lasts.
 	lock *inspect.Lock
+	// outages are the past times in which too few nodes replied to know any lock's state.
+	outages []span
 }
 
 // historyFull is how many events a lock's history has when older ones may have
@@ -40,6 +42,7 @@ func WholeHistory(s *inspect.Snapshot, l *inspect.Lock) LockHistory {
 		}
 	}
 	one.prepend(older, s)
+	one.outages = pastOutages(s)
 	return one
 }
 
@@ -108,7 +111,35 @@ func LoadHistories(s *inspect.Snapshot, only inspect.ID, single bool, after time
 	for n, events := range older {
 		out[n].prepend(events, s)
 	}
+	outages := pastOutages(s)
+	for i := range out {
+		out[i].outages = outages
+	}
 	slices.SortStableFunc(out[gone:], func(a, b LockHistory) int { return b.Events[len(b.Events)-1].At.Compare(a.Events[len(a.Events)-1].At) })
+	return out
+}
+
+// pastOutages are the times in which the quorum was lost, if it came back. The servers of a
+// cluster or of Sentinel are no quorum.
+func pastOutages(s *inspect.Snapshot) (out []span) {
+	t := &s.Target
+	if t.Topology == inspect.Cluster || t.Topology == inspect.Sentinel {
+		return nil
+	}
+	down := make(map[string]bool)
+	var lost time.Time
+	for i := range s.Events {
+		switch e := &s.Events[i]; e.Kind {
+		case inspect.NodeFell:
+			if down[e.Node] = true; lost.IsZero() && len(t.Nodes)-len(down) < t.Quorum {
+				lost = e.At
+			}
+		case inspect.NodeWentUp:
+			if delete(down, e.Node); !lost.IsZero() && len(t.Nodes)-len(down) >= t.Quorum {
+				out, lost = append(out, span{lost, e.At}), time.Time{}
+			}
+		}
+	}
 	return out
 }
 
@@ -208,8 +239,15 @@ func (s *LockHistory) present(out []hold, open func(token string) int, begin fun
 		return out
 	}
 	if l.State == inspect.Unknown {
-		if o, ok := l.Holder(); ok && open(o.Token) >= 0 {
+		switch o, ok := l.Holder(); {
+		case !ok:
+		case open(o.Token) >= 0:
 			out[open(o.Token)].began(l.HeldSince, l.HeldIsMinimum)
+		case len(out) == 0 && hadQuorum(l, o.Token):
+			// A hold from before the first snapshot has no event until it is renewed or ends.
+			h := hold{token: o.Token, owner: o.Name, from: begin(lastReplyAt(l, time.Time{})), early: true}
+			h.began(l.HeldSince, l.HeldIsMinimum)
+			out = append(out, h)
 		}
 		return out // whoever had it may have it still
 	}
@@ -241,6 +279,17 @@ func (s *LockHistory) present(out []hold, open func(token string) int, begin fun
 		}
 	}
 	return append(out, now...)
+}
+
+// hadQuorum reports whether a quorum of nodes stored the token at their last reply.
+func hadQuorum(l *inspect.Lock, token string) bool {
+	votes := 0
+	for i := range l.Copies {
+		if c := &l.Copies[i]; c.HasToken && c.Token == token {
+			votes++
+		}
+	}
+	return votes > 0 && votes >= l.Votes.Need
 }
 
 // lastHeld is when a hold that began at a moment, and of whose end there is no

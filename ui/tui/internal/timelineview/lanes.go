@@ -67,6 +67,9 @@ func (s *LockHistory) OwnerLanes(sc *screen.Context, win draw.Window) []draw.Lan
 			out[n].Mark(h.from, sc.Strong, sc.Glyph.Begin, weighBegin)
 		}
 	}
+	for i := range out {
+		s.drawOutages(sc, &out[i])
+	}
 	whole := draw.Lane{Label: "(overall)"}
 	if len(out) == 0 {
 		s.background(sc, &whole, holds)
@@ -158,9 +161,7 @@ func (s *LockHistory) foreground(sc *screen.Context, l *draw.Lane) {
 			l.Stretch(e.At, end, sc.Dim, sc.Glyph.Unknown)
 		}
 	}
-	if at, ok := s.unknownSince(sc); ok {
-		l.Stretch(at, sc.Now, sc.Weak, sc.Glyph.Unknown)
-	}
+	s.drawOutages(sc, l)
 	if s.lock == nil || s.lock.Hot() {
 		return
 	}
@@ -169,6 +170,16 @@ func (s *LockHistory) foreground(sc *screen.Context, l *draw.Lane) {
 		l.Stretch(s.splitSince(sc.Since), sc.Now, sc.Other, sc.Glyph.Other)
 	case inspect.Partial:
 		l.Stretch(s.partialSince(sc.Since, sc.Now), sc.Now, sc.Weak, sc.Glyph.Partial)
+	}
+}
+
+// drawOutages covers the times in which too few nodes replied, up to the present.
+func (s *LockHistory) drawOutages(sc *screen.Context, l *draw.Lane) {
+	for _, o := range s.outages {
+		l.Stretch(o.from, o.to, sc.Weak, sc.Glyph.Unknown)
+	}
+	if at, ok := s.unknownSince(sc); ok {
+		l.Stretch(at, sc.Now, sc.Weak, sc.Glyph.Unknown)
 	}
 }
 

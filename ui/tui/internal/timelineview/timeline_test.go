@@ -2,6 +2,7 @@ package timelineview
 
 import (
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -151,5 +152,40 @@ func TestLaneLegendExplainsWhatIsDrawn(t *testing.T) {
 	}
 	if strings.Contains(shown, "expired") {
 		t.Errorf("it explains what is not there: %s", shown)
+	}
+}
+
+func TestOutageKeepsThePastAndIsUnknown(t *testing.T) {
+	fell := inspect.Event{At: tuitest.Ago(14 * time.Second), Kind: inspect.NodeFell, Node: "n1"}
+	back := inspect.Event{At: tuitest.Ago(7 * time.Second), Kind: inspect.NodeWentUp, Node: "n1"}
+	unknown := func(answers string) inspect.Lock {
+		l := tuitest.LockOf("lock:x", answers, inspect.Unknown, time.Minute)
+		l.HeldSince, l.Owners, l.Copies[0].HasToken = time.Time{}, []inspect.Owner{{Token: tuitest.TokenA}}, true
+		return l
+	}
+	held := tuitest.LockOf("lock:x", "h", inspect.Held, time.Minute)
+	held.HeldSince, held.HeldIsMinimum = tuitest.Ago(time.Hour), true
+	for name, c := range map[string]struct {
+		lock   inspect.Lock
+		events []inspect.Event
+		want   string
+	}{
+		"during the outage":     {unknown("u"), []inspect.Event{fell}, `━+\?+ `},
+		"after the outage":      {held, []inspect.Event{fell, back}, `━+\?+━+ `},
+		"never had a quorum":    {unknown("uuf"), []inspect.Event{fell}, `^[^━]+\?+ `},
+		"a minority was absent": {tuitest.LockOf("lock:x", "hhh", inspect.Held, time.Minute), []inspect.Event{fell, back}, `^[^━]+━+ `},
+	} {
+		snap := tuitest.Incident()
+		snap.Locks, snap.Events = tuitest.Refs(c.lock), c.events
+		snap.Target.Nodes, snap.Target.Quorum = snap.Target.Nodes[:c.lock.Votes.Of], c.lock.Votes.Need
+		sc := tuitest.ContextOf(&snap, 120, 36)
+		win := draw.Window{From: tuitest.Ago(30 * time.Second), To: tuitest.Now, Cells: 30}
+		for _, h := range []LockHistory{WholeHistory(&snap, snap.Locks[0]), LoadHistories(&snap, inspect.ID{}, false, time.Time{})[0]} {
+			for _, lane := range []draw.Lane{h.Lane(sc, NewLetters(), win), h.OwnerLanes(sc, win)[0]} {
+				if row := DrawLane(sc, &lane, win, 10, false); !regexp.MustCompile(c.want).MatchString(row) {
+					t.Errorf("%s: %q does not match %s", name, row, c.want)
+				}
+			}
+		}
 	}
 }
