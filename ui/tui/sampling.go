@@ -57,14 +57,30 @@ func (a *App) staysSampling() bool {
 	return slices.ContainsFunc(a.allApps(), func(o *App) bool { return o.sampling != nil && o.sampling.until.IsZero() })
 }
 
+// samplingPaused reports whether sampling is on and has no reachable node. It resumes by itself.
+func (a *App) samplingPaused() (paused bool) {
+	for _, o := range a.allApps() {
+		if o.sampling != nil {
+			if t := o.live.Target; len(t.Nodes) == 0 || t.Up() > 0 || words.Pending(t) {
+				return false
+			}
+			paused = true
+		}
+	}
+	return paused
+}
+
+// stopsSampling reports whether the next key press stops sampling.
+func (a *App) stopsSampling() bool { return a.staysSampling() || a.samplingPaused() }
+
 // nextSamplingStep is the key's hint during a sample.
 func (a *App) nextSamplingStep() text.Safe {
-	return fn.If(a.staysSampling(), "stop", fn.OnlyIf(a.sampling != nil, "keep tracing"))
+	return fn.If(a.stopsSampling(), "stop", fn.OnlyIf(a.sampling != nil, "keep tracing"))
 }
 
 // toggleSampling listens for a while, then keeps listening, then stops.
 func (a *App) toggleSampling() cmd {
-	if a.staysSampling() {
+	if a.stopsSampling() {
 		for _, o := range a.allApps() {
 			o.stopSampling()
 		}
@@ -133,6 +149,9 @@ func (a *App) focus() *App {
 
 // samplingTag is the header's tag while any deployment is sampled, else "".
 func (a *App) samplingTag() text.Safe {
+	if a.samplingPaused() {
+		return "TRACE PAUSED"
+	}
 	if a.staysSampling() {
 		return "TRACING"
 	}

@@ -104,3 +104,25 @@ func TestTheSampleKeySaysWhyItFails(t *testing.T) {
 		s.mustNotShow("TRACING")
 	}
 }
+
+func TestSamplingIsPausedWhileNoNodeIsReachable(t *testing.T) {
+	down := sampledLock(nil)
+	down.Target.Nodes[0].State = inspect.NodeDown
+	for presses, tag := range map[int]string{1: "TRACING 30s", 2: "TRACING"} {
+		s := newScreen(t, 120, 36, plain, Config{Sample: func(context.Context, []string) error { return nil }})
+		press := func() { s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) } // the sample never returns
+		s.load(sampledLock(nil))
+		for range presses {
+			press()
+		}
+		s.load(down)
+		s.mustShow("TRACE PAUSED", "o stop")
+		s.mustNotShow("TRACING")
+		s.load(sampledLock(nil))
+		s.mustShow(tag)
+		s.load(down)
+		press()
+		s.mustShow("MONITOR stopped")
+		s.mustNotShow("TRACE PAUSED")
+	}
+}
