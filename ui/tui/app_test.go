@@ -352,11 +352,47 @@ func TestDetailFollowsItsLock(t *testing.T) {
 	snap.Locks = snap.Locks[:3]
 	s.now = s.now.Add(10 * time.Second)
 	s.load(snap)
-	s.mustShow("Lock lock:search:reindex", "EXPIRED", "no longer on any node; last seen 10s ago")
-	s.press("X")
-	s.mustShow("this lock no longer exists")
+	s.mustShow("Lock lock:search:reindex", "EXPIRED", "no longer listed; last seen 11s ago")
 	s.press("esc")
 	s.mustShow("locks in lock:*")
+}
+
+// The time comes from the nodes' replies, and not from when the details were opened.
+func TestDetailDatesAReleasedLockLikeTheList(t *testing.T) {
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(fresh(5, releasedLock()))
+	s.mustShow("3s ago")
+	s.press("j", "enter")
+	s.now = s.now.Add(8 * time.Second)
+	s.load(fresh(5))
+	s.mustShow("found gone 12s ago")
+	s.mustNotShow("state is unknown")
+	s.load(fresh(2))
+	s.mustShow("state is unknown")
+}
+
+// releasedLock is the row that several(1) leaves three seconds after its release.
+func releasedLock() inspect.Lock {
+	held := several(1)[0]
+	l := lockOf(held.ID.Key, "fffff", inspect.Expired, 0)
+	l.Owners = []inspect.Owner{{Token: held.Owners[0].Token}}
+	return l
+}
+
+func TestReleaseDoesNotCallAReacquiredLockGone(t *testing.T) {
+	gone, next := fresh(5, releasedLock()), fresh(5, taken(releasedLock()))
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(gone)
+	s.source.snap = next // a waiter is faster than the next snapshot
+	s.press("j", "X")
+	s.mustShow("Nothing was sent: the holder changed")
+	s.press("esc")
+
+	s.source.snap = gone // a waiter acquires it while the dialog is open
+	s.press("X")
+	s.mustShow("the lock was free when checked")
+	s.load(next)
+	s.mustShow("Nothing was sent: the holder changed")
 }
 
 func TestDetailSteps(t *testing.T) {

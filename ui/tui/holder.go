@@ -43,7 +43,7 @@ func (a *App) noInquiry() text.Safe {
 	case l == nil:
 		return a.noSubject()
 	case l.State == inspect.Expired:
-		return "this lock no longer exists"
+		return freeAtRefresh
 	default:
 		return fn.OnlyIf(len(l.Owners) == 0, "this lock's holder is unknown")
 	}

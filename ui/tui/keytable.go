@@ -11,7 +11,6 @@ import (
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/helpview"
 	"dlock/ui/tui/internal/lockview"
-	"dlock/ui/words"
 )
 
 // newKeyMap is the key map. That of a demo or a tour has their keys as well, and
@@ -49,7 +48,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "waiters", weight: 58,
 			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") }},
 		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail | viewOwners, group: groupWrite, label: "force-release a lock", hint: "release", weight: 62,
-			do: (*App).askRelease, off: (*App).noRelease, idle: func(a *App) bool { return a.storeRefuses() || words.QuorumLost(a.shown.Target) }},
+			do: (*App).askRelease, off: (*App).noRelease, idle: (*App).releaseIdle},
 		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events for this lock", hint: "history", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
@@ -94,7 +93,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
 
 		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail | viewOwners,
-			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: func(a *App) bool { return a.storeRefuses() || words.QuorumLost(a.shown.Target) }},
+			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: (*App).releaseIdle},
 		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo the last release", do: (*App).askUndo, off: (*App).noUndo},
 	}...)
 	if recording {

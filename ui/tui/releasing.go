@@ -28,10 +28,17 @@ func (a *App) noRelease() text.Safe {
 	case l == nil:
 		return a.noSubject()
 	case l.State == inspect.Expired:
-		return "this lock no longer exists"
+		return "" // a waiter may have acquired it since the snapshot; the dialog reads it again
 	default:
 		return words.WhyNoOwner(l)
 	}
+}
+
+// releaseIdle reports whether the screen shows nothing that could be released.
+func (a *App) releaseIdle() bool {
+	l := a.subject()
+	gone := l != nil && l.State == inspect.Expired && (a.view != viewLocks || a.marks.Len() == 0)
+	return gone || a.storeRefuses() || words.QuorumLost(a.shown.Target)
 }
 
 // askRelease opens the dialog for the locks of the owner under the cursor, for the

@@ -15,6 +15,12 @@ import (
 
 // What the row under the cursor is about: where enter leads, and what is copied.
 
+// A snapshot cannot show that a lock is free now: a waiter may have acquired it since.
+const (
+	freeAtRefresh text.Safe = "this lock was free at the last refresh"
+	notListed     text.Safe = "that lock is no longer listed"
+)
+
 // subject is the lock at hand, nil if there is none.
 func (a *App) subject() *inspect.Lock {
 	switch a.view {
@@ -43,7 +49,7 @@ func (a *App) destination() (to screen.Link, why text.Safe) {
 		if key == "" {
 			return to, "this event is not about a lock"
 		}
-		l, why = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), "that lock no longer exists"
+		l, why = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), notListed
 	}
 	if l == nil {
 		return to, why
@@ -70,7 +76,7 @@ func (a *App) open() cmd {
 		a.enter(viewNodes)
 		a.nodes.SelectID(to.Node)
 	case l == nil:
-		return a.complain("that lock no longer exists")
+		return a.complain(notListed)
 	default:
 		a.openLock(*l)
 	}

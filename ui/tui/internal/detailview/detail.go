@@ -18,12 +18,12 @@ import (
 // View is one lock in full. It follows the lock by its identity; when
 // the lock is gone it keeps what was known last and says so.
 type View struct {
-	ID       inspect.ID
-	last     inspect.Lock // as it was in the newest snapshot that had it
-	known    bool
-	missing  bool
-	lastSeen time.Time // when it was last there
-	ttls     ttlHistory
+	ID      inspect.ID
+	last    inspect.Lock // as it was in the newest snapshot that had it
+	known   bool
+	missing bool
+	blind   bool // too few nodes reply to know whether a missing lock is free
+	ttls    ttlHistory
 	draw.Scroller
 }
 
@@ -31,7 +31,7 @@ type View struct {
 func (v *View) Open(l inspect.Lock, now time.Time) {
 	was := v.ttls
 	same := v.known && v.ID == l.ID
-	*v = View{ID: l.ID, last: l, known: true, lastSeen: now}
+	*v = View{ID: l.ID, last: l, known: true}
 	if same {
 		v.ttls = was
 	}
@@ -44,13 +44,11 @@ func (v *View) SetData(s *inspect.Snapshot, now time.Time) {
 		return
 	}
 	l := lockinfo.ByID(s, v.ID)
+	v.blind = len(s.Target.Nodes) > 0 && s.Target.Up() < s.Target.Needed()
 	if v.missing = l == nil; v.missing {
 		return
 	}
 	v.last = *l
-	if l.State != inspect.Expired {
-		v.lastSeen = now
-	}
 	v.ttls.add(l, now)
 }
 
@@ -119,7 +117,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	}
 	what := screen.Live.Why(sc.Snap, l, sc.Now)
 	if v.missing {
-		what = "no longer on any node; last seen " + words.Coarse(sc.Now, v.lastSeen) + " ago"
+		what = v.whyMissing(sc.Now)
 	}
 	if first.Used+3+text.Width(what) <= w {
 		p.Add(first.Add(sc.Plain, "   "+what).String())
@@ -169,6 +167,21 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		p.Field("BEHAVIOR", s)
 	}
 	addFacts(p, words.Facts(l, sc.Now))
+}
+
+// whyMissing dates a lock that the snapshot lacks by the replies of the nodes, as the list does.
+func (v *View) whyMissing(now time.Time) text.Safe {
+	what := "no longer listed; found gone " + words.Coarse(now, v.last.GoneAt) + " ago"
+	if v.last.GoneAt.IsZero() {
+		var seen time.Time
+		for i := range v.last.Copies {
+			if c := &v.last.Copies[i]; c.HasToken || c.Type != "" {
+				seen = fn.Later(seen, c.SampledAt)
+			}
+		}
+		what = "no longer listed" + fn.OnlyIf(!seen.IsZero(), "; last seen "+words.Coarse(now, seen)+" ago")
+	}
+	return what + fn.OnlyIf(v.blind, "; its state is unknown while nodes are unreachable")
 }
 
 // spelledOut replaces the question mark that tables show for a holder without a name.

@@ -52,6 +52,9 @@ const (
 	stageDone                   // the result is there
 )
 
+// wasFree is in the past tense because it stays on the screen while a waiter may acquire the lock.
+const wasFree text.Safe = "the lock was free when checked"
+
 // onRead takes a fresh read of the lock, nil if the read does not list the lock.
 // doubt is why the read as a whole is not good enough to act on.
 func (t *attempt) onRead(l *inspect.Lock, doubt text.Safe) {
@@ -108,6 +111,10 @@ func (t *attempt) whyNotShown(l *inspect.Lock, plan *inspect.Plan) text.Safe {
 
 // onWatched takes the lock as the live view knows it, which may show a new hold between two reads.
 func (t *attempt) onWatched(l *inspect.Lock) {
+	// The snapshot may be older than the read, so only another token shows a new hold.
+	if o, _ := l.Holder(); t.why == wasFree && l.State == inspect.Held && t.token != "" && lockinfo.OwnerIndex(l.Owners, t.token) < 0 {
+		t.why = reacquired(o)
+	}
 	if t.stage != stageReady && t.stage != stageDoubtful {
 		return
 	}
@@ -164,7 +171,7 @@ func whyUnreliable(t inspect.Target, err error) text.Safe {
 // whyNoHolder is why a lock has no token that could be released, "" if it has.
 func whyNoHolder(l *inspect.Lock) text.Safe {
 	if l == nil || l.State == inspect.Expired {
-		return "the lock no longer exists on any node"
+		return wasFree
 	}
 	if _, ok := l.Holder(); ok {
 		return ""
@@ -185,9 +192,13 @@ func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
 	case t.chosen:
 		return fn.OnlyIf(lockinfo.OwnerIndex(l.Owners, t.token) < 0, "the holder changed: the selected token is no longer on any node")
 	case holder.Token != t.token && lockinfo.OwnerIndex(l.Holders(), t.token) < 0:
-		return "the holder changed: the lock was reacquired" + fn.OnlyIf(holder.Name != "", " by "+words.Name(holder.Name))
+		return reacquired(holder)
 	}
 	return fn.OnlyIf(l.Disputed(), "a second client now claims the lock, so its holder is unclear")
+}
+
+func reacquired(by inspect.Owner) text.Safe {
+	return "the holder changed: the lock was reacquired" + fn.OnlyIf(by.Name != "", " by "+words.Name(by.Name))
 }
 
 // reason is an error's text as part of a sentence of ours.

@@ -52,7 +52,7 @@ func TestBulkListsEverythingBeforeItSends(t *testing.T) {
 	}
 	sc := drawnOn(120, 36)
 	all := strings.Join(d.lines(sc, 100, 40), "\n")
-	for _, want := range []string{"lock:batch:00", "holder changed", "multiple holders", "the lock no longer exists", "token a91f, ", "release 3"} {
+	for _, want := range []string{"lock:batch:00", "holder changed", "multiple holders", "the lock was free", "token a91f, ", "release 3"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is not listed:\n%s", want, all)
 		}

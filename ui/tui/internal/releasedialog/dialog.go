@@ -71,7 +71,7 @@ func (d *Dialog) TakesText() bool { return d.release != nil && d.release.step ==
 func (d *Dialog) OpenRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time) (e Effect) {
 	switch {
 	case len(locks) == 0:
-		return Effect{Refusal: "this lock no longer exists"}
+		return Effect{Refusal: "no locks to release"}
 	case len(locks) > maxBulk:
 		return Effect{Refusal: "at most " + words.Number(maxBulk) + " locks can be reviewed and released at once; mark fewer"}
 	}
