@@ -142,7 +142,7 @@ func TestReleaseNamesWhoHasItNow(t *testing.T) {
 		{"taken since", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released. api-2:9 is the new holder; do not release it.\n"},
 		{"taken by bytes", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released. "\xff\\x" is the new holder; do not release it.` + "\n"},
 		{"blocked", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released. It is not free yet: keys from api-2:9 still block it.\n"},
-		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: holder changed, not released. api-2:9 is the new holder; do not release it.\n"},
+		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: different holder, not released. api-2:9 is the new holder; do not release it.\n"},
 		{"gone where nodes answer", outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the reachable nodes. The lock is free.\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -189,8 +189,8 @@ const exitCodesHelp = `Exit codes are stable across versions:
   2    usage error
   3    not acquired: another client holds the lock (run: change with -E N)
   4    get: no such lock
-       release: not released because the holder changed, the lock was already
-       gone or was recreated, or a condition was not met
+       release: not released because the lock has a different holder, was
+       already gone or was recreated, or a condition was not met
        extend, unlock: the token does not hold the lock
        run: the lock was lost
   5    no quorum: too few nodes replied, agreed or accepted the lock

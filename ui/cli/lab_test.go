@@ -182,7 +182,7 @@ func TestReleaseOnNodes(t *testing.T) {
 
 		e := s.run("release", "lock:a", "--token", "another")
 		wantCode(t, e, exit.NotThere)
-		if !strings.Contains(e.out, "holder changed, not released") || s.stored(1, "lock:a") != "token-of-a" {
+		if !strings.Contains(e.out, "different holder, not released") || s.stored(1, "lock:a") != "token-of-a" {
 			t.Errorf("%s; n1 has %q", e.out, s.stored(1, "lock:a"))
 		}
 		e = s.run("release", "lock:a", "--if-no-expiry")

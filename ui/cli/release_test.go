@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -58,7 +59,7 @@ func TestReleaseResults(t *testing.T) {
 			return inspect.Result{Outcome: rel, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Node: "n1", Outcome: rel}}}
 		}, exit.OK, []string{`lock:a: released. It is not free for all clients: only b\x1b can take it`}},
 		{"gone", outcomes(gone, true, gone, gone, gone), exit.NotThere, []string{"lock:a: already gone"}},
-		{"changed", outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"holder changed, not released"}},
+		{"changed", outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"different holder, not released"}},
 		{"back", outcomes(back, false, back, back, back), exit.NotThere, []string{"recreated by its holder"}},
 		{"refused", outcomes(ref, false, ref, ref, ref), exit.Refused, []string{"lock:a: refused"}},
 		{"none reached", outcomes(nope, false, nope, nope, nope), exit.NoNode, []string{"not reached"}},
@@ -183,6 +184,23 @@ func TestReleasePrompt(t *testing.T) {
 		}
 		if c.answer == "42\n" {
 			golden.RequireEqual(t, []byte(e.err))
+		}
+	}
+}
+
+func TestPromptShowsTheLocksOnASmallTerminal(t *testing.T) {
+	var locks []inspect.Lock
+	var keys []string
+	for _, key := range []string{"lock:a", "lock:b", "lock:c"} {
+		locks, keys = append(locks, lockOf(key, never, tokenA, tokenA, tokenA, tokenA, tokenA)), append(keys, key)
+		args := append([]string{"release", "--audit", "none", "--color", "never"}, keys...)
+		e := invocation{args: args, stdin: "\n", fake: &fakeInspector{snapshot: picture(5, locks)}, inTTY: true, errTTY: true, width: 80}.run(t)
+		lines := strings.Split(e.err, "\n")
+		lines = lines[max(0, len(lines)-12):] // half a screen, since long lines wrap
+		for _, key := range keys {
+			if !slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, key) && strings.Contains(l, "HELD") }) {
+				t.Errorf("the state of %s is not shown at the prompt:\n%s", key, e.err)
+			}
 		}
 	}
 }

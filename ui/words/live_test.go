@@ -166,7 +166,7 @@ func TestAliveHint(t *testing.T) {
 // A node that another owner's token is on from the beginning has not changed.
 func TestOthersCopyHasNotChanged(t *testing.T) {
 	n := inspect.NodeOutcome{Node: "n1", Outcome: inspect.OutChanged, Detail: "stores another token"}
-	for planned, want := range map[bool]text.Safe{true: "holder changed, not released: stores another token", false: "unchanged: stores another token"} {
+	for planned, want := range map[bool]text.Safe{true: "different holder, not released: stores another token", false: "unchanged: stores another token"} {
 		r := Release{Result: inspect.Result{Plan: inspect.Plan{Steps: []inspect.Step{{Node: "n1", Send: planned}}}}}
 		if got := r.OnNode(n, now); got != want {
 			t.Errorf("planned %v: %q", planned, got)

@@ -17,7 +17,7 @@ var display = strings.NewReplacer(
 	"has text that is not UTF-8, as from a Windows code page, so names with letters outside ASCII are wrong",
 	"is not valid UTF-8 (possibly a Windows code page), so names with non-ASCII characters are wrong",
 	// inspect.Outcome
-	"owner changed, not touched", "holder changed, not released",
+	"owner changed, not touched", "different holder, not released",
 	"came back (its holder re-created it)", "recreated by its holder",
 )
 

@@ -77,8 +77,7 @@ func warnOfWeakToken(f *cmdutil.Factory, o options, attempts []attempt) {
 // listMatched shows, before anything happens, what the command line matched
 // and what would become of it. It is talk, so that standard output stays the
 // list of results.
-func listMatched(f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt) {
-	pg := f.NewPage(f.Stderr)
+func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt) {
 	locks := make([]*inspect.Lock, len(attempts))
 	for i := range attempts {
 		locks[i] = &attempts[i].Before
@@ -95,7 +94,6 @@ func listMatched(f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt) {
 		t.Rows[i] = append(t.Rows[i], todo)
 	}
 	pg.Table(t)
-	_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
 }
 
 // planShown is how many of the locks that are meant are shown with the commands
@@ -104,7 +102,7 @@ const planShown = 5
 
 // askRelease shows what would be sent and waits for a person to type
 // something that cannot be typed by accident.
-func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt, script bool) error {
+func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt, bulk, script bool) error {
 	pg := f.NewPage(f.Stderr)
 	meant := slices.DeleteFunc(slices.Clone(attempts), func(it attempt) bool { return !planned(it) })
 	for _, it := range meant[:min(planShown, len(meant))] {
@@ -118,6 +116,10 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, att
 	}
 	if more := len(meant) - planShown; more > 0 {
 		pg.Line("\nand the same for the other %s, each with its own token", output.Count(more, "lock"))
+	}
+	if bulk { // after the commands, which would scroll the list off the screen
+		pg.Line("")
+		listMatched(pg, s, attempts)
 	}
 	word := strconv.Itoa(len(meant))
 	what := "to release these " + output.Count(len(meant), "lock")
@@ -153,6 +155,11 @@ func lockSummary(l output.Options, lock *inspect.Lock, now time.Time) text.Safe 
 	since := text.Join([]text.Safe{"ttl " + l.TimeLeft(lock, now), "held for " + l.HeldFor(lock, now)}, "  ")
 	if lock.OnRedis() {
 		since += "  votes " + words.Votes(lock)
+	}
+	if lock.Waiters.Known {
+		since += "  waiters " + words.Number(lock.Waiters.Value)
+	} else if lock.Sure() {
+		since += "  waiters unknown"
 	}
 	if l.Width > 0 && text.Width(who)+2+text.Width(since) > l.Width {
 		return who + "\n" + since

@@ -106,8 +106,8 @@ nothing if no release was attempted. The schema is docs/release.schema.json.
 
 Exit codes:
   0  released
-  4  not released: the holder changed, the lock was already gone, its holder
-     recreated it, or a condition was not met
+  4  not released: the lock has a different holder or was already gone, its
+     holder recreated it, or a condition was not met
   6  no node reachable for some lock; other locks may have been released
   7  rejected by a server or by --read-only, or this kind of lock cannot be
      released safely
@@ -232,11 +232,8 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		o.spareUnproven(attempts)
 		spareSweeping(attempts)
 	}
-	if bulk && len(attempts) > 0 {
-		listMatched(f, s, attempts)
-	}
 	if ask && slices.ContainsFunc(attempts, planned) {
-		if err := askRelease(ctx, f, s, attempts, o.showScript); err != nil {
+		if err := askRelease(ctx, f, s, attempts, bulk, o.showScript); err != nil {
 			return err
 		}
 		if o.ifHolderGone { // a holder of that name may have come back while the person thought
@@ -244,6 +241,11 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 			spareRenewed(ctx, f, in, s.At, attempts)
 		}
 	} else {
+		if bulk && len(attempts) > 0 {
+			pg := f.NewPage(f.Stderr)
+			listMatched(pg, s, attempts)
+			_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
+		}
 		for _, line := range holderLines(f, attempts) {
 			f.Warnf("%s", line)
 		}
