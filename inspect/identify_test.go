@@ -293,3 +293,28 @@ func TestEventsTellWhatMayBeData(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartEndsTheCountOfOtherNames(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Interval: MinInterval, Survey: true})
+	f.set("import_lock", "1", time.Hour, 1)
+	w := f.watch()
+	w.until("the count", func(s Snapshot) bool { return s.Scan.Others == 1 })
+	if err := f.lab.Nodes()[0].Restart(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	w.until("no count", func(s Snapshot) bool { return s.Scan.Others == 0 })
+}
+
+func TestARenewalIsAnAccess(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Interval: MinInterval})
+	f.set("lock:a", timeUUID, time.Hour, 1)
+	w := f.watch()
+	w.until("the lock", func(s Snapshot) bool { return len(s.Locks) == 1 })
+	f.exec(1, "EXPIRE", "lock:a", 7200)
+	s := w.until("the renewal", func(s Snapshot) bool { return s.Locks[0].Renewals > 0 })
+	if l := s.Locks[0]; !l.Idle.Known || l.Idle.Value > s.At.Sub(l.LastRenewal) {
+		t.Errorf("idle for %v, renewed %v ago", l.Idle, s.At.Sub(l.LastRenewal))
+	}
+}

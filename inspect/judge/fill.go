@@ -264,6 +264,9 @@ func (c *Case) fillHistory() {
 		if tr.usedBefore != 0 && tr.renewals == 0 && evidence.MomentOf(used) <= tr.firstSeen {
 			used = tr.usedBefore.Time()
 		}
+		if l.LastRenewal.After(used) { // the idle time is not read again at each renewal
+			used = l.LastRenewal
+		}
 		l.Idle = evidence.Known(max(0, c.now.Sub(used)))
 	}
 	if story := c.past.of(l.ID.Key); story != nil {

@@ -19,6 +19,10 @@ const largeKeyspace, firstPages = 100_000, 4
 
 // discover finds names for one poll: by the scan if that is due, and in a Watch by tracking.
 func (p *probe) discover(ctx context.Context, c *cost, s *scanState, f *store.Find, retry bool) (names []string, companions []evidence.Sighting, err error) {
+	if !s.surveyed.IsZero() && s.surveyed.Before(p.known().Restarted) {
+		// The count is of keys that the restart may have lost.
+		s.Others, s.surveyed = 0, time.Time{}
+	}
 	due, limit := retry || s.due(p.Now()), f.Limit
 	var written []string
 	if f.Interval > 0 {
