@@ -76,7 +76,7 @@ func (d Doubt) String() string {
 	return [...]string{
 		noDoubt:       "nothing suggests otherwise",
 		Taught:        "it matches the data setting",
-		nameOfData:    "its name suggests a lockout, a setting or a completion marker",
+		nameOfData:    "its name suggests application data",
 		noHolder:      "its value does not look like a lock token",
 		noLease:       "its value is not a token, and its TTL is long for a lock",
 		noLockWord:    "its TTL is short, but its name does not suggest a lock",

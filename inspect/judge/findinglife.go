@@ -122,7 +122,7 @@ func (c *Case) heldLong() bool {
 func (c *Case) heldLongText() string {
 	s := c.lock.Stats
 	mean, _ := s.MeanHold()
-	return fmt.Sprintf("Held for %s; the previous %d acquisitions lasted %s on average and %s at most.", c.heldFor(), s.Holds, human(mean), human(s.Longest))
+	return fmt.Sprintf("Held for %s; the previous %d acquisitions lasted %s on average and %s at most.", c.heldFor(), s.Holds, human(mean), humanBound(s.Longest))
 }
 
 func (c *Case) renewedForever() bool {
@@ -168,11 +168,13 @@ func (c *Case) renewalStoppedText() string {
 	return fmt.Sprintf("Not renewed for %s, though %s: its holder acquired it with a fixed TTL, or is dead or stalled.", human(c.unrenewed()), how)
 }
 
-func (c *Case) freeIn() string { return "Unless renewed, it expires in " + human(c.left()) + "." }
+func (c *Case) freeIn() string {
+	return "Unless renewed, it expires at " + clock(c.now.Add(c.left()), c.now) + "."
+}
 
 func (c *Case) apartText() string {
 	earliest, latest := ends(c.lock)
-	return fmt.Sprintf("Its TTLs differ by up to %s between nodes, more than clock drift explains: it was acquired or renewed later on some nodes.", human(latest.Sub(earliest)))
+	return fmt.Sprintf("Its TTLs differ by up to %s between nodes, more than clock drift explains: it was acquired or renewed later on some nodes.", humanBound(latest.Sub(earliest)))
 }
 
 func (c *Case) wrongUnit() bool {
@@ -237,7 +239,7 @@ func (c *Case) stuckText() string {
 	switch {
 	case l.Habits.Session:
 	case l.Renewals > 0:
-		text += fmt.Sprintf("; %d %s seen, the last %s ago", l.Renewals, plural(l.Renewals, "renewal", "renewals"), human(c.now.Sub(l.LastRenewal)))
+		text += fmt.Sprintf("; %d %s seen, the last %s", l.Renewals, plural(l.Renewals, "renewal", "renewals"), humanAgo(c.now.Sub(l.LastRenewal)))
 	case l.Sign(c.now) == SignUnrenewed:
 		text += "; not renewed for at least " + human(l.quiet(c.now))
 	case c.left() > 0 && c.age()-l.quiet(c.now) > c.left()+evidence.IdleGrain:

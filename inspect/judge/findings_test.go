@@ -246,6 +246,20 @@ func TestOrphanInOneLook(t *testing.T) {
 	}
 }
 
+func TestTimesInFindings(t *testing.T) {
+	now := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
+	partial := Case{History: &History{now: now}, lock: &Lock{Expiry: evidence.Expiry{At: now.Add(13 * time.Minute)}}}
+	for got, want := range map[string]string{
+		humanBound(12345 * time.Millisecond): "13s", humanBound(8110 * time.Millisecond): "8.2s", humanBound(time.Minute): "1m",
+		humanAgo(102 * time.Millisecond): "<1s ago", humanAgo(4 * time.Second): "4s ago",
+		partial.partialAdvice(): "The key expires at 12:13:00 unless it is renewed.", partial.freeIn(): "it expires at 12:13:00.",
+	} {
+		if !strings.HasSuffix(got, want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
 func TestHuman(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 1234 * time.Microsecond: "1ms", 8140 * time.Millisecond: "8.1s", 12345 * time.Millisecond: "12s",

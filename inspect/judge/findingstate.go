@@ -89,7 +89,7 @@ func (c *Case) splitAdvice() string {
 		return "No client can acquire it in this state, and a key with no TTL will never expire. " + freeSplit
 	}
 	left, _ := end.Remaining(c.now)
-	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, human(left))
+	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, humanBound(left))
 }
 
 const freeSplit = "To release it now, stop its holders, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
@@ -177,7 +177,7 @@ func (c *Case) leftoverText() string {
 		return text + ", with no TTL."
 	}
 	if left, ok := end.Remaining(c.now); ok {
-		return text + ", for at most another " + human(left) + "."
+		return text + ", for at most another " + humanBound(left) + "."
 	}
 	return text + "."
 }
@@ -210,8 +210,8 @@ func (c *Case) partialAdvice() string {
 	if c.lock.Expiry.Never {
 		return check + "It has no TTL, so it will never expire: release that token if its holder is gone."
 	}
-	if left, ok := c.lock.Expiry.Remaining(c.now); ok {
-		return check + fmt.Sprintf("The key expires in %s unless it is renewed.", human(left))
+	if _, ok := c.lock.Expiry.Remaining(c.now); ok {
+		return check + "The key expires at " + clock(c.lock.Expiry.At, c.now) + " unless it is renewed."
 	}
 	return check + "The key stays until it expires."
 }

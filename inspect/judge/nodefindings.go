@@ -292,7 +292,7 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 			where, effect, severity = "back", "every lock on it expires that much later", Medium
 		}
 		add("clock-jump", severity, []string{s.Name},
-			fmt.Sprintf("The clock on %s jumped %s by %s, %s ago: %s.", s.Name, where, millis(f.Jump.Abs()), human(max(0, now.Sub(f.Jumped))), effect),
+			fmt.Sprintf("The clock on %s jumped %s by %s, %s: %s.", s.Name, where, millis(f.Jump.Abs()), humanAgo(now.Sub(f.Jumped)), effect),
 			"Slew its clock instead of stepping it, and do not rely on locks acquired before the jump.")
 	}
 }

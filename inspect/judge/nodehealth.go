@@ -92,9 +92,9 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	if !seen && (!f.Uptime.Known || ago >= max(RestartShown, longest)) {
 		return
 	}
-	text := "started " + human(ago) + " ago"
+	text := "started " + humanAgo(ago)
 	if seen {
-		text = "restarted " + human(ago) + " ago"
+		text = "restarted " + humanAgo(ago)
 	}
 	severity, result := Low, ""
 	if seen {
@@ -104,7 +104,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
 		severity, result = High, ", and lost unexpired locks: they may be granted twice"
 	case ago < longest:
-		severity, result = Medium, fmt.Sprintf(", and lock TTLs are up to %s: clients may still hold locks that it lost", human(longest))
+		severity, result = Medium, fmt.Sprintf(", and locks that may predate that have TTLs of up to %s: clients may still hold locks that it lost", humanBound(longest))
 		if s.Lost.Known {
 			result = ": clients may still hold locks that it lost"
 		}

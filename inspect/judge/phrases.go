@@ -65,6 +65,25 @@ func human(d time.Duration) string {
 	}
 }
 
+// humanBound is [human] rounded up, for an upper bound.
+func humanBound(d time.Duration) string {
+	unit := time.Second
+	if d < time.Second {
+		unit = time.Millisecond
+	} else if d < 10*time.Second {
+		unit = 100 * time.Millisecond
+	}
+	return human(max(d, (d + unit - 1).Truncate(unit))) // the sum can overflow
+}
+
+// humanAgo has no milliseconds: a finding stays on the screen for longer.
+func humanAgo(d time.Duration) string {
+	if d < time.Second {
+		return "<1s ago"
+	}
+	return human(d) + " ago"
+}
+
 // millis is a duration to the millisecond, or finer if it is short.
 func millis(d time.Duration) string {
 	if d < 10*time.Millisecond {
@@ -75,11 +94,15 @@ func millis(d time.Duration) string {
 
 // until tells the end of a wait as a moment and as the time that is left.
 func until(end, now time.Time) string {
-	layout := "15:04:05"
-	if end.Sub(now) >= 12*time.Hour {
-		layout = "Jan 2 15:04"
+	return fmt.Sprintf("until %s (%s left)", clock(end, now), human(end.Sub(now)))
+}
+
+// clock is a moment to come. Unlike the time that is left, it stays true until a finding is made again.
+func clock(at, now time.Time) string {
+	if at.Sub(now) >= 12*time.Hour {
+		return at.Format("Jan 2 15:04")
 	}
-	return fmt.Sprintf("until %s (%s left)", end.Format(layout), human(end.Sub(now)))
+	return at.Format(time.TimeOnly)
 }
 
 // clip shortens what a server said.

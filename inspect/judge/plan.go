@@ -304,7 +304,7 @@ func warnings(l Lock, o Owner) []string {
 	if h := l.Habits; h.Recreates {
 		within := ""
 		if p := max(l.RenewalPeriod, h.Renews); p > 0 {
-			within = ", within " + human(p)
+			within = ", within " + humanBound(p)
 		}
 		out = append(out, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.libraryPhrase(), within))
 	}

@@ -45,5 +45,5 @@ func (s SharedFinding) Sentence() string {
 	if len(s.Alike) == 0 {
 		return s.Text
 	}
-	return s.Text + " The same applies to " + strings.Join(s.Alike, ", ") + "."
+	return s.Text + " The same applies to " + list(s.Alike) + "."
 }

@@ -28,7 +28,7 @@ func TestShared(t *testing.T) {
 		said = append(said, s.Sentence())
 	}
 	want := []string{
-		"n1 was started 3s ago. The same applies to n2, n6.",
+		"n1 was started 3s ago. The same applies to n2 and n6.",
 		"The clocks of n1 and n2 differ by 3s.",
 		"The clocks of n1 and n3 differ by 3s.",
 		"n3 was started 3s ago, without its data.",
