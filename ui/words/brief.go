@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -124,7 +125,7 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			return append(facts, Fact{Text: "and " + Number(len(l.Owners)-i) + " more holders"})
 		}
 		facts = append(facts, Fact{
-			Label: "holder " + b.OwnerLetter(l, i), Lead: cmp.Or(Name(o.Called()), "token "+b.ShortToken(l, o.Token)),
+			Label: "holder " + b.OwnerLetter(l, i), Lead: cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
 			Text: OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)), Short: OnNodes(o),
 		})
 		slices.SortFunc(facts, func(x, y Fact) int { return cmp.Compare(x.Label, y.Label) }) // lines stay in place too

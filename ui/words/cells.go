@@ -122,7 +122,7 @@ func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
 func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
 	switch made := madeBound(l, now); {
 	case !made.IsZero():
-		return v.atMost() + Age(now, made)
+		return v.atMost() + bound(now.Sub(made))
 	case !v.Live || l.State != inspect.Expired:
 		return v.Lasting(now, l.HeldSince, l.HeldIsMinimum)
 	case l.GoneAt.IsZero():

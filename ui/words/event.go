@@ -60,6 +60,8 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 		return "the previous holder may still be working: " + howEnded(e) + ", and " + cmp.Or(who, "another client") + " now holds the lock"
 	case v.Live && e.Forced():
 		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "force-release: released; "))) // the event's name says that
+	case v.Live && e.Kind == inspect.Operator:
+		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "undo: ")))
 	case v.Live && takenAgain(e):
 		return "again by " + who
 	case v.Live && e.Kind == inspect.HandedOver && who != "":

@@ -70,6 +70,10 @@ func LikelyWaiters(l *inspect.Lock) (n int) {
 	return n
 }
 
+func waitersNotSeen(h *inspect.Heard, now time.Time) text.Safe {
+	return "not seen, sampled " + Coarse(now, h.At) + " ago"
+}
+
 // heardWaiting is the fact about waiters, if samples tell more than the lock does.
 func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	h := l.Heard
@@ -77,7 +81,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		return f, false
 	}
 	if len(h.Waiters) == 0 {
-		none := "not seen, sampled " + Coarse(b.Now, h.At) + " ago"
+		none := waitersNotSeen(h, b.Now)
 		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that seldom retry may not be listed"}, true
 	}
 	const named = 3
@@ -124,10 +128,11 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	}
 	o, _ := l.Holder()
 	_, named := l.HeardHolder(o.Token)
-	holder, waiters := o.Called() == "" && !named, !l.Waiters.Known && l.Heard == nil
+	// Only an acquire or a renewal shows the holder, and a lock without a TTL is never renewed.
+	holder, waiters := o.Called() == "" && !named && (!l.Expiry.Never || l.Hot()), !l.Waiters.Known && l.Heard == nil
 	switch {
 	case l.Heard != nil && holder && !l.Hot():
-		offer(r, "Press o twice to keep tracing and identify the next holder.")
+		offer(r, "Press o twice to trace continuously and identify the next holder.")
 	case holder && waiters:
 		offer(r, "Press o to find the holder and waiters.")
 	case holder && l.Heard == nil:

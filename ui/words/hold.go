@@ -17,7 +17,7 @@ func Lasted(d time.Duration, longer, shorter bool) text.Safe {
 	case longer:
 		return "≥ " + text.Duration(d)
 	case shorter:
-		return "≤ " + text.Duration(d)
+		return "≤ " + bound(d)
 	}
 	return text.Duration(d)
 }

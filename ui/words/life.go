@@ -75,6 +75,9 @@ func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
 	case !l.LastRenewal.IsZero():
 		return LifeSilent, "no sign of life: last renewed " + Age(now, l.LastRenewal) + " ago"
 	case !l.HeldIsMinimum && !l.HeldSince.IsZero() && now.Sub(l.HeldSince) <= recent:
+		if restored(l) {
+			return LifeUnknown, restoredText(l, now)
+		}
 		return LifeAlive, "acquired " + Age(now, l.HeldSince) + " ago: the holder is probably ALIVE"
 	case watchedSince.IsZero() || l.HeldSince.IsZero() || now.Sub(watchedSince) < enough:
 		return LifeUnknown, "unknown: not observed long enough"

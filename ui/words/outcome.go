@@ -76,7 +76,7 @@ func copyLeft(e inspect.Expiry, now time.Time) text.Safe {
 	case !known:
 		return ""
 	case left > 0:
-		return "; the key there expires within " + text.Duration(left)
+		return "; the key there expires within " + bound(left)
 	}
 	return "; the key there has now expired"
 }

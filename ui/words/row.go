@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -27,14 +28,14 @@ func Steady(d time.Duration) text.Safe {
 
 // steadyBound is Steady rounded up, for a time that a reader may wait out.
 func steadyBound(d time.Duration) text.Safe {
-	unit := time.Second
-	if d >= 24*time.Hour {
-		unit = time.Hour
-	} else if d >= time.Minute {
-		unit = time.Minute
+	if d >= time.Minute {
+		return Steady(wording.RoundUp(d, time.Minute))
 	}
-	return Steady((d + unit - 1).Truncate(unit))
+	return Steady(wording.RoundUp(d, time.Second))
 }
+
+// bound is [text.Duration] rounded up, for an upper bound.
+func bound(d time.Duration) text.Safe { return text.Duration(wording.RoundUp(d, 0)) }
 
 // steadyIn says when something happens. Minutes are rounded up: "in 8m" would understate 8m50s.
 func steadyIn(d time.Duration) text.Safe {
@@ -61,7 +62,7 @@ func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
 	case l.State == inspect.Expired:
 		return "-"
 	case !madeBound(l, now).IsZero():
-		return v.atMost() + Steady(max(time.Second, now.Sub(madeBound(l, now))))
+		return v.atMost() + steadyBound(max(time.Second, now.Sub(madeBound(l, now))))
 	case l.HeldSince.IsZero() && !split.IsZero():
 		return Steady(now.Sub(split))
 	case l.HeldSince.IsZero():
@@ -90,7 +91,7 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
 		return "renewed"
 	case atMost:
-		return "at most " + Steady(left)
+		return "at most " + steadyBound(left)
 	default:
 		return Steady(left) + " left"
 	}
@@ -114,8 +115,10 @@ func (v Voice) Countdown(l *inspect.Lock, now time.Time) text.Safe {
 		return "0s"
 	case left < time.Second:
 		return "<1s"
+	case atMost:
+		return v.atMost() + Coarse(now.Add(wording.RoundUp(left, time.Second)), now)
 	default:
-		return when(atMost, v.choose("≤", "<=")) + Coarse(now.Add(left), now)
+		return Coarse(now.Add(left), now)
 	}
 }
 
@@ -123,7 +126,10 @@ func (v Voice) Countdown(l *inspect.Lock, now time.Time) text.Safe {
 func (v Voice) HeldBy(l *inspect.Lock) text.Safe {
 	who := v.Claimants(l)
 	o, _ := l.Holder()
-	return when(len(who) == 1 && len(o.Votes) > 0 && o.Called() == "" && !dialect.Filler(o.Token) && l.Sure(), "token ") + Join(" + ", who...)
+	if len(who) == 1 && len(o.Votes) > 0 && o.Called() == "" && !dialect.Filler(o.Token) && l.Sure() {
+		return wording.TokenLabel(o.Token, who[0])
+	}
+	return Join(" + ", who...)
 }
 
 // LabelAndHost takes a name of the form label/host:pid apart. Label and pid may be missing.

@@ -1,9 +1,11 @@
 package words
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -32,6 +34,9 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		}
 		return "yes: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignTaken:
+		if restored(l) {
+			return restoredText(l, now)
+		}
 		return "unknown: lock acquired " + Coarse(now, l.HeldSince) + " ago"
 	case inspect.SignStopped:
 		return "stopped renewing: last renewal " + Coarse(now, l.LastRenewal) + " ago"
@@ -51,6 +56,18 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		return "unknown: no holder seen with a quorum"
 	}
 	return "unknown: no renewal seen so far" + when(l.RenewsLate(), "; it may renew just before expiry")
+}
+
+// restored reports whether the present hold began with an undo, which is no act of its holder.
+func restored(l *inspect.Lock) bool {
+	o, _ := l.Holder()
+	return slices.ContainsFunc(l.History, func(e inspect.Event) bool {
+		return wording.Restores(&e) && e.Token == o.Token && wording.Follows(l.HeldSince, &e)
+	})
+}
+
+func restoredText(l *inspect.Lock, now time.Time) text.Safe {
+	return "unknown: lock restored by undo " + Coarse(now, l.HeldSince) + " ago"
 }
 
 // StateAt is [State], and behind it whether the lock blocks, is silent or is hot.

@@ -29,6 +29,8 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 		return Waiters(l) + ": the first to retry gets the lock"
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
 		return "likely: the first to retry gets the lock"
+	case !l.Waiters.Known && l.Heard != nil:
+		return waitersNotSeen(l.Heard, now)
 	case !l.Waiters.Known:
 		return UnrecordedWaiters(l)
 	}

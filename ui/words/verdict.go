@@ -2,6 +2,7 @@ package words
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"time"
 
@@ -31,7 +32,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case WhyNoOwner(l) != "":
 		return WhyNoOwner(l)
 	case l.State == inspect.Held:
-		return whyHeld(l) + butReplicas(s.Target, l)
+		return cmp.Or(when(v.Live, whyFlagged(l)), whyHeld(l)) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
 		return "no quorum; several clients may believe they hold it"
 	case l.State == inspect.Partial:
@@ -72,6 +73,31 @@ func keepSilent(l *inspect.Lock, n int) text.Safe {
 		return Verb(n, "is", "are") + " unreadable"
 	}
 	return Verb(n, "is", "are") + " unreachable"
+}
+
+// stuckAfter finds the threshold in the finding "stuck". A snapshot has it nowhere else.
+var stuckAfter = regexp.MustCompile(`longer than [0-9][0-9hms.]*[hms]`)
+
+// whyFlagged explains the word that the live view shows for a held lock in place of HELD.
+// It is "" where the votes explain that word.
+func whyFlagged(l *inspect.Lock) text.Safe {
+	switch rank := ConditionRank(l); rank {
+	case isHeld, isDegraded:
+		return ""
+	case isHot:
+		return whyHot
+	case isBlocking:
+		return "clients are waiting for it"
+	case isLongHeld:
+		for _, f := range l.Findings {
+			if longer := stuckAfter.FindString(f.Text); f.ID == string(inspect.Stuck) && longer != "" {
+				return "held " + Prose(longer)
+			}
+		}
+		fallthrough
+	default:
+		return AllConditions[rank].Means
+	}
 }
 
 func whyHeld(l *inspect.Lock) text.Safe {

@@ -1,5 +1,6 @@
 // Package wording holds the display text of exported constants whose values cannot change,
-// because programs compare them and recordings and audit logs store them.
+// because programs compare them and recordings and audit logs store them. It also has the
+// rules of display that package words shares with the views and commands.
 package wording
 
 import (

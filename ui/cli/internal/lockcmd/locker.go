@@ -14,6 +14,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/stores"
+	"dlock/ui/internal/wording"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -119,19 +120,7 @@ func (l *Locker) Close() {
 }
 
 // upTo writes how long something may still take, rounded up.
-func upTo(d time.Duration) text.Safe {
-	switch {
-	case d < time.Minute:
-		d += 100*time.Millisecond - 1
-	case d < time.Hour:
-		d += time.Second - 1
-	case d < 24*time.Hour:
-		d += time.Minute - 1
-	default:
-		d += time.Hour - 1
-	}
-	return text.Duration(d)
-}
+func upTo(d time.Duration) text.Safe { return text.Duration(wording.RoundUp(d, 0)) }
 
 // requireRedis refuses to take, extend or give back a lock in another store.
 func requireRedis(f *cmdutil.Factory) error {

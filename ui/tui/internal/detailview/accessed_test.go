@@ -17,3 +17,11 @@ func TestLastAccessIsNotCalledIdle(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAHolderWithoutANameIsItsToken(t *testing.T) {
+	l := tuitest.PlainLock("lock:a", "h", time.Minute)
+	s := tuitest.Fresh(5, *l)
+	if got := tuitest.LineWith(t, ownersTable(tuitest.ContextOf(&s, 80, 24), l, 76), "HOLDER"); !strings.HasPrefix(got, "HOLDER    token ") {
+		t.Error(got)
+	}
+}

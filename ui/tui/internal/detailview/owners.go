@@ -8,9 +8,11 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/timelineview"
 	"dlock/ui/words"
@@ -49,13 +51,16 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			break
 		}
 		o := &l.Owners[i]
-		name := cmp.Or(words.Name(words.Called(o)), "unknown")
+		name, token := words.Name(words.Called(o)), wording.TokenLabel(o.Token, sc.Voice().ShortToken(l, o.Token))
+		if name == "" {
+			name, token = token, ""
+		}
 		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("HOLDER"+fn.OnlyIf(len(l.Owners) > 1, " "+sc.Voice().OwnerLetter(l, i)), draw.LabelWidth))
 		// A name is cut before what it does is.
-		facts := words.Join("  ", "token "+sc.Voice().ShortToken(l, o.Token), words.Join("  ", words.OwnerFacts(l, o, sc.Now)...))
+		facts := words.Join("  ", token, words.Join("  ", words.OwnerFacts(l, o, sc.Now)...))
 		ln.Add(sc.Strong, sc.Truncate(name, max(24, w-draw.LabelWidth-text.Width(facts)-2)))
 		if rest := w - ln.Used - 2; text.Width(facts) <= rest {
-			p.Add(ln.Add(sc.Plain, "  "+facts).String())
+			p.Add(ln.Add(sc.Plain, fn.OnlyIf(facts != "", "  "+facts)).String())
 		} else {
 			p.Add(ln.String())
 			p.Field("", facts)
@@ -125,8 +130,10 @@ func companionsTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 // latest are the lock's newest events, newest first, with the last renewal only.
 func latest(sc *screen.Context, l *inspect.Lock, w int) []string {
 	p, renewed := sc.NewPage(w), false
-	for _, e := range slices.Backward(timelineview.WholeHistory(sc.Snap, l).Events) {
-		if len(p.Lines) < mostEvents && (!renewed || e.Kind != inspect.Renewed) {
+	events := timelineview.WholeHistory(sc.Snap, l).Events
+	restated := lockinfo.Restated(events)
+	for i, e := range slices.Backward(events) {
+		if len(p.Lines) < mostEvents && !restated[&events[i]] && (!renewed || e.Kind != inspect.Renewed) {
 			renewed = renewed || e.Kind == inspect.Renewed
 			ln := p.Item("EVENTS").Add(sc.Dim, words.Clock(e.At, sc.FineEvents())+" ").Add(sc.EventStyle(&e), sc.Fit(screen.Live.Event(&e), 12))
 			p.Add(ln.Add(sc.Plain, sc.Truncate(words.Join("  ", text.CleanMax(e.Node, 24), sc.Voice().EventDetail(&e)), ln.Room())).String())

@@ -14,6 +14,7 @@ import (
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/timelineview"
 	"dlock/ui/words"
@@ -32,6 +33,8 @@ type View struct {
 	// Renewals says that renewals have rows; else hidden counts those that would.
 	Renewals bool
 	hidden   int
+	// restated counts the events that the row of an operator's action stands for.
+	restated int
 	// past is that lock's history, drawn above its events.
 	past []timelineview.LockHistory
 }
@@ -61,15 +64,19 @@ func (v *View) SetData(s *inspect.Snapshot) {
 		ids = append(ids, s.EventNumber(i))
 		return true
 	}
-	v.hidden = 0
+	var restated map[*inspect.Event]bool
+	if v.Filter.Empty() { // a filter may match the effect and not the action
+		restated = lockinfo.Restated(s.Events)
+	}
+	v.hidden, v.restated = 0, len(restated)
 	renewals := v.Renewals || slices.ContainsFunc(v.Filter.Terms, asksForRenewals)
 	if v.Only.Key == "" && v.Filter.Empty() {
-		eventRows(s.Events, renewals)(add)
-		v.hidden = n - v.count
+		eventRows(s.Events, renewals, restated)(add)
+		v.hidden = n - v.count - v.restated
 	} else {
 		for i := range newestFirst(s.Events) {
 			switch e := &s.Events[i]; {
-			case v.Only.Key != "" && e.Key != v.Only.Key, !v.Filter.MatchEvent(e):
+			case v.Only.Key != "" && e.Key != v.Only.Key, !v.Filter.MatchEvent(e), restated[e]:
 			case e.Kind == inspect.Renewed && !renewals:
 				v.hidden++
 			default:
@@ -92,7 +99,7 @@ func asksForRenewals(t filter.Term) bool {
 // eventRows are the events, newest first, with how many share the row. Those are
 // what one look tells of one node and many locks: a node that comes back empty
 // costs each lock a vote or ends it, and what led to that would be lost among them.
-func eventRows(events []inspect.Event, renewals bool) iter.Seq2[int, int] {
+func eventRows(events []inspect.Event, renewals bool, restated map[*inspect.Event]bool) iter.Seq2[int, int] {
 	type cause struct {
 		kind inspect.EventKind
 		node string
@@ -102,7 +109,7 @@ func eventRows(events []inspect.Event, renewals bool) iter.Seq2[int, int] {
 		look := len(events)         // its first event
 		for i := range newestFirst(events) {
 			e := &events[i]
-			if e.Kind == inspect.Renewed && !renewals {
+			if e.Kind == inspect.Renewed && !renewals || restated[e] {
 				continue
 			}
 			if i < look {
@@ -233,7 +240,7 @@ func (v *View) Render(sc *screen.Context) []string {
 		content = append(draw.Fill(content, w, h-sc.Layout.Chrome()-len(foot)), foot...)
 	}
 	title := "Events " + text.Count(v.count)
-	total := len(sc.Snap.Events)
+	total := len(sc.Snap.Events) - v.restated
 	if v.count+v.hidden != total {
 		title += " of " + text.Count(total)
 	}

@@ -23,7 +23,7 @@ type paneRow struct {
 
 // paneRows are at most n rows without renewals, newest first.
 func paneRows(events []inspect.Event, n int) (rows []paneRow) {
-	for i, alike := range eventRows(events, false) {
+	for i, alike := range eventRows(events, false, lockinfo.Restated(events)) {
 		e := &events[i]
 		if last := len(rows) - 1; last >= 0 && alike == 1 && rows[last].alike == 1 && sameAgain(e, rows[last].Event) {
 			rows[last].times++

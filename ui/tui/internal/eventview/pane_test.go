@@ -33,3 +33,21 @@ func TestAReleaseStandsBeforeItsHandOver(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAnOperatorsActionHasOneRow(t *testing.T) {
+	at := func(second int64, kind inspect.EventKind, text string) inspect.Event {
+		return inspect.Event{At: time.Unix(second, 0), Kind: kind, Key: "a", Token: "1", Text: text}
+	}
+	s := inspect.Snapshot{Events: []inspect.Event{
+		at(2, inspect.Released, ""), at(1, inspect.Operator, "force-release: released; key deleted"),
+		at(3, inspect.Operator, "undo: restored on 1 of 1 nodes"), at(4, inspect.Taken, ""), at(5, inspect.Released, ""),
+	}}
+	for i, c := range []struct {
+		view View
+		rows int
+	}{{View{}, 3}, {View{Only: inspect.ID{Key: "a"}}, 3}, {View{Filter: filter.Parse("kind:taken")}, 1}} {
+		if c.view.SetData(&s); len(c.view.rows) != c.rows || c.view.hidden != 0 {
+			t.Errorf("case %d: %d rows, want %d; %d hidden", i, len(c.view.rows), c.rows, c.view.hidden)
+		}
+	}
+}

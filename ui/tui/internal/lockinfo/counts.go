@@ -21,6 +21,7 @@ type Counts struct {
 	// a holder is not silent because its renewal has not been seen yet.
 	asked         time.Time
 	Gone, Trouble int
+	Possible      int   // listed keys that may be data, which Locks leaves out
 	ByCondition   []int // as words.AllConditions
 	// Queues has the locks that somebody waits for. It never changes once it is counted.
 	Queues map[inspect.ID]Queue
@@ -83,6 +84,7 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 		}
 		c := words.ConditionRank(l)
 		if t.ByCondition[c] += n; !l.Sure() {
+			t.Possible += n
 			continue
 		}
 		t.Locks += n

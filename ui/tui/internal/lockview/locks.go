@@ -106,14 +106,15 @@ func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, con
 	if len(rows) == 0 {
 		content = append(content, v.emptyLines(sc, t.Width, h-sc.Layout.Chrome()-1)...)
 	}
-	title, remark = v.titlesFor(sc, w, searched(sc.Snap), len(v.Rows), fn.If(v.Filter.Empty(), sc.Counts.Locks, len(sc.Snap.Locks)), v.Position)
+	title, remark = v.titlesFor(sc, w, searched(sc.Snap), len(v.Rows), fn.If(v.Filter.Empty(), sc.Counts.Locks, len(sc.Snap.Locks)), sc.Counts.Possible > 0, v.Position)
 	return title, remark, content
 }
 
-// titlesFor is what stands in the border of a table with so many rows of n locks.
-func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows, n int, position func(text.Safe) text.Safe) (title, remark text.Safe) {
+// titlesFor is what stands in the border of a table with so many rows of n locks. With a filter,
+// n includes the possible locks, if there are any, which the header does not count as locks.
+func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows, n int, possible bool, position func(text.Safe) text.Safe) (title, remark text.Safe) {
 	title = fn.OnlyIf(!v.Filter.Empty(), text.Count(rows)+" of ")
-	title += sc.CountText(n) + words.Verb(n, " lock", " locks")
+	title += sc.CountText(n) + fn.If(possible && !v.Filter.Empty(), words.Verb(n, " key", " keys"), words.Verb(n, " lock", " locks"))
 	if sc.CountText(n) == "?" {
 		title = "Locks"
 	}
@@ -187,7 +188,7 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, w int) text.
 	switch {
 	case scan.Unread > 0:
 		names = []text.Safe{"skipped " + words.Plural(scan.Unread, "likely non-lock key", "likely non-lock keys"), text.Count(scan.Unread) + " skipped"}
-	case scan.Others > 0 && !words.AllKeys(scan):
+	case scan.Others > 0 && !words.AllKeys(scan) && v.Filter.Empty(): // after a filter it reads as more matches
 		more := words.Verb(scan.Others, "likely ", "about ") + text.Count(scan.Others) + " more"
 		names = []text.Safe{more + " under other names: press a", more + ": press a"}
 	}

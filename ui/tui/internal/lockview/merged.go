@@ -64,11 +64,12 @@ func (v *View) mergedLines(sc *screen.Context, m *screen.MergedRows, w int) (tit
 	content = t.Lines(m.Rows, func(i int) *draw.Line {
 		return lockRow(m.Contexts[m.Rows[i].Deployment], t.Width, mergedLock(m, m.Rows[i]), i == cursor)
 	})
-	all := 0
+	all, possible := 0, false
 	for _, own := range m.Contexts {
 		all += fn.If(v.Filter.Empty(), own.Counts.Locks, len(own.Snap.Locks))
+		possible = possible || own.Counts.Possible > 0
 	}
-	title, remark = v.titlesFor(sc, w, mergedScan(m), m.Total, all, m.Position)
+	title, remark = v.titlesFor(sc, w, mergedScan(m), m.Total, all, possible, m.Position)
 	return title, remark, content
 }
 

@@ -341,7 +341,7 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 	}
 	s := words.Plural(n.Replicas.Value, "replica of ", "replicas of ") + text.CleanMax(n.Name, 40)
 	if n.ReplicaLag.Known {
-		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + text.Duration(n.ReplicaLag.Value) + " behind"
+		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + text.Duration(wording.RoundUp(n.ReplicaLag.Value, 0)) + " behind"
 	}
 	return s
 }

@@ -247,7 +247,7 @@ func (t *attempt) facts() inspect.Lock {
 	if l.HeldSince.IsZero() || !t.history.HeldSince.IsZero() && t.history.HeldSince.Before(l.HeldSince) {
 		l.HeldSince, l.HeldIsMinimum = t.history.HeldSince, t.history.HeldIsMinimum
 	}
-	l.FullTTL = max(l.FullTTL, t.history.FullTTL)
+	l.FullTTL, l.History = max(l.FullTTL, t.history.FullTTL), t.history.History
 	if !l.Idle.Known {
 		l.Idle = t.history.Idle
 	}

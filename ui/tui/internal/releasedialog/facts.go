@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -72,9 +73,9 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	who, token := sc.Voice().Owner(o), sc.Voice().ShortToken(&t.lock, t.token)
 	if who == "?" || who == token && o.Called() == "" {
-		who = "unknown"
+		who = ""
 	}
-	p.Field("holder", who+"   token "+token+"   "+words.Held(&facts, sc.Wall))
+	p.Field("holder", words.Join("   ", who, wording.TokenLabel(t.token, token), words.Held(&facts, sc.Wall)))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
 	}
@@ -188,16 +189,33 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 	if d.step == releaseConfirming && d.count() > 0 {
 		d.prospects(sc, p)
 	}
-	var seen []string
-	for _, t := range d.at(stageReady) {
-		for _, s := range fn.If(d.allOwners, t.plan.WarningsWithOthers(), t.plan.Warnings) {
-			if d.step == releaseConfirming && !slices.Contains(seen, s) {
-				seen = append(seen, s)
-				p.Labelled(sc.Weak, sc.Plain, "WARNING", words.Prose(s))
-			}
-		}
+	if d.step == releaseConfirming {
+		d.warnings(sc, p)
 	}
 	return p.Lines
+}
+
+// warnings lists each warning once, after the names of its locks unless it applies to all.
+func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
+	const named = 3
+	ready := d.at(stageReady)
+	var order []string
+	keys := make(map[string][]text.Safe)
+	for _, t := range ready {
+		for _, s := range fn.If(d.allOwners, t.plan.WarningsWithOthers(), t.plan.Warnings) {
+			if keys[s] == nil {
+				order = append(order, s)
+			}
+			keys[s] = append(keys[s], sc.TruncateMiddle(screen.Live.Key(t.id.Key), 40))
+		}
+	}
+	for _, s := range order {
+		var which text.Safe
+		if n := len(keys[s]); n < len(ready) && !d.allOwners {
+			which = words.Join(", ", keys[s][:min(n, named)]...) + fn.OnlyIf(n > named, " and "+words.Number(n-named)+" more")
+		}
+		p.Labelled(sc.Weak, sc.Plain, "WARNING", words.Join(": ", which, words.Prose(s)))
+	}
 }
 
 // prospects says of a list who comes next, and whether the release can be undone.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -110,7 +111,7 @@ func (sc *Context) AddLiveness(l *draw.Line) {
 		// What is on screen is asked about each time; the rest takes turns
 		// where there is much of it.
 		if oldest := sc.Snap.Scan.Oldest; !oldest.IsZero() && sc.Layout.Width >= 100 {
-			l.Add(sc.Dim, ", other rows up to "+words.Coarse(sc.Now, oldest)+" old")
+			l.Add(sc.Dim, ", other rows up to "+words.Coarse(oldest.Add(wording.RoundUp(sc.Now.Sub(oldest), time.Second)), oldest)+" old")
 		}
 	}
 	if sc.Snap.Interval > 2*time.Second && sc.Layout.Width >= 80 { // the clock alone would promise too much

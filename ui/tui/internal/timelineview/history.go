@@ -48,7 +48,8 @@ func WholeHistory(s *inspect.Snapshot, l *inspect.Lock) LockHistory {
 
 // lacks reports whether an event is older than all of the history.
 func (s *LockHistory) lacks(e *inspect.Event) bool {
-	return len(s.Events) == 0 || e.At.Before(s.Events[0].At)
+	// An operator's event has the time of sending, and can be listed after its effect.
+	return len(s.Events) == 0 || e.At.Before(s.Events[0].At) && (e.Kind != inspect.Operator || !slices.Contains(s.Events, *e))
 }
 
 // prepend puts the snapshot's older events before the history's.

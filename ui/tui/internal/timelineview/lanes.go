@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -111,7 +112,7 @@ func (h *hold) label(k *screen.Styles) text.Safe {
 	case h.owner != "":
 		return words.Name(h.owner)
 	case h.token != "":
-		return "token " + k.Voice().Token(h.token)
+		return wording.TokenLabel(h.token, k.Voice().Token(h.token))
 	default:
 		return "(unknown holder)"
 	}

@@ -166,7 +166,9 @@ func (v *View) Render(sc *screen.Context) []string {
 		if len(v.histories) >= maxHistories {
 			title += "the first "
 		}
-		title += sc.CountText(len(v.histories)) + words.Verb(len(v.histories), " lock", " locks") + v.Filter.Title()
+		// The header does not count possible locks as locks.
+		noun := fn.If[text.Safe](slices.ContainsFunc(v.histories, func(h LockHistory) bool { return h.lock != nil && !h.lock.Sure() }), " key", " lock")
+		title += sc.CountText(len(v.histories)) + words.Verb(len(v.histories), noun, noun+"s") + v.Filter.Title()
 		remark = v.Position(remark)
 	}
 	return sc.Framed(title, remark, content)

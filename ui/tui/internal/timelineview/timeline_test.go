@@ -189,3 +189,11 @@ func TestOutageKeepsThePastAndIsUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestAForceReleaseIsInTheHistoryOnce(t *testing.T) {
+	l := tuitest.HeldBy(time.Second, false, "a")
+	l.History = []inspect.Event{tuitest.Event(4*time.Second, inspect.Released, "a", ""), tuitest.Event(5*time.Second, inspect.Operator, "a", "")}
+	if got := WholeHistory(&inspect.Snapshot{Events: l.History}, l).Events; len(got) != 2 {
+		t.Errorf("%+v", got)
+	}
+}

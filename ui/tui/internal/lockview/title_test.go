@@ -1,0 +1,25 @@
+package lockview
+
+import (
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/filter"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func TestTheTitleOfAFilteredList(t *testing.T) {
+	s := tuitest.Fresh(5, tuitest.Several(2)...)
+	s.Locks[1].Flags = []inspect.Flag{inspect.Perhaps}
+	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Others: 1}
+	sc := tuitest.ContextOf(&s, 120, 36)
+	var v View
+	if title, _, _ := v.lines(sc, 120, 20); !strings.HasPrefix(string(title), "1 lock in lock:*, likely 1 more") {
+		t.Error(title)
+	}
+	v.Filter = filter.Parse("zzz")
+	if title, _, _ := v.lines(sc, 120, 20); title != "0 of 2 keys in lock:*   filter: zzz" {
+		t.Error(title)
+	}
+}

@@ -1,0 +1,82 @@
+package words
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+// heldOnOneServer is a plain lock that was acquired a second before the briefing.
+func heldOnOneServer() (*inspect.Lock, Briefing) {
+	const token = "1ba2c3d4-1111-4222-8333-44445555582e"
+	now := time.Unix(1e9, 0)
+	end := inspect.Expiry{At: now.Add(12*time.Minute + 45500*time.Millisecond)}
+	l := &inspect.Lock{
+		ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Votes: inspect.Votes{Agree: 1, Need: 1, Of: 1}, Expiry: end, HeldSince: now.Add(-time.Second),
+		Owners: []inspect.Owner{{Token: token, Holds: true, Votes: []string{"n1"}, Expiry: end}},
+	}
+	return l, Briefing{Voice: Voice{Live: true}, Snapshot: &inspect.Snapshot{At: now}, Now: now, Samples: true}
+}
+
+func mustRead(t *testing.T, got text.Safe, want string) {
+	t.Helper()
+	if !strings.HasPrefix(string(got), want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestUpperBoundsOfALockAreRoundedUp(t *testing.T) {
+	l, b := heldOnOneServer()
+	l.State, l.Votes = inspect.Unknown, inspect.Votes{Agree: 1, Need: 2, Of: 3, Unreachable: 1}
+	mustRead(t, Lease(l, inspect.SignNoHolder, b.Now), "at most 13m")
+	mustRead(t, b.Countdown(l, b.Now), "≤12m46s")
+	mustRead(t, copyLeft(l.Expiry, b.Now), "; the key there expires within 12m46s")
+	mustRead(t, Lasted(1550*time.Millisecond, false, true), "≤ 1.6s")
+}
+
+func TestTheTextAfterAStateWordExplainsIt(t *testing.T) {
+	l, b := heldOnOneServer()
+	mustRead(t, b.Why(b.Snapshot, l, b.Now), "the key exists")
+	l.Flags, l.Findings = []inspect.Flag{inspect.Stuck}, []inspect.Finding{{ID: "stuck", Text: "Held for 14m, longer than 10m."}}
+	if got := b.OfLock(l).Head; got.Label != LongHeld || got.Text != "held longer than 10m" {
+		t.Errorf("%+v", got)
+	}
+	l.Flags = []inspect.Flag{inspect.NoExpiry}
+	mustRead(t, b.Why(b.Snapshot, l, b.Now), "no TTL")
+	mustRead(t, Voice{}.Why(b.Snapshot, l, b.Now), "the key exists") // printed, it follows HELD
+}
+
+func TestTracingIsOfferedForWhatItCanFind(t *testing.T) {
+	l, b := heldOnOneServer()
+	mustRead(t, b.OfLock(l).Do.Text, "Press o to find the holder and waiters.")
+	mustRead(t, b.OfLock(l.WithHeard(inspect.Heard{At: b.Now})).Do.Text, "Press o twice to trace continuously")
+	l.Expiry = inspect.Expiry{Never: true}
+	mustRead(t, b.OfLock(l).Do.Text, "Press o to check for waiters.")
+}
+
+func TestAReleaseShowsThatATraceSawNoWaiters(t *testing.T) {
+	l, b := heldOnOneServer()
+	l = l.WithHeard(inspect.Heard{At: b.Now.Add(-3 * time.Second)})
+	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "not seen, sampled 3s ago")
+}
+
+func TestAnUndoIsNoSignOfLife(t *testing.T) {
+	l, b := heldOnOneServer()
+	l.History = []inspect.Event{{At: l.HeldSince.Add(-time.Second), Kind: inspect.Operator, Token: l.Owners[0].Token, Text: "undo: restored on 1 of 1 nodes"}}
+	mustRead(t, SignText(l, b.Now), "unknown: lock restored by undo 1s ago")
+	if life, said := Alive(l, time.Time{}, b.Now); life != LifeUnknown {
+		t.Error(said)
+	}
+	l.History[0].Text = "undo: not restored; too late"
+	mustRead(t, SignText(l, b.Now), "unknown: lock acquired 1s ago")
+}
+
+func TestAMaskedValueIsNotCalledAToken(t *testing.T) {
+	l, b := heldOnOneServer()
+	l.Owners[0].Token = dialect.Mask("secret")
+	mustRead(t, b.HeldBy(l), "value hash ")
+}
