@@ -303,7 +303,13 @@ func TestARestartEndsTheCountOfOtherNames(t *testing.T) {
 	if err := f.lab.Nodes()[0].Restart(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}
-	w.until("no count", func(s Snapshot) bool { return s.Scan.Others == 0 })
+	w.until("the restart", func(s Snapshot) bool {
+		return slices.ContainsFunc(s.Events, func(e Event) bool { return e.Restarted() })
+	})
+	f.set("lock:a", timeUUID, time.Hour, 1)
+	if s := w.until("a later scan", func(s Snapshot) bool { return len(s.Locks) == 1 }); s.Scan.Others != 0 {
+		t.Errorf("%d names are counted", s.Scan.Others)
+	}
 }
 
 func TestARenewalIsAnAccess(t *testing.T) {
