@@ -28,22 +28,22 @@ type Failure struct {
 var Failures = []Failure{
 	{
 		Name: "failover", Title: "A failover results in two holders", play: playFailover,
-		Intro:  "A and B each sell one of 10 phones under a lock. Replication is asynchronous, so a failover can lose the lock. Redlock uses no replicas.",
+		Intro:  "Clients A and B each sell one of 10 phones under a lock. Replication is asynchronous, so a failover can lose the lock. Redlock uses no replicas.",
 		Broken: "primary and replica", Fixed: "Redlock on 5 independent nodes",
 	},
 	{
 		Name: "clock", Title: "A node's clock jumps 500 ms ahead", play: playClock,
-		Intro:  "A and B each sell one of 10 phones under a lock that needs 3 of 5 nodes. Each node expires its key by its own clock.",
+		Intro:  "Clients A and B each sell one of 10 phones under a lock that needs 3 of 5 nodes. Each node expires its key by its own clock.",
 		Broken: "Redlock alone", Fixed: "Redlock with fencing tokens",
 	},
 	{
 		Name: "paused-holder", Title: "A paused holder writes after its TTL expires", play: playPausedHolder,
-		Intro:  "A and B each sell one of 10 phones under a lock. A paused process cannot renew its lock, and does not notice that the lock expires.",
+		Intro:  "Clients A and B each sell one of 10 phones under a lock. A paused process cannot renew its lock, and does not notice that the lock expires.",
 		Broken: "Redlock alone", Fixed: "Redlock with fencing tokens",
 	},
 	{
 		Name: "plain-del", Title: "A plain DEL removes another client's lock", play: playPlainDel,
-		Intro:  "B and C each sell one of 10 phones under a single-node lock. A acquires the lock first, and its work takes longer than the TTL.",
+		Intro:  "Clients B and C each sell one of 10 phones under a single-node lock. A acquires the lock first, and its work takes longer than the TTL.",
 		Broken: "release with DEL", Fixed: "release with compare-and-delete",
 	},
 	{

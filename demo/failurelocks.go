@@ -255,7 +255,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 		s.step(c.lane, service, "C acquires the lock and reads stock=%d while B is still working.", s.readStock(c))
 
 		s.sellTwice(c, b)
-		return s.conclude("A client must check that it still holds a lock before deleting it.")
+		return s.conclude("A client must compare the value and delete the key atomically.")
 	}
 	r.trace.Code = compareAndDelete
 	s.await("B")

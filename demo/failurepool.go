@@ -74,9 +74,9 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 	s.until(func() bool { return s.inUse() == poolSize || s.queued.Load() == poolSize-1 })
 	s.set(waitersLane, LaneIdle, "waiting")
 	if s.showPool(); fixed {
-		s.step("", "", "9 more buyers wait for the lock in Redis, without a database connection.")
+		s.step("", "", "Nine more buyers wait for the lock in Redis, without a database connection.")
 	} else {
-		s.step(waitersLane, poolLane, "9 more buyers wait for the lock in the database. Each holds a connection.")
+		s.step(waitersLane, poolLane, "Nine more buyers wait for the lock in the database. Each holds a connection.")
 	}
 	r.trace.Damaged = !s.viewPage()
 

@@ -115,7 +115,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "stop", Key: "g", Target: OnWorker, Takes: true, HealedBy: "wake", Rough: true,
-		Does: "pauses a holder past its TTL, before a write",
+		Does: "pauses a holder just before its write",
 		// Without a fence the store is as good as its last writer.
 		do: func(_ context.Context, d *Demo, target string, by time.Duration) error {
 			if by == 0 {

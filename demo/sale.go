@@ -63,11 +63,11 @@ func (s Sale) Verdict() (word, why string) {
 	case s.SoldOut.IsZero():
 		return "unfinished", fmt.Sprintf("%d of %d sold so far", s.Sold, s.Phones)
 	case s.Race.Rejected && s.Race.LateToken > 0:
-		return "CORRECT", "fencing rejected the write"
+		return "CORRECT", "stale write rejected"
 	case s.StaleRejected > 0:
 		return "CORRECT", "stale writes were retried"
 	case s.Race.Paused:
-		return "CORRECT", "buyers waited out the pause"
+		return "CORRECT", "buyers blocked during pause"
 	default:
 		return "CORRECT", "no holder was paused"
 	}

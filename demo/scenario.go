@@ -81,7 +81,7 @@ const balance = 10_000
 // Scenarios are all scenarios. The first is the default.
 var Scenarios = []Scenario{
 	{
-		Name: "contention", Does: "workers contend for a few locks; the pace is slow, and some work takes longer than the TTL",
+		Name: "contention", Does: "workers contend for a few locks; the rate is low, and some jobs run longer than the TTL",
 		Right: "no update is lost", Modes: allModes, Workers: DefaultWorkers, Resources: DefaultResources,
 		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
 	},

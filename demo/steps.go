@@ -28,11 +28,11 @@ var Steps = []Step{
 	},
 	{
 		Name: "no-quorum", Title: "Three nodes fail", main: 1, do: showNoQuorum,
-		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps show what happens when either fails.",
+		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps show a process pause and a clock jump.",
 	},
 	{
 		Name: "late-votes", Title: "A failed attempt", main: 6, do: showFailedAttempt,
-		Text: "Three nodes do not reply to Alice in time. Two votes are not a quorum, but two nodes now have her key, so every failed attempt ends with a release.",
+		Text: "Three nodes do not reply to Alice in time. Two votes are not a quorum, but two nodes now have her key, so she must release it.",
 	},
 	{
 		Name: "failover", Title: "A failover loses a lock", main: 3, do: showFailover,
@@ -52,15 +52,15 @@ var Steps = []Step{
 	},
 	{
 		Name: "two-steps", Title: "SETNX and then EXPIRE", main: 0, do: showTwoSteps,
-		Text: "Mallory implements her own lock on one node, with two commands: SETNX stores her name if the key does not exist, and EXPIRE then sets the TTL. She crashes between the two.",
+		Text: "Carol implements her own lock on one node, with two commands: SETNX stores her name if the key does not exist, and EXPIRE then sets the TTL. She crashes between the two.",
 	},
 	{
 		Name: "bare-del", Title: "Release with a plain DEL", main: 1, do: showBareDel,
-		Text: "Mallory releases her lock with DEL, which deletes whatever is stored. But her work took longer than her TTL. Alice then releases late too, but compares the stored token before deleting.",
+		Text: "Carol releases her lock with DEL, which deletes whatever is stored. But her work took longer than her TTL. Alice then releases late too, but compares the stored token before deleting.",
 	},
 	{
 		Name: "paused-holder", Title: "A holder is paused", main: 2, do: showPausedHolder,
-		Text: "The lock protects the phone stock in a database. Alice reads the stock. Then her whole program pauses for longer than the TTL, as in a long GC pause. No lock can prevent what happens next.",
+		Text: "The lock protects the phone stock in a database. Alice reads the stock. Then her whole program pauses for longer than the TTL, as in a long GC pause. A lock alone cannot prevent what follows.",
 	},
 	{
 		Name: "fence", Title: "The fix: fencing tokens", main: 2, do: showFence,

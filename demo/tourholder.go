@@ -17,52 +17,52 @@ import (
 
 // homeMade leaves one node in the picture, with Mallory in Alice's place.
 func (s *stage) homeMade() redis.UniversalClient {
-	s.nodes, s.need, s.resource, s.roles[0].Name = s.nodes[:1], 1, "tour:report", "mallory"
+	s.nodes, s.need, s.resource, s.roles[0].Name = s.nodes[:1], 1, "tour:report", "carol"
 	return s.nodes[0].client
 }
 
 func showTwoSteps(ctx context.Context, s *stage) error {
 	server := s.homeMade()
-	if err := server.SetNX(ctx, s.key(), "mallory", 0).Err(); err != nil {
+	if err := server.SetNX(ctx, s.key(), "carol", 0).Err(); err != nil {
 		return err
 	}
 	if got, err := server.SetNX(ctx, s.key(), "bob", longLease).Result(); err != nil || got {
 		return oneline.Join(errors.New("bob was not rejected"), err)
 	}
-	s.is("mallory", "CRASHED", "she never sent EXPIRE")
+	s.is("carol", "CRASHED", "she never sent EXPIRE")
 	s.plays(Role{Name: "bob", Does: "REJECTED", Note: "until the key is deleted manually", Harm: true})
-	if err := s.say(ctx, "m", "The lock has no TTL. It never expires, and Bob is blocked forever."); err != nil {
+	if err := s.say(ctx, "c", "The lock has no TTL. It never expires, and Bob is blocked forever."); err != nil {
 		return err
 	}
 	s.resource = "tour:invoice"
-	if err := server.Do(ctx, "SET", s.key(), "mallory", "NX", "PX", s.lease.Milliseconds()).Err(); err != nil {
+	if err := server.Do(ctx, "SET", s.key(), "carol", "NX", "PX", s.lease.Milliseconds()).Err(); err != nil {
 		return err
 	}
-	s.is("mallory", "CRASHED", "but her lock has a TTL")
+	s.is("carol", "CRASHED", "but her lock has a TTL")
 	s.is("bob", "idle", "")
-	if err := s.say(ctx, "m", "Now with one atomic command: SET key value NX PX ttl."); err != nil {
+	if err := s.say(ctx, "c", "Now with one atomic command: SET key value NX PX ttl."); err != nil {
 		return err
 	}
-	return s.say(ctx, "-", "This lock expires no matter when Mallory crashes.")
+	return s.say(ctx, "-", "This lock expires no matter when Carol crashes.")
 }
 
 func showBareDel(ctx context.Context, s *stage) error {
 	server := s.homeMade()
-	if err := server.SetNX(ctx, s.key(), "mallory", s.lease/10).Err(); err != nil {
+	if err := server.SetNX(ctx, s.key(), "carol", s.lease/10).Err(); err != nil {
 		return err
 	}
-	if err := s.until(ctx, "bob's turn", func() bool { return server.SetNX(ctx, s.key(), "bob", longLease).Val() }); err != nil {
+	if err := s.until(ctx, "bob acquires the lock", func() bool { return server.SetNX(ctx, s.key(), "bob", longLease).Val() }); err != nil {
 		return err
 	}
-	s.is("mallory", "STILL WORKING", "her lock has expired")
+	s.is("carol", "STILL WORKING", "her lock has expired")
 	s.holds("bob", "")
-	if err := s.say(ctx, "b", "Mallory's lock has expired, and Bob has acquired it."); err != nil {
+	if err := s.say(ctx, "b", "Carol's lock has expired, and Bob has acquired it."); err != nil {
 		return err
 	}
 	if err := server.Del(ctx, s.key()).Err(); err != nil {
 		return err
 	}
-	s.is("mallory", "DONE", "she sent DEL")
+	s.is("carol", "DONE", "she sent DEL")
 	s.plays(Role{Name: "bob", Does: "WORKING WITHOUT A LOCK", Note: "he has not noticed", Harm: true})
 	if err := s.say(ctx, "-", "Her DEL deletes Bob's lock. Any client can acquire it while he is working."); err != nil {
 		return err

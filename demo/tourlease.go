@@ -90,7 +90,7 @@ func showRefusal(ctx context.Context, s *stage) error {
 	if err := s.refused(ctx); err != nil {
 		return err
 	}
-	s.is("bob", "REJECTED", "all votes are taken")
+	s.is("bob", "REJECTED", "no votes available")
 	if err := s.say(ctx, "aaaaa", "Bob is rejected. The reply names Alice as the holder."); err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func showDeadHolder(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.is("alice", "LOST the lock", "she must stop working")
-	if err := s.say(ctx, "-----", "The TTL expires. Her program is still running, so it detects this."); err != nil {
+	if err := s.say(ctx, "-----", "The TTL expires. Her program is still running and detects the expiry."); err != nil {
 		return err
 	}
 	if _, err := s.succeed(ctx, lock); err != nil {

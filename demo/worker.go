@@ -72,7 +72,7 @@ func (w *worker) run(ctx context.Context) {
 			continue
 		}
 		if crashed {
-			w.demo.set(w, Crashed, "", 0, "its lock is left behind")
+			w.demo.set(w, Crashed, "", 0, "its lock was not released")
 		}
 		if ctx.Err() != nil || !w.reborn(r.ctx) {
 			return

@@ -59,7 +59,7 @@ func memberCommand(kind Kind) ([]string, error) {
 	if kind == Etcd {
 		path, err := exec.LookPath("etcd")
 		if err != nil {
-			return nil, errors.New("etcd was not found in PATH; apt install etcd-server, or brew install etcd")
+			return nil, errors.New("etcd not found in PATH; apt install etcd-server, or brew install etcd")
 		}
 		return []string{path}, nil
 	}

@@ -51,9 +51,9 @@ func (c *Case) changeVotes(changes nodeChanges, h holder) {
 	}
 	back := len(changes.gained) > 0 && (changes.late || tr.lack != nil && len(tr.lack.nodes) > 0)
 	if l := tr.lack; l != nil && (back && len(l.nodes) > 0 || telling && c.now.Sub(l.since) >= nodeByNode && c.news) {
-		text, nodes := fmt.Sprintf("%d of %d nodes left", have-len(changes.gained), len(c.ballots)), l.nodes
+		text, nodes := fmt.Sprintf("now on %d of %d nodes", have-len(changes.gained), len(c.ballots)), l.nodes
 		if len(nodes) > 0 {
-			text += ", lost " + strings.Join(nodes, ", ")
+			text += "; missing on " + strings.Join(nodes, ", ")
 		} else {
 			nodes = c.ballots.silentWith(h)
 		}
@@ -61,9 +61,9 @@ func (c *Case) changeVotes(changes nodeChanges, h holder) {
 		tr.lack, tr.doubt = nil, open
 	}
 	if back || tr.doubt && !open {
-		text := fmt.Sprintf("%d of %d nodes now", have, len(c.ballots))
+		text := fmt.Sprintf("now on %d of %d nodes", have, len(c.ballots))
 		if len(changes.gained) > 0 {
-			text += ", gained " + strings.Join(changes.gained, ", ")
+			text += "; added on " + strings.Join(changes.gained, ", ")
 		}
 		about(c.event(GainedNode, h, text+c.ballots.doubtText(open)), changes.gained)
 	}
@@ -84,7 +84,7 @@ func (ballots Ballots) doubtText(open bool) string {
 	}
 	silent := ballots.replying(Silent)
 	if len(silent) == 0 {
-		return ": it may or may not be held"
+		return ": state unknown"
 	}
-	return fmt.Sprintf("; %s cannot be read, so it may or may not be held", list(silent))
+	return fmt.Sprintf("; %s cannot be read, so the state is unknown", list(silent))
 }

@@ -112,9 +112,9 @@ func TestDoubtIsTold(t *testing.T) {
 	s.step(life(5), life(5), nil, free, nil)
 	events := s.track.journal.events
 	want := []Event{
-		{Kind: LostNode, Node: "n3", Text: "2 of 5 nodes left, lost n3; n5 cannot be read, so it may or may not be held"},
-		{Kind: GainedNode, Text: "3 of 5 nodes now"},
-		{Kind: LostNode, Node: "n5", Text: "2 of 5 nodes left; n3 and n5 cannot be read, so it may or may not be held"},
+		{Kind: LostNode, Node: "n3", Text: "now on 2 of 5 nodes; missing on n3; n5 cannot be read, so the state is unknown"},
+		{Kind: GainedNode, Text: "now on 3 of 5 nodes"},
+		{Kind: LostNode, Node: "n5", Text: "now on 2 of 5 nodes; n3 and n5 cannot be read, so the state is unknown"},
 	}
 	for i, e := range events {
 		if i >= len(want) || e.Kind != want[i].Kind || e.Node != want[i].Node || e.Text != want[i].Text || e.Token != "aaaa" {

@@ -39,7 +39,7 @@ func (c *Case) agesByDefault() bool {
 }
 
 func (c *Case) agesByDefaultText() string {
-	return fmt.Sprintf("A task is running, or has died. Unless the task sets a TTL other than the %s default of %s, it started %s ago.",
+	return fmt.Sprintf("A task is running, or has crashed. Unless the task sets a TTL other than the %s default of %s, it started %s ago.",
 		human(c.defaultLife()), c.lock.libraryPhrase(), human(max(0, c.defaultLife()-c.left())))
 }
 

@@ -249,16 +249,16 @@ func (c *Case) stuckText() string {
 }
 
 func (c *Case) stuckAdvice() string {
-	const ask = "Check with its holder before releasing it"
+	const ask = "Check the holder before releasing the lock"
 	switch sign := c.lock.Sign(c.now); {
 	case sign == SignStopped:
 		return ask + ": its renewals have stopped, but a holder that is only paused may resume its work."
 	case c.lock.Renewals > 0:
-		return ask + ": a lock that is renewed has a live client, which will not notice the loss until its next renewal."
+		return ask + ": it is still renewing, and will not detect the release until its next renewal."
 	case sign == SignEndless:
-		return ask + ": a lock with no TTL is never renewed, so dlock cannot check whether the holder is alive."
+		return ask + ": with no TTL there are no renewals to show whether it is alive."
 	case sign == SignUnrenewed:
-		return ask + ": the holder is dead, or never renews and may still be working."
+		return ask + ": it is dead, or never renews and may still be running."
 	}
 	return ask + ". One scan cannot show if the holder is alive: dlock watch KEY --renewals, with the same connection options, shows each renewal."
 }

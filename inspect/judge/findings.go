@@ -96,12 +96,12 @@ var rules = []rule{
 	{"recreates", Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
 		ofLibrary("%s recreates a deleted key on the next renewal."), say("Stop the holder; a release alone does not free the lock while the holder is running.")},
 	{"careless", Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
-		ofLibrary("%s releases without checking the holder."), say("After a forced release, the old holder can still release the next holder's lock.")},
+		ofLibrary("%s releases without checking the holder."), say("After a forced release, the previous holder can still release the next holder's lock.")},
 }
 
 const declaredData = "declared-data"
 
-const teach = "Find out which program writes the key; to classify it, add a glob to locks or data in the config."
+const teach = "Find out which program writes the key; to classify it, add a glob to \"locks\" or \"data\" in the config file."
 
 const seeProgress = "Check that its holder is making progress. If not, stop the holder, then release the lock or let it expire; a release alone does not stop the holder."
 

@@ -57,7 +57,7 @@ func TestLockFindings(t *testing.T) {
 		{"its library renews, and this one was not used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(22*time.Second), in(8*time.Second) }),
 			Track{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
 		{"a guessed library", base(func(l *Lock) { l.Confidence, l.Flags, l.Habits.Careless = dialect.Possible, []Flag{NoExpiry}, true }),
-			Track{}, "careless low", "redisson (if that is the library) releases"},
+			Track{}, "careless low", "redisson (assumed) releases"},
 		{"its library renews, and this one was used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(8*time.Second), in(22*time.Second) }), Track{samples: 1}, "", ""},
 		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = habits, in(8*time.Second) }),
 			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},

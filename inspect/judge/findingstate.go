@@ -63,13 +63,13 @@ func (c *Case) contestedText() string {
 		}
 	}
 	if len(could) == len(l.Owners) && len(could) > 1 {
-		could = []string{"each of these tokens"}
+		could = []string{"any of these tokens"}
 	}
 	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
 		could = append(could, what)
 	}
-	return c.seenText() + fmt.Sprintf("; %s; with %s, %s could have the %d of %d votes needed.",
-		c.untoldText(), plural(len(untold), "it", "them"), either(could), l.Votes.Need, l.Votes.Of)
+	return c.seenText() + fmt.Sprintf("; %s, so %s might have quorum (%d of %d).",
+		c.untoldText(), either(could), l.Votes.Need, l.Votes.Of)
 }
 
 func (c *Case) splitAdvice() string {
@@ -92,7 +92,7 @@ func (c *Case) splitAdvice() string {
 	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, humanBound(left))
 }
 
-const freeSplit = "To release it now, stop its holders, which may still be working, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
+const freeSplit = "To release it now, stop its holders, which may still be running, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
 
 // untoldText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) untoldText() string {
@@ -105,11 +105,9 @@ func (c *Case) untoldText() string {
 
 func (c *Case) unknownText() string {
 	l := c.lock
-	untold := l.Untold()
 	why := c.untoldText()
 	if l.Votes.Agree > 0 {
-		return fmt.Sprintf("It may or may not be held: %d of %d nodes %s it and %s, so it has up to %d votes.",
-			l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), why, l.Votes.Agree+len(untold))
+		return fmt.Sprintf("Lock state unknown: found on %d of %d nodes, and %s.", l.Votes.Agree, l.Votes.Of, why)
 	}
 	if l.Votes.Of > 1 {
 		why += fmt.Sprintf(", and quorum is %d of %d nodes", l.Votes.Need, l.Votes.Of)
@@ -147,7 +145,7 @@ func (c *Case) untoldAdvice() string {
 		wait, restore, cause = ", or wait for the lock to expire", "the server", "the server"
 	}
 	if c.ranOut() || slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Expiry.Never }) {
-		wait = ", or check with its holder"
+		wait = ", or check its holder"
 	}
 	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere })
 	switch {
@@ -192,7 +190,7 @@ func (c *Case) leftoverAdvice() string {
 		odd, stays = odd || !one.HasToken, stays || one.Expiry.Never
 	}
 	// A token on a minority looks the same after a failed acquire and after a lost quorum.
-	const doubt = "That token has no quorum, but if it had one before, its client may still be working. "
+	const doubt = "That token has no quorum, but if it had one before, its client may still be running. "
 	switch {
 	case odd && stays:
 		return "dlock does not release a value that is not a token, and one with no TTL stays until it is deleted."
@@ -264,7 +262,7 @@ func (c *Case) partialText() string {
 	if o, ok := l.Holder(); ok {
 		stored = fmt.Sprintf("Only %s %s it", outOf(o.Votes, l.Votes.Of), plural(len(o.Votes), "stores", "store"))
 	}
-	return fmt.Sprintf("%s, and %d of %d are needed: an acquire or release did not finish, or a holder lost its quorum and may still be working.", stored, l.Votes.Need, l.Votes.Of)
+	return fmt.Sprintf("%s, and %d of %d are needed: an acquire or release did not finish, or a holder lost its quorum and may still be running.", stored, l.Votes.Need, l.Votes.Of)
 }
 
 func (c *Case) unreadableText() string {

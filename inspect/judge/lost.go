@@ -19,9 +19,9 @@ const (
 	// lostForever stands in for the TTL of a lost hold that had none.
 	lostForever = time.Hour
 	// evictedSuffix ends the text of an event whose key may have been evicted.
-	evictedSuffix = "possibly evicted; the holder may still be working"
+	evictedSuffix = "possibly evicted; the holder may still be running"
 	// lostSuffix ends the text of the next holder's event.
-	lostSuffix, oldLostSuffix = "the previous holder was not seen releasing it, so it may still be working", "no release was seen of the previous holder, so it may still be working" // older recordings have the second
+	lostSuffix, oldLostSuffix = "the previous holder was not seen releasing it, so it may still be running", "no release was seen of the previous holder, so it may still be running" // older recordings have the second
 )
 
 // PossiblyEvicted reports whether this event ended a hold before its TTL while a node that
@@ -195,11 +195,11 @@ func (c *Case) lostText() string {
 	if h.retaken {
 		who, then = "The previous holder", ", and was then reacquired"
 	}
-	return fmt.Sprintf("%s may still be working: the lock was %s%s. No release was seen.", cmp.Or(clip(h.owner), who), h.loss(), then)
+	return fmt.Sprintf("%s may still be running: the lock was %s%s. No release was seen.", cmp.Or(clip(h.owner), who), h.loss(), then)
 }
 
 func (c *Case) pastOverlapText() string {
-	h, end := c.lost(), "TTL has since run out"
+	h, end := c.lost(), "TTL has since expired"
 	if h.released {
 		end = "token has since been deleted"
 	}
@@ -208,6 +208,6 @@ func (c *Case) pastOverlapText() string {
 
 const (
 	lostAdvice        = "Check whether that holder is still running, and stop it: the lock no longer excludes other clients."
-	overlapAdvice     = "Check whether the previous holder is still running, and stop one of the two."
+	overlapAdvice     = "Check whether the previous holder is still running, and if so, stop one of the holders."
 	pastOverlapAdvice = "Check that the previous holder has stopped, and whether work was done twice."
 )

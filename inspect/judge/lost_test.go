@@ -120,7 +120,7 @@ func TestMinorityTokenMayBeAHolder(t *testing.T) {
 	a, b := has("aaaa", time.Minute), has("bbbb", time.Minute)
 	for id, read := range map[string][]says{"partial": {free, free, free, a, a}, "leftover": {b, b, b, a, a}} {
 		l, _ := newStage(t, 5, Rules{}).step(read...)
-		if !slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && strings.Contains(f.Text+f.Advice, "may still be working") }) {
+		if !slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && strings.Contains(f.Text+f.Advice, "may still be running") }) {
 			t.Errorf("%s: %v", id, l.Findings)
 		}
 	}

@@ -115,9 +115,9 @@ func (c *Case) degradedText() string {
 	l := c.lock
 	voters := l.nodes(func(c *Copy) bool { return c.Answer == AnswerHeld })
 	if unread := l.unread(); len(unread) > 0 {
-		return fmt.Sprintf("Found on %d of %d nodes, a bare quorum. dlock could not read %s, so it may have more votes.", l.Votes.Agree, l.Votes.Of, list(unread))
+		return fmt.Sprintf("Found on %d of %d nodes, the minimum for quorum. dlock could not read %s, so it may have more votes.", l.Votes.Agree, l.Votes.Of, list(unread))
 	}
-	return fmt.Sprintf("Exactly %d of %d nodes %s it: it loses quorum if %s fails.", l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), either(voters))
+	return fmt.Sprintf("Only %d of %d nodes %s the lock: quorum is lost if %s fails.", l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), either(voters))
 }
 
 func (c *Case) degradedAdvice() string {
@@ -127,13 +127,13 @@ func (c *Case) degradedAdvice() string {
 	case len(unread) > 0:
 		return "Do not restart any node that stores it until dlock can read the others."
 	case len(untold) > 0:
-		advice = "Restore the missing nodes, and do not restart any others."
+		advice = "Restore the unreachable nodes, and do not restart any others."
 	}
 	switch {
 	case !l.heals():
-		return advice + " Its library may not recreate lost keys."
+		return advice + " The client library might not recreate lost keys."
 	case l.Library == dialect.Dlock:
-		return advice + " If its holder renews, it recreates lost keys on nodes where the key is free, unless they restarted recently."
+		return advice + " A renewal restores the key on nodes that lack it, unless they restarted recently."
 	}
-	return advice + " If its holder renews, " + l.Library + " recreates lost keys on nodes where the key is free."
+	return advice + " On renewal, " + l.Library + " restores the key on nodes that lack it."
 }

@@ -59,7 +59,7 @@ func TestHealingIsPromisedOnlyForLibrariesThatHeal(t *testing.T) {
 	} {
 		l := storedOn("h.hh.")
 		l.Library, l.Confidence, l.Candidates, l.Habits = c.lock.Library, c.lock.Confidence, c.lock.Candidates, c.lock.Habits
-		if advice := (&Case{lock: l}).degradedAdvice(); strings.Contains(advice, "recreates") != c.heals {
+		if advice := (&Case{lock: l}).degradedAdvice(); strings.Contains(advice, "restores") != c.heals {
 			t.Errorf("%s: %s", l.Library, advice)
 		}
 	}

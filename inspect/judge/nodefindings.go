@@ -345,5 +345,5 @@ func (d DeploymentFacts) silent(add addFinding) {
 	add("no-quorum", High, down,
 		fmt.Sprintf("%s %s unreachable, and the quorum is %d of %d nodes: %s.",
 			list(down), plural(len(down), "is", "are"), d.Quorum, len(d.Servers), impact),
-		fmt.Sprintf("Restore at least %d of them.", missing))
+		fmt.Sprintf("Restore at least %d of these nodes.", missing))
 }

@@ -239,7 +239,7 @@ func TestQuarantineFindings(t *testing.T) {
 		{"all vote", []ServerFacts{marked("n1", 0), marked("n2", 0), marked("n3", 0)}, "", ""},
 		{"a new deployment", []ServerFacts{blank("n1"), blank("n2"), blank("n3")}, "", ""},
 		{"one of five", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0), marked("n4", 0), marked("n5", 0)}, "quarantine/low/n1", "n1 is in quarantine until 21:00:09 (9s left)"},
-		{"one of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0)}, "quarantine/medium/n1", "a bare quorum"},
+		{"one of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0)}, "quarantine/medium/n1", "the minimum for quorum"},
 		{"two of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "New locks may be rejected until 21:00:09 (9s left): 1 of 3 nodes can vote, and the quorum is 2."},
 		{"for a day", []ServerFacts{marked("n1", 24*time.Hour), marked("n2", 24*time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are in quarantine until May 5 21:00 (24h left)"},
 		{"one, and one is down", []ServerFacts{down, marked("n2", time.Minute), marked("n3", 0)}, "quarantine/high/n2", "New locks may be rejected until 21:01:00"},

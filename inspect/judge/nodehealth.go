@@ -78,7 +78,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 		if d.Topology == evidence.Redlock {
 			severity, quarantine = Medium, ". dlock clients do this automatically (quarantine); other libraries do not."
 		}
-		one("no-persistence", severity, "has persistence off (no AOF or RDB): a restart loses its locks, so they can be granted twice.",
+		one("no-persistence", severity, "has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.",
 			"Set appendonly yes, or keep the node offline for the longest TTL after each restart"+quarantine)
 	}
 	ago, seen, longest := f.Uptime.Value, false, s.longest

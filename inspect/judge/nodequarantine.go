@@ -91,7 +91,7 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	case missing > 0:
 		severity, effect = High, fmt.Sprintf(" New locks may be rejected %s: %d of %d nodes can vote, and the quorum is %d.", until(ends[missing-unread-1], now), voting, len(d.Servers), d.Quorum)
 	case missing == 0:
-		severity, effect = Medium, " The others are a bare quorum: if one more fails, new locks are rejected."
+		severity, effect = Medium, " The others are the minimum for quorum: if one more fails, new locks are rejected."
 	}
 	if len(rest) > 0 {
 		add(findingQuarantine, severity, rest,

@@ -118,7 +118,7 @@ func clip(s string) string {
 // libraryPhrase names the lock's library in a sentence about what that library does.
 func (l *Lock) libraryPhrase() string {
 	if l.Confidence == dialect.Possible && l.Library != dialect.Dlock {
-		return l.Library + " (if that is the library)"
+		return l.Library + " (assumed)"
 	}
 	return l.Library
 }

@@ -309,7 +309,7 @@ func warnings(l Lock, o Owner) []string {
 		out = append(out, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.libraryPhrase(), within))
 	}
 	if l.Habits.Careless {
-		out = append(out, fmt.Sprintf("%s releases without checking the holder: the old holder can still release the next holder's lock.", l.libraryPhrase()))
+		out = append(out, fmt.Sprintf("%s releases without checking the holder: the previous holder can still release the next holder's lock.", l.libraryPhrase()))
 	}
 	if l.Habits.Enqueued {
 		out = append(out, fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.", l.libraryPhrase()))

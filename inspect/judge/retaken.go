@@ -19,7 +19,7 @@ const (
 	// retakenFor is how long the finding stays.
 	retakenFor = 5 * time.Minute
 	// retakenSuffix ends the text of the next holder's event.
-	retakenSuffix = "the previous holder's TTL expired, so it may still be working"
+	retakenSuffix = "the previous holder's TTL expired, so it may still be running"
 )
 
 // Retaken reports whether, in the last minutes, a hold of the lock expired, was lost in a
@@ -88,7 +88,7 @@ func (c *Case) retaken() *expiredHold {
 
 func (c *Case) retakenText() string {
 	h := c.retaken()
-	return fmt.Sprintf("The lock expired at %s with no release seen, and was reacquired: %s may still be working.",
+	return fmt.Sprintf("The lock expired at %s with no release seen, and was reacquired: %s may still be running.",
 		h.at.Format(time.TimeOnly), cmp.Or(clip(h.owner), "the previous holder"))
 }
 

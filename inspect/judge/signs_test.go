@@ -72,7 +72,7 @@ func TestOneLookSaysNoMoreThanItKnows(t *testing.T) {
 		{20 * s, 2 * s, "20s. With 20s left, the lock was either renewed or acquired with a TTL of 2m40s or more.", "dlock watch KEY"},
 		{time.Hour, 140 * s, "longer than 20s.", "dlock watch KEY"},
 		{5 * s, 25 * s, "; not renewed for at least 25s.", "dead, or never renews"},
-		{0, 2 * s, "longer than 20s.", "Check with its holder"},
+		{0, 2 * s, "longer than 20s.", "Check the holder"},
 	} {
 		l := Lock{State: Held, Flags: []Flag{Stuck}, HeldSince: now.Add(-140 * s), Idle: evidence.Known(one.idle), Expiry: evidence.Expiry{At: now.Add(one.left)}}
 		c := Case{History: &History{now: now, Rules: Rules{StuckAfter: 20 * s}}, lock: &l}

@@ -390,9 +390,9 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 		lost  bool
 		text  string
 	}{
-		{"it had time left", []says{long, long, free}, long, Released, true, "at some time in the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
-		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "at some time in the last 7s"},
-		{"it had run out", all(3, short), free, Ended, false, "at some time in the last 7s"},
+		{"it had time left", []says{long, long, free}, long, Released, true, "within the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
+		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "within the last 7s"},
+		{"it had run out", all(3, short), free, Ended, false, "within the last 7s"},
 	} {
 		s := newStage(t, 3, Rules{})
 		s.step(tt.first...)
@@ -751,16 +751,16 @@ func TestFindingTexts(t *testing.T) {
 		parts   []string
 	}{
 		{"split", []says{a, a, b, b, free}, "split", []string{"n1 and n2", "n3 and n4", "no client holds it"}},
-		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreachable", "with it, each of these tokens could have the 3 of 5"}},
-		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "with it, the one on n1 and n2 could have"}},
-		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "with them, each"}},
-		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"1 of 5 nodes stores it", "so it has up to 3"}},
+		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreachable", "so any of these tokens might have quorum (3 of 5)"}},
+		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "so the one on n1 and n2 might have quorum"}},
+		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "are unreachable, so any of these"}},
+		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"found on 1 of 5 nodes", "n4 and n5 are unreachable"}},
 		{"partial", []says{a, a, free, free, free}, "partial", []string{"Only 2 of 5 nodes (n1, n2) store it", "3 of 5 are needed"}},
 		{"partial of one", []says{a, free, free, free, free}, "partial", []string{"Only 1 of 5 nodes (n1) stores it"}},
-		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "up to 4"}},
+		{"unknown", []says{a, a, free, nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "found on 2 of 5 nodes"}},
 		{"unknown without a word", []says{nil, nil, nil, free, free}, "unknown", []string{"n1, n2 and n3 are unreachable", "3 of 5"}},
 		{"leftover", []says{a, a, a, a, b}, "leftover", []string{"n5", "at most another 1m"}},
-		{"degraded", []says{a, a, a, free, free}, "degraded", []string{"Exactly 3 of 5"}},
+		{"degraded", []says{a, a, a, free, free}, "degraded", []string{"Only 3 of 5"}},
 		{"hash", []says{hash, free, free, free, free}, "wrong-type", []string{"n1", "a hash"}},
 		{"of several types", []says{hash, set, hash, free, free}, "wrong-type", []string{"n1, n2 and n3", "a hash or a set"}},
 		{"no expiry", all(5, hasForever("aaaa")), "no-expiry", []string{"no TTL"}},

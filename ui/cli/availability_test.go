@@ -80,7 +80,7 @@ func TestLocksOnABareQuorum(t *testing.T) {
 	const margin = "26 locks lose quorum if n1, n3 or n4 fails"
 	wantOnEitherStream(t, s.run("ls"), margin)
 	wantOnEitherStream(t, s.run("doctor"), margin, "!next renewal")
-	wantOnEitherStream(t, s.run("get", "lock:job:7"), "it loses quorum if n1, n3 or n4 fails", "may not recreate lost keys")
+	wantOnEitherStream(t, s.run("get", "lock:job:7"), "quorum is lost if n1, n3 or n4 fails", "might not recreate lost keys")
 	_, report := s.watchUntil(margin, func() {})
 	wantOnEitherStream(t, report, margin)
 	exportNodes(t, s.urls...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)

@@ -90,12 +90,12 @@ func TestHeadlessDemo(t *testing.T) {
 			}
 			switch c.name {
 			case "text":
-				want := `contention for 10.0s: 2 nodes, 4 workers, 3 resources, embedded nodes, SQLite 3, TTL 6s, seed 7
+				want := `contention for 10.0s: 2 embedded nodes, 4 workers, 3 locks, SQLite 3, TTL 6s, seed 7
                                  none  redlock+fence
 operations                        100             20
 ops/s                              20              4
 wait p50                          5µs         12.0ms
-contended                           .             45
+contended operations                .             45
 two in critical section             7              .
 lost updates                        4              .
   oversold                          3              .
@@ -148,7 +148,7 @@ func TestAllModesPairEachLockWithItsFencingAndSayWhatIsSkipped(t *testing.T) {
 	}{
 		{"all", "database advisory-nofence no 120 20 1 0 OVERSOLD advisory yes 100 0 0 1 CORRECT", exit.OK},
 		{"all", "Redlock redlock no 120 20 1 0 OVERSOLD redlock+fence yes 100 0 0 1 CORRECT", exit.OK},
-		{"all", "CORRECT: fencing rejected the write (advisory, single+fence, redlock+fence, zookeeper)", exit.OK},
+		{"all", "CORRECT: stale write rejected (advisory, single+fence, redlock+fence, zookeeper)", exit.OK},
 		{"all -o json", `"stale_writes_accepted": 1, "stale_writes_rejected": 0, "verdict": "oversold"`, exit.OK},
 		{"all", "etcd: skipped: install etcd", exit.OK},
 		{"all -o json", `"mode": "etcd", "why": "install etcd"`, exit.OK},

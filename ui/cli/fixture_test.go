@@ -62,7 +62,7 @@ func everyKind() inspect.Snapshot {
 	shared.Stats = &inspect.Stats{Holds: 12, Total: 36 * time.Second, Longest: 9 * time.Second, Waits: 2, WaitTotal: 4 * time.Second, LongestWait: 3 * time.Second}
 	shared.History = []inspect.Event{
 		{At: fixedNow.Add(-2 * time.Second), Kind: inspect.Taken, Key: "lock:rw", Token: tokenA, Owner: "web-3:4711", Text: "4 of 5 nodes"},
-		{At: fixedNow.Add(-time.Second), Kind: inspect.LostNode, Key: "lock:rw", Node: "n5", Token: "bare\x1b", Text: "4 of 5 nodes left, lost n5"},
+		{At: fixedNow.Add(-time.Second), Kind: inspect.LostNode, Key: "lock:rw", Node: "n5", Token: "bare\x1b", Text: "now on 4 of 5 nodes; missing on n5"},
 	}
 
 	orphan := lockOf("redisson_lock_queue:{lock:gone}", in(time.Minute), "", "", "", "", "!")

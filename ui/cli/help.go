@@ -184,7 +184,7 @@ options of "dlock top", and -v or --version.`
 
 const exitCodesHelp = `Exit codes are stable across versions:
 
-  0    success; for watch and export: interrupted, or --for elapsed
+  0    success; watch, export: interrupted; watch: --for elapsed
   1    unexpected failure
   2    usage error
   3    not acquired: another client holds the lock (run: change with -E N)

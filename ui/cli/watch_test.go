@@ -26,8 +26,8 @@ func happenings() []inspect.Event {
 	return []inspect.Event{
 		{At: at(0), Kind: inspect.Taken, Key: "lock:orders:42", Token: tokenA, Owner: "web-3:4711", Text: "3 of 3 nodes"},
 		{At: at(1), Kind: inspect.Renewed, Key: "lock:orders:42", Token: tokenA, Owner: "web-3:4711", Text: "9.9s left"},
-		{At: at(2), Kind: inspect.LostNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "2 of 3 nodes left, lost n3"},
-		{At: at(3), Kind: inspect.GainedNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "3 of 3 nodes now, gained n3"},
+		{At: at(2), Kind: inspect.LostNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "now on 2 of 3 nodes; missing on n3"},
+		{At: at(3), Kind: inspect.GainedNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "now on 3 of 3 nodes; added on n3"},
 		{At: at(4), Kind: inspect.HandedOver, Key: "lock:orders:42", Token: tokenB, Owner: "api-2:9", Text: "from web-3:4711"},
 		{At: at(5), Kind: inspect.Released, Key: "lock:orders:42", Token: tokenB, Owner: "api-2:9"},
 		{At: at(6), Kind: inspect.Ended, Key: hostileKey, Token: "t\x1b]0;owned\a"},

@@ -59,7 +59,7 @@ func (a *App) looksEvery(d time.Duration) cmd {
 }
 
 func (a *App) readAgain() cmd {
-	a.tell("refreshing" + fn.OnlyIf(a.paused, "; the screen is frozen, press Z to resume"))
+	a.tell("refreshing" + fn.OnlyIf(a.paused, "; the screen is paused, press Z to resume"))
 	return batch(fn.Map(a.onView(), func(o *App) cmd { return o.backend.refresh() })...)
 }
 

@@ -106,7 +106,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "timed out", Expiry: in(30 * time.Second)},
 		{Node: "n4", Outcome: inspect.OutCameBack}, {Node: "n5", Outcome: inspect.OutRefused, Detail: "NOPERM \x1b[2J"}}}
 	s.press("j", "j", "X")
-	s.mustShow("lock:search:reindex", "Type the last part of the name to confirm:  reindex", "probably ALIVE", "compare-and-delete to")
+	s.mustShow("lock:search:reindex", "Type the last part of the name to confirm:  reindex", "likely alive", "compare-and-delete to")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
 	if len(s.source.executed) != 1 || s.source.executed[0].Token != tokenA || s.source.executed[0].ID.Key != "lock:search:reindex" {
@@ -140,7 +140,7 @@ func TestReleaseIsRecordedByName(t *testing.T) {
 	s.press("j", "j", "X")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
-	s.mustShow(`Recorded in the audit log as operator ana\x1b.`, "It is not free yet")
+	s.mustShow(`Recorded in the audit log as ana\x1b.`, "It is not free yet")
 }
 
 func TestReleaseKeepsTheRowStill(t *testing.T) {
@@ -344,15 +344,15 @@ func TestSorting(t *testing.T) {
 func TestDetailFollowsItsLock(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("j", "j", "enter")
-	s.mustShow("Lock lock:search:reindex", "HOLDER ")
+	s.mustShow("Details: lock:search:reindex", "HOLDER ")
 	snap := incident()
 	slices.Reverse(snap.Locks)
 	s.load(snap)
-	s.mustShow("Lock lock:search:reindex")
+	s.mustShow("Details: lock:search:reindex")
 	snap.Locks = snap.Locks[:3]
 	s.now = s.now.Add(10 * time.Second)
 	s.load(snap)
-	s.mustShow("Lock lock:search:reindex", "EXPIRED", "no longer listed; last seen 11s ago")
+	s.mustShow("Details: lock:search:reindex", "EXPIRED", "no longer listed; last seen 11s ago")
 	s.press("esc")
 	s.mustShow("locks in lock:*")
 }
@@ -385,26 +385,26 @@ func TestReleaseDoesNotCallAReacquiredLockGone(t *testing.T) {
 	s.load(gone)
 	s.source.snap = next // a waiter is faster than the next snapshot
 	s.press("j", "X")
-	s.mustShow("Nothing was sent: the holder changed")
+	s.mustShow("Nothing was sent (the holder changed")
 	s.press("esc")
 
 	s.source.snap = gone // a waiter acquires it while the dialog is open
 	s.press("X")
 	s.mustShow("the lock was free when checked")
 	s.load(next)
-	s.mustShow("Nothing was sent: the holder changed")
+	s.mustShow("Nothing was sent (the holder changed")
 }
 
 func TestDetailSteps(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("enter", "]")
-	s.mustShow("Lock lock:billing:invoice:run", "never: it stays until deleted")
+	s.mustShow("Details: lock:billing:invoice:run", "never (no TTL)")
 	s.press("[")
-	s.mustShow("Lock lock:orders:settle:eu-west")
+	s.mustShow("Details: lock:orders:settle:eu-west")
 	s.press("e")
 	s.mustShow("Events 1 of 7   for lock:orders:settle:eu-west")
 	s.press("esc")
-	s.mustShow("Lock lock:orders:settle:eu-west")
+	s.mustShow("Details: lock:orders:settle:eu-west")
 	s.press("q", "q")
 	if !s.quit {
 		t.Fatal("q in the list does not quit")

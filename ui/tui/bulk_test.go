@@ -34,7 +34,7 @@ func TestMarksAndBulkReleaseFromTheScreen(t *testing.T) {
 	if len(s.source.executed) != 3 || len(audited) != 3 {
 		t.Fatalf("%d executed, %d recorded", len(s.source.executed), len(audited))
 	}
-	s.mustShow("3 released.", "Recorded in the audit log as operator ana")
+	s.mustShow("3 released.", "Recorded in the audit log as ana")
 	s.press("enter")
 	if s.app.asking() || s.app.marks.Len() != 0 {
 		t.Fatalf("%d are marked still", s.app.marks.Len())

@@ -60,7 +60,7 @@ func (a *App) nextDatabase() cmd {
 	numbers := append(fn.Map(others, func(db inspect.Database) int { return db.Number }), a.conf.Databases.First)
 	numbers = slices.DeleteFunc(numbers, func(db int) bool { return db == current })
 	if len(numbers) == 0 {
-		return a.complain("no keys observed in other databases; use :db NUMBER to switch anyway")
+		return a.complain("no keys found in other databases; use :db NUMBER to switch")
 	}
 	slices.Sort(numbers)
 	after, _ := slices.BinarySearch(numbers, current)

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect"
 	"dlock/lockcore"
 	"dlock/ui/internal/wording"
+	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/fn"
@@ -122,7 +123,7 @@ func (a *App) ask(w demoview.Action) cmd {
 func (a *App) turn(by int) cmd {
 	to := a.tour.Wanted + by
 	if to < 0 || to >= len(demo.Steps) {
-		return a.tell("no more steps in that direction; press a to repeat this one")
+		return a.tell(fn.If[text.Safe](to < 0, "first", "last") + " step; press a to repeat it")
 	}
 	a.tour.Wanted = to
 	return a.goOn()
@@ -139,7 +140,7 @@ func (a *App) openDemoLock() cmd {
 	case elsewhere != "":
 		return a.complain(elsewhere)
 	case l == nil:
-		return a.tell(words.Name(name) + " was free at the inspector's last refresh")
+		return a.tell(words.Name(name) + " was free at the last refresh")
 	}
 	a.openLock(*l)
 	return nil

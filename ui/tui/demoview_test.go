@@ -54,8 +54,8 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		"n2 is unreachable and cannot vote":      func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },
 		"n1 is down, and no other node":          func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
 		"worker-4 holds " + mailLock:             func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
-		"worker-4 crashed in":                    func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
-		"evict x: deletes a lock's key":          func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x"}} },
+		"worker-4 crashed while holding":         func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
+		"x was evicted":                          func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x"}} },
 		"one writer at a time":                   func(s *demo.Status) { s.Mode, s.Holds = demo.Pessimistic, nil },
 		"worker-4 and 1 more":                    func(s *demo.Status) { *s = demoPaused(); s.Mode, s.Holds = demo.None, nil },
 		"at risk: does not cover evict and wipe": func(s *demo.Status) { s.Table[0].Voided = []string{"evict", "empty"} },
@@ -107,7 +107,7 @@ func TestDemoTipsDoWhatTheySay(t *testing.T) {
 		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
 			s.press(strings.Fields(strings.ReplaceAll(tip[1], ",", ""))...)
 			if tip[1] == "c " {
-				s.mustShow("Examples: classic failures")
+				s.mustShow("Example failures")
 				s.press("esc")
 			}
 		}

@@ -43,7 +43,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: local((*App).openFilter), inHelp: local((*App).openFilter), idle: func(a *App) bool { return a.activeFilter() == nil }},
 		{name: "next-preset", keys: keys{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
 			do: func(a *App) cmd { return a.setFilter(filter.NextPreset(a.locks.Filter.Source)) }},
-		{name: "open", keys: keys{"enter", "d"}, in: viewLocks | viewEvents | linkingViews(), group: groupViews, label: "details", hint: "open", weight: 70,
+		{name: "open", keys: keys{"enter", "d"}, in: viewLocks | viewEvents | linkingViews(), group: groupViews, label: "details", hint: "details", weight: 70,
 			do: (*App).open, off: (*App).noDestination},
 		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "waiters", weight: 58,
 			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") }},
@@ -118,7 +118,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		}...)
 	} else {
 		m = append(m, keyMap{
-			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion}, group: groupShow, label: "freeze the screen", hint: "freeze", weight: 32,
+			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion}, group: groupShow, label: "pause the screen", hint: "pause", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") }},
 			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupShow, label: "trace with MONITOR", hint: "trace", weight: 61,
 				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
@@ -160,10 +160,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			{name: "slow-motion-again", keys: keys{"a"}, in: viewSlowMotion, group: groupDemo, label: "new attempt", hint: "repeat", weight: 76,
 				do: func(a *App) cmd { return a.slowMotion(false) }},
 			{name: "slow-motion-fail", keys: keys{"f"}, in: viewSlowMotion, group: groupDemo, label: "show a failed attempt", hint: "show failure", weight: 76,
-				do: func(a *App) cmd { return a.slowMotion(true) }},
+				do: func(a *App) cmd { return a.slowMotion(true) }, idle: func(a *App) bool { return a.slow.Fail }},
 			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "show workers or locks", hint: "workers", weight: 62,
 				do: local(func(a *App) { a.demo.ToggleWorkers() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.demo.ByWorker, "locks") }},
-			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "open in the inspector", hint: "open", weight: 76,
+			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "show lock details", hint: "details", weight: 76,
 				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},
 			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll results up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
 			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll results down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},

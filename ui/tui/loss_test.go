@@ -16,8 +16,8 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 		up, end string
 		said    string // "" if nothing was lost
 	}{
-		{"reachable again after a restart", "n1 came back without it", "n1 restarted 5s ago and lost 7 locks: their holders may still be working"},
-		{"reachable again", "n1 came back without it", "7 locks missing after an outage 4s ago: their holders may still be working"}, // it does not tell its run
+		{"reachable again after a restart", "n1 came back without it", "n1 restarted 5s ago and lost 7 locks: their holders may still be running"},
+		{"reachable again", "n1 came back without it", "7 locks missing after an outage 4s ago: their holders may still be running"}, // it does not tell its run
 		{"reachable again after a restart", "", ""},
 	} {
 		snap := incident()
@@ -39,7 +39,7 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 			if c.said != "" {
 				s.mustShow(c.said)
 			} else {
-				s.mustNotShow("may still be working")
+				s.mustNotShow("may still be running")
 			}
 			if c.said != "" {
 				more := snap

@@ -132,7 +132,7 @@ func TestHighFindingIsHintedBesideALock(t *testing.T) {
 	snap := onCall("blocking")
 	snap.Findings[0].Severity = inspect.High
 	s.load(snap)
-	s.mustShow("> ■ BLOCKING", "node alert")
+	s.mustShow("> ■ BLOCKING", "node finding")
 }
 
 func TestEscLeavesTheEventsOfALock(t *testing.T) {
@@ -183,7 +183,7 @@ func TestNowUntilARowIsChosen(t *testing.T) {
 	s.mustShow("> ■ BLOCKING")
 	s.load(onCall("well"))
 	s.press("enter")
-	s.mustShow("Lock lock:db:backup")
+	s.mustShow("Details: lock:db:backup")
 	s.press("esc")
 	s.load(onCall("blocking"))
 	s.mustShow("─ lock:db:backup ")

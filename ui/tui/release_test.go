@@ -46,7 +46,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 			s.mustShow("compare-and-delete to n1, n2, n4 and n5, ")
 			continue
 		}
-		s.mustShow("more lines to read: pgdn")
+		s.mustShow("more lines: pgdn")
 		for range 9 {
 			s.press("pgdown")
 			s.mustShow("This deletes the key")

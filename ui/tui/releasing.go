@@ -110,7 +110,7 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 	if why := a.forbidden(); why != "" {
 		return a.complain(why)
 	}
-	recorded := fn.OnlyIf(a.conf.Audit != nil, words.Join(" as operator ", "Recorded in the audit log", words.Prose(a.conf.Operator))+".")
+	recorded := fn.OnlyIf(a.conf.Audit != nil, words.Join(" as ", "Recorded in the audit log", words.Prose(a.conf.Operator))+".")
 	a.dialogs++
 	return a.perform(a.dialog.OpenRelease(what, locks, tokens, recorded, a.asksHolders(), a.now))
 }

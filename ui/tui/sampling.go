@@ -84,7 +84,7 @@ func (a *App) toggleSampling() cmd {
 		for _, o := range a.allApps() {
 			o.stopSampling()
 		}
-		return a.tell("MONITOR stopped; results are kept until each lock is released or expires")
+		return a.tell("tracing stopped; results are kept until each lock is released or expires")
 	}
 	var l *inspect.Lock
 	if !a.inOverview() {
@@ -102,9 +102,9 @@ func (a *App) toggleSampling() cmd {
 	}
 	if s := apps[0].sampling; s != nil && (s.keys == nil || slices.Equal(s.keys, keys)) {
 		keys, until = nil, time.Time{}
-		a.tell("MONITOR stays on for all locks, within its budget; press o to stop")
+		a.tell("tracing all locks continuously (rate-limited); press o to stop")
 	} else {
-		a.tell("MONITOR: tracing " + what + " for " + words.Interval(samplingTime) + "; press o to keep it on")
+		a.tell("MONITOR: tracing " + what + " for " + words.Interval(samplingTime) + "; press o to keep tracing")
 	}
 	return batch(fn.Map(apps, func(o *App) cmd { return o.startSampling(keys, until) })...)
 }

@@ -25,7 +25,7 @@ func TestTour(t *testing.T) {
 	if want := []int{0, 1, 2, 2, 1, 0}; !slices.Equal(tour.did, want) {
 		t.Errorf("did %v, want %v", tour.did, want)
 	}
-	s.mustShow("no more steps in that direction")
+	s.mustShow("first step")
 	for range demo.Steps {
 		s.press("right")
 	}

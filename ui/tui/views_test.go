@@ -15,6 +15,7 @@ import (
 	"dlock/ui/tui/internal/ownerview"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/timelineview"
+	"dlock/ui/words"
 )
 
 func TestNoFindingsIsNotSaidOfWhatCannotBeSeen(t *testing.T) {
@@ -222,7 +223,7 @@ func TestWhatManyLocksHaveInCommonIsOneFinding(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
 	s.press("6")
-	s.mustShow("Findings 2", "6 locks", "6 locks, such as lock:tenant:00000:migrate: held for long", "leftover")
+	s.mustShow("Findings 2", "6 locks", "6 locks, including lock:tenant:00000:migrate: held for long", "leftover")
 	s.press("enter")
 	s.mustShow("6 of 6 locks in lock:*   filter: finding:stuck")
 }
@@ -320,7 +321,7 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 		s.press("down", "up", "f") // the row itself, without following
 		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: kind, Key: snap.Locks[0].ID.Key, Node: "n5"})
 		s.load(snap)
-		s.mustShow("> 12:04:30 " + string(kind))
+		s.mustShow("> 12:04:30 " + string(words.LiveEventName(kind)))
 		for _, key := range []string{"X", "y", "e", "m"} {
 			s.press(key)
 			if s.app.asking() || s.app.marks.Len() > 0 || s.app.events.Only.Key != "" {

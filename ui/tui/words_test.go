@@ -76,7 +76,7 @@ func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 	s.load(snap)
 	s.mustShow("1 HIGH: press 6")
 	s.press("3")
-	s.mustShow("press 6: n1 was started 13s ago")
+	s.mustShow("[6] finding: n1 was started 13s ago")
 	s.press("6")
 	s.mustNotShow("press 6:")
 }
@@ -220,7 +220,7 @@ func TestAlarmStaysUnderTheCursor(t *testing.T) {
 func TestFilterSaysWhatItDoesNotKnow(t *testing.T) {
 	nodes := incident().Target.Nodes
 	for source, want := range map[string]string{
-		"state:foo": "no such state: foo", "!flag:zz": "no such flag: zz", "node:n9": "no such node: n9", "state:held node:n1 flag:stuck": "", "state:no-exp": "", "state:released": "", "text:foo": "", "lib:foo": "",
+		"state:foo": "unknown value state:foo", "!flag:zz": "unknown value flag:zz", "node:n9": "no such node: n9", "state:held node:n1 flag:stuck": "", "state:no-exp": "", "state:released": "", "text:foo": "", "lib:foo": "",
 	} {
 		if got := filter.Parse(source).Unknown(nodes); string(got) != want {
 			t.Errorf("%s: %q, want %q", source, got, want)
@@ -228,9 +228,9 @@ func TestFilterSaysWhatItDoesNotKnow(t *testing.T) {
 	}
 	s := loaded(t, 120, 36, Config{})
 	s.press(strings.Split("/state:foo", "")...)
-	s.mustShow("/ state:foo_   no such state: foo")
+	s.mustShow("/ state:foo_   unknown value state:foo")
 	s.press("enter")
-	s.mustShow("No locks match the filter: no such state: foo.")
+	s.mustShow("No locks match the filter: unknown value state:foo.")
 }
 
 func TestSortingGoesToTheTop(t *testing.T) {

@@ -58,7 +58,7 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	case !l.Waiters.Known, l.WaitersHeard():
 		r.Do.Text = "If this lock is blocking a client, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " X releases the lock."))
 	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
-		r.Do.Text = "Restore the missing nodes; press 2 to view them."
+		r.Do.Text = "Restore the unreachable nodes; press 2 to view them."
 	case sign.Silent():
 		r.Do.Text = "None needed. If a client hangs, check if " + who + " is still running." + x(" X releases the lock.")
 	default:

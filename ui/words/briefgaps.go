@@ -82,15 +82,15 @@ func (b Briefing) addLimits(r *Brief) {
 		if calm {
 			lead(Fact{Label: NotAllYet, Text: g.what}, g.do)
 		} else {
-			facts = append(facts, Fact{Label: "also", Text: g.what})
+			facts = append(facts, Fact{Label: "note", Text: g.what})
 		}
 	}
 	if found := b.Snapshot.Findings; len(found) > 0 && found[0].Severity == inspect.High {
 		said := Prose(found[0].Text)
-		f := Fact{Label: "also", Text: said, Short: b.Fitter().Truncate(said, 55)}
+		f := Fact{Label: "note", Text: said, Short: b.Fitter().Truncate(said, 55)}
 		if calm {
 			f.Label = nodeWarning
-			lead(f, "Press 6 to view node problems.")
+			lead(f, "Press 6 to view findings.")
 		} else {
 			facts = append(facts, f)
 		}
@@ -98,7 +98,7 @@ func (b Briefing) addLimits(r *Brief) {
 	if where := b.unsearched(); where != "" && r.Head.Label == noProblems {
 		lead(Fact{Label: NoAlarm, Text: where}, hangAdvice)
 	} else if where != "" && r.Head.Label == NoAlarm {
-		facts = append(facts, Fact{Label: "also", Text: where})
+		facts = append(facts, Fact{Label: "note", Text: where})
 	}
 	if r.Head.Label == NotAllYet {
 		r.Facts = append(facts, r.Facts...)

@@ -19,7 +19,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n1 drops any key."}}}
 	}
 	evicted := func(s *inspect.Snapshot) {
-		s.Events = []inspect.Event{{At: now, Kind: inspect.Released, Key: "lock:a", Text: "possibly evicted; the holder may still be working"}}
+		s.Events = []inspect.Event{{At: now, Kind: inspect.Released, Key: "lock:a", Text: "possibly evicted; the holder may still be running"}}
 	}
 	type changes = []func(*inspect.Snapshot)
 	for name, c := range map[string]struct {
@@ -36,7 +36,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		"an unscanned database":    {changes{database(inspect.Database{Number: 1, Keys: 9})}, "NO ALERTS", []string{"database 1 has not been fully scanned"}},
 		"an old scan":              {changes{func(s *inspect.Snapshot) { s.Scan.AsOf = ago(20 * time.Second) }}, "NO ALERTS", []string{"last 20s may be missing"}},
 		"a HIGH finding":           {changes{evicts}, "WARNING", []string{"n1 drops any key", "Press 6"}},
-		"an evicted lock":          {changes{evicts, evicted}, "EVICTED?", []string{"1 lock possibly evicted", "may still be working"}},
+		"an evicted lock":          {changes{evicts, evicted}, "EVICTED?", []string{"1 lock possibly evicted", "may still be running"}},
 	} {
 		s := inspect.Snapshot{At: now, Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1}}
 		s.Target = inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}
@@ -70,7 +70,7 @@ func TestTakingALockIsNoSignOfLife(t *testing.T) {
 
 func TestANewTTLProvesLifeOnlyWithAUniqueToken(t *testing.T) {
 	for token, want := range map[string]string{
-		"5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa": "yes: it renewed the lock 4s ago",
+		"5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa": "yes: renewed 4s ago",
 		"locked":                               "likely: the lock was renewed or reacquired 4s ago",
 	} {
 		l := &inspect.Lock{

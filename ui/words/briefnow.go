@@ -133,14 +133,14 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	r.Do.Label = "action"
 	if l := c.Awaited; l != nil {
 		f := b.waiting(l)
-		others := when(c.Waiting > l.Waiters.Value, "; "+text.Count(c.Waiting-l.Waiters.Value)+" more on other locks")
+		others := when(c.Waiting > l.Waiters.Value, "; "+text.Count(c.Waiting-l.Waiters.Value)+" waiting for other locks")
 		f.Text, f.Short = "on "+b.Key(l.ID.Key)+": "+cmp.Or(f.Short, f.Text)+others, ClientsWait(c.Waiting, "")+"; press w for details"
 		r.Facts = append(r.Facts, f)
 	}
 	// Beside a node that is down, a lock that never was renewed would read as its victim.
 	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(failed(t)) == 0) {
 		which := b.Key(l.ID.Key) + when(c.Silent > 1, " and "+text.Count(c.Silent-1)+" more") + Verb(c.Silent, " is", " are") + " not being renewed"
-		r.Facts = append(r.Facts, Fact{Label: "idle", Text: which + when(l.Renewals == 0, "; some jobs never renew"), Short: which})
+		r.Facts = append(r.Facts, Fact{Label: "idle", Text: which + when(l.Renewals == 0, "; some clients never renew"), Short: which})
 	}
 	b.qualify(&r, c)
 	b.addLimits(&r)
@@ -195,7 +195,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		back = Number(missing) + " of " + back
 	}
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + Verb(len(names), " is", " are") + " not responding"},
+		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + Verb(len(names), " is", " are") + " unreachable"},
 		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
 		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Until then, X (release) is unavailable.")},
 	}
@@ -203,7 +203,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
 		return r
 	}
-	ends := Fact{Label: "TTLs", Text: "jobs whose lock expired may continue without it"}
+	ends := Fact{Label: "TTLs", Text: "holders may keep running after their locks expire"}
 	if c.first != nil {
 		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
 		if c.vague {
@@ -211,8 +211,8 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		}
 		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expiry " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; jobs then run without a lock"
-		ends.Short = next + when(c.lapsed == 0, "; its job may then run without a lock")
+			when(c.LastEnd.After(c.FirstEnd), ", last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
+		ends.Short = next + when(c.lapsed == 0, "; its holder may keep running")
 	}
 	r.Facts = append(r.Facts, ends)
 	return r

@@ -87,7 +87,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 		facts = append(facts, Fact{Label: "waiters", Text: "likely for " + b.some(s)})
 	}
 	if s := c.hints.retaken; s.n > 0 {
-		f := Fact{Label: "warning", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be working"}
+		f := Fact{Label: "warning", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be running"}
 		if calm {
 			lead(Fact{Label: Retaken, Text: f.Text}, "Check that the previous holder has stopped."+details)
 		} else {
@@ -97,7 +97,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 	hidden := c.HiddenWaiters()
 	if hidden != "" && r.Head.Label == noProblems {
 		r.Head = Fact{Label: NoAlarm, Text: hidden}
-		r.Do.Text, r.Do.Short = hangAdvice+" Likely contended and long-held locks come first.", hangAdvice
+		r.Do.Text, r.Do.Short = hangAdvice+" Contended and long-held locks are listed first.", hangAdvice
 		hidden = ""
 	}
 	if s := c.hints.long; s.n > 0 {

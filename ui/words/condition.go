@@ -54,21 +54,21 @@ const (
 // AllConditions are all conditions, the worst first.
 var AllConditions = []Condition{
 	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no quorum"},
-	isBlocking:       {Trouble: true, Word: Blocking, Means: "old lock; clients waiting"},
-	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "old lock; waiters likely"},
-	isOverlap:        {Trouble: true, Word: Overlap, Means: "may have two holders (restart)"},
+	isBlocking:       {Trouble: true, Word: Blocking, Means: "long-held; clients waiting"},
+	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "long-held; waiters likely"},
+	isOverlap:        {Trouble: true, Word: Overlap, Means: "two holders possible (restart)"},
 	isLost:           {Trouble: true, Word: Lost, Means: "lost on restart, no release seen"},
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
 	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "its state cannot be read"},
 	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "one failure from losing quorum"},
-	isRetaken:        {Word: Retaken, Means: "old holder may still be working"},
+	isRetaken:        {Word: Retaken, Means: "previous holder may be running"},
 	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "about to expire, not renewed"},
-	isLongHeld:       {Word: LongHeld, Means: "old lock; waiters unknown"},
+	isLongHeld:       {Word: LongHeld, Means: "long-held; waiters unknown"},
 	isHot:            {Word: Hot, Means: "new holder on each refresh"},
 	isHeld:           {State: inspect.Held, Word: "HELD", Means: "same token on a quorum"},
 	isMaybe:          {Flag: inspect.Perhaps, Word: Perhaps, Means: "possible lock; may be data"},
-	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "just expired or released"},
+	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "key gone; probably expired"},
 }
 
 // ConditionRank is the place in [AllConditions] of the worst that is to be said about a lock.

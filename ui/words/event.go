@@ -17,8 +17,8 @@ func (v Voice) Event(e *inspect.Event) text.Safe {
 		return Hot
 	case v.Live && e.Retaken():
 		return Retaken
-	case v.Live && (e.Kind == inspect.Taken || takenAgain(e)):
-		return "acquired"
+	case v.Live && takenAgain(e):
+		return LiveEventName(inspect.Taken)
 	case v.Live && e.Kind == inspect.Released && e.Forgotten():
 		return Lost
 	case v.Live && e.PossiblyEvicted():
@@ -32,10 +32,24 @@ func (v Voice) Event(e *inspect.Event) text.Safe {
 		return "attempted" // a force-release that did not release the lock
 	case v.Live && e.Unreadable():
 		return "UNREADABLE"
-	case v.Live && e.Kind == inspect.NodeFell:
-		return "node-down"
+	case v.Live:
+		return LiveEventName(e.Kind)
 	}
 	return Prose(string(e.Kind))
+}
+
+// LiveEventName is the name of a kind of event in the live view. The kinds themselves are
+// released values of watch --event and of JSON, and cannot be renamed.
+func LiveEventName(kind inspect.EventKind) text.Safe {
+	switch kind {
+	case inspect.Taken:
+		return "acquired"
+	case inspect.LostNode:
+		return "vote-lost"
+	case inspect.GainedNode:
+		return "vote-gained"
+	}
+	return Prose(string(kind))
 }
 
 // EventSubject is what an event is about: the lock, else the node, else "".
@@ -57,7 +71,7 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	case v.Live && e.Hot():
 		return Prose(strings.TrimPrefix(e.Text, "hot: "))
 	case v.Live && e.Retaken():
-		return "the previous holder may still be working: " + howEnded(e) + ", and " + cmp.Or(who, "another client") + " now holds the lock"
+		return "by " + cmp.Or(who, "another client") + "; the previous holder may still be running: " + howEnded(e)
 	case v.Live && e.Forced():
 		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "force-release: released; "))) // the event's name says that
 	case v.Live && e.Kind == inspect.Operator:

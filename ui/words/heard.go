@@ -53,11 +53,11 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
-	last := "unknown (sampled " + Coarse(now, l.Heard.At) + " ago)"
+	last := "unknown (traced " + Coarse(now, l.Heard.At) + " ago)"
 	if l.Habits.Enqueued {
 		return Fact{Label: "address", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
 	}
-	return Fact{Label: "address", Short: last, Text: last + ": no sampled command contained the token"}
+	return Fact{Label: "address", Short: last, Text: last + ": token not seen in the trace"}
 }
 
 // LikelyWaiters counts the waiters that were heard, if none of them counts as the lock's.
@@ -71,7 +71,7 @@ func LikelyWaiters(l *inspect.Lock) (n int) {
 }
 
 func waitersNotSeen(h *inspect.Heard, now time.Time) text.Safe {
-	return "not seen, sampled " + Coarse(now, h.At) + " ago"
+	return "none seen, traced " + Coarse(now, h.At) + " ago"
 }
 
 // heardWaiting is the fact about waiters, if samples tell more than the lock does.
@@ -82,7 +82,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	}
 	if len(h.Waiters) == 0 {
 		none := waitersNotSeen(h, b.Now)
-		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that seldom retry may not be listed"}, true
+		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that retry infrequently may be missed"}, true
 	}
 	const named = 3
 	var hosts []text.Safe
@@ -115,7 +115,7 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 		return ""
 	}
 	return Plural(h.Acquisitions, "acquisition", "acquisitions") + " and " + Plural(h.FailedAttempts, "failed attempt", "failed attempts") +
-		" in " + Steady(h.For) + ", last sampled " + Coarse(now, h.At) + " ago"
+		" in " + Steady(h.For) + ", last traced " + Coarse(now, h.At) + " ago"
 }
 
 // offerSample puts the key that samples before the advice, where a sample could tell more.

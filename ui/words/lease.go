@@ -21,9 +21,9 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	}
 	end := l.Ends()
 	if end.Never && (dialect.KeepsKey(l.Library) || !l.OnRedis()) {
-		return "never: it is held until released"
+		return "never (held until released)"
 	} else if end.Never {
-		return "never: it stays until deleted"
+		return "never (no TTL)"
 	}
 	d, ok := end.Remaining(now)
 	if !ok {
@@ -39,8 +39,8 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State != inspect.Held {
 		return s + when(l.Votes.Of > 1, " (longest TTL)")
 	}
-	if safe, ok := l.Valid(now); ok {
-		s += " (" + text.Duration(safe) + " after drift margin)"
+	if safe, ok := l.Valid(now); ok && text.Duration(safe) != text.Duration(d) {
+		s += " (valid for " + text.Duration(safe) + ")"
 	}
 	return s
 }

@@ -24,7 +24,7 @@ func Kind(l *inspect.Lock) []text.Safe {
 	library, kind := Library(l), Prose(l.Kind)
 	parts := []text.Safe{Join(" ", library, kind)}
 	if library == "?" {
-		parts[0] = "unknown" + when(kind != "", " ("+kind+")")
+		parts[0] = "unknown"
 	}
 	if library == "?" && !l.OnRedis() {
 		parts[0] = "unknown (" + Join(" ", Store(l), kind, "lock") + ")"

@@ -65,25 +65,25 @@ func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
 	case l.Habits.Session:
 		return LifeUnknown, connected
 	case l.Expiry.Never:
-		s := text.Safe("a lock with no TTL is never renewed: dlock cannot check whether its holder is alive")
+		s := text.Safe("unknown: no TTL, so no renewals to observe")
 		if l.Idle.Known && l.Idle.Value >= time.Minute {
 			s += "; the key has been idle for " + text.Duration(l.Idle.Value)
 		}
 		return LifeUnknown, s
 	case !l.LastRenewal.IsZero() && now.Sub(l.LastRenewal) <= recent:
-		return LifeAlive, "renewed " + Age(now, l.LastRenewal) + " ago: the holder is probably ALIVE"
+		return LifeAlive, "renewed " + Age(now, l.LastRenewal) + " ago: the holder is likely alive"
 	case !l.LastRenewal.IsZero():
-		return LifeSilent, "no sign of life: last renewed " + Age(now, l.LastRenewal) + " ago"
+		return LifeSilent, "stopped renewing: last renewal " + Age(now, l.LastRenewal) + " ago"
 	case !l.HeldIsMinimum && !l.HeldSince.IsZero() && now.Sub(l.HeldSince) <= recent:
 		if restored(l) {
 			return LifeUnknown, restoredText(l, now)
 		}
-		return LifeAlive, "acquired " + Age(now, l.HeldSince) + " ago: the holder is probably ALIVE"
+		return LifeAlive, "acquired " + Age(now, l.HeldSince) + " ago: the holder is likely alive"
 	case watchedSince.IsZero() || l.HeldSince.IsZero() || now.Sub(watchedSince) < enough:
-		return LifeUnknown, "unknown: not observed long enough"
+		return LifeUnknown, "unknown: no renewal seen so far"
 	case period > 0:
-		return LifeSilent, "no sign of life: no renewal seen in " + Coarse(now, watchedSince) + ", and a live holder renews every " + text.Duration(period)
+		return LifeSilent, "no renewal seen in " + Coarse(now, watchedSince) + "; expected every " + text.Duration(period)
 	default:
-		return LifeSilent, "no renewal seen in " + Coarse(now, watchedSince) + ": no sign of life, but it may never renew"
+		return LifeSilent, "no renewal seen in " + Coarse(now, watchedSince) + ": the holder is dead, or never renews"
 	}
 }

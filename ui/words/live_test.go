@@ -39,8 +39,8 @@ func TestReplicasAreNoVotes(t *testing.T) {
 		up, replicas, down int
 		says               text.Safe
 	}{
-		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, 3 needed: can lose 2 more"},
-		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, 3 needed: can lose 1 more; n5 is a replica"},
+		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, 3 needed: tolerates 2 failures"},
+		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, 3 needed: tolerates 1 failure; n5 is a replica"},
 		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, 3 needed: 1 more failure loses quorum; n4 is a replica"},
 		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, 2 needed: no lock can be acquired; n2 and n3 are replicas"},
 		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes up, 3 needed; no lock can be acquired or verified"},
@@ -157,7 +157,7 @@ func TestAliveHint(t *testing.T) {
 		t.Errorf("a lock that is 20s old: %s", says)
 	}
 	for _, l := range []inspect.Lock{forever, idle} {
-		if _, says := Alive(&l, ago(time.Hour), now); !strings.Contains(string(says), "cannot check whether its holder is alive") {
+		if _, says := Alive(&l, ago(time.Hour), now); !strings.Contains(string(says), "no renewals to observe") {
 			t.Errorf("without expiry: %s", says)
 		}
 	}

@@ -80,12 +80,12 @@ func (l Loss) Text(now time.Time) text.Safe {
 		return ""
 	case Evicted:
 		return least + Plural(l.evicted, "lock", "locks") + " possibly evicted " + Coarse(now, l.evictedAt) + " ago: " +
-			Verb(l.evicted, "its holder", "their holders") + " may still be working"
+			Verb(l.evicted, "its holder", "their holders") + " may still be running"
 	}
 	locks, ago := least+Plural(l.locks, "lock", "locks"), Coarse(now, l.at)+" ago"
 	what := locks + " missing after an outage " + ago
 	if len(l.nodes) > 0 {
 		what = Listed(l.nodes) + " restarted " + ago + " and lost " + locks
 	}
-	return what + ": " + Verb(l.locks, "its holder", "their holders") + " may still be working"
+	return what + ": " + Verb(l.locks, "its holder", "their holders") + " may still be running"
 }

@@ -111,7 +111,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case votes == t.Quorum:
 		said += "1 more failure loses quorum"
 	default:
-		said += "can lose " + Number(votes-t.Quorum) + " more"
+		said += "tolerates " + Plural(votes-t.Quorum, "failure", "failures")
 	}
 	return said + when(len(replicas) > 0, "; "+Listed(replicas)+" "+Verb(len(replicas), "is a replica", "are replicas"))
 }
@@ -132,7 +132,7 @@ func Outage(t inspect.Target) text.Safe {
 	case unreadable(t):
 		return cannotRead(t)
 	case t.Up()+t.Unreadable() == 0 && len(t.Nodes) == 1:
-		return "no reply from the server"
+		return "the server is unreachable"
 	case t.Up()+t.Unreadable() == 0:
 		return "no node is reachable"
 	}
@@ -145,5 +145,5 @@ func (b Briefing) bareQuorum(l *inspect.Lock) []Fact {
 	if i < 0 || ConditionRank(l) != isDegraded {
 		return nil
 	}
-	return []Fact{{Label: "overall", Text: Prose(b.Snapshot.Findings[i].Text)}}
+	return []Fact{{Label: "nodes", Text: Prose(b.Snapshot.Findings[i].Text)}}
 }

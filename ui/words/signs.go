@@ -32,7 +32,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		if c, named := l.HeardHolder(holder.Token); named && c.Closed {
 			return "unknown: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago, but its connection has closed"
 		}
-		return "yes: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago"
+		return "yes: renewed " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignTaken:
 		if restored(l) {
 			return restoredText(l, now)
@@ -46,7 +46,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		if l.Habits.Session {
 			return "unknown: " + connected
 		}
-		return "unknown: a lock with no TTL is never renewed"
+		return "unknown: no TTL, so no renewals to observe"
 	case inspect.SignSeveral:
 		return "unknown: the lock has several holders"
 	case inspect.SignNoHolder:

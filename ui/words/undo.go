@@ -24,7 +24,7 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 	case at >= 0:
 		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock next"
 	case l.WaitersHeard():
-		return "at least " + Waiters(l) + ", sampled " + Coarse(now, l.Heard.At) + " ago: the first to retry gets the lock"
+		return "at least " + Waiters(l) + ", traced " + Coarse(now, l.Heard.At) + " ago: the first to retry gets the lock"
 	case l.Waiters.Value > 0:
 		return Waiters(l) + ": the first to retry gets the lock"
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
@@ -48,7 +48,7 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	case p.NoUndo != "":
 		return "not possible: " + Prose(p.NoUndo)
 	case l.Waiters.Value > 0, l.LikelyAwaited():
-		return "unlikely to work: a waiter acquires the lock immediately"
+		return "unlikely to succeed: a waiter will acquire the lock"
 	case ends && left < UndoTime:
 		return "press u before the TTL ends, unless the lock is reacquired"
 	}

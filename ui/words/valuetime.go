@@ -14,7 +14,7 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		return nil
 	}
 	mac, made := dialect.ValueMade(l.Library, o.Token)
-	what, clock := text.Safe("acquired or requested "), text.Safe(" (client clock)")
+	what, clock := text.Safe("value timestamped "), text.Safe(" (client clock)")
 	if made {
 		what, clock = "value created ", when(mac != "", " on MAC address "+text.Clean(mac))
 	}

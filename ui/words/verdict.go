@@ -36,7 +36,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.State == inspect.Split:
 		return "no quorum; several clients may believe they hold it"
 	case l.State == inspect.Partial:
-		return "no quorum: " + storing(l.Votes) + " it, " + Number(l.Votes.Need) + " needed; its client may still be working"
+		return "no quorum: " + storing(l.Votes) + " it, " + Number(l.Votes.Need) + " needed; its client may still be running"
 	}
 	return whyUnknown(l)
 }
@@ -150,9 +150,9 @@ func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 		why += ": gone for " + Coarse(now, l.GoneAt)
 	}
 	if _, end := LastEnd(s, l); end != nil && end.Forgotten() {
-		why += "; lost in a restart, so its holder may still be working"
+		why += "; lost in a restart, so its holder may still be running"
 	} else if end != nil && end.PossiblyEvicted() {
-		why = "possibly evicted; the holder may still be working"
+		why = "possibly evicted; the holder may still be running"
 	}
 	return why
 }

@@ -47,7 +47,7 @@ var All = []Store{
 	{
 		Kind:    dialect.Redis,
 		URL:     "redis://HOST:6379",
-		Summary: "also supports run, acquire and extend",
+		Summary: "also supports run, acquire, extend and unlock",
 	},
 	{
 		Kind:               dialect.Postgres,

@@ -46,7 +46,7 @@ Nothing is left running or on disk afterwards. See docs/demo.md.
 New to distributed locks? --tour explains them step by step.
 
 With --headless, run without the UI and print the results. Exit codes:
-  0  done, even if a mode without guarantees lost updates
+  0  no guarantee was violated; unsafe modes may still lose updates
   9  a mode violated its guarantee
 
 Scenarios:
@@ -61,8 +61,8 @@ Scenarios:
 	b.WriteString(`
 For advisory, etcd and zookeeper the demo starts a local server, or uses
 the server at --store, --etcd or --zookeeper; --mode all skips those that are
-not installed. Their nodes are p1, e1 to e3 and z1 to z3. In a script, n1 means
-the leader.
+not installed. Their nodes are p1, e1 to e3 and z1 to z3. In these modes, n1 in a
+script is the leader.
 
 Faults, for a script such as '5s kill n2; 8s restart n2; 9s gc-pause holder':
 `)
@@ -181,8 +181,8 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags.StringVar(&conf.Etcd, "etcd", "", "`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
 	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
 	flags.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
-	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers; the default depends on the scenario")
-	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; the default depends on the scenario")
+	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers, overriding the scenario's")
+	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks, overriding the scenario's")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
 	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server, or auto for redis-server if it is installed")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
@@ -190,7 +190,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
 	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour; with --headless, print it")
-	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long each mode runs; if unset, flash-sale compares modes on one sale each")
+	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: how long each mode runs; flash-sale defaults to one sale per mode")
 	record.Register(c)
 	return c
 }

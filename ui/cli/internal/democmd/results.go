@@ -160,8 +160,8 @@ func newModeJSON(m demo.ModeTally) demoModeJSON {
 func (t results) write(w io.Writer) error {
 	var b strings.Builder
 	ran := time.Duration(t.DurationMS) * time.Millisecond
-	fmt.Fprintf(&b, "%s for %s: %s, %s, %s, %s nodes, %s, TTL %s, seed %d\n", t.Scenario, string(text.Duration(ran)),
-		output.Count(len(t.Nodes), "node"), output.Count(t.Workers, "worker"), output.Count(t.Resources, "resource"), t.Kind, t.Store,
+	fmt.Fprintf(&b, "%s for %s: %s, %s, %s, %s, TTL %s, seed %d\n", t.Scenario, string(text.Duration(ran)),
+		output.Count(len(t.Nodes), t.Kind+" node"), output.Count(t.Workers, "worker"), output.Count(t.Resources, "lock"), t.Store,
 		option.ShortDuration(time.Duration(t.TTLMS)*time.Millisecond), t.Seed)
 
 	if t.Weather != "" {
@@ -241,7 +241,7 @@ func writeFigures(b *strings.Builder, modes []demoModeJSON) {
 		{"wait max", func(m demoModeJSON) string { return micros(m.WaitMaxUS) }},
 		{"still waiting at the end", func(m demoModeJSON) string { return countOrDot(m.Unserved) }},
 		{"stalled", func(m demoModeJSON) string { return micros(m.StandstillMS * 1000) }},
-		{"contended", func(m demoModeJSON) string { return countOrDot(m.Contended) }},
+		{"contended operations", func(m demoModeJSON) string { return countOrDot(m.Contended) }},
 		{"two in critical section", func(m demoModeJSON) string { return countOrDot(m.DoubleEntries) }},
 		{"  both with valid locks", func(m demoModeJSON) string { return countOrDot(m.Violations) }},
 		{"updates stored", func(m demoModeJSON) string { return countOrDot(m.Updates) }},

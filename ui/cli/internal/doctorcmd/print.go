@@ -101,7 +101,7 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 	perhaps := output.CountUnsure(s.Locks)
 	in := fmt.Sprintf("%s and %s", output.Count(len(s.Target.Nodes), "node"), output.Count(len(s.Locks)-perhaps, "lock"))
 	if perhaps > 0 {
-		in += ", and " + string(words.Unsure(perhaps))
+		in += " (plus " + output.Count(perhaps, "possible lock") + ")"
 	}
 	if len(found) == 0 {
 		return "checked " + in + ": no problems found"

@@ -36,8 +36,8 @@ type options struct {
 	groups         int
 }
 
-const exportHelp = `Serve lock metrics to Prometheus over HTTP until interrupted. Each GLOB limits
-the scan (default lock:*). The exporter never writes to the nodes.
+const exportHelp = `Serve lock metrics to Prometheus over HTTP until interrupted. Only keys matching
+a GLOB are scanned (default lock:*). The exporter never writes to the nodes.
 
 Endpoints:
   /metrics  locks by group, state and flag; findings, waiters, hold and wait

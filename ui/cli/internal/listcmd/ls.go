@@ -22,9 +22,8 @@ import (
 	"dlock/ui/words"
 )
 
-const lsHelp = `List locks. Each GLOB limits the scan. The default is lock:* (or --prefix
-followed by *) in Redis, and all locks in PostgreSQL, etcd and ZooKeeper.
---all searches all keys.
+const lsHelp = `List locks whose keys match any GLOB. The default is <prefix>* (lock:*) in
+Redis, and all locks in PostgreSQL, etcd and ZooKeeper. --all searches all keys.
 
 A possible lock (state PERHAPS) could be either a lock or data. Data keys are
 not listed. "dlock get KEY" explains how a key was classified.
@@ -41,7 +40,7 @@ takes the same values but does not filter: if a listed lock matches, dlock lists
 it on stderr and exits with 9. These values include:
   stuck     held longer than --stuck-after
   blocking  stuck, with known waiters
-  silent    stuck, with no sign of renewal
+  silent    stuck, and no renewal observed
 A possible lock matches only under lock:* or an explicit glob, not when found
 by --all or *.
 
@@ -200,7 +199,7 @@ func (r *lister) endList(s inspect.Snapshot, counts *listCounts) error {
 	}
 	if _, isTerminal := r.Terminal(r.Stdout); isTerminal && r.Format == "table" {
 		if perhaps -= counts.data; perhaps > 0 {
-			r.Warnf("%s (possible lock) marks %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
+			r.Warnf("%s: %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
 		}
 		warnWorst(r.Factory, s)
 	}

@@ -60,18 +60,10 @@ func cutOwners(f text.Fitter, owners text.Safe, width int) text.Safe {
 	return f.Truncate(first[:at]+ellipsis, room-text.Width(tail)) + tail + more
 }
 
-// library is [words.Library], but with the word that scripts expect for an unknown library.
-func library(l *inspect.Lock) text.Safe {
-	if name := words.Library(l); name != "?" {
-		return name
-	}
-	return text.Clean(l.Library)
-}
-
 // listColumns are the columns of ls.
 func listColumns(v words.Voice, now time.Time) []lockColumn {
 	return append(firstColumns(v, now),
-		lockColumn{Column{Title: "LIBRARY", DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{library(l), Faint} }})
+		lockColumn{Column{Title: "LIBRARY", DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Faint} }})
 }
 
 // wideColumns are the columns of ls -o wide.
@@ -91,7 +83,7 @@ func wideColumns(v words.Voice, now time.Time) []lockColumn {
 			return Cell{OrUnknown(l.Waiters, words.Number), Plain}
 		}},
 		{Column{Title: "IDLE", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Idle, text.Duration), Plain} }},
-		{Column{Title: "LIBRARY"}, func(l *inspect.Lock) Cell { return Cell{library(l), Plain} }},
+		{Column{Title: "LIBRARY"}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Plain} }},
 		{Column{Title: "KIND"}, func(l *inspect.Lock) Cell { return Cell{cmp.Or(text.Clean(l.Kind), "?"), Plain} }},
 		{Column{Title: "TOKEN"}, func(l *inspect.Lock) Cell {
 			if o, ok := l.Holder(); ok {

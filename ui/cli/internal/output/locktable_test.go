@@ -3,12 +3,9 @@ package output
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/text"
-	"dlock/ui/words"
 )
 
 func TestATokenIsShortenedOnce(t *testing.T) {
@@ -47,20 +44,6 @@ func TestOwnersAreCutOneByOne(t *testing.T) {
 	} {
 		if got := cutOwners(text.Fitter{}, c.owners, c.width); got != c.want {
 			t.Errorf("%s in %d cells: %s, want %s", c.owners, c.width, got, c.want)
-		}
-	}
-}
-
-func TestAGuessedLibraryIsMarked(t *testing.T) {
-	for want, l := range map[text.Safe]*inspect.Lock{
-		"redsync?": {Library: "redsync", Confidence: dialect.Possible},
-		"redisson": {Library: "redisson", Confidence: dialect.Certain},
-		"unknown":  {Library: dialect.Unknown},
-	} {
-		for _, c := range append(listColumns(words.Voice{}, time.Time{}), wideColumns(words.Voice{}, time.Time{})...) {
-			if c.Title == "LIBRARY" && c.cell(l).Text != want {
-				t.Errorf("%s, want %s", c.cell(l).Text, want)
-			}
 		}
 	}
 }

@@ -29,8 +29,8 @@ func tooYoung(l inspect.Lock, owner inspect.Owner, now time.Time, least time.Dur
 	if l.Idle.Known { // taking a lock writes its key
 		held, known = max(held, l.Idle.Value), true
 	}
-	const advice = "if the holder is gone, release with the command that dlock get prints, without --if-held-for"
-	only := fmt.Sprintf("confirmed hold time is only %s, less than %s", text.Duration(held), text.Duration(least))
+	const advice = "if the holder is gone, use --token (see dlock get) instead of --if-held-for"
+	only := fmt.Sprintf("known to be held for only %s, less than %s", text.Duration(held), text.Duration(least))
 	idle := "the key's idle time is unknown"
 	if l.Idle.Known {
 		idle = fmt.Sprintf("the key was read or written %s ago", text.Duration(l.Idle.Value))
@@ -76,7 +76,7 @@ func tooYoungInStore(l inspect.Lock, now time.Time, least time.Duration) string 
 	case l.HeldSince.IsZero():
 		return l.Habits.Store.Name() + " does not report how long it has been held; release with --token instead of --if-held-for"
 	case held < least:
-		only := string("confirmed hold time is only " + text.Duration(max(0, held)) + ", less than " + text.Duration(least))
+		only := string("known to be held for only " + text.Duration(max(0, held)) + ", less than " + text.Duration(least))
 		if !l.HeldIsMinimum {
 			return only
 		}

@@ -51,15 +51,15 @@ func (o options) bulk(keys []string) bool { return len(keys) != 1 || o.hasOwner 
 const releaseHelp = `Force-release a lock on every node. Each node compares the token and deletes the
 lock atomically, so a holder with a different token is never affected.
 
-The old holder may still be running. Make sure it has stopped, or that a fencing
+The previous holder may still be running. Make sure it has stopped, or that a fencing
 token protects the data it writes.
 
 Selecting the holder:
 Use --token, --owner, --if-no-expiry, --if-held-for or --if-holder-gone (all
 given conditions must be met), or confirm at the prompt. --owner without a key
 selects every lock of that holder that a scan finds (see --match and --all).
-Other keys that contain the name, such as an unknown library's set or a key
-that may be data, are skipped and listed with the reason (exit code 7). Keys too
+Other keys that contain the name, such as a set from an unknown library or a
+possible lock, are skipped and listed with the reason (exit code 7). Keys too
 large to read completely are listed in a warning.
 
 Several locks:
@@ -91,7 +91,7 @@ and dlock prompts on a terminal even with --token. Without a terminal or with
 Other stores:
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. This needs confirmation or --yes if it also releases other
-locks, or if the session has an open transaction not identified by --token.
+locks, or if the session has an open transaction that --token doesn't match.
 ZooKeeper locks cannot be released safely; dlock explains what to do instead.
 
 Audit log:

@@ -27,7 +27,7 @@ func (r report) shortHeard(s *record.Summary) {
 			}
 			switch {
 			case len(all) == 0:
-				return "not identified with certainty"
+				return "not confirmed"
 			case len(all) > maxInOverview:
 				all = append(firstFew(all), "and others")
 			}

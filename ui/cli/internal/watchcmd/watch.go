@@ -38,8 +38,8 @@ type options struct {
 	from     cmdutil.FromOptions
 }
 
-const watchHelp = `Print lock events, one per line, until interrupted or --for has elapsed. Each
-GLOB limits the scan (default lock:*, or --prefix followed by *).
+const watchHelp = `Print lock events, one per line, until interrupted or --for has elapsed. Only
+keys matching a GLOB are watched. The default is <prefix>* (lock:*).
 
 Events are the differences between polls, which are --interval apart (400ms by
 default for this command). A lock acquired and released between two polls is
@@ -47,15 +47,15 @@ missed. New locks are found by scanning, which takes longer in a large keyspace.
 Exact key names and recently locked keys are read on every poll.
 
 Events:
-  taken, released, expired, handed-over, renewed
-                          changes of holder or TTL. released is also reported,
-                          with a note, when nodes come back without the lock,
-                          as after a restart without persistence
+  taken, handed-over      the lock was acquired, or has a new holder
+  renewed, expired        the TTL was reset, or ran out
+  released                the lock was released; or, with a note, lost in a
+                          restart without persistence
   lost-node, gained-node  a node lost or gained the holder's token; the line
                           notes if the lock's state is now unknown
   split, no-expiry        a lock entered that state
   node-down, node-up      a node became unreachable, or reachable again
-  operator                force-released in the recorded live view (--from);
+  operator                force-released during a recording (--from only);
                           releases by other programs appear as released
   gap                     events were missed; includes the reason
 

@@ -29,7 +29,7 @@ func printText(f *cmdutil.Factory, r result) error {
 	p.servers()
 	p.Line("")
 	if len(r.Locks) == 0 {
-		p.Paragraph(0, "No lock was found, and no client was observed using one.")
+		p.Paragraph(0, "No locks found, and no lock commands seen during the sample.")
 		return p.Print(f.Stdout)
 	}
 	p.table()
@@ -40,7 +40,7 @@ func printText(f *cmdutil.Factory, r result) error {
 		}
 	}
 	p.Line("")
-	p.Paragraph(0, "Waiters that seldom retry may not be listed.")
+	p.Paragraph(0, "Waiters that retry infrequently may be missed.")
 	return p.Print(f.Stdout)
 }
 
@@ -49,7 +49,7 @@ func (p printer) servers() {
 		if s.Samples == 0 {
 			continue
 		}
-		line := safef("Sampled %s for %s of %s: %s, %d kB.", text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
+		line := safef("Sampled %s for %s (%s elapsed): %s, %d kB.", text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
 			output.Count(s.Commands, "command"), (s.Bytes+999)/1000)
 		if s.Throttled {
 			line += " The server's traffic allows only short samples."
@@ -171,7 +171,7 @@ func (p printer) details(l who.Lock) {
 	if l.Acquisitions > 0 {
 		var hosts []string
 		for _, a := range l.Acquirers[:min(len(l.Acquirers), maxClients)] {
-			hosts = append(hosts, fmt.Sprintf(", %d from %s", a.Count, a.Host))
+			hosts = append(hosts, fmt.Sprintf("; %d from %s", a.Count, a.Host))
 		}
 		p.Prose("acquired", safef("%s%s", output.Count(l.Acquisitions, "time"), strings.Join(hosts, "")), output.Plain)
 	}

@@ -30,18 +30,18 @@ contains a word such as "lock" or "mutex".
 
 It samples with MONITOR for 1s, extended up to 12s to see a renewal, or up to
 32s if one is due in that time. Ctrl+C prints the results so far. The server
-closes the MONITOR connection after each sample, and the total size is capped to
-limit the load. Values are never stored or shown. In the live view, press o for
+closes the MONITOR connection after each sample, and the traffic read is capped
+to limit load. Values are never stored or shown. In the live view, press o for
 a similar trace.
 
-A holder is reported as certain, likely or not seen. A client that acquired
+A holder is reported as confirmed, likely or not seen. A client that acquired
 the lock before the sample and never renews cannot be identified; use --for to
 identify the next holder.
 
 The schema of -o json is docs/who.schema.json.
 
 Exit codes:
-  4  a KEY is neither held nor in use
+  4  no such lock, and no client accessed the KEY during the sample
   7  MONITOR is denied, or unsafe on this server
   8  some servers of a cluster were not sampled`
 
@@ -77,7 +77,7 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	flags := c.Flags()
 	flags.Var(option.Duration(&o.duration, 0, 100*time.Millisecond), "for", "how long to sample (default: until the holders are identified, at most 32s)")
 	flags.BoolVar(&o.force, "force", false, "sample even if the server is busy or near maxmemory")
-	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each holder identified with certainty")
+	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each confirmed holder")
 	return c
 }
 
@@ -230,7 +230,7 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r
 		if whole[key] != "" {
 			hint = " (" + cmdutil.WholeKeyHint(whole[key]) + ")"
 		}
-		f.Warnf("not held, and no client was observed using it: %s%s", text.Argument(key), hint)
+		f.Warnf("no such lock, and no client accessed it during the sample: %s%s", text.Argument(key), hint)
 		code = exit.NotThere
 	}
 	return exit.Silent(code)

@@ -175,7 +175,7 @@ func (v *SlowMotion) Render(sc *screen.Context) []string {
 	v.advance(v.seen, sc.Now)
 	about := "Alice, a new client, tries to acquire a lock with Redlock on the demo's nodes. " +
 		fn.OnlyIf(v.Fail, "She cannot reach a majority. ") +
-		fn.If(len(v.faults) == 0, "Press F to inject your own fault.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".")
+		fn.If(len(v.faults) == 0, "Press F to inject a fault.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".")
 	if v.err != nil {
 		about = "Cannot record the attempt: " + words.Prose(v.err.Error())
 	}

@@ -170,7 +170,7 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 	}
 	margin := draw.Fill(nil, w, fn.If(spare >= 4, 1, 0))
 
-	legend := sc.Glyph.Hold + fn.If[text.Safe](r.Name == "pool" && !r.WithFix, " lock held, pool full or timeout", " assumes it holds the lock")
+	legend := sc.Glyph.Hold + fn.If[text.Safe](r.Name == "pool" && !r.WithFix, " lock held, pool full or timeout", " held, or assumed held")
 	out := slices.Concat(margin, []string{sc.Rule(w, title, fn.OnlyIf(text.Width(title+legend)+10 <= w, legend))}, margin, timeline(sc, r.trace, current, gap), margin)
 	out = append(out, sc.Rule(w, "Step "+words.Number(current+1)+" of "+words.Number(len(r.trace.Steps)), ""))
 	return slices.Concat(out, draw.Fill(steps[max(0, shown-room):shown], w, room), code, margin, result)

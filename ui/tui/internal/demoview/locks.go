@@ -22,7 +22,7 @@ func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part 
 	head := t.Head()
 	waitW := fn.If(p == nil, head.Room(), min(38, head.Room()/2))
 	x := head.Used + waitW + 1
-	head.Add(sc.Strong, screen.FirstWithin(waitW, "WAITING"+fn.OnlyIf(m.queues(), " (in order)"), "WAITING"))
+	head.Add(sc.Strong, screen.FirstWithin(waitW, "WAITERS"+fn.OnlyIf(m.queues(), " (in order)"), "WAITERS"))
 	remark := m.leaseRemark(sc, sc.Layout.Width-text.Width(title)-10)
 	if p != nil {
 		p.paint(sc, w-x)
@@ -102,7 +102,7 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		lease.Title, lease.Width = "HELD", fn.If(sc.Layout.Width < 80, 9, 15)
 	}
 	columns := []column{name, {Title: "HOLDER", Width: workerW, Cell: func(l lockRow) (draw.Style, text.Safe) {
-		return sc.CellOr(fn.If[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "changing", "none"), l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
+		return sc.CellOr(fn.If[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "varies", "none"), l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
 	}}, lease}
 	if m.modeInfo.Service != "" { // its members vote among themselves
 		return columns

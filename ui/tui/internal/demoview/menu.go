@@ -218,7 +218,7 @@ func faultChoices(s *demo.Status) []choice {
 		c.on = len(on)+len(waits) > 0
 		switch {
 		case len(on) > 0:
-			c.state = text.Safe("active: ") + words.Names(on)
+			c.state = words.Join(": ", "active", words.Names(on))
 		case len(waits) > 0:
 			c.state = "pending: " + words.Join(", ", fn.Map(waits, pendingTarget)...)
 		}
@@ -433,7 +433,7 @@ func (m *Menu) title() (title, remark text.Safe) {
 	case MenuScenarios:
 		return "Scenarios", "esc close"
 	case MenuFailures:
-		return "Examples: classic failures and their fixes", "esc close"
+		return "Example failures and their fixes", "esc close"
 	default:
 		return "Faults", "esc close"
 	}

@@ -93,7 +93,7 @@ var healAll = tip{"H", "to heal all faults"}
 
 var twoHolders = tip{failureKeys("failover"), "to see a failover cause two holders, step by step"}
 
-var classicFailures = tip{"c", "to step through classic failures and their fixes"}
+var classicFailures = tip{"c", "to step through example failures and their fixes"}
 
 // betterMode leads to the mode that prevents the present one's damage.
 func (m *moment) betterMode() []tip {
@@ -252,11 +252,11 @@ func (m *moment) holderHalted() (n news) {
 				}
 				return news{text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then), tips: []tip{{"H", "to resume it and heal all faults"}}}
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
-				n = news{text: words.Name(x.Worker) + " crashed in " + lock + ". Its connection closed, and PostgreSQL released the lock immediately."}
+				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + ". Its connection closed, and PostgreSQL released the lock immediately."}
 			case x.Died && last && l.Holder == x.Worker:
-				n = news{text: words.Name(x.Worker) + " crashed in " + lock + " and cannot release the lock. It will expire: this is why locks have a TTL."}
+				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + " and cannot release the lock. It will expire: this is why locks have a TTL."}
 			case m.leased() && m.recent(x.WokenAt) && !x.LeaseEnded.IsZero() && !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To)):
-				n = news{text: words.Name(x.Worker) + " resumed after its lock had expired. Luckily, no other worker acquired " + lock + ", so no update is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
+				n = news{text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " + lock + ", so no update is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
 			}
 		}
 	}
@@ -275,17 +275,19 @@ func (m *moment) locksForgotten() news {
 		if !m.recent(e.At) || e.At.Before(m.Since) {
 			break
 		}
-		name, target, _ := strings.Cut(e.Text, " ")
-		if f, _ := demo.FindFault(name); f.Rough && len(f.VoidsExclusion) > 0 && !strings.Contains(target, " ") {
+		switch name, target, _ := strings.Cut(e.Text, " "); {
+		case strings.Contains(target, " "): // a sentence about a fault, not the fault itself
+		case name == "empty":
+			return news{text: words.Name(target) + " restarted without its data and has lost its locks."}
+		case name == "evict":
+			return news{text: words.Name(target) + " was evicted. Its holder is not notified."}
+		case name == "failover":
 			// A failover notes what was lost, just before it is noted itself.
-			if lost := m.Events[max(0, i-1)].Text; name == "failover" && strings.HasPrefix(lost, "the replica") {
-				f.Does = lost
+			lost := m.Events[max(0, i-1)].Text
+			if !strings.HasPrefix(lost, "the replica") {
+				lost = "the replica was promoted"
 			}
-			n := news{text: FaultName(e.Text + ": " + f.Does + ".")}
-			if name == "failover" {
-				n.tips = []tip{twoHolders, healAll}
-			}
-			return n
+			return news{text: words.Prose("Failover: " + lost + "."), tips: []tip{twoHolders, healAll}}
 		}
 	}
 	return news{}
@@ -314,8 +316,8 @@ func (m *moment) nodeOdd() news {
 		switch {
 		case !slices.ContainsFunc(m.voters, func(n lab.Status) bool { return n.Name == f.Target }):
 		case f.Name == "slow":
-			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes in time.")
-			return news{text: node + " replies " + by + " late. " + then + fn.OnlyIf(m.modeInfo.Lock && m.queues(), " Late votes do not count."), tips: []tip{healAll}}
+			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes.")
+			return news{text: node + "'s replies are delayed by " + by + ". " + then + fn.OnlyIf(m.modeInfo.Lock && m.queues(), " A reply after the timeout is not a vote."), tips: []tip{healAll}}
 		case f.Name == "clock":
 			return news{text: node + "'s clock has jumped by " + by + ". Its existing keys will expire at the wrong time.", tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll}}
 		}

@@ -146,7 +146,7 @@ func (p *visitPicture) legend(sc *screen.Context, w int) (out text.Safe) {
 	g := &sc.Glyph
 	example := fn.If[text.Safe](p.workerLetter(sc, "worker-1") == "", "w4", "D")
 	for _, sign := range [][2]text.Safe{
-		{g.Silent, " write rejected"}, {lateWrite, " stale write"}, {g.Stopped, " paused"}, {g.Several, " several in sequence"},
+		{g.Silent, " write rejected"}, {lateWrite, " stale write"}, {g.Stopped, " paused"}, {g.Several, " several short holds"},
 		{g.Hold, " worker-4"}, {g.Brief, " short hold"},
 	} {
 		has := func(c visitCell) bool { return c.glyph == sign[0] }

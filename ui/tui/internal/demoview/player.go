@@ -93,7 +93,7 @@ func countedDown(m demo.Moment, now time.Time) *demo.Moment {
 // state says in a few words what the player does, "" once it has shown the last moment.
 func (p *player) state(s demo.Seen) text.Safe {
 	if p.paused {
-		return "PAUSED; space resumes"
+		return "PAUSED; space to resume"
 	}
 	return fn.OnlyIf(p.at < len(s.Moments)-1, "playing")
 }

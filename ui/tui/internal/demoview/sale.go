@@ -33,7 +33,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 	stock := s.Phones - s.Sold
 	title := "Sale " + words.Number(s.Number) + ": " + words.Number(s.Phones) + " phones, " + grouped(int64(m.result.Needed)) + " requests/s" +
 		fn.OnlyIf(len(m.Locks) > 1, ", first of "+words.Number(len(m.Locks))+" products")
-	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "in slow motion", "")
+	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "slowed down", "")
 	switch {
 	case !s.Restock.IsZero():
 		remark = "SOLD OUT; restock in " + words.Number(int(max(0, s.Restock.Sub(m.now).Seconds())+1)) + "s"

@@ -184,7 +184,7 @@ func WhyNotInspected(m demo.Mode) text.Safe {
 	info, ok := m.Info()
 	switch {
 	case m == demo.Replica:
-		return "replica mode stores its locks on r1 and r2, which the inspector does not scan"
+		return "replica mode stores its locks on r1 and r2, which the other views do not scan"
 	case info.Service != "":
 		return "these locks are in " + words.Prose(info.Service) + ", and the other views show Redis"
 	case ok && !info.Lock:

@@ -79,7 +79,7 @@ func (v *Tour) Render(sc *screen.Context) []string {
 	} else {
 		told = v.render(sc, inner, room, about, s.Seen)
 	}
-	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), fn.If(s.Step == s.Of-1, "finished; q quits", sc.Glyph.Arrow+" next step"))
+	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), fn.If(s.Step == s.Of-1, "finished; q to quit", sc.Glyph.Arrow+" next step"))
 	return sc.FramedIn(h, words.Number(s.Step+1)+". "+words.Prose(s.Title), remark, told)
 }
 

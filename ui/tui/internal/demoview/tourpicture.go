@@ -14,7 +14,7 @@ import (
 
 // actorStyle is the colour of a client of the tour.
 func actorStyle(sc *screen.Context, name string) draw.Style {
-	st, ok := sc.Series(slices.Index([]string{"alice", "bob", "mallory"}, name))
+	st, ok := sc.Series(slices.Index([]string{"alice", "bob", "carol"}, name))
 	return fn.If(ok, st, sc.Strong)
 }
 

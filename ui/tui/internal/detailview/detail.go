@@ -67,7 +67,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	h, w := sc.Layout.Body(), sc.Layout.Width-4
 	lines := v.content(sc, w, h)
 	v.Set(len(lines), h-2)
-	title := "Lock " + screen.Live.Key(v.ID.Key)
+	title := "Details: " + screen.Live.Key(v.ID.Key)
 	remark := text.Safe("esc back")
 	if sc.Layout.Width >= 100 {
 		remark = "esc back   [ ] previous, next lock"

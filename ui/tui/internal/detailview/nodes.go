@@ -126,7 +126,7 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			_, _, ttl := sc.Voice().Copy(l, &c, sc.Now)
 			return sc.Plain, ttl
 		}},
-		{Title: "RTT", From: wide, Width: 9, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+		{Title: "LATENCY", From: wide, Width: 9, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			return sc.Dim, fn.If(c.RTT > 0 && c.Answer != inspect.AnswerUnreachable, text.Latency(c.RTT), "-")
 		}},
 		{Title: "SAMPLED", From: wide, Width: 10, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
@@ -134,7 +134,7 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		}},
 		{Title: "LAST CHANGE", Before: 2, Align: draw.Rest, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			// One node does not tell whether the lock was given back or lost.
-			what := fn.If(c.Change == inspect.Released, "gone", words.Prose(string(c.Change)))
+			what := fn.If(c.Change == inspect.Released, "gone", words.LiveEventName(c.Change))
 			return sc.Plain, words.Join("  ", fn.OnlyIf(what != "", words.Clock(c.ChangedAt, false)+" "+what), words.Prose(c.Error))
 		}},
 	}}

@@ -207,7 +207,7 @@ func (v *View) columns(sc *screen.Context, w int) []draw.Column[eventRow] {
 		{Title: "NODE", Width: 4, Most: 10, Cell: func(e eventRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(cmp.Or(e.Node, "-"), 40) }},
 		{Title: "HOLDER / DETAIL", Align: draw.Rest, Cell: func(e eventRow) (draw.Style, text.Safe) {
 			if e.alike > 1 {
-				return sc.Plain, "such as " + screen.Live.Key(e.Key)
+				return sc.Plain, "including " + screen.Live.Key(e.Key)
 			}
 			return sc.Plain, sc.Voice().EventDetail(e.Event)
 		}},
@@ -273,7 +273,7 @@ func (v *View) foot(sc *screen.Context, w, h int) []string {
 	e := v.rows[v.Cursor].Event
 	about := eventSubject(e)
 	if n := v.rows[v.Cursor].alike; n > 1 {
-		about = text.Count(n) + " locks, such as " + about
+		about = text.Count(n) + " locks, including " + about
 	}
 	said := draw.Wrap(words.Join(": ", about, sc.Voice().EventDetail(e)), w-4)
 	if len(said) > lines {

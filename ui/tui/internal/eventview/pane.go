@@ -75,7 +75,7 @@ func NewestEvents(sc *screen.Context, w, h int) (out []string) {
 func paneLines(sc *screen.Context, r paneRow, w int) []string {
 	subject, detail := eventSubject(r.Event), sc.Voice().EventDetail(r.Event)
 	if r.alike > 1 {
-		subject, detail = text.Count(r.alike)+" locks", words.Join(": ", text.CleanMax(r.Node, 40), "such as "+screen.Live.Key(r.Key))
+		subject, detail = text.Count(r.alike)+" locks", words.Join(": ", text.CleanMax(r.Node, 40), "including "+screen.Live.Key(r.Key))
 	}
 	times := fn.OnlyIf(r.times > 1, fn.If[text.Safe](sc.Voice().ASCII, " x", " ×")+text.Count(r.times))
 	ln := draw.NewLine(w).Add(sc.Dim, words.Clock(r.At, false)+" ").Add(sc.EventStyle(r.Event), sc.Truncate(screen.Live.Event(r.Event), 11)).To(21)

@@ -200,7 +200,7 @@ func (v *View) foot(sc *screen.Context, w, h int) []string {
 	case len(r.Nodes) > 0:
 		about = "" // these name their nodes
 	case r.locks > 0:
-		about += ", such as " + screen.Live.Key(r.lock.Key)
+		about += ", including " + screen.Live.Key(r.lock.Key)
 	}
 	return draw.Fill(append(out, draw.Indented(w, sc.CutOff(sc.FindingLines(w-4, &r.Finding, about), w-4, h-1))...), w, h)
 }

@@ -73,7 +73,7 @@ func TestLongFindingsShowTheirTitle(t *testing.T) {
 	v.Resize(screen.NewLayout(80, 24, false))
 	v.Load(&snap, tuitest.Now)()()
 	shown := strings.Join(v.Render(tuitest.ContextOf(&snap, 80, 24)), "\n")
-	for _, want := range []string{"Persistence is off", "The lock never expires", "it only mirrors"} {
+	for _, want := range []string{"No persistence", "The lock never expires", "it only mirrors"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("%q is not in:\n%s", want, shown)
 		}

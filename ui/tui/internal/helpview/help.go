@@ -50,7 +50,7 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 		lines = append(lines, legend(sc, w)...)
 	}
 	v.scroll.Set(len(lines), h-2)
-	return sc.Pane(sc.Layout.Width, h, "Help"+v.Filter.Title(), v.scroll.Position(&sc.Kit, "? or esc closes"), v.scroll.Show(lines))
+	return sc.Pane(sc.Layout.Width, h, "Help"+v.Filter.Title(), v.scroll.Position(&sc.Kit, "esc close"), v.scroll.Show(lines))
 }
 
 func (v *View) keysAndTerms(sc *screen.Context, all []Key, w, columns int) []string {
@@ -164,7 +164,7 @@ func legend(sc *screen.Context, w int) []string {
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
 	row(sc.Plain, "TTL", "time left unless renewed")
-	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed (no proof of progress)")
+	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed; holder could be hung")
 	row(sc.Plain, "idle", "not renewed by its holder")
 	row(sc.Plain, "0s, 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown (not visible to dlock)")

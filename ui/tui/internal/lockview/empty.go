@@ -106,7 +106,7 @@ func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 func (v *View) tips(sc *screen.Context) []text.Safe {
 	var out []text.Safe
 	if words.AllKeys(sc.Snap.Scan) {
-		out = append(out, "locks that look like data: use --match 'NAME:*' or set locks in the config")
+		out = append(out, "locks that look like data: use --match 'NAME:*' or \"locks\" in the config file")
 	} else {
 		out = append(out, "other key names: press a to search all keys (same as --all)", "another prefix: --match 'NAME:*' (repeatable)")
 	}

@@ -111,7 +111,7 @@ func (p infoPanel) waiters(sc *screen.Context, w, h int) []string {
 		return nil
 	}
 	t := draw.Table[dialect.Waiter]{Kit: &sc.Kit, Width: w, Indent: 1, Gap: 2, Columns: []draw.Column[dialect.Waiter]{
-		{Title: "NEXT IN LINE", Width: 12, Most: w - 14, Align: draw.Middle, Cell: func(r dialect.Waiter) (draw.Style, text.Safe) {
+		{Title: "QUEUE", Width: 12, Most: w - 14, Align: draw.Middle, Cell: func(r dialect.Waiter) (draw.Style, text.Safe) {
 			return sc.Plain, sc.Voice().Who(r.Owner, r.Token)
 		}},
 		{Title: "WAIT TIME", Width: 10, Align: draw.Right, Cell: func(r dialect.Waiter) (draw.Style, text.Safe) {

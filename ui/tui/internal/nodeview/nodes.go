@@ -251,7 +251,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 			return st, glyph + " " + words.NodeState(n.State)
 		}},
 		{Title: "SINCE", Width: 6, Most: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, sc.NodeAge(n.NodeStatus) }},
-		{Title: "RTT", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "LATENCY", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("-", n.heard, sc.Plain, words.RTT(n.RTT))
 		}},
 		{Title: "SKEW", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {

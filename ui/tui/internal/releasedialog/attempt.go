@@ -190,7 +190,7 @@ func whyNoHolder(l *inspect.Lock) text.Safe {
 func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
 	switch holder, _ := l.Holder(); {
 	case t.chosen:
-		return fn.OnlyIf(lockinfo.OwnerIndex(l.Owners, t.token) < 0, "the holder changed: the selected token is no longer on any node")
+		return fn.OnlyIf(lockinfo.OwnerIndex(l.Owners, t.token) < 0, "the selected token is no longer on any node")
 	case holder.Token != t.token && lockinfo.OwnerIndex(l.Holders(), t.token) < 0:
 		return reacquired(holder)
 	}

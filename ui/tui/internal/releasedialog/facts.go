@@ -289,7 +289,7 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Sa
 		return sc.Glyph.This, sc.Weak, said
 	}
 	if alive, _ := words.Alive(&facts, sc.Since, sc.Wall); alive == words.LifeAlive {
-		return sc.Glyph.This, sc.Weak, said + "; holder probably ALIVE"
+		return sc.Glyph.This, sc.Weak, said + "; holder likely alive"
 	}
 	return sc.Glyph.This, sc.Plain, said
 }

@@ -371,11 +371,11 @@ func (d *releaseDialog) edit(k draw.Key) Effect {
 func (d *releaseDialog) press(now time.Time) Effect {
 	switch {
 	case !d.armed() && d.typed != "":
-		d.note = "confirmation does not match; nothing released (esc cancels)"
+		d.note = "confirmation does not match; nothing released (esc to cancel)"
 	case !d.armed():
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:
-		d.note = "possible paste: press enter again to confirm"
+		d.note = "input may have been pasted: press enter again to confirm"
 	case d.inquiry.Open() && !d.impatient:
 		d.impatient, d.began = true, now
 		d.note = "holder check still running: wait, or press enter again"

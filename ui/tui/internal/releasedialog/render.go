@@ -62,7 +62,7 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	if t == nil || more > 0 {
 		closing = slices.Insert(closing, 0, readOn)
 	}
-	title, remark = words.Join(" ", "Force-release", d.what), "esc cancels"
+	title, remark = words.Join(" ", "Force-release", d.what), "esc cancel"
 	switch {
 	case d.step == releaseReading:
 		return title, remark, []screen.Hint{quit}
@@ -71,15 +71,15 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	case d.step == releaseDryRun:
 		return "Dry run: nothing is sent", "esc back", closing
 	case d.step == releaseSending && t == nil:
-		return "Releasing", "esc stops", []screen.Hint{{Key: "esc", Word: "stop", Weight: 9}, quit}
+		return "Releasing", "esc stop", []screen.Hint{{Key: "esc", Word: "stop", Weight: 9}, quit}
 	case d.step == releaseSending:
 		return "Releasing", "", []screen.Hint{quit}
 	case d.step == releaseDone && t == nil:
-		return "Force-release result", "esc closes", closing
+		return "Force-release result", "esc close", closing
 	case d.step == releaseDone && t.result.Outcome == inspect.OutReleased:
-		return "Released", "esc closes", closing
+		return "Released", "esc close", closing
 	case d.step != releaseConfirming:
-		return "Not released", "esc closes", closing
+		return "Not released", "esc close", closing
 	}
 	if d.count() > 0 {
 		hints = []screen.Hint{{Key: "enter", Word: "release", Weight: 8}}
@@ -155,7 +155,7 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 	switch d.step {
 	case releaseRefused:
 		body.Field("lock", name)
-		foot.Paragraph(sc.Strong, "Nothing was sent: "+t.why+".")
+		foot.Paragraph(sc.Strong, "Nothing was sent ("+t.why+").")
 	case releaseChoosing:
 		t.choosing(sc, head, d.choice, room)
 	case releaseConfirming:
@@ -213,8 +213,8 @@ func (d *releaseDialog) arming(sc *screen.Context, w int) []string {
 		p.Text(sc.Plain, fn.OnlyIf(t.stage == stageOvertaken, "Nothing was sent. Press esc to close, then X to recheck the lock."))
 	case d.count() == 0:
 	case !d.seen:
-		p.Add(draw.NewLine(w).Add(sc.Weak, sc.Glyph.Down+" "+words.Plural(d.scroll.Below(), "more line", "more lines")+" to read: pgdn").String())
-		p.Add(draw.NewLine(w).Add(sc.Dim, "  then type the confirmation").String())
+		p.Add(draw.NewLine(w).Add(sc.Weak, sc.Glyph.Down+" "+words.Plural(d.scroll.Below(), "more line", "more lines")+": pgdn").String())
+		p.Add(draw.NewLine(w).Add(sc.Dim, "  scroll to the end to confirm").String())
 	default:
 		p.Add(draw.NewLine(w).Add(sc.Plain, "Type "+d.hint+" to confirm:  ").Add(sc.Strong, text.Clean(d.word)).String(), d.field(sc, w))
 	}

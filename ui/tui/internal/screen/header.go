@@ -60,7 +60,7 @@ func (sc *Context) Headline() string {
 	left.Raw(tags.Piece(), tags.Used)
 	// A low header has no line for findings, and the panel has taken the message line.
 	if sc.Layout.Header < 3 && sc.PanelShown && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
-		hint := Fitting(w-left.Used-right.Used-4, "node alert: press 6", "alert: press 6")
+		hint := Fitting(w-left.Used-right.Used-4, "node finding: press 6", "finding: press 6")
 		left.Add(sc.Plain, fn.OnlyIf(hint != "", "  ")).Add(sc.Look, hint)
 	}
 	return draw.Ends(w, left, right)
@@ -200,12 +200,12 @@ func (sc *Context) addCounts(l *draw.Line) {
 	longest := fn.OnlyIf(sc.Layout.Boxed && !c.WaitingSince.IsZero(), words.Steady(sc.Now.Sub(c.WaitingSince)))
 	waiting := fn.OnlyIf(c.Waiting > 0, Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+text.Count(c.Waiting)+" waiting"))
 	if n := c.Likely(); n > 0 {
-		waiting += Fitting(l.Room()-text.Width(waiting), "   waiters likely on "+words.Plural(n, "lock", "locks"), "  "+text.Count(n)+" polled")
+		waiting += Fitting(l.Room()-text.Width(waiting), "   waiters likely on "+words.Plural(n, "lock", "locks"), "  waiters likely")
 	}
 	for _, s := range calm {
 		l.Add(sc.Plain, Fitting(l.Room()-text.Width(waiting), s))
 	}
-	l.Add(sc.Strong, waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" released or expired", "  "+text.Count(c.Gone)+" removed")))
+	l.Add(sc.Strong, waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" no longer held")))
 }
 
 func (sc *Context) countsLine() (line string) {
@@ -276,7 +276,7 @@ func (sc *Context) NodeTrouble() text.Safe {
 	if !sc.Loaded || len(found) == 0 || found[0].Severity != inspect.High {
 		return ""
 	}
-	return "press 6: " + words.Prose(found[0].Text)
+	return "[6] finding: " + words.Prose(found[0].Text)
 }
 
 // noneKnown reports whether there may be locks and none is known.

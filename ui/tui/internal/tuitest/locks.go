@@ -107,7 +107,7 @@ func Incident() inspect.Snapshot {
 	split.HeldSince = Ago(2*time.Minute + 10*time.Second)
 	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High,
 		Text:   "The nodes disagree; n3 is unreachable; with it, one token could have the 3 of 5 votes needed.",
-		Advice: "To release it now, stop its holders, which may still be working, then release each token."}}
+		Advice: "To release it now, stop its holders, which may still be running, then release each token."}}
 	noTTL := LockOf("lock:billing:invoice:run", "hhuhh", inspect.Held, 0, inspect.NoExpiry, inspect.Stuck)
 	noTTL.Expiry = inspect.Expiry{Never: true}
 	for i := range noTTL.Copies {
@@ -169,14 +169,14 @@ func Incident() inspect.Snapshot {
 			{Finding: inspect.Finding{ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.", Advice: "Replace it with a server that is not a replica."}, Nodes: []string{"n5"}},
 			{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.", Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server."}, Nodes: []string{"n5"}},
 			{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clock on n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for 102ms of drift.", Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync."}, Nodes: []string{"n2", "n5"}},
-			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence off (no AOF or RDB): a restart loses its locks, so they can be granted twice.", Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart."}, Nodes: []string{"n1"}},
+			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.", Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart."}, Nodes: []string{"n1"}},
 		},
 		Scan: inspect.Progress{Match: []string{"lock:*"}, Keys: 12400, Passes: 3},
 		Events: []inspect.Event{
 			{At: Ago(51 * time.Second), Kind: inspect.NodeWentUp, Node: "n5"},
 			{At: Ago(40 * time.Second), Kind: inspect.Released, Key: "lock:cart:checkout:88017", Owner: "api-4:12", Text: "held for 8.2s"},
 			{At: Ago(33 * time.Second), Kind: inspect.WentNoTTL, Key: "lock:billing:invoice:run", Owner: "cron-01:4411"},
-			{At: Ago(29 * time.Second), Kind: inspect.LostNode, Key: "lock:cart:checkout:88120", Node: "n5", Owner: "api-9:3", Text: "2 of 5 nodes left, lost n5"},
+			{At: Ago(29 * time.Second), Kind: inspect.LostNode, Key: "lock:cart:checkout:88120", Node: "n5", Owner: "api-9:3", Text: "now on 2 of 5 nodes; missing on n5"},
 			{At: Ago(14 * time.Second), Kind: inspect.NodeFell, Node: "n3", Text: "timed out"},
 			{At: Ago(2200 * time.Millisecond), Kind: inspect.Renewed, Key: "lock:search:reindex", Owner: "idx-3:991"},
 			{At: Ago(1300 * time.Millisecond), Kind: inspect.WentSplit, Key: "lock:orders:settle:eu-west", Node: "n4", Owner: "api-2:88", Text: "worker-7f9c:4411 lost n4"},
