@@ -109,7 +109,7 @@ func (e *Event) EndsSplit() bool {
 
 // unseen begins the text of an event that nobody saw when it happened; for how long
 // nothing was seen follows.
-const unseen = "within the last "
+const unseen = "at some time in the last "
 
 // Late reports whether a lock was taken, or a hold ended, at some time before this
 // event and not about then: the nodes were silent meanwhile, or nobody asked them.

@@ -92,7 +92,7 @@ func TestRetaken(t *testing.T) {
 			l, _ = st.step(read)
 		}
 		events := st.track.journal.events
-		if last := events[len(events)-1]; l.Retaken() != c.want || last.Retaken() != c.want || c.want != strings.Contains(last.Text, "may still be running") {
+		if last := events[len(events)-1]; l.Retaken() != c.want || last.Retaken() != c.want || c.want != strings.Contains(last.Text, "may still be working") {
 			t.Errorf("%s: findings %v, event %+v", name, l.Findings, last)
 		}
 		if l, _ = st.after(retakenFor, b); l.Retaken() {

@@ -19,9 +19,9 @@ const (
 	// lostForever stands in for the TTL of a lost hold that had none.
 	lostForever = time.Hour
 	// evictedSuffix ends the text of an event whose key may have been evicted.
-	evictedSuffix = "possibly evicted; the holder may still be running"
+	evictedSuffix = "possibly evicted; the holder may still be working"
 	// lostSuffix ends the text of the next holder's event.
-	lostSuffix, oldLostSuffix = "the previous holder was not seen releasing it, so it may still be running", "no release was seen of the previous holder, so it may still be running" // older recordings have the second
+	lostSuffix, oldLostSuffix = "the previous holder was not seen releasing it, so it may still be working", "no release was seen of the previous holder, so it may still be working" // older recordings have the second
 )
 
 // PossiblyEvicted reports whether this event ended a hold before its TTL while a node that

@@ -104,7 +104,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
 		severity, result = High, ", and lost unexpired locks: they may be granted twice"
 	case ago < longest:
-		severity, result = Medium, fmt.Sprintf(", and locks that may predate that have TTLs of up to %s: clients may still hold locks that it lost", humanBound(longest))
+		severity, result = Medium, fmt.Sprintf(", and older locks have TTLs of up to %s: clients may still hold locks that it lost", humanBound(longest))
 		if s.Lost.Known {
 			result = ": clients may still hold locks that it lost"
 		}

@@ -19,7 +19,7 @@ const (
 	// retakenFor is how long the finding stays.
 	retakenFor = 5 * time.Minute
 	// retakenSuffix ends the text of the next holder's event.
-	retakenSuffix = "the previous holder's TTL expired, so it may still be running"
+	retakenSuffix = "the previous holder's TTL expired, so it may still be working"
 )
 
 // Retaken reports whether, in the last minutes, a hold of the lock expired, was lost in a

@@ -390,9 +390,9 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 		lost  bool
 		text  string
 	}{
-		{"it had time left", []says{long, long, free}, long, Released, true, "within the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
-		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "within the last 7s"},
-		{"it had run out", all(3, short), free, Ended, false, "within the last 7s"},
+		{"it had time left", []says{long, long, free}, long, Released, true, "at some time in the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
+		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "at some time in the last 7s"},
+		{"it had run out", all(3, short), free, Ended, false, "at some time in the last 7s"},
 	} {
 		s := newStage(t, 3, Rules{})
 		s.step(tt.first...)

@@ -63,7 +63,7 @@ func TestRestartsThatFollowOneAnother(t *testing.T) {
 
 // A hold is told to be as long as was seen, and it is said what was not.
 func TestHoldsWhoseEndsWereNotSeen(t *testing.T) {
-	const late = "within the last 12s"
+	const late = "at some time in the last 12s"
 	m := newSumming()
 	for n, events := range [][]inspect.Event{
 		nil,

@@ -24,7 +24,7 @@ func happened(f *inspect.Finding) (ago time.Duration, text string, ok bool) {
 		return 0, "", false
 	}
 	from := strings.LastIndexByte(before, ' ') + 1
-	ago, err := time.ParseDuration(before[from:])
+	ago, err := time.ParseDuration(strings.TrimPrefix(before[from:], "<")) // "<1s ago"
 	return ago, strings.TrimRight(before[:from], ", ") + after, err == nil
 }
 

@@ -19,7 +19,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n1 drops any key."}}}
 	}
 	evicted := func(s *inspect.Snapshot) {
-		s.Events = []inspect.Event{{At: now, Kind: inspect.Released, Key: "lock:a", Text: "possibly evicted; the holder may still be running"}}
+		s.Events = []inspect.Event{{At: now, Kind: inspect.Released, Key: "lock:a", Text: "possibly evicted; the holder may still be working"}}
 	}
 	type changes = []func(*inspect.Snapshot)
 	for name, c := range map[string]struct {
