@@ -32,6 +32,7 @@ type scanState struct {
 	sights   []evidence.Sighting // companions that were found since the last slice
 	found    []string            // room for the names of a slice
 	spent    time.Duration       // of the server's time, in this pass
+	costs    pageCosts
 	screen   screen
 	// With survey the names that do not match are gone through too, in the passes that are
 	// surveying; others is how many of them looked like locks so far.
@@ -103,6 +104,8 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 			return found, nil
 		}
 	}
+	stalls := startStallMeter(p.Now)
+	defer stalls.stop()
 	var server time.Duration
 	for page := 0; ; page++ {
 		b := p.batch()
@@ -140,7 +143,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		if err != nil {
 			return found, err
 		}
-		took += c.since(before, 0).Server
+		took = s.costs.charge(took+c.since(before, 0).Server, stalls.take())
 		server += took
 		s.spent += took
 		s.pages, s.visited = s.pages+1, s.visited+s.count

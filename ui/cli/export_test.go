@@ -277,7 +277,7 @@ func exportNodes(t *testing.T, urls ...string) *served {
 	return exportWith(t, "DLOCK_NODES="+strings.Join(urls, " "))
 }
 
-// lateScanWarning is what a stall during a scan causes: it counts against the scan budget.
+// lateScanWarning appears on a busy machine: short or repeated stalls count against the scan budget.
 var lateScanWarning = regexp.MustCompile(`(?m)^dlock: new locks appear with a delay: .*\n`)
 
 func exportWith(t *testing.T, env ...string) *served {

@@ -1,0 +1,101 @@
+package redis
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/store"
+	"dlock/lockcore/node"
+)
+
+// pageDelay is what lengthens the round trip of one SCAN page.
+type pageDelay struct{ server, stall time.Duration }
+
+// delayedPages replies to SCAN in place of a server, with one empty page for each delay.
+// A stall moves the clock without running any timer.
+type delayedPages struct {
+	delays  []pageDelay
+	stalled atomic.Int64
+}
+
+func (d *delayedPages) now() time.Time { return time.Now().Add(time.Duration(d.stalled.Load())) }
+
+func (*delayedPages) DialHook(next redis.DialHook) redis.DialHook          { return next }
+func (*delayedPages) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+
+func (d *delayedPages) ProcessPipelineHook(redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(_ context.Context, cmds []redis.Cmder) error {
+		delay, cursor := d.delays[0], "1"
+		if d.delays = d.delays[1:]; len(d.delays) == 0 {
+			cursor = "0"
+		}
+		time.Sleep(delay.server)
+		d.stalled.Add(int64(delay.stall))
+		cmds[len(cmds)-1].(*redis.Cmd).SetVal([]any{cursor, []any{}})
+		return nil
+	}
+}
+
+func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
+	const budget = 0.02
+	slow, stall := pageDelay{server: time.Second}, pageDelay{stall: time.Second}
+	both := pageDelay{server: time.Second, stall: time.Minute}
+	for _, tt := range []struct {
+		name    string
+		delays  []pageDelay // after a first page without any
+		charged time.Duration
+	}{
+		{"a stall", []pageDelay{stall}, 0},
+		{"separate stalls", []pageDelay{stall, {}, stall}, 0},
+		{"a slow server", []pageDelay{slow}, time.Second},
+		{"a slow server after a stall", []pageDelay{stall, slow}, time.Second},
+		{"a slow server and a stall in one page", []pageDelay{both}, time.Second},
+		{"a stall in every page", []pageDelay{stall, stall, stall}, 2 * time.Second},
+	} {
+		for name, rest := range map[string]func(*testing.T, *probe, *delayedPages) time.Duration{
+			"inspected database": func(t *testing.T, p *probe, _ *delayedPages) time.Duration {
+				s := newScan(p, []string{"lock:*"}, budget)
+				if _, err := p.scan(t.Context(), new(cost), &s, store.Limit{}); err != nil {
+					t.Fatal(err)
+				}
+				return s.Every
+			},
+			"other database": func(t *testing.T, p *probe, d *delayedPages) time.Duration {
+				p.counter.node, p.counter.done = p.node, t.Context().Done()
+				var one count
+				for !one.complete {
+					p.counter.rtt = 1 // 0 would be measured again
+					if _, err := p.countPage(t.Context(), &store.Find{Budget: budget}, 1, &one); err != nil {
+						t.Fatal(err)
+					}
+				}
+				return one.due.Sub(d.now())
+			},
+		} {
+			t.Run(tt.name+"/"+name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					n, err := node.Open("redis://unused.invalid", node.Options{Dialer: func(context.Context, string, string) (net.Conn, error) {
+						return nil, net.ErrClosed
+					}})
+					if err != nil {
+						t.Fatal(err)
+					}
+					defer n.Close()
+					d := &delayedPages{delays: append([]pageDelay{{}}, tt.delays...)}
+					n.Client().AddHook(d)
+					p := Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1, Now: d.now}).Layout().Servers[0].(*probe)
+					charged := time.Duration(float64(rest(t, p, d)) * budget)
+					if (charged - tt.charged).Abs() > 2*stallCheck {
+						t.Errorf("%v counts against the budget, want %v", charged, tt.charged)
+					}
+				})
+			})
+		}
+	}
+}
