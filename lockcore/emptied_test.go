@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	"dlock/demo/lab"
 	"dlock/lockcore"
@@ -16,15 +15,21 @@ func TestAllNodesAreEmptied(t *testing.T) {
 	parallelIfQuick(t)
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
-			d := deploy(t, lab.Embedded, nodes)
-			opts := []lockcore.Option{lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false)}
-			old, before := d.acquire(d.locker(opts...), "job"), d.locker(opts...)
-			d.acquire(before, "mine")
+			d := deployWithTimeout(t, lab.Embedded, nodes, stallTimeout)
+			opts := []lockcore.Option{lockcore.WithWatchdog(false)}
+			acquireOnAll := func(l *lockcore.Locker, resource string) *lockcore.Lock {
+				k := d.acquire(l, resource)
+				eventually(t, "the lock is on all nodes", func() bool { return d.count(k.Key(), k.Token().String()) == nodes })
+				return k
+			}
+			// The first client may write markers late, so it is the one that is closed below.
+			before := d.stallProofLocker(opts...)
+			acquireOnAll(before, "mine")
+			old := acquireOnAll(d.stallProofLocker(opts...), "job")
 			var all []int
 			for i := range d.nodes {
 				all = append(all, i)
 			}
-			eventually(t, "the lock is on all nodes", func() bool { return d.count(old.Key(), old.Token().String()) == nodes })
 			d.do(all, "FLUSHALL")
 
 			// Who has used several nodes before knows that they have forgotten.
@@ -39,7 +44,7 @@ func TestAllNodesAreEmptied(t *testing.T) {
 			d.do(all, "FLUSHALL") // what that client has left there
 
 			// To who has just been started they are a new deployment.
-			next, err := d.locker(opts...).TryAcquire(background, "job")
+			next, err := d.stallProofLocker(opts...).TryAcquire(background, "job")
 			if err != nil {
 				t.Fatalf("a client from after: %v", err)
 			}

@@ -74,8 +74,8 @@ func TestEvictionServesTheNextWithALargerFence(t *testing.T) {
 
 func TestAHolderDoesNotComeBackWhereItWasEvicted(t *testing.T) {
 	parallelIfQuick(t)
-	onEach(t, 5, func(t *testing.T, d *deployment) {
-		l := d.locker(lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false))
+	onEachWithTimeout(t, 5, stallTimeout, func(t *testing.T, d *deployment) {
+		l := d.stallProofLocker(lockcore.WithWatchdog(false))
 		k := d.acquire(l, "job")
 		token := k.Token().String()
 		eventually(t, "every node to store it", func() bool { return allEqual(d.stored("lock:job"), token) })

@@ -724,17 +724,18 @@ func TestAnACLOfOnePatternIsEnough(t *testing.T) {
 		}
 		urls = append(urls, "redis://locker:secret@"+n.Addr())
 	}
-	nodes, err := node.OpenAll(urls, node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
+	nodes, err := node.OpenAll(urls, node.Options{Timeout: stallTimeout, DialTimeout: stallTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { node.CloseAll(nodes) })
 	d := &deployment{t: t, lab: l, nodes: nodes}
-	locker := d.locker()
+	locker := d.stallProofLocker()
 	k := d.acquire(locker, "job")
+	eventually(t, "every node to store it", func() bool { return allEqual(d.stored(k.Key()), k.Token().String()) })
 	got := make(chan error, 1)
 	go func() {
-		next, err := locker.Acquire(background, "job", lockcore.WithWait(time.Minute))
+		next, err := locker.Acquire(background, "job")
 		if err == nil {
 			err = next.Release(background)
 		}

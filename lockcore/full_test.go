@@ -17,9 +17,8 @@ func TestServersThatAreFull(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			t.Parallel()
-			const timeout = 30 * time.Second // no node hangs here, but the test process may stall
-			d := deployWithTimeout(t, lab.Process, nodes, timeout)
-			l := d.locker(lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(timeout), lockcore.WithWatchdog(false))
+			d := deployWithTimeout(t, lab.Process, nodes, stallTimeout)
+			l := d.locker(lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(stallTimeout), lockcore.WithWatchdog(false))
 			k := d.acquire(l, "job")
 			eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == nodes })
 			for i := range nodes {

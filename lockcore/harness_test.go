@@ -47,8 +47,12 @@ type deployment struct {
 
 // onEach runs a test on n nodes of each kind.
 func onEach(t *testing.T, n int, test func(t *testing.T, d *deployment)) {
+	onEachWithTimeout(t, n, patient, test)
+}
+
+func onEachWithTimeout(t *testing.T, n int, timeout time.Duration, test func(t *testing.T, d *deployment)) {
 	for _, kind := range labtest.Kinds() {
-		t.Run(string(kind), func(t *testing.T) { test(t, deploy(t, kind, n)) })
+		t.Run(string(kind), func(t *testing.T) { test(t, deployWithTimeout(t, kind, n, timeout)) })
 	}
 }
 
@@ -81,6 +85,21 @@ func (d *deployment) locker(opts ...lockcore.Option) *lockcore.Locker {
 	}
 	d.t.Cleanup(func() { l.Close() })
 	return l
+}
+
+// stallTimeout takes the place of patient where no node hangs and a timeout would fail the
+// test: the test process itself may stall.
+const stallTimeout = 30 * time.Second
+
+const stallProofTTL = 10 * time.Minute
+
+// stallProofLocker is for nodes that were opened with stallTimeout. No stall makes its
+// requests time out, its leases expire, or its rounds too slow for a long lease.
+func (d *deployment) stallProofLocker(opts ...lockcore.Option) *lockcore.Locker {
+	d.t.Helper()
+	return d.locker(append([]lockcore.Option{
+		lockcore.WithNodeTimeout(stallTimeout), lockcore.WithWait(labtest.Patience), lockcore.WithTTL(stallProofTTL), lockcore.WithBrief(stallProofTTL),
+	}, opts...)...)
 }
 
 func (d *deployment) acquire(l *lockcore.Locker, resource string, opts ...lockcore.Option) *lockcore.Lock {

@@ -31,7 +31,7 @@ func keysOf(key string) []string {
 func TestLocksInAnOpenSlot(t *testing.T) {
 	t.Parallel()
 	set := labtest.StartCluster(t, 3)
-	d := openOne(t, set.URL)
+	d := openOneWithTimeout(t, set.URL, stallTimeout)
 	for _, c := range []struct {
 		what  string
 		moved func(keys []string) []string
@@ -44,8 +44,8 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 		t.Run(c.what, func(t *testing.T) {
 			d := &deployment{t: t, nodes: d.nodes}
 			refused := make(chan struct{}, 1)
-			l := d.locker(lockcore.WithTTL(time.Minute))
-			other := d.locker(lockcore.WithTTL(time.Minute), lockcore.WithOwner("other:1"), lockcore.WithObserver(lockcore.Observer{Refused: func(string, error) {
+			l := d.stallProofLocker()
+			other := d.stallProofLocker(lockcore.WithOwner("other:1"), lockcore.WithObserver(lockcore.Observer{Refused: func(string, error) {
 				select {
 				case refused <- struct{}{}:
 				default:
@@ -76,7 +76,7 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 					<-refused
 				}
 				got := make(chan *lockcore.Lock, 1)
-				go func() { got <- d.acquire(other, k.Resource(), lockcore.WithWait(time.Minute)) }()
+				go func() { got <- d.acquire(other, k.Resource()) }()
 				<-refused
 				if err := k.Release(background); err != nil {
 					t.Errorf("releasing: %v", err)
@@ -108,7 +108,7 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 			k = d.acquire(l, c.what, lockcore.WithMinHold(time.Hour))
 			kept := k.Release(background)
 			h, err := other.Holder(background, c.what)
-			if err = errors.Join(kept, err, l.ReleaseToken(background, c.what, k.Token())); err != nil || h.Owner != "tester:1" || h.Remaining <= time.Minute {
+			if err = errors.Join(kept, err, l.ReleaseToken(background, c.what, k.Token())); err != nil || h.Owner != "tester:1" || h.Remaining <= stallProofTTL {
 				t.Errorf("a least hold: %+v, %v", h, err)
 			}
 			k = d.acquire(l, c.what)
@@ -137,13 +137,13 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 func TestALockIsNobodyElsesWhileItsSlotMoves(t *testing.T) {
 	t.Parallel()
 	set := labtest.StartCluster(t, 3)
-	d := openOne(t, set.URL)
+	d := openOneWithTimeout(t, set.URL, stallTimeout)
 	var held, grants atomic.Int32
 	var fence atomic.Int64
 	var clients sync.WaitGroup
 	arrived := make(chan struct{})
 	for range 4 {
-		l := d.locker(lockcore.WithTTL(time.Minute))
+		l := d.stallProofLocker()
 		clients.Go(func() {
 			for {
 				select {
@@ -151,7 +151,7 @@ func TestALockIsNobodyElsesWhileItsSlotMoves(t *testing.T) {
 					return
 				default:
 				}
-				k, err := l.Acquire(background, "job", lockcore.WithWait(time.Minute))
+				k, err := l.Acquire(background, "job")
 				if err != nil {
 					t.Error(err)
 					return

@@ -18,7 +18,12 @@ import (
 // openOne opens a deployment that is one node to the lock core.
 func openOne(t *testing.T, url string) *deployment {
 	t.Helper()
-	n, err := node.Open(url, node.Options{Timeout: patient, DialTimeout: 10 * time.Second})
+	return openOneWithTimeout(t, url, patient)
+}
+
+func openOneWithTimeout(t *testing.T, url string, timeout time.Duration) *deployment {
+	t.Helper()
+	n, err := node.Open(url, node.Options{Timeout: timeout, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
