@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,7 +23,13 @@ import (
 
 // contendForHotLock has eight Redlock clients take a lock for 20 ms at a time until stop is
 // called. A pause between the nodes makes reads fall into an acquire or a release.
-func contendForHotLock(s *site, key string) (stop func()) {
+//
+// stalledSince reports whether a client has kept a token for so long since then that two
+// reads may have found it. An alarm is then a true one.
+func contendForHotLock(s *site, key string) (stop func(), stalledSince func(time.Time) bool) {
+	const twoReads = 90 * time.Millisecond // judge.confirmedAfter
+	var attempts sync.RWMutex              // read-locked during each attempt
+	var lastStall atomic.Pointer[time.Time]
 	const release = `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("del", KEYS[1]) end return 0`
 	var clients []*redis.Client
 	for _, n := range s.lab.Nodes() {
@@ -31,6 +40,8 @@ func contendForHotLock(s *site, key string) (stop func()) {
 	for w := range 8 {
 		workers.Go(func() {
 			for n := 0; store.Sleep(ctx, rand.N(40*time.Millisecond)) == nil; n++ {
+				attempts.RLock()
+				began := time.Now()
 				token, votes := fmt.Sprintf("7613c2aa-0d4e-4c57-b1f0-%02d%010d", w, n), 0
 				for _, i := range rand.Perm(len(clients)) {
 					if clients[i].SetNX(context.Background(), key, token, 10*time.Second).Val() {
@@ -44,12 +55,45 @@ func contendForHotLock(s *site, key string) (stop func()) {
 				for _, c := range clients {
 					c.Eval(context.Background(), release, []string{key}, token)
 				}
+				if time.Since(began) >= twoReads {
+					lastStall.Store(new(time.Now()))
+				}
+				attempts.RUnlock()
 			}
 		})
 	}
 	stop = func() { cancel(); workers.Wait() }
 	s.t.Cleanup(stop)
-	return stop
+	return stop, func(since time.Time) bool {
+		attempts.Lock()
+		defer attempts.Unlock()
+		last := lastStall.Load()
+		return last != nil && last.After(since)
+	}
+}
+
+// hotOutput is the output of a watch. It ends the watch some refreshes after the lock has
+// become hot, however long that takes.
+type hotOutput struct {
+	text strings.Builder
+	end  func()
+}
+
+func (o *hotOutput) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte("hot: ")) {
+		time.AfterFunc(1700*time.Millisecond, o.end)
+	}
+	return o.text.Write(p)
+}
+
+// watchUntilHot records a watch and returns its output.
+func watchUntilHot(s *site, rec string) string {
+	ctx, cancel := context.WithTimeout(s.t.Context(), labtest.Patience)
+	defer cancel()
+	out := &hotOutput{end: cancel}
+	env := []string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}
+	Main(ctx, []string{"watch", "--interval", "200ms", "--record", rec}, env, strings.NewReader(""), out, io.Discard)
+	return out.text.String()
 }
 
 func TestHotLockRaisesNoAlarm(t *testing.T) {
@@ -57,32 +101,41 @@ func TestHotLockRaisesNoAlarm(t *testing.T) {
 	labtest.NeedServer(t)
 	const key, alarms = "lock:hot", "split,partial,degraded,leftover,unknown"
 	s := newSite(t, lab.Process, 5)
-	stop := contendForHotLock(s, key)
+	stop, stalledSince := contendForHotLock(s, key)
 
-	// A starved machine may stall a worker halfway for longer than the second read waits,
-	// and that is a true alarm. Without the second read, most of these lists fail.
-	failed := 0
-	for range 10 {
+	// Without the second read, most of these lists fail.
+	lists, failed := 0, 0
+	labtest.Eventually(t, "ten lists without a true alarm", func() bool {
+		began := time.Now()
 		if e := s.run("ls", "--fail-on", alarms); e.code != exit.OK {
+			if stalledSince(began) {
+				return false
+			}
 			failed++
 			t.Log(e.err)
 		}
-	}
+		lists++
+		return lists == 10
+	})
 	if failed > 2 {
 		t.Errorf("%d of 10 lists failed", failed)
 	}
 
-	var watched ending
-	var rec string
 	labtest.Eventually(t, "a watch that ends while the lock is hot", func() bool {
-		rec = filepath.Join(t.TempDir(), "hot.rec")
-		watched = s.run("watch", "--for", "2500ms", "--interval", "200ms", "--record", rec)
-		lines := strings.Split(strings.TrimSpace(watched.out), "\n")
-		return strings.Contains(lines[len(lines)-1], "hot: holder changes") && strings.Count(watched.out, "hot: ") == 1 && !strings.Contains(watched.out, "split")
+		began, rec := time.Now(), filepath.Join(t.TempDir(), "hot.rec")
+		out := watchUntilHot(s, rec)
+		lines := strings.Split(strings.TrimSpace(out), "\n")
+		if !strings.Contains(lines[len(lines)-1], "hot: holder changes") || strings.Count(out, "hot: ") != 1 || strings.Contains(out, "split") {
+			return false
+		}
+		if listed := s.run("ls", "--from", rec, "--fail-on", alarms, "-o", "json"); listed.code != exit.OK && !strings.Contains(listed.out, `"degraded"`) {
+			if stalledSince(began) {
+				return false
+			}
+			t.Errorf("the recording: %+v", listed)
+		}
+		return true
 	})
-	if listed := s.run("ls", "--from", rec, "--fail-on", alarms, "-o", "json"); listed.code != exit.OK && !strings.Contains(listed.out, `"degraded"`) {
-		t.Errorf("the recording: %+v", listed)
-	}
 
 	x := exportNodes(t, s.urls...)
 	x.await(`dlock_findings{about="lock",id="hot",severity="low"} 1`)
@@ -100,8 +153,8 @@ func TestHotLockRaisesNoAlarm(t *testing.T) {
 	})
 
 	stop()
-	s.do([]int{1, 2}, "SET", key, "token-a", "PX", 60_000)
-	s.do([]int{3, 4}, "SET", key, "token-b", "PX", 60_000)
+	s.do([]int{1, 2}, "SET", key, "token-a", "PX", 3_600_000)
+	s.do([]int{3, 4}, "SET", key, "token-b", "PX", 3_600_000)
 	wantCode(t, s.run("ls", "--fail-on", "split"), exit.Trouble)
 	x.await(`dlock_locks{group="hot",state="split"} 1`)
 }
