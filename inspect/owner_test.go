@@ -141,7 +141,9 @@ func TestNoFalseStateDuringTheFirstScan(t *testing.T) {
 	const locks = 3000
 	f.fill(locks)
 	w := f.watch()
-	last := w.until("all locks", func(s Snapshot) bool {
+	var last Snapshot
+	done := func(s Snapshot) bool { return s.Complete && len(s.Locks) == locks }
+	advanced := func(s Snapshot) bool {
 		for _, l := range s.Locks {
 			if l.State != Held || l.Votes.Agree != 3 {
 				t.Fatalf("%s is %s, %+v, %+v", l.ID.Key, l.State, l.Votes, l.Copies)
@@ -150,8 +152,12 @@ func TestNoFalseStateDuringTheFirstScan(t *testing.T) {
 		if s.Scan.Pending > 0 && (s.Complete || !s.Blind()) {
 			t.Fatalf("locks are left out and it is not said: %+v", s.Scan)
 		}
-		return s.Complete && len(s.Locks) == locks
-	})
+		return done(s) || len(s.Locks) > len(last.Locks)
+	}
+	// A slow machine needs more polls and longer ones, so only each step has a time limit.
+	for !done(last) {
+		last = w.until("more locks", advanced)
+	}
 	if last.Blind() || last.Scan.Pending != 0 {
 		t.Errorf("blind %v, %+v", last.Blind(), last.Scan)
 	}
