@@ -78,7 +78,7 @@ func (d Doubt) String() string {
 		Taught:        "it matches the data setting",
 		nameOfData:    "its name suggests application data",
 		noHolder:      "its value does not look like a lock token",
-		noLease:       "its value is not a token, and its TTL is long for a lock",
+		noLease:       "its value is not unique, and it has no TTL or a TTL of over a day",
 		noLockWord:    "its TTL is short, but its name does not suggest a lock",
 		notRead:       "its name suggests a lock, but its value was not read",
 		noSign:        "neither its name nor its value and TTL suggest a lock",

@@ -35,13 +35,6 @@ func plural(n int, one, many string) string {
 	return many
 }
 
-func times(n int) string {
-	if n == 1 {
-		return "once"
-	}
-	return fmt.Sprintf("%d times", n)
-}
-
 // human writes a duration for a sentence.
 func human(d time.Duration) string {
 	switch {

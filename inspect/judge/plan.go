@@ -121,14 +121,14 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	p.NoUndo = p.prepareUndo(l, owner, model, fence)
 	p.Warnings = warnings(l, owner)
 	if _, err := strconv.Atoi(l.StoredToken(token)); err == nil && p.Weak && owner.Expiry.Never {
-		p.Warnings = append(p.Warnings, "A number with no TTL may be a counter, not a lock, such as a semaphore's remaining permits: without it, clients that need a permit wait forever.")
+		p.Warnings = append(p.Warnings, "This key may be a counter, such as a semaphore. Deleting it can block clients indefinitely.")
 	}
 	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
 	switch {
 	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
-		p.Warnings = append(p.Warnings, "The value is not unique, so dlock also compares the TTL: any change cancels the release.")
+		p.Warnings = append(p.Warnings, "The value is not unique, so a new TTL also cancels the release.")
 	case p.Weak:
-		p.Warnings = append(p.Warnings, "Its value is not unique: if another client has since acquired the lock with the same value, this releases that client's lock.")
+		p.Warnings = append(p.Warnings, "The value is not unique: this may release a newer holder's lock.")
 	}
 	return p, nil
 }
@@ -299,7 +299,7 @@ func warnings(l Lock, o Owner) []string {
 		out = slices.Insert(out, 0, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
 	if l.Renewals > 0 && !l.Habits.Recreates {
-		out = append(out, fmt.Sprintf("It was renewed %s while dlock was watching, so its client is alive; some libraries recreate the key on the next renewal.", times(l.Renewals)))
+		out = append(out, fmt.Sprintf("%d %s observed; some libraries recreate the key on the next renewal.", l.Renewals, plural(l.Renewals, "renewal", "renewals")))
 	}
 	if h := l.Habits; h.Recreates {
 		within := ""
@@ -343,7 +343,7 @@ func warnings(l Lock, o Owner) []string {
 		out = append(out, fmt.Sprintf("%s %s"+sparesOthers, list(others), plural(len(others), "stores", "store")))
 	}
 	if l.Library == dialect.Unknown {
-		out = append(out, "The library is unknown, so waiters that use Pub/Sub or BLPOP instead of polling may not be notified.")
+		out = append(out, "Unknown library: Pub/Sub or BLPOP waiters may not be notified.")
 	}
 	return out
 }

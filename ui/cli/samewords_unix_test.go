@@ -26,7 +26,7 @@ import (
 func TestAllSayTheSameOfALock(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	t.Setenv("LC_ALL", "C.UTF-8")
-	for key, said := range map[string]struct{ ls, get, report []string }{
+	for key, said := range map[string]struct{ ls, get, report, notLive []string }{
 		"lock:orders:settle:eu-west": {
 			ls:     []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
 			get:    []string{"no quorum; several clients may believe they hold it", "on n3 and n4", "in 9.1s unless renewed (longest TTL)", "redsync? mutex", "possibly redsync, based only on its value format"},
@@ -36,6 +36,8 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
 			get:    []string{"4 of 5 nodes store the same token, 3 needed", "never (no TTL)", "for at least 1h02m"},
 			report: []string{"the key has no TTL"},
+			// The live view shows the flag and its meaning in place of the state.
+			notLive: []string{"HELD", "4 of 5 nodes store the same token, 3 needed"},
 		},
 		"lock:quota:reset:hourly": {
 			ls:  []string{"UNKNOWN", "?/5"},
@@ -63,7 +65,8 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 					t.Errorf("%s does not say %q:\n%s", c.args[0], missing, out)
 				}
 			}
-			wantInLiveView(t, rec, key, slices.Concat(said.ls, said.get, said.report))
+			live := slices.DeleteFunc(slices.Concat(said.ls, said.get, said.report), func(s string) bool { return slices.Contains(said.notLive, s) })
+			wantInLiveView(t, rec, key, live)
 		})
 	}
 }

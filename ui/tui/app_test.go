@@ -106,7 +106,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "timed out", Expiry: in(30 * time.Second)},
 		{Node: "n4", Outcome: inspect.OutCameBack}, {Node: "n5", Outcome: inspect.OutRefused, Detail: "NOPERM \x1b[2J"}}}
 	s.press("j", "j", "X")
-	s.mustShow("lock:search:reindex", "Type the last part of the name to confirm:  reindex", "likely alive", "compare-and-delete to")
+	s.mustShow("lock:search:reindex", `Type "reindex" to confirm:`, "alive     yes: renewed", "compare-and-delete to")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
 	if len(s.source.executed) != 1 || s.source.executed[0].Token != tokenA || s.source.executed[0].ID.Key != "lock:search:reindex" {
@@ -126,12 +126,13 @@ func TestReleaseFromTheScreen(t *testing.T) {
 func TestDryRunFromTheScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Operator: "ana", Audit: func(inspect.Result) error { t.Error("a dry run is audited"); return nil }})
 	s.press("j", "j", "X", "ctrl+d")
-	s.mustShow("Nothing was sent", "n1   → would receive the command", "n3   ○ would be skipped: timed out")
+	s.mustShow("nothing was sent", "EVAL <script> ", "n3: skipped, timed out", "esc back")
+	s.mustNotShow("esc close", "any key")
 	if s.source.dryRuns != 1 || len(s.source.executed) != 0 {
 		t.Fatalf("%d dry runs, %d releases", s.source.dryRuns, len(s.source.executed))
 	}
 	s.press("a")
-	s.mustShow("Type the last part of the name to confirm")
+	s.mustShow(`Type "reindex" to confirm:`)
 }
 
 func TestReleaseIsRecordedByName(t *testing.T) {

@@ -12,8 +12,28 @@ func TestDetailFoldsTheScriptAway(t *testing.T) {
 	s := newScreen(t, 120, 100, plain, Config{})
 	s.load(onNodes(1, plainLock("lock:orders:42", "h", time.Minute)))
 	s.press("enter")
-	s.mustShow("EVAL (a Lua script of ", plainToken)
+	s.mustShow("EVAL <script> 1 lock:orders:42", plainToken)
 	s.mustNotShow("redis.call", "KEYS[1]")
+}
+
+func TestTheDialogAndThePanelAgreeWhetherAHolderIsAlive(t *testing.T) {
+	t.Parallel()
+	for want, renewals := range map[string]int{"unknown: lock acquired 2s ago": 0, "yes: renewed 1s ago": 3} {
+		l := plainLock("lock:orders:42", "h", time.Minute)
+		l.HeldSince, l.HeldIsMinimum, l.Renewals = ago(2*time.Second), false, renewals
+		if renewals > 0 {
+			l.LastRenewal = ago(time.Second)
+		}
+		want = want[:len(want)-len("1s ago")] // key presses advance the clock
+		s := newScreen(t, 80, 24, plain, Config{})
+		s.source.snap = onNodes(1, l)
+		s.load(s.source.snap)
+		s.press("down")
+		s.mustShow(want)
+		s.press("X")
+		s.mustShow("to confirm:", want)
+		s.mustNotShow("likely alive", "is alive", "valid for")
+	}
 }
 
 func TestAgeOfASplitLockIsTheSameInRowAndDetail(t *testing.T) {

@@ -51,7 +51,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 			s.press("pgdown")
 			s.mustShow("This deletes the key")
 		}
-		s.mustShow("compare-and-delete", "Type the last part")
+		s.mustShow("compare-and-delete", "to confirm:")
 		s.mustNotShow("enter to release", "no match") // no letters were collected before the field was there
 		s.press(strings.Split("reindex", "")...)
 		s.press("pgup")
@@ -80,11 +80,11 @@ func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
 		s.source.snap = snap
 		s.load(snap)
 		s.press("down", "X")
-		s.mustShow("holder    worker-7f9c:4411", "alive  ", "lock:queue:{lock:search:reindex}", "Type the last part of the name to confirm:  reindex")
+		s.mustShow("holder    worker-7f9c:4411", "alive  ", "lock:queue:{lock:search:reindex}", `Type "reindex" to confirm:`)
 		s.press("esc", "enter")
 		s.view() // how far it scrolls is known once it is drawn
 		s.press("G")
-		s.mustShow("a script of")
+		s.mustShow("EVAL <script>")
 		s.mustNotShow("redis.")
 	}
 }

@@ -82,7 +82,7 @@ func (s *testScreen) lines() []string { return strings.Split(s.view(), "\n") }
 // confirmationWord is what the release dialog asks to be typed.
 func (s *testScreen) confirmationWord() string {
 	s.t.Helper()
-	found := regexp.MustCompile(`to confirm:  (\S+)`).FindStringSubmatch(s.view())
+	found := regexp.MustCompile(`Type "(.+)" to confirm:`).FindStringSubmatch(s.view())
 	if found == nil {
 		s.t.Fatalf("no word is asked for:\n%s", s.view())
 	}

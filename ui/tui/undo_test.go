@@ -61,7 +61,7 @@ func TestUndoOfOneLock(t *testing.T) {
 		t.Fatal("put back without a yes")
 	}
 	s.press("u", "y")
-	s.mustShow("1 of 1 lock restored")
+	s.mustShow("Lock restored.")
 	if !m.Exists(key) || len(*audited) != 2 || (*audited)[1].Outcome != inspect.OutPutBack {
 		t.Fatalf("%d records", len(*audited))
 	}

@@ -102,6 +102,8 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			f.Lead = "unknown"
 		}
 		switch {
+		case !l.Sure() && unnamed:
+			f.Label, f.Lead = "value", b.Token(l.Owners[0].Token)
 		case !l.Sure():
 			f.Label, f.Lead = "value", b.Owners(l)
 		case l.State == inspect.Held:

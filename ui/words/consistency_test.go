@@ -80,3 +80,18 @@ func TestAMaskedValueIsNotCalledAToken(t *testing.T) {
 	l.Owners[0].Token = dialect.Mask("secret")
 	mustRead(t, b.HeldBy(l), "value hash ")
 }
+
+func TestThePanelShowsTheValueOfAPossibleLock(t *testing.T) {
+	l, b := heldOnOneServer()
+	l.Owners[0].Token, l.Owners[0].Name, l.Flags = "1", "", []inspect.Flag{inspect.Perhaps}
+	if f := b.owners(l)[0]; f.Label != "value" || f.Lead != "1" {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestLiveEventsOfOneServerCountNoNodes(t *testing.T) {
+	e := inspect.Event{Kind: inspect.Operator, Text: "undo: restored on 1 of 1 nodes"}
+	if got := (Voice{Live: true}).EventDetail(&e); got != "restored" {
+		t.Error(got)
+	}
+}

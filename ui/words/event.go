@@ -67,15 +67,16 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	if e.Perhaps {
 		who = Join(" ", who, "(possible lock)")
 	}
+	said := strings.Replace(e.Text, " on 1 of 1 nodes", "", 1)
 	switch {
 	case v.Live && e.Hot():
 		return Prose(strings.TrimPrefix(e.Text, "hot: "))
 	case v.Live && e.Retaken():
 		return "by " + cmp.Or(who, "another client") + "; the previous holder may still be running: " + howEnded(e)
 	case v.Live && e.Forced():
-		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "force-release: released; "))) // the event's name says that
+		return Join(": ", who, Prose(strings.TrimPrefix(said, "force-release: released; "))) // the event's name says that
 	case v.Live && e.Kind == inspect.Operator:
-		return Join(": ", who, Prose(strings.TrimPrefix(e.Text, "undo: ")))
+		return Join(": ", who, Prose(strings.TrimPrefix(said, "undo: ")))
 	case v.Live && takenAgain(e):
 		return "again by " + who
 	case v.Live && e.Kind == inspect.HandedOver && who != "":

@@ -39,7 +39,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State != inspect.Held {
 		return s + when(l.Votes.Of > 1, " (longest TTL)")
 	}
-	if safe, ok := l.Valid(now); ok && text.Duration(safe) != text.Duration(d) {
+	if safe, ok := l.Valid(now); ok && l.Votes.Of > 1 && text.Duration(safe) != text.Duration(d) {
 		s += " (valid for " + text.Duration(safe) + ")"
 	}
 	return s

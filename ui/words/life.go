@@ -1,7 +1,6 @@
 package words
 
 import (
-	"cmp"
 	"time"
 
 	"dlock/inspect"
@@ -40,50 +39,14 @@ const (
 	LifeSilent
 )
 
-// Alive weighs whether the holder still runs. It is never certain: a
-// renewal shows that its watchdog ran, and silence shows nothing by itself.
-func Alive(l *inspect.Lock, watchedSince, now time.Time) (Life, text.Safe) {
-	full := l.FullTTL
-	if full <= 0 {
-		full = 10 * time.Second
+// Alive is [inspect.Lock.Sign] as a [Life], with its [SignText]. The lock itself records for how
+// long it has been watched, so the second argument is ignored.
+func Alive(l *inspect.Lock, _, now time.Time) (Life, text.Safe) {
+	life := LifeUnknown
+	if sign := l.Sign(now); sign.Alive() {
+		life = LifeAlive
+	} else if sign.Silent() {
+		life = LifeSilent
 	}
-	// How recent a sign must be, and how long one has to watch for the next.
-	recent, enough := full, full/2
-	period := cmp.Or(l.RenewalPeriod, l.Habits.Renews)
-	if period > 0 {
-		recent = min(full, 2*period+time.Second)
-		enough = min(enough, recent)
-	}
-	if l.RenewsLate() && l.RenewalPeriod == 0 {
-		enough = full
-	}
-	// Nobody has watched the lock for longer than it has been there.
-	if l.HeldSince.After(watchedSince) {
-		watchedSince = l.HeldSince
-	}
-	switch {
-	case l.Habits.Session:
-		return LifeUnknown, connected
-	case l.Expiry.Never:
-		s := text.Safe("unknown: no TTL, so no renewals to observe")
-		if l.Idle.Known && l.Idle.Value >= time.Minute {
-			s += "; the key has been idle for " + text.Duration(l.Idle.Value)
-		}
-		return LifeUnknown, s
-	case !l.LastRenewal.IsZero() && now.Sub(l.LastRenewal) <= recent:
-		return LifeAlive, "renewed " + Age(now, l.LastRenewal) + " ago: the holder is likely alive"
-	case !l.LastRenewal.IsZero():
-		return LifeSilent, "stopped renewing: last renewal " + Age(now, l.LastRenewal) + " ago"
-	case !l.HeldIsMinimum && !l.HeldSince.IsZero() && now.Sub(l.HeldSince) <= recent:
-		if restored(l) {
-			return LifeUnknown, restoredText(l, now)
-		}
-		return LifeAlive, "acquired " + Age(now, l.HeldSince) + " ago: the holder is likely alive"
-	case watchedSince.IsZero() || l.HeldSince.IsZero() || now.Sub(watchedSince) < enough:
-		return LifeUnknown, "unknown: no renewal seen so far"
-	case period > 0:
-		return LifeSilent, "no renewal seen in " + Coarse(now, watchedSince) + "; expected every " + text.Duration(period)
-	default:
-		return LifeSilent, "no renewal seen in " + Coarse(now, watchedSince) + ": the holder is dead, or never renews"
-	}
+	return life, SignText(l, now)
 }

@@ -137,24 +137,19 @@ func TestAliveHint(t *testing.T) {
 	}{
 		"renewed lately":      {renewed, ago(time.Hour), LifeAlive},
 		"renewed long ago":    {quietOne, ago(time.Hour), LifeSilent},
-		"never renewed":       {base, ago(time.Hour), LifeSilent},
+		"never renewed":       {base, ago(time.Hour), LifeUnknown},
 		"just began to look":  {base, ago(time.Second), LifeUnknown},
-		"renews by habit":     {habit, ago(40 * time.Second), LifeSilent},
+		"renews by habit":     {habit, ago(40 * time.Second), LifeUnknown},
 		"habit, just looked":  {habit, ago(10 * time.Second), LifeUnknown},
 		"renewals stopped":    {stopped, ago(time.Hour), LifeSilent},
 		"no expiry":           {forever, ago(time.Hour), LifeUnknown},
 		"no expiry and idle":  {idle, ago(time.Hour), LifeUnknown},
 		"first seen just now": {newcomer, ago(time.Hour), LifeUnknown},
-		"just taken":          {young, ago(time.Hour), LifeAlive},
+		"just taken":          {young, ago(time.Hour), LifeUnknown},
 	} {
-		if got, says := Alive(&c.l, c.since, now); got != c.want {
+		if got, says := Alive(&c.l, c.since, now); got != c.want || says != SignText(&c.l, now) {
 			t.Errorf("%s: %v (%s), want %v", name, got, says, c.want)
 		}
-	}
-	recent := base
-	recent.HeldSince = ago(20 * time.Second)
-	if _, says := Alive(&recent, ago(time.Hour), now); !strings.Contains(string(says), "no renewal seen in 20s") {
-		t.Errorf("a lock that is 20s old: %s", says)
 	}
 	for _, l := range []inspect.Lock{forever, idle} {
 		if _, says := Alive(&l, ago(time.Hour), now); !strings.Contains(string(says), "no renewals to observe") {

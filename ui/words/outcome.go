@@ -119,9 +119,9 @@ func (r *Release) done(where text.Safe) text.Safe {
 		return "It was already gone" + where + "; nothing to delete."
 	case inspect.OutChanged:
 		if r.Plan.Weak {
-			return "It was acquired or renewed after it was shown; nothing changed."
+			return "The lock was renewed or reacquired in the meantime; nothing changed."
 		}
-		return "It now has a different token; nothing changed."
+		return "The lock now has a different token; nothing changed."
 	case inspect.OutCameBack:
 		return "Its holder is alive and recreated it. Stop that process first."
 	case inspect.OutRefused, inspect.OutNotReached:
@@ -199,7 +199,7 @@ func (r *Release) leftBehind() text.Safe {
 	if len(nodes) == 0 {
 		return ""
 	}
-	return " Another token remains on " + Listed(nodes) + ": release that token too, or the next holder gets no vote there."
+	return " Another token remains on " + Listed(nodes) + ": release it too, or the next holder cannot lock " + Verb(len(nodes), "that node", "those nodes") + "."
 }
 
 // Blocked reports whether the token is out of the way and somebody else seems to have

@@ -89,8 +89,8 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 		case key == p.ID.Key || keys == "":
 			keys = Join(", ", keys, v.Key(key))
 		case key == "lock-signal:"+strings.TrimPrefix(p.ID.Key, "lock:"):
-			// Any string under lock: may be that library's, so most users have never seen this key.
-			signal = "may push to " + v.Key(key) + " to wake python-redis-lock waiters"
+			// Any string under lock: may be python-redis-lock's, whose waiters block on this key.
+			signal = "may push to " + v.Key(key)
 		default:
 			related = Join(", ", related, v.Key(key))
 		}

@@ -22,6 +22,7 @@ func SignWord(s inspect.Sign) text.Safe {
 
 // SignText answers "alive?" with the evidence.
 func SignText(l *inspect.Lock, now time.Time) text.Safe {
+	lastRenewal := when(!l.LastRenewal.IsZero(), "; last renewal "+Coarse(now, l.LastRenewal)+" ago")
 	switch l.Sign(now) {
 	case inspect.SignRenewed:
 		holder, _ := l.Holder()
@@ -30,7 +31,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 			return "likely: the lock was renewed or reacquired " + Coarse(now, l.LastRenewal) + " ago"
 		}
 		if c, named := l.HeardHolder(holder.Token); named && c.Closed {
-			return "unknown: it renewed the lock " + Coarse(now, l.LastRenewal) + " ago, but its connection has closed"
+			return "unknown: renewed " + Coarse(now, l.LastRenewal) + " ago, but its connection has closed"
 		}
 		return "yes: renewed " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignTaken:
@@ -41,19 +42,19 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 	case inspect.SignStopped:
 		return "stopped renewing: last renewal " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignUnrenewed:
-		return "no renewal seen: it is dead, or it never renews"
+		return "no renewal seen: the holder is dead or never renews"
 	case inspect.SignEndless:
 		if l.Habits.Session {
 			return "unknown: " + connected
 		}
 		return "unknown: no TTL, so no renewals to observe"
 	case inspect.SignSeveral:
-		return "unknown: the lock has several holders"
+		return "unknown: the lock has several holders" + lastRenewal
 	case inspect.SignNoHolder:
 		if !l.OnRedis() {
 			return "unknown: no holder is visible"
 		}
-		return "unknown: no holder seen with a quorum"
+		return "unknown: no holder seen with a quorum" + lastRenewal
 	}
 	return "unknown: no renewal seen so far" + when(l.RenewsLate(), "; it may renew just before expiry")
 }

@@ -65,6 +65,8 @@ func Clock(t time.Time, fine bool) text.Safe {
 // TTL is the time until something ends if nobody renews it, for a cell.
 func (v Voice) TTL(e inspect.Expiry, now time.Time) text.Safe {
 	switch left, known := e.Remaining(now); {
+	case e.Never && v.Live:
+		return "none"
 	case e.Never:
 		return "never"
 	case !known:

@@ -14,14 +14,14 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		return nil
 	}
 	mac, made := dialect.ValueMade(l.Library, o.Token)
-	what, clock := text.Safe("value timestamped "), text.Safe(" (client clock)")
+	what := text.Safe("client timestamp ")
 	if made {
-		what, clock = "value created ", when(mac != "", " on MAC address "+text.Clean(mac))
+		what = "token generated "
 	}
 	if o.Since.After(now.Add(time.Minute)) {
-		return []text.Safe{what + "at " + text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC (client clock is wrong)"}
+		return []text.Safe{what + text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC (client clock is wrong)"}
 	}
-	return []text.Safe{what + Ago(now, o.Since) + clock}
+	return []text.Safe{what + Ago(now, o.Since) + when(mac != "", ", MAC "+text.Clean(mac))}
 }
 
 // madeBound is when the holder's value was made, if that upper bound says more about the age of

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -37,7 +36,6 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 			held = "for an unknown time; " + held
 		}
 		pg.Field("held", held, Plain)
-		pg.Prose("", whyYounger(l), Faint)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
 			pg.Field("alive", words.SignText(l, s.At), Plain)
 		}
@@ -90,27 +88,21 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 }
 
-// whyYounger explains a hold that is known for less long than its token is old.
-func whyYounger(l *inspect.Lock) text.Safe {
-	o, _ := l.Holder()
-	if !l.OnRedis() || !o.Holds || o.Since.IsZero() || !l.HeldSince.IsZero() && (!l.HeldIsMinimum || l.HeldSince.Sub(o.Since) < 2*time.Second) {
-		return ""
-	}
-	if _, made := dialect.ValueMade(l.Library, o.Token); made {
-		return "at most since its value was created; the holder may have waited first, or reused an older value"
-	}
-	return "possibly since the holder requested it; that time is ignored because the holder may have waited first"
-}
-
 func (pg *Page) owners(l *inspect.Lock, now time.Time) {
 	for i, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
 		name := "holder"
 		if len(l.Owners) > 1 {
 			name = fmt.Sprintf("holder %d", i+1)
 		}
-		who := cmp.Or(words.Name(words.Called(&o)), "unknown")
-		pg.Field(name, words.Join(", ", who, words.Join(", ", words.OwnerFacts(l, &o, now)...)), Plain)
-		pg.Field("token", text.Argument(l.ReleaseToken(o.Token)), Plain)
+		who, facts := words.Name(words.Called(&o)), words.Join(", ", words.OwnerFacts(l, &o, now)...)
+		if who == "" && facts != "" && !strings.Contains(string(facts), "(") {
+			who, facts = "unknown ("+facts+")", ""
+		}
+		pg.Field(name, words.Join(", ", cmp.Or(who, "unknown"), facts), Plain)
+		if name = "token"; !l.Sure() {
+			name = "value"
+		}
+		pg.Field(name, text.Argument(l.ReleaseToken(o.Token)), Plain)
 	}
 	if more := len(l.Owners) - MaxOwners; more > 0 {
 		pg.Field("", "and "+words.Number(more)+" more; -o json lists all", Plain)

@@ -125,11 +125,18 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		p.Add(first.String())
 		p.Field("", what)
 	}
+	if l.State == inspect.Expired && len(l.Owners) == 1 {
+		if name := words.Name(l.Owners[0].Called()); name != "" {
+			p.Field("HOLDER", "was "+name)
+		}
+		addToken(sc, p, l)
+	}
 	if l.State != inspect.Expired {
 		if label, said := claim(sc, l); said != "" {
 			p.Field(label, said)
 		}
 		if len(l.Owners) == 1 {
+			addToken(sc, p, l)
 			addFrom(sc, p, "ADDRESS", l, l.Owners[0])
 		}
 		for _, f := range sc.HolderFacts(l) {
@@ -163,7 +170,9 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	if s := words.Doubt(l); s != "" {
 		p.Field("", s)
 	}
-	if s := words.Habits(l.Habits); s != "" && l.State != inspect.Expired {
+	habits := l.Habits
+	habits.Endless = habits.Endless && l.Expiry.Never // such libraries also accept a TTL
+	if s := words.Habits(habits); s != "" && l.State != inspect.Expired {
 		p.Field("BEHAVIOR", s)
 	}
 	addFacts(p, words.Facts(l, sc.Now))
@@ -193,9 +202,18 @@ func spelledOut(holder text.Safe) text.Safe {
 // label for it: what is asked first of a lock that is in the way.
 func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 	held := l.State == inspect.Held || !l.HeldSince.IsZero() || l.Renewals > 0
+	age := words.Held(l, sc.Now)
+	if strings.HasPrefix(string(age), "for ") {
+		age = "held " + age
+	}
+	age = words.Join("   ", age, fn.OnlyIf(l.Renewals > 0, words.Renewals(l, sc.Since, sc.Now)))
 	if l.State == inspect.Held && len(l.Owners) > 0 {
-		who := "by " + spelledOut(sc.Voice().Owners(l))
-		return "HELD", words.Join("   ", who, words.Held(l, sc.Now), words.Renewals(l, sc.Since, sc.Now))
+		if len(l.Holders()) > 1 {
+			return "HOLDERS", words.Join("   ", sc.Voice().Owners(l), age)
+		}
+		o, _ := l.Holder()
+		// The token has its own line, and does not stand in for a name here.
+		return "HOLDER", words.Join("   ", fn.If(o.Called() == "" && len(l.Owners) == 1, "unknown", spelledOut(sc.Voice().Owners(l))), age)
 	}
 	const most = 3
 	var who []text.Safe
@@ -222,7 +240,7 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 		said = words.Join("   ", said, "split for "+words.Coarse(sc.Now, since))
 	}
 	if held {
-		said = words.Join("   ", said, words.Held(l, sc.Now), words.Renewals(l, sc.Since, sc.Now))
+		said = words.Join("   ", said, age)
 	}
 	return label, said
 }

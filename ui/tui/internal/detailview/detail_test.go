@@ -113,3 +113,32 @@ func TestOneNodeDoesNotTellOfARelease(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func detailsOf(l *inspect.Lock) string {
+	snap := tuitest.Incident()
+	snap.Locks = []*inspect.Lock{l}
+	var v View
+	v.Open(*l, tuitest.Now)
+	return strings.Join(v.content(tuitest.ContextOf(&snap, 80, 24), 76, 18), "\n")
+}
+
+func TestALockWithATTLIsNotSaidToHaveNone(t *testing.T) {
+	l := tuitest.PlainLock("lock:a", "h", time.Minute)
+	l.Habits.Endless = true
+	if all := detailsOf(l); strings.Contains(all, "no TTL") || strings.Contains(all, "valid for") {
+		t.Error(all)
+	}
+	l.Expiry, l.Copies[0].Expiry = inspect.Expiry{Never: true}, inspect.Expiry{Never: true}
+	if all := detailsOf(l); !strings.Contains(all, "sets no TTL") || !strings.Contains(all, " none") {
+		t.Error(all)
+	}
+}
+
+func TestTheErrorOfANodeIsNotTruncated(t *testing.T) {
+	l := tuitest.LockOf("k", "hhu", inspect.Held, 9*time.Second)
+	c := &l.Copies[2]
+	c.Change, c.ChangedAt, c.Error = inspect.Taken, tuitest.Ago(time.Second), "dial tcp 10.0.0.3:6379: connection refused"
+	if all := detailsOf(&l); !strings.Contains(all, c.Error) {
+		t.Error(all)
+	}
+}

@@ -117,7 +117,7 @@ func (v *View) history(sc *screen.Context, l *inspect.Lock, w int) []string {
 	}
 	who, ttl := letters.Legend(max(0, w-draw.LabelWidth)), text.Safe("")
 	if known > 1 && l.FullTTL > 0 {
-		ttl = "max TTL " + text.Duration(l.FullTTL) + "; increases are renewals"
+		ttl = "max TTL " + text.Duration(l.FullTTL)
 	}
 	if both := words.Join("   ", who, ttl); text.Width(both) <= w-draw.LabelWidth {
 		who, ttl = both, ""

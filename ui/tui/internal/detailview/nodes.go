@@ -118,7 +118,7 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			answer, _, _ := sc.Voice().Copy(l, &c, sc.Now)
 			return st, answer
 		}},
-		{Title: "TOKEN", Before: 1, Width: fn.If(w >= wide, 14, 10), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+		{Title: fn.If[text.Safe](l.Sure(), "TOKEN", "VALUE"), Hide: len(l.Copies) == 1 && len(l.Owners) == 1, Before: 1, Width: fn.If(w >= wide, 14, 10), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			_, token, _ := sc.Voice().Copy(l, &c, sc.Now)
 			return sc.Plain, cmp.Or(token, "-")
 		}},
@@ -135,8 +135,17 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		{Title: "LAST CHANGE", Before: 2, Align: draw.Rest, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			// One node does not tell whether the lock was given back or lost.
 			what := fn.If(c.Change == inspect.Released, "gone", words.LiveEventName(c.Change))
-			return sc.Plain, words.Join("  ", fn.OnlyIf(what != "", words.Clock(c.ChangedAt, false)+" "+what), words.Prose(c.Error))
+			return sc.Plain, fn.OnlyIf(what != "", words.Clock(c.ChangedAt, false)+" "+what)
 		}},
 	}}
-	return t.Fit(l.Copies).Lines(l.Copies, nil)
+	lines := []string{t.Fit(l.Copies).Head().String()}
+	for _, c := range l.Copies {
+		row, failure := t.Row(draw.NewLine(w), c), words.Prose(c.Error)
+		if after := fn.OnlyIf(failure != "" && c.Change != "", "  ") + failure; text.Width(after) <= row.Room() {
+			lines = append(lines, row.Add(sc.Plain, after).String())
+			continue
+		}
+		lines = append(append(lines, row.String()), draw.Hanging(draw.NewLine(w), t.Columns[0].Width+1, sc.Plain, failure)...)
+	}
+	return lines
 }

@@ -3,7 +3,6 @@ package detailview
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dlock/inspect"
@@ -42,8 +41,25 @@ func kindText(l *inspect.Lock) text.Safe {
 	return words.Join("   ", parts...)
 }
 
-// ownersTable is one row per token that is stored, with all that it tells.
+// addToken adds the token of a lock's only holder in full, and what else is known of that holder.
+func addToken(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
+	o := &l.Owners[0]
+	token := text.CleanMax(l.ReleaseToken(o.Token), 256)
+	if !l.Sure() || token != words.Name(o.Called()) {
+		label := text.Clean(strings.ToUpper(string(screen.TokenWord(l, o.Token))))
+		lines := draw.Hanging(draw.NewLine(p.Width).Add(sc.Dim, label), draw.LabelWidth, sc.Plain, cmp.Or(token, "(empty)"))
+		p.Add(lines[:min(3, len(lines))]...)
+	}
+	if facts := words.Join(", ", words.OwnerFacts(l, o, sc.Now)...); facts != "" && facts != words.Where(l, *o) {
+		p.Field("", facts)
+	}
+}
+
+// ownersTable is one row per holder, if there are several.
 func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
+	if len(l.Owners) < 2 {
+		return nil
+	}
 	p := sc.NewPage(w)
 	for i := range l.Owners {
 		if i == screen.MaxOwners {
@@ -54,8 +70,10 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		name, token := words.Name(words.Called(o)), wording.TokenLabel(o.Token, sc.Voice().ShortToken(l, o.Token))
 		if name == "" {
 			name, token = token, ""
+		} else if o.Called() == o.Token {
+			token = ""
 		}
-		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("HOLDER"+fn.OnlyIf(len(l.Owners) > 1, " "+sc.Voice().OwnerLetter(l, i)), draw.LabelWidth))
+		ln := draw.NewLine(w).Add(sc.Dim, sc.Fit("HOLDER "+sc.Voice().OwnerLetter(l, i), draw.LabelWidth))
 		// A name is cut before what it does is.
 		facts := words.Join("  ", token, words.Join("  ", words.OwnerFacts(l, o, sc.Now)...))
 		ln.Add(sc.Strong, sc.Truncate(name, max(24, w-draw.LabelWidth-text.Width(facts)-2)))
@@ -65,12 +83,10 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			p.Add(ln.String())
 			p.Field("", facts)
 		}
-		if len(l.Owners) > 1 {
-			addFrom(sc, p, "", l, *o)
-			sc.AddAnswer(p, "", l, *o)
-		}
-		if len(l.Owners) == 1 || words.Called(o) == "" {
-			value := draw.Hanging(draw.NewLine(w), draw.LabelWidth, sc.Dim, fn.If[text.Safe](l.OnRedis(), "value ", "token ")+text.CleanMax(l.ReleaseToken(o.Token), 256))
+		addFrom(sc, p, "", l, *o)
+		sc.AddAnswer(p, "", l, *o)
+		if words.Called(o) == "" {
+			value := draw.Hanging(draw.NewLine(w), draw.LabelWidth, sc.Dim, screen.TokenWord(l, o.Token)+" "+text.CleanMax(l.ReleaseToken(o.Token), 256))
 			p.Add(value[:min(3, len(value))]...)
 		}
 	}
@@ -163,16 +179,9 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 		return p.Lines
 	}
 	if len(p.Lines) == 0 {
-		p.Field("RELEASE", "after you confirm, X sends this; it applies only if the token is "+sc.Voice().ShortToken(l, holder.Token)+":")
+		p.Field("RELEASE", "command sent by X (only if the "+screen.TokenWord(l, holder.Token)+" still matches):")
 	}
-	for _, g := range words.Steps(&plan) {
-		if g.LeftAlone != "" {
-			p.Styled(sc.Dim, "", words.Listed(g.Nodes)+": "+g.LeftAlone)
-			continue
-		}
-		p.Styled(sc.Strong, "", words.Listed(g.Nodes)+":")
-		p.Field("", commandText(g.Command))
-	}
+	sc.AddSteps(p, "", &plan)
 	if len(plan.Also) > 0 {
 		p.Field("AFFECTS", screen.Live.Also(&plan, mostCompanions))
 	}
@@ -180,34 +189,4 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 		p.Field(fn.OnlyIf(i == 0, "WARNING"), words.Prose(s))
 	}
 	return p.Lines
-}
-
-// commandText is a command with its script folded away. A command that is very
-// long, for its key, ends early; both say so.
-func commandText(command string) text.Safe {
-	const most = 4096
-	if script, rest, ok := cutScript(command); ok {
-		command = "EVAL (a Lua script of " + strconv.Itoa(len(script)) + " bytes; copy with ctrl+y in the release dialog)" + rest
-	}
-	if len(command) <= most {
-		return text.Escaped(command)
-	}
-	return text.Escaped(strings.ToValidUTF8(command[:most], "")) + " (and " + text.Count(len(command)-most) + " more bytes; copy it in full from the release dialog)"
-}
-
-// cutScript takes the quoted script out of an EVAL.
-func cutScript(command string) (script, rest string, ok bool) {
-	quoted, ok := strings.CutPrefix(command, "EVAL \"")
-	if !ok {
-		return "", "", false
-	}
-	for i := 0; i < len(quoted); i++ {
-		switch quoted[i] {
-		case '\\':
-			i++
-		case '"':
-			return quoted[:i], quoted[i+1:], true
-		}
-	}
-	return "", "", false
 }

@@ -1,10 +1,12 @@
 package releasedialog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/holder"
@@ -247,11 +249,29 @@ func (t *attempt) facts() inspect.Lock {
 	if l.HeldSince.IsZero() || !t.history.HeldSince.IsZero() && t.history.HeldSince.Before(l.HeldSince) {
 		l.HeldSince, l.HeldIsMinimum = t.history.HeldSince, t.history.HeldIsMinimum
 	}
+	l.RenewalPeriod = cmp.Or(t.history.RenewalPeriod, l.RenewalPeriod)
+	if t.history.Has(inspect.Stuck) && !l.Has(inspect.Stuck) {
+		l.Flags = append(slices.Clone(l.Flags), inspect.Stuck)
+	}
 	l.FullTTL, l.History = max(l.FullTTL, t.history.FullTTL), t.history.History
 	if !l.Idle.Known {
 		l.Idle = t.history.Idle
 	}
 	return l
+}
+
+// alive says whether the holder is alive, in the words of the lock list. active reports a renewal
+// or an acquisition within the last TTL: no proof of life, but a reason to warn.
+func (t *attempt) alive(sc *screen.Context, readAt time.Time) (said text.Safe, active bool) {
+	// A renewal after the newest read cannot have been seen yet.
+	l, at := t.facts(), fn.Later(readAt, sc.Snap.At)
+	life, said := words.Alive(&l, sc.Since, at)
+	last := l.LastRenewal
+	if last.IsZero() && !l.HeldIsMinimum {
+		last = l.HeldSince
+	}
+	recent := !last.IsZero() && !l.Expiry.Never && at.Sub(last) <= cmp.Or(l.FullTTL, 10*time.Second)
+	return said, life == words.LifeAlive || life == words.LifeUnknown && recent
 }
 
 func (t *attempt) hold() holder.Hold {

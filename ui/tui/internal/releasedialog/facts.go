@@ -2,11 +2,11 @@ package releasedialog
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/holder"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -75,18 +75,15 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	if who == "?" || who == token && o.Called() == "" {
 		who = ""
 	}
-	p.Field("holder", words.Join("   ", who, wording.TokenLabel(t.token, token), words.Held(&facts, sc.Wall)))
+	word := screen.TokenWord(&t.lock, t.token)
+	p.Field("holder", words.Join("   ", who, fn.OnlyIf(o.Called() != t.token || who == "", word+" "+token), words.Held(&facts, sc.Wall)))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
 	}
-	alive, hint := words.Alive(&facts, sc.Since, sc.Wall)
-	st := sc.Strong
-	if alive == words.LifeAlive {
-		st = sc.Weak
-	}
+	alive, active := t.alive(sc, readAt)
 	// Silence tells less than an answer, but a sign of life is always shown.
-	if said := sc.AddAnswer(p, "check", &facts, o); alive == words.LifeAlive || said != holder.Alive && said != holder.Gone {
-		p.Styled(st, "alive", hint)
+	if said := sc.AddAnswer(p, "check", &facts, o); active || said != holder.Alive && said != holder.Gone {
+		p.Styled(fn.If(active, sc.Weak, sc.Strong), "alive", alive)
 	}
 	ends := t.lock
 	if ends.Disputed() {
@@ -101,14 +98,16 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		return p.Lines
 	}
 	beforeRead := len(p.Lines)
-	stores := " token matches on " + words.Number(len(o.Votes)) + "/" + words.Number(t.lock.Votes.Of)
-	if t.lock.Votes.Of == 1 && len(o.Votes) == 1 {
-		stores = " token matches"
+	stores, nodes := " "+word+" matches on "+words.Number(len(o.Votes))+"/"+words.Number(t.lock.Votes.Of), t.lock.Copies
+	if len(nodes) == 1 && len(o.Votes) == 1 {
+		stores, nodes = " "+word+" matches", nil
+	} else if t.lock.Votes.Of == 1 && len(o.Votes) == 1 {
+		stores = " " + word + " matches"
 	}
 	ago := words.Ago(sc.Wall, readAt)
 	read := draw.NewLine(w).Add(sc.Dim, text.Fit("checked", draw.FieldWidth)+" ").Add(sc.Plain, fn.If(ago == "now", "just now", ago)+"  ")
-	for i := range t.lock.Copies {
-		c := &t.lock.Copies[i]
+	for i := range nodes {
+		c := &nodes[i]
 		node := text.CleanMax(c.Node, 12)
 		if read.Used+text.Width(node)+3 > w {
 			break
@@ -145,23 +144,33 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	}
 	// The command is a script of up to a hundred lines: nobody reads it here,
 	// and the facts would be lost to it. ctrl+y has it in full.
-	p.Field("sends", words.Sends(&t.plan)+" to "+words.Listed(to)+fn.If(roomy, ", if its token is still "+token, ", only for this token"))
+	p.Field("sends", words.Sends(&t.plan)+fn.OnlyIf(len(t.lock.Copies) > 1, " to "+words.Listed(to))+", only if the "+word+" still matches")
 	if len(t.plan.Keys()) > 1 {
 		p.Field("modifies", screen.Live.Changes(&t.plan))
 	}
 	return p.Lines
 }
 
-// outcomes lists what happened, or would, per node.
-func (t *attempt) outcomes(sc *screen.Context, p *draw.Page) {
+// dryRun shows the commands that a release would send, and what they do.
+func (t *attempt) dryRun(sc *screen.Context, p *draw.Page) {
+	sc.AddSteps(p, "command", &t.plan)
+	p.Field("effect", words.Does(&t.plan))
+	if t.plan.Does == "" && len(t.plan.Keys()) > 1 {
+		p.Field("modifies", screen.Live.Changes(&t.plan))
+	}
+	t.outcomes(sc, p, slices.DeleteFunc(slices.Clone(t.result.Nodes), func(n inspect.NodeOutcome) bool { return n.Outcome == inspect.OutNotSent }))
+}
+
+// outcomes lists what happened on these nodes.
+func (t *attempt) outcomes(sc *screen.Context, p *draw.Page, nodes []inspect.NodeOutcome) {
+	if len(nodes) == 0 {
+		return
+	}
 	p.Gap()
-	nameW := draw.Widest(t.result.Nodes, 4, 16, func(n inspect.NodeOutcome) text.Safe { return text.CleanMax(n.Node, 40) })
+	nameW := draw.Widest(nodes, 4, 16, func(n inspect.NodeOutcome) text.Safe { return text.CleanMax(n.Node, 40) })
 	r := t.release()
-	for _, n := range r.Nodes {
+	for _, n := range nodes {
 		glyph, st := sc.OutcomeGlyph(n.Outcome)
-		if r.DryRun && r.Planned(n) {
-			glyph, st = sc.Glyph.Arrow, sc.Calm
-		}
 		l := draw.NewLine(p.Width).Add(sc.Plain, "  "+sc.Fit(text.CleanMax(n.Node, 40), nameW)+" ").Add(st, glyph+" ")
 		p.Add(draw.Hanging(l, l.Used, sc.Plain, r.OnNode(n, sc.Wall))...)
 	}
@@ -182,7 +191,7 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 	title := fn.If[text.Safe](d.step == releaseConfirming, "PLAN", "RESULT")
 	p.Add(head.Add(sc.Dim, text.Fit(title, head.Room())).String())
 	for _, t := range d.items {
-		glyph, st, fate := t.outcomeCell(sc, d.allOwners)
+		glyph, st, fate := t.outcomeCell(sc, d.allOwners, d.readAt)
 		l := table.Row(draw.NewLine(w), t).Add(st, glyph+" ")
 		p.Add(draw.Hanging(l, l.Used, st, fate)...)
 	}
@@ -253,7 +262,7 @@ func (d *releaseDialog) verdict(sc *screen.Context) text.Safe {
 
 // outcomeCell is what would become, or has become, of a lock. With tokenOnly it leaves open whether
 // the lock is free, which depends on the other rows.
-func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Safe, st draw.Style, said text.Safe) {
+func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Time) (glyph text.Safe, st draw.Style, said text.Safe) {
 	outcome := func() text.Safe {
 		if tokenOnly {
 			return words.Prose(string(t.result.Outcome))
@@ -288,8 +297,9 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool) (glyph text.Sa
 	if said = words.Join("; ", said, screen.FactText(answer)); state == holder.Alive {
 		return sc.Glyph.This, sc.Weak, said
 	}
-	if alive, _ := words.Alive(&facts, sc.Since, sc.Wall); alive == words.LifeAlive {
-		return sc.Glyph.This, sc.Weak, said + "; holder likely alive"
+	if alive, active := t.alive(sc, readAt); active {
+		verdict, evidence, _ := strings.Cut(string(alive), ": ")
+		return sc.Glyph.This, sc.Weak, said + "; alive: " + text.Clean(verdict+" ("+evidence+")")
 	}
 	return sc.Glyph.This, sc.Plain, said
 }

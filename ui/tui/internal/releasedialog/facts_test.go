@@ -3,7 +3,9 @@ package releasedialog
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"dlock/inspect"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -14,5 +16,18 @@ func TestAWarningNamesItsLocksUnlessItAppliesToAll(t *testing.T) {
 	tuitest.LineWith(t, lines, "lock:batch:01: It was renewed.")
 	if all := tuitest.LineWith(t, lines, "The holder keeps running"); strings.Contains(all, "lock:batch") {
 		t.Error(all)
+	}
+}
+
+func TestRecentActivityWarnsEvenIfItDoesNotProveLife(t *testing.T) {
+	for name, change := range map[string]func(*inspect.Lock){
+		"acquired": func(l *inspect.Lock) { l.HeldSince, l.HeldIsMinimum = tuitest.Ago(time.Second), false },
+		"split":    func(l *inspect.Lock) { l.State, l.LastRenewal = inspect.Split, tuitest.Ago(time.Second) },
+	} {
+		a := attempt{lock: tuitest.HeldLock(), token: tuitest.TokenA}
+		change(&a.lock)
+		if said, active := a.alive(drawnOn(80, 24), tuitest.Now); !active || !strings.HasPrefix(string(said), "unknown") || !strings.HasSuffix(string(said), " ago") {
+			t.Errorf("%s: %s, active %v", name, said, active)
+		}
 	}
 }

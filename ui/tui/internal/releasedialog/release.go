@@ -86,9 +86,8 @@ type releaseDialog struct {
 	nextID  int
 	stopped bool // no more is sent
 
-	choice int       // choosing: the row
-	word   string    // what has to be typed
-	hint   text.Safe // what the word is
+	choice int    // choosing: the row
+	word   string // what has to be typed
 	typed  string
 	began  time.Time // when the first letter of typed came
 	note   text.Safe // a remark on the last key
@@ -273,9 +272,9 @@ func (d *releaseDialog) turnTo(step releaseStep, now time.Time) {
 // askWord takes back what was typed, and asks for the word as things stand.
 func (d *releaseDialog) askWord() {
 	d.typed = ""
-	d.word, d.hint = "release "+strconv.Itoa(d.count()), "this"
+	d.word = "release " + strconv.Itoa(d.count())
 	if t := &d.items[0]; d.oneLock() {
-		d.word, d.hint = words.ArmWord(t.lock, t.token)
+		d.word, _ = words.ArmWord(t.lock, t.token)
 	}
 }
 
@@ -287,8 +286,10 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 	case k.Name == "esc" && d.step != releaseSending && !dryRunShown:
 		d.step = releaseClosed
 	case d.ignores(k.At):
-		d.note = fn.OnlyIf(k.Typed != "", "early keystrokes are ignored for safety: wait a second, then type")
+		d.note = fn.OnlyIf(k.Typed != "", "input ignored: wait a second, then type")
 	case d.scrolled(k):
+	case dryRunShown && k.Name == "ctrl+y":
+		return Effect{Copy: d.commands()}
 	case dryRunShown && k.Name != "":
 		d.step, d.scroll = releaseConfirming, draw.Scroller{}
 		d.askWord()

@@ -58,6 +58,7 @@ func dialogOver(sc *screen.Context, below []string, w, room int, title, remark t
 func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hints []screen.Hint) {
 	t, more := d.single(), d.scroll.Below()
 	readOn, cancel, quit := screen.Hint{Key: "pgdn", Word: "more", Weight: 9}, screen.Hint{Key: "esc", Word: "cancel", Weight: 10}, screen.Hint{Key: "ctrl+c", Word: "quit", Weight: 1}
+	copying := screen.Hint{Key: "ctrl+y", Word: "copy commands", Weight: 5}
 	closing := []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
 	if t == nil || more > 0 {
 		closing = slices.Insert(closing, 0, readOn)
@@ -69,7 +70,8 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	case d.step == releaseChoosing:
 		return title, remark, []screen.Hint{{Key: sc.Glyph.UpDown, Word: "move", Weight: 9}, {Key: "enter", Word: "select", Weight: 8}, cancel}
 	case d.step == releaseDryRun:
-		return "Dry run: nothing is sent", "esc back", closing
+		closing[len(closing)-1].Word = "back"
+		return "Dry run: nothing was sent", "esc back", slices.Insert(closing, len(closing)-1, copying)
 	case d.step == releaseSending && t == nil:
 		return "Releasing", "esc stop", []screen.Hint{{Key: "esc", Word: "stop", Weight: 9}, quit}
 	case d.step == releaseSending:
@@ -95,7 +97,7 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	if d.asksHolders {
 		hints = append(hints, screen.Hint{Key: "ctrl+r", Word: "check", Weight: 6})
 	}
-	return title, remark, append(hints, screen.Hint{Key: "ctrl+y", Word: "copy commands", Weight: 5}, cancel)
+	return title, remark, append(hints, copying, cancel)
 }
 
 // lines is the dialog's content, at most room lines. Head and foot are always there.
@@ -187,15 +189,14 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 			foot.Paragraph(sc.Plain, "Preparing the dry run.")
 			break
 		}
-		t.outcomes(sc, body)
-		foot.Paragraph(sc.Strong, "Nothing was sent. Press any key to go back.")
+		t.dryRun(sc, body)
 	case releaseSending:
 		body.Text(sc.Plain, "Releasing "+name+" and checking that it stays free.")
 		foot.Paragraph(sc.Weak, d.note)
 	case releaseDone:
 		body.Field("lock", name)
-		body.Field("token", sc.Voice().ShortToken(&t.lock, t.token))
-		t.outcomes(sc, body)
+		body.Field(screen.TokenWord(&t.lock, t.token), sc.Voice().ShortToken(&t.lock, t.token))
+		t.outcomes(sc, body, t.result.Nodes)
 		foot.Paragraph(sc.Strong, sc.Voice().Outcome(t.release()))
 		foot.Text(sc.Weak, fn.OnlyIf(t.auditErr != "", "NOT RECORDED: "+t.auditErr))
 		foot.Text(sc.Plain, d.recorded)
@@ -216,7 +217,7 @@ func (d *releaseDialog) arming(sc *screen.Context, w int) []string {
 		p.Add(draw.NewLine(w).Add(sc.Weak, sc.Glyph.Down+" "+words.Plural(d.scroll.Below(), "more line", "more lines")+": pgdn").String())
 		p.Add(draw.NewLine(w).Add(sc.Dim, "  scroll to the end to confirm").String())
 	default:
-		p.Add(draw.NewLine(w).Add(sc.Plain, "Type "+d.hint+" to confirm:  ").Add(sc.Strong, text.Clean(d.word)).String(), d.field(sc, w))
+		p.Add(draw.NewLine(w).Add(sc.Plain, `Type "`).Add(sc.Strong, text.Clean(d.word)).Add(sc.Plain, `" to confirm:`).String(), d.field(sc, w))
 	}
 	return append(p.Lines, draw.NewLine(w).Add(sc.Weak, d.note).String())
 }

@@ -25,7 +25,11 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	switch n := len(plans); {
 	case d.done:
 		hints = []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
-		head.Text(sc.Strong, words.Number(n)+" of "+words.Plural(len(d.items), "lock", "locks")+" restored.")
+		said := words.Number(n) + " of " + words.Plural(len(d.items), "lock", "locks") + " restored."
+		if len(d.items) == 1 {
+			said = fn.If[text.Safe](n == 1, "Lock restored.", "Lock not restored.")
+		}
+		head.Text(sc.Strong, said)
 	case d.agreed:
 		hints = []screen.Hint{{Key: "esc", Word: "stop", Weight: 10}}
 		head.Text(sc.Strong, "Restoring locks that are still free.")

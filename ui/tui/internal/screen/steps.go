@@ -1,0 +1,65 @@
+package screen
+
+import (
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/words"
+)
+
+// TokenWord is "token", or "value" if the key may be data or its value is masked.
+func TokenWord(l *inspect.Lock, token string) text.Safe {
+	_, masked := dialect.Masked(token)
+	return fn.If[text.Safe](masked || !l.Sure(), "value", "token")
+}
+
+// AddSteps adds the commands of a plan after a label, with their nodes if there are several.
+func (sc *Context) AddSteps(p *draw.Page, label text.Safe, plan *inspect.Plan) {
+	add := func(st draw.Style, s text.Safe) {
+		p.Styled(st, label, s)
+		label = ""
+	}
+	for _, g := range words.Steps(plan) {
+		if g.LeftAlone != "" {
+			add(sc.Dim, words.Listed(g.Nodes)+": "+g.LeftAlone)
+			continue
+		}
+		if len(plan.Steps) > 1 {
+			add(sc.Strong, words.Listed(g.Nodes)+":")
+		}
+		add(sc.Plain, commandText(g.Command))
+	}
+}
+
+// commandText is a command with a placeholder for its script. A very long key truncates it.
+func commandText(command string) text.Safe {
+	const most = 4096
+	if rest, ok := afterScript(command); ok {
+		command = "EVAL <script>" + rest
+	}
+	if len(command) <= most {
+		return text.Escaped(command)
+	}
+	return text.Escaped(strings.ToValidUTF8(command[:most], "")) + " (" + text.Count(len(command)-most) + " more bytes)"
+}
+
+// afterScript is what follows the quoted script of an EVAL.
+func afterScript(command string) (rest string, ok bool) {
+	quoted, ok := strings.CutPrefix(command, "EVAL \"")
+	if !ok {
+		return "", false
+	}
+	for i := 0; i < len(quoted); i++ {
+		switch quoted[i] {
+		case '\\':
+			i++
+		case '"':
+			return quoted[i+1:], true
+		}
+	}
+	return "", false
+}
