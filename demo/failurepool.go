@@ -95,7 +95,7 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 		books, err := s.store.Audit(ctx, 0)
 		r.trace.Result = fmt.Sprintf("%d sold, and the home page stayed up. Only the holder needs a connection.", books.Entries)
 		if r.trace.Damaged {
-			r.trace.Result = fmt.Sprintf("%d sold, but the home page was down. Every client waiting for a database lock ties up a connection.", books.Entries)
+			r.trace.Result = fmt.Sprintf("%d sold, but the home page was down. Every client waiting for a database lock holds a connection.", books.Entries)
 		}
 		return err
 	})

@@ -83,7 +83,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "pause", Key: "p", Target: OnNode, HealedBy: "resume", Random: true,
-		Does: "freezes a node: connected, but no replies",
+		Does: "pauses a node: connected, but not responding",
 		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
 	},
 	{
@@ -93,7 +93,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "cut", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
-		Does:           "cuts a node off from all workers",
+		Does:           "partitions a node from all workers",
 		VoidsExclusion: connected,
 		do:             onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
 	},
@@ -104,7 +104,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "heal", Key: "h", Target: OnNode,
-		Does: "restores a node's link and clock",
+		Does: "restores a node's network and clock",
 		do:   heal,
 	},
 	{

@@ -81,7 +81,7 @@ const balance = 10_000
 // Scenarios are all scenarios. The first is the default.
 var Scenarios = []Scenario{
 	{
-		Name: "contention", Does: "workers contend for a few locks; the rate is low, and some jobs run longer than the TTL",
+		Name: "contention", Does: "workers contend for a few locks; some jobs run longer than the TTL",
 		Right: "no update is lost", Modes: allModes, Workers: DefaultWorkers, Resources: DefaultResources,
 		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
 	},
@@ -92,22 +92,22 @@ var Scenarios = []Scenario{
 		item:    numbered("sale:phone"), job: buy,
 	},
 	{
-		Name: "cron", Does: "exactly one worker must run the job per tick; all workers try",
+		Name: "cron", Does: "all workers try to run a scheduled job; only one may run it per tick",
 		Right: "the job runs once per tick", Modes: allModes, Workers: 8, Resources: 1,
 		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: tick, period: tickLength,
 	},
 	{
-		Name: "wallet", Does: "concurrent withdrawals and deposits; each reads, waits, then writes",
+		Name: "wallet", Does: "concurrent withdrawals and deposits; each is a read-modify-write",
 		Right: "the balance matches the ledger and is never negative", Modes: allModes, Workers: 10, Resources: 2, first: balance,
 		idle: [2]time.Duration{0, 20 * time.Millisecond}, item: numbered("wallet"), job: book,
 	},
 	{
-		Name: "philosophers", Does: "each worker needs two locks (forks); all acquire them in the same order",
-		Right: "no deadlock, and no fork has two holders", Modes: lockModes, Workers: 5, Resources: 5,
+		Name: "philosophers", Does: "each worker needs two locks; all acquire them in the same order",
+		Right: "no deadlock, and no lock has two holders", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(true),
 	},
 	{
-		Name: "deadlock", Does: "each worker acquires its left fork first; all then block until they time out",
+		Name: "deadlock", Does: "each worker needs two locks; the lock order forms a cycle",
 		Right: "no guarantee; acquire locks in a fixed order", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},

@@ -58,14 +58,14 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 		lines, moments = append(lines, fmt.Sprintf(format, args...)), append(moments, m)
 	}
 	replies := slices.SortedStableFunc(slices.Values(a.Requests), func(x, y Request) int { return cmp.Compare(x.Done, y.Done) })
-	add(0, "Alice reads the start time from her own clock.")
+	add(0, "Alice records the start time.")
 	add(replies[0].Done*2/3, "Alice sends SET to all nodes in parallel: store her token if the key does not exist (NX), with a TTL (PX).")
 	votes := 0
 	for ; len(replies) > 0 && votes < need; replies = replies[1:] {
 		switch r := replies[0]; {
 		case r.OK && votes+1 == need && a.Validity > 0:
 			votes++
-			add(max(r.Done, a.Elapsed), "She now has %d of %d votes: a quorum. Alice reads her clock again and does not wait for the rest.", need, of)
+			add(max(r.Done, a.Elapsed), "She now has %d of %d votes: a quorum. Alice measures the elapsed time without waiting for the rest.", need, of)
 		case r.OK:
 			votes++
 			add(r.Done, "A node stores the key and replies OK: vote %d of the %d she needs.", votes, need)
@@ -92,6 +92,6 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 	if slices.ContainsFunc(a.Releases, func(r Request) bool { return r.Result == "" }) {
 		to = "every node that did not reject her"
 	}
-	add(lastDone(a.Releases), "She releases on %s, even those that did not reply: the key may have been stored and the reply lost.", to)
+	add(lastDone(a.Releases), "She releases on %s, even those that timed out: they may have stored the key.", to)
 	return lines, moments
 }

@@ -56,7 +56,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "bare-del", Title: "Release with a plain DEL", main: 1, do: showBareDel,
-		Text: "Carol releases her lock with DEL, which deletes whatever is stored. But her work took longer than her TTL. Alice then releases late too, but compares the stored token before deleting.",
+		Text: "Carol releases her lock with DEL, which does not check the value. But her work took longer than her TTL. Alice then releases late too, but compares the stored token before deleting.",
 	},
 	{
 		Name: "paused-holder", Title: "A holder is paused", main: 2, do: showPausedHolder,

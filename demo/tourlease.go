@@ -105,7 +105,7 @@ func showRefusal(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.is("bob", "WAITING", "first in the queue")
-	if err := s.say(ctx, "aaaaa", "Bob waits. The nodes keep his place in a queue."); err != nil {
+	if err := s.say(ctx, "aaaaa", "Bob waits. The nodes add him to a queue."); err != nil {
 		return err
 	}
 	if err := lock.Release(ctx); err != nil {
@@ -131,8 +131,8 @@ func showLease(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "LOST the lock", "her own timer has expired too")
-	return s.say(ctx, "-----", "The TTL has expired. The lock is free, without any cleanup.")
+	s.is("alice", "LOST the lock", "her validity time has ended")
+	return s.say(ctx, "-----", "The TTL has expired. The lock is free again.")
 }
 
 func showRenewal(ctx context.Context, s *stage) error {
@@ -144,7 +144,7 @@ func showRenewal(ctx context.Context, s *stage) error {
 	if err := s.say(ctx, "aaaaa", "Alice acquires the lock with the same short TTL and starts working."); err != nil {
 		return err
 	}
-	if err := s.until(ctx, "work that outlasts the TTL", func() bool { return time.Since(began) > s.lease && lock.Renewals() > 0 }); err != nil {
+	if err := s.until(ctx, "her work takes longer than the TTL", func() bool { return time.Since(began) > s.lease && lock.Renewals() > 0 }); err != nil {
 		return err
 	}
 	if err := lock.Err(); err != nil {

@@ -102,7 +102,7 @@ func (c *Case) events() {
 		if taken {
 			text := votes()
 			if slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.tells() && !b.has(h) }) {
-				text += " so far"
+				text += " when first seen"
 			}
 			c.event(Taken, h, sometime(evidence.MomentOf(c.notBefore(h)), c.now, pause, text))
 			for _, token := range came {
@@ -153,7 +153,7 @@ func (c *Case) events() {
 		}
 	}
 	if v.Expiry.Never && !tr.noTTL && !c.bySession() && (taken || tr.settled) {
-		text := "the copies that form the quorum have no TTL"
+		text := "the key has no TTL"
 		if c.Store != dialect.Redis {
 			text = "not tied to a session or lease"
 		}

@@ -531,7 +531,7 @@ func (a *App) messageLine(sc *screen.Context) string {
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil && demoview.WhyNotInspected(a.demo.Latest.Mode) != "":
 		return sc.MessageLine(sc.Dim, demoview.WhyNotInspected(a.demo.Latest.Mode))
 	case a.conf.Lab != nil && a.view != viewDemo && a.help == nil:
-		return sc.MessageLine(sc.Dim, "inspecting the demo's Redis; press 4 to return, F to add a fault")
+		return sc.MessageLine(sc.Dim, "showing the demo's locks; press 4 to return, F to inject a fault")
 	}
 	return sc.MessageLine(sc.Dim, restingMessage(a.view))
 }
@@ -545,7 +545,7 @@ func (a *App) showsPanel() bool {
 func restingMessage(v view) text.Safe {
 	switch v {
 	case viewEvents:
-		return "events are polled: locks acquired and released between two polls are missed"
+		return "locks acquired and released between two refreshes are not shown"
 	case viewDetail:
 		return "press [ or ] for the previous or next lock"
 	}

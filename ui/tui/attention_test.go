@@ -45,7 +45,7 @@ func TestNodesViewShowsTheHighFindingFirstAndInFull(t *testing.T) {
 func TestDegradedAndTheHintAtAHighFindingHaveColour(t *testing.T) {
 	t.Parallel()
 	degraded := lockOf("lock:a", "hhhff", inspect.Held, time.Minute, inspect.Degraded)
-	for w, hint := range map[int]text.Safe{80: "node finding", 120: "1 HIGH"} {
+	for w, hint := range map[int]text.Safe{80: "node warning", 120: "1 HIGH"} {
 		for _, l := range []look{coloured, sixteen} {
 			s := newScreen(t, w, 36, l, Config{})
 			s.load(withHighFinding(&degraded))

@@ -48,7 +48,7 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 	for want, change := range map[string]func(*demo.Status){
 		"both workers read 7. worker-3 wrote 8, then worker-4 resumed and wrote 8, overwriting it": func(s *demo.Status) { *s = demoWoken(false) },
 		`GUARANTEE VIOLATED: two\x1b`: func(s *demo.Status) { *s = demoWoken(false); s.Table[0].Broken = []string{"two\x1b"} },
-		"DEADLOCK: worker-1 waits for worker-2, 2 for 3, 3 for 1.": func(s *demo.Status) {
+		"DEADLOCK: worker-1 -> worker-2 -> worker-3 -> worker-1.": func(s *demo.Status) {
 			s.Circle = demo.Circle{{Worker: "worker-1"}, {Worker: "worker-2"}, {Worker: "worker-3"}}
 		},
 		"n2 is unreachable and cannot vote":      func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },

@@ -54,7 +54,7 @@ func (a *App) askHolder() cmd {
 	unchosen := a.inOverview()
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	if unchosen {
-		return a.tell("first lock selected; press i again to check its holder")
+		return a.tell("selected the first lock; press i again to check its holder")
 	}
 	a.notice = notice{} // it may still ask for this key
 	holds := slices.DeleteFunc(screen.HoldsOf(a.subject()), func(h holder.Hold) bool { return a.inquiries[screen.HoldIDOf(h)].Open() })

@@ -120,10 +120,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion}, group: groupShow, label: "pause the screen", hint: "pause", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") }},
-			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupShow, label: "trace with MONITOR", hint: "trace", weight: 61,
+			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupWrite, label: "trace with MONITOR", hint: "trace", weight: 61,
 				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
 				idle: func(a *App) bool { return a.sampling == nil && a.shown.Target.Up() == 0 }},
-			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupShow, label: "check holder liveness", hint: "check", weight: 63,
+			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupWrite, label: "check holder liveness", hint: "check", weight: 63,
 				do: (*App).askHolder, off: (*App).noInquiry},
 			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
 			{name: "next-db", keys: keys{"b"}, in: viewLocks, group: groupFind, label: "next database", do: (*App).nextDatabase, off: (*App).noDatabases},
@@ -197,7 +197,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	}...)
 }
 
-const releaseHint = "press capital X to force-release a lock; you will be prompted to confirm"
+const releaseHint = "press shift+x to force-release a lock"
 
 // moving is the row of keys that move through a view or through the help.
 func moving(name string, m draw.Move, label text.Safe, keys ...string) *binding {

@@ -74,7 +74,7 @@ func TestCountdown(t *testing.T) {
 		"1m30s":   func(*inspect.Lock) {},
 		"none":    func(l *inspect.Lock) { l.Expiry = inspect.Expiry{Never: true} },
 		"?":       func(l *inspect.Lock) { l.Expiry = inspect.Expiry{} },
-		"-":       func(l *inspect.Lock) { l.State = inspect.Expired },
+		"gone":    func(l *inspect.Lock) { l.State, l.GoneAt = inspect.Expired, t0 },
 		"session": func(l *inspect.Lock) { l.Habits.Session = true },
 		"≤7s":     func(l *inspect.Lock) { *l = lockOf("k", "hhddd", inspect.Unknown, 7*time.Second) },
 		"0s?":     func(l *inspect.Lock) { *l = lockOf("k", "hhddd", inspect.Unknown, -time.Second) },

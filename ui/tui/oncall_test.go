@@ -123,7 +123,7 @@ func TestLeasesWithoutQuorum(t *testing.T) {
 	}
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
-	s.mustShow(" 0s?   ─", " 7s   ━", "1 may have expired; next expiry in 7s", "(lock:catalog:import:acme)")
+	s.mustShow(" 0s?   ─", " 7s   ━", "1 may have expired; next expires in 7s", "(lock:catalog:import:acme)")
 }
 
 func TestHighFindingIsHintedBesideALock(t *testing.T) {
@@ -132,7 +132,7 @@ func TestHighFindingIsHintedBesideALock(t *testing.T) {
 	snap := onCall("blocking")
 	snap.Findings[0].Severity = inspect.High
 	s.load(snap)
-	s.mustShow("> ■ BLOCKING", "node finding")
+	s.mustShow("> ■ BLOCKING", "node warning")
 }
 
 func TestEscLeavesTheEventsOfALock(t *testing.T) {

@@ -51,7 +51,7 @@ func (a *App) askRelease() cmd {
 		return a.releaseBy("marked")
 	case a.inOverview():
 		a.locks.MovedAt = a.now
-		return a.tell("first lock selected; press X again to release it")
+		return a.tell("selected the first lock; press X again to release it")
 	}
 	a.locks.MovedAt = a.now // who asks about a row has chosen it
 	return a.openRelease("", []*inspect.Lock{a.subject()}, nil)

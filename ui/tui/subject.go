@@ -47,7 +47,7 @@ func (a *App) destination() (to screen.Link, why text.Safe) {
 		}
 		key := a.events.LockKey()
 		if key == "" {
-			return to, "this event is not about a lock"
+			return to, "no lock event is selected"
 		}
 		l, why = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), notListed
 	}
@@ -92,7 +92,7 @@ func (a *App) rowName() (name string, what, why text.Safe) {
 		return n.Addr, "the address of " + text.CleanMax(n.Name, 40), fn.OnlyIf(!ok, "no node is selected")
 	case viewEvents:
 		key := a.events.LockKey()
-		return text.Quote(key), screen.Live.Key(key), fn.OnlyIf(key == "", "this row is not about a single lock")
+		return text.Quote(key), screen.Live.Key(key), fn.OnlyIf(key == "", "select a single lock")
 	}
 	to, why := a.destination()
 	switch {

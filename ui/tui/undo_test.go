@@ -50,7 +50,7 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.press("u")
 	s.mustShow("no release to undo")
 	s.press("X")
-	s.mustShow("unknown (not visible to dlock)", "press u within 1m, unless the lock is reacquired")
+	s.mustShow("unknown", "press u within 1m, unless the lock is reacquired")
 	s.confirm(key)
 	s.press("esc")
 	s.mustShow("released lock:geoip:update; press u to undo (60s)")

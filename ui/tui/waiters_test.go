@@ -145,7 +145,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	s.inspector.SetVisible([]string{"lock:job:00", "lock:job:01", "lock:job:02"})
 
 	s.until("all locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 40 })
-	s.want("waiters are not visible for 40 of 40 locks", "!NO PROBLEMS", "!no problems", "!action None needed", "!nobody")
+	s.want("waiters unknown for 40 locks", "!NO PROBLEMS", "!no problems", "!action None needed", "!nobody")
 	s.until("both polled locks", func(snap inspect.Snapshot) bool {
 		for _, l := range snap.Locks {
 			if l.LikelyAwaited() && !slices.Contains(polled, l.ID.Key) {
@@ -170,12 +170,12 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 		s.set(key, fmt.Sprintf(`{"owner":"web-1","lockedAt":%q}`, time.Now().Add(-age).UTC().Format(time.RFC3339)), time.Hour)
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
-	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "NO ALERTS waiters are not visible for 3 of 3 locks", "lock:c held for 3h")
+	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "NO ALERTS waiters unknown for 3 locks", "lock:c held for 3h")
 	if s.app.setFilter("is:stuck"); !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
 	}
 	s.app.setFilter("is:waiting")
-	s.want("waiters are not visible for 3 of 3 locks")
+	s.want("waiters unknown for 3 locks")
 }
 
 func TestStuckPolledLockIsLikelyBlocking(t *testing.T) {

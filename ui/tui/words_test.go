@@ -76,7 +76,7 @@ func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 	s.load(snap)
 	s.mustShow("1 HIGH: press 6")
 	s.press("3")
-	s.mustShow("[6] finding: n1 was started 13s ago")
+	s.mustShow("[6] warning: n1 was started 13s ago")
 	s.press("6")
 	s.mustNotShow("press 6:")
 }
@@ -261,7 +261,7 @@ func TestWordsAgreeInNumber(t *testing.T) {
 		string(words.Renewals(&one, ago(time.Hour), t0)):                                                                  "renewed once, 2.0s ago",
 		string(words.OnNodes(inspect.Owner{Votes: []string{"n1", "n2"}})):                                                 "on n1 and n2",
 		string(k.Voice().HeldFor(&inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "<1s",
-		string(k.Voice().EventDetail(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "again by worker-2",
+		string(k.Voice().EventDetail(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "worker-2 (same holder, new token)",
 		string(screen.Live.Event(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})):     "acquired",
 	} {
 		if got != want {

@@ -116,8 +116,10 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			if b.Live && len(l.Owners[0].Votes) == 0 && strings.HasPrefix(string(f.Lead), "was ") { // "(last known)" makes "was" redundant
 				f.Lead = f.Lead[len("was "):]
 			}
+		case l.State == inspect.Expired:
+			f.Label, f.Text = "holder", Where(l, l.Owners[0])
 		default:
-			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero() && l.State != inspect.Expired, Held(l, b.Now)))
+			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero(), Held(l, b.Now)))
 		}
 		return []Fact{f}
 	}

@@ -26,16 +26,16 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	}
 	switch {
 	case polled && sign.Alive():
-		r.Do.Text = "Check that " + who + " is making progress; if not, stop it." + x(" X releases the lock, but does not stop the holder.")
+		r.Do.Text = "Check that " + who + " is making progress; if not, stop it." + x(" Releasing (X) does not stop the holder.")
 	case c.Word == Blocking && sign.Alive():
-		r.Do.Text = "Check that " + who + " is making progress. If not, stop it" + when(!l.WaitersHeard(), ": the next waiter acquires the lock") + "." + x(" X releases the lock, but does not stop the holder.")
-		r.Do.Short = "Check that the holder is making progress; if not, stop it." + x(" X releases the lock, but does not stop the holder.")
+		r.Do.Text = "Check that " + who + " is making progress. If not, stop it" + when(!l.WaitersHeard(), ": the next waiter acquires the lock") + "." + x(" Releasing (X) does not stop the holder.")
+		r.Do.Short = "Check that the holder is making progress; if not, stop it." + x(" Releasing (X) does not stop the holder.")
 	case c.Word == Blocking, polled:
 		rest := " is still running." + x(" If it is dead, press X to release the lock.") + b.byItself(l)
 		r.Do.Text, r.Do.Short = "Check if "+who+rest, "Check if the holder"+rest
 	case c.Word == Hot:
 		r.Head.Text = whyHot
-		r.Do.Text = "This is not a problem. dlock warns when two reads find the same tokens."
+		r.Do.Text = "None needed. This is normal for short-lived locks."
 	case c.State == inspect.Split && l.Disputed():
 		b.diagnoseSplit(r, l)
 	// Where locks never expire by their library's habit, the finding is milder and knows better.
@@ -52,15 +52,15 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	case l.LongAwaited(b.Now):
 		r.Do.Text = b.seeProgress(l)
 	case l.WaitersHeard() && l.Waiters.Value > 0 && sign.Alive():
-		r.Do.Text = "Check that " + who + " is making progress; if not, stop it." + x(" X releases the lock, but does not stop the holder.")
+		r.Do.Text = "Check that " + who + " is making progress; if not, stop it." + x(" Releasing (X) does not stop the holder.")
 	case l.WaitersHeard() && l.Waiters.Value > 0:
 		r.Do.Text = "Check if " + who + " is still running." + x(" If it is dead, press X to release the lock.")
 	case !l.Waiters.Known, l.WaitersHeard():
-		r.Do.Text = "If this lock is blocking a client, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " X releases the lock."))
+		r.Do.Text = "If clients are blocked, check if " + who + " is still running." + x(when(sign.Silent() || c.Word == LongHeld, " Press X to release the lock."))
 	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
 		r.Do.Text = "Restore the unreachable nodes; press 2 to view them."
 	case sign.Silent():
-		r.Do.Text = "None needed. If a client hangs, check if " + who + " is still running." + x(" X releases the lock.")
+		r.Do.Text = "None needed. If a client is blocked, check if " + who + " is still running." + x(" Press X to release the lock.")
 	default:
 		r.Do.Text = "None needed."
 	}

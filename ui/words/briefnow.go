@@ -109,7 +109,7 @@ func namesOf(nodes []inspect.NodeStatus) (names []string) {
 func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	t := b.Snapshot.Target
 	r := Brief{
-		Head:  Fact{Label: noProblems, Text: Plural(c.Locks, "lock is", "locks are") + " held" + when(c.AllVisible(), ", and no client has waited long")},
+		Head:  Fact{Label: noProblems, Text: Plural(c.Locks, "lock is", "locks are") + " held" + when(c.AllVisible(), ", no long waits")},
 		Facts: []Fact{{Label: "nodes", Text: c.Margin(b.Snapshot)}},
 		Do:    Fact{Text: b.doNothing()},
 	}
@@ -194,10 +194,14 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	} else if missing < len(names) {
 		back = Number(missing) + " of " + back
 	}
+	cause := Listed(names) + Verb(len(names), " is", " are") + " unreachable"
+	if len(t.Nodes) == 1 { // the label says that much
+		cause = Prose(t.Nodes[0].Error)
+	}
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + Listed(names) + Verb(len(names), " is", " are") + " unreachable"},
+		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(lastStraw(t)), cause)},
 		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
-		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Until then, X (release) is unavailable.")},
+		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release is disabled until then.")},
 	}
 	if !t.OnRedis() {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
@@ -209,9 +213,9 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		if c.vague {
 			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
 		}
-		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expiry " + first
+		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expires " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
+			when(c.LastEnd.After(c.FirstEnd), ", all within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
 		ends.Short = next + when(c.lapsed == 0, "; its holder may keep running")
 	}
 	r.Facts = append(r.Facts, ends)

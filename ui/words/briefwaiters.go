@@ -10,7 +10,7 @@ import (
 // NoAlarm takes the place of [NoTrouble] where clients may be waiting unseen.
 const NoAlarm text.Safe = "NO ALERTS"
 
-const hangAdvice text.Safe = "If a client hangs, press / to find its lock."
+const hangAdvice text.Safe = "If a client is blocked, press / to find its lock."
 
 // sample counts locks of one kind, and keeps the one held longest.
 type sample struct {
@@ -59,7 +59,7 @@ func (c Census) AllVisible() bool {
 
 // HiddenWaiters says of how many locks the waiters are not visible, "" if of none.
 func (c Census) HiddenWaiters() text.Safe {
-	return when(c.hints.hidden > 0, "waiters are not visible for "+text.Count(c.hints.hidden)+" of "+Plural(c.Locks, "lock", "locks"))
+	return when(c.hints.hidden > 0, "waiters unknown for "+when(c.hints.hidden < c.Locks, text.Count(c.hints.hidden)+" of ")+Plural(c.Locks, "lock", "locks"))
 }
 
 // some names the oldest lock of a sample, and counts the others.
@@ -81,10 +81,10 @@ func (b Briefing) qualify(r *Brief, c Census) {
 		lead(Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, since)}, "Check that "+b.suspect(c.Awaited)+" is making progress."+details)
 	}
 	if s := c.hints.likely; s.n > 0 && calm {
-		lead(Fact{Label: "WAITERS", Lead: "likely for " + b.some(s) + ":", Text: Verb(s.n, "its key is", "their keys are") + " being polled"},
+		lead(Fact{Label: "WAITERS", Lead: b.some(s), Text: Verb(s.n, "is", "are") + " being polled; clients are likely waiting"},
 			"Check that "+b.suspect(s.oldest)+" is making progress."+details)
 	} else if s.n > 0 {
-		facts = append(facts, Fact{Label: "waiters", Text: "likely for " + b.some(s)})
+		facts = append(facts, Fact{Label: "waiters", Text: "likely on " + b.some(s)})
 	}
 	if s := c.hints.retaken; s.n > 0 {
 		f := Fact{Label: "warning", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be running"}
@@ -124,9 +124,9 @@ func (b Briefing) doNothing() text.Safe {
 func UnrecordedWaiters(l *inspect.Lock) text.Safe {
 	switch {
 	case l.LikelyAwaited():
-		return "likely (the key is being polled); count unknown"
+		return "likely (the key is being polled)"
 	case !l.Waiters.Known:
-		return "unknown (not visible to dlock)"
+		return "unknown"
 	}
 	return ""
 }

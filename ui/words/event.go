@@ -78,16 +78,24 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	case v.Live && e.Kind == inspect.Operator:
 		return Join(": ", who, Prose(strings.TrimPrefix(said, "undo: ")))
 	case v.Live && takenAgain(e):
-		return "again by " + who
+		return who + " (same holder, new token)"
 	case v.Live && e.Kind == inspect.HandedOver && who != "":
-		return Join(" ", "to "+who, Prose(e.Text))
+		return Join(" ", "to "+who, Prose(liveEventText.Replace(e.Text)))
 	case v.Live:
-		return Join(": ", who, Prose(e.Text))
+		return Join(": ", who, Prose(liveEventText.Replace(e.Text)))
 	case e.Key != "":
 		node = Prose(e.Node)
 	}
 	return Join("  ", who, node, text.CleanMax(e.Text, 500))
 }
+
+// liveEventText rewords the texts by which recordings identify an event's cause, and which
+// therefore cannot change where they are written.
+var liveEventText = strings.NewReplacer(
+	"at some time in the last ", "within the last ",
+	" came back without it", " lost the key",
+	"may still be working", "may still be running",
+)
 
 // howEnded says what became of the hold before a [inspect.Event.Retaken] event.
 func howEnded(e *inspect.Event) text.Safe {

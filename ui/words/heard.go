@@ -132,7 +132,7 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	holder, waiters := o.Called() == "" && !named && (!l.Expiry.Never || l.Hot()), !l.Waiters.Known && l.Heard == nil
 	switch {
 	case l.Heard != nil && holder && !l.Hot():
-		offer(r, "Press o twice to trace continuously and identify the next holder.")
+		offer(r, "To identify the next holder, press o twice (continuous trace).")
 	case holder && waiters:
 		offer(r, "Press o to find the holder and waiters.")
 	case holder && l.Heard == nil:

@@ -132,7 +132,7 @@ func Outage(t inspect.Target) text.Safe {
 	case unreadable(t):
 		return cannotRead(t)
 	case t.Up()+t.Unreadable() == 0 && len(t.Nodes) == 1:
-		return "the server is unreachable"
+		return "locks cannot be read"
 	case t.Up()+t.Unreadable() == 0:
 		return "no node is reachable"
 	}

@@ -101,6 +101,8 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 func (v Voice) Countdown(l *inspect.Lock, now time.Time) text.Safe {
 	end, atMost := l.LeaseEnd()
 	switch left, known := end.Remaining(now); {
+	case l.State == inspect.Expired && !l.GoneAt.IsZero():
+		return "gone"
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Habits.Session:

@@ -22,7 +22,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.Companion != nil:
 		return "not a lock: " + v.companion(l.Companion) + ", which does not exist"
 	case l.State != inspect.Held && l.Hot():
-		return whyHot + "; last read between two holders"
+		return whyHot + "; free at the last refresh"
 	case l.State == inspect.Expired:
 		return whyGone(s, l, now)
 	case l.Has(inspect.Data):
@@ -34,14 +34,14 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.State == inspect.Held:
 		return cmp.Or(when(v.Live, whyFlagged(l)), whyHeld(l)) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
-		return "no quorum; several clients may believe they hold it"
+		return "no quorum: nodes store different tokens"
 	case l.State == inspect.Partial:
-		return "no quorum: " + storing(l.Votes) + " it, " + Number(l.Votes.Need) + " needed; its client may still be running"
+		return "no quorum: " + storing(l.Votes) + " it, " + Number(l.Votes.Need) + " needed; its holder may still be running"
 	}
 	return whyUnknown(l)
 }
 
-const whyHot text.Safe = "its holder changes faster than dlock refreshes"
+const whyHot text.Safe = "the holder changes between refreshes"
 
 // Tally is [Votes] with the quorum, and with how many nodes do not say what they have.
 func Tally(l *inspect.Lock) text.Safe {
@@ -143,14 +143,14 @@ func whyUnknown(l *inspect.Lock) text.Safe {
 }
 
 func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
-	why := text.Safe("no client holds it")
+	why := text.Safe("not held")
 	if l.Votes.Of == 1 {
-		why += ": the key is gone"
+		why = "the key no longer exists"
 	} else if !l.GoneAt.IsZero() {
-		why += ": gone for " + Coarse(now, l.GoneAt)
+		why += " (for " + Coarse(now, l.GoneAt) + ")"
 	}
 	if _, end := LastEnd(s, l); end != nil && end.Forgotten() {
-		why += "; lost in a restart, so its holder may still be running"
+		why = "lost in a restart; the holder may still be running"
 	} else if end != nil && end.PossiblyEvicted() {
 		why = "possibly evicted; the holder may still be running"
 	}

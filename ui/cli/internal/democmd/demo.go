@@ -42,7 +42,7 @@ func demoHelp() string {
 	var b strings.Builder
 	b.WriteString(`Start Redis nodes, a database and workers that contend for locks, and show them
 live. Inject faults to see what the TTL, the quorum and fencing tokens prevent.
-Nothing is left running or on disk afterwards. See docs/demo.md.
+All processes and files are removed on exit. See docs/demo.md.
 New to distributed locks? --tour explains them step by step.
 
 With --headless, run without the UI and print the results. Exit codes:
@@ -56,13 +56,13 @@ Scenarios:
 	}
 	b.WriteString("\nModes:\n")
 	for _, m := range demo.Modes {
-		fmt.Fprintf(&b, "  %-17s %s\n", m.Mode, wrapAt(m.Does, 20))
+		fmt.Fprintf(&b, "  %-18s %s\n", m.Mode, wrapAt(m.Does, 21))
 	}
 	b.WriteString(`
 For advisory, etcd and zookeeper the demo starts a local server, or uses
 the server at --store, --etcd or --zookeeper; --mode all skips those that are
-not installed. Their nodes are p1, e1 to e3 and z1 to z3. In these modes, n1 in a
-script is the leader.
+not installed. Their nodes are p1, e1 to e3 and z1 to z3. In a fault script for
+these modes, n1 refers to the leader.
 
 Faults, for a script such as '5s kill n2; 8s restart n2; 9s gc-pause holder':
 `)
@@ -74,7 +74,7 @@ Faults, for a script such as '5s kill n2; 8s restart n2; 9s gc-pause holder':
 		if f.Takes {
 			usage += " [TIME]"
 		}
-		fmt.Fprintf(&b, "  %-22s %s\n", usage, wrapAt(f.Does, 25))
+		fmt.Fprintf(&b, "  %-23s %s\n", usage, wrapAt(f.Does, 26))
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
@@ -176,7 +176,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags := c.Flags()
 	flags.StringVar(&conf.Scenario, "scenario", demo.Scenarios[0].Name, "scenario `name`")
 	flags.StringVar(&modes, "mode", string(demo.DefaultMode), "locking mode `name`; with --headless, a comma-separated list or all")
-	flags.StringVar(&conf.Faults, "faults", "", "faults to inject: none, random, rough, an inline `script`, or a script file; replaces the scenario's default faults")
+	flags.StringVar(&conf.Faults, "faults", "", "faults to inject instead of the scenario's: none, random, rough (random, including data loss), an inline `script`, or a script file")
 	flags.StringVar(&conf.Store, "store", "", "database `URL` (postgres://…), instead of a temporary SQLite file; put the password in PGPASSWORD")
 	flags.StringVar(&conf.Etcd, "etcd", "", "`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
 	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
@@ -186,7 +186,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
 	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server, or auto for redis-server if it is installed")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
-	flags.BoolVar(&conf.Quarantine, "quarantine", false, "keep restarted nodes from voting for one TTL and seed fencing tokens from the clock, as dlock does outside the demo")
+	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: restarted nodes do not vote for one TTL, and fencing tokens start from the clock")
 	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
 	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour; with --headless, print it")

@@ -34,9 +34,9 @@ lock:` + probeResource + `, always expires within 10s, and its fencing
 counter after a few days.
 
 --acl prints the redis-cli commands that create a least-privilege user, without
-connecting. For "look", only the first line is required; the others let dlock
-show holders, and find new locks immediately in a large keyspace (CLIENT
-TRACKING). See docs/acl.md for optional permissions.
+connecting. The read-only role, "look", requires only the first command. The
+others allow reading holders, and CLIENT TRACKING for large keyspaces. See
+docs/acl.md for optional permissions.
 
 Exit codes:
   0  no findings, or only low severity

@@ -54,8 +54,8 @@ With several (--profile a,b), /readyz returns 200 while any deployment is ready.
 Add ?deployment=NAME to /readyz or /locks to query one deployment.
 
 Locks are counted by group: numbers, UUIDs, hashes and random IDs become *, so
-order:42 is in order:*. Up to --groups groups get their own series, largest
-first. A group without locks for an hour can be replaced by a new one.
+order:42 is in order:*. The largest groups, up to --groups, get their own
+series. A group that is empty for an hour can be replaced.
 
 The exporter listens on loopback only, unless --allow-remote is given. It
 reloads --web-cert for each connection. The first line of output is its address.

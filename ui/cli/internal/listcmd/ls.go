@@ -41,8 +41,7 @@ it on stderr and exits with 9. These values include:
   stuck     held longer than --stuck-after
   blocking  stuck, with known waiters
   silent    stuck, and no renewal observed
-A possible lock matches only under lock:* or an explicit glob, not when found
-by --all or *.
+Both options ignore possible locks that were found only by --all or *.
 
 Node symbols in -o wide (with --ascii in parentheses):
   ● (#)  has this token

@@ -86,7 +86,7 @@ func noneFound(s inspect.Snapshot) text.Safe {
 		return "no lock is held on " + where
 	}
 	if words.AllKeys(s.Scan) {
-		return "no key looks like a lock on " + where
+		return "no locks detected on " + where
 	}
 	return "no lock matches " + output.GlobList(s.Scan) + " on " + where
 }

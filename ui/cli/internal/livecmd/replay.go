@@ -32,7 +32,7 @@ release locks.
 Keys:
   space     play or pause
   . ,       next or previous snapshot
-  } {       next or previous event; includes renewals if R shows them
+  } {       next or previous event; R toggles renewals
   ) (       next or previous finding
   + -       faster or slower
   :speed F  set the speed, from 0.25 to 60

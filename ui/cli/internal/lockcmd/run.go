@@ -50,24 +50,23 @@ run. The lock is renewed while the command runs, then passed to the next waiter.
 A name with trailing spaces or invisible characters is rejected, unless it is
 written in double quotes with escapes.
 
---min-hold keeps a short cron job from running twice when clocks differ: dlock
-exits when the command does, but the lock is held for at least that long in
-total.
+--min-hold keeps the lock for a minimum time, even if the command exits earlier.
+This prevents a short cron job from running twice when clocks differ.
 
 Environment:
 The command inherits stdin, stdout, stderr, the terminal and the environment,
 including any passwords in it. dlock adds DLOCK_RESOURCE, DLOCK_TOKEN,
 DLOCK_FENCE, and --prefix as DLOCK_PREFIX. DLOCK_FENCE is a fencing token that
-increases with every run: storage that rejects lower values is safe from a
-paused run that resumes too late. A script without #! is run by /bin/sh.
+increases with every run: storage can reject lower values to block stale writes
+from a paused run. A script without #! is run by /bin/sh.
 
 Signals:
 HUP, INT, QUIT, TERM, USR1, USR2, WINCH, TSTP and CONT are forwarded. The
 command runs in its own process group; processes left in it are terminated when
 the command exits. If the lock is lost or --max-hold elapses, the group gets
-SIGTERM, then SIGKILL after --grace. On Linux, so do descendants outside the
-group. A force-release is detected at the next renewal, within a third of --ttl.
-If dlock gets SIGKILL, so does the group, and the lock expires after its TTL.
+SIGTERM, then SIGKILL after --grace. On Linux, this includes descendants outside
+the group. A force-release is detected at the next renewal (a third of --ttl).
+If dlock is killed, the group is killed too, and the lock expires after its TTL.
 On Windows, signals are not forwarded, and the command is killed immediately,
 without its child processes.
 

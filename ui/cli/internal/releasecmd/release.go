@@ -58,9 +58,8 @@ Selecting the holder:
 Use --token, --owner, --if-no-expiry, --if-held-for or --if-holder-gone (all
 given conditions must be met), or confirm at the prompt. --owner without a key
 selects every lock of that holder that a scan finds (see --match and --all).
-Other keys that contain the name, such as a set from an unknown library or a
-possible lock, are skipped and listed with the reason (exit code 7). Keys too
-large to read completely are listed in a warning.
+Keys that contain the name but are not recognized as that holder's locks are
+skipped and reported (exit code 7). Keys too large to read produce a warning.
 
 Several locks:
 They are listed first and confirmed once. --yes skips the prompt, but each lock
@@ -71,8 +70,8 @@ continue.
 Checking the holder:
 With --holder-command (holder_command in the profile), releasing one lock or one
 holder's locks first checks whether the holder is alive. If it is, dlock prompts
-on a terminal even with --token. Only --if-holder-gone enforces the result:
-every holder is checked, and "alive" or "unknown" exits with 4. A lock that is
+on a terminal even with --token. With --if-holder-gone, dlock checks every
+holder and exits with 4 if one is alive or unknown. A lock that is
 renewed meanwhile is not released (exit code 4). On Redis, dlock watches for a
 renewal for 90% of the TTL, up to 30s.
 
@@ -96,8 +95,8 @@ ZooKeeper locks cannot be released safely; dlock explains what to do instead.
 
 Audit log:
 Each release writes one line with the outcome "sending" before it is sent, and
-one with the result. Both have the same attempt ID, so an unmatched line means
-that dlock was killed. A release that was not sent has one line. Tokens are
+one with the result. Both have the same attempt ID; a missing result means that
+dlock was killed. A release that was not sent has one line. Tokens are
 logged as a hash prefix. If the log is not writable or is a pipe, nothing is
 released. The default log file is restricted to its owner.
 
@@ -165,7 +164,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
 	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source, as --dry-run does when piped")
-	flags.BoolVar(&o.yes, "yes", false, "skip the prompt (tokens are still compared)")
+	flags.BoolVar(&o.yes, "yes", false, "do not prompt (the token is still checked)")
 	flags.StringVar(&o.reason, "reason", "", "`text` to record in the audit log")
 	return c
 }

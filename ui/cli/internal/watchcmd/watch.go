@@ -52,7 +52,7 @@ Events:
   released                the lock was released; or, with a note, lost in a
                           restart without persistence
   lost-node, gained-node  a node lost or gained the holder's token; the line
-                          notes if the lock's state is now unknown
+                          says if the lock's state is now unknown
   split, no-expiry        a lock entered that state
   node-down, node-up      a node became unreachable, or reachable again
   operator                force-released during a recording (--from only);

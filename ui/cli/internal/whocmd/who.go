@@ -28,8 +28,8 @@ any lock library. Locks are sorted by their average number of waiters. Without a
 KEY or GLOB, it covers the locks that ls lists, and active locks whose key
 contains a word such as "lock" or "mutex".
 
-It samples with MONITOR for 1s, extended up to 12s to see a renewal, or up to
-32s if one is due in that time. Ctrl+C prints the results so far. The server
+It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
+32s if a renewal is expected. Ctrl+C prints the results so far. The server
 closes the MONITOR connection after each sample, and the traffic read is capped
 to limit load. Values are never stored or shown. In the live view, press o for
 a similar trace.

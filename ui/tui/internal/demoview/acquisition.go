@@ -118,9 +118,9 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	case a.Decided:
 		st, sum = sc.Warn, " no quorum: lock not acquired "
 		terms = [][2]text.Safe{
-			{"problem", "her keys would block other clients for a full TTL"},
+			{"problem", "her keys would block other clients until they expire"},
 			{"release", "deletes the key on a node only if it stores her token"},
-			{"TTL", "removes a key that the release does not reach"},
+			{"TTL", "expires the key on nodes that the release did not reach"},
 		}
 	}
 	if !sc.ASCII {

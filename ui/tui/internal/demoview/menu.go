@@ -313,7 +313,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 		for i, w := range s.Workers {
 			state := doings[w.State]
 			if w.Resource != "" {
-				state += " " + words.Name(w.Resource)
+				state += " (" + words.Name(w.Resource) + ")"
 			}
 			add(digit(i+1), w.Name, state, active(s, f.Name, w.Name))
 		}

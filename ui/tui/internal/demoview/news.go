@@ -153,7 +153,7 @@ func (m *moment) writeRefused() news {
 	for _, l := range m.locks {
 		for _, x := range slices.Backward(l.visits) {
 			if o := &x.Outcome; o.RefusedFor > 0 && m.recent(o.At) {
-				return happened("Each new holder gets a higher number, its fencing token. "+words.Name(x.Worker)+" wrote late with token "+words.Number(x.Fence)+
+				return happened("Each new holder gets a higher fencing token. "+words.Name(x.Worker)+" sent a stale write with token "+words.Number(x.Fence)+
 					"; the database had seen "+words.Number(o.RefusedFor)+" and REJECTED the write. No update is lost.",
 					tip{modeKeys(demo.Redlock) + ", " + pauseKeys, "to try it without fencing: an update is lost"})
 			}
@@ -168,10 +168,10 @@ func (m *moment) twoInside() news {
 			continue
 		}
 		old, next, lock := words.Name(l.inside[0].Worker), words.Name(l.inside[1].Worker), words.Name(l.name)
-		why := fn.If(m.modeInfo.Locks(), old+" had lost the lock without noticing", "there is no lock")
+		why := fn.If(m.modeInfo.Locks(), old+" was unaware that it had lost the lock", "there is no lock")
 		n := happened(old+" and "+next+" were both in the critical section of "+lock+": "+why+".", m.betterMode()...)
 		if m.leased() && standsStill(l.inside[0]) {
-			n.afterwards = old + " paused past the TTL of " + lock + ", and another worker acquired the lock: two holders. No lock can prevent that."
+			n.afterwards = old + " paused past the TTL of " + lock + ", and another worker acquired the lock: two holders. A lock alone cannot prevent this."
 			n.text = old + " paused while holding " + lock + ". Its lock expired and " + next + " acquired it: two holders. " + old + " will write when it resumes."
 		}
 		return n
@@ -200,11 +200,11 @@ func (m *moment) quorumLost() news {
 	why, back := text.Safe(", and no other node stores the locks."), m.bringBack()
 	if len(m.voters) > 1 {
 		why = ": " + words.Plural(m.up(), "vote is", "votes are") + " left, but quorum is " + words.Number(m.quorum()) + "."
-		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), ": work resumes with "+words.Number(m.quorum())+" votes")
+		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), ": quorum returns with "+words.Number(m.quorum())+" votes")
 	}
 	then := text.Safe("")
 	if m.Mode == demo.Advisory {
-		then = fn.If[text.Safe](m.missing[0].State == lab.Down, " Its locks are gone, and a holder finds out only at its next query.", " Holders keep their locks while they stay connected.")
+		then = fn.If[text.Safe](m.missing[0].State == lab.Down, " Its locks are lost; each holder detects this at its next query.", " Holders keep their locks while they stay connected.")
 		return news{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
 	if slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" }) && m.queues() {
@@ -218,18 +218,16 @@ func (m *moment) deadlock() news {
 	if len(circle) == 0 {
 		return news{}
 	}
-	short := func(i int) text.Safe { return words.Name(strings.TrimPrefix(circle[i%len(circle)], "worker-")) }
-	const most = 6 // links of the circle that are named
-	rest := " for " + words.Name(circle[1%len(circle)])
-	for i := 1; i < len(circle); i++ {
-		if i < most-1 || i == len(circle)-1 {
-			rest += fn.If[text.Safe](i >= most, ", and so on to ", ", ") + short(i) + " for " + short(i+1)
-		}
+	const most = 5 // workers that are named
+	cycle := words.Name(circle[0])
+	for _, worker := range circle[1:min(most, len(circle))] {
+		cycle += " -> " + words.Name(worker)
 	}
+	cycle += fn.OnlyIf(len(circle) > most, " -> ...") + " -> " + words.Name(circle[0])
 	ordered := 1 + slices.IndexFunc(demo.Scenarios, func(s demo.Scenario) bool { return s.Name == "philosophers" })
 	return news{
-		text:       "DEADLOCK: " + words.Name(circle[0]) + " waits" + rest + ". Each holds one lock and needs another, so all are blocked until one gives up.",
-		afterwards: "DEADLOCK: " + words.Name(circle[0]) + " waited" + rest + ". Each held one lock and needed another, so all were blocked until one gave up.",
+		text:       "DEADLOCK: " + cycle + ". Each holds one lock and waits for the next worker's, until one times out.",
+		afterwards: "DEADLOCK: " + cycle + ". Each held one lock and waited for the next worker's, until one timed out.",
 		tips:       []tip{{"s " + words.Number(ordered), "to see the fix: all acquire their locks in the same order"}},
 	}
 }
@@ -246,7 +244,7 @@ func (m *moment) holderHalted() (n news) {
 			last := i == len(l.visits)-1
 			switch {
 			case standsStill(x):
-				then := fn.If[text.Safe](l.Holder == x.Worker, " It cannot renew the lock: watch the TTL count down.", " Its lock has expired, but it will write when it resumes.")
+				then := fn.If[text.Safe](l.Holder == x.Worker, " It cannot renew the lock, so the TTL counts down.", " Its lock has expired, but it will write when it resumes.")
 				if m.Mode == demo.Advisory {
 					then = fn.OnlyIf(l.Holder == x.Worker, " Its connection stays open, so it keeps the lock until it resumes.")
 				}
@@ -254,7 +252,7 @@ func (m *moment) holderHalted() (n news) {
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
 				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + ". Its connection closed, and PostgreSQL released the lock immediately."}
 			case x.Died && last && l.Holder == x.Worker:
-				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + " and cannot release the lock. It will expire: this is why locks have a TTL."}
+				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + " and cannot release the lock. It is freed when its TTL expires."}
 			case m.leased() && m.recent(x.WokenAt) && !x.LeaseEnded.IsZero() && !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To)):
 				n = news{text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " + lock + ", so no update is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
 			}

@@ -50,9 +50,9 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 		st    draw.Style
 		about text.Safe
 	}{
-		{"stock", stock, harm(stock < 0), "initial stock minus sold"},
+		{"stock", stock, harm(stock < 0), "expected: initial minus sold"},
 		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" left")},
-		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "orders beyond the stock")},
+		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "sold in excess of stock")},
 		{"rejected", s.Rejected, sc.Strong, "queue full or sold out"},
 	} {
 		ln := draw.NewLine(w).To(x-text.Width(counter[i])).Add(harm(stock < 0), counter[i]).To(x + 2)
@@ -207,23 +207,23 @@ func (m *moment) saleNews() news {
 	n := news{tips: m.saleTips()}
 	switch {
 	case s.Stuck:
-		n.text = "A holder crashed between SETNX and EXPIRE. Its lock has no TTL and is never released, so the shop cannot sell another phone."
+		n.text = "A holder crashed between SETNX and EXPIRE. Its lock has no TTL and is never released, so all sales are blocked."
 	case r.Late == "":
 		n.text = fn.If[text.Safe](s.Number > 1 && s.SoldOut.IsZero(), "RESTOCK: "+words.Number(s.Phones)+" new phones. ", "") + "Each buyer " +
 			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") + "reads the stock, subtracts one and writes it back."
 	case r.Paused && !r.Accepted && !r.Rejected:
 		n.text = late + " read a stock of " + read + " and is paused, as in a long GC pause." +
-			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers are waiting for its lock."), " Other buyers are buying again, and "+late+" has not noticed.")
+			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers are waiting for its lock."), " It no longer holds the lock, and other buyers continue.")
 	case r.Rejected && !m.modeInfo.Fenced:
 		n.text = "Two buyers read a stock of " + read + ". The row's version had changed when " + late + " wrote, so the database rejected that stale write and " + late + " read the stock again."
 	case r.Rejected:
 		n.text = late + lost + " during a pause, and the stock it read (" + read + ") was stale. Each holder gets a higher fencing token, and the database had seen one above " +
 			words.Number(r.LateToken) + ", so it rejected the write. Nothing is oversold."
 	case r.First == "":
-		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. But every buyer had to wait.")
+		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. All other buyers were blocked.")
 	case r.Paused && m.modeInfo.Locks():
 		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. Then " + late + " wrote its stale stock of " + wrote +
-			", which put sold phones back on sale. A lock alone cannot prevent this; fencing can."
+			", overwriting those sales. A lock alone cannot prevent this; fencing can."
 	default:
 		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") + first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +
 			": two phones sold, but only one subtracted. This race condition causes overselling."

@@ -151,7 +151,7 @@ func promise(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, wha
 	case !info.PromisesExclusion && !info.PromisesStore:
 		return sc.Dim, "at risk", "no guarantee"
 	case t.DoubleEntries > 0 && !info.PromisesStore:
-		return sc.Plain, "at risk", "a holder outlived its lock"
+		return sc.Plain, "at risk", "lock expired while in use"
 	default:
 		return sc.Plain, "correct", "no lost updates so far"
 	}

@@ -71,7 +71,7 @@ var titles = map[string]text.Safe{
 	"replica-voter":       "Read-only replica; cannot grant locks",
 	"reserved":            "Reserved for the first waiter in the queue",
 	"restarted":           "Started recently; locks may have been lost",
-	"retaken":             "Reacquired; previous holder may be running",
+	"retaken":             "Reacquired; previous holder may still run",
 	"same-server":         "Several nodes are the same server",
 	"shard-down":          "The shard is unreachable",
 	"slots-uncovered":     "Some slots have no known server",

@@ -141,7 +141,7 @@ func legend(sc *screen.Context, w int) []string {
 		row(sc.Other, sc.Glyph.Other, "has another token")
 		row(sc.Dim, sc.Glyph.Free, "key not present")
 		row(sc.Weak, sc.Glyph.Silent, "unreachable")
-		row(sc.Weak, sc.Glyph.Unknown, "dlock cannot read it")
+		row(sc.Weak, sc.Glyph.Unknown, "not readable")
 		replica, st := sc.NodeGlyph(inspect.NodeReplica)
 		row(st, replica, "replica; has no vote")
 		out = append(out, draw.NewLine(w).String())
@@ -164,10 +164,10 @@ func legend(sc *screen.Context, w int) []string {
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
 	row(sc.Plain, "TTL", "time left unless renewed")
-	row(sc.Plain, "7s "+sc.Glyph.Renewing, "renewed; holder could be hung")
+	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
 	row(sc.Plain, "idle", "not renewed by its holder")
 	row(sc.Plain, "0s, 0s?", "probably expired")
-	row(sc.Plain, "WAITERS ?", "unknown (not visible to dlock)")
+	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {
 		row(sc.Plain, "quorum", "more than half of the nodes")
 	}

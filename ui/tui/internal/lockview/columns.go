@@ -145,7 +145,7 @@ func renewalCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 func drawTTLNote(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	st, mark := renewalCell(sc, l)
 	if l.State == inspect.Expired && !l.GoneAt.IsZero() {
-		st, mark = sc.Dim, words.Ago(sc.Now, l.GoneAt)
+		st, mark = sc.Dim, words.Coarse(sc.Now, l.GoneAt)+" ago"
 	}
 	start := ln.Used
 	ln.Add(st, fn.OnlyIf(text.Width(mark) <= w, mark))

@@ -26,7 +26,7 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 	case !v.Filter.Empty() && len(sc.Snap.Locks) > 0:
 		p.Text(sc.Strong, words.Join(": ", "No locks match the filter", v.Filter.Unknown(t.Nodes))+".")
 		if _, found := filter.WithoutPresets(v.Filter.Source, "waiting"); found >= 0 && sc.Counts.HiddenWaiters() != "" {
-			p.Text(sc.Plain, "Note: "+sc.Counts.HiddenWaiters()+". Clients that poll a key appear after about 7s; other waiters never appear.")
+			p.Text(sc.Plain, "Note: "+sc.Counts.HiddenWaiters()+". Polling waiters are detected after about 7s; others cannot be detected.")
 		}
 		p.Text(sc.Plain, "Press esc to clear it and show "+words.Plural(len(sc.Snap.Locks), "lock", "locks")+".")
 	case t.Up() < len(t.Nodes) && sc.MayMissLocks():
@@ -70,7 +70,7 @@ func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 	}
 	switch {
 	case words.AllKeys(s):
-		p.Text(sc.Strong, "No keys look like locks.")
+		p.Text(sc.Strong, "No locks detected.")
 	case s.Others > 0:
 		p.Text(sc.Strong, "No locks match "+words.Names(s.Match)+"; "+words.ShowsOthers(s, "a")+".")
 	case !s.AsOf.IsZero() || len(t.Databases) > 0:
@@ -106,7 +106,7 @@ func (v *View) nothingFound(sc *screen.Context, p *draw.Page) {
 func (v *View) tips(sc *screen.Context) []text.Safe {
 	var out []text.Safe
 	if words.AllKeys(sc.Snap.Scan) {
-		out = append(out, "locks that look like data: use --match 'NAME:*' or \"locks\" in the config file")
+		out = append(out, "locks classified as data: use --match 'NAME:*' or \"locks\" in the config file")
 	} else {
 		out = append(out, "other key names: press a to search all keys (same as --all)", "another prefix: --match 'NAME:*' (repeatable)")
 	}
@@ -121,7 +121,7 @@ func (v *View) tips(sc *screen.Context) []text.Safe {
 	if slices.ContainsFunc(sc.Target().Nodes, func(n inspect.NodeStatus) bool { return len(n.Denied) > 0 }) {
 		out = append(out, "permissions: some commands are denied; press 2 for details")
 	}
-	return append(out, "stale data: press r to refresh")
+	return append(out, "recent changes: press r to refresh")
 }
 
 // unreached is for nodes that cannot be asked: at which stage it fails on each,
@@ -215,15 +215,15 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	}
 	switch {
 	case n.State == inspect.NodeDenied:
-		return fn.OnlyIf(words.Remedy(t, n) != "", "Access: "+words.Remedy(t, n)+".")
+		return fn.OnlyIf(words.Remedy(t, n) != "", "Access denied: "+words.Remedy(t, n)+".")
 	case has("no such host", "name", "lookup", "resolve"):
 		return "DNS: check that the hostname is correct and resolves on this machine."
 	case has("refused"):
-		return "Port: the host is up but nothing is listening. Check that the server is running on that port."
+		return "Connection refused: check that the server is running on that port."
 	case has("tls", "certificate", "x509"):
 		return "TLS: use rediss:// if the server uses TLS, otherwise redis://. Set its CA certificate with --cacert."
 	case has("timeout", "timed out", "in time", "deadline", "unreachable", "no route"):
-		return "Network: no reply. Check for a firewall, a routing problem or a hung server."
+		return "No response: check for a firewall, a routing problem or a hung server."
 	default:
 		return ""
 	}

@@ -60,7 +60,7 @@ func (sc *Context) Headline() string {
 	left.Raw(tags.Piece(), tags.Used)
 	// A low header has no line for findings, and the panel has taken the message line.
 	if sc.Layout.Header < 3 && sc.PanelShown && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
-		hint := Fitting(w-left.Used-right.Used-4, "node finding: press 6", "finding: press 6")
+		hint := Fitting(w-left.Used-right.Used-4, "node warning: press 6", "warning: press 6")
 		left.Add(sc.Plain, fn.OnlyIf(hint != "", "  ")).Add(sc.Look, hint)
 	}
 	return draw.Ends(w, left, right)
@@ -276,7 +276,7 @@ func (sc *Context) NodeTrouble() text.Safe {
 	if !sc.Loaded || len(found) == 0 || found[0].Severity != inspect.High {
 		return ""
 	}
-	return "[6] finding: " + words.Prose(found[0].Text)
+	return "[6] warning: " + words.Prose(found[0].Text)
 }
 
 // noneKnown reports whether there may be locks and none is known.
