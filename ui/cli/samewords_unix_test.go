@@ -34,7 +34,7 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 		},
 		"lock:billing:invoice:run": {
 			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
-			get:    []string{"4 of 5 nodes store the same token, 3 needed", "never (no TTL)", "for at least 1h02m"},
+			get:    []string{"4/5, 3 needed", "never (no TTL)", "for at least 1h02m"},
 			report: []string{"the key has no TTL"},
 			// The live view shows the flag and its meaning in place of the state.
 			notLive: []string{"HELD", "4 of 5 nodes store the same token, 3 needed"},

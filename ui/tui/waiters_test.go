@@ -157,7 +157,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	if first := slices.Sorted(slices.Values(s.keys()[:2])); !slices.Equal(first, polled) {
 		t.Errorf("first are %v", first)
 	}
-	s.want(`job:37 [^●]* likely`, "WAITERS likely for lock:job:3[78] and 1 more", "not visible for 38 of 40 locks", "waiters likely on 2 locks")
+	s.want(`job:37 [^●]* likely`, "WAITERS lock:job:3[78] and 1 more are being polled", "unknown for 38 of 40 locks", "waiters likely on 2 locks")
 	if s.press("w"); len(s.keys()) != 2 {
 		t.Errorf("w shows %v", s.keys())
 	}
@@ -241,6 +241,6 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
 		s.want("2 locks 1 HOT", "HOT a .* HELD b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
 		s.press("down")
-		s.want("holder changes faster than dlock refreshes", "!Stop")
+		s.want("holder changes between refreshes", "!Stop")
 	}
 }

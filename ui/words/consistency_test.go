@@ -53,7 +53,7 @@ func TestTheTextAfterAStateWordExplainsIt(t *testing.T) {
 func TestTracingIsOfferedForWhatItCanFind(t *testing.T) {
 	l, b := heldOnOneServer()
 	mustRead(t, b.OfLock(l).Do.Text, "Press o to find the holder and waiters.")
-	mustRead(t, b.OfLock(l.WithHeard(inspect.Heard{At: b.Now})).Do.Text, "Press o twice to trace continuously")
+	mustRead(t, b.OfLock(l.WithHeard(inspect.Heard{At: b.Now})).Do.Text, "To identify the next holder, press o twice")
 	l.Expiry = inspect.Expiry{Never: true}
 	mustRead(t, b.OfLock(l).Do.Text, "Press o to check for waiters.")
 }
