@@ -127,7 +127,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	if len(warnings) == 0 {
 		warnings = append(warnings, "Another client can acquire the lock while this one is still running.")
 	}
-	if fit >= concise {
+	if fit >= concise || !t.lock.Sure() && len(warnings) > 1 {
 		warnings = warnings[1:] // that the key may be data, or else that the holder keeps running
 	}
 	for i, s := range warnings {

@@ -31,3 +31,14 @@ func TestRecentActivityWarnsEvenIfItDoesNotProveLife(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWarningInTheFirstLineIsNotRepeated(t *testing.T) {
+	l := tuitest.HeldLock()
+	l.Flags = []inspect.Flag{inspect.Perhaps}
+	a := attempt{token: tuitest.TokenA}
+	a.prepare(&l)
+	all := strings.Join(a.factLines(drawnOn(120, 36), 100, tuitest.Now, spacious), "\n")
+	if strings.Contains(all, "may not be a lock") || !strings.Contains(all, "The holder keeps running") {
+		t.Error(all)
+	}
+}

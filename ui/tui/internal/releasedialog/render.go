@@ -196,7 +196,10 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 	case releaseDone:
 		body.Field("lock", name)
 		body.Field(screen.TokenWord(&t.lock, t.token), sc.Voice().ShortToken(&t.lock, t.token))
-		t.outcomes(sc, body, t.result.Nodes)
+		// The summary below says all there is to a release that succeeded on the only node.
+		if nodes := t.result.Nodes; len(nodes) != 1 || nodes[0].Outcome != inspect.OutReleased || nodes[0].Detail != "" {
+			t.outcomes(sc, body, nodes)
+		}
 		foot.Paragraph(sc.Strong, sc.Voice().Outcome(t.release()))
 		foot.Text(sc.Weak, fn.OnlyIf(t.auditErr != "", "NOT RECORDED: "+t.auditErr))
 		foot.Text(sc.Plain, d.recorded)
