@@ -296,7 +296,8 @@ func (c *Case) changeNodes() nodeChanges {
 		switch {
 		case hadIt && !has:
 			changes.lost = append(changes.lost, b.Node.Name)
-			if last.Sample.Received().Before(c.absent[b.Node.Name]) {
+			// A node that is away misses renewals, so its copy may expire long before the lock.
+			if last.Sample.Received().Before(c.absent[b.Node.Name]) && endKind(last.Sample.Expiry(), b.Sample.Asked) == Released {
 				changes.forgot = append(changes.forgot, b.Node.Name)
 			}
 		case !hadIt && has:

@@ -166,3 +166,31 @@ func TestPolledLockStaysPolledWithoutAQuorum(t *testing.T) {
 		}
 	}
 }
+
+// Nodes that fail one by one miss renewals, so their copies expire before the lock does.
+func TestACopyThatExpiredDuringAnOutageIsNotLost(t *testing.T) {
+	const token = "7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d"
+	a, later := has(token, 6*time.Second), has(token, 3*time.Second)
+	for name, c := range map[string]struct {
+		outage, back []says
+		lost         string
+	}{
+		"released during the outage": {[]says{nil, nil, nil, free, free}, []says{free, free, later, free, free}, ""},
+		"the third node lost it":     {[]says{nil, nil, nil, a, a}, []says{free, free, free, a, a}, "; n3" + cameBack},
+	} {
+		s := newStage(t, 5, Rules{})
+		s.step(all(5, a)...)
+		for range 6 {
+			s.step(nil, nil, a, a, a)
+		}
+		s.step(c.outage...)
+		for _, n := range s.nodes[:3] {
+			s.track.Away(n.Name, s.now)
+		}
+		s.after(2*time.Second, c.back...)
+		last := s.track.journal.events[len(s.track.journal.events)-1]
+		if last.Kind != Released || last.Forgotten() != (c.lost != "") || !strings.HasSuffix(last.Text, c.lost) {
+			t.Errorf("%s: %+v", name, last)
+		}
+	}
+}
