@@ -41,7 +41,7 @@ func (c *Case) flags() []Flag {
 	}
 	// Whether it was renewed since the nodes were asked is not known, so what
 	// counts is what was left then.
-	if left, ok := l.Valid(c.lastAsked()); ok && left < expiringBelow(l.FullTTL, c.track.samples) {
+	if left, ok := l.Valid(c.lastAsked()); ok && left < expiringBelow(l.FullTTL, c.track.samples) && !renewedLate(l) {
 		flags = append(flags, Expiring)
 	}
 	if l.Votes.Of > 1 && l.Votes.Agree == l.Votes.Need && l.Votes.Agree < l.Votes.Of {
@@ -51,6 +51,12 @@ func (c *Case) flags() []Flag {
 		flags = append(flags, Leftover)
 	}
 	return flags
+}
+
+// renewedLate reports whether the holder was seen renewing just before the expiry, as its
+// library does by design. A low TTL then does not mean that a renewal is missing.
+func renewedLate(l *Lock) bool {
+	return l.RenewsLate() && l.Renewals > 0 && (l.RenewalPeriod == 0 || l.RenewalPeriod > l.FullTTL*3/4)
 }
 
 // leftovers lists the nodes that keep something beside what the holders of a

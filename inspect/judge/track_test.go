@@ -654,6 +654,35 @@ func TestExpiring(t *testing.T) {
 	}
 }
 
+// node-redlock renews in the last half second of the TTL.
+func TestALockThatIsRenewedLateIsNotExpiring(t *testing.T) {
+	const token = "5f5c96285beb81502ee5d86f28b2feff"
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		period, renewals int
+		want             bool
+	}{
+		"never renewed":          {9, 0, true},
+		"renewed late once":      {9, 1, false},
+		"always renewed late":    {9, 3, false},
+		"earlier renewals cease": {3, 3, true},
+	} {
+		s := newStage(t, 1, Rules{})
+		for range c.renewals {
+			for n := range c.period {
+				s.step(has(token, time.Duration(9900-1000*n)*ms))
+			}
+		}
+		var l Lock
+		for left := 9900 * ms; left > 0; left -= time.Second {
+			l, _ = s.step(has(token, left))
+		}
+		if l.Has(Expiring) != c.want {
+			t.Errorf("%s: flags %v after %d renewals, every %s", name, l.Flags, l.Renewals, l.RenewalPeriod)
+		}
+	}
+}
+
 // Whatever the nodes say, a lock that is shown keeps its promises.
 func TestLockInvariants(t *testing.T) {
 	second := time.Second
