@@ -114,9 +114,10 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	case forgets && seen && ago < lossShown && s.Lost != evidence.Known[time.Duration](0):
 		severity, result = High, ", and lost its locks: those held at the time may have been granted twice"
 	}
-	advice := "If it lost data, check the jobs that held locks at the time: they may have run twice."
+	// The advice is true whether or not a loss is known, here or from the events of a lock.
+	advice := "Check the jobs that held locks at the time: a job whose lock was lost may have run twice."
 	if d.Topology == evidence.Redlock {
-		advice = "If it lost data, keep it out of the quorum until the longest TTL has elapsed."
+		advice = "After a restart with data loss, keep the node out of the quorum until the longest TTL has elapsed."
 	}
 	one("restarted", severity, text+result+".", advice)
 }

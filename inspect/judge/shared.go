@@ -9,6 +9,7 @@ import (
 type SharedFinding struct {
 	NodeFinding          // as it was made of the first of them
 	Alike       []string // the names of the others
+	differs     bool     // some of them have other numbers
 }
 
 // Shared puts findings together that say the same, but for names and numbers,
@@ -18,6 +19,7 @@ func Shared(findings []NodeFinding) []SharedFinding {
 	for _, f := range findings {
 		if i := slices.IndexFunc(out, func(s SharedFinding) bool { return s.sameOf(f) }); i >= 0 {
 			out[i].Alike = append(out[i].Alike, f.Nodes[0])
+			out[i].differs = out[i].differs || out[i].predicate() != f.predicate()
 			continue
 		}
 		out = append(out, SharedFinding{NodeFinding: f})
@@ -40,10 +42,20 @@ func wording(s, name string) string {
 	}, strings.ReplaceAll(s, name, ""))
 }
 
+// predicate is the text after the name of the only node.
+func (f NodeFinding) predicate() string { return strings.TrimPrefix(f.Text, f.Nodes[0]) }
+
+// ofSeveral turns the pronouns of the finding about a restart into the plural.
+var ofSeveral = strings.NewReplacer(" it lost", " they lost", " its locks", " their locks")
+
 // Sentence is the finding in words, with all nodes it is about.
 func (s SharedFinding) Sentence() string {
 	if len(s.Alike) == 0 {
 		return s.Text
 	}
-	return s.Text + " The same applies to " + list(s.Alike) + "."
+	// Only this finding is in the past tense, whose verbs fit several nodes too.
+	if s.ID == "restarted" && !s.differs && len(s.Nodes) == 1 && s.predicate() != s.Text {
+		return list(slices.Concat(s.Nodes, s.Alike)) + ofSeveral.Replace(s.predicate())
+	}
+	return s.Text + " Also on " + list(s.Alike) + "."
 }

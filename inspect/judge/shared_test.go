@@ -22,13 +22,17 @@ func TestShared(t *testing.T) {
 		of("restarted", "n6 was started 5s ago.", "n6"),
 		of("quorum", "Nobody can lock."),
 		of("quorum", "Nobody can lock."),
+		of("restarted", "n7 restarted 4s ago, and lost its locks.", "n7"),
+		of("restarted", "n8 restarted 4s ago, and lost its locks.", "n8"),
+		of("paused", "n1 has paused writes.", "n1"),
+		of("paused", "n2 has paused writes.", "n2"),
 	})
 	var said []string
 	for _, s := range got {
 		said = append(said, s.Sentence())
 	}
 	want := []string{
-		"n1 was started 3s ago. The same applies to n2 and n6.",
+		"n1 was started 3s ago. Also on n2 and n6.",
 		"The clocks of n1 and n2 differ by 3s.",
 		"The clocks of n1 and n3 differ by 3s.",
 		"n3 was started 3s ago, without its data.",
@@ -36,6 +40,8 @@ func TestShared(t *testing.T) {
 		"n5 was started 3s ago.",
 		"Nobody can lock.",
 		"Nobody can lock.",
+		"n7 and n8 restarted 4s ago, and lost their locks.",
+		"n1 has paused writes. Also on n2.",
 	}
 	if !reflect.DeepEqual(said, want) {
 		t.Errorf("%q", said)
