@@ -388,21 +388,21 @@ func TestLiveTour(t *testing.T) {
 	}
 }
 
-// The demo's screen can leave for the tour, whose screen then follows.
+// The demo's screen can switch to the tour and back.
 func TestDemoLeavesForTheTour(t *testing.T) {
 	t.Parallel()
 	var shown []string
 	e := invocation{
 		args: []string{"demo", "--kind", "embedded", "--nodes", "1"}, inTTY: true, outTTY: true, width: 80,
 		tui: func(_ context.Context, c tui.Config, _ tui.Source) error {
-			if shown = append(shown, c.Title); c.Tour == nil {
-				c.LeaveForTour()
+			if shown = append(shown, c.Title); len(shown) < 4 {
+				c.Switch()
 			}
 			return nil
 		},
 	}.run(t)
 	wantCode(t, e, exit.OK)
-	if got := strings.Join(shown, ", "); got != "demo, tour" {
+	if got := strings.Join(shown, ", "); got != "demo, tour, demo, tour" {
 		t.Errorf("the screens were %q", got)
 	}
 }

@@ -204,9 +204,12 @@ func (a *App) slowMotion(fail bool) cmd {
 }
 
 func (a *App) leaveForTour() cmd {
-	if a.conf.LeaveForTour == nil {
+	if a.conf.Switch == nil {
 		return a.tell("run dlock demo --tour for the guided tour")
 	}
-	a.conf.LeaveForTour()
+	a.conf.Switch()
 	return quit
 }
+
+// returnsToDemo reports whether esc leaves the tour for the demo that started it.
+func (a *App) returnsToDemo() bool { return a.view == viewTour && a.conf.Switch != nil }

@@ -189,7 +189,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	}
 	return append(m, keyMap{
 		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
-			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo},
+			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo,
+			undo: func(a *App) text.Safe { return fn.OnlyIf(a.returnsToDemo(), "demo") }},
 		{name: "quit", keys: keys{"q", "f10"}, group: groupLeave, label: "back, or quit", hint: "quit", weight: 80,
 			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
 		{name: "quit-now", keys: keys{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},

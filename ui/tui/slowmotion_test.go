@@ -118,7 +118,7 @@ func TestSlowMotionAnnouncesAVoteOnceItIsCounted(t *testing.T) {
 
 func TestTheDemoLeadsToTheTour(t *testing.T) {
 	asked := false
-	s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}, LeaveForTour: func() { asked = true }})
+	s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}, Switch: func() { asked = true }})
 	s.load(incident())
 	s.tick()
 	s.mustShow("t tour", "a slow motion")
@@ -126,5 +126,20 @@ func TestTheDemoLeadsToTheTour(t *testing.T) {
 	s.mustShow("guided tour")
 	if s.press("?", "t"); !asked || !s.quit {
 		t.Errorf("the tour was asked for: %v, the screen has quit: %v", asked, s.quit)
+	}
+}
+
+func TestEscReturnsFromTheTourToTheDemo(t *testing.T) {
+	asked := false
+	s := newScreen(t, 80, 24, plain, Config{Tour: &fakeTour{status: tourStatus()}, Switch: func() { asked = true }})
+	s.app.tour.Wanted = 5
+	s.load(incident())
+	s.tick()
+	s.mustShow("esc demo", "next step")
+	if s.press("1", "esc"); asked || s.quit {
+		t.Fatal("esc in another view leaves the tour")
+	}
+	if s.press("esc"); !asked || !s.quit {
+		t.Errorf("the demo was asked for: %v, the screen has quit: %v", asked, s.quit)
 	}
 }

@@ -94,9 +94,9 @@ type Config struct {
 	// opens with it.
 	Lab  Lab
 	Tour Tour
-	// LeaveForTour is called before the demo's screen quits because the tour was asked for.
-	// It may be nil.
-	LeaveForTour func()
+	// Switch is called before the screen quits to go from the demo to the tour, or back.
+	// It is nil if there is nothing to switch to.
+	Switch func()
 	// ReadOnly is why releasing is off ("--read-only"); "" allows it.
 	ReadOnly string
 	// ASCII draws with 7-bit characters only. It is implied by a locale

@@ -225,6 +225,9 @@ func (a *App) back() cmd {
 		a.locks.ClearChoice()
 	case a.view == a.home && a.fleet != nil && a.fleet.alone:
 		a.fleet.alone = false
+	case a.returnsToDemo():
+		a.conf.Switch()
+		return quit
 	case a.view == a.home:
 		a.tell("already at the top level; press q to quit")
 	default:
@@ -234,7 +237,7 @@ func (a *App) back() cmd {
 }
 
 func (a *App) nothingToUndo() bool {
-	return a.view == a.home && !a.zoom && !a.narrowed() && (a.view != viewLocks || a.marked() == 0)
+	return a.view == a.home && !a.returnsToDemo() && !a.zoom && !a.narrowed() && (a.view != viewLocks || a.marked() == 0)
 }
 
 // leaveView goes where this view was entered from.

@@ -132,7 +132,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 				conf.Kind = lab.Kind(kind)
 			}
 			if tour && !headless {
-				return tourLive(c.Context(), f, *conf, record)
+				return tourLive(c.Context(), f, *conf, record, nil)
 			}
 			// Unless given, these are the scenario's.
 			for name, to := range map[string]*int{"workers": &conf.Workers, "resources": &conf.Resources, "rate": &conf.Rate} {

@@ -38,19 +38,11 @@ func Start(ctx context.Context, c demo.Config) (Demo, error) {
 	return d, nil
 }
 
-// demoLive shows the demo, and then the tour if a key has asked for it.
-func demoLive(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.Config, record cmdutil.RecordOptions) error {
+// demoLive shows the demo until the user quits.
+func demoLive(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.Config, record cmdutil.RecordOptions) (err error) {
 	if err := livecmd.RequireTerminal(f, "use dlock demo --headless"); err != nil {
 		return err
 	}
-	var tour atomic.Bool
-	if err := showDemo(ctx, f, start, conf, record, func() { tour.Store(true) }); err != nil || !tour.Load() {
-		return err
-	}
-	return tourLive(ctx, f, conf, cmdutil.RecordOptions{}) // the recording is that of the demo
-}
-
-func showDemo(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.Config, record cmdutil.RecordOptions, leaveForTour func()) (err error) {
 	d, err := startOrExplain(ctx, f, start, conf)
 	if err != nil {
 		return err
@@ -67,9 +59,7 @@ func showDemo(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.
 		case <-ctx.Done():
 		}
 	}()
-	if err := watchDemo(ctx, f, d.URLs(), record, func(c *tui.Config) {
-		c.Title, c.Lab, c.NoSample, c.LeaveForTour = "demo", d, noSample(d.Status().Kind), leaveForTour
-	}); err != nil {
+	if err := showDemoAndTour(ctx, f, d, conf, record); err != nil {
 		return err
 	}
 	select {
@@ -80,6 +70,24 @@ func showDemo(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.
 	default:
 	}
 	return nil
+}
+
+// showDemoAndTour switches between the two screens. The demo keeps running during the tour.
+func showDemoAndTour(ctx context.Context, f *cmdutil.Factory, d Demo, conf demo.Config, record cmdutil.RecordOptions) error {
+	var switched atomic.Bool
+	onSwitch := func() { switched.Store(true) }
+	for {
+		err := watchDemo(ctx, f, d.URLs(), record, func(c *tui.Config) {
+			c.Title, c.Lab, c.NoSample, c.Switch = "demo", d, noSample(d.Status().Kind), onSwitch
+		})
+		if err != nil || !switched.Swap(false) {
+			return err
+		}
+		record = cmdutil.RecordOptions{} // the recording ends with the first screen
+		if err := tourLive(ctx, f, conf, record, onSwitch); err != nil || !switched.Swap(false) {
+			return err
+		}
+	}
 }
 
 // noSample is why nodes of a kind cannot be sampled, "" if they can.

@@ -56,8 +56,8 @@ func tourMoments(seen demo.Seen) []tourMomentJSON {
 // tourPace is for how long each thing that is seen in the live tour stays.
 const tourPace = 2 * time.Second
 
-// tourLive shows the guided tour, a step at a time.
-func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record cmdutil.RecordOptions) (err error) {
+// tourLive shows the guided tour, a step at a time. backToDemo is nil if no demo is running.
+func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record cmdutil.RecordOptions, backToDemo func()) (err error) {
 	if err := livecmd.RequireTerminal(f, "use dlock demo --tour --headless"); err != nil {
 		return err
 	}
@@ -66,7 +66,9 @@ func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record 
 		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)
 	}
 	defer func() { err = stopDemo(tour.Close, err) }()
-	return watchDemo(ctx, f, tour.URLs(), record, func(c *tui.Config) { c.Title, c.Tour, c.NoSample = "tour", tour, noSample(conf.Kind) })
+	return watchDemo(ctx, f, tour.URLs(), record, func(c *tui.Config) {
+		c.Title, c.Tour, c.NoSample, c.Switch = "tour", tour, noSample(conf.Kind), backToDemo
+	})
 }
 
 // demoTour goes through the guided tour and prints what it sees.
