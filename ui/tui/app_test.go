@@ -403,7 +403,7 @@ func TestDetailSteps(t *testing.T) {
 	s.press("[")
 	s.mustShow("Details: lock:orders:settle:eu-west")
 	s.press("e")
-	s.mustShow("Events 1 of 7   for lock:orders:settle:eu-west")
+	s.mustShow("Events[1 of 7]   for lock:orders:settle:eu-west")
 	s.press("esc")
 	s.mustShow("Details: lock:orders:settle:eu-west")
 	s.press("q", "q")

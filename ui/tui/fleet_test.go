@@ -111,7 +111,7 @@ func TestFleetKeepsTheChosenRow(t *testing.T) {
 
 func TestFleetTellsOfADeploymentThatIsDown(t *testing.T) {
 	s, f := showing(t, 120, 36, nothing(), unreached())
-	s.mustShow("d0: None.", "d1: Unknown")
+	s.mustShow("d0: None.", "d1: Locks unknown")
 	s.loadInto(f.apps[0], incident())
 	if s.press("2"); s.app != f.apps[1] {
 		t.Error("2 does not lead to the nodes that are down")

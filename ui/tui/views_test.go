@@ -22,7 +22,7 @@ func TestNoFindingsIsNotSaidOfWhatCannotBeSeen(t *testing.T) {
 	for name, c := range map[string]struct {
 		snap inspect.Snapshot
 		want string
-	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), "Unknown: too few nodes are readable"}} {
+	}{"well": {nothing(), "No findings for 0 locks on 5 nodes."}, "blind": {unreached(), " unknown: too few nodes are readable"}} {
 		t.Run(name, func(t *testing.T) {
 			v := &findingview.View{}
 			v.Load(&c.snap, t0)()()
@@ -223,7 +223,7 @@ func TestWhatManyLocksHaveInCommonIsOneFinding(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
 	s.press("6")
-	s.mustShow("Findings 2", "6 locks", "6 locks, including lock:tenant:00000:migrate: held for long", "leftover")
+	s.mustShow("Findings[2]", "6 locks", "6 locks, including lock:tenant:00000:migrate: held for long", "leftover")
 	s.press("enter")
 	s.mustShow("6 of 6 locks in lock:*   filter: finding:stuck")
 }
@@ -260,7 +260,7 @@ func TestWhatIsNotKnownIsNotSaidToBeNone(t *testing.T) {
 		s.load(unreached())
 		for _, key := range []string{"1", "3", "5", "6", "7"} {
 			s.press(key)
-			s.mustNotShow("0 locks", "Holders 0", "Findings 0", "No locks are held", "No events since", "Nothing is found")
+			s.mustNotShow("0 locks", "Holders[0]", "Findings[0]", "No locks are held", "No events since", "Nothing is found")
 		}
 	}
 }
@@ -317,7 +317,7 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 		s.load(snap)
 		s.mustShow("700 locks", "node-up", "node-down   n5")
 		s.press("3")
-		s.mustShow("Events 702 ", "700 locks", "node-up", "node-down   -", "7 renewals hidden")
+		s.mustShow("Events[702]", "700 locks", "node-up", "node-down   -", "7 renewals hidden")
 		s.press("down", "up", "f") // the row itself, without following
 		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: kind, Key: snap.Locks[0].ID.Key, Node: "n5"})
 		s.load(snap)
@@ -329,11 +329,11 @@ func TestEventsOfANodesLocksShareARow(t *testing.T) {
 			}
 		}
 		s.press("enter")
-		s.mustShow("Events 701 of 710", "kind:"+string(kind)+" node:n5")
+		s.mustShow("Events[701 of 710]", "kind:"+string(kind)+" node:n5")
 		s.press("esc")
-		s.mustShow("Events 703 ", "700 locks")
+		s.mustShow("Events[703]", "700 locks")
 		s.press("R")
-		s.mustShow("Events 710 ")
+		s.mustShow("Events[710]")
 	}
 }
 

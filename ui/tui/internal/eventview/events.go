@@ -224,7 +224,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	content = append(content, screen.NewTable(sc, v.columns(sc, w)).Fit(rows).Lines(rows, sc.CursorAt(fn.If(v.Follow, -1, cursor)))...)
 	if len(v.rows) == 0 {
 		s := text.Safe("No events since monitoring started.")
-		switch why := sc.WhyIncomplete(); {
+		switch why := sc.WhyIncomplete("Events"); {
 		case why != "" && len(sc.Snap.Events) == 0:
 			s = why
 		case v.hidden > 0:
@@ -239,11 +239,12 @@ func (v *View) Render(sc *screen.Context) []string {
 	if len(foot) > 0 {
 		content = append(draw.Fill(content, w, h-sc.Layout.Chrome()-len(foot)), foot...)
 	}
-	title := "Events " + text.Count(v.count)
+	title := "Events[" + text.Count(v.count)
 	total := len(sc.Snap.Events) - v.restated
 	if v.count+v.hidden != total {
 		title += " of " + text.Count(total)
 	}
+	title += "]"
 	if v.Only.Key != "" {
 		title += "   for " + sc.TruncateMiddle(screen.Live.Key(v.Only.Key), max(12, w/3))
 	}

@@ -152,7 +152,7 @@ func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
 		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Dim, words.Prose(r.ID) }},
 		{Title: "DESCRIPTION", Align: draw.Rest, Draw: func(ln *draw.Line, r Row, _ int) {
-			ln.Add(sc.Plain, sc.Truncate(r.description(ln.Room()), ln.Room()))
+			ln.Add(sc.Plain, sc.Truncate(r.description(), ln.Room()))
 		}},
 	}
 }
@@ -168,7 +168,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	content = draw.Fill(content, w, h-sc.Layout.Chrome()-foot)
 	content = append(content, v.foot(sc, w, foot)...)
 
-	title := "Findings " + v.CountTitle(sc, len(v.rows))
+	title := "Findings" + v.CountTitle(sc, len(v.rows))
 	remark := v.Position("worst first")
 	return sc.Framed(title, remark, content)
 }
@@ -207,12 +207,11 @@ func (v *View) foot(sc *screen.Context, w, h int) []string {
 
 // nothing says why there is no finding.
 func (v *View) nothing(sc *screen.Context) text.Safe {
-	if s := cmp.Or(v.NoMatchText(sc, "finding"), sc.WhyIncomplete()); s != "" {
+	if s := cmp.Or(v.NoMatchText(sc, "finding"), sc.WhyIncomplete("Findings")); s != "" {
 		return s
 	}
 	none := "No findings for " + words.Plural(sc.Counts.Locks, "lock", "locks") + " on " + words.Plural(len(sc.Target().Nodes), "node", "nodes")
 	return words.Join("; ", none, sc.Counts.HiddenWaiters()) + "."
-
 }
 
 // matchFinding reports whether a finding passes; l is the lock it is about, or nil.
@@ -221,7 +220,7 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 		switch {
 		case t.Field == "finding":
 			return t.Contains(r.ID)
-		case t.Field == "" && (t.Contains(r.ID, r.Text, string(r.Severity)) || t.Contains(r.Nodes...) || t.Contains(r.Alike...)):
+		case t.Field == "" && (t.Contains(r.ID, r.Text, string(titles[r.ID]), string(r.Severity)) || t.Contains(r.Nodes...) || t.Contains(r.Alike...)):
 			return true
 		case l != nil:
 			return t.MatchLock(l, &f)
@@ -234,7 +233,7 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 func locksFilter(f filter.Filter, r *Row) string {
 	terms := []string{"finding:" + r.ID}
 	for _, t := range f.Terms {
-		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) && t.Contains(r.ID, r.Text, string(r.Severity))
+		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) && t.Contains(r.ID, r.Text, string(titles[r.ID]), string(r.Severity))
 		if !aboutFinding {
 			terms = append(terms, t.Typed)
 		}

@@ -66,22 +66,22 @@ func TestFindingsAboutNodesAreFolded(t *testing.T) {
 	}
 }
 
-func TestLongFindingsShowTheirTitle(t *testing.T) {
+func TestRowsShowTheTitleOfAFinding(t *testing.T) {
 	t.Parallel()
 	snap := tuitest.Incident()
 	v := &View{}
 	v.Resize(screen.NewLayout(80, 24, false))
 	v.Load(&snap, tuitest.Now)()()
 	shown := strings.Join(v.Render(tuitest.ContextOf(&snap, 80, 24)), "\n")
-	for _, want := range []string{"No persistence", "The lock never expires", "it only mirrors"} {
+	for _, want := range []string{"No persistence", "The lock has no TTL and never expires", "it only mirrors"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("%q is not in:\n%s", want, shown)
 		}
 	}
-	for w, want := range map[int]string{80: "n1 started 5s ago.", 10: string(titles["restarted"])} {
-		r := Row{Finding: inspect.Finding{ID: "restarted", Text: "n1 started 5s ago."}}
-		if got := string(r.description(w)); got != want {
-			t.Errorf("in %d cells: %q, want %q", w, got, want)
+	for id, want := range map[string]string{"novel": "Short.", "restarted": string(titles["restarted"])} {
+		r := Row{Finding: inspect.Finding{ID: id, Text: "Short."}}
+		if got := string(r.description()); got != want {
+			t.Errorf("%s: %q, want %q", id, got, want)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 	s := sc.Snap.Scan
 	switch {
 	case !sc.Loaded:
-		p.Text(sc.Strong, sc.WhyIncomplete())
+		p.Text(sc.Strong, sc.WhyIncomplete("Locks"))
 	case !v.Filter.Empty() && len(sc.Snap.Locks) > 0:
 		p.Text(sc.Strong, words.Join(": ", "No locks match the filter", v.Filter.Unknown(t.Nodes))+".")
 		if _, found := filter.WithoutPresets(v.Filter.Source, "waiting"); found >= 0 && sc.Counts.HiddenWaiters() != "" {

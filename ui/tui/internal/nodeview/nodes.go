@@ -132,7 +132,7 @@ func (v *View) Render(sc *screen.Context) []string {
 			p.Text(sc.Dim, s)
 		}
 		if len(n.Denied) > 0 {
-			p.Text(sc.Plain, text.CleanMax(n.Name, 40)+" denies access to "+words.Names(n.Denied)+", so some data is missing")
+			p.Text(sc.Plain, words.Listed(n.Denied)+words.Verb(len(n.Denied), " is", " are")+" not available on "+text.CleanMax(n.Name, 40)+", so some details are missing")
 		}
 	}
 	// HIGH findings stand first and take their room first; the sentences above are kept.
@@ -215,7 +215,7 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 		case len(out) == h:
 			return out
 		case len(out) == 0:
-			return []string{draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), "finding", "findings")).Add(sc.Plain, ": press 6").String()}
+			return []string{draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), "finding", "findings")).Add(sc.Plain, "; press 6 to view").String()}
 		default:
 			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+words.Plural(left+1, "more finding", "more findings")).String())
 		}
@@ -251,7 +251,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 			return st, glyph + " " + words.NodeState(n.State)
 		}},
 		{Title: "SINCE", Width: 6, Most: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, sc.NodeAge(n.NodeStatus) }},
-		{Title: "LATENCY", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "LATENCY", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("-", n.heard, sc.Plain, words.RTT(n.RTT))
 		}},
 		{Title: "SKEW", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
@@ -272,7 +272,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		{Title: "LAG", From: replicasFrom, Hide: !t.OnRedis(), Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("-", n.ReplicaLag.Known && n.Replicas.Value != 0, sc.Plain, text.Duration(n.ReplicaLag.Value))
 		}},
-		{Title: "VERSION", From: 94, Width: 8, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+		{Title: "VERSION", From: 94, Width: 7, Most: 8, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return about(sc, n, "old-version"), screen.OrUnknown(n.Version)
 		}},
 		{Title: "EVICTION", From: 94, Hide: !t.OnRedis(), Width: 8, Align: draw.Rest, Cell: func(n nodeRow) (draw.Style, text.Safe) {

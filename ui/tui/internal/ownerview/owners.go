@@ -184,7 +184,7 @@ func (v *View) columns(sc *screen.Context) []draw.Column[ownerRow] {
 		count("LOCKS", 0, 6, sc.Strong, ownerRow.sure),
 		count("HELD", 94, 8, sc.Plain, func(g ownerRow) int { return g.held }),
 		count("COPIES", 94, 8, sc.Plain, func(g ownerRow) int { return g.copies }),
-		count("NO EXPIRY", 94, 10, sc.Weak, func(g ownerRow) int { return g.noExpiry }),
+		count("NO TTL", 94, 10, sc.Weak, func(g ownerRow) int { return g.noExpiry }),
 		count("PROBLEMS", 0, 9, sc.Weak, func(g ownerRow) int { return g.troubled }),
 		{Title: "OLDEST", Width: 9, Align: draw.Right, Cell: func(g ownerRow) (draw.Style, text.Safe) {
 			return sc.Plain, sc.Voice().Lasting(sc.Now, g.oldest, g.oldestIsMinimum)
@@ -207,16 +207,22 @@ func (v *View) Render(sc *screen.Context) []string {
 	rows, cursor := draw.Visible(&v.List, v.rows)
 	content := t.Fit(rows).Lines(rows, sc.CursorAt(cursor))
 	if len(v.rows) == 0 {
-		content = append(content, sc.Paragraph(w, cmp.Or(v.NoMatchText(sc, fn.If[text.Safe](v.ByHost, "host", "holder")), sc.WhyIncomplete(), "No locks are held."))...)
+		content = append(content, sc.Paragraph(w, cmp.Or(v.NoMatchText(sc, fn.If[text.Safe](v.ByHost, "host", "holder")), sc.WhyIncomplete(v.title()), "No locks are held."))...)
 	}
 	content = draw.Fill(content, w, sc.Layout.Body()-sc.Layout.Chrome()-2)
 	content = append(content, draw.NewLine(w).String(), v.foot(sc, w))
-	title := fn.If[text.Safe](v.ByHost, "Hosts ", "Holders ") + v.CountTitle(sc, len(v.rows))
-	return sc.Framed(title, v.Position("most locks first"), content)
+	return sc.Framed(v.title()+v.CountTitle(sc, len(v.rows)), v.Position("most locks first"), content)
 }
 
+func (v *View) title() text.Safe { return fn.If[text.Safe](v.ByHost, "Hosts", "Holders") }
+
 func (v *View) foot(sc *screen.Context, w int) string {
-	return draw.NewLine(w).Add(sc.Plain, " "+sc.Truncate(v.sentence(sc), max(0, w-2))).String()
+	const hint = "; press enter to list"
+	s := v.sentence(sc)
+	if _, ok := v.Link(); ok && text.Width(s+hint) <= w-2 {
+		s += hint
+	}
+	return draw.NewLine(w).Add(sc.Plain, " "+sc.Truncate(s, max(0, w-2))).String()
 }
 
 func rowName(g *ownerRow) text.Safe {
@@ -236,7 +242,12 @@ func (v *View) sentence(sc *screen.Context) text.Safe {
 	if !ok {
 		return ""
 	}
-	s := rowName(&g) + ": " + words.Plural(g.sure(), "lock", "locks") + fn.OnlyIf(g.perhaps > 0, " and "+words.Plural(g.perhaps, "possible lock", "possible locks"))
+	s := words.Join(" and ", fn.OnlyIf(g.sure() > 0, words.Plural(g.sure(), "lock", "locks")), fn.OnlyIf(g.perhaps > 0, words.Plural(g.perhaps, "possible lock", "possible locks")))
+	if g.name == "" { // these locks need not have the same holder
+		s += fn.If[text.Safe](g.host, " with no known host", " with no known holder")
+	} else {
+		s = rowName(&g) + ": " + s
+	}
 	switch {
 	case len(g.locks) == 1 && g.renewed == 1:
 		s += ", renewals observed"
@@ -247,10 +258,7 @@ func (v *View) sentence(sc *screen.Context) text.Safe {
 		from := fn.If(g.oldest.After(sc.Since), g.oldest, sc.Since)
 		s += ", no renewals observed" + fn.OnlyIf(!g.oldest.IsZero() && sc.Now.Sub(from) >= time.Second, " in "+words.Coarse(sc.Now, from))
 	}
-	if g.host && g.name == "" {
-		return s // no filter tells them from the others
-	}
-	return s + "; press enter to list"
+	return s
 }
 
 // matchingOwners are the groups that pass, by their name or by one of their locks. A group
@@ -290,7 +298,7 @@ func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	t := screen.MergedTable(sc, m, func(v *View, i int) ownerRow { return v.rows[i] }, v.columns)
 	t.Gap, t.Columns[1].Before = 0, 1
-	return m.Render(sc, fn.If[text.Safe](v.ByHost, "Hosts", "Holders"), "most locks first", v.Filter, t, []string{v.foot(sc, sc.Layout.Inner())})
+	return m.Render(sc, v.title(), "most locks first", v.Filter, t, []string{v.foot(sc, sc.Layout.Inner())})
 }
 
 // SelectedOwner is the owner or host under the cursor, "" if the row names none.

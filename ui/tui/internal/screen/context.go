@@ -77,8 +77,8 @@ func (sc *Context) Voice() words.Voice {
 }
 
 // WhyIncomplete says why there may be something to list though nothing is known of it,
-// "" if everything has been seen.
-func (sc *Context) WhyIncomplete() text.Safe {
+// "" if everything has been seen. list is what the view lists, such as "Holders".
+func (sc *Context) WhyIncomplete(list text.Safe) text.Safe {
 	switch {
 	case !sc.Loaded && sc.StreamError != "":
 		return "No data: " + sc.StreamError
@@ -86,10 +86,12 @@ func (sc *Context) WhyIncomplete() text.Safe {
 		return "Querying nodes."
 	case sc.Loading:
 		return "Processing " + words.Plural(len(sc.Snap.Locks), "lock", "locks") + "."
+	case sc.MayMissLocks() && len(sc.Target().Nodes) == 1 && sc.Target().Nodes[0].State == inspect.NodeDown:
+		return list + " unknown: the server is unreachable. Press 2 for its status."
 	case sc.MayMissLocks() && len(sc.Target().Nodes) == 1:
-		return "Unknown: cannot read all locks from the server. Press 2 for its status."
+		return list + " unknown: cannot read all locks from the server. Press 2 for its status."
 	case sc.MayMissLocks():
-		return "Unknown: too few nodes are readable. Press 2 for node status."
+		return list + " unknown: too few nodes are readable. Press 2 for node status."
 	case sc.Snap.Blind():
 		return "Results are still incomplete."
 	}

@@ -88,7 +88,7 @@ func (m *MergedRows) Render(sc *Context, title, order text.Safe, f filter.Filter
 		return m.RenderEmpty(sc, title, f, func(int, int) text.Safe { return "" })
 	}
 	content := draw.Fill(t.Fit(m.Rows).Lines(m.Rows, sc.CursorAt(m.Cursor)), sc.Layout.Inner(), sc.Layout.Body()-sc.Layout.Chrome()-len(foot))
-	return sc.Framed(title+" "+text.Count(m.Total)+f.Title(), m.Position(order), append(content, foot...))
+	return sc.Framed(title+"["+text.Count(m.Total)+"]"+f.Title(), m.Position(order), append(content, foot...))
 }
 
 // RenderEmpty says of each deployment why it has no row. more may add at most w cells to that.
@@ -98,7 +98,7 @@ func (m *MergedRows) RenderEmpty(sc *Context, title text.Safe, f filter.Filter, 
 	none := fn.If[text.Safe](f.Empty(), "None.", "No matches. Press esc to clear the filter.")
 	for i, own := range m.Contexts {
 		if m.Views[i].Length() == 0 {
-			p.Text(sc.Plain, own.Deployment+": "+cmp.Or(own.WhyIncomplete(), words.Join(" ", none, more(i, p.Width))))
+			p.Text(sc.Plain, own.Deployment+": "+cmp.Or(own.WhyIncomplete(title), words.Join(" ", none, more(i, p.Width))))
 		}
 	}
 	p.Paragraph(sc.Dim, "Press tab to view each deployment in detail.")

@@ -62,9 +62,9 @@ type Filtered struct {
 
 func (v *Filtered) ListFilter() *filter.Filter { return &v.Filter }
 
-// CountTitle is the number of rows for a title, with what the filter does to that number.
+// CountTitle follows the name of a list in its title: "[3]", or "[3 of 7]" and the filter.
 func (v *Filtered) CountTitle(sc *Context, rows int) text.Safe {
-	return sc.CountText(rows) + fn.OnlyIf(!v.Filter.Empty(), " of "+text.Count(v.Unfiltered)) + v.Filter.Title()
+	return "[" + sc.CountText(rows) + fn.OnlyIf(!v.Filter.Empty(), " of "+text.Count(v.Unfiltered)) + "]" + v.Filter.Title()
 }
 
 // NoMatchText is the sentence for a list without rows, "" unless the filter is the cause.

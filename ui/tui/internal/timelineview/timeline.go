@@ -182,7 +182,7 @@ func (v *View) heading() text.Safe {
 }
 
 func (v *View) nothing(sc *screen.Context) text.Safe {
-	switch s := sc.WhyIncomplete(); {
+	switch s := sc.WhyIncomplete("Locks"); {
 	case !v.Single && v.NoMatchText(sc, "lock") != "":
 		return v.NoMatchText(sc, "lock")
 	case s != "":
