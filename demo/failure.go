@@ -43,7 +43,7 @@ var Failures = []Failure{
 	},
 	{
 		Name: "plain-del", Title: "A plain DEL removes another client's lock", play: playPlainDel,
-		Intro:  "Clients B and C each sell one of 10 phones under a single-node lock. A acquires the lock first, and its work takes longer than the TTL.",
+		Intro:  "Clients B and C each sell one of 10 phones under a single-node lock. Client A acquires it first, and its work takes longer than the TTL.",
 		Broken: "release with DEL", Fixed: "release with compare-and-delete",
 	},
 	{

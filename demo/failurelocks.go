@@ -40,7 +40,7 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 	s.do(primary.Kill)
 	s.await("x-")
 	s.set("replica", LaneIdle, "promoted")
-	s.step("", "", "The primary dies. The replica is promoted, without A's lock.")
+	s.step("", "", "The primary fails. The replica is promoted, without A's lock.")
 
 	s.acquire(b, shopTTL)
 	s.await("xB")
@@ -75,7 +75,7 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 
 	s.do(nodes[0].Kill)
 	s.await("xA")
-	s.step("", "", "n1 dies. There is no failover, and 4 nodes still have A's lock.")
+	s.step("", "", "n1 fails. There is no failover, and 4 nodes still have A's lock.")
 
 	s.do(func() error {
 		if err := s.tryLock(b, shopTTL); !errors.Is(err, lockcore.ErrNotAcquired) {
@@ -98,7 +98,7 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 
 	wrote, _ = s.sell(b)
 	s.step(b.lane, storageLane, "B sells a phone and writes stock=%d.", wrote)
-	return s.conclude("A majority of independent nodes keeps the lock when one node dies.")
+	return s.conclude("A majority of independent nodes keeps the lock when one node fails.")
 }
 
 // clockError is how far the clock of one node jumps.
@@ -118,7 +118,7 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.acquire(a, r.ttl)
 	s.await("AA-")
-	s.step(a.lane, "n1, n2", "A cannot reach n4, n5. It acquires the lock on n1-n3 (TTL %v)%s and reads %d.", r.ttl, s.withToken(a), s.readStock(a))
+	s.step(a.lane, "n1, n2", "A cannot reach n4, n5. It acquires the lock on n1-n3 (TTL %v)%s and reads stock=%d.", r.ttl, s.withToken(a), s.readStock(a))
 
 	s.do(func() error { return nodes[2].JumpClock(clockError) })
 	s.await("AA-")
@@ -133,7 +133,7 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 	s.await("?BB")
 	s.set(b.lane, LaneHarm, "2 holders")
 	stock := s.readStock(b)
-	s.step(b.lane, "n3", "B locks n3-n5%s and reads %d: two holders for %d ms.", s.withToken(b), stock, s.validity(a))
+	s.step(b.lane, "n3", "B locks n3-n5%s and reads stock=%d: two holders for %d ms.", s.withToken(b), stock, s.validity(a))
 
 	if !fixed {
 		s.sellTwice(a, b)
@@ -260,7 +260,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	r.trace.Code = compareAndDelete
 	s.await("B")
 	s.set(a.lane, LaneIdle, "script")
-	s.step(a.lane, service, "A runs the Lua script. The value is B, not A: it returns %d. B's lock stays.", deleted)
+	s.step(a.lane, service, "A runs the Lua script. It finds B's value and returns %d. B's lock stays.", deleted)
 
 	setNX(c, shopTTL)
 	s.await("B")

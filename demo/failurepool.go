@@ -184,7 +184,7 @@ func (s *pooledShop) viewPage() (served bool) {
 		switch served = err == nil; {
 		case served:
 			s.pages++
-			s.set(pageLane, LaneIdle, fmt.Sprint(s.pages, " served"))
+			s.set(pageLane, LaneIdle, fmt.Sprint("served #", s.pages))
 			s.step(pageLane, poolLane, "A request for the home page, which needs no lock, gets a connection.")
 		case !errors.Is(ctx.Err(), context.DeadlineExceeded):
 			return err

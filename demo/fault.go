@@ -77,7 +77,7 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "empty", Key: "w", Target: OnNode, Rough: true,
-		Does:           "restarts a node, losing its data and locks",
+		Does:           "restarts a node without its data or locks",
 		VoidsExclusion: append([]Mode{ZooKeeper}, votes...), VoidsStore: []Mode{Single, Fenced, ZooKeeper},
 		do: onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
 	},

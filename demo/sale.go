@@ -67,7 +67,7 @@ func (s Sale) Verdict() (word, why string) {
 	case s.StaleRejected > 0:
 		return "CORRECT", "stale writes were retried"
 	case s.Race.Paused:
-		return "CORRECT", "buyers blocked during pause"
+		return "CORRECT", "buyers waited for the lock"
 	default:
 		return "CORRECT", "no holder was paused"
 	}

@@ -86,7 +86,7 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
 	},
 	{
-		Name: "flash-sale", Does: "100 phones go on sale at 5,000 requests/s; the shop restocks when they sell out",
+		Name: "flash-sale", Does: "buyers send 5,000 requests/s for 100 phones; the shop restocks when they sell out",
 		Right: "exactly 100 phones are sold", Modes: saleModes, Workers: 12, Resources: 1, Rate: saleRate, TTL: time.Second, first: phones,
 		Weather: "after order 30 a holder pauses for longer than the TTL, then writes; after order 80 a holder crashes",
 		item:    numbered("sale:phone"), job: buy,
@@ -108,7 +108,7 @@ var Scenarios = []Scenario{
 	},
 	{
 		Name: "deadlock", Does: "each worker needs two locks; the lock order forms a cycle",
-		Right: "no guarantee; acquire locks in a fixed order", Modes: lockModes, Workers: 5, Resources: 5,
+		Right: "deadlocks, which a fixed lock order would prevent", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},
 	{

@@ -59,7 +59,7 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 	}
 	replies := slices.SortedStableFunc(slices.Values(a.Requests), func(x, y Request) int { return cmp.Compare(x.Done, y.Done) })
 	add(0, "Alice records the start time.")
-	add(replies[0].Done*2/3, "Alice sends SET to all nodes in parallel: store her token if the key does not exist (NX), with a TTL (PX).")
+	add(replies[0].Done*2/3, "Alice sends SET to all nodes in parallel. Each stores her token with a TTL (PX) if the key does not exist (NX).")
 	votes := 0
 	for ; len(replies) > 0 && votes < need; replies = replies[1:] {
 		switch r := replies[0]; {

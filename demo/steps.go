@@ -8,7 +8,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "refuse", Title: "Mutual exclusion", main: 0, do: showRefusal,
-		Text: "Only the holder may run the code that the lock protects, the critical section. A node votes for one client at a time, and two quorums would need six votes out of five. While Alice has a quorum, Bob cannot have one.",
+		Text: "Only the holder may run the code that the lock protects, the critical section. A node votes for one client at a time, and two quorums need six votes, but there are only five. While Alice has a quorum, Bob cannot have one.",
 	},
 	{
 		Name: "ttl", Title: "A lock expires after its TTL", main: 0, do: showLease,
@@ -28,7 +28,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "no-quorum", Title: "Three nodes fail", main: 1, do: showNoQuorum,
-		Text: "Three nodes are killed. Two are not a quorum, so no lock can be acquired or renewed. Alice is notified before her keys expire, but only if her program is running and clocks run at the same rate. Later steps show a process pause and a clock jump.",
+		Text: "Three nodes are killed. The other two are not a quorum, so no lock can be acquired or renewed. Alice detects the loss before her keys expire if her program is running and clocks run at the same rate. Later steps show a process pause and a clock jump.",
 	},
 	{
 		Name: "late-votes", Title: "A failed attempt", main: 6, do: showFailedAttempt,
@@ -44,7 +44,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "quarantine", Title: "The fix: quarantine", main: 2, do: showQuarantine,
-		Text: "The same failure with the protection enabled, which is the default outside the demo. A node that has lost its data is quarantined: it does not vote until every lock it may have lost has expired.",
+		Text: "The same failure occurs with quarantine enabled, the default outside the demo. A node that has lost its data does not vote until any locks it lost would have expired.",
 	},
 	{
 		Name: "clock-jump", Title: "A clock jumps", main: 2, do: showClockJump,
@@ -56,7 +56,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "bare-del", Title: "Release with a plain DEL", main: 1, do: showBareDel,
-		Text: "Carol releases her lock with DEL, which does not check the value. But her work took longer than her TTL. Alice then releases late too, but compares the stored token before deleting.",
+		Text: "Carol releases her lock with DEL, which does not check the value. But her work took longer than her TTL. A safe release, such as Alice's, compares the stored token before deleting.",
 	},
 	{
 		Name: "paused-holder", Title: "A holder is paused", main: 2, do: showPausedHolder,

@@ -134,7 +134,7 @@ func showQuarantine(ctx context.Context, s *stage) error {
 	}
 	s.holds("alice", "her lock is still valid")
 	s.is("bob", "REJECTED", "he cannot reach a quorum")
-	return s.say(ctx, "aaq--", "Bob tries. n3 is empty, so it is quarantined. Two votes are not a quorum, so he deletes his keys.")
+	return s.say(ctx, "aaq--", "Bob tries to acquire the lock. n3 is empty, so it is quarantined. Two votes are not a quorum, so he deletes his keys.")
 }
 
 func showClockJump(ctx context.Context, s *stage) error {

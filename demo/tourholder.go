@@ -43,7 +43,7 @@ func showTwoSteps(ctx context.Context, s *stage) error {
 	if err := s.say(ctx, "c", "Now with one atomic command: SET key value NX PX ttl."); err != nil {
 		return err
 	}
-	return s.say(ctx, "-", "This lock expires no matter when Carol crashes.")
+	return s.say(ctx, "-", "This lock expires even if Carol crashes.")
 }
 
 func showBareDel(ctx context.Context, s *stage) error {

@@ -151,7 +151,7 @@ func showRenewal(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.holds("alice", "her watchdog resets the TTL")
-	return s.say(ctx, "aaaaa", "Her first TTL would have expired. Each renewal resets it.")
+	return s.say(ctx, "aaaaa", "Without renewal, the lock would have expired by now.")
 }
 
 func showDeadHolder(ctx context.Context, s *stage) error {
@@ -232,7 +232,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	}
 	s.is("alice", "LOST the lock", "two nodes are not a quorum")
 	// Her attempts to renew may keep the two votes alive for one more lease.
-	return s.say(ctx, "?????", "Two votes are too few to renew, so Alice's lock expires. She is notified.")
+	return s.say(ctx, "?????", "Two votes are too few to renew, so Alice loses the lock.")
 }
 
 // giveUp releases a lock and waits until no node has it.

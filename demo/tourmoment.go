@@ -75,7 +75,7 @@ func (m Moment) Caption() string {
 	if owners == nil {
 		owners = []string{"none"}
 	}
-	return fmt.Sprintf("votes for %s: %s; the quorum is %d of %d", m.Resource, strings.Join(owners, ", "), m.Need, len(m.Votes))
+	return fmt.Sprintf("votes on %s (quorum %d of %d): %s", m.Resource, m.Need, len(m.Votes), strings.Join(owners, ", "))
 }
 
 // is says what somebody does, from the next moment on.

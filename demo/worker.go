@@ -290,7 +290,7 @@ func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context
 		for _, h := range got {
 			h.stay.note(func(v *Visit) { v.StoppedAt = time.Now() })
 		}
-		w.demo.set(w, Stopped, got[0].stay.Resource, got[0].fence, "as in a GC pause: it cannot renew its lock or notice expiry")
+		w.demo.set(w, Stopped, got[0].stay.Resource, got[0].fence, "cannot renew its lock")
 		w.round.count(func(t *tally) { t.stalled++ })
 		w.stop(o)
 		for _, h := range got {

@@ -21,9 +21,9 @@ Profiles in the config file ($XDG_CONFIG_HOME/dlock/config.toml) define nodes
 and their connection and display settings. Select one with --profile NAME,
 DLOCK_PROFILE, or default_profile in the file.
 
-A profile's credentials are sent only to its own nodes. If --node, DLOCK_NODES
-or REDIS_URL selects other nodes, its connection settings are ignored, unless
-both --node and --profile are on the command line.`
+A profile's credentials and connection settings are ignored if --node,
+DLOCK_NODES or REDIS_URL selects other nodes. To use them with other nodes, pass
+both --node and --profile on the command line.`
 
 const configExamples = `  dlock config
   dlock config --profile prod -o json

@@ -119,7 +119,7 @@ Other Redis URLs:
 
   rediss://HOST:6379/DB      TLS; see also --cacert, --cert, --key and --sni
   unix:///PATH               Unix socket
-  redis+sentinel://H1,H2/M   primary named M, via Sentinel
+  redis+sentinel://H1,H2/M   Sentinel hosts and master name
   redis+cluster://H1,H2      Redis Cluster
 
 Repeat --node for independent Redis nodes (Redlock): a lock is then held if
@@ -172,7 +172,7 @@ Set by run and acquire -o env, and read by extend and unlock:
 
 Files and display:
   XDG_CONFIG_HOME               base directory for the config file
-  XDG_STATE_HOME                base directory for the audit log and age cache
+  XDG_STATE_HOME                base directory for the audit log and state
   NO_COLOR                      disables color, as do CLICOLOR=0 and TERM=dumb`
 }
 
@@ -184,7 +184,7 @@ options of "dlock top", and -v or --version.`
 
 const exitCodesHelp = `Exit codes are stable across versions:
 
-  0    success; watch, export: interrupted; watch: --for elapsed
+  0    success (watch and export also exit with 0 when interrupted)
   1    unexpected failure
   2    usage error
   3    not acquired: another client holds the lock (run: change with -E N)
@@ -195,8 +195,8 @@ const exitCodesHelp = `Exit codes are stable across versions:
        run: the lock was lost
   5    no quorum: too few nodes replied, agreed or accepted the lock
   6    no node reachable
-  7    rejected by a server (permission, replica, loading) or by --read-only,
-       or dlock cannot release this kind of lock safely
+  7    rejected by a server (such as NOPERM, READONLY or LOADING) or by
+       --read-only, or dlock cannot release this kind of lock safely
   8    incomplete: some nodes were unreachable or still have the key; dlock
        printed partial results or completed only part of the operation
   9    doctor or ls --fail-on found a problem; demo: a guarantee was violated
@@ -206,7 +206,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   141  broken pipe: the output was closed
 
 run exits with its command's exit code, or 128 + N if signal N killed it. With
-several keys, the most severe code applies: a failure, then 6, 7, 4 and 8.`
+several keys, the most severe code applies, in this order: 1, 6, 7, 4, 8.`
 
 // helpCommand is cobra's help command, except that an unknown topic is wrong
 // usage.

@@ -137,7 +137,7 @@ func TestDemoOfAService(t *testing.T) {
 	status = demoWell()
 	status.Mode, status.Inside[len(status.Inside)-1].StoppedAt = demo.Advisory, secondsAgo(8)
 	s, _ = demoScreen(t, 120, 36, status)
-	s.mustShow("while connected", "Its connection stays open", "external")
+	s.mustShow("on disconnect", "Its connection stays open", "external")
 }
 
 func TestDemoKeys(t *testing.T) {

@@ -21,7 +21,7 @@ const (
 	groupFind  group = "SELECT"
 	groupSort  group = "SORT"
 	groupShow  group = "DISPLAY"
-	groupCopy  group = "COPY"
+	groupCopy  group = "COPY AND EXPORT"
 	groupWrite group = "ACTIONS"
 	groupDemo  group = "DEMO"
 	groupTour  group = "TOUR"

@@ -161,7 +161,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: func(a *App) cmd { return a.slowMotion(false) }},
 			{name: "slow-motion-fail", keys: keys{"f"}, in: viewSlowMotion, group: groupDemo, label: "show a failed attempt", hint: "show failure", weight: 76,
 				do: func(a *App) cmd { return a.slowMotion(true) }, idle: func(a *App) bool { return a.slow.Fail }},
-			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "show workers or locks", hint: "workers", weight: 62,
+			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "toggle workers/locks", hint: "workers", weight: 62,
 				do: local(func(a *App) { a.demo.ToggleWorkers() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.demo.ByWorker, "locks") }},
 			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "show lock details", hint: "details", weight: 76,
 				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},

@@ -57,7 +57,7 @@ var AllConditions = []Condition{
 	isBlocking:       {Trouble: true, Word: Blocking, Means: "long-held, with waiters"},
 	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "long-held, waiters likely"},
 	isOverlap:        {Trouble: true, Word: Overlap, Means: "possible overlap after restart"},
-	isLost:           {Trouble: true, Word: Lost, Means: "lost on restart, no release seen"},
+	isLost:           {Trouble: true, Word: Lost, Means: "lost in a node restart"},
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
 	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "state cannot be read"},

@@ -47,12 +47,12 @@ var All = []Store{
 	{
 		Kind:    dialect.Redis,
 		URL:     "redis://HOST:6379",
-		Summary: "also supports run, acquire, extend and unlock",
+		Summary: "required for run, acquire, extend and unlock",
 	},
 	{
 		Kind:               dialect.Postgres,
 		URL:                "postgres://USER@HOST/DB",
-		Summary:            "advisory locks; tables and rows with waiters",
+		Summary:            "advisory locks; contended table and row locks",
 		Schemes:            []string{"postgres", "postgresql"},
 		Open:               postgres.Open,
 		LockTool:           "psql and SELECT pg_advisory_lock(KEY)",

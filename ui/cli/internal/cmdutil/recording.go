@@ -24,7 +24,7 @@ type RecordOptions struct {
 // Register adds --record and --record-max.
 func (o *RecordOptions) Register(c *cobra.Command) {
 	c.Flags().Var(option.FileName(&o.File), "record", "save a recording to this `file`, for dlock replay")
-	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max", "size limit of the recording, including its rotated file")
+	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max", "maximum total size of the recording; the oldest data is dropped")
 }
 
 // recordingInspector writes the snapshots of Watch to a recording.

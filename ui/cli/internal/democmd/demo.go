@@ -43,10 +43,10 @@ func demoHelp() string {
 	b.WriteString(`Start Redis nodes, a database and workers that contend for locks, and show them
 live. Inject faults to see what the TTL, the quorum and fencing tokens prevent.
 All processes and files are removed on exit. See docs/demo.md.
-New to distributed locks? --tour explains them step by step.
+Use --tour for a step-by-step introduction to distributed locks.
 
 With --headless, run without the UI and print the results. Exit codes:
-  0  no guarantee was violated; unsafe modes may still lose updates
+  0  no mode violated its guarantee (some modes have none)
   9  a mode violated its guarantee
 
 Scenarios:
@@ -60,9 +60,9 @@ Scenarios:
 	}
 	b.WriteString(`
 For advisory, etcd and zookeeper the demo starts a local server, or uses
-the server at --store, --etcd or --zookeeper; --mode all skips those that are
-not installed. Their nodes are p1, e1 to e3 and z1 to z3. In a fault script for
-these modes, n1 refers to the leader.
+the server at --store, --etcd or --zookeeper. --mode all skips a mode if its
+server is not installed. The nodes are named p1 (PostgreSQL), e1 to e3 (etcd)
+and z1 to z3 (ZooKeeper); in a fault script, n1 refers to the leader.
 
 Faults, for a script such as '5s kill n2; 8s restart n2; 9s gc-pause holder':
 `)
@@ -181,12 +181,12 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags.StringVar(&conf.Etcd, "etcd", "", "`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
 	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
 	flags.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
-	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers, overriding the scenario's")
-	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks, overriding the scenario's")
+	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers; overrides the scenario's default")
+	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; overrides the scenario's default")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
-	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server, or auto for redis-server if it is installed")
+	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server or auto (uses redis-server if installed)")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
-	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: restarted nodes do not vote for one TTL, and fencing tokens start from the clock")
+	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: restarted nodes are excluded from the quorum for one TTL, and fencing tokens start from the clock")
 	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
 	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour; with --headless, print it")

@@ -114,7 +114,7 @@ func writeTourStep(w io.Writer, s demo.Seen) error {
 		for _, v := range s.Moments[i].Votes {
 			votes = append(votes, v.Node+" "+v.Word())
 		}
-		fmt.Fprintf(&b, "       votes for %s: %s\n", s.Moments[i].Resource, string(text.Escaped(strings.Join(votes, ", "))))
+		fmt.Fprintf(&b, "       %s by node: %s\n", s.Moments[i].Resource, string(text.Escaped(strings.Join(votes, ", "))))
 		if a := s.Moments[i].Acquisition; a != nil && a.Decided && a.Sum() != "" {
 			fmt.Fprintf(&b, "       %s\n", a.Sum())
 		}

@@ -22,16 +22,16 @@ type options struct {
 	acl   string
 }
 
-const doctorHelp = `Check nodes and their locks for possible causes of lock loss: nodes that are not
-independent, replicas, eviction, restarts, missing persistence, clock drift,
+const doctorHelp = `Check nodes and their locks for possible causes of lock loss: duplicate
+nodes, replicas, eviction, restarts, missing persistence, clock drift,
 rejected writes or scripts, locks without a TTL, split locks, and more. Prints a
 summary of each node, then each finding with its evidence and a recommended
 action, most severe first.
 
 --probe acquires, renews and releases the lock ` + probeResource + ` and reports
-the latency of each step. It is the only check that writes. Its key,
-lock:` + probeResource + `, always expires within 10s, and its fencing
-counter after a few days.
+the latency of each step. It is the only check that writes. The key
+lock:` + probeResource + ` expires within 10s, and its fencing token counter
+expires after a few days.
 
 --acl prints the redis-cli commands that create a least-privilege user, without
 connecting. The read-only role, "look", requires only the first command. The

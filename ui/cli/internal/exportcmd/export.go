@@ -41,10 +41,10 @@ a GLOB are scanned (default lock:*). The exporter never writes to the nodes.
 
 Endpoints:
   /metrics  locks by group, state and flag; findings, waiters, hold and wait
-            times; each node's health, vote, latency, clock and polling cost
+            times; each node's state, latency, clock and polling cost
   /locks    the output of "dlock ls -o json"; read it with "dlock ls --from"
-  /healthz  200 while polling runs; no authentication
-  /readyz   200 while enough nodes can vote and a scan is complete;
+  /healthz  200 while the exporter is polling; no authentication
+  /readyz   200 while a quorum is available and a scan is complete;
             no authentication
 
 See docs/reference/metrics.md for the metrics and docs/monitoring.md for alerts.

@@ -89,7 +89,7 @@ func (e *exporter) handler() http.Handler {
 	}))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "dlock export\n\n/metrics  for Prometheus\n/locks    the locks, as dlock ls -o json prints them\n"+
-			pathHealth+"  200 while the exporter polls the nodes\n"+pathReady+"   200 while enough nodes can vote and a scan is complete\n")
+			pathHealth+"  200 while the exporter polls the nodes\n"+pathReady+"   200 while a quorum is available and a scan is complete\n")
 	})
 	return mux
 }

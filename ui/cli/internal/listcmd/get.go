@@ -23,7 +23,7 @@ pasted. Keys after -- are taken literally.
 
 Exit codes:
   4  no node has the lock
-  8  an unreachable node might have it`
+  8  an unreachable node might have the lock`
 
 const getExamples = `  dlock get lock:orders:42
   dlock get lock:orders:42 lock:orders:43 -o json

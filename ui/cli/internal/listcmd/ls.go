@@ -25,26 +25,27 @@ import (
 const lsHelp = `List locks whose keys match any GLOB. The default is <prefix>* (lock:*) in
 Redis, and all locks in PostgreSQL, etcd and ZooKeeper. --all searches all keys.
 
-A possible lock (state PERHAPS) could be either a lock or data. Data keys are
-not listed. "dlock get KEY" explains how a key was classified.
+Keys that dlock cannot classify are listed as possible locks (state PERHAPS).
+"dlock get KEY" explains how a key was classified.
 
 Output formats:
   -o table  one line per lock; truncated to the terminal width unless piped
   -o wide   adds token, fencing token, waiters, idle time, nodes and findings
   -o json   one JSON document
   -o jsonl  one JSON object per lock
-  -o keys   keys only, quoted if needed; add -0 for raw keys for xargs -0
+  -o keys   keys only, quoted if needed; -0 prints raw keys for xargs -0
 
---only filters for locks with one of the given flags or states. --fail-on
-takes the same values but does not filter: if a listed lock matches, dlock lists
-it on stderr and exits with 9. These values include:
+--only lists only the locks in one of the given states. --fail-on lists all
+locks, but prints those in the given states to stderr and exits with code 9.
+Both accept held, expired, expiring, no-expiry, degraded, partial, split,
+leftover, unknown (see docs/reference/states.md), and:
   stuck     held longer than --stuck-after
   blocking  stuck, with known waiters
   silent    stuck, and no renewal observed
 Both options ignore possible locks that were found only by --all or *.
 
-Node symbols in -o wide (with --ascii in parentheses):
-  ● (#)  has this token
+Node symbols in -o wide (--ascii symbols in parentheses):
+  ● (#)  has the holder's token
   ◆ (!)  has another token
   ○ (.)  has no token
   ✗ (x)  unreachable
@@ -105,8 +106,8 @@ func NewCmdLs(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.BoolVarP(&nul, "null", "0", false, "with -o keys, print raw NUL-terminated keys for xargs -0")
-	flags.Var(option.Words(&failOn, troubleWords), "fail-on", "exit with 9 if a lock has one of these flags or states")
-	flags.Var(option.Words(&only, troubleWords), "only", "list only locks that have one of these flags or states")
+	flags.Var(option.Words(&failOn, troubleWords), "fail-on", "exit with code 9 if a lock is in one of these states")
+	flags.Var(option.Words(&only, troubleWords), "only", "list only locks in one of these states")
 	from.Register(c, "(default: the end)")
 	return c
 }

@@ -30,14 +30,15 @@ several deployments is a directory. A replay makes no connections and cannot
 release locks.
 
 Keys:
-  space     play or pause
-  . ,       next or previous snapshot
-  } {       next or previous event; R toggles renewals
-  ) (       next or previous finding
-  + -       faster or slower
-  :speed F  set the speed, from 0.25 to 60
+  <space>   play or pause
+  <,> <.>   previous or next snapshot
+  <{> <}>   previous or next event
+  <(> <)>   previous or next finding
+  <-> <+>   slower or faster
+  <R>       show or hide renewal events
+  <F>       follow a recording that is still being written
+  :speed N  set the speed, from 0.25 to 60
   :jump T   go to a time (12:30), an offset (+5m, -30s), start or end
-  F         follow a recording that is still being written
 
 --export writes an incident report: waiters and holders of each lock,
 unreachable nodes, force-releases, and gaps in the recording. It never

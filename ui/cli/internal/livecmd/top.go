@@ -15,7 +15,7 @@ import (
 
 const topHelp = `Show the state, holder, TTL, quorum and findings of each lock, refreshed live.
 
-Press ? for help, a to search all keys for locks, and b or :db 1 to
+Press ? for help, a to search all keys for locks, and b or :db N to
 switch databases.
 
 --record saves the session for "dlock replay". --profile a,b shows several

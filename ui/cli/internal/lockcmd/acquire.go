@@ -19,12 +19,12 @@ const acquireHelp = `Acquire the lock on RESOURCE and print its token, for use w
 and "dlock unlock". The lock is not renewed: it expires after --ttl unless you
 extend it.
 
-A name with trailing spaces or invisible characters is rejected, unless it is
-written in double quotes with escapes.
+A RESOURCE with trailing spaces or invisible characters must be quoted and
+escaped, as in '"a\tb"'.
 
 Output formats:
   -o text  the token
-  -o env   a line for eval that exports DLOCK_RESOURCE, DLOCK_TOKEN and
+  -o env   a shell command that exports DLOCK_RESOURCE, DLOCK_TOKEN and
            DLOCK_FENCE, which extend and unlock read
   -o json  the same values and the validity time; also printed if the lock was
            not acquired (schema: docs/step.schema.json)

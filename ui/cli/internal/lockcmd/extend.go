@@ -16,8 +16,8 @@ import (
 const extendHelp = `Reset the TTL of a lock from "dlock acquire" if its token matches --token.
 The new TTL starts now and may be shorter than the old one.
 
-Do not shorten a lock held by "dlock run": it renews the lock itself and would
-keep running after the lock has expired.
+Do not shorten the TTL of a lock held by "dlock run": the lock could expire
+before the next renewal, while the command is still running.
 
 Exit codes:
   4  the token no longer holds the lock
@@ -50,7 +50,7 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 	}
 	l.registerTTL(c.Flags())
 	by.registerToken(c)
-	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing token (`number`) from acquire, to restore the lock on nodes that lost it (default $"+envFence+")")
+	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing token `number` from acquire, to restore the lock on nodes that lost it (default $"+envFence+")")
 	return c
 }
 

@@ -47,16 +47,16 @@ type runOptions struct {
 const runHelp = `Run COMMAND while holding the lock on RESOURCE, so that it runs on only one
 machine at a time. If the lock is not acquired within --wait, COMMAND does not
 run. The lock is renewed while the command runs, then passed to the next waiter.
-A name with trailing spaces or invisible characters is rejected, unless it is
-written in double quotes with escapes.
+A RESOURCE with trailing spaces or invisible characters must be quoted and
+escaped, as in '"a\tb"'.
 
 --min-hold keeps the lock for a minimum time, even if the command exits earlier.
 This prevents a short cron job from running twice when clocks differ.
 
 Environment:
 The command inherits stdin, stdout, stderr, the terminal and the environment,
-including any passwords in it. dlock adds DLOCK_RESOURCE, DLOCK_TOKEN,
-DLOCK_FENCE, and --prefix as DLOCK_PREFIX. DLOCK_FENCE is a fencing token that
+including any passwords in it. dlock sets DLOCK_RESOURCE, DLOCK_TOKEN,
+DLOCK_PREFIX and DLOCK_FENCE. DLOCK_FENCE is a fencing token that
 increases with every run: storage can reject lower values to block stale writes
 from a paused run. A script without #! is run by /bin/sh.
 
@@ -67,13 +67,13 @@ the command exits. If the lock is lost or --max-hold elapses, the group gets
 SIGTERM, then SIGKILL after --grace. On Linux, this includes descendants outside
 the group. A force-release is detected at the next renewal (a third of --ttl).
 If dlock is killed, the group is killed too, and the lock expires after its TTL.
-On Windows, signals are not forwarded, and the command is killed immediately,
-without its child processes.
+On Windows, signals are not forwarded, there is no grace period, and only the
+command is killed, not its child processes.
 
 -o json prints one line to stderr on exit (schema: docs/run.schema.json).
 
 dlock exits with the command's exit code, 128 + N if signal N killed it, or:
-  3    another client holds the lock; change with -E N (-E 0 prints nothing)
+  3    another client holds the lock; change with -E N (silent with -E 0)
   4    the lock was lost
   5    no quorum
   6    no node reachable

@@ -51,54 +51,53 @@ func (o options) bulk(keys []string) bool { return len(keys) != 1 || o.hasOwner 
 const releaseHelp = `Force-release a lock on every node. Each node compares the token and deletes the
 lock atomically, so a holder with a different token is never affected.
 
-The previous holder may still be running. Make sure it has stopped, or that a fencing
-token protects the data it writes.
+A release does not stop the holder. Make sure that it has stopped, or that its
+writes are protected by fencing tokens.
 
 Selecting the holder:
-Use --token, --owner, --if-no-expiry, --if-held-for or --if-holder-gone (all
-given conditions must be met), or confirm at the prompt. --owner without a key
-selects every lock of that holder that a scan finds (see --match and --all).
-Keys that contain the name but are not recognized as that holder's locks are
-skipped and reported (exit code 7). Keys too large to read produce a warning.
+Confirm at the prompt, or use --token, --owner, --if-no-expiry, --if-held-for or
+--if-holder-gone. All given conditions must be met.
 
-Several locks:
-They are listed first and confirmed once. --yes skips the prompt, but each lock
-is still compared with the listed token. --dry-run sends nothing. On Ctrl+C,
-releases in progress finish and the rest are skipped; rerun the command to
-continue.
+--owner without a key scans for all locks of that holder (see --match and
+--all). A key whose value mentions the holder but is not recognized as its lock
+is skipped (exit code 7). dlock warns about keys that are too large to read.
+
+Multiple locks:
+dlock lists the locks and prompts once; --yes skips the prompt. Each lock is
+released only if it still has the listed token. On Ctrl+C, releases in progress
+finish and the rest are skipped; rerun the command to continue.
 
 Checking the holder:
-With --holder-command (holder_command in the profile), releasing one lock or one
-holder's locks first checks whether the holder is alive. If it is, dlock prompts
-on a terminal even with --token. With --if-holder-gone, dlock checks every
-holder and exits with 4 if one is alive or unknown. A lock that is
-renewed meanwhile is not released (exit code 4). On Redis, dlock watches for a
-renewal for 90% of the TTL, up to 30s.
+If --holder-command is set, dlock runs it before releasing a single lock or the
+locks of one holder. If the holder is alive and stdin is a terminal, dlock
+prompts even with --token.
 
-Keys that may be data:
-A possible lock (PERHAPS) or a DATA key can only be released on its own, with
---token or at the prompt; --yes is not enough. Otherwise it is skipped (exit
-code 7). To mark such keys as locks, add a glob under "locks" in the config
-file.
+--if-holder-gone checks every holder, and on Redis also watches for renewals for
+90% of the TTL, up to 30s. If the holder is alive, cannot be checked or renews
+the lock, the lock is not released (exit code 4).
+
+Possible locks and data:
+A key in state PERHAPS or DATA is skipped (exit code 7) unless it is the only
+key and you pass --token or confirm at the prompt. To treat such keys as locks,
+add a glob under "locks" in the config file.
 
 Non-unique values:
-A value such as a hostname or job name cannot identify one acquisition. Any sign
-of a new acquisition, such as a changed TTL on any node, cancels the release,
-and dlock prompts on a terminal even with --token. Without a terminal or with
---yes, a non-unique --token releases the current holder's lock, with a warning.
+If the value is not unique, such as a hostname, a new holder can have the same
+value. dlock therefore prompts even with --token, and cancels the release if the
+TTL is reset on any node. With --yes or without a terminal, dlock prints a
+warning and releases the lock, even if it was reacquired since you read it.
 
 Other stores:
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
-the holder's lease. This needs confirmation or --yes if it also releases other
-locks, or if the session has an open transaction that --token doesn't match.
+the holder's lease. Confirmation or --yes is required if this releases other
+locks too, or rolls back a transaction other than the one named in --token.
 ZooKeeper locks cannot be released safely; dlock explains what to do instead.
 
 Audit log:
-Each release writes one line with the outcome "sending" before it is sent, and
-one with the result. Both have the same attempt ID; a missing result means that
-dlock was killed. A release that was not sent has one line. Tokens are
-logged as a hash prefix. If the log is not writable or is a pipe, nothing is
-released. The default log file is restricted to its owner.
+dlock logs each release before sending it, and again with its result, under the
+same attempt ID. If the result is missing, dlock was killed. Tokens are logged
+as hashes. If the log is not writable or is a pipe, nothing is released. Only
+its owner can read the default log file.
 
 -o json prints one document at the end with the result per key and node, or
 nothing if no release was attempted. The schema is docs/release.schema.json.
@@ -107,7 +106,7 @@ Exit codes:
   0  released
   4  not released: the lock has a different holder or was already gone, its
      holder recreated it, or a condition was not met
-  6  no node reachable for some lock; other locks may have been released
+  6  no node reachable for at least one lock; others may have been released
   7  rejected by a server or by --read-only, or this kind of lock cannot be
      released safely
   8  a node was unreachable or rejected the release, or the key was recreated
@@ -163,7 +162,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
-	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source, as --dry-run does when piped")
+	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source (default if --dry-run is piped)")
 	flags.BoolVar(&o.yes, "yes", false, "do not prompt (the token is still checked)")
 	flags.StringVar(&o.reason, "reason", "", "`text` to record in the audit log")
 	return c

@@ -48,14 +48,14 @@ Exact key names and recently locked keys are read on every poll.
 
 Events:
   taken, handed-over      the lock was acquired, or has a new holder
-  renewed, expired        the TTL was reset, or ran out
-  released                the lock was released; or, with a note, lost in a
-                          restart without persistence
+  renewed, expired        the TTL was reset, or the lock expired
+  released                the lock was released, or was lost in a restart
+                          without persistence (shown in the details)
   lost-node, gained-node  a node lost or gained the holder's token; the line
                           says if the lock's state is now unknown
   split, no-expiry        a lock entered that state
   node-down, node-up      a node became unreachable, or reachable again
-  operator                force-released during a recording (--from only);
+  operator                force-released during the recording (--from only);
                           releases by other programs appear as released
   gap                     events were missed; includes the reason
 
@@ -63,7 +63,7 @@ Renewals are summarized once a minute. --renewals, --event renewed and -o jsonl
 print each one. The schema of -o jsonl is docs/watch.schema.json.
 
 --record saves a recording for "dlock replay". --from prints the events of a
-recording, starting at --at; --for then counts recorded time.
+recording, starting at --at. With --from, --for refers to recorded time.
 
 Exit codes:
   0  interrupted, or --for elapsed

@@ -25,18 +25,17 @@ import (
 
 const whoHelp = `Identify the clients that hold or wait for Redis locks, by address. Works with
 any lock library. Locks are sorted by their average number of waiters. Without a
-KEY or GLOB, it covers the locks that ls lists, and active locks whose key
-contains a word such as "lock" or "mutex".
+KEY or GLOB, dlock reports the locks shown by "dlock ls", and sampled locks
+whose key contains a word such as "lock" or "mutex".
 
 It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
-32s if a renewal is expected. Ctrl+C prints the results so far. The server
-closes the MONITOR connection after each sample, and the traffic read is capped
-to limit load. Values are never stored or shown. In the live view, press o for
-a similar trace.
+32s if a renewal is expected. Ctrl+C prints the results so far. To protect the
+server, each sample is limited in duration and size. Values are never stored or
+shown. In the live view, press o to trace locks in the same way.
 
 A holder is reported as confirmed, likely or not seen. A client that acquired
-the lock before the sample and never renews cannot be identified; use --for to
-identify the next holder.
+the lock before the sample and never renews cannot be identified. To identify
+the next holder, sample for longer with --for.
 
 The schema of -o json is docs/who.schema.json.
 

@@ -109,7 +109,7 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	st, sum := sc.Strong, "validity = TTL - elapsed - drift"
 	terms := [][2]text.Safe{
 		{"TTL", "time to live: how long each node keeps the key"},
-		{"elapsed", "time to reach quorum; the TTL may already be counting down"},
+		{"elapsed", "time to reach quorum, which counts against the TTL"},
 		{"drift", words.Number(int(100*lockcore.DefaultDrift)) + "% of the TTL + " + millis(lockcore.DriftFloor) + ": a node's clock may run faster than Alice's"},
 	}
 	switch {
@@ -118,9 +118,9 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	case a.Decided:
 		st, sum = sc.Warn, " no quorum: lock not acquired "
 		terms = [][2]text.Safe{
-			{"problem", "her keys would block other clients until they expire"},
+			{"problem", "unless released, her keys block others until they expire"},
 			{"release", "deletes the key on a node only if it stores her token"},
-			{"TTL", "expires the key on nodes that the release did not reach"},
+			{"TTL", "expires the key on nodes that miss the release"},
 		}
 	}
 	if !sc.ASCII {

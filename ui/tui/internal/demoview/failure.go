@@ -132,7 +132,7 @@ func (r *FailureRun) render(sc *screen.Context) []string {
 	case r.err != nil:
 		out = append(append(out, sc.Rule(w, title, "")), paragraph(w, sc.Weak, "The run failed: "+words.Prose(r.err.Error())+". Press r to run it again.")...)
 	default:
-		out = append(append(out, sc.Rule(w, title, "")), paragraph(w, sc.Dim, "Running on fresh servers with real requests.")...)
+		out = append(append(out, sc.Rule(w, title, "")), paragraph(w, sc.Dim, "Starting servers and running the example.")...)
 	}
 	return append(draw.Fill(out, w, h), sc.HintLine([]screen.Hint{
 		{Key: sc.Glyph.Back + " " + sc.Glyph.Arrow, Word: "step", Weight: 3},
@@ -170,7 +170,7 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 	}
 	margin := draw.Fill(nil, w, fn.If(spare >= 4, 1, 0))
 
-	legend := sc.Glyph.Hold + fn.If[text.Safe](r.Name == "pool" && !r.WithFix, " lock held, pool full or timeout", " held, or assumed held")
+	legend := sc.Glyph.Hold + fn.If[text.Safe](r.Name == "pool" && !r.WithFix, " busy or timed out", " lock held (client's view)")
 	out := slices.Concat(margin, []string{sc.Rule(w, title, fn.OnlyIf(text.Width(title+legend)+10 <= w, legend))}, margin, timeline(sc, r.trace, current, gap), margin)
 	out = append(out, sc.Rule(w, "Step "+words.Number(current+1)+" of "+words.Number(len(r.trace.Steps)), ""))
 	return slices.Concat(out, draw.Fill(steps[max(0, shown-room):shown], w, room), code, margin, result)

@@ -49,7 +49,7 @@ func timeline(sc *screen.Context, t demo.Trace, current, gap int) (out []string)
 	}
 	axis := draw.NewLine(w).Add(sc.Dim, " time "+sc.Glyph.Arrow)
 	for i, s := range steps {
-		axis.To(x+i*column).Add(sc.Strong, words.Number(i+1)).Add(sc.Dim, fn.OnlyIf(column >= 9, text.Clean(fmt.Sprintf(" %.3fs", s.At.Seconds()))))
+		axis.To(x+i*column).Add(sc.Strong, words.Number(i+1)).Add(sc.Dim, fn.OnlyIf(column >= 10, text.Clean(fmt.Sprintf(": %.3fs", s.At.Seconds()))))
 	}
 	return append(out, axis.String())
 }

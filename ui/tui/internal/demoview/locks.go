@@ -99,10 +99,10 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		lease.Width, lease.Pad = 6, 1
 	}
 	if m.Mode == demo.Advisory {
-		lease.Title, lease.Width = "HELD", fn.If(sc.Layout.Width < 80, 9, 15)
+		lease.Title, lease.Width = "EXPIRES", fn.If(sc.Layout.Width < 80, 9, 15)
 	}
 	columns := []column{name, {Title: "HOLDER", Width: workerW, Cell: func(l lockRow) (draw.Style, text.Safe) {
-		return sc.CellOr(fn.If[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "varies", "none"), l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
+		return sc.CellOr(fn.If[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "-", "none"), l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
 	}}, lease}
 	if m.modeInfo.Service != "" { // its members vote among themselves
 		return columns
@@ -119,7 +119,7 @@ func (m *moment) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) 
 	switch left := min(m.TTL, l.Until.Sub(m.now)); {
 	case l.Holder == "":
 	case m.Mode == demo.Advisory:
-		ln.Add(sc.Plain, screen.FirstWithin(w, "while connected", "connected"))
+		ln.Add(sc.Plain, screen.FirstWithin(w, "on disconnect", "on close"))
 	case l.Votes == nil:
 		ln.Add(sc.Dim, sc.Glyph.Unknown)
 	case l.Until.IsZero():

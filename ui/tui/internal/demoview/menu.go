@@ -223,7 +223,7 @@ func faultChoices(s *demo.Status) []choice {
 			c.state = "pending: " + words.Join(", ", fn.Map(waits, pendingTarget)...)
 		}
 		if h, ok := demo.FindFault(f.HealedBy); ok {
-			c.more = "; repeat to undo, or press " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
+			c.more = "; to heal, repeat or press " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
 		}
 		if f.Target == demo.OnNothing {
 			c.opens, c.action.Act.Fault = "", f.Name
@@ -234,7 +234,7 @@ func faultChoices(s *demo.Status) []choice {
 		// A fault that these nodes cannot have runs as the classic failure of the same name.
 		classic := func(needs text.Safe) {
 			c.opens, c.action = "", Action{Failure: &FailureRun{Failure: demo.Failures[failureIndex(f.Name)]}}
-			c.more = "; needs " + needs + ", so it opens as a separate example"
+			c.more = "; needs " + needs + "; opens an example instead"
 		}
 		switch {
 		case f.Name == "clock" && (len(s.Members) > 0 || s.Kind != lab.Embedded):

@@ -171,7 +171,7 @@ func (m *moment) twoInside() news {
 		why := fn.If(m.modeInfo.Locks(), old+" was unaware that it had lost the lock", "there is no lock")
 		n := happened(old+" and "+next+" were both in the critical section of "+lock+": "+why+".", m.betterMode()...)
 		if m.leased() && standsStill(l.inside[0]) {
-			n.afterwards = old + " paused past the TTL of " + lock + ", and another worker acquired the lock: two holders. A lock alone cannot prevent this."
+			n.afterwards = old + " was paused longer than the TTL of " + lock + ", and another worker acquired the lock: two holders. A lock alone cannot prevent this."
 			n.text = old + " paused while holding " + lock + ". Its lock expired and " + next + " acquired it: two holders. " + old + " will write when it resumes."
 		}
 		return n

@@ -79,7 +79,7 @@ func (p *visitPicture) paint(sc *screen.Context, width int) {
 			letter := p.workerLetter(sc, x.Worker)
 			r.first.add(sc, workerStyle(sc, x.Worker, sc.Plain), letter, x, cell(x.From), cell(alone)+fn.If(x.To.IsZero() && alone.Equal(end), 1, 0), cell)
 			if last := cell(end); alone.Before(end) && last >= 0 {
-				r.label = fn.If(leaseOver, fn.If[text.Safe](p.leased(), "TTL expired", "lock lost"), "at the same time")
+				r.label = fn.If(leaseOver, fn.If[text.Safe](p.leased(), "TTL expired", "lock lost"), "overlap")
 				r.second.add(sc, workerStyle(sc, x.Worker, fn.If(p.modeInfo.Excludes, sc.Weak, sc.Plain)), letter, x, cell(alone), last+fn.If(x.To.IsZero(), 1, 0), cell)
 				if x.Outcome.RefusedFor > 0 {
 					r.second[last] = visitCell{sc.Alarm, sc.Glyph.Silent}

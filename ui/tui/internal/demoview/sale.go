@@ -33,7 +33,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 	stock := s.Phones - s.Sold
 	title := "Sale " + words.Number(s.Number) + ": " + words.Number(s.Phones) + " phones, " + grouped(int64(m.result.Needed)) + " requests/s" +
 		fn.OnlyIf(len(m.Locks) > 1, ", first of "+words.Number(len(m.Locks))+" products")
-	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "slowed down", "")
+	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "running at reduced speed", "")
 	switch {
 	case !s.Restock.IsZero():
 		remark = "SOLD OUT; restock in " + words.Number(int(max(0, s.Restock.Sub(m.now).Seconds())+1)) + "s"
@@ -53,7 +53,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 		{"stock", stock, harm(stock < 0), "expected: initial minus sold"},
 		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" left")},
 		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "sold in excess of stock")},
-		{"rejected", s.Rejected, sc.Strong, "queue full or sold out"},
+		{"declined", s.Rejected, sc.Strong, "queue full or sold out"},
 	} {
 		ln := draw.NewLine(w).To(x-text.Width(counter[i])).Add(harm(stock < 0), counter[i]).To(x + 2)
 		ln.Add(sc.Plain, text.Fit(f.name, 8)).Add(f.st, sc.FitRight(grouped(f.n), 8))
@@ -179,7 +179,7 @@ func saleColumns(sc *screen.Context, w int) []draw.Column[*demo.ModeTally] {
 		columns = append(columns, count("OVERSOLD", true, demo.Sale.Oversold))
 	}
 	if w >= 32 {
-		columns = append(columns, count(fn.If[text.Safe](w >= 84, "STALE WRITES ACCEPTED", " STALE WRITES"), true, func(s demo.Sale) int64 { return s.StaleAccepted }))
+		columns = append(columns, count(fn.If[text.Safe](w >= 84, "STALE WRITES ACCEPTED", " STALE ACCEPTED"), true, func(s demo.Sale) int64 { return s.StaleAccepted }))
 	}
 	return append(columns, column{Title: "VERDICT", Before: 2, Align: draw.Rest, Draw: func(ln *draw.Line, t *demo.ModeTally, _ int) {
 		word, why := t.Sale.Verdict()

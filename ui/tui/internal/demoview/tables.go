@@ -39,7 +39,7 @@ func (v *View) modesPanel(sc *screen.Context) panel {
 	status, w := v.shown.Status, sc.Layout.Inner()
 	status.Mode = v.shown.modeInfo.Mode
 	rows := modeResults(&status)
-	return panel{title: words.Join(": ", "Modes compared", neededRate(rows)), rank: 3, least: 3, want: 1 + len(rows), draw: func(h int) ([]string, text.Safe) {
+	return panel{title: words.Join(": ", "Results", neededRate(rows)), rank: 3, least: 3, want: 1 + len(rows), draw: func(h int) ([]string, text.Safe) {
 		hidden := max(0, len(rows)+1-h)
 		v.modesBack = max(0, min(v.modesBack, hidden))
 		from, to := hidden-v.modesBack, len(rows)-v.modesBack
@@ -52,7 +52,7 @@ func (v *View) modesPanel(sc *screen.Context) panel {
 			lines = append(lines, t.Row(draw.NewLine(w).Add(fn.If(on, sc.Strong, sc.Plain), name), r).String())
 		}
 		if hidden > 0 {
-			return lines, words.Number(from+1) + "-" + words.Number(to) + " of " + words.Number(len(rows)) + "; [ and ] scroll, m shows all"
+			return lines, words.Number(from+1) + "-" + words.Number(to) + " of " + words.Number(len(rows)) + "; [ ] scroll"
 		}
 		return lines, "press m to try another"
 	}}

@@ -166,7 +166,7 @@ func legend(sc *screen.Context, w int) []string {
 	row(sc.Plain, "TTL", "time left unless renewed")
 	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
 	row(sc.Plain, "idle", "not renewed by its holder")
-	row(sc.Plain, "0s, 0s?", "probably expired")
+	row(sc.Plain, "0s or 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {
 		row(sc.Plain, "quorum", "more than half of the nodes")
