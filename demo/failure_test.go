@@ -33,8 +33,8 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 		"clock true":          {"client A": "token 1; REJECTED", "max token": "1; 2", "database": "stock 10; stock 9"},
 		"paused-holder false": {"Redis": "lock: A; expired; lock: B", "client A": "acquired; read 10; paused; write 9", "database": lost},
 		"paused-holder true":  {"client A": "token 1; read 10; paused; REJECTED", "client B": "token 2; write 9", "database": "stock 10; stock 9"},
-		"pool false":          {"pool": "1 of 10; 10 of 10; 0 of 10", "home page": "1 served; TIMEOUT; 2 served"},
-		"pool true":           {"pool": "1 of 10; 0 of 10", "home page": "1 served; 2 served; 3 served", "9 buyers": "waiting; done"},
+		"pool false":          {"pool": "1 of 10; 10 of 10; 0 of 10", "home page": "served #1; TIMEOUT; served #2"},
+		"pool true":           {"pool": "1 of 10; 0 of 10", "home page": "served #1; served #2; served #3", "9 buyers": "waiting; done"},
 		"plain-del false":     {"Redis": "lock: A; lock: B; free; lock: C", "database": lost},
 		"plain-del true":      {"Redis": "lock: A; lock: B; lock: C", "client C": "waiting; write 8", "database": "stock 10; stock 9; stock 8"},
 	}
