@@ -166,4 +166,4 @@ func (d *Demo) noteOutage() {
 }
 
 // ailments are the faults that keep a node from answering in time.
-var ailments = map[string]string{"kill": "went down", "pause": "hung", "cut": "was cut off", "slow": "was slow"}
+var ailments = map[string]string{"kill": "went down", "pause": "hung", "cut": "was partitioned", "slow": "was slow"}

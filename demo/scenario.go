@@ -102,12 +102,12 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{0, 20 * time.Millisecond}, item: numbered("wallet"), job: book,
 	},
 	{
-		Name: "philosophers", Does: "each worker needs two locks; all acquire them in the same order",
+		Name: "philosophers", Does: "workers acquire two locks in the same order",
 		Right: "no deadlock, and no lock has two holders", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(true),
 	},
 	{
-		Name: "deadlock", Does: "each worker needs two locks; the lock order forms a cycle",
+		Name: "deadlock", Does: "workers acquire two locks in a cyclic order",
 		Right: "deadlocks, which a fixed lock order would prevent", Modes: lockModes, Workers: 5, Resources: 5,
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},

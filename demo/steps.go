@@ -19,8 +19,8 @@ var Steps = []Step{
 		Text: "Work may take longer than the TTL, so a timer in Alice's program, the watchdog, resets the TTL whenever a third of it has passed. This shows that her program is running, not that it is making progress.",
 	},
 	{
-		Name: "dead-holder", Title: "A holder is cut off", main: 0, do: showDeadHolder,
-		Text: "Alice's machine is cut off in the critical section. The nodes cannot tell whether she has crashed or is just unreachable. Either way, her lock expires and Bob acquires it.",
+		Name: "dead-holder", Title: "A holder is partitioned", main: 0, do: showDeadHolder,
+		Text: "Alice is partitioned from the nodes while in the critical section. The nodes cannot tell whether she has crashed or is just unreachable. Either way, her lock expires and Bob acquires it.",
 	},
 	{
 		Name: "minority", Title: "Two nodes fail", main: 1, do: showMinority,

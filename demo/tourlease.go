@@ -160,8 +160,8 @@ func showDeadHolder(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.alice.cutFrom(0)
-	s.is("alice", "CUT OFF", "she can neither renew nor release")
-	if err := s.say(ctx, "aaaaa", "Alice is cut off. Her keys stay for the rest of the TTL."); err != nil {
+	s.is("alice", "PARTITIONED", "she can neither renew nor release")
+	if err := s.say(ctx, "aaaaa", "Alice is partitioned. Her keys stay for the rest of the TTL."); err != nil {
 		return err
 	}
 	if err := toldExpired(ctx, lock); err != nil {
@@ -223,7 +223,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	if !errors.As(err, &few) {
 		return oneline.Join(errors.New("bob's attempt did not report a missing quorum"), err)
 	}
-	s.is("bob", "CANNOT LOCK tour:invoice", "even though that lock is free")
+	s.is("bob", "CANNOT ACQUIRE tour:invoice", "the lock is free, but there is no quorum")
 	if err := s.say(ctx, "aaaaa", "Bob cannot acquire another lock: %d of %d nodes must reply.", few.Need, few.Of); err != nil {
 		return err
 	}

@@ -260,5 +260,5 @@ func (c *Case) stuckAdvice() string {
 	case sign == SignUnrenewed:
 		return ask + ": it is dead, or never renews and may still be running."
 	}
-	return ask + ". One scan cannot show if the holder is alive: dlock watch KEY --renewals, with the same connection options, shows each renewal."
+	return ask + ". To check for renewals, run dlock watch KEY --renewals."
 }

@@ -32,7 +32,7 @@ var rules = []rule{
 	{"unknown", High, (*Case).untold, (*Case).unknownText, (*Case).untoldAdvice},
 	{"unknown", Low, (*Case).separate, (*Case).separateText,
 		say("No other client can reach quorum in this state. Connect to each node separately to see its holder and release the lock.")},
-	{"unknown", Medium, stateIs(Unknown), (*Case).incomparableText, say("Find out which program this key belongs to before you rely on the lock.")},
+	{"unknown", Medium, stateIs(Unknown), (*Case).incomparableText, say("Identify which program this key belongs to before you rely on the lock.")},
 	{"partial", Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
 	// Its flags, and what single nodes have.
@@ -101,7 +101,7 @@ var rules = []rule{
 
 const declaredData = "declared-data"
 
-const teach = "Find out which program writes the key; to classify it, add a glob to \"locks\" or \"data\" in the config file."
+const teach = "Identify the client that writes this key. To classify it, add a glob to \"locks\" or \"data\" in the config file."
 
 const seeProgress = "Check that its holder is making progress. If not, stop the holder, then release the lock or let it expire; a release alone does not stop the holder."
 

@@ -145,20 +145,20 @@ func (c *Case) untoldAdvice() string {
 		wait, restore, cause = ", or wait for the lock to expire", "the server", "the server"
 	}
 	if c.ranOut() || slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Expiry.Never }) {
-		wait = ", or check its holder"
+		wait = ", or check the lock's holder"
 	}
 	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere })
 	switch {
 	case elsewhere && !silent:
-		return "Don't assume it is free: query the whole cluster with a redis+cluster:// URL."
+		return "The lock may still be held. Query the whole cluster with a redis+cluster:// URL."
 	case silent:
-		return "Don't assume it is free. Restore " + restore + wait + "."
+		return "The lock may still be held. Restore " + restore + wait + "."
 	case refuses:
-		return "Don't assume it is free: dlock cannot read the lock. Fix the error that " + cause + " reports" + wait + "."
+		return "The lock may still be held. Fix the error that " + cause + " reports" + wait + "."
 	case follows:
-		return "Don't assume it is free: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. Use an independent primary for each node."
+		return "The lock may still be held: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. Use an independent primary for each node."
 	default:
-		return "Don't assume it is free until dlock has read it."
+		return "The lock may still be held; wait until dlock has read it."
 	}
 }
 

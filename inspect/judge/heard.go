@@ -77,7 +77,7 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	out.Waiters.Value, out.Waiters.Known = certain, true
 	out.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == findingLikelyWaiters })
 	if out.Blocking() && !l.hasFinding(WordBlocking) {
-		text := fmt.Sprintf("At least %d %s seen waiting for %s.", certain, plural(certain, "client was", "clients were"), clip(l.Resource))
+		text := fmt.Sprintf("At least %d %s seen waiting for %s.", certain, plural(certain, "client was", "clients were"), clip(l.ID.Key))
 		out.Findings = slices.Insert(out.Findings, 0, Finding{ID: WordBlocking, Severity: High, Text: text, Advice: seeProgress})
 	}
 	return &out

@@ -135,8 +135,8 @@ func unnamed(store dialect.Store, token string) string {
 var listedRules = []rule{
 	{"unknown", High, stateIs(Unknown), func(c *Case) string {
 		return fmt.Sprintf("%s does not report whether the lock is held: %s.", c.Store.Name(), clip(c.lock.Copies[0].Error))
-	}, say("Don't assume the lock is free; fix the cause and retry.")},
-	{"no-expiry", High, flagged(NoExpiry), say("This lock is not tied to a session or lease, so it never expires."), say("Find out which program left the lock behind.")},
+	}, say("The lock may still be held; fix the cause and retry.")},
+	{"no-expiry", High, flagged(NoExpiry), say("This lock is not tied to a session or lease, so it never expires."), say("Identify which program left the lock behind.")},
 	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
 	{"stuck", Medium, flagged(Stuck), (*Case).stuckText, say("This is normal for a leader. For any other holder, check what it is doing.")},
 	{"held-long", Medium, (*Case).heldLong, (*Case).heldLongText, say(stopHolder)},

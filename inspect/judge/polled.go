@@ -27,4 +27,4 @@ func (c *Case) polled() bool {
 	})
 }
 
-const polledText = "Clients are likely waiting: a client accesses the key about once per second or more, not counting renewals. A client that only reads the key looks the same."
+const polledText = "Clients are likely waiting: a client accesses the key about once per second or more, not counting renewals. Plain reads of the key cannot be distinguished from acquire attempts."

@@ -57,5 +57,5 @@ func (s SharedFinding) Sentence() string {
 	if s.ID == "restarted" && !s.differs && len(s.Nodes) == 1 && s.predicate() != s.Text {
 		return list(slices.Concat(s.Nodes, s.Alike)) + ofSeveral.Replace(s.predicate())
 	}
-	return s.Text + " Also on " + list(s.Alike) + "."
+	return s.Text + " Also affects " + list(s.Alike) + "."
 }

@@ -32,7 +32,7 @@ func TestShared(t *testing.T) {
 		said = append(said, s.Sentence())
 	}
 	want := []string{
-		"n1 was started 3s ago. Also on n2 and n6.",
+		"n1 was started 3s ago. Also affects n2 and n6.",
 		"The clocks of n1 and n2 differ by 3s.",
 		"The clocks of n1 and n3 differ by 3s.",
 		"n3 was started 3s ago, without its data.",
@@ -41,7 +41,7 @@ func TestShared(t *testing.T) {
 		"Nobody can lock.",
 		"Nobody can lock.",
 		"n7 and n8 restarted 4s ago, and lost their locks.",
-		"n1 has paused writes. Also on n2.",
+		"n1 has paused writes. Also affects n2.",
 	}
 	if !reflect.DeepEqual(said, want) {
 		t.Errorf("%q", said)

@@ -181,7 +181,7 @@ func TestStages(t *testing.T) {
 		kind    node.Kind
 		words   []string
 	}{
-		{"nobody there", "redis://" + down, node.Options{}, node.Dial, node.Unreachable, []string{"connection refused", "nothing is listening"}},
+		{"nobody there", "redis://" + down, node.Options{}, node.Dial, node.Unreachable, []string{"connection refused"}},
 		{"no such name", "redis://h", fails(&net.OpError{Op: "dial", Err: &net.DNSError{IsNotFound: true}}), node.Dial, node.Unreachable, []string{"host name not found"}},
 		{"no route", "redis://h", fails(&net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)}), node.Dial, node.Unreachable, []string{"no route to host"}},
 		{"dropped packets", "redis://h", fails(context.DeadlineExceeded), node.Dial, node.TimedOut, []string{"connection timeout"}},
@@ -202,7 +202,7 @@ func TestStages(t *testing.T) {
 		{"no sentinel there", "redis+sentinel://" + down + "," + "127.0.0.1:2/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"sentinel lookup: dial: connection refused"}},
 		{"no such master", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"no sentinel monitors a primary with this name"}},
 		{"the sentinel wants a password", "redis+sentinel://" + scripted(t, map[string]string{"hello": "-NOAUTH HELLO must\r\n", "sentinel": "-NOAUTH Authentication required.\r\n"}) + "/m", node.Options{}, node.SentinelLookup, node.Unauthorized, []string{"sentinel lookup: AUTH: password required"}},
-		{"a sentinel and another one", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "," + down + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"dial: connection refused (nothing is listening); no sentinel monitors"}},
+		{"a sentinel and another one", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*-1\r\n"}) + "," + down + "/m", node.Options{}, node.SentinelLookup, node.Unreachable, []string{"dial: connection refused; no sentinel monitors"}},
 		{"the primary is down", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*2\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n"}) + "/m", node.Options{}, node.Dial, node.Unreachable, []string{"connection refused"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -198,8 +198,6 @@ func explainStage(s *StageError) string {
 		what = "not a valid Redis reply"
 	case s.Stage == Dial && kind == TimedOut:
 		what = "connection timeout"
-	case s.Stage == Dial && errors.Is(s.Err, syscall.ECONNREFUSED):
-		what += " (nothing is listening)"
 	case s.Stage == TLS:
 		what = explainTLS(s.Err)
 	case s.Stage == Hello && kind == Unreachable:

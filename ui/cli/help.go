@@ -191,6 +191,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   4    get: no such lock
        release: not released because the lock has a different holder, was
        already gone or was recreated, or a condition was not met
+       who: no such lock, and no client accessed the key
        extend, unlock: the token does not hold the lock
        run: the lock was lost
   5    no quorum: too few nodes replied, agreed or accepted the lock

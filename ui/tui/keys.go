@@ -18,7 +18,7 @@ type group = text.Safe
 const (
 	groupMove  group = "NAVIGATION"
 	groupViews group = "VIEWS"
-	groupFind  group = "SELECT"
+	groupFind  group = "FILTER AND MARK"
 	groupSort  group = "SORT"
 	groupShow  group = "DISPLAY"
 	groupCopy  group = "COPY AND EXPORT"

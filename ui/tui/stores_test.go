@@ -97,7 +97,7 @@ func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 		s := newScreen(t, 120, 36, plain, Config{})
 		s.now = snap.At
 		s.load(snap)
-		do := fn.If(server.kind == dialect.Election, "None needed.", "Check that billing is making progress.")
+		do := fn.If(server.kind == dialect.Election, "No action needed.", "Check that billing is making progress.")
 		s.mustShow(says, do)
 		s.press("g")
 		s.mustShow(do)

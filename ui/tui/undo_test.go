@@ -56,7 +56,7 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.mustShow("released lock:geoip:update; press u to undo (60s)")
 	s.press("u")
 	s.pressNow("y")
-	s.mustShow("Restore the lock (holder", "left)? y/n")
+	s.mustShow("Restore the lock (", "left)? y/n")
 	if s.press("n"); m.Exists(key) {
 		t.Fatal("put back without a yes")
 	}

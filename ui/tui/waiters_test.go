@@ -157,7 +157,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	if first := slices.Sorted(slices.Values(s.keys()[:2])); !slices.Equal(first, polled) {
 		t.Errorf("first are %v", first)
 	}
-	s.want(`job:37 [^●]* likely`, "WAITERS lock:job:3[78] and 1 more are being polled", "unknown for 38 of 40 locks", "waiters likely on 2 locks")
+	s.want(`job:37 [^●]* likely`, "WAITERS lock:job:3[78] and 1 more are being polled", "unknown for 38 of 40 locks", "2 locks likely contended")
 	if s.press("w"); len(s.keys()) != 2 {
 		t.Errorf("w shows %v", s.keys())
 	}

@@ -107,10 +107,7 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 		case !l.Sure():
 			f.Label, f.Lead = "value", b.Owners(l)
 		case l.State == inspect.Held:
-			f.Label, f.Text = "holder", Held(l, b.Now)
-			if unnamed {
-				f.Text = "(" + when(strings.HasPrefix(string(f.Text), "for "), "held ") + f.Text + ")"
-			}
+			f.Label, f.Text = "holder", "("+HeldPhrase(l, b.Now)+")"
 		case unverifiable(l):
 			f.Label, f.Text = "holder", when(!unnamed, Where(l, l.Owners[0]))
 			if b.Live && len(l.Owners[0].Votes) == 0 && strings.HasPrefix(string(f.Lead), "was ") { // "(last known)" makes "was" redundant

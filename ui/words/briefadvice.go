@@ -35,7 +35,7 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 		r.Do.Text, r.Do.Short = "Check if "+who+rest, "Check if the holder"+rest
 	case c.Word == Hot:
 		r.Head.Text = whyHot
-		r.Do.Text = "None needed. This is normal for short-lived locks."
+		r.Do.Text = "No action needed. This is normal for short-lived locks."
 	case c.State == inspect.Split && l.Disputed():
 		b.diagnoseSplit(r, l)
 	// Where locks never expire by their library's habit, the finding is milder and knows better.
@@ -60,9 +60,9 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
 		r.Do.Text = "Restore the unreachable nodes; press 2 to view them."
 	case sign.Silent():
-		r.Do.Text = "None needed. If a client is blocked, check if " + who + " is still running." + x(" Press X to release the lock.")
+		r.Do.Text = "No action needed. If a client is blocked, check if " + who + " is still running." + x(" Press X to release the lock.")
 	default:
-		r.Do.Text = "None needed."
+		r.Do.Text = "No action needed."
 	}
 	return ""
 }

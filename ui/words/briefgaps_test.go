@@ -49,7 +49,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 			if hidden > 0 && strings.HasPrefix(head, "NO ") {
 				head = "NO ALERTS"
 			}
-			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "None needed") != (head == "NO PROBLEMS") {
+			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "No action needed") != (head == "NO PROBLEMS") {
 				t.Errorf("%s: want %s, got %v", name, head, r)
 			}
 			for _, want := range c.says {

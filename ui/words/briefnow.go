@@ -213,7 +213,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		if c.vague {
 			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
 		}
-		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next expires " + first
+		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "the next expires " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
 			when(c.LastEnd.After(c.FirstEnd), ", all within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
 		ends.Short = next + when(c.lapsed == 0, "; its holder may keep running")

@@ -116,7 +116,7 @@ func (b Briefing) qualify(r *Brief, c Census) {
 }
 
 func (b Briefing) doNothing() text.Safe {
-	return "None needed. Press " + b.choose("↓", "j") + " to view a lock's details."
+	return "No action needed. Press " + b.choose("↓", "j") + " to view a lock's details."
 }
 
 // UnrecordedWaiters says what is known about the waiters of a lock that records none.

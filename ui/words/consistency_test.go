@@ -78,7 +78,7 @@ func TestAnUndoIsNoSignOfLife(t *testing.T) {
 func TestAMaskedValueIsNotCalledAToken(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.Owners[0].Token = dialect.Mask("secret")
-	mustRead(t, b.HeldBy(l), "value hash ")
+	mustRead(t, b.HeldBy(l), "value sha256:")
 }
 
 func TestThePanelShowsTheValueOfAPossibleLock(t *testing.T) {

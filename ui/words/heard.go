@@ -57,7 +57,7 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	if l.Habits.Enqueued {
 		return Fact{Label: "address", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
 	}
-	return Fact{Label: "address", Short: last, Text: last + ": token not seen in the trace"}
+	return Fact{Label: "address", Short: last, Text: last}
 }
 
 // LikelyWaiters counts the waiters that were heard, if none of them counts as the lock's.
@@ -143,7 +143,7 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 }
 
 func offer(r *Brief, sentence text.Safe) {
-	if r.Do.Text == "None needed." {
+	if r.Do.Text == "No action needed." {
 		r.Do.Text = ""
 	}
 	r.Do.Text, r.Do.Short = Join(" ", sentence, r.Do.Text), when(r.Do.Short != "", sentence+" "+r.Do.Short)

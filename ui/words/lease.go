@@ -1,6 +1,7 @@
 package words
 
 import (
+	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -30,7 +31,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "unknown"
 	}
 	if d == 0 {
-		return "now (estimated, not yet confirmed)"
+		return "probably expired"
 	}
 	s := "in " + text.Duration(d) + " unless renewed"
 	if !l.OnRedis() {
@@ -57,6 +58,12 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 	default:
 		return "for " + Coarse(now, l.HeldSince) + ", since " + Clock(l.HeldSince, false)
 	}
+}
+
+// HeldPhrase is [Held] for a place where the word "held" does not precede it.
+func HeldPhrase(l *inspect.Lock, now time.Time) text.Safe {
+	held := Held(l, now)
+	return when(strings.HasPrefix(string(held), "for "), "held ") + held
 }
 
 // Stats is what was seen of the lock's holds that are over.

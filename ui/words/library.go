@@ -54,9 +54,9 @@ func Doubt(l *inspect.Lock) text.Safe {
 	case !l.OnRedis():
 		return when(l.Confidence != dialect.Certain, "based only on its key, which other programs may also use")
 	case l.Confidence == dialect.Possible:
-		return "possibly " + Prose(l.Library) + ", based only on its value format"
+		return "possibly " + Prose(l.Library) + ", based only on the value format"
 	case l.Confidence == dialect.Likely:
-		return "likely " + Prose(l.Library) + ", based on its name and value format"
+		return "likely " + Prose(l.Library) + ", based on the key name and value format"
 	default:
 		return ""
 	}

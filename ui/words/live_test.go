@@ -21,8 +21,8 @@ func TestDoubtAboutTheLibrary(t *testing.T) {
 	for want, l := range map[string]inspect.Lock{
 		"dlock|": {Library: dialect.Dlock, Confidence: dialect.Certain},
 		"?|":     {Library: dialect.Unknown},
-		"redsync?|possibly redsync, based only on its value format": {Library: "redsync", Confidence: dialect.Possible},
-		"bull|likely bull, based on its name and value format":      {Library: "bull", Confidence: dialect.Likely},
+		"redsync?|possibly redsync, based only on the value format": {Library: "redsync", Confidence: dialect.Possible},
+		"bull|likely bull, based on the key name and value format":      {Library: "bull", Confidence: dialect.Likely},
 		"redisson|":                  {Library: "redisson", Confidence: dialect.Certain},
 		"?|format matches a, b or c": {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
 		"a/b?|most likely a/b; format matches a or b": {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},

@@ -54,7 +54,7 @@ const connected = "its session is open, but the process could be hung"
 func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
 	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity != inspect.Low && f.ID != "stuck" })
 	if i < 0 {
-		r.Do.Text = when(l.State == inspect.Held, "None needed.")
+		r.Do.Text = when(l.State == inspect.Held, "No action needed.")
 		if l.LongAwaited(b.Now) || l.AwaitedUntimed() {
 			r.Do.Text = b.seeProgress(l)
 		}

@@ -22,7 +22,7 @@ func (v Voice) Token(token string) text.Safe {
 		return "(empty)"
 	}
 	if hash, masked := dialect.Masked(token); masked {
-		return "hash " + text.Clean(hash[:6]) // its ends would pass for those of the value
+		return "sha256:" + text.Clean(hash[:6]) // its ends would pass for those of the value
 	}
 	token = unique(token)
 	if utf8.RuneCountInString(token) <= 10 {

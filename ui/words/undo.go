@@ -24,11 +24,11 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 	case at >= 0:
 		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock next"
 	case l.WaitersHeard():
-		return "at least " + Waiters(l) + ", traced " + Coarse(now, l.Heard.At) + " ago: the first to retry gets the lock"
+		return "at least " + Number(l.Waiters.Value) + " (traced " + Coarse(now, l.Heard.At) + " ago)"
 	case l.Waiters.Value > 0:
-		return Waiters(l) + ": the first to retry gets the lock"
+		return Waiters(l)
 	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
-		return "likely: the first to retry gets the lock"
+		return "likely"
 	case !l.Waiters.Known && l.Heard != nil:
 		return waitersNotSeen(l.Heard, now)
 	case !l.Waiters.Known:
@@ -50,7 +50,7 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	case l.Waiters.Value > 0, l.LikelyAwaited():
 		return "unlikely to succeed: a waiter will acquire the lock"
 	case ends && left < UndoTime:
-		return "press u before the TTL ends, unless the lock is reacquired"
+		return "press u before the TTL expires, unless the lock is reacquired"
 	}
 	return "press u within 1m, unless the lock is reacquired"
 }

@@ -29,7 +29,7 @@ func RoundUp(d, unit time.Duration) time.Duration {
 	return max(d, (d + unit - 1).Truncate(unit)) // the sum can overflow
 }
 
-// TokenLabel is the word before a shortened token: "token 1ba2…582e", or "value hash ef2d12"
+// TokenLabel is the word before a shortened token: "token 1ba2…582e", or "value sha256:ef2d12"
 // if the value is masked.
 func TokenLabel[S ~string](token string, short S) S {
 	if _, masked := dialect.Masked(token); masked {

@@ -186,7 +186,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
 	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server or auto (uses redis-server if installed)")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
-	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: restarted nodes are excluded from the quorum for one TTL, and fencing tokens start from the clock")
+	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: restarted nodes are excluded from the quorum for one TTL, and fencing tokens are seeded from the current time")
 	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
 	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour; with --headless, print it")

@@ -112,7 +112,7 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, severity))
 		}
 	}
-	return "checked " + in + ": " + strings.Join(parts, ", ")
+	return "checked " + in + "; findings: " + strings.Join(parts, ", ")
 }
 
 // nodeTable has a row for each node.

@@ -176,7 +176,7 @@ func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspe
 		if name := audit.OwnerName(l.Owners[0].Name, l.Owners[0].Token); name != "" {
 			return inspect.OutChanged, "now " + name, exit.NotThere
 		}
-		return inspect.OutChanged, "the lock has a different token", exit.NotThere
+		return inspect.OutChanged, "token mismatch", exit.NotThere
 	case cmdutil.AllDenied(l):
 		return inspect.OutRefused, l.Copies[0].Error, exit.Refused
 	case !cmdutil.IsStored(&l):

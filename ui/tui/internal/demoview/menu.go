@@ -187,7 +187,7 @@ func FaultDone(a demo.Act) text.Safe {
 	}
 	done := map[string]text.Safe{
 		"kill": "killed", "restart": "restarted", "empty": "restarted without its data", "pause": "paused", "resume": "resumed",
-		"cut": "cut off from all workers", "slow": "slowed down", "heal": "healed", "clock": "has a skewed clock",
+		"cut": "partitioned from all workers", "slow": "slowed down", "heal": "healed", "clock": "has a skewed clock",
 		"stop": "will pause before its next write", "wake": "resumed", "crash": "will crash while holding a lock",
 		"evict": "deleted on every node", "failover": "failed over to the replica", "rejoin": "the old primary rejoined as a replica",
 	}
@@ -348,7 +348,7 @@ func nodeWords(s *demo.Status, n lab.Status) text.Safe {
 		}
 		switch a.Name {
 		case "cut":
-			said = append(said, "CUT OFF")
+			said = append(said, "PARTITIONED")
 		case "slow":
 			said = append(said, "SLOW "+words.Prose(a.By.String()))
 		case "clock":

@@ -296,7 +296,7 @@ func (m *moment) nodeMissing() news {
 		return news{}
 	}
 	if len(m.missing) > len(m.voters)-m.up() {
-		return news{text: m.missingText() + ". A member cut off only from the workers still votes, and the workers switch to another member.", tips: []tip{m.bringBack(), healAll}}
+		return news{text: m.missingText() + ". A member partitioned only from the workers still votes, and the workers switch to another member.", tips: []tip{m.bringBack(), healAll}}
 	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })

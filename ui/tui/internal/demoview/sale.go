@@ -50,8 +50,8 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 		st    draw.Style
 		about text.Safe
 	}{
-		{"stock", stock, harm(stock < 0), "expected: initial minus sold"},
-		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" left")},
+		{"stock", stock, harm(stock < 0), "initial stock minus sold"},
+		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" in stock")},
 		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "sold in excess of stock")},
 		{"declined", s.Rejected, sc.Strong, "queue full or sold out"},
 	} {
@@ -179,7 +179,7 @@ func saleColumns(sc *screen.Context, w int) []draw.Column[*demo.ModeTally] {
 		columns = append(columns, count("OVERSOLD", true, demo.Sale.Oversold))
 	}
 	if w >= 32 {
-		columns = append(columns, count(fn.If[text.Safe](w >= 84, "STALE WRITES ACCEPTED", " STALE ACCEPTED"), true, func(s demo.Sale) int64 { return s.StaleAccepted }))
+		columns = append(columns, count(fn.If[text.Safe](w >= 84, "STALE WRITES ACCEPTED", " STALE WRITES"), true, func(s demo.Sale) int64 { return s.StaleAccepted }))
 	}
 	return append(columns, column{Title: "VERDICT", Before: 2, Align: draw.Rest, Draw: func(ln *draw.Line, t *demo.ModeTally, _ int) {
 		word, why := t.Sale.Verdict()

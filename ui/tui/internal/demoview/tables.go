@@ -39,7 +39,7 @@ func (v *View) modesPanel(sc *screen.Context) panel {
 	status, w := v.shown.Status, sc.Layout.Inner()
 	status.Mode = v.shown.modeInfo.Mode
 	rows := modeResults(&status)
-	return panel{title: words.Join(": ", "Results", neededRate(rows)), rank: 3, least: 3, want: 1 + len(rows), draw: func(h int) ([]string, text.Safe) {
+	return panel{title: words.Join(": ", "Modes", neededRate(rows)), rank: 3, least: 3, want: 1 + len(rows), draw: func(h int) ([]string, text.Safe) {
 		hidden := max(0, len(rows)+1-h)
 		v.modesBack = max(0, min(v.modesBack, hidden))
 		from, to := hidden-v.modesBack, len(rows)-v.modesBack

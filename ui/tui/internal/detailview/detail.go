@@ -202,11 +202,7 @@ func spelledOut(holder text.Safe) text.Safe {
 // label for it: what is asked first of a lock that is in the way.
 func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 	held := l.State == inspect.Held || !l.HeldSince.IsZero() || l.Renewals > 0
-	age := words.Held(l, sc.Now)
-	if strings.HasPrefix(string(age), "for ") {
-		age = "held " + age
-	}
-	age = words.Join("   ", age, fn.OnlyIf(l.Renewals > 0, words.Renewals(l, sc.Since, sc.Now)))
+	age := words.Join("   ", words.HeldPhrase(l, sc.Now), fn.OnlyIf(l.Renewals > 0, words.Renewals(l, sc.Since, sc.Now)))
 	if l.State == inspect.Held && len(l.Owners) > 0 {
 		if len(l.Holders()) > 1 {
 			return "HOLDERS", words.Join("   ", sc.Voice().Owners(l), age)

@@ -35,8 +35,9 @@ func kindText(l *inspect.Lock) text.Safe {
 	} else if l.Waiters.Known {
 		parts = append(parts, fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
 	}
-	if l.Idle.Known {
-		parts = append(parts, "accessed "+text.Duration(l.Idle.Value)+" ago")
+	// The idle time is read less often than a trace shows accesses.
+	if l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0) {
+		parts = append(parts, "accessed "+words.Steady(l.Idle.Value)+" ago")
 	}
 	return words.Join("   ", parts...)
 }

@@ -163,6 +163,7 @@ func legend(sc *screen.Context, w int) []string {
 	}
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
+	row(sc.Plain, fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤")+"1m", "at most 1m")
 	row(sc.Plain, "TTL", "time left unless renewed")
 	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
 	row(sc.Plain, "idle", "not renewed by its holder")
@@ -187,7 +188,7 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 		{"orders", "key or holder contains the text"},
 		{"orders:*", "glob pattern"},
 		{"^orders 42$", "starts with, ends with"},
-		{"orders|cart", "either one; no other regex syntax"},
+		{"orders|cart", "match either (not a regex)"},
 		{"!orders", "exclude matches; ! negates any term"},
 		{`"a b"`, "text with spaces"},
 		{"is:", oneOf(filter.Presets)},

@@ -190,7 +190,7 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, w int) text.
 		names = []text.Safe{"skipped " + words.Plural(scan.Unread, "likely non-lock key", "likely non-lock keys"), text.Count(scan.Unread) + " skipped"}
 	case scan.Others > 0 && !words.AllKeys(scan) && v.Filter.Empty(): // after a filter it reads as more matches
 		more := "~" + text.Count(scan.Others) + " more"
-		names = []text.Safe{more + " in other keys (a: search all)", more + " (a: search all)"}
+		names = []text.Safe{more + " outside the pattern (a: search all)", more + " (a: search all)"}
 	}
 	databases := sc.OtherDatabaseTexts()
 	if len(databases) == 0 {

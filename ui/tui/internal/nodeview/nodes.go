@@ -350,8 +350,8 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 func probeCost(sc *screen.Context, w int) []string {
 	commands, took := draw.NewLine(w), draw.NewLine(w)
 	const label = 26
-	commands.Add(sc.Dim, text.Fit("REFRESH  commands sent", label))
-	took.Add(sc.Dim, text.Fit("         network time", label))
+	commands.Add(sc.Dim, text.Fit("commands per refresh", label))
+	took.Add(sc.Dim, text.Fit("network time per refresh", label))
 	some := false
 	for _, n := range sc.Target().Nodes {
 		const cell = 10

@@ -76,7 +76,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		who = ""
 	}
 	word := screen.TokenWord(&t.lock, t.token)
-	p.Field("holder", words.Join("   ", who, fn.OnlyIf(o.Called() != t.token || who == "", word+" "+token), words.Held(&facts, sc.Wall)))
+	p.Field("holder", words.Join("   ", who, fn.OnlyIf(o.Called() != t.token || who == "", word+" "+token), words.HeldPhrase(&facts, sc.Wall)))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
 	}

@@ -213,7 +213,7 @@ func (d *releaseDialog) arming(sc *screen.Context, w int) []string {
 	p := sc.NewPage(w)
 	switch t := d.single(); {
 	case t != nil && t.stage != stageReady:
-		p.Text(sc.Weak, fn.If[text.Safe](t.stage == stageOvertaken, "CANCELLED: ", "WAITING: ")+t.why+".")
+		p.Text(sc.Weak, fn.If[text.Safe](t.stage == stageOvertaken, "CANCELLED: ", "UNAVAILABLE: ")+t.why+".")
 		p.Text(sc.Plain, fn.OnlyIf(t.stage == stageOvertaken, "Nothing was sent. Press esc to close, then X to recheck the lock."))
 	case d.count() == 0:
 	case !d.seen:

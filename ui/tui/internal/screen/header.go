@@ -200,7 +200,7 @@ func (sc *Context) addCounts(l *draw.Line) {
 	longest := fn.OnlyIf(sc.Layout.Boxed && !c.WaitingSince.IsZero(), words.Steady(sc.Now.Sub(c.WaitingSince)))
 	waiting := fn.OnlyIf(c.Waiting > 0, Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+text.Count(c.Waiting)+" waiting"))
 	if n := c.Likely(); n > 0 {
-		waiting += Fitting(l.Room()-text.Width(waiting), "   waiters likely on "+words.Plural(n, "lock", "locks"), "  waiters likely")
+		waiting += Fitting(l.Room()-text.Width(waiting), "   "+words.Plural(n, "lock", "locks")+" likely contended", "  likely contention")
 	}
 	for _, s := range calm {
 		l.Add(sc.Plain, Fitting(l.Room()-text.Width(waiting), s))
@@ -252,7 +252,7 @@ func (sc *Context) addFindings(l *draw.Line, long bool) {
 	for i := range found {
 		high += fn.If(found[i].Severity == inspect.High, 1, 0)
 	}
-	l.Add(sc.Dim, " "+words.Plural(len(found), "finding", "findings")+fn.OnlyIf(long, " on nodes"))
+	l.Add(sc.Dim, " "+fn.If(long, words.Plural(len(found), "node finding", "node findings"), words.Plural(len(found), "finding", "findings")))
 	if high > 0 {
 		l.Add(sc.Dim, ", ").Add(sc.Look, text.Count(high)+" HIGH")
 	}
