@@ -91,7 +91,7 @@ func showRefusal(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.is("bob", "REJECTED", "no votes available")
-	if err := s.say(ctx, "aaaaa", "Bob is rejected. The reply names Alice as the holder."); err != nil {
+	if err := s.say(ctx, "aaaaa", "Bob is rejected: Alice holds the lock."); err != nil {
 		return err
 	}
 	got := make(chan error, 1)

@@ -106,7 +106,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "timed out", Expiry: in(30 * time.Second)},
 		{Node: "n4", Outcome: inspect.OutCameBack}, {Node: "n5", Outcome: inspect.OutRefused, Detail: "NOPERM \x1b[2J"}}}
 	s.press("j", "j", "X")
-	s.mustShow("lock:search:reindex", `Type "reindex" to confirm:`, "alive     yes: renewed", "compare-and-delete to")
+	s.mustShow("lock:search:reindex", `Type "reindex" to confirm:`, "alive     yes: renewed", "compare-and-delete on")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
 	if len(s.source.executed) != 1 || s.source.executed[0].Token != tokenA || s.source.executed[0].ID.Key != "lock:search:reindex" {
@@ -386,14 +386,14 @@ func TestReleaseDoesNotCallAReacquiredLockGone(t *testing.T) {
 	s.load(gone)
 	s.source.snap = next // a waiter is faster than the next snapshot
 	s.press("j", "X")
-	s.mustShow("Nothing was sent (the holder changed")
+	s.mustShow("Nothing was sent: the holder changed")
 	s.press("esc")
 
 	s.source.snap = gone // a waiter acquires it while the dialog is open
 	s.press("X")
 	s.mustShow("the lock was free when checked")
 	s.load(next)
-	s.mustShow("Nothing was sent (the holder changed")
+	s.mustShow("Nothing was sent: the holder changed")
 }
 
 func TestDetailSteps(t *testing.T) {

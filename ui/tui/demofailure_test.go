@@ -28,7 +28,7 @@ func (l *fakeLab) Reproduce(_ context.Context, name string, fixed bool) (demo.Tr
 		Steps: []demo.TraceStep{
 			{Text: "A acquires.", From: "client A", To: "Redis", Cells: cells{stored, cell(demo.LaneHolds, "token 1"), stock}},
 			{At: 2 * time.Millisecond, Text: "A is paused.", Cells: cells{stored, cell(demo.LanePaused, "paused"), stock}},
-			{At: 2 * time.Second, Text: "A writes.", From: "client A", To: "storage", Cells: cells{down, cell(demo.LaneHarm, "write 9"), cell(demo.LaneHarm, "9, expected 8")}},
+			{At: 2 * time.Second, Text: "A writes.", From: "client A", To: "storage", Cells: cells{down, cell(demo.LaneHarm, "write 9"), cell(demo.LaneHarm, "9, not 8")}},
 		},
 	}, l.note(fmt.Sprint(name, " ", fixed))
 }

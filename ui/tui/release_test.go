@@ -43,7 +43,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 			t.Fatalf("%dx%d: armed %v", size.w, size.h, got)
 		}
 		if size.fits {
-			s.mustShow("compare-and-delete to n1, n2, n4 and n5, ")
+			s.mustShow("compare-and-delete on n1, n2, n4 and n5")
 			continue
 		}
 		s.mustShow("more lines: pgdn")

@@ -49,7 +49,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	activity := Fact{Label: "activity", Text: HeardActivity(l, b.Now)}
 	if r.Head.Label == Hot {
 		// Holder, age and TTL are those of a hold that is long over.
-		r.Facts = []Fact{{Label: "duration", Text: "too short to measure" + when(l.Votes.Of > 1, "; votes may show an acquire in progress")}, b.waiting(l)}
+		r.Facts = []Fact{{Label: "hold time", Text: "shorter than the refresh interval" + when(l.Votes.Of > 1, "; votes may be incomplete")}, b.waiting(l)}
 		if l.Heard != nil {
 			r.Facts = []Fact{activity, r.Facts[1], r.Facts[0]}
 		}

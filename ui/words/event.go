@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -64,6 +65,9 @@ func (v Voice) EventSubject(e *inspect.Event) text.Safe {
 // the node stands between the two, unless the node is the subject.
 func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	who, node := v.Who(e.Owner, e.Token), text.Safe("")
+	if v.Live && e.Owner == "" && e.Token != "" { // a short token alone reads as a count
+		who = wording.TokenLabel(e.Token, who)
+	}
 	if e.Perhaps {
 		who = Join(" ", who, "(possible lock)")
 	}
@@ -95,6 +99,7 @@ var liveEventText = strings.NewReplacer(
 	"at some time in the last ", "within the last ",
 	" came back without it", " lost the key",
 	"may still be working", "may still be running",
+	"from another token", "from the previous holder",
 )
 
 // howEnded says what became of the hold before a [inspect.Event.Retaken] event.

@@ -109,7 +109,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case votes < t.Quorum:
 		said += "no lock can be acquired"
 	case votes == t.Quorum:
-		said += "1 more failure loses quorum"
+		said += "tolerates no more failures"
 	default:
 		said += "tolerates " + Plural(votes-t.Quorum, "failure", "failures")
 	}

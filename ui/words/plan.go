@@ -90,7 +90,7 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 			keys = Join(", ", keys, v.Key(key))
 		case key == "lock-signal:"+strings.TrimPrefix(p.ID.Key, "lock:"):
 			// Any string under lock: may be python-redis-lock's, whose waiters block on this key.
-			signal = "may push to " + v.Key(key)
+			signal = v.Key(key) + " (to notify waiters)"
 		default:
 			related = Join(", ", related, v.Key(key))
 		}

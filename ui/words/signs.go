@@ -56,7 +56,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		}
 		return "unknown: no holder seen with a quorum" + lastRenewal
 	}
-	return "unknown: no renewal seen so far" + when(l.RenewsLate(), "; it may renew just before expiry")
+	return "unknown: no renewal observed" + when(l.RenewsLate(), "; it may renew just before expiry")
 }
 
 // restored reports whether the present hold began with an undo, which is no act of its holder.

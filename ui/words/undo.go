@@ -80,7 +80,7 @@ func LeaseLeft(p *inspect.Plan, now time.Time) text.Safe {
 // Undone says what became of an undo, and what it has left on nodes if it failed.
 func (v Voice) Undone(r *inspect.Result, now time.Time) text.Safe {
 	if r.Outcome == inspect.OutPutBack {
-		return "restored for holder " + v.Who(r.Plan.Owner, r.Plan.Token) + ", " + LeaseLeft(&r.Plan, now)
+		return "restored (" + LeaseLeft(&r.Plan, now) + ")"
 	}
 	if r.Taker.Token != "" {
 		// Taker has no votes, so the live voice would name it as a former holder.

@@ -147,7 +147,7 @@ func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	if l.Votes.Of == 1 {
 		why = "the key no longer exists"
 	} else if !l.GoneAt.IsZero() {
-		why += " (for " + Coarse(now, l.GoneAt) + ")"
+		why = "the key was removed " + Coarse(now, l.GoneAt) + " ago"
 	}
 	if _, end := LastEnd(s, l); end != nil && end.Forgotten() {
 		why = "lost in a restart; the holder may still be running"

@@ -42,7 +42,7 @@ leftover, unknown (see docs/reference/states.md), and:
   stuck     held longer than --stuck-after
   blocking  stuck, with known waiters
   silent    stuck, and no renewal observed
-Both options ignore possible locks that were found only by --all or *.
+Both options ignore PERHAPS keys unless they match lock:* or a specific GLOB.
 
 Node symbols in -o wide (--ascii symbols in parentheses):
   ● (#)  has the holder's token

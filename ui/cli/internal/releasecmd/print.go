@@ -72,7 +72,7 @@ func writeSteps(pg *output.Page, plan *inspect.Plan, script bool) {
 		pg.Prose("including", pg.Also(plan, len(plan.Also)), output.Warning)
 	} else {
 		pg.Prose("script", words.Does(plan), output.Plain)
-		pg.Prose("modifies", pg.Changes(plan), output.Plain)
+		pg.Prose("keys", pg.Changes(plan), output.Plain)
 	}
 	for _, w := range plan.Warnings {
 		pg.Prose("warning", words.Prose(w), output.Plain)

@@ -65,7 +65,7 @@ const (
 func (m *moment) nodesLine(sc *screen.Context, way text.Safe) string {
 	w := sc.Layout.Width
 	for detail := nodesInFull; ; detail++ {
-		right := draw.NewLine(w).Add(sc.Key, "m").Add(sc.Dim, " mode: ").Add(sc.Strong, way+" ")
+		right := draw.NewLine(w).Add(sc.Key, "[m]").Add(sc.Dim, " mode: ").Add(sc.Strong, way+" ")
 		left := draw.NewLine(w).To(1)
 		if m.noQuorum() && len(m.voters) > 1 {
 			left.Add(sc.Alarm, " NO QUORUM ")

@@ -190,7 +190,7 @@ func (m *moment) missingText() text.Safe {
 func (m *moment) bringBack() tip {
 	n := m.missing[0]
 	fault := map[lab.State]string{lab.Down: "kill", lab.Paused: "pause", lab.Up: "cut"}[n.State]
-	return tip{m.nodeKeys(fault, n), "again to restore " + words.Name(n.Name)}
+	return tip{m.nodeKeys(fault, n), "to restore " + words.Name(n.Name)}
 }
 
 func (m *moment) quorumLost() news {

@@ -195,7 +195,7 @@ func (v *View) whyMissing(now time.Time) text.Safe {
 
 // spelledOut replaces the question mark that tables show for a holder without a name.
 func spelledOut(holder text.Safe) text.Safe {
-	return fn.If(holder == "?", "an unknown client", holder)
+	return fn.If(holder == "?", "unknown", holder)
 }
 
 // claim says who holds the lock and since when, or else who claims it, after a

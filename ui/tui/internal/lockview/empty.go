@@ -28,7 +28,7 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 		if _, found := filter.WithoutPresets(v.Filter.Source, "waiting"); found >= 0 && sc.Counts.HiddenWaiters() != "" {
 			p.Text(sc.Plain, "Note: "+sc.Counts.HiddenWaiters()+". Polling waiters are detected after about 7s; others cannot be detected.")
 		}
-		p.Text(sc.Plain, "Press esc to clear it and show "+words.Plural(len(sc.Snap.Locks), "lock", "locks")+".")
+		p.Text(sc.Plain, "Press esc to clear it.")
 	case t.Up() < len(t.Nodes) && sc.MayMissLocks():
 		v.unreached(sc, p, h)
 	case !t.OnRedis() && s.Passes > 0:

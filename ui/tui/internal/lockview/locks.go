@@ -180,9 +180,9 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, w int) text.
 	// Each list has its longest form first.
 	scope, names := []text.Safe{""}, []text.Safe{""}
 	if words.AllKeys(scan) {
-		scope = []text.Safe{"searching all keys"}
+		scope = []text.Safe{"in all keys"}
 		if v.Widened {
-			scope = slices.Insert(scope, 0, "searching all keys (none in "+words.Names(scan.Match[:len(scan.Match)-1])+")")
+			scope = slices.Insert(scope, 0, "in all keys (none in "+words.Names(scan.Match[:len(scan.Match)-1])+")")
 		}
 	}
 	switch {

@@ -144,9 +144,9 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 	}
 	// The command is a script of up to a hundred lines: nobody reads it here,
 	// and the facts would be lost to it. ctrl+y has it in full.
-	p.Field("sends", words.Sends(&t.plan)+fn.OnlyIf(len(t.lock.Copies) > 1, " to "+words.Listed(to))+", only if the "+word+" still matches")
+	p.Field("command", words.Sends(&t.plan)+fn.OnlyIf(len(t.lock.Copies) > 1, " on "+words.Listed(to)))
 	if len(t.plan.Keys()) > 1 {
-		p.Field("modifies", screen.Live.Changes(&t.plan))
+		p.Field("keys", screen.Live.Changes(&t.plan))
 	}
 	return p.Lines
 }
@@ -156,7 +156,7 @@ func (t *attempt) dryRun(sc *screen.Context, p *draw.Page) {
 	sc.AddSteps(p, "command", &t.plan)
 	p.Field("effect", words.Does(&t.plan))
 	if t.plan.Does == "" && len(t.plan.Keys()) > 1 {
-		p.Field("modifies", screen.Live.Changes(&t.plan))
+		p.Field("keys", screen.Live.Changes(&t.plan))
 	}
 	t.outcomes(sc, p, slices.DeleteFunc(slices.Clone(t.result.Nodes), func(n inspect.NodeOutcome) bool { return n.Outcome == inspect.OutNotSent }))
 }

@@ -286,7 +286,7 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 	case k.Name == "esc" && d.step != releaseSending && !dryRunShown:
 		d.step = releaseClosed
 	case d.ignores(k.At):
-		d.note = fn.OnlyIf(k.Typed != "", "input ignored: wait a second, then type")
+		d.note = "input ignored: wait a second, then type"
 	case d.scrolled(k):
 	case dryRunShown && k.Name == "ctrl+y":
 		return Effect{Copy: d.commands()}
@@ -373,6 +373,8 @@ func (d *releaseDialog) press(now time.Time) Effect {
 	switch {
 	case !d.armed() && d.typed != "":
 		d.note = "confirmation does not match; nothing released (esc to cancel)"
+	case !d.armed() && d.count() > 0 && d.seen:
+		d.note = "type the confirmation first, or press esc to cancel"
 	case !d.armed():
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:

@@ -359,7 +359,7 @@ func (l *Letters) of(k *screen.Styles, h *hold) text.Safe {
 	s := text.Safe("*")
 	if n := len(l.names); n < len(alphabet) {
 		s = text.Clean(alphabet[n : n+1])
-		l.names = append(l.names, s+" "+k.Truncate(h.label(k), 28))
+		l.names = append(l.names, s+": "+k.Truncate(h.label(k), 28))
 	}
 	l.by[who] = s
 	return s

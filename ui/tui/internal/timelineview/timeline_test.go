@@ -137,7 +137,7 @@ func TestLegendBeginsWithTheSelectedLock(t *testing.T) {
 	for _, who := range []string{"first", "second", "third"} {
 		l.lead = l.of(k, &hold{owner: who, token: who})
 	}
-	if got := l.Legend(26); !strings.HasPrefix(string(got), "C third") || !strings.HasSuffix(string(got), "more") {
+	if got := l.Legend(26); !strings.HasPrefix(string(got), "C: third") || !strings.HasSuffix(string(got), "more") {
 		t.Fatalf("the legend is %q", got)
 	}
 }
