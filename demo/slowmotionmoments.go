@@ -68,7 +68,7 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 			add(max(r.Done, a.Elapsed), "She now has %d of %d votes: a quorum. Alice measures the elapsed time without waiting for the rest.", need, of)
 		case r.OK:
 			votes++
-			add(r.Done, "A node stores the key and replies OK: vote %d of the %d she needs.", votes, need)
+			add(r.Done, "A node stores the key and replies OK (%d of %d required votes).", votes, need)
 		case len(replies) > 1 && replies[1].Result == r.Result: // one event with the next
 		case r.Result == resultTimeout:
 			add(r.Done, "A node that times out does not count as a vote. The timeout is much shorter than the TTL.")

@@ -68,6 +68,6 @@ var Steps = []Step{
 	},
 	{
 		Name: "summary", Title: "Summary", main: 2, do: showSummary,
-		Text: "The quorum decides who holds the lock. The TTL releases the lock when its holder is gone. The fencing token protects the data when two clients both believe that they hold the lock, if the database checks it.",
+		Text: "The quorum decides who holds the lock. The lock expires when its holder stops renewing it. The fencing token protects the data when two clients both believe that they hold the lock, if the database checks it.",
 	},
 }

@@ -40,7 +40,7 @@ func showTwoSteps(ctx context.Context, s *stage) error {
 	}
 	s.is("carol", "CRASHED", "but her lock has a TTL")
 	s.is("bob", "idle", "")
-	if err := s.say(ctx, "c", "Now with one atomic command: SET key value NX PX ttl."); err != nil {
+	if err := s.say(ctx, "c", "Carol retries with one atomic command: SET key value NX PX ttl."); err != nil {
 		return err
 	}
 	return s.say(ctx, "-", "This lock expires even if Carol crashes.")

@@ -223,7 +223,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	if !errors.As(err, &few) {
 		return oneline.Join(errors.New("bob's attempt did not report a missing quorum"), err)
 	}
-	s.is("bob", "CANNOT ACQUIRE tour:invoice", "the lock is free, but there is no quorum")
+	s.is("bob", "CANNOT ACQUIRE", "tour:invoice is free, but there is no quorum")
 	if err := s.say(ctx, "aaaaa", "Bob cannot acquire another lock: %d of %d nodes must reply.", few.Need, few.Of); err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (c *Case) events() {
 	votes := func() string {
 		if c.onRow() {
 			return "or earlier: a row lock is visible only while it has waiters"
-		} else if c.Store != dialect.Redis {
+		} else if c.Store != dialect.Redis || len(c.ballots) == 1 {
 			return ""
 		}
 		return fmt.Sprintf("%d of %d nodes", v.Agree, len(c.ballots))

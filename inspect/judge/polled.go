@@ -27,4 +27,4 @@ func (c *Case) polled() bool {
 	})
 }
 
-const polledText = "Clients are likely waiting: the key is accessed about once per second or more, excluding renewals. Plain reads of the key cannot be distinguished from acquire attempts."
+const polledText = "Clients are likely waiting: the key is accessed frequently (about 1/s or more), excluding renewals. Plain reads of the key cannot be distinguished from acquire attempts."

@@ -192,7 +192,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
        release: not released because the lock has a different holder, was
        already gone or was recreated, or a condition was not met
        who: no such lock, and no client accessed the key
-       extend, unlock: the token does not hold the lock
+       extend, unlock: the lock has expired or has a different token
        run: the lock was lost
   5    no quorum: too few nodes replied, agreed or accepted the lock
   6    no node reachable

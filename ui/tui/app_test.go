@@ -106,7 +106,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "timed out", Expiry: in(30 * time.Second)},
 		{Node: "n4", Outcome: inspect.OutCameBack}, {Node: "n5", Outcome: inspect.OutRefused, Detail: "NOPERM \x1b[2J"}}}
 	s.press("j", "j", "X")
-	s.mustShow("lock:search:reindex", `Type "reindex" to confirm:`, "alive     yes: renewed", "compare-and-delete on")
+	s.mustShow("lock:search:reindex", `Type "reindex" to confirm:`, "liveness  alive: renewed", "compare-and-delete on")
 	s.press(strings.Split("reindex", "")...)
 	s.press("tab", "enter")
 	if len(s.source.executed) != 1 || s.source.executed[0].Token != tokenA || s.source.executed[0].ID.Key != "lock:search:reindex" {
@@ -327,7 +327,7 @@ func TestSorting(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	first := func() string { id, _ := s.app.locks.IDs[0], 0; return id.Key }
 	for _, c := range []struct{ name, key string }{
-		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by ttl", "lock:mail:digest:tue"}, {"by age", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by holder", "lock:billing:invoice:run"}, {"worst first", "lock:orders:settle:eu-west"},
+		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by TTL", "lock:mail:digest:tue"}, {"by age", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by holder", "lock:billing:invoice:run"}, {"worst first", "lock:orders:settle:eu-west"},
 	} {
 		s.press("s")
 		s.mustShow(c.name)

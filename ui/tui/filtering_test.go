@@ -83,7 +83,7 @@ func TestEveryListHasAFilter(t *testing.T) {
 				t.Errorf("%d rows, want %d:\n%s", got, c.rows, s.view())
 			}
 			s.filterWith(" sqs-queue")
-			s.mustShow("match the filter", "esc to clear it")
+			s.mustShow("match the filter", "esc to clear the filter")
 			s.press("esc")
 			s.mustNotShow("filter:")
 			if s.app.view != view || s.app.pane().Length() != all {

@@ -80,7 +80,7 @@ func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
 		s.source.snap = snap
 		s.load(snap)
 		s.press("down", "X")
-		s.mustShow("holder    worker-7f9c:4411", "alive  ", "lock:queue:{lock:search:reindex}", `Type "reindex" to confirm:`)
+		s.mustShow("holder    worker-7f9c:4411", "liveness  ", "lock:queue:{lock:search:reindex}", `Type "reindex" to confirm:`)
 		s.press("esc", "enter")
 		s.view() // how far it scrolls is known once it is drawn
 		s.press("G")

@@ -72,7 +72,7 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.press("u")
 	s.now = s.now.Add(time.Minute)
 	s.press("y")
-	if s.mustShow("too late"); m.Exists(key) {
+	if s.mustShow("cannot undo"); m.Exists(key) {
 		t.Fatal("put back too late")
 	}
 }

@@ -61,7 +61,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	}
 	waiting := len(r.Facts) // a small panel keeps what a sample was taken for
 	if l.State == inspect.Held && l.Sure() && !l.Habits.Session {
-		r.Facts = append(r.Facts, Fact{Label: "alive", Text: SignText(l, b.Snapshot.At)})
+		r.Facts = append(r.Facts, Fact{Label: "liveness", Text: SignText(l, b.Snapshot.At)})
 	}
 	if l.Heard == nil {
 		waiting = len(r.Facts)

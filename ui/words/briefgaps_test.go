@@ -70,8 +70,8 @@ func TestTakingALockIsNoSignOfLife(t *testing.T) {
 
 func TestANewTTLProvesLifeOnlyWithAUniqueToken(t *testing.T) {
 	for token, want := range map[string]string{
-		"5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa": "yes: renewed 4s ago",
-		"locked":                               "likely: the lock was renewed or reacquired 4s ago",
+		"5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa": "alive: renewed 4s ago",
+		"locked":                               "likely alive: renewed or reacquired 4s ago",
 	} {
 		l := &inspect.Lock{
 			ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: token}},

@@ -207,13 +207,13 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
 		return r
 	}
-	ends := Fact{Label: "TTLs", Text: "holders may keep running after their locks expire"}
+	ends := Fact{Label: "expiry", Text: "holders may keep running after their locks expire"}
 	if c.first != nil {
 		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
 		if c.vague {
 			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
 		}
-		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "the next expires " + first
+		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
 			when(c.LastEnd.After(c.FirstEnd), ", all within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
 		ends.Short = next + when(c.lapsed == 0, "; its holder may keep running")

@@ -31,7 +31,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "unknown"
 	}
 	if d == 0 {
-		return "probably expired"
+		return "now (estimated)"
 	}
 	s := "in " + text.Duration(d) + " unless renewed"
 	if !l.OnRedis() {

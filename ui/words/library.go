@@ -46,9 +46,9 @@ func Kind(l *inspect.Lock) []text.Safe {
 func Doubt(l *inspect.Lock) text.Safe {
 	switch {
 	case len(l.Candidates) > 1 && (l.Library == "" || l.Library == dialect.Unknown):
-		return "format matches " + Either(l.Candidates)
+		return "the value format matches " + Either(l.Candidates)
 	case len(l.Candidates) > 1:
-		return "most likely " + Prose(l.Library) + "; format matches " + Either(l.Candidates)
+		return "likely " + Prose(l.Library) + "; the value format matches " + Either(l.Candidates)
 	case l.Library == "" || l.Library == dialect.Unknown || l.Library == dialect.Dlock:
 		return ""
 	case !l.OnRedis():

@@ -28,12 +28,12 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		holder, _ := l.Holder()
 		if plan, err := inspect.PlanRelease(*l, holder.Token); err == nil && plan.Weak {
 			// The next holder writes the same value, so a new TTL does not tell whose it is.
-			return "likely: the lock was renewed or reacquired " + Coarse(now, l.LastRenewal) + " ago"
+			return "likely alive: renewed or reacquired " + Coarse(now, l.LastRenewal) + " ago"
 		}
 		if c, named := l.HeardHolder(holder.Token); named && c.Closed {
 			return "unknown: renewed " + Coarse(now, l.LastRenewal) + " ago, but its connection has closed"
 		}
-		return "yes: renewed " + Coarse(now, l.LastRenewal) + " ago"
+		return "alive: renewed " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignTaken:
 		if restored(l) {
 			return restoredText(l, now)

@@ -29,11 +29,16 @@ func RoundUp(d, unit time.Duration) time.Duration {
 	return max(d, (d + unit - 1).Truncate(unit)) // the sum can overflow
 }
 
-// TokenLabel is the word before a shortened token: "token 1ba2…582e", or "value sha256:ef2d12"
-// if the value is masked.
+// shortestToken is the length below which a value, such as 1 or locked, reads as part of the sentence.
+const shortestToken = 12
+
+// TokenLabel puts a word before a shortened token: "token 1ba2…582e", or "value" if it is masked or short.
 func TokenLabel[S ~string](token string, short S) S {
 	if _, masked := dialect.Masked(token); masked {
 		return "value " + short
+	}
+	if len(token) < shortestToken {
+		return `value "` + short + `"`
 	}
 	return "token " + short
 }

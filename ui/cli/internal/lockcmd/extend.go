@@ -20,7 +20,7 @@ Do not shorten the TTL of a lock held by "dlock run": the lock could expire
 before the next renewal, while the command is still running.
 
 Exit codes:
-  4  the token no longer holds the lock
+  4  the lock has expired or has a different token
   5  no quorum; outcome unknown
   6  no node reachable`
 
@@ -50,7 +50,7 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 	}
 	l.registerTTL(c.Flags())
 	by.registerToken(c)
-	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing token `number` from acquire, to restore the lock on nodes that lost it (default $"+envFence+")")
+	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing `token` from acquire, used to restore the lock on nodes that lost it (default $"+envFence+")")
 	return c
 }
 

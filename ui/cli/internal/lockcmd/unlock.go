@@ -19,7 +19,7 @@ waiter gets the lock immediately. If you do not have the token, or the lock
 belongs to another library, use "dlock release".
 
 Exit codes:
-  4  the token no longer holds the lock
+  4  the lock has expired or has a different token
   5  too few nodes reachable; other clients wait until the lock expires
   6  no node reachable`
 

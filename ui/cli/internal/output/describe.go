@@ -37,7 +37,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		}
 		pg.Field("held", held, Plain)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
-			pg.Field("alive", words.SignText(l, s.At), Plain)
+			pg.Field("liveness", words.SignText(l, s.At), Plain)
 		}
 	} else {
 		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)

@@ -30,7 +30,7 @@ whose key contains a word such as "lock" or "mutex".
 
 It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
 32s if a renewal is expected. Ctrl+C prints the results so far. To protect the
-server, each sample is limited in duration and size. Command arguments are never
+server, each sample is limited in duration and size. Key values are never
 stored or shown. In the live view, press o to trace locks in the same way.
 
 A holder is reported as confirmed, likely or not seen. A client that acquired

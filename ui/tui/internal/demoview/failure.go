@@ -202,7 +202,7 @@ func (r *FailureRun) codeLines(sc *screen.Context) []string {
 
 func (r *FailureRun) resultLines(sc *screen.Context) []string {
 	w := sc.Layout.Width
-	lead := draw.NewLine(w).To(1).Add(fn.If(r.trace.Damaged, sc.Alarm, sc.Notice), fn.If[text.Safe](r.trace.Damaged, " FAILED ", " CORRECT "))
+	lead := draw.NewLine(w).To(1).Add(fn.If(r.trace.Damaged, sc.Alarm, sc.Notice), fn.If[text.Safe](r.trace.Damaged, " FAILED ", " PASSED "))
 	out := draw.Hanging(lead, lead.Used+1, sc.Plain, words.Prose(r.trace.Result))
 	next := tip{"f", "to see the fix: " + words.Prose(r.Fixed)}
 	if r.WithFix {

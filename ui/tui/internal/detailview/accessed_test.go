@@ -13,7 +13,7 @@ import (
 func TestLastAccessIsNotCalledIdle(t *testing.T) {
 	l := tuitest.HeldLock()
 	l.Idle = inspect.Known(time.Second)
-	if got := string(kindText(&l)); !strings.Contains(got, "accessed 1s ago") || strings.Contains(got, "idle") {
+	if got := string(accessText(&l)); !strings.Contains(got, "last access 1s ago") || strings.Contains(got, "idle") {
 		t.Error(got)
 	}
 }

@@ -143,7 +143,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 			p.Styled(sc.Strong, "CHECK"+f.Label[len("check"):], screen.FactText(f))
 		}
 		if l.State == inspect.Held && l.Sure() && sc.HolderState(l) == "" {
-			p.Field("ALIVE", words.SignText(l, sc.Snap.At))
+			p.Field("LIVENESS", words.SignText(l, sc.Snap.At))
 		}
 		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit("EXPIRES", draw.LabelWidth))
 		when := words.Ends(l, sc.Now)
@@ -165,6 +165,9 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	}
 	if l.Heard != nil {
 		p.Field("ACTIVITY", words.HeardActivity(l, sc.Now))
+	}
+	if s := accessText(l); s != "" {
+		p.Field("ACCESS", s)
 	}
 	p.Field("LIBRARY", kindText(l))
 	if s := words.Doubt(l); s != "" {

@@ -24,12 +24,18 @@ const (
 	mostEvents     = 8
 )
 
-// kindText is what kind of lock it is, and its numbers.
+// kindText is what kind of lock it is, with its fencing token.
 func kindText(l *inspect.Lock) text.Safe {
 	parts := words.Kind(l)
 	if l.Fence.Known {
 		parts = append(parts, "fence "+words.Number(l.Fence.Value))
 	}
+	return words.Join("   ", parts...)
+}
+
+// accessText is what is known about waiters and the last access, "" if nothing.
+func accessText(l *inspect.Lock) text.Safe {
+	var parts []text.Safe
 	if l.LikelyAwaited() {
 		parts = append(parts, "waiters likely")
 	} else if l.Waiters.Known {
@@ -37,9 +43,9 @@ func kindText(l *inspect.Lock) text.Safe {
 	}
 	// The idle time is read less often than a trace shows accesses.
 	if l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0) {
-		parts = append(parts, "accessed "+words.Steady(l.Idle.Value)+" ago")
+		parts = append(parts, "last access "+words.Steady(l.Idle.Value)+" ago")
 	}
-	return words.Join("   ", parts...)
+	return words.Join("; ", parts...)
 }
 
 // addToken adds the token of a lock's only holder in full, and what else is known of that holder.

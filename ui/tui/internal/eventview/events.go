@@ -232,7 +232,7 @@ func (v *View) Render(sc *screen.Context) []string {
 		case v.Only.Key != "" && v.Filter.Empty():
 			s = "No events for this lock since monitoring started. Press esc to go back."
 		case !v.Filter.Empty():
-			s = words.Join(": ", "No events match the filter", v.Filter.Unknown(sc.Target().Nodes)) + ". Press esc to clear it."
+			s = words.Join(": ", "No events match the filter", v.Filter.Unknown(sc.Target().Nodes)) + ". Press esc to clear the filter."
 		}
 		content = append(content, sc.Paragraph(w, s)...)
 	}

@@ -28,7 +28,7 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 		if _, found := filter.WithoutPresets(v.Filter.Source, "waiting"); found >= 0 && sc.Counts.HiddenWaiters() != "" {
 			p.Text(sc.Plain, "Note: "+sc.Counts.HiddenWaiters()+". Polling waiters are detected after about 7s; others cannot be detected.")
 		}
-		p.Text(sc.Plain, "Press esc to clear it.")
+		p.Text(sc.Plain, "Press esc to clear the filter.")
 	case t.Up() < len(t.Nodes) && sc.MayMissLocks():
 		v.unreached(sc, p, h)
 	case !t.OnRedis() && s.Passes > 0:
@@ -138,7 +138,7 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	case t.Up()+t.Unreadable() >= t.Needed() && t.Up() < t.Needed():
 		p.Text(st, words.Outage(t)+", so the state of all locks is unknown.")
 	case t.Up() == 0 && len(t.Nodes) == 1:
-		p.Text(st, "Cannot read the server, so the state of all locks is unknown.")
+		p.Text(st, "Cannot read from the server. The state of all locks is unknown.")
 	case t.Up() == 0:
 		p.Text(st, "No nodes are readable, so the state of all locks is unknown.")
 	default:

@@ -140,7 +140,7 @@ func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief
 	if state == "" {
 		return b
 	}
-	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Label == "alive" })
+	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Label == "liveness" })
 	switch {
 	case l.Habits.Session: // its store has advice of its own, and may allow no release
 	case state == holder.Gone:

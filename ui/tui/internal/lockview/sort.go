@@ -29,7 +29,7 @@ const (
 var (
 	OrderWords   = []string{"state", "name", "ttl", "age", "waiters", "holder"}
 	OrderAliases = []string{"trouble", "name", "ttl", "held", "waiters", "owner"}
-	orderLabels  = [NumOrders]text.Safe{"state, name", "name", "ttl", "age", "waiters", "holder"}
+	orderLabels  = [NumOrders]text.Safe{"state, name", "name", "TTL", "age", "waiters", "holder"}
 )
 
 // ranked is a lock with what it is sorted by.

@@ -354,7 +354,7 @@ func probeCost(sc *screen.Context, w int) []string {
 	took.Add(sc.Dim, text.Fit("network time per refresh", label))
 	some := false
 	for _, n := range sc.Target().Nodes {
-		const cell = 10
+		const cell = 11
 		if commands.Used+cell > w {
 			break
 		}
@@ -364,7 +364,7 @@ func probeCost(sc *screen.Context, w int) []string {
 		if n.Commands > 0 {
 			c, d = text.Count(n.Commands), text.Latency(n.LookTime)
 		}
-		commands.Add(sc.Dim, text.FitRight(name, 4)+" ").Add(sc.Plain, text.Fit(c, cell-5))
+		commands.Add(sc.Dim, text.FitRight(name, 4)+": ").Add(sc.Plain, text.Fit(c, cell-6))
 		took.Add(sc.Plain, text.FitRight(d, cell-1)+" ")
 	}
 	if !some {

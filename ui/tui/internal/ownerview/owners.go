@@ -244,7 +244,7 @@ func (v *View) sentence(sc *screen.Context) text.Safe {
 	}
 	s := words.Join(" and ", fn.OnlyIf(g.sure() > 0, words.Plural(g.sure(), "lock", "locks")), fn.OnlyIf(g.perhaps > 0, words.Plural(g.perhaps, "possible lock", "possible locks")))
 	if g.name == "" { // these locks need not have the same holder
-		s += fn.If[text.Safe](g.host, " with no known host", " with no known holder")
+		s = fn.If[text.Safe](g.host, "host unknown for ", "holder unknown for ") + s
 	} else {
 		s = rowName(&g) + ": " + s
 	}

@@ -37,7 +37,7 @@ func TestLocksWithoutAKnownHolderAreNotOneHolders(t *testing.T) {
 	sc := tuitest.ContextOf(&s, 80, 24)
 	var v View
 	v.Load(&s, sc.Now)()()
-	const sentence = "2 locks with no known holder, no renewals observed"
+	const sentence = "holder unknown for 2 locks, no renewals observed"
 	for w, want := range map[int]string{60: sentence, 80: sentence + "; press enter to list"} {
 		if got := strings.TrimSpace(v.foot(sc, w)); got != want {
 			t.Errorf("in %d columns: %q, want %q", w, got, want)

@@ -159,7 +159,7 @@ func (t *attempt) stop(s stage, why text.Safe) {
 func whyUnreliable(t inspect.Target, err error) text.Safe {
 	switch {
 	case len(t.Nodes) == 1 && t.Up() < t.Quorum:
-		return "the server cannot be read, so the holder cannot be verified"
+		return "cannot read from the server to verify the holder"
 	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
 		return words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied, and verifying the holder needs " + words.Number(t.Quorum)
 	case errors.Is(err, context.DeadlineExceeded):

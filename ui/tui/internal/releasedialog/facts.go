@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -76,14 +77,18 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, fit den
 		who = ""
 	}
 	word := screen.TokenWord(&t.lock, t.token)
-	p.Field("holder", words.Join("   ", who, fn.OnlyIf(o.Called() != t.token || who == "", word+" "+token), words.HeldPhrase(&facts, sc.Wall)))
+	labelled := wording.TokenLabel(t.token, token)
+	if strings.HasPrefix(string(labelled), "token ") {
+		labelled = word + " " + token
+	}
+	p.Field("holder", words.Join("   ", who, fn.OnlyIf(o.Called() != t.token || who == "", labelled), words.HeldPhrase(&facts, sc.Wall)))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
 	}
 	alive, active := t.alive(sc, readAt)
 	// Silence tells less than an answer, but a sign of life is always shown.
 	if said := sc.AddAnswer(p, "check", &facts, o); active || said != holder.Alive && said != holder.Gone {
-		p.Styled(fn.If(active, sc.Weak, sc.Strong), "alive", alive)
+		p.Styled(fn.If(active, sc.Weak, sc.Strong), "liveness", alive)
 	}
 	ends := t.lock
 	if ends.Disputed() {
@@ -231,7 +236,7 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 func (d *releaseDialog) prospects(sc *screen.Context, p *draw.Page) {
 	ready := d.at(stageReady)
 	if d.asksHolders && d.inquiry == nil {
-		p.Field("alive", "press ctrl+r to run the holder command for each holder")
+		p.Field("liveness", "press ctrl+r to run the holder command for each holder")
 	}
 	switch {
 	case d.allOwners:
@@ -299,7 +304,7 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Ti
 	}
 	if alive, active := t.alive(sc, readAt); active {
 		verdict, evidence, _ := strings.Cut(string(alive), ": ")
-		return sc.Glyph.This, sc.Weak, said + "; alive: " + text.Clean(verdict+" ("+evidence+")")
+		return sc.Glyph.This, sc.Weak, said + "; " + text.Clean(fn.If(verdict == "unknown", "liveness unknown", verdict)+" ("+evidence+")")
 	}
 	return sc.Glyph.This, sc.Plain, said
 }

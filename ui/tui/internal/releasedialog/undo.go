@@ -97,7 +97,7 @@ func (d *Dialog) WhyNoUndo(now time.Time) text.Safe {
 	if len(d.last.results) == 0 {
 		return "no release to undo"
 	}
-	return fn.OnlyIf(!now.Before(d.last.until), "too late: a release can only be undone within a minute")
+	return fn.OnlyIf(!now.Before(d.last.until), "cannot undo: the release was more than 1m ago")
 }
 
 // OpenUndo opens the undo dialog, unless the newest locks show that the one released lock

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -34,7 +35,8 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 		hints = []screen.Hint{{Key: "esc", Word: "stop", Weight: 10}}
 		head.Text(sc.Strong, "Restoring locks that are still free.")
 	case len(d.items) == 1:
-		head.Text(sc.Strong, "Restore the lock ("+fn.If(plans[0].Owner != "", "holder ", text.Safe("token "))+sc.Voice().Who(plans[0].Owner, plans[0].Token)+", "+words.LeaseLeft(&plans[0], sc.Wall)+")? y/n")
+		who := sc.Voice().Who(plans[0].Owner, plans[0].Token)
+		head.Text(sc.Strong, "Restore the lock ("+fn.If(plans[0].Owner != "", "holder "+who, wording.TokenLabel(plans[0].Token, who))+", "+words.LeaseLeft(&plans[0], sc.Wall)+")? y/n")
 	default:
 		head.Text(sc.Strong, "Restore "+words.Plural(n, "lock", "locks")+"? y/n")
 	}

@@ -70,5 +70,5 @@ func (v *Filtered) CountTitle(sc *Context, rows int) text.Safe {
 // NoMatchText is the sentence for a list without rows, "" unless the filter is the cause.
 func (v *Filtered) NoMatchText(sc *Context, row text.Safe) text.Safe {
 	return fn.OnlyIf(!v.Filter.Empty() && v.Unfiltered > 0 && !sc.Loading,
-		words.Join(": ", "No "+row+"s match the filter", v.Filter.Unknown(sc.Target().Nodes))+". Press esc to clear it.")
+		words.Join(": ", "No "+row+"s match the filter", v.Filter.Unknown(sc.Target().Nodes))+". Press esc to clear the filter.")
 }
