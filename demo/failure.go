@@ -34,12 +34,12 @@ var Failures = []Failure{
 	{
 		Name: "clock", Title: "A node's clock jumps 500 ms ahead", play: playClock,
 		Intro:  "Clients A and B each sell one of 10 phones under a lock that needs 3 of 5 nodes. Each node expires its key by its own clock.",
-		Broken: "Redlock alone", Fixed: "Redlock with fencing tokens",
+		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",
 	},
 	{
 		Name: "paused-holder", Title: "A paused holder writes too late", play: playPausedHolder,
 		Intro:  "Clients A and B each sell one of 10 phones under a lock. A paused process cannot renew its lock, and does not notice that the lock expires.",
-		Broken: "Redlock alone", Fixed: "Redlock with fencing tokens",
+		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",
 	},
 	{
 		Name: "plain-del", Title: "A plain DEL removes another client's lock", play: playPlainDel,

@@ -107,7 +107,7 @@ func (c *Case) unknownText() string {
 	l := c.lock
 	why := c.untoldText()
 	if l.Votes.Agree > 0 {
-		return fmt.Sprintf("Lock state unknown: found on %d of %d nodes, and %s.", l.Votes.Agree, l.Votes.Of, why)
+		return fmt.Sprintf("The state is unknown: found on %d of %d nodes, and %s.", l.Votes.Agree, l.Votes.Of, why)
 	}
 	if l.Votes.Of > 1 {
 		why += fmt.Sprintf(", and quorum is %d of %d nodes", l.Votes.Need, l.Votes.Of)
@@ -115,7 +115,7 @@ func (c *Case) unknownText() string {
 	if c.ranOut() {
 		why += ". It should have expired, unless it was renewed since dlock last read it"
 	}
-	return "Lock state unknown: " + why + "."
+	return "The state is unknown: " + why + "."
 }
 
 // ranOut reports whether all copies that were ever seen have ended if nobody

@@ -206,7 +206,7 @@ func TestSavedTextIsWhole(t *testing.T) {
 	for key, last := range map[string]string{
 		"5":     "lock:tenant:00199",
 		"7":     "owner-199",
-		"enter": "command sent by X",
+		"enter": "press X to run this command",
 	} {
 		s := loaded(t, 120, 24, Config{})
 		many := lots(200)

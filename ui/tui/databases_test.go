@@ -65,7 +65,7 @@ func TestEmptyDefaultPatternWidensTheSearch(t *testing.T) {
 	wide := snap
 	wide.Scan.Match = []string{"lock:*", "*"}
 	s.load(wide)
-	s.wantShown("in all keys (none in lock:*)")
+	s.wantShown("scope: all keys (none in lock:*)")
 	s.press("a")
 	if s.load(snap); s.source.all {
 		t.Error("the key does not end the search")

@@ -61,7 +61,7 @@ func TestDemoFailureKeys(t *testing.T) {
 		{"space", time.Minute, "Step 2 of 3", "FAILED"},
 		{"left left", time.Minute, "Step 1 of 3", "paused"},
 		{"space", time.Minute, "FAILED", "PASSED"},
-		{"f", 0, "With the fix", "PASSED"},
+		{"f", 0, "Fix: ", "PASSED"},
 		{"right right right", 0, "PASSED", "FAILED"},
 		{"r", 0, "Step 1 of 3", "PASSED"},
 		{"esc", 0, "> 2", "Step"},

@@ -37,7 +37,7 @@ func TestEventsPane(t *testing.T) {
 		s.Events = append(s.Events, event(0, inspect.HandedOver, "b", "from a"), event(0, inspect.Renewed, "b", ""))
 	}
 	got := eventview.NewestEvents(sceneOf(&s, 120, 36), 42, 5)
-	for i, want := range []string{"k ×14", "to b from a", "acquired", "forced", "103 renewals since"} {
+	for i, want := range []string{"k ×14", "new holder b, previously a", "acquired", "forced", "103 renewals since"} {
 		if len(got) != 5 || !strings.Contains(got[i], want) {
 			t.Fatalf("line %d lacks %q: %q", i, want, got)
 		}

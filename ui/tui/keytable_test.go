@@ -31,7 +31,7 @@ func TestKeysOfOtherPrograms(t *testing.T) {
 func TestSpaceMarksLocksAndFreezesTheRest(t *testing.T) {
 	s := loaded(t, 80, 24, Config{})
 	s.press(" ")
-	s.mustShow("lock marked (Z pauses the screen)")
+	s.mustShow("space marks locks in this view; press Z to pause the screen")
 	s.now = s.now.Add(noticeTime)
 	s.press(" ")
 	s.mustNotShow("Z to freeze")

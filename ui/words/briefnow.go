@@ -123,7 +123,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		r = b.withoutNodes(c, down)
 	case lost.Text(b.Now) != "":
 		r.Head = Fact{Label: lost.word(b.Now), Text: lost.Text(b.Now)}
-		r.Do.Text = "Press 3 to see which locks were lost, and check on their holders."
+		r.Do.Text = "Press 3 to list the lost locks. Check whether their holders are running."
 	case t.Up()-len(Voiceless(t)) < t.Quorum && !Pending(t):
 		r.Head = Fact{Label: NoQuorum(t), Text: "replicas are up, but cannot vote"}
 		r.Do.Text = "Use independent primaries; press 2 to view nodes."
@@ -213,9 +213,9 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		if c.vague {
 			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
 		}
-		next := when(c.lapsed > 0, text.Count(c.lapsed)+" may have expired; ") + "next " + first
+		next := when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired; ") + "the next lock expires " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", all within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
+			when(c.LastEnd.After(c.FirstEnd), ", the last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
 		ends.Short = next + when(c.lapsed == 0, "; its holder may keep running")
 	}
 	r.Facts = append(r.Facts, ends)

@@ -84,7 +84,7 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 	case v.Live && takenAgain(e):
 		return who + " (same holder, new token)"
 	case v.Live && e.Kind == inspect.HandedOver && who != "":
-		return Join(" ", "to "+who, Prose(liveEventText.Replace(e.Text)))
+		return Join(", ", "new holder "+who, Prose(liveEventText.Replace(previousHolder(e))))
 	case v.Live:
 		return Join(": ", who, Prose(liveEventText.Replace(e.Text)))
 	case e.Key != "":
@@ -99,8 +99,15 @@ var liveEventText = strings.NewReplacer(
 	"at some time in the last ", "within the last ",
 	" came back without it", " lost the key",
 	"may still be working", "may still be running",
-	"from another token", "from the previous holder",
 )
+
+// previousHolder is the text of a handover, without the previous holder if that has no name.
+func previousHolder(e *inspect.Event) string {
+	if rest, unnamed := strings.CutPrefix(e.Text, "from another token"); unnamed {
+		return strings.TrimPrefix(rest, "; ")
+	}
+	return strings.Replace(e.Text, "from ", "previously ", 1)
+}
 
 // howEnded says what became of the hold before a [inspect.Event.Retaken] event.
 func howEnded(e *inspect.Event) text.Safe {

@@ -53,7 +53,7 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
-	last := "unknown (traced " + Coarse(now, l.Heard.At) + " ago)"
+	last := "not seen by MONITOR (" + Coarse(now, l.Heard.At) + " ago)"
 	if l.Habits.Enqueued {
 		return Fact{Label: "address", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
 	}

@@ -1,6 +1,8 @@
 package words
 
 import (
+	"strings"
+
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/text"
@@ -23,6 +25,9 @@ func Library(l *inspect.Lock) text.Safe {
 func Kind(l *inspect.Lock) []text.Safe {
 	library, kind := Library(l), Prose(l.Kind)
 	parts := []text.Safe{Join(" ", library, kind)}
+	if name, guessed := strings.CutSuffix(string(library), "?"); guessed {
+		parts[0] = Join(" ", Prose(name), kind, "(unconfirmed)")
+	}
 	if library == "?" {
 		parts[0] = "unknown"
 	}

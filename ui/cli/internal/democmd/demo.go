@@ -41,7 +41,7 @@ func (opts options) spansModes() bool {
 func demoHelp() string {
 	var b strings.Builder
 	b.WriteString(`Start Redis nodes, a database and workers that contend for locks, and show them
-live. Inject faults to see what the TTL, the quorum and fencing tokens prevent.
+live. Inject faults to see how TTLs, quorum and fencing tokens handle failures.
 All processes and files are removed on exit. See docs/demo.md.
 Use --tour for a step-by-step introduction to distributed locks.
 

@@ -95,9 +95,9 @@ ZooKeeper locks cannot be released safely; dlock explains what to do instead.
 
 Audit log:
 dlock logs each release before sending it, and again with its result, under the
-same attempt ID. If the result is missing, dlock was killed. Tokens are logged
-as hashes. If the log is not writable or is a pipe, nothing is released. Only
-its owner can read the default log file.
+same attempt ID. A missing result means that dlock was killed. Tokens are
+logged as hashes. If the log is not writable or is a pipe, nothing is released.
+Only its owner can read the default log file.
 
 -o json prints one document at the end with the result per key and node, or
 nothing if no release was attempted. The schema is docs/release.schema.json.
@@ -157,7 +157,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
-	flags.StringVar(&o.owner, "owner", "", "release only locks held by `name` (the OWNER column of ls); without a key, all of them")
+	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); without KEY, release all locks of that owner")
 	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")

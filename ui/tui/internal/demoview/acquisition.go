@@ -118,8 +118,8 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	case a.Decided:
 		st, sum = sc.Warn, " no quorum: lock not acquired "
 		terms = [][2]text.Safe{
-			{"problem", "unless released, her keys block others until they expire"},
-			{"release", "deletes the key on a node only if it stores her token"},
+			{"problem", "the stored keys block other clients until released or expired"},
+			{"release", "deletes the key on a node only if the token matches"},
 			{"TTL", "expires the key on nodes that miss the release"},
 		}
 	}

@@ -125,7 +125,7 @@ func (r *FailureRun) render(sc *screen.Context) []string {
 	if h >= 20 {
 		out = append(out, paragraph(w, sc.Plain, words.Prose(r.Intro))...)
 	}
-	title := fn.If(r.WithFix, "With the fix: "+words.Prose(r.Fixed), "The failure: "+words.Prose(r.Broken))
+	title := fn.If(r.WithFix, "Fix: "+words.Prose(r.Fixed), "Failure: "+words.Prose(r.Broken))
 	switch {
 	case r.ready():
 		out = append(out, r.body(sc, title, h-len(out))...)

@@ -103,7 +103,7 @@ func (m *moment) betterMode() []tip {
 	case !m.modeInfo.Locks():
 		return []tip{{modeKeys(demo.Redlock), "to try it with a lock"}}
 	}
-	return []tip{{modeKeys(demo.Fenced) + ", " + pauseKeys, "to see fencing: the database rejects a stale write"}}
+	return []tip{{modeKeys(demo.Fenced), "to enable fencing tokens, which reject stale writes"}, {pauseKeys, "to pause a holder"}}
 }
 
 func (m *moment) promiseBroken() news {

@@ -222,7 +222,7 @@ func (m *moment) saleNews() news {
 	case r.First == "":
 		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. All other buyers were blocked.")
 	case r.Paused && m.modeInfo.Locks():
-		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. Then " + late + " wrote its stale stock of " + wrote +
+		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. Then " + late + " wrote the stale value " + wrote +
 			", overwriting those sales. A lock alone cannot prevent this; fencing can."
 	default:
 		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") + first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +

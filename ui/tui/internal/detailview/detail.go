@@ -167,7 +167,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		p.Field("ACTIVITY", words.HeardActivity(l, sc.Now))
 	}
 	if s := accessText(l); s != "" {
-		p.Field("ACCESS", s)
+		p.Field("CLIENTS", s)
 	}
 	p.Field("LIBRARY", kindText(l))
 	if s := words.Doubt(l); s != "" {
@@ -224,6 +224,9 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 		name, where := sc.Voice().Owner(l.Owners[i]), words.Where(l, l.Owners[i])
 		if where == "(last known)" && len(l.Owners[i].Votes) == 0 && strings.HasPrefix(string(name), "was ") { // where makes "was" redundant
 			name = name[len("was "):]
+		}
+		if name == "?" && where == "(last known)" {
+			where = ""
 		}
 		who = append(who, words.Join(" ", spelledOut(name), where))
 	}

@@ -186,7 +186,7 @@ func releaseLines(sc *screen.Context, l *inspect.Lock, w int) []string {
 		return p.Lines
 	}
 	if len(p.Lines) == 0 {
-		p.Field("RELEASE", "command sent by X (only if the "+screen.TokenWord(l, holder.Token)+" still matches):")
+		p.Field("RELEASE", "press X to run this command (only if the "+screen.TokenWord(l, holder.Token)+" matches):")
 	}
 	sc.AddSteps(p, "", &plan)
 	if len(plan.Also) > 0 {

@@ -90,7 +90,7 @@ var titles = map[string]text.Safe{
 	"unknown":             "Cannot determine whether the lock is held",
 	"unreadable":          "The value cannot be read",
 	"waiters":             "The wait queue is long or growing",
-	"waiting":             "A client is waiting for the lock",
+	"waiting":             "Clients are waiting for the lock",
 	"wrong-type":          "The value is not a lock token",
 	"wrong-unit":          "Very long TTL; possibly the wrong unit",
 }

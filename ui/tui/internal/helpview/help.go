@@ -166,7 +166,7 @@ func legend(sc *screen.Context, w int) []string {
 	row(sc.Plain, fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤")+"1m", "at most 1m")
 	row(sc.Plain, "TTL", "time left unless renewed")
 	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
-	row(sc.Plain, "idle", "not renewed by its holder")
+	row(sc.Plain, "idle", "the TTL is not being renewed")
 	row(sc.Plain, "0s or 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {

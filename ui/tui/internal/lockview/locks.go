@@ -180,17 +180,17 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, w int) text.
 	// Each list has its longest form first.
 	scope, names := []text.Safe{""}, []text.Safe{""}
 	if words.AllKeys(scan) {
-		scope = []text.Safe{"in all keys"}
+		scope = []text.Safe{"scope: all keys"}
 		if v.Widened {
-			scope = slices.Insert(scope, 0, "in all keys (none in "+words.Names(scan.Match[:len(scan.Match)-1])+")")
+			scope = slices.Insert(scope, 0, "scope: all keys (none in "+words.Names(scan.Match[:len(scan.Match)-1])+")")
 		}
 	}
 	switch {
 	case scan.Unread > 0:
 		names = []text.Safe{"skipped " + words.Plural(scan.Unread, "likely non-lock key", "likely non-lock keys"), text.Count(scan.Unread) + " skipped"}
 	case scan.Others > 0 && !words.AllKeys(scan) && v.Filter.Empty(): // after a filter it reads as more matches
-		more := "~" + text.Count(scan.Others) + " more"
-		names = []text.Safe{more + " outside the pattern (a: search all)", more + " (a: search all)"}
+		more := "about " + text.Count(scan.Others) + " more"
+		names = []text.Safe{more + " not matching (a: search all)", more + " (a: search all)"}
 	}
 	databases := sc.OtherDatabaseTexts()
 	if len(databases) == 0 {

@@ -349,9 +349,9 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 // probeCost says what looking costs each node, in two lines.
 func probeCost(sc *screen.Context, w int) []string {
 	commands, took := draw.NewLine(w), draw.NewLine(w)
-	const label = 26
+	const label = 21
 	commands.Add(sc.Dim, text.Fit("commands per refresh", label))
-	took.Add(sc.Dim, text.Fit("network time per refresh", label))
+	took.Add(sc.Dim, text.Fit("time per refresh", label))
 	some := false
 	for _, n := range sc.Target().Nodes {
 		const cell = 11

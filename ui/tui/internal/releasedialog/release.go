@@ -286,7 +286,7 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 	case k.Name == "esc" && d.step != releaseSending && !dryRunShown:
 		d.step = releaseClosed
 	case d.ignores(k.At):
-		d.note = "input ignored: wait a second, then type"
+		d.note = "input is disabled for 1s after the dialog opens"
 	case d.scrolled(k):
 	case dryRunShown && k.Name == "ctrl+y":
 		return Effect{Copy: d.commands()}

@@ -35,8 +35,7 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 		hints = []screen.Hint{{Key: "esc", Word: "stop", Weight: 10}}
 		head.Text(sc.Strong, "Restoring locks that are still free.")
 	case len(d.items) == 1:
-		who := sc.Voice().Who(plans[0].Owner, plans[0].Token)
-		head.Text(sc.Strong, "Restore the lock ("+fn.If(plans[0].Owner != "", "holder "+who, wording.TokenLabel(plans[0].Token, who))+", "+words.LeaseLeft(&plans[0], sc.Wall)+")? y/n")
+		head.Text(sc.Strong, "Restore the lock ("+restoredAs(sc, &plans[0])+")? y/n")
 	default:
 		head.Text(sc.Strong, "Restore "+words.Plural(n, "lock", "locks")+"? y/n")
 	}
@@ -78,5 +77,11 @@ func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, t
 	case d.stopped:
 		return sc.Weak, "not restored: cancelled"
 	}
-	return sc.Plain, sc.Voice().Who(t.plan.Owner, t.plan.Token) + ", " + words.LeaseLeft(&t.plan, sc.Wall)
+	return sc.Plain, restoredAs(sc, &t.plan)
+}
+
+// restoredAs is the holder and the TTL with which a lock would be restored.
+func restoredAs(sc *screen.Context, p *inspect.Plan) text.Safe {
+	who := sc.Voice().Who(p.Owner, p.Token)
+	return fn.If(p.Owner != "", "holder "+who, wording.TokenLabel(p.Token, who)) + ", " + words.LeaseLeft(p, sc.Wall)
 }
