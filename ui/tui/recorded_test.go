@@ -86,7 +86,10 @@ func TestRecordedScreensAreTheLiveOnes(t *testing.T) {
 		live := []inspect.Snapshot{asRecorded(kinds())}
 		for range rapid.IntRange(0, 3).Draw(rt, "more") {
 			next := asRecorded(randomSnapshot().Draw(rt, "snapshot"))
-			next.At = live[len(live)-1].At.Add(time.Second) // a recording shows what is earlier first
+			last := live[len(live)-1]
+			next.At = last.At.Add(time.Second) // a recording shows what is earlier first
+			// A recording identifies events by their numbers, which an inspection never reuses.
+			next.EventsDropped += last.EventsDropped + uint64(len(last.Events))
 			live = append(live, next)
 		}
 		for _, s := range live {

@@ -269,7 +269,7 @@ func TestEarlyTypingIsExplained(t *testing.T) {
 	r := confirming(t)
 	r.d.startQuiet(r.now)
 	r.keyNow("r")
-	if r.d.typed != "" || !strings.Contains(string(r.d.note), "ignored") {
+	if r.d.typed != "" || !strings.Contains(string(r.d.note), "input is disabled") {
 		t.Fatalf("typed %q, with the note %q", r.d.typed, r.d.note)
 	}
 	r.wait(quiet)
