@@ -186,7 +186,7 @@ func (h *lostHold) loss() string {
 	if d, ok := h.expiry.Remaining(h.at); ok {
 		left = human(d.Round(time.Second)) + " left"
 	}
-	return fmt.Sprintf("%s at %s with %s", how, h.at.Format(time.TimeOnly), left)
+	return fmt.Sprintf("%s at %s (the key had %s)", how, h.at.Format(time.TimeOnly), left)
 }
 
 func (c *Case) lostText() string {

@@ -386,14 +386,14 @@ func TestReleaseDoesNotCallAReacquiredLockGone(t *testing.T) {
 	s.load(gone)
 	s.source.snap = next // a waiter is faster than the next snapshot
 	s.press("j", "X")
-	s.mustShow("Nothing was sent: the holder changed")
+	s.mustShow("Release cancelled: the holder changed")
 	s.press("esc")
 
 	s.source.snap = gone // a waiter acquires it while the dialog is open
 	s.press("X")
 	s.mustShow("the lock was free when checked")
 	s.load(next)
-	s.mustShow("Nothing was sent: the holder changed")
+	s.mustShow("Release cancelled: the holder changed")
 }
 
 func TestDetailSteps(t *testing.T) {

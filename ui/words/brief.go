@@ -110,8 +110,8 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			f.Label, f.Text = "holder", "("+HeldPhrase(l, b.Now)+")"
 		case unverifiable(l):
 			f.Label, f.Text = "holder", when(!unnamed, Where(l, l.Owners[0]))
-			if b.Live && len(l.Owners[0].Votes) == 0 && strings.HasPrefix(string(f.Lead), "was ") { // "(last known)" makes "was" redundant
-				f.Lead = f.Lead[len("was "):]
+			if b.Live && len(l.Owners[0].Votes) == 0 && strings.HasPrefix(string(f.Lead), "last: ") { // "(last known)" says that already
+				f.Lead = f.Lead[len("last: "):]
 			}
 		case l.State == inspect.Expired:
 			f.Label, f.Text = "holder", Where(l, l.Owners[0])

@@ -53,7 +53,7 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
-	last := "not seen by MONITOR (" + Coarse(now, l.Heard.At) + " ago)"
+	last := "unknown (last MONITOR sample " + Coarse(now, l.Heard.At) + " ago)"
 	if l.Habits.Enqueued {
 		return Fact{Label: "address", Short: last, Text: last + ": the client that queued the job may not be the one running it"}
 	}
@@ -103,7 +103,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		head = "at least " + text.Count(l.Waiters.Value)
 	}
 	from := func(n int) text.Safe {
-		return head + ", seen " + Coarse(b.Now, last) + " ago: " + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, " and "+Number(len(hosts)-n)+" more")
+		return head + " (" + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, ", +"+Number(len(hosts)-n)) + "), seen " + Coarse(b.Now, last) + " ago"
 	}
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }

@@ -46,7 +46,7 @@ func (v Voice) Owner(o inspect.Owner) text.Safe {
 	}
 	who := cmp.Or(Name(name), v.Token(o.Token))
 	if len(o.Votes) == 0 {
-		return "was " + who
+		return "last: " + who
 	}
 	return who
 }

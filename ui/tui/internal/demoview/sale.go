@@ -50,7 +50,7 @@ func (m *moment) stockPanel(sc *screen.Context) panel {
 		st    draw.Style
 		about text.Safe
 	}{
-		{"stock", stock, harm(stock < 0), "initial stock minus sold"},
+		{"stock", stock, harm(stock < 0), "initial stock minus sales"},
 		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" in stock")},
 		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "sold in excess of stock")},
 		{"declined", s.Rejected, sc.Strong, "queue full or sold out"},

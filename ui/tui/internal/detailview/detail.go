@@ -127,7 +127,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	}
 	if l.State == inspect.Expired && len(l.Owners) == 1 {
 		if name := words.Name(l.Owners[0].Called()); name != "" {
-			p.Field("HOLDER", "was "+name)
+			p.Field("HOLDER", "last: "+name)
 		}
 		addToken(sc, p, l)
 	}
@@ -222,8 +222,8 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 			break
 		}
 		name, where := sc.Voice().Owner(l.Owners[i]), words.Where(l, l.Owners[i])
-		if where == "(last known)" && len(l.Owners[i].Votes) == 0 && strings.HasPrefix(string(name), "was ") { // where makes "was" redundant
-			name = name[len("was "):]
+		if where == "(last known)" && len(l.Owners[i].Votes) == 0 && strings.HasPrefix(string(name), "last: ") { // where says that already
+			name = name[len("last: "):]
 		}
 		if name == "?" && where == "(last known)" {
 			where = ""

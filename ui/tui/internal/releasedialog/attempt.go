@@ -200,7 +200,7 @@ func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
 }
 
 func reacquired(by inspect.Owner) text.Safe {
-	return "the holder changed: the lock was reacquired" + fn.OnlyIf(by.Name != "", " by "+words.Name(by.Name))
+	return "the holder changed" + fn.OnlyIf(by.Name != "", " (reacquired by "+words.Name(by.Name)+")")
 }
 
 // reason is an error's text as part of a sentence of ours.

@@ -166,8 +166,8 @@ func TestReleaseIsRefused(t *testing.T) {
 		"no time left":       {tuitest.Fresh(3, tuitest.HeldLock()), fmt.Errorf("look: %w", context.DeadlineExceeded), "timed out rechecking the lock; try again"},
 		"gone":               {tuitest.Fresh(5, gone), nil, "was free when checked"},
 		"not listed":         {tuitest.Fresh(5), nil, "was free when checked"},
-		"another owner":      {tuitest.Fresh(5, tuitest.OtherOwner()), nil, "the holder changed: the lock was reacquired by api-2:88"},
-		"same owner anew":    {tuitest.Fresh(5, anew), nil, "the lock was reacquired by worker-7f9c:4411"},
+		"another owner":      {tuitest.Fresh(5, tuitest.OtherOwner()), nil, "the holder changed (reacquired by api-2:88)"},
+		"same owner anew":    {tuitest.Fresh(5, anew), nil, "(reacquired by worker-7f9c:4411)"},
 		"value not read":     {tuitest.Fresh(5, unreadable), nil, "cannot release this safely: the key is a hash"},
 		"only silent stores": {tuitest.Fresh(3, silent), nil, "not found on any reachable node"},
 	} {

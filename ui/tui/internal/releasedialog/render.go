@@ -157,7 +157,7 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 	switch d.step {
 	case releaseRefused:
 		body.Field("lock", name)
-		foot.Paragraph(sc.Strong, "Nothing was sent: "+t.why+".")
+		foot.Paragraph(sc.Strong, "Release cancelled: "+t.why+".")
 	case releaseChoosing:
 		t.choosing(sc, head, d.choice, room)
 	case releaseConfirming:
