@@ -88,7 +88,10 @@ func TestBorrowedCluster(t *testing.T) {
 		return k.Extend(background) == nil && servers.Load() > 0
 	})
 	l.Close()
-	eventually(t, "the client to go on working", func() bool { return c.Get(background, k.Key()).Val() == k.Token().String() })
+	eventually(t, "the client to go on working", func() bool {
+		c.ReloadState(background) // its slot map may know only the dead primary, and a refused connection does not refresh it
+		return c.Get(background, k.Key()).Val() == k.Token().String()
+	})
 }
 
 // The server does not know its host, and go-redis would connect to this machine instead.
