@@ -72,7 +72,7 @@ func (c *Case) recall() {
 	if !at.Equal(word) && tr.lastRead.Repeats(token) {
 		at = word
 	}
-	if at.IsZero() {
+	if at.IsZero() || c.restartedSince(at) {
 		return
 	}
 	if since := evidence.MomentOf(at); tr.atLeast == 0 || since < tr.atLeast {
@@ -81,6 +81,55 @@ func (c *Case) recall() {
 	if c.UsedBefore != nil && !used.IsZero() {
 		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
 	}
+}
+
+// restartedSince reports whether the subject is a non-unique value without a TTL that too few
+// nodes can have kept since a moment.
+func (c *Case) restartedSince(at time.Time) bool {
+	return c.verdict.Expiry.Never && c.interrupted(c.track.subject, func(n int) bool { return !at.Before(c.absent[c.ballots[n].Node.Name]) })
+}
+
+// mayBeReacquired reports whether the subject is a non-unique value whose copies may have been
+// written again since the last step. An unchanged expiry rules that out, even across a restart.
+func (c *Case) mayBeReacquired(h holder) bool {
+	return c.interrupted(h, func(n int) bool {
+		b, last := c.ballots[n], c.track.nodes[n]
+		was, is := last.sample(), b.Sample
+		switch {
+		case !last.answered():
+			return true // there is no earlier copy to compare with
+		case was.Presence != evidence.Present:
+			return !was.Sent().After(c.track.firstSeen.Time().Add(nodeByNode)) // the same acquisition, node by node
+		case was.Never && is.Never, is.Reading.Shared(): // any holder of a shared lock sets its TTL
+			return !was.Received().Before(c.absent[b.Node.Name])
+		}
+		return was.Never == is.Never && !evidence.Renewed(was, is) && !evidence.Renewed(is, was)
+	})
+}
+
+// interrupted reports whether a holder's value is not unique, some node may not have kept its copy,
+// and those that have are no quorum.
+func (c *Case) interrupted(h holder, kept func(node int) bool) bool {
+	if c.Store != dialect.Redis || h.blind {
+		return false
+	}
+	copies, unbroken := 0, 0
+	for n, b := range c.ballots {
+		if !b.tells() || !b.has(h) {
+			continue
+		}
+		if copies++; kept(n) {
+			unbroken++
+		}
+	}
+	return unbroken < min(copies, c.Quorum) && c.track.lastRead.Repeats(h.token)
+}
+
+// resetAge drops the evidence of the subject's age, which may be about an earlier hold with the
+// same value. So may later idle times: they are not read again after each write.
+func (tr *openTrack) resetAge(now time.Time) {
+	tr.firstSeen, tr.reset = evidence.MomentOf(now), true
+	tr.atLeast, tr.granted, tr.absentAt, tr.usedBefore = 0, 0, 0, 0
 }
 
 // lastUse is when a copy of the first owner was last used, as idle times tell; zero if none does.
@@ -137,8 +186,7 @@ func (c *Case) rememberAge() {
 		// may be a second too long.
 		return b.Sample.TouchedAt().Add(time.Second)
 	}), c.Quorum)
-	anew := tr.renewals > 0 && tr.firstSeen == tr.lastRenewal // see changeHeld
-	if !anew && !touched.IsZero() && touched.Before(c.now) && (tr.atLeast == 0 || evidence.MomentOf(touched) < tr.atLeast) {
+	if !tr.reset && !touched.IsZero() && touched.Before(c.now) && (tr.atLeast == 0 || evidence.MomentOf(touched) < tr.atLeast) {
 		tr.atLeast = evidence.MomentOf(touched)
 	}
 	if tr.granted != 0 {

@@ -249,8 +249,7 @@ func (c *Case) changeHeld(changes nodeChanges, h holder) {
 		left, _ := v.Expiry.Remaining(c.now)
 		text := human(left) + " left"
 		if tr.lastRead.Repeats(h.token) {
-			// What is certain begins here.
-			tr.firstSeen, tr.atLeast, tr.granted, tr.absentAt = evidence.MomentOf(c.now), 0, 0, 0
+			tr.resetAge(c.now)
 			text += "; or reacquired, as its value is not unique"
 		}
 		c.event(Renewed, h, text)

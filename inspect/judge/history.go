@@ -116,7 +116,9 @@ func (t *History) Away(node string, at time.Time) {
 	if t.absent == nil {
 		t.absent = make(map[string]time.Time)
 	}
-	t.absent[node] = at
+	if at.After(t.absent[node]) {
+		t.absent[node] = at
+	}
 }
 
 // RanOn takes in that a node which was away has forgotten nothing.

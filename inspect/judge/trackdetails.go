@@ -9,6 +9,7 @@ type details struct {
 	split bool  // it was split when that was last known for sure
 	far   bool  // its copies ended far apart, as last seen
 	doubt bool  // that the holder may not hold it any more was told
+	reset bool  // the subject's age was reset, see [openTrack.resetAge]
 	apart uint8 // samples in a row with ends far apart, up to apartLeast
 
 	goneAt    evidence.Moment

@@ -169,6 +169,8 @@ func (in *inspection) rerun(m *member, now time.Time) {
 		m.restart = in.restartOf(m, now)
 	}
 	switch silent := m.failures > 0; {
+	case m.run == "" && f.Uptime.Known:
+		in.history.Away(m.status.Name, f.Started()) // ages from earlier runs of dlock may predate it
 	case m.run == "":
 	case silent && m.run == f.RunID:
 		in.history.RanOn(m.status.Name)

@@ -40,6 +40,9 @@ func (s *site) backdate(look time.Duration) {
 	}
 }
 
+// hideUptime keeps dlock from seeing that the server is younger than a backdated hold.
+func (s *site) hideUptime() { s.do([]int{1}, "ACL", "SETUSER", "default", "-info") }
+
 // leaveAlone makes a key one that nobody has used for five minutes.
 func (s *site) leaveAlone(key string) {
 	dump := labtest.Client(s.t, s.lab.Nodes()[0]).Dump(s.t.Context(), key).Val()
@@ -54,6 +57,7 @@ func TestCronStaysRed(t *testing.T) {
 				t.Errorf("%s, %s: %s", value, when, e.out)
 			}
 		}
+		s.hideUptime()
 		s.do([]int{1}, "SET", "lock:a", value)
 		s.run("ls")
 		s.backdate(5 * time.Minute)
@@ -73,6 +77,7 @@ func TestCronStaysRed(t *testing.T) {
 func TestCronAndAKeyThatWasUsed(t *testing.T) {
 	for value, code := range map[string]int{"0f8fad5b-d9cb-469f-a165-70867728950e": exit.Trouble, "1": exit.Trouble, "locked": exit.OK} {
 		s := newSite(t, lab.Process, 1)
+		s.hideUptime()
 		s.do([]int{1}, "SET", "lock:a", value)
 		s.run("ls")
 		s.backdate(5 * time.Minute)
@@ -80,6 +85,17 @@ func TestCronAndAKeyThatWasUsed(t *testing.T) {
 		wantCode(t, s.run("ls", "--fail-on", "stuck"), code)
 		s.leaveAlone("lock:a")
 		wantCode(t, s.run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), exit.NotThere)
+	}
+}
+
+// The server has started after the backdated run, and the next holder writes the same value.
+func TestCronAfterARestart(t *testing.T) {
+	for value, code := range map[string]int{"0f8fad5b-d9cb-469f-a165-70867728950e": exit.Trouble, "1": exit.OK} {
+		s := newSite(t, lab.Process, 1)
+		s.do([]int{1}, "SET", "lock:a", value)
+		s.run("ls")
+		s.backdate(5 * time.Minute)
+		wantCode(t, s.run("ls", "--fail-on", "stuck"), code)
 	}
 }
 
