@@ -1,6 +1,9 @@
 package dialect
 
-import "testing"
+import (
+	"math/rand/v2"
+	"testing"
+)
 
 func TestSignature(t *testing.T) {
 	const id = "0f8fad5b-d9cb-469f-a165-70867728950e"
@@ -84,6 +87,42 @@ func TestTimesAreNoOwners(t *testing.T) {
 	for _, value := range []string{"", "4711", "jan", "jan:1798139662", "1798139662::may", "10.0.3.7:1798139662", "ana 2026-12-24", vRandomUUID} {
 		if OnlyTime(value) {
 			t.Errorf("%q is taken for a time", value)
+		}
+	}
+}
+
+func TestRandomTokensAreNoNames(t *testing.T) {
+	const alnum = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+	const tokens = 4000
+	// Some random letters do form words, so no rule can reject all tokens and keep all names.
+	for alphabet, tolerated := range map[string]int{alnum: tokens / 200, alnum + "-_": tokens / 100, alnum + "+/": tokens / 100, alnum[:52]: tokens / 15} {
+		r := rand.New(rand.NewPCG(1, 2))
+		for _, length := range []int{21, 22, 32} {
+			var named []string
+			token := make([]byte, length)
+			for range tokens {
+				for i := range token {
+					token[i] = alphabet[r.IntN(len(alphabet))]
+				}
+				if s := string(token); Chosen(s) != "" || readValue("lock:a", s).Owner != "" {
+					named = append(named, s)
+				}
+			}
+			if len(named) > tolerated {
+				t.Errorf("%d of %d tokens of length %d are taken for names, such as %q", len(named), tokens, length, named[:4])
+			}
+		}
+	}
+}
+
+func TestLongNamesInMixedCase(t *testing.T) {
+	for _, name := range []string{
+		"ImportWorkerForBillingEU", "AWSBatchJobRunnerEU-3", "DESKTOP-AB12CD3-worker", "payments-api-7d9f8b6c5-x2x4z", "MacBook-Pro-of-JohnDoe",
+		"SyncCRMContactsJob_prod", "OrderService-7d9f8b6c5-x2x4z", "EC2AMAZ-4F7KQ2B/MyAppPool", "prodEU-dbSync-worker-01", "PDFToHTMLConverterJob",
+		"ThreadPoolExecutor-0_1", "NightlyReportScheduler", "srv-DBBackupNightly-01", "usEast1-etlWorker-0042", "WIN-SRV01-MyAppPool-EU",
+	} {
+		if Chosen(name) != name {
+			t.Errorf("%q is not taken for a name", name)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func readValue(key, value string) statement {
 	if fields := labelled(value); fields != nil {
 		return readFields(fields)
 	}
-	if strings.ContainsAny(value, `"{[`) || !legible(value) {
+	if strings.ContainsAny(value, `"{[`) || !legible(value) || scrambled(value) {
 		return statement{}
 	}
 	s := readParts(key, value)
