@@ -37,7 +37,7 @@ var Failures = []Failure{
 		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",
 	},
 	{
-		Name: "paused-holder", Title: "A paused holder writes too late", play: playPausedHolder,
+		Name: "paused-holder", Title: "A paused holder sends a stale write", play: playPausedHolder,
 		Intro:  "Clients A and B each sell one of 10 phones under a lock. A paused process cannot renew its lock, and does not notice that the lock expires.",
 		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",
 	},

@@ -86,7 +86,7 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
 	},
 	{
-		Name: "flash-sale", Does: "5,000 requests/s contend for a stock of 100 phones; the stock resets when sold out",
+		Name: "flash-sale", Does: "buyers compete for 100 phones, at 5,000 requests/s",
 		Right: "exactly 100 phones are sold", Modes: saleModes, Workers: 12, Resources: 1, Rate: saleRate, TTL: time.Second, first: phones,
 		Weather: "after order 30 a holder pauses for longer than the TTL, then writes; after order 80 a holder crashes",
 		item:    numbered("sale:phone"), job: buy,

@@ -131,7 +131,7 @@ func showLease(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "LOST the lock", "her validity time has ended")
+	s.is("alice", "lost the lock", "her validity time has ended")
 	return s.say(ctx, "-----", "The TTL has expired. The lock is free again.")
 }
 
@@ -167,7 +167,7 @@ func showDeadHolder(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "LOST the lock", "she must stop working")
+	s.is("alice", "lost the lock", "she must stop working")
 	if err := s.say(ctx, "-----", "The TTL expires. Her program is still running and detects the expiry."); err != nil {
 		return err
 	}
@@ -230,7 +230,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "LOST the lock", "two nodes are not a quorum")
+	s.is("alice", "lost the lock", "two nodes are not a quorum")
 	// Her attempts to renew may keep the two votes alive for one more lease.
 	return s.say(ctx, "?????", "Two votes are too few to renew, so Alice loses the lock.")
 }
@@ -253,7 +253,7 @@ func showSummary(ctx context.Context, s *stage) error {
 	if err := s.say(ctx, "aaa--", "QUORUM: a majority of the nodes. Alice has 3 of 5 votes, so no other client can have 3. This works even if two nodes are down."); err != nil {
 		return err
 	}
-	s.is("alice", "LOST the lock", fmt.Sprintf("fencing token %d", hers.Fence()))
+	s.is("alice", "lost the lock", fmt.Sprintf("fencing token %d", hers.Fence()))
 	if err := s.say(ctx, "-----", "TTL: the time after which a lock expires. Alice did not renew hers, so the lock is free again."); err != nil {
 		return err
 	}

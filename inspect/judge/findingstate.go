@@ -48,7 +48,7 @@ func called(l *Lock, n int) string {
 }
 
 func (c *Case) splitText() string {
-	return c.seenText() + fmt.Sprintf("; none has the %d of %d votes needed, so no client holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
+	return c.seenText() + fmt.Sprintf("; none has a quorum (%d of %d nodes), so no client holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
 }
 
 // contestedText says who has what, and who could still have a quorum.

@@ -109,7 +109,7 @@ func TestNodeFindings(t *testing.T) {
 		{what: "restarted before our eyes", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.Uptime, f.Restarted = evidence.Known(time.Minute), now.Add(-time.Minute) }))}, want: []string{"restarted/medium/n1"}, says: "restarted 1m ago"},
 		{what: "and it forgot", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted, f.AOF = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
-		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "granted twice"},
+		}))}, want: []string{"restarted/high/n1", "no-persistence/medium/n1"}, says: "two holders"},
 		{what: "and had nothing to forget", servers: []ServerFacts{voter("n1", func(s *ServerFacts) { s.Lost, s.longest = evidence.Known[time.Duration](0), time.Hour }, fact(func(f *evidence.Facts) {
 			f.Uptime, f.Restarted, f.AOF = evidence.Known(time.Minute), now.Add(-time.Minute), evidence.Known(false)
 		}))}, want: []string{"no-persistence/medium/n1", "restarted/medium/n1"}},

@@ -102,7 +102,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	}
 	switch {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
-		severity, result = High, ", and lost unexpired locks: they may be granted twice"
+		severity, result = High, " with data loss: clients may still hold the lost locks"
 	case ago < longest:
 		severity, result = Medium, fmt.Sprintf(", and older locks have TTLs of up to %s: clients may still hold locks that it lost", humanBound(longest))
 		if s.Lost.Known {
@@ -112,7 +112,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 			severity = High
 		}
 	case forgets && seen && ago < lossShown && s.Lost != evidence.Known[time.Duration](0):
-		severity, result = High, ", and lost its locks: those held at the time may have been granted twice"
+		severity, result = High, " with data loss: locks held at the time may have had two holders"
 	}
 	// The advice is true whether or not a loss is known, here or from the events of a lock.
 	advice := "Check the jobs that held locks at the time: a job whose lock was lost may have run twice."

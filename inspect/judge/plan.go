@@ -294,7 +294,7 @@ func endsWithLastReader(l Lock, o Owner) bool {
 
 // warnings lists the consequences a person should read before saying yes.
 func warnings(l Lock, o Owner) []string {
-	out := []string{"The holder keeps running even if another client acquires the lock."}
+	out := []string{"Releasing does not stop the holder: two clients may run at once."}
 	if !l.Sure() {
 		out = slices.Insert(out, 0, "This key may not be a lock: if it is data, the release deletes that data.")
 	}

@@ -14,7 +14,7 @@ const hostileKey = "lock:x\x1b[31mRED\nsecond\tline\r\u202eabc\\"
 func everyKind() inspect.Snapshot {
 	split := lockOf("lock:orders:settle:eu-west", in(9100*time.Millisecond), tokenA, tokenA, tokenB, tokenB, "!")
 	split.Library = "redsync"
-	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High, Text: "two holders; neither has the 3 of 5 votes needed", Advice: "wait 9.1s, or release one of them"}}
+	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High, Text: "two holders; neither has a quorum (3 of 5 nodes)", Advice: "wait 9.1s, or release one of them"}}
 
 	forever := lockOf("lock:billing:invoice:run", never, "cron-01", "cron-01", "cron-01", "cron-01", "!")
 	forever.Flags = []inspect.Flag{inspect.NoExpiry, inspect.Stuck}

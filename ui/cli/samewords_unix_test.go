@@ -30,14 +30,14 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 		"lock:orders:settle:eu-west": {
 			ls:     []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
 			get:    []string{"no quorum: nodes store different tokens", "on n3 and n4", "in 9.1s unless renewed (longest TTL)", "redsync mutex (unconfirmed)", "possibly redsync, based only on the value format"},
-			report: []string{"two holders; neither has the 3 of 5 votes needed", "wait 9.1s, or release one of them"},
+			report: []string{"two holders; neither has a quorum (3 of 5 nodes)", "wait 9.1s, or release one of them"},
 		},
 		"lock:billing:invoice:run": {
 			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
-			get:    []string{"4/5, 3 needed", "never (no TTL)", "for at least 1h02m"},
+			get:    []string{"4/5 (quorum 3)", "never (no TTL)", "for at least 1h02m"},
 			report: []string{"the key has no TTL"},
 			// The live view shows the flag and its meaning in place of the state.
-			notLive: []string{"HELD", "4 of 5 nodes store the same token, 3 needed"},
+			notLive: []string{"HELD", "4 of 5 nodes store the same token (quorum 3)"},
 		},
 		"lock:quota:reset:hourly": {
 			ls:  []string{"UNKNOWN", "?/5"},

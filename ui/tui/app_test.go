@@ -260,7 +260,7 @@ func TestTheAgeOfWhatIsOffScreenIsShown(t *testing.T) {
 }
 
 func TestLostQuorumIsSaidInEveryView(t *testing.T) {
-	const says = "NO QUORUM: 2 of 5 nodes up, 3 needed"
+	const says = "NO QUORUM: 2 of 5 nodes up, quorum 3"
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
 		s := newScreen(t, size[0], size[1], plain, Config{Lab: &fakeLab{status: demoKilled(3)}})
 		snap := incident()
@@ -327,7 +327,7 @@ func TestSorting(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	first := func() string { id, _ := s.app.locks.IDs[0], 0; return id.Key }
 	for _, c := range []struct{ name, key string }{
-		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by TTL", "lock:mail:digest:tue"}, {"by age", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by holder", "lock:billing:invoice:run"}, {"worst first", "lock:orders:settle:eu-west"},
+		{"by name", "lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42"}, {"by TTL", "lock:mail:digest:tue"}, {"by age", "lock:billing:invoice:run"}, {"by waiters", "lock:billing:invoice:run"}, {"by holder", "lock:billing:invoice:run"}, {"by severity", "lock:orders:settle:eu-west"},
 	} {
 		s.press("s")
 		s.mustShow(c.name)
@@ -427,7 +427,7 @@ func TestEventsFollowUntilScrolled(t *testing.T) {
 	if now, _ := s.app.events.Selected(); now != 9-2+2-2 {
 		t.Fatalf("following selects event %d", now)
 	}
-	s.mustShow("following")
+	s.mustShow("live, newest first")
 }
 
 // An event about a node is still there, and still selected, when those about locks

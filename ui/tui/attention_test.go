@@ -33,7 +33,7 @@ func TestNodesViewShowsTheHighFindingFirstAndInFull(t *testing.T) {
 		s := newScreen(t, size[0], size[1], plain, Config{})
 		s.load(withHighFinding())
 		s.press("2")
-		s.mustShow("n5 evicts any key", "expires.", fn.If(size[0] >= 80, "Set maxmemory-policy noeviction.", "findings"), "3 needed")
+		s.mustShow("n5 evicts any key", "expires.", fn.If(size[0] >= 80, "Set maxmemory-policy noeviction.", "findings"), "quorum 3")
 		lines := s.lines()
 		lastNode := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "n5   red") })
 		if next := strings.Trim(strings.Join(lines[lastNode+1:], ""), " │"); !strings.HasPrefix(next, "HIGH") {

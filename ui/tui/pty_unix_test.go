@@ -367,7 +367,7 @@ func TestNothingElseIsWritten(t *testing.T) {
 	u := startChild(t, "plain")
 	u.waitFor("lock:orders:settle:eu-west")
 	u.pty.WriteString("2")
-	u.waitFor("Nodes 4/5 up")
+	u.waitFor("Nodes[4/5 up]")
 	u.pty.WriteString("\x03")
 	if code := u.exit(); code != 0 {
 		t.Errorf("exit code %d", code)

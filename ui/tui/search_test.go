@@ -22,7 +22,7 @@ func TestOtherNamesAreOneKeyAway(t *testing.T) {
 	s, snap := newScreen(t, 80, 24, plain, Config{}), incident()
 	snap.Scan.Others = 12
 	s.load(snap)
-	s.wantShown("in lock:*, about 12 more not matching (a: search all)")
+	s.wantShown("in lock:*, about 12 more elsewhere (a: search all)")
 	for _, want := range []bool{true, false} { // no snapshot comes between
 		if s.press("a"); s.source.all != want {
 			t.Errorf("searching: %v", !want)

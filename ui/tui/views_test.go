@@ -101,7 +101,7 @@ func TestEmptyListExplainsItself(t *testing.T) {
 		"scan stopped": {cut, []string{"list may be incomplete"}, ""},
 		"denied":       {denied, []string{"some commands are denied"}, ""},
 		"no locks":     {others, []string{"3 keys match lock:* but none is a lock"}, ""},
-		"unreached":    {unreached(), []string{"1 of 5 nodes readable, 3 needed", "connection refused", "server is running on that port", "no such host", "hostname is correct", "connection timeout", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks are held"},
+		"unreached":    {unreached(), []string{"1 of 5 nodes readable (quorum 3)", "connection refused", "server is running on that port", "no such host", "hostname is correct", "connection timeout", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks are held"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{120, 36}, {100, 30}} {

@@ -82,7 +82,7 @@ func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 }
 
 func TestIncompleteIsSaidOnlyWhereLocksCanHide(t *testing.T) {
-	for down, want := range map[int]string{0: "1 lock in lock:*", 2: "locking stops if 1 more fails", 3: "incomplete: some locks may not be listed"} {
+	for down, want := range map[int]string{0: "1 lock in lock:*", 2: "tolerates no more failures", 3: "incomplete: some locks may not be listed"} {
 		s := newScreen(t, 120, 36, plain, Config{})
 		snap := incident()
 		snap.Complete = down == 0
@@ -253,8 +253,8 @@ func TestWordsAgreeInNumber(t *testing.T) {
 	two := lockOf("k", "hhuff", inspect.Unknown, time.Second)
 	k := plainKit()
 	for got, want := range map[string]string{
-		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "1 of 3 nodes stores it, 2 needed; 2 are unreachable and may store it too",
-		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "2 of 5 nodes store it, 3 needed; 1 is unreachable and may store it too",
+		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "1 of 3 nodes stores it (quorum 2); 2 are unreachable and may store it too",
+		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "2 of 5 nodes store it (quorum 3); 1 is unreachable and may store it too",
 		string(words.Renewals(&inspect.Lock{HeldSince: ago(time.Hour)}, ago(3*time.Second), t0)):                          "no renewal seen in 3s",
 		string(words.Renewals(&inspect.Lock{HeldSince: ago(2 * time.Minute)}, ago(time.Hour), t0)):                        "no renewal seen in 2m00s",
 		string(words.Renewals(&inspect.Lock{}, time.Time{}, t0)):                                                          "no renewal seen",

@@ -95,8 +95,8 @@ func (b Briefing) diagnoseSplit(r *Brief, l *inspect.Lock) {
 		all, none = "all", "none"
 	}
 	r.Head.Lead = all + " holders may still be running;"
-	r.Head.Text = none + " has the " + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " votes needed"
-	r.Head.Short = none + " has the " + Number(l.Votes.Need) + " votes needed"
+	r.Head.Text = none + " has a quorum (" + Number(l.Votes.Need) + " of " + Number(l.Votes.Of) + " nodes)"
+	r.Head.Short = none + " has a quorum"
 	r.Do.Short = "Stop " + all + " holders" + when(b.Releases, ", then press X and select \""+all+"\"") + "."
 	r.Do.Text = r.Do.Short
 	if end := l.Ends(); end.At.After(b.Now) {

@@ -63,7 +63,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 
 func TestTakingALockIsNoSignOfLife(t *testing.T) {
 	l := &inspect.Lock{State: inspect.Held, HeldSince: ago(19 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)}}
-	if got := SignText(l, now); got != "unknown: lock acquired 19s ago" || l.Sign(now).Alive() {
+	if got := SignText(l, now); got != "unknown: no renewal observed yet; acquired 19s ago" || l.Sign(now).Alive() {
 		t.Errorf("%q, alive %v", got, l.Sign(now).Alive())
 	}
 }

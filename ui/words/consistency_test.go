@@ -72,7 +72,7 @@ func TestAnUndoIsNoSignOfLife(t *testing.T) {
 		t.Error(said)
 	}
 	l.History[0].Text = "undo: not restored; too late"
-	mustRead(t, SignText(l, b.Now), "unknown: lock acquired 1s ago")
+	mustRead(t, SignText(l, b.Now), "unknown: no renewal observed yet; acquired 1s ago")
 }
 
 func TestAMaskedValueIsNotCalledAToken(t *testing.T) {

@@ -37,7 +37,7 @@ func (v Voice) Copy(l *inspect.Lock, c *inspect.Copy, now time.Time) (answer, to
 	}
 	switch stores := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther; {
 	case !stores && c.Token != "":
-		return answer, "was " + v.TinyToken(l, c.Token), ttl
+		return answer, "last " + v.TinyToken(l, c.Token), ttl
 	case !stores:
 		return answer, "", ttl
 	case !c.HasToken && c.Type != "" && c.Type != "string":
@@ -84,7 +84,7 @@ func (v Voice) ShortCopy(l *inspect.Lock, c *inspect.Copy, now time.Time) (what,
 	default:
 		when = "-"
 		if c.Token != "" {
-			when = "was " + v.TinyToken(l, c.Token)
+			when = "last " + v.TinyToken(l, c.Token)
 		}
 		return "down", when
 	}

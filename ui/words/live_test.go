@@ -39,11 +39,11 @@ func TestReplicasAreNoVotes(t *testing.T) {
 		up, replicas, down int
 		says               text.Safe
 	}{
-		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, 3 needed: tolerates 2 failures"},
-		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, 3 needed: tolerates 1 failure; n5 is a replica"},
-		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, 3 needed: tolerates no more failures; n4 is a replica"},
-		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, 2 needed: no lock can be acquired; n2 and n3 are replicas"},
-		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes up, 3 needed; no lock can be acquired or verified"},
+		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, quorum 3: tolerates 2 failures"},
+		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, quorum 3: tolerates 1 failure; n5 is a replica"},
+		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, quorum 3: tolerates no more failures; n4 is a replica"},
+		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, quorum 2: no lock can be acquired; n2 and n3 are replicas"},
+		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes up, quorum 3; no lock can be acquired or verified"},
 		{inspect.Single, 0, 1, 0, "single primary: if it fails, locks not yet replicated are lost"},
 	} {
 		tg := inspect.Target{Topology: c.topology}

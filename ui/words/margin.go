@@ -35,7 +35,7 @@ func (c Census) Margin(s *inspect.Snapshot) text.Safe {
 	if n == 1 || t.Topology == inspect.Cluster {
 		return said
 	}
-	said += when(votes < up, ", "+Number(votes)+" can vote") + ", " + Number(t.Quorum) + " needed"
+	said += when(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
 	switch spare, exception := votes-t.Quorum, c.exception(s); {
 	case Pending(t):
 		return said
@@ -44,7 +44,7 @@ func (c Census) Margin(s *inspect.Snapshot) text.Safe {
 	case spare < 0:
 		return said + ": " + Outage(t)
 	case spare == 0:
-		return said + ": locking stops if 1" + when(votes < n, " more") + " fails"
+		return said + ": tolerates no" + when(votes < n, " more") + " failures"
 	default:
 		return said + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures")
 	}
@@ -86,23 +86,23 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case !t.OnRedis() && up > 0:
 		return Prose(t.Store.Name()) + " is up and manages its own locks"
 	case n == 1 && up == 1 && t.Nodes[0].Replicas == inspect.Known(0):
-		return "single server, no replica: locking stops if it fails"
+		return "single point of failure: one server, no replica"
 	case n == 1 && up == 1:
 		return "single primary: if it fails, locks not yet replicated are lost"
 	case unreadable(t):
 		return refusalText(t)
 	case n == 1:
-		return "UNREACHABLE: the server is not responding, so no lock can be verified"
+		return "UNREACHABLE: the server is not responding, so locks cannot be read"
 	case Pending(t) && up < t.Quorum:
-		return Number(up) + " of " + Number(n) + " nodes have replied so far, " + Number(t.Quorum) + " needed"
+		return Number(up) + " of " + Number(n) + " nodes have replied, quorum " + Number(t.Quorum)
 	case up < t.Quorum:
-		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, " + Number(t.Quorum) + " needed; no lock can be " + when(up > 0, "acquired or ") + "verified"
+		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " + Number(t.Quorum) + "; no lock can be " + when(up > 0, "acquired or ") + "verified"
 	}
 	said := Number(votes) + " of " + Number(n) + " nodes up, "
 	if votes < up {
 		said = Number(votes) + " of " + Number(n) + " nodes can vote, "
 	}
-	said += Number(t.Quorum) + " needed: "
+	said += "quorum " + Number(t.Quorum) + ": "
 	switch exception := c.exception(s); {
 	case exception != "":
 		said += exception

@@ -103,9 +103,9 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	parts = append(parts, ownerTime(l, o, now)...)
 	if !o.Until.IsZero() {
 		if left := o.Until.Sub(now); left > 0 {
-			parts = append(parts, "its entry expires in "+text.Duration(left)+" (client clock)")
+			parts = append(parts, "expires in "+text.Duration(left)+" (client clock)")
 		} else {
-			parts = append(parts, "its entry expired "+Coarse(now, o.Until)+" ago (client clock)")
+			parts = append(parts, "expired "+Coarse(now, o.Until)+" ago (client clock)")
 		}
 	}
 	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() && !l.Habits.Session {
@@ -113,7 +113,7 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		case o.Holds:
 			parts = append(parts, "expires "+endText(o.Loss, now))
 		case len(o.Votes) > 0:
-			parts = append(parts, "expires on the last node "+endText(o.Expiry, now))
+			parts = append(parts, "last copy expires "+endText(o.Expiry, now))
 		}
 	}
 	return parts

@@ -17,9 +17,9 @@ func Others(p inspect.Progress) text.Safe {
 	case 0:
 		return ""
 	case 1:
-		return "about 1 more lock outside the pattern"
+		return "about 1 more lock with other key names"
 	}
-	return "about " + text.Count(p.Others) + " more locks outside the pattern"
+	return "about " + text.Count(p.Others) + " more locks with other key names"
 }
 
 // ShowsOthers is [Others] with the key or the option that shows those locks.

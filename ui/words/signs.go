@@ -38,7 +38,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		if restored(l) {
 			return restoredText(l, now)
 		}
-		return "unknown: lock acquired " + Coarse(now, l.HeldSince) + " ago"
+		return "unknown: no renewal observed yet; acquired " + Coarse(now, l.HeldSince) + " ago"
 	case inspect.SignStopped:
 		return "stopped renewing: last renewal " + Coarse(now, l.LastRenewal) + " ago"
 	case inspect.SignUnrenewed:

@@ -21,7 +21,7 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	if o.Since.After(now.Add(time.Minute)) {
 		return []text.Safe{what + text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC (client clock is wrong)"}
 	}
-	return []text.Safe{what + Coarse(now, o.Since) + " ago" + when(!made, " (client clock)") + when(mac != "", ", MAC "+text.Clean(mac))}
+	return []text.Safe{what + Coarse(now, o.Since) + " ago" + when(!made, " (client clock)") + when(mac != "", ", MAC address "+text.Clean(mac))}
 }
 
 // madeBound is when the holder's value was made, if that upper bound says more about the age of

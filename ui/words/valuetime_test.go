@@ -35,7 +35,7 @@ func TestTheTimeInAValueOnlyBoundsTheAge(t *testing.T) {
 			}
 		}
 		facts := string(Join(", ", OwnerFacts(l, &o, now)...))
-		if !strings.Contains(facts, "token generated") || c.made > 0 && !strings.Contains(facts, "MAC 02:fc:00:00:00:01") {
+		if !strings.Contains(facts, "token generated") || c.made > 0 && !strings.Contains(facts, "MAC address 02:fc:00:00:00:01") {
 			t.Errorf("%+v: %s", c, facts)
 		}
 	}

@@ -36,7 +36,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
 	case l.State == inspect.Partial:
-		return "no quorum: " + storing(l.Votes) + " it, " + Number(l.Votes.Need) + " needed; its holder may still be running"
+		return "no quorum: " + storing(l.Votes) + " it (quorum " + Number(l.Votes.Need) + "); its holder may still be running"
 	}
 	return whyUnknown(l)
 }
@@ -45,9 +45,9 @@ const whyHot text.Safe = "the holder changes between refreshes"
 
 // Tally is [Votes] with the quorum, and with how many nodes do not say what they have.
 func Tally(l *inspect.Lock) text.Safe {
-	s := Votes(l) + ", " + Number(l.Votes.Need) + " needed"
+	s := Votes(l) + " (quorum " + Number(l.Votes.Need) + ")"
 	if l.Votes.Unreachable > 0 {
-		s += "; " + Number(l.Votes.Unreachable) + " " + keepSilent(l, l.Votes.Unreachable)
+		s += "; " + Plural(l.Votes.Unreachable, "node", "nodes") + " " + keepSilent(l, l.Votes.Unreachable)
 	}
 	return s
 }
@@ -107,7 +107,7 @@ func whyHeld(l *inspect.Lock) text.Safe {
 	}
 	switch {
 	case l.Votes.Of != 1:
-		return storing(l.Votes) + " " + what + ", " + Number(l.Votes.Need) + " needed"
+		return storing(l.Votes) + " " + what + " (quorum " + Number(l.Votes.Need) + ")"
 	case len(l.Holders()) > 1:
 		return "the server stores a token for each holder"
 	}
@@ -135,11 +135,11 @@ func whyUnknown(l *inspect.Lock) text.Safe {
 	case l.Votes.Of == 1:
 		return "the server " + keepSilent(l, 1) + ", so the lock's state is unknown"
 	case l.Disputed():
-		return "several tokens, and a node that " + keepSilent(l, 1) + " could give one of them the " + need + " of " + of + " it needs"
+		return "several tokens, and a node that " + keepSilent(l, 1) + " could give one of them a quorum (" + need + " of " + of + ")"
 	case l.Votes.Agree == 0:
 		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so the lock's state is unknown"
 	}
-	return storing(l.Votes) + " it, " + need + " needed; " + Number(silent) + " " + keepSilent(l, silent) + " and may store it too"
+	return storing(l.Votes) + " it (quorum " + need + "); " + Number(silent) + " " + keepSilent(l, silent) + " and may store it too"
 }
 
 func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {

@@ -12,7 +12,7 @@ import (
 
 func TestEventWrapsBetweenWords(t *testing.T) {
 	e := inspect.Event{At: clitest.Now, Kind: inspect.WentSplit, Key: "lock:a b", Owner: "web-1:88",
-		Text: "The nodes disagree: one token on n1 and n2, another on n3; none has the 3 of 5 votes needed."}
+		Text: "The nodes disagree: one token on n1 and n2, another on n3; none has a quorum (3 of 5 nodes)."}
 	printed := func(width int) string {
 		pg := Page{Options: Options{Width: width}}
 		pg.EventLine("prod  ", &e, pg.EventSubject(&e))

@@ -89,15 +89,15 @@ warning and releases the lock, even if it was reacquired since you read it.
 
 Other stores:
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
-the holder's lease. Confirmation or --yes is required if this releases other
-locks too, or rolls back a transaction other than the one named in --token.
+the holder's lease. If that would also release other locks or roll back a
+different transaction, dlock prompts even with --token; --yes skips the prompt.
 ZooKeeper locks cannot be released safely; dlock explains what to do instead.
 
 Audit log:
-dlock logs each release before sending it, and again with its result, under the
-same attempt ID. A missing result means that dlock was killed. Tokens are
+Each release writes two records with the same attempt ID: the request and the
+result. If dlock is killed in between, only the request is logged. Tokens are
 logged as hashes. If the log is not writable or is a pipe, nothing is released.
-Only its owner can read the default log file.
+The default log file is readable only by its owner.
 
 -o json prints one document at the end with the result per key and node, or
 nothing if no release was attempted. The schema is docs/release.schema.json.

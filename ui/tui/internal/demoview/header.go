@@ -116,7 +116,7 @@ func (m *moment) quorumForms() []text.Safe {
 	case len(m.voters) == 1:
 		return []text.Safe{"only " + words.Name(m.voters[0].Name) + " is used"}
 	case m.noQuorum():
-		return []text.Safe{up + "but " + quorum, up + need + " needed"}
+		return []text.Safe{up + "but " + quorum, up + "quorum " + need}
 	}
-	return []text.Safe{up + quorum + " nodes", quorum + " nodes", quorum, up + need + " needed"}
+	return []text.Safe{up + quorum + " nodes", quorum + " nodes", quorum, up + "quorum " + need}
 }

@@ -160,7 +160,7 @@ func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes [
 	case l.Holder != "":
 		ln.Add(sc.Plain, words.Number(agree)+" of "+words.Number(len(m.voters)))
 	default:
-		ln.Add(sc.Dim, fn.If[text.Safe](m.noQuorum() || l.courted(), "too few", "free"))
+		ln.Add(sc.Dim, fn.If[text.Safe](m.noQuorum() || l.courted(), "no quorum", "free"))
 	}
 }
 

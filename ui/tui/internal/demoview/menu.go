@@ -223,7 +223,7 @@ func faultChoices(s *demo.Status) []choice {
 			c.state = "pending: " + words.Join(", ", fn.Map(waits, pendingTarget)...)
 		}
 		if h, ok := demo.FindFault(f.HealedBy); ok {
-			c.more = "; to revert, select it again or press " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
+			c.more = "; to undo, select it again or press " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
 		}
 		if f.Target == demo.OnNothing {
 			c.opens, c.action.Act.Fault = "", f.Name

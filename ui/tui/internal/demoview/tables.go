@@ -153,7 +153,7 @@ func promise(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, wha
 	case t.DoubleEntries > 0 && !info.PromisesStore:
 		return sc.Plain, "at risk", "lock expired while in use"
 	default:
-		return sc.Plain, "correct", "no lost updates so far"
+		return sc.Plain, "correct", "no lost updates"
 	}
 }
 

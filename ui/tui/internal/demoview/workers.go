@@ -36,7 +36,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 		{Title: "DETAIL", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
 	}).Fit(workers)
 	return panel{
-		title: "Workers " + words.Number(len(m.Workers)) + v.Filter.Title(), rank: fn.If(v.ByWorker, 0, 4),
+		title: "Workers[" + words.Number(len(m.Workers)) + "]" + v.Filter.Title(), rank: fn.If(v.ByWorker, 0, 4),
 		least: min(11, sc.Layout.Height-11), want: 1 + max(2, fn.If(v.ByWorker, len(workers), min(12, len(workers)))),
 		draw: func(h int) ([]string, text.Safe) {
 			switch {

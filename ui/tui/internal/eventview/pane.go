@@ -66,7 +66,7 @@ func NewestEvents(sc *screen.Context, w, h int) (out []string) {
 		renewals += " (hidden)"
 		out = append(out, draw.NewLine(w).Add(sc.Dim, sc.Truncate(renewals, w)).String())
 	case len(out) == 0:
-		out = append(out, draw.NewLine(w).Add(sc.Dim, sc.Truncate("no events so far", w)).String())
+		out = append(out, draw.NewLine(w).Add(sc.Dim, sc.Truncate("no events yet", w)).String())
 	}
 	return out
 }

@@ -169,7 +169,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	content = append(content, v.foot(sc, w, foot)...)
 
 	title := "Findings" + v.CountTitle(sc, len(v.rows))
-	remark := v.Position("worst first")
+	remark := v.Position("by severity")
 	return sc.Framed(title, remark, content)
 }
 
@@ -261,5 +261,5 @@ func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 // RenderMerged draws the findings of all deployments.
 func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	t := screen.MergedTable(sc, m, func(v *View, i int) Row { return v.rows[i] }, v.columns)
-	return m.Render(sc, "Findings", "worst first", v.Filter, t, v.foot(sc, sc.Layout.Inner(), footHeight(sc.Layout)))
+	return m.Render(sc, "Findings", "by severity", v.Filter, t, v.foot(sc, sc.Layout.Inner(), footHeight(sc.Layout)))
 }

@@ -125,7 +125,7 @@ func legend(sc *screen.Context, w int) []string {
 		out = append(out, ln.To(13).Add(sc.Plain, sc.Truncate(s, max(0, w-13))).String())
 	}
 	if !sc.Target().OnRedis() {
-		head("STATE, worst first")
+		head("STATES, by severity")
 		for _, c := range storeStates {
 			st, badge := sc.Badge(c.Word)
 			row(st, badge, c.Means)
@@ -146,7 +146,7 @@ func legend(sc *screen.Context, w int) []string {
 		row(st, replica, "replica; has no vote")
 		out = append(out, draw.NewLine(w).String())
 	}
-	head("STATE, worst first")
+	head("STATES, by severity")
 	for _, c := range append(slices.Clip(words.AllConditions), goneStates...) {
 		switch {
 		case voting:

@@ -142,7 +142,7 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	case t.Up() == 0:
 		p.Text(st, "No nodes are readable, so the state of all locks is unknown.")
 	default:
-		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" readable, "+words.Number(t.Quorum)+" needed, so the state of all locks is unknown.")
+		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" readable (quorum "+words.Number(t.Quorum)+"), so the state of all locks is unknown.")
 	}
 	p.Gap()
 	nameW, addrW := 4, 8

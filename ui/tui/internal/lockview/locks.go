@@ -122,7 +122,7 @@ func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows,
 	title += fn.OnlyIf(!v.Filter.Empty(), "   filter: "+words.Prose(v.Filter.Source))
 	remark = "by " + orderLabels[v.By] + fn.OnlyIf(v.Reverse, ", reversed")
 	if v.By == ByTrouble {
-		remark = fn.If[text.Safe](v.Reverse, "worst last", "worst first")
+		remark = fn.If[text.Safe](v.Reverse, "by severity, reversed", "by severity")
 	}
 	const frame = 11 // cells of the border around title and remark, and of the gap in the title
 	room := w - frame - text.Width(title)
@@ -190,7 +190,7 @@ func (v *View) scopeNote(sc *screen.Context, scan inspect.Progress, w int) text.
 		names = []text.Safe{"skipped " + words.Plural(scan.Unread, "likely non-lock key", "likely non-lock keys"), text.Count(scan.Unread) + " skipped"}
 	case scan.Others > 0 && !words.AllKeys(scan) && v.Filter.Empty(): // after a filter it reads as more matches
 		more := "about " + text.Count(scan.Others) + " more"
-		names = []text.Safe{more + " not matching (a: search all)", more + " (a: search all)"}
+		names = []text.Safe{more + " elsewhere (a: search all)", more + " (a: search all)"}
 	}
 	databases := sc.OtherDatabaseTexts()
 	if len(databases) == 0 {

@@ -211,7 +211,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	}
 	content = draw.Fill(content, w, sc.Layout.Body()-sc.Layout.Chrome()-2)
 	content = append(content, draw.NewLine(w).String(), v.foot(sc, w))
-	return sc.Framed(v.title()+v.CountTitle(sc, len(v.rows)), v.Position("most locks first"), content)
+	return sc.Framed(v.title()+v.CountTitle(sc, len(v.rows)), v.Position("by lock count"), content)
 }
 
 func (v *View) title() text.Safe { return fn.If[text.Safe](v.ByHost, "Hosts", "Holders") }
@@ -298,7 +298,7 @@ func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	t := screen.MergedTable(sc, m, func(v *View, i int) ownerRow { return v.rows[i] }, v.columns)
 	t.Gap, t.Columns[1].Before = 0, 1
-	return m.Render(sc, v.title(), "most locks first", v.Filter, t, []string{v.foot(sc, sc.Layout.Inner())})
+	return m.Render(sc, v.title(), "by lock count", v.Filter, t, []string{v.foot(sc, sc.Layout.Inner())})
 }
 
 // SelectedOwner is the owner or host under the cursor, "" if the row names none.

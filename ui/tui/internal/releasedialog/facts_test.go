@@ -14,7 +14,7 @@ func TestAWarningNamesItsLocksUnlessItAppliesToAll(t *testing.T) {
 	d.items[1].plan.Warnings = append(d.items[1].plan.Warnings, "It was renewed.")
 	lines := d.list(drawnOn(120, 36), 100)
 	tuitest.LineWith(t, lines, "lock:batch:01: It was renewed.")
-	if all := tuitest.LineWith(t, lines, "The holder keeps running"); strings.Contains(all, "lock:batch") {
+	if all := tuitest.LineWith(t, lines, "Releasing does not stop the holder"); strings.Contains(all, "lock:batch") {
 		t.Error(all)
 	}
 }
@@ -38,7 +38,7 @@ func TestTheWarningInTheFirstLineIsNotRepeated(t *testing.T) {
 	a := attempt{token: tuitest.TokenA}
 	a.prepare(&l)
 	all := strings.Join(a.factLines(drawnOn(120, 36), 100, tuitest.Now, spacious), "\n")
-	if strings.Contains(all, "may not be a lock") || !strings.Contains(all, "The holder keeps running") {
+	if strings.Contains(all, "may not be a lock") || !strings.Contains(all, "Releasing does not stop the holder") {
 		t.Error(all)
 	}
 }

@@ -357,7 +357,7 @@ func (d *releaseDialog) edit(k draw.Key) Effect {
 		return Effect{Copy: d.commands()}
 	case k.Typed != "" && d.count() == 0:
 		// There is no field now, and letters must not collect out of sight.
-		d.note = "nothing to confirm: no lock can be released right now"
+		d.note = "no lock can be released right now"
 	case k.Typed != "" && !d.seen:
 		d.note = "press pgdn to read to the end first"
 	default:
@@ -378,7 +378,7 @@ func (d *releaseDialog) press(now time.Time) Effect {
 	case !d.armed():
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:
-		d.note = "input may have been pasted: press enter again to confirm"
+		d.note = "paste detected: press enter again to confirm"
 	case d.inquiry.Open() && !d.impatient:
 		d.impatient, d.began = true, now
 		d.note = "holder check still running: wait, or press enter again"

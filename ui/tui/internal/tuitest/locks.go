@@ -106,7 +106,7 @@ func Incident() inspect.Snapshot {
 	split := LockOf("lock:orders:settle:eu-west", "hhuof", inspect.Split, 9100*time.Millisecond)
 	split.HeldSince = Ago(2*time.Minute + 10*time.Second)
 	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High,
-		Text:   "The nodes disagree; n3 is unreachable; with it, one token could have the 3 of 5 votes needed.",
+		Text:   "The nodes disagree, and n3 is unreachable, so one token may still have a quorum (3 of 5 nodes).",
 		Advice: "To release it now, stop its holders, which may still be running, then release each token."}}
 	noTTL := LockOf("lock:billing:invoice:run", "hhuhh", inspect.Held, 0, inspect.NoExpiry, inspect.Stuck)
 	noTTL.Expiry = inspect.Expiry{Never: true}
