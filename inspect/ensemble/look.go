@@ -13,6 +13,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/recipe"
 	"dlock/inspect/store"
 )
 
@@ -50,10 +51,13 @@ const (
 type Looker struct {
 	Source Source
 
+	now func() time.Time // nil except in tests
+
 	mu    sync.Mutex
 	facts evidence.Facts
 	lacks string
 	known *knownNames
+	costs recipe.ScanCosts
 }
 
 // Look is that of [store.Server].
@@ -143,7 +147,13 @@ func spending(keys int, each time.Duration) store.Spending {
 }
 
 func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Progress, error) {
-	p := &store.Progress{Passes: f.Last.Passes + 1, Began: time.Now()}
+	now := time.Now
+	if l.now != nil {
+		now = l.now
+	}
+	p := &store.Progress{Passes: f.Last.Passes + 1, Began: now()}
+	stalls := recipe.StartStallMeter(now)
+	defer stalls.Stop()
 	found, err := l.Source.Search(ctx, prefixes(f.Match))
 	if err != nil {
 		return nil, nil, err
@@ -151,11 +161,11 @@ func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Pr
 	slices.Sort(found.Names)
 	names := slices.DeleteFunc(slices.Compact(found.Names), func(name string) bool { return !dialect.MatchesAny(f.Match, name) })
 	p.Names = len(names)
-	if took := time.Since(p.Began); found.Costly && f.Budget > 0 {
-		p.Every = min(time.Duration(float64(took)/f.Budget), took+searchesApartMax)
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if took := l.costs.Charge(now().Sub(p.Began), stalls.Take()); found.Costly && f.Budget > 0 {
+		p.Every = min(time.Duration(float64(took)/f.Budget), took+searchesApartMax)
+	}
 	l.lacks = found.Lacks
 	return names, p, nil
 }

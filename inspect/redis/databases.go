@@ -13,6 +13,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/recipe"
 	"dlock/inspect/store"
 	"dlock/lockcore/node"
 )
@@ -114,7 +115,7 @@ type counter struct {
 	retry  time.Time     // after a failure
 	denied bool          // until a refresh
 	rtt    time.Duration // the shortest round trip
-	costs  pageCosts
+	costs  recipe.ScanCosts
 }
 
 // count is the scan of one database.
@@ -183,8 +184,8 @@ func (p *probe) countPage(ctx context.Context, f *store.Find, db int, one *count
 	if !anyName && len(globs) == 1 {
 		pattern = globs[0]
 	}
-	stalls := startStallMeter(p.Now)
-	defer stalls.stop()
+	stalls := recipe.StartStallMeter(p.Now)
+	defer stalls.Stop()
 	sent := p.Now()
 	replies, err := inDatabase(ctx, c.node, db, []any{"scan", one.cursor, "match", pattern, "count", p.ScanCount})
 	if err = cmp.Or(err, replies[0].Err()); err != nil {
@@ -201,7 +202,7 @@ func (p *probe) countPage(ctx context.Context, f *store.Find, db int, one *count
 		}
 	}
 	c.rtt = min(c.rtt, received.Sub(sent))
-	took = c.costs.charge(received.Sub(sent)-c.rtt, stalls.take())
+	took = max(pageFloor, c.costs.Charge(received.Sub(sent)-c.rtt, stalls.Take()))
 	if one.cursor, one.spent = cursor, one.spent+took; cursor == 0 {
 		rest := max(f.Interval, time.Duration(float64(one.spent)/f.Budget))
 		*one = count{last: one.found, complete: true, due: received.Add(rest)}

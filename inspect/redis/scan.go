@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/recipe"
 	"dlock/inspect/store"
 )
 
@@ -32,7 +33,7 @@ type scanState struct {
 	sights   []evidence.Sighting // companions that were found since the last slice
 	found    []string            // room for the names of a slice
 	spent    time.Duration       // of the server's time, in this pass
-	costs    pageCosts
+	costs    recipe.ScanCosts
 	screen   screen
 	// With survey the names that do not match are gone through too, in the passes that are
 	// surveying; others is how many of them looked like locks so far.
@@ -104,8 +105,8 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 			return found, nil
 		}
 	}
-	stalls := startStallMeter(p.Now)
-	defer stalls.stop()
+	stalls := recipe.StartStallMeter(p.Now)
+	defer stalls.Stop()
 	var server time.Duration
 	for page := 0; ; page++ {
 		b := p.batch()
@@ -143,7 +144,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		if err != nil {
 			return found, err
 		}
-		took = s.costs.charge(took+c.since(before, 0).Server, stalls.take())
+		took = max(pageFloor, s.costs.Charge(took+c.since(before, 0).Server, stalls.Take()))
 		server += took
 		s.spent += took
 		s.pages, s.visited = s.pages+1, s.visited+s.count

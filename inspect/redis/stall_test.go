@@ -91,7 +91,7 @@ func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
 					n.Client().AddHook(d)
 					p := Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1, Now: d.now}).Layout().Servers[0].(*probe)
 					charged := time.Duration(float64(rest(t, p, d)) * budget)
-					if (charged - tt.charged).Abs() > 2*stallCheck {
+					if (charged - tt.charged).Abs() > 20*time.Millisecond {
 						t.Errorf("%v counts against the budget, want %v", charged, tt.charged)
 					}
 				})

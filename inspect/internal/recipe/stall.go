@@ -1,4 +1,4 @@
-package redis
+package recipe
 
 import (
 	"sync"
@@ -6,33 +6,33 @@ import (
 )
 
 const (
-	// stallCheck is how often a stallMeter reads the clock.
+	// stallCheck is how often a StallMeter reads the clock.
 	stallCheck = 10 * time.Millisecond
 	// shortestStall is far above the delay of a timer on a machine that is merely busy.
 	shortestStall = 100 * time.Millisecond
 )
 
-// stallMeter measures how long this process did not run, as after ctrl+z. Such a stall
+// StallMeter measures how long this process did not run, as after ctrl+z. Such a stall
 // lengthens a round trip just as a slow server does, but only a stall delays timers too.
-type stallMeter struct {
+type StallMeter struct {
 	now func() time.Time
 
 	mu      sync.Mutex
-	timer   *time.Timer // nil after stop
+	timer   *time.Timer // nil after Stop
 	last    time.Time   // when the process was last seen running
 	stalled time.Duration
 }
 
-// startStallMeter starts a meter, which the caller must stop.
-func startStallMeter(now func() time.Time) *stallMeter {
-	m := &stallMeter{now: now, last: now()}
+// StartStallMeter starts a meter, which the caller must stop.
+func StartStallMeter(now func() time.Time) *StallMeter {
+	m := &StallMeter{now: now, last: now()}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.timer = time.AfterFunc(stallCheck, m.tick)
 	return m
 }
 
-func (m *stallMeter) tick() {
+func (m *StallMeter) tick() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.timer != nil {
@@ -41,7 +41,7 @@ func (m *stallMeter) tick() {
 	}
 }
 
-func (m *stallMeter) check() {
+func (m *StallMeter) check() {
 	now := m.now()
 	if gap := now.Sub(m.last); gap >= shortestStall {
 		m.stalled += gap
@@ -49,8 +49,8 @@ func (m *stallMeter) check() {
 	m.last = now
 }
 
-// take returns the length of the stalls since the last call.
-func (m *stallMeter) take() time.Duration {
+// Take returns the length of the stalls since the last call.
+func (m *StallMeter) Take() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.check() // after a stall the reply may be read before the timer fires
@@ -59,24 +59,26 @@ func (m *stallMeter) take() time.Duration {
 	return stalled
 }
 
-func (m *stallMeter) stop() {
+// Stop ends the measurement.
+func (m *StallMeter) Stop() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.timer.Stop()
 	m.timer = nil
 }
 
-// pageCosts decides how much of each SCAN page's time counts against the budget.
-type pageCosts struct {
+// ScanCosts decides how much time counts against the budget for each step of a scan: a SCAN
+// page in Redis, a whole search in etcd and ZooKeeper.
+type ScanCosts struct {
 	lastStalled bool
 }
 
-// charge returns the server's part of a page's time. A stall is subtracted unless the page
+// Charge returns the server's part of a step's time. A stall is subtracted unless the step
 // before had one too: an overloaded host may be stalling both this process and the server.
-func (c *pageCosts) charge(took, stalled time.Duration) time.Duration {
+func (c *ScanCosts) Charge(took, stalled time.Duration) time.Duration {
 	if !c.lastStalled {
 		took -= stalled
 	}
 	c.lastStalled = stalled > 0
-	return max(pageFloor, took)
+	return max(0, took)
 }
