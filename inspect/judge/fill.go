@@ -243,6 +243,10 @@ func (c *Case) fillCompanions() {
 			counters = append(counters, x.Fence)
 		}
 	}
+	// A client that cannot reach a quorum leaves the queue and keeps trying.
+	if l.Waiters.Value == 0 && l.Votes.Of-l.Votes.Unreachable < c.Quorum {
+		l.Waiters = evidence.Maybe[int]{}
+	}
 	if len(counters) > 0 {
 		l.Fence = holdersFence(counters)
 	}

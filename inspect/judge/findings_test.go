@@ -270,3 +270,26 @@ func TestHuman(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyQueuesProveNothingWithoutQuorum(t *testing.T) {
+	for _, c := range []struct {
+		up, queued int
+		want       evidence.Maybe[int]
+	}{
+		{up: 3, want: evidence.Known(0)},
+		{up: 2},
+		{up: 2, queued: 1, want: evidence.Known(1)},
+	} {
+		answers := make([]says, 5)
+		for n := range c.up {
+			answers[n] = func(now time.Time) evidence.Sample {
+				x := has("aaaa", time.Minute)(now)
+				x.Beside = evidence.BesideOf(dialect.Extra{Waiting: c.queued, WaitingKnown: true})
+				return x
+			}
+		}
+		if l, _ := newStage(t, 5, Rules{}).step(answers...); l.Waiters != c.want {
+			t.Errorf("%d of 5 nodes up, %d queued: waiters %v, want %v", c.up, c.queued, l.Waiters, c.want)
+		}
+	}
+}
