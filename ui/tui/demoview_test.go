@@ -218,3 +218,14 @@ func TestDemoAnswersBeforeTheWayHasChanged(t *testing.T) {
 		s.mustNotShow("witching")
 	}
 }
+
+func TestDemoVotesAreUnknownOnlyWithoutAReply(t *testing.T) {
+	status := demoWell()
+	votes := allVote(demo.VoteFree)
+	votes["n5"] = demo.VoteUnknown
+	status.Holds["inventory:sku:55-0192"] = demo.Hold{Passing: true, Votes: votes}
+	s, _ := demoScreen(t, 80, 24, status)
+	if row := s.lineWith("inventory:sku:55-0192"); !strings.Contains(row, "changing") || !strings.Contains(row, "▒▒▒▒?") {
+		t.Errorf("a lock that changes hands is shown as %q", row)
+	}
+}

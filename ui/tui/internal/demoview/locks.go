@@ -102,7 +102,15 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		lease.Title, lease.Width = "EXPIRES", fn.If(sc.Layout.Width < 80, 9, 15)
 	}
 	columns := []column{name, {Title: "HOLDER", Width: workerW, Cell: func(l lockRow) (draw.Style, text.Safe) {
-		return sc.CellOr(fn.If[text.Safe](!m.noQuorum() && (l.Passing || l.courted()), "-", "none"), l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
+		nobody := text.Safe("none")
+		switch {
+		case m.noQuorum():
+		case l.Passing:
+			nobody = "changing"
+		case l.courted():
+			nobody = "-"
+		}
+		return sc.CellOr(nobody, l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
 	}}, lease}
 	if m.modeInfo.Service != "" { // its members vote among themselves
 		return columns
@@ -142,9 +150,12 @@ func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes [
 			ln.Add(sc.Dim, sc.Glyph.Dot)
 		case vote == demo.VoteMissing || !m.Reaches(n):
 			ln.Add(sc.Weak, sc.Glyph.Silent)
-		case vote == demo.VoteUnknown || l.Passing:
+		case vote == demo.VoteUnknown:
 			known = false
 			ln.Add(sc.Dim, sc.Glyph.Unknown)
+		case l.Passing: // the node replied, but possibly about another hold than the others did
+			known = false
+			ln.Add(sc.Dim, sc.Glyph.Several)
 		case vote == demo.VoteHolder:
 			agree++
 			ln.Add(workerStyle(sc, l.Holder, sc.Plain), cmp.Or(m.workerLetter(sc, l.Holder), sc.Glyph.This))
