@@ -193,7 +193,7 @@ func (w *backend) save(files []file) cmd {
 	return w.guarded(func() tea.Msg {
 		written, err := writeFiles(files)
 		if err != nil {
-			return failed("not saved", err)
+			return failed("not saved", whyNotSaved(err))
 		}
 		return noticed("saved " + listedPaths(written))
 	})

@@ -331,3 +331,21 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 		}
 	})
 }
+
+func TestSavingInALongDirectoryShowsNameAndReason(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), strings.Repeat("d", 80))
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	s := loaded(t, 60, 24, Config{JSON: func(io.Writer, inspect.Snapshot) error { return nil }})
+	s.press("ctrl+s")
+	name := s.app.saveName() + ".txt"
+	s.mustShow("saved " + name + " and .json in ")
+	s.typeLine("save " + filepath.Join(dir, name))
+	s.mustShow(name + " already")
+	if runtime.GOOS != "windows" {
+		s.typeLine("save " + filepath.Join(dir, "missing", name))
+		s.mustShow("not saved: no such file or directory")
+	}
+}

@@ -3,6 +3,7 @@ package tui
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -130,16 +131,27 @@ func writeFiles(files []file) (names []string, err error) {
 	return names, nil
 }
 
-// listedPaths is paths for a sentence.
+// listedPaths is paths that differ only in their extension, for the message line. That line is
+// cut at its end, so the directory comes last.
 func listedPaths(paths []string) text.Safe {
-	return words.Join(" and ", screen.CleanAll(paths)...)
+	names := append([]string{filepath.Base(paths[0])}, fn.Map(paths[1:], filepath.Ext)...)
+	return words.Join(" and ", screen.CleanAll(names)...) + " in " + text.Clean(filepath.Dir(paths[0]))
+}
+
+// whyNotSaved puts the reason before the path, which may not fit the message line.
+func whyNotSaved(err error) error {
+	switch at, ok := errors.AsType[*fs.PathError](err); {
+	case !ok:
+		return err
+	case errors.Is(err, fs.ErrExist):
+		return errors.New(string(text.Clean(filepath.Base(at.Path))) + " already exists; choose another name")
+	default:
+		return fmt.Errorf("%w: %s", at.Err, at.Path)
+	}
 }
 
 func writeFile(f file) (err error) {
 	out, err := os.OpenFile(f.name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return errors.New(string(text.Clean(f.name)) + " already exists; choose another name")
-	}
 	if err != nil {
 		return err
 	}
