@@ -161,7 +161,7 @@ func TestAwaitedLockStaysUpUntilNobodyWaits(t *testing.T) {
 		snap := onCall("well")
 		l := queueUp(snap.Locks[3], step.waiters, step.longest)
 		s.load(snap)
-		if (s.app.locks.IDs[0] == l.ID) != step.first || strings.Contains(s.lines()[1], "2 clients wait") != step.first {
+		if (s.app.locks.IDs[0] == l.ID) != step.first || strings.Contains(s.lines()[1], "2 clients wait") != (step.waiters > 0) {
 			t.Errorf("step %d:\n%s", i, s.view())
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/tui/internal/fn"
 )
@@ -243,4 +244,19 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		s.press("down")
 		s.want("holder changes between refreshes", "!Stop")
 	}
+}
+
+func TestHeaderCountsTheWaitersOfAllLocks(t *testing.T) {
+	t.Parallel()
+	awaited := func(key string, waiters int, waited time.Duration) *inspect.Lock {
+		l := lockOf(key, "hhhhh", inspect.Held, time.Minute)
+		l.Waiters, l.WaiterList = inspect.Known(waiters), []dialect.Waiter{{Token: tokenB, Since: ago(waited)}}
+		return &l
+	}
+	long, short := awaited("lock:a", 2, 12*time.Second), awaited("lock:b", 3, 2*time.Second)
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(onNodes(5, short))
+	s.mustShow("1 lock, no problems   3 clients waiting", "NO PROBLEMS")
+	s.load(onNodes(5, long, short))
+	s.mustShow("2 locks   5 clients waiting, longest 12s", "WAITING   5 clients waiting", "on lock:a")
 }

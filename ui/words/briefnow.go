@@ -16,8 +16,8 @@ type Census struct {
 	// Silent counts the locks whose holder gives no sign of life, and Oldest is one of them.
 	Silent int
 	Oldest *inspect.Lock
-	// Waiting counts the clients whose wait is worth telling. Awaited is the lock for
-	// which most of them wait, and WaitingSince when the first of them all began.
+	// Waiting counts the known waiters of all locks, and WaitingSince is when the first began.
+	// Awaited has the most waiters of the locks with a long wait or a problem; it may be nil.
 	Waiting      int
 	Awaited      *inspect.Lock
 	WaitingSince time.Time

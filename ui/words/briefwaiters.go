@@ -54,7 +54,7 @@ func (c Census) Likely() int { return c.hints.likely.n }
 // AllVisible reports whether it is known of every lock that no client waits long for it,
 // and no holds may overlap.
 func (c Census) AllVisible() bool {
-	return c.Waiting+c.hints.hidden+c.hints.likely.n+c.hints.retaken.n == 0
+	return c.Awaited == nil && c.hints.hidden+c.hints.likely.n+c.hints.retaken.n == 0
 }
 
 // HiddenWaiters says of how many locks the waiters are not visible, "" if of none.

@@ -58,11 +58,14 @@ type class struct {
 }
 
 func classOf(l *inspect.Lock) (class, bool) {
+	if l.Waiters.Value > 0 {
+		return class{}, false
+	}
 	if IsGone(l) {
 		return class{gone: true}, true
 	}
 	lacksVote := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther }
-	if l.Waiters.Value > 0 || l.State == inspect.Unknown || slices.ContainsFunc(l.Copies, lacksVote) {
+	if l.State == inspect.Unknown || slices.ContainsFunc(l.Copies, lacksVote) {
 		return class{}, false
 	}
 	return class{
@@ -78,6 +81,7 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 	t := Counts{at: s.At, asked: askedAt(s), Queues: make(map[inspect.ID]Queue)}
 	t.ByCondition = make([]int, len(words.AllConditions))
 	for l, n := range locks {
+		t.Waiting += l.Waiters.Value
 		if IsGone(l) {
 			t.Gone += n
 			continue
@@ -123,11 +127,12 @@ func (t *Counts) addQueue(l *inspect.Lock, q Queue, trouble bool) {
 		// Behind a hold of unknown age a wait may be of any length. Candidates stand by on purpose.
 		q.long = l.Kind != dialect.Election && (q.long || l.AwaitedUntimed() && (l.HeldSince.IsZero() || l.HeldIsMinimum))
 	}
+	if l.Kind != dialect.Election || trouble {
+		t.WaitingSince = fn.Earliest(t.WaitingSince, since)
+	}
 	if t.Queues[l.ID] = q; !q.long && !trouble {
 		return // short waits are normal
 	}
-	t.Waiting += l.Waiters.Value
-	t.WaitingSince = fn.Earliest(t.WaitingSince, since)
 	if t.Awaited == nil || l.Waiters.Value > t.Awaited.Waiters.Value {
 		t.Awaited = l
 	}

@@ -205,7 +205,7 @@ func (sc *Context) addCounts(l *draw.Line) {
 	for _, s := range calm {
 		l.Add(sc.Plain, Fitting(l.Room()-text.Width(waiting), s))
 	}
-	l.Add(sc.Strong, waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" recently freed")))
+	l.Add(fn.If(c.Awaited != nil || c.Likely() > 0, sc.Strong, sc.Plain), waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" recently freed")))
 }
 
 func (sc *Context) countsLine() (line string) {
