@@ -219,7 +219,7 @@ func TestWhatManyLocksHaveInCommonIsOneFinding(t *testing.T) {
 		snap.Locks[i].Findings = []inspect.Finding{{ID: "stuck", Severity: inspect.Medium, Text: "held for long"}}
 	}
 	snap.Locks[2].Findings = append(snap.Locks[2].Findings, inspect.Finding{ID: "leftover", Severity: inspect.Medium, Text: "a copy"})
-	snap.Findings = nil
+	snap.Findings, snap.Target = nil, nothing().Target
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
 	s.press("6")

@@ -77,7 +77,7 @@ func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 // loadRows are the findings that pass, worst first; of one severity those about
 // the nodes stand first, since they are behind many of those about locks.
 func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
-	rows := slices.DeleteFunc(NodeRows(s.Findings), func(r Row) bool { return !matchFinding(wanted, &r, nil) })
+	rows := slices.DeleteFunc(append(failedNodeRows(s), NodeRows(s.Findings)...), func(r Row) bool { return !matchFinding(wanted, &r, nil) })
 	for i := range s.Locks {
 		l := s.Locks[i]
 		for _, f := range l.Findings {
@@ -89,6 +89,35 @@ func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
 	// The locks are sorted by trouble already, which this leaves as it is.
 	slices.SortStableFunc(rows, func(a, b Row) int { return a.Severity.Rank() - b.Severity.Rank() })
 	return crowded(rows)
+}
+
+// outageFindings are the findings that say why their nodes cannot be read.
+var outageFindings = []string{"no-quorum", "shard-down", "not-serving"}
+
+// failedNodeRows has a row for each node that cannot be read, unless a finding says so. The
+// rows have no ID: they are states of nodes, without which the list would suggest that all is well.
+func failedNodeRows(s *inspect.Snapshot) (rows []Row) {
+	if words.QuorumLost(s.Target) {
+		return nil // the screen raises an alarm, and an empty list says that findings are unknown
+	}
+	for _, n := range s.Target.Nodes {
+		reports := func(f inspect.NodeFinding) bool {
+			return slices.Contains(outageFindings, f.ID) && slices.Contains(f.Nodes, n.Name)
+		}
+		if n.Up() || n.State == inspect.NodePending || slices.ContainsFunc(s.Findings, reports) {
+			continue
+		}
+		state, advice := " is unreachable", "Restore "+n.Name+" ("+n.Addr+"); press enter to view it."
+		if n.State == inspect.NodeDenied {
+			state, advice = " cannot be read", "Check dlock's access to "+n.Name+" ("+n.Addr+"); press enter to view it."
+		}
+		rows = append(rows, Row{Nodes: []string{n.Name}, node: n.Name, Finding: inspect.Finding{
+			Severity: inspect.Medium,
+			Text:     n.Name + state + strings.TrimRight(": "+n.Error, ":. ") + ".",
+			Advice:   advice,
+		}})
+	}
+	return rows
 }
 
 // crowded leaves one row of those that say the same of more locks.
@@ -150,7 +179,7 @@ func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 	return []draw.Column[Row]{
 		{Title: "SEVERITY", Width: 8, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Severity(r.Severity) }},
 		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
-		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Dim, words.Prose(r.ID) }},
+		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Dim, words.Prose(cmp.Or(r.ID, "-")) }},
 		{Title: "DESCRIPTION", Align: draw.Rest, Draw: func(ln *draw.Line, r Row, _ int) {
 			ln.Add(sc.Plain, sc.Truncate(r.description(), ln.Room()))
 		}},

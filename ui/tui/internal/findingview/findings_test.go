@@ -1,6 +1,7 @@
 package findingview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,9 +20,9 @@ func TestFindingsWorstFirst(t *testing.T) {
 	v.Load(&snap, tuitest.Now)()()
 	var got []string
 	for _, r := range v.rows {
-		got = append(got, string(r.Severity)+" "+r.ID)
+		got = append(got, string(r.Severity)+" "+cmp.Or(r.ID, r.node))
 	}
-	want := "high replica-voter, high eviction, high split, medium clock-offset, medium no-persistence, medium no-expiry"
+	want := "high replica-voter, high eviction, high split, medium n3, medium clock-offset, medium no-persistence, medium no-expiry"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%q", got)
 	}
@@ -83,5 +84,31 @@ func TestRowsShowTheTitleOfAFinding(t *testing.T) {
 		if got := string(r.description()); got != want {
 			t.Errorf("%s: %q, want %q", id, got, want)
 		}
+	}
+}
+
+func TestNodesThatCannotBeReadAreListed(t *testing.T) {
+	t.Parallel()
+	snap := tuitest.Incident()
+	snap.Locks, snap.Findings = nil, nil
+	for state, want := range map[inspect.NodeState]string{
+		inspect.NodeDown:    "n3 is unreachable: refused.",
+		inspect.NodeDenied:  "n3 cannot be read: refused.",
+		inspect.NodeUp:      "No findings",
+		inspect.NodePending: "No findings",
+	} {
+		snap.Target.Nodes[2].State, snap.Target.Nodes[2].Error = state, "refused"
+		v := &View{}
+		v.Resize(screen.NewLayout(80, 24, false))
+		v.Load(&snap, tuitest.Now)()()
+		tuitest.LineWith(t, v.Render(tuitest.ContextOf(&snap, 80, 24)), want)
+		if to, ok := v.Link(); len(v.rows) > 0 && (!ok || to.Node != "n3") {
+			t.Errorf("%s: enter leads to %+v", state, to)
+		}
+	}
+	snap.Target.Nodes[2].State = inspect.NodeDown
+	snap.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "shard-down", Severity: inspect.High}, Nodes: []string{"n3"}}}
+	if rows := loadRows(&snap, filter.Filter{}); len(rows) != 1 {
+		t.Errorf("a node that has a finding is listed again: %+v", rows)
 	}
 }
