@@ -108,6 +108,8 @@ type notice struct {
 	// waits says that it stays until somebody is there: what it tells came by
 	// itself, such as that recording has stopped.
 	waits bool
+	// hint says that it describes the screen after a key, so the next input outdates it.
+	hint bool
 }
 
 // noticeTime is how long a notice stays.
@@ -173,8 +175,10 @@ func (a *App) update(msg tea.Msg) cmd {
 	case keysPressedMsg:
 		return tea.Batch(fn.Map(msg.keys, a.onKey)...)
 	case wheelMsg:
+		a.dropHint()
 		a.onWheel(msg.rows)
 	case clickMsg:
+		a.dropHint()
 		return a.onClick(msg.x, msg.y)
 	case tickedMsg:
 		a.every = 0 // this tick has arrived; scheduleTick sends the next
@@ -267,10 +271,17 @@ func (a *App) complain(why text.Safe) cmd {
 	return nil
 }
 
-// tell is complain for what is no complaint.
+// tell says what a key has done, or which key to press next.
 func (a *App) tell(s text.Safe) cmd {
-	a.say(notice{text: s})
+	a.say(notice{text: s, hint: true})
 	return nil
+}
+
+// dropHint keeps errors and results, which may have appeared just before the input.
+func (a *App) dropHint() {
+	if a.notice.hint {
+		a.notice = notice{}
+	}
 }
 
 func (a *App) resize() {

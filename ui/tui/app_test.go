@@ -131,8 +131,18 @@ func TestDryRunFromTheScreen(t *testing.T) {
 	if s.source.dryRuns != 1 || len(s.source.executed) != 0 {
 		t.Fatalf("%d dry runs, %d releases", s.source.dryRuns, len(s.source.executed))
 	}
-	s.press("a")
+	s.press("r")
+	s.mustShow("nothing was sent", "typing is ignored here: press esc, then type the confirmation")
+	s.press("esc")
 	s.mustShow(`Type "reindex" to confirm:`)
+}
+
+func TestLetterAtTheChoiceOfAHolderIsAnswered(t *testing.T) {
+	for _, size := range [][2]int{{60, 16}, {120, 36}} {
+		s := loaded(t, size[0], size[1], Config{})
+		s.press("X", "a")
+		s.mustShow("Select the token", "typing is ignored here")
+	}
 }
 
 func TestReleaseIsRecordedByName(t *testing.T) {
@@ -552,3 +562,23 @@ func TestNoColourMeansAttributesOnly(t *testing.T) {
 
 // cursorRest is how long rows stay in place after the cursor has moved.
 const cursorRest = 2 * time.Second
+
+func TestHintEndsWithTheNextInput(t *testing.T) {
+	calm := onNodes(5, new(lockOf("lock:a", "hhhhh", inspect.Held, time.Minute)), new(lockOf("lock:b", "hhhhh", inspect.Held, time.Minute)))
+	for name, input := range map[string]func(*testScreen){
+		"move":    func(s *testScreen) { s.press("down") },
+		"clear":   func(s *testScreen) { s.press("esc") },
+		"release": func(s *testScreen) { s.press("X", "esc") },
+		"wheel":   func(s *testScreen) { s.send(wheelMsg{rows: 1}) },
+		"click":   func(s *testScreen) { s.send(clickMsg{x: 5, y: 5}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScreen(t, 80, 24, plain, Config{})
+			s.load(calm)
+			s.press("X")
+			s.mustShow("selected the first lock")
+			input(s)
+			s.mustNotShow("selected the first lock")
+		})
+	}
+}

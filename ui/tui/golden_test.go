@@ -85,7 +85,7 @@ func TestScreens(t *testing.T) {
 					for _, k := range sc.keys {
 						s.press(k)
 					}
-					if s.app.asking() {
+					if s.app.dialog.TakesText() {
 						s.pressNow("pgup") // takes away the remark on the last key
 					}
 					golden.RequireEqual(t, s.view()+"\n")

@@ -56,7 +56,6 @@ func (a *App) askHolder() cmd {
 	if unchosen {
 		return a.tell("selected the first lock; press i again to check its holder")
 	}
-	a.notice = notice{} // it may still ask for this key
 	holds := slices.DeleteFunc(screen.HoldsOf(a.subject()), func(h holder.Hold) bool { return a.inquiries[screen.HoldIDOf(h)].Open() })
 	if len(holds) == 0 {
 		return nil
@@ -89,6 +88,6 @@ func (a *App) onHoldersAnswered(m holdersAnsweredMsg) {
 	m.inquiry.Answers = m.answers
 	a.dialog.OnAnswers(m.inquiry)
 	if l := a.subject(); l != nil && !a.asking() && a.view == viewLocks && !a.showsPanel() {
-		a.tell(words.Join("; ", fn.Map(a.screenContext().HolderFacts(l), screen.FactText)...))
+		a.say(notice{text: words.Join("; ", fn.Map(a.screenContext().HolderFacts(l), screen.FactText)...)})
 	}
 }

@@ -23,6 +23,7 @@ func (a *App) onKey(k draw.Key) cmd {
 		}
 		return nil
 	}
+	a.dropHint()
 	if n := a.notice; n.waits {
 		n.waits = false
 		a.say(n)

@@ -290,6 +290,10 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 	case d.scrolled(k):
 	case dryRunShown && k.Name == "ctrl+y":
 		return Effect{Copy: d.commands()}
+	case d.step == releaseDryRun && k.Typed != "":
+		d.note = "typing is ignored here" + fn.OnlyIf(dryRunShown, ": press esc, then type the confirmation")
+	case d.step == releaseReading && k.Typed != "":
+		d.note = "typing is ignored until the recheck has finished"
 	case dryRunShown && k.Name != "":
 		d.step, d.scroll = releaseConfirming, draw.Scroller{}
 		d.askWord()
@@ -336,6 +340,8 @@ func (d *releaseDialog) choose(k draw.Key) {
 			d.items, d.what, d.allOwners = fn.Map(t.lock.Owners, t.of), t.everybody()+" holders", true
 		}
 		d.present(k.At)
+	default:
+		d.note = fn.OnlyIf(k.Typed != "", "typing is ignored here: select a row and press enter")
 	}
 }
 

@@ -452,9 +452,11 @@ func TestReleaseDryRunSendsNothing(t *testing.T) {
 	r.d.onResult(r.d.single().pending, inspect.Result{Outcome: inspect.OutNotSent, DryRun: true}, nil, r.now)
 	r.want(releaseDryRun)
 	r.key("a")
+	r.want(releaseDryRun)
+	r.key("esc")
 	r.want(releaseConfirming)
 	if r.d.typed != "" {
-		t.Fatal("the key that went back was typed")
+		t.Fatal("a letter from the dry run was typed")
 	}
 }
 

@@ -105,8 +105,11 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 // cannot be typed before the end has been seen.
 func (d *releaseDialog) lines(sc *screen.Context, w, room int) []string {
 	head, body, foot := sc.NewPage(w), sc.NewPage(w), sc.NewPage(w)
-	if d.step == releaseConfirming {
+	switch d.step {
+	case releaseConfirming:
 		foot.Add(d.arming(sc, w)...)
+	case releaseReading, releaseChoosing, releaseDryRun:
+		foot.Text(sc.Weak, d.note)
 	}
 	switch t := d.single(); {
 	case d.step == releaseReading:
@@ -159,7 +162,7 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 		body.Field("lock", name)
 		foot.Paragraph(sc.Strong, "Release cancelled: "+t.why+".")
 	case releaseChoosing:
-		t.choosing(sc, head, d.choice, room)
+		t.choosing(sc, head, d.choice, room-len(foot.Lines))
 	case releaseConfirming:
 		switch {
 		case !t.lock.Sure() || !t.history.Sure():
