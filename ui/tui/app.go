@@ -79,7 +79,7 @@ type App struct {
 	positionAt time.Time
 
 	// What has the keyboard, in this order: the dialog, the filter, the command
-	// line, the demo's menu, the help, the view.
+	// line, the help, the demo's menu, the view.
 	dialog releasedialog.Dialog
 	// dialogs counts the dialogs that were opened, so that answers find theirs.
 	dialogs int
@@ -452,7 +452,10 @@ func (a *App) lines() []string {
 		return sc.TooSmall(fn.If[text.Safe](a.takesText(), "ctrl+c", "q"))
 	}
 	out := make([]string, 0, a.h)
-	if own, ok := a.pane().(screen.HeaderRenderer); ok && a.help == nil {
+	if a.help != nil && a.menu != nil && a.menu.FillsScreen() {
+		out = append(out, a.menu.Header(sc)...)
+		sc.Layout.Header = len(out)
+	} else if own, ok := a.pane().(screen.HeaderRenderer); ok {
 		out = append(out, own.Header(sc)...)
 		sc.Layout.Header = len(out)
 	} else if a.fleet != nil {
@@ -466,7 +469,7 @@ func (a *App) lines() []string {
 	}
 	var body []string
 	if a.help != nil {
-		body = a.help.Render(sc, a.helpKeys())
+		body = a.help.Render(sc, a.helpKeys(sc))
 	} else if a.fleet.joint() {
 		body = a.fleet.list(a).RenderMerged(sc, a.fleet.mergedRows(sc))
 	} else {
@@ -480,7 +483,7 @@ func (a *App) lines() []string {
 	switch {
 	case a.dialog.Open():
 		out = a.dialog.Render(sc, out)
-	case a.menu != nil && !a.typing(): // the menu may cover the field
+	case a.menu != nil && a.help == nil && !a.typing(): // the menu may cover the field
 		out = a.menu.Render(sc, out)
 	}
 	return draw.Fill(out, a.w, a.h)

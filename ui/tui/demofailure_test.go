@@ -82,3 +82,24 @@ func TestDemoFailureKeys(t *testing.T) {
 	s.press("c", "1", "right", " ")
 	s.mustShow("The run failed: boom")
 }
+
+func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
+	for keys, listed := range map[string]string{"": "change scenario", "a": "new attempt", "c": "A node's clock jumps", "c 2": "last step", "F": "heal all", "m": "redlock+fence"} {
+		for _, closes := range []string{"?", "esc", "q"} {
+			s := newScreen(t, 80, 24, plain, Config{Lab: recordingLab{&fakeLab{status: demoWell()}}})
+			s.load(incident())
+			s.tick()
+			s.press(strings.Fields(keys)...)
+			before := s.view()
+			header := s.lines()[0]
+			s.pressNow("?")
+			s.mustShow("Help", listed)
+			if s.lines()[0] != header {
+				t.Errorf("after %q the help changes the header from %q to %q", keys, header, s.lines()[0])
+			}
+			if s.pressNow(closes); s.view() != before {
+				t.Errorf("after %q, %s does not return from the help:\n%s", keys, closes, s.view())
+			}
+		}
+	}
+}

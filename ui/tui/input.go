@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -57,7 +58,7 @@ func (a *App) onKey(k draw.Key) cmd {
 		return a.tell("paste ignored; press / or : to open an input field")
 	case a.menu != nil && k.Name == ":":
 		a.menu = nil
-	case a.menu != nil && !slash:
+	case a.menu != nil && a.help == nil && !slash && !slices.Contains(a.keys.named("help").keys, k.Name):
 		return a.onMenuKey(k)
 	}
 	switch b := a.keys.lookup(a.view, k.Name); {
@@ -91,7 +92,7 @@ func afterEsc(k draw.Key) (second draw.Key, ok bool) {
 
 // onWheel scrolls whatever has the keyboard.
 func (a *App) onWheel(rows int) {
-	if a.dialog.Open() || a.menu != nil || a.lay.TooSmall {
+	if a.dialog.Open() || a.menu != nil && a.help == nil || a.lay.TooSmall {
 		return
 	}
 	m := draw.Down

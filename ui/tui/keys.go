@@ -153,8 +153,17 @@ func (a *App) backFromHelp() cmd {
 	return closeHelp(a)
 }
 
-// helpKeys are the keys that work in the view, in the order of their groups.
-func (a *App) helpKeys() (all []helpview.Key) {
+// helpKeys are the keys that work in the menu, or else in the view, in the order of their groups.
+func (a *App) helpKeys(sc *screen.Context) (all []helpview.Key) {
+	if a.menu != nil {
+		for _, h := range a.menu.Keys(sc) {
+			all = append(all, helpview.Key{Group: groupDemo, Keys: h.Key, Label: h.Word})
+		}
+		for _, b := range []*binding{a.keys.named("help"), a.keys.named("quit-now")} {
+			all = append(all, helpview.Key{Group: b.group, Keys: keysText(&a.styles.Glyph, b.keys...), Label: b.label, Name: b.name})
+		}
+		return all
+	}
 	for _, g := range groups {
 		for _, b := range a.keys {
 			if b.group == g && b.label != "" && b.worksIn(a.view) {

@@ -120,8 +120,7 @@ func (m *Menu) onFailureKey(k draw.Key) MenuResult {
 func (r *FailureRun) render(sc *screen.Context) []string {
 	sc = forProjector(sc)
 	w, h := sc.Layout.Width, sc.Layout.Height-1
-	left := draw.NewLine(w).Add(sc.Brand, " dlock ").Add(sc.Strong, " demo: "+words.Prose(r.Title))
-	out := []string{draw.Ends(w, left, draw.NewLine(w).Add(sc.Dim, fn.OnlyIf(r.trace.On != "" && w >= 80, words.Prose(r.trace.On)+" ")))}
+	out := r.header(sc)
 	if h >= 20 {
 		out = append(out, paragraph(w, sc.Plain, words.Prose(r.Intro))...)
 	}
@@ -134,13 +133,23 @@ func (r *FailureRun) render(sc *screen.Context) []string {
 	default:
 		out = append(append(out, sc.Rule(w, title, "")), paragraph(w, sc.Dim, "Starting servers and running the example.")...)
 	}
-	return append(draw.Fill(out, w, h), sc.HintLine([]screen.Hint{
+	return append(draw.Fill(out, w, h), sc.HintLine(slices.Insert(r.hints(sc), 0, screen.Hint{Key: "?", Word: "help"})))
+}
+
+func (r *FailureRun) header(sc *screen.Context) []string {
+	w := sc.Layout.Width
+	left := draw.NewLine(w).Add(sc.Brand, " dlock ").Add(sc.Strong, " demo: "+words.Prose(r.Title))
+	return []string{draw.Ends(w, left, draw.NewLine(w).Add(sc.Dim, fn.OnlyIf(r.trace.On != "" && w >= 80, words.Prose(r.trace.On)+" ")))}
+}
+
+func (r *FailureRun) hints(sc *screen.Context) []screen.Hint {
+	return []screen.Hint{
 		{Key: sc.Glyph.Back + " " + sc.Glyph.Arrow, Word: "step", Weight: 3},
 		{Key: "space", Word: fn.If[text.Safe](r.paused, "play", "pause"), Weight: 1},
 		{Key: "f", Word: fn.If[text.Safe](r.WithFix, "show failure", "show fix"), Weight: 4},
 		{Key: "r", Word: "run again", Weight: 2},
 		{Key: "esc", Word: "back", Weight: 5},
-	}))
+	}
 }
 
 func paragraph(w int, st draw.Style, s text.Safe) []string {

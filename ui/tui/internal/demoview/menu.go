@@ -541,6 +541,27 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 	return out
 }
 
+// FillsScreen reports whether an example is shown, which has its own Header.
+func (m *Menu) FillsScreen() bool { return m.failure != nil }
+
+// Header is the first line of the example, while FillsScreen.
+func (m *Menu) Header(sc *screen.Context) []string { return m.failure.header(forProjector(sc)) }
+
+// Keys are the keys of the menu or its example, for the help.
+func (m *Menu) Keys(sc *screen.Context) []screen.Hint {
+	if m.failure != nil {
+		return append(m.failure.hints(sc), screen.Hint{Key: "end", Word: "last step"}, screen.Hint{Key: "q", Word: "close the examples"})
+	}
+	choices := m.choices(sc.Lab)
+	var keys []screen.Hint
+	for _, c := range choices {
+		if c.key != "" {
+			keys = append(keys, screen.Hint{Key: words.Prose(c.key), Word: c.name})
+		}
+	}
+	return append(keys, m.hints(sc, choices)...)
+}
+
 // digitKeys is the range of the digits that select a row, such as "1-5".
 func digitKeys(choices []choice) text.Safe {
 	var first, last text.Safe
