@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -192,5 +193,19 @@ func TestACopyThatExpiredDuringAnOutageIsNotLost(t *testing.T) {
 		if last.Kind != Released || last.Forgotten() != (c.lost != "") || !strings.HasSuffix(last.Text, c.lost) {
 			t.Errorf("%s: %+v", name, last)
 		}
+	}
+}
+
+func TestRetakenFindingIsNotAboutALaterHolder(t *testing.T) {
+	token := func(n int) string { return fmt.Sprintf("acc070dc-bafa-4fb4-9444-7be2c0a1d53%d", n) }
+	s := newStage(t, 1, Rules{})
+	for left := 3500 * time.Millisecond; left > 0; left -= time.Second {
+		s.step(has(token(1), left))
+	}
+	s.step(has(token(2), time.Hour))
+	l, _ := s.step(has(token(3), time.Hour))
+	i := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == findingRetaken })
+	if i < 0 || strings.Contains(l.Findings[i].Text+l.Findings[i].Advice, "previous holder") {
+		t.Errorf("the previous holder released the lock in time: %+v", l.Findings)
 	}
 }

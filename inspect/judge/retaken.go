@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -87,9 +86,12 @@ func (c *Case) retaken() *expiredHold {
 }
 
 func (c *Case) retakenText() string {
-	h := c.retaken()
-	return fmt.Sprintf("The lock expired at %s with no release seen, and was reacquired: %s may still be running.",
-		h.at.Format(time.TimeOnly), cmp.Or(clip(h.owner), "the previous holder"))
+	// The lock may have changed hands again since, so this need not be the previous holder.
+	h, who := c.retaken(), "its holder at that time"
+	if h.owner != "" {
+		who += ", " + clip(h.owner) + ","
+	}
+	return fmt.Sprintf("The lock expired at %s with no release seen, and was reacquired: %s may still be running.", h.at.Format(time.TimeOnly), who)
 }
 
-const retakenAdvice = "Check that the previous holder has stopped. If the work can take that long, raise the TTL or renew the lock."
+const retakenAdvice = "Check that this holder has stopped. If the work can take that long, raise the TTL or renew the lock."
