@@ -105,3 +105,30 @@ func TestColumnThatIsUnknownInEveryRowIsLeftOut(t *testing.T) {
 	b.Waiters = inspect.Known(0)
 	titles("STATE LOCK▲ HOLDER TTL WAITERS")
 }
+
+func TestAnUpperBoundOfTheAgeIsTheSameInEachView(t *testing.T) {
+	snap := sampledLock(nil)
+	l := snap.Locks[0]
+	l.Flags, l.Library, l.HeldSince, l.HeldIsMinimum = nil, "redis-py", t0.Add(-3*time.Hour), true
+	l.Owners[0].Since, l.Expiry = t0.Add(-4*time.Hour-30*time.Second), inspect.Expiry{Never: true}
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(snap)
+	s.press("j")
+	s.mustShow("≤4h01m", "held for at most 4h01m, at least 3h00m")
+	s.press("enter")
+	s.mustShow("held for at most 4h01m, at least 3h00m")
+	s.press("7")
+	s.mustShow("≤4h01m")
+}
+
+func TestAnEndDuringAnOutageHasOnlyALowerBound(t *testing.T) {
+	for text, want := range map[string]string{"": "gone 2s ago", "at some time in the last 40s": "gone ≥2s ago"} {
+		snap := sampledLock(nil)
+		l := snap.Locks[0]
+		l.State, l.Flags, l.GoneAt = inspect.Expired, nil, t0.Add(-2*time.Second)
+		l.History = []inspect.Event{{At: l.GoneAt, Kind: inspect.Ended, Key: l.ID.Key, Text: text}}
+		s := newScreen(t, 120, 36, plain, Config{})
+		s.load(snap)
+		s.mustShow(want)
+	}
+}

@@ -260,7 +260,7 @@ func TestWordsAgreeInNumber(t *testing.T) {
 		string(words.Renewals(&inspect.Lock{}, time.Time{}, t0)):                                                          "no renewal seen",
 		string(words.Renewals(&one, ago(time.Hour), t0)):                                                                  "renewed once, 2.0s ago",
 		string(words.OnNodes(inspect.Owner{Votes: []string{"n1", "n2"}})):                                                 "on n1 and n2",
-		string(k.Voice().HeldFor(&inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "<1s",
+		string(k.Voice().HeldFor(&inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "?",
 		string(k.Voice().EventDetail(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "worker-2 (same holder, new token)",
 		string(screen.Live.Event(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})):     "acquired",
 	} {

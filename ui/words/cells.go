@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -120,15 +121,16 @@ func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
 
 // HeldFor is how long the present owner has had the lock.
 func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
-	switch made := madeBound(l, now); {
-	case !made.IsZero():
-		return v.atMost() + bound(now.Sub(made))
+	age := wording.AgeOf(l, now)
+	switch since, atMost := age.Shown(); {
+	case atMost:
+		return v.atMost() + bound(now.Sub(since))
 	case !v.Live || l.State != inspect.Expired:
-		return v.Lasting(now, l.HeldSince, l.HeldIsMinimum)
+		return v.Lasting(now, since, !age.Exact())
 	case l.GoneAt.IsZero():
 		return "-"
 	}
-	return "gone " + Coarse(now, l.GoneAt)
+	return "gone " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), v.atLeast())
 }
 
 // Votes is "4/5"; "?/5" when only nodes that do not tell can have the lock.

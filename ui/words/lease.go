@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -48,10 +49,14 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 
 // Held says since when the lock is held, as it stands after the word "held".
 func Held(l *inspect.Lock, now time.Time) text.Safe {
-	switch {
+	age := wording.AgeOf(l, now)
+	switch since, atMost := age.Shown(); {
+	case atMost:
+		most := Coarse(now.Add(wording.RoundUp(max(time.Second, now.Sub(since)), time.Second)), now)
+		return "for at most " + most + when(!age.Latest.IsZero(), ", at least "+Coarse(now, age.Latest))
 	case l.HeldSince.IsZero():
 		return "for an unknown time"
-	case l.HeldIsMinimum && now.Sub(l.HeldSince) < time.Second:
+	case since.IsZero():
 		return "first seen just now"
 	case l.HeldIsMinimum:
 		return "for at least " + Coarse(now, l.HeldSince)

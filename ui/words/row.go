@@ -58,18 +58,19 @@ func SplitSince(l *inspect.Lock) time.Time {
 // HeldSteady is how long the present owner has had the lock. Of a split lock that no owner
 // is known to have held, it is how long the lock has been split.
 func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
+	age := wording.AgeOf(l, now)
+	since, atMost := age.Shown()
 	switch split := SplitSince(l); {
 	case l.State == inspect.Expired:
 		return "-"
-	case !madeBound(l, now).IsZero():
-		return v.atMost() + steadyBound(max(time.Second, now.Sub(madeBound(l, now))))
-	case l.HeldSince.IsZero() && !split.IsZero():
+	case atMost:
+		return v.atMost() + steadyBound(max(time.Second, now.Sub(since)))
+	case since.IsZero() && !split.IsZero():
 		return Steady(now.Sub(split))
-	case l.HeldSince.IsZero():
+	case since.IsZero():
 		return "?"
 	}
-	d := now.Sub(l.HeldSince)
-	return when(l.HeldIsMinimum && d >= time.Second, v.atLeast()) + Steady(d)
+	return when(!age.Exact(), v.atLeast()) + Steady(now.Sub(since))
 }
 
 // Lease is when a lock ends, unless its holder keeps renewing it.
@@ -77,7 +78,10 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 	end, atMost := l.LeaseEnd()
 	switch left, known := end.Remaining(now); {
 	case l.State == inspect.Expired && !l.GoneAt.IsZero():
-		return "gone " + Ago(now, l.GoneAt)
+		if gone := wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least "); gone != "<1s" {
+			return "gone " + gone + " ago"
+		}
+		return "gone now"
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Habits.Session:

@@ -15,19 +15,35 @@ func TestTheTimeInAValueOnlyBoundsTheAge(t *testing.T) {
 	for _, c := range []struct {
 		made, seen time.Duration
 		noTTL      bool
-		want       string
+		stuck      bool
+		unknown    bool // the quorum, while a node still has the token
+		want, held string
 	}{
-		{made: 5 * time.Minute, want: "≤5m"},
-		{made: 5 * time.Minute, seen: time.Second, want: "≤5m"},
-		{made: 5 * time.Minute, seen: 4 * time.Minute, want: "≥4m"},
-		{made: 60 * 24 * time.Hour, want: "?"},
-		{made: 60 * 24 * time.Hour, noTTL: true, want: "≤60d"},
-		{made: -time.Hour, want: "?"},
+		{made: 5 * time.Minute, want: "≤5m", held: "for at most 5m00s"},
+		{made: 22 * time.Second, seen: time.Millisecond, want: "≤22", held: "for at most 22s"},
+		{made: 22 * time.Second, seen: time.Second, want: "≤22", held: "for at most 22s, at least 1s"},
+		{made: 22 * time.Second, seen: 20 * time.Second, want: "≤22", held: "for at most 22s, at least 20s"},
+		{made: 22 * time.Second, seen: 2 * time.Second, unknown: true, want: "≤22", held: "for at most 22s, at least 2s"},
+		{made: 22 * time.Second, seen: 30 * time.Second, want: "≥30", held: "for at least 30s"},
+		{made: 22 * time.Second, seen: 20 * time.Second, stuck: true, want: "≥20", held: "for at least 20s"},
+		{made: 60 * 24 * time.Hour, want: "?", held: "for an unknown time"},
+		{made: 60 * 24 * time.Hour, seen: time.Millisecond, want: "?", held: "first seen just now"},
+		{made: 60 * 24 * time.Hour, noTTL: true, want: "≤60d", held: "for at most 60d0h"},
+		{made: -time.Hour, want: "?", held: "for an unknown time"},
 	} {
 		o := inspect.Owner{Token: "13977d68ed5711f184b402fc00000001", Since: now.Add(-c.made), Holds: true}
 		l := &inspect.Lock{State: inspect.Held, Library: "redis-py", Owners: []inspect.Owner{o}, Expiry: evidence.Expiry{Never: c.noTTL}}
 		if c.seen > 0 {
 			l.HeldSince, l.HeldIsMinimum = now.Add(-c.seen), true
+		}
+		if c.stuck {
+			l.Flags = []inspect.Flag{inspect.Stuck}
+		}
+		if c.unknown {
+			l.State = inspect.Unknown
+		}
+		if got := Held(l, now); string(got) != c.held {
+			t.Errorf("%+v: held %s", c, got)
 		}
 		for _, got := range []text.Safe{Voice{}.HeldFor(l, now), Voice{Live: true}.HeldSteady(l, now)} {
 			if !strings.HasPrefix(string(got), c.want) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -147,7 +148,7 @@ func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	if l.Votes.Of == 1 {
 		why = "the key no longer exists"
 	} else if !l.GoneAt.IsZero() {
-		why = "the key was removed " + Coarse(now, l.GoneAt) + " ago"
+		why = "the key was removed " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
 	}
 	if _, end := LastEnd(s, l); end != nil && end.Forgotten() {
 		why = "lost in a restart; the holder may still be running"

@@ -98,8 +98,9 @@ func hasName(l *inspect.Lock, t *Term) bool {
 // those who have no name, and "=" before a name only whom it names in full.
 func hasOwner(l *inspect.Lock, t *Term) bool {
 	for i := range l.Owners {
-		switch o := &l.Owners[i]; {
-		case t.exact && t.Contains(words.Called(o), o.Host), !t.exact && t.Contains(o.Name, o.Token), !t.exact && t.Value == "?" && words.Called(o) == "":
+		o := &l.Owners[i]
+		switch name, host := lockinfo.Identity(l, o); {
+		case t.exact && t.Contains(name, host), !t.exact && t.Contains(name, o.Token), !t.exact && t.Value == "?" && name == "":
 			return true
 		}
 	}

@@ -3,6 +3,8 @@
 package lockinfo
 
 import (
+	"time"
+
 	"slices"
 
 	"dlock/inspect"
@@ -54,3 +56,21 @@ func ByID(s *inspect.Snapshot, id inspect.ID) *inspect.Lock {
 
 // IsGone leaves out a hot lock between two holds, whose row would otherwise keep jumping.
 func IsGone(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.Hot() }
+
+// ReadAt is when a node last replied about the lock.
+func ReadAt(l *inspect.Lock) (at time.Time) {
+	for i := range l.Copies {
+		at = fn.Later(at, l.Copies[i].SampledAt)
+	}
+	return at
+}
+
+// Identity is a holder's name and host; either is "" if it is unknown. A holder whose value names
+// nobody goes by the address that a trace has confirmed.
+func Identity(l *inspect.Lock, o *inspect.Owner) (name, host string) {
+	name, host = o.Called(), o.Host
+	if c, _ := l.HeardHolder(o.Token); name == "" && c.Certain {
+		return c.Addr, c.Host()
+	}
+	return name, host
+}

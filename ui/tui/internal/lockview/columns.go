@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/stores"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -145,7 +146,7 @@ func renewalCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 func drawTTLNote(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	st, mark := renewalCell(sc, l)
 	if l.State == inspect.Expired && !l.GoneAt.IsZero() {
-		st, mark = sc.Dim, words.Coarse(sc.Now, l.GoneAt)+" ago"
+		st, mark = sc.Dim, wording.GoneFor(l, sc.Now, words.Coarse(sc.Now, l.GoneAt), sc.Glyph.AtLeast)+" ago"
 	}
 	start := ln.Used
 	ln.Add(st, fn.OnlyIf(text.Width(mark) <= w, mark))

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
-	"dlock/ui/words"
 )
 
 // Order is what the table of locks is sorted by.
@@ -86,10 +86,12 @@ func rank(l *inspect.Lock, by Order, all *lockinfo.Counts) int64 {
 			return end.At.UnixNano()
 		}
 	case ByHeld:
-		if l.HeldSince.IsZero() || l.State == inspect.Expired {
+		// A rank must not change with the time alone.
+		since, _ := wording.AgeOf(l, lockinfo.ReadAt(l)).Shown()
+		if since = cmp.Or(since, l.HeldSince); since.IsZero() || l.State == inspect.Expired {
 			return math.MaxInt64
 		}
-		return l.HeldSince.UnixNano()
+		return since.UnixNano()
 	case ByOwner:
 		return fn.If[int64](ownerName(l) == "", 1, 0)
 	case ByWaiters:
@@ -112,7 +114,8 @@ func ownerName(l *inspect.Lock) string {
 	if len(l.Owners) == 0 {
 		return ""
 	}
-	return words.Called(&l.Owners[0])
+	name, _ := lockinfo.Identity(l, &l.Owners[0])
+	return name
 }
 
 // cursorRest is how long the cursor must have been still before rows move again.

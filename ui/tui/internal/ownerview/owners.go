@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
@@ -28,7 +29,7 @@ type View struct {
 
 // ownerRow is an owner, or a host, and the locks it has.
 type ownerRow struct {
-	// name is raw; "" is everybody whose value does not tell.
+	// name is raw; "" is every holder that is not identified.
 	name  string
 	host  bool
 	locks []claim
@@ -47,7 +48,10 @@ type ownerRow struct {
 	// not known; oldestIsMinimum says that it may be longer.
 	oldest          time.Time
 	oldestIsMinimum bool
-	noExpiry        int
+	// earliest is before all its acquisitions, unless unbounded says that one has no such bound.
+	earliest  time.Time
+	unbounded bool
+	noExpiry  int
 }
 
 // sure counts the keys that are known to be locks.
@@ -106,9 +110,9 @@ func groupOwners(locks []*inspect.Lock, byHost bool) []ownerRow {
 			if len(o.Votes) == 0 {
 				continue // seen last on nodes that are silent since
 			}
-			name := words.Called(o)
+			name, host := lockinfo.Identity(l, o)
 			if byHost {
-				name = o.Host
+				name = host
 			}
 			n, ok := at[name]
 			if !ok {
@@ -155,8 +159,12 @@ func (g *ownerRow) add(l *inspect.Lock, o *inspect.Owner, first bool) {
 	if l.Waiters.Known && first {
 		g.waiting = inspect.Known(g.waiting.Value + l.Waiters.Value)
 	}
-	if !first {
+	age := wording.AgeOf(l, lockinfo.ReadAt(l))
+	if g.unbounded = g.unbounded || !first || age.Earliest.IsZero(); !first {
 		return
+	}
+	if g.earliest.IsZero() || age.Earliest.Before(g.earliest) {
+		g.earliest = age.Earliest
 	}
 	if l.Renewals > 0 {
 		g.renewed++
@@ -164,6 +172,18 @@ func (g *ownerRow) add(l *inspect.Lock, o *inspect.Owner, first bool) {
 	if !l.HeldSince.IsZero() && (g.oldest.IsZero() || l.HeldSince.Before(g.oldest)) {
 		g.oldest, g.oldestIsMinimum = l.HeldSince, l.HeldIsMinimum
 	}
+}
+
+// age is the age of the oldest lock, with the same bound as in the list of locks.
+func (g *ownerRow) age(sc *screen.Context) text.Safe {
+	switch {
+	case !g.unbounded && !g.earliest.IsZero() && !g.earliest.Equal(g.oldest):
+		most := wording.RoundUp(max(time.Second, sc.Now.Sub(g.earliest)), time.Second)
+		return fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤") + words.Coarse(sc.Now.Add(most), sc.Now)
+	case g.oldestIsMinimum && sc.Now.Sub(g.oldest) < time.Second:
+		return "?"
+	}
+	return sc.Voice().Lasting(sc.Now, g.oldest, g.oldestIsMinimum)
 }
 
 func (v *View) Resize(l screen.Layout) { v.SetHeight(max(1, l.Body()-l.Chrome()-1-3)) }
@@ -187,7 +207,7 @@ func (v *View) columns(sc *screen.Context) []draw.Column[ownerRow] {
 		count("NO TTL", 94, 10, sc.Weak, func(g ownerRow) int { return g.noExpiry }),
 		count("PROBLEMS", 0, 9, sc.Weak, func(g ownerRow) int { return g.troubled }),
 		{Title: "OLDEST", Width: 9, Align: draw.Right, Cell: func(g ownerRow) (draw.Style, text.Safe) {
-			return sc.Plain, sc.Voice().Lasting(sc.Now, g.oldest, g.oldestIsMinimum)
+			return sc.Plain, g.age(sc)
 		}},
 		{Title: "WAITERS", From: 94, Width: 9, Align: draw.Right, Cell: func(g ownerRow) (draw.Style, text.Safe) {
 			switch n := g.waiting.Value; {

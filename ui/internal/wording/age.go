@@ -1,0 +1,86 @@
+package wording
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+)
+
+// Age is what the evidence shows of the start of a hold. Columns, sentences and sort orders
+// all derive from it, so that they agree.
+type Age struct {
+	// Earliest gives the upper bound of the age and Latest the lower bound. Each is zero if it
+	// is unknown. They are equal if the acquisition was seen.
+	Earliest, Latest time.Time
+}
+
+// AgeOf returns the age of a lock's present hold.
+func AgeOf(l *inspect.Lock, now time.Time) Age {
+	if !l.HeldSince.IsZero() && !l.HeldIsMinimum {
+		return Age{l.HeldSince, l.HeldSince}
+	}
+	a := Age{Earliest: valueMade(l, now)}
+	if now.Sub(l.HeldSince) >= time.Second { // a shorter lower bound says nothing
+		a.Latest = l.HeldSince
+	}
+	return a
+}
+
+// Exact reports whether the acquisition time is known.
+func (a Age) Exact() bool { return !a.Latest.IsZero() && a.Latest.Equal(a.Earliest) }
+
+// Shown is the time that a column shows, zero if none is known. An upper bound comes first: the
+// lower bound grows with the time watched, so a choice by size would change while the lock does not.
+func (a Age) Shown() (since time.Time, atMost bool) {
+	if a.Earliest.IsZero() {
+		return a.Latest, false
+	}
+	return a.Earliest, !a.Exact()
+}
+
+// valueMade is when the holder's value was made, if that bounds the age of the hold. Otherwise it is zero.
+func valueMade(l *inspect.Lock, now time.Time) time.Time {
+	o, _ := l.Holder()
+	if o.Since.IsZero() || l.State != inspect.Held && l.HeldSince.IsZero() {
+		return time.Time{}
+	}
+	switch _, made := dialect.ValueMade(l.Library, o.Token); {
+	case !made:
+	case o.Since.After(now), !l.HeldSince.IsZero() && l.HeldSince.Before(o.Since):
+		// The client's clock is ahead.
+	case l.Has(inspect.Stuck):
+		// The flag rests on the lower bound.
+	case !l.Expiry.Never && now.Sub(o.Since) > dialect.LeaseMost:
+		// Under a TTL so old a value is more often the ID of a record than a token.
+	default:
+		return o.Since
+	}
+	return time.Time{}
+}
+
+// endedUnseen reports whether a lock's last hold ended during an outage or a gap, so that
+// GoneAt is only when dlock noticed.
+func endedUnseen(l *inspect.Lock) bool {
+	for _, e := range slices.Backward(l.History) {
+		switch e.Kind {
+		case inspect.Released, inspect.Ended:
+			return e.Late()
+		case inspect.Taken, inspect.HandedOver:
+			return false
+		}
+	}
+	return false
+}
+
+// GoneFor marks coarse, the time since GoneAt, with atLeast if it is only a lower bound.
+func GoneFor[S ~string](l *inspect.Lock, now time.Time, coarse, atLeast S) S {
+	switch {
+	case !endedUnseen(l):
+		return coarse
+	case now.Sub(l.GoneAt) < time.Second:
+		return atLeast + "0s" // coarse is "<1s"
+	}
+	return atLeast + coarse
+}
