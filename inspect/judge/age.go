@@ -72,10 +72,10 @@ func (c *Case) recall() {
 	if !at.Equal(word) && tr.lastRead.Repeats(token) {
 		at = word
 	}
-	if at.IsZero() || c.restartedSince(at) {
+	if at.IsZero() {
 		return
 	}
-	if since := evidence.MomentOf(at); tr.atLeast == 0 || since < tr.atLeast {
+	if since := evidence.MomentOf(at); (tr.atLeast == 0 || since < tr.atLeast) && !c.restartedSince(at) {
 		tr.atLeast = since
 	}
 	if c.UsedBefore != nil && !used.IsZero() {
