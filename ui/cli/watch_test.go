@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
+	"dlock/inspect/record"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -275,5 +277,25 @@ func TestWatchLooksOftenUnlessTold(t *testing.T) {
 		if e.settings.Look.Interval != c.want || fmt.Sprint(e.settings.Look.Match) != "[a*]" {
 			t.Errorf("%q %q: every %v, %q", c.args, c.env, e.settings.Look.Interval, e.settings.Look.Match)
 		}
+	}
+}
+
+func TestWatchShowsThePreviousTokenOfAHandover(t *testing.T) {
+	heldBy := func(token string) inspect.Snapshot {
+		return picture(1, []inspect.Lock{{ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: token, Holds: true}}}})
+	}
+	handover := inspect.Event{At: fixedNow, Kind: inspect.HandedOver, Key: "lock:a", Token: "2222bbbb2222bbbb", Text: "from another token"}
+	steps := []inspect.Snapshot{heldBy("1111aaaa1111aaaa"), later(withEvents(heldBy(handover.Token), 0, handover), time.Second)}
+	file := filepath.Join(t.TempDir(), "recording")
+	w, err := record.Create(file, record.MinMax, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(w.Add(steps[0]), w.Add(steps[1]), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for format, want := range map[string]string{"text": "from token 1111aaaa1111aaaa", "jsonl": `"text":"from another token"`} {
+		wantPhrases(t, invocation{args: []string{"watch", "--for", "50ms", "-o", format}, fake: watched(steps...)}.run(t).out, want)
+		wantPhrases(t, printedBy(t, "watch", "--from", file, "-o", format), want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/timelineview"
 )
@@ -52,4 +53,24 @@ func TestTimelineSaysWhatIsNotKnown(t *testing.T) {
 	snap.Locks = nil
 	v.Load(&snap, t0)()()
 	lineWith(t, v.Render(sc), "No locks observed since")
+}
+
+// No event has the token of a holder from before the first snapshot.
+func TestHandoverShowsThePreviousToken(t *testing.T) {
+	const next = "22222222-d53c-4b0e-9f1a-7be2c0a1bbbb"
+	after := sampledLock(nil)
+	l := after.Locks[0]
+	l.Owners[0].Token, l.Copies[0].Token, l.HeldSince = next, next, t0
+	l.History = []inspect.Event{{At: t0, Kind: inspect.HandedOver, Key: l.ID.Key, Token: next, Text: "from another token"}}
+	after.Events = l.History
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(sampledLock(nil))
+	s.load(after)
+	s.press("j", "enter")
+	s.mustShow("A: token zfaY…5Q==", "previously token zfaY…5Q==")
+	s.press("3")
+	s.mustShow("previously token zfaY…5Q==")
+	s.press("5")
+	s.mustShow("token zfaY…5Q==")
+	s.mustNotShow("unknown holder")
 }

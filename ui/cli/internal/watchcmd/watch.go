@@ -15,6 +15,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/wording"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -216,10 +217,11 @@ type watcher struct {
 	giveUp func() bool
 
 	looks int
-	total uint64 // events up to the last snapshot
-	gaps  bool   // something may have been missed
-	down  string // nodes of which something was not seen at some time
-	said  string // what of that was said at the start
+	// last is the snapshot before.
+	last inspect.Snapshot
+	gaps bool   // something may have been missed
+	down string // nodes of which something was not seen at some time
+	said string // what of that was said at the start
 	// unread says that the reader of the output did not take it all.
 	unread bool
 	warned warned
@@ -246,8 +248,10 @@ func (w *watcher) observe(s inspect.Snapshot) {
 	}
 	w.announceFirstScan(s)
 	w.warned.warnChanges(w.Factory, &s)
-	events, missed := s.NewEvents(w.total)
-	w.total = s.EventCount()
+	events, missed := s.NewEvents(w.last.EventCount())
+	var handovers wording.Handovers
+	handovers.Add(&w.last, &s)
+	w.last = s
 	if missed > 0 {
 		w.queue.add(missedEvent(s.At, missed))
 		w.gaps = true
@@ -255,12 +259,20 @@ func (w *watcher) observe(s inspect.Snapshot) {
 	for _, e := range events {
 		w.gaps = w.gaps || e.Kind == inspect.Gap
 		if wantedKind(w.options.kinds, e.Kind) && !w.fold.takes(&e) {
-			w.queue.add(e)
+			w.queue.add(withPrevious(w.Factory, e, handovers.Previous(&e)))
 		}
 	}
 	for _, e := range w.fold.due(s.At) {
 		w.queue.add(e)
 	}
+}
+
+// withPrevious puts the previous token into the text of a handover. JSON keeps the stored text.
+func withPrevious(f *cmdutil.Factory, e inspect.Event, previous string) inspect.Event {
+	if previous == "" || f.Format != "text" {
+		return e
+	}
+	return wording.WithPrevious(e, previous, f.NewPage(f.Stdout).Token)
 }
 
 // missedEvent stands for events that nobody is told.

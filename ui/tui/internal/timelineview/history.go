@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/tui/internal/fn"
 )
 
@@ -170,7 +171,7 @@ func (h *hold) lasted(d inspect.Maybe[time.Duration]) {
 
 // holds puts a lock's events together to who held it when. A hold that goes on
 // is one that the newest snapshot shows.
-func (s *LockHistory) holds(since time.Time) []hold {
+func (s *LockHistory) holds(since time.Time, handovers *wording.Handovers) []hold {
 	var out []hold
 	open := func(token string) int {
 		for i := len(out) - 1; i >= 0; i-- {
@@ -202,7 +203,7 @@ func (s *LockHistory) holds(since time.Time) []hold {
 				}
 			}
 			if from, ok := handedFrom(e); ok && !closed && (from != "" || len(out) == 0) {
-				out = append(out, hold{owner: from, from: begin(e.At), to: e.At, early: true, end: inspect.HandedOver})
+				out = append(out, hold{token: handovers.Previous(e), owner: from, from: begin(e.At), to: e.At, early: true, end: inspect.HandedOver})
 			}
 			if !e.Hot() {
 				out = append(out, hold{token: e.Token, owner: e.Owner, from: e.At})
