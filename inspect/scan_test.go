@@ -88,7 +88,8 @@ func TestScanPages(t *testing.T) {
 	if err != nil || !snap.Complete || len(snap.Locks) != 3 || snap.Scan.Keys != 3 || f.count("SCAN") != 6 {
 		t.Errorf("%v, complete %v, %d locks, %+v, %d pages", err, snap.Complete, len(snap.Locks), snap.Scan, f.count("SCAN"))
 	}
-	if f.count("PTTL") != 3 || f.count("GETRANGE") != 3 {
+	// One more PTTL measures the network.
+	if f.count("PTTL") != 3+1 || f.count("GETRANGE") != 3 {
 		t.Errorf("%d PTTL, %d GETRANGE for three keys", f.count("PTTL"), f.count("GETRANGE"))
 	}
 }

@@ -66,9 +66,7 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 	}
 	r.SpentInTurn = c.since(start, q.InTurn)
 	if c.commands == 0 {
-		b := p.batch()
-		b.ask(ctx, "pttl", lockcore.NodeKey(p.Prefix))
-		if _, _, err := p.send(ctx, c, b); err != nil {
+		if err := p.ping(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -81,6 +79,15 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 		return p.learn(ctx, c)
 	}
 	return nil
+}
+
+// ping is a round trip that takes almost none of the server's time. PING would need one
+// more permission.
+func (p *probe) ping(ctx context.Context, c *cost) error {
+	b := p.batch()
+	b.ask(ctx, "pttl", lockcore.NodeKey(p.Prefix))
+	_, _, err := p.send(ctx, c, b)
+	return err
 }
 
 // find carries on with the scan if that is due, and adds questions about what it finds.

@@ -35,6 +35,8 @@ type scanState struct {
 	spent    time.Duration       // of the server's time, in this pass
 	costs    recipe.ScanCosts
 	screen   screen
+	// lastSpent is what the last complete pass has spent.
+	lastSpent time.Duration
 	// With survey the names that do not match are gone through too, in the passes that are
 	// surveying; others is how many of them looked like locks so far.
 	survey, surveying bool
@@ -108,7 +110,17 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 	stalls := recipe.StartStallMeter(p.Now)
 	defer stalls.Stop()
 	var server time.Duration
+	pinged := s.budget >= 1 // nothing to stay within
 	for page := 0; ; page++ {
+		// The shortest round trip counts as the network's time. If that were a page, the work
+		// that all pages have in common would be free. A round trip that connects is no measure.
+		if !pinged && c.answered {
+			if err := p.ping(ctx, c); err != nil {
+				return found, err
+			}
+			pinged, start = true, p.Now()
+			stalls.Take() // not of a page
+		}
 		b := p.batch()
 		// Each walk costs a server about the same, whatever it finds: one serves all patterns.
 		pattern, sweep := s.patterns[0], len(s.patterns) > 1 || s.surveying
@@ -213,7 +225,13 @@ func (s *scanState) finish() {
 	if !s.Cut && !s.shared { // one that is shared leaves out what others have told
 		s.Began = s.started
 	}
-	s.Every = time.Duration(float64(s.spent) / s.budget)
+	spent := s.spent
+	if s.pages == 1 {
+		// One late reply must not hide the new locks of a small keyspace for long. A slow
+		// server is slow in the pass before too.
+		spent = max(pageFloor, min(spent, s.lastSpent))
+	}
+	s.Every, s.lastSpent = time.Duration(float64(spent)/s.budget), s.spent
 	s.nextDue = s.started.Add(s.Every)
 }
 

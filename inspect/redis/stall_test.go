@@ -21,6 +21,7 @@ type pageDelay struct{ server, stall time.Duration }
 // A stall moves the clock without running any timer.
 type delayedPages struct {
 	delays  []pageDelay
+	network time.Duration // of every round trip
 	stalled atomic.Int64
 }
 
@@ -31,6 +32,10 @@ func (*delayedPages) ProcessHook(next redis.ProcessHook) redis.ProcessHook { ret
 
 func (d *delayedPages) ProcessPipelineHook(redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(_ context.Context, cmds []redis.Cmder) error {
+		time.Sleep(d.network)
+		if cmds[len(cmds)-1].Name() != "scan" {
+			return nil
+		}
 		delay, cursor := d.delays[0], "1"
 		if d.delays = d.delays[1:]; len(d.delays) == 0 {
 			cursor = "0"
@@ -39,6 +44,53 @@ func (d *delayedPages) ProcessPipelineHook(redis.ProcessPipelineHook) redis.Proc
 		d.stalled.Add(int64(delay.stall))
 		cmds[len(cmds)-1].(*redis.Cmd).SetVal([]any{cursor, []any{}})
 		return nil
+	}
+}
+
+func (d *delayedPages) probe(t *testing.T) *probe {
+	n, err := node.Open("redis://unused.invalid", node.Options{Dialer: func(context.Context, string, string) (net.Conn, error) {
+		return nil, net.ErrClosed
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = n.Close() })
+	n.Client().AddHook(d)
+	return Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1, Now: d.now}).Layout().Servers[0].(*probe)
+}
+
+func TestPagesAreChargedWhenAPollSendsNothingElse(t *testing.T) {
+	const budget, work = 0.02, 10 * time.Millisecond
+	slow := pageDelay{server: work}
+	for _, tt := range []struct {
+		name    string
+		limit   store.Limit
+		passes  [][]pageDelay
+		charged time.Duration // for the last pass
+	}{
+		{"equal pages in one poll", store.Limit{}, [][]pageDelay{{slow, slow, slow}}, 3 * work},
+		{"one page in each poll", store.Limit{Wall: 1}, [][]pageDelay{{slow, slow, slow}}, 3 * work},
+		{"a single page that stays slow", store.Limit{}, [][]pageDelay{{slow}, {slow}}, work},
+		{"a single page that is late once", store.Limit{}, [][]pageDelay{{{}}, {slow}}, 0},
+		{"only the network is slow", store.Limit{}, [][]pageDelay{{{}, {}, {}}}, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				d := &delayedPages{network: 30 * time.Millisecond}
+				p := d.probe(t)
+				s := newScan(p, []string{"lock:*"}, budget)
+				for _, d.delays = range tt.passes {
+					for len(d.delays) > 0 {
+						if _, err := p.scan(t.Context(), &cost{answered: true}, &s, tt.limit); err != nil {
+							t.Fatal(err)
+						}
+					}
+				}
+				if charged := time.Duration(float64(s.Every) * budget); (charged - tt.charged).Abs() > time.Millisecond {
+					t.Errorf("%v counts against the budget, want %v", charged, tt.charged)
+				}
+			})
+		})
 	}
 }
 
@@ -80,17 +132,8 @@ func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
 		} {
 			t.Run(tt.name+"/"+name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					n, err := node.Open("redis://unused.invalid", node.Options{Dialer: func(context.Context, string, string) (net.Conn, error) {
-						return nil, net.ErrClosed
-					}})
-					if err != nil {
-						t.Fatal(err)
-					}
-					defer n.Close()
 					d := &delayedPages{delays: append([]pageDelay{{}}, tt.delays...)}
-					n.Client().AddHook(d)
-					p := Open([]*node.Node{n}, Options{Prefix: "lock:", ScanCount: 500, MaxKeys: 1, Now: d.now}).Layout().Servers[0].(*probe)
-					charged := time.Duration(float64(rest(t, p, d)) * budget)
+					charged := time.Duration(float64(rest(t, d.probe(t), d)) * budget)
 					if (charged - tt.charged).Abs() > 20*time.Millisecond {
 						t.Errorf("%v counts against the budget, want %v", charged, tt.charged)
 					}
