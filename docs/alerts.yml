@@ -86,8 +86,8 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: node {{ $labels.node }} ({{ $labels.addr }}) cannot vote for another {{ $value | humanizeDuration }}'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}The node is in quarantine after a
-            restart. Do not restart other nodes until then. `dlock doctor{{ $target }}` shows how to shorten the wait.
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}The node is in quarantine: it restarted
+            or was found empty. Do not restart other nodes until then. `dlock doctor{{ $target }}` shows how to shorten the wait.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocklongquarantine'
       # Counts reachable nodes, not votes, so that a rolling restart does not page.
       - alert: DlockQuorumAtRisk

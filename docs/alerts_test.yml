@@ -303,7 +303,7 @@ tests:
             exp_annotations:
               summary: 'prod: node n1 (r1:6379) cannot vote for another 40m 0s'
               description: >-
-                The node is in quarantine after a restart. Do not restart other nodes until then. `dlock doctor --profile prod` shows
+                The node is in quarantine: it restarted or was found empty. Do not restart other nodes until then. `dlock doctor --profile prod` shows
                 how to shorten the wait.
               runbook_url: https://example.com/docs/monitoring.md#dlocklongquarantine
       - eval_time: 20m

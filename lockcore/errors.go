@@ -99,7 +99,12 @@ type QuarantineError struct {
 }
 
 func (e *QuarantineError) Error() string {
-	text := fmt.Sprintf("in quarantine for %v, because it restarted and may have lost locks", e.Left.Round(time.Millisecond))
+	text := "in quarantine"
+	if e.Left > 0 {
+		text += fmt.Sprintf(" for %v", e.Left.Round(time.Millisecond))
+	}
+	// The marker does not record the cause, and a new node looks like one that lost its data.
+	text += ", because it restarted or was found empty and may have lost locks"
 	if e.Left > time.Minute {
 		text += ", or less if they can be recovered from the other nodes (requires SCAN)"
 	}

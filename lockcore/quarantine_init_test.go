@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -83,6 +84,31 @@ func TestNodesThatForgotAreNotNew(t *testing.T) {
 				t.Error("two hold the lock")
 			}
 			return next.Release(background) == nil
+		})
+	})
+}
+
+// A new node cannot be told from one that lost its data while the others are unreachable.
+func TestNewMinorityIsQuarantinedWithoutClaimingARestart(t *testing.T) {
+	t.Parallel()
+	onEach(t, 3, func(t *testing.T, d *deployment) {
+		d.kill(1, 2)
+		l := d.stallProofLocker(lockcore.WithTTL(time.Minute))
+		eventually(t, "a quarantine on the first node", func() bool {
+			_, err := l.TryAcquire(background, "job")
+			few, ok := errors.AsType[*lockcore.NoQuorumError](err)
+			if !ok {
+				t.Fatalf("got %v, want no quorum", err)
+			}
+			for _, n := range few.Nodes {
+				if q, ok := errors.AsType[*lockcore.QuarantineError](n.Err); ok {
+					if text := q.Error(); !strings.Contains(text, "or was found empty") || strings.Contains(text, "for 0s") {
+						t.Fatalf("a new node is %s", text)
+					}
+					return q.Left > 0
+				}
+			}
+			return false
 		})
 	})
 }

@@ -95,14 +95,14 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	}
 	if len(rest) > 0 {
 		add(findingQuarantine, severity, rest,
-			fmt.Sprintf("%s %s in quarantine %s: after a restart or data loss, %s may have lost locks, and %s no new ones until then.%s",
-				list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), plural(len(rest), "it", "they"), plural(len(rest), "grants", "grant"), effect),
+			fmt.Sprintf("%s %s in quarantine %s: %s restarted or %s found empty, may have lost locks, and %s no new ones until then.%s",
+				list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), plural(len(rest), "it", "they"), plural(len(rest), "was", "were"), plural(len(rest), "grants", "grant"), effect),
 			"Quarantine applies only to dlock clients and does not affect held locks. To shorten it, restore any nodes that are down and grant lock clients SCAN: it ends early once the other nodes show which locks were lost.")
 	}
 	if len(blank) > 0 {
 		add(findingForgot, severity, blank,
-			fmt.Sprintf("%s %s lost %s data, including the locks %s had granted: %s no new ones until all lost locks would have expired.%s",
-				list(blank), plural(len(blank), "has", "have"), plural(len(blank), "its", "their"), plural(len(blank), "it", "they"), plural(len(blank), "it grants", "they grant"), effect),
+			fmt.Sprintf("%s %s: %s no locks until any lost ones would have expired.%s",
+				list(blank), plural(len(blank), "has lost its data or is new", "have lost their data or are new"), plural(len(blank), "it grants", "they grant"), effect),
 			"The wait starts when a dlock client next requests a lock; no other action is needed.")
 	}
 }
