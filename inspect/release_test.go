@@ -68,7 +68,7 @@ func TestPlanRelease(t *testing.T) {
 		if s.Send != w.send || s.Expiry != w.expiry || s.Send == (s.Why != "") {
 			t.Errorf("%s: %+v", l.Copies[i].Node, s)
 		}
-		if !strings.HasPrefix(s.Command, `EVAL "`) || !strings.HasSuffix(s.Command, ` 1 "lock:a b" token-a`) {
+		if !strings.HasPrefix(s.Command, `EVAL "`) || !strings.HasSuffix(s.Command, ` 1 "lock:a b" token-a "lock-signal:a b"`) {
 			t.Errorf("command %s", s.Command)
 		}
 	}

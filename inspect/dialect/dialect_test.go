@@ -88,7 +88,7 @@ func TestRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	words, ok := splitLikeRedisCLI(r.Command())
-	if want := []string{"EVAL", r.script.text, "1", "lock:a\nb", `tok"en`}; !ok || !slices.Equal(words, want) {
+	if want := []string{"EVAL", r.script.text, "1", "lock:a\nb", `tok"en`, "lock-signal:a\nb"}; !ok || !slices.Equal(words, want) {
 		t.Errorf("%q reads as %q", r.Command(), words)
 	}
 	if strings.Contains(r.script.text, "\n") || strings.Contains(r.script.text, "--") {

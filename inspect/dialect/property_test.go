@@ -205,6 +205,11 @@ func checkReleases(t failer, d Dialect, e Entry, decoded Decoded) {
 		if want := slices.Concat(words[:3], r.keys, r.args); !slices.Equal(words, want) {
 			t.Fatalf("%q reads as %q", want, words)
 		}
+		for _, key := range r.Keys() {
+			if !slices.Contains(words[3:], key) {
+				t.Fatalf("the release may change %q, which its command does not name: %q", key, words[3:])
+			}
+		}
 		if !slices.Contains(r.keys, e.Key) || !slices.Contains(r.args, h.Token) {
 			t.Fatalf("%s frees %+v without its key or token: %q", d.Name(), e, words)
 		}

@@ -1,6 +1,9 @@
 package dialect
 
-import _ "embed"
+import (
+	_ "embed"
+	"slices"
+)
 
 // Two libraries have waiters that sleep until they are told, and write locks that look
 // like anybody's. A call that nobody hears does no harm, so a release calls whenever
@@ -26,6 +29,7 @@ func deleteAndSignal(e Entry, h Holder) (Release, error) {
 	r, err := compareAndDelete(e, h)
 	if name, ok := under(e.Key, pythonRedisLockPrefix); ok && err == nil {
 		r.script, r.signal = deleteSignalScript, pythonRedisLockSignal+name
+		r.args = append(r.args, r.signal)
 	}
 	return r, err
 }
@@ -41,9 +45,10 @@ func deleteAndWake(e Entry, h Holder) (Release, error) {
 	if r.signal == "" {
 		r.script = deletePublishScript
 	}
-	r.args = append(r.args, e.Key)
+	publish := []string{e.Key}
 	for _, c := range registries {
-		r.args = append(r.args, c+"-channel", c+"-channel:"+e.Key)
+		publish = append(publish, c+"-channel", c+"-channel:"+e.Key)
 	}
+	r.args = slices.Insert(r.args, 1, publish...) // after the token, before the list
 	return r, nil
 }

@@ -90,7 +90,8 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 			keys = Join(", ", keys, v.Key(key))
 		case key == "lock-signal:"+strings.TrimPrefix(p.ID.Key, "lock:"):
 			// Any string under lock: may be python-redis-lock's, whose waiters block on this key.
-			signal = v.Key(key) + " (to notify waiters)"
+			// The script skips it if the ACL forbids it, or if it is on another shard.
+			signal = v.Key(key) + " (to notify waiters, if accessible)"
 		default:
 			related = Join(", ", related, v.Key(key))
 		}
