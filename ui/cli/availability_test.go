@@ -150,13 +150,15 @@ func TestDoctorPromisesAQuarantineOnlyAmongSeveralNodes(t *testing.T) {
 
 func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	s.do([]int{1}, "SET", "lock:a", "token-a", "EX", 600)
-	s.do([]int{1}, "ACL", "SETUSER", "oncall", "on", ">s3cr3t-word", "~*", "+@all")
-	url, addr := s.urls[0], s.lab.Nodes()[0].Addr()
-	wantOnEitherStream(t, s.run("get", "lock:a", "--node", url), "dlock release lock:a --node "+url)
-	wantOnEitherStream(t, s.run("get", "lock:a", "--node", "redis://oncall:s3cr3t-word@"+addr), "--node 'redis://oncall:[hidden]@"+addr+"'", "!s3cr3t")
-	wantOnEitherStream(t, s.run("get", "lock:a"), "!--node") // the environment still names them
+	addr := closedAddr(t)
+	url := "redis://" + addr
+	ls := func(args ...string) ending { // only a terminal gets a suggestion
+		fake := &fakeInspector{snapshot: picture(1, nil)}
+		return invocation{args: append([]string{"ls"}, args...), env: []string{"DLOCK_NODES=" + url}, outTTY: true, fake: fake}.run(t)
+	}
+	wantOnEitherStream(t, ls("--node", url), "dlock ls --node "+url)
+	wantOnEitherStream(t, ls("--node", "redis://oncall:s3cr3t-word@"+addr), "--node 'redis://oncall:[hidden]@"+addr+"'", "!s3cr3t")
+	wantOnEitherStream(t, ls(), "dlock ls --all", "!--node") // the environment still names them
 
 	for message, reminds := range map[string]bool{
 		"n1 is full (see dlock doctor)":         true,

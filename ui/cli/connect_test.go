@@ -132,20 +132,20 @@ func TestReadOnlyProfile(t *testing.T) {
 	}
 }
 
-// What get prints as the way to release reaches the same nodes as the same user.
-func TestReleaseHintRepeatsTheConnection(t *testing.T) {
-	fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(8*time.Second), tokenA, tokenA, tokenA)})}
+// A suggested command reaches the same nodes as the same user.
+func TestSuggestedCommandRepeatsTheConnection(t *testing.T) {
+	fake := &fakeInspector{snapshot: picture(3, nil)}
 	config := writeConfig(t, "[profile.p]\nnodes = [\"rediss://h\"]\npassword_env = \"PW\"\nuser = \"ops\"\ndb = 2\n")
-	e := invocation{args: []string{"get", "lock:a", "--config", config, "--profile", "p", "--sni", "a b", "--tls", "--askpass"}, env: []string{"PW=hunter22"}, secret: "p", fake: fake}.run(t)
+	e := invocation{args: []string{"ls", "--config", config, "--profile", "p", "--sni", "a b", "--tls", "--askpass"}, env: []string{"PW=hunter22"}, secret: "typed-word", outTTY: true, fake: fake}.run(t)
 	wantCode(t, e, exit.OK)
 	for _, want := range []string{"--config " + config, "--profile p", "--sni 'a b'", "--tls", "--askpass"} {
-		if !strings.Contains(e.out, want) {
-			t.Errorf("the hint lacks %s: %s", want, e.out)
+		if !strings.Contains(e.err, want) {
+			t.Errorf("the hint lacks %s: %s", want, e.err)
 		}
 	}
 	for _, not := range []string{"--user", "--db", "hunter22"} {
-		if strings.Contains(e.out, not) {
-			t.Errorf("the hint has %s, which the profile says: %s", not, e.out)
+		if strings.Contains(e.err, not) {
+			t.Errorf("the hint has %s, which the profile says: %s", not, e.err)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func TestFleetCommands(t *testing.T) {
 		{"expired,eu ls", 8, `lock:eu.*dlock: expired: .*returned no password`},
 		{"down,gone ls", 6, `^dlock: down: .*dlock: gone: `},
 		{"down,gone watch", 6, `no node reachable.*no node reachable`},
-		{"eu,us get lock:us", 0, `^== us ==.*--profile us\n`},
+		{"eu,us get lock:us", 0, `^== us ==\nlock:us\n`},
 		{"eu,us get lock:none", 4, `no such lock`},
 		{"eu,down get lock:none", 8, `down: no node reachable`},
 		{"eu,us,down doctor", 9, `== down ==.*== us ==.*no-expiry.*== eu ==`},

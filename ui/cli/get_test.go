@@ -11,7 +11,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
-	"dlock/ui/words"
 )
 
 func TestGetScreens(t *testing.T) {
@@ -127,28 +126,23 @@ func TestGetExitCodes(t *testing.T) {
 	}
 }
 
-// Whatever get tells people to paste releases exactly what was shown.
-func TestGetPrintsAReleaseThatMeansTheSameLock(t *testing.T) {
+// The holder may be healthy, so get prints no release command. Its token, pasted in single
+// quotes as in the runbook, releases exactly what was shown.
+func TestGetPrintsTheTokenButNoReleaseCommand(t *testing.T) {
 	s := everyKind()
 	for _, l := range s.Locks {
+		e := invocation{args: []string{"get", "--", l.ID.Key}, fake: &fakeInspector{snapshot: s}}.run(t)
+		if strings.Contains(e.out, "  dlock release ") {
+			t.Errorf("%q: a command to paste:\n%s", l.ID.Key, e.out)
+		}
 		owner, ok := l.Holder()
 		if !ok {
 			continue
 		}
-		e := invocation{args: []string{"get", "--", l.ID.Key}, fake: &fakeInspector{snapshot: s}}.run(t)
-		_, line, found := strings.Cut(e.out, "  release   ")
+		_, line, _ := strings.Cut(e.out, "  token     ")
 		line, _, _ = strings.Cut(line, "\n")
-		if !found {
-			t.Errorf("%q: no line to paste:\n%s", l.ID.Key, e.out)
-			continue
-		}
-		args := shellSplit(t, line)
 		fake := &fakeInspector{snapshot: s}
-		r := invocation{args: append([]string{"--audit", "none"}, args[1:]...), fake: fake}
-		if !slices.Contains(args, "--token") { // the value is not unique, so the command asks
-			word, _ := words.ArmWord(*l, owner.Token)
-			r.stdin, r.inTTY, r.errTTY = word+"\n", true, true
-		}
+		r := invocation{args: []string{"--audit", "none", "release", "--token", line, "--", l.ID.Key}, fake: fake}
 		wantCode(t, r.run(t), exit.OK)
 		if len(fake.executed) != 1 || fake.executed[0].ID.Key != l.ID.Key || fake.executed[0].Token != owner.Token {
 			t.Errorf("%s\nreleases %+v", line, fake.executed)

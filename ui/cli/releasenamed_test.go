@@ -41,13 +41,12 @@ func TestReleaseOfAnOwnerInLargeCollections(t *testing.T) {
 	}
 }
 
-func TestAValueThatIsNotUniqueIsNotAdvisedAsAToken(t *testing.T) {
+func TestATokenThatIsNotUniqueGetsAWarning(t *testing.T) {
 	t.Parallel()
 	const warning = "--token is not unique"
 	s := newSite(t, lab.Embedded, 1)
 	s.do([]int{1}, "SET", "lock:job", "locked", "EX", 300)
 	s.do([]int{1}, "SET", "lock:own", uniqueToken, "EX", 300)
-	wantSaid(t, s.run("get", "lock:job", "lock:own"), "dlock release lock:job\n", "dlock release lock:own --token "+uniqueToken)
 	wantSaid(t, s.run("release", "lock:job", "--token", "locked"), warning, "lock:job: released")
 	wantUnsaid(t, s.run("release", "lock:own", "--token", uniqueToken), warning)
 }

@@ -434,18 +434,9 @@ func TestVersionFlag(t *testing.T) {
 	}
 }
 
-// What get prints as the way to release must go to the same database as the
-// same user, and is not offered for a value that tells nobody from anybody.
-func TestReleaseHintIsComplete(t *testing.T) {
-	some := lockOf("lock:a", in(8*time.Second), tokenA, tokenA, tokenA)
-	e := invocation{args: []string{"get", "lock:a", "--db", "3", "--user", "ops"}, env: []string{"DLOCK_PASSWORD=p"}, fake: &fakeInspector{snapshot: picture(3, []inspect.Lock{some})}}.run(t)
-	if !strings.Contains(e.out, "--db 3") || !strings.Contains(e.out, "--user ops") {
-		t.Errorf("got %s", e.out)
-	}
-	empty := some
-	empty.Owners = []inspect.Owner{{Votes: []string{"n1", "n2", "n3"}}}
-	e = invocation{args: []string{"get", "lock:a"}, fake: &fakeInspector{snapshot: picture(3, []inspect.Lock{empty})}}.run(t)
-	if strings.Contains(e.out, "dlock release") {
-		t.Errorf("a release is offered that would be refused: %s", e.out)
+func TestSuggestedCommandsKeepTheDatabaseAndUser(t *testing.T) {
+	e := invocation{args: []string{"ls", "--db", "3", "--user", "ops"}, env: []string{"DLOCK_PASSWORD=p"}, outTTY: true, fake: &fakeInspector{snapshot: picture(3, nil)}}.run(t)
+	if !strings.Contains(e.err, "--db 3") || !strings.Contains(e.err, "--user ops") {
+		t.Errorf("got %s", e.err)
 	}
 }

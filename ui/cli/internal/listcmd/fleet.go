@@ -83,7 +83,7 @@ func getAll(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections, key
 			err = cmp.Or(err, document.WriteLocks(pg, found[i]))
 		} else if f.Format == "text" && len(locks) > 0 {
 			pg.DeploymentHeading(d.Deployment)
-			describeFound(d, pg, parts[i].Snapshot, locks, release)
+			describeFound(pg, parts[i].Snapshot, locks, release)
 		}
 	}
 	if f.Format == "json" {

@@ -66,7 +66,7 @@ func NewCmdGet(f *cmdutil.Factory) *cobra.Command {
 	return c
 }
 
-// get prints locks. release is whether to say how to release them.
+// get prints locks. release is whether to say if they cannot be released.
 func get(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, keys []string, release bool) error {
 	s, err := in.Get(ctx, keys...)
 	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
@@ -163,56 +163,36 @@ func printFound(f *cmdutil.Factory, s inspect.Snapshot, found []*inspect.Lock, r
 		return printLocks(f, s, false)
 	}
 	pg := f.NewPage(f.Stdout)
-	describeFound(f, pg, s, found, release)
+	describeFound(pg, s, found, release)
 	return pg.Print(f.Stdout)
 }
 
-func describeFound(f *cmdutil.Factory, pg *output.Page, s inspect.Snapshot, found []*inspect.Lock, release bool) {
+func describeFound(pg *output.Page, s inspect.Snapshot, found []*inspect.Lock, release bool) {
 	for i, lock := range found {
 		if i > 0 {
 			pg.Line("")
 		}
 		pg.Describe(&s, lock)
 		if release {
-			releaseHint(f, pg, lock)
+			whyNoRelease(pg, lock)
 		}
 	}
 	pg.NodeFindings(findingsAbout(s.Findings, found))
 }
 
-// releaseHint adds what to type to release the lock, once per token.
-func releaseHint(f *cmdutil.Factory, pg *output.Page, lock *inspect.Lock) {
-	name, next := "release", "or"
-	if lock.State == inspect.Split {
-		next = "and" // no token is the holder's, so all are to go
-	}
+// whyNoRelease adds the reason if dlock cannot release the lock. There is no command to paste
+// otherwise: one read cannot tell a stuck holder from a healthy one that has just taken over.
+func whyNoRelease(pg *output.Page, lock *inspect.Lock) {
 	for _, o := range lock.Owners[:min(output.MaxOwners, len(lock.Owners))] {
 		if o.Token == "" {
 			continue // an empty value tells nobody from anybody
 		}
-		if name == "release" {
+		_, err := inspect.PlanRelease(*lock, o.Token)
+		if cannot, ok := errors.AsType[inspect.ErrCannotRelease](err); ok {
 			pg.Line("")
-		}
-		var cannot inspect.ErrCannotRelease
-		plan, err := inspect.PlanRelease(*lock, o.Token)
-		if errors.As(err, &cannot) {
 			pg.Prose("release", "not possible with dlock: "+words.Prose(cannot.Reason), output.Faint)
 			return
 		}
-		// A value that the next holder has too would release that holder's lock if pasted later.
-		// Without it the command asks. Among several owners only the value can choose.
-		options := f.Settings.Repeated()
-		if !plan.Weak || len(lock.Owners) > 1 {
-			options = append([]string{"--token", lock.ReleaseToken(o.Token)}, options...)
-		}
-		pg.Field(name, cmdutil.ShellCommand("release", []string{lock.ID.Key}, options...), output.Faint)
-		name = next
-	}
-	if name == next && lock.Told != nil && len(lock.Owners) == 1 {
-		pg.Prose("", words.Prose(lock.Told.Does)+"; --dry-run shows the consequences", output.Faint)
-	}
-	if name == next && !lock.Sure() {
-		pg.Field("", "only if you are sure this key is a lock; otherwise it deletes data", output.Warning)
 	}
 }
 
