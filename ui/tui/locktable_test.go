@@ -114,9 +114,9 @@ func TestAnUpperBoundOfTheAgeIsTheSameInEachView(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
 	s.press("j")
-	s.mustShow("≤4h01m", "held for at most 4h01m, at least 3h00m")
+	s.mustShow("≤4h01m", "held for 3h00m to 4h01m")
 	s.press("enter")
-	s.mustShow("held for at most 4h01m, at least 3h00m")
+	s.mustShow("held for 3h00m to 4h01m")
 	s.press("7")
 	s.mustShow("≤4h01m")
 }

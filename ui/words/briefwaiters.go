@@ -87,9 +87,9 @@ func (b Briefing) qualify(r *Brief, c Census) {
 		facts = append(facts, Fact{Label: "waiters", Text: "likely on " + b.some(s)})
 	}
 	if s := c.hints.retaken; s.n > 0 {
-		f := Fact{Label: "warning", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: the previous holder may still be running"}
+		f := Fact{Label: "warning", Text: b.some(s) + Verb(s.n, " was", " were") + " reacquired with no release seen: an earlier holder may still be running"}
 		if calm {
-			lead(Fact{Label: Retaken, Text: f.Text}, "Check that the previous holder has stopped."+details)
+			lead(Fact{Label: Retaken, Text: f.Text}, "Check that the earlier holder has stopped."+details)
 		} else {
 			facts = append(facts, f)
 		}

@@ -62,7 +62,7 @@ var AllConditions = []Condition{
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
 	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "state cannot be read"},
 	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "cannot tolerate a node failure"},
-	isRetaken:        {Word: Retaken, Means: "previous holder may be running"},
+	isRetaken:        {Word: Retaken, Means: "earlier holder may be running"},
 	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "about to expire, not renewed"},
 	isLongHeld:       {Word: LongHeld, Means: "held longer than --stuck-after"},
 	isHot:            {Word: Hot, Means: "holder changes on each refresh"},

@@ -45,6 +45,8 @@ func LiveEventName(kind inspect.EventKind) text.Safe {
 	switch kind {
 	case inspect.Taken:
 		return "acquired"
+	case inspect.HandedOver:
+		return "handover"
 	case inspect.LostNode:
 		return "vote-lost"
 	case inspect.GainedNode:

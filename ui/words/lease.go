@@ -53,7 +53,10 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 	switch since, atMost := age.Shown(); {
 	case atMost:
 		most := Coarse(now.Add(wording.RoundUp(max(time.Second, now.Sub(since)), time.Second)), now)
-		return "for at most " + most + when(!age.Latest.IsZero(), ", at least "+Coarse(now, age.Latest))
+		if age.Latest.IsZero() {
+			return "for at most " + most
+		}
+		return "for " + Coarse(now, age.Latest) + " to " + most
 	case l.HeldSince.IsZero():
 		return "for an unknown time"
 	case since.IsZero():

@@ -81,7 +81,7 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 		if gone := wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least "); gone != "<1s" {
 			return "gone " + gone + " ago"
 		}
-		return "gone now"
+		return "gone just now"
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Habits.Session:

@@ -21,9 +21,9 @@ func TestTheTimeInAValueOnlyBoundsTheAge(t *testing.T) {
 	}{
 		{made: 5 * time.Minute, want: "≤5m", held: "for at most 5m00s"},
 		{made: 22 * time.Second, seen: time.Millisecond, want: "≤22", held: "for at most 22s"},
-		{made: 22 * time.Second, seen: time.Second, want: "≤22", held: "for at most 22s, at least 1s"},
-		{made: 22 * time.Second, seen: 20 * time.Second, want: "≤22", held: "for at most 22s, at least 20s"},
-		{made: 22 * time.Second, seen: 2 * time.Second, unknown: true, want: "≤22", held: "for at most 22s, at least 2s"},
+		{made: 22 * time.Second, seen: time.Second, want: "≤22", held: "for 1s to 22s"},
+		{made: 22 * time.Second, seen: 20 * time.Second, want: "≤22", held: "for 20s to 22s"},
+		{made: 22 * time.Second, seen: 2 * time.Second, unknown: true, want: "≤22", held: "for 2s to 22s"},
 		{made: 22 * time.Second, seen: 30 * time.Second, want: "≥30", held: "for at least 30s"},
 		{made: 22 * time.Second, seen: 20 * time.Second, stuck: true, want: "≥20", held: "for at least 20s"},
 		{made: 60 * 24 * time.Hour, want: "?", held: "for an unknown time"},

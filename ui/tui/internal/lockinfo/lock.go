@@ -3,9 +3,8 @@
 package lockinfo
 
 import (
-	"time"
-
 	"slices"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/tui/internal/fn"
