@@ -110,15 +110,16 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 	stalls := recipe.StartStallMeter(p.Now)
 	defer stalls.Stop()
 	var server time.Duration
-	pinged := s.budget >= 1 // nothing to stay within
 	for page := 0; ; page++ {
 		// The shortest round trip counts as the network's time. If that were a page, the work
-		// that all pages have in common would be free. A round trip that connects is no measure.
-		if !pinged && c.answered {
+		// that all pages have in common would be free. A poll's first round trip may have to
+		// connect or wake an idle server, so the second page gets a measurement too.
+		if page < 2 && c.answered && s.budget < 1 {
+			before := p.Now()
 			if err := p.ping(ctx, c); err != nil {
 				return found, err
 			}
-			pinged, start = true, p.Now()
+			start = start.Add(p.Now().Sub(before))
 			stalls.Take() // not of a page
 		}
 		b := p.batch()

@@ -22,6 +22,7 @@ type pageDelay struct{ server, stall time.Duration }
 type delayedPages struct {
 	delays  []pageDelay
 	network time.Duration // of every round trip
+	wakeup  time.Duration // of the next round trip only
 	stalled atomic.Int64
 }
 
@@ -32,7 +33,8 @@ func (*delayedPages) ProcessHook(next redis.ProcessHook) redis.ProcessHook { ret
 
 func (d *delayedPages) ProcessPipelineHook(redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(_ context.Context, cmds []redis.Cmder) error {
-		time.Sleep(d.network)
+		time.Sleep(d.network + d.wakeup)
+		d.wakeup = 0
 		if cmds[len(cmds)-1].Name() != "scan" {
 			return nil
 		}
@@ -92,6 +94,21 @@ func TestPagesAreChargedWhenAPollSendsNothingElse(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASlowFirstRoundTripIsNotTakenForTheNetwork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := pageDelay{server: 10 * time.Millisecond}
+		d := &delayedPages{delays: []pageDelay{slow, slow, slow}, wakeup: time.Second}
+		p := d.probe(t)
+		s := newScan(p, []string{"lock:*"}, 0.02)
+		if _, err := p.scan(t.Context(), &cost{answered: true}, &s, store.Limit{}); err != nil {
+			t.Fatal(err)
+		}
+		if s.spent < 2*slow.server {
+			t.Errorf("%v counts against the budget, want at least the last two pages", s.spent)
+		}
+	})
 }
 
 func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
