@@ -96,8 +96,8 @@ func (c *Case) mayBeReacquired(h holder) bool {
 		b, last := c.ballots[n], c.track.nodes[n]
 		was, is := last.sample(), b.Sample
 		switch {
-		case !last.answered():
-			return true // there is no earlier copy to compare with
+		case !last.answered(), was.Asked == is.Asked:
+			return true // there are no two samples to compare
 		case was.Presence != evidence.Present:
 			return !was.Sent().After(c.track.firstSeen.Time().Add(nodeByNode)) // the same acquisition, node by node
 		case was.Never && is.Never, is.Reading.Shared(): // any holder of a shared lock sets its TTL

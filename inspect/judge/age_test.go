@@ -101,3 +101,15 @@ func TestALeftoverLendsNoAgeToTheNextHoldOfItsValue(t *testing.T) {
 		t.Errorf("held for %v", s.now.Sub(l.HeldSince))
 	}
 }
+
+func TestOnlyANewSampleResetsAnAge(t *testing.T) {
+	one := hasForever("1")
+	s := newStage(t, 1, Rules{})
+	s.step(free)
+	taken, _ := s.step(one)
+	s.track.Away("n1", s.now.Add(time.Millisecond))
+	read := s.last[0].Value
+	if l, _ := s.step(func(time.Time) evidence.Sample { return read }); !l.HeldSince.Equal(taken.HeldSince) {
+		t.Errorf("held since %v, want %v", l.HeldSince, taken.HeldSince)
+	}
+}
