@@ -167,12 +167,18 @@ func (c *Case) trackTurnover() {
 
 // countTurnover moves the turnover on by one step; nil is nothing to remember.
 func (c *Case) countTurnover(brief bool) *turnover {
-	t, v, now := c.track.nextTurnover(c.ballots), &c.verdict, evidence.MomentOf(c.now)
+	before, v, now := c.track.turnover, &c.verdict, evidence.MomentOf(c.now)
 	gap := min(hotGap, c.interval*7/2)
-	if t.hot() {
+	if before.hot() {
 		gap = min(hotIntervals*c.interval, c.Tombstone)
 	}
-	if time.Duration(now-t.last) >= gap {
+	over := before != nil && time.Duration(now-before.last) >= gap
+	if over && !before.rechecked {
+		// A step in between would have dropped its tokens, and an unchanged lock gets no such step.
+		c.track.turnover = nil
+	}
+	t := c.track.nextTurnover(c.ballots)
+	if over {
 		t.brief = 0
 	}
 	if brief {
