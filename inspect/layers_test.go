@@ -44,7 +44,7 @@ var layers = []string{
 	"inspect",
 	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
 	"inspect/ensemble",
-	"inspect/access inspect/internal/recipe inspect/internal/lockcache",
+	"inspect/access inspect/internal/recipe inspect/internal/stall inspect/internal/lockcache",
 	"inspect/judge inspect/store",
 	"inspect/evidence",
 	"inspect/dialect lockcore/locktest",

@@ -13,7 +13,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/recipe"
+	"dlock/inspect/internal/stall"
 	"dlock/inspect/store"
 )
 
@@ -57,7 +57,7 @@ type Looker struct {
 	facts evidence.Facts
 	lacks string
 	known *knownNames
-	costs recipe.ScanCosts
+	costs stall.ScanCosts
 }
 
 // Look is that of [store.Server].
@@ -152,7 +152,7 @@ func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Pr
 		now = l.now
 	}
 	p := &store.Progress{Passes: f.Last.Passes + 1, Began: now()}
-	stalls := recipe.StartStallMeter(now)
+	stalls := stall.StartMeter(now)
 	defer stalls.Stop()
 	found, err := l.Source.Search(ctx, prefixes(f.Match))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/recipe"
+	"dlock/inspect/internal/stall"
 	"dlock/inspect/store"
 	"dlock/lockcore/node"
 )
@@ -115,7 +115,7 @@ type counter struct {
 	retry  time.Time     // after a failure
 	denied bool          // until a refresh
 	rtt    time.Duration // the shortest round trip
-	costs  recipe.ScanCosts
+	costs  stall.ScanCosts
 }
 
 // count is the scan of one database.
@@ -184,7 +184,7 @@ func (p *probe) countPage(ctx context.Context, f *store.Find, db int, one *count
 	if !anyName && len(globs) == 1 {
 		pattern = globs[0]
 	}
-	stalls := recipe.StartStallMeter(p.Now)
+	stalls := stall.StartMeter(p.Now)
 	defer stalls.Stop()
 	sent := p.Now()
 	replies, err := inDatabase(ctx, c.node, db, []any{"scan", one.cursor, "match", pattern, "count", p.ScanCount})

@@ -10,7 +10,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/recipe"
+	"dlock/inspect/internal/stall"
 	"dlock/inspect/store"
 )
 
@@ -33,7 +33,7 @@ type scanState struct {
 	sights   []evidence.Sighting // companions that were found since the last slice
 	found    []string            // room for the names of a slice
 	spent    time.Duration       // of the server's time, in this pass
-	costs    recipe.ScanCosts
+	costs    stall.ScanCosts
 	screen   screen
 	// lastSpent is what the last complete pass has spent.
 	lastSpent time.Duration
@@ -107,7 +107,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 			return found, nil
 		}
 	}
-	stalls := recipe.StartStallMeter(p.Now)
+	stalls := stall.StartMeter(p.Now)
 	defer stalls.Stop()
 	var server time.Duration
 	for page := 0; ; page++ {

@@ -1,8 +1,5 @@
 // Package recipe recognises locks in etcd and ZooKeeper that follow no library's format. Most
 // programs write their own, so the evidence is the key's name and whether it ends with a session.
-//
-// The scans of all stores, Redis included, also use it to keep dlock's own stalls out of the
-// scan budget; see [StallMeter].
 package recipe
 
 import (

@@ -1,4 +1,5 @@
-package recipe
+// Package stall keeps the pauses of the dlock process out of the scan budget of all stores.
+package stall
 
 import (
 	"sync"
@@ -6,15 +7,15 @@ import (
 )
 
 const (
-	// stallCheck is how often a StallMeter reads the clock.
+	// stallCheck is how often a Meter reads the clock.
 	stallCheck = 10 * time.Millisecond
 	// shortestStall is far above the delay of a timer on a machine that is merely busy.
 	shortestStall = 100 * time.Millisecond
 )
 
-// StallMeter measures how long this process did not run, as after ctrl+z. Such a stall
+// Meter measures how long this process did not run, as after ctrl+z. Such a stall
 // lengthens a round trip just as a slow server does, but only a stall delays timers too.
-type StallMeter struct {
+type Meter struct {
 	now func() time.Time
 
 	mu      sync.Mutex
@@ -23,16 +24,16 @@ type StallMeter struct {
 	stalled time.Duration
 }
 
-// StartStallMeter starts a meter, which the caller must stop.
-func StartStallMeter(now func() time.Time) *StallMeter {
-	m := &StallMeter{now: now, last: now()}
+// StartMeter starts a meter, which the caller must stop.
+func StartMeter(now func() time.Time) *Meter {
+	m := &Meter{now: now, last: now()}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.timer = time.AfterFunc(stallCheck, m.tick)
 	return m
 }
 
-func (m *StallMeter) tick() {
+func (m *Meter) tick() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.timer != nil {
@@ -41,7 +42,7 @@ func (m *StallMeter) tick() {
 	}
 }
 
-func (m *StallMeter) check() {
+func (m *Meter) check() {
 	now := m.now()
 	if gap := now.Sub(m.last); gap >= shortestStall {
 		m.stalled += gap
@@ -50,7 +51,7 @@ func (m *StallMeter) check() {
 }
 
 // Take returns the length of the stalls since the last call.
-func (m *StallMeter) Take() time.Duration {
+func (m *Meter) Take() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.check() // after a stall the reply may be read before the timer fires
@@ -60,7 +61,7 @@ func (m *StallMeter) Take() time.Duration {
 }
 
 // Stop ends the measurement.
-func (m *StallMeter) Stop() {
+func (m *Meter) Stop() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.timer.Stop()
