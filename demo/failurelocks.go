@@ -49,7 +49,7 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 	s.step(b.lane, "replica", "B acquires the same lock and reads stock=%d: two holders.", s.readStock(b))
 
 	s.sellTwice(a, b)
-	return s.conclude("A failover can lose a lock that was granted.")
+	return s.conclude("A lock can be lost during a failover.")
 }
 
 // sellTwice has two clients write what they made of the same stock.

@@ -437,7 +437,7 @@ func TestEventsFollowUntilScrolled(t *testing.T) {
 	if now, _ := s.app.events.Selected(); now != 9-2+2-2 {
 		t.Fatalf("following selects event %d", now)
 	}
-	s.mustShow("live, newest first")
+	s.mustShow("auto-scroll on")
 }
 
 // An event about a node is still there, and still selected, when those about locks

@@ -38,7 +38,7 @@ func TestDemoMenus(t *testing.T) {
 		{"F H", "heal all", nil}, {"F H", "", well}, {"F A", "heal all", nil}, {"F A", "", well}, {"4 H", "heal all", nil},
 		{"F p 3", "", nil}, {"F k 9", "", nil}, {"F 1", "", nil}, {"F esc k 1", "", nil}, {"F k esc 1", "", nil}, {"F k esc esc k 1", "", nil}, {"F q k 1", "", nil},
 		{"F down enter down enter", "empty n2", nil}, {"F end enter", "heal all", nil}, {"F enter end enter", "kill n5", nil},
-		{"4 m 1", "mode none", nil}, {"4 m down enter", "mode naive", nil}, {"4 m 7", "", func(st *demo.Status) { st.Scenario = demo.Scenarios[4] }}, {"4 m 0", "", nil},
+		{"4 m 1", "mode none", nil}, {"4 m down enter", "mode optimistic", nil}, {"4 m 7", "", func(st *demo.Status) { st.Scenario = demo.Scenarios[4] }}, {"4 m 0", "", nil},
 		{"4 s 2", "scenario flash-sale", nil}, {"4 s esc 2", "", nil},
 	} {
 		for _, view := range []string{"1", "2", "3", "4"} {

@@ -81,9 +81,9 @@ func TestReplayShowsItsMoment(t *testing.T) {
 		t.Errorf("- plays at %v", rec.pos.Speed)
 	}
 	s.press("}")
-	s.mustShow("no later event")
+	s.mustShow("no more events")
 	s.press("(")
-	s.mustShow("no earlier finding")
+	s.mustShow("no earlier findings")
 	rec.pos.To = s.now.Add(-2 * time.Second) // it is still being written
 	s.press("F")
 	s.mustShow(rec.pos.To.Format(time.Stamp), "following, 2s old")

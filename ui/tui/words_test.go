@@ -253,8 +253,8 @@ func TestWordsAgreeInNumber(t *testing.T) {
 	two := lockOf("k", "hhuff", inspect.Unknown, time.Second)
 	k := plainKit()
 	for got, want := range map[string]string{
-		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "1 of 3 nodes stores it (quorum 2); 2 are unreachable and may store it too",
-		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "2 of 5 nodes store it (quorum 3); 1 is unreachable and may store it too",
+		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "found on 1 of 3 nodes (quorum 2); 2 nodes are unreachable",
+		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "found on 2 of 5 nodes (quorum 3); 1 node is unreachable",
 		string(words.Renewals(&inspect.Lock{HeldSince: ago(time.Hour)}, ago(3*time.Second), t0)):                          "no renewal seen in 3s",
 		string(words.Renewals(&inspect.Lock{HeldSince: ago(2 * time.Minute)}, ago(time.Hour), t0)):                        "no renewal seen in 2m00s",
 		string(words.Renewals(&inspect.Lock{}, time.Time{}, t0)):                                                          "no renewal seen",

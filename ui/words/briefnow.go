@@ -140,7 +140,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	// Beside a node that is down, a lock that never was renewed would read as its victim.
 	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(failed(t)) == 0) {
 		which := b.Key(l.ID.Key) + when(c.Silent > 1, " and "+text.Count(c.Silent-1)+" more") + Verb(c.Silent, " is", " are") + " not being renewed"
-		r.Facts = append(r.Facts, Fact{Label: "idle", Text: which + when(l.Renewals == 0, "; some clients never renew"), Short: which})
+		r.Facts = append(r.Facts, Fact{Label: "renewal", Text: which + when(l.Renewals == 0, "; some clients never renew"), Short: which})
 	}
 	b.qualify(&r, c)
 	b.addLimits(&r)

@@ -54,8 +54,8 @@ const (
 // AllConditions are all conditions, the worst first.
 var AllConditions = []Condition{
 	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no quorum"},
-	isBlocking:       {Trouble: true, Word: Blocking, Means: "long-held, with waiters"},
-	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "long-held, waiters likely"},
+	isBlocking:       {Trouble: true, Word: Blocking, Means: "held too long, has waiters"},
+	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "held too long, waiters likely"},
 	isOverlap:        {Trouble: true, Word: Overlap, Means: "possible overlap after restart"},
 	isLost:           {Trouble: true, Word: Lost, Means: "lost in a node restart"},
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},

@@ -1,7 +1,6 @@
 package words
 
 import (
-	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -57,10 +56,8 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 			return "for at most " + most
 		}
 		return "for " + Coarse(now, age.Latest) + " to " + most
-	case l.HeldSince.IsZero():
-		return "for an unknown time"
 	case since.IsZero():
-		return "first seen just now"
+		return unknownAge
 	case l.HeldIsMinimum:
 		return "for at least " + Coarse(now, l.HeldSince)
 	default:
@@ -71,8 +68,13 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 // HeldPhrase is [Held] for a place where the word "held" does not precede it.
 func HeldPhrase(l *inspect.Lock, now time.Time) text.Safe {
 	held := Held(l, now)
-	return when(strings.HasPrefix(string(held), "for "), "held ") + held
+	if held == unknownAge {
+		return "age unknown"
+	}
+	return "held " + held
 }
+
+const unknownAge text.Safe = "for an unknown time"
 
 // Stats is what was seen of the lock's holds that are over.
 func Stats(s *inspect.Stats) text.Safe {

@@ -27,7 +27,7 @@ func TestTheTimeInAValueOnlyBoundsTheAge(t *testing.T) {
 		{made: 22 * time.Second, seen: 30 * time.Second, want: "≥30", held: "for at least 30s"},
 		{made: 22 * time.Second, seen: 20 * time.Second, stuck: true, want: "≥20", held: "for at least 20s"},
 		{made: 60 * 24 * time.Hour, want: "?", held: "for an unknown time"},
-		{made: 60 * 24 * time.Hour, seen: time.Millisecond, want: "?", held: "first seen just now"},
+		{made: 60 * 24 * time.Hour, seen: time.Millisecond, want: "?", held: "for an unknown time"},
 		{made: 60 * 24 * time.Hour, noTTL: true, want: "≤60d", held: "for at most 60d0h"},
 		{made: -time.Hour, want: "?", held: "for an unknown time"},
 	} {

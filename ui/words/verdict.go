@@ -37,7 +37,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
 	case l.State == inspect.Partial:
-		return "no quorum: " + storing(l.Votes) + " it (quorum " + Number(l.Votes.Need) + "); its holder may still be running"
+		return "no quorum: found on " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) + " nodes; its holder may still be running"
 	}
 	return whyUnknown(l)
 }
@@ -140,7 +140,7 @@ func whyUnknown(l *inspect.Lock) text.Safe {
 	case l.Votes.Agree == 0:
 		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so the lock's state is unknown"
 	}
-	return storing(l.Votes) + " it (quorum " + need + "); " + Number(silent) + " " + keepSilent(l, silent) + " and may store it too"
+	return "found on " + Number(l.Votes.Agree) + " of " + of + " nodes (quorum " + need + "); " + Plural(silent, "node", "nodes") + " " + keepSilent(l, silent)
 }
 
 func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {

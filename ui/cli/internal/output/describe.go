@@ -31,11 +31,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 			pg.Prose(string(f.Label), f.Text, Plain)
 		}
 		pg.Field("expires", words.Ends(l, s.At), Plain)
-		held := words.Held(l, s.At)
-		if !strings.HasPrefix(string(held), "for ") {
-			held = "for an unknown time; " + held
-		}
-		pg.Field("held", held, Plain)
+		pg.Field("held", words.Held(l, s.At), Plain)
 		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) {
 			pg.Field("liveness", words.SignText(l, s.At), Plain)
 		}

@@ -147,10 +147,14 @@ func (m *Menu) healer(name string) MenuResult {
 	return MenuResult{}
 }
 
-// follow keeps the cursor on its row when rows come and go.
+// follow keeps the cursor on its row when rows come and go. It starts on the active mode or scenario.
 func (m *Menu) follow(choices []choice) {
 	ids := fn.Map(choices, func(c choice) string { return c.id() })
+	opened := len(m.list.IDs) == 0
 	m.list.Set(ids)
+	if at := slices.IndexFunc(choices, func(c choice) bool { return c.on }); opened && at >= 0 && (m.Kind == MenuModes || m.Kind == MenuScenarios) {
+		m.list.SelectID(ids[at])
+	}
 }
 
 func (m *Menu) choices(s *demo.Status) []choice {

@@ -199,8 +199,8 @@ func (m *moment) quorumLost() news {
 	}
 	why, back := text.Safe(", and no other node stores the locks."), m.bringBack()
 	if len(m.voters) > 1 {
-		why = ": " + words.Plural(m.up(), "vote is", "votes are") + " left, but quorum is " + words.Number(m.quorum()) + "."
-		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), ": quorum returns with "+words.Number(m.quorum())+" votes")
+		why = ": " + words.Plural(m.up(), "node remains", "nodes remain") + ", but quorum is " + words.Number(m.quorum()) + "."
+		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), " and regain quorum")
 	}
 	then := text.Safe("")
 	if m.Mode == demo.Advisory {

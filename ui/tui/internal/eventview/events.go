@@ -253,7 +253,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	}
 	remark := text.Safe("newest first")
 	if v.Follow {
-		remark = "live, newest first"
+		remark = "newest first, auto-scroll on"
 	}
 	if sc.Snap.EventsDropped > 0 && wide {
 		remark += ", " + text.Count(sc.Snap.EventsDropped) + " older lock events dropped"
@@ -326,7 +326,7 @@ func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 func (v *View) RenderMerged(sc *screen.Context, m *screen.MergedRows) []string {
 	w := sc.Layout.Inner()
 	t := screen.MergedTable(sc, m, func(v *View, i int) eventRow { return v.rows[i] }, func(own *screen.Context) []draw.Column[eventRow] { return v.columns(own, w-m.NameWidth) })
-	order := fn.OnlyIf(v.Follow, "live, ") + "newest first" + fn.OnlyIf(!v.Renewals, "; R shows renewals")
+	order := "newest first" + fn.OnlyIf(v.Follow, ", auto-scroll on") + fn.OnlyIf(!v.Renewals, "; R shows renewals")
 	if v.Follow {
 		m.Cursor = -1
 		return m.Render(sc, "Events", order, v.Filter, t, nil)

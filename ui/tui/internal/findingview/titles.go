@@ -41,7 +41,7 @@ var titles = map[string]text.Safe{
 	"idle-holder":         "The holder is idle while clients wait",
 	"idle-in-transaction": "The holder is idle in a transaction",
 	"key-in-the-way":      "Clients are blocked by an unrelated key",
-	"leftover":            "A minority of nodes has another value",
+	"leftover":            "Token mismatch on a minority of nodes",
 	"likely-waiters":      "Clients are likely waiting",
 	"lingers":             "The key is kept after the work is done",
 	"loading":             "Still loading its data",

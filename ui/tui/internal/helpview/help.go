@@ -131,7 +131,7 @@ func legend(sc *screen.Context, w int) []string {
 			row(st, badge, c.Means)
 		}
 		row(sc.Plain, "TTL session", "held until unlock or disconnect")
-		row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
+		row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
 		return out
 	}
 	voting := sc.Several || len(sc.Target().Nodes) > 1
@@ -162,11 +162,11 @@ func legend(sc *screen.Context, w int) []string {
 		row(st, badge, c.Means)
 	}
 	out = append(out, draw.NewLine(w).String())
-	row(sc.Plain, sc.Glyph.AtLeast+"1m", "held since before dlock started")
+	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
 	row(sc.Plain, fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤")+"1m", "at most 1m")
 	row(sc.Plain, "TTL", "time left unless renewed")
 	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
-	row(sc.Plain, "idle", "the TTL is not being renewed")
+	row(sc.Plain, "idle", "no renewal observed")
 	row(sc.Plain, "0s or 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {

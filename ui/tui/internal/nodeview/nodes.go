@@ -364,7 +364,7 @@ func probeCost(sc *screen.Context, w int) []string {
 		if n.Commands > 0 {
 			c, d = text.Count(n.Commands), text.Latency(n.LookTime)
 		}
-		commands.Add(sc.Dim, text.FitRight(name, 4)+": ").Add(sc.Plain, text.Fit(c, cell-6))
+		commands.Add(sc.Dim, text.FitRight(name+": ", max(0, cell-1-text.Width(c)))).Add(sc.Plain, c+" ")
 		took.Add(sc.Plain, text.FitRight(d, cell-1)+" ")
 	}
 	if !some {

@@ -161,7 +161,7 @@ func whyUnreliable(t inspect.Target, err error) text.Safe {
 	case len(t.Nodes) == 1 && t.Up() < t.Quorum:
 		return "cannot read from the server to verify the holder"
 	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
-		return words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied, and verifying the holder needs " + words.Number(t.Quorum)
+		return "no quorum (" + words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied, " + words.Number(t.Quorum) + " required)"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timed out rechecking the lock; try again"
 	case err != nil:

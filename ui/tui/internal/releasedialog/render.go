@@ -235,7 +235,7 @@ func (d *releaseDialog) field(sc *screen.Context, w int) string {
 	case d.armed():
 		l.Add(sc.Plain, "  ").Add(sc.Alarm, "enter to release")
 	case d.typed != "" && !slices.ContainsFunc(d.answers(), func(w string) bool { return strings.HasPrefix(w, d.typed) }):
-		l.Add(sc.Weak, "  no match")
+		l.Add(sc.Weak, "  does not match")
 	}
 	return l.String()
 }

@@ -102,7 +102,7 @@ func (sc *Context) WhyIncomplete(list text.Safe) text.Safe {
 	case sc.MayMissLocks():
 		return list + " unknown: too few nodes are readable. Press 2 for node status."
 	case sc.Snap.Blind():
-		return "Results are still incomplete."
+		return "Scan in progress; results are incomplete."
 	}
 	return ""
 }

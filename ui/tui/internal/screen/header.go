@@ -200,7 +200,7 @@ func (sc *Context) addCounts(l *draw.Line) {
 	longest := fn.OnlyIf(sc.Layout.Boxed && !c.WaitingSince.IsZero(), words.Steady(sc.Now.Sub(c.WaitingSince)))
 	waiting := fn.OnlyIf(c.Waiting > 0, Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+text.Count(c.Waiting)+" waiting"))
 	if n := c.Likely(); n > 0 {
-		waiting += Fitting(l.Room()-text.Width(waiting), "   "+words.Plural(n, "lock", "locks")+" likely contended", "  likely contention")
+		waiting += Fitting(l.Room()-text.Width(waiting), "   "+words.Plural(n, "lock", "locks")+" likely contended", "  "+text.Count(n)+" likely contended")
 	}
 	for _, s := range calm {
 		l.Add(sc.Plain, Fitting(l.Room()-text.Width(waiting), s))
