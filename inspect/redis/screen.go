@@ -34,7 +34,7 @@ type screen struct {
 	locks, before *store.NameSet // of this pass and of the last
 	data          *store.NameSet
 	dataSince     time.Time
-	skipped       int // names in data that were never read
+	skipped       *store.NameSet // like data, but never read
 	// samples are of the locks that were found last. A reading resets the idle time, so
 	// the first sample must not be lost.
 	samples map[string]evidence.Sample
@@ -50,12 +50,12 @@ type screen struct {
 // begin readies the screen for a pass.
 func (s *screen) begin(now time.Time) {
 	if s.data == nil || now.Sub(s.dataSince) > dataAge {
-		s.data, s.dataSince, s.skipped = store.NewNameSet(), now, 0
+		s.data, s.dataSince, s.skipped = store.NewNameSet(), now, store.NewNameSet()
 	}
 	*s = screen{
 		locks: store.NewNameSet(), before: s.locks, data: s.data, dataSince: s.dataSince,
 		samples: make(map[string]evidence.Sample), misses: make(map[uint64]int),
-		idle: make(map[uint64]int), skipped: s.skipped, unread: s.skipped,
+		idle: make(map[uint64]int), skipped: s.skipped,
 	}
 }
 
@@ -122,6 +122,8 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 		case s.before != nil && s.before.Has(name):
 			s.locks.Add(name)
 			locks = append(locks, name)
+		case s.skipped.Has(name):
+			s.unread++ // only while the key exists
 		case !s.data.Has(name):
 			waiting = append(waiting, suspect{name: name, kin: kinOf(name)})
 		}
@@ -183,8 +185,8 @@ func (p *probe) screenLives(ctx context.Context, c *cost, s *screen, suspects []
 			ms, err := lives[n].Int64()
 			idle := ms == -1 || clampLife(ms) > dialect.LeaseMost
 			if err != nil || idle && !s.admitIdle(&one) {
-				s.unread, s.skipped = s.unread+1, s.skipped+1 // it may be a lock without a TTL
-				s.data.Add(one.name)
+				s.unread++ // it may be a lock without a TTL
+				s.skipped.Add(one.name)
 				continue
 			}
 		}

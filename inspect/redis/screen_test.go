@@ -33,3 +33,17 @@ func TestIdsOfLettersCrowdOutNoLock(t *testing.T) {
 		}
 	}
 }
+
+func TestAPassCountsOnlyTheSkippedKeysThatItFinds(t *testing.T) {
+	var scan scanState
+	scan.screen.begin(time.Now())
+	began := scan.screen.dataSince
+	scan.screen.skipped.Add("user:1")
+	scan.screen.skipped.Add("user:2")
+	for _, names := range [][]string{{"user:1", "user:2"}, {"user:2"}, nil} {
+		scan.screen.begin(began)
+		if _, err := new(probe).screen(t.Context(), nil, &scan, names); err != nil || scan.screen.unread != len(names) {
+			t.Errorf("%q: %d skipped, %v", names, scan.screen.unread, err)
+		}
+	}
+}
