@@ -175,7 +175,7 @@ type Server struct {
 	Heard      time.Duration
 	Commands   int
 	Bytes      int64
-	// Throttled says that the byte budget has shortened or delayed a sample.
+	// Throttled says that the sampled traffic exceeded the byte budget, which shortened or delayed a sample.
 	Throttled bool
 	// Err is why the last sample failed, often a [*Refusal]. ClientsErr is why CLIENT LIST did.
 	Err, ClientsErr error

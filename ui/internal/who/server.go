@@ -151,6 +151,7 @@ func (s *server) listen(ctx context.Context, d time.Duration, wanted func(string
 	s.Heard += length
 	s.Commands += p.commands
 	s.Bytes += bytes
+	s.Throttled = s.Throttled || d < sampleTime && s.budget.rate*sampleTime.Seconds() > float64(allowed)
 	switch {
 	case limited.N <= 0:
 		s.Throttled, err = true, nil

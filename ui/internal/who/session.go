@@ -96,6 +96,10 @@ func (s *Session) Sample(ctx context.Context, r Request, progress func(Report)) 
 		} else {
 			limit.Reset(patience - time.Since(began))
 		}
+		// INFO's rate, which limits the first sample, may be that of a burst that has ended.
+		if time.Since(began) < sampleTime && !s.throttled() {
+			return false
+		}
 		for _, f := range s.locks {
 			if f.sleepersExpected(began) {
 				return false
@@ -103,6 +107,10 @@ func (s *Session) Sample(ctx context.Context, r Request, progress func(Report)) 
 		}
 		return len(keys) == 0
 	})
+}
+
+func (s *Session) throttled() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.servers)), func(srv *server) bool { return srv.Throttled })
 }
 
 // Follow samples within the budget until ctx ends, which is no error. progress, which may be
@@ -222,7 +230,6 @@ func (s *Session) round(ctx context.Context, r Request) (heard bool, err error) 
 			err := srv.check(ctx, r.Force)
 			if err == nil {
 				affordable, _ := srv.budget.affords(time.Now()) // check may have learned the rate
-				srv.Throttled = srv.Throttled || affordable < sampleTime
 				*got, err = srv.listen(ctx, min(d, max(affordable, shortestSample)), wanted)
 			}
 			if ctx.Err() == nil {

@@ -226,3 +226,17 @@ func TestServersEndASampleThatIsNotRead(t *testing.T) {
 		_ = stream.Close()
 	}
 }
+
+func TestABurstThatHasEndedThrottlesNothing(t *testing.T) {
+	t.Parallel()
+	s, r := openSession(t, node.Options{}, startServers(t, 1).URLs()...), Request{Any: true, Force: true}
+	servers, _, err := s.serversOf(t.Context(), 0, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	servers[0].Samples, servers[0].budget.rate = 1, 20*burstBytes // as INFO reports it after a bulk load
+	got, err := s.Sample(t.Context(), r, nil)
+	if err != nil || got.Servers[0].Throttled || got.At.Sub(got.Began) < sampleTime {
+		t.Errorf("%v: %+v", err, got)
+	}
+}
