@@ -156,5 +156,6 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 		w := &l.Waiters[i]
 		w.Client = f.server.describe(w.Addr, w.Last, known[w.Addr])
 	}
+	l.Waiters = joinReconnects(l.Waiters)
 	f.last = l
 }

@@ -77,17 +77,21 @@ type Holder struct {
 	unique bool // no other client writes this token
 }
 
-// Waiter is a connection whose attempts failed and that has not acquired the lock since.
+// Waiter is a connection whose attempts failed and that has not acquired the lock since, or the
+// latest of several that may be one client's.
 type Waiter struct {
 	Client
 	// Certainty is Certain from the second failed attempt, and Likely before.
 	Certainty Certainty
 	// Count is a lower bound of the waiters that share the connection.
 	Count, Attempts int
+	// Connections is the number of connections that made the attempts.
+	Connections int
 	// Last is the latest attempt, by this process's clock.
 	Last time.Time
 
-	retrying bool // it has not missed its usual retries
+	first    time.Time // the first attempt, by the same clock
+	retrying bool      // it has not missed its usual retries
 }
 
 // Acquirer is a host that acquired a lock during the samples.

@@ -265,7 +265,12 @@ func (t *track) fail(o op, w window, reused bool) {
 	x := t.waitOf(o, reused)
 	if x == nil {
 		if len(t.waits) >= maxClients {
-			return
+			// A client that connects for each attempt fills the list with attempts that are over.
+			i := slices.IndexFunc(t.waits, func(x *wait) bool { return x.attempts == 1 && !x.asleep })
+			if i < 0 {
+				return
+			}
+			t.waits = slices.Delete(t.waits, i, i+1)
 		}
 		// A first attempt early in a window may be the retry of an earlier one.
 		x = &wait{first: o.at, last: o.at, startHeard: o.at.Sub(w.end.Add(-w.length)) > retryGap/4}
@@ -296,7 +301,7 @@ func (t *track) result() Lock {
 		i, ok := index[x.client]
 		if !ok {
 			i, index[x.client] = len(l.Waiters), len(l.Waiters)
-			l.Waiters = append(l.Waiters, Waiter{Client: Client{Addr: x.client}, Certainty: Likely})
+			l.Waiters = append(l.Waiters, Waiter{Client: Client{Addr: x.client}, Certainty: Likely, Connections: 1, first: x.first.Add(-t.offset)})
 		}
 		w := &l.Waiters[i]
 		w.Attempts += x.attempts
@@ -318,6 +323,29 @@ func (t *track) result() Lock {
 	}
 	slices.SortStableFunc(l.Acquirers, func(a, b Acquirer) int { return cmp.Compare(b.Count, a.Count) })
 	return l
+}
+
+// joinReconnects merges a host's connections that were used one after another, unless the earlier
+// one is still open: they may all be one client's. They may also be clients that each tried once
+// and gave up, so merging confirms no waiter.
+func joinReconnects(waiters []Waiter) (joined []Waiter) {
+	byHost := make(map[string][]int)
+	for _, w := range waiters {
+		host := w.Host()
+		n := slices.IndexFunc(byHost[host], func(i int) bool { return joined[i].Connection != Open && joined[i].Last.Before(w.first) })
+		if n < 0 {
+			byHost[host], joined = append(byHost[host], len(joined)), append(joined, w)
+			continue
+		}
+		earlier := &joined[byHost[host][n]]
+		w.first, w.Count = earlier.first, max(w.Count, earlier.Count)
+		w.Attempts, w.Connections = w.Attempts+earlier.Attempts, w.Connections+earlier.Connections
+		if earlier.Certainty == Certain && earlier.retrying {
+			w.Certainty = Certain
+		}
+		*earlier = w
+	}
+	return joined
 }
 
 // durations keeps the count, the maximum and the latest values.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dlock/inspect"
 )
 
 const (
@@ -25,7 +27,8 @@ func monitorLines(rows string) string {
 		f := strings.Fields(row)
 		ms, _ := strconv.Atoi(f[0])
 		if f[1] != "lua" {
-			f[1] = "10.0.0." + f[1] + ":5000"
+			host, port, _ := strings.Cut(f[1], ":")
+			f[1] = "10.0.0." + host + ":5000" + port
 		}
 		fmt.Fprintf(&b, "+%d.%06d [0 %s] \"%s\"\r\n", epoch.Unix()+int64(ms/1000), ms%1000*1000, f[1], strings.Join(f[2:], `" "`))
 	}
@@ -218,4 +221,39 @@ func TestTheNextRenewalIsPredicted(t *testing.T) {
 		}
 	}
 	t.Error("no sample was due")
+}
+
+func TestSuccessiveConnectionsAreOneWaiter(t *testing.T) {
+	const loop = "0 2:1 SET k $B NX; 300 2:2 SET k $C NX; 600 2:3 SET k $1 NX"
+	for _, c := range []struct {
+		name, rows string
+		open       []string
+		want       string
+	}{
+		{"a connection for each attempt", loop, nil, "2 waits×1 likely"},
+		{"the latest is still open", loop, []string{"10.0.0.2:50003"}, "2 waits×1 likely"},
+		{"two are open", loop, []string{"10.0.0.2:50001", "10.0.0.2:50003"}, "2 waits×1 likely, 2 waits×1 likely"},
+		{"two hosts", loop + "; 700 3:1 SET k $2 NX", nil, "2 waits×1 likely, 3 waits×1 likely"},
+		{"retries on each", "0 2:1 SET k 1 NX; 10 2:1 SET k 1 NX; 20 2:2 SET k 1 NX; 30 2:2 SET k 1 NX", nil, "2 waits×1 certain"},
+		{"at the same time", "0 2:1 SET k 1 NX; 10 2:2 SET k 1 NX; 20 2:1 SET k 1 NX; 30 2:2 SET k 1 NX", nil, "2 waits×1 certain, 2 waits×1 certain"},
+	} {
+		f := followed{server: &server{clients: make(map[string]Client), clientsAt: epoch.Add(time.Second)}}
+		for _, addr := range c.open {
+			f.server.clients[addr] = Client{Addr: addr, Connection: Open}
+		}
+		play(t, &f.track, 1, c.rows, tokenA, 0)
+		if f.publish(new(inspect.Lock), epoch); summary(f.last) != c.want {
+			t.Errorf("%s: %q, want %q", c.name, summary(f.last), c.want)
+		}
+	}
+}
+
+func TestManyConnectionsDoNotHideLaterAttempts(t *testing.T) {
+	var tr track
+	for i := range maxClients + 1 {
+		tr.fail(op{at: epoch, client: fmt.Sprintf("10.0.0.2:%d", i), kind: opTry}, window{end: epoch}, false)
+	}
+	if tr.failures != maxClients+1 || len(tr.waits) != maxClients {
+		t.Errorf("%d failed attempts, %d waits", tr.failures, len(tr.waits))
+	}
 }

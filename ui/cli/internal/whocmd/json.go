@@ -66,8 +66,9 @@ type jsonHolder struct {
 
 type jsonWaiter struct {
 	jsonClient
-	Count    int `json:"count"`
-	Attempts int `json:"attempts"`
+	Count       int `json:"count"`
+	Attempts    int `json:"attempts"`
+	Connections int `json:"connections"`
 }
 
 type jsonAcquirer struct {
@@ -118,7 +119,7 @@ func newLock(r result, l who.Lock) jsonLock {
 		out.Holders = append(out.Holders, jsonHolder{client(h.Client, h.Certainty, h.At), h.Evidence, check})
 	}
 	for _, w := range l.Waiters {
-		out.Waiters = append(out.Waiters, jsonWaiter{client(w.Client, w.Certainty, w.Last), w.Count, w.Attempts})
+		out.Waiters = append(out.Waiters, jsonWaiter{client(w.Client, w.Certainty, w.Last), w.Count, w.Attempts, w.Connections})
 	}
 	for _, a := range l.Acquirers {
 		out.Acquirers = append(out.Acquirers, jsonAcquirer(a))

@@ -153,10 +153,13 @@ func (p printer) details(l who.Lock) {
 		if w.Attempts == 0 {
 			what = "blocked until a release"
 		}
+		if w.Connections > 1 {
+			what = "at least " + what + safef(" on %d successive connections", w.Connections)
+		}
 		if ago := p.At.Sub(w.Last); ago > 2*time.Second {
 			what += ", last seen " + duration(ago) + " ago"
 		}
-		if w.Connection == who.Closed {
+		if w.Connection == who.Closed && w.Connections == 1 {
 			what += ", connection closed"
 		}
 		p.Prose(label, client(w.Client, w.Certainty)+": "+what, output.Plain)
