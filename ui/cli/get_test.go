@@ -8,6 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/exp/golden"
 
+	"dlock/demo/lab"
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
@@ -185,4 +186,16 @@ func shellSplit(t *testing.T, line string) []string {
 		t.Fatalf("no words in %q (%q)", line, got)
 	}
 	return words
+}
+
+func TestGetShowsTheTokenThatReleasesALockClassifiedAsData(t *testing.T) {
+	t.Parallel()
+	const key, token = "billing:invoices", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", key, token, "EX", 9000)
+	if e := s.run("get", key); !strings.Contains(e.out, "DATA") || !strings.Contains(e.out, "token     "+token+"\n") {
+		t.Error(e.out)
+	}
+	wantCode(t, s.run("release", key, "--token", token), exit.OK)
+	wantCode(t, s.run("get", key), exit.NotThere)
 }

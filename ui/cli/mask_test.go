@@ -62,7 +62,7 @@ func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
 			t.Errorf("%s has the value, or lacks its hash:\n%s", name, shown)
 		}
 	}
-	if e := s.run("get", "api_key:2"); !strings.Contains(e.out, "value     "+secret) {
+	if e := s.run("get", "api_key:2"); !strings.Contains(e.out, "token     "+secret) {
 		t.Error(e.out)
 	}
 	wantCode(t, s.run("release", "api_key:2", "--token", dialect.Mask("another value")), exit.NotThere)

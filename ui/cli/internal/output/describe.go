@@ -36,6 +36,9 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 			pg.Field("liveness", words.SignText(l, s.At), Plain)
 		}
 	} else {
+		for _, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
+			pg.token(l, o)
+		}
 		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)
 	}
 	if l.Fence.Known {
@@ -95,14 +98,16 @@ func (pg *Page) owners(l *inspect.Lock, now time.Time) {
 			who, facts = "unknown ("+facts+")", ""
 		}
 		pg.Field(name, words.Join(", ", cmp.Or(who, "unknown"), facts), Plain)
-		if name = "token"; !l.Sure() {
-			name = "value"
-		}
-		pg.Field(name, text.Argument(l.ReleaseToken(o.Token)), Plain)
+		pg.token(l, o)
 	}
 	if more := len(l.Owners) - MaxOwners; more > 0 {
 		pg.Field("", "and "+words.Number(more)+" more; -o json lists all", Plain)
 	}
+}
+
+// token adds what release takes as --token, also for a key that may be data.
+func (pg *Page) token(l *inspect.Lock, o inspect.Owner) {
+	pg.Field("token", text.Argument(l.ReleaseToken(o.Token)), Plain)
 }
 
 // waiters counts who waits and names the first in line.
