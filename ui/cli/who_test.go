@@ -24,7 +24,9 @@ func TestWhoNamesClientsAndShowsNoValue(t *testing.T) {
 		client.Set(ctx, "lock:report", token, time.Minute)
 		client.SetNX(ctx, "lock:report", "Krzv2R3r1XD2+Oaf33rhmA==", time.Minute)
 		client.SetNX(ctx, "session:"+secret, secret, time.Minute)
+		client.SetNX(ctx, "billing:invoices", "Krzv2R3r1XD2+Oaf33rhmA==", time.Hour)
 	}
+	client.Set(t.Context(), "billing:invoices", token, time.Hour)
 	work(t.Context())
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
@@ -61,8 +63,14 @@ func TestWhoNamesClientsAndShowsNoValue(t *testing.T) {
 		t.Errorf("%q in:\n%s", faults, asJSON.out)
 	}
 
+	var found string
+	labtest.Eventually(t, "the lock that looks like data is found by its waiter", func() bool {
+		found = who().out
+		return strings.Contains(found, "billing:invoices")
+	})
+
 	trace, err := os.ReadFile(debug)
-	if all := asText.out + asJSON.out + string(trace); err != nil || strings.Contains(all, secret) || strings.Contains(all, token) {
+	if all := found + asText.out + asJSON.out + string(trace); err != nil || strings.Contains(all, secret) || strings.Contains(all, token) {
 		t.Errorf("a value is shown (%v):\n%s", err, all)
 	}
 }

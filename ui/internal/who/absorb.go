@@ -13,7 +13,8 @@ import (
 
 // absorb reads the locks' present state and adds the samples to their tracks.
 func (s *Session) absorb(ctx context.Context, r Request, samples map[*server]*sample, serverOf func(string) *server) error {
-	keys := s.selectKeys(r, samples, serverOf)
+	s.findRetried(r, samples, serverOf)
+	keys, requested := s.selectKeys(r, samples, serverOf), r.filter()
 	if len(keys) == 0 {
 		return nil
 	}
@@ -35,22 +36,28 @@ func (s *Session) absorb(ctx context.Context, r Request, samples map[*server]*sa
 		expiries, offset := srv.expiries(ctx, own)
 		srv.listClients(ctx)
 		for _, key := range own {
-			state := states[key]
-			if state == nil || state.Has(inspect.Data) && !slices.Contains(r.Keys, key) {
+			state, f := states[key], s.locks[key]
+			if state == nil {
 				delete(s.locks, key)
 				continue
 			}
-			f := s.locks[key]
+			stored := storedTokens(state)
+			retried := f != nil && f.retried || s.retries.contends(key, stored)
+			expected := requested(key) && (!state.Has(inspect.Data) || slices.Contains(r.Keys, key))
+			if !expected && !retried {
+				delete(s.locks, key)
+				continue
+			}
 			if f == nil || f.server != srv { // addresses and clocks do not carry over to another server
 				// A new lock was idle in this request's earlier samples, unless its commands were discarded.
 				var idle time.Duration
-				if f == nil && !s.truncated {
+				if f == nil && !s.truncated && expected {
 					idle = srv.Heard - srv.heardBefore - got.length
 				}
 				f = &followed{server: srv, track: track{heard: idle}}
 				s.locks[key] = f
 			}
-			stored := storedTokens(state)
+			f.retried = retried
 			if !slices.Equal(stored, f.stored) {
 				f.since, f.firstExpiry, f.renewalHeard = now, state.Expiry, false
 			} else if len(s.nodes) > 1 && len(stored) > 0 { // not a short hold that was read halfway
@@ -100,7 +107,7 @@ func (s *Session) unchanged(ctx context.Context, keys []string, samples map[*ser
 // selectKeys returns the locks to follow on the sampled servers. If there are too many, it
 // keeps those with most attempts, and forgets the others.
 func (s *Session) selectKeys(r Request, samples map[*server]*sample, serverOf func(string) *server) []string {
-	weight, wanted := make(map[string]int), r.filter()
+	weight, wanted := make(map[string]int), s.wanted(r)
 	for key, f := range s.locks {
 		if weight[key] = len(f.waits) + len(f.last.Holders); wanted(key) {
 			weight[key] += f.failures
@@ -111,6 +118,12 @@ func (s *Session) selectKeys(r Request, samples map[*server]*sample, serverOf fu
 	}
 	for _, got := range samples {
 		for key, ops := range got.ops {
+			if !wanted(key) {
+				continue
+			}
+			if s.retries.has(key) {
+				weight[key] += minRetries // it may be tried only once per sample
+			}
 			for _, o := range ops {
 				// Deletions alone, and writes without a token and a TTL, are those of data.
 				if o.kind != opExpire && o.kind != opRelease && (o.kind != opWrite || o.ttl > 0 && o.token().unique) {

@@ -41,6 +41,10 @@ type Request struct {
 	// scan to find. Any adds those whose keys have a word such as lock or mutex.
 	Globs []string
 	Any   bool
+	// Retried adds the keys on which clients keep trying SET NX, even if they are classified as data:
+	// those under Globs, or with Any all. Keys that match a glob of Data are never added.
+	Retried bool
+	Data    []string
 	// Force samples a server that is refused as [Risky].
 	Force bool
 }
@@ -54,6 +58,7 @@ type Session struct {
 	servers   map[string]*server // by address
 	voters    voters
 	locks     map[string]*followed
+	retries   retries
 	began     time.Time
 	truncated bool
 }
@@ -70,18 +75,19 @@ type followed struct {
 	since        time.Time
 	firstExpiry  inspect.Expiry
 	renewalHeard bool // of those tokens
+	retried      bool // it is followed for its waiters, whatever its name and class
 }
 
 // NewSession makes a session for nodes that reader inspects. It does no I/O.
 func NewSession(nodes []*node.Node, reader Reader) *Session {
 	return &Session{
 		nodes: nodes, reader: reader, servers: make(map[string]*server), locks: make(map[string]*followed),
-		voters: voters{others: make(map[string]int), failed: make(map[int]bool)},
+		voters: voters{others: make(map[string]int), failed: make(map[int]bool)}, retries: make(retries),
 	}
 }
 
 // Sample listens for a second, and on for up to [MaxPatience] while a holder that
-// may still renew is not named, or waiters may be asleep. Otherwise it is like [Session.Follow].
+// may still renew is not named, or waiters may be asleep or retry. Otherwise it is like [Session.Follow].
 func (s *Session) Sample(ctx context.Context, r Request, progress func(Report)) (Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, MaxPatience)
 	defer cancel()
@@ -105,7 +111,7 @@ func (s *Session) Sample(ctx context.Context, r Request, progress func(Report)) 
 				return false
 			}
 		}
-		return len(keys) == 0
+		return len(keys) == 0 && !s.retriesExpected()
 	})
 }
 
@@ -222,6 +228,9 @@ func (s *Session) round(ctx context.Context, r Request) (heard bool, err error) 
 	}
 	lengths := s.schedule(ctx, r, servers)
 	wanted, samples := r.filter(), make(map[*server]*sample)
+	if r.Retried && r.Any {
+		wanted = Request{Keys: r.Keys, Globs: []string{"*"}}.filter()
+	}
 	var running sync.WaitGroup
 	for srv, d := range lengths {
 		got := new(sample)
@@ -302,7 +311,7 @@ func (s *Session) renewalDue(ctx context.Context, r Request, srv *server, d time
 // unnamed lists the requested locks with a holder that a renewal could still name, those
 // with most waiters first.
 func (s *Session) unnamed(r Request) (keys []string) {
-	wanted := r.filter()
+	wanted := s.wanted(r)
 	for key, f := range s.locks {
 		if l := f.last; len(l.Holders) < len(f.stored) && !l.State.Expiry.Never && !l.State.Habits.Enqueued && wanted(key) {
 			keys = append(keys, key)
@@ -312,6 +321,14 @@ func (s *Session) unnamed(r Request) (keys []string) {
 		return cmp.Or(cmp.Compare(len(s.locks[b].waits), len(s.locks[a].waits)), cmp.Compare(a, b))
 	})
 	return keys
+}
+
+// wanted selects the requested keys, and those that were found by their waiters' retries.
+func (s *Session) wanted(r Request) func(key string) bool {
+	requested := r.filter()
+	return func(key string) bool {
+		return requested(key) || s.retries.has(key) || s.locks[key] != nil && s.locks[key].retried
+	}
 }
 
 func (r Request) filter() func(key string) bool {

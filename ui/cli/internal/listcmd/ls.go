@@ -26,7 +26,9 @@ const lsHelp = `List locks whose keys match any GLOB. The default is <prefix>* (
 Redis, and all locks in PostgreSQL, etcd and ZooKeeper. --all searches all keys.
 
 Keys that dlock cannot classify are listed as possible locks (state PERHAPS).
-"dlock get KEY" explains how a key was classified.
+"dlock get KEY" explains how a key was classified. --all omits locks that look
+like data, such as a UUID with a long TTL and no "lock" in its key. Find those
+with a GLOB such as 'billing:*', or by their waiters with "dlock who".
 
 Output formats:
   -o table  one line per lock; truncated to the terminal width unless piped

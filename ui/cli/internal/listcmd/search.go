@@ -95,7 +95,8 @@ func whatToTry(f *cmdutil.Factory, scan inspect.Progress) text.Safe {
 	options := f.Settings.Repeated()
 	switch m := scan.Match; {
 	case words.AllKeys(scan):
-		return "if you know your lock names, specify a glob: " + cmdutil.ShellCommand("ls", []string{"NAME:*"}, options...)
+		return "locks that look like data are omitted; find them by prefix (" + cmdutil.ShellCommand("ls", []string{"NAME:*"}, options...) +
+			") or by their waiters (" + cmdutil.ShellCommand("who", nil, append(options, "--for", "15s")...) + ")"
 	case len(m) == 1 && !strings.ContainsAny(m[0], `*?[\`):
 		return "try another glob, for example: " + cmdutil.ShellCommand("ls", []string{"*" + m[0] + "*"}, options...)
 	}

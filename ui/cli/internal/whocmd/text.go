@@ -29,7 +29,7 @@ func printText(f *cmdutil.Factory, r result) error {
 	p.servers()
 	p.Line("")
 	if len(r.Locks) == 0 {
-		p.Paragraph(0, "No locks found, and no lock commands seen during the sample.")
+		p.Paragraph(0, "No locks found. A lock that looks like data is found only if its waiters try three times during the sample; --for samples longer.")
 		return p.Print(f.Stdout)
 	}
 	p.table()
@@ -146,6 +146,9 @@ func holderCell(l who.Lock) output.Cell {
 
 func (p printer) details(l who.Lock) {
 	p.Line("%s", p.Paint(output.Bold, p.Key(l.Key)))
+	if l.State.Has(inspect.Data) {
+		p.Prose("state", "DATA: this key does not look like a lock by its name, value and TTL", output.Plain)
+	}
 	p.holders(l)
 	label := "waiters"
 	for _, w := range l.Waiters[:min(len(l.Waiters), maxClients)] {

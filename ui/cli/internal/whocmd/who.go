@@ -25,8 +25,10 @@ import (
 
 const whoHelp = `Identify the clients that hold or wait for Redis locks, by address. Works with
 any lock library. Locks are sorted by their average number of waiters. Without a
-KEY or GLOB, dlock reports the locks shown by "dlock ls", and sampled locks
-whose key contains a word such as "lock" or "mutex".
+KEY or GLOB, dlock reports the locks shown by "dlock ls", sampled locks whose
+key contains a word such as "lock" or "mutex", and keys of any name on which
+clients keep retrying SET NX with a token. This finds locks that "dlock ls
+--all" omits as data; use --for 15s if waiters retry less than once a second.
 
 It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
 32s if a renewal is expected. Ctrl+C prints the results so far. To protect the
@@ -160,6 +162,7 @@ func plan(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, globs
 		return r, named, cmdutil.SnapshotError(ctx, s, err)
 	}
 	r.Globs, r.Any = f.Settings.Globs(), len(f.Settings.Look.Match) == 0 || f.Settings.Look.All
+	r.Retried, r.Data = true, f.Settings.Look.Data
 	// A scan of millions of keys must not delay the answer: locks that are in use are heard anyway.
 	const scanTime = 3 * time.Second
 	scanning, cancel := context.WithTimeout(ctx, scanTime)
