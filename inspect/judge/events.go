@@ -22,8 +22,8 @@ func (c *Case) events() {
 	if before.held && (!settled || h != before) {
 		certain = c.certainly(before)
 	}
-	if open := tr.contention(); !settled || open.forgot != nil || open.released || tr.certain != 0 {
-		if open.forgot, open.released, tr.certain = nil, false, 0; !settled {
+	if open := tr.contention(); !settled || open.forgot != nil || open.released != 0 || tr.certain != 0 {
+		if open.forgot, open.released, tr.certain = nil, 0, 0; !settled {
 			open.forgot, open.released, tr.certain = changes.forgot, changes.released, certain
 		}
 		tr.contend(open)
@@ -43,7 +43,7 @@ func (c *Case) events() {
 	over := func(h holder, e evidence.Expiry, text string) *Event {
 		kind := c.endOf(h, e)
 		if kind == Released {
-			text = withoutIt(text, changes.forgot)
+			text = changes.withLoss(text)
 		}
 		return c.event(kind, h, sometime(certain, c.now, pause, text))
 	}
@@ -135,7 +135,7 @@ func (c *Case) events() {
 		if c.endOf(before, tr.expiry) == Ended {
 			changes.forgot = nil
 		}
-		e := c.event(HandedOver, h, withoutIt("from "+cmp.Or(c.ownerName(before), unnamed(c.Store, before.token)), changes.forgot))
+		e := c.event(HandedOver, h, changes.withLoss("from "+cmp.Or(c.ownerName(before), unnamed(c.Store, before.token))))
 		c.ended(e, late)
 	default:
 		for _, g := range gone {
@@ -263,8 +263,8 @@ type nodeChanges struct {
 	// data, perhaps, so that nobody need have given the lock back. Those that came back
 	// before it was known how the lock stands are among them.
 	forgot []string
-	// released says that the holder's release was seen before any client held the lock again.
-	released bool
+	// released is when the holder's release was seen, if that was before any client held the lock again.
+	released evidence.Moment
 	// late says that one of those that gained it was seen without it after the
 	// token had been there for a while.
 	late    bool
@@ -308,8 +308,10 @@ func (c *Case) changeNodes() nodeChanges {
 		tr.round = evidence.MomentOf(c.now)
 	}
 	if before := tr.contention().forgot; before != nil {
-		for _, b := range c.ballots {
-			if slices.Contains(before, b.Node.Name) && !b.has(had) && !slices.Contains(changes.forgot, b.Node.Name) {
+		now := changes.forgot
+		changes.forgot = nil
+		for _, b := range c.ballots { // in the order of the nodes, not of their return
+			if slices.Contains(before, b.Node.Name) && !b.has(had) || slices.Contains(now, b.Node.Name) {
 				changes.forgot = append(changes.forgot, b.Node.Name)
 			}
 		}
@@ -322,22 +324,35 @@ func (c *Case) changeNodes() nodeChanges {
 			others++
 		}
 	}
-	changes.released = c.verdict.State != Held && c.releaseSeen(had) || tr.contention().released && !c.stillStored(had)
-	if changes.released || others > len(c.ballots)-c.Quorum {
+	if earlier := tr.contention().released; earlier != 0 && !c.stillStored(had) {
+		changes.released = earlier
+	} else if c.verdict.State != Held && c.releaseSeen(had) {
+		changes.released = evidence.MomentOf(c.now)
+	}
+	// A holder that finds its lock lost deletes the remaining copies, so a release rules
+	// out a loss only if no node had restarted by then.
+	restartedFirst := func(node string) bool {
+		at := c.started[node]
+		return !at.IsZero() && at.Before(changes.released.Time())
+	}
+	if changes.released != 0 && !slices.ContainsFunc(changes.forgot, restartedFirst) || others > len(c.ballots)-c.Quorum {
 		changes.forgot = nil
 	}
 	return changes
 }
 
-// withoutIt adds to how a hold ended which nodes came back without its token.
-func withoutIt(text string, nodes []string) string {
-	if len(nodes) == 0 {
+// withLoss adds to how a hold ended which nodes came back without its token.
+func (changes nodeChanges) withLoss(text string) string {
+	if len(changes.forgot) == 0 {
 		return text
 	}
 	if text != "" {
 		text += "; "
 	}
-	return text + list(nodes) + cameBack
+	if changes.released != 0 {
+		text += restDeleted + "; "
+	}
+	return text + list(changes.forgot) + cameBack
 }
 
 // endOf tells how a hold is over that expired at the given time if nothing else

@@ -45,6 +45,8 @@ type History struct {
 	// absent is when each node last fell silent or was found to be another run than
 	// before: it may have forgotten what it told until then.
 	absent map[string]time.Time
+	// started is the earliest start of each node that is known to have restarted while it was away.
+	started map[string]time.Time
 	// evicted is when each node was last found to have evicted keys.
 	evicted map[string]time.Time
 }
@@ -107,6 +109,13 @@ func (t *History) End() (changed []string) {
 func (t *History) Add(e Event) {
 	if e.Kind == NodeFell {
 		t.Away(e.Node, e.At)
+		delete(t.started, e.Node)
+	}
+	if e.Restarted() {
+		if t.started == nil {
+			t.started = make(map[string]time.Time)
+		}
+		t.started[e.Node] = t.absent[e.Node]
 	}
 	t.pending = append(t.pending, e)
 }

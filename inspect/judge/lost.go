@@ -20,6 +20,8 @@ const (
 	lostForever = time.Hour
 	// evictedSuffix ends the text of an event whose key may have been evicted.
 	evictedSuffix = "possibly evicted; the holder may still be working"
+	// restDeleted is in the text of a loss after which the token was released on the other nodes.
+	restDeleted = "the remaining copies were deleted"
 	// lostSuffix ends the text of the next holder's event.
 	lostSuffix, oldLostSuffix = "the previous holder was not seen releasing it, so it may still be working", "no release was seen of the previous holder, so it may still be working" // older recordings have the second
 )
@@ -105,6 +107,7 @@ func (c *Case) noteLoss(e *Event) {
 		return
 	}
 	h := &lostHold{token: tr.holder.token, owner: c.ownerName(tr.holder), at: c.now, expiry: tr.expiry, evicted: !e.Forgotten()}
+	h.released = strings.Contains(e.Text, restDeleted)
 	h.unique = !tr.holder.blind && !tr.lastRead.Repeats(h.token)
 	if h.until = c.now.Add(retakenFor); h.expiry.Never {
 		h.until = c.now.Add(lostForever)

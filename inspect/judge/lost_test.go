@@ -209,3 +209,49 @@ func TestRetakenFindingIsNotAboutALaterHolder(t *testing.T) {
 		t.Errorf("the previous holder released the lock in time: %+v", l.Findings)
 	}
 }
+
+// A holder that finds its lock lost deletes the rest, often before dlock has reconnected.
+func TestAReleaseAfterARestartDoesNotHideTheLoss(t *testing.T) {
+	a := has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", time.Minute)
+	down, released, empty := []says{a, nil, nil}, []says{free, nil, nil}, all(3, free)
+	for name, c := range map[string]struct {
+		before, after [][]says // the restart
+		lost          bool
+	}{
+		"seen with the nodes":        {[][]says{down}, [][]says{empty}, true},
+		"seen before the nodes":      {[][]says{down}, [][]says{released, released, empty}, true},
+		"seen between the nodes":     {[][]says{down}, [][]says{{a, nil, free}, {free, nil, free}, empty}, true},
+		"released during the outage": {[][]says{down, released}, [][]says{released, empty}, false},
+		"a minority restarted":       {[][]says{{a, a, nil}}, [][]says{empty}, false},
+	} {
+		s := newStage(t, 3, Rules{})
+		s.step(all(3, a)...)
+		away := map[string]bool{}
+		for _, read := range c.before {
+			for n, answer := range read {
+				if node := s.nodes[n].Name; answer == nil && !away[node] {
+					away[node] = true
+					s.track.Add(Event{At: s.now.Add(time.Millisecond), Kind: NodeFell, Node: node})
+				}
+			}
+			s.step(read...)
+		}
+		started := s.now.Add(time.Second / 2)
+		for _, read := range c.after {
+			for n, answer := range read {
+				if node := s.nodes[n].Name; answer != nil && away[node] {
+					delete(away, node)
+					s.track.Away(node, started)
+					s.track.Add(NodeBack(node, "reachable again", true, s.now))
+				}
+			}
+			s.step(read...)
+		}
+		if lost := slices.ContainsFunc(s.track.journal.events, func(e Event) bool { return e.Forgotten() }); lost != c.lost {
+			t.Errorf("%s: events %v", name, s.track.journal.events)
+		}
+		if l, _ := s.step(all(3, has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Minute))...); l.Retaken() {
+			t.Errorf("%s: the next holder came after the release: %v", name, l.Findings)
+		}
+	}
+}

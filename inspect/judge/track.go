@@ -53,8 +53,8 @@ type contention struct {
 	// forgot has the nodes that came back without the holder's token, while it is open
 	// whether it holds the lock.
 	forgot []string
-	// released says that the reachable nodes have shown the holder's release meanwhile.
-	released bool
+	// released is when the reachable nodes showed the holder's release meanwhile, zero for never.
+	released evidence.Moment
 }
 
 // contention returns what is remembered of it, zero for nothing.
@@ -67,7 +67,7 @@ func (tr *details) contention() contention {
 
 // contend records it.
 func (tr *details) contend(c contention) {
-	if c.also == nil && c.dispute == "" && c.waiting == 0 && c.gathering == 0 && c.forgot == nil && !c.released {
+	if c.also == nil && c.dispute == "" && c.waiting == 0 && c.gathering == 0 && c.forgot == nil && c.released == 0 {
 		tr.contended = nil
 		return
 	}

@@ -174,6 +174,8 @@ func (in *inspection) rerun(m *member, now time.Time) {
 	case m.run == "":
 	case silent && m.run == f.RunID:
 		in.history.RanOn(m.status.Name)
+	case silent && f.Uptime.Known:
+		in.history.Away(m.status.Name, f.Started()) // clients may have reached it long before dlock did
 	case !silent && m.run != f.RunID:
 		in.history.Away(m.status.Name, f.Replaced)
 		in.history.Add(judge.NodeBack(m.status.Name, "went down between refreshes, reachable again", true, now))
