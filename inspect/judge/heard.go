@@ -76,9 +76,13 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	}
 	out.Waiters.Value, out.Waiters.Known = certain, true
 	out.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == findingLikelyWaiters })
-	if out.Blocking() && !l.hasFinding(WordBlocking) {
-		text := fmt.Sprintf("At least %d %s seen waiting for %s.", certain, plural(certain, "client was", "clients were"), clip(l.ID.Key))
+	text := fmt.Sprintf("At least %d %s seen waiting for %s.", certain, plural(certain, "client was", "clients were"), clip(l.ID.Key))
+	switch {
+	case l.hasFinding(WordBlocking):
+	case out.Blocking():
 		out.Findings = slices.Insert(out.Findings, 0, Finding{ID: WordBlocking, Severity: High, Text: text, Advice: seeProgress})
+	default: // however short the wait: the finding replaces the hint that it confirms
+		out.Findings = append(out.Findings, Finding{ID: "waiting", Severity: Low, Text: text, Advice: seeProgress})
 	}
 	return &out
 }

@@ -142,3 +142,15 @@ func TestHoldersViewListsATracedHolder(t *testing.T) {
 	s.press("7")
 	s.mustShow("(unknown holder)")
 }
+
+func TestConfirmedWaitersReplaceTheLikelyOnesInTheFindings(t *testing.T) {
+	snap := sampledLock(nil)
+	l := snap.Locks[0]
+	l.Flags, l.Findings = nil, []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Low}}
+	snap.Locks[0] = l.WithHeard(inspect.Heard{At: t0, Waiters: []inspect.HeardClient{{Addr: "10.2.4.31:4011", Certain: true, Count: 2, At: t0}}})
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.load(snap)
+	s.press("6")
+	s.mustShow("Clients are waiting for the lock", "At least 2 clients were seen waiting")
+	s.mustNotShow("likely")
+}
