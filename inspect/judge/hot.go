@@ -25,7 +25,7 @@ const (
 )
 
 const (
-	hotText      = "The holder changes faster than dlock refreshes. Hold times are unknown, and votes may show an acquire or a release in progress."
+	hotText      = "The holder changes faster than dlock refreshes. Such short holds are not timed, and votes may show an acquire or a release in progress."
 	hotAdvice    = "This is normal for short-lived locks. A problem is reported if the same tokens persist across two reads."
 	hotEventText = "hot: holder changes faster than dlock refreshes; acquisitions are not listed until one lasts longer"
 

@@ -91,3 +91,25 @@ func TestAgeOfANodeIsTheSameInEveryView(t *testing.T) {
 		}
 	}
 }
+
+func TestStatsOfAHotLockSayWhatTheyExclude(t *testing.T) {
+	for _, hot := range []bool{true, false} {
+		l := heldLock()
+		l.Stats = &inspect.Stats{Holds: 2, Total: 4 * time.Second, Longest: 2 * time.Second}
+		l.Findings = fn.If(hot, []inspect.Finding{{ID: "hot", Severity: inspect.Low}}, nil)
+		s := newScreen(t, 160, 50, plain, Config{})
+		s.load(onNodes(5, &l))
+		s.press("enter")
+		s.mustShow("hold time ~2")
+		fn.If(hot, s.mustShow, s.mustNotShow)("excludes holds shorter than a refresh")
+	}
+}
+
+func TestHelpSaysThatADownNodeDoesNotMakeALockDegraded(t *testing.T) {
+	l := lockOf("lock:a", "hhhuu", inspect.Held, time.Minute, inspect.Degraded)
+	s := newScreen(t, 80, 200, plain, Config{})
+	s.load(onNodes(5, &l))
+	s.mustShow("● HELD")
+	s.press("?")
+	s.mustShow("bare quorum; live node lacks it", "(down nodes alone: still HELD)")
+}

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -14,7 +15,14 @@ var plainFacts = []struct {
 	label text.Safe
 	text  func(l *inspect.Lock, now time.Time) text.Safe
 }{
-	{"stats", func(l *inspect.Lock, _ time.Time) text.Safe { return Stats(l.Stats) }},
+	{"stats", func(l *inspect.Lock, _ time.Time) text.Safe { return lockStats(l) }},
+}
+
+// lockStats says what the statistics leave out, where that may be most of the acquisitions.
+func lockStats(l *inspect.Lock) text.Safe {
+	stats := Stats(l.Stats)
+	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
+	return stats + when(stats != "" && wasHot, "; excludes holds shorter than a refresh")
 }
 
 // Facts returns the facts about a lock that need no layout beyond a label and a text.

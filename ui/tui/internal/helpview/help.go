@@ -160,6 +160,9 @@ func legend(sc *screen.Context, w int) []string {
 		}
 		st, badge := sc.Badge(c.Word)
 		row(st, badge, c.Means)
+		if c.Flag == inspect.Degraded && voting {
+			row(st, "", "(down nodes alone: still HELD)")
+		}
 	}
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
