@@ -500,7 +500,7 @@ func (a *App) screenContext() *screen.Context {
 		Several: a.fleet != nil, Merged: a.fleet.joint(), Deployment: a.name(), Marked: a.marked(), Inquiries: a.inquiries, Letters: &a.letters, Handovers: &a.handovers,
 	}
 	sc.CanSample, sc.Sampling = a.canSample() && a.sampling == nil, a.samplingTag()
-	sc.PanelShown = a.showsPanel() && !a.asking()
+	sc.OffersFindings = a.view != viewFindings && a.help == nil && !a.asking()
 	if a.recorded() {
 		sc.Replay, sc.RealNow, sc.Wall, sc.Since = &a.position, a.now, sc.Now, a.position.From
 	}

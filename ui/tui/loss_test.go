@@ -56,3 +56,38 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 		}
 	}
 }
+
+func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
+	snap := withHighFinding(refs(heldLock())...)
+	for i, end := range []inspect.Event{
+		{Kind: inspect.Released, Text: "at some time in the last 6s; n1 came back without it"},
+		{Kind: inspect.Released, Text: "the remaining copies were deleted; n2 and n3 came back without it"},
+		{Kind: inspect.Released, Text: "at some time in the last 7s; possibly evicted; the holder may still be working"},
+		{Kind: inspect.Released},
+		{Kind: inspect.Ended},
+	} {
+		l := lockOf("lock:"+strconv.Itoa(i), "fffff", inspect.Expired, 0)
+		end.At, end.Key, end.Token = ago(4*time.Second), l.ID.Key, tokenA
+		l.History = fn.If(i%2 == 0, nil, []inspect.Event{end})
+		snap.Locks, snap.Events = append(snap.Locks, &l), append(snap.Events, end)
+	}
+	s := newScreen(t, 170, 36, plain, Config{})
+	s.load(snap)
+	s.mustShow("1 lock  2 LOST", "1 possibly evicted  1 expired  1 released")
+	s.mustNotShow("no problems")
+	s.press("3")
+	s.mustShow(": lost when n1 restarted, within the last 6s", ": lost when n2 and n3 restarted; the remaining copies were deleted",
+		": possibly evicted, within the last 7s; the holder may still be running")
+
+	for _, gone := range []*inspect.Lock{snap.Locks[1], snap.Locks[3]} {
+		snap.Locks = []*inspect.Lock{gone}
+		s = newScreen(t, 80, 24, plain, Config{})
+		s.load(snap)
+		s.press("j")
+		s.mustShow("action", "Check if the holder is still running")
+	}
+	for _, view := range []string{"1", "2", "3", "5"} {
+		s.press(view)
+		s.mustShow("node warning: press 6")
+	}
+}

@@ -2,6 +2,7 @@ package words
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -79,6 +80,8 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 		return Prose(strings.TrimPrefix(e.Text, "hot: "))
 	case v.Live && e.Retaken():
 		return "by " + cmp.Or(who, "another client") + "; the previous holder may still be running: " + howEnded(e)
+	case v.Live && e.Kind == inspect.Released && (e.Forgotten() || e.PossiblyEvicted()):
+		return Join(": ", who, Prose(liveEventText.Replace(causeFirst(e))))
 	case v.Live && e.Forced():
 		return Join(": ", who, Prose(strings.TrimPrefix(said, "force-release: released; "))) // the event's name says that
 	case v.Live && e.Kind == inspect.Operator:
@@ -102,6 +105,25 @@ var liveEventText = strings.NewReplacer(
 	" came back without it", " lost the key",
 	"may still be working", "may still be running",
 )
+
+// causeFirst is the text of a loss with its cause, which is stored last, moved to the
+// front, where a narrow column still shows it.
+func causeFirst(e *inspect.Event) string {
+	clauses := strings.Split(e.Text, "; ")
+	at := len(clauses) - 1
+	if e.PossiblyEvicted() {
+		at-- // the consequence follows it
+	}
+	cause := clauses[at]
+	rest := slices.Delete(clauses, at, at+1)
+	if nodes, lost := strings.CutSuffix(cause, " came back without it"); lost {
+		cause = "lost when " + nodes + " restarted"
+	}
+	if e.Late() && len(rest) > 0 {
+		cause, rest = cause+", "+rest[0], rest[1:]
+	}
+	return strings.Join(append([]string{cause}, rest...), "; ")
+}
 
 // previousHolder is the text of a handover, without the previous holder if that has no name.
 func previousHolder(e *inspect.Event) string {

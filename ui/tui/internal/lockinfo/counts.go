@@ -3,10 +3,12 @@ package lockinfo
 import (
 	"iter"
 	"slices"
+	"sync"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
@@ -19,10 +21,12 @@ type Counts struct {
 	at time.Time // the snapshot's moment
 	// asked is when every lock had last been asked about. Very many locks take turns, and
 	// a holder is not silent because its renewal has not been seen yet.
-	asked         time.Time
-	Gone, Trouble int
-	Possible      int   // listed keys that may be data, which Locks leaves out
-	ByCondition   []int // as words.AllConditions
+	asked   time.Time
+	Trouble int
+	// Gone counts the locks that are gone, by the word in their rows.
+	Gone        map[text.Safe]int
+	Possible    int   // listed keys that may be data, which Locks leaves out
+	ByCondition []int // as words.AllConditions
 	// Queues has the locks that somebody waits for. It never changes once it is counted.
 	Queues map[inspect.ID]Queue
 }
@@ -52,7 +56,8 @@ func (c *Counter) Count(s *inspect.Snapshot, before map[inspect.ID]Queue) (Count
 // class is what count reads of a lock that has no queue, lacks no vote and has a known state.
 type class struct {
 	condition                   int
-	gone, sure, allVotes        bool
+	end                         text.Safe // the word of a lock that is gone
+	sure, allVotes              bool
 	waitersKnown, likelyAwaited bool
 	stuck, retaken              bool
 }
@@ -62,7 +67,8 @@ func classOf(l *inspect.Lock) (class, bool) {
 		return class{}, false
 	}
 	if IsGone(l) {
-		return class{gone: true}, true
+		// Without a history, the word depends on the snapshot's events.
+		return class{end: words.Headline(&inspect.Snapshot{}, l)}, len(l.History) > 0
 	}
 	lacksVote := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther }
 	if l.State == inspect.Unknown || slices.ContainsFunc(l.Copies, lacksVote) {
@@ -80,10 +86,16 @@ func askedAt(s *inspect.Snapshot) time.Time { return fn.Earliest(s.At, s.Scan.Ol
 func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*inspect.Lock, int]) Counts {
 	t := Counts{at: s.At, asked: askedAt(s), Queues: make(map[inspect.ID]Queue)}
 	t.ByCondition = make([]int, len(words.AllConditions))
+	t.Gone = make(map[text.Safe]int)
+	eventsOf := sync.OnceValue(func() map[string][]inspect.Event { return eventsByKey(s.Events) })
 	for l, n := range locks {
 		t.Waiting += l.Waiters.Value
 		if IsGone(l) {
-			t.Gone += n
+			var own inspect.Snapshot // searching all events for each lock would take quadratic time
+			if len(l.History) == 0 {
+				own.Events = eventsOf()[l.ID.Key]
+			}
+			t.Gone[words.Headline(&own, l)] += n
 			continue
 		}
 		c := words.ConditionRank(l)
@@ -111,6 +123,14 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 		}
 	}
 	return t
+}
+
+func eventsByKey(events []inspect.Event) map[string][]inspect.Event {
+	byKey := make(map[string][]inspect.Event)
+	for _, e := range events {
+		byKey[e.Key] = append(byKey[e.Key], e)
+	}
+	return byKey
 }
 
 func (t *Counts) addQueue(l *inspect.Lock, q Queue, trouble bool) {

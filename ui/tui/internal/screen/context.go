@@ -22,8 +22,8 @@ import (
 type Context struct {
 	*Styles
 	Layout Layout
-	// PanelShown says that the locks and their panel are on the screen, under no dialog.
-	PanelShown bool
+	// OffersFindings says that the key 6 leads from this screen to the findings.
+	OffersFindings bool
 
 	Title, Env, EnvColor string
 	ReadOnly             string

@@ -58,8 +58,8 @@ func (sc *Context) Headline() string {
 	title := words.Prose(sc.Title)
 	left.Add(sc.Strong, sc.Truncate(title, max(8, w-left.Used-tags.Used-right.Used-2)))
 	left.Raw(tags.Piece(), tags.Used)
-	// A low header has no line for findings, and the panel has taken the message line.
-	if sc.Layout.Header < 3 && sc.PanelShown && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
+	// A low header has no line for findings, and the message line may have other news.
+	if sc.Layout.Header < 3 && sc.OffersFindings && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
 		hint := Fitting(w-left.Used-right.Used-4, "node warning: press 6", "warning: press 6")
 		left.Add(sc.Plain, fn.OnlyIf(hint != "", "  ")).Add(sc.Look, hint)
 	}
@@ -182,11 +182,12 @@ func (sc *Context) addCounts(l *draw.Line) {
 	c := &sc.Counts
 	l.Add(sc.Strong, words.Plural(c.Locks, "lock", "locks"))
 	blocked := sc.addNoNewLocks(l)
-	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible() && sc.Target().Up() == len(sc.Target().Nodes), ", no problems"))
+	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && sc.Lost.Text(sc.Now) == "" && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible() && sc.Target().Up() == len(sc.Target().Nodes), ", no problems"))
 	var calm []text.Safe
 	for i, n := range c.ByCondition {
 		is := &words.AllConditions[i]
 		st, _ := sc.Badge(is.Word)
+		n += fn.If(is.Trouble, c.Gone[is.Word], 0) // a LOST lock may or may not have copies left
 		switch word := " " + text.Count(n) + " " + is.Word + " "; {
 		case n == 0:
 		case is.Trouble && text.Width(word) >= l.Room():
@@ -205,7 +206,17 @@ func (sc *Context) addCounts(l *draw.Line) {
 	for _, s := range calm {
 		l.Add(sc.Plain, Fitting(l.Room()-text.Width(waiting), s))
 	}
-	l.Add(fn.If(c.Awaited != nil || c.Likely() > 0, sc.Strong, sc.Plain), waiting).Add(sc.Dim, fn.OnlyIf(c.Gone > 0, Fitting(l.Room(), "  "+text.Count(c.Gone)+" recently freed")))
+	l.Add(fn.If(c.Awaited != nil || c.Likely() > 0, sc.Strong, sc.Plain), waiting)
+	for _, end := range ends {
+		if n := c.Gone[end.word]; n > 0 {
+			l.Add(fn.If(end.word == words.Evicted, sc.Look, sc.Dim), Fitting(l.Room(), "  "+text.Count(n)+" "+end.said))
+		}
+	}
+}
+
+// ends are the words in the rows of locks that are gone, but for LOST, and how the header counts them.
+var ends = []struct{ word, said text.Safe }{
+	{words.Evicted, "possibly evicted"}, {"FORCED", "forced"}, {"EXPIRED", "expired"}, {"RELEASED", "released"},
 }
 
 func (sc *Context) countsLine() (line string) {
