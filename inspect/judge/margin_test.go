@@ -81,7 +81,7 @@ func TestNoNewLocks(t *testing.T) {
 		{evidence.Redlock, "f?u", "", false},
 		{evidence.Redlock, "fxu", "no new lock can be acquired: maxmemory reached on n1", true},
 		{evidence.Redlock, "fxx", "", false}, // the lost quorum is reported instead
-		{evidence.Redlock, "qqu", "dlock clients cannot acquire new locks: quarantine on n1 and n2", true},
+		{evidence.Redlock, "qqu", "dlock clients cannot acquire locks: quarantine on n1 and n2", true},
 		{evidence.Cluster, "ufu", "no new lock can be acquired on n2: maxmemory reached", true},
 	} {
 		s := Snapshot{Target: Target{Topology: c.topology, Quorum: Quorum(len(c.nodes))}}

@@ -79,7 +79,7 @@ func (s *Snapshot) NoNewLocks() (clause string, certain bool) {
 		clause = "no new lock can be acquired"
 		switch least {
 		case rejectsDlock:
-			clause = "dlock clients cannot acquire new locks"
+			clause = "dlock clients cannot acquire locks"
 		case rejectsPossibly:
 			clause = "new locks may be rejected"
 		}

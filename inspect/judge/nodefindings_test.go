@@ -238,16 +238,16 @@ func TestQuarantineFindings(t *testing.T) {
 	}{
 		{"all vote", []ServerFacts{marked("n1", 0), marked("n2", 0), marked("n3", 0)}, "", ""},
 		{"a new deployment", []ServerFacts{blank("n1"), blank("n2"), blank("n3")}, "", ""},
-		{"one of five", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0), marked("n4", 0), marked("n5", 0)}, "quarantine/low/n1", "n1 is in quarantine until 21:00:09 (9s left)"},
+		{"one of five", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0), marked("n4", 0), marked("n5", 0)}, "quarantine/low/n1", "n1 is quarantined (restarted or found empty) until 21:00:09 (9s left)"},
 		{"one of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0)}, "quarantine/medium/n1", "the minimum for quorum"},
-		{"two of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "New locks may be rejected until 21:00:09 (9s left): 1 of 3 nodes can vote, and the quorum is 2."},
-		{"for a day", []ServerFacts{marked("n1", 24*time.Hour), marked("n2", 24*time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are in quarantine until May 5 21:00 (24h left)"},
-		{"one, and one is down", []ServerFacts{down, marked("n2", time.Minute), marked("n3", 0)}, "quarantine/high/n2", "New locks may be rejected until 21:01:00"},
+		{"two of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "dlock clients may be unable to acquire locks until 21:00:09 (9s left): 1 of 3 nodes can vote, and the quorum is 2."},
+		{"for a day", []ServerFacts{marked("n1", 24*time.Hour), marked("n2", 24*time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are quarantined (restarted or found empty) until May 5 21:00 (24h left)"},
+		{"one, and one is down", []ServerFacts{down, marked("n2", time.Minute), marked("n3", 0)}, "quarantine/high/n2", "dlock clients may be unable to acquire locks until 21:01:00"},
 		{"one, and one cannot be read", []ServerFacts{{Name: "n1"}, marked("n2", time.Minute), marked("n3", 0)}, "quarantine/medium/n2", "dlock cannot read all the other nodes"},
-		{"one, and two are down", []ServerFacts{down, {Name: "n2", Down: true}, marked("n3", time.Minute)}, "quarantine/high/n3", "New locks are rejected: 0 of 3 nodes can vote"},
-		{"two that were restarted lately", []ServerFacts{restarted("n1", 3*time.Second), restarted("n2", 4*time.Second), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are in quarantine until 21:00:08"},
+		{"one, and two are down", []ServerFacts{down, {Name: "n2", Down: true}, marked("n3", time.Minute)}, "quarantine/high/n3", "dlock clients cannot acquire locks: 0 of 3 nodes can vote"},
+		{"two that were restarted lately", []ServerFacts{restarted("n1", 3*time.Second), restarted("n2", 4*time.Second), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are quarantined (restarted or found empty) until 21:00:08"},
 		{"two that were restarted long ago", []ServerFacts{restarted("n1", time.Hour), restarted("n2", time.Hour), marked("n3", 0)}, "", ""},
-		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3", "n3 has lost its data or is new"},
+		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3", "n3 is quarantined (data lost or new node) until the longest TTL has elapsed"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			var got []NodeFinding
@@ -260,6 +260,9 @@ func TestQuarantineFindings(t *testing.T) {
 			}
 			if len(got) > 0 && !strings.Contains(got[0].Text, c.says) {
 				t.Errorf("%q does not say %q", got[0].Text, c.says)
+			}
+			if len(got) > 0 && !strings.Contains(got[0].Text, "ignore the quarantine") {
+				t.Errorf("%q does not mention other clients", got[0].Text)
 			}
 		})
 	}

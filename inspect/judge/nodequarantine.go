@@ -87,22 +87,21 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	case unread > 0 && missing >= 0 && missing <= unread:
 		severity, effect = Medium, " dlock cannot read all the other nodes, so it is unknown whether they form a quorum."
 	case missing-unread > len(ends):
-		severity, effect = High, fmt.Sprintf(" New locks are rejected: %d of %d nodes can vote, and the quorum is %d.", voting, len(d.Servers), d.Quorum)
+		severity, effect = High, fmt.Sprintf(" dlock clients cannot acquire locks: %d of %d nodes can vote, and the quorum is %d.", voting, len(d.Servers), d.Quorum)
 	case missing > 0:
-		severity, effect = High, fmt.Sprintf(" New locks may be rejected %s: %d of %d nodes can vote, and the quorum is %d.", until(ends[missing-unread-1], now), voting, len(d.Servers), d.Quorum)
+		severity, effect = High, fmt.Sprintf(" dlock clients may be unable to acquire locks %s: %d of %d nodes can vote, and the quorum is %d.", until(ends[missing-unread-1], now), voting, len(d.Servers), d.Quorum)
 	case missing == 0:
-		severity, effect = Medium, " The others are the minimum for quorum: if one more fails, new locks are rejected."
+		severity, effect = Medium, " The others are the minimum for quorum: if one more fails, dlock clients cannot acquire locks."
 	}
+	effect += " Other clients, such as plain SET NX, ignore the quarantine."
 	if len(rest) > 0 {
 		add(findingQuarantine, severity, rest,
-			fmt.Sprintf("%s %s in quarantine %s: %s restarted or %s found empty, may have lost locks, and %s no new ones until then.%s",
-				list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), plural(len(rest), "it", "they"), plural(len(rest), "was", "were"), plural(len(rest), "grants", "grant"), effect),
-			"Quarantine applies only to dlock clients and does not affect held locks. To shorten it, restore any nodes that are down and grant lock clients SCAN: it ends early once the other nodes show which locks were lost.")
+			fmt.Sprintf("%s %s quarantined (restarted or found empty) %s.%s", list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), effect),
+			"Quarantine does not affect held locks. To shorten it, restore any nodes that are down and grant lock clients SCAN: it ends early once the other nodes show which locks were lost.")
 	}
 	if len(blank) > 0 {
 		add(findingForgot, severity, blank,
-			fmt.Sprintf("%s %s: %s no locks until any lost ones would have expired.%s",
-				list(blank), plural(len(blank), "has lost its data or is new", "have lost their data or are new"), plural(len(blank), "it grants", "they grant"), effect),
-			"The wait starts when a dlock client next requests a lock; no other action is needed.")
+			fmt.Sprintf("%s %s quarantined (data lost or new node) until the longest TTL has elapsed.%s", list(blank), plural(len(blank), "is", "are"), effect),
+			"The wait starts when a dlock client next requests a lock. To protect the locks of other clients, keep a node that lost data offline for their longest TTL.")
 	}
 }

@@ -91,3 +91,23 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 		s.mustShow("node warning: press 6")
 	}
 }
+
+func TestQuarantineIsSaidToBindOnlyDlockClients(t *testing.T) {
+	quarantined := func(nodes ...string) inspect.Snapshot {
+		snap := onNodes(5, refs(heldLock())...)
+		snap.Findings = []inspect.NodeFinding{{Nodes: nodes, Finding: inspect.Finding{ID: "forgot", Severity: inspect.High}}}
+		return snap
+	}
+	for _, size := range [][2]int{{60, 16}, {80, 24}, {120, 36}} {
+		s := newScreen(t, size[0], size[1], plain, Config{})
+		s.load(quarantined("n1", "n2", "n3"))
+		s.mustShow("QUARANTINE", "dlock clients cannot acquire locks")
+		s.mustNotShow("NO NEW LOCKS")
+		if size[0] >= 80 {
+			s.mustShow("other clients")
+		}
+	}
+	s := newScreen(t, 120, 36, plain, Config{})
+	s.load(quarantined("n1"))
+	s.mustShow("tolerates 1 more failure for dlock clients")
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -117,7 +118,10 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	case QuorumLost(t):
 		r = b.withoutQuorum(c, down)
 	case NoNewLocks(b.Snapshot) != "":
-		r.Head, r.Facts = Fact{Label: NewLocksBlocked, Text: NoNewLocks(b.Snapshot)}, nil
+		r.Head, r.Facts = Fact{Label: wording.NoNewLocksWord(NoNewLocks(b.Snapshot)), Text: NoNewLocks(b.Snapshot)}, nil
+		if r.Head.Label == wording.Quarantine {
+			r.Facts = []Fact{{Label: "note", Text: "other clients, such as plain SET NX, ignore the quarantine and can acquire locks", Short: "other clients can still acquire locks"}}
+		}
 		r.Do.Text = "Press 6 for the cause and the fix."
 	case len(down) > 0:
 		r = b.withoutNodes(c, down)

@@ -44,10 +44,15 @@ func (c Census) Margin(s *inspect.Snapshot) text.Safe {
 	case spare < 0:
 		return said + ": " + Outage(t)
 	case spare == 0:
-		return said + ": tolerates no" + when(votes < n, " more") + " failures"
+		return said + ": tolerates no" + when(votes < n, " more") + " failures" + forDlockClients(s)
 	default:
-		return said + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures")
+		return said + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures") + forDlockClients(s)
 	}
+}
+
+// forDlockClients qualifies a margin that leaves out quarantined nodes, which other clients still use.
+func forDlockClients(s *inspect.Snapshot) text.Safe {
+	return when(s.Voting() < s.Target.Up()-len(Voiceless(s.Target)), " for dlock clients")
 }
 
 // exception is what to say in place of a margin that counts nodes, where the evidence
@@ -109,14 +114,14 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case votes < t.Quorum:
 		said += "no lock can be acquired"
 	case votes == t.Quorum:
-		said += "tolerates no more failures"
+		said += "tolerates no more failures" + forDlockClients(s)
 	default:
-		said += "tolerates " + Plural(votes-t.Quorum, "failure", "failures")
+		said += "tolerates " + Plural(votes-t.Quorum, "failure", "failures") + forDlockClients(s)
 	}
 	return said + when(len(replicas) > 0, "; "+Listed(replicas)+" "+Verb(len(replicas), "is a replica", "are replicas"))
 }
 
-// NewLocksBlocked is the word for a deployment of which [NoNewLocks] has something to say.
+// NewLocksBlocked is the word for a deployment on which, by [NoNewLocks], no client can acquire a lock.
 const NewLocksBlocked text.Safe = "NO NEW LOCKS"
 
 // NoNewLocks says that readable nodes reject new locks, and why; "" unless that is certain.

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -35,7 +36,7 @@ func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 	switch p.brief.Head.Label {
 	case "NO PROBLEMS", words.NoAlarm, words.NotAllYet:
 		p.chip = sc.Strong
-	case words.NoQuorum(sc.Target()), words.NewLocksBlocked:
+	case words.NoQuorum(sc.Target()), words.NewLocksBlocked, wording.Quarantine:
 		p.chip = sc.Alarm
 	}
 	return p

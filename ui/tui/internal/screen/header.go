@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -53,7 +54,7 @@ func (sc *Context) Headline() string {
 	if words.QuorumLost(sc.Target()) && sc.Layout.Header == 1 {
 		tags.Add(sc.Plain, " ").Add(sc.Alarm, NoQuorumTag(sc.Target()))
 	} else if sc.NoNewLocks() != "" && sc.Layout.Header == 1 {
-		tags.Add(sc.Plain, " ").Add(sc.Alarm, " "+words.NewLocksBlocked+" ")
+		tags.Add(sc.Plain, " ").Add(sc.Alarm, " "+wording.NoNewLocksWord(sc.NoNewLocks())+" ")
 	}
 	title := words.Prose(sc.Title)
 	left.Add(sc.Strong, sc.Truncate(title, max(8, w-left.Used-tags.Used-right.Used-2)))
@@ -345,11 +346,12 @@ func (sc *Context) addNoNewLocks(l *draw.Line) bool {
 	if why == "" {
 		return false
 	}
-	banner := " " + why + " "
-	if sc.Counts.Trouble > 0 && !sc.Layout.Boxed || text.Width(banner) >= l.Room() {
-		banner = " " + words.NewLocksBlocked + " "
+	room := l.Room() - len("   ")
+	if sc.Counts.Trouble+sc.Counts.Gone[words.Lost] > 0 {
+		room -= len("  10 BLOCKING ")
 	}
-	l.Add(sc.Plain, " ").Add(sc.Alarm, banner)
+	effect, _, _ := strings.Cut(string(why), ":")
+	l.Add(sc.Plain, " ").Add(sc.Alarm, " "+cmp.Or(Fitting(room, why, why[:len(effect)]), wording.NoNewLocksWord(why))+" ")
 	return true
 }
 
