@@ -111,5 +111,5 @@ func TestHelpSaysThatADownNodeDoesNotMakeALockDegraded(t *testing.T) {
 	s.load(onNodes(5, &l))
 	s.mustShow("● HELD")
 	s.press("?")
-	s.mustShow("bare quorum; live node lacks it", "(down nodes alone: still HELD)")
+	s.mustShow("missing on a reachable node", "and tolerates no node failure")
 }

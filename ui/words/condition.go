@@ -61,7 +61,7 @@ var AllConditions = []Condition{
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
 	isUnknown:        {Trouble: true, State: inspect.Unknown, Word: "UNKNOWN", Means: "state cannot be read"},
-	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "bare quorum; live node lacks it"},
+	isDegraded:       {Trouble: true, Flag: inspect.Degraded, Word: "DEGRADED", Means: "missing on a reachable node"},
 	isRetaken:        {Word: Retaken, Means: "earlier holder may be running"},
 	isExpiring:       {Flag: inspect.Expiring, Word: "EXPIRING", Means: "about to expire, not renewed"},
 	isLongHeld:       {Word: LongHeld, Means: "held longer than --stuck-after"},

@@ -161,7 +161,7 @@ func legend(sc *screen.Context, w int) []string {
 		st, badge := sc.Badge(c.Word)
 		row(st, badge, c.Means)
 		if c.Flag == inspect.Degraded && voting {
-			row(st, "", "(down nodes alone: still HELD)")
+			row(st, "", "and tolerates no node failure")
 		}
 	}
 	out = append(out, draw.NewLine(w).String())
