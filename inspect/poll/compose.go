@@ -75,6 +75,9 @@ func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
 		in.drop(k.key)
 		return judge.Ruling{}
 	}
+	if k.over && !named {
+		return judge.Ruling{}
+	}
 	ballots := in.ballots(k)
 	if o := in.folds.orphans[k.key]; o != nil {
 		switch row, isLock, gone := in.history.Orphaned(id, o, ballots, in.known[o.Of].there()); {
@@ -103,7 +106,7 @@ func (in *inspection) rule(p *picture, k *knownKey) judge.Ruling {
 	r := in.history.Step(k.track, id, ballots)
 	r.Lock.Companions = in.folds.companionsOf(k.key)
 	if r.Over {
-		k.track, p.over = nil, append(p.over, k.key)
+		k.track, k.over, p.over = nil, true, append(p.over, k.key)
 	}
 	if r.Lock.Has(judge.Data) && !named && !in.layout.Libraries.Lists(k.key) {
 		in.census.remove(k)

@@ -92,7 +92,9 @@ func (t *table) addPart(lock, key string) {
 	f.parts[lock] = append(f.parts[lock], key)
 	slices.SortFunc(f.parts[lock], byNumber)
 	for _, one := range []string{lock, key} {
-		t.mark(t.enter(one))
+		k := t.enter(one)
+		k.over = false // a lock with several keys may be held without its first
+		t.mark(k)
 	}
 }
 

@@ -37,6 +37,9 @@ type knownKey struct {
 	counted counted
 	news    bool // the agenda has noted that something is new
 	dropped bool // the table has forgotten it
+	// over says that its lock has ended and no node has had the key since. An agenda may keep
+	// querying it, but it is not judged: without its track, silent nodes would make it unknown.
+	over bool
 }
 
 // share makes a sample use the reading that another node's sample of the key
@@ -134,6 +137,7 @@ func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 		k.samples = all
 	}
 	k.samples[voter] = one
+	k.over = k.over && one.Presence != evidence.Present
 }
 
 // recall turns names that a member's scan has found into questions. Those that the
