@@ -65,57 +65,57 @@ var connected = []Mode{Advisory}
 var Faults = []FaultInfo{
 	{
 		Name: "kill", Key: "k", Target: OnNode, HealedBy: "restart", Random: true,
-		Does:           "kills a node with SIGKILL",
+		Does:           "kill a node with SIGKILL",
 		VoidsExclusion: connected,
 		do:             onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
 	},
 	{
 		Name: "restart", Key: "r", Target: OnNode,
-		Does:           "restarts a node with its data",
+		Does:           "restart a node with its data",
 		VoidsExclusion: connected,
 		do:             onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
 	},
 	{
 		Name: "empty", Key: "w", Target: OnNode, Rough: true,
-		Does:           "restarts a node without its data or locks",
+		Does:           "restart a node without its data or locks",
 		VoidsExclusion: append([]Mode{ZooKeeper}, votes...), VoidsStore: []Mode{Single, Fenced, ZooKeeper},
 		do: onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
 	},
 	{
 		Name: "pause", Key: "p", Target: OnNode, HealedBy: "resume", Random: true,
-		Does: "pauses a node: connected, but not responding",
+		Does: "pause a node: connected, but not responding",
 		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
 	},
 	{
 		Name: "resume", Key: "u", Target: OnNode,
-		Does: "resumes a paused node",
+		Does: "resume a paused node",
 		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Resume() }),
 	},
 	{
 		Name: "cut", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
-		Does:           "partitions a node from all workers",
+		Does:           "partition a node from all workers",
 		VoidsExclusion: connected,
 		do:             onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
 	},
 	{
 		Name: "slow", Key: "l", Target: OnNode, Takes: true, By: 80 * time.Millisecond, HealedBy: "heal", Random: true,
-		Does: "delays every request to a node",
+		Does: "delay every request to a node",
 		do:   onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
 	},
 	{
 		Name: "heal", Key: "h", Target: OnNode,
-		Does: "restores a node's network and clock",
+		Does: "restore a node's network and clock",
 		do:   heal,
 	},
 	{
 		Name: "clock", Key: "c", Target: OnNode, Takes: true, By: 10 * time.Second, HealedBy: "heal", Rough: true,
-		Does:           "shifts an embedded node's clock",
+		Does:           "shift an embedded node's clock",
 		VoidsExclusion: votes,
 		do:             onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
 	},
 	{
 		Name: "stop", Key: "g", Target: OnWorker, Takes: true, HealedBy: "wake", Rough: true,
-		Does: "pauses a holder just before its write",
+		Does: "pause a holder just before its write",
 		// Without a fence the store is as good as its last writer.
 		do: func(_ context.Context, d *Demo, target string, by time.Duration) error {
 			if by == 0 {
@@ -126,31 +126,31 @@ var Faults = []FaultInfo{
 	},
 	{
 		Name: "wake", Key: "v", Target: OnWorker,
-		Does: "resumes a paused worker",
+		Does: "resume a paused worker",
 		do:   func(_ context.Context, d *Demo, target string, _ time.Duration) error { return d.wake(target) },
 	},
 	{
 		Name: "crash", Key: "d", Target: OnWorker, Rough: true,
-		Does: "crashes a worker while it holds a lock",
+		Does: "crash a worker while it holds a lock",
 		do: func(_ context.Context, d *Demo, target string, _ time.Duration) error {
 			return d.orderTo(target, order{crash: true, since: time.Now()})
 		},
 	},
 	{
 		Name: "evict", Key: "e", Target: OnResource, Rough: true,
-		Does:           "deletes a lock's key on every node",
+		Does:           "delete a lock's key on every node",
 		VoidsExclusion: append([]Mode{Advisory, Etcd, ZooKeeper}, votes...),
 		do:             evict,
 	},
 	{
 		Name: "failover", Key: "f", Target: OnNothing, HealedBy: "rejoin", Rough: true,
-		Does:           "fails over to a lagging replica",
+		Does:           "fail over to a lagging replica",
 		VoidsExclusion: []Mode{Replica},
 		do:             failover,
 	},
 	{
 		Name: "rejoin", Key: "j", Target: OnNothing,
-		Does: "restarts the old primary as a replica",
+		Does: "restart the old primary as a replica",
 		do: func(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
 			p := d.thePair()
 			if p == nil {

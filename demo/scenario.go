@@ -112,7 +112,7 @@ var Scenarios = []Scenario{
 		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
 	},
 	{
-		Name: "cost", Does: "measures lock throughput; each worker acquires and releases its own lock in a loop",
+		Name: "cost", Does: "benchmark of lock throughput; each worker acquires and releases its own lock in a loop",
 		Right: "the 5,000 ops/s that the flash sale needs", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
 		needed: saleRate, item: numbered("shelf"), job: touch,
 	},

@@ -196,7 +196,7 @@ func (r LossReason) Text() string {
 	case LossExpired:
 		return "it expired before it could be renewed"
 	case LossGone:
-		return "it is missing from too many nodes"
+		return "it is no longer held on a quorum of nodes"
 	case LossTaken:
 		return "another client holds it"
 	case LossSuspended:

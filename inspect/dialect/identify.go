@@ -81,7 +81,7 @@ func (d Doubt) String() string {
 		noLease:       "its value is not unique, and it has no TTL or a TTL of over a day",
 		noLockWord:    "its TTL is short, but its name does not suggest a lock",
 		notRead:       "its name suggests a lock, but its value was not read",
-		noSign:        "neither its name nor its value and TTL suggest a lock",
+		noSign:        "its name, value and TTL match no known lock pattern",
 		nameOfMeasure: "its name suggests a lock metric or a checksum",
 		nameOfID:      "its name suggests an ID field",
 		valueOff:      "its value may mean unlocked, but the key still blocks clients that use SET NX",

@@ -111,5 +111,5 @@ func TestHelpSaysThatADownNodeDoesNotMakeALockDegraded(t *testing.T) {
 	s.load(onNodes(5, &l))
 	s.mustShow("● HELD")
 	s.press("?")
-	s.mustShow("missing on a reachable node", "and tolerates no node failure")
+	s.mustShow("missing on a reachable node", "with no redundancy left")
 }

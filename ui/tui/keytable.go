@@ -52,7 +52,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events for this lock", hint: "history", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
-	m = append(m, viewKeys(allViews&^viewDemo&^viewTour, "")...)
+	m = append(m, viewKeys(allViews&^viewDemo&^viewTour)...)
 	m = append(m, keyMap{
 		{name: "mark", keys: fn.If(recording, keys{"m"}, keys{" ", "m"}), in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 42,
 			do: local((*App).toggleMark), off: (*App).noMark},
@@ -137,7 +137,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	if lab {
 		locks := m.named("locks")
 		locks.hint, locks.weight = "locks", 63
-		m = append(m, viewKeys(viewDemo, "the ")...)
+		m = append(m, viewKeys(viewDemo)...)
 		m = append(m, keyMap{
 			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "inject or heal a fault", hint: "faults", weight: 75,
 				do: opens(demoview.MenuFaults), off: demoSilent},
@@ -172,7 +172,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		}...)
 	}
 	if tour {
-		m = append(m, viewKeys(viewTour, "the ")...)
+		m = append(m, viewKeys(viewTour)...)
 		m = append(m, keyMap{
 			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "next step", hint: "next step", weight: 76,
 				do: func(a *App) cmd { return a.turn(1) }, idle: func(a *App) bool { return a.tour.Wanted == len(demo.Steps)-1 }},

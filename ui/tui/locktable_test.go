@@ -62,7 +62,7 @@ func TestTTLCountsDownBetweenRefreshes(t *testing.T) {
 	silent.LastRenewal, silent.RenewalPeriod = ago(3*time.Minute), 10*time.Second
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.load(onNodes(5, plainLock("lock:plain", "hhhhh", 1500*time.Millisecond), renewed, silent))
-	for _, want := range [][]string{{" 1s   ╸─", " 9s ↻ ━━━━━━━╸", "27m00s idle"}, {"<1s", " 8s ↻ ━━━━━━━─", "26m59s idle"}, {" 0s   ──", " 7s ↻"}} {
+	for _, want := range [][]string{{" 1s   ╸─", " 9s ↻ ━━━━━━━╸", "27m00s no ↻"}, {"<1s", " 8s ↻ ━━━━━━━─", "26m59s no ↻"}, {" 0s   ──", " 7s ↻"}} {
 		s.mustShow(want...)
 		s.now = s.now.Add(time.Second)
 		s.tick()
@@ -74,7 +74,7 @@ func TestCountdown(t *testing.T) {
 		"1m30s":   func(*inspect.Lock) {},
 		"none":    func(l *inspect.Lock) { l.Expiry = inspect.Expiry{Never: true} },
 		"?":       func(l *inspect.Lock) { l.Expiry = inspect.Expiry{} },
-		"gone":    func(l *inspect.Lock) { l.State, l.GoneAt = inspect.Expired, t0 },
+		"":        func(l *inspect.Lock) { l.State, l.GoneAt = inspect.Expired, t0 },
 		"session": func(l *inspect.Lock) { l.Habits.Session = true },
 		"≤7s":     func(l *inspect.Lock) { *l = lockOf("k", "hhddd", inspect.Unknown, 7*time.Second) },
 		"0s?":     func(l *inspect.Lock) { *l = lockOf("k", "hhddd", inspect.Unknown, -time.Second) },
@@ -122,7 +122,7 @@ func TestAnUpperBoundOfTheAgeIsTheSameInEachView(t *testing.T) {
 }
 
 func TestAnEndDuringAnOutageHasOnlyALowerBound(t *testing.T) {
-	for text, want := range map[string]string{"": "gone 2s ago", "at some time in the last 40s": "gone ≥2s ago"} {
+	for text, want := range map[string]string{"": " 2s ago", "at some time in the last 40s": " ≥2s ago"} {
 		snap := sampledLock(nil)
 		l := snap.Locks[0]
 		l.State, l.Flags, l.GoneAt = inspect.Expired, nil, t0.Add(-2*time.Second)

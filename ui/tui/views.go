@@ -74,11 +74,11 @@ func (v view) name() string {
 }
 
 // viewKeys are the keys that turn to these views. article stands before their names in the help.
-func viewKeys(of view, article text.Safe) (m keyMap) {
+func viewKeys(of view) (m keyMap) {
 	for _, s := range viewTable {
 		if s.id&of != 0 && s.key != "" {
 			label := text.Clean(cmp.Or(s.label, s.name))
-			m = append(m, &binding{name: s.name, keys: []string{s.key}, group: groupViews, label: article + label, hint: label, weight: s.weight,
+			m = append(m, &binding{name: s.name, keys: []string{s.key}, group: groupViews, label: label, hint: label, weight: s.weight,
 				do: fn.If(s.open != nil, local(s.open), turnsTo(s.id)), idle: shows(s.id)})
 		}
 	}

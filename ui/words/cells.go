@@ -130,7 +130,7 @@ func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
 	case l.GoneAt.IsZero():
 		return "-"
 	}
-	return "gone " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), v.atLeast())
+	return "removed " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), v.atLeast())
 }
 
 // Votes is "4/5"; "?/5" when only nodes that do not tell can have the lock.

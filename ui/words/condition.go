@@ -68,7 +68,7 @@ var AllConditions = []Condition{
 	isHot:            {Word: Hot, Means: "holder changes on each refresh"},
 	isHeld:           {State: inspect.Held, Word: "HELD", Means: "same token on a quorum"},
 	isMaybe:          {Flag: inspect.Perhaps, Word: Perhaps, Means: "possible lock; may be data"},
-	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "key gone; probably expired"},
+	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "key not found; probably expired"},
 }
 
 // ConditionRank is the place in [AllConditions] of the worst that is to be said about a lock.
@@ -147,10 +147,8 @@ func Headline(s *inspect.Snapshot, l *inspect.Lock) text.Safe {
 			return Lost
 		case end != nil && end.PossiblyEvicted():
 			return Evicted
-		case kind == inspect.Released:
+		case kind == inspect.Released, kind == inspect.Operator:
 			return "RELEASED"
-		case kind == inspect.Operator:
-			return "FORCED"
 		}
 	} else if l.Has(inspect.Data) {
 		return Data

@@ -61,7 +61,7 @@ func Doubt(l *inspect.Lock) text.Safe {
 	case l.Confidence == dialect.Possible:
 		return "possibly " + Prose(l.Library) + ", based only on the value format"
 	case l.Confidence == dialect.Likely:
-		return "likely " + Prose(l.Library) + ", based on the key name and value format"
+		return "likely " + Prose(l.Library) + ", based on the key's format"
 	default:
 		return ""
 	}

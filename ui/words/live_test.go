@@ -22,7 +22,7 @@ func TestDoubtAboutTheLibrary(t *testing.T) {
 		"dlock|": {Library: dialect.Dlock, Confidence: dialect.Certain},
 		"?|":     {Library: dialect.Unknown},
 		"redsync?|possibly redsync, based only on the value format": {Library: "redsync", Confidence: dialect.Possible},
-		"bull|likely bull, based on the key name and value format":  {Library: "bull", Confidence: dialect.Likely},
+		"bull|likely bull, based on the key's format":  {Library: "bull", Confidence: dialect.Likely},
 		"redisson|":                                        {Library: "redisson", Confidence: dialect.Certain},
 		"?|the value format matches a, b or c":             {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
 		"a/b?|likely a/b; the value format matches a or b": {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
@@ -41,7 +41,7 @@ func TestReplicasAreNoVotes(t *testing.T) {
 	}{
 		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, quorum 3: tolerates 2 failures"},
 		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, quorum 3: tolerates 1 failure; n5 is a replica"},
-		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, quorum 3: tolerates no more failures; n4 is a replica"},
+		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, quorum 3: no redundancy left; n4 is a replica"},
 		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, quorum 2: no lock can be acquired; n2 and n3 are replicas"},
 		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes up, quorum 3; no lock can be acquired or verified"},
 		{inspect.Single, 0, 1, 0, "single primary: if it fails, locks not yet replicated are lost"},

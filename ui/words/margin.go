@@ -44,7 +44,7 @@ func (c Census) Margin(s *inspect.Snapshot) text.Safe {
 	case spare < 0:
 		return said + ": " + Outage(t)
 	case spare == 0:
-		return said + ": tolerates no" + when(votes < n, " more") + " failures" + forDlockClients(s)
+		return said + ": no redundancy" + when(votes < n, " left") + forDlockClients(s)
 	default:
 		return said + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures") + forDlockClients(s)
 	}
@@ -114,7 +114,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case votes < t.Quorum:
 		said += "no lock can be acquired"
 	case votes == t.Quorum:
-		said += "tolerates no more failures" + forDlockClients(s)
+		said += "no redundancy left" + forDlockClients(s)
 	default:
 		said += "tolerates " + Plural(votes-t.Quorum, "failure", "failures") + forDlockClients(s)
 	}

@@ -37,12 +37,12 @@ func steadyBound(d time.Duration) text.Safe {
 // bound is [text.Duration] rounded up, for an upper bound.
 func bound(d time.Duration) text.Safe { return text.Duration(wording.RoundUp(d, 0)) }
 
-// steadyIn says when something happens. Minutes are rounded up: "in 8m" would understate 8m50s.
+// steadyIn says when something happens, as exactly as the TTL column does.
 func steadyIn(d time.Duration) text.Safe {
 	if d < time.Minute {
 		return "in " + Steady(d)
 	}
-	return "within " + steadyBound(d)
+	return "in " + text.Duration(d)
 }
 
 // SplitSince is when a lock that is split was seen to become so, else zero.
@@ -79,9 +79,9 @@ func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
 	switch left, known := end.Remaining(now); {
 	case l.State == inspect.Expired && !l.GoneAt.IsZero():
 		if gone := wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least "); gone != "<1s" {
-			return "gone " + gone + " ago"
+			return "removed " + gone + " ago"
 		}
-		return "gone just now"
+		return "removed just now"
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Habits.Session:
@@ -106,7 +106,7 @@ func (v Voice) Countdown(l *inspect.Lock, now time.Time) text.Safe {
 	end, atMost := l.LeaseEnd()
 	switch left, known := end.Remaining(now); {
 	case l.State == inspect.Expired && !l.GoneAt.IsZero():
-		return "gone"
+		return "" // the time since then follows the cell
 	case l.State == inspect.Expired:
 		return "-"
 	case l.Habits.Session:

@@ -150,7 +150,9 @@ func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	} else if !l.GoneAt.IsZero() {
 		why = "the key was removed " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
 	}
-	if _, end := LastEnd(s, l); end != nil && end.Forgotten() {
+	if kind, end := LastEnd(s, l); kind == inspect.Operator {
+		why = "force-released; " + why
+	} else if end != nil && end.Forgotten() {
 		why = "lost in a restart; the holder may still be running"
 	} else if end != nil && end.PossiblyEvicted() {
 		why = "possibly evicted; the holder may still be running"

@@ -147,7 +147,7 @@ func holderCell(l who.Lock) output.Cell {
 func (p printer) details(l who.Lock) {
 	p.Line("%s", p.Paint(output.Bold, p.Key(l.Key)))
 	if l.State.Has(inspect.Data) {
-		p.Prose("state", "DATA: this key does not look like a lock by its name, value and TTL", output.Plain)
+		p.Prose("state", "DATA by its name, value and TTL"+whyListed(l), output.Plain)
 	}
 	p.holders(l)
 	label := "waiters"
@@ -248,4 +248,12 @@ func client(c who.Client, certainty who.Certainty) text.Safe {
 		}
 	}
 	return "from " + text.Clean(c.Addr) + " (" + text.Join(about, ", ") + ")"
+}
+
+// whyListed is the evidence against a key's classification as data, "" if there is none.
+func whyListed(l who.Lock) text.Safe {
+	if len(l.Waiters) == 0 {
+		return ""
+	}
+	return ", but clients are trying to acquire it as a lock"
 }

@@ -248,7 +248,7 @@ func faultChoices(s *demo.Status) []choice {
 		}
 		out = append(out, c)
 	}
-	all := choice{key: healAllKey, name: "heal all", does: "heals all active faults", action: Action{Heal: true}}
+	all := choice{key: healAllKey, name: "heal all", does: "heal all active faults", action: Action{Heal: true}}
 	if len(s.Faults) == 0 {
 		all.why = "no fault is active"
 	} else {
@@ -526,8 +526,8 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 		c := choices[m.list.Cursor]
 		st, s := sc.Plain, c.does+c.more
 		if t, ran := resultOfMode(sc.Lab, c.action.Mode); ran {
-			_, verdict, what := promise(sc, &t)
-			s += fn.OnlyIf(what != "", "; "+verdict+": "+what) + fn.OnlyIf(t.Why != "", " ("+words.Prose(t.Why)+")")
+			_, _, what := promise(sc, &t)
+			s += fn.OnlyIf(what != "", ". Last result: "+what) + fn.OnlyIf(t.Why != "", " ("+words.Prose(t.Why)+")")
 		}
 		if c.why != "" {
 			st, s = sc.Weak, "unavailable: "+c.why

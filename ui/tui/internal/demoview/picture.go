@@ -165,7 +165,7 @@ func (p *visitPicture) panel(sc *screen.Context) panel {
 	for i := range p.rows {
 		seconds += fn.If(p.rows[i].label != "", 1, 0)
 	}
-	title := "Critical sections, " + draw.SpanText(p.span) + " ago " + sc.Glyph.Arrow + " now"
+	title := "Critical sections (last " + draw.SpanText(p.span) + ")"
 	// Among boxes a line is kept free, so that a second line moves nothing below.
 	return panel{title: title, rank: 2, least: len(p.rows), want: len(p.rows) + max(seconds, fn.If(sc.Layout.Boxed, 1, 0)), draw: func(h int) (lines []string, remark text.Safe) {
 		// Where not all second lines fit, those stay that reach furthest.

@@ -112,7 +112,6 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 // goneStates are the states that replace EXPIRED when the cause is known or suspected.
 var goneStates = []words.Condition{
 	{Word: "RELEASED", Means: "recently released"},
-	{Word: "FORCED", Means: "recently force-released"},
 	{Word: words.Evicted, Means: "deleted early; possibly evicted"},
 }
 
@@ -161,7 +160,7 @@ func legend(sc *screen.Context, w int) []string {
 		st, badge := sc.Badge(c.Word)
 		row(st, badge, c.Means)
 		if c.Flag == inspect.Degraded && voting {
-			row(st, "", "and tolerates no node failure")
+			row(st, "", "with no redundancy left")
 		}
 	}
 	out = append(out, draw.NewLine(w).String())
@@ -169,7 +168,7 @@ func legend(sc *screen.Context, w int) []string {
 	row(sc.Plain, fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤")+"1m", "at most 1m")
 	row(sc.Plain, "TTL", "time left unless renewed")
 	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
-	row(sc.Plain, "idle", "no renewal observed")
+	row(sc.Plain, "no "+sc.Glyph.Renewing, "no renewal observed")
 	row(sc.Plain, "0s or 0s?", "probably expired")
 	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {

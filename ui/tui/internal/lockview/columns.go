@@ -135,7 +135,7 @@ func renewalCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 	switch sign := l.Sign(sc.Snap.At); {
 	case !l.Sure():
 	case sign.Silent():
-		return fn.If(l.Waiters.Value > 0 || l.LikelyAwaited(), sc.Look, sc.Plain), words.SignWord(sign)
+		return fn.If(l.Waiters.Value > 0 || l.LikelyAwaited(), sc.Look, sc.Plain), "no " + sc.Glyph.Renewing
 	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
 		return sc.Plain, sc.Glyph.Renewing
 	}

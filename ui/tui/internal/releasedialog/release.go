@@ -363,7 +363,7 @@ func (d *releaseDialog) edit(k draw.Key) Effect {
 		return Effect{Copy: d.commands()}
 	case k.Typed != "" && d.count() == 0:
 		// There is no field now, and letters must not collect out of sight.
-		d.note = "no lock can be released right now"
+		d.note = "release is unavailable"
 	case k.Typed != "" && !d.seen:
 		d.note = "press pgdn to read to the end first"
 	default:

@@ -55,7 +55,7 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 		body.Add(draw.Hanging(l, l.Used, st, said)...)
 	}
 	if len(plans) > 0 && d.done {
-		body.Paragraph(sc.Plain, "Check that the holder is still running: it may have noticed the release.")
+		body.Paragraph(sc.Plain, "Check that the holder is still running: it may have stopped after losing the lock.")
 	}
 	d.scroll.Set(len(body.Lines), max(1, room-len(head.Lines)))
 	more := fn.OnlyIf(d.scroll.Below() > 0, "pgdn: "+words.Plural(d.scroll.Below(), "more line", "more lines"))

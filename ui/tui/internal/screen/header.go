@@ -217,7 +217,7 @@ func (sc *Context) addCounts(l *draw.Line) {
 
 // ends are the words in the rows of locks that are gone, but for LOST, and how the header counts them.
 var ends = []struct{ word, said text.Safe }{
-	{words.Evicted, "possibly evicted"}, {"FORCED", "force-released"}, {"EXPIRED", "expired"}, {"RELEASED", "released"},
+	{words.Evicted, "possibly evicted"}, {"EXPIRED", "expired"}, {"RELEASED", "released"},
 }
 
 func (sc *Context) countsLine() (line string) {
