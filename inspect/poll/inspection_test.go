@@ -238,3 +238,16 @@ func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
 		t.Error("a node that is down is asked without a pause")
 	}
 }
+
+func TestFailedNodeHasNoMeasurements(t *testing.T) {
+	in := newInspection(inspectorOf(1, Config{}), forWatch)
+	facts := evidence.Facts{Lag: evidence.Known(time.Second)}
+	tell(in, 0, store.Report{Facts: facts, Commands: 7, Wire: time.Millisecond})
+	if n := in.compose().Target.Nodes[0]; n.Commands != 7 || n.LookTime != time.Millisecond || !n.ReplicaLag.Known {
+		t.Fatalf("while up: %+v", n)
+	}
+	tell(in, 0, store.Report{Facts: facts, Err: errors.New("gone")})
+	if n := in.compose().Target.Nodes[0]; n.Commands != 0 || n.LookTime != 0 || n.ReplicaLag.Known {
+		t.Errorf("while down: %d commands in %v, lag %v", n.Commands, n.LookTime, n.ReplicaLag)
+	}
+}

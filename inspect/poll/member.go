@@ -105,7 +105,10 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 // failed records that a job came to nothing.
 func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	m.failures++
-	m.status.NextTry, m.status.RTT = now.Add(store.Backoff(m.failures, rand.Float64())), evidence.Maybe[time.Duration]{}
+	m.status.NextTry = now.Add(store.Backoff(m.failures, rand.Float64()))
+	// Earlier measurements would be taken for current ones.
+	m.status.RTT, m.status.ReplicaLag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
+	m.status.Commands, m.status.LookTime = 0, 0
 	if m.eager {
 		m.status.NextTry = now
 	}
