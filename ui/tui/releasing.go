@@ -149,7 +149,9 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 }
 
 // undoOffer is the line above the keys after a release, "" when there is nothing to undo.
-func (a *App) undoOffer(sc *screen.Context) text.Safe { return a.dialog.UndoOffer(sc, a.in(), a.now) }
+func (a *App) undoOffer(sc *screen.Context) text.Safe {
+	return a.dialog.UndoOffer(sc, a.live.Target, a.in(), a.now)
+}
 
 // noUndo is why there is no release to undo.
 func (a *App) noUndo() text.Safe { return cmp.Or(a.forbidden(), a.dialog.WhyNoUndo(a.now)) }

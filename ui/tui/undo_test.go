@@ -91,3 +91,42 @@ func TestUndoOfManyLocks(t *testing.T) {
 	m.CheckGet(t, "lock:b", "etl/batch-4:2207")
 	m.CheckGet(t, "lock:c", tokenA)
 }
+
+func TestUndoOfferDuringAnOutage(t *testing.T) {
+	const key = "lock:geoip:update"
+	s, _, _ := onServer(t, key)
+	s.press("X")
+	s.confirm(key)
+	up, down := s.app.live, s.app.live
+	down.Target.Nodes = []inspect.NodeStatus{{Name: "n1", State: inspect.NodeDown}}
+	s.load(down)
+	s.mustShow("[ Close ]", "undo needs access to n1 (60s left)")
+	s.mustNotShow("press u")
+	s.press("esc")
+	s.mustShow("released lock:geoip:update; undo needs access to n1 (60s left)")
+	s.mustNotShow("press u")
+
+	down.Target.Topology, down.Target.Quorum = inspect.Redlock, 2
+	down.Target.Nodes = []inspect.NodeStatus{up.Target.Nodes[0], {Name: "n2", State: inspect.NodeDown}, {Name: "n3", State: inspect.NodeDown}}
+	s.load(down)
+	s.mustShow("undo needs a quorum (60s left)")
+	s.load(up)
+	s.mustShow("press u to undo (60s)")
+}
+
+func TestUndoSaysThatItIgnoredAnEarlyYes(t *testing.T) {
+	const key, note = "lock:geoip:update", "y ignored (too soon after u): press y again to confirm"
+	s, m, _ := onServer(t, key)
+	s.press("X")
+	s.confirm(key)
+	s.press("u")
+	s.mustNotShow(note)
+	s.now = s.now.Add(150 * time.Millisecond)
+	s.pressNow("y")
+	if s.mustShow(note); m.Exists(key) {
+		t.Fatal("restored by an early y")
+	}
+	s.press("y")
+	s.mustShow("Lock restored.")
+	s.mustNotShow(note)
+}

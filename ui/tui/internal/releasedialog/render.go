@@ -139,7 +139,7 @@ func (d *releaseDialog) renderList(sc *screen.Context, head, body, foot *draw.Pa
 		}
 		if d.step == releaseDone {
 			head.Text(sc.Plain, d.recorded)
-			head.Text(sc.Strong, d.released.offer(sc.Wall))
+			head.Text(sc.Strong, d.released.offer(sc.Target(), sc.Wall))
 			foot.Add(closeButton(sc, foot.Width))
 		}
 		foot.Add(draw.NewLine(foot.Width).Add(sc.Weak, d.note).String())
@@ -206,7 +206,7 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 		foot.Paragraph(sc.Strong, sc.Voice().Outcome(t.release()))
 		foot.Text(sc.Weak, fn.OnlyIf(t.auditErr != "", "NOT RECORDED: "+t.auditErr))
 		foot.Text(sc.Plain, d.recorded)
-		foot.Text(sc.Strong, d.released.offer(sc.Wall))
+		foot.Text(sc.Strong, d.released.offer(sc.Target(), sc.Wall))
 		foot.Block([]string{closeButton(sc, foot.Width)})
 	}
 }

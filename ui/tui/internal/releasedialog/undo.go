@@ -27,6 +27,7 @@ type undoDialog struct {
 	agreed, stopped, done bool
 	scroll                draw.Scroller
 	openedAt              time.Time
+	earlyYes              bool // a y was ignored
 }
 
 // undoItem is one lock in the dialog: refused, ready, sent or done.
@@ -46,8 +47,9 @@ func (d *undoDialog) count(s stage) (n int) {
 	return n
 }
 
-// offer says for how long u is of use, "" if it is not.
-func (r *lastRelease) offer(now time.Time) text.Safe {
+// offer says for how long u is of use, "" if it is not. During an outage it says what
+// the undo needs; u still tries, because the nodes may be back before the snapshot shows it.
+func (r *lastRelease) offer(t inspect.Target, now time.Time) text.Safe {
 	var left time.Duration
 	for i := 0; i < len(r.results) && left < r.until.Sub(now); i++ {
 		if p, err := inspect.PlanUndo(r.results[i], now); err == nil && (r.results[i].Freed || r.results[i].Reserved != "") {
@@ -58,7 +60,12 @@ func (r *lastRelease) offer(now time.Time) text.Safe {
 	if left <= 0 {
 		return ""
 	}
-	return "press u to undo (" + words.Number(int64((left+time.Second-1)/time.Second)) + "s)"
+	seconds := words.Number(int64((left+time.Second-1)/time.Second)) + "s"
+	if words.QuorumLost(t) {
+		needs := fn.If(len(t.Nodes) == 1, "access to "+text.CleanMax(t.Nodes[0].Name, 24), "a quorum")
+		return "undo needs " + needs + " (" + seconds + " left)"
+	}
+	return "press u to undo (" + seconds + ")"
 }
 
 // keepForUndo starts the minute in which the finished release can be undone. One that has
@@ -78,10 +85,10 @@ func (d *Dialog) keepForUndo(now time.Time) {
 // UndoUntil is when the last release can no longer be undone, zero if there was none.
 func (d *Dialog) UndoUntil() time.Time { return d.last.until }
 
-// UndoOffer is the message line after a release, "" when there is nothing to undo. in names
-// the deployment, if there are several.
-func (d *Dialog) UndoOffer(sc *screen.Context, in text.Safe, now time.Time) text.Safe {
-	offer := d.last.offer(now)
+// UndoOffer is the message line after a release, "" when there is nothing to undo. t is the
+// deployment of the release, and in names it if there are several.
+func (d *Dialog) UndoOffer(sc *screen.Context, t inspect.Target, in text.Safe, now time.Time) text.Safe {
+	offer := d.last.offer(t, now)
 	if offer == "" || d.undo != nil {
 		return ""
 	}
@@ -136,7 +143,9 @@ func (d *Dialog) onUndoKey(k draw.Key) Effect {
 		u.stopped = u.stopped || k.Name == "esc"
 	case leaves:
 		d.undo = nil
-	case k.Name != "y" || u.done || k.At.Sub(u.openedAt) < settle: // a word with "uy" in it is no yes
+	case k.Name != "y" || u.done:
+	case k.At.Sub(u.openedAt) < settle: // a word with "uy" in it is no yes
+		u.earlyYes = true
 	case d.WhyNoUndo(k.At) != "":
 		d.undo = nil
 		return Effect{Refusal: d.WhyNoUndo(k.At)}

@@ -39,6 +39,9 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	default:
 		head.Text(sc.Strong, "Restore "+words.Plural(n, "lock", "locks")+"? y/n")
 	}
+	if d.earlyYes && !d.agreed {
+		head.Text(sc.Weak, "y ignored (too soon after u): press y again to confirm")
+	}
 	if len(plans) > 0 && !d.agreed {
 		body.Paragraph(sc.Plain, words.UndoCaveat(plans...))
 	}
