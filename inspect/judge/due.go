@@ -16,6 +16,12 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 			due, ask = at, first
 		}
 	}
+	if h := c.lost(); h != nil {
+		sooner(h.until, false)
+		if end := h.expiry.At; end.After(c.now) {
+			sooner(end, false)
+		}
+	}
 	switch {
 	case tr.turnover.hot(), tr.turnover != nil && tr.turnover.rechecked:
 		// The next read confirms a token even if it shows nothing new.
@@ -41,12 +47,6 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 	}
 	if h := c.retaken(); h != nil {
 		sooner(h.at.Add(retakenFor), false)
-	}
-	if h := c.lost(); h != nil {
-		sooner(h.until, false)
-		if end := h.expiry.At; end.After(c.now) {
-			sooner(end, false)
-		}
 	}
 	if cont := tr.contention(); cont.gathering >= gatheringLeast {
 		sooner(cont.grew.Time().Add(growingFor+1), false) // the waiters no longer grow in number

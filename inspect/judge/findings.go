@@ -114,7 +114,7 @@ func (c *Case) findings() (out []Finding) {
 		return []Finding{{ID: findingHot, Severity: Low, Text: hotText, Advice: hotAdvice}}
 	}
 	if c.lock.State == Expired {
-		return nil
+		return c.goneFindings()
 	}
 	rules := rules
 	if !c.lock.OnRedis() {

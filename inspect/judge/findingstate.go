@@ -204,7 +204,10 @@ func (c *Case) leftoverAdvice() string {
 }
 
 func (c *Case) partialAdvice() string {
-	const check = "Check whether its client is still running. "
+	check := "Check whether the holder is still running. "
+	if c.lossExplainsMinority() {
+		check = "" // the finding about the loss says what to do
+	}
 	if c.lock.Expiry.Never {
 		return check + "It has no TTL, so it will never expire: release that token if its holder is gone."
 	}
@@ -258,11 +261,18 @@ func (c *Case) incomparableText() string {
 func (c *Case) partialText() string {
 	l := c.lock
 	names := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown() })
-	stored := "The key exists on only " + outOf(names, l.Votes.Of)
+	what := "key"
 	if o, ok := l.Holder(); ok {
-		stored = fmt.Sprintf("Only %s %s it", outOf(o.Votes, l.Votes.Of), plural(len(o.Votes), "stores", "store"))
+		if len(o.Votes) < len(names) {
+			what = "token" // the key has another value on the rest
+		}
+		names = o.Votes
 	}
-	return fmt.Sprintf("%s, and %d of %d are needed: an acquire or release did not finish, or a holder lost its quorum and may still be running.", stored, l.Votes.Need, l.Votes.Of)
+	text := fmt.Sprintf("The %s exists on %s; quorum is %d.", what, outOf(names, l.Votes.Of), l.Votes.Need)
+	if c.lossExplainsMinority() {
+		return text
+	}
+	return text + " An acquire or release did not finish, or a holder lost its quorum and may still be running."
 }
 
 func (c *Case) unreadableText() string {

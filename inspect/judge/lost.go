@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -180,25 +179,66 @@ func lostHoldIs(meets func(*lostHold) bool) func(*Case) bool {
 	return func(c *Case) bool { h := c.lost(); return h != nil && c.mayRelyOn(h) && meets(h) }
 }
 
-// loss says how and when the hold was lost.
-func (h *lostHold) loss() string {
-	how, left := "lost in a restart", "no TTL"
-	if h.evicted {
+// lossAt says how and when a hold was lost.
+func lossAt(at time.Time, evicted bool) string {
+	how := "lost in a node restart"
+	if evicted {
 		how = "possibly evicted"
 	}
+	return how + " at " + at.Format(time.TimeOnly)
+}
+
+// loss is lossAt with the remaining TTL.
+func (h *lostHold) loss() string {
+	left := "no TTL"
 	if d, ok := h.expiry.Remaining(h.at); ok {
 		left = human(d.Round(time.Second)) + " left"
 	}
-	return fmt.Sprintf("%s at %s (the key had %s)", how, h.at.Format(time.TimeOnly), left)
+	return fmt.Sprintf("%s (the key had %s)", lossAt(h.at, h.evicted), left)
 }
 
 func (c *Case) lostText() string {
 	h := c.lost()
-	who, then := "Its holder", ""
+	who, then := "The holder", ""
 	if h.retaken {
-		who, then = "The previous holder", ", and was then reacquired"
+		who, then = "The previous holder", ", then reacquired"
 	}
-	return fmt.Sprintf("%s may still be running: the lock was %s%s. No release was seen.", cmp.Or(clip(h.owner), who), h.loss(), then)
+	if h.owner != "" {
+		who += " (" + clip(h.owner) + ")"
+	}
+	return fmt.Sprintf("Lock %s%s. %s may still be running.", h.loss(), then, who)
+}
+
+// goneFindings are the findings of a lock that no node stores: lost, if that is how its last
+// hold ended.
+func (c *Case) goneFindings() []Finding {
+	for _, e := range slices.Backward(c.lock.History) {
+		switch {
+		case e.Forgotten(), e.PossiblyEvicted():
+			f := Finding{ID: findingLost, Severity: Medium, Advice: goneAdvice,
+				Text: "Lock " + lossAt(e.At, e.PossiblyEvicted()) + ". The holder may still be running."}
+			if h := c.lost(); h != nil && c.mayRelyOn(h) && e.Forgotten() {
+				f.Severity = High
+			}
+			if !c.lock.Sure() {
+				f.Severity = Low
+			}
+			return []Finding{f}
+		case e.Forced(), e.Kind == Taken, e.Kind == HandedOver, e.Kind == Released, e.Kind == Ended:
+			return nil
+		}
+	}
+	return nil
+}
+
+// lossExplainsMinority reports whether the token on a minority of nodes is that of a lost hold.
+func (c *Case) lossExplainsMinority() bool {
+	o, ok := c.lock.Holder()
+	if !ok {
+		return false
+	}
+	h := c.lost()
+	return h != nil && !h.retaken && c.mayRelyOn(h) && o.Token == h.token
 }
 
 func (c *Case) pastOverlapText() string {
@@ -206,11 +246,12 @@ func (c *Case) pastOverlapText() string {
 	if h.released {
 		end = "token has since been deleted"
 	}
-	return fmt.Sprintf("Two holders may have overlapped: the lock was %s, and was then reacquired. The earlier %s.", h.loss(), end)
+	return fmt.Sprintf("Lock %s, then reacquired. Two holders may have overlapped. The earlier %s.", h.loss(), end)
 }
 
 const (
-	lostAdvice        = "Check whether that holder is still running, and stop it: the lock no longer excludes other clients."
+	lostAdvice        = "Stop the holder that lost the lock if it is still running: other clients can now acquire the lock."
+	goneAdvice        = "Check if the holder is still running, and whether work was done twice: other clients can now acquire the lock."
 	overlapAdvice     = "Check whether the previous holder is still running, and if so, stop one of the holders."
 	pastOverlapAdvice = "Check that the previous holder has stopped, and whether work was done twice."
 )

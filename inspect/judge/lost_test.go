@@ -255,3 +255,36 @@ func TestAReleaseAfterARestartDoesNotHideTheLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestALostLockHasOneExplanationWithOrWithoutCopies(t *testing.T) {
+	a, b := has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", time.Minute), has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Minute)
+	down, minority, empty := []says{a, nil, nil}, []says{a, free, free}, all(3, free)
+	for name, c := range map[string]struct {
+		reads   [][]says
+		lost    Severity
+		guesses bool // at the cause of a minority
+	}{
+		"one copy left":           {[][]says{down, minority}, High, false},
+		"all nodes restarted":     {[][]says{{nil, nil, nil}, empty}, High, false},
+		"the last copy deleted":   {[][]says{down, minority, empty}, Medium, false},
+		"another client's copy":   {[][]says{{nil, nil, nil}, empty, {b, free, free}}, High, true},
+		"a later hold has ended":  {[][]says{down, minority, empty, all(3, b), empty}, "", false},
+		"released without a loss": {[][]says{empty}, "", false},
+	} {
+		s := newStage(t, 3, Rules{})
+		l, _ := s.step(all(3, a)...)
+		for _, read := range c.reads {
+			for n, answer := range read {
+				if answer == nil {
+					s.track.Away(s.nodes[n].Name, s.now.Add(time.Second))
+				}
+			}
+			l, _ = s.step(read...)
+		}
+		l, _ = s.step(c.reads[len(c.reads)-1]...) // a lock is judged again after its events
+		guesses := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Text, "did not finish") })
+		if severityOf(l, findingLost) != c.lost || guesses != c.guesses {
+			t.Errorf("%s: findings %v, history %v", name, l.Findings, l.History)
+		}
+	}
+}

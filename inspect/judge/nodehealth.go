@@ -102,11 +102,11 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	}
 	switch {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
-		severity, result = High, " with data loss: clients may still hold the lost locks"
+		severity, result = High, " with data loss. Holders of the lost locks may still be running"
 	case ago < longest:
-		severity, result = Medium, fmt.Sprintf(", and older locks have TTLs of up to %s: clients may still hold locks that it lost", humanBound(longest))
+		severity, result = Medium, fmt.Sprintf(" and may have lost locks (TTLs are up to %s). Their holders may still be running", humanBound(longest))
 		if s.Lost.Known {
-			result = ": clients may still hold locks that it lost"
+			result = " and may have lost locks. Their holders may still be running"
 		}
 		if forgets {
 			severity = High

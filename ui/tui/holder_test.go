@@ -109,3 +109,11 @@ func TestAListOfHoldersIsAskedAboutByAKey(t *testing.T) {
 		t.Error(s.view())
 	}
 }
+
+func TestALiveHolderOfALostLockIsStillToBeStopped(t *testing.T) {
+	l := lockOf("lock:a", "hhfff", inspect.Partial, time.Minute)
+	l.Findings = []inspect.Finding{{ID: "lost", Severity: inspect.High, Advice: "Stop the holder that lost the lock."}, {ID: "likely-waiters"}}
+	s, _ := withHolders(t, holder.Alive, l)
+	s.press("i")
+	s.mustShow("ALIVE", "Stop the holder that lost the lock.")
+}

@@ -16,8 +16,8 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 		up, end string
 		said    string // "" if nothing was lost
 	}{
-		{"reachable again after a restart", "n1 came back without it", "n1 restarted 5s ago and lost 7 locks: their holders may still be running"},
-		{"reachable again", "n1 came back without it", "7 locks missing after an outage 4s ago: their holders may still be running"}, // it does not tell its run
+		{"reachable again after a restart", "n1 came back without it", "7 locks lost; holders may still be running (n1 restarted 5s ago)"},
+		{"reachable again", "n1 came back without it", "7 locks missing after an outage 4s ago; holders may still be running"}, // it does not tell its run
 		{"reachable again after a restart", "", ""},
 	} {
 		snap := incident()
@@ -73,7 +73,7 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 	}
 	s := newScreen(t, 170, 36, plain, Config{})
 	s.load(snap)
-	s.mustShow("1 lock  2 LOST", "1 possibly evicted  1 expired  1 released")
+	s.mustShow("3 locks  2 LOST", "─ 3 locks", "1 possibly evicted  1 expired  1 released")
 	s.mustNotShow("no problems")
 	s.press("3")
 	s.mustShow(": lost when n1 restarted, within the last 6s", ": lost when n2 and n3 restarted; the remaining copies were deleted",
@@ -110,4 +110,22 @@ func TestQuarantineIsSaidToBindOnlyDlockClients(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(quarantined("n1"))
 	s.mustShow("tolerates 1 more failure for dlock clients")
+}
+
+func TestTheLossMessageAndTheCountOfNodeFindingsAt80Columns(t *testing.T) {
+	snap := onNodes(5, refs(heldLock())...)
+	snap.Events = nil
+	for _, n := range snap.Target.Nodes {
+		snap.Events = append(snap.Events, inspect.Event{At: ago(5 * time.Second), Kind: inspect.NodeWentUp, Node: n.Name, Text: "reachable again after a restart"})
+	}
+	snap.Events = append(snap.Events, inspect.Event{At: ago(4 * time.Second), Kind: inspect.Released, Key: "lock:a", Text: "n1 came back without it"})
+	for i := range 14 {
+		snap.Findings = append(snap.Findings, inspect.NodeFinding{Finding: inspect.Finding{ID: strconv.Itoa(i), Severity: fn.If(i < 12, inspect.High, inspect.Low), Text: "A finding."}})
+	}
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.load(snap)
+	s.press("6")
+	s.mustShow("1 lock lost; the holder may still be running (restart 5s ago)")
+	s.press("2")
+	s.mustShow("2 more node findings; press 6 to view all")
 }

@@ -24,7 +24,7 @@ func TestLocksLostInARestartNameThePreviousHolder(t *testing.T) {
 		}
 	}
 	s.until("both losses", func(inspect.Snapshot) bool { return s.shows(`OVERLAP\? a .* LOST b`) })
-	s.want("The previous holder may still be running: the lock was lost in a restart")
+	s.want("Lock lost in a node restart at .* then reacquired. The previous holder may still be running")
 	s.press("j", "j")
-	s.want("Its holder may still be running: the lock was lost in a restart")
+	s.want("Lock lost in a node restart at .* The holder may still be running")
 }

@@ -93,7 +93,7 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 		return nil
 	}
 	if !l.Disputed() {
-		f := Fact{Label: "client", Lead: b.HeldBy(l)}
+		f := Fact{Label: "holder", Lead: b.HeldBy(l)}
 		if n := len(l.Holders()); n > 2 {
 			f.Lead = b.Owner(l.Owners[0]) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more holders"
 		}
@@ -107,14 +107,14 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 		case !l.Sure():
 			f.Label, f.Lead = "value", b.Owners(l)
 		case l.State == inspect.Held:
-			f.Label, f.Text = "holder", "("+HeldPhrase(l, b.Now)+")"
+			f.Text = "(" + HeldPhrase(l, b.Now) + ")"
 		case unverifiable(l):
-			f.Label, f.Text = "holder", when(!unnamed, Where(l, l.Owners[0]))
+			f.Text = when(!unnamed, Where(l, l.Owners[0]))
 			if b.Live && len(l.Owners[0].Votes) == 0 && strings.HasPrefix(string(f.Lead), "last: ") { // "(last known)" says that already
 				f.Lead = f.Lead[len("last: "):]
 			}
 		case l.State == inspect.Expired:
-			f.Label, f.Text = "holder", Where(l, l.Owners[0])
+			f.Text = Where(l, l.Owners[0])
 		default:
 			f.Text = Join(", ", Where(l, l.Owners[0]), when(!l.HeldSince.IsZero(), Held(l, b.Now)))
 		}

@@ -48,8 +48,8 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock) (told string) {
 		}
 		r.Do.Text = Prose(f.Advice)
 		return f.ID
-	case r.Head.Label == Lost, r.Head.Label == Evicted: // a lock that is gone has no findings
-		const rest = " is still running, and whether work was done twice: the lock no longer excludes other clients."
+	case r.Head.Label == Lost, r.Head.Label == Evicted: // older recordings have no finding for it
+		const rest = " is still running, and whether work was done twice: other clients can now acquire the lock."
 		r.Do.Text, r.Do.Short = "Check if "+who+rest, "Check if the holder is still running, and whether work was done twice."
 	case l.State != inspect.Held || !l.Sure():
 	case l.LongAwaited(b.Now):

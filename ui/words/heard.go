@@ -2,6 +2,7 @@ package words
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -118,7 +119,7 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 		" in " + Steady(h.For) + ", last traced " + Coarse(now, h.At) + " ago"
 }
 
-// offerSample puts the key that samples before the advice, where a sample could tell more.
+// offerSample adds the key that samples to the advice, where a sample could tell more.
 func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	if !b.Samples || !l.OnRedis() || l.State == inspect.Expired && !l.Hot() || !l.Sure() {
 		return
@@ -130,21 +131,36 @@ func (b Briefing) offerSample(r *Brief, l *inspect.Lock) {
 	_, named := l.HeardHolder(o.Token)
 	// Only an acquire or a renewal shows the holder, and a lock without a TTL is never renewed.
 	holder, waiters := o.Called() == "" && !named && (!l.Expiry.Never || l.Hot()), !l.Waiters.Known && l.Heard == nil
+	// A trace finds the client that uses the lock now. Advice that follows such a hint reads as
+	// advice about that client, so the hint stands first only where they are the same.
+	add, whom := offer, text.Safe("the holder")
+	switch {
+	case slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == findingLost }):
+		add, holder = offerLast, false
+	case l.Retaken():
+		add, whom = offerLast, "the current holder"
+	case l.State != inspect.Held:
+		add = offerLast
+	}
 	switch {
 	case l.Heard != nil && holder && !l.Hot():
-		offer(r, "To identify the next holder, press o twice (continuous trace).")
+		offerLast(r, "To identify the next holder, press o twice (continuous trace).")
 	case holder && waiters:
-		offer(r, "Press o to find the holder and waiters.")
+		add(r, "Press o to find "+whom+" and waiters.")
 	case holder && l.Heard == nil:
-		offer(r, "Press o to find the holder.")
+		add(r, "Press o to find "+whom+".")
 	case waiters:
-		offer(r, "Press o to check for waiters.")
+		add(r, "Press o to check for waiters.")
 	}
 }
 
 func offer(r *Brief, sentence text.Safe) {
-	if r.Do.Text == "No action needed." {
-		r.Do.Text = ""
-	}
-	r.Do.Text, r.Do.Short = Join(" ", sentence, r.Do.Text), when(r.Do.Short != "", sentence+" "+r.Do.Short)
+	r.Do.Text, r.Do.Short = Join(" ", sentence, adviceOf(r)), when(r.Do.Short != "", sentence+" "+r.Do.Short)
 }
+
+func offerLast(r *Brief, sentence text.Safe) {
+	r.Do.Text, r.Do.Short = Join(" ", adviceOf(r), sentence), when(r.Do.Short != "", r.Do.Short+" "+sentence)
+}
+
+// adviceOf is the action of a brief, "" if it needs none.
+func adviceOf(r *Brief) text.Safe { return when(r.Do.Text != "No action needed.", r.Do.Text) }

@@ -79,13 +79,23 @@ func (l Loss) Text(now time.Time) text.Safe {
 	case "":
 		return ""
 	case Evicted:
-		return least + Plural(l.evicted, "lock", "locks") + " possibly evicted " + Coarse(now, l.evictedAt) + " ago: " +
-			Verb(l.evicted, "its holder", "their holders") + " may still be running"
+		return least + Plural(l.evicted, "lock", "locks") + " possibly evicted " + Coarse(now, l.evictedAt) + " ago; " + stillRunning(l.evicted)
 	}
 	locks, ago := least+Plural(l.locks, "lock", "locks"), Coarse(now, l.at)+" ago"
-	what := locks + " missing after an outage " + ago
-	if len(l.nodes) > 0 {
-		what = Listed(l.nodes) + " restarted " + ago + " and lost " + locks
+	if len(l.nodes) == 0 {
+		return locks + " missing after an outage " + ago + "; " + stillRunning(l.locks)
 	}
-	return what + ": " + Verb(l.locks, "its holder", "their holders") + " may still be running"
+	// The warning stands before the cause, so that a narrow screen keeps it.
+	warning := locks + " lost; " + stillRunning(l.locks)
+	if named := warning + " (" + Listed(l.nodes) + " restarted " + ago + ")"; text.Width(named) <= lossWidth {
+		return named
+	}
+	return warning + " (restart " + ago + ")"
+}
+
+// lossWidth is the room in the message line of an 80-column screen.
+const lossWidth = 77
+
+func stillRunning(holders int) text.Safe {
+	return Verb(holders, "the holder", "holders") + " may still be running"
 }

@@ -153,7 +153,7 @@ func whyGone(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Safe {
 	if kind, end := LastEnd(s, l); kind == inspect.Operator {
 		why = "force-released; " + why
 	} else if end != nil && end.Forgotten() {
-		why = "lost in a restart; the holder may still be running"
+		why = "lost in a node restart; the holder may still be running"
 	} else if end != nil && end.PossiblyEvicted() {
 		why = "possibly evicted; the holder may still be running"
 	}

@@ -31,6 +31,10 @@ type Counts struct {
 	Queues map[inspect.ID]Queue
 }
 
+// Total is the number of locks in the header and the title. It includes the lost locks that
+// are gone, because the header's count of LOST does.
+func (t *Counts) Total() int { return t.Locks + t.Gone[words.Lost] }
+
 // Queue is what is remembered of a lock for as long as somebody waits for it.
 type Queue struct {
 	seen time.Time // since when

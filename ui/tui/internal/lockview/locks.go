@@ -106,7 +106,7 @@ func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, con
 	if len(rows) == 0 {
 		content = append(content, v.emptyLines(sc, t.Width, h-sc.Layout.Chrome()-1)...)
 	}
-	title, remark = v.titlesFor(sc, w, searched(sc.Snap), len(v.Rows), fn.If(v.Filter.Empty(), sc.Counts.Locks, len(sc.Snap.Locks)), sc.Counts.Possible > 0, v.Position)
+	title, remark = v.titlesFor(sc, w, searched(sc.Snap), len(v.Rows), fn.If(v.Filter.Empty(), sc.Counts.Total(), len(sc.Snap.Locks)), sc.Counts.Possible > 0, v.Position)
 	return title, remark, content
 }
 

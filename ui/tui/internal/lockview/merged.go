@@ -66,7 +66,7 @@ func (v *View) mergedLines(sc *screen.Context, m *screen.MergedRows, w int) (tit
 	})
 	all, possible := 0, false
 	for _, own := range m.Contexts {
-		all += fn.If(v.Filter.Empty(), own.Counts.Locks, len(own.Snap.Locks))
+		all += fn.If(v.Filter.Empty(), own.Counts.Total(), len(own.Snap.Locks))
 		possible = possible || own.Counts.Possible > 0
 	}
 	title, remark = v.titlesFor(sc, w, mergedScan(m), m.Total, all, possible, m.Position)

@@ -146,6 +146,7 @@ func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief
 	case l.Habits.Session: // its store has advice of its own, and may allow no release
 	case state == holder.Gone:
 		b.Do = words.Fact{Label: "action", Text: fn.If[text.Safe](sc.ReadOnly == "", "Press X to release the lock.", "Release the lock from a session that is not read-only.")}
+	case b.Head.Label == words.Lost, b.Head.Label == words.Overlap: // progress does not make that holder safe
 	case l.Blocking() || l.LikelyAwaited() || l.Expiry.Never:
 		b.Do = words.Fact{Label: "action", Text: "Check that the holder is making progress; if not, stop it."}
 	}

@@ -181,7 +181,7 @@ func (sc *Context) addCounts(l *draw.Line) {
 		return
 	}
 	c := &sc.Counts
-	l.Add(sc.Strong, words.Plural(c.Locks, "lock", "locks"))
+	l.Add(sc.Strong, words.Plural(c.Total(), "lock", "locks"))
 	blocked := sc.addNoNewLocks(l)
 	l.Add(sc.Plain, fn.OnlyIf(!blocked && c.Trouble == 0 && sc.Lost.Text(sc.Now) == "" && c.Locks > 0 && !sc.Snap.Blind() && c.AllVisible() && sc.Target().Up() == len(sc.Target().Nodes), ", no problems"))
 	var calm []text.Safe
