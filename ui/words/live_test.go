@@ -22,7 +22,7 @@ func TestDoubtAboutTheLibrary(t *testing.T) {
 		"dlock|": {Library: dialect.Dlock, Confidence: dialect.Certain},
 		"?|":     {Library: dialect.Unknown},
 		"redsync?|possibly redsync, based only on the value format": {Library: "redsync", Confidence: dialect.Possible},
-		"bull|likely bull, based on the key's format":  {Library: "bull", Confidence: dialect.Likely},
+		"bull|likely bull, based on the key's format":               {Library: "bull", Confidence: dialect.Likely},
 		"redisson|":                                        {Library: "redisson", Confidence: dialect.Certain},
 		"?|the value format matches a, b or c":             {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
 		"a/b?|likely a/b; the value format matches a or b": {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
