@@ -277,7 +277,7 @@ func (s *shop) audit() error {
 	s.set(storageLane, LaneIdle, fmt.Sprint("stock ", item.Amount))
 	s.trace.Result = fmt.Sprintf("%d sold, stock %d.", books.Entries, item.Amount)
 	if s.trace.Damaged = books.Damaged(); s.trace.Damaged {
-		s.set(storageLane, LaneHarm, fmt.Sprintf("%d, not %d", item.Amount, shopStock-books.Entries))
+		s.set(storageLane, LaneHarm, fmt.Sprintf("%d (expected %d)", item.Amount, shopStock-books.Entries))
 		s.trace.Result = fmt.Sprintf("Lost update: %d sold, but the stock fell by %d.", books.Entries, shopStock-item.Amount)
 	}
 	return nil

@@ -30,8 +30,8 @@ func (s *stage) secondHolder(ctx context.Context, hers *lockcore.Lock) error {
 	if !hers.Valid() {
 		return fmt.Errorf("%w: two holders at once", errMissed)
 	}
-	s.plays(Role{Name: "alice", Does: "HOLDS " + s.resource, Note: "she assumes her lock is still valid", Harm: true})
-	s.plays(Role{Name: "bob", Does: "HOLDS " + s.resource, Note: "both are in the critical section", Harm: true})
+	s.plays(Role{Name: "alice", Does: "HOLDS " + s.resource, Note: "unaware that the lock is lost", Harm: true})
+	s.plays(Role{Name: "bob", Does: "HOLDS " + s.resource, Note: "two clients in the critical section", Harm: true})
 	return nil
 }
 
@@ -94,7 +94,7 @@ func (s *stage) emptied(ctx context.Context, lease time.Duration) (*lockcore.Loc
 	if err := s.nodes[2].Restart(ctx, true); err != nil {
 		return nil, err
 	}
-	s.holds("alice", "unaware that she has lost a vote")
+	s.holds("alice", "unaware that n3 lost the key")
 	return lock, s.say(ctx, "aa---", "n3 crashes and restarts empty. It has lost her key.")
 }
 
@@ -132,8 +132,8 @@ func showQuarantine(ctx context.Context, s *stage) error {
 	if err := oneline.Join(s.refused(ctx), lock.Err()); err != nil {
 		return err
 	}
-	s.holds("alice", "her lock is still valid")
-	s.is("bob", "REJECTED", "he cannot reach a quorum")
+	s.holds("alice", "lock still valid")
+	s.is("bob", "REJECTED", "quorum not reached")
 	return s.say(ctx, "aaq--", "Bob tries to acquire the lock. n3 is empty, so it is quarantined. Two votes are not a quorum, so he deletes his keys.")
 }
 
@@ -156,7 +156,7 @@ func showClockJump(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	s.holds("alice", "unaware that she has lost a vote")
+	s.holds("alice", "unaware that n3 lost the key")
 	if err := s.say(ctx, "aa---", "%s. Her key on n3 expires.", how); err != nil {
 		return err
 	}

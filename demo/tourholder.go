@@ -29,7 +29,7 @@ func showTwoSteps(ctx context.Context, s *stage) error {
 	if got, err := server.SetNX(ctx, s.key(), "bob", longLease).Result(); err != nil || got {
 		return oneline.Join(errors.New("bob was not rejected"), err)
 	}
-	s.is("carol", "CRASHED", "she never sent EXPIRE")
+	s.is("carol", "CRASHED", "EXPIRE was never sent")
 	s.plays(Role{Name: "bob", Does: "REJECTED", Note: "until the key is deleted manually", Harm: true})
 	if err := s.say(ctx, "c", "The lock has no TTL. It never expires, and Bob is blocked forever."); err != nil {
 		return err
@@ -38,7 +38,7 @@ func showTwoSteps(ctx context.Context, s *stage) error {
 	if err := server.Do(ctx, "SET", s.key(), "carol", "NX", "PX", s.lease.Milliseconds()).Err(); err != nil {
 		return err
 	}
-	s.is("carol", "CRASHED", "but her lock has a TTL")
+	s.is("carol", "CRASHED", "lock held until its TTL expires")
 	s.is("bob", "idle", "")
 	if err := s.say(ctx, "c", "Carol retries with one atomic command: SET key value NX PX ttl."); err != nil {
 		return err
@@ -54,7 +54,7 @@ func showBareDel(ctx context.Context, s *stage) error {
 	if err := s.until(ctx, "bob acquires the lock", func() bool { return server.SetNX(ctx, s.key(), "bob", longLease).Val() }); err != nil {
 		return err
 	}
-	s.is("carol", "STILL WORKING", "her lock has expired")
+	s.is("carol", "WORKING", "lock expired")
 	s.holds("bob", "")
 	if err := s.say(ctx, "b", "Carol's lock has expired, and Bob has acquired it."); err != nil {
 		return err
@@ -62,8 +62,8 @@ func showBareDel(ctx context.Context, s *stage) error {
 	if err := server.Del(ctx, s.key()).Err(); err != nil {
 		return err
 	}
-	s.is("carol", "DONE", "she sent DEL")
-	s.plays(Role{Name: "bob", Does: "WORKING WITHOUT A LOCK", Note: "he has not noticed", Harm: true})
+	s.is("carol", "DONE", "DEL sent")
+	s.plays(Role{Name: "bob", Does: "WORKING WITHOUT A LOCK", Note: "unaware that the key was deleted", Harm: true})
 	if err := s.say(ctx, "-", "Her DEL deletes Bob's lock. Any client can acquire it while he is working."); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func showBareDel(ctx context.Context, s *stage) error {
 	if err := lock.Release(ctx); !errors.Is(err, lockcore.ErrLost) {
 		return oneline.Join(errors.New("alice's late release did not report the lock as lost"), err)
 	}
-	s.is("alice", "DONE", "the release reports the lock as lost")
+	s.is("alice", "DONE", "release failed: lock already lost")
 	return s.say(ctx, "b", "Alice's late release deletes only her own token. Bob's lock stays.")
 }
 
@@ -121,7 +121,7 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 	if err != nil {
 		return err
 	}
-	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"she holds the lock")
+	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"lock held")
 	s.is("database", fmt.Sprintf("stock %d", stock.Amount), token("highest token seen: %d", lock))
 	if err := s.say(ctx, "aaaaa", "Alice%s reads a stock of %d and is paused.", token(", with token %d,", lock), stock.Amount); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 	if err := his.Write(ctx, read, store.Entry{Worker: "bob", Amount: -1}); err != nil {
 		return err
 	}
-	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"her lock has expired")
+	s.is("alice", "PAUSED", token("fencing token %d; ", lock)+"lock expired")
 	s.holds("bob", token("fencing token %d", theirs))
 	s.is("database", fmt.Sprintf("stock %d", read.Amount-1), token("highest token seen: %d", theirs))
 	if err := s.say(ctx, "bbbbb", "Her lock expires. Bob acquires it%s and sells a phone: the stock is %d.", token(", with token %d,", theirs), read.Amount-1); err != nil {
@@ -154,8 +154,8 @@ func (s *stage) pausedHolder(ctx context.Context, fenced bool) error {
 		if wrote != nil || audit.Lost != 1 {
 			return fmt.Errorf("her write did not cause the expected lost update: %v, %+v", wrote, audit)
 		}
-		s.plays(Role{Name: "alice", Does: "WRITING WITHOUT A LOCK", Note: "she has not noticed the pause", Harm: true})
-		s.plays(Role{Name: "database", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("the stock should be %d", stock.Amount-2), Harm: true})
+		s.plays(Role{Name: "alice", Does: "WRITING WITHOUT A LOCK", Note: "unaware that the lock expired", Harm: true})
+		s.plays(Role{Name: "database", Does: fmt.Sprintf("stock %d, WRONG", stock.Amount-1), Note: fmt.Sprintf("expected %d", stock.Amount-2), Harm: true})
 		return s.say(ctx, "bbbbb", "Alice resumes, sells a phone and writes %d, based on her stale read. Two are sold but only one is counted: a lost update.", stock.Amount-1)
 	}
 	var stale *fence.StaleError

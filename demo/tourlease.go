@@ -90,7 +90,7 @@ func showRefusal(ctx context.Context, s *stage) error {
 	if err := s.refused(ctx); err != nil {
 		return err
 	}
-	s.is("bob", "REJECTED", "no votes available")
+	s.is("bob", "REJECTED", "lock held by alice")
 	if err := s.say(ctx, "aaaaa", "Bob is rejected: Alice holds the lock."); err != nil {
 		return err
 	}
@@ -124,14 +124,14 @@ func showLease(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	s.holds("alice", "until her TTL expires")
+	s.holds("alice", "until the TTL expires")
 	if err := s.say(ctx, "aaaaa", "Alice acquires the lock with a short TTL, and never releases it."); err != nil {
 		return err
 	}
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "lost the lock", "her validity time has ended")
+	s.is("alice", "lost the lock", "validity time elapsed")
 	return s.say(ctx, "-----", "The TTL has expired. The lock is free again.")
 }
 
@@ -150,7 +150,7 @@ func showRenewal(ctx context.Context, s *stage) error {
 	if err := lock.Err(); err != nil {
 		return err
 	}
-	s.holds("alice", "her watchdog resets the TTL")
+	s.holds("alice", "renewed by the watchdog")
 	return s.say(ctx, "aaaaa", "Without renewal, the lock would have expired by now.")
 }
 
@@ -160,14 +160,14 @@ func showDeadHolder(ctx context.Context, s *stage) error {
 		return err
 	}
 	s.alice.cutFrom(0)
-	s.is("alice", "PARTITIONED", "she can neither renew nor release")
+	s.is("alice", "PARTITIONED", "cannot renew or release")
 	if err := s.say(ctx, "aaaaa", "Alice is partitioned. Her keys stay for the rest of the TTL."); err != nil {
 		return err
 	}
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "lost the lock", "she must stop working")
+	s.is("alice", "lost the lock", "must stop working")
 	if err := s.say(ctx, "-----", "The TTL expires. Her program is still running and detects the expiry."); err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func showMinority(ctx context.Context, s *stage) error {
 	if err := lock.Extend(ctx); err != nil {
 		return err
 	}
-	s.holds("alice", "three votes are enough")
+	s.holds("alice", "quorum reached (3 of 5)")
 	if err := s.say(ctx, "aaaaa", "Alice renews her lock on the other three."); err != nil {
 		return err
 	}
@@ -214,7 +214,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	if err != nil {
 		return err
 	}
-	s.is("alice", "CANNOT RENEW", "she holds the lock until it expires")
+	s.is("alice", "CANNOT RENEW", "lock held until its TTL expires")
 	if err := s.say(ctx, "aaaaa", "%s are down.", dead); err != nil {
 		return err
 	}
@@ -230,7 +230,7 @@ func showNoQuorum(ctx context.Context, s *stage) error {
 	if err := toldExpired(ctx, lock); err != nil {
 		return err
 	}
-	s.is("alice", "lost the lock", "two nodes are not a quorum")
+	s.is("alice", "lost the lock", "quorum not reached (2 of 5)")
 	// Her attempts to renew may keep the two votes alive for one more lease.
 	return s.say(ctx, "?????", "Two votes are too few to renew, so Alice loses the lock.")
 }

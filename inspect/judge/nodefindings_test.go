@@ -247,7 +247,7 @@ func TestQuarantineFindings(t *testing.T) {
 		{"one, and two are down", []ServerFacts{down, {Name: "n2", Down: true}, marked("n3", time.Minute)}, "quarantine/high/n3", "dlock clients cannot acquire locks: 0 of 3 nodes can vote"},
 		{"two that were restarted lately", []ServerFacts{restarted("n1", 3*time.Second), restarted("n2", 4*time.Second), marked("n3", 0)}, "quarantine/high/n1+n2", "n1 and n2 are quarantined (restarted or found empty) until 21:00:08"},
 		{"two that were restarted long ago", []ServerFacts{restarted("n1", time.Hour), restarted("n2", time.Hour), marked("n3", 0)}, "", ""},
-		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3", "n3 is quarantined (data lost or new node) until the longest TTL has elapsed"},
+		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3", "n3 is quarantined (data loss or first start) until the longest TTL has elapsed"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			var got []NodeFinding

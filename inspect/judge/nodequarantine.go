@@ -101,7 +101,7 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	}
 	if len(blank) > 0 {
 		add(findingForgot, severity, blank,
-			fmt.Sprintf("%s %s quarantined (data lost or new node) until the longest TTL has elapsed.%s", list(blank), plural(len(blank), "is", "are"), effect),
+			fmt.Sprintf("%s %s quarantined (data loss or first start) until the longest TTL has elapsed.%s", list(blank), plural(len(blank), "is", "are"), effect),
 			"The quarantine period starts at the next lock request from a dlock client. To protect the locks of other clients, keep a node that lost data offline for their longest TTL.")
 	}
 }

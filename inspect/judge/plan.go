@@ -126,7 +126,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
 	switch {
 	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
-		p.Warnings = append(p.Warnings, "The value is not unique, so the key is not deleted if its TTL is reset.")
+		p.Warnings = append(p.Warnings, "The value is not unique. The release is aborted if the TTL has been reset.")
 	case p.Weak:
 		p.Warnings = append(p.Warnings, "The value is not unique: this may release a newer holder's lock.")
 	}

@@ -254,7 +254,7 @@ func tourStatus() demo.TourStatus {
 				{Node: "n1", Owner: "alice", Left: left}, {Node: "n2", Owner: "alice", Left: left}, {Node: "n3", Dead: true},
 				{Node: "n4", Owner: "alice", Left: left}, {Node: "n5", Dead: true},
 			},
-			Roles: []demo.Role{{Name: "alice", Does: "HOLDS tour:order", Note: "three votes are enough"}, {Name: "bob", Does: "idle"}},
+			Roles: []demo.Role{{Name: "alice", Does: "HOLDS tour:order", Note: "quorum reached (3 of 5)"}, {Name: "bob", Does: "idle"}},
 		}
 	}
 	return demo.TourStatus{

@@ -100,9 +100,9 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, keyMap{
 			{name: "play", keys: keys{" ", "Z"}, group: groupTime, label: "play or pause", hint: "play", weight: 66,
 				do: (*App).togglePlay, undo: func(a *App) text.Safe { return fn.OnlyIf(a.position.Playing, "pause") }},
-			{name: "step-back", keys: keys{","}, group: groupTime, label: "step back", hint: "back", weight: 64,
+			{name: "step-back", keys: keys{","}, group: groupTime, label: "step back", hint: "prev", weight: 64,
 				do: steers(func(r Recording) { r.Step(-1) })},
-			{name: "step-on", keys: keys{"."}, group: groupTime, label: "step forward", hint: "step", weight: 65,
+			{name: "step-on", keys: keys{"."}, group: groupTime, label: "step forward", hint: "next", weight: 65,
 				do: steers(func(r Recording) { r.Step(1) })},
 			{name: "next-event", keys: keys{"}"}, group: groupTime, label: "next event", hint: "next event", weight: 34,
 				do: seeksEvent(1, "no more events")},

@@ -123,7 +123,7 @@ func TestLeasesWithoutQuorum(t *testing.T) {
 	}
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(snap)
-	s.mustShow(" 0s?   ─", " 7s   ━", "1 lock may have expired; the next lock expires in 7s", "(lock:catalog:import:acme)")
+	s.mustShow(" 0s?   ─", " 7s   ━", "1 lock may have expired; next expiry in 7s", "(lock:catalog:import:acme)")
 }
 
 func TestHighFindingIsHintedBesideALock(t *testing.T) {

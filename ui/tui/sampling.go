@@ -75,7 +75,7 @@ func (a *App) stopsSampling() bool { return a.staysSampling() || a.samplingPause
 
 // nextSamplingStep is the key's hint during a sample.
 func (a *App) nextSamplingStep() text.Safe {
-	return fn.If(a.stopsSampling(), "stop", fn.OnlyIf(a.sampling != nil, "keep tracing"))
+	return fn.If(a.stopsSampling(), "stop trace", fn.OnlyIf(a.sampling != nil, "keep tracing"))
 }
 
 // toggleSampling listens for a while, then keeps listening, then stops.

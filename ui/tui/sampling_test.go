@@ -47,7 +47,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
 			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "at least 3 (10.2.4.31"}, []string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
 		"likely":    {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
-		"not heard": {&inspect.Heard{At: at}, []string{"none seen, traced 40s ago", "unknown (last MONITOR sample 40s ago)", "press o twice"}, []string{"ADDRESS   unknown (last MONITOR sample"}, ""},
+		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "press o twice"}, []string{"ADDRESS   unknown (last MONITOR sample"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{80, 24}, {120, 36}} {

@@ -185,7 +185,7 @@ func TestStuckPolledLockIsLikelyBlocking(t *testing.T) {
 	l.Flags, l.Findings = []inspect.Flag{inspect.Stuck}, []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Medium}}
 	s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 	s.load(onNodes(1, plainLock("lock:a", "h", time.Minute), l))
-	s.want(`BLOCKING\? z .* likely .* HELD a`, "clients are likely waiting", "!None needed")
+	s.want(`CONTENDED z .* likely .* HELD a`, "clients are likely waiting", "!None needed")
 	if l.Is(inspect.WordBlocking, t0) {
 		t.Error("a hint counts for --fail-on blocking")
 	}

@@ -217,9 +217,9 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		if c.vague {
 			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
 		}
-		next := when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired; ") + "the next lock expires " + first
+		next := when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired; ") + "next expiry " + first
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), ", the last within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
+			when(c.LastEnd.After(c.FirstEnd), "; all expire within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
 		ends.Short = next + when(c.lapsed == 0, "; its holder may keep running")
 	}
 	r.Facts = append(r.Facts, ends)

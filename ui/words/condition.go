@@ -44,9 +44,9 @@ const Blocking text.Safe = "BLOCKING"
 
 // Words for what the idle time and the history of a lock suggest.
 const (
-	LikelyBlocking text.Safe = "BLOCKING?"
+	LikelyBlocking text.Safe = "CONTENDED"
 	Retaken        text.Safe = "REACQUIRED"
-	Overlap        text.Safe = "OVERLAP?"
+	Overlap        text.Safe = "AT-RISK"
 	LongHeld       text.Safe = "LONG-HELD"
 	Hot            text.Safe = "HOT"
 )
@@ -55,8 +55,8 @@ const (
 var AllConditions = []Condition{
 	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no quorum"},
 	isBlocking:       {Trouble: true, Word: Blocking, Means: "held too long, has waiters"},
-	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "held too long, waiters likely"},
-	isOverlap:        {Trouble: true, Word: Overlap, Means: "possible overlap after restart"},
+	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "held too long, likely has waiters"},
+	isOverlap:        {Trouble: true, Word: Overlap, Means: "may have two holders (restart)"},
 	isLost:           {Trouble: true, Word: Lost, Means: "lost in a node restart"},
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},
@@ -67,7 +67,7 @@ var AllConditions = []Condition{
 	isLongHeld:       {Word: LongHeld, Means: "held longer than --stuck-after"},
 	isHot:            {Word: Hot, Means: "holder changes on each refresh"},
 	isHeld:           {State: inspect.Held, Word: "HELD", Means: "same token on a quorum"},
-	isMaybe:          {Flag: inspect.Perhaps, Word: Perhaps, Means: "possible lock; may be data"},
+	isMaybe:          {Flag: inspect.Perhaps, Word: Perhaps, Means: "possible lock, not confirmed"},
 	isGone:           {State: inspect.Expired, Word: "EXPIRED", Means: "key not found; probably expired"},
 }
 
@@ -124,9 +124,9 @@ func withholds(c inspect.Copy) bool {
 
 // Words for what is listed and is no lock that is there.
 const (
-	NoLock  text.Safe = "NO-LOCK"  // a key that belongs beside a lock
-	Lost    text.Safe = "LOST"     // gone with a server's restart
-	Evicted text.Safe = "EVICTED?" // gone early while its server evicted keys
+	NoLock  text.Safe = "NO-LOCK" // a key that belongs beside a lock
+	Lost    text.Safe = "LOST"    // gone with a server's restart
+	Evicted text.Safe = "MISSING" // gone early while its server evicted keys
 )
 
 // Words for a key that is no sure lock. They take the place of its state.

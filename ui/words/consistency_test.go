@@ -61,7 +61,7 @@ func TestTracingIsOfferedForWhatItCanFind(t *testing.T) {
 func TestAReleaseShowsThatATraceSawNoWaiters(t *testing.T) {
 	l, b := heldOnOneServer()
 	l = l.WithHeard(inspect.Heard{At: b.Now.Add(-3 * time.Second)})
-	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "none seen, traced 3s ago")
+	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "none in the last MONITOR sample (3s ago)")
 }
 
 func TestAnUndoIsNoSignOfLife(t *testing.T) {

@@ -49,9 +49,9 @@ func LiveEventName(kind inspect.EventKind) text.Safe {
 	case inspect.HandedOver:
 		return "handover"
 	case inspect.LostNode:
-		return "vote-lost"
+		return "key-lost"
 	case inspect.GainedNode:
-		return "vote-gained"
+		return "key-added"
 	}
 	return Prose(string(kind))
 }

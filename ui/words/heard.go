@@ -72,7 +72,7 @@ func LikelyWaiters(l *inspect.Lock) (n int) {
 }
 
 func waitersNotSeen(h *inspect.Heard, now time.Time) text.Safe {
-	return "none seen, traced " + Coarse(now, h.At) + " ago"
+	return "none in the last MONITOR sample (" + Coarse(now, h.At) + " ago)"
 }
 
 // heardWaiting is the fact about waiters, if samples tell more than the lock does.

@@ -147,7 +147,7 @@ func holderCell(l who.Lock) output.Cell {
 func (p printer) details(l who.Lock) {
 	p.Line("%s", p.Paint(output.Bold, p.Key(l.Key)))
 	if l.State.Has(inspect.Data) {
-		p.Prose("state", "DATA by its name, value and TTL"+whyListed(l), output.Plain)
+		p.Prose("state", "classified as DATA (name, value, TTL)"+whyListed(l), output.Plain)
 	}
 	p.holders(l)
 	label := "waiters"

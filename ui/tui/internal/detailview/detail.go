@@ -230,14 +230,7 @@ func claim(sc *screen.Context, l *inspect.Lock) (label, said text.Safe) {
 		}
 		who = append(who, words.Join(" ", spelledOut(name), where))
 	}
-	label, said = "CLAIMED", words.Join(", ", who...)
-	switch {
-	case said == "":
-	case lockinfo.HasCopies(l):
-		said = "by " + said
-	default:
-		label = "HOLDER" // the last that was seen
-	}
+	label, said = words.Verb(len(who), "HOLDER", "HOLDERS"), words.Join(", ", who...)
 	if since := words.SplitSince(l); !since.IsZero() {
 		said = words.Join("   ", said, "split for "+words.Coarse(sc.Now, since))
 	}

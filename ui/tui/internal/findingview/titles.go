@@ -32,7 +32,7 @@ var titles = map[string]text.Safe{
 	"enqueued":            "The holder may be a job that is still queued",
 	"eviction":            "The maxmemory-policy allows evicting locks",
 	"forbidden-keys":      "Access to some matching keys is denied",
-	"forgot":              "Quarantined: data lost or new node",
+	"forgot":              "Quarantined after data loss or a first start",
 	"has-replicas":        "A failover can lose locks",
 	"held-long":           "Held much longer than usual",
 	"hidden":              "Some details are hidden from this user",

@@ -169,7 +169,7 @@ func legend(sc *screen.Context, w int) []string {
 	row(sc.Plain, "TTL", "time left unless renewed")
 	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
 	row(sc.Plain, "no "+sc.Glyph.Renewing, "no renewal observed")
-	row(sc.Plain, "0s or 0s?", "probably expired")
+	row(sc.Plain, "0s?", "TTL elapsed; not verified")
 	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {
 		row(sc.Plain, "quorum", "more than half of the nodes")
@@ -198,7 +198,9 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 		{"flag:", oneOf(filter.SignWords, filter.FlagWords)},
 		{"owner:web", "holder name or token contains the text"},
 		{"node:n2", "stored on this node"},
-		{"library:", "by library; also kind: and finding:"},
+		{"library:", "lock library, such as redisson"},
+		{"kind:", "lock type, such as mutex"},
+		{"finding:", "finding ID, such as no-expiry"},
 	} {
 		if v.Filter.Match(func(t *filter.Term) bool { return t.Contains("filter", string(row[0]), string(row[1])) }) {
 			out = append(out, draw.Hanging(draw.NewLine(w).Add(sc.Key, row[0]), termCells, sc.Plain, row[1])...)

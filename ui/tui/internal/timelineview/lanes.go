@@ -395,7 +395,7 @@ func laneLegend(sc *screen.Context, w int, lanes []string) string {
 		glyph, what text.Safe
 	}{
 		{sc.Calm, sc.Glyph.Hold, "held"}, {sc.Calm, sc.Glyph.Renewed, "renewed"}, {sc.Dim, sc.Glyph.Dot, "not held"}, {sc.Weak, "!", "expired"}, {sc.Other, sc.Glyph.Other, "split"},
-		{sc.Weak, sc.Glyph.Unknown, "unknown"}, {sc.Weak, sc.Glyph.Partial, "partial"}, {sc.Weak, sc.Glyph.Silent, "no reply"}, {sc.Strong, "X", "force-released"}, {sc.Weak, sc.Glyph.Less, "vote lost"}, {sc.Plain, sc.Glyph.More, "vote gained"}, {sc.Weak, sc.Glyph.NoExpiry, "no expiry"},
+		{sc.Weak, sc.Glyph.Unknown, "unknown"}, {sc.Weak, sc.Glyph.Partial, "partial"}, {sc.Weak, sc.Glyph.Silent, "no reply"}, {sc.Strong, "X", "force-released"}, {sc.Weak, sc.Glyph.Less, "key lost"}, {sc.Plain, sc.Glyph.More, "key added"}, {sc.Weak, sc.Glyph.NoExpiry, "no expiry"},
 	}
 	all := ln.Used
 	for _, s := range signs {

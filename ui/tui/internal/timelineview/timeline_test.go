@@ -145,7 +145,7 @@ func TestLegendBeginsWithTheSelectedLock(t *testing.T) {
 func TestLaneLegendExplainsWhatIsDrawn(t *testing.T) {
 	sc := &screen.Context{Styles: tuitest.PlainStyles()}
 	shown := laneLegend(sc, 78, []string{string("A" + sc.Glyph.Hold + sc.Glyph.Less + sc.Glyph.Hold + sc.Glyph.More)})
-	for _, word := range []string{"held", "vote lost", "vote gained"} {
+	for _, word := range []string{"held", "key lost", "key added"} {
 		if !strings.Contains(shown, word) {
 			t.Errorf("it does not explain %q: %s", word, shown)
 		}
