@@ -83,3 +83,21 @@ func TestHoldsWhoseEndsWereNotSeen(t *testing.T) {
 		}
 	}
 }
+
+func TestALossOutranksTheOutageBeforeItAndIsNoHandover(t *testing.T) {
+	began := time.Now()
+	m := newSumming()
+	for n, id := range []string{"unknown", "retaken", "unknown"} {
+		l := &inspect.Lock{ID: inspect.ID{Key: "a"}, Findings: []inspect.Finding{{ID: id, Severity: inspect.High}}}
+		s := &inspect.Snapshot{At: began.Add(time.Duration(n) * time.Second), Complete: true, Locks: []*inspect.Lock{l}}
+		f := &Frame{At: s.At, alone: s}
+		if n == 1 {
+			f.Events = []inspect.Event{{At: s.At, Kind: inspect.HandedOver, Key: "a", Token: "t", Text: "from another token; n1 came back without it"}}
+		}
+		m.frame(f, n == 0, true)
+	}
+	m.end()
+	if l := m.out.Locks[0]; l.Worst.ID != "retaken" || l.HandOvers != 0 || m.out.Findings[0].ID != "retaken" {
+		t.Errorf("%+v\n%+v", l, m.out.Findings)
+	}
+}

@@ -110,7 +110,9 @@ func (m *summing) taken(e *inspect.Event) {
 	var how inspect.EventKind
 	if e.Kind == inspect.HandedOver {
 		how = e.Kind
-		m.of(e.Key).HandOvers++
+		if !e.Forgotten() { // a lost lock was free before its next holder acquired it
+			m.of(e.Key).HandOvers++
+		}
 	}
 	m.close(e, how)
 	if !e.Hot() {

@@ -334,11 +334,23 @@ func (m *summing) findings(f *Frame, fresh, seam bool) {
 		}
 		for _, one := range l.Findings {
 			add(Found{Finding: one, Key: l.ID.Key, Most: l.Waiters.Value, Grew: f.At, token: holderToken(l)})
-			if w := m.of(l.ID.Key); w.Worst.ID == "" || one.Severity.Rank() < w.Worst.Severity.Rank() {
+			if w := m.of(l.ID.Key); w.Worst.ID == "" || worstFirst(&one, &w.Worst) < 0 {
 				w.Worst = one
 			}
 		}
 	})
+}
+
+// worstFirst orders findings by severity. Within one severity "unknown" is last: every
+// outage begins with it, and it would hide what was found afterwards.
+func worstFirst(a, b *inspect.Finding) int {
+	unknown := func(f *inspect.Finding) int {
+		if f.ID == "unknown" {
+			return 1
+		}
+		return 0
+	}
+	return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), unknown(a)-unknown(b))
 }
 
 // still reports whether a finding is there as before, and if not, whether another
@@ -395,7 +407,7 @@ func (m *summing) end() {
 		return cmp.Or(a.From.Compare(b.From), strings.Compare(a.Node, b.Node))
 	})
 	slices.SortStableFunc(s.Findings, func(a, b Found) int {
-		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), a.From.Compare(b.From), strings.Compare(a.ID, b.ID), strings.Compare(a.Key, b.Key), slices.Compare(a.Nodes, b.Nodes))
+		return cmp.Or(worstFirst(&a.Finding, &b.Finding), a.From.Compare(b.From), strings.Compare(a.ID, b.ID), strings.Compare(a.Key, b.Key), slices.Compare(a.Nodes, b.Nodes))
 	})
 	s.Findings = together(s.Findings)
 	for _, l := range m.locks {
