@@ -61,6 +61,7 @@ func (m *summing) explain(key string, h *Hold, earliest, latest time.Time) {
 		return
 	}
 	cause.ended, h.Ended, h.Late = true, inspect.Operator, false
+	cause.Owner = cmp.Or(cause.Owner, h.Owner)
 	if h.To = later(h.From, cause.At); h.To.After(latest) {
 		h.To = latest
 	}

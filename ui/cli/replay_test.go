@@ -469,11 +469,11 @@ func TestReportOfAnOutage(t *testing.T) {
 	for _, line := range []string{
 		"* **Too few nodes were reachable** from 05:06:17 for 10.0s: 1 of 3, and 2 are needed, so no lock could be acquired or renewed",
 		"* n2: restarted at 05:06:25",
-		"| 05:06:06 | - | low | n2 | restarted: n2 was started. |  |",
+		"| 05:06:06 | - | low | n2 | n2 was started. This may have been its first start. |  |",
 		"| 05:06:25 | - | high | n2 | restarted: n2 was replaced by another run, while dlock was watching, and forgets. |  |",
 		"| 05:06:07 | 30.0s, to the end | medium | n1 | no-persistence: n1 has persistence off. |  |",
-		"* **1 held lock missing after nodes recovered**; the holders may have kept running: `lock:a`",
-		"released: n1 and n2 came back without it |",
+		"* **1 lock lost in a node restart**; the holders may have kept running: `lock:a`",
+		"| LOST when n1 and n2 restarted: the holder may still be running |",
 	} {
 		if strings.Count(e.out, line) != 1 {
 			t.Errorf("it is not there once: %s", line)

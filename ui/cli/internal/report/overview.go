@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/record"
@@ -50,7 +51,10 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 	}
 	r.line("* **%s waited for %s** %s", who, keyInMarkdown(w.Key), r.while(w.From, w.To, w.Over, w.Cut))
 	for _, h := range slices.SortedStableFunc(slices.Values(w.Holders), func(a, b record.Hold) int { return a.From.Compare(b.From) }) {
-		lead := r.who(h.Owner, h.Token)
+		lead := r.client(h.Owner, h.Token)
+		if h.Owner == "" {
+			lead = capital(lead)
+		}
 		if h == w.Holders[0] {
 			lead = "**" + lead + "**"
 		}
@@ -80,10 +84,24 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 	}
 }
 
+// ending is the event that ended a hold, as far as the hold keeps it.
+func ending(h record.Hold) *inspect.Event { return &inspect.Event{Kind: h.Ended, Text: h.Text} }
+
+// evicted reports whether one of the listed holds of a lock was possibly evicted.
+func evicted(l record.LockSummary) bool {
+	return slices.ContainsFunc(l.Holds, func(h record.Hold) bool { return ending(h).PossiblyEvicted() })
+}
+
 func (r report) holdEnd(h record.Hold) string {
 	at := "at " + r.clock(h.To)
 	if h.Late {
 		at += " or earlier"
+	}
+	switch {
+	case ending(h).Forgotten():
+		return "The lock was lost in a node restart " + at
+	case ending(h).PossiblyEvicted():
+		return "The lock was possibly evicted " + at
 	}
 	switch h.Ended {
 	case "":
@@ -112,7 +130,7 @@ func (r report) heldAfterGap(s *record.Summary, key string, h record.Hold) strin
 	if i < 0 || i+1 == len(holds) {
 		return ""
 	}
-	return ". The next holder seen was " + r.who(holds[i+1].Owner, holds[i+1].Token)
+	return ". The next holder seen was " + r.client(holds[i+1].Owner, holds[i+1].Token)
 }
 
 func (r report) shortNodes(s *record.Summary) {
@@ -129,14 +147,25 @@ func (r report) shortNodes(s *record.Summary) {
 		if o.Up == 0 {
 			unless = ", unless only dlock lost connectivity"
 		}
+		if o.Of == 1 {
+			r.line("* **The server was unreachable** %s, so %s could be acquired or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), which, unless)
+			continue
+		}
 		r.line("* **Too few nodes were reachable** %s: %d of %d, and %s, so %s could be acquired or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed), which, unless)
 	}
 	r.seeBelow(len(s.Shortages), "such period")
 	for _, o := range firstFew(s.Outages) {
+		if !o.Unreadable && slices.ContainsFunc(firstFew(s.Shortages), func(short record.Shortage) bool {
+			return short.Of == 1 && !short.Unreadable && short.To.Equal(o.To) && short.From.Sub(o.From) < time.Second
+		}) {
+			continue // the line about the server has said it
+		}
 		r.line("* %s %s", outageText(o, prose(o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
 	}
 	r.seeBelow(len(s.Outages), "outage")
-	r.forgotten(s)
+	r.losses(s, "lost in a node restart", s.Missed > 0, func(l record.LockSummary) bool { return l.Forgotten })
+	unlisted := slices.ContainsFunc(s.Locks, func(l record.LockSummary) bool { return l.Count > len(l.Holds) && !evicted(l) })
+	r.losses(s, "possibly evicted", s.Missed > 0 || unlisted, evicted)
 	r.shortFindings(s, func(f *record.Found) bool { return f.Key == "" })
 }
 
@@ -147,7 +176,14 @@ func (r report) shortFindings(s *record.Summary, wanted func(*record.Found) bool
 		if f.Once {
 			when = "at " + r.clock(f.From)
 		}
-		r.line("* %s: %s %s", r.about(&f), inMarkdown(text.Clean(f.ID)), when)
+		what := inMarkdown(text.Clean(f.ID))
+		switch {
+		case onlyStarted(&f):
+			what = "started"
+		case f.ID == "unknown":
+			what = "state unknown"
+		}
+		r.line("* %s: %s %s", r.about(&f), what, when)
 	}
 	r.seeBelow(len(serious), "serious finding")
 }
@@ -176,7 +212,7 @@ func (r report) shortReleases(s *record.Summary) {
 		if e.Reason != "" {
 			more += `. Reason: "` + prose(e.Reason) + `"`
 		}
-		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.who(e.Owner, e.Token), more)
+		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.client(e.Owner, e.Token), more)
 	}
 	r.seeBelow(len(done), "release")
 	if failed > 0 {
@@ -193,7 +229,7 @@ func (r report) shortReleases(s *record.Summary) {
 // endedByAnybody reports whether a hold has ended that another process may have ended by force.
 func endedByAnybody(l record.LockSummary) bool {
 	return l.Count > len(l.Holds) || slices.ContainsFunc(l.Holds, func(h record.Hold) bool {
-		return h.Ended == inspect.Released || h.Ended == inspect.HandedOver || h.Ended == inspect.Gap
+		return !ending(h).Forgotten() && (h.Ended == inspect.Released || h.Ended == inspect.HandedOver || h.Ended == inspect.Gap)
 	})
 }
 
@@ -217,17 +253,17 @@ func (r report) totals(s *record.Summary) {
 			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
 		}
 	}
-	r.line("* Total observed: %s held %s, with %s", output.Count(locks, "lock"), output.Count(holds, "time"), output.Count(handOvers, "handover"))
+	r.line("* Total observed: %s, %s, %s", output.Count(locks, "lock"), output.Count(holds, "acquisition"), output.Count(handOvers, "handover"))
 	if perhaps > 0 {
 		r.line("* Not counted: %s", words.Unsure(perhaps))
 	}
 }
 
-// forgotten tells which locks were gone when nodes came back.
-func (r report) forgotten(s *record.Summary) {
+// losses lists the locks that were lost in one way. incomplete says that there may be more.
+func (r report) losses(s *record.Summary, how string, incomplete bool, lost func(record.LockSummary) bool) {
 	n, keys := 0, []string{}
 	for _, l := range s.Locks {
-		if l.Forgotten {
+		if lost(l) {
 			if n++; n <= maxInOverview {
 				keys = append(keys, keyInMarkdown(l.Key))
 			}
@@ -237,10 +273,10 @@ func (r report) forgotten(s *record.Summary) {
 		keys = append(keys, "…")
 	}
 	least := ""
-	if s.Missed > 0 {
-		least = "at least "
+	if incomplete {
+		least = "At least "
 	}
 	if n > 0 {
-		r.line("* **"+least+"%s missing after nodes recovered**; the holders may have kept running: %s", output.Count(n, "held lock"), strings.Join(keys, ", "))
+		r.line("* **%s%s %s**; the holders may have kept running: %s", least, output.Count(n, "lock"), how, strings.Join(keys, ", "))
 	}
 }

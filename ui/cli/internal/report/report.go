@@ -82,7 +82,7 @@ func (r report) row(cells ...string) { r.line("| %s |", strings.Join(cells, " | 
 // more says that a table has been cut.
 func (r report) more(shown, all int) {
 	if all > shown {
-		r.line("\n%d more are in the recording.", all-shown)
+		r.line("\nThe recording has %d more.", all-shown)
 	}
 }
 
@@ -129,8 +129,28 @@ func keyInMarkdown(key string) string {
 	return ticks + strings.ReplaceAll(shown, "|", `\|`) + ticks
 }
 
+// who is a client's name, or else its labelled token: a bare value such as 1 reads as a count.
 func (r report) who(owner, token string) string {
-	return inMarkdown(cmp.Or(words.Voice{}.Who(owner, token), "?"))
+	shown := words.Voice{}.Who(owner, token)
+	if owner != "" || token == "" {
+		return inMarkdown(cmp.Or(shown, "unknown"))
+	}
+	label := wording.TokenLabel(token, shown)
+	if string(shown) != token { // it is quoted already
+		label = text.Safe(strings.Replace(string(label), `"`+string(shown)+`"`, string(shown), 1))
+	}
+	return inMarkdown(label)
+}
+
+// client is who within a sentence.
+func (r report) client(owner, token string) string {
+	switch {
+	case owner != "":
+		return r.who(owner, token)
+	case token == "":
+		return "an unknown client"
+	}
+	return "a client with " + r.who(owner, token)
 }
 
 func (r report) target(s *record.Summary) {
@@ -148,7 +168,15 @@ func deployment(t inspect.Target) string {
 	if !t.OnRedis() {
 		return t.Store.Name() + ": " + strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s, quorum %d: %s", capital(inMarkdown(text.Clean(string(t.Topology)))), t.Quorum, strings.Join(names, ", "))
+	kind := capital(inMarkdown(text.Clean(string(t.Topology))))
+	switch t.Topology {
+	case inspect.Single:
+		kind = "Standalone server"
+	case inspect.Cluster, inspect.Sentinel: // each lock is on one primary
+	default:
+		kind += fmt.Sprintf(", quorum %d", t.Quorum)
+	}
+	return kind + ": " + strings.Join(names, ", ")
 }
 
 func capital(s string) string {
@@ -164,6 +192,12 @@ func (r report) about(f *record.Found) string {
 		return keyInMarkdown(f.Key)
 	}
 	return inMarkdown(text.Clean(strings.Join(f.Nodes, ", ")))
+}
+
+// onlyStarted reports whether a finding is about a start that is not known to be a restart.
+// Both have the same finding ID.
+func onlyStarted(f *record.Found) bool {
+	return f.ID == "restarted" && strings.Contains(f.Text, " started") && !strings.Contains(f.Text, "with data loss")
 }
 
 // waits lists the waiters that are known by name.
@@ -284,8 +318,15 @@ func (r report) findings(s *record.Summary) {
 		if len(f.Alike) > 0 {
 			f.Text += " Also found on " + strings.Join(f.Alike, ", ") + "."
 		}
+		id := inMarkdown(text.Clean(f.ID)) + ": "
+		if onlyStarted(&f) {
+			id, f.Text = "", f.Text+" This may have been its first start."
+			if f.Advice != "" {
+				f.Advice = "Only if it was a restart: " + f.Advice
+			}
+		}
 		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f),
-			inMarkdown(text.Clean(f.ID))+": "+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
+			id+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
 	}
 	r.more(maxFindings, len(s.Findings))
 }
@@ -296,11 +337,11 @@ func (r report) locks(s *record.Summary) {
 	}
 	r.heading("Locks")
 	r.line("Problem locks come first, then the locks with the longest hold times.\n")
-	r.table("Lock", "Held", "Total", "Longest", "Holder", "Handovers", "Worst finding")
+	r.table("Lock", "Acquisitions", "Total held", "Longest hold", "Longest holder", "Handovers", "Worst finding")
 	for _, l := range s.Locks[:min(maxLocks, len(s.Locks))] {
 		held, all, longest, by := "-", "-", "-", "-"
 		if l.Count > 0 {
-			held, all = output.Count(l.Count, "time"), string(words.Lasted(l.Total, l.Longer, l.Shorter))
+			held, all = fmt.Sprint(l.Count), string(words.Lasted(l.Total, l.Longer, l.Shorter))
 			longest, by = r.holdFor(l.Longest), r.who(l.Longest.Owner, l.Longest.Token)
 		}
 		key, worst := keyInMarkdown(l.Key), inMarkdown(text.Clean(l.Worst.ID))
@@ -324,7 +365,7 @@ func (r report) holds(s *record.Summary) {
 		if shown == maxDetails {
 			break
 		}
-		if len(l.Holds) == 0 || !l.Acted && !l.Forgotten && !l.Awaited && (l.Worst.ID == "" || l.Perhaps()) {
+		if len(l.Holds) == 0 || !l.Acted && !l.Forgotten && !evicted(l) && !l.Awaited && (l.Worst.ID == "" || l.Perhaps()) {
 			continue
 		}
 		if shown == 0 {

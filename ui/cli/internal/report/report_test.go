@@ -1,6 +1,8 @@
 package report
 
 import (
+	"bytes"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,4 +21,65 @@ func TestReportTellsWhatWasNotSeenOfAHold(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
+}
+
+func wantReport(t *testing.T, s *record.Summary, want, unwanted []string) {
+	t.Helper()
+	var b bytes.Buffer
+	Write(&b, "a.rec", nil, s, false)
+	for _, phrase := range want {
+		if !strings.Contains(b.String(), phrase) {
+			t.Errorf("missing: %s", phrase)
+		}
+	}
+	for _, phrase := range unwanted {
+		if strings.Contains(b.String(), phrase) {
+			t.Errorf("unwanted: %s", phrase)
+		}
+	}
+	if t.Failed() {
+		t.Log(b.String())
+	}
+}
+
+func TestLostLocksAreNotReportedAsReleased(t *testing.T) {
+	const lost, evicted = "n1 came back without it", "possibly evicted; the holder may still be working"
+	for _, c := range []struct {
+		kind               inspect.EventKind
+		text, outcome, how string
+	}{
+		{inspect.Released, "at some time in the last 9s; " + lost, "LOST when n1 restarted (noticed up to 9s later): the holder may still be running", "lost in a node restart"},
+		{inspect.HandedOver, "from web-1; " + lost, "LOST when n1 restarted: the holder may still be running", "lost in a node restart"},
+		{inspect.Released, evicted, "EVICTED?: possibly evicted; the holder may still be running", "possibly evicted"},
+		{inspect.HandedOver, "from web-1; " + evicted, "EVICTED?: possibly evicted; the holder may still be running", "possibly evicted"},
+	} {
+		holds := []record.Hold{{Token: "1", Ended: c.kind, Text: c.text}}
+		l := record.LockSummary{Key: "a", Count: 1, Holds: holds, Forgotten: strings.HasSuffix(c.text, lost)}
+		unwanted := []string{"| released", "| hand"}
+		if l.Forgotten {
+			unwanted = append(unwanted, "release")
+		}
+		s := &record.Summary{Locks: []record.LockSummary{l}, Waits: []record.Wait{{Key: "a", Holds: 1, Holders: holds}}}
+		wantReport(t, s, []string{"| " + c.outcome + " |", "**1 lock " + c.how + "**", "The lock was " + c.how}, unwanted)
+	}
+}
+
+func TestAStartIsNotReportedAsARestart(t *testing.T) {
+	f := record.Found{Finding: inspect.Finding{ID: "restarted", Severity: inspect.High, Text: "n1 started and may have lost locks."}, Nodes: []string{"n1"}, Once: true}
+	wantReport(t, &record.Summary{Findings: []record.Found{f}}, []string{"* n1: started at", "its first start"}, []string{"restarted"})
+	f.Text = "n1 restarted."
+	wantReport(t, &record.Summary{Findings: []record.Found{f}}, []string{"* n1: restarted at", "restarted: n1 restarted."}, []string{"first start"})
+}
+
+func TestReportOfAStandaloneServer(t *testing.T) {
+	wantReport(t, &record.Summary{
+		Target:    inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", Addr: "db:6379"}}},
+		Shortages: []record.Shortage{{Of: 1, Needed: 1}},
+		Outages:   []record.Outage{{Node: "n1"}},
+		Releases:  []record.Release{{Key: "a", Token: "1", Done: true, Seen: true}, {Key: "b", Token: "a b", Done: true, Seen: true}},
+		Locks:     []record.LockSummary{{Key: "a", Count: 2}},
+	}, []string{
+		"Standalone server: n1 db:6379.", "**The server was unreachable**", `The holder was a client with value "1"`, `| value "1" |`,
+		"Total observed: 1 lock, 2 acquisitions, 0 handovers",
+	}, []string{"quorum", "0 of 1", "* n1 was unreachable", `""`, `"'`})
 }
