@@ -50,8 +50,8 @@ func TestLostLocksAreNotReportedAsReleased(t *testing.T) {
 	}{
 		{inspect.Released, "at some time in the last 9s; " + lost, "LOST when n1 restarted (noticed up to 9s later): the holder may still be running", "lost in a node restart"},
 		{inspect.HandedOver, "from web-1; " + lost, "LOST when n1 restarted: the holder may still be running", "lost in a node restart"},
-		{inspect.Released, evicted, "EVICTED?: possibly evicted; the holder may still be running", "possibly evicted"},
-		{inspect.HandedOver, "from web-1; " + evicted, "EVICTED?: possibly evicted; the holder may still be running", "possibly evicted"},
+		{inspect.Released, evicted, "MISSING: possibly evicted; the holder may still be running", "possibly evicted"},
+		{inspect.HandedOver, "from web-1; " + evicted, "MISSING: possibly evicted; the holder may still be running", "possibly evicted"},
 	} {
 		holds := []record.Hold{{Token: "1", Ended: c.kind, Text: c.text}}
 		l := record.LockSummary{Key: "a", Count: 1, Holds: holds, Forgotten: strings.HasSuffix(c.text, lost)}
