@@ -25,7 +25,7 @@ func laneLabels(trace Trace, lane string) string {
 
 func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 	t.Parallel()
-	const lost = "stock 10; stock 9; 9, not 8"
+	const lost = "stock 10; stock 9; 9 (expected 8)"
 	lanes := map[string]map[string]string{
 		"failover false":      {"primary": "free; lock: A; down", "replica": "free; promoted; lock: B", "client B": "2 holders; write 9", "database": lost},
 		"failover true":       {"n2-n5": "lock: A; lock: B", "client B": "waiting; acquired; write 8", "database": "stock 10; stock 9; stock 8"},

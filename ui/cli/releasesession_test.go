@@ -39,7 +39,7 @@ func TestAPostgresTokenBelongsToOneTransaction(t *testing.T) {
 				t.Fatal(err)
 			}
 			token = regexp.MustCompile(`\d+@[\d/]+`).FindString(dlock(exit.OK, "", "ls", key, "-o", "json"))
-			dlock(exit.OK, "--token "+token, "get", key)
+			dlock(exit.OK, "token     "+token+"\n", "get", key)
 			return token
 		}
 		first, second := nextJob(), nextJob()

@@ -136,8 +136,8 @@ func (r report) who(owner, token string) string {
 		return inMarkdown(cmp.Or(shown, "unknown"))
 	}
 	label := wording.TokenLabel(token, shown)
-	if string(shown) != token { // it is quoted already
-		label = text.Safe(strings.Replace(string(label), `"`+string(shown)+`"`, string(shown), 1))
+	if string(shown) != token && label == `value "`+shown+`"` { // it is quoted already
+		label = "value " + shown
 	}
 	return inMarkdown(label)
 }
