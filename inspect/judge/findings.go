@@ -22,7 +22,7 @@ type rule struct {
 var rules = []rule{
 	// Whether the key is a lock at all.
 	{"perhaps", Low, flagged(Perhaps), becauseOf("This key may be a lock or data: "), say(teach)},
-	{"data", Low, flagged(Data), becauseOf("Classified as data: "), say(teach)},
+	{"data", Low, flagged(Data), becauseOf("Not recognized as a lock: "), say(teach)},
 	{declaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
 		say("dlock never releases keys that match the data setting."), say("If the key is a lock, remove its glob from that setting.")},
 

@@ -209,7 +209,7 @@ func (c *Case) partialAdvice() string {
 		check = "" // the finding about the loss says what to do
 	}
 	if c.lock.Expiry.Never {
-		return check + "It has no TTL, so it will never expire: release that token if its holder is gone."
+		return check + "The key has no TTL and never expires: release it if the holder has stopped."
 	}
 	if _, ok := c.lock.Expiry.Remaining(c.now); ok {
 		return check + "The key expires at " + clock(c.lock.Expiry.At, c.now) + " unless it is renewed."

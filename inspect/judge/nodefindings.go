@@ -338,7 +338,7 @@ func (d DeploymentFacts) silent(add addFinding) {
 	if missing <= 0 {
 		return
 	}
-	impact := "no lock can be acquired or renewed, and held locks will expire"
+	impact := "no lock can be acquired or renewed, and held locks expire when their TTL elapses"
 	if len(down) == len(d.Servers) {
 		impact = "clients may be unable to acquire or renew locks"
 	}

@@ -93,7 +93,7 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	case missing == 0:
 		severity, effect = Medium, " The others are the minimum for quorum: if one more fails, dlock clients cannot acquire locks."
 	}
-	effect += " Other clients, such as plain SET NX, ignore the quarantine."
+	effect += " Clients that use plain SET NX ignore the quarantine."
 	if len(rest) > 0 {
 		add(findingQuarantine, severity, rest,
 			fmt.Sprintf("%s %s quarantined (restarted or found empty) %s.%s", list(rest), plural(len(rest), "is", "are"), until(ends[len(ends)-1], now), effect),

@@ -88,7 +88,7 @@ type Access struct {
 func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) {
 	s.flags, s.env, s.origins = f, env, make(map[string]Origin)
 	f.String("config", "", "config `file`, or none (default $XDG_CONFIG_HOME/dlock/config.toml)")
-	f.String("profile", "", "profile `name`, or a comma-separated list")
+	f.String("profile", "", "config profile `name`; comma-separated for several")
 	f.StringArrayVar(&s.Nodes, "node", nil, "server `URL`; repeat for independent Redis nodes (default "+DefaultURL+")")
 	f.Var(option.Count(&s.DB, 0, 0, 1<<20), "db", "database number, if not in the URL")
 	f.StringVar(&s.User, "user", "", "user `name`, if not in the URL")

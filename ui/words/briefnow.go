@@ -120,7 +120,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 	case NoNewLocks(b.Snapshot) != "":
 		r.Head, r.Facts = Fact{Label: wording.NoNewLocksWord(NoNewLocks(b.Snapshot)), Text: NoNewLocks(b.Snapshot)}, nil
 		if r.Head.Label == wording.Quarantine {
-			r.Facts = []Fact{{Label: "note", Text: "other clients, such as plain SET NX, ignore the quarantine and can acquire locks", Short: "other clients can still acquire locks"}}
+			r.Facts = []Fact{{Label: "note", Text: "other clients (plain SET NX) can still acquire locks", Short: "other clients can still acquire locks"}}
 		}
 		r.Do.Text = "Press 6 for the cause and the fix."
 	case len(down) > 0:

@@ -56,7 +56,7 @@ var AllConditions = []Condition{
 	isSplit:          {Trouble: true, State: inspect.Split, Word: "SPLIT", Means: "several tokens, no quorum"},
 	isBlocking:       {Trouble: true, Word: Blocking, Means: "held too long, has waiters"},
 	isLikelyBlocking: {Trouble: true, Word: LikelyBlocking, Means: "held too long, likely has waiters"},
-	isOverlap:        {Trouble: true, Word: Overlap, Means: "may have two holders (restart)"},
+	isOverlap:        {Trouble: true, Word: Overlap, Means: "two holders possible after restart"},
 	isLost:           {Trouble: true, Word: Lost, Means: "lost in a node restart"},
 	isEndless:        {Trouble: true, Flag: inspect.NoExpiry, Word: "NO-EXPIRY", Means: "no TTL; stays until deleted"},
 	isPartial:        {Trouble: true, State: inspect.Partial, Word: "PARTIAL", Means: "on a minority of nodes"},

@@ -35,7 +35,7 @@ func Unread(p inspect.Progress) text.Safe {
 	if p.Unread == 0 {
 		return ""
 	}
-	return "skipped " + Plural(p.Unread, "likely non-lock key", "likely non-lock keys") + "; --match 'NAME:*' reads all keys with that prefix"
+	return "skipped " + Plural(p.Unread, "likely non-lock key", "likely non-lock keys") + "; --match 'NAME:*' reads all keys with that prefix, and dlock who finds locks that have waiters"
 }
 
 // Unsure counts keys that are only perhaps locks.

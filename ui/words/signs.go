@@ -54,7 +54,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe {
 		if !l.OnRedis() {
 			return "unknown: no holder is visible"
 		}
-		return "unknown: no holder seen with a quorum" + lastRenewal
+		return "unknown: no token is on a quorum of nodes" + lastRenewal
 	}
 	return "unknown: no renewal observed" + when(l.RenewsLate(), "; it may renew just before expiry")
 }

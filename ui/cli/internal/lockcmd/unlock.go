@@ -31,7 +31,7 @@ func NewCmdUnlock(f *cmdutil.Factory) *cobra.Command {
 	var by claim
 	c := &cobra.Command{
 		Use:               "unlock RESOURCE --token T [options]",
-		Short:             "Release an acquired lock (Redis only)",
+		Short:             "Release a lock that you hold, by token (Redis only)",
 		Long:              unlockHelp,
 		Example:           unlockExamples,
 		Annotations:       cmdutil.Traits{cmdutil.TraitFormats: "text json"},

@@ -39,7 +39,7 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 	}
 
 	command := draw.NewLine(w).Add(alice, " alice").Add(sc.Plain, ": SET "+words.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
-	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2, "real requests, with added latency ", "real requests, added latency ", "added latency "))
+	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2, "real requests, with injected latency ", "real requests, injected latency ", "injected latency "))
 	limit := "timeout " + millis(a.Timeout)
 	axis := draw.NewLine(w).To(laneAt).Add(sc.Strong, "start").To(max(laneAt+6, laneAt+cell(a.Timeout)+1-text.Width(limit))).Add(sc.Strong, limit)
 	axis.To(replyAt).Add(sc.Strong, "REPLY").To(replyAt+replyW).Add(sc.Strong, fn.OnlyIf(releasing, "RELEASE"))

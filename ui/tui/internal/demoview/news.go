@@ -303,7 +303,7 @@ func (m *moment) nodeMissing() news {
 	return news{
 		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) + ", so the workers can still acquire locks." +
 			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
-		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Number(len(more)) + " more and lose quorum"}},
+		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Plural(len(more), "more node", "more nodes") + " and lose quorum"}},
 	}
 }
 

@@ -28,7 +28,7 @@ const (
 func kindText(l *inspect.Lock) text.Safe {
 	parts := words.Kind(l)
 	if l.Fence.Known {
-		parts = append(parts, "fence "+words.Number(l.Fence.Value))
+		parts = append(parts, "fencing token "+words.Number(l.Fence.Value))
 	}
 	return words.Join("   ", parts...)
 }
