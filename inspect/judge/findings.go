@@ -39,7 +39,7 @@ var rules = []rule{
 	{"no-expiry", Medium, (*Case).endlessByHabit, (*Case).noExpiryText, (*Case).endlessAdvice},
 	{"no-expiry", High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
 	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithout()) > 0 }, (*Case).copiesWithoutText,
-		say("It will remain after the lock expires; release that token then.")},
+		say("It will remain after the lock expires; release it then.")},
 	{WordBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(seeProgress)},
 	{findingLikelyWaiters, Medium, func(c *Case) bool { return c.lock.Has(Stuck) && c.polled() }, say(polledText), say(seeProgress)},
 	{findingLikelyWaiters, Low, (*Case).polled, say(polledText), say(seeProgress)},

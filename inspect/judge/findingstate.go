@@ -92,7 +92,7 @@ func (c *Case) splitAdvice() string {
 	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, humanBound(left))
 }
 
-const freeSplit = "To release it now, stop its holders, which may still be running, then release each token: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
+const freeSplit = "To release it now, stop its holders, which may still be running, then release the lock for each holder: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
 
 // untoldText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) untoldText() string {
@@ -197,9 +197,9 @@ func (c *Case) leftoverAdvice() string {
 	case odd:
 		return "It has no quorum, and stays until it expires."
 	case stays:
-		return doubt + "It has no TTL: release that token once its client has stopped."
+		return doubt + "It has no TTL: release it once its client has stopped."
 	default:
-		return doubt + "It stays until it expires, or until you release that token."
+		return doubt + "It stays until it expires, or until you release it."
 	}
 }
 

@@ -845,7 +845,7 @@ func TestFindingsOfWrongTypes(t *testing.T) {
 		}
 		for _, f := range l.Findings {
 			words := f.Text + " " + f.Advice
-			for _, wrong := range []string{"unreadable", "cannot be read", "unreachable", "release the lock manually", "state unknown", "release that token"} {
+			for _, wrong := range []string{"unreadable", "cannot be read", "unreachable", "release the lock manually", "state unknown", "release it if the holder", "release it once", "until you release it"} {
 				if strings.Contains(words, wrong) {
 					t.Errorf("%d answers, %s: %q in %q", len(answers), l.State, wrong, words)
 				}

@@ -107,7 +107,7 @@ func Incident() inspect.Snapshot {
 	split.HeldSince = Ago(2*time.Minute + 10*time.Second)
 	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High,
 		Text:   "The nodes disagree, and n3 is unreachable, so one token may still have a quorum (3 of 5 nodes).",
-		Advice: "To release it now, stop its holders, which may still be running, then release each token."}}
+		Advice: "To release it now, stop its holders, which may still be running, then release the lock for each holder."}}
 	noTTL := LockOf("lock:billing:invoice:run", "hhuhh", inspect.Held, 0, inspect.NoExpiry, inspect.Stuck)
 	noTTL.Expiry = inspect.Expiry{Never: true}
 	for i := range noTTL.Copies {
