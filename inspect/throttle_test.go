@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -70,6 +71,9 @@ func (s *slowStore) Release(ctx context.Context, a evidence.Action) (dialect.Eff
 }
 
 func TestConcurrentReleasesSpareTheServer(t *testing.T) {
+	// The race detector crashes if several threads run the timers of one synctest bubble at
+	// once (go.dev/issue/78156).
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const locks = 300
 	for name, c := range map[string]struct {
 		outage time.Duration
