@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
 
 	"dlock/inspect/metrics"
 	lockmetrics "dlock/lockcore/metrics"
@@ -23,7 +24,10 @@ const helpFooter = `See "dlock help options" for the global options, such as --n
 
 func TestReferenceOfCommands(t *testing.T) {
 	root := cli.Commands()
-	var index, commands, topics strings.Builder
+	examples := regexp.MustCompile(`(?m)^Examples:\n(  .*\n)+\n?`)
+	described := make(map[string]string)
+	var index []string
+	var commands, topics strings.Builder
 	for _, c := range root.Commands() {
 		section, title := &commands, c.CommandPath()
 		if c.IsAdditionalHelpTopicCommand() {
@@ -31,18 +35,41 @@ func TestReferenceOfCommands(t *testing.T) {
 		} else if !c.IsAvailableCommand() {
 			continue
 		}
-		index.WriteString(reftest.Row("["+title+"](#"+strings.ReplaceAll(title, " ", "-")+")", c.Short))
+		index = append(index, "["+c.Name()+"](#"+strings.ReplaceAll(title, " ", "-")+")")
+		shared := hideRepeatedOptions(c, described)
 		var help strings.Builder
 		root.SetOut(&help)
 		if err := c.Help(); err != nil {
 			t.Fatal(err)
 		}
-		text := strings.TrimSpace(strings.ReplaceAll(help.String(), helpFooter, ""))
-		fmt.Fprintf(section, "\n## %s\n\n```text\n%s\n```\n", title, text)
+		text := strings.TrimSpace(examples.ReplaceAllString(strings.ReplaceAll(help.String(), helpFooter, ""), ""))
+		fmt.Fprintf(section, "\n## %s\n\n```text\n%s\n```\n%s", title, text, shared)
 	}
 	reftest.Section(t, reference+"commands.md", "help", func(string) string {
-		return reftest.Header("Command", "Description") + index.String() + commands.String() + topics.String()
+		return strings.Join(index, ",\n") + "\n" + commands.String() + topics.String()
 	})
+}
+
+// hideRepeatedOptions hides the options for files and recordings that an earlier command has
+// described in the same words, and returns a line that links there. described maps each to its command.
+func hideRepeatedOptions(c *cobra.Command, described map[string]string) string {
+	var links []string
+	for _, name := range []string{"at", "from", "record", "record-max"} {
+		f := c.LocalFlags().Lookup(name)
+		if f == nil || c.Name() == "demo" { // its help describes none of them
+			continue
+		}
+		if first, ok := described[name+f.Usage+f.DefValue]; ok {
+			f.Hidden = true
+			links = append(links, "[`--"+name+"`](#dlock-"+first+")")
+		} else {
+			described[name+f.Usage+f.DefValue] = c.Name()
+		}
+	}
+	if len(links) == 0 {
+		return ""
+	}
+	return "\nIt also takes " + strings.Join(links, ", ") + ".\n"
 }
 
 func TestReferenceOfMetrics(t *testing.T) {
@@ -64,11 +91,11 @@ func TestReferenceOfMetrics(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			rows = append(rows, reftest.Row("`"+fields[1]+strings.TrimSuffix(fields[3], "{}")+"`", help))
+			rows = append(rows, "* `"+fields[1]+strings.TrimSuffix(fields[3], "{}")+"`: "+help+"\n")
 		}
 		slices.Sort(rows)
 		reftest.Section(t, reference+"metrics.md", name, func(string) string {
-			return reftest.Header("Metric", "Description") + strings.Join(rows, "")
+			return strings.Join(rows, "")
 		})
 	}
 }
