@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,29 +12,58 @@ import (
 
 func TestReferenceOfKeys(t *testing.T) {
 	const page = "../../docs/reference/keys.md"
-	live := keyRows(newKeyMap(false, false, false))
-	reftest.Section(t, page, "live view", func(string) string { return keysTable(live) })
+	live := keyEntries(newKeyMap(false, false, false))
+	reftest.Section(t, page, "live view", func(string) string { return keysList(live) })
 	for name, m := range map[string]keyMap{
 		"demo": newKeyMap(true, false, false), "tour": newKeyMap(false, true, false), "replay": newKeyMap(false, false, true),
 	} {
-		own := slices.DeleteFunc(keyRows(m), func(row string) bool { return slices.Contains(live, row) })
-		reftest.Section(t, page, name, func(string) string { return keysTable(own) })
+		own := slices.DeleteFunc(keyEntries(m), func(e keyEntry) bool { return slices.Contains(live, e) })
+		reftest.Section(t, page, name, func(string) string { return keysList(own) })
 	}
 	reftest.Section(t, page, "commands", func(string) string {
-		table := reftest.Header("Command", "Arguments")
+		var list string
 		for _, c := range commands() {
-			table += reftest.Row("`:"+c.name+"`", string(c.args))
+			list += "* `:" + c.name + "` " + string(c.args) + "\n"
 		}
-		return table
+		return list
 	})
 }
 
-func keysTable(rows []string) string {
-	return reftest.Header("Keys", "Action", "Views") + strings.Join(rows, "")
+// keyEntry is one binding on the page: its keys and action in text.
+type keyEntry struct {
+	group group
+	in    view
+	text  string
 }
 
-// keyRows lists the keys in the order of the help screen.
-func keyRows(m keyMap) (rows []string) {
+// keysList has one row for the keys of a group that work in the same views.
+func keysList(entries []keyEntry) string {
+	type row struct {
+		group group
+		in    view
+	}
+	var rows []row
+	texts := map[row][]string{}
+	for _, e := range entries {
+		r := row{e.group, e.in}
+		if texts[r] == nil {
+			rows = append(rows, r)
+		}
+		texts[r] = append(texts[r], e.text)
+	}
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.in, b.in) })
+	var list string
+	for i, r := range rows {
+		if i == 0 || rows[i-1].in != r.in {
+			list += "\nIn " + viewNames(r.in) + ":\n\n"
+		}
+		list += "* " + strings.Join(texts[r], "; ") + "\n"
+	}
+	return list
+}
+
+// keyEntries lists the keys in the order of the help screen.
+func keyEntries(m keyMap) (entries []keyEntry) {
 	glyphs := &draw.Glyphs{Up: "↑", Down: "↓", Arrow: "→", Back: "←"}
 	for _, g := range groups {
 		for _, b := range m {
@@ -48,15 +78,15 @@ func keyRows(m keyMap) (rows []string) {
 				}
 				keys = append(keys, written)
 			}
-			rows = append(rows, reftest.Row(strings.Join(keys, " "), string(b.label), viewNames(b.in)))
+			entries = append(entries, keyEntry{g, b.in, strings.Join(keys, " ") + " " + string(b.label)})
 		}
 	}
-	return rows
+	return entries
 }
 
 func viewNames(set view) string {
 	if set == 0 {
-		return "all"
+		return "all views"
 	}
 	var names []string
 	for _, s := range viewTable {

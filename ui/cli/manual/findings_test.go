@@ -20,26 +20,24 @@ var (
 )
 
 // The IDs and severities come from the code. A finding's sentences depend on the case, so
-// its general meaning and action are written on the page, and must exist for every ID.
+// its general meaning is written on the page, and must exist for every ID.
 func TestReferenceOfFindings(t *testing.T) {
 	bySection := findingsInSources(t)
 	for _, section := range slices.Sorted(maps.Keys(bySection)) {
 		reftest.Section(t, reference+"findings.md", section, func(current string) string {
-			described := map[string][]string{}
+			meanings := map[string]string{}
 			for line := range strings.Lines(current) {
-				if cells := strings.Split(strings.Trim(line, "|\n"), "|"); len(cells) == 4 {
-					described[strings.Trim(cells[0], " `")] = []string{strings.TrimSpace(cells[2]), strings.TrimSpace(cells[3])}
+				if cells := strings.Split(strings.Trim(line, "|\n"), "|"); len(cells) == 3 {
+					meanings[strings.Trim(cells[0], " `")] = strings.TrimSpace(cells[2])
 				}
 			}
-			table := reftest.Header("ID", "Severity", "Meaning", "Action")
+			table := reftest.Header("ID", "Severity", "Meaning")
 			for _, id := range slices.Sorted(maps.Keys(bySection[section])) {
-				texts := described[id]
-				if texts == nil || slices.Contains(texts, "") {
-					t.Errorf("findings.md, section %q: write the meaning and the action of %s", section, id)
-					texts = append(texts, "", "")
+				if meanings[id] == "" {
+					t.Errorf("findings.md, section %q: write the meaning of %s", section, id)
 				}
 				levels := slices.DeleteFunc(slices.Clone(severities), func(s string) bool { return !slices.Contains(bySection[section][id], s) })
-				table += reftest.Row("`"+id+"`", strings.ToLower(strings.Join(levels, ", ")), texts[0], texts[1])
+				table += reftest.Row("`"+id+"`", strings.ToLower(strings.Join(levels, ", ")), meanings[id])
 			}
 			return table
 		})
