@@ -13,12 +13,12 @@ import (
 func TestReferenceOfKeys(t *testing.T) {
 	const page = "../../docs/reference/keys.md"
 	live := keyEntries(newKeyMap(false, false, false))
-	reftest.Section(t, page, "live view", func(string) string { return keysList(live) })
+	reftest.Section(t, page, "live view", func(string) string { return keysTable(live) })
 	for name, m := range map[string]keyMap{
 		"demo": newKeyMap(true, false, false), "tour": newKeyMap(false, true, false), "replay": newKeyMap(false, false, true),
 	} {
 		own := slices.DeleteFunc(keyEntries(m), func(e keyEntry) bool { return slices.Contains(live, e) })
-		reftest.Section(t, page, name, func(string) string { return keysList(own) })
+		reftest.Section(t, page, name, func(string) string { return keysTable(own) })
 	}
 	reftest.Section(t, page, "commands", func(string) string {
 		var list string
@@ -36,8 +36,8 @@ type keyEntry struct {
 	text  string
 }
 
-// keysList has one row for the keys of a group that work in the same views.
-func keysList(entries []keyEntry) string {
+// keysTable has one row for the keys of a group that work in the same views.
+func keysTable(entries []keyEntry) string {
 	type row struct {
 		group group
 		in    view
@@ -52,14 +52,11 @@ func keysList(entries []keyEntry) string {
 		texts[r] = append(texts[r], e.text)
 	}
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.in, b.in) })
-	var list string
-	for i, r := range rows {
-		if i == 0 || rows[i-1].in != r.in {
-			list += "\nIn " + viewNames(r.in) + ":\n\n"
-		}
-		list += "* " + strings.Join(texts[r], "; ") + "\n"
+	table := reftest.Header("Views", "Keys")
+	for _, r := range rows {
+		table += reftest.Row(viewNames(r.in), strings.Join(texts[r], "; "))
 	}
-	return list
+	return table
 }
 
 // keyEntries lists the keys in the order of the help screen.
@@ -86,7 +83,7 @@ func keyEntries(m keyMap) (entries []keyEntry) {
 
 func viewNames(set view) string {
 	if set == 0 {
-		return "all views"
+		return "all"
 	}
 	var names []string
 	for _, s := range viewTable {
