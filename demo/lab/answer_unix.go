@@ -18,8 +18,6 @@ import (
 // answerLimit bounds one attempt to get an answer.
 const answerLimit = time.Second
 
-var processID = regexp.MustCompile(`(?m)^process_id:(\d+)\r?$`)
-
 // answer is what came back from a server's address.
 type answer int
 
@@ -67,7 +65,7 @@ func readAnswer(r *bufio.Reader, pid int) (answer, error) {
 	if _, err := io.ReadFull(r, body); err != nil {
 		return silence, nil
 	}
-	id := processID.FindSubmatch(body)
+	id := regexp.MustCompile(`(?m)^process_id:(\d+)\r?$`).FindSubmatch(body)
 	switch {
 	case id == nil:
 		return unsigned, nil

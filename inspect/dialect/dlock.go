@@ -150,6 +150,8 @@ func (d dlock) Release(e Entry, h Holder) (Release, error) {
 }
 
 // evictScript is made once; its text does not depend on the lock.
-var evictScript = withStrict(evictSource, "if compare(ARGV[1], 'GET') == -3 then return -3 end\n"+evictSource)
+var evictScript = scriptOf(evictSource).withStrict(func() string {
+	return "if compare(ARGV[1], 'GET') == -3 then return -3 end\n" + evictSource()
+})
 
-var evictSource = lockcore.Evict("", "", "", 0, true).Script
+func evictSource() string { return lockcore.Evict("", "", "", 0, true).Script }

@@ -8,7 +8,7 @@ import (
 //go:embed grabbed.lua
 var grabbedSource string
 
-var grabbedScript = comparing(deniedSource + grabbedSource)
+var grabbedScript = comparing(deniedSource, grabbedSource)
 
 // dvSemaphore is redis-semaphore for Ruby, by dv: the free places are a list
 // that waiters block on, the taken ones a hash of when each was taken.

@@ -10,7 +10,7 @@ import (
 //go:embed gocraft.lua
 var gocraftSource string
 
-var gocraftScript = comparing(deniedSource + gocraftSource)
+var gocraftScript = comparing(deniedSource, gocraftSource)
 
 // gocraft is gocraft/work, on which Harbor's job service runs. NAMESPACE:jobs:NAME:lock
 // counts the running jobs of a kind, and the hash …:lock_info has each worker pool's

@@ -1,6 +1,9 @@
 package dialect
 
-import "strings"
+import (
+	"strings"
+	"sync"
+)
 
 // nameClues are what the words of a key's name suggest.
 type nameClues uint16
@@ -23,7 +26,7 @@ const (
 	saysSlots                             // a collection there has the holders of a limited number of slots
 )
 
-var clueWords = func() map[string]nameClues {
+var clueWords = sync.OnceValue(func() map[string]nameClues {
 	words := make(map[string]nameClues)
 	for clue, list := range map[nameClues]string{
 		saysLock: "lock locks lck mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
@@ -52,7 +55,7 @@ var clueWords = func() map[string]nameClues {
 		}
 	}
 	return words
-}()
+})
 
 // cluesOfName goes by whole words, which end where no letter or a capital follows:
 // clock, blocked and unlock say nothing.
@@ -72,7 +75,7 @@ func cluesOfName(key string) (clues nameClues) {
 		for more := true; more; more = i < len(key) && isLetter(key[i]) && !beginsWord(key, i) {
 			word, i = append(word, key[i]|0x20), i+1
 		}
-		clue, known := clueWords[string(word)]
+		clue, known := clueWords()[string(word)]
 		if !known && gluedLock(string(word)) {
 			clue = saysLock
 		}

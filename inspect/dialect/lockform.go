@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Shows reports whether a search may show the value of a sure lock. A lock word in the name
@@ -24,7 +25,7 @@ func namesSecret(key string) bool {
 }
 
 // numberedHost matches names such as web-1 and api-5d8f7-x2k4p.prod. Any other word may be a password.
-var numberedHost = regexp.MustCompile(`^[a-z][a-z0-9]*([-._][a-z0-9]+)+$`)
+var numberedHost = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z][a-z0-9]*([-._][a-z0-9]+)+$`) })
 
 // LockForm reports whether a value has a form that applications give to their own locks: a
 // filler, a time, a process, a host, or a name beside a UUID or a time.
@@ -40,7 +41,7 @@ func LockForm(value string) bool {
 	if readValue("", v).PID != 0 {
 		return true
 	}
-	marked := numberedHost.MatchString(v) && strings.ContainsAny(v, "0123456789")
+	marked := numberedHost().MatchString(v) && strings.ContainsAny(v, "0123456789")
 	for at := 0; at < len(v); at++ {
 		n := uuidLength(v[at:])
 		if n == 0 {

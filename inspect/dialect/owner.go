@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 )
@@ -61,15 +62,17 @@ func mayBeHost(s string) bool {
 	return isHex(s, 12) || readsAsName(s) && !strings.Contains(s, " ") && !noHosts.has(s)
 }
 
-// vocabulary is a set of short words in lower case.
-type vocabulary map[string]bool
+// vocabulary is a set of short words in lower case, built on first use.
+type vocabulary func() map[string]bool
 
 func vocabularyOf(list string) vocabulary {
-	v := make(vocabulary)
-	for _, word := range strings.Fields(list) {
-		v[word] = true
-	}
-	return v
+	return sync.OnceValue(func() map[string]bool {
+		v := make(map[string]bool)
+		for word := range strings.FieldsSeq(list) {
+			v[word] = true
+		}
+		return v
+	})
 }
 
 // has takes lockedAt, locked_at and LOCKED-AT for the same word.
@@ -86,7 +89,7 @@ func (v vocabulary) has(word string) bool {
 			folded = append(folded, c)
 		}
 	}
-	return v[string(folded)]
+	return v()[string(folded)]
 }
 
 var (

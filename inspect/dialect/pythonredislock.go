@@ -8,7 +8,7 @@ import (
 //go:embed pythonredislock.lua
 var pythonRedisLockSource string
 
-var pythonRedisLockScript = comparing(deniedSource + pythonRedisLockSource)
+var pythonRedisLockScript = comparing(deniedSource, pythonRedisLockSource)
 
 // pythonRedisLock is python-redis-lock. Without an expiry, which is its
 // default, who waits does so for ever unless the release wakes it.

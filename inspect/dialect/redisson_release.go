@@ -17,10 +17,10 @@ var (
 	//go:embed redisson_permit.lua
 	redissonPermitSource string
 
-	redissonLockScript   = comparing(redissonSource + redissonLockSource)
-	redissonRWScript     = comparing(deniedSource + redissonSource + redissonRWSource)
-	redissonMultiScript  = comparing(redissonSource + redissonMultiSource)
-	redissonPermitScript = comparing(deniedSource + redissonSource + redissonPermitSource)
+	redissonLockScript   = comparing(redissonSource, redissonLockSource)
+	redissonRWScript     = comparing(deniedSource, redissonSource, redissonRWSource)
+	redissonMultiScript  = comparing(redissonSource, redissonMultiSource)
+	redissonPermitScript = comparing(deniedSource, redissonSource, redissonPermitSource)
 )
 
 // redissonMostEntered is how often a reader may have entered for its release

@@ -29,7 +29,7 @@ var (
 
 // Scripts are made once, since they carry the hash that EVALSHA needs.
 var (
-	deleteScript    = withStrict(deleteSource, deleteUnchangedSource)
+	deleteScript    = newScript(deleteSource).withStrict(func() string { return deleteUnchangedSource })
 	whyDeniedScript = newScript(deniedSource, whyDeniedSource)
 )
 
@@ -49,7 +49,11 @@ type builtScript struct {
 }
 
 func newScript(sources ...string) script {
-	return script{build: new(sync.OnceValue(func() builtScript { return buildScript(strings.Join(sources, "")) }))}
+	return scriptOf(func() string { return strings.Join(sources, "") })
+}
+
+func scriptOf(source func() string) script {
+	return script{build: new(sync.OnceValue(func() builtScript { return buildScript(source()) }))}
 }
 
 func (s script) built() builtScript {
@@ -59,16 +63,18 @@ func (s script) built() builtScript {
 	return (*s.build)()
 }
 
-// withStrict makes a script, and its strict one of a source that asks compare
+// withStrict adds the strict script, of a source that asks compare
 // whether the entry is the one that was seen.
-func withStrict(source, strict string) script {
-	s := newScript(source)
-	s.strict = new(newScript(compareSource, unchangedSource, strict))
+func (s script) withStrict(source func() string) script {
+	s.strict = new(scriptOf(func() string { return compareSource + unchangedSource + source() }))
 	return s
 }
 
 // comparing makes a script of a source that asks compare before it writes.
-func comparing(source string) script { return withStrict(compareSource+source, source) }
+func comparing(parts ...string) script {
+	source := func() string { return strings.Join(parts, "") }
+	return scriptOf(func() string { return compareSource + source() }).withStrict(source)
+}
 
 // buildScript drops comments and line breaks, so that what a person reads in a
 // plan is one line and still the very text that goes to the server.

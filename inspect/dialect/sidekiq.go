@@ -10,7 +10,7 @@ import (
 //go:embed sidekiq.lua
 var sidekiqSource string
 
-var sidekiqScript = comparing(deniedSource + sidekiqSource)
+var sidekiqScript = comparing(deniedSource, sidekiqSource)
 
 // sidekiqUniqueJobs is sidekiq-unique-jobs: a hash of job ids under the digest
 // of what makes a job the same. Up to version 8 a job's value is when it took

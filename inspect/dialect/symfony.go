@@ -5,7 +5,7 @@ import _ "embed"
 //go:embed symfony.lua
 var symfonySource string
 
-var symfonyScript = comparing(deniedSource + symfonySource)
+var symfonyScript = comparing(deniedSource, symfonySource)
 
 // symfony is the lock component of Symfony. From version 5.2 on a lock is a
 // sorted set of tokens by expiry; a writer has a mark beside it with the same

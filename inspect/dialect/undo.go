@@ -18,7 +18,7 @@ var (
 	undoSource string
 
 	undoScript      = newScript(undoSource)
-	undoEvictScript = newScript(lockcore.UndoEviction())
+	undoEvictScript = scriptOf(lockcore.UndoEviction)
 	// A script, so that a cluster sends the question to the server that has the key.
 	clockScript = newScript(`local t = redis.call('TIME') return t[1] * 1000 + math.floor(t[2] / 1000)`)
 )

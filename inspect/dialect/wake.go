@@ -15,12 +15,12 @@ var (
 	//go:embed signal.lua
 	signalSource string
 
-	deletePublishScript = withStrict(deletePublishSource, deleteUnchangedSource)
-	deleteSignalScript  = withStrict(thenSignal(deletePublishSource), thenSignal(deleteUnchangedSource))
+	deletePublishScript = newScript(deletePublishSource).withStrict(func() string { return deleteUnchangedSource })
+	deleteSignalScript  = scriptOf(thenSignal(deletePublishSource)).withStrict(thenSignal(deleteUnchangedSource))
 )
 
-func thenSignal(source string) string {
-	return "local function free()\n" + source + "end\n" + signalSource
+func thenSignal(source string) func() string {
+	return func() string { return "local function free()\n" + source + "end\n" + signalSource }
 }
 
 // deleteAndSignal releases a string. Under lock: any value may be the id that an

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"sync"
 
 	"dlock/inspect/dialect"
 )
@@ -70,8 +71,8 @@ func (p programs) of(database string, id advisoryID) program {
 }
 
 var (
-	comment   = regexp.MustCompile(`/\* (.+?) \*/`)
-	plainName = regexp.MustCompile(`^[A-Za-z][\w:.-]{2,}$`)
+	comment   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`/\* (.+?) \*/`) })
+	plainName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z][\w:.-]{2,}$`) })
 )
 
 // name finds the name that an advisory lock's number was made of, "" if none is found, and
@@ -94,7 +95,7 @@ func (l *lock) name() (string, program) {
 		if half := int64(uint32(s.hash32)); s.hashed != "" && (half == l.id.high || half == l.id.low) {
 			return s.hashed, program{}
 		}
-		if m := comment.FindStringSubmatch(s.query); m != nil && crc(m[1])&0x7fffffff == l.id.high {
+		if m := comment().FindStringSubmatch(s.query); m != nil && crc(m[1])&0x7fffffff == l.id.high {
 			return m[1], program{"with_advisory_lock", dialect.Certain}
 		}
 	}
@@ -115,7 +116,7 @@ func spelled(n uint64) string {
 	for i := range name {
 		name[i] = byte(n>>(1+7*(length-1-i))) & 0x7f
 	}
-	if n&1 != 0 || !plainName.Match(name) {
+	if n&1 != 0 || !plainName().Match(name) {
 		return ""
 	}
 	return string(name)

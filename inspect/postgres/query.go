@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
@@ -22,12 +23,12 @@ func shortQuery(query []byte) string {
 	return string(query[:end])
 }
 
-var hashCall = regexp.MustCompile(`(?i)hashtext(?:extended)?\( *'([^']+)'`)
+var hashCall = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)hashtext(?:extended)?\( *'([^']+)'`) })
 
 // hashedName is the name that a query gives to hashtext. It is "" if there is none, or if our
 // own database might reject its bytes, which would fail the whole poll.
 func hashedName(query []byte, encoding, own string) string {
-	m := hashCall.FindSubmatch(query)
+	m := hashCall().FindSubmatch(query)
 	if m == nil {
 		return ""
 	}
@@ -67,13 +68,13 @@ func (c *catalog) readHashes(ctx context.Context, conn *pgx.Conn) error {
 	return err
 }
 
-var literal = regexp.MustCompile(`'|\$([^\s\d$][^\s$]*)?\$`)
+var literal = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`'|\$([^\s\d$][^\s$]*)?\$`) })
 
 const restHidden = "[rest of query hidden]"
 
 // withoutLiterals cuts a query at its first string, which may be a password or a person's data.
 func withoutLiterals(query string) string {
-	if at := literal.FindStringIndex(query); at != nil {
+	if at := literal().FindStringIndex(query); at != nil {
 		query = query[:at[0]] + " " + restHidden
 	}
 	return strings.Join(strings.Fields(query), " ")

@@ -8,6 +8,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // errLine is why a line is not taken: what it holds is not what the format says.
@@ -100,12 +101,13 @@ func (s *scanner) object(one func(key string)) {
 }
 
 // names are the keys of the format by their letters, 0 for no second one.
-var names = func() (all [128][128]string) {
+var names = sync.OnceValue(func() *[128][128]string {
+	all := new([128][128]string)
 	for _, k := range strings.Fields("t k e f ln q c iv tg nd nv na nf sc rm lk lf as ix ik ed ev en fx hi i d r L cp cs s g o vo oe ov F hs hm rn lr rp fe wt wl wp id fi st ga x n a v hv m y u z w p") {
 		all[k[0]][(k + "\x00")[1]] = k
 	}
 	return all
-}()
+})
 
 // name reads a key, without making a string of it each time.
 func (s *scanner) name() string {
@@ -113,9 +115,9 @@ func (s *scanner) name() string {
 	if b := s.b[s.at:]; len(b) > 4 && b[0] == '"' && b[1]|b[2] < 128 {
 		k := ""
 		if b[2] == '"' {
-			k = names[b[1]][0]
+			k = names()[b[1]][0]
 		} else if b[3] == '"' {
-			k = names[b[1]][b[2]]
+			k = names()[b[1]][b[2]]
 		}
 		if k != "" {
 			s.at += len(k) + 2

@@ -44,7 +44,7 @@ func (c contender) arrived() time.Time {
 // token is the node's name. A name without a random id may come again, but its transaction does not.
 func (c contender) token() string {
 	name := path.Base(c.path)
-	if c.id == "" && !kazooLease.MatchString(name) {
+	if c.id == "" && !kazooLease().MatchString(name) {
 		return fmt.Sprintf("%s/%d", name, c.Czxid)
 	}
 	return name

@@ -30,7 +30,7 @@ func (s *server) sample(ctx context.Context, name string) (none evidence.Sample,
 		return ensemble.Unknown("a lock's name is its full path, such as " + path.Join(s.client.Root(), name)), nil
 	case path.Clean(name) != name:
 		return ensemble.Unknown("write the path as " + path.Clean(name)), nil
-	case numbered.MatchString(path.Base(name)):
+	case numbered().MatchString(path.Base(name)):
 		return ensemble.Unknown("this node is a queue entry of the lock " + path.Dir(name)), nil
 	}
 	if whole, ok := semaphoreOf(name); ok {
@@ -64,9 +64,9 @@ func (s *server) read(ctx context.Context, name string) (l lock, err error) {
 	switch {
 	case slices.Contains(children, curatorLeases[1:]): // ZooKeeper deletes the other container while it is empty
 		l, err = s.readCuratorSemaphore(ctx, name)
-	case slices.ContainsFunc(children, kazooLease.MatchString):
+	case slices.ContainsFunc(children, kazooLease().MatchString):
 		l, err = s.readKazooSemaphore(ctx, name, children)
-	case len(children) == 0 && mayBeSingle(name, node) && !sequential.MatchString(path.Base(name)):
+	case len(children) == 0 && mayBeSingle(name, node) && !sequential().MatchString(path.Base(name)):
 		l, err = s.readSingle(ctx, name)
 	}
 	if err == nil && len(l.holders) == 0 {

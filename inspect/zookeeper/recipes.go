@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/internal/recipe"
@@ -14,9 +15,11 @@ import (
 
 var (
 	// numbered is a place in line: the client's random id, the recipe's word, and ZooKeeper's number.
-	numbered = regexp.MustCompile(`^(_c_[0-9a-f-]{36}-|_c_[0-9a-f]{32}-|[0-9a-f]{32}|)(lock-|lease-|latch-|__lock__|__rlock__|__READ__|__WRIT__|LOCK-(?:EXCLUSIVE|SHARED|SEMI_SHARED)-)(\d{10}|-\d{9,10})$`)
+	numbered = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(_c_[0-9a-f-]{36}-|_c_[0-9a-f]{32}-|[0-9a-f]{32}|)(lock-|lease-|latch-|__lock__|__rlock__|__READ__|__WRIT__|LOCK-(?:EXCLUSIVE|SHARED|SEMI_SHARED)-)(\d{10}|-\d{9,10})$`)
+	})
 	// kazooLease is a holder of kazoo's semaphore, if it is ephemeral and its parent has a number.
-	kazooLease = regexp.MustCompile(`^[0-9a-f]{32}$`)
+	kazooLease = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{32}$`) })
 )
 
 // The parts of a semaphore: Curator's are below its path, and kazoo's line is beside it.
@@ -67,7 +70,7 @@ func inOrder(a, b contender) int {
 // lineOf picks the numbered children, first in line first.
 func lineOf(dir string, children []string) (line []contender) {
 	for _, child := range children {
-		if m := numbered.FindStringSubmatch(child); m != nil {
+		if m := numbered().FindStringSubmatch(child); m != nil {
 			line = append(line, contender{path: path.Join(dir, child), id: m[1], word: m[2], number: m[3]})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/ensemble"
@@ -19,12 +20,12 @@ import (
 // Locks that follow no library's recipe: a queue of sequential nodes with any prefix, or one node.
 
 // sequential matches the counter that ZooKeeper appends. The leading zeros tell it from a timestamp or an ID.
-var sequential = regexp.MustCompile(`(^|\D)0\d{9}$|0000\d{6}$`)
+var sequential = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|\D)0\d{9}$|0000\d{6}$`) })
 
 // queueOf picks the sequential children, the oldest first.
 func queueOf(dir string, children []string) (queue []contender) {
 	for _, child := range children {
-		if at := len(child) - 10; sequential.MatchString(child) {
+		if at := len(child) - 10; sequential().MatchString(child) {
 			queue = append(queue, contender{path: path.Join(dir, child), word: child[:at], number: child[at:]})
 		}
 	}

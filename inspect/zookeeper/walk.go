@@ -43,7 +43,7 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 		for n, dir := range level {
 			found.Names = append(found.Names, candidates(dir, nodes[n], children[n])...)
 			for _, child := range children[n] {
-				if below := path.Join(dir, child); !numbered.MatchString(child) && wanted(below, prefixes) {
+				if below := path.Join(dir, child); !numbered().MatchString(child) && wanted(below, prefixes) {
 					next = append(next, below)
 				}
 			}
@@ -65,14 +65,14 @@ func candidates(dir string, node consensus.ZNode, children []string) (names []st
 	if node.Czxid == 0 && len(children) == 0 { // gone, or not readable
 		return nil
 	}
-	if sequential.MatchString(path.Base(dir)) {
+	if sequential().MatchString(path.Base(dir)) {
 		if _, ok := queueKind(dir, node.EphemeralOwner != 0); ok {
 			names = append(names, path.Dir(dir))
 		}
 	} else if len(children) == 0 && mayBeSingle(dir, node) {
 		return []string{dir}
 	}
-	if !slices.ContainsFunc(children, func(c string) bool { return numbered.MatchString(c) || kazooLease.MatchString(c) }) {
+	if !slices.ContainsFunc(children, func(c string) bool { return numbered().MatchString(c) || kazooLease().MatchString(c) }) {
 		return names
 	}
 	if whole, ok := semaphoreOf(dir); ok {

@@ -55,8 +55,10 @@ func (c *Etcd) Members(ctx context.Context, all bool) []Member {
 }
 
 var (
-	zkVersion    = regexp.MustCompile(`version: v?([\d.]+)`)
-	zkConnection = regexp.MustCompile(`(?m)^ ?/?(\S+:\d+)(?:\[\d+\])?\(.*\bsid=0x([0-9a-f]+),.*\bto=(\d+)`)
+	zkVersion    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`version: v?([\d.]+)`) })
+	zkConnection = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?m)^ ?/?(\S+:\d+)(?:\[\d+\])?\(.*\bsid=0x([0-9a-f]+),.*\bto=(\d+)`)
+	})
 )
 
 // Members asks all members of the URL.
@@ -64,7 +66,7 @@ func (c *ZooKeeper) Members(ctx context.Context) []Member {
 	return askEach(ctx, &c.access, c.url.Addrs, func(ctx context.Context, addr string) Member {
 		said, err := c.fourLetters(ctx, addr, "srvr")
 		m := Member{Addr: addr, Err: err}
-		if version := zkVersion.FindStringSubmatch(said); version != nil {
+		if version := zkVersion().FindStringSubmatch(said); version != nil {
 			m.Version = version[1]
 		} else if strings.Contains(said, "not currently serving") {
 			m.Err = &Error{Kind: node.NotServing, Text: "it is not part of a quorum"}
@@ -86,7 +88,7 @@ func (c *ZooKeeper) Sessions(ctx context.Context) map[int64]Session {
 		return said
 	})
 	all := make(map[int64]Session)
-	for _, m := range zkConnection.FindAllStringSubmatch(strings.Join(answers, "\n"), -1) {
+	for _, m := range zkConnection().FindAllStringSubmatch(strings.Join(answers, "\n"), -1) {
 		id, _ := strconv.ParseUint(m[2], 16, 64)
 		timeout, _ := time.ParseDuration(m[3] + "ms")
 		all[int64(id)] = Session{m[1], timeout}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
@@ -278,7 +279,7 @@ func explainCause(err error) string {
 		}
 		return strings.TrimPrefix(Secrets{}.Redact(err.Error()), scriptError)
 	default:
-		if m := unknownToSentinel.FindStringSubmatch(err.Error()); m != nil {
+		if m := unknownToSentinel().FindStringSubmatch(err.Error()); m != nil {
 			return "ERR unknown command " + strings.ToUpper(m[1]) + " (if this is a sentinel, write redis+sentinel://HOST:PORT/MASTER)"
 		}
 		return unscripted(Secrets{}.Redact(err.Error()))
@@ -287,7 +288,9 @@ func explainCause(err error) string {
 
 // unknownToSentinel matches the refusal of a command that dlock begins with and that every
 // server with keys has, unless it was renamed.
-var unknownToSentinel = regexp.MustCompile("(?i)^ERR unknown command ['`](scan|pttl|evalsha|eval|select)['`]")
+var unknownToSentinel = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile("(?i)^ERR unknown command ['`](scan|pttl|evalsha|eval|select)['`]")
+})
 
 // explainAuth says why nobody was let in, in words of our own: those of a
 // server may repeat what it was sent.

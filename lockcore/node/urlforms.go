@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // This file reads URLs as other tools write them.
@@ -21,10 +22,12 @@ func unquote(s string) string {
 }
 
 var (
-	hostAndPort = regexp.MustCompile(`^([\w.-]+|\[[0-9A-Fa-f:.]+\]):\d+(/\d+)?$`)
+	hostAndPort = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w.-]+|\[[0-9A-Fa-f:.]+\]):\d+(/\d+)?$`) })
 	// nextURL finds what stands between two URLs. A password has no "://" in it.
-	nextURL = regexp.MustCompile(`(\s*,\s*|\s+)["']?[A-Za-z+-]+://`)
-	schemes = regexp.MustCompile(`^(?:redis|valkey)(s?)(?:[+-](cluster|sentinel|socket|unix))?$`)
+	nextURL = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\s*,\s*|\s+)["']?[A-Za-z+-]+://`) })
+	schemes = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:redis|valkey)(s?)(?:[+-](cluster|sentinel|socket|unix))?$`)
+	})
 )
 
 // Split returns the URLs of a list that has commas or spaces between them, without quotes.
@@ -32,13 +35,13 @@ var (
 func Split(list string) []string {
 	list = unquote(list)
 	if words := strings.Fields(list); !slices.ContainsFunc(words, func(w string) bool {
-		return !hostAndPort.MatchString(unquote(w))
+		return !hostAndPort().MatchString(unquote(w))
 	}) {
 		return words
 	}
 	var urls []string
 	from := 0
-	for _, at := range nextURL.FindAllStringSubmatchIndex(list, -1) {
+	for _, at := range nextURL().FindAllStringSubmatchIndex(list, -1) {
 		urls = append(urls, apart(list[from:at[2]])...)
 		from = at[3]
 	}
@@ -67,11 +70,11 @@ func withScheme(raw string) (string, error) {
 		return "", errors.New("expected one URL but got several; pass --node once per independent server")
 	case strings.Contains(raw, "://"):
 		return raw, nil
-	case hostAndPort.MatchString(raw):
+	case hostAndPort().MatchString(raw):
 		return "redis://" + raw, nil
 	case strings.Contains(rest, "="):
 		return "", errors.New("expected a URL but got a connection string; use redis://:password@host:port, and rediss:// for ssl=true")
-	case hostAndPort.MatchString(first):
+	case hostAndPort().MatchString(first):
 		return "", errSeveralHosts
 	}
 	return "", errNoScheme
@@ -79,7 +82,7 @@ func withScheme(raw string) (string, error) {
 
 // readScheme returns "", "cluster", "sentinel" or "unix", and whether TLS is meant.
 func readScheme(scheme string) (kind string, encrypted bool, err error) {
-	parts := schemes.FindStringSubmatch(scheme)
+	parts := schemes().FindStringSubmatch(scheme)
 	socket := parts != nil && (parts[2] == "socket" || parts[2] == "unix")
 	switch {
 	case scheme == "unix", socket && parts[1] == "":

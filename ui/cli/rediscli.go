@@ -5,6 +5,7 @@ import (
 	"net"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -14,8 +15,10 @@ import (
 )
 
 var (
-	hostArg   = regexp.MustCompile(`^(\w[\w.-]*|\[?[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*\]?)$`)
-	numberArg = regexp.MustCompile(`^\d{1,5}$`)
+	hostArg = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\w[\w.-]*|\[?[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*\]?)$`)
+	})
+	numberArg = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{1,5}$`) })
 )
 
 // redisCLITarget is what a command line says about the server in redis-cli's options.
@@ -29,22 +32,22 @@ type redisCLITarget struct {
 func (t *redisCLITarget) take(name, value string) bool {
 	switch name {
 	case "-h", "--host":
-		if host, port, err := net.SplitHostPort(value); err == nil && numberArg.MatchString(port) && hostArg.MatchString(host) {
+		if host, port, err := net.SplitHostPort(value); err == nil && numberArg().MatchString(port) && hostArg().MatchString(host) {
 			t.host, t.port = host, port
 			return true
 		}
-		if hostArg.MatchString(value) {
+		if hostArg().MatchString(value) {
 			t.host = strings.Trim(value, "[]")
 			return true
 		}
 		return (text.HasCredentials(value) || strings.Contains(value, "://")) && t.take("--url", value)
 	case "-p", "--port":
-		if numberArg.MatchString(value) {
+		if numberArg().MatchString(value) {
 			t.port = value
 			return true
 		}
 	case "-n":
-		if numberArg.MatchString(value) {
+		if numberArg().MatchString(value) {
 			t.db = value
 			return true
 		}

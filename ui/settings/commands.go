@@ -35,14 +35,12 @@ func (s *Settings) trusted(from Origin) error {
 	return nil
 }
 
-// urlFirst matches a line that begins with a URL, which the shell would repeat with its password.
-var urlFirst = regexp.MustCompile(`^\s*[^\s=]*://`)
-
 func (s *Settings) resolveVia() (err error) {
 	if s.Via == "" || s.Via == "none" {
 		return nil
 	}
-	if urlFirst.MatchString(s.Via) {
+	// The shell would repeat a leading URL with its password.
+	if regexp.MustCompile(`^\s*[^\s=]*://`).MatchString(s.Via) {
 		return fmt.Errorf("%s takes a command, not a URL; for example 'ssh -W %%h:%%p bastion', or 'nc -X 5 -x HOST:PORT %%h %%p' for SOCKS", s.From("via"))
 	}
 	if s.Tunnel, err = reach.NewTunnel(s.Via, s.Runner()); err != nil {

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"dlock/inspect/access"
@@ -82,13 +83,13 @@ const storeTimeout = 2 * time.Second
 
 // Where a password stands in a store's URL. A user without a password is usual there.
 var (
-	afterUser = regexp.MustCompile(`(?s)^([a-z]+://[^:/]*:)(.*)@`)
-	inQuery   = regexp.MustCompile(`([?&](?:ssl)?password=)([^&]*)`)
+	afterUser = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^([a-z]+://[^:/]*:)(.*)@`) })
+	inQuery   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`([?&](?:ssl)?password=)([^&]*)`) })
 )
 
 // storeSecrets are the passwords in a store's URL, as written and decoded.
 func storeSecrets(raw string) (secrets []string) {
-	for _, m := range append(afterUser.FindAllStringSubmatch(raw, 1), inQuery.FindAllStringSubmatch(raw, -1)...) {
+	for _, m := range append(afterUser().FindAllStringSubmatch(raw, 1), inQuery().FindAllStringSubmatch(raw, -1)...) {
 		decoded, _ := url.PathUnescape(m[2])
 		secrets = append(secrets, m[2], decoded)
 	}
@@ -96,7 +97,7 @@ func storeSecrets(raw string) (secrets []string) {
 }
 
 func maskStore(raw string) string {
-	return afterUser.ReplaceAllString(inQuery.ReplaceAllString(raw, "${1}***"), "${1}***@")
+	return afterUser().ReplaceAllString(inQuery().ReplaceAllString(raw, "${1}***"), "${1}***@")
 }
 
 // hasPassword reports whether a node's URL must be kept from others.

@@ -53,13 +53,11 @@ func (t *tail) finish() string {
 	return string(t.kept)
 }
 
-// login matches the user and password of a URL, as of a proxy that a command complains of.
-var login = regexp.MustCompile(`://\S*@`)
-
 // lastWords joins the last lines that fit into a message. Banners come first, and
 // causes last.
 func lastWords(said string) string {
 	const mostLines, mostBytes = 3, 200
+	login := regexp.MustCompile(`://\S*@`) // the user and password in a URL, such as a proxy's
 	var lines []string
 	for line := range strings.Lines(login.ReplaceAllString(said, "://[hidden]@")) {
 		if line = strings.TrimSuffix(strings.TrimSpace(line), "."); line != "" {

@@ -13,11 +13,11 @@ import (
 // Template is a command line with places such as %h. %% is a percent sign.
 type Template struct{ line string }
 
-var place = regexp.MustCompile(`(?s)%.?`)
+var place = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)%.?`) })
 
 // Parse reads a command line whose places are among letters, as "hp" for %h and %p.
 func Parse(line, letters string) (Template, error) {
-	for _, p := range place.FindAllString(line, -1) {
+	for _, p := range place().FindAllString(line, -1) {
 		if len(p) != 2 || !strings.Contains(letters+"%", p[1:]) {
 			known := "%" + strings.Join(strings.Split(letters, ""), ", %")
 			return Template{}, fmt.Errorf("the command has a %% placeholder other than %s; write %%%% for a percent sign", known)
@@ -36,7 +36,7 @@ var plain = sync.OnceValue(func() *regexp.Regexp {
 // ssh hands its arguments to a second shell.
 func (t Template) Expand(words map[byte]string) (string, error) {
 	var err error
-	line := place.ReplaceAllStringFunc(t.line, func(p string) string {
+	line := place().ReplaceAllStringFunc(t.line, func(p string) string {
 		word := words[p[1]]
 		switch {
 		case p == "%%":

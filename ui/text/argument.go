@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 
 	"dlock/lockcore/typed"
 )
@@ -23,14 +24,16 @@ func Argument(raw string) Safe {
 
 // connectionString matches a host, a URL or name=value pairs that a password follows, as .NET,
 // Azure and libpq write them.
-var connectionString = regexp.MustCompile(`(?is)^\s*["']?` +
-	`(([\w.-]+|\[[\w:.]+\])(:\d+)?[,;](.*[,;])?|(\w+\s*=|[\w+:-]+://).*[,;?&\s])?` +
-	`\s*(password|pwd|accesskey)\s*=`)
+var connectionString = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?is)^\s*["']?` +
+		`(([\w.-]+|\[[\w:.]+\])(:\d+)?[,;](.*[,;])?|(\w+\s*=|[\w+:-]+://).*[,;?&\s])?` +
+		`\s*(password|pwd|accesskey)\s*=`)
+})
 
 // HasCredentials reports whether an argument is a URL, an address or a connection string that may hold a
 // password, so that it must not be printed as if it were a key.
 func HasCredentials(arg string) bool {
-	if strings.Contains(arg, "=") && connectionString.MatchString(arg) {
+	if strings.Contains(arg, "=") && connectionString().MatchString(arg) {
 		return true
 	}
 	if !strings.Contains(arg, "@") {
@@ -48,12 +51,14 @@ func HasCredentials(arg string) bool {
 }
 
 // address matches [user]:password@host[:port] and what may follow in a URL.
-var address = regexp.MustCompile(`(?s)^\s*["']?([\w.-]*):(.+)@(?:[\w.-]+|\[[\w:.]+\])(:\d{4,5})?(?:[/?,].*)?["']?\s*$`)
+var address = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?s)^\s*["']?([\w.-]*):(.+)@(?:[\w.-]+|\[[\w:.]+\])(:\d{4,5})?(?:[/?,].*)?["']?\s*$`)
+})
 
 // addressWithPassword reports a URL without its scheme. Keys have colons and @ too, as in
 // lock:bob@example.com, so whatever is more like a key is taken for one.
 func addressWithPassword(arg string) bool {
-	m := address.FindStringSubmatch(arg)
+	m := address().FindStringSubmatch(arg)
 	if m == nil || strings.Trim(m[2], "*?") == "" {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
@@ -87,6 +88,6 @@ func toMarkdown(c *cobra.Command) {
 	c.Long, c.DisableAutoGenTag = strings.Join(parts, "\n\n"), true
 }
 
-var markup = regexp.MustCompile("[\\\\`*_\\[\\]<>#&~|:]")
+var markup = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("[\\\\`*_\\[\\]<>#&~|:]") })
 
-func escape(plain string) string { return markup.ReplaceAllString(plain, `\$0`) }
+func escape(plain string) string { return markup().ReplaceAllString(plain, `\$0`) }

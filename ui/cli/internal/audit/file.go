@@ -91,9 +91,6 @@ func isStandardStream(info os.FileInfo) bool {
 	return false
 }
 
-// auditField matches a field that every audit record has, and no other file of dlock.
-var auditField = regexp.MustCompile(`"sudo_user"\s*:\s*(null|")`)
-
 // checkAuditLog rejects a file that appended lines would damage: a packed file, or one
 // that is neither empty nor has an audit record near its start.
 func checkAuditLog(name string) error {
@@ -115,7 +112,8 @@ func checkAuditLog(name string) error {
 	// A full disk may have cut off the first record.
 	head := []byte(`{"schema":1,"at":"`)
 	torn := bytes.HasPrefix(head, start) || bytes.HasPrefix(start, head) && !bytes.Contains(start, []byte("\n")) && !json.Valid(start)
-	if !torn && !auditField.Match(start) {
+	// Every audit record has this field, and no other file of dlock.
+	if !torn && !regexp.MustCompile(`"sudo_user"\s*:\s*(null|")`).Match(start) {
 		return errors.New("it is not empty and is not an audit log")
 	}
 	return nil

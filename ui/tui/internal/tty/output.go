@@ -45,12 +45,12 @@ type shownLines []string
 // frameShape is a frame as the framework writes one: the cursor goes home, a carriage
 // return says that all is drawn anew, lines that stay as they are come empty, and the
 // cursor goes to the last line.
-var frameShape = regexp.MustCompile(`(?s)^\x1b\[H(\r?)(.*)(\x1b\[\d+;H)$`)
+var frameShape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^\x1b\[H(\r?)(.*)(\x1b\[\d+;H)$`) })
 
 // rewrite is what to send in place of a write of the framework, which sends a whole
 // line for one digit that has changed. What is no frame passes as it is.
 func (shown *shownLines) rewrite(s string) string {
-	frame := frameShape.FindStringSubmatch(s)
+	frame := frameShape().FindStringSubmatch(s)
 	if frame == nil {
 		*shown = nil
 		if s == ansi.ResetModeAltScreenSaveCursor {
