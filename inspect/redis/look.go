@@ -166,7 +166,7 @@ func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect,
 	default:
 		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is for a different type of store"}
 	}
-	client := p.node.Client()
+	var client redis.Scripter = p.node.Client()
 	if p.of.topology == evidence.Cluster {
 		client = p.of.nodes[0].Client() // which goes where the slot is by then
 	} else if ctx.Done() == nil { // a shared round trip must not end with one caller

@@ -10,8 +10,8 @@ import (
 // No command waits for an earlier round trip: a release may compare a TTL that was computed just
 // before.
 type pipelinedScripts struct {
-	redis.UniversalClient
-	probe *probe
+	redis.Scripter // the whole client, if embedded, would compile 1,200 method wrappers
+	probe          *probe
 }
 
 func (c pipelinedScripts) EvalSha(ctx context.Context, sha1 string, keys []string, args ...any) *redis.Cmd {
@@ -21,7 +21,7 @@ func (c pipelinedScripts) EvalSha(ctx context.Context, sha1 string, keys []strin
 	}
 	cmd := redis.NewCmd(ctx, append(words, args...)...)
 	c.probe.releases.Do(cmd, func(cmds []*redis.Cmd) struct{} {
-		sendOnce(ctx, c.UniversalClient, cmds)
+		sendOnce(ctx, c.probe.node.Client(), cmds)
 		return struct{}{}
 	})
 	return cmd

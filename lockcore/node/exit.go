@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"unsafe"
 	"weak"
 
 	"github.com/redis/go-redis/v9"
@@ -45,13 +46,15 @@ type exits struct {
 	last *exit
 }
 
-var allExits sync.Map // from weak.Pointer[redis.ClusterClient] to *exits
+var allExits sync.Map // from a weak pointer to the client to *exits
 
 func exitsOf(c *redis.ClusterClient) *exits {
-	key := weak.Make(c)
+	// Instantiated for the client's own type, weak.Make would compile 1,200 method wrappers.
+	start := (*byte)(unsafe.Pointer(c))
+	key := weak.Make(start)
 	all, known := allExits.LoadOrStore(key, new(exits))
 	if !known {
-		runtime.AddCleanup(c, allExits.Delete, any(key))
+		runtime.AddCleanup(start, allExits.Delete, any(key))
 	}
 	return all.(*exits)
 }
