@@ -84,7 +84,7 @@ func TestNoHolderNameIsUnique(t *testing.T) {
 }
 
 func TestTokensOfLibrariesAreUnique(t *testing.T) {
-	const draws, alphabet = 2000, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	const draws, alphabet = 20_000, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	source := rand.NewChaCha8([32]byte{})
 	bytes := func(n int) []byte {
 		b := make([]byte, n)
@@ -108,6 +108,7 @@ func TestTokensOfLibrariesAreUnique(t *testing.T) {
 		"python-redis-lock": {func() string { return base64.StdEncoding.EncodeToString(bytes(18)) }, 3},
 		"laravel":           {func() string { return base62(16) }, 5},
 	} {
+		source.Seed([32]byte{}) // the same tokens in any order of the map
 		off := 0
 		for range draws {
 			token := c.draw()
