@@ -218,7 +218,9 @@ func TestAPanicInAVisit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wallet.Name, wallet.job = "panic", func(*worker) job { panic("boom") }
+	wallet.Name, wallet.job = "panic", "panic"
+	jobs["panic"] = func(*worker) job { panic("boom") }
+	defer delete(jobs, "panic")
 	Scenarios = append(Scenarios, wallet)
 	defer func() { Scenarios = Scenarios[:len(Scenarios)-1] }()
 	d, err := Start(t.Context(), Config{Kind: lab.Embedded, Nodes: 1, Workers: 2, Scenario: wallet.Name, Mode: Single})

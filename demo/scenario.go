@@ -36,8 +36,14 @@ type Scenario struct {
 	needed int
 	// idle is how long a worker rests between two jobs, at most.
 	idle [2]time.Duration
-	// job makes up what a worker does next.
-	job func(w *worker) job
+	// job is a key of jobs. With the function itself here, every package that shows a
+	// [Status] would compile the generic types that a worker can reach.
+	job string
+}
+
+// jobs make up what a worker does next.
+var jobs = map[string]func(*worker) job{
+	"contend": contend, "buy": buy, "tick": tick, "book": book, "dine in order": dine(true), "dine": dine(false), "touch": touch,
 }
 
 // job is one visit: which locks, in which order, how long inside, and what
@@ -83,38 +89,38 @@ var Scenarios = []Scenario{
 	{
 		Name: "contention", Does: "workers contend for a few locks, some for over a TTL",
 		Right: "no update is lost", Modes: allModes, Workers: DefaultWorkers, Resources: DefaultResources,
-		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: contend,
+		idle: [2]time.Duration{200 * time.Millisecond, 1500 * time.Millisecond}, item: resourceName, job: "contend",
 	},
 	{
 		Name: "flash-sale", Does: "buyers compete for 100 phones, at 5,000 requests/s",
 		Right: "exactly 100 phones are sold", Modes: saleModes, Workers: 12, Resources: 1, Rate: saleRate, TTL: time.Second, first: phones,
 		Weather: "after order 30 a holder pauses for longer than the TTL, then writes; after order 80 a holder crashes",
-		item:    numbered("sale:phone"), job: buy,
+		item:    numbered("sale:phone"), job: "buy",
 	},
 	{
 		Name: "cron", Does: "all workers try to run a job that is due once per tick",
 		Right: "the job runs once per tick", Modes: allModes, Workers: 8, Resources: 1,
-		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: tick, period: tickLength,
+		idle: [2]time.Duration{0, tickLength / 4}, item: numbered("cron:job"), job: "tick", period: tickLength,
 	},
 	{
 		Name: "wallet", Does: "concurrent withdrawals and deposits on a few accounts",
 		Right: "the balance matches the ledger and is never negative", Modes: allModes, Workers: 10, Resources: 2, first: balance,
-		idle: [2]time.Duration{0, 20 * time.Millisecond}, item: numbered("wallet"), job: book,
+		idle: [2]time.Duration{0, 20 * time.Millisecond}, item: numbered("wallet"), job: "book",
 	},
 	{
 		Name: "philosophers", Does: "workers acquire two locks in the same order",
 		Right: "no deadlock, and no lock has two holders", Modes: lockModes, Workers: 5, Resources: 5,
-		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(true),
+		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: "dine in order",
 	},
 	{
 		Name: "deadlock", Does: "workers acquire two locks in a cyclic order",
 		Right: "deadlocks, which a fixed lock order would prevent", Modes: lockModes, Workers: 5, Resources: 5,
-		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: dine(false),
+		idle: [2]time.Duration{0, 50 * time.Millisecond}, item: numbered("fork"), job: "dine",
 	},
 	{
 		Name: "cost", Does: "workers lock and unlock in a loop, to measure throughput",
 		Right: "the 5,000 ops/s that the flash sale needs", Modes: []Mode{Naive, Single, Replica, Redlock, Pessimistic, Advisory, Etcd, ZooKeeper}, Workers: 16, Resources: 16,
-		needed: saleRate, item: numbered("shelf"), job: touch,
+		needed: saleRate, item: numbered("shelf"), job: "touch",
 	},
 }
 

@@ -101,7 +101,7 @@ func (w *worker) turn(ctx context.Context) error {
 		return nil
 	}
 	w.purchase = nil
-	j := w.round.job(w)
+	j := jobs[w.round.job](w)
 	note := ""
 	if other := d.checker.inside(j.locks[0]); other != "" {
 		w.round.count(func(t *tally) { t.Contended++ })

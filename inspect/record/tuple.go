@@ -21,6 +21,9 @@ func tupleOf[T any](least int, parts ...element[T]) *tuple[T] {
 	return &tuple[T]{least: least, parts: parts}
 }
 
+// Each inlined call would compile the closures again: a quarter of the package's build time.
+//
+//go:noinline
 func elementOf[T, V any](c codec[V], of func(*T) *V) element[T] {
 	var zero V
 	return element[T]{

@@ -16,7 +16,7 @@ type databases struct {
 
 	mu     sync.Mutex
 	opened []*node.Node
-	all    []*inspect.Inspector
+	all    []interface{ Suspend() } // the inspectors; their type would make each command compile its generic fields
 }
 
 // inspect makes an inspector of nodes that are all in one database.
