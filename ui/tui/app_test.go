@@ -126,7 +126,7 @@ func TestReleaseFromTheScreen(t *testing.T) {
 func TestDryRunFromTheScreen(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Operator: "ana", Audit: func(inspect.Result) error { t.Error("a dry run is audited"); return nil }})
 	s.press("j", "j", "X", "ctrl+d")
-	s.mustShow("nothing was sent", "EVAL <script> ", "n3: skipped, timed out", "esc back")
+	s.mustShow("nothing was sent", "EVAL (script) ", "n3: skipped, timed out", "esc back")
 	s.mustNotShow("esc close", "any key")
 	if s.source.dryRuns != 1 || len(s.source.executed) != 0 {
 		t.Fatalf("%d dry runs, %d releases", s.source.dryRuns, len(s.source.executed))

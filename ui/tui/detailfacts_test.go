@@ -12,7 +12,7 @@ func TestDetailFoldsTheScriptAway(t *testing.T) {
 	s := newScreen(t, 120, 100, plain, Config{})
 	s.load(onNodes(1, plainLock("lock:orders:42", "h", time.Minute)))
 	s.press("enter")
-	s.mustShow("EVAL <script> 1 lock:orders:42", plainToken)
+	s.mustShow("EVAL (script) 1 lock:orders:42", plainToken)
 	s.mustNotShow("redis.call", "KEYS[1]")
 }
 

@@ -84,7 +84,7 @@ func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
 		s.press("esc", "enter")
 		s.view() // how far it scrolls is known once it is drawn
 		s.press("G")
-		s.mustShow("EVAL <script>")
+		s.mustShow("EVAL (script)")
 		s.mustNotShow("redis.")
 	}
 }

@@ -250,16 +250,11 @@ func TestHintOfTheSmallLetterIsTheReason(t *testing.T) {
 
 func TestWordsAgreeInNumber(t *testing.T) {
 	one := lockOf("k", "huu", inspect.Unknown, time.Second)
-	one.Renewals, one.LastRenewal = 1, ago(2*time.Second)
 	two := lockOf("k", "hhuff", inspect.Unknown, time.Second)
 	k := plainKit()
 	for got, want := range map[string]string{
 		string(screen.Live.Why(&inspect.Snapshot{}, &one, t0)):                                                            "found on 1 of 3 nodes (quorum 2); 2 nodes are unreachable",
 		string(screen.Live.Why(&inspect.Snapshot{}, &two, t0)):                                                            "found on 2 of 5 nodes (quorum 3); 1 node is unreachable",
-		string(words.Renewals(&inspect.Lock{HeldSince: ago(time.Hour)}, ago(3*time.Second), t0)):                          "no renewal seen in 3s",
-		string(words.Renewals(&inspect.Lock{HeldSince: ago(2 * time.Minute)}, ago(time.Hour), t0)):                        "no renewal seen in 2m00s",
-		string(words.Renewals(&inspect.Lock{}, time.Time{}, t0)):                                                          "no renewal seen",
-		string(words.Renewals(&one, ago(time.Hour), t0)):                                                                  "renewed once, 2.0s ago",
 		string(words.OnNodes(inspect.Owner{Votes: []string{"n1", "n2"}})):                                                 "on n1 and n2",
 		string(k.Voice().HeldFor(&inspect.Lock{HeldSince: t0, HeldIsMinimum: true}, t0)):                                  "?",
 		string(k.Voice().EventDetail(&inspect.Event{Kind: inspect.HandedOver, Owner: "worker-2", Text: "from worker-2"})): "worker-2 (same holder, new token)",
@@ -311,7 +306,7 @@ func TestEventUnderTheCursorIsToldInFull(t *testing.T) {
 func TestWhatNobodyHoldsEndsWithItsLastCopy(t *testing.T) {
 	for answers, state := range map[string]inspect.State{"hhoof": inspect.Split, "hhouu": inspect.Unknown} {
 		l := lockOf("k", answers, state, 9*time.Second)
-		for _, got := range []string{string(words.Ends(&l, t0)), string(screen.Live.TimeLeft(&l, t0))} {
+		for _, got := range []string{string(words.Ends(&l, t0)), string(words.Voice{}.TimeLeft(&l, t0))} {
 			if !strings.Contains(got, "28.7s") {
 				t.Errorf("%s: %q", state, got)
 			}

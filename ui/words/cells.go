@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -105,32 +106,23 @@ func modeMark(o *inspect.Owner) text.Safe {
 	}
 }
 
-// TimeLeft is the time until the lock ends if nobody renews it.
+// TimeLeft is the time until the lock ends if nobody renews it. Live, it is [Voice.Countdown].
 func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
-	end := l.Ends()
-	switch left, known := end.Remaining(now); {
-	case v.Live && l.State == inspect.Expired:
-		return "-"
+	switch {
 	case l.Habits.Session:
 		return WhileConnected
-	case v.Live && l.State == inspect.Unknown && known && left == 0:
-		return "?" // no look will tell before a silent node is back
+	case v.Live:
+		return cmp.Or(v.Countdown(l, now), "-")
 	}
-	return v.TTL(end, now)
+	return v.TTL(l.Ends(), now)
 }
 
-// HeldFor is how long the present owner has had the lock.
+// HeldFor is how long the present owner has had the lock. Live, it is [Voice.HeldSteady].
 func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
-	age := wording.AgeOf(l, now)
-	switch since, atMost := age.Shown(); {
-	case atMost:
-		return v.atMost() + bound(now.Sub(since))
-	case !v.Live || l.State != inspect.Expired:
-		return v.Lasting(now, since, !age.Exact())
-	case l.GoneAt.IsZero():
-		return "-"
+	if v.Live {
+		return v.HeldSteady(l, now)
 	}
-	return "removed " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), v.atLeast())
+	return wording.AgeOf(l, now).Cell(now, v.ASCII, false)
 }
 
 // Votes is "4/5"; "?/5" when only nodes that do not tell can have the lock.

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -64,28 +65,12 @@ func (v Voice) whose(l *inspect.Lock, token string) text.Safe {
 
 // ShortCopy is a copy in two short words: what the node has, and until when.
 func (v Voice) ShortCopy(l *inspect.Lock, c *inspect.Copy, now time.Time) (what, when text.Safe) {
-	switch c.Answer {
-	case inspect.AnswerHeld, inspect.AnswerOther:
-		what = "a value"
-		if c.HasToken {
-			what = v.whose(l, c.Token) + v.TinyToken(l, c.Token)
-		} else if c.Type != "" {
-			what = Prose(c.Type)
-		}
-		return what, v.TTL(c.Expiry, now)
-	case inspect.AnswerFree:
-		return "free", "-"
-	case inspect.AnswerDenied:
-		return "denied", "-"
-	case inspect.AnswerReplica:
-		return "replica", "-"
-	case inspect.AnswerPending:
-		return "pending", "-"
-	default:
-		when = "-"
-		if c.Token != "" {
-			when = "last " + v.TinyToken(l, c.Token)
-		}
-		return "down", when
+	what, token, ttl := v.Copy(l, c, now)
+	switch {
+	case c.Answer != inspect.AnswerHeld && c.Answer != inspect.AnswerOther:
+		return what, cmp.Or(token, "-")
+	case c.HasToken:
+		return v.whose(l, c.Token) + v.TinyToken(l, c.Token), ttl
 	}
+	return cmp.Or(Prose(c.Type), "a value"), ttl
 }

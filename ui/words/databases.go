@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -15,13 +16,9 @@ func DatabasesWithKeys(t inspect.Target) text.Safe {
 	if len(t.Databases) == 0 {
 		return ""
 	}
-	var list text.Safe
-	for _, db := range t.Databases[:min(len(t.Databases), databasesNamed)] {
-		list = Join(", ", list, Number(db.Number)+" ("+Plural(db.Keys, "key", "keys")+")")
-	}
-	if more := len(t.Databases) - databasesNamed; more > 0 {
-		list += " and " + Number(more) + " more"
-	}
+	list := wording.Some(t.Databases, databasesNamed, func(db inspect.Database) text.Safe {
+		return Number(db.Number) + " (" + Plural(db.Keys, "key", "keys") + ")"
+	})
 	return "this is database " + Number(t.DB) + "; keys also exist in " + Verb(len(t.Databases), "database ", "databases ") + list
 }
 

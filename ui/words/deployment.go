@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -84,7 +85,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		r.Facts = append(r.Facts, Fact{Label: "nodes", Text: c.Margin(b.Snapshot)})
 	}
 	// Beside a node that is down, a lock that never was renewed would read as its victim.
-	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(failed(b.Snapshot.Target)) == 0) {
+	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(wording.Failed(b.Snapshot.Target)) == 0) {
 		which := b.some(sample{c.Silent, l}) + Verb(c.Silent, " is", " are") + " not being renewed"
 		r.Facts = append(r.Facts, Fact{Label: "renewal", Text: which + when(l.Renewals == 0, "; some clients never renew"), Short: which})
 	}
@@ -96,7 +97,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 
 func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	t := b.Snapshot.Target
-	if down := failed(t); QuorumLost(t) {
+	if down := wording.Failed(t); QuorumLost(t) {
 		all = append(all, candidate{headline: headNoQuorum, Brief: b.withoutQuorum(c, down)})
 	} else if len(down) > 0 {
 		all = append(all, candidate{headline: headNodesDown, Brief: b.withoutNodes(c, down)})

@@ -2,6 +2,7 @@ package words
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
@@ -123,4 +124,40 @@ func LastEnd(s *inspect.Snapshot, l *inspect.Lock) (inspect.EventKind, *inspect.
 	own := withEvents(s, l)
 	own.State = inspect.Expired
 	return own.LastEnd()
+}
+
+// Lease is the remaining TTL of a lock. The sign is ignored.
+//
+// Deprecated: Use [Voice.Countdown], or the [FactExpiry] of [Describe].
+func Lease(l *inspect.Lock, _ inspect.Sign, now time.Time) text.Safe {
+	return Voice{Live: true}.TimeLeft(l, now)
+}
+
+// Renewals is [SignText]. The second argument is ignored, as by [Alive].
+//
+// Deprecated: Use the [FactLiveness] of [Describe].
+func Renewals(l *inspect.Lock, _, now time.Time) text.Safe { return SignText(l, now) }
+
+// Life is what the evidence says about a holder.
+type Life int
+
+// What can be said of a holder.
+const (
+	LifeUnknown Life = iota // not watched long enough
+	LifeAlive
+	LifeSilent
+)
+
+// Alive is [inspect.Lock.Sign] as a [Life], with its [SignText]. The lock itself records for how
+// long it has been watched, so the second argument is ignored.
+//
+// Deprecated: Use [inspect.Lock.Sign], and the [FactLiveness] of [Describe].
+func Alive(l *inspect.Lock, _, now time.Time) (Life, text.Safe) {
+	life := LifeUnknown
+	if sign := l.Sign(now); sign.Alive() {
+		life = LifeAlive
+	} else if sign.Silent() {
+		life = LifeSilent
+	}
+	return life, SignText(l, now)
 }

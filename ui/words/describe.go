@@ -151,7 +151,7 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 	switch left, _ := l.Ends().Remaining(b.Now); {
 	case left == 0 || l.Habits.Session:
 	case l.State == inspect.Unknown && l.Votes.Need > 1:
-		f.Label, f.Text = "TTL", Lease(l, inspect.SignNoHolder, b.Now)+"; expires on all nodes within "+steadyBound(left)
+		f.Label, f.Text = "TTL", b.Countdown(l, b.Now)+"; expires on all nodes within "+wording.SteadyBound(left)
 	case l.State != inspect.Held:
 		f.Short = "at " + b.clock(l.Ends().At) + ", in " + wholeSeconds(left)
 	default:
@@ -162,10 +162,22 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 
 // Facts returns the facts about a lock that `dlock get` and the detail view print alike, after
 // their own. A label has at most 9 lower-case letters.
-func Facts(l *inspect.Lock, _ time.Time) (facts []Fact) {
-	if stats := Stats(l.Stats); stats != "" {
-		wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
-		facts = append(facts, Fact{Label: "stats", Text: stats + when(wasHot, "; excludes holds shorter than a refresh")})
+func Facts(l *inspect.Lock, now time.Time) []Fact {
+	habits, kind := l.Habits, Fact{Label: "library", Text: Join(", ", Kind(l)...)}
+	habits.Endless = habits.Endless && l.Expiry.Never // such libraries also accept a TTL
+	if l.Has(inspect.Data) {
+		kind = Fact{Label: "type", Text: Prose(l.Type)}
 	}
-	return facts
+	// The idle time is read less often than a trace shows accesses.
+	idle := l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0)
+	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
+	return slices.DeleteFunc([]Fact{
+		{Label: "fence", Text: when(l.Fence.Known, Number(l.Fence.Value))},
+		{Label: "activity", Text: HeardActivity(l, now)},
+		{Label: "accessed", Text: when(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
+		kind,
+		{Text: when(!l.Has(inspect.Data), Doubt(l))},
+		{Label: "behavior", Text: when(l.State != inspect.Expired, Habits(habits))},
+		{Label: "stats", Text: Stats(l.Stats) + when(wasHot && Stats(l.Stats) != "", "; excludes holds shorter than a refresh")},
+	}, func(f Fact) bool { return f.Text == "" })
 }

@@ -70,10 +70,6 @@ func LikelyWaiters(l *inspect.Lock) (n int) {
 	return n
 }
 
-func waitersNotSeen(h *inspect.Heard, now time.Time) text.Safe {
-	return "none in the last MONITOR sample (" + Coarse(now, h.At) + " ago)"
-}
-
 // heardWaiting is the fact about waiters, if samples tell more than the lock does.
 func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	h := l.Heard
@@ -81,7 +77,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		return f, false
 	}
 	if len(h.Waiters) == 0 {
-		none := waitersNotSeen(h, b.Now)
+		none := "none in the last MONITOR sample (" + Coarse(b.Now, h.At) + " ago)"
 		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that retry infrequently may be missed"}, true
 	}
 	const named = 3

@@ -21,19 +21,15 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "when its holder unlocks or disconnects"
 	}
 	end := l.Ends()
-	if end.Never && (dialect.KeepsKey(l.Library) || !l.OnRedis()) {
-		return "never (held until released)"
-	} else if end.Never {
-		return "never (no TTL)"
+	s := endText(end, now)
+	d, _ := end.Remaining(now)
+	switch {
+	case end.Never && (dialect.KeepsKey(l.Library) || !l.OnRedis()):
+		return s + " (held until released)"
+	case d == 0:
+		return s + when(end.Never, " (no TTL)")
 	}
-	d, ok := end.Remaining(now)
-	if !ok {
-		return "unknown"
-	}
-	if d == 0 {
-		return "now (estimated)"
-	}
-	s := "in " + text.Duration(d) + " unless renewed"
+	s += " unless renewed"
 	if !l.OnRedis() {
 		return s
 	}

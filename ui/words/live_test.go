@@ -40,9 +40,9 @@ func TestReplicasAreNoVotes(t *testing.T) {
 		says               text.Safe
 	}{
 		{inspect.Redlock, 5, 0, 0, "5 of 5 nodes up, quorum 3: tolerates 2 failures"},
-		{inspect.Redlock, 4, 1, 0, "4 of 5 nodes can vote, quorum 3: tolerates 1 failure; n5 is a replica"},
-		{inspect.Redlock, 3, 1, 1, "3 of 5 nodes can vote, quorum 3: no redundancy left; n4 is a replica"},
-		{inspect.Redlock, 1, 2, 0, "1 of 3 nodes can vote, quorum 2: no lock can be acquired; n2 and n3 are replicas"},
+		{inspect.Redlock, 4, 1, 0, "5 of 5 nodes up, 4 can vote, quorum 3: tolerates 1 more failure; n5 is a replica"},
+		{inspect.Redlock, 3, 1, 1, "4 of 5 nodes up, 3 can vote, quorum 3: no redundancy left; n4 is a replica"},
+		{inspect.Redlock, 1, 2, 0, "3 of 3 nodes up, 1 can vote, quorum 2: no lock can be acquired or renewed; n2 and n3 are replicas"},
 		{inspect.Redlock, 1, 1, 3, "NO QUORUM: 2 of 5 nodes up, quorum 3; no lock can be acquired or verified"},
 		{inspect.Single, 0, 1, 0, "single primary: if it fails, locks not yet replicated are lost"},
 	} {
@@ -147,7 +147,7 @@ func TestAliveHint(t *testing.T) {
 		"first seen just now": {newcomer, ago(time.Hour), LifeUnknown},
 		"just taken":          {young, ago(time.Hour), LifeUnknown},
 	} {
-		if got, says := Alive(&c.l, c.since, now); got != c.want || says != SignText(&c.l, now) {
+		if got, says := Alive(&c.l, c.since, now); got != c.want || says != SignText(&c.l, now) || says != Renewals(&c.l, c.since, now) {
 			t.Errorf("%s: %v (%s), want %v", name, got, says, c.want)
 		}
 	}

@@ -1,6 +1,8 @@
 package words
 
 import (
+	"cmp"
+
 	"dlock/inspect"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
@@ -24,13 +26,13 @@ func Margin(t inspect.Target) text.Safe { return Census{}.Margin(&inspect.Snapsh
 func Quorum(t inspect.Target) text.Safe { return Census{}.Quorum(&inspect.Snapshot{Target: t}) }
 
 // Margin says how many nodes answer, and how many failures locking survives.
-func (c Census) Margin(s *inspect.Snapshot) text.Safe {
+func (c Census) Margin(s *inspect.Snapshot) text.Safe { return c.margin(s, "") }
+
+// margin has a noun for the nodes unless a label says what is counted.
+func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	t := s.Target
 	n, up, votes := len(t.Nodes), t.Up(), s.Granting()
-	said := Number(up) + " of " + Number(n) + " up"
-	if t.Unreadable() > 0 {
-		said = Number(up) + " of " + Number(n) + " readable"
-	}
+	said := Number(up) + " of " + Number(n) + noun + cmp.Or(when(t.Unreadable() > 0, " readable"), " up")
 	if n == 1 || t.Topology == inspect.Cluster {
 		return said
 	}
@@ -79,7 +81,7 @@ func (c Census) exception(s *inspect.Snapshot) text.Safe {
 // Quorum says how far the deployment is from losing its quorum, in a sentence of its own.
 func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	t := s.Target
-	n, up, votes, replicas := len(t.Nodes), t.Up(), s.Granting(), Voiceless(t)
+	n, up, replicas := len(t.Nodes), t.Up(), Voiceless(t)
 	switch blocked := NoNewLocks(s); {
 	case n == 0:
 		return "no node is configured"
@@ -102,22 +104,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case up < t.Quorum:
 		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " + Number(t.Quorum) + "; no lock can be " + when(up > 0, "acquired or ") + "verified"
 	}
-	said := Number(votes) + " of " + Number(n) + " nodes up, "
-	if votes < up {
-		said = Number(votes) + " of " + Number(n) + " nodes can vote, "
-	}
-	said += "quorum " + Number(t.Quorum) + ": "
-	switch exception := c.exception(s); {
-	case exception != "":
-		said += exception
-	case votes < t.Quorum:
-		said += "no lock can be acquired"
-	case votes == t.Quorum:
-		said += "no redundancy left" + forDlockClients(s)
-	default:
-		said += "tolerates " + Plural(votes-t.Quorum, "failure", "failures") + forDlockClients(s)
-	}
-	return said + when(len(replicas) > 0, "; "+Listed(replicas)+" "+Verb(len(replicas), "is a replica", "are replicas"))
+	return c.margin(s, " nodes") + when(len(replicas) > 0, "; "+Listed(replicas)+" "+Verb(len(replicas), "is a replica", "are replicas"))
 }
 
 // NewLocksBlocked is the word for a deployment on which, by [NoNewLocks], no client can acquire a lock.

@@ -1,10 +1,12 @@
 package words
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -44,18 +46,7 @@ func Pending(t inspect.Target) bool {
 
 // NodeState is a node's state in capitals.
 func NodeState(s inspect.NodeState) text.Safe {
-	switch s {
-	case inspect.NodeUp:
-		return "UP"
-	case inspect.NodeDown:
-		return "DOWN"
-	case inspect.NodeDenied:
-		return "DENIED"
-	case inspect.NodeReplica:
-		return "REPLICA"
-	default:
-		return "PENDING"
-	}
+	return wording.Capitals(cmp.Or(s, inspect.NodePending))
 }
 
 // RTT is a round trip, "-" when it is not known.
@@ -68,15 +59,12 @@ func RTT(m inspect.Maybe[time.Duration]) text.Safe {
 
 // Offset is a clock difference with its sign.
 func Offset(m inspect.Maybe[time.Duration]) text.Safe {
-	if !m.Known {
+	switch d := m.Value.Round(time.Millisecond); {
+	case !m.Known:
 		return "?"
-	}
-	d := m.Value.Round(time.Millisecond)
-	if d == 0 {
+	case d == 0:
 		return "+0ms"
+	default:
+		return when(d > 0, "+") + text.Clean(d.String())
 	}
-	if d >= 0 {
-		return "+" + text.Clean(d.String())
-	}
-	return text.Clean(d.String())
 }

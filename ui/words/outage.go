@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -23,23 +24,10 @@ func NoQuorum(t inspect.Target) text.Safe {
 	return "UNREACHABLE"
 }
 
-// failed are the nodes that are down or refuse us, the first to fail first.
-func failed(t inspect.Target) []inspect.NodeStatus {
-	nodes := slices.DeleteFunc(slices.Clone(t.Nodes), func(n inspect.NodeStatus) bool { return n.Up() || n.State == inspect.NodePending })
-	slices.SortStableFunc(nodes, func(a, b inspect.NodeStatus) int { return a.Since.Compare(b.Since) })
-	return nodes
-}
-
-// lastStraw is the node with which the quorum was lost.
-func lastStraw(t inspect.Target) (n inspect.NodeStatus) {
-	if nodes, spare := failed(t), len(t.Nodes)-t.Quorum; spare >= 0 && spare < len(nodes) {
-		return nodes[spare]
-	}
-	return n
-}
-
 // NoQuorumFor says for how long the quorum has been lost.
-func NoQuorumFor(t inspect.Target, now time.Time) text.Safe { return failedFor(lastStraw(t), now) }
+func NoQuorumFor(t inspect.Target, now time.Time) text.Safe {
+	return failedFor(wording.LostQuorumWith(t), now)
+}
 
 // failedFor knows that a node which has never answered may have failed before we came.
 func failedFor(n inspect.NodeStatus, now time.Time) text.Safe {
@@ -85,7 +73,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	t := b.Snapshot.Target
 	if unreadable(t) {
 		return Brief{
-			Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(lastStraw(t)) + ": " + cannotRead(t)},
+			Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(wording.LostQuorumWith(t)) + ": " + cannotRead(t)},
 			Facts: []Fact{{Label: "impact", Text: "dlock cannot see lock holders, or whether locking works", Short: "dlock cannot see lock holders"}},
 			Do:    Fact{Text: refusalText(t)},
 		}
@@ -107,7 +95,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		cause = Prose(t.Nodes[0].Error)
 	}
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(lastStraw(t)), cause)},
+		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
 		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
 		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release is disabled until then.")},
 	}
@@ -120,11 +108,11 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	if ends.Text = Join("; ", never, ends.Text); c.first != nil {
 		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
 		if c.vague {
-			first = "within " + steadyBound(c.FirstEnd.Sub(b.Now))
+			first = "within " + wording.SteadyBound(c.FirstEnd.Sub(b.Now))
 		}
 		next := Join("; ", never, when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired"), "next expiry "+first)
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), "; all "+when(c.noTTL > 0, "others ")+"expire within "+steadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
+			when(c.LastEnd.After(c.FirstEnd), "; all "+when(c.noTTL > 0, "others ")+"expire within "+wording.SteadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
 		ends.Short = next + when(c.lapsed+c.noTTL == 0, "; its holder may keep running")
 	}
 	r.Facts = append(r.Facts, ends)

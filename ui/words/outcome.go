@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -79,7 +80,7 @@ func copyLeft(e inspect.Expiry, now time.Time) text.Safe {
 	case !known:
 		return ""
 	case left > 0:
-		return "; the key there expires within " + bound(left)
+		return "; the key there expires within " + wording.Bound(left)
 	}
 	return "; the key there has now expired"
 }
@@ -96,8 +97,6 @@ func (v Voice) Outcome(r *Release) text.Safe {
 		return "dry run, nothing was sent"
 	case r.Superseded():
 		return when(v.Live, "Nothing was released.") + when(!v.Live, "not released.") + " " + WhySuperseded(&r.Plan)
-	case v.Live && r.Plan.Does != "":
-		return Join(" ", r.doneInStore(), v.aftermath(r))
 	case v.Live:
 		return Join(" ", r.done(where), v.aftermath(r))
 	}
@@ -123,38 +122,35 @@ func WhySuperseded(p *inspect.Plan) text.Safe {
 
 // done spells the outcome out. where limits the claim that the lock was gone.
 func (r *Release) done(where text.Safe) text.Safe {
-	deleted := r.Count(inspect.OutReleased)
-	switch r.Outcome {
-	case inspect.OutReleased:
-		if dialect.KeepsKey(r.Plan.Library) {
-			return "Released; the key is kept."
-		}
-		if len(r.Nodes) == 1 {
-			return "Key deleted."
-		}
-		return "Deleted on " + Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
-	case inspect.OutAlreadyGone:
-		return "It was already gone" + where + "; nothing to delete."
-	case inspect.OutChanged:
+	deleted, inStore := r.Count(inspect.OutReleased), r.Plan.Does != ""
+	some := Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
+	switch o := r.Outcome; {
+	case o == inspect.OutReleased && inStore:
+		return Join(" ", "Released.", Prose(r.Plan.Note))
+	case o == inspect.OutReleased && dialect.KeepsKey(r.Plan.Library):
+		return "Released; the key is kept."
+	case o == inspect.OutReleased && len(r.Nodes) == 1:
+		return "Key deleted."
+	case o == inspect.OutReleased:
+		return "Deleted on " + some
+	case o == inspect.OutAlreadyGone:
+		return "It was already gone" + where + "; nothing changed."
+	case o == inspect.OutChanged:
 		return "The lock now has a different token; nothing changed."
-	case inspect.OutCameBack:
-		return "Its holder is alive and recreated it. Stop that process first."
-	case inspect.OutRefused, inspect.OutNotReached:
-		// That is the outcome on most nodes, not on all.
-		switch {
-		case deleted > 0:
-			return "Deleted on only " + Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
-		case r.Outcome == inspect.OutRefused:
-			return "The release was rejected."
-		case r.Count(inspect.OutNotReached) < len(r.Nodes):
-			return "Too few nodes were reachable."
-		}
-		if len(r.Nodes) == 1 {
-			return "The server did not reply."
-		}
-		return "No node was reachable."
+	case o == inspect.OutCameBack:
+		return "Its holder is alive and has the lock again. Stop that process first."
+	case o != inspect.OutRefused && o != inspect.OutNotReached:
+		return Prose(string(o)) + "."
+	case deleted > 0: // the outcome is that on most nodes, not on all
+		return "Deleted on only " + some
+	case o == inspect.OutRefused:
+		return "The release was rejected."
+	case len(r.Nodes) == 1:
+		return "The server did not confirm the release."
+	case r.Count(inspect.OutNotReached) < len(r.Nodes):
+		return "Too few nodes were reachable."
 	}
-	return Prose(string(r.Outcome)) + "."
+	return "No node was reachable."
 }
 
 // aftermath says whether anybody can take the lock now, and who is in the way.

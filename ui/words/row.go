@@ -13,28 +13,7 @@ import (
 // the eye and slow links.
 
 // Steady is a length of time in seconds, and from one minute on in minutes.
-func Steady(d time.Duration) text.Safe {
-	switch {
-	case d < time.Second:
-		return "<1s"
-	case d < time.Minute:
-		return Number(int(d/time.Second)) + "s"
-	case d < time.Hour:
-		return Number(int(d/time.Minute)) + "m"
-	}
-	return text.Duration(d)
-}
-
-// steadyBound is Steady rounded up, for a time that a reader may wait out.
-func steadyBound(d time.Duration) text.Safe {
-	if d >= time.Minute {
-		return Steady(wording.RoundUp(d, time.Minute))
-	}
-	return Steady(wording.RoundUp(d, time.Second))
-}
-
-// bound is [text.Duration] rounded up, for an upper bound.
-func bound(d time.Duration) text.Safe { return text.Duration(wording.RoundUp(d, 0)) }
+func Steady(d time.Duration) text.Safe { return wording.Steady(d) }
 
 // wholeSeconds is as exact as the TTL column.
 func wholeSeconds(d time.Duration) text.Safe {
@@ -58,43 +37,12 @@ func SplitSince(l *inspect.Lock) time.Time {
 // is known to have held, it is how long the lock has been split.
 func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
 	age := wording.AgeOf(l, now)
-	since, atMost := age.Shown()
-	switch split := SplitSince(l); {
-	case l.State == inspect.Expired:
+	if l.State == inspect.Expired {
 		return "-"
-	case atMost:
-		return v.atMost() + steadyBound(max(time.Second, now.Sub(since)))
-	case since.IsZero() && !split.IsZero():
-		return Steady(now.Sub(split))
-	case since.IsZero():
-		return "?"
+	} else if age == (wording.Age{}) {
+		age.Earliest, age.Latest = SplitSince(l), SplitSince(l)
 	}
-	return when(!age.Exact(), v.atLeast()) + Steady(now.Sub(since))
-}
-
-// Lease is when a lock ends, unless its holder keeps renewing it.
-func Lease(l *inspect.Lock, sign inspect.Sign, now time.Time) text.Safe {
-	end, atMost := l.LeaseEnd()
-	switch left, known := end.Remaining(now); {
-	case l.State == inspect.Expired && !l.GoneAt.IsZero():
-		return "removed " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
-	case l.State == inspect.Expired:
-		return "-"
-	case l.Habits.Session:
-		return WhileConnected
-	case end.Never:
-		return "no TTL"
-	case left == 0 && known && l.State == inspect.Unknown:
-		return "expired?" // the holder may reach nodes that dlock does not
-	case left == 0:
-		return Voice{Live: true}.TimeLeft(l, now)
-	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
-		return "renewed"
-	case atMost:
-		return "at most " + steadyBound(left)
-	default:
-		return Steady(left) + " left"
-	}
+	return age.Cell(now, v.ASCII, true)
 }
 
 // Countdown is the remaining TTL of a lock, for a cell.

@@ -3,6 +3,8 @@ package words
 import (
 	"testing"
 	"time"
+
+	"dlock/ui/internal/wording"
 )
 
 func TestABoundIsNeverRoundedDown(t *testing.T) {
@@ -14,7 +16,7 @@ func TestABoundIsNeverRoundedDown(t *testing.T) {
 		time.Hour + 30*time.Second:     "1h01m",
 		25*time.Hour + 10*time.Minute:  "1d2h",
 	} {
-		if got := steadyBound(d); string(got) != want {
+		if got := wording.SteadyBound(d); string(got) != want {
 			t.Errorf("%v: %q, want %q", d, got, want)
 		}
 	}

@@ -2,9 +2,9 @@ package words
 
 import (
 	"slices"
-	"strings"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -17,7 +17,7 @@ var (
 
 // StatusWord is a status in capitals, with a question mark if it is unconfirmed.
 func StatusWord(s inspect.Status) text.Safe {
-	return text.Clean(strings.ToUpper(string(s.Name))) + when(s.Unconfirmed, "?")
+	return wording.Capitals(s.Name) + when(s.Unconfirmed, "?")
 }
 
 var meanings = map[inspect.StatusName]text.Safe{

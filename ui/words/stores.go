@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -27,12 +28,7 @@ func Details(l *inspect.Lock) (facts []Fact) {
 }
 
 // Also names what else a release ends, up to so many; "" for nothing.
-func (v Voice) Also(p *inspect.Plan, most int) (names text.Safe) {
-	for _, key := range p.Also[:min(most, len(p.Also))] {
-		names = Join(", ", names, v.Key(key))
-	}
-	return names + when(len(p.Also) > most, " and "+text.Count(len(p.Also)-most)+" more")
-}
+func (v Voice) Also(p *inspect.Plan, most int) text.Safe { return wording.Some(p.Also, most, v.Key) }
 
 func whyInStore(l *inspect.Lock) text.Safe {
 	switch {
@@ -78,21 +74,4 @@ func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
 
 func (b Briefing) seeProgress(l *inspect.Lock) text.Safe {
 	return "Check that " + b.suspect(l) + " is making progress. If not, stop its process."
-}
-
-// doneInStore spells the outcome of a release out.
-func (r *Release) doneInStore() text.Safe {
-	switch r.Outcome {
-	case inspect.OutReleased:
-		return Join(" ", "Released.", Prose(r.Plan.Note))
-	case inspect.OutAlreadyGone:
-		return "The lock was already gone; nothing was terminated."
-	case inspect.OutChanged:
-		return "The lock has a new holder; nothing was terminated."
-	case inspect.OutCameBack:
-		return "The same holder has reacquired the lock."
-	case inspect.OutNotReached:
-		return "The server did not confirm the release."
-	}
-	return "Result: " + Prose(string(r.Outcome)) + "."
 }

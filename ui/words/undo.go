@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -23,18 +24,11 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 		return "the other holders keep the lock"
 	case at >= 0:
 		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock next"
-	case l.WaitersHeard():
-		return "at least " + Number(l.Waiters.Value) + " (traced " + Coarse(now, l.Heard.At) + " ago)"
-	case l.Waiters.Value > 0:
+	case l.Waiters.Value > 0 && !l.WaitersHeard():
 		return Waiters(l)
-	case l.LikelyAwaited(), LikelyWaiters(l) > 0:
-		return "likely"
-	case !l.Waiters.Known && l.Heard != nil:
-		return waitersNotSeen(l.Heard, now)
-	case !l.Waiters.Known:
-		return UnrecordedWaiters(l)
 	}
-	return "none"
+	f := Briefing{Voice: v, Now: now}.waiting(l)
+	return cmp.Or(f.Short, f.Text)
 }
 
 // OthersStay reports that other holders or claimants keep waiters out when o is released.

@@ -72,7 +72,7 @@ func TestPrintedCellsAreExactAndLiveCellsAreShort(t *testing.T) {
 	for v, want := range map[Voice]text.Safe{
 		printed:       `"a b"|0123456789abcdef0123|0.0s|≥2.5s`,
 		{ASCII: true}: `"a b"|0123456789abcdef0123|0.0s|>=2.5s`,
-		live:          "a b|0123…0123 (r)|0s?|≥2s",
+		live:          "a b|0123…0123 (r)|0s|≥2s",
 	} {
 		if got := Join("|", v.Key(l.ID.Key), v.Owners(l), v.TimeLeft(l, now), v.HeldFor(l, now)); got != want {
 			t.Errorf("%+v says %q, want %q", v, got, want)

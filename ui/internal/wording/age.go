@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/text"
 )
 
 // Age is what the evidence shows of the start of a hold. Columns, sentences and sort orders
@@ -38,6 +39,39 @@ func (a Age) Shown() (since time.Time, atMost bool) {
 		return a.Latest, false
 	}
 	return a.Earliest, !a.Exact()
+}
+
+// Oldest is the age of the older of two holds.
+func (a Age) Oldest(b Age) Age {
+	if b.Earliest.Before(a.Earliest) { // also if b has no upper bound
+		a.Earliest = b.Earliest
+	}
+	if a.Latest.IsZero() || !b.Latest.IsZero() && b.Latest.Before(a.Latest) {
+		a.Latest = b.Latest
+	}
+	return a
+}
+
+// Cell is the age for a table, with a mark before a bound. A live table has [Steady] times.
+func (a Age) Cell(now time.Time, ascii, live bool) text.Safe {
+	var atLeast, atMost text.Safe = "≥", "≤"
+	if ascii {
+		atLeast, atMost = ">=", "<="
+	}
+	write, bound, least := text.Duration, Bound, time.Duration(0)
+	if live {
+		write, bound, least = Steady, SteadyBound, time.Second
+	}
+	switch since, upper := a.Shown(); {
+	case since.IsZero():
+		return "?"
+	case upper:
+		return atMost + bound(max(least, now.Sub(since)))
+	case a.Exact():
+		return write(max(0, now.Sub(since)))
+	default:
+		return atLeast + write(now.Sub(since))
+	}
 }
 
 // valueMade is when the holder's value was made, if that bounds the age of the hold. Otherwise it is zero.

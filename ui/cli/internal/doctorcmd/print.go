@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
@@ -131,7 +130,7 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 		t.Rows = append(t.Rows, []output.Cell{
 			{Text: text.Clean(n.Name), Style: output.Plain}, {Text: text.Clean(n.Addr), Style: output.Faint}, {Text: text.Clean(string(n.State)), Style: st}, {Text: word(wording.Role(n.Role)), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
 			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
-			{Text: output.OrUnknown(n.ClockOffset, func(d time.Duration) text.Safe { return text.Clean(fmt.Sprintf("%+dms", d.Milliseconds())) }), Style: output.Plain},
+			{Text: words.Offset(n.ClockOffset), Style: output.Plain},
 			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain}, {Text: trouble, Style: output.Faint},
 		})
 	}

@@ -48,9 +48,6 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		}
 		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)
 	}
-	if l.Fence.Known {
-		pg.Field("fence", words.Number(l.Fence.Value), Plain)
-	}
 	if said := words.UnrecordedWaiters(l); said == "" {
 		pg.waiters(l, s.At)
 	} else if l.State == inspect.Held && l.Sure() {
@@ -59,23 +56,14 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		}
 		pg.Field("waiters", said, Plain)
 	}
-	if l.Idle.Known {
-		pg.Field("accessed", text.Duration(l.Idle.Value)+" ago (possibly by dlock)", Plain)
-	}
-	if l.Has(inspect.Data) {
-		pg.Field("type", text.Clean(l.Type), Plain)
-	} else {
-		pg.Field("library", words.Join(", ", words.Kind(l)...), Plain)
-		pg.Prose("", words.Doubt(l), Plain)
+	for _, f := range words.Facts(l, s.At) {
+		pg.Prose(string(f.Label), f.Text, Plain)
 	}
 	var beside []text.Safe
 	for _, c := range l.Companions {
 		beside = append(beside, pg.Key(c.Key)+" ("+text.Clean(string(c.Role))+")")
 	}
 	pg.Field("related", text.Join(beside, ", "), Plain)
-	for _, f := range words.Facts(l, s.At) {
-		pg.Field(string(f.Label), f.Text, Plain)
-	}
 	name := "history"
 	for _, e := range l.History {
 		pg.EventLine(label(name), &e, "")

@@ -41,16 +41,7 @@ func stateStyle(s inspect.Status) Style {
 }
 
 // SeverityStyle returns the style of a finding.
-func SeverityStyle(s inspect.Severity) Style {
-	switch s {
-	case inspect.High:
-		return alarm
-	case inspect.Medium:
-		return Warning
-	default:
-		return Plain
-	}
-}
+func SeverityStyle(s inspect.Severity) Style { return []Style{alarm, Warning, Plain}[s.Rank()] }
 
 func eventStyle(k inspect.EventKind) Style {
 	switch k {

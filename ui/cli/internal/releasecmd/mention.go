@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -72,12 +73,7 @@ func similarOwners(held map[string]int) text.Safe {
 	if len(held) == 0 {
 		return "dlock ls shows the holders"
 	}
-	var list text.Safe
-	for _, owner := range slices.Sorted(maps.Keys(held))[:min(shown, len(held))] {
-		list = words.Join(", ", list, text.Argument(owner)+" ("+words.Plural(held[owner], "lock", "locks")+")")
-	}
-	if len(held) > shown {
-		list += " and " + text.Count(len(held)-shown) + " more"
-	}
-	return "--owner needs the full name: " + list
+	return "--owner needs the full name: " + wording.Some(slices.Sorted(maps.Keys(held)), shown, func(owner string) text.Safe {
+		return text.Argument(owner) + " (" + words.Plural(held[owner], "lock", "locks") + ")"
+	})
 }

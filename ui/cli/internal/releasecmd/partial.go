@@ -9,6 +9,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -61,13 +62,6 @@ func warnOfPartialKeys(f *cmdutil.Factory, o options, attempts []attempt) {
 	if len(keys) == 0 {
 		return
 	}
-	var names []text.Safe
-	for _, key := range keys[:min(shown, len(keys))] {
-		names = append(names, text.Argument(key))
-	}
-	list := text.Join(names, ", ")
-	if len(keys) > shown {
-		list += " and " + text.Count(len(keys)-shown) + " more"
-	}
+	list := wording.Some(keys, shown, text.Argument)
 	f.Warnf("%s could only be partly read and may still list %s: %s", output.Count(len(keys), "key"), text.Argument(o.ownerName()), list)
 }

@@ -13,7 +13,8 @@ import (
 func TestLastAccessIsNotCalledIdle(t *testing.T) {
 	l := tuitest.HeldLock()
 	l.Idle = inspect.Known(time.Second)
-	if got := string(accessText(&l)); !strings.Contains(got, "last access 1s ago") || strings.Contains(got, "idle") {
+	s := tuitest.Fresh(5, l)
+	if got := tuitest.LineWith(t, new(View{last: l}).content(tuitest.ContextOf(&s, 80, 24), 76, 18), "ACCESSED"); !strings.Contains(got, " 1s ago") || strings.Contains(got, "idle") {
 		t.Error(got)
 	}
 }

@@ -4,10 +4,10 @@ package detailview
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -133,12 +133,12 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	if l.State != inspect.Expired {
 		addFacts(p, d.All(words.FactAddress))
 		for _, f := range sc.HolderFacts(l) {
-			p.Styled(sc.Strong, capitals(f.Label), screen.FactText(f))
+			p.Styled(sc.Strong, wording.Capitals(f.Label), screen.FactText(f))
 		}
 		if l.Sure() && (l.State == inspect.Held || l.Renewals > 0) && sc.HolderState(l) == "" {
 			addFacts(p, d.All(words.FactLiveness))
 		}
-		label, when := capitals(d.Of(words.FactExpiry).Label), d.Of(words.FactExpiry).Text
+		label, when := wording.Capitals(d.Of(words.FactExpiry).Label), d.Of(words.FactExpiry).Text
 		ends := draw.NewLine(w).Add(sc.Dim, sc.Fit(label, draw.LabelWidth))
 		if f, ok := screen.TTLFraction(l, sc.Now); ok && draw.LabelWidth+12+2+text.Width(when) <= w {
 			sc.AddBar(ends, sc.Gauge, f, 12)
@@ -156,20 +156,10 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	if !v.missing {
 		addFacts(p, words.Details(l))
 	}
-	if l.Heard != nil {
-		p.Field("ACTIVITY", words.HeardActivity(l, sc.Now))
-	}
-	if s := accessText(l); s != "" {
-		p.Field("CLIENTS", s)
-	}
-	p.Field("LIBRARY", kindText(l))
-	if s := words.Doubt(l); s != "" {
-		p.Field("", s)
-	}
-	habits := l.Habits
-	habits.Endless = habits.Endless && l.Expiry.Never // such libraries also accept a TTL
-	if s := words.Habits(habits); s != "" && l.State != inspect.Expired {
-		p.Field("BEHAVIOR", s)
+	if l.LikelyAwaited() {
+		p.Field("CLIENTS", "waiters likely")
+	} else if l.Waiters.Known {
+		p.Field("CLIENTS", fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
 	}
 	addFacts(p, words.Facts(l, sc.Now))
 }
@@ -178,12 +168,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 func (v *View) whyMissing(now time.Time) text.Safe {
 	what := "no longer listed; found gone " + words.Coarse(now, v.last.GoneAt) + " ago"
 	if v.last.GoneAt.IsZero() {
-		var seen time.Time
-		for i := range v.last.Copies {
-			if c := &v.last.Copies[i]; c.HasToken || c.Type != "" {
-				seen = fn.Later(seen, c.SampledAt)
-			}
-		}
+		seen := lockinfo.LastReply(&v.last, func(c *inspect.Copy) bool { return c.HasToken || c.Type != "" })
 		what = "no longer listed" + fn.OnlyIf(!seen.IsZero(), "; last seen "+words.Coarse(now, seen)+" ago")
 	}
 	return what + fn.OnlyIf(v.blind, "; its state is unknown while nodes are unreachable")
@@ -200,12 +185,10 @@ func addHolders(sc *screen.Context, p *draw.Page, l *inspect.Lock, d words.Descr
 	}
 }
 
-func capitals(label text.Safe) text.Safe { return text.Clean(strings.ToUpper(string(label))) }
-
 // addFacts adds a line for each fact, with its label in capitals.
 func addFacts(p *draw.Page, facts []words.Fact) {
 	for _, f := range facts {
-		p.Field(capitals(f.Label), screen.FactText(f))
+		p.Field(wording.Capitals(f.Label), screen.FactText(f))
 	}
 }
 

@@ -53,9 +53,14 @@ func IsGone(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.Hot(
 func IsOver(l *inspect.Lock) bool { return IsGone(l) && !l.Status().Problem() }
 
 // ReadAt is when a node last replied about the lock.
-func ReadAt(l *inspect.Lock) (at time.Time) {
+func ReadAt(l *inspect.Lock) time.Time { return LastReply(l, func(*inspect.Copy) bool { return true }) }
+
+// LastReply is ReadAt for the nodes whose copy meets a condition.
+func LastReply(l *inspect.Lock, meets func(*inspect.Copy) bool) (at time.Time) {
 	for i := range l.Copies {
-		at = fn.Later(at, l.Copies[i].SampledAt)
+		if c := &l.Copies[i]; meets(c) {
+			at = fn.Later(at, c.SampledAt)
+		}
 	}
 	return at
 }

@@ -44,14 +44,9 @@ type ownerRow struct {
 	waiting inspect.Maybe[int]
 	// hidden says that some of its locks record no waiters, and likely that one of those is polled.
 	hidden, likely bool
-	// oldest is since when it has had the one it has had longest, zero when
-	// not known; oldestIsMinimum says that it may be longer.
-	oldest          time.Time
-	oldestIsMinimum bool
-	// earliest is before all its acquisitions, unless unbounded says that one has no such bound.
-	earliest  time.Time
-	unbounded bool
-	noExpiry  int
+	// oldest is the age of the lock that it has had longest.
+	oldest   wording.Age
+	noExpiry int
 }
 
 // sure counts the keys that are known to be locks.
@@ -159,31 +154,12 @@ func (g *ownerRow) add(l *inspect.Lock, o *inspect.Owner, first bool) {
 	if l.Waiters.Known && first {
 		g.waiting = inspect.Known(g.waiting.Value + l.Waiters.Value)
 	}
-	age := wording.AgeOf(l, lockinfo.ReadAt(l))
-	if g.unbounded = g.unbounded || !first || age.Earliest.IsZero(); !first {
-		return
+	var age wording.Age // unknown for all owners but the first
+	if first {
+		age = wording.AgeOf(l, lockinfo.ReadAt(l))
+		g.renewed += min(1, l.Renewals)
 	}
-	if g.earliest.IsZero() || age.Earliest.Before(g.earliest) {
-		g.earliest = age.Earliest
-	}
-	if l.Renewals > 0 {
-		g.renewed++
-	}
-	if !l.HeldSince.IsZero() && (g.oldest.IsZero() || l.HeldSince.Before(g.oldest)) {
-		g.oldest, g.oldestIsMinimum = l.HeldSince, l.HeldIsMinimum
-	}
-}
-
-// age is the age of the oldest lock, with the same bound as in the list of locks.
-func (g *ownerRow) age(sc *screen.Context) text.Safe {
-	switch {
-	case !g.unbounded && !g.earliest.IsZero() && !g.earliest.Equal(g.oldest):
-		most := wording.RoundUp(max(time.Second, sc.Now.Sub(g.earliest)), time.Second)
-		return fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤") + words.Coarse(sc.Now.Add(most), sc.Now)
-	case g.oldestIsMinimum && sc.Now.Sub(g.oldest) < time.Second:
-		return "?"
-	}
-	return sc.Voice().Lasting(sc.Now, g.oldest, g.oldestIsMinimum)
+	g.oldest = fn.If(g.sure() == 1, age, g.oldest.Oldest(age))
 }
 
 func (v *View) Resize(l screen.Layout) { v.SetHeight(max(1, l.Body()-l.Chrome()-1-3)) }
@@ -207,7 +183,7 @@ func (v *View) columns(sc *screen.Context) []draw.Column[ownerRow] {
 		count("NO TTL", 94, 10, sc.Weak, func(g ownerRow) int { return g.noExpiry }),
 		count("PROBLEMS", 0, 9, sc.Weak, func(g ownerRow) int { return g.troubled }),
 		{Title: "OLDEST", Width: 9, Align: draw.Right, Cell: func(g ownerRow) (draw.Style, text.Safe) {
-			return sc.Plain, g.age(sc)
+			return sc.Plain, g.oldest.Cell(sc.Now, sc.ASCII, true)
 		}},
 		{Title: "WAITERS", From: 94, Width: 9, Align: draw.Right, Cell: func(g ownerRow) (draw.Style, text.Safe) {
 			switch n := g.waiting.Value; {
@@ -275,8 +251,8 @@ func (v *View) sentence(sc *screen.Context) text.Safe {
 		s += ", " + text.Count(g.renewed) + " with renewals observed"
 	default:
 		// No lock has been observed for longer than it has been held.
-		from := fn.If(g.oldest.After(sc.Since), g.oldest, sc.Since)
-		s += ", no renewals observed" + fn.OnlyIf(!g.oldest.IsZero() && sc.Now.Sub(from) >= time.Second, " in "+words.Coarse(sc.Now, from))
+		from := fn.Later(g.oldest.Latest, sc.Since)
+		s += ", no renewals observed" + fn.OnlyIf(!g.oldest.Latest.IsZero() && sc.Now.Sub(from) >= time.Second, " in "+words.Coarse(sc.Now, from))
 	}
 	return s
 }

@@ -36,8 +36,8 @@ func TestOwnersAreCounted(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	g := groupOwners(locks, false)[0]
-	if !g.oldest.Equal(tuitest.Ago(time.Hour)) || !g.oldestIsMinimum {
-		t.Errorf("oldest %v, at least: %v", g.oldest, g.oldestIsMinimum)
+	if got := g.oldest.Cell(tuitest.Now, false, true); got != "≥1h00m" {
+		t.Errorf("oldest %s", got)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 	}{
 		{done, []inspect.Outcome{done}, "Key deleted. Another client has acquired it, or is about to."},
 		{refused, []inspect.Outcome{refused}, "The release was rejected. It is not free: the key still exists."},
-		{silent, []inspect.Outcome{silent}, "The server did not reply. It is unknown whether it is free."},
+		{silent, []inspect.Outcome{silent}, "The server did not confirm the release. It is unknown whether it is free."},
 		{refused, []inspect.Outcome{refused, refused, refused}, "The release was rejected. It is not free yet: too many nodes still have the key."},
 		{refused, []inspect.Outcome{done, refused, refused}, "Deleted on only 1 of 3 nodes. It is not free yet: too many nodes still have the key."},
 		{silent, []inspect.Outcome{done, silent, silent}, "Deleted on only 1 of 3 nodes. It is not free yet: too many nodes may still have the key."},

@@ -38,28 +38,9 @@ func (sc *Context) AddSteps(p *draw.Page, label text.Safe, plan *inspect.Plan) {
 // commandText is a command with a placeholder for its script. A very long key truncates it.
 func commandText(command string) text.Safe {
 	const most = 4096
-	if rest, ok := afterScript(command); ok {
-		command = "EVAL <script>" + rest
-	}
+	command = words.WithoutScript(command, "script")
 	if len(command) <= most {
 		return text.Escaped(command)
 	}
 	return text.Escaped(strings.ToValidUTF8(command[:most], "")) + " (" + text.Count(len(command)-most) + " more bytes)"
-}
-
-// afterScript is what follows the quoted script of an EVAL.
-func afterScript(command string) (rest string, ok bool) {
-	quoted, ok := strings.CutPrefix(command, "EVAL \"")
-	if !ok {
-		return "", false
-	}
-	for i := 0; i < len(quoted); i++ {
-		switch quoted[i] {
-		case '\\':
-			i++
-		case '"':
-			return quoted[i+1:], true
-		}
-	}
-	return "", false
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -97,14 +98,7 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 
 // Severity is the look and the word of a severity.
 func (k *Styles) Severity(s inspect.Severity) (draw.Style, text.Safe) {
-	switch s {
-	case inspect.High:
-		return k.Alarm, "HIGH"
-	case inspect.Medium:
-		return k.Weak, "MEDIUM"
-	default:
-		return k.Dim, "LOW"
-	}
+	return []draw.Style{k.Alarm, k.Weak, k.Dim}[s.Rank()], wording.Capitals(s)
 }
 
 // OutcomeGlyph is the look of what happened to a node or to a lock.
