@@ -40,22 +40,24 @@ func (s *Step) compare(life seenLife) {
 		return
 	}
 	// The script allows for an error of a second, and the read accounts for up to half its round trip.
-	if life.clock.known && !life.never && life.rtt < time.Second {
-		a = a.ExpiringAt(life.at.Add(life.left + life.rtt/2 + time.Duration(life.clock.aheadMS)*time.Millisecond))
+	if life.clock != 0 && !life.never && life.rtt < time.Second {
+		a = a.ExpiringAt(life.at.Add(life.left + life.rtt/2 + life.clock.ahead()))
 	}
 	s.action, s.seen, s.Command = &a, &life, a.Command
 }
 
-// nodeClock is a node's ClockOffset in the little room that a [Copy] has.
-type nodeClock struct {
-	aheadMS int32
-	known   bool
-}
+// nodeClock is a node's ClockOffset in the little room that a [Copy] has: the milliseconds
+// doubled, plus 1. It is 0 if the offset is not known.
+type nodeClock int32
 
 func clockOf(n *NodeStatus) nodeClock {
-	ms := n.ClockOffset.Value.Milliseconds()
-	return nodeClock{int32(ms), n.ClockOffset.Known && max(ms, -ms) <= math.MaxInt32}
+	if ms := n.ClockOffset.Value.Milliseconds(); n.ClockOffset.Known && max(ms, -ms) <= math.MaxInt32/2 {
+		return nodeClock(2*ms + 1)
+	}
+	return 0
 }
+
+func (c nodeClock) ahead() time.Duration { return time.Duration(c>>1) * time.Millisecond }
 
 // release is what takes the token off the step's key at this moment.
 func (s Step) release(now time.Time) evidence.Action {

@@ -54,7 +54,7 @@ func (c *Case) copyOf(b *Ballot, nt *nodeTrack) Copy {
 		if b.Sampled && s.Presence == evidence.Present {
 			one.Expiry = s.Expiry()
 		} else if b.Sampled && s.Presence == evidence.Forbidden {
-			one.Error += replicaForbids
+			one.Error, one.forbids = one.Error+replicaForbids, true
 		}
 		return one
 	}

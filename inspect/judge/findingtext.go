@@ -7,8 +7,8 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Recordings and JSON documents of released builds have the facts of a finding only in its
-// text. Only this file reads that text.
+// Recordings and JSON documents of released builds have the facts of a finding or a copy only in
+// its text. Only this file reads that text.
 
 const (
 	findingRestarted = "restarted"
@@ -16,7 +16,15 @@ const (
 	findingWaiters   = "waiters"
 
 	keepsGrowing = ", and their number keeps growing"
+	// Older recordings have the second.
+	replicaForbids, oldReplicaForbids = "; access to the key is denied", "; it does not tell whether it has the key"
 )
+
+// Recovered returns the copy with the facts that its Error gives. It is for readers of recordings.
+func (c Copy) Recovered() Copy {
+	c.forbids = strings.HasSuffix(c.Error, replicaForbids) || strings.HasSuffix(c.Error, oldReplicaForbids)
+	return c
+}
 
 // Recovered returns the finding with the facts that its text gives, unless it has facts.
 // It is for readers of stored findings; at is when the text was written.
@@ -38,7 +46,8 @@ func (f Finding) Recovered(at time.Time) Finding {
 		if ago, _, ok := cutAgo(f.Text); ok {
 			out.At = happenedAt(at.Add(-ago))
 		}
-		out.Restart = f.ID == findingRestarted && (!strings.Contains(f.Text, " started") || strings.Contains(f.Text, "with data loss"))
+		out.DataLoss, out.PossibleLoss = strings.Contains(f.Text, "with data loss"), strings.Contains(f.Text, "may have lost")
+		out.Restart = f.ID == findingRestarted && (!strings.Contains(f.Text, " started") || out.DataLoss)
 	}
 	return out
 }

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -229,6 +228,7 @@ type Copy struct {
 	// several tokens Token is the first owner's if that is among them.
 	HasToken bool
 	foreign  bool // Error says why the value cannot be a token
+	forbids  bool // the node is a replica that denies access to the key
 	clock    nodeClock
 	// Tokens are all tokens of a copy that has several, else nil.
 	Tokens    []string
@@ -284,6 +284,8 @@ type Finding struct {
 	// Growing says that the number of waiters keeps growing, and Restart that a node's
 	// start is known not to be its first.
 	Growing, Restart bool
+	// DataLoss says that a restart has lost data, and PossibleLoss that it may have lost locks.
+	DataLoss, PossibleLoss bool
 }
 
 // Has reports whether the lock carries the flag.
@@ -301,11 +303,8 @@ func (c Copy) Entry() (e dialect.Entry, ok bool) {
 // took the lock before the node became one may have its vote still; else it is only its
 // master's once more. A replica that forbids us the key is taken to have a copy.
 func (c Copy) Repeats() bool {
-	return c.Answer == AnswerReplica && (c.Expiry.IsKnown() || strings.HasSuffix(c.Error, replicaForbids) || strings.HasSuffix(c.Error, oldReplicaForbids))
+	return c.Answer == AnswerReplica && (c.Expiry.IsKnown() || c.forbids)
 }
-
-// replicaForbids ends the Error of such a replica's copy.
-const replicaForbids, oldReplicaForbids = "; access to the key is denied", "; it does not tell whether it has the key" // older recordings have the second
 
 // Parts are the keys of a lock that has several, else nil.
 func (c Copy) Parts() []Part {

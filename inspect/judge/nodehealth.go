@@ -97,14 +97,15 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	if seen {
 		text = "restarted " + humanAgo(ago)
 	}
-	severity, result, restart := Low, "", seen
+	severity, result, lost, possible := Low, "", false, false
 	if seen {
 		severity = Medium
 	}
 	switch {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
-		severity, result, restart = High, " with data loss. Holders of the lost locks may still be running", true
+		severity, result, lost = High, " with data loss. Holders of the lost locks may still be running", true
 	case ago < longest:
+		possible = true
 		severity, result = Medium, fmt.Sprintf(" and may have lost locks (TTLs are up to %s). Their holders may still be running", humanBound(longest))
 		if s.Lost.Known {
 			result = " and may have lost locks. Their holders may still be running"
@@ -113,7 +114,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 			severity = High
 		}
 	case forgets && seen && ago < lossShown && s.Lost != evidence.Known[time.Duration](0):
-		severity, result = High, " with data loss: locks held at the time may have had two holders"
+		severity, result, lost = High, " with data loss: locks held at the time may have had two holders", true
 	}
 	// The advice is true whether or not a loss is known, here or from the events of a lock.
 	advice := "Check the jobs that held locks at the time: a job whose lock was lost may have run twice."
@@ -121,7 +122,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 		advice = "After a restart with data loss, keep the node out of the quorum until the longest TTL has elapsed."
 	}
 	found := one(findingRestarted, severity, text+result+".", advice)
-	found.At, found.Restart = happenedAt(at), restart
+	found.At, found.Restart, found.DataLoss, found.PossibleLoss = happenedAt(at), seen || lost, lost, possible
 }
 
 // identity finds servers that are not what they are used as.

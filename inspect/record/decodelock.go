@@ -216,7 +216,10 @@ func (s *state) copyMember(in *scanner, l *lock, key string) {
 	case "y":
 		column(in, l, func() string { return s.word(in) }, func(c *inspect.Copy, w string) { c.Type = w })
 	case "u":
-		column(in, l, func() string { return s.word(in) }, func(c *inspect.Copy, w string) { c.Error = w })
+		column(in, l, func() string { return s.word(in) }, func(c *inspect.Copy, w string) {
+			c.Error = w
+			*c = c.Recovered()
+		})
 	case "z":
 		column(in, l, func() string { return s.word(in) }, func(c *inspect.Copy, w string) { c.Change = inspect.EventKind(w) })
 	case "w":

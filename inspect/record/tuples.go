@@ -59,6 +59,8 @@ var findingFields = tupleOf(4,
 	elementOf(asDuration, func(v *inspect.Finding) *time.Duration { return &v.Threshold }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Growing }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Restart }),
+	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.DataLoss }),
+	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.PossibleLoss }),
 )
 
 var nodeFindingFields = tupleOf(2,

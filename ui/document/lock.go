@@ -412,4 +412,10 @@ func (t *jsonText) findingFacts(f *inspect.Finding) {
 	if f.Restart {
 		t.truth("restart", true)
 	}
+	if f.DataLoss {
+		t.truth("data_loss", true)
+	}
+	if f.PossibleLoss {
+		t.truth("possible_loss", true)
+	}
 }

@@ -47,5 +47,6 @@ func (f Finding) finding(at time.Time) inspect.Finding {
 	return inspect.Finding{
 		ID: f.ID, Severity: inspect.Severity(f.Severity), Text: f.Text, Advice: f.Advice,
 		At: evidence.MomentOf(time.Time(f.Happened)), Threshold: ofMillis(f.ThresholdMS), Growing: f.Growing, Restart: f.Restart,
+		DataLoss: f.DataLoss, PossibleLoss: f.PossibleLoss,
 	}.Recovered(at)
 }

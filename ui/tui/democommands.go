@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -70,8 +71,7 @@ func (a *App) breakBy(arg string) cmd {
 		return a.complain("usage: fault NAME [TARGET] [TIME], with a time such as 5s")
 	case err != nil:
 		// The line of a script is this one.
-		_, why, _ := strings.Cut(err.Error(), ": ")
-		return a.complain(words.Prose(why))
+		return a.complain(words.Prose(cmp.Or(errors.Unwrap(err), err).Error()))
 	case len(acts) != 1:
 		return a.complain("one fault at a time")
 	}

@@ -32,7 +32,7 @@ func mustRead(t *testing.T, got text.Safe, want string) {
 func TestUpperBoundsOfALockAreRoundedUp(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.State, l.Votes = inspect.Unknown, inspect.Votes{Agree: 1, Need: 2, Of: 3, Unreachable: 1}
-	mustRead(t, Lease(l, inspect.SignNoHolder, b.Now), "≤12m")
+	mustRead(t, Lease(l, inspect.SignNoHolder, b.Now), "≤12m46s")
 	mustRead(t, b.Countdown(l, b.Now), "≤12m46s")
 	mustRead(t, copyLeft(l.Expiry, b.Now), "; the key there expires within 12m46s")
 	mustRead(t, Lasted(1550*time.Millisecond, false, true), "≤ 1.6s")

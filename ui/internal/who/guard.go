@@ -51,7 +51,7 @@ func (s *server) check(ctx context.Context, force bool) error {
 		s.resetWorks = true
 		return nil
 	case ok && staged.Stage == "RESET" && (kind == node.Forbidden || kind == node.Refused):
-		return &Refusal{Risky, "it rejects RESET, so it may not end a sample if dlock is suspended"}
+		return &Refusal{Risky, "it rejects RESET", ", so it may not end a sample if dlock is suspended"}
 	}
 	return monitorError(err)
 }
@@ -59,7 +59,7 @@ func (s *server) check(ctx context.Context, force bool) error {
 // stop ends the sampling of a server that has received a large command.
 func (s *server) stop() error {
 	s.budget = budget{} // the refusal need not wait for a refill
-	s.stopped = &Refusal{Risky, "it received a command of over 1 MB during a sample, and MONITOR blocks the server while it escapes such values"}
+	s.stopped = &Refusal{Risky, "it received a command of over 1 MB during a sample", ", and MONITOR blocks the server while it escapes such values"}
 	return s.stopped
 }
 
@@ -69,7 +69,7 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		if force {
 			return nil
 		}
-		return &Refusal{Risky, "INFO is rejected, so the server's load and free memory are unknown"}
+		return &Refusal{Risky, "INFO is rejected", ", so the server's load and free memory are unknown"}
 	} else if err != nil {
 		return errors.New(node.Explain(err))
 	}
@@ -105,25 +105,25 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	_, keyDB := info["mvcc_depth"]
 	switch {
 	case keyDB:
-		return &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR"}
+		return &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR", ""}
 	case major > 0 && (major < 6 || major == 6 && minor < 2):
-		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later"}
+		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later", ""}
 	case info["role"] == "slave":
-		return &Refusal{Unsupported, "it is a replica, and clients send their commands to the primary"}
+		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
 	case force:
 	case missing != "":
-		return &Refusal{Risky, "its INFO lacks " + missing + ", so dlock cannot check that a sample is safe"}
+		return &Refusal{Risky, "its INFO lacks " + missing, ", so dlock cannot check that a sample is safe"}
 	case limit > 0 && limit-memory < s.memoryReserve(ctx):
-		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory, so a sample's buffer could cause evictions", s.reserve/(1<<20))}
+		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", s.reserve/(1<<20)), ", so a sample's buffer could cause evictions"}
 	case input > maxCommand:
-		return &Refusal{Risky, "it has just received a command of over 1 MB, and MONITOR blocks the server while it escapes such values"}
+		return &Refusal{Risky, "it has just received a command of over 1 MB", ", and MONITOR blocks the server while it escapes such values"}
 	case elapsed > time.Minute:
 		if err := sleep(ctx, cpuInterval); err != nil {
 			return err
 		}
 		return s.checkInfo(ctx, force)
 	case elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU:
-		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy, and MONITOR slows every command", min(100, 100*used/elapsed.Seconds()))}
+		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*used/elapsed.Seconds())), ", and MONITOR slows every command"}
 	}
 	return nil
 }
@@ -187,11 +187,11 @@ func (r *sampleReader) endedEarly(d time.Duration) *Refusal {
 		return nil
 	case ':':
 		if timed, ok := r.stream.(interface{ Started() time.Time }); ok && r.repliedAt.Sub(timed.Started()) < d/2 {
-			return &Refusal{Unsupported, "its WAIT returns before the timeout, so a sample ends at once"}
+			return &Refusal{Unsupported, "its WAIT returns before the timeout", ", so a sample ends at once"}
 		}
 		return nil
 	case '>':
-		return &Refusal{Unsupported, "a client publishes on dlock:sample, which ends each sample"}
+		return &Refusal{Unsupported, "a client publishes on dlock:sample", ", which ends each sample"}
 	}
-	return &Refusal{Unsupported, "its MONITOR output is not in the format of Redis, which sends simple strings"}
+	return &Refusal{Unsupported, "its MONITOR output is not in the format of Redis", ", which sends simple strings"}
 }

@@ -20,7 +20,7 @@ import (
 
 func wantRefusal(t *testing.T, err error, cause Cause, reason string) {
 	t.Helper()
-	if r, ok := errors.AsType[*Refusal](err); !ok || r.Cause != cause || !strings.Contains(r.Reason, reason) {
+	if r, ok := errors.AsType[*Refusal](err); !ok || r.Cause != cause || !strings.Contains(r.Error(), reason) {
 		t.Fatalf("got %v, want a refusal of cause %d with %q", err, cause, reason)
 	}
 }

@@ -219,8 +219,9 @@ const (
 
 // Refusal is why a server is not sampled. Trying again at once does not help.
 type Refusal struct {
-	Cause  Cause
-	Reason string
+	Cause Cause
+	// Reason is short enough for a message line. Detail is the rest of the sentence, from its comma on.
+	Reason, Detail string
 }
 
-func (r *Refusal) Error() string { return r.Reason }
+func (r *Refusal) Error() string { return r.Reason + r.Detail }

@@ -170,11 +170,11 @@ func monitorError(err error) error {
 	switch kind := node.Classify(err); {
 	case !ok:
 	case kind == node.Forbidden:
-		return &Refusal{Denied, fmt.Sprintf("the user is not allowed to run %s; grant it with ACL SETUSER <user> %s", staged.Stage, Permissions)}
+		return &Refusal{Denied, "the user is not allowed to run " + string(staged.Stage), "; grant it with ACL SETUSER <user> " + Permissions}
 	case kind == node.Refused && staged.Stage == node.Auth:
-		return &Refusal{Unsupported, "the server rejects HELLO 3, which time-limited sampling requires"}
+		return &Refusal{Unsupported, "the server rejects HELLO 3", ", which time-limited sampling requires"}
 	case kind == node.Refused:
-		return &Refusal{Unsupported, fmt.Sprintf("the server does not support %s, which sampling requires (ACL rules: %s)", staged.Stage, Permissions)}
+		return &Refusal{Unsupported, "the server does not support " + string(staged.Stage), ", which sampling requires (ACL rules: " + Permissions + ")"}
 	}
 	return errors.New(node.Explain(err))
 }

@@ -194,7 +194,7 @@ func TestServersAreNotSampledWithoutThePrecautions(t *testing.T) {
 		if err := admin.Do(t.Context(), "acl", "setuser", command, "on", ">pw", "allkeys", "allchannels", "+@all", "-"+command).Err(); err != nil {
 			t.Fatal(err)
 		}
-		if r := refusal(command, true); r.Cause != Denied || !strings.Contains(r.Reason, strings.ToUpper(command)) || !strings.Contains(r.Reason, Permissions) {
+		if r := refusal(command, true); r.Cause != Denied || !strings.Contains(r.Reason, strings.ToUpper(command)) || !strings.Contains(r.Detail, Permissions) {
 			t.Errorf("without %s: %+v", command, r)
 		}
 	}

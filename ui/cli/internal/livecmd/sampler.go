@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,13 +50,10 @@ func withSamples(f *cmdutil.Factory, s *liveSource, notices chan<- string) cmdut
 			}
 		}
 	}}
-	if s.samplers = all; s.nodes == nil {
+	if s.samplers = all; s.nodes == nil || len(s.nodes.Nodes) == 0 {
 		return s.in
 	}
-	if _, err := f.NewWhoSession(s.nodes); err != nil {
-		if len(s.nodes.Nodes) > 0 {
-			s.screen.NoSample, _, _ = strings.Cut(err.Error(), ", so ")
-		}
+	if s.screen.NoSample = f.WhyNoMonitor(); s.screen.NoSample != "" {
 		return s.in
 	}
 	s.screen.Sample = func(ctx context.Context, keys []string) error {
@@ -151,10 +147,11 @@ func (s *sampler) request(keys []string) who.Request {
 
 // explain makes a sentence for the message line, which has room for the cause alone.
 func (s *sampler) explain(server string, err error) string {
-	sentence, _, _ := strings.Cut(err.Error(), "; ")
+	sentence := err.Error()
 	if refusal, ok := errors.AsType[*who.Refusal](err); ok {
-		cause := strings.FieldsFunc(refusal.Reason, func(c rune) bool { return c == ',' || c == ';' })[0]
-		sentence = "cannot sample " + server + ": " + cause + "; run dlock who for details"
+		sentence = "cannot sample " + server + ": " + refusal.Reason + "; run dlock who for details"
+	} else if servers, ok := err.(interface{ Unwrap() []error }); ok {
+		sentence = servers.Unwrap()[0].Error()
 	}
 	return s.factory.Settings.Secrets().Redact(sentence)
 }
