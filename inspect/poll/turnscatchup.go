@@ -50,7 +50,8 @@ func (m *member) piece() []*knownKey {
 
 // reported takes in that a node has answered: for the first time since it was
 // away, or about the last piece. The mutex is held.
-func (t *turns) reported(m *member, _ *store.Report) {
+func (t *turns) reported(m *member, r *store.Report) {
+	t.noteWritten(m, r.Written)
 	if m.backlog.behind && len(m.backlog.owed) > 0 {
 		if !m.answers() {
 			m.back = m.launched

@@ -2,6 +2,7 @@ package poll
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -18,6 +19,8 @@ type rotation struct {
 	began  time.Time   // the pass
 	oldest time.Time   // the answer that waits longest for its turn
 	front  []*knownKey // those that shall not wait for their turn
+	// written are asked about in the next look, whatever the room: see [turns.noteWritten].
+	written []*knownKey
 }
 
 // hurry has a key asked about in one of the next looks.
@@ -25,6 +28,19 @@ func (r *rotation) hurry(k *knownKey) {
 	if r.on && !k.turn.hurried {
 		k.turn.hurried = true
 		r.front = append(r.front, k)
+	}
+}
+
+// noteWritten takes in the keys that a member has reported as written, unless the same look
+// has read them. Otherwise short locks would be found faster than their turn shows them gone,
+// and pile up. The budget for notifications includes these reads.
+func (t *turns) noteWritten(m *member, names []string) {
+	for _, name := range names {
+		if k := t.known[name]; k != nil && t.rotation.on {
+			if one, _ := k.sample(t.place(m, name)); one.Presence == evidence.Present && one.Sent().Before(m.launched) {
+				t.rotation.written = append(t.rotation.written, k)
+			}
+		}
 	}
 }
 
@@ -105,6 +121,11 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 		return true
 	}
 	r := &t.rotation
+	unlimited := slices.Repeat([]int{math.MaxInt}, len(room))
+	for _, k := range r.written {
+		take(k, unlimited)
+	}
+	r.written = nil
 	n := 0
 	for n < len(r.front) && take(r.front[n], first) {
 		r.front[n].turn.hurried = false

@@ -3,6 +3,7 @@ package poll
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -150,5 +151,39 @@ func TestRotationCatchesUp(t *testing.T) {
 	}
 	if m.owe(make([]*knownKey, everyLook)); m.backlog.owed != nil || !m.askedAfresh() {
 		t.Error("a server that missed very many is not asked about all")
+	}
+}
+
+// Reading new locks can use up the budget, which leaves turns for fewer keys than are found.
+func TestShortLocksDoNotPileUp(t *testing.T) {
+	const lasting, perLook = everyLook + 1, 9 * restLeast
+	s, _ := crew(1, lasting)
+	s.compose()
+	var held, released []string
+	for look := range 6 {
+		s.members[0].pace = pace{rest: time.Second, wall: time.Second}
+		began := time.Now()
+		released, held = held, nil
+		var r store.Report
+		for _, key := range keysOf(s.next(began)[0].rest) {
+			one := evidence.Sample{Presence: evidence.Absent, Asked: when(began)}
+			if !strings.HasPrefix(key, "lock:short:") {
+				one.Presence, one.Reading, one.Life = evidence.Present, text("token"), time.Hour
+			}
+			r.Answers = append(r.Answers, store.Question{Key: key, Sample: one})
+		}
+		for n := range perLook {
+			held = append(held, fmt.Sprintf("lock:short:%d:%d", look, n))
+			r.Answers = append(r.Answers, store.Question{Key: held[n], Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(began)}})
+		}
+		r.Written, s.members[0].launched = slices.Concat(held, released), began
+		s.absorb(t.Context(), reply{Report: r, from: s.members[0]})
+		if len(s.rotation.written) > len(released) {
+			t.Errorf("look %d: %d keys are to be read for %d releases", look, len(s.rotation.written), len(released))
+		}
+		// A release is reported in one look, and read in the next.
+		if n := s.compose().Target.Nodes[0].Locks.Value - lasting; n > 2*perLook {
+			t.Fatalf("look %d: %d short locks are counted, and %d are held", look, n, perLook)
+		}
 	}
 }

@@ -18,18 +18,17 @@ const othersShare = 4
 const largeKeyspace, firstPages = 100_000, 4
 
 // discover finds names for one poll: by the scan if that is due, and in a Watch by tracking.
-func (p *probe) discover(ctx context.Context, c *cost, s *scanState, f *store.Find, retry bool) (names []string, companions []evidence.Sighting, err error) {
+func (p *probe) discover(ctx context.Context, r *report, s *scanState, f *store.Find, retry bool) (names []string, companions []evidence.Sighting, err error) {
 	if !s.surveyed.IsZero() && s.surveyed.Before(p.known().Restarted) {
 		// The count is of keys that the restart may have lost.
 		s.Others, s.surveyed = 0, time.Time{}
 	}
-	due, limit := retry || s.due(p.Now()), f.Limit
-	var written []string
+	c, due, limit := &r.cost, retry || s.due(p.Now()), f.Limit
 	if f.Interval > 0 {
 		if err := p.learnFirst(ctx, c); err != nil {
 			return nil, nil, err
 		}
-		written = p.track(ctx, s, f, retry)
+		r.Written = p.track(ctx, s, f, retry)
 	}
 	s.Counting = false
 	if f.OtherDatabases {
@@ -56,10 +55,10 @@ func (p *probe) discover(ctx context.Context, c *cost, s *scanState, f *store.Fi
 	if f.Survey && s.Passes == 1 && s.surveyed.IsZero() && len(s.patterns) > 0 && !slices.Contains(s.patterns, "*") && p.allowed("SCAN") {
 		s.Counting, s.nextDue = true, time.Time{}
 	}
-	if len(written) == 0 {
+	if len(r.Written) == 0 {
 		return names, companions, nil
 	}
-	locks, more, err := p.hinted(ctx, c, f.Match, written)
+	locks, more, err := p.hinted(ctx, c, f.Match, r.Written)
 	names = slices.Concat(names, locks)
 	slices.Sort(names)
 	return slices.Compact(names), append(companions, more...), err

@@ -102,7 +102,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	if s.budget = f.Budget; f.Anew {
 		s.abandon()
 	}
-	names, companions, err := p.discover(ctx, &r.cost, s, f, q.Retry)
+	names, companions, err := p.discover(ctx, r, s, f, q.Retry)
 	if r.Progress, r.Companions = new(s.Progress), companions; err != nil {
 		return err
 	}

@@ -79,6 +79,7 @@ type Report struct {
 	Answers    []Question          // the questions, with their samples
 	Companions []evidence.Sighting // companions that were found
 	Others     []string            // see Find.Sort
+	Written    []string            // names that the server has reported as written, deleted or expired
 	Progress   *Progress           // nil if nothing was looked for
 	Plain      bool                // nothing but remaining lives and values was asked for
 	GaveUp     bool                // see Find.GiveUp
