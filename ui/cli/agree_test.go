@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
@@ -68,6 +70,8 @@ func TestAllCommandsAgree(t *testing.T) {
 				match("release prompt", prompt, want.Key+"  "+status+"  .*"+holder+".* held for "+want.Age)
 			}
 		}
+		checkWatch(t, scene, match)
+		checkDoctor(t, scene, match)
 		report := run("replay", file, "--export", "-")
 		table := regexp.MustCompile("(?m)^\\| `lock:job:\\d+`( \\(possible lock\\))? \\| (\\d+|-) \\|").FindAllString(report, -1)
 		match("report", report, fmt.Sprintf("Total observed: %d locks?,", len(table)-scene.Possible))
@@ -83,6 +87,79 @@ func TestAllCommandsAgree(t *testing.T) {
 				t.Errorf("seed %d: the summary omits the likely waiters:\n%s", seed, report)
 			}
 		}
+	}
+}
+
+// countedLocks is the pattern of a scene's counts in a sentence.
+func countedLocks(scene agreetest.Scene) string {
+	if scene.Possible > 0 {
+		return fmt.Sprintf(`%d locks? \(plus %d possible locks?\)`, scene.Sure, scene.Possible)
+	}
+	return fmt.Sprintf("%d locks?", scene.Sure)
+}
+
+func lockOfScene(scene agreetest.Scene, key string) *inspect.Lock {
+	return scene.Locks[slices.IndexFunc(scene.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key })]
+}
+
+// checkWatch has the scene's ends printed, and the acquisition of each lock that is held.
+func checkWatch(t *testing.T, scene agreetest.Scene, match func(where, got, pattern string)) {
+	t.Helper()
+	s, lines := scene.Snapshot, make(map[string]string)
+	s.Events = slices.Clone(s.Events)
+	for _, want := range scene.Wants {
+		l := lockOfScene(scene, want.Key)
+		o, rest := l.Owners[0], want.Key+" +"+regexp.QuoteMeta(want.Holder)
+		if want.Traced { // an event has the token
+			rest = want.Key + " +" + o.Token[:4]
+		}
+		if rest += `\S*( \(possible lock\))?`; want.Status == "TWO-HOLDERS?" || strings.HasPrefix(want.Status, "LOST") {
+			rest += " +" + regexp.QuoteMeta(want.Status) + ": "
+		} else {
+			rest += "$"
+		}
+		switch {
+		case len(l.History) > 0 && want.Problem:
+			lines[want.Key] = " released +" + rest
+		case len(l.History) > 0:
+			lines[want.Key] = " " + strings.ToLower(want.Status) + " +" + rest
+		case want.Age != "":
+			e := inspect.Event{At: l.HeldSince, Kind: inspect.Taken, Key: want.Key, Token: o.Token, Owner: o.Name, Perhaps: !l.Sure()}
+			if want.Status == "TWO-HOLDERS?" {
+				e.Reason = &inspect.Reason{Cause: inspect.CauseAfterExpiry}
+				e.Text = e.Reason.Text(e.Kind)
+			}
+			s.Events, lines[want.Key] = append(s.Events, e), "^"+l.HeldSince.Format(time.TimeOnly)+`\S* +taken +`+rest
+		}
+	}
+	res := invocation{args: []string{"watch", "--for", "50ms", "--color", "never"}, fake: watched(s), outTTY: true, width: 300}.run(t)
+	match("watch", res.err, "watching 3 nodes, "+countedLocks(scene)+" found")
+	for _, line := range lines {
+		match("watch", res.out, "(?m)"+line)
+	}
+	if n := strings.Count(res.out, "\n"); n != len(lines) {
+		t.Errorf("watch has %d lines for %d events:\n%s", n, len(lines), res.out)
+	}
+}
+
+func checkDoctor(t *testing.T, scene agreetest.Scene, match func(where, got, pattern string)) {
+	t.Helper()
+	got := invocation{args: []string{"doctor"}, fake: &fakeInspector{snapshot: scene.Snapshot}}.run(t).out
+	match("doctor", got, "checked 3 nodes and "+countedLocks(scene)+"[;:]")
+	for i, n := range scene.Nodes {
+		match("doctor", got, fmt.Sprintf(`(?m)^n%d .* %d  -$`, i+1, n.Agree+n.Differ))
+	}
+	// These statuses rest on a finding with another ID, which is released.
+	titles, found := map[string]string{"BLOCKING?": "likely-waiters", "LONG-HELD": "stuck"}, make(map[inspect.Severity]int)
+	for _, want := range scene.Wants {
+		for i, f := range lockOfScene(scene, want.Key).Findings {
+			if found[f.Severity]++; i == 0 {
+				match("doctor", got, "(?im)^"+string(f.Severity)+" "+regexp.QuoteMeta(cmp.Or(titles[want.Status], want.Status))+"( .*)?$")
+			}
+		}
+	}
+	for severity, n := range found {
+		match("doctor", got, fmt.Sprintf("; findings:.* %d %s", n, severity))
 	}
 }
 

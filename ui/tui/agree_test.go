@@ -83,6 +83,16 @@ func checkCounts(t *testing.T, s *testScreen, scene agreetest.Scene) {
 	sameKeys("is:problem", shown(), problems)
 	s.app.setFilter("")
 
+	s.press("2")
+	mustMatch(t, "nodes", s.view(), `Nodes\[3/3 up\]`)
+	margin := regexp.MustCompile(`3 of 3 (?:nodes )?up, (quorum 2: .*?) *│?\n`).FindAllStringSubmatch(s.view(), -1)
+	if len(margin) != 2 || margin[0][1] != margin[1][1] {
+		t.Errorf("the header and the nodes view differ on the quorum:\n%s", s.view())
+	}
+	for i, n := range scene.Nodes {
+		mustMatch(t, "nodes", s.view(), fmt.Sprintf(` n%d +redis-.* UP .* %d +%d +%d +%d `, i+1, n.Agree+n.Differ, n.Agree, n.Differ, n.Missing))
+	}
+
 	s.press("5")
 	mustMatch(t, "timeline", s.view(), "Timeline of"+counts+" ")
 	sameKeys("the top of the timeline", regexp.MustCompile(`lock:job:\d+`).FindAllString(s.view(), len(problems)), problems)
@@ -90,7 +100,7 @@ func checkCounts(t *testing.T, s *testScreen, scene agreetest.Scene) {
 	s.press("7")
 	for _, w := range scene.Wants {
 		if w.Age != "" && w.Status != "PERHAPS" && (w.Traced || strings.HasPrefix(w.Holder, "web-")) {
-			mustMatch(t, "holders", s.view(), regexp.QuoteMeta(w.Holder)+`\S* +\d+ .* `+fn.If(w.Problem, `\d+`, "-")+" +"+w.Age+`\d\ds`)
+			mustMatch(t, "holders", s.view(), regexp.QuoteMeta(w.Holder)+`\S* +\d+ .* `+fn.If(w.Problem, `\d+`, "-")+" +"+w.Age+" ")
 		}
 	}
 

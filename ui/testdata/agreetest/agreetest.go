@@ -26,7 +26,12 @@ type Scene struct {
 	inspect.Snapshot
 	Wants                 []Want
 	Sure, Possible, Ended int // the rows, by how they are counted
+	Nodes                 [3]NodeCounts
 }
+
+// NodeCounts counts the locks for which a node has the first holder's token, another token,
+// or no key although the lock is held.
+type NodeCounts struct{ Agree, Differ, Missing int }
 
 type recipe struct {
 	status  string
@@ -47,7 +52,7 @@ func found(id string, severity inspect.Severity, flags ...inspect.Flag) func(*in
 
 func ended(kind inspect.EventKind, said string) func(*inspect.Lock) {
 	return func(l *inspect.Lock) {
-		l.History = []inspect.Event{{At: l.GoneAt, Kind: kind, Key: l.ID.Key, Token: l.Owners[0].Token, Text: said}}
+		l.History = []inspect.Event{{At: l.GoneAt, Kind: kind, Key: l.ID.Key, Token: l.Owners[0].Token, Owner: l.Owners[0].Name, Text: said}}
 	}
 }
 
@@ -102,6 +107,9 @@ func New(seed uint64, now time.Time) Scene {
 			s.add(random, fmt.Sprintf("lock:job:%03d", names[len(s.Locks)]), r)
 		}
 	}
+	for i, n := range s.Nodes {
+		s.Target.Nodes[i].Locks = inspect.Known(n.Agree + n.Differ)
+	}
 	inspect.SortLocks(s.Locks, func(l *inspect.Lock) *inspect.Lock { return l })
 	return s
 }
@@ -148,6 +156,16 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 		l.State = inspect.Partial
 	default:
 		l.State, l.Expiry, l.GoneAt = inspect.Expired, inspect.Expiry{}, s.At.Add(-3*time.Second)
+	}
+	for i, vote := range r.votes {
+		switch n := &s.Nodes[i]; {
+		case vote == 'h':
+			n.Agree++
+		case vote == 'o':
+			n.Differ++
+		case vote == 'f' && first.Holds:
+			n.Missing++
+		}
 	}
 	r.change(l)
 	if first.Holds && first.Name == "" && l.Sure() && random.IntN(2) == 0 {

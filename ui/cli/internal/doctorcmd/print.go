@@ -98,11 +98,7 @@ func (a finding) where() text.Safe {
 
 // summaryOf returns the last line: the findings by severity, and what was checked.
 func summaryOf(found []finding, s inspect.Snapshot) string {
-	perhaps := output.CountUnsure(s.Locks)
-	in := fmt.Sprintf("%s and %s", output.Count(len(s.Target.Nodes), "node"), output.Count(len(s.Locks)-perhaps, "lock"))
-	if perhaps > 0 {
-		in += " (plus " + output.Count(perhaps, "possible lock") + ")"
-	}
+	in := output.Count(len(s.Target.Nodes), "node") + " and " + output.CountLocks(s.Locks)
 	if len(found) == 0 {
 		return "checked " + in + ": no problems found"
 	}

@@ -36,10 +36,13 @@ func newListCounts(failOn []string) *listCounts {
 }
 
 func (t *listCounts) add(s inspect.Snapshot) *listCounts {
-	t.listed, t.perhaps = t.listed+len(s.Locks), t.perhaps+output.CountUnsure(s.Locks)
+	t.listed += len(s.Locks)
 	for _, l := range s.Locks {
 		if l.Has(inspect.Data) {
 			t.data++
+		}
+		if !l.Sure() {
+			t.perhaps++
 		}
 	}
 	for i, word := range t.failOn {

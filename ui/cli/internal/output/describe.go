@@ -151,5 +151,5 @@ func (pg *Page) NodeFindings(findings []inspect.NodeFinding) {
 
 // FindingTitle is a finding's severity and name.
 func FindingTitle(f inspect.Finding) text.Safe {
-	return text.Clean(strings.ToUpper(string(f.Severity)) + " " + f.ID)
+	return wording.Capitals(f.Severity) + " " + words.FindingName(f)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -27,14 +28,16 @@ func ScanScope(scan inspect.Progress) text.Safe {
 	return words.Join("; ", "scanned "+names, words.ShowsOthers(scan, "--all"), words.Unread(scan))
 }
 
-// CountUnsure counts the rows that may be data.
-func CountUnsure(locks []*inspect.Lock) (n int) {
+// CountLocks is "36 locks (plus 1 possible lock)", counted as in the live view.
+func CountLocks(locks []*inspect.Lock) string {
+	var rows wording.Rows
 	for _, l := range locks {
-		if !l.Sure() {
-			n++
-		}
+		rows.Add(l, 1)
 	}
-	return n
+	if rows.Possible > 0 {
+		return Count(rows.Locks, "lock") + " (plus " + Count(rows.Possible, "possible lock") + ")"
+	}
+	return Count(rows.Locks, "lock")
 }
 
 // QuorumWarnings are what a list of healthy rows does not show: that no new lock can be taken,

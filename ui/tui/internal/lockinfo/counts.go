@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/text"
+	"dlock/ui/internal/wording"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
@@ -23,38 +23,11 @@ type Counts struct {
 	asked   time.Time
 	Trouble int
 	// Rows and ByStatus count all rows of the list, whatever its filter.
-	Rows     Rows
+	Rows     wording.Rows
 	ByStatus map[inspect.Status]int
 	// Queues has the locks that somebody waits for. It never changes once it is counted.
 	Queues   map[inspect.ID]Queue
 	findings map[FindingKind]int // how many locks have each
-}
-
-// Rows counts the rows of a list of locks. Its parts add up to the length of the list.
-type Rows struct {
-	Locks    int // a lock that is gone counts as long as it is a problem
-	Possible int // keys that may be data
-	Gone     int
-}
-
-// Add counts n rows like that of l.
-func (r *Rows) Add(l *inspect.Lock, n int) {
-	switch {
-	case IsOver(l):
-		r.Gone += n
-	case !l.Sure():
-		r.Possible += n
-	default:
-		r.Locks += n
-	}
-}
-
-// Len is the number of rows.
-func (r Rows) Len() int { return r.Locks + r.Possible + r.Gone }
-
-// Text is "36 locks + 1 possible + 3 gone".
-func (r Rows) Text() text.Safe {
-	return words.Join(" + ", words.Plural(r.Locks, "lock", "locks"), fn.OnlyIf(r.Possible > 0, text.Count(r.Possible)+" possible"), fn.OnlyIf(r.Gone > 0, text.Count(r.Gone)+" gone"))
 }
 
 // Queue is what is remembered of a lock for as long as somebody waits for it.
@@ -89,11 +62,11 @@ type class struct {
 
 func classOf(l *inspect.Lock) (class, bool) {
 	lacksVote := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther }
-	if l.Waiters.Value > 0 || !IsGone(l) && (l.State == inspect.Unknown || slices.ContainsFunc(l.Copies, lacksVote)) {
+	if l.Waiters.Value > 0 || !wording.IsGone(l) && (l.State == inspect.Unknown || slices.ContainsFunc(l.Copies, lacksVote)) {
 		return class{}, false
 	}
 	c := class{
-		status: l.Status(), gone: IsGone(l), sure: l.Sure(), allVotes: l.Votes.Agree == l.Votes.Of,
+		status: l.Status(), gone: wording.IsGone(l), sure: l.Sure(), allVotes: l.Votes.Agree == l.Votes.Of,
 		waitersKnown: l.Waiters.Known, likelyAwaited: l.LikelyAwaited(),
 	}
 	for i := range l.Findings {
@@ -118,7 +91,7 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 		for i := range l.Findings {
 			t.findings[KindOf(&l.Findings[i])] += n
 		}
-		if IsGone(l) {
+		if wording.IsGone(l) {
 			continue
 		}
 		if t.AddHints(l, n); !l.Sure() {

@@ -46,12 +46,6 @@ func ByID(s *inspect.Snapshot, id inspect.ID) *inspect.Lock {
 	return fn.Find(s.Locks, func(l *inspect.Lock) bool { return l.ID == id })
 }
 
-// IsGone leaves out a hot lock between two holds, whose row would otherwise keep jumping.
-func IsGone(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.Hot() }
-
-// IsOver reports whether a lock is gone and needs no attention.
-func IsOver(l *inspect.Lock) bool { return IsGone(l) && !l.Status().Problem() }
-
 // ReadAt is when a node last replied about the lock.
 func ReadAt(l *inspect.Lock) time.Time { return LastReply(l, func(*inspect.Copy) bool { return true }) }
 

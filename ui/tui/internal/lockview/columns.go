@@ -11,7 +11,6 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
@@ -95,7 +94,7 @@ func drawer(sc *screen.Context, f func(*screen.Context, *draw.Line, *inspect.Loc
 
 // faded dims what is gone, and what may be data.
 func faded(sc *screen.Context, l *inspect.Lock) draw.Style {
-	return fn.If(lockinfo.IsOver(l) || !l.Sure(), sc.Dim, sc.Plain)
+	return fn.If(wording.IsOver(l) || !l.Sure(), sc.Dim, sc.Plain)
 }
 
 func ageCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {

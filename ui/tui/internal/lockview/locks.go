@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/eventview"
@@ -113,7 +114,7 @@ func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, con
 }
 
 // titlesFor is what stands in the border of a table with so many rows of all.
-func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows int, all lockinfo.Rows, position func(text.Safe) text.Safe) (title, remark text.Safe) {
+func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows int, all wording.Rows, position func(text.Safe) text.Safe) (title, remark text.Safe) {
 	switch n := all.Len(); {
 	case n == 0 && (!sc.Loaded || sc.MayMissLocks()):
 		title = "Locks"

@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 )
 
@@ -65,10 +65,10 @@ func (v *View) mergedLines(sc *screen.Context, m *screen.MergedRows, w int) (tit
 	content = t.Lines(m.Rows, func(i int) *draw.Line {
 		return lockRow(m.Contexts[m.Rows[i].Deployment], t.Width, mergedLock(m, m.Rows[i]), i == cursor)
 	})
-	var all lockinfo.Rows
+	var all wording.Rows
 	for _, own := range m.Contexts {
 		r := own.Counts.Rows
-		all = lockinfo.Rows{Locks: all.Locks + r.Locks, Possible: all.Possible + r.Possible, Gone: all.Gone + r.Gone}
+		all = wording.Rows{Locks: all.Locks + r.Locks, Possible: all.Possible + r.Possible, Gone: all.Gone + r.Gone}
 	}
 	title, remark = v.titlesFor(sc, w, mergedScan(m), m.Total, all, m.Position)
 	return title, remark, content

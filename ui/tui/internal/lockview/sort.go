@@ -40,7 +40,7 @@ type ranked struct {
 }
 
 func rankedAt(locks []*inspect.Lock, i int, by Order, all *lockinfo.Counts) ranked {
-	return ranked{int32(i), lockinfo.IsOver(locks[i]), rank(locks[i], by, all)}
+	return ranked{int32(i), wording.IsOver(locks[i]), rank(locks[i], by, all)}
 }
 
 // compareRanked orders equal locks by key.

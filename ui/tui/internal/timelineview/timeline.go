@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
@@ -168,7 +168,7 @@ func (v *View) Render(sc *screen.Context) []string {
 		if len(v.histories) >= maxHistories {
 			title += "the first "
 		}
-		var rows lockinfo.Rows
+		var rows wording.Rows
 		for i := range v.histories {
 			rows.Add(cmp.Or(v.histories[i].lock, &inspect.Lock{State: inspect.Expired}), 1)
 		}

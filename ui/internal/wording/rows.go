@@ -1,0 +1,49 @@
+package wording
+
+import (
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// IsGone leaves out a hot lock between two holds, whose row would otherwise keep jumping.
+func IsGone(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.Hot() }
+
+// IsOver reports whether a lock is gone and needs no attention.
+func IsOver(l *inspect.Lock) bool { return IsGone(l) && !l.Status().Problem() }
+
+// Rows counts the rows of a list of locks. Its parts add up to the length of the list.
+type Rows struct {
+	Locks    int // a lock that is gone counts as long as it is a problem
+	Possible int // keys that may be data
+	Gone     int
+}
+
+// Add counts n rows like that of l.
+func (r *Rows) Add(l *inspect.Lock, n int) {
+	switch {
+	case IsOver(l):
+		r.Gone += n
+	case !l.Sure():
+		r.Possible += n
+	default:
+		r.Locks += n
+	}
+}
+
+// Len is the number of rows.
+func (r Rows) Len() int { return r.Locks + r.Possible + r.Gone }
+
+// Text is "36 locks + 1 possible + 3 gone".
+func (r Rows) Text() text.Safe {
+	said := text.Count(r.Locks) + " lock"
+	if r.Locks != 1 {
+		said += "s"
+	}
+	if r.Possible > 0 {
+		said += " + " + text.Count(r.Possible) + " possible"
+	}
+	if r.Gone > 0 {
+		said += " + " + text.Count(r.Gone) + " gone"
+	}
+	return said
+}
