@@ -5,20 +5,12 @@ import (
 	"net"
 	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
-)
-
-var (
-	hostArg = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^(\w[\w.-]*|\[?[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*\]?)$`)
-	})
-	numberArg = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{1,5}$`) })
 )
 
 // redisCLITarget is what a command line says about the server in redis-cli's options.
@@ -30,24 +22,26 @@ type redisCLITarget struct {
 // take stores one option, and reports whether it is redis-cli's and the value fits it.
 // Only values that fit are printed later, since any other may be a password.
 func (t *redisCLITarget) take(name, value string) bool {
+	hostArg := regexp.MustCompile(`^(\w[\w.-]*|\[?[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*\]?)$`)
+	numberArg := regexp.MustCompile(`^\d{1,5}$`)
 	switch name {
 	case "-h", "--host":
-		if host, port, err := net.SplitHostPort(value); err == nil && numberArg().MatchString(port) && hostArg().MatchString(host) {
+		if host, port, err := net.SplitHostPort(value); err == nil && numberArg.MatchString(port) && hostArg.MatchString(host) {
 			t.host, t.port = host, port
 			return true
 		}
-		if hostArg().MatchString(value) {
+		if hostArg.MatchString(value) {
 			t.host = strings.Trim(value, "[]")
 			return true
 		}
 		return (text.HasCredentials(value) || strings.Contains(value, "://")) && t.take("--url", value)
 	case "-p", "--port":
-		if numberArg().MatchString(value) {
+		if numberArg.MatchString(value) {
 			t.port = value
 			return true
 		}
 	case "-n":
-		if numberArg().MatchString(value) {
+		if numberArg.MatchString(value) {
 			t.db = value
 			return true
 		}

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
@@ -64,15 +63,10 @@ func ErrorText(err error) string {
 	return err.Error()
 }
 
-// suggestion matches the mention of a command that connects to the nodes.
-var suggestion = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`\bdlock (ls|get|doctor|watch|top|release)\b( --acl)?`)
-})
-
 // withTargetHint adds a reminder to a message that suggests a command without saying where the
 // nodes are. Typed as it stands, that command would go to the default server.
 func (f *Factory) withTargetHint(message string) string {
-	found := suggestion().FindStringSubmatch(message)
+	found := regexp.MustCompile(`\bdlock (ls|get|doctor|watch|top|release)\b( --acl)?`).FindStringSubmatch(message)
 	if found == nil || found[2] != "" { // --acl connects to nothing
 		return message
 	}
