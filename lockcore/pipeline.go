@@ -480,14 +480,22 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		args = c.own(args, numbers)
 	}
 	b.args = args
-	b.cmd = redis.NewSliceCmd(ctx, args...)
+	b.cmd = redis.NewCmd(ctx, args...)
 }
 
 // plain reports whether the calls are releases with nothing to say but their tokens,
 // see script/own.lua. They have no script of their own: a server would then not know
 // the other one when answers get lost, which is when that is needed.
+//
+// The same release twice is not plain, since allown.lua would confirm both.
 func (b *scriptBatch) plain() bool {
-	return b.calls[0].script == releaseScript && !slices.ContainsFunc(b.calls, func(c *call) bool { return c.numbers != [3]int64{} })
+	for i, c := range b.calls {
+		repeats := func(d *call) bool { return d.entry.token == c.entry.token && d.entry.keys[0] == c.entry.keys[0] }
+		if c.script != releaseScript || c.numbers != [3]int64{} || slices.ContainsFunc(b.calls[:i], repeats) {
+			return false
+		}
+	}
+	return true
 }
 
 // own appends a call's token and so many of its numbers.
@@ -524,8 +532,8 @@ func (b *scriptBatch) silent() bool {
 	switch cmd := b.cmd.(type) {
 	case *redis.StringCmd:
 		return cmd.Val() == ""
-	case *redis.SliceCmd:
-		return len(cmd.Val()) == 0
+	case *redis.Cmd:
+		return cmd.Val() == nil
 	}
 	return true
 }
@@ -539,17 +547,18 @@ func (b *scriptBatch) finish() {
 	switch cmd := b.cmd.(type) {
 	case *redis.StringCmd:
 		b.calls[0].done(cmd.Val(), true, err)
-	case *redis.SliceCmd:
-		answers := cmd.Val()
-		if err == nil && len(answers) != len(b.calls) {
-			err = errNoReply
-		}
+	case *redis.Cmd:
+		reply := cmd.Val() // of all calls, unless it is a list with one for each
+		list, _ := reply.([]any)
 		for i, c := range b.calls {
 			if err != nil {
 				c.done("", true, err)
 				continue
 			}
-			answer, ok := answers[i].(string)
+			if len(list) == len(b.calls) {
+				reply = list[i]
+			}
+			answer, ok := reply.(string)
 			if !ok {
 				c.done("", true, errNoReply)
 			} else if text, failed := strings.CutPrefix(answer, "!"); failed {

@@ -246,7 +246,7 @@ func TestAnErrorInABundleIsThatOfOneCall(t *testing.T) {
 				calls = append(calls, c)
 			}
 			want, ok := fmt.Sprint(" ", want), fmt.Sprint(" ", node.OK)
-			wanted := []string{"0" + ok, "0" + ok, "0" + ok, "0" + ok, "0 0 " + ok, "1 7 1000 0 0 " + ok}
+			wanted := []string{"0" + ok, "0" + ok, "0" + ok, "0" + ok, "0 0 " + ok, "1 -1 1000 0 0 " + ok}
 			for i := range 4 {
 				if i == bad {
 					add(script, name, 13)
@@ -274,7 +274,7 @@ func TestARunThatIsRefusedIsMadeOneByOne(t *testing.T) {
 		alone   string // what becomes of the last call by itself
 	}{
 		{"NOPERM No permissions to access a key", func(keys []string) bool { return slices.Contains(keys, "lock:3") }, "an error, sent true"},
-		{"CROSSSLOT Keys in request don't hash to the same slot", func(keys []string) bool { return len(keys) > 4 }, "1 7 1000 0 0 "},
+		{"CROSSSLOT Keys in request don't hash to the same slot", func(keys []string) bool { return len(keys) > 4 }, "1 -1 1000 0 0 "},
 	} {
 		n := newStillNode(t, 16)
 		refused := 0
@@ -297,7 +297,7 @@ func TestARunThatIsRefusedIsMadeOneByOne(t *testing.T) {
 				e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", fmt.Sprint("lock:", i), Token{}, "")
 				calls = append(calls, e.call(acquireScript, 7))
 			}
-			want := []string{"1 7 1000 0 0 ", "1 7 1000 0 0 ", "1 7 1000 0 0 ", c.alone}
+			want := []string{"1 -1 1000 0 0 ", "1 -1 1000 0 0 ", "1 -1 1000 0 0 ", c.alone}
 			if got := n.answers(calls); !slices.Equal(got, want) {
 				t.Errorf("%s: %q, want %q", c.text, got, want)
 			}

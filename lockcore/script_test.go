@@ -508,6 +508,9 @@ func (n *scriptNode) check(t *rapid.T) {
 			}
 			life := life.Draw(t, "life")
 			got := n.run(t, "acquire", 2, c.token, least, life, ttl, window, channel(c))
+			if rest, asAsked := strings.CutPrefix(got, "1 -1 "); asAsked {
+				got = fmt.Sprint("1 ", least, " ", rest)
+			}
 			want := m.acquire(c, least, ttl, life, queue)
 			compare(t, "acquire", got, want)
 		},

@@ -5,11 +5,11 @@
 -- Answers "what fence left ahead longest found": what is 1 granted, 0 somebody
 -- else's, 2 the node has no marker, 3 it is in quarantine, 4 this token was
 -- released already, and 5 more than 0 or 1 if clients of other kinds are about (see
--- gap.lua); fence the node's counter; left the ms that what was found
--- or the quarantine lasts; ahead how many waiters asked before; longest the
--- longest TTL the node was asked for; found the value that is there, left out
--- where the token is granted; in a gap who is next. 7 is 0 for a key that is no string, and
--- found is the type of that.
+-- gap.lua); fence the node's counter, or -1 for a grant of exactly least; left the ms
+-- that what was found or the quarantine lasts; ahead how many waiters asked before;
+-- longest the longest TTL the node was asked for; found the value that is there,
+-- left out where the token is granted; in a gap who is next. 7 is 0 for a key that is no
+-- string, and found is the type of that.
 -- Asking twice with one token answers the same grant, so that a lost reply
 -- does not turn the caller's own key into somebody else's.
 --

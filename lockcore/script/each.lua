@@ -6,15 +6,29 @@
 --       if there is one
 -- ARGV  how many calls there are, LIFE, TTL, WINDOW and CHANNEL of all, then what
 --       each is told itself
+--
+-- Answers a list with each call's answer, or one answer if all are the same.
 local own, answers, readonly = (#ARGV - 5) / CALLS, {}, 0
-for i = 1, CALLS do
-  local a = own * (i - 1) + 5
-  local done, answer = pcall(one, KEYS[i], KEYS[CALLS + i], KEYS[2 * CALLS + i], KEYS[3 * CALLS + i],
-    ARGV[a + 1], own > 1 and ARGV[a + 2], ARGV[a + 3], ARGV[a + 4])
-  if not done or type(answer) == 'table' then
+
+-- Serves the remaining calls until one fails: a pcall for each would cost more.
+local function rest()
+  for i = #answers + 1, CALLS do
+    local a = own * (i - 1) + 5
+    local answer = one(KEYS[i], KEYS[CALLS + i], KEYS[2 * CALLS + i], KEYS[3 * CALLS + i],
+      ARGV[a + 1], own > 1 and ARGV[a + 2], ARGV[a + 3], ARGV[a + 4])
+    if answer.err then
+      return answer
+    end
+    answers[i] = answer
+  end
+end
+
+while #answers < CALLS do
+  local _, failure = pcall(rest)
+  if #answers < CALLS then
     -- Servers raise a table or a text. The code that it begins with tells the client
     -- whether to try again, so it must stay in front.
-    local text = string.gsub(type(answer) == 'table' and answer.err or tostring(answer), '%.$', '')
+    local text = string.gsub(type(failure) == 'table' and failure.err or tostring(failure), '%.$', '')
     if not string.find(text, '^%u+ ') then
       text = 'ERR ' .. text -- an error of Lua, or of a server before 7.0
     end
@@ -26,8 +40,12 @@ for i = 1, CALLS do
       -- replica, and so find the new primary.
       return {err = text}
     end
-    answer = '!' .. text
+    answers[#answers + 1] = '!' .. text
   end
-  answers[i] = answer
 end
-return answers
+for i = 2, CALLS do
+  if answers[i] ~= answers[1] then
+    return answers
+  end
+end
+return answers[1]

@@ -8,10 +8,11 @@
 -- command, and twice that on a server that has just done something else.
 local longest = MARKER and string.match(redis.call('GET', MARKER) or '', '^0 (%d+) ') or not MARKER and '0'
 local votes = longest and (not MARKER or TTL == longest or tonumber(TTL) <= tonumber(longest))
-local seconds, ms, latest
+local seconds, ms, latest, as_asked
 if votes then
   local time = redis.call('TIME')
   seconds = time[1]
   ms = #time[2] == 6 and string.sub(time[2], 1, 3) or string.format('%03d', math.floor(time[2] / 1000))
   latest = (seconds - 1767222000) * 1000000 -- by whole seconds; acquire.lua is exact
+  as_asked = '1 -1 ' .. TTL .. ' 0 ' .. longest .. ' ' -- the same for all calls, see each.lua
 end
