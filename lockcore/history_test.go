@@ -105,11 +105,17 @@ func (h *history) run(nemesis func(clients []*client)) {
 		working.Go(c.work)
 	}
 	working.Go(func() {
-		// A busy machine gets more time to show as much.
-		const enough = 50
-		for began := time.Now(); time.Since(began) < h.lasts || h.granted() < enough && time.Since(began) < *historyTime+30*time.Second; {
-			time.Sleep(*historyTime / 100)
+		// A busy machine gets more time to show as much. While the simulated schedules of
+		// other tests use all of this process's share, no round may be fast enough to count.
+		began := time.Now()
+		await := func(grants int, limit time.Duration) {
+			for h.granted() < grants && time.Since(began) < limit {
+				time.Sleep(*historyTime / 100)
+			}
 		}
+		time.Sleep(h.lasts)
+		await(1, *historyTime+4*time.Minute)
+		await(50, *historyTime+30*time.Second)
 		close(h.stop)
 	})
 	nemesis(clients)
