@@ -17,7 +17,7 @@ import (
 // pipeliner sends scripts to one node. Calls that arrive while others are in flight
 // share a pipeline, so that many concurrent callers cost few round trips; a single call
 // is sent at once. The number of pipelines in flight depends on the round-trip time: up
-// to four on a fast link (see mayStart), so that they fill up, and more on a slow link,
+// to three on a fast link (see mayStart), so that they fill up, and more on a slow link,
 // so that no call waits a whole round trip to be sent. Within a pipeline, calls of one
 // script share a run; see scriptBatch.
 //
@@ -28,6 +28,7 @@ type pipeliner struct {
 	dialing      time.Duration // for a connection that has to be made first
 	background   *background
 	restartGuard *restartGuard // nil for none
+	full         int           // fullPipe for this node
 	batchSize    atomic.Int32  // calls that one command may carry
 	// checkIn must succeed once before anything is sent; nil if it has, or need not.
 	checkIn atomic.Pointer[func(context.Context) error]
@@ -86,10 +87,10 @@ const (
 	longestFast = 20 * time.Millisecond // after which a pipeline on such a link is taken to hang
 	mostHanging = 8                     // of which no more are sent beside them
 	rttSpan     = 5 * time.Second       // how far back the round trip is remembered, and up to twice that
-	fastWindow  = 4                     // pipelines on their way that do not hang
+	fastWindow  = 3                     // pipelines on their way that do not hang
 	slowWindow  = 32
 	largestPipe = 512 // calls in one pipeline
-	fullPipe    = 16  // calls that are worth a pipeline of their own on a fast link
+	fullPipe    = 32  // calls that are worth a pipeline of their own on a fast link
 
 	// Bounds of gather. In a program that keeps its processors busy one yield takes long.
 	mostYields    = 5
@@ -97,7 +98,10 @@ const (
 )
 
 func newPipeliner(v voter, b *background) *pipeliner {
-	p := &pipeliner{client: v.Client(), timeout: v.Timeout(), dialing: v.DialTimeout(), background: b, restartGuard: v.restartGuard}
+	p := &pipeliner{client: v.Client(), timeout: v.Timeout(), dialing: v.DialTimeout(), background: b, restartGuard: v.restartGuard, full: fullPipe}
+	if !v.alone {
+		p.full *= 2 // the client has work for the other nodes while this one is busy
+	}
 	p.batchSize.Store(maxBatchSize)
 	if v.Topology() == node.Cluster {
 		p.batchSize.Store(1)
@@ -165,6 +169,9 @@ func (p *pipeliner) mayStart(now time.Time) bool {
 	active, calls := 0, 0
 	for _, pl := range p.inFlight {
 		if now.Sub(pl.started) <= longestFast {
+			if pl.size == 0 && len(p.queue) < p.full {
+				return false // it has not been sent yet, and will take these calls
+			}
 			active++
 			calls += pl.size
 		}
@@ -172,7 +179,7 @@ func (p *pipeliner) mayStart(now time.Time) bool {
 	if len(p.inFlight)-active >= mostHanging {
 		return false
 	}
-	return active == 0 || active < fastWindow && (2*len(p.queue) >= calls || len(p.queue) >= fullPipe)
+	return active == 0 || active < fastWindow && (2*len(p.queue) >= calls || len(p.queue) >= p.full)
 }
 
 // retire returns a finished pipeline to the pool. p.mu must be held.
@@ -217,7 +224,7 @@ func (p *pipeliner) capacity() int {
 	for _, pl := range p.inFlight {
 		calls += pl.size
 	}
-	return min(largestPipe, max(fullPipe, calls/fastWindow))
+	return min(largestPipe, max(p.full, calls/fastWindow))
 }
 
 // dequeue returns the calls of the next pipeline, reusing the empty slice spare. If not all fit,
@@ -390,8 +397,8 @@ func (p *pipeliner) isSlow(now time.Time, limit time.Duration) bool {
 
 // maxBatchSize is the most calls that one run of a script serves. The server does
 // nothing else meanwhile, for about 10 µs a call, and replies to the first call only
-// with the last. Larger batches were no faster.
-const maxBatchSize = 32
+// with the last.
+const maxBatchSize = 64
 
 // scriptBatch is calls of one script that are sent as one command, see lockScript.
 type scriptBatch struct {
@@ -627,12 +634,12 @@ func (s *sequencer) next() {
 // other callers' commands. A pipeline or a scriptBatch has one context, with the values
 // of the first of its callers that has any.
 
-// valuesOf returns what commands carry of a caller's context, nil for nothing.
+// valuesOf returns a caller's context, or nil if it is known to have no values.
 func valuesOf(ctx context.Context) context.Context {
 	if ctx == nil || ctx == context.Background() || ctx == context.TODO() {
 		return nil
 	}
-	return context.WithoutCancel(ctx)
+	return ctx
 }
 
 // carrying returns the entry for one request, whose commands carry the values of
@@ -651,7 +658,7 @@ func (e *entry) carrying(ctx context.Context) *entry {
 func carried(calls []*call) context.Context {
 	for _, c := range calls {
 		if c.entry != nil && c.entry.values != nil {
-			return c.entry.values
+			return context.WithoutCancel(c.entry.values)
 		}
 	}
 	return context.Background()

@@ -29,6 +29,8 @@ func TestWhenALaneStartsAnotherPipeline(t *testing.T) {
 		{"a long pipeline is on its way", inFlight(1, 20, 0), 9, 0, false},
 		{"and half as much has come", inFlight(1, 20, 0), 10, 0, true},
 		{"a full one is queued", inFlight(1, 100, 0), fullPipe, 0, true},
+		{"one is about to be sent", inFlight(1, 0, 0), fullPipe - 1, 0, false},
+		{"and cannot take more", inFlight(1, 0, 0), fullPipe, 0, true},
 		{"it hangs", inFlight(1, 40, old), 1, 0, true},
 		{"and another is on its way", append(inFlight(1, 40, old), inFlight(1, 1, 0)...), 1, 0, true},
 		{"the window is full", inFlight(fastWindow, 20, 0), 400, 0, false},
@@ -37,7 +39,7 @@ func TestWhenALaneStartsAnotherPipeline(t *testing.T) {
 		{"the link is slow", inFlight(3, 40, 0), 1, slowestFast + 1, true},
 		{"the link is slow and full", inFlight(slowWindow, 1, 0), 1, slowestFast + 1, false},
 	} {
-		p := &pipeliner{inFlight: c.inFlight, queue: make([]*call, c.queued), rtt: c.rtt}
+		p := &pipeliner{inFlight: c.inFlight, queue: make([]*call, c.queued), rtt: c.rtt, full: fullPipe}
 		if got := p.mayStart(now); got != c.want {
 			t.Errorf("%s: %v", c.name, got)
 		}
@@ -52,12 +54,12 @@ func TestManyCallsAreSpreadOverPipelines(t *testing.T) {
 		want   []int // calls of each pipeline
 	}{
 		{"few calls share one", fullPipe, 0, []int{fullPipe}},
-		{"many on a fast link", 64, 0, []int{16, 16, 16, 16}},
-		{"very many on a fast link", 1000, 0, []int{250, 250, 250, 250}},
+		{"many on a fast link", 96, 0, []int{32, 32, 32}},
+		{"very many on a fast link", 1200, 0, []int{400, 400, 400}},
 		{"a slow link", 64, slowestFast + 1, []int{64}},
 		{"more than one can carry", 2 * largestPipe, slowestFast + 1, []int{largestPipe, largestPipe}},
 	} {
-		p, sent := &pipeliner{rtt: c.rtt}, make(map[*call]bool)
+		p, sent := &pipeliner{rtt: c.rtt, full: fullPipe}, make(map[*call]bool)
 		for i := range c.queued {
 			p.queue = append(p.queue, &call{script: []*luaScript{acquireScript, releaseScript}[i%2]})
 		}
