@@ -1,6 +1,7 @@
 package words
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -67,6 +68,7 @@ type hints struct {
 	hidden int // locks whose waiters are neither known nor likely
 	unsure int // possible locks, of whose waiters nothing is known until a trace confirms them
 	likely sample
+	severe sample // locks whose status is no problem, but which have a finding of high severity
 	// worst are the locks with the worst status, if that is a problem or LONG-HELD.
 	worst  sample
 	status inspect.Status
@@ -81,6 +83,9 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 		h.likely.add(l, n)
 	} else if !l.Waiters.Known && l.Sure() {
 		h.hidden += n
+	}
+	if !l.Status().Problem() && slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity == inspect.High }) {
+		h.severe.add(l, n)
 	}
 	switch s := l.Status(); {
 	case !s.Problem() && s.Name != inspect.StatusLongHeld:

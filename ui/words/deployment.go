@@ -40,7 +40,7 @@ const (
 	headPolled
 	headBareQuorum
 	headUnchecked
-	headNodeFinding
+	headFinding
 	headLongHeld
 	headUnseen
 	headClear
@@ -122,7 +122,7 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	if found := b.Snapshot.Findings; len(found) > 0 && found[0].Severity == inspect.High {
 		said := Prose(found[0].Text)
 		short := b.Fitter().Truncate(said, 55)
-		all = append(all, advising(headNodeFinding, Fact{Label: "WARNING", Text: said, Short: short}, "Press 6 to view findings.", Fact{Label: "note", Text: said, Short: short}))
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said, Short: short}, "Press 6 to view findings.", Fact{Label: "note", Text: said, Short: short}))
 	}
 	return all
 }
@@ -146,6 +146,10 @@ func (b Briefing) lockCandidates(c Census) (all []candidate) {
 			"Check that "+b.suspect(s.oldest)+" is making progress."+details, Fact{Label: "waiters", Text: "likely on " + b.some(s)})
 		polled.traces = true
 		all = append(all, polled)
+	}
+	if s := c.hints.severe; s.n > 0 {
+		said := b.some(s) + Verb(s.n, " has", " have") + " a HIGH finding"
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said}, "Press 6 to view findings.", note(said)))
 	}
 	switch s, status := c.hints.worst, c.hints.status; {
 	case s.n == 0:

@@ -67,6 +67,21 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 	}
 }
 
+// The header counts the HIGH findings of locks too, such as a bug that a trace has found.
+func TestAHighFindingOfAHeldLockIsAnAlert(t *testing.T) {
+	s := inspect.Snapshot{Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1}}
+	s.Target = inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}
+	for severity, want := range map[inspect.Severity]string{inspect.High: "WARNING", inspect.Medium: "NO ALERTS"} {
+		l := inspect.Lock{ID: inspect.ID{Key: "lock:payouts"}, State: inspect.Held, Findings: []inspect.Finding{{ID: "foreign-release", Severity: severity}}}
+		c := Census{Locks: 1}
+		c.AddHints(&l, 1)
+		r := Briefing{Snapshot: &s}.OfAll(c, Loss{})
+		if named := strings.Contains(string(r.Head.Text), "lock:payouts"); string(r.Head.Label) != want || named != (severity == inspect.High) {
+			t.Errorf("%s: want %s, got %v", severity, want, r)
+		}
+	}
+}
+
 func TestTakingALockIsNoSignOfLife(t *testing.T) {
 	l := &inspect.Lock{State: inspect.Held, HeldSince: ago(19 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)}}
 	if got := SignText(l, now); got != "unknown: no renewal observed yet; acquired 19s ago" || l.Sign(now).Alive() {
