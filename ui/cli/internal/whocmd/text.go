@@ -189,6 +189,8 @@ func (p printer) details(l who.Lock) {
 	}
 	if n := len(l.Blocked); n > 0 {
 		p.Prose(label, safef("possibly %s blocked in BLPOP on an unknown key: %s", output.Count(n, "client"), strings.Join(l.Blocked[:min(n, maxClients)], ", ")), output.Plain)
+	} else if len(l.Waiters) == 0 && l.AverageWaiters() > 0 {
+		p.Field(label, "none seen at the end of the sample", output.Faint)
 	} else if len(l.Waiters) == 0 {
 		p.Field(label, "none seen", output.Faint)
 	}

@@ -231,7 +231,7 @@ func plan(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, globs
 	defer cancel()
 	s, err := in.Look(scanning)
 	if scanning.Err() != nil && ctx.Err() == nil {
-		f.Warnf("the scan was stopped after %s, so locks that no client is using may be missing", text.Duration(scanTime))
+		f.Warnf("the scan was stopped after %s, so locks that no client is using may be missing; name such a lock to include it", text.Duration(scanTime))
 	} else if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
 		return r, nil, err
 	}
