@@ -53,7 +53,7 @@ func (n *stillNode) answers(calls []*call) []string {
 	for i, c := range calls {
 		c.queued = time.Now()
 		c.done = func(reply string, sent bool, err error) {
-			out[i] = reply
+			out[i] = withFence(c, reply)
 			if err != nil {
 				// Its words depend on how the script was run.
 				out[i] = fmt.Sprintf("an error, sent %v", sent)
@@ -63,6 +63,39 @@ func (n *stillNode) answers(calls []*call) []string {
 	}
 	n.pipeliner.flush(&pipeline{calls: batch}, 10*time.Second)
 	return out
+}
+
+// withFence writes out the fencing token of a grant, which only the fast path abbreviates.
+func withFence(c *call, reply string) string {
+	if rest, ok := strings.CutPrefix(reply, fmt.Sprint("1 ", exactlyLeast, " ")); ok && c.script == acquireScript {
+		return fmt.Sprint("1 ", c.numbers[0], " ", rest)
+	}
+	return reply
+}
+
+// The fast path compares a counter with the requested token as text.
+func TestTheFastPathReadsCountersAsTheFullScriptDoes(t *testing.T) {
+	n := newStillNode(t, 1)
+	full := lockScript([]string{"token", "least"}, 4, prelude{}, "common", "gap", "acquire")
+	counters := []string{"", "0 0", "0 5", "5 0", "49 7", "50 7", "51 7", "100 7", "049 7", "4 9", "49", "49 ", "49 x", "4x 7", "49 7 7", " 49 7", "-4 7", "9007199254740991 7"}
+	for _, now := range []time.Time{fenceEpoch, fenceEpoch.Add(24 * time.Hour)} {
+		for _, counter := range counters {
+			for _, least := range []int64{0, 1, 7, 50, 500, now.Sub(fenceEpoch).Microseconds()} {
+				outcome := func(script *luaScript) string {
+					n.FlushAll()
+					n.SetTime(now)
+					e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{Ticket: 1, Owner: "o"}, "")
+					if counter != "" {
+						_ = n.Set(e.keys[1], counter)
+					}
+					return fmt.Sprintf("%q\n%s", n.answers([]*call{e.call(script, least)}), n.contents())
+				}
+				if fast, want := outcome(acquireScript), outcome(full); fast != want {
+					t.Errorf("counter %q, least %d, at %v:\n%s\nwant\n%s", counter, least, now, fast, want)
+				}
+			}
+		}
+	}
 }
 
 // contents is all that the server stores.
@@ -242,11 +275,11 @@ func TestAnErrorInABundleIsThatOfOneCall(t *testing.T) {
 				e.token = token
 				c := e.call(script, numbers...)
 				c.queued = time.Now()
-				c.done = func(reply string, _ bool, err error) { got[i] = fmt.Sprint(reply, " ", node.Classify(err)) }
+				c.done = func(reply string, _ bool, err error) { got[i] = fmt.Sprint(withFence(c, reply), " ", node.Classify(err)) }
 				calls = append(calls, c)
 			}
 			want, ok := fmt.Sprint(" ", want), fmt.Sprint(" ", node.OK)
-			wanted := []string{"0" + ok, "0" + ok, "0" + ok, "0" + ok, "0 0 " + ok, "1 -1 1000 0 0 " + ok}
+			wanted := []string{"0" + ok, "0" + ok, "0" + ok, "0" + ok, "0 0 " + ok, "1 7 1000 0 0 " + ok}
 			for i := range 4 {
 				if i == bad {
 					add(script, name, 13)
@@ -274,7 +307,7 @@ func TestARunThatIsRefusedIsMadeOneByOne(t *testing.T) {
 		alone   string // what becomes of the last call by itself
 	}{
 		{"NOPERM No permissions to access a key", func(keys []string) bool { return slices.Contains(keys, "lock:3") }, "an error, sent true"},
-		{"CROSSSLOT Keys in request don't hash to the same slot", func(keys []string) bool { return len(keys) > 4 }, "1 -1 1000 0 0 "},
+		{"CROSSSLOT Keys in request don't hash to the same slot", func(keys []string) bool { return len(keys) > 4 }, "1 7 1000 0 0 "},
 	} {
 		n := newStillNode(t, 16)
 		refused := 0
@@ -297,7 +330,7 @@ func TestARunThatIsRefusedIsMadeOneByOne(t *testing.T) {
 				e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", fmt.Sprint("lock:", i), Token{}, "")
 				calls = append(calls, e.call(acquireScript, 7))
 			}
-			want := []string{"1 -1 1000 0 0 ", "1 -1 1000 0 0 ", "1 -1 1000 0 0 ", c.alone}
+			want := []string{"1 7 1000 0 0 ", "1 7 1000 0 0 ", "1 7 1000 0 0 ", c.alone}
 			if got := n.answers(calls); !slices.Equal(got, want) {
 				t.Errorf("%s: %q, want %q", c.text, got, want)
 			}
