@@ -275,7 +275,9 @@ func TestAnErrorInABundleIsThatOfOneCall(t *testing.T) {
 				e.token = token
 				c := e.call(script, numbers...)
 				c.queued = time.Now()
-				c.done = func(reply string, _ bool, err error) { got[i] = fmt.Sprint(withFence(c, reply), " ", node.Classify(err)) }
+				c.done = func(reply string, _ bool, err error) {
+					got[i] = fmt.Sprint(withFence(c, reply), " ", node.Classify(err))
+				}
 				calls = append(calls, c)
 			}
 			want, ok := fmt.Sprint(" ", want), fmt.Sprint(" ", node.OK)
