@@ -95,6 +95,9 @@ func (f Fitter) truncateMiddle(s Safe, w int) (Safe, int) {
 	if after, ok := earlierCut(s); ok {
 		start, tailWidth = after, Width(s[after:])
 		if tailWidth > room*2/3 {
+			if s[after-1] == '~' && f.ellipsis() != "~" {
+				after = len(s) // here a tilde does not show that text is missing
+			}
 			return f.truncate(s[:after], w)
 		}
 	} else if tailWidth == 0 {

@@ -151,6 +151,13 @@ func checkFit(t interface{ Fatalf(string, ...any) }, b string, w int, ascii bool
 	}
 }
 
+func TestATildeInTheTextDoesNotStandForTheEllipsis(t *testing.T) {
+	for w := range 8 {
+		checkFit(t, "~\x00", w, false)
+		checkFit(t, "ab~cdefghijk", w, false)
+	}
+}
+
 func TestFitProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		checkFit(t, hostileText().Draw(t, "bytes"), rapid.IntRange(-2, 60).Draw(t, "w"), rapid.Bool().Draw(t, "ascii"))
