@@ -141,21 +141,7 @@ func (l *link) connect(ctx context.Context) (net.Conn, error) {
 	go w.collect(w.server, w.back)
 	go w.forward()
 	go w.answer()
-	return clientEnd{client, time.Now().Year()}, nil
-}
-
-// clientEnd ignores a Close from outside its synctest bubble, which would be fatal. A connection
-// that go-redis drops unused is closed by the garbage collector's goroutine.
-type clientEnd struct {
-	net.Conn
-	year int // of its making: 2000 in a bubble
-}
-
-func (c clientEnd) Close() error {
-	if c.year == 2000 && time.Now().Year() != 2000 {
-		return nil
-	}
-	return c.Conn.Close()
+	return client, nil
 }
 
 // crash breaks all connections and refuses new ones.

@@ -38,8 +38,7 @@ func (n *Node) closingFailedSetups(o Options, connected connectFunc) (Options, c
 			return nil, err
 		}
 		c := &setupConn{Conn: conn, life: n.life}
-		// If the password source fails, the connection is dropped before its first command.
-		c.keep = runtime.AddCleanup(c, func(conn net.Conn) { go func() { _ = conn.Close() }() }, conn).Stop
+		c.closeIfDropped()
 		if socket, ok := conn.(syscall.Conn); ok {
 			return setupSocket{c, socket}, nil
 		}
@@ -105,4 +104,29 @@ func (c *setupConn) closeLater() {
 		stop()
 		cancel()
 	}
+}
+
+// closeIfDropped closes the connection if go-redis drops it before its first command, as it
+// does when the password source fails. Until then it may wait in the pool for any time.
+func (c *setupConn) closeIfDropped() {
+	// The cleanup only sets a flag, since it runs outside any synctest bubble, where closing
+	// a pipe of that bubble is fatal.
+	var used, dropped atomic.Bool
+	cleanup := runtime.AddCleanup(c, func(dropped *atomic.Bool) { dropped.Store(true) }, &dropped)
+	c.keep = func() {
+		used.Store(true)
+		cleanup.Stop()
+	}
+	conn, life := c.Conn, c.life // the timer must not keep c reachable
+	var check func()
+	check = func() {
+		switch {
+		case used.Load():
+		case dropped.Load() || life.Err() != nil:
+			_ = conn.Close()
+		default:
+			time.AfterFunc(setupPause, check)
+		}
+	}
+	time.AfterFunc(setupPause, check)
 }

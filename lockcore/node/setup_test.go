@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -97,6 +99,34 @@ func TestFailedSetupsCloseTheirConnections(t *testing.T) {
 	if err := healthy.Client().Ping(t.Context()).Err(); err != nil || kept.dialed.Load() != 1 {
 		t.Errorf("the healthy connection was not kept: %d dialed, %v", kept.dialed.Load(), err)
 	}
+}
+
+// Closing a pipe from outside its bubble would end the program.
+func TestADroppedConnectionIsClosedInsideItsBubble(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conns := new(openConns)
+		dial := func(context.Context, string, string) (net.Conn, error) {
+			client, _ := net.Pipe()
+			conns.dialed.Add(1)
+			conns.open.Add(1)
+			return &countedConn{Conn: client, of: conns}, nil
+		}
+		n, err := node.Open("redis://one.test", node.Options{Dialer: dial, PasswordSource: failingPassword{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = n.Close() }()
+		if n.Client().Ping(t.Context()).Err() == nil || conns.dialed.Load() == 0 {
+			t.Fatal("no connection was dropped")
+		}
+		for tries := 0; conns.open.Load() > 0; tries++ {
+			if tries == 1000 {
+				t.Fatal("the connection stays open")
+			}
+			runtime.GC()
+			time.Sleep(time.Minute) // of the bubble's clock
+		}
+	})
 }
 
 func TestOpenResolvesNoName(t *testing.T) {
