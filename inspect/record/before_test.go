@@ -18,7 +18,7 @@ func TestHeldBeforeTheFirstLookKnewIt(t *testing.T) {
 			l := &inspect.Lock{ID: inspect.ID{Key: string(rune('a' + n))}, State: state, Owners: []inspect.Owner{{Token: "t", Holds: state == inspect.Held}}}
 			s.Locks = append(s.Locks, l)
 		}
-		return &Frame{At: s.At, alone: s}
+		return frameOf(s)
 	}
 	m := newSumming()
 	m.frame(look(0, false, inspect.Held, inspect.Unknown), true, true)
@@ -45,7 +45,7 @@ func TestRestartsThatFollowOneAnother(t *testing.T) {
 	for n, text := range []string{"n1 was started 3s ago.", "n1 was started 4s ago.", "n1 was replaced by another run 0s ago.", "n1 was replaced by another run 1s ago.", "n1 was replaced by another run 0s ago."} {
 		s := &inspect.Snapshot{At: began.Add(time.Duration(n) * time.Second), Complete: true}
 		s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "restarted", Severity: inspect.Medium, Text: text}.Recovered(s.At), Nodes: []string{"n1"}}}
-		f := &Frame{At: s.At, alone: s}
+		f := frameOf(s)
 		if n == 2 || n == 4 {
 			f.Events = []inspect.Event{{At: s.At, Kind: inspect.NodeWentUp, Node: "n1", Text: "answers again after a restart"}}
 		}
@@ -74,7 +74,8 @@ func TestHoldsWhoseEndsWereNotSeen(t *testing.T) {
 		for i := range events {
 			events[i].At = s.At
 		}
-		m.frame(&Frame{At: s.At, alone: s, Events: events}, n == 0, n == 0)
+		s.Events = events
+		m.frame(frameOf(s), n == 0, n == 0)
 	}
 	m.end()
 	for _, l := range m.out.Locks {
@@ -90,7 +91,7 @@ func TestALossOutranksTheOutageBeforeItAndIsNoHandover(t *testing.T) {
 	for n, id := range []string{"unknown", "retaken", "unknown"} {
 		l := &inspect.Lock{ID: inspect.ID{Key: "a"}, Findings: []inspect.Finding{{ID: id, Severity: inspect.High}}}
 		s := &inspect.Snapshot{At: began.Add(time.Duration(n) * time.Second), Complete: true, Locks: []*inspect.Lock{l}}
-		f := &Frame{At: s.At, alone: s}
+		f := frameOf(s)
 		if n == 1 {
 			f.Events = []inspect.Event{{At: s.At, Kind: inspect.HandedOver, Key: "a", Token: "t", Text: "from another token; n1 came back without it"}}
 		}

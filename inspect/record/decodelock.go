@@ -127,8 +127,6 @@ func (s *state) lockMember(in *scanner, l *lock, key string) {
 	switch key {
 	case "d":
 		l.ID.DB = in.int()
-	case "r":
-		l.Resource = in.text()
 	case "L":
 		l.be(s.kind(in))
 	case "cp":
@@ -137,12 +135,6 @@ func (s *state) lockMember(in *scanner, l *lock, key string) {
 			l.Companion = new(inspect.Companion)
 			companionFields.read(s, in, l.Companion)
 		}
-	case "cs":
-		l.Companions = asCompanions.read(s, in)
-	case "s":
-		l.State = inspect.State(s.word(in))
-	case "g":
-		l.Flags = asFlags.read(s, in)
 	case "o":
 		if holders := l.Holders(); len(holders) == 1 {
 			s.setHolder(l.ID.Key, holders[0].Token)
@@ -176,8 +168,6 @@ func (s *state) lockMember(in *scanner, l *lock, key string) {
 				l.asOf = s.at
 			}
 		}
-	case "to":
-		l.Told = readTold(in)
 	default:
 		s.copyMember(in, l, key)
 	}

@@ -66,7 +66,7 @@ func (m *summing) heldBefore(f *Frame) {
 		}
 		m.open[key] = h
 	})
-	if m.early++; f.complete() || m.early == earlyMost {
+	if m.early++; f.state.complete || m.early == earlyMost {
 		m.early = earlyMost
 		m.dropCarried()
 	}

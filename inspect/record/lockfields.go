@@ -22,6 +22,11 @@ type lockField struct {
 // lockFields are written in this order. A new key must differ from those in
 // [state.lockMember] and [state.copyMember]; older readers skip it.
 var lockFields = []lockField{
+	field("r", asText, func(l *inspect.Lock) *string { return &l.Resource }),
+	field("s", asString[inspect.State](asWord), func(l *inspect.Lock) *inspect.State { return &l.State }),
+	field("g", asFlags, func(l *inspect.Lock) *[]inspect.Flag { return &l.Flags }),
+	field("cs", asCompanions, func(l *inspect.Lock) *[]inspect.Companion { return &l.Companions }),
+	field("to", asTold, func(l *inspect.Lock) **inspect.Told { return &l.Told }),
 	field("F", asDuration, func(l *inspect.Lock) *time.Duration { return &l.FullTTL }),
 	field("hs", asTime, func(l *inspect.Lock) *time.Time { return &l.HeldSince }),
 	field("hm", asBool, func(l *inspect.Lock) *bool { return &l.HeldIsMinimum }),

@@ -250,7 +250,7 @@ func (r *Recording) Largest() int64 {
 func (r *Recording) Time(n int) time.Time { return time.UnixMilli(r.all()[n].at) }
 
 // Span is when the first and when the last snapshot were made.
-func (r *Recording) Span() (from, to time.Time) { return r.Time(0), r.Time(len(r.lines) - 1) }
+func (r *Recording) Span() (from, to time.Time) { return r.Time(0), r.Time(r.Len() - 1) }
 
 // Gone tells what was recorded before the first snapshot and is not there any
 // more: since when, the zero time if there is nothing of that kind. It was dropped
@@ -465,7 +465,7 @@ func (r *Recording) read(n int) ([]byte, error) {
 // moves nothing that At would have to find again.
 func (r *Recording) Scan(n int, each func(*Frame) error) error {
 	if r.alone != nil {
-		return each(&Frame{At: r.alone.At, Events: r.alone.Events, alone: r.alone})
+		return each(frameOf(r.alone))
 	}
 	// A scan has a state and a buffer of its own.
 	r.mu.Lock()
@@ -508,43 +508,48 @@ type Frame struct {
 	Missed uint64
 
 	state *state
-	alone *inspect.Snapshot
-	found bool // there are new findings
+	alone []*inspect.Lock // the locks of a [Moment], which its state does not copy
+	found bool            // there are new findings
 	// damaged says that the line cannot be read, so that the state is of another look.
 	// gap says that lines before this line are lost.
 	damaged, gap bool
 }
 
+// frameOf is the only frame of a [Moment].
+func frameOf(s *inspect.Snapshot) *Frame {
+	t := s.Target
+	st := &state{complete: s.Complete, store: t.Store, topology: t.Topology, quorum: t.Quorum, nodes: t.Nodes, findings: s.Findings}
+	return &Frame{At: s.At, Events: s.Events, state: st, alone: s.Locks}
+}
+
 // Locks calls each for every lock of the snapshot, in no certain order. When the
 // nodes were asked about it is not filled in. It must not be kept or changed.
 func (f *Frame) Locks(each func(*inspect.Lock)) {
-	if f.alone != nil {
-		for _, l := range f.alone.Locks {
+	f.where(func(*inspect.Lock) bool { return true }, each)
+}
+
+// where is Locks for those that meet a condition. Only these cost the update of their history
+// and their copies, so the condition must not depend on either.
+func (f *Frame) where(meets func(*inspect.Lock) bool, each func(*inspect.Lock)) {
+	for _, l := range f.alone {
+		if meets(l) {
 			each(l)
 		}
-		return
 	}
-	f.state.recallAll()
 	for _, l := range f.state.locks {
-		if l != nil {
-			l.spread()
-			each(&l.Lock)
+		if l != nil && meets(&l.Lock) {
+			each(f.state.current(l))
 		}
 	}
 }
 
 // find returns the lock of a key, nil if there is none.
 func (f *Frame) find(key string) *inspect.Lock {
-	if f.alone == nil {
-		if l := f.state.find(key); l != nil {
-			f.state.recall(l)
-			l.spread()
-			return &l.Lock
-		}
-		return nil
+	if l := f.state.find(key); l != nil {
+		return f.state.current(l)
 	}
-	if n := slices.IndexFunc(f.alone.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }); n >= 0 {
-		return f.alone.Locks[n]
+	if n := slices.IndexFunc(f.alone, func(l *inspect.Lock) bool { return l.ID.Key == key }); n >= 0 {
+		return f.alone[n]
 	}
 	return nil
 }
@@ -552,24 +557,8 @@ func (f *Frame) find(key string) *inspect.Lock {
 // Target is the deployment as it was then, and Findings what was said about its
 // nodes. They must not be changed.
 func (f *Frame) Target() inspect.Target {
-	if f.alone != nil {
-		return f.alone.Target
-	}
 	return inspect.Target{Store: f.state.store, Topology: f.state.topology, Quorum: f.state.quorum, Nodes: f.state.nodes}
 }
 
-// complete is Snapshot.Complete.
-func (f *Frame) complete() bool {
-	if f.alone != nil {
-		return f.alone.Complete
-	}
-	return f.state.complete
-}
-
 // Findings are those about nodes.
-func (f *Frame) Findings() []inspect.NodeFinding {
-	if f.alone != nil {
-		return f.alone.Findings
-	}
-	return f.state.findings
-}
+func (f *Frame) Findings() []inspect.NodeFinding { return f.state.findings }

@@ -43,15 +43,11 @@ func (c *course) stale(f *Frame) bool {
 }
 
 func (c *course) pass(f *Frame) {
-	if c.last, c.damaged = f.At, false; f.state != nil {
-		c.seq, c.pause = f.state.seq, 3*f.state.interval+time.Second
-	}
+	c.last, c.damaged = f.At, false
+	c.seq, c.pause = f.state.seq, 3*f.state.interval+time.Second
 }
 
 func (c *course) seam(f *Frame) bool {
-	if f.state == nil {
-		return false
-	}
 	// A run also writes a header when its file is full, but then counts its looks on.
 	anew := c.starts[f.state.at] && (f.state.seq <= c.seq || f.At.Sub(c.last) > c.pause)
 	return anew || c.damaged || f.At.Before(c.last) || f.state.seq < c.seq

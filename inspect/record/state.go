@@ -230,6 +230,13 @@ func (s *state) recall(l *lock) {
 	l.told, l.History = 0, remembered(l.History, newest[n:]...)
 }
 
+// current brings a lock's history and copies up to now.
+func (s *state) current(l *lock) *inspect.Lock {
+	s.recall(l)
+	l.spread()
+	return &l.Lock
+}
+
 func (s *state) recallAll() {
 	for _, l := range s.locks {
 		if l != nil {

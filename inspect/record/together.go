@@ -87,7 +87,7 @@ func (p *Player) snapshot(n int) (inspect.Snapshot, error) {
 	if n != notYet {
 		return s, err
 	}
-	blank := inspect.Snapshot{At: s.At, Target: inspect.Target{Topology: s.Target.Topology, Quorum: s.Target.Quorum}}
+	blank := inspect.Snapshot{At: s.At, Target: inspect.Target{Store: s.Target.Store, Topology: s.Target.Topology, Quorum: s.Target.Quorum}}
 	for _, node := range s.Target.Nodes {
 		blank.Target.Nodes = append(blank.Target.Nodes, inspect.NodeStatus{Name: node.Name, Addr: node.Addr, State: inspect.NodePending})
 	}

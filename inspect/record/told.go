@@ -2,9 +2,11 @@ package record
 
 import "dlock/inspect"
 
-// told writes what another store than Redis tells of a lock; the list is empty for nothing.
-func (e *encoder) told(o *line, t *inspect.Told) {
-	o.key("to").open('[')
+// asTold is what another store than Redis tells of a lock; the list is empty for nothing.
+var asTold = codec[*inspect.Told]{same: (*inspect.Told).Equal, write: (*encoder).told, read: (*state).readTold}
+
+func (*encoder) told(o *line, t *inspect.Told) {
+	o.open('[')
 	if t != nil {
 		o.text(t.Does)
 		o.text(t.Refusal)
@@ -16,7 +18,7 @@ func (e *encoder) told(o *line, t *inspect.Told) {
 	o.close(']')
 }
 
-func readTold(in *scanner) (t *inspect.Told) {
+func (*state) readTold(in *scanner) (t *inspect.Told) {
 	in.list(func(n int) {
 		switch text := in.text(); {
 		case n == 0:

@@ -47,25 +47,10 @@ type queue struct {
 	blockers []*Hold // before holder
 }
 
-// awaited calls each for the locks that have waiters or samples, without the cost of [Frame.Locks].
-func (f *Frame) awaited(each func(*inspect.Lock)) {
-	if f.alone != nil {
-		for _, l := range f.alone.Locks {
-			if l.Waiters.Value > 0 || l.Heard != nil {
-				each(l)
-			}
-		}
-		return
-	}
-	for _, l := range f.state.locks {
-		if l != nil && (l.Waiters.Value > 0 || l.Heard != nil) {
-			each(&l.Lock)
-		}
-	}
-}
+func awaitedOrTraced(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.Heard != nil }
 
 func (m *summing) waits(f *Frame) {
-	f.awaited(func(l *inspect.Lock) {
+	f.where(awaitedOrTraced, func(l *inspect.Lock) {
 		if l.Heard != nil {
 			m.heard(l)
 		}
