@@ -157,8 +157,9 @@ func confirm(ctx context.Context, f *cmdutil.Factory, pg *output.Page, what, wor
 // lockSummary is a lock in one line, or two on a narrow terminal. What is told above
 // the question may have left the screen by then.
 func lockSummary(l output.Options, s *inspect.Snapshot, lock *inspect.Lock) text.Safe {
+	const usualWidth = 80 // for a terminal that does not report its size
 	d := words.Describe(words.Briefing{Voice: l.Voice, Snapshot: s, Now: s.At}, lock)
-	who := l.Fitter().TruncateMiddle(l.Key(lock.ID.Key), l.Width/3) + "  " + words.StatusWord(lock.Status())
+	who := l.Fitter().TruncateMiddle(l.Key(lock.ID.Key), cmp.Or(l.Width, usualWidth)/3) + "  " + words.StatusWord(lock.Status())
 	for _, holder := range d.All(words.FactHolder) {
 		who = words.Join("  ", who, holder.Lead)
 	}
