@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -131,9 +132,11 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := anySnapshot(rt)
 		l := output.Options{Width: rapid.IntRange(1, 200).Draw(rt, "width"), Color: rapid.Bool().Draw(rt, "colour"), Voice: words.Voice{ASCII: rapid.Bool().Draw(rt, "ascii")}}
-		var full bytes.Buffer
-		narrow, wide, human := output.Page{Options: l}, output.Page{}, output.Page{Options: l}
-		narrow.Locks(s, false)
+		var full, narrow, wide bytes.Buffer
+		human, part := output.Page{Options: l}, document.Part{Snapshot: s}
+		if err := errors.Join(human.Locks(&narrow, false, part), new(output.Page).Locks(&wide, true, part)); err != nil {
+			rt.Fatal(err)
+		}
 		for line := range strings.Lines(narrow.String()) {
 			if w := text.Width(text.Safe(strings.TrimSuffix(clitest.StripColor(line), "\n"))); w > l.Width {
 				rt.Fatalf("%d cells on a terminal of %d: %q", w, l.Width, line)
@@ -142,7 +145,6 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 		if n := strings.Count(narrow.String(), "\n"); n != len(s.Locks)+min(1, len(s.Locks)) { // no titles without rows
 			rt.Fatalf("%d lines for %d locks", n, len(s.Locks))
 		}
-		wide.Locks(s, true)
 		for _, lock := range s.Locks {
 			human.Describe(&s, lock)
 			if !strings.Contains(wide.String(), string(text.Argument(lock.ID.Key))) {

@@ -101,22 +101,29 @@ func doctor(ctx context.Context, f *cmdutil.Factory, o options) error {
 		return err
 	}
 	defer in.Close()
-	if f.Fleet != nil {
-		return doctorAll(ctx, f, in, o)
+	all := make([]diagnosis, len(in))
+	ends := f.ForEach(func(i int, d *cmdutil.Factory) (err error) {
+		all[i], err = examine(ctx, d, in[i], o)
+		return err
+	})
+	switch {
+	case !slices.Contains(ends, nil):
+	case f.Format != "json":
+		err = printDiagnoses(f, all, ends)
+	case f.Fleet != nil:
+		err = document.Write(f.Stdout, newDiagnoses(f, all), true)
+	default:
+		err = document.Write(f.Stdout, newDiagnosis(f, all[0].Snapshot, all[0].found, all[0].probe), true)
 	}
-	d, err := examine(ctx, f, in[0], o)
 	if err != nil {
 		return err
 	}
-	if f.Format == "json" {
-		err = document.Write(f.Stdout, newDiagnosis(f, d.Snapshot, d.found, d.probe), true)
-	} else {
-		err = printDiagnosis(f, d.Snapshot, d.found, d.probe)
+	for i, d := range f.Deployments() {
+		if ends[i] == nil {
+			ends[i] = endDoctor(d, all[i].Snapshot, all[i].found)
+		}
 	}
-	if err != nil {
-		return err
-	}
-	return endDoctor(f, d.Snapshot, d.found)
+	return f.ReportAll(ctx, ends)
 }
 
 // diagnosis is what doctor has seen of one deployment.

@@ -1,7 +1,6 @@
 package doctorcmd
 
 import (
-	"context"
 	"slices"
 
 	"dlock/inspect"
@@ -21,33 +20,7 @@ type jsonExamined struct {
 	Probe *jsonProbe `json:"probe"`
 }
 
-// doctorAll prints the diagnosis of each deployment, the worst first.
-func doctorAll(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections, o options) error {
-	all := make([]diagnosis, len(in))
-	ends := f.ForEach(func(i int, d *cmdutil.Factory) (err error) {
-		all[i], err = examine(ctx, d, in[i], o)
-		return err
-	})
-	if !slices.Contains(ends, nil) {
-		return f.ReportAll(ctx, ends)
-	}
-	var err error
-	if f.Format == "json" {
-		err = document.Write(f.Stdout, newDiagnoses(f, all), true)
-	} else {
-		err = printDiagnoses(f, all, ends)
-	}
-	if err != nil {
-		return err
-	}
-	for i, d := range f.Fleet {
-		if ends[i] == nil {
-			ends[i] = endDoctor(d, all[i].Snapshot, all[i].found)
-		}
-	}
-	return f.ReportAll(ctx, ends)
-}
-
+// printDiagnoses prints the diagnosis of each deployment, the worst first.
 func printDiagnoses(f *cmdutil.Factory, all []diagnosis, ends []error) error {
 	rank := func(i int) int {
 		switch {
@@ -65,7 +38,7 @@ func printDiagnoses(f *cmdutil.Factory, all []diagnosis, ends []error) error {
 	slices.SortStableFunc(order, func(a, b int) int { return rank(a) - rank(b) })
 	pg := f.NewPage(f.Stdout)
 	for _, i := range order {
-		if pg.DeploymentHeading(f.Fleet[i].Deployment); ends[i] == nil {
+		if pg.DeploymentHeading(f.Deployments()[i].Deployment); ends[i] == nil {
 			writeDiagnosis(pg, all[i].Snapshot, all[i].found, all[i].probe)
 		} else {
 			pg.Table(nodeTable(all[i].Snapshot))

@@ -19,12 +19,6 @@ import (
 // counted.
 const maxAlike = 5
 
-func printDiagnosis(f *cmdutil.Factory, s inspect.Snapshot, found []finding, pr probeReport) error {
-	pg := f.NewPage(f.Stdout)
-	writeDiagnosis(pg, s, found, pr)
-	return pg.Print(f.Stdout)
-}
-
 func writeDiagnosis(pg *output.Page, s inspect.Snapshot, found []finding, pr probeReport) {
 	pg.Table(nodeTable(s))
 	for _, n := range s.Target.Nodes {

@@ -12,6 +12,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/document"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -55,28 +56,35 @@ func NewCmdGet(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			defer in.Close()
-			release := !c.Flags().Changed("from")
-			if f.Fleet != nil {
-				return cmp.Or(getAll(c.Context(), f, in, keys, release), from.Err())
-			}
-			return cmp.Or(get(c.Context(), f, in[0], keys, release), from.Err())
+			return cmp.Or(get(c.Context(), f, in, keys, !c.Flags().Changed("from")), from.Err())
 		},
 	}
 	from.Register(c, "(default: the end)")
 	return c
 }
 
-// get prints locks. release is whether to say if they cannot be released.
-func get(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, keys []string, release bool) error {
-	s, err := in.Get(ctx, keys...)
-	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
+// get prints the locks of each deployment that has them. A key is missing only if no deployment
+// has it. release is whether to say if a lock cannot be released.
+func get(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections, keys []string, release bool) error {
+	parts, ends := snapshotAll(ctx, f, func(i int) (inspect.Snapshot, error) { return in[i].Get(ctx, keys...) })
+	if !slices.Contains(ends, nil) {
+		return f.ReportAll(ctx, ends)
+	}
+	missing, found := slices.Clone(keys), slices.Clone(parts)
+	for i := range parts {
+		var absent map[string]bool
+		found[i].Locks, absent = sortOut(parts[i].Snapshot, keys)
+		missing = slices.DeleteFunc(missing, func(key string) bool { return !absent[key] })
+	}
+	if err := printFound(f, found, release); err != nil {
 		return err
 	}
-	found, missing := sortOut(s, keys)
-	if err := printFound(f, s, found, release); err != nil {
-		return err
+	for i, d := range f.Deployments() {
+		if ends[i] == nil {
+			ends[i] = endGet(d, parts[i].Snapshot, found[i].Locks, missing, d.WholeKeys(ctx, in[i], parts[i].Snapshot, missing))
+		}
 	}
-	return endGet(f, s, found, missing, f.WholeKeys(ctx, in, s, missing))
+	return f.ReportAll(ctx, ends)
 }
 
 // endGet says what was not seen, and returns the command's end. whole is of [cmdutil.Factory.WholeKeys].
@@ -135,13 +143,13 @@ func endGet(f *cmdutil.Factory, s inspect.Snapshot, found []*inspect.Lock, missi
 
 // sortOut brings the locks into the order in which they were asked for and
 // names the keys that no node has.
-func sortOut(s inspect.Snapshot, keys []string) (found []*inspect.Lock, missing []string) {
-	locks := cmdutil.LocksByKey(s.Locks)
+func sortOut(s inspect.Snapshot, keys []string) (found []*inspect.Lock, missing map[string]bool) {
+	locks, missing := cmdutil.LocksByKey(s.Locks), make(map[string]bool)
 	for _, key := range keys {
 		if l, ok := locks[key]; ok && (l.State != inspect.Expired || l.Companion != nil) {
 			found = append(found, l)
 		} else {
-			missing = append(missing, key)
+			missing[key] = true
 		}
 	}
 	return found, missing
@@ -159,27 +167,25 @@ func whoseTurn(l *inspect.Lock) text.Safe {
 	return ""
 }
 
-func printFound(f *cmdutil.Factory, s inspect.Snapshot, found []*inspect.Lock, release bool) error {
+func printFound(f *cmdutil.Factory, found []document.Part, release bool) error {
 	if f.Format != "text" {
-		s.Locks = found
-		return printLocks(f, s, false)
+		return printLocks(f, false, found...)
 	}
 	pg := f.NewPage(f.Stdout)
-	describeFound(pg, s, found, release)
-	return pg.Print(f.Stdout)
-}
-
-func describeFound(pg *output.Page, s inspect.Snapshot, found []*inspect.Lock, release bool) {
-	for i, lock := range found {
-		if i > 0 {
-			pg.Line("")
+	for _, p := range found {
+		for i, lock := range p.Locks {
+			if i == 0 {
+				pg.DeploymentHeading(p.Deployment)
+			} else {
+				pg.Line("")
+			}
+			if pg.Describe(&p.Snapshot, lock); release {
+				whyNoRelease(pg, lock)
+			}
 		}
-		pg.Describe(&s, lock)
-		if release {
-			whyNoRelease(pg, lock)
-		}
+		pg.NodeFindings(findingsAbout(p.Findings, p.Locks))
 	}
-	pg.NodeFindings(findingsAbout(s.Findings, found))
+	return pg.Print(f.Stdout)
 }
 
 // whyNoRelease adds the reason if dlock cannot release the lock. There is no command to paste

@@ -144,7 +144,7 @@ func (r *lister) ls(ctx context.Context, in cmdutil.Inspector, nul bool, failOn 
 				unlistable++
 			}
 		}
-		return printLocks(r.Factory, s, nul)
+		return printLocks(r.Factory, nul, document.Part{Deployment: r.Deployment, Snapshot: s})
 	}
 	// One line per lock: no need to have them all before the first. But not all
 	// of what --fail-on asks about is known of locks that are handed on so.
@@ -240,18 +240,22 @@ func warnFinding(f *cmdutil.Factory, finding inspect.SharedFinding) {
 	f.Warnf("%s (see dlock doctor)", strings.TrimSuffix(string(text.CleanMax(finding.Sentence(), 500)), "."))
 }
 
-func printLocks(f *cmdutil.Factory, s inspect.Snapshot, nul bool) error {
-	switch f.Format {
-	case "json":
-		return document.WriteSnapshot(f.Stdout, s)
-	case "jsonl":
-		return document.WriteLocks(f.Stdout, document.Part{Deployment: f.Deployment, Snapshot: s})
-	case "keys":
-		return printKeys(f, s.Locks, nul)
+// printLocks prints the locks of one or of several deployments. -o keys is for one only.
+func printLocks(f *cmdutil.Factory, nul bool, parts ...document.Part) (err error) {
+	switch {
+	case f.Format == "json" && f.Fleet != nil:
+		return document.WriteParts(f.Stdout, parts)
+	case f.Format == "json":
+		return document.WriteSnapshot(f.Stdout, parts[0].Snapshot)
+	case f.Format == "jsonl":
+		for _, p := range parts {
+			err = cmp.Or(err, document.WriteLocks(f.Stdout, p))
+		}
+		return err
+	case f.Format == "keys":
+		return printKeys(f, parts[0].Locks, nul)
 	}
-	pg := f.NewPage(f.Stdout)
-	pg.Locks(s, f.Format == "wide")
-	return pg.Print(f.Stdout)
+	return f.NewPage(f.Stdout).Locks(f.Stdout, f.Format == "wide", parts...)
 }
 
 // hasNUL reports whether a lock's key has a NUL byte in it. Whoever reads a list

@@ -8,7 +8,6 @@ import (
 	"unicode/utf8"
 
 	"dlock/inspect"
-	"dlock/ui/document"
 	"dlock/ui/internal/stores"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -103,74 +102,14 @@ func wideColumns(v words.Voice, now time.Time) []lockColumn {
 
 // lockTable has a row for each lock.
 func lockTable(columns []lockColumn, locks []*inspect.Lock) *Table {
-	t := &Table{}
+	t := &Table{Rows: make([][]Cell, len(locks))}
 	for _, c := range columns {
 		t.Columns = append(t.Columns, c.Column)
-	}
-	for _, l := range locks {
-		t.Rows = append(t.Rows, lockRow(columns, l))
-	}
-	return t
-}
-
-func lockRow(columns []lockColumn, l *inspect.Lock) []Cell {
-	row := make([]Cell, len(columns))
-	for i, c := range columns {
-		row[i] = c.cell(l)
-	}
-	return row
-}
-
-// byStatus returns rows in the order of a table: the worst status first, then by key.
-func byStatus[T any](rows []T, lock func(T) *inspect.Lock) []T {
-	ranks := make([][]T, len(inspect.Statuses()))
-	for _, r := range rows {
-		rank := lock(r).Status().Rank()
-		ranks[rank] = append(ranks[rank], r)
-	}
-	for _, alike := range ranks {
-		slices.SortStableFunc(alike, func(a, b T) int { return strings.Compare(lock(a).ID.Key, lock(b).ID.Key) })
-	}
-	return slices.Concat(ranks...)
-}
-
-func itself(l *inspect.Lock) *inspect.Lock { return l }
-
-// Locks adds the table of ls, or that of ls -o wide.
-func (pg *Page) Locks(s inspect.Snapshot, wide bool) {
-	if wide {
-		pg.Width = 0 // whoever asks for everything gets it whole
-		pg.Table(lockTable(withoutVotes(wideColumns(pg.Voice, s.At), s.Target), byStatus(s.Locks, itself)))
-		pg.NodeFindings(s.Findings)
-	} else if len(s.Locks) > 0 || pg.Width == 0 { // on a terminal no titles without rows; what was scanned is said instead
-		pg.Table(lockTable(withoutVotes(listColumns(pg.Voice, s.At), s.Target), byStatus(s.Locks, itself)))
-	}
-}
-
-// LocksOfDeployments adds one table for several deployments, with a column for their names.
-func (pg *Page) LocksOfDeployments(parts []document.Part, wide bool) {
-	columnsAt := listColumns
-	if wide {
-		pg.Width, columnsAt = 0, wideColumns
-	}
-	columns := make(map[*document.Part][]lockColumn)
-	for i := range parts {
-		name := Cell{text.Clean(parts[i].Deployment), Plain}
-		columns[&parts[i]] = slices.Insert(columnsAt(pg.Voice, parts[i].At), 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*inspect.Lock) Cell { return name }})
-	}
-	t := lockTable(columns[&parts[0]], nil)
-	for _, r := range byStatus(document.Rows(parts), func(r document.Row) *inspect.Lock { return r.Lock }) {
-		t.Rows = append(t.Rows, lockRow(columns[r.Of], r.Lock))
-	}
-	if len(t.Rows) > 0 || pg.Width == 0 {
-		pg.Table(t)
-	}
-	for _, part := range parts {
-		if wide && len(part.Findings) > 0 {
-			pg.DeploymentHeading(part.Deployment)
-			pg.NodeFindings(part.Findings)
+		for i, l := range locks {
+			t.Rows[i] = append(t.Rows[i], c.cell(l))
 		}
 	}
+	return t
 }
 
 // BriefLockTable returns a table with only the first columns of ls, for the caller to add its own.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
@@ -16,9 +17,11 @@ func TestATokenIsShortenedOnce(t *testing.T) {
 		for _, token := range []string{"0f8fad5b-d9cb-469f-a165-70867728950f", "q83vEjRWeJCrze8SNFZ4kAq83vEj/WeJCrze8SNFZ4k"} {
 			lock := &inspect.Lock{ID: inspect.ID{Key: "lock:x"}, State: inspect.Held, Owners: []inspect.Owner{{Token: token}}}
 			for o.Width = 50; o.Width <= 100; o.Width++ {
-				pg := &Page{Options: o}
-				pg.Locks(inspect.Snapshot{Locks: []*inspect.Lock{lock}}, false)
-				cell := strings.Fields(strings.Split(pg.String(), "\n")[1])[2]
+				pg, out := &Page{Options: o}, new(strings.Builder)
+				if err := pg.Locks(out, false, document.Part{Snapshot: inspect.Snapshot{Locks: []*inspect.Lock{lock}}}); err != nil {
+					t.Fatal(err)
+				}
+				cell := strings.Fields(strings.Split(out.String(), "\n")[1])[2]
 				head, tail, _ := strings.Cut(cell, ellipsis)
 				if len(head) < 4 || len(tail) < 4 || !strings.HasPrefix(token, head) || !strings.HasSuffix(token, tail) {
 					t.Errorf("%d columns: %s", o.Width, cell)

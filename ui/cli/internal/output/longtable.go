@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/document"
 	"dlock/ui/text"
 )
 
-// LongTable is the table of ls for very many locks. It keeps one string for each row, not the
-// locks.
+// LongTable is the table of ls and ls -o wide. It keeps one string for each row, not the locks,
+// since they may be millions.
 type LongTable struct {
 	out    io.Writer
 	wide   bool
@@ -26,33 +27,53 @@ type LongTable struct {
 }
 
 type packedRow struct {
-	place, styles int32
-	head          uint64 // eight bytes of the key, set by sort
-	key           string
-	cells         text.Safe // each ended by a newline, which no cell has
+	place, part int16 // the rank of its status, and the index of its deployment
+	styles      int32
+	head        uint64 // eight bytes of the key, set by sort
+	key         string
+	cells       text.Safe // each ended by a newline, which no cell has
 }
 
 // NewLongTable returns an empty table of locks, which Print writes to out through pg.
 func NewLongTable(pg *Page, out io.Writer, target inspect.Target, wide bool) *LongTable {
+	if wide {
+		pg.Width = 0 // whoever asks for everything gets it whole
+	}
 	return &LongTable{out: out, wide: wide, page: pg, target: target}
 }
 
-func (t *LongTable) columns(at time.Time) []lockColumn {
-	if t.wide {
-		t.page.Width = 0
-		return withoutVotes(wideColumns(t.page.Voice, at), t.target)
+// Locks writes the table of one deployment, or of several with a column for their names.
+func (pg *Page) Locks(out io.Writer, wide bool, parts ...document.Part) error {
+	t := NewLongTable(pg, out, parts[0].Target, wide)
+	for i := range parts {
+		t.add(i, parts[i])
 	}
-	return withoutVotes(listColumns(t.page.Voice, at), t.target)
+	return t.print(parts...)
+}
+
+func (t *LongTable) columns(p document.Part) []lockColumn {
+	columns := listColumns(t.page.Voice, p.At)
+	if t.wide {
+		columns = wideColumns(t.page.Voice, p.At)
+	}
+	if p.Deployment == "" {
+		return withoutVotes(columns, t.target)
+	}
+	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*inspect.Lock) Cell { return Cell{text.Clean(p.Deployment), Plain} }})
 }
 
 // Add adds a row for each lock.
 func (t *LongTable) Add(at time.Time, locks []*inspect.Lock) {
-	columns := t.columns(at)
+	t.add(0, document.Part{Snapshot: inspect.Snapshot{At: at, Locks: locks}})
+}
+
+func (t *LongTable) add(part int, p document.Part) {
+	columns := t.columns(p)
 	if t.widest == nil {
 		t.widest, t.widths = make([]Cell, len(columns)), make([]int, len(columns))
 	}
 	styles, cells := make([]Style, len(columns)), make([]text.Safe, len(columns)+1) // the last one stays empty
-	for _, l := range locks {
+	for _, l := range p.Locks {
 		for i, column := range columns {
 			c := column.cell(l)
 			cells[i], styles[i] = c.Text, c.Style
@@ -64,12 +85,12 @@ func (t *LongTable) Add(at time.Time, locks []*inspect.Lock) {
 		if n < 0 {
 			n, t.styles = len(t.styles), append(t.styles, slices.Clone(styles))
 		}
-		t.rows = append(t.rows, packedRow{place: int32(l.Status().Rank()), styles: int32(n), key: l.ID.Key, cells: text.Join(cells, "\n")})
+		t.rows = append(t.rows, packedRow{place: int16(l.Status().Rank()), part: int16(part), styles: int32(n), key: l.ID.Key, cells: text.Join(cells, "\n")})
 	}
 }
 
-// sort orders the rows as byStatus does. Most comparisons need only the bytes that follow
-// the keys' common prefix; with these in the row they do not wait for memory.
+// sort puts the worst status first, then goes by key. Most comparisons need only the bytes that
+// follow the keys' common prefix; with these in the row they do not wait for memory.
 func (t *LongTable) sort() {
 	if len(t.rows) == 0 {
 		return
@@ -92,14 +113,19 @@ func (t *LongTable) sort() {
 		if a.head != b.head {
 			return cmp.Compare(a.head, b.head)
 		}
-		return strings.Compare(a.key, b.key)
+		return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.part, b.part))
 	})
 }
 
 // Print sorts the rows and writes the table.
-func (t *LongTable) Print(s inspect.Snapshot) error {
+func (t *LongTable) Print(s inspect.Snapshot) error { return t.print(document.Part{Snapshot: s}) }
+
+func (t *LongTable) print(parts ...document.Part) error {
+	if len(t.rows) == 0 && t.page.Width > 0 {
+		return nil // on a terminal no titles without rows; what was scanned is said instead
+	}
 	t.sort()
-	pg, shape := t.page, lockTable(t.columns(s.At), nil)
+	pg, shape := t.page, lockTable(t.columns(parts[0]), nil)
 	shape.Rows = [][]Cell{t.widest}
 	widths, row := shape.fit(pg.Width), shape.titles()
 	shape.line(&pg.Buffer, pg.Options, widths, row)
@@ -108,14 +134,18 @@ func (t *LongTable) Print(s inspect.Snapshot) error {
 			end := strings.IndexByte(string(r.cells), '\n')
 			row[i], r.cells = Cell{r.cells[:end], st}, r.cells[end+1:]
 		}
-		if shape.line(&pg.Buffer, pg.Options, widths, row); pg.Len() > 64<<10 {
+		if pg.Len() > 64<<10 {
 			if err := pg.Print(t.out); err != nil {
 				return err
 			}
 		}
+		shape.line(&pg.Buffer, pg.Options, widths, row)
 	}
-	if t.wide {
-		pg.NodeFindings(s.Findings)
+	for _, p := range parts {
+		if t.wide && len(p.Findings) > 0 {
+			pg.DeploymentHeading(p.Deployment)
+			pg.NodeFindings(p.Findings)
+		}
 	}
 	return pg.Print(t.out)
 }

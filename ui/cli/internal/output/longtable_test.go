@@ -15,7 +15,7 @@ func TestLongTableSortsByPlaceAndKey(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "rows") {
 			key := rapid.SampledFrom([]string{"lock:", "lock:", "lock:order:12345678", ""}).Draw(t, "prefix") +
 				string(rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a', 0xff}), 0, 10).Draw(t, "rest"))
-			table.rows = append(table.rows, packedRow{place: rapid.Int32Range(-1, 0).Draw(t, "place"), key: key})
+			table.rows = append(table.rows, packedRow{place: rapid.Int16Range(-1, 0).Draw(t, "place"), key: key})
 		}
 		table.sort()
 		if !slices.IsSortedFunc(table.rows, func(a, b packedRow) int {

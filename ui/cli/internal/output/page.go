@@ -51,8 +51,11 @@ func (pg *Page) Paragraph(indent int, prose text.Safe) {
 	}
 }
 
-// DeploymentHeading begins what is printed about one of several deployments.
+// DeploymentHeading begins what is printed about one of several deployments. A single one has no name.
 func (pg *Page) DeploymentHeading(deployment string) {
+	if deployment == "" {
+		return
+	}
 	if pg.Len() > 0 {
 		pg.Line("")
 	}
