@@ -126,15 +126,16 @@ func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief
 	if len(facts) == 0 {
 		return b
 	}
-	if l.Disputed() && len(l.Owners) == 2 && len(facts) == 2 {
+	first := slices.IndexFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactHolder })
+	if l.Disputed() && len(l.Owners) == 2 && len(facts) == 2 && first >= 0 {
 		// A small panel has no room for two more lines.
 		for i, f := range facts {
-			owner := &b.Facts[i]
+			owner := &b.Facts[first+i]
 			owner.Text, owner.Short = owner.Text+"; "+screen.FactText(f), words.Join(" ", f.Lead, fn.If(f.Short != "", f.Short, f.Text))
 		}
 		return b
 	}
-	b.Facts = slices.Insert(b.Facts, fn.If(l.Disputed(), 0, 1), facts...)
+	b.Facts = slices.Insert(b.Facts, fn.If(l.Disputed(), 0, max(1, first+1)), facts...)
 	state := sc.HolderState(l)
 	if state == "" {
 		return b

@@ -229,9 +229,14 @@ func (d *releaseDialog) onRead(id int, s inspect.Snapshot, err error, now time.T
 	before, found, doubt := d.count(), d.among(s.Locks), whyUnreliable(s.Target, err)
 	for i := range d.items {
 		t := &d.items[i]
-		wasActive := t.active
+		wasActive, listed := t.active, t.lock.Owners
 		if t.onRead(found[t.id], doubt); t.active != wasActive {
 			d.askAgain(now)
+		}
+		if d.step == releaseChoosing && d.choice < len(listed) { // owners are ordered by votes, which can change
+			if i := lockinfo.OwnerIndex(t.lock.Owners, listed[d.choice].Token); i >= 0 {
+				d.choice = i
+			}
 		}
 		if t.stage == stageUndecided && d.single() == nil {
 			t.stop(stageRefused, "multiple holders: release it individually")

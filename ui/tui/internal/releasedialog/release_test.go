@@ -399,6 +399,22 @@ func TestReleaseDisarms(t *testing.T) {
 	}
 }
 
+func TestTheCursorStaysOnItsOwnerWhenOwnersChangePlaces(t *testing.T) {
+	split := tuitest.LockOf("lock:search:reindex", "hhoof", inspect.Split, 20*time.Second)
+	r := openRig(t, split)
+	r.answer(tuitest.Fresh(5, split), nil)
+	r.key("down")
+	r.wait(reread)
+	r.d.onTick(r.now)
+	split.Owners = []inspect.Owner{split.Owners[1], split.Owners[0]}
+	r.answer(tuitest.Fresh(5, split), nil)
+	r.key("enter")
+	r.want(releaseConfirming)
+	if r.d.single().token != tuitest.TokenB {
+		t.Fatalf("chose %q", r.d.single().token)
+	}
+}
+
 func TestReleaseOfOneOfSeveralOwners(t *testing.T) {
 	split := tuitest.LockOf("lock:search:reindex", "hhoof", inspect.Split, 20*time.Second)
 	r := openRig(t, split)

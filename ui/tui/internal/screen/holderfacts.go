@@ -1,6 +1,9 @@
 package screen
 
 import (
+	"cmp"
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/holder"
 	"dlock/ui/text"
@@ -56,6 +59,8 @@ func (sc *Context) HolderFacts(l *inspect.Lock) (facts []words.Fact) {
 		counts[state]++
 	}
 	if len(facts) <= 2 {
+		// By letter, as [words.Describe] lists the owners: their order changes with the votes.
+		slices.SortStableFunc(facts, func(a, b words.Fact) int { return cmp.Compare(a.Label, b.Label) })
 		return facts
 	}
 	some := func(s holder.State, are text.Safe) text.Safe {

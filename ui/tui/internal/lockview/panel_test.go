@@ -1,0 +1,41 @@
+package lockview
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/holder"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/tui/internal/tuitest"
+	"dlock/ui/words"
+)
+
+// Owners are ordered by votes, so their order can change while their letters stay.
+func TestAnAnswerStaysWithItsHolderWhenOwnersChangePlaces(t *testing.T) {
+	l := &inspect.Lock{ID: inspect.ID{Key: "lock:x"}, State: inspect.Split, Votes: inspect.Votes{Need: 3, Agree: 2, Of: 5}, Owners: []inspect.Owner{
+		{Token: "t1", Name: "running", Votes: []string{"n1", "n2"}}, {Token: "t2", Name: "dead", Votes: []string{"n3", "n4"}},
+	}}
+	s := tuitest.Fresh(5, *l)
+	sc := tuitest.ContextOf(&s, 120, 36)
+	sc.Letters, sc.Inquiries = new(words.Letters), screen.Inquiries{}
+	want := map[string]holder.Answer{"running": {State: holder.Alive, At: tuitest.Ago(time.Second)}, "dead": {State: holder.Gone, At: tuitest.Ago(time.Second)}}
+	for _, h := range screen.HoldsOf(l) {
+		id := screen.HoldIDOf(h)
+		sc.Inquiries[id] = &screen.Inquiry{Answers: map[screen.HoldID]holder.Answer{id: want[h.Owner.Name]}}
+	}
+	for range 2 {
+		holders := words.Description(panelOf(sc, l).brief.Facts).All(words.FactHolder)
+		if len(holders) != 2 {
+			t.Fatalf("holders: %+v", holders)
+		}
+		for _, f := range holders {
+			if verdict := want[string(f.Lead)].Verdict(); !strings.Contains(string(f.Text), string(verdict)) {
+				t.Errorf("%s %s: got %q, want %q", f.Label, f.Lead, f.Text, verdict)
+			}
+		}
+		slices.Reverse(l.Owners)
+	}
+}
