@@ -120,12 +120,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	if v.missing {
 		what = v.whyMissing(sc.Now)
 	}
-	if first.Used+3+text.Width(what) <= w {
-		p.Add(first.Add(sc.Plain, "   "+what).String())
-	} else {
-		p.Add(first.String())
-		p.Field("", what)
-	}
+	addBeside(sc, p, first, what)
 	addHolders(sc, p, l, d)
 	if len(l.Owners) == 1 {
 		addToken(sc, p, l)
@@ -162,6 +157,16 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 		p.Field("CLIENTS", fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
 	}
 	addFacts(p, words.Facts(l, sc.Now))
+}
+
+// addBeside adds a line with a text after it, or below it where there is no room.
+func addBeside(sc *screen.Context, p *draw.Page, ln *draw.Line, s text.Safe) {
+	if text.Width("   "+s) <= ln.Room() {
+		p.Add(ln.Add(sc.Plain, "   "+s).String())
+		return
+	}
+	p.Add(ln.String())
+	p.Field("", s)
 }
 
 // whyMissing dates a lock that the snapshot lacks by the replies of the nodes, as the list does.

@@ -45,9 +45,8 @@ type Row struct {
 	// first of them.
 	locks int
 	// Nodes are those it is about, raw; none if it is about a lock or the
-	// deployment as a whole. node is the first of them.
+	// deployment as a whole.
 	Nodes []string
-	node  string
 	// Alike are further nodes of which the same is said, if nodes is one.
 	Alike []string
 }
@@ -116,15 +115,10 @@ func crowded(rows []Row) []Row {
 
 // NodeRows are findings about nodes.
 func NodeRows(shared []inspect.SharedFinding) []Row {
-	rows := make([]Row, len(shared))
-	for i, f := range shared {
-		rows[i] = Row{Finding: f.Finding, Nodes: f.Nodes, Alike: f.Alike}
-		rows[i].Text = f.Sentence()
-		if len(f.Nodes) > 0 {
-			rows[i].node = f.Nodes[0]
-		}
-	}
-	return rows
+	return fn.Map(shared, func(f inspect.SharedFinding) Row {
+		f.Text = f.Sentence()
+		return Row{Finding: f.Finding, Nodes: f.Nodes, Alike: f.Alike}
+	})
 }
 
 // footHeight is how many lines below the list the finding under the cursor
@@ -243,8 +237,10 @@ func (v *View) Link() (screen.Link, bool) {
 		return screen.Link{Filter: locksFilter(v.Filter, &r)}, ok
 	case r.aboutLock:
 		return screen.Link{Lock: r.lock}, ok
+	case len(r.Nodes) > 0:
+		return screen.Link{Node: r.Nodes[0]}, ok
 	}
-	return screen.Link{Node: r.node}, ok && r.node != ""
+	return screen.Link{}, false
 }
 
 // CompareRows puts the worst first, and within a severity the findings about nodes.

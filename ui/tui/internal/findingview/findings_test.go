@@ -20,7 +20,7 @@ func TestFindingsWorstFirst(t *testing.T) {
 	v.Load(&snap, tuitest.Now)()()
 	var got []string
 	for _, r := range v.rows {
-		got = append(got, string(r.Severity)+" "+cmp.Or(r.ID, r.node))
+		got = append(got, string(r.Severity)+" "+cmp.Or(r.ID, cmp.Or(r.Nodes...)))
 	}
 	want := "high replica-voter, high eviction, high split, medium n3, medium clock-offset, medium no-persistence, medium no-expiry"
 	if strings.Join(got, ", ") != want {

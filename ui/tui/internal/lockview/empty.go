@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -145,57 +146,33 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" readable (quorum "+words.Number(t.Quorum)+"), so the state of all locks is unknown.")
 	}
 	p.Gap()
-	nameW, addrW := 4, 8
-	for _, n := range t.Nodes {
-		nameW = max(nameW, min(14, text.Width(text.CleanMax(n.Name, 40))))
-		addrW = max(addrW, min(p.Width/3, text.Width(text.CleanMax(n.Addr, 80))))
-	}
+	name := func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) }
+	addr := func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Addr, 80) }
+	nameW, addrW := draw.Widest(t.Nodes, 4, 14, name), draw.Widest(t.Nodes, 8, p.Width/3, addr)
 	var advice []text.Safe
-	for i := range t.Nodes {
-		n := &t.Nodes[i]
+	for i, n := range t.Nodes {
 		if len(p.Lines) > h-4 && i < len(t.Nodes)-1 {
 			p.Text(sc.Dim, "and "+words.Number(len(t.Nodes)-i)+" more; press 2 to see all")
 			break
 		}
-		var below []text.Safe // what a node says, where its line is too short
-		glyph, gst := sc.NodeGlyph(n.State)
-		ln := draw.NewLine(p.Width).Add(sc.Plain, sc.Fit(text.CleanMax(n.Name, 40), nameW)+" ").Add(gst, glyph+" ")
-		ln.Add(sc.Dim, sc.FitMiddle(text.CleanMax(n.Addr, 80), addrW)+"  ")
-		switch n.State {
-		case inspect.NodeUp, inspect.NodeReplica:
-			ln.Add(sc.Plain, "reachable")
-		case inspect.NodePending:
-			ln.Add(sc.Plain, "connecting")
-		default:
-			said := words.Prose(strings.TrimRight(n.Error, ". "))
-			if said == "" {
-				said = "no reply"
-			}
-			try := text.Safe("")
-			if n.State == inspect.NodeDown {
-				try = "  " + screen.RetryText(sc, n)
-			}
-			room := max(12, p.Width-ln.Used-text.Width(try))
-			if text.Width(said) > room && len(t.Nodes) <= screen.FewNodes {
-				indent := nameW + 3
-				below = draw.Wrap(said, max(12, p.Width-indent))
-				below = below[:min(len(below), 3)]
-				for j, s := range below {
-					below[j] = draw.Blanks(indent) + s
-				}
-				said = ""
-				if try != "" {
-					try = screen.RetryText(sc, n)
-				}
-			}
-			ln.Add(sc.Strong, sc.Truncate(said, room)).Add(sc.Dim, try)
-			if a := stageAdvice(t, n); a != "" && t.OnRedis() && !slices.Contains(advice, a) {
-				advice = append(advice, a)
-			}
+		glyph, st := sc.NodeGlyph(n.State)
+		ln := draw.NewLine(p.Width).Add(sc.Plain, sc.Fit(name(n), nameW)+" ").Add(st, glyph+" ").Add(sc.Dim, sc.FitMiddle(addr(n), addrW)+"  ")
+		if n.Up() || n.State == inspect.NodePending {
+			p.Add(ln.Add(sc.Plain, fn.If[text.Safe](n.Up(), "reachable", "connecting")).String())
+			continue
 		}
-		p.Add(ln.String())
-		for _, s := range below {
-			p.Add(draw.NewLine(p.Width).Add(sc.Strong, s).String())
+		said, retry := cmp.Or(words.Prose(strings.TrimRight(n.Error, ". ")), "no reply"), fn.OnlyIf(n.State == inspect.NodeDown, screen.RetryText(sc, &n))
+		after := fn.OnlyIf(retry != "", "  "+retry)
+		room := max(12, ln.Room()-text.Width(after))
+		if text.Width(said) > room && len(t.Nodes) <= screen.FewNodes {
+			below := draw.Hanging(draw.NewLine(p.Width), nameW+3, sc.Strong, said)
+			p.Add(ln.Add(sc.Dim, retry).String())
+			p.Add(below[:min(len(below), 3)]...)
+		} else {
+			p.Add(ln.Add(sc.Strong, sc.Truncate(said, room)).Add(sc.Dim, after).String())
+		}
+		if a := stageAdvice(t, &n); a != "" && t.OnRedis() && !slices.Contains(advice, a) {
+			advice = append(advice, a)
 		}
 	}
 	p.Gap()
@@ -216,6 +193,8 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	switch {
 	case n.State == inspect.NodeDenied:
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Access denied: "+words.Remedy(t, n)+".")
+	case has("server name"): // of a certificate; it has resolved
+		return "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni."
 	case has("no such host", "name", "lookup", "resolve"):
 		return "DNS: check that the hostname is correct and resolves on this machine."
 	case has("refused"):

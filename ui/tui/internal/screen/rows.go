@@ -89,12 +89,7 @@ func (sc *Context) FindingLines(w int, f *inspect.Finding, about text.Safe) []st
 
 // Fitting is the first of some forms that fits into w cells, "" if none does.
 func Fitting(w int, forms ...text.Safe) text.Safe {
-	for _, s := range forms {
-		if text.Width(s) <= w {
-			return s
-		}
-	}
-	return ""
+	return FirstWithin(w, append(slices.Clip(forms), "")...)
 }
 
 // OrUnknown is s made safe to show, or "?" if it is empty.
