@@ -118,6 +118,8 @@ type Marker struct {
 	Until          time.Time
 	Longest        time.Duration
 	Run            string
+	// Appeared is when the marker was found after it had been missing, zero if it never was.
+	Appeared time.Time
 }
 
 // OpenSlots is what a server of a cluster tells of its slots that are on their way

@@ -229,6 +229,13 @@ func TestQuarantineFindings(t *testing.T) {
 		s.Facts.Marker.Run, s.Facts.RunID, s.Facts.At, s.Facts.Uptime = "before", "now", now, evidence.Known(ago)
 		return s
 	}
+	justMarked := marked("n2", 0)
+	justMarked.Facts.Marker.Appeared = now
+	blankAt := func(name string, after time.Duration) ServerFacts {
+		s := blank(name)
+		s.Facts.At = now.Add(after)
+		return s
+	}
 	down := ServerFacts{Name: "n1", Down: true}
 	for _, c := range []struct {
 		what    string
@@ -238,6 +245,9 @@ func TestQuarantineFindings(t *testing.T) {
 	}{
 		{"all vote", []ServerFacts{marked("n1", 0), marked("n2", 0), marked("n3", 0)}, "", ""},
 		{"a new deployment", []ServerFacts{blank("n1"), blank("n2"), blank("n3")}, "", ""},
+		{"read before the first use", []ServerFacts{down, justMarked, blankAt("n3", -time.Second)}, "", ""},
+		{"read after the first use", []ServerFacts{down, justMarked, blankAt("n3", time.Second)}, "forgot/high/n3", "dlock clients cannot acquire locks"},
+		{"read before another node's data loss ended", []ServerFacts{marked("n1", 0), justMarked, blankAt("n3", -time.Second)}, "forgot/medium/n3", "n3 is quarantined"},
 		{"one of five", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0), marked("n4", 0), marked("n5", 0)}, "quarantine/low/n1", "n1 is quarantined (restarted or found empty) until 21:00:09 (9s left)"},
 		{"one of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", 0), marked("n3", 0)}, "quarantine/medium/n1", "the minimum for quorum"},
 		{"two of three", []ServerFacts{marked("n1", 9*time.Second), marked("n2", time.Hour), marked("n3", 0)}, "quarantine/high/n1+n2", "dlock clients may be unable to acquire locks until 21:00:09 (9s left): 1 of 3 nodes can vote, and the quorum is 2."},

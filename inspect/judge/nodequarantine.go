@@ -63,6 +63,14 @@ func (s *ServerFacts) unadmitted() bool {
 	return !m.Until.IsZero() || m.Run != "" && s.Facts.RunID != "" && m.Run != s.Facts.RunID
 }
 
+// lacksMarker reports whether a server had no marker while another had one. Nodes are read
+// seconds apart, so a reading may precede the first use of a deployment, which marks them all.
+func (d DeploymentFacts) lacksMarker(s *ServerFacts) bool {
+	return s.Facts.Marker.Missing && slices.ContainsFunc(d.Servers, func(other ServerFacts) bool {
+		return other.Answers && other.Facts.Marker.There && !other.Facts.Marker.Appeared.After(s.Facts.At)
+	})
+}
+
 // admits reports whether clients may be able to end a quarantine. For that all other nodes
 // must reply, or so many voting nodes that each quorum includes one.
 func (d DeploymentFacts) admits() bool {
@@ -71,7 +79,7 @@ func (d DeploymentFacts) admits() bool {
 		s := &d.Servers[i]
 		if s.Down {
 			down = true
-		} else if !s.Answers || !s.unadmitted() && !s.Facts.Marker.Missing {
+		} else if !s.Answers || !s.unadmitted() && !d.lacksMarker(s) {
 			voting++
 		}
 	}
@@ -98,7 +106,7 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 			rest = append(rest, s.Name)
 		case !until.IsZero():
 			rest, ends = append(rest, s.Name), append(ends, until)
-		case s.Facts.Marker.Missing:
+		case d.lacksMarker(s):
 			blank = append(blank, s.Name)
 		default:
 			voting++

@@ -143,7 +143,10 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	for _, answer := range answers {
 		answer()
 	}
-	f.At = received
+	f.At, f.Marker.Appeared = received, before.Marker.Appeared
+	if before.Marker.Missing && f.Marker.There {
+		f.Marker.Appeared = received
+	}
 	if settings {
 		f.SetAt = received
 	}

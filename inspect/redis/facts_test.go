@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
+	"dlock/lockcore"
 )
 
 func ids(findings []judge.NodeFinding) []string {
@@ -157,4 +159,25 @@ func FuzzOpenSlots(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestFactsTellWhenTheMarkerAppeared(t *testing.T) {
+	p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 0)
+	p.of.topology = evidence.Redlock
+	read := func() evidence.Facts {
+		if err := p.readFacts(t.Context(), new(cost)); err != nil {
+			t.Fatal(err)
+		}
+		return p.known()
+	}
+	if m := read().Marker; !m.Missing || !m.Appeared.IsZero() {
+		t.Fatalf("without a marker: %+v", m)
+	}
+	if err := client.Set(t.Context(), lockcore.NodeKey("lock:"), "0 10000 ", 0).Err(); err != nil {
+		t.Fatal(err)
+	}
+	first := read()
+	if m := read().Marker; !m.There || !m.Appeared.Equal(first.At) {
+		t.Errorf("first read at %v: %+v", first.At, m)
+	}
 }
