@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -71,4 +72,40 @@ func TestAQuarantineIsSeen(t *testing.T) {
 		take()
 		return strings.Contains(look(), "quarantine/n2")
 	})
+}
+
+// In a rolling restart, the next node stops soon after a client has ended the previous
+// node's quarantine. An outdated marker would then look like a lost quorum.
+func TestTheEndOfAQuarantineIsSeenAtOnce(t *testing.T) {
+	parallelIfQuick(t)
+	l := labtest.Start(t, lab.Config{Nodes: 3})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.CloseAll(nodes)
+	mark := func(n *node.Node, quarantinedSince int64) {
+		marker := fmt.Sprintf("%d %d ", quarantinedSince, time.Hour.Milliseconds())
+		if err := n.Client().Set(t.Context(), lockcore.NodeKey(lockcore.DefaultPrefix), marker, 0).Err(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	inspector := New(nodes, Config{})
+	wantVoting := func(want int) {
+		t.Helper()
+		s, err := inspector.Look(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Voting() != want {
+			t.Fatalf("%d nodes vote, want %d: %v", s.Voting(), want, s.Findings)
+		}
+	}
+	mark(nodes[0], time.Now().UnixMilli())
+	mark(nodes[1], 0)
+	mark(nodes[2], 0)
+	wantVoting(2)
+	wantVoting(2) // a new connection is a reason of its own to read the marker
+	mark(nodes[0], 0)
+	wantVoting(3)
 }

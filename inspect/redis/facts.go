@@ -66,7 +66,9 @@ func (p *probe) lastLink() time.Time {
 // run than the one that was asked.
 func (p *probe) learn(ctx context.Context, c *cost) error {
 	relinked, f := p.relinked(), p.known()
-	if !p.settingsDue(f) && p.Now().Sub(f.At) < pulseAge && !f.Behind && !f.Loading && !f.Paused && !relinked {
+	// A quarantine that has ended unnoticed would look like a lost quorum when the next node restarts.
+	quarantined := !f.Marker.Until.IsZero()
+	if !p.settingsDue(f) && p.Now().Sub(f.At) < pulseAge && !f.Behind && !f.Loading && !f.Paused && !quarantined && !relinked {
 		return nil // what makes a list incomplete is asked about until it is over
 	}
 	return p.readFacts(ctx, c)
