@@ -310,7 +310,7 @@ func (d DeploymentFacts) lookups(add addFinding) {
 		add("lookup-failed", Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".", "A failover would not be noticed; restore the sentinels.")
 	}
 	if d.Uncovered > 0 {
-		add("slots-uncovered", High, nil, fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.", d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix; if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
+		add("slots-uncovered", High, nil, fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.", d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix HOST:PORT; if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
 	}
 }
 

@@ -167,7 +167,7 @@ func refusalAdvice(word string) string {
 	case "BUSY", "UNKILLABLE":
 		return "A script is running too long; SCRIPT KILL or FUNCTION KILL stops one that has not written yet."
 	case "CLUSTERDOWN":
-		return "Too few cluster nodes are up, or some slots are not served; run redis-cli --cluster check."
+		return "Too few cluster nodes are up, or some slots are not served; run redis-cli --cluster check HOST:PORT."
 	case "MASTERDOWN":
 		return "It is a replica that has lost its primary; use the primary instead."
 	default:
