@@ -243,7 +243,7 @@ func (sc *Context) addScan(l *draw.Line, long bool) {
 	case !long:
 		l.Add(sc.Strong, "incomplete ")
 	case p.Passes == 0 && (!missing || words.Pending(sc.Target())):
-		l.Add(sc.Strong, "first scan: "+text.Count(p.Keys)+" keys so far ")
+		l.Add(sc.Strong, "first scan: "+words.Plural(p.Keys, "key", "keys")+" so far ")
 	case p.Cut:
 		l.Add(sc.Weak, "scan stopped at "+text.Count(p.Keys)+" keys ")
 	default:
