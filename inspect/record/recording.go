@@ -509,7 +509,9 @@ type Frame struct {
 
 	state *state
 	alone []*inspect.Lock // the locks of a [Moment], which its state does not copy
-	found bool            // there are new findings
+	// target is that of a [Moment], which has more than a state keeps.
+	target *inspect.Target
+	found  bool // there are new findings
 	// damaged says that the line cannot be read, so that the state is of another look.
 	// gap says that lines before this line are lost.
 	damaged, gap bool
@@ -517,9 +519,7 @@ type Frame struct {
 
 // frameOf is the only frame of a [Moment].
 func frameOf(s *inspect.Snapshot) *Frame {
-	t := s.Target
-	st := &state{complete: s.Complete, store: t.Store, topology: t.Topology, quorum: t.Quorum, nodes: t.Nodes, findings: s.Findings}
-	return &Frame{At: s.At, Events: s.Events, state: st, alone: s.Locks}
+	return &Frame{At: s.At, Events: s.Events, state: &state{complete: s.Complete, findings: s.Findings}, alone: s.Locks, target: &s.Target}
 }
 
 // Locks calls each for every lock of the snapshot, in no certain order. When the
@@ -557,6 +557,9 @@ func (f *Frame) find(key string) *inspect.Lock {
 // Target is the deployment as it was then, and Findings what was said about its
 // nodes. They must not be changed.
 func (f *Frame) Target() inspect.Target {
+	if f.target != nil {
+		return *f.target
+	}
 	return inspect.Target{Store: f.state.store, Topology: f.state.topology, Quorum: f.state.quorum, Nodes: f.state.nodes}
 }
 
