@@ -40,7 +40,7 @@ var layers = []string{
 	"ui/shell",
 	"ui/words ui/internal/stores",
 	"ui/internal/wording",
-	"ui/text ui/internal/who ui/internal/reftest demo",
+	"ui/text ui/internal/who ui/internal/playback ui/internal/reftest demo",
 	"inspect/record inspect/metrics",
 	"inspect",
 	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
@@ -63,6 +63,9 @@ var strangers = map[string]string{
 	"inspect/poll":     "net github.com dlock/lockcore",
 	"inspect/redis":    "dlock/inspect/judge",
 	"ui/tui/draw":      "dlock/inspect dlock/demo",
+
+	// The demo has SQLite in it, which doubles the time to link the tests of each view and command.
+	"ui/tui/internal/screen": "dlock/demo",
 }
 
 // sources parses the module's code without its tests, by file name.

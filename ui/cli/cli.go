@@ -12,8 +12,10 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/livecmd"
 	"dlock/ui/cli/internal/procgroup"
 	"dlock/ui/option"
+	"dlock/ui/tui"
 )
 
 // Main runs the command line and returns the exit code. The arguments come
@@ -30,14 +32,15 @@ func Main(ctx context.Context, args, env []string, stdin io.Reader, stdout, stde
 	return code
 }
 
-// program is one run of the command line. Tests replace the demo, and parts of the Factory.
+// program is one run of the command line. Tests replace the demo, the live view and parts of the Factory.
 type program struct {
 	*cmdutil.Factory
-	demo democmd.Starter
+	demo   democmd.Starter
+	runTUI livecmd.Runner
 }
 
 func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *program {
-	p := &program{cmdutil.NewFactory(env, stdin, stdout, stderr), democmd.Start}
+	p := &program{cmdutil.NewFactory(env, stdin, stdout, stderr), democmd.Start, tui.Run}
 	p.Version = version()
 	return p
 }

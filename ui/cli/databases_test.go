@@ -56,7 +56,7 @@ func TestLiveViewSwitchesDatabases(t *testing.T) {
 		var errs bytes.Buffer
 		p := newProgram([]string{"TERM=xterm", "XDG_STATE_HOME=" + s.state}, strings.NewReader(""), io.Discard, &errs)
 		p.Terminal = func(any) (int, bool) { return 80, true }
-		p.RunTUI = func(ctx context.Context, c tui.Config, source tui.Source) error {
+		p.runTUI = func(ctx context.Context, c tui.Config, source tui.Source) error {
 			until, stop := snapshotsOf(t, ctx, source)
 			defer stop()
 			until("the locks of database 1 are counted", func(s inspect.Snapshot) bool {

@@ -17,6 +17,7 @@ import (
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/democmd"
+	"dlock/ui/cli/internal/livecmd"
 	"dlock/ui/settings"
 	"dlock/ui/tui"
 )
@@ -33,7 +34,7 @@ type invocation struct {
 	inTTY, outTTY, errTTY bool
 	width                 int
 
-	tui  cmdutil.TUIRunner
+	tui  livecmd.Runner
 	demo democmd.Starter
 	ctx  context.Context
 
@@ -94,12 +95,12 @@ func (inv invocation) run(t *testing.T) ending {
 		end.prompts = append(end.prompts, prompt)
 		return inv.secret, nil
 	}
-	p.RunTUI = func(context.Context, tui.Config, tui.Source) error {
+	p.runTUI = func(context.Context, tui.Config, tui.Source) error {
 		t.Error("the live view was started")
 		return nil
 	}
 	if inv.tui != nil {
-		p.RunTUI = inv.tui
+		p.runTUI = inv.tui
 	}
 	if inv.demo != nil {
 		p.demo = inv.demo

@@ -25,7 +25,7 @@ func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
 	// The live view lists the key, reads it again for its dialog, and releases it.
 	live := newProgram([]string{"DLOCK_NODES=" + s.urls[0], "DLOCK_TIMEOUT=10s", "TERM=xterm"}, strings.NewReader(""), t.Output(), t.Output())
 	live.Terminal = func(any) (int, bool) { return 80, true }
-	live.RunTUI = func(ctx context.Context, c tui.Config, source tui.Source) error {
+	live.runTUI = func(ctx context.Context, c tui.Config, source tui.Source) error {
 		ctx, stop := context.WithCancel(ctx)
 		listed, ended := make(chan struct{}, 1), make(chan struct{})
 		defer func() { stop(); <-ended }()

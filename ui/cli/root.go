@@ -24,7 +24,7 @@ import (
 // A new command also needs a place in commandGroups.
 func (p *program) commands() []*cobra.Command {
 	return []*cobra.Command{
-		livecmd.NewCmdTop(p.Factory, "top"),
+		livecmd.NewCmdTop(p.Factory, p.runTUI, "top"),
 		listcmd.NewCmdLs(p.Factory),
 		listcmd.NewCmdGet(p.Factory),
 		whocmd.NewCmdWho(p.Factory),
@@ -35,9 +35,9 @@ func (p *program) commands() []*cobra.Command {
 		lockcmd.NewCmdExtend(p.Factory),
 		lockcmd.NewCmdUnlock(p.Factory),
 		doctorcmd.NewCmdDoctor(p.Factory),
-		livecmd.NewCmdReplay(p.Factory),
+		livecmd.NewCmdReplay(p.Factory, p.runTUI),
 		exportcmd.NewCmdExport(p.Factory),
-		democmd.NewCmdDemo(p.Factory, p.demo),
+		democmd.NewCmdDemo(p.Factory, p.runTUI, p.demo),
 		newCmdConfig(p.Factory),
 		newCmdVersion(p.Factory),
 	}
@@ -50,7 +50,7 @@ func Commands() *cobra.Command {
 
 // root builds the command tree.
 func (p *program) root() *cobra.Command {
-	root := livecmd.NewCmdTop(p.Factory, "dlock")
+	root := livecmd.NewCmdTop(p.Factory, p.runTUI, "dlock")
 	root.SetIn(p.Stdin)
 	root.SetOut(p.Stdout)
 	root.SetErr(p.Stderr)

@@ -71,7 +71,7 @@ func TestPostgresFromListToRelease(t *testing.T) {
 	}
 	live := newProgram(append(env, "TERM=xterm"), strings.NewReader(""), t.Output(), t.Output())
 	live.Terminal = func(any) (int, bool) { return 80, true }
-	live.RunTUI = func(ctx context.Context, _ tui.Config, source tui.Source) error {
+	live.runTUI = func(ctx context.Context, _ tui.Config, source tui.Source) error {
 		ctx, stop := context.WithCancel(ctx)
 		defer stop()
 		_ = source.Watch(ctx, func(s inspect.Snapshot) {

@@ -22,7 +22,7 @@ func liveOn(t *testing.T, s *site, screen func(context.Context, tui.Config, tui.
 	t.Helper()
 	var errs strings.Builder
 	p := newProgram([]string{"TERM=xterm", "XDG_STATE_HOME=" + s.state}, strings.NewReader(""), io.Discard, &errs)
-	p.Terminal, p.RunTUI = func(any) (int, bool) { return 80, true }, screen
+	p.Terminal, p.runTUI = func(any) (int, bool) { return 80, true }, screen
 	if code := p.main(t.Context(), append([]string{"top", "--node", s.urls[0], "--timeout", "10s", "--interval", "100ms"}, args...)); code != exit.OK {
 		t.Fatalf("exit code %d: %s", code, errs.String())
 	}

@@ -153,7 +153,7 @@ func (a *App) backFromHelp() cmd {
 // helpKeys are the keys that work in the menu, or else in the view, in the order of their groups.
 func (a *App) helpKeys(sc *screen.Context) (all []helpview.Key) {
 	if a.menu != nil {
-		for _, h := range a.menu.Keys(sc) {
+		for _, h := range a.menu.Keys(sc, &a.demo.Latest) {
 			all = append(all, helpview.Key{Group: groupDemo, Keys: h.Key, Label: h.Word})
 		}
 		for _, b := range []*binding{a.keys.named("help"), a.keys.named("quit-now")} {

@@ -12,7 +12,6 @@ import (
 	"dlock/ui/document"
 	"dlock/ui/settings"
 	"dlock/ui/shell"
-	"dlock/ui/tui"
 	"dlock/ui/words"
 )
 
@@ -29,7 +28,6 @@ type Factory struct {
 	Now      func() time.Time
 	Identity func() audit.Identity
 	Connect  func(readOnly bool) (*Connection, error)
-	RunTUI   TUIRunner
 	// ReadSecret asks a person on the terminal and shows nothing of the answer.
 	ReadSecret func(ctx context.Context, prompt string) (string, error)
 
@@ -54,9 +52,6 @@ type Factory struct {
 	NameWidth  int
 }
 
-// TUIRunner is tui.Run.
-type TUIRunner func(ctx context.Context, c tui.Config, s tui.Source) error
-
 // NewFactory returns a Factory on the real terminal, clock and servers. Its settings are
 // resolved by [Factory.Prepare].
 func NewFactory(env []string, stdin io.Reader, stdout, stderr io.Writer) *Factory {
@@ -69,7 +64,6 @@ func NewFactory(env []string, stdin io.Reader, stdout, stderr io.Writer) *Factor
 		Terminal:   output.Terminal,
 		Now:        time.Now,
 		Identity:   func() audit.Identity { return audit.CurrentIdentity(e) },
-		RunTUI:     tui.Run,
 		ReadSecret: readTerminal,
 		Debug:      slog.New(slog.DiscardHandler),
 	}

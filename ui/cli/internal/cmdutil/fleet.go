@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
 	"dlock/ui/text"
-	"dlock/ui/tui"
+	"dlock/ui/tui/draw"
 )
 
 // Several deployments at once. Each has its own Factory, so that no setting,
@@ -33,7 +33,7 @@ func (f *Factory) prepareFleet(c *cobra.Command) error {
 	f.split(names)
 	for _, d := range f.Fleet {
 		d.Settings = settings.Settings{}
-		if err := d.Settings.ResolveAs(&f.Settings, d.Deployment, tui.Themes()); err != nil {
+		if err := d.Settings.ResolveAs(&f.Settings, d.Deployment, draw.Themes()); err != nil {
 			return exit.Usagef("%s", err)
 		}
 		// There is one terminal, and the first profile says how it looks.

@@ -7,8 +7,8 @@ import (
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/playback"
 	"dlock/ui/text"
-	"dlock/ui/tui"
 )
 
 // ParseMoment parses the value of --at, and returns usual if that is empty. told is a warning
@@ -19,7 +19,7 @@ func ParseMoment(r *record.Recording, at string, usual time.Time) (t time.Time, 
 		return usual, "", nil
 	}
 	from, to := r.Span()
-	place := tui.Position{Moment: from, From: from, To: to}
+	place := playback.Position{Moment: from, From: from, To: to}
 	if strings.HasPrefix(at, "-") {
 		place.Moment = to
 	}

@@ -13,6 +13,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/livecmd"
 	"dlock/ui/option"
 	"dlock/ui/text"
 )
@@ -75,7 +76,7 @@ const demoExamples = `  dlock demo
   dlock demo --headless --faults '2s kill n2; 5s restart n2'`
 
 // NewCmdDemo returns dlock demo.
-func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
+func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Command {
 	var (
 		opts           options
 		kind, modes    string
@@ -115,7 +116,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 				conf.Kind = lab.Kind(kind)
 			}
 			if tour && !headless {
-				return tourLive(c.Context(), f, *conf, record, nil)
+				return tourLive(c.Context(), f, run, *conf, record, nil)
 			}
 			// Unless given, these are the scenario's.
 			for name, to := range map[string]*int{"workers": &conf.Workers, "resources": &conf.Resources, "rate": &conf.Rate} {
@@ -147,7 +148,7 @@ func NewCmdDemo(f *cmdutil.Factory, start Starter) *cobra.Command {
 				if conf.Paced = true; scenario.Rate > 0 && !changed("mode") {
 					conf.Mode = demo.None // the first of the four sales
 				}
-				return demoLive(c.Context(), f, start, *conf, record)
+				return demoLive(c.Context(), f, run, start, *conf, record)
 			}
 			if tour {
 				return demoTour(c.Context(), f, *conf)

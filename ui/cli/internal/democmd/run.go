@@ -40,7 +40,7 @@ func Start(ctx context.Context, c demo.Config) (Demo, error) {
 }
 
 // demoLive shows the demo until the user quits.
-func demoLive(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.Config, record cmdutil.RecordOptions) (err error) {
+func demoLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, start Starter, conf demo.Config, record cmdutil.RecordOptions) (err error) {
 	if err := livecmd.RequireTerminal(f, "use dlock demo --headless"); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func demoLive(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.
 		case <-ctx.Done():
 		}
 	}()
-	if err := showDemoAndTour(ctx, f, d, conf, record); err != nil {
+	if err := showDemoAndTour(ctx, f, run, d, conf, record); err != nil {
 		return err
 	}
 	select {
@@ -74,19 +74,19 @@ func demoLive(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.
 }
 
 // showDemoAndTour switches between the two screens. The demo keeps running during the tour.
-func showDemoAndTour(ctx context.Context, f *cmdutil.Factory, d Demo, conf demo.Config, record cmdutil.RecordOptions) error {
+func showDemoAndTour(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, d Demo, conf demo.Config, record cmdutil.RecordOptions) error {
 	var switched atomic.Bool
 	onSwitch := func() { switched.Store(true) }
 	inUse := func() ([]string, time.Time) { return d.LockURLs(), d.Status().Since }
 	for {
-		err := watchDemo(ctx, f, d.URLs(), inUse, record, func(c *tui.Config) {
+		err := watchDemo(ctx, f, run, d.URLs(), inUse, record, func(c *tui.Config) {
 			c.Title, c.Lab, c.NoSample, c.Switch = "demo", d, noSample(d.Status().Kind), onSwitch
 		})
 		if err != nil || !switched.Swap(false) {
 			return err
 		}
 		record = cmdutil.RecordOptions{} // the recording ends with the first screen
-		if err := tourLive(ctx, f, conf, record, onSwitch); err != nil || !switched.Swap(false) {
+		if err := tourLive(ctx, f, run, conf, record, onSwitch); err != nil || !switched.Swap(false) {
 			return err
 		}
 	}
@@ -101,7 +101,7 @@ func noSample(kind lab.Kind) string {
 }
 
 // watchDemo shows servers that dlock has started itself: the nodes at urls, or those that inUse names.
-func watchDemo(ctx context.Context, f *cmdutil.Factory, urls []string, inUse livecmd.Servers, record cmdutil.RecordOptions, configure func(*tui.Config)) error {
+func watchDemo(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, urls []string, inUse livecmd.Servers, record cmdutil.RecordOptions, configure func(*tui.Config)) error {
 	// They have nothing to do with the configured ones, so no credentials go
 	// there.
 	f.Settings.Access, f.Settings.Look.Match = settings.Access{Nodes: urls}, nil
@@ -113,7 +113,7 @@ func watchDemo(ctx context.Context, f *cmdutil.Factory, urls []string, inUse liv
 	}
 	defer in.Close()
 	// No audit: the file is a record of what was done to real locks.
-	return livecmd.Show(ctx, f, in, inUse, record, configure)
+	return livecmd.Show(ctx, f, run, in, inUse, record, configure)
 }
 
 func demoHeadless(ctx context.Context, f *cmdutil.Factory, start Starter, opts options) (err error) {

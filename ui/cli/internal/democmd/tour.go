@@ -57,7 +57,7 @@ func tourMoments(seen demo.Seen) []tourMomentJSON {
 const tourPace = 2 * time.Second
 
 // tourLive shows the guided tour, a step at a time. backToDemo is nil if no demo is running.
-func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record cmdutil.RecordOptions, backToDemo func()) (err error) {
+func tourLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, conf demo.Config, record cmdutil.RecordOptions, backToDemo func()) (err error) {
 	if err := livecmd.RequireTerminal(f, "use dlock demo --tour --headless"); err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func tourLive(ctx context.Context, f *cmdutil.Factory, conf demo.Config, record 
 	}
 	defer func() { err = stopDemo(tour.Close, err) }()
 	inUse := func() ([]string, time.Time) { return tour.URLs(), time.Time{} }
-	return watchDemo(ctx, f, tour.URLs(), inUse, record, func(c *tui.Config) {
+	return watchDemo(ctx, f, run, tour.URLs(), inUse, record, func(c *tui.Config) {
 		c.Title, c.Tour, c.NoSample, c.Switch = "tour", tour, noSample(conf.Kind), backToDemo
 	})
 }

@@ -15,6 +15,9 @@ import (
 	"dlock/ui/tui"
 )
 
+// Runner is tui.Run, which tests replace.
+type Runner func(ctx context.Context, c tui.Config, s tui.Source) error
+
 // openLiveSource is one deployment of a live view.
 type liveSource struct {
 	screen tui.Config
@@ -28,16 +31,16 @@ type liveSource struct {
 
 // Show runs the live view over the servers that urls names at any time. in is connected to
 // those of the settings. Its releases are not audited.
-func Show(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, urls Servers, record cmdutil.RecordOptions, configure func(*tui.Config)) error {
+func Show(ctx context.Context, f *cmdutil.Factory, run Runner, in *cmdutil.Connection, urls Servers, record cmdutil.RecordOptions, configure func(*tui.Config)) error {
 	c := newScreen(f)
 	configure(&c)
 	c.ReadOnly = f.Settings.ReadOnlyBy()
-	return live(ctx, f, record, liveSource{screen: c, in: in, nodes: in, urls: urls})
+	return live(ctx, f, run, record, liveSource{screen: c, in: in, nodes: in, urls: urls})
 }
 
 // live runs the live view over a source for each deployment, whose watching is recorded
 // if that was asked for. If recording fails, the screen says so, and the last line after it.
-func live(ctx context.Context, f *cmdutil.Factory, o cmdutil.RecordOptions, sources ...liveSource) (end error) {
+func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordOptions, sources ...liveSource) (end error) {
 	notices := make(chan string, 2*len(sources))
 	var all []tui.Other
 	for i, d := range f.Deployments() {
@@ -59,11 +62,11 @@ func live(ctx context.Context, f *cmdutil.Factory, o cmdutil.RecordOptions, sour
 		in = withDatabases(d, &sources[i], in, o.File != "")
 		all = append(all, tui.Other{Config: sources[i].screen, Source: withHolders(d, &cmdutil.AuditedInspector{Inspector: in, Log: sources[i].audit})})
 	}
-	return showAll(ctx, f, all, notices)
+	return showAll(ctx, f, run, all, notices)
 }
 
 // showAll puts deployments on one screen.
-func showAll(ctx context.Context, f *cmdutil.Factory, all []tui.Other, notices <-chan string) error {
+func showAll(ctx context.Context, f *cmdutil.Factory, run Runner, all []tui.Other, notices <-chan string) error {
 	c := all[0].Config
 	c.Notices, c.Output = notices, f.Stdout
 	if len(all) > 1 {
@@ -76,7 +79,7 @@ func showAll(ctx context.Context, f *cmdutil.Factory, all []tui.Other, notices <
 			return document.WriteParts(w, parts)
 		}
 	}
-	return f.RunTUI(ctx, c, all[0].Source)
+	return run(ctx, c, all[0].Source)
 }
 
 // newScreen is what every live view has in common.

@@ -60,7 +60,7 @@ const replayExamples = `  dlock --record incident.rec
   dlock watch --from incident.rec --event split,node-down`
 
 // NewCmdReplay returns dlock replay.
-func NewCmdReplay(f *cmdutil.Factory) *cobra.Command {
+func NewCmdReplay(f *cmdutil.Factory, run Runner) *cobra.Command {
 	var (
 		from   cmdutil.FromOptions
 		export string
@@ -99,7 +99,7 @@ func NewCmdReplay(f *cmdutil.Factory) *cobra.Command {
 			if export != "" {
 				return exportReport(c.Context(), f, all, args[0], export, from.At)
 			}
-			return play(c.Context(), f, all, args[0], from.At)
+			return play(c.Context(), f, run, all, args[0], from.At)
 		},
 	}
 	from.RegisterAt(c, "(default: the start)")
@@ -108,7 +108,7 @@ func NewCmdReplay(f *cmdutil.Factory) *cobra.Command {
 }
 
 // play shows a recording of each deployment, from a moment on if one was given.
-func play(ctx context.Context, f *cmdutil.Factory, all []*record.Recording, name, given string) error {
+func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Recording, name, given string) error {
 	oldest := slices.MinFunc(all, func(a, b *record.Recording) int { return a.Time(0).Compare(b.Time(0)) })
 	start, _ := oldest.Span()
 	at, outside, err := cmdutil.ParseMoment(oldest, given, start)
@@ -138,7 +138,7 @@ func play(ctx context.Context, f *cmdutil.Factory, all []*record.Recording, name
 	// the picture that is shown, the next one, and as much again.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(max(64<<20, 24*largest)))
-	err = showAll(ctx, f, shown, notices)
+	err = showAll(ctx, f, run, shown, notices)
 	for i, d := range f.Deployments() {
 		if n := all[i].Damaged(); n > 0 {
 			d.Warnf("%s", damagedText(n))

@@ -28,7 +28,7 @@ const topExamples = `  dlock top
 
 // NewCmdTop returns dlock top under the given name, since the root command is the live view
 // too.
-func NewCmdTop(f *cmdutil.Factory, name string) *cobra.Command {
+func NewCmdTop(f *cmdutil.Factory, run Runner, name string) *cobra.Command {
 	var record cmdutil.RecordOptions
 	c := &cobra.Command{
 		Use:         name,
@@ -43,14 +43,14 @@ func NewCmdTop(f *cmdutil.Factory, name string) *cobra.Command {
 			if f.Settings.Output != "" {
 				return exit.Usagef("-o is for dlock ls, get and demo --headless; the live view has no other format")
 			}
-			return top(c.Context(), f, record)
+			return top(c.Context(), f, run, record)
 		},
 	}
 	record.Register(c)
 	return c
 }
 
-func top(ctx context.Context, f *cmdutil.Factory, record cmdutil.RecordOptions) error {
+func top(ctx context.Context, f *cmdutil.Factory, run Runner, record cmdutil.RecordOptions) error {
 	if err := RequireTerminal(f, "use dlock ls for a list, dlock watch for events, or -o json in a script"); err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func top(ctx context.Context, f *cmdutil.Factory, record cmdutil.RecordOptions) 
 	}
 	defer f.PreconnectInBackground(nodes)()
 	f.Settings.Terminal.Withdraw() // no question may come into the live view
-	return live(ctx, f, record, all...)
+	return live(ctx, f, run, record, all...)
 }
 
 // openLiveSource opens one deployment for the live view. Close its nodes.

@@ -12,7 +12,7 @@ import (
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/tui"
+	"dlock/ui/tui/draw"
 )
 
 // run ends by itself, not by way of report.
@@ -21,7 +21,7 @@ func TestNoNodeWasNamedToRun(t *testing.T) {
 		var stderr strings.Builder
 		f := cmdutil.NewFactory(nil, strings.NewReader(""), io.Discard, &stderr)
 		flags := pflag.NewFlagSet("dlock", pflag.ContinueOnError)
-		f.Settings.Register(flags, f.Env, tui.Themes())
+		f.Settings.Register(flags, f.Env, draw.Themes())
 		if err := errors.Join(flags.Parse(strings.Fields(named)), f.Settings.Resolve(false)); err != nil {
 			t.Fatal(err)
 		}

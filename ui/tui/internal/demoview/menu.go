@@ -418,26 +418,26 @@ func (m *Menu) title() text.Safe {
 }
 
 // Render draws the menu over the screen below.
-func (m *Menu) Render(sc *screen.Context, below []string) []string {
-	if sc.Lab == nil {
+func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) []string {
+	if !sc.InDemo {
 		return below
 	}
 	if m.failure != nil {
 		return m.failure.render(sc)
 	}
 	w := min(100, sc.Layout.Width-fn.If(sc.Layout.Boxed, 4, 0)) - 4
-	choices := m.listed(sc.Lab)
+	choices := m.listed(status)
 	m.follow(choices)
 	// The box is as high as the longest description needs, so that it stands still.
 	nameW, aboutW, sentence := 8, 0, 2
 	for _, c := range choices {
 		nameW, aboutW = max(nameW, min(w-6, text.Width(c.name))), max(aboutW, text.Width(c.about))
-		sentence = max(sentence, len(c.description(sc, w)))
+		sentence = max(sentence, len(c.description(sc, status, w)))
 	}
 	var lines []string
 	var figures *draw.Table[*demo.ModeTally]
 	// The rows describe the modes until there are results to compare.
-	if results := modeResults(sc.Lab); m.Kind == MenuModes && len(results) > 1 {
+	if results := modeResults(status); m.Kind == MenuModes && len(results) > 1 {
 		figures = modesTable(sc, results, w, 8+nameW)
 		lines = append(lines, figures.Head().String())
 	}
@@ -447,7 +447,7 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 		c, st := &choices[i], fn.If(choices[i].why == "", sc.Plain, sc.Dim)
 		ln := sc.NewRow(w, i == m.list.Cursor, fn.If(c.on && c.state == "", sc.Glyph.This, " ")).Add(sc.Plain, " ")
 		ln.Add(sc.Key, text.Fit(words.Prose(c.key), 3)).Add(st, sc.FitMiddle(c.name, nameW)+"  ").Add(sc.Dim, fn.OnlyIf(aboutW > 0, text.Fit(c.about, aboutW)+"  "))
-		switch t, ran := resultOfMode(sc.Lab, c.action.Mode); {
+		switch t, ran := resultOfMode(status, c.action.Mode); {
 		case ran && figures != nil:
 			figures.Row(ln, &t)
 		case c.state != "":
@@ -461,10 +461,10 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 	}
 	var told []string
 	if m.list.Cursor < len(choices) {
-		told = choices[m.list.Cursor].description(sc, w)
+		told = choices[m.list.Cursor].description(sc, status, w)
 	}
 	lines = append(lines, draw.Fill(told, w, sentence)...)
-	title := words.Join(": ", m.title(), fn.OnlyIf(figures != nil, neededRate(modeResults(sc.Lab))))
+	title := words.Join(": ", m.title(), fn.OnlyIf(figures != nil, neededRate(modeResults(status))))
 	box := sc.Pane(w+4, len(lines)+2, title, m.list.Position("esc "+m.escWord()), lines)
 	// Beside the box, only pieces of the words below would be left.
 	box = text.Overlay(draw.Fill(nil, sc.Layout.Width, len(box)), box, (sc.Layout.Width-w-4)/2, 0)
@@ -476,9 +476,9 @@ func (m *Menu) Render(sc *screen.Context, below []string) []string {
 }
 
 // description is what the menu says of the row under the cursor, in lines of w cells.
-func (c choice) description(sc *screen.Context, w int) []string {
+func (c choice) description(sc *screen.Context, status *demo.Status, w int) []string {
 	st, s := sc.Plain, c.does+c.more
-	if t, ran := resultOfMode(sc.Lab, c.action.Mode); ran {
+	if t, ran := resultOfMode(status, c.action.Mode); ran {
 		_, _, what := promise(sc, &t)
 		s += fn.OnlyIf(what != "", ". Last result: "+what) + fn.OnlyIf(t.Why != "", " ("+words.Prose(t.Why)+")")
 	}
@@ -495,11 +495,11 @@ func (m *Menu) FillsScreen() bool { return m.failure != nil }
 func (m *Menu) Header(sc *screen.Context) []string { return m.failure.header(forProjector(sc)) }
 
 // Keys are the keys of the menu or its example, for the help.
-func (m *Menu) Keys(sc *screen.Context) []screen.Hint {
+func (m *Menu) Keys(sc *screen.Context, status *demo.Status) []screen.Hint {
 	if m.failure != nil {
 		return append(m.failure.hints(sc), screen.Hint{Key: "end", Word: "last step"}, screen.Hint{Key: "q", Word: "close the examples"})
 	}
-	choices := m.choices(sc.Lab)
+	choices := m.choices(status)
 	var keys []screen.Hint
 	for _, c := range choices {
 		if c.key != "" {

@@ -44,8 +44,8 @@ func (sc *Context) Headline() string {
 	if sc.Sampling != "" {
 		tags.Add(sc.Plain, " ").Add(sc.Notice, " "+sc.Sampling+" ")
 	}
-	if sc.Lab != nil && len(sc.Lab.Faults) > 0 {
-		tags.Add(sc.Plain, " ").Add(sc.Warn, " "+words.Plural(len(sc.Lab.Faults), "FAULT", "FAULTS")+" ")
+	if sc.Faults > 0 {
+		tags.Add(sc.Plain, " ").Add(sc.Warn, " "+words.Plural(sc.Faults, "FAULT", "FAULTS")+" ")
 	}
 	if sc.ReadOnly != "" && sc.Replay == nil {
 		tags.Add(sc.Plain, " ").Add(sc.Notice, " READ-ONLY ")
