@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -90,17 +91,20 @@ func TestALongValueCanBeEvicted(t *testing.T) {
 func TestAKeyOfAnotherTypeIsNamed(t *testing.T) {
 	parallelIfQuick(t)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
+		n := 0
 		for kind, words := range map[string][]any{
-			"list": {"RPUSH", "lock:job", "x"}, "set": {"SADD", "lock:job", "x"}, "hash": {"HSET", "lock:job", "x", "y"}, "zset": {"ZADD", "lock:job", 1, "x"}, "": {"SET", "lock:job", ""},
+			"list": {"RPUSH", "x"}, "set": {"SADD", "x"}, "hash": {"HSET", "x", "y"}, "zset": {"ZADD", 1, "x"}, "": {"SET", ""},
 		} {
-			d.do([]int{0, 1, 2}, "DEL", "lock:job")
-			d.do([]int{0, 1, 2}, words...)
+			// A request of the last case may still be on its way, so each has its own key.
+			n++
+			job := fmt.Sprint("job", n)
+			d.do([]int{0, 1, 2}, append([]any{words[0], "lock:" + job}, words[1:]...)...)
 			var lost *lockcore.LostError
-			if _, err := d.locker().Attach(background, "job", lockcore.Token{Owner: "a:1"}, 0); !errors.As(err, &lost) || lost.Reason != lockcore.LossTaken {
+			if _, err := d.locker().Attach(background, job, lockcore.Token{Owner: "a:1"}, 0); !errors.As(err, &lost) || lost.Reason != lockcore.LossTaken {
 				t.Errorf("%q: Attach: %v", kind, err)
 			}
 			for _, wait := range []time.Duration{0, time.Millisecond} {
-				_, err := d.locker().Acquire(background, "job", lockcore.WithWait(wait))
+				_, err := d.locker().Acquire(background, job, lockcore.WithWait(wait))
 				var held *lockcore.NotAcquiredError
 				if !errors.As(err, &held) || held.Type != kind || held.Holder != "" || !strings.Contains(err.Error(), kind) {
 					t.Errorf("%q: %v", kind, err)

@@ -60,7 +60,7 @@ var weather = map[string]func(*plan){
 }
 
 // quickMutations are those of the short form: a short first schedule catches each.
-var quickMutations = []string{"late base", "no ping timeout", "no raise"}
+var quickMutations = []string{"late base", "no ping timeout"}
 
 // playedMutations have a test of their own: random schedules hardly ever catch them.
 var playedMutations = []string{"no epoch", "stored seed", "quarantine confirms", "early recovery", "stale handover"}
@@ -110,6 +110,48 @@ func TestMutationsAreCaught(t *testing.T) {
 				t.Errorf("none of %d seeds noticed", tried)
 			}
 			t.Logf("caught by %d of %d seeds", caught, tried)
+		})
+	}
+}
+
+// Two quorums share only a node whose counter was behind. Random schedules need a dozen
+// seeds to come to this, which is too many for the short form.
+func TestAFencingTokenIsStoredOnAQuorum(t *testing.T) {
+	parallelIfQuick(t)
+	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["no raise"]} {
+		p := plan{
+			nodes: 3, ttl: 3 * time.Second, nodeTimeout: 200 * time.Millisecond, latency: time.Millisecond,
+			durable: true, calm: true, mutation: mutation,
+		}
+		p.bubble(t, func(b *bubble) {
+			first, second := b.actor(0), b.actor(1)
+			for _, c := range []*client{first, second} {
+				c.take("warm", 0).release()
+			}
+			time.Sleep(50 * time.Millisecond)
+			if err := b.nodes[0].redis.Set("lock:fence:{lock:job}", "100 0"); err != nil {
+				t.Fatal(err)
+			}
+			first.links[2].frozen.close()
+			expiring := first.take("job", 0)
+			// A release would store the token too, so the lease runs out.
+			first.links[0].frozen.close()
+			first.links[1].frozen.close()
+			<-expiring.lock.Done()
+			time.Sleep(p.ttl)
+			second.links[0].frozen.close()
+			next := second.take("job", 0)
+			next.release()
+			for _, c := range []*client{first, second} {
+				for _, l := range c.links {
+					l.frozen.open()
+				}
+				c.close()
+			}
+			bad, mutated := b.book.verdict(inModel), mutation != nil
+			if from, to := expiring.lock.Fence(), next.lock.Fence(); (to <= from) != mutated || (len(bad) > 0) != mutated {
+				t.Errorf("mutated: %v, fencing token %d after %d, verdict: %q", mutated, to, from, bad)
+			}
 		})
 	}
 }

@@ -127,7 +127,7 @@ func (l *link) connect(ctx context.Context) (net.Conn, error) {
 		return nil, err
 	}
 	client, inner := net.Pipe()
-	w := &wire{link: l, client: inner, server: server, broken: make(chan struct{}), hungUp: make(chan struct{}), up: make(chan parcel, 4096), back: make(chan parcel, 4096)}
+	w := &wire{link: l, client: inner, server: server, broken: make(chan struct{}), hungUp: make(chan struct{}), up: newParcels(), back: newParcels()}
 	s.mu.Lock()
 	if s.down {
 		s.mu.Unlock()
@@ -186,7 +186,7 @@ func (s *site) hangUp() {
 type wire struct {
 	link           *link
 	client, server net.Conn
-	up, back       chan parcel
+	up, back       *parcels
 	broken         chan struct{}
 	once           sync.Once
 
@@ -207,6 +207,47 @@ type parcel struct {
 	end  bool
 }
 
+// parcels are those on their way in one direction, for one reader. A channel with room
+// for as many would be the largest cost of a connection, and tests open thousands.
+type parcels struct {
+	mu    sync.Mutex
+	queue []parcel
+	added chan struct{}
+}
+
+func newParcels() *parcels { return &parcels{added: make(chan struct{}, 1)} }
+
+func (q *parcels) add(p parcel) {
+	q.mu.Lock()
+	q.queue = append(q.queue, p)
+	q.mu.Unlock()
+	select {
+	case q.added <- struct{}{}:
+	default:
+	}
+}
+
+// take waits for the oldest parcel; false means that stop was closed first.
+func (q *parcels) take(stop <-chan struct{}) (parcel, bool) {
+	for {
+		q.mu.Lock()
+		if len(q.queue) > 0 {
+			p := q.queue[0]
+			q.queue = q.queue[1:]
+			q.mu.Unlock()
+			return p, true
+		}
+		q.mu.Unlock()
+		select {
+		case <-q.added:
+		case <-stop:
+			return parcel{}, false
+		}
+	}
+}
+
+var readBuffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
+
 func (w *wire) cut() {
 	w.once.Do(func() {
 		close(w.broken)
@@ -221,12 +262,13 @@ func (w *wire) cut() {
 
 // collect reads one end, always without delay: a writer that is held up could
 // hold up others, which a network does not do.
-func (w *wire) collect(from net.Conn, to chan<- parcel) {
+func (w *wire) collect(from net.Conn, to *parcels) {
 	l := w.link
 	last := time.Now()
-	buffer := make([]byte, 64<<10)
+	buffer := readBuffers.Get().(*[64 << 10]byte)
+	defer readBuffers.Put(buffer)
 	for {
-		n, err := from.Read(buffer)
+		n, err := from.Read(buffer[:])
 		if err != nil && to == w.up {
 			close(w.hungUp)
 		}
@@ -246,11 +288,7 @@ func (w *wire) collect(from net.Conn, to chan<- parcel) {
 			p.due = last // a connection keeps its order
 		}
 		last = p.due
-		select {
-		case to <- p:
-		case <-w.broken:
-			return
-		}
+		to.add(p)
 		if err != nil {
 			return
 		}
@@ -275,14 +313,9 @@ func (w *wire) handshake(data []byte, up bool) bool {
 }
 
 // next waits for something to arrive.
-func (w *wire) next(from <-chan parcel) (parcel, bool) {
-	var p parcel
-	select {
-	case p = <-from:
-	case <-w.broken:
-		return p, false
-	}
-	if !w.wait(time.Until(p.due)) {
+func (w *wire) next(from *parcels) (parcel, bool) {
+	p, ok := from.take(w.broken)
+	if !ok || !w.wait(time.Until(p.due)) {
 		return p, false
 	}
 	if p.free {

@@ -78,7 +78,7 @@ func TestALongLeaseDoesNotStopTheOtherLocks(t *testing.T) {
 // What a restarted server may have forgotten was granted before its start, so nobody
 // who comes later has to wait for that once more.
 func TestAQuarantineBeginsWhenTheServerWasStarted(t *testing.T) {
-	t.Parallel()
+	aloneIfQuick(t) // it has one attempt, of half a second
 	d := deploy(t, lab.Process, 3)
 	d.everywhere(d.locker(brief()...), "job")
 	d.kill(0, 1)
