@@ -3,14 +3,15 @@ package inspect
 import (
 	"go/ast"
 	"go/parser"
+	"go/printer"
 	"go/token"
-	"go/types"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -68,9 +69,17 @@ var strangers = map[string]string{
 	"ui/tui/internal/screen": "dlock/demo",
 }
 
-// sources parses the module's code without its tests, by file name.
+// sources is the module's code without its tests, by file name. Tests share it.
 func sources(t *testing.T) map[string]*ast.File {
 	t.Helper()
+	files, err := parseSources()
+	if err != nil || files["inspect/judge/verdict.go"] == nil {
+		t.Fatalf("%d files, %v", len(files), err)
+	}
+	return files
+}
+
+var parseSources = sync.OnceValues(func() (map[string]*ast.File, error) {
 	files := make(map[string]*ast.File)
 	err := fs.WalkDir(os.DirFS(".."), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -82,10 +91,20 @@ func sources(t *testing.T) map[string]*ast.File {
 		}
 		return err
 	})
-	if err != nil || files["inspect/judge/verdict.go"] == nil {
-		t.Fatalf("%d files, %v", len(files), err)
+	return files, err
+})
+
+// exprString stands in for types.ExprString, whose package takes seconds to compile.
+func exprString(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.SelectorExpr:
+		return exprString(e.X) + "." + e.Sel.Name
 	}
-	return files
+	var s strings.Builder
+	_ = printer.Fprint(&s, token.NewFileSet(), e) // fails only for what is no expression
+	return s.String()
 }
 
 // layerOf finds the line of a package, or of the nearest one around it that is listed.
@@ -122,8 +141,8 @@ func TestJudgingHasNoClockAndAskingNoQuorum(t *testing.T) {
 	for name, file := range sources(t) {
 		words := strings.Fields(barred[path.Dir(name)])
 		for n := range ast.Preorder(file) {
-			if s, ok := n.(*ast.SelectorExpr); ok && len(words) > 0 && slices.Contains(words, types.ExprString(s)) {
-				t.Errorf("%s uses %s", name, types.ExprString(s))
+			if s, ok := n.(*ast.SelectorExpr); ok && len(words) > 0 && slices.Contains(words, exprString(s)) {
+				t.Errorf("%s uses %s", name, exprString(s))
 			}
 		}
 	}
@@ -138,7 +157,7 @@ func TestManyLocksStayBehindTheAgenda(t *testing.T) {
 		}
 		for n := range ast.Preorder(file) {
 			if s, ok := n.(*ast.SelectorExpr); ok && (s.Sel.Name == "turn" || s.Sel.Name == "backlog") {
-				t.Errorf("%s uses %s", name, types.ExprString(s))
+				t.Errorf("%s uses %s", name, exprString(s))
 			}
 			if id, ok := n.(*ast.Ident); ok && (id.Name == "turns" || id.Name == "everyLook") {
 				t.Errorf("%s uses %s", name, id.Name)

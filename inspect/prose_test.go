@@ -5,7 +5,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"os"
 	"slices"
 	"strings"
@@ -69,7 +68,7 @@ func (p prose) is(e ast.Expr) bool {
 	case *ast.Ident:
 		return p[e.Name]
 	case *ast.CallExpr:
-		if name := types.ExprString(e.Fun); len(e.Args) == 1 && slices.Contains(conversions, name) {
+		if name := exprString(e.Fun); len(e.Args) == 1 && slices.Contains(conversions, name) {
 			return p.is(e.Args[0])
 		}
 		return len(e.Args) == 0 && fieldName(e.Fun) == "Error"
@@ -97,7 +96,7 @@ func proseOf(file *ast.File) map[ast.Decl]prose {
 					}
 				}
 			case *ast.CallExpr:
-				if f := funcs[types.ExprString(n.Fun)]; f != nil {
+				if f := funcs[exprString(n.Fun)]; f != nil {
 					var params []*ast.Ident
 					for _, field := range f.Type.Params.List {
 						params = append(params, field.Names...)
@@ -122,7 +121,7 @@ func isSentence(e ast.Expr) bool {
 	case *ast.Ident:
 		return e.Name != "nil"
 	}
-	return ast.IsExported(fieldName(e)) && !strings.HasPrefix(types.ExprString(e), "lockcore.Loss") && !prose{}.is(e)
+	return ast.IsExported(fieldName(e)) && !strings.HasPrefix(exprString(e), "lockcore.Loss") && !prose{}.is(e)
 }
 
 // inspects reports whether a node searches display text, compares it with a sentence, or
@@ -131,7 +130,7 @@ func (p prose) inspects(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.CallExpr:
 		called := fieldName(n.Fun)
-		if called == "TrimSuffix" && types.ExprString(n.Args[1]) == `"."` {
+		if called == "TrimSuffix" && exprString(n.Args[1]) == `"."` {
 			return false // a full stop says nothing
 		}
 		return len(n.Args) > 0 && p.is(n.Args[0]) && slices.ContainsFunc(searches, func(s string) bool { return strings.HasPrefix(called, s) })

@@ -134,7 +134,7 @@ func ClientAt(t testing.TB, addr string) *redis.Client {
 // hangs reaches it.
 const Patience = 90 * time.Second
 
-// Eventually asks ok again and again, at once and then every few milliseconds,
+// Eventually asks ok again and again, at once and then at intervals that grow from 2 to 25 ms,
 // until it reports true, and fails the test if it never does. It is for what
 // happens outside of the test's process and tells nobody; where there is an
 // event, wait for that. ok is called by the test's own goroutine.
@@ -142,13 +142,11 @@ func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.NewTimer(Patience)
 	defer deadline.Stop()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
+	for began := time.Now(); !ok(); {
 		select {
 		case <-deadline.C:
 			t.Fatalf("never happened: %s", what)
-		case <-tick.C:
+		case <-time.After(min(2*time.Millisecond+time.Since(began)/20, 25*time.Millisecond)):
 		}
 	}
 }
