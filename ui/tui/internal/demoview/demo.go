@@ -11,6 +11,7 @@ import (
 	"dlock/demo"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/demoview/share"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -93,7 +94,11 @@ func (v *View) Render(sc *screen.Context) []string {
 	h := sc.Layout.Body() + fn.If(sc.Layout.Boxed || isSale(&v.shown.Status), 0, 1)
 	panels := v.panels(sc)
 	var out []string
-	for i, room := range shareLines(panels, h, sc.Layout.Chrome()) {
+	var asked []share.Panel
+	for _, p := range panels {
+		asked = append(asked, share.Panel{Want: p.want, Least: p.least, Roomy: p.roomy, Rank: p.rank})
+	}
+	for i, room := range share.Lines(asked, h, sc.Layout.Chrome()) {
 		if room > 0 {
 			lines, remark := panels[i].draw(room - sc.Layout.Chrome())
 			out = append(out, sc.FramedIn(room, panels[i].title, remark, lines)...)

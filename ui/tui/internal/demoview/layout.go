@@ -1,8 +1,6 @@
 package demoview
 
 import (
-	"slices"
-
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 )
@@ -16,42 +14,6 @@ type panel struct {
 	// rank is the order in which panels get that: the first ones surely do.
 	rank int
 	draw func(h int) (lines []string, remark text.Safe)
-}
-
-// shareLines divides h lines among panels, each with chrome lines of its own:
-// first each gets what it is worth having with, by rank, then what it wants, then
-// its roomy height, and the last gets what is left. A panel that gets nothing is left out.
-func shareLines(panels []panel, h, chrome int) []int {
-	room := make([]int, len(panels))
-	order := make([]int, len(panels))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(i, j int) int { return panels[i].rank - panels[j].rank })
-	last := -1
-	for _, i := range order {
-		if need := min(panels[i].least, panels[i].want) + chrome; need <= h {
-			room[i], last = need, max(last, i)
-			h -= need
-		}
-	}
-	for i, p := range panels {
-		if room[i] > 0 {
-			more := max(0, min(h, p.want+chrome-room[i]))
-			room[i] += more
-			h -= more
-		}
-	}
-	for i, p := range panels {
-		if more := p.roomy + chrome - room[i]; room[i] > 0 && 0 < more && more <= h {
-			room[i] += more
-			h -= more
-		}
-	}
-	if last >= 0 {
-		room[last] += h
-	}
-	return room
 }
 
 // tab moves to the cell in column x, or further if the cell before would touch it.
