@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -75,17 +76,21 @@ type hints struct {
 }
 
 // AddHints counts the status of n locks like l, and what is known about their waiters.
+// Of a lock that is gone only the findings count: a bug that a trace found outlasts the hold.
 func (c *Census) AddHints(l *inspect.Lock, n int) {
 	h := &c.hints
+	if !l.Status().Problem() && slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity == inspect.High }) {
+		h.severe.add(l, n)
+	}
+	if wording.IsGone(l) {
+		return
+	}
 	if l.Status().Name == inspect.StatusPerhaps {
 		h.unsure += n
 	} else if l.LikelyAwaited() {
 		h.likely.add(l, n)
 	} else if !l.Waiters.Known && l.Sure() {
 		h.hidden += n
-	}
-	if !l.Status().Problem() && slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity == inspect.High }) {
-		h.severe.add(l, n)
 	}
 	switch s := l.Status(); {
 	case !s.Problem() && s.Name != inspect.StatusLongHeld:

@@ -91,10 +91,7 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 		for i := range l.Findings {
 			t.findings[KindOf(&l.Findings[i])] += n
 		}
-		if wording.IsGone(l) {
-			continue
-		}
-		if t.AddHints(l, n); !l.Sure() {
+		if t.AddHints(l, n); wording.IsGone(l) || !l.Sure() {
 			continue
 		}
 		t.Locks += n
