@@ -97,9 +97,12 @@ func (m *mailbox) post(e event) {
 	}
 	few := len(m.events) < m.quorum
 	m.mu.Unlock()
-	if few {
-		return
+	if !few {
+		m.wake()
 	}
+}
+
+func (m *mailbox) wake() {
 	select {
 	case m.signal <- struct{}{}:
 	default:
@@ -149,7 +152,7 @@ func (a *attempt) ask(ctx context.Context) {
 	now := a.cfg.now()
 	// The seed is computed for each round: one from the start of the wait may be smaller
 	// than a counter that a node in quarantine has lost.
-	least := max(a.least, a.cfg.seed())
+	least := max(a.least, a.cfg.seedAt(now))
 	a.excludeSlowNodes()
 	for i := range a.locker.voters {
 		b := &a.ballots[i]
@@ -332,7 +335,10 @@ func (a *attempt) noteExcluded(e event) {
 
 // counting lists the nodes whose grants are still worth something now.
 func (a *attempt) counting(now time.Time) []int {
-	nodes := make([]int, 0, len(a.ballots))
+	return a.appendCounting(make([]int, 0, 8), now) // inlined, this stays on the caller's stack
+}
+
+func (a *attempt) appendCounting(nodes []int, now time.Time) []int {
 	for i := range a.ballots {
 		b := &a.ballots[i]
 		if b.granted && !b.slow && a.inTime(b.since(), now) {
@@ -468,7 +474,11 @@ func (a *attempt) abandon() {
 			continue // the node has said that it stores nothing of ours
 		}
 		a.sequencers[i].then(func(done func()) {
-			a.locker.releaseWithRetry(i, a.entry, 0, a.late(i), noGap, 0, func(answer) { done() })
+			late := a.late(i)
+			a.locker.voters[i].release(a.entry, 0, late, noGap, 0, func(got answer) {
+				done()
+				a.locker.afterRelease(i, a.entry, 0, late, got)
+			})
 		})
 	}
 }

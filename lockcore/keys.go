@@ -85,13 +85,15 @@ func lockKeys(prefix, key string) [4]string {
 	if hasHashTag(key) {
 		begin, end = "", ""
 	}
-	all := prefix + string(FenceCompanion) + ":" + begin + key + end +
-		prefix + string(QueueCompanion) + ":" + begin + key + end +
-		prefix + string(WaitCompanion) + ":" + begin + key + end
-	same := len(prefix) + 1 + len(begin) + len(key) + len(end) // without the companion's name
-	queue := same + len(FenceCompanion)
-	wait := queue + same + len(QueueCompanion)
-	return [4]string{key, all[:queue], all[queue:wait], all[wait:]}
+	text := make([]byte, 0, 256) // a constant size stays on the stack
+	var ends [3]int
+	for i, kind := range [...]Companion{FenceCompanion, QueueCompanion, WaitCompanion} {
+		text = append(append(append(text, prefix...), kind...), ':')
+		text = append(append(append(text, begin...), key...), end...)
+		ends[i] = len(text)
+	}
+	all := string(text)
+	return [4]string{key, all[:ends[0]], all[ends[0]:ends[1]], all[ends[1]:]}
 }
 
 // CompanionOf is the inverse of CompanionKey: it reports which lock's key a

@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -108,7 +109,7 @@ func TestIsMarker(t *testing.T) {
 
 func TestLockKeysAreThoseOfTheCompanions(t *testing.T) {
 	for _, prefix := range []string{"lock:", "a"} {
-		for _, key := range []string{"lock:a", "lock:{a}:b", "lock:a{}b", "x"} {
+		for _, key := range []string{"lock:a", "lock:{a}:b", "lock:a{}b", "x", strings.Repeat("long", 100)} {
 			want := [4]string{
 				key, CompanionKey(prefix, FenceCompanion, key),
 				CompanionKey(prefix, QueueCompanion, key), CompanionKey(prefix, WaitCompanion, key),

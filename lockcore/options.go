@@ -236,11 +236,13 @@ func (c *config) fenceLife(lease time.Duration) int64 {
 
 // seed is the smallest fencing token worth granting. Counting microseconds
 // since 2026 makes a node that lost its counters grant more than it ever did.
-func (c *config) seed() int64 {
+func (c *config) seed() int64 { return c.seedAt(c.now()) }
+
+func (c *config) seedAt(now time.Time) int64 {
 	if c.durable {
 		return 1
 	}
-	return max(1, c.now().Sub(fenceEpoch).Microseconds())
+	return max(1, now.Sub(fenceEpoch).Microseconds())
 }
 
 var fenceEpoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

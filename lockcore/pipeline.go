@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -646,7 +647,8 @@ func valuesOf(ctx context.Context) context.Context {
 // that request's context if it has any.
 func (e *entry) carrying(ctx context.Context) *entry {
 	values := valuesOf(ctx)
-	if values == nil {
+	// Comparing contexts that are no pointers may panic.
+	if values == nil || reflect.TypeOf(values).Kind() == reflect.Pointer && values == e.values {
 		return e
 	}
 	own := *e

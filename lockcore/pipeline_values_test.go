@@ -35,3 +35,26 @@ func TestSharedCommandsCarryTheFirstValues(t *testing.T) {
 		t.Errorf("answers %q after the callers' contexts have ended", got)
 	}
 }
+
+// listContext is a context that == panics on.
+type listContext struct {
+	context.Context
+	list []string
+}
+
+func (c listContext) Value(any) any { return c.list[0] }
+
+func TestARequestCarriesItsOwnValues(t *testing.T) {
+	for name, with := range map[string]func(string) context.Context{
+		"pointer":        func(v string) context.Context { return context.WithValue(t.Context(), testKey{}, v) },
+		"not comparable": func(v string) context.Context { return listContext{t.Context(), []string{v}} },
+	} {
+		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{}, "")
+		e.values = with("acquire")
+		for want, ctx := range map[string]context.Context{"acquire": e.values, "release": with("release")} {
+			if got := e.carrying(ctx).values.Value(testKey{}); got != want {
+				t.Errorf("%s: value %v, want %s", name, got, want)
+			}
+		}
+	}
+}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
-	"sync/atomic"
+	"sync"
 	"time"
 )
 
@@ -50,9 +50,15 @@ func (k *Lock) release(ctx context.Context, since time.Time) error {
 	k.released.Store(true)
 	k.ending.end(ErrReleased)
 	k.locker.schedule.clear(&k.alarm)
-	// No renewal may be in flight when the delete is sent.
-	k.extending <- struct{}{}
-	defer func() { <-k.extending }()
+	// No renewal may be in flight when the delete is sent. One that has yet to make the
+	// channel will find the lock ended.
+	k.mu.Lock()
+	extending := k.extending
+	k.mu.Unlock()
+	if extending != nil {
+		extending <- struct{}{}
+		defer func() { <-extending }()
+	}
 	if k.cfg.minHold > 0 && !since.IsZero() {
 		if kept, err := k.keep(ctx, since); kept {
 			return err
@@ -60,42 +66,7 @@ func (k *Lock) release(ctx context.Context, since time.Time) error {
 	}
 
 	l := k.locker
-	limit := max(k.cfg.nodeTimeout, l.slowest())
-	pending := k.releaseAll(k.entry(ctx), limit)
-	answers, enough := pending.answers, pending.enough
-	// A quorum that lets go ends the wait, so nodes that hang do not hold it
-	// up; where there is none, nothing is won by giving up on requests that
-	// are under way.
-	var timer *time.Timer         // not needed where the answer is there at once
-	var more <-chan indexedAnswer // answers, once enough have come
-	if enough == nil {
-		more = answers
-	}
-	round := roundResult{got: make([]*answer, len(l.voters))}
-	for waiting := true; round.ours < l.quorum && !all(round.got); {
-		select {
-		case a := <-answers:
-			round.add(a)
-			continue
-		default:
-		}
-		if !waiting {
-			break
-		}
-		if timer == nil {
-			timer = l.timers.start(limit)
-			defer l.timers.stop(timer)
-		}
-		select {
-		case <-enough: // fewer are not worth being woken for
-			enough, more = nil, answers
-		case a := <-more:
-			round.add(a)
-		case <-timer.C:
-			waiting = false
-		}
-	}
-
+	round := k.releaseAll(k.entry(ctx), max(k.cfg.nodeTimeout, l.slowest())).wait()
 	if lost, ok := k.Err().(*LostError); ok { // errors.As costs more than all of the above
 		return lost
 	}
@@ -122,20 +93,18 @@ type pendingRelease struct {
 	gap     gap
 	limit   time.Duration // for which the caller waits
 
-	answers chan indexedAnswer
-	enough  chan struct{} // closed when a quorum has answered; nil where that is one node
-	missing atomic.Int32  // nodes that have not answered
+	mu      sync.Mutex
+	missing int  // nodes that have not replied
+	closed  bool // wait has returned round, which must not change any more
+	round   roundResult
 }
 
 // releaseAll releases on every node, on each behind whatever may still set
 // the key. The caller will wait for limit.
 func (k *Lock) releaseAll(e *entry, limit time.Duration) *pendingRelease {
 	l := k.locker
-	out := &pendingRelease{attempt: k.attempt, entry: e, gap: k.gap(), limit: limit, answers: make(chan indexedAnswer, len(l.voters))}
-	if l.quorum > 1 {
-		out.enough = make(chan struct{})
-	}
-	out.missing.Store(int32(len(l.voters)))
+	out := &pendingRelease{attempt: k.attempt, entry: e, gap: k.gap(), limit: limit, missing: len(l.voters)}
+	out.round.got = make([]*answer, len(l.voters))
 	for i := range l.voters {
 		if turn := &k.attempt.sequencers[i]; turn.enter() {
 			out.release(i)
@@ -149,19 +118,55 @@ func (k *Lock) releaseAll(e *entry, limit time.Duration) *pendingRelease {
 // release sends the release to node i, as a step of its sequencer.
 func (r *pendingRelease) release(i int) {
 	att, l := r.attempt, r.attempt.locker
-	l.releaseWithRetry(i, r.entry, att.raiseOn(i), att.late(i), r.gap, r.limit, func(a answer) {
-		r.answers <- indexedAnswer{i, a}
-		missing := int(r.missing.Add(-1))
-		if r.enough != nil && missing == len(l.voters)-l.quorum {
-			close(r.enough)
+	fence, late := att.raiseOn(i), att.late(i)
+	l.voters[i].release(r.entry, fence, late, r.gap, r.limit, func(a answer) {
+		att, l := r.attempt, r.attempt.locker
+		r.mu.Lock()
+		if !r.closed {
+			r.round.add(indexedAnswer{i, a})
 		}
-		if missing == 0 {
+		r.missing--
+		complete := r.missing == 0
+		r.mu.Unlock()
+		if r.decided() {
+			att.box.wake()
+		}
+		if complete {
 			// Not earlier: a late hand-over message would trigger a second release, and
 			// this one would then find the lock gone.
 			l.handoffs.unregister(att.entry.token)
 		}
 		att.sequencers[i].next()
+		l.afterRelease(i, r.entry, fence, late, a)
 	})
+}
+
+// wait returns the replies once a quorum has released the lock, so that nodes that hang do
+// not delay the caller. Without a quorum it waits for all nodes, or for the limit.
+func (r *pendingRelease) wait() roundResult {
+	if !r.decided() {
+		timers := &r.attempt.locker.timers
+		timer := timers.start(r.limit)
+		for over := false; !over; {
+			select {
+			case <-r.attempt.box.signal: // which Acquire no longer reads
+				over = r.decided()
+			case <-timer.C:
+				over = true
+			}
+		}
+		timers.stop(timer)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.closed = true
+	return r.round
+}
+
+func (r *pendingRelease) decided() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.missing == 0 || r.round.ours >= r.attempt.locker.quorum
 }
 
 // Bounds of trying again to release a token on a node that did not answer.
@@ -173,29 +178,25 @@ const (
 	maxReleaseRetries = 1000
 )
 
-// releaseWithRetry releases a token on node i; see voter.release for late, gap and
-// limit. done is called once, with the first answer. After a transient error the release
+// afterRelease follows node i's first reply to a release. After a transient error the release
 // is retried in the background for as long as the key may live. Otherwise nodes that
 // restart one after the other would each keep the token being released, and together
 // block the lock for a TTL.
-func (l *Locker) releaseWithRetry(i int, e *entry, fence int64, late time.Duration, gap gap, limit time.Duration, done func(answer)) {
-	l.voters[i].release(e, fence, late, gap, limit, func(a answer) {
-		done(a)
-		if a.gap > 0 {
-			l.background.Go(func() { l.endGap(i, e) })
-		}
-		if !isTransient(a.err) {
-			return
-		}
-		retries := l.voters[i].releaseRetries
-		if retries.Add(1) > maxReleaseRetries {
-			retries.Add(-1)
-			return
-		}
-		l.background.Go(func() {
-			defer retries.Add(-1)
-			l.retryRelease(i, e, fence, late)
-		})
+func (l *Locker) afterRelease(i int, e *entry, fence int64, late time.Duration, a answer) {
+	if a.gap > 0 {
+		l.background.Go(func() { l.endGap(i, e) })
+	}
+	if !isTransient(a.err) {
+		return
+	}
+	retries := l.voters[i].releaseRetries
+	if retries.Add(1) > maxReleaseRetries {
+		retries.Add(-1)
+		return
+	}
+	l.background.Go(func() {
+		defer retries.Add(-1)
+		l.retryRelease(i, e, fence, late)
 	})
 }
 

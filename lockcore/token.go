@@ -43,8 +43,9 @@ func newToken(ticket int64, owner string) Token {
 
 // String returns the token as it is stored in Redis.
 func (t Token) String() string {
+	id, _ := t.UUID.MarshalText() // which cannot fail, and unlike String does not allocate
 	var digits [20]byte
-	return t.UUID.String() + "/" + string(strconv.AppendInt(digits[:0], t.Ticket, 10)) + "/" + t.Owner
+	return string(id) + "/" + string(strconv.AppendInt(digits[:0], t.Ticket, 10)) + "/" + t.Owner
 }
 
 // Asked is when the client first asked for the lock, by the client's clock.
