@@ -1,6 +1,9 @@
 package inspect
 
 import (
+	"context"
+	"errors"
+	"net"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -13,6 +16,11 @@ func TestMain(m *testing.M) {
 	if labtest.Quick() {
 		labtest.SideBySide(8)
 	}
+	// go-redis looks up the placeholder address of a Sentinel client, and a slow name server
+	// would make that outlast the tests.
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("the tests use no name server")
+	}}
 	goleak.VerifyTestMain(m)
 }
 

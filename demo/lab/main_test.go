@@ -23,5 +23,6 @@ func TestMain(m *testing.M) {
 	}
 	labtest.HeedSignals()
 	labtest.PropertyChecks()
-	goleak.VerifyTestMain(m)
+	// A go-redis pool that could not connect notices only after a second that it was closed.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
 }
