@@ -97,7 +97,7 @@ func (l *lock) summary(now instant) Lock {
 	out := Lock{
 		DB: l.db, Key: l.key, Held: known && current != nil, Free: known && current == nil, Inferred: l.inferred(), Last: timeOf(l.last),
 		Unique: current != nil && l.unique(current.token), Extended: current != nil && current.renewed && current.since != 0, Waiters: l.waiters(now),
-		Acquisitions: l.acquisitions, FailedAttempts: l.failures, Waited: l.waited,
+		Acquisitions: l.acquisitions, FailedAttempts: l.failures, DeletedByOthers: l.handovers, Waited: l.waited,
 	}
 	var holds, waits []Span
 	for _, h := range l.holds {

@@ -88,6 +88,9 @@ type Lock struct {
 
 	Acquisitions, FailedAttempts int
 	Acquirers                    map[string]int // by host
+	// DeletedByOthers counts the holds that ended with a DEL from a host other than the holder's.
+	// Job queues work that way, so it is not a finding by itself.
+	DeletedByOthers int
 	// Hold covers the holds whose start was seen, up to their release even if that came late.
 	// Wait covers the waits after a failed attempt.
 	Hold, Wait Times

@@ -3,10 +3,13 @@ package cli
 import (
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/google/uuid"
 
 	"dlock/ui/cli/internal/exit"
 )
@@ -99,4 +102,28 @@ func TestWhoWithoutAFindingPromisesNothing(t *testing.T) {
 	}
 	wantCode(t, invocation{args: []string{"who", "lock:other", "--from", guideCapture, "--fail-on", "overrun"}}.run(t), exit.NotThere)
 	wantCode(t, invocation{args: []string{"who", "--from", guideCapture, "--for", "1s"}}.run(t), exit.Usage)
+}
+
+// Once one holder is late, each DEL removes the next holder's lock, and no lock expires.
+// Whether the first attempt succeeded is unknown.
+func TestWhoMentionsLocksThatOtherHostsDelete(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		behind int // how many holders later a holder sends its DEL
+		want   bool
+	}{{0, false}, {1, true}} {
+		var capture strings.Builder
+		for i := 1; i <= 6; i++ {
+			fmt.Fprintf(&capture, `17983308%d0.000000 [0 10.0.0.%d:40000] "SET" "lock:payouts" "%s" "NX" "EX" "30"`+"\n", i, i%3, uuid.NewString())
+			fmt.Fprintf(&capture, `17983308%d5.000000 [0 10.0.0.%d:40000] "DEL" "lock:payouts"`+"\n", i, (i-c.behind)%3)
+		}
+		e := invocation{args: []string{"who", "--from", "-"}, stdin: capture.String()}.run(t)
+		if wantCode(t, e, exit.OK); strings.Contains(e.out, "lock:payouts was deleted at least 5 times by a host that had not acquired it") != c.want {
+			t.Errorf("%d behind: %s", c.behind, e.out)
+		}
+		e = invocation{args: []string{"who", "--from", "-", "-o", "json"}, stdin: capture.String()}.run(t)
+		if want := fmt.Sprintf(`"deleted_by_others": %d`, 5*c.behind); !strings.Contains(e.out, want) {
+			t.Errorf("%d behind: no %s in %s", c.behind, want, e.out)
+		}
+	}
 }

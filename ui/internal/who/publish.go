@@ -20,6 +20,7 @@ func newLock(t trace.Lock, offset time.Duration, describe func(addr string, hear
 		return Likely
 	}
 	l := Lock{DB: t.DB, Key: t.Key, Acquisitions: t.Acquisitions, FailedAttempts: t.FailedAttempts, Hold: t.Hold, Wait: t.Wait, Waited: t.Waited, unique: t.Unique}
+	l.DeletedByOthers = t.DeletedByOthers
 	for _, h := range t.Holders {
 		at := h.At.Add(-offset)
 		l.Holders = append(l.Holders, Holder{describe(h.Addr, at), certainty(h.Confidence), Evidence(h.Evidence), at, h.TokenHash})

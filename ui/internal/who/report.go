@@ -124,6 +124,7 @@ type Lock struct {
 
 	Acquisitions, FailedAttempts int
 	Acquirers                    []Acquirer // the most frequent first
+	DeletedByOthers              int        // see [trace.Lock]
 	// Hold covers the holds whose start was heard, and Wait the waits after a failed attempt.
 	Hold, Wait trace.Times
 	// Waited is the time that all waiters together were heard to wait. Unlike Wait, it leaves out

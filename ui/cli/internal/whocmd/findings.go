@@ -65,6 +65,26 @@ func (p printer) finding(f trace.Finding, others []trace.Finding) {
 	p.Paragraph(2, "Also on "+text.Join(keys, ", ")+more+".")
 }
 
+// deletedByOthers names the locks whose commands fit a job queue as well as a series of foreign
+// releases, in which each late holder deletes the next one's lock. Only the user knows which it is.
+func (p printer) deletedByOthers() {
+	locks := slices.DeleteFunc(slices.Clone(p.result.Locks), func(l who.Lock) bool {
+		return l.DeletedByOthers == 0 || slices.ContainsFunc(p.Findings, func(f trace.Finding) bool {
+			return f.ID == "foreign-release" && f.DB == l.DB && f.Key == l.Key
+		})
+	})
+	if len(locks) == 0 {
+		return
+	}
+	most, more := slices.MaxFunc(locks, func(a, b who.Lock) int { return a.DeletedByOthers - b.DeletedByOthers }), text.Safe("")
+	if len(locks) > 1 {
+		more = safef(", as happened to %s", output.Count(len(locks)-1, "other lock"))
+	}
+	p.Paragraph(0, p.key(most.DB, most.Key)+safef(" was deleted at least %s by a host that had not acquired it", output.Count(most.DeletedByOthers, "time"))+more+
+		". That is normal for a job queue or behind several proxies. Otherwise clients delete each other's lock, and two can run at once.")
+	p.Line("")
+}
+
 // key adds the database, of which a capture may have several.
 func (p printer) key(db int, key string) text.Safe {
 	if p.capture == nil || db == 0 {

@@ -62,19 +62,20 @@ type jsonServer struct {
 
 type jsonLock struct {
 	document.Key
-	DB             int            `json:"db"`
-	State          inspect.State  `json:"state"`
-	Node           string         `json:"node"`
-	HeardMS        int64          `json:"heard_ms"`
-	Holders        []jsonHolder   `json:"holders"`
-	Waiters        []jsonWaiter   `json:"waiters"`
-	WaitedMS       int64          `json:"waited_ms"`
-	FailedAttempts int            `json:"failed_attempts"`
-	Acquisitions   int            `json:"acquisitions"`
-	Rate           float64        `json:"acquisitions_per_second"`
-	Acquirers      []jsonAcquirer `json:"acquirers"`
-	Hold           *jsonTimes     `json:"hold"`
-	Wait           *jsonTimes     `json:"wait"`
+	DB              int            `json:"db"`
+	State           inspect.State  `json:"state"`
+	Node            string         `json:"node"`
+	HeardMS         int64          `json:"heard_ms"`
+	Holders         []jsonHolder   `json:"holders"`
+	Waiters         []jsonWaiter   `json:"waiters"`
+	WaitedMS        int64          `json:"waited_ms"`
+	FailedAttempts  int            `json:"failed_attempts"`
+	Acquisitions    int            `json:"acquisitions"`
+	Rate            float64        `json:"acquisitions_per_second"`
+	Acquirers       []jsonAcquirer `json:"acquirers"`
+	DeletedByOthers int            `json:"deleted_by_others"`
+	Hold            *jsonTimes     `json:"hold"`
+	Wait            *jsonTimes     `json:"wait"`
 }
 
 type jsonClient struct {
@@ -155,7 +156,7 @@ func newLock(r result, l who.Lock) jsonLock {
 		Key: document.KeyOf(l.Key), DB: l.DB, State: l.State.State, Node: document.Prose(l.Node), HeardMS: l.Heard.Milliseconds(),
 		Holders: []jsonHolder{}, Waiters: []jsonWaiter{}, Acquirers: []jsonAcquirer{},
 		WaitedMS: l.Waited.Milliseconds(), FailedAttempts: l.FailedAttempts, Acquisitions: l.Acquisitions, Rate: l.Rate(),
-		Hold: newTimes(l.Hold), Wait: newTimes(l.Wait),
+		Hold: newTimes(l.Hold), Wait: newTimes(l.Wait), DeletedByOthers: l.DeletedByOthers,
 	}
 	for _, h := range l.Holders {
 		check := document.OrNull(r.answers[holdID{l.Key, h.TokenHash}].State)

@@ -28,6 +28,7 @@ func safef(format string, args ...any) text.Safe { return text.Escaped(fmt.Sprin
 func printText(f *cmdutil.Factory, r result) error {
 	p := printer{f.NewPage(f.Stdout), r, f.Settings.Repeated()}
 	p.findings()
+	p.deletedByOthers()
 	p.servers()
 	if len(r.Findings) == 0 {
 		p.Paragraph(0, p.coverage())
