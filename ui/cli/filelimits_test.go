@@ -13,6 +13,9 @@ import (
 )
 
 func TestConfigsPastALimitAreRefused(t *testing.T) {
+	if labtest.UnderRace {
+		t.Skip("reads large files in one goroutine; the race detector would only make it slow")
+	}
 	t.Parallel()
 	profiles := func(n int) string {
 		var b strings.Builder
@@ -37,6 +40,9 @@ func TestConfigsPastALimitAreRefused(t *testing.T) {
 }
 
 func TestEndlessBlanksAreRefused(t *testing.T) {
+	if labtest.UnderRace {
+		t.Skip("reads large files in one goroutine; the race detector would only make it slow")
+	}
 	t.Parallel()
 	for _, pattern := range []string{"recording-3/*.rec", "json-1/ls.json"} {
 		names, _ := filepath.Glob("testdata/stored/" + pattern)
