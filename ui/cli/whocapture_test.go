@@ -118,7 +118,7 @@ func TestWhoMentionsLocksThatOtherHostsDelete(t *testing.T) {
 			fmt.Fprintf(&capture, `17983308%d5.000000 [0 10.0.0.%d:40000] "DEL" "lock:payouts"`+"\n", i, (i-c.behind)%3)
 		}
 		e := invocation{args: []string{"who", "--from", "-"}, stdin: capture.String()}.run(t)
-		if wantCode(t, e, exit.OK); strings.Contains(e.out, "lock:payouts was deleted at least 5 times by a host that had not acquired it") != c.want {
+		if wantCode(t, e, exit.OK); strings.Contains(e.out, "other than the holder's deleted lock:payouts (at least 5 times)") != c.want {
 			t.Errorf("%d behind: %s", c.behind, e.out)
 		}
 		e = invocation{args: []string{"who", "--from", "-", "-o", "json"}, stdin: capture.String()}.run(t)

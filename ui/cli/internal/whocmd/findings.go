@@ -76,11 +76,14 @@ func (p printer) deletedByOthers() {
 	if len(locks) == 0 {
 		return
 	}
-	most, more := slices.MaxFunc(locks, func(a, b who.Lock) int { return a.DeletedByOthers - b.DeletedByOthers }), text.Safe("")
-	if len(locks) > 1 {
-		more = safef(", as happened to %s", output.Count(len(locks)-1, "other lock"))
+	var keys []text.Safe
+	for _, l := range locks[:min(len(locks), maxClients)] {
+		keys = append(keys, p.key(l.DB, l.Key)+safef(" (at least %s)", output.Count(l.DeletedByOthers, "time")))
 	}
-	p.Paragraph(0, p.key(most.DB, most.Key)+safef(" was deleted at least %s by a host that had not acquired it", output.Count(most.DeletedByOthers, "time"))+more+
+	if more := len(locks) - len(keys); more > 0 {
+		keys = append(keys, safef("and %d more, which -o json lists", more))
+	}
+	p.Paragraph(0, "A host other than the holder's deleted "+text.Join(keys, ", ")+
 		". That is normal for a job queue or behind several proxies. Otherwise clients delete each other's lock, and two can run at once.")
 	p.Line("")
 }
