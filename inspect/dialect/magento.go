@@ -48,7 +48,7 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	}}, true
 }
 
-// Questions asks only where requests wait. Reading resets the key's idle time, which
+// Questions rereads the wait field only if there are waiters. Reading resets the key's idle time, which
 // waiters do anyway.
 func (magento) Questions(e Entry, _ Decoded) [][]string {
 	wait, _ := e.Item("wait")

@@ -6,7 +6,7 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// Action is the command that removes one token from one key on one server.
+// Action is the command that releases or restores one hold on one server.
 type Action struct {
 	Key, Token string // raw bytes
 	// Command is the action as a user would type it into the store's own client.
@@ -15,7 +15,7 @@ type Action struct {
 	Script *dialect.Release
 	// Undo replaces Script and Command in an action that restores the token.
 	Undo *dialect.Undo
-	// Guard is copied from the [Ending] that Command came from.
+	// Guard is a precondition that only the store understands, from the [Ending] that Command came from.
 	Guard any
 
 	masked bool // Command shows the hash of Token

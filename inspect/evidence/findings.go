@@ -20,9 +20,9 @@ type FindingTraits uint8
 const (
 	LockBug     FindingTraits = 1 << iota // package trace finds it in MONITOR output
 	Ambiguous                             // at medium severity it has a harmless explanation, so it can be muted
-	SameOnNodes                           // its text quotes no server, so several nodes can share one row
+	SameOnNodes                           // its text has no details of one server, so several nodes can share one row
 	Outage                                // it says why its nodes cannot be read
-	Restated                              // a lock's state, age, TTL and waiters say the same
+	Restated                              // it adds nothing to a lock's state, age, TTL and waiters
 )
 
 // Is reports whether the kind has a trait.
@@ -36,9 +36,9 @@ func KindOf(id string) FindingKind {
 // LockBugs returns the IDs with the trait [LockBug], the most severe first.
 func LockBugs() []string { return slices.Clone(lockBugs) }
 
-// The first kind is the zero one. Static room keeps the table off the heap at each start.
-var findingRoom [128]FindingKind
-var findingKinds, lockBugs = findingRoom[:1], []string{}
+// The first kind is the zero one. A fixed array avoids allocations at each start.
+var findingStorage [128]FindingKind
+var findingKinds, lockBugs = findingStorage[:1], []string{}
 
 func define(id, severity string, traits FindingTraits, title, help string) string {
 	if findingKinds = append(findingKinds, FindingKind{id, severity, traits, title, help}); traits&LockBug != 0 {

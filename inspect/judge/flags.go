@@ -11,7 +11,7 @@ const (
 	// the threshold for a lock that was sampled only once.
 	maxExpiringThreshold   = 2 * time.Second
 	firstExpiringThreshold = time.Second
-	// shortHold is how long a lock may be held on a bare quorum of reachable nodes before it is flagged.
+	// shortHold is how long a bare quorum is attributed to a race between clients; see raceOverAt.
 	shortHold = 10 * time.Second
 )
 
@@ -25,7 +25,8 @@ func expiringBelow(full time.Duration, samples int16) time.Duration {
 	return min(maxExpiringThreshold, full/10)
 }
 
-// flags computes the lock's [Flag] values, and tracks since when it has had a bare quorum.
+// flags decides which of NoExpiry, Stuck, Expiring, Degraded and Leftover apply to the lock. It also
+// records when the first of its consecutive holds with a bare quorum was seen.
 func (c *Case) flags() []Flag {
 	l := c.lock
 	var flags []Flag
@@ -48,7 +49,7 @@ func (c *Case) flags() []Flag {
 		flags = append(flags, Stuck)
 	}
 	// The lock may have been renewed since the nodes were queried, so use the validity at that time.
-	if left, ok := l.Valid(c.lastAsked()); ok && left < expiringBelow(l.FullTTL, c.track.samples) && !renewedLate(l) {
+	if left, ok := l.Valid(c.lastReplyAt()); ok && left < expiringBelow(l.FullTTL, c.track.samples) && !renewedLate(l) {
 		flags = append(flags, Expiring)
 	}
 	if bare && !c.now.Before(c.raceOverAt()) {
@@ -84,7 +85,7 @@ func renewedLate(l *Lock) bool {
 // leftovers lists the nodes that store a value other than the tokens of the lock's holders.
 func leftovers(l *Lock) []string {
 	holders := l.Holders()
-	idle := func(token string) bool {
+	notAHolder := func(token string) bool {
 		return !slices.ContainsFunc(holders, func(o Owner) bool { return o.Token == token })
 	}
 	return l.nodes(func(c *Copy) bool {
@@ -94,13 +95,13 @@ func leftovers(l *Lock) []string {
 		case c.Answer != AnswerHeld && c.Answer != AnswerOther || !c.HasToken || len(holders) == 0:
 			return false
 		default:
-			return idle(c.Token) || slices.ContainsFunc(c.Tokens, idle)
+			return notAHolder(c.Token) || slices.ContainsFunc(c.Tokens, notAHolder)
 		}
 	})
 }
 
-// lastAsked is the time of the latest reply about the lock from a reachable node, at most now.
-func (c *Case) lastAsked() time.Time {
+// lastReplyAt is the time of the latest reply about the lock from a reachable node, at most now.
+func (c *Case) lastReplyAt() time.Time {
 	var last time.Time
 	for _, b := range c.ballots {
 		if at := b.Sample.Received(); b.Answers && b.Sampled && at.After(last) {

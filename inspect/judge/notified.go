@@ -9,7 +9,7 @@ import (
 
 // Reads cannot distinguish a release from an eviction or an imminent expiry. Keyspace notifications can.
 
-// Notifications are kept for notifiedKeys to twice as many keys, and the latest endingsKept for each.
+// Notifications are kept for between notifiedKeys and 2×notifiedKeys keys, and the latest endingsKept for each.
 const notifiedKeys, endingsKept = 10_000, 4
 
 type nodeKey struct{ node, key string }
@@ -60,9 +60,9 @@ func (c *Case) notifiedEnd(h holder) (cause evidence.EndCause) {
 	return cause
 }
 
-// endAfter returns the cause of the first notification after a read, or 0. The cause must fit the TTL that
-// was read: a server may send only some kinds of notifications, and the first one is then about a later
-// hold.
+// endAfter returns the cause of the first notification after a read. It is 0 if that one arrived during the
+// read, if an earlier one may have been dropped, or if the cause does not fit the TTL that was read: a server
+// may send only some kinds of notifications, and the first one is then about a later hold.
 func endAfter(read evidence.Sample, endings []evidence.KeyEnd) evidence.EndCause {
 	i := slices.IndexFunc(endings, func(e evidence.KeyEnd) bool { return e.At.After(read.Sent()) })
 	if i < 0 || i == 0 && len(endings) == endingsKept || !endings[i].At.After(read.Received()) {

@@ -57,8 +57,8 @@ func unpack(in io.Reader) (text *bufio.Reader, same bool, err error) {
 	return text, same, nil
 }
 
-// Read returns the text of a JSON file of any size: unpacked, in UTF-8, and without colours
-// and margins. same says that the text is the file's own bytes.
+// Read returns the text of a large JSON file: decompressed, in UTF-8, and without ANSI colours
+// or the indentation and ">" of quoted text. same says that the text is the file's own bytes.
 func Read(f io.ReaderAt) (text *bufio.Reader, same bool, err error) {
 	if text, same, err = unpack(From(f, 0)); err != nil {
 		return nil, false, err
@@ -69,7 +69,7 @@ func Read(f io.ReaderAt) (text *bufio.Reader, same bool, err error) {
 	return text, same, nil
 }
 
-// Stream returns the lines of a log of any size: unpacked, in UTF-8, and ended by LF or CRLF.
+// Stream returns the lines of a large log: decompressed, in UTF-8, and ended by LF or CRLF.
 func Stream(in io.Reader) (*bufio.Reader, error) {
 	text, _, err := unpack(&blankLimiter{r: in})
 	if err != nil {
@@ -97,8 +97,8 @@ type Scratch struct {
 	named bool
 }
 
-// NewScratch makes a Scratch. Where the system allows that, the file has no name from the
-// start, so that no crash leaves tokens behind.
+// NewScratch makes a Scratch. Where the system allows that, the file is unlinked before
+// anything is written, so that no crash leaves tokens behind.
 func NewScratch() (*Scratch, error) {
 	f, err := os.CreateTemp("", "dlock-*")
 	if err != nil {
@@ -137,7 +137,7 @@ func Copy(text io.Reader, pass func(io.Writer, io.Reader) (int64, error)) (s *Sc
 		return nil, false, err
 	}
 	limited := &io.LimitedReader{R: text, N: maxCopySize}
-	_, err = pass(struct{ io.Writer }{s}, limited) // past the file's ReadFrom, for the errors of Write
+	_, err = pass(struct{ io.Writer }{s}, limited) // hides ReadFrom, which would bypass Scratch.Write
 	switch cut = errors.Is(err, io.ErrUnexpectedEOF); {
 	case limited.N == 0:
 		err = fmt.Errorf("it contains more than %d GiB of text", maxCopySize>>30)

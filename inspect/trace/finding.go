@@ -164,7 +164,7 @@ func (l *lock) credible() (all []Finding) {
 		case f.Count == 0, nearTTL && l.renewed, constant && !ownValue, aboutHolders && l.isFlag():
 		case handsOver && (constant || nearTTL || unconfirmedConflict):
 		case f.basis == byOutcome && (!certain || !l.isUsuallyReleased()):
-		case f.basis == byStrayRelease && (!certain || l.group.spareReleases):
+		case f.basis == byStrayRelease && (!certain || l.group.releasesUnheld):
 		case f.basis == byCommand && f.Confidence == Suspected && !deadlock && f.Count < pattern:
 		default:
 			if (f.ID == evidence.FindingNonAtomicAcquire || f.ID == evidence.FindingNonAtomicRelease) && l.input == anyCapture {

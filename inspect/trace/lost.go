@@ -40,7 +40,7 @@ func (t *table) flush(o *op) {
 // vanished takes a command that shows a stored hold to be gone. It reports whether that is a loss.
 // Between two samples it is far more often a release, and the poller sees restarts and evictions.
 func (l *lock) vanished(h *hold, o *op) bool {
-	mayBeReleased := h.spansGap() && (l.input == samples || l.group.spareReleases)
+	mayBeReleased := h.spansGap() && (l.input == samples || l.group.releasesUnheld)
 	// A reading can pair the token of one hold with the expiry of the next.
 	onlyRead := h.evidence != acquired && h.evidence != renewed
 	if onlyRead || h.guessed || h.until == 0 || h.expiredBy(o.at) || !l.unique(h.token) || mayBeReleased {

@@ -15,7 +15,7 @@ func (l *lock) missed(o *op) {
 	stored := h != nil && h.stored() && !h.expiredBy(o.at)
 	mayHaveMatched := h == nil || h.stored() || h.guessed || h.doubtful
 	looksLikeAttempt := o.timed && s.purpose != releases && !s.neverAcquires && o.tokens[0].class >= word
-	mayCleanUp := w != nil && o.at-w.last <= prompt || l.group.spareReleases // after a failed attempt
+	mayCleanUp := w != nil && o.at-w.last <= prompt || l.group.releasesUnheld // after a failed attempt
 	releasesFirstHold := s.purpose == releases && !mayCleanUp && l.isOpen(w) && w == l.waits[0]
 	switch {
 	case o.cut && mayHaveMatched:
@@ -51,9 +51,9 @@ func (l *lock) missed(o *op) {
 			l.holds[0].releasedAt = o.at // it is reported if the next holder turns out to be a new one
 		}
 		w.decide()
-		l.group.spareReleases = l.group.spareReleases || s.purpose == releases && !w.over
+		l.group.releasesUnheld = l.group.releasesUnheld || s.purpose == releases && !w.over
 	case l.released != nil && l.carries(o, l.released.token, l.released.client) && w == nil:
-		l.group.spareReleases = true
+		l.group.releasesUnheld = true
 	case w == nil && s.purpose >= renews && l.checkLateRead(o):
 	case looksLikeAttempt && (w == nil || w.script == s):
 		l.refuse(o)
@@ -144,7 +144,7 @@ func (l *lock) late(h *hold, o *op) {
 	case h.state == Lost:
 		l.reportLoss(h, o, action+" failed")
 	case h.script == o.script: // the script that acquires
-	case h.doubtful && (l.group.spareReleases || o.at-l.table.period.began < prompt/2): // released in the gap, and again now
+	case h.doubtful && (l.group.releasesUnheld || o.at-l.table.period.began < prompt/2): // released in the gap, and again now
 	default:
 		l.reportOverrun(h, o, action+" failed", confidence)
 	}

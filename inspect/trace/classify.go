@@ -5,8 +5,8 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// classify has package dialect decide what the key is from the first string written to it, as it
-// does for a key that is read from a server. Of a collection a command shows only one member.
+// classify has package dialect decide what the key is from the first usable string written to it, as it
+// does for a key that is read from a server. Collections are skipped: a command shows only one member.
 func (l *lock) classify(value string, o *op) {
 	if l.format != nil || o.until == 0 || len(value) > dialect.MaxToken {
 		return
@@ -52,11 +52,11 @@ type group struct {
 	// unpaired counts the DEL commands that follow no acquisition or attempt of their sender.
 	unpaired int
 	// sameConnection counts the DEL commands on the holder's connection. pooled says that one came on
-	// another of its host, or that a holder's connection also carried an attempt.
+	// another connection of that host, or that a holder's connection also carried an attempt.
 	sameConnection int
 	pooled         bool
-	// spareReleases says that clients also release what they do not hold: twice, or after a failed attempt.
-	spareReleases bool
+	// releasesUnheld says that clients also release what they do not hold: twice, or after a failed attempt.
+	releasesUnheld bool
 }
 
 // groupOf returns the group of a key. Beyond a bound, each further key has its own.
@@ -83,7 +83,7 @@ func (l *lock) isFlag() bool {
 }
 
 // isUsuallyReleased reports whether an expiry is an exception in the key's group. Keys that are meant
-// to expire rarely store a token, so a constant needs a longer record.
+// to expire rarely store a token, so one with a constant value needs ten times as many releases.
 func (l *lock) isUsuallyReleased() bool {
 	const constantRecord = 10
 	need := max(1, l.group.abandoned())

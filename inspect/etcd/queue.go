@@ -42,7 +42,7 @@ func (l *lockQueue) holder() (kv consensus.KV, ok bool) {
 	return l.contenders[0], true
 }
 
-// tokenOf has the revision, since a session writes the same key each time that it locks.
+// tokenOf includes the key's create revision, since a session writes the same key each time that it locks.
 func tokenOf(kv consensus.KV) string { return fmt.Sprintf("%x/%d", kv.Lease, kv.Created) }
 
 func waiting(waiters []consensus.KV) dialect.Extra {
@@ -53,8 +53,8 @@ func waiting(waiters []consensus.KV) dialect.Extra {
 	return x
 }
 
-// trace names no lease, so that doctor can print it once for many locks.
-const trace = "To find the process, search for the lease ID from dlock get in the client logs, or in ETCD_LOCK_KEY of a command run by etcdctl lock."
+// findProcessHint contains no lease ID, so that doctor can print it once for many locks.
+const findProcessHint = "To find the process, search for the lease ID from dlock get in the client logs, or in ETCD_LOCK_KEY of a command run by etcdctl lock."
 
 // listing describes a queue that has contenders. first is the lease of its oldest key.
 func (l *lockQueue) listing(first lease) *evidence.Listing {
@@ -73,7 +73,7 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 	out.Extra.Fence, out.Extra.FenceKnown = kv.Created, true
 	out.Details = []evidence.Detail{{Label: "key", Text: string(kv.Key)}}
 	if len(kv.Value) == 0 && kv.Lease != 0 && decoded.Library == "etcd" {
-		out.Trace = trace
+		out.Trace = findProcessHint
 		out.Details = append(out.Details,
 			evidence.Detail{Label: "client", Text: "unknown: etcd's mutex stores no name or address"},
 			evidence.Detail{Label: "find", Text: fmt.Sprintf("on the client hosts, for a command run by etcdctl lock: grep -ls %x /proc/*/environ", kv.Lease)})
