@@ -85,6 +85,21 @@ func TestAnExpiryIsJudgedByItsGroup(t *testing.T) {
 	}
 }
 
+func TestMutingIsSuggestedOnlyForAGroupThatNeverReleases(t *testing.T) {
+	const ttl = 30 * time.Second
+	for first, want := range map[time.Duration]bool{ttl: true, 2 * time.Second: false} {
+		s := newStage(t, 1, Rules{})
+		s.step(free)
+		s.hold(firstToken, ttl, first)
+		s.hold(strings.Replace(firstToken, "a", "b", 1), ttl, ttl)
+		l, _ := s.step(has(strings.Replace(firstToken, "a", "c", 1), ttl))
+		suggested := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Advice, "mute them") })
+		if !l.Status().Problem() || suggested != want {
+			t.Errorf("after a hold of %v: %v, %v", first, l.Status(), l.Findings)
+		}
+	}
+}
+
 func TestAnOverrunStaysListedAfterTheNextHolderReleased(t *testing.T) {
 	s := newStage(t, 1, Rules{Tombstone: time.Second})
 	s.step(free)

@@ -189,3 +189,11 @@ func TestManyConnectionsDoNotHideLaterAttempts(t *testing.T) {
 		t.Errorf("%d failed attempts, %d waits", l.failures, len(l.waits))
 	}
 }
+
+func TestALeaderDoesNotWaitForItself(t *testing.T) {
+	r := New(Config{})
+	sample(t, r, 1, every(200, 0, 800, "1 SET k $A NX EX 10", "1 EVALSHA s 1 k $A 10000 | get k | pexpire k 10000"))
+	if waited := r.Locks()[0].Waited; waited != 0 {
+		t.Errorf("it waited for %v", waited)
+	}
+}

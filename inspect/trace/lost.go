@@ -73,7 +73,9 @@ func (l *lock) reportLoss(h *hold, o *op, action string) {
 	}
 	if second != nil {
 		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.subject())
-		f.describeHold(second, second.client)
+		asAcquired := *second // its renewals are no part of this incident
+		asAcquired.renewed = false
+		f.describeHold(&asAcquired, second.client)
 	}
 	if action != "" {
 		f.step(o.at, o.client, action+", before the TTL was over")

@@ -187,3 +187,12 @@ func TestHistory(t *testing.T) {
 		t.Errorf("%d holds are kept", n)
 	}
 }
+
+func TestALossShowsWhenTheNextHolderAcquired(t *testing.T) {
+	r := replayed(t, "0 9 DEL k; 200 "+holdsA+"300 9 FLUSHDB; 400 "+holdsB+"500 "+failsA+
+		"900 2 EVAL call('pexpire') 1 k $B 1000 | get k | pexpire k 1000; 1000 "+releasesB+"20000 9 PING")
+	acquisition := func(s Step) bool { return s.At.Equal(at(400)) && strings.HasPrefix(s.Text, "acquired") }
+	if all, _ := r.Findings(); len(all) != 1 || !slices.ContainsFunc(all[0].Evidence, acquisition) {
+		t.Errorf("%+v", all)
+	}
+}

@@ -141,14 +141,18 @@ func (l *lock) summary(now instant) Lock {
 	return out
 }
 
-// isWaiting reports whether a series of attempts is a client's present wait. It is not if its
-// connection has since renewed the lock with the same token, as a leader does that tries SET NX first.
+// isWaiting reports whether a series of attempts is a client's present wait.
 func (l *lock) isWaiting(w *wait) bool {
-	renewedSince := func(h *hold) bool {
+	return !w.replaced && w.result != maybeQuery && !l.renewedSince(w)
+}
+
+// renewedSince reports whether a connection has renewed the lock with the token of its last attempt,
+// as a leader does that tries SET NX first.
+func (l *lock) renewedSince(w *wait) bool {
+	return l.renewed && slices.ContainsFunc(l.holds, func(h *hold) bool {
 		sameClient := h.client == w.client && h.token.hash == w.token.hash && l.unique(w.token)
 		return sameClient && h.evidence == renewed && h.at >= w.last
-	}
-	return !w.replaced && w.result != maybeQuery && !slices.ContainsFunc(l.holds, renewedSince)
+	})
 }
 
 // waiters lists the waits that may go on, by connection.

@@ -107,7 +107,9 @@ func (l *lock) lastWait(c client) (found *wait) {
 func (l *lock) addAttempt(o *op) *wait {
 	l.noteAttempt(o)
 	w, covered := l.continued(o), l.table.period.covered(o.at)
-	l.waited += max(0, min(o.at-w.last, covered-max(w.covered, l.table.period.countsFrom)))
+	if !l.renewedSince(w) {
+		l.waited += max(0, min(o.at-w.last, covered-max(w.covered, l.table.period.countsFrom)))
+	}
 	if w.extended < w.last {
 		w.extensions = 0
 	}

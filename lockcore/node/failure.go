@@ -275,7 +275,7 @@ func explainCause(err error) string {
 		return explainAuth(err)
 	case Moved:
 		if to, ok := Redirected(err); ok && !to.Once {
-			return "the server is one shard of a cluster and does not have this key; use a redis+cluster:// URL"
+			return "the server is one shard of a cluster and does not have this key; use a redis+cluster:// URL, or rediss+cluster:// for TLS"
 		}
 		return strings.TrimPrefix(Secrets{}.Redact(err.Error()), scriptError)
 	default:

@@ -75,6 +75,16 @@ func TestCommandsOnACluster(t *testing.T) {
 			t.Errorf("get %s afterwards: %+v", key, e)
 		}
 	}
+	redirected := 0
+	for _, shard := range s.lab.Nodes() {
+		e := on(t, labtest.Deployment{Lab: s.lab, URL: shard.URL()}).run("doctor", "--probe", "--watch", "0")
+		if strings.Contains(e.out, "rediss+cluster://") && strings.Contains(e.out, "are not affected") {
+			redirected++
+		}
+	}
+	if redirected != 2 {
+		t.Errorf("the probe explains the URL on %d shards, want the two that lack its key", redirected)
+	}
 	other := labtest.Client(t, s.lab.Nodes()[0])
 	if e := s.run("ls", "--node", s.urls[0], "--node", "redis://"+other.Options().Addr); e.code != exit.Usage || !strings.Contains(e.err, "as the only node") {
 		t.Errorf("a cluster as a voter: %+v", e)

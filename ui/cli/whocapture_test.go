@@ -127,3 +127,27 @@ func TestWhoMentionsLocksThatOtherHostsDelete(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoSaysWhatACaptureLeavesOpen(t *testing.T) {
+	t.Parallel()
+	const noRelease, interrupted = "No release was seen of lock:report,", "interrupted for 40"
+	set := func(second int) string {
+		return fmt.Sprintf(`17983308%02d.000000 [0 10.0.0.1:40000] "SET" "lock:report" "%s" "NX" "EX" "10"`+"\n", second, uuid.NewString())
+	}
+	del := func(second int) string {
+		return fmt.Sprintf(`17983308%02d.000000 [0 10.0.0.1:40000] "DEL" "lock:report"`+"\n", second)
+	}
+	for name, c := range map[string]struct{ capture, want string }{
+		"a key that is meant to expire": {set(0) + set(20) + set(40) + set(60), noRelease},
+		"a lock":                        {set(0) + del(1) + set(41) + del(42), ""},
+		"two captures":                  {set(0) + del(1) + "Error: Server closed the connection\nOK\n" + set(41) + del(42), interrupted},
+	} {
+		e := invocation{args: []string{"who", "--from", "-", "--fail-on", "high"}, stdin: c.capture}.run(t)
+		wantCode(t, e, exit.OK)
+		for _, sentence := range []string{noRelease, interrupted} {
+			if strings.Contains(e.out, sentence) != (sentence == c.want) {
+				t.Errorf("%s: %s", name, e.out)
+			}
+		}
+	}
+}

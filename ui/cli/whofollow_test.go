@@ -51,8 +51,13 @@ func TestWhoPrintsAnOverrunWhileItRuns(t *testing.T) {
 			defer running.Wait()
 			defer cancel()
 			running.Go(func() {
+				release := false // every other hold
 				for tick := time.Tick(50 * time.Millisecond); ctx.Err() == nil; <-tick {
-					client.SetNX(ctx, "lock:report", uuid.NewString(), 2*time.Second)
+					if client.SetNX(ctx, "lock:report", uuid.NewString(), 2*time.Second).Val() {
+						if release = !release; release {
+							client.Del(ctx, "lock:report")
+						}
+					}
 				}
 			})
 			out, errs := &cancelOn{text: "overran the TTL or crashed", cancel: cancel}, new(strings.Builder)

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
@@ -41,12 +43,20 @@ func (p *Polled) Join(r Report, named []string) Report {
 			polled = append(polled, h)
 		}
 		l.Holds = joinHolds(l.Holds, polled, r.At)
+		l.raiseMax(l.Holds...)
+	}
+	releasing := sync.OnceValue(r.releasingGroups)
+	for i := range r.Locks {
+		l, k := &r.Locks[i], cmp.Or(p.keys[r.Locks[i].Key], new(polledKey))
 		for id, in := range k.incidents {
 			in.name(l.Holds, r.At)
-			r.Findings = joinFinding(r.Findings, in.finding(id, l))
 			l.raiseMax(in.hold)
+			// Polls miss short holds, so only samples can show that a group is never released.
+			k.notMeantToExpire = k.notMeantToExpire || releasing()[dialect.GroupOf(l.Key)]
+			if id != trace.IDOverrun || k.notMeantToExpire || !r.Sampled() {
+				r.Findings = joinFinding(r.Findings, in.finding(id, l))
+			}
 		}
-		l.raiseMax(l.Holds...)
 	}
 	sortFindings(r.Findings)
 	return r

@@ -14,7 +14,7 @@ func TestPolledEvidenceIsInOrderOfTime(t *testing.T) {
 		var p Polled
 		observe(&p, 4, polledLock("k", tokenA, 0, 30))
 		observe(&p, 5.5, polledLock("k", tokenB, 5.5, 35), handover(cause))
-		next := trace.Hold{Addr: "10.0.0.2:1", TokenHash: trace.TokenHash(tokenB), Start: second(5.1), StartSeen: true}
+		next := trace.Hold{Addr: "10.0.0.2:1", TokenHash: trace.TokenHash(tokenB), Start: second(5.1), StartSeen: true, End: second(6), Ending: trace.Released}
 		steps := p.Join(Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: "k", Holds: []trace.Hold{next}}}}, nil).Findings[0].Evidence
 		if len(steps) != 3 || !steps[2].At.Equal(next.Start) || !slices.IsSortedFunc(steps, func(a, b trace.Step) int { return a.At.Compare(b.At) }) {
 			t.Errorf("%+v", steps)

@@ -49,6 +49,8 @@ type polledKey struct {
 	holds     []trace.Hold // that have ended, oldest first
 	incidents map[string]*incident
 	gap       Gap // in which the last hold ended, or zero
+	// notMeantToExpire is set once a hold was renewed, or one of its group released.
+	notMeantToExpire bool
 }
 
 // incident is the latest alarm of one kind on a key.
@@ -75,8 +77,9 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	before := sync.OnceValue(func() map[string]*inspect.Lock { return locksByKey(last) })
 	for _, e := range events {
 		if endsHold := e.Kind == inspect.Released || e.Kind == inspect.Ended || e.Kind == inspect.HandedOver; endsHold && !e.EndsSplit() {
-			k := p.key(e.Key)
-			k.holds = append(k.holds[max(0, len(k.holds)+1-trace.MaxHistory):], endedHold(before()[e.Key], &e))
+			k, l := p.key(e.Key), before()[e.Key]
+			k.holds = append(k.holds[max(0, len(k.holds)+1-trace.MaxHistory):], endedHold(l, &e))
+			k.notMeantToExpire = k.notMeantToExpire || l != nil && l.Renewals > 0
 			p.polling.Holds++
 		}
 		p.noteGap(&e)

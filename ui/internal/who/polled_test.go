@@ -63,7 +63,7 @@ func TestSamplesNameThePolledHolds(t *testing.T) {
 	observe(&p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry))
 	sampled := Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: "k", Holds: []trace.Hold{
 		{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(5.2), Ending: trace.Unknown},
-		{Addr: "10.0.0.2:1", TokenHash: trace.TokenHash(tokenB), Start: second(5.1), StartSeen: true},
+		{Addr: "10.0.0.2:1", TokenHash: trace.TokenHash(tokenB), Start: second(5.1), StartSeen: true, End: second(6), Ending: trace.Released},
 	}}}}
 	r := p.Join(sampled, nil)
 	if holds := r.Locks[0].Holds; len(holds) != 2 || holds[0].Ending != trace.Expired || !holds[0].Start.Equal(second(0)) || !holds[0].End.Equal(second(5)) {
@@ -78,6 +78,41 @@ func TestSamplesNameThePolledHolds(t *testing.T) {
 	sampled.Findings = []trace.Finding{{ID: trace.IDOverrun, Key: "k", Confidence: trace.Confirmed, Count: 1}}
 	if all := p.Join(sampled, nil).Findings; len(all) != 1 || all[0].Count != 1 || all[0].Confidence != trace.Confirmed {
 		t.Errorf("one incident from both sources: %+v", all)
+	}
+}
+
+func TestAnExpiryIsAnOverrunOnlyInAGroupThatReleases(t *testing.T) {
+	sampled := func(key string, h trace.Hold) Report {
+		return Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: key, Holds: []trace.Hold{h}}}}
+	}
+	released, expired := trace.Hold{Ending: trace.Released}, trace.Hold{Ending: trace.Expired}
+	for name, c := range map[string]struct {
+		report   Report
+		renewals int
+		polled   int64 // releases in the group
+		want     bool
+	}{
+		"never released":                    {sampled("lock:job:2", expired), 0, 0, false},
+		"a sampled release in the group":    {sampled("lock:job:2", released), 0, 0, true},
+		"a late release in the group":       {sampled("lock:job:2", trace.Hold{Ending: trace.Expired, LateRelease: second(1)}), 0, 0, true},
+		"a release in another group":        {sampled("lock:mail:2", released), 0, 0, false},
+		"a polled release":                  {sampled("lock:job:2", expired), 0, 1, true},
+		"a leader that renews":              {sampled("lock:job:2", expired), 3, 0, true},
+		"no samples to show short releases": {Report{}, 0, 0, true},
+	} {
+		var p Polled
+		first := polledLock("lock:job:1", tokenA, 0, 5)
+		first.Renewals = c.renewals
+		observe(&p, 4.9, first)
+		observe(&p, 5.3, polledLock("lock:job:1", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry))
+		p.polling.Last.Groups = inspect.Groups{{Pattern: "lock:job:*", Endings: inspect.Endings{Released: c.polled}}}
+		r := p.Join(c.report, nil)
+		if (len(r.Findings) == 1) != c.want || (len(r.NeverReleased()) == 1) == c.want {
+			t.Errorf("%s: %+v, %+v", name, r.Findings, r.NeverReleased())
+		}
+		if later := p.Join(sampled("lock:job:2", expired), nil); c.want && c.report.Sampled() && len(later.Findings) != 1 {
+			t.Errorf("%s: the finding ends with the history of the release", name)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/lockcmd"
 	"dlock/ui/cli/internal/output"
@@ -51,8 +52,11 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 			s.failure = locker.Explain(probeResource, err)
 			s.advice = "Applications may fail in the same way; fix that cause, then run the probe again."
 		}
-		if lockcmd.Forbidden(err) {
+		if lockcmd.FailedWith(err, node.Forbidden) {
 			s.advice = "Applications that acquire locks as this user will also fail; " + locker.ACLCommand + " prints the required permissions."
+		}
+		if lockcmd.FailedWith(err, node.Moved) {
+			s.advice = "dlock run and acquire need that URL. Inspecting, and applications with a cluster client, are not affected."
 		}
 		r = append(r, s)
 	}

@@ -84,6 +84,9 @@ func (t *listCounts) describeMatches() string {
 		if n > maxNamedKeys {
 			keys = append(keys[:maxNamedKeys], fmt.Sprintf("and %d more", n-maxNamedKeys))
 		}
+		if word == "problem" {
+			word = "with a problem"
+		}
 		parts = append(parts, fmt.Sprintf("%s %s (%s)", output.Count(n, "lock"), word, strings.Join(keys, ", ")))
 	}
 	return strings.Join(parts, "; ")

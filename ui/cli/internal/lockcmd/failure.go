@@ -64,7 +64,7 @@ func (l *Locker) why(resource string, err error) failure {
 			f.sentence = "no node reachable: " + l.reasons(few.Nodes)
 		case f.code == exit.Refused:
 			f.sentence = "no node accepts the lock: " + l.reasons(few.Nodes)
-			if Forbidden(few) {
+			if FailedWith(few, node.Forbidden) {
 				f.sentence += "; " + l.ACLCommand + " prints the required permissions"
 			}
 		case few.Of == 1:
@@ -93,15 +93,15 @@ func (l *Locker) why(resource string, err error) failure {
 	return failure{code: exit.Failure, outcome: outcomeFailed, sentence: l.secrets.Redact(err.Error())}
 }
 
-// Forbidden reports whether a node rejected a request for lack of a permission.
-func Forbidden(err error) bool {
+// FailedWith reports whether some node's part in an error of the lock core is of a kind.
+func FailedWith(err error, kind node.Kind) bool {
 	var nodes []lockcore.NodeError
 	if few, ok := errors.AsType[*lockcore.NoQuorumError](err); ok {
 		nodes = few.Nodes
 	} else if kept, ok := errors.AsType[*lockcore.NotReleasedError](err); ok {
 		nodes = kept.Nodes
 	}
-	return slices.ContainsFunc(nodes, func(n lockcore.NodeError) bool { return node.Classify(n.Err) == node.Forbidden })
+	return slices.ContainsFunc(nodes, func(n lockcore.NodeError) bool { return node.Classify(n.Err) == kind })
 }
 
 // notAcquired says who holds the lock, and for how long.

@@ -80,7 +80,7 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 			if f.code != c.code || f.outcome != c.outcome || !strings.Contains(f.sentence, c.words) {
 				t.Errorf("got %d %q: %s", f.code, f.outcome, f.sentence)
 			}
-			if got := Forbidden(c.err); got != strings.Contains(name, "forbid") {
+			if got := FailedWith(c.err, node.Forbidden); got != strings.Contains(name, "forbid") {
 				t.Errorf("Forbidden is %v", got)
 			}
 			clitest.CheckPrintable(t, f.sentence)

@@ -96,6 +96,21 @@ func (p printer) deletedByOthers() {
 	p.Line("")
 }
 
+// neverReleased names the locks of which only the user knows whether they are meant to expire.
+func (p printer) neverReleased() {
+	locks := p.NeverReleased()
+	if len(locks) == 0 {
+		return
+	}
+	names := p.key(locks[0].DB, locks[0].Key)
+	if len(locks) > 1 {
+		names += safef(" and %d more", len(locks)-1)
+	}
+	p.Paragraph(0, "No release was seen of "+names+", which expired before the next acquisition. "+
+		"That is normal for a key that is meant to expire. Otherwise every run outlasts the TTL, or dlock did not see the releases.")
+	p.Line("")
+}
+
 // key adds the database, of which a capture may have several.
 func (p printer) key(db int, key string) text.Safe {
 	if p.capture == nil || db == 0 {

@@ -29,6 +29,7 @@ func printText(f *cmdutil.Factory, r result) error {
 	p := printer{f.NewPage(f.Stdout), r, f.Settings.Repeated()}
 	p.findings()
 	p.deletedByOthers()
+	p.neverReleased()
 	p.servers()
 	if len(r.Findings) == 0 {
 		p.Paragraph(0, p.coverage(f.Settings.Look.Match))
@@ -65,7 +66,11 @@ func (p printer) locks() {
 
 func (p printer) servers() {
 	if c := p.capture; c != nil {
-		p.Paragraph(0, safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"), duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST")))
+		line := safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"), duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
+		if gaps := c.Last.Sub(c.First) - c.Covered; gaps > 0 {
+			line += " It is interrupted for " + duration(gaps) + ", and may not show a lock that was lost then, as in a restart."
+		}
+		p.Paragraph(0, line)
 		return
 	}
 	p.polling()
