@@ -24,13 +24,14 @@ const sh = "/bin/sh"
 
 // guardScript leads a command's process group and ends the group when its input ends,
 // which happens even if dlock is killed. It also keeps the group's number from being
-// given to strangers. Ctrl-C at a command's question is passed on to dlock.
+// given to strangers. Ctrl-C at a command's question is passed on to dlock. A line of
+// input makes it kill the group without delay, after it has passed on a pending Ctrl-C.
 //
 // First the guard prints the signals of the terminal that it can catch: a shell cannot
 // catch a signal that was ignored at its start.
 const guardScript = `trap i=TTIN TTIN; trap o=TTOU TTOU; kill -TTIN $$; kill -TTOU $$
 trap '' HUP QUIT TERM TSTP TTIN TTOU; trap 'kill -INT $PPID' INT; echo $i $o
-read x; kill -TERM 0; kill -CONT 0; sleep 0.2; kill -KILL 0`
+read x || { kill -TERM 0; kill -CONT 0; sleep 0.2; }; kill -KILL 0`
 
 // starting guards the process's handling of signals, which a start changes for a moment.
 var starting sync.Mutex
@@ -39,6 +40,7 @@ var starting sync.Mutex
 // lock is released through the command after that.
 type group struct {
 	guard  *exec.Cmd
+	input  io.Writer // of the guard, open until its Wait
 	id     int
 	asks   chan struct{} // the command was stopped at the terminal
 	exited chan struct{}
@@ -48,11 +50,11 @@ type group struct {
 func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	starting.Lock()
 	defer starting.Unlock()
-	guard, heeded, err := startGuard()
+	g := &group{asks: make(chan struct{}, 1), exited: make(chan struct{})}
+	heeded, err := g.startGuard()
 	if err != nil {
 		return nil, err
 	}
-	g := &group{guard: guard, id: guard.Process.Pid, asks: make(chan struct{}, 1), exited: make(chan struct{})}
 	// Not as an argument, which ps shows to all users: the line may set a secret variable.
 	cmd := exec.Command(sh, "-c", `eval "unset DLOCK_LINE; $DLOCK_LINE"`)
 	cmd.Env = append(slices.Clip(env), "DLOCK_LINE="+j.line)
@@ -76,22 +78,23 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 }
 
 // startGuard returns what the guard prints, once it has set its traps.
-func startGuard() (guard *exec.Cmd, heeded string, err error) {
-	guard = exec.Command(sh, "-c", guardScript)
+func (g *group) startGuard() (heeded string, err error) {
+	guard := exec.Command(sh, "-c", guardScript)
 	guard.Env = []string{"PATH=/usr/bin:/bin"}
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if _, err := guard.StdinPipe(); err != nil { // open until Wait
-		return nil, "", err
+	if g.input, err = guard.StdinPipe(); err != nil {
+		return "", err
 	}
 	ready, err := guard.StdoutPipe()
 	if err != nil {
-		return nil, "", err
+		return "", err
 	}
 	if err := guard.Start(); err != nil {
-		return nil, "", err
+		return "", err
 	}
+	g.guard, g.id = guard, guard.Process.Pid
 	heeded, _ = bufio.NewReader(ready).ReadString('\n')
-	return guard, heeded, nil
+	return heeded, nil
 }
 
 func (g *group) wait(p *os.Process) {
@@ -130,7 +133,9 @@ func (g *group) end() {
 	}
 	// The shell's children cannot be waited for, and need a moment to clean up.
 	time.Sleep(10 * time.Millisecond)
-	g.send(syscall.SIGKILL)
+	if _, err := io.WriteString(g.input, "\n"); err != nil { // the guard has ended already
+		g.send(syscall.SIGKILL)
+	}
 	_ = g.guard.Wait()
 	go func() {
 		// Orphans become our children under dlock run, and where dlock is process 1.
