@@ -76,12 +76,11 @@ type group struct {
 	row     *GroupRow // nil unless it is folded; replaced for each snapshot
 }
 
-// member is a lock of the last snapshot, with what decides about its row.
+// member is what decides about a lock's row. Reading all locks for each snapshot would be far slower.
 type member struct {
-	pattern       string // before words are folded
-	group         *group
-	status        inspect.Status
-	notable, over bool
+	pattern                             string // before words are folded
+	group                               *group
+	problem, notable, over, sure, muted bool
 }
 
 // notable reports whether a lock has its own row in a folded group, as far as few are alike.
@@ -110,7 +109,7 @@ func (f *folder) update(s *inspect.Snapshot) {
 	}
 	f.at = s.At
 	changed := f.members.Update(s.Locks, nil, func(l *inspect.Lock) member {
-		return member{pattern: dialect.GroupOf(l.ID.Key), status: l.Status(), notable: notable(l), over: ended(l)}
+		return member{pattern: dialect.GroupOf(l.ID.Key), problem: l.Status().Problem(), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted}
 	}).Added
 	if f.name(changed, len(s.Locks)) {
 		changed = changed[:0]
@@ -194,7 +193,11 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 	if groups = f.beginRows(s); !o.folds {
 		groups = nil
 	}
-	leaves := func(i int) bool { return f.members.Values[i].over && !o.listsEnded && s.Locks[i].ID != o.selected }
+	selected := -1
+	if o.selected != (inspect.ID{}) {
+		selected = slices.IndexFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID == o.selected })
+	}
+	leaves := func(i int) bool { return f.members.Values[i].over && !o.listsEnded && i != selected }
 	if len(groups) == 0 && !slices.ContainsFunc(matching, leaves) {
 		return matching, nil
 	}
@@ -205,23 +208,24 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 	healthy, groupsAt := len(groups), 0
 	alike, more := make(map[kind]int), make(map[kind]*GroupRow)
 	for _, i := range matching {
-		m, l := &f.members.Values[i], s.Locks[i]
-		k, own := kind{m.group, m.status}, !o.folds || m.group.row == nil
+		m := &f.members.Values[i]
+		k, own := kind{group: m.group}, !o.folds || m.group.row == nil
 		if m.notable && !own {
+			k.status = s.Locks[i].Status()
 			alike[k]++
 			own = alike[k] <= fewKeys
 		}
 		switch {
 		case leaves(i):
 			continue
-		case own || l.ID == o.selected:
+		case own || i == selected:
 			rows = append(rows, i)
-		case !m.status.Problem():
-			m.group.row.count(l)
+		case !m.problem:
+			m.group.row.count(m)
 			continue
 		default:
 			if more[k] == nil {
-				more[k] = &GroupRow{Pattern: m.group.pattern, problem: inspect.Known(m.status), first: l, stats: m.group.row.stats}
+				more[k] = &GroupRow{Pattern: m.group.pattern, problem: inspect.Known(k.status), first: s.Locks[i], stats: m.group.row.stats}
 				rows, groups = append(rows, -1-len(groups)), append(groups, more[k])
 			}
 			more[k].held++
@@ -237,13 +241,13 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 	return rows, groups
 }
 
-func (g *GroupRow) count(l *inspect.Lock) {
-	if l.Sure() {
+func (g *GroupRow) count(m *member) {
+	if m.sure {
 		g.held++
 	} else {
 		g.possible++
 	}
-	if l.Muted {
+	if m.muted {
 		g.muted++
 	}
 }
