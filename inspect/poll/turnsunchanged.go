@@ -12,7 +12,7 @@ const (
 	// and so bounds the age of its Idle, its sample times and the figures in its Findings. It grows with
 	// the number of locks, up to shownMost.
 	shownFor  = 10 * time.Second
-	shownMost = 2 * time.Minute
+	shownMost = 5 * time.Minute
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
 )

@@ -25,14 +25,14 @@ import (
 var (
 	watchLocks  = flag.Int("cli.watchlocks", 100_000, "how many locks BenchmarkWatchCost watches")
 	watchSettle = flag.Duration("cli.watchsettle", 30*time.Second, "how long BenchmarkWatchCost waits after the first scan before it measures CPU time")
-	watchFor    = flag.Duration("cli.watchfor", 2*time.Minute, "how long BenchmarkWatchCost measures CPU time")
+	watchFor    = flag.Duration("cli.watchfor", 8*time.Minute, "how long BenchmarkWatchCost measures CPU time")
 	watchBeside = flag.String("cli.watchbeside", "", "another dlock binary that BenchmarkWatchCost runs at the same time")
 	watchArgs   = flag.String("cli.watchargs", "", "options for each command of BenchmarkWatchCost, such as --stuck-after 20s")
 )
 
 // BenchmarkWatchCost runs the live view, export and watch side by side on a server with plain
 // locks that do not change. It reports the steady CPU use of each in percent of a core, and its
-// peak resident size since the start. An unchanged lock is judged again every two minutes, so a
+// peak resident size since the start. An unchanged lock is judged again every four minutes, so a
 // shorter measurement misses some of the work.
 //
 //	go test ./ui/cli -run - -bench WatchCost -benchtime 1x -cli.watchbeside /path/to/older/dlock
