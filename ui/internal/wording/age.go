@@ -41,17 +41,6 @@ func (a Age) Shown() (since time.Time, atMost bool) {
 	return a.Earliest, !a.Exact()
 }
 
-// Oldest is the age of the older of two holds.
-func (a Age) Oldest(b Age) Age {
-	if b.Earliest.Before(a.Earliest) { // also if b has no upper bound
-		a.Earliest = b.Earliest
-	}
-	if a.Latest.IsZero() || !b.Latest.IsZero() && b.Latest.Before(a.Latest) {
-		a.Latest = b.Latest
-	}
-	return a
-}
-
 // Cell is the age for a table, with a mark before a bound. A live table has [Steady] times.
 func (a Age) Cell(now time.Time, ascii, live bool) text.Safe {
 	var atLeast, atMost text.Safe = "≥", "≤"
