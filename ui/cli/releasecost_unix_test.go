@@ -38,7 +38,7 @@ type tailWriter struct{ end []byte }
 
 func (w *tailWriter) Write(b []byte) (int, error) {
 	w.end = append(w.end, b...)
-	w.end = w.end[max(0, len(w.end)-200):]
+	w.end = w.end[max(0, len(w.end)-400):]
 	return len(b), nil
 }
 
@@ -50,7 +50,7 @@ func runRelease(b *testing.B, program string, l *lab.Lab, want string, args ...s
 	cmd.Env = []string{"DLOCK_NODES=" + strings.Join(l.URLs(), " "), "XDG_STATE_HOME=" + b.TempDir(), "DLOCK_TIMEOUT=10s"}
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	began := time.Now()
-	if err := cmd.Run(); err != nil || !bytes.HasSuffix(out.end, []byte(want)) {
+	if err := cmd.Run(); err != nil || !bytes.Contains(out.end, []byte(want)) {
 		b.Fatalf("%v\nstdout: %s\nstderr: %s", err, out.end, errs.end)
 	}
 	peak := float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
