@@ -26,6 +26,7 @@ func (p *probe) decideRead(q *question) {
 	if q.Fresh || !unchanged || outdated(b, q.Sample, q.Key, q.keys) || p.worthReading(b, q.Sample.Sent()) {
 		if q.read = true; q.idle == nil {
 			s.Idle, s.Touched, s.IdleAsked = 0, nil, false // the idle time is read with the value
+			q.routine = unchanged && !q.Fresh && !q.idleIsRecent
 		}
 		return
 	}
@@ -46,6 +47,12 @@ func mayBeRewritten(q *question) bool {
 	}
 	// A new holder of a string with a TTL shows in the expiry.
 	return (b.Never || b.Reading.Type() != "string") && q.Sample.Sent().Sub(b.ReadAt()) >= rereadSlow
+}
+
+// idleSinceOwnRead reports whether a routine read found no access since the previous read. The TTL shows
+// as much, and keeping such an idle time for one poll would have the lock classified twice more.
+func (q *question) idleSinceOwnRead() bool {
+	return q.routine && evidence.SameValue(q.Before, q.Sample) && !evidence.TouchedBetween(q.Before, q.lastTouch)
 }
 
 // companionType returns the type of a confirmed companion, such as a queue. Its content is not needed,

@@ -38,6 +38,7 @@ type question struct {
 
 	lastTouch   time.Time // according to the idle time
 	read        bool      // the value is to be read
+	routine     bool      // only because the last read is old, in a poll that keeps no idle times
 	untyped     bool      // it is not a string, or not known to be one
 	typeChanged bool
 	// collection is "hash", "set", "zset", "list" or "". length and bytes are its size, -1 if unknown.
@@ -165,7 +166,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 		}
 	}
 	for _, q := range questions {
-		if !ownsIdleTime(&q.Sample) {
+		if !ownsIdleTime(&q.Sample) || q.idleSinceOwnRead() {
 			q.Sample.Idle, q.Sample.Touched, q.Sample.IdleAsked = 0, nil, false
 		}
 		if q.Known {
