@@ -84,7 +84,7 @@ func (t *table) enter(key string) *knownKey {
 	k, ok := t.known[key]
 	if !ok {
 		k = t.room.known.One()
-		k.key = key
+		k.key, k.turn.rank = key, uint32(len(t.known))
 		t.known[key] = k
 	}
 	return k

@@ -29,6 +29,7 @@ type turns struct {
 	deadlines      deadlines
 	began          time.Time     // when all keys were last classified
 	seen           conditions    // at that time
+	rebuildVisible bool          // in this poll, even if they are unchanged
 	behind         bool          // all keys are to be classified, in a snapshot that follows at once
 	all            bool          // all keys are classified for the current snapshot
 	gone           []*judge.Lock // locks of the last snapshot that the current one replaces or omits
@@ -44,6 +45,7 @@ type keyTurn struct {
 	judged  uint32        // the number of classifications
 	seen    uint32        // the last poll in which it was visible
 	picked  uint32        // the value of turns.picks when it was last picked
+	rank    uint32        // the number of keys that were known when it was found
 	ask     bool          // it must be read again when it is due
 	hurried bool          // it is in rotation.front
 	retired bool          // it is in turns.lingering

@@ -150,7 +150,8 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 	return keys
 }
 
-// byAge lists all known keys, oldest sample first.
+// byAge lists all known keys, oldest sample first. The keys of one round trip keep the order in which they
+// were found, which is their order in memory: among many keys, cache misses dominate the cost of a poll.
 func (t *turns) byAge() []*knownKey {
 	type aged struct {
 		key *knownKey
@@ -158,7 +159,7 @@ func (t *turns) byAge() []*knownKey {
 	}
 	all := make([]aged, 0, len(t.known))
 	for _, k := range t.known {
-		all = append(all, aged{k, t.askedAt(k).UnixNano()})
+		all = append(all, aged{k, t.askedAt(k).UnixNano() + int64(k.turn.rank)})
 	}
 	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
 	keys := make([]*knownKey, len(all))

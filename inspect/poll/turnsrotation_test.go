@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/inspect/store"
 )
 
@@ -185,5 +186,55 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 		if n := s.compose().Target.Nodes[0].Locks.Value - lasting; n > 2*perLook {
 			t.Fatalf("look %d: %d short locks are counted, and %d are held", look, n, perLook)
 		}
+	}
+}
+
+// The first locks of a long list are read in each poll. Without a screen they are rebuilt only
+// now and then while they are unchanged, and at once when they change.
+func TestUnchangedFirstLocksAreRebuiltEachPollOnlyOnScreen(t *testing.T) {
+	const polls, key = 20, "lock:0"
+	for _, c := range []struct {
+		visible  []string
+		rebuilds int
+	}{{nil, 2}, {[]string{key}, polls}} {
+		s, _ := crew(1, maxKeysEachPoll+100)
+		now := time.Now()
+		expiry := now.Add(time.Hour)
+		s.inspector.now = func() time.Time { return now }
+		s.inspector.SetVisible(c.visible)
+		s.compose()
+		poll := func(token string) *judge.Lock {
+			now = now.Add(time.Second)
+			if !slices.Contains(keysOf(s.next(now)[0].keys), key) {
+				t.Fatalf("visible %q: %s is not read", c.visible, key)
+			}
+			one := evidence.Sample{Presence: evidence.Present, Reading: text(token), Life: expiry.Sub(now), Asked: when(now)}
+			tell(s.inspection, 0, store.Report{Answers: []store.Question{{Key: key, Sample: one}}})
+			s.compose()
+			return s.known[key].lock
+		}
+		poll("token")
+		last, rebuilds := poll("token"), 0
+		for range polls {
+			if l := poll("token"); l != last {
+				last, rebuilds = l, rebuilds+1
+			}
+		}
+		if rebuilds != c.rebuilds {
+			t.Errorf("visible %q: rebuilt in %d of %d polls, want %d", c.visible, rebuilds, polls, c.rebuilds)
+		}
+		for _, token := range []string{"second", "third"} {
+			if l := poll(token); l.Copies[0].Token != token {
+				t.Errorf("visible %q: shows %q, want %q", c.visible, l.Copies[0].Token, token)
+			}
+		}
+	}
+}
+
+func TestKeysOfOneRoundTripKeepTheirOrder(t *testing.T) {
+	s, keys := crew(1, 1000)
+	hear(s, time.Now(), keys[:400])
+	if got, want := keysOf(s.byAge()), slices.Concat(keys[400:], keys[:400]); !slices.Equal(got, want) {
+		t.Errorf("the pass begins with %q, want %q", got[:5], want[:5])
 	}
 }

@@ -31,7 +31,8 @@ type repeated struct {
 // repeats reports whether a member's reply agrees with the last snapshot, so that the lock needs no new
 // classification. If so, it queues the reply for the lock's history.
 func (t *turns) repeats(m *member, k *knownKey, at int, before, one evidence.Sample) bool {
-	if k.track == nil || k.lock == nil || k.turn.seen == t.looks || m.outdated(before) || !k.track.Stands(k.lock, at, before, one) {
+	rebuilt := k.turn.seen == t.looks && t.rebuildVisible
+	if k.track == nil || k.lock == nil || rebuilt || m.outdated(before) || !k.track.Stands(k.lock, at, before, one) {
 		return false
 	}
 	aged := one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(t.reuseFor(), k.key)
@@ -85,5 +86,7 @@ func (t *turns) markVisible(interval time.Duration) (asks func(*knownKey) bool) 
 	t.looks++
 	t.onScreen(func(k *knownKey) { k.turn.seen = t.looks })
 	turn, turns := t.looks, uint32(max(1, companionsAge/interval))
+	// Without a screen, a new list of very many locks in each poll would only update sample times.
+	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || turn%turns == 0
 	return func(k *knownKey) bool { return k.turn.seen == t.looks || (store.Scatter(k.key)+turn)%turns == 0 }
 }

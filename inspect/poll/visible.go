@@ -12,9 +12,10 @@ const (
 )
 
 // SetVisible sets the locks that are on screen. Among many locks a Watch reads these in each poll, and the
-// others in rotation. If keys is empty, the first locks of the last snapshot count as visible. Keys after
-// the first thousand, and keys that are not locks, are ignored. It does not block, may be called from any
-// goroutine, and applies from the next poll until the next call.
+// others in rotation. If keys is empty, it reads the first locks of the last snapshot in each poll, and
+// updates the sample times of unchanged ones every ten seconds. Keys after the first thousand, and keys
+// that are not locks, are ignored. It does not block, may be called from any goroutine, and applies from
+// the next poll until the next call.
 func (i *Inspector) SetVisible(keys []string) {
 	keys = slices.Clone(keys[:min(len(keys), visibleMost)])
 	i.mu.Lock()

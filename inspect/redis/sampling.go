@@ -182,7 +182,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, detailed bool) error {
 	b := p.batch()
 	idle, early, bytes := p.allowed("OBJECT"), 0, 0
-	b.cmds = make([]redis.Cmder, 0, 3*len(questions))
+	b.cmds = make([]redis.Cmder, 0, len(questions))
 	for _, q := range questions {
 		q.first.about(q.Key)
 		b.add(q.first.pttl)
@@ -249,13 +249,7 @@ func (p *probe) plan(questions []*question, plain bool) {
 }
 
 func clampTTL(ms int64) time.Duration {
-	if ms <= 0 {
-		return 0
-	}
-	if ms > int64(maxTTL/time.Millisecond) {
-		return maxTTL
-	}
-	return time.Duration(ms) * time.Millisecond
+	return time.Duration(min(max(ms, 0), maxTTL.Milliseconds())) * time.Millisecond
 }
 
 func (p *probe) readIdle(q *question, at *evidence.Trip) {
