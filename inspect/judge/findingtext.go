@@ -49,7 +49,7 @@ func (f Finding) Recovered(at time.Time) Finding {
 	return out.withUndated()
 }
 
-// Timeless is Undated, or Text for a finding whose text stays true.
+// Timeless is Undated, or else Text. It remains for programs that build findings without Undated.
 func (f Finding) Timeless() string { return cmp.Or(f.withUndated().Undated, f.Text) }
 
 // withUndated completes a finding that was stored without Undated.

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -31,7 +32,7 @@ func (m *summing) once(f *inspect.NodeFinding) bool {
 		return false
 	}
 	id := f.ID + "\x00" + strings.Join(f.Nodes, "\x00")
-	last, when, apart, text := m.moments[id], f.At.Time(), onceApart, f.Timeless()
+	last, when, apart, text := m.moments[id], f.At.Time(), onceApart, cmp.Or(f.Undated, f.Text)
 	if again := len(f.Nodes) == 1 && m.restarted[f.Nodes[0]]; again && f.ID == evidence.FindingRestarted {
 		delete(m.restarted, f.Nodes[0])
 		last = nil // however soon after the one before

@@ -292,7 +292,7 @@ func (r report) findings(s *record.Summary) {
 		}
 		// What was said at first would seem to hold for as long as the finding did.
 		if f.Growing {
-			f.Text = fmt.Sprintf("%s Their number grew until %s, to %d.", f.Timeless(), r.clock(f.Grew), f.Most)
+			f.Text = fmt.Sprintf("%s Their number grew until %s, to %d.", f.Undated, r.clock(f.Grew), f.Most)
 		}
 		if len(f.Alike) > 0 {
 			f.Text += " Also found on " + strings.Join(f.Alike, ", ") + "."
