@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -137,12 +138,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 	if err := p.askTTLs(ctx, c, questions, detailed); err != nil {
 		return err
 	}
-	reads := make([]*question, 0, len(questions))
-	for _, q := range questions {
-		if q.read {
-			reads = append(reads, q)
-		}
-	}
+	reads := slices.DeleteFunc(slices.Clone(questions), func(q *question) bool { return !q.read })
 	steps := []func(context.Context, *cost, []*question) error{p.askValues, p.askKind, p.askSize, p.askItems, p.askScripts}
 	if !how.plain {
 		steps = append(steps, p.askExtras)

@@ -33,3 +33,15 @@ func TestDoctorWhereScriptsAreForbidden(t *testing.T) {
 		t.Errorf("no script may be run:\n%s", e.out)
 	}
 }
+
+func TestDoctorSaysWhenItDoesNotCheckAllLocksForWaiters(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1, "--save", "3600 1")
+	s.do([]int{1}, "EVAL", "for n = 1, 201 do redis.call('set', 'lock:item:' .. n, 'holder-' .. n, 'ex', 3600) end return 1", "0")
+	if e := s.run("doctor", "--watch", "1s"); !strings.Contains(e.err, "only 200 of 201 locks") {
+		t.Errorf("all locks:\n%s", e.err)
+	}
+	if e := s.run("doctor", "lock:item:1*", "--watch", "1s"); strings.Contains(e.err, "checked for waiters") {
+		t.Errorf("some locks:\n%s", e.err)
+	}
+}

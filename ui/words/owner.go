@@ -65,7 +65,7 @@ func Called(o *inspect.Owner) string { return o.Called() }
 // OnNodes says which nodes store an owner's token.
 func OnNodes(o inspect.Owner) text.Safe {
 	if len(o.Votes) == 0 {
-		return "(not found on any reachable node)"
+		return "(not seen on any reachable node)"
 	}
 	return "on " + Listed(o.Votes)
 }

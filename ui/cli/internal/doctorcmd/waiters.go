@@ -55,6 +55,9 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 	if only == nil || limit == 0 {
 		return nil
 	}
+	if len(locks) > maxWatched {
+		f.Warnf("only %d of %d locks with a long TTL or none are checked for waiters; give a glob to check others, or run dlock who", maxWatched, len(locks))
+	}
 	watching, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	var last inspect.Snapshot
