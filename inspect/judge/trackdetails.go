@@ -21,7 +21,7 @@ type details struct {
 	holder    holder // the last known holder
 	lastOwner string // the last subject's token, to show when no node is reachable
 
-	// The remaining fields are about the subject.
+	// The remaining fields are about the subject: the holder whose age and renewals are tracked.
 	subject      holder
 	granted      evidence.Moment // when the quorum was granted, from the fencing keys
 	lastRenewal  evidence.Moment

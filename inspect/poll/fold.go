@@ -10,8 +10,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// orphansMost bounds the companions that are watched without their lock, and companionsMost all companions.
-const orphansMost, companionsMost = 1000, 100_000
+// maxOrphans bounds the companions that are watched without their lock, and maxCompanions all companions.
+const maxOrphans, maxCompanions = 1000, 100_000
 
 // folds tracks the keys that are listed under a lock and not on their own: companions, such as a queue, and
 // the parts of a lock with several keys.
@@ -56,7 +56,7 @@ func (t *table) fold(sights []evidence.Sighting, now time.Time) {
 		if f.note(one.Companion, now) {
 			t.mark(t.known[one.Of])
 		}
-		if _, listed := t.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < orphansMost && !t.known[one.Of].there() {
+		if _, listed := t.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < maxOrphans && !t.known[one.Of].there() {
 			f.orphans[one.Key] = &judge.Orphan{Sighting: one, Since: now}
 			t.mark(t.enter(one.Key))
 		}
@@ -74,7 +74,7 @@ func (f *folds) note(one evidence.Companion, now time.Time) bool {
 			list[at].Type = one.Type
 			return true
 		}
-	case f.count < companionsMost:
+	case f.count < maxCompanions:
 		f.companions[one.Of] = append(list, companionSeen{one, now})
 		f.count++
 		return true

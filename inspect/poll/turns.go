@@ -14,7 +14,7 @@ import (
 // reads the visible keys and a share of the others.
 const maxKeysEachPoll = 4000
 
-// turns is the agenda of a Watch. It reads as many keys as the budget allows, in rotation, and classifies
+// turns is the [agenda] of a Watch. It reads as many keys as the budget allows, in rotation, and classifies
 // only those that changed or whose deadline has passed.
 type turns struct {
 	everything
