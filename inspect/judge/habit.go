@@ -92,7 +92,7 @@ func (c *Case) comparison() string {
 	if g == nil {
 		return ""
 	}
-	times := "TTL " + human(max(g.TTL, c.track.fullTTL.Round(time.Second)))
+	times := "observed TTL " + human(max(g.TTL, c.track.fullTTL.Round(time.Second)))
 	if g.P50 > 0 {
 		times = "p50 " + human(g.P50) + ", " + times
 	}
