@@ -35,8 +35,9 @@ type knownKey struct {
 	lock    *judge.Lock  // as listed in the last snapshot, or nil
 	turn    keyTurn      // used only by [turns]
 	counted counted
-	news    bool // the agenda has queued it for classification
-	dropped bool // removed from the table
+	rank    uint32 // the number of keys that were known when it was found
+	news    bool   // the agenda has queued it for classification
+	dropped bool   // removed from the table
 	// over says that its lock has ended and no node has had the key since. An agenda may keep reading it,
 	// but it is not classified: without its track, unreachable nodes would make it unknown.
 	over bool
@@ -84,7 +85,7 @@ func (t *table) enter(key string) *knownKey {
 	k, ok := t.known[key]
 	if !ok {
 		k = t.room.known.One()
-		k.key, k.turn.rank = key, uint32(len(t.known))
+		k.key, k.rank = key, uint32(len(t.known))
 		t.known[key] = k
 	}
 	return k

@@ -45,7 +45,6 @@ type keyTurn struct {
 	judged  uint32        // the number of classifications
 	seen    uint32        // the last poll in which it was visible
 	picked  uint32        // the value of turns.picks when it was last picked
-	rank    uint32        // the number of keys that were known when it was found
 	ask     bool          // it must be read again when it is due
 	hurried bool          // it is in rotation.front
 	retired bool          // it is in turns.lingering

@@ -159,7 +159,7 @@ func (t *turns) byAge() []*knownKey {
 	}
 	all := make([]aged, 0, len(t.known))
 	for _, k := range t.known {
-		all = append(all, aged{k, t.askedAt(k).UnixNano() + int64(k.turn.rank)})
+		all = append(all, aged{k, t.askedAt(k).UnixNano() + int64(k.rank)})
 	}
 	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
 	keys := make([]*knownKey, len(all))
