@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/demo/store"
+	lockstore "dlock/inspect/store"
 	"dlock/lockcore"
 	"dlock/lockcore/fence"
 )
@@ -333,12 +334,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
 	}
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return lockstore.Sleep(ctx, d) == nil
 }
 
 // poll asks ok once a period, and reports whether it said yes before the limit or the end of ctx.

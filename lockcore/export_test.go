@@ -67,7 +67,7 @@ func ReleaseBehindARenewal(renewed, released *Lock) (bool, error) {
 }
 
 // WithNow sets the clock a Locker goes by.
-func WithNow(now func() time.Time) Option { return withNow(now) }
+func WithNow(now func() time.Time) Option { return func(c *config) { c.now = now } }
 
 // WithBrief sets up to which length leases are waited for without a search.
 func WithBrief(d time.Duration) Option { return func(c *config) { c.brief, c.roundLimit = d, d/2 } }

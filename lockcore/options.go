@@ -172,8 +172,6 @@ func WithReplicas(n int, timeout time.Duration) Option {
 // is called once.
 func WithObserver(o Observer) Option { return func(c *config) { c.observer = c.observer.with(o) } }
 
-func withNow(now func() time.Time) Option { return func(c *config) { c.now = now } }
-
 // with returns the configuration changed by opts.
 func (c config) with(opts []Option) config {
 	for _, o := range opts {

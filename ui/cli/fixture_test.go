@@ -100,7 +100,6 @@ var (
 	lockOf         = clitest.Lock
 	never          = clitest.Never
 	picture        = clitest.Snapshot
-	refs           = clitest.Refs
 )
 
 const tokenA, tokenB = clitest.TokenA, clitest.TokenB

@@ -109,7 +109,7 @@ func anyLock(t *rapid.T) inspect.Lock {
 func anySnapshot(t *rapid.T) inspect.Snapshot {
 	s := picture(3, nil)
 	for range rapid.IntRange(0, 4).Draw(t, "locks") {
-		s.Locks = append(s.Locks, refs(anyLock(t))...)
+		s.Locks = append(s.Locks, new(anyLock(t)))
 	}
 	s.Target.Nodes[1].Error = hostile().Draw(t, "error")
 	s.Target.Nodes[1].State = rapid.SampledFrom([]inspect.NodeState{inspect.NodeUp, inspect.NodeDown, inspect.NodeDenied, inspect.NodePending}).Draw(t, "state")

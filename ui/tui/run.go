@@ -140,16 +140,14 @@ func Run(ctx context.Context, c Config, s Source) error {
 
 	var feeders sync.WaitGroup
 	guard := func(f func()) {
-		feeders.Add(1)
-		go func() {
-			defer feeders.Done()
+		feeders.Go(func() {
 			defer func() {
 				if v := recover(); v != nil {
 					crashed(v)
 				}
 			}()
 			f()
-		}()
+		})
 	}
 	for _, a := range apps {
 		w, box := a.backend, newMailbox()

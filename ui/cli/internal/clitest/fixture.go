@@ -85,9 +85,12 @@ func Lock(key string, ttl inspect.Expiry, answers ...string) inspect.Lock {
 // Snapshot is a snapshot of locks on n nodes; the named ones are down.
 func Snapshot(n int, locks []inspect.Lock, down ...int) inspect.Snapshot {
 	s := inspect.Snapshot{
-		Seq: 1, At: Now, Complete: len(down) == 0, Locks: Refs(locks...),
+		Seq: 1, At: Now, Complete: len(down) == 0,
 		Target: inspect.Target{Topology: inspect.Redlock, Quorum: n/2 + 1},
 		Scan:   inspect.Progress{Match: []string{"lock:*"}, Keys: 1234, Passes: 1},
+	}
+	for i := range locks {
+		s.Locks = append(s.Locks, &locks[i])
 	}
 	if n == 1 {
 		s.Target.Topology = inspect.Single
@@ -107,13 +110,4 @@ func Snapshot(n int, locks []inspect.Lock, down ...int) inspect.Snapshot {
 		}
 	}
 	return s
-}
-
-// Refs are locks as a snapshot has them.
-func Refs(locks ...inspect.Lock) []*inspect.Lock {
-	out := make([]*inspect.Lock, len(locks))
-	for i := range locks {
-		out[i] = &locks[i]
-	}
-	return out
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 )
 
@@ -95,13 +96,9 @@ func (w *following) Watch(ctx context.Context, emit func(inspect.Snapshot)) erro
 	defer follower.Wait()
 	defer end(nil)
 	follower.Go(func() {
-		for ctx.Err() == nil {
-			select {
-			case <-ctx.Done():
-			case <-time.After(followPeriod):
-				if err := w.follow(); err != nil {
-					end(err)
-				}
+		for store.Sleep(ctx, followPeriod) == nil {
+			if err := w.follow(); err != nil {
+				end(err)
 			}
 		}
 	})
