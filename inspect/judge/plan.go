@@ -43,6 +43,9 @@ func PlanRelease(l Lock, token string) (Plan, error) { return planRelease(l, tok
 // such a holder are unknown, so do not use this for a release that depends on them.
 func PlanUnread(l Lock, token string) (Plan, error) { return planRelease(l, token, true) }
 
+// StoredToken is [Lock.StoredToken] for the plan's token.
+func (p Plan) StoredToken() string { return cmp.Or(p.from, &Lock{}).StoredToken(p.Token) }
+
 func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if c := l.Companion; c != nil && c.Role == dialect.RoleMarker {
 		return Plan{}, ErrCannotRelease{Reason: "this is not a lock, but the marker dlock uses to detect data loss on a node."}

@@ -23,6 +23,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -298,6 +299,40 @@ func TestADryRunLeavesTheAgeToTheRealRun(t *testing.T) {
 			// The next holder does not inherit the age.
 			setOn(t, server, "lock:a", c.value, c.ttl)
 			wantCode(t, s.run(args...), exit.NotThere)
+		})
+	}
+}
+
+// A server counts idle time in seconds, so a key that is written right after a release can look as if
+// the release's own read had been its last access.
+func TestTheNextHoldDoesNotInheritTheAgeOfAReleasedOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		key, value string
+		release    []string
+	}{
+		"by age":       {"lock:a", uniqueToken, []string{"--if-held-for", "10m"}},
+		"by token":     {"lock:a", uniqueToken, []string{"--token", uniqueToken}},
+		"non-unique":   {"lock:a", "locked", []string{"--if-no-expiry"}},
+		"masked value": {"session:a", uniqueToken, []string{"--token", dialect.Mask(uniqueToken), "--yes"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, lab.Process, 1)
+			server := clientsOf(t, s.lab.Nodes()...)
+			acquire := func(idleSeconds int) {
+				setOn(t, server, c.key, c.value, 0)
+				s.do([]int{1}, "RESTORE", c.key, 0, server[0].Dump(t.Context(), c.key).Val(), "REPLACE", "IDLETIME", idleSeconds)
+			}
+			release := append([]string{"release", c.key}, c.release...)
+			for _, next := range [][]string{{"release", c.key, "--if-held-for", "10m", "--yes"}, {"get", c.key}} {
+				acquire(3600)
+				wantCode(t, s.run(release...), exit.OK)
+				acquire(1)
+				if e := s.run(next...); strings.Contains(e.out, "1h00m") || s.stored(1, c.key) != c.value {
+					t.Errorf("%s took the new hold for the old one:\n%s%s", next[0], e.out, e.err)
+				}
+			}
 		})
 	}
 }

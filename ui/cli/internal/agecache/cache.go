@@ -240,6 +240,17 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 	}
 }
 
+// Forget ends the age of a hold that dlock may have released. The next holder may write the same token
+// too soon for the idle time to show it. The entry expires now instead of being deleted, since a merge
+// with the file would restore it.
+func (c *Cache) Forget(id inspect.ID, token string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.now().UnixMilli()
+	c.known.put(hashOfHold(id, token), entry{since: now, last: now, ends: now, sure: now})
+	c.unsaved = cmp.Or(c.unsaved, now)
+}
+
 // RecordWatched records a snapshot of a watch, after which ages may rest on several polls.
 func (c *Cache) RecordWatched(at time.Time, locks []*inspect.Lock) {
 	c.Record(at, locks)

@@ -56,6 +56,14 @@ func (r *cachingInspector) Stream(ctx context.Context, emit func(time.Time, []*i
 	})
 }
 
+func (r *cachingInspector) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
+	result := r.Inspector.Execute(ctx, p, dryRun)
+	if untouched := dryRun || result.Outcome == inspect.OutNotSent || result.Outcome == inspect.OutRefused; !untouched {
+		r.ages.Forget(p.ID, p.StoredToken())
+	}
+	return result
+}
+
 // Watch records a snapshot now and then, and the last one. Of PostgreSQL each snapshot counts,
 // since a hold has its name only while a client waits.
 func (r *cachingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
