@@ -20,6 +20,7 @@ import (
 var layers = []string{
 	".",
 	"ui/cli",
+	"ui/cli/internal/whycmd",
 	"ui/cli/internal/democmd ui/cli/internal/doctorcmd",
 	"ui/cli/internal/listcmd ui/cli/internal/watchcmd ui/cli/internal/releasecmd ui/cli/internal/lockcmd ui/cli/internal/livecmd ui/cli/internal/exportcmd ui/cli/internal/whocmd",
 	"ui/cli/internal/cmdutil",
@@ -49,6 +50,7 @@ var layers = []string{
 	"inspect/access inspect/internal/recipe inspect/internal/stall inspect/internal/lockcache",
 	"inspect/judge inspect/store",
 	"inspect/trace",
+	"inspect/internal/holds",
 	"inspect/evidence",
 	"inspect/dialect lockcore/locktest",
 	"lockcore lockcore/consensus",

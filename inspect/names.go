@@ -17,6 +17,8 @@ type (
 	Endings          = judge.Endings
 	Group            = judge.Group
 	Groups           = judge.Groups
+	GroupEvidence    = judge.GroupEvidence
+	HoldLog          = judge.HoldLog
 	Expiry           = evidence.Expiry
 	Maybe[T any]     = evidence.Maybe[T]
 	Told             = judge.Told
@@ -99,24 +101,31 @@ const (
 
 // The values of [EventKind].
 const (
-	Taken      = judge.Taken
-	Renewed    = judge.Renewed
-	Released   = judge.Released
-	Ended      = judge.Ended
-	HandedOver = judge.HandedOver
-	LostNode   = judge.LostNode
-	GainedNode = judge.GainedNode
-	WentSplit  = judge.WentSplit
-	WentNoTTL  = judge.WentNoTTL
-	NodeWentUp = judge.NodeWentUp
-	NodeFell   = judge.NodeFell
-	Operator   = judge.Operator
-	Gap        = judge.Gap
+	Taken       = judge.Taken
+	Renewed     = judge.Renewed
+	Released    = judge.Released
+	Ended       = judge.Ended
+	HandedOver  = judge.HandedOver
+	LostNode    = judge.LostNode
+	GainedNode  = judge.GainedNode
+	WentSplit   = judge.WentSplit
+	WentNoTTL   = judge.WentNoTTL
+	NodeWentUp  = judge.NodeWentUp
+	NodeFell    = judge.NodeFell
+	Operator    = judge.Operator
+	Gap         = judge.Gap
+	AlarmRaised = judge.AlarmRaised
+	AlarmEnded  = judge.AlarmEnded
 )
 
 // The values of [Cause].
 const (
 	CauseLost         = judge.CauseLost
+	CauseBlocking     = judge.CauseBlocking
+	CauseOverdue      = judge.CauseOverdue
+	CauseLeak         = judge.CauseLeak
+	CauseConvoy       = judge.CauseConvoy
+	CauseDeadlock     = judge.CauseDeadlock
 	CauseEvicted      = judge.CauseEvicted
 	CauseRestDeleted  = judge.CauseRestDeleted
 	CauseAfterExpiry  = judge.CauseAfterExpiry
@@ -194,6 +203,12 @@ const (
 	StatusNoLock     = judge.StatusNoLock
 	StatusExpired    = judge.StatusExpired
 	StatusReleased   = judge.StatusReleased
+	StatusDeadlock   = judge.StatusDeadlock
+	StatusConvoy     = judge.StatusConvoy
+	StatusLeak       = judge.StatusLeak
+	StatusOverdue    = judge.StatusOverdue
+	StatusChained    = judge.StatusChained
+	StatusLeaked     = judge.StatusLeaked
 )
 
 // The values of [Sign].

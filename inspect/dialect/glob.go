@@ -84,3 +84,6 @@ func globByte(glob string, g int, b byte) (next int, ok bool) {
 func MatchesAny(globs []string, key string) bool {
 	return slices.ContainsFunc(globs, func(glob string) bool { return GlobMatches(glob, key) })
 }
+
+// PrefixGlob returns the glob of all keys that begin with a prefix.
+func PrefixGlob(prefix string) string { return globbed(prefix) + "*" }

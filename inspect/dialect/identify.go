@@ -26,6 +26,8 @@ type Libraries struct {
 	Searched []string
 	// Keep picks keys that are at least [Perhaps], unless they are among Data; nil picks none.
 	Keep func(Entry) bool
+	// Used reports whether clients were seen to use the keys of this key's group as locks; nil means none.
+	Used func(key string) bool
 }
 
 // What classifies a key: a lock, a possible lock (Perhaps) or data.
@@ -63,7 +65,7 @@ const (
 	longLived
 	// Sought is data that is listed, since it has a token or marker and a glob such as *job* matches it.
 	Sought
-	// ByGlob goes with [Lock]: the key is one only under a glob of Named.
+	// ByGlob goes with [Lock]: the key is one only under a glob of Named, or by how clients use it.
 	ByGlob
 )
 
@@ -124,6 +126,9 @@ func (l *Libraries) Identify(c Clues) Identity {
 		if plain.Named = nil; plain.identify(c).Is != Lock {
 			is.Why = ByGlob
 		}
+	}
+	if is.Is != Lock && l.IsUsed(c.Entry.Key) && l.fitsUse(c) {
+		is = Identity{Lock, ByGlob}
 	}
 	if is.Is == Data && is.Why != Taught && l.Keep != nil && l.Keep(c.Entry) {
 		is.Is = Perhaps
@@ -336,9 +341,7 @@ func (l *Libraries) Expects(key string) bool {
 
 // Hints reports whether a name makes its key worth reading, whatever its TTL.
 func (l *Libraries) Hints(key string) bool {
-	return cluesOfName(key).has(saysLock|saysWork|saysJob|saysSlots) || l.searchedFor(key) || slices.ContainsFunc(searches(), func(s search) bool {
-		return strings.Contains(key, s.piece) && GlobMatches(s.glob, key)
-	})
+	return cluesOfName(key).has(saysLock|saysWork|saysJob|saysSlots) || l.searchedFor(key) || hasLibraryPattern(key)
 }
 
 // SaysLock reports whether a name has a word such as lock or mutex.

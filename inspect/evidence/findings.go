@@ -18,11 +18,13 @@ type FindingTraits uint8
 
 // The traits.
 const (
-	LockBug     FindingTraits = 1 << iota // package trace finds it in MONITOR output
-	Ambiguous                             // at medium severity it has a harmless explanation, so it can be muted
-	SameOnNodes                           // its text has no details of one server, so several nodes can share one row
-	Outage                                // it says why its nodes cannot be read
-	Restated                              // it adds nothing to a lock's state, age, TTL and waiters
+	LockBug      FindingTraits = 1 << iota // package trace finds it in MONITOR output
+	Ambiguous                              // at medium severity it has a harmless explanation, so it can be muted
+	SameOnNodes                            // its text has no details of one server, so several nodes can share one row
+	Outage                                 // it says why its nodes cannot be read
+	Restated                               // it adds nothing to a lock's state, age, TTL and waiters
+	StopsLocking                           // at high severity, its nodes can be read but grant no locks
+	IdleHolder                             // a store has found that the holder's session does nothing
 )
 
 // Is reports whether the kind has a trait.
@@ -63,6 +65,8 @@ var (
 	_                     = define("anonymous", Low, 0, "The library does not record holders", "The library does not record holders.")
 	_                     = define("blocking", High, Restated, "Clients are blocked by this lock", "The lock is stuck and has known waiters.")
 	_                     = define("careless", Low, 0, "The library releases without a token check", "The library's release does not check the token, so an old holder can delete the next holder's lock.")
+	FindingChained        = define("chained", Low, 0, "The holder waits for another lock", "The lock is stuck because its holder [waits for another lock](states.md#deadlocks-and-chains), which has the alarm.")
+	FindingConvoy         = define("convoy", Medium, Ambiguous, "Clients wait far longer than they hold the lock", "A trace has measured [waits of many times the hold time](states.md#convoys).")
 	_                     = define("cut", Low, 0, "Too many holders to read them all", "The lock has more holders than dlock reads.")
 	_                     = define("data", Low, 0, "The key does not look like a lock", "The key does not look like a lock.")
 	FindingDeclaredData   = define("declared-data", Low, 0, "The config marks this key as data", "The key matches the `data` setting, so dlock does not release it.")
@@ -71,12 +75,15 @@ var (
 	_                     = define("enqueued", Low, 0, "The holder may be a job that is still queued", "The library locks when a job is queued, so the holder may not be running.")
 	FindingHeldLong       = define("held-long", Medium, 0, "Held much longer than usual", "The lock has been held much longer than usual.")
 	FindingHot            = define("hot", Low, 0, "The holder changes faster than dlock refreshes", "The lock [changes holders faster than dlock polls](states.md#hot-locks). This is normal for short-lived locks.")
+	FindingLeak           = define("leak", Medium, Ambiguous, "A group has many overdue locks", "Five or more locks of one group are overdue: [a leak](states.md#leaks). The oldest has this finding.")
+	FindingLeaked         = define("leaked", Low, 0, "One of many overdue locks of its group", "The lock is part of a [leak](states.md#leaks).")
 	_                     = define("leftover", Low, 0, "Token mismatch on a minority of nodes", "A minority of nodes has another token.")
 	FindingLikelyWaiters  = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting", "A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
 	_                     = define("lingers", Low, 0, "The key is kept after the work is done", "The library keeps the key after the work is done.")
 	_                     = define("no-expiry", High, Restated, "The lock has no TTL and never expires", "The lock has no TTL. Medium if that is normal for the library.")
 	_                     = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes", "The copy on some nodes has no TTL.")
 	_                     = define("orphan", Medium, 0, "A wait queue exists without its lock", "A queue or other waiter key exists without its lock.")
+	FindingOverdue        = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group", "The hold has lasted [45 s and three times its group's longest](states.md#overdue-holds).")
 	_                     = define("partial", Medium, 0, "Stored on fewer nodes than the quorum", "One token is stored on fewer nodes than the quorum.")
 	_                     = define("parts", High, 0, "Some keys of the lock are missing or differ", "The keys of a multi-key lock are missing or have different tokens.")
 	_                     = define("perhaps", Low, 0, "The key may be a lock or data", "The key may be a lock or data.")
@@ -104,42 +111,42 @@ var (
 	FindingEviction      = define("eviction", High, SameOnNodes, "The maxmemory-policy allows evicting locks", "The `maxmemory-policy` can evict locks. High from 80% of `maxmemory`, or after an eviction.")
 	_                    = define("failover", Medium, 0, "Another server became the primary", "Another server became the primary while dlock was watching.")
 	FindingForbiddenKeys = define("forbidden-keys", Medium, SameOnNodes, "Access to some matching keys is denied", "The user may not read some matching keys.")
-	_                    = define("forgot", High, 0, "Quarantined after data loss or a first start", "A node is [quarantined](../concepts.md#quarantine) (data loss or first start) until a client, such as `dlock doctor --probe`, admits it.")
+	_                    = define("forgot", High, StopsLocking, "Quarantined after data loss or a first start", "A node is [quarantined](../concepts.md#quarantine) (data loss or first start) until a client, such as `dlock doctor --probe`, admits it.")
 	_                    = define("has-replicas", Low, SameOnNodes, "A failover can lose locks", "The primary has replicas, so a [failover](states.md#failover) can lose locks.")
 	_                    = define("lookup-failed", Medium, 0, "Cannot look up the current servers", "No sentinel reports the primary, or no cluster node reports the slots.")
-	FindingMisconf       = define("misconf", High, SameOnNodes, "Rejects writes: cannot write to disk", "The node rejects writes because it cannot write to disk (`MISCONF`).")
+	FindingMisconf       = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk", "The node rejects writes because it cannot write to disk (`MISCONF`).")
 	_                    = define("no-persistence", High, SameOnNodes, "No persistence: a restart loses locks", "Persistence is off, so the node loses its locks on restart.")
 	_                    = define("no-quorum", High, Outage, "Too few nodes are reachable for locking", "Too few nodes are reachable to acquire or renew locks.")
-	FindingNoReplicas    = define("no-replicas", High, SameOnNodes, "Rejects writes: too few replicas", "The node rejects writes because it has too few replicas (`NOREPLICAS`).")
+	FindingNoReplicas    = define("no-replicas", High, SameOnNodes|StopsLocking, "Rejects writes: too few replicas", "The node rejects writes because it has too few replicas (`NOREPLICAS`).")
 	_                    = define("no-scripts", High, 0, "Lua scripts are disabled or denied", "`EVAL` or `EVALSHA` is disabled or denied.")
 	FindingNotServing    = define("not-serving", High, Outage, "Reachable, but not serving requests", "The node replies with an error such as `LOADING`, `BUSY` or `CLUSTERDOWN`.")
 	FindingOldVersion    = define("old-version", High, SameOnNodes, "The server version is too old", "The server is older than Redis 6.0.")
 	_                    = define("open-slot", Medium, 0, "Slots are being migrated", "A cluster slot is being migrated, so waiters may have to poll.")
-	FindingOutOfMemory   = define("out-of-memory", High, SameOnNodes, "Out of memory: new locks may be rejected", "The node has reached `maxmemory` and rejects new locks (`OOM`).")
-	FindingPaused        = define("paused", High, SameOnNodes, "Writes are paused", "Writes are paused by `CLIENT PAUSE`, a failover or a shutdown.")
+	FindingOutOfMemory   = define("out-of-memory", High, SameOnNodes|StopsLocking, "Out of memory: new locks may be rejected", "The node has reached `maxmemory` and rejects new locks (`OOM`).")
+	FindingPaused        = define("paused", High, SameOnNodes|StopsLocking, "Writes are paused", "Writes are paused by `CLIENT PAUSE`, a failover or a shutdown.")
 	_                    = define("probe", High, 0, "A test lock failed", "A step of `dlock doctor --probe` failed.")
 	FindingPromoted      = define("promoted", Low, SameOnNodes, "Promoted from replica; locks may have been lost", "The primary was a replica. A client that acquired a lock just before the promotion may still act as its holder.")
-	_                    = define("quarantine", High, 0, "Quarantined: restarted or found empty", "A node is [quarantined](../concepts.md#quarantine) (restarted or found empty) until a known time, until a client admits it, or until enough other nodes are up.")
-	FindingReplicaVoter  = define("replica-voter", High, SameOnNodes, "Read-only replica; cannot grant locks", "A configured node is a read-only replica.")
+	_                    = define("quarantine", High, StopsLocking, "Quarantined: restarted or found empty", "A node is [quarantined](../concepts.md#quarantine) (restarted or found empty) until a known time, until a client admits it, or until enough other nodes are up.")
+	FindingReplicaVoter  = define("replica-voter", High, SameOnNodes|StopsLocking, "Read-only replica; cannot grant locks", "A configured node is a read-only replica.")
 	FindingRestarted     = define("restarted", High, SameOnNodes, "Started recently; locks may have been lost", "A node restarted recently and may have lost locks. Their holders may still be running.")
 	FindingSameServer    = define("same-server", High, 0, "Several nodes are the same server", "Several nodes are the same server, so its vote counts more than once.")
 	_                    = define("shard-down", High, Outage, "The shard is unreachable", "A cluster shard is unreachable, so its locks cannot be read or acquired.")
-	_                    = define("slots-uncovered", High, 0, "Some slots have no known server", "Some cluster slots have no server with a known address.")
+	_                    = define("slots-uncovered", High, StopsLocking, "Some slots have no known server", "Some cluster slots have no server with a known address.")
 	// Other stores.
-	_ = define("alarm", High, 0, "etcd has raised an alarm", "etcd has raised an alarm such as `NOSPACE`, and may reject new locks.")
+	_ = define("alarm", High, StopsLocking, "etcd has raised an alarm", "etcd has raised an alarm such as `NOSPACE`, and may reject new locks.")
 	_ = define("hidden", Low, 0, "Some details are hidden from this user", "The user may not see other users' sessions.")
 	_ = define("holder-waits", Medium, 0, "The holder is waiting for another lock", "The holder waits for another lock, and one of the two locks has a long wait.")
-	_ = define("idle-holder", High, 0, "The holder is idle while clients wait", "A client has waited for 10 s, and the holder's connection has been idle as long. A leader with waiting standbys looks the same.")
-	_ = define("idle-in-transaction", High, 0, "The holder is idle in a transaction", "Like `idle-holder`, in an open transaction.")
+	_ = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait", "A client has waited for 10 s, and the holder's connection has been idle as long. A leader with waiting standbys looks the same.")
+	_ = define("idle-in-transaction", High, IdleHolder, "The holder is idle in a transaction", "Like `idle-holder`, in an open transaction.")
 	_ = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key", "No client holds the lock; all wait for an older key below `NAME/`, which is data or the lock `NAME/other`.")
 	_ = define("member-down", Medium, 0, "A member is unreachable", "An etcd or ZooKeeper member in the URL is unreachable. Not checked through `--via`.")
 	_ = define("no-such-path", Medium, 0, "The path in the URL does not exist", "The URL's path does not exist.")
-	_ = define("other-waits", High, 0, "A client is waiting for an unlisted lock", "A client has waited for 10 s for something dlock does not list, such as a relation extension.")
-	_ = define("pooler-leak", High, 0, "A pooler reuses the holder's session", "A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High after a wait of 10 s.")
+	_ = define("other-waits", High, StopsLocking, "A client is waiting for an unlisted lock", "A client has waited for 10 s for something dlock does not list, such as a relation extension.")
+	_ = define("pooler-leak", High, IdleHolder, "A pooler reuses the holder's session", "A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High after a wait of 10 s.")
 	_ = define("possible-deadlock", High, 0, "Clients that poll may be deadlocked", "The holder polls for a lock whose holder waits for it in turn. Medium in a transaction's first 10 s, and if the queries do not show the numbers.")
 	_ = define("session-has-more", Low, 0, "The holder's lease has other keys too", "The holder's lease has other keys too.")
 	_ = define("slow-keepalive", Low, 0, "Disconnected holders are detected slowly", "`tcp_keepalives_idle` is 30 minutes or more, so a disconnected holder keeps its locks that long.")
-	_ = define("standby", High, 0, "The server is a standby, not the primary", "The server is a standby, which has none of the primary's locks.")
+	_ = define("standby", High, StopsLocking, "The server is a standby, not the primary", "The server is a standby, which has none of the primary's locks.")
 	_ = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby", "The holder's `COMMIT` waits for a synchronous standby: none is connected, or the statement or a waiter has taken 10 s.")
 	// Only in recordings of earlier versions.
 	FindingClusterShard = define("cluster-shard", High, SameOnNodes, "Part of a cluster; other shards are not read", "")

@@ -122,6 +122,15 @@ func (s *Sample) latest() time.Time   { return s.Received().Add(s.Life + time.Mi
 
 // Identify classifies the key as a lock, a possible lock or data. longest is the longest TTL seen before.
 func (s *Sample) Identify(of *dialect.Libraries, key string, longest time.Duration) dialect.Identity {
+	return of.Identify(s.clues(key, longest))
+}
+
+// MayBeRedlock reports whether the key is a lock if another independent node stores the same value.
+func (s *Sample) MayBeRedlock(of *dialect.Libraries, key string) bool {
+	return s.Presence == Present && s.Content() == Legible && of.MayBeRedlock(s.clues(key, 0))
+}
+
+func (s *Sample) clues(key string, longest time.Duration) dialect.Clues {
 	e, d := s.Reading.Entry(), s.Reading.Recognised().Decoded
 	e.Key = key
 	var first dialect.Holder
@@ -136,5 +145,8 @@ func (s *Sample) Identify(of *dialect.Libraries, key string, longest time.Durati
 	if longest = max(longest, s.Life); s.Never || s.Presence == Forbidden {
 		longest = dialect.Endless
 	}
-	return of.Identify(dialect.Clues{Entry: e, Decoded: d, By: s.Reading.Recognised().Dialect, Life: longest, Process: first.PID != 0, Signed: first.Owner != "" || !first.Since.IsZero(), Awaited: s.Beside.Extra().Waiting > 0})
+	return dialect.Clues{
+		Entry: e, Decoded: d, By: s.Reading.Recognised().Dialect, Life: longest,
+		Process: first.PID != 0, Signed: first.Owner != "" || !first.Since.IsZero(), Awaited: s.Beside.Extra().Waiting > 0,
+	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // Case is the working state for classifying one lock in one step. It is the only input of every rule.
@@ -21,6 +22,9 @@ type Case struct {
 	// lock is shown as [Lock.Hot].
 	unconfirmed, hot bool
 	grouped          evidence.Maybe[*Group] // cached by [Case.group]
+	// endedHold is the record of the hold that this step has ended, and stuck the verdict about the present one.
+	endedHold holds.Hold
+	stuck     stuckCase
 
 	lock *Lock // nil before it is filled in
 }
@@ -37,6 +41,8 @@ type Ruling struct {
 	// Passed is set if the lock ended too long ago to be listed, and Over if its key is gone too, so that
 	// its track can be dropped.
 	Passed, Over bool
+	// Unwanted is set if the key is not a lock, and not among [Rules.Sought].
+	Unwanted bool
 }
 
 // Step classifies one lock from the nodes' ballots, and updates its track. A new lock has a zero Track.
@@ -63,17 +69,19 @@ func (t *History) Step(track *Track, id ID, ballots Ballots) Ruling {
 	c.trackTurnover()               // hot.go: whether it changes hands faster than it is read
 	c.events()                      // events.go: what happened since the last step
 	c.trackLoss(c.pending[told:])   // lost.go: whether a hold ended early without a release
+	c.trackEnding(c.pending[told:]) // habit.go: the record of the hold that has ended
 	c.trackExpiry(c.pending[told:]) // retaken.go: whether two holders may overlap
-	c.trackEnding(c.pending[told:]) // habit.go: the statistics of its group
 	c.trackFailover()               // failover.go: whether the hold survived a change of primary
 	c.remember()                    // track.go: what the next step compares with
 	c.fill()                        // fill.go: the Lock, with its flags and findings
-	if tr.identity.Is == dialect.Data && !shown && !c.Libraries.Lists(id.Key) {
+	c.trackAlarm()                  // alarm.go: whether it has become stuck, or is no longer
+	unwanted := tr.identity.Is != dialect.Lock && c.Sought != nil && !c.Sought(id.Key)
+	if unwanted || tr.identity.Is == dialect.Data && !shown && !c.Libraries.Lists(id.Key) {
 		t.pending = t.pending[:told]
 	}
 
 	cont, dispute := tr.contention(), ballots.Dispute()
-	r := Ruling{Lock: c.lock, Disputed: dispute != "" && dispute != cont.dispute}
+	r := Ruling{Lock: c.lock, Unwanted: unwanted, Disputed: dispute != "" && dispute != cont.dispute}
 	cont.dispute = dispute
 	tr.setContention(cont)
 	if c.verdict.State != Expired || tr.everPresent && c.staysListed() {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // nextChange returns when the lock's display may change without a new sample, or zero for never. ask is set
@@ -24,6 +25,9 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 			sooner(end, false)
 		}
 	}
+	if c.stuck.convoy() {
+		sooner(c.stuck.waits.At.Add(holds.ContentionLasts), false)
+	}
 	switch {
 	case tr.turnover.hot(), tr.turnover != nil && tr.turnover.rechecked:
 		// The next read confirms a token even if it shows nothing new.
@@ -37,14 +41,9 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 		return c.now.Add(1), false
 	case l.State == Held:
 		sooner(l.HeldSince.Add(c.StuckAfter), false)
-		if _, from := l.unrenewed(c.now); c.awaited() {
-			sooner(from, true)
-		}
+		sooner(c.stuck.Next, true)
 		if l.Renewing() {
 			sooner(l.renewalOverdueAt().Add(1), true)
-			if g := c.group(); g.usuallyReleased() {
-				sooner(l.HeldSince.Add(farLonger*max(g.P50, c.interval)+1), false)
-			}
 		}
 		if l.Votes.Agree == l.Votes.Need {
 			sooner(c.raceOverAt(), false)

@@ -31,9 +31,11 @@ func (c *Case) fill() {
 	}
 	c.fillCompanions()
 	c.fillHistory()
+	c.fillTraced()
 	l.Flags = c.flagPossibleLock(c.confirmedFlags(c.flags()))
 	l.byGlob = c.track.identity.Why == dialect.ByGlob
 	c.trackTrends()
+	c.judgeRunning()
 	l.Findings = c.findings()
 	if v.State == Expired {
 		l.GoneAt = c.track.goneAt.Time()

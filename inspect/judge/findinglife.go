@@ -114,7 +114,7 @@ func (c *Case) left() time.Duration {
 
 func (c *Case) heldLong() bool {
 	usual, ok := usualHold(c.lock)
-	return ok && c.age() > usual
+	return ok && c.age() > usual && !c.stuck.Overdue
 }
 
 func (c *Case) heldLongText() string {
@@ -252,9 +252,6 @@ func (c *Case) stuckText() string {
 		text += "; not renewed for at least " + human(l.timeWithoutRenewal(c.now))
 	case c.left() > 0 && c.age()-l.timeWithoutRenewal(c.now) > c.left()+evidence.IdleGrain:
 		text += fmt.Sprintf(". With %s left, the lock was either renewed or acquired with a TTL of %s or more", human(c.left()), human(c.age()+c.left()))
-	}
-	if g := c.group(); c.farLongerThanUsual() && g.P50 > 0 {
-		text += fmt.Sprintf(". Holds in %s usually last %s", g.Pattern, human(g.P50))
 	}
 	return text + "."
 }

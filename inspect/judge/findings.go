@@ -45,7 +45,9 @@ var rules = []rule{
 	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithoutTTL()) > 0 }, (*Case).copiesWithoutTTLText,
 		say("It will remain after the lock expires; release it then.")},
 	{WordBlocking, High, (*Case).blocks, (*Case).waitingText, say(seeProgress)},
-	{evidence.FindingUnrenewed, Medium, (*Case).blocksUnrenewed, say(unrenewedText), say(unrenewedAdvice)},
+	{evidence.FindingOverdue, Medium, func(c *Case) bool { return c.stuck.Overdue }, ofStuck((*stuckCase).overdueText), ofStuck((*stuckCase).overdueAdvice)},
+	{evidence.FindingUnrenewed, Medium, (*Case).blocksUnrenewed, ofStuck((*stuckCase).unrenewedText), say(unrenewedAdvice)},
+	{evidence.FindingConvoy, Medium, func(c *Case) bool { return c.stuck.convoy() }, ofStuck((*stuckCase).convoyText), say(convoyAdvice)},
 	{evidence.FindingLikelyWaiters, Medium, func(c *Case) bool { return c.lock.Has(Stuck) && c.polled() && !c.renewsLikeALeader() }, say(polledText), say(seeProgress)},
 	{evidence.FindingLikelyWaiters, Low, (*Case).polled, say(polledText), say(seeProgress)},
 	{evidence.FindingRenewing, Low, (*Case).renewsLikeALeader, say("It is renewed on time, as the lock of a leader is."),
@@ -77,7 +79,7 @@ var rules = []rule{
 	{evidence.FindingLost, Medium, lostHoldIs(func(h *lostHold) bool { return !h.retaken }), (*Case).lostText, say(lostAdvice)},
 	{evidence.FindingRetaken, High, lostHoldIs(func(h *lostHold) bool { return h.retaken && !h.possible }), (*Case).lostText, say(overlapAdvice)},
 	{evidence.FindingRetaken, Medium, lostHoldIs(func(h *lostHold) bool { return h.retaken }), (*Case).lostText, say(overlapAdvice)},
-	{evidence.FindingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, (*Case).retakenAdvice},
+	{evidence.FindingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, say(retakenAdvice)},
 	{evidence.FindingRetaken, Medium, func(c *Case) bool { h := c.lost(); return h != nil && h.retaken }, (*Case).pastOverlapText, say(pastOverlapAdvice)},
 	{evidence.FindingHot, Low, func(c *Case) bool { return c.hot }, say(hotText), say(hotAdvice)},
 	{"held-long", Low, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
@@ -118,10 +120,10 @@ const (
 func (c *Case) findings() (out []Finding) {
 	if c.hot && !c.held() {
 		// The state is that of one instant between two holds, and needs no explanation.
-		return []Finding{{ID: evidence.FindingHot, Severity: Low, Text: hotText, Advice: hotAdvice}}
+		return c.withConvoy([]Finding{{ID: evidence.FindingHot, Severity: Low, Text: hotText, Advice: hotAdvice}})
 	}
 	if c.lock.State == Expired {
-		return c.goneFindings()
+		return c.withConvoy(c.goneFindings())
 	}
 	rules := rules
 	if !c.lock.OnRedis() {
@@ -138,6 +140,16 @@ func (c *Case) findings() (out []Finding) {
 	}
 	slices.SortStableFunc(out, bySeverity)
 	return out
+}
+
+// withConvoy adds that finding for a lock that was read between two holds.
+func (c *Case) withConvoy(found []Finding) []Finding {
+	if !c.stuck.convoy() || !c.lock.Sure() {
+		return found
+	}
+	found = append(found, c.stuck.convoyFinding())
+	slices.SortStableFunc(found, bySeverity)
+	return found
 }
 
 func bySeverity(a, b Finding) int { return a.Severity.Rank() - b.Severity.Rank() }
@@ -157,6 +169,10 @@ func (c *Case) finding(r *rule) Finding {
 }
 
 func say(sentence string) func(*Case) string { return func(*Case) string { return sentence } }
+
+func ofStuck(text func(*stuckCase) string) func(*Case) string {
+	return func(c *Case) string { return text(&c.stuck) }
+}
 
 func ofLibrary(format string) func(*Case) string {
 	return func(c *Case) string { return fmt.Sprintf(format, c.lock.libraryPhrase()) }

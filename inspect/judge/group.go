@@ -1,133 +1,90 @@
 package judge
 
 import (
-	"math"
+	"cmp"
 	"slices"
 	"time"
 
-	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
+	"dlock/inspect/trace"
 )
 
-// One hold does not show whether its expiry was an overrun or intended. The other holds of its group do.
-
-// Endings counts holds by how they ended.
-type Endings struct {
-	Released, Expired int64
-	// Lost holds vanished in a restart, failover or flush.
-	Lost int64
-	// Unknown holds were possibly evicted, or were not read shortly before their expiry.
-	Unknown int64
-}
-
-// Holds is the sum of all endings.
-func (e Endings) Holds() int64 { return e.Released + e.Expired + e.Lost + e.Unknown }
-
-func (e Endings) plus(o Endings) Endings {
-	return Endings{e.Released + o.Released, e.Expired + o.Expired, e.Lost + o.Lost, e.Unknown + o.Unknown}
-}
-
-// Group has the statistics of the keys that match one pattern. It covers the holds that a Watch has seen
-// end, and so misses most of those that are shorter than a refresh. It is immutable.
-type Group struct {
-	Pattern string
-	// Folded is set if one * of the pattern also matches words, because that segment had very many.
-	Folded bool
-	Endings
-	// P50 is the median of Recent, Max the longest hold and TTL the usual one. Zero is unknown.
-	P50, Max, TTL time.Duration
-	// Watched is how long the group was watched between its first ended hold and Last.
-	Watched time.Duration
-	Last    time.Time
-	// Recent has the durations of the latest released holds, oldest first. Recordings omit them.
-	Recent []time.Duration
-}
-
-const (
-	maxRecent = 64
-	// These are how many holds show that a group is usually released, or usually expires. Expiries are so
-	// rare in a group that releases that two are enough, unless each hold has a unique token.
-	minReleases, minExpiries, minUniqueExpiries = 5, 2, 10
-	// habitRatio is the factor by which the usual ending must outnumber the other.
-	habitRatio = 9
-	// farLonger is the multiple of the median above which a hold is an outlier.
-	farLonger = 20
+// The record of holds and the statistics of their groups, which polling shares with traces.
+type (
+	// HoldLog has the latest holds of one database's locks, and the statistics of their groups.
+	HoldLog = holds.Log
+	// Endings counts holds by how they ended.
+	Endings = holds.Endings
+	// Group has the statistics of the keys that match one pattern.
+	Group = holds.Group
+	// GroupEvidence is the part of a Group that only verdicts read.
+	GroupEvidence = holds.Evidence
+	// Groups is sorted by pattern, and immutable.
+	Groups = holds.Groups
 )
 
-// Rate is the number of holds per second while the group was watched.
-func (g *Group) Rate() (perSecond float64, known bool) {
-	const minHolds = 3
-	if g.Holds() < minHolds || g.Watched <= 0 {
+// UsualHold returns the longest hold that a group's clients have released, if it has enough releases to
+// compare a hold with. The group may be nil.
+func UsualHold(g *Group, now time.Time) (longest time.Duration, known bool) {
+	if !holds.HasHistory(g) {
 		return 0, false
 	}
-	return float64(g.Holds()-1) / g.Watched.Seconds(), true
+	return holds.Longest(g, now), true
 }
 
-func (g *Group) usuallyReleased() bool {
-	return g != nil && g.Released >= minReleases && g.Released >= habitRatio*g.Expired
-}
-
-func (g *Group) usuallyExpires(uniqueTokens bool) bool {
-	if g == nil || g.Expired < habitRatio*g.Released {
-		return false
+// ExpiryIsRefuted reports whether later evidence withdraws the alarm about a hold that expired.
+func ExpiryIsRefuted(log *HoldLog, key string, h holds.Hold) bool {
+	history := log.History(key)
+	if i := holds.Match(history, h); i >= 0 {
+		h = history[i]
 	}
-	return g.Expired >= minUniqueExpiries || !uniqueTokens && g.Expired >= minExpiries
+	return holds.ExpiryIsRefuted(log.Group(key), h)
 }
 
-// endsAtRandom reports whether hold times vary so widely that some reach the TTL by chance, as with a flag
-// that any client clears: 99% are deleted, and the rest expire harmlessly. Such times are roughly
-// exponential, with a standard deviation near their mean; those of a job are not.
-func (g *Group) endsAtRandom(ttl time.Duration) bool {
-	const minDeviation, maxMeansInTTL = 0.55, 10
-	var sum, squares float64
-	for _, d := range g.Recent {
-		sum, squares = sum+d.Seconds(), squares+d.Seconds()*d.Seconds()
+// MayAlwaysOverrun reports whether a hold expired in a group that was never seen to release or renew. A key
+// that is meant to expire looks like that, and so does a job whose late releases were not seen.
+func MayAlwaysOverrun(g *Group, h holds.Hold) bool {
+	neverGivenUp := g != nil && g.Released+g.Late == 0 && !g.Upkeep
+	return h.Ending == holds.Expired && !h.Renewed && neverGivenUp
+}
+
+// SameHold returns the index of the hold that h is another observation of, or -1.
+func SameHold(all []holds.Hold, h holds.Hold) int { return holds.Match(all, h) }
+
+// WithRunning returns the latest holds of a lock with the one that it has now, which polling adds to a
+// log only when it ends.
+func WithRunning(history []holds.Hold, l *Lock) []holds.Hold {
+	h, running := l.runningHold()
+	if !running {
+		return history
 	}
-	n := float64(max(1, len(g.Recent)))
-	mean := sum / n
-	return math.Sqrt(max(0, squares/n-mean*mean)) > minDeviation*mean && ttl.Seconds() < maxMeansInTTL*mean
-}
-
-// Groups is sorted by pattern, and immutable.
-type Groups []*Group
-
-// Of returns the group of a key, or nil if it has no statistics.
-func (gs Groups) Of(key string) *Group {
-	if len(gs) == 0 {
-		return nil
+	history = slices.Clone(history)
+	if i := holds.Match(history, h); i >= 0 {
+		history[i] = history[i].Merged(h)
+		return history
 	}
-	return gs.containing(dialect.GroupOf(key))
+	history = append(history, h)
+	slices.SortStableFunc(history, func(a, b holds.Hold) int { return a.Start.Compare(b.Start) })
+	return history[max(0, len(history)-holds.MaxHistory):]
 }
 
-func (gs Groups) containing(pattern string) *Group {
-	if g := gs.named(pattern); g != nil {
-		return g
+func (l *Lock) runningHold() (h holds.Hold, running bool) {
+	if l == nil || l.State == Expired {
+		return h, false
 	}
-	return gs.folding(pattern)
-}
-
-func (gs Groups) folding(pattern string) *Group {
-	for wider := range widerPatterns(pattern) {
-		if g := gs.named(wider); g != nil && g.Folded {
-			return g
+	h = holds.Hold{Start: l.HeldSince, StartSeen: !l.HeldSince.IsZero() && !l.HeldIsMinimum}
+	if h.Start.IsZero() { // a lock has no age during an outage
+		for _, e := range l.History {
+			if e.Kind == Taken || e.Kind == HandedOver {
+				h.Start = e.At
+			}
 		}
 	}
-	return nil
-}
-
-func (gs Groups) named(pattern string) *Group {
-	if i, ok := slices.BinarySearchFunc(gs, &Group{Pattern: pattern}, byPattern); ok {
-		return gs[i]
+	for _, c := range l.Copies {
+		h.Start = cmp.Or(h.Start, c.SampledAt)
 	}
-	return nil
-}
-
-// Including returns the groups, plus an empty one for each [dialect.GroupOf] pattern that has none.
-func (gs Groups) Including(patterns []string) Groups {
-	all := slices.Clone(gs)
-	for _, p := range patterns {
-		if gs.containing(p) == nil {
-			all = append(all, &Group{Pattern: p})
-		}
+	if o, named := l.Holder(); named {
+		h.TokenHash = trace.TokenHash(o.Token)
 	}
-	return foldWords(all)
+	return h, !h.Start.IsZero()
 }

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -22,7 +21,7 @@ func (s *stage) hold(value string, ttl, lasts time.Duration) (first Lock) {
 	return first
 }
 
-func (s *stage) group() *Group { return s.track.groups.groups.Of("lock:x") }
+func (s *stage) group() *Group { return s.track.Holds.Group("lock:x") }
 
 func polledWith(value string, left time.Duration) says {
 	return func(now time.Time) evidence.Sample {
@@ -57,7 +56,8 @@ func TestAnExpiryIsJudgedByItsGroup(t *testing.T) {
 		lasts func(n int) time.Duration
 		alarm string
 	}{
-		"a unique token without history": {firstToken, 0, job, "no release seen"},
+		"a unique token without history": {firstToken, 0, job, ""},
+		"a unique token after a release": {firstToken, 1, job, "no release seen"},
 		"a constant without history":     {"1", 0, job, ""},
 		"a job":                          {"1", 239, job, "1 of 240 holds expired; p50 "},
 		"a job that was barely watched":  {"1", 6, job, ""},
@@ -85,21 +85,6 @@ func TestAnExpiryIsJudgedByItsGroup(t *testing.T) {
 	}
 }
 
-func TestMutingIsSuggestedOnlyForAGroupThatNeverReleases(t *testing.T) {
-	const ttl = 30 * time.Second
-	for first, want := range map[time.Duration]bool{ttl: true, 2 * time.Second: false} {
-		s := newStage(t, 1, Rules{})
-		s.step(free)
-		s.hold(firstToken, ttl, first)
-		s.hold(strings.Replace(firstToken, "a", "b", 1), ttl, ttl)
-		l, _ := s.step(has(strings.Replace(firstToken, "a", "c", 1), ttl))
-		suggested := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Advice, "mute them") })
-		if !l.Status().Problem() || suggested != want {
-			t.Errorf("after a hold of %v: %v, %v", first, l.Status(), l.Findings)
-		}
-	}
-}
-
 func TestAnOverrunStaysListedAfterTheNextHolderReleased(t *testing.T) {
 	s := newStage(t, 1, Rules{Tombstone: time.Second})
 	s.step(free)
@@ -121,10 +106,11 @@ func TestAKeyThatExpiresByDesignIsNoProblemAtAnyAge(t *testing.T) {
 		ttl     time.Duration
 		problem bool
 	}{
-		"a daily key":           {"locked", Endings{Expired: 2}, day, false},
+		"a daily key":           {"locked", Endings{Expired: 20}, day, false},
+		"two expiries":          {"locked", Endings{Expired: 2}, day, true},
 		"no history":            {"locked", Endings{}, day, true},
 		"usually released":      {"locked", Endings{Expired: 2, Released: 30}, day, true},
-		"a TTL unlike the rest": {"locked", Endings{Expired: 2}, 7 * day, true},
+		"a TTL unlike the rest": {"locked", Endings{Expired: 20}, 7 * day, true},
 		"two crashed holders":   {firstToken, Endings{Expired: 2}, day, true},
 		"many idempotency keys": {firstToken, Endings{Expired: 500}, day, false},
 	} {
@@ -209,36 +195,6 @@ func TestTheMostSevereFindingGivesTheStatusAndOnlyUnconfirmedOnesAreMuted(t *tes
 		if muted := l.Mute(); l.Status().String() != c.status || muted.Status().String() != c.muted || !slices.Equal(l.Findings, c.findings) {
 			t.Errorf("%v: %v, muted %v", c.findings, l.Status(), muted.Status())
 		}
-	}
-}
-
-func TestGroupsAreFoldedAndBounded(t *testing.T) {
-	word := func(n int) string {
-		return strings.Map(func(digit rune) rune { return digit - '0' + 'k' }, fmt.Sprint(n))
-	}
-	table, now := NewHistory(Rules{}).groups, time.Now()
-	end := func(key string) { table.add(key, ending{Endings: Endings{Released: 1}}, now, time.Second) }
-	end("lock:nightly")
-	end("lock:nightly")
-	for n := range 3 * maxGroups {
-		end("lock:user:" + word(n) + ":cart")
-		end("lock:order:" + fmt.Sprint(n))
-		end("lock:" + word(n))
-		if now = now.Add(time.Second); n%50 == 49 {
-			table.publish()
-		}
-	}
-	for key, want := range map[string]string{"lock:user:alice:cart": "lock:user:*:cart 3000", "lock:order:7": "lock:order:* 3000", "lock:nightly": "lock:nightly 2"} {
-		if g := table.groups.Of(key); g == nil || fmt.Sprint(g.Pattern, " ", g.Released) != want {
-			t.Errorf("%s is in %+v", key, g)
-		}
-	}
-	if g := table.groups.Of("lock:order:summary"); g != nil || len(table.groups) > maxGroups || !slices.IsSortedFunc(table.groups, byPattern) {
-		t.Errorf("%d groups; a word is in %+v", len(table.groups), g)
-	}
-	other := Groups{{Pattern: "lock:nightly", Endings: Endings{Released: 5}}, {Pattern: "lock:user:bob:cart", Endings: Endings{Released: 5}}}
-	if all := table.groups.Merged(other); all.Of("lock:nightly").Released != 5 || all.Of("lock:user:bob:cart").Released != 3000 {
-		t.Errorf("merged: %+v, %+v", all.Of("lock:nightly"), all.Of("lock:user:bob:cart"))
 	}
 }
 

@@ -1,16 +1,20 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+	"dlock/inspect/trace"
 )
 
-// This file adds finished holds to their group's statistics, and compares a hold with them. An alarm needs
-// evidence that no common, healthy use of keys produces. The findings "renewing" and "usually-expires" explain
-// why a lock has no alarm. Recordings and saved documents keep them, so the status follows from them.
+// This file adds the holds that polling has seen end to the log, whose rules compare a hold with its group.
+// An alarm needs evidence that no common, healthy use of keys produces. The findings "renewing" and
+// "usually-expires" explain why a lock has no alarm. Recordings and saved documents keep them, so the
+// status follows from them.
 
 // UsuallyExpires reports whether the lock is old or has a long TTL, and its group expires by design.
 func (l *Lock) UsuallyExpires() bool { return l.hasFinding(evidence.FindingUsuallyExpires) }
@@ -18,97 +22,129 @@ func (l *Lock) UsuallyExpires() bool { return l.hasFinding(evidence.FindingUsual
 // Renewing reports whether the lock is held longer than StuckAfter but is renewed on time, like a leader's.
 func (l *Lock) Renewing() bool { return l.hasFinding(evidence.FindingRenewing) }
 
-// trackEnding counts the holds that the events of this step have ended.
+// trackEnding records the holds that the events of this step have ended.
 func (c *Case) trackEnding(events []Event) {
 	tr := c.track
 	if !tr.holder.held || tr.identity.Is != dialect.Lock || c.steps == 0 || c.isRowLock() {
 		return
 	}
 	if h, settled := c.verdict.holder(); tr.turnover.hot() && settled && h != tr.holder {
-		c.countEnding(&Event{}) // a hot lock has no event for each hold
+		c.recordEnding(&Event{}) // a hot lock has no event for each hold
 		return
 	}
 	for i := range events {
-		if e := &events[i]; (e.Kind == Released || e.Kind == Ended || e.Kind == HandedOver) && !e.EndsSplit() {
-			c.countEnding(e)
+		switch e := &events[i]; {
+		case (e.Kind == Released || e.Kind == Ended || e.Kind == HandedOver) && !e.EndsSplit():
+			c.recordEnding(e)
+		case e.Kind == Renewed && tr.renewals <= 2 && c.wasRenewed() && !c.extract: // two give the period
+			c.Holds.Note(c.id.Key, holds.Upkeep, c.now)
 		}
 	}
 }
 
-func (c *Case) countEnding(event *Event) {
+// wasRenewed reports whether the holder has extended its TTL. A new TTL of a value that is not unique may be
+// another acquisition, unless the value names its holder and the TTL was set at a watchdog's pace.
+func (c *Case) wasRenewed() bool {
 	tr := c.track
-	e := ending{ttl: tr.fullTTL}
+	if !tr.lastRead.Repeats(tr.holder.token) {
+		return tr.renewals > 0
+	}
+	period := tr.renewalTimer.period()
+	return period > 0 && period < tr.fullTTL*2/3 && dialect.NamesHolder(tr.holder.token)
+}
+
+// recordEnding makes the observation of the hold that an event ends.
+func (c *Case) recordEnding(event *Event) {
+	tr, habits := c.track, c.track.lastRead.Recognised().Habits
+	h := holds.Hold{
+		Start: event.Earliest(), End: c.untilExpiry(tr.expiry), Ending: c.endingOf(event), TTL: tr.fullTTL, NoTTL: tr.expiry.Never,
+		Constant: tr.lastRead.Repeats(tr.holder.token), Renewed: c.wasRenewed(), Enqueued: habits.Enqueued, Lingers: habits.Lingers,
+	}
+	if !tr.holder.tokenUnknown {
+		h.TokenHash = trace.TokenHash(tr.holder.token)
+	}
+	if since, minimum := tr.seenSince(c.now, c.interval); !since.IsZero() && tr.holder == tr.subject {
+		h.Start, h.StartSeen, h.New = since, !minimum && !event.Late(), tr.absentAt != 0
+	}
+	if h.Start.IsZero() || h.Start.After(h.End) {
+		h.Start = h.End
+	}
+	if holds.WasShortened(c.group(), h) {
+		h.Ending = holds.Released
+	} else if h.Ending == holds.Released {
+		h.EndInferred = true
+		if last := event.Earliest(); event.Late() && last.After(h.Start) { // the rest of the time would count as held
+			h.End = last
+		}
+	}
+	c.endedHold = c.record(c.id.Key, h)
+}
+
+func (c *Case) endingOf(event *Event) holds.Ending {
 	switch {
 	case event.Forgotten(), event.SurelyEvicted():
-		e.Lost++
+		return holds.Lost
 	case event.PossiblyEvicted():
-		e.Unknown++
-	case event.Kind == Released || c.endOf(tr.holder, tr.expiry) == Released:
-		e.Released++
+		return holds.Unknown
+	case event.Kind == Released || c.endOf(c.track.holder, c.track.expiry) == Released:
+		return holds.Released
 	case c.seenUntilExpiry():
-		e.Expired++
-	default:
-		e.Unknown++
+		return holds.Expired
 	}
-	if since, minimum := tr.seenSince(c.now, c.interval); !since.IsZero() && !minimum && tr.holder == tr.subject && !event.Late() {
-		e.held = max(0, c.untilExpiry(tr.expiry).Sub(since))
+	return holds.Unknown
+}
+
+// record adds a hold that has ended to the log, and returns all that the log knows of it.
+func (t *History) record(key string, h holds.Hold) holds.Hold {
+	if t.extract {
+		return h
 	}
-	c.groups.add(c.id.Key, e, c.now, c.interval)
+	if t.ended == nil {
+		t.ended = make(map[string]Endings)
+	}
+	pattern := dialect.GroupOf(key)
+	t.ended[pattern] = holds.Count(t.ended[pattern], h.Ending)
+	return t.Holds.Polled(key, h, t.now, t.interval)
 }
 
 // Unread counts a hold that was dropped after its expiry without being read again.
 func (t *History) Unread(l *Lock, now time.Time) {
+	t.Forget(l.ID.Key)
 	if l.Sure() {
-		t.groups.add(l.ID.Key, ending{Endings: Endings{Unknown: 1}, ttl: l.FullTTL}, now, t.interval)
+		t.record(l.ID.Key, holds.Hold{Start: cmp.Or(l.HeldSince, now), End: now, Ending: holds.Unknown, TTL: l.FullTTL})
 	}
 }
 
 // group returns the statistics of the lock's group before this step, or nil.
 func (c *Case) group() *Group {
 	if !c.grouped.Known {
-		c.grouped.Value, c.grouped.Known = c.groups.groups.Of(c.id.Key), true
+		c.grouped.Value, c.grouped.Known = c.groups.Of(c.id.Key), true
 	}
 	return c.grouped.Value
 }
 
-// expiryIsSuspect reports whether the hold that has just expired was meant to be released. Unique tokens
-// and renewals by a named holder have no other purpose. Any other key may be a cache or cron key, so its
-// group decides.
-func (c *Case) expiryIsSuspect() bool {
-	tr, g := c.track, c.group()
-	period := tr.renewalTimer.period()
-	hadWatchdog := period > 0 && period < tr.fullTTL*2/3 && dialect.NamesHolder(tr.holder.token)
-	if !tr.lastRead.Repeats(tr.holder.token) || hadWatchdog {
-		return true
-	}
-	// Releases come sooner than expiries, so every group seems to release at first.
-	const minTTLsWatched = 3
-	return g.usuallyReleased() && c.groups.watched(g, c.now) > minTTLsWatched*tr.fullTTL && !g.endsAtRandom(tr.fullTTL)
-}
-
-// comparison describes the expired hold in terms of its group, or is "" for the group's first hold.
-func (c *Case) comparison() string {
-	g := c.group()
-	if g == nil {
+// comparison describes an expired hold in terms of its group, which includes it. It is "" for the group's first hold.
+func comparison(g *Group, ttl time.Duration) string {
+	if g == nil || g.Holds() < 2 {
 		return ""
 	}
-	times := "observed TTL " + human(max(g.TTL, c.track.fullTTL.Round(time.Second)))
+	times := "observed TTL " + human(max(g.TTL, ttl.Round(time.Second)))
 	if g.P50 > 0 {
 		times = "p50 " + human(g.P50) + ", " + times
 	}
-	return fmt.Sprintf("%d of %d holds expired; %s", g.Expired+1, g.Holds()+1, times)
+	return fmt.Sprintf("%d of %d holds expired; %s", g.Expired, g.Holds(), times)
 }
 
 // usuallyExpires reports whether a lock that is old or has a long TTL is a typical key of a group that
 // expires by design.
 func (c *Case) usuallyExpires() bool {
 	l := c.lock
-	couldAlarm := l.FullTTL >= 2*unrenewedAfter || c.age() >= c.StuckAfter
+	couldAlarm := l.FullTTL >= holds.LongTTL || c.age() >= c.StuckAfter
 	if !couldAlarm || !c.held() || l.Expiry.Never || l.Renewals > 0 || c.track.lastRead == nil {
 		return false
 	}
 	g := c.group()
-	return g != nil && l.FullTTL <= 2*g.TTL && g.usuallyExpires(!c.track.lastRead.Repeats(c.track.subject.token))
+	return g != nil && l.FullTTL <= 2*g.TTL && holds.ExpiresByDesign(g, c.tried())
 }
 
 func (c *Case) usuallyExpiresText() string {
@@ -116,15 +152,10 @@ func (c *Case) usuallyExpiresText() string {
 	return fmt.Sprintf("Keys like this expire by design: %d of %d holds in %s expired.", g.Expired, g.Holds(), g.Pattern)
 }
 
-// renewsLikeALeader reports whether an old lock is renewed on time, and its group's holds are not
-// usually far shorter. A hung holder with a watchdog differs from a leader only in that.
+// renewsLikeALeader reports whether an old lock is renewed on time, and is not overdue.
+// A hung holder with a watchdog differs from a leader only in that.
 func (c *Case) renewsLikeALeader() bool {
-	return c.lock.OnRedis() && c.lock.Has(Stuck) && c.lock.Sign(c.now) == SignRenewed && !c.farLongerThanUsual()
-}
-
-func (c *Case) farLongerThanUsual() bool {
-	g := c.group()
-	return g.usuallyReleased() && c.age() > farLonger*max(g.P50, c.interval)
+	return c.lock.OnRedis() && c.lock.Has(Stuck) && c.lock.Sign(c.now) == SignRenewed && !c.stuck.Overdue
 }
 
 // blocks is [Lock.blocks] before the lock has its findings.

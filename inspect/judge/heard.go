@@ -81,13 +81,13 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	}
 	out.Waiters.Value, out.Waiters.Known = certain, true
 	out.Findings = slices.DeleteFunc(slices.Clone(out.Findings), func(f Finding) bool { return f.ID == evidence.FindingLikelyWaiters })
-	if is, _ := out.unrenewed(h.At); is && !l.hasFinding(evidence.FindingUnrenewed) {
+	if out.unrenewedIfAwaited(h.At) && !l.chained() && !l.hasFinding(evidence.FindingUnrenewed) {
 		out.Findings = append(out.Findings, Finding{ID: evidence.FindingUnrenewed, Severity: Medium, Text: unrenewedText, Advice: unrenewedAdvice})
 		slices.SortStableFunc(out.Findings, bySeverity)
 	}
 	text := fmt.Sprintf("At least %d %s seen waiting for %s.", certain, plural(certain, "client was", "clients were"), clip(l.ID.Key))
 	switch {
-	case l.hasFinding(WordBlocking):
+	case l.hasFinding(WordBlocking), l.chained():
 	case out.blocks():
 		out.Findings = slices.Insert(out.Findings, 0, Finding{ID: WordBlocking, Severity: High, Text: text, Advice: seeProgress})
 	default: // however short the wait: the finding replaces the hint that it confirms

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/trace"
 )
 
 // Rules are the settings for classifying locks. Config in package poll documents them.
@@ -25,6 +26,10 @@ type Rules struct {
 	Mask bool
 	// Groups are the statistics of earlier runs.
 	Groups Groups
+	// Holds takes the holds that end, and may have those of a trace. If it is nil, the History has its own.
+	Holds *HoldLog
+	// Sought reports whether a key is listed even if it is only a possible lock; nil means that all are.
+	Sought func(key string) bool
 }
 
 // History is the state that all locks share between refreshes: events, node outages and statistics. A
@@ -59,28 +64,46 @@ type History struct {
 	// failovers has an entry for each node that came back, until its next outage: nil unless it failed over.
 	failovers       map[string]*Failover
 	failoverReports map[string]*failoverReport // by node
-	groups          groupTable
-	endings         map[string]Endings // the holds that ended in the last step
+	// groups are those of the log as the step began, so that no verdict depends on the order of the locks.
+	groups Groups
+	// ended has the holds that have ended in this step, and endings those of the last, by [dialect.GroupOf].
+	ended, endings map[string]Endings
+	extract        bool // it is a copy, and must not add to the log what the original adds too
+	alarms         map[string]*alarm
+	leaks          map[string]*leak // by pattern
+	judged         []judgedLock
 }
 
 func NewHistory(r Rules) *History {
+	if r.Holds == nil {
+		r.Holds = new(HoldLog)
+	}
+	r.Holds.Seed(r.Groups)
 	return &History{
 		Rules: r, journal: journal{size: r.EventRing}, locks: newLockHistories(maxLockEvents),
 		lastOutage: map[string]time.Time{}, started: map[string]time.Time{}, failovers: map[string]*Failover{},
 		evicted: map[string]period{}, flushed: map[string]period{}, noExpiry: map[string]period{}, failoverReports: map[string]*failoverReport{},
-		groups: groupTable{groups: r.Groups, ttlVotes: map[string]int{}},
+		alarms: map[string]*alarm{}, leaks: map[string]*leak{},
 	}
 }
 
 // Extract returns a new History with only the events and statistics of these locks.
 func (t *History) Extract(keys []string) *History {
 	out := NewHistory(t.Rules)
-	out.steps = t.steps
-	out.groups.groups, out.groups.began = t.groups.groups, t.groups.began
+	out.steps, out.extract = t.steps, true
+	for pattern, k := range t.leaks {
+		if k.first != "" {
+			summary := *k
+			summary.members, summary.changed = nil, false
+			out.leaks[pattern] = &summary
+		}
+	}
 	for _, key := range keys {
+		out.copyAlarms(t, key)
 		if one := t.locks.of(key); one != nil {
 			copied := out.locks.open(key)
 			copied.stats, copied.expired, copied.retaken, copied.lost = one.stats, one.expired, one.retaken, one.lost
+			copied.unexplained = one.unexplained
 			copied.ring.events = one.ring.view()
 		}
 	}
@@ -91,7 +114,7 @@ func (t *History) Extract(keys []string) *History {
 // monotonic one may stop while the machine sleeps.
 func (t *History) Begin(now time.Time, interval time.Duration) {
 	t.now, t.interval = now, interval
-	t.groups.began = cmp.Or(t.groups.began, now)
+	t.groups = t.Holds.Groups(now)
 	if t.last.IsZero() {
 		return
 	}
@@ -103,10 +126,13 @@ func (t *History) Begin(now time.Time, interval time.Duration) {
 // longPause is the longest time without samples after which a change is still reported as having just happened.
 func longPause(interval time.Duration) time.Duration { return 3*interval + time.Second }
 
-// End finishes the step, and returns the keys that have new events.
+// End finishes the step, and returns the keys that have new events or need another step for their alarm. It
+// completes the findings that depend on several locks, so the step's locks must not be published before.
 func (t *History) End() (changed []string) {
+	changed = t.endAlarms()
 	t.steps++
-	t.last, t.endings = t.now, t.groups.publish()
+	t.last, t.endings, t.ended = t.now, t.ended, nil
+	t.groups = t.Holds.Groups(t.now)
 	slices.SortStableFunc(t.pending, func(a, b Event) int {
 		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Key, b.Key))
 	})
@@ -139,6 +165,9 @@ func (t *History) Add(e Event) {
 			t.failoverReports[e.Node] = &failoverReport{Failover: *f, at: e.At, left: t.lastOutage[e.Node]}
 		}
 	}
+	if e.Forced() && !t.extract {
+		t.Holds.Force(e.Key, trace.TokenHash(e.Token), e.At)
+	}
 	if e.Restarted() {
 		t.started[e.Node] = t.lastOutage[e.Node]
 	}
@@ -156,7 +185,7 @@ func (t *History) Away(node string, at time.Time) {
 func (t *History) RanOn(node string) { delete(t.lastOutage, node) }
 
 // ShowGroups sets the snapshot's group statistics.
-func (t *History) ShowGroups(s *Snapshot) { s.Groups, s.Endings = t.groups.groups, t.endings }
+func (t *History) ShowGroups(s *Snapshot) { s.Groups, s.Endings = t.groups, t.endings }
 
 // ShowEvents sets the snapshot's events.
 func (t *History) ShowEvents(s *Snapshot) { t.journal.show(s) }

@@ -143,7 +143,7 @@ func TestRetaken(t *testing.T) {
 		"recreated with its unique token":     {[]says{has(firstToken, 2400*ms), has(firstToken, 1400*ms), has(firstToken, 400*ms), free, has(firstToken, 10*s)}, false},
 		"taken minutes later":                 {slices.Concat([]says{a(2400 * ms), a(1400 * ms), a(400 * ms)}, all(90, free), []says{b}), false},
 	} {
-		st := newStage(t, 1, Rules{})
+		st := newStage(t, 1, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 1}}}})
 		var l Lock
 		for _, read := range c.reads {
 			l, _ = st.step(read)

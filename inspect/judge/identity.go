@@ -28,7 +28,18 @@ func (c *Case) identify() {
 		if is := b.Sample.Identify(c.Libraries, c.id.Key, tr.fullTTL); !tr.identified || is.Is <= tr.identity.Is {
 			tr.identity, tr.identified = is, true
 		}
+		if tr.identity.Is != dialect.Lock && b.Sample.MayBeRedlock(c.Libraries, c.id.Key) && c.onAnotherNode(b) {
+			tr.identity = dialect.Identity{Is: dialect.Lock, Why: dialect.ByGlob}
+		}
 	}
+}
+
+// onAnotherNode reports whether an independent node stores the same value. Only a lock's client writes a random token to several.
+func (c *Case) onAnotherNode(b *Ballot) bool {
+	return b.Master == "" && slices.ContainsFunc(c.ballots, func(other *Ballot) bool {
+		independent := other.Master == "" && other.Node.Role != "replica" && b.Node.Role != "replica"
+		return other != b && independent && other.Sampled && evidence.SameValue(b.Sample, other.Sample)
+	})
 }
 
 // flagPossibleLock adds the flag Perhaps or Data to a key that is not certainly a lock. Such a key keeps the flags

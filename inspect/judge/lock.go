@@ -65,6 +65,7 @@ type Lock struct {
 	// HeldIsMinimum qualifies HeldSince, and WaitersAreProcesses qualifies Waiters.
 	HeldIsMinimum, WaitersAreProcesses bool
 	byGlob                             bool // see [Lock.SureWithoutGlob]
+	hasHistory                         bool // its group usually releases, so that it is compared with that
 	// Muted says that the user expects the lock's unconfirmed alarms; see [Lock.Mute].
 	Muted bool
 	// Companion is set for a row that is not a lock but an auxiliary key whose lock does not exist. Its
@@ -90,6 +91,11 @@ type Lock struct {
 	// HeldSince is the best estimate of when the current owner acquired the lock; with HeldIsMinimum it may
 	// have been earlier. It is zero if unknown, and if no reachable node stores the owner's token.
 	HeldSince time.Time
+	// EstimatedSince is when a hold that began before dlock saw it was acquired or last renewed, according to
+	// its remaining TTL and the TTL that other clients use. It is no proof, and zero if there is no estimate.
+	EstimatedSince time.Time
+	// Refused counts the attempts that a trace has seen fail during this hold.
+	Refused int
 	// Renewals counts the observed renewals, and LastRenewal is the latest. RenewalPeriod is the mean time
 	// between them, or zero until two were seen.
 	Renewals      int
@@ -264,6 +270,9 @@ type Finding struct {
 }
 
 func (l *Lock) Has(f Flag) bool { return slices.Contains(l.Flags, f) }
+
+// Overdue reports whether the hold has lasted far longer than the released holds of its group.
+func (l *Lock) Overdue() bool { return l.hasFinding(evidence.FindingOverdue) }
 
 // Entry returns the raw value, if it was read.
 func (c Copy) Entry() (e dialect.Entry, ok bool) {

@@ -55,7 +55,9 @@ type lockHistory struct {
 	// expired is the last hold if it expired, and retaken the last expired hold that another soon followed.
 	// Either may be nil.
 	expired, retaken *expiredHold
-	lost             *lostHold // the last hold that ended early with no certain release; may be nil
+	// unexplained is like retaken, but its group has not shown yet that the expiry is an alarm. It may be nil.
+	unexplained *expiredHold
+	lost        *lostHold // the last hold that ended early with no certain release; may be nil
 }
 
 // lockHistoryCost is the size of a lock's entry without events, counted in events.

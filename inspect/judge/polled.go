@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // LikelyAwaited reports whether a lock that records no waiters probably has some: its idle time shows
@@ -19,7 +19,15 @@ func (l *Lock) hasFinding(id string) bool {
 
 // polled applies without a quorum too: any token that stays on a node can keep clients waiting.
 func (c *Case) polled() bool {
-	return c.lock.Waiters.Value == 0 && c.lock.Sure() && slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+	l := c.lock
+	if l.Waiters.Value > 0 || !l.Sure() {
+		return false
+	}
+	// One late retry or one poll without an idle time would otherwise read as a recovery.
+	if a := c.alarmOfHold(); a != nil && a.polled && l.Idle.Value < waitersGone {
+		return true
+	}
+	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
 		return b.Answers && b.Sample.Polled() && (!c.held() || b.has(c.track.subject))
 	})
 }
@@ -29,46 +37,36 @@ const polledText = "Clients are likely waiting: the key is accessed frequently (
 // Waiters that poll reset the idle time, so the age of a dead holder's lock is unknown, and it
 // would be stuck only after dlock has watched it for --stuck-after.
 const (
-	unrenewedAfter  = 45 * time.Second
 	unrenewedText   = "Clients appear to be waiting, and no renewal was seen for 45s or more: the holder is dead, or is still working and renews rarely or never."
 	unrenewedAdvice = "Check if the holder is still running. If it is dead, release the lock."
 )
 
-// unrenewed reports whether a lock with a long TTL or none is overdue for a renewal, and from when.
-func (l *Lock) unrenewed(now time.Time) (is bool, from time.Time) {
-	ttl, period, quiet := l.longestTTL(now), l.renews(), l.timeWithoutRenewal(now)
-	if l.Expiry.Never && !l.HeldSince.IsZero() {
-		quiet = now.Sub(l.HeldSince)
-	} else if ttl < 2*unrenewedAfter { // it soon expires by itself
-		return false, from
-	}
-	// One new TTL of a value that is not unique may have been the acquisition itself.
-	repeats := func(c Copy) bool { return c.Answer == AnswerHeld && c.read.Repeats(c.Token) }
-	if period == 0 && (l.Library == dialect.Dlock || l.Renewals > 0 && !slices.ContainsFunc(l.Copies, repeats)) {
-		period = ttl / 3
-	}
-	byDesign := l.Habits.Lingers || l.UsuallyExpires()
-	from = now.Add(max(unrenewedAfter, 2*period) - quiet)
-	return !now.Before(from) && l.Sure() && len(l.Holders()) == 1 && !l.Has(Stuck) && !byDesign, from
+// unrenewedIfAwaited reports whether the lock would have the finding "unrenewed" if clients waited for it.
+func (l *Lock) unrenewedIfAwaited(now time.Time) bool {
+	r := l.running(now)
+	r.Awaited = true
+	return l.hasOneHolder() && !l.hasHistory && !l.Has(Stuck) && holds.Judge(nil, r, now).Unrenewed
 }
 
 // extendedByWaiters reports whether MONITOR showed other clients resetting the TTL of a lock with waiters,
-// and no activity of its holder for as long as [Lock.unrenewed] allows. Such a lock outlives a dead holder.
+// and no activity of its holder for as long as [holds.MinStuck]. Such a lock outlives a dead holder.
 func (l *Lock) extendedByWaiters() bool {
 	if !l.WaitersHeard() || !l.hasFinding(evidence.FindingForeignRenewal) || l.HeldSince.IsZero() {
 		return false
 	}
 	o, _ := l.Holder()
 	holder, _ := l.HeardHolder(o.Token)
-	return min(l.LastRenewal.Sub(l.HeldSince), l.Heard.At.Sub(holder.At)) >= unrenewedAfter
+	return min(l.LastRenewal.Sub(l.HeldSince), l.Heard.At.Sub(holder.At)) >= holds.MinStuck
 }
 
-// blocksUnrenewed reports whether the lock is overdue for a renewal and has waiters, or probably has.
-func (c *Case) blocksUnrenewed() bool {
-	is, _ := c.lock.unrenewed(c.now)
-	return is && c.awaited() && !c.usuallyExpires()
-}
+// blocksUnrenewed leaves out a lock that is old enough for the flag Stuck, whose findings say more.
+func (c *Case) blocksUnrenewed() bool { return c.stuck.Unrenewed && !c.lock.Has(Stuck) }
 
 func (c *Case) awaited() bool {
-	return c.polled() || c.lock.LongAwaited(c.now) || c.lock.Waiters.Value > 0 && c.lock.WaitingSince().IsZero()
+	l, waits := c.lock, &c.stuck.waits
+	traced := waits.Waiters > 0 && waits.Current(c.now)
+	return traced || c.polled() || l.LongAwaited(c.now) || l.Waiters.Value > 0 && l.WaitingSince().IsZero()
 }
+
+// refusedOften reports whether a trace has seen clients come back for the lock.
+func (l *Lock) refusedOften() bool { return l.Refused > 1 }

@@ -70,8 +70,7 @@ const (
 	usualPeriod = 10 * time.Second
 	// longestPeriod is the longest wait for a renewal, however long the TTL.
 	longestPeriod = 5 * time.Minute
-	// longestOwnPeriod is the same for dlock's own locks, whose watchdog renews long TTLs too. The alert
-	// DlockStuck needs the result within its first hour.
+	// longestOwnPeriod is the same for dlock's own locks, whose watchdog renews long TTLs too.
 	longestOwnPeriod = 30 * time.Minute
 )
 
@@ -166,10 +165,11 @@ const WordProblem = "problem"
 // Is reports whether the lock matches a filter word: a state, a flag, [WordBlocking], [WordSilent],
 // [WordProblem] or a status. A status matches whether it is confirmed or not; for BLOCKING that word is
 // "blocking?". A [Lock.Hot] lock is not split, partial or unknown, and a muted one is not stuck or silent.
+// "overdue" matches [Lock.Overdue], whatever the status.
 func (l *Lock) Is(word string, now time.Time) bool {
 	switch word {
 	case WordBlocking:
-		return l.Blocking()
+		return l.Blocking() || l.Status() == Status{Name: StatusBlocking}
 	case WordSilent:
 		return l.Silent(now) && !l.Muted
 	case string(Stuck):
@@ -178,7 +178,9 @@ func (l *Lock) Is(word string, now time.Time) bool {
 		return l.Status().Problem()
 	case "blocking?":
 		return l.blocks() || l.Status().Name == StatusBlocking
-	case "two-holders", "two-holders?", "lost", "lost?", "long-held":
+	case string(StatusOverdue):
+		return l.Overdue() && !l.Muted
+	case "two-holders", "two-holders?", "lost", "lost?", "long-held", "deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
 		return string(l.Status().Name) == strings.TrimSuffix(word, "?")
 	case string(Split), string(Partial), string(Unknown):
 		return string(l.State) == word && !l.Hot()

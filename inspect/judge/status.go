@@ -45,6 +45,12 @@ const (
 	StatusNoLock     StatusName = "no-lock"
 	StatusExpired    StatusName = "expired"
 	StatusReleased   StatusName = "released"
+	StatusDeadlock   StatusName = "deadlock"
+	StatusConvoy     StatusName = "convoy"
+	StatusLeak       StatusName = "leak"
+	StatusOverdue    StatusName = "overdue"
+	StatusChained    StatusName = "chained"
+	StatusLeaked     StatusName = "leaked"
 )
 
 // presence is a bit set of the coarse states that decide which statuses a lock can have.
@@ -85,17 +91,23 @@ type statusRule struct {
 // statusRules has one row for each status, the worst first. The first row that applies wins.
 var statusRules = []statusRule{
 	{Status{StatusSplit, false}, true, isUndecided, func(l *Lock) bool { return l.State == Split }},
-	{Status{StatusBlocking, false}, true, isHeld, func(l *Lock) bool { return l.blocks() && !l.overlapTraced() }},
 	{Status{StatusTwoHolders, false}, true, isHeld | isPartial, (*Lock).overlapTraced},
+	{Status{StatusDeadlock, true}, true, isHeld, unlessMuted(evidence.FindingDeadlock)},
+	{Status{StatusBlocking, false}, true, isHeld, (*Lock).surelyBlocking},
 	{Status{StatusLost, false}, true, isHeld | isPartial | isGone, (*Lock).lostInRestart},
 	// For a lock with no TTL, this status says more than the next: clients may wait forever.
 	{Status{StatusBlocking, true}, true, isHeld | isPartial, (*Lock).likelyBlocking},
+	{Status{StatusConvoy, false}, true, isHeld | isInHandoff | isGone, unlessMuted(evidence.FindingConvoy)},
+	{Status{StatusLeak, false}, true, isHeld, unlessMuted(evidence.FindingLeak)},
 	{Status{StatusNoExpiry, false}, true, isHeld | isPartial, func(l *Lock) bool { return l.Has(NoExpiry) && !l.retakenAfterSureLoss() }},
+	{Status{StatusOverdue, false}, true, isHeld, (*Lock).overdueAlone},
 	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isGone, func(l *Lock) bool { return l.Retaken() && !l.Muted || l.retakenAfterSureLoss() }},
 	{Status{StatusPartial, false}, true, isPartial, nil},
 	{Status{StatusUnknown, false}, true, isUndecided, nil},
 	{Status{StatusDegraded, false}, true, isHeld, (*Lock).lacksReachableVote},
 	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.Sure() && l.endedEarly() && !l.Muted }},
+	{Status{StatusChained, false}, false, isHeld, (*Lock).chained},
+	{Status{StatusLeaked, false}, false, isHeld, func(l *Lock) bool { return l.hasFinding(evidence.FindingLeaked) }},
 	// Every hold of a hot lock is short, so that its expiry says nothing.
 	{Status{StatusExpiring, false}, false, isHeld, func(l *Lock) bool { return l.Has(Expiring) && !l.Hot() }},
 	{Status{StatusLongHeld, false}, false, isHeld, (*Lock).longHeld},
@@ -147,8 +159,24 @@ func (l *Lock) overlapTraced() bool { return l.hasHighFinding(evidence.FindingOv
 // that two clients may be in the critical section.
 func (l *Lock) likelyBlocking() bool {
 	old := l.Has(Stuck) && !l.Renewing() || l.hasStoreFault()
-	likely := old && l.LikelyAwaited() || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
-	return likely && !l.Muted && !l.retakenAfterSureLoss()
+	awaited := l.LikelyAwaited() || l.refusedOften()
+	likely := (old || l.Overdue()) && awaited || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
+	return likely && !l.Muted && !l.retakenAfterSureLoss() && !l.chained()
+}
+
+// surelyBlocking counts a single refused attempt on an overdue lock: a scheduler tries once and skips its run.
+func (l *Lock) surelyBlocking() bool {
+	overdue := l.Overdue() && !l.Muted && (l.Waiters.Value > 0 || l.Refused > 0)
+	return (l.blocks() || overdue) && !l.chained()
+}
+
+// overdueAlone reports whether the lock is overdue, and no other lock has the alarm for it.
+func (l *Lock) overdueAlone() bool {
+	return l.Overdue() && !l.Muted && !l.chained() && !l.hasFinding(evidence.FindingLeaked) && !l.retakenAfterSureLoss()
+}
+
+func unlessMuted(finding string) func(*Lock) bool {
+	return func(l *Lock) bool { return l.hasFinding(finding) && !l.Muted }
 }
 
 func (l *Lock) retakenAfterSureLoss() bool { return l.hasHighFinding(evidence.FindingRetaken) }

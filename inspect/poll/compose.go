@@ -1,7 +1,8 @@
 package poll
 
 import (
-	"dlock/inspect/dialect"
+	"slices"
+
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
@@ -48,9 +49,12 @@ func (in *inspection) compose() draft {
 		in.agenda.judged(k, before, r)
 	}
 	for _, key := range in.history.End() {
-		in.mark(in.known[key]) // so that its lock includes the new events
+		in.mark(in.known[key]) // so that its lock includes the new events and its alarm
 	}
 
+	if in.purpose != forGet && in.inspector.config.Discover && !slices.Contains(in.match, "*") {
+		p.Scan.Match = slices.Concat(in.match, in.followed)
+	}
 	nodes := in.addNodes(&p)
 	if in.purpose != forStream { // which rescans at its end
 		in.showMigrations(&p.Snapshot)
@@ -75,7 +79,8 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 	if _, part := in.folds.partOf[k.key]; part && !named {
 		return judge.Ruling{}
 	}
-	if in.narrowed && !dialect.MatchesAny(in.match, k.key) {
+	if in.narrowed && !in.inScope(k.key) {
+		in.history.Forget(k.key)
 		in.drop(k.key)
 		return judge.Ruling{}
 	}
@@ -108,6 +113,13 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 		k.track = in.room.tracks.One()
 	}
 	r := in.history.Step(k.track, id, ballots)
+	if r.Unwanted {
+		in.drop(k.key)
+		return judge.Ruling{}
+	}
+	if k.lock == nil && !named && r.Lock.Sure() && r.Lock.State != judge.Expired && in.searches() {
+		in.follow(k.key)
+	}
 	r.Lock.Companions = in.folds.companionsOf(k.key)
 	if in.purpose == forWatch && overdue(r.Lock, p.At) {
 		in.census.remove(k)

@@ -26,6 +26,10 @@ type Config struct {
 	Match []string
 	// All also scans all other keys, and keeps the locks and possible locks among them.
 	All bool
+	// Discover also lists the locks outside Match whose name has a lock word or a library's pattern, and those
+	// of the groups that a trace has identified. Unlike All, it reads few other keys and lists no possible
+	// locks. Progress.Match then includes the prefixes of what it has found. A Stream ignores it.
+	Discover bool
 	// Locks and Data are globs of keys that are, and are not, locks, whatever their content; Data takes
 	// precedence. If Match is empty, the scan includes Locks.
 	Locks, Data []string
@@ -81,6 +85,9 @@ type Config struct {
 	// Groups returns the statistics of earlier runs, as in Snapshot.Groups. It is called for each
 	// Look, Get, Stream and Watch, by several goroutines at a time, and may be nil.
 	Groups func() judge.Groups
+	// Holds, if not nil, keeps the holds that a Watch sees end, and the statistics of all calls. A trace may add
+	// its own observations there, which then count in all verdicts. It is for one database and one Watch at a time.
+	Holds *judge.HoldLog
 }
 
 // WithDefaults returns c with defaults in its unset fields.

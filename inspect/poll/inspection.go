@@ -28,6 +28,7 @@ type inspection struct {
 	inspector  *Inspector
 	purpose    purpose
 	match      []string
+	followed   []string       // globs for the groups that a search has found; replaced, never modified
 	narrowed   bool           // match has lost a glob, so the table may have keys that no longer match
 	history    *judge.History // guarded by the table's mutex
 	gaveUp     bool           // a server has more keys than Config.LookMost
@@ -43,6 +44,7 @@ func newInspection(i *Inspector, p purpose) *inspection {
 	in.known, in.most, in.folds, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newFolds(), everything{in}
 	in.noServer = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no cluster node serves this key's slot"}}}
 	in.adopt(i.deployment.Layout())
+	in.history.Sought = in.sought
 	return in
 }
 
@@ -99,7 +101,8 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 	if f := q.Find; f != nil {
 		f.Match, f.Last, f.Anew, f.Sort = in.match, m.scanned, m.interrupted, in.sorter(m, in.recall)
 		f.Sort = withNames(f.Sort, j.also)
-		f.Survey, m.interrupted = in.inspector.config.Survey, false
+		f.Discover, f.Followed = in.inspector.config.Discover, in.followed
+		f.Survey, m.interrupted = in.inspector.config.Survey && !f.Discover, false
 	}
 	var check *slotCheck
 	if j.find != nil || j.feed != nil {

@@ -68,7 +68,11 @@ func (i *Inspector) newHistory() *judge.History {
 	if c.Groups != nil {
 		groups = c.Groups()
 	}
-	return judge.NewHistory(judge.Rules{Groups: groups, Mask: true, Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone, EventRing: c.EventRing, Earlier: c.Earlier, UsedBefore: c.UsedBefore, Libraries: i.deployment.Layout().Libraries, Store: i.deployment.Layout().Store})
+	layout := i.deployment.Layout()
+	return judge.NewHistory(judge.Rules{
+		Groups: groups, Holds: c.Holds, Mask: true, Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone,
+		EventRing: c.EventRing, Earlier: c.Earlier, UsedBefore: c.UsedBefore, Libraries: layout.Libraries, Store: layout.Store,
+	})
 }
 
 // Look takes one complete snapshot: it scans all nodes in parallel for Config.Match and reads the keys that
@@ -125,7 +129,7 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	in, live := newInspection(i, forGet), i.live.Load()
 	in.agenda = named{everything{in}, wanted}
 	in.copyFromWatch(live, wanted)
-	in.history.Mask = found || live != nil
+	in.history.Mask, in.history.Sought = found || live != nil, nil
 	for _, key := range in.expect(live, wanted) {
 		in.enter(key)
 	}

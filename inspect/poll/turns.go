@@ -34,6 +34,7 @@ type turns struct {
 	all            bool          // all keys are classified for the current snapshot
 	gone           []*judge.Lock // locks of the last snapshot that the current one replaces or omits
 	lingering      []*knownKey   // see retire; the newest last
+	suspects       map[*knownKey]struct{}
 	sharedFindings sharedFindings
 	overdue        overdueLocks
 	ended          int // locks that are listed although they have ended
@@ -78,6 +79,9 @@ func (t *turns) next(now time.Time) []job {
 func (t *turns) sampled(k *knownKey, from *member, voter int, before evidence.Sample) {
 	if one := k.samples[voter]; !k.lingers(before, one) && !t.repeats(from, k, voter, before, one) {
 		t.changed(k)
+	}
+	if k.samples[voter].Active() {
+		t.noteSuspect(k)
 	}
 }
 
@@ -152,6 +156,7 @@ func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
 		t.rotation.hurry(k)
 	}
 	t.noteOverdue(k)
+	t.noteSuspect(k)
 	t.countTombstones(before, r.Lock)
 	t.deadlines.remove(k)
 	if !r.Due.IsZero() {

@@ -45,12 +45,14 @@ func (t *turns) noteWritten(m *member, names []string) {
 func (t *turns) rotate(now time.Time, interval time.Duration, asks func(*knownKey) bool) []job {
 	hot := make(map[*knownKey]struct{})
 	var visible []*knownKey
-	t.onScreen(func(k *knownKey) {
+	add := func(k *knownKey) {
 		if _, twice := hot[k]; !twice {
 			hot[k] = struct{}{}
 			visible = append(visible, k)
 		}
-	})
+	}
+	t.eachSuspect(add)
+	t.onScreen(add)
 	keys, rest := t.shares(visible), t.shares(t.turn(hot, now, interval))
 	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
 	jobs := make([]job, len(t.members))

@@ -49,11 +49,13 @@ func (w *watch) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w.wake = make(chan struct{}, 1)
+	w.followEarlier()
 	for ctx.Err() == nil {
 		start := i.now()
 		w.applyAllQueued()
 		w.followServers(ctx)
 		w.followGlobs()
+		w.takeChanges()
 		w.ask(ctx, w.search)
 		w.settle(ctx)
 		w.confirm(ctx, false)

@@ -40,6 +40,9 @@ func (e *encoder) groups(groups inspect.Groups) {
 		}
 	}
 	for _, g := range groups {
+		if g.Holds() == 0 { // it has only evidence for verdicts, and would read as gone
+			continue
+		}
 		if at, known := findGroup(e.st.groups, g.Pattern); !known || !groupFields.same(g, e.st.groups[at]) {
 			changed = append(changed, *g)
 		}

@@ -59,6 +59,8 @@ var lockFields = []lockField{
 	field("fi", asList(asFinding), func(l *inspect.Lock) *[]inspect.Finding { return &l.Findings }),
 	field("st", asStats, func(l *inspect.Lock) **inspect.Stats { return &l.Stats }),
 	field("ga", asTime, func(l *inspect.Lock) *time.Time { return &l.GoneAt }),
+	field("es", asTime, func(l *inspect.Lock) *time.Time { return &l.EstimatedSince }),
+	field("rf", asInt, func(l *inspect.Lock) *int { return &l.Refused }),
 	field("hd", heardFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
 }
 

@@ -257,6 +257,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Target.Store = 1                                               // is kept by its name, so it must have one
 	l.History[0].Key = l.ID.Key                                      // as in every history
 	s.Groups[0].Recent, s.Endings = nil, nil                         // the totals and P50 follow from them
+	s.Groups[0].Evidence = inspect.GroupEvidence{}                   // the verdicts are recorded instead
 	name := filepath.Join(t.TempDir(), "r")
 	w, err := Create(name, MinMax, "test")
 	if err != nil {

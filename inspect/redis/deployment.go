@@ -64,6 +64,7 @@ type Options struct {
 	Locks, Data, Named []string // see dialect.Libraries
 	Searched           []string // likewise
 	Keep               func(dialect.Entry) bool
+	Used               func(key string) bool
 	Prefix, Member     string
 	ScanCount          int64
 	MaxKeys            int
@@ -84,6 +85,7 @@ func newDeployment(nodes []*node.Node, o Options) *deployment {
 		nodes: slices.Clone(nodes), options: o, topology: evidence.Single, layout: &layout{}, lookupErrors: make([]string, len(nodes)),
 		libraries: dialect.Libraries{Own: dialect.Dlocks(o.Prefix, len(nodes)), Prefix: o.Prefix, Locks: o.Locks, Data: o.Data, Named: o.Named, Searched: o.Searched, Keep: o.Keep},
 	}
+	d.libraries.Used = o.Used
 	switch {
 	case len(nodes) > 1:
 		d.topology = evidence.Redlock

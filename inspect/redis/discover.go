@@ -57,7 +57,7 @@ func (p *probe) discover(ctx context.Context, r *report, s *scanState, f *store.
 	if len(r.Written) == 0 {
 		return names, companions, nil
 	}
-	locks, more, err := p.hinted(ctx, c, f.Match, r.Written)
+	locks, more, err := p.hinted(ctx, c, f, r.Written)
 	names = slices.Concat(names, locks)
 	slices.Sort(names)
 	return slices.Compact(names), append(companions, more...), err

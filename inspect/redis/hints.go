@@ -36,6 +36,8 @@ type hints struct {
 
 	mu    sync.Mutex
 	pause time.Duration
+	// narrowUntil is when to try again to track all writes, after there were too many.
+	narrowUntil time.Time
 }
 
 // Suspend closes the tracking connection. A later poll opens a new one.
@@ -56,8 +58,14 @@ func (p *probe) slow(s *scanState, f *store.Find) bool {
 // track starts or stops tracking as needed, notes the result in the scan's progress, and
 // returns the names that were written since the last poll.
 func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bool) []string {
-	prefixes, all := trackedPrefixes(f.Match)
+	match := slices.Concat(f.Match, f.Followed)
+	prefixes, all := trackedPrefixes(match)
 	patterns := noticePatterns(p.known().NotifyFlags, p.node.DB(), prefixes, all)
+	if searches := f.Discover || !all; searches && p.mayTrackAll() {
+		prefixes = []string{""}
+	} else if f.Discover {
+		all = false // a new group is found only by the scan
+	}
 	why := whyNotListen(p.known())
 	if last := p.hints.tracker.Load(); why != "" {
 		prefixes, patterns = nil, nil
@@ -67,11 +75,15 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 		prefixes = nil
 	}
 	s.Tracked, s.Untracked = time.Time{}, why
-	t := p.tracker(ctx, f, prefixes, patterns, retry)
-	if t == nil {
-		return nil
+	var names []string
+	if last := p.hints.tracker.Load(); last != nil { // before a new group replaces it
+		names = last.drain(2*f.Interval + drainGrace)
 	}
-	names := t.drain(2*f.Interval + drainGrace)
+	t := p.tracker(ctx, f, match, prefixes, patterns, retry)
+	if t == nil {
+		return names
+	}
+	names = append(names, t.drain(2*f.Interval+drainGrace)...)
 	switch since, why := t.tracking(); {
 	case len(prefixes) == 0:
 	case why != "":
@@ -84,13 +96,28 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	return names
 }
 
+// mayTrackAll reports whether a search may have the server report all writes. That finds a short hold of a
+// new group, which a slow scan would miss. Where it exceeds the budget, only known prefixes are tracked.
+func (p *probe) mayTrackAll() bool {
+	h := &p.hints
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.tracker.Load(); t != nil && slices.Equal(t.prefixes, []string{""}) {
+		if ended, _, why := t.end(); why == trackingOverrun {
+			h.narrowUntil = ended.Add(maxTrackingPause)
+		}
+	}
+	return !p.Now().Before(h.narrowUntil)
+}
+
 // tracker returns the tracker for these prefixes and patterns, nil if there are none.
-func (p *probe) tracker(ctx context.Context, f *store.Find, prefixes, patterns []string, retry bool) *tracker {
+func (p *probe) tracker(ctx context.Context, f *store.Find, match, prefixes, patterns []string, retry bool) *tracker {
 	h := &p.hints
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tracker.Load()
-	if t != nil && slices.Equal(t.match, f.Match) && slices.Equal(t.prefixes, prefixes) && slices.Equal(t.patterns, patterns) {
+	// The globs only filter notifications.
+	if t != nil && (len(patterns) == 0 || slices.Equal(t.match, match)) && slices.Equal(t.prefixes, prefixes) && slices.Equal(t.patterns, patterns) {
 		ended, lasted, why := t.end()
 		if lasted >= trackingStable {
 			h.pause = trackingPause
@@ -106,7 +133,7 @@ func (p *probe) tracker(ctx context.Context, f *store.Find, prefixes, patterns [
 		return nil
 	}
 	h.pause = min(max(trackingPause, 2*h.pause), maxTrackingPause)
-	t = p.startTracker(ctx, f.Match, prefixes, patterns, f.Budget)
+	t = p.startTracker(ctx, match, prefixes, patterns, f.Budget)
 	h.tracker.Store(t)
 	select {
 	case <-t.settled:
@@ -142,10 +169,13 @@ func leaseFor(f evidence.Facts) time.Duration {
 
 // hinted splits written names into locks to read and companions. A name may be that of a deleted key,
 // or of a key in another database.
-func (p *probe) hinted(ctx context.Context, c *cost, match, names []string) (locks []string, companions []evidence.Sighting, err error) {
+func (p *probe) hinted(ctx context.Context, c *cost, f *store.Find, names []string) (locks []string, companions []evidence.Sighting, err error) {
 	var sightings []evidence.Sighting
 	for _, name := range names {
-		if !dialect.MatchesAny(match, name) || !p.of.libraries.Expects(name) {
+		// Other names wait for the scan, which limits its reads of data.
+		matches, l := dialect.MatchesAny(f.Match, name), &p.of.libraries
+		wanted := matches && l.Expects(name) || (matches || f.Discover) && l.Announces(name)
+		if !wanted {
 			continue
 		}
 		if one, ok := evidence.Sight(p.of.libraries, name); ok {

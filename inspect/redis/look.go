@@ -103,7 +103,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	s, ok := f.Last.Cursor.(*scanState)
 	if !ok {
 		s = new(newScan(p, f.Match, f.Budget))
-		s.Cursor, s.survey, s.giveUp = s, f.Survey, f.GiveUp
+		s.Cursor, s.survey, s.giveUp, s.discover = s, f.Survey, f.GiveUp, f.Discover
 	}
 	if s.budget = f.Budget; f.Anew {
 		s.abandon()
@@ -150,7 +150,12 @@ func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool
 	pass := &evidence.Trip{Sent: passed, Received: passed}
 	for n := range about {
 		a := &about[n]
-		if a.Known || !all && !p.of.libraries.Expects(a.Key) && !p.of.libraries.Hints(a.Key) {
+		if a.Known {
+			continue
+		}
+		// That scan may have taken a key for data whose use has made it a lock since.
+		mayBeSkipped := !all && !p.of.libraries.Hints(a.Key) || p.of.libraries.IsUsed(a.Key)
+		if mayBeSkipped && !p.of.libraries.Expects(a.Key) {
 			continue
 		}
 		if _, beside := p.of.libraries.Place(a.Key); !beside {

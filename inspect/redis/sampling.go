@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -22,6 +23,9 @@ const (
 	maxDetailedKeys = 2000
 	// Up to fewKeys keys, each poll reads the idle times of all keys.
 	fewKeys = 200
+	// A lock with blockingTTL left may block clients for long. Beyond maxDetailedKeys, one read in
+	// checkOneIn of such a lock includes its idle time.
+	blockingTTL, checkOneIn = time.Minute, 16
 	// forbiddenAge is how long a denied key is not retried. Each attempt adds to the server's ACL log.
 	forbiddenAge = 30 * time.Second
 	// maxTTL caps a TTL, so that arithmetic on it cannot overflow.
@@ -179,11 +183,15 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 	b := p.batch()
 	idle, early, bytes := p.allowed("OBJECT"), 0, 0
 	b.cmds = make([]redis.Cmder, 0, len(questions))
+	shuffle := rand.Uint32()
 	for _, q := range questions {
 		q.first.about(q.Key)
 		b.add(q.first.pttl)
-		polled := detailed && (q.keys <= fewKeys || q.Before.Active()) // waiters may be polling it, also off screen
-		needsIdleTime := q.Companions || !q.Known || q.Before.Never || polled
+		mayBlock := q.Known && q.Before.Life >= blockingTTL
+		polled := detailed && q.keys <= fewKeys || (detailed || mayBlock) && q.Before.Active() // waiters may be polling it, also off screen
+		// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a rotation may have any period.
+		q.routine = !detailed && mayBlock && !polled && (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
+		needsIdleTime := q.Companions || !q.Known || q.Before.Never || polled || q.routine
 		if idle && !q.plain && needsIdleTime {
 			q.askIdle(b)
 		}

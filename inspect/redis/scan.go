@@ -18,6 +18,7 @@ type scanState struct {
 	giveUp    int      // see store.Find
 	exact     []string // full key names, which are read in each pass without a scan
 	patterns  []string
+	discover  bool    // see store.Find
 	budget    float64 // the share of the server's time that repeated passes may use
 	count     int64   // the COUNT of each SCAN
 	cursor    uint64
@@ -119,7 +120,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		}
 		b := p.batch()
 		// A pass costs the server about the same whatever it matches, so one serves all patterns.
-		pattern, sweep := s.patterns[0], len(s.patterns) > 1 || s.surveying
+		pattern, sweep := s.patterns[0], len(s.patterns) > 1 || s.surveying || s.discover
 		if sweep {
 			pattern = "*"
 		}
@@ -191,8 +192,8 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string,
 	locks, unexpected := names[:0], []string(nil)
 	for _, name := range names {
 		switch {
-		case sweep && !dialect.MatchesAny(s.patterns, name):
-			if s.surveying && p.of.libraries.Suggests(name) {
+		case sweep && !dialect.MatchesAny(s.patterns, name) && !(s.discover && p.discovers(name)):
+			if s.surveying && (p.of.libraries.Suggests(name) || p.of.libraries.IsUsed(name)) {
 				s.others++
 			}
 		case len(s.sightings) >= most:
@@ -206,6 +207,12 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string,
 	}
 	screened, err := p.screen(ctx, c, s, unexpected)
 	return append(locks, screened...), err
+}
+
+// discovers reports whether a name outside the globs is worth reading. On several independent nodes any
+// name is, since the same token on two of them shows a lock.
+func (p *probe) discovers(name string) bool {
+	return p.of.topology == evidence.Redlock || p.of.libraries.Discovers(name)
 }
 
 func (s *scanState) finish() {

@@ -84,7 +84,7 @@ func (s *screen) admit(one *candidate, of *dialect.Libraries) bool {
 	if bounded && misses >= missesOfFamily {
 		return false
 	}
-	if of.Hints(one.name) {
+	if of.Hints(one.name) || of.IsUsed(one.name) {
 		if one.rank = hinted; dialect.SaysLock(one.name) {
 			one.rank = calledLock
 		}
@@ -208,11 +208,17 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, cand
 	}
 	for n, one := range candidates {
 		sample := about[n].Sample
-		switch is := sample.Identify(&p.of.libraries, one.name, 0); {
+		is := sample.Identify(&p.of.libraries, one.name, 0)
+		unwanted := is.Is == dialect.Data && is.Why != dialect.Sought ||
+			is.Is != dialect.Lock && scan.discover && !dialect.MatchesAny(scan.patterns, one.name)
+		switch {
 		case sample.Presence == evidence.Absent:
 			s.misses[one.family]-- // a key that disappears so soon may have been a lock
-		case is.Is == dialect.Data && is.Why != dialect.Sought:
+		case unwanted:
 			s.data.Add(one.name)
+			if p.of.topology == evidence.Redlock && sample.MayBeRedlock(&p.of.libraries, one.name) { // the other nodes decide
+				s.samples[one.name], locks = sample, append(locks, one.name)
+			}
 		default:
 			s.count(&one, -1)
 			s.misses[one.family] -= hitCredit

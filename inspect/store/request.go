@@ -44,6 +44,10 @@ type Find struct {
 	Match  []string // see [dialect.GlobMatches]
 	Budget float64  // the share of the server's time that repeated searches may use
 	Limit  Limit
+	// Discover also finds the locks that do not match, among the keys whose name suggests one. Followed has
+	// globs for the groups in which a search has found locks.
+	Discover bool
+	Followed []string
 	// Survey also counts the names that do not match but look like locks.
 	Survey bool
 	// Interval, if above 0, is how often the search is repeated until the context ends. A server may then

@@ -3,6 +3,7 @@ package trace
 import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // classify has package dialect decide what the key is from the first usable string written to it, as it
@@ -13,7 +14,8 @@ func (l *lock) classify(value string, o *op) {
 	}
 	s := evidence.Sample{Presence: evidence.Present, Never: o.until == never, Life: o.until - o.at}
 	s.Reading = evidence.Decode(dialect.Text(l.key, value), *l.formats)
-	if l.format = new(s.Identify(l.formats, l.key, 0).Is); l.Libraries != nil {
+	l.format, l.library = new(s.Identify(l.formats, l.key, 0).Is), s.Reading.Recognised().Habits
+	if l.Libraries != nil {
 		l.identity = l.format
 	}
 }
@@ -26,12 +28,18 @@ func (l *lock) looksLikeLock() bool {
 	return *l.identity == dialect.Lock
 }
 
-func (l *lock) isLock() bool { return !l.data && (l.inferred() || l.looksLikeLock()) }
+func (l *lock) isLock() bool {
+	return !l.data && (l.inferred() || l.looksLikeLock() || l.inUsedGroup())
+}
+
+// inUsedGroup reports whether clients use other keys of the group as locks, and acquire this one with a token too.
+func (l *lock) inUsedGroup() bool { return l.group.used && l.attempted && l.storesTokens }
 
 // inferred reports whether clients use the key as a lock, which no name or value can show.
 func (l *lock) inferred() bool {
 	const minTurns = 5 // in which a host acquires the key and deletes only its own
-	takesTurns := l.ownReleases >= minTurns && len(l.acquirers) > 1 && l.handovers == 0 && !l.isFlag()
+	takesTurns := l.ownReleases >= minTurns && len(l.acquirers) > 1 && l.handovers == 0 &&
+		(l.storesTokens || l.scripted || !holds.SignsOfAFlag(int64(l.unreleased), int64(l.ownReleases)))
 	return l.checked || l.retries.contended || takesTurns
 }
 
@@ -44,13 +52,10 @@ func (l *lock) mayBeLock() bool {
 	return l.Libraries == nil && !l.data && l.retries.enough() && !l.retries.stored
 }
 
-// group is how the holds of all keys of one kind have ended. One hold cannot distinguish an overrun from a
-// key that is meant to expire, or a lock from a flag that any host clears.
+// group is what the replay has learned of the clients of all keys of one kind, to interpret their commands.
 type group struct {
-	// released counts the holds that their clients gave up, and late those among them that had expired.
-	released, expired, late int
-	// unpaired counts the DEL commands that follow no acquisition or attempt of their sender.
-	unpaired int
+	// used says that clients use some of its keys as locks, and checked that they compare a unique token.
+	used, checked bool
 	// sameConnection counts the DEL commands on the holder's connection. pooled says that one came on
 	// another connection of that host, or that a holder's connection also carried an attempt.
 	sameConnection int
@@ -71,24 +76,18 @@ func (t *table) groupOf(key string) *group {
 	return g
 }
 
-func (g *group) abandoned() int { return max(0, g.expired-g.late) }
-
 // keepsConnections reports whether holders are known to have a connection of their own.
 func (g *group) keepsConnections() bool { return g.sameConnection >= 3 && !g.pooled }
 
 // isFlag reports whether a key with a constant value is set and cleared without regard to a holder.
 func (l *lock) isFlag() bool {
-	const lockPerFlag = 4 // releases that outweigh one sign of a flag
-	return !l.storesTokens && !l.scripted && lockPerFlag*(l.group.unpaired+l.group.abandoned()) > l.group.released
+	return !l.storesTokens && !l.scripted && holds.IsFlag(l.traceOf(l.db).Group(l.key))
 }
 
-// isUsuallyReleased reports whether an expiry is an exception in the key's group. Keys that are meant
-// to expire rarely store a token, so one with a constant value needs ten times as many releases.
-func (l *lock) isUsuallyReleased() bool {
-	const constantRecord = 10
-	need := max(1, l.group.abandoned())
-	if !l.storesTokens {
-		need *= constantRecord
+// meantToBeReleased reports whether it is an alarm if a hold ends without a release.
+func (l *lock) meantToBeReleased(h Hold) bool {
+	if h.Ending != Expired { // its duration then says nothing about its TTL
+		h.Ending, h.StartSeen = Expired, false
 	}
-	return l.group.released >= need && !l.isFlag()
+	return holds.ExpiryIsAlarm(l.traceOf(l.db).Group(l.key), h)
 }

@@ -57,7 +57,11 @@ func (l *lock) reportHold(h *hold, id string, b basis, confidence Confidence, o 
 	}
 	fresh := b != h.reported
 	h.reported = b
-	return l.report(id, b, confidence, o, weight, fresh)
+	f := l.report(id, b, confidence, o, weight, fresh)
+	if f != nil {
+		f.hold = l.observation(h)
+	}
+	return f
 }
 
 func (l *lock) findingOf(id string, b basis) int {
@@ -151,7 +155,7 @@ func (l *lock) credible() (all []Finding) {
 	const cascade = 20
 	handsOver := pattern*l.handovers > l.ownReleases && l.handovers > cascade*l.deletedTwice
 	// Caches and sessions get repeated SET NX too, and scripts check and delete one-time codes.
-	byUse := l.checked && (l.retries.contended || l.renewed)
+	byUse := l.checked && (l.retries.contended || l.renewed) || l.group.checked && !dialect.NamedLikeData(l.key)
 	// A key that only its library's format shows to be a lock has the value that the library chose.
 	byFormat := l.format != nil && *l.format == dialect.Lock && !dialect.SaysLock(l.key)
 	certain, ownValue := byUse || l.looksLikeLock(), byUse || l.IsLock(l.key) && !byFormat
@@ -163,7 +167,7 @@ func (l *lock) credible() (all []Finding) {
 		switch {
 		case f.Count == 0, nearTTL && l.renewed, constant && !ownValue, aboutHolders && l.isFlag():
 		case handsOver && (constant || nearTTL || unconfirmedConflict):
-		case f.basis == byOutcome && (!certain || !l.isUsuallyReleased()):
+		case f.basis == byOutcome && (!certain || !l.meantToBeReleased(f.hold)):
 		case f.basis == byStrayRelease && (!certain || l.group.releasesUnheld):
 		case f.basis == byCommand && f.Confidence == Suspected && !deadlock && f.Count < pattern:
 		default:
@@ -209,6 +213,7 @@ func (t *table) keepFindings(l *lock) {
 // Findings returns the bugs found so far: by ID as in [IDs], then the most certain and frequent
 // first. Of each ID it returns at most 200; truncated says that there are as many or more.
 func (r *Replay) Findings() (all []Finding, truncated bool) {
+	r.table.recordAll(false)
 	var present []Finding
 	for _, l := range r.table.locks {
 		present = append(present, l.credible()...)

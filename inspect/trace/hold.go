@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"dlock/inspect/internal/holds"
 )
 
 // hold is one acquisition. Its state changes only in [lock.end] and [lock.insert]. Invariants:
@@ -28,13 +30,22 @@ type hold struct {
 	// until is the expiry, which was set at since. That is 0 if it was only read.
 	until, since instant
 	renewed      bool
+	// extended says that a command has moved a known expiry, and fullTTL is the TTL before one shortened it.
+	extended bool
+	fullTTL  time.Duration
 
 	ending
 	releasedAt instant // when the client gave it up, in time or not
 	next       *hold   // the first hold after it ended
 	retried    retry
 	cycle      *cycle
+	waitsFor   *lock // in that cycle
 	reported   basis // of its finding so far
+	connection holds.Connection
+	refusals   holds.Attempts // set when it ends; see lock.refusals
+	// entry is its place in the record of holds, and recorded what that was last told.
+	entry    *holds.Record
+	recorded Hold
 
 	// The reasons why it may not be as it was replayed. They are independent of each other.
 	guessed    bool // no command has proven that its attempt succeeded
@@ -113,12 +124,21 @@ func (h *hold) overlap(now instant) time.Duration {
 }
 
 // end notes that the key no longer stores a hold.
-func (l *lock) end(h *hold, e ending) { h.ending, l.renewers = e, renewers{} }
+func (l *lock) end(h *hold, e ending) {
+	if h.stored() {
+		h.refusals, l.refusals = l.refusals, holds.Attempts{}
+	}
+	h.ending, l.renewers, l.dirty = e, renewers{}, true
+	if h.connection == holds.Closed {
+		h.connection = 0
+	}
+}
 
 func (l *lock) expire(h *hold) {
 	l.end(h, ending{state: Expired, ended: h.until})
-	if h.doubtful = h.spansGap(); !h.doubtful {
-		l.group.expired++
+	h.doubtful = h.spansGap()
+	if !h.doubtful && h.releasedAt == 0 {
+		l.unreleased++
 	}
 }
 
@@ -166,8 +186,12 @@ func (l *lock) insert(h *hold, member bool) {
 	}
 	l.holds, l.content, l.vacant = append(l.holds, h), proven, 0
 	l.added++
+	l.dirty = true
 	// A hold that is only verified again may be older than all of the history.
 	if n := len(l.history); !slices.Contains(l.history, h) && (n < MaxHistory || h.start >= l.history[0].start) {
+		if n == MaxHistory {
+			l.record(l.history[0])
+		}
 		l.history = append(slices.Delete(l.history, 0, max(0, n+1-MaxHistory)), h)
 	}
 }
@@ -183,7 +207,7 @@ func (r *Replay) ConfirmExpiry(db int, key, tokenHash string, at time.Time) {
 	for _, h := range l.holds {
 		if h.state == Expired && h.doubtful && h.tokenHash() == tokenHash && (h.ended-instantOf(at)).Abs() < tolerance {
 			h.guessed, h.unverified, h.doubtful = true, false, false
-			l.group.expired++
+			l.dirty = true
 		}
 	}
 }
@@ -197,22 +221,7 @@ func (r *Replay) History(db int, key string) (all []Hold) {
 		return nil
 	}
 	for _, h := range l.history {
-		out := Hold{Addr: h.client.addr, Start: timeOf(h.start), StartSeen: h.startSeen, Ending: h.state}
-		if h.token.class != noToken {
-			out.TokenHash = h.tokenHash()
-		}
-		if !h.stored() {
-			out.End = timeOf(h.ended)
-		}
-		if h.releasedAt > h.ended && !h.stored() {
-			out.LateRelease = timeOf(h.releasedAt)
-		} else if h.state == Expired && h.doubtful {
-			out.Ending = Unknown
-		}
-		if h.state == Deleted {
-			out.DeletedBy = h.by.addr
-		}
-		all = append(all, out)
+		all = append(all, l.observation(h))
 	}
 	slices.SortStableFunc(all, func(a, b Hold) int { return a.Start.Compare(b.Start) })
 	return all

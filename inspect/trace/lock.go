@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
 )
 
 const (
@@ -35,8 +36,9 @@ type lock struct {
 	*table
 	lockID
 	group    *group
-	format   *dialect.What // nil until a value was classified
-	identity *dialect.What // the same, or nil if the caller decides what is a lock
+	format   *dialect.What  // nil until a value was classified
+	library  dialect.Habits // of that value
+	identity *dialect.What  // the same, or nil if the caller decides what is a lock
 
 	// period is the number of the period to which the state belongs.
 	period  int
@@ -62,6 +64,14 @@ type lock struct {
 	retries  retries
 	renewers renewers
 	findings []Finding
+
+	// refusals are the failed attempts since the last hold ended.
+	refusals holds.Attempts
+	// For the record of holds: dirty says that it lacks something, signs are still to be passed on, and
+	// contention was last.
+	dirty      bool
+	signs      []holds.Sign
+	contention holds.Contention
 }
 
 // habits are what a lock's clients were seen to do.
@@ -75,6 +85,11 @@ type habits struct {
 	// A job queue's lock is deleted by the worker, not by the client that acquired it.
 	// It is deleted once, so deletedTwice counts against that.
 	ownReleases, handovers, deletedTwice int
+	// unreleased counts the holds that expired, and the DEL commands that followed no attempt.
+	unreleased int
+	// retriesOwn says that a holder has tried to acquire the lock with the token that it had stored.
+	retriesOwn bool
+	ttl        time.Duration // of the last attempt
 	// strayReleases counts the failed releases of holds that were not seen.
 	strayReleases int
 	// shared is a token that several hosts have tried to store, and names are the first few words.
@@ -159,6 +174,7 @@ func (l *lock) settle(now instant, must bool) bool {
 
 func (l *lock) apply(o *op) {
 	l.advance(o.at)
+	l.dirty = l.dirty || o.kind != opGet
 	switch o.kind {
 	case opGet:
 		l.reader, l.readAt = o.client, o.at
@@ -238,8 +254,25 @@ func (l *lock) attempt(o *op) {
 	if h == nil || h.guessed {
 		w.result = undecided
 	}
+	l.countRefusal(h, o)
 	l.checkWait(w, o)
 	l.settle(o.at, false)
+}
+
+// countRefusal takes an attempt that has failed, unless a reading shows otherwise. h may be nil.
+func (l *lock) countRefusal(h *hold, o *op) {
+	t := o.tokens[0]
+	if h != nil && h.token.hash == t.hash && (t.class >= short || h.client.is(o.client)) {
+		l.retriesOwn = true
+		if l.unique(t) || h.client.is(o.client) {
+			return
+		}
+	}
+	var ttl time.Duration
+	if o.until != 0 && o.until != never {
+		ttl = o.until - o.at
+	}
+	l.refusals.Add(timeOf(o.at), ttl)
 }
 
 // promote makes a hold of a wait's last attempt, whose success is guessed or proven.
@@ -255,7 +288,7 @@ func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
 	}
 	l.countAcquisition(h.client, 1)
 	l.insert(h, member)
-	l.content = success
+	l.content, l.refusals = success, holds.Attempts{}
 	return h
 }
 
@@ -291,6 +324,9 @@ func (l *lock) assumeEnded(by instant, e ending) (assumed bool) {
 // retract takes back a guessed hold whose client behaves as if it had failed.
 func (l *lock) retract(h *hold) {
 	l.remove(h)
+	if h.entry != nil {
+		l.traceOf(l.db).Retract(l.key, h.entry)
+	}
 	l.history = slices.DeleteFunc(l.history, func(other *hold) bool { return other == h })
 	if l.content = unknown; h.wait != nil {
 		l.countAcquisition(h.client, -1)
@@ -315,6 +351,11 @@ func (l *lock) store(o *op) {
 		if !l.known() {
 			l.forget()
 		}
+		return
+	case o.kind == opStoreIf && h == nil && o.until != 0 && o.until < current.until && !current.client.onOtherHost(o.client):
+		// ShedLock writes a new value when it shortens the TTL to the minimum hold time.
+		current.alias = o.tokens[0].hash
+		l.shorten(current, o)
 		return
 	case h != nil && h.stored() && (o.kind != opTake || !h.unverified):
 	case o.kind == opTake, free && (h == nil || h.ended < o.at-edge), w != nil && w.script != nil && w.script == o.script,
@@ -396,7 +437,9 @@ func (l *lock) renew(h *hold, o *op) {
 		l.checkRenewers(h, o)
 	}
 	if o.client.addr != "" && l.carries(o, h.token, client{}) {
-		l.checked = l.checked || o.kind == opRenew && h.token.class == random && l.unique(h.token)
+		if o.kind == opRenew && h.token.class == random && l.unique(h.token) {
+			l.noteCheck()
+		}
 		h.passedOn = h.passedOn || h.client.onOtherHost(o.client)
 		h.client, h.evidence, h.at = o.client, renewed, o.at
 	}
@@ -407,20 +450,36 @@ func (l *lock) setExpiry(h *hold, o *op) {
 		return
 	}
 	// Symfony acquires for 300 s and then shortens that, which is no renewal.
-	if h.releasedAt = 0; o.until > h.until+prompt {
+	h.releasedAt = 0
+	if o.until > h.until+prompt {
+		if !h.extended && (h.until != 0 || o.kind == opRenew) {
+			h.extended = true
+			if h.token.class >= word {
+				l.noteSign(holds.Upkeep)
+			}
+		}
 		l.renewed, h.renewed = true, true
 	} else if o.until < h.until-prompt && h.until != never && o.at-h.start > prompt {
-		h.releasedAt = o.at // a lock with a minimum hold time is released by shortening its TTL
+		l.shorten(h, o)
 	}
 	h.until, h.since = o.until, o.at
 }
+
+// shorten takes the release of a lock with a minimum hold time, which leaves the key with the rest of that time.
+func (l *lock) shorten(h *hold, o *op) {
+	h.fullTTL = max(h.fullTTL, h.ttl())
+	h.releasedAt, h.until, h.since = o.at, o.until, o.at
+}
+
+// noteCheck takes a release or renewal that compared a unique token.
+func (l *lock) noteCheck() { l.checked, l.group.checked = true, true }
 
 func (l *lock) release(h *hold, o *op) {
 	if o.script != nil && o.kind == opRelease {
 		o.script.purpose, o.script.getsToken = releases, l.carries(o, h.token, h.client)
 	}
 	if o.kind != opDelete && h.startSeen && l.unique(h.token) && l.carries(o, h.token, h.client) {
-		l.checked = true
+		l.noteCheck()
 	}
 	l.checkMargin(h, o)
 	l.end(h, ending{state: Released, ended: o.at})
@@ -436,11 +495,18 @@ func (l *lock) finish(h *hold, o *op) {
 		l.remove(h)
 	}
 	if h.state == Expired && !h.doubtful {
-		l.group.late++
+		l.unreleased = max(0, l.unreleased-1)
+	}
+	if h.evidence == acquired && h.client.is(o.client) {
+		h.connection = holds.ReleasedOnSame
+	} else if h.evidence == acquired {
+		h.connection = holds.ReleasedOnOther
 	}
 	h.releasedAt, l.released = o.at, h
 	l.ownReleases++
-	l.group.released++
+	if !slices.Contains(l.history, h) {
+		l.record(h)
+	}
 }
 
 // mayGuess reports whether an open attempt may be taken as successful from its client's behavior

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // missed replays a script that wrote nothing: a failed attempt, release or renewal, or a query.
@@ -78,7 +79,9 @@ func (t *table) noteEarlyEnd(tokenHash string) {
 // that is a hold that has ended before.
 func (l *lock) strayRelease(o *op) {
 	p, t := &l.table.period, o.tokens[0]
-	if l.strayReleases++; t.class != random || o.at-p.first > strayTime || o.at-p.began < prompt/2 || slices.Contains(l.endedEarly, t.String()) {
+	l.strayReleases++
+	l.noteSign(holds.Upkeep)
+	if t.class != random || o.at-p.first > strayTime || o.at-p.began < prompt/2 || slices.Contains(l.endedEarly, t.String()) {
 		return
 	}
 	if f := l.report(IDOverrun, byStrayRelease, Suspected, o, 0, true); f != nil {
@@ -133,7 +136,9 @@ func (l *lock) late(h *hold, o *op) {
 	if o.script.purpose == unknownPurpose && !o.timed {
 		action = "release"
 	}
-	l.checked = l.checked || h.startSeen && l.unique(h.token)
+	if h.startSeen && l.unique(h.token) {
+		l.noteCheck()
+	}
 	switch confidence := h.confidence(); {
 	case h.state == Deleted && h.assumed:
 		l.reportVictim(h, o, Likely)

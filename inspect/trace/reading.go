@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
 )
 
 // reading is a [Reading] of a key that exists.
@@ -41,7 +42,7 @@ func (t *table) observe(in Reading) {
 	var kept []*hold
 	switch {
 	case in.Free:
-		l.retries.n = 0
+		l.retries.n, l.refusals = 0, holds.Attempts{}
 	case len(r.tokens) > 0:
 		for _, stored := range r.tokens[:min(len(r.tokens), maxHolds)] {
 			kept = append(kept, l.identify(r, stored))

@@ -159,6 +159,8 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 		l.advance(t.period.now)
 		l.settle(t.period.now, true)
 	}
+	t.recordAll(true)
+	t.recordUnseenHolds()
 	s.Unreadable, r.parser.unreadable = max(s.Unreadable, r.parser.unreadable), 0
 	s.ScriptsFiltered = r.parser.sawCall && !r.parser.sawScripted
 	s.Covered, s.Truncated = t.period.covered(t.period.now)-before, t.truncated
@@ -236,6 +238,7 @@ func (r *Replay) EndSample(began, ended time.Time, during []Reading) Stats {
 			s.Candidates++
 		}
 	}
+	t.recordAll(false)
 	return s
 }
 
@@ -245,6 +248,7 @@ func (r *Replay) Observe(readings []Reading) {
 	for _, reading := range readings {
 		r.table.observe(reading)
 	}
+	r.table.recordAll(false)
 }
 
 // ResetCounts makes each lock's counts start again. Holders, waiters and findings are kept.

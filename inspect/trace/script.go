@@ -257,7 +257,11 @@ func (p *parser) endCall(cut bool) {
 		if kind == opNone || cut && kind == opRefused {
 			continue
 		}
-		target := p.table.find(a.db, a.key, kind)
+		followAs := kind
+		if checkedWrite := kind == opStore && a.read && a.value != nil && a.until != never; checkedWrite {
+			followAs = opTake // as with Spring Integration, whose script reads the key instead of using NX
+		}
+		target := p.table.find(a.db, a.key, followAs)
 		if target == nil {
 			continue
 		}

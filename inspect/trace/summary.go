@@ -62,6 +62,20 @@ func (d *durations) add(s Span) {
 	d.n++
 }
 
+// recentP50 is the median of the last few values, which follows a change sooner than that of all.
+func (d *durations) recentP50() time.Duration {
+	const recent = 50
+	var last []time.Duration
+	for i := max(0, d.n-min(recent, len(d.latest))); i < d.n; i++ {
+		last = append(last, d.latest[i%len(d.latest)]>>1)
+	}
+	if len(last) == 0 {
+		return 0
+	}
+	slices.Sort(last)
+	return last[len(last)/2]
+}
+
 // with summarizes d and further values.
 func (d durations) with(more []Span) Times {
 	d.latest = slices.Clone(d.latest)
@@ -113,7 +127,7 @@ func (l *lock) summary(now instant) Lock {
 	}
 	var holds, waits []Span
 	for _, h := range l.holds {
-		if h.releasedAt == 0 && h.mayAct(now) && h.state != Deleted && l.isUsuallyReleased() {
+		if h.releasedAt == 0 && h.mayAct(now) && h.state != Deleted && l.meantToBeReleased(l.observation(h)) {
 			out.Unreleased = true
 		}
 		if h.startSeen && h.releasedAt == 0 {

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
 )
 
 const (
@@ -32,6 +34,8 @@ type table struct {
 	// endedEarly has the token hashes of holds that ended before their expiry, or may have.
 	endedEarly []string
 	input      input
+	traces     map[int]*holds.Trace // by database
+	offset     time.Duration        // see [Replay.SetOffset]
 }
 
 // input is the kind of MONITOR output. It only rises.
@@ -48,7 +52,10 @@ func newTable(c Config) table {
 		c.IsLock = dialect.SaysLock
 	}
 	c.MaxLocks = cmp.Or(max(0, c.MaxLocks), defaultMaxLocks)
-	return table{Config: c, formats: cmp.Or(c.Libraries, new(dialect.Libraries)), locks: make(map[lockID]*lock), waiting: make(map[party]*wait), past: make(map[string][]Finding), groups: make(map[string]*group)}
+	return table{
+		Config: c, formats: cmp.Or(c.Libraries, new(dialect.Libraries)), locks: make(map[lockID]*lock), waiting: make(map[party]*wait),
+		past: make(map[string][]Finding), groups: make(map[string]*group), traces: make(map[int]*holds.Trace),
+	}
 }
 
 // find returns the lock that an operation applies to, or nil. A key that is no lock by its name
@@ -96,6 +103,10 @@ func (l *lock) rank(now instant) int {
 	return rank
 }
 
+func byLastUse(a, b *lock) int {
+	return cmp.Or(cmp.Compare(a.last, b.last), strings.Compare(a.key, b.key))
+}
+
 // trim drops locks once there are too many: first the finished ones, last the contended ones.
 func (t *table) trim() {
 	if len(t.locks) <= t.MaxLocks && t.added <= maxRecords {
@@ -106,6 +117,7 @@ func (t *table) trim() {
 		l.pruneWaits(t.period.now)
 		ranks[l], records = l.rank(t.period.now), records+len(l.holds)+len(l.waits)
 	}
+	t.recordAll(false)
 	keep := t.MaxLocks
 	if len(t.locks) > keep {
 		keep -= keep / 2 // so that this is rare

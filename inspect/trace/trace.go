@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
 )
 
 // Config selects the keys to replay. The zero value selects all.
@@ -30,6 +31,8 @@ type Config struct {
 	Libraries *dialect.Libraries
 	// MaxLocks bounds the keys in memory; the default is 10,000. Finished locks are dropped first.
 	MaxLocks int
+	// Holds, if set, takes the holds of the followed keys, and may have those that polling has seen.
+	Holds *holds.Log
 }
 
 // Stats describes the input of one call.
@@ -115,34 +118,23 @@ type Lock struct {
 }
 
 // MaxHistory is the number of holds that [Replay.History] keeps of a key.
-const MaxHistory = 12
+const MaxHistory = holds.MaxHistory
 
 // Ending is how a hold ended.
-type Ending string
+type Ending = holds.Ending
 
 // The endings.
 const (
-	StillHeld Ending = ""
-	Released  Ending = "released"
-	Expired   Ending = "expired"
-	Deleted   Ending = "deleted" // by another client
-	Lost      Ending = "lost"    // it vanished before its expiry, as in a flush, eviction or failover
-	Unknown   Ending = "unknown"
+	StillHeld = holds.StillHeld
+	Released  = holds.Released
+	Expired   = holds.Expired
+	Deleted   = holds.Deleted // by another client
+	Lost      = holds.Lost    // it vanished before its expiry, as in a flush, eviction or failover
+	Unknown   = holds.Unknown
 )
 
 // Hold is one acquisition. What is unknown is zero.
-type Hold struct {
-	Addr, TokenHash string
-	// Start is when it was first seen, unless StartSeen is set. End is when the key lost the token,
-	// and for the ending Unknown the latest time for that.
-	Start, End  time.Time
-	StartSeen   bool
-	Ending      Ending
-	DeletedBy   string
-	EndInferred bool // no release was seen: the key only vanished before its expiry
-	// LateRelease is when its client tried to release it after End.
-	LateRelease time.Time
-}
+type Hold = holds.Hold
 
 // Holder is the client behind a stored token.
 type Holder struct {
@@ -203,6 +195,7 @@ type Finding struct {
 
 	weight time.Duration // of the described incident
 	basis  basis
+	hold   Hold // of the described incident, for the basis byOutcome
 }
 
 // Step is one line of evidence. Client is empty for the server, and for an unknown client.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // This file replays DEL and EXPIRE. They carry no token, so only the sender shows whose hold
@@ -113,7 +114,7 @@ func (l *lock) delete(o *op) {
 		}
 	}
 	if former == nil && l.isUnpaired(current, o) {
-		l.group.unpaired++
+		l.countUnpaired(current, o)
 	}
 	switch {
 	case current == nil:
@@ -166,6 +167,20 @@ func (l *lock) isUnpaired(current *hold, o *op) bool {
 	return !slices.ContainsFunc(l.waits, func(w *wait) bool { return w.client.host == o.client.host && o.at-w.last < prompt })
 }
 
+// countUnpaired takes a DEL that shows a flag. One of a free key may be the late release of a hold that fell into a gap.
+func (l *lock) countUnpaired(current *hold, o *op) {
+	p := &l.table.period
+	switch afterGap := p.began != p.first && o.at-p.began < 3*l.ttl; {
+	case current != nil:
+		l.noteSign(holds.UnpairedDelete)
+	case afterGap:
+		return
+	default:
+		l.noteSign(holds.FreeDelete)
+	}
+	l.unreleased++
+}
+
 // deletesUnseenHold reports whether a DEL comes right after its connection's only attempt, which a hold
 // of an unknown client has refused. Where tasks share connections, that would too often be the holder,
 // so there only a hold from before the replay counts.
@@ -204,9 +219,10 @@ func (l *lock) deleteOthers(h *hold, o *op) {
 	case sameHost: // probably the holder, on a pooled connection
 		l.checkValue(h, o)
 		l.countHold(h, o.at)
-		h.startSeen, h.releasedAt = false, o.at
+		h.startSeen, h.releasedAt, h.connection = false, o.at, holds.ReleasedOnOther
 	case attempts != 1: // a worker's host may keep trying to queue the job that it runs
 		l.handovers++
+		h.connection = holds.ReleasedOnOther
 	}
 	if l.end(h, d); attempts == 1 && otherClient {
 		l.ownReleases++

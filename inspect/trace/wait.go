@@ -165,7 +165,11 @@ func (l *lock) continued(o *op) *wait {
 // noteAttempt learns from an attempt: a client that tries again has left its previous hold behind.
 func (l *lock) noteAttempt(o *op) {
 	t := o.tokens[0]
-	if l.attempted = true; l.reader == o.client {
+	if o.until != 0 && o.until != never {
+		l.ttl = o.until - o.at
+	}
+	l.attempted = true
+	if l.reader == o.client {
 		l.readAt = 0
 	}
 	if l.storesTokens = l.storesTokens || t.class >= word; t.class == word && !l.storesNames() && !slices.Contains(l.names, t.hash) {
@@ -200,6 +204,7 @@ func (l *lock) refuse(o *op) {
 		l.failures--
 		return
 	}
+	l.countRefusal(l.current(), o)
 	l.checkWait(w, o)
 }
 

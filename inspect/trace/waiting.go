@@ -3,6 +3,7 @@ package trace
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -28,8 +29,11 @@ func (l *lock) checkWait(w *wait, o *op) {
 	}
 	byToken, byConnection := party{token: w.token.hash}, party{addr: w.client.addr}
 	l.waiting[byConnection] = w
-	if w.token.class == random && l.unique(w.token) && (w.attempts > 1 || o.member) {
-		if l.waiting[byToken] = w; l.findCycle(w, byToken, o) {
+	// A job ID or a name identifies a task as well as a random token does, unless several hosts use it.
+	identifies := w.token.class >= short && w.token.hash != l.shared
+	if identifies && (w.attempts > 1 || o.member) {
+		l.waiting[byToken] = w
+		if l.findCycle(w, byToken, o) {
 			return
 		}
 	}
@@ -76,6 +80,8 @@ type cycle struct {
 	byToken     bool
 	began, seen instant
 	waits       []Step
+	// blocked says that it has lasted, and that its parties do not seem to be independent tasks.
+	blocked bool
 }
 
 // findCycle follows waits and holds from one wait, and reports whether they lead back to it.
@@ -83,7 +89,7 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 	const maxLength, minTime, longTime, eager = 8, 200 * time.Millisecond, 10 * time.Second, 400 * time.Millisecond
 	var holds [maxLength]*hold
 	var waits [maxLength]*wait // of the holder at the same index
-	n, began, renewing, polling := 0, instant(0), false, true
+	n, began, renewing, polling, retriesOwn := 0, instant(0), false, true, false
 	longestPause := retryGap
 	if o.member { // Redisson's waiters sleep for up to a TTL
 		longestPause = 4 * forgetAfter
@@ -98,7 +104,7 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 		if start.addr == "" {
 			next = party{token: h.token.hash}
 		}
-		renewing = renewing || x.lock.renewed
+		renewing, retriesOwn = renewing || x.lock.renewed, retriesOwn || x.lock.retriesOwn
 		if x = l.waiting[next]; x == nil || x.over || x.replaced || o.at-x.last > longestPause {
 			return false
 		}
@@ -108,6 +114,10 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 		}
 		holds[n], waits[n], began, polling = h, x, max(began, first, h.start), polling && cmp.Or(x.pause, x.interval()) <= eager && x.script == nil
 	}
+	// A process stores its name in all locks that it has, and may lead one election and stand by for another.
+	if byName := start.addr == "" && w.token.class != random; byName && (n == 1 || renewing || retriesOwn) {
+		return false
+	}
 	if o.at-began < minTime {
 		return true
 	}
@@ -116,7 +126,7 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 	for i, x := range waits[:n] {
 		first, _ := x.extent()
 		c.waits = append(c.waits, Step{timeOf(first), x.client.addr, "held " + held.key + " and waited for " + x.lock.key})
-		holds[i].cycle, held = c, x.lock
+		holds[i].cycle, holds[i].waitsFor, held = c, x.lock, x.lock
 	}
 	// One connection may carry independent tasks, and one token may be a process's. Then long
 	// holds form a cycle that is harmless.
@@ -124,13 +134,36 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 	crossed := c.byToken && n > 1
 	loneConnection := !c.byToken && n == 1
 	spinning := polling && (crossed || !renewing && !loneConnection)
-	stalled := crossed && !renewing && o.at-began >= time.Minute
-	blocked := thread || spinning || stalled
-	if o.at-began >= longTime && !w.deadlocked && blocked {
+	stalled := crossed && !renewing && (!retriesOwn || o.at-began >= time.Minute)
+	c.blocked = (thread || spinning || stalled) && o.at-began >= longTime
+	// The cycle is one bug, which the first of its keys has.
+	isFirst := !slices.ContainsFunc(waits[:n], func(x *wait) bool { return x.lock.key < l.key })
+	if c.blocked && isFirst && !w.deadlocked {
 		w.deadlocked = true
 		l.describeCycle(c, o, Suspected)
 	}
 	return true
+}
+
+// holderWaitsFor returns the key that the present holder keeps trying to acquire, if any. Only a token or a
+// lasting cycle shows that: a connection may carry the attempts of other tasks.
+func (l *lock) holderWaitsFor() (key string, deadlocked bool) {
+	i := slices.IndexFunc(l.holds, (*hold).stored)
+	if i < 0 {
+		return "", false
+	}
+	h, now := l.holds[i], l.table.period.now
+	if c := h.cycle; c != nil && c.blocked && now-c.seen < forgetAfter {
+		return h.waitsFor.key, true
+	}
+	w := l.waiting[party{token: h.token.hash}]
+	if w == nil || w.lock == l || w.over || w.replaced || l.table.period.covered(now)-w.covered > max(retryGap, 2*w.interval()) {
+		return "", false
+	}
+	if h.token.class != random && l.renewed {
+		return "", false
+	}
+	return w.lock.key, false
 }
 
 // reportCycle reports a cycle that lasted until one of its holds expired.

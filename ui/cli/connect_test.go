@@ -187,7 +187,7 @@ func TestCompletion(t *testing.T) {
 		{"a password to ask for", invocation{args: []string{"get", "--askpass", ""}}, nil},
 		{"words", invocation{args: []string{"ls", "--theme", ""}}, []string{"default", "dark", "light", "mono", "high-contrast"}},
 		{"formats", invocation{args: []string{"acquire", "-o", ""}}, []string{"text", "env", "json"}},
-		{"words behind others", invocation{args: []string{"ls", "--fail-on", "split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,"}}, []string{"split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,held"}},
+		{"words behind others", invocation{args: []string{"ls", "--fail-on", "split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,"}}, []string{"split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,held"}},
 		{"one word and no list", invocation{args: []string{"doctor", "--acl", "look,"}}, []string{"look", "release", "lock", "who", "sentinel"}},
 		{"no files for what is none", invocation{args: []string{"--node", ""}}, nil},
 		{"no files for what is none, behind a command", invocation{args: []string{"release", "--reason", ""}}, nil},

@@ -19,9 +19,10 @@ const helpWidth = 80
 
 // commandGroups is the order of the commands in the root help.
 var commandGroups = []struct{ title, names string }{
-	{"Inspect and release locks", "top ls get who watch release doctor replay export"},
-	{"Acquire locks", "run acquire extend unlock"},
-	{"Other commands", "demo config completion version help"},
+	{"Start here", "top why ls release run demo"},
+	{"More ways to inspect locks", "get who watch doctor replay export"},
+	{"Locks in scripts", "acquire extend unlock"},
+	{"Other commands", "config completion version help"},
 }
 
 // commonOptions are the global options that the root help shows.
@@ -30,8 +31,8 @@ var commonOptions = []string{"node", "profile", "match", "all", "read-only", "ou
 const rootExamples = `  dlock demo
   dlock --node redis://10.0.0.1:6379
   REDIS_URL=redis://10.0.0.1:6379 dlock ls --all
-  dlock get lock:orders:42
-  dlock who lock:orders:42
+  dlock why --node redis://10.0.0.1:6379
+  dlock why lock:orders:42
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
   dlock run nightly-report --wait 10m -- ./report.sh`
 

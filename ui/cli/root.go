@@ -16,6 +16,7 @@ import (
 	"dlock/ui/cli/internal/releasecmd"
 	"dlock/ui/cli/internal/watchcmd"
 	"dlock/ui/cli/internal/whocmd"
+	"dlock/ui/cli/internal/whycmd"
 	"dlock/ui/option"
 	"dlock/ui/tui"
 )
@@ -25,6 +26,7 @@ import (
 func (p *program) commands() []*cobra.Command {
 	return []*cobra.Command{
 		livecmd.NewCmdTop(p.Factory, p.runTUI, "top"),
+		whycmd.NewCmdWhy(p.Factory),
 		listcmd.NewCmdLs(p.Factory),
 		listcmd.NewCmdGet(p.Factory),
 		whocmd.NewCmdWho(p.Factory),

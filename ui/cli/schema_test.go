@@ -41,6 +41,10 @@ func namedSchema(t testing.TB, name string) schema {
 				delete(p, "$ref")
 				maps.Copy(p, ls["properties"].(map[string]any)[from].(map[string]any))
 			}
+			if p["$ref"] == "doctor.schema.json#/properties/findings" {
+				delete(p, "$ref")
+				maps.Copy(p, namedSchema(t, "doctor")["properties"].(map[string]any)["findings"].(map[string]any))
+			}
 		}
 	}
 	return s

@@ -55,6 +55,9 @@ func TestWhoPrintsAnOverrunWhileItRuns(t *testing.T) {
 				for tick := time.Tick(50 * time.Millisecond); ctx.Err() == nil; <-tick {
 					if client.SetNX(ctx, "lock:report", uuid.NewString(), 2*time.Second).Val() {
 						if release = !release; release {
+							for range 20 { // long enough for polling to see it
+								<-tick
+							}
 							client.Del(ctx, "lock:report")
 						}
 					}

@@ -49,6 +49,9 @@ type jsonLock struct {
 	Status      string          `json:"status"`
 	Problem     bool            `json:"problem"`
 	Muted       bool            `json:"muted,omitempty"`
+	Overdue     bool            `json:"overdue,omitempty"`
+	EstimatedMS *int64          `json:"held_estimate_ms,omitempty"`
+	Refused     int             `json:"refused,omitempty"`
 	CompanionOf *Key            `json:"companion_of"`
 	Companions  []jsonCompanion `json:"companions"`
 	Store       *jsonStore      `json:"store,omitempty"`
@@ -226,6 +229,13 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.prose("status", status.String())
 	t.truth("problem", status.Problem())
 	t.truthIf("muted", l.Muted)
+	t.truthIf("overdue", l.Overdue())
+	if !l.EstimatedSince.IsZero() {
+		t.number("held_estimate_ms", max(0, now.Sub(l.EstimatedSince)).Milliseconds())
+	}
+	if l.Refused > 0 {
+		t.number("refused", int64(l.Refused))
+	}
 	if l.Companion != nil && l.Companion.Of != "" {
 		t.begin("companion_of", '{')
 		t.raw("key", "key_b64", l.Companion.Of)
@@ -337,6 +347,10 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		Votes:    inspect.Votes(j.Votes),
 		Renewals: valueOf(j.Renewals), HeldIsMinimum: valueOf(j.HeldIsMinimum),
 		Fence: maybeOf(j.Fence, same[int64]), Waiters: maybeOf(j.Waiters, same[int]), Idle: maybeOf(j.IdleMS, ofMillis),
+		Refused: j.Refused,
+	}
+	if j.EstimatedMS != nil {
+		l.EstimatedSince = at.Add(-ofMillis(*j.EstimatedMS))
 	}
 	switch valueOf(j.Confidence) {
 	case "likely":

@@ -16,6 +16,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect"
 	"dlock/ui/tui/internal/fn"
 )
 
@@ -73,6 +74,9 @@ func newLayoutChecker(t *testing.T) *layoutChecker {
 				c.known[string(word)] = true
 			}
 		}
+	}
+	for _, s := range inspect.Statuses() {
+		c.known[strings.ToUpper(string(s.Name))] = true
 	}
 	return c
 }

@@ -39,7 +39,7 @@ func TestFilterOffersItsWords(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("/")
 	s.press(strings.Split("state:", "")...)
-	s.mustShow("tab  split  blocking  two-holders")
+	s.mustShow("tab  split  two-holders  deadlock  blocking")
 	s.press("s", "p", "tab")
 	s.mustShow("filter: state:split", "─ 1 of", "enter apply")
 	s.press("enter")

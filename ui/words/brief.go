@@ -72,7 +72,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 		r.Facts = append(r.Facts, activity)
 	}
 	r.Facts = slices.Concat(r.Facts, shortened(d.All(FactExpiry)), []Fact{hint}, Details(l))
-	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && !l.Retaken() && !l.UsuallyExpires() { // their findings compare already
+	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 && !l.Retaken() && !l.UsuallyExpires() && !l.Overdue() { // their findings compare already
 		r.Facts = append(r.Facts, Fact{Label: "group", Text: wording.GroupSummary(g)})
 	}
 	for _, f := range l.Findings {
@@ -93,7 +93,7 @@ func shortened(facts []Fact) []Fact {
 
 // knownWaiters is the zero Fact if nothing is known of them.
 func (b Briefing) knownWaiters(l *inspect.Lock) Fact {
-	if !l.Waiters.Known && !l.LikelyAwaited() && l.Heard == nil {
+	if !l.Waiters.Known && !l.LikelyAwaited() && l.Heard == nil && l.Refused == 0 {
 		return Fact{}
 	}
 	return b.waiting(l)

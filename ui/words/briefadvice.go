@@ -5,6 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -24,6 +25,13 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 		return "Check if " + who + " is still running." + x(" If it is dead, press X to release the lock.")
 	}
 	switch {
+	case explainsItself(s) && f != nil:
+		r.Head.Text, r.Do.Text = Prose(f.Text), Prose(f.Advice)
+		return f.ID
+	case l.Overdue() && (blocking || s.Name == inspect.StatusOverdue):
+		f = findingOf(l, evidence.FindingOverdue)
+		r.Head.Text, r.Do.Text, r.Do.Short = Prose(f.Text), check(who), check("the holder")
+		return f.ID
 	case !s.Problem() && l.UsuallyExpires():
 		f = findingOf(l, evidence.FindingUsuallyExpires)
 		r.Head.Text, r.Do.Text = Prose(f.Text), "No action needed."
@@ -33,7 +41,10 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 		return "renewing"
 	case blocking, !s.Problem() && (l.LikelyAwaited() || l.Waiters.Value > 0 && sign.Silent()):
 		r.Head.Lead, r.Head.Text = b.queue(l), ""
-		if l.Waiters.Value == 0 {
+		if l.Waiters.Value == 0 && l.Refused > 0 {
+			r.Head.Lead = Refused(l.Refused) + ":"
+			r.Head.Text = "clients want this lock"
+		} else if l.Waiters.Value == 0 {
 			r.Head.Lead, r.Head.Text = "clients are likely waiting:", "the key is being polled"
 		}
 		if findingOf(l, evidence.FindingUnrenewed) != nil && !l.Expiry.Never || !blocking && sign.Silent() {
@@ -41,7 +52,7 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 		}
 		r.Do.Text, r.Do.Short = check(who), check("the holder")
 	case s.Name == inspect.StatusHot:
-		r.Head.Text, r.Do.Text = whyHot, "No action needed. This is normal for short-lived locks."
+		r.Head.Text, r.Do.Text = whyHot, b.hotAdvice(l)
 	case s.Name == inspect.StatusSplit && l.Disputed():
 		b.diagnoseSplit(r, l)
 	// For a library whose locks never have a TTL, the finding is less severe and has better advice.
@@ -69,6 +80,22 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 		r.Do.Text = "No action needed."
 	}
 	return ""
+}
+
+// explainsItself reports whether a status is about more than one hold, so that only its finding can say what to do.
+func explainsItself(s inspect.Status) bool {
+	return s.Name == inspect.StatusDeadlock || s.Name == inspect.StatusConvoy || s.Name == inspect.StatusLeak || wording.HasAlarmElsewhere(s)
+}
+
+// hotAdvice gives no reassurance without a trace: a convoy looks the same to polling.
+func (b Briefing) hotAdvice(l *inspect.Lock) text.Safe {
+	switch {
+	case l.Heard != nil:
+		return "The trace shows no convoy. If clients are slow, compare their waits with dlock who."
+	case b.Samples:
+		return "Polling cannot see how long clients wait. If they are slow, press o."
+	}
+	return "Polling cannot see how long clients wait. If they are slow, run dlock why."
 }
 
 // leading is the finding behind a lock's status, else the worst that asks for action.

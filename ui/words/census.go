@@ -82,14 +82,14 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 	if !l.Status().Problem() && slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity == inspect.High }) {
 		h.severe.add(l, n)
 	}
-	if wording.IsGone(l) {
+	if wording.IsGone(l) && !l.Hot() && l.Status().Name != inspect.StatusConvoy { // those are only free between two holds
 		return
 	}
 	if l.Status().Name == inspect.StatusPerhaps {
 		h.unsure += n
 	} else if l.LikelyAwaited() {
 		h.likely.add(l, n)
-	} else if !l.Waiters.Known && l.Sure() {
+	} else if waitsUnknown := !l.Waiters.Known || l.Hot() && l.Heard == nil; waitsUnknown && l.Sure() {
 		h.hidden += n
 	}
 	switch s := l.Status(); {

@@ -74,12 +74,19 @@ func ConditionRank(l *inspect.Lock) int {
 		return atRisk
 	case s.Name == inspect.StatusTwoHolders:
 		return min(reacquired, ConditionRank(withoutFinding(l, evidence.FindingRetaken)))
+	case slices.Contains(laterStatuses, s.Name):
+		return ConditionRank(withoutFinding(l, evidence.FindingDeadlock, evidence.FindingConvoy, evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue, evidence.FindingChained))
 	default:
 		return slices.Index([]inspect.StatusName{
 			inspect.StatusSplit, inspect.StatusBlocking, "", "", inspect.StatusLost, inspect.StatusNoExpiry, inspect.StatusPartial, inspect.StatusUnknown,
 			inspect.StatusDegraded, "", inspect.StatusExpiring, inspect.StatusLongHeld, inspect.StatusHot, inspect.StatusHeld,
 		}, s.Name)
 	}
+}
+
+// laterStatuses have no condition, so a lock gets the one that it has without them.
+var laterStatuses = []inspect.StatusName{
+	inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak, inspect.StatusLeaked, inspect.StatusOverdue, inspect.StatusChained,
 }
 
 func withoutFinding(l *inspect.Lock, ids ...string) *inspect.Lock {

@@ -43,6 +43,8 @@ func TestConditionRankKeepsItsReleasedWords(t *testing.T) {
 		switch {
 		case l.State == inspect.Expired:
 			word = "EXPIRED"
+		case slices.Contains(laterStatuses, l.Status().Name):
+			word = "HELD"
 		case l.Retaken() && l.Findings[0].Severity == inspect.High:
 			word = "AT-RISK"
 		case l.Retaken():

@@ -178,6 +178,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	return slices.DeleteFunc([]Fact{
 		{Label: "fence", Text: when(l.Fence.Known, Number(l.Fence.Value))},
 		{Label: "activity", Text: HeardActivity(l, now)},
+		{Label: "attempts", Text: when(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")},
 		{Label: "accessed", Text: when(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
 		{Text: when(!l.Has(inspect.Data), Doubt(l))},

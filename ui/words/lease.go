@@ -54,6 +54,8 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 		return "for " + Coarse(now, age.Latest) + " to " + most
 	case since.IsZero():
 		return "for an unknown time"
+	case !age.Estimated.IsZero():
+		return "for about " + Coarse(now, since) + ", since " + Clock(since, false) + " (from its TTL)"
 	case l.HeldIsMinimum:
 		return "for at least " + Coarse(now, l.HeldSince)
 	default:

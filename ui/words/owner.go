@@ -165,6 +165,8 @@ func Letter(i int) text.Safe { return text.Clean(string(rune('A' + i%26))) }
 // It is "" if their number is known.
 func UnrecordedWaiters(l *inspect.Lock) text.Safe {
 	switch {
+	case l.Refused > 0 && l.Waiters.Value == 0:
+		return Refused(l.Refused)
 	case l.LikelyAwaited():
 		return "likely (the key is being polled)"
 	case !l.Waiters.Known:

@@ -56,3 +56,15 @@ func Unsure(n int) text.Safe {
 
 // NotWithMany is why a release of many leaves a key out.
 const NotWithMany text.Safe = "it may be data"
+
+// NotPolled says which locks a Watch has left out so far, "" if it knows of none.
+func NotPolled(p inspect.Progress) text.Safe {
+	unscanned := when(p.Passes == 0, "locks that no client used, among the keys that the scan had not reached")
+	if p.Passes == 0 && p.Percent > 0 {
+		unscanned += " (it was at " + Number(p.Percent) + "%)"
+	}
+	return Join("; ", unscanned, ShowsOthers(p, "--all"), Missed(p))
+}
+
+// Refused counts the attempts to acquire a lock that failed, "" for none.
+func Refused(n int) text.Safe { return when(n > 0, Plural(n, "attempt", "attempts")+" refused") }

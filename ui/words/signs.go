@@ -100,7 +100,7 @@ func StateAt(l *inspect.Lock, now time.Time) text.Safe {
 	if l.Hot() {
 		s += ",hot"
 	}
-	if status := l.Status(); status.Problem() && !namedByState(l, status) {
+	if status := l.Status(); (status.Problem() || wording.HasAlarmElsewhere(status)) && !namedByState(l, status) {
 		s += "," + text.Clean(status.String())
 	}
 	if l.Muted {

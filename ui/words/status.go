@@ -20,6 +20,12 @@ func StatusWord(s inspect.Status) text.Safe {
 var meanings = map[inspect.StatusName]text.Safe{
 	inspect.StatusSplit:      "several tokens, no quorum",
 	inspect.StatusBlocking:   "held too long, has waiters",
+	inspect.StatusDeadlock:   "holders wait for each other",
+	inspect.StatusConvoy:     "waits far longer than holds",
+	inspect.StatusLeak:       "its group has stopped releasing",
+	inspect.StatusOverdue:    "held far longer than usual",
+	inspect.StatusChained:    "holder waits for another lock",
+	inspect.StatusLeaked:     "overdue, as part of a leak",
 	inspect.StatusTwoHolders: "earlier holder may be running",
 	inspect.StatusLost:       "gone early, no release seen",
 	inspect.StatusNoExpiry:   "no TTL; stays until deleted",

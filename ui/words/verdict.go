@@ -88,7 +88,7 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 	case inspect.StatusHot:
 		return whyHot
 	case inspect.StatusBlocking:
-		return "clients are " + when(l.Waiters.Value == 0, "likely ") + "waiting for it"
+		return "clients are " + when(l.Waiters.Value == 0 && l.Refused == 0, "likely ") + "waiting for it"
 	case inspect.StatusLongHeld:
 		if l.Renewing() {
 			return Join(", ", "renewing", cmp.Or(when(l.Waiters.Value > 0, text.Count(l.Waiters.Value)+" waiting"), when(l.LikelyAwaited(), "with likely waiters")))

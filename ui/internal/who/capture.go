@@ -25,6 +25,15 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 		Servers: []Server{{Name: name, Samples: 1, Heard: stats.Covered, Commands: stats.Commands, Bytes: 1<<62 - counted.N}},
 	}
 	report.Findings, report.MoreFindings = replay.Findings()
+	for _, db := range replay.Databases() {
+		for _, l := range inspect.StuckInCapture(replay.Holds(db), stats.Last) {
+			if f, stuck := stuckFinding(l, stats.Last); stuck {
+				f.DB = db
+				report.Findings = append(report.Findings, f)
+			}
+		}
+	}
+	sortFindings(report.Findings)
 	locks := slices.DeleteFunc(replay.Locks(), idle)
 	if len(locks) > maxLocks {
 		slices.SortFunc(locks, byImportance)
@@ -33,7 +42,8 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 	for _, replayed := range locks {
 		l := newLock(replayed, 0, func(addr string, _ time.Time) Client { return Client{Addr: addr, Connection: Unchecked} })
 		l.State, l.At, l.Node, l.Heard = &inspect.Lock{ID: inspect.ID{Key: l.Key}, State: inspect.Unknown}, stats.Last, name, stats.Covered
-		if l.Holds = replay.History(l.DB, l.Key); replayed.Held {
+		l.Holds, l.Group = replay.History(l.DB, l.Key), replay.Holds(l.DB).Group(l.Key)
+		if replayed.Held {
 			l.State.State = inspect.Held
 		} else if replayed.Free {
 			l.State.State = inspect.Expired

@@ -23,8 +23,12 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 		f.last.Heard = f.server.Heard - f.countsFrom
 		return !now.Unreleased && now.Last.Equal(f.replayed.Last) && (now.Acquisitions < 2 || f.server.sampled.Sub(now.Last) > activeTime)
 	})
-	states := s.unchanged(ctx, keys, sampled, serverOf)
-	if reread := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return states[key] != nil }); len(reread) > 0 {
+	states := s.polledStates(ctx, keys, sampled, serverOf)
+	unread := func() []string {
+		return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return states[key] != nil })
+	}
+	maps.Copy(states, s.unchanged(ctx, unread(), sampled, serverOf))
+	if reread := unread(); len(reread) > 0 {
 		snapshot, err := s.reader.Get(ctx, reread...)
 		if err != nil {
 			return err
@@ -162,6 +166,28 @@ func (s *Session) unchanged(ctx context.Context, keys []string, sampled []*serve
 			f := s.locks[key]
 			if reading.Free == (f.last.State.State == inspect.Expired) && expiryOf(reading).Sub(f.expiry).Abs() <= tolerance {
 				states[key] = f.last.State
+			}
+		}
+	}
+	return states
+}
+
+// polledStates returns the states that a Watch has of the locks that no client has used, if they expire
+// when it says. A second reader of all locks would look like a waiter to the first, and to other dlock processes.
+func (s *Session) polledStates(ctx context.Context, keys []string, sampled []*server, serverOf func(string) *server) map[string]*inspect.Lock {
+	polled, states := s.Polled.locks(), make(map[string]*inspect.Lock)
+	for _, srv := range sampled {
+		quiet := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+			l := polled[key]
+			return l == nil || l.State != inspect.Held || serverOf(key) != srv || !srv.replayed[key].Last.Before(srv.began)
+		})
+		for key, reading := range srv.expiries(ctx, quiet) {
+			was := polled[key].Expiry
+			// The two readings are by different clocks. A lock with a long TTL is the one that must not be read.
+			tolerance := min(max(sameHoldExpiry, reading.TTL/100), time.Second)
+			sameExpiry := expiryOf(reading).Add(-srv.offset).Sub(was.At).Abs() <= tolerance
+			if !reading.Free && (was.Never && reading.TTL < 0 || sameExpiry) {
+				states[key] = polled[key]
 			}
 		}
 	}

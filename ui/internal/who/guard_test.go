@@ -175,7 +175,7 @@ func TestAStalledSamplePausesSampling(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			srv := NewSession(nil, nil).newServer("n1", "n1", 0)
+			srv := NewSession(nil, nil, nil).newServer("n1", "n1", 0)
 			m := &sample{conn: io.NopCloser(nil), opened: time.Now(), planned: time.Second, firstLine: make(chan string, 1), done: make(chan struct{})}
 			m.sampleReader = sampleReader{stream: io.MultiReader(strings.NewReader(c.output), iotest.ErrReader(c.end)), allowed: burstBytes}
 			m.read()

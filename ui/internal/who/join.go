@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
@@ -24,73 +22,68 @@ func (p *Polled) Join(r Report, named []string) Report {
 	for _, l := range r.Locks {
 		listed[l.Key] = true
 	}
-	keys := slices.Sorted(maps.Keys(p.keys))
-	wanted := slices.Concat(named, slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return len(p.keys[key].incidents) == 0 }))
+	p.review()
+	wanted := slices.Concat(named, slices.Sorted(maps.Keys(p.stuck)), slices.Sorted(maps.Keys(p.incidents)))
 	if !r.Sampled() {
-		wanted = slices.Concat(wanted, p.storedKeys(maxLocks), keys)
+		wanted = slices.Concat(wanted, p.storedKeys(maxLocks), p.log.Keys())
 	}
 	for _, key := range wanted {
-		if !listed[key] && len(r.Locks) < maxLocks+maxIncidents {
+		if !listed[key] && len(r.Locks) < maxLocks+2*maxIncidents {
 			gone := &inspect.Lock{ID: inspect.ID{Key: key}, State: inspect.Expired}
 			listed[key], r.Locks = true, append(r.Locks, Lock{Key: key, State: cmp.Or(states[key], gone), At: r.At})
 		}
 	}
 	for i := range r.Locks {
-		l, k := &r.Locks[i], cmp.Or(p.keys[r.Locks[i].Key], new(polledKey))
-		k.correctLosses(l, r.At)
-		polled := slices.Clone(k.holds)
-		if h, ok := storedHold(states[l.Key]); ok {
-			polled = append(polled, h)
-		}
-		l.Holds = joinHolds(l.Holds, polled, r.At)
+		l := &r.Locks[i]
+		l.Holds, l.Group = inspect.WithRunning(p.log.History(l.Key), states[l.Key]), p.log.Group(l.Key)
 		l.raiseMax(l.Holds...)
-	}
-	releasing := sync.OnceValue(r.releasingGroups)
-	for i := range r.Locks {
-		l, k := &r.Locks[i], cmp.Or(p.keys[r.Locks[i].Key], new(polledKey))
-		for id, in := range k.incidents {
-			in.name(l.Holds, r.At)
+		for id, in := range p.incidents[l.Key] {
+			in.name(l.Holds)
 			l.raiseMax(in.hold)
-			// Polls miss short holds, so only samples can show that a group is never released.
-			k.notMeantToExpire = k.notMeantToExpire || releasing()[dialect.GroupOf(l.Key)]
-			if id != trace.IDOverrun || k.notMeantToExpire || !r.Sampled() {
-				r.Findings = joinFinding(r.Findings, in.finding(id, l))
-			}
+			r.Findings = joinFinding(r.Findings, in.finding(id, l))
+		}
+		if stuck := p.stuck[l.Key]; stuck != nil {
+			r.Findings = append(r.Findings, stuck.finding())
 		}
 	}
 	sortFindings(r.Findings)
 	return r
 }
 
-// correctLosses checks the polled losses against the samples, and withdraws one of a released hold.
-func (k *polledKey) correctLosses(l *Lock, now time.Time) {
-	for i, h := range k.holds {
-		k.holds[i] = l.correctLoss(h, now)
-	}
-	if in := k.incidents[trace.IDLost]; in != nil {
-		if in.hold = l.correctLoss(in.hold, now); in.hold.Ending == trace.Released {
-			if k.incidents[trace.IDLost] = in.earlier; in.earlier == nil {
-				delete(k.incidents, trace.IDLost)
+// review withdraws the incidents that the log's later evidence refutes.
+func (p *Polled) review() {
+	for key, incidents := range p.incidents {
+		for id, in := range incidents {
+			switch {
+			case p.stands(key, id, in):
+			case in.earlier != nil:
+				incidents[id] = in.earlier
+			default:
+				delete(incidents, id)
 			}
+		}
+		if len(incidents) == 0 {
+			delete(p.incidents, key)
 		}
 	}
 }
 
-// correctLoss handles a lock that was released between the last poll and a restart or failover. It
-// returns the later hold that was stored when the sample's connection broke, or else the released one.
-func (l *Lock) correctLoss(polled trace.Hold, now time.Time) trace.Hold {
-	i := sameHold(l.Holds, polled, now)
-	if polled.Ending != trace.Lost || i < 0 || l.Holds[i].Ending != trace.Released || l.Holds[i].End.After(polled.End) {
-		return polled
+// stands reports whether an incident is not refuted. If a lost hold was released just before a restart or
+// failover, the log may have moved the loss to the next hold, and the incident follows it.
+func (p *Polled) stands(key, id string, in *incident) bool {
+	if id == trace.IDOverrun {
+		return !inspect.ExpiryIsRefuted(p.log, key, in.hold)
 	}
-	for _, h := range l.Holds[i+1:] {
-		endUnseen := h.Ending == trace.StillHeld || h.Ending == trace.Unknown && !h.End.Before(l.interrupted)
-		if endUnseen && !h.Start.After(l.interrupted) {
-			h.End, h.Ending = polled.End, trace.Lost
-			return h
-		}
+	history := p.log.History(key)
+	i := inspect.SameHold(history, in.hold)
+	if i < 0 || history[i].Ending != trace.Released && history[i].Ending != trace.Deleted {
+		return true
 	}
-	return l.Holds[i]
+	moved := slices.IndexFunc(history, func(h trace.Hold) bool { return h.Ending == trace.Lost && h.End.Equal(in.hold.End) })
+	if moved >= 0 {
+		in.hold = history[moved]
+	}
+	return moved >= 0
 }
 
 // late is how long after a change a poll may see it.
@@ -105,50 +98,13 @@ func (l *Lock) raiseMax(holds ...trace.Hold) {
 	}
 }
 
-// sameHold returns the index of the hold that a polled one is, or -1.
-func sameHold(holds []trace.Hold, polled trace.Hold, now time.Time) int {
-	best, most := -1, -late
-	for i, h := range holds {
-		from := slices.MaxFunc([]time.Time{h.Start, polled.Start}, time.Time.Compare)
-		to := slices.MinFunc([]time.Time{cmp.Or(h.End, now), cmp.Or(polled.End, now)}, time.Time.Compare)
-		sameToken := h.TokenHash == polled.TokenHash || (h.TokenHash == "" || polled.TokenHash == "") && to.After(from)
-		if sameToken && to.Sub(from) > most {
-			best, most = i, to.Sub(from)
-		}
-	}
-	return best
-}
-
-// joinHolds makes one history. Samples have the exact times, and polls what happened between samples.
-func joinHolds(sampled, polled []trace.Hold, now time.Time) (all []trace.Hold) {
-	sampled = slices.Clone(sampled)
-	for _, p := range polled {
-		i := sameHold(sampled, p, now)
-		if i < 0 {
-			all = append(all, p)
-			continue
-		}
-		h := sampled[i]
-		if !h.StartSeen && p.Start.Before(h.Start) {
-			h.Start, h.StartSeen = p.Start, p.StartSeen
-		}
-		if h.Ending == trace.Unknown || h.Ending == trace.StillHeld {
-			h.End, h.Ending, h.EndInferred = p.End, p.Ending, p.EndInferred
-		}
-		all, sampled = append(all, h), slices.Delete(sampled, i, i+1)
-	}
-	all = append(all, sampled...)
-	slices.SortStableFunc(all, func(a, b trace.Hold) int { return a.Start.Compare(b.Start) })
-	return all[max(0, len(all)-trace.MaxHistory):]
-}
-
 // name takes the addresses and exact times of an incident's holds from the history, while that has them.
-func (in *incident) name(holds []trace.Hold, now time.Time) {
-	if i := sameHold(holds, in.hold, now); i >= 0 && holds[i].Addr != "" {
+func (in *incident) name(holds []trace.Hold) {
+	if i := inspect.SameHold(holds, in.hold); i >= 0 && holds[i].Addr != "" {
 		in.hold.Addr, in.hold.Start, in.hold.StartSeen = holds[i].Addr, holds[i].Start, holds[i].StartSeen
 	}
 	first := trace.Hold{Start: in.next.Start, End: in.next.Start, TokenHash: in.next.TokenHash}
-	if i := sameHold(holds, first, now); i >= 0 && !in.next.Start.IsZero() && holds[i].Addr != "" && holds[i].Start.After(in.hold.Start) {
+	if i := inspect.SameHold(holds, first); i >= 0 && !in.next.Start.IsZero() && holds[i].Addr != "" && holds[i].Start.After(in.hold.Start) {
 		in.next.Addr, in.next.Start = holds[i].Addr, holds[i].Start
 	}
 }

@@ -20,6 +20,26 @@ func polledLock(key, token string, since, expiry float64) *inspect.Lock {
 	}
 }
 
+func newPolled() *Polled { return &Polled{log: new(inspect.HoldLog)} }
+
+// ended logs a hold of tokenA, as the inspector does before its snapshot.
+func ended(p *Polled, key string, from, to float64, ending trace.Ending) {
+	h := trace.Hold{TokenHash: trace.TokenHash(tokenA), Start: second(from), StartSeen: true, End: second(to), Ending: ending}
+	p.log.Polled(key, h, second(to), time.Second)
+}
+
+// traced logs the holds that a trace has seen of the key k.
+func traced(p *Polled, holds ...trace.Hold) {
+	source := p.log.NewTrace()
+	for _, h := range holds {
+		source.Observe("k", nil, h, h.End)
+	}
+}
+
+func sampledReport() Report {
+	return Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: "k"}}}
+}
+
 // observe passes on a snapshot with one lock and new events.
 func observe(p *Polled, at float64, l *inspect.Lock, events ...inspect.Event) {
 	for i := range events {
@@ -32,44 +52,55 @@ func handover(cause inspect.Cause) inspect.Event {
 	return inspect.Event{Kind: inspect.HandedOver, Token: tokenB, Reason: &inspect.Reason{Cause: cause}}
 }
 
+func findingIDs(r Report) string {
+	var ids []string
+	for _, f := range r.Findings {
+		ids = append(ids, f.ID)
+	}
+	return strings.Join(ids, " ")
+}
+
 func TestPolledAlarmsAreFindings(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		event inspect.Event
-		want  string
+		name   string
+		ending trace.Ending
+		event  inspect.Event
+		want   string
 	}{
-		{"an overrun", handover(inspect.CauseAfterExpiry), "[overrun] expired"},
-		{"a usual expiry", handover(inspect.CauseAfterExpiry | inspect.CauseExpected), "[] expired"},
-		{"a restart", handover(inspect.CauseLost), "[lost] lost"},
-		{"an eviction", handover(inspect.CauseEvicted), "[lost] unknown"},
-		{"a release", inspect.Event{Kind: inspect.Released}, "[] released"},
+		{"an overrun", trace.Expired, handover(inspect.CauseAfterExpiry), "overrun"},
+		{"a usual expiry", trace.Expired, handover(inspect.CauseAfterExpiry | inspect.CauseExpected), ""},
+		{"an expiry that a later release explains", trace.Expired, inspect.Event{Kind: inspect.AlarmRaised, Reason: &inspect.Reason{Cause: inspect.CauseAfterExpiry}}, "overrun"},
+		{"a restart", trace.Lost, handover(inspect.CauseLost), "lost"},
+		{"an eviction", trace.Unknown, handover(inspect.CauseEvicted), "lost"},
+		{"a release", trace.Released, inspect.Event{Kind: inspect.Released}, ""},
 	} {
-		var p Polled
-		observe(&p, 4.9, polledLock("k", tokenA, 0, 5))
-		observe(&p, 5.3, polledLock("k", tokenB, 5.3, 10), c.event)
-		r, ids := p.Join(Report{}, nil), []string{}
-		for _, f := range r.Findings {
-			ids = append(ids, f.ID)
-		}
-		if holds := r.Locks[0].Holds; len(holds) != 2 || fmt.Sprint(ids, " ", holds[0].Ending) != c.want {
-			t.Errorf("%s: %v, %+v", c.name, ids, holds)
+		p := newPolled()
+		observe(p, 4.9, polledLock("k", tokenA, 0, 5))
+		ended(p, "k", 0, 5, c.ending)
+		observe(p, 5.3, polledLock("k", tokenB, 5.3, 10), c.event)
+		r := p.Join(Report{}, nil)
+		if holds := r.Locks[0].Holds; len(holds) != 2 || holds[0].Ending != c.ending || findingIDs(r) != c.want {
+			t.Errorf("%s: %v, %+v", c.name, findingIDs(r), holds)
 		}
 	}
 }
 
 func TestSamplesNameThePolledHolds(t *testing.T) {
-	var p Polled
-	observe(&p, 4.9, polledLock("k", tokenA, 0.3, 5))
-	observe(&p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry))
-	sampled := Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: "k", Holds: []trace.Hold{
-		{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(5.2), Ending: trace.Unknown},
-		{Addr: "10.0.0.2:1", TokenHash: trace.TokenHash(tokenB), Start: second(5.1), StartSeen: true, End: second(6), Ending: trace.Released},
-	}}}}
+	p := newPolled()
+	ended(p, "k", 0.3, 5, trace.Expired)
+	observe(p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry))
+	traced(p,
+		trace.Hold{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(5.2), Ending: trace.Unknown},
+		trace.Hold{Addr: "10.0.0.2:1", TokenHash: trace.TokenHash(tokenB), Start: second(5.1), StartSeen: true, End: second(6), Ending: trace.Released})
+	sampled := sampledReport()
 	r := p.Join(sampled, nil)
 	if holds := r.Locks[0].Holds; len(holds) != 2 || holds[0].Ending != trace.Expired || !holds[0].Start.Equal(second(0)) || !holds[0].End.Equal(second(5)) {
 		t.Errorf("%+v", holds)
 	}
-	// The addresses outlast the samples' history.
+	// The addresses outlast the history.
+	for i := range trace.MaxHistory {
+		ended(p, "k", float64(100+10*i), float64(101+10*i), trace.Released)
+	}
 	for _, r := range []Report{r, p.Join(Report{}, nil)} {
 		if len(r.Findings) != 1 || !slices.Equal(r.Findings[0].Clients, []string{"10.0.0.1:1", "10.0.0.2:1"}) {
 			t.Errorf("%+v", r.Findings)
@@ -81,54 +112,70 @@ func TestSamplesNameThePolledHolds(t *testing.T) {
 	}
 }
 
-func TestAnExpiryIsAnOverrunOnlyInAGroupThatReleases(t *testing.T) {
-	sampled := func(key string, h trace.Hold) Report {
-		return Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: key, Holds: []trace.Hold{h}}}}
-	}
-	released, expired := trace.Hold{Ending: trace.Released}, trace.Hold{Ending: trace.Expired}
-	for name, c := range map[string]struct {
-		report   Report
-		renewals int
-		polled   int64 // releases in the group
-		want     bool
-	}{
-		"never released":                    {sampled("lock:job:2", expired), 0, 0, false},
-		"a sampled release in the group":    {sampled("lock:job:2", released), 0, 0, true},
-		"a late release in the group":       {sampled("lock:job:2", trace.Hold{Ending: trace.Expired, LateRelease: second(1)}), 0, 0, true},
-		"a release in another group":        {sampled("lock:mail:2", released), 0, 0, false},
-		"a polled release":                  {sampled("lock:job:2", expired), 0, 1, true},
-		"a leader that renews":              {sampled("lock:job:2", expired), 3, 0, true},
-		"no samples to show short releases": {Report{}, 0, 0, true},
-	} {
-		var p Polled
-		first := polledLock("lock:job:1", tokenA, 0, 5)
-		first.Renewals = c.renewals
-		observe(&p, 4.9, first)
-		observe(&p, 5.3, polledLock("lock:job:1", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry))
-		p.polling.Last.Groups = inspect.Groups{{Pattern: "lock:job:*", Endings: inspect.Endings{Released: c.polled}}}
-		r := p.Join(c.report, nil)
-		if (len(r.Findings) == 1) != c.want || (len(r.NeverReleased()) == 1) == c.want {
-			t.Errorf("%s: %+v, %+v", name, r.Findings, r.NeverReleased())
-		}
-		if later := p.Join(sampled("lock:job:2", expired), nil); c.want && c.report.Sampled() && len(later.Findings) != 1 {
-			t.Errorf("%s: the finding ends with the history of the release", name)
+func TestATracedReleaseWithdrawsAPolledAlarm(t *testing.T) {
+	for ending, cause := range map[trace.Ending]inspect.Cause{trace.Expired: inspect.CauseAfterExpiry, trace.Lost: inspect.CauseLost} {
+		p := newPolled()
+		ended(p, "k", 0, 5, ending)
+		observe(p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(cause))
+		before := findingIDs(p.Join(sampledReport(), nil))
+		traced(p, trace.Hold{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(4.95), Ending: trace.Released})
+		if after := findingIDs(p.Join(sampledReport(), nil)); before == "" || after != "" {
+			t.Errorf("%s: %q, then %q", ending, before, after)
 		}
 	}
 }
 
-func TestPolledHistoryIsBoundedAndKeepsIncidents(t *testing.T) {
-	var p Polled
-	observe(&p, 0, polledLock("k", tokenB, 0, 10), handover(inspect.CauseAfterExpiry))
-	for i := range 3 * maxPolled {
-		observe(&p, float64(i), polledLock(fmt.Sprint("lock:", i), tokenA, 0, 10), inspect.Event{Kind: inspect.Released})
+func TestAKeyThatOnlyExpiresIsNamedUntilItsGroupReleases(t *testing.T) {
+	p := newPolled()
+	ended(p, "lock:job:1", 0, 5, trace.Expired)
+	observe(p, 5.3, polledLock("lock:job:1", tokenB, 5.3, 10), handover(inspect.CauseAfterExpiry|inspect.CauseExpected))
+	for _, c := range []struct {
+		released string
+		want     int
+	}{{"lock:mail:2", 1}, {"lock:job:2", 0}} {
+		ended(p, c.released, 6, 7, trace.Released)
+		if named := p.Join(Report{}, nil).NeverReleased(); len(named) != c.want {
+			t.Errorf("after a release of %s: %+v", c.released, named)
+		}
 	}
-	if r := p.Join(Report{}, nil); len(p.keys) > maxPolled || len(r.Findings) != 1 {
-		t.Errorf("%d keys, %+v", len(p.keys), r.Findings)
+}
+
+func TestIncidentsOutlastTheLog(t *testing.T) {
+	p := newPolled()
+	ended(p, "k", -5, 0, trace.Expired)
+	observe(p, 0, polledLock("k", tokenB, 0, 10), handover(inspect.CauseAfterExpiry))
+	const many = 20_000
+	for i := range many {
+		ended(p, fmt.Sprint("lock:", i), 1, 2, trace.Released)
+	}
+	if r := p.Join(Report{}, nil); len(p.log.Keys()) > many/2 || findingIDs(r) != "overrun" {
+		t.Errorf("%d keys, %+v", len(p.log.Keys()), r.Findings)
+	}
+}
+
+func TestAStuckLockIsAHighFinding(t *testing.T) {
+	overdue := polledLock("k", tokenA, 0, 3600)
+	overdue.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.Medium, Text: "Evidence."}}
+	for name, c := range map[string]struct {
+		then *inspect.Lock
+		want string
+	}{
+		"it lasts":      {overdue, "Evidence."},
+		"it has ended":  {polledLock("k", tokenB, 60, 3660), "Until " + second(50).Format(time.TimeOnly) + ": Evidence."},
+		"it is refuted": {polledLock("k", tokenA, 0, 3600), ""},
+	} {
+		p := newPolled()
+		observe(p, 50, overdue)
+		observe(p, 60, c.then)
+		all := p.Join(Report{}, nil).Findings
+		if len(all) != min(1, len(c.want)) || len(all) == 1 && (all[0].Summary != c.want || all[0].Severity != "high" || all[0].Count != 1) {
+			t.Errorf("%s: %+v", name, all)
+		}
 	}
 }
 
 func TestTheBudgetIsKeptForExpiries(t *testing.T) {
-	var p Polled
+	p := newPolled()
 	keeps := func(at, want float64) {
 		t.Helper()
 		if got := p.keep(second(at), func(string) bool { return true }); got != want {
@@ -136,16 +183,17 @@ func TestTheBudgetIsKeptForExpiries(t *testing.T) {
 		}
 	}
 	l := polledLock("k", tokenA, 0, 30)
-	observe(&p, 0, l)
+	observe(p, 0, l)
 	keeps(1, 0)
 	keeps(20, keepRoutinely)
-	observe(&p, 26, l)
+	observe(p, 26, l)
 	keeps(26, keepWhenLong)
 	keeps(29.5, keepAtExpiry)
 	l = polledLock("k", tokenB, 31, 1000)
-	observe(&p, 31, l, handover(inspect.CauseAfterExpiry))
+	ended(p, "k", 0, 30, trace.Expired)
+	observe(p, 31, l, handover(inspect.CauseAfterExpiry))
 	keeps(40, keepAfterExpiry)
-	observe(&p, 100, l)
+	observe(p, 100, l)
 	keeps(100, keepRoutinely)
 
 	b := budget{rate: 3e5}
@@ -168,32 +216,26 @@ func TestPausesGrow(t *testing.T) {
 }
 
 func TestAHandoverInAGapIsNamedAndListedOnce(t *testing.T) {
-	var p Polled
-	observe(&p, 3, polledLock("k", tokenA, 0, 5))
-	observe(&p, 6, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired})
+	p := newPolled()
+	observe(p, 3, polledLock("k", tokenA, 0, 5))
+	observe(p, 6, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired})
 	unseen := &inspect.Reason{Unseen: 4 * time.Second}
-	observe(&p, 7, polledLock("k", tokenB, 7, 9), inspect.Event{Kind: inspect.Ended, Token: tokenA, Reason: unseen}, inspect.Event{Kind: inspect.Taken, Token: tokenB, Reason: unseen})
+	observe(p, 7, polledLock("k", tokenB, 7, 9), inspect.Event{Kind: inspect.Ended, Token: tokenA, Reason: unseen}, inspect.Event{Kind: inspect.Taken, Token: tokenB, Reason: unseen})
 	sampled := trace.Hold{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(6.9), Ending: trace.Unknown}
-	r := p.Join(Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: "k", Holds: []trace.Hold{sampled}}}}, nil)
+	traced(p, sampled)
+	ended(p, "k", 0, 5, trace.Unknown)
+	r := p.Join(sampledReport(), nil)
 	if !slices.Equal(r.Polling.Gaps, []Gap{{"k", second(3), second(7)}}) || len(r.Locks[0].Holds) != 2 {
 		t.Errorf("%v, %+v", r.Polling.Gaps, r.Locks[0].Holds)
 	}
 }
 
-func TestAPolledReleaseIsInferred(t *testing.T) {
-	var p Polled
-	observe(&p, 1, polledLock("k", tokenA, 0, 30))
-	observe(&p, 1.4, polledLock("k", tokenB, 1.4, 31), handover(0))
-	if r := p.Join(Report{}, nil); !r.Locks[0].Holds[0].EndInferred || len(r.Polling.Gaps) > 0 {
-		t.Errorf("%+v", r)
-	}
-}
-
 func TestTheFixOfALossNeedsNoServerSettings(t *testing.T) {
 	for _, cause := range []inspect.Cause{inspect.CauseLost, inspect.CauseLost | inspect.CauseFlushed} {
-		var p Polled
-		observe(&p, 1, polledLock("k", tokenA, 0, 30))
-		observe(&p, 1.4, polledLock("k", tokenB, 1.4, 31), handover(cause))
+		p := newPolled()
+		observe(p, 1, polledLock("k", tokenA, 0, 30))
+		ended(p, "k", 0, 1.4, trace.Lost)
+		observe(p, 1.4, polledLock("k", tokenB, 1.4, 31), handover(cause))
 		if fix := p.Join(Report{}, nil).Findings[0].Fix; strings.Contains(fix, "doctor") || !strings.Contains(fix, "persistence") || !strings.Contains(fix, "fencing token") {
 			t.Errorf("%v: %s", cause.Names(), fix)
 		}

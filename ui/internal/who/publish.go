@@ -54,21 +54,13 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 		// writes one of dlock's own locks as its holder would.
 		return !slices.Contains(stored, h.TokenHash) || h.Evidence != Renewed && (state.Habits.Enqueued || state.Library == dialect.Dlock)
 	})
-	l.Blocked = srv.blockedOn(state)
-	f.last = l
-}
-
-// history returns the latest holds of a key, with times by this process's clock.
-func (s *server) history(key string) []trace.Hold {
-	holds := s.replay.History(s.node.DB(), key)
-	for i := range holds {
-		for _, at := range []*time.Time{&holds[i].Start, &holds[i].End, &holds[i].LateRelease} {
-			if !at.IsZero() {
-				*at = at.Add(-s.offset)
-			}
+	for _, h := range l.Holders {
+		if h.Connection == Closed {
+			srv.replay.NoteClosed(srv.db, l.Key, h.Addr)
 		}
 	}
-	return holds
+	l.Blocked = srv.blockedOn(state)
+	f.last = l
 }
 
 // joinReconnects merges a host's connections that were used one after another, unless the earlier
@@ -102,7 +94,7 @@ func sortLocks(locks []Lock) {
 }
 
 func sortFindings(all []trace.Finding) {
-	ids := trace.IDs()
+	ids := FindingIDs()
 	slices.SortStableFunc(all, func(a, b trace.Finding) int {
 		return cmp.Or(cmp.Compare(slices.Index(ids, a.ID), slices.Index(ids, b.ID)), cmp.Compare(b.Confidence, a.Confidence), cmp.Compare(b.Count, a.Count))
 	})
@@ -128,7 +120,7 @@ func (s *Session) report() Report {
 	}
 	sortFindings(r.Findings)
 	for key, f := range s.locks { // the history includes a sample after which the lock could not be read
-		f.last.Holds, f.last.interrupted = f.server.history(key), f.server.interrupted.Add(-f.server.offset)
+		f.last.Holds, f.last.Group = s.Polled.log.History(key), s.Polled.log.Group(key)
 		r.Locks = append(r.Locks, f.last)
 	}
 	sortLocks(r.Locks)

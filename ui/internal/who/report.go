@@ -2,8 +2,9 @@
 // short MONITOR samples joined with CLIENT LIST.
 //
 // A [Session] schedules the samples (session.go), takes them within a byte budget (sample.go), and
-// reads the locks after each (evaluate.go). Package trace replays the commands. [Polled] records how
-// each polled hold ended, times samples for suspicious holds (aim.go), and merges both (join.go).
+// reads the locks after each (evaluate.go). Package trace replays the commands, and adds the holds to
+// the log that the inspector judges. [Polled] keeps the inspector's alarms, times samples for suspicious
+// holds (aim.go), and lists the findings of both (join.go, stuck.go). This package has no verdicts of its own.
 //
 // Keys, user names, client names and error texts are raw bytes from a server.
 package who
@@ -48,6 +49,8 @@ type Client struct {
 	// User, Name and Library come from CLIENT LIST, and are empty if it does not have them.
 	User, Name, Library string
 	Connection          Connection
+	// Connected is when the connection was opened, to the second and by this process's clock. Zero is unknown.
+	Connected time.Time
 }
 
 // Host is the address without its port.
@@ -129,9 +132,18 @@ type Lock struct {
 	Hold, Wait trace.Times
 	// Waited is the total of all waits. Unlike Wait, it leaves out the time between samples.
 	Waited time.Duration
+	// Group has the statistics of the lock's group, or is nil.
+	Group *inspect.Group
 
-	unique      bool      // no other client writes the stored token
-	interrupted time.Time // when the connection of a sample last broke
+	unique bool // no other client writes the stored token
+}
+
+// Running returns the hold that has not ended, if one is known.
+func (l Lock) Running() (h trace.Hold, found bool) {
+	if n := len(l.Holds); n > 0 && l.Holds[n-1].Ending == trace.StillHeld {
+		return l.Holds[n-1], true
+	}
+	return h, false
 }
 
 // Waiting returns lower bounds of the number of certain waiters, and of all.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 )
 
@@ -74,7 +75,8 @@ func (r *Results) AddTo(s inspect.Snapshot) inspect.Snapshot {
 func withFindings(l *inspect.Lock, bugs []trace.Finding, now time.Time) *inspect.Lock {
 	var added []inspect.Finding
 	for _, f := range bugs {
-		if now.Sub(f.Last) > findingTime {
+		// A deadlock is the status of its first lock, for as long as it lasts.
+		if now.Sub(f.Last) > findingTime || f.ID == evidence.FindingDeadlock && inDeadlock(l) {
 			continue
 		}
 		added = append(added, inspect.Finding{
@@ -91,6 +93,11 @@ func withFindings(l *inspect.Lock, bugs []trace.Finding, now time.Time) *inspect
 	}
 	slices.SortStableFunc(out.Findings, func(a, b inspect.Finding) int { return a.Severity.Rank() - b.Severity.Rank() })
 	return &out
+}
+
+func inDeadlock(l *inspect.Lock) bool {
+	name := l.Status().Name
+	return name == inspect.StatusDeadlock || name == inspect.StatusChained
 }
 
 // heard returns the part of the sampled result that still applies to the lock.

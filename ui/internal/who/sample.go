@@ -165,7 +165,7 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	if stats.Commands == 0 {
 		stats.First, stats.Last = m.opened.Add(s.offset), m.opened.Add(s.offset)
 	} else if !s.timed {
-		s.offset = stats.First.Sub(m.opened)
+		s.setOffset(stats.First.Sub(m.opened))
 	}
 	if s.sampled = stats.Last; reply == ':' && s.sampled.Before(stats.First.Add(m.planned)) { // the timer has ended it
 		s.sampled = stats.First.Add(m.planned)
@@ -179,14 +179,16 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	case m.oversized() && !r.Force:
 		err = s.stop("it received a command of over 1 MB during a sample")
 	case stalled && !r.Force:
-		s.interrupted, err = s.sampled, s.stop("it stalled during a sample")
+		s.replay.NoteInterruption(s.db)
+		err = s.stop("it stalled during a sample")
 	case m.cut:
 		s.Throttled = true
 	case ctx.Err() != nil:
 	case reply == '-': // it has rejected the WAIT that was to end the sample
 		return began, errors.New("the server ended the sample early; it may have become a replica")
 	case m.err != nil:
-		s.interrupted, s.broken, err = s.sampled, true, errors.New("the sample was interrupted: "+node.Explain(m.err))
+		s.replay.NoteInterruption(s.db)
+		s.broken, err = true, errors.New("the sample was interrupted: "+node.Explain(m.err))
 	}
 	return stats.First, err
 }

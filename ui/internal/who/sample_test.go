@@ -98,11 +98,17 @@ func TestARestartLosesTheHoldThatWasStoredLast(t *testing.T) {
 		{"before sampling has resumed", []trace.Hold{released, hold("b", tokenB, 4.95, 0, trace.StillHeld)}, "[[b]] [released lost]"},
 		{"no hold", []trace.Hold{released, afterRestart}, "[] [released ]"},
 	} {
-		var p Polled
-		observe(&p, 4.8, polledLock("k", tokenA, 1.2, 31))
-		observe(&p, 7, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired}, inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}})
+		p := newPolled()
+		observe(p, 4.8, polledLock("k", tokenA, 1.2, 31))
+		source := p.log.NewTrace()
+		for _, h := range c.sampled {
+			source.Observe("k", nil, h, second(5))
+		}
+		source.Interrupted(second(5))
+		ended(p, "k", 1.2, 7, trace.Lost)
+		observe(p, 7, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired}, inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}})
 		for range 2 {
-			r := p.Join(Report{Servers: []Server{{Samples: 1}}, Locks: []Lock{{Key: "k", Holds: c.sampled, interrupted: second(5)}}}, nil)
+			r := p.Join(sampledReport(), nil)
 			var clients [][]string
 			var endings []trace.Ending
 			for _, f := range r.Findings {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"strconv"
 	"strings"
 	"time"
 
@@ -73,6 +74,7 @@ func (b *budget) spares(share float64, now time.Time) bool {
 type server struct {
 	Server
 	node    *node.Node
+	db      int
 	voter   int // index of the session's node
 	budget  budget
 	reserve float64 // see [Polled.keep]
@@ -97,9 +99,9 @@ type server struct {
 	// server's imported has the key.
 	moved    map[string]string
 	imported map[string]bool
-	// The last sample lasted from began to sampled, and interrupted is the end of the last one whose
-	// connection broke, all by the server's clock. gapRead is the last reading after a sample, by ours.
-	began, sampled, interrupted, gapRead time.Time
+	// The last sample lasted from began to sampled, by the server's clock. gapRead is the last reading
+	// after a sample, by ours.
+	began, sampled, gapRead time.Time
 
 	clients   map[string]Client // by address, as of clientsAt
 	clientsAt time.Time
@@ -111,6 +113,11 @@ func (s *server) index() {
 	for _, l := range s.replay.Locks() {
 		s.replayed[l.Key] = l
 	}
+}
+
+func (s *server) setOffset(d time.Duration) {
+	s.offset = d
+	s.replay.SetOffset(d)
 }
 
 func monitorError(err error) error {
@@ -153,7 +160,8 @@ func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.R
 	}
 	timed := before.Err() == nil && after.Err() == nil
 	if timed {
-		s.offset, s.timed = before.Val().Sub(sent.Add(time.Since(sent)/2)), true
+		s.timed = true
+		s.setOffset(before.Val().Sub(sent.Add(time.Since(sent) / 2)))
 	}
 	for i, key := range keys {
 		const missing = -2
@@ -176,12 +184,12 @@ func (s *server) listClients(ctx context.Context) {
 	asked := time.Now()
 	text, err := s.node.Client().ClientList(ctx).Result()
 	if s.ClientsErr = err; err == nil {
-		s.clients, s.blocked = parseClients(text)
+		s.clients, s.blocked = parseClients(text, asked)
 		s.clientsAt = asked
 	}
 }
 
-func parseClients(text string) (clients map[string]Client, blocked []string) {
+func parseClients(text string, now time.Time) (clients map[string]Client, blocked []string) {
 	clients, fields := make(map[string]Client), make(map[string]string)
 	for line := range strings.Lines(text) {
 		clear(fields)
@@ -191,7 +199,11 @@ func parseClients(text string) (clients map[string]Client, blocked []string) {
 		}
 		if parsed, err := netip.ParseAddrPort(fields["addr"]); err == nil {
 			addr := netip.AddrPortFrom(parsed.Addr().WithZone(""), parsed.Port()).String()
-			clients[addr] = Client{addr, strings.Clone(fields["user"]), strings.Clone(fields["name"]), strings.Clone(fields["lib-name"]), Open}
+			c := Client{Addr: addr, User: strings.Clone(fields["user"]), Name: strings.Clone(fields["name"]), Library: strings.Clone(fields["lib-name"]), Connection: Open}
+			if age, err := strconv.ParseUint(fields["age"], 10, 32); err == nil {
+				c.Connected = now.Add(-time.Duration(age) * time.Second)
+			}
+			clients[addr] = c
 			if fields["cmd"] == "blpop" && strings.HasPrefix(fields["flags"], "b") {
 				blocked = append(blocked, addr)
 			}

@@ -94,10 +94,11 @@ type followed struct {
 	firstExpiry inspect.Expiry
 }
 
-// NewSession makes a session for nodes that reader inspects. It does no I/O.
-func NewSession(nodes []*node.Node, reader Reader) *Session {
+// NewSession makes a session for nodes that reader inspects. Both add their observations to log. It does no I/O.
+func NewSession(nodes []*node.Node, reader Reader, log *inspect.HoldLog) *Session {
 	return &Session{
-		nodes: nodes, reader: reader, servers: make(map[string]*server), locks: make(map[string]*followed), data: make(map[string]bool),
+		Polled: Polled{log: log},
+		nodes:  nodes, reader: reader, servers: make(map[string]*server), locks: make(map[string]*followed), data: make(map[string]bool),
 		voters: voters{others: make(map[string]int), failed: make(map[int]bool)},
 	}
 }
@@ -261,12 +262,13 @@ func (s *Session) serversOf(ctx context.Context, voter int, r Request) (all []*s
 }
 
 func (s *Session) newServer(name, addr string, db int) *server {
-	return &server{Server: Server{Name: name, Addr: addr}, moved: make(map[string]string), replay: trace.New(trace.Config{
+	return &server{Server: Server{Name: name, Addr: addr}, db: db, moved: make(map[string]string), replay: trace.New(trace.Config{
 		Follow: func(in int, key string) bool { return in == db && s.follows(key) },
 		IsLock: func(key string) bool {
 			return s.locks[key] != nil && s.locks[key].requested || s.requested(key) && !s.data[key]
 		},
 		MaxLocks: 10 * maxLocks,
+		Holds:    s.Polled.log,
 	})}
 }
 

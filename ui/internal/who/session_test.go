@@ -36,7 +36,8 @@ func openSession(t *testing.T, o node.Options, urls ...string) *Session {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { node.CloseAll(nodes) })
-	return NewSession(nodes, inspect.New(nodes, inspect.Config{}))
+	log := new(inspect.HoldLog)
+	return NewSession(nodes, inspect.New(nodes, inspect.Config{Holds: log}), log)
 }
 
 // contend runs a renewing holder and a polling waiter on each URL until the test ends.

@@ -1,6 +1,7 @@
 package wording
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,16 +16,21 @@ type Age struct {
 	// Earliest gives the upper bound of the age and Latest the lower bound. Each is zero if it
 	// is unknown. They are equal if the acquisition was seen.
 	Earliest, Latest time.Time
+	// Estimated is [inspect.Lock.EstimatedSince], where there is no upper bound.
+	Estimated time.Time
 }
 
 // AgeOf returns the age of a lock's present hold.
 func AgeOf(l *inspect.Lock, now time.Time) Age {
 	if !l.HeldSince.IsZero() && !l.HeldIsMinimum {
-		return Age{l.HeldSince, l.HeldSince}
+		return Age{Earliest: l.HeldSince, Latest: l.HeldSince}
 	}
 	a := Age{Earliest: valueMade(l, now)}
 	if now.Sub(l.HeldSince) >= time.Second { // a shorter lower bound says nothing
 		a.Latest = l.HeldSince
+	}
+	if a.Earliest.IsZero() {
+		a.Estimated = l.EstimatedSince
 	}
 	return a
 }
@@ -36,12 +42,12 @@ func (a Age) Exact() bool { return !a.Latest.IsZero() && a.Latest.Equal(a.Earlie
 // lower bound grows with the time watched, so a choice by size would change while the lock does not.
 func (a Age) Shown() (since time.Time, atMost bool) {
 	if a.Earliest.IsZero() {
-		return a.Latest, false
+		return cmp.Or(a.Estimated, a.Latest), false
 	}
 	return a.Earliest, !a.Exact()
 }
 
-// Cell is the age for a table, with a mark before a bound. A live table has [Steady] times.
+// Cell is the age for a table, with a mark before a bound or an estimate. A live table has [Steady] times.
 func (a Age) Cell(now time.Time, ascii, live bool) text.Safe {
 	var atLeast, atMost text.Safe = "≥", "≤"
 	if ascii {
@@ -56,6 +62,8 @@ func (a Age) Cell(now time.Time, ascii, live bool) text.Safe {
 		return "?"
 	case upper:
 		return atMost + bound(max(least, now.Sub(since)))
+	case !a.Estimated.IsZero():
+		return "~" + write(now.Sub(since).Truncate(time.Second))
 	case a.Exact():
 		return write(max(0, now.Sub(since)))
 	default:

@@ -55,3 +55,8 @@ func OnScreen(s inspect.Status) inspect.Status {
 	}
 	return s
 }
+
+// HasAlarmElsewhere reports whether a lock with this status is stuck, and part of another lock's problem.
+func HasAlarmElsewhere(s inspect.Status) bool {
+	return s.Name == inspect.StatusChained || s.Name == inspect.StatusLeaked
+}

@@ -59,12 +59,16 @@ func ended(kind inspect.EventKind, said string) func(*inspect.Lock) {
 // recipes has each status of a lock, the worst first.
 var recipes = []recipe{
 	{"SPLIT", true, "hof", found("split", inspect.High)},
-	{"BLOCKING", true, "hhh", func(l *inspect.Lock) { found("blocking", inspect.High, inspect.Stuck)(l); l.Waiters = inspect.Known(2) }},
 	{"TWO-HOLDERS", true, "hhh", found("overrun", inspect.High)},
+	{"DEADLOCK?", true, "hhh", found("deadlock", inspect.High)},
+	{"BLOCKING", true, "hhh", func(l *inspect.Lock) { found("blocking", inspect.High, inspect.Stuck)(l); l.Waiters = inspect.Known(2) }},
 	{"LOST", true, "hff", found("lost", inspect.High)},
 	{"LOST", true, "fff", ended(inspect.Released, "n1 came back without it")},
 	{"BLOCKING?", true, "hhh", found("likely-waiters", inspect.Medium, inspect.Stuck)},
+	{"CONVOY", true, "hhh", found("convoy", inspect.Medium)},
+	{"LEAK", true, "hhh", found("leak", inspect.Medium)},
 	{"NO-EXPIRY", true, "hhh", func(l *inspect.Lock) { flagged(inspect.NoExpiry)(l); l.Expiry = inspect.Expiry{Never: true} }},
+	{"OVERDUE", true, "hhh", found("overdue", inspect.Medium)},
 	{"TWO-HOLDERS?", true, "hhh", func(l *inspect.Lock) {
 		found("retaken", inspect.High, inspect.Stuck)(l)
 		l.Findings = append(l.Findings, inspect.Finding{ID: "likely-waiters", Severity: inspect.Medium, Text: "Evidence."})
@@ -74,6 +78,8 @@ var recipes = []recipe{
 	{"UNKNOWN", true, "huf", found("unknown", inspect.High)},
 	{"DEGRADED", true, "hhf", flagged(inspect.Degraded)},
 	{"LOST?", true, "fff", ended(inspect.Released, "possibly evicted; the holder may still be working")},
+	{"CHAINED", false, "hhh", found("chained", inspect.Low)},
+	{"LEAKED", false, "hhh", found("leaked", inspect.Low)},
 	{"EXPIRING", false, "hhh", flagged(inspect.Expiring)},
 	{"LONG-HELD", false, "hhh", found("stuck", inspect.Medium, inspect.Stuck)},
 	{"HOT", false, "hhh", found("hot", inspect.Low)},

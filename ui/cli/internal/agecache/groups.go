@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,6 +44,7 @@ type storedGroup struct {
 	Watched  time.Duration   `json:"watched"`
 	Last     time.Time       `json:"last"`
 	Recent   []time.Duration `json:"recent"`
+	inspect.GroupEvidence
 }
 
 // Groups returns the file of a database. It does no I/O.
@@ -70,17 +72,29 @@ func (f *GroupFile) read() (groups inspect.Groups) {
 		if f.now().Sub(g.Last) < retention && min(g.Released, g.Expired, g.Lost, g.Unknown) >= 0 {
 			groups = append(groups, &inspect.Group{
 				Pattern: g.Pattern, Folded: g.Folded, P50: g.P50, Max: g.Max, TTL: g.TTL, Watched: g.Watched, Last: g.Last, Recent: g.Recent,
-				Endings: inspect.Endings{Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown},
+				Endings:  inspect.Endings{Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown},
+				Evidence: g.evidence(),
 			})
 		}
 	}
 	return inspect.Groups{}.Merged(groups)
 }
 
+// evidence completes a group from a file that has only counts and durations. Its Max cannot serve as the
+// longest hold, since that includes the holds that expired.
+func (g *storedGroup) evidence() inspect.GroupEvidence {
+	e := g.GroupEvidence
+	if e.LongestAt.IsZero() && len(g.Recent) > 0 {
+		e.Longest, e.LongestAt = slices.Max(g.Recent), g.Last
+	}
+	return e
+}
+
 // Share takes the statistics of a running watch, and saves them now and then.
 func (f *GroupFile) Share(s inspect.Snapshot) {
 	f.mu.Lock()
-	f.groups, f.loaded, f.unsaved = s.Groups, true, f.unsaved || len(s.Endings) > 0
+	f.unsaved = f.unsaved || len(s.Groups) > 0 && !slices.Equal(s.Groups, f.groups) // a changed group is a new copy
+	f.groups, f.loaded = s.Groups, true
 	due := !s.At.Before(f.saveAt)
 	f.mu.Unlock()
 	if due {
@@ -98,7 +112,7 @@ func (f *GroupFile) Save() {
 	}
 	var stored []storedGroup
 	for _, g := range f.groups.Merged(f.read()) {
-		stored = append(stored, storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent})
+		stored = append(stored, storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent, g.Evidence})
 	}
 	_ = replaceFile(f.file, func(w io.Writer) error { return json.NewEncoder(w).Encode(stored) })
 	f.unsaved, f.saveAt = false, f.now().Add(saveGroupsEvery)

@@ -1,6 +1,8 @@
 package agecache
 
 import (
+	"fmt"
+	"io"
 	"os"
 	"reflect"
 	"testing"
@@ -18,6 +20,7 @@ func TestGroupsAreKeptBetweenRuns(t *testing.T) {
 	nightly := &inspect.Group{
 		Pattern: "lock:nightly", Folded: true, Endings: inspect.Endings{Released: 1, Expired: 2, Lost: 3, Unknown: 4},
 		P50: 5, Max: 6, TTL: 7, Watched: 8, Last: now, Recent: []time.Duration{9},
+		Evidence: inspect.GroupEvidence{Longest: 10, LongestAt: now, Late: 1, UsedAsLock: true},
 	}
 	orders := &inspect.Group{Pattern: "lock:order:*", Endings: inspect.Endings{Released: 7}, Last: now}
 	watch(nightly)
@@ -34,5 +37,19 @@ func TestGroupsAreKeptBetweenRuns(t *testing.T) {
 	orders.Last = now
 	if watch(orders); len(open(0).Load()) != 1 {
 		t.Error("a damaged file is not replaced")
+	}
+}
+
+func TestAGroupFileWithoutEvidenceStillGivesALimit(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	file := Open(t.TempDir(), []string{"a:1"}, func() time.Time { return now }).Groups(0)
+	stored := fmt.Sprintf(`[{"pattern":"lock:job:*","released":3,"expired":1,"lost":0,"unknown":0,"p50":2000000000,"max":60000000000,"ttl":60000000000,`+
+		`"watched":90000000000,"last":%q,"recent":[1000000000,2000000000,4000000000]}]`, now.Format(time.RFC3339))
+	if err := replaceFile(file.file, func(w io.Writer) error { _, err := io.WriteString(w, stored); return err }); err != nil {
+		t.Fatal(err)
+	}
+	g := file.Load().Of("lock:job:7")
+	if longest, known := inspect.UsualHold(g, now); !known || longest != 4*time.Second || g.Max != time.Minute {
+		t.Errorf("%+v", g)
 	}
 }

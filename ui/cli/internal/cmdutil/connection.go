@@ -10,6 +10,7 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/settings"
 )
 
 // Inspector is what the commands need of inspect.Inspector.
@@ -32,6 +33,8 @@ type Connection struct {
 	Addrs []string
 	Nodes []*node.Node // none for a recording
 	store store.Server // in place of nodes, for another store than Redis
+	// Holds is the record of holds that the inspector shares with traces, nil for a recording.
+	Holds *inspect.HoldLog
 	// databases is nil unless there are nodes.
 	databases *databases
 	// State is what runs remember of the deployment, nil if there is no folder for it.
@@ -93,7 +96,7 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 		return nil, err
 	}
 	d := &databases{nodes: nodes, config: f.Settings.Look}
-	c := &Connection{Nodes: nodes, databases: d, Close: d.close}
+	c := &Connection{Nodes: nodes, Holds: new(inspect.HoldLog), databases: d, Close: d.close}
 	for _, n := range nodes {
 		c.Addrs = append(c.Addrs, n.Addr())
 	}
@@ -103,7 +106,7 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 		c.State, d.ages.Strict = d.ages, f.StrictAges
 		d.config.Earlier, d.config.UsedBefore = d.ages.Since, d.ages.UsedBefore
 	}
-	c.Inspector = d.inspect(nodes)
+	c.Inspector = d.inspect(nodes, c.Holds)
 	return c, nil
 }
 
@@ -113,6 +116,8 @@ func (f *Factory) connectStore(readOnly bool) (*Connection, error) {
 		return nil, exit.Usagef("%s", err)
 	}
 	c, config := &Connection{store: server, Addrs: []string{server.Describe().Addr}, Close: server.Close}, f.Settings.Look
+	c.Holds = new(inspect.HoldLog)
+	config.Holds = c.Holds
 	if f.Settings.StateDir != "" {
 		ages := f.openAgeCache(c.Addrs)
 		c.State, config.Earlier = ages, ages.SinceNamed
@@ -130,4 +135,17 @@ func (f *Factory) EnableSurvey() {
 	for _, d := range f.Deployments() {
 		d.Settings.Look.Survey = len(d.Settings.Look.Match) == 0
 	}
+}
+
+// EnableDiscovery makes the scan go on to the locks under other names, unless the user has chosen the
+// keys. With a prefix of the user's it counts them instead.
+func (f *Factory) EnableDiscovery() {
+	f.EnableSurvey()
+	for _, d := range f.Deployments() {
+		d.Settings.Look.Discover = d.hasDefaultScope()
+	}
+}
+
+func (f *Factory) hasDefaultScope() bool {
+	return len(f.Settings.Look.Match) == 0 && f.Settings.From("prefix").Kind == settings.FromDefault
 }

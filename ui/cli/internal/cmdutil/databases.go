@@ -19,12 +19,14 @@ type databases struct {
 	opened []*node.Node
 }
 
-// inspect makes an inspector of nodes that are all in one database.
-func (d *databases) inspect(nodes []*node.Node) Inspector {
+// inspect makes an inspector of nodes that are all in one database, whose holds it keeps in log.
+func (d *databases) inspect(nodes []*node.Node, log *inspect.HoldLog) Inspector {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.opened = append(d.opened, nodes...)
-	return caching(d.ages, nodes[0].DB(), d.config, func(c inspect.Config) Inspector { return inspect.New(nodes, c) })
+	config := d.config
+	config.Holds = log
+	return caching(d.ages, nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(nodes, c) })
 }
 
 // OnlyKeys returns an inspector of these keys on c's nodes, which does not scan. It is nil without
@@ -36,10 +38,23 @@ func (f *Factory) OnlyKeys(c *Connection, keys []string) Inspector {
 	}
 	config := d.config
 	config.Match, config.All, config.Survey, config.OtherDatabases = nil, false, false, false
+	config.Discover, config.Holds = false, c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
 	for _, key := range keys {
 		config.Match = append(config.Match, globQuoter.Replace(key))
 	}
+	return f.presenting(caching(d.ages, d.nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
+}
+
+// Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
+// without Redis nodes, and if the user has chosen the keys.
+func (f *Factory) Discovering(c *Connection) Inspector {
+	d := c.databases
+	if d == nil || !f.hasDefaultScope() {
+		return nil
+	}
+	config := d.config
+	config.Discover, config.Holds = true, c.Holds
 	return f.presenting(caching(d.ages, d.nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
 }
 
@@ -62,8 +77,9 @@ func (f *Factory) OpenDatabase(c *Connection, db int) (*Connection, error) {
 		}
 		nodes = append(nodes, other)
 	}
-	in := f.presenting(c.databases.inspect(nodes))
-	return &Connection{Inspector: in, Addrs: c.Addrs, Nodes: nodes, Close: func() {}}, nil
+	log := new(inspect.HoldLog)
+	in := f.presenting(c.databases.inspect(nodes, log))
+	return &Connection{Inspector: in, Addrs: c.Addrs, Nodes: nodes, Holds: log, Close: func() {}}, nil
 }
 
 func (d *databases) close() {

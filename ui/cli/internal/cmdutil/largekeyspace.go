@@ -24,18 +24,22 @@ func (o observingInspector) Watch(ctx context.Context, emit func(inspect.Snapsho
 }
 
 // MonitorScans does for watch and export what the live view does on its screen: it
-// warns once if new locks appear late.
+// warns once if new locks appear late, or exist outside the default globs.
 func (f *Factory) MonitorScans(in Connections) {
 	for i, d := range f.Deployments() {
 		if in[i].databases == nil {
 			continue
 		}
-		warned, behind := false, false
+		var warned, behind, outside bool
 		in[i].Inspector = observingInspector{in[i].Inspector, func(s inspect.Snapshot) {
 			late := !s.Scan.AsOf.IsZero() && s.At.Sub(s.Scan.AsOf) >= lateScan
 			if !s.Scan.Dropped.IsZero() && !behind {
 				behind = true
 				d.Warnf("locks are acquired faster than dlock can read them, so some are not counted; raise --scan-budget or narrow the globs")
+			}
+			if others := words.ShowsOthers(s.Scan, "--all"); others != "" && !outside {
+				outside = true
+				d.Warnf("not covered: %s", others)
 			}
 			if late && !warned && s.Scan.Untracked != "" {
 				warned = true

@@ -66,7 +66,7 @@ func ErrorText(err error) string {
 // withTargetHint adds a reminder to a message that suggests a command without saying where the
 // nodes are. Typed as shown, that command would go to the default server.
 func (f *Factory) withTargetHint(message string) string {
-	found := regexp.MustCompile(`\bdlock (ls|get|doctor|watch|top|release)\b( --acl)?`).FindStringSubmatch(message)
+	found := regexp.MustCompile(`\bdlock (ls|get|doctor|watch|top|release|why)\b( --acl)?`).FindStringSubmatch(message)
 	if found == nil || found[2] != "" { // --acl connects to nothing
 		return message
 	}

@@ -13,7 +13,7 @@ func (f *Factory) NewWhoSession(c *Connection) (*who.Session, error) {
 	if len(c.Nodes) == 0 {
 		return nil, exit.Usagef("sampling works on Redis only; other stores report holders and waiters directly (see dlock get)")
 	}
-	return who.NewSession(c.Nodes, c.Inspector), nil
+	return who.NewSession(c.Nodes, c.Inspector, c.Holds), nil
 }
 
 // WhyNoMonitor names the setting that disables MONITOR, "" if none does.

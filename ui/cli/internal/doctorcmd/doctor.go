@@ -28,7 +28,8 @@ const doctorHelp = `Check nodes and their locks for possible causes of lock loss
 nodes, replicas, eviction, restarts, missing persistence, clock drift,
 rejected writes or scripts, locks without a TTL, split locks, and more. Prints a
 summary of each node, then each finding with its evidence and a recommended
-action, most severe first.
+action, most severe first. Without a GLOB it checks lock:*, or if that has no
+locks, those that it finds under other names.
 
 One read cannot see waiters. If a lock with a long TTL is being accessed, doctor
 watches it for a few seconds, and for up to --watch while clients appear to wait
@@ -148,11 +149,16 @@ func examine(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o 
 			return d, err
 		}
 	}
-	d.Snapshot, err = in.Look(ctx)
+	scope := in.Inspector
+	d.Snapshot, err = scope.Look(ctx)
+	if wider := f.Discovering(in); err == nil && len(d.Locks) == 0 && wider != nil && !words.AllKeys(d.Scan) {
+		scope = wider
+		d.Snapshot, err = scope.Look(ctx)
+	}
 	if err := cmdutil.SnapshotError(ctx, d.Snapshot, err); err != nil {
 		return d, err
 	}
-	if err := watchWaiters(ctx, f, in, &d.Snapshot, o.watch); err != nil {
+	if err := watchWaiters(ctx, f, in, scope, &d.Snapshot, o.watch); err != nil {
 		return d, err
 	}
 	// Inspecting needs no scripts, so only doctor checks for them.

@@ -11,7 +11,7 @@ import (
 // jsonDiagnoses is what `doctor -o json` prints of several deployments.
 type jsonDiagnoses struct {
 	document.Several[jsonExamined]
-	Findings []jsonFinding `json:"findings"`
+	Findings []JSONFinding `json:"findings"`
 }
 
 type jsonExamined struct {
@@ -54,13 +54,13 @@ func newDiagnoses(f *cmdutil.Factory, all []diagnosis) jsonDiagnoses {
 	for i, d := range f.Fleet {
 		parts[i] = document.Part{Deployment: d.Deployment, Snapshot: all[i].Snapshot}
 	}
-	findings := []jsonFinding{}
+	findings := []JSONFinding{}
 	head := document.SeveralOf(parts, func(i int, d document.Deployment) jsonExamined {
 		one := newDiagnosis(f.Fleet[i], all[i])
 		findings = append(findings, one.Findings...)
 		return jsonExamined{d, one.Scan, one.Probe, one.Features}
 	})
-	slices.SortStableFunc(findings, func(a, b jsonFinding) int {
+	slices.SortStableFunc(findings, func(a, b JSONFinding) int {
 		return inspect.Severity(a.Severity).Rank() - inspect.Severity(b.Severity).Rank()
 	})
 	return jsonDiagnoses{head, findings}

@@ -159,7 +159,7 @@ type jsonDiagnosis struct {
 	Complete bool            `json:"complete"`
 	Target   document.Target `json:"target"`
 	Scan     jsonScan        `json:"scan"`
-	Findings []jsonFinding   `json:"findings"`
+	Findings []JSONFinding   `json:"findings"`
 	Probe    *jsonProbe      `json:"probe"`
 	Features []feature       `json:"features,omitempty"`
 }
@@ -171,9 +171,9 @@ type jsonScan struct {
 	Unread int      `json:"unread"`
 }
 
-// jsonFinding is a finding about nodes (all of them if there are none named),
+// JSONFinding is a finding about nodes (all of them if there are none named),
 // or about a lock where Key is not null.
-type jsonFinding struct {
+type JSONFinding struct {
 	Deployment string `json:"deployment,omitempty"`
 	document.Finding
 	Nodes []string `json:"nodes"`
@@ -184,14 +184,14 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 	s, found, pr := of.Snapshot, of.found, of.probe
 	d := jsonDiagnosis{
 		Head: document.HeadAt(s.At), Complete: s.Complete, Features: of.features,
-		Target: document.TargetOf(s), Findings: make([]jsonFinding, 0, len(found)),
+		Target: document.TargetOf(s), Findings: make([]JSONFinding, 0, len(found)),
 		Scan: jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
 	}
 	if f.Settings.Look.Survey {
 		d.Scan.Others = &s.Scan.Others
 	}
 	for _, a := range found {
-		one := jsonFinding{Deployment: f.Deployment, Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
+		one := JSONFinding{Deployment: f.Deployment, Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
 		if a.lock != nil {
 			one.Key = document.KeyOf(a.lock.Key)
 		}

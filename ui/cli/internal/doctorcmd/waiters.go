@@ -16,8 +16,6 @@ import (
 // watches the locks that could block clients for long, until it has the live view's verdict.
 
 const (
-	// longTTL is from where a lock does not soon expire by itself; see the finding "unrenewed".
-	longTTL = 90 * time.Second
 	// A key that has been idle for longer than polledIdle is not polled. It cannot be shorter:
 	// the first two reads of the value hide other accesses for a few seconds. pollingShows
 	// is how long it takes to tell polling from other accesses.
@@ -29,11 +27,8 @@ const (
 
 // mayBlock reports whether a lock has a long TTL or none, and no sign of its holder or a verdict yet.
 func mayBlock(l *inspect.Lock, now time.Time) bool {
-	if l.State != inspect.Held || !l.Sure() || l.Muted || l.Renewals > 0 || l.Status().Name == inspect.StatusBlocking || l.UsuallyExpires() {
-		return false
-	}
-	left, _ := l.Expiry.Remaining(now)
-	return l.Expiry.Never || max(left, l.FullTTL) >= longTTL
+	_, stuck := l.StuckFinding()
+	return l.Suspect(now) && !stuck && !l.Muted && l.Renewals == 0 && !l.UsuallyExpires()
 }
 
 func awaited(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.LikelyAwaited() }
@@ -41,8 +36,8 @@ func awaited(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.LikelyAwait
 // showsMore reports whether a watch has found something that one read of the lock may lack.
 func showsMore(l *inspect.Lock) bool { return awaited(l) || l.Renewals > 0 || l.Status().Problem() }
 
-// watchWaiters replaces the locks of s that may block clients by what a watch finds of them.
-func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *inspect.Snapshot, limit time.Duration) error {
+// watchWaiters replaces the locks of s that may block clients by what a watch finds of them. scope has made s.
+func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, scope cmdutil.Inspector, s *inspect.Snapshot, limit time.Duration) error {
 	// The idle time of the first read rules out no lock: the age cache discounts accesses that may
 	// have been another dlock's.
 	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !mayBlock(l, s.At) })
@@ -79,7 +74,7 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 		}
 	})
 	if nodeFailed { // the first read would report the node as up
-		again, err := in.Look(ctx)
+		again, err := scope.Look(ctx)
 		*s = again
 		return cmdutil.SnapshotError(ctx, again, err)
 	}

@@ -105,6 +105,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	if err != nil {
 		return err
 	}
+	f.EnableSurvey()
 	in, err := f.OpenEach(cmdutil.OpenReadOnly)
 	if err != nil {
 		return err

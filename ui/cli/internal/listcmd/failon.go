@@ -18,12 +18,13 @@ var stateWords = []string{
 	string(inspect.Leftover), string(inspect.Degraded), string(inspect.Expiring), string(inspect.Expired), string(inspect.Held),
 	inspect.WordBlocking, inspect.WordSilent,
 	inspect.WordProblem, "long-held", "blocking?", "two-holders", "two-holders?", "lost", "lost?",
+	string(inspect.StatusOverdue), string(inspect.StatusLeak), string(inspect.StatusConvoy), string(inspect.StatusDeadlock),
 }
 
 // warnUnseen says which words cannot be true in a single read, where a check by them would stay green.
 func warnUnseen(f *cmdutil.Factory, words []string) {
 	unseen := slices.DeleteFunc(words, func(word string) bool {
-		return !slices.Contains([]string{"blocking?", "two-holders", "two-holders?", "lost", "lost?"}, word)
+		return !slices.Contains([]string{"blocking?", "two-holders", "two-holders?", "lost", "lost?", "convoy", "deadlock"}, word)
 	})
 	if len(unseen) > 0 {
 		f.Warnf("one read cannot show %s; use --from with a recording, or with the /locks of dlock export", strings.Join(unseen, " or "))

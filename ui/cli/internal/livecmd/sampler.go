@@ -101,6 +101,7 @@ func (s *sampler) sample(ctx context.Context, keys []string) error {
 	request, look := who.Request{Keys: keys, Persistent: true}, s.factory.Settings.Look
 	if len(keys) == 0 {
 		request.Globs, request.Any = s.factory.Settings.Globs(), len(look.Match) == 0 || look.All
+		request.Retried, request.Data = true, look.Data
 	}
 	warned := make(map[string]bool)
 	var shown time.Time

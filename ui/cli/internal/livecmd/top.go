@@ -10,12 +10,12 @@ import (
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
 )
 
 const topHelp = `Show the state, holder, TTL, quorum and findings of each lock, refreshed live.
+Without --match it shows lock:* and the locks that it finds under other names.
 
-Press ? for help, a to search all keys for locks, and b or :db N to
+Press ? for help, a to search all keys for possible locks too, and b or :db N to
 switch databases.
 
 --record saves the session for "dlock replay". --profile a,b shows several
@@ -57,7 +57,7 @@ func top(ctx context.Context, f *cmdutil.Factory, run Runner, record cmdutil.Rec
 	if err := f.MakeRecordFolder(record); err != nil {
 		return err
 	}
-	f.EnableSurvey()
+	f.EnableDiscovery()
 	var all []liveSource
 	var nodes cmdutil.Connections
 	for _, d := range f.Deployments() {
@@ -76,7 +76,7 @@ func top(ctx context.Context, f *cmdutil.Factory, run Runner, record cmdutil.Rec
 // openLiveSource opens one deployment for the live view. Close its nodes.
 func openLiveSource(f *cmdutil.Factory) (liveSource, error) {
 	c := newScreen(f)
-	c.SearchAllIfEmpty = len(f.Settings.Look.Match) == 0 && f.Settings.From("prefix").Kind == settings.FromDefault
+	c.SearchAllIfEmpty = f.Settings.Look.Discover
 	f.Settings.Look.OtherDatabases = true
 	var auditLog *audit.Log
 	if c.ReadOnly = f.Settings.ReadOnlyBy(); c.ReadOnly == "" {

@@ -31,7 +31,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
 	}
-	if g := s.Groups.Of(l.ID.Key); g != nil {
+	if g := s.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 {
 		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g), Plain)
 	}
 	if l.Companion == nil && !l.Has(inspect.Data) {

@@ -12,10 +12,14 @@ import (
 	"dlock/ui/words"
 )
 
-// GlobList returns the globs of a scan, separated by spaces.
+// GlobList returns the globs of a scan, separated by spaces. A scan that finds its own may have dozens.
 func GlobList(scan inspect.Progress) (globs text.Safe) {
-	for _, g := range scan.Match {
+	const most = 6
+	for _, g := range scan.Match[:min(len(scan.Match), most)] {
 		globs = words.Join(" ", globs, text.Argument(g))
+	}
+	if more := len(scan.Match) - most; more > 0 {
+		globs += " and " + words.Number(more) + " more"
 	}
 	return globs
 }

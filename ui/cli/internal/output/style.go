@@ -2,6 +2,7 @@ package output
 
 import (
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -32,7 +33,7 @@ func stateStyle(s inspect.Status) Style {
 		return alarm
 	case s.Problem():
 		return Warning
-	case s.Name == inspect.StatusExpiring, s.Name == inspect.StatusLongHeld:
+	case s.Name == inspect.StatusExpiring, s.Name == inspect.StatusLongHeld, wording.HasAlarmElsewhere(s):
 		return notice
 	case s.Name == inspect.StatusHeld, s.Name == inspect.StatusHot:
 		return Plain
@@ -47,7 +48,7 @@ func eventStyle(k inspect.EventKind) Style {
 	switch k {
 	case inspect.WentSplit, inspect.NodeFell:
 		return alarm
-	case inspect.WentNoTTL, inspect.LostNode, inspect.Operator, inspect.Gap:
+	case inspect.WentNoTTL, inspect.LostNode, inspect.Operator, inspect.Gap, inspect.AlarmRaised:
 		return Warning
 	case inspect.Ended, inspect.HandedOver:
 		return notice

@@ -46,7 +46,7 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 	start, _ := lines.Peek(textfile.StartBytes)
 	start = bytes.Clone(start)
 
-	request, named := newRequest(f, globs)
+	request, named := f.WhoRequest(globs)
 	report, stats, err := who.FromCapture(lines, name, request)
 	switch {
 	case stats.Commands == 0 && err != nil:

@@ -3,9 +3,6 @@ package whocmd
 import (
 	"context"
 	"errors"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"dlock/inspect"
@@ -18,13 +15,10 @@ import (
 	"dlock/ui/words"
 )
 
-// pollInterval is that of dlock watch, so that both see the same expiries.
-const pollInterval = 400 * time.Millisecond
-
 // follower is dlock who --for: it polls all the time, samples where it may, and prints what it finds.
 type follower struct {
 	*cmdutil.Factory
-	status *statusLine
+	status *cmdutil.StatusLine
 	// shown has the last printed state of each finding, and described the same for each kind and group.
 	shown, described        map[[2]string]shownFinding
 	warned, paused, refused bool
@@ -38,57 +32,24 @@ type shownFinding struct {
 	pause time.Duration
 }
 
-// follow runs until ctx ends or the time is over. A session that may not sample has its reason in forbidden.
-func follow(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, session *who.Session, forbidden error, r who.Request, named []string, d time.Duration) (who.Report, error) {
-	w := follower{Factory: f, status: newStatusLine(f), shown: make(map[[2]string]shownFinding), described: make(map[[2]string]shownFinding)}
-	defer w.status.clear()
-	var running sync.WaitGroup
-	defer running.Wait()
-	watching, stop := context.WithCancel(ctx)
-	defer stop()
-	first, failed := make(chan inspect.Snapshot, 1), make(chan error, 1)
-	running.Go(func() {
-		failed <- cmdutil.SaveMemory(in).Watch(watching, func(s inspect.Snapshot) {
-			session.Polled.Observe(s)
-			if len(first) == 0 && !slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) {
-				first <- s
+// follow runs until ctx ends or the time is over.
+func follow(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who.Request, named []string, d time.Duration) (who.Report, error) {
+	w := follower{Factory: f, status: f.NewStatusLine(), shown: make(map[[2]string]shownFinding), described: make(map[[2]string]shownFinding)}
+	last, err := f.Observe(ctx, in, cmdutil.Observation{
+		Request: r, Named: named, Limit: d, Interval: time.Second,
+		Connected: func() {
+			if !w.status.Visible() && d >= time.Minute {
+				f.Warnf("connected; watching until %s", time.Now().Add(d).Format(time.DateTime))
 			}
-		})
+		},
+		Update: func(latest who.Report) (bool, error) { return false, w.update(latest, d) },
 	})
-	select {
-	case err := <-failed:
-		return who.Report{}, err
-	case s := <-first:
-		if s.Target.Up() == 0 {
-			return who.Report{}, cmdutil.CompletenessOf(s).Err()
-		}
+	w.status.Clear()
+	if err != nil || last.Polling == nil {
+		return last, err
 	}
-	defer time.AfterFunc(d, stop).Stop()
-	if w.status.width <= 1 && d >= time.Minute { // a terminal has the status line
-		f.Warnf("connected; watching until %s", time.Now().Add(d).Format(time.DateTime))
-	}
-
-	var sampled atomic.Pointer[who.Report]
-	if sampled.Store(&who.Report{Err: forbidden}); forbidden == nil {
-		running.Go(func() {
-			last, _ := session.Follow(watching, r, func(latest who.Report) { sampled.Store(&latest) }) // last has the error
-			sampled.Store(&last)
-		})
-	}
-	for tick := time.Tick(time.Second); ; {
-		select {
-		case <-tick:
-			if err := w.update(session.Polled.Join(*sampled.Load(), named), d); err != nil {
-				return who.Report{}, err
-			}
-		case <-watching.Done():
-			running.Wait()
-			w.status.clear()
-			last := session.Polled.Join(*sampled.Load(), named)
-			w.warnOthers(last)
-			return last, w.heading()
-		}
-	}
+	w.warnOthers(last)
+	return last, w.heading()
 }
 
 // heading separates the final report from the findings that were printed before.
@@ -111,8 +72,8 @@ func (w *follower) warnOthers(r who.Report) {
 
 // update prints what is new in a report.
 func (w *follower) update(r who.Report, limit time.Duration) error {
-	w.status.clear()
-	defer w.status.show(progress(r, limit))
+	w.status.Clear()
+	defer w.status.Show(progress(r, limit))
 	w.warnOthers(r)
 	_, refused := errors.AsType[*who.Refusal](r.Err)
 	if r.Err != nil && !w.paused || refused && !w.refused {

@@ -95,6 +95,7 @@ type jsonLock struct {
 	Waiters         []jsonWaiter   `json:"waiters"`
 	WaitedMS        int64          `json:"waited_ms"`
 	FailedAttempts  int            `json:"failed_attempts"`
+	Refused         int            `json:"refused"`
 	Acquisitions    int            `json:"acquisitions"`
 	Rate            float64        `json:"acquisitions_per_second"`
 	Acquirers       []jsonAcquirer `json:"acquirers"`
@@ -186,6 +187,9 @@ func newLock(r result, l who.Lock) jsonLock {
 		Holders: []jsonHolder{}, Waiters: []jsonWaiter{}, Acquirers: []jsonAcquirer{}, Holds: []jsonHold{},
 		WaitedMS: l.Waited.Milliseconds(), FailedAttempts: l.FailedAttempts, Acquisitions: l.Acquisitions, Rate: l.Rate(),
 		Hold: newTimes(l.Hold), Wait: newTimes(l.Wait), DeletedByOthers: l.DeletedByOthers,
+	}
+	if h, running := l.Running(); running {
+		out.Refused = h.Refused.Count
 	}
 	for _, h := range l.Holders {
 		check := document.OrNull(r.answers[holdID{l.Key, h.TokenHash}].State)

@@ -12,6 +12,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // The text is limited to what fits a few screens; JSON has everything.
@@ -93,12 +94,15 @@ func (p printer) polling() {
 	if c == nil {
 		return
 	}
-	line := safef("Polled %s for %s: %s ended.", text.Clean(strings.Join(c.Last.Scan.Match, ", ")), duration(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
+	line := safef("Polled %s for %s: %s ended.", output.GlobList(c.Last.Scan), duration(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
+	if missed := words.NotPolled(c.Last.Scan); missed != "" {
+		line += " Not covered: " + missed + "."
+	}
 	if c.Blind > 0 {
 		line += " Nothing was seen for " + duration(c.Blind) + " of that time."
 	}
 	if !p.Sampled() {
-		line += " Without MONITOR, addresses are missing, and only overrun and lost are found."
+		line += " Without MONITOR, addresses are missing, and only stuck locks, overrun and lost are found."
 	}
 	if slices.ContainsFunc(c.Last.Target.Nodes, func(n inspect.NodeStatus) bool { return n.Up() && !n.Notices.Known }) {
 		line += " To see exactly how each hold ends, add the flags " + notificationFlags + " to the server's notify-keyspace-events."
@@ -236,11 +240,15 @@ func (p printer) details(l who.Lock) {
 	if more := len(l.Waiters) - maxClients; more > 0 {
 		p.Field("", safef("and %d more", more), output.Faint)
 	}
+	if h, _ := l.Running(); h.Refused.Count > 0 {
+		p.Prose(label, words.Refused(h.Refused.Count)+" during this hold, the last "+duration(max(0, p.At.Sub(h.Refused.Last)))+" ago", output.Plain)
+		label = ""
+	}
 	if n := len(l.Blocked); n > 0 {
 		p.Prose(label, safef("possibly %s blocked in BLPOP on an unknown key: %s", output.Count(n, "client"), strings.Join(l.Blocked[:min(n, maxClients)], ", ")), output.Plain)
-	} else if len(l.Waiters) == 0 && l.AverageWaiters() > 0 {
+	} else if label != "" && l.AverageWaiters() > 0 {
 		p.Field(label, "none seen at the end of the sample", output.Faint)
-	} else if len(l.Waiters) == 0 {
+	} else if label != "" {
 		p.Field(label, "none seen", output.Faint)
 	}
 	if l.Acquisitions > 0 {

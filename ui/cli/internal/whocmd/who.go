@@ -24,16 +24,15 @@ import (
 	"dlock/ui/holder"
 	"dlock/ui/internal/who"
 	"dlock/ui/option"
-	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
 
 const whoHelp = `Identify the clients that hold or wait for Redis locks, by address, and find lock
 bugs. Works with any lock library. Locks are sorted by their average number of
-waiters. Without a KEY or GLOB, dlock reports the locks shown by "dlock ls",
-sampled locks whose key contains a word such as "lock" or "mutex", and keys of
-any name that clients use as locks. This finds locks that "dlock ls --all" omits
+waiters. Without a KEY or GLOB, dlock reports lock:*, locks whose key has a word
+such as "lock" or "mutex" or a library's pattern, and keys of any other
+name that clients use as locks. This finds locks that "dlock ls --all" omits
 as data; use --for 15s if waiters retry less than once a second.
 
 It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
@@ -47,9 +46,9 @@ A holder is reported as confirmed, likely or not seen. A client that acquired
 the lock before the sample and never renews cannot be identified. To identify
 the next holder, sample for longer with --for.
 
-To find bugs, leave it running with --for. It then also polls the locks shown by
-"dlock ls", which needs no MONITOR, and prints each finding when it is found.
-The findings, for --fail-on; "high" stands for the first five:
+To find bugs, leave it running with --for. It then also polls those locks, which
+needs no MONITOR, and prints each finding when it is found. The findings, for
+--fail-on; "high" stands for the first nine:
 %s
 The schema of -o json is docs/who.schema.json.
 
@@ -77,7 +76,7 @@ type options struct {
 func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	var o options
 	bugs := ""
-	for _, id := range trace.IDs() {
+	for _, id := range who.FindingIDs() {
 		bugs += fmt.Sprintf("  %-18s  %s\n", id, evidence.KindOf(id).Help)
 	}
 	c := &cobra.Command{
@@ -104,7 +103,7 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.force, "force", false, "sample even if the server is busy, near maxmemory or receiving large values")
 	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each confirmed holder")
 	flags.Var(option.OneFileName(&o.from), "from", "read the output of redis-cli monitor from this file, or - for stdin")
-	flags.Var(option.Words(&o.failOn, append(trace.IDs(), string(inspect.High))), "fail-on", "exit with code 9 on any of these findings")
+	flags.Var(option.Words(&o.failOn, append(who.FindingIDs(), string(inspect.High))), "fail-on", "exit with code 9 on any of these findings")
 	flags.Var(option.Size(&o.budget, who.DefaultBudget, who.DefaultBudget), "sample-budget", "MONITOR output per second and server; more covers more time, and costs the server more")
 	return c
 }
@@ -170,10 +169,8 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	if o.checkHolder && f.Settings.Holder == nil {
 		return exit.Usagef("--check-holder needs --holder-command, or holder_command in the profile")
 	}
-	if f.EnableSurvey(); f.Settings.From("interval").Kind == settings.FromDefault {
-		f.Settings.Look.Interval = pollInterval
-	}
-	in, err := f.Open(true)
+	f.EnableDiscovery()
+	in, err := f.OpenObserved()
 	if err != nil {
 		return err
 	}
@@ -182,12 +179,12 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	if forbidden != nil && len(in.Nodes) == 0 {
 		return forbidden
 	}
-	request, named := newRequest(f, globs)
-	request.Force, request.Budget, request.Persistent = o.force, o.budget, o.duration > 0
+	request, named := f.WhoRequest(globs)
+	request.Force, request.Budget = o.force, o.budget
 	var report who.Report
 	switch {
 	case o.duration > 0:
-		report, err = follow(ctx, f, in, cmp.Or(session, new(who.Session)), forbidden, request, named, o.duration)
+		report, err = follow(ctx, f, in, request, named, o.duration)
 	case forbidden != nil:
 		err = exit.Errorf(exit.Refused, "%s; %s", forbidden, withoutSamples)
 	default:
@@ -214,14 +211,14 @@ const (
 
 // sample is dlock who without --for.
 func sample(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, session *who.Session, r who.Request) (report who.Report, err error) {
-	status := newStatusLine(f)
-	defer status.clear()
-	status.show("Finding locks")
+	status := f.NewStatusLine()
+	defer status.Clear()
+	status.Show("Finding locks")
 	if r, err = plan(ctx, f, in, r); err != nil {
 		return report, err
 	}
-	status.show("Sampling")
-	report, err = session.Sample(ctx, r, func(r who.Report) { status.show(progress(r, who.MaxPatience)) })
+	status.Show("Sampling")
+	report, err = session.Sample(ctx, r, func(r who.Report) { status.Show(progress(r, who.MaxPatience)) })
 	switch refusal, isRefusal := errors.AsType[*who.Refusal](err); {
 	case isRefusal && refusal.Cause == who.NoMonitor && !report.Sampled():
 		return report, exit.Errorf(exit.Refused, "%s; %s", err, withoutMonitor)
@@ -232,21 +229,7 @@ func sample(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, ses
 	case !report.Sampled():
 		return report, cmp.Or[error](ctx.Err(), exit.Errorf(exit.Incomplete, "no sample was taken in %s; --for samples longer", text.Duration(who.MaxPatience)))
 	}
-	return report, nil
-}
-
-// newRequest selects the locks that the arguments name. named has the keys that are given in full.
-func newRequest(f *cmdutil.Factory, globs []string) (r who.Request, named []string) {
-	for _, glob := range globs {
-		if key, only := dialect.GlobName(glob); only {
-			named = append(named, key)
-		}
-	}
-	if r.Keys = slices.Clone(named); len(globs) == 0 || len(named) < len(globs) {
-		r.Globs, r.Any = f.Settings.Globs(), len(f.Settings.Look.Match) == 0 || f.Settings.Look.All
-		r.Retried, r.Data = true, f.Settings.Look.Data
-	}
-	return r, named
+	return report.WithStuck(), nil
 }
 
 // plan reads the locks that exist now. Keys that are given in full need no scan.
@@ -375,32 +358,6 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, locks []who.Lock) map
 	return answers
 }
 
-// statusLine is one line of progress on standard error, if that is a terminal.
-type statusLine struct {
-	f     *cmdutil.Factory
-	width int // 0 for no terminal
-	shown bool
-}
-
-func newStatusLine(f *cmdutil.Factory) *statusLine {
-	width, _ := f.Terminal(f.Stderr)
-	return &statusLine{f: f, width: width}
-}
-
-func (s *statusLine) show(line string) {
-	if s.width > 1 {
-		// Padding instead of an erase sequence works on any terminal.
-		_, _ = fmt.Fprintf(s.f.Stderr, "\r%s\r", text.Fit(text.Clean(line), s.width-1))
-		s.shown = line != ""
-	}
-}
-
-func (s *statusLine) clear() {
-	if s.shown {
-		s.show("")
-	}
-}
-
 func progress(r who.Report, limit time.Duration) string {
 	var held, named, waiters int
 	for _, l := range r.Locks {
@@ -415,5 +372,5 @@ func progress(r who.Report, limit time.Duration) string {
 		activity = "Polling"
 	}
 	return fmt.Sprintf("%s, %s of up to %s: %d of %s, %s, %s. Ctrl+C stops.",
-		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named, output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(r.Findings), "bug"))
+		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named, output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(r.Findings), "finding"))
 }

@@ -169,7 +169,7 @@ func (t *Counts) Rank(l *inspect.Lock) int64 {
 		return rank(rankSplit, mostFirst, age)
 	case s.Problem() && awaited:
 		return rank(rankAwaitedTrouble, mostFirst, age)
-	case s.Problem():
+	case s.Problem(), wording.HasAlarmElsewhere(s):
 		return rank(rankTrouble, fn.If(l.Contested(), 0, s.Rank()), age) // what is contested may be split
 	case awaited && t.Queues[l.ID].long:
 		return rank(rankAwaited, mostFirst, 0)

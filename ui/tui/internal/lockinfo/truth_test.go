@@ -50,14 +50,14 @@ func scenarios() []scenario {
 	}
 	pause := working(func(w *world, c *simClient) { c.pausedUntil = w.now.Add(12 * s) })
 	soonStuck := inspect.Config{StuckAfter: 30 * s}
-	afterTwoDays := soonStuck
-	afterTwoDays.Groups = func() inspect.Groups {
-		return inspect.Groups{{Pattern: simKey, Endings: inspect.Endings{Expired: 2}, TTL: 24 * time.Hour}}
+	afterThreeWeeks := soonStuck
+	afterThreeWeeks.Groups = func() inspect.Groups {
+		return inspect.Groups{{Pattern: simKey, Endings: inspect.Endings{Expired: 21}, TTL: 24 * time.Hour}}
 	}
 	return []scenario{
 		{name: "a cache key", workload: workload{ttl: 5 * s, work: s, marker: true}, values: "constant"},
 		{name: "once per period", workload: workload{ttl: m, work: s, marker: true, named: true}, values: "constant", history: 3 * m},
-		{name: "a daily key", workload: workload{ttl: 24 * time.Hour, work: s, marker: true}, values: "constant", config: afterTwoDays},
+		{name: "a daily key", workload: workload{ttl: 24 * time.Hour, work: s, marker: true}, values: "constant", config: afterThreeWeeks},
 		{name: "a flag that any client clears", workload: workload{ttl: 30 * s, work: s, marker: true, cleared: 7 * s, rest: s}, values: "constant", history: 20 * m, nodes: []int{1}},
 		{name: "an old leader", workload: workload{ttl: 10 * s, renew: 3 * s, work: 24 * time.Hour, named: true}, config: soonStuck},
 		{name: "a job at 60% of its TTL", workload: workload{ttl: 10 * s, work: 6 * s, rest: 2 * s}},

@@ -57,10 +57,14 @@ func (g *GroupRow) cells(sc *screen.Context, w int) text.Safe {
 		held = "? held"
 	}
 	var rate, p50, ttl, expired text.Safe
-	if perSecond, known := g.activity.rate(); known {
+	switch perSecond, known := g.activity.rate(); {
+	case !known:
+	case g.activity.growth() > perSecond:
+		rate = "+" + wording.Rate(g.activity.growth())
+	default:
 		rate = fn.If(perSecond > 0, wording.Rate(perSecond), "idle")
 	}
-	if s := g.stats; s != nil {
+	if s := g.stats; s != nil && s.Holds() > 0 {
 		p50, ttl = fn.If(s.P50 > 0, words.Steady(max(s.P50, time.Second).Round(time.Second)), "-"), fn.If(s.TTL > 0, words.Steady(s.TTL), "-")
 		// One expiry among many holds must not read as none.
 		expired = text.Count((100*s.Expired+s.Holds()-1)/s.Holds()) + "%"
@@ -90,10 +94,16 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 		b.Head = words.Fact{Label: words.StatusWord(s), Text: words.Plural(g.held, "more lock", "more locks") + ": " + words.StatusMeaning(s.Name)}
 	}
 	history := text.Safe("no hold has ended yet")
-	if s := g.stats; s != nil {
+	if s := g.stats; s != nil && s.Holds() > 0 {
 		history = wording.GroupSummary(s) + fn.OnlyIf(s.Max > 0, ", longest "+text.Duration(s.Max))
 	}
 	b.Facts = []words.Fact{{Label: "history", Text: history}, {Label: "note", Text: "most holds shorter than a refresh are not counted"}}
+	if growth := g.activity.growth(); growth > 0 {
+		b.Facts = slices.Insert(b.Facts, 0, words.Fact{Label: "growth", Text: wording.Rate(growth) + " more locks are acquired than end"})
+	}
+	if s := g.stats; s != nil && s.Expired > 0 && s.Released == 0 && sc.Target().OnRedis() {
+		b.Facts = slices.Insert(b.Facts, 1, words.Fact{Label: "hint", Kind: words.FactAction, Text: "If they are not meant to expire, press o: a trace shows late releases."})
+	}
 	return infoPanel{title: words.Prose(g.Pattern), remark: "enter: open", chip: fn.If(g.problem.Known, st, sc.Strong), brief: b}
 }
 

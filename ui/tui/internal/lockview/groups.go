@@ -43,20 +43,32 @@ func (g *GroupRow) id() inspect.ID {
 // activity counts the holds that have ended in the latest periods, the newest last.
 type activity struct {
 	holds      [periods]int64
+	held       [periods]int // the locks that the group had at the start of each period
+	latest     int          // and has now
 	total      int64
 	began, now time.Time
 }
 
-func (a *activity) update(total int64, now time.Time) {
+func (a *activity) update(total int64, held int, now time.Time) {
 	passed := int(now.Truncate(period).Sub(a.now.Truncate(period)) / period)
 	if now.Before(a.now) || passed >= periods { // the first update, or a jump in a recording
-		*a = activity{total: total, began: now, now: now}
-		return
+		*a = activity{total: total, latest: held, began: now, now: now}
+		passed = periods
 	}
 	copy(a.holds[:], a.holds[passed:])
-	clear(a.holds[periods-passed:])
+	copy(a.held[:], a.held[passed:])
+	for i := periods - passed; i < periods; i++ {
+		a.holds[i], a.held[i] = 0, a.latest
+	}
 	a.holds[periods-1] += max(0, total-a.total)
-	a.total, a.now = total, now
+	a.total, a.latest, a.now = total, held, now
+}
+
+// growth is by how many locks per second the group has grown in the last two periods. The earlier ones
+// may include the first scan, which finds locks that are not new.
+func (a *activity) growth() float64 {
+	span := min(a.now.Sub(a.began), period+a.now.Sub(a.now.Truncate(period)))
+	return float64(a.latest-a.held[periods-2]) / max(span, period).Seconds()
 }
 
 // rate is the number of holds per second in those periods, unknown before the first is over.
@@ -73,6 +85,7 @@ type group struct {
 	pattern string
 	keys    []string  // the first different ones, up to handful + 1
 	listed  time.Time // when it last had a lock
+	held    int       // of its locks, in the latest snapshot
 	row     *GroupRow // nil unless it is folded; replaced for each snapshot
 }
 
@@ -88,8 +101,11 @@ func notable(l *inspect.Lock) bool {
 	status := l.Status()
 	awaited := l.LikelyAwaited() || l.LongAwaited(lockinfo.ReadAt(l))
 	severe := len(l.Findings) > 0 && l.Findings[0].Severity == inspect.High
-	return status.Problem() || status.Name == inspect.StatusLongHeld || awaited || severe
+	return troubled(status) || status.Name == inspect.StatusLongHeld || awaited || severe
 }
+
+// troubled reports whether locks with a status must not be counted in the row of a healthy group.
+func troubled(s inspect.Status) bool { return s.Problem() || wording.HasAlarmElsewhere(s) }
 
 // ended leaves out the keys that remain without their lock, such as a queue of waiters.
 func ended(l *inspect.Lock) bool { return wording.IsOver(l) && l.Status().Name != inspect.StatusNoLock }
@@ -109,7 +125,7 @@ func (f *folder) update(s *inspect.Snapshot) {
 	}
 	f.at = s.At
 	changed := f.members.Update(s.Locks, nil, func(l *inspect.Lock) member {
-		return member{pattern: dialect.GroupOf(l.ID.Key), problem: l.Status().Problem(), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted}
+		return member{pattern: dialect.GroupOf(l.ID.Key), problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted}
 	}).Added
 	if f.name(changed, len(s.Locks)) {
 		changed = changed[:0]
@@ -124,8 +140,15 @@ func (f *folder) update(s *inspect.Snapshot) {
 			m.group.keys = append(m.group.keys, key)
 		}
 	}
+	for _, g := range f.groups {
+		g.held = 0
+	}
 	for i := range f.members.Values {
-		f.members.Values[i].group.listed = s.At
+		m := &f.members.Values[i]
+		m.group.listed = s.At
+		if !m.over {
+			m.group.held++
+		}
 	}
 	maps.DeleteFunc(f.groups, func(_ string, g *group) bool { return s.At.Sub(g.listed) > quietFor })
 }
@@ -178,7 +201,7 @@ func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 		if row.stats != nil {
 			total = row.stats.Holds()
 		}
-		row.activity.update(total, s.At)
+		row.activity.update(total, g.held, s.At)
 		g.row, rows = row, append(rows, row)
 	}
 	slices.SortFunc(rows, compareGroups)
@@ -213,7 +236,7 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 		if m.notable && !own {
 			k.status = s.Locks[i].Status()
 			alike[k]++
-			own = alike[k] <= fewKeys
+			own = alike[k] <= fewKeys && k.status.Name != inspect.StatusLeaked
 		}
 		switch {
 		case leaves(i):

@@ -71,7 +71,7 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	switch s.Name {
 	case inspect.StatusSplit:
 		st, glyph = k.Alarm, k.Glyph.Split
-	case inspect.StatusBlocking:
+	case inspect.StatusBlocking, inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak, inspect.StatusOverdue:
 		glyph = k.Glyph.Stuck
 	case inspect.StatusTwoHolders:
 		glyph = k.Glyph.Split
@@ -83,7 +83,7 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 		glyph = k.Glyph.Unknown
 	case inspect.StatusDegraded:
 		st, glyph = k.Look, k.Glyph.Degraded
-	case inspect.StatusLongHeld:
+	case inspect.StatusLongHeld, inspect.StatusChained, inspect.StatusLeaked:
 		st, glyph = k.Plain, k.Glyph.Stuck
 	case inspect.StatusHeld:
 		st, glyph = k.Calm, k.Glyph.Held

@@ -1,0 +1,45 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+)
+
+// How clients use a key outranks its name. This file has the limits of that rule.
+
+// IsUsed reports whether clients were seen to use the keys of this key's group as locks.
+func (l *Libraries) IsUsed(key string) bool { return l.Used != nil && l.Used(key) }
+
+// fitsUse reports whether a key can be a lock at all. Data may share a group with locks, and sessions,
+// one-time codes and cache entries get some of a lock's commands too.
+func (l *Libraries) fitsUse(c Clues) bool {
+	key, value := c.Entry.Key, shapeOf(c)
+	return (value == shapeToken || value == shapeMarker) && !NamedLikeData(key) && !MatchesAny(l.Data, key)
+}
+
+// NamedLikeData reports whether a name is that of a session, a secret, a rate limit or a cache entry.
+func NamedLikeData(key string) bool {
+	name := cluesOfName(key)
+	return name.has(saysSecret|saysLockout|saysLookup) && !name.has(saysLock|saysWork|saysJob)
+}
+
+// MayBeRedlock reports whether a key is a lock if another independent node stores the same value.
+func (l *Libraries) MayBeRedlock(c Clues) bool {
+	return c.Life != Endless && shapeOf(c) == shapeToken && Chosen(c.Entry.Value) == "" && l.fitsUse(c)
+}
+
+// Discovers reports whether a key outside the user's globs is worth reading, because its name has a lock
+// word or a library's pattern, or its group is used as locks.
+func (l *Libraries) Discovers(key string) bool {
+	return !MatchesAny(l.Data, key) && (SaysLock(key) || l.IsUsed(key) || hasLibraryPattern(key))
+}
+
+// Announces is [Libraries.Discovers] without the names that are often data, such as those of login lockouts.
+// Each write of such a key is worth a read.
+func (l *Libraries) Announces(key string) bool {
+	return l.Discovers(key) && (!SaysLock(key) || l.Suggests(key) || l.IsUsed(key))
+}
+
+func hasLibraryPattern(key string) bool {
+	return slices.ContainsFunc(searches(), func(s search) bool { return strings.Contains(key, s.piece) && GlobMatches(s.glob, key) })
+}

@@ -1,0 +1,35 @@
+package inspect
+
+import (
+	"time"
+
+	"dlock/inspect/judge"
+	"dlock/inspect/trace"
+)
+
+// The functions for callers that add a trace to a [HoldLog], or present its holds.
+
+// UsualHold returns the longest hold that a group's clients have released, see [judge.UsualHold].
+func UsualHold(g *Group, now time.Time) (longest time.Duration, known bool) {
+	return judge.UsualHold(g, now)
+}
+
+// ExpiryIsRefuted reports whether later evidence withdraws the alarm about a hold that expired.
+func ExpiryIsRefuted(log *HoldLog, key string, h trace.Hold) bool {
+	return judge.ExpiryIsRefuted(log, key, h)
+}
+
+// MayAlwaysOverrun reports whether a hold expired in a group that was never seen to release or renew.
+func MayAlwaysOverrun(g *Group, h trace.Hold) bool { return judge.MayAlwaysOverrun(g, h) }
+
+// SameHold returns the index of the hold that h is another observation of, or -1.
+func SameHold(all []trace.Hold, h trace.Hold) int { return judge.SameHold(all, h) }
+
+// WithRunning returns the latest holds of a lock with the one that it has now.
+func WithRunning(history []trace.Hold, l *Lock) []trace.Hold { return judge.WithRunning(history, l) }
+
+// StuckInCapture judges the running holds of a log that only a trace has written, see [judge.StuckInCapture].
+func StuckInCapture(log *HoldLog, now time.Time) []*Lock { return judge.StuckInCapture(log, now) }
+
+// StuckStatuses lists the statuses of a lock that keeps work from running, the most harmful first.
+func StuckStatuses() []StatusName { return judge.StuckStatuses() }

@@ -1,0 +1,106 @@
+package holds
+
+import (
+	"math"
+	"time"
+)
+
+// A job that outlasts its TTL looks the same as a key that is meant to expire. The rules of this file tell
+// them apart by the other holds of the group. They are functions, since Group's methods are a released API.
+
+const (
+	// habitRatio is the factor by which the usual ending must outnumber the other.
+	habitRatio = 9
+	// minConstantReleases is how many releases show that keys with a constant value are meant to be released.
+	minConstantReleases = 5
+	// minTTLsWatched is for how long such keys must have been watched. Releases come sooner than expiries,
+	// so every group seems to release at first.
+	minTTLsWatched = 3
+)
+
+// ExpiryIsAlarm reports whether a hold that expired was meant to be released or renewed. The group,
+// which may be nil, includes that hold.
+func ExpiryIsAlarm(g *Group, h Hold) bool {
+	switch {
+	case ExpiryIsRefuted(g, h), WasShortened(g, h):
+		return false
+	case h.Renewed:
+		return true
+	case g == nil || h.Enqueued:
+		return false
+	}
+	others := max(0, g.abandoned()-1)
+	if h.Constant {
+		releases := g.Released >= minConstantReleases && g.Released >= habitRatio*others
+		return releases && g.Watched > minTTLsWatched*h.TTL && !g.endsAtRandom(h.TTL)
+	}
+	givenUp := g.Released + g.Late
+	nearlyAllExpire := others >= habitRatio*max(1, givenUp)
+	return (givenUp > 0 || g.Upkeep) && !nearlyAllExpire
+}
+
+// ExpiryIsRefuted reports whether later evidence withdraws an alarm about an expiry. More expiries alone do not.
+func ExpiryIsRefuted(g *Group, h Hold) bool {
+	return h.Ending != Expired || h.Constant && !h.Renewed && IsFlag(g)
+}
+
+// IsFlag reports whether keys with a constant value are set and cleared without regard to a holder.
+func IsFlag(g *Group) bool {
+	if g == nil {
+		return false
+	}
+	// One DEL of a free key may be the late release of a hold that was not seen.
+	const releasesPerFreeDelete = 20
+	own := max(0, g.Released+g.Late-g.UnpairedDeletes)
+	return releasesPerFreeDelete*g.FreeDeletes > own || SignsOfAFlag(g.UnpairedDeletes+g.abandoned(), own)
+}
+
+// SignsOfAFlag reports whether so many expiries and unpaired DEL commands outweigh the releases by holders.
+func SignsOfAFlag(signs, releases int64) bool {
+	const releasesPerSign = 4
+	return releasesPerSign*signs > releases
+}
+
+// ExpiresByDesign reports whether the statistics show that the group's keys are meant to expire. tried says
+// that clients keep trying to acquire the key in question: clearing a dead holder would then do harm.
+func ExpiresByDesign(g *Group, tried bool) bool {
+	if g == nil {
+		return false
+	}
+	// Polling misses short holds, and so sees only the crashes of a fast job. That counts as one release.
+	need := habitRatio * (g.Released + g.Late + 1)
+	if tried {
+		need *= 2
+	}
+	return g.abandoned() > need
+}
+
+// abandoned counts the expiries that no late release followed. Simultaneous ones count once, since a
+// single dead worker may have held many locks.
+func (g *Group) abandoned() int64 { return max(0, g.Expired-g.Late-g.Simultaneous) }
+
+// endsAtRandom reports whether hold times vary so widely that some reach the TTL by chance, as with a flag
+// that any client clears: 99% are deleted, and the rest expire harmlessly. Such times are roughly
+// exponential, with a standard deviation near their mean; those of a job are not.
+func (g *Group) endsAtRandom(ttl time.Duration) bool {
+	const minDeviation, maxMeansInTTL = 0.55, 10
+	var sum, squares float64
+	for _, d := range g.Recent {
+		sum, squares = sum+d.Seconds(), squares+d.Seconds()*d.Seconds()
+	}
+	n := float64(max(1, len(g.Recent)))
+	mean := sum / n
+	return math.Sqrt(max(0, squares/n-mean*mean)) > minDeviation*mean && ttl.Seconds() < maxMeansInTTL*mean
+}
+
+// WasShortened reports whether a hold that expired had been released by shortening its TTL, as ShedLock does
+// for a minimum hold time. Either it ended well before the TTL that it was seen with, or its library does
+// that and only a TTL below that of the group's other holds was seen.
+func WasShortened(g *Group, h Hold) bool {
+	wellBelow := func(a, b time.Duration) bool { return a < b && !sameTTL(a, b) }
+	if h.Ending != Expired || h.Renewed {
+		return false
+	}
+	endedEarly := h.StartSeen && wellBelow(h.duration(), h.TTL)
+	return endedEarly || h.Lingers && (h.TTL == 0 || g != nil && wellBelow(h.TTL, g.LongestTTL))
+}

@@ -1,0 +1,143 @@
+package holds
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// One hold does not show whether its expiry was an overrun or intended. The other holds of its group do.
+
+// Endings counts holds by how they ended.
+type Endings struct {
+	Released, Expired int64
+	// Lost holds vanished in a restart, failover or flush.
+	Lost int64
+	// Unknown holds were possibly evicted, or were not read shortly before their expiry.
+	Unknown int64
+}
+
+// Holds is the sum of all endings.
+func (e Endings) Holds() int64 { return e.Released + e.Expired + e.Lost + e.Unknown }
+
+func (e Endings) plus(o Endings) Endings {
+	return Endings{e.Released + o.Released, e.Expired + o.Expired, e.Lost + o.Lost, e.Unknown + o.Unknown}
+}
+
+// Group has the statistics of the keys that match one pattern. It covers the holds that were seen to end.
+// Without a trace it misses most of those that are shorter than a refresh. It is immutable.
+type Group struct {
+	Pattern string
+	// Folded is set if one * of the pattern also matches words, because that segment had very many.
+	Folded bool
+	Endings
+	// P50 is the median of Recent, Max the longest hold and TTL the usual one. Zero is unknown.
+	P50, Max, TTL time.Duration
+	// Watched is how long the group was watched between its first ended hold and Last.
+	Watched time.Duration
+	Last    time.Time
+	// Recent has the durations of the latest released holds, oldest first. Recordings omit them.
+	Recent []time.Duration
+	// Evidence is what else the verdicts need. Recordings omit it, since they have the verdicts.
+	Evidence
+}
+
+// Evidence is the part of a [Group] that only the rules of this package read. Its zero value has none.
+type Evidence struct {
+	// Of the expired holds, Late were released afterwards, and Simultaneous expired together with an earlier one.
+	Late         int64     `json:"late,omitempty"`
+	Simultaneous int64     `json:"simultaneous,omitempty"`
+	LastExpiry   time.Time `json:"last_expiry,omitzero"` // that was not simultaneous
+	// Longest is the longest hold that its client released, and LongestAt when that was.
+	Longest   time.Duration `json:"longest,omitempty"`
+	LongestAt time.Time     `json:"longest_at,omitzero"`
+	// LastRelease is when a client last released a hold.
+	LastRelease time.Time `json:"last_release,omitzero"`
+	// The latest TTLStreak holds had about StreakTTL. MixedTTLs says that an earlier one had another.
+	TTLStreak  int64         `json:"ttl_streak,omitempty"`
+	StreakTTL  time.Duration `json:"streak_ttl,omitempty"`
+	LongestTTL time.Duration `json:"longest_ttl,omitempty"`
+	MixedTTLs  bool          `json:"mixed_ttls,omitempty"`
+	// These count the traced releases by their [Connection].
+	SameConnection  int64 `json:"same_connection,omitempty"`
+	OtherConnection int64 `json:"other_connection,omitempty"`
+	// The rest sums up each [Sign].
+	UnpairedDeletes int64 `json:"unpaired_deletes,omitempty"`
+	FreeDeletes     int64 `json:"free_deletes,omitempty"`
+	Upkeep          bool  `json:"upkeep,omitempty"`
+	UsedAsLock      bool  `json:"used_as_lock,omitempty"`
+}
+
+func (e Evidence) plus(o Evidence) Evidence {
+	e.Late += o.Late
+	e.Simultaneous += o.Simultaneous
+	e.SameConnection += o.SameConnection
+	e.OtherConnection += o.OtherConnection
+	e.UnpairedDeletes += o.UnpairedDeletes
+	e.FreeDeletes += o.FreeDeletes
+	e.LastExpiry, e.LastRelease = later(e.LastExpiry, o.LastExpiry), later(e.LastRelease, o.LastRelease)
+	if o.Longest > e.Longest {
+		e.Longest, e.LongestAt = o.Longest, o.LongestAt
+	}
+	e.LongestTTL = max(e.LongestTTL, o.LongestTTL)
+	e.Upkeep, e.UsedAsLock = e.Upkeep || o.Upkeep, e.UsedAsLock || o.UsedAsLock
+	return e
+}
+
+// maxRecent bounds Group.Recent.
+const maxRecent = 64
+
+// Rate is the number of holds per second while the group was watched.
+func (g *Group) Rate() (perSecond float64, known bool) {
+	const minHolds = 3
+	if g.Holds() < minHolds || g.Watched <= 0 {
+		return 0, false
+	}
+	return float64(g.Holds()-1) / g.Watched.Seconds(), true
+}
+
+// Groups is sorted by pattern, and immutable.
+type Groups []*Group
+
+// Of returns the group of a key, or nil if it has no statistics.
+func (gs Groups) Of(key string) *Group {
+	if len(gs) == 0 {
+		return nil
+	}
+	return gs.containing(dialect.GroupOf(key))
+}
+
+func (gs Groups) containing(pattern string) *Group {
+	if g := gs.named(pattern); g != nil {
+		return g
+	}
+	return gs.folding(pattern)
+}
+
+func (gs Groups) folding(pattern string) *Group {
+	for wider := range widerPatterns(pattern) {
+		if g := gs.named(wider); g != nil && g.Folded {
+			return g
+		}
+	}
+	return nil
+}
+
+func (gs Groups) named(pattern string) *Group {
+	if i, ok := slices.BinarySearchFunc(gs, &Group{Pattern: pattern}, byPattern); ok {
+		return gs[i]
+	}
+	return nil
+}
+
+// Including returns the groups, plus an empty one for each [dialect.GroupOf] pattern that has none.
+func (gs Groups) Including(patterns []string) Groups {
+	all := slices.Clone(gs)
+	for _, p := range patterns {
+		if gs.containing(p) == nil {
+			all = append(all, &Group{Pattern: p})
+		}
+	}
+	return foldWords(all)
+}

@@ -1,0 +1,360 @@
+package holds
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+const (
+	// maxGroups bounds the groups with statistics. Each takes up to 1 KB.
+	maxGroups = 1000
+	// minWordsToFold is the number of distinct words at which a segment is replaced by *.
+	minWordsToFold = 64
+)
+
+// groupTable keeps the statistics of groups. Published groups are immutable, so updates go to copies.
+type groupTable struct {
+	groups Groups
+	edited map[string]*Group // copies, changed since the last publish
+	// changed has the patterns of the published groups whose [habit] has changed.
+	changed map[string]struct{}
+	// ttlVotes is by how many holds a group's usual TTL leads others, up to maxTTLVotes.
+	ttlVotes map[string]int
+	began    time.Time
+}
+
+// contribution is what a hold has added to its group, so that a later observation can correct it.
+type contribution struct {
+	ending             Ending
+	late, simultaneous bool
+	connection         Connection
+	ttl                bool          // its TTL was counted
+	recent             time.Duration // in Group.Recent
+	// It has set Evidence.Longest to longest, from longestBefore.
+	longest, longestBefore time.Duration
+}
+
+// Count returns n with one more hold.
+func Count(n Endings, e Ending) Endings {
+	switch e {
+	case Released, Deleted:
+		n.Released++
+	case Expired:
+		n.Expired++
+	case Lost:
+		n.Lost++
+	case Unknown:
+		n.Unknown++
+	}
+	return n
+}
+
+func one(set bool) int64 {
+	if set {
+		return 1
+	}
+	return 0
+}
+
+// add adds or, with a sign of -1, removes the counts of a hold.
+func (c *contribution) add(g *Group, sign int64) {
+	n := Count(Endings{}, c.ending)
+	g.Endings = g.Endings.plus(Endings{sign * n.Released, sign * n.Expired, sign * n.Lost, sign * n.Unknown})
+	g.Late += sign * one(c.late)
+	g.Simultaneous += sign * one(c.simultaneous && !c.late)
+	g.SameConnection += sign * one(c.connection == ReleasedOnSame)
+	g.OtherConnection += sign * one(c.connection == ReleasedOnOther)
+}
+
+// count brings a group up to date with one of its holds. interval is the time between polls, zero for a trace.
+func (t *groupTable) count(key string, r *Record, now time.Time, interval time.Duration) {
+	h, c := r.hold(), &r.counted
+	if h.Ending == StillHeld {
+		return
+	}
+	if h.Forced { // it says nothing about how the group's clients behave
+		h.Ending = Unknown
+	}
+	g := t.edit(key, now)
+	if g.Holds() > 0 {
+		g.Watched += max(0, min(now.Sub(g.Last), now.Sub(t.began))) // the time between two runs does not count
+	}
+	g.Last = later(g.Last, now)
+	// The group may have been dropped since, and begun again.
+	if g.Holds() > 0 {
+		c.add(g, -1)
+	}
+	if h.Ending == Expired && c.ending != Expired {
+		c.simultaneous = g.noteExpiry(&h)
+	}
+	c.ending, c.connection = h.Ending, h.Connection
+	c.late, c.simultaneous = h.Ending == Expired && !h.LateRelease.IsZero(), h.Ending == Expired && c.simultaneous
+	c.add(g, 1)
+	g.Endings = Endings{max(0, g.Released), max(0, g.Expired), max(0, g.Lost), max(0, g.Unknown)}
+	g.Upkeep = g.Upkeep || h.Renewed
+	if h.StartSeen {
+		g.Max = max(g.Max, h.duration())
+	}
+	c.time(g, &h, now)
+	if !c.ttl {
+		c.ttl = true
+		t.voteTTL(g, &h, interval)
+		g.noteTTL(&h)
+	}
+}
+
+// noteExpiry reports whether a hold expired together with the last one, as the locks of a dead worker do.
+func (g *Group) noteExpiry(h *Hold) (simultaneous bool) {
+	if h.End.Sub(g.LastExpiry).Abs() < min(h.TTL/2, time.Minute) {
+		return true
+	}
+	g.LastExpiry = h.End
+	return false
+}
+
+// time adds the duration of a released hold once, and removes it if the hold was no release after all.
+func (c *contribution) time(g *Group, h *Hold, now time.Time) {
+	if h.Ending != Released && h.Ending != Deleted {
+		if i := slices.Index(g.Recent, c.recent); i >= 0 {
+			g.Recent = slices.Delete(g.Recent, i, i+1)
+		}
+		if c.longest != 0 && g.Longest == c.longest {
+			g.Longest = slices.Max(append(slices.Clone(g.Recent), c.longestBefore))
+		}
+		c.recent, c.longest = 0, 0
+		return
+	}
+	d := h.duration()
+	g.LastRelease = later(g.LastRelease, h.End)
+	if c.recent == 0 && h.StartSeen && d > 0 {
+		c.recent = d
+		g.Recent = append(g.Recent[max(0, len(g.Recent)+1-maxRecent):], d)
+	}
+	// A lower bound counts too: a hold that was overdue and is then released must raise the limit.
+	if before := Longest(g, now); d > before {
+		if c.longest == 0 {
+			c.longestBefore = before
+		}
+		c.longest, g.Longest, g.LongestAt = d, d, now
+	}
+}
+
+func (g *Group) noteTTL(h *Hold) {
+	g.LongestTTL = max(g.LongestTTL, h.TTL)
+	switch {
+	case !h.New || h.TTL == 0 && !h.NoTTL:
+	case g.TTLStreak > 0 && sameTTL(g.StreakTTL, h.TTL):
+		g.TTLStreak++
+		g.StreakTTL = max(g.StreakTTL, h.TTL.Round(time.Second))
+	default:
+		g.MixedTTLs = g.TTLStreak > 0
+		g.TTLStreak, g.StreakTTL = 1, h.TTL.Round(time.Second)
+	}
+}
+
+func (t *groupTable) note(key string, s Sign, now time.Time) {
+	// Each lock of a group may bring these two, so they must not cost a copy.
+	if g := t.groups.Of(key); g != nil && (s == Upkeep && g.Upkeep || s == UsedAsLock && g.UsedAsLock) {
+		return
+	}
+	g := t.edit(key, now)
+	if g.Holds() == 0 {
+		g.Last = now
+	}
+	switch s {
+	case Upkeep:
+		g.Upkeep = true
+	case UsedAsLock:
+		g.UsedAsLock = true
+	case FreeDelete:
+		g.FreeDeletes++
+		g.UnpairedDeletes++
+	case UnpairedDelete:
+		g.UnpairedDeletes++
+	}
+}
+
+// latest returns an immutable version of a key's group with all updates, or nil.
+func (t *groupTable) latest(key string) *Group {
+	pattern := dialect.GroupOf(key)
+	known := t.groups.containing(pattern)
+	if known != nil {
+		pattern = known.Pattern
+	}
+	if g := t.edited[pattern]; g != nil {
+		return new(*g).withMedian()
+	}
+	return known
+}
+
+// edit returns the copy of a key's group that takes updates.
+func (t *groupTable) edit(key string, now time.Time) *Group {
+	if len(t.edited) >= 2*maxGroups {
+		t.publish(now) // which bounds them
+	}
+	if t.edited == nil {
+		t.edited = make(map[string]*Group)
+	}
+	if t.ttlVotes == nil {
+		t.ttlVotes = make(map[string]int)
+	}
+	t.began = cmp.Or(t.began, now)
+	pattern := dialect.GroupOf(key)
+	g := Group{Pattern: pattern}
+	if known := t.groups.containing(pattern); known != nil {
+		g = *known
+	}
+	if t.edited[g.Pattern] == nil {
+		g.Recent = slices.Clone(g.Recent)
+		t.edited[g.Pattern] = new(g)
+	}
+	return t.edited[g.Pattern]
+}
+
+// voteTTL finds the TTL of most holds by a majority vote. A TTL is first read up to a refresh
+// after it was set, and of a hold whose start was not seen it is only a lower bound.
+func (t *groupTable) voteTTL(g *Group, h *Hold, interval time.Duration) {
+	const maxTTLVotes = 8
+	unit := time.Second
+	if h.TTL < 2*time.Second {
+		unit /= 10
+	}
+	ttl, votes := (h.TTL + unit - 1).Truncate(unit), t.ttlVotes[g.Pattern]
+	switch alike := (ttl - g.TTL).Abs() <= max(g.TTL/10, 2*interval); {
+	case !h.StartSeen && votes > 0:
+	case !h.StartSeen:
+		g.TTL = max(g.TTL, ttl)
+	case alike:
+		g.TTL, t.ttlVotes[g.Pattern] = max(g.TTL, ttl), min(votes+1, maxTTLVotes)
+	case votes > 1:
+		t.ttlVotes[g.Pattern]--
+	default:
+		g.TTL, t.ttlVotes[g.Pattern] = ttl, 1
+	}
+}
+
+// publish replaces the groups by their updated copies.
+func (t *groupTable) publish(now time.Time) {
+	t.began = cmp.Or(t.began, now)
+	if t.edited == nil {
+		return
+	}
+	all := slices.DeleteFunc(slices.Clone(t.groups), func(g *Group) bool { return t.edited[g.Pattern] != nil })
+	for _, g := range t.edited {
+		all = append(all, g.withMedian())
+		if habitOf(g, now) != habitOf(t.groups.named(g.Pattern), now) {
+			t.markChanged(g.Pattern)
+		}
+	}
+	if slices.SortFunc(all, byPattern); len(all) > len(t.groups) {
+		all = foldWords(all).bounded()
+		maps.DeleteFunc(t.ttlVotes, func(pattern string, _ int) bool { return all.named(pattern) == nil })
+	}
+	t.groups, t.edited = all, nil
+}
+
+func (t *groupTable) markChanged(pattern string) {
+	if t.changed == nil {
+		t.changed = make(map[string]struct{})
+	}
+	if len(t.changed) < maxGroups {
+		t.changed[pattern] = struct{}{}
+	}
+}
+
+// withMedian trims Recent and sets P50, in a group that is not shared yet.
+func (g *Group) withMedian() *Group {
+	if g.Recent = slices.Clone(g.Recent[max(0, len(g.Recent)-maxRecent):]); len(g.Recent) > 0 {
+		g.P50 = slices.Sorted(slices.Values(g.Recent))[len(g.Recent)/2]
+	}
+	return g
+}
+
+func byPattern(a, b *Group) int { return strings.Compare(a.Pattern, b.Pattern) }
+
+// Merged adds the groups of another run. Runs that watch at the same time count the same holds, so
+// of two versions of a group the one with more holds is kept.
+func (gs Groups) Merged(other Groups) Groups {
+	all := slices.Concat(gs, other)
+	slices.SortStableFunc(all, func(a, b *Group) int { return cmp.Or(byPattern(a, b), cmp.Compare(b.Holds(), a.Holds())) })
+	all = slices.CompactFunc(all, func(a, b *Group) bool { return a.Pattern == b.Pattern })
+	return slices.DeleteFunc(slices.Clone(all), func(g *Group) bool { return all.folding(g.Pattern) != nil && !g.Folded }).bounded()
+}
+
+// bounded returns at most maxGroups groups. Those with a single hold go first, so that names
+// which occur once do not displace the history of a nightly job; then the least recent ones.
+func (gs Groups) bounded() Groups {
+	if len(gs) <= maxGroups {
+		return gs
+	}
+	kept := slices.SortedFunc(slices.Values(gs), func(a, b *Group) int {
+		return cmp.Or(cmp.Compare(b.worth(), a.worth()), b.Last.Compare(a.Last), byPattern(a, b))
+	})
+	return slices.SortedFunc(slices.Values(kept[:maxGroups]), byPattern)
+}
+
+func (g *Group) worth() int64 { return min(g.Holds()+2*one(g.UsedAsLock), 2) }
+
+// widerPatterns yields a pattern with each of its segments replaced by *, the last one first. Two
+// other segments must remain: lock:* would put locks of all kinds into one group.
+func widerPatterns(pattern string) iter.Seq[string] {
+	const separators = ":/"
+	return func(yield func(string) bool) {
+		segments := strings.FieldsFunc(pattern, func(r rune) bool { return strings.ContainsRune(separators, r) })
+		if len(segments) < 3 {
+			return
+		}
+		for end := len(pattern); end > 0; {
+			start := strings.LastIndexAny(pattern[:end], separators) + 1
+			if start < end && !yield(pattern[:start]+"*"+pattern[end:]) {
+				return
+			}
+			end = start - 1
+		}
+	}
+}
+
+// foldWords merges groups that differ in one segment only, if there are minWordsToFold of them. It
+// sorts the groups in place.
+func foldWords(all Groups) Groups {
+	if slices.SortFunc(all, byPattern); len(all) < minWordsToFold {
+		return all
+	}
+	words := make(map[string]int)
+	for _, g := range all {
+		for wider := range widerPatterns(g.Pattern) {
+			words[wider]++
+		}
+	}
+	folded := make(map[string]*Group)
+	all = slices.DeleteFunc(all, func(g *Group) bool {
+		for wider := range widerPatterns(g.Pattern) {
+			if words[wider] >= minWordsToFold {
+				folded[wider] = cmp.Or(folded[wider], &Group{Pattern: wider, Folded: true}).merged(g)
+				return true
+			}
+		}
+		return false
+	})
+	for _, g := range folded {
+		all = append(all, g.withMedian())
+	}
+	slices.SortFunc(all, byPattern)
+	return all
+}
+
+func (g *Group) merged(other *Group) *Group {
+	g.Endings, g.Recent = g.Endings.plus(other.Endings), append(g.Recent, other.Recent...)
+	g.Evidence = g.Evidence.plus(other.Evidence)
+	g.P50, g.Max, g.TTL, g.Watched = max(g.P50, other.P50), max(g.Max, other.Max), max(g.TTL, other.TTL), max(g.Watched, other.Watched)
+	if other.Last.After(g.Last) {
+		g.Last = other.Last
+	}
+	return g
+}

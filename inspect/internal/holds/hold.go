@@ -1,0 +1,159 @@
+package holds
+
+import (
+	"cmp"
+	"time"
+)
+
+// Ending is how a hold ended.
+type Ending string
+
+// The endings.
+const (
+	StillHeld Ending = ""
+	Released  Ending = "released"
+	Expired   Ending = "expired"
+	Deleted   Ending = "deleted" // by another client
+	Lost      Ending = "lost"    // it vanished before its expiry, as in a flush, eviction or failover
+	Unknown   Ending = "unknown"
+)
+
+// Hold is one acquisition. What is unknown is zero.
+type Hold struct {
+	Addr, TokenHash string
+	// Start is when it was first seen, unless StartSeen is set. End is when the key lost the token,
+	// and for the ending Unknown the latest time for that.
+	Start, End  time.Time
+	StartSeen   bool
+	Ending      Ending
+	DeletedBy   string
+	EndInferred bool // no release was seen: the key only vanished before its expiry
+	// LateRelease is when its client tried to release it after End.
+	LateRelease time.Time
+
+	// TTL is the one that its client set. That is a lower bound unless New says that the hold began
+	// while the key was watched. Expiry is when the key expires unless it is renewed, and NoTTL says that it does not.
+	TTL        time.Duration
+	Expiry     time.Time
+	New, NoTTL bool
+	// Constant says that other holders may store the same value, and Renewed that its holder has extended the TTL.
+	Constant, Renewed bool
+	// Enqueued says that its library acquires when it queues a job, and Lingers that it may keep the key after the work.
+	Enqueued, Lingers bool
+	// Forced says that an operator released it with dlock.
+	Forced     bool
+	Connection Connection
+	// Refused has the attempts of other clients that failed during the hold.
+	Refused Attempts
+}
+
+// Connection is what became of the connection on which a lock was acquired.
+type Connection uint8
+
+// The states of that connection. Zero is unknown.
+const (
+	ReleasedOnSame  Connection = iota + 1 // it also sent the release
+	ReleasedOnOther                       // another connection did
+	Closed                                // it has closed, and the lock is still held
+)
+
+// Attempts summarises failed attempts to acquire a lock.
+type Attempts struct {
+	Count       int
+	First, Last time.Time
+	// TTL is the one that they asked for, or zero if that is unknown. Mixed says that they asked for several.
+	TTL   time.Duration
+	Mixed bool
+}
+
+// Add counts one more attempt. ttl is zero if it set none, or if that is unknown.
+func (a *Attempts) Add(at time.Time, ttl time.Duration) {
+	if a.Count == 0 {
+		a.First, a.TTL = at, ttl
+	}
+	a.Count++
+	a.Last = at
+	a.Mixed = a.Mixed || !sameTTL(a.TTL, ttl)
+}
+
+// sameTTL allows for a first read that came some time after the TTL was set.
+func sameTTL(a, b time.Duration) bool { return (a - b).Abs() <= max(2*time.Second, max(a, b)/50) }
+
+// Ended reports whether it is known how the hold ended.
+func (h *Hold) Ended() bool { return h.Ending != StillHeld && h.Ending != Unknown }
+
+// duration is the time from Start to End, and so a lower bound unless the start was seen.
+func (h *Hold) duration() time.Duration {
+	if h.Start.IsZero() || !h.Ended() {
+		return 0
+	}
+	return max(0, h.End.Sub(h.Start))
+}
+
+// PollDelay is how long after a change a poll may see it.
+const PollDelay = time.Second
+
+// overlap is for how long two observations ran at the same time, and negative for a pause between them.
+// It reports false if they cannot be of one hold.
+func overlap(a, b *Hold) (d time.Duration, same bool) {
+	from := later(a.Start, b.Start)
+	to := cmp.Or(earlier(a.End, b.End), from.Add(PollDelay))
+	d = to.Sub(from)
+	if follows(a, b) || follows(b, a) {
+		return d, false
+	}
+	if a.TokenHash == "" || b.TokenHash == "" {
+		return d, d > 0
+	}
+	return d, a.TokenHash == b.TokenHash && d > -PollDelay
+}
+
+// follows reports whether a hold with a constant value began well after another, whose end was not seen.
+func follows(h, open *Hold) bool {
+	return h.Constant && h.StartSeen && open.End.IsZero() && h.Start.Sub(open.Start) > 5*PollDelay
+}
+
+// Match returns the index of the hold that h is another observation of, or -1.
+func Match(all []Hold, h Hold) int {
+	best, longest := -1, time.Duration(0)
+	for i := range all {
+		if d, same := overlap(&all[i], &h); same && (best < 0 || d > longest) {
+			best, longest = i, d
+		}
+	}
+	return best
+}
+
+// Merged completes a traced hold with a polled observation of it. A trace has the exact times, and
+// polling what happened between two samples.
+func (h Hold) Merged(polled Hold) Hold {
+	if !h.StartSeen && polled.Start.Before(h.Start) {
+		h.Start, h.StartSeen = polled.Start, polled.StartSeen
+	}
+	if !h.Ended() {
+		h.End, h.Ending, h.EndInferred = polled.End, polled.Ending, polled.EndInferred
+	}
+	if h.TokenHash == "" {
+		h.TokenHash, h.Constant = polled.TokenHash, polled.Constant
+	}
+	h.TTL = cmp.Or(h.TTL, polled.TTL)
+	h.New = h.New || polled.New
+	h.Renewed = h.Renewed || polled.Renewed
+	h.Enqueued, h.Lingers = h.Enqueued || polled.Enqueued, h.Lingers || polled.Lingers
+	return h
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// earlier ignores a zero time.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,228 @@
+package holds
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
+
+// This file decides whether a running hold is stuck.
+
+const (
+	// MinStuck is the age below which no hold is an alarm.
+	MinStuck = 45 * time.Second
+	// LongTTL is the TTL from which a lock does not soon free itself.
+	LongTTL = 2 * MinStuck
+	// expiresSoon is the remaining TTL below which a lock that is not renewed needs no operator.
+	expiresSoon = time.Minute
+
+	// A group has history after minReleases releases, if they are releaseRatio times its expiries.
+	minReleases, releaseRatio = 3, 3
+	// OverdueFactor is the multiple of the longest released hold at which a hold is overdue. A multiple of the
+	// median would raise thousands of false alarms a week where hold times have a long tail.
+	OverdueFactor = 3
+	// halfLife is how fast the longest hold fades. It may have been a stuck one, since an operator's DEL
+	// looks like a release.
+	halfLife = 24 * time.Hour
+
+	// MinLeak is how many overdue holds of one group are reported as one problem.
+	MinLeak = 5
+
+	// A convoy has minConvoy waiters, whose median wait is minConvoyWait and convoyFactor times the median hold.
+	minConvoy, minConvoyWait, convoyFactor = 5, time.Second, 5
+	// ContentionLasts is for how long a measurement of waits applies. A busy server is sampled only now and then.
+	ContentionLasts = 30 * time.Second
+)
+
+// HasHistory reports whether the group, which may be nil, usually releases its holds.
+func HasHistory(g *Group) bool {
+	return g != nil && g.Released >= minReleases && g.Released >= releaseRatio*g.abandoned()
+}
+
+// Longest is the longest hold that the group's own clients have released, as it counts at this time. It fades
+// down to the second longest of the recent holds, so a job that rarely runs keeps its limit.
+func Longest(g *Group, now time.Time) time.Duration {
+	halvings := max(0, now.Sub(g.LongestAt)-halfLife).Seconds() / halfLife.Seconds()
+	if halvings == 0 {
+		return g.Longest
+	}
+	faded := time.Duration(float64(g.Longest) * math.Exp2(-halvings))
+	if n := len(g.Recent); n >= 2 {
+		return max(faded, slices.Sorted(slices.Values(g.Recent))[n-2])
+	}
+	return faded
+}
+
+// limit is the age at which a hold of the group is overdue, or zero without history.
+func limit(g *Group, now time.Time) time.Duration {
+	if !HasHistory(g) {
+		return 0
+	}
+	return max(MinStuck, OverdueFactor*Longest(g, now))
+}
+
+// keepsConnections reports whether the group's holders keep their connection open until they release.
+func (g *Group) keepsConnections() bool {
+	return g.SameConnection >= minReleases && g.OtherConnection == 0
+}
+
+// agreedTTL is the TTL that all recent holds of the group had, or zero.
+func (g *Group) agreedTTL() time.Duration {
+	const minStreak, minStreakAfterMixed = 3, 20
+	if g == nil || g.TTLStreak < minStreak || g.MixedTTLs && g.TTLStreak < minStreakAfterMixed {
+		return 0
+	}
+	return g.StreakTTL
+}
+
+// Running is the evidence about a hold that has not ended. Start is the earliest time at which it is
+// known to have existed, and zero if there is none.
+type Running struct {
+	Hold
+	// NotBefore is a time at which the hold had not begun, or zero.
+	NotBefore time.Time
+	// SinceRenewal is for how long it is known to have gone without a renewal, and RenewalPeriod how long its
+	// holder may take for one, or zero. Renewing says that it is renewed on time.
+	SinceRenewal, RenewalPeriod time.Duration
+	Renewing                    bool
+	// Awaited says that clients keep trying to acquire the lock, or probably do, by other evidence than Refused.
+	Awaited bool
+	// ByDesign says that the key is meant to expire, by its group's statistics.
+	ByDesign bool
+	// Alarmed says that it was stuck at the last verdict.
+	Alarmed bool
+}
+
+// Verdict says whether a running hold is stuck.
+type Verdict struct {
+	// Since estimates from the remaining TTL when the lock was acquired or last renewed. It is zero if the
+	// TTLs do not agree, or if it adds nothing to Running.Start.
+	Since time.Time
+	// Overdue says that it has lasted far longer than the holds of its group. ByConnection says that it has
+	// not yet, but its holder's connection has closed.
+	Overdue, ByConnection bool
+	// Unrenewed says that clients wait for it and it is not renewed. That rule is for groups without history.
+	Unrenewed bool
+	// Next is when it will be stuck if nothing changes, or zero.
+	Next time.Time
+}
+
+// Stuck reports whether any rule applies.
+func (v Verdict) Stuck() bool { return v.Overdue || v.Unrenewed }
+
+// Tried reports whether clients keep trying to acquire the lock. Attempts at one instant may be the hosts
+// of one cron job, or the retry of a request with its idempotency key.
+func (r *Running) Tried() bool {
+	return r.Awaited || r.Refused.Count > 1 && r.Refused.Last.Sub(r.Refused.First) >= time.Second
+}
+
+// Judge compares a running hold with its group, which may be nil.
+func Judge(g *Group, r Running, now time.Time) (v Verdict) {
+	v.Since = r.estimate(g, now)
+	freesItself := !r.NoTTL && !r.Renewing && r.Expiry.Sub(now) < expiresSoon
+	if freesItself && !r.Alarmed {
+		return v
+	}
+	var due time.Time
+	switch since := cmp.Or(v.Since, r.Start); {
+	case r.Enqueued && (HasHistory(g) || !r.Awaited):
+		// Refused attempts are the duplicates that such a lock exists to drop.
+	case HasHistory(g) && !since.IsZero():
+		due = r.overdueAt(g, &v, now)
+		v.Overdue = !now.Before(due)
+	case !HasHistory(g) && r.Tried() && !r.ByDesign && !r.Lingers:
+		due = r.unrenewedAt(v.Since, now)
+		v.Unrenewed = !due.IsZero() && !now.Before(due)
+	}
+	if !v.Stuck() {
+		v.Next = due
+	}
+	return v
+}
+
+func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
+	age := limit(g, now)
+	if r.Connection == Closed && g.keepsConnections() && !r.Renewing && now.Sub(r.Start) < age {
+		age, v.ByConnection = MinStuck, age > MinStuck
+	}
+	due := r.Start.Add(age)
+	if v.Since.IsZero() {
+		return due
+	}
+	if r.Tried() && !r.Refused.Mixed && r.Refused.TTL > 0 {
+		return v.Since.Add(age)
+	}
+	// The hold may just have a shorter TTL than the few that were seen. So it has to outlast them too.
+	const minWatched = 5 * time.Second
+	outlasted := cmp.Or(r.Start, now).Add(max(minWatched, 2*Longest(g, now)))
+	return later(v.Since.Add(age), earlier(outlasted, due))
+}
+
+// unrenewedAt is when the hold will have gone without a renewal for too long, or zero if it soon expires anyway.
+func (r *Running) unrenewedAt(estimate, now time.Time) time.Time {
+	quiet := r.SinceRenewal
+	if !estimate.IsZero() {
+		quiet = max(quiet, now.Sub(estimate))
+	}
+	if !r.NoTTL && max(r.TTL, r.Expiry.Sub(now)+quiet) < LongTTL {
+		return time.Time{}
+	}
+	return now.Add(max(MinStuck, 2*r.RenewalPeriod) - quiet)
+}
+
+// estimate derives when the TTL was set from what remains of it, and from the TTL that the lock's waiters
+// ask for or the group's other holds had.
+func (r *Running) estimate(g *Group, now time.Time) time.Time {
+	if r.StartSeen || r.Renewed || r.Expiry.IsZero() || r.Refused.Mixed {
+		return time.Time{}
+	}
+	asked, usual := r.Refused.TTL, g.agreedTTL()
+	ttl := cmp.Or(asked, usual)
+	disagree := usual != 0 && !sameTTL(ttl, usual) || usual == 0 && g != nil && g.MixedTTLs
+	if ttl == 0 || disagree {
+		return time.Time{}
+	}
+	// A smaller difference is within the error of the TTLs.
+	since := r.Expiry.Add(-ttl)
+	older := cmp.Or(r.Start, now).Sub(since)
+	if older <= 0 || sameTTL(ttl, ttl-older) || since.Before(r.NotBefore) {
+		return time.Time{}
+	}
+	return since
+}
+
+// Current reports whether the measurement still applies.
+func (c Contention) Current(now time.Time) bool {
+	return !c.At.IsZero() && now.Sub(c.At) < ContentionLasts
+}
+
+// Convoy reports whether clients wait many times as long as they hold the lock.
+func (c Contention) Convoy() bool {
+	return c.Waiters >= minConvoy && c.Rate > 0 && c.Hold > 0 && c.Wait >= max(minConvoyWait, convoyFactor*c.Hold)
+}
+
+// habit is all that the verdicts take from a group. Its locks need a new verdict when that changes.
+type habit struct {
+	limit, ttl                  time.Duration
+	keepsConnections, mixedTTLs bool
+	byDesign, byDesignIfTried   bool
+	unique, constant, flag      bool // about an expiry
+	usedAsLock                  bool
+}
+
+func habitOf(g *Group, now time.Time) habit {
+	if g == nil {
+		return habit{}
+	}
+	h := habit{
+		limit: limit(g, now), ttl: g.agreedTTL(), keepsConnections: g.keepsConnections(), mixedTTLs: g.MixedTTLs,
+		byDesign: ExpiresByDesign(g, false), byDesignIfTried: ExpiresByDesign(g, true), usedAsLock: g.UsedAsLock,
+	}
+	if g.Expired > 0 {
+		h.unique = ExpiryIsAlarm(g, Hold{Ending: Expired})
+		h.constant = ExpiryIsAlarm(g, Hold{Ending: Expired, Constant: true, TTL: g.TTL})
+		h.flag = IsFlag(g)
+	}
+	return h
+}

@@ -1,0 +1,212 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+)
+
+// An alarm about a stuck lock lasts until its hold ends or evidence refutes it, and its start and end are
+// events. related.go makes one problem of several such locks.
+
+// stuckStatuses has the statuses of a lock that keeps work from running, with the cause of their events and
+// the findings that may explain them, the best first.
+var stuckStatuses = []struct {
+	name     StatusName
+	cause    Cause
+	findings []string
+}{
+	{StatusDeadlock, CauseDeadlock, []string{evidence.FindingDeadlock}},
+	{StatusBlocking, CauseBlocking, []string{
+		evidence.FindingOverdue, evidence.FindingUnrenewed, WordBlocking, evidence.FindingStuck, evidence.FindingForeignRenewal,
+	}},
+	{StatusConvoy, CauseConvoy, []string{evidence.FindingConvoy}},
+	{StatusLeak, CauseLeak, []string{evidence.FindingLeak}},
+	{StatusOverdue, CauseOverdue, []string{evidence.FindingOverdue}},
+}
+
+// StuckStatuses lists the statuses of a lock that keeps work from running, the most harmful first.
+func StuckStatuses() (names []StatusName) {
+	for _, s := range stuckStatuses {
+		names = append(names, s.name)
+	}
+	return names
+}
+
+// StuckFinding returns the finding that explains why the lock has one of [StuckStatuses], if it has.
+func (l *Lock) StuckFinding() (f Finding, stuck bool) {
+	if len(l.Findings) == 0 {
+		return f, false
+	}
+	name := l.Status().Name
+	for _, s := range stuckStatuses {
+		if s.name != name {
+			continue
+		}
+		for _, id := range s.findings {
+			if i := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == id }); i >= 0 && l.OnRedis() {
+				return l.Findings[i], true
+			}
+		}
+		return l.Findings[0], true
+	}
+	return f, false
+}
+
+// causeOf is 0 for a status that is not one of [StuckStatuses].
+func causeOf(status Status) Cause {
+	for _, s := range stuckStatuses {
+		if s.name == status.Name && status.Unconfirmed {
+			return s.cause | CauseUnconfirmed
+		} else if s.name == status.Name {
+			return s.cause
+		}
+	}
+	return 0
+}
+
+// statusOf is the inverse of causeOf.
+func statusOf(c Cause) (status Status, found bool) {
+	for _, s := range stuckStatuses {
+		if c&s.cause != 0 {
+			return Status{s.name, c&CauseUnconfirmed != 0}, true
+		}
+	}
+	return status, false
+}
+
+// holdID tells one hold of a key from the next, even if both store the same value.
+type holdID struct {
+	subject   holder
+	firstSeen evidence.Moment
+}
+
+// alarm is the state of a lock that is stuck, or was at its last step.
+type alarm struct {
+	hold holdID
+	// stuck is the verdict about that hold, and polled says that it has had likely waiters since.
+	stuck, polled bool
+	waitsFor      string
+	deadlocked    bool
+	leak          *leak // of which it is a member, or nil
+	reported      Cause // by the last event, 0 for none
+}
+
+// judgedLock is a lock of the current step that has an alarm. event has its key and holder.
+type judgedLock struct {
+	*Lock
+	alarm *alarm
+	event Event
+}
+
+// waitersGone is the idle time that shows that the likely waiters of a stuck lock have given up.
+const waitersGone = 20 * time.Second
+
+func (c *Case) holdID() holdID { return holdID{c.track.subject, c.track.firstSeen} }
+
+// alarmOfHold returns the alarm about the present hold, or nil.
+func (c *Case) alarmOfHold() *alarm {
+	if a := c.alarms[c.id.Key]; a != nil && a.hold == c.holdID() && (a.stuck || a.reported != 0) {
+		return a
+	}
+	return nil
+}
+
+// trackAlarm runs once the lock has its findings.
+func (c *Case) trackAlarm() {
+	l := c.lock
+	if l.State == Unknown { // an outage does not end an alarm
+		return
+	}
+	if len(l.Findings) > 0 || c.alarms[c.id.Key] != nil || c.stuck.waits.Deadlocked {
+		c.noteAlarm(l, &c.stuck, c.holdID(), Event{Token: c.shownToken(c.track.subject), Owner: c.ownerName(c.track.subject)})
+	}
+}
+
+func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
+	key := l.ID.Key
+	a := t.alarms[key]
+	if a == nil {
+		if !s.Stuck() && !s.waits.Deadlocked && (len(l.Findings) == 0 || causeOf(l.Status()) == 0) {
+			return
+		}
+		a = new(alarm)
+		t.alarms[key] = a
+	}
+	a.hold, a.stuck, a.polled = hold, s.Stuck(), l.LikelyAwaited()
+	a.waitsFor, a.deadlocked = s.waits.WaitsFor, s.waits.Deadlocked
+	if s.Overdue && !s.Awaited && s.Refused.Count == 0 {
+		t.joinLeak(key, a, s)
+	} else {
+		t.leaveLeak(key, a)
+	}
+	event.Key = key
+	t.judged = append(t.judged, judgedLock{l, a, event})
+}
+
+// endAlarms completes the locks of the current step that have an alarm, and adds the events for changes. It
+// returns the keys that need another step.
+func (t *History) endAlarms() (again []string) {
+	again = t.updateLeaks()
+	for _, j := range t.judged {
+		t.relate(j)
+	}
+	for _, j := range t.judged {
+		a, cause := j.alarm, causeOf(j.Status())
+		switch {
+		case cause == a.reported:
+		case t.steps == 0: // the first step has no events
+			again = append(again, j.ID.Key)
+		default:
+			t.reportAlarm(j, cause)
+		}
+		if !a.stuck && !a.deadlocked && cause == 0 {
+			delete(t.alarms, j.ID.Key)
+		}
+	}
+	clear(t.judged)
+	t.judged = t.judged[:0]
+	return again
+}
+
+func (t *History) reportAlarm(j judgedLock, cause Cause) {
+	e := j.event
+	e.At, e.Kind = t.now, AlarmRaised
+	r := Reason{Cause: cause}
+	if f, stuck := j.StuckFinding(); stuck {
+		r.Note = f.Text
+	} else {
+		e.Kind, e.Token, e.Owner = AlarmEnded, "", ""
+		was, _ := statusOf(j.alarm.reported)
+		r = Reason{Cause: j.alarm.reported, Note: "no longer " + was.String()}
+		if j.State != Expired {
+			r.Note += "; now " + j.Status().String()
+		}
+	}
+	t.Add(*e.withReason(r))
+	j.alarm.reported = cause
+}
+
+// Forget drops the alarm of a lock that is no longer read.
+func (t *History) Forget(key string) {
+	if a := t.alarms[key]; a != nil {
+		t.leaveLeak(key, a)
+		delete(t.alarms, key)
+	}
+}
+
+// Suspect reports whether a lock may come to block clients, or does, so that its waiters are worth looking for.
+func (l *Lock) Suspect(now time.Time) bool {
+	return l.State == Held && l.Sure() && (l.Expiry.Never || l.longestTTL(now) >= holds.LongTTL || l.Overdue())
+}
+
+// copyAlarms copies the alarm of a key, and those of the locks that its holder waits for.
+func (t *History) copyAlarms(from *History, key string) {
+	for a := from.alarms[key]; a != nil && t.alarms[key] == nil; a = from.alarms[key] {
+		copied := *a
+		copied.leak = nil
+		t.alarms[key], key = &copied, a.waitsFor
+	}
+}

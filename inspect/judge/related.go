@@ -1,0 +1,198 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+)
+
+// Stuck locks that have one cause are one problem: the overdue holds of a group that has stopped releasing,
+// and locks whose holders wait for another lock. One of them has the alarm, and the others point to it.
+
+// leak has the overdue holds of one group that no client waits for.
+type leak struct {
+	pattern string
+	members map[string]time.Time // by key, since when it is held
+	// first is the member that has the alarm, or "" while there are too few. It stays the same while it is held.
+	first   string
+	size    int
+	oldest  time.Time
+	newest  time.Time
+	usual   string // see [stuckCase.usualText]
+	group   *Group
+	changed bool // in the current step
+}
+
+func (t *History) joinLeak(key string, a *alarm, s *stuckCase) {
+	if a.leak != nil && a.leak.pattern != s.group.Pattern {
+		t.leaveLeak(key, a)
+	}
+	k := t.leaks[s.group.Pattern]
+	if k == nil {
+		k = &leak{pattern: s.group.Pattern, members: make(map[string]time.Time)}
+		t.leaks[k.pattern] = k
+	}
+	if k.members == nil { // a copy, see [History.Extract]
+		a.leak = k
+		return
+	}
+	since := cmp.Or(s.Since, s.Start)
+	k.members[key] = since
+	if a.leak == nil {
+		a.leak, k.changed = k, true
+		k.usual, k.group = s.usualText(), s.group
+	}
+	if since.After(k.newest) {
+		k.newest = since
+	}
+}
+
+func (t *History) leaveLeak(key string, a *alarm) {
+	if k := a.leak; k != nil && k.members != nil {
+		delete(k.members, key)
+		k.changed = true
+	}
+	a.leak = nil
+}
+
+// updateLeaks chooses the member of each leak that has its alarm. It returns the keys whose findings are then outdated.
+func (t *History) updateLeaks() (outdated []string) {
+	for pattern, k := range t.leaks {
+		if !k.changed {
+			continue
+		}
+		before := k.first
+		k.changed, k.size = false, len(k.members)
+		if _, stays := k.members[k.first]; k.size < holds.MinLeak {
+			k.first = ""
+		} else if !stays {
+			k.first = k.oldestMember()
+		}
+		k.oldest = k.members[k.first]
+		switch {
+		case k.size == 0:
+			delete(t.leaks, pattern)
+		case (before == "") != (k.first == ""):
+			outdated = slices.AppendSeq(outdated, maps.Keys(k.members))
+		case k.first != "":
+			outdated = append(outdated, k.first)
+		}
+	}
+	return outdated
+}
+
+func (k *leak) oldestMember() (oldest string) {
+	for key, since := range k.members {
+		if oldest == "" || cmp.Or(since.Compare(k.members[oldest]), strings.Compare(key, oldest)) < 0 {
+			oldest = key
+		}
+	}
+	return oldest
+}
+
+func (k *leak) text(now time.Time) string {
+	text := fmt.Sprintf("%d locks in %s are overdue", k.size, clip(k.pattern))
+	if span := k.newest.Sub(k.oldest); span >= time.Second {
+		perMinute := float64(k.size-1) / span.Minutes()
+		text += fmt.Sprintf(", acquired over %s at %s a minute", human(span.Round(time.Second)), rounded(perMinute))
+	}
+	text += "; " + k.usual + "."
+	if last := k.group.LastRelease; !last.IsZero() && last.Before(k.newest) {
+		text += " None was released since " + clock(last, now) + "."
+	}
+	return text
+}
+
+func rounded(x float64) string {
+	if x < 10 {
+		return fmt.Sprintf("%.1f", x)
+	}
+	return fmt.Sprintf("%.0f", x)
+}
+
+const (
+	leakAdvice     = "Look for a deploy or a crash at the time of the oldest, and for a path that skips the release. Release the locks once their holders are gone."
+	deadlockAdvice = "Stop one of the holders and release its lock. Then acquire these locks in the same order everywhere."
+)
+
+// relate adds the findings that depend on other locks, to a lock that is not published yet.
+func (t *History) relate(j judgedLock) {
+	key, a := j.ID.Key, j.alarm
+	path, cycle := t.waitPath(key)
+	switch root := path[len(path)-1]; {
+	case cycle && a.deadlocked:
+		members := slices.DeleteFunc(slices.Clone(path), func(key string) bool { return t.alarms[key] == nil })
+		if first := slices.Min(members); first != key {
+			j.defers(Finding{ID: evidence.FindingChained, Severity: Low, Text: "It is part of the deadlock that is reported on " + clip(first) + ".", Advice: deadlockAdvice})
+			return
+		}
+		j.add(Finding{ID: evidence.FindingDeadlock, Severity: High, Unconfirmed: true, Text: deadlockText(path), Advice: deadlockAdvice})
+	case !cycle && a.stuck && root != key && t.alarms[root] != nil && t.alarms[root].stuck:
+		advice := "The cause is " + clip(root) + ", which is stuck; check that lock."
+		j.defers(Finding{ID: evidence.FindingChained, Severity: Low, Text: "Its holder is running, and waits for " + clip(a.waitsFor) + ".", Advice: advice})
+	case a.leak == nil || a.leak.first == "":
+	case a.leak.first == key:
+		j.lower()
+		j.add(Finding{ID: evidence.FindingLeak, Severity: Medium, Text: a.leak.text(t.now), Advice: leakAdvice})
+	default:
+		j.defers(Finding{ID: evidence.FindingLeaked, Severity: Low, Text: "It is one of many overdue locks in " + clip(a.leak.pattern) + ", which are reported as one leak.", Advice: leakAdvice})
+	}
+}
+
+// waitPath follows each holder to the lock that it waits for. cycle says that this leads back to the first.
+func (t *History) waitPath(key string) (path []string, cycle bool) {
+	path = []string{key}
+	for next := t.alarms[key].waitsFor; next != ""; {
+		if slices.Contains(path, next) {
+			return path, next == key
+		}
+		path = append(path, next)
+		_, _, waits := t.Holds.Traced(next)
+		next = waits.WaitsFor
+	}
+	return path, false
+}
+
+func deadlockText(cycle []string) string {
+	const doubt = " Independent tasks that share a connection or token look the same."
+	if len(cycle) == 1 {
+		return "Its holder keeps trying to acquire it again." + doubt
+	}
+	text := "Its holder waits for " + clip(cycle[1])
+	for _, key := range cycle[2:] {
+		text += ", whose holder waits for " + clip(key)
+	}
+	return text + ", whose holder waits for this lock." + doubt
+}
+
+// add does not change the slice of findings, which other locks may share.
+func (l *Lock) add(f Finding) {
+	l.Findings = append([]Finding{f}, l.Findings...)
+	slices.SortStableFunc(l.Findings, bySeverity)
+}
+
+// defers makes a stuck lock point to the one that has its alarm.
+func (l *Lock) defers(f Finding) {
+	l.lower()
+	l.add(f)
+}
+
+// lower takes the severity off the findings that say that the lock is stuck.
+func (l *Lock) lower() {
+	l.Findings = slices.Clone(l.Findings)
+	for i := range l.Findings {
+		switch f := &l.Findings[i]; f.ID {
+		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck, evidence.FindingLikelyWaiters, WordBlocking:
+			f.Severity = Low
+		}
+	}
+}
+
+// chained reports whether the lock's holder waits for another lock, which has the alarm.
+func (l *Lock) chained() bool { return l.hasFinding(evidence.FindingChained) }

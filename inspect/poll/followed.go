@@ -1,0 +1,80 @@
+package poll
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
+	"dlock/inspect/judge"
+)
+
+// A search finds locks under names that no glob foretold. Their groups are then followed like a glob: a
+// server that cannot report all writes reports those under the groups' prefixes.
+
+// maxFollowed bounds those prefixes, since the server compares each written key with all of them.
+const maxFollowed = 64
+
+// searches reports whether the scan goes beyond the fixed prefixes of the globs.
+func (in *inspection) searches() bool {
+	return in.layout.Store == dialect.Redis && (in.inspector.config.Discover || slices.Contains(in.match, "*"))
+}
+
+// sought reports whether a key is listed even if it is only a possible lock.
+func (in *inspection) sought(key string) bool {
+	return !in.inspector.config.Discover || in.purpose == forGet || dialect.MatchesAny(in.match, key)
+}
+
+// inScope reports whether a key may be listed.
+func (in *inspection) inScope(key string) bool {
+	return dialect.MatchesAny(in.match, key) || in.inspector.config.Discover && in.layout.Store == dialect.Redis
+}
+
+// follow adds the group of a key or pattern, unless a glob covers it.
+func (in *inspection) follow(key string) {
+	if len(in.followed) >= maxFollowed || dialect.MatchesAny(in.followed, key) {
+		return
+	}
+	if slices.ContainsFunc(in.match, func(glob string) bool { return glob != "*" && dialect.GlobMatches(glob, key) }) {
+		return
+	}
+	if prefix := holds.Prefix(dialect.GroupOf(key)); prefix != "" && strings.HasPrefix(key, prefix) {
+		in.followed = append(slices.Clip(in.followed), dialect.PrefixGlob(prefix))
+	}
+}
+
+// followEarlier follows the groups of earlier runs, the busiest first. They take at most half of the room.
+func (in *inspection) followEarlier() {
+	if !in.searches() {
+		return
+	}
+	busiest := func(a, b *judge.Group) int { return cmp.Compare(b.Holds(), a.Holds()) }
+	for _, g := range slices.SortedStableFunc(slices.Values(in.history.Holds.Groups(in.inspector.now())), busiest) {
+		if len(in.followed) < maxFollowed/2 {
+			in.follow(g.Pattern)
+		}
+	}
+}
+
+// takeChanges queues the locks for which the record of holds has new evidence. A trace may know a lock that
+// the scan has yet to reach.
+func (w *watch) takeChanges() {
+	keys, patterns := w.history.Holds.Changes()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, key := range keys {
+		if w.inScope(key) {
+			w.mark(w.admit(key))
+		}
+	}
+	if len(patterns) == 0 {
+		return
+	}
+	inGroups := holds.Prefixes(patterns)
+	for key, k := range w.known {
+		if k.lock != nil && inGroups.Match(key) {
+			w.mark(k)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package poll
+
+import (
+	"slices"
+
+	"dlock/inspect/evidence"
+)
+
+// Waiters that poll show only in a series of idle times, which the rotation is too slow for. So a lock that
+// may block clients is read in each poll while its key is being accessed, and for as long as it is stuck.
+
+// maxSuspects bounds the locks whose key was just accessed, which every new lock is. Those with
+// likely waiters or an alarm may exceed it, up to maxProvenSuspects.
+const maxSuspects, maxProvenSuspects = 400, 800
+
+// suspicion reports whether a key is worth a read in each poll, and whether there is more evidence than one access.
+func (t *turns) suspicion(k *knownKey) (suspect, proven bool) {
+	if k.dropped || k.lock == nil || !k.lock.Suspect(t.overdue.now) {
+		return false, false
+	}
+	if _, stuck := k.lock.StuckFinding(); stuck || k.lock.LikelyAwaited() {
+		return true, true
+	}
+	return slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Active() }), false
+}
+
+func (t *turns) noteSuspect(k *knownKey) {
+	if !t.rotation.on {
+		return
+	}
+	suspect, proven := t.suspicion(k)
+	if n := len(t.suspects); suspect && (n < maxSuspects || proven && n < maxProvenSuspects) {
+		if t.suspects == nil {
+			t.suspects = make(map[*knownKey]struct{})
+		}
+		t.suspects[k] = struct{}{}
+	}
+}
+
+// eachSuspect yields the keys that are still suspects, and drops the others.
+func (t *turns) eachSuspect(yield func(*knownKey)) {
+	for k := range t.suspects {
+		if suspect, _ := t.suspicion(k); suspect {
+			yield(k)
+		} else {
+			delete(t.suspects, k)
+		}
+	}
+}

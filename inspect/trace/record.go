@@ -1,0 +1,232 @@
+package trace
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
+)
+
+// The replay decides what the commands did. This file passes the result to the record of holds, whose
+// rules decide what it means.
+
+// Holds returns the record of a database's holds: [Config.Holds], or else the replay's own.
+func (r *Replay) Holds(db int) *holds.Log { return r.table.traceOf(db).Log }
+
+// Databases lists those in which the replay has recorded a hold, sorted.
+func (r *Replay) Databases() (all []int) {
+	for db := range r.table.traces {
+		all = append(all, db)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// SetOffset takes the server's clock minus the caller's. The times in the record are by the caller's.
+func (r *Replay) SetOffset(d time.Duration) { r.table.offset = d }
+
+// NoteInterruption says that the connection of the last sample broke, as it does in a restart.
+func (r *Replay) NoteInterruption(db int) {
+	r.table.traceOf(db).Interrupted(r.table.local(r.table.period.now))
+}
+
+// NoteClosed says that a connection has closed, which may be the one that acquired a key.
+func (r *Replay) NoteClosed(db int, key, addr string) {
+	l := r.table.locks[lockID{db, key}]
+	if l == nil {
+		return
+	}
+	for _, h := range l.holds {
+		if h.stored() && h.client.addr == addr && h.evidence == acquired && h.connection == 0 {
+			h.connection = holds.Closed
+			l.record(h)
+		}
+	}
+}
+
+func (t *table) traceOf(db int) *holds.Trace {
+	if t.traces[db] == nil {
+		log := t.Holds
+		if log == nil {
+			log = new(holds.Log)
+		}
+		t.traces[db] = log.NewTrace()
+	}
+	return t.traces[db]
+}
+
+func (t *table) local(at instant) time.Time { return timeOf(at - t.offset) }
+
+// observation is a hold by the server's clock.
+func (l *lock) observation(h *hold) Hold {
+	out := Hold{
+		Addr: h.client.addr, Start: timeOf(h.start), StartSeen: h.startSeen, Ending: h.state, Connection: h.connection,
+		TTL: h.ttl(), New: h.startSeen, NoTTL: h.until == never, Constant: !l.unique(h.token), Renewed: h.extended && h.token.class >= word,
+		Enqueued: l.library.Enqueued, Lingers: l.library.Lingers, Refused: h.refusals,
+	}
+	if h.token.class != noToken {
+		out.TokenHash = h.tokenHash()
+	}
+	switch shortened := h.releasedAt != 0 && (h.stored() || h.state == Expired && h.releasedAt <= h.ended); {
+	case shortened:
+		out.End, out.Ending = timeOf(h.releasedAt), Released
+		out.TTL = max(out.TTL, h.fullTTL)
+	case h.stored():
+		out.Refused = l.refusals
+		if h.until != 0 && h.until != never {
+			out.Expiry = timeOf(h.until)
+		}
+	case h.releasedAt > h.ended:
+		out.End, out.LateRelease = timeOf(h.ended), timeOf(h.releasedAt)
+	default:
+		out.End = timeOf(h.ended)
+		if h.state == Expired && h.doubtful {
+			out.Ending = Unknown
+		}
+	}
+	if h.state == Deleted {
+		out.DeletedBy = h.by.addr
+	}
+	return out
+}
+
+// isRecorded leaves out keys that only get a lock's commands, or only have a lock's name.
+func (l *lock) isRecorded() bool {
+	used := l.attempted || l.scripted || l.checked || l.renewed
+	return used && l.isLock() && (l.looksLikeLock() || !dialect.NamedLikeData(l.key))
+}
+
+// record passes on what is new about a hold.
+func (l *lock) record(h *hold) {
+	seen := l.observation(h)
+	if seen == h.recorded || h.stored() && h.guessed || !l.isRecorded() {
+		return
+	}
+	h.recorded = seen
+	for _, at := range []*time.Time{&seen.Start, &seen.End, &seen.LateRelease, &seen.Expiry, &seen.Refused.First, &seen.Refused.Last} {
+		if !at.IsZero() {
+			*at = at.Add(-l.offset)
+		}
+	}
+	// A capture passes on many holds at once, and the group's rate must not show that.
+	h.entry = l.traceOf(l.db).Observe(l.key, h.entry, seen, cmp.Or(seen.End, l.local(l.table.period.now)))
+}
+
+// recordUnseenHolds passes on the holds that a capture shows only by the attempts that they refuse. Beside
+// samples, a read of the key shows those.
+func (t *table) recordUnseenHolds() {
+	for _, l := range t.locks {
+		current, refused := l.current(), l.refusals
+		since := max(instantOf(refused.First), l.changed, t.period.began)
+		if current != nil && !current.guessed || refused.Count == 0 || refused.TTL == 0 || refused.Mixed || instantOf(refused.Last) < since || !l.isRecorded() {
+			continue
+		}
+		// Its holder has probably set the TTL that the others ask for.
+		unseen := Hold{Start: timeOf(since), TTL: refused.TTL, Expiry: timeOf(since + refused.TTL), Enqueued: l.library.Enqueued, Lingers: l.library.Lingers, Refused: refused}
+		if unseen.Expiry.After(timeOf(t.period.now)) {
+			l.traceOf(l.db).Observe(l.key, nil, unseen, timeOf(t.period.now))
+		}
+	}
+}
+
+// recordAll passes on what is new about all locks. With again it repeats the running holds, which the
+// record may have dropped while they were quiet.
+func (t *table) recordAll(again bool) {
+	var changed []*lock
+	for _, l := range t.locks {
+		if l.dirty || again || l.contention.Waiters > 0 || l.contention.WaitsFor != "" {
+			changed = append(changed, l)
+		}
+	}
+	slices.SortFunc(changed, byLastUse)
+	for _, l := range changed {
+		l.noteUse()
+	}
+	for _, l := range changed {
+		for _, h := range l.holds {
+			if again && h.stored() {
+				h.recorded = Hold{}
+			}
+		}
+		l.recordLock()
+	}
+}
+
+// noteUse makes locks of a whole group once clients use one of its keys as a lock.
+func (l *lock) noteUse() {
+	if l.group.used || l.data || !l.inferred() || dialect.NamedLikeData(l.key) {
+		return
+	}
+	l.group.used = true
+	if foundByScan := l.format != nil && *l.format == dialect.Lock && l.formats.Discovers(l.key); !foundByScan {
+		l.traceOf(l.db).Note(l.key, holds.UsedAsLock, l.local(l.table.period.now))
+	}
+}
+
+func (l *lock) recordLock() {
+	l.dirty = false
+	if !l.isRecorded() {
+		return
+	}
+	for _, h := range slices.Concat(l.history, l.holds) {
+		if h.entry != nil || !h.assumed {
+			l.record(h)
+		}
+	}
+	log, now := l.traceOf(l.db), l.local(l.table.period.now)
+	for _, sign := range l.signs {
+		log.Note(l.key, sign, now)
+	}
+	l.signs = nil
+	before := l.contention
+	l.contention = l.measureWaits()
+	if l.contention != (holds.Contention{}) || before != l.contention {
+		log.Contended(l.key, l.contention)
+	}
+}
+
+// noteSign keeps evidence about the key's group until the key is known to be a lock.
+func (l *lock) noteSign(s holds.Sign) {
+	const maxSigns = 100
+	if len(l.signs) < maxSigns {
+		l.signs = append(l.signs, s)
+	}
+}
+
+// measureWaits is zero for a lock that no client waits for, and whose holder waits for no other.
+func (l *lock) measureWaits() (c holds.Contention) {
+	now := l.table.period.now
+	c.WaitsFor, c.Deadlocked = l.holderWaitsFor()
+	if len(l.waits) > 0 {
+		for _, w := range l.waiters(now) {
+			if w.Confidence == Confirmed && !w.Overdue {
+				c.Waiters += w.Count
+			}
+		}
+	}
+	if c == (holds.Contention{}) {
+		return c
+	}
+	c.At, c.Wait, c.Hold, c.Rate = l.local(now), l.waitTimes.recentP50(), l.holdTimes.recentP50(), l.recentRate()
+	return c
+}
+
+// recentRate is the acquisitions per second among the latest holds, as far as no gap lies between them.
+func (l *lock) recentRate() float64 {
+	const minHolds = 3
+	recent := slices.DeleteFunc(slices.Clone(l.history), func(h *hold) bool { return !h.startSeen || h.start < l.table.period.began })
+	if len(recent) < minHolds {
+		// A short sample keeps the last rate, unless the lock has stopped changing hands.
+		if n := len(l.history); n > 0 && l.table.period.now-l.history[n-1].start < forgetAfter {
+			return l.contention.Rate
+		}
+		return 0
+	}
+	span := l.table.period.now - recent[0].start
+	if span > MaxHistory*max(l.holdTimes.recentP50(), time.Second) {
+		return 0
+	}
+	return float64(len(recent)) / max(span, time.Millisecond).Seconds()
+}

@@ -1,0 +1,112 @@
+package cmdutil
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/who"
+	"dlock/ui/settings"
+)
+
+// pollInterval is that of dlock watch, so that all commands see the same expiries.
+const pollInterval = 400 * time.Millisecond
+
+// OpenObserved is [Factory.Open] for a command that polls and traces.
+func (f *Factory) OpenObserved() (*Connection, error) {
+	if f.Settings.From("interval").Kind == settings.FromDefault {
+		f.Settings.Look.Interval = pollInterval
+	}
+	return f.Open(true)
+}
+
+// WhoRequest selects the locks that a command's arguments name. named has the keys that are given in full.
+func (f *Factory) WhoRequest(globs []string) (r who.Request, named []string) {
+	for _, glob := range globs {
+		if key, only := dialect.GlobName(glob); only {
+			named = append(named, key)
+		}
+	}
+	r.Keys = slices.Clone(named)
+	if len(globs) == 0 || len(named) < len(globs) {
+		r.Globs, r.Any = f.Settings.Globs(), len(f.Settings.Look.Match) == 0 || f.Settings.Look.All
+		r.Retried, r.Data = true, f.Settings.Look.Data
+	}
+	return r, named
+}
+
+// Observation polls locks all the time, and samples them with MONITOR where it may.
+type Observation struct {
+	Request who.Request
+	// Named has the keys that each report includes.
+	Named []string
+	// Limit counts from the first snapshot. Connected, if not nil, is called then.
+	Limit     time.Duration
+	Connected func()
+	// Update gets a report at each Interval, and may end the observation.
+	Interval time.Duration
+	Update   func(who.Report) (enough bool, err error)
+}
+
+// Observe runs until ctx ends or o says so, and returns the last report. If the servers cannot be sampled,
+// the reports have the reason, and polling goes on.
+func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (who.Report, error) {
+	session, forbidden := f.NewWhoSession(in)
+	if forbidden != nil {
+		session = who.NewSession(nil, nil, in.Holds)
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	first, failed := make(chan inspect.Snapshot, 1), make(chan error, 1)
+	running.Go(func() {
+		failed <- SaveMemory(in).Watch(watching, func(s inspect.Snapshot) {
+			session.Polled.Observe(s)
+			if len(first) == 0 && !slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) {
+				first <- s
+			}
+		})
+	})
+	select {
+	case err := <-failed:
+		return who.Report{}, err
+	case s := <-first:
+		if s.Target.Up() == 0 {
+			return who.Report{}, CompletenessOf(s).Err()
+		}
+	}
+	defer time.AfterFunc(o.Limit, stop).Stop()
+	if o.Connected != nil {
+		o.Connected()
+	}
+
+	var sampled atomic.Pointer[who.Report]
+	sampled.Store(&who.Report{Err: forbidden})
+	if forbidden == nil {
+		o.Request.Persistent = true
+		running.Go(func() {
+			last, _ := session.Follow(watching, o.Request, func(latest who.Report) { sampled.Store(&latest) }) // last has the error
+			sampled.Store(&last)
+		})
+	}
+	for tick := time.Tick(o.Interval); ; {
+		select {
+		case <-tick:
+			enough, err := o.Update(session.Polled.Join(*sampled.Load(), o.Named))
+			if err != nil {
+				return who.Report{}, err
+			}
+			if enough {
+				stop()
+			}
+		case <-watching.Done():
+			running.Wait()
+			return session.Polled.Join(*sampled.Load(), o.Named), nil
+		}
+	}
+}

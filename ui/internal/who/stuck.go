@@ -1,0 +1,114 @@
+package who
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/trace"
+)
+
+// The inspector decides which locks are stuck. A report lists them as findings, beside the lock bugs.
+
+// FindingIDs lists the kinds of a report's findings, in its order.
+func FindingIDs() []string { return slices.Concat(StuckIDs(), trace.IDs()) }
+
+// StuckIDs lists the findings of stuck locks, which have the names of their statuses.
+func StuckIDs() (ids []string) {
+	for _, name := range inspect.StuckStatuses() {
+		if name != inspect.StatusDeadlock { // one of the lock bugs, with its commands as evidence
+			ids = append(ids, string(name))
+		}
+	}
+	return ids
+}
+
+func stuckFinding(l *inspect.Lock, now time.Time) (f trace.Finding, stuck bool) {
+	cause, stuck := l.StuckFinding()
+	if !stuck || l.Status().Name == inspect.StatusDeadlock {
+		return f, false
+	}
+	status := l.Status()
+	return trace.Finding{
+		ID: string(status.Name), DB: l.ID.DB, Key: l.ID.Key, Severity: evidence.High, Confidence: confidenceOf(status), Count: 1, Last: now,
+		Summary: cause.Text, Fix: cause.Advice,
+	}, true
+}
+
+// confidenceOf never confirms: the status says what a lock looks like, and only its holder knows.
+func confidenceOf(status inspect.Status) trace.Confidence {
+	if status.Unconfirmed {
+		return trace.Suspected
+	}
+	return trace.Likely
+}
+
+// WithStuck adds the locks that were stuck when they were last read, to a report without polling.
+func (r Report) WithStuck() Report {
+	r.Findings = slices.Clone(r.Findings)
+	for _, l := range r.Locks {
+		if f, stuck := stuckFinding(l.State, l.At); stuck {
+			r.Findings = append(r.Findings, f)
+		}
+	}
+	sortFindings(r.Findings)
+	return r
+}
+
+// stuckLock is a lock that is stuck, or was until its hold ended.
+type stuckLock struct {
+	trace.Finding
+	token string // of the stuck hold
+	ended bool
+}
+
+// noteStuck updates the stuck locks. One whose alarm has ended while its hold lasts was not stuck after
+// all, or is now part of another's problem.
+func (p *Polled) noteStuck(s inspect.Snapshot) {
+	unlisted := maps.Clone(p.stuck)
+	for _, l := range s.Locks {
+		f, stuck := stuckFinding(l, s.At)
+		known := p.stuck[l.ID.Key]
+		if !stuck && known == nil {
+			continue
+		}
+		delete(unlisted, l.ID.Key)
+		holder, _ := l.Holder()
+		switch {
+		case stuck && known == nil && len(p.stuck) >= maxIncidents:
+			p.dropped = true
+		case stuck:
+			f.Count = known.countWith(f)
+			p.stuck[l.ID.Key] = &stuckLock{Finding: f, token: holder.Token}
+		case known.ended || l.State == inspect.Unknown:
+		case l.State == inspect.Held && holder.Token == known.token && known.ID != string(inspect.StatusConvoy):
+			delete(p.stuck, l.ID.Key)
+		default:
+			known.ended = true
+		}
+	}
+	for _, known := range unlisted {
+		known.ended = true
+	}
+}
+
+// countWith is how often a lock has been stuck, given that it is now. The receiver may be nil.
+func (k *stuckLock) countWith(now trace.Finding) int {
+	switch {
+	case k == nil:
+		return now.Count
+	case k.ended:
+		return k.Count + now.Count
+	}
+	return k.Count
+}
+
+func (k *stuckLock) finding() trace.Finding {
+	f := k.Finding
+	if k.ended {
+		f.Summary = "Until " + f.Last.Format(time.TimeOnly) + ": " + f.Summary
+	}
+	return f
+}
