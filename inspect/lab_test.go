@@ -120,8 +120,9 @@ func bothKinds(t *testing.T, test func(*testing.T, lab.Kind)) {
 // watching runs a Watch and hands its snapshots to until, one after the other,
 // until that returns true.
 type watching struct {
-	t     *testing.T
-	snaps chan Snapshot
+	t      *testing.T
+	snaps  chan Snapshot
+	pauses chan chan struct{}
 }
 
 func (f *field) watch() *watching {
@@ -132,12 +133,14 @@ func (f *field) watch() *watching {
 func watchOf(t *testing.T, i *Inspector) *watching {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &watching{t: t, snaps: make(chan Snapshot)}
+	w := &watching{t: t, snaps: make(chan Snapshot), pauses: make(chan chan struct{})}
 	done := make(chan error, 1)
 	go func() {
 		done <- i.Watch(ctx, func(s Snapshot) {
 			select {
 			case w.snaps <- s:
+			case resumed := <-w.pauses:
+				<-resumed
 			case <-ctx.Done():
 			}
 		})
@@ -149,6 +152,14 @@ func watchOf(t *testing.T, i *Inspector) *watching {
 		}
 	})
 	return w
+}
+
+// betweenPolls keeps the Watch from seeing any state until do has returned.
+func (w *watching) betweenPolls(do func()) {
+	resumed := make(chan struct{})
+	defer close(resumed)
+	w.pauses <- resumed
+	do()
 }
 
 // until returns the first snapshot that satisfies the condition. The limit is

@@ -28,8 +28,8 @@ type Facts struct {
 
 	RunID     string
 	Uptime    Maybe[time.Duration]
-	Restarted time.Time // when a new run ID was first seen
-	Replaced  time.Time // a time before the first reply with that run ID
+	Restarted time.Time // when the new run ID of a restart was first seen
+	Replaced  time.Time // a time before the first reply with the last new run ID
 	Cluster   bool
 	ReplID    string
 	Promoted  bool // a primary that was a replica
@@ -38,6 +38,13 @@ type Facts struct {
 	Replicas  Maybe[int]
 	Lag       Maybe[time.Duration] // of the replica that is furthest behind
 	Good      Maybe[int]           // replicas that count for min-replicas-to-write
+
+	// FailedOver says that the last new run ID is that of a replica which took over the address.
+	FailedOver bool
+	ReplOffset Maybe[int64] // the bytes written under ReplID
+	// The server has the writes under FormerReplID that precede the offset FormerReplEnd.
+	FormerReplID  string
+	FormerReplEnd int64
 
 	Eviction         string
 	MaxMemory        Maybe[int64]
@@ -85,6 +92,15 @@ type Peer struct {
 
 // Started is the earliest time at which the server can have started: uptime has whole seconds.
 func (f Facts) Started() time.Time { return f.At.Add(-f.Uptime.Value - time.Second) }
+
+// TookOverFrom reports whether the server is a replica of the one that had its address before, and not that
+// server after a restart. The address may move just before the promotion, or just after the old primary has
+// become a replica.
+func (f Facts) TookOverFrom(before *Facts) bool {
+	sameData := before.ReplID != "" && (f.FormerReplID == before.ReplID || f.ReplID == before.ReplID)
+	ranBeside := f.Uptime.Known && f.At.Add(-f.Uptime.Value+time.Second).Before(before.At)
+	return sameData && (f.Promoted || ranBeside && before.Role == "master")
+}
 
 // Forgets reports whether persistence is known to be off.
 func (f Facts) Forgets() bool {

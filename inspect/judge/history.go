@@ -53,6 +53,8 @@ type History struct {
 	lastOutage map[string]time.Time
 	// started is the earliest possible start time of each node that restarted during an outage.
 	started map[string]time.Time
+	// kept is the time up to which each node is known to have kept all writes through its last outage.
+	kept map[string]time.Time
 	// evicted is each node's last period of evictions. One that may predate the watch has no start.
 	evicted  map[string]period
 	flushed  map[string]period // in which each node was last flushed
@@ -81,7 +83,7 @@ func NewHistory(r Rules) *History {
 	r.Holds.Seed(r.Groups)
 	return &History{
 		Rules: r, journal: journal{size: r.EventRing}, locks: newLockHistories(maxLockEvents),
-		lastOutage: map[string]time.Time{}, started: map[string]time.Time{}, failovers: map[string]*Failover{},
+		lastOutage: map[string]time.Time{}, started: map[string]time.Time{}, kept: map[string]time.Time{}, failovers: map[string]*Failover{},
 		evicted: map[string]period{}, flushed: map[string]period{}, noExpiry: map[string]period{}, failoverReports: map[string]*failoverReport{},
 		alarms: map[string]*alarm{}, leaks: map[string]*leak{},
 	}

@@ -40,7 +40,7 @@ func (t *History) WithFailovers(found []NodeFinding) []NodeFinding {
 		found = slices.DeleteFunc(found, func(f NodeFinding) bool { return f.ID == evidence.FindingPromoted && slices.Contains(f.Nodes, node) })
 		found = append(found, NodeFinding{Nodes: []string{node}, Finding: Finding{
 			ID: FindingFailover, Severity: Medium, At: happenedAt(in.at),
-			Text:   fmt.Sprintf("%s failed over from %s to %s at %s: %s.", node, in.From, in.To, in.at.Format(time.TimeOnly), in.holds()),
+			Text:   fmt.Sprintf("%s failed over %s at %s: %s.", node, in.route(), in.at.Format(time.TimeOnly), in.holds()),
 			Advice: "Check the work done under locks around that time: both primaries may have granted a lock, also one that dlock did not see.",
 		}})
 		slices.SortStableFunc(found, func(a, b NodeFinding) int { return slices.Compare(a.Nodes, b.Nodes) })

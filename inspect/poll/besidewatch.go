@@ -92,7 +92,7 @@ func (t *table) applyAllQueued() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, m := range t.members {
-		if !m.busy {
+		if !m.busy && m.failures == 0 { // its first reply is compared with the samples from before the outage
 			t.applyQueued(m)
 		}
 	}

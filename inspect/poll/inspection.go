@@ -188,6 +188,7 @@ func (in *inspection) absorb(ctx context.Context, r reply) {
 	}
 	in.gaveUp = in.gaveUp || r.GaveUp
 	in.rerun(m, now)
+	in.noteSurvivors(m, r.Answers)
 	in.history.Counted(m.status.Name, &m.facts)
 	for n := range r.Answers {
 		in.answered(m, &r.Answers[n])

@@ -46,9 +46,9 @@ type member struct {
 	// count. It is zero if all do.
 	back time.Time
 
-	run     string                // the last run ID that the server reported
-	aofSize evidence.Maybe[int64] // of that run
-	restart restart
+	run      evidence.Facts // the last that had a run ID
+	restart  restart
+	survival survival
 	// lost is the longest remaining TTL of its locks at its last restart, unknown before a restart.
 	lost    evidence.Maybe[time.Duration]
 	earlier judge.EarlierLocks
@@ -168,30 +168,55 @@ func (in *inspection) become(m *member, state judge.NodeState, why string, now t
 	}
 }
 
-// rerun detects a restart by the member's run ID. A server that restarts between two polls is never
-// seen to be down, but can lose as much. The table still has its samples from before the restart.
+// rerun detects by the run ID that a member has restarted, or that its address now leads to a replica. A
+// server that is replaced between two polls is never seen to be down, but can lose as much. The table still
+// has its samples from before that.
 func (in *inspection) rerun(m *member, now time.Time) {
-	f := &m.facts
+	f, name, silent := &m.facts, m.status.Name, m.failures > 0
+	known, same := m.run.RunID != "", m.run.RunID == f.RunID
+	switch {
+	case m.moved != "": // replace has begun the comparison
+	case silent:
+		m.survival = survival{resumed: m.launched, before: m.run}
+	case known && !same && f.RunID != "":
+		m.survival = survival{resumed: f.Replaced, before: m.run}
+	}
 	if f.RunID == "" {
 		return
 	}
-	if m.run != "" && m.run != f.RunID {
+	if known && !same && !f.FailedOver {
 		m.lost = evidence.Known(in.longestOn(m, now))
 		m.restart = in.restartOf(m, now)
 	}
-	switch silent := m.failures > 0; {
-	case m.run == "" && f.Uptime.Known:
-		in.history.Away(m.status.Name, f.Started()) // ages from earlier runs of dlock may predate it
-	case m.run == "":
-	case silent && m.run == f.RunID:
-		in.history.RanOn(m.status.Name)
-	case silent && f.Uptime.Known:
-		in.history.Away(m.status.Name, f.Started()) // clients may have reached it long before dlock did
-	case !silent && m.run != f.RunID:
-		in.history.Away(m.status.Name, f.Replaced)
-		in.history.Add(judge.NodeBack(m.status.Name, "went down between refreshes, reachable again", true, now))
+	switch {
+	case !known && f.Uptime.Known:
+		in.history.Away(name, f.Started()) // ages from earlier runs of dlock may predate it
+	case !known, same && !silent:
+	case same:
+		in.history.RanOn(name)
+	case f.FailedOver && silent:
+		m.moved = m.status.Addr // become reports it
+	case f.FailedOver:
+		in.history.Away(name, f.Replaced.Add(-time.Nanosecond)) // samples from Replaced on are the new primary's
+		in.history.Add(judge.NodeReplaced(name, judge.Failover{From: m.status.Addr, To: m.status.Addr}, now))
+	case !silent:
+		in.history.Away(name, f.Replaced)
+		in.history.Add(judge.NodeBack(name, "went down between refreshes, reachable again", true, now))
+	case f.Uptime.Known:
+		in.history.Away(name, f.Started()) // clients may have reached it long before dlock did
 	}
-	m.run, m.aofSize = f.RunID, f.AOFSize
+	m.run = *f
+}
+
+// noteSurvivors tells the judge what a reply shows of the writes that a member kept through its last outage.
+func (in *inspection) noteSurvivors(m *member, answers []store.Question) {
+	if m.survival.resumed.IsZero() {
+		return
+	}
+	for n := range answers {
+		m.survival.compare(&answers[n].Before, &answers[n].Sample)
+	}
+	in.history.Kept(m.status.Name, m.survival.keptThrough(&m.facts))
 }
 
 // longestOn is the longest remaining TTL of a member's locks, by its last samples.

@@ -41,7 +41,7 @@ func (w witness) storedIn(one evidence.Sample) bool {
 
 // restartOf picks the witnesses. It must run before any reply of the restarted server is stored.
 func (t *table) restartOf(m *member, now time.Time) restart {
-	r := restart{at: now, aofSize: m.aofSize}
+	r := restart{at: now, aofSize: m.run.AOFSize}
 	for _, k := range t.known {
 		voter := t.place(m, k.key)
 		one, ok := k.sample(voter)

@@ -89,6 +89,7 @@ func (m *member) replace(before *member) {
 	}
 	m.moved = before.status.Addr
 	m.was = before.status.State
+	m.survival = survival{resumed: m.status.Since, before: before.run}
 }
 
 // at returns the member of a server, or nil.

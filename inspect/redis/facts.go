@@ -176,7 +176,10 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if before.RunID != "" && f.RunID != "" && before.RunID != f.RunID {
-		f.Restarted, f.Replaced = received, received
+		f.Replaced, f.FailedOver = received, f.TookOverFrom(&before)
+		if !f.FailedOver {
+			f.Restarted = received
+		}
 		if p.connectedAt.After(before.At) {
 			f.Replaced = p.connectedAt
 		}

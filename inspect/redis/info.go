@@ -20,6 +20,7 @@ const (
 // clearInfo resets the facts that come only from INFO, so that none outlives a reply that lacks it.
 func clearInfo(f *evidence.Facts) {
 	f.Version, f.RunID, f.ReplID, f.Cluster = "", "", "", false
+	f.ReplOffset, f.FormerReplID, f.FormerReplEnd = evidence.Maybe[int64]{}, "", 0
 	f.Loading, f.Promoted, f.Paused = false, false, false
 	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
 	f.Replicas, f.Good, f.Peers = evidence.Maybe[int]{}, evidence.Maybe[int]{}, nil
@@ -36,7 +37,7 @@ func readInfo(f *evidence.Facts, text string) {
 	var databases []evidence.Database
 	counts := map[string]*evidence.Maybe[int64]{
 		"maxmemory": &f.MaxMemory, "used_memory": &f.UsedMemory, "aof_current_size": &f.AOFSize,
-		"evicted_keys": &f.Evicted, "expired_keys": &f.Expired,
+		"evicted_keys": &f.Evicted, "expired_keys": &f.Expired, "master_repl_offset": &f.ReplOffset,
 	}
 	text = text[:min(len(text), maxInfoBytes)]
 	for line := range strings.Lines(text) {
@@ -112,6 +113,7 @@ func readInfo(f *evidence.Facts, text string) {
 		}
 	}
 	f.Promoted = f.Role == "master" && past.wasReplica()
+	f.FormerReplID, f.FormerReplEnd = past.inherited, past.forked
 	if valkey != "" {
 		f.Version = valkey
 	}
@@ -134,16 +136,18 @@ func readFlushes(reply any) evidence.Maybe[evidence.Flushes] {
 
 // lineage is the replication history in INFO.
 type lineage struct {
-	inherited   bool  // the data was written under another replication id
-	neverSynced bool  // no byte has come from a primary; reported from Redis 7 on
-	forked      int64 // the offset at which the present id begins
-	backlog     int64 // the offset at which the backlog begins
+	inherited   string // the replication id under which the data was written before, "" for none
+	neverSynced bool   // no byte has come from a primary; reported from Redis 7 on
+	forked      int64  // the offset at which the present id begins
+	backlog     int64  // the offset at which the backlog begins
 }
 
 func (l *lineage) read(name, value string) {
 	switch name {
 	case "master_replid2":
-		l.inherited = len(value) == 40 && strings.Trim(value, "0") != ""
+		if len(value) == 40 && strings.Trim(value, "0") != "" {
+			l.inherited = value
+		}
 	case "total_net_repl_input_bytes":
 		l.neverSynced = value == "0"
 	case "second_repl_offset":
@@ -157,7 +161,7 @@ func (l *lineage) read(name, value string) {
 // own snapshot. If the statistics were reset, a backlog that starts before the current ID still shows
 // that the server was a replica.
 func (l *lineage) wasReplica() bool {
-	return l.inherited && (!l.neverSynced || 0 < l.backlog && l.backlog < l.forked)
+	return l.inherited != "" && (!l.neverSynced || 0 < l.backlog && l.backlog < l.forked)
 }
 
 // readReplica parses a line such as slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1.

@@ -1,0 +1,51 @@
+package poll
+
+import (
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// survival determines up to when a server has kept its writes through a restart or failover. A server loses
+// its newest writes first, so one that survived vouches for all earlier ones, and for no later one.
+type survival struct {
+	// resumed is when the new server was first queried, zero if there was no outage. Earlier samples are
+	// those of the old one.
+	resumed time.Time
+	before  evidence.Facts // the old server's last
+	// newest is the latest time after which a surviving lock is known to have been written.
+	newest   time.Time
+	survivor bool
+}
+
+// compare takes a key's last two samples. Only an unchanged expiry shows that no client has written the key again.
+func (s *survival) compare(before, after *evidence.Sample) {
+	spansOutage := before.Sent().Before(s.resumed) && !after.Sent().Before(s.resumed)
+	if !spansOutage || before.Presence != evidence.Present || before.Content() != evidence.Legible || !evidence.SameValue(*before, *after) {
+		return
+	}
+	tokens := before.Reading.Tokens()
+	unique := len(tokens) > 0 && !before.Reading.Repeats(tokens[0])
+	unchanged := evidence.SameGrant(*before, *after) && (!before.Never || unique)
+	s.survivor = s.survivor || unchanged || unique
+	if unchanged && before.AbsentAt().After(s.newest) {
+		s.newest = before.AbsentAt()
+	}
+}
+
+// keptThrough is the time up to which the server with these facts has all writes, zero if that is unknown.
+func (s *survival) keptThrough(f *evidence.Facts) time.Time {
+	old := &s.before
+	restarted := f.Restarted.After(old.At) && !f.Promoted // a replica has its own file, which shows nothing about its lag
+	aofLoaded := restarted && s.survivor && old.AOFSize.Known && f.AOFSize.Known && f.AOFSize.Value >= old.AOFSize.Value
+	wasItsReplica := old.Role == "replica" && old.ReplID != "" && old.ReplID == f.ReplID
+	if aofLoaded || wasItsReplica {
+		return s.resumed
+	}
+	replicated := old.ReplID != "" && old.ReplID == f.FormerReplID && old.ReplOffset.Known && f.FormerReplEnd > old.ReplOffset.Value
+	// A poll reads the offset last, but its locks are dated when they are classified, just after that.
+	if read := old.At.Add(MinInterval); replicated && read.After(s.newest) {
+		return read
+	}
+	return s.newest
+}
