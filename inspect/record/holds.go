@@ -129,6 +129,7 @@ func (m *summing) close(e *inspect.Event, how inspect.EventKind) {
 	delete(m.open, e.Key)
 	if e.Forgotten() {
 		l := m.of(e.Key)
+		l.LossUnconfirmed = e.Why().Has(inspect.CauseUnconfirmed) && (l.LossUnconfirmed || !l.Forgotten)
 		l.Forgotten, l.FailedOver = true, e.Why().Has(inspect.CauseFailover)
 	}
 	h.To, h.Ended, h.Text, h.Reason, h.Late = e.At, how, e.Text, e.Reason, e.Late()

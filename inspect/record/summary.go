@@ -75,6 +75,8 @@ type LockSummary struct {
 	Status inspect.Status
 	// FailedOver says that it was last Forgotten in a failover.
 	FailedOver bool
+	// LossUnconfirmed says that it may have been released instead, each time that it was Forgotten.
+	LossUnconfirmed bool
 	// Awaited says that somebody waited for the lock.
 	Awaited bool
 }

@@ -16,6 +16,7 @@ import (
 // overview writes "Summary", in the order in which people ask after an incident.
 func (r report) overview(s *record.Summary) {
 	r.heading("Summary")
+	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) })
 	for _, w := range firstFew(s.Waits) {
 		r.shortWait(s, &w)
 	}
@@ -31,7 +32,10 @@ func (r report) overview(s *record.Summary) {
 	r.shortHeard(s)
 	r.shortNodes(s)
 	r.shortReleases(s)
-	r.shortFindings(s, func(f *record.Found) bool { return f.Key != "" && f.ID != inspect.WordBlocking })
+	r.shortFindings(s, "serious finding", func(f *record.Found) bool {
+		reported := isLockBug(f.Finding) || f.ID == inspect.WordBlocking || duringShortage(s, f)
+		return f.Severity == inspect.High && f.Key != "" && !reported
+	})
 	r.shortGaps(s)
 	r.totals(s)
 }
@@ -173,27 +177,29 @@ func (r report) shortNodes(s *record.Summary) {
 		r.line("* %s %s", outageText(o, prose(o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
 	}
 	r.seeBelow(len(s.Outages), "outage")
-	r.losses(s, "lost in a node restart", s.Missed > 0, func(l record.LockSummary) bool { return l.Forgotten && !l.FailedOver && !flushed(l) })
-	r.losses(s, "lost in a flush", s.Missed > 0, flushed)
-	r.losses(s, "lost in a failover", s.Missed > 0, func(l record.LockSummary) bool { return l.FailedOver })
+	r.dataLosses(s, "node restart", func(l record.LockSummary) bool { return l.Forgotten && !l.FailedOver && !flushed(l) })
+	r.dataLosses(s, "flush", flushed)
+	r.dataLosses(s, "failover", func(l record.LockSummary) bool { return l.FailedOver })
 	unlisted := slices.ContainsFunc(s.Locks, func(l record.LockSummary) bool { return l.Count > len(l.Holds) && !evicted(l) })
 	r.losses(s, "evicted", s.Missed > 0 || unlisted, surelyEvicted)
 	r.losses(s, "possibly evicted", s.Missed > 0 || unlisted, func(l record.LockSummary) bool { return evicted(l) && !surelyEvicted(l) })
-	r.shortFindings(s, func(f *record.Found) bool { return f.Key == "" })
+	r.shortFindings(s, "serious finding", func(f *record.Found) bool { return f.Severity == inspect.High && f.Key == "" })
 }
 
-func (r report) shortFindings(s *record.Summary, wanted func(*record.Found) bool) {
-	// Two possible holders belong in the summary, unless they are muted.
-	serious := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool {
-		twoHolders := f.ID == evidence.FindingRetaken && f.Severity != inspect.Low
-		return f.Severity != inspect.High && !twoHolders || !wanted(&f)
-	})
+// dataLosses lists the locks that were missing after one kind of event, those that may have been released apart.
+func (r report) dataLosses(s *record.Summary, event string, missing func(record.LockSummary) bool) {
+	r.losses(s, "lost in a "+event, s.Missed > 0, func(l record.LockSummary) bool { return missing(l) && !l.LossUnconfirmed })
+	r.losses(s, "possibly lost in a "+event, s.Missed > 0, func(l record.LockSummary) bool { return missing(l) && l.LossUnconfirmed })
+}
+
+func (r report) shortFindings(s *record.Summary, thing string, wanted func(*record.Found) bool) {
+	serious := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool { return !wanted(&f) })
 	for _, f := range firstFew(serious) {
 		when := r.while(f.From, f.To, f.Over, f.Cut)
 		if f.Once {
 			when = "at " + r.clock(f.From)
 		}
-		what := inMarkdown(words.FindingName(f.Finding))
+		what := findingName(f.Finding)
 		switch {
 		case onlyStarted(&f):
 			what = "started"
@@ -202,7 +208,7 @@ func (r report) shortFindings(s *record.Summary, wanted func(*record.Found) bool
 		}
 		r.line("* %s: %s %s", r.about(&f), what, when)
 	}
-	r.seeBelow(len(serious), "serious finding")
+	r.seeBelow(len(serious), thing)
 }
 
 func (r report) shortReleases(s *record.Summary) {

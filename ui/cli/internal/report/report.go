@@ -55,6 +55,7 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 			r.line("\n%s.", capital(inMarkdown(note)))
 		}
 	}
+	s = lockBugsFirst(s)
 	r.target(s)
 	r.overview(s)
 	r.waits(s)
@@ -279,13 +280,14 @@ func (r report) lasted(d time.Duration, over, cut bool) string {
 }
 
 func (r report) findings(s *record.Summary) {
-	if len(s.Findings) == 0 {
+	listed := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool { return duringShortage(s, &f) })
+	if len(listed) == 0 {
 		return
 	}
 	r.heading("Findings")
 	r.line("Each finding is shown as of its start time.\n")
 	r.table("Start", "Duration", "Severity", "Subject", "Finding", "Action")
-	for _, f := range s.Findings[:min(maxFindings, len(s.Findings))] {
+	for _, f := range listed[:min(maxFindings, len(listed))] {
 		lasted := r.lasted(f.To.Sub(f.From), f.Over, f.Cut)
 		if f.Once {
 			lasted = "-"
@@ -297,7 +299,7 @@ func (r report) findings(s *record.Summary) {
 		if len(f.Alike) > 0 {
 			f.Text += " Also found on " + strings.Join(f.Alike, ", ") + "."
 		}
-		id := inMarkdown(words.FindingName(f.Finding)) + ": "
+		id := findingName(f.Finding) + ": "
 		if onlyStarted(&f) {
 			id, f.Text = "", f.Text+" This may have been its first start."
 			if f.Advice != "" {
@@ -307,7 +309,7 @@ func (r report) findings(s *record.Summary) {
 		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f),
 			id+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
 	}
-	r.more(maxFindings, len(s.Findings))
+	r.more(maxFindings, len(listed))
 }
 
 func (r report) locks(s *record.Summary) {
@@ -326,6 +328,8 @@ func (r report) locks(s *record.Summary) {
 		key, worst := keyInMarkdown(l.Key), inMarkdown(text.Clean(l.Worst.ID))
 		if l.Perhaps() {
 			key, worst = key+" (possible lock)", ""
+		} else if l.Worst.Unconfirmed {
+			worst += " (unconfirmed)"
 		}
 		r.row(key, held, all, longest, by, fmt.Sprint(l.HandOvers), cmp.Or(inMarkdown(words.StatusWord(worstStatus(l))), "-"), cmp.Or(worst, "-"))
 	}
@@ -337,7 +341,7 @@ func worstStatus(l record.LockSummary) inspect.Status {
 	switch {
 	case l.Status.Name != "":
 	case l.Forgotten || evicted(l):
-		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: !l.Forgotten && !surelyEvicted(l)}
+		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: (!l.Forgotten || l.LossUnconfirmed) && !surelyEvicted(l)}
 	case l.Count > 0:
 		return inspect.Status{Name: inspect.StatusHeld}
 	}

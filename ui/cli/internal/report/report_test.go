@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -104,4 +105,33 @@ func TestTheSummaryNamesTwoPossibleHolders(t *testing.T) {
 		return record.Found{Key: key, Finding: inspect.Finding{ID: id, Severity: inspect.Medium}}
 	}
 	wantReport(t, &record.Summary{Findings: []record.Found{found("a", "retaken"), found("b", "stuck")}}, []string{"* `a`: TWO-HOLDERS?"}, []string{"* `b`"})
+}
+
+func TestAReportKeepsTheDoubtOfAFinding(t *testing.T) {
+	suspected := inspect.Finding{ID: "foreign-release", Severity: inspect.High, Unconfirmed: true, Text: "It was deleted."}
+	wantReport(t, &record.Summary{
+		Findings: []record.Found{{Key: "c", Finding: suspected}},
+		Locks: []record.LockSummary{
+			{Key: "a", Count: 1, Forgotten: true, LossUnconfirmed: true}, {Key: "b", Count: 1, Forgotten: true}, {Key: "c", Count: 1, Worst: suspected},
+		},
+	}, []string{
+		"**1 lock possibly lost in a node restart**; the holders may have kept running: `a`\n",
+		"**1 lock lost in a node restart**; the holders may have kept running: `b`\n", "| LOST? |", "| LOST |",
+		"* `c`: foreign-release (unconfirmed)", "| foreign-release (unconfirmed): It was deleted.", "| foreign-release (unconfirmed) |",
+	}, nil)
+}
+
+func TestAnOutageDoesNotHideALockBug(t *testing.T) {
+	from, to := clitest.Now, clitest.Now.Add(5*time.Second)
+	s := &record.Summary{Shortages: []record.Shortage{{Of: 1, Needed: 1, From: from, To: to, Over: true}}}
+	for n := range maxFindings {
+		key := fmt.Sprint("job:", n)
+		s.Locks = append(s.Locks, record.LockSummary{Key: key, Count: 1, Forgotten: true})
+		for _, id := range []string{"unknown", "lost"} {
+			s.Findings = append(s.Findings, record.Found{Key: key, Finding: inspect.Finding{ID: id, Severity: inspect.High}, From: from, To: to})
+		}
+	}
+	s.Locks = append(s.Locks, record.LockSummary{Key: "bug", Count: 1})
+	s.Findings = append(s.Findings, record.Found{Key: "bug", Finding: inspect.Finding{ID: "overrun", Severity: inspect.Medium}})
+	wantReport(t, s, []string{"## Summary\n\n* `bug`: overrun", "| medium | `bug` | overrun", "--- |\n| `bug` |"}, []string{"state unknown", "| unknown: "})
 }

@@ -1,0 +1,52 @@
+package report
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/record"
+	"dlock/ui/words"
+)
+
+// This file decides the order and the names of findings in a report.
+
+// isLockBug reports whether a finding is a fault in how clients use a lock, unless it is minor or muted.
+// A lost lock is a result of its outage.
+func isLockBug(f inspect.Finding) bool {
+	bug := f.ID == evidence.FindingRetaken || evidence.KindOf(f.ID).Is(evidence.LockBug) && f.ID != evidence.FindingLost
+	return bug && f.Severity != inspect.Low
+}
+
+// lockBugsFirst returns a copy of the summary in which lock bugs precede all other findings and locks.
+// An outage gives every lock a finding, which would push them out of the lists.
+func lockBugsFirst(s *record.Summary) *record.Summary {
+	out, buggy := *s, make(map[string]bool)
+	out.Findings = moveToFront(s.Findings, func(f record.Found) bool { return isLockBug(f.Finding) })
+	for _, f := range out.Findings {
+		if isLockBug(f.Finding) {
+			buggy[f.Key] = true
+		}
+	}
+	out.Locks = moveToFront(s.Locks, func(l record.LockSummary) bool { return buggy[l.Key] })
+	return &out
+}
+
+func moveToFront[T any](all []T, selected func(T) bool) []T {
+	front := slices.DeleteFunc(slices.Clone(all), func(one T) bool { return !selected(one) })
+	return append(front, slices.DeleteFunc(slices.Clone(all), selected)...)
+}
+
+// duringShortage reports whether a finding only repeats, for one lock, that too few nodes were readable.
+func duringShortage(s *record.Summary, f *record.Found) bool {
+	return f.ID == evidence.FindingUnknown && slices.ContainsFunc(s.Shortages, func(o record.Shortage) bool {
+		return !f.From.Before(o.From) && !f.To.After(o.To)
+	})
+}
+
+func findingName(f inspect.Finding) string {
+	if f.Unconfirmed {
+		return inMarkdown(words.FindingName(f)) + " (unconfirmed)"
+	}
+	return inMarkdown(words.FindingName(f))
+}
