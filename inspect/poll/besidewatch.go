@@ -27,12 +27,13 @@ func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 		k := in.enter(key)
 		k.track = theirs.track.Clone()
 		for _, m := range in.members {
-			from := live.at(m.server)
-			if from == nil {
+			// The Watch may still have the slot map from before a migration.
+			from, voter := live.at(m.server), in.place(m, key)
+			if from == nil || voter < 0 {
 				continue
 			}
 			if one, ok := theirs.sample(live.place(from, key)); ok {
-				in.take(k, in.place(m, key), one)
+				in.take(k, voter, one)
 			}
 		}
 	}
