@@ -88,7 +88,7 @@ func (s Sample) Succeeds(before Sample) Sample {
 	if !before.ReadAt().IsZero() && s.ReadAt().After(before.ReadAt()) {
 		s.Gap = max(s.Gap, s.ReadAt().Sub(before.ReadAt()))
 	}
-	if s.IdleAsked && before.Touched != nil && !TouchedBetween(before, s.TouchedAt()) {
+	if s.IdleAsked && before.Touched != nil && !TouchedBetween(before, s.TouchedAt()) && !s.hidesAccesses(&before) {
 		// The last access was our own read, or the one that is already known.
 		s.Idle, s.Touched = before.Idle, before.Touched
 	}

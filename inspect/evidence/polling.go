@@ -37,6 +37,15 @@ func (s *Sample) Active() bool {
 	return s.polling != nil || idleIsCurrent && s.Idle <= 1
 }
 
+// hidesAccesses reports whether the idle time has been short for longer than one read explains, and no access
+// was noticed meanwhile. Our own reads are then so frequent that the key cannot be said to have stayed idle.
+func (s *Sample) hidesAccesses(before *Sample) bool {
+	if s.polling == nil || s.Sent().Sub(before.ReadAt()) > IdleGrain+time.Second {
+		return false
+	}
+	return time.Duration(MomentOf(s.Sent())-max(s.polling.since, MomentOf(before.TouchedAt()))) >= pollingSpan
+}
+
 // ExpectsRead reports whether an access to the key at this time is most likely a read:
 // the key is in constant use by a client that has left it unchanged so far, or was just
 // renewed, which other dlock processes notice.

@@ -133,3 +133,21 @@ func TestPack(t *testing.T) {
 		t.Error("nothing takes room")
 	}
 }
+
+// A waiter's attempts all fall just after one of our reads if those come each second, as during a trace.
+func TestFrequentReadsDoNotMakeAKeyIdle(t *testing.T) {
+	now, reading := time.Unix(1e9, 0), Decode(dialect.Text("lock:a", "token"), dialect.Libraries{})
+	read := func(idle uint32) Sample {
+		at := &Trip{now, now}
+		return Sample{Presence: Present, Never: true, Reading: reading, Asked: at, Read: at, Touched: at, Idle: idle, IdleAsked: true}
+	}
+	s := read(600)
+	for second := 1; second < 20; second++ {
+		now = now.Add(time.Second)
+		s = read(0).Succeeds(s)
+		idle := now.Sub(s.TouchedAt())
+		if second < 3 && idle < 600*time.Second || second > 5 && idle > pollingSpan {
+			t.Errorf("after %d s of reads it is idle for %v", second, idle)
+		}
+	}
+}

@@ -189,7 +189,12 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 		return time.Time{}
 	}
 	s, _ := c.find(id, token)
-	return fromMillis(s.quietSince(s.used, used, c.now()))
+	now := c.now()
+	since := s.quietSince(s.used, used, now)
+	if since != 0 && now.Sub(used) < 2*time.Second { // a key that is polled can have an idle time of 1 s
+		since = s.used + now.UnixMilli() - s.last
+	}
+	return fromMillis(since)
 }
 
 func fromMillis(ms int64) time.Time {

@@ -176,3 +176,21 @@ func TestAWatchSharesItsAges(t *testing.T) {
 		t.Errorf("renewed after the watch: %v", own)
 	}
 }
+
+func TestRunsInQuickSuccessionDoNotMakeAPolledKeyIdle(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
+	l := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Owners: []inspect.Owner{{Token: "worker", Holds: true}}}
+	for run := range 30 {
+		used := now.Add(-time.Duration(run%2) * time.Second)
+		if before := ages.UsedBefore(l.ID, "worker", used); !before.IsZero() {
+			used = before
+		}
+		l.Idle = inspect.Known(now.Sub(used))
+		if l.Idle.Value > time.Second {
+			t.Fatalf("at run %d it is idle for %v", run, l.Idle.Value)
+		}
+		ages.Record(now, []*inspect.Lock{l})
+		now = now.Add(time.Second)
+	}
+}
