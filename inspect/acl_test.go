@@ -153,7 +153,7 @@ func TestLeastUserLooks(t *testing.T) {
 	for n, rules := range g.optional {
 		command, _, _ := strings.Cut(strings.ToUpper(strings.TrimPrefix(rules[0], "+")), "|")
 		switch command {
-		case "CLIENT", "SELECT", "CLUSTER", "ASKING":
+		case "CLIENT", "PSUBSCRIBE", "SELECT", "CLUSTER", "ASKING":
 			continue // see below
 		}
 		others := slices.Clone(g.needed)

@@ -1,11 +1,22 @@
 package cli
 
 import (
+	"context"
+	"errors"
+	"net"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/inspect"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -44,12 +55,55 @@ func TestACLIsThatOfThePage(t *testing.T) {
 					t.Errorf("%s: %q is not in the page", role, line)
 				}
 			}
+			for _, line := range known {
+				optional := strings.Contains(line, "+cluster|") || strings.HasSuffix(line, "+asking") || strings.HasSuffix(line, "+config|get")
+				if !optional && !slices.Contains(lines, line) {
+					t.Errorf("%s: %q is not printed", role, line)
+				}
+			}
 			if slots := strings.Contains(e.out, "+cluster|slots"); slots != (strings.Contains(url, "cluster") && role != "sentinel") {
 				t.Errorf("%s, %s: cluster|slots is %v", role, url, slots)
 			}
 			if len(e.readOnly) != 0 {
 				t.Errorf("%s: it connected", role)
 			}
+		}
+	}
+}
+
+func TestLeastUsersThatArePrintedReadIdleTimesAndNotifications(t *testing.T) {
+	t.Parallel()
+	const key = "jobs[1]:lock:a"
+	n := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--notify-keyspace-events", "Kgxe"}}).Nodes()[0]
+	url, admin := "redis://"+n.Addr()+"/2", redis.NewClient(&redis.Options{Addr: n.Addr(), DB: 2})
+	defer admin.Close()
+	for _, role := range []string{"look", "who"} {
+		host, port, _ := net.SplitHostPort(n.Addr())
+		create := exec.CommandContext(t.Context(), "redis-cli", "-h", host, "-p", port)
+		create.Stdin = strings.NewReader(invocation{args: []string{"doctor", "--acl", role, "--node", url, "--prefix", "jobs[1]:lock:"}}.run(t).out)
+		if out, err := create.CombinedOutput(); err != nil || strings.Trim(string(out), "OK\n") != "" {
+			t.Fatalf("%s: %s, %v", role, out, err)
+		}
+		user, err := node.Open(url, node.Options{Username: "dlock-" + role, Password: "PASSWORD", Timeout: labtest.Patience})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer user.Close()
+		in := inspect.New([]*node.Node{user}, inspect.Config{Match: []string{`jobs\[1\]:lock:*`}, Interval: inspect.MinInterval})
+		admin.Set(t.Context(), key, tokenA, time.Hour)
+		if s, err := in.Get(t.Context(), key); err != nil || !s.Locks[0].Idle.Known {
+			t.Errorf("%s reads no idle time: %v", role, err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), labtest.Patience)
+		err = in.Watch(ctx, func(s inspect.Snapshot) {
+			admin.Expire(ctx, key, time.Hour)
+			if s.Target.Nodes[0].Notices.Value > 0 {
+				cancel()
+			}
+		})
+		cancel()
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("%s gets no notification: %v", role, err)
 		}
 	}
 }

@@ -1,44 +1,73 @@
 package doctorcmd
 
 import (
+	"cmp"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 )
 
 // aclRole is a role and the lines for redis-cli that make a user with the
-// permissions it needs. docs/acl.md has the same lines, and what may be added to
-// them.
+// permissions it needs. The lines in docs/acl.md are generated from these.
 type aclRole struct {
 	name  string
 	lines []string
 	// cluster are further lines for a Redis Cluster, none if it needs no more.
 	cluster []string
+	// risky lines are only in the manual, which says what they expose.
+	risky []string
+}
+
+// The channels of keyspace notifications. A server permits PSUBSCRIBE only for exactly the patterns of a rule.
+const (
+	keyspaceChannels = "&__keyspace@0__:lock:*"
+	keyeventChannels = "&__keyevent@0__:del &__keyevent@0__:expired &__keyevent@0__:evicted"
+)
+
+// inspecting are the rules that each add something to what SCAN and PTTL show.
+var inspecting = []string{
+	"+getrange",
+	"+get",
+	"+type",
+	"+object|idletime",
+	"+hlen +hgetall +hscan",
+	"+mget",
+	"+hmget",
+	"+zcard +zrange",
+	"+scard +smembers +sscan",
+	"+llen +lrange",
+	"+memory|usage",
+	"+pubsub|numsub +pubsub|shardnumsub",
+	"+script|exists",
+	"+time",
+	"+role",
+	"+info",
+	"+client|setname",
+	"+client|tracking +wait +subscribe +unsubscribe &__redis__:invalidate",
+	"+psubscribe +punsubscribe " + keyspaceChannels + " " + keyeventChannels,
+	"+select",
+}
+
+// setUser returns a line for each of the rules.
+func setUser(user string, rules ...string) (lines []string) {
+	for _, rule := range rules {
+		lines = append(lines, "ACL SETUSER "+user+" "+rule)
+	}
+	return lines
 }
 
 var acls = []aclRole{
 	{
-		name: "look",
-		lines: []string{
-			"ACL SETUSER dlock-look reset resetchannels on >PASSWORD ~lock:* +scan +pttl",
-			// The others are for holders, and for other databases.
-			"ACL SETUSER dlock-look +getrange",
-			"ACL SETUSER dlock-look +type",
-			"ACL SETUSER dlock-look +hlen +hgetall +hscan",
-			"ACL SETUSER dlock-look +mget",
-			"ACL SETUSER dlock-look +hmget",
-			"ACL SETUSER dlock-look +zcard +zrange",
-			"ACL SETUSER dlock-look +scard +smembers +sscan",
-			"ACL SETUSER dlock-look +llen +lrange",
-			"ACL SETUSER dlock-look +time",
-			"ACL SETUSER dlock-look +info",
-			"ACL SETUSER dlock-look +select",
-		},
-		cluster: []string{"ACL SETUSER dlock-look +cluster|slots", "ACL SETUSER dlock-look +cluster|nodes", "ACL SETUSER dlock-look +asking"},
+		name:    "look",
+		lines:   setUser("dlock-look", append([]string{"reset resetchannels on >PASSWORD ~lock:* +scan +pttl"}, inspecting...)...),
+		cluster: setUser("dlock-look", "+cluster|slots", "+cluster|nodes", "+asking"),
+		risky:   setUser("dlock-look", "+config|get"),
 	},
 	{
 		name: "release",
@@ -54,17 +83,19 @@ var acls = []aclRole{
 	{
 		name: "lock",
 		lines: []string{"ACL SETUSER dlock-lock reset resetchannels on >PASSWORD ~lock:* &lock:wake:* +select +eval +evalsha +get +set +del +exists +type +pttl +pexpire " +
-			"+hget +hgetall +hset +hdel +zadd +zrange +zrank +zrem +time +publish +subscribe +unsubscribe +ping +getrange +scan"},
+			"+hget +hgetall +hset +hdel +zadd +zrange +zrank +zrem +time +publish +subscribe +unsubscribe +ping +getrange +scan",
+			"ACL SETUSER dlock-lock +info", "ACL SETUSER dlock-lock +wait"},
 		cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},
 	},
 	{
 		name:    "who",
-		lines:   []string{"ACL SETUSER dlock-who reset resetchannels on >PASSWORD ~lock:* +select +scan +pttl +getrange +type +hlen +hgetall +zcard +zrange +scard +smembers +time +info +client|tracking " + who.Permissions},
+		lines:   setUser("dlock-who", "reset resetchannels on >PASSWORD ~lock:* +scan +pttl "+who.Permissions, strings.Join(inspecting, " ")),
 		cluster: []string{"ACL SETUSER dlock-who +cluster|slots", "ACL SETUSER dlock-who +cluster|nodes", "ACL SETUSER dlock-who +asking"},
 	},
 	{
-		name:  "sentinel",
-		lines: []string{"ACL SETUSER dlock-sentinel reset resetchannels on >PASSWORD +sentinel|get-master-addr-by-name +sentinel|master"},
+		name: "sentinel",
+		lines: setUser("dlock-sentinel", "reset resetchannels on >PASSWORD +sentinel|get-master-addr-by-name +sentinel|master",
+			"&* +sentinel|sentinels +sentinel|replicas +subscribe +unsubscribe +ping"),
 	},
 }
 
@@ -84,9 +115,24 @@ func printACL(f *cmdutil.Factory, name string) error {
 		lines = append(slices.Clone(lines), role.cluster...)
 	}
 	glob := cmdutil.EscapeGlob(f.Settings.Prefix())
-	patterns := strings.NewReplacer("~lock:*", aclPattern("~"+glob+"*"), "&lock:wake:*", aclPattern("&"+glob+"wake:*"))
+	db := "@" + strconv.Itoa(database(f)) + "__"
+	patterns := strings.NewReplacer("~lock:*", aclPattern("~"+glob+"*"), "&lock:wake:*", aclPattern("&"+glob+"wake:*"),
+		keyspaceChannels, aclPattern("&__keyspace"+db+":"+channelEscaper.Replace(f.Settings.Prefix())+"*"), "@0__", db)
 	_, err := io.WriteString(f.Stdout, patterns.Replace(strings.Join(lines, "\n"))+"\n")
 	return err
+}
+
+// channelEscaper escapes a prefix as the subscription does.
+var channelEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
+
+// database is the one that --db or else the first URL selects.
+func database(f *cmdutil.Factory) int {
+	for _, raw := range f.Settings.Nodes {
+		if u, err := node.ParseURL(raw); err == nil && u.DB >= 0 {
+			return cmp.Or(f.Settings.DB, u.DB)
+		}
+	}
+	return f.Settings.DB
 }
 
 // aclPattern writes a pattern for redis-cli. Redis takes no blank and no zero byte in a

@@ -41,9 +41,8 @@ lock:` + probeResource + ` expires within 10s, and its fencing token counter
 expires after a few days.
 
 --acl prints the redis-cli commands that create a least-privilege user, without
-connecting. The read-only role, "look", requires only the first command. The
-remaining commands allow reading holders and selecting a database. See
-docs/acl.md for optional permissions.
+connecting. The role "look" is read-only. docs/acl.md says what each
+permission is for, and which can be left out.
 
 Exit codes:
   0  no findings, or only low severity
