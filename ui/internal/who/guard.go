@@ -24,6 +24,8 @@ const (
 	cpuInterval       = 100 * time.Millisecond
 	// MONITOR escapes each byte on the server's main thread, which takes up to 80 ms for a command of this size.
 	maxCommand = 1 << 20
+	// A server that used less CPU time during a stall was held up by its network or its host, and not by MONITOR.
+	stallCPU = 500 * time.Millisecond
 )
 
 // guards is what the checks before a sample remember of a server.
@@ -34,6 +36,10 @@ type guards struct {
 	longest    time.Duration // the longest sample that the free memory allows, 0 for any
 	// stopped lasts for the pause, because INFO forgets a large command within seconds.
 	stopped error
+	// harmed lasts for the session: what made a sample block the server will happen again, and cannot be foreseen.
+	harmed error
+	// stalled is the last sample if it has stalled, until INFO has shown why.
+	stalled *sample
 	// received is the server's total input in bytes, and broken says that a sample has failed since.
 	received float64
 	broken   bool
@@ -54,13 +60,17 @@ func (s *server) check(ctx context.Context, force bool) error {
 }
 
 func (s *server) checkSafety(ctx context.Context, force bool) error {
-	if s.stopped != nil && !force {
-		return s.stopped
+	if refusal := cmp.Or(s.harmed, s.stopped); refusal != nil && !force && s.stalled == nil {
+		return refusal
 	}
-	if err := s.checkInfo(ctx, force); err != nil || force || s.resetWorks {
+	err := s.checkInfo(ctx, force)
+	if !force {
+		err = cmp.Or(s.harmed, s.stopped, err)
+	}
+	if err != nil || force || s.resetWorks {
 		return err
 	}
-	err := s.node.CheckReset(ctx)
+	err = s.node.CheckReset(ctx)
 	staged, ok := errors.AsType[*node.StageError](err)
 	switch kind := node.Classify(err); {
 	case err == nil:
@@ -72,15 +82,28 @@ func (s *server) checkSafety(ctx context.Context, force bool) error {
 	return monitorError(err)
 }
 
-// stop pauses the sampling of a server that a sample may have harmed.
+// stop ends the sampling of a server that a sample has blocked.
 func (s *server) stop(reason string) error {
+	s.abort()
+	s.harmed = &Refusal{Risky, reason, "; MONITOR blocks the server while it escapes large values, so this run takes no more samples of it"}
+	return s.harmed
+}
+
+// pauseAfterStall pauses the sampling of a server. The next check stops it if the sample was the cause.
+func (s *server) pauseAfterStall(m *sample) error {
+	s.abort()
+	s.stalled, s.stopped = m, &Refusal{Risky, stallReason, ", so sampling is paused"}
+	s.pause.begin(time.Now())
+	return s.stopped
+}
+
+const stallReason = "it stalled during a sample"
+
+func (s *server) abort() {
 	if s.next != nil {
 		s.next, _ = nil, s.next.conn.Close()
 	}
 	s.budget = budget{} // the refusal need not wait for a refill
-	s.stopped = &Refusal{Risky, reason, "; MONITOR may have caused a stall, as it blocks the server while it escapes large values"}
-	s.pause.begin(time.Now())
-	return s.stopped
 }
 
 func (s *server) checkInfo(ctx context.Context, force bool) error {
@@ -121,10 +144,18 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	}
 	// Only Linux reports the main thread's share.
 	cpu, now := number("used_cpu_sys_main_thread", "used_cpu_sys")+number("used_cpu_user_main_thread", "used_cpu_user"), time.Now()
+	// With I/O threads, Valkey's main thread spins while it waits for work. Newer versions report the rest.
+	if active, err := strconv.ParseFloat(info["used_active_time_main_thread"], 64); err == nil {
+		cpu = active
+	}
+	spins := info["valkey_version"] != "" && info["io_threads_active"] == "1" && info["used_active_time_main_thread"] == ""
 	elapsed, used := now.Sub(s.cpuAt), cpu-s.cpu
 	if elapsed >= cpuInterval {
 		s.cpu, s.cpuAt = cpu, now
 	}
+	busy := elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU
+	blocked := s.stalled != nil && cpu-s.stalled.cpuBefore >= stallCPU.Seconds()
+	s.stalled = nil
 	// A line that exceeds the output buffer limit is never sent. A restart resets the count.
 	received, _ := strconv.ParseFloat(info["total_net_input_bytes"], 64)
 	dropped := s.broken && received-s.received > maxCommand
@@ -140,12 +171,14 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	case info["role"] == "slave":
 		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
 	case force:
+	case blocked:
+		return s.stop(stallReason)
+	case dropped:
+		return s.stop("it dropped a sample after over 1 MB of input")
 	case missing != "":
 		return &Refusal{Risky, "its INFO lacks " + missing, ", so dlock cannot check that a sample is safe"}
 	case limit > 0 && s.longest < shortestSample:
 		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", math.Ceil(max(1, limit-memory)/(1<<20))), ", so a sample's buffer could cause evictions"}
-	case dropped:
-		return s.stop("it dropped a sample after over 1 MB of input")
 	case input > maxCommand:
 		return &Refusal{Risky, "it has just received a command of over 1 MB", ", and MONITOR blocks the server while it escapes such values"}
 	case elapsed > time.Minute:
@@ -153,7 +186,9 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 			return err
 		}
 		return s.checkInfo(ctx, force)
-	case elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU:
+	case busy && spins:
+		return &Refusal{Risky, "its I/O threads hide how busy it is", ", so dlock cannot check that a sample is safe"}
+	case busy:
 		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*used/elapsed.Seconds())), ", and MONITOR slows every command"}
 	}
 	return nil

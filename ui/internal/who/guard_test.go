@@ -200,3 +200,64 @@ func TestABrokenSampleWithMuchInputIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAServerThatASampleHasBlockedIsNotSampledAgain(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		output    string
+		cpuBefore float64 // it has used 2 s since its start
+		resumes   bool
+	}{
+		"a large command":             {"+" + strings.Repeat("x", 2*maxCommand), 2, false},
+		"a stall that used CPU time":  {"", 1, false},
+		"a stall of its host or link": {"", 1.9, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url, _ := imitation(t, nil)
+			s := openSession(t, node.Options{}, url)
+			srv := s.newServer("n1", "n1", 0)
+			m := &sample{conn: io.NopCloser(nil), opened: time.Now(), planned: time.Second, cpuBefore: c.cpuBefore}
+			m.firstLine, m.done = make(chan string, 1), make(chan struct{})
+			m.sampleReader = sampleReader{stream: io.MultiReader(strings.NewReader(c.output), iotest.ErrReader(os.ErrDeadlineExceeded)), allowed: burstBytes}
+			m.read()
+			srv.node, srv.next = s.nodes[0], m
+			_, err := srv.takeSample(t.Context(), Request{}, time.Second)
+			wantRefusal(t, err, Risky, "during a sample")
+			r := Request{Persistent: true}
+			_, err = srv.open(t.Context(), r, time.Second)
+			wantRefusal(t, err, Risky, "during a sample")
+
+			srv.pause.until = time.Time{}
+			if !c.resumes {
+				_, err = srv.open(t.Context(), r, time.Second)
+				wantRefusal(t, err, Risky, "takes no more samples")
+			}
+			r.Force = !c.resumes
+			next, err := srv.open(t.Context(), r, time.Second)
+			if err != nil {
+				t.Fatalf("with Force %v: %v", r.Force, err)
+			}
+			<-next.done
+		})
+	}
+}
+
+func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
+	t.Parallel()
+	spinning := strings.Replace(fullInfo, "used_cpu_user:1", "used_cpu_user:900", 1) + "valkey_version:9.0.0\n"
+	for info, want := range map[string]string{
+		"io_threads_active:0\n":                                   "100% busy",
+		"io_threads_active:1\n":                                   "I/O threads hide how busy it is",
+		"io_threads_active:1\nused_active_time_main_thread:0.1\n": "",
+		"io_threads_active:1\nused_active_time_main_thread:900\n": "100% busy",
+	} {
+		url, _ := imitation(t, map[string]string{"INFO": bulk(spinning + info)})
+		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: guards{cpuAt: time.Now().Add(-time.Second)}}
+		if err := srv.checkInfo(t.Context(), false); want != "" {
+			wantRefusal(t, err, Risky, want)
+		} else if err != nil {
+			t.Errorf("%q: %v", info, err)
+		}
+	}
+}

@@ -19,10 +19,12 @@ import (
 // limits of sampleReader apply while the previous sample is still being evaluated.
 type sample struct {
 	sampleReader
-	conn        io.Closer
-	opened      time.Time
-	planned     time.Duration
-	nextStalled bool // the next sample timed out as it was opened, or began with a large command
+	conn      io.Closer
+	opened    time.Time
+	planned   time.Duration
+	cpuBefore float64 // the seconds that the server had used
+	// The next sample timed out as it was opened, or began with a large command.
+	nextStalled, nextOversized bool
 
 	firstLine chan string
 	size      atomic.Int64           // bytes read so far
@@ -50,8 +52,8 @@ func (m *sample) read() {
 	m.closed, _ = time.Now(), m.conn.Close()
 }
 
-// A server that receives large values can be stalled once each time that sampling resumes, and its INFO
-// reports them for seconds only. So the pauses after a refusal are long, and grow.
+// A server that receives large values can be stalled when sampling resumes, and its INFO reports them for
+// seconds only. So the pauses after a refusal are long, and grow.
 const firstPause, longestPause = 15 * time.Second, 30 * time.Minute
 
 // pause is the back-off of a server that was refused as [Risky].
@@ -88,7 +90,7 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 	if err != nil {
 		return nil, monitorError(err)
 	}
-	m := &sample{conn: conn, opened: time.Now(), planned: d, firstLine: make(chan string, 1), done: make(chan struct{})}
+	m := &sample{conn: conn, opened: time.Now(), planned: d, cpuBefore: s.cpu, firstLine: make(chan string, 1), done: make(chan struct{})}
 	m.sampleReader = sampleReader{stream: conn, allowed: int64(s.budget.left(m.opened))}
 	go m.read()
 	return m, nil
@@ -114,7 +116,8 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 			first = <-s.next.firstLine
 			m.stopLine.Store(&first)
 		}
-		m.nextStalled = s.next == nil && time.Since(asked) >= s.node.Timeout() || len(first) > maxCommand
+		m.nextStalled = s.next == nil && time.Since(asked) >= s.node.Timeout()
+		m.nextOversized = len(first) > maxCommand
 	}
 	<-m.done
 	output := m.output.String()
@@ -176,11 +179,11 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	// The server's timer may be a second late.
 	stalled := m.nextStalled || errors.Is(m.err, os.ErrDeadlineExceeded) || stats.Last.Sub(stats.First) > m.planned+time.Second
 	switch {
-	case m.oversized() && !r.Force:
+	case (m.oversized() || m.nextOversized) && !r.Force:
 		err = s.stop("it received a command of over 1 MB during a sample")
 	case stalled && !r.Force:
 		s.replay.NoteInterruption(s.db)
-		err = s.stop("it stalled during a sample")
+		err = s.pauseAfterStall(m)
 	case m.cut:
 		s.Throttled = true
 	case ctx.Err() != nil:
