@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
 )
@@ -168,5 +169,20 @@ func TestProbeOnNodes(t *testing.T) {
 	}
 	if advice := d.Findings[0].Advice; advice == "" || strings.Contains(advice, "--acl") {
 		t.Errorf("no permission is missing, but the advice is %q", advice)
+	}
+}
+
+func TestServersThatAreReplicasOfferNoSamples(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for _, want := range []string{"available", "off"} {
+		out := s.run("doctor").out
+		for _, feature := range []string{"MONITOR", "WAIT", "CLIENT TRACKING"} {
+			if !strings.Contains(out, feature+": "+want+" on n1") {
+				t.Errorf("%s is not %s:\n%s", feature, want, out)
+			}
+		}
+		host, port, _ := strings.Cut(labtest.FreeAddr(t), ":")
+		s.do([]int{1}, "replicaof", host, port)
 	}
 }

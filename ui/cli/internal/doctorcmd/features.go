@@ -47,6 +47,10 @@ var optional = []struct{ name, command, without string }{
 	{"RESET", "", "samples need dlock who --force, and Redis 6.2 or later"},
 }
 
+// primaryOnly are the features that a replica queues in a transaction, although it rejects WAIT when that
+// runs. The others need WAIT to limit their output.
+var primaryOnly = []string{"CLIENT TRACKING", "WAIT", notifications, "MONITOR"}
+
 // checkFeatures finds out what each node that is up allows, without running any of it but RESET.
 func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target) []feature {
 	c, ok := in.(*cmdutil.Connection)
@@ -61,7 +65,7 @@ func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector
 			server, err = server.Server(status.Addr)
 		}
 		if status.Up() && err == nil {
-			checks.Go(func() { found[i] = featuresOf(ctx, f, server, status.Name) })
+			checks.Go(func() { found[i] = featuresOf(ctx, f, server, status) })
 		}
 	}
 	checks.Wait()
@@ -69,7 +73,7 @@ func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector
 }
 
 // featuresOf returns none for a user who may not run MULTI.
-func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, name string) (all []feature) {
+func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, status inspect.NodeStatus) (all []feature) {
 	var commands [][]string
 	for _, o := range optional {
 		if command := strings.Fields(o.command); o.name == "OBJECT" {
@@ -91,10 +95,12 @@ func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, name
 			state = removed
 		case err != nil:
 			state = unchecked
+		case status.State == inspect.NodeReplica && slices.Contains(primaryOnly, optional[i].name):
+			state = off
 		case optional[i].name == notifications:
 			state = notificationState(ctx, server)
 		}
-		all = append(all, feature{name, optional[i].name, state, optional[i].without})
+		all = append(all, feature{status.Name, optional[i].name, state, optional[i].without})
 	}
 	return all
 }
@@ -129,6 +135,9 @@ func writeFeatures(pg *output.Page, features []feature) {
 			}
 			if state == removed && o.name == "CONFIG" {
 				said += " That is usual on managed Redis: change settings in the provider's console or parameter group."
+			}
+			if state == off && o.name == "WAIT" {
+				said += " A replica rejects it: connect to the primary."
 			}
 			if len(nodes) > 0 {
 				pg.Paragraph(2, text.Clean(said))
