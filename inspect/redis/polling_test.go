@@ -2,6 +2,7 @@ package redis
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -16,6 +17,8 @@ import (
 type pollingScene struct {
 	intervals   []time.Duration // of each dlock process that watches the key
 	poll, renew time.Duration   // periods of the waiters' attempts and the holder's renewals; 0 is none
+	joining     time.Duration   // about how far apart the processes start
+	noTTL       bool
 }
 
 // run returns when a dlock process first saw the key as polled, and in how many of its
@@ -29,8 +32,9 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 	due := func(at, period, phase time.Duration) bool { return period > 0 && (at+phase)%period == 0 }
 	pollPhase, renewPhase := phase(sc.poll), phase(sc.renew)
 	phases, last := make([]time.Duration, len(sc.intervals)), make([]evidence.Sample, len(sc.intervals))
+	starts := make([]time.Duration, len(phases))
 	for n := range phases {
-		phases[n] = phase(sc.intervals[n])
+		phases[n], starts[n] = phase(sc.intervals[n]), time.Duration(n)*sc.joining+phase(sc.joining/2)
 	}
 	samples, polled := 0, 0
 	for at := step; at < length; at += step {
@@ -42,13 +46,13 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 			accessed = now
 		}
 		for n, interval := range sc.intervals {
-			if !due(at, interval, phases[n]) {
+			if at < starts[n] || !due(at, interval, phases[n]) {
 				continue
 			}
 			trip := &evidence.Trip{Sent: now, Received: now}
 			q := &question{Question: &store.Question{Key: "lock:a", Before: last[n], Known: last[n].Asked != nil}}
 			q.Sample = evidence.Sample{
-				Presence: evidence.Present, Life: expires.Sub(now), Asked: trip,
+				Presence: evidence.Present, Life: expires.Sub(now), Never: sc.noTTL, Asked: trip,
 				Idle: uint32(now.Unix() - accessed.Unix()), Touched: trip, IdleAsked: true,
 			}
 			q.idle, q.lastTouch = new(redis.Cmd), q.Sample.TouchedAt()
@@ -88,6 +92,36 @@ func TestOwnReadsAndRenewalsAreNoPolling(t *testing.T) {
 	}
 }
 
+// In an incident several people watch the same locks. Processes with different intervals cannot always
+// read together, so a rare hint remains.
+func TestReadsOfOtherProcessesAreNoPolling(t *testing.T) {
+	t.Parallel()
+	const ms, s, runs = time.Millisecond, time.Second, 5
+	r := rand.New(rand.NewPCG(5, 6))
+	for _, c := range []struct {
+		intervals []time.Duration
+		tolerated int
+	}{
+		{[]time.Duration{s, s, s, s}, 0},
+		{slices.Repeat([]time.Duration{s}, 10), 0},
+		{[]time.Duration{s, s, 400 * ms, 2 * s}, 1},
+		{[]time.Duration{200 * ms, 400 * ms, s, s, 5 * s}, 2},
+	} {
+		var hints []pollingScene
+		for _, sc := range []pollingScene{{}, {noTTL: true}, {renew: 10 * s}, {renew: 3330 * ms}} {
+			for run := range 2 * runs {
+				sc.intervals, sc.joining = c.intervals, time.Duration(run/runs)*10*s
+				if first, _ := sc.run(r, 2*time.Minute); first != 0 {
+					hints = append(hints, sc)
+				}
+			}
+		}
+		if len(hints) > c.tolerated {
+			t.Errorf("polled in %+v", hints)
+		}
+	}
+}
+
 func TestPollingIsSeen(t *testing.T) {
 	t.Parallel()
 	const ms, s = time.Millisecond, time.Second
@@ -101,7 +135,7 @@ func TestPollingIsSeen(t *testing.T) {
 		{400 * ms, 50 * ms, 10 * s, 12 * s},
 	} {
 		for range 10 {
-			first, share := pollingScene{[]time.Duration{c.interval}, c.poll, c.renew}.run(r, time.Minute)
+			first, share := pollingScene{intervals: []time.Duration{c.interval}, poll: c.poll, renew: c.renew}.run(r, time.Minute)
 			if first == 0 || first > c.within || share < 0.9 {
 				t.Errorf("%+v: first seen after %v, then in %.0f %% of the samples", c, first, 100*share)
 				break

@@ -18,12 +18,13 @@ func (p *probe) decideRead(q *question) {
 		return
 	}
 	b := q.Before
-	unchanged := q.Known && evidence.SameGrant(b, q.Sample) && !mayBeRewritten(q)
+	held := holdsBack(q)
+	unchanged := q.Known && evidence.SameGrant(b, q.Sample) && (held || !mayBeRewritten(q))
 	s := &q.Sample
 	if unchanged && q.idleIsRecent {
 		s.Idle, s.Touched, s.IdleAsked = b.Idle, b.Touched, b.IdleAsked
 	}
-	if q.Fresh || !unchanged || outdated(b, q.Sample, q.Key, q.keys) || p.worthReading(b, q.Sample.Sent()) {
+	if q.Fresh || !unchanged || !held && outdated(b, q.Sample, q.Key, q.keys) || p.worthReading(b, q.Sample.Sent()) {
 		if q.read = true; q.idle == nil {
 			s.Idle, s.Touched, s.IdleAsked = 0, nil, false // the idle time is read with the value
 			q.routine = unchanged && !q.Fresh && !q.idleIsRecent
@@ -34,6 +35,33 @@ func (p *probe) decideRead(q *question) {
 	p.applyExtras(q)
 }
 
+const (
+	// A read that can wait needs an idle time of quietTime. One of joinTime at the last poll is enough to
+	// follow an access at once. Both exceed the pauses of a waiter that polls.
+	quietTime, joinTime = 4 * time.Second, 3 * time.Second
+	// youngHold is how long a new holder is likely to be replaced, which must not be noticed late.
+	youngHold = 30 * time.Second
+)
+
+// holdsBack reports whether a read that can wait must do so. Each read resets the idle time, so those of
+// several dlock processes would look like a waiter. They therefore read only after a quiet time, or together
+// with the access that ends one.
+func holdsBack(q *question) bool {
+	b, now := &q.Before, q.Sample.Sent()
+	if !q.Sample.IdleAsked || q.idle == nil || b.Polled() || now.Sub(b.AbsentAt()) < youngHold {
+		return false
+	}
+	isQuiet := now.Sub(q.lastTouch) >= quietTime
+	wasQuiet := b.Sent().Sub(b.ReadAt()) >= joinTime && b.Sent().Sub(b.TouchedAt()) >= joinTime
+	longest := rereadSlow
+	if expiryShowsNewHolder(b) {
+		longest = maxRereadInterval
+	}
+	return !isQuiet && !wasQuiet && now.Sub(b.ReadAt()) < 2*longest
+}
+
+func expiryShowsNewHolder(s *evidence.Sample) bool { return !s.Never && s.Reading.Type() == "string" }
+
 // mayBeRewritten reports whether the idle time shows an access that calls for a new read
 // of the value. Waiters that poll cause one all the time. If each were followed by a read,
 // two dlock processes would keep each other reading, and look like waiters themselves.
@@ -42,11 +70,11 @@ func mayBeRewritten(q *question) bool {
 	if !q.Sample.IdleAsked || !evidence.TouchedBetween(*b, q.lastTouch) {
 		return false
 	}
-	if !b.ExpectsRead(q.lastTouch) {
-		return true
+	sinceRead := q.Sample.Sent().Sub(b.ReadAt())
+	if expiryShowsNewHolder(b) { // only KEEPTTL hides one
+		return !b.ExpectsRead(q.lastTouch) && (b.Gap == 0 || sinceRead >= 2*rereadSlow)
 	}
-	// A new holder of a string with a TTL shows in the expiry.
-	return (b.Never || b.Reading.Type() != "string") && q.Sample.Sent().Sub(b.ReadAt()) >= rereadSlow
+	return !b.ExpectsRead(q.lastTouch) || sinceRead >= rereadSlow
 }
 
 // idleSinceOwnRead reports whether a routine read found no access since the previous read. The TTL shows
