@@ -170,6 +170,7 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 		if a.Before, a.Known = k.sample(t.place(m, k.key)); !a.Known {
 			a.Twin = k.anyReading()
 		}
+		a.Ended = a.Known && a.Before.Presence == evidence.Absent && !a.Fresh
 		out = append(out, a)
 	}
 	return out

@@ -89,10 +89,14 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 }
 
 // ping is a round trip that takes almost none of the server's time. PING would need one
-// more permission.
+// more permission, and PTTL counts as a miss, so it is used only where TIME is not known to work.
 func (p *probe) ping(ctx context.Context, c *cost) error {
 	b := p.batch()
-	b.ask(ctx, "pttl", lockcore.NodeKey(p.Prefix))
+	if p.known().Clock.Known {
+		b.ask(ctx, "time")
+	} else {
+		b.ask(ctx, "pttl", lockcore.NodeKey(p.Prefix))
+	}
 	_, _, err := p.send(ctx, c, b)
 	return err
 }
@@ -127,16 +131,22 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	return nil
 }
 
-// without removes from found the keys that are also in others.
+// without removes from found the keys that are also in others, which then no longer count as ended.
 func without(found, others []store.Question) []store.Question {
 	if !slices.ContainsFunc(found, func(a store.Question) bool { return a.From != nil }) {
 		return found
 	}
-	twice := make(map[any]bool, len(others))
+	asked := make(map[any]*store.Question, len(others))
 	for n := range others {
-		twice[others[n].From] = true
+		asked[others[n].From] = &others[n]
 	}
-	return slices.DeleteFunc(found, func(a store.Question) bool { return twice[a.From] })
+	return slices.DeleteFunc(found, func(a store.Question) bool {
+		same := asked[a.From]
+		if same != nil {
+			same.Ended = false
+		}
+		return same != nil
+	})
 }
 
 // presumeAbsent records that keys which were never read on this node were absent when its last

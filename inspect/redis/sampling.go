@@ -136,6 +136,10 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 		*q = question{Question: a, first: &buffer.first[n], keys: how.keys, length: -1, bytes: -1}
 		questions = append(questions, q)
 	}
+	questions, err := p.skipStillAbsent(ctx, c, questions)
+	if err != nil {
+		return err
+	}
 	if how.plain || how.early {
 		p.plan(questions, how.plain)
 	}
@@ -192,7 +196,7 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 		// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a rotation may have any period.
 		q.routine = !detailed && mayBlock && !polled && (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
 		needsIdleTime := q.Companions || !q.Known || q.Before.Never || polled || q.routine
-		if idle && !q.plain && needsIdleTime {
+		if idle && !q.plain && !q.Ended && needsIdleTime {
 			q.askIdle(b)
 		}
 		if q.early { // after the idle time, which it resets

@@ -36,6 +36,7 @@ type Question struct {
 	Twin       *evidence.Reading // another server's reading, to reuse if equal; may be nil
 	Fresh      bool              // read the value even if it seems unchanged
 	Companions bool              // read the lock's auxiliary keys even if it seems unchanged
+	Ended      bool              // the key was absent in Before, and no search has found it since
 	Sample     evidence.Sample   // the result
 }
 
