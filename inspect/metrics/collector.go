@@ -28,6 +28,7 @@ type Collector struct {
 	// Only Observe uses these. The classes hold for these globs and the present groups.
 	classes lockcache.Classes[class]
 	match   []string
+	ended   map[string]int64 // holds, by group that has a place
 
 	mu     sync.Mutex
 	last   *inspect.Snapshot // without its locks and events; nil before the first
@@ -42,7 +43,7 @@ type Collector struct {
 // New makes a Collector with room for so many groups of locks; below 1 it is
 // group.MaxGroups. Each group has about 35 series.
 func New(groups int) *Collector {
-	c := &Collector{set: group.NewSet(groups), events: make(map[inspect.EventKind]uint64)}
+	c := &Collector{set: group.NewSet(groups), ended: make(map[string]int64), events: make(map[inspect.EventKind]uint64)}
 	for _, k := range inspect.EventKinds() {
 		c.events[k] = 0
 	}
@@ -105,6 +106,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 		g, e := c.set.Use(resource(pattern), s.At, c.drop), s.Endings[pattern]
 		for ending, n := range map[string]int64{"released": e.Released, "expired": e.Expired, "lost": e.Lost, "unknown": e.Unknown} {
 			c.endings.WithLabelValues(g, ending).Add(float64(n))
+			c.ended[g] += n
 		}
 	}
 	s.Locks, s.Events = nil, nil
@@ -118,6 +120,9 @@ func (c *Collector) countGroups(s *inspect.Snapshot) tally {
 	// The first count displaces no group: its lock may stand further down the list.
 	c.classes.Update(s.Locks, s.At, func(l *inspect.Lock) (class, bool) { return classOf(s, l, c.set.Of), true })
 	t := count(s, c.classes.Representatives(), c.set.Of)
+	if c.placeProblems(t, s.At) {
+		t = count(s, lockcache.Each(s.Locks), c.set.Of)
+	}
 	for _, name := range c.set.Groups() {
 		if t.groups[name] != nil {
 			use(name)
@@ -137,6 +142,7 @@ func (c *Collector) countGroups(s *inspect.Snapshot) tally {
 // drop deletes the series of a group that has given up its place.
 func (c *Collector) drop(name string) {
 	c.classes = lockcache.Classes[class]{} // locks that counted as "other" may have a group
+	delete(c.ended, name)
 	c.hold.DeleteLabelValues(name)
 	c.wait.DeleteLabelValues(name)
 	c.endings.DeletePartialMatch(prometheus.Labels{labelGroup: name})
@@ -284,6 +290,9 @@ func (out sink) tally(t tally) {
 	}
 	for p, n := range t.problems {
 		out.gauge(descStatus, float64(n), p.group, p.status.String())
+	}
+	for name, n := range t.leaked {
+		out.gauge(descLeaked, float64(n), name)
 	}
 	for f, n := range t.findings {
 		out.gauge(descFindings, float64(n), label(f.id), string(f.severity), f.about)

@@ -57,7 +57,8 @@ var (
 
 	descLocks      = desc("locks", "Locks by group and state: held (a quorum has one token, and its last known expiry has not passed), split (several tokens, none with a quorum), partial (one token, below quorum) or unknown (depends on unreachable nodes). A hot lock counts only while it is held.", labelGroup, "state")
 	descFlagged    = desc("locks_flagged", "Locks by group and flag: no-expiry, stuck (held longer than --stuck-after), expiring (low TTL and not renewed), degraded (one more failure loses quorum) or leftover (a minority has another token).", labelGroup, "flag")
-	descStatus     = desc("locks_problem", "Locks with a problem, by group and status as in dlock ls, such as blocking or two-holders?. A question mark means unconfirmed. Zeros are omitted.", labelGroup, "status")
+	descStatus     = desc("locks_problem", "Locks with a problem, by group and status as in dlock ls, such as blocking, overdue or two-holders?. A question mark means unconfirmed. A leak counts once. Zeros are omitted.", labelGroup, "status")
+	descLeaked     = desc("locks_leaked", "Size of a leak: the overdue locks that dlock_locks_problem counts once, with the status leak. Zeros are omitted.", labelGroup)
 	descMuted      = desc("locks_muted", "Locks that match --mute. Their unconfirmed statuses and the flag stuck are not counted. Zeros are omitted.", labelGroup)
 	descBlocking   = desc("locks_blocking", "Stuck locks with known waiters.", labelGroup)
 	descSilent     = desc("locks_silent", "Locks whose holder has stopped renewing, or that are stuck without a renewal.", labelGroup)

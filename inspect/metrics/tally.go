@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/internal/lockcache"
+	"dlock/lockcore/metrics/group"
 )
 
 // states are those that are counted: a lock that has expired is none.
@@ -18,6 +19,9 @@ type tally struct {
 	groups   map[string]*groupTally
 	findings map[finding]int
 	problems map[problem]int
+	leaked   map[string]int // by group
+	// urgencies has the worst problem of each group that has one, even if it counts as "other".
+	urgencies map[string]int
 }
 
 type problem struct {
@@ -44,7 +48,8 @@ type finding struct {
 // count adds up a Snapshot from locks that each stand for n locks. Only groups that have a lock
 // are in the tally.
 func count(s *inspect.Snapshot, locks iter.Seq2[*inspect.Lock, int], groupOf func(name string) string) tally {
-	t := tally{groups: make(map[string]*groupTally), findings: make(map[finding]int), problems: make(map[problem]int)}
+	t := tally{groups: make(map[string]*groupTally), findings: make(map[finding]int), problems: make(map[problem]int), urgencies: make(map[string]int)}
+	leaking := make(leaks)
 	for _, f := range s.Findings {
 		t.findings[finding{f.ID, f.Severity, "node"}]++
 	}
@@ -58,8 +63,19 @@ func count(s *inspect.Snapshot, locks iter.Seq2[*inspect.Lock, int], groupOf fun
 		for _, f := range l.Findings {
 			t.findings[finding{f.ID, f.Severity, "lock"}] += n
 		}
-		if status := l.Status(); status.Problem() {
+		status := l.Status()
+		if status.Problem() {
 			t.problems[problem{groupOf(resource(l.ID.Key)), status}] += n
+			own := group.Of(resource(l.ID.Key))
+			t.urgencies[own] = min(t.urgencyOf(own), urgency(status))
+		}
+		if pattern := leakOf(s, l, status); pattern != "" {
+			k := leaking[pattern]
+			k.size += n
+			if status.Problem() {
+				k.group = groupOf(resource(l.ID.Key))
+			}
+			leaking[pattern] = k
 		}
 		if l.State == inspect.Expired {
 			continue
@@ -72,15 +88,17 @@ func count(s *inspect.Snapshot, locks iter.Seq2[*inspect.Lock, int], groupOf fun
 		}
 		g.add(l, n, s.At)
 	}
+	t.leaked = leaking.byGroup()
 	return t
 }
 
 // class is what count makes of one lock, apart from its age.
 type class struct {
-	watched, expired bool
-	findings, group  string
-	status           inspect.Status
-	sums             groupTally
+	watched, expired   bool
+	findings, group    string
+	problemGroup, leak string // which tell locks in "other" apart
+	status             inspect.Status
+	sums               groupTally
 }
 
 func classOf(s *inspect.Snapshot, l *inspect.Lock, groupOf func(name string) string) class {
@@ -94,6 +112,10 @@ func classOf(s *inspect.Snapshot, l *inspect.Lock, groupOf func(name string) str
 	if c.status = l.Status(); !c.expired || c.status.Problem() {
 		c.group = groupOf(resource(l.ID.Key))
 	}
+	if c.status.Problem() {
+		c.problemGroup = group.Of(resource(l.ID.Key))
+	}
+	c.leak = leakOf(s, l, c.status)
 	if !c.expired {
 		c.sums.add(l, 1, s.At)
 		c.sums.oldest.Value = 0
