@@ -257,39 +257,50 @@ groups:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are blocking clients ({{ $value }})'
           description: >-
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks have been held too long
-            and clients are waiting. List the locks with `dlock ls --only blocking{{ $target }}`. `dlock get KEY{{ $target }}` shows the
-            holder and the waiters. If the holder is not making progress, stop it. If the lock remains, run `dlock release
-            KEY{{ $target }}`. If a lock is missing from the list, query the exporter, which has a longer history: `curl -fsS -o
-            locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
-            locks.json --only blocking`.
+            and clients are waiting. For the keys, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
+            --only problem`. `dlock get KEY{{ $target }}` shows the holder and the waiters. If the holder is not making progress,
+            stop it. If the lock remains, run `dlock release KEY{{ $target }}`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblocking'
       - alert: DlockHolderAtRisk
-        expr: dlock_locks_problem{status=~"blocking[?]|two-holders[?]?|lost[?]?"} > 0
+        expr: dlock_locks_problem{status=~"two-holders[?]?|lost[?]?"} > 0
         labels:
           severity: warning
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} have the status {{ $labels.status }} ({{ $value }})'
           description: >-
-            A holder may be dead, or may be running without its lock. Only the exporter saw this. For the holders and the evidence, run `curl -fsS -o
+            A holder may be running without its lock. Only the exporter saw this. For the holders and the evidence, run `curl -fsS -o
             locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
             locks.json --only problem -o wide`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockholderatrisk'
-      # Resolves after an hour unless a holder is not renewing: leaders hold locks forever.
+      # The sum keeps one alert while waiters come and go and change the status. The delay lets a job of a
+      # minute finish: until its group has a history, it is blocking? after 45s.
       - alert: DlockStuck
-        expr: dlock_locks_flagged{flag="stuck"} > 0 unless (dlock_locks_flagged{flag="stuck"} <= min_over_time(dlock_locks_flagged{flag="stuck"}[1h]) and dlock_locks_flagged{flag="stuck"} offset 1h and ignoring (flag) dlock_locks_silent == 0)
-        for: 5m
+        expr: sum without (status) (dlock_locks_problem{status=~"overdue|blocking[?]?"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+          flag: stuck
+        annotations:
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are stuck ({{ $value }})'
+          description: >-
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks have been held far longer
+            than usual, or clients are waiting for a holder that does not renew. For the keys and their findings, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
+            --only problem -o wide`. Check the holder with `dlock why KEY{{ $target }}` before you release a lock.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockstuck'
+      - alert: DlockLeak
+        expr: dlock_locks_leaked > 0
+        for: 1m
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} have been held too long ({{ $value }})'
+          summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are not being released ({{ $value }} overdue)'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks are older than the
-            exporter's --stuck-after. List the locks with `dlock ls --only stuck{{ $target }}`. `dlock get KEY{{ $target }}`
-            shows the holder. Check the holder before you release a lock. If a lock is missing from the list, query the exporter,
-            which has a longer history: `curl -fsS -o locks.json
-            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
-            --only stuck`.
-          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockstuck'
+            Look for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release. To find that lock, run
+            `curl -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls
+            --from locks.json --only leak -o wide`.
+          runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockleak'
       - alert: DlockDegraded
         expr: dlock_locks_flagged{flag="degraded"} > 0
         for: 15m

@@ -190,18 +190,49 @@ tests:
       - {eval_time: 12m, exp_samples: [{labels: '{alertname="DlockLockLost"}', value: 1}], expr: *firing }
       - {eval_time: 23m, exp_samples: [], expr: *firing }
 
-  - name: alerts about a leader and a lost long lock end; then the leader falls silent
+  - name: the alert about a lost long lock ends
     interval: 1m
     input_series:
       - {series: 'up{job="dlock"}', values: '1x99'}
       - {series: 'dlock_node_findings{id="restarted",severity="high"}', values: '1x80'}
-      - {series: 'dlock_locks_flagged{flag="stuck"}', values: '1x80'}
-      - {series: 'dlock_locks_silent{}', values: '0x64 1x15'}
     promql_expr_test:
       - {eval_time: 0m, exp_samples: [{labels: '{alertname="DlockNodeForgot"}', value: 1}], expr: *firing }
-      - {eval_time: 6m, exp_samples: [{labels: '{alertname="DlockNodeForgot"}', value: 1}, {labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
       - {eval_time: 62m, exp_samples: [], expr: *firing }
-      - {eval_time: 71m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
+
+  - name: a leader, a daily key and the first jobs of a minute are healthy
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x120'}
+      - {series: 'dlock_locks_flagged{group="leader",flag="stuck"}', values: '1x120'}
+      - {series: 'dlock_locks_flagged{group="daily",flag="stuck"}', values: '1x120'}
+      - {series: 'dlock_locks_silent{group="daily"}', values: '1x120'}
+      - {series: 'dlock_locks_problem{group="job",status="blocking?"}', values: '_x3 1 1 stale _x2 1 1 stale _x2 1 1 stale'}
+    promql_expr_test:
+      - {eval_time: 30m, exp_samples: [], expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])'}
+
+  - name: an overdue lock is one alert while its waiters come and go
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_locks_problem{status="overdue"}', values: '1 stale _ 1 stale'}
+      - {series: 'dlock_locks_problem{status="blocking?"}', values: '_ 1 stale'}
+      - {series: 'dlock_locks_problem{status="blocking"}', values: '_ _ 1 stale'}
+    promql_expr_test:
+      - {eval_time: 105s, exp_samples: [], expr: *firing }
+      - {eval_time: 2m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
+      - {eval_time: 3m, exp_samples: [{labels: '{alertname="DlockStuck"}', value: 1}], expr: *firing }
+      - {eval_time: 4m, exp_samples: [], expr: *firing }
+
+  - name: a leak is one alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dlock"}', values: '1x99'}
+      - {series: 'dlock_locks_problem{status="overdue"}', values: '4 stale'}
+      - {series: 'dlock_locks_problem{status="leak"}', values: '_ 1x5 stale'}
+      - {series: 'dlock_locks_leaked{}', values: '_ 50+50x5 stale'}
+    promql_expr_test:
+      - {eval_time: 6m, exp_samples: [{labels: '{alertname="DlockLeak"}', value: 1}], expr: *firing }
+      - {eval_time: 7m, exp_samples: [], expr: *firing }
 
   - name: clients wait behind a stuck lock
     interval: 1m
@@ -244,7 +275,8 @@ tests:
       - {series: 'dlock_locks_no_expiry_suspect{instance="e:9187",deployment="prod",group="order:*"}', values: '1x20'}
       - {series: 'dlock_locks_problem{status="blocking",instance="e:9187",deployment="prod",group="order:*"}', values: '1x20'}
       - {series: 'dlock_locks_problem{status="two-holders?",instance="e:9187",deployment="prod",group="order:*"}', values: '1x20'}
-      - {series: 'dlock_locks_flagged{instance="e:9187",deployment="prod",group="order:*",flag="stuck"}', values: '1x20'}
+      - {series: 'dlock_locks_problem{status="overdue",instance="e:9187",deployment="prod",group="order:*"}', values: '2x20'}
+      - {series: 'dlock_locks_leaked{instance="e:9187",deployment="prod",group="mail:*"}', values: '2817x20'}
       - {series: 'dlock_locks_flagged{instance="e:9187",deployment="prod",group="order:*",flag="degraded"}', values: '1x20'}
       - {series: 'dlock_client_losses_total{instance="e:9187",deployment="prod",group="order:*",reason="taken",job="web"}', values: '0x15 1x5'}
       - {series: 'dlock_client_acquisitions_total{instance="e:9187",deployment="prod",group="order:*",outcome="no_quorum",job="web"}', values: '0+3x20'}
@@ -429,11 +461,10 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* are blocking clients (1)'
               description: >-
-                These locks have been held too long and clients are waiting. List the locks with `dlock ls --only blocking --profile prod`.
-                `dlock get KEY --profile prod` shows the holder and the waiters. If the holder is not making progress, stop it. If
-                the lock remains, run `dlock release KEY --profile prod`. If a lock is missing from the list, query the exporter,
-                which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
-                locks.json --only blocking`.
+                These locks have been held too long and clients are waiting. For the keys, run `curl -fsS -o locks.json
+                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only problem`. `dlock get KEY --profile prod`
+                shows the holder and the waiters. If the holder is not making progress, stop it. If the lock remains, run `dlock
+                release KEY --profile prod`.
               runbook_url: https://example.com/docs/monitoring.md#dlockblocking
       - eval_time: 20m
         alertname: DlockHolderAtRisk
@@ -442,7 +473,7 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* have the status two-holders? (1)'
               description: >-
-                A holder may be dead, or may be running without its lock. Only the exporter saw this. For the holders and the evidence, run
+                A holder may be running without its lock. Only the exporter saw this. For the holders and the evidence, run
                 `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only problem -o wide`.
               runbook_url: https://example.com/docs/monitoring.md#dlockholderatrisk
       - eval_time: 20m
@@ -450,13 +481,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "order:*", flag: stuck}
             exp_annotations:
-              summary: 'prod: locks in order:* have been held too long (1)'
+              summary: 'prod: locks in order:* are stuck (3)'
               description: >-
-                These locks are older than the exporter's --stuck-after. List the locks with `dlock ls --only stuck --profile
-                prod`. `dlock get KEY --profile prod` shows the holder. Check the holder before you release a lock. If a lock is
-                missing from the list, query the exporter, which has a longer history: `curl -fsS -o locks.json
-                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only stuck`.
+                These locks have been held far longer than usual, or clients are waiting for a holder that does not renew. For the
+                keys and their findings, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
+                locks.json --only problem -o wide`. Check the holder with `dlock why KEY --profile prod` before you release a lock.
               runbook_url: https://example.com/docs/monitoring.md#dlockstuck
+      - eval_time: 20m
+        alertname: DlockLeak
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: "mail:*"}
+            exp_annotations:
+              summary: 'prod: locks in mail:* are not being released (2817 overdue)'
+              description: >-
+                Look for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release. To find that
+                lock, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
+                locks.json --only leak -o wide`.
+              runbook_url: https://example.com/docs/monitoring.md#dlockleak
       - eval_time: 20m
         alertname: DlockDegraded
         exp_alerts:
