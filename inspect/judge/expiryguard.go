@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -39,19 +40,32 @@ func (p Plan) AsConfirmed() Plan {
 	return p
 }
 
-// reconfirmable reports whether a second confirmation can override the checks that the first one added.
-func (p Plan) reconfirmable() bool { return p.Confirmed && !p.Weak && !p.NoExpiry }
-
-// Reconfirmed returns the plan for a user who was warned that the holder has been active since the lock was
-// shown, and has confirmed again. It compares only the token, unless the plan is Weak or NoExpiry.
+// Reconfirmed returns the plan for a user who was told of a [Change] and has confirmed again. On Redis that
+// is [Plan.ByValue], if the plan was confirmed.
 func (p Plan) Reconfirmed() Plan {
-	if p.from == nil {
+	switch {
+	case p.from == nil:
 		p.Confirmed, p.ifActive = false, p.ifHeld
 		return p.EvenIfActive()
+	case p.Confirmed:
+		return p.ByValue()
 	}
-	if plain, err := PlanUnread(*p.from, p.Token); err == nil && p.reconfirmable() {
-		return plain
+	return p
+}
+
+// ByValue returns a plan for Redis that releases whichever hold has the token, so that a lock whose key is
+// written all the time can be released. The condition of [Plan.IfNoExpiry] still applies.
+func (p Plan) ByValue() Plan {
+	if p.from == nil {
+		return p
 	}
+	p.ValueOnly, p.Confirmed, p.Guard, p.Steps = true, false, nil, slices.Clone(p.Steps)
+	for i := range p.Steps {
+		if s := &p.Steps[i]; s.plain != nil && !p.NoExpiry {
+			s.action, s.seen, s.Command = s.plain, nil, s.plain.Command
+		}
+	}
+	p.rewordNotUnique(mayReleaseNewerHold)
 	return p
 }
 
@@ -77,6 +91,7 @@ func (s *Step) compare(life seenTTL) {
 	if life.clock != 0 && !life.never && life.rtt < time.Second {
 		a = a.ExpiringAt(life.at.Add(life.left + life.rtt/2 + life.clock.ahead()))
 	}
+	s.plain = cmp.Or(s.plain, s.action)
 	s.action, s.seen, s.Command = &a, &life, a.Command
 }
 

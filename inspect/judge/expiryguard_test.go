@@ -41,3 +41,39 @@ func TestAConfirmedPlanComparesTheExpiryByTheNodesClock(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichChangesASecondConfirmationOverrules(t *testing.T) {
+	const token = "1"
+	plain, err := PlanRelease(Lock{ID: ID{Key: "job:lock"}, State: Held, Owners: []Owner{{Token: token, Holds: true}}, Copies: []Copy{{
+		Node: "n1", Answer: AnswerHeld, Token: token, HasToken: true, SampledAt: time.Now(), Expiry: evidence.Expiry{Never: true},
+		read: evidence.Decode(dialect.Text("job:lock", token), dialect.Libraries{}),
+	}}}, token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	overruled := map[Change]bool{
+		ChangeNone: false, ChangeUnknown: true, ChangeWritten: true, ChangeRenewed: true, ChangeGainedTTL: false, ChangeReacquired: false,
+	}
+	for change, want := range overruled {
+		for name, p := range map[string]Plan{"unconfirmed": plain, "confirmed": plain.AsConfirmed(), "reconfirmed": plain.AsConfirmed().Reconfirmed()} {
+			e, _ := NewExecution(p, 1, false, false, time.Now())
+			e.Changed(0, change)
+			e.Finish(nil, time.Now())
+			if got := e.NeedsReconfirmation(); got != (want && name == "confirmed") {
+				t.Errorf("change %d of a plan that is %s: asks again: %v", change, name, got)
+			}
+		}
+	}
+	for name, c := range map[string]struct {
+		plan        Plan
+		comparesTTL bool
+	}{
+		"confirmed twice":  {plain.AsConfirmed().Reconfirmed(), false},
+		"never confirmed":  {plain.Reconfirmed(), true},
+		"with a condition": {plain.IfNoExpiry().AsConfirmed().Reconfirmed(), true},
+	} {
+		if command := c.plan.Steps[0].Command; strings.Contains(command, "PTTL") != c.comparesTTL {
+			t.Errorf("%s: %s", name, command)
+		}
+	}
+}

@@ -5,21 +5,11 @@ import (
 	"time"
 )
 
-// NewHold checks a confirmed plan against a later read of the lock. It returns a clause that says why the
-// same token may belong to a new hold, or "" if nothing suggests that. A token that is gone needs no check,
-// since the plan compares it.
-//
-// Call it on the plan that was confirmed: a plan made from a later read is about that read's hold.
+// NewHold is [Plan.ChangeIn] as a clause, for the changes that suggest a new hold rather than an active
+// holder; else it is "".
 func (p Plan) NewHold(l *Lock) string {
-	if p.from == nil || !slices.ContainsFunc(l.Copies, func(c Copy) bool { return c.Stores(p.Token) }) {
-		return ""
-	}
-	read := lastRead(p.from)
-	if slices.ContainsFunc(l.History, func(e Event) bool { return e.At.After(read) && p.endedBy(e) }) {
-		return "it was released and reacquired after it was shown"
-	}
-	if p.Weak && p.renewed(l) {
-		return "it was acquired or renewed after it was shown"
+	if c := p.ChangeIn(l); c == ChangeReacquired || p.Weak {
+		return changeClauses[c]
 	}
 	return ""
 }
@@ -32,9 +22,11 @@ func (p Plan) renewed(l *Lock) bool {
 // its holder that may have been a new acquisition. The plan then releases nothing. In Redis that
 // is a renewal, and counts only for a plan of [Plan.AsConfirmed].
 func (p Plan) HolderActive(l *Lock) bool {
-	if p.from != nil {
-		return p.reconfirmable() && p.renewed(l)
-	}
+	c := p.ChangeIn(l)
+	return c == ChangeStatement || p.reconfirmable(c)
+}
+
+func (p Plan) sessionActive(l *Lock) bool {
 	if p.ifHeld == nil || len(p.Steps) != 1 {
 		return false
 	}
@@ -133,7 +125,7 @@ func expiryMoved(was, is Copy) bool {
 	return by > slack+was.RTT || -by > slack+is.RTT
 }
 
-// Withheld is called instead of [Execution.Sent] for a step that [Plan.NewHold] has stopped.
+// Withheld is [Execution.Changed] with a clause of the caller's own.
 func (e *Execution) Withheld(step int, why string) {
 	o := &e.Nodes[step]
 	o.Outcome, o.Detail, o.tokenRemains = OutChanged, why, true

@@ -23,13 +23,16 @@ type Plan struct {
 	// Warnings are consequences that the user should read before confirming. [Plan.WarningsOf] selects by kind.
 	Warnings []string
 	// Weak is set if the token is non-unique, so that comparing it cannot distinguish this holder from the
-	// next. If the copies have an expiry, that is compared too; see [Plan.NewHold]. Execute such a plan
+	// next. If the copies have an expiry, that is compared too; see [Plan.ChangeIn]. Execute such a plan
 	// only with the user's explicit consent.
 	Weak bool
 	// NoExpiry is set by [Plan.IfNoExpiry].
 	NoExpiry bool
 	// Confirmed is set by [Plan.AsConfirmed].
 	Confirmed bool
+	// ValueOnly is set by [Plan.ByValue], and Guard by [Plan.Guarded].
+	ValueOnly bool
+	Guard     *Guard
 	// NoUndo is a clause that says why the release cannot be undone, or "" if it can. Lease is then the
 	// hold's original expiry, which an undo does not extend.
 	NoUndo string
@@ -51,7 +54,7 @@ type Plan struct {
 	ifActive *evidence.Action  // see [Plan.EvenIfActive]
 	ifHeld   *evidence.Action  // see [Plan.Reconfirmed]
 	queued   *evidence.Reading // of a fair lock; nil for others
-	from     *Lock             // what a plan for Redis was made from; see [Plan.NewHold]
+	from     *Lock             // what a plan for Redis was made from; see [Plan.ChangeIn]
 	undoes   *Lock             // the lock that an undo restores
 }
 
@@ -87,6 +90,7 @@ type Step struct {
 	Expiry evidence.Expiry
 
 	action      *evidence.Action // the executable form of Command; nil if the step was not made by PlanRelease
+	plain       *evidence.Action // action without the comparison of seen, or nil
 	seen        *seenTTL         // the TTL to compare in addition to the token, or nil
 	undo        *dialect.Undo    // reverts action; nil if nothing can
 	skipOutcome Outcome          // the outcome for a node that is known not to store the token, else ""
@@ -136,15 +140,17 @@ type Result struct {
 	Took  time.Duration
 }
 
-// Superseded reports whether nothing was released although the token is still there, since
-// the lock was renewed or reacquired, or its holder was active, after it was read.
+// Superseded reports whether nothing was released although the token is still there, because of a
+// [Result.Change] after the lock was read.
 func (r *Result) Superseded() bool {
 	return r.Outcome == OutChanged && slices.ContainsFunc(r.Nodes, func(o NodeOutcome) bool { return o.tokenRemains })
 }
 
 // NeedsReconfirmation reports whether a plan of [Plan.AsConfirmed] was superseded in a way that
 // the user may overrule, with [Plan.Reconfirmed].
-func (r *Result) NeedsReconfirmation() bool { return r.Superseded() && r.Plan.reconfirmable() }
+func (r *Result) NeedsReconfirmation() bool {
+	return r.Superseded() && r.Plan.reconfirmable(r.Change())
+}
 
 // FailedOver reports whether a node's primary was being replaced, or was replaced by one that has the token.
 func (r *Result) FailedOver() bool {
@@ -167,7 +173,9 @@ type NodeOutcome struct {
 	successor    string // the address of a primary that has replaced Addr and was not seen without the token
 	cleared      string // the address of such a primary that was seen without it
 	taken        bool   // the last follow-up read showed a new hold
+	hasToken     bool   // that read showed the plan's token
 	tokenRemains bool   // the token is still there, possibly from another holder: OutChanged
+	change       Change // why the step was stopped, if tokenRemains
 	unsure       bool   // the release was sent but got no reply: OutNotReached
 	unsent       bool   // the release is known not to have reached the node: OutNotReached
 	confirmed    bool   // the node replied that it executed the whole release

@@ -64,7 +64,7 @@ func PlanUndo(r Result, now time.Time) (Plan, error) {
 		return Plan{}, errors.New(whyLeaseOver)
 	}
 	p := Plan{ID: was.ID, Library: was.Library, Type: was.Type, Token: was.Token, Owner: was.Owner, Weak: was.Weak, Lease: was.Lease, Undo: true, undoes: was.from}
-	for n, s := range was.Reconfirmed().Steps { // a rollback of a unique token does not depend on its expiry
+	for n, s := range was.rollback() {
 		s.Command = ""
 		if s.Send && (s.undo == nil || !r.Nodes[n].confirmed) {
 			s.Send, s.Why = false, "did not confirm the full release"
@@ -75,4 +75,17 @@ func PlanUndo(r Result, now time.Time) (Plan, error) {
 		return Plan{}, errors.New("no node confirmed the full release")
 	}
 	return p, nil
+}
+
+// rollback returns the steps that delete restored copies again. However the release was confirmed, they
+// compare the expiry of a non-unique value, and only of that.
+func (p Plan) rollback() []Step {
+	if p.from == nil {
+		return p.Steps
+	}
+	plain, err := PlanUnread(*p.from, p.Token)
+	if err != nil {
+		return p.Steps
+	}
+	return plain.Steps
 }

@@ -17,6 +17,7 @@ const (
 	WarnHolderContinues                    // what happens to the previous holder
 	WarnOtherToken                         // another owner's copies stay
 	WarnNotification                       // waiters may not be notified
+	warnNotUnique                          // a WarnOther that a later step of planning may reword
 )
 
 func (p Plan) WarningsOf(kinds ...WarningKind) []string { return p.selectWarnings(kinds, true) }
@@ -30,7 +31,7 @@ func (p Plan) WarningsWithOthers() []string { return p.WarningsExcept(WarnOtherT
 func (p Plan) selectWarnings(kinds []WarningKind, among bool) (selected []string) {
 	for i, text := range p.Warnings {
 		kind := WarnOther
-		if i < len(p.warningKinds) {
+		if i < len(p.warningKinds) && p.warningKinds[i] != warnNotUnique {
 			kind = p.warningKinds[i]
 		}
 		if slices.Contains(kinds, kind) == among {
@@ -41,10 +42,13 @@ func (p Plan) selectWarnings(kinds []WarningKind, among bool) (selected []string
 }
 
 func (p *Plan) warn(kind WarningKind, text string) {
-	p.Warnings, p.warningKinds = append(p.Warnings, text), append(p.warningKinds, kind)
+	p.Warnings, p.warningKinds = append(slices.Clip(p.Warnings), text), append(slices.Clip(p.warningKinds), kind)
 }
 
-const oneOfSeveral = "Only 1 of %d holders is released; the others keep the lock."
+const (
+	oneOfSeveral        = "Only 1 of %d holders is released; the others keep the lock."
+	mayReleaseNewerHold = "The value is not unique: this may release a newer holder's lock."
+)
 
 // warnOfEnding adds the warnings of an [evidence.Ending], whose first is about the holder.
 func (p *Plan) warnOfEnding(l Lock, warnings []string) {
@@ -123,8 +127,8 @@ func (p *Plan) warnOfRedis(l Lock, o Owner) {
 	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
 	switch {
 	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
-		p.warn(WarnOther, "The value is not unique. The release is aborted if the TTL has been reset.")
+		p.warn(warnNotUnique, "The value is not unique. The release is aborted if the TTL has been reset.")
 	case p.Weak:
-		p.warn(WarnOther, "The value is not unique: this may release a newer holder's lock.")
+		p.warn(warnNotUnique, mayReleaseNewerHold)
 	}
 }

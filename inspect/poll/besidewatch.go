@@ -99,13 +99,17 @@ func (t *table) applyAllQueued() {
 	}
 }
 
-// note adds an event to the next snapshot of a running Watch.
-func (i *Inspector) note(e judge.Event) {
+// note passes the result of a release or an undo to a running Watch, and adds its event to the next snapshot.
+func (i *Inspector) note(r *judge.Result, e judge.Event) {
 	live := i.live.Load()
 	if live == nil {
 		return
 	}
 	live.mu.Lock()
+	if k := live.known[e.Key]; k != nil {
+		k.track.Released(r, i.now())
+	}
+	live.history.Restored(*r, i.now())
 	live.history.Add(e)
 	live.mu.Unlock()
 	i.Refresh()

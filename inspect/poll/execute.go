@@ -14,8 +14,9 @@ import (
 
 // Execute carries out a plan. On each node that has a step to send, it runs a script, in parallel and once,
 // that deletes the key if it still holds exactly the plan's token. Then it rereads the key for a short
-// while, to report whether the lock stays free. It never retries. A dry run sends nothing. For a Weak or
-// Confirmed plan it first reads the lock again, and sends nothing after a sign of a new hold. Primaries and
+// while, to report whether the lock stays free. It never retries. A dry run sends nothing. If
+// [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing after a sign of a new hold. A
+// plan with a guard is sent in a transaction, which fails if the key has been written. Primaries and
 // the owners of slots are looked up before sending and before each later read.
 //
 // For a plan of [judge.PlanUndo] it reads first, writes only if the lock is free, and rolls back writes
@@ -57,18 +58,20 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 			})
 		})
 	}
-	i.note(e.Finish(queues, i.now()))
+	i.note(&e.Result, e.Finish(queues, i.now()))
 	return e.Result
 }
 
 // release sends the steps of a plan. If sent is false, the result is final.
 func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *judge.Execution, sent bool) {
-	changed, active, failingOver := "", false, false
-	if (p.Weak || p.Confirmed) && !dryRun {
+	var reread *judge.Lock
+	change, failingOver, planned := judge.ChangeNone, false, p
+	if p.ComparesHold() && !dryRun {
 		// The script cannot see all signs of a new hold, such as a shorter TTL or what a Watch has recorded.
-		if l := i.reread(ctx, p); l != nil {
-			changed, active = p.NewHold(l), p.HolderActive(l)
-		}
+		reread = i.reread(ctx, p)
+	}
+	if reread != nil {
+		change = p.ChangeIn(reread)
 	}
 	if !dryRun {
 		failingOver = i.lookUp(ctx)
@@ -78,16 +81,22 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 		return e, false
 	}
 	detached := context.WithoutCancel(ctx)
+	watches := i.beginWatches(detached, planned, p)
+	if lostOnReachableNode(p, watches, reread) {
+		change = max(change, judge.ChangeUnknown)
+	}
 	i.eachStep(p, func(n int, server store.Server) {
 		e.Nodes[n].Addr = addressOf(server)
 		switch {
 		case !p.Steps[n].Send:
 		case failingOver:
 			e.FailingOver(n, "not sent, since a failover is in progress")
-		case changed != "":
-			e.Withheld(n, changed)
-		case active:
-			e.Sent(n, dialect.Anew, nil)
+		case change != judge.ChangeNone:
+			e.Changed(n, change)
+		case watches[n].lost:
+			e.Sent(n, 0, errWatchedNodeDown)
+		case watches[n].watch != nil:
+			i.sendWatched(detached, e, n, watches[n].watch)
 		default:
 			effect, err := i.send(detached, server, e.Action(n, i.now()))
 			if i.throttle.worthResending(err) {

@@ -36,6 +36,7 @@ type Inspector struct {
 	all        atomic.Bool                // see SetAll
 	live       atomic.Pointer[inspection] // of the running Watch
 	throttle   throttle
+	guards     guards
 
 	refresh chan struct{} // requests an immediate poll
 	nudge   chan struct{} // a Get has read something that the running Watch lacks

@@ -27,13 +27,7 @@ func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.R
 	if u.Clear() {
 		i.putBack(ctx, u)
 	}
-	done := u.Finish(i.now())
-	if live := i.live.Load(); live != nil {
-		live.mu.Lock()
-		live.history.Restored(u.Result, i.now())
-		live.mu.Unlock()
-	}
-	i.note(done)
+	i.note(&u.Result, u.Finish(i.now()))
 	return u.Result
 }
 

@@ -3,12 +3,8 @@ package redis
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
 	"dlock/lockcore"
@@ -172,33 +168,4 @@ func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool
 			a.Before, a.Known = evidence.Sample{Presence: evidence.Absent, Asked: pass}, true
 		}
 	}
-}
-
-func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
-	var send func(context.Context, redis.Scripter) (dialect.Effect, error)
-	switch {
-	case a.Undo != nil:
-		send = func(ctx context.Context, c redis.Scripter) (dialect.Effect, error) {
-			return a.Undo.Run(ctx, c, time.Now)
-		}
-	case a.Script != nil:
-		send = a.Script.Send
-	default:
-		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is for a different type of store"}
-	}
-	var client redis.Scripter = p.node.Client()
-	if p.of.topology == evidence.Cluster {
-		client = p.of.nodes[0].Client() // follows the slot if it has moved
-	} else if ctx.Done() == nil { // a shared round trip must not end with one caller
-		client = pipelinedScripts{client, p}
-	}
-	effect, err := send(ctx, client)
-	if err != nil {
-		f := evidence.FailureOf(failure(err))
-		if strings.Contains(err.Error(), "can't run this command") { // the error text before Redis 7.2
-			f.Text += " (ACL LOG names it; dlock doctor --acl release prints the rules)"
-		}
-		return 0, f
-	}
-	return effect, nil
 }

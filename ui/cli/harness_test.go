@@ -189,6 +189,8 @@ func (f *fakeInspector) Execute(_ context.Context, p inspect.Plan, dryRun bool) 
 	return r
 }
 
+func (f *fakeInspector) Guard(context.Context, ...string) *inspect.Guard { return nil }
+
 func (f *fakeInspector) Scripting(context.Context, inspect.Target) []inspect.NodeFinding {
 	return f.scripting
 }

@@ -161,7 +161,9 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			t.Parallel()
 			r, s, value := rand.New(rand.NewPCG(uint64(seed), 60)), stages[seed%3](t, seed), values[seed%4]
 			weak, retaken, confirmsAgain, awaited := value == "locked", r.IntN(3) == 0, r.IntN(2) == 0, r.IntN(3) > 0
-			deleted, next := !retaken || !weak && confirmsAgain, value
+			// The server that takes over has not watched the key.
+			asksAgain := retaken || s.before[0] != s.after[0]
+			deleted, next := !asksAgain || confirmsAgain, value
 			if !weak {
 				next = "6" + uniqueToken[1:]
 			}
@@ -184,7 +186,7 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			if deleted {
 				code, outcome, left = exit.OK, "released", ""
 			}
-			if e.code != code || got.Outcome != outcome || (questions == 2) != (retaken && !weak) {
+			if e.code != code || got.Outcome != outcome || (questions == 2) != asksAgain {
 				t.Fatalf("%d questions and exit code %d, want %d and %s\n%s%s", questions, e.code, code, outcome, e.err, e.out)
 			}
 			if deleted && awaited {

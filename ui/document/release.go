@@ -48,7 +48,10 @@ func (a *Attempt) FullPlan() inspect.Plan {
 	if a.Plan.Confirmed {
 		p = p.AsConfirmed()
 	}
-	return p
+	if a.Plan.ValueOnly {
+		p = p.ByValue()
+	}
+	return p.Guarded(a.Plan.Guard)
 }
 
 // NotReleased is the outcome when a condition of the command line does not hold.
@@ -147,7 +150,7 @@ func (a *Attempt) json() jsonAttempt {
 		}
 	case a.Executed:
 		r.Detail, r.Warnings = Text(a.Reserved+a.Rejected), Texts(a.Plan.Warnings)
-		if a.Plan.NoExpiry && a.Superseded() {
+		if a.Superseded() && a.Change() == inspect.ChangeGainedTTL {
 			r.Outcome = outcomeWords[NotReleased]
 		}
 		r.Freed, r.TookMS = Freed(&a.Result), new(a.Took.Milliseconds())

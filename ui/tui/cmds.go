@@ -130,12 +130,17 @@ func (w *backend) setVisible(keys []string) cmd {
 	return w.guarded(func() tea.Msg { w.source.SetVisible(keys); return nil })
 }
 
-func (w *backend) readLocks(t ticket, keys ...string) cmd {
+// readLocks reads keys for a dialog. First it has the servers watch some of them, until dialog ends.
+func (w *backend) readLocks(dialog context.Context, t ticket, keys, watched []string) cmd {
 	return w.guarded(func() tea.Msg {
+		var guard *inspect.Guard
+		if source, can := w.source.(guarder); can && watched != nil {
+			guard = source.Guard(dialog, watched...)
+		}
 		ctx, cancel := context.WithTimeout(w.ctx, readTimeout+time.Duration(len(keys)-1)*readEach)
 		defer cancel()
 		s, err := w.source.Get(ctx, keys...)
-		return lockReadMsg{t, s, err}
+		return lockReadMsg{ticket: t, snap: s, err: err, guard: guard}
 	})
 }
 

@@ -35,7 +35,7 @@ func (a *App) onKey(k draw.Key) cmd {
 	slash := k.Name == "/" || k.Name == "f4"
 	switch {
 	case a.dialog.Open():
-		if e := a.dialog.OnKey(k, &a.marks); !e.Forward {
+		if e := a.dialogKey(k); !e.Forward {
 			return a.perform(e)
 		}
 	case a.input != nil:

@@ -78,8 +78,9 @@ type ticket struct{ dialog, id int }
 // lockReadMsg answers a fresh read of a release dialog.
 type lockReadMsg struct {
 	ticket
-	snap inspect.Snapshot
-	err  error
+	snap  inspect.Snapshot
+	err   error
+	guard *inspect.Guard // only with the first read
 }
 
 // releasedMsg answers an execution, or a dry run, of a release dialog.

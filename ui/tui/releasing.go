@@ -2,10 +2,12 @@ package tui
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/releasedialog"
@@ -120,7 +122,12 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 	case e.Refresh:
 		return a.backend.refresh()
 	case e.Read != nil:
-		cmds = append(cmds, a.backend.readLocks(ticket{a.dialogs, e.ID}, e.Read...))
+		guarding := a.backend.ctx
+		if e.Guard != nil {
+			// Releases that are in flight when the program quits still need their connections.
+			guarding, a.endGuard = context.WithCancel(context.WithoutCancel(guarding))
+		}
+		cmds = append(cmds, a.backend.readLocks(guarding, ticket{a.dialogs, e.ID}, e.Read, e.Guard))
 	case e.Copy != "":
 		cmds = append(cmds, a.backend.copyText(e.Copy, "the commands"))
 	case a.forbidden() == "": // the dialog does not open in read-only mode; this is a second check
@@ -134,6 +141,16 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		cmds = append(cmds, ask)
 	}
 	return batch(cmds...)
+}
+
+// dialogKey gives a key to the open dialog, and ends the guard of a release dialog that it closes.
+func (a *App) dialogKey(k draw.Key) releasedialog.Effect {
+	e := a.dialog.OnKey(k, &a.marks)
+	if a.endGuard != nil && !a.dialog.Releasing() {
+		a.endGuard()
+		a.endGuard = nil
+	}
+	return e
 }
 
 // undoOffer is the line above the keys after a release, "" when there is nothing to undo.

@@ -34,6 +34,13 @@ type Searcher interface {
 	SetAll(all bool)
 }
 
+// guarder is a [Source] whose servers can watch keys while a release is being confirmed.
+type guarder interface {
+	Guard(ctx context.Context, keys ...string) *inspect.Guard
+}
+
+var _ guarder = (*inspect.Inspector)(nil)
+
 // Lab is a demo that can be broken and changed from the screen. *demo.Demo is
 // one. All methods are safe for concurrent use.
 type Lab interface {

@@ -85,7 +85,7 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	case r.DryRun:
 		return "dry run, nothing was sent"
 	case r.Superseded():
-		return when(v.Live, "Nothing was released.") + when(!v.Live, "not released.") + " " + WhySuperseded(&r.Plan)
+		return when(v.Live, "Nothing was released.") + when(!v.Live, "not released.") + " " + WhatChanged(&r.Plan, r.Change())
 	case r.Outcome == inspect.OutNotReached && r.FailedOver():
 		return when(!v.Live, "not confirmed. ") + "A failover interrupted the release; check the lock and try again after the failover."
 	case v.Live:
@@ -98,16 +98,35 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	return Join(". ", Prose(string(r.Outcome))+where, v.aftermath(r))
 }
 
-// WhySuperseded explains a plan that no longer applies although its token is still there.
+// WhySuperseded is [WhatChanged] for a holder that was active after the lock was read.
 func WhySuperseded(p *inspect.Plan) text.Safe {
 	switch {
 	case p.Does != "":
+		return WhatChanged(p, inspect.ChangeStatement)
+	case p.NoExpiry:
+		return WhatChanged(p, inspect.ChangeGainedTTL)
+	}
+	return WhatChanged(p, inspect.ChangeRenewed)
+}
+
+// WhatChanged explains a plan that no longer applies although its token is still there.
+func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
+	switch c {
+	case inspect.ChangeUnknown:
+		return "dlock could not keep watching the key, so it may have a new holder with the same value."
+	case inspect.ChangeWritten:
+		return "The key was written since it was shown, so it may have a new holder with the same value."
+	case inspect.ChangeReacquired:
+		return "The lock was released and reacquired since it was shown."
+	case inspect.ChangeGainedTTL:
+		return "The lock has a TTL now."
+	case inspect.ChangeStatement:
 		return "The session has run a statement since it was read, so it may have reacquired the lock." +
 			when(p.Confirmed, " A release rolls back whatever it is running then, and ends all its locks.")
-	case p.NoExpiry:
-		return "The lock has a TTL now."
-	case p.Weak:
-		return "The value is not unique, so a renewal and a new acquisition look the same. Stop the holder first. To release it anyway, run dlock release with --token and --yes."
+	}
+	if p.Weak {
+		return "The lock was renewed or reacquired since it was read. Its value is not unique, so that may have been " +
+			"its holder, a new holder, or a waiter that resets the TTL."
 	}
 	return "The lock was renewed or reacquired since it was shown, so its holder may be running."
 }

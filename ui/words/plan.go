@@ -80,7 +80,7 @@ func Does(p *inspect.Plan) text.Safe {
 	} else if p.Type != "" && p.Type != "string" {
 		does = "removes this holder from the lock"
 	}
-	return "compares the token" + when(p.Weak || p.NoExpiry || p.Confirmed, " and the expiry") + ", then " + Prose(does)
+	return "compares the token" + when(p.NoExpiry || p.ComparesHold(), " and the expiry") + ", then " + Prose(does)
 }
 
 // Changes names the keys that a plan may change.

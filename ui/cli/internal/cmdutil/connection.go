@@ -19,6 +19,7 @@ type Inspector interface {
 	Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error)
 	Get(ctx context.Context, keys ...string) (inspect.Snapshot, error)
 	Watch(ctx context.Context, emit func(inspect.Snapshot)) error
+	Guard(ctx context.Context, keys ...string) *inspect.Guard
 	Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result
 	Scripting(ctx context.Context, t inspect.Target) []inspect.NodeFinding
 	Refresh()

@@ -73,7 +73,7 @@ var acls = []aclRole{
 		name: "release",
 		lines: []string{
 			"ACL SETUSER dlock-release reset resetchannels on >PASSWORD ~lock:* &lock:wake:* +select +scan +eval +evalsha +get +getrange +set " +
-				"+del +exists +type +pttl +object|idletime +hget +hdel +zcard +zrange +zrem +time +publish",
+				"+del +exists +type +pttl +object|idletime +hget +hdel +zcard +zrange +zrem +time +publish +watch +multi +exec",
 			"ACL SETUSER dlock-release +hlen +hgetall +hscan +hmget +mget +scard +smembers +sscan +sismember +zscore +zrevrange +llen +lrange +lindex +lpos",
 			"ACL SETUSER dlock-release +hset +srem +zadd +lpush +lpop +rpoplpush +incr +decrby +pexpire +pexpireat",
 			"ACL SETUSER dlock-release ~lock-signal:* ~redisson_lock_queue:* ~redisson_lock_timeout:* ~*:rwlock_timeout:* &redisson_* &mutex-channel*",

@@ -144,6 +144,10 @@ func (s *switchable) Get(ctx context.Context, keys ...string) (inspect.Snapshot,
 	return s.shown().Get(ctx, keys...)
 }
 
+func (s *switchable) Guard(ctx context.Context, keys ...string) *inspect.Guard {
+	return s.shown().Guard(ctx, keys...)
+}
+
 func (s *switchable) SetInterval(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

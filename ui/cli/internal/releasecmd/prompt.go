@@ -100,11 +100,11 @@ const planShown = 5
 
 // askRelease shows the locks, the server and the risks, and waits for the user to type something
 // that cannot be typed by accident. The plans then apply only to what was shown.
-func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt, bulk, script bool) error {
+func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt, guard *inspect.Guard, bulk, script bool) error {
 	var meant []attempt
 	for i := range attempts {
 		if a := &attempts[i]; planned(*a) {
-			a.Plan = a.Plan.AsConfirmed()
+			a.Plan = a.Plan.AsConfirmed().Guarded(guard)
 			meant = append(meant, *a)
 		}
 	}
@@ -182,30 +182,37 @@ func writeRisks(pg *output.Page, meant []attempt) {
 	}
 }
 
-// askAgain asks about the locks whose holders were active during the first prompt. It returns how
-// many attempts have a new plan; without a confirmation their results are final.
-func askAgain(ctx context.Context, f *cmdutil.Factory, attempts []attempt) int64 {
-	pg, again := f.NewPage(f.Stderr), make(map[*attempt]attempt)
-	var why text.Safe
+// askAgain asks about the locks that have changed during the first prompt. It returns how many
+// attempts have a new plan; without a confirmation their results are final.
+func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []attempt) int64 {
+	again := make(map[*attempt]attempt)
+	var reasons []text.Safe
+	changed := make(map[text.Safe][]*attempt)
 	for i := range attempts {
-		a, l := &attempts[i], attempts[i].Before
-		if !a.NeedsReconfirmation() || a.AuditErr != nil {
+		a := &attempts[i]
+		if !o.mayAskAgain(a) {
 			continue
 		}
-		if !l.OnRedis() && a.After.State == inspect.Held {
-			l = a.After // it has the other locks that the session holds by now
-		}
-		if next := planBy(inspect.PlanUnread, l, "", a.Token); planned(next) {
-			next.Plan, next.Holder = next.Plan.Reconfirmed(), a.Holder
-			again[a], why = next, words.WhySuperseded(&a.Plan)
-			pg.Line("%s: not released yet", pg.Paint(output.Bold, pg.Key(l.ID.Key)))
-			pg.Prose("including", pg.Also(&next.Plan, len(next.Plan.Also)), output.Warning)
+		if next := reconfirmed(a); planned(next) {
+			why := words.WhatChanged(&a.Plan, a.Change())
+			if changed[why] == nil {
+				reasons = append(reasons, why)
+			}
+			again[a], changed[why] = next, append(changed[why], a)
 		}
 	}
 	if len(again) == 0 || ctx.Err() != nil {
 		return 0
 	}
-	pg.Paragraph(0, why)
+	pg := f.NewPage(f.Stderr)
+	for _, why := range reasons {
+		for _, a := range changed[why] {
+			plan := again[a].Plan
+			pg.Line("%s: not released yet", pg.Paint(output.Bold, pg.Key(plan.ID.Key)))
+			pg.Prose("including", pg.Also(&plan, len(plan.Also)), output.Warning)
+		}
+		pg.Paragraph(0, why)
+	}
 	if answer, _ := prompt(ctx, f, pg, "yes", "to release anyway (anything else cancels)"); answer != "yes" {
 		return 0
 	}
@@ -213,6 +220,20 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, attempts []attempt) int64
 		*a = next
 	}
 	return int64(len(again))
+}
+
+// reconfirmed is the attempt that a second confirmation allows.
+func reconfirmed(a *attempt) attempt {
+	l := a.Before
+	if !l.OnRedis() && a.After.State == inspect.Held {
+		l = a.After // it has the other locks that the session holds by now
+	}
+	next := planBy(inspect.PlanUnread, l, "", a.Token)
+	if a.Plan.NoExpiry {
+		next.Plan = next.Plan.IfNoExpiry()
+	}
+	next.Plan, next.Holder = next.Plan.ByValue().Reconfirmed(), a.Holder
+	return next
 }
 
 // prompt prints a page that ends with the request to type a word, and returns the answer.

@@ -82,13 +82,14 @@ add a glob under "locks" in the config file. The same applies to a key that is
 listed as a lock only because --match selects it.
 
 Renewals and non-unique values:
-After a prompt, dlock releases only if the expiry is still the one shown. If it
-has moved, dlock asks again and then compares only the value.
+After a prompt, dlock releases only if the key has not been written since it was
+shown. Otherwise it says what changed, asks again, and then compares only the
+value.
 
 Unless the value contains a random token, such as a UUID, a new holder can have
-the same value. dlock then prompts even with --token, and a renewal cancels the
-release. With --yes or without a terminal, dlock prints a warning and releases
-the current holder, even if the lock was reacquired since you read the token.
+the same value. dlock then prompts even with --token. Without a prompt, a TTL
+reset cancels the release. --token with --yes compares only the value, so it
+releases the current holder, even if the lock was reacquired since you read it.
 
 Other stores:
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
@@ -200,6 +201,13 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	auditLog.SetServers(nodes.Addrs)
 	in := &cmdutil.AuditedInspector{Inspector: nodes, Log: auditLog}
 	o.idle = loadIdleTimes(f, nodes.Addrs)
+	unconfirmed := !o.yes && !o.dryRun
+	mayPrompt := unconfirmed && canAsk(f)
+	guard := keyGuard{in: in}
+	defer guard.close()
+	if mayPrompt {
+		guard.watchNamed(ctx, keys)
+	}
 	var s inspect.Snapshot
 	found := search{options: o, similar: make(map[string]int)}
 	if len(keys) > 0 {
@@ -234,15 +242,13 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	needsConfirmation := func(a attempt) bool {
 		return releasesOtherLocks(a) || deletesPossibleData(a) || holderIsAlive(a) || o.unproven(a)
 	}
-	unconfirmed := !o.yes && !o.dryRun
-	mayPrompt := unconfirmed && canAsk(f)
 	ask = ask || mayPrompt && (hasWeakToken(attempts) || slices.ContainsFunc(attempts, needsConfirmation))
 	if !ask && unconfirmed {
 		o.refuseUnproven(attempts)
 		refuseWithOtherLocks(attempts)
 	}
 	if ask && slices.ContainsFunc(attempts, planned) {
-		if err := askRelease(ctx, f, s, attempts, bulk, o.showScript); err != nil {
+		if err := askRelease(ctx, f, s, attempts, guard.forPrompt(ctx, attempts), bulk, o.showScript); err != nil {
 			return err
 		}
 		if o.ifHolderGone { // a holder of that name may have come back during the prompt
@@ -262,14 +268,15 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 			warnOfData(f, attempts)
 			warnOfWeakToken(f, o, attempts)
 			warnOfSessions(f, attempts)
-			o.ignoreActivity(attempts)
 		}
+		o.ignoreActivity(attempts)
 	}
 	code, err := executeAll(ctx, f, in, s, attempts, o, bulk)
 	if err != nil && !exit.IsBrokenPipe(err) {
 		return err
 	}
 	warnSpared(f, attempts)
+	adviseOnRenewals(f, o, attempts)
 	f.WarnKeysElsewhere(s.Target, elsewhere)
 	if len(keys) == 0 {
 		// What the scan did not see was not released either.

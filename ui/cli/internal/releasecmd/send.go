@@ -67,18 +67,18 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 		}
 	}
 	var servers []inspect.NodeStatus
-	mayAskAgain := !o.ifHolderGone // a renewal contradicts that condition
+	askedAgain := false
 	for i := range attempts {
 		a := &attempts[i]
-		if await(i); mayAskAgain && a.NeedsReconfirmation() {
+		if await(i); !askedAgain && o.mayAskAgain(a) {
 			// One question covers all locks, so it waits for the other results.
 			for later := i; later < len(attempts); later++ {
 				await(later)
 			}
 			flush()
 			progress.clear()
-			mayAskAgain = false
-			again := askAgain(ctx, f, attempts[i:])
+			askedAgain = true
+			again := askAgain(ctx, f, o, attempts[i:])
 			s.finished.Add(-again)
 			s.failed.Add(-again)
 			copy(done[i:], s.start(ctx, attempts[i:], true))

@@ -61,14 +61,6 @@ func warnOfSessions(f *cmdutil.Factory, attempts []attempt) {
 	}
 }
 
-// ignoreActivity is for a release without a prompt: a session that is always busy could not be
-// released otherwise. A new statement does contradict a condition on the age or the holder.
-func (o options) ignoreActivity(attempts []attempt) {
-	for i := 0; i < len(attempts) && o.ifHeldFor == 0 && !o.ifHolderGone; i++ {
-		attempts[i].Plan = attempts[i].Plan.EvenIfActive()
-	}
-}
-
 // releasesOtherLocks reports whether a release also ends other locks of the session or lease.
 func releasesOtherLocks(a attempt) bool { return planned(a) && len(a.Plan.Also) > 0 }
 

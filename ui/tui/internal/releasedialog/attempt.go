@@ -34,9 +34,9 @@ type attempt struct {
 	why           text.Safe // why the lock is left alone, "" if it is not
 	// shown is the first plan. The confirmation belongs to the hold that it was made from.
 	shown *inspect.Plan
-	// superseded says that the same token now belongs to another hold. active says that the user
-	// was warned of the holder's activity, which the plan then ignores.
-	superseded, active bool
+	// change is what the user was told has happened to the hold since. The plan then ignores it.
+	change inspect.Change
+	guard  *inspect.Guard
 
 	pending  int // id of the execution that is awaited
 	result   inspect.Result
@@ -59,6 +59,8 @@ const (
 
 // wasFree is in the past tense because it stays on the screen while a waiter may acquire the lock.
 const wasFree text.Safe = "the lock was free when checked"
+
+const wasReacquired text.Safe = "it was released and reacquired after it was shown"
 
 // onRead takes a fresh read of the lock, nil if the read does not list the lock.
 // doubt is why the read as a whole is not good enough to act on.
@@ -93,30 +95,32 @@ func (t *attempt) prepare(l *inspect.Lock) {
 		t.stop(stageOvertaken, reason(err))
 		return
 	}
-	if plan = plan.AsConfirmed(); t.shown == nil {
-		t.shown = &plan
+	plan = plan.AsConfirmed().Guarded(t.guard)
+	t.shown = cmp.Or(t.shown, &plan)
+	if t.shown.HolderActive(l) {
+		t.change = cmp.Or(t.change, t.shown.ChangeIn(l))
 	}
-	t.active = t.active || t.shown.HolderActive(l)
 	if why := t.whyNotShown(l, &plan); why != "" {
 		t.stop(stageOvertaken, why)
-		t.superseded = l.OnRedis()
 		return
 	}
+	t.stage, t.plan, t.why = stageReady, *t.shown, ""
 	switch {
-	case t.active:
-		plan = plan.Reconfirmed()
-	case t.shown.Weak || !l.OnRedis():
-		plan = *t.shown // a later plan might compare with a later hold
+	case t.changed():
+		t.plan = plan.Reconfirmed()
+	case l.OnRedis() && !plan.Weak: // else a later plan might compare with a later hold
+		t.plan = plan
 	}
-	t.stage, t.plan, t.why = stageReady, plan, ""
 }
+
+func (t *attempt) changed() bool { return t.change != inspect.ChangeNone }
 
 // whyNotShown is why the plan from a later read may end something that was not shown, "" if not.
 func (t *attempt) whyNotShown(l *inspect.Lock, plan *inspect.Plan) text.Safe {
 	if l.OnRedis() {
-		return words.Prose(t.shown.NewHold(l))
+		return fn.OnlyIf(t.shown.ChangeIn(l) == inspect.ChangeReacquired, wasReacquired)
 	}
-	if t.active { // the user was warned that all the session's locks end
+	if t.changed() { // the user was warned that all the session's locks end
 		return ""
 	}
 	same := slices.EqualFunc(plan.EvenIfActive().Steps, t.shown.EvenIfActive().Steps, func(a, b inspect.Step) bool { return a.Command == b.Command })
@@ -125,7 +129,7 @@ func (t *attempt) whyNotShown(l *inspect.Lock, plan *inspect.Plan) text.Safe {
 }
 
 // onWatched takes the lock as the live view knows it, which may show a new hold between two reads.
-func (t *attempt) onWatched(l *inspect.Lock) {
+func (t *attempt) onWatched(l *inspect.Lock, mayAsk bool) {
 	// The snapshot may be older than the read, so only another token shows a new hold.
 	if o, _ := l.Holder(); t.why == wasFree && l.State == inspect.Held && t.token != "" && lockinfo.OwnerIndex(l.Owners, t.token) < 0 {
 		t.why = reacquired(o)
@@ -133,11 +137,16 @@ func (t *attempt) onWatched(l *inspect.Lock) {
 	if t.stage != stageReady && t.stage != stageDoubtful {
 		return
 	}
-	if why := t.shown.NewHold(l); why != "" {
-		t.stop(stageOvertaken, words.Prose(why))
-		t.superseded = true
+	switch change := t.shown.ChangeIn(l); {
+	case change == inspect.ChangeReacquired:
+		t.stop(stageOvertaken, wasReacquired)
+	case change == inspect.ChangeRenewed && t.shown.Weak && !t.changed() && mayAsk:
+		t.overrule(change) // the next read may not show it any more
 	}
 }
+
+// overrule makes the plan ignore a change. The caller asks for a new confirmation.
+func (t *attempt) overrule(c inspect.Change) { t.change, t.plan = c, t.plan.Reconfirmed() }
 
 // choices counts the rows to choose from: the owners, and for a lock that is split one
 // more for all of them.
@@ -153,8 +162,8 @@ func (t *attempt) mayBeData() bool { return !t.lock.SureWithoutGlob() || !t.hist
 
 // caution is what has happened to the hold since it was shown, if the user has to decide about it.
 func (t *attempt) caution() text.Safe {
-	if t.active && t.stage == stageReady || t.superseded && t.shown.Weak {
-		return words.WhySuperseded(t.shown)
+	if t.changed() && t.stage == stageReady {
+		return words.WhatChanged(t.shown, t.change)
 	}
 	return ""
 }

@@ -33,6 +33,8 @@ type Effect struct {
 	// Read are keys to read from all nodes. The reply goes to OnRead with ID.
 	Read []string
 	ID   int
+	// Guard are keys to watch from before that read until the dialog closes. The result goes to OnGuard.
+	Guard []string
 	// Send are plans to execute, as a dry run if DryRun is set. Each result goes to OnResult.
 	Send   []Request
 	DryRun bool
@@ -122,6 +124,13 @@ func (d *Dialog) OnTick(now time.Time) Effect {
 	return d.release.onTick(now)
 }
 
+// OnGuard takes the result of Effect.Guard, before OnRead takes that of the read.
+func (d *Dialog) OnGuard(g *inspect.Guard) {
+	if d.release != nil {
+		d.release.onGuard(g)
+	}
+}
+
 // OnRead takes the reply to Effect.Read.
 func (d *Dialog) OnRead(id int, s inspect.Snapshot, err error, now time.Time) Effect {
 	if d.release == nil {
@@ -132,9 +141,9 @@ func (d *Dialog) OnRead(id int, s inspect.Snapshot, err error, now time.Time) Ef
 }
 
 // OnSnapshot takes the locks of the live view, which may show a new holder between two reads.
-func (d *Dialog) OnSnapshot(locks []*inspect.Lock) {
+func (d *Dialog) OnSnapshot(locks []*inspect.Lock, now time.Time) {
 	if d.release != nil {
-		d.release.onSnapshot(locks)
+		d.release.onSnapshot(locks, now)
 	}
 }
 

@@ -34,12 +34,50 @@ func (h modelHold) differs(o modelHold) bool {
 
 // modelRedis stores one lock on the clock of a synctest bubble, and knows which hold is which.
 type modelRedis struct {
-	mu        sync.Mutex
-	hold      modelHold
-	confirmed modelHold
-	told      bool // a reply has differed from the confirmed hold
-	ended     []modelHold
-	wrong     bool // a hold was ended that could be told from the confirmed one
+	mu    sync.Mutex
+	hold  modelHold
+	ended []modelHold
+	// rejectsWatch makes it a proxy without WATCH. connection changes when all connections drop.
+	rejectsWatch  bool
+	connection    int
+	confirmed     modelHold
+	told          bool // a reply has differed from the confirmed hold
+	toldBeforeEnd bool
+}
+
+// modelWatch is a connection that has sent WATCH. Every write changes a hold's id or its end.
+type modelWatch struct {
+	redis      *modelRedis
+	connection int
+	hold       modelHold
+}
+
+func (m *modelRedis) WatchKey(context.Context, string) (store.KeyWatch, error) {
+	if m.rejectsWatch {
+		return nil, &evidence.Failure{Cause: evidence.Denied, Text: "ERR unknown command 'multi'"}
+	}
+	w := &modelWatch{redis: m}
+	m.with(func() { w.connection, w.hold = m.connection, m.hold })
+	return w, nil
+}
+
+func (w *modelWatch) Begin(context.Context) (err error) {
+	w.redis.with(func() {
+		if w.connection != w.redis.connection {
+			err = store.ErrWatchLost
+		}
+	})
+	return err
+}
+
+func (w *modelWatch) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	written := false
+	// A server forgets the WATCH of a connection that has dropped.
+	w.redis.with(func() { written = w.connection == w.redis.connection && w.hold != w.redis.hold })
+	if written {
+		return 0, store.ErrWritten
+	}
+	return w.redis.Release(ctx, a)
 }
 
 func (m *modelRedis) Describe() store.Description {
@@ -84,7 +122,7 @@ func (m *modelRedis) Release(_ context.Context, a evidence.Action) (effect diale
 		case strict && (h.end.IsZero() != (most < 0) || most >= 0 && time.Until(h.end).Milliseconds() > most):
 			effect = dialect.Anew
 		default:
-			m.wrong = m.wrong || h.id != m.confirmed.id && (m.told || h.differs(m.confirmed))
+			m.toldBeforeEnd = m.told
 			effect, m.ended, m.hold = dialect.Deleted, append(m.ended, h), modelHold{}
 		}
 	})
@@ -99,6 +137,9 @@ type guardRun struct {
 	in     *inspect.Inspector
 	values []string // that the clients write; none for a unique value each time
 	holds  int
+	// waitersResetTTL makes waiters send EXPIRE after each failed SETNX.
+	waitersResetTTL bool
+	askedAgain      bool
 }
 
 func (g *guardRun) acquire() {
@@ -116,16 +157,73 @@ func (g *guardRun) acquire() {
 // interleave lets time pass and clients act, with tick after each step.
 func (g *guardRun) interleave(tick func()) {
 	for range g.rand.IntN(5) {
-		switch g.rand.IntN(5) {
+		switch g.rand.IntN(8) {
 		case 0:
 			g.redis.with(func() { g.redis.hold = modelHold{} })
 		case 1:
 			g.acquire()
+		case 2:
+			g.otherOperator()
+		case 3:
+			g.redis.with(func() { g.redis.connection++ })
 		}
+		g.resetTTL()
 		time.Sleep(time.Duration(1+g.rand.IntN(1500)) * time.Millisecond)
 		synctest.Wait()
 		tick()
 	}
+}
+
+func (g *guardRun) resetTTL() {
+	g.redis.with(func() {
+		if h := &g.redis.hold; g.waitersResetTTL && h.id != 0 {
+			h.end = time.Now().Add(10 * time.Minute)
+		}
+	})
+}
+
+// otherOperator releases the lock with another dlock, and a waiter then writes the same value and TTL.
+func (g *guardRun) otherOperator() {
+	in := inspect.Open([]store.Server{g.redis}, inspect.Config{})
+	told := false
+	g.redis.with(func() { told = g.redis.told })
+	defer g.redis.with(func() { g.redis.told = told }) // the person does not see these replies
+	guard := in.Guard(g.t.Context(), modelKey)
+	s, _ := in.Get(g.t.Context(), modelKey) // the model never fails
+	holder, _ := s.Locks[0].Holder()
+	if plan, err := inspect.PlanRelease(*s.Locks[0], holder.Token); err == nil {
+		in.Execute(g.t.Context(), plan.AsConfirmed().Guarded(guard), false)
+		g.redis.with(func() {
+			if len(g.redis.ended) > 0 && len(g.values) > 0 {
+				g.holds++
+				g.redis.hold = modelHold{id: g.holds, value: g.redis.ended[0].value, end: g.redis.ended[0].end}
+			}
+			g.redis.ended = nil
+		})
+	}
+}
+
+// execute sends a plan after the first confirmation, which may end only the hold that was shown.
+func (g *guardRun) execute(p inspect.Plan) inspect.Result {
+	r := g.in.Execute(g.t.Context(), p, false)
+	g.redis.with(func() {
+		m := g.redis
+		for _, h := range m.ended {
+			noticeable := !m.rejectsWatch || m.toldBeforeEnd || h.differs(m.confirmed)
+			if h.id != m.confirmed.id && noticeable {
+				g.t.Errorf("confirmed %+v, ended %+v", m.confirmed, h)
+			}
+		}
+	})
+	return r
+}
+
+// decideAgain is the answer to the second question: yes, if the hold is still the same.
+func (g *guardRun) decideAgain() (same bool) {
+	g.askedAgain = true
+	g.resetTTL()
+	g.redis.with(func() { same = g.redis.hold.id == g.redis.confirmed.id })
+	return same
 }
 
 // show reads the lock for the person, who confirms the hold that it shows.
@@ -144,13 +242,16 @@ func (g *guardRun) read() inspect.Snapshot {
 
 // atThePrompt does what dlock release does.
 func (g *guardRun) atThePrompt() {
+	guard := g.in.Guard(g.t.Context(), modelKey)
 	l := g.show().Locks[0]
 	plan, err := inspect.PlanRelease(*l, l.Owners[0].Token)
 	if err != nil {
 		g.t.Fatal(err)
 	}
 	g.interleave(func() {})
-	g.in.Execute(g.t.Context(), plan, false)
+	if r := g.execute(plan.AsConfirmed().Guarded(guard)); r.NeedsReconfirmation() && g.decideAgain() {
+		g.execute(r.Plan.Reconfirmed())
+	}
 }
 
 func (g *guardRun) inTheDialog() {
@@ -169,13 +270,15 @@ func (g *guardRun) inTheDialog() {
 	})
 	time.Sleep(1500 * time.Millisecond)
 	synctest.Wait()
+	guard := g.in.Guard(ctx, modelKey)
 	shown := g.show()
 	d, e := newRelease("", shown.Locks, nil, time.Now())
 	d.seen = true // there is no screen
+	d.onGuard(guard)
 	d.onRead(e.ID, shown, nil, time.Now())
 	tick := func() {
 		mu.Lock()
-		d.onSnapshot(watched.Locks)
+		d.onSnapshot(watched.Locks, time.Now())
 		mu.Unlock()
 		if e := d.onTick(time.Now()); e.Read != nil {
 			d.onRead(e.ID, g.read(), nil, time.Now())
@@ -186,20 +289,30 @@ func (g *guardRun) inTheDialog() {
 	synctest.Wait()
 	tick()
 	g.interleave(tick)
-	for _, s := range d.press(time.Now()).Send {
-		g.in.Execute(g.t.Context(), s.Plan, false)
+	for range 2 {
+		if d.single().caution() != "" {
+			d.typed = ""
+			time.Sleep(time.Until(arm(d, time.Now())))
+			if !g.decideAgain() {
+				return
+			}
+			d.readAt = time.Now()
+		}
+		for _, s := range d.press(time.Now()).Send {
+			d.onResult(s.ID, g.execute(s.Plan), nil, time.Now())
+		}
 	}
 }
 
 func TestReleaseEndsOnlyTheConfirmedHold(t *testing.T) {
 	t.Parallel()
-	released, spared := 0, 0
+	released, spared, askedAgain := 0, 0, 0
 	for seed := range uint64(800) {
 		synctest.Test(t, func(t *testing.T) {
-			m := &modelRedis{}
 			r := rand.New(rand.NewPCG(seed, 31))
+			m := &modelRedis{rejectsWatch: r.IntN(4) == 0}
 			g := &guardRun{
-				t: t, rand: r, redis: m, in: inspect.Open([]store.Server{m}, inspect.Config{}),
+				t: t, rand: r, redis: m, in: inspect.Open([]store.Server{m}, inspect.Config{}), waitersResetTTL: r.IntN(4) == 0,
 				values: [][]string{nil, {"locked"}, {"web-1", "web-2"}, {nametest.Holder(r)}, {nametest.Holder(r), nametest.Holder(r)}}[seed%5],
 			}
 			if g.acquire(); seed%2 == 0 {
@@ -208,9 +321,6 @@ func TestReleaseEndsOnlyTheConfirmedHold(t *testing.T) {
 				g.inTheDialog()
 			}
 			m.with(func() {
-				if m.wrong {
-					t.Errorf("seed %d: confirmed %+v, ended %+v", seed, m.confirmed, m.ended)
-				}
 				if m.hold.id == m.confirmed.id {
 					t.Errorf("seed %d: the confirmed hold %+v was not released", seed, m.hold)
 				}
@@ -218,10 +328,16 @@ func TestReleaseEndsOnlyTheConfirmedHold(t *testing.T) {
 					spared++
 				}
 			})
+			if g.askedAgain {
+				askedAgain++
+			}
+			if t.Failed() {
+				t.Logf("seed %d", seed)
+			}
 		})
 	}
-	if released < 100 || spared < 100 {
-		t.Errorf("%d holds were released and %d spared: the histories lack variety", released, spared)
+	if min(released, spared, askedAgain) < 100 {
+		t.Errorf("%d holds were released, %d spared and %d asked about again: the histories lack variety", released, spared, askedAgain)
 	}
 }
 

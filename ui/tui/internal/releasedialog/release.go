@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -109,7 +110,16 @@ func newRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]str
 		d.items = append(d.items, attempt{id: l.ID, token: cmp.Or(tokens[l.ID], lockinfo.SoleToken(l)), lock: *l, history: *l})
 	}
 	d.startQuiet(now)
-	return d, d.read(now)
+	e := d.read(now)
+	e.Guard = wording.KeysToGuard(locks)
+	return d, e
+}
+
+// onGuard takes the guard that began before the first read.
+func (d *releaseDialog) onGuard(g *inspect.Guard) {
+	for i := range d.items {
+		d.items[i].guard = g
+	}
 }
 
 // single is the lock of a dialog that is about a single lock, nil for a list.
@@ -173,14 +183,18 @@ func locksAmong(ids []inspect.ID, locks []*inspect.Lock) map[inspect.ID]*inspect
 }
 
 // onSnapshot updates the dialog from the live view's latest snapshot.
-func (d *releaseDialog) onSnapshot(locks []*inspect.Lock) {
+func (d *releaseDialog) onSnapshot(locks []*inspect.Lock, now time.Time) {
 	before, found := d.count(), d.among(locks)
 	for i := range d.items {
 		t := &d.items[i]
 		if l := found[t.id]; l != nil {
 			t.history = *l
+			known := t.change
 			if d.step != releaseDryRun { // the read after a dry run has the same history
-				t.onWatched(l)
+				t.onWatched(l, d.step == releaseConfirming)
+			}
+			if t.change != known {
+				d.askAgain(t, now)
 			}
 		}
 	}
@@ -223,9 +237,10 @@ func (d *releaseDialog) onRead(id int, s inspect.Snapshot, err error, now time.T
 	before, found, doubt := d.count(), d.among(s.Locks), whyUnreliable(s.Target, err)
 	for i := range d.items {
 		t := &d.items[i]
-		wasActive, listed := t.active, t.lock.Owners
-		if t.onRead(found[t.id], doubt); t.active != wasActive {
-			d.askAgain(now)
+		known, listed := t.change, t.lock.Owners
+		t.onRead(found[t.id], doubt)
+		if t.change != known {
+			d.askAgain(t, now)
 		}
 		if d.step == releaseChoosing && d.choice < len(listed) { // owners are ordered by votes, which can change
 			if i := lockinfo.OwnerIndex(t.lock.Owners, listed[d.choice].Token); i >= 0 {
@@ -279,11 +294,16 @@ func (d *releaseDialog) askWord() {
 	}
 }
 
-// askAgain takes the confirmation back after a holder was active.
-func (d *releaseDialog) askAgain(now time.Time) {
+// askAgain takes the confirmation back after a lock has changed.
+func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 	d.turnTo(releaseConfirming, now)
 	d.askWord()
-	what := fn.If[text.Safe](d.items[0].lock.OnRedis(), " lock was renewed or reacquired", " session has run a statement")
+	what := map[inspect.Change]text.Safe{
+		inspect.ChangeUnknown:   " lock may have changed",
+		inspect.ChangeWritten:   " key was written",
+		inspect.ChangeRenewed:   " lock was renewed or reacquired",
+		inspect.ChangeStatement: " session has run a statement",
+	}[t.change]
 	d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + what + ": confirm again to release anyway"
 }
 
@@ -429,8 +449,9 @@ func (d *releaseDialog) sendMore(now time.Time) (e Effect) {
 	d.turnTo(releaseDone, now)
 	for _, t := range d.at(stageDone) {
 		if t.result.NeedsReconfirmation() && !d.stopped && t.auditErr == "" {
-			t.stage, t.plan, t.active = stageReady, t.plan.Reconfirmed(), true
-			d.askAgain(now)
+			t.stage = stageReady
+			t.overrule(t.result.Change())
+			d.askAgain(t, now)
 		}
 	}
 	return e

@@ -181,7 +181,7 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 		t.choosing(sc, head, d.choice, room-len(foot.Lines))
 	case releaseConfirming:
 		switch {
-		case t.active:
+		case t.caution() != "":
 			head.Text(sc.Weak, t.caution())
 		case t.mayBeData():
 			head.Text(sc.Weak, "This key may be data, not a lock: releasing it would delete that data.")
@@ -233,7 +233,6 @@ func (d *releaseDialog) arming(sc *screen.Context, w int) []string {
 	case t != nil && t.stage != stageReady:
 		p.Text(sc.Weak, fn.If[text.Safe](t.stage == stageOvertaken, "CANCELLED: ", "UNAVAILABLE: ")+t.why+".")
 		p.Text(sc.Plain, fn.OnlyIf(t.stage == stageOvertaken, "Nothing was sent. Press esc to close, then X to recheck the lock."))
-		p.Text(sc.Plain, t.caution())
 	case d.count() == 0:
 	case !d.seen:
 		p.Add(draw.NewLine(w).Add(sc.Weak, sc.Glyph.Down+" "+words.Plural(d.scroll.Below(), "more line", "more lines")+": pgdn").String())

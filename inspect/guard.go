@@ -1,0 +1,27 @@
+package inspect
+
+import (
+	"dlock/inspect/judge"
+	"dlock/inspect/poll"
+)
+
+type (
+	// Guard says which keys the servers watch for writes, see [poll.Inspector.Guard].
+	Guard = judge.Guard
+	// Change is why a lock may no longer be the hold that was shown.
+	Change = judge.Change
+)
+
+// MaxGuarded is how many keys one [Guard] watches.
+const MaxGuarded = poll.MaxGuarded
+
+// The changes, see [judge.Change].
+const (
+	ChangeNone       = judge.ChangeNone
+	ChangeUnknown    = judge.ChangeUnknown
+	ChangeWritten    = judge.ChangeWritten
+	ChangeRenewed    = judge.ChangeRenewed
+	ChangeStatement  = judge.ChangeStatement
+	ChangeGainedTTL  = judge.ChangeGainedTTL
+	ChangeReacquired = judge.ChangeReacquired
+)

@@ -1,0 +1,90 @@
+package inspect
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/lockcore/node"
+)
+
+func confirmedUnder(t *testing.T, i *Inspector, g *Guard, key string) Plan {
+	t.Helper()
+	l := seenBy(t, i, key)
+	p, err := PlanRelease(l, l.Owners[0].Token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.AsConfirmed().Guarded(g)
+}
+
+func TestAGuardWatchesEachKeyOnItsShard(t *testing.T) {
+	t.Parallel()
+	nodes := open(t, []string{labtest.StartCluster(t, 3).URL}, node.Options{})
+	i, client := New(nodes, Config{}), nodes[0].Client()
+	rewritten := map[string]bool{"lock:a": true, "lock:b": false, "lock:c": true, "lock:d": false, "lock:e": false}
+	var keys []string
+	set := func(key string) {
+		if err := client.Set(t.Context(), key, "1", 0).Err(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for key := range rewritten {
+		keys = append(keys, key)
+		set(key)
+	}
+	guard := i.Guard(t.Context(), keys...)
+	for key, again := range rewritten {
+		p := confirmedUnder(t, i, guard, key)
+		if again {
+			set(key)
+		}
+		r := i.Execute(t.Context(), p, false)
+		if (r.Change() == ChangeWritten) != again || (r.Outcome == OutReleased) == again {
+			t.Errorf("%s: %s: %+v", key, r.Outcome, r.Nodes)
+		}
+	}
+}
+
+func TestAGuardThatIsLostOnOneNodeStopsTheReleaseOnAll(t *testing.T) {
+	t.Parallel()
+	f, i := hand(t, lab.Process, 3)
+	f.set("lock:a", "1", 0, 1, 2, 3)
+	ctx, end := context.WithCancel(t.Context())
+	defer end()
+	p := confirmedUnder(t, i, i.Guard(ctx, "lock:a"), "lock:a")
+	if err := f.clients[0].Do(ctx, "client", "kill", "type", "normal").Err(); err != nil {
+		t.Fatal(err)
+	}
+	if r := i.Execute(ctx, p, false); r.Change() != ChangeUnknown || r.Count(OutChanged) != 3 {
+		t.Errorf("%s: %+v", r.Outcome, r.Nodes)
+	}
+	end()
+	labtest.Eventually(t, "the guard's connections to close", func() bool {
+		return !strings.Contains(f.clients[1].ClientList(t.Context()).Val(), "cmd=multi")
+	})
+}
+
+func TestAReleaseEndsTheAgeInAWatch(t *testing.T) {
+	t.Parallel()
+	f, i := hand(t, lab.Process, 1)
+	i.SetInterval(time.Hour)
+	f.set("lock:a", "1", 0, 1)
+	w := watchOf(t, i)
+	w.untilLock("the lock", "lock:a", func(l Lock) bool { return l.State == Held })
+	p, err := PlanRelease(seenBy(t, i, "lock:a"), "1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	results := make(chan Result)
+	go func() { results <- i.Execute(t.Context(), p, false) }()
+	labtest.Eventually(t, "a waiter to acquire the lock", func() bool { return f.clients[0].SetNX(t.Context(), "lock:a", "1", 0).Val() })
+	r := <-results
+	s := w.until("the release", func(s Snapshot) bool { return hasEvent(s.Events, "lock:a", Operator) })
+	if since := lock(t, s, "lock:a").HeldSince; !since.IsZero() && since.Before(r.At) {
+		t.Errorf("the next holder has held the lock since %v, before the release at %v", since, r.At)
+	}
+}

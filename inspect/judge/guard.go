@@ -1,0 +1,63 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Neither value nor expiry can tell two holds of SETNX key 1 apart. A server that watches the key can.
+
+// Guard says which keys the servers watch for writes. Inspector.Guard creates it. It is immutable.
+type Guard struct{ States map[NodeKey]WatchState }
+
+// NodeKey is one key on one node.
+type NodeKey struct{ Node, Key string }
+
+// WatchState says whether a server watches a key, or why not.
+type WatchState uint8
+
+const (
+	WatchOmitted WatchState = iota // there are too many keys to watch them all
+	WatchFailed
+	WatchRejected // by the server, a proxy or the ACL
+	Watching
+)
+
+// Guarded returns a plan that a node carries out only if the key has not been written since the guard
+// began. Its warnings name the nodes that do not watch the key. Any holder writes the key of a shared lock,
+// so a plan for one is returned unchanged, as is one for a lock with several keys.
+func (p Plan) Guarded(g *Guard) Plan {
+	l := p.from
+	if g == nil || l == nil || l.Shared || l.nodes(func(c *Copy) bool { return len(c.Parts()) > 0 }) != nil {
+		return p
+	}
+	p.Guard = g
+	nodesIn := func(state WatchState) []string {
+		return l.nodes(func(c *Copy) bool { return c.Stores(p.Token) && g.States[NodeKey{c.Node, p.ID.Key}] == state })
+	}
+	const fallback = "so a new holder is detected only by its value and TTL."
+	rejected, failed, omitted := nodesIn(WatchRejected), nodesIn(WatchFailed), nodesIn(WatchOmitted)
+	switch {
+	case rejected != nil:
+		p.warn(WarnOther, fmt.Sprintf("WATCH or MULTI is not allowed on %s, %s", list(rejected), fallback))
+	case failed != nil:
+		p.warn(WarnOther, fmt.Sprintf("The key could not be watched on %s, %s", list(failed), fallback))
+	case omitted != nil && p.Weak:
+		p.warn(WarnOther, "The list is too long to watch every key, "+fallback)
+	case omitted == nil:
+		p.rewordNotUnique("The value is not unique. dlock asks again if the key has been written.")
+	}
+	return p
+}
+
+// Watches reports whether a step depends on the plan's guard.
+func (p Plan) Watches(s Step) bool {
+	return p.Guard != nil && s.Send && p.Guard.States[NodeKey{s.Node, s.Key}] == Watching
+}
+
+func (p *Plan) rewordNotUnique(text string) {
+	if at := slices.Index(p.warningKinds, warnNotUnique); at >= 0 {
+		p.Warnings = slices.Clone(p.Warnings)
+		p.Warnings[at] = text
+	}
+}

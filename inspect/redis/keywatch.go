@@ -1,0 +1,92 @@
+package redis
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+	"dlock/lockcore/node"
+)
+
+// keyWatch sends a release in MULTI, on the connection that has sent WATCH.
+type keyWatch struct {
+	probe *probe
+	conn  *redis.Conn
+	begun atomic.Bool
+}
+
+func (p *probe) WatchKey(ctx context.Context, key string) (store.KeyWatch, error) {
+	if p.broken != nil {
+		return nil, failure(p.broken)
+	}
+	conn, err := p.node.WatchKey(ctx, key)
+	if err != nil {
+		return nil, failure(err)
+	}
+	return &keyWatch{probe: p, conn: conn}, nil
+}
+
+// Begin awaits the reply to MULTI: after a rejected one, the server would run the script at once.
+func (w *keyWatch) Begin(ctx context.Context) error {
+	if w.begun.Swap(true) || w.conn.Do(ctx, "multi").Err() != nil {
+		return store.ErrWatchLost
+	}
+	return nil
+}
+
+func (w *keyWatch) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	tx := &transaction{Scripter: w.probe.scripter(ctx), conn: w.conn}
+	effect, err := sendAction(ctx, tx, a)
+	if tx.aborted != nil {
+		return 0, tx.aborted
+	}
+	return effect, err
+}
+
+// transaction runs the first script in an open MULTI. A release sends further ones only after the
+// first has run and failed, so they go to the ordinary client.
+type transaction struct {
+	redis.Scripter
+	conn    *redis.Conn
+	ended   bool
+	aborted error
+}
+
+// EvalSha makes the caller send the script's text. A NOSCRIPT from the server would use up the WATCH.
+func (t *transaction) EvalSha(ctx context.Context, sha1 string, keys []string, args ...any) *redis.Cmd {
+	if t.ended {
+		return t.Scripter.EvalSha(ctx, sha1, keys, args...)
+	}
+	return redis.NewCmdResult(nil, redis.ErrNoScript)
+}
+
+func (t *transaction) Eval(ctx context.Context, script string, keys []string, args ...any) *redis.Cmd {
+	if t.ended {
+		return t.Scripter.Eval(ctx, script, keys, args...)
+	}
+	t.ended = true
+	pipe := t.conn.Pipeline()
+	queued, exec := pipe.Eval(ctx, script, keys, args...), pipe.Do(ctx, "exec")
+	_, _ = pipe.Exec(ctx) // each command has its error
+	replies, err := exec.Slice()
+	switch kind := node.Classify(err); {
+	case errors.Is(err, redis.Nil):
+		t.aborted = store.ErrWritten
+	case kind.Unanswered():
+		return redis.NewCmdResult(nil, err)
+	case node.Classify(queued.Err()) == node.Forbidden:
+		return queued
+	case err != nil || len(replies) != 1:
+		// The slot is moving, or the server is out of memory. A release outside MULTI may still work.
+		t.aborted = store.ErrWatchLost
+	default:
+		scriptErr, _ := replies[0].(error)
+		return redis.NewCmdResult(replies[0], scriptErr)
+	}
+	return redis.NewCmdResult(nil, t.aborted)
+}

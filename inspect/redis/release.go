@@ -1,0 +1,45 @@
+package redis
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
+	return sendAction(ctx, p.scripter(ctx), a)
+}
+
+func (p *probe) scripter(ctx context.Context) redis.Scripter {
+	switch {
+	case p.of.topology == evidence.Cluster:
+		return p.of.nodes[0].Client() // follows the slot if it has moved
+	case ctx.Done() == nil: // a shared round trip must not end with one caller
+		return pipelinedScripts{p.node.Client(), p}
+	}
+	return p.node.Client()
+}
+
+func sendAction(ctx context.Context, client redis.Scripter, a evidence.Action) (effect dialect.Effect, err error) {
+	switch {
+	case a.Undo != nil:
+		effect, err = a.Undo.Run(ctx, client, time.Now)
+	case a.Script != nil:
+		effect, err = a.Script.Send(ctx, client)
+	default:
+		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is for a different type of store"}
+	}
+	if err != nil {
+		f := evidence.FailureOf(failure(err))
+		if strings.Contains(err.Error(), "can't run this command") { // the error text before Redis 7.2
+			f.Text += " (ACL LOG names it; dlock doctor --acl release prints the rules)"
+		}
+		return 0, f
+	}
+	return effect, nil
+}

@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"dlock/demo/lab"
+	"dlock/ui/cli/internal/exit"
+)
+
+// What happens to lock:a during the first prompt decides whether dlock asks again.
+func TestAChangeDuringThePromptNeedsASecondConfirmation(t *testing.T) {
+	t.Parallel()
+	const written, lost, renewed = "The key was written", "could not keep watching", "renewed or reacquired"
+	handover := [][]any{{"DEL", "lock:a"}, {"SETNX", "lock:a", "1"}}
+	for _, c := range []struct {
+		name, args string
+		nodes, ttl int
+		during     [][]any
+		says       string // in the second question, "" for none
+	}{
+		{"failed attempts and reads", "lock:a", 1, 0, [][]any{{"SETNX", "lock:a", "1"}, {"GET", "lock:a"}}, ""},
+		{"handover", "lock:a", 1, 0, handover, written},
+		{"handover on three nodes", "lock:a", 3, 0, handover, written},
+		{"handover in a search", "--match lock:* --if-no-expiry", 1, 0, handover, written},
+		{"dropped connection", "lock:a", 1, 0, [][]any{{"CLIENT", "KILL", "TYPE", "normal"}}, lost},
+		{"TTL reset", "lock:a", 1, 600, [][]any{{"EXPIRE", "lock:a", 900}}, renewed},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			s, all := newSite(t, lab.Process, c.nodes), []int{1, 2, 3}[:c.nodes]
+			for _, agreesAgain := range []bool{false, true} {
+				if s.do(all, "SET", "lock:a", "1"); c.ttl > 0 {
+					s.do(all, "EXPIRE", "lock:a", c.ttl)
+				}
+				questions := 0
+				env := []string{"DLOCK_NODES=" + strings.Join(s.urls, ","), "DLOCK_AUDIT=none"}
+				e := prompted(t, env, strings.Fields("release "+c.args), func() bool {
+					for _, command := range c.during { // again before the second answer, which compares only the value
+						s.do(all, command...)
+					}
+					questions++
+					return questions == 1 || agreesAgain
+				})
+				wantReleased := c.says == "" || agreesAgain
+				for _, n := range all {
+					if released := s.stored(n, "lock:a") == ""; released != wantReleased || (e.code == exit.OK) != wantReleased {
+						t.Fatalf("node %d: released %v, exit code %d\n%s%s", n, released, e.code, e.err, e.out)
+					}
+				}
+				if askedAgain := questions == 2; askedAgain != (c.says != "") {
+					t.Fatalf("%d questions:\n%s", questions, e.err)
+				}
+				wantSaid(t, e, c.says)
+				wantUnsaid(t, e, "--yes")
+			}
+		})
+	}
+}
+
+func TestALockThatEndsDuringThePromptIsAlreadyGone(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "lock:a", "1")
+	e := prompted(t, []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=none"}, []string{"release", "lock:a"}, func() bool {
+		s.do([]int{1}, "DEL", "lock:a")
+		return true
+	})
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "lock:a: already gone")
+}
+
+func TestThePromptSaysWhenTheKeyCannotBeWatched(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	env := []string{"DLOCK_NODES=" + strings.Replace(s.urls[0], "://", "://operator:secret@", 1), "DLOCK_AUDIT=none"}
+	for _, denied := range []string{"-watch", "-multi", "-exec"} {
+		s.do([]int{1}, "ACL", "SETUSER", "operator", "on", ">secret", "~*", "+@all", denied)
+		s.do([]int{1}, "SET", "lock:a", "1")
+		e := prompted(t, env, []string{"release", "lock:a"}, func() bool { return true })
+		wantCode(t, e, exit.OK)
+		wantSaid(t, e, "WATCH or MULTI is not allowed on n1")
+	}
+}
+
+func TestAPermissionLostDuringThePromptDeletesNothing(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	env := []string{"DLOCK_NODES=" + strings.Replace(s.urls[0], "://", "://operator:secret@", 1), "DLOCK_AUDIT=none"}
+	for denied, code := range map[string]int{"-multi": exit.NotThere, "-eval": exit.Refused} {
+		s.do([]int{1}, "ACL", "SETUSER", "operator", "on", ">secret", "~*", "+@all")
+		s.do([]int{1}, "SET", "lock:a", "1")
+		questions := 0
+		e := prompted(t, env, []string{"release", "lock:a"}, func() bool {
+			s.do([]int{1}, "ACL", "SETUSER", "operator", denied)
+			questions++
+			return questions == 1
+		})
+		if wantCode(t, e, code); s.stored(1, "lock:a") == "" {
+			t.Errorf("%s: the lock was deleted", denied)
+		}
+	}
+}
+
+func TestTokenWithYesComparesOnlyTheValue(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "job:lock", "1", "EX", 600)
+	for args, comparesTTL := range map[string]bool{"--token 1 --yes": false, "--token 1": true, "--yes": true} {
+		e := s.run(strings.Fields("release job:lock --dry-run " + args)...)
+		if wantCode(t, e, exit.OK); strings.Contains(e.out, "PTTL") != comparesTTL {
+			t.Errorf("%s:\n%s", args, e.out)
+		}
+	}
+	wantCode(t, s.run("release", "job:lock", "--token", "2", "--yes"), exit.NotThere)
+	wantCode(t, s.run("release", "job:lock", "--token", "1", "--yes"), exit.OK)
+}
