@@ -2,14 +2,16 @@ package poll
 
 import (
 	"context"
+	"slices"
 
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
 )
 
 func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
+	failingOver := false
 	if !dryRun {
-		i.lookUp(ctx)
+		failingOver = i.lookUp(ctx)
 		p = i.routed(p)
 	}
 	u, goOn := judge.NewUndoing(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
@@ -18,17 +20,33 @@ func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.R
 	}
 	ctx = context.WithoutCancel(ctx) // a partial undo must be rolled back
 	i.eachStep(p, func(n int, server store.Server) {
+		u.Nodes[n].Addr = addressOf(server)
 		if sample, _, err := i.startRead(ctx, server, p.Steps[n].Key)(); err != nil {
 			u.Missed(n, err)
 		} else {
 			u.Saw(n, *sample)
 		}
 	})
-	if u.Clear() {
+	switch {
+	case failingOver:
+		u.FailingOver()
+	case u.Clear():
 		i.putBack(ctx, u)
+	}
+	if u.Outcome == judge.OutPutBack && i.failedOver(ctx, u.Nodes) {
+		u.FailingOver()
 	}
 	i.note(&u.Result, u.Finish(i.now()))
 	return u.Result
+}
+
+// failedOver reports whether a failover is in progress, or has replaced a server that was written to.
+func (i *Inspector) failedOver(ctx context.Context, nodes []judge.NodeOutcome) bool {
+	failingOver := i.lookUp(ctx)
+	replaced := func(o judge.NodeOutcome) bool {
+		return o.Outcome == judge.OutPutBack && o.Addr != addressOf(i.deployment.Layout().Named(o.Node))
+	}
+	return failingOver || slices.ContainsFunc(nodes, replaced)
 }
 
 // putBack writes the entries, and rolls them back unless they reach a quorum.

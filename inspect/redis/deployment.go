@@ -136,7 +136,7 @@ func (d *deployment) Trouble() (names, why []string) {
 
 // FailingOver reports whether sentinels are replacing the primary of a node.
 func (d *deployment) FailingOver(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond) // a sentinel that hangs must not stall a release
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // a sentinel that hangs must not stall a release
 	defer cancel()
 	return slices.ContainsFunc(d.nodes, func(n *node.Node) bool { return n.FailingOver(ctx) })
 }

@@ -130,6 +130,8 @@ type Node struct {
 	servers   map[string]*Node         // by address, see Server
 	sentinels map[string]*redis.Client // by address
 	closed    bool
+
+	unreachedPeers map[string]time.Time // when a sentinel that is not in the URL last failed to connect
 }
 
 // Open makes a node of a URL:

@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
@@ -134,6 +133,9 @@ func (n *Node) sentinel(addr string) (*redis.Client, error) {
 	if c, ok := n.sentinels[addr]; ok {
 		return c, nil
 	}
+	if len(n.sentinels) >= maxServers {
+		return nil, fmt.Errorf("the deployment reports more than %d sentinels", maxServers)
+	}
 	t := target{topology: Single, network: "tcp", addrs: []string{addr}, username: n.options.SentinelUsername, password: n.options.SentinelPassword, tls: n.target.tls}
 	t.source, t.insecure = n.options.SentinelPasswordSource, n.target.insecure
 	o, connected := n.closingFailedSetups(n.dialing(n.options, &t), n.introduce)
@@ -181,19 +183,6 @@ func (n *Node) askEachSentinel(ctx context.Context, subcommand string) <-chan to
 		}
 		return c.Do(ctx, "sentinel", subcommand, n.target.master).Result()
 	})
-}
-
-// FailingOver reports whether a sentinel says that it is replacing the primary. Only the leader of
-// a failover says so, so all are asked. One that fails or denies the command counts as no.
-func (n *Node) FailingOver(ctx context.Context) (yes bool) {
-	if n.topology != Sentinel || n.borrowed {
-		return false
-	}
-	answers := n.askEachSentinel(ctx, "master")
-	for range n.target.addrs {
-		yes = yes || strings.Contains(fmt.Sprint((<-answers).reply), "failover_in_progress") // an array in RESP2, a map in RESP3
-	}
-	return yes
 }
 
 func (n *Node) askSentinels(ctx context.Context) ([]Primary, error) {
