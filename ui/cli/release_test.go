@@ -84,7 +84,7 @@ func TestReleaseResults(t *testing.T) {
 
 // Whoever mistakes a pattern or the name of a job for a key is told.
 func TestReleaseOfWhatIsNoKey(t *testing.T) {
-	for key, words := range map[string]string{"deploy": "try lock:deploy", "lock:a*": "an exact key", "lock:a": "already gone\n"} {
+	for key, words := range map[string]string{"deploy": "no such key", "lock:a*": "to release by pattern", "lock:a": "no such key"} {
 		s := picture(3, []inspect.Lock{lockOf(key, inspect.Expiry{}, "", "", "")})
 		e := invocation{args: []string{"release", key, "--if-no-expiry", "--audit", "none"}, fake: &fakeInspector{snapshot: s}}.run(t)
 		wantCode(t, e, exit.NotThere)
@@ -102,7 +102,7 @@ func TestNotSeenIsNotGone(t *testing.T) {
 		code    int
 		words   string
 	}{
-		{"", exit.NotThere, "lock:a: already gone\n"},
+		{"", exit.NotThere, "lock:a: no such key: it is already gone, or the name is wrong\n"},
 		{"is still loading its data", exit.Incomplete, "already gone: or not visible: n2 is still loading its data\n"},
 	} {
 		s := picture(3, []inspect.Lock{gone})
@@ -282,7 +282,7 @@ func TestSeveralKeys(t *testing.T) {
 				t.Errorf("executed %d", len(fake.executed))
 			}
 			// What was matched is listed before anything is done.
-			for _, w := range []string{"lock:a", "lock:b", "no: it has a TTL and expires in 5.0s", "lock:missing", "no: already gone"} {
+			for _, w := range []string{"lock:a", "lock:b", "no: it has a TTL and expires in 5.0s", "lock:missing", "no: no such key"} {
 				if !strings.Contains(e.err, w) {
 					t.Errorf("the list lacks %q:\n%s", w, e.err)
 				}

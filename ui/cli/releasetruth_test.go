@@ -39,8 +39,8 @@ func TestNameWithoutItsPrefix(t *testing.T) {
 			}
 		}
 	}
-	wantSaid(t, s.run("release", "lock:absent", "--token", uniqueToken), "lock:absent: already gone\n")
-	wantSaid(t, s.run("release", "lock:s*", "--token", uniqueToken), "an exact key")
+	wantSaid(t, s.run("release", "lock:absent", "--token", uniqueToken), "lock:absent: no such key: it is already gone")
+	wantSaid(t, s.run("release", "lock:s*", "--token", uniqueToken), "to release by pattern")
 }
 
 func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {

@@ -22,6 +22,8 @@ type Attempt struct {
 	Executed bool
 	// MayBeData says that the key was skipped because it may not be a lock.
 	MayBeData bool
+	// NoSuchKey says that no node had the key when it was first read.
+	NoSuchKey bool
 	Token     string
 	ExitCode  int
 	// Holder is what the holder command said, if it was asked.

@@ -32,17 +32,23 @@ func (d *databases) inspect(nodes []*node.Node, log *inspect.HoldLog) Inspector 
 // OnlyKeys returns an inspector of these keys on c's nodes, which does not scan. It is nil without
 // keys or Redis nodes.
 func (f *Factory) OnlyKeys(c *Connection, keys []string) Inspector {
+	var globs []string
+	for _, key := range keys {
+		globs = append(globs, QuoteGlob(key))
+	}
+	return f.OnlyGlobs(c, globs)
+}
+
+// OnlyGlobs is [Factory.OnlyKeys] for the keys that match some globs.
+func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	d := c.databases
-	if d == nil || len(keys) == 0 {
+	if d == nil || len(globs) == 0 {
 		return nil
 	}
 	config := d.config
-	config.Match, config.All, config.Survey, config.OtherDatabases = nil, false, false, false
+	config.Match, config.All, config.Survey, config.OtherDatabases = globs, false, false, false
 	config.Discover, config.Holds = false, c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
-	for _, key := range keys {
-		config.Match = append(config.Match, globQuoter.Replace(key))
-	}
 	return f.presenting(caching(d.ages, d.nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
 }
 
@@ -57,6 +63,9 @@ func (f *Factory) Discovering(c *Connection) Inspector {
 	config.Discover, config.Holds = true, c.Holds
 	return f.presenting(caching(d.ages, d.nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
 }
+
+// QuoteGlob returns the glob that matches only this key.
+func QuoteGlob(key string) string { return globQuoter.Replace(key) }
 
 var globQuoter = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 

@@ -77,6 +77,8 @@ func (t *idleTimes) forget(hash string) {
 	}
 }
 
+func worthKeeping(l *inspect.Lock) bool { return l.Idle.Value > evidence.IdleGrain }
+
 // save forgets the holds that a release was sent for, since the next holder may write the same
 // value at once. With keep it adds the others. A failure costs only the evidence.
 func (t *idleTimes) save(attempts []attempt, keep bool) {
@@ -88,7 +90,7 @@ func (t *idleTimes) save(attempts []attempt, keep bool) {
 		hash := t.hash(l, a.Token)
 		if a.Executed && !a.DryRun {
 			t.forget(hash)
-		} else if keep && l.Idle.Value > evidence.IdleGrain && a.Token != "" {
+		} else if keep && worthKeeping(l) && a.Token != "" {
 			read := slices.MaxFunc(l.Copies, func(a, b inspect.Copy) int { return a.SampledAt.Compare(b.SampledAt) }).SampledAt
 			t.holds[hash], t.changed = idleTime{Used: read.Add(-l.Idle.Value), Read: read, Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1}, true
 		}

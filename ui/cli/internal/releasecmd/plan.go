@@ -114,11 +114,11 @@ func planOne(l inspect.Lock, now time.Time, o options) attempt {
 		return declined(l, o.token, "the token is truncated; use the full token from dlock get")
 	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0 && !o.ifHolderGone:
 		// Of a holder that was not read nothing is known that a condition could go by.
-		if a := planBy(inspect.PlanUnread, l, o.prefix, o.token); planned(a) {
+		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
 			return a
 		}
 	}
-	return planBy(inspect.PlanRelease, l, o.prefix, o.token)
+	return planBy(inspect.PlanRelease, l, o.token)
 }
 
 func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o options) attempt {
@@ -126,7 +126,7 @@ func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o options) at
 	if why := unmet(l, owner, now, o); why != "" {
 		return declined(l, owner.Token, why)
 	}
-	a := planBy(inspect.PlanRelease, l, o.prefix, owner.Token)
+	a := planBy(inspect.PlanRelease, l, owner.Token)
 	if o.ifNoExpiry {
 		a.Plan = a.Plan.IfNoExpiry()
 	}
@@ -148,11 +148,11 @@ func refused(l inspect.Lock, token, why string) attempt {
 }
 
 // planBy has the plan to take a token off the nodes, or why there is none.
-func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Lock, prefix, token string) (a attempt) {
+func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Lock, token string) (a attempt) {
 	a.Before, a.Token = l, token
 	var err error
 	if a.Plan, err = plan(l, token); err != nil {
-		a.Outcome, a.Detail, a.ExitCode = planRefusal(l, prefix, token, err)
+		a.Outcome, a.Detail, a.ExitCode = planRefusal(l, token, err)
 	}
 	if l.OnRedis() {
 		a.Plan.Steps = nil // see FullPlan
@@ -163,7 +163,7 @@ func planBy(plan func(inspect.Lock, string) (inspect.Plan, error), l inspect.Loc
 // planRefusal turns the reason why there is no plan into an outcome. It goes by the
 // lock rather than by the error: what a script needs to know is what is in Redis
 // now.
-func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspect.Outcome, detail string, code int) {
+func planRefusal(l inspect.Lock, token string, err error) (outcome inspect.Outcome, detail string, code int) {
 	known := slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
 	switch {
 	case l.Companion != nil:
@@ -172,10 +172,7 @@ func planRefusal(l inspect.Lock, prefix, token string, err error) (outcome inspe
 		if names := l.Untold(); len(names) > 0 {
 			return inspect.OutAlreadyGone, "from the readable nodes; the key may remain on " + strings.Join(names, " "), exit.Incomplete
 		}
-		if l.OnRedis() && (token == "" || strings.ContainsAny(l.ID.Key, "*?")) {
-			detail = cmdutil.MissingKeyHint(prefix, l.ID.Key)
-		}
-		return inspect.OutAlreadyGone, detail, exit.NotThere
+		return inspect.OutAlreadyGone, "", exit.NotThere
 	case len(l.Owners) > 0 && !known && l.MoreOwners():
 		return inspect.OutRefused, err.Error(), exit.Refused
 	case len(l.Owners) > 0 && !known:

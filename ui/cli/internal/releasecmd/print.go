@@ -103,6 +103,9 @@ func writeSteps(pg *output.Page, plan *inspect.Plan, script bool) {
 }
 
 func whyNot(a *attempt) text.Safe {
+	if a.NoSuchKey && a.Detail == "" {
+		return "no such key: it is already gone, or the name is wrong"
+	}
 	return words.Join(": ", countedOutcome(a), text.CleanMax(wording.Display(a.Detail), 500))
 }
 
@@ -118,6 +121,8 @@ func countedOutcome(a *attempt) text.Safe {
 	switch {
 	case a.DryRun:
 		return "would be released"
+	case a.NoSuchKey:
+		return "no such key"
 	case a.Outcome == inspect.OutNotSent && !a.Executed, a.Superseded():
 		return "not released"
 	}

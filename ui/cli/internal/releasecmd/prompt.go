@@ -48,6 +48,8 @@ func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 		return true, nil
 	case !o.conditional():
 		return false, exit.Usagef("cannot prompt without a terminal: use --token TOKEN (see dlock get), --if-no-expiry or --if-held-for 10m")
+	case len(keys) == 0 && !o.hasOwner:
+		return false, exit.Usagef("cannot prompt without a terminal: releasing by --match needs --yes; preview with --dry-run")
 	default:
 		return false, exit.Usagef("cannot prompt without a terminal: releasing several keys, or all of a holder's locks, needs --yes; preview with --dry-run")
 	}
@@ -228,7 +230,7 @@ func reconfirmed(a *attempt) attempt {
 	if !l.OnRedis() && a.After.State == inspect.Held {
 		l = a.After // it has the other locks that the session holds by now
 	}
-	next := planBy(inspect.PlanUnread, l, "", a.Token)
+	next := planBy(inspect.PlanUnread, l, a.Token)
 	if a.Plan.NoExpiry {
 		next.Plan = next.Plan.IfNoExpiry()
 	}

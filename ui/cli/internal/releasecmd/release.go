@@ -17,12 +17,9 @@ import (
 	"dlock/ui/document"
 	"dlock/ui/internal/stores"
 	"dlock/ui/option"
-	"dlock/ui/text"
 )
 
 type options struct {
-	prefix string // of dlock's keys
-
 	token        string
 	hasToken     bool
 	owner        string
@@ -60,6 +57,9 @@ Confirm at the prompt, or use --token, --owner, --if-no-expiry, --if-held-for or
 --owner without a key scans for all locks of that holder (see --match and
 --all). A key whose value mentions the holder but is not recognized as its lock
 is skipped (exit code 7). dlock warns about keys that are too large to read.
+
+--match without a key or --owner selects the locks that match the glob and meet
+--if-held-for or --if-no-expiry. Keys that may be data are left out and counted.
 
 Multiple locks:
 dlock lists the locks and prompts once; --yes skips the prompt. Each lock is
@@ -122,7 +122,8 @@ const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c
   dlock release lock:orders:42 --if-held-for 10m --dry-run
   dlock release lock:orders:42 --if-holder-gone --profile prod
   dlock release lock:orders:42 lock:orders:43 --if-no-expiry --yes
-  dlock release --owner 1@worker-8a --match 'task:*' --dry-run`
+  dlock release --owner 1@worker-8a --match 'task:*' --dry-run
+  dlock release --match 'lock:orders:*' --if-held-for 1h --dry-run`
 
 // NewCmdRelease returns dlock release.
 func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
@@ -136,9 +137,8 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 		Annotations:       cmdutil.Traits{cmdutil.TraitFormats: "text json"},
 		ValidArgsFunction: f.CompleteKeys,
 		RunE: func(c *cobra.Command, args []string) error {
-			o.prefix = f.Settings.Prefix()
 			o.hasToken, o.hasOwner = c.Flags().Changed("token"), c.Flags().Changed("owner")
-			if err := cmdutil.RequireKeys(c, args); err != nil && !o.hasOwner {
+			if err := o.checkSelection(c, args); err != nil {
 				return err
 			}
 			keys, err := cmdutil.KeyArgs(c, args)
@@ -150,9 +150,11 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 			}
 			if len(keys) == 0 {
 				matchAsTyped(f)
+				f.Settings.Look.LookMost = maxInMemory
+			}
+			if len(keys) == 0 && o.hasOwner {
 				o.partial = new(partialKeys)
 				f.Settings.Look.Keep, f.Settings.Look.Member = o.keep, o.ownerName()
-				f.Settings.Look.LookMost = maxInMemory
 			}
 			f.Settings.Look.OtherDatabases = len(keys) > 0
 			// A user who gives the hash has not seen the value, and does not expect it in a log.
@@ -171,6 +173,22 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.yes, "yes", false, "do not prompt (the token is still checked)")
 	flags.StringVar(&o.reason, "reason", "", "`text` to record in the audit log")
 	return c
+}
+
+// checkSelection rejects a command line without keys, unless it names a holder, or a glob and a condition.
+// The glob must be on the command line: with a profile's, an empty shell variable would select every lock.
+func (o options) checkSelection(c *cobra.Command, args []string) error {
+	switch {
+	case o.hasOwner:
+		return nil
+	case len(args) > 0 || !c.Flags().Changed("match"):
+		return cmdutil.RequireKeys(c, args)
+	case o.hasToken:
+		return exit.Usagef("--token needs a key; with --match, select locks by --owner, --if-held-for or --if-no-expiry")
+	case !o.hasStateCondition():
+		return exit.Usagef("--match alone would release healthy locks too; add --if-held-for 10m, --if-no-expiry or --owner NAME")
+	}
+	return nil
 }
 
 func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err error) {
@@ -203,6 +221,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	o.idle = loadIdleTimes(f, nodes.Addrs)
 	unconfirmed := !o.yes && !o.dryRun
 	mayPrompt := unconfirmed && canAsk(f)
+	keys = withoutLineEnds(ctx, in, keys)
 	guard := keyGuard{in: in}
 	defer guard.close()
 	if mayPrompt {
@@ -220,7 +239,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	}
 
 	var attempts []attempt
-	defer func() { o.idle.save(attempts, o.dryRun || o.ifHeldFor > 0) }()
+	defer func() { o.idle.save(append(found.left.young, attempts...), o.dryRun || o.ifHeldFor > 0) }()
 	if len(keys) > 0 {
 		attempts = planAll(s, keys, o)
 	} else {
@@ -231,6 +250,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	}
 	nameWholeKeys(ctx, f, in, s, attempts)
 	elsewhere := inOtherDatabases(s.Target, attempts)
+	explainMissing(ctx, f, nodes, attempts)
 	if !allowsData(f, o, keys) {
 		refusePossibleData(attempts)
 	}
@@ -279,20 +299,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	adviseOnRenewals(f, o, attempts)
 	f.WarnKeysElsewhere(s.Target, elsewhere)
 	if len(keys) == 0 {
-		// What the scan did not see was not released either.
-		f.WarnUnread(s)
-		warnOfPartialKeys(f, o, attempts)
-		if len(attempts) == 0 {
-			f.Warnf("no lock held by %s was found; %s", text.Argument(o.owner), similarOwners(found.similar))
-			code = exit.Worse(code, exit.NotThere)
-		}
-		if gap := cmdutil.CompletenessOf(s); gap.Code != exit.OK {
-			f.Warnf("%s", gap.Message)
-			if len(attempts) == 0 {
-				code = gap.Code
-			}
-			code = exit.Worse(code, gap.Code)
-		}
+		code = found.report(f, s, attempts, code)
 	}
 	if f.Format == "json" {
 		err := document.WriteRelease(f.Stdout, f.Now(), o.dryRun, code, attempts)

@@ -9,17 +9,20 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/text"
 )
 
 // maxInMemory is up to how many locks a search reads at once. More are streamed.
 const maxInMemory = 10_000
 
-// search selects the locks of --owner from a scan. Of the others it keeps only what the
-// messages need, since they may be millions.
+// search selects from a scan the locks of --owner, or else those that meet the conditions. Of the others
+// it keeps only what the messages need, since they may be millions.
 type search struct {
 	options
 	read    int
 	matches []match
+	left    leftovers
 	similar map[string]int // the number of locks of each owner with a similar name
 }
 
@@ -52,28 +55,68 @@ func (r *search) run(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspect
 func (r *search) add(at time.Time, locks []*inspect.Lock) {
 	r.read += len(locks)
 	for _, l := range locks {
-		r.partial.noteCopies(l)
-		o := r.resolved(l)
-		if slices.ContainsFunc(l.Owners, func(owner inspect.Owner) bool { return o.selects(l, owner) }) || o.mentionedIn(*l) {
-			kept := *l // a Stream reuses the memory of the lock and of these two lists
-			kept.Owners, kept.Copies = slices.Clone(l.Owners), slices.Clone(l.Copies)
-			r.matches = append(r.matches, match{&kept, at})
-		} else if len(r.matches) == 0 {
+		switch {
+		case r.takes(l, at):
+			r.matches = append(r.matches, match{detached(l), at})
+		case r.hasOwner && len(r.matches) == 0:
 			r.countSimilar(l)
 		}
 	}
+}
+
+func (r *search) takes(l *inspect.Lock, at time.Time) bool {
+	if !r.hasOwner {
+		return r.left.takes(l, at, r.options)
+	}
+	r.partial.noteCopies(l)
+	o := r.resolved(l)
+	return slices.ContainsFunc(l.Owners, func(owner inspect.Owner) bool { return o.selects(l, owner) }) || o.mentionedIn(*l)
+}
+
+// detached copies a lock of a Stream, which reuses its memory and that of two of its lists.
+func detached(l *inspect.Lock) *inspect.Lock {
+	kept := *l
+	kept.Owners, kept.Copies = slices.Clone(l.Owners), slices.Clone(l.Copies)
+	return &kept
 }
 
 func (r *search) plan() []attempt {
 	all := make([]attempt, 0, len(r.matches))
 	for _, m := range r.matches {
 		o := r.resolved(m.lock)
-		if owned := planOwned(*m.lock, m.at, o); len(owned) > 0 {
+		switch owned := planOwned(*m.lock, m.at, o); {
+		case len(owned) > 0:
 			all = append(all, owned...)
-		} else {
+		case !o.hasOwner:
+			all = append(all, planOne(*m.lock, m.at, o))
+		default:
 			all = append(all, planMentioned(*m.lock, m.at, o))
 		}
 	}
 	r.matches = nil
 	return all
+}
+
+// report says what a search has missed or left out, and returns the exit code with that.
+func (r *search) report(f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt, code int) int {
+	// What the scan did not see was not released either.
+	f.WarnUnread(s)
+	if r.hasOwner {
+		warnOfPartialKeys(f, r.options, attempts)
+	} else {
+		code = exit.Worse(code, r.left.report(f, len(attempts)))
+	}
+	if r.hasOwner && len(attempts) == 0 {
+		f.Warnf("no lock held by %s was found; %s", text.Argument(r.owner), similarOwners(r.similar))
+		code = exit.Worse(code, exit.NotThere)
+	}
+	gap := cmdutil.CompletenessOf(s)
+	if gap.Code == exit.OK {
+		return code
+	}
+	f.Warnf("%s", gap.Message)
+	if len(attempts) == 0 {
+		return gap.Code
+	}
+	return exit.Worse(code, gap.Code)
 }

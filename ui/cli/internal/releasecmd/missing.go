@@ -1,0 +1,117 @@
+package releasecmd
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/document"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// What was probably meant by a key that does not exist.
+
+const (
+	// A scan for similar keys is made for at most maxMistyped keys, and ends after similarSearch. In a longer
+	// list, missing keys are most likely locks that have ended.
+	maxMistyped       = 3
+	similarSearch     = time.Second
+	maxMistypedLength = 100
+)
+
+// withoutLineEnds removes the carriage returns of a list with CRLF line ends, unless a key really has one.
+func withoutLineEnds(ctx context.Context, in cmdutil.Inspector, keys []string) []string {
+	withCR := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !strings.HasSuffix(key, "\r") })
+	if len(withCR) == 0 {
+		return keys
+	}
+	s, _ := in.Get(ctx, withCR...) // after a failure no key is known to be absent
+	locks, seen := cmdutil.LocksByKey(s.Locks), map[string]bool{"": true}
+	var meant []string
+	for _, key := range keys {
+		if l := locks[key]; l != nil && l.State == inspect.Expired {
+			key = strings.TrimSuffix(key, "\r")
+		}
+		if !seen[key] {
+			meant, seen[key] = append(meant, key), true
+		}
+	}
+	if len(meant) == 0 {
+		return keys
+	}
+	return meant
+}
+
+// explainMissing corrects "already gone" for keys that no node had when they were first read. Nothing
+// shows that they ever existed.
+func explainMissing(ctx context.Context, f *cmdutil.Factory, c *cmdutil.Connection, attempts []attempt) {
+	var missing []*attempt
+	for i := range attempts {
+		if a := &attempts[i]; a.Outcome == inspect.OutAlreadyGone && a.ExitCode == exit.NotThere && a.Before.OnRedis() {
+			a.NoSuchKey, missing = true, append(missing, a)
+		}
+	}
+	for _, a := range missing {
+		key := a.Before.ID.Key
+		switch {
+		case strings.Contains(key, `\`):
+			a.Detail = cmdutil.MissingKeyHint("", key)
+		case strings.ContainsAny(key, "*?"):
+			a.Detail = "to release by pattern, use --match " + text.Shell(key) + " with --if-held-for or --if-no-expiry"
+		case len(missing) <= maxMistyped && f.Format == "text":
+			if similar := similarLocks(ctx, f, c, key); len(similar) > 0 {
+				a.Outcome, a.Detail = document.NotReleased, "did you mean "+string(wording.Some(similar, 3, text.Argument))+"?"
+			}
+		}
+	}
+}
+
+func similarLocks(ctx context.Context, f *cmdutil.Factory, c *cmdutil.Connection, key string) (keys []string) {
+	in := f.OnlyGlobs(c, typoGlobs(key))
+	if in == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, similarSearch)
+	defer cancel()
+	s, _ := in.Look(ctx) // an incomplete search costs only the hint
+	for _, l := range s.Locks {
+		if l.Companion == nil && l.Sure() && cmdutil.IsStored(l) {
+			keys = append(keys, l.ID.Key)
+		}
+	}
+	return keys
+}
+
+var longWord = regexp.MustCompile(`[A-Za-z]{4,}`)
+
+// typoGlobs match the keys that differ in case, in surrounding space, or by one typo in a word. Digits and
+// short words must be the same: they tell one lock from the next, whose release must not be suggested.
+func typoGlobs(key string) (globs []string) {
+	const letter = "[A-Za-z]"
+	if len(key) > maxMistypedLength {
+		return nil
+	}
+	quote := cmdutil.QuoteGlob
+	for _, other := range []string{strings.ToLower(key), strings.TrimSpace(key)} {
+		if other != key && other != "" {
+			globs = append(globs, quote(other))
+		}
+	}
+	for _, word := range longWord.FindAllStringIndex(key, -1) {
+		globs = append(globs, quote(key[:word[1]])+letter+quote(key[word[1]:]))
+		for i := word[0]; i < word[1]; i++ {
+			head, tail := quote(key[:i]), quote(key[i+1:])
+			globs = append(globs, head+tail, head+letter+tail, head+letter+key[i:i+1]+tail)
+			if i+1 < word[1] {
+				globs = append(globs, head+key[i+1:i+2]+key[i:i+1]+quote(key[i+2:]))
+			}
+		}
+	}
+	return globs
+}

@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/ui/cli/internal/exit"
+)
+
+func TestReleaseByGlobAndCondition(t *testing.T) {
+	t.Parallel()
+	s, audit := newSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "audit.jsonl")
+	one := []int{1}
+	s.do(one, "SET", "job:1:lock", uniqueToken)
+	s.do(one, "SET", "job:2:lock", "web-3:4711")
+	s.do(one, "SET", "job:3:lock", uniqueToken, "EX", 600)
+	s.do(one, "SET", "job:4:processed_by", "worker-3", "EX", 43200)
+	s.do(one, "SET", "other:1:lock", uniqueToken)
+	for _, args := range []string{"--match job:*", "--match job:* --yes", "--match job:* --token 1 --yes", "--if-no-expiry --yes", "--match job:* --if-no-expiry"} {
+		wantCode(t, s.run(strings.Fields("release "+args)...), exit.Usage)
+	}
+	env := []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=" + audit}
+	questions := 0
+	agrees := func() bool {
+		questions++
+		return true
+	}
+	wantCode(t, prompted(t, append(env, "DLOCK_MATCH=job:*"), []string{"release", "--if-no-expiry"}, agrees), exit.Usage)
+	e := prompted(t, env, []string{"release", "--match", "job:*", "--if-no-expiry"}, agrees)
+	wantCode(t, e, exit.OK)
+	wantSaid(t, e, "total: 2 released", "left out 1 key that may be data", "left out 1 lock that is not known to meet")
+	if left := s.database(0).DBSize(t.Context()).Val(); left != 3 || questions != 1 || s.stored(1, "job:1:lock")+s.stored(1, "job:2:lock") != "" {
+		t.Errorf("%d keys are left after %d questions", left, questions)
+	}
+	if log, _ := os.ReadFile(audit); strings.Count(string(log), "\n") != 4 {
+		t.Errorf("the audit log does not have a request and a result for each lock:\n%s", log)
+	}
+	e = s.run("release", "--match", "job:*", "--if-no-expiry", "--yes")
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "nothing to release")
+}
+
+func TestReleaseByGlobAndAge(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for key, idle := range map[string]time.Duration{"lock:job:old": 2 * time.Hour, "lock:job:younger": 30 * time.Minute} {
+		s.do([]int{1}, "SET", key, "locked")
+		dump := s.database(0).Dump(t.Context(), key).Val()
+		s.do([]int{1}, "RESTORE", key, 0, dump, "REPLACE", "IDLETIME", int(idle.Seconds()))
+	}
+	// The reads of each run reset the idle times that the next one needs.
+	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "1h", "--dry-run"), "lock:job:old: dry run", "left out 1 lock")
+	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "1h", "--yes"), "lock:job:old: released", "left out 1 lock")
+	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "20m", "--yes"), "lock:job:younger: released")
+}
+
+func TestReleaseOfAKeyThatDoesNotExist(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "lock:orders:42", uniqueToken)
+	const meant = "did you mean lock:orders:42?"
+	for key, says := range map[string]string{
+		"lock:orders:*":   "to release by pattern, use --match 'lock:orders:*'",
+		"lock:order:42":   meant,
+		"lock:odrers:42":  meant,
+		"lock:orderrs:42": meant,
+		"lock:orderz:42":  meant,
+		"LOCK:ORDERS:42":  meant,
+		"lock:orders:43":  "it is already gone, or the name is wrong",
+	} {
+		e := s.run("release", key, "--if-no-expiry")
+		wantCode(t, e, exit.NotThere)
+		wantSaid(t, e, "no such key: "+says)
+	}
+}
+
+func TestReleaseOfAListWithCRLFLineEnds(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for _, key := range []string{"lock:a", "lock:b", "lock:b\r"} {
+		s.do([]int{1}, "SET", key, uniqueToken)
+	}
+	wantCode(t, s.run("release", "--if-no-expiry", "--yes", "lock:a\r", "lock:b\r", "\r"), exit.OK)
+	if left := fmt.Sprintf("%q", s.database(0).Keys(t.Context(), "*").Val()); left != `["lock:b"]` {
+		t.Errorf("%s are left", left)
+	}
+}
