@@ -80,6 +80,21 @@ func TestColumnsHoldStill(t *testing.T) {
 	}
 }
 
+// withRareNames adds so many locks with names of their own that these are folded into lock:*:*.
+func withRareNames(s inspect.Snapshot) inspect.Snapshot {
+	for i := range 100 {
+		l := lockOf(fmt.Sprintf("lock:name%c%c:1", 'k'+i/10, 'k'+i%10), "hhhhh", inspect.Held, time.Minute)
+		s.Locks = append(s.Locks, &l)
+	}
+	return s
+}
+
+func TestABusyGroupKeepsItsRowAmongRareNames(t *testing.T) {
+	s := foldedScreen(t, 120, 36, Config{}, withRareNames(shop(1000, 0)))
+	s.mustShow("order:*")
+	s.mustShow("*:*")
+}
+
 func TestMutingAGroupFromTheScreen(t *testing.T) {
 	var saved []string
 	c := Config{SaveMuted: func(globs []string) error { saved = globs; return nil }}

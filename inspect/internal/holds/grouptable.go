@@ -27,6 +27,7 @@ type groupTable struct {
 	// ttlVotes is by how many holds a group's usual TTL leads others, up to maxTTLVotes.
 	ttlVotes map[string]int
 	began    time.Time
+	late     lateGroups
 }
 
 // contribution is what a hold has added to its group, so that a later observation can correct it.
@@ -82,6 +83,9 @@ func (t *groupTable) count(key string, r *Record, now time.Time, interval time.D
 		h.Ending = Unknown
 	}
 	g := t.edit(key, now)
+	if g.Folded && c.ending == StillHeld { // a correction is no further hold
+		t.late.count(dialect.GroupOf(key))
+	}
 	if g.Holds() > 0 {
 		g.Watched += max(0, min(now.Sub(g.Last), now.Sub(t.began))) // the time between two runs does not count
 	}
@@ -207,7 +211,7 @@ func (t *groupTable) edit(key string, now time.Time) *Group {
 	t.began = cmp.Or(t.began, now)
 	pattern := dialect.GroupOf(key)
 	g := Group{Pattern: pattern}
-	if known := t.groups.containing(pattern); known != nil {
+	if known := t.groups.containing(pattern); known != nil && (known.Pattern == pattern || !t.late.busy(pattern)) {
 		g = *known
 	}
 	if t.edited[g.Pattern] == nil {
@@ -284,7 +288,7 @@ func (gs Groups) Merged(other Groups) Groups {
 	all := slices.Concat(gs, other)
 	slices.SortStableFunc(all, func(a, b *Group) int { return cmp.Or(byPattern(a, b), cmp.Compare(b.Holds(), a.Holds())) })
 	all = slices.CompactFunc(all, func(a, b *Group) bool { return a.Pattern == b.Pattern })
-	return slices.DeleteFunc(slices.Clone(all), func(g *Group) bool { return all.folding(g.Pattern) != nil && !g.Folded }).bounded()
+	return slices.DeleteFunc(slices.Clone(all), func(g *Group) bool { return all.folding(g.Pattern) != nil && !g.Folded && !g.Busy() }).bounded()
 }
 
 // bounded returns at most maxGroups groups. Those with a single hold go first, so that names
@@ -320,21 +324,21 @@ func widerPatterns(pattern string) iter.Seq[string] {
 	}
 }
 
-// foldWords merges groups that differ in one segment only, if there are minWordsToFold of them. It
-// sorts the groups in place.
+// foldWords merges groups that differ in one segment only, if there are minWordsToFold of them that
+// are not busy. It sorts the groups in place.
 func foldWords(all Groups) Groups {
 	if slices.SortFunc(all, byPattern); len(all) < minWordsToFold {
 		return all
 	}
 	words := make(map[string]int)
 	for _, g := range all {
-		for wider := range widerPatterns(g.Pattern) {
+		for wider := range g.mayFoldInto() {
 			words[wider]++
 		}
 	}
 	folded := make(map[string]*Group)
 	all = slices.DeleteFunc(all, func(g *Group) bool {
-		for wider := range widerPatterns(g.Pattern) {
+		for wider := range g.mayFoldInto() {
 			if words[wider] >= minWordsToFold {
 				folded[wider] = cmp.Or(folded[wider], &Group{Pattern: wider, Folded: true}).merged(g)
 				return true

@@ -127,7 +127,7 @@ func (f *folder) update(s *inspect.Snapshot) {
 	changed := f.members.Update(s.Locks, nil, func(l *inspect.Lock) member {
 		return member{pattern: dialect.GroupOf(l.ID.Key), problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted}
 	}).Added
-	if f.name(changed, len(s.Locks)) {
+	if f.name(changed, s) {
 		changed = changed[:0]
 		for i := range s.Locks {
 			changed = append(changed, i)
@@ -153,28 +153,56 @@ func (f *folder) update(s *inspect.Snapshot) {
 	maps.DeleteFunc(f.groups, func(_ string, g *group) bool { return s.At.Sub(g.listed) > quietFor })
 }
 
-// name makes sure that each lock's pattern is in a group. It reports whether words were folded, so
-// that other locks may have changed their group.
-func (f *folder) name(changed []int, locks int) (folded bool) {
+// name makes sure that each lock's pattern is in a group. It reports whether words were folded or a
+// busy group was separated, so that other locks may have changed their group.
+func (f *folder) name(changed []int, s *inspect.Snapshot) (renamed bool) {
 	const slack = 1000
-	if len(f.names) > 2*locks+slack { // most are of locks that have ended
+	if len(f.names) > 2*len(s.Locks)+slack { // most are of locks that have ended
 		f.names = slices.DeleteFunc(f.names, func(g *inspect.Group) bool { return !g.Folded && f.groups[g.Pattern] == nil })
 	}
 	fresh := make(map[string]bool)
 	for _, i := range changed {
-		if p := f.members.Values[i].pattern; f.names.Of(p) == nil {
+		p := f.members.Values[i].pattern
+		switch g := f.names.Of(p); {
+		case g == nil:
 			fresh[p] = true
+		case g.Pattern != p && hasBusyStatistics(s, p):
+			renamed = true
 		}
 	}
-	if len(fresh) == 0 {
+	if len(fresh) > 0 {
+		unfolded := len(f.names) + len(fresh)
+		f.names = f.names.Including(slices.Collect(maps.Keys(fresh)))
+		renamed = renamed || len(f.names) != unfolded
+	}
+	if !renamed {
 		return false
 	}
-	unfolded := len(f.names) + len(fresh)
-	if f.names = f.names.Including(slices.Collect(maps.Keys(fresh))); len(f.names) == unfolded {
-		return false
-	}
+	f.names = f.names.Separating(f.busyPatterns(s))
 	maps.DeleteFunc(f.groups, func(pattern string, _ *group) bool { return f.names.Of(pattern).Pattern != pattern })
 	return true
+}
+
+// busyPatterns have several locks now, have had several before, or have had many holds.
+func (f *folder) busyPatterns(s *inspect.Snapshot) (busy []string) {
+	keys := make(map[string]int)
+	for i := range f.members.Values {
+		keys[f.members.Values[i].pattern]++
+	}
+	for pattern, g := range f.groups {
+		keys[pattern] = max(keys[pattern], len(g.keys))
+	}
+	for pattern, n := range keys {
+		if n > fewKeys || hasBusyStatistics(s, pattern) {
+			busy = append(busy, pattern)
+		}
+	}
+	return busy
+}
+
+func hasBusyStatistics(s *inspect.Snapshot, pattern string) bool {
+	g := s.Groups.Of(pattern)
+	return g != nil && g.Pattern == pattern && g.Busy()
 }
 
 func (f *folder) groupOf(pattern string) *group {
