@@ -15,7 +15,7 @@ import (
 
 const configHelp = `Show each setting with its value and its source: an option, an environment
 variable, a line of the config file, or the default. Passwords are shown only as
-set or not set.
+set or not set. Groups that were muted in the live view are listed last.
 
 Profiles in the config file ($XDG_CONFIG_HOME/dlock/config.toml) define nodes
 and their connection and display settings. Select one with --profile NAME,
@@ -48,6 +48,9 @@ func newCmdConfig(p *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			list := p.Settings.List()
+			if groups, file := p.SavedMutes(); len(groups) > 0 {
+				list.Muted = &settings.SavedMutes{Groups: document.Texts(groups), File: document.Prose(file)}
+			}
 			if p.Format == "json" {
 				return document.Write(p.Stdout, list, true)
 			}
@@ -94,6 +97,11 @@ func printConfig(p *cmdutil.Factory, c settings.Listing) error {
 		}
 		pg.Line("")
 		pg.Paragraph(0, text.Escaped("not used: "+strings.Join(keys, ", ")+", because "+c.Unused[0].Why))
+	}
+	if m := c.Muted; m != nil {
+		pg.Line("")
+		pg.Paragraph(0, text.Escaped("groups muted in the live view (:unmute there undoes it): "+strings.Join(m.Groups, ", ")))
+		pg.Line("saved in %s", text.Escaped(m.File))
 	}
 	return pg.Print(p.Stdout)
 }

@@ -14,6 +14,14 @@ type Listing struct {
 	Profile    *string  `json:"profile"`
 	Settings   []Listed `json:"settings"`
 	Unused     []Unused `json:"unused"`
+	// Muted is nil unless groups were muted in the live view.
+	Muted *SavedMutes `json:"muted_groups,omitempty"`
+}
+
+// SavedMutes are the groups that were muted in the live view, and the file that keeps them.
+type SavedMutes struct {
+	Groups []string `json:"groups"`
+	File   string   `json:"file"`
 }
 
 // Listed is one setting. A secret has no value here, only Set.

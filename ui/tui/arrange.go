@@ -13,7 +13,7 @@ const manyLocks = 4000
 // arrangement is what is to be put in order now: the locks of a snapshot. Under
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) lockview.Arrangement {
-	return a.locks.Arrangement(a.dismissed.apply(a.mutes.apply(s)), !fresh && (a.asking() || a.locks.CursorJustMoved(a.now)))
+	return a.locks.Arrangement(a.dismissed.apply(a.mutes.apply(s, a.locks.Folds)), !fresh && (a.asking() || a.locks.CursorJustMoved(a.now)))
 }
 
 // reorder puts the rows in order, and the snapshot on the screen with them:

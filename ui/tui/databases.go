@@ -99,7 +99,7 @@ func (a *App) showDatabase(db int) cmd {
 	next := newApp(a.conf, a.styles, a.backend, a.now)
 	next.database, next.dialog = databaseState{inspect.Known(db), undo}, undo[db]
 	next.w, next.h, next.zoom, next.mouse, next.dress, next.past, next.toldOfZ = a.w, a.h, a.zoom, a.mouse, a.dress, a.past, a.toldOfZ
-	next.ticks, next.every, next.dialogs = a.ticks, a.every, a.dialogs
+	next.ticks, next.every, next.dialogs, next.mutes.globs = a.ticks, a.every, a.dialogs, a.mutes.globs
 	next.locks.Filter, next.locks.By, next.locks.Reverse = a.locks.Filter, a.locks.By, a.locks.Reverse
 	next.locks.SearchAll, next.locks.Widened = a.locks.SearchAll, a.locks.Widened
 	*a = *next

@@ -113,3 +113,19 @@ func TestMutingAGroupFromTheScreen(t *testing.T) {
 		t.Errorf("saved %q:\n%s", saved, s.view())
 	}
 }
+
+func TestAMuteCoversOnlyTheMembersOfItsGroup(t *testing.T) {
+	snap := withRareNames(shop(1000, 0))
+	numbered := lockOf("lock:1001", "hhhhh", inspect.Held, time.Minute)
+	snap.Locks = append(snap.Locks, &numbered)
+	for group, members := range map[string]int{"lock:*": 1, "lock:order:*": 40, "lock:*:*": 100} {
+		muted := []string{group}
+		s := foldedScreen(t, 120, 36, Config{LoadMuted: func() []string { return muted }}, snap)
+		if s.load(snap); s.app.counts.Muted != members {
+			t.Errorf("%s mutes %d locks, want %d", group, s.app.counts.Muted, members)
+		}
+		muted = nil // as for another server
+		s.load(snap)
+		s.mustNotShow("group muted")
+	}
+}

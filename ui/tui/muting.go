@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"slices"
 
 	tea "github.com/charmbracelet/bubbletea"
@@ -15,37 +16,66 @@ import (
 
 // mutes are the groups that the user has muted from the screen.
 type mutes struct {
-	globs  []string
-	series func(inspect.Snapshot) inspect.Snapshot
+	globs  []string // of the groups' patterns. A glob may match keys of other groups, so it is only a name.
+	loaded []string // what Config.LoadMuted last returned
+	// folds and stats say which patterns are folded into wider ones, in the list and in the statistics.
+	folds, stats inspect.Groups
+	series       func(inspect.Snapshot) inspect.Snapshot // nil after a change
 }
 
-func newMutes(globs []string) mutes { return mutes{globs, mute.Globs(globs).Series()} }
+func (m *mutes) load(load func() []string) {
+	if load == nil {
+		return
+	}
+	if globs := load(); !slices.Equal(globs, m.loaded) {
+		m.globs, m.loaded, m.series = globs, globs, nil
+	}
+}
 
-func (m mutes) apply(s inspect.Snapshot) inspect.Snapshot {
+func (m *mutes) apply(s inspect.Snapshot, folds inspect.Groups) inspect.Snapshot {
+	if !slices.Equal(folds, m.folds) {
+		m.series = nil
+	}
+	m.folds, m.stats = folds, s.Groups
 	if len(m.globs) == 0 {
 		return s
+	}
+	if m.series == nil {
+		m.series = mute.Rule(m.covers).Series()
 	}
 	return m.series(s)
 }
 
-// selectedGroup is the pattern of the selected group, and a key in it. Both are "" if there is none.
-func (a *App) selectedGroup() (pattern, key string) {
+func (m *mutes) groupOf(key string) string {
+	if g := cmp.Or(m.folds.Of(key), m.stats.Of(key)); g != nil {
+		return g.Pattern
+	}
+	return dialect.GroupOf(key)
+}
+
+// patternsOf are the patterns whose mute covers a key: its group's, and its own from before that was folded.
+func (m *mutes) patternsOf(key string) []string {
+	return []string{m.groupOf(key), dialect.GroupOf(key)}
+}
+
+func (m *mutes) covers(key string) bool { return slices.ContainsFunc(m.patternsOf(key), m.has) }
+
+func (m *mutes) has(pattern string) bool { return slices.Contains(m.globs, mute.GlobOf(pattern)) }
+
+// selectedPatterns are the patterns whose mute covers the selected row, that of its group first.
+func (a *App) selectedPatterns() []string {
 	if g := a.locks.SelectedGroup(); g != nil && a.view == viewLocks {
-		return g.Pattern, g.Pattern
+		return []string{g.Pattern}
 	}
-	l := a.subject()
-	if l == nil {
-		return "", ""
+	if l := a.subject(); l != nil {
+		return a.mutes.patternsOf(l.ID.Key)
 	}
-	if g := a.shown.Groups.Of(l.ID.Key); g != nil {
-		return g.Pattern, l.ID.Key
-	}
-	return dialect.GroupOf(l.ID.Key), l.ID.Key
+	return nil
 }
 
 func (a *App) noMute() text.Safe {
-	switch pattern, _ := a.selectedGroup(); {
-	case pattern == "" || a.inOverview():
+	switch {
+	case a.selectedPatterns() == nil || a.inOverview():
 		return "select a lock or a group first"
 	case a.paused:
 		return "the screen is paused; press Z to resume"
@@ -55,17 +85,16 @@ func (a *App) noMute() text.Safe {
 	return ""
 }
 
-func (a *App) selectedIsMuted() bool {
-	_, key := a.selectedGroup()
-	return key != "" && mute.Globs(a.mutes.globs)(key)
-}
+func (a *App) selectedIsMuted() bool { return slices.ContainsFunc(a.selectedPatterns(), a.mutes.has) }
 
 func (a *App) toggleMute() cmd {
-	pattern, key := a.selectedGroup()
-	if a.locks.MovedAt = a.now; a.selectedIsMuted() {
-		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool { return inspect.GlobMatches(glob, key) }), "unmuted "+words.Prose(pattern))
+	patterns := a.selectedPatterns()
+	globs, name := fn.Map(patterns, mute.GlobOf), words.Prose(patterns[0])
+	a.locks.MovedAt = a.now
+	if a.selectedIsMuted() {
+		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool { return slices.Contains(globs, glob) }), "unmuted "+name)
 	}
-	return a.setMutes(append(slices.Clip(a.mutes.globs), mute.GlobOf(pattern)), "press I to undo: muted unconfirmed alarms, also in later runs, of "+words.Prose(pattern))
+	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), "press I to undo: muted unconfirmed alarms, also in later runs, of "+name)
 }
 
 // unmuteBy undoes the mute of one glob, or of all.
@@ -78,7 +107,7 @@ func (a *App) unmuteBy(arg string) cmd {
 }
 
 func (a *App) setMutes(globs []string, said text.Safe) cmd {
-	a.mutes = newMutes(globs)
+	a.mutes.globs, a.mutes.series = globs, nil
 	a.tell(said)
 	save := a.conf.SaveMuted
 	return batch(a.fillLocks(), a.backend.guarded(func() tea.Msg {

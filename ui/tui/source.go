@@ -120,8 +120,10 @@ type Config struct {
 	Host string
 	// JSON writes what is saved or copied as JSON; nil leaves both out.
 	JSON WriteJSON
-	// Muted are the globs that were muted from the screen before. SaveMuted keeps a change; it may be nil.
+	// Muted are the groups that were muted from the screen before, as globs. SaveMuted keeps a change. LoadMuted
+	// replaces Muted where the server can change, and is called for each snapshot. Both may be nil.
 	Muted     []string
+	LoadMuted func() []string
 	SaveMuted func(globs []string) error
 	// Filter is the text that is in the filter at the start.
 	Filter string

@@ -24,22 +24,25 @@ import (
 // the key's idle time, which for most libraries is the only evidence of a lock's age; without the cache a
 // periodic check would find every lock new. It is safe for concurrent use.
 type Cache struct {
-	dir, file string
-	nodes     string // quoted; tells deployments apart
-	now       func() time.Time
+	dir, serversFile string
+	addrs            string // quoted; tells deployments apart
+	now              func() time.Time
 	// Strict is set when an irreversible action depends on ages. An earlier run's age then counts only for
 	// a unique token that is certainly the same hold.
 	Strict bool
 	// watched is set once ages may rest on more than one poll.
 	watched atomic.Bool
 
-	mu      sync.Mutex
-	known   entries
-	common  entries     // the entries of older builds, by commonHash
-	loaded  os.FileInfo // the file as it was last read
-	unsaved int64       // the time of the oldest entry that is not in the file, or 0
-	shareAt time.Time   // when a watch is to write the file next
-	added   int         // how many new holds this run has noted
+	mu          sync.Mutex
+	server      int       // which of the servers behind addrs the rest is about; see [Cache.Follow]
+	nodes, file string    // addrs with that number, and the file of the holds
+	muted       *[]string // nil until they are read
+	known       entries
+	common      entries     // the entries of older builds, by commonHash
+	loaded      os.FileInfo // the file as it was last read
+	unsaved     int64       // the time of the oldest entry that is not in the file, or 0
+	shareAt     time.Time   // when a watch is to write the file next
+	added       int         // how many new holds this run has noted
 }
 
 type holdHash uint64
@@ -67,12 +70,34 @@ const (
 // Open loads the cache of a deployment. Each has its own file, so that a large deployment does
 // not evict a small one.
 func Open(dir string, addrs []string, now func() time.Time) *Cache {
-	c := &Cache{nodes: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")), now: now}
-	c.dir = filepath.Join(dir, "dlock")
+	c := &Cache{dir: filepath.Join(dir, "dlock"), addrs: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")), now: now}
+	c.nodes = c.addrs
+	c.serversFile = c.fileOf(serversFile, 0)
+	latest := 0
+	if known := c.knownServers(); len(known) > 0 {
+		latest = known[0].Number
+	}
+	c.open(latest)
+	return c
+}
+
+// open drops what is in memory, and loads the holds of a server.
+func (c *Cache) open(server int) {
+	c.server, c.nodes = server, c.addrs
+	if server > 0 {
+		c.nodes += " " + strconv.Itoa(server)
+	}
+	c.known, c.common, c.loaded, c.unsaved, c.added, c.muted = entries{}, entries{}, nil, 0, 0, nil
 	c.file = c.fileOf(commonFile, 0)
 	c.read(filepath.Join(c.dir, commonFile), &c.common, nil)
 	c.load()
-	return c
+}
+
+// currentFile is fileOf for a caller that does not hold the mutex.
+func (c *Cache) currentFile(kind string, db int) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.fileOf(kind, db)
 }
 
 func (c *Cache) fileOf(kind string, db int) string {

@@ -72,6 +72,10 @@ func parseEntry(line string) (holdHash, entry, bool) {
 func (c *Cache) Save() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.save()
+}
+
+func (c *Cache) save() error {
 	if c.unsaved == 0 {
 		return nil
 	}
@@ -111,7 +115,7 @@ func replaceFile(file string, write func(io.Writer) error) error {
 	if err := cmp.Or(write(f), f.Close()); err != nil {
 		return err
 	}
-	if kind != mutedFile { // it is written only when the user changes it
+	if kind != mutedFile && kind != serversFile { // mutes stay until the user removes them, and so must their servers
 		removeStaleFiles(file, kind)
 	}
 	return os.Rename(f.Name(), file)
@@ -159,7 +163,7 @@ func removeStaleFiles(file, kind string) {
 func (c *Cache) Lock(ctx context.Context) (end func()) {
 	ctx, cancel := context.WithTimeout(ctx, maxLockWait)
 	defer cancel()
-	mark := c.file + ".looking"
+	mark := c.currentFile(commonFile, 0) + ".looking"
 	_ = os.MkdirAll(filepath.Dir(mark), 0o700)
 	for os.IsExist(os.Mkdir(mark, 0o700)) && ctx.Err() == nil {
 		if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()) > maxLockWait {

@@ -20,10 +20,12 @@ const (
 
 // GroupFile keeps the statistics of one database's groups between runs. It is safe for concurrent use.
 type GroupFile struct {
-	file string
-	now  func() time.Time
+	cache *Cache
+	db    int
+	now   func() time.Time
 
 	mu      sync.Mutex
+	file    string // of the server that the groups are about
 	groups  inspect.Groups
 	loaded  bool
 	unsaved bool
@@ -49,14 +51,16 @@ type storedGroup struct {
 
 // Groups returns the file of a database. It does no I/O.
 func (c *Cache) Groups(db int) *GroupFile {
-	return &GroupFile{file: c.fileOf(groupsFile, db), now: c.now}
+	return &GroupFile{cache: c, db: db, file: c.currentFile(groupsFile, db), now: c.now}
 }
 
 // Load returns the statistics of earlier runs.
 func (f *GroupFile) Load() inspect.Groups {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.loaded {
+	if file := f.cache.currentFile(groupsFile, f.db); !f.loaded || file != f.file {
+		f.save()
+		f.file = file
 		f.groups, f.loaded = f.read(), true
 	}
 	return f.groups
@@ -107,6 +111,10 @@ func (f *GroupFile) Share(s inspect.Snapshot) {
 func (f *GroupFile) Save() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.save()
+}
+
+func (f *GroupFile) save() {
 	if !f.unsaved {
 		return
 	}

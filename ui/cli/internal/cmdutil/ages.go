@@ -1,14 +1,18 @@
 package cmdutil
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"time"
 
 	"dlock/inspect"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/internal/stores"
+	"dlock/ui/settings"
 )
 
 func (f *Factory) openAgeCache(place []string) *agecache.Cache {
@@ -19,23 +23,51 @@ func (f *Factory) openAgeCache(place []string) *agecache.Cache {
 	return agecache.Open(f.Settings.StateDir, place, time.Now)
 }
 
-type cachingInspector struct {
-	Inspector
-	ages   *agecache.Cache
-	groups *agecache.GroupFile
+// saveAges is called when a connection closes. ages may be nil. A failure matters only to a check that needs them.
+func (f *Factory) saveAges(ages *agecache.Cache) {
+	err := errNoStateDir
+	if ages != nil {
+		err = ages.Save()
+	}
+	if err != nil && f.ChecksAges {
+		f.Warnf("the locks' ages cannot be saved for the next run (%s), so this check can miss old locks; set XDG_STATE_HOME to a writable folder",
+			settings.OSReason(err))
+	}
 }
 
-// caching makes an inspector of one database with what earlier runs have seen. ages may be nil.
-func caching(ages *agecache.Cache, db int, config inspect.Config, open func(inspect.Config) Inspector) Inspector {
+// SavedMutes returns the groups that were muted in the live view, and their file. It connects to nothing, so
+// behind a forwarded port they are those of the server that was seen last.
+func (f *Factory) SavedMutes() (globs []string, file string) {
+	c, err := f.connectNodes(true)
+	if err != nil {
+		return nil, "" // the command that needs the nodes reports that
+	}
+	defer c.Close()
+	if c.State == nil {
+		return nil, ""
+	}
+	return c.State.Muted(), c.State.MutedFile()
+}
+
+type cachingInspector struct {
+	Inspector
+	ages    *agecache.Cache
+	groups  *agecache.GroupFile
+	servers *forwardedNodes
+}
+
+// caching makes an inspector of one database of nodes with what earlier runs have seen. ages may be nil.
+func caching(ages *agecache.Cache, db int, nodes []*node.Node, config inspect.Config, open func(inspect.Config) Inspector) Inspector {
 	if ages == nil {
 		return open(config)
 	}
 	groups := ages.Groups(db)
 	config.Groups = groups.Load
-	return &cachingInspector{open(config), ages, groups}
+	return &cachingInspector{open(config), ages, groups, newForwardedNodes(ages, nodes)}
 }
 
 func (r *cachingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
+	r.servers.follow(ctx)
 	defer r.ages.Lock(ctx)()
 	s, err := r.Inspector.Look(ctx)
 	r.ages.Record(s.At, s.Locks)
@@ -43,12 +75,14 @@ func (r *cachingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 }
 
 func (r *cachingInspector) Get(ctx context.Context, keys ...string) (inspect.Snapshot, error) {
+	r.servers.follow(ctx)
 	s, err := r.Inspector.Get(ctx, keys...)
 	r.ages.Record(s.At, s.Locks)
 	return s, err
 }
 
 func (r *cachingInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+	r.servers.follow(ctx)
 	defer r.ages.Lock(ctx)()
 	return r.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		r.ages.Record(at, locks)
@@ -64,11 +98,31 @@ func (r *cachingInspector) Execute(ctx context.Context, p inspect.Plan, dryRun b
 	return result
 }
 
-// Watch records a snapshot now and then, and the last one. Of PostgreSQL each snapshot counts,
-// since a hold has its name only while a client waits.
+var errOtherServer = errors.New("the address leads to another server now")
+
+// Watch starts again when a forwarded port leads to another server, which shares no history with the first.
 func (r *cachingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
+	for {
+		if err := r.watchOneServer(ctx, emit); !errors.Is(err, errOtherServer) {
+			return err
+		}
+	}
+}
+
+// watchOneServer records a snapshot now and then, and the last one. Of PostgreSQL each snapshot counts,
+// since a hold has its name only while a client waits.
+func (r *cachingInspector) watchOneServer(ctx context.Context, emit func(inspect.Snapshot)) error {
+	r.servers.follow(ctx)
+	server := r.ages.Server()
+	watching, end := context.WithCancel(ctx)
+	defer end()
 	var last inspect.Snapshot
-	err := r.Inspector.Watch(ctx, func(s inspect.Snapshot) {
+	err := r.Inspector.Watch(watching, func(s inspect.Snapshot) {
+		r.servers.follow(ctx)
+		if r.ages.Server() != server {
+			end()
+			return
+		}
 		last = s
 		if stores.Of(s.Target.Store).TransientHoldIDs && len(s.Locks) > 0 {
 			r.ages.RecordWatched(s.At, s.Locks)
@@ -78,6 +132,9 @@ func (r *cachingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot
 		r.groups.Share(s)
 	})
 	r.groups.Save()
+	if r.ages.Server() != server {
+		return cmp.Or(ctx.Err(), errOtherServer)
+	}
 	r.ages.Record(last.At, last.Locks)
 	return err
 }

@@ -35,7 +35,7 @@ func TestOnlyAnUnbrokenHoldAgesBetweenRuns(t *testing.T) {
 			run := func(l *evidence.Listing) time.Duration {
 				ages := agecache.Open(dir, []string{"db"}, time.Now)
 				in := inspect.Open([]store.Server{clitest.OneLockStore{List: func() *evidence.Listing { return l }}}, inspect.Config{Earlier: ages.SinceNamed})
-				s, err := (&cachingInspector{in, ages, ages.Groups(0)}).Get(t.Context(), "a")
+				s, err := caching(ages, 0, nil, inspect.Config{}, func(inspect.Config) Inspector { return in }).Get(t.Context(), "a")
 				if err != nil || ages.Save() != nil {
 					t.Fatal("not read or not saved:", err)
 				}

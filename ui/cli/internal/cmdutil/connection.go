@@ -97,7 +97,11 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 		return nil, err
 	}
 	d := &databases{nodes: nodes, config: f.Settings.Look}
-	c := &Connection{Nodes: nodes, Holds: new(inspect.HoldLog), databases: d, Close: d.close}
+	c := &Connection{Nodes: nodes, Holds: new(inspect.HoldLog), databases: d}
+	c.Close = func() {
+		f.saveAges(c.State)
+		d.close()
+	}
 	for _, n := range nodes {
 		c.Addrs = append(c.Addrs, n.Addr())
 	}
@@ -116,18 +120,18 @@ func (f *Factory) connectStore(readOnly bool) (*Connection, error) {
 	if err != nil {
 		return nil, exit.Usagef("%s", err)
 	}
-	c, config := &Connection{store: server, Addrs: []string{server.Describe().Addr}, Close: server.Close}, f.Settings.Look
+	c, config := &Connection{store: server, Addrs: []string{server.Describe().Addr}}, f.Settings.Look
 	c.Holds = new(inspect.HoldLog)
 	config.Holds = c.Holds
+	c.Close = func() {
+		f.saveAges(c.State)
+		server.Close()
+	}
 	if f.Settings.StateDir != "" {
 		ages := f.openAgeCache(c.Addrs)
 		c.State, config.Earlier = ages, ages.SinceNamed
-		c.Close = func() {
-			_ = ages.Save() // a folder that cannot be written to costs only this
-			server.Close()
-		}
 	}
-	c.Inspector = caching(c.State, 0, config, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
+	c.Inspector = caching(c.State, 0, nil, config, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
 	return c, nil
 }
 

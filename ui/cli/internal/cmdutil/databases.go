@@ -26,7 +26,7 @@ func (d *databases) inspect(nodes []*node.Node, log *inspect.HoldLog) Inspector 
 	d.opened = append(d.opened, nodes...)
 	config := d.config
 	config.Holds = log
-	return caching(d.ages, nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(nodes, c) })
+	return caching(d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector { return inspect.New(nodes, c) })
 }
 
 // OnlyKeys returns an inspector of these keys on c's nodes, which does not scan. It is nil without
@@ -49,7 +49,7 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	config.Match, config.All, config.Survey, config.OtherDatabases = globs, false, false, false
 	config.Discover, config.Holds = false, c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
-	return f.presenting(caching(d.ages, d.nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
+	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
 }
 
 // Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
@@ -61,7 +61,7 @@ func (f *Factory) Discovering(c *Connection) Inspector {
 	}
 	config := d.config
 	config.Discover, config.Holds = true, c.Holds
-	return f.presenting(caching(d.ages, d.nodes[0].DB(), config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
+	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
 }
 
 // QuoteGlob returns the glob that matches only this key.
@@ -92,9 +92,6 @@ func (f *Factory) OpenDatabase(c *Connection, db int) (*Connection, error) {
 }
 
 func (d *databases) close() {
-	if d.ages != nil {
-		_ = d.ages.Save() // a folder that cannot be written to costs only this
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	node.CloseAll(d.opened)

@@ -38,6 +38,8 @@ type Factory struct {
 	Debug    *slog.Logger
 	// StrictAges says that something that cannot be undone depends on how long locks have been held.
 	StrictAges bool
+	// ChecksAges says that the command's result depends on ages that earlier runs have saved.
+	ChecksAges bool
 	DebugFile  io.WriteCloser
 	// saved is the file of --from or replay, if that has what ls -o json has printed.
 	saved  *document.Saved

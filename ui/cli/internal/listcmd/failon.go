@@ -21,6 +21,10 @@ var stateWords = []string{
 	string(inspect.StatusOverdue), string(inspect.StatusLeak), string(inspect.StatusConvoy), string(inspect.StatusDeadlock),
 }
 
+func dependsOnAge(word string) bool {
+	return slices.Contains([]string{string(inspect.Stuck), inspect.WordBlocking, inspect.WordSilent, inspect.WordProblem, "long-held"}, word)
+}
+
 // warnUnseen says which words cannot be true in a single read, where a check by them would stay green.
 func warnUnseen(f *cmdutil.Factory, words []string) {
 	unseen := slices.DeleteFunc(words, func(word string) bool {

@@ -104,6 +104,9 @@ func NewCmdLs(f *cmdutil.Factory) *cobra.Command {
 			if f.Fleet == nil && (!listsLines(f) || len(failOn)+len(only) > 0) {
 				f.Settings.Look.LookMost = maxInMemory
 			}
+			for _, d := range f.Deployments() {
+				d.ChecksAges = slices.ContainsFunc(failOn, dependsOnAge)
+			}
 			in, err := f.OpenAll(func(d *cmdutil.Factory) (*cmdutil.Connection, error) { return d.OpenFrom(c, &from, globs) })
 			if err != nil {
 				return err

@@ -95,7 +95,7 @@ func openLiveSource(f *cmdutil.Factory) (liveSource, error) {
 	auditLog.SetServers(in.Addrs)
 	c.Title = title(in.Addrs)
 	if in.State != nil {
-		c.Muted, c.SaveMuted = in.State.Muted(), in.State.SaveMuted
+		c.LoadMuted, c.SaveMuted = in.State.Muted, in.State.SaveMuted
 	}
 	c.Env, c.EnvColor = f.Settings.Tag, f.Settings.TagColor
 	if f.Settings.InsecureBy() != "" {

@@ -210,7 +210,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		// The commands that a dry run prints are large, and garbage at once.
 		defer debug.SetGCPercent(debug.SetGCPercent(25))
 	}
-	f.StrictAges = o.ifHeldFor > 0
+	f.StrictAges, f.ChecksAges = o.ifHeldFor > 0, o.ifHeldFor > 0
 	nodes, err := f.Open(o.dryRun)
 	if err != nil {
 		return err

@@ -34,7 +34,8 @@ type listing struct {
 	rows     []int
 	ids      []inspect.ID
 	groups   []*GroupRow
-	matching []int // the locks that pass the filter, also those without a row
+	naming   inspect.Groups // see View.Folds
+	matching []int          // the locks that pass the filter, also those without a row
 }
 
 // Arranged is what became of it. Counts is about all locks.
@@ -94,6 +95,7 @@ func (v *View) SetRows(r Arranged) {
 	locks, rows, ids := r.Snap.Locks, r.rows, r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && wording.IsOver(v.LockAt(v.Cursor))
 	v.locks, v.counts, v.noneInScope, v.groups, v.Matching = locks, r.Counts, r.noneInScope, r.groups, r.matching
+	v.Folds = r.naming
 	if v.measured == nil {
 		defer v.Measure()
 	}

@@ -114,6 +114,7 @@ func ended(l *inspect.Lock) bool { return wording.IsOver(l) && l.Status().Name !
 type folder struct {
 	members inspect.LockTable[member]
 	names   inspect.Groups // only their patterns count
+	folds   inspect.Groups // the folded and the busy ones among them; replaced, never changed
 	groups  map[string]*group
 	at      time.Time
 }
@@ -179,6 +180,7 @@ func (f *folder) name(changed []int, s *inspect.Snapshot) (renamed bool) {
 		return false
 	}
 	f.names = f.names.Separating(f.busyPatterns(s))
+	f.folds = slices.DeleteFunc(slices.Clone(f.names), func(g *inspect.Group) bool { return !g.Folded && !g.Busy() })
 	maps.DeleteFunc(f.groups, func(pattern string, _ *group) bool { return f.names.Of(pattern).Pattern != pattern })
 	return true
 }

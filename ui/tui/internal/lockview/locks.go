@@ -22,6 +22,9 @@ import (
 // View is the table of locks: which rows, in which order, and which of
 // them is selected. The selection is an identity.
 type View struct {
+	// Folds are the groups that others were folded into, and the busy ones that were not.
+	Folds inspect.Groups
+
 	draw.List[inspect.ID]
 	// locks and counts are those of the shown snapshot.
 	locks  []*inspect.Lock

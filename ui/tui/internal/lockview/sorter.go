@@ -43,6 +43,7 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	s.insert(locks, fn.Map(added, func(i int) ranked { return rankedAt(locks, i, s.by, &counts) }))
 	l := listing{matching: s.matching(locks, o.filter)}
 	l.rows, l.groups = s.folder.fold(&o, l.matching)
+	l.naming = s.folder.folds
 	all := len(l.groups) == 0 && len(l.rows) == len(l.matching)
 	if l.ids = s.ids; !all || !s.sameIDs(locks, l.rows) {
 		l.ids = fn.Map(l.rows, func(row int) inspect.ID {

@@ -1,0 +1,60 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Identity tells apart the servers that one address leads to at different times.
+type Identity struct {
+	// Run changes with each start. A replica shares one of its Histories with its primary, also once promoted.
+	Run       string
+	Histories []string
+	// Setup is what a restart keeps: the server's own port and its config file.
+	Setup  string
+	Uptime time.Duration
+}
+
+// ErrNoIdentity is returned by [Node.Identify] for a server or proxy whose INFO lacks a run ID.
+var ErrNoIdentity = errors.New("INFO does not identify the server")
+
+// MayBeForwarded reports whether the node is one server at a loopback address, which a forwarded port
+// may lead to another server the next time.
+func (n *Node) MayBeForwarded() bool {
+	if n.topology != Single || n.target.network != "tcp" || n.options.Via != nil {
+		return false
+	}
+	host, _, _ := net.SplitHostPort(n.target.addrs[0])
+	return isLoopback(host)
+}
+
+// Identify queries a single server with INFO.
+func (n *Node) Identify(ctx context.Context) (id Identity, err error) {
+	pipe := n.client.Pipeline()
+	server, replication := pipe.Do(ctx, "info", "server"), pipe.Do(ctx, "info", "replication")
+	_, err = pipe.Exec(ctx)
+	fields := make(map[string]string)
+	for _, section := range []interface{ Text() (string, error) }{server, replication} {
+		text, _ := section.Text() // err has the failure
+		for line := range strings.Lines(text) {
+			name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+			fields[name] = value
+		}
+	}
+	seconds, bad := strconv.ParseInt(fields["uptime_in_seconds"], 10, 32)
+	if fields["run_id"] == "" || bad != nil {
+		return id, cmp.Or(err, ErrNoIdentity)
+	}
+	id = Identity{Run: fields["run_id"], Setup: fields["tcp_port"] + " " + fields["config_file"], Uptime: time.Duration(seconds) * time.Second}
+	for _, history := range []string{fields["master_replid"], fields["master_replid2"]} {
+		if strings.Trim(history, "0") != "" {
+			id.Histories = append(id.Histories, history)
+		}
+	}
+	return id, nil
+}
