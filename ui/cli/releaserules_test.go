@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,7 +45,7 @@ func prompted(t *testing.T, env, args []string, agrees func() bool) ending {
 }
 
 // Whatever the holder is called, the glob selects and the settings say about the database, a release
-// deletes exactly the locks that were confirmed and have not been reacquired since.
+// deletes exactly the locks that were confirmed and have not changed since, unless the user confirms again.
 func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)
@@ -55,14 +56,19 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 			holder, space := nametest.Holder(r), fmt.Sprint([]string{"task", "job", "order"}[r.IntN(3)], ":", seed, ":")
 			locks, data := []string{space + "a:lock", space + "b:lock"}, []string{space + "assignee", space + "processed_by"}
 			db, other := r.IntN(3), 3+r.IntN(2)
+			ttls := map[string]time.Duration{locks[0]: 12 * time.Hour, locks[1]: 12 * time.Hour, data[0]: 12 * time.Hour, data[1]: 12 * time.Hour}
+			if r.IntN(3) == 0 { // without a TTL, some names would leave it a possible lock
+				holder, ttls[locks[0]] = "web-3:4711", 0
+			}
 			for _, n := range []int{db, other} {
-				for _, key := range append(locks, data...) {
-					if err := s.database(n).Set(t.Context(), key, holder, 12*time.Hour).Err(); err != nil {
+				for key, ttl := range ttls {
+					if err := s.database(n).Set(t.Context(), key, holder, ttl).Err(); err != nil {
 						t.Fatal(err)
 					}
 				}
 			}
-			url := func(db int) string { return fmt.Sprint(s.urls[0], "/", db) }
+			addr, dropConnections := forwardedPort(t, func() string { return strings.TrimPrefix(s.urls[0], "redis://") })
+			url := func(db int) string { return fmt.Sprint("redis://", addr, "/", db) }
 			config, audit := filepath.Join(dir, "config.toml"), filepath.Join(dir, "audit.jsonl")
 			if err := os.WriteFile(config, fmt.Appendf(nil, "[profile.p]\nnodes = [%q]\n", url(other)), 0o600); err != nil {
 				t.Fatal(err)
@@ -72,29 +78,46 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 				{"DLOCK_NODES=" + url(db), ""},
 				{fmt.Sprint("DLOCK_DB=", other), "--node " + url(db)},
 				{fmt.Sprint("DLOCK_DB=", db), "--profile p --config " + config},
-				{fmt.Sprint("DLOCK_DB=", other), fmt.Sprint("--node ", s.urls[0], " --db ", db)},
+				{fmt.Sprint("DLOCK_DB=", other), fmt.Sprint("--node redis://", addr, " --db ", db)},
 			}[r.IntN(5)]
 			glob := []string{space + "*", "*" + space + "*", space + "[abp]*"}[r.IntN(3)]
 			args := append([]string{"release", "--owner", holder, "--match", glob, "--audit", audit, "--show-script"}, strings.Fields(way.args)...)
-			ttl, reacquires := []time.Duration{0, time.Hour, 12*time.Hour + time.Minute}[r.IntN(3)], r.IntN(3) > 0
+			server, ttl, confirmsAgain := s.database(db), []time.Duration{0, time.Hour, 12*time.Hour + time.Minute}[r.IntN(3)], r.IntN(3) == 0
+			event := []struct {
+				changes []string
+				happen  func()
+			}{
+				{nil, func() { server.SetNX(t.Context(), locks[0], "waiter", 0) }},
+				{locks[:1], func() { server.Set(t.Context(), locks[0], holder, ttl) }},
+				{locks[:1], func() { server.Expire(t.Context(), locks[0], 12*time.Hour) }}, // by a waiter
+				{locks, dropConnections},
+				{locks[:1], func() { // another operator is faster, and the holder acquires the lock again
+					wantCode(t, prompted(t, []string{"DLOCK_AUDIT=none"}, []string{"release", locks[0], "--node", url(db)}, func() bool { return true }), exit.OK)
+					server.SetNX(t.Context(), locks[0], holder, ttls[locks[0]])
+				}},
+			}[seed%5]
+			questions := 0
 			e := prompted(t, []string{way.env}, args, func() bool {
-				return !reacquires || s.database(db).Set(t.Context(), locks[0], holder, ttl).Err() == nil
+				questions++
+				if questions == 1 {
+					event.happen()
+				}
+				return questions == 1 || confirmsAgain
 			})
 			for _, n := range []int{db, other} {
 				for _, key := range append(locks, data...) {
-					deleted := n == db && (key == locks[1] || key == locks[0] && !reacquires)
+					deleted := n == db && slices.Contains(locks, key) && (confirmsAgain || !slices.Contains(event.changes, key))
 					if exists := s.database(n).Exists(t.Context(), key).Val() == 1; exists == deleted {
 						t.Fatalf("%s %q: %s in database %d exists: %v\n%s%s", way.env, args, key, n, exists, e.err, e.out)
 					}
 				}
 			}
-			addr := strings.TrimPrefix(s.urls[0], "redis://")
 			wantSaid(t, e, fmt.Sprintf("on %s, db %d\n", addr, db), data[1]+": refused")
 			if db != 0 {
 				wantSaid(t, e, fmt.Sprint("redis-cli -n ", db))
 			}
-			if reacquires {
-				wantSaid(t, e, locks[0]+": not released", "Stop the holder first")
+			for _, key := range event.changes {
+				wantSaid(t, e, key+": not released yet")
 			}
 			if log, _ := os.ReadFile(audit); !strings.Contains(string(log), `"servers":["`+addr+`"]`) || !strings.Contains(string(log), fmt.Sprint(`"db":`, db)) {
 				t.Errorf("the audit log does not name the server:\n%s", log)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,13 +18,15 @@ import (
 	"dlock/ui/cli/internal/exit"
 )
 
-// forwardedPort is a local address that leads to the server which to names at the time.
-func forwardedPort(t *testing.T, to func() string) string {
+// forwardedPort is a local address that leads to the server which to names at the time. drop closes the
+// connections that it has passed on.
+func forwardedPort(t *testing.T, to func() string) (addr string, drop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	context.AfterFunc(t.Context(), func() { l.Close() })
+	var open sync.Map
 	pass := func(dst, src net.Conn) {
 		defer dst.Close()
 		_, _ = io.Copy(dst, src) // either side may close
@@ -31,12 +34,17 @@ func forwardedPort(t *testing.T, to func() string) string {
 	go func() {
 		for near, err := l.Accept(); err == nil; near, err = l.Accept() {
 			if far, err := net.Dial("tcp", to()); err == nil {
+				open.Store(near, nil)
 				go pass(far, near)
 				go pass(near, far)
 			}
 		}
 	}()
-	return l.Addr().String()
+	return l.Addr().String(), func() {
+		for conn := range open.Range {
+			conn.(net.Conn).Close()
+		}
+	}
 }
 
 func TestSavedStateDoesNotPassToAnotherServerBehindTheSamePort(t *testing.T) {
@@ -44,7 +52,7 @@ func TestSavedStateDoesNotPassToAnotherServerBehindTheSamePort(t *testing.T) {
 	s := newSite(t, lab.Process, 2)
 	servers := s.urls
 	var current atomic.Int32
-	addr := forwardedPort(t, func() string { return strings.TrimPrefix(servers[current.Load()], "redis://") })
+	addr, _ := forwardedPort(t, func() string { return strings.TrimPrefix(servers[current.Load()], "redis://") })
 	s.do([]int{1, 2}, "SET", "lock:a", uniqueToken)
 	s.urls = []string{"redis://" + addr}
 	stuck := func() bool { return s.run("ls", "--fail-on", "stuck", "--stuck-after", "2s").code == exit.Trouble }
