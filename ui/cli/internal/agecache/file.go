@@ -115,10 +115,20 @@ func replaceFile(file string, write func(io.Writer) error) error {
 	if err := cmp.Or(write(f), f.Close()); err != nil {
 		return err
 	}
-	if kind != mutedFile && kind != serversFile { // mutes stay until the user removes them, and so must their servers
+	if expires(dir, kind) {
 		removeStaleFiles(file, kind)
 	}
 	return os.Rename(f.Name(), file)
+}
+
+// expires reports whether unused files of a kind may be removed. Mutes stay until the user removes them,
+// and so must the lists that tell their servers apart.
+func expires(dir, kind string) bool {
+	if kind != serversFile {
+		return kind != mutedFile
+	}
+	files, _ := os.ReadDir(dir)
+	return !slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), mutedFile+".") })
 }
 
 type fileLine struct {

@@ -1,6 +1,8 @@
 package cmdutil
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/clitest"
 )
@@ -48,4 +51,26 @@ func TestOnlyAnUnbrokenHoldAgesBetweenRuns(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAWatchStartsAgainForAnotherServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ages := agecache.Open(t.TempDir(), []string{"db"}, time.Now)
+		leadTo := func(run string) {
+			ages.Follow(map[string]node.Identity{"db": {Run: run, Uptime: time.Hour}})
+		}
+		leadTo("first")
+		server := clitest.OneLockStore{List: func() *evidence.Listing { return clitest.AdvisoryLock("ann", time.Second, dialect.Extra{}) }}
+		in := caching(ages, 0, nil, inspect.Config{Earlier: ages.SinceNamed}, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
+		ctx, end := context.WithTimeout(t.Context(), 100*time.Second)
+		defer end()
+		time.AfterFunc(90*time.Second, func() { leadTo("second") })
+		var last inspect.Snapshot
+		if err := in.Watch(ctx, func(s inspect.Snapshot) { last = s }); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err)
+		}
+		if age := last.At.Sub(last.Locks[0].HeldSince); age > time.Minute {
+			t.Errorf("the second server's lock is %v old", age)
+		}
+	})
 }
