@@ -84,6 +84,14 @@ func (l *Log) Seed(earlier Groups) {
 	l.used.Store(newUsedGroups(l.table.groups))
 }
 
+// Reset empties the log, for a connection that now leads to another server.
+func (l *Log) Reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.newer, l.older, l.contended, l.table, l.seeded = nil, nil, nil, groupTable{}, false
+	l.used.Store(nil)
+}
+
 func (l *Log) find(key string) *keyLog {
 	if k := l.newer[key]; k != nil {
 		return k

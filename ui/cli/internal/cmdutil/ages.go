@@ -54,6 +54,7 @@ type cachingInspector struct {
 	ages    *agecache.Cache
 	groups  *agecache.GroupFile
 	servers *forwardedNodes
+	holds   *inspect.HoldLog // may be nil
 }
 
 // caching makes an inspector of one database of nodes with what earlier runs have seen. ages may be nil.
@@ -63,7 +64,7 @@ func caching(ages *agecache.Cache, db int, nodes []*node.Node, config inspect.Co
 	}
 	groups := ages.Groups(db)
 	config.Groups = groups.Load
-	return &cachingInspector{open(config), ages, groups, newForwardedNodes(ages, nodes)}
+	return &cachingInspector{open(config), ages, groups, newForwardedNodes(ages, nodes), config.Holds}
 }
 
 func (r *cachingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
@@ -105,6 +106,9 @@ func (r *cachingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot
 	for {
 		if err := r.watchOneServer(ctx, emit); !errors.Is(err, errOtherServer) {
 			return err
+		}
+		if r.holds != nil {
+			r.holds.Reset()
 		}
 	}
 }

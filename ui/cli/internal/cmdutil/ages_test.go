@@ -61,7 +61,10 @@ func TestAWatchStartsAgainForAnotherServer(t *testing.T) {
 		}
 		leadTo("first")
 		server := clitest.OneLockStore{List: func() *evidence.Listing { return clitest.AdvisoryLock("ann", time.Second, dialect.Extra{}) }}
-		in := caching(ages, 0, nil, inspect.Config{Earlier: ages.SinceNamed}, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
+		log := new(inspect.HoldLog)
+		log.Seed(inspect.Groups{{Pattern: "job:*", Endings: inspect.Endings{Released: 9}, Last: time.Now()}})
+		config := inspect.Config{Earlier: ages.SinceNamed, Holds: log}
+		in := caching(ages, 0, nil, config, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
 		ctx, end := context.WithTimeout(t.Context(), 100*time.Second)
 		defer end()
 		time.AfterFunc(90*time.Second, func() { leadTo("second") })
@@ -69,8 +72,8 @@ func TestAWatchStartsAgainForAnotherServer(t *testing.T) {
 		if err := in.Watch(ctx, func(s inspect.Snapshot) { last = s }); !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatal(err)
 		}
-		if age := last.At.Sub(last.Locks[0].HeldSince); age > time.Minute {
-			t.Errorf("the second server's lock is %v old", age)
+		if age := last.At.Sub(last.Locks[0].HeldSince); age > time.Minute || last.Groups.Of("job:1") != nil {
+			t.Errorf("the second server's lock is %v old, and its groups are %v", age, last.Groups)
 		}
 	})
 }

@@ -22,7 +22,9 @@ var stateWords = []string{
 }
 
 func dependsOnAge(word string) bool {
-	return slices.Contains([]string{string(inspect.Stuck), inspect.WordBlocking, inspect.WordSilent, inspect.WordProblem, "long-held"}, word)
+	return slices.Contains([]string{
+		string(inspect.Stuck), inspect.WordBlocking, inspect.WordSilent, inspect.WordProblem, "long-held", string(inspect.StatusOverdue), string(inspect.StatusLeak),
+	}, word)
 }
 
 // warnUnseen says which words cannot be true in a single read, where a check by them would stay green.
