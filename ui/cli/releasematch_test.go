@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/inspect"
+	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -89,4 +91,24 @@ func TestReleaseOfAListWithCRLFLineEnds(t *testing.T) {
 	if left := fmt.Sprintf("%q", s.database(0).Keys(t.Context(), "*").Val()); left != `["lock:b"]` {
 		t.Errorf("%s are left", left)
 	}
+}
+
+func TestReleaseByGlobAndOverdueVerdict(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for key, idle := range map[string]int{"lock:job:1": 600, "lock:job:2": 900, "lock:job:3": 0, "lock:nightly": 900} {
+		s.do([]int{1}, "SET", key, uniqueToken)
+		s.do([]int{1}, "RESTORE", key, time.Hour.Milliseconds(), s.database(0).Dump(t.Context(), key).Val(), "REPLACE", "IDLETIME", idle)
+	}
+	groups := agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now).Groups(0)
+	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Max: time.Second, Last: time.Now()}
+	usual.Longest, usual.LongestAt = time.Second, time.Now()
+	groups.Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}, Endings: map[string]inspect.Endings{usual.Pattern: usual.Endings}})
+	wantSaid(t, s.run("release", "--match", "lock:*", "--if-overdue", "--dry-run"), "total: 2 would be released")
+	e := s.run("release", "--match", "lock:*", "--if-overdue", "--yes")
+	wantCode(t, e, exit.OK)
+	wantSaid(t, e, "lock:job:1: released", "lock:job:2: released", "left out 2 locks")
+	e = s.run("release", "lock:job:3", "--if-overdue")
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "not known to be overdue")
 }

@@ -36,7 +36,7 @@ func commands() []*command {
 		{"filter", "TEXT", filterOptions, func(a *App, arg string) cmd { return a.filterBy(arg) }},
 		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return lockview.OrderWords }), (*App).sortBy},
 		{"lock", "NAME", lockOptions, (*App).openByName},
-		{"mark", "all, none or owner", fixed("all", "none", "owner"), (*App).markBy},
+		{"mark", "all, none, owner or overdue", fixed("all", "none", "owner", "overdue"), (*App).markBy},
 		{"release", "[marked or owner]", fixed("marked", "owner"), (*App).releaseBy},
 		{"unmute", "[GLOB]", oneOf(func(a *App) []string { return a.mutes.globs }), (*App).unmuteBy},
 		{"db", "NUMBER", oneOf(databaseOptions), (*App).showDatabaseBy},

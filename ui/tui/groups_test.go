@@ -129,3 +129,25 @@ func TestAMuteCoversOnlyTheMembersOfItsGroup(t *testing.T) {
 		s.mustNotShow("group muted")
 	}
 }
+
+func TestTheOverdueLocksOfAGroupAreMarkedTogether(t *testing.T) {
+	snap := shop(1000, 0)
+	for _, l := range snap.Locks[:8] { // the first is in another group
+		l.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.Low}, {ID: "leaked", Severity: inspect.Low}}
+	}
+	for name, mark := range map[string]func(*testScreen){
+		"key":     func(s *testScreen) { s.press("m") },
+		"command": func(s *testScreen) { s.typeLine("mark overdue") },
+	} {
+		s := foldedScreen(t, 120, 36, Config{}, snap)
+		for range snap.Locks {
+			if s.app.locks.SelectedGroup() == nil {
+				s.press("down")
+			}
+		}
+		mark(s)
+		if s.app.marks.Len() != 7 || s.app.marks.Has(snap.Locks[0].ID) {
+			t.Errorf("%s: %d locks are marked:\n%s", name, s.app.marks.Len(), s.view())
+		}
+	}
+}

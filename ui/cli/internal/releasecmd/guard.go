@@ -56,8 +56,10 @@ func (g *keyGuard) close() {
 	}
 }
 
+func (o options) needsAge() bool { return o.ifHeldFor > 0 || o.ifOverdue }
+
 // needsSameHold reports whether a condition rests on the hold that was read, and not only on its token.
-func (o options) needsSameHold() bool { return o.ifHeldFor > 0 || o.ifHolderGone }
+func (o options) needsSameHold() bool { return o.needsAge() || o.ifHolderGone }
 
 // ignoreActivity is for a release without a prompt. A session that is always busy could not be released
 // otherwise, nor a lock whose TTL is reset all the time; for that the user must have named the value.
@@ -76,7 +78,7 @@ func (o options) ignoreActivity(attempts []attempt) {
 // mayAskAgain reports whether a second confirmation can release an attempt. A renewal contradicts
 // --if-holder-gone, and the age of a non-unique value that was written again is unknown.
 func (o options) mayAskAgain(a *attempt) bool {
-	contradicted := o.ifHolderGone || o.ifHeldFor > 0 && a.Plan.Weak
+	contradicted := o.ifHolderGone || o.needsAge() && a.Plan.Weak
 	return a.NeedsReconfirmation() && a.AuditErr == nil && !contradicted
 }
 
@@ -88,7 +90,7 @@ func adviseOnRenewals(f *cmdutil.Factory, o options, attempts []attempt) {
 	switch {
 	case !slices.ContainsFunc(attempts, stopped):
 	case o.hasToken && o.yes:
-		f.Warnf("if the holder has stopped, remove --if-held-for and --if-holder-gone to compare only the value")
+		f.Warnf("if the holder has stopped, remove the --if options to compare only the value")
 	case o.needsSameHold():
 		f.Warnf("if the holder has stopped, release the key on its own, without a condition")
 	default:

@@ -19,7 +19,7 @@ type leftovers struct {
 }
 
 // hasStateCondition reports whether a condition is about the lock itself, and so can select among a glob's locks.
-func (o options) hasStateCondition() bool { return o.ifNoExpiry || o.ifHeldFor > 0 }
+func (o options) hasStateCondition() bool { return o.ifNoExpiry || o.needsAge() }
 
 // takes reports whether a lock that was read at a time is to be listed for release.
 func (n *leftovers) takes(l *inspect.Lock, at time.Time, o options) bool {

@@ -112,7 +112,7 @@ func planOne(l inspect.Lock, now time.Time, o options) attempt {
 		return declined(l, o.token, "the token differs from the holder's by a space or a line break; pass it exactly as dlock get prints it")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
 		return declined(l, o.token, "the token is truncated; use the full token from dlock get")
-	case o.hasToken && !o.ifNoExpiry && o.ifHeldFor == 0 && !o.ifHolderGone:
+	case o.hasToken && !o.hasStateCondition() && !o.ifHolderGone:
 		// Of a holder that was not read nothing is known that a condition could go by.
 		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
 			return a
@@ -268,6 +268,9 @@ func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o options) string
 			}
 			return "cannot determine whether it has a TTL"
 		}
+	}
+	if first, _ := l.Holder(); o.ifOverdue && (first.Token != owner.Token || !l.Is(string(inspect.StatusOverdue), now)) {
+		return "it is not known to be overdue, or it is muted; dlock why compares it with its group"
 	}
 	if o.ifHeldFor > 0 {
 		return tooYoung(l, owner, now, o.ifHeldFor)

@@ -26,6 +26,7 @@ type options struct {
 	hasOwner     bool
 	ifNoExpiry   bool
 	ifHeldFor    time.Duration
+	ifOverdue    bool
 	ifHolderGone bool
 	dryRun       bool
 	showScript   bool
@@ -38,7 +39,7 @@ type options struct {
 
 // conditional reports whether the options alone select the holder, so that no prompt is needed.
 func (o options) conditional() bool {
-	return o.hasToken || o.hasOwner || o.ifNoExpiry || o.ifHeldFor > 0 || o.ifHolderGone
+	return o.hasToken || o.hasOwner || o.hasStateCondition() || o.ifHolderGone
 }
 
 // bulk reports whether what is meant has to be listed first.
@@ -51,15 +52,16 @@ A release does not stop the holder. Make sure that it has stopped, or that its
 writes are protected by fencing tokens.
 
 Selecting the holder:
-Confirm at the prompt, or use --token, --owner, --if-no-expiry, --if-held-for or
---if-holder-gone. All given conditions must be met.
+Confirm at the prompt, or use --token, --owner, --if-no-expiry, --if-held-for,
+--if-overdue or --if-holder-gone. All given conditions must be met.
 
 --owner without a key scans for all locks of that holder (see --match and
 --all). A key whose value mentions the holder but is not recognized as its lock
 is skipped (exit code 7). dlock warns about keys that are too large to read.
 
 --match without a key or --owner selects the locks that match the glob and meet
---if-held-for or --if-no-expiry. Keys that may be data are left out and counted.
+--if-held-for, --if-no-expiry or --if-overdue. Keys that may be data are left
+out and counted.
 
 Multiple locks:
 dlock lists the locks and prompts once; --yes skips the prompt. Each lock is
@@ -167,6 +169,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); without KEY, release all locks of that owner")
 	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
+	flags.BoolVar(&o.ifOverdue, "if-overdue", false, "release only if the lock is overdue (see ls --only overdue)")
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
 	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source (default if --dry-run is piped)")
@@ -186,7 +189,7 @@ func (o options) checkSelection(c *cobra.Command, args []string) error {
 	case o.hasToken:
 		return exit.Usagef("--token needs a key; with --match, select locks by --owner, --if-held-for or --if-no-expiry")
 	case !o.hasStateCondition():
-		return exit.Usagef("--match alone would release healthy locks too; add --if-held-for 10m, --if-no-expiry or --owner NAME")
+		return exit.Usagef("--match alone would release healthy locks too; add --if-held-for 10m, --if-no-expiry, --if-overdue or --owner NAME")
 	}
 	return nil
 }
@@ -210,7 +213,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		// The commands that a dry run prints are large, and garbage at once.
 		defer debug.SetGCPercent(debug.SetGCPercent(25))
 	}
-	f.StrictAges, f.ChecksAges = o.ifHeldFor > 0, o.ifHeldFor > 0
+	f.StrictAges, f.ChecksAges = o.ifHeldFor > 0, o.needsAge()
 	nodes, err := f.Open(o.dryRun)
 	if err != nil {
 		return err
