@@ -38,7 +38,8 @@ func TestFailOn(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, format := range []string{"table", "wide", "json", "jsonl", "keys"} {
-				e := invocation{args: append([]string{"ls", "-o", format}, c.words...), env: []string{"XDG_STATE_HOME=" + t.TempDir()}, fake: &fakeInspector{snapshot: c.snap}}.run(t)
+				env := []string{"XDG_STATE_HOME=" + t.TempDir()}
+				e := invocation{args: append([]string{"ls", "-o", format}, c.words...), env: env, fake: &fakeInspector{snapshot: c.snap}}.run(t)
 				wantCode(t, e, c.code)
 				if c.code == exit.OK {
 					wantSilentStderr(t, e)

@@ -30,7 +30,8 @@ func TestAChangeDuringThePromptNeedsASecondConfirmation(t *testing.T) {
 			t.Parallel()
 			s, all := newSite(t, lab.Process, c.nodes), []int{1, 2, 3}[:c.nodes]
 			for _, agreesAgain := range []bool{false, true} {
-				if s.do(all, "SET", "lock:a", "1"); c.ttl > 0 {
+				s.do(all, "SET", "lock:a", "1")
+				if c.ttl > 0 {
 					s.do(all, "EXPIRE", "lock:a", c.ttl)
 				}
 				questions := 0
@@ -96,7 +97,8 @@ func TestAPermissionLostDuringThePromptDeletesNothing(t *testing.T) {
 			questions++
 			return questions == 1
 		})
-		if wantCode(t, e, code); s.stored(1, "lock:a") == "" {
+		wantCode(t, e, code)
+		if s.stored(1, "lock:a") == "" {
 			t.Errorf("%s: the lock was deleted", denied)
 		}
 	}
@@ -108,7 +110,8 @@ func TestTokenWithYesComparesOnlyTheValue(t *testing.T) {
 	s.do([]int{1}, "SET", "job:lock", "1", "EX", 600)
 	for args, comparesTTL := range map[string]bool{"--token 1 --yes": false, "--token 1": true, "--yes": true} {
 		e := s.run(strings.Fields("release job:lock --dry-run " + args)...)
-		if wantCode(t, e, exit.OK); strings.Contains(e.out, "PTTL") != comparesTTL {
+		wantCode(t, e, exit.OK)
+		if strings.Contains(e.out, "PTTL") != comparesTTL {
 			t.Errorf("%s:\n%s", args, e.out)
 		}
 	}

@@ -23,7 +23,8 @@ func TestReleaseByGlobAndCondition(t *testing.T) {
 	s.do(one, "SET", "job:3:lock", uniqueToken, "EX", 600)
 	s.do(one, "SET", "job:4:processed_by", "worker-3", "EX", 43200)
 	s.do(one, "SET", "other:1:lock", uniqueToken)
-	for _, args := range []string{"--match job:*", "--match job:* --yes", "--match job:* --token 1 --yes", "--if-no-expiry --yes", "--match job:* --if-no-expiry"} {
+	rejected := []string{"--match job:*", "--match job:* --yes", "--match job:* --token 1 --yes", "--if-no-expiry --yes", "--match job:* --if-no-expiry"}
+	for _, args := range rejected {
 		wantCode(t, s.run(strings.Fields("release "+args)...), exit.Usage)
 	}
 	env := []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=" + audit}

@@ -92,7 +92,8 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 				{locks[:1], func() { server.Expire(t.Context(), locks[0], 12*time.Hour) }}, // by a waiter
 				{locks, dropConnections},
 				{locks[:1], func() { // another operator is faster, and the holder acquires the lock again
-					wantCode(t, prompted(t, []string{"DLOCK_AUDIT=none"}, []string{"release", locks[0], "--node", url(db)}, func() bool { return true }), exit.OK)
+					release := []string{"release", locks[0], "--node", url(db)}
+					wantCode(t, prompted(t, []string{"DLOCK_AUDIT=none"}, release, func() bool { return true }), exit.OK)
 					server.SetNX(t.Context(), locks[0], holder, ttls[locks[0]])
 				}},
 			}[seed%5]

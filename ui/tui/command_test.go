@@ -32,7 +32,8 @@ func TestCommands(t *testing.T) {
 		"nodes": "Nodes[4/5", "events": "Events[6]", "findings": "Findings", "filter orders": "filter: orders",
 		"filter trouble": "filter: is:trouble", "filter problem": "filter: is:problem", "sort age": "by age", "sort held": "by age", "sort holder": "by holder", "sort owner": "by holder", "sort ttl": "by TTL", "sort name reverse": "by name, reversed", "lock lock:search:reindex": "Details: lock:search:reindex",
 		"lock search": "no lock named search", "nonsense": "unknown command nonsense", "interval 5s": "refreshing every 5s", "interval 1ms": "at least 500ms", "pause": "PAUSED",
-		"help": "VIEWS", "mark all": "MARKED", "mark what": "usage: mark [all|none|owner|overdue]", "release marked": "no locks marked", "jump 12:00": "replaying a recording", "speed 2": "replaying a recording",
+		"help": "VIEWS", "mark all": "MARKED", "mark what": "usage: mark [all|none|owner|overdue]",
+		"release marked": "no locks marked", "jump 12:00": "replaying a recording", "speed 2": "replaying a recording",
 		"pause now": "pause takes no arguments", "follow": "follow is not available here", "sort sideways": "sort by state, name", "copy json": "JSON is not available", "release": "Force-release",
 		"theme solarized": "", "quite": "unknown command quite",
 	} {

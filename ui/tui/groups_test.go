@@ -121,7 +121,8 @@ func TestAMuteCoversOnlyTheMembersOfItsGroup(t *testing.T) {
 	for group, members := range map[string]int{"lock:*": 1, "lock:order:*": 40, "lock:*:*": 100} {
 		muted := []string{group}
 		s := foldedScreen(t, 120, 36, Config{LoadMuted: func() []string { return muted }}, snap)
-		if s.load(snap); s.app.counts.Muted != members {
+		s.load(snap)
+		if s.app.counts.Muted != members {
 			t.Errorf("%s mutes %d locks, want %d", group, s.app.counts.Muted, members)
 		}
 		muted = nil // as for another server

@@ -23,7 +23,8 @@ var stateWords = []string{
 
 func dependsOnAge(word string) bool {
 	return slices.Contains([]string{
-		string(inspect.Stuck), inspect.WordBlocking, inspect.WordSilent, inspect.WordProblem, "long-held", string(inspect.StatusOverdue), string(inspect.StatusLeak),
+		string(inspect.Stuck), inspect.WordBlocking, inspect.WordSilent, inspect.WordProblem, "long-held",
+		string(inspect.StatusOverdue), string(inspect.StatusLeak),
 	}, word)
 }
 
