@@ -20,6 +20,7 @@ type turns struct {
 	everything
 	looks    uint32
 	rotation rotation
+	resting  bool   // quiet keys are left out of most polls; see turnsresting.go
 	picks    uint32 // counts the calls of turn
 
 	news           []*knownKey // changed since the last snapshot
@@ -66,8 +67,14 @@ func (t *turns) next(now time.Time) []job {
 	for _, k := range t.rotation.front {
 		k.turn.hurried = false
 	}
-	t.rotation = rotation{}
 	jobs := t.everything.next(now)
+	t.resting = t.mayRest()
+	if t.resting {
+		for n, keys := range t.shares(t.withoutResting(now, asks)) {
+			jobs[n].keys = keys
+		}
+	}
+	t.rotation = rotation{}
 	for n, m := range t.members {
 		if jobs[n].asks = asks; !m.waits(now) {
 			m.backlog = backlog{}

@@ -34,7 +34,7 @@ func (r *rotation) hurry(k *knownKey) {
 // notifications includes these reads.
 func (t *turns) noteWritten(m *member, names []string) {
 	for _, name := range names {
-		if k := t.known[name]; k != nil && t.rotation.on {
+		if k := t.known[name]; k != nil && (t.rotation.on || t.resting) {
 			if one, _ := k.sample(t.place(m, name)); one.Presence == evidence.Present && one.Sent().Before(m.launched) {
 				t.rotation.written = append(t.rotation.written, k)
 			}

@@ -191,8 +191,9 @@ func (s *scanState) givesUp(found []string) bool {
 func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string, sweep bool, most int) ([]string, error) {
 	locks, unexpected := names[:0], []string(nil)
 	for _, name := range names {
+		inScope := !sweep || dialect.MatchesAny(s.patterns, name) || s.discover && p.discovers(name)
 		switch {
-		case sweep && !dialect.MatchesAny(s.patterns, name) && !(s.discover && p.discovers(name)):
+		case !inScope:
 			if s.surveying && (p.of.libraries.Suggests(name) || p.of.libraries.IsUsed(name)) {
 				s.others++
 			}

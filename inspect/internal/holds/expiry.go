@@ -29,13 +29,12 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 	case g == nil || h.Enqueued:
 		return false
 	}
-	others := max(0, g.abandoned()-1)
-	if h.Constant {
-		releases := g.Released >= minConstantReleases && g.Released >= habitRatio*others
+	if h.Constant { // the keys of a busy group expire together by chance, so each expiry counts
+		releases := g.Released >= minConstantReleases && g.Released >= habitRatio*(g.Expired-g.Late-1)
 		return releases && g.Watched > minTTLsWatched*h.TTL && !g.endsAtRandom(h.TTL)
 	}
 	givenUp := g.Released + g.Late
-	nearlyAllExpire := others >= habitRatio*max(1, givenUp)
+	nearlyAllExpire := g.abandoned()-1 >= habitRatio*max(1, givenUp)
 	return (givenUp > 0 || g.Upkeep) && !nearlyAllExpire
 }
 
@@ -52,7 +51,7 @@ func IsFlag(g *Group) bool {
 	// One DEL of a free key may be the late release of a hold that was not seen.
 	const releasesPerFreeDelete = 20
 	own := max(0, g.Released+g.Late-g.UnpairedDeletes)
-	return releasesPerFreeDelete*g.FreeDeletes > own || SignsOfAFlag(g.UnpairedDeletes+g.abandoned(), own)
+	return releasesPerFreeDelete*g.FreeDeletes > own || SignsOfAFlag(g.UnpairedDeletes+g.Expired-g.Late, own)
 }
 
 // SignsOfAFlag reports whether so many expiries and unpaired DEL commands outweigh the releases by holders.

@@ -130,12 +130,15 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 	return output
 }
 
+// pipelinedReads are the commands of dlock's polls, as MONITOR writes them.
+var pipelinedReads = []string{`"pttl"`, `"object"`, `"memory"`, `"getrange"`, `"PUBSUB"`}
+
 // discount is two thirds of the bytes of dlock's own polling, which on a quiet server is most of the
 // output. Those reads are pipelined, so MONITOR costs a third of what it does for single commands.
 func (s *server) discount(output string) (bytes int64) {
 	for line := range strings.Lines(output) {
 		head, command, _ := strings.Cut(line, "] ")
-		polls := strings.HasPrefix(command, `"pttl"`) || strings.HasPrefix(command, `"object"`)
+		polls := slices.ContainsFunc(pipelinedReads, func(name string) bool { return strings.HasPrefix(command, name) })
 		if polls && s.clients[head[strings.LastIndexByte(head, ' ')+1:]].Name == node.ClientName {
 			bytes += int64(len(line))
 		}
