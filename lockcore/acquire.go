@@ -19,8 +19,8 @@ func (l *Locker) TryAcquire(ctx context.Context, resource string, opts ...Option
 
 // Acquire acquires the lock on a resource. It waits until the wait limit is reached (see
 // [WithWait]) or ctx is done, and then returns the error of the last attempt, joined with
-// the cause of ctx if that is done. ctx applies to the acquisition only: canceling it
-// later does not release the lock.
+// the cause of ctx if that is done. A later deadline of ctx does not extend the wait. ctx
+// applies to the acquisition only: canceling it later does not release the lock.
 func (l *Locker) Acquire(ctx context.Context, resource string, opts ...Option) (*Lock, error) {
 	cfg := &l.cfg
 	if len(opts) > 0 {
@@ -44,7 +44,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 	if cfg.wait > 0 {
 		l.startSubscriptions()
 	}
-	limit := waitLimit{until: asked.Add(cfg.wait), inQuarantine: cfg.quarantineWait}
+	limit := waitLimit{until: asked.Add(cfg.wait), length: cfg.wait + cfg.waitedBefore, inQuarantine: cfg.quarantineWait}
 	queued, lead := asked, l.ticketLead()
 	ticket := ticketAt(queued, lead)
 	sequencers := make([]sequencer, len(l.voters))
@@ -106,7 +106,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 			}
 		}
 		if cfg.now().After(limit.until) {
-			return nil, attempts, last
+			return nil, attempts, l.atWaitLimit(last, limit)
 		}
 		if end == rejoin {
 			queued = cfg.now()
@@ -151,7 +151,24 @@ func (l *Locker) hold(ctx context.Context, att *attempt, won lease) *Lock {
 
 type waitLimit struct {
 	until        time.Time
+	length       time.Duration // of the whole wait, as the caller has set it
 	inQuarantine time.Duration // added once, if a quarantine prevents a quorum
+}
+
+// atWaitLimit returns the error of the last attempt as that of an acquisition whose wait is over.
+// It changes a copy, since observers may still read the original.
+func (l *Locker) atWaitLimit(last error, limit waitLimit) error {
+	switch e := last.(type) {
+	case *NotAcquiredError:
+		final := *e
+		final.waited, final.ownLock = limit.length, limit.length > 0 && l.handoffs.isRegistered(e.Holder)
+		return &final
+	case *NoQuorumError:
+		final := *e
+		final.waited = limit.length
+		return &final
+	}
+	return last
 }
 
 type outcome int
@@ -250,7 +267,7 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 			if last == nil || !open {
 				last = a.refusal(a.summarize(a.cfg.now(), true))
 			}
-			return lease{}, failed, last
+			return lease{}, failed, l.atWaitLimit(last, *limit)
 		case contextEnded:
 			if s := a.summarize(a.cfg.now(), false); s.refused > 0 && (last == nil || !open) {
 				last = a.refusal(s)
@@ -300,13 +317,13 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 			return lease{}, yield, a.tooLate(took)
 		}
 		if a.cfg.wait == 0 || a.lastTry {
-			return lease{}, failed, last
+			return lease{}, failed, l.atWaitLimit(last, *limit)
 		}
 		if len(s.silent) > len(l.voters)-l.quorum && !a.worthRetrying(s.silent) {
 			return lease{}, failed, last
 		}
 		if _, outage := quarantineLeft(last); outage && limit.inQuarantine > 0 && !lacksWitnesses(last) {
-			*limit = waitLimit{until: limit.until.Add(limit.inQuarantine)}
+			*limit = waitLimit{until: limit.until.Add(limit.inQuarantine), length: limit.length + limit.inQuarantine}
 			if waits.until = limit.until; waits.over != nil {
 				waits.over.Reset(limit.until.Sub(a.cfg.now()))
 			}

@@ -70,8 +70,12 @@ func (l *Locker) do(ctx context.Context, names []string, work task, opts []Optio
 	for _, name := range names {
 		rest := func(c *config) {
 			*c = cfg
-			if c.wait -= cfg.now().Sub(asked); c.wait <= 0 { // an earlier lock may have met a quarantine
+			waited := cfg.now().Sub(asked)
+			if c.wait -= waited; c.wait <= 0 { // an earlier lock may have met a quarantine
 				c.wait, c.quarantineWait = max(0, c.wait+c.quarantineWait), 0
+			}
+			if cfg.wait > 0 {
+				c.waitedBefore = waited
 			}
 		}
 		k, err := l.Acquire(g.ctx, name, rest)

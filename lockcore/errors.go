@@ -56,9 +56,28 @@ type NotAcquiredError struct {
 	// Type is the Redis type of the key if that is no string and so no lock of this
 	// kind, such as "list"; else "". Raw bytes from Redis.
 	Type string
+
+	waited  time.Duration // the wait limit that ended the acquisition, or 0
+	ownLock bool          // the holder is of the Locker that waited
 }
 
 func (e *NotAcquiredError) Error() string {
+	text := e.holderText()
+	if e.ownLock {
+		text += "; this Locker holds it, and locks are not reentrant, so a nested call waits for itself"
+	}
+	return text + waitLimitText(e.waited)
+}
+
+// waitLimitText tells the wait limit from the deadline of a context, which does not extend it.
+func waitLimitText(limit time.Duration) string {
+	if limit == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; gave up at the wait limit of %v, which WithWait changes and a later context deadline does not", limit.Round(time.Millisecond))
+}
+
+func (e *NotAcquiredError) holderText() string {
 	who := "another client"
 	if e.Owner != "" {
 		who = e.Owner
@@ -150,6 +169,8 @@ type NoQuorumError struct {
 	Need, Reached, Of int
 	// Nodes has the reason of each other node. After a renewal it also lists those that lack the lock.
 	Nodes []NodeError
+
+	waited time.Duration // the wait limit that ended the acquisition, or 0
 }
 
 // Answered counts the nodes that answered: Reached, and those in quarantine.
@@ -189,8 +210,8 @@ func (e *NoQuorumError) Error() string {
 	if n := e.Answered(); n > e.Reached {
 		got = fmt.Sprintf("%d replied, %d can vote", n, e.Reached)
 	}
-	return fmt.Sprintf("%v for %q: needs %d of %d nodes, %s (%s)",
-		ErrNoQuorum, e.Resource, e.Need, e.Of, got, joinNodes(e.Nodes))
+	return fmt.Sprintf("%v for %q: needs %d of %d nodes, %s (%s)%s",
+		ErrNoQuorum, e.Resource, e.Need, e.Of, got, joinNodes(e.Nodes), waitLimitText(e.waited))
 }
 
 // Unwrap makes errors.Is work for ErrNoQuorum and for each node's error, of which

@@ -55,6 +55,13 @@ func (h *handoffListener) unregister(token string) {
 	delete(h.handlers, token)
 }
 
+// isRegistered reports whether a token is one that this Locker holds or is acquiring with.
+func (h *handoffListener) isRegistered(token string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.handlers[token] != nil
+}
+
 // startSubscriptions starts the subscriptions, once, and does not wait for them.
 func (l *Locker) startSubscriptions() {
 	l.handoffs.once.Do(func() {

@@ -55,6 +55,7 @@ type config struct {
 	faults      faultInjection
 
 	quarantineWait time.Duration // lengthens the default wait, see waitLimit
+	waitedBefore   time.Duration // what Do and DoAll have taken off wait, for messages
 }
 
 func defaults() config {

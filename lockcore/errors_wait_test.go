@@ -1,0 +1,39 @@
+package lockcore_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/lockcore"
+)
+
+func TestAnErrorNamesTheWaitLimitThatEndedIt(t *testing.T) {
+	parallelIfQuick(t)
+	const limit, nested = "wait limit of 10s, which WithWait changes", "locks are not reentrant"
+	playRestarts(t, 1, nil, func(s *scene) {
+		check := func(what string, err, kind error, wantLimit, wantNested bool) {
+			if !errors.Is(err, kind) || strings.Contains(err.Error(), limit) != wantLimit || strings.Contains(err.Error(), nested) != wantNested {
+				t.Errorf("%s: %v", what, err)
+			}
+		}
+		within := func(deadline time.Duration) error {
+			ctx, cancel := context.WithTimeout(background, deadline)
+			defer cancel()
+			_, err := s.process().Acquire(ctx, "job")
+			return err
+		}
+		l := s.process()
+		s.is("the outer call", l.Do(background, "job", func(ctx context.Context, _ int64) error {
+			check("a later deadline", within(15*time.Second), lockcore.ErrNotAcquired, true, false)
+			check("an earlier deadline", within(time.Second), context.DeadlineExceeded, false, false)
+			check("a nested call", l.Do(ctx, "job", noWork), lockcore.ErrNotAcquired, true, true)
+			check("no wait", l.Do(ctx, "job", noWork, lockcore.WithoutWait()), lockcore.ErrNotAcquired, false, false)
+			return nil
+		}), nil)
+		s.nodes[0].site.crash()
+		check("no node", within(15*time.Second), lockcore.ErrNoQuorum, true, false)
+	})
+}
