@@ -18,6 +18,9 @@ func (s *scene) leave(i int, ttl time.Duration) lockcore.Token {
 	s.nodes[i].tick()
 	s.is("the leftover", s.nodes[i].redis.Set("lock:job", token.String()), nil)
 	s.nodes[i].redis.SetTTL("lock:job", ttl)
+	if !s.nodes[i].redis.Exists("lock:fence:{lock:job}") {
+		s.is("its counter", s.nodes[i].redis.Set("lock:fence:{lock:job}", "1 0"), nil)
+	}
 	return token
 }
 

@@ -106,6 +106,7 @@ var Mutations = map[string]Option{
 	"quiet renewals":          func(c *config) { c.faults.quietRenewals = true },
 	"one try":                 func(c *config) { c.faults.oneTry = true },
 	"any claimant":            func(c *config) { c.faults.anyClaimant = true },
+	"any prefix":              func(c *config) { c.faults.anyPrefix = true },
 	"doubt fails":             func(c *config) { c.faults.doubtFails = true },
 	"longer doubt":            func(c *config) { c.faults.longerDoubt = time.Hour },
 	"late discard":            discardWith("left >= 0 and", "false and"),

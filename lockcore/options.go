@@ -288,6 +288,7 @@ type faultInjection struct {
 	oneTry            bool          // an admission that fails is left to the next request
 	anyClaimant       bool          // a client that has just started takes over an unfinished recovery
 	doubtFails        bool          // doubt about one lock fails the whole recovery
+	anyPrefix         bool          // a recovery takes every lock that its scan finds for its own
 	longerDoubt       time.Duration // by which a placeholder outlasts the leases
 	birth             *luaScript    // instead of birth.lua in a check-in
 	acquire           *luaScript    // instead of acquire.lua

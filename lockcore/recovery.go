@@ -182,14 +182,18 @@ func (l *Locker) reconcile(nodes []int, keys []string) (live []storedLease, err 
 		return nil, cmp.Or(err, errLeaseRecovery)
 	}
 	var stale []storedLease
-	for k := range keys {
+	for k, whose := range l.origins(nodes, first, second) {
+		if whose == otherPrefix {
+			continue
+		}
 		own := first[k][0]
-		if own.token != (Token{}) && l.isOver(own.token, first[k], second[k]) && !l.cfg.faults.keepStale {
+		mayDelete := whose == thisPrefix && !l.cfg.faults.keepStale
+		if own.token != (Token{}) && mayDelete && l.isOver(own.token, first[k], second[k]) {
 			stale = append(stale, own)
 			own.token = Token{}
 		}
 		lease, doubt := l.possibleLease(own.token, first[k], second[k])
-		if doubt && l.cfg.faults.doubtFails {
+		if doubt && (whose == unknownPrefix || l.cfg.faults.doubtFails) {
 			return nil, errLeaseRecovery
 		}
 		if doubt && !l.cfg.faults.eitherToken {

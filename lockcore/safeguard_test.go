@@ -58,6 +58,7 @@ var safeguards = map[string]struct {
 	ttl, brief time.Duration
 	play       func(s *scene) (broken bool)
 }{
+	"any prefix":         {play: anyPrefix},
 	"doubt fails":        {play: doubtFails},
 	"longer doubt":       {play: longerDoubt},
 	"placeholder denies": {play: placeholderDenies},
