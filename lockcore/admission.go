@@ -13,7 +13,8 @@ import (
 // A node cannot end its own quarantine: the longest TTL in its marker may come from an
 // old snapshot, or from a client that did not know the longest lease. So a client
 // that finds a node in quarantine reads the other nodes' markers, and admits the node
-// when the longest TTL of all is over. The rules are under "Nodes that lose data" in
+// when the longest TTL of all is over. Once the marker says that they were read, any
+// client admits the node on time without them. The rules are under "Nodes that lose data" in
 // docs/internals/protocol.md, and model/quarantine.pml checks them.
 
 var (
@@ -62,8 +63,9 @@ func withDrift(d time.Duration) time.Duration { return d + d/100 }
 
 // admission is what a Locker does about one node's quarantine.
 type admission struct {
-	running  atomic.Bool
-	obstacle atomic.Pointer[Obstacle]
+	running   atomic.Bool
+	obstacle  atomic.Pointer[Obstacle]
+	witnessed atomic.Bool // see Marker.Witnessed
 }
 
 // awaitsAdmission reports whether err is for want of nodes whose quarantine is over. The
@@ -82,15 +84,17 @@ func (l *Locker) sawQuarantine(i int) {
 	l.background.Go(func() {
 		defer a.running.Store(false)
 		defer a.obstacle.Store(nil)
+		defer a.witnessed.Store(false)
 		for began := time.Now(); l.followQuarantine(i, began); {
 		}
 	})
 }
 
 // isLong reports whether a recovery can shorten what is left of a quarantine.
-func (l *Locker) isLong(left time.Duration) bool {
-	return left > withDrift(l.cfg.brief)+time.Millisecond
-}
+func (l *Locker) isLong(left time.Duration) bool { return left > l.briefQuarantine() }
+
+// briefQuarantine is the most that a recovery leaves of a quarantine.
+func (l *Locker) briefQuarantine() time.Duration { return withDrift(l.cfg.brief) + time.Millisecond }
 
 // followQuarantine tries once to admit node i, and reports whether to try again. The next
 // request may be a renewal in an hour, so nothing that can succeed later is left to it.
@@ -105,23 +109,40 @@ func (l *Locker) followQuarantine(i int, began time.Time) (again bool) {
 		return false
 	case q.left < 0:
 		pause = shortestPause
-	case l.isLong(q.left):
-		failure := l.recoverLeases(i, q, time.Since(began))
-		if failure == nil {
-			pause = shortestPause
-		}
-		l.noteObstacle(i, failure)
-	default:
+	case q.witnessed:
 		pause = min(q.left, admissionPause)
+	case l.consultWitnesses(i, q, time.Since(began)) == nil:
+		pause = shortestPause
 	}
 	return l.sleep(context.Background(), pause) == nil && (err == nil || mayPass(err) && !l.cfg.faults.oneTry)
 }
 
+// consultWitnesses does all that the quarantine of node i needs the other nodes for, so that
+// the node votes on time even if this client exits and another node fails.
+func (l *Locker) consultWitnesses(i int, q quarantine, following time.Duration) error {
+	if wait := time.Until(q.landed); wait > 0 && !l.cfg.faults.earlyRecovery && l.sleep(context.Background(), wait) != nil {
+		if l.leavesLocks {
+			return ErrClosed // the wait would use up the TTL of a lock that is handed on
+		}
+		time.Sleep(time.Until(q.landed)) // otherwise Close waits, see followQuarantine
+	}
+	if l.isLong(q.left) {
+		failure := l.recoverLeases(i, q, following)
+		l.noteObstacle(i, failure)
+		if failure != nil {
+			return failure
+		}
+	}
+	_, err := l.admit(i)
+	return err
+}
+
 // quarantine is the state of a node after an attempt to admit it.
 type quarantine struct {
-	marker string
-	left   time.Duration // 0 if the node votes, negative if its marker changed meanwhile
-	landed time.Time     // when the votes that were in flight at the loss have arrived or lapsed
+	marker    string
+	left      time.Duration // 0 if the node votes, negative if its marker changed meanwhile
+	landed    time.Time     // when the votes that were in flight at the loss have arrived or lapsed
+	witnessed bool          // see Marker.Witnessed
 }
 
 // admit gives node i the longest TTL of the other nodes, which ends its quarantine if that
@@ -133,23 +154,33 @@ func (l *Locker) admit(i int) (quarantine, error) {
 	}
 	inFlight := withDrift(l.cfg.roundLimit) - own.age
 	q := quarantine{landed: time.Now().Add(inFlight)}
-	if !l.suffice(l.readMarkers(i)) {
-		return quarantine{}, errFewWitnesses
+	longest, mayEnd := own.Longest, true
+	if !own.Witnessed || l.cfg.faults.witnessesAgain {
+		l.admissions[i].witnessed.Store(false)
+		if !l.suffice(l.readMarkers(i)) {
+			return quarantine{}, errFewWitnesses
+		}
+		longest, mayEnd = max(time.Duration(l.longest.Load()), l.cfg.roundLimit), inFlight <= 0
 	}
-	longest, mayEnd := max(time.Duration(l.longest.Load()), l.cfg.roundLimit), inFlight <= 0
+	if l.cfg.faults.noAdmission {
+		mayEnd = false
+	}
 	if l.cfg.faults.ownMarker {
 		longest = 0
 	}
 	if l.cfg.faults.earlyAdmission {
 		longest, mayEnd = time.Duration(l.longest.Load()), true
 	}
-	reply, err := l.voters[i].eval(admitScript, l.marker, own.text, longest.Milliseconds(), mayEnd)
+	reply, err := l.voters[i].eval(admitScript, l.marker, own.text, longest.Milliseconds(), mayEnd, l.briefQuarantine().Milliseconds())
 	if err != nil {
 		return quarantine{}, err
 	}
 	r := replyReader{rest: reply}
 	q.left = r.ms()
 	q.marker = r.rest
+	updated, _ := ParseMarker(q.marker)
+	q.witnessed = updated.Witnessed
+	l.admissions[i].witnessed.Store(q.witnessed)
 	return q, r.err
 }
 

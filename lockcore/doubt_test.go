@@ -107,9 +107,16 @@ func anyReclaim(s *scene) bool {
 	return err == nil && k.Valid()
 }
 
+func oldCursor(s *scene) bool {
+	return s.witnessRestarts(func() int64 { return time.Now().UnixMilli() })
+}
+
+// Another client has admitted the witness since, so only its run ID shows the restart.
+func anyRun(s *scene) bool { return s.witnessRestarts(func() int64 { return 0 }) }
+
 // Node 1, the only witness of the lease, restarts with its data during the scan. The key is
 // missing while the scan runs, as it is when an old cursor skips it.
-func oldCursor(s *scene) bool {
+func (s *scene) witnessRestarts(birth func() int64) bool {
 	k := s.acquireWithout(2, tenMinutes)
 	s.forget(0)
 	c := s.newClient()
@@ -120,7 +127,7 @@ func oldCursor(s *scene) bool {
 	})
 	restart := sync.OnceFunc(func() {
 		s.nodes[1].start(data)
-		s.is("the check-in", s.nodes[1].redis.Set("lock:node", fmt.Sprint(time.Now().UnixMilli(), " 600000 2")), nil)
+		s.is("the check-in", s.nodes[1].redis.Set("lock:node", fmt.Sprint(birth(), " 600000 2")), nil)
 	})
 	c.links[1].holdsUp = func(request []byte) bool {
 		select {

@@ -121,12 +121,14 @@ type QuarantineError struct {
 	Left time.Duration
 	// Obstacle is why a long quarantine cannot be shortened, or nil if none is known.
 	Obstacle *Obstacle
+
+	witnessed bool // see Marker.Witnessed
 }
 
 func (e *QuarantineError) Error() string {
 	text := "in quarantine"
 	switch {
-	case e.Left == admissionDue:
+	case e.Left == admissionDue && !e.witnessed:
 		text += " until enough other nodes reply"
 	case e.Left > 0:
 		text += fmt.Sprintf(" for %v", max(time.Second, e.Left.Round(time.Second)))
@@ -191,6 +193,9 @@ func (e *NoQuorumError) LacksWitnesses() bool {
 	down, quarantined, begun := 0, 0, false
 	for _, n := range e.Nodes {
 		if q, ok := errors.AsType[*QuarantineError](n.Err); ok {
+			if q.witnessed {
+				continue // it is about to vote
+			}
 			quarantined++
 			begun = begun || q.Left > 0 // without a marker it may be the first node of a new deployment
 		} else if kind := node.Classify(n.Err); kind == node.Unreachable || kind == node.TimedOut || kind == node.Unauthorized {

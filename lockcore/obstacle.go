@@ -66,7 +66,7 @@ func (l *Locker) noteObstacle(i int, failure error) {
 
 func (l *Locker) quarantineError(i int, left time.Duration) *QuarantineError {
 	if !l.isLong(left) {
-		return &QuarantineError{Left: left}
+		return &QuarantineError{Left: left, witnessed: l.admissions[i].witnessed.Load()}
 	}
 	return &QuarantineError{Left: left, Obstacle: l.admissions[i].obstacle.Load()}
 }

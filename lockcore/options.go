@@ -289,6 +289,9 @@ type faultInjection struct {
 	anyClaimant       bool          // a client that has just started takes over an unfinished recovery
 	doubtFails        bool          // doubt about one lock fails the whole recovery
 	anyPrefix         bool          // a recovery takes every lock that its scan finds for its own
+	anyRun            bool          // a witness counts although it has another run ID, if its marker is no younger
+	witnessesAgain    bool          // a node is admitted only while the witnesses reply
+	noAdmission       bool          // a quarantine never ends
 	longerDoubt       time.Duration // by which a placeholder outlasts the leases
 	birth             *luaScript    // instead of birth.lua in a check-in
 	acquire           *luaScript    // instead of acquire.lua

@@ -33,6 +33,9 @@ type Marker struct {
 	Longest time.Duration
 	// Run is the run ID of the server that wrote the marker, or "" if it is unknown.
 	Run string
+	// Witnessed reports that a client has learned all that the quarantine needs from the other
+	// nodes. The node then votes from Until on, whether or not they still reply.
+	Witnessed bool
 }
 
 // ParseMarker parses the value of a node's marker. It reports false for a value
@@ -51,6 +54,7 @@ func ParseMarker(value string) (Marker, bool) {
 	m := Marker{Longest: time.Duration(longest) * time.Millisecond, Run: words[2]}
 	if birth != 0 {
 		m.Until = time.UnixMilli(birth + longest + (longest+99)/100) // as common.lua has it
+		m.Witnessed = words[0][0] == '0'
 	}
 	return m, true
 }

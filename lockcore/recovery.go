@@ -34,13 +34,7 @@ var errLeaseRecovery = errors.New("cannot recover this node's locks from the oth
 // recoverLeases copies the long leases of the other nodes to node i, and makes its
 // quarantine end when brief leases have expired. It may take as long as the quarantine lasts.
 func (l *Locker) recoverLeases(i int, q quarantine, following time.Duration) error {
-	if wait := time.Until(q.landed); wait > 0 && !l.cfg.faults.earlyRecovery && l.sleep(context.Background(), wait) != nil {
-		if l.leavesLocks {
-			return ErrClosed // the wait would use up the TTL of a lock that is handed on
-		}
-		time.Sleep(time.Until(q.landed)) // otherwise Close waits, see followQuarantine
-	}
-	others := l.readMarkers(i) // after the wait, in which a rolling restart may have moved on
+	others := l.readMarkers(i) // again: a rolling restart may have moved on since the admission
 	if !l.suffice(others) {
 		return errFewWitnesses
 	}
@@ -71,6 +65,9 @@ func (l *Locker) copyLeases(ctx context.Context, i int, q quarantine, others wit
 	after := l.readMarkers(i)
 	maps.DeleteFunc(others, func(j int, before storedMarker) bool {
 		m, replied := after[j]
+		if l.cfg.faults.anyRun {
+			m.Run = before.Run
+		}
 		return (!replied || !m.follows(before)) && !l.cfg.faults.oldCursor
 	})
 	if !l.suffice(others) {

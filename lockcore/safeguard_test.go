@@ -59,6 +59,10 @@ var safeguards = map[string]struct {
 	play       func(s *scene) (broken bool)
 }{
 	"any prefix":         {play: anyPrefix},
+	"any run":            {play: anyRun},
+	"witnesses again":    {play: witnessesAgain},
+	"no admission":       {play: quietRenewals},
+	"still witnessed":    {play: stillWitnessed},
 	"doubt fails":        {play: doubtFails},
 	"longer doubt":       {play: longerDoubt},
 	"placeholder denies": {play: placeholderDenies},

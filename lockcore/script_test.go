@@ -681,7 +681,7 @@ func (n *scriptNode) check(t *rapid.T) {
 			n.client.Set(background, "lock:node", marker, 0)
 			compare(t, "holder before admission", n.run(t, "holder", 2, ""), m.tell())
 			reported := rapid.SampledFrom([]int64{0, m.longest, modelTTL * 3 / 2}).Draw(t, "the others' longest TTL")
-			got, err := n.client.Eval(background, lockcore.ScriptSource("admit"), []string{"lock:node"}, marker, reported, 1).Text()
+			got, err := n.client.Eval(background, lockcore.ScriptSource("admit"), []string{"lock:node"}, marker, reported, 1, 0).Text()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -148,6 +148,7 @@ type Marker struct {
 	Until          time.Time
 	Longest        time.Duration
 	Run            string
+	Witnessed      bool
 	// Appeared is when the marker was found after it had been missing, zero if it never was.
 	Appeared time.Time
 	// Obstacle is why clients cannot shorten the quarantine, nil if they have stored no reason.

@@ -232,6 +232,11 @@ func TestQuarantineFindings(t *testing.T) {
 		s.Facts.Marker.Run, s.Facts.RunID, s.Facts.At, s.Facts.Uptime = "before", "now", now, evidence.Known(ago)
 		return s
 	}
+	witnessed := func(name string, left time.Duration) ServerFacts {
+		s := marked(name, left)
+		s.Facts.Marker.Witnessed = true
+		return s
+	}
 	justMarked := marked("n2", 0)
 	justMarked.Facts.Marker.Appeared = now
 	blankAt := func(name string, after time.Duration) ServerFacts {
@@ -263,6 +268,8 @@ func TestQuarantineFindings(t *testing.T) {
 		{"two that were restarted lately", []ServerFacts{restarted("n1", 3*time.Second), restarted("n2", 4*time.Second), marked("n3", 0)}, "quarantine/medium/n1+n2", "n1 and n2 are quarantined (restarted or found empty) until a dlock client admits them"},
 		{"two that were restarted long ago", []ServerFacts{restarted("n1", time.Hour), restarted("n2", time.Hour), marked("n3", 0)}, "quarantine/medium/n1+n2", "may have to wait about 13 s"},
 		{"one whose time is over", []ServerFacts{marked("n1", -time.Minute), marked("n2", 0), marked("n3", 0)}, "quarantine/medium/n1", "until a dlock client admits it"},
+		{"witnessed, and one is down", []ServerFacts{down, witnessed("n2", 9*time.Second), marked("n3", 0)}, "quarantine/high/n2", "locks until 21:00:09"},
+		{"witnessed, and its time is over", []ServerFacts{down, witnessed("n2", -time.Minute), marked("n3", 0)}, "", ""},
 		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3", "n3 is quarantined (data loss or first start) until a dlock client admits it"},
 	} {
 		t.Run(c.what, func(t *testing.T) {

@@ -56,10 +56,12 @@ func (s *ServerFacts) restartUndetected() bool {
 	return run != "" && s.Facts.RunID != "" && run != s.Facts.RunID
 }
 
-// unadmitted reports whether a server's marker shows a quarantine that no client has ended,
-// even if its time is over.
+// unadmitted reports whether a server's marker shows a quarantine that does not end without
+// a client that reads the other nodes, even if its time is over.
 func (s *ServerFacts) unadmitted() bool {
-	return !s.Facts.Marker.Until.IsZero() || s.restartUndetected()
+	m := s.Facts.Marker
+	endsOnTime := m.Witnessed && s.Facts.Clock.Known
+	return !m.Until.IsZero() && !endsOnTime || s.restartUndetected()
 }
 
 // lacksMarker reports whether a server had no marker while another had one. Nodes are read

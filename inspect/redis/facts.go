@@ -355,5 +355,5 @@ func (p *probe) readObstacle(ctx context.Context, c *cost) *evidence.Obstacle {
 func readMarker(reply any) evidence.Marker {
 	text, _ := reply.(string)
 	m, ok := lockcore.ParseMarker(text)
-	return evidence.Marker{There: ok, Missing: text == "", Until: m.Until, Longest: m.Longest, Run: m.Run}
+	return evidence.Marker{There: ok, Missing: text == "", Until: m.Until, Longest: m.Longest, Run: m.Run, Witnessed: m.Witnessed}
 }

@@ -26,6 +26,7 @@
 byte entry[3];              /* remaining TTL of the lease's entry */
 byte marker[3] = SHORTEST;  /* the longest TTL */
 byte out, age[3];           /* the set in quarantine, and for how long since a client detected that */
+bit witnessed;              /* node 0's marker says that the other nodes were read */
 bit used;                   /* the client has seen a marker */
 #define VOTES(i) (!(out & BIT(i)))
 #define FREE(i) (VOTES(i) && entry[i] == 0)
@@ -55,8 +56,13 @@ inline start(kind, t) {
 }
 
 /* The check-in starts the quarantine. A changed marker makes admit.lua do nothing. */
-inline restart(i) { out = out | BIT(i); age[i] = 0; end_admission() }
-inline admit(i) { out = out & ~BIT(i); age[i] = 0 }
+inline restart(i) {
+  out = out | BIT(i); age[i] = 0; end_admission();
+#ifndef STILL_WITNESSED
+  witnessed = 0
+#endif
+}
+inline admit(i) { out = out & ~BIT(i); age[i] = 0; witnessed = 0 }
 inline swap(a, b) { k = a; a = b; b = k }
 
 inline node(i) {
@@ -121,8 +127,9 @@ active proctype world() {
 #ifndef OWN_MARKER
        marker[0] = MAX(marker[0], longest);
 #endif
-       if :: age[0] >= marker[0] -> admit(0) :: else fi;
+       if :: age[0] >= marker[0] -> admit(0) :: else -> witnessed = 1 fi;
        end_admission() }
+  :: d_step { witnessed && age[0] >= marker[0] -> admit(0); end_admission() }
 #endif
 
   :: d_step { !round -> start(acquiring, SHORTEST) }

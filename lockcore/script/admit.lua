@@ -5,6 +5,12 @@
 -- ARGV[1] the marker as it was before the other nodes were read
 -- ARGV[2] the longest TTL that they reported, ms
 -- ARGV[3] 1: they were read after all votes in flight had arrived, so the quarantine may end
+-- ARGV[4] the longest rest of a quarantine that needs no recovery, ms
+--
+-- If no more than that is left, the birth gets a leading zero: the other nodes need not be read
+-- again. Released clients read the same number, and every check-in writes a birth without it.
+-- A longer quarantine gets none, because a released client's admission removes the zero, and a
+-- recovery fails if the marker changes.
 --
 -- Answers "left marker": the ms that the quarantine still lasts, 0 if the node votes, or -1
 -- if the marker has changed and nothing was written; and the marker as it is.
@@ -19,7 +25,8 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 birth, longest = tonumber(birth), math.min(1e12, math.max(tonumber(longest), tonumber(ARGV[2])))
 -- As quarantine in common.lua.
 local left = math.max(ARGV[3] == '1' and 0 or 1, birth + longest + math.ceil(longest / 100) - now)
-local updated = string.format('%.0f %.0f ', left > 0 and birth or 0, longest) .. run
+local witnessed = ARGV[3] == '1' and left > 0 and left <= tonumber(ARGV[4])
+local updated = (witnessed and '0' or '') .. string.format('%.0f %.0f ', left > 0 and birth or 0, longest) .. run
 if updated ~= marker then
   redis.call('SET', KEYS[1], updated)
 end

@@ -5,7 +5,8 @@
 -- nothing until the longest lock it may have forgotten is over. admit.lua ends that.
 --
 -- KEYS[1] the marker: "<birth> <longest> <run>"; birth is the node's clock in
---         ms, 0 for a node that is known to have had nothing to forget
+--         ms, 0 for a node that is known to have had nothing to forget; admit.lua
+--         explains a leading zero
 -- ARGV[1] 1: nothing can have been forgotten, vote at once
 -- ARGV[2] longest TTL known to be in use, ms
 -- ARGV[3] the server's run id, '' if not known
