@@ -106,6 +106,7 @@ func (l *Locker) ReleaseToken(ctx context.Context, resource string, token Token,
 	if err != nil {
 		return err
 	}
+	k.attaching = true
 	return k.Release(ctx)
 }
 
@@ -123,7 +124,7 @@ func (l *Locker) unproven(ctx context.Context, resource string, token Token, fen
 		return nil, errors.New("lockcore: this is not a valid lock token")
 	}
 	att := l.newAttempt(cfg, resource, token, fence, make([]sequencer, len(l.voters)))
-	att.entry.values = valuesOf(ctx)
+	att.entry.values, att.adopted = valuesOf(ctx), true
 	k := l.newLock(ctx, att, lease{base: cfg.now(), length: att.validity()})
 	k.fence = fence
 	k.wary.Store(true)

@@ -26,6 +26,7 @@ type attempt struct {
 	least      int64         // smallest fencing token worth having
 	lead       time.Duration // the ticketLead that the token's ticket includes
 	sequencers []sequencer   // per node; shared by all attempts of one Acquire and by the resulting Lock
+	adopted    bool          // the token was acquired elsewhere, with a TTL that is not known here
 
 	box     mailbox
 	decided atomic.Bool // a quorum has granted; the box is no longer read
@@ -467,17 +468,21 @@ func (a *attempt) agree(ctx context.Context, nodes []int) error {
 // are served by it.
 func (a *attempt) abandon() {
 	a.locker.handoffs.unregister(a.entry.token)
+	tally := a.tallyRelease(0) // the token has never held the lock
 	for i := range a.locker.voters {
 		b := &a.ballots[i]
 		if b.asked.IsZero() {
+			tally.add(i, nil)
 			continue
 		}
 		if !b.inFlight && !b.lost && !b.queued && !b.granted && b.vote.err == nil && b.vote.found != a.entry.token {
+			tally.add(i, nil)
 			continue // the node has said that it stores nothing of ours
 		}
 		a.sequencers[i].then(func(done func()) {
 			late := a.late(i)
 			a.locker.voters[i].release(a.entry, 0, late, noGap, 0, func(got answer) {
+				tally.add(i, got.err)
 				done()
 				a.locker.afterRelease(i, a.entry, 0, late, got)
 			})

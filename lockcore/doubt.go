@@ -9,7 +9,7 @@ import "time"
 
 // DoubtOwner is the owner in the token of a placeholder, which blocks one lock after a restart
 // because the nodes cannot tell which of several earlier holders may still have it. The
-// placeholder expires with their leases, or when a running holder renews the lock.
+// placeholder expires with their leases, or when a running holder renews or releases the lock.
 const DoubtOwner = "dlock:in-doubt"
 
 // errInDoubt is the reply of a node with a placeholder, which neither confirms nor denies a token.
@@ -46,9 +46,25 @@ func (k *Lock) renewOn(i int, e *entry, attaching bool, done func(answer)) {
 			done(a)
 			return
 		}
-		v.pipeliner.send(&call{
-			script: reclaimScript, args: []any{2, e.keys[0], e.keys[1], a.found, e.token, k.Fence()},
-			done: func(string, bool, error) { v.extend(e, k.Fence(), false, done) },
-		})
+		k.reclaim(i, a.found, func() { v.extend(e, k.Fence(), false, done) })
+	})
+}
+
+// mayClear reports whether the reply to a release shows a placeholder that the holder may
+// reclaim. Another client may have been granted the lock since the release began. But a node that
+// has lost that client's vote is recovered roundLimit later at the earliest.
+func (k *Lock) mayClear(a answer) bool {
+	if !a.inDoubt() || k.lastValid.IsZero() || k.cfg.faults.releaseKeepsDoubt {
+		return false
+	}
+	return elapsed(k.lastValid, k.cfg.now()) < k.cfg.roundLimit || k.cfg.faults.slowRelease
+}
+
+// reclaim replaces a placeholder on node i with the lock's token. The request that then sends shows the result.
+func (k *Lock) reclaim(i int, placeholder string, then func()) {
+	e := k.attempt.entry
+	k.locker.voters[i].pipeliner.send(&call{
+		script: reclaimScript, args: []any{2, e.keys[0], e.keys[1], placeholder, e.token, k.Fence()},
+		done: func(string, bool, error) { then() },
 	})
 }

@@ -223,11 +223,61 @@ func TestARunningHolderTakesThePlaceOfPlaceholders(t *testing.T) {
 	})
 }
 
+// Nothing shows that a token alone is the lease that the placeholders stand for.
 func TestAReleaseInDoubtIsNoLoss(t *testing.T) {
 	parallelIfQuick(t)
 	playRestarts(t, 3, nil, func(s *scene) {
-		k, _ := s.heldInDoubt()
-		s.is("the release", k.Release(background), lockcore.ErrNotReleased)
+		_, leftover := s.heldInDoubt()
+		s.is("the release", s.process().ReleaseToken(background, "job", leftover), lockcore.ErrNotReleased)
+		if s.placeholders() != 3 {
+			t.Errorf("the lock is in doubt on %d nodes", s.placeholders())
+		}
+	})
+}
+
+// doubtOwnLease gives all nodes a placeholder in place of the holder's entry.
+func (s *scene) doubtOwnLease(opts ...lockcore.Option) *lockcore.Lock {
+	k := s.acquire("job", append(opts, tenMinutes, unrenewed)...)
+	for i := range s.nodes {
+		s.doubt(i)
+	}
+	return k
+}
+
+func (s *scene) doubt(i int) {
+	s.nodes[i].tick()
+	s.is("the placeholder", s.nodes[i].redis.Set("lock:job", lockcore.Token{Ticket: int64(i + 1), Owner: lockcore.DoubtOwner}.String()), nil)
+	s.nodes[i].redis.SetTTL("lock:job", 10*time.Minute)
+}
+
+func releaseKeepsDoubt(s *scene) bool {
+	err := s.doubtOwnLease().Release(background)
+	time.Sleep(10 * time.Millisecond)
+	return err != nil || s.placeholders() > 0 || s.try("job") != nil
+}
+
+// While the release is on its way to node 0, that node may lose a later grant and be recovered.
+func slowRelease(s *scene) bool {
+	c := s.newClient()
+	k := c.take("job", 0, tenMinutes, unrenewed)
+	time.Sleep(10 * time.Millisecond)
+	c.links[0].frozen.close()
+	k.release()
+	time.Sleep(700 * time.Millisecond)
+	s.doubt(0)
+	c.links[0].frozen.open()
+	time.Sleep(50 * time.Millisecond)
+	return s.placeholders() == 0
+}
+
+func TestAMinimumHoldTakesThePlaceOfPlaceholders(t *testing.T) {
+	parallelIfQuick(t)
+	playRestarts(t, 3, nil, func(s *scene) {
+		s.is("the release", s.doubtOwnLease(lockcore.WithMinHold(time.Minute)).Release(background), nil)
+		s.is("during the hold", s.try("job"), lockcore.ErrNotAcquired)
+		s.exit()
+		time.Sleep(time.Minute)
+		s.is("after the hold", s.try("job"), nil)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -329,7 +330,8 @@ func TestANodeThatMissedAReleaseIsToldWhenItIsBack(t *testing.T) {
 			time.Sleep(time.Minute)
 			n.site.recover()
 			time.Sleep(2 * time.Second)
-			if left := b.leftovers(); len(left) > 0 {
+			isRecord := func(left string) bool { return strings.Contains(left, "lock:wait:") } // of the missed release
+			if left := slices.DeleteFunc(b.leftovers(), isRecord); len(left) > 0 {
 				t.Errorf("left behind: %q", left)
 			}
 		}

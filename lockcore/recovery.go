@@ -143,10 +143,7 @@ func (l *Locker) readLeases(nodes []int, keys []string) (all [][]storedLease, er
 			})
 		}
 	}
-	for range cap(errs) {
-		err = cmp.Or(err, <-errs)
-	}
-	return all, err
+	return all, firstError(errs, cap(errs))
 }
 
 // restore deletes the entries of leases that are over from nodes[0], and gives that node
@@ -169,6 +166,9 @@ func (l *Locker) restore(nodes []int, keys []string) (foreign []string, err erro
 // must store for the long leases that the other nodes show and that may be held. Such a lease
 // may also be a leftover, or an attempt that has no quorum yet.
 func (l *Locker) reconcile(nodes []int, keys []string) (live []storedLease, err error) {
+	if err := l.finishReleases(nodes, keys); err != nil {
+		return nil, err
+	}
 	began := time.Now()
 	first, err := l.readLeases(nodes, keys)
 	second := first
@@ -250,9 +250,7 @@ func (l *Locker) sendEach(i int, leases []storedLease, build func(*entry, stored
 		}
 		l.voters[i].pipeliner.send(c)
 	}
-	for range leases {
-		err = cmp.Or(err, <-errs)
-	}
+	err = firstError(errs, len(leases))
 	for n, reply := range replies {
 		if reply == "-1" {
 			foreign = append(foreign, leases[n].key)

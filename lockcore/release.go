@@ -49,6 +49,9 @@ func (k *Lock) release(ctx context.Context, since time.Time) error {
 	if current.remaining(now) <= 0 {
 		_ = k.lose(k.expiry(now, current))
 	}
+	if k.Err() == nil && !k.attaching {
+		k.lastValid = now
+	}
 	k.released.Store(true)
 	k.ending.end(ErrReleased)
 	k.locker.schedule.clear(&k.alarm)
@@ -90,7 +93,9 @@ func (k *Lock) release(ctx context.Context, since time.Time) error {
 
 // pendingRelease is a release that is in flight to all nodes.
 type pendingRelease struct {
+	lock    *Lock
 	attempt *attempt
+	tally   *releaseTally
 	entry   *entry
 	gap     gap
 	limit   time.Duration // for which the caller waits
@@ -105,7 +110,7 @@ type pendingRelease struct {
 // the key. The caller will wait for limit.
 func (k *Lock) releaseAll(e *entry, limit time.Duration) *pendingRelease {
 	l := k.locker
-	out := &pendingRelease{attempt: k.attempt, entry: e, gap: k.gap(), limit: limit, missing: len(l.voters)}
+	out := &pendingRelease{lock: k, attempt: k.attempt, tally: k.attempt.tallyRelease(l.quorum), entry: e, gap: k.gap(), limit: limit, missing: len(l.voters)}
 	out.round.got = make([]*answer, len(l.voters))
 	for i := range l.voters {
 		if turn := &k.attempt.sequencers[i]; turn.enter() {
@@ -122,28 +127,40 @@ func (r *pendingRelease) release(i int) {
 	att, l := r.attempt, r.attempt.locker
 	fence, late := att.raiseOn(i), att.late(i)
 	l.voters[i].release(r.entry, fence, late, r.gap, r.limit, func(a answer) {
-		att, l := r.attempt, r.attempt.locker
-		r.mu.Lock()
-		if !r.closed {
-			r.round.add(indexedAnswer{i, a})
+		if !r.lock.mayClear(a) {
+			r.replied(i, fence, late, a)
+			return
 		}
-		r.missing--
-		complete := r.missing == 0
-		r.mu.Unlock()
-		if r.decided() {
-			att.box.wake()
-		}
-		if complete {
-			// Not earlier: a late hand-over message would trigger a second release, and
-			// this one would then find the lock gone.
-			l.handoffs.unregister(att.entry.token)
-		}
-		if a.err != nil && att.mayHaveEntry(i) {
-			l.voters[i].unreleased.Store(new(a.err))
-		}
-		att.sequencers[i].next()
-		l.afterRelease(i, r.entry, fence, late, a)
+		r.lock.reclaim(i, a.found, func() {
+			l.voters[i].release(r.entry, fence, late, r.gap, 0, func(a answer) { r.replied(i, fence, late, a) })
+		})
 	})
+}
+
+// replied ends the release on node i.
+func (r *pendingRelease) replied(i int, fence int64, late time.Duration, a answer) {
+	att, l := r.attempt, r.attempt.locker
+	r.tally.add(i, a.err)
+	r.mu.Lock()
+	if !r.closed {
+		r.round.add(indexedAnswer{i, a})
+	}
+	r.missing--
+	complete := r.missing == 0
+	r.mu.Unlock()
+	if r.decided() {
+		att.box.wake()
+	}
+	if complete {
+		// Not earlier: a late hand-over message would trigger a second release, and
+		// this one would then find the lock gone.
+		l.handoffs.unregister(att.entry.token)
+	}
+	if a.err != nil && att.mayHaveEntry(i) {
+		l.voters[i].unreleased.Store(new(a.err))
+	}
+	att.sequencers[i].next()
+	l.afterRelease(i, r.entry, fence, late, a)
 }
 
 // mayHaveEntry is false for a node that has been unreachable since the acquisition. It is
@@ -301,12 +318,21 @@ func (k *Lock) keepAll(e *entry, hold lease) roundResult {
 	answers := make(chan indexedAnswer, len(l.voters))
 	for i, v := range l.voters {
 		att.sequencers[i].then(func(done func()) {
-			rest := *e
-			rest.terms.ttl = max(0, hold.remaining(k.cfg.now()).Milliseconds()) + 1
-			call := rest.call(cmp.Or(k.cfg.faults.keep, keepScript), att.raiseOn(i), att.late(i).Milliseconds())
-			v.setExpiry(call, func(a answer) {
+			send := func(replied func(answer)) {
+				rest := *e
+				rest.terms.ttl = max(0, hold.remaining(k.cfg.now()).Milliseconds()) + 1
+				v.setExpiry(rest.call(cmp.Or(k.cfg.faults.keep, keepScript), att.raiseOn(i), att.late(i).Milliseconds()), replied)
+			}
+			report := func(a answer) {
 				answers <- indexedAnswer{i, a}
 				done()
+			}
+			send(func(a answer) {
+				if k.mayClear(a) {
+					k.reclaim(i, a.found, func() { send(report) })
+				} else {
+					report(a)
+				}
 			})
 		})
 	}

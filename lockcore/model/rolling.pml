@@ -26,6 +26,8 @@ byte out, lost;             /* the sets in quarantine, and of those that have lo
 /* The clients. */
 byte valid;                 /* the token with a valid lease, or 0 */
 byte reclaim;               /* the node to which A's reclaim.lua is in flight, as a set */
+bit ending;                 /* A was valid when its release began, less than roundLimit ago */
+byte fresh;                 /* the set of nodes that have restarted since then */
 
 /* The recovery. */
 mtype = { scanning, reading, rereading, writing, settling };
@@ -65,9 +67,17 @@ inline end_recovery() {
   phase = 0; todo = 0; paged = 0; late = 0; found = 0; restored = 0; renewed = 0;
   first[1] = 0; first[2] = 0; denied = 0; shown = 0; write = 0; discard = 0
 }
+/* A node is recovered roundLimit after its restart at the earliest. */
+inline recover(i) {
+#ifndef SLOW_RELEASE
+  if :: fresh & BIT(i) -> ending = 0; fresh = 0 :: else fi
+#else
+  skip
+#endif
+}
 /* A recovery settles only if all run IDs are unchanged. */
 inline restart(i) {
-  out = out | BIT(i);
+  out = out | BIT(i); fresh = fresh | ending << i;
 #ifdef OLD_CURSOR
   if :: i == 0 -> end_recovery() :: else fi
 #else
@@ -93,12 +103,13 @@ inline node(i, j, m) {
   /* An attempt or a put-back. */
   :: d_step { HAS(i, 0) -> store(i, A) }
   :: d_step { HAS(i, 0) -> store(i, B) }
-  /* A release or an expiry. After a renewal on the two other nodes, the lease needs no third. */
+  /* A release or an expiry. After a renewal on the two other nodes, the lease needs no third.
+   * A long lease outlasts roundLimit. A recovery that finishes a recorded release is the first step too. */
   :: d_step { token[i] && (!valid || token[i] != valid && token[i] != PLACEHOLDER) -> store(i, 0) }
-  :: d_step { token[i] && valid && token[j] == valid && token[m] == valid -> renew(); store(i, 0) }
+  :: d_step { token[i] && valid && token[j] == valid && token[m] == valid -> ending = 0; fresh = 0; renew(); store(i, 0) }
   :: d_step {
 #ifndef ANY_RECLAIM
-       valid == A &&
+       (valid == A || ending) &&
 #endif
        token[i] == PLACEHOLDER -> reclaim = BIT(i) }
   :: d_step { reclaim == BIT(i) -> store(i, A) }
@@ -112,7 +123,7 @@ inline node(i, j, m) {
 
 inline witness(i) {
   if
-  :: d_step { phase && !VOTES(i) && token[i] -> store(i, PLACEHOLDER) }
+  :: d_step { phase && !VOTES(i) && token[i] -> recover(i); store(i, PLACEHOLDER) }
 
   /* A server has the key on either page, and a new run may have it on the other. */
   :: d_step { phase == scanning && !(paged & BIT(i)) && token[i] -> paged = paged | BIT(i); found = 1 }
@@ -144,10 +155,11 @@ active proctype world() {
   :: d_step { valid != A && HAS(0, A) + HAS(1, A) + HAS(2, A) >= 2 -> if :: valid -> assert(false) :: else fi; valid = A }
   :: d_step { valid != B && HAS(0, B) + HAS(1, B) + HAS(2, B) >= 2 -> if :: valid -> assert(false) :: else fi; valid = B }
   :: valid = 0
+  :: d_step { valid == A && !ending -> valid = 0; ending = 1 }
 
   :: d_step { !phase -> /* node 1 becomes node 0, and so on */
-       k = token[0]; token[0] = token[1]; token[1] = token[2]; token[2] = k; ROTATE(out); ROTATE(lost); ROTATE(reclaim) }
-  :: d_step { !phase && !VOTES(0) -> phase = scanning; todo = 6 }
+       k = token[0]; token[0] = token[1]; token[1] = token[2]; token[2] = k; ROTATE(out); ROTATE(lost); ROTATE(reclaim); ROTATE(fresh) }
+  :: d_step { !phase && !VOTES(0) -> recover(0); phase = scanning; todo = 6 }
   :: d_step { discard -> if :: renewed -> end_recovery() :: else -> discard = 0; store(0, 0) fi }
   :: d_step { phase == writing && !discard && write -> /* restore.lua */
        if

@@ -11,7 +11,8 @@
 -- QUEUE   sorted set, waiting tokens by ticket
 -- WAIT    hash, by token what a waiter left for being served:
 --         "<until> <ttl> <least> <life> <channel>", or "gone <until>" for a
---         token that was released before its acquire arrived; and what gap.lua
+--         token that was released before its acquire arrived, with "over" at the end
+--         if another node may still have it (see over.lua); and what gap.lua
 --         knows of clients of other kinds
 -- MARKER  of this node: string "<birth> <longest> <run>"; nil unless nodes that
 --         lost their data must stay out (see birth.lua)
@@ -175,7 +176,7 @@ end
 -- Remember that a token was released although an acquire of it may be on its
 -- way still, for ms. Such records are rare and leave with what else is over,
 -- since on a lock that somebody always waits for the companion never expires.
-local function remember_gone(token, ms)
+local function remember_gone(token, ms, remark)
   local records = redis.call('HGETALL', WAIT)
   for i = 1, #records, 2 do
     local until_ = string.match(records[i + 1], '%d+')
@@ -185,7 +186,7 @@ local function remember_gone(token, ms)
     end
   end
   redis.call('ZREM', QUEUE, token)
-  redis.call('HSET', WAIT, token, 'gone ' .. int(now() + ms))
+  redis.call('HSET', WAIT, token, 'gone ' .. int(now() + ms) .. (remark or ''))
   if redis.call('PTTL', WAIT) < ms then
     redis.call('PEXPIRE', WAIT, int(ms))
   end

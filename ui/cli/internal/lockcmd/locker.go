@@ -138,7 +138,7 @@ func (l *Locker) Close() {
 }
 
 // leftoverWarning waits for the nodes that a release did not need, and names those that may
-// keep the key, from which a recovery may copy it. It is "" if there are none.
+// keep the key. It is "" if there are none.
 func (l *Locker) leftoverWarning(resource string, token lockcore.Token) string {
 	l.Locker.Close()
 	nodes := l.Unreleased()
@@ -146,7 +146,7 @@ func (l *Locker) leftoverWarning(resource string, token lockcore.Token) string {
 		return ""
 	}
 	key := lockcore.Key(l.prefix, resource)
-	return fmt.Sprintf("released %s, but the key may stay on other nodes until it expires: %s; the lock can come back if another node restarts, so release it again when they reply: %s",
+	return fmt.Sprintf("released %s, but the key may stay on other nodes until it expires: %s; until then the lock tolerates fewer node failures, so release it again when they reply: %s",
 		text.Argument(resource), l.reasons(nodes), cmdutil.ShellCommand("release", []string{key}, append([]string{"--token", token.String()}, l.repeated...)...))
 }
 

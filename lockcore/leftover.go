@@ -1,0 +1,122 @@
+package lockcore
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// A release that misses a node leaves the entry there, and a recovery cannot tell that from a
+// lease whose other entries were lost. So the nodes that the release did reach record the token.
+// Tokens are never reused, so one record is proof, however old the node's data is. A recovery
+// that finds one finishes the release. model/progress.pml checks that the name becomes grantable.
+
+var (
+	overScript     = lockScript([]string{"token", "ms"}, 0, prelude{}, "common", "over")
+	leftoverScript = luaFile("leftover")
+)
+
+// releaseTally follows the first replies to the release of one token.
+type releaseTally struct {
+	attempt *attempt
+	need    int // the nodes that must reply for the token to be over
+
+	mu       sync.Mutex
+	missing  int
+	replied  []int
+	leftover bool
+}
+
+// tallyRelease returns nil for a lease that no recovery copies.
+func (a *attempt) tallyRelease(need int) *releaseTally {
+	isBrief := a.cfg.ttl <= a.cfg.brief && !a.adopted
+	if a.locker.marker == "" || isBrief || a.cfg.faults.noReleaseRecord {
+		return nil
+	}
+	return &releaseTally{attempt: a, need: need, missing: len(a.ballots)}
+}
+
+// add counts node i's reply, as a step of its sequencer. After the last one it has the token
+// recorded if a node may keep the entry. A release that reached no quorum is not recorded: its
+// token may still hold the lock, and be attached.
+func (t *releaseTally) add(i int, err error) {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err == nil {
+		t.replied = append(t.replied, i)
+	} else if t.attempt.isWorthRecording(i) {
+		t.leftover = true
+	}
+	t.missing--
+	isOver := len(t.replied) >= t.need || t.attempt.cfg.faults.earlyReleaseRecord
+	if t.missing == 0 && t.leftover && isOver {
+		t.attempt.recordRelease(t.replied)
+	}
+}
+
+// isWorthRecording bounds the records while node i stays down. An entry is likely there if the node
+// has granted it, or if there was time to recover it. Other tokens count only while they are retried.
+func (a *attempt) isWorthRecording(i int) bool {
+	b := &a.ballots[i]
+	isLikely := b.granted || a.adopted || elapsed(b.asked, a.cfg.now()) > a.cfg.roundLimit
+	return isLikely || a.locker.voters[i].releaseRetries.Load() < maxReleaseRetries
+}
+
+// recordRelease ignores errors: without a record the lock is only blocked for longer.
+func (a *attempt) recordRelease(nodes []int) {
+	ms := a.entry.terms.ttl
+	if a.adopted {
+		ms = 0
+	}
+	for _, i := range nodes {
+		c := a.entry.call(overScript, ms)
+		c.done = func(string, bool, error) {}
+		a.locker.voters[i].send(c, 0)
+	}
+}
+
+// finishReleases releases the entries under the keys whose token any of the nodes has recorded.
+func (l *Locker) finishReleases(nodes []int, keys []string) error {
+	replies, errs := make([]string, len(keys)*len(nodes)), make(chan error, len(keys)*len(nodes))
+	for k, key := range keys {
+		for n, j := range nodes {
+			l.voters[j].pipeliner.send(&call{
+				script: leftoverScript, args: []any{2, key, CompanionKey(l.cfg.prefix, WaitCompanion, key)},
+				done: func(reply string, _ bool, err error) {
+					replies[k*len(nodes)+n] = reply
+					errs <- err
+				},
+			})
+		}
+	}
+	if err := firstError(errs, len(replies)); err != nil {
+		return err
+	}
+	sent := 0
+	for k, key := range keys {
+		var stored, released []string
+		for _, reply := range replies[k*len(nodes):][:len(nodes)] {
+			words := strings.Split(reply, " ")
+			stored, released = append(stored, words[0]), append(released, words[1:]...)
+		}
+		for n, value := range stored {
+			if token, ok := ParseToken(value); ok && slices.Contains(released, value) {
+				sent++
+				l.voters[nodes[n]].release(newEntry(&l.cfg, l.marker, key, token, ""), 0, 0, noGap, 0, func(a answer) { errs <- a.err })
+			}
+		}
+	}
+	return firstError(errs, sent)
+}
+
+// firstError receives n results.
+func firstError(results <-chan error, n int) (err error) {
+	for range n {
+		err = cmp.Or(err, <-results)
+	}
+	return err
+}
