@@ -231,8 +231,8 @@ func (a *attempt) apply(e event, now time.Time) {
 	b.counter = max(b.counter, e.vote.fence)
 	a.contended = a.contended || e.vote.verdict == refused
 	a.shared = a.shared || e.vote.shared
-	if b.queued && a.locker.marker != "" && !a.cfg.faults.trustCounter {
-		// A silence that outlasts a vote may hide a whole quarantine.
+	if b.queued && !a.cfg.durable && !a.cfg.faults.trustCounter {
+		// A silence that outlasts a vote may hide a whole quarantine, or a counter's retirement.
 		b.reset = b.reset || e.vote.verdict == quarantined || e.vote.verdict == uninitialized || !a.inTime(b.since(), now)
 	}
 	if a.cfg.faults.lateBase {
@@ -468,6 +468,9 @@ func (a *attempt) agree(ctx context.Context, nodes []int) error {
 // are served by it.
 func (a *attempt) abandon() {
 	a.locker.handoffs.unregister(a.entry.token)
+	if slices.ContainsFunc(a.ballots, func(b ballot) bool { return b.granted }) {
+		a.locker.noteUse(a.entry.keys[0], a.highest())
+	}
 	tally := a.tallyRelease(0) // the token has never held the lock
 	for i := range a.locker.voters {
 		b := &a.ballots[i]

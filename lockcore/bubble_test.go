@@ -53,6 +53,7 @@ type plan struct {
 	observed      bool // clients have an observer, which may block
 	reattaching   bool // the first client releases a long lease early, and attaches its token later
 	quickRestarts bool // a node is down for less than the node timeout
+	retiring      bool // a client retires a name's counter as soon as it uses another name
 	crashes       int  // of 20 holders, how many crash instead of releasing
 	weights       map[string]int
 	odds          odds
@@ -125,6 +126,7 @@ func newPlan(seed uint64) plan {
 	if !p.wild {
 		p.skew = pick(0, 0, p.ttl/2, time.Minute)
 	}
+	p.retiring = true
 	return p
 }
 

@@ -100,6 +100,9 @@ func (c *client) start() {
 	if c.w.plan.durable {
 		opts = append(opts, lockcore.WithDurable())
 	}
+	if c.w.plan.retiring {
+		opts = append(opts, lockcore.WithRecentNames(0))
+	}
 	if c.w.plan.brief > 0 {
 		opts = append(opts, lockcore.WithBrief(c.w.plan.brief))
 	}

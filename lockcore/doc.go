@@ -80,7 +80,7 @@
 //
 // Beside it stand lock:fence:{…}, lock:queue:{…} and lock:wait:{…} (see
 // [Companion]), and lock:node once per node. What belongs to a resource that
-// nobody uses any more disappears by itself, after an hour (see [WithFenceRetention]).
+// nobody uses any more disappears by itself, after an hour at most (see [WithFenceRetention]).
 //
 // # What it does not promise
 //

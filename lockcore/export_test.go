@@ -72,6 +72,16 @@ func WithNow(now func() time.Time) Option { return func(c *config) { c.now = now
 // WithBrief sets up to which length leases are waited for without a search.
 func WithBrief(d time.Duration) Option { return func(c *config) { c.brief, c.roundLimit = d, d/2 } }
 
+// WithRecentNames sets how many names a Locker uses before it retires earlier ones.
+func WithRecentNames(n int) Option { return func(c *config) { c.recentNames = n } }
+
+// IgnoreFloor makes the Locker acquire as released clients do.
+func (l *Locker) IgnoreFloor() {
+	for _, v := range l.voters {
+		v.floor.rejected.Store(true)
+	}
+}
+
 // Mutations are the ways to break the protocol, by name.
 var Mutations = map[string]Option{
 	"no raise":                func(c *config) { c.faults.noRaise = true },
@@ -115,6 +125,7 @@ var Mutations = map[string]Option{
 	"early release record":    func(c *config) { c.faults.earlyReleaseRecord = true },
 	"release keeps doubt":     func(c *config) { c.faults.releaseKeepsDoubt = true },
 	"slow release":            func(c *config) { c.faults.slowRelease = true },
+	"no floor":                acquireWith("floor = stored and", "floor = false and"),
 	"doubt fails":             func(c *config) { c.faults.doubtFails = true },
 	"longer doubt":            func(c *config) { c.faults.longerDoubt = time.Hour },
 	"late discard":            discardWith("left >= 0 and", "false and"),

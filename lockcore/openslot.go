@@ -65,13 +65,17 @@ const errNowhere = callError("TRYAGAIN the lock's cluster slot is migrating betw
 
 // step sends a step and returns a function that waits for the answer.
 func (v voter) step(s step, e *entry, args ...any) func() (*replyReader, error) {
+	return v.stepOn(e.keys[s.key], s.script, args...)
+}
+
+func (v voter) stepOn(key string, script *luaScript, args ...any) func() (*replyReader, error) {
 	type reply struct {
 		text string
 		err  error
 	}
 	answer := make(chan reply, 1)
 	v.pipeliner.send(&call{
-		script: s.script, args: append([]any{1, e.keys[s.key]}, args...),
+		script: script, args: append([]any{1, key}, args...),
 		done: func(text string, _ bool, err error) { answer <- reply{text, err} },
 	})
 	return func() (*replyReader, error) {
@@ -131,7 +135,11 @@ func (v voter) acquireInSteps(e *entry, least int64) vote {
 // it may stand since before the slot was opened: its own release would hand the
 // lock to it.
 func (v voter) countInSteps(e *entry, least int64) (fence int64, err error) {
-	counted, left := v.step(countStep, e, least, e.terms.life), v.leaveInSteps(e)
+	floor, err := v.readFloor(e.keys[0])
+	if err != nil {
+		return 0, err
+	}
+	counted, left := v.step(countStep, e, max(least, floor+1), e.terms.life), v.leaveInSteps(e)
 	r, err := counted()
 	if err == nil {
 		fence, err = r.int(), r.err

@@ -51,6 +51,7 @@ type config struct {
 	replicaWait time.Duration
 	brief       time.Duration // leases up to this length are waited out, longer ones recovered; see recovery.go
 	roundLimit  time.Duration // see tooSlow
+	recentNames int           // see retire.go
 	now         func() time.Time
 	faults      faultInjection
 
@@ -63,7 +64,7 @@ func defaults() config {
 		prefix: DefaultPrefix, owner: defaultOwner(),
 		ttl: DefaultTTL, wait: DefaultWait, nodeTimeout: DefaultNodeTimeout, drift: DefaultDrift,
 		watchdog: true, brief: DefaultTTL, roundLimit: roundLimit, retention: defaultFenceRetention, now: time.Now,
-		quarantineWait: defaultQuarantineWait,
+		quarantineWait: defaultQuarantineWait, recentNames: recentNames,
 	}
 }
 
@@ -154,7 +155,8 @@ func WithDurable() Option { return func(c *config) { c.durable = true } }
 // counter outlives the TTL and the least hold by a minute in any case. Fencing tokens
 // still grow afterwards, unless clients' clocks differ by more than the retention. A node
 // without the counter rejects a client whose clock is that far, or an hour, behind its own.
-// With [WithDurable] counters never expire.
+// A Locker that uses more than 1024 names removes the counters of the earlier ones sooner,
+// which does not affect the order of fencing tokens. With [WithDurable] counters never expire.
 func WithFenceRetention(d time.Duration) Option { return func(c *config) { c.retention = d } }
 
 // WithReplicas has each node asked, after a grant, to wait until n of its

@@ -73,6 +73,7 @@ type call struct {
 	entry   *entry   // of a script on locks, which one
 	numbers [3]int64 // the script's arguments after the token
 	window  int64    // how long to stay queued without asking again, ms; 0 is not to queue
+	floor   string   // the key that a script with floor.lua gets besides, "" for none
 	args    []any    // of any other script: what EVAL has behind it
 
 	queued time.Time
@@ -436,7 +437,7 @@ func (p *pipeliner) groupCalls(calls []*call, earlier []*scriptBatch) []*scriptB
 
 // alike reports whether two calls of a script can share a run of it.
 func (c *call) alike(d *call) bool {
-	return c.entry != nil && c.window == d.window && c.entry.terms == d.entry.terms
+	return c.entry != nil && c.window == d.window && c.floor == d.floor && c.entry.terms == d.entry.terms
 }
 
 // prepare builds the batch's command; whole sends the script's source instead of its
@@ -448,7 +449,7 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		script = script.many
 	}
 	script.load()
-	args := slices.Grow(b.args[:0], 9+7*n)
+	args := slices.Grow(b.args[:0], 10+7*n)
 	if whole {
 		args = append(args, "eval", &script.source)
 	} else {
@@ -459,11 +460,14 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		return
 	}
 	t := &first.entry.terms
-	if t.marker == "" {
-		args = append(args, 4*n)
-	} else {
-		args = append(args, 4*n+1)
+	keys := 4 * n
+	if t.marker != "" {
+		keys++
 	}
+	if first.floor != "" {
+		keys++
+	}
+	args = append(args, keys)
 	for i := range first.entry.keys {
 		for _, c := range b.calls {
 			args = append(args, &c.entry.keys[i])
@@ -471,6 +475,9 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 	}
 	if t.marker != "" {
 		args = append(args, &t.marker)
+	}
+	if first.floor != "" {
+		args = append(args, &first.floor)
 	}
 	terms := [...]any{&t.life, &t.ttl, &first.window, &t.channel}
 	numbers, told := first.script.own-1, first.script.terms

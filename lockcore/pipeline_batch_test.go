@@ -76,22 +76,29 @@ func withFence(c *call, reply string) string {
 // The fast path compares a counter with the requested token as text.
 func TestTheFastPathReadsCountersAsTheFullScriptDoes(t *testing.T) {
 	n := newStillNode(t, 1)
-	full := lockScript([]string{"token", "least"}, 4, prelude{}, "common", "gap", "acquire")
-	counters := []string{"", "0 0", "0 5", "5 0", "49 7", "50 7", "51 7", "100 7", "049 7", "4 9", "49", "49 ", "49 x", "4x 7", "49 7 7", " 49 7", "-4 7", "9007199254740991 7"}
+	full := lockScript([]string{"token", "least"}, 4, prelude{always: []string{"floor"}}, "common", "gap", "acquire")
+	counters := []string{"", "0 0", "0 5", "5 0", "49 7", "49 07", "50 7", "51 7", "100 7", "049 7", "4 9", "49", "49 ", "49 x", "4x 7", "49 7 7", " 49 7", "-4 7", "9007199254740991 7"}
 	for _, now := range []time.Time{fenceEpoch, fenceEpoch.Add(24 * time.Hour)} {
 		for _, counter := range counters {
 			for _, least := range []int64{0, 1, 7, 50, 500, now.Sub(fenceEpoch).Microseconds()} {
-				outcome := func(script *luaScript) string {
+				outcome := func(script *luaScript, floor string) string {
 					n.FlushAll()
 					n.SetTime(now)
 					e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{Ticket: 1, Owner: "o"}, "")
 					if counter != "" {
 						_ = n.Set(e.keys[1], counter)
 					}
-					return fmt.Sprintf("%q\n%s", n.answers([]*call{e.call(script, least)}), n.contents())
+					c := e.call(script, least)
+					if floor != "" {
+						c.floor = floorKey(DefaultPrefix, 0)
+						_ = n.Set(c.floor, floor)
+					}
+					return fmt.Sprintf("%q\n%s", n.answers([]*call{c}), n.contents())
 				}
-				if fast, want := outcome(acquireScript), outcome(full); fast != want {
-					t.Errorf("counter %q, least %d, at %v:\n%s\nwant\n%s", counter, least, now, fast, want)
+				for _, floor := range []string{"", "50 0"} {
+					if fast, want := outcome(acquireScript, floor), outcome(full, floor); fast != want {
+						t.Errorf("counter %q, floor %q, least %d, at %v:\n%s\nwant\n%s", counter, floor, least, now, fast, want)
+					}
 				}
 			}
 		}

@@ -64,6 +64,7 @@ func (k *Lock) release(ctx context.Context, since time.Time) error {
 		extending <- struct{}{}
 		defer func() { <-extending }()
 	}
+	k.locker.noteUse(k.Key(), k.attempt.fence)
 	if k.cfg.minHold > 0 && !since.IsZero() {
 		if kept, err := k.keep(ctx, since); kept {
 			return err

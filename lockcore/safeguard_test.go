@@ -67,6 +67,7 @@ var safeguards = map[string]struct {
 	"early release record": {play: earlyReleaseRecord},
 	"release keeps doubt":  {play: releaseKeepsDoubt},
 	"slow release":         {ttl: time.Second, brief: 1200 * time.Millisecond, play: slowRelease},
+	"no floor":             {play: noFloor},
 	"doubt fails":          {play: doubtFails},
 	"longer doubt":         {play: longerDoubt},
 	"placeholder denies":   {play: placeholderDenies},

@@ -3,6 +3,7 @@
  *
  * Three nodes, two clients and three attempts. Entries expire at any time. The clocks may differ
  *   - by any amount, if counters are kept (the default);
+ *   - by any amount with RETIRE, where the counter of node 0 or 1 may move into its floor at any time. One client acts at a time;
  *   - with EXPIRY, by less than the retention, or a client is behind by more. One client acts at a time;
  *   - with LOSS, by less than a quarantine. Node 0 then loses its counter. */
 
@@ -32,6 +33,7 @@
 
 byte time = START;
 byte entry[3], counter[3], idle[3]; /* idle is the time since the counter was set */
+byte retired[3];                    /* the node's floor */
 bit out;                            /* node 0 is in quarantine */
 
 byte attempts, newest;              /* newest is the largest token that was granted */
@@ -55,6 +57,11 @@ inline begin(c, at) { attempts++; clock[c] = at; queued[c] = at }
 #else
 #define ACCEPTS(i, seed) (counter[i] > 0 || seed + RETENTION >= time)
 #endif
+#ifdef NO_FLOOR
+#define RETIRED(i) 0
+#else
+#define RETIRED(i) retired[i]
+#endif
 #ifdef STORED_SEED
 #define SEED(c) queued[c]
 #else
@@ -65,7 +72,7 @@ inline node(c, i) {
   if
   :: d_step { clock[c] && !entry[i] && !(votes[c] & BIT(i)) && !(i == 0 && out) && ACCEPTS(i, SEED(c)) ->
        if :: !votes[c] -> floor[c] = newest :: else fi;
-       entry[i] = c + 1; counter[i]++; raise(i, SEED(c)); votes[c] = votes[c] | BIT(i);
+       entry[i] = c + 1; counter[i] = MAX(counter[i], RETIRED(i)) + 1; raise(i, SEED(c)); votes[c] = votes[c] | BIT(i);
        if
        :: counter[i] > fence[c] -> fence[c] = counter[i]; stored[c] = BIT(i)
        :: counter[i] == fence[c] -> stored[c] = stored[c] | BIT(i)
@@ -76,6 +83,8 @@ inline node(c, i) {
   :: d_step { entry[i] == c + 1 && c == 0 -> entry[i] = 0 }
   fi
 }
+
+inline retire(i) { d_step { counter[i] && !entry[i] -> retired[i] = MAX(retired[i], counter[i]); lose(i) } }
 
 inline client(c) {
   if
@@ -98,8 +107,11 @@ active proctype world() {
 end:
   do
   :: client(0)
-#ifndef EXPIRY
+#if !defined(EXPIRY) && !defined(RETIRE)
   :: client(1)
+#endif
+#ifdef RETIRE
+  :: retire(0) :: retire(1)
 #endif
 
   /* A put-back after Attach, with a fencing token that a confirming node has reached. */

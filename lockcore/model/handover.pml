@@ -45,6 +45,7 @@ active proctype world() {
        if :: entry = 0; left = 0 :: skip fi;
        if :: queued = 0 :: queued = 1 fi;
        do :: counter > 0 -> counter-- :: break od }
+  :: d_step { !entry && !queued -> counter = 0 } /* retire.lua, and no quarantine follows */
 #endif
 
   :: d_step { !request -> request = sent }

@@ -23,9 +23,9 @@ if out < 0 then
 end
 
 -- All that can be wrong is found before anything is written.
-local fence = counter()
+local fence, since = counter()
 local wanted = tonumber(least)
-if not fence or not (math.max(fence + 1, wanted) <= LARGEST) then
+if not fence or not (math.max(fence + 1, floor + 1, wanted) <= LARGEST) then
   return redis.error_reply('ERR the fencing counter is spent or no number; set it to the last number that was granted and a 0, as in "41 0"')
 end
 local holder = holder_of()
@@ -34,6 +34,7 @@ local wrong = holder ~= token and wrong_clock(fence, wanted, LIFE)
 if wrong then
   return redis.error_reply("ERR the client's clock is " .. wrong .. " this node's, so no fencing token was granted; set both clocks right")
 end
+wanted = math.max(wanted, floor + 1)
 
 -- Not even our own entry counts here: it may come from a snapshot, and a recovery may delete it.
 if out > 0 then
@@ -87,7 +88,7 @@ if not holder and gap == 0 then
     end
     remember()
     local next = int(math.max(fence + 1, wanted))
-    grant(token, TTL, next, LIFE)
+    grant(token, TTL, next, LIFE, FLOOR, since)
     return (shared and '6 ' or '1 ') .. next .. ' ' .. TTL .. ' 0 ' .. longest .. ' '
   end
   holder = holder_of()
@@ -99,7 +100,7 @@ if queues then
   remember()
   local window = tonumber(WINDOW)
   redis.call('ZADD', QUEUE, ticket, token)
-  redis.call('HSET', WAIT, token, int(now() + window) .. ' ' .. TTL .. ' ' .. least .. ' ' .. LIFE .. ' ' .. CHANNEL)
+  redis.call('HSET', WAIT, token, int(now() + window) .. ' ' .. TTL .. (FLOOR and ' 0' or ' ') .. int(wanted) .. ' ' .. LIFE .. ' ' .. CHANNEL)
   keep_waiting(window)
   ahead = redis.call('ZRANK', QUEUE, token)
 end

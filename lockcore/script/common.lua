@@ -10,7 +10,8 @@
 --         by one command and written together with its life by another.
 -- QUEUE   sorted set, waiting tokens by ticket
 -- WAIT    hash, by token what a waiter left for being served:
---         "<until> <ttl> <least> <life> <channel>", or "gone <until>" for a
+--         "<until> <ttl> <least> <life> <channel>", with a zero before least if the
+--         waiter reads the floor (see grant); or "gone <until>" for a
 --         token that was released before its acquire arrived, with "over" at the end
 --         if another node may still have it (see over.lua); and what gap.lua
 --         knows of clients of other kinds
@@ -90,8 +91,11 @@ end
 
 -- Make a token the owner. The lock must be free. The counter goes first: if
 -- the second command failed, a number would be skipped and none repeated.
-local function grant(token, ttl, fence, life)
-  count(fence, int(now()), life)
+--
+-- The time keeps a leading zero while all who were granted this counter read the floor. Released
+-- scripts read the same number, and write none. Only such a counter is retired.
+local function grant(token, ttl, fence, life, reads_floor, since)
+  count(fence, (reads_floor and string.sub(since, 1, 1) == '0' and '0' or '') .. int(now()), life)
   redis.call('SET', LOCK, token, 'PX', ttl)
 end
 
@@ -212,6 +216,7 @@ local function serve(ticket)
       string.match(redis.call('HGET', WAIT, token) or '', '^(%d+) (%d+) (%d+) (%d+) (%S+)$')
     leave_queue(token)
     if until_ and tonumber(until_) >= now() then
+      local reads_floor = string.sub(least, 1, 1) == '0'
       least = tonumber(least)
       if life ~= '0' then
         -- least is the waiter's clock when it last asked. Record and counter may come from a
@@ -221,12 +226,13 @@ local function serve(ticket)
         local step = MARKER and math.min(tonumber(ttl), 100) or 1
         least = least + math.max(0, age - age % step) * 1000
       end
-      local counted = counter() or LARGEST
+      local counted, since = counter()
+      counted = counted or LARGEST
       local fence = math.max(counted + 1, least)
       local heard = fence <= LARGEST and not (counted == 0 and wrong_clock(0, least, life)) and
         redis.pcall('PUBLISH', channel, 'granted ' .. int(fence) .. ' ' .. token .. ' ' .. LOCK)
       if type(heard) == 'number' and heard > 0 then
-        grant(token, ttl, int(fence), life)
+        grant(token, ttl, int(fence), life, reads_floor, since)
         return true, false
       end
     end

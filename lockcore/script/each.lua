@@ -3,7 +3,7 @@
 -- not expect errors inside of a list, and go-redis loses its place in what follows.
 --
 -- KEYS  the LOCK of each call, then each FENCE, each QUEUE and each WAIT, then MARKER
---       if there is one
+--       and FLOOR if there are any
 -- ARGV  how many calls there are, LIFE, TTL, WINDOW and CHANNEL of all, then what
 --       each is told itself
 --

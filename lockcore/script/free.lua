@@ -20,13 +20,14 @@ if votes and (QUIET or redis.call('EXISTS', QUEUE, WAIT) == 0) then
       next = fence and fence < 1e14 - 1 and fence + 1 .. '' -- Lua writes 14 digits without loss
     end
   end
-  if next and wanted <= latest and redis.call('SET', LOCK, token, 'NX', 'PX', TTL) then
+  if next and wanted <= latest and (wanted > floor or floor == 0) and redis.call('SET', LOCK, token, 'NX', 'PX', TTL) then
     -- A script runs to its end or fails, so nobody sees the lock without
     -- its number; and a caller who is told of a failure was told of none.
+    local space = FLOOR and (not stored or string.find(stored, ' 0', 1, true)) and ' 0' or ' ' -- see grant
     if LIFE == '0' then
-      redis.call('SET', FENCE, next .. ' ' .. seconds .. ms)
+      redis.call('SET', FENCE, next .. space .. seconds .. ms)
     else
-      redis.call('SET', FENCE, next .. ' ' .. seconds .. ms, 'PX', LIFE)
+      redis.call('SET', FENCE, next .. space .. seconds .. ms, 'PX', LIFE)
     end
     return next == least and as_asked or '1 ' .. next .. ' ' .. TTL .. ' 0 ' .. longest .. ' '
   end
