@@ -89,7 +89,8 @@ func (k *client) locker(mode Mode, d *Demo) (*lockcore.Locker, error) {
 		k.pair, voters = n, []*node.Node{n}
 	}
 	options := []lockcore.Option{lockcore.WithOwner(k.name)}
-	if !d.config.Quarantine {
+	// A durable client ignores the node list that Redlock has recorded on the same server.
+	if !d.config.Quarantine || mode == Single {
 		options = append(options, lockcore.WithDurable())
 	}
 	locker, err := lockcore.New(voters, options...)

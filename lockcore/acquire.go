@@ -281,7 +281,10 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 		open = false
 		s := a.summarize(a.cfg.now(), timedOut)
 		if len(s.uninitialized) > 0 || s.due > 0 {
-			marked := a.mark(s.uninitialized)
+			marked, err := a.mark(ctx, s.uninitialized)
+			if err != nil {
+				return lease{}, failed, err
+			}
 			decisive := s.granted+s.refused < l.quorum || s.granted+s.due >= l.quorum
 			if decisive && markerWaits < maxMarkerWaits {
 				// Ask again once the markers are there or admitted, perhaps by others:

@@ -298,6 +298,7 @@ type faultInjection struct {
 	earlyReleaseRecord bool          // a release is recorded although it reached no quorum
 	releaseKeepsDoubt  bool          // a release leaves the placeholder of its own lease
 	slowRelease        bool          // a release clears a placeholder however late it finds that
+	usedIsNew          bool          // a node without a marker counts as new although it has locks
 	longerDoubt        time.Duration // by which a placeholder outlasts the leases
 	birth              *luaScript    // instead of birth.lua in a check-in
 	acquire            *luaScript    // instead of acquire.lua

@@ -203,16 +203,22 @@ const (
 
 // mark has nodes without a marker given one. The channel is closed once those of a
 // new deployment are there; it is nil for a node that lost its data, which gets
-// its marker at an unknown time.
-func (a *attempt) mark(nodes []int) <-chan struct{} {
+// its marker at an unknown time. An error says that other clients list other nodes.
+func (a *attempt) mark(ctx context.Context, nodes []int) (<-chan struct{}, error) {
 	l := a.locker
+	if err := a.checkNodeList(); err != nil {
+		return nil, err
+	}
 	if len(nodes) >= l.quorum && a.marked() == 0 && (l.longest.Load() == 0 || l.cfg.faults.alwaysNew) {
-		return l.initMarkers(a.cfg, a.sequencers, a.unmarked())
+		if err := a.checkUnused(ctx, nodes); err != nil {
+			return nil, err
+		}
+		return l.initMarkers(a.cfg, a.sequencers, a.unmarked()), nil
 	}
 	for _, i := range nodes {
 		l.sawUninitialized(i, a.cfg)
 	}
-	return nil
+	return nil, nil
 }
 
 // marked counts the nodes that answered and have a marker.

@@ -14,6 +14,10 @@
 -- does not turn the caller's own key into somebody else's.
 --
 -- free.lua has done this already where the lock is free and nobody waits.
+if listed ~= '0' and math.abs(listed - nodes) > 1 then
+  return redis.error_reply("ERR this node's clients list " .. listed .. ' nodes, not ' .. nodes ..
+    '; change the list one node at a time, or stop all clients and delete ' .. FLOOR .. ' on each node')
+end
 local out, longest = quarantine()
 if out < 0 then
   if redis.call('EXISTS', MARKER) == 1 then
@@ -35,6 +39,10 @@ if wrong then
   return redis.error_reply("ERR the client's clock is " .. wrong .. " this node's, so no fencing token was granted; set both clocks right")
 end
 wanted = math.max(wanted, floor + 1)
+if not same_list then
+  redis.call('SET', FLOOR, int(floor) .. ' ' .. nodes)
+  listed, same_list = nodes, true
+end
 
 -- Not even our own entry counts here: it may come from a snapshot, and a recovery may delete it.
 if out > 0 then

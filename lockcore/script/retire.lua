@@ -24,7 +24,7 @@ if used and redis.call('EXISTS', QUEUE) == 1 then
   return '0'
 end
 if counted > floor then
-  redis.call('SET', FLOOR, digits .. ' 0')
+  redis.call('SET', FLOOR, digits .. ' ' .. listed)
   floor = counted
 end
 if not used then
