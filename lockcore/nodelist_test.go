@@ -107,7 +107,8 @@ func TestTheNodeListChangesUnderLoad(t *testing.T) {
 			for _, i := range list {
 				nodes = append(nodes, d.nodes[i])
 			}
-			l := (&deployment{t: t, nodes: nodes}).locker(lockcore.WithBrief(time.Second), lockcore.WithTTL(5*time.Second), lockcore.WithOwner(fmt.Sprint("list-of-", len(list))))
+			owner := lockcore.WithOwner(fmt.Sprint("list-of-", len(list)))
+			l := (&deployment{t: t, nodes: nodes}).locker(lockcore.WithBrief(time.Second), lockcore.WithTTL(5*time.Second), owner)
 			ctx, cancel := context.WithCancel(background)
 			var workers sync.WaitGroup
 			grants = new(atomic.Int64)

@@ -77,7 +77,8 @@ func withFence(c *call, reply string) string {
 func TestTheFastPathReadsCountersAsTheFullScriptDoes(t *testing.T) {
 	n := newStillNode(t, 1)
 	full := lockScript([]string{"token", "least"}, 4, prelude{always: []string{"floor"}}, "common", "gap", "acquire")
-	counters := []string{"", "0 0", "0 5", "5 0", "49 7", "49 07", "50 7", "51 7", "100 7", "049 7", "4 9", "49", "49 ", "49 x", "4x 7", "49 7 7", " 49 7", "-4 7", "9007199254740991 7"}
+	counters := []string{"", "0 0", "0 5", "5 0", "49 7", "49 07", "50 7", "51 7",
+		"100 7", "049 7", "4 9", "49", "49 ", "49 x", "4x 7", "49 7 7", " 49 7", "-4 7", "9007199254740991 7"}
 	for _, now := range []time.Time{fenceEpoch, fenceEpoch.Add(24 * time.Hour)} {
 		for _, counter := range counters {
 			for _, least := range []int64{0, 1, 7, 50, 500, now.Sub(fenceEpoch).Microseconds()} {

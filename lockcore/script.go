@@ -14,7 +14,8 @@ import (
 var scriptFiles embed.FS
 
 var (
-	acquireScript = lockScript([]string{"token", "least"}, 4, prelude{always: []string{"floor", "votes"}, many: []string{"quiet"}}, "free", "common", "gap", "acquire")
+	acquireScript = lockScript([]string{"token", "least"}, 4, prelude{always: []string{"floor", "votes"}, many: []string{"quiet"}},
+		"free", "common", "gap", "acquire")
 	extendScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "still", "common", "extend")
 	raiseScript   = lockScript([]string{"token", "fence"}, 1, prelude{}, "common", "raise")
 	releaseScript = lockScript([]string{"token", "fence", "late", "gap"}, 1, prelude{many: []string{"allown"}}, "own", "common", "gap", "release")

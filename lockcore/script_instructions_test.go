@@ -42,7 +42,7 @@ func BenchmarkServerInstructions(b *testing.B) {
 						key := Key(cfg.prefix, fmt.Sprint("job-", i, "-", round%names))
 						e := newEntry(cfg, marker, key, newToken(time.Now().UnixMicro(), "web-3:4711"), channel)
 						acquire := e.call(acquireScript, cfg.seed())
-						acquire.window = cfg.ttl.Milliseconds()
+						acquire.window, acquire.floor, acquire.nodes = cfg.ttl.Milliseconds(), floorKey(cfg.prefix, 0), 3
 						acquires, releases = append(acquires, acquire), append(releases, e.call(releaseScript))
 					}
 					for _, calls := range [][]*call{acquires, releases} {
@@ -69,7 +69,7 @@ func BenchmarkServerInstructions(b *testing.B) {
 
 const (
 	onlyAcquireCommands = `local call = redis.call
-call('GET', KEYS[5]) call('TIME') call('EXISTS', KEYS[3], KEYS[4]) call('GET', KEYS[2])
+call('GET', KEYS[5]) call('GET', KEYS[6]) call('TIME') call('EXISTS', KEYS[3], KEYS[4]) call('GET', KEYS[2])
 call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[4])
 call('SET', KEYS[2], ARGV[2] .. ' 1796118050123', 'PX', ARGV[3])
 return '1'`
@@ -77,7 +77,7 @@ return '1'`
 call('EXISTS', KEYS[3]) call('GET', KEYS[1]) call('DEL', KEYS[1])
 return '1'`
 	onlyBatchAcquireCommands = `local call, KEYS, ARGV = redis.call, KEYS, ARGV
-call('GET', KEYS[65]) call('TIME') call('EXISTS', unpack(KEYS, 33, 64))
+call('GET', KEYS[65]) call('GET', KEYS[66]) call('TIME') call('EXISTS', unpack(KEYS, 33, 64))
 for i = 1, 16 do
   call('GET', KEYS[16 + i])
   call('SET', KEYS[i], ARGV[4 + 2 * i], 'NX', 'PX', ARGV[3])

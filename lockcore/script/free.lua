@@ -8,14 +8,19 @@
 if votes and (QUIET or redis.call('EXISTS', QUEUE, WAIT) == 0) then
   local stored = redis.pcall('GET', FENCE)
   local wanted, next = least + 0, least -- tonumber would read the digits twice
+  local space = FLOOR and ' 0' or ' ' -- the leading zero of grant in common.lua
   if not stored then
     -- Without a counter, a clock that is a minute behind the node's is left to wrong_clock.
     next = wanted > 0 and (wanted >= latest - 3659000000 or LIFE == '0') and least
   elseif stored.err then
     next = false
   -- Numbers with as many digits compare as their texts do.
-  elseif not (stored < least and string.match(stored, '^[1-9]%d*() %d+$') == #least + 1) then
-    local fence = tonumber(string.match(stored, '^([1-9]%d*) %d+$') or '')
+  elseif not (stored < least and string.match(stored, '^[1-9]%d*() 0%d*$') == #least + 1) then
+    local digits, since = string.match(stored, '^([1-9]%d*) (%d)%d*$')
+    local fence = tonumber(digits or '')
+    if since ~= '0' then
+      space = ' '
+    end
     if not fence or wanted <= fence then
       next = fence and fence < 1e14 - 1 and fence + 1 .. '' -- Lua writes 14 digits without loss
     end
@@ -23,7 +28,6 @@ if votes and (QUIET or redis.call('EXISTS', QUEUE, WAIT) == 0) then
   if next and wanted <= latest and (wanted > floor or floor == 0) and redis.call('SET', LOCK, token, 'NX', 'PX', TTL) then
     -- A script runs to its end or fails, so nobody sees the lock without
     -- its number; and a caller who is told of a failure was told of none.
-    local space = FLOOR and (not stored or string.find(stored, ' 0', 1, true)) and ' 0' or ' ' -- see grant
     if LIFE == '0' then
       redis.call('SET', FENCE, next .. space .. seconds .. ms)
     else
