@@ -44,13 +44,13 @@ func (t *releaseTally) add(i int, err error) {
 	if t == nil {
 		return
 	}
+	leftover := err != nil && t.attempt.isWorthRecording(i) // reads the clock, which may block in tests
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err == nil {
 		t.replied = append(t.replied, i)
-	} else if t.attempt.isWorthRecording(i) {
-		t.leftover = true
 	}
+	t.leftover = t.leftover || leftover
 	t.missing--
 	isOver := len(t.replied) >= t.need || t.attempt.cfg.faults.earlyReleaseRecord
 	if t.missing == 0 && t.leftover && isOver {
