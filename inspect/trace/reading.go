@@ -47,8 +47,7 @@ func (t *table) observe(in Reading) {
 		for _, stored := range r.tokens[:min(len(r.tokens), maxHolds)] {
 			kept = append(kept, l.identify(r, stored))
 		}
-		l.retries.stored = slices.ContainsFunc(r.tokens, func(t token) bool { return t.hash == l.retries.token })
-		l.retries.contended = l.retries.contended || l.retries.enough() && !l.retries.stored
+		l.retries.read(r.tokens)
 	default:
 		h := l.identifyByExpiry(r)
 		if h == nil {

@@ -183,7 +183,7 @@ func (l *lock) recordLock() {
 	before := l.contention
 	l.contention = l.measureWaits()
 	if l.contention != (holds.Contention{}) || before != l.contention {
-		log.Contended(l.key, l.contention)
+		log.Contended(l.key, l.contention, now)
 	}
 }
 

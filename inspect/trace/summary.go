@@ -115,7 +115,7 @@ func (r *Replay) Unclassified() (keys []string) {
 }
 
 func (l *lock) inRegularUse() bool {
-	return !l.data && (l.failures+l.acquisitions >= minRetries || l.renewed)
+	return !l.data && (l.failures+l.acquisitions >= minRetries || l.renewed || l.Libraries == nil && l.retries.slow())
 }
 
 func (l *lock) summary(now instant) Lock {

@@ -267,6 +267,8 @@ const (
 	// A key is retried after minRetries attempts that span minRetryTime. Fewer may be a repeated
 	// request's idempotency key, and faster ones several clients that fill a cache at once.
 	minRetries, minRetryTime = 3, 500 * time.Millisecond
+	// Two attempts are enough if they are slowRetryTime apart, as a scheduler's are, and a reading shows that both failed.
+	slowRetryTime = 3 * time.Second
 	// retryMemory is for how long an attempt waits for the next.
 	retryMemory = time.Minute
 )
@@ -276,7 +278,7 @@ const (
 type retries struct {
 	n                  int
 	first, last, until instant
-	token              uint64
+	token, lastToken   uint64
 	// mixed says that they had different values, and stored that a reading found their only one. A
 	// client that repeats the stored value only makes sure that its data exists.
 	mixed, stored bool
@@ -298,7 +300,20 @@ func (r *retries) add(o *op) {
 		r.until = o.until - edge
 	}
 	r.n, r.last, r.mixed = r.n+1, o.at, r.mixed || t.hash != r.token
+	r.lastToken = t.hash
 	r.contended = r.contended || r.enough() && r.mixed
 }
 
 func (r *retries) enough() bool { return r.n >= minRetries && r.last-r.first >= minRetryTime }
+
+func (r *retries) slow() bool { return r.n > 1 && r.last-r.first >= slowRetryTime }
+
+// read takes the tokens that the key stores.
+func (r *retries) read(stored []token) {
+	has := func(hash uint64) bool {
+		return slices.ContainsFunc(stored, func(t token) bool { return t.hash == hash })
+	}
+	r.stored = has(r.token)
+	bothFailed := r.slow() && !has(r.lastToken) && stored[0].class == random
+	r.contended = r.contended || !r.stored && (r.enough() || bothFailed)
+}

@@ -94,7 +94,7 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	in := newClientSite(t)
 	const key = "billing:run 7" // no lock word, and a space
 	token := in.abandon(key, 3)
-	e := in.why("is probably abandoned, unless it is meant to expire. It blocks 3 clients.")
+	e := in.why("may be abandoned. It blocks 3 clients.")
 	wantCode(t, e, exit.Trouble)
 	wantOnEitherStream(t, e, "for about 20m", "(from its TTL); not renewed", "attempts refused", "daily key", "dlock release 'billing:run 7' --token "+token+" --node ")
 
@@ -129,7 +129,7 @@ func TestWhyNamesTheRootOfAChain(t *testing.T) {
 	in.holdAndWait(uuid.NewString(), "lock:order", "lock:stock")
 	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, "lock:order", uuid.NewString(), time.Hour) })
 	e := in.why("lock:order is held by a client that waits for another lock", "lock:order")
-	wantOnEitherStream(t, e, "lock:stock is probably abandoned", "dlock release lock:stock --token "+token, "!release lock:order")
+	wantOnEitherStream(t, e, "lock:stock may be abandoned", "dlock release lock:stock --token "+token, "!release lock:order")
 }
 
 func TestWhyNamesADeadlockOnceAndReleasesNothing(t *testing.T) {
@@ -201,4 +201,17 @@ func TestWhoReportsAStuckLockAsAHighFinding(t *testing.T) {
 		return e.code == exit.Trouble
 	})
 	wantOnEitherStream(t, e, "blocking mutex:export (high, suspected", "attempts refused during this hold", "!No lock bug")
+}
+
+func TestWhyFindsALockThatOnlyASchedulerTries(t *testing.T) {
+	in := newClientSite(t)
+	const key = `App\Mail:digest[eu]`
+	in.abandon(key, 0)
+	in.repeat(5*time.Second, func(ctx context.Context, _ *redis.Conn) {
+		once := redis.NewClient(in.admin.Options())
+		defer func() { _ = once.Close() }()
+		once.SetNX(ctx, key, uuid.NewString(), time.Hour)
+	})
+	wantCode(t, in.why("may be abandoned"), exit.Trouble)
+	wantCode(t, in.why("may be abandoned", key), exit.Trouble)
 }

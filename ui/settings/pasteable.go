@@ -1,26 +1,31 @@
 package settings
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"dlock/inspect/dialect"
 )
 
+// maskedStorePassword matches a password as maskStore writes it. Its groups are the separators to keep.
+const maskedStorePassword = `:\*{3}(@)|([?&])password=\*{3}&?`
+
 // Pasteable is [Settings.Repeated] for a command that must work as it is printed. Where a URL has a
 // password, that command asks for it.
 func (s *Settings) Pasteable() []string {
 	options, asks, user := s.Repeated(), false, ""
 	for i := 1; i < len(options); i++ {
-		start, address, masked := strings.Cut(options[i], ":[hidden]@")
-		if !masked || options[i-1] != "--node" {
+		if options[i-1] != "--node" {
 			continue
 		}
-		asks = true
-		if scheme, name, _ := strings.Cut(start, "://"); s.Store() == dialect.Redis {
-			options[i], user = scheme+"://"+address, name
-		} else {
-			options[i] = start + "@" + address
+		if s.Store() != dialect.Redis {
+			bare := regexp.MustCompile(maskedStorePassword).ReplaceAllString(options[i], "$1$2")
+			asks = asks || bare != options[i]
+			options[i] = strings.TrimRight(bare, "?&")
+		} else if start, address, masked := strings.Cut(options[i], ":[hidden]@"); masked {
+			scheme, name, _ := strings.Cut(start, "://")
+			options[i], user, asks = scheme+"://"+address, name, true
 		}
 	}
 	if user != "" && !slices.Contains(options, "--user") {

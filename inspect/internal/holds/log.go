@@ -234,10 +234,16 @@ func (t *Trace) Retract(key string, r *Record) {
 }
 
 // Contended replaces the measurement of a lock's waits.
-func (t *Trace) Contended(key string, c Contention) {
+func (t *Trace) Contended(key string, c Contention, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.open(key).contention = c
+	// A few holds in a row may be fast or a sample short, which must not read as the end of a convoy.
+	const convoyLasts = 5 * time.Second
+	k := t.open(key)
+	if last := k.contention; last.Convoy() && !c.Convoy() && now.Sub(last.At) < convoyLasts && c.WaitsFor == "" {
+		return
+	}
+	k.contention = c
 	t.markContended(key)
 }
 

@@ -175,11 +175,14 @@ func (s *Session) unchanged(ctx context.Context, keys []string, sampled []*serve
 // polledStates returns the states that a Watch has of the locks that no client has used, if they expire
 // when it says. A second reader of all locks would look like a waiter to the first, and to other dlock processes.
 func (s *Session) polledStates(ctx context.Context, keys []string, sampled []*server, serverOf func(string) *server) map[string]*inspect.Lock {
+	const quietTime = 3 * time.Second
 	polled, states := s.Polled.locks(), make(map[string]*inspect.Lock)
 	for _, srv := range sampled {
 		quiet := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
 			l := polled[key]
-			return l == nil || l.State != inspect.Held || serverOf(key) != srv || !srv.replayed[key].Last.Before(srv.began)
+			// A lock that changes hands may have another token by now, with nearly the same expiry.
+			inUse := srv.began.Sub(srv.replayed[key].Last) < quietTime
+			return l == nil || l.State != inspect.Held || l.Hot() || inUse || serverOf(key) != srv
 		})
 		for key, reading := range srv.expiries(ctx, quiet) {
 			was := polled[key].Expiry

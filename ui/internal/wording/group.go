@@ -2,6 +2,7 @@ package wording
 
 import (
 	"strconv"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
@@ -28,7 +29,11 @@ func Rate(perSecond float64) text.Safe {
 func GroupSummary(g *inspect.Group) text.Safe {
 	said, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" holds expired", text.Safe("; ")
 	if g.P50 > 0 {
-		said, separator = said+separator+"p50 "+text.Duration(g.P50), ", "
+		p50 := text.Duration(g.P50)
+		if g.P50 < 100*time.Millisecond { // which only a trace measures
+			p50 = text.Latency(g.P50)
+		}
+		said, separator = said+separator+"p50 "+p50, ", "
 	}
 	if g.TTL > 0 {
 		said += separator + "TTL " + text.Duration(g.TTL)

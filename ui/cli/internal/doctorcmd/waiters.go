@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/wording"
@@ -80,8 +81,15 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 	}
 	watched := cmdutil.LocksByKey(last.Locks)
 	s.Locks = slices.Clone(s.Locks)
+	leaking := make(map[string]bool) // the watch of a part of such a group would report its leak again
+	for _, l := range s.Locks {
+		if l.Status().Name == inspect.StatusLeak {
+			leaking[dialect.GroupOf(l.ID.Key)] = true
+		}
+	}
 	for i, l := range s.Locks {
-		if later := watched[l.ID.Key]; later != nil && later.Sure() && showsMore(later) {
+		later := watched[l.ID.Key]
+		if later != nil && later.Sure() && showsMore(later) && (awaited(later) || !leaking[dialect.GroupOf(l.ID.Key)]) {
 			s.Locks[i] = later
 		}
 	}

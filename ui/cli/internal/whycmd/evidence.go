@@ -135,6 +135,9 @@ func (c subject) holder() text.Safe {
 		connection := map[who.Connection]text.Safe{who.Open: "its connection is open", who.Closed: "its connection has closed"}[h.Connection]
 		return words.Join("; ", words.Join(" at ", name, when(h.Certainty == who.Likely, "likely ")+text.Clean(h.Addr)), connection)
 	}
+	if c.status.Name == inspect.StatusDeadlock {
+		return c.deadlocked()
+	}
 	return words.Join("; ", cmp.Or(name, "unknown"), c.laterWaiters())
 }
 

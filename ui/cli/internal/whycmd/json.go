@@ -29,7 +29,7 @@ type jsonVerdict struct {
 
 func newDocument(s *survey, options []string) jsonAnswer {
 	doc := jsonAnswer{
-		Head: document.HeadAt(s.At), Complete: s.scanned() && !s.hasNodeTrouble(), Checked: s.checked(),
+		Head: document.HeadAt(s.At), Complete: s.scanned() && !s.hasNodeTrouble() && !s.interrupted, Checked: s.checked(),
 		ElapsedMS: s.elapsed().Milliseconds(), TracedMS: s.sampled().Milliseconds(), Verdicts: []jsonVerdict{}, Findings: []doctorcmd.JSONFinding{},
 	}
 	for _, f := range s.blockers {

@@ -23,7 +23,15 @@ func (c subject) command(name, key string, options ...string) []text.Safe {
 }
 
 func (c subject) again(options ...string) []text.Safe {
-	return c.command("why", cmdutil.EscapeGlob(c.lock.ID.Key), options...)
+	return c.command("why", asArgument(c.lock.ID.Key), options...)
+}
+
+// asArgument writes a key so that dlock why does not take it for a glob.
+func asArgument(key string) string {
+	if isGlob(key) {
+		return cmdutil.EscapeGlob(key)
+	}
+	return key
 }
 
 func (c subject) next() step {
@@ -38,7 +46,7 @@ func (c subject) next() step {
 	case name == inspect.StatusLeak:
 		return step{advice + " To list them:", c.command("ls", mute.GlobOf(c.groupOf(l)), "--only", "overdue")}
 	case name == inspect.StatusDeadlock:
-		return step{"Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks. Then, for the release:", c.again()}
+		return step{"Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks. Once it has stopped, release its lock with the token that this shows:", c.command("get", l.ID.Key)}
 	case name == inspect.StatusSplit && len(c.releases()) > 0 && !c.holderIsAlive() && l.Renewals == 0:
 		return step{"Check that none of its holders is running. Then:", c.releases()}
 	case !c.isStuck() && (name == inspect.StatusSplit || name == inspect.StatusPartial || name == inspect.StatusUnknown || name == inspect.StatusDegraded):
@@ -50,12 +58,12 @@ func (c subject) next() step {
 	case !l.OnRedis() && (!c.holderIsIdle() || len(l.Holders()) != 1 || len(c.releases()) == 0):
 		return step{advice + " For the details:", c.command("get", l.ID.Key)}
 	case !l.OnRedis():
-		return step{"Check that " + c.suspect() + " is not working. Then, which " + words.Prose(l.Told.Does) + ":", c.releases()}
+		return step{"Check that " + c.suspect() + " is not working. A release " + words.Prose(l.Told.Does) + ":", c.releases()}
 	case len(l.Holders()) != 1 || len(c.releases()) == 0:
 		return step{"Check that its holders are not running. For the details:", c.command("get", l.ID.Key)}
 	}
-	const dailyKey = "A key that is meant to expire, such as a daily key, looks the same: the code that sets it shows whether it is ever released. "
-	return step{when(c.mayBeMeantToExpire(), dailyKey) + "Check that " + c.suspect() + " is not running. Then:", c.releases()}
+	const lookalikes = "A long job that is still running looks the same, and so does a daily key: the code that sets it shows whether it is ever released. "
+	return step{when(c.mayBeMeantToExpire(), lookalikes) + "Check that " + c.suspect() + " is not running. Then:", c.releases()}
 }
 
 // releases has a command for each of the lock's tokens, or none if dlock cannot release one of them.

@@ -184,11 +184,14 @@ func (c subject) isUndecided() bool {
 
 // gaps lists what could change the answer, and was not seen.
 func (p printer) gaps() (all []text.Safe) {
-	if !p.Target.OnRedis() {
-		return nil
+	if p.interrupted {
+		all = append(all, "whatever takes longer to show, since dlock was interrupted after "+duration(p.elapsed()))
 	}
-	if !p.report.Sampled() {
-		all = append(all, "the addresses of holders and waiters, clients that retry slowly, convoys and deadlocks, which need MONITOR ("+p.whyNoTrace()+")")
+	if !p.Target.OnRedis() {
+		return all
+	}
+	if !p.report.Sampled() && p.report.Err != nil {
+		all = append(all, "addresses, slow waiters, convoys, deadlocks and locks that look like data, which need MONITOR ("+p.whyNoTrace()+")")
 	}
 	if p.asked != nil {
 		return all
@@ -201,7 +204,7 @@ func (p printer) gaps() (all []text.Safe) {
 			wording.Some(others, 3, func(db inspect.Database) text.Safe { return words.Number(db.Number) })+" (use --db)")
 	}
 	if p.count() == 0 && p.report.Sampled() {
-		all = append(all, "a stuck lock that no client tried to acquire in that time (--for looks longer)")
+		all = append(all, "a stuck lock that clients tried less than twice in that time (--for looks longer)")
 	}
 	return all
 }
@@ -220,18 +223,20 @@ func (p printer) whyNoTrace() text.Safe {
 // elsewhere names what the user may have meant by a key that does not exist.
 func (p printer) elsewhere(ctx context.Context, in *cmdutil.Connection) {
 	key, options := p.asked.ID.Key, p.factory.Settings.Pasteable()
-	if similar := p.similarKeys(key); len(similar) > 0 {
-		p.headline("Similar locks: "+wording.Some(similar, 3, p.Key)+". For the first:", output.Plain)
-		p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("why", []string{cmdutil.EscapeGlob(similar[0])}, options...)))
-	} else {
-		p.headline("To check all locks:", output.Plain)
-		p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("why", nil, options...)))
-	}
 	read, _ := in.Get(ctx, key) // a failed read costs only the hint
 	for _, db := range read.Target.Databases {
 		if slices.Contains(db.Found, key) {
-			p.headline("It exists in database "+words.Number(db.Number)+"; use --db "+words.Number(db.Number)+", or /"+words.Number(db.Number)+" at the end of the URL.", output.Bold)
+			number := words.Number(db.Number)
+			p.headline("It exists in database "+number+"; use --db "+number+", or /"+number+" at the end of the URL.", output.Bold)
+			return
 		}
+	}
+	if similar := p.similarKeys(key); len(similar) > 0 {
+		p.headline("Similar locks: "+wording.Some(similar, 3, p.Key)+". For the first:", output.Plain)
+		p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("why", []string{asArgument(similar[0])}, options...)))
+	} else {
+		p.headline("To check all locks:", output.Plain)
+		p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("why", nil, options...)))
 	}
 }
 

@@ -23,8 +23,9 @@ type survey struct {
 	// asked is the lock that the user has named, or nil.
 	asked *inspect.Lock
 	// problems has the locks to report, the most harmful first, and blockers the reasons why nodes grant no locks.
-	problems []*inspect.Lock
-	blockers []inspect.NodeFinding
+	problems    []*inspect.Lock
+	blockers    []inspect.NodeFinding
+	interrupted bool // by the user
 }
 
 func newSurvey(f *cmdutil.Factory, in *cmdutil.Connection, r who.Report, named []string) *survey {
@@ -94,8 +95,8 @@ func byHarm(a, b *inspect.Lock) int {
 
 // causeOf returns the lock that has the alarm for l: the root of its chain of waits, or the first of its leak.
 func (s *survey) causeOf(l *inspect.Lock) *inspect.Lock {
-	switch l.Status().Name {
-	case inspect.StatusChained:
+	switch status := l.Status(); {
+	case !status.Problem() && s.waitsFor(l.ID.Key) != "":
 		seen := map[string]bool{l.ID.Key: true}
 		for key := s.waitsFor(l.ID.Key); key != "" && !seen[key]; key = s.waitsFor(key) {
 			if next := s.locks[key]; next != nil && !wording.HasAlarmElsewhere(next.Status()) && next.Status().Problem() {
@@ -103,7 +104,7 @@ func (s *survey) causeOf(l *inspect.Lock) *inspect.Lock {
 			}
 			seen[key] = true
 		}
-	case inspect.StatusLeaked:
+	case status.Name == inspect.StatusLeaked:
 		for _, other := range s.Locks {
 			if other.Status().Name == inspect.StatusLeak && s.groupOf(other) == s.groupOf(l) {
 				return other
@@ -202,7 +203,7 @@ func (s *survey) isAnswered(l *inspect.Lock) bool {
 	case s.count() > 0 || l.Renewals > 1 || endings(traced.Holds, trace.Released) >= fewHolds:
 		return true
 	case !s.exists(l) || !l.Sure():
-		return s.elapsed() >= slowRetry
+		return s.elapsed() >= slowRetry && traced.FailedAttempts == 0
 	}
 	return false
 }

@@ -82,7 +82,7 @@ func (c subject) howStuck() text.Safe {
 	case l.Expiry.Never:
 		return "has no TTL, and is probably abandoned"
 	case c.mayBeMeantToExpire():
-		return "is probably abandoned, unless it is meant to expire"
+		return "may be abandoned"
 	}
 	return "is probably abandoned"
 }
@@ -120,10 +120,10 @@ func (c subject) healthy() text.Safe {
 	case !c.exists(l):
 		return "does not exist, and no client was seen to use it"
 	case l.Companion != nil || !l.Sure() && l.State != inspect.Expired:
-		return "may not be a lock: " + c.voice.Why(&c.Snapshot, l, c.At)
+		return "does not look like a lock, by its value and TTL"
 	case l.Muted:
 		return "is muted, so its unconfirmed alarms are not shown"
-	case c.status.Name == inspect.StatusChained:
+	case c.waitsFor(l.ID.Key) != "":
 		return "is held by a client that waits for another lock"
 	case l.Hot() && !c.report.Sampled():
 		return "changes hands quickly; only a trace could show how long clients wait"

@@ -9,11 +9,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -41,7 +41,7 @@ Exit codes:
   0  no problem was seen
   6  no node reachable
   7  no node readable
-  8  no problem was seen, but some nodes or keys were not read
+  8  no problem was seen, but some nodes or keys were not read, or after Ctrl+C
   9  a problem was found`
 
 const whyExamples = `  dlock why --node redis://10.0.0.1:6379
@@ -49,8 +49,8 @@ const whyExamples = `  dlock why --node redis://10.0.0.1:6379
   dlock why 'lock:orders:*' --for 2m
   dlock why -o json | jq -r '.findings[].key'`
 
-// defaultLimit leaves a second to connect and to evaluate the last sample.
-const defaultLimit = 13500 * time.Millisecond
+// defaultLimit leaves time to connect and to evaluate the last sample.
+const defaultLimit = 14200 * time.Millisecond
 
 // NewCmdWhy returns dlock why.
 func NewCmdWhy(f *cmdutil.Factory) *cobra.Command {
@@ -64,34 +64,41 @@ func NewCmdWhy(f *cmdutil.Factory) *cobra.Command {
 		Annotations:       cmdutil.Traits{cmdutil.TraitFormats: "text json"},
 		ValidArgsFunction: f.CompleteKeys,
 		RunE: func(c *cobra.Command, args []string) error {
-			configured := f.Settings.Look.Match
-			globs, err := f.MatchArgs(c, args)
+			globs, err := cmdutil.KeyArgs(c, args)
 			if err != nil {
 				return err
 			}
 			if len(globs) > 1 {
 				return exit.Usagef("why takes one KEY or GLOB; put a glob in quotes, or leave it out to check all locks")
 			}
-			return run(c.Context(), f, selectLocks(f, globs, configured), duration)
+			if len(globs) == 1 && !isGlob(globs[0]) {
+				return run(c.Context(), f, selectKey(f, globs[0]), duration)
+			}
+			globs, err = f.MatchArgs(c, args)
+			if err != nil {
+				return err
+			}
+			f.EnableDiscovery()
+			request, _ := f.WhoRequest(globs)
+			return run(c.Context(), f, request, duration)
 		},
 	}
 	c.Flags().Var(option.Duration(&duration, 0, time.Second), "for", "how long to look (default: until the evidence is clear, at most 15s)")
 	return c
 }
 
-// selectLocks sets the scope of the scan, and returns that of the trace. For one key that is all locks too:
+// isGlob takes brackets and backslashes for part of a key, as in job:sync[eu] or a PHP class name.
+func isGlob(arg string) bool { return strings.ContainsAny(arg, "*?") }
+
+// selectKey sets the scope of the scan for one key, and returns that of the trace. That is all locks too:
 // the others of its group show what is usual, and its holder may wait for any of them.
-func selectLocks(f *cmdutil.Factory, globs, configured []string) who.Request {
-	request, named := f.WhoRequest(globs)
-	if len(named) == 0 {
-		f.EnableDiscovery()
-		return request
-	}
-	f.Settings.Look.Match = configured
+func selectKey(f *cmdutil.Factory, key string) who.Request {
 	f.EnableDiscovery()
-	request, _ = f.WhoRequest(nil)
-	request.Keys = named
-	f.Settings.Look.Match = append(f.Settings.Globs(), globs...)
+	request, _ := f.WhoRequest(nil)
+	request.Keys = []string{key}
+	// The exact name is read in each poll. A glob makes a lock of a token under any name, as the user expects here.
+	exact := cmdutil.EscapeGlob(key)
+	f.Settings.Look.Match = append(f.Settings.Globs(), exact, exact+"*")
 	return request
 }
 
@@ -117,6 +124,7 @@ func run(ctx context.Context, f *cmdutil.Factory, request who.Request, duration 
 		return cmp.Or(err, ctx.Err())
 	}
 	s := newSurvey(f, in, report, request.Keys)
+	s.interrupted = ctx.Err() != nil
 	if s.Target.Up() == 0 {
 		return cmdutil.CompletenessOf(s.Snapshot).Err()
 	}
@@ -152,7 +160,7 @@ func end(f *cmdutil.Factory, s *survey) error {
 		return exit.Silent(exit.Trouble)
 	case !unreadKeysOnly:
 		return gap.Err()
-	case s.asked == nil && s.Target.Store == dialect.Redis && !s.scanned():
+	case s.interrupted, s.asked == nil && !s.scanned():
 		return exit.Silent(exit.Incomplete)
 	}
 	return nil

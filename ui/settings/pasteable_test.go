@@ -1,0 +1,32 @@
+package settings
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/pflag"
+)
+
+func TestAPasteableCommandAsksForThePassword(t *testing.T) {
+	for url, want := range map[string]string{
+		"redis://h:1":                              "redis://h:1",
+		"redis://:secret@h:1/2":                    "redis://h:1/2 --askpass",
+		"rediss://ana:secret@h:1":                  "rediss://h:1 --user ana --askpass",
+		"postgres://ana:secret@h:1/db":             "postgres://ana@h:1/db --askpass",
+		"postgres://h/db?password=secret&user=ana": "postgres://h/db?user=ana --askpass",
+		"postgres://h/db?user=ana&password=secret": "postgres://h/db?user=ana --askpass",
+	} {
+		var s Settings
+		flags := pflag.NewFlagSet("dlock", pflag.ContinueOnError)
+		s.Register(flags, NewEnvironment([]string{"DLOCK_CONFIG=none"}), []string{"default"})
+		if err := flags.Parse([]string{"--node", url}); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Resolve(false); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(s.Pasteable(), " "); got != "--node "+want {
+			t.Errorf("%s: %s", url, got)
+		}
+	}
+}
