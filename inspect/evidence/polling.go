@@ -30,6 +30,14 @@ type polling struct {
 // value or expiry, as a waiter that polls does. False does not mean that no client waits.
 func (s *Sample) Polled() bool { return s.polling != nil && s.polling.likely }
 
+// PolledFor is for how long a key that is [Sample.Polled] has been in constant use.
+func (s *Sample) PolledFor() time.Duration {
+	if !s.Polled() {
+		return 0
+	}
+	return time.Duration(MomentOf(s.Sent()) - s.polling.since)
+}
+
 // Active reports whether the key was accessed just before this sample. The next sample then needs the idle
 // time too, to decide whether the key is [Sample.Polled].
 func (s *Sample) Active() bool {

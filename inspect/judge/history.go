@@ -30,6 +30,8 @@ type Rules struct {
 	Holds *HoldLog
 	// Sought reports whether a key is listed even if it is only a possible lock; nil means that all are.
 	Sought func(key string) bool
+	// ManyKeys says that so many keys are read that a rare coincidence will occur on one of them.
+	ManyKeys bool
 }
 
 // History is the state that all locks share between refreshes: events, node outages and statistics. A

@@ -17,6 +17,10 @@ func (l *Lock) hasFinding(id string) bool {
 	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id })
 }
 
+// polledAmongMany is for how long a key must be polled if there are many. On one of those, the routine reads of
+// several dlock processes follow each other for some seconds by chance.
+const polledAmongMany = 10 * time.Second
+
 // polled applies without a quorum too: any token that stays on a node can keep clients waiting.
 func (c *Case) polled() bool {
 	l := c.lock
@@ -28,7 +32,8 @@ func (c *Case) polled() bool {
 		return true
 	}
 	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
-		return b.Answers && b.Sample.Polled() && (!c.held() || b.has(c.track.subject))
+		polled := b.Sample.Polled() && (!c.ManyKeys || b.Sample.PolledFor() >= polledAmongMany)
+		return b.Answers && polled && (!c.held() || b.has(c.track.subject))
 	})
 }
 

@@ -37,6 +37,7 @@ func (in *inspection) compose() draft {
 
 	work := in.agenda.due(&p)
 	p.Locks = make([]*judge.Lock, 0, len(work))
+	in.history.ManyKeys = len(in.known) > manyKeys
 	in.history.Begin(p.At, p.Interval)
 	for _, k := range work {
 		if k.dropped {
@@ -185,3 +186,6 @@ func (in *inspection) progress() judge.Progress {
 	p.Passes = max(0, passes)
 	return p
 }
+
+// manyKeys is the threshold of [judge.Rules.ManyKeys].
+const manyKeys = 50
