@@ -71,7 +71,8 @@ func (l *Locker) do(ctx context.Context, names []string, work task, opts []Optio
 		rest := func(c *config) {
 			*c = cfg
 			waited := cfg.now().Sub(asked)
-			if c.wait -= waited; c.wait <= 0 { // an earlier lock may have met a quarantine
+			c.wait -= waited
+			if c.wait <= 0 { // an earlier lock may have met a quarantine
 				c.wait, c.quarantineWait = max(0, c.wait+c.quarantineWait), 0
 			}
 			if cfg.wait > 0 {

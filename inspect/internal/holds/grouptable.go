@@ -274,7 +274,8 @@ func (t *groupTable) markChanged(pattern string) {
 
 // withMedian trims Recent and sets P50, in a group that is not shared yet.
 func (g *Group) withMedian() *Group {
-	if g.Recent = slices.Clone(g.Recent[max(0, len(g.Recent)-maxRecent):]); len(g.Recent) > 0 {
+	g.Recent = slices.Clone(g.Recent[max(0, len(g.Recent)-maxRecent):])
+	if len(g.Recent) > 0 {
 		g.P50 = slices.Sorted(slices.Values(g.Recent))[len(g.Recent)/2]
 	}
 	return g
