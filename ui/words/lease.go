@@ -65,8 +65,11 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 
 // HeldPhrase is [Held] for a place where the word "held" does not precede it.
 func HeldPhrase(l *inspect.Lock, now time.Time) text.Safe {
-	if since, _ := wording.AgeOf(l, now).Shown(); since.IsZero() {
+	age := wording.AgeOf(l, now)
+	if since, _ := age.Shown(); since.IsZero() {
 		return "age unknown"
+	} else if !age.Estimated.IsZero() { // the phrase may stand in parentheses
+		return "held for about " + Coarse(now, since) + ", by its TTL"
 	}
 	return "held " + Held(l, now)
 }
