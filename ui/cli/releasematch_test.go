@@ -113,3 +113,23 @@ func TestReleaseByGlobAndOverdueVerdict(t *testing.T) {
 	wantCode(t, e, exit.NotThere)
 	wantSaid(t, e, "not known to be overdue")
 }
+
+func TestAnOverdueReleaseDoesNotTrustTheSavedAgeOfARewrittenKey(t *testing.T) {
+	t.Parallel()
+	s, one := newSite(t, lab.Process, 1), []int{1}
+	s.do(one, "SET", "lock:job:8", uniqueToken)
+	ages := agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now)
+	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Last: time.Now()}
+	ages.Groups(0).Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}})
+	ages.Record(time.Now(), []*inspect.Lock{{
+		ID: inspect.ID{Key: "lock:job:8"}, State: inspect.Held, Expiry: inspect.Expiry{Never: true},
+		Owners: []inspect.Owner{{Token: uniqueToken, Holds: true, Votes: []string{"n1"}}}, HeldSince: time.Now().Add(-time.Hour), HeldIsMinimum: true,
+	}})
+	if err := ages.Save(); err != nil {
+		t.Fatal(err)
+	}
+	s.do(one, "DEL", "lock:job:8")
+	s.do(one, "SET", "lock:job:8", uniqueToken)
+	wantSaid(t, s.run("ls", "--only", "overdue"), "lock:job:8") // a warning may rest on that age
+	wantCode(t, s.run("release", "--match", "lock:*", "--if-overdue", "--yes"), exit.NotThere)
+}

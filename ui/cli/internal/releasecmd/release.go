@@ -213,7 +213,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		// The commands that a dry run prints are large, and garbage at once.
 		defer debug.SetGCPercent(debug.SetGCPercent(25))
 	}
-	f.StrictAges, f.ChecksAges = o.ifHeldFor > 0, o.needsAge()
+	f.StrictAges, f.ChecksAges = o.needsAge(), o.needsAge()
 	nodes, err := f.Open(o.dryRun)
 	if err != nil {
 		return err
