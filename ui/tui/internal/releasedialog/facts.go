@@ -62,7 +62,11 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	facts, o := t.facts(), t.owner()
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	b, d := t.describe(sc, readAt)
-	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, d.Of(words.FactAge).Short))
+	age := d.Of(words.FactAge).Short
+	if t.change == inspect.ChangeWritten && t.shown.Weak { // the age may be that of the previous hold
+		age = "age unknown"
+	}
+	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, age))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
 	}
