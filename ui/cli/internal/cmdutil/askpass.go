@@ -17,9 +17,10 @@ func (f *Factory) askPassword(ctx context.Context) error {
 	if !f.Settings.Askpass {
 		return nil
 	}
-	whose := "Redis password: "
+	store := f.Settings.Store().Name()
+	whose := store + " password: "
 	if f.Settings.User != "" {
-		whose = "Redis password for " + string(text.Clean(f.Settings.User)) + ": "
+		whose = store + " password for " + string(text.Clean(f.Settings.User)) + ": "
 	}
 	password, err := f.ReadSecret(ctx, string(text.Escaped(f.WithDeployment("")))+whose)
 	switch {
