@@ -17,10 +17,17 @@ func (l *Libraries) fitsUse(c Clues) bool {
 	return (value == shapeToken || value == shapeMarker) && !NamedLikeData(key) && !MatchesAny(l.Data, key)
 }
 
-// NamedLikeData reports whether a name is that of a session, a secret, a rate limit or a cache entry.
+// NamedLikeData reports whether a name is that of a session, a secret, a rate limit, a cache entry,
+// an idempotency key or a setting.
 func NamedLikeData(key string) bool {
 	name := cluesOfName(key)
-	return name.has(saysSecret|saysLockout|saysLookup) && !name.has(saysLock|saysWork|saysJob)
+	return (name.has(saysSecret|saysLockout|saysLookup) || isSetOnce(key)) && !name.has(saysLock|saysWork|saysJob)
+}
+
+// isSetOnce reports whether a name is that of a key whose SET NX is meant to fail from the second time on.
+func isSetOnce(key string) bool {
+	lower := strings.ToLower(key)
+	return slices.ContainsFunc([]string{"idempot", "dedup", "config", "setting"}, func(word string) bool { return strings.Contains(lower, word) })
 }
 
 // MayBeRedlock reports whether a key is a lock if another independent node stores the same value.

@@ -205,7 +205,7 @@ func TestWhoReportsAStuckLockAsAHighFinding(t *testing.T) {
 
 func TestWhyFindsALockThatOnlyASchedulerTries(t *testing.T) {
 	in := newClientSite(t)
-	const key = `App\Mail:digest[eu]`
+	const key = `App\Billing:close[eu]`
 	in.abandon(key, 0)
 	in.repeat(5*time.Second, func(ctx context.Context, _ *redis.Conn) {
 		once := redis.NewClient(in.admin.Options())
@@ -214,4 +214,17 @@ func TestWhyFindsALockThatOnlyASchedulerTries(t *testing.T) {
 	})
 	wantCode(t, in.why("may be abandoned"), exit.Trouble)
 	wantCode(t, in.why("may be abandoned", key), exit.Trouble)
+}
+
+func TestWhySuggestsNoReleaseOfDataThatIsSetOnce(t *testing.T) {
+	in := newClientSite(t)
+	idempotent := "idempotency:" + uuid.NewString()
+	in.abandon(idempotent, 1)
+	in.admin.Set(t.Context(), "config:site-id", uuid.NewString(), 0)
+	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, "config:site-id", uuid.NewString(), 0) })
+	for _, keys := range [][]string{nil, {idempotent}, {"config:site-id"}} {
+		e := in.run(append([]string{"why", "--for", "4s"}, keys...)...)
+		wantCode(t, e, exit.OK)
+		wantOnEitherStream(t, e, "!dlock release")
+	}
 }

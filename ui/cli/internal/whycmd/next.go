@@ -62,8 +62,20 @@ func (c subject) next() step {
 	case len(l.Holders()) != 1 || len(c.releases()) == 0:
 		return step{"Check that its holders are not running. For the details:", c.command("get", l.ID.Key)}
 	}
-	const lookalikes = "A long job that is still running looks the same, and so does a daily key: the code that sets it shows whether it is ever released. "
-	return step{when(c.mayBeMeantToExpire(), lookalikes) + "Check that " + c.suspect() + " is not running. Then:", c.releases()}
+	return step{c.doubt() + "Check that " + c.suspect() + " is not running. Then:", c.releases()}
+}
+
+// doubt names what else looks like this abandoned lock, and what tells them apart.
+func (c subject) doubt() text.Safe {
+	neverReleased := c.group == nil || c.group.Released == 0
+	switch {
+	case neverReleased && !c.lock.SureWithoutGlob():
+		return "Its name does not say that it is a lock. A daily key, an idempotency key or other data that is set once looks the same, " +
+			"and must not be deleted: the code that sets it shows whether it is ever released. "
+	case c.mayBeMeantToExpire():
+		return "A long job, a leader that rarely renews and a daily key look the same: the code that sets it shows whether it is renewed or released. "
+	}
+	return ""
 }
 
 // releases has a command for each of the lock's tokens, or none if dlock cannot release one of them.

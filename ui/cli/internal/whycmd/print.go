@@ -151,9 +151,13 @@ func (p printer) answer(c subject, lines int) {
 // none says what was checked, since that is all that the absence of problems covers.
 func (p printer) none() {
 	checked := words.Plural(p.checked(), "lock", "locks")
-	if p.checked() == 0 {
+	undecided := slices.DeleteFunc(slices.Clone(p.survey.Locks), func(l *inspect.Lock) bool { return !p.about(l).isUndecided() })
+	switch {
+	case p.checked() == 0:
 		p.headline("No lock was found, so none was checked.", output.Bold)
-	} else {
+	case len(undecided) > 0:
+		p.headline("Clients wait for "+words.Number(len(undecided))+" of "+checked+", but it is too early for a verdict.", output.Bold)
+	default:
 		p.headline("No problem was seen on "+checked+".", output.Bold)
 	}
 	p.Line("")
@@ -165,10 +169,9 @@ func (p printer) none() {
 	if p.report.Sampled() {
 		p.Prose("traced", "for "+duration(p.sampled())+"; "+words.Plural(p.report.Polling.Holds, "hold", "holds")+" ended", output.Plain)
 	}
-	undecided := slices.DeleteFunc(slices.Clone(p.survey.Locks), func(l *inspect.Lock) bool { return !p.about(l).isUndecided() })
 	if len(undecided) > 0 {
 		p.Prose("unclear", wording.Some(undecided, 3, func(l *inspect.Lock) text.Safe { return p.Key(l.ID.Key) })+
-			": clients wait, but it is too early for a verdict; --for 1m gives one", output.Plain)
+			"; a hold is stuck after 45s at the earliest, so --for 1m gives a verdict", output.Plain)
 	}
 	if slices.ContainsFunc(p.Findings, func(f inspect.NodeFinding) bool { return f.Severity != inspect.Low }) {
 		p.Prose("setup", "dlock doctor has findings about the server, which block no lock now", output.Plain)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -98,7 +99,10 @@ func selectKey(f *cmdutil.Factory, key string) who.Request {
 	request.Keys = []string{key}
 	// The exact name is read in each poll. A glob makes a lock of a token under any name, as the user expects here.
 	exact := cmdutil.EscapeGlob(key)
-	f.Settings.Look.Match = append(f.Settings.Globs(), exact, exact+"*")
+	f.Settings.Look.Match = append(f.Settings.Globs(), exact)
+	if !dialect.NamedLikeData(key) {
+		f.Settings.Look.Match = append(f.Settings.Look.Match, exact+"*")
+	}
 	return request
 }
 
