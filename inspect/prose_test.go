@@ -25,7 +25,7 @@ var proseAllowed = map[string]int{
 	"inspect/dialect/release.go": 1,
 	"inspect/judge/execution.go": 1,
 	"inspect/poll/member.go":     1,
-	"inspect/redis/look.go":      1,
+	"inspect/redis/release.go":   1,
 	"inspect/redis/probe.go":     1,
 	"inspect/redis/scripts.go":   1,
 	"ui/words/unreadable.go":     4,

@@ -57,7 +57,6 @@ func (p Plan) Watches(s Step) bool {
 
 func (p *Plan) rewordNotUnique(text string) {
 	if at := slices.Index(p.warningKinds, warnNotUnique); at >= 0 {
-		p.Warnings = slices.Clone(p.Warnings)
-		p.Warnings[at] = text
+		p.Warnings = slices.Replace(slices.Clone(p.Warnings), at, at+1, text)
 	}
 }

@@ -38,7 +38,7 @@ func TestARoutineRereadKeepsOnlyAnIdleTimeThatIsNews(t *testing.T) {
 				return about[0].Sample
 			}
 			client.Set(ctx, "model", c.value, 0)
-			expiry := time.Now().Add(blockingTTL).UnixMilli() // with more left, any read may include the idle time
+			expiry := time.Now().Add(blockingTTL - 5*time.Second).UnixMilli() // with more left, any read may include the idle time
 			client.Do(ctx, "pexpireat", key, expiry)
 			before := next(store.Question{Known: true, Before: next(store.Question{})})
 			before.Read = when(before.ReadAt().Add(-sinceRead * time.Second))

@@ -216,7 +216,10 @@ func TestLateRenewerIsNotSilent(t *testing.T) {
 
 func TestExpiredAndRetakenLockIsReported(t *testing.T) {
 	t.Parallel()
-	s := newServerScreen(t, 1, inspect.Config{Interval: 300 * time.Millisecond})
+	releases := func() inspect.Groups {
+		return inspect.Groups{{Pattern: "lock:overrun", Endings: inspect.Endings{Released: 50}}}
+	}
+	s := newServerScreen(t, 1, inspect.Config{Interval: 300 * time.Millisecond, Groups: releases})
 	// Each waiter takes the lock as soon as the last holder's TTL is over, and never releases it.
 	n := 0
 	s.every(50*time.Millisecond, func(ctx context.Context) {
