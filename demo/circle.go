@@ -56,7 +56,8 @@ func (c *checker) circleFrom(first *stay) Circle {
 	var circle Circle
 	for s := first; s != nil && s.wants != "" && len(circle) < len(c.within); {
 		circle = append(circle, Wait{s.Worker, s.Resource, s.wants})
-		if s = c.holder(s.wants); s == first {
+		s = c.holder(s.wants)
+		if s == first {
 			return circle
 		}
 	}

@@ -112,7 +112,8 @@ func TestReproduceRepeatsWithALongerTTL(t *testing.T) {
 	f := Failure{play: func(_ context.Context, r *recorder, _ bool) error {
 		r.cleanup(func() error { log = append(log, "cleanup"); return nil })
 		r.step("", "", "TTL %v", r.ttl)
-		if log = append(log, "play"); len(log) == 1 {
+		log = append(log, "play")
+		if len(log) == 1 {
 			return errTooSlow
 		}
 		return nil

@@ -210,7 +210,8 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	setNX := func(k *seller, ttl time.Duration) {
 		s.do(func() error {
 			granted, err := k.nodes[0].Client().SetNX(ctx, key, k.name, ttl).Result()
-			if s.set(k.name, LaneIdle, "waiting"); granted {
+			s.set(k.name, LaneIdle, "waiting")
+			if granted {
 				s.set(k.name, LaneHolds, "acquired")
 			}
 			return err

@@ -60,7 +60,8 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 	})
 	s.until("buyer 1 holding the lock", locked.Load)
 	s.set(holderLane, LaneHolds, "holding")
-	if s.showPool(); fixed {
+	s.showPool()
+	if fixed {
 		s.step(holderLane, poolLane, "Buyer 1 acquires a Redis lock, then a connection. The payment call is slow.")
 	} else {
 		s.step(holderLane, poolLane, "Buyer 1 locks the stock with %s. The payment call is slow.", lock)
@@ -72,7 +73,8 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 	}
 	s.until("nine waiting buyers", func() bool { return s.inUse() == poolSize || s.queued.Load() == poolSize-1 })
 	s.set(waitersLane, LaneIdle, "waiting")
-	if s.showPool(); fixed {
+	s.showPool()
+	if fixed {
 		s.step("", "", "Nine more buyers wait for the lock in Redis, without a database connection.")
 	} else {
 		s.step(waitersLane, poolLane, "Nine more buyers wait for the lock in the database. Each holds a connection.")
@@ -113,7 +115,8 @@ func openPooledShop(ctx context.Context, r *recorder, withRedis bool) *pooledSho
 			return err
 		}
 		r.cleanup(db.Close)
-		if r.trace.On, _, _ = strings.Cut(db.Name(), " "); withRedis {
+		r.trace.On, _, _ = strings.Cut(db.Name(), " ")
+		if withRedis {
 			r.trace.On += " and Redis"
 		}
 		if s.store, s.inUse, err = db.Pooled(poolSize); err != nil {
@@ -132,7 +135,8 @@ func (s *pooledShop) buy(i int, pay func()) {
 			queued := sync.OnceFunc(func() { s.queued.Add(1) })
 			lock, err := s.locker.Acquire(s.ctx, shopItem, lockcore.WithTTL(shopTTL), lockcore.WithWait(shopTTL), lockcore.WithNodeTimeout(s.ttl),
 				lockcore.WithObserver(lockcore.Observer{Refused: func(string, error) { queued() }}))
-			if s.errs[i] = err; err != nil {
+			s.errs[i] = err
+			if err != nil {
 				return
 			}
 			defer func() { _ = lock.Release(s.ctx) }() // the node is removed after the run
@@ -163,7 +167,8 @@ func (s *pooledShop) viewPage() (served bool) {
 		ctx, cancel := context.WithTimeout(s.ctx, timeout)
 		defer cancel()
 		_, err := s.store.Plain(0, pageItem).Read(ctx)
-		switch served = err == nil; {
+		served = err == nil
+		switch {
 		case served:
 			s.pages++
 			s.set(pageLane, LaneIdle, fmt.Sprint("served #", s.pages))

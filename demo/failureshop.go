@@ -66,7 +66,8 @@ type seller struct {
 
 func openShop(ctx context.Context, r *recorder, fenced bool) *shop {
 	s := &shop{recorder: r, ctx: ctx, resource: shopItem, fenced: fenced}
-	if s.store, s.err = store.Open(ctx, ""); s.err == nil {
+	s.store, s.err = store.Open(ctx, "")
+	if s.err == nil {
 		r.cleanup(s.store.Close)
 		s.err = s.store.Add(ctx, 0, shopItem, shopStock)
 	}
@@ -221,7 +222,8 @@ func (s *shop) read(nodes []stageNode, pattern string) []NodeVote {
 	var differs error
 	s.until("the expected votes", func() bool {
 		for i, n := range nodes {
-			if votes[i], differs = n.vote(s.ctx, s.key()); differs == nil && !votes[i].Dead && pattern[i] != '?' && votes[i].letter() != pattern[i] {
+			votes[i], differs = n.vote(s.ctx, s.key())
+			if differs == nil && !votes[i].Dead && pattern[i] != '?' && votes[i].letter() != pattern[i] {
 				differs = fmt.Errorf("%s reports %q", n.Name(), votes[i].Word())
 			}
 			if differs != nil {
@@ -241,7 +243,8 @@ func (s *shop) await(pattern string) {
 	for i, g := range s.groups {
 		nodes, want = append(nodes, g.nodes...), want+strings.Repeat(pattern[i:i+1], len(g.nodes))
 	}
-	if s.votes = withoutCountdown(s.read(nodes, want)); s.err != nil {
+	s.votes = withoutCountdown(s.read(nodes, want))
+	if s.err != nil {
 		return
 	}
 	first := 0
@@ -255,7 +258,8 @@ func (s *shop) await(pattern string) {
 		default:
 			s.set(g.lane, LaneHolds, v.Owner)
 		}
-		if first += len(g.nodes); len(g.nodes) == 1 && len(s.groups) > 1 {
+		first += len(g.nodes)
+		if len(g.nodes) == 1 && len(s.groups) > 1 {
 			v.Node = g.lane // such as "primary"
 		}
 	}
@@ -365,7 +369,8 @@ func (s *shop) audit() error {
 	}
 	s.set(storageLane, LaneIdle, fmt.Sprint("stock ", item.Amount))
 	s.trace.Result = fmt.Sprintf("No lost update: %d sold, stock %d.", books.Entries, item.Amount)
-	if s.trace.Damaged = books.Damaged(); s.trace.Damaged {
+	s.trace.Damaged = books.Damaged()
+	if s.trace.Damaged {
 		s.set(storageLane, LaneHarm, fmt.Sprintf("%d (expected %d)", item.Amount, shopStock-books.Entries))
 		s.trace.Result = fmt.Sprintf("Lost update: %d sold, but the stock fell by %d.", books.Entries, shopStock-item.Amount)
 	}

@@ -141,7 +141,8 @@ func (s *sale) soldOut(w *worker) {
 	}
 	s.update(func() {
 		s.Rejected++
-		if first = s.SoldOut.IsZero(); first {
+		first = s.SoldOut.IsZero()
+		if first {
 			s.SoldOut = time.Now()
 			s.Restock = s.SoldOut.Add(delay)
 		}

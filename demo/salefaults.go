@@ -38,7 +38,8 @@ func (w *worker) takeOrder(early bool) order {
 			o = s.defaultFault(w, early)
 		}
 		s.Stuck = s.Stuck || o.crash && early
-		if p.paused = o.stop > 0; p.paused {
+		p.paused = o.stop > 0
+		if p.paused {
 			s.explainBy(Race{Late: p.worker, LateToken: p.token, Read: p.read, Paused: true})
 		}
 	})

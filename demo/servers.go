@@ -65,7 +65,8 @@ func (c Config) NeedsProgram(m Mode) bool {
 
 // lacks says what to install for a mode, nil if nothing.
 func (c Config) lacks(m Mode) error {
-	if m = m.Base(); c.NeedsProgram(m) {
+	m = m.Base()
+	if c.NeedsProgram(m) {
 		if err := lab.Installed(serverKinds[m].kind); err != nil {
 			return fmt.Errorf("%w; or specify a running server with %s", err, serverKinds[m].option)
 		}

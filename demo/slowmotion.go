@@ -183,7 +183,8 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 	var earliest, latest time.Time // of the lock core's own start time, if the sum is right
 	if err == nil {
 		before := time.Now()
-		if a.Validity = lock.Remaining().Truncate(time.Millisecond); a.Validity > 0 {
+		a.Validity = lock.Remaining().Truncate(time.Millisecond)
+		if a.Validity > 0 {
 			const rounding = 2 * time.Millisecond
 			a.Elapsed = a.TTL - a.Drift - a.Validity
 			earliest, latest = before.Add(-a.Elapsed), time.Now().Add(rounding-a.Elapsed)

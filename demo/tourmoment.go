@@ -67,7 +67,8 @@ func (m Moment) Caption() string {
 	var owners []string
 	count := map[string]int{}
 	for _, v := range m.Votes {
-		if count[v.Owner]++; v.Owner != "" && count[v.Owner] == 1 {
+		count[v.Owner]++
+		if v.Owner != "" && count[v.Owner] == 1 {
 			owners = append(owners, v.Owner)
 		}
 	}
@@ -149,7 +150,8 @@ func withoutCountdown(votes []NodeVote) []NodeVote {
 // say waits until the nodes match the pattern, adds a line with a snapshot of them,
 // and leaves time to read it.
 func (s *stage) say(pattern, format string, args ...any) {
-	if s.tell(s.read(s.nodes, pattern), format, args...); s.err == nil && s.pace > 0 {
+	s.tell(s.read(s.nodes, pattern), format, args...)
+	if s.err == nil && s.pace > 0 {
 		s.follow()
 		sleep(s.ctx, s.pace)
 		s.err = s.ctx.Err()

@@ -135,7 +135,8 @@ func replay(name string, fixed bool) func(*stage) {
 				return fmt.Errorf("unexpected result: %s", trace.Result)
 			}
 			for i, step := range trace.Steps {
-				if s.add(step.Text, trace.moments[i]); !sleep(s.ctx, s.pace) {
+				s.add(step.Text, trace.moments[i])
+				if !sleep(s.ctx, s.pace) {
 					return s.ctx.Err()
 				}
 			}

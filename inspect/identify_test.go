@@ -46,7 +46,8 @@ func (f *field) load(file string) map[string]string {
 		for _, item := range items {
 			command = append(command, stored(item.(string)))
 		}
-		if pipe.Do(ctx, command...); life > 0 {
+		pipe.Do(ctx, command...)
+		if life > 0 {
 			pipe.PExpire(ctx, key, max(life*time.Millisecond, 30*time.Second)) // so that it is there to be found
 		}
 		classes[key] = class
@@ -113,11 +114,13 @@ func TestOrdinaryKeysAreNoLocks(t *testing.T) {
 	keys := len(f.load("ordinary.jsonl"))
 	rows := f.look().Locks
 	for _, l := range rows {
-		if t.Logf("shown: %q %v", l.ID.Key, l.Flags); l.Sure() || l.Findings[0].Severity != Low {
+		t.Logf("shown: %q %v", l.ID.Key, l.Flags)
+		if l.Sure() || l.Findings[0].Severity != Low {
 			t.Errorf("%q is called a lock: %+v", l.ID.Key, l.Findings)
 		}
 	}
-	if t.Logf("%d of %d are shown", len(rows), keys); 40*len(rows) > keys {
+	t.Logf("%d of %d are shown", len(rows), keys)
+	if 40*len(rows) > keys {
 		t.Fail()
 	}
 }
@@ -163,7 +166,8 @@ func TestWhatAPersonNamesAndTeaches(t *testing.T) {
 		}
 	}
 	f.set("lock:account:42", "1", time.Hour, 1, 2, 3)
-	if f.Inspector = New(f.nodes, Config{}); standings(f.look().Locks) != "lock:account:42[perhaps] lock:job[no-expiry]" {
+	f.Inspector = New(f.nodes, Config{})
+	if standings(f.look().Locks) != "lock:account:42[perhaps] lock:job[no-expiry]" {
 		t.Errorf("an account may be worked on as well as locked out: %s", standings(f.look().Locks))
 	}
 	snap, err := New(f.nodes, Config{}).Get(t.Context(), "blocked:ip")

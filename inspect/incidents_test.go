@@ -24,7 +24,8 @@ func TestAKeyIsTheSameInEveryCommand(t *testing.T) {
 		"cart_lock[perhaps] rescan[perhaps] site:lock:worker[perhaps]": {All: true},
 		"order:7[data]": {Match: []string{"*order*"}},
 	} {
-		if f.Inspector = New(f.nodes, c); standings(f.look().Locks) != want {
+		f.Inspector = New(f.nodes, c)
+		if standings(f.look().Locks) != want {
 			t.Errorf("%s, want %s", standings(f.look().Locks), want)
 		}
 	}

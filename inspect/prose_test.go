@@ -192,7 +192,8 @@ func TestNoCodeParsesItsOwnSentences(t *testing.T) {
 		for _, n := range inspections(file) {
 			lines = append(lines, lineOf(t, name, file, n))
 		}
-		if lines = slices.Compact(lines); len(lines) != proseAllowed[name] {
+		lines = slices.Compact(lines)
+		if len(lines) != proseAllowed[name] {
 			t.Errorf("%s inspects display text in %d lines, %v, and is listed with %d: decide by a typed value, or lower the number", name, len(lines), lines, proseAllowed[name])
 		}
 	}

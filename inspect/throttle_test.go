@@ -113,7 +113,8 @@ func TestConcurrentReleasesSpareTheServer(t *testing.T) {
 					_, stored := lines[key]
 					switch {
 					case r.Outcome == OutNotReached && stored && strings.HasPrefix(detail, "not sent"):
-						if skipped++; !strings.HasSuffix(key, "7") {
+						skipped++
+						if !strings.HasSuffix(key, "7") {
 							retry = r.Plan
 						}
 					case r.Outcome == OutReleased && r.Freed == r.Nodes[0].Unchecked:

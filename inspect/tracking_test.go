@@ -36,7 +36,8 @@ func trackers(t *testing.T, c *redis.Client) (lines []string) {
 	t.Helper()
 	for line := range strings.Lines(c.ClientList(t.Context()).Val()) {
 		_, flags, _ := strings.Cut(line, " flags=")
-		if flags, _, _ = strings.Cut(flags, " "); strings.Contains(flags, "t") {
+		flags, _, _ = strings.Cut(flags, " ")
+		if strings.Contains(flags, "t") {
 			lines = append(lines, line)
 		}
 	}

@@ -100,7 +100,8 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 			yields++
 			skip = att.skipState
 		}
-		if pause = min(pause, limit.until.Sub(cfg.now())); pause > 0 {
+		pause = min(pause, limit.until.Sub(cfg.now()))
+		if pause > 0 {
 			if err := l.sleep(ctx, pause); err != nil {
 				return nil, attempts, joined(last, err)
 			}
@@ -246,7 +247,8 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 			// Late replies count too: a round is unreached only if no quorum
 			// has replied since the last request.
 			if a.reached() < l.quorum {
-				if unreached++; unreached >= 2 {
+				unreached++
+				if unreached >= 2 {
 					return lease{}, rejoin, last
 				}
 			} else {
@@ -327,7 +329,8 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 		}
 		if _, outage := quarantineLeft(last); outage && limit.inQuarantine > 0 && !lacksWitnesses(last) {
 			*limit = waitLimit{until: limit.until.Add(limit.inQuarantine), length: limit.length + limit.inQuarantine}
-			if waits.until = limit.until; waits.over != nil {
+			waits.until = limit.until
+			if waits.over != nil {
 				waits.over.Reset(limit.until.Sub(a.cfg.now()))
 			}
 		}
@@ -536,7 +539,8 @@ func (r *revotes) pause(att *attempt, refusal error, asked time.Time) (time.Dura
 	}
 	// One such attempt is not final: a witness may only have been slow, or be restarting.
 	wasStuck := r.stuck
-	if r.stuck = lacksWitnesses(refusal); r.stuck && wasStuck {
+	r.stuck = lacksWitnesses(refusal)
+	if r.stuck && wasStuck {
 		return 0, false
 	}
 	// Other clients' attempts come and go. A value that stays may be the least hold of this

@@ -86,7 +86,8 @@ func anyClaimant(s *scene) bool {
 		case c := <-shortLived:
 			exits.Go(func() {
 				began := time.Now()
-				if s.lockAndExit(c); time.Since(began) > 4*time.Second {
+				s.lockAndExit(c)
+				if time.Since(began) > 4*time.Second {
 					s.t.Errorf("Close took %v", time.Since(began))
 				}
 			})

@@ -67,7 +67,8 @@ func (s *scene) heldInDoubt() (*lockcore.Lock, lockcore.Token) {
 	if !s.granted("other", 15*time.Second) {
 		s.t.Error("other locks are not granted")
 	}
-	if time.Sleep(2 * time.Second); s.placeholders() != 3 {
+	time.Sleep(2 * time.Second)
+	if s.placeholders() != 3 {
 		s.t.Errorf("the lock is in doubt on %d nodes", s.placeholders())
 	}
 	return k, leftover

@@ -20,7 +20,8 @@ func (c *client) guardedRound(round int) {
 	terms := 0
 	work := func(ctx context.Context, locks []*lockcore.Lock) error {
 		held, lost = nil, nil
-		if terms++; terms > 1 {
+		terms++
+		if terms > 1 {
 			c.w.net.count("elected again")
 		}
 		for _, k := range locks {

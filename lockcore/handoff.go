@@ -117,7 +117,8 @@ func (l *Locker) subscribe(i int, v voter) {
 		case <-check.C:
 			var some []string
 			for shard := range listening {
-				if some = append(some, shard.Addr()); len(some) == shardsAsked {
+				some = append(some, shard.Addr())
+				if len(some) == shardsAsked {
 					break
 				}
 			}
@@ -306,7 +307,8 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 			if ctx.Err() != nil || isClientClosed(err) {
 				return ctx.Err() != nil
 			}
-			if failures++; failures > 1 {
+			failures++
+			if failures > 1 {
 				select {
 				case <-time.After(resubscribePause):
 				case <-ctx.Done():

@@ -83,7 +83,8 @@ func (l *Locker) holding(ctx context.Context, name string) (Holding, error) {
 	for range votes {
 		select {
 		case a := <-answers:
-			if votes[a.node] = a.vote; a.vote.err != nil {
+			votes[a.node] = a.vote
+			if a.vote.err != nil {
 				continue
 			}
 			l.sawMarker(a.vote.longest)

@@ -52,7 +52,8 @@ func replacingProxy(t *testing.T, server string, replace func(command, port stri
 				if _, err := io.ReadFull(in, word); err != nil {
 					return
 				}
-				if request += fmt.Sprintf("$%d\r\n%s", length, word); n == 0 {
+				request += fmt.Sprintf("$%d\r\n%s", length, word)
+				if n == 0 {
 					command = strings.ToLower(string(word[:length]))
 				}
 			}

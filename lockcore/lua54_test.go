@@ -112,7 +112,8 @@ func (l lua54) eval(ctx context.Context, args []any) (any, error) {
 		if err != nil && !errors.Is(err, redis.Nil) {
 			reply = err
 		}
-		if next = luaValue(reply); words[0] == "TYPE" {
+		next = luaValue(reply)
+		if words[0] == "TYPE" {
 			next = "{ok = " + next + "}"
 		}
 	}

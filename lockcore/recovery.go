@@ -109,7 +109,8 @@ func (v voter) longLeases(ctx context.Context, prefix string, brief time.Duratio
 			return nil, err
 		}
 		long = append(long, page...)
-		if cursor, try = next, 0; cursor == 0 {
+		cursor, try = next, 0
+		if cursor == 0 {
 			return long, nil
 		}
 	}

@@ -343,7 +343,8 @@ func (k *Lock) keepAll(e *entry, hold lease) roundResult {
 	for !all(round.got) {
 		select {
 		case a := <-answers:
-			if round.add(a); a.answer.standing == isOurs && round.ours == l.quorum {
+			round.add(a)
+			if a.answer.standing == isOurs && round.ours == l.quorum {
 				timer.Reset(k.cfg.nodeTimeout)
 			}
 		case <-timer.C:

@@ -250,7 +250,8 @@ func TestAHandOverAfterARestartHasANewFencingToken(t *testing.T) {
 			s.is("the second client", s.clients[1].locker.Close(), nil)
 			s.nodes[0].restart(old)
 			for range 100 { // until the waiter has subscribed again
-				if time.Sleep(10 * time.Millisecond); len(s.nodes[0].redis.PubSubChannels("")) > 0 {
+				time.Sleep(10 * time.Millisecond)
+				if len(s.nodes[0].redis.PubSubChannels("")) > 0 {
 					break
 				}
 			}
@@ -362,7 +363,8 @@ func TestATickRunsOnceAfterAQuorumRestartedEmpty(t *testing.T) {
 					l := s.process()
 					hosts.Go(func() {
 						err := l.Do(background, "tick", func(context.Context, int64) error {
-							if runs.Add(1); time.Since(began) > c.late {
+							runs.Add(1)
+							if time.Since(began) > c.late {
 								t.Errorf("the tick is %v late", time.Since(began))
 							}
 							time.Sleep(time.Second)

@@ -31,7 +31,8 @@ func (s *shard) role(i int) (name string, offset int64, follows bool) {
 	if err != nil {
 		return "", 0, false
 	}
-	switch name, _ = reply[0].(string); name {
+	name, _ = reply[0].(string)
+	switch name {
 	case "master":
 		offset, _ = reply[1].(int64)
 	case "slave":

@@ -140,7 +140,8 @@ func (s *Session) Unlock(h Hold) error {
 }
 
 func (s *Session) settle(err error) {
-	if s.spoiled = s.spoiled || err != nil; s.spoiled && s.held == 0 {
+	s.spoiled = s.spoiled || err != nil
+	if s.spoiled && s.held == 0 {
 		s.end(errEnded)
 	}
 }

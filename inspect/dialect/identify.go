@@ -123,7 +123,8 @@ func (l *Libraries) Identify(c Clues) Identity {
 	}
 	if is.Is == Lock && l.underGlob(c.Entry.Key) {
 		plain := *l
-		if plain.Named = nil; plain.identify(c).Is != Lock {
+		plain.Named = nil
+		if plain.identify(c).Is != Lock {
 			is.Why = ByGlob
 		}
 	}

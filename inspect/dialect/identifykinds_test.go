@@ -9,7 +9,8 @@ import (
 
 func identityOf(of Libraries, e Entry, life time.Duration) Identity {
 	c := Clues{Entry: e, Life: life}
-	if c.Decoded, c.By = of.Recognise(e); len(c.Decoded.Holders) > 0 {
+	c.Decoded, c.By = of.Recognise(e)
+	if len(c.Decoded.Holders) > 0 {
 		h := c.Decoded.Holders[0]
 		c.Process, c.Signed = h.PID != 0, h.Owner != "" || !h.Since.IsZero()
 	}

@@ -132,10 +132,12 @@ func looksUnique(token string) bool {
 			changes++
 		}
 		before = c
-		if digits++; !isDigit(c) {
+		digits++
+		if !isDigit(c) {
 			digits = 0
 		}
-		if run++; digits >= numberLeast || run >= mixedLeast && changes >= changesLeast {
+		run++
+		if digits >= numberLeast || run >= mixedLeast && changes >= changesLeast {
 			return true
 		}
 	}

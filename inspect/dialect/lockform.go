@@ -50,8 +50,10 @@ func LockForm(value string) bool {
 		}
 		if word := wordAt(v, at); n > 0 {
 			marked = true
-		} else if n = len(word); byChance(word) || looksUnique(word) {
+		} else if byChance(word) || looksUnique(word) {
 			return false
+		} else {
+			n = len(word)
 		}
 		at += n
 	}

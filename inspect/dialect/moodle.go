@@ -22,7 +22,8 @@ func (moodle) Recognise(e Entry) (Decoded, bool) {
 	igbinary := strings.HasPrefix(head, "\x00\x00\x00\x02") && len(head) <= 7 // version, type, length
 	if head != "" && !igbinary {
 		var closed bool
-		if rest, closed = strings.CutSuffix(rest, `";`); !closed || head != "s:"+strconv.Itoa(len(mark)+len(rest))+`:"` {
+		rest, closed = strings.CutSuffix(rest, `";`)
+		if !closed || head != "s:"+strconv.Itoa(len(mark)+len(rest))+`:"` {
 			return Decoded{}, false
 		}
 	}

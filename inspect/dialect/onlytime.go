@@ -16,7 +16,8 @@ func OnlyTime(value string) bool {
 		n := 1
 		switch rest := s[at:]; {
 		case isDigit(rest[0]):
-			if n = leadingDigits(rest); n <= 4 {
+			n = leadingDigits(rest)
+			if n <= 4 {
 				timeOfDay := n <= 2 && hasDigitPattern(rest[n:], ":00:00")
 				clock = clock || timeOfDay || hasDigitPattern(rest, "0000-00-00") || hasDigitPattern(rest, "0000/00/00")
 				other = true

@@ -30,7 +30,8 @@ const Purpose = "for "
 // may have secrets.
 func forRequest(request string) string {
 	const most = 200
-	if request, _, _ = strings.Cut(request, "?"); request == "" {
+	request, _, _ = strings.Cut(request, "?")
+	if request == "" {
 		return ""
 	}
 	return Purpose + request[:min(len(request), most)]

@@ -30,7 +30,8 @@ func onWeb(mode string) Holder { return Holder{Owner: "web-1:47", Host: "web-1",
 // docs is compared with them.
 func writtenBy(d Dialect, name string, e Entry, c Confidence, kind string, h Holder) example {
 	got, _ := d.Recognise(e)
-	if h.Count = max(h.Count, 1); e.HasValue {
+	h.Count = max(h.Count, 1)
+	if e.HasValue {
 		h.Token = e.Value
 	} else {
 		h.Token, _ = e.Item("pid")

@@ -57,7 +57,8 @@ func TestJuiceFSNamesItsSessions(t *testing.T) {
 		"session 17, session 23":      {int64(1), refused, refused, refused, refused},
 	} {
 		d, _ := juiceFS{}.Recognise(e)
-		if (juiceFS{}).Learn(e, &d, answers); d.Holders[0].Owner+", "+d.Holders[1].Owner != want {
+		(juiceFS{}).Learn(e, &d, answers)
+		if d.Holders[0].Owner+", "+d.Holders[1].Owner != want {
 			t.Errorf("%+v, want %s", d.Holders, want)
 		}
 	}

@@ -104,7 +104,8 @@ func timeAt(s string) (when time.Time, length int, how timeMeaning) {
 	whole, _ := strconv.ParseInt(s[:10], 10, 64)
 	var nanos int64
 	for i := range 9 {
-		if nanos *= 10; i < len(fraction) {
+		nanos *= 10
+		if i < len(fraction) {
 			nanos += int64(fraction[i] - '0')
 		}
 	}

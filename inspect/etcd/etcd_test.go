@@ -149,7 +149,8 @@ func TestLocksOfEtcdctl(t *testing.T) {
 	for _, l := range snap.Locks {
 		got = append(got, l.ID.Key+" "+l.Library)
 	}
-	if slices.Sort(got); err != nil || !snap.Complete || strings.Join(got, ",") != "/service/db/leader patroni,billing etcd,jobs etcd,jobs/mail etcd,ks/locks vitess" {
+	slices.Sort(got)
+	if err != nil || !snap.Complete || strings.Join(got, ",") != "/service/db/leader patroni,billing etcd,jobs etcd,jobs/mail etcd,ks/locks vitess" {
 		t.Errorf("%q, %v", got, err)
 	}
 	if l := r.get(r.in, "/service/db/leader"); l.Told.Refusal != ensemble.PatroniRefusal || r.get(r.in, "services/web").State != inspect.Unknown {

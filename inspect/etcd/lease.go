@@ -32,7 +32,8 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 	}
 	sent := time.Now()
 	reply, err := s.client.Lease(ctx, id, true)
-	if l.hidden = ensemble.Forbidden(err); l.hidden {
+	l.hidden = ensemble.Forbidden(err)
+	if l.hidden {
 		reply, err = s.client.Lease(ctx, id, false)
 	}
 	if err != nil && !errors.Is(err, consensus.ErrGone) {
@@ -112,7 +113,8 @@ func (e *leaseEnds) note(id int64, left time.Duration, trip evidence.Trip) time.
 	if e.ends == nil {
 		e.ends = make(map[int64]leaseEnd)
 	}
-	if e.ends[id] = now; len(e.ends) > e.room {
+	e.ends[id] = now
+	if len(e.ends) > e.room {
 		maps.DeleteFunc(e.ends, func(_ int64, end leaseEnd) bool { return trip.Sent.Sub(end.asked) > 10*time.Minute })
 		e.room = 2 * len(e.ends)
 	}

@@ -102,7 +102,8 @@ func TestLocksOfOtherPrograms(t *testing.T) {
 		for _, l := range snap.Locks {
 			got = append(got, fmt.Sprint(l.ID.Key, " ", l.State, " ", l.Library, " ", l.Owners[0].Name, " ", l.Flags))
 		}
-		if slices.Sort(got); !slices.Equal(got, want) || !snap.Complete {
+		slices.Sort(got)
+		if !slices.Equal(got, want) || !snap.Complete {
 			t.Errorf("complete: %v\n%s", snap.Complete, strings.Join(got, "\n"))
 		}
 	}
@@ -171,7 +172,8 @@ func TestKeysOfAnyDensityAreListedOnce(t *testing.T) {
 		sent := c.Requests()
 		r.must(c.Keys(t.Context(), prefix, func(kv consensus.KV) { got = append(got, string(kv.Key)) }))
 		want := slices.DeleteFunc(slices.Clone(all), func(key string) bool { return !strings.HasPrefix(key, prefix) })
-		if requests = c.Requests() - sent; !slices.Equal(got, want) || requests > 20 {
+		requests = c.Requests() - sent
+		if !slices.Equal(got, want) || requests > 20 {
 			t.Errorf("%q: %d of %d keys in %d requests", prefix, len(got), len(want), requests)
 		}
 		return requests

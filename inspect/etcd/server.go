@@ -80,7 +80,8 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 			if name, _, ok := lockOf(kv); ok {
 				found.Names = append(found.Names, name)
 			}
-			if leased = leased || kv.Lease != 0; !leased {
+			leased = leased || kv.Lease != 0
+			if !leased {
 				if name, _, ok := lockOf(withGuessedLease(kv)); ok {
 					guessed = append(guessed, name)
 				}

@@ -71,7 +71,8 @@ func (r *Reading) action(key, token string, fence int64) (Action, error) {
 }
 
 func (a Action) with(script dialect.Release) Action {
-	if a.Script = &script; a.masked {
+	a.Script = &script
+	if a.masked {
 		a.Command = script.MaskedCommand(a.Token)
 	} else {
 		a.Command = script.Command()

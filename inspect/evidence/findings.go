@@ -43,7 +43,8 @@ var findingStorage [128]FindingKind
 var findingKinds, lockBugs = findingStorage[:1], []string{}
 
 func define(id, severity string, traits FindingTraits, title, help string) string {
-	if findingKinds = append(findingKinds, FindingKind{id, severity, traits, title, help}); traits&LockBug != 0 {
+	findingKinds = append(findingKinds, FindingKind{id, severity, traits, title, help})
+	if traits&LockBug != 0 {
 		lockBugs = append(lockBugs, id)
 	}
 	return id

@@ -77,7 +77,8 @@ func (r *Reading) Recognise(e dialect.Entry, of dialect.Libraries) {
 func (r *Reading) Take(e dialect.Entry, d dialect.Decoded, by dialect.Dialect) {
 	r.recognition = recognitionOf(d, by)
 	var ok bool
-	if r.compact, ok = compactValueOf(e, d.Holders); ok {
+	r.compact, ok = compactValueOf(e, d.Holders)
+	if ok {
 		r.full = nil
 		return
 	}

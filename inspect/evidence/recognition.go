@@ -50,7 +50,8 @@ func recognitionOf(d dialect.Decoded, by dialect.Dialect) *Recognition {
 	recognitions.mu.Lock()
 	defer recognitions.mu.Unlock()
 	next := make(map[recognitionKey]*Recognition)
-	if known = recognitions.last.Load(); known != nil {
+	known = recognitions.last.Load()
+	if known != nil {
 		maps.Copy(next, *known)
 	}
 	next[key] = one

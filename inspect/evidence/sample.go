@@ -142,7 +142,8 @@ func (s *Sample) clues(key string, longest time.Duration) dialect.Clues {
 	if s.Content() == Foreign && (e.Type == "" || e.Type == "string") {
 		e.Type = "no token" // too long, or of an unknown type
 	}
-	if longest = max(longest, s.Life); s.Never || s.Presence == Forbidden {
+	longest = max(longest, s.Life)
+	if s.Never || s.Presence == Forbidden {
 		longest = dialect.Endless
 	}
 	return dialect.Clues{

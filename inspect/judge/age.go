@@ -64,7 +64,8 @@ func (c *Case) recallEarlierRuns() {
 	tr := c.track
 	token, used := tr.subject.token, c.lastUse()
 	if c.Store != dialect.Redis {
-		if token = c.holdName(); token == "" {
+		token = c.holdName()
+		if token == "" {
 			return
 		}
 	}
@@ -139,7 +140,8 @@ func (c *Case) interrupted(h holder, kept func(node int) bool) bool {
 		if !b.voteKnown() || !b.has(h) {
 			continue
 		}
-		if copies++; kept(n) {
+		copies++
+		if kept(n) {
 			unbroken++
 		}
 	}

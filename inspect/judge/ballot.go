@@ -56,7 +56,8 @@ func (b *Ballot) observe() Observation {
 	} else {
 		o.Cut = s.Reading.Entry().Cut
 		for h, end := range b.holders() {
-			if n++; n == 1 {
+			n++
+			if n == 1 {
 				o.Token, o.Expiry = h.Token, end
 			} else {
 				o.Others = append(o.Others, Hold{Token: h.Token, Expiry: end})

@@ -98,7 +98,8 @@ func TestFactsOfStoredFindings(t *testing.T) {
 		{"waiters", "4 clients are waiting for it, and their number keeps growing.", "4 clients are waiting for it.", Finding{Growing: true}},
 	} {
 		c.want.ID, c.want.Text = c.id, c.text
-		if c.want.Undated = c.timeless; c.timeless == "" {
+		c.want.Undated = c.timeless
+		if c.timeless == "" {
 			c.timeless = c.text
 		}
 		if got := (Finding{ID: c.id, Text: c.text}).Recovered(at); got != c.want || got.Timeless() != c.timeless {

@@ -136,19 +136,23 @@ func TestGather(t *testing.T) {
 			t.Errorf("%s after the last new waiter: %v", quiet, l.Findings)
 		}
 	}
-	if l, _ = s.step(waiting(3)); slices.Contains(findingIDs(l), "waiters") {
+	l, _ = s.step(waiting(3))
+	if slices.Contains(findingIDs(l), "waiters") {
 		t.Error("they are becoming fewer")
 	}
 
 	s = newStage(t, 3, Rules{})
 	long, short := has("aaaa", time.Minute), has("aaaa", 50*time.Second)
-	if l, _ = s.step(long, short, long); slices.Contains(findingIDs(l), "ttl-apart") {
+	l, _ = s.step(long, short, long)
+	if slices.Contains(findingIDs(l), "ttl-apart") {
 		t.Error("one sample may fall into a renewal")
 	}
-	if l, _ = s.step(long, short, long); !slices.Contains(findingIDs(l), "ttl-apart") {
+	l, _ = s.step(long, short, long)
+	if !slices.Contains(findingIDs(l), "ttl-apart") {
 		t.Errorf("%v", findingIDs(l))
 	}
-	if l, _ = s.step(long, long, long); slices.Contains(findingIDs(l), "ttl-apart") {
+	l, _ = s.step(long, long, long)
+	if slices.Contains(findingIDs(l), "ttl-apart") {
 		t.Error("they are together again")
 	}
 }

@@ -223,7 +223,8 @@ func TestAFailoverIsReportedOnceWithItsHolds(t *testing.T) {
 		if e := s.track.journal.events[0]; !strings.Contains(e.Text+".", c.holds) {
 			t.Errorf("%s: %+v", name, e)
 		}
-		if s.after(lossShown, free); s.track.WithFailovers(promoted)[0].ID != "promoted" {
+		s.after(lossShown, free)
+		if s.track.WithFailovers(promoted)[0].ID != "promoted" {
 			t.Errorf("%s: the finding stays", name)
 		}
 	}

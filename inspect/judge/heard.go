@@ -76,7 +76,8 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	if certain > 0 && l.Has(Perhaps) && l.State != Expired {
 		out.confirm()
 	}
-	if out.Heard = &h; !h.Counted {
+	out.Heard = &h
+	if !h.Counted {
 		return &out
 	}
 	out.Waiters.Value, out.Waiters.Known = certain, true

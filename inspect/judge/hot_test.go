@@ -152,7 +152,8 @@ func TestRetaken(t *testing.T) {
 		if last := events[len(events)-1]; l.Retaken() != c.want || last.Retaken() != c.want || c.want != strings.Contains(last.Text, "may still be working") {
 			t.Errorf("%s: findings %v, event %+v", name, l.Findings, last)
 		}
-		if l, _ = st.after(retakenFor, b); l.Retaken() {
+		l, _ = st.after(retakenFor, b)
+		if l.Retaken() {
 			t.Errorf("%s: the finding stays", name)
 		}
 	}

@@ -394,7 +394,8 @@ func (l *Lock) LeaseEnd() (end evidence.Expiry, atMost bool) {
 		return l.Ends(), true
 	}
 	slices.SortFunc(seen, evidence.LastFirst)
-	if end = seen[l.Votes.Need-1]; l.Expiry.IsKnown() && l.Expiry.Before(end) {
+	end = seen[l.Votes.Need-1]
+	if l.Expiry.IsKnown() && l.Expiry.Before(end) {
 		end = l.Expiry // an owner may expire before the key
 	}
 	return end, false

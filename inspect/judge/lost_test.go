@@ -48,10 +48,12 @@ func TestHoldLostInARestart(t *testing.T) {
 			t.Errorf("%s: findings %v, events %v", name, l.Findings, events)
 		}
 		last := c.reads[len(c.reads)-1]
-		if l, _ = s.after(ttl-time.Minute, last...); severityOf(l, evidence.FindingLost) != c.lost || severityOf(l, evidence.FindingRetaken) != c.retaken {
+		l, _ = s.after(ttl-time.Minute, last...)
+		if severityOf(l, evidence.FindingLost) != c.lost || severityOf(l, evidence.FindingRetaken) != c.retaken {
 			t.Errorf("%s, before the lost TTL is over: %v", name, l.Findings)
 		}
-		if l, _ = s.after(2*time.Minute, last...); l.Retaken() || l.hasFinding(evidence.FindingLost) {
+		l, _ = s.after(2*time.Minute, last...)
+		if l.Retaken() || l.hasFinding(evidence.FindingLost) {
 			t.Errorf("%s, after the lost TTL: %v", name, l.Findings)
 		}
 	}

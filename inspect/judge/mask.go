@@ -19,7 +19,8 @@ func (c *Case) classifyValues() {
 	for _, b := range c.ballots {
 		if e := b.Sample.Reading.Entry(); e.HasValue {
 			e.Key = c.id.Key
-			if c.track.opaque = !c.Libraries.Shows(e, b.Sample.Reading.Recognised().Decoded); c.track.opaque {
+			c.track.opaque = !c.Libraries.Shows(e, b.Sample.Reading.Recognised().Decoded)
+			if c.track.opaque {
 				return
 			}
 		}

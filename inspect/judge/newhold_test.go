@@ -48,7 +48,8 @@ func TestNewHold(t *testing.T) {
 				t.Fatal(err)
 			}
 			later := read(token, shown.Add(3*time.Second))
-			if c.change(later); (plan.NewHold(later) != "") != want {
+			c.change(later)
+			if (plan.NewHold(later) != "") != want {
 				t.Errorf("%s, token %s: %q", name, token, plan.NewHold(later))
 			}
 		}

@@ -75,7 +75,8 @@ func (s *Snapshot) Rejects() (scope Rejection, effect, cause string) {
 			case r < least:
 				granting++
 			default:
-				if names = append(names, n.Name); !slices.Contains(causes, cause) {
+				names = append(names, n.Name)
+				if !slices.Contains(causes, cause) {
 					causes = append(causes, cause)
 				}
 			}

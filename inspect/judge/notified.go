@@ -47,7 +47,8 @@ func (c *Case) notifiedEnd(h holder) (cause evidence.EndCause) {
 		nt := c.track.nodes[n]
 		if last := nt.ballot(b.Node); b.voteKnown() && nt.answered() && last.has(h) {
 			if one := endAfter(last.Sample, c.notified.of(nodeKey{b.Node.Name, c.id.Key})); one != 0 {
-				if cause = cmp.Or(cause, one); one != cause {
+				cause = cmp.Or(cause, one)
+				if one != cause {
 					return 0
 				}
 				votes++

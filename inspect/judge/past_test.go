@@ -77,7 +77,8 @@ func TestStats(t *testing.T) {
 		t.Error("a wait that nothing tells of")
 	}
 	want := []EventKind{Released, Taken, Released, Taken, Released, Taken, HandedOver}
-	if l, _ = s.step(all(3, b)...); !slices.Equal(kinds(l.History, "lock:x"), want) {
+	l, _ = s.step(all(3, b)...)
+	if !slices.Equal(kinds(l.History, "lock:x"), want) {
 		t.Errorf("%v, want %v", kinds(l.History, "lock:x"), want)
 	}
 	var held []time.Duration

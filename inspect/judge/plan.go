@@ -55,7 +55,8 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if l.State == Expired {
 		return Plan{}, ErrGone
 	}
-	if token = l.ResolveToken(token); !l.OnRedis() {
+	token = l.ResolveToken(token)
+	if !l.OnRedis() {
 		return planEnding(l, token)
 	}
 	if slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingDeclaredData }) {

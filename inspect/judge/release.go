@@ -185,7 +185,8 @@ type NodeOutcome struct {
 // failed records an action's error. done is the action's verb, such as "released".
 func (o *NodeOutcome) failed(err error, done string) {
 	f := evidence.FailureOf(err)
-	if o.Outcome, o.Detail = OutRefused, f.Text; f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
+	o.Outcome, o.Detail = OutRefused, f.Text
+	if f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
 		o.Outcome, o.unsure, o.unsent = OutNotReached, !f.Unsent, f.Unsent
 	}
 	if o.unsure {

@@ -101,7 +101,8 @@ func TestALostLockStaysListedUntilItsTTLWouldHaveEnded(t *testing.T) {
 		if o, _ := l.Holder(); (s.lock == track) != lost || lost && (severityOf(l, evidence.FindingLost) != Medium || o.Token != firstToken) {
 			t.Errorf("lost %v, within the TTL: %+v", lost, l)
 		}
-		if s.after(2*time.Minute, free); s.lock == track {
+		s.after(2*time.Minute, free)
+		if s.lock == track {
 			t.Errorf("lost %v: listed after the TTL", lost)
 		}
 	}

@@ -35,7 +35,8 @@ func TestRhythmOfRenewals(t *testing.T) {
 	if l.RenewalPeriod != 3*time.Second || l.LastRenewal.IsZero() {
 		t.Errorf("every %v, after it was watched again", l.RenewalPeriod)
 	}
-	if l, _ = s.step(has("b", life)); l.RenewalPeriod != 0 {
+	l, _ = s.step(has("b", life))
+	if l.RenewalPeriod != 0 {
 		t.Errorf("the next holder renews every %v", l.RenewalPeriod)
 	}
 }

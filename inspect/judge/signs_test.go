@@ -77,7 +77,8 @@ func TestOneLookSaysNoMoreThanItKnows(t *testing.T) {
 		l := Lock{State: Held, Flags: []Flag{Stuck}, HeldSince: now.Add(-140 * s), Idle: evidence.Known(one.idle), Expiry: evidence.Expiry{At: now.Add(one.left)}}
 		c := Case{History: &History{now: now, Rules: Rules{StuckAfter: 20 * s}}, lock: &l}
 		if one.left == 0 {
-			if l.Expiry = (evidence.Expiry{Never: true}); strings.Contains(c.noExpiryText(), "used") {
+			l.Expiry = (evidence.Expiry{Never: true})
+			if strings.Contains(c.noExpiryText(), "used") {
 				t.Error(c.noExpiryText())
 			}
 		}

@@ -27,7 +27,8 @@ func TestStoredEventTextsKeepTheirMeaning(t *testing.T) {
 				got = append(got, meaning)
 			}
 		}
-		if slices.Sort(got); strings.Join(got, ",") != want {
+		slices.Sort(got)
+		if strings.Join(got, ",") != want {
 			t.Errorf("%s %q is read as %v, want %s", e.Kind, e.Text, got, want)
 		}
 	}

@@ -74,7 +74,8 @@ func (s *stage) after(d time.Duration, answers ...says) (Lock, []EventKind) {
 			b.Answers, b.Sampled, b.Sample = true, true, one
 			s.last[n] = evidence.Known(one)
 		}
-		if b.Master = s.master[n]; b.Master != "" {
+		b.Master = s.master[n]
+		if b.Master != "" {
 			b.Answers = false
 		}
 		ballots[n] = b

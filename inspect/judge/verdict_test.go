@@ -57,7 +57,8 @@ func possible(answers []Observation, quorum int) State {
 	winner := func() string {
 		count := map[string]int{}
 		for _, thing := range world {
-			if count[thing]++; thing != nothing && count[thing] >= quorum {
+			count[thing]++
+			if thing != nothing && count[thing] >= quorum {
 				return thing
 			}
 		}

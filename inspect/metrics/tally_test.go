@@ -21,7 +21,8 @@ func TestIncrementalTallyEqualsRecount(t *testing.T) {
 		for s := range churntest.Snapshots(seed, 80) {
 			kept.Observe(s)
 			fresh.classes = lockcache.Classes[class]{}
-			if fresh.Observe(s); !reflect.DeepEqual(kept.tally, fresh.tally) {
+			fresh.Observe(s)
+			if !reflect.DeepEqual(kept.tally, fresh.tally) {
 				t.Fatalf("seed %d, snapshot %d: the tally depends on earlier snapshots", seed, s.Seq)
 			}
 			if s.Scan.Passes == 0 {

@@ -44,7 +44,8 @@ func (in *inspection) compose() draft {
 			continue
 		}
 		before, r := k.lock, in.rule(&p, k)
-		if k.lock = r.Lock; r.Lock != nil {
+		k.lock = r.Lock
+		if r.Lock != nil {
 			p.Locks = append(p.Locks, r.Lock)
 		}
 		in.agenda.judged(k, before, r)

@@ -28,7 +28,8 @@ func (in *inspection) discovery(p *judge.Progress) {
 			continue
 		}
 		s := &m.scanned
-		if asked++; !s.Tracked.IsZero() {
+		asked++
+		if !s.Tracked.IsZero() {
 			tracked++
 		}
 		if s.Passes == 0 {

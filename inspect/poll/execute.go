@@ -44,7 +44,8 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 	detached, start := context.WithoutCancel(ctx), i.now()
 	for _, at := range e.LooksBack(i.renewalPeriod(p.ID.Key, p.Token)) {
 		stopped := store.Sleep(ctx, max(0, at-i.now().Sub(start))) != nil
-		if i.lookBack(detached, e); stopped || e.Settled() {
+		i.lookBack(detached, e)
+		if stopped || e.Settled() {
 			break
 		}
 	}
@@ -77,7 +78,8 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 		failingOver = i.lookUp(ctx)
 		p = i.routed(p)
 	}
-	if e, sent = judge.NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now()); !sent {
+	e, sent = judge.NewExecution(p, i.quorum, dryRun, ctx.Err() != nil, i.now())
+	if !sent {
 		return e, false
 	}
 	detached := context.WithoutCancel(ctx)

@@ -214,7 +214,8 @@ func (in *inspection) answered(m *member, a *store.Question) {
 		if a.Sample.Presence == evidence.Absent && in.known[a.Key] == nil && (in.purpose != forStream || len(voters) == 1) {
 			return
 		}
-		if k = in.admit(a.Key); k == nil {
+		k = in.admit(a.Key)
+		if k == nil {
 			return
 		}
 	}

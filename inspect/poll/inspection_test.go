@@ -29,7 +29,8 @@ func (s *scripted) Describe() store.Description {
 }
 
 func (s *scripted) Look(_ context.Context, q store.Request) store.Report {
-	if s.last = q; s.err != nil {
+	s.last = q
+	if s.err != nil {
 		return store.Report{Err: s.err}
 	}
 	return q.AnswerFrom(s.locks, when(time.Now()))
@@ -81,7 +82,8 @@ func TestAServerThatWasAwayIsAskedAnew(t *testing.T) {
 	}{{nil, false}, {errors.New("gone"), false}, {nil, true}, {nil, false}} {
 		server.err = step.err
 		in.launch(t.Context(), in.members[0], job{find: &store.Find{}})
-		if in.settle(t.Context()); server.last.Retry != step.anew || server.last.Find.Anew != step.anew {
+		in.settle(t.Context())
+		if server.last.Retry != step.anew || server.last.Find.Anew != step.anew {
 			t.Errorf("request %d: %+v", n, server.last)
 		}
 	}
@@ -109,7 +111,8 @@ func TestWatchWithThePlainAgenda(t *testing.T) {
 			}
 		}}
 		err := w.run(ctx)
-		if got = slices.Compact(got); !errors.Is(err, context.Canceled) || !slices.Equal(got, []string{"none", "held taken", "expired released", "none"}) || len(in.known) > 0 {
+		got = slices.Compact(got)
+		if !errors.Is(err, context.Canceled) || !slices.Equal(got, []string{"none", "held taken", "expired released", "none"}) || len(in.known) > 0 {
 			t.Errorf("%q, %v; %d keys are left", got, err, len(in.known))
 		}
 	})

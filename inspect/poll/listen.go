@@ -22,7 +22,8 @@ func (w *watch) listen(ctx context.Context) {
 		if m.notices == nil {
 			var own context.Context
 			own, m.unlisten = context.WithCancel(ctx)
-			if m.notices = server.Listen(own, w.wake); m.notices == nil {
+			m.notices = server.Listen(own, w.wake)
+			if m.notices == nil {
 				m.unlisten()
 				continue
 			}

@@ -81,7 +81,8 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	st, f := &m.status, &m.facts
 	m.failures, m.eager, m.refusal = 0, false, ""
 	st.Role, st.Version, st.Eviction, st.Replicas, st.ReplicaLag = f.Role, f.Version, f.Eviction, f.Replicas, f.Lag
-	if st.Peers = nil; f.Peers != nil {
+	st.Peers = nil
+	if f.Peers != nil {
 		st.Peers = *f.Peers
 	}
 	st.Partial, st.NoMonitor = f.Partial(in.layout.Topology), f.NoMonitor
@@ -124,7 +125,8 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	state := judge.NodeDown
 	switch f.Cause {
 	case evidence.NotServing:
-		if m.refusal = f.Text; busy(f.Text) {
+		m.refusal = f.Text
+		if busy(f.Text) {
 			state = judge.NodeDenied
 		}
 	case evidence.Denied:

@@ -70,7 +70,8 @@ func (in *inspection) takeSlotCheck(m *member, check *slotCheck, now time.Time) 
 		began = m.feedBegan
 	}
 	m.rescanning = false
-	if m.unchecked = check.departed == nil; m.unchecked {
+	m.unchecked = check.departed == nil
+	if m.unchecked {
 		return
 	}
 	for _, slot := range check.slots {
@@ -158,7 +159,8 @@ func (in *inspection) showMigrations(s *judge.Snapshot) {
 	}
 	scanned := make(map[string]bool)
 	for n, m := range in.members {
-		if scanned[m.status.Addr] = true; m.unchecked && m.answers() {
+		scanned[m.status.Addr] = true
+		if m.unchecked && m.answers() {
 			mark(n, "did not report its slots after the scan, so locks may be missing")
 		}
 	}

@@ -21,7 +21,8 @@ func (w *watch) followServers(ctx context.Context) {
 	i := w.inspector
 	d := i.deployment
 	due := d.Due(w.hurry)
-	if w.hurry = false; !due {
+	w.hurry = false
+	if !due {
 		w.adopt(d.Layout())
 		return
 	}

@@ -64,7 +64,8 @@ func newEmitter(emit func(time.Time, []*judge.Lock) error, end func()) *emitter 
 		defer close(o.ended)
 		defer end()
 		for p := range o.batches {
-			if o.err = emit(p.at, p.locks); o.err != nil {
+			o.err = emit(p.at, p.locks)
+			if o.err != nil {
 				return
 			}
 			select {

@@ -138,7 +138,8 @@ func (t *table) recall(m *member, names []string) []store.Question {
 	for _, name := range names {
 		a := store.Question{Key: name, Companions: true}
 		if k := t.known[name]; k != nil {
-			if a.Before, a.Known = k.sample(t.place(m, name)); a.Known && a.Before.Presence != evidence.Absent {
+			a.Before, a.Known = k.sample(t.place(m, name))
+			if a.Known && a.Before.Presence != evidence.Absent {
 				continue
 			}
 			a.Key, a.From, a.Twin = k.key, k, k.anyReading()
@@ -167,7 +168,8 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 			continue
 		}
 		a := store.Question{Key: k.key, From: k, Fresh: j.fresh != nil && j.fresh(k), Companions: j.asks == nil || j.asks(k)}
-		if a.Before, a.Known = k.sample(t.place(m, k.key)); !a.Known {
+		a.Before, a.Known = k.sample(t.place(m, k.key))
+		if !a.Known {
 			a.Twin = k.anyReading()
 		}
 		a.Ended = a.Known && a.Before.Presence == evidence.Absent && !a.Fresh

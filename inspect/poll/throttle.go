@@ -54,13 +54,15 @@ type link struct {
 func (t *throttle) enter() (leave func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.active++; t.active == 1 {
+	t.active++
+	if t.active == 1 {
 		t.links = make(map[string]*link)
 	}
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.active--; t.active == 0 {
+		t.active--
+		if t.active == 0 {
 			t.links = nil
 		}
 	}

@@ -61,7 +61,8 @@ func (t *turns) next(now time.Time) []job {
 	if t.layout.Sharded() {
 		shards = len(t.members)
 	}
-	if t.rotation.on = len(t.known) > maxKeysEachPoll*shards; t.rotation.on {
+	t.rotation.on = len(t.known) > maxKeysEachPoll*shards
+	if t.rotation.on {
 		return t.rotate(now, interval, asks)
 	}
 	for _, k := range t.rotation.front {
@@ -76,7 +77,8 @@ func (t *turns) next(now time.Time) []job {
 	}
 	t.rotation = rotation{}
 	for n, m := range t.members {
-		if jobs[n].asks = asks; !m.waits(now) {
+		jobs[n].asks = asks
+		if !m.waits(now) {
 			m.backlog = backlog{}
 		}
 	}
@@ -112,7 +114,8 @@ func (t *turns) unjudged(yield func(*knownKey) bool) {
 func (t *turns) due(p *draft) []*knownKey {
 	t.overdue.now = p.At
 	seen := t.conditions(p.Interval)
-	switch t.all = false; {
+	t.all = false
+	switch {
 	case seen.equal(t.seen):
 	case seen.layout == t.seen.layout && !t.behind && len(t.known) > maxKeysEachPoll:
 		t.behind, p.again = true, true
@@ -128,7 +131,8 @@ func (t *turns) due(p *draft) []*knownKey {
 	t.dropOverdue(p) // first, while only replies have marked keys as changed
 	for len(t.deadlines) > 0 && t.deadlines[0].turn.due <= p.At.Sub(t.began) {
 		k := heap.Pop(&t.deadlines).(*knownKey)
-		if t.mark(k); k.turn.ask {
+		t.mark(k)
+		if k.turn.ask {
 			t.rotation.hurry(k)
 		}
 	}
@@ -153,7 +157,8 @@ func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
 	if k.turn.judged == 0 {
 		k.turn.late = t.overdue.scanned
 	}
-	if k.turn.judged++; before != nil && !t.all {
+	k.turn.judged++
+	if before != nil && !t.all {
 		t.gone = append(t.gone, before)
 	}
 	if r.Lock != nil {
@@ -174,7 +179,8 @@ func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
 
 func (t *turns) finish(p *draft) {
 	t.takeRepeated()
-	if judge.Sort(p.Locks); !t.all {
+	judge.Sort(p.Locks)
+	if !t.all {
 		p.Locks = merge(t.shown, t.gone, p.Locks)
 	}
 	t.gone, p.Scan.Oldest = nil, t.rotation.oldest

@@ -71,7 +71,8 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 						one.Presence, one.Never, one.Reading = evidence.Present, true, rapid.SampledFrom(values).Draw(t, "value")
 					case 3, 4, 5:
 						one.Presence, one.Reading = evidence.Present, values[0]
-						if one.Life = ends[key].Sub(now); one.Life <= 0 {
+						one.Life = ends[key].Sub(now)
+						if one.Life <= 0 {
 							one.Life = life(10 * time.Second)
 							ends[key] = now.Add(one.Life)
 						}
@@ -253,7 +254,8 @@ func TestFallenNodesAreToldFirst(t *testing.T) {
 			t.Fatalf("%s is %s in the end", l.ID.Key, l.State)
 		}
 	}
-	if showTo(s, func(judge.Snapshot) { got = append(got, judge.Snapshot{}) }); len(got) != 3 {
+	showTo(s, func(judge.Snapshot) { got = append(got, judge.Snapshot{}) })
+	if len(got) != 3 {
 		t.Errorf("%d snapshots where nothing is new, want 1", len(got)-2)
 	}
 }
@@ -296,12 +298,14 @@ func TestOutageBetweenTwoSnapshotsHasAllLocksJudged(t *testing.T) {
 	}
 	agenda.compose()
 	now = now.Add(time.Second)
-	if agenda.compose(); agenda.all {
+	agenda.compose()
+	if agenda.all {
 		t.Fatal("all locks were judged although nothing changed")
 	}
 	tell(agenda.inspection, 0, store.Report{Err: errors.New("gone")})
 	tell(agenda.inspection, 0, store.Report{})
-	if agenda.compose(); !agenda.all {
+	agenda.compose()
+	if !agenda.all {
 		t.Error("locks were not judged after the outage")
 	}
 }

@@ -41,7 +41,8 @@ func (m *member) needsAllKeys() bool {
 func (m *member) nextChunk() []*knownKey {
 	n := min(maxKeysEachPoll, len(m.backlog.owed))
 	chunk := slices.Clone(m.backlog.owed[:n])
-	if m.backlog.owed = m.backlog.owed[n:]; len(m.backlog.owed) == 0 {
+	m.backlog.owed = m.backlog.owed[n:]
+	if len(m.backlog.owed) == 0 {
 		m.backlog.owed = nil
 	}
 	return chunk

@@ -64,7 +64,8 @@ func (t *turns) dropOverdue(p *draft) {
 	if count == 0 {
 		return
 	}
-	if o.dropped = p.At; p.At.Sub(o.reported) >= droppedFor {
+	o.dropped = p.At
+	if p.At.Sub(o.reported) >= droppedFor {
 		o.reported = p.At
 		t.history.Add(judge.Event{At: p.At, Kind: judge.Gap, Text: fmt.Sprintf(
 			"locks are acquired faster than the scan budget lets dlock read them; the end of %d or more was not seen", count)})
@@ -80,7 +81,8 @@ func (t *turns) countTombstones(before, after *judge.Lock) {
 	if after != nil && after.State == judge.Expired {
 		t.ended++
 	}
-	if t.history.Tombstone = t.inspector.config.Tombstone; t.ended > maxTombstones {
+	t.history.Tombstone = t.inspector.config.Tombstone
+	if t.ended > maxTombstones {
 		t.history.Tombstone = min(t.history.Tombstone, shortTombstone)
 	}
 }

@@ -100,7 +100,8 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 		}
 		at := 0
 		if t.layout.Sharded() {
-			if at = t.layout.Owner(k.key); at < 0 {
+			at = t.layout.Owner(k.key)
+			if at < 0 {
 				return true
 			}
 		}
@@ -141,7 +142,8 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 		if _, part := t.folds.partOf[k.key]; part {
 			continue // it is read with its lock
 		}
-		if r.oldest = t.askedAt(k); !r.oldest.Before(r.began) {
+		r.oldest = t.askedAt(k)
+		if !r.oldest.Before(r.began) {
 			continue
 		}
 		if !take(k, room) {

@@ -136,11 +136,13 @@ func TestRotationCatchesUp(t *testing.T) {
 	m := s.members[2]
 	m.failures, m.status.NextTry = 1, time.Now().Add(time.Hour)
 	now := time.Now()
-	if s.next(now); m.backlog.owed != nil {
+	s.next(now)
+	if m.backlog.owed != nil {
 		t.Error("a server that waits for its next try is asked about everything")
 	}
 	m.status.NextTry = time.Time{}
-	if s.next(now); len(m.backlog.owed) != maxKeysEachPoll+1000 {
+	s.next(now)
+	if len(m.backlog.owed) != maxKeysEachPoll+1000 {
 		t.Error("a server that comes back is not asked about everything")
 	}
 	m.failures, m.backlog = 0, backlog{}
@@ -150,7 +152,8 @@ func TestRotationCatchesUp(t *testing.T) {
 	if !slices.Equal(m.backlog.owed, keys[:3]) || m.needsAllKeys() {
 		t.Errorf("%q", keysOf(m.backlog.owed))
 	}
-	if m.addToBacklog(make([]*knownKey, maxKeysEachPoll)); m.backlog.owed != nil || !m.needsAllKeys() {
+	m.addToBacklog(make([]*knownKey, maxKeysEachPoll))
+	if m.backlog.owed != nil || !m.needsAllKeys() {
 		t.Error("a server that missed very many is not asked about all")
 	}
 }

@@ -15,7 +15,8 @@ func TestSharingRemarksChangesNoLock(t *testing.T) {
 	for s := range churntest.Snapshots(1, 20) {
 		for _, l := range s.Locks {
 			copied := new(*l)
-			if r.share(copied); !reflect.DeepEqual(copied, l) {
+			r.share(copied)
+			if !reflect.DeepEqual(copied, l) {
 				t.Fatalf("got %+v, want %+v", copied, l)
 			}
 			if l.Has(judge.Stuck) && &copied.Findings[0] != &l.Findings[0] {

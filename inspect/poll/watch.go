@@ -145,7 +145,8 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 			return
 		case r := <-w.replies:
 			up := w.up()
-			if w.absorb(ctx, r); w.up() != up {
+			w.absorb(ctx, r)
+			if w.up() != up {
 				w.show(ctx)
 			}
 		case <-w.wake:
@@ -170,7 +171,8 @@ func (w *watch) skipBackoffs() {
 	defer w.mu.Unlock()
 	w.hurry = true
 	for _, m := range w.members {
-		if m.fresh, m.eager = true, m.busy; !m.busy {
+		m.fresh, m.eager = true, m.busy
+		if !m.busy {
 			m.status.NextTry = time.Time{}
 		}
 	}

@@ -223,7 +223,8 @@ func (t *target) connectAny(ctx context.Context, config *pgx.ConnConfig, passwor
 		if e, ok := errors.AsType[*pgconn.PgError](err); err == nil || ok && slices.Contains([]string{"28P01", "3D000", "42501"}, e.Code) {
 			return conn, err // a rejected password is not sent to further hosts
 		}
-		if failures = append(failures, err); second == nil && errors.Is(err, errNotPreferred) {
+		failures = append(failures, err)
+		if second == nil && errors.Is(err, errNotPreferred) {
 			second = &h
 		}
 	}

@@ -30,7 +30,8 @@ func TestTransactionsThatPollEachOthersLocks(t *testing.T) {
 	}
 	lasting := d.lock(in, "47001")
 	lasting.Findings = slices.Clone(lasting.Findings)
-	if lasting.Findings[0].Severity = inspect.High; lasting.Status() != (inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}) {
+	lasting.Findings[0].Severity = inspect.High
+	if lasting.Status() != (inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}) {
 		t.Errorf("a lasting deadlock is %v", lasting.Status())
 	}
 	if l := d.lock(in, "47002"); len(l.Findings) > 0 || !l.Waiters.Known {

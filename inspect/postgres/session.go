@@ -59,7 +59,8 @@ func (s *session) inTransaction() bool {
 // clearOwnActivity drops what describes dlock instead of the holder. dlock takes no locks, so
 // a session with a lock has dlock's name or query only if a pooler shares the session.
 func (s *session) clearOwnActivity() {
-	if s.pooled = s.ours || s.application == ownName || strings.HasPrefix(s.query, ownQuery); s.pooled {
+	s.pooled = s.ours || s.application == ownName || strings.HasPrefix(s.query, ownQuery)
+	if s.pooled {
 		s.application, s.query = "", ""
 	}
 	if s.ours {
@@ -164,7 +165,8 @@ func (s *session) chain() string {
 		}
 		next := blockers[0]
 		links = append(links, at.awaits.key+", held by "+next.owner())
-		if at = next; at == s {
+		at = next
+		if at == s {
 			links[len(links)-1] += ": a deadlock, which PostgreSQL resolves after deadlock_timeout"
 			break
 		}

@@ -36,7 +36,8 @@ func (r *Recording) change(n, end int, first bool) int {
 		if slices.ContainsFunc(f.Events, func(e inspect.Event) bool { return e.Kind != inspect.Renewed }) {
 			found = n
 		}
-		if n++; n == end || first && found >= 0 {
+		n++
+		if n == end || first && found >= 0 {
 			return errScanned
 		}
 		return nil

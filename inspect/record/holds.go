@@ -68,7 +68,8 @@ func (m *summing) heldBefore(f *Frame) {
 		}
 		m.open[key] = h
 	})
-	if m.early++; f.state.complete || m.early == maxInitialFrames {
+	m.early++
+	if f.state.complete || m.early == maxInitialFrames {
 		m.early = maxInitialFrames
 		m.dropCarried()
 	}

@@ -32,7 +32,8 @@ func (e *encoder) needsReason(ev *inspect.Event, holder string, repeated bool) b
 	read.Reason = impliedReason(read, holder)
 	why := read.Why()
 	if repeated && ev.Reason.Cause == 0 && why.FromToken == "" && ev.Reason.FromToken != "" {
-		if e.spareTokens--; e.spareTokens < 0 {
+		e.spareTokens--
+		if e.spareTokens < 0 {
 			why.FromToken = ev.Reason.FromToken
 		}
 	}

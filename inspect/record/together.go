@@ -56,7 +56,8 @@ func (c *clock) nearest(moment time.Time, step int, find finder) (at time.Time, 
 		if len(c.players) > 1 && p.rec.Time(n).Compare(moment) == step {
 			n -= step
 		}
-		if n = find(p.rec, n, step); n >= 0 && (!found || at.Compare(p.rec.Time(n)) == step) {
+		n = find(p.rec, n, step)
+		if n >= 0 && (!found || at.Compare(p.rec.Time(n)) == step) {
 			at, found = p.rec.Time(n), true
 		}
 	}

@@ -129,14 +129,16 @@ func (t *tuple[T]) optional() codec[*T] {
 	return codec[*T]{
 		same: func(a, b *T) bool { return a == b || a != nil && b != nil && t.same(a, b) },
 		write: func(e *encoder, o *line, v *T) {
-			if o.open('['); v == nil {
+			o.open('[')
+			if v == nil {
 				o.close(']')
 				return
 			}
 			t.writeRest(e, o, v)
 		},
 		read: func(s *state, in *scanner) (v *T) {
-			if in.need('['); !in.eat(']') {
+			in.need('[')
+			if !in.eat(']') {
 				v = new(T)
 				t.readRest(s, in, v, true)
 			}

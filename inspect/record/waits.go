@@ -119,7 +119,8 @@ func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
 			if w.Since.IsZero() || w.Since.After(at) {
 				stay.From, stay.Before = at, true
 			}
-			if q.Named++; stay.From.Before(q.From) {
+			q.Named++
+			if stay.From.Before(q.From) {
 				q.From = stay.From
 			}
 		}
@@ -164,7 +165,8 @@ func (q *queue) keep(stay Hold) {
 
 func (m *summing) endWait(q *queue, at time.Time) {
 	q.see(nil, m.open[q.Key], at)
-	if q.Over = true; !q.Cut {
+	q.Over = true
+	if !q.Cut {
 		q.To = at
 	}
 	m.keepWait(q)

@@ -59,7 +59,8 @@ func (p *probe) askSize(ctx context.Context, c *cost, questions []*question) err
 		if !q.Sample.IdleAsked {
 			p.readIdle(q, at)
 		}
-		if q.length = p.number(q, collections[q.collection].size, q.size, at); q.length == 0 {
+		q.length = p.number(q, collections[q.collection].size, q.size, at)
+		if q.length == 0 {
 			q.Sample.Presence, q.collection = evidence.Absent, ""
 		}
 		q.bytes = p.number(q, "MEMORY", q.memory, at)
@@ -255,11 +256,13 @@ func readItemList(reply any, pairs bool) ([]dialect.Item, bool) {
 	items := make([]dialect.Item, 0, len(list)/step)
 	for n := 0; n < len(list); n += step {
 		var i dialect.Item
-		if i.Name, ok = list[n].(string); !ok {
+		i.Name, ok = list[n].(string)
+		if !ok {
 			return nil, false
 		}
 		if pairs {
-			if i.Value, ok = list[n+1].(string); !ok {
+			i.Value, ok = list[n+1].(string)
+			if !ok {
 				return nil, false
 			}
 		}

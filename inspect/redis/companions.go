@@ -68,7 +68,8 @@ func (p *probe) checkCompanions(ctx context.Context, c *cost, rest []evidence.Si
 				// An empty value may also mean a deleted key, which shows when it is read as a lock.
 				locks = append(locks, one.Key)
 			default:
-				if one.Type = e.Type; e.Type != "" {
+				one.Type = e.Type
+				if e.Type != "" {
 					p.companions.add(one.Key, p.Now())
 				}
 				companions = append(companions, one)

@@ -145,7 +145,8 @@ func (p *probe) countOthers(ctx context.Context, s *scanState, f *store.Find, li
 		scans[db.Number] = one
 		for !failed() && !start.Before(one.due) && spent < limit.Server && p.Now().Sub(start) < limit.Wall {
 			took, err := p.countPage(ctx, f, db.Number, one)
-			if spent += took; err != nil {
+			spent += took
+			if err != nil {
 				kind := node.Classify(err)
 				c.retry, c.denied, c.scans = start.Add(factsAge), kind == node.Forbidden || kind == node.Refused, nil
 				*one = count{}
@@ -202,7 +203,8 @@ func (p *probe) countPage(ctx context.Context, f *store.Find, db int, one *count
 	}
 	c.rtt = min(c.rtt, received.Sub(sent))
 	took = max(pageFloor, c.costs.Charge(received.Sub(sent)-c.rtt, stalls.Take()))
-	if one.cursor, one.spent = cursor, one.spent+took; cursor == 0 {
+	one.cursor, one.spent = cursor, one.spent+took
+	if cursor == 0 {
 		rest := max(f.Interval, time.Duration(float64(one.spent)/f.Budget))
 		*one = count{last: one.found, complete: true, due: received.Add(rest)}
 	}

@@ -199,7 +199,8 @@ func (d *deployment) LookUp(ctx context.Context, healthy []string) (changed bool
 		return false // cancelled, or a later lookup has finished first
 	}
 	d.asked, d.stale = start, false
-	if d.failed++; slices.ContainsFunc(found, func(all []node.Primary) bool { return len(all) > 0 }) {
+	d.failed++
+	if slices.ContainsFunc(found, func(all []node.Primary) bool { return len(all) > 0 }) {
 		d.failed = 0
 	}
 	before := d.layout

@@ -109,7 +109,8 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	}, "time")
 	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")
 	// Only Redlock nodes have a restart marker.
-	if f.Marker = (evidence.Marker{}); p.of.topology == evidence.Redlock {
+	f.Marker = (evidence.Marker{})
+	if p.of.topology == evidence.Redlock {
 		key, read := lockcore.NodeKey(p.Prefix), func(reply any) { f.Marker = readMarker(reply) }
 		if p.allowed("GETRANGE") {
 			ask("GETRANGE", read, "getrange", key, 0, maxCompanionValue)
@@ -122,7 +123,8 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 		text, _ := reply.(string)
 		readInfo(&f, text)
 	}, "info")
-	if f.Flushes.Known = false; p.allowed("INFO") { // a proxy may reject only this section
+	f.Flushes.Known = false
+	if p.allowed("INFO") { // a proxy may reject only this section
 		stats := b.ask(ctx, "info", "commandstats")
 		answers = append(answers, func() { f.Flushes = readFlushes(stats.Val()) })
 	}
@@ -213,7 +215,8 @@ func flushedBetween(before, after *evidence.Facts, db int) bool {
 	alone := true
 	for i, f := range []*evidence.Facts{before, after} {
 		for _, d := range *cmp.Or(f.Databases, new([]evidence.Database)) {
-			if alone = alone && d.Number == db; d.Number == db {
+			alone = alone && d.Number == db
+			if d.Number == db {
 				keys[i] = d.Keys
 			}
 		}

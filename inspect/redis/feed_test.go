@@ -67,7 +67,8 @@ func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
 	for _, waited := range []time.Duration{0, 2 * store.StaleAfter} {
 		feed.batches = make(chan report, 1)
 		r := report{Report: store.Report{Answers: []store.Question{{Key: "lock:0"}, {Key: "lock:1"}}}}
-		if feed.ask(t.Context(), &r); r.Err != nil {
+		feed.ask(t.Context(), &r)
+		if r.Err != nil {
 			t.Fatal(r.Err)
 		}
 		r.at = r.at.Add(-waited)

@@ -22,7 +22,8 @@ func TestAPromotionIsNoRestart(t *testing.T) {
 		"nonsense":                  {"role:master master_replid2:none", false},
 	} {
 		var f evidence.Facts
-		if readInfo(&f, strings.ReplaceAll(c.info, " ", "\r\n")); f.Promoted != c.want {
+		readInfo(&f, strings.ReplaceAll(c.info, " ", "\r\n"))
+		if f.Promoted != c.want {
 			t.Errorf("%s: promoted is %v", what, f.Promoted)
 		}
 	}

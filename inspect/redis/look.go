@@ -105,20 +105,24 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 		s = new(newScan(p, f.Match, f.Budget))
 		s.Cursor, s.survey, s.giveUp, s.discover = s, f.Survey, f.GiveUp, f.Discover
 	}
-	if s.budget = f.Budget; f.Anew {
+	s.budget = f.Budget
+	if f.Anew {
 		s.abandon()
 	}
 	names, companions, err := p.discover(ctx, r, s, f, q.Retry)
-	if r.Progress, r.Companions = new(s.Progress), companions; err != nil {
+	r.Progress, r.Companions = new(s.Progress), companions
+	if err != nil {
 		return err
 	}
-	if r.GaveUp = s.givesUp(names); r.GaveUp {
+	r.GaveUp = s.givesUp(names)
+	if r.GaveUp {
 		r.Companions = nil
 		return nil
 	}
 	found, others := f.Sort(names)
 	s.screen.attachSamples(found)
-	if r.Others = others; len(r.Answers) == 0 {
+	r.Others = others
+	if len(r.Answers) == 0 {
 		r.Answers = found // avoids copying up to a million
 		return nil
 	}

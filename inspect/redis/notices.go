@@ -75,8 +75,10 @@ func (n *notices) take(channel, message string, matches func(key string) bool, n
 	event := message
 	if !strings.HasPrefix(channel, keyevent) {
 		n.keyspace = true
-	} else if key, event = event, key; n.keyspace {
+	} else if n.keyspace {
 		return "", false
+	} else {
+		key, event = event, key
 	}
 	if event == "keymiss" || !matches(key) { // our own reads cause misses
 		return "", false
@@ -125,7 +127,8 @@ func (l listener) About(keys []string) {
 func (l listener) Pick(most int, into map[string]struct{}) (more bool) {
 	l.with(func(t *tracker) {
 		for key := range t.written {
-			if more = len(into) >= most; more {
+			more = len(into) >= most
+			if more {
 				return
 			}
 			into[key] = struct{}{}

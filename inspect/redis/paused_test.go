@@ -11,7 +11,8 @@ func TestInfoTellsOfPausedWrites(t *testing.T) {
 	for info, want := range map[string]bool{"paused_actions:write": true, "paused_actions:all": true, "paused_actions:none": false, "role:master": false} {
 		f.Paused = !want
 		clearInfo(&f)
-		if readInfo(&f, info+"\r\n"); f.Paused != want {
+		readInfo(&f, info+"\r\n")
+		if f.Paused != want {
 			t.Errorf("%s: paused is %v", info, f.Paused)
 		}
 	}

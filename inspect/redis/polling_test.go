@@ -56,7 +56,8 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 				Idle: uint32(now.Unix() - accessed.Unix()), Touched: trip, IdleAsked: true,
 			}
 			q.idle, q.lastTouch = new(redis.Cmd), q.Sample.TouchedAt()
-			if new(probe).decideRead(q); q.read {
+			new(probe).decideRead(q)
+			if q.read {
 				accessed, q.Sample.Read, q.Sample.Reading = now, trip, reading
 			}
 			last[n] = q.Sample.Succeeds(q.Before)
@@ -64,7 +65,8 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 				first = at
 			}
 			if first != 0 {
-				if samples++; last[n].Polled() {
+				samples++
+				if last[n].Polled() {
 					polled++
 				}
 			}

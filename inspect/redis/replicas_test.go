@@ -14,7 +14,8 @@ func TestInfoNamesReplicas(t *testing.T) {
 	if f.Peers == nil || !slices.Equal(*f.Peers, want) {
 		t.Errorf("replicas %v, want %v", f.Peers, want)
 	}
-	if clearInfo(&f); f.Peers != nil {
+	clearInfo(&f)
+	if f.Peers != nil {
 		t.Errorf("replicas of an earlier reply remain: %v", *f.Peers)
 	}
 }

@@ -25,7 +25,8 @@ func (p *probe) decideRead(q *question) {
 		s.Idle, s.Touched, s.IdleAsked = b.Idle, b.Touched, b.IdleAsked
 	}
 	if q.Fresh || !unchanged || !held && outdated(b, q.Sample, q.Key, q.keys) || p.worthReading(b, q.Sample.Sent()) {
-		if q.read = true; q.idle == nil {
+		q.read = true
+		if q.idle == nil {
 			s.Idle, s.Touched, s.IdleAsked = 0, nil, false // the idle time is read with the value
 			q.routine = unchanged && !q.Fresh && !q.idleIsRecent
 		}

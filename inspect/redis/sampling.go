@@ -165,7 +165,8 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 				typeChanged = append(typeChanged, q)
 			}
 		}
-		if reads = typeChanged; len(reads) == 0 {
+		reads = typeChanged
+		if len(reads) == 0 {
 			break
 		}
 	}

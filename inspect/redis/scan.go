@@ -89,7 +89,8 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		s.pages, s.visited = 0, 0
 		s.screen.begin(start)
 		if !s.shared {
-			if s.seen, s.spare = s.spare, nil; s.seen == nil {
+			s.seen, s.spare = s.spare, nil
+			if s.seen == nil {
 				s.seen = store.NewNameSet()
 			}
 		}
@@ -162,7 +163,8 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		if s.Passes == 0 && !s.shared {
 			s.Names = s.seen.Len()
 		}
-		if s.cursor = cursor; s.Cut || cursor == 0 {
+		s.cursor = cursor
+		if s.Cut || cursor == 0 {
 			s.finish()
 			return found, nil
 		}
@@ -219,7 +221,8 @@ func (p *probe) discovers(name string) bool {
 func (s *scanState) finish() {
 	s.running = false
 	s.Passes++
-	if s.Unread = s.screen.unread; s.surveying {
+	s.Unread = s.screen.unread
+	if s.surveying {
 		s.Others, s.surveyed = s.others, s.started
 	}
 	if !s.shared {

@@ -85,14 +85,16 @@ func (s *screen) admit(one *candidate, of *dialect.Libraries) bool {
 		return false
 	}
 	if of.Hints(one.name) || of.IsUsed(one.name) {
-		if one.rank = hinted; dialect.SaysLock(one.name) {
+		one.rank = hinted
+		if dialect.SaysLock(one.name) {
 			one.rank = calledLock
 		}
 	}
 	if s.missed[one.rank] >= maxMisses {
 		return false
 	}
-	if one.firstOfFamily = bounded && misses == 0; one.firstOfFamily {
+	one.firstOfFamily = bounded && misses == 0
+	if one.firstOfFamily {
 		for n, clan := range one.clans {
 			if s.misses[mix(clan, uint64(one.rank))] >= familiesOfClan[n] {
 				return false
@@ -140,7 +142,8 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 				rest = append(rest, one)
 			}
 		}
-		if waiting = rest; len(admitted) == 0 {
+		waiting = rest
+		if len(admitted) == 0 {
 			break
 		}
 		if admitted, err = p.screenTTLs(ctx, c, s, admitted); err != nil {

@@ -27,7 +27,8 @@ func groupsOf(name string) nameGroups {
 		n := i - from
 		longWord, shortWord := n >= 4 && !hex, n > 0 && n < 4 && !digit(i)
 		if longWord || shortWord {
-			if family, last = mix(family, word), word; first == 0 {
+			family, last = mix(family, word), word
+			if first == 0 {
 				first = word
 			} else if second == 0 {
 				second = word

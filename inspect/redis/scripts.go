@@ -57,7 +57,8 @@ func (p *probe) askScripts(ctx context.Context, c *cost, questions []*question) 
 		if q.Sample.Presence != evidence.Present || r.Recognised() == unchanged || !r.Ambiguous() {
 			continue
 		}
-		if q.Sample.Reading = r.Refined(r.Decoded().Narrow(known.ran)); q.Sample.Reading == r {
+		q.Sample.Reading = r.Refined(r.Decoded().Narrow(known.ran))
+		if q.Sample.Reading == r {
 			unchanged = r.Recognised()
 		}
 	}

@@ -39,7 +39,8 @@ func (d *delayedPages) ProcessPipelineHook(redis.ProcessPipelineHook) redis.Proc
 			return nil
 		}
 		delay, cursor := d.delays[0], "1"
-		if d.delays = d.delays[1:]; len(d.delays) == 0 {
+		d.delays = d.delays[1:]
+		if len(d.delays) == 0 {
 			cursor = "0"
 		}
 		time.Sleep(delay.server)

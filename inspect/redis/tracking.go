@@ -113,7 +113,8 @@ func (t *tracker) receive(ctx context.Context, n *node.Node, interest node.Inter
 func (t *tracker) confirm(l *node.Listener) (why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.tracks, t.subscribed = l.Tracks, len(l.Patterns) > 0; t.why != "" || !t.tracks && !t.subscribed {
+	t.tracks, t.subscribed = l.Tracks, len(l.Patterns) > 0
+	if t.why != "" || !t.tracks && !t.subscribed {
 		return trackingRefused
 	}
 	t.started, t.since = t.now(), t.now()

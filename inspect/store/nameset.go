@@ -70,7 +70,8 @@ func (o *NameSet) put(h uint64) bool {
 		return false
 	}
 	o.slots[at] = h
-	if o.used++; 2*o.used > len(o.slots) {
+	o.used++
+	if 2*o.used > len(o.slots) {
 		before := o.slots
 		o.slots = make([]uint64, 2*len(before))
 		for _, h := range before {

@@ -18,7 +18,8 @@ func TestOnce(t *testing.T) {
 				t.Fatalf("%s is not new, or new twice: %d names", name, o.Len())
 			}
 		}
-		if o.Reset(); o.Len() != 0 {
+		o.Reset()
+		if o.Len() != 0 {
 			t.Fatalf("%d names are left", o.Len())
 		}
 	}

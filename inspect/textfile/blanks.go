@@ -24,7 +24,8 @@ func (l *blankLimiter) Read(b []byte) (int, error) {
 		return 0, errBlankRun
 	}
 	n, err := l.r.Read(b)
-	if l.run += n; len(bytes.TrimLeft(b[:n], " \t\r\n"+Padding)) > 0 {
+	l.run += n
+	if len(bytes.TrimLeft(b[:n], " \t\r\n"+Padding)) > 0 {
 		l.run = 0
 	}
 	return n, err

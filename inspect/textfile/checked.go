@@ -32,7 +32,8 @@ func (c *Checked) Read(b []byte) (int, error) {
 	}
 	for c.rest = append(c.rest, b[:n]...); utf8.FullRune(c.rest); {
 		r, size := utf8.DecodeRune(c.rest)
-		if c.bad = r == utf8.RuneError && size == 1; c.bad {
+		c.bad = r == utf8.RuneError && size == 1
+		if c.bad {
 			break
 		}
 		c.good, c.rest = c.good+int64(size), c.rest[size:]

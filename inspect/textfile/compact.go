@@ -43,7 +43,8 @@ func Compact(w io.Writer, r io.Reader, beginsLine func([]byte) bool) (read int64
 		case c == '{':
 			depth++
 		case c == '}' && depth > 0:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				_ = out.WriteByte(c) // the next write has the same error
 				c = '\n'
 			}

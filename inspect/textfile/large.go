@@ -138,7 +138,8 @@ func Copy(text io.Reader, pass func(io.Writer, io.Reader) (int64, error)) (s *Sc
 	}
 	limited := &io.LimitedReader{R: text, N: maxCopySize}
 	_, err = pass(struct{ io.Writer }{s}, limited) // hides ReadFrom, which would bypass Scratch.Write
-	switch cut = errors.Is(err, io.ErrUnexpectedEOF); {
+	cut = errors.Is(err, io.ErrUnexpectedEOF)
+	switch {
 	case limited.N == 0:
 		err = fmt.Errorf("it contains more than %d GiB of text", maxCopySize>>30)
 	case err == nil || cut:

@@ -79,7 +79,8 @@ func (p *pasted) Read(b []byte) (n int, err error) {
 		case c == '\x1b' && p.skipColour():
 			continue
 		case c == '"' && p.inCell:
-			if p.inCell = skip(p.in, `"`); !p.inCell {
+			p.inCell = skip(p.in, `"`)
+			if !p.inCell {
 				continue
 			}
 		}

@@ -69,7 +69,8 @@ func (t *table) groupOf(key string) *group {
 	name := dialect.GroupOf(key)
 	g := t.groups[name]
 	if g == nil {
-		if g = new(group); len(t.groups) < maxCached {
+		g = new(group)
+		if len(t.groups) < maxCached {
 			t.groups[name] = g
 		}
 	}

@@ -214,7 +214,8 @@ func (p *parser) command(l line, partial bool) (whole bool) {
 		}
 		if target := p.table.find(l.db, args[i], e.kind); target != nil {
 			o := &op{lock: target, kind: e.kind, at: l.at, until: e.until, client: parseClient(l.source), member: e.member, atomic: p.inMulti[l.source] > 0}
-			if o.joint = step == 2 && len(args) > 2; (!whole || o.client.addr == "") && target.isLock() {
+			o.joint = step == 2 && len(args) > 2
+			if (!whole || o.client.addr == "") && target.isLock() {
 				p.unreadable++
 			}
 			if e.value != nil {

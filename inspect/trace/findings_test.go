@@ -138,7 +138,8 @@ func TestReadingsBridgeGaps(t *testing.T) {
 		r := New(Config{})
 		sample(t, r, 1, "200 1 SET k $A NX PX 1000")
 		r.Observe([]Reading{read(1001, tokenA, 1200)})
-		if sample(t, r, c.second, c.rows, c.reading); found(r) != c.want {
+		sample(t, r, c.second, c.rows, c.reading)
+		if found(r) != c.want {
 			t.Errorf("%s: %q, want %q", c.name, found(r), c.want)
 		}
 	}

@@ -30,7 +30,8 @@ func TestAFirstHoldThatEndsEarly(t *testing.T) {
 		{"a waiter gives up", every(200, 0, 400, holdsA) + "600 " + failsA + "700 " + holdsB + "800 " + releasesB, ""},
 	} {
 		r := replayed(t, c.rows+"; 20000 9 PING")
-		if checkInvariants(t, r); found(r) != c.want {
+		checkInvariants(t, r)
+		if found(r) != c.want {
 			t.Errorf("%s: %q, want %q", c.name, found(r), c.want)
 		}
 		if all, _ := r.Findings(); len(all) > 0 && !strings.HasPrefix(all[0].Evidence[0].Text, "probably acquired") {
@@ -68,7 +69,8 @@ func TestAFailedReleaseAloneShowsNoCause(t *testing.T) {
 func TestALibrarysConstantIsNoBugOnASelectedKey(t *testing.T) {
 	for key, want := range map[string]string{"framework/schedule-" + strings.Repeat("5d02c1f08a", 4): "", "billing:run": "constant-value confirmed"} {
 		r := New(Config{IsLock: func(string) bool { return true }})
-		if sample(t, r, 1, "0 9 DEL "+key+";"+every(100, 100, 800, "1 SET "+key+" 1 NX EX 86400", "1 DEL "+key)); found(r) != want {
+		sample(t, r, 1, "0 9 DEL "+key+";"+every(100, 100, 800, "1 SET "+key+" 1 NX EX 86400", "1 DEL "+key))
+		if found(r) != want {
 			t.Errorf("%s: %q, want %q", key, found(r), want)
 		}
 	}

@@ -19,7 +19,8 @@ func TestTheFailedReleaseOfALostHoldIsNoOverrun(t *testing.T) {
 		{"a hold that nothing saw", "0 9 PING", false, false, "overrun suspected"},
 	} {
 		r := New(Config{})
-		if sample(t, r, 1, c.first); c.read {
+		sample(t, r, 1, c.first)
+		if c.read {
 			r.Observe([]Reading{read(3000, "", 0)})
 		}
 		if c.polled {
@@ -27,7 +28,8 @@ func TestTheFailedReleaseOfALostHoldIsNoOverrun(t *testing.T) {
 		}
 		// More holds follow than the history keeps, and the client comes back on another port.
 		sample(t, r, 5, every(20, 4100, 4900, holdsB, releasesB))
-		if sample(t, r, 11, "10200 1:7 EVAL call('del') 1 k $A | get k"); found(r) != c.want {
+		sample(t, r, 11, "10200 1:7 EVAL call('del') 1 k $A | get k")
+		if found(r) != c.want {
 			t.Errorf("%s: %q, want %q", c.name, found(r), c.want)
 		}
 	}

@@ -148,7 +148,8 @@ func (l *lock) drop(meets func(*hold) bool) {
 		if !meets(h) {
 			return false
 		}
-		if h.next = nil; h.stored() {
+		h.next = nil
+		if h.stored() {
 			l.end(h, ending{state: Unknown, ended: max(h.start, l.table.period.now)})
 			l.noteEarlyEnd(h.token.String())
 		}
@@ -170,7 +171,8 @@ func (l *lock) insert(h *hold, member bool) {
 		if other.stored() {
 			return !member
 		}
-		if ended++; other.next == nil && other.ended <= h.start+edge {
+		ended++
+		if other.next == nil && other.ended <= h.start+edge {
 			other.next = h
 		}
 		return false

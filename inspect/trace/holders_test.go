@@ -51,7 +51,8 @@ func TestWhoHoldsAndWaits(t *testing.T) {
 	} {
 		r := New(Config{})
 		sample(t, r, 1, c.rows)
-		if r.Observe([]Reading{read(1010, c.stored, c.expiry)}); clients(r) != c.want {
+		r.Observe([]Reading{read(1010, c.stored, c.expiry)})
+		if clients(r) != c.want {
 			t.Errorf("%s: %q, want %q", c.name, clients(r), c.want)
 		}
 	}
@@ -74,7 +75,8 @@ func TestANameLastsAsLongAsItsHold(t *testing.T) {
 		{"7500 9 PING", "1", 17000, ""},
 	} {
 		sample(t, r, i+1, step.rows)
-		if r.Observe([]Reading{read(1000*i+1001, step.stored, step.expiry)}); clients(r) != step.want {
+		r.Observe([]Reading{read(1000*i+1001, step.stored, step.expiry)})
+		if clients(r) != step.want {
 			t.Errorf("sample %d: %q, want %q", i+1, clients(r), step.want)
 		}
 	}
@@ -117,11 +119,13 @@ func TestRefusedAttemptsAreNoAcquisitions(t *testing.T) {
 	// A slow client cleans up before the sample's reading, and then in a sample without one.
 	slow := New(Config{})
 	sample(t, slow, 1, "1 2 SET k $B NX PX 30000; 40 2 DELEX k IFEQ $B", read(60, "", 600000))
-	if sample(t, slow, 2, "1001 2 SET k $B NX PX 30000; 1040 2 DELEX k IFEQ $B"); slow.Locks()[0].Acquisitions != 0 {
+	sample(t, slow, 2, "1001 2 SET k $B NX PX 30000; 1040 2 DELEX k IFEQ $B")
+	if slow.Locks()[0].Acquisitions != 0 {
 		t.Errorf("a slow client: %+v", slow.Locks())
 	}
 	r := New(Config{})
-	if sample(t, r, 1, "100 2 SET k $B NX PX 30000; 101 2 DEL k", read(5, "", 600000)); r.Locks()[0].Acquisitions != 0 {
+	sample(t, r, 1, "100 2 SET k $B NX PX 30000; 101 2 DEL k", read(5, "", 600000))
+	if r.Locks()[0].Acquisitions != 0 {
 		t.Errorf("DEL: %+v", r.Locks())
 	}
 }
@@ -137,7 +141,8 @@ func TestWaitedIsTheSampledPartOfAWait(t *testing.T) {
 	} {
 		r := New(Config{})
 		sample(t, r, 1, "100 2 SET k $B NX EX 10")
-		if sample(t, r, c.second, c.rows); r.Locks()[0].Waited != time.Second {
+		sample(t, r, c.second, c.rows)
+		if r.Locks()[0].Waited != time.Second {
 			t.Errorf("%s: %+v", name, r.Locks())
 		}
 	}

@@ -27,7 +27,8 @@ func parseLine(text string) (l line, ok bool) {
 			return l, false
 		}
 		stamp := text[max(0, from+i-stampLength) : from+i]
-		if from += i + len(" ["); len(stamp) < stampLength || stamp[10] != '.' {
+		from += i + len(" [")
+		if len(stamp) < stampLength || stamp[10] != '.' {
 			continue
 		}
 		seconds, ok1 := parseNumber(stamp[:10])

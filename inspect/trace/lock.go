@@ -166,7 +166,8 @@ func (l *lock) settle(now instant, must bool) bool {
 	if first != nil && !must && first.last <= l.vacant+edge && now < first.until-edge {
 		return false
 	}
-	if l.vacant, l.content = 0, guessed; first != nil {
+	l.vacant, l.content = 0, guessed
+	if first != nil {
 		l.promote(first, guessed, false)
 	}
 	return first != nil
@@ -197,7 +198,8 @@ func (l *lock) apply(o *op) {
 			l.renew(l.prove(o), o)
 		}
 	case opRelease:
-		if l.scripted = true; l.meetsSuccessor(o) {
+		l.scripted = true
+		if l.meetsSuccessor(o) {
 			l.delete(o)
 		} else {
 			l.release(l.prove(o), o)
@@ -212,7 +214,8 @@ func (l *lock) apply(o *op) {
 		l.data = l.data || o.kind == opData
 		l.forget()
 	}
-	if l.last = o.at; o.kind >= opTake {
+	l.last = o.at
+	if o.kind >= opTake {
 		l.changed = o.at
 	}
 	l.checkOutcomes(o.at)
@@ -279,7 +282,8 @@ func (l *lock) countRefusal(h *hold, o *op) {
 func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
 	l.assumeFirstHold(w)
 	h := &hold{token: w.token, client: w.client, evidence: acquired, at: w.last, start: w.last, startSeen: true, until: w.until, since: w.last}
-	if l.endWait(w); success == guessed {
+	l.endWait(w)
+	if success == guessed {
 		h.guessed, h.wait = true, w
 	}
 	l.failures = max(0, l.failures-1)
@@ -328,7 +332,8 @@ func (l *lock) retract(h *hold) {
 		l.traceOf(l.db).Retract(l.key, h.entry)
 	}
 	l.history = slices.DeleteFunc(l.history, func(other *hold) bool { return other == h })
-	if l.content = unknown; h.wait != nil {
+	l.content = unknown
+	if h.wait != nil {
 		l.countAcquisition(h.client, -1)
 		l.failures++
 		h.wait.over, h.wait.result, l.waits = false, undecided, append(l.waits, h.wait)
@@ -407,7 +412,8 @@ func (l *lock) prove(o *op) *hold {
 		h = &hold{token: w.token, start: o.at, client: w.client, evidence: tried, at: w.last}
 	case h != nil:
 	case current != nil && !o.member && !current.guessed && !otherHold:
-		if h = current; h.token.class == noToken {
+		h = current
+		if h.token.class == noToken {
 			h.token = o.tokens[0]
 		}
 	default:

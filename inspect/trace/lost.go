@@ -47,7 +47,8 @@ func (l *lock) vanished(h *hold, o *op) bool {
 		return false
 	}
 	l.end(h, ending{state: Lost, ended: max(h.start, h.at), cause: unexplained, noticed: o.at})
-	if h.doubtful = h.spansGap(); h.doubtful {
+	h.doubtful = h.spansGap()
+	if h.doubtful {
 		h.cause = interrupted
 	}
 	return true
@@ -68,7 +69,8 @@ func (l *lock) reportLoss(h *hold, o *op, action string) {
 	}
 	text := lossTexts[h.cause]
 	f.Summary = fmt.Sprintf(text.summary, h.client.name())
-	if f.describeHold(h, h.client); h.cause == flushed {
+	f.describeHold(h, h.client)
+	if h.cause == flushed {
 		f.step(h.ended, h.by, "flushed the database")
 	}
 	if second != nil {

@@ -73,7 +73,8 @@ func TestOutcomes(t *testing.T) {
 		{"EVAL_RO", free + "200 " + holdsA + "300 3 EVAL_RO x 1 k | get k; 1500 " + failsA, "overrun confirmed"},
 	} {
 		r := replayed(t, c.rows+"; 20000 9 PING")
-		if checkInvariants(t, r); found(r) != c.want {
+		checkInvariants(t, r)
+		if found(r) != c.want {
 			t.Errorf("%s: %q, want %q", c.name, found(r), c.want)
 		}
 	}
@@ -98,13 +99,15 @@ func TestAFlagThatAnyHostClearsIsNoBug(t *testing.T) {
 
 func TestHoldsFromBeforeTheFirstSample(t *testing.T) {
 	r := New(Config{})
-	if sample(t, r, 1, "300 "+holdsB+"301 2 DEL k", read(5, "", 600_000)); found(r) != "foreign-release likely" {
+	sample(t, r, 1, "300 "+holdsB+"301 2 DEL k", read(5, "", 600_000))
+	if found(r) != "foreign-release likely" {
 		t.Errorf("a DEL after a refused attempt: %q", found(r))
 	}
 	for shared, want := range map[string]string{"": "foreign-release likely", "700 " + holdsA + "710 1 SET k $C NX PX 1000; 720 1 DEL k": ""} {
 		r = New(Config{})
 		sample(t, r, 1, "0 9 DEL k;"+every(100, 100, 400, holdsA, "1 DEL k")+shared)
-		if sample(t, r, 9, "8300 "+holdsB+"8301 2 DEL k", read(8005, "", 8900)); found(r) != want {
+		sample(t, r, 9, "8300 "+holdsB+"8301 2 DEL k", read(8005, "", 8900))
+		if found(r) != want {
 			t.Errorf("the same on a hold that began in a gap, after %q: %q", shared, found(r))
 		}
 	}
@@ -130,10 +133,12 @@ func TestAPolledExpiryBridgesAGap(t *testing.T) {
 		r := New(Config{})
 		sample(t, r, 1, "200 "+holdsA)
 		r.Observe([]Reading{read(1001, tokenA, 1200)})
-		if r.Observe([]Reading{read(1500, "", 0)}); polled {
+		r.Observe([]Reading{read(1500, "", 0)})
+		if polled {
 			r.ConfirmExpiry(0, "lock:k", TokenHash(tokenA), at(1210))
 		}
-		if sample(t, r, 3, "2500 1 DEL k", read(2005, "", 0)); found(r) != want {
+		sample(t, r, 3, "2500 1 DEL k", read(2005, "", 0))
+		if found(r) != want {
 			t.Errorf("%q, want %q", found(r), want)
 		}
 	}
@@ -143,7 +148,8 @@ func TestAStaleTokenIsNoLoss(t *testing.T) {
 	r := New(Config{})
 	sample(t, r, 1, "900 2 SET k $B NX PX 9000")
 	r.Observe([]Reading{read(1001, tokenA, 9950)}) // the expiry is already that of the next holder
-	if sample(t, r, 2, "1100 "+releasesB, read(1005, "", 9950)); found(r) != "" {
+	sample(t, r, 2, "1100 "+releasesB, read(1005, "", 9950))
+	if found(r) != "" {
 		t.Error(found(r))
 	}
 }

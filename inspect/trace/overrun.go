@@ -164,7 +164,8 @@ func (l *lock) reportOverrun(h *hold, o *op, action string, confidence Confidenc
 	if action != "" {
 		l.settle(o.at, true)
 		l.reportCycle(h, o)
-		if second = h.next; l.current().overlap(o.at) > second.overlap(o.at) {
+		second = h.next
+		if l.current().overlap(o.at) > second.overlap(o.at) {
 			second = l.current()
 		}
 		overlap = second.overlap(o.at)
@@ -179,7 +180,8 @@ func (l *lock) reportOverrun(h *hold, o *op, action string, confidence Confidenc
 		return
 	}
 	f.Overlap = overlap
-	switch f.Summary = fmt.Sprintf("The lock expired while %s still used it.", o.client.name()); {
+	f.Summary = fmt.Sprintf("The lock expired while %s still used it.", o.client.name())
+	switch {
 	case action == "":
 		f.Summary = ExpirySummary(h.client.addr, second.client.addr)
 	case second == nil:
@@ -192,11 +194,13 @@ func (l *lock) reportOverrun(h *hold, o *op, action string, confidence Confidenc
 	if second != nil {
 		f.describeHold(second, second.client)
 	}
-	if f.Fix = ExpiryFix; action == "" {
+	f.Fix = ExpiryFix
+	if action == "" {
 		return
 	}
 	f.step(o.at, o.client, fmt.Sprintf("%s, %s after the expiry", action, brief(max(0, late))))
-	if f.Fix = renewalFix; h.startSeen && !h.renewed {
+	f.Fix = renewalFix
+	if h.startSeen && !h.renewed {
 		f.Fix = fmt.Sprintf("Renew the lock while the work runs, or raise the TTL to %s or more.", suggestedTTL(o.at-h.start))
 	}
 	f.Fix += fencingFix

@@ -130,7 +130,8 @@ func (l *lock) identify(r reading, stored token) *hold {
 		if !old.stored() || old.guessed || old.until == never || !r.explains(old.until) || len(r.tokens) > 1 {
 			continue
 		}
-		if h = old; old.token.class != noToken {
+		h = old
+		if old.token.class != noToken {
 			old.alias = stored.hash
 			return old
 		}

@@ -70,7 +70,8 @@ func isFragment(text string) bool {
 func (r *Replay) nextLine() (text string, oversized bool, err error) {
 	const head = 8 << 10
 	raw, err := r.lines.ReadSlice('\n')
-	if oversized = errors.Is(err, bufio.ErrBufferFull); oversized {
+	oversized = errors.Is(err, bufio.ErrBufferFull)
+	if oversized {
 		raw = raw[:head]
 	}
 	text = string(raw)
@@ -82,7 +83,8 @@ func (r *Replay) nextLine() (text string, oversized bool, err error) {
 
 // take parses a line and counts it. It returns false if a command on any key may have been missed.
 func (r *Replay) take(l line, oversized, last bool, s *Stats) bool {
-	if s.Last = timeOf(l.at); s.Commands == 0 {
+	s.Last = timeOf(l.at)
+	if s.Commands == 0 {
 		s.First = s.Last
 	}
 	s.Commands++
@@ -119,7 +121,8 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 		err, text = readErr, strings.ReplaceAll(text, "\u00a0", " ") // MONITOR writes only ASCII, so these are a chat tool's
 		l, ok := parseLine(text)
 		if !ok {
-			switch text = strings.Trim(text, " \t\r\n\x00\x1a\ufeff"); {
+			text = strings.Trim(text, " \t\r\n\x00\x1a\ufeff")
+			switch {
 			case len(text) == 0 && !oversized:
 				continue
 			case oversized:
@@ -144,7 +147,8 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 		// A clock that goes back shows captures that were joined in the wrong order.
 		if back := l.at < t.period.now-time.Second; interrupted || back {
 			r.parser.endCall(true)
-			if t.period.next(l.at); back {
+			t.period.next(l.at)
+			if back {
 				s.Backwards++
 				t.forgetStates()
 			}

@@ -31,7 +31,8 @@ func TestCapturesAsPeopleSaveThem(t *testing.T) {
 	} {
 		r := New(Config{})
 		s, err := r.ReadCapture(strings.NewReader(c.text))
-		if s.First, s.Last, s.Covered = c.stats.First, c.stats.Last, 0; err != nil || s != c.stats || found(r) != c.want {
+		s.First, s.Last, s.Covered = c.stats.First, c.stats.Last, 0
+		if err != nil || s != c.stats || found(r) != c.want {
 			t.Errorf("%s: %q, %+v, %v", c.name, found(r), s, err)
 		}
 	}

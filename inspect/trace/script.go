@@ -32,7 +32,8 @@ func (p *parser) namedScript(name string) *script {
 		if len(p.scripts) >= maxCached {
 			clear(p.scripts)
 		}
-		if s = new(script); len(name) <= 2*hex.EncodedLen(sha1.Size) {
+		s = new(script)
+		if len(name) <= 2*hex.EncodedLen(sha1.Size) {
 			p.scripts[strings.Clone(name)] = s
 		}
 	}
@@ -134,7 +135,8 @@ func (p *parser) beginCall(l line) (whole bool) {
 // scripted takes a command that a script ran.
 func (p *parser) scripted(l line, partial bool) (whole bool) {
 	c, step := &p.call, keyStep(l.name)
-	if p.sawScripted = true; c.state == noCall {
+	p.sawScripted = true
+	if c.state == noCall {
 		c.state, c.at = damagedCall, l.at
 	}
 	switch l.name {
@@ -279,7 +281,8 @@ func (p *parser) endCall(cut bool) {
 		case c.state == damagedCall:
 		case a.value != nil:
 			target.classify(*a.value, o)
-			if o.tokens[0] = tokenOf(*a.value); !c.passed(*a.value) {
+			o.tokens[0] = tokenOf(*a.value)
+			if !c.passed(*a.value) {
 				o.client = client{}
 			}
 		case o.member:

@@ -134,8 +134,11 @@ func (s *simulation) work(client int, token string, left time.Duration) {
 			}
 			s.stored = ""
 			s.send(client, "DEL lock:k")
-		} else if s.unlock(client, token); s.twice {
-			s.after(s.random(20*time.Millisecond), func() { s.unlock(client, token) })
+		} else {
+			s.unlock(client, token)
+			if s.twice {
+				s.after(s.random(20*time.Millisecond), func() { s.unlock(client, token) })
+			}
 		}
 		s.rest(client)
 	})
@@ -158,7 +161,8 @@ func simulate(seed uint64, overruns bool) *simulation {
 	for _, choice := range []*bool{&s.scripted, &s.freshTokens, &s.cleansUp, &s.twice, &s.renews, &s.plainDelete, &s.givesUp, &s.oneHost, &s.pooled} {
 		*choice = s.rand.IntN(2) == 0
 	}
-	switch s.style.work = simulatedTTL * 3 / 4; {
+	s.style.work = simulatedTTL * 3 / 4
+	switch {
 	case overruns:
 		s.renews, s.style.work = false, 2*simulatedTTL
 	case s.renews:
@@ -169,7 +173,8 @@ func simulate(seed uint64, overruns bool) *simulation {
 	}
 	for s.now < time.Minute {
 		e := s.events[0]
-		if s.now, s.events = e.at, s.events[1:]; s.now >= s.until && s.stored != "" {
+		s.now, s.events = e.at, s.events[1:]
+		if s.now >= s.until && s.stored != "" {
 			s.stored = ""
 			s.expired++
 		}
@@ -182,7 +187,8 @@ func (s *simulation) reading(when time.Duration, withToken bool) []Reading {
 	r := Reading{Key: "lock:k", From: epoch.Add(when), To: epoch.Add(when), Free: true}
 	if i, _ := slices.BinarySearchFunc(s.states, when+1, func(a state, t time.Duration) int { return int(a.at - t) }); i > 0 {
 		if last := s.states[i-1]; last.stored != "" && last.until > when {
-			if r.Free, r.TTL = false, last.until-when; withToken {
+			r.Free, r.TTL = false, last.until-when
+			if withToken {
 				r.Tokens = []string{last.stored}
 			}
 		}

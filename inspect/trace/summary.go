@@ -16,7 +16,8 @@ type counts struct {
 
 func (c *counts) countAcquisition(by client, n int) {
 	const maxHosts = 200
-	if c.acquisitions = max(0, c.acquisitions+n); c.acquirers == nil {
+	c.acquisitions = max(0, c.acquisitions+n)
+	if c.acquirers == nil {
 		c.acquirers = make(map[string]int)
 	}
 	if _, listed := c.acquirers[by.host]; listed || by.host != "" && n > 0 && len(c.acquirers) < maxHosts {

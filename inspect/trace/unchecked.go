@@ -97,7 +97,8 @@ func (l *lock) delete(o *op) {
 	l.checkRead(current, o)
 	former, confidence := l.formerHold(o, current), Confidence(0)
 	if former != nil {
-		if confidence = blame(former, current, o); !sound {
+		confidence = blame(former, current, o)
+		if !sound {
 			confidence = Suspected
 		}
 		if former.state != Deleted {
@@ -109,7 +110,8 @@ func (l *lock) delete(o *op) {
 		} else if current == nil && former.refused != 0 && former.client == o.client {
 			l.reportVictim(former, o, Likely) // two deletions for one acquisition
 		}
-		if former.releasedAt = o.at; former.state != Deleted || confidence != 0 {
+		former.releasedAt = o.at
+		if former.state != Deleted || confidence != 0 {
 			l.finish(former, o)
 		}
 	}
@@ -137,7 +139,8 @@ func (l *lock) delete(o *op) {
 	l.drop(func(h *hold) bool { return h.stored() || holderUnknown && h.client.host == o.client.host })
 	deletion := ending{state: Deleted, ended: o.at, by: o.client}
 	if w := l.lastWait(o.client); w != nil && (!l.known() || w.result == undecided || o.at-w.last < prompt) {
-		if l.endWait(w); o.at-w.last < atOnce {
+		l.endWait(w)
+		if o.at-w.last < atOnce {
 			deletion.refused = w.last
 		}
 	}
@@ -224,7 +227,8 @@ func (l *lock) deleteOthers(h *hold, o *op) {
 		l.handovers++
 		h.connection = holds.ReleasedOnOther
 	}
-	if l.end(h, d); attempts == 1 && otherClient {
+	l.end(h, d)
+	if attempts == 1 && otherClient {
 		l.ownReleases++
 		l.reportVictim(h, o, Likely)
 	}
@@ -237,7 +241,8 @@ func (l *lock) reportVictim(h *hold, o *op, confidence Confidence) {
 		return
 	}
 	f := l.report(evidence.FindingForeignRelease, byCommand, confidence, &op{at: o.at, client: h.by}, 0, h.blamed == 0)
-	if h.blamed = confidence; f == nil {
+	h.blamed = confidence
+	if f == nil {
 		return
 	}
 	f.Summary, f.Fix = fmt.Sprintf("%s deleted the lock while %s held it.", h.by.subject(), h.client.name()), foreignReleaseFix
@@ -245,7 +250,8 @@ func (l *lock) reportVictim(h *hold, o *op, confidence Confidence) {
 	if h.refused != 0 {
 		f.step(h.refused, h.by, "failed to acquire the lock")
 	}
-	if f.step(h.ended, h.by, "deleted the lock without checking the token"); o.at > h.ended {
+	f.step(h.ended, h.by, "deleted the lock without checking the token")
+	if o.at > h.ended {
 		f.step(o.at, o.client, "still acted as the holder")
 	}
 }
@@ -253,7 +259,8 @@ func (l *lock) reportVictim(h *hold, o *op, confidence Confidence) {
 // checkRead reports a DEL that follows its sender's GET outside a transaction.
 func (l *lock) checkRead(h *hold, o *op) {
 	read := l.readAt
-	if l.readAt = 0; read == 0 || !l.reader.is(o.client) || o.at-read > prompt || o.atomic || !l.attempted {
+	l.readAt = 0
+	if read == 0 || !l.reader.is(o.client) || o.at-read > prompt || o.atomic || !l.attempted {
 		return
 	}
 	if h != nil && (h.token.class == filler || h.start < read && h.client.onOtherHost(o.client)) {
@@ -421,7 +428,8 @@ func (l *lock) checkValue(h *hold, o *op) {
 	}
 	if f := l.report(evidence.FindingConstantValue, byCommand, confidence, o, 0, true); f != nil {
 		f.Summary = "Holders store the same value, so a release cannot tell its own lock from the next holder's. This does harm once a hold outlasts the TTL."
-		if f.Fix = releaseFix; previous == nil {
+		f.Fix = releaseFix
+		if previous == nil {
 			f.step(h.start, h.client, "stored a constant, such as 1 or true")
 		} else {
 			f.step(previous.start, previous.client, "stored a value")

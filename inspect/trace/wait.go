@@ -148,7 +148,8 @@ func (l *lock) continued(o *op) *wait {
 	// A first attempt early in a period may be the retry of an earlier one.
 	w := &wait{lock: l, token: t, first: o.at, last: o.at, startSeen: o.at-l.table.period.began > retryGap/4}
 	if previous != nil && o.kind != opMiss {
-		if previous.replaced = true; o.at-previous.last <= retryGap || previous.asleep != 0 {
+		previous.replaced = true
+		if o.at-previous.last <= retryGap || previous.asleep != 0 {
 			w.earlierFirst, w.earlier = previous.extent()
 			w.last, w.covered, w.startSeen, w.pace = previous.last, previous.covered, previous.startSeen, previous.pace
 			w.extensions, w.extended, w.deadlocked = previous.extensions, previous.extended, previous.deadlocked
@@ -172,7 +173,8 @@ func (l *lock) noteAttempt(o *op) {
 	if l.reader == o.client {
 		l.readAt = 0
 	}
-	if l.storesTokens = l.storesTokens || t.class >= word; t.class == word && !l.storesNames() && !slices.Contains(l.names, t.hash) {
+	l.storesTokens = l.storesTokens || t.class >= word
+	if t.class == word && !l.storesNames() && !slices.Contains(l.names, t.hash) {
 		l.names = append(l.names, t.hash)
 	}
 	l.drop(func(h *hold) bool {
@@ -182,7 +184,8 @@ func (l *lock) noteAttempt(o *op) {
 		if h.stored() || h.client.onOtherHost(o.client) {
 			return false
 		}
-		if h.retried = max(h.retried, byItsHost); h.client == o.client {
+		h.retried = max(h.retried, byItsHost)
+		if h.client == o.client {
 			h.retried = byItsConnection
 		}
 		again := h.token.hash == t.hash && (l.unique(t) || h.retried == byItsConnection || h.client.host == "")
@@ -199,7 +202,8 @@ func (l *lock) refuse(o *op) {
 		l.content = unknown
 	}
 	w := l.addAttempt(o)
-	if w.script = o.script; o.kind == opMiss && !o.script.acquires && w.attempts < minReads {
+	w.script = o.script
+	if o.kind == opMiss && !o.script.acquires && w.attempts < minReads {
 		w.result = maybeQuery
 		l.failures--
 		return
@@ -214,7 +218,8 @@ func (l *lock) sleep(o *op) {
 		w = l.continued(o)
 	}
 	w.decide()
-	if w.client, w.asleep, w.slept = o.client, o.until, true; w.attempts == 0 {
+	w.client, w.asleep, w.slept = o.client, o.until, true
+	if w.attempts == 0 {
 		w.last, w.covered = o.at, l.table.period.covered(o.at)
 	}
 }
@@ -253,7 +258,8 @@ func (l *lock) pruneWaits(now instant) {
 			w.over = silent > max(forgetAfter, 3*w.interval()) && w.asleep < now && (w.script == nil || silent > 4*forgetAfter)
 		}
 		// A client that connects for each attempt fills the list with single attempts.
-		if w.over = w.over || excess > 0 && w.attempts == 1 && w.asleep == 0; w.over {
+		w.over = w.over || excess > 0 && w.attempts == 1 && w.asleep == 0
+		if w.over {
 			excess--
 		}
 		return w.over

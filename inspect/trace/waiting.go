@@ -46,7 +46,8 @@ func (l *lock) checkPace(w *wait, o *op) {
 	// Steps distinguish steady polling from one burst of many tasks that share a connection.
 	const interval, minRate, step, minSteps = 250 * time.Millisecond, 200, 2 * time.Millisecond, 25
 	p := &w.pace
-	if p.attempts++; o.at-p.step >= step {
+	p.attempts++
+	if o.at-p.step >= step {
 		p.step, p.steps = o.at, p.steps+1
 	}
 	elapsed := o.at - p.began
@@ -105,7 +106,8 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 			next = party{token: h.token.hash}
 		}
 		renewing, retriesOwn = renewing || x.lock.renewed, retriesOwn || x.lock.retriesOwn
-		if x = l.waiting[next]; x == nil || x.over || x.replaced || o.at-x.last > longestPause {
+		x = l.waiting[next]
+		if x == nil || x.over || x.replaced || o.at-x.last > longestPause {
 			return false
 		}
 		first, _ := x.extent()
@@ -169,7 +171,8 @@ func (l *lock) holderWaitsFor() (key string, deadlocked bool) {
 // reportCycle reports a cycle that lasted until one of its holds expired.
 func (l *lock) reportCycle(h *hold, o *op) {
 	c := h.cycle
-	if h.cycle = nil; c == nil || h.ended-c.seen > retryGap/4 || h.since > c.began {
+	h.cycle = nil
+	if c == nil || h.ended-c.seen > retryGap/4 || h.since > c.began {
 		return
 	}
 	switch {

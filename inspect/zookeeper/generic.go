@@ -40,7 +40,8 @@ func queueKind(node string, ephemeral bool) (l lock, ok bool) {
 	if kind == "" || saysLock {
 		kind = recipe.Kind(path.Base(node))
 	}
-	switch l.Decoded = recipe.Unnamed(kind); {
+	l.Decoded = recipe.Unnamed(kind)
+	switch {
 	case saysLock, ephemeral && kind != "":
 		return l, true
 	case ephemeral:

@@ -86,7 +86,8 @@ func (l lock) listing(sessionOf func(int64) consensus.Session) *evidence.Listing
 
 func (l lock) holder(c contender, session consensus.Session) dialect.Holder {
 	h := dialect.Holder{Token: c.token(), Count: 1, Fence: c.Czxid}
-	if h.Owner, h.Host = ownerOf(l.Library, c.Data); h.Host == "" {
+	h.Owner, h.Host = ownerOf(l.Library, c.Data)
+	if h.Host == "" {
 		h.Host, _, _ = net.SplitHostPort(session.Addr)
 	}
 	if l.noQueue || c.number == "" || c.number == "0000000000" { // it did not wait after it had made this node

@@ -111,7 +111,8 @@ func otherPrograms(t *testing.T, n *lab.Node) {
 		"/o/solr/election unknown election [ann] [bob]",
 		"/zookeeper/master kazoo mutex [ann] []",
 	}
-	if slices.Sort(got); !slices.Equal(got, want) || !snap.Complete {
+	slices.Sort(got)
+	if !slices.Equal(got, want) || !snap.Complete {
 		t.Errorf("complete: %v\n%s", snap.Complete, strings.Join(got, "\n"))
 	}
 

@@ -159,7 +159,8 @@ func (s *server) readKazooSemaphore(ctx context.Context, name string, children [
 	if err != nil && !errors.Is(err, consensus.ErrGone) {
 		return l, err
 	}
-	if l.permits, _ = strconv.Atoi(string(parent.Data)); l.permits < len(children) {
+	l.permits, _ = strconv.Atoi(string(parent.Data))
+	if l.permits < len(children) {
 		return lock{}, nil
 	}
 	slices.Sort(children)

@@ -24,7 +24,8 @@ func (s *sessions) find(ctx context.Context, id int64) consensus.Session {
 	defer s.mu.Unlock()
 	if _, ok := s.known[id]; !ok && id != 0 && time.Now().After(s.next) {
 		pause := s.pause
-		if s.known = s.client.Sessions(ctx); len(s.known) == 0 { // not even ours: the command is off
+		s.known = s.client.Sessions(ctx)
+		if len(s.known) == 0 { // not even ours: the command is off
 			pause *= 60
 		}
 		s.next = time.Now().Add(pause)

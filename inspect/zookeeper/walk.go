@@ -21,14 +21,16 @@ const (
 func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.Found, err error) {
 	walked := 0
 	for level := []string{s.client.Root()}; len(level) > 0; {
-		if walked += len(level); walked > maxNodes {
+		walked += len(level)
+		if walked > maxNodes {
 			found.Lacks = fmt.Sprintf("has more than %d nodes to search (specify the lock path, as in zk://host/locks)", maxNodes)
 			break
 		}
 		nodes, children, closed := make([]consensus.ZNode, len(level)), make([][]string, len(level)), make([]bool, len(level))
 		err := ensemble.Each(len(level), width, func(n int) (err error) {
 			nodes[n], children[n], err = s.client.List(ctx, level[n])
-			if closed[n] = ensemble.Forbidden(err); closed[n] || errors.Is(err, consensus.ErrGone) {
+			closed[n] = ensemble.Forbidden(err)
+			if closed[n] || errors.Is(err, consensus.ErrGone) {
 				return nil
 			}
 			return err

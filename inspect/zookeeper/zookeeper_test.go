@@ -122,7 +122,8 @@ func recipes(t *testing.T, n *lab.Node) {
 		"/private kazoo mutex [ann] []",
 		"/service/db/leader patroni election [pg1] []",
 	}
-	if slices.Sort(got); !slices.Equal(got, want) || !snap.Complete {
+	slices.Sort(got)
+	if !slices.Equal(got, want) || !snap.Complete {
 		t.Errorf("complete: %v\n%s", snap.Complete, strings.Join(got, "\n"))
 	}
 }

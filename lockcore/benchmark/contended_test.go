@@ -130,7 +130,8 @@ func (s *section) enter(client int, fence int64) int {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.holders++; s.holders > 1 {
+	s.holders++
+	if s.holders > 1 {
 		s.err = errTwoHolders
 	}
 	if fence != 0 && fence <= s.fence {
@@ -167,7 +168,8 @@ func TestSectionDetectsBrokenLocks(t *testing.T) {
 		if c.leaves {
 			s.leave(0)
 		}
-		if s.enter(1, c.secondFence); s.err != c.want {
+		s.enter(1, c.secondFence)
+		if s.err != c.want {
 			t.Errorf("%+v: got %v", c, s.err)
 		}
 	}

@@ -116,7 +116,8 @@ func (c *Etcd) Below(ctx context.Context, prefixes []string) ([]Page, error) {
 func prefixEnd(prefix string) []byte {
 	end := []byte(prefix)
 	for i := len(end) - 1; i >= 0; i-- {
-		if end[i]++; end[i] != 0 {
+		end[i]++
+		if end[i] != 0 {
 			return end[:i+1]
 		}
 	}

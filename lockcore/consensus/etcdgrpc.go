@@ -105,7 +105,8 @@ func eachField(message []byte, visit func(field, number uint64, data []byte)) bo
 		if m <= 0 {
 			return false
 		}
-		switch message = message[n+m:]; {
+		message = message[n+m:]
+		switch {
 		case tag&7 == wireVarint:
 			visit(tag>>3, number, nil)
 		case tag&7 == wireBytes && number <= uint64(len(message)):

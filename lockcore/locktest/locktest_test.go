@@ -210,7 +210,8 @@ func TestMistakesFailTheTest(t *testing.T) {
 			defer close(done)
 			mistake(w)
 		}()
-		if <-done; !strings.Contains(w.said, want) {
+		<-done
+		if !strings.Contains(w.said, want) {
 			t.Errorf("said %q; want %q", w.said, want)
 		}
 	}

@@ -193,7 +193,8 @@ func (c *cluster) read() *reading {
 		}
 		_, r.err = c.ask(c.life, nil)
 		c.mu.Lock()
-		if c.reading, c.failure = nil, r.err; r.err != nil {
+		c.reading, c.failure = nil, r.err
+		if r.err != nil {
 			c.pause = min(2*c.pause, longestPause)
 		}
 		c.mu.Unlock()

@@ -62,7 +62,8 @@ func (n *Node) findCluster(ctx context.Context) (*Node, error) {
 	t.topology = Cluster
 	whole := open(t, n.options)
 	if !whole.reachesAPrimary(ctx) {
-		if _ = whole.Close(); ctx.Err() == nil {
+		_ = whole.Close()
+		if ctx.Err() == nil {
 			e.retryAt = time.Now().Add(30 * time.Second)
 		}
 		return n, ctx.Err()

@@ -52,7 +52,8 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 	defer func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.inFlight--; Classify(err).Unanswered() {
+		c.inFlight--
+		if Classify(err).Unanswered() {
 			clear(c.used)
 		} else {
 			c.used[place] = began
@@ -62,7 +63,8 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 	for closed := 0; idle && closed <= c.poolSize; closed++ {
 		err := next(ctx, request{[]redis.Cmder{redis.NewStatusCmd(ctx, "ping")}, r.piped})
 		_, inSetup := errors.AsType[*StageError](err)
-		if idle = hungUp(err) && !inSetup; !idle && (inSetup || Classify(err).Unanswered()) {
+		idle = hungUp(err) && !inSetup
+		if !idle && (inSetup || Classify(err).Unanswered()) {
 			return r.fail(err)
 		}
 	}

@@ -81,7 +81,8 @@ func (l *Listener) start(m *monitor) (broken error) {
 		accepted := true
 		for replies := 0; replies < len(commands) && broken == nil; {
 			kind, words, err := m.readReply()
-			if accepted = accepted && err == nil; !isRejection(err) {
+			accepted = accepted && err == nil
+			if !isRejection(err) {
 				broken = err
 			}
 			if notice := noticeOf(kind, words); notice.Channel == "" && notice.Written == nil {
@@ -117,7 +118,8 @@ func (l *Listener) start(m *monitor) (broken error) {
 	}
 	// In one write, so that tracking is never on without its end.
 	err := m.call(l.patience, append([][]string{track}, leases...)...)
-	if l.Tracks = err == nil; isRejection(err) {
+	l.Tracks = err == nil
+	if isRejection(err) {
 		return nil
 	}
 	return err

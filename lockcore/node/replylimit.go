@@ -46,13 +46,16 @@ func (l *replyLimits) check(b []byte) error {
 			if c := line[i]; c == '-' {
 				l.length = -1
 			} else if '0' <= c && c <= '9' {
-				if l.length = 10*l.length + int64(c-'0'); l.length > limit {
+				l.length = 10*l.length + int64(c-'0')
+				if l.length > limit {
 					return errHugeReply
 				}
 			}
 		}
-		if b = rest; ended {
-			if l.kind = 0; limit == maxStringLength && l.length >= 0 {
+		b = rest
+		if ended {
+			l.kind = 0
+			if limit == maxStringLength && l.length >= 0 {
 				l.payload = l.length + int64(len("\r\n"))
 			}
 		}

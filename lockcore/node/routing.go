@@ -42,7 +42,8 @@ func (r routing) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Proce
 		slots := make([]int, len(cmds))
 		for i, cmd := range cmds {
 			var ok bool
-			if slots[i], ok = scriptSlot(cmd); !ok {
+			slots[i], ok = scriptSlot(cmd)
+			if !ok {
 				err := next(ctx, cmds)
 				r.watch(err)
 				return err
@@ -117,12 +118,14 @@ func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *
 			return &ServerError{server.addr, errNoAddress}
 		case moved:
 			var bad error
-			if next, bad = r.cluster.node.Server(to.Addr); bad != nil {
+			next, bad = r.cluster.node.Server(to.Addr)
+			if bad != nil {
 				return &ServerError{server.addr, bad}
 			}
 			asking = to.Once
 		case isUnsent(err):
-			if m = r.cluster.newer(ctx, m); m != nil {
+			m = r.cluster.newer(ctx, m)
+			if m != nil {
 				next, _ = r.cluster.ownerIn(m, slot)
 			}
 			if next == nil || next == server {
@@ -132,7 +135,8 @@ func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *
 		default:
 			return serverError(server, err)
 		}
-		if server = next; asking {
+		server = next
+		if asking {
 			err = request{[]redis.Cmder{redis.NewStatusCmd(ctx, "asking"), cmd}, true}.sendBy(ctx, server.client)
 		} else {
 			err = server.client.Process(ctx, cmd)

@@ -101,7 +101,8 @@ func slots(servers ...string) string {
 	for i, s := range servers {
 		colon := strings.LastIndexByte(s, ':')
 		host := strings.Trim(s[:colon], "[]") // servers write IPv6 without
-		if host = fmt.Sprintf("$%d\r\n%s", len(host), host); s[:colon] == "none" {
+		host = fmt.Sprintf("$%d\r\n%s", len(host), host)
+		if s[:colon] == "none" {
 			host = "$-1"
 		}
 		fmt.Fprintf(&b, "*3\r\n:%d\r\n:%d\r\n*3\r\n%s\r\n:%s\r\n$1\r\nx\r\n",

@@ -203,7 +203,8 @@ func TestLeastUsersHandleEveryFormat(t *testing.T) {
 					released, libraries[l.Library] = released+1, true
 				}
 			}
-			if t.Logf("%d locks of %d libraries were released", released, len(libraries)); released < c.released {
+			t.Logf("%d locks of %d libraries were released", released, len(libraries))
+			if released < c.released {
 				t.Errorf("want at least %d", c.released)
 			}
 		})

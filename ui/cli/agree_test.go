@@ -113,7 +113,8 @@ func checkWatch(t *testing.T, scene agreetest.Scene, match func(where, got, patt
 		if want.Traced { // an event has the token
 			rest = want.Key + " +" + o.Token[:4]
 		}
-		if rest += `\S*( \(possible lock\))?`; want.Status == "TWO-HOLDERS?" || strings.HasPrefix(want.Status, "LOST") {
+		rest += `\S*( \(possible lock\))?`
+		if want.Status == "TWO-HOLDERS?" || strings.HasPrefix(want.Status, "LOST") {
 			rest += " +" + regexp.QuoteMeta(want.Status) + ": "
 		} else {
 			rest += "$"
@@ -153,7 +154,8 @@ func checkDoctor(t *testing.T, scene agreetest.Scene, match func(where, got, pat
 	titles, found := map[string]string{"BLOCKING?": "likely-waiters", "LONG-HELD": "stuck", "DEADLOCK?": "deadlock"}, make(map[inspect.Severity]int)
 	for _, want := range scene.Wants {
 		for i, f := range lockOfScene(scene, want.Key).Findings {
-			if found[f.Severity]++; i == 0 {
+			found[f.Severity]++
+			if i == 0 {
 				match("doctor", got, "(?im)^"+string(f.Severity)+" "+regexp.QuoteMeta(cmp.Or(titles[want.Status], want.Status))+"( .*)?$")
 			}
 		}

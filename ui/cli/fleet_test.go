@@ -99,7 +99,8 @@ func TestFleetIsGuardedAndRecordedOneByOne(t *testing.T) {
 		defer stop()
 		read, _ := s.Get(ctx, "lock:both")
 		plan, err := inspect.PlanRelease(*read.Locks[0], read.Locks[0].Owners[0].Token)
-		if s.Execute(ctx, plan, false); err != nil || m.Exists("lock:both") == allowed {
+		s.Execute(ctx, plan, false)
+		if err != nil || m.Exists("lock:both") == allowed {
 			t.Errorf("allowed %t, and the key exists %[1]t: %v", allowed, err)
 		}
 		_ = s.Watch(ctx, func(s inspect.Snapshot) { // it ends with ctx

@@ -67,7 +67,8 @@ func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
 	}
 	wantCode(t, s.run("release", "api_key:2", "--token", dialect.Mask("another value")), exit.NotThere)
 	for key, token := range map[string]string{"api_key:2": secret, "api_key:3": hash} {
-		if wantCode(t, s.run("release", key, "--token", token), exit.OK); s.stored(1, key) != "" {
+		wantCode(t, s.run("release", key, "--token", token), exit.OK)
+		if s.stored(1, key) != "" {
 			t.Errorf("%s is still there", key)
 		}
 	}

@@ -25,7 +25,8 @@ func TestOnly(t *testing.T) {
 	} {
 		for _, format := range []string{"table", "wide", "json", "jsonl", "keys"} {
 			e := invocation{args: strings.Fields("ls -o " + format + " --only " + args), fake: &fakeInspector{snapshot: picture(3, locks)}}.run(t)
-			if wantCode(t, e, c.code); c.code == exit.OK {
+			wantCode(t, e, c.code)
+			if c.code == exit.OK {
 				wantSilentStderr(t, e)
 			}
 			for _, l := range locks {

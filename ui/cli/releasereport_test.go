@@ -170,10 +170,12 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			setOn(t, s.before, s.key, value, []time.Duration{0, time.Hour, time.Hour}[r.IntN(3)])
 			audit, questions, acquired := filepath.Join(t.TempDir(), "audit.jsonl"), 0, func() {}
 			e := prompted(t, []string{"DLOCK_NODES=" + s.url}, []string{"release", s.key, "-o", "json", "--audit", audit}, func() bool {
-				if questions++; questions > 1 {
+				questions++
+				if questions > 1 {
 					return confirmsAgain
 				}
-				if s.move(); retaken {
+				s.move()
+				if retaken {
 					setOn(t, s.after, s.key, value, []time.Duration{30 * time.Minute, 2 * time.Hour}[r.IntN(2)])
 				}
 				if awaited {
@@ -192,7 +194,8 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			if deleted && awaited {
 				acquired()
 				left = next
-				if waiters.Add(1); got.Reacquired {
+				waiters.Add(1)
+				if got.Reacquired {
 					reported.Add(1)
 				}
 			}
@@ -233,7 +236,8 @@ func TestFailoverBetweenTheDeletionAndTheReport(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			both, key := clientsOf(t, pair.Nodes()...), fmt.Sprint("lock:", n)
-			if setOn(t, both[:1], key, c.value, 0); !c.replicated {
+			setOn(t, both[:1], key, c.value, 0)
+			if !c.replicated {
 				setOn(t, both[1:], key, c.value, 0)
 			}
 			s := &site{t: t, state: t.TempDir(), urls: []string{sentinelNaming(t, func() *redis.Client {

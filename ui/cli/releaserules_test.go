@@ -143,7 +143,8 @@ func TestYesOnATerminalDoesNotReleaseAKeyThatMayBeData(t *testing.T) {
 	l.Flags = []inspect.Flag{inspect.Perhaps}
 	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{l})}
 	e := invocation{args: []string{"release", "orders:7", "--if-no-expiry", "--yes", "--audit", "none"}, stdin: "orders:7\n", inTTY: true, errTTY: true, fake: fake}.run(t)
-	if wantCode(t, e, exit.Refused); len(fake.executed) != 0 {
+	wantCode(t, e, exit.Refused)
+	if len(fake.executed) != 0 {
 		t.Error("the key was released")
 	}
 }
@@ -193,7 +194,8 @@ func TestAPrintedCommandSparesALaterHold(t *testing.T) {
 		t.Error("the hold that was shown is still there")
 	}
 	s.do([]int{1}, "SET", "job_lock", "web-3:4711", "EX", 200)
-	if s.do([]int{1}, words...); s.stored(1, "job_lock") == "" {
+	s.do([]int{1}, words...)
+	if s.stored(1, "job_lock") == "" {
 		t.Error("a later hold with less TTL left was deleted")
 	}
 }
@@ -230,7 +232,8 @@ func TestAnAmbiguousCommandLineIsRejected(t *testing.T) {
 	for _, args := range []string{"--reason=--dry-run", "--reason=--dryrun", "--reason -1", "--node redis://h/2 --db 2 --db=2"} {
 		fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, uniqueToken)})}
 		e := invocation{args: strings.Fields("release lock:a --if-no-expiry --audit none " + args), fake: fake}.run(t)
-		if wantCode(t, e, exit.OK); len(fake.dry) != 1 || fake.dry[0] {
+		wantCode(t, e, exit.OK)
+		if len(fake.dry) != 1 || fake.dry[0] {
 			t.Errorf("%s: dry runs %v", args, fake.dry)
 		}
 	}

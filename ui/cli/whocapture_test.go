@@ -93,11 +93,13 @@ func TestWhoWithoutAFindingPromisesNothing(t *testing.T) {
 	t.Parallel()
 	healthy := strings.Join(strings.SplitAfter(readText(t, guideCapture), "\n")[:11], "")
 	e := invocation{args: []string{"who", "--from", "-", "--fail-on", "overrun"}, stdin: healthy}.run(t)
-	if wantCode(t, e, exit.OK); !strings.Contains(e.out, "That does not rule out") || e.err != "" {
+	wantCode(t, e, exit.OK)
+	if !strings.Contains(e.out, "That does not rule out") || e.err != "" {
 		t.Error(e.out, e.err)
 	}
 	e = invocation{args: []string{"who", "other:*", "--from", guideCapture, "--fail-on", "overrun"}}.run(t)
-	if wantCode(t, e, exit.OK); !strings.Contains(e.err, "--fail-on checked nothing") {
+	wantCode(t, e, exit.OK)
+	if !strings.Contains(e.err, "--fail-on checked nothing") {
 		t.Error(e.err)
 	}
 	wantCode(t, invocation{args: []string{"who", "lock:other", "--from", guideCapture, "--fail-on", "overrun"}}.run(t), exit.NotThere)
@@ -118,7 +120,8 @@ func TestWhoMentionsLocksThatOtherHostsDelete(t *testing.T) {
 			fmt.Fprintf(&capture, `17983308%d5.000000 [0 10.0.0.%d:40000] "DEL" "lock:payouts"`+"\n", i, (i-c.behind)%3)
 		}
 		e := invocation{args: []string{"who", "--from", "-"}, stdin: capture.String()}.run(t)
-		if wantCode(t, e, exit.OK); strings.Contains(e.out, "other than the holder's deleted lock:payouts (at least 5 times)") != c.want {
+		wantCode(t, e, exit.OK)
+		if strings.Contains(e.out, "other than the holder's deleted lock:payouts (at least 5 times)") != c.want {
 			t.Errorf("%d behind: %s", c.behind, e.out)
 		}
 		e = invocation{args: []string{"who", "--from", "-", "-o", "json"}, stdin: capture.String()}.run(t)

@@ -23,7 +23,8 @@ type cancelOn struct {
 }
 
 func (c *cancelOn) Write(p []byte) (int, error) {
-	if c.Builder.Write(p); strings.Contains(c.String(), c.text) {
+	c.Builder.Write(p)
+	if strings.Contains(c.String(), c.text) {
 		c.cancel()
 	}
 	return len(p), nil
@@ -54,7 +55,8 @@ func TestWhoPrintsAnOverrunWhileItRuns(t *testing.T) {
 				release := false // every other hold
 				for tick := time.Tick(50 * time.Millisecond); ctx.Err() == nil; <-tick {
 					if client.SetNX(ctx, "lock:report", uuid.NewString(), 2*time.Second).Val() {
-						if release = !release; release {
+						release = !release
+						if release {
 							for range 20 { // long enough for polling to see it
 								<-tick
 							}
@@ -86,7 +88,8 @@ func TestWhoGivesNoAllClearForADamagedCapture(t *testing.T) {
 		healthy + healthy: "runs backwards",
 	} {
 		e := invocation{args: []string{"who", "--from", "-", "--fail-on", "high"}, stdin: input}.run(t)
-		if wantCode(t, e, exit.Incomplete); !strings.Contains(e.err, want) || strings.Contains(e.out, "No lock bug was seen") {
+		wantCode(t, e, exit.Incomplete)
+		if !strings.Contains(e.err, want) || strings.Contains(e.out, "No lock bug was seen") {
 			t.Error(e.out, e.err)
 		}
 	}

@@ -72,7 +72,8 @@ func TestTheLiveViewRecordsWhatItHears(t *testing.T) {
 		t.Errorf("the report lacks the clients:\n%s", report)
 	}
 	doc := s.run("ls", "--from", recording, "-o", "json").out
-	if wantJSON(t, "ls", doc); !strings.Contains(doc, `"waiters_counted"`) {
+	wantJSON(t, "ls", doc)
+	if !strings.Contains(doc, `"waiters_counted"`) {
 		t.Errorf("the recording lacks the sample:\n%s", doc)
 	}
 }

@@ -11,7 +11,8 @@ func TestFreedIsUnknownAfterAFailedCheck(t *testing.T) {
 	if got := Freed(&r); got == nil || *got {
 		t.Errorf("after a check that found the key: %v", got)
 	}
-	if r.Nodes[0].Unchecked = true; Freed(&r) != nil {
+	r.Nodes[0].Unchecked = true
+	if Freed(&r) != nil {
 		t.Error("a failed check gave a verdict")
 	}
 	r.Freed = true // by the other nodes

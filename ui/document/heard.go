@@ -34,7 +34,8 @@ func (t *jsonText) heard(l *inspect.Lock) {
 	clients := func(all []inspect.HeardClient) []jsonClient {
 		out := make([]jsonClient, len(all))
 		for i, c := range all {
-			if out[i] = (jsonClient{Prose(c.Addr), Text(c.User), Text(c.Name), Text(c.Library), c.Certain, c.Closed, moment(c.At), token{}, c.Count}); c.Token != "" {
+			out[i] = (jsonClient{Prose(c.Addr), Text(c.User), Text(c.Name), Text(c.Library), c.Certain, c.Closed, moment(c.At), token{}, c.Count})
+			if c.Token != "" {
 				value, b64 := Bytes(l.ReleaseToken(c.Token))
 				out[i].token = token{&value, b64}
 			}

@@ -102,7 +102,8 @@ func fullLock(session bool) *inspect.Lock {
 	fillFields(reflect.ValueOf(l).Elem(), new(int))
 	l.State, l.Copies[0].Answer = inspect.Held, inspect.AnswerHeld
 	l.Confidence, l.Habits.Store = dialect.Certain, dialect.Etcd
-	if l.Habits.Session = session; session {
+	l.Habits.Session = session
+	if session {
 		l.Expiry = inspect.Expiry{Never: true}
 	}
 	l.Companion.Key, l.Companion.Type, l.Companions[0].Of = l.ID.Key, l.Type, l.ID.Key

@@ -49,7 +49,8 @@ func (d *Long) Add(at time.Time, locks []*inspect.Lock) {
 		return
 	}
 	_, err := d.file.Write(d.rest)
-	if d.full = err != nil; !d.full {
+	d.full = err != nil
+	if !d.full {
 		d.size, d.rest = d.size+int64(len(d.rest)), d.rest[:0]
 	}
 }
@@ -63,8 +64,11 @@ func (d *Long) Print(s inspect.Snapshot) error {
 		t.b = slices.Grow(t.b, int(l.length))[:l.length]
 		if l.offset >= d.size {
 			copy(t.b, d.rest[l.offset-d.size:])
-		} else if _, failed = d.file.ReadAt(t.b, l.offset); failed != nil {
-			t.b = nil // which is no JSON, and ends the writing
+		} else {
+			_, failed = d.file.ReadAt(t.b, l.offset)
+			if failed != nil {
+				t.b = nil // which is no JSON, and ends the writing
+			}
 		}
 		// Companions are the last member of a lock on Redis.
 		if head, none := bytes.CutSuffix(t.b, []byte(`,"companions":[]}`)); none {

@@ -113,7 +113,8 @@ func Choice(to *string, value string, known ...string) pflag.Value {
 	*to = value
 	offer := cobra.FixedCompletions(known, cobra.ShellCompDirectiveNoFileComp)
 	return &checked{kind: "name", complete: offer, show: func() string { return *to }, set: func(s string) error {
-		if s = strings.ToLower(typed.Word(s)); !slices.Contains(known, s) {
+		s = strings.ToLower(typed.Word(s))
+		if !slices.Contains(known, s) {
 			return errors.New("must be " + string(words.Either(known)))
 		}
 		*to = s

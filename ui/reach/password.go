@@ -53,7 +53,8 @@ func Command(line string, r shell.Runner, ttl time.Duration) *Source {
 			return "", errors.New("the command " + failed.What + "; run it manually to see its output, which may contain a secret")
 		}
 		password, _, _ := strings.Cut(out, "\n")
-		if password = strings.TrimSuffix(password, "\r"); err == nil && password == "" {
+		password = strings.TrimSuffix(password, "\r")
+		if err == nil && password == "" {
 			err = errors.New("the command printed no password on its first line")
 		}
 		return password, err
@@ -105,7 +106,8 @@ func (s *Source) renew() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// By the wall clock: a token also expires while a laptop sleeps.
-	if s.err, s.fetched = err, time.Now().Round(0); err == nil {
+	s.err, s.fetched = err, time.Now().Round(0)
+	if err == nil {
 		s.password, s.refused = password, false
 		if !slices.Contains(s.known, password) {
 			s.known = append(s.known[max(0, len(s.known)-mostRemembered):], password)

@@ -17,7 +17,8 @@ func TestWhenAPasswordIsFetched(t *testing.T) {
 		runs := 0
 		s := &Source{ttl: time.Minute, fetch: func() (string, error) {
 			time.Sleep(time.Second)
-			if runs++; runs > 4 {
+			runs++
+			if runs > 4 {
 				return "", errors.New("logged out")
 			}
 			return fmt.Sprint("token-", runs), nil

@@ -70,7 +70,8 @@ func (s *Settings) chooseProfile() (err error) {
 		return err
 	}
 	if from.Kind == FromDefault {
-		if name, _ = s.file.root[keyDefaultProfile].(string); name == "" {
+		name, _ = s.file.root[keyDefaultProfile].(string)
+		if name == "" {
 			return nil
 		}
 		from = Origin{FromProfile, s.file.at(s.file.lines[keyDefaultProfile])}

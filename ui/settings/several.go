@@ -16,7 +16,8 @@ func (f *configFile) listed(list string) (names []string) {
 		return []string{list}
 	}
 	for name := range strings.SplitSeq(list, ",") {
-		if name = strings.TrimSpace(name); !slices.Contains(names, name) {
+		name = strings.TrimSpace(name)
+		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -50,7 +51,8 @@ func (s *Settings) ResolveAs(all *Settings, profile string, themes []string) (er
 	s.Register(pflag.NewFlagSet(profile, pflag.ContinueOnError), all.env, themes)
 	s.flags.VisitAll(func(f *pflag.Flag) {
 		given := all.flags.Lookup(f.Name)
-		if f.Changed = given.Changed; !f.Changed {
+		f.Changed = given.Changed
+		if !f.Changed {
 			return
 		}
 		if list, ok := given.Value.(pflag.SliceValue); ok {

@@ -98,7 +98,8 @@ func (c *Conn) cause(err error) error {
 func (c *Conn) SetReadDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.deadline = t; c.Pending() {
+	c.deadline = t
+	if c.Pending() {
 		return nil
 	}
 	return c.stream.SetReadDeadline(t)

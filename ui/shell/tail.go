@@ -60,7 +60,8 @@ func lastWords(said string) string {
 	login := regexp.MustCompile(`://\S*@`) // the user and password in a URL, such as a proxy's
 	var lines []string
 	for line := range strings.Lines(login.ReplaceAllString(said, "://[hidden]@")) {
-		if line = strings.TrimSuffix(strings.TrimSpace(line), "."); line != "" {
+		line = strings.TrimSuffix(strings.TrimSpace(line), ".")
+		if line != "" {
 			lines = append(lines, strings.ToValidUTF8(line[:min(len(line), mostBytes)], ""))
 		}
 	}

@@ -37,7 +37,8 @@ func (t *Terminal) Offer(ctx context.Context, try func() (timedOut bool)) {
 		before := t.loans()
 		timedOut := try()
 		t.turn <- struct{}{}
-		if again = timedOut && t.loans() != before && ctx.Err() == nil; !again {
+		again = timedOut && t.loans() != before && ctx.Err() == nil
+		if !again {
 			t.mu.Lock()
 			t.offers--
 			t.mu.Unlock()
@@ -114,7 +115,8 @@ func (l *loan) await(ctx context.Context) bool {
 // give lets the command go on with the terminal, and reports whether that was possible.
 func (l *loan) give(g *group) bool {
 	if l.takeBack == nil {
-		if l.takeBack = g.foreground(); l.takeBack == nil {
+		l.takeBack = g.foreground()
+		if l.takeBack == nil {
 			return false
 		}
 	}

@@ -67,7 +67,8 @@ func HasCredentials(arg string) bool {
 	if !ok || !strings.Contains(rest, "@") {
 		return addressWithPassword(arg)
 	}
-	if scheme = strings.ToLower(scheme); scheme == "unix" || strings.HasPrefix(scheme, "redis") || strings.HasPrefix(scheme, "valkey") {
+	scheme = strings.ToLower(scheme)
+	if scheme == "unix" || strings.HasPrefix(scheme, "redis") || strings.HasPrefix(scheme, "valkey") {
 		return true
 	}
 	u, err := url.Parse(arg)

@@ -134,7 +134,8 @@ func (a *App) toggleZoom() {
 }
 
 func (a *App) toggleMouse() cmd {
-	if a.mouse = !a.mouse; a.mouse {
+	a.mouse = !a.mouse
+	if a.mouse {
 		return mouseOn
 	}
 	return mouseOff

@@ -53,7 +53,8 @@ func checkCounts(t *testing.T, s *testScreen, scene agreetest.Scene) {
 
 	keys, problems := make(map[string][]string), []string(nil)
 	for _, w := range scene.Wants {
-		if keys[w.Status] = append(keys[w.Status], w.Key); w.Problem {
+		keys[w.Status] = append(keys[w.Status], w.Key)
+		if w.Problem {
 			problems = append(problems, w.Key)
 		}
 	}
@@ -139,7 +140,8 @@ func TestFilterTakesTheEarlierStatusWords(t *testing.T) {
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(agreetest.New(0, t0).Snapshot)
 	for word, want := range map[string]int{"contended": 1, "AT-RISK": 3, "reacquired": 3, "missing": 1, "blocking": 2, "long-held": 1, "hot": 1} {
-		if s.app.setFilter("state:" + word); len(s.app.locks.Rows) != want || s.app.filterRemark() != "" {
+		s.app.setFilter("state:" + word)
+		if len(s.app.locks.Rows) != want || s.app.filterRemark() != "" {
 			t.Errorf("state:%s: %s\n%s", word, s.app.filterRemark(), s.view())
 		}
 	}

@@ -59,7 +59,8 @@ func TestEmptyDefaultPatternWidensTheSearch(t *testing.T) {
 		t.Error("before the scan is complete")
 	}
 	snap.Scan.Passes, snap.Scan.Percent = 1, 0
-	if s.load(snap); !s.source.all {
+	s.load(snap)
+	if !s.source.all {
 		t.Fatal("all keys are not searched")
 	}
 	wide := snap
@@ -67,12 +68,14 @@ func TestEmptyDefaultPatternWidensTheSearch(t *testing.T) {
 	s.load(wide)
 	s.wantShown("scope: all keys (none in lock:*)")
 	s.press("a")
-	if s.load(snap); s.source.all {
+	s.load(snap)
+	if s.source.all {
 		t.Error("the key does not end the search")
 	}
 
 	given := newScreen(t, 80, 24, plain, Config{})
-	if given.load(snap); given.source.all {
+	given.load(snap)
+	if given.source.all {
 		t.Error("although a pattern was given")
 	}
 }

@@ -97,7 +97,8 @@ func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
 			if s.lines()[0] != header {
 				t.Errorf("after %q the help changes the header from %q to %q", keys, header, s.lines()[0])
 			}
-			if s.pressNow(closes); s.view() != before {
+			s.pressNow(closes)
+			if s.view() != before {
 				t.Errorf("after %q, %s does not return from the help:\n%s", keys, closes, s.view())
 			}
 		}

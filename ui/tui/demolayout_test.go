@@ -119,7 +119,8 @@ func (c *layoutChecker) check(s *testScreen, texts ...string) {
 // hasInOrder reports whether a screen has all words of a text, which may be wrapped beside other text.
 func hasInOrder(view, text string) (found bool) {
 	for word := range strings.FieldsSeq(text) {
-		if _, view, found = strings.Cut(view, word); !found {
+		_, view, found = strings.Cut(view, word)
+		if !found {
 			return false
 		}
 	}

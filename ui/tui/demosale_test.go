@@ -89,7 +89,8 @@ func TestSaleAnnouncesTheRestock(t *testing.T) {
 func TestOneKeyLeadsThroughTheSales(t *testing.T) {
 	for n, want := range []string{"sale none false", "sale redlock false", "sale redlock true", "sale redlock+fence true", "sale none false"} {
 		s, l := demoScreen(t, 80, 24, fn.If(n == 0, demoWell(), demoSale(n)))
-		if s.press("n"); strings.Join(l.did, ", ") != want {
+		s.press("n")
+		if strings.Join(l.did, ", ") != want {
 			t.Errorf("after %d sales n does %q, want %q", n, l.did, want)
 		}
 	}

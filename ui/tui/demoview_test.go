@@ -211,7 +211,8 @@ func TestDemoAnswersBeforeTheWayHasChanged(t *testing.T) {
 		s.now = s.now.Add(time.Minute)
 		s.tick()
 		s.mustShow("Switching to naive", "mode: switching")
-		if s.press("q"); !s.quit {
+		s.press("q")
+		if !s.quit {
 			t.Error("q waits for the change")
 		}
 		s.run(change)

@@ -28,7 +28,8 @@ func TestTheDialogAndThePanelAgreeWhetherAHolderIsAlive(t *testing.T) {
 		s := newScreen(t, 80, 24, plain, Config{})
 		s.source.snap = onNodes(1, l)
 		s.load(s.source.snap)
-		if s.press("down"); renewals > 0 {
+		s.press("down")
+		if renewals > 0 {
 			s.mustShow(want)
 		} else {
 			s.mustNotShow("unknown", "alive")

@@ -126,7 +126,8 @@ func TestTextIsNeverACommand(t *testing.T) {
 			a.help, a.menu = nil, nil
 			s.press(strings.Fields(way)...)
 			before := state()
-			if s.arrives(typed, true); state() != before {
+			s.arrives(typed, true)
+			if state() != before {
 				rt.Fatalf("after %s a paste turns %s into %s", way, before, state())
 			}
 			s.press(opener)
@@ -138,7 +139,8 @@ func TestTextIsNeverACommand(t *testing.T) {
 			s.resize(20, 5) // a window may shrink under the typing hand
 			s.arrives(typed, pasted)
 			s.resize(80, 24)
-			if s.press("esc"); state() != before {
+			s.press("esc")
+			if state() != before {
 				rt.Fatalf("after %s text turns %s into %s", way, before, state())
 			}
 		}

@@ -162,7 +162,8 @@ func (f *fleet) handOver(from *App) {
 		from.input, from.line, from.help = nil, nil, nil
 	}
 	for _, a := range f.apps {
-		if a.locks.CursorElsewhere = a != to; a == to {
+		a.locks.CursorElsewhere = a != to
+		if a == to {
 			continue
 		}
 		if a.notice.until.After(to.notice.until) {

@@ -113,7 +113,8 @@ func TestFleetTellsOfADeploymentThatIsDown(t *testing.T) {
 	s, f := showing(t, 120, 36, nothing(), unreached())
 	s.mustShow("d0: None.", "d1: Locks unknown")
 	s.loadInto(f.apps[0], incident())
-	if s.press("2"); s.app != f.apps[1] {
+	s.press("2")
+	if s.app != f.apps[1] {
 		t.Error("2 does not lead to the nodes that are down")
 	}
 	s.press("1", "tab")

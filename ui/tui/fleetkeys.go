@@ -49,7 +49,8 @@ func (f *fleet) turn(d int) {
 		return
 	}
 	at = (fn.If(f.alone, at, n) + d + n + 1) % (n + 1)
-	if f.alone = at < n; f.alone {
+	f.alone = at < n
+	if f.alone {
 		f.focus = f.apps[at]
 	}
 }

@@ -74,7 +74,8 @@ func (f *fleet) remerge() {
 	a, before := f.focus, f.rows
 	f.rows, f.taken = f.rows[:0], make([]int, len(f.apps))
 	if !f.joint() {
-		if f.view = 0; a.view == viewDetail {
+		f.view = 0
+		if a.view == viewDetail {
 			f.chosen[viewLocks] = a
 		}
 		return
@@ -105,7 +106,8 @@ func (f *fleet) remerge() {
 		}
 		f.cursor = slices.Index(f.rows, at)
 	}
-	if f.toTop = f.toTop && slices.ContainsFunc(f.apps, func(a *App) bool { return a.arranging }); f.view == viewLocks {
+	f.toTop = f.toTop && slices.ContainsFunc(f.apps, func(a *App) bool { return a.arranging })
+	if f.view == viewLocks {
 		f.chosen[viewLocks] = f.focus
 	}
 	f.window()
@@ -136,7 +138,8 @@ func (f *fleet) atTop() bool {
 
 // point puts the cursor on a row, or on the nearer end.
 func (f *fleet) point(i int) {
-	if f.extend(max(0, i) + 1); len(f.rows) == 0 {
+	f.extend(max(0, i) + 1)
+	if len(f.rows) == 0 {
 		return
 	}
 	f.cursor = max(0, min(i, len(f.rows)-1))

@@ -62,7 +62,8 @@ func (f *fleet) Header(sc *screen.Context) []string {
 	}
 	l := draw.NewLine(sc.Layout.Width).Add(sc.Dim, "  "+text.Count(len(others))+" more:")
 	for _, a := range others {
-		if l.Add(sc.Plain, "  "+a.name()); words.QuorumLost(a.shown.Target) {
+		l.Add(sc.Plain, "  "+a.name())
+		if words.QuorumLost(a.shown.Target) {
 			l.Add(sc.Plain, " ").Add(sc.Alarm, screen.NoQuorumTag(a.shown.Target))
 		} else if words.NoNewLocks(&a.shown) != "" {
 			l.Add(sc.Plain, " ").Add(sc.Alarm, " "+words.NoNewLocksWord(&a.shown)+" ")

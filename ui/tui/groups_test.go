@@ -73,7 +73,8 @@ func TestColumnsHoldStill(t *testing.T) {
 		s := foldedScreen(t, size[0], size[1], Config{}, shop(1000, 0))
 		head := lineWith(t, s.lines(), "HOLDER")
 		for i, first := range []int{1, 1_000_000_000_000_000, 50} {
-			if s.load(shop(first, i)); lineWith(t, s.lines(), "HOLDER") != head {
+			s.load(shop(first, i))
+			if lineWith(t, s.lines(), "HOLDER") != head {
 				t.Errorf("the columns moved from\n%s to\n%s", head, s.view())
 			}
 		}

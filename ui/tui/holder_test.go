@@ -38,7 +38,8 @@ func withHolders(t *testing.T, state holder.State, locks ...inspect.Lock) (*test
 
 func TestTheAnswerStandsBesideItsOwner(t *testing.T) {
 	s, source := withHolders(t, holder.Alive, heldLock())
-	if s.tick(); source.asked > 0 {
+	s.tick()
+	if source.asked > 0 {
 		t.Fatal("asked without a key")
 	}
 	s.press("i")
@@ -64,7 +65,8 @@ func TestTheAnswerStandsBesideItsOwner(t *testing.T) {
 
 func TestBothOwnersOfASplitAreAskedAbout(t *testing.T) {
 	s, _ := withHolders(t, holder.Gone, lockOf("lock:a", "hhoo-", inspect.Split, time.Minute))
-	if s.press("i"); strings.Count(s.view(), "GONE") != 2 {
+	s.press("i")
+	if strings.Count(s.view(), "GONE") != 2 {
 		t.Error(s.view())
 	}
 }
@@ -79,7 +81,8 @@ func TestTheDialogAsksAboutTheHolder(t *testing.T) {
 	for _, impatient := range []bool{false, true} {
 		s, source := withHolders(t, holder.Gone, heldLock())
 		s.press("i", "X", "pgdown")
-		if s.mustShow("Force-release", "the holder is GONE"); source.asked != 2 {
+		s.mustShow("Force-release", "the holder is GONE")
+		if source.asked != 2 {
 			t.Fatalf("asked %d times; the dialog must not go by an old answer", source.asked)
 		}
 		source.state = holder.Alive
@@ -102,10 +105,12 @@ func TestTheDialogAsksAboutTheHolder(t *testing.T) {
 func TestAListOfHoldersIsAskedAboutByAKey(t *testing.T) {
 	s, source := withHolders(t, holder.Gone, lockOf("lock:a", "hhhhh", inspect.Held, time.Minute), otherOwner())
 	s.press("M", "X")
-	if s.mustShow("ctrl+r to run"); source.asked > 0 {
+	s.mustShow("ctrl+r to run")
+	if source.asked > 0 {
 		t.Fatal("asked without a key")
 	}
-	if s.press("ctrl+r"); strings.Count(s.view(), "GONE") != 2 {
+	s.press("ctrl+r")
+	if strings.Count(s.view(), "GONE") != 2 {
 		t.Error(s.view())
 	}
 }

@@ -39,10 +39,12 @@ func TestSpaceMarksLocksAndFreezesTheRest(t *testing.T) {
 		t.Fatalf("two presses do not mark two rows:\n%s", s.view())
 	}
 	for _, view := range []string{"1", "enter", "2", "3", "6"} {
-		if s.press(view, "Z"); !s.app.paused {
+		s.press(view, "Z")
+		if !s.app.paused {
 			t.Errorf("Z does not freeze after %s", view)
 		}
-		if s.press(fn.If(view == "1", "Z", " ")); s.app.paused {
+		s.press(fn.If(view == "1", "Z", " "))
+		if s.app.paused {
 			t.Errorf("the screen stays frozen after %s", view)
 		}
 	}
@@ -51,11 +53,13 @@ func TestSpaceMarksLocksAndFreezesTheRest(t *testing.T) {
 func TestWhoWaitsKeepsTheFilter(t *testing.T) {
 	for typed, want := range map[string]int{"": 3, "orders": 1, `"orders`: 1, "state: held": 3} {
 		s := loaded(t, 80, 24, Config{Filter: typed})
-		if s.press("w"); s.app.locks.Length() != want {
+		s.press("w")
+		if s.app.locks.Length() != want {
 			t.Errorf("with %q, want %d rows:\n%s", typed, want, s.view())
 		}
 		s.mustShow("w all locks")
-		if s.press("w"); s.app.locks.Filter.Source != typed {
+		s.press("w")
+		if s.app.locks.Filter.Source != typed {
 			t.Errorf("%q has become %q", typed, s.app.locks.Filter.Source)
 		}
 	}
@@ -150,7 +154,8 @@ func TestASortedListStaysAtItsTop(t *testing.T) {
 	s.press("j", "T")
 	for range 6 {
 		s.now = s.now.Add(time.Second)
-		if s.load(renewedLocks(t0, s.now)); s.app.locks.Offset != 0 {
+		s.load(renewedLocks(t0, s.now))
+		if s.app.locks.Offset != 0 {
 			t.Fatalf("what ends first is out of sight:\n%s", s.view())
 		}
 	}

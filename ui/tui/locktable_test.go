@@ -42,12 +42,14 @@ func TestRowHasHolderTTLAndVotesAtEverySize(t *testing.T) {
 		snap := onNodes(nodes, plainLock("lock:orders:settlement:eu-west:42", strings.Repeat("h", nodes), 27500*time.Millisecond))
 		for _, deployments := range [][]inspect.Snapshot{{snap}, {snap, incident()}} {
 			s := newScreen(t, screen.MinWidth, screen.MinHeight, plain, Config{})
-			if s.load(snap); len(deployments) > 1 {
+			s.load(snap)
+			if len(deployments) > 1 {
 				s, _ = showing(t, screen.MinWidth, screen.MinHeight, deployments...)
 				s.app.setFilter("settlement")
 			}
 			for w := screen.MinWidth; w <= 200; w += 1 + w/40 {
-				if s.resize(w, fn.If(w < 80, screen.MinHeight, 40)); !row.MatchString(s.lineWith("● HELD")) {
+				s.resize(w, fn.If(w < 80, screen.MinHeight, 40))
+				if !row.MatchString(s.lineWith("● HELD")) {
 					t.Fatalf("%d nodes, %d deployments:\n%s", nodes, len(deployments), s.view())
 				}
 			}
@@ -80,7 +82,8 @@ func TestCountdown(t *testing.T) {
 		"0s?":     func(l *inspect.Lock) { *l = lockOf("k", "hhddd", inspect.Unknown, -time.Second) },
 	} {
 		l := plainLock("k", "hhhhh", 90*time.Second)
-		if change(l); screen.Live.Countdown(l, t0) != want {
+		change(l)
+		if screen.Live.Countdown(l, t0) != want {
 			t.Errorf("got %q, want %q", screen.Live.Countdown(l, t0), want)
 		}
 	}
@@ -92,7 +95,8 @@ func TestUnknownWaitersGiveWayToNamesUntilAKeyPress(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{})
 	titles := func(want string) {
 		t.Helper()
-		if s.load(onNodes(5, a, b)); strings.Join(strings.Fields(s.lineWith("STATE")), " ") != want {
+		s.load(onNodes(5, a, b))
+		if strings.Join(strings.Fields(s.lineWith("STATE")), " ") != want {
 			t.Errorf("want the columns %s:\n%s", want, s.view())
 		}
 	}

@@ -78,7 +78,8 @@ func onCall(state string) inspect.Snapshot {
 		for _, l := range s.Locks {
 			l.Copies[i].Answer = inspect.AnswerUnreachable
 			l.Votes.Unreachable++
-			if l.Votes.Agree--; l.Votes.Agree < l.Votes.Need {
+			l.Votes.Agree--
+			if l.Votes.Agree < l.Votes.Need {
 				l.State, l.Flags = inspect.Unknown, nil
 				l.Findings = []inspect.Finding{{ID: "unknown", Severity: inspect.High,
 					Advice: "Do not take it for free before these nodes answer: restore them, or wait until every copy has expired."}}
@@ -189,7 +190,8 @@ func TestNowUntilARowIsChosen(t *testing.T) {
 	s.press("esc")
 	s.load(onCall("blocking"))
 	s.mustShow("─ lock:db:backup ")
-	if s.press("X"); !s.app.asking() {
+	s.press("X")
+	if !s.app.asking() {
 		t.Error("X does not ask about the chosen row")
 	}
 }

@@ -90,7 +90,8 @@ func TestAQuietViewSendsLittle(t *testing.T) {
 				var before []string
 				sent := 0
 				for passed := time.Duration(0); passed <= seconds*time.Second; passed += 100 * time.Millisecond {
-					switch s.now = t0.Add(passed); {
+					s.now = t0.Add(passed)
+					switch {
 					case passed%time.Second == 0:
 						s.load(locks(ago(10*time.Second), s.now)) // AGE counts seconds too
 					case (passed+500*time.Millisecond)%s.app.every == 0: // between the refreshes, which costs most

@@ -57,7 +57,8 @@ func TestReleaseDialogFits80x24(t *testing.T) {
 	for _, l := range snap.Locks {
 		s.run(s.app.openRelease("", []*inspect.Lock{l}, nil))
 		if s.app.dialog.TakesText() {
-			if shown++; strings.Contains(s.view(), "more line") {
+			shown++
+			if strings.Contains(s.view(), "more line") {
 				t.Errorf("it scrolls:\n%s", s.view())
 			}
 		}

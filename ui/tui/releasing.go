@@ -58,7 +58,8 @@ func (a *App) releaseBy(arg string) cmd {
 	case "":
 		return a.keys.named("release").press(a)
 	case "marked":
-		if a = a.withMarks().focused(); a.marks.Len() == 0 {
+		a = a.withMarks().focused()
+		if a.marks.Len() == 0 {
 			return a.complain("no locks marked; press m to mark one")
 		}
 		return a.openRelease(words.Plural(a.marks.Len(), "marked lock", "marked locks"), a.marks.Locks(&a.live), a.marks.Tokens)

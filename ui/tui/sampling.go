@@ -134,7 +134,8 @@ func (a *App) onSamplingEnded(m samplingEndedMsg) {
 	if m.sampling != a.sampling {
 		return
 	}
-	if a.sampling = nil; m.err != nil {
+	a.sampling = nil
+	if m.err != nil {
 		a.focus().say(notice{text: fn.OnlyIf(a.fleet != nil, a.name()+": ") + words.Prose(m.err.Error()), bad: true, waits: true})
 	}
 }

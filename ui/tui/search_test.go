@@ -23,7 +23,8 @@ func TestOtherNamesAreOneKeyAway(t *testing.T) {
 	s.load(snap)
 	s.wantShown("in lock:*, about 12 more elsewhere (a: search all)")
 	for _, want := range []bool{true, false} { // no snapshot comes between
-		if s.press("a"); s.source.all != want {
+		s.press("a")
+		if s.source.all != want {
 			t.Errorf("searching: %v", !want)
 		}
 	}

@@ -124,7 +124,8 @@ func TestTheDemoLeadsToTheTour(t *testing.T) {
 	s.mustShow("t tour", "a slow motion")
 	s.press("?")
 	s.mustShow("guided tour")
-	if s.press("?", "t"); !asked || !s.quit {
+	s.press("?", "t")
+	if !asked || !s.quit {
 		t.Errorf("the tour was asked for: %v, the screen has quit: %v", asked, s.quit)
 	}
 }
@@ -136,10 +137,12 @@ func TestEscReturnsFromTheTourToTheDemo(t *testing.T) {
 	s.load(incident())
 	s.tick()
 	s.mustShow("esc demo", "next step")
-	if s.press("1", "esc"); asked || s.quit {
+	s.press("1", "esc")
+	if asked || s.quit {
 		t.Fatal("esc in another view leaves the tour")
 	}
-	if s.press("esc"); !asked || !s.quit {
+	s.press("esc")
+	if !asked || !s.quit {
 		t.Errorf("the demo was asked for: %v, the screen has quit: %v", asked, s.quit)
 	}
 }

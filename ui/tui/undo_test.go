@@ -57,7 +57,8 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.press("u")
 	s.pressNow("y")
 	s.mustShow("Restore the lock (", "no TTL)? y/n")
-	if s.press("n"); m.Exists(key) {
+	s.press("n")
+	if m.Exists(key) {
 		t.Fatal("put back without a yes")
 	}
 	s.press("u", "y")
@@ -72,7 +73,8 @@ func TestUndoOfOneLock(t *testing.T) {
 	s.press("u")
 	s.now = s.now.Add(time.Minute)
 	s.press("y")
-	if s.mustShow("cannot undo"); m.Exists(key) {
+	s.mustShow("cannot undo")
+	if m.Exists(key) {
 		t.Fatal("put back too late")
 	}
 }
@@ -123,7 +125,8 @@ func TestUndoSaysThatItIgnoredAnEarlyYes(t *testing.T) {
 	s.mustNotShow(note)
 	s.now = s.now.Add(150 * time.Millisecond)
 	s.pressNow("y")
-	if s.mustShow(note); m.Exists(key) {
+	s.mustShow(note)
+	if m.Exists(key) {
 		t.Fatal("restored by an early y")
 	}
 	s.press("y")

@@ -126,7 +126,8 @@ func (a *App) move(m draw.Move) {
 		a.help.Navigate(m)
 		return
 	}
-	if m = fn.If(m == draw.Down && a.inOverview(), draw.Top, m); a.fleet.joint() {
+	m = fn.If(m == draw.Down && a.inOverview(), draw.Top, m)
+	if a.fleet.joint() {
 		a.fleet.navigate(m)
 	} else {
 		a.pane().Navigate(m)

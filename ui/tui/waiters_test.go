@@ -97,7 +97,8 @@ func (s *serverScreen) until(what string, ok func(inspect.Snapshot) bool) inspec
 		select {
 		case snap := <-s.snapshots:
 			s.now = snap.At
-			if s.load(snap); ok(snap) {
+			s.load(snap)
+			if ok(snap) {
 				return snap
 			}
 		case <-limit:
@@ -159,7 +160,8 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 		t.Errorf("first are %v", first)
 	}
 	s.want(`job:37 [^●]* likely`, `WAITING\? lock:job:3[78] and 1 more are being polled`, "unknown for 38 of 40 locks", "2 locks with likely waiters")
-	if s.press("w"); len(s.keys()) != 2 {
+	s.press("w")
+	if len(s.keys()) != 2 {
 		t.Errorf("w shows %v", s.keys())
 	}
 }
@@ -172,7 +174,8 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
 	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "waiters unknown for 3 locks", "LONG-HELD lock:c held for 3h", "!NO ALERTS")
-	if s.app.setFilter("is:stuck"); !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
+	s.app.setFilter("is:stuck")
+	if !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
 	}
 	s.app.setFilter("is:waiting")

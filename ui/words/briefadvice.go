@@ -102,7 +102,8 @@ func (b Briefing) hotAdvice(l *inspect.Lock) text.Safe {
 func leading(l *inspect.Lock, s inspect.Status) *inspect.Finding {
 	id := string(s.Name)
 	if s.Name == inspect.StatusTwoHolders {
-		if id = evidence.FindingOverrun; s.Unconfirmed {
+		id = evidence.FindingOverrun
+		if s.Unconfirmed {
 			id = evidence.FindingRetaken
 		}
 	}

@@ -59,7 +59,8 @@ type sample struct {
 }
 
 func (s *sample) add(l *inspect.Lock, n int) {
-	if s.n += n; s.oldest == nil || !l.HeldSince.IsZero() && l.HeldSince.Before(s.oldest.HeldSince) {
+	s.n += n
+	if s.oldest == nil || !l.HeldSince.IsZero() && l.HeldSince.Before(s.oldest.HeldSince) {
 		s.oldest = l
 	}
 }

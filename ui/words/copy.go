@@ -33,7 +33,8 @@ func (v Voice) Copy(l *inspect.Lock, c *inspect.Copy, now time.Time) (answer, to
 	if c.Answer == inspect.AnswerUnreachable {
 		answer = "down"
 	}
-	if ttl = "-"; !v.Live && c.Answer != inspect.AnswerFree {
+	ttl = "-"
+	if !v.Live && c.Answer != inspect.AnswerFree {
 		ttl = "?" // in print no colour sets a silent node apart from a free one
 	}
 	switch stores := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther; {

@@ -140,7 +140,8 @@ func (b Briefing) lockCandidates(c Census) (all []candidate) {
 		f.Text, f.Short = "on "+b.Key(l.ID.Key)+": "+cmp.Or(f.Short, f.Text)+others, ClientsWait(c.Waiting, "")+"; press w for details"
 		longest := when(!c.WaitingSince.IsZero(), Coarse(b.Now, c.WaitingSince))
 		waits := advising(headWaiting, Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, longest)}, "Check that "+b.suspect(l)+" is making progress."+details, f)
-		if waits.Facts = []Fact{f}; !l.OnRedis() {
+		waits.Facts = []Fact{f}
+		if !l.OnRedis() {
 			waits.Head.Text += when(longest == "", "; "+Store(l)+" does not report wait times")
 			waits.Do.Text = b.seeProgress(l) + " Press " + b.choose("↓", "j") + " then enter for holder details."
 		}

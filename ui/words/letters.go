@@ -31,14 +31,16 @@ func (m *Letters) assign(l *inspect.Lock) []string {
 	var all, added []string
 	for i := range l.Owners {
 		token := l.Owners[i].Token
-		if all = append(all, token); !slices.Contains(tokens, token) {
+		all = append(all, token)
+		if !slices.Contains(tokens, token) {
 			added = append(added, token)
 		}
 	}
 	if len(added) == 0 {
 		return tokens
 	}
-	if tokens = append(tokens, added...); len(added) == len(all) || len(tokens) > alphabet {
+	tokens = append(tokens, added...)
+	if len(added) == len(all) || len(tokens) > alphabet {
 		tokens = all
 	}
 	if m.tokens == nil || len(m.tokens) >= letteredLocks {

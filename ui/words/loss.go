@@ -59,12 +59,14 @@ func LossOf(s *inspect.Snapshot) Loss {
 			continue
 		case e.Forgotten():
 			l.sure = l.sure || !e.Why().Has(inspect.CauseUnconfirmed)
-			if l.locks++; missed.IsZero() {
+			l.locks++
+			if missed.IsZero() {
 				missed = e.At
 			}
 			l.cause = cmp.Or(l.cause, when(e.Why().Has(inspect.CauseFailover), "failover"), when(e.Why().Has(inspect.CauseFlushed), "flush"))
 		case e.PossiblyEvicted():
-			if l.evicted++; l.evictedAt.IsZero() {
+			l.evicted++
+			if l.evictedAt.IsZero() {
 				l.evictedAt = e.At
 			}
 			if e.SurelyEvicted() {

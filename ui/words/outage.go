@@ -121,7 +121,8 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	}
 	ends := Fact{Label: "expiry", Text: "holders may keep running after their locks expire"}
 	never := when(c.noTTL > 0, Plural(c.noTTL, "lock never expires", "locks never expire"))
-	if ends.Text = Join("; ", never, ends.Text); c.first != nil {
+	ends.Text = Join("; ", never, ends.Text)
+	if c.first != nil {
 		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
 		if c.vague {
 			first = "within " + wording.SteadyBound(c.FirstEnd.Sub(b.Now))

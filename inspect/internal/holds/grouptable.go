@@ -256,7 +256,8 @@ func (t *groupTable) publish(now time.Time) {
 			t.markChanged(g.Pattern)
 		}
 	}
-	if slices.SortFunc(all, byPattern); len(all) > len(t.groups) {
+	slices.SortFunc(all, byPattern)
+	if len(all) > len(t.groups) {
 		all = foldWords(all).bounded()
 		maps.DeleteFunc(t.ttlVotes, func(pattern string, _ int) bool { return all.named(pattern) == nil })
 	}
@@ -328,7 +329,8 @@ func widerPatterns(pattern string) iter.Seq[string] {
 // foldWords merges groups that differ in one segment only, if there are minWordsToFold of them that
 // are not busy. It sorts the groups in place.
 func foldWords(all Groups) Groups {
-	if slices.SortFunc(all, byPattern); len(all) < minWordsToFold {
+	slices.SortFunc(all, byPattern)
+	if len(all) < minWordsToFold {
 		return all
 	}
 	words := make(map[string]int)

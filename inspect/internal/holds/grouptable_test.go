@@ -20,7 +20,8 @@ func TestGroupsAreFoldedAndBounded(t *testing.T) {
 		end("lock:user:" + word(n) + ":cart")
 		end("lock:order:" + fmt.Sprint(n))
 		end("lock:" + word(n))
-		if now = now.Add(time.Second); n%50 == 49 {
+		now = now.Add(time.Second)
+		if n%50 == 49 {
 			table.publish(now)
 		}
 	}

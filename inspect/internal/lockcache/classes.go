@@ -49,7 +49,8 @@ type class[K comparable] struct {
 func (c *Classes[K]) Update(locks []*judge.Lock, now time.Time, classify func(*judge.Lock) (K, bool)) Edit {
 	at := evidence.MomentOf(now)
 	back := c.numbers == nil || at < c.now // a recording or the clock can go back
-	if c.now = at; back {
+	c.now = at
+	if back {
 		c.origin, c.numbers, c.classes, c.unused = at, make(map[classKey[K]]int32), nil, nil
 	}
 	second := c.second(0)
@@ -121,7 +122,8 @@ func (c *Classes[K]) count() {
 			continue
 		}
 		k := &c.classes[m.class]
-		if k.size++; k.size == 1 {
+		k.size++
+		if k.size == 1 {
 			k.first, k.oldest, k.since = i, i, m.since
 		} else if m.since < k.since {
 			k.oldest, k.since = i, m.since

@@ -37,7 +37,8 @@ func TestTableTakesAnyOrder(t *testing.T) {
 	for s := range churntest.Snapshots(1, 100) {
 		locks := slices.Clone(s.Locks)
 		random.Shuffle(len(locks)/2, func(i, j int) { locks[i], locks[j] = locks[j], locks[i] })
-		if table.Update(locks, nil, func(l *judge.Lock) *judge.Lock { return l }); !slices.Equal(table.Values, locks) {
+		table.Update(locks, nil, func(l *judge.Lock) *judge.Lock { return l })
+		if !slices.Equal(table.Values, locks) {
 			t.Fatalf("snapshot %d: values and locks are not parallel", s.Seq)
 		}
 	}

@@ -67,7 +67,8 @@ func mayNameLock(path string) bool {
 }
 
 func isLockWord(w string) bool {
-	switch w = strings.TrimSuffix(strings.TrimSuffix(w, "ing"), "s"); w {
+	w = strings.TrimSuffix(strings.TrimSuffix(w, "ing"), "s")
+	switch w {
 	case "lock", "zlock", "zklock", "mutex", "mutexe", "semaphore":
 		return true
 	}

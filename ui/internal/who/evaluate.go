@@ -40,7 +40,8 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 		own := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return serverOf(key) != srv })
 		readings := s.observe(ctx, srv, own, states)
 		srv.index()
-		if srv.active = nil; len(own) > 0 {
+		srv.active = nil
+		if len(own) > 0 {
 			srv.listClients(ctx)
 		}
 		for _, key := range own {
@@ -68,7 +69,8 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 			} else if len(s.nodes) > 1 && len(stored) > 0 { // not a short hold that was read halfway
 				s.voters.place(state)
 			}
-			if f.stored, f.replayed, f.expiry = stored, replayed, expiryOf(readings[key]); state != f.last.State {
+			f.stored, f.replayed, f.expiry = stored, replayed, expiryOf(readings[key])
+			if state != f.last.State {
 				f.read = now
 			}
 			f.publish(state, now)
@@ -114,7 +116,8 @@ func (s *Session) observe(ctx context.Context, srv *server, keys []string, state
 		}
 		readings[key] = reading
 	}
-	if srv.readings = readings; srv.next == nil {
+	srv.readings = readings
+	if srv.next == nil {
 		srv.replay.Observe(slices.Collect(maps.Values(readings)))
 	}
 	return readings
@@ -132,7 +135,8 @@ func (s *Session) observeGap(ctx context.Context, srv *server) {
 		l := srv.replayed[key] // reading a quiet lock would reset its idle time
 		return srv.sampled.Sub(l.Last) > activeTime || l.Acquisitions+l.FailedAttempts == 0
 	})
-	if keys = keys[:min(len(keys), maxAimed)]; len(keys) == 0 {
+	keys = keys[:min(len(keys), maxAimed)]
+	if len(keys) == 0 {
 		return
 	}
 	if snapshot, err := s.reader.Get(ctx, keys...); err == nil {

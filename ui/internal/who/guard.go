@@ -139,7 +139,8 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	if s.Samples == 0 {
 		s.budget.rate = expected
 	}
-	if s.longest = 0; limit > 0 && !force {
+	s.longest = 0
+	if limit > 0 && !force {
 		s.longest = longestSample(limit-memory, max(expected, s.budget.rate))
 	}
 	// Only Linux reports the main thread's share.
@@ -231,10 +232,12 @@ func (r *sampleReader) Read(p []byte) (int, error) {
 		}
 		passed += len(part)
 		r.bytes += int64(len(part))
-		if r.line += len(part); part[len(part)-1] == '\n' && !r.oversized() {
+		r.line += len(part)
+		if part[len(part)-1] == '\n' && !r.oversized() {
 			r.line = 0
 		}
-		if r.cut = r.oversized() || r.line == 0 && r.bytes >= r.allowed; r.cut {
+		r.cut = r.oversized() || r.line == 0 && r.bytes >= r.allowed
+		if r.cut {
 			return passed, io.EOF
 		}
 	}

@@ -112,7 +112,8 @@ func (in *incident) name(holds []trace.Hold) {
 func (in *incident) finding(id string, l *Lock) trace.Finding {
 	f := trace.Finding{ID: id, DB: l.DB, Key: l.Key, Severity: trace.SeverityOf(id), Confidence: in.confidence, Count: in.count, Last: in.at}
 	step := func(at time.Time, addr, text string) {
-		if f.Evidence = append(f.Evidence, trace.Step{At: at, Client: addr, Text: text}); addr != "" && !slices.Contains(f.Clients, addr) {
+		f.Evidence = append(f.Evidence, trace.Step{At: at, Client: addr, Text: text})
+		if addr != "" && !slices.Contains(f.Clients, addr) {
 			f.Clients = append(f.Clients, addr)
 		}
 	}

@@ -197,7 +197,8 @@ func TestTheBudgetIsKeptForExpiries(t *testing.T) {
 	keeps(100, keepRoutinely)
 
 	b := budget{rate: 3e5}
-	if b.spend(burstBytes/2, epoch); b.spares(keepRoutinely, second(1)) || !b.spares(keepAfterExpiry, second(1)) || !b.spares(keepRoutinely, second(6)) {
+	b.spend(burstBytes/2, epoch)
+	if b.spares(keepRoutinely, second(1)) || !b.spares(keepAfterExpiry, second(1)) || !b.spares(keepRoutinely, second(6)) {
 		t.Error("half of the budget is not kept for expiries")
 	}
 }
@@ -210,7 +211,8 @@ func TestPausesGrow(t *testing.T) {
 		p.begin(now) // the same write, seen twice
 		got = append(got, p.length)
 	}
-	if p.begin(p.until.Add(2 * longestPause)); !slices.Equal(got, []time.Duration{firstPause, 2 * firstPause, 4 * firstPause}) || p.length != firstPause {
+	p.begin(p.until.Add(2 * longestPause))
+	if !slices.Equal(got, []time.Duration{firstPause, 2 * firstPause, 4 * firstPause}) || p.length != firstPause {
 		t.Errorf("%v, then %v", got, p.length)
 	}
 }

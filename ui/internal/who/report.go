@@ -149,7 +149,8 @@ func (l Lock) Running() (h trace.Hold, found bool) {
 // Waiting returns lower bounds of the number of certain waiters, and of all.
 func (l Lock) Waiting() (certain, all int) {
 	for _, w := range l.Waiters {
-		if all += w.Count; w.Certainty == Certain {
+		all += w.Count
+		if w.Certainty == Certain {
 			certain += w.Count
 		}
 	}

@@ -88,7 +88,8 @@ func withFindings(l *inspect.Lock, bugs []trace.Finding, now time.Time) *inspect
 		return l
 	}
 	out := *l
-	if out.Findings = append(added, l.Findings...); l.Muted {
+	out.Findings = append(added, l.Findings...)
+	if l.Muted {
 		return out.Mute()
 	}
 	slices.SortStableFunc(out.Findings, func(a, b inspect.Finding) int { return a.Severity.Rank() - b.Severity.Rank() })

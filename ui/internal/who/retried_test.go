@@ -36,7 +36,8 @@ func TestWaitersRevealALockThatLooksLikeData(t *testing.T) {
 				cancel()
 			}
 		})
-		if cancel(); err != nil || len(r.Locks) != 1 || r.Locks[0].Key != key || !r.Locks[0].State.Has(inspect.Data) {
+		cancel()
+		if err != nil || len(r.Locks) != 1 || r.Locks[0].Key != key || !r.Locks[0].State.Has(inspect.Data) {
 			t.Errorf("%+v: %v: %+v", request, err, r)
 		}
 	}

@@ -41,7 +41,8 @@ func (m *sample) read() {
 	defer close(m.done)
 	for lines, more := bufio.NewReaderSize(&m.sampleReader, 64<<10), true; more; {
 		var line string
-		if line, m.err = lines.ReadString('\n'); m.output.Len() == 0 {
+		line, m.err = lines.ReadString('\n')
+		if m.output.Len() == 0 {
 			m.firstLine <- line
 		}
 		m.output.WriteString(line)
@@ -110,9 +111,11 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 	s.budget.spend(charged, time.Now())
 	d, full := s.budget.affords(time.Now())
 	affordable := full && d == sampleTime && s.budget.spares(s.reserve, time.Now()) && s.fit(2*d) == 2*d // two output buffers
-	if s.next = nil; continues && affordable {
+	s.next = nil
+	if continues && affordable {
 		asked := time.Now()
-		if s.next, _ = s.open(ctx, r, d); s.next != nil { // the next round meets the error again
+		s.next, _ = s.open(ctx, r, d)
+		if s.next != nil { // the next round meets the error again
 			first = <-s.next.firstLine
 			m.stopLine.Store(&first)
 		}
@@ -150,7 +153,8 @@ func (s *server) discount(output string) (bytes int64) {
 // sample's start by the server's clock, which is zero if there is nothing to evaluate.
 func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (began time.Time, err error) {
 	m := s.next
-	if s.replay.Continued = m != nil; m == nil {
+	s.replay.Continued = m != nil
+	if m == nil {
 		if m, err = s.open(ctx, r, d); err != nil {
 			return began, err
 		}
@@ -163,7 +167,8 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	}
 	// The server's timer has ended the sample even if this process was suspended meanwhile.
 	length := min(m.closed.Sub(m.opened), m.planned+m.planned/4)
-	if s.budget.rate = float64(m.bytes) / max(length, time.Millisecond).Seconds(); s.next != nil {
+	s.budget.rate = float64(m.bytes) / max(length, time.Millisecond).Seconds()
+	if s.next != nil {
 		length = min(length, s.next.opened.Sub(m.opened))
 	}
 	s.Samples, s.Heard, s.Commands, s.Bytes = s.Samples+1, s.Heard+length, s.Commands+stats.Commands, s.Bytes+m.bytes
@@ -173,7 +178,8 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	} else if !s.timed {
 		s.setOffset(stats.First.Sub(m.opened))
 	}
-	if s.sampled = stats.Last; reply == ':' && s.sampled.Before(stats.First.Add(m.planned)) { // the timer has ended it
+	s.sampled = stats.Last
+	if reply == ':' && s.sampled.Before(stats.First.Add(m.planned)) { // the timer has ended it
 		s.sampled = stats.First.Add(m.planned)
 	}
 	s.stats = s.replay.EndSample(stats.First, s.sampled, slices.Collect(maps.Values(s.readings)))

@@ -30,11 +30,13 @@ func TestServersSendEachCommandOnceAcrossSamples(t *testing.T) {
 			if got.FailedAttempts != want {
 				t.Errorf("%d attempts, want %d", got.FailedAttempts, want)
 			}
-			if checked++; checked == 2 {
+			checked++
+			if checked == 2 {
 				cancel()
 			}
 		}
-		if want = -1; srv.next != nil {
+		want = -1
+		if srv.next != nil {
 			want = got.FailedAttempts + 3
 			for range 3 {
 				client.SetNX(t.Context(), testKey, tokenB, time.Hour)

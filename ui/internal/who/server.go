@@ -183,7 +183,8 @@ func (s *server) listClients(ctx context.Context) {
 	}
 	asked := time.Now()
 	text, err := s.node.Client().ClientList(ctx).Result()
-	if s.ClientsErr = err; err == nil {
+	s.ClientsErr = err
+	if err == nil {
 		s.clients, s.blocked = parseClients(text, asked)
 		s.clientsAt = asked
 	}

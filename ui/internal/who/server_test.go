@@ -128,7 +128,8 @@ func TestSuccessiveConnectionsAreOneWaiter(t *testing.T) {
 		r := newReplay()
 		play(t, r, 1, c.rows, tokenA, 0)
 		f.replayed = r.Locks()[0]
-		if f.publish(new(inspect.Lock), epoch); summary(f.last) != c.want {
+		f.publish(new(inspect.Lock), epoch)
+		if summary(f.last) != c.want {
 			t.Errorf("%s: %q, want %q", c.name, summary(f.last), c.want)
 		}
 	}

@@ -164,17 +164,21 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 			v.main = (v.main + 1) % len(s.nodes)
 		}
 		failing := report.Err
-		if report = s.report(); evaluated {
+		report = s.report()
+		if evaluated {
 			sampled, failures = true, 0
-			if progress(report); enough(report) {
+			progress(report)
+			if enough(report) {
 				break
 			}
 			continue
 		}
-		if report.Err = failing; err == nil || ctx.Err() != nil {
+		report.Err = failing
+		if err == nil || ctx.Err() != nil {
 			continue
 		}
-		if failures++; failures%len(s.nodes) != 0 {
+		failures++
+		if failures%len(s.nodes) != 0 {
 			continue
 		}
 		refusal, refused := errors.AsType[*Refusal](err)
@@ -182,7 +186,8 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 		if r.Persistent {
 			givesUp = refused && refusal.Cause != Risky && !report.Sampled()
 		}
-		if report.Err = err; givesUp {
+		report.Err = err
+		if givesUp {
 			return report, err
 		}
 		progress(report)
@@ -292,7 +297,8 @@ func (s *Session) round(ctx context.Context, r Request) (evaluated bool, err err
 	running.Wait()
 	due := slices.DeleteFunc(slices.Clone(servers), func(srv *server) bool { return lengths[srv] == 0 })
 	for _, srv := range due {
-		if s.voters.failed[srv.voter] = srv.Err != nil; srv.Err != nil {
+		s.voters.failed[srv.voter] = srv.Err != nil
+		if srv.Err != nil {
 			err = oneline.Join(err, fmt.Errorf("cannot sample %s: %w", srv.Addr, srv.Err))
 		}
 	}
@@ -320,7 +326,8 @@ func (s *Session) schedule(ctx context.Context, r Request, servers []*server, se
 		for _, srv := range servers {
 			d, full := srv.budget.affords(time.Now())
 			srv.reserve = s.Polled.keep(time.Now(), func(key string) bool { return serverOf(key) == srv })
-			switch full = srv.next != nil || full && srv.budget.spares(srv.reserve, time.Now()); {
+			full = srv.next != nil || full && srv.budget.spares(srv.reserve, time.Now())
+			switch {
 			case full:
 				lengths[srv] = max(d, shortestSample)
 			case s.renewalDue(ctx, r, srv, min(d, aimedTime)) && d >= shortestSample:

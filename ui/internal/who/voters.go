@@ -86,7 +86,8 @@ func (s *Session) resolve(ctx context.Context, r Request) (all []*server, of fun
 		}
 		if byVoter[i] == nil {
 			servers, _, err := s.serversOf(ctx, i, r)
-			if v.failed[i] = err != nil; err != nil {
+			v.failed[i] = err != nil
+			if err != nil {
 				continue
 			}
 			byVoter[i], all = servers[0], append(all, servers[0])

@@ -151,7 +151,8 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 		l.Copies = append(l.Copies, c)
 	}
 	l.Votes.Agree, first.Holds = len(first.Votes), len(first.Votes) >= 2
-	switch l.Owners = []inspect.Owner{first}; {
+	l.Owners = []inspect.Owner{first}
+	switch {
 	case first.Holds:
 		l.State, l.HeldSince, want.Age = inspect.Held, s.At.Add(-time.Duration(minutes)*time.Minute-7*time.Second), fmt.Sprint(minutes, "m")
 	case len(other.Votes) > 0:

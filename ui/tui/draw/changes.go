@@ -47,7 +47,8 @@ func Changes(row int, before, after string) string {
 		}
 		done, x = to, to-1
 	}
-	if out.WriteString(ending(style)); out.Len() >= len(whole) {
+	out.WriteString(ending(style))
+	if out.Len() >= len(whole) {
 		return whole
 	}
 	return out.String()

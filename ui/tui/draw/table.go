@@ -150,7 +150,8 @@ func (t *Table[R]) Head() *Line {
 func (t *Table[R]) TitleAt(x int) int {
 	x -= t.Indent
 	for i, c := range t.ofTitles().Columns {
-		if x -= c.Before; 0 <= x && x < c.Width {
+		x -= c.Before
+		if 0 <= x && x < c.Width {
 			return i
 		}
 		x -= c.Width + cmp.Or(c.Pad, t.Gap)
@@ -189,7 +190,8 @@ func (t *Table[R]) cells(ln *Line, between Style, add func(*Column[R])) *Line {
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		ln.Add(between, Blanks(c.Before))
-		if add(c); c.Pad == 0 && c.Align != Rest {
+		add(c)
+		if c.Pad == 0 && c.Align != Rest {
 			ln.Add(between, Blanks(t.Gap))
 		}
 	}

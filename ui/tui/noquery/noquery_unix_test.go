@@ -66,7 +66,8 @@ func TestNothingIsAskedUnderAHostedPath(t *testing.T) {
 			got, _ := io.ReadAll(terminal) // on Linux a terminal ends with an error
 			err = run.Wait()
 			terminal.Close()
-			if want += " dark=true\r\n"; err != nil || string(got) != want {
+			want += " dark=true\r\n"
+			if err != nil || string(got) != want {
 				t.Fatalf("%s with %s: the terminal got %q (%v), want %q", module, env, got, err, want)
 			}
 		}

@@ -181,7 +181,8 @@ func (c *Cache) find(id inspect.ID, token string) (s entry, ok bool) {
 }
 
 func (c *Cache) lookUp(h holdHash, id inspect.ID, token string) (s entry, ok bool) {
-	if s, ok = c.known.get(h); !ok && c.common.len() > 0 {
+	s, ok = c.known.get(h)
+	if !ok && c.common.len() > 0 {
 		return c.common.get(c.commonHash(id, token))
 	}
 	return s, ok
@@ -254,7 +255,8 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 		h := hashOfHold(l.ID, token)
 		before, again := c.lookUp(h, l.ID, token)
 		if !again {
-			if c.added++; c.added > maxEntries {
+			c.added++
+			if c.added > maxEntries {
 				continue
 			}
 		}
@@ -262,7 +264,8 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 		if again && before.endsAlike(l.Expiry, at, slowSlack) {
 			s = c.continued(before, s, l)
 		}
-		if s.watched = watched.Milliseconds(); watched == 0 {
+		s.watched = watched.Milliseconds()
+		if watched == 0 {
 			s.watched = max(0, before.last+before.watched-s.last)
 		}
 		c.known.put(h, s)
@@ -305,7 +308,8 @@ func (c *Cache) Share(s inspect.Snapshot) {
 		c.known, c.loaded, c.added = entries{}, nil, 0 // forget the holds that have ended
 	}
 	c.load()
-	if c.record(s.At, s.Locks, min(2*pause+time.Second, maxWatched)); c.unsaved != 0 || pause > shareEvery && len(s.Locks) > 0 {
+	c.record(s.At, s.Locks, min(2*pause+time.Second, maxWatched))
+	if c.unsaved != 0 || pause > shareEvery && len(s.Locks) > 0 {
 		c.shareAt = s.At.Add(pause)
 	}
 	c.mu.Unlock()

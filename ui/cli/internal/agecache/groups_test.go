@@ -28,14 +28,16 @@ func TestGroupsAreKeptBetweenRuns(t *testing.T) {
 	if got := open(0).Load(); !reflect.DeepEqual(got, inspect.Groups{nightly, orders}) || len(open(1).Load()) > 0 {
 		t.Errorf("%+v; in another database %v", got, open(1).Load())
 	}
-	if now = now.Add(retention); len(open(0).Load()) > 0 {
+	now = now.Add(retention)
+	if len(open(0).Load()) > 0 {
 		t.Error("old groups are kept")
 	}
 	if err := os.WriteFile(open(0).file, []byte(`[{"pattern":`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	orders.Last = now
-	if watch(orders); len(open(0).Load()) != 1 {
+	watch(orders)
+	if len(open(0).Load()) != 1 {
 		t.Error("a damaged file is not replaced")
 	}
 }

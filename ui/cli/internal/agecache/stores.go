@@ -32,8 +32,11 @@ func (c *Cache) recordNamed(at time.Time, l *inspect.Lock) {
 	}
 	if before, again := c.known.get(h); again {
 		s.since = min(s.since, before.since)
-	} else if c.added++; c.added > maxEntries {
-		return
+	} else {
+		c.added++
+		if c.added > maxEntries {
+			return
+		}
 	}
 	s.sure = s.since
 	c.known.put(h, s)

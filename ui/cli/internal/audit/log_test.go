@@ -30,7 +30,8 @@ func TestNoIntentNothingSent(t *testing.T) {
 	if len(fake.executed) != 0 || r.Outcome != inspect.OutRefused || len(r.Nodes) != 3 || !strings.Contains(r.Nodes[0].Detail, "nothing was sent: cannot write to the audit log") {
 		t.Errorf("executed %d: %+v", len(fake.executed), r)
 	}
-	if (*Log)(nil).Execute(context.Background(), fake, plan, false); len(fake.executed) != 1 {
+	(*Log)(nil).Execute(context.Background(), fake, plan, false)
+	if len(fake.executed) != 1 {
 		t.Error("--audit none keeps from releasing")
 	}
 }
@@ -101,7 +102,8 @@ func TestConcurrentAuditLinesAreWhole(t *testing.T) {
 	wg.Wait()
 	got := 0
 	for line := range strings.Lines(clitest.ReadFile(t, file)) {
-		if got++; !json.Valid([]byte(line)) {
+		got++
+		if !json.Valid([]byte(line)) {
 			t.Fatalf("line %d is %.40q", got, line)
 		}
 	}

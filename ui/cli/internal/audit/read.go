@@ -89,7 +89,8 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 			continue
 		}
 		t.Recoded = t.Recoded || !utf8.Valid(line)
-		if records++; deployment != "" && rec.Deployment != "" && rec.Deployment != deployment {
+		records++
+		if deployment != "" && rec.Deployment != "" && rec.Deployment != deployment {
 			continue
 		}
 		if n, known := attempts[orEmpty(rec.Attempt)]; !known || rec.Attempt == nil {

@@ -63,7 +63,8 @@ type heapLimiter struct {
 func (h *heapLimiter) add(locks int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	switch h.locks += locks; {
+	h.locks += locks
+	switch {
 	case h.locks >= manyLocks && h.restore == nil:
 		percent, limit := debug.SetGCPercent(mostGrowth), debug.SetMemoryLimit(-1)
 		h.restore = func() {
@@ -108,7 +109,8 @@ func (h *heapLimiter) adjust() {
 func (h *heapLimiter) collected() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.waiting = false; h.restore != nil {
+	h.waiting = false
+	if h.restore != nil {
 		h.adjust()
 	}
 }

@@ -29,7 +29,8 @@ func ParseMoment(r *record.Recording, at string, usual time.Time) (t time.Time, 
 	switch relative := strings.ContainsAny(at[:1], "+-"); {
 	case relative:
 	case t.Before(from.Truncate(time.Second)):
-		if warning = output.MissingStart(r); warning == "" {
+		warning = output.MissingStart(r)
+		if warning == "" {
 			warning = "nothing was recorded at " + output.Timestamp(t) + "; showing the start, " + output.Timestamp(from)
 		}
 	case t.After(to.Add(time.Second)):

@@ -65,7 +65,8 @@ type savedInspector struct {
 func (i *savedInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 	var all []*inspect.Lock
 	s, err := i.Stream(ctx, func(_ time.Time, locks []*inspect.Lock) error {
-		if all = append(all, locks...); i.most > 0 && len(all) > i.most {
+		all = append(all, locks...)
+		if i.most > 0 && len(all) > i.most {
 			all = nil
 			return inspect.ErrTooMany
 		}

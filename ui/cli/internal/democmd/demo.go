@@ -153,7 +153,8 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 				if len(opts.modes) > 1 {
 					return exit.Usagef("multiple modes require --headless; the live view takes one mode")
 				}
-				if conf.Paced = true; scenario.Rate > 0 && !changed("mode") {
+				conf.Paced = true
+				if scenario.Rate > 0 && !changed("mode") {
 					conf.Mode = demo.None // the first of the four sales
 				}
 				return demoLive(c.Context(), f, run, start, *conf, record)

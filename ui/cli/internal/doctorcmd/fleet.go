@@ -39,7 +39,8 @@ func printDiagnoses(f *cmdutil.Factory, all []diagnosis, ends []error) error {
 	slices.SortStableFunc(order, func(a, b int) int { return rank(a) - rank(b) })
 	pg := f.NewPage(f.Stdout)
 	for _, i := range order {
-		if pg.DeploymentHeading(f.Deployments()[i].Deployment); ends[i] == nil {
+		pg.DeploymentHeading(f.Deployments()[i].Deployment)
+		if ends[i] == nil {
 			writeDiagnosis(pg, all[i])
 		} else {
 			pg.Table(nodeTable(all[i].Snapshot))

@@ -72,7 +72,8 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 	for i, word := range t.failOn {
 		for _, l := range s.Locks {
 			if l.Is(word, s.At) && s.Watched(l) {
-				if t.found[i]++; t.found[i] <= maxNamedKeys {
+				t.found[i]++
+				if t.found[i] <= maxNamedKeys {
 					t.keys[i] = append(t.keys[i], string(text.Argument(l.ID.Key)))
 				}
 			}

@@ -180,7 +180,8 @@ func printFound(f *cmdutil.Factory, found []document.Part, release bool) error {
 			} else {
 				pg.Line("")
 			}
-			if pg.Describe(&p.Snapshot, lock); release {
+			pg.Describe(&p.Snapshot, lock)
+			if release {
 				whyNoRelease(pg, lock)
 			}
 		}

@@ -42,14 +42,16 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 	}
 	pg, all := f.NewPage(f.Stdout), document.Groups{Head: document.HeadAt(parts[0].At), Complete: true, Groups: []document.Group{}}
 	for i, d := range f.Deployments() {
-		if all.Complete = all.Complete && parts[i].Complete; ends[i] != nil {
+		all.Complete = all.Complete && parts[i].Complete
+		if ends[i] != nil {
 			continue
 		}
 		ends[i] = cmdutil.CompletenessOf(parts[i].Snapshot).Err()
 		for _, r := range rows[i] {
 			all.Groups = append(all.Groups, document.GroupOf(d.Deployment, r.Group, r.held))
 		}
-		if pg.DeploymentHeading(d.Deployment); len(rows[i]) > 0 {
+		pg.DeploymentHeading(d.Deployment)
+		if len(rows[i]) > 0 {
 			pg.Table(groupTable(rows[i]))
 		}
 		if len(parts[i].Groups) == 0 {

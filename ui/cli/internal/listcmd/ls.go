@@ -221,7 +221,8 @@ func (r *lister) endList(s inspect.Snapshot, counts *listCounts) error {
 		return err
 	}
 	if _, isTerminal := r.Terminal(r.Stdout); isTerminal && r.Format == "table" {
-		if perhaps -= counts.data; perhaps > 0 {
+		perhaps -= counts.data
+		if perhaps > 0 {
 			r.Warnf("%s: %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
 		}
 		if counts.muted > 0 {

@@ -58,7 +58,8 @@ func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordO
 			return d.ReportOwn(err)
 		}
 		defer func() {
-			if end = done(end); failed != "" { // after done, failed is ours
+			end = done(end)
+			if failed != "" { // after done, failed is ours
 				d.Warnf("%s", failed)
 			}
 		}()

@@ -45,10 +45,12 @@ func withSamples(f *cmdutil.Factory, s *liveSource, notices chan<- string) cmdut
 			}
 		}
 	}}
-	if s.samplers = all; s.nodes == nil || len(s.nodes.Nodes) == 0 {
+	s.samplers = all
+	if s.nodes == nil || len(s.nodes.Nodes) == 0 {
 		return s.in
 	}
-	if s.screen.NoSample = f.WhyNoMonitor(); s.screen.NoSample != "" {
+	s.screen.NoSample = f.WhyNoMonitor()
+	if s.screen.NoSample != "" {
 		return s.in
 	}
 	s.screen.SamplePaused = all.paused.Load
@@ -138,7 +140,8 @@ func (s *sampler) explain(server string, err error) string {
 	sentence := err.Error()
 	if refusal, ok := errors.AsType[*who.Refusal](err); ok {
 		const more, room = "; see dlock who", 77 // at 80 columns
-		if sentence = "cannot sample " + server + ": " + refusal.Reason; refusal.Cause != who.NoMonitor && len(sentence+more) <= room {
+		sentence = "cannot sample " + server + ": " + refusal.Reason
+		if refusal.Cause != who.NoMonitor && len(sentence+more) <= room {
 			sentence += more
 		}
 	} else if servers, ok := err.(interface{ Unwrap() []error }); ok {

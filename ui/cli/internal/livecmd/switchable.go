@@ -64,7 +64,8 @@ func (s *switchable) switchTo(db int) error {
 		}
 		s.others[db] = other
 	}
-	if s.db = db; s.interval > 0 {
+	s.db = db
+	if s.interval > 0 {
 		s.of(db).SetInterval(s.interval)
 	}
 	if s.all.Known {

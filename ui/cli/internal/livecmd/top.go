@@ -79,7 +79,8 @@ func openLiveSource(f *cmdutil.Factory) (liveSource, error) {
 	c.SearchAllIfEmpty = f.Settings.Look.Discover
 	f.Settings.Look.OtherDatabases = true
 	var auditLog *audit.Log
-	if c.ReadOnly = f.Settings.ReadOnlyBy(); c.ReadOnly == "" {
+	c.ReadOnly = f.Settings.ReadOnlyBy()
+	if c.ReadOnly == "" {
 		var err error
 		if auditLog, err = f.OpenAudit("top", ""); err != nil {
 			// Looking must go on; releasing without a record must not.

@@ -66,7 +66,8 @@ func (r *run) supervise(g *procgroup.Group) int {
 			g.Forward(s, r.lock.Valid())
 		case <-expiry.C:
 			left := r.lock.Remaining() - margin
-			if expiring = left <= early; !expiring {
+			expiring = left <= early
+			if !expiring {
 				expiry.Reset(left - early)
 				continue
 			}
@@ -81,7 +82,8 @@ func (r *run) supervise(g *procgroup.Group) int {
 			if left > 0 {
 				expiry.Reset(left)
 			}
-			if endAll(); left <= 0 && !killed {
+			endAll()
+			if left <= 0 && !killed {
 				kill()
 			}
 		case <-lost:

@@ -33,7 +33,8 @@ type claimant struct{ shown, token text.Safe }
 
 func claimantsOf(v words.Voice, l *inspect.Lock) (all []claimant) {
 	for i, shown := range v.Claimants(l) {
-		if all = append(all, claimant{shown: shown}); i < len(l.Owners) && shown == v.Token(l.Owners[i].Token) {
+		all = append(all, claimant{shown: shown})
+		if i < len(l.Owners) && shown == v.Token(l.Owners[i].Token) {
 			if whole := text.Argument(l.Owners[i].Token); whole != shown {
 				all[i].token = whole
 			}

@@ -13,7 +13,8 @@ var EndSignals = []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}
 // Notify is signal.Notify for those of the signals that are not to be ignored.
 func Notify(c chan<- os.Signal, signals ...os.Signal) {
 	// Without any, signal.Notify would mean all.
-	if signals = notIgnored(signals...); len(signals) > 0 {
+	signals = notIgnored(signals...)
+	if len(signals) > 0 {
 		signal.Notify(c, signals...)
 	}
 }

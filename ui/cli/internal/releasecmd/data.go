@@ -45,7 +45,8 @@ func warnSpared(f *cmdutil.Factory, attempts []attempt) {
 			keys = append(keys, a.Before.ID.Key)
 		}
 	}
-	if keys = slices.Compact(keys); len(keys) > 0 {
+	keys = slices.Compact(keys)
+	if len(keys) > 0 {
 		f.Warnf("skipped %s that may be data; release such keys one at a time, with --token or at the prompt (%s), or list them under \"locks\" in the config file; --match only selects keys",
 			output.Count(len(keys), "key"), cmdutil.ShellCommand("release", keys[:1], f.Settings.Repeated()...))
 	}

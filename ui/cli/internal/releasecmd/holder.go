@@ -36,7 +36,8 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 		return false
 	})
 	for i, a := range asked {
-		if a.Holder = answers[i]; mustBeGone && a.Holder.State != holder.Gone {
+		a.Holder = answers[i]
+		if mustBeGone && a.Holder.State != holder.Gone {
 			a.Outcome, a.Detail, a.ExitCode = document.NotReleased, string(a.Holder.Verdict())+": "+a.Holder.Said, exit.NotThere
 		}
 	}

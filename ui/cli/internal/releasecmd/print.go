@@ -135,7 +135,8 @@ func countOutcomes(attempts []attempt) text.Safe {
 	counts := make(map[text.Safe]int)
 	for i := range attempts {
 		outcome := countedOutcome(&attempts[i])
-		if counts[outcome]++; counts[outcome] == 1 {
+		counts[outcome]++
+		if counts[outcome] == 1 {
 			order = append(order, outcome)
 		}
 	}

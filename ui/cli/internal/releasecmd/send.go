@@ -70,7 +70,8 @@ func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInsp
 	askedAgain := false
 	for i := range attempts {
 		a := &attempts[i]
-		if await(i); !askedAgain && o.mayAskAgain(a) {
+		await(i)
+		if !askedAgain && o.mayAskAgain(a) {
 			// One question covers all locks, so it waits for the other results.
 			for later := i; later < len(attempts); later++ {
 				await(later)
@@ -162,7 +163,8 @@ func (s *sender) start(ctx context.Context, attempts []attempt, again bool) []ch
 		go func() {
 			for i := int(next.Add(1)) - 1; i < len(attempts); i = int(next.Add(1)) - 1 {
 				if a := &attempts[i]; !again || planned(*a) {
-					if s.execute(ctx, a); a.ExitCode != exit.OK {
+					s.execute(ctx, a)
+					if a.ExitCode != exit.OK {
 						s.failed.Add(1)
 					}
 					s.finished.Add(1)

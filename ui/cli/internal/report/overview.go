@@ -287,7 +287,8 @@ func (r report) losses(s *record.Summary, how string, incomplete bool, lost func
 	n, keys := 0, []string{}
 	for _, l := range s.Locks {
 		if lost(l) {
-			if n++; n <= maxInOverview {
+			n++
+			if n <= maxInOverview {
 				keys = append(keys, keyInMarkdown(l.Key))
 			}
 		}

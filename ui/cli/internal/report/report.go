@@ -185,7 +185,8 @@ func (r report) waits(s *record.Summary) {
 	rows := 0
 	for _, w := range s.Waits {
 		for _, one := range w.Waiters {
-			if rows++; rows == 1 {
+			rows++
+			if rows == 1 {
 				r.heading("Longest waits")
 				r.table("Lock", "Waiter", "Start", "Duration", "Outcome")
 			}

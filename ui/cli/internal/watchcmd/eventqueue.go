@@ -64,7 +64,8 @@ func (q *eventQueue) take() (events []inspect.Event, ok bool) {
 	for len(q.events) == 0 && !q.closed {
 		q.news.Wait()
 	}
-	if events = q.events; q.missed > 0 {
+	events = q.events
+	if q.missed > 0 {
 		events = slices.Insert(events, 0, missedEvent(events[0].At, q.missed))
 	}
 	q.events, q.missed = nil, 0

@@ -25,10 +25,12 @@ func newRenewalFold(f *cmdutil.Factory, o options) renewalFold {
 
 // takes reports whether an event is counted and not to be printed.
 func (f *renewalFold) takes(e *inspect.Event) bool {
-	if f.last = e.At; !f.on || e.Kind != inspect.Renewed {
+	f.last = e.At
+	if !f.on || e.Kind != inspect.Renewed {
 		return false
 	}
-	if f.n++; f.n == 1 {
+	f.n++
+	if f.n == 1 {
 		f.first = e.At
 	}
 	return true

@@ -118,7 +118,8 @@ func untilInterrupted(ctx context.Context, in io.Reader) (_ io.Reader, stop func
 func whyNoCapture(start []byte) string {
 	const how = "; save one with redis-cli monitor > FILE"
 	has := func(s string) bool { return bytes.Contains(start, []byte(s)) }
-	switch start = bytes.Trim(start, " \t\r\n\ufeff"); {
+	start = bytes.Trim(start, " \t\r\n\ufeff")
+	switch {
 	case len(start) == 0:
 		return "it is empty" + how
 	case string(start) == "OK":

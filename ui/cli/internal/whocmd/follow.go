@@ -106,7 +106,8 @@ func (w *follower) news(f trace.Finding, now time.Time) (describe, mention bool)
 	before, kind := w.shown[own], w.described[group]
 	describe = f.Confidence > kind.confidence
 	again := f.Count > before.count || f.Confidence > before.confidence
-	if mention = describe || again && f.Severity == string(inspect.High) && now.Sub(kind.at) >= kind.pause; !mention {
+	mention = describe || again && f.Severity == string(inspect.High) && now.Sub(kind.at) >= kind.pause
+	if !mention {
 		return false, false
 	}
 	if len(w.shown) >= maxShown {

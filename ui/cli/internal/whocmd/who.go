@@ -362,7 +362,8 @@ func progress(r who.Report, limit time.Duration) string {
 	var held, named, waiters int
 	for _, l := range r.Locks {
 		_, n := l.Waiting()
-		if waiters += n; cmdutil.IsStored(l.State) {
+		waiters += n
+		if cmdutil.IsStored(l.State) {
 			held++
 			named += min(1, len(l.Holders))
 		}

@@ -179,7 +179,8 @@ func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 	}
 	want := max(len(lines)+len(last), fn.If(sc.Layout.Height >= 34 && withTally || sc.Layout.Height >= 40, 6, 4))
 	return panel{title: "Explanation", least: least, want: want, rank: 1, draw: func(h int) ([]string, text.Safe) {
-		if h -= len(last); h >= 7 {
+		h -= len(last)
+		if h >= 7 {
 			lines = draw.Fill(lines, sc.Layout.Inner(), max(len(lines), 5))
 			if len(m.Faults) > 0 {
 				lines = append(lines, line().Add(sc.Plain, m.faultsText(sc.Layout.Inner()-1)).String())

@@ -65,7 +65,8 @@ func (m *moment) salesPanel(sc *screen.Context) panel {
 		title.To(at-2).Add(fn.If(on, sc.Strong, sc.Plain), fn.If(on, sc.Glyph.Cursor, " ")+" "+x.title)
 		tab(faults, at).Add(sc.Dim, fn.If[text.Safe](x.Faults, "paused holder", "no faults"))
 		j := slices.IndexFunc(m.Table, func(t demo.ModeTally) bool { return t.Sale.Number > 0 && x.is(t.Mode, t.Weather) })
-		if tab(result, at); j < 0 {
+		tab(result, at)
+		if j < 0 {
 			result.Add(sc.Dim, "not run yet")
 			continue
 		}

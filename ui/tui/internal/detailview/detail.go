@@ -47,7 +47,8 @@ func (v *View) SetData(s *inspect.Snapshot, now time.Time) {
 	}
 	l := lockinfo.ByID(s, v.ID)
 	v.blind = len(s.Target.Nodes) > 0 && s.Target.Up() < s.Target.Needed()
-	if v.missing = l == nil; v.missing {
+	v.missing = l == nil
+	if v.missing {
 		return
 	}
 	v.last = *l

@@ -15,7 +15,8 @@ func TestRenewalsAreRowsOnRequest(t *testing.T) {
 		view View
 		rows int
 	}{{View{}, 1}, {View{Only: l.ID}, 1}, {View{Renewals: true}, 90}, {View{Filter: filter.Parse("kind:renewed")}, 89}} {
-		if c.view.SetData(&s); len(c.view.rows) != c.rows {
+		c.view.SetData(&s)
+		if len(c.view.rows) != c.rows {
 			t.Errorf("case %d: %d rows, want %d", i, len(c.view.rows), c.rows)
 		}
 	}
@@ -46,7 +47,8 @@ func TestAnOperatorsActionHasOneRow(t *testing.T) {
 		view View
 		rows int
 	}{{View{}, 3}, {View{Only: inspect.ID{Key: "a"}}, 3}, {View{Filter: filter.Parse("kind:taken")}, 1}} {
-		if c.view.SetData(&s); len(c.view.rows) != c.rows || c.view.hidden != 0 {
+		c.view.SetData(&s)
+		if len(c.view.rows) != c.rows || c.view.hidden != 0 {
 			t.Errorf("case %d: %d rows, want %d; %d hidden", i, len(c.view.rows), c.rows, c.view.hidden)
 		}
 	}

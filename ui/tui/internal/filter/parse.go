@@ -27,7 +27,8 @@ func readTerms(s string) (terms []Term) {
 		var t Term
 		var left string
 		left, t.Not = strings.CutPrefix(s, "!")
-		if t.Field, left = cutField(left); t.Field != "" {
+		t.Field, left = cutField(left)
+		if t.Field != "" {
 			next := skipBlanks(left)
 			if field, _ := cutField(next); field == "" && !strings.HasPrefix(next, "!") {
 				left = next
@@ -39,7 +40,8 @@ func readTerms(s string) (terms []Term) {
 		opening, _ := utf8.DecodeRuneInString(left)
 		t.Value, left = cutValue(left)
 		t.Value = resolveAlias(t.Field, fold(t.Value))
-		if t.globs = globsIn(t.Value); closingQuotes[opening] == "" {
+		t.globs = globsIn(t.Value)
+		if closingQuotes[opening] == "" {
 			t.readOperators()
 		}
 		t.Typed, s = s[:len(s)-len(left)], left
@@ -75,7 +77,8 @@ func (t *Term) readOperators() {
 				alt = Term{Field: field, Value: value}
 			}
 			alt.Value = resolveAlias(alt.Field, alt.Value)
-			if alt.globs = globsIn(alt.Value); alt.Value != "" {
+			alt.globs = globsIn(alt.Value)
+			if alt.Value != "" {
 				alt.readOperators()
 				t.Either = append(t.Either, alt)
 			}
@@ -94,7 +97,8 @@ func skipBlanks(s string) string { return strings.TrimLeftFunc(s, unicode.IsSpac
 // cutField takes a field and its colon off the front of s, if one stands there.
 func cutField(s string) (field, left string) {
 	name, left, found := strings.Cut(s, ":")
-	if name = fold(name); !found || !slices.Contains(Fields, name) {
+	name = fold(name)
+	if !found || !slices.Contains(Fields, name) {
 		return "", s
 	}
 	return fn.If(name == "lib", "library", name), left

@@ -39,7 +39,8 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 	w, h := sc.Layout.Width-4, sc.Layout.Body()
 	var lines []string
 	if !v.Filter.Empty() {
-		if lines = append(v.keyLines(sc, all, w, 1), v.filterHelp(sc, w)...); len(lines) == 0 {
+		lines = append(v.keyLines(sc, all, w, 1), v.filterHelp(sc, w)...)
+		if len(lines) == 0 {
 			v.Unfiltered = len(all)
 			lines = sc.Paragraph(w, v.NoMatchText(sc, "key"))
 		}

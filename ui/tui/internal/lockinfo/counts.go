@@ -93,7 +93,8 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 		for i := range l.Findings {
 			t.findings[KindOf(&l.Findings[i])] += n
 		}
-		if t.AddHints(l, n); wording.IsGone(l) || !l.Sure() {
+		t.AddHints(l, n)
+		if wording.IsGone(l) || !l.Sure() {
 			continue
 		}
 		t.Locks += n
@@ -102,7 +103,8 @@ func count(s *inspect.Snapshot, before map[inspect.ID]Queue, locks iter.Seq2[*in
 			t.addQueue(l, before[l.ID], problem || l.Silent(t.asked))
 		}
 		if l.Silent(t.asked) {
-			if t.Silent += n; t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
+			t.Silent += n
+			if t.Oldest == nil || l.HeldSince.Before(t.Oldest.HeldSince) {
 				t.Oldest = l
 			}
 		}
@@ -131,7 +133,8 @@ func (t *Counts) addQueue(l *inspect.Lock, q Queue, problem bool) {
 	if l.Kind != dialect.Election || problem {
 		t.WaitingSince = fn.Earliest(t.WaitingSince, since)
 	}
-	if t.Queues[l.ID] = q; !q.long && !problem {
+	t.Queues[l.ID] = q
+	if !q.long && !problem {
 		return // short waits are normal
 	}
 	if t.Awaited == nil || l.Waiters.Value > t.Awaited.Waiters.Value {

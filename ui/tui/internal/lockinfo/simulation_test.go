@@ -150,7 +150,8 @@ func (w *world) resetTTL(n *simNode) { n.expires, w.reset = w.now.Add(w.ttl), w.
 // each accesses the key on all reachable nodes, and calls do for those that store the value.
 func (w *world) each(value string, do func(*simNode)) {
 	for _, n := range w.nodes {
-		if n.touched = w.now; n.up() && n.value == value {
+		n.touched = w.now
+		if n.up() && n.value == value {
 			do(n)
 		}
 	}
@@ -177,7 +178,8 @@ func (w *world) acquire(c *simClient) {
 	}
 	// The winner of a race has a bare quorum. That is DEGRADED by definition if it lasts 10s, or
 	// if dlock has not seen it begin.
-	if w.raced = !w.raced && len(free) == 5 && !w.marker && w.work < 10*time.Second && w.fault == nil && w.watched && w.rand.IntN(3) == 0; w.raced {
+	w.raced = !w.raced && len(free) == 5 && !w.marker && w.work < 10*time.Second && w.fault == nil && w.watched && w.rand.IntN(3) == 0
+	if w.raced {
 		free = free[:3]
 	}
 	for _, n := range free {
@@ -197,7 +199,8 @@ func (w *world) acquire(c *simClient) {
 func (w *world) stored() string {
 	votes := make(map[string]int)
 	for _, n := range w.nodes {
-		if votes[n.value]++; votes[n.value] > len(w.nodes)/2 {
+		votes[n.value]++
+		if votes[n.value] > len(w.nodes)/2 {
 			return n.value
 		}
 	}
@@ -266,7 +269,8 @@ func (n *simNode) Look(_ context.Context, q store.Request) store.Report {
 	w, now := n.w, time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.catchUp(); !n.up() {
+	w.catchUp()
+	if !n.up() {
 		return store.Report{Err: errors.New("connection refused"), Facts: n.facts}
 	}
 	trip, keys := &evidence.Trip{Sent: now, Received: now}, map[string]evidence.Sample{}

@@ -126,7 +126,8 @@ func score(t *testing.T, sc scenario, w *world, seed uint64) {
 			status = l.Status()
 		}
 		harm := w.harm()
-		if harmed = harmed || harm == sc.harm; harm == "" {
+		harmed = harmed || harm == sc.harm
+		if harm == "" {
 			harmSince = s.At
 		}
 		// An evicted value that the next holder writes again looks renewed. Only the node's finding can warn.

@@ -34,7 +34,8 @@ func groupLine[R any](sc *screen.Context, t *draw.Table[R], ln *draw.Line, row R
 		drawBadge(sc, ln, st, badge, fn.OnlyIf(g.muted > 0, "muted"), w)
 	}
 	own.Columns[lock].Cell = func(R) (draw.Style, text.Safe) { return sc.Plain, words.Prose(strings.TrimPrefix(g.Pattern, prefix)) }
-	if own.Row(ln, row); g.problem.Known {
+	own.Row(ln, row)
+	if g.problem.Known {
 		return ln.Add(sc.Plain, sc.Truncate(text.Count(g.held)+" more with this status", ln.Room())).String()
 	}
 	return ln.Add(sc.Plain, g.cells(sc, ln.Room())).String()

@@ -243,7 +243,8 @@ func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*GroupRow) {
 	s := &o.Snap
 	f.update(s)
-	if groups = f.beginRows(s); !o.folds {
+	groups = f.beginRows(s)
+	if !o.folds {
 		groups = nil
 	}
 	selected := -1

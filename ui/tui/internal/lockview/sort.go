@@ -89,7 +89,8 @@ func rank(l *inspect.Lock, by Order, all *lockinfo.Counts) int64 {
 	case ByHeld:
 		// A rank must not change with the time alone.
 		since, _ := wording.AgeOf(l, lockinfo.ReadAt(l)).Shown()
-		if since = cmp.Or(since, l.HeldSince); since.IsZero() || l.State == inspect.Expired {
+		since = cmp.Or(since, l.HeldSince)
+		if since.IsZero() || l.State == inspect.Expired {
 			return math.MaxInt64
 		}
 		return since.UnixNano()

@@ -45,7 +45,8 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	l.rows, l.groups = s.folder.fold(&o, l.matching)
 	l.naming = s.folder.folds
 	all := len(l.groups) == 0 && len(l.rows) == len(l.matching)
-	if l.ids = s.ids; !all || !s.sameIDs(locks, l.rows) {
+	l.ids = s.ids
+	if !all || !s.sameIDs(locks, l.rows) {
 		l.ids = fn.Map(l.rows, func(row int) inspect.ID {
 			if row < 0 {
 				return l.groups[-1-row].id()
@@ -76,7 +77,8 @@ func (s *sorter) follow(e inspect.LockEdit) {
 	}
 	kept := s.order[:0]
 	for _, r := range s.order {
-		if r.i = s.moved[r.i]; r.i != dropped {
+		r.i = s.moved[r.i]
+		if r.i != dropped {
 			kept = append(kept, r)
 		}
 	}

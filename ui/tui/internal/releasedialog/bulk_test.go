@@ -248,7 +248,8 @@ func TestBulkSparesWhatMayBeData(t *testing.T) {
 
 	alone := doubted(0)[0]
 	d, e = newRelease("", tuitest.Refs(alone), nil, tuitest.Now)
-	if d.onRead(e.ID, tuitest.Fresh(5, alone), nil, tuitest.Now); d.count() != 1 || d.word != alone.ID.Key {
+	d.onRead(e.ID, tuitest.Fresh(5, alone), nil, tuitest.Now)
+	if d.count() != 1 || d.word != alone.ID.Key {
 		t.Errorf("alone: %d would be released, by the word %q", d.count(), d.word)
 	}
 }

@@ -255,7 +255,8 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Ti
 	}
 	facts := t.facts()
 	answer, state := sc.HolderFact(&facts, t.owner())
-	if said = words.Join("; ", said, screen.FactText(answer)); state == holder.Alive {
+	said = words.Join("; ", said, screen.FactText(answer))
+	if state == holder.Alive {
 		return sc.Glyph.This, sc.Weak, said
 	}
 	if alive, active := t.alive(sc, readAt); active {

@@ -315,7 +315,8 @@ func TestReleaseEndsOnlyTheConfirmedHold(t *testing.T) {
 				t: t, rand: r, redis: m, in: inspect.Open([]store.Server{m}, inspect.Config{}), waitersResetTTL: r.IntN(4) == 0,
 				values: [][]string{nil, {"locked"}, {"web-1", "web-2"}, {nametest.Holder(r)}, {nametest.Holder(r), nametest.Holder(r)}}[seed%5],
 			}
-			if g.acquire(); seed%2 == 0 {
+			g.acquire()
+			if seed%2 == 0 {
 				g.atThePrompt()
 			} else {
 				g.inTheDialog()
@@ -324,7 +325,8 @@ func TestReleaseEndsOnlyTheConfirmedHold(t *testing.T) {
 				if m.hold.id == m.confirmed.id {
 					t.Errorf("seed %d: the confirmed hold %+v was not released", seed, m.hold)
 				}
-				if released += len(m.ended); m.hold.id != 0 {
+				released += len(m.ended)
+				if m.hold.id != 0 {
 					spared++
 				}
 			})
@@ -391,7 +393,8 @@ func TestAStatementOfTheSessionNeedsASecondConfirmation(t *testing.T) {
 			d.seen = true
 			for _, wantEnded := range []bool{false, true} {
 				time.Sleep(time.Until(arm(d, time.Now())))
-				if session.statements++; seenByRead {
+				session.statements++
+				if seenByRead {
 					d.onRead(d.read(time.Now()).ID, read(), nil, time.Now())
 				}
 				for _, s := range d.press(time.Now()).Send {

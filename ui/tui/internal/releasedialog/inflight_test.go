@@ -14,7 +14,8 @@ func TestALongListSpeedsUpToALimit(t *testing.T) {
 	now = arm(d, now)
 	var rounds []int
 	for sent := d.onKey(draw.Key{Name: "enter", At: now}).Send; len(sent) > 0; {
-		if rounds = append(rounds, len(sent)); len(rounds) == 5 {
+		rounds = append(rounds, len(sent))
+		if len(rounds) == 5 {
 			if got, want := string(d.summary()), "60 released, 64 in flight, 76 pending."; got != want {
 				t.Errorf("the progress is %q, want %q", got, want)
 			}

@@ -183,7 +183,8 @@ func TestReleaseIsRefused(t *testing.T) {
 					t.Fatalf("%s sends something", k)
 				}
 			}
-			if r.key("enter"); r.d.step != releaseClosed {
+			r.key("enter")
+			if r.d.step != releaseClosed {
 				t.Fatal("enter does not close it")
 			}
 		})
@@ -195,7 +196,8 @@ func TestReleaseIsRefused(t *testing.T) {
 func TestReleaseWaitsForASlowRead(t *testing.T) {
 	r := confirming(t)
 	r.wait(reread)
-	if r.eff = r.d.onTick(r.now); r.eff.Read == nil {
+	r.eff = r.d.onTick(r.now)
+	if r.eff.Read == nil {
 		t.Fatal("an open dialog does not read again")
 	}
 	r.wait(reread)
@@ -556,7 +558,8 @@ func TestReleaseNeverSendsUnarmed(t *testing.T) {
 func TestReleaseDoesNotArmBeforeItIsDrawn(t *testing.T) {
 	d, e := newRelease("", tuitest.Refs(tuitest.HeldLock()), nil, tuitest.Now)
 	d.onRead(e.ID, tuitest.Fresh(5, tuitest.HeldLock()), nil, tuitest.Now)
-	if arm(d, tuitest.Now); d.armed() {
+	arm(d, tuitest.Now)
+	if d.armed() {
 		t.Fatal("armed by facts that nobody has seen")
 	}
 }

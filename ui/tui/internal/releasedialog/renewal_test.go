@@ -20,7 +20,8 @@ func TestARenewalOfAUniqueValueNeedsASecondConfirmation(t *testing.T) {
 			d.seen = true
 			for _, wantEnded := range []bool{false, true} {
 				time.Sleep(time.Until(arm(d, time.Now())))
-				if m.with(func() { m.hold.end = m.hold.end.Add(time.Minute) }); seenByRead {
+				m.with(func() { m.hold.end = m.hold.end.Add(time.Minute) })
+				if seenByRead {
 					d.onRead(d.read(time.Now()).ID, g.read(), nil, time.Now())
 				}
 				for _, s := range d.press(time.Now()).Send {

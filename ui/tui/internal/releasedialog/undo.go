@@ -125,7 +125,8 @@ func (d *Dialog) OpenUndo(locks []*inspect.Lock, now time.Time) Effect {
 		}
 		u.items = append(u.items, t)
 	}
-	if u.done = u.count(stageReady) == 0; u.done && len(u.items) == 1 {
+	u.done = u.count(stageReady) == 0
+	if u.done && len(u.items) == 1 {
 		return Effect{Refusal: "not restored: " + u.items[0].why}
 	}
 	d.undo = u

@@ -222,7 +222,8 @@ func (sc *Context) countsLine() (line string) {
 		}
 		left := draw.NewLine(fn.If(long, w, w-right.Used-1)).Add(sc.Plain, " ")
 		sc.addCounts(left)
-		if line = draw.Ends(w, left, right); left.Used+2+right.Used <= w {
+		line = draw.Ends(w, left, right)
+		if left.Used+2+right.Used <= w {
 			break
 		}
 	}

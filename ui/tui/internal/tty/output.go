@@ -64,7 +64,8 @@ func (shown *shownLines) rewrite(s string) string {
 	}
 	var out strings.Builder
 	for row, line := range lines {
-		if line = strings.TrimSuffix(line, "\r"); line != "" {
+		line = strings.TrimSuffix(line, "\r")
+		if line != "" {
 			out.WriteString(draw.Changes(row, (*shown)[row], line))
 			(*shown)[row] = line
 			if row < len(lines)-1 {
