@@ -24,7 +24,7 @@ func FactsOf(members []consensus.Member) (facts evidence.Facts) {
 		*facts.Peers = append(*facts.Peers, peer)
 	}
 	if len(down) > 0 && len(down) < len(members) {
-		Remark(&facts, evidence.Remark{ID: "member-down", Severity: evidence.Medium,
+		Remark(&facts, evidence.Remark{ID: evidence.FindingMemberDown, Severity: evidence.Medium,
 			Text:   fmt.Sprintf("Only %d of the URL's %d members are responding; no response from %s.", len(members)-len(down), len(members), strings.Join(down, ", ")),
 			Advice: "The locks are safe. Restore the members: without a majority, no lock can be acquired or released."})
 	}

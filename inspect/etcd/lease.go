@@ -60,14 +60,14 @@ func (l lease) describe(kv consensus.KV, out *evidence.Listing) {
 	out.Details = append(out.Details, evidence.Detail{Label: "session", Text: fmt.Sprintf("lease %x, TTL %.0fs", kv.Lease, l.granted.Seconds())})
 	out.Ending = func(dialect.Holder) (evidence.Ending, error) { return l.ending(kv), nil }
 	if l.overdue {
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: "renewal-stopped", Severity: evidence.Medium,
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingRenewalStopped, Severity: evidence.Medium,
 			Text:   "More than half of the lease's TTL has elapsed, and etcd clients renew after a third: the holder is dead, is stalled, or acquired the lock for a fixed time.",
 			Advice: "The lock is released when the lease expires."})
 	}
 	if l.hidden {
 		const grant = "Connect as a user that can read all keys: etcdctl role grant-permission ROLE --prefix read ''."
 		out.Refusal = "revoking the lease would delete keys that this user cannot see. " + grant
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: "hidden", Severity: evidence.Low, Text: "The lease has keys that this user cannot see.", Advice: grant})
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingHidden, Severity: evidence.Low, Text: "The lease has keys that this user cannot see.", Advice: grant})
 	}
 	const named = 3
 	if some := without(l.keys[:min(len(l.keys), named)], kv); len(l.keys) > 1 {
@@ -75,7 +75,7 @@ func (l lease) describe(kv consensus.KV, out *evidence.Listing) {
 		if more := len(l.keys) - 1 - len(some); more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: "session-has-more", Severity: evidence.Low,
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingSessionHasMore, Severity: evidence.Low,
 			Text: "The holder's lease is also attached to " + text + ".", Advice: "A release deletes all keys attached to the lease."})
 	}
 }

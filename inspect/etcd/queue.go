@@ -96,7 +96,7 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 func describeLeaseless(kv consensus.KV, out *evidence.Listing) {
 	advice := "Make sure that its process has exited, then run etcdctl del " + dialect.Quote(string(kv.Key)) + "."
 	out.Refusal = "the key has no lease, and deleting it would allow two holders if its process is still running. " + advice
-	out.Remarks = append(out.Remarks, evidence.Remark{ID: "no-expiry", Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice})
+	out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice})
 }
 
 // describeBlocked describes a lock without a holder, whose clients all wait for a foreign key.
@@ -108,6 +108,6 @@ func (l *lockQueue) describeBlocked(name string, out *evidence.Listing) {
 	}
 	out.Anonymous, out.Extra = true, waiting(l.contenders)
 	out.Refusal = "no client holds this lock: all are waiting for the key " + key + ". " + advice
-	out.Remarks = []evidence.Remark{{ID: "key-in-the-way", Severity: evidence.High, Advice: advice,
+	out.Remarks = []evidence.Remark{{ID: evidence.FindingKeyInTheWay, Severity: evidence.High, Advice: advice,
 		Text: fmt.Sprintf("No client holds this lock. All are waiting for the key %s, because etcd clients wait for every older key under %s/.", key, name)}}
 }

@@ -58,7 +58,7 @@ func (s *server) Facts(ctx context.Context) evidence.Facts {
 	facts := ensemble.WithSize(ensemble.FactsOf(members), s.client.Size(ctx))
 	for _, m := range members {
 		if len(m.Alarms) > 0 {
-			ensemble.Remark(&facts, evidence.Remark{ID: "alarm", Severity: evidence.High,
+			ensemble.Remark(&facts, evidence.Remark{ID: evidence.FindingAlarm, Severity: evidence.High,
 				Text:   "etcd has raised an alarm and may reject new locks: " + strings.TrimSpace(m.Alarms[0]) + ".",
 				Advice: "See etcdctl alarm list. For NOSPACE: compact, defrag, then alarm disarm."})
 			break

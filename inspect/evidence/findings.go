@@ -19,7 +19,7 @@ type FindingTraits uint8
 // The traits.
 const (
 	LockBug      FindingTraits = 1 << iota // package trace finds it in MONITOR output
-	Ambiguous                              // at medium severity it has a harmless explanation, so it can be muted
+	Ambiguous                              // it may have a harmless explanation; see Finding.Confirmed in package judge
 	SameOnNodes                            // its text has no details of one server, so several nodes can share one row
 	Outage                                 // it says why its nodes cannot be read
 	Restated                               // it adds nothing to a lock's state, age, TTL and waiters
@@ -50,107 +50,206 @@ func define(id, severity string, traits FindingTraits, title, help string) strin
 	return id
 }
 
-// The table of findings. An ID has a name if code outside its own rule refers to it.
+// The table of findings. Rules refer to a row by its name, so that a misspelt ID does not compile.
 var (
-	FindingOverrun          = define("overrun", High, LockBug, "The work outlasted the TTL", "the lock expired before its holder had released it")
-	FindingLost             = define("lost", High, LockBug|Ambiguous, "Lock lost; its holder may still be running", "the lock vanished in a restart, failover, eviction or flush")
-	FindingForeignRelease   = define("foreign-release", High, LockBug, "A client deleted another client's lock", "a DEL removed another client's lock")
-	FindingForeignRenewal   = define("foreign-renewal", High, LockBug, "A client extended another client's lock", "an EXPIRE extended another client's lock")
-	FindingDeadlock         = define("deadlock", High, LockBug, "Holders wait for each other", "holders wait for each other's locks, or for their own")
-	FindingNonAtomicAcquire = define("non-atomic-acquire", Medium, LockBug, "The TTL is set in a second command", "SETNX, then EXPIRE")
-	FindingNonAtomicRelease = define("non-atomic-release", Medium, LockBug, "The token is checked in a separate command", "GET, then DEL")
-	FindingNearTTL          = define("near-ttl", Medium, LockBug, "Holds use over 80% of the TTL", "a hold used over 80% of the TTL without renewal")
-	FindingConstantValue    = define("constant-value", Low, LockBug, "Holders store the same value", "holders store the same value")
-	_                       = define("busy-polling", Low, LockBug, "A waiter makes hundreds of attempts a second", "a waiter makes 200 or more attempts a second")
+	FindingOverrun = define("overrun", High, LockBug, "The work outlasted the TTL",
+		"the lock expired before its holder had released it")
+	FindingLost = define("lost", High, LockBug|Ambiguous, "Lock lost; its holder may still be running",
+		"the lock vanished in a restart, failover, eviction or flush")
+	FindingForeignRelease = define("foreign-release", High, LockBug, "A client deleted another client's lock",
+		"a DEL removed another client's lock")
+	FindingForeignRenewal = define("foreign-renewal", High, LockBug, "A client extended another client's lock",
+		"an EXPIRE extended another client's lock")
+	FindingDeadlock = define("deadlock", High, LockBug, "Holders wait for each other",
+		"holders wait for each other's locks, or for their own")
+	FindingNonAtomicAcquire = define("non-atomic-acquire", Medium, LockBug, "The TTL is set in a second command",
+		"SETNX, then EXPIRE")
+	FindingNonAtomicRelease = define("non-atomic-release", Medium, LockBug, "The token is checked in a separate command",
+		"GET, then DEL")
+	FindingNearTTL = define("near-ttl", Medium, LockBug, "Holds use over 80% of the TTL",
+		"a hold used over 80% of the TTL without renewal")
+	FindingConstantValue = define("constant-value", Low, LockBug, "Holders store the same value",
+		"holders store the same value")
+	FindingBusyPolling = define("busy-polling", Low, LockBug, "A waiter makes hundreds of attempts a second",
+		"a waiter makes 200 or more attempts a second")
+
 	// Redis locks.
-	_                     = define("anonymous", Low, 0, "The library does not record holders", "The library does not record holders.")
-	_                     = define("blocking", High, Restated, "Clients are blocked by this lock", "The lock is stuck and has known waiters.")
-	_                     = define("careless", Low, 0, "The library releases without a token check", "The library's release does not check the token, so an old holder can delete the next holder's lock.")
-	FindingChained        = define("chained", Low, 0, "The holder waits for another lock", "The lock is stuck because its holder [waits for another lock](states.md#deadlocks-and-chains), which has the alarm.")
-	FindingConvoy         = define("convoy", Medium, Ambiguous, "Clients wait far longer than they hold the lock", "A trace has measured [waits of many times the hold time](states.md#convoys).")
-	_                     = define("cut", Low, 0, "Too many holders to read them all", "The lock has more holders than dlock reads.")
-	_                     = define("data", Low, 0, "The key does not look like a lock", "The key does not look like a lock.")
-	FindingDeclaredData   = define("declared-data", Low, 0, "The config marks this key as data", "The key matches the `data` setting, so dlock does not release it.")
-	_                     = define("default-life", Low, 0, "A task is running or has crashed", "The lock's age is inferred from [the library's default TTL](libraries.md#findings-from-library-defaults).")
-	FindingDegraded       = define("degraded", Medium, 0, "May lose quorum if one more node fails", "One more node failure loses quorum for this lock. Not reported for a short hold that won a race.")
-	_                     = define("enqueued", Low, 0, "The holder may be a job that is still queued", "The library locks when a job is queued, so the holder may not be running.")
-	FindingHeldLong       = define("held-long", Medium, 0, "Held much longer than usual", "The lock has been held much longer than usual.")
-	FindingHot            = define("hot", Low, 0, "The holder changes faster than dlock refreshes", "The lock [changes holders faster than dlock polls](states.md#hot-locks). This is normal for short-lived locks.")
-	FindingLeak           = define("leak", Medium, Ambiguous, "A group has many overdue locks", "Five or more locks of one group are overdue: [a leak](states.md#leaks). The oldest has this finding.")
-	FindingLeaked         = define("leaked", Low, 0, "One of many overdue locks of its group", "The lock is part of a [leak](states.md#leaks).")
-	_                     = define("leftover", Low, 0, "Token mismatch on a minority of nodes", "A minority of nodes has another token.")
-	FindingLikelyWaiters  = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting", "A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
-	_                     = define("lingers", Low, 0, "The key is kept after the work is done", "The library keeps the key after the work is done.")
-	_                     = define("no-expiry", High, Restated, "The lock has no TTL and never expires", "The lock has no TTL. Medium if that is normal for the library.")
-	_                     = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes", "The copy on some nodes has no TTL.")
-	_                     = define("orphan", Medium, 0, "A wait queue exists without its lock", "A queue or other waiter key exists without its lock.")
-	FindingOverdue        = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group", "The hold has lasted [45 s and three times its group's longest](states.md#overdue-holds).")
-	_                     = define("partial", Medium, 0, "Stored on fewer nodes than the quorum", "One token is stored on fewer nodes than the quorum.")
-	_                     = define("parts", High, 0, "Some keys of the lock are missing or differ", "The keys of a multi-key lock are missing or have different tokens.")
-	_                     = define("perhaps", Low, 0, "The key may be a lock or data", "The key may be a lock or data.")
-	_                     = define("recreates", Low, 0, "The library recreates deleted keys", "The library recreates a deleted key at the next renewal.")
-	_                     = define("renewal-stopped", Medium, Ambiguous|Restated, "The holder is not renewing the lock", "The holder has [stopped renewing](states.md#renewals).")
-	_                     = define("renewed-forever", Low, Restated, "Renewed for an unusually long time", "The lock has been renewed for more than ten times its TTL.")
-	FindingRenewing       = define("renewing", Low, 0, "Held for long, and renewed on time", "A stuck lock is renewed on time, like a leader's.")
-	FindingReserved       = define("reserved", Medium, 0, "Reserved for the first waiter in the queue", "A free fair lock is [reserved for the first waiter](states.md#reserved-locks).")
-	FindingRetaken        = define("retaken", High, Ambiguous, "Two holders possible: reacquired, not released", "The lock [expired](states.md#expired-and-reacquired) or was lost, and another client acquired it. Two holders may be running.")
-	_                     = define("split", High, Restated, "Several tokens, and none has quorum", "Nodes have different tokens, and none has a quorum.")
-	FindingStuck          = define("stuck", Medium, Ambiguous|Restated, "Held longer than --stuck-after", "The lock has been held longer than `--stuck-after`; see the [runbook](../runbook.md).")
-	_                     = define("ttl-apart", Low, 0, "The TTL differs between nodes", "The TTL differs between nodes.")
-	FindingUnknown        = define("unknown", High, 0, "Cannot determine whether the lock is held", "dlock cannot determine whether the lock is held: nodes are unreachable, or their values cannot be compared.")
-	_                     = define("unreadable", Low, 0, "The value cannot be read", "The user may not read the lock's value.")
-	FindingUnrenewed      = define("unrenewed", Medium, Ambiguous|Restated, "Clients wait for a lock that is not renewed", "Clients wait for a lock with a long TTL or none, and [no renewal was seen](states.md#renewals).")
-	FindingUsuallyExpires = define("usually-expires", Low, 0, "Keys of its group expire by design", "The key's [group](states.md#groups) expires by design.")
-	FindingWaiters        = define("waiters", Medium, Restated, "The wait queue is long or growing", "The lock has many waiters, or their number is growing.")
-	FindingWaiting        = define("waiting", Low, Restated, "Clients are waiting for the lock", "A client has been waiting for 10 s, or a [trace](../who.md) has confirmed waiters.")
-	_                     = define("wrong-type", Medium, 0, "The value is not a lock token", "The key has a type that no known library uses, so dlock does not release it.")
-	_                     = define("wrong-unit", Medium, Ambiguous, "Very long TTL; possibly the wrong unit", "More than 24 hours of TTL remain; milliseconds may have been passed as seconds.")
+	FindingAnonymous = define("anonymous", Low, 0, "The library does not record holders",
+		"The library does not record holders.")
+	FindingBlocking = define("blocking", High, Restated, "Clients are blocked by this lock",
+		"The lock is stuck and has known waiters.")
+	FindingCareless = define("careless", Low, 0, "The library releases without a token check",
+		"The library's release does not check the token, so an old holder can delete the next holder's lock.")
+	FindingChained = define("chained", Low, 0, "The holder waits for another lock",
+		"The lock is stuck because its holder [waits for another lock](states.md#deadlocks-and-chains), which has the alarm.")
+	FindingConvoy = define("convoy", Medium, Ambiguous, "Clients wait far longer than they hold the lock",
+		"A trace has measured [waits of many times the hold time](states.md#convoys).")
+	FindingCut = define("cut", Low, 0, "Too many holders to read them all",
+		"The lock has more holders than dlock reads.")
+	FindingData = define("data", Low, 0, "The key does not look like a lock",
+		"The key does not look like a lock.")
+	FindingDeclaredData = define("declared-data", Low, 0, "The config marks this key as data",
+		"The key matches the `data` setting, so dlock does not release it.")
+	FindingDefaultLife = define("default-life", Low, 0, "A task is running or has crashed",
+		"The lock's age is inferred from [the library's default TTL](libraries.md#findings-from-library-defaults).")
+	FindingDegraded = define("degraded", Medium, 0, "May lose quorum if one more node fails",
+		"One more node failure loses quorum for this lock. Not reported for a short hold that won a race.")
+	FindingEnqueued = define("enqueued", Low, 0, "The holder may be a job that is still queued",
+		"The library locks when a job is queued, so the holder may not be running.")
+	FindingHeldLong = define("held-long", Medium, 0, "Held much longer than usual",
+		"The lock has been held much longer than usual.")
+	FindingHot = define("hot", Low, 0, "The holder changes faster than dlock refreshes",
+		"The lock [changes holders faster than dlock polls](states.md#hot-locks). This is normal for short-lived locks.")
+	FindingLeak = define("leak", Medium, Ambiguous, "A group has many overdue locks",
+		"Five or more locks of one group are overdue: [a leak](states.md#leaks). The oldest has this finding.")
+	FindingLeaked = define("leaked", Low, 0, "One of many overdue locks of its group",
+		"The lock is part of a [leak](states.md#leaks).")
+	FindingLeftover = define("leftover", Low, 0, "Token mismatch on a minority of nodes",
+		"A minority of nodes has another token.")
+	FindingLikelyWaiters = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting",
+		"A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
+	FindingLingers = define("lingers", Low, 0, "The key is kept after the work is done",
+		"The library keeps the key after the work is done.")
+	FindingNoExpiry = define("no-expiry", High, Restated, "The lock has no TTL and never expires",
+		"The lock has no TTL. Medium if that is normal for the library.")
+	FindingNoExpiryCopy = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes",
+		"The copy on some nodes has no TTL.")
+	FindingOrphan = define("orphan", Medium, 0, "A wait queue exists without its lock",
+		"A queue or other waiter key exists without its lock.")
+	FindingOverdue = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group",
+		"The hold has lasted [45 s and three times its group's longest](states.md#overdue-holds).")
+	FindingPartial = define("partial", Medium, 0, "Stored on fewer nodes than the quorum",
+		"One token is stored on fewer nodes than the quorum.")
+	FindingParts = define("parts", High, 0, "Some keys of the lock are missing or differ",
+		"The keys of a multi-key lock are missing or have different tokens.")
+	FindingPerhaps = define("perhaps", Low, 0, "The key may be a lock or data",
+		"The key may be a lock or data.")
+	FindingRecreates = define("recreates", Low, 0, "The library recreates deleted keys",
+		"The library recreates a deleted key at the next renewal.")
+	FindingRenewalStopped = define("renewal-stopped", Medium, Ambiguous|Restated, "The holder is not renewing the lock",
+		"The holder has [stopped renewing](states.md#renewals).")
+	FindingRenewedForever = define("renewed-forever", Low, Restated, "Renewed for an unusually long time",
+		"The lock has been renewed for more than ten times its TTL.")
+	FindingRenewing = define("renewing", Low, 0, "Held for long, and renewed on time",
+		"A stuck lock is renewed on time, like a leader's.")
+	FindingReserved = define("reserved", Medium, 0, "Reserved for the first waiter in the queue",
+		"A free fair lock is [reserved for the first waiter](states.md#reserved-locks).")
+	FindingRetaken = define("retaken", High, Ambiguous, "Two holders possible: reacquired, not released",
+		"The lock [expired](states.md#expired-and-reacquired) or was lost, and another client acquired it. Two holders may be running.")
+	FindingSplit = define("split", High, Restated, "Several tokens, and none has quorum",
+		"Nodes have different tokens, and none has a quorum.")
+	FindingStuck = define("stuck", Medium, Ambiguous|Restated, "Held longer than --stuck-after",
+		"The lock has been held longer than `--stuck-after`; see the [runbook](../runbook.md).")
+	FindingTTLApart = define("ttl-apart", Low, 0, "The TTL differs between nodes",
+		"The TTL differs between nodes.")
+	FindingUnknown = define("unknown", High, 0, "Cannot determine whether the lock is held",
+		"dlock cannot determine whether the lock is held: nodes are unreachable, or their values cannot be compared.")
+	FindingUnreadable = define("unreadable", Low, 0, "The value cannot be read",
+		"The user may not read the lock's value.")
+	FindingUnrenewed = define("unrenewed", Medium, Ambiguous|Restated, "Clients wait for a lock that is not renewed",
+		"Clients wait for a lock with a long TTL or none, and [no renewal was seen](states.md#renewals).")
+	FindingUsuallyExpires = define("usually-expires", Low, 0, "Keys of its group expire by design",
+		"The key's [group](states.md#groups) expires by design.")
+	FindingWaiters = define("waiters", Medium, Restated, "The wait queue is long or growing",
+		"The lock has many waiters, or their number is growing.")
+	FindingWaiting = define("waiting", Low, Restated, "Clients are waiting for the lock",
+		"A client has been waiting for 10 s, or a [trace](../who.md) has confirmed waiters.")
+	FindingWrongType = define("wrong-type", Medium, 0, "The value is not a lock token",
+		"The key has a type that no known library uses, so dlock does not release it.")
+	FindingWrongUnit = define("wrong-unit", Medium, Ambiguous, "Very long TTL; possibly the wrong unit",
+		"More than 24 hours of TTL remain; milliseconds may have been passed as seconds.")
+
 	// Redis nodes.
-	FindingBareQuorum    = define("bare-quorum", Medium, 0, "Locks lose quorum if one more node fails", "Some locks are stored on exactly a quorum of nodes.")
-	FindingClockJump     = define("clock-jump", High, SameOnNodes, "The clock jumped, which affects TTLs", "A node's clock jumped, which changes when its keys expire.")
-	FindingClockOffset   = define("clock-offset", Medium, 0, "Clock skew exceeds the allowed drift", "The nodes' clocks differ by more than the allowed drift.")
-	FindingEviction      = define("eviction", High, SameOnNodes, "The maxmemory-policy allows evicting locks", "The `maxmemory-policy` can evict locks. High from 80% of `maxmemory`, or after an eviction.")
-	_                    = define("failover", Medium, 0, "Another server became the primary", "Another server became the primary while dlock was watching.")
-	FindingForbiddenKeys = define("forbidden-keys", Medium, SameOnNodes, "Access to some matching keys is denied", "The user may not read some matching keys.")
-	_                    = define("forgot", High, StopsLocking, "Quarantined after data loss or a first start", "A node is [quarantined](../concepts.md#quarantine) (data loss or first start) until a client, such as `dlock doctor --probe`, admits it.")
-	_                    = define("has-replicas", Low, SameOnNodes, "A failover can lose locks", "The primary has replicas, so a [failover](states.md#failover) can lose locks.")
-	_                    = define("lookup-failed", Medium, 0, "Cannot look up the current servers", "No sentinel reports the primary, or no cluster node reports the slots.")
-	FindingMisconf       = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk", "The node rejects writes because it cannot write to disk (`MISCONF`).")
-	_                    = define("no-persistence", High, SameOnNodes, "No persistence: a restart loses locks", "Persistence is off, so the node loses its locks on restart.")
-	_                    = define("no-quorum", High, Outage, "Too few nodes are reachable for locking", "Too few nodes are reachable to acquire or renew locks.")
-	FindingNoReplicas    = define("no-replicas", High, SameOnNodes|StopsLocking, "Rejects writes: too few replicas", "The node rejects writes because it has too few replicas (`NOREPLICAS`).")
-	_                    = define("no-scripts", High, 0, "Lua scripts are disabled or denied", "`EVAL` or `EVALSHA` is disabled or denied.")
-	FindingNotServing    = define("not-serving", High, Outage, "Reachable, but not serving requests", "The node replies with an error such as `LOADING`, `BUSY` or `CLUSTERDOWN`.")
-	FindingOldVersion    = define("old-version", High, SameOnNodes, "The server version is too old", "The server is older than Redis 6.0.")
-	_                    = define("open-slot", Medium, 0, "Slots are being migrated", "A cluster slot is being migrated, so waiters may have to poll.")
-	FindingOutOfMemory   = define("out-of-memory", High, SameOnNodes|StopsLocking, "Out of memory: new locks may be rejected", "The node has reached `maxmemory` and rejects new locks (`OOM`).")
-	FindingPaused        = define("paused", High, SameOnNodes|StopsLocking, "Writes are paused", "Writes are paused by `CLIENT PAUSE`, a failover or a shutdown.")
-	_                    = define("probe", High, 0, "A test lock failed", "A step of `dlock doctor --probe` failed.")
-	FindingPromoted      = define("promoted", Low, SameOnNodes, "Promoted from replica; locks may have been lost", "The primary was a replica. A client that acquired a lock just before the promotion may still act as its holder.")
-	_                    = define("quarantine", High, StopsLocking, "Quarantined: restarted or found empty", "A node is [quarantined](../concepts.md#quarantine) (restarted or found empty) until a known time, until a client admits it, or until enough other nodes are up.")
-	FindingReplicaVoter  = define("replica-voter", High, SameOnNodes|StopsLocking, "Read-only replica; cannot grant locks", "A configured node is a read-only replica.")
-	FindingRestarted     = define("restarted", High, SameOnNodes, "Started recently; locks may have been lost", "A node restarted recently and may have lost locks. Their holders may still be running.")
-	FindingSameServer    = define("same-server", High, 0, "Several nodes are the same server", "Several nodes are the same server, so its vote counts more than once.")
-	_                    = define("shard-down", High, Outage, "The shard is unreachable", "A cluster shard is unreachable, so its locks cannot be read or acquired.")
-	_                    = define("slots-uncovered", High, StopsLocking, "Some slots have no known server", "Some cluster slots have no server with a known address.")
+	FindingBareQuorum = define("bare-quorum", Medium, 0, "Locks lose quorum if one more node fails",
+		"Some locks are stored on exactly a quorum of nodes.")
+	FindingClockJump = define("clock-jump", High, SameOnNodes, "The clock jumped, which affects TTLs",
+		"A node's clock jumped, which changes when its keys expire.")
+	FindingClockOffset = define("clock-offset", Medium, 0, "Clock skew exceeds the allowed drift",
+		"The nodes' clocks differ by more than the allowed drift.")
+	FindingEviction = define("eviction", High, SameOnNodes, "The maxmemory-policy allows evicting locks",
+		"The `maxmemory-policy` can evict locks. High from 80% of `maxmemory`, or after an eviction.")
+	FindingFailover = define("failover", Medium, 0, "Another server became the primary",
+		"Another server became the primary while dlock was watching.")
+	FindingForbiddenKeys = define("forbidden-keys", Medium, SameOnNodes, "Access to some matching keys is denied",
+		"The user may not read some matching keys.")
+	FindingForgot = define("forgot", High, StopsLocking, "Quarantined after data loss or a first start",
+		"A node is [quarantined](../concepts.md#quarantine) (data loss or first start) until a client, such as `dlock doctor --probe`, admits it.")
+	FindingHasReplicas = define("has-replicas", Low, SameOnNodes, "A failover can lose locks",
+		"The primary has replicas, so a [failover](states.md#failover) can lose locks.")
+	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
+		"No sentinel reports the primary, or no cluster node reports the slots.")
+	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
+		"The node rejects writes because it cannot write to disk (`MISCONF`).")
+	FindingNoPersistence = define("no-persistence", High, SameOnNodes, "No persistence: a restart loses locks",
+		"Persistence is off, so the node loses its locks on restart.")
+	FindingNoQuorum = define("no-quorum", High, Outage, "Too few nodes are reachable for locking",
+		"Too few nodes are reachable to acquire or renew locks.")
+	FindingNoReplicas = define("no-replicas", High, SameOnNodes|StopsLocking, "Rejects writes: too few replicas",
+		"The node rejects writes because it has too few replicas (`NOREPLICAS`).")
+	FindingNoScripts = define("no-scripts", High, 0, "Lua scripts are disabled or denied",
+		"`EVAL` or `EVALSHA` is disabled or denied.")
+	FindingNotServing = define("not-serving", High, Outage, "Reachable, but not serving requests",
+		"The node replies with an error such as `LOADING`, `BUSY` or `CLUSTERDOWN`.")
+	FindingOldVersion = define("old-version", High, SameOnNodes, "The server version is too old",
+		"The server is older than Redis 6.0.")
+	FindingOpenSlot = define("open-slot", Medium, 0, "Slots are being migrated",
+		"A cluster slot is being migrated, so waiters may have to poll.")
+	FindingOutOfMemory = define("out-of-memory", High, SameOnNodes|StopsLocking, "Out of memory: new locks may be rejected",
+		"The node has reached `maxmemory` and rejects new locks (`OOM`).")
+	FindingPaused = define("paused", High, SameOnNodes|StopsLocking, "Writes are paused",
+		"Writes are paused by `CLIENT PAUSE`, a failover or a shutdown.")
+	FindingProbe = define("probe", High, 0, "A test lock failed",
+		"A step of `dlock doctor --probe` failed.")
+	FindingPromoted = define("promoted", Low, SameOnNodes, "Promoted from replica; locks may have been lost",
+		"The primary was a replica. A client that acquired a lock just before the promotion may still act as its holder.")
+	FindingQuarantine = define("quarantine", High, StopsLocking, "Quarantined: restarted or found empty",
+		"A node is [quarantined](../concepts.md#quarantine) (restarted or found empty) until a known time, until a client admits it, or "+
+			"until enough other nodes are up.")
+	FindingReplicaVoter = define("replica-voter", High, SameOnNodes|StopsLocking, "Read-only replica; cannot grant locks",
+		"A configured node is a read-only replica.")
+	FindingRestarted = define("restarted", High, SameOnNodes, "Started recently; locks may have been lost",
+		"A node restarted recently and may have lost locks. Their holders may still be running.")
+	FindingSameServer = define("same-server", High, 0, "Several nodes are the same server",
+		"Several nodes are the same server, so its vote counts more than once.")
+	FindingShardDown = define("shard-down", High, Outage, "The shard is unreachable",
+		"A cluster shard is unreachable, so its locks cannot be read or acquired.")
+	FindingSlotsUncovered = define("slots-uncovered", High, StopsLocking, "Some slots have no known server",
+		"Some cluster slots have no server with a known address.")
+
 	// Other stores.
-	_ = define("alarm", High, StopsLocking, "etcd has raised an alarm", "etcd has raised an alarm such as `NOSPACE`, and may reject new locks.")
-	_ = define("hidden", Low, 0, "Some details are hidden from this user", "The user may not see other users' sessions.")
-	_ = define("holder-waits", Medium, 0, "The holder is waiting for another lock", "The holder waits for another lock, and one of the two locks has a long wait.")
-	_ = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait", "A client has waited for 10 s, and the holder's connection has been idle as long. A leader with waiting standbys looks the same.")
-	_ = define("idle-in-transaction", High, IdleHolder, "The holder is idle in a transaction", "Like `idle-holder`, in an open transaction.")
-	_ = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key", "No client holds the lock; all wait for an older key below `NAME/`, which is data or the lock `NAME/other`.")
-	_ = define("member-down", Medium, 0, "A member is unreachable", "An etcd or ZooKeeper member in the URL is unreachable. Not checked through `--via`.")
-	_ = define("no-such-path", Medium, 0, "The path in the URL does not exist", "The URL's path does not exist.")
-	_ = define("other-waits", High, StopsLocking, "A client is waiting for an unlisted lock", "A client has waited for 10 s for something dlock does not list, such as a relation extension.")
-	_ = define("pooler-leak", High, IdleHolder, "A pooler reuses the holder's session", "A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High after a wait of 10 s.")
-	_ = define("possible-deadlock", High, 0, "Clients that poll may be deadlocked", "The holder polls for a lock whose holder waits for it in turn. Medium in a transaction's first 10 s, and if the queries do not show the numbers.")
-	_ = define("session-has-more", Low, 0, "The holder's lease has other keys too", "The holder's lease has other keys too.")
-	_ = define("slow-keepalive", Low, 0, "Disconnected holders are detected slowly", "`tcp_keepalives_idle` is 30 minutes or more, so a disconnected holder keeps its locks that long.")
-	_ = define("standby", High, StopsLocking, "The server is a standby, not the primary", "The server is a standby, which has none of the primary's locks.")
-	_ = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby", "The holder's `COMMIT` waits for a synchronous standby: none is connected, or the statement or a waiter has taken 10 s.")
+	FindingAlarm = define("alarm", High, StopsLocking, "etcd has raised an alarm",
+		"etcd has raised an alarm such as `NOSPACE`, and may reject new locks.")
+	FindingHidden = define("hidden", Low, 0, "Some details are hidden from this user",
+		"The user may not see other users' sessions.")
+	FindingHolderWaits = define("holder-waits", Medium, 0, "The holder is waiting for another lock",
+		"The holder waits for another lock, and one of the two locks has a long wait.")
+	FindingIdleHolder = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait",
+		"A client has waited for 10 s, and the holder's connection has been idle as long. A leader with waiting standbys looks the same.")
+	FindingIdleInTransaction = define("idle-in-transaction", High, IdleHolder, "The holder is idle in a transaction",
+		"Like `idle-holder`, in an open transaction.")
+	FindingKeyInTheWay = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key",
+		"No client holds the lock; all wait for an older key below `NAME/`, which is data or the lock `NAME/other`.")
+	FindingMemberDown = define("member-down", Medium, 0, "A member is unreachable",
+		"An etcd or ZooKeeper member in the URL is unreachable. Not checked through `--via`.")
+	FindingNoSuchPath = define("no-such-path", Medium, 0, "The path in the URL does not exist",
+		"The URL's path does not exist.")
+	FindingOtherWaits = define("other-waits", High, StopsLocking, "A client is waiting for an unlisted lock",
+		"A client has waited for 10 s for something dlock does not list, such as a relation extension.")
+	FindingPoolerLeak = define("pooler-leak", High, IdleHolder, "A pooler reuses the holder's session",
+		"A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High after a wait of 10 s.")
+	FindingPossibleDeadlock = define("possible-deadlock", High, 0, "Clients that poll may be deadlocked",
+		"The holder polls for a lock whose holder waits for it in turn. Medium in a transaction's first 10 s, and if the queries do not show the numbers.")
+	FindingSessionHasMore = define("session-has-more", Low, 0, "The holder's lease has other keys too",
+		"The holder's lease has other keys too.")
+	FindingSlowKeepalive = define("slow-keepalive", Low, 0, "Disconnected holders are detected slowly",
+		"`tcp_keepalives_idle` is 30 minutes or more, so a disconnected holder keeps its locks that long.")
+	FindingStandby = define("standby", High, StopsLocking, "The server is a standby, not the primary",
+		"The server is a standby, which has none of the primary's locks.")
+	FindingSyncStandby = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby",
+		"The holder's `COMMIT` waits for a synchronous standby: none is connected, or the statement or a waiter has taken 10 s.")
+
 	// Only in recordings of earlier versions.
 	FindingClusterShard = define("cluster-shard", High, SameOnNodes, "Part of a cluster; other shards are not read", "")
-	_                   = define("loading", High, SameOnNodes, "Still loading its data", "")
-	_                   = define("out-of-step", High, 0, "The replica is out of sync with its primary", "")
+	FindingLoading      = define("loading", High, SameOnNodes, "Still loading its data", "")
+	FindingOutOfStep    = define("out-of-step", High, 0, "The replica is out of sync with its primary", "")
 )

@@ -20,7 +20,7 @@ var stuckStatuses = []struct {
 }{
 	{StatusDeadlock, CauseDeadlock, []string{evidence.FindingDeadlock}},
 	{StatusBlocking, CauseBlocking, []string{
-		evidence.FindingOverdue, evidence.FindingUnrenewed, WordBlocking, evidence.FindingStuck, evidence.FindingForeignRenewal,
+		evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingBlocking, evidence.FindingStuck, evidence.FindingForeignRenewal,
 	}},
 	{StatusConvoy, CauseConvoy, []string{evidence.FindingConvoy}},
 	{StatusLeak, CauseLeak, []string{evidence.FindingLeak}},

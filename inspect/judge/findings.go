@@ -24,27 +24,27 @@ type rule struct {
 // in nodefindings.go.
 var rules = []rule{
 	// Whether the key is a lock at all.
-	{"perhaps", Low, flagged(Perhaps), withIdentityReason("This key may be a lock or data: "), say(teach)},
-	{"data", Low, flagged(Data), withIdentityReason("Not recognized as a lock: "), say(teach)},
+	{evidence.FindingPerhaps, Low, flagged(Perhaps), withIdentityReason("This key may be a lock or data: "), say(teach)},
+	{evidence.FindingData, Low, flagged(Data), withIdentityReason("Not recognized as a lock: "), say(teach)},
 	{evidence.FindingDeclaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
 		say("dlock never releases keys that match the data setting."), say("If the key is a lock, remove its glob from that setting.")},
 
 	// Why no client holds the lock, or why that is not known.
-	{"split", High, (*Case).inDoubt, say(doubtText), say(doubtAdvice)},
-	{"split", High, stateIs(Split), (*Case).splitText, (*Case).splitAdvice},
-	{"unknown", High, func(c *Case) bool { return c.hasUnknownVotes() && c.lock.Contested() }, (*Case).contestedText, (*Case).unknownVotesAdvice},
-	{"unknown", High, (*Case).hasUnknownVotes, (*Case).unknownText, (*Case).unknownVotesAdvice},
-	{"unknown", Low, (*Case).hasPerNodeTokens, (*Case).perNodeTokensText,
+	{evidence.FindingSplit, High, (*Case).inDoubt, say(doubtText), say(doubtAdvice)},
+	{evidence.FindingSplit, High, stateIs(Split), (*Case).splitText, (*Case).splitAdvice},
+	{evidence.FindingUnknown, High, func(c *Case) bool { return c.hasUnknownVotes() && c.lock.Contested() }, (*Case).contestedText, (*Case).unknownVotesAdvice},
+	{evidence.FindingUnknown, High, (*Case).hasUnknownVotes, (*Case).unknownText, (*Case).unknownVotesAdvice},
+	{evidence.FindingUnknown, Low, (*Case).hasPerNodeTokens, (*Case).perNodeTokensText,
 		say("No other client can reach quorum in this state. Connect to each node separately to see its holder and release the lock.")},
-	{"unknown", Medium, stateIs(Unknown), (*Case).incomparableText, say("Identify which program this key belongs to before you rely on the lock.")},
-	{"partial", Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
+	{evidence.FindingUnknown, Medium, stateIs(Unknown), (*Case).incomparableText, say("Identify which program this key belongs to before you rely on the lock.")},
+	{evidence.FindingPartial, Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
 	// Its flags, and what single nodes have.
-	{"no-expiry", Medium, (*Case).noTTLByDesign, (*Case).noExpiryText, (*Case).noTTLByDesignAdvice},
-	{"no-expiry", High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
-	{"no-expiry-copy", Low, func(c *Case) bool { return len(c.copiesWithoutTTL()) > 0 }, (*Case).copiesWithoutTTLText,
+	{evidence.FindingNoExpiry, Medium, (*Case).noTTLByDesign, (*Case).noExpiryText, (*Case).noTTLByDesignAdvice},
+	{evidence.FindingNoExpiry, High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
+	{evidence.FindingNoExpiryCopy, Low, func(c *Case) bool { return len(c.copiesWithoutTTL()) > 0 }, (*Case).copiesWithoutTTLText,
 		say("It will remain after the lock expires; release it then.")},
-	{WordBlocking, High, (*Case).blocks, (*Case).waitingText, say(seeProgress)},
+	{evidence.FindingBlocking, High, (*Case).blocks, (*Case).waitingText, say(seeProgress)},
 	{evidence.FindingOverdue, Medium, func(c *Case) bool { return c.stuck.Overdue }, ofStuck((*stuckCase).overdueText), ofStuck((*stuckCase).overdueAdvice)},
 	{evidence.FindingUnrenewed, Medium, (*Case).blocksUnrenewed, ofStuck((*stuckCase).unrenewedText), say(unrenewedAdvice)},
 	{evidence.FindingConvoy, Medium, func(c *Case) bool { return c.stuck.convoy() }, ofStuck((*stuckCase).convoyText), say(convoyAdvice)},
@@ -53,26 +53,26 @@ var rules = []rule{
 	{evidence.FindingRenewing, Low, (*Case).renewsLikeALeader, say("It is renewed on time, as the lock of a leader is."),
 		say("No action needed for a leader. Otherwise check that the holder is making progress.")},
 	{evidence.FindingUsuallyExpires, Low, (*Case).usuallyExpires, (*Case).usuallyExpiresText, say("No action needed: the key's age does not mean that work is running.")},
-	{"stuck", Low, (*Case).renewsLikeALeader, (*Case).stuckText, (*Case).stuckAdvice},
-	{"stuck", Medium, flagged(Stuck), (*Case).stuckText, (*Case).stuckAdvice},
-	{"degraded", Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
-	{"leftover", Low, flagged(Leftover), (*Case).leftoverText, (*Case).leftoverAdvice},
-	{"unreadable", Low, func(c *Case) bool { return len(c.ballots.replying(Blind)) > 0 }, (*Case).unreadableText,
+	{evidence.FindingStuck, Low, (*Case).renewsLikeALeader, (*Case).stuckText, (*Case).stuckAdvice},
+	{evidence.FindingStuck, Medium, flagged(Stuck), (*Case).stuckText, (*Case).stuckAdvice},
+	{evidence.FindingDegraded, Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
+	{evidence.FindingLeftover, Low, flagged(Leftover), (*Case).leftoverText, (*Case).leftoverAdvice},
+	{evidence.FindingUnreadable, Low, func(c *Case) bool { return len(c.ballots.replying(Blind)) > 0 }, (*Case).unreadableText,
 		say("Grant the user GETRANGE or GET on the lock keys to see holders and compare votes.")},
-	{"wrong-type", Medium, func(c *Case) bool { return !c.held() && c.onlyWrongType() }, (*Case).wrongTypeText, say(notOurs)},
-	{"wrong-type", Low, (*Case).anyWrongType, (*Case).wrongTypeText, say(notOurs)},
-	{"anonymous", Low, func(c *Case) bool {
+	{evidence.FindingWrongType, Medium, func(c *Case) bool { return !c.held() && c.onlyWrongType() }, (*Case).wrongTypeText, say(notOurs)},
+	{evidence.FindingWrongType, Low, (*Case).anyWrongType, (*Case).wrongTypeText, say(notOurs)},
+	{evidence.FindingAnonymous, Low, func(c *Case) bool {
 		return c.held() && c.lock.Anonymous && len(c.lock.Owners) == 0 && !c.anyWrongType()
 	},
 		say("Its library does not record holders, so the holder is unknown."), say("Check the programs that use it.")},
-	{"cut", Low, func(c *Case) bool { return c.lock.MoreOwners() }, (*Case).truncatedText, say("Use the program that created the key to see all of them.")},
+	{evidence.FindingCut, Low, func(c *Case) bool { return c.lock.MoreOwners() }, (*Case).truncatedText, say("Use the program that created the key to see all of them.")},
 
 	// A lock of several keys.
-	{"parts", High, partsAre(func(p partCount) bool { return p.lost && p.tokens > 1 }), (*Case).partsText,
+	{evidence.FindingParts, High, partsAre(func(p partCount) bool { return p.lost && p.tokens > 1 }), (*Case).partsText,
 		say("Competing clients will retry; the keys expire unless renewed.")},
-	{"parts", Medium, partsAre(func(p partCount) bool { return p.lost }), (*Case).partsText,
+	{evidence.FindingParts, Medium, partsAre(func(p partCount) bool { return p.lost }), (*Case).partsText,
 		say("Its holder has lost it or is acquiring it right now; the remaining keys will expire.")},
-	{"parts", Low, partsAre(func(p partCount) bool { return p.tokens > 1 || p.keys < partsUsual }), (*Case).partsText, (*Case).partsAdvice},
+	{evidence.FindingParts, Low, partsAre(func(p partCount) bool { return p.tokens > 1 || p.keys < partsUsual }), (*Case).partsText, (*Case).partsAdvice},
 
 	// Its age, TTL, renewals and waiters.
 	{evidence.FindingLost, High, lostHoldIs(func(h *lostHold) bool { return !h.retaken && !h.possible }), (*Case).lostText, say(lostAdvice)},
@@ -82,31 +82,31 @@ var rules = []rule{
 	{evidence.FindingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, say(retakenAdvice)},
 	{evidence.FindingRetaken, Medium, func(c *Case) bool { h := c.lost(); return h != nil && h.retaken }, (*Case).pastOverlapText, say(pastOverlapAdvice)},
 	{evidence.FindingHot, Low, func(c *Case) bool { return c.hot }, say(hotText), say(hotAdvice)},
-	{"held-long", Low, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
-	{"renewed-forever", Low, (*Case).renewedForever, (*Case).renewedForeverText,
+	{evidence.FindingHeldLong, Low, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
+	{evidence.FindingRenewedForever, Low, (*Case).renewedForever, (*Case).renewedForeverText,
 		say("Unless this lock is held intentionally, check whether its holder is still working.")},
-	{"renewal-stopped", Medium, func(c *Case) bool { return c.renewedRegularly() && c.renewalStopped() }, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
-	{"renewal-stopped", Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
-	{"renewal-stopped", Low, (*Case).overdue, (*Case).overdueText, (*Case).expiresAtAdvice},
-	{"default-life", Low, (*Case).mayHaveDefaultTTL, (*Case).defaultTTLText, say("Check if the task is still running: later runs are skipped while the key exists.")},
-	{"ttl-apart", Low, func(c *Case) bool { return c.held() && c.track.ttlDifferSamples >= minTTLDifferSamples }, (*Case).ttlsDifferText,
+	{evidence.FindingRenewalStopped, Medium, func(c *Case) bool { return c.renewedRegularly() && c.renewalStopped() }, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
+	{evidence.FindingRenewalStopped, Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
+	{evidence.FindingRenewalStopped, Low, (*Case).overdue, (*Case).overdueText, (*Case).expiresAtAdvice},
+	{evidence.FindingDefaultLife, Low, (*Case).mayHaveDefaultTTL, (*Case).defaultTTLText, say("Check if the task is still running: later runs are skipped while the key exists.")},
+	{evidence.FindingTTLApart, Low, func(c *Case) bool { return c.held() && c.track.ttlDifferSamples >= minTTLDifferSamples }, (*Case).ttlsDifferText,
 		say("Rely only on the quorum's TTL; look for nodes that respond slowly or miss renewals.")},
-	{"wrong-unit", Medium, (*Case).wrongUnit, (*Case).wrongUnitText,
+	{evidence.FindingWrongUnit, Medium, (*Case).wrongUnit, (*Case).wrongUnitText,
 		say("Check the TTL in the program that acquires it; until that is fixed, the lock must be released manually if its holder dies.")},
 	{evidence.FindingWaiters, Medium, (*Case).hasManyWaiters, (*Case).waitersText,
 		say("Check that its holder is making progress; if it always takes this long, the critical section is too long.")},
-	{"waiting", Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.blocks() }, (*Case).waitingText,
+	{evidence.FindingWaiting, Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.blocks() }, (*Case).waitingText,
 		say("If this wait is longer than usual, check that the holder is making progress.")},
 
 	// Peculiarities of its library.
-	{"lingers", Low, (*Case).isRunMarker, (*Case).runMarkerText, say("No action needed: the next run uses a different key.")},
-	{"lingers", Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
+	{evidence.FindingLingers, Low, (*Case).isRunMarker, (*Case).runMarkerText, say("No action needed: the next run uses a different key.")},
+	{evidence.FindingLingers, Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
 		ofLibrary("%s keeps the key after the work is done, by design."), say("The key's presence does not mean that work is running.")},
-	{"enqueued", Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },
+	{evidence.FindingEnqueued, Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },
 		ofLibrary("%s acquires the lock when a job is queued, so its holder may not be running."), say("Look for the job in its queue before you release the lock.")},
-	{"recreates", Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
+	{evidence.FindingRecreates, Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
 		ofLibrary("%s recreates a deleted key on the next renewal."), say("Stop the holder; a release alone does not free the lock while the holder is running.")},
-	{"careless", Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
+	{evidence.FindingCareless, Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
 		ofLibrary("%s releases without checking the holder."), say("After a forced release, the previous holder can still release the next holder's lock.")},
 }
 
@@ -159,10 +159,10 @@ func (c *Case) finding(r *rule) Finding {
 	if r.id == evidence.FindingWaiters && c.growing() {
 		f.Growing, f.Undated, f.Text = true, f.Text, strings.TrimSuffix(f.Text, ".")+keepsGrowing+"."
 	}
-	switch Flag(r.id) {
-	case Stuck:
+	switch r.id {
+	case evidence.FindingStuck:
 		f.Threshold = c.StuckAfter.Truncate(time.Millisecond)
-	case Degraded:
+	case evidence.FindingDegraded:
 		f.At = c.lackingNodesReturnedAt()
 	}
 	return f

@@ -88,11 +88,11 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	}
 	text := fmt.Sprintf("At least %d %s seen waiting for %s.", certain, plural(certain, "client was", "clients were"), clip(l.ID.Key))
 	switch {
-	case l.hasFinding(WordBlocking), l.chained():
+	case l.hasFinding(evidence.FindingBlocking), l.chained():
 	case out.blocks():
-		out.Findings = slices.Insert(out.Findings, 0, Finding{ID: WordBlocking, Severity: High, Text: text, Advice: seeProgress})
+		out.Findings = slices.Insert(out.Findings, 0, Finding{ID: evidence.FindingBlocking, Severity: High, Text: text, Advice: seeProgress})
 	default: // however short the wait: the finding replaces the hint that it confirms
-		out.Findings = append(out.Findings, Finding{ID: "waiting", Severity: Low, Text: text, Advice: seeProgress})
+		out.Findings = append(out.Findings, Finding{ID: evidence.FindingWaiting, Severity: Low, Text: text, Advice: seeProgress})
 	}
 	return &out
 }

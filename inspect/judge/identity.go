@@ -13,7 +13,7 @@ func (c *Case) identify() {
 	tr := c.track
 	if listing := c.listing(); listing != nil { // other stores decide themselves
 		tr.identity.Is = dialect.Lock
-		if slices.ContainsFunc(listing.Remarks, func(r evidence.Remark) bool { return r.ID == string(Perhaps) }) {
+		if slices.ContainsFunc(listing.Remarks, func(r evidence.Remark) bool { return r.ID == evidence.FindingPerhaps }) {
 			tr.identity.Is = dialect.Perhaps
 		}
 	}
@@ -63,10 +63,10 @@ func (c *Case) flagPossibleLock(flags []Flag) []Flag {
 func (l *Lock) confirm() {
 	l.byGlob = true
 	l.Flags = slices.DeleteFunc(slices.Clone(l.Flags), func(f Flag) bool { return f == Perhaps || f == NoExpiry })
-	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == string(Perhaps) || f.ID == string(NoExpiry) })
+	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == evidence.FindingPerhaps || f.ID == evidence.FindingNoExpiry })
 	if l.Expiry.Never {
 		l.Flags = slices.Insert(l.Flags, 0, NoExpiry)
-		l.Findings = slices.Insert(l.Findings, 0, Finding{ID: string(NoExpiry), Severity: High, Text: neverExpires, Advice: unrenewedAdvice})
+		l.Findings = slices.Insert(l.Findings, 0, Finding{ID: evidence.FindingNoExpiry, Severity: High, Text: neverExpires, Advice: unrenewedAdvice})
 	}
 }
 

@@ -269,6 +269,14 @@ type Finding struct {
 	Undated string
 }
 
+// Confirmed reports whether the evidence for the finding has no harmless explanation. Rules that depend on
+// how sure a finding is call this, and leave Severity to say how much harm it means. Recordings and JSON store
+// no confidence for a polled finding of an ambiguous kind: it is high only if it is confirmed.
+func (f Finding) Confirmed() bool {
+	mayBeHarmless := f.Severity != High && evidence.KindOf(f.ID).Is(evidence.Ambiguous)
+	return !f.Unconfirmed && !mayBeHarmless
+}
+
 func (l *Lock) Has(f Flag) bool { return slices.Contains(l.Flags, f) }
 
 // Overdue reports whether the hold has lasted far longer than the released holds of its group.

@@ -1,10 +1,6 @@
 package judge
 
-import (
-	"slices"
-
-	"dlock/inspect/evidence"
-)
+import "slices"
 
 // Mute returns a copy of the lock without unconfirmed alarms, for a key whose user expects them.
 // Its findings stay, at low severity.
@@ -12,7 +8,7 @@ func (l *Lock) Mute() *Lock {
 	out := *l
 	out.Muted, out.Findings, out.History = true, slices.Clone(l.Findings), slices.Clone(l.History)
 	for i := range out.Findings {
-		if f := &out.Findings[i]; f.Unconfirmed || f.Severity == Medium && evidence.KindOf(f.ID).Is(evidence.Ambiguous) {
+		if f := &out.Findings[i]; !f.Confirmed() {
 			f.Severity = Low
 		}
 	}

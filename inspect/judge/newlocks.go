@@ -34,7 +34,7 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 			return RejectsAll, "maxmemory reached"
 		case f.ID == evidence.FindingOutOfMemory && r == RejectsNone:
 			r, cause = RejectsPossibly, "maxmemory reached"
-		case f.ID == findingQuarantine, f.ID == findingForgot:
+		case f.ID == evidence.FindingQuarantine, f.ID == evidence.FindingForgot:
 			r, cause = RejectsDlock, "quarantine"
 		}
 	}

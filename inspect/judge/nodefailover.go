@@ -17,11 +17,11 @@ func (d DeploymentFacts) failover(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Promoted {
-		one("promoted", Low, "was a replica and was promoted to primary at an unknown time: a client that acquired a lock from the old primary just before may think it still holds it, alongside a new holder.",
+		one(evidence.FindingPromoted, Low, "was a replica and was promoted to primary at an unknown time: a client that acquired a lock from the old primary just before may think it still holds it, alongside a new holder.",
 			"Find the time in the server's log, and check the work done under locks at that time. If all of it has finished, no action is needed.")
 	}
 	if f.Replicas.Value > 0 {
-		one("has-replicas", Low, "is a primary with asynchronous replicas: a failover before a lock is replicated loses it, and a second client can acquire it.",
+		one(evidence.FindingHasReplicas, Low, "is a primary with asynchronous replicas: a failover before a lock is replicated loses it, and a second client can acquire it.",
 			"If two holders would cause harm, check fencing tokens in your storage. WAIT after acquiring a lock reduces the risk but does not remove it.")
 	}
 }
@@ -39,7 +39,7 @@ func (t *History) WithFailovers(found []NodeFinding) []NodeFinding {
 		}
 		found = slices.DeleteFunc(found, func(f NodeFinding) bool { return f.ID == evidence.FindingPromoted && slices.Contains(f.Nodes, node) })
 		found = append(found, NodeFinding{Nodes: []string{node}, Finding: Finding{
-			ID: FindingFailover, Severity: Medium, At: happenedAt(in.at),
+			ID: evidence.FindingFailover, Severity: Medium, At: happenedAt(in.at),
 			Text:   fmt.Sprintf("%s failed over %s at %s: %s.", node, in.route(), in.at.Format(time.TimeOnly), in.holds()),
 			Advice: "Check the work done under locks around that time: both primaries may have granted a lock, also one that dlock did not see.",
 		}})

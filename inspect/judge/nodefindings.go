@@ -140,16 +140,16 @@ func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
 		}
 		switch {
 		case s.Refusal != "":
-			one("not-serving", High, "is reachable but not serving requests: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
+			one(evidence.FindingNotServing, High, "is reachable but not serving requests: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
 		case s.Down && d.Topology == evidence.Cluster:
-			one("shard-down", High, fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.", s.Addr, s.Slots),
+			one(evidence.FindingShardDown, High, fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.", s.Addr, s.Slots),
 				"Restore it or fail over to a replica; until then, don't assume any lock there is free.")
 		}
 		if !s.Answers {
 			continue
 		}
 		if s.Barred > 0 {
-			one("forbidden-keys", Medium, fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.", s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
+			one(evidence.FindingForbiddenKeys, Medium, fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.", s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
 				"Grant the user access to these keys, or use a pattern that excludes them.")
 		}
 		d.writes(s, one)
@@ -240,7 +240,7 @@ func (d DeploymentFacts) independence(add addFinding) {
 			if len(names) > 2 {
 				times = fmt.Sprintf("%d times", len(names))
 			}
-			add("same-server", High, names, fmt.Sprintf("%s are the same server, so its vote counts %s.", list(names), times)+votes,
+			add(evidence.FindingSameServer, High, names, fmt.Sprintf("%s are the same server, so its vote counts %s.", list(names), times)+votes,
 				"Use an independent primary for each node; until then a lock shown as held may lack a real quorum.")
 		}
 	}
@@ -256,11 +256,11 @@ func (d DeploymentFacts) independence(add addFinding) {
 			of = " of " + clip(s.Facts.Master)
 		}
 		if n == 1 {
-			add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.", s.Name, of),
+			add(evidence.FindingReplicaVoter, High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.", s.Name, of),
 				"Use the primary instead.")
 			continue
 		}
-		add("replica-voter", High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
+		add(evidence.FindingReplicaVoter, High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
 			"Replace it with a server that is not a replica.")
 	}
 }
@@ -285,7 +285,7 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 		apart := most.Facts.Clock.Offset() - least.Facts.Clock.Offset()
 		slack := most.Facts.Clock.Slack + least.Facts.Clock.Slack
 		if apart-slack > allowance {
-			add("clock-offset", Medium, d.inOrder(least.Name, most.Name),
+			add(evidence.FindingClockOffset, Medium, d.inOrder(least.Name, most.Name),
 				fmt.Sprintf("The clock on %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
 				"A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.")
 		}
@@ -310,13 +310,13 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 func (d DeploymentFacts) lookups(add addFinding) {
 	for i, name := range d.Lost {
 		if d.Topology == evidence.Cluster {
-			add("lookup-failed", Medium, nil, "No server currently reports the slot map: "+clip(d.Why[i])+".", "Showing the last known slot map; restore the servers, or grant the user CLUSTER SLOTS.")
+			add(evidence.FindingLookupFailed, Medium, nil, "No server currently reports the slot map: "+clip(d.Why[i])+".", "Showing the last known slot map; restore the servers, or grant the user CLUSTER SLOTS.")
 			continue
 		}
-		add("lookup-failed", Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".", "A failover would not be noticed; restore the sentinels.")
+		add(evidence.FindingLookupFailed, Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".", "A failover would not be noticed; restore the sentinels.")
 	}
 	if d.Uncovered > 0 {
-		add("slots-uncovered", High, nil, fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.", d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix HOST:PORT; if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
+		add(evidence.FindingSlotsUncovered, High, nil, fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.", d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix HOST:PORT; if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
 	}
 }
 
@@ -351,7 +351,7 @@ func (d DeploymentFacts) noQuorum(add addFinding) {
 	if len(down) == len(d.Servers) {
 		impact = "clients may be unable to acquire or renew locks"
 	}
-	add("no-quorum", High, down,
+	add(evidence.FindingNoQuorum, High, down,
 		fmt.Sprintf("%s %s unreachable, and the quorum is %d of %d nodes: %s.",
 			list(down), plural(len(down), "is", "are"), d.Quorum, len(d.Servers), impact),
 		fmt.Sprintf("Restore at least %d of these nodes.", missing))

@@ -18,7 +18,7 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Paused {
-		one("paused", High, "has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that acquire, renew or release a lock there are blocked.",
+		one(evidence.FindingPaused, High, "has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that acquire, renew or release a lock there are blocked.",
 			"Wait for the pause to end, or end a CLIENT PAUSE with CLIENT UNPAUSE.")
 	}
 	tooFewReplicas := f.Good.Value == 0
@@ -30,7 +30,7 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if f.MinReplicas.Known {
 			need = fmt.Sprintf("the %d required by min-replicas-to-write", f.MinReplicas.Value)
 		}
-		one("no-replicas", High, fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
+		one(evidence.FindingNoReplicas, High, fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
 			"Restore the replicas, or lower min-replicas-to-write."+s.whereToSet())
 	}
 	saving := f.SaveFailed && f.StopsOnSaveError.Known && f.StopsOnSaveError.Value && f.Save.Known && f.Save.Value != ""
@@ -39,7 +39,7 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if !saving {
 			what = "its append-only file"
 		}
-		one("misconf", High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.", "Check its log; usually the disk is full or not writable.")
+		one(evidence.FindingMisconf, High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.", "Check its log; usually the disk is full or not writable.")
 	}
 }
 
@@ -52,7 +52,7 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 		if f.Eviction != "noeviction" {
 			unless = " unless keys are evicted"
 		}
-		one("out-of-memory", High, fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. Held locks can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
+		one(evidence.FindingOutOfMemory, High, fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. Held locks can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
 			"Free memory or raise maxmemory."+s.whereToSet())
 	}
 	if f.Eviction == "" || f.Eviction == "noeviction" {
@@ -70,7 +70,7 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	if f.Evicted.Known && f.Evicted.Value > 0 {
 		text += fmt.Sprintf(" It has evicted %d so far.", f.Evicted.Value)
 	}
-	one("eviction", severity, text, "Set maxmemory-policy noeviction, or keep locks on a dedicated server."+s.whereToSet())
+	one(evidence.FindingEviction, severity, text, "Set maxmemory-policy noeviction, or keep locks on a dedicated server."+s.whereToSet())
 }
 
 func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
@@ -81,7 +81,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 		if d.Topology == evidence.Redlock {
 			severity, quarantine = Medium, ". If all clients use dlock, it is enough to restart the next node only when dlock doctor --probe reports no quarantine."
 		}
-		one("no-persistence", severity, "has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.",
+		one(evidence.FindingNoPersistence, severity, "has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.",
 			"Set appendonly yes, or keep the node offline for the longest TTL after each restart"+quarantine)
 	}
 	at, ago, seen, longest := f.At.Add(-f.Uptime.Value), f.Uptime.Value, false, s.longest
@@ -128,22 +128,22 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 	f := s.Facts
 	if why := f.Partial(d.Topology); why != "" {
-		id, advice := "cluster-shard", "Make the addresses that the cluster announces reachable, for example with --via, and allow CLUSTER SLOTS."
+		id, advice := evidence.FindingClusterShard, "Make the addresses that the cluster announces reachable, for example with --via, and allow CLUSTER SLOTS."
 		switch {
 		case f.Loading:
-			id, advice = "loading", "Wait for it to finish loading, or check its log."
+			id, advice = evidence.FindingLoading, "Wait for it to finish loading, or check its log."
 		case f.Behind:
-			id, advice = "out-of-step", "Use the primary instead, or restore the link."
+			id, advice = evidence.FindingOutOfStep, "Use the primary instead, or restore the link."
 		}
 		one(id, High, why+".", advice)
 	}
 	switch {
 	case olderThan(f.Version, 2, 8):
-		one("old-version", High, "runs version "+clip(f.Version)+", which does not support SCAN.", "Query keys by name, and upgrade the server to 6.0 or later.")
+		one(evidence.FindingOldVersion, High, "runs version "+clip(f.Version)+", which does not support SCAN.", "Query keys by name, and upgrade the server to 6.0 or later.")
 	case olderThan(f.Version, 5, 0):
-		one("old-version", Medium, "runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.", "Upgrade the server to 6.0 or later.")
+		one(evidence.FindingOldVersion, Medium, "runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.", "Upgrade the server to 6.0 or later.")
 	case olderThan(f.Version, 6, 0):
-		one("old-version", Low, "runs version "+clip(f.Version)+", which dlock does not support.", "Upgrade the server to 6.0 or later.")
+		one(evidence.FindingOldVersion, Low, "runs version "+clip(f.Version)+", which dlock does not support.", "Upgrade the server to 6.0 or later.")
 	}
 }
 
@@ -180,7 +180,7 @@ func ScriptingFindings(where map[evidence.Scripting][]string) []NodeFinding {
 	var out []NodeFinding
 	add := func(what evidence.Scripting, severity Severity, one, many, text, advice string) {
 		if names := where[what]; len(names) > 0 {
-			f := Finding{ID: "no-scripts", Severity: severity, Text: list(names) + " " + plural(len(names), one, many) + " " + text, Advice: advice}
+			f := Finding{ID: evidence.FindingNoScripts, Severity: severity, Text: list(names) + " " + plural(len(names), one, many) + " " + text, Advice: advice}
 			out = append(out, NodeFinding{f, names})
 		}
 	}

@@ -9,12 +9,6 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// The findings about nodes that answer and do not vote.
-const (
-	findingQuarantine = "quarantine"
-	findingForgot     = "forgot"
-)
-
 // Votes reports whether a node answers and may grant a lock. Among several voters, a
 // replica or a node in quarantine may not.
 func (s *Snapshot) Votes(n NodeStatus) bool {
@@ -22,7 +16,7 @@ func (s *Snapshot) Votes(n NodeStatus) bool {
 		return n.Up()
 	}
 	return n.State == NodeUp && !slices.ContainsFunc(s.Findings, func(f NodeFinding) bool {
-		return (f.ID == findingQuarantine || f.ID == findingForgot) && slices.Contains(f.Nodes, n.Name)
+		return (f.ID == evidence.FindingQuarantine || f.ID == evidence.FindingForgot) && slices.Contains(f.Nodes, n.Name)
 	})
 }
 
@@ -164,12 +158,12 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 		restEnd = until(ends[len(ends)-1], now)
 	}
 	if len(rest) > 0 {
-		add(findingQuarantine, severity, rest,
+		add(evidence.FindingQuarantine, severity, rest,
 			fmt.Sprintf("%s %s quarantined (restarted or found empty) %s.%s", list(rest), plural(len(rest), "is", "are"), restEnd, effect),
 			holdersInQuarantine+d.quarantineRemedy(now))
 	}
 	if len(blank) > 0 {
-		add(findingForgot, severity, blank,
+		add(evidence.FindingForgot, severity, blank,
 			fmt.Sprintf("%s %s quarantined (data loss or first start) %s.%s", list(blank), plural(len(blank), "is", "are"), blankEnd, effect),
 			holdersInQuarantine+d.quarantineRemedy(now)+" To protect the locks of other clients, keep a node that lost data offline for their longest TTL.")
 	}

@@ -107,7 +107,7 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 		advice = fmt.Sprintf("Run dlock get on %s, with the same connection options, to see which waiter is next, if any. %s", dialect.Quote(c.Of), advice)
 	}
 	l.Findings = []Finding{{
-		ID: "orphan", Severity: severity, Advice: advice,
+		ID: evidence.FindingOrphan, Severity: severity, Advice: advice,
 		Text: fmt.Sprintf("On %s, this is the %s of lock %s, which does not exist: its waiters are gone or stuck.", list(names), c.Role, dialect.Quote(c.Of)),
 	}}
 	return l

@@ -188,7 +188,7 @@ func (l *Lock) lower() {
 	l.Findings = slices.Clone(l.Findings)
 	for i := range l.Findings {
 		switch f := &l.Findings[i]; f.ID {
-		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck, evidence.FindingLikelyWaiters, WordBlocking:
+		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck, evidence.FindingLikelyWaiters, evidence.FindingBlocking:
 			f.Severity = Low
 		}
 	}

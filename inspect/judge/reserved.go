@@ -71,7 +71,7 @@ func reservation(q dialect.Queue, now time.Time) Finding {
 		text += "."
 	}
 	return Finding{
-		ID: "reserved", Severity: Medium, Text: text,
+		ID: evidence.FindingReserved, Severity: Medium, Text: text,
 		Advice: "If the same waiter stays first, that waiter may be dead. There is nothing to release, and dlock never removes a waiter.",
 	}
 }

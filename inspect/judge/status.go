@@ -153,7 +153,9 @@ func (s Status) Problem() bool {
 
 // overlapTraced reports whether MONITOR samples have proven that two holds overlapped. Other
 // overruns have a lower severity.
-func (l *Lock) overlapTraced() bool { return l.hasHighFinding(evidence.FindingOverrun) }
+func (l *Lock) overlapTraced() bool {
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingOverrun && f.Severity == High })
+}
 
 // likelyBlocking is false while an earlier holder may rely on the lock: a guess about waiters must not hide
 // that two clients may be in the critical section.
@@ -179,7 +181,7 @@ func unlessMuted(finding string) func(*Lock) bool {
 	return func(l *Lock) bool { return l.hasFinding(finding) && !l.Muted }
 }
 
-func (l *Lock) retakenAfterSureLoss() bool { return l.hasHighFinding(evidence.FindingRetaken) }
+func (l *Lock) retakenAfterSureLoss() bool { return l.hasConfirmedFinding(evidence.FindingRetaken) }
 
 // longHeld excludes an old lock that is known to have no waiters: a leader's lock is held for hours.
 func (l *Lock) longHeld() bool {
@@ -187,12 +189,12 @@ func (l *Lock) longHeld() bool {
 	return l.Has(Stuck) && !l.Hot() && (!l.Waiters.Known || standby)
 }
 
-func (l *Lock) hasHighFinding(id string) bool {
-	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Severity == High })
+func (l *Lock) hasConfirmedFinding(id string) bool {
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Confirmed() })
 }
 
 func (l *Lock) lostInRestart() bool {
-	if l.hasHighFinding(evidence.FindingLost) {
+	if l.hasConfirmedFinding(evidence.FindingLost) {
 		return true
 	}
 	_, end := l.LastEnd()
@@ -210,7 +212,7 @@ func (l *Lock) endedEarly() bool {
 // locks alike. The finding bare-quorum reports those once.
 func (l *Lock) lacksReachableVote() bool {
 	return l.Has(Degraded) && len(l.lacking()) > 0 &&
-		!slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == string(Degraded) && f.At != 0 })
+		!slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 })
 }
 
 // LastEnd says how a lock in the state [Expired] ended: [Released], [Ended], or [Operator] for a

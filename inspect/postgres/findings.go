@@ -66,7 +66,7 @@ func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
 	}
 	// The wait alone decides the severity. Else each query of the holder would end the alarm.
 	if longAwaited && !slices.ContainsFunc(out, func(r evidence.Remark) bool { return r.Severity == evidence.High }) {
-		out = append(out, evidence.Remark{ID: "blocking", Severity: evidence.High, Advice: advice,
+		out = append(out, evidence.Remark{ID: evidence.FindingBlocking, Severity: evidence.High, Advice: advice,
 			Text: clientsWait(len(l.waiters)) + ". The longest wait is " + c.over(since) + ", and may have begun under an earlier holder."})
 	}
 	// The waiters of a table are easily taken for the cause, the first of them above all.
@@ -112,27 +112,27 @@ func (c *catalog) remark(l *lock, h hold, longAwaited bool) evidence.Remark {
 	waiters := len(l.waiters)
 	switch {
 	case h.prepared():
-		return evidence.Remark{ID: "no-expiry", Severity: evidence.High,
+		return evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High,
 			Text: "A prepared transaction holds the lock. It has no session, and survives a restart.", Advice: h.preparedAdvice()}
 	case h.hidden() && waiters > 0:
-		return evidence.Remark{ID: "hidden", Severity: evidence.Low,
+		return evidence.Remark{ID: evidence.FindingHidden, Severity: evidence.Low,
 			Text: "This user cannot see the state or client address of the holder's session.", Advice: grant(readStats, c.user)}
 	case h.committing && (longAwaited || c.noSyncStandby || c.long(h.changed)):
 		return c.standbyRemark()
 	case h.pooled && !longAwaited:
-		return evidence.Remark{ID: "pooler-leak", Severity: evidence.Medium, Text: leakText, Advice: fixPooling}
+		return evidence.Remark{ID: evidence.FindingPoolerLeak, Severity: evidence.Medium, Text: leakText, Advice: fixPooling}
 	case h.pooled:
-		return evidence.Remark{ID: "pooler-leak", Severity: evidence.High, Text: clientsWait(waiters) + ". " + leakText, Advice: fixPooling}
+		return evidence.Remark{ID: evidence.FindingPoolerLeak, Severity: evidence.High, Text: clientsWait(waiters) + ". " + leakText, Advice: fixPooling}
 	case h.wait != nil && (longAwaited || c.inLongWait(h.session)):
-		return evidence.Remark{ID: "holder-waits", Severity: evidence.Medium,
+		return evidence.Remark{ID: evidence.FindingHolderWaits, Severity: evidence.Medium,
 			Text: "The holder itself is waiting for " + h.chain() + ".", Advice: h.chainAdvice()}
 	case !longAwaited, !h.idle() || !c.long(h.changed):
 	case h.state == "idle":
-		return evidence.Remark{ID: "idle-holder", Severity: evidence.High,
+		return evidence.Remark{ID: evidence.FindingIdleHolder, Severity: evidence.High,
 			Text:   clientsWait(waiters) + ", and the holder's connection has been idle for " + c.over(h.changed) + ".",
 			Advice: seeProgress + " " + poolerLeak}
 	default:
-		return evidence.Remark{ID: "idle-in-transaction", Severity: evidence.High,
+		return evidence.Remark{ID: evidence.FindingIdleInTransaction, Severity: evidence.High,
 			Text:   clientsWait(waiters) + ", and the holder has been idle in a transaction for " + c.over(h.changed) + ".",
 			Advice: seeProgress + " idle_in_transaction_session_timeout terminates abandoned transactions."}
 	}
@@ -146,7 +146,7 @@ func (c *catalog) standbyRemark() evidence.Remark {
 	if c.noSyncStandby {
 		text += " No such standby is connected."
 	}
-	return evidence.Remark{ID: "sync-standby", Severity: evidence.High, Text: text,
+	return evidence.Remark{ID: evidence.FindingSyncStandby, Severity: evidence.High, Text: text,
 		Advice: "Restore the standby, or remove it from synchronous_standby_names. A release does not undo the commit, and the next holder's COMMIT will wait too."}
 }
 
@@ -190,13 +190,13 @@ func (c *catalog) facts() evidence.Facts {
 	}
 	if c.standby {
 		f.Role, f.Lacks = "standby", "is a standby and does not show its primary's locks"
-		add("standby", evidence.High, "The server is a standby: it does not show its primary's locks, and grants the same advisory locks independently.", "Use the primary, and acquire locks only there.")
+		add(evidence.FindingStandby, evidence.High, "The server is a standby: it does not show its primary's locks, and grants the same advisory locks independently.", "Use the primary, and acquire locks only there.")
 	}
 	if !c.seesAll {
-		add("hidden", evidence.Low, "This user can see all locks, but not the address, state and query of other users' sessions.", grant(readStats, c.user))
+		add(evidence.FindingHidden, evidence.Low, "This user can see all locks, but not the address, state and query of other users' sessions.", grant(readStats, c.user))
 	}
 	if c.keepalive >= slowKeepalive {
-		add("slow-keepalive", evidence.Low, fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose host becomes unreachable keeps its locks at least that long.", c.keepalive/60),
+		add(evidence.FindingSlowKeepalive, evidence.Low, fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose host becomes unreachable keeps its locks at least that long.", c.keepalive/60),
 			"Set tcp_keepalives_idle to about 60 seconds.")
 	}
 	var unlisted []string
@@ -206,7 +206,7 @@ func (c *catalog) facts() evidence.Facts {
 		}
 	}
 	if len(unlisted) > 0 {
-		add("other-waits", evidence.High, clientsWait(len(unlisted))+" for locks that dlock does not list, such as "+slices.Min(unlisted)+".",
+		add(evidence.FindingOtherWaits, evidence.High, clientsWait(len(unlisted))+" for locks that dlock does not list, such as "+slices.Min(unlisted)+".",
 			"To find the blockers: SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = 'Lock';")
 	}
 	return f

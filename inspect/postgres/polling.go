@@ -65,7 +65,7 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 		} else {
 			continue
 		}
-		out = append(out, evidence.Remark{ID: "possible-deadlock", Severity: severity, Text: text, Advice: advice})
+		out = append(out, evidence.Remark{ID: evidence.FindingPossibleDeadlock, Severity: severity, Text: text, Advice: advice})
 		break
 	}
 	if len(l.pollers) > 0 {
@@ -73,7 +73,7 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 		if more := len(l.pollers) - 1; more > 0 {
 			who += fmt.Sprintf(" and %d more", more)
 		}
-		out = append(out, evidence.Remark{ID: "likely-waiters", Severity: evidence.Low, Advice: seeProgress,
+		out = append(out, evidence.Remark{ID: evidence.FindingLikelyWaiters, Severity: evidence.Low, Advice: seeProgress,
 			Text: "Clients are likely waiting: " + who + " tried to acquire the lock in the last 10s."})
 	}
 	return out

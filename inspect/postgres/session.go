@@ -128,13 +128,13 @@ func (s *session) describe() []evidence.Detail {
 	}
 	add("session", who)
 	if s.wait != nil {
-		add("waiting", "for "+s.chain())
+		add(evidence.FindingWaiting, "for "+s.chain())
 		if root := s.rootBlocker(); root != "" {
 			add("root", root)
 		}
 	}
 	if s.committing {
-		add("waiting", "for "+standbyWait)
+		add(evidence.FindingWaiting, "for "+standbyWait)
 	}
 	if query := withoutLiterals(s.query); s.idle() && query != "" {
 		add("last ran", query)

@@ -126,7 +126,7 @@ func (l lock) advise(out *evidence.Listing, session consensus.Session) {
 	case orphan >= 0:
 		advice := cmp.Or(l.ownRelease(true), "Make sure that its process has exited, then delete "+l.holders[orphan].path+" with zkCli.sh.")
 		out.Session, out.Refusal = false, "deleting the node would allow two holders if its process is still running. "+advice
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: "no-expiry", Severity: evidence.High, Text: "The holder's node is not ephemeral, so this lock does not expire with a session.", Advice: advice})
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's node is not ephemeral, so this lock does not expire with a session.", Advice: advice})
 	case l.Library == "patroni":
 		out.Refusal = ensemble.PatroniRefusal
 	case l.ownRelease(false) != "":
@@ -137,7 +137,7 @@ func (l lock) advise(out *evidence.Listing, session consensus.Session) {
 		out.Refusal = noRelease + " Stop the holder's process; its lock is released when its session times out."
 	}
 	if slices.ContainsFunc(l.holders, func(c contender) bool { return c.Hidden }) {
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: "hidden", Severity: evidence.Low,
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingHidden, Severity: evidence.Low,
 			Text: "The node's ACL hides the holder's name from this user.", Advice: "Log in as a user with READ on the node: zk://user:password@host."})
 	}
 }

@@ -36,7 +36,7 @@ func listedAsLost(s *inspect.Snapshot) map[string]bool {
 	keys := make(map[string]bool)
 	for _, l := range s.Locks {
 		retaken := findingOf(l, evidence.FindingRetaken)
-		twoMayRun := retaken != nil && retaken.Severity == inspect.High
+		twoMayRun := retaken != nil && retaken.Confirmed()
 		if twoMayRun || findingOf(l, evidence.FindingLost) != nil || l.State == inspect.Expired && l.Status().Name == inspect.StatusLost {
 			keys[l.ID.Key] = true
 		}

@@ -26,7 +26,7 @@ func Patroni() dialect.Decoded {
 
 // Doubt marks a listing as a possible lock, which raises no alarm. why is a clause.
 func Doubt(l *evidence.Listing, why string) {
-	l.Remarks = []evidence.Remark{{ID: "perhaps", Severity: evidence.Low, Text: "This key may be a lock or data: " + why + ".",
+	l.Remarks = []evidence.Remark{{ID: evidence.FindingPerhaps, Severity: evidence.Low, Text: "This key may be a lock or data: " + why + ".",
 		Advice: "Check how the application uses this key."}}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
@@ -80,7 +81,7 @@ func (r probeReport) finding() (f inspect.Finding, ok bool) {
 		return f, true
 	}
 	return inspect.Finding{
-		ID: "probe", Severity: inspect.High, Text: "Failed to " + r[i].name + " the test lock: " + r[i].failure + ".",
+		ID: evidence.FindingProbe, Severity: inspect.High, Text: "Failed to " + r[i].name + " the test lock: " + r[i].failure + ".",
 		Advice: r[i].advice,
 	}, false
 }
