@@ -39,7 +39,7 @@ var layers = []string{
 	"ui/tui/internal/fn",
 	"ui/tui/draw ui/document ui/option",
 	"ui/holder ui/reach",
-	"ui/shell",
+	"ui/shell ui/internal/lanes",
 	"ui/words ui/internal/stores",
 	"ui/internal/wording",
 	"ui/text ui/internal/who ui/internal/mute ui/internal/playback ui/internal/reftest demo",

@@ -1,0 +1,23 @@
+// Package lanes draws who held a lock and when. Every chart of holds in dlock is drawn here, so a symbol
+// means the same in each. docs/reference/lanes.md describes the result for users.
+//
+//	             -20s        -15s        -10s        -5s          now
+//	10.0.0.1      ┣━━━━━ 10s ━━━━━━━━━━━━×~~~~~~~~~~┫
+//	10.0.0.2            ·················┣━━━━━━ 8s ━━━━━━━━━┫
+//	two holders                          ▲▲▲▲▲▲▲▲▲▲▲▲
+//
+// A [Chart] is plain data about one lock. Fill it in, or get it from [FromTrace]. Time outside
+// Chart.Observed is drawn as unknown, so a source that sees everything must say so there. Then call one of
+//
+//   - [Chart.Draw] for a lane per holder, with rows for waits, refused attempts, two holders and nodes;
+//   - [Chart.Strip] for all of that in one line;
+//   - [Overview] for several locks, with one lane each.
+//
+// The result is lines of [Span], whose text is complete without its tone. A command prints a chart with
+// output.Page.Lanes. A view gets styled lines from screen.Context.Lanes, or from LaneLine for a single line:
+//
+//	picture := chart.Draw(lanes.Options{Width: w, ASCII: sc.ASCII})
+//	lines := sc.Lanes(w, picture.Lines())
+//
+// The package decides no verdict: what is a problem is part of the data.
+package lanes

@@ -1,0 +1,130 @@
+package lanes
+
+import (
+	"slices"
+
+	"dlock/ui/text"
+)
+
+// This file paints holds on a row.
+
+// paintUnobserved marks the cells that lie mostly outside all observed periods.
+func (r *row) paintUnobserved(observed []Period) {
+	for i := range r.cells {
+		if !slices.ContainsFunc(observed, func(p Period) bool { return r.covers(p, i) }) {
+			r.put(i, cellOf(unobserved))
+		}
+	}
+}
+
+// cell is a symbol in the hold's colour.
+func (h *Hold) cell(s symbol) cell {
+	c := cellOf(s)
+	if h.Problem != "" {
+		c.tone = Warning
+	}
+	if c.tone == Plain {
+		c.series = h.Series
+	}
+	return c
+}
+
+// paintHolds paints each hold from its start to its ending. It follows paintUnobserved.
+func (r *row) paintHolds(holds []*Hold) {
+	// touching counts the holds in each cell, and within says that one of them is in no other cell.
+	touching, within := make([]int, len(r.cells)), make([]*Hold, len(r.cells))
+	for _, h := range holds {
+		first, last := r.extent(h.Period)
+		for i := first; i <= last; i++ {
+			touching[i]++
+			if h.Ending != Unknown || r.cells[i].symbol != unobserved {
+				r.put(i, h.cell(held))
+			}
+		}
+		start := r.cell(h.From)
+		if !h.StartUnseen {
+			r.put(start, h.cell(acquired))
+		}
+		for _, at := range h.Renewals {
+			r.put(r.cell(at), h.cell(renewed))
+		}
+		r.paintPauses(h, h.Period)
+		r.put(last, h.cell(endingSymbols[h.Ending]))
+		if last >= 0 && start == last && h.Ending != StillHeld {
+			within[last] = h
+		}
+	}
+	for i, h := range within {
+		if h != nil && touching[i] > 1 {
+			r.put(i, h.cell(shortHolds))
+		} else if h != nil {
+			r.put(i, h.cell(shortHold))
+		}
+	}
+}
+
+func (r *row) paintPauses(h *Hold, during Period) {
+	for _, p := range h.Pauses {
+		part := Period{later(p.From, during.From), earlier(p.end(r.now), during.end(r.now))}
+		if part.From.Before(part.To) {
+			r.fill(part, cellOf(paused))
+		}
+	}
+}
+
+// paintWork paints what a holder did after its lock had ended.
+func (r *row) paintWork(h *Hold) {
+	if !h.workedOn() {
+		return
+	}
+	work := Period{h.To, h.WorkedUntil}
+	r.fill(work, cellOf(working))
+	r.paintPauses(h, work)
+	// The ending of the hold keeps its cell: it is the cause, and the outcome follows it.
+	end := r.cell(work.To)
+	if end >= 0 && end == r.cell(work.From) {
+		end = min(end+1, len(r.cells)-1)
+	}
+	r.put(end, cellOf(afterwardsSymbols[h.Afterwards]))
+}
+
+// captionHold writes a hold's length and problem into it, as far as there is room.
+func (r *row) captionHold(h *Hold) {
+	length := lengthText(h.end(r.now).Sub(h.From))
+	if h.StartUnseen {
+		length += "+"
+	}
+	if h.Ending == Unknown {
+		length = ""
+	}
+	texts := []text.Safe{length}
+	if h.Problem != "" && length != "" {
+		texts = []text.Safe{length + ", " + h.Problem, h.Problem, length}
+	}
+	first, last := r.extent(h.Period)
+	r.caption(first, last, []symbol{held, renewed}, texts...)
+	if h.workedOn() {
+		first, last = r.extent(Period{h.To, h.WorkedUntil})
+		r.caption(first, last, []symbol{working}, "still working")
+	}
+}
+
+// tag writes the holder's short name at the start of a period. A symbol must follow it, or it would touch the next name.
+func (r *row) tag(h *Hold, p Period) {
+	first, last := r.extent(p)
+	at, length := r.longestRun(first, last, acquired, held, working)
+	if h.Tag != "" && isASCII(h.Tag) && len(h.Tag) <= length && at+len(h.Tag) <= last {
+		r.write(at, h.Tag, r.cells[at].tone)
+	}
+}
+
+func (r *row) paintBusy(periods []Period) {
+	for _, p := range periods {
+		first, last := r.extent(p)
+		for i := first; i <= last; i++ {
+			if r.cells[i].symbol != unobserved {
+				r.put(i, cellOf(shortHolds))
+			}
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package lanes
+
+import (
+	"strings"
+	"time"
+
+	"dlock/ui/text"
+)
+
+// Options are the room and the characters that a chart may use. Only Width is required.
+type Options struct {
+	Width int
+	ASCII bool
+	// MaxLanes bounds the lanes of holders; the default is 6. A lane takes two rows where its holds overlap.
+	MaxLanes int
+	// LabelWidth is the column in which the lanes begin. By default it fits the labels.
+	LabelWidth int
+	// Span fixes the length of the time axis. By default it fits the latest holds, and is at least MinSpan.
+	Span, MinSpan time.Duration
+}
+
+// Tone says how much a span matters.
+type Tone uint8
+
+// The tones.
+const (
+	Plain Tone = iota
+	Dim
+	Warning
+	Alarm
+)
+
+// Span is text in one tone. Series is that of its [Hold], or zero.
+type Span struct {
+	Text   text.Safe
+	Tone   Tone
+	Series int
+}
+
+// Line is one line of a chart, at most as wide as Options.Width.
+type Line []Span
+
+func (l Line) add(s Span) Line {
+	n := len(l)
+	switch {
+	case s.Text == "":
+		return l
+	case n > 0 && l[n-1].Tone == s.Tone && l[n-1].Series == s.Series:
+		l[n-1].Text += s.Text
+		return l
+	}
+	return append(l, s)
+}
+
+// Text is the line without its tones, and without blanks at its end.
+func (l Line) Text() (s text.Safe) {
+	for _, span := range l {
+		s += span.Text
+	}
+	return s[:len(strings.TrimRight(string(s), " "))]
+}
+
+// Picture is a chart in parts, for a caller that has no room for all of them.
+type Picture struct {
+	// Span is the length of the time axis.
+	Span time.Duration
+	Axis Line
+	Rows []Row
+
+	width  int
+	legend []legendEntry
+}
+
+// Row is one line below the axis.
+type Row struct {
+	Line Line
+	// Lock is the index of its chart in an [Overview], and -1 for the row of the nodes.
+	Lock int
+	// Continues says that it is the second row of a lane.
+	Continues bool
+}
+
+// Lines returns the axis, the rows and the legend.
+func (p Picture) Lines() []Line {
+	lines := []Line{p.Axis}
+	for _, r := range p.Rows {
+		lines = append(lines, r.Line)
+	}
+	return append(lines, p.Legend(p.width)...)
+}
+
+// Legend explains the symbols that the picture has, the most important first, in lines of a width.
+func (p Picture) Legend(width int) (lines []Line) {
+	const gap = "  "
+	used := 0
+	for _, e := range p.legend {
+		meaning := e.meaning
+		if e.symbol.Text != "" {
+			meaning = " " + meaning
+		}
+		need := text.Width(e.symbol.Text + meaning)
+		switch {
+		case need > width:
+			continue
+		case lines == nil || used+len(gap)+need > width:
+			lines, used = append(lines, nil), need
+		default:
+			e.symbol.Text = gap + e.symbol.Text
+			used += len(gap) + need
+		}
+		last := &lines[len(lines)-1]
+		*last = last.add(e.symbol).add(Span{Text: meaning, Tone: Dim})
+	}
+	return lines
+}

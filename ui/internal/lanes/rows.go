@@ -1,0 +1,133 @@
+package lanes
+
+import (
+	"slices"
+
+	"dlock/ui/text"
+)
+
+// This file draws the rows below the lanes.
+
+func labelledRow(w window, label text.Safe, tone Tone) *row {
+	r := newRow(w, label)
+	r.labelTone, r.selfExplanatory = tone, true
+	return r
+}
+
+func (c *Chart) overlapRow(w window) *row {
+	r := labelledRow(w, "two holders?", Warning)
+	if r.paintOverlaps(c.overlaps()) {
+		r.label, r.labelTone = "two holders", Alarm
+	}
+	return r
+}
+
+// paintOverlaps reports whether it has painted a confirmed one.
+func (r *row) paintOverlaps(all []Overlap) (confirmed bool) {
+	for _, o := range all {
+		if o.Possible {
+			r.fill(o.Period, cell{symbol: twoHolders, tone: Warning})
+		}
+	}
+	for _, o := range all {
+		if !o.Possible && r.shows(o.Period) {
+			r.fill(o.Period, cellOf(twoHolders))
+			confirmed = true
+		}
+	}
+	return confirmed
+}
+
+func (c *Chart) waitTone() Tone {
+	if c.Congested {
+		return Warning
+	}
+	return Plain
+}
+
+// waitRow marks the time in which clients waited, with their number where it changes.
+func (c *Chart) waitRow(w window) *row {
+	r := labelledRow(w, "waiting", c.waitTone())
+	counts, counted := make([]int, w.cells), false
+	for _, wait := range c.Waits {
+		r.fill(wait.Period, cell{symbol: waiting, tone: r.labelTone})
+		first, last := w.extent(wait.Period)
+		for i := first; i <= last; i++ {
+			counted = counted || wait.Count > 0
+			// Waits that follow each other share a cell, and must not be added.
+			if w.covers(wait.Period, i) {
+				counts[i] += wait.Count
+			}
+		}
+	}
+	if !counted {
+		r.label = "waiting?"
+	}
+	const gap = 2
+	shown, free := 0, 0
+	for i, n := range counts {
+		number := text.Count(n)
+		if n == 0 {
+			shown = 0
+		} else if at := min(i, w.cells-len(number)); n != shown && at >= free {
+			r.write(at, number, r.labelTone)
+			shown, free = n, at+len(number)+gap
+		}
+	}
+	return r
+}
+
+// refusalRow marks the time from the first to the last of each series of refused attempts, with their total.
+func (c *Chart) refusalRow(w window) *row {
+	r := labelledRow(w, "refused", c.waitTone())
+	mark, total := cell{symbol: refused, tone: r.labelTone}, 0
+	for _, a := range c.Refusals {
+		if a.Count > 2 {
+			r.fill(a.Period, mark)
+		} else { // nothing lies between them
+			r.put(w.cell(a.From), mark)
+			r.put(w.cell(a.end(c.Now)), mark)
+		}
+		if w.cell(a.From) >= 0 {
+			total += a.Count
+		}
+	}
+	if total > 0 {
+		least := text.Count(total) + "+" // samples miss some
+		r.caption(0, w.cells-1, []symbol{refused}, least+" attempts", least)
+	}
+	return r
+}
+
+// nodeRow marks the outages, and names the nodes in each.
+func (c *Chart) nodeRow(w window) *row {
+	r := newRow(w, "nodes")
+	r.lock = -1
+	down := make([][]text.Safe, w.cells)
+	for _, o := range c.Outages {
+		r.fill(o.Period, cellOf(nodeDown))
+		first, last := w.extent(o.Period)
+		for i := first; i <= last; i++ {
+			if !slices.Contains(down[i], o.Node) {
+				down[i] = append(down[i], o.Node)
+			}
+		}
+	}
+	for _, p := range c.NoQuorum {
+		r.fill(p, cellOf(noQuorum))
+	}
+	for first, last := 0, 0; first < w.cells; first = last + 1 {
+		last = first
+		for last+1 < w.cells && r.cells[last+1].symbol == r.cells[first].symbol && slices.Equal(down[last+1], down[first]) {
+			last++
+		}
+		names := text.Join(slices.Sorted(slices.Values(down[first])), ",")
+		r.caption(first, last, []symbol{nodeDown}, names+" down", names)
+		if names != "" {
+			r.caption(first, last, []symbol{noQuorum}, "no quorum: "+names+" down", "no quorum")
+		} else {
+			r.caption(first, last, []symbol{noQuorum}, "no quorum")
+		}
+	}
+	return r
+}

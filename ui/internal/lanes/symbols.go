@@ -1,0 +1,118 @@
+package lanes
+
+import (
+	"slices"
+	"time"
+
+	"dlock/ui/text"
+)
+
+// symbol is what one cell shows. Of two symbols in one cell the greater is drawn.
+type symbol uint8
+
+const (
+	blank symbol = iota
+	unobserved
+	nodeDown
+	noQuorum
+	waiting
+	refused
+	held
+	renewed
+	working
+	paused
+	acquired
+	stillHeld
+	released
+	shortHold
+	shortHolds
+	endUnseen
+	expired
+	expiredByDesign
+	twoHolders
+	deleted
+	expiredUnreleased
+	lost
+	lateRelease
+	staleWrite
+	rejectedWrite
+	symbolCount
+)
+
+// symbols has how each is drawn. The ASCII characters differ as much as the others, so that nothing depends on colour.
+var symbols = [symbolCount]struct {
+	unicode, ascii text.Safe
+	tone           Tone
+	meaning        text.Safe
+}{
+	blank:             {" ", " ", Plain, ""},
+	unobserved:        {"░", "/", Dim, "not observed"},
+	nodeDown:          {"▁", "_", Warning, "node down"},
+	noQuorum:          {"▄", "X", Warning, "no quorum"},
+	waiting:           {"·", ".", Plain, "waiting"},
+	refused:           {"'", "'", Plain, "refused attempts"},
+	held:              {"━", "=", Plain, "held"},
+	renewed:           {"┿", "+", Plain, "renewed"},
+	working:           {"~", "~", Warning, "working without the lock"},
+	paused:            {"z", "z", Warning, "paused"},
+	acquired:          {"┣", "[", Plain, "acquired"},
+	stillHeld:         {"▸", ">", Plain, "still held"},
+	released:          {"┫", "]", Plain, "released"},
+	shortHold:         {"|", "|", Plain, "short hold"},
+	shortHolds:        {"‖", "#", Plain, "several short holds"},
+	endUnseen:         {"?", "?", Plain, "end not seen"},
+	expired:           {"○", "o", Plain, "expired"},
+	expiredByDesign:   {"○", "o", Plain, "expired by design"},
+	twoHolders:        {"▲", "^", Alarm, "two holders"},
+	deleted:           {"D", "D", Warning, "deleted by another client"},
+	expiredUnreleased: {"×", "x", Warning, "expired before release"},
+	lost:              {"L", "L", Warning, "lost"},
+	lateRelease:       {"┤", ")", Warning, "released too late"},
+	staleWrite:        {"!", "!", Warning, "stale write"},
+	rejectedWrite:     {"R", "R", Warning, "write rejected"},
+}
+
+var endingSymbols = [...]symbol{
+	StillHeld: stillHeld, Released: released, Expired: expired, ExpiredByDesign: expiredByDesign,
+	ExpiredUnreleased: expiredUnreleased, Deleted: deleted, Lost: lost, Unknown: endUnseen, continued: held,
+}
+
+var afterwardsSymbols = [...]symbol{0: working, LateRelease: lateRelease, StaleWrite: staleWrite, RejectedWrite: rejectedWrite}
+
+func (s symbol) glyph(ascii bool) text.Safe {
+	if ascii {
+		return symbols[s].ascii
+	}
+	return symbols[s].unicode
+}
+
+// legendOrder begins with the problems, for a caller that shows only the first line.
+var legendOrder = []symbol{
+	twoHolders, expiredUnreleased, working, lateRelease, staleWrite, rejectedWrite, lost, deleted, paused, noQuorum, nodeDown,
+	acquired, held, renewed, released, expired, expiredByDesign, stillHeld, endUnseen, shortHold, shortHolds, waiting, unobserved,
+}
+
+type legendEntry struct {
+	symbol  Span
+	meaning text.Safe
+}
+
+// legendOf explains the symbols in some rows, except where a row's label does that.
+func legendOf(rows []*row, ascii bool, pollInterval time.Duration) (entries []legendEntry) {
+	var used [symbolCount]bool
+	for _, r := range rows {
+		for _, c := range r.cells {
+			used[c.symbol] = used[c.symbol] || c.text == "" && !r.selfExplanatory
+		}
+	}
+	used[expiredByDesign] = used[expiredByDesign] && !used[expired] // they look the same, and the weaker claim holds for both
+	for _, s := range legendOrder {
+		if used[s] {
+			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: symbols[s].tone}, symbols[s].meaning})
+		}
+	}
+	if pollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
+		entries = append(entries, legendEntry{meaning: "(holds under " + lengthText(pollInterval) + " may be missing)"})
+	}
+	return entries
+}

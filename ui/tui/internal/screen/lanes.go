@@ -1,0 +1,28 @@
+package screen
+
+import (
+	"dlock/ui/internal/lanes"
+	"dlock/ui/tui/draw"
+)
+
+// Lanes returns the lines of a lane chart, styled and filled to a width.
+func (sc *Context) Lanes(width int, lines []lanes.Line) []string {
+	out := make([]string, len(lines))
+	for i, l := range lines {
+		out[i] = sc.LaneLine(draw.NewLine(width), l).String()
+	}
+	return out
+}
+
+// LaneLine adds one line of a lane chart to ln.
+func (sc *Context) LaneLine(ln *draw.Line, l lanes.Line) *draw.Line {
+	styles := [...]draw.Style{lanes.Plain: sc.Plain, lanes.Dim: sc.Dim, lanes.Warning: sc.Weak, lanes.Alarm: sc.Alarm}
+	for _, s := range l {
+		st, coloured := sc.Series(s.Series - 1)
+		if !coloured {
+			st = styles[s.Tone]
+		}
+		ln.Add(st, s.Text)
+	}
+	return ln
+}
