@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dlock/demo/store"
-	lockstore "dlock/inspect/store"
 	"dlock/lockcore"
 	"dlock/lockcore/fence"
 )
@@ -334,7 +333,12 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
 	}
-	return lockstore.Sleep(ctx, d) == nil
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // poll asks ok once a period, and reports whether it said yes before the limit or the end of ctx.

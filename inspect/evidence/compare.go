@@ -2,13 +2,6 @@ package evidence
 
 import "time"
 
-const (
-	// ClockSlack is how far two measurements of one expiry may differ due to timers and scheduling.
-	ClockSlack = 5 * time.Millisecond
-	// RenewalStep is how far an expiry must move to count as a renewal.
-	RenewalStep = 50 * time.Millisecond
-)
-
 // SameGrant reports whether two samples have the same expiry, which means that the key was not written in
 // between and its value need not be read again. It compares the ranges in which the true expiries lie. A
 // wide tolerance would not do: on a busy lock, the next holder's expiry is only milliseconds from the last
@@ -20,8 +13,7 @@ func SameGrant(before, after Sample) bool {
 	if before.Never {
 		return true
 	}
-	// Two clocks that NTP slews drift apart by at most half a millisecond per second.
-	slack := ClockSlack + max(0, after.Sent().Sub(before.Sent()))/1000
+	slack := ClockSlack + ClockDrift(max(0, after.Sent().Sub(before.Sent())))
 	return !before.earliest().After(after.latest().Add(slack)) && !after.earliest().After(before.latest().Add(slack))
 }
 

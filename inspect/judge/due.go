@@ -96,9 +96,6 @@ func (c *Case) findingTimes(yield func(time.Time)) {
 	}
 }
 
-// expiryTolerance is how far a displayed expiry may differ from a newly measured one, due to latency and clock drift.
-const expiryTolerance = evidence.RenewalStep / 2
-
 // Stands reports whether l is still up to date after a node's next sample, so that it need not be
 // classified again. The caller then records the sample with [Track.Repeat].
 func (tr *Track) Stands(l *Lock, voter int, before, one evidence.Sample) bool {
@@ -111,7 +108,7 @@ func (tr *Track) Stands(l *Lock, voter int, before, one evidence.Sample) bool {
 	// The server computed the TTL at some time during the round trip, so a slow reply that allows
 	// the expiry that is shown is no reason to replace it by a less exact one.
 	later := l.Copies[voter].Expiry.At.Sub(one.Expiry().At)
-	return -expiryTolerance <= later && later <= expiryTolerance+one.Received().Sub(one.Sent())
+	return -evidence.LatencySlack <= later && later <= evidence.LatencySlack+one.Received().Sub(one.Sent())
 }
 
 // unsettled reports whether even an unchanged sample is evidence: a second one establishes the full TTL,

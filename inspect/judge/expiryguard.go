@@ -115,9 +115,6 @@ func (s Step) release(now time.Time) evidence.Action {
 	return a
 }
 
-// ttlSlack is how much longer than expected a TTL may be due to other clocks. It is far shorter than a hold.
-const ttlSlack = 100 * time.Millisecond
-
 // seenTTL is a TTL as it was read. A release compares it to detect a renewal or a new acquisition.
 type seenTTL struct {
 	at    time.Time     // when it was queried
@@ -141,6 +138,6 @@ func (s seenTTL) maxRemaining(now time.Time) time.Duration {
 		return -1
 	}
 	elapsed := max(0, now.Sub(s.at))
-	// PTTL is truncated to a millisecond, and slewed clocks drift by at most half a millisecond per second.
-	return max(0, s.left-elapsed+s.rtt+time.Millisecond+ttlSlack+elapsed/1000)
+	// PTTL is truncated to a millisecond.
+	return max(0, s.left-elapsed+s.rtt+time.Millisecond+evidence.OtherClockSlack+evidence.ClockDrift(elapsed))
 }

@@ -3,6 +3,8 @@ package judge
 import (
 	"slices"
 	"time"
+
+	"dlock/inspect/evidence"
 )
 
 // NewHold is [Plan.ChangeIn] as a clause, for the changes that suggest a new hold rather than an active
@@ -81,7 +83,7 @@ func (p Plan) endedBy(e Event) bool {
 // advanced.
 func (p Plan) regranted(l *Lock) bool {
 	was, is := ownerWith(p.from, p.Token), ownerWith(l, p.Token)
-	later := func(was, is time.Time) bool { return !was.IsZero() && is.Sub(was) > time.Second } // such times may be estimates
+	later := func(was, is time.Time) bool { return !was.IsZero() && is.Sub(was) > evidence.SlowReplySlack } // such times may be estimates
 	fence := fenceOf(*p.from, p.Token)
 	return later(was.Since, is.Since) || later(was.Until, is.Until) || fence > 0 && fenceOf(*l, p.Token) > fence
 }
@@ -121,7 +123,8 @@ func expiryMoved(was, is Copy) bool {
 	if was.Expiry.Never || is.Expiry.Never {
 		return was.Expiry.Never != is.Expiry.Never
 	}
-	by, slack := is.Expiry.At.Sub(was.Expiry.At), ttlSlack+is.SampledAt.Sub(was.SampledAt)/1000
+	by := is.Expiry.At.Sub(was.Expiry.At)
+	slack := evidence.OtherClockSlack + evidence.ClockDrift(is.SampledAt.Sub(was.SampledAt))
 	return by > slack+was.RTT || -by > slack+is.RTT
 }
 

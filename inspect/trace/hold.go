@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 )
 
@@ -201,13 +202,12 @@ func (l *lock) insert(h *hold, member bool) {
 // ConfirmExpiry takes another source's verdict that a hold ran to its expiry at about that time.
 // If that fell between two samples, its client's later commands count again.
 func (r *Replay) ConfirmExpiry(db int, key, tokenHash string, at time.Time) {
-	const tolerance = 500 * time.Millisecond
 	l := r.table.locks[lockID{db, key}]
 	if l == nil {
 		return
 	}
 	for _, h := range l.holds {
-		if h.state == Expired && h.doubtful && h.tokenHash() == tokenHash && (h.ended-instantOf(at)).Abs() < tolerance {
+		if h.state == Expired && h.doubtful && h.tokenHash() == tokenHash && (h.ended-instantOf(at)).Abs() < evidence.PolledEndSlack {
 			h.guessed, h.unverified, h.doubtful = true, false, false
 			l.dirty = true
 		}

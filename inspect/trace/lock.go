@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 )
 
 const (
 	// edge is how far a command's time plus its TTL may be from the key's real expiry.
-	edge = 3 * time.Millisecond
+	edge = evidence.ServerClockSlack
 	// prompt is the longest time between two commands that a client sends one after the other.
 	prompt = 100 * time.Millisecond
 	// maxEnded bounds the holds of a lock that have ended without a release, and maxHolds all.

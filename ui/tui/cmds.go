@@ -13,7 +13,6 @@ import (
 
 	"dlock/demo"
 	"dlock/inspect"
-	"dlock/inspect/store"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/lockview"
@@ -79,10 +78,12 @@ func (w *backend) guarded(f func() tea.Msg) cmd {
 func realTick(ctx context.Context) func(int, time.Duration) cmd {
 	return func(gen int, after time.Duration) cmd {
 		return func() tea.Msg {
-			if store.Sleep(ctx, after) != nil {
+			select {
+			case <-ctx.Done():
 				return nil
+			case <-time.After(after):
+				return timed{tickedMsg{gen}, time.Now()}
 			}
-			return timed{tickedMsg{gen}, time.Now()}
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 )
 
@@ -155,7 +156,7 @@ func expiryOf(r trace.Reading) time.Time {
 // unchanged returns the last states of the locks that no client has used and that expire when
 // they did. Reading them after each sample would reset their idle time, as a polling waiter does.
 func (s *Session) unchanged(ctx context.Context, keys []string, sampled []*server, serverOf func(string) *server) map[string]*inspect.Lock {
-	const rereadAfter, tolerance = 5 * time.Second, 3 * time.Millisecond
+	const rereadAfter = 5 * time.Second
 	states := make(map[string]*inspect.Lock)
 	for _, srv := range sampled {
 		quiet := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
@@ -168,7 +169,7 @@ func (s *Session) unchanged(ctx context.Context, keys []string, sampled []*serve
 		})
 		for key, reading := range srv.expiries(ctx, quiet) {
 			f := s.locks[key]
-			if reading.Free == (f.last.State.State == inspect.Expired) && expiryOf(reading).Sub(f.expiry).Abs() <= tolerance {
+			if reading.Free == (f.last.State.State == inspect.Expired) && expiryOf(reading).Sub(f.expiry).Abs() <= evidence.ServerClockSlack {
 				states[key] = f.last.State
 			}
 		}
@@ -191,7 +192,7 @@ func (s *Session) polledStates(ctx context.Context, keys []string, sampled []*se
 		for key, reading := range srv.expiries(ctx, quiet) {
 			was := polled[key].Expiry
 			// The two readings are by different clocks. A lock with a long TTL is the one that must not be read.
-			tolerance := min(max(sameHoldExpiry, reading.TTL/100), time.Second)
+			tolerance := min(max(evidence.LatencySlack, reading.TTL/100), evidence.SlowReplySlack)
 			sameExpiry := expiryOf(reading).Add(-srv.offset).Sub(was.At).Abs() <= tolerance
 			if !reading.Free && (was.Never && reading.TTL < 0 || sameExpiry) {
 				states[key] = polled[key]

@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 )
-
-// sameExpiry is how far two readings of one expiry may differ.
-const sameExpiry = 100 * time.Millisecond
 
 // renewals predicts a holder's next renewal from readings of the lock's expiry, so that a
 // server too busy for continuous sampling is sampled at that time. Times are the server's.
@@ -57,7 +55,7 @@ func (s *server) blockedOn(l *inspect.Lock) []string {
 
 // observe takes a reading. A renewal moves the expiry by the time since the previous one.
 func (r *renewals) observe(expiry, now time.Time) {
-	if moved := expiry.Sub(r.expiry); !r.expiry.IsZero() && moved > sameExpiry && now.Sub(r.read) <= 3*pollInterval {
+	if moved := expiry.Sub(r.expiry); !r.expiry.IsZero() && moved > evidence.OtherClockSlack && now.Sub(r.read) <= 3*pollInterval {
 		r.period = moved
 		r.next = r.read.Add(now.Sub(r.read) / 2).Add(moved)
 	}

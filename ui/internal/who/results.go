@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// sameHoldExpiry is how far two readings of the expiry may differ for one hold of a value
-	// that the next holder writes too.
-	sameHoldExpiry = 25 * time.Millisecond
 	// turnoverTime is for how long the activity of a lock that keeps changing hands is shown.
 	turnoverTime = 10 * time.Second
 	// waiterTime is how long before the end of the last sample a waiter must have been seen.
@@ -105,11 +102,11 @@ func inDeadlock(l *inspect.Lock) bool {
 func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool) {
 	// kept says that a sampled token is still stored, and same that it is still that hold.
 	kept, same := false, false
-	sameExpiry := !x.over && l.Expiry.IsKnown() && !l.Expiry.Never && l.Expiry.At.Sub(x.State.Expiry.At).Abs() <= sameHoldExpiry
+	sameExpiry := !x.over && l.Expiry.IsKnown() && !l.Expiry.Never && l.Expiry.At.Sub(x.State.Expiry.At).Abs() <= evidence.LatencySlack
 	h = inspect.Heard{At: x.At, For: x.Heard, Acquisitions: x.Acquisitions, FailedAttempts: x.FailedAttempts}
 	sampled, held := storedTokens(x.State), l.State != inspect.Expired && x.State.State != inspect.Expired
 	// Short holds of one value have nearly the same expiry, which then does not identify the holder.
-	shortHolds := x.Hold.N > 1 && x.Hold.P50.Duration < 4*sameHoldExpiry
+	shortHolds := x.Hold.N > 1 && x.Hold.P50.Duration < 4*evidence.LatencySlack
 	sameHolder := !x.over && (x.unique || sameExpiry && !shortHolds)
 	for _, o := range l.Owners {
 		hash := trace.TokenHash(o.Token)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"dlock/inspect/store"
 	"dlock/inspect/trace"
 	"dlock/lockcore/node"
 )
@@ -225,4 +224,12 @@ func (s *server) describe(addr string, seen time.Time, known Client) Client {
 	return known
 }
 
-var sleep = store.Sleep
+// sleep waits, or returns early with the context's error.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -18,6 +18,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 )
 
 // Cache stores when each token was first seen, from one run of dlock to the next. Reading a value resets
@@ -52,10 +53,6 @@ const (
 	maxEntries = 100_000
 	// retention is how long a hold without a TTL is kept after its last read.
 	retention = 30 * 24 * time.Hour
-	// endSlack is the tolerance, in ms, between two reads of one expiry; a thousandth of the time between
-	// them is added for clock drift. After a slow reply it is up to slowSlack, but then the hold is not
-	// certainly the same.
-	endSlack, slowSlack = 100, 1000
 	// useSlack is how long after dlock's own read, in ms, that read may appear as the key's last access:
 	// servers count idle time in seconds.
 	useSlack = 1200
@@ -106,7 +103,7 @@ func (c *Cache) fileOf(kind string, db int) string {
 
 func (s entry) expired(now time.Time) bool {
 	if s.ends > 0 {
-		return max(s.ends+slowSlack, s.last+s.watched) < now.UnixMilli()
+		return max(s.ends+evidence.SlowReplySlack.Milliseconds(), s.last+s.watched) < now.UnixMilli()
 	}
 	return s.last < now.Add(-retention).UnixMilli()
 }
@@ -125,12 +122,12 @@ func (c *Cache) commonHash(id inspect.ID, token string) holdHash {
 	return holdHash(binary.BigEndian.Uint64(sum[:]))
 }
 
-func (s entry) endsAlike(ends inspect.Expiry, now time.Time, slack int64) bool {
+func (s entry) endsAlike(ends inspect.Expiry, now time.Time, slack time.Duration) bool {
 	if ends.Never || s.ends == 0 {
 		return ends.Never && s.ends == 0
 	}
 	off := ends.At.UnixMilli() - s.ends
-	return max(off, -off) <= slack+(now.UnixMilli()-s.last)/1000
+	return max(off, -off) <= (slack + evidence.ClockDrift(now.Sub(time.UnixMilli(s.last)))).Milliseconds()
 }
 
 // untouched reports whether dlock's last read explains the key's last access.
@@ -142,7 +139,7 @@ func (s entry) untouched(used time.Time) bool {
 // have the same token, so the expiry must match, and without a TTL the key must not have been accessed
 // since the last read.
 func (s entry) isSameHold(ends inspect.Expiry, used, now time.Time) bool {
-	return s.endsAlike(ends, now, endSlack) && (!ends.Never || s.untouched(used))
+	return s.endsAlike(ends, now, evidence.OtherClockSlack) && (!ends.Never || s.untouched(used))
 }
 
 // quietSince carries forward the time since which the key has been idle, or returns 0 if a client has
@@ -163,7 +160,7 @@ func (s entry) quietSince(from int64, used, now time.Time) int64 {
 // each attempt of a waiter is an access too.
 func (s entry) unbrokenSince(ends inspect.Expiry, used, now time.Time) (own, word int64) {
 	switch {
-	case !s.endsAlike(ends, now, slowSlack):
+	case !s.endsAlike(ends, now, evidence.SlowReplySlack):
 		if s.watched > 0 && now.UnixMilli() <= s.last+s.watched {
 			return s.since, 0 // the watch takes it for a renewal too
 		}
@@ -261,7 +258,7 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 			}
 		}
 		s := entryOf(l, at)
-		if again && before.endsAlike(l.Expiry, at, slowSlack) {
+		if again && before.endsAlike(l.Expiry, at, evidence.SlowReplySlack) {
 			s = c.continued(before, s, l)
 		}
 		s.watched = watched.Milliseconds()

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 )
 
@@ -96,7 +95,12 @@ func (w *following) Watch(ctx context.Context, emit func(inspect.Snapshot)) erro
 	defer follower.Wait()
 	defer end(nil)
 	follower.Go(func() {
-		for store.Sleep(ctx, followPeriod) == nil {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(followPeriod):
+			}
 			if err := w.follow(); err != nil {
 				end(err)
 			}

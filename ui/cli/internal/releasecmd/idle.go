@@ -63,7 +63,7 @@ func (t *idleTimes) of(l *inspect.Lock, token string, now time.Time) inspect.May
 	hash := t.hash(l, token)
 	h, found := t.holds[hash]
 	unused := now.Add(-l.Idle.Value).Sub(h.Read).Abs() <= evidence.IdleGrain
-	if found && unused && l.Expiry.At.Sub(h.Expires).Abs() <= time.Second && h.Reads <= maxIdleReads {
+	if found && unused && l.Expiry.At.Sub(h.Expires).Abs() <= evidence.SlowReplySlack && h.Reads <= maxIdleReads {
 		return inspect.Known(now.Sub(h.Used))
 	}
 	t.forget(hash)

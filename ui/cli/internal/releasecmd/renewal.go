@@ -7,7 +7,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
@@ -41,9 +40,9 @@ func renewalWait(a *attempt, at time.Time) time.Duration {
 
 // renewed reports whether a later read shows that the holder has extended its lease.
 func renewed(a *attempt, now *inspect.Lock) bool {
-	slack := 2 * evidence.RenewalStep
+	slack := evidence.OtherClockSlack
 	for _, c := range a.Before.Copies {
-		slack = max(slack, 2*evidence.RenewalStep+c.RTT)
+		slack = max(slack, evidence.OtherClockSlack+c.RTT)
 	}
 	return now != nil && ownExpiry(now, a.Token).After(ownExpiry(&a.Before, a.Token).Add(slack))
 }
@@ -61,8 +60,10 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 		f.Warnf("watching for a renewal for %s before trusting the holder command", text.Duration(wait))
 	}
 	for end := time.Now().Add(wait); len(watched) > 0; {
-		if store.Sleep(ctx, min(renewalPoll, max(0, time.Until(end)))) != nil {
+		select {
+		case <-ctx.Done():
 			return // nothing is sent after an interrupt
+		case <-time.After(min(renewalPoll, time.Until(end))):
 		}
 		last, keys := !time.Now().Before(end), make([]string, len(watched))
 		for i, a := range watched {
