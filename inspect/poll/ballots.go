@@ -13,7 +13,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 		t.scratch = append(t.scratch, new(judge.Ballot))
 	}
 	out := t.scratch[:len(voters)]
-	others := t.folds.parts[k.key]
+	others := t.related.parts[k.key]
 	for n, m := range voters {
 		b := out[n]
 		*b = judge.Ballot{Node: &m.status, Answers: m.answers() && m.master == "", Master: m.master}

@@ -19,7 +19,7 @@ func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 	defer live.mu.Unlock()
 	in.history = live.history.Extract(keys)
 	for _, key := range keys {
-		in.folds.companions[key] = slices.Clone(live.folds.companions[key])
+		in.related.companions[key] = slices.Clone(live.related.companions[key])
 		theirs := live.known[key]
 		if theirs == nil {
 			continue

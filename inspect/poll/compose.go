@@ -78,7 +78,7 @@ func (in *inspection) compose() draft {
 func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 	id, named := judge.ID{DB: in.layout.DB, Key: k.key}, in.purpose == forGet
 	in.census.remove(k)
-	if _, part := in.folds.partOf[k.key]; part && !named {
+	if _, part := in.related.partOf[k.key]; part && !named {
 		return judge.Ruling{}
 	}
 	if in.narrowed && !in.inScope(k.key) {
@@ -90,10 +90,10 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 		return judge.Ruling{}
 	}
 	ballots := in.ballots(k)
-	if o := in.folds.orphans[k.key]; o != nil {
+	if o := in.related.orphans[k.key]; o != nil {
 		switch row, isLock, gone := in.history.Orphaned(id, o, ballots, in.known[o.Of].there()); {
 		case isLock:
-			delete(in.folds.orphans, k.key)
+			delete(in.related.orphans, k.key)
 		case !gone:
 			return judge.Ruling{Lock: row}
 		case !named:
@@ -112,7 +112,7 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 	base, _ := in.voters(k.key)
 	in.census.add(k, base, ballots)
 	if k.track == nil {
-		k.track = in.room.tracks.One()
+		k.track = in.allocators.tracks.One()
 	}
 	r := in.history.Step(k.track, id, ballots)
 	if r.Unwanted {
@@ -122,7 +122,7 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 	if k.lock == nil && !named && r.Lock.Sure() && r.Lock.State != judge.Expired && in.searches() {
 		in.follow(k.key)
 	}
-	r.Lock.Companions = in.folds.companionsOf(k.key)
+	r.Lock.Companions = in.related.companionsOf(k.key)
 	if in.purpose == forWatch && overdue(r.Lock, p.At) {
 		in.census.remove(k)
 	}

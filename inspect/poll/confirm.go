@@ -39,14 +39,14 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 				keys = append(keys, disputed...)
 			}
 			if len(keys) > 0 && m.answers() && !m.busy && ctx.Err() == nil {
-				in.launch(ctx, m, job{keys: keys, fresh: fresh, plain: plain})
+				in.launch(ctx, m, job{keys: keys, forceRead: fresh, plain: plain})
 				asked = true
 			}
 		}
 		if !asked {
 			break
 		}
-		in.settle(ctx)
+		in.awaitReplies(ctx)
 	}
 	if len(said) > 0 {
 		in.recheck(ctx, plain)
@@ -83,7 +83,7 @@ func (in *inspection) needConfirming(said map[*knownKey]string, onlyChanged bool
 			}
 		}
 		switch {
-		case unasked, in.folds.hides(k.key):
+		case unasked, in.related.hides(k.key):
 		case disagree && len(disputed) < confirmKeys:
 			what := in.ballots(k).Dispute()
 			if k.track.Dispute() != what && (!onlyChanged || said[k] != what) {
@@ -117,5 +117,5 @@ func (in *inspection) rereadStale(ctx context.Context) {
 			in.launch(ctx, m, job{keys: old[n]})
 		}
 	}
-	in.settle(ctx)
+	in.awaitReplies(ctx)
 }

@@ -76,11 +76,11 @@ func (w *watch) earlierNames() []string {
 type nameSorter = func(names []string) (about []store.Question, others []string)
 
 // withNames adds names to those that a search finds.
-func withNames(sort nameSorter, also []string) nameSorter {
-	if len(also) == 0 {
+func withNames(sort nameSorter, presumed []string) nameSorter {
+	if len(presumed) == 0 {
 		return sort
 	}
 	return func(names []string) ([]store.Question, []string) {
-		return sort(slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, also)))))
+		return sort(slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, presumed)))))
 	}
 }

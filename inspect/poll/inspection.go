@@ -25,23 +25,23 @@ const (
 // flight shares no mutable state, and ends within its server's timeout.
 type inspection struct {
 	table
-	inspector  *Inspector
-	purpose    purpose
-	match      []string
-	followed   []string       // globs for the groups that a search has found; replaced, never modified
-	narrowed   bool           // match has lost a glob, so the table may have keys that no longer match
-	history    *judge.History // guarded by the table's mutex
-	gaveUp     bool           // a server has more keys than Config.LookMost
-	rechecks   int            // pauses made so far, see recheck
-	replies    chan reply
-	shown      []*judge.Lock // of the last snapshot
-	nodeLocks  nodeLocks
-	migrations map[int]migration // by slot
+	inspector   *Inspector
+	purpose     purpose
+	match       []string
+	followed    []string       // globs for the groups that a search has found; replaced, never modified
+	narrowed    bool           // match has lost a glob, so the table may have keys that no longer match
+	history     *judge.History // guarded by the table's mutex
+	tooManyKeys bool           // a server has more keys than Config.LookMost
+	rechecks    int            // pauses made so far, see recheck
+	replies     chan reply
+	shown       []*judge.Lock // of the last snapshot
+	nodeLocks   nodeLocks
+	migrations  map[int]migration // by slot
 }
 
 func newInspection(i *Inspector, p purpose) *inspection {
 	in := &inspection{inspector: i, purpose: p, match: i.globs(), history: i.newHistory(), replies: make(chan reply), migrations: make(map[int]migration)}
-	in.known, in.most, in.folds, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newFolds(), everything{in}
+	in.known, in.maxKeys, in.related, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newRelatedKeys(), everything{in}
 	in.noServer = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no cluster node serves this key's slot"}}}
 	in.adopt(i.deployment.Layout())
 	in.history.Sought = in.sought
@@ -51,14 +51,14 @@ func newInspection(i *Inspector, p purpose) *inspection {
 // job describes one request to a member. It becomes a [store.Request].
 type job struct {
 	keys                []*knownKey
-	rest                []*knownKey          // the keys that the rotation has picked
-	fresh               func(*knownKey) bool // selects keys whose value is read even if it seems unchanged; nil is none
-	asks                func(*knownKey) bool // selects keys whose companions are read; nil is all
+	rotated             []*knownKey          // the keys that the rotation has picked
+	forceRead           func(*knownKey) bool // selects keys whose value is read even if it seems unchanged; nil is none
+	companionsDue       func(*knownKey) bool // selects keys whose companions are read; nil is all
 	budget              float64              // the share of the server's time that is left for the scan
 	find                *store.Find          // the scan's budget and limit; nil for no scan
-	also                []string             // keys to treat as found by that scan
+	presumedNames       []string             // keys to treat as found by that scan
 	feed                store.Feed           // if not nil, is read instead of the server
-	extra               bool                 // runs between two polls, and does not count towards their cost
+	betweenPolls        bool                 // runs between two polls, and does not count towards their cost
 	facts, plain, retry bool                 // as in the request
 }
 
@@ -66,18 +66,18 @@ func everyKey(*knownKey) bool { return true }
 
 type reply struct {
 	store.Report
-	from  *member
-	extra bool
-	slots *slotCheck // nil unless the job has ended a scan of a shard
+	from         *member
+	betweenPolls bool
+	slots        *slotCheck // nil unless the job has ended a scan of a shard
 }
 
-// ask begins a poll: it launches the agenda's job, amended by add, on each member that is ready.
-func (in *inspection) ask(ctx context.Context, add func(*member, *job)) {
+// startPoll launches the agenda's job, amended by amend, on each member that is ready.
+func (in *inspection) startPoll(ctx context.Context, amend func(*member, *job)) {
 	now := in.inspector.now()
 	for n, j := range in.agenda.next(now) {
 		if m := in.members[n]; !m.waits(now) {
 			j.facts = true
-			add(m, &j)
+			amend(m, &j)
 			in.launch(ctx, m, j)
 		}
 	}
@@ -94,13 +94,13 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 		Retry: j.retry || m.failures > 0, Answered: m.failures == 0 && m.status.State != judge.NodePending,
 	}
 	if j.feed == nil {
-		full := in.questions(slices.Grow(m.room, len(j.keys)+len(j.rest)), m, j.keys, &j)
-		q.About, m.room = in.questions(full, m, j.rest, &j), nil
+		full := in.questions(slices.Grow(m.questionBuffer, len(j.keys)+len(j.rotated)), m, j.keys, &j)
+		q.About, m.questionBuffer = in.questions(full, m, j.rotated, &j), nil
 		q.InTurn = len(q.About) - len(full)
 	}
 	if f := q.Find; f != nil {
 		f.Match, f.Last, f.Anew, f.Sort = in.match, m.scanned, m.interrupted, in.sorter(m, in.recall)
-		f.Sort = withNames(f.Sort, j.also)
+		f.Sort = withNames(f.Sort, j.presumedNames)
 		f.Discover, f.Followed = in.inspector.config.Discover, in.followed
 		f.Survey, m.interrupted = in.inspector.config.Survey && !f.Discover, false
 	}
@@ -109,7 +109,7 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 		check = in.newSlotCheck(m, m.launched)
 	}
 	go func() {
-		r := reply{from: m, extra: j.extra}
+		r := reply{from: m, betweenPolls: j.betweenPolls}
 		if j.feed != nil {
 			r.Report = j.feed.Next(ctx)
 		} else {
@@ -132,13 +132,13 @@ func endsScan(f *store.Find, p *store.Progress) bool {
 	return p != nil && (p.Over || f != nil && p.Passes > f.Last.Passes)
 }
 
-// grace is added to a server's timeout when a Watch waits for it, so that both a reply and a timeout are
+// timeoutGrace is added to a server's timeout when a Watch waits for it, so that both a reply and a timeout are
 // reported in the poll that caused them.
-const grace = 50 * time.Millisecond
+const timeoutGrace = 50 * time.Millisecond
 
-// settle receives replies until no member is busy or ctx ends. A Watch does not wait for members that were
+// awaitReplies receives replies until no member is busy or ctx ends. A Watch does not wait for members that were
 // already down, which would slow every poll, nor beyond the longest timeout of the others.
-func (in *inspection) settle(ctx context.Context) {
+func (in *inspection) awaitReplies(ctx context.Context) {
 	awaited := func(m *member) bool { return m.busy && (in.purpose != forWatch || m.failures == 0) }
 	var deadline <-chan time.Time
 	if in.purpose == forWatch {
@@ -148,12 +148,12 @@ func (in *inspection) settle(ctx context.Context) {
 				d = max(d, m.server.Describe().Timeout)
 			}
 		}
-		deadline = time.After(d + grace)
+		deadline = time.After(d + timeoutGrace)
 	}
 	for slices.ContainsFunc(in.members, awaited) {
 		select {
 		case r := <-in.replies:
-			in.absorb(ctx, r)
+			in.applyReply(ctx, r)
 		case <-deadline:
 			return
 		case <-ctx.Done():
@@ -162,10 +162,10 @@ func (in *inspection) settle(ctx context.Context) {
 	}
 }
 
-// roomMost bounds the buffer of questions that a member reuses between jobs.
-const roomMost = 20_000
+// maxQuestionBuffer bounds the buffer of questions that a member reuses between jobs.
+const maxQuestionBuffer = 20_000
 
-func (in *inspection) absorb(ctx context.Context, r reply) {
+func (in *inspection) applyReply(ctx context.Context, r reply) {
 	m, now := r.from, in.inspector.now()
 	if !slices.Contains(in.members, m) {
 		return // it is no longer part of the deployment
@@ -186,26 +186,26 @@ func (in *inspection) absorb(ctx context.Context, r reply) {
 		}
 		return
 	}
-	in.gaveUp = in.gaveUp || r.GaveUp
+	in.tooManyKeys = in.tooManyKeys || r.GaveUp
 	in.rerun(m, now)
 	in.noteSurvivors(m, r.Answers)
 	in.history.Counted(m.status.Name, &m.facts)
 	for n := range r.Answers {
-		in.answered(m, &r.Answers[n])
+		in.storeSample(m, &r.Answers[n])
 	}
-	if cap(m.room) < cap(r.Answers) && cap(r.Answers) <= roomMost {
-		m.room = r.Answers[:0]
+	if cap(m.questionBuffer) < cap(r.Answers) && cap(r.Answers) <= maxQuestionBuffer {
+		m.questionBuffer = r.Answers[:0]
 	}
 	for _, key := range r.Others {
 		in.mark(in.admit(key))
 	}
 	in.applyQueued(m)
 	in.agenda.reported(m, &r.Report)
-	in.fold(r.Companions, now)
+	in.addRelated(r.Companions, now)
 	in.succeeded(m, &r, now)
 }
 
-func (in *inspection) answered(m *member, a *store.Question) {
+func (in *inspection) storeSample(m *member, a *store.Question) {
 	k, _ := a.From.(*knownKey)
 	if k == nil || k.dropped {
 		// The key is new, was dropped during the request, or has ended. A Stream needs an absent key too:

@@ -55,7 +55,7 @@ func turnsOf(i *Inspector) *turns {
 // tell has a member report.
 func tell(in *inspection, member int, r store.Report) {
 	in.members[member].launched = time.Now()
-	in.absorb(context.Background(), reply{Report: r, from: in.members[member]})
+	in.applyReply(context.Background(), reply{Report: r, from: in.members[member]})
 }
 
 func showTo(t *turns, emit func(judge.Snapshot)) {
@@ -82,7 +82,7 @@ func TestAServerThatWasAwayIsAskedAnew(t *testing.T) {
 	}{{nil, false}, {errors.New("gone"), false}, {nil, true}, {nil, false}} {
 		server.err = step.err
 		in.launch(t.Context(), in.members[0], job{find: &store.Find{}})
-		in.settle(t.Context())
+		in.awaitReplies(t.Context())
 		if server.last.Retry != step.anew || server.last.Find.Anew != step.anew {
 			t.Errorf("request %d: %+v", n, server.last)
 		}
@@ -125,22 +125,22 @@ func TestSweep(t *testing.T) {
 	one := func(key string) evidence.Sighting {
 		return evidence.Sighting{Companion: evidence.Companion{Key: key, Of: "l", Role: dialect.RoleFence, Type: "string"}, Place: dialect.Place{}}
 	}
-	s.fold([]evidence.Sighting{one("f1"), one("f2")}, base)
-	s.fold([]evidence.Sighting{one("f2")}, base.Add(time.Minute))
+	s.addRelated([]evidence.Sighting{one("f1"), one("f2")}, base)
+	s.addRelated([]evidence.Sighting{one("f2")}, base.Add(time.Minute))
 	s.members[0].scanned.Began = base.Add(time.Second)
 	s.sweep()
-	if len(s.folds.companionsOf("l")) != 2 {
+	if len(s.related.companionsOf("l")) != 2 {
 		t.Error("forgotten before all nodes were scanned")
 	}
 	s.members[1].scanned.Began = base.Add(2 * time.Second)
 	s.sweep()
-	if got := s.folds.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.folds.count != 1 {
-		t.Errorf("%+v, %d", got, s.folds.count)
+	if got := s.related.companionsOf("l"); len(got) != 1 || got[0].Key != "f2" || s.related.count != 1 {
+		t.Errorf("%+v, %d", got, s.related.count)
 	}
 	s.members[0].scanned.Began, s.members[1].scanned.Began = base.Add(time.Hour), base.Add(time.Hour)
 	s.sweep()
-	if len(s.folds.companions) != 0 || s.folds.count != 0 {
-		t.Errorf("%+v", s.folds.companions)
+	if len(s.related.companions) != 0 || s.related.count != 0 {
+		t.Errorf("%+v", s.related.companions)
 	}
 }
 
@@ -151,7 +151,7 @@ func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
 	server := s.members[0].server.(*scripted)
 	server.locks = map[string]evidence.Sample{"lock:stays": heldFor(time.Hour), "lock:ends": heldFor(time.Hour)}
 	s.launch(t.Context(), s.members[0], job{find: &store.Find{}})
-	s.settle(t.Context())
+	s.awaitReplies(t.Context())
 	delete(server.locks, "lock:ends")
 	listed := func() (keys []string) {
 		s.rereadStale(t.Context())

@@ -91,19 +91,19 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 	find := func() *store.Find {
 		return &store.Find{Budget: in.inspector.config.ScanBudget, GiveUp: in.inspector.config.LookMost}
 	}
-	in.ask(ctx, func(_ *member, j *job) { j.find = find() })
-	in.settle(ctx)
-	if !in.gaveUp {
+	in.startPoll(ctx, func(_ *member, j *job) { j.find = find() })
+	in.awaitReplies(ctx)
+	if !in.tooManyKeys {
 		_ = in.rescan(ctx, func(members []*member) error {
 			for _, m := range members {
 				m.interrupted = true
 				in.launch(ctx, m, job{find: find()})
 			}
-			in.settle(ctx)
+			in.awaitReplies(ctx)
 			return nil
 		})
 	}
-	if in.gaveUp {
+	if in.tooManyKeys {
 		return in.compose().Snapshot, ErrTooMany
 	}
 	in.rereadStale(ctx)
@@ -135,8 +135,8 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 		in.enter(key)
 	}
 	i.throttle.skipUnresponsive(in)
-	in.ask(ctx, func(_ *member, j *job) { j.fresh = everyKey })
-	in.settle(ctx)
+	in.startPoll(ctx, func(_ *member, j *job) { j.forceRead = everyKey })
+	in.awaitReplies(ctx)
 	in.findParts(ctx, wanted)
 	in.confirm(ctx, false)
 	if in.queueForWatch(live, wanted) {

@@ -80,10 +80,10 @@ func (w *watch) reread(ctx context.Context) (more bool) {
 	now := w.inspector.now()
 	for n, share := range w.shares(keys) {
 		if m := w.members[n]; len(share) > 0 && !m.waits(now) {
-			w.launch(ctx, m, job{keys: share, fresh: everyKey, extra: true})
+			w.launch(ctx, m, job{keys: share, forceRead: everyKey, betweenPolls: true})
 		}
 	}
-	w.settle(ctx)
+	w.awaitReplies(ctx)
 	w.confirm(ctx, false)
 	return more
 }

@@ -20,16 +20,16 @@ type member struct {
 	// master names the member that this one replicates, "" if there is none or no quorum is involved.
 	master string
 
-	busy     bool
-	launched time.Time        // when the last job started
-	room     []store.Question // the last job's buffer, for reuse
-	scanned  store.Progress
-	pace     pace
-	inbox    map[*knownKey]evidence.Sample // what a concurrent Get has read
-	fresh    bool                          // a user's refresh: the next poll reads all values
-	notices  store.Notices                 // nil without a subscription
-	unlisten context.CancelFunc
-	backlog  backlog // only turns read it
+	busy           bool
+	launched       time.Time        // when the last job started
+	questionBuffer []store.Question // the last job's buffer, for reuse
+	scanned        store.Progress
+	pace           pace
+	inbox          map[*knownKey]evidence.Sample // what a concurrent Get has read
+	fresh          bool                          // a user's refresh: the next poll reads all values
+	notices        store.Notices                 // nil without a subscription
+	unlisten       context.CancelFunc
+	backlog        backlog // only turns read it
 
 	// Of a shard: when the last two scans began that were followed by a slot check, and when the feed did.
 	checked, previous, feedBegan time.Time
@@ -96,7 +96,7 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	if f.Clock.Known {
 		st.ClockOffset = evidence.Known(f.Clock.Offset())
 	}
-	if !r.extra {
+	if !r.betweenPolls {
 		m.pace.learn(r.Spent, r.SpentInTurn)
 		st.Commands, st.LookTime = r.Commands, r.Wire
 	}
@@ -247,14 +247,14 @@ const keyFloor = time.Microsecond
 // pace is the measured cost of reading one key on a server.
 type pace struct {
 	wall    time.Duration // elapsed time for a key that is read in turns
-	rest    time.Duration // server time for such a key
+	rotated time.Duration // server time for such a key
 	visible time.Duration // server time for a key that every poll reads
 	keys    int           // how many of those there were
 }
 
 // learn updates the pace from a poll. A slow machine or network can only inflate the measured server
 // time, so the estimate falls at once and rises gradually.
-func (p *pace) learn(keys, rest store.Spending) {
+func (p *pace) learn(keys, rotated store.Spending) {
 	least := func(old *time.Duration, s store.Spending) {
 		if s.Keys == 0 {
 			return
@@ -266,9 +266,9 @@ func (p *pace) learn(keys, rest store.Spending) {
 		*old = one
 	}
 	least(&p.visible, keys)
-	least(&p.rest, rest)
+	least(&p.rotated, rotated)
 	p.keys = keys.Keys
-	if rest.Keys > 0 {
-		p.wall = max(1, (p.wall+rest.Wall/time.Duration(rest.Keys))/2)
+	if rotated.Keys > 0 {
+		p.wall = max(1, (p.wall+rotated.Wall/time.Duration(rotated.Keys))/2)
 	}
 }

@@ -19,7 +19,7 @@ func (in *inspection) findParts(ctx context.Context, locks []string) {
 	for ctx.Err() == nil {
 		ahead := make(map[string][]string)
 		for _, lock := range locks {
-			if known := len(in.folds.parts[lock]); known > 0 {
+			if known := len(in.related.parts[lock]); known > 0 {
 				ahead[lock] = dialect.PartsUpTo(lock, known+partsAhead)
 				for _, part := range ahead[lock] {
 					in.enter(part)
@@ -29,8 +29,8 @@ func (in *inspection) findParts(ctx context.Context, locks []string) {
 		if len(ahead) == 0 {
 			return
 		}
-		in.ask(ctx, func(_ *member, j *job) { j.facts = false })
-		in.settle(ctx)
+		in.startPoll(ctx, func(_ *member, j *job) { j.facts = false })
+		in.awaitReplies(ctx)
 		locks = nil
 		for lock, parts := range ahead {
 			if in.keepParts(lock, parts) {
@@ -45,11 +45,11 @@ func (t *table) keepParts(lock string, parts []string) bool {
 	for len(parts) > 0 && !t.known[parts[len(parts)-1]].present() {
 		parts = parts[:len(parts)-1]
 	}
-	before := len(t.folds.parts[lock])
+	before := len(t.related.parts[lock])
 	for _, part := range parts {
 		t.addPart(lock, part)
 	}
-	return len(t.folds.parts[lock]) > before
+	return len(t.related.parts[lock]) > before
 }
 
 // present reports whether a node has the key. A denied read does not count, or the search for parts would

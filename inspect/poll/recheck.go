@@ -33,10 +33,10 @@ func (in *inspection) recheck(ctx context.Context, plain bool) {
 		in.rechecks++
 		for _, m := range in.members {
 			if m.answers() {
-				in.launch(ctx, m, job{keys: keys, fresh: everyKey, plain: plain, extra: true})
+				in.launch(ctx, m, job{keys: keys, forceRead: everyKey, plain: plain, betweenPolls: true})
 			}
 		}
-		in.settle(ctx)
+		in.awaitReplies(ctx)
 	}
 }
 
@@ -48,11 +48,11 @@ func (in *inspection) unconfirmed(again bool) []*knownKey {
 	defer in.mu.Unlock()
 	return slices.DeleteFunc(disputed, func(k *knownKey) bool {
 		ballots, quorum := in.ballots(k), in.inspector.quorum
-		if len(in.folds.parts[k.key]) > 0 || again && ballots.State(quorum) == judge.Held {
+		if len(in.related.parts[k.key]) > 0 || again && ballots.State(quorum) == judge.Held {
 			return true
 		}
 		if k.track == nil {
-			k.track = in.room.tracks.One()
+			k.track = in.allocators.tracks.One()
 		}
 		return !k.track.Recheck(ballots, quorum)
 	})

@@ -119,23 +119,23 @@ type stream struct {
 	// partial has, by address, why a node's locks were incomplete in an earlier batch.
 	partial map[string]string
 	snap    judge.Snapshot
-	beside  folds // the companions of all rounds, if the Stream replaces a Look
+	beside  relatedKeys // the companions of all rounds, if the Stream replaces a Look
 }
 
 func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, error) {
 	i.deployment.LookUp(ctx, nil)
 	in := newInspection(i, forStream)
-	in.most = math.MaxInt
+	in.maxKeys = math.MaxInt
 	if slices.ContainsFunc(in.layout.Servers, func(s store.Server) bool { _, ok := s.(store.Streamer); return !ok }) {
 		snap, err := in.look(ctx)
 		all := batch{at: snap.At, locks: snap.Locks}
 		snap.Locks = nil
 		return snap, cmp.Or(out.put(all), err)
 	}
-	f := &stream{everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed), later: make(map[string]string), partial: make(map[string]string), beside: newFolds()}
-	in.agenda, in.room, in.history.Room = f, newKeyRoom(), out.room()
-	in.ask(ctx, func(*member, *job) {})
-	in.settle(ctx)
+	f := &stream{everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed), later: make(map[string]string), partial: make(map[string]string), beside: newRelatedKeys()}
+	in.agenda, in.allocators, in.history.Room = f, newKeyAllocators(), out.room()
+	in.startPoll(ctx, func(*member, *job) {})
+	in.awaitReplies(ctx)
 	scan := func(members []*member) error { return f.scan(ctx, members) }
 	if err := scan(in.members); err != nil {
 		return f.snap, err
@@ -206,7 +206,7 @@ func (f *stream) receiveRound(ctx context.Context) (more bool) {
 		}
 	}
 	if more {
-		f.settle(ctx)
+		f.awaitReplies(ctx)
 		f.confirm(ctx, f.plain)
 	}
 	return more && ctx.Err() == nil
@@ -275,9 +275,9 @@ func (f *stream) emitRound() error {
 	out := batch{snap.At, snap.Locks, f.history.Room}
 	f.history = f.inspector.newHistory()
 	f.history.Room = f.out.room()
-	f.folds = newFolds()
+	f.related = newRelatedKeys()
 	f.shown, f.order = nil, f.order[:0]
-	f.room.reset()
+	f.allocators.reset()
 	return f.out.put(out)
 }
 
@@ -320,18 +320,18 @@ func (f *stream) emitDeferred(ctx context.Context) error {
 	return nil
 }
 
-// keyRoom has reusable allocators for a table's keys. Its zero value allocates from the heap.
-type keyRoom struct {
+// keyAllocators has reusable allocators for a table's keys. Its zero value allocates from the heap.
+type keyAllocators struct {
 	known   *judge.Shelf[knownKey]
 	samples *judge.Shelf[evidence.Sample]
 	tracks  *judge.Shelf[judge.Track]
 }
 
-func newKeyRoom() keyRoom {
-	return keyRoom{new(judge.Shelf[knownKey]), new(judge.Shelf[evidence.Sample]), new(judge.Shelf[judge.Track])}
+func newKeyAllocators() keyAllocators {
+	return keyAllocators{new(judge.Shelf[knownKey]), new(judge.Shelf[evidence.Sample]), new(judge.Shelf[judge.Track])}
 }
 
-func (r keyRoom) reset() {
+func (r keyAllocators) reset() {
 	r.known.Reset()
 	r.samples.Reset()
 	r.tracks.Reset()

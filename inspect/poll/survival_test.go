@@ -60,7 +60,7 @@ func TestALockIsLostOnlyIfTheServerMayHaveLostItsWrite(t *testing.T) {
 					r.Answers = append(r.Answers, q)
 				}
 				r.Facts.At, s.members[0].launched = now, now
-				s.absorb(t.Context(), reply{Report: r, from: s.members[0]})
+				s.applyReply(t.Context(), reply{Report: r, from: s.members[0]})
 				return s.compose().Snapshot
 			}
 			before := evidence.Facts{RunID: "1", Role: "master", ReplID: "old", ReplOffset: size(500), AOFSize: size(500)}

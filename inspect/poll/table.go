@@ -16,14 +16,14 @@ type table struct {
 	roster
 	agenda agenda // is notified of changes
 
-	mu      sync.Mutex
-	known   map[string]*knownKey
-	most    int  // the limit for len(known)
-	overrun bool // keys were left out because of that limit
-	folds   folds
-	census  census
-	room    keyRoom
-	scratch judge.Ballots // reused by ballots
+	mu         sync.Mutex
+	known      map[string]*knownKey
+	maxKeys    int  // the limit for len(known)
+	overrun    bool // keys were left out because of that limit
+	related    relatedKeys
+	census     census
+	allocators keyAllocators
+	scratch    judge.Ballots // reused by ballots
 }
 
 // knownKey is the state of one key. There may be a million, so it is kept small.
@@ -84,7 +84,7 @@ func (k *knownKey) there() bool {
 func (t *table) enter(key string) *knownKey {
 	k, ok := t.known[key]
 	if !ok {
-		k = t.room.known.One()
+		k = t.allocators.known.One()
 		k.key, k.rank = key, uint32(len(t.known))
 		t.known[key] = k
 	}
@@ -96,7 +96,7 @@ func (t *table) admit(key string) *knownKey {
 	if k, ok := t.known[key]; ok {
 		return k
 	}
-	if len(t.known) >= t.most {
+	if len(t.known) >= t.maxKeys {
 		t.overrun = true
 		return nil
 	}
@@ -105,12 +105,12 @@ func (t *table) admit(key string) *knownKey {
 
 // drop removes a key and its parts. A request in flight may still refer to it.
 func (t *table) drop(key string) {
-	for _, part := range t.folds.parts[key] {
-		delete(t.folds.partOf, part)
+	for _, part := range t.related.parts[key] {
+		delete(t.related.partOf, part)
 		t.drop(part)
 	}
-	delete(t.folds.parts, key)
-	delete(t.folds.orphans, key)
+	delete(t.related.parts, key)
+	delete(t.related.orphans, key)
 	if k, ok := t.known[key]; ok {
 		t.census.remove(k)
 		k.dropped = true
@@ -121,7 +121,7 @@ func (t *table) drop(key string) {
 func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 	if voter >= len(k.samples) {
 		_, voters := t.voters(k.key)
-		all := t.room.samples.Take(max(voter+1, len(voters)))
+		all := t.allocators.samples.Take(max(voter+1, len(voters)))
 		copy(all, k.samples)
 		k.samples = all
 	}
@@ -167,7 +167,7 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 		if k.dropped {
 			continue
 		}
-		a := store.Question{Key: k.key, From: k, Fresh: j.fresh != nil && j.fresh(k), Companions: j.asks == nil || j.asks(k)}
+		a := store.Question{Key: k.key, From: k, Fresh: j.forceRead != nil && j.forceRead(k), Companions: j.companionsDue == nil || j.companionsDue(k)}
 		a.Before, a.Known = k.sample(t.place(m, k.key))
 		if !a.Known {
 			a.Twin = k.anyReading()

@@ -57,13 +57,13 @@ func newTurns(in *inspection) *turns { return &turns{everything: everything{in},
 
 func (t *turns) next(now time.Time) []job {
 	interval, shards := t.inspector.currentInterval(), 1
-	asks := t.markVisible(interval)
+	companionsDue := t.markVisible(interval)
 	if t.layout.Sharded() {
 		shards = len(t.members)
 	}
 	t.rotation.on = len(t.known) > maxKeysEachPoll*shards
 	if t.rotation.on {
-		return t.rotate(now, interval, asks)
+		return t.rotate(now, interval, companionsDue)
 	}
 	for _, k := range t.rotation.front {
 		k.turn.hurried = false
@@ -71,13 +71,13 @@ func (t *turns) next(now time.Time) []job {
 	jobs := t.everything.next(now)
 	t.resting = t.mayRest()
 	if t.resting {
-		for n, keys := range t.shares(t.withoutResting(now, asks)) {
+		for n, keys := range t.shares(t.withoutResting(now, companionsDue)) {
 			jobs[n].keys = keys
 		}
 	}
 	t.rotation = rotation{}
 	for n, m := range t.members {
-		jobs[n].asks = asks
+		jobs[n].companionsDue = companionsDue
 		if !m.waits(now) {
 			m.backlog = backlog{}
 		}
@@ -136,12 +136,12 @@ func (t *turns) due(p *draft) []*knownKey {
 			t.rotation.hurry(k)
 		}
 	}
-	for key := range t.folds.orphans {
+	for key := range t.related.orphans {
 		t.mark(t.known[key])
 	}
 	t.rebuildAged(p.At)
 	for n := 0; n < len(t.news); n++ {
-		if lock, part := t.folds.partOf[t.news[n].key]; part {
+		if lock, part := t.related.partOf[t.news[n].key]; part {
 			t.mark(t.known[lock])
 		}
 	}

@@ -269,9 +269,9 @@ func TestCompanionsHaveTheirTurn(t *testing.T) {
 	asked := make(map[string]int)
 	const looks = int(companionsAge / time.Second)
 	for range looks {
-		asks := s.markVisible(time.Second)
+		companionsDue := s.markVisible(time.Second)
 		for _, key := range keys {
-			if asks(s.known[key]) {
+			if companionsDue(s.known[key]) {
 				asked[key]++
 			}
 		}

@@ -26,7 +26,7 @@ func (t *turns) defers(m *member, keys int) bool { return m.backlog.behind && ke
 func (t *turns) idle(ctx context.Context) {
 	for _, m := range t.members {
 		if m.backlog.behind && !m.busy && m.failures == 0 && len(m.backlog.owed) > 0 {
-			t.launch(ctx, m, job{rest: m.nextChunk(), extra: true})
+			t.launch(ctx, m, job{rotated: m.nextChunk(), betweenPolls: true})
 		}
 	}
 }

@@ -21,7 +21,7 @@ func (t *turns) retire(over []string) {
 	slow := t.scansSlowly()
 	for _, key := range over {
 		k := t.known[key]
-		if k == nil || !slow || len(t.folds.parts[key]) > 0 {
+		if k == nil || !slow || len(t.related.parts[key]) > 0 {
 			t.drop(key)
 			continue
 		}
@@ -30,11 +30,11 @@ func (t *turns) retire(over []string) {
 			t.lingering = append(t.lingering, k)
 		}
 	}
-	room := lingerMost
-	if len(t.known)-len(t.lingering) > min(maxKeysEachPoll, t.most)/2 {
-		room = 0
+	limit := lingerMost
+	if len(t.known)-len(t.lingering) > min(maxKeysEachPoll, t.maxKeys)/2 {
+		limit = 0
 	}
-	more := max(0, len(t.lingering)-room)
+	more := max(0, len(t.lingering)-limit)
 	for _, k := range t.lingering[:more] {
 		t.drop(k.key)
 	}

@@ -28,18 +28,18 @@ func (t *turns) mayRest() bool {
 }
 
 // withoutResting returns the keys to read in this poll. asks selects those whose companions are due.
-func (t *turns) withoutResting(now time.Time, asks func(*knownKey) bool) []*knownKey {
+func (t *turns) withoutResting(now time.Time, companionsDue func(*knownKey) bool) []*knownKey {
 	t.picks++
 	for _, k := range t.rotation.written {
 		k.turn.picked = t.picks
 	}
 	return slices.DeleteFunc(t.allKeys(), func(k *knownKey) bool {
 		due := (store.Scatter(k.key)+t.looks)%restPolls == 0 || k.turn.picked == t.picks || k.turn.seen == t.looks
-		return !due && k.isQuiet(now, asks)
+		return !due && k.isQuiet(now, companionsDue)
 	})
 }
 
-func (k *knownKey) isQuiet(now time.Time, asks func(*knownKey) bool) bool {
+func (k *knownKey) isQuiet(now time.Time, companionsDue func(*knownKey) bool) bool {
 	isAbsent := func(s evidence.Sample) bool { return s.Asked != nil && s.Presence == evidence.Absent }
 	isUnused := func(s evidence.Sample) bool {
 		return s.Asked != nil && s.Presence == evidence.Present && !s.Active()
@@ -55,5 +55,5 @@ func (k *knownKey) isQuiet(now time.Time, asks func(*knownKey) bool) bool {
 		return all(isAbsent) && (l.Stats == nil || l.Stats.Holds <= 1)
 	}
 	left, _ := l.Expiry.Remaining(now)
-	return l.State == judge.Held && (l.Expiry.Never || left >= restingTTL) && !asks(k) && all(isUnused)
+	return l.State == judge.Held && (l.Expiry.Never || left >= restingTTL) && !companionsDue(k) && all(isUnused)
 }

@@ -42,7 +42,7 @@ func (t *turns) noteWritten(m *member, names []string) {
 	}
 }
 
-func (t *turns) rotate(now time.Time, interval time.Duration, asks func(*knownKey) bool) []job {
+func (t *turns) rotate(now time.Time, interval time.Duration, companionsDue func(*knownKey) bool) []job {
 	hot := make(map[*knownKey]struct{})
 	var visible []*knownKey
 	add := func(k *knownKey) {
@@ -53,19 +53,19 @@ func (t *turns) rotate(now time.Time, interval time.Duration, asks func(*knownKe
 	}
 	t.eachSuspect(add)
 	t.onScreen(add)
-	keys, rest := t.shares(visible), t.shares(t.turn(hot, now, interval))
+	keys, rotated := t.shares(visible), t.shares(t.turn(hot, now, interval))
 	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
 	jobs := make([]job, len(t.members))
 	for n, m := range t.members {
 		// The other half of the budget is for the rotation.
-		jobs[n] = job{keys: keys[n], asks: asks, budget: t.inspector.config.ScanBudget / 2}
+		jobs[n] = job{keys: keys[n], companionsDue: companionsDue, budget: t.inspector.config.ScanBudget / 2}
 		switch {
 		case m.waits(now):
-			m.addToBacklog(rest[n])
+			m.addToBacklog(rotated[n])
 		case m.needsAllKeys():
 			m.backlog = backlog{owed: all()[n], behind: true}
 		default:
-			jobs[n].rest = append(m.nextChunk(), rest[n]...)
+			jobs[n].rotated = append(m.nextChunk(), rotated[n]...)
 		}
 	}
 	return jobs
@@ -74,21 +74,21 @@ func (t *turns) rotate(now time.Time, interval time.Duration, asks func(*knownKe
 // turn picks the next keys of the rotation that are not in hot, as many as every server's budget allows.
 // All servers are queried for the same keys at the same time, so that their replies can be compared.
 func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
-	room := make([]int, len(t.members))
+	capacity := make([]int, len(t.members))
 	for n, m := range t.members {
-		room[n] = m.keysPerPoll(interval, t.inspector.config.ScanBudget)
+		capacity[n] = m.keysPerPoll(interval, t.inspector.config.ScanBudget)
 	}
 	if !t.layout.Sharded() {
-		room = []int{slices.Min(room)}
+		capacity = []int{slices.Min(capacity)}
 	}
-	first := slices.Clone(room)
+	first := slices.Clone(capacity)
 	for n := range first {
 		first[n] /= 2
 	}
-	keys := make([]*knownKey, 0, min(slices.Max(room), len(t.known)))
+	keys := make([]*knownKey, 0, min(slices.Max(capacity), len(t.known)))
 	t.picks++
 	// take reports false if the budget has no room for the key.
-	take := func(k *knownKey, room []int) bool {
+	take := func(k *knownKey, capacity []int) bool {
 		if k.dropped {
 			return true
 		}
@@ -105,22 +105,22 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 				return true
 			}
 		}
-		if room[at] <= 0 {
+		if capacity[at] <= 0 {
 			return false
 		}
 		pick := func(k *knownKey) {
 			k.turn.picked = t.picks
 			keys = append(keys, k)
-			room[at]--
+			capacity[at]--
 		}
 		pick(k)
-		for _, part := range t.folds.parts[k.key] {
+		for _, part := range t.related.parts[k.key] {
 			pick(t.known[part])
 		}
 		return true
 	}
 	r := &t.rotation
-	unlimited := slices.Repeat([]int{math.MaxInt}, len(room))
+	unlimited := slices.Repeat([]int{math.MaxInt}, len(capacity))
 	for _, k := range r.written {
 		take(k, unlimited)
 	}
@@ -131,22 +131,22 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 		n++
 	}
 	r.front = r.front[n:]
-	for n := range room {
-		room[n] -= room[n]/2 - first[n]
+	for n := range capacity {
+		capacity[n] -= capacity[n]/2 - first[n]
 	}
 	if r.next >= len(r.pass) {
 		r.pass, r.next, r.began = t.byAge(), 0, now
 	}
 	for ; r.next < len(r.pass); r.next++ {
 		k := r.pass[r.next]
-		if _, part := t.folds.partOf[k.key]; part {
+		if _, part := t.related.partOf[k.key]; part {
 			continue // it is read with its lock
 		}
 		r.oldest = t.askedAt(k)
 		if !r.oldest.Before(r.began) {
 			continue
 		}
-		if !take(k, room) {
+		if !take(k, capacity) {
 			return keys
 		}
 	}
@@ -198,9 +198,9 @@ const initialKeysPerPoll, minKeysPerPoll = 500, 100
 // the budget, less the cost of the visible locks, and at most a quarter of the interval.
 func (m *member) keysPerPoll(interval time.Duration, budget float64) int {
 	p := m.pace
-	if p.rest == 0 || p.wall == 0 {
+	if p.rotated == 0 || p.wall == 0 {
 		return initialKeysPerPoll
 	}
 	share := time.Duration(float64(interval)*budget/2) - time.Duration(p.keys)*p.visible
-	return max(minKeysPerPoll, int(min(share/p.rest, interval/4/p.wall)))
+	return max(minKeysPerPoll, int(min(share/p.rotated, interval/4/p.wall)))
 }

@@ -57,24 +57,24 @@ func TestRotationAsksAboutAll(t *testing.T) {
 			pass = s.rotation.began
 		}
 		for n := 1; n < 3; n++ {
-			if !slices.Equal(q[n].rest, q[0].rest) || !slices.Equal(q[n].keys, q[0].keys) {
+			if !slices.Equal(q[n].rotated, q[0].rotated) || !slices.Equal(q[n].keys, q[0].keys) {
 				t.Fatal("the servers are not asked about the same locks at the same time")
 			}
 		}
 		if !slices.Equal(keysOf(q[0].keys), []string{"lock:17", "lock:9999"}) {
 			t.Fatalf("asked in each look: %q", keysOf(q[0].keys))
 		}
-		if looks == 0 && !slices.Equal(keysOf(q[0].rest[:2]), hurried) {
-			t.Errorf("first %q, want %q", keysOf(q[0].rest[:2]), hurried)
+		if looks == 0 && !slices.Equal(keysOf(q[0].rotated[:2]), hurried) {
+			t.Errorf("first %q, want %q", keysOf(q[0].rotated[:2]), hurried)
 		}
 		if owed := s.members[0].backlog.owed; owed != nil {
 			t.Fatalf("%d are owed", len(owed))
 		}
-		for _, key := range keysOf(append(slices.Clone(q[0].keys), q[0].rest...)) {
+		for _, key := range keysOf(append(slices.Clone(q[0].keys), q[0].rotated...)) {
 			asked[key]++
 		}
 		hear(s, now, keysOf(q[0].keys))
-		hear(s, now, keysOf(q[0].rest))
+		hear(s, now, keysOf(q[0].rotated))
 	}
 	if len(asked) != locks || looks < 3 {
 		t.Fatalf("%d of %d locks in %d looks", len(asked), locks, looks)
@@ -88,7 +88,7 @@ func TestRotationAsksAboutAll(t *testing.T) {
 	if oldest := s.rotation.oldest; oldest.Before(pass) {
 		t.Errorf("after a pass that began %v the oldest answer is of %v", pass, oldest)
 	}
-	if len(q[0].rest) == 0 {
+	if len(q[0].rotated) == 0 {
 		t.Error("the next pass has not begun")
 	}
 }
@@ -102,7 +102,7 @@ func TestRotationKeepsToTheBudget(t *testing.T) {
 	visible := store.Spending{Keys: 100, Wall: time.Millisecond, Server: time.Millisecond}
 	size := func() int {
 		s.rotation = rotation{}
-		return len(s.next(time.Now())[0].rest)
+		return len(s.next(time.Now())[0].rotated)
 	}
 	for _, m := range s.members {
 		m.pace.learn(visible, fast)
@@ -165,11 +165,11 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 	s.compose()
 	var held, released []string
 	for look := range 6 {
-		s.members[0].pace = pace{rest: time.Second, wall: time.Second}
+		s.members[0].pace = pace{rotated: time.Second, wall: time.Second}
 		began := time.Now()
 		released, held = held, nil
 		var r store.Report
-		for _, key := range keysOf(s.next(began)[0].rest) {
+		for _, key := range keysOf(s.next(began)[0].rotated) {
 			one := evidence.Sample{Presence: evidence.Absent, Asked: when(began)}
 			if !strings.HasPrefix(key, "lock:short:") {
 				one.Presence, one.Reading, one.Life = evidence.Present, text("token"), time.Hour
@@ -181,7 +181,7 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 			r.Answers = append(r.Answers, store.Question{Key: held[n], Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(began)}})
 		}
 		r.Written, s.members[0].launched = slices.Concat(held, released), began
-		s.absorb(t.Context(), reply{Report: r, from: s.members[0]})
+		s.applyReply(t.Context(), reply{Report: r, from: s.members[0]})
 		if len(s.rotation.written) > len(released) {
 			t.Errorf("look %d: %d keys are to be read for %d releases", look, len(s.rotation.written), len(released))
 		}

@@ -36,7 +36,7 @@ func (t *turns) repeats(m *member, k *knownKey, at int, before, one evidence.Sam
 		return false
 	}
 	aged := one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(t.reuseFor(), k.key)
-	if len(t.folds.parts[k.key]) > 0 || aged && len(t.known) <= maxKeysEachPoll {
+	if len(t.related.parts[k.key]) > 0 || aged && len(t.known) <= maxKeysEachPoll {
 		return false
 	}
 	if aged {
@@ -82,7 +82,7 @@ func (t *turns) takeRepeated() {
 
 // markVisible begins a poll: it marks the visible keys, and returns a filter for the keys whose companions are
 // read in it: the visible ones, and the others in rotation.
-func (t *turns) markVisible(interval time.Duration) (asks func(*knownKey) bool) {
+func (t *turns) markVisible(interval time.Duration) (companionsDue func(*knownKey) bool) {
 	t.looks++
 	t.onScreen(func(k *knownKey) { k.turn.seen = t.looks })
 	turn, turns := t.looks, uint32(max(1, companionsAge/interval))

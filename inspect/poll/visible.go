@@ -39,7 +39,7 @@ func (in *inspection) onScreen(yield func(*knownKey)) {
 	}
 	lock := func(key string) {
 		known(key)
-		for _, part := range in.folds.parts[key] {
+		for _, part := range in.related.parts[key] {
 			known(part)
 		}
 	}
@@ -53,7 +53,7 @@ func (in *inspection) onScreen(yield func(*knownKey)) {
 	for n := range min(top, len(in.shown)) {
 		lock(in.shown[n].ID.Key)
 	}
-	for key := range in.folds.orphans {
+	for key := range in.related.orphans {
 		known(key)
 	}
 	// The last keys are read closest to the snapshot.

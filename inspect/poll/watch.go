@@ -56,8 +56,8 @@ func (w *watch) run(ctx context.Context) error {
 		w.followServers(ctx)
 		w.followGlobs()
 		w.takeChanges()
-		w.ask(ctx, w.search)
-		w.settle(ctx)
+		w.startPoll(ctx, w.search)
+		w.awaitReplies(ctx)
 		w.confirm(ctx, false)
 		w.show(ctx)
 		w.listen(ctx)
@@ -102,10 +102,10 @@ func (w *watch) search(m *member, j *job) {
 	j.find = &store.Find{Budget: j.budget, Limit: store.Limit{Wall: interval / 4, Server: time.Duration(float64(interval) * share)}}
 	j.find.Interval, j.find.OtherDatabases = interval, w.inspector.config.OtherDatabases
 	if m.launched.IsZero() {
-		j.also = w.earlierNames()
+		j.presumedNames = w.earlierNames()
 	}
 	if m.fresh {
-		j.fresh, j.retry = w.freshKeys(), true
+		j.forceRead, j.retry = w.freshKeys(), true
 		m.fresh = false
 	}
 }
@@ -145,7 +145,7 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 			return
 		case r := <-w.replies:
 			up := w.up()
-			w.absorb(ctx, r)
+			w.applyReply(ctx, r)
 			if w.up() != up {
 				w.show(ctx)
 			}

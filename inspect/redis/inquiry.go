@@ -91,7 +91,7 @@ func (p *probe) askExtras(ctx context.Context, c *cost, questions []*question) e
 	b := p.batch()
 	for _, q := range questions {
 		if q.Sample.Presence == evidence.Present && !p.ofAnotherHolder(q.Sample.Reading) {
-			q.more = p.inquire(ctx, b, q.Sample.Reading)
+			q.extras = p.inquire(ctx, b, q.Sample.Reading)
 		}
 	}
 	if _, _, err := p.send(ctx, c, b); err != nil {
@@ -107,17 +107,17 @@ func (p *probe) askExtras(ctx context.Context, c *cost, questions []*question) e
 
 // applyExtras updates a lock's sample from the replies to its extra queries.
 func (p *probe) applyExtras(q *question) {
-	about := q.more.about
-	if len(q.more.answers) == 0 || about != q.Sample.Reading {
+	about := q.extras.about
+	if len(q.extras.answers) == 0 || about != q.Sample.Reading {
 		return
 	}
 	// Earlier replies have added nothing to a reading that is still ambiguous.
 	hasNoExtras := q.decoded || q.read && about.Ambiguous()
-	if hasNoExtras && len(q.more.answers) == 1 && q.more.answers[0].noSubscribers() {
+	if hasNoExtras && len(q.extras.answers) == 1 && q.extras.answers[0].noSubscribers() {
 		return // the usual plain lock: nothing to add to its decoding, and nothing outdated in it
 	}
-	replies := make([]any, len(q.more.answers))
-	for n, a := range q.more.answers {
+	replies := make([]any, len(q.extras.answers))
+	for n, a := range q.extras.answers {
 		if a.cmd == nil {
 			replies[n] = errNotPermitted
 			continue

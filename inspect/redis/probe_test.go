@@ -95,7 +95,7 @@ func TestOutdated(t *testing.T) {
 		before := evidence.Sample{Presence: evidence.Present, Reading: a, Never: never, Asked: when(base), Read: when(base)}
 		most := maxRereadInterval
 		if never || !idle {
-			most = rereadSlow
+			most = blindRereadInterval
 		}
 		now := base
 		for range 12 {
@@ -103,7 +103,7 @@ func TestOutdated(t *testing.T) {
 			for {
 				now = now.Add(100 * time.Millisecond)
 				next := evidence.Sample{Presence: evidence.Present, Reading: a, Never: never, IdleAsked: idle, Asked: when(now), Read: before.Read}
-				if outdated(before, next, key, 1) {
+				if rereadIsDue(before, next, key, 1) {
 					next.Read = when(now)
 					before = next.Succeeds(before)
 					break
@@ -125,7 +125,7 @@ func TestOutdated(t *testing.T) {
 			t.Fatalf("the pause of the last value stays: %v", got.Gap)
 		}
 	})
-	if outdated(evidence.Sample{}, evidence.Sample{Asked: when(base.Add(time.Hour))}, "a", 1) {
+	if rereadIsDue(evidence.Sample{}, evidence.Sample{Asked: when(base.Add(time.Hour))}, "a", 1) {
 		t.Error("what cannot be read is not tried again because of its age")
 	}
 }
@@ -136,7 +136,7 @@ func TestRereadingKeepsIdleTime(t *testing.T) {
 	used := base.Add(-time.Hour)
 	s := evidence.Sample{Presence: evidence.Present, Reading: text("a"), Never: true, IdleAsked: true, Touched: when(used), Asked: when(base), Read: when(base)}
 	for n := 1; n < 20; n++ {
-		at := base.Add(time.Duration(n) * rereadSlow)
+		at := base.Add(time.Duration(n) * blindRereadInterval)
 		next := s
 		next.Asked, next.Touched = when(at), when(s.ReadAt().Add(time.Second)) // as the server counts
 		if evidence.TouchedBetween(s, next.TouchedAt()) {

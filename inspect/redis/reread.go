@@ -18,17 +18,17 @@ func (p *probe) decideRead(q *question) {
 		return
 	}
 	b := q.Before
-	held := holdsBack(q)
-	unchanged := q.Known && evidence.SameGrant(b, q.Sample) && (held || !mayBeRewritten(q))
+	postponed := postponesRead(q)
+	unchanged := q.Known && evidence.SameGrant(b, q.Sample) && (postponed || !mayBeRewritten(q))
 	s := &q.Sample
 	if unchanged && q.idleIsRecent {
 		s.Idle, s.Touched, s.IdleAsked = b.Idle, b.Touched, b.IdleAsked
 	}
-	if q.Fresh || !unchanged || !held && outdated(b, q.Sample, q.Key, q.keys) || p.worthReading(b, q.Sample.Sent()) {
+	if q.Fresh || !unchanged || !postponed && rereadIsDue(b, q.Sample, q.Key, q.keys) || p.mayHaveBecomeReadable(b, q.Sample.Sent()) {
 		q.read = true
 		if q.idle == nil {
 			s.Idle, s.Touched, s.IdleAsked = 0, nil, false // the idle time is read with the value
-			q.routine = unchanged && !q.Fresh && !q.idleIsRecent
+			q.idleIsOptional = unchanged && !q.Fresh && !q.idleIsRecent
 		}
 		return
 	}
@@ -37,24 +37,24 @@ func (p *probe) decideRead(q *question) {
 }
 
 const (
-	// A read that can wait needs an idle time of quietTime. One of joinTime at the last poll is enough to
+	// A read that can wait needs an idle time of quietTime. One of quietBeforeAccess at the last poll is enough to
 	// follow an access at once. Both exceed the pauses of a waiter that polls.
-	quietTime, joinTime = 4 * time.Second, 3 * time.Second
+	quietTime, quietBeforeAccess = 4 * time.Second, 3 * time.Second
 	// youngHold is how long a new holder is likely to be replaced, which must not be noticed late.
 	youngHold = 30 * time.Second
 )
 
-// holdsBack reports whether a read that can wait must do so. Each read resets the idle time, so those of
+// postponesRead reports whether a read that can wait must do so. Each read resets the idle time, so those of
 // several dlock processes would look like a waiter. They therefore read only after a quiet time, or together
 // with the access that ends one.
-func holdsBack(q *question) bool {
+func postponesRead(q *question) bool {
 	b, now := &q.Before, q.Sample.Sent()
 	if !q.Sample.IdleAsked || q.idle == nil || b.Polled() || now.Sub(b.AbsentAt()) < youngHold {
 		return false
 	}
 	isQuiet := now.Sub(q.lastTouch) >= quietTime
-	wasQuiet := b.Sent().Sub(b.ReadAt()) >= joinTime && b.Sent().Sub(b.TouchedAt()) >= joinTime
-	longest := rereadSlow
+	wasQuiet := b.Sent().Sub(b.ReadAt()) >= quietBeforeAccess && b.Sent().Sub(b.TouchedAt()) >= quietBeforeAccess
+	longest := blindRereadInterval
 	if expiryShowsNewHolder(b) {
 		longest = maxRereadInterval
 	}
@@ -73,15 +73,15 @@ func mayBeRewritten(q *question) bool {
 	}
 	sinceRead := q.Sample.Sent().Sub(b.ReadAt())
 	if expiryShowsNewHolder(b) { // only KEEPTTL hides one
-		return !b.ExpectsRead(q.lastTouch) && (b.Gap == 0 || sinceRead >= 2*rereadSlow)
+		return !b.ExpectsRead(q.lastTouch) && (b.Gap == 0 || sinceRead >= 2*blindRereadInterval)
 	}
-	return !b.ExpectsRead(q.lastTouch) || sinceRead >= rereadSlow
+	return !b.ExpectsRead(q.lastTouch) || sinceRead >= blindRereadInterval
 }
 
-// idleSinceOwnRead reports whether a routine read found no access since the previous read. The TTL shows
+// idleSinceOwnRead reports whether an idle time that the poll could do without shows no access since the previous read. The TTL shows
 // as much, and keeping such an idle time for one poll would have the lock classified twice more.
 func (q *question) idleSinceOwnRead() bool {
-	return q.routine && evidence.SameValue(q.Before, q.Sample) && !evidence.TouchedBetween(q.Before, q.lastTouch)
+	return q.idleIsOptional && evidence.SameValue(q.Before, q.Sample) && !evidence.TouchedBetween(q.Before, q.lastTouch)
 }
 
 // companionType returns the type of a confirmed companion, such as a queue. Its content is not needed,
@@ -94,8 +94,8 @@ func (p *probe) companionType(key string, now time.Time) (kind string, ok bool) 
 	return at.Type, at.Wrote == nil && at.Type != "string"
 }
 
-// worthReading reports whether a value that could not be read may have become readable.
-func (p *probe) worthReading(before evidence.Sample, now time.Time) bool {
+// mayHaveBecomeReadable reports whether a value that could not be read may have become readable.
+func (p *probe) mayHaveBecomeReadable(before evidence.Sample, now time.Time) bool {
 	if before.Content() != evidence.Unread || before.Barred && now.Sub(before.ReadAt()) < forbiddenAge {
 		return false
 	}
@@ -107,28 +107,28 @@ func (p *probe) worthReading(before evidence.Sample, now time.Time) bool {
 }
 
 const (
-	// rereadFirst is the delay of the second read, which finds changes that the idle time could not show
+	// firstRereadDelay is the delay of the second read, which finds changes that the idle time could not show
 	// right after the first. The interval then doubles.
-	rereadFirst = 2500 * time.Millisecond
-	// rereadSlow is the longest interval for a key without a TTL or an idle time, where only a read shows
+	firstRereadDelay = 2500 * time.Millisecond
+	// blindRereadInterval is the longest interval for a key without a TTL or an idle time, where only a read shows
 	// a new value.
-	rereadSlow = 5 * time.Second
+	blindRereadInterval = 5 * time.Second
 	// maxRereadInterval applies to other keys, whose idle time misses only changes right after a read.
 	maxRereadInterval = time.Minute
 )
 
-// outdated reports whether to read a value again although nothing shows a change: a wrong holder is
+// rereadIsDue reports whether to read a value again although nothing shows a change: a wrong holder is
 // worse than a reset idle time. The interval grows with the number of keys, which bounds the load.
-func outdated(before, s evidence.Sample, key string, keys int) bool {
+func rereadIsDue(before, s evidence.Sample, key string, keys int) bool {
 	if before.Content() == evidence.Unread {
 		return false
 	}
-	most := maxRereadInterval
+	longest := maxRereadInterval
 	if s.Never || !s.IdleAsked {
-		most = rereadSlow
+		longest = blindRereadInterval
 	}
 	stretch := time.Duration(1 + keys/maxDetailedKeys)
-	pause := min(max(2*before.Gap, rereadFirst*stretch), most*stretch)
+	pause := min(max(2*before.Gap, firstRereadDelay*stretch), longest*stretch)
 	return s.Sent().Sub(before.ReadAt()) >= store.Spread(pause, key)
 }
 

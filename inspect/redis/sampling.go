@@ -41,15 +41,15 @@ type question struct {
 	idle                                  *redis.Cmd
 	value, get, kind, size, memory, items *redis.Cmd
 
-	lastTouch   time.Time // according to the idle time
-	read        bool      // the value is to be read
-	routine     bool      // only because the last read is old, in a poll that keeps no idle times
-	untyped     bool      // it is not a string, or not known to be one
-	typeChanged bool
+	lastTouch      time.Time // according to the idle time
+	read           bool      // the value is to be read
+	idleIsOptional bool      // the idle time is kept only if it shows an access, see idleSinceOwnRead
+	untyped        bool      // it is not a string, or not known to be one
+	typeChanged    bool
 	// collection is "hash", "set", "zset", "list" or "". length and bytes are its size, -1 if unknown.
 	collection    string
 	length, bytes int64
-	more          inquiry
+	extras        inquiry
 	idleIsRecent  bool  // the previous idle time is recent enough
 	plain         bool  // no idle time is wanted
 	early         bool  // the value is read in the same round trip as the TTL
@@ -195,8 +195,8 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 		mayBlock := q.Known && q.Before.Life >= blockingTTL
 		polled := detailed && q.keys <= fewKeys || (detailed || mayBlock) && q.Before.Active() // waiters may be polling it, also off screen
 		// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a rotation may have any period.
-		q.routine = !detailed && mayBlock && !polled && (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
-		needsIdleTime := q.Companions || !q.Known || q.Before.Never || polled || q.routine
+		q.idleIsOptional = !detailed && mayBlock && !polled && (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
+		needsIdleTime := q.Companions || !q.Known || q.Before.Never || polled || q.idleIsOptional
 		if idle && !q.plain && !q.Ended && needsIdleTime {
 			q.askIdle(b)
 		}
@@ -205,7 +205,7 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 			early++
 		}
 		if q.Companions {
-			q.more = p.inquire(ctx, b, q.Before.Reading)
+			q.extras = p.inquire(ctx, b, q.Before.Reading)
 		}
 	}
 	sent, received, err := p.send(ctx, c, b)

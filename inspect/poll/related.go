@@ -13,9 +13,9 @@ import (
 // maxOrphans bounds the companions that are watched without their lock, and maxCompanions all companions.
 const maxOrphans, maxCompanions = 1000, 100_000
 
-// folds tracks the keys that are listed under a lock and not on their own: companions, such as a queue, and
+// relatedKeys tracks the keys that are listed under a lock and not on their own: companions, such as a queue, and
 // the parts of a lock with several keys.
-type folds struct {
+type relatedKeys struct {
 	companions map[string][]companionSeen // by lock
 	count      int
 	parts      map[string][]string      // by lock, the names of its other keys, sorted
@@ -29,22 +29,22 @@ type companionSeen struct {
 	at time.Time
 }
 
-func newFolds() folds {
-	return folds{
+func newRelatedKeys() relatedKeys {
+	return relatedKeys{
 		companions: make(map[string][]companionSeen), parts: make(map[string][]string),
 		partOf: make(map[string]string), orphans: make(map[string]*judge.Orphan),
 	}
 }
 
 // hides reports whether a key is known to be a part or an orphaned companion.
-func (f *folds) hides(key string) bool {
+func (f *relatedKeys) hides(key string) bool {
 	_, part := f.partOf[key]
 	return part || f.orphans[key] != nil
 }
 
-// fold stores the companions and parts that a node has reported. The caller holds t.mu.
-func (t *table) fold(sights []evidence.Sighting, now time.Time) {
-	f := &t.folds
+// addRelated stores the companions and parts that a node has reported. The caller holds t.mu.
+func (t *table) addRelated(sights []evidence.Sighting, now time.Time) {
+	f := &t.related
 	for _, one := range sights {
 		switch one.Role {
 		case dialect.RolePart:
@@ -64,7 +64,7 @@ func (t *table) fold(sights []evidence.Sighting, now time.Time) {
 }
 
 // note stores a companion, and reports whether it is new or has changed its type.
-func (f *folds) note(one evidence.Companion, now time.Time) bool {
+func (f *relatedKeys) note(one evidence.Companion, now time.Time) bool {
 	list := f.companions[one.Of]
 	at := slices.IndexFunc(list, func(c companionSeen) bool { return c.Key == one.Key })
 	switch {
@@ -83,8 +83,8 @@ func (f *folds) note(one evidence.Companion, now time.Time) bool {
 }
 
 func (t *table) addPart(lock, key string) {
-	f := &t.folds
-	if _, ok := f.partOf[key]; ok || key == lock || len(t.known) >= t.most {
+	f := &t.related
+	if _, ok := f.partOf[key]; ok || key == lock || len(t.known) >= t.maxKeys {
 		return
 	}
 	f.partOf[key] = lock
@@ -108,7 +108,7 @@ func (t *table) expect(live *inspection, keys []string) []string {
 		others := dialect.Parts(key)
 		if live != nil {
 			live.mu.Lock()
-			others = append(others, live.folds.parts[key]...)
+			others = append(others, live.related.parts[key]...)
 			live.mu.Unlock()
 		}
 		for _, other := range others {
@@ -121,7 +121,7 @@ func (t *table) expect(live *inspection, keys []string) []string {
 			continue
 		}
 		if one, ok := evidence.Sight(*t.layout.Libraries, key); ok {
-			t.folds.orphans[key] = &judge.Orphan{Sighting: one, Asked: true}
+			t.related.orphans[key] = &judge.Orphan{Sighting: one, Asked: true}
 			if one.Of != "" && !slices.Contains(asked, one.Of) {
 				asked = append(asked, one.Of)
 			}
@@ -132,7 +132,7 @@ func (t *table) expect(live *inspection, keys []string) []string {
 
 // sweep removes the companions that no node's last full scan has found.
 func (t *table) sweep() {
-	f := &t.folds
+	f := &t.related
 	var cutoff time.Time
 	for _, m := range t.members {
 		if !m.answers() {
@@ -163,7 +163,7 @@ func (t *table) sweep() {
 	}
 }
 
-func (f *folds) companionsOf(lock string) []evidence.Companion {
+func (f *relatedKeys) companionsOf(lock string) []evidence.Companion {
 	list := f.companions[lock]
 	if len(list) == 0 {
 		return nil
