@@ -52,6 +52,12 @@ func (p *program) main(ctx context.Context, args []string) int {
 	signal.Notify(pipes, syscall.SIGPIPE)
 	defer signal.Stop(pipes)
 
+	// When a terminal goes, both the shell and the kernel send SIGHUP. The second
+	// must not count as a second interrupt, or the command could not save its result.
+	hangups := make(chan os.Signal, 1)
+	procgroup.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+
 	ctx, stop := procgroup.NotifyContext(ctx)
 	defer stop()
 	// A second interrupt ends the program at once.

@@ -39,7 +39,7 @@ func TestWhoPrintsAnOverrunWhileItRuns(t *testing.T) {
 		code         int
 		want         string
 	}{
-		"with MONITOR":           {nil, []string{"--force"}, exit.OK, "Sampled 127.0.0.1"},
+		"with MONITOR":           {nil, []string{"--force"}, exit.Incomplete, "Sampled 127.0.0.1"},
 		"MONITOR was removed":    {[]string{"--rename-command", "MONITOR", ""}, []string{"--force"}, exit.Refused, "addresses are missing"},
 		"forbidden, and failing": {nil, []string{"--no-monitor", "--fail-on", "high"}, exit.Trouble, "addresses are missing"},
 	} {

@@ -44,9 +44,9 @@ type Observation struct {
 	Request who.Request
 	// Named has the keys that each report includes.
 	Named []string
-	// Limit counts from the first snapshot. Connected, if not nil, is called then.
+	// Limit counts from the first snapshot. Connected, if not nil, is called with it.
 	Limit     time.Duration
-	Connected func()
+	Connected func(inspect.Snapshot)
 	// Update gets a report at each Interval, and may end the observation.
 	Interval time.Duration
 	Update   func(who.Report) (enough bool, err error)
@@ -79,11 +79,11 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 		if s.Target.Up() == 0 {
 			return who.Report{}, CompletenessOf(s).Err()
 		}
+		if o.Connected != nil {
+			o.Connected(s)
+		}
 	}
 	defer time.AfterFunc(o.Limit, stop).Stop()
-	if o.Connected != nil {
-		o.Connected()
-	}
 
 	var sampled atomic.Pointer[who.Report]
 	sampled.Store(&who.Report{Err: forbidden})

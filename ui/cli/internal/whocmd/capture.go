@@ -86,8 +86,14 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 		code = exit.Incomplete
 	}
 	r := result{Report: report, named: named, capture: &stats, damaged: code != exit.OK}
-	if err := r.print(f, code == exit.OK); err != nil {
-		return err
+	if o.from != "-" && c.Context().Err() != nil { // a pipe from redis-cli monitor has no other end
+		r.cutShort, code = context.Cause(c.Context()), exit.Incomplete
+		f.Warnf("cut short (%s), so the rest of the capture was not read", r.cutShort)
+	}
+	j := &journal{Factory: f}
+	r.print(j, code == exit.OK)
+	if j.outputErr != nil {
+		return j.outputErr
 	}
 	for _, key := range r.missing() {
 		hint := ""
@@ -97,7 +103,7 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 		f.Warnf("no client used this key as a lock in the capture: %s%s", text.Argument(key), hint)
 		code = cmp.Or(code, exit.NotThere)
 	}
-	return r.exit(f, o, code)
+	return r.exit(j, o, code)
 }
 
 // untilInterrupted ends the input with ctx, so that Ctrl+C on a pipe prints the results so far.

@@ -1,6 +1,7 @@
 package whocmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -17,7 +18,7 @@ import (
 
 // follower is dlock who --for: it polls all the time, samples where it may, and prints what it finds.
 type follower struct {
-	*cmdutil.Factory
+	*journal
 	status *cmdutil.StatusLine
 	// shown has the last printed state of each finding, and described the same for each kind and group.
 	shown, described        map[[2]string]shownFinding
@@ -32,34 +33,41 @@ type shownFinding struct {
 	pause time.Duration
 }
 
-// follow runs until ctx ends or the time is over.
-func follow(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who.Request, named []string, d time.Duration) (who.Report, error) {
-	w := follower{Factory: f, status: f.NewStatusLine(), shown: make(map[[2]string]shownFinding), described: make(map[[2]string]shownFinding)}
-	last, err := f.Observe(ctx, in, cmdutil.Observation{
-		Request: r, Named: named, Limit: d, Interval: time.Second,
-		Connected: func() {
-			if !w.status.Visible() && d >= time.Minute {
-				f.Warnf("connected; watching until %s", time.Now().Add(d).Format(time.DateTime))
-			}
+var errOutputClosed = errors.New("the output was closed")
+
+// follow runs until ctx ends or the time is over. It sets the report and the span of r.
+func (r *result) follow(ctx context.Context, j *journal, in *cmdutil.Connection, request who.Request) (err error) {
+	w := follower{journal: j, status: j.NewStatusLine(), shown: make(map[[2]string]shownFinding), described: make(map[[2]string]shownFinding)}
+	running, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	r.Report, err = j.Observe(running, in, cmdutil.Observation{
+		Request: request, Named: r.named, Limit: r.planned, Interval: time.Second,
+		Connected: func(first inspect.Snapshot) {
+			r.began = time.Now()
+			j.openLog(r.began)
+			r.log = j.logName()
+			j.show(func(page *output.Page) { r.firstLine(page, first.Target, r.log) })
 		},
-		Update: func(latest who.Report) (bool, error) { return false, w.update(latest, d) },
+		Update: func(latest who.Report) (bool, error) {
+			w.update(latest, r.planned)
+			if j.mustStop() {
+				stop(errOutputClosed)
+			}
+			return false, nil
+		},
 	})
 	w.status.Clear()
-	if err != nil || last.Polling == nil {
-		return last, err
+	if err != nil || r.Polling == nil {
+		return cmp.Or(err, ctx.Err())
 	}
-	w.warnOthers(last)
-	return last, w.heading()
-}
-
-// heading separates the final report from the findings that were printed before.
-func (w *follower) heading() error {
-	if len(w.shown) == 0 || w.Format == "json" {
-		return nil
+	if r.At.Sub(r.began) < r.planned {
+		r.cutShort = context.Cause(running)
 	}
-	p := w.NewPage(w.Stdout)
-	p.Line("\n%s\n", p.Paint(output.Bold, "Summary"))
-	return p.Print(w.Stdout)
+	if j.log != nil {
+		j.log.closing = true
+	}
+	w.warnOthers(r.Report)
+	return nil
 }
 
 // warnOthers says once that there are locks under other names.
@@ -71,7 +79,10 @@ func (w *follower) warnOthers(r who.Report) {
 }
 
 // update prints what is new in a report.
-func (w *follower) update(r who.Report, limit time.Duration) error {
+func (w *follower) update(r who.Report, limit time.Duration) {
+	if w.log != nil {
+		w.log.touch(r.At)
+	}
 	w.status.Clear()
 	defer w.status.Show(progress(r, limit))
 	w.warnOthers(r)
@@ -83,19 +94,18 @@ func (w *follower) update(r who.Report, limit time.Duration) error {
 	}
 	w.paused, w.refused = r.Err != nil, refused || w.refused && r.Err != nil
 	mute(w.Factory, &r)
-	p := printer{Page: w.NewPage(w.Stdout), result: result{Report: r}}
 	for _, f := range r.Findings {
-		switch describe, mention := w.news(f, r.At); {
-		case describe && w.Format != "json":
-			p.finding(f, nil)
-			p.Line("")
-		case mention && w.Format != "json":
-			p.Line("%s  %s", text.Clean(f.Last.Format(time.TimeOnly)), p.title(f))
-		case mention: // standard output is one document
-			w.Warnf("%s found %s on %s (%s, %s)", f.Last.Format(time.TimeOnly), f.ID, text.Argument(f.Key), f.Severity, who.ConfidenceWord(f.Confidence))
-		}
+		describe, mention := w.news(f, r.At)
+		w.show(func(page *output.Page) {
+			p := printer{Page: page}
+			if describe {
+				p.finding(f, nil)
+				p.Line("")
+			} else if mention {
+				p.Line("%s  %s", text.Clean(f.Last.Format(time.TimeOnly)), p.title(f))
+			}
+		})
 	}
-	return p.Print(w.Stdout)
 }
 
 // news decides how to print a finding. A bug is described once for each group of keys, and again when

@@ -16,8 +16,11 @@ import (
 type jsonReport struct {
 	document.Head
 	Complete  bool          `json:"complete"`
+	CutShort  bool          `json:"cut_short"`
 	Truncated bool          `json:"truncated"`
 	ElapsedMS int64         `json:"elapsed_ms"`
+	PlannedMS *int64        `json:"planned_ms"`
+	Log       *string       `json:"log"`
 	Findings  []jsonFinding `json:"findings"`
 	Capture   *jsonCapture  `json:"capture"`
 	Polling   *jsonPolling  `json:"polling"`
@@ -145,6 +148,7 @@ type jsonTimes struct {
 func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 	doc := jsonReport{
 		Head: document.HeadAt(r.At), Complete: complete, Truncated: r.Truncated || r.MoreFindings, ElapsedMS: r.At.Sub(r.Began).Milliseconds(),
+		CutShort: r.cutShort != nil, PlannedMS: document.OrNull(r.planned.Milliseconds()), Log: document.Text(r.log),
 		Findings: []jsonFinding{}, Servers: []jsonServer{}, Locks: []jsonLock{},
 	}
 	if c := r.capture; c != nil {

@@ -26,14 +26,18 @@ type printer struct {
 
 func safef(format string, args ...any) text.Safe { return text.Escaped(fmt.Sprintf(format, args...)) }
 
-func printText(f *cmdutil.Factory, r result) error {
-	p := printer{f.NewPage(f.Stdout), r, f.Settings.Repeated()}
+// summary prints the result. globs are those that selected the locks.
+func (p printer) summary(globs []string) {
+	r := p.result
+	if r.planned > 0 {
+		p.Line("%s\n", p.Paint(output.Bold, "Summary"))
+	}
 	p.findings()
 	p.deletedByOthers()
 	p.neverReleased()
 	p.servers()
 	if len(r.Findings) == 0 {
-		p.Paragraph(0, p.coverage(f.Settings.Look.Match))
+		p.Paragraph(0, p.coverage(globs))
 	}
 	p.Line("")
 	switch {
@@ -44,7 +48,6 @@ func printText(f *cmdutil.Factory, r result) error {
 	case len(r.named) == 0: // standard error has the named ones
 		p.Paragraph(0, "No locks found. If their keys have no word such as lock or mutex, name them: dlock who 'job:*' --from FILE")
 	}
-	return p.Print(f.Stdout)
 }
 
 func (p printer) locks() {

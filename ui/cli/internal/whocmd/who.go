@@ -47,15 +47,18 @@ the lock before the sample and never renews cannot be identified. To identify
 the next holder, sample for longer with --for.
 
 To find bugs, leave it running with --for. It then also polls those locks, which
-needs no MONITOR, and prints each finding when it is found. The findings, for
---fail-on; "high" stands for the first nine:
+needs no MONITOR, and prints each incident once, when it is found. A copy of the
+output is kept in the state folder, in a file that is named at the start. The
+last line has the time covered. The findings, for --fail-on; "high" stands for
+the first nine:
 %s
 The schema of -o json is docs/who.schema.json.
 
 Exit codes:
   4  no such lock, and no client accessed the KEY during the sample
   7  MONITOR is denied or unsafe; --for still prints what polling showed
-  8  some servers of a cluster were not sampled, or the capture is damaged
+  8  --for was cut short, some servers of a cluster were not sampled, or the
+     capture is damaged
   9  a finding of --fail-on was reported`
 
 const whoExamples = `  dlock who
@@ -110,20 +113,26 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 
 type result struct {
 	who.Report
+	span
+	log     string   // the file that has a copy of the output, or ""
 	named   []string // the keys that were given in full
 	answers map[holdID]holder.Answer
 	capture *trace.Stats // nil for samples
 	damaged bool         // the capture lacks commands
 }
 
-func (r *result) print(f *cmdutil.Factory, complete bool) error {
-	if n := mute(f, &r.Report); n > 0 {
-		f.Warnf("--mute hides %s", output.Count(n, "unconfirmed finding"))
+// print leaves a failure in j.outputErr.
+func (r *result) print(j *journal, complete bool) {
+	if n := mute(j.Factory, &r.Report); n > 0 {
+		j.Warnf("--mute hides %s", output.Count(n, "unconfirmed finding"))
 	}
-	if f.Format == "json" {
-		return document.Write(f.Stdout, newDocument(*r, f.Settings.Secrets(), complete), true)
+	summary := func(page *output.Page) { printer{page, *r, j.Settings.Repeated()}.summary(j.Settings.Look.Match) }
+	if j.Format != "json" {
+		j.show(summary)
+		return
 	}
-	return printText(f, *r)
+	j.keep(summary)
+	j.outputErr = document.Write(j.Stdout, newDocument(*r, j.Settings.Secrets(), complete && r.cutShort == nil), true)
 }
 
 // mute drops the unconfirmed findings that --mute expects, and returns their number.
@@ -144,7 +153,7 @@ func (r result) missing() []string {
 }
 
 // exit ends with code, unless a finding of --fail-on was reported.
-func (r result) exit(f *cmdutil.Factory, o options, code int) error {
+func (r result) exit(f *journal, o options, code int) error {
 	if r.Truncated {
 		f.Warnf("there were more locks than dlock keeps, so finished and uncontended ones were dropped; specify a KEY or a narrower GLOB for those")
 	}
@@ -181,27 +190,33 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	}
 	request, named := f.WhoRequest(globs)
 	request.Force, request.Budget = o.force, o.budget
-	var report who.Report
+	j := &journal{Factory: f}
+	defer j.closeLog()
+	r := result{named: named, span: span{planned: o.duration}}
 	switch {
 	case o.duration > 0:
-		report, err = follow(ctx, f, in, request, named, o.duration)
+		err = r.follow(ctx, j, in, request)
 	case forbidden != nil:
 		err = exit.Errorf(exit.Refused, "%s; %s", forbidden, withoutSamples)
 	default:
-		report, err = sample(ctx, f, in, session, request)
+		r.Report, err = sample(ctx, f, in, session, request)
+		r.cutShort = context.Cause(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	r := result{Report: report, named: named}
 	r.Locks = slices.DeleteFunc(slices.Clone(r.Locks), unused)
 	if o.checkHolder {
 		r.answers = checkHolders(ctx, f, r.Locks)
 	}
-	if err := r.print(f, !incomplete(r)); err != nil {
-		return err
+	r.print(j, !incomplete(r))
+	end := r.exit(j, o, conclude(ctx, j, in, r))
+	if r.planned > 0 {
+		j.show(r.lastLine)
+	} else if r.cutShort != nil {
+		j.Warnf("cut short (%s), so holders and waiters may be missing", r.cutShort)
 	}
-	return r.exit(f, o, conclude(ctx, f, in, r))
+	return cmp.Or(j.outputErr, end)
 }
 
 const (
@@ -295,7 +310,7 @@ func incomplete(r result) bool {
 }
 
 // conclude warns of what is missing, and returns the exit code.
-func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r result) int {
+func conclude(ctx context.Context, f *journal, in *cmdutil.Connection, r result) int {
 	if len(r.Servers) == 0 && r.Err != nil {
 		f.Warnf("%s", r.Err)
 	}
@@ -320,7 +335,8 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r
 	if refused(r.Report) && (len(r.Servers) > 0 || f.WhyNoMonitor() != "") {
 		return exit.Refused
 	}
-	if incomplete(r) || len(r.gaps()) > 0 {
+	lacksPlannedTime := r.planned > 0 && r.cutShort != nil
+	if incomplete(r) || len(r.gaps()) > 0 || lacksPlannedTime {
 		return exit.Incomplete
 	}
 	code, missing := exit.OK, r.missing()
