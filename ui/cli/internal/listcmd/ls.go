@@ -40,14 +40,17 @@ Output formats:
 
 --only lists only the locks in one of the given states. --fail-on lists all
 locks, but prints those in the given states to stderr and exits with code 9.
-Both accept held, expired, expiring, no-expiry, degraded, partial, split,
-leftover, unknown (see docs/reference/states.md), and:
-  stuck     held longer than --stuck-after
-  blocking  stuck, with known waiters
-  silent    stuck, and no renewal observed
-  problem   any status from SPLIT to LOST?
-They also accept the statuses long-held, blocking?, two-holders and lost,
-confirmed or not. The last three need --from, since one read cannot show them.
+Both accept these words, which docs/reference/states.md explains:
+  problem    any status that needs attention, from SPLIT to LOST?
+  stuck      held longer than --stuck-after
+  overdue    held far longer than the other locks of its group
+  blocking   stuck or overdue, and clients are known to be waiting
+  blocking?  the same, or clients are only likely to be waiting
+  silent     its renewals have stopped, or it is stuck and not renewed
+They also accept held, expired, expiring, no-expiry, degraded, partial, split,
+leftover, unknown, long-held and leak. With --from they also accept two-holders,
+lost, convoy and deadlock, confirmed or not; one read cannot show these, nor
+likely waiters.
 Both options ignore PERHAPS keys unless they match lock:* or a specific GLOB.
 
 --groups lists groups of keys, such as lock:order:*, with the holds that the
