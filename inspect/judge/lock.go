@@ -127,6 +127,8 @@ type Lock struct {
 	Told *Told
 	// Heard has the results of MONITOR samples of this hold, or is nil.
 	Heard *Heard
+	// Traced has the latest holds and waits that MONITOR samples have shown, or is nil.
+	Traced *Traced
 }
 
 // Owner is one token that nodes store for a lock.

@@ -62,6 +62,7 @@ var lockFields = []lockField{
 	field("es", asTime, func(l *inspect.Lock) *time.Time { return &l.EstimatedSince }),
 	field("rf", asInt, func(l *inspect.Lock) *int { return &l.Refused }),
 	field("hd", heardFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
+	field("tr", tracedFields.optional(), func(l *inspect.Lock) **inspect.Traced { return &l.Traced }),
 }
 
 // impliedRenewal is the time of the last renewal on a line that has a new count and no "lr".

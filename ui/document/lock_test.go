@@ -38,6 +38,7 @@ var omitted = map[string]string{
 	"Copies.Change":       overTime,
 	"Copies.ChangedAt":    overTime,
 	"History":             overTime,
+	"Traced":              overTime,
 	"Stats":               overTime,
 	"GoneAt":              overTime,
 }

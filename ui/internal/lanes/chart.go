@@ -13,6 +13,8 @@ type Chart struct {
 	// Now is the right end of the time axis. Dated labels it with the time of day instead of "now".
 	Now   time.Time
 	Dated bool
+	// MinSpan is the least length of the time axis.
+	MinSpan time.Duration
 	// Observed has the periods in which the lock was watched. All other time is drawn as unknown, except within a hold.
 	Observed []Period
 	// PollInterval is set if holds that are shorter than it may be missing from observed time.
@@ -26,7 +28,9 @@ type Chart struct {
 	// Shared says that the lock admits several holders, so that holds at the same time are no problem.
 	Shared bool
 
-	Waits    []Wait
+	Waits []Wait
+	// Queue has counts of all waiters, some of which may be in Waits too. The greater number is shown.
+	Queue    []Wait
 	Refusals []Refusal
 	// Congested says that the waits are a problem, as in a convoy or behind a hung holder.
 	Congested bool
@@ -45,6 +49,7 @@ type Ending uint8
 const (
 	StillHeld Ending = iota
 	Released
+	HandedOver        // the next holder was seen, and not the end of this hold
 	Expired           // nothing shows whether that was intended
 	ExpiredByDesign   // keys like this one are never released
 	ExpiredUnreleased // it was meant to be released: its holder crashed, or took too long
@@ -67,7 +72,9 @@ type Hold struct {
 	Series int
 	// StartUnseen says that the hold may have begun before From.
 	StartUnseen bool
-	Ending      Ending
+	// EndUnseen says that it may have ended before To, in time that was not observed.
+	EndUnseen bool
+	Ending    Ending
 	// Problem is a word for what is wrong with the hold, such as "overdue". It colours the hold.
 	Problem  text.Safe
 	Renewals []time.Time
@@ -128,6 +135,9 @@ func (p Period) end(now time.Time) time.Time {
 // activeUntil is until when the client acted as the holder.
 func (h *Hold) activeUntil(now time.Time) time.Time { return later(h.end(now), h.WorkedUntil) }
 
+// endIsKnown reports whether the hold is known to have lasted until To.
+func (h *Hold) endIsKnown() bool { return h.Ending != Unknown && !h.EndUnseen }
+
 func (h *Hold) workedOn() bool { return !h.To.IsZero() && h.WorkedUntil.After(h.To) }
 
 // alarming reports whether the hold is one that the reader came to see.
@@ -146,7 +156,7 @@ func (c *Chart) overlaps() []Overlap {
 		for j := range c.Holds {
 			other := &c.Holds[j]
 			both := Period{later(late.To, other.From), earlier(late.WorkedUntil, other.activeUntil(c.Now))}
-			if other.Ending == Unknown { // only its start is certain
+			if !other.endIsKnown() { // only its start is certain
 				both.To = earlier(both.To, other.From.Add(time.Nanosecond))
 			}
 			if j != i && both.From.Before(both.To) {

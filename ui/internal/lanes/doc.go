@@ -6,7 +6,7 @@
 //	10.0.0.2            ·················┣━━━━━━ 8s ━━━━━━━━━┫
 //	two holders                          ▲▲▲▲▲▲▲▲▲▲▲▲
 //
-// A [Chart] is plain data about one lock. Fill it in, or get it from [FromTrace]. Time outside
+// A [Chart] is plain data about one lock. Fill it in, or get it from [FromSnapshot] or [FromTrace]. Time outside
 // Chart.Observed is drawn as unknown, so a source that sees everything must say so there. Then call one of
 //
 //   - [Chart.Draw] for a lane per holder, with rows for waits, refused attempts, two holders and nodes;

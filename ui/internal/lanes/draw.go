@@ -46,7 +46,8 @@ func (c *Chart) picture(w window, rows []*row, labelWidth int, o Options) Pictur
 	if o.Width <= 0 {
 		return Picture{}
 	}
-	p := Picture{Span: w.span, Axis: w.axis(c.Dated).line(labelWidth, o.ASCII), width: o.Width, legend: legendOf(rows, o.ASCII, c.PollInterval)}
+	p := Picture{Span: w.span, LabelWidth: labelWidth, Axis: w.axis(c.Dated).line(labelWidth, o.ASCII), width: o.Width}
+	p.legend = legendOf(rows, o.ASCII, c.PollInterval)
 	for _, r := range rows {
 		p.Rows = append(p.Rows, Row{Line: r.line(labelWidth, o.ASCII), Lock: r.lock, Continues: r.continues})
 	}
@@ -121,7 +122,7 @@ func (c *Chart) laneRows(w window, l lane) []*row {
 			continue
 		}
 		first = append(first, h)
-		if h.Ending != Unknown {
+		if h.endIsKnown() {
 			activeUntil = h.activeUntil(c.Now)
 		}
 	}

@@ -37,7 +37,7 @@ func (r *row) paintHolds(holds []*Hold) {
 		first, last := r.extent(h.Period)
 		for i := first; i <= last; i++ {
 			touching[i]++
-			if h.Ending != Unknown || r.cells[i].symbol != unobserved {
+			if h.endIsKnown() || r.cells[i].symbol != unobserved {
 				r.put(i, h.cell(held))
 			}
 		}
@@ -94,7 +94,7 @@ func (r *row) captionHold(h *Hold) {
 	if h.StartUnseen {
 		length += "+"
 	}
-	if h.Ending == Unknown {
+	if !h.endIsKnown() {
 		length = ""
 	}
 	texts := []text.Safe{length}

@@ -15,8 +15,8 @@ type Options struct {
 	MaxLanes int
 	// LabelWidth is the column in which the lanes begin. By default it fits the labels.
 	LabelWidth int
-	// Span fixes the length of the time axis. By default it fits the latest holds, and is at least MinSpan.
-	Span, MinSpan time.Duration
+	// Span fixes the length of the time axis. By default it fits the latest holds.
+	Span time.Duration
 }
 
 // Tone says how much a span matters.
@@ -62,10 +62,11 @@ func (l Line) Text() (s text.Safe) {
 
 // Picture is a chart in parts, for a caller that has no room for all of them.
 type Picture struct {
-	// Span is the length of the time axis.
-	Span time.Duration
-	Axis Line
-	Rows []Row
+	// Span is the length of the time axis, and LabelWidth the column in which it begins.
+	Span       time.Duration
+	LabelWidth int
+	Axis       Line
+	Rows       []Row
 
 	width  int
 	legend []legendEntry

@@ -49,13 +49,15 @@ func (c *Chart) waitTone() Tone {
 func (c *Chart) waitRow(w window) *row {
 	r := labelledRow(w, "waiting", c.waitTone())
 	counts, counted := make([]int, w.cells), false
-	for _, wait := range c.Waits {
+	for n, wait := range slices.Concat(c.Waits, c.Queue) {
 		r.fill(wait.Period, cell{symbol: waiting, tone: r.labelTone})
 		first, last := w.extent(wait.Period)
 		for i := first; i <= last; i++ {
 			counted = counted || wait.Count > 0
-			// Waits that follow each other share a cell, and must not be added.
-			if w.covers(wait.Period, i) {
+			switch {
+			case n >= len(c.Waits):
+				counts[i] = max(counts[i], wait.Count)
+			case w.covers(wait.Period, i): // waits that follow each other share a cell, and must not be added
 				counts[i] += wait.Count
 			}
 		}
@@ -63,18 +65,23 @@ func (c *Chart) waitRow(w window) *row {
 	if !counted {
 		r.label = "waiting?"
 	}
+	r.writeCounts(counts)
+	return r
+}
+
+// writeCounts writes a number where it changes, as far as that leaves a gap after the one before.
+func (r *row) writeCounts(counts []int) {
 	const gap = 2
 	shown, free := 0, 0
 	for i, n := range counts {
 		number := text.Count(n)
 		if n == 0 {
 			shown = 0
-		} else if at := min(i, w.cells-len(number)); n != shown && at >= free {
+		} else if at := min(i, len(counts)-len(number)); n != shown && at >= free {
 			r.write(at, number, r.labelTone)
 			shown, free = n, at+len(number)+gap
 		}
 	}
-	return r
 }
 
 // refusalRow marks the time from the first to the last of each series of refused attempts, with their total.

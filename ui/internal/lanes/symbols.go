@@ -23,6 +23,7 @@ const (
 	paused
 	acquired
 	stillHeld
+	handedOver
 	released
 	shortHold
 	shortHolds
@@ -57,6 +58,7 @@ var symbols = [symbolCount]struct {
 	paused:            {"z", "z", Warning, "paused"},
 	acquired:          {"┣", "[", Plain, "acquired"},
 	stillHeld:         {"▸", ">", Plain, "still held"},
+	handedOver:        {"»", "}", Plain, "handed over"},
 	released:          {"┫", "]", Plain, "released"},
 	shortHold:         {"|", "|", Plain, "short hold"},
 	shortHolds:        {"‖", "#", Plain, "several short holds"},
@@ -73,7 +75,7 @@ var symbols = [symbolCount]struct {
 }
 
 var endingSymbols = [...]symbol{
-	StillHeld: stillHeld, Released: released, Expired: expired, ExpiredByDesign: expiredByDesign,
+	StillHeld: stillHeld, Released: released, HandedOver: handedOver, Expired: expired, ExpiredByDesign: expiredByDesign,
 	ExpiredUnreleased: expiredUnreleased, Deleted: deleted, Lost: lost, Unknown: endUnseen, continued: held,
 }
 
@@ -89,7 +91,7 @@ func (s symbol) glyph(ascii bool) text.Safe {
 // legendOrder begins with the problems, for a caller that shows only the first line.
 var legendOrder = []symbol{
 	twoHolders, expiredUnreleased, working, lateRelease, staleWrite, rejectedWrite, lost, deleted, paused, noQuorum, nodeDown,
-	acquired, held, renewed, released, expired, expiredByDesign, stillHeld, endUnseen, shortHold, shortHolds, waiting, unobserved,
+	acquired, held, renewed, released, handedOver, expired, expiredByDesign, stillHeld, endUnseen, shortHold, shortHolds, waiting, unobserved,
 }
 
 type legendEntry struct {

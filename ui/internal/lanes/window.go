@@ -111,7 +111,7 @@ func (c *Chart) span(o Options, cells int) time.Duration {
 			want = min(want, max(watched, c.Now.Sub(holds[0].end(c.Now))))
 		}
 	}
-	at, _ := slices.BinarySearch(roundSpans, max(want, o.MinSpan))
+	at, _ := slices.BinarySearch(roundSpans, max(want, c.MinSpan))
 	return roundSpans[min(at, len(roundSpans)-1)]
 }
 

@@ -78,7 +78,7 @@ func (s *sampler) Watch(ctx context.Context, emit func(inspect.Snapshot)) error 
 		if s.sampling.Load() {
 			s.session.Polled.Observe(snap)
 		}
-		emit(s.results.AddTo(snap))
+		emit(s.results.AddTraced(s.results.AddTo(snap)))
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/who"
 	"dlock/ui/internal/wording"
 	"dlock/ui/option"
@@ -136,6 +137,9 @@ func (p printer) answer(c subject, lines int) {
 			p.Prose(f.label, f.text, output.Plain)
 		}
 	}
+	if p.asked != nil {
+		p.chart(c.lock)
+	}
 	next := c.next()
 	if spacious && next.advice != "" {
 		p.Line("")
@@ -145,6 +149,18 @@ func (p printer) answer(c subject, lines int) {
 	}
 	for _, command := range next.commands {
 		p.Line("  %s", p.Paint(output.Bold, command))
+	}
+}
+
+// chart prints the lanes of a lock, if any hold of it was seen.
+func (p printer) chart(l *inspect.Lock) {
+	traced, listed := p.report.Lock(l.ID.Key)
+	if !listed {
+		traced = who.Lock{Key: l.ID.Key, State: l}
+	}
+	if c := lanes.FromTrace(p.report, traced); l.Sure() && len(c.Holds)+len(c.Busy) > 0 {
+		p.Line("")
+		p.Lanes(c)
 	}
 }
 

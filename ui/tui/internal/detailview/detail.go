@@ -84,6 +84,7 @@ func (v *View) content(sc *screen.Context, w, h int) []string {
 	l := v.Lock()
 	p := sc.NewPage(w)
 	v.summary(sc, p, &l)
+	p.Block(v.history(sc, &l, w))
 	for i := range l.Findings {
 		p.Gap()
 		p.Add(sc.FindingLines(w, &l.Findings[i], "")...)
@@ -101,7 +102,6 @@ func (v *View) content(sc *screen.Context, w, h int) []string {
 	}
 	p.Block(ownersTable(sc, &l, w))
 	p.Block(waitersTable(sc, &l, w))
-	p.Block(v.history(sc, &l, w))
 	p.Block(companionsTable(sc, &l, w))
 	p.Block(latest(sc, &l, w))
 	p.Block(releaseLines(sc, &l, w))

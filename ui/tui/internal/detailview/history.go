@@ -6,21 +6,23 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/screen"
 )
 
-// ttlHistory has a lock's TTL in each snapshot since the view was opened.
+// ttlHistory has a lock's TTL and its waiters in each snapshot since the view was opened.
 type ttlHistory struct {
 	samples []ttlSample // oldest first
 }
 
 // ttlSample is when a lock would have ended, as it was known at a moment.
 type ttlSample struct {
-	at     time.Time
-	expiry inspect.Expiry
-	there  bool
+	at      time.Time
+	expiry  inspect.Expiry
+	there   bool
+	queue   lanes.Wait
+	awaited bool
 }
 
 // maxTTLSamples is how many are kept, enough for the usual span at the shortest
@@ -34,7 +36,23 @@ func (v *ttlHistory) add(l *inspect.Lock, now time.Time) {
 	if len(v.samples) >= maxTTLSamples {
 		v.samples = append([]ttlSample(nil), v.samples[maxTTLSamples/2:]...)
 	}
-	v.samples = append(v.samples, ttlSample{now, l.Expiry, l.State != inspect.Expired})
+	queue, awaited := lanes.QueueOf(l, lanes.Period{From: now})
+	v.samples = append(v.samples, ttlSample{now, l.Expiry, l.State != inspect.Expired, queue, awaited})
+}
+
+// queue has the waiters of each sample until the next, which no snapshot has of the past.
+func (v *ttlHistory) queue(now time.Time, late time.Duration) (all []lanes.Wait) {
+	for i, s := range v.samples {
+		if !s.awaited || s.at.After(now) { // a replay may have gone back
+			continue
+		}
+		s.queue.To = s.at.Add(late)
+		if i+1 < len(v.samples) && v.samples[i+1].at.Before(s.queue.To) {
+			s.queue.To = v.samples[i+1].at
+		}
+		all = append(all, s.queue)
+	}
+	return all
 }
 
 // series is the remaining TTL at the middle of each of a window's cells, NaN where it is not known:
@@ -65,20 +83,43 @@ func (v *ttlHistory) series(win draw.Window, late time.Duration) []float64 {
 	return out
 }
 
-// history draws the remaining TTL over the last two minutes.
+// history draws the lock's lanes, and on the same time axis its remaining TTL.
 func (v *View) history(sc *screen.Context, l *inspect.Lock, w int) []string {
-	win := draw.Window{From: sc.Now.Add(-2 * time.Minute), To: sc.Now, Cells: w - draw.LabelWidth - 1}
-	values := v.ttls.series(win, screen.StaleAfter(sc.Snap.Interval))
-	if known := slices.DeleteFunc(slices.Clone(values), math.IsNaN); win.Cells < 20 || len(known) < 2 || l.FullTTL <= 0 {
+	if !l.Sure() || l.Companion != nil { // it has no holds
+		return v.ttlOnly(sc, l, w)
+	}
+	chart := lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now)
+	chart.Queue = append(chart.Queue, v.ttls.queue(sc.Now, screen.StaleAfter(sc.Snap.Interval))...)
+	chart.Dated = sc.Replay != nil
+	picture := chart.Draw(lanes.Options{Width: w, ASCII: sc.ASCII, MaxLanes: max(3, sc.Layout.Height/6)})
+	lines := sc.Lanes(w, picture.Lines())
+	if ttl, ok := v.ttlRow(sc, l, w, picture.LabelWidth, picture.Span); ok {
+		lines = slices.Insert(lines, 1+len(picture.Rows), ttl)
+	}
+	return lines
+}
+
+// ttlOnly draws the remaining TTL over the last two minutes.
+func (v *View) ttlOnly(sc *screen.Context, l *inspect.Lock, w int) []string {
+	const span, x = 2 * time.Minute, 13
+	ttl, ok := v.ttlRow(sc, l, w, x, span)
+	if !ok {
 		return nil
 	}
-	p := sc.NewPage(w)
-	head := draw.NewLine(w).Add(sc.Dim, "HISTORY").To(draw.LabelWidth)
-	win.Ruler(head, sc.Dim)
-	p.Add(head.String())
-	p.Add(draw.NewLine(w).Add(sc.Dim, sc.Fit("TTL", draw.LabelWidth)).Add(sc.Gauge, sc.Spark(values, l.FullTTL.Seconds(), win.Cells)).String())
-	p.Styled(sc.Dim, "", "max TTL "+text.Duration(l.FullTTL))
-	return p.Lines
+	head := draw.NewLine(w).To(x)
+	draw.Window{From: sc.Now.Add(-span), To: sc.Now, Cells: w - x}.Ruler(head, sc.Dim)
+	return []string{head.String(), ttl}
+}
+
+// ttlRow draws the remaining TTL from column x on, once two cells of it are known.
+func (v *View) ttlRow(sc *screen.Context, l *inspect.Lock, w, x int, span time.Duration) (row string, ok bool) {
+	win := draw.Window{From: sc.Now.Add(-span), To: sc.Now, Cells: w - x}
+	values := v.ttls.series(win, screen.StaleAfter(sc.Snap.Interval))
+	if known := slices.DeleteFunc(slices.Clone(values), math.IsNaN); win.Cells < 20 || len(known) < 2 || l.FullTTL <= 0 {
+		return "", false
+	}
+	label := sc.Fit("TTL 0-"+draw.SpanText(max(time.Second, l.FullTTL)), x)
+	return draw.NewLine(w).Add(sc.Dim, label).Add(sc.Dim, sc.Spark(values, l.FullTTL.Seconds(), win.Cells)).String(), true
 }
 
 // eventsOf is a lock's history with the older events that the snapshot still has, oldest first.

@@ -1,0 +1,59 @@
+package judge
+
+import (
+	"time"
+
+	"dlock/inspect/internal/holds"
+)
+
+// Traced is the recent past of a lock as MONITOR samples have shown it. Unlike [Heard], it outlasts the
+// present hold. It is immutable.
+type Traced struct {
+	// Holds has the latest ones, oldest first, and Waits the clients that waited at the last sample.
+	Holds []TracedHold
+	Waits []TracedWait
+}
+
+// TracedHold is one acquisition. What is unknown is zero.
+type TracedHold struct {
+	Addr, TokenHash string
+	// Start is when it was first seen, unless StartSeen is set. End is when the key lost the token.
+	Start, End time.Time
+	StartSeen  bool
+	Ending     holds.Ending
+	// Constant says that other holders may store the same value.
+	Constant bool
+	// Unreleased says that it expired although it was meant to be released, and ByDesign that it was meant to expire.
+	Unreleased, ByDesign bool
+	// LateRelease is when its client tried to release it after End.
+	LateRelease time.Time
+	// Refused counts the attempts of other clients that failed during the hold.
+	Refused                   int
+	FirstRefused, LastRefused time.Time
+}
+
+// TracedWait is a connection's failed attempts. Count is a lower bound of its waiters, and zero if one is only likely.
+type TracedWait struct {
+	Addr        string
+	First, Last time.Time
+	Count       int
+}
+
+// NewTracedHold returns a hold with the verdict on its ending. The group may be nil.
+func NewTracedHold(h holds.Hold, g *Group) TracedHold {
+	out := TracedHold{
+		Addr: h.Addr, TokenHash: h.TokenHash, Start: h.Start, End: h.End, StartSeen: h.StartSeen, Ending: h.Ending, Constant: h.Constant,
+		LateRelease: h.LateRelease, Refused: h.Refused.Count, FirstRefused: h.Refused.First, LastRefused: h.Refused.Last,
+	}
+	switch {
+	case h.Ending == holds.Released && h.Forced:
+		out.Ending = holds.Deleted
+	case h.Ending == holds.Expired:
+		out.Unreleased = !h.LateRelease.IsZero() || holds.ExpiryIsAlarm(g, h)
+		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
+	}
+	return out
+}
+
+// ExpiresByDesign reports whether a group's statistics show that its keys are meant to expire. The group may be nil.
+func ExpiresByDesign(g *Group) bool { return holds.ExpiresByDesign(g, false) }

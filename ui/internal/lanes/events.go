@@ -1,0 +1,196 @@
+package lanes
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/trace"
+	"dlock/ui/text"
+)
+
+// past is what a lock's events say about its holds. The events have the verdicts, and this only pairs them.
+type past struct {
+	holds []sighting
+	// first is the time of the first event, busy has the times in which the lock was hot, and unseen those in which it was not read.
+	first        time.Time
+	busy, unseen []Period
+	// retaken has the acquisitions that raised an alarm about the holder before.
+	retaken []time.Time
+
+	expiry Ending // of a hold that expired without an alarm
+	hot    time.Time
+}
+
+func readEvents(events []inspect.Event, l *inspect.Lock, g *inspect.Group, now time.Time) past {
+	p := past{first: now, expiry: Expired}
+	if l.UsuallyExpires() || inspect.ExpiresByDesign(g) {
+		p.expiry = ExpiredByDesign
+	}
+	for i := range events {
+		p.first = earlier(p.first, events[i].At)
+		p.read(&events[i], l.Shared)
+	}
+	for i := range events { // an operator's event may come before or after its effect
+		if events[i].Forced() {
+			p.force(&events[i])
+		}
+	}
+	if l.Hot() {
+		p.busy = append(p.busy, Period{From: cmp.Or(p.hot, now)})
+		return p
+	}
+	p.addRunning(l, now)
+	p.endHot(now)
+	return p
+}
+
+func (p *past) read(e *inspect.Event, shared bool) {
+	why := e.Why()
+	if e.Late() {
+		p.unseen = append(p.unseen, Period{e.Earliest(), e.At})
+	}
+	switch {
+	case e.EndsSplit():
+	case e.Kind == inspect.Taken:
+		p.endHot(e.At)
+		p.begin(e)
+	case e.Kind == inspect.HandedOver:
+		h := p.running(why.FromToken, shared)
+		if h == nil {
+			h = p.add(why.FromToken, why.From, e.At)
+		}
+		h.end(e, HandedOver)
+		if e.Hot() {
+			p.hot = e.At
+		} else {
+			p.begin(e)
+		}
+	case e.Kind == inspect.Released:
+		p.holdOf(e, shared).end(e, Released)
+	case e.Kind == inspect.Ended:
+		p.holdOf(e, shared).end(e, p.expiry)
+	case e.Kind == inspect.Renewed:
+		h := p.holdOf(e, shared)
+		h.Renewals = append(h.Renewals, e.At)
+	case e.Kind == inspect.AlarmRaised && why.Has(inspect.CauseAfterExpiry):
+		p.raiseLastExpiry()
+	}
+}
+
+// add begins a hold that was acquired at some time before at.
+func (p *past) add(token, owner string, at time.Time) *sighting {
+	h := sighting{Hold: Hold{Period: Period{From: at}, StartUnseen: true, Holder: holderName(owner, token)}}
+	if token != "" {
+		h.tokenHash = trace.TokenHash(token)
+	}
+	p.holds = append(p.holds, h)
+	return &p.holds[len(p.holds)-1]
+}
+
+// holderName is "" for a token that does not name its holder.
+func holderName(owner, token string) text.Safe {
+	const maxBytes = 100
+	return text.CleanMax(cmp.Or(owner, dialect.Chosen(token)), maxBytes)
+}
+
+// running returns the hold with a token that has not ended, or nil. Unless the lock is shared there is only one.
+func (p *past) running(token string, shared bool) *sighting {
+	for i := range slices.Backward(p.holds) {
+		if h := &p.holds[i]; h.Ending == StillHeld && (token == "" || h.tokenHash == trace.TokenHash(token)) {
+			return h
+		}
+		if !shared {
+			break
+		}
+	}
+	return nil
+}
+
+func (p *past) holdOf(e *inspect.Event, shared bool) *sighting {
+	if h := p.running(e.Token, shared); h != nil {
+		return h
+	}
+	return p.add(e.Token, e.Owner, e.At)
+}
+
+func (p *past) begin(e *inspect.Event) {
+	if n := len(p.holds); n > 0 && e.Why().Has(inspect.CauseAfterExpiry) && p.holds[n-1].Ending == HandedOver {
+		p.holds[n-1].Ending = p.expiry
+	}
+	p.add(e.Token, e.Owner, e.At).StartUnseen = e.Late()
+	switch {
+	case !e.Retaken():
+	case e.Why().Has(inspect.CauseAfterExpiry):
+		p.raiseLastExpiry()
+	default:
+		p.retaken = append(p.retaken, e.At)
+	}
+}
+
+// raiseLastExpiry applies the alarm that a hold expired and another client then acquired the lock.
+func (p *past) raiseLastExpiry() {
+	for i := len(p.holds) - 2; i >= 0; i-- {
+		if p.holds[i].Ending == p.expiry {
+			p.holds[i].Ending = ExpiredUnreleased
+			p.retaken = append(p.retaken, p.holds[i+1].From)
+			return
+		}
+	}
+}
+
+func (h *sighting) end(e *inspect.Event, how Ending) {
+	h.To, h.Ending, h.EndUnseen = e.At, how, e.Late()
+	switch {
+	case e.Forgotten(), e.SurelyEvicted():
+		h.Ending = Lost
+	case e.PossiblyEvicted(), e.Late():
+		h.Ending = Unknown
+	case e.Held.Known && h.StartUnseen:
+		h.From, h.StartUnseen = earlier(h.From, e.At.Add(-e.Held.Value)), false
+	case e.Held.Known: // it stops at the expiry, which the poll came after
+		h.To = earlier(h.To, h.From.Add(e.Held.Value))
+	}
+}
+
+// force marks the hold that an operator has released.
+func (p *past) force(e *inspect.Event) {
+	for i := range slices.Backward(p.holds) {
+		h := &p.holds[i]
+		if h.tokenHash == trace.TokenHash(e.Token) && !h.From.After(e.At) && (h.Ending == Released || h.Ending == HandedOver) {
+			h.Ending = Deleted
+			return
+		}
+	}
+}
+
+// endHot ends the time without events that follows when a lock becomes hot. No event says when it calmed down.
+func (p *past) endHot(by time.Time) {
+	if !p.hot.IsZero() {
+		p.busy, p.unseen = append(p.busy, Period{p.hot, p.hot}), append(p.unseen, Period{p.hot, by})
+		p.hot = time.Time{}
+	}
+}
+
+// addRunning adds the present holders, of which those that dlock found at its start have no event.
+func (p *past) addRunning(l *inspect.Lock, now time.Time) {
+	owners := l.Holders()
+	if l.State == inspect.Held && len(owners) == 0 { // its library stores no token
+		owners = []inspect.Owner{{}}
+	}
+	for i, o := range owners {
+		h := p.running(o.Token, l.Shared)
+		if h == nil {
+			h = p.add(o.Token, o.Name, now)
+		}
+		if since := l.HeldSince; i == 0 && h.StartUnseen && !since.IsZero() && since.Before(h.From) {
+			h.From, h.StartUnseen = since, l.HeldIsMinimum
+		}
+		if client, traced := l.HeardHolder(o.Token); traced {
+			h.Holder = cmp.Or(h.Holder, text.Clean(client.Host()))
+		}
+		p.endHot(h.From)
+	}
+}

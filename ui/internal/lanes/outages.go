@@ -1,0 +1,69 @@
+package lanes
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// addOutages adds those of the nodes that vote on a lock, and returns the times in which too few of them replied.
+func (c *Chart) addOutages(s *inspect.Snapshot, l *inspect.Lock) (blind []Period) {
+	voters := 0
+	for _, n := range s.Target.Nodes {
+		// In a cluster the other nodes have other keys.
+		if len(l.Copies) == 0 || slices.ContainsFunc(l.Copies, func(one inspect.Copy) bool { return one.Node == n.Name }) {
+			voters++
+			c.addOutagesOf(n, s.Events)
+		}
+	}
+	spare := max(0, voters-cmp.Or(l.Votes.Need, s.Target.Quorum))
+	blind = whileMoreThan(spare, c.Outages, c.Now)
+	if voters > 1 {
+		c.NoQuorum = blind
+	}
+	return blind
+}
+
+func (c *Chart) addOutagesOf(n inspect.NodeStatus, events []inspect.Event) {
+	name := text.Clean(n.Name)
+	var fell time.Time
+	for i := range events {
+		switch e := &events[i]; {
+		case e.Node != n.Name:
+		case e.Kind == inspect.NodeFell && fell.IsZero():
+			fell = e.At
+		case e.Kind == inspect.NodeWentUp && (!fell.IsZero() || e.Restarted()):
+			c.Outages = append(c.Outages, Outage{Period{cmp.Or(fell, e.At), e.At}, name})
+			fell = time.Time{}
+		}
+	}
+	if !n.Up() && n.State != inspect.NodePending {
+		c.Outages = append(c.Outages, Outage{Period{From: cmp.Or(fell, n.Since, c.Now)}, name})
+	}
+}
+
+// whileMoreThan returns the periods with more than n outages at once.
+func whileMoreThan(n int, outages []Outage, now time.Time) (periods []Period) {
+	type change struct {
+		at time.Time
+		by int
+	}
+	var changes []change
+	for _, o := range outages {
+		changes = append(changes, change{o.From, 1}, change{o.end(now), -1})
+	}
+	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Or(a.at.Compare(b.at), b.by-a.by) })
+	down := 0
+	for _, ch := range changes {
+		down += ch.by
+		if ch.by > 0 && down == n+1 {
+			periods = append(periods, Period{From: ch.at})
+		} else if ch.by < 0 && down == n {
+			periods[len(periods)-1].To = ch.at
+		}
+	}
+	return periods
+}

@@ -1,0 +1,129 @@
+package lanes
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// FromSnapshot returns the chart of a polled lock, from its events, the nodes' events and what a trace has added.
+// It keeps no state, so it shows the same in a replay, and it is cheap enough to call for one lock in each frame.
+// since is when polling began. In a view, the strip for a panel is
+//
+//	strip := lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now).Strip(lanes.Options{Width: w, ASCII: sc.ASCII})
+//	line := sc.LaneLine(draw.NewLine(w), strip).String()
+func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Chart {
+	// Shorter spans would suggest times that polling cannot give.
+	const minSpan, minPolls = 30 * time.Second, 10
+	c := Chart{Name: text.Clean(l.ID.Key), Now: now, MinSpan: max(minSpan, minPolls*s.Interval), PollInterval: max(s.Interval, s.Scan.Misses)}
+	past := readEvents(eventsOf(s, l), l, s.Groups.Of(l.ID.Key), now)
+	c.Busy = past.busy
+	c.addTraced(past.holds, l.Traced)
+	c.endStaleHolds(l)
+	c.addVerdict(l)
+	c.addPossibleOverlaps(past.retaken)
+	c.addWaiters(l, s.At)
+	blind := c.addOutages(s, l)
+
+	// A scan finds a lock some time after it was acquired, and old events are dropped, so nothing is known before the first evidence.
+	first := earlier(s.At, past.first)
+	for i := range c.Holds {
+		first = earlier(first, c.Holds[i].From)
+	}
+	c.Observed = []Period{{From: later(since, first)}}
+	for _, gap := range slices.Concat(past.unseen, blind, pauses(s, now)) {
+		c.unobserve(gap)
+	}
+	return c
+}
+
+// eventsOf returns the latest events of a lock, with none missing between them. Lock.History is soon full of
+// renewals, and the snapshot's events soon full of other locks', so either may reach back further.
+func eventsOf(s *inspect.Snapshot, l *inspect.Lock) (events []inspect.Event) {
+	consecutive := s.Events[min(len(s.EventsApart), len(s.Events)):]
+	for i := range consecutive {
+		if e := &consecutive[i]; e.Key == l.ID.Key && (len(l.History) == 0 || e.At.Before(l.History[0].At)) {
+			events = append(events, *e)
+		}
+	}
+	return append(events, l.History...)
+}
+
+// endStaleHolds ends the holds that the last sample saw running, if the lock is no longer known to be held.
+func (c *Chart) endStaleHolds(l *inspect.Lock) {
+	for i := range c.Holds {
+		if h := &c.Holds[i]; h.Ending == StillHeld && l.State != inspect.Held {
+			h.Ending, h.To = Unknown, c.Now
+			if !l.GoneAt.IsZero() {
+				h.To = later(h.From, l.GoneAt)
+			}
+		}
+	}
+}
+
+// addPossibleOverlaps marks the acquisitions after which the previous holder may have been at work, unless a trace knows better.
+func (c *Chart) addPossibleOverlaps(retaken []time.Time) {
+	holds := c.sortedHolds()
+	for _, at := range retaken {
+		for _, h := range slices.Backward(holds) {
+			if h.To.IsZero() || h.To.After(at) {
+				continue
+			}
+			if !h.workedOn() && (h.Ending == ExpiredUnreleased || h.Ending == Lost) {
+				c.Overlaps = append(c.Overlaps, Overlap{Period{at, at}, true})
+			}
+			break
+		}
+	}
+}
+
+// addWaiters adds those that the lock has now. Few libraries store since when a client waits, so the others show only at the right end.
+func (c *Chart) addWaiters(l *inspect.Lock, at time.Time) {
+	queue, awaited := QueueOf(l, Period{From: at})
+	if !awaited {
+		return
+	}
+	c.Queue = append(c.Queue, queue)
+	if len(c.Waits) > 0 { // a trace sees the clients that the library lists
+		return
+	}
+	for _, w := range l.WaiterList {
+		if !w.Since.IsZero() {
+			c.Waits = append(c.Waits, Wait{Period{From: w.Since}, holderName(w.Owner, ""), 1})
+		}
+	}
+}
+
+// QueueOf returns a lock's waiters as an entry of Chart.Queue, and reports whether it has any.
+func QueueOf(l *inspect.Lock, during Period) (queue Wait, awaited bool) {
+	switch {
+	case l.State == inspect.Expired:
+		return queue, false
+	case l.LikelyAwaited():
+		return Wait{Period: during}, true
+	}
+	return Wait{Period: during, Count: l.Waiters.Value}, l.Waiters.Known && l.Waiters.Value > 0
+}
+
+// pauses returns the times in which dlock did not poll.
+func pauses(s *inspect.Snapshot, now time.Time) (all []Period) {
+	for i := range s.Events {
+		if s.Events[i].Kind != inspect.Gap {
+			continue
+		}
+		// The event has no length. The pause began after the event before it, which may have been long before.
+		gap := Period{To: s.Events[i].At}
+		for j := i - 1; j >= 0 && gap.From.IsZero(); j-- {
+			if at := s.Events[j].At; gap.To.Sub(at) > s.Interval {
+				gap.From = at
+			}
+		}
+		all = append(all, gap)
+	}
+	if overdue := s.At.Add(2*s.Interval + time.Second); now.After(overdue) {
+		all = append(all, Period{From: s.At.Add(s.Interval)})
+	}
+	return all
+}
