@@ -32,7 +32,8 @@ type TracedHold struct {
 	FirstRefused, LastRefused time.Time
 }
 
-// TracedWait is a connection's failed attempts. Count is a lower bound of its waiters, and zero if one is only likely.
+// TracedWait is the time for which a connection has tried to acquire a lock. Count is a lower bound of its
+// waiters, and zero if one is only likely.
 type TracedWait struct {
 	Addr        string
 	First, Last time.Time

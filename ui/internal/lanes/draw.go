@@ -47,7 +47,7 @@ func (c *Chart) picture(w window, rows []*row, labelWidth int, o Options) Pictur
 		return Picture{}
 	}
 	p := Picture{Span: w.span, LabelWidth: labelWidth, Axis: w.axis(c.Dated).line(labelWidth, o.ASCII), width: o.Width}
-	p.legend = legendOf(rows, o.ASCII, c.PollInterval)
+	p.legend = c.legendOf(rows, o.ASCII)
 	for _, r := range rows {
 		p.Rows = append(p.Rows, Row{Line: r.line(labelWidth, o.ASCII), Lock: r.lock, Continues: r.continues})
 	}
@@ -132,7 +132,7 @@ func (c *Chart) laneRows(w window, l lane) []*row {
 	}
 	for _, wait := range c.Waits {
 		if wait.Holder != "" && wait.Holder == l.holder {
-			rows[0].fill(wait.Period, cell{symbol: waiting, tone: Dim})
+			rows[0].paintWait(wait.Period)
 		}
 	}
 	if len(l.holds) == 0 {

@@ -120,11 +120,18 @@ func (r *row) tag(h *Hold, p Period) {
 
 func (r *row) paintBusy(periods []Period) {
 	for _, p := range periods {
-		first, last := r.extent(p)
-		for i := first; i <= last; i++ {
-			if r.cells[i].symbol != unobserved {
-				r.put(i, cellOf(shortHolds))
-			}
+		r.fillObserved(p, cellOf(shortHolds))
+	}
+}
+
+func (r *row) paintWait(p Period) { r.fillObserved(p, cell{symbol: waiting, tone: Dim}) }
+
+// fillObserved leaves out the unobserved cells, which would then seem to have no other holder.
+func (r *row) fillObserved(p Period, c cell) {
+	first, last := r.extent(p)
+	for i := first; i <= last; i++ {
+		if r.cells[i].symbol != unobserved {
+			r.put(i, c)
 		}
 	}
 }

@@ -22,6 +22,9 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 	c.Busy = past.busy
 	c.addTraced(past.holds, l.Traced)
 	c.endStaleHolds(l)
+	if !l.Shared {
+		c.endAtNext()
+	}
 	c.addVerdict(l)
 	c.addPossibleOverlaps(past.retaken)
 	c.addWaiters(l, s.At)
@@ -40,15 +43,20 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 }
 
 // eventsOf returns the latest events of a lock, with none missing between them. Lock.History is soon full of
-// renewals, and the snapshot's events soon full of other locks', so either may reach back further.
-func eventsOf(s *inspect.Snapshot, l *inspect.Lock) (events []inspect.Event) {
+// renewals, and may lack the newest event. The snapshot's events are soon full of other locks'.
+func eventsOf(s *inspect.Snapshot, l *inspect.Lock) []inspect.Event {
+	var older, newer []inspect.Event
 	consecutive := s.Events[min(len(s.EventsApart), len(s.Events)):]
 	for i := range consecutive {
-		if e := &consecutive[i]; e.Key == l.ID.Key && (len(l.History) == 0 || e.At.Before(l.History[0].At)) {
-			events = append(events, *e)
+		switch e := &consecutive[i]; {
+		case e.Key != l.ID.Key:
+		case len(l.History) == 0 || e.At.Before(l.History[0].At):
+			older = append(older, *e)
+		case e.At.After(l.History[len(l.History)-1].At):
+			newer = append(newer, *e)
 		}
 	}
-	return append(events, l.History...)
+	return slices.Concat(older, l.History, newer)
 }
 
 // endStaleHolds ends the holds that the last sample saw running, if the lock is no longer known to be held.

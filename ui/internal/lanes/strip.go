@@ -89,7 +89,7 @@ func (c *Chart) overviewRows(w window) []*row {
 	second.continues, second.labelTone = true, Warning
 	second.paintHolds(tails)
 	for _, wait := range c.Waits {
-		main.fill(wait.Period, cell{symbol: waiting, tone: Dim})
+		main.paintWait(wait.Period)
 	}
 	for _, h := range holds {
 		second.paintWork(h)

@@ -2,7 +2,6 @@ package lanes
 
 import (
 	"slices"
-	"time"
 
 	"dlock/ui/text"
 )
@@ -100,21 +99,40 @@ type legendEntry struct {
 }
 
 // legendOf explains the symbols in some rows, except where a row's label does that.
-func legendOf(rows []*row, ascii bool, pollInterval time.Duration) (entries []legendEntry) {
+func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 	var used [symbolCount]bool
 	for _, r := range rows {
-		for _, c := range r.cells {
-			used[c.symbol] = used[c.symbol] || c.text == "" && !r.selfExplanatory
+		for _, one := range r.cells {
+			used[one.symbol] = used[one.symbol] || one.text == "" && !r.selfExplanatory
 		}
 	}
 	used[expiredByDesign] = used[expiredByDesign] && !used[expired] // they look the same, and the weaker claim holds for both
 	for _, s := range legendOrder {
+		meaning := symbols[s].meaning
+		if s == expired && c.alwaysExpired() {
+			meaning = "expired each time, no release seen"
+		}
 		if used[s] {
-			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: symbols[s].tone}, symbols[s].meaning})
+			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: symbols[s].tone}, meaning})
 		}
 	}
-	if pollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
-		entries = append(entries, legendEntry{meaning: "(holds under " + lengthText(pollInterval) + " may be missing)"})
+	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
+		entries = append(entries, legendEntry{meaning: "(holds under " + lengthText(c.PollInterval) + " may be missing)"})
 	}
 	return entries
+}
+
+// alwaysExpired reports whether several holds have ended, and all in the same way as a key that is meant to expire.
+func (c *Chart) alwaysExpired() bool {
+	n := 0
+	for i := range c.Holds {
+		switch c.Holds[i].Ending {
+		case StillHeld:
+		case Expired, ExpiredByDesign:
+			n++
+		default:
+			return false
+		}
+	}
+	return n > 1
 }

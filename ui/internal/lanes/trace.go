@@ -97,8 +97,21 @@ func (c *Chart) addTraced(polled []sighting, t *inspect.Traced) {
 		matched[i] = true
 		c.Holds[i].complete(p.Hold)
 	}
+	c.addTracedWaits(t)
+}
+
+// addTracedWaits counts the waiters only since the last acquisition. Those that have had the lock since are
+// not listed, so earlier counts would show any queue as growing.
+func (c *Chart) addTracedWaits(t *inspect.Traced) {
+	var acquired time.Time
+	if n := len(t.Holds); n > 0 && t.Holds[n-1].StartSeen {
+		acquired = t.Holds[n-1].Start
+	}
 	for _, w := range t.Waits {
-		c.Waits = append(c.Waits, Wait{Period{w.First, w.Last}, hostOf(w.Addr), w.Count})
+		c.Waits = append(c.Waits, Wait{Period: Period{w.First, w.Last}, Holder: hostOf(w.Addr)})
+		if w.Count > 0 {
+			c.Waits = append(c.Waits, Wait{Period: Period{earlier(later(w.First, acquired), w.Last), w.Last}, Count: w.Count})
+		}
 	}
 }
 
@@ -138,9 +151,6 @@ func (h *Hold) complete(polled Hold) {
 func (c *Chart) addVerdict(l *inspect.Lock) {
 	status := l.Status()
 	c.Shared = l.Shared
-	if !c.Shared {
-		c.endAtNext()
-	}
 	blocks := status.Name == inspect.StatusBlocking || status.Name == inspect.StatusDeadlock
 	c.Congested = blocks || status.Name == inspect.StatusConvoy
 	for i := range c.Holds {

@@ -21,6 +21,9 @@ func (l Lock) Traced() *inspect.Traced {
 		if w.Certainty == Certain {
 			wait.Count = w.Count
 		}
+		if w.Certainty == Certain && w.retrying {
+			wait.Last = l.At
+		}
 		if len(t.Waits) < mostWaits {
 			t.Waits = append(t.Waits, wait)
 		}

@@ -11,7 +11,7 @@ var laneStyles = map[lanes.Tone]Style{lanes.Dim: Faint, lanes.Warning: Warning, 
 // Lanes adds a lane chart with its time axis and legend.
 func (pg *Page) Lanes(c lanes.Chart) {
 	// A pipe has no width, and a very wide chart is hard to follow from its labels.
-	const pipeWidth, maxWidth = 100, 120
+	const pipeWidth, maxWidth = 80, 120
 	width := min(pg.Width, maxWidth)
 	if width == 0 {
 		width = pipeWidth

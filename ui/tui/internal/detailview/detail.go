@@ -89,6 +89,9 @@ func (v *View) content(sc *screen.Context, w, h int) []string {
 		p.Gap()
 		p.Add(sc.FindingLines(w, &l.Findings[i], "")...)
 	}
+	facts := sc.NewPage(w)
+	addFacts(facts, words.Facts(&l, sc.Now))
+	p.Block(facts.Lines)
 	if n := len(l.Copies); n > 1 {
 		const gap = 1
 		if boxW := boxWidth(sc, &l); n*(boxW+gap) <= w {
@@ -158,7 +161,6 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	} else if l.Waiters.Known {
 		p.Field("CLIENTS", fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
 	}
-	addFacts(p, words.Facts(l, sc.Now))
 }
 
 // addBeside adds a line with a text after it, or below it where there is no room.

@@ -118,7 +118,7 @@ func (v *View) ttlRow(sc *screen.Context, l *inspect.Lock, w, x int, span time.D
 	if known := slices.DeleteFunc(slices.Clone(values), math.IsNaN); win.Cells < 20 || len(known) < 2 || l.FullTTL <= 0 {
 		return "", false
 	}
-	label := sc.Fit("TTL 0-"+draw.SpanText(max(time.Second, l.FullTTL)), x)
+	label := sc.Fit("TTL 0-"+draw.SpanText((l.FullTTL+time.Second-1).Truncate(time.Second)), x)
 	return draw.NewLine(w).Add(sc.Dim, label).Add(sc.Dim, sc.Spark(values, l.FullTTL.Seconds(), win.Cells)).String(), true
 }
 
