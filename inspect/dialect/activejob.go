@@ -8,6 +8,8 @@ type activeJob struct{ uniqueText }
 
 func (activeJob) Name() string { return "activejob-uniqueness" }
 
+func (activeJob) settings(string) Settings { return Settings{TTL: "lock_ttl"} }
+
 func (activeJob) Patterns() []string { return []string{"activejob_uniqueness:*"} }
 
 func (activeJob) Recognise(e Entry) (Decoded, bool) {

@@ -8,6 +8,8 @@ type asynq struct{ chosenText }
 
 func (asynq) Name() string { return "asynq" }
 
+func (asynq) settings(string) Settings { return Settings{TTL: "the ttl of Unique"} }
+
 func (asynq) Patterns() []string { return []string{"asynq:{*}:unique:*"} }
 
 func (asynq) Recognise(e Entry) (Decoded, bool) {

@@ -13,6 +13,8 @@ type bullMQ struct{ bullJobs }
 
 func (bullMQ) Name() string { return "bullmq" }
 
+func (bullMQ) settings(string) Settings { return Settings{TTL: "lockDuration"} }
+
 func (bullMQ) Patterns() []string { return []string{"bull:*:lock", "{bull}:*:lock"} }
 
 func (bullMQ) Recognise(e Entry) (Decoded, bool) {
@@ -133,6 +135,8 @@ func (j bullRun) decode(e Entry) Decoded {
 type bull struct{ bullJobs }
 
 func (bull) Name() string { return "bull" }
+
+func (bull) settings(string) Settings { return Settings{TTL: "lockDuration"} }
 
 func (bull) Patterns() []string { return bullMQ{}.Patterns() }
 

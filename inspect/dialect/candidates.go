@@ -12,7 +12,10 @@ type shared struct {
 	chosenText
 	name   string
 	habits Habits
+	names  Settings
 }
+
+func (s shared) settings(string) Settings { return s.names }
 
 func (s shared) Name() string { return s.name }
 

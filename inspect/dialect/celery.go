@@ -6,6 +6,8 @@ type celeryOnce struct{ uniqueText }
 
 func (celeryOnce) Name() string { return "celery-once" }
 
+func (celeryOnce) settings(string) Settings { return Settings{TTL: "once['timeout']"} }
+
 func (celeryOnce) Patterns() []string { return []string{"qo_*"} }
 
 func (celeryOnce) Recognise(e Entry) (Decoded, bool) {
@@ -23,6 +25,8 @@ func (celeryOnce) Recognise(e Entry) (Decoded, bool) {
 type celerySingleton struct{ chosenText }
 
 func (celerySingleton) Name() string { return "celery-singleton" }
+
+func (celerySingleton) settings(string) Settings { return Settings{TTL: "lock_expiry"} }
 
 func (celerySingleton) Patterns() []string { return []string{"SINGLETONLOCK_*"} }
 

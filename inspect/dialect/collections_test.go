@@ -189,7 +189,7 @@ var collectionExamples = []example{
 	{"up to version 8", bag(vDigest+":LOCKED", "hash", vJob, "1796118050.5"), "sidekiq-unique-jobs",
 		ofSidekiq(Certain, Holder{Token: vJob, Since: time.UnixMilli(1_796_118_050_500), Count: 1})},
 	{"from version 9", bag(vDigest+":RUN:LOCKED", "hash", vJob, vJob9), "sidekiq-unique-jobs",
-		ofSidekiq(Certain, Holder{Token: vJob, Owner: "ReportJob", Since: time.UnixMilli(1_796_118_050_500), Count: 1})},
+		byWorker(ofSidekiq(Certain, Holder{Token: vJob, Owner: "ReportJob", Since: time.UnixMilli(1_796_118_050_500), Count: 1}))},
 	{"another prefix", bag("app:0f8fad5bd9cb469fa16570867728950e:LOCKED", "hash", vJob, "1796118050"), "sidekiq-unique-jobs",
 		ofSidekiq(Likely, Holder{Token: vJob, Since: time.Unix(1_796_118_050, 0), Count: 1})},
 	{"no digest", bag("uniquejobs:x:LOCKED", "hash", vJob, "1796118050"), Unknown, nothing},
@@ -434,4 +434,10 @@ func TestRedissonReadersWithoutALease(t *testing.T) {
 			t.Errorf("%s: %q", tt.name, got)
 		}
 	}
+}
+
+// byWorker is the lock that a job acquires when it begins to run.
+func byWorker(d Decoded) Decoded {
+	d.Habits.Enqueued = false
+	return d
 }

@@ -119,7 +119,7 @@ var dialects = []library{
 	nodeRedlock{}, redlockPHP{}, rslock{},
 	// Known by name only.
 	shared{name: "pottery"},
-	shared{name: "django-redis", habits: Habits{Endless: true}},
+	shared{name: "django-redis", habits: Habits{Endless: true}, names: redisPy{}.settings("")},
 	shared{name: "aioredlock", habits: Habits{Renews: 6 * time.Second, Recreates: true}},
 	shared{name: "redlock-rb", habits: Habits{Recreates: true}},
 	shared{name: "stackexchange.redis"},

@@ -114,6 +114,9 @@ func docHabits(d Dialect) string {
 			out = append(out, habit.word)
 		}
 	}
+	if s := SettingsOf(d.Name(), ""); s.TTL != "" {
+		out = append(out, "TTL setting: "+s.TTL)
+	}
 	if out == nil {
 		return "–"
 	}

@@ -33,12 +33,22 @@ var laravelNames = []struct {
 	part   string
 	kind   string
 	habits Habits
+	ttl    string // the setting
 }{
-	{"laravel_unique_job:", Job, Habits{Endless: true, Enqueued: true, Careless: true}},
-	{"laravel-queue-overlap:", Job, Habits{Endless: true}},
-	{"illuminate:cache:flexible:lock:", Mutex, Habits{Endless: true}},
-	{"framework/command-", Job, Habits{Careless: true}},
-	{laravelSchedule, Job, Habits{Careless: true}},
+	{"laravel_unique_job:", Job, Habits{Endless: true, Enqueued: true, Careless: true}, "uniqueFor"},
+	{"laravel-queue-overlap:", Job, Habits{Endless: true}, "expireAfter"},
+	{"illuminate:cache:flexible:lock:", Mutex, Habits{Endless: true}, ""},
+	{"framework/command-", Job, Habits{Careless: true}, ""},
+	{laravelSchedule, Job, Habits{Careless: true}, "the minutes of withoutOverlapping"},
+}
+
+func (laravel) settings(key string) Settings {
+	for _, n := range laravelNames {
+		if strings.Contains(key, n.part) {
+			return Settings{TTL: n.ttl}
+		}
+	}
+	return Settings{TTL: "the seconds of Cache::lock", ForceRelease: "forceRelease()"}
 }
 
 func (laravel) Recognise(e Entry) (Decoded, bool) {

@@ -24,6 +24,10 @@ const (
 
 func (pythonRedisLock) Name() string { return "python-redis-lock" }
 
+func (pythonRedisLock) settings(string) Settings {
+	return Settings{TTL: "expire", Renew: "pass auto_renewal=True", ForceRelease: "reset()"}
+}
+
 func (pythonRedisLock) Patterns() []string { return []string{pythonRedisLockPrefix + "*"} }
 
 // Recognise wants letters of either case in the 24 characters, which random

@@ -11,6 +11,8 @@ type redbeat struct{ uniqueText }
 
 func (redbeat) Name() string { return "redbeat" }
 
+func (redbeat) settings(string) Settings { return Settings{TTL: "redbeat_lock_timeout"} }
+
 func (redbeat) Patterns() []string { return []string{"redbeat::lock"} }
 
 var redbeatHabits = Habits{

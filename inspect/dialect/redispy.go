@@ -8,6 +8,10 @@ type redisPy struct{ uniqueText }
 
 func (redisPy) Name() string { return "redis-py" }
 
+func (redisPy) settings(string) Settings {
+	return Settings{TTL: "timeout", Renew: "call reacquire() while the work runs"}
+}
+
 func (redisPy) usual() Habits { return Habits{Endless: true} }
 
 func (r redisPy) Recognise(e Entry) (Decoded, bool) {

@@ -15,6 +15,8 @@ type redisSemaphore struct{ repeating }
 
 func (redisSemaphore) Name() string { return "redis-semaphore" }
 
+func (redisSemaphore) settings(string) Settings { return Settings{TTL: "lockTimeout"} }
+
 func (redisSemaphore) Patterns() []string { return []string{"mutex:*", "semaphore:*"} }
 
 // The library throws from a timer, where the application cannot catch the error.

@@ -17,6 +17,13 @@ type redisson struct{}
 
 func (redisson) Name() string { return "redisson" }
 
+func (redisson) settings(string) Settings {
+	return Settings{
+		TTL: "leaseTime", RenewedTTL: "lockWatchdogTimeout", DefaultRenewedTTL: 30 * time.Second,
+		Renew: "omit leaseTime, so that the watchdog renews the lock", ForceRelease: "forceUnlock()",
+	}
+}
+
 func (redisson) Patterns() []string { return nil }
 
 // redissonHabits are those of a lock that was taken without a lease of its

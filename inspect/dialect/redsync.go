@@ -6,6 +6,10 @@ type redsync struct{ uniqueText }
 
 func (redsync) Name() string { return "redsync" }
 
+func (redsync) settings(string) Settings {
+	return Settings{TTL: "WithExpiry", Renew: "call Extend while the work runs"}
+}
+
 func (redsync) Recognise(e Entry) (Decoded, bool) {
 	if !isBase64(e.text(), 16) {
 		return Decoded{}, false

@@ -17,6 +17,8 @@ type rueidislock struct {
 
 func (r rueidislock) Name() string { return r.name }
 
+func (rueidislock) settings(string) Settings { return Settings{TTL: "KeyValidity"} }
+
 func (r rueidislock) Patterns() []string { return []string{r.name + ":*"} }
 
 func (r rueidislock) usual() Habits {

@@ -23,12 +23,15 @@ const (
 	sidekiqQueued = ":QUEUED"
 	sidekiqPrimed = ":PRIMED"
 	sidekiqInfo   = ":INFO"
+	sidekiqRun    = ":RUN" // ends the digest of a lock that the worker acquires
 
 	sidekiqDigests  = "uniquejobs:digests"
 	sidekiqExpiring = "uniquejobs:expiring_digests"
 )
 
 func (sidekiqUniqueJobs) Name() string { return "sidekiq-unique-jobs" }
+
+func (sidekiqUniqueJobs) settings(string) Settings { return Settings{TTL: "lock_ttl"} }
 
 func (sidekiqUniqueJobs) Patterns() []string { return []string{sidekiqPrefix + "*" + sidekiqLocked} }
 
@@ -38,7 +41,7 @@ func (sidekiqUniqueJobs) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := Decoded{Confidence: Likely, Kind: Job, Habits: Habits{
-		Endless: true, Enqueued: true,
+		Endless: true, Enqueued: !strings.HasSuffix(digest, sidekiqRun),
 		Consequence: "a second job of the same kind can be queued while the first is still there",
 	}}
 	if strings.HasPrefix(digest, sidekiqPrefix) {
@@ -69,7 +72,7 @@ func (sidekiqUniqueJobs) Recognise(e Entry) (Decoded, bool) {
 // isSidekiqDigest reports prefix:hash, and that of a job which locks while it
 // runs.
 func isSidekiqDigest(s string) bool {
-	s = strings.TrimSuffix(s, ":RUN")
+	s = strings.TrimSuffix(s, sidekiqRun)
 	at := strings.LastIndexByte(s, ':')
 	return at > 0 && (isHex(s[at+1:], 32) || isHex(s[at+1:], 64))
 }

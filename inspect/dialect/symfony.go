@@ -17,6 +17,10 @@ const symfonyMark = "__write__"
 
 func (symfony) Name() string { return "symfony" }
 
+func (symfony) settings(string) Settings {
+	return Settings{TTL: "the ttl of createLock", Renew: "call refresh() while the work runs"}
+}
+
 func (symfony) Patterns() []string { return nil }
 
 func (symfony) Recognise(e Entry) (Decoded, bool) {
