@@ -1,6 +1,8 @@
 package trace
 
 import (
+	"time"
+
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
@@ -14,7 +16,9 @@ func (l *lock) classify(value string, o *op) {
 	}
 	s := evidence.Sample{Presence: evidence.Present, Never: o.until == never, Life: o.until - o.at}
 	s.Reading = evidence.Decode(dialect.Text(l.key, value), *l.formats)
-	l.format, l.library = new(s.Identify(l.formats, l.key, 0).Is), s.Reading.Recognised().Habits
+	l.format = new(s.Identify(l.formats, l.key, 0).Is)
+	l.library.recognise(s.Reading.Recognised().Decoded)
+	l.library.uniqueTokens = l.library.decoded.Confidence == dialect.Certain && !s.Reading.Repeats(value)
 	if l.Libraries != nil {
 		l.identity = l.format
 	}
@@ -62,6 +66,10 @@ type group struct {
 	pooled         bool
 	// releasesUnheld says that clients also release what they do not hold: twice, or after a failed attempt.
 	releasesUnheld bool
+	// checkedReleases counts the releases that compared a unique token, and plainReleases those by DEL.
+	checkedReleases, plainReleases int
+	// renewedTTL is the TTL that the latest renewal set.
+	renewedTTL time.Duration
 }
 
 // groupOf returns the group of a key. Beyond a bound, each further key has its own.
@@ -90,5 +98,8 @@ func (l *lock) meantToBeReleased(h Hold) bool {
 	if h.Ending != Expired { // its duration then says nothing about its TTL
 		h.Ending, h.StartSeen = Expired, false
 	}
+	// A job's lock is exempt since its strategy may be to let it expire, also in a group whose other jobs release.
+	// One key has one strategy, so a release of this key removes that doubt.
+	h.Enqueued = h.Enqueued && l.ownReleases == 0
 	return holds.ExpiryIsAlarm(l.traceOf(l.db).Group(l.key), h)
 }

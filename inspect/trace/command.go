@@ -15,6 +15,7 @@ type opKind uint8
 const (
 	opNone      opKind = iota
 	opGet              // the value was read outside a script
+	opCheck            // a client asked outside a script whether a collection has its token
 	opSleep            // a client blocks on the lock's signal list
 	opMiss             // a script read the token and wrote nothing
 	opRefused          // a script found the lock taken
@@ -87,6 +88,10 @@ func effectOf(at instant, name string, args []string) effect {
 		return effect{kind: opDelete}
 	case is("incr", "incrby", "incrbyfloat", "decr", "decrby", "append"):
 		return effect{kind: opData}
+	case is("hexists") && n == 1:
+		return effect{kind: opCheck, value: &args[0], member: true}
+	case is("hexists"):
+		return effect{kind: opGet}
 	case n == 0:
 	case is("set"):
 		return effectOfSet(at, args)
@@ -140,7 +145,7 @@ func keyStep(name string) int {
 		return 2
 	case "get", "set", "setnx", "setex", "psetex", "expire", "pexpire", "expireat", "pexpireat", "delex", "delifeq",
 		"incr", "incrby", "incrbyfloat", "decr", "decrby", "append", "getset", "getdel", "getex", "setrange",
-		"persist", "move", "restore", "restore-asking", "hdel", "zrem":
+		"persist", "move", "restore", "restore-asking", "hdel", "zrem", "hexists":
 		return -1
 	}
 	return 0

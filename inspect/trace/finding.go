@@ -29,16 +29,6 @@ func (f Finding) AlarmSeverity() string {
 	return f.Severity
 }
 
-// The advice that several rules give.
-const (
-	releaseFix        = "Store a random token, and release with a script that deletes the key only if it still has that token."
-	foreignReleaseFix = releaseFix + " Release only after a successful attempt."
-	foreignRenewalFix = "Renew with a script that sets the TTL only if the key still has your token."
-	acquireFix        = "Acquire with one command: SET key token NX PX ttl."
-	renewalFix        = "Renew the lock well before it expires and stop the work if that fails, or raise the TTL."
-	fencingFix        = " Use a fencing token if two holders must never both write."
-)
-
 // basis is what a finding rests on, and so what else can explain it.
 type basis uint8
 
@@ -51,6 +41,10 @@ const (
 
 // reportHold notes the incident of a hold, which counts once however much evidence follows.
 func (l *lock) reportHold(h *hold, id string, b basis, confidence Confidence, o *op, weight time.Duration) *Finding {
+	if h.reported == unreported {
+		h.reported = l.reportedBefore(h)
+	}
+	l.explain(h.token.String())
 	b = max(b, h.reported)
 	if i := l.findingOf(id, h.reported); i >= 0 && b != h.reported {
 		l.findings[i].Count--
@@ -62,6 +56,16 @@ func (l *lock) reportHold(h *hold, id string, b basis, confidence Confidence, o 
 		f.hold = l.observation(h)
 	}
 	return f
+}
+
+// reportedBefore returns the basis on which another copy of a hold was reported. Overlapping input has a hold twice.
+func (l *lock) reportedBefore(h *hold) basis {
+	for _, other := range l.history {
+		if other.reported != unreported && other.token == h.token && other.until == h.until && other.state == h.state {
+			return other.reported
+		}
+	}
+	return unreported
 }
 
 func (l *lock) findingOf(id string, b basis) int {
@@ -76,6 +80,7 @@ func (l *lock) report(id string, b basis, confidence Confidence, o *op, weight t
 		i, l.findings = len(l.findings), append(l.findings, Finding{ID: id, DB: l.db, Key: l.key, Severity: SeverityOf(id), basis: b})
 	}
 	f := &l.findings[i]
+	f.sightings++
 	if fresh || f.Count == 0 {
 		f.Count++
 	}
@@ -90,6 +95,13 @@ func (l *lock) report(id string, b basis, confidence Confidence, o *op, weight t
 		f.Clients = []string{o.client.addr}
 	}
 	return f
+}
+
+// firstTime sets the flag of an incident, and reports whether it is still to be counted.
+func firstTime(counted *bool) bool {
+	first := !*counted
+	*counted = true
+	return first
 }
 
 func (f *Finding) step(at instant, c client, text string) {
@@ -124,6 +136,13 @@ func (f *Finding) describeHold(h *hold, sender client) {
 	}
 }
 
+// describeSuccessor adds how a later hold began. Its renewals are no part of the incident.
+func (f *Finding) describeSuccessor(h *hold) {
+	asAcquired := *h
+	asAcquired.renewed = false
+	f.describeHold(&asAcquired, h.client)
+}
+
 // describeChange adds how the lock went from the sender of o to its present holder.
 func (f *Finding) describeChange(former, current *hold, o *op, action string) {
 	f.describeHold(former, o.client)
@@ -145,44 +164,84 @@ func brief(d time.Duration) string {
 	return d.Round(10 * time.Millisecond).String()
 }
 
-// credible returns the findings that the key's other commands do not explain.
-func (l *lock) credible() (all []Finding) {
-	const pattern = 3 // a single suspected incident is more often a coincidence
-	if len(l.findings) == 0 || !l.isLock() {
-		return nil
-	}
+// credibility is what a key's other commands say about its findings.
+type credibility struct {
+	// certain says that the key is a lock, and ownValue that the application has chosen its value.
+	certain, ownValue bool
+	// handsOver says that the key is usually deleted by another host than the one that acquired it.
+	handsOver bool
+}
+
+func (l *lock) credibility() credibility {
 	// After one foreign release, each DEL may remove the next holder's lock, which looks like a handover.
 	const cascade = 20
-	handsOver := pattern*l.handovers > l.ownReleases && l.handovers > cascade*l.deletedTwice
 	// Caches and sessions get repeated SET NX too, and scripts check and delete one-time codes.
 	byUse := l.checked && (l.retries.contended || l.renewed) || l.group.checked && !dialect.NamedLikeData(l.key)
 	// A key that only its library's format shows to be a lock has the value that the library chose.
 	byFormat := l.format != nil && *l.format == dialect.Lock && !dialect.SaysLock(l.key)
-	certain, ownValue := byUse || l.looksLikeLock(), byUse || l.IsLock(l.key) && !byFormat
+	return credibility{
+		certain:   byUse || l.looksLikeLock(),
+		ownValue:  byUse || l.IsLock(l.key) && !byFormat,
+		handsOver: pattern*l.handovers > l.ownReleases && l.handovers > cascade*l.deletedTwice,
+	}
+}
+
+// pattern is how often something must be seen. A single suspected incident is more often a coincidence.
+const pattern = 3
+
+// credible returns the findings that the key's other commands do not explain.
+func (l *lock) credible() (all []Finding) {
+	if len(l.findings) == 0 || !l.isLock() {
+		return nil
+	}
+	c := l.credibility()
 	for _, f := range l.findings {
-		nearTTL, constant, deadlock := f.ID == evidence.FindingNearTTL, f.ID == evidence.FindingConstantValue, f.ID == evidence.FindingDeadlock
-		conflict := f.ID == IDOverrun || f.ID == evidence.FindingForeignRelease
-		aboutHolders := conflict || f.ID == IDLost || deadlock || nearTTL || constant
-		unconfirmedConflict := conflict && f.Confidence < Confirmed
-		switch {
-		case f.Count == 0, nearTTL && l.renewed, constant && !ownValue, aboutHolders && l.isFlag():
-		case handsOver && (constant || nearTTL || unconfirmedConflict):
-		case f.basis == byOutcome && (!certain || !l.meantToBeReleased(f.hold)):
-		case f.basis == byStrayRelease && (!certain || l.group.releasesUnheld):
-		case f.basis == byCommand && f.Confidence == Suspected && !deadlock && f.Count < pattern:
-		default:
-			if (f.ID == evidence.FindingNonAtomicAcquire || f.ID == evidence.FindingNonAtomicRelease) && l.input == anyCapture {
-				f.Confidence = Suspected
-				f.Summary += " The capture seems to be filtered, so a MULTI around them may be missing."
-			} else if !certain {
-				f.Confidence = Suspected
-			} else if f.ID == IDLost && l.input == anyCapture { // the filter may have dropped a script's DEL
-				f.Confidence = min(f.Confidence, Likely)
-			}
-			all = merge(all, f)
+		if f.Count > 0 && !l.isIdiom(f, c) && !l.lacksEvidence(f, c) {
+			all = merge(all, l.graded(f, c))
 		}
 	}
 	return all
+}
+
+// isIdiom reports whether the way in which clients use the key explains a finding.
+func (l *lock) isIdiom(f Finding, c credibility) bool {
+	switch f.ID {
+	case evidence.FindingNearTTL:
+		return l.renewed || c.handsOver || l.isFlag()
+	case evidence.FindingConstantValue:
+		return !c.ownValue || c.handsOver || l.isFlag()
+	case IDOverrun, evidence.FindingForeignRelease:
+		return c.handsOver && f.Confidence < Confirmed || l.isFlag()
+	case IDLost, evidence.FindingDeadlock:
+		return l.isFlag()
+	}
+	return false
+}
+
+// lacksEvidence reports whether a finding needs more than its basis, and does not have that.
+func (l *lock) lacksEvidence(f Finding, c credibility) bool {
+	switch f.basis {
+	case byOutcome:
+		return !c.certain || !l.meantToBeReleased(f.hold)
+	case byStrayRelease:
+		return !c.certain || l.group.releasesUnheld
+	}
+	return f.Confidence == Suspected && f.ID != evidence.FindingDeadlock && f.sightings < pattern
+}
+
+// graded lowers a finding's confidence by the doubts about the key and the input.
+func (l *lock) graded(f Finding, c credibility) Finding {
+	mayBeFiltered := l.input == anyCapture
+	switch {
+	case mayBeFiltered && (f.ID == evidence.FindingNonAtomicAcquire || f.ID == evidence.FindingNonAtomicRelease):
+		f.Confidence = Suspected
+		f.Summary += " The capture seems to be filtered, so a MULTI around them may be missing."
+	case !c.certain:
+		f.Confidence = Suspected
+	case mayBeFiltered && f.ID == IDLost: // the filter may have dropped a script's DEL
+		f.Confidence = min(f.Confidence, Likely)
+	}
+	return f
 }
 
 // merge adds a finding to a list, or to its entry for the same bug and lock.

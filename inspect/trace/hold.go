@@ -14,6 +14,7 @@ import (
 //   - Its ending is zero exactly in the state StillHeld, and such a hold is in lock.holds.
 //   - A hold that is Released or Unknown is not in lock.holds. One that ended otherwise stays there
 //     while its client may still act as the holder.
+//   - A release by DEL is only presumed, and [lock.reportRemoval] may correct it to Deleted.
 type hold struct {
 	token token
 	// alias is the token as it was read, if a library stores more than the token.
@@ -23,6 +24,9 @@ type hold struct {
 	evidence string
 	at       instant
 	passedOn bool
+	// worker is the client that runs a queued job, as it showed at workerAt. The hold's client only queued it.
+	worker   client
+	workerAt instant
 
 	start     instant // or when it was first seen
 	startSeen bool
@@ -42,8 +46,10 @@ type hold struct {
 	cycle      *cycle
 	waitsFor   *lock // in that cycle
 	reported   basis // of its finding so far
-	connection holds.Connection
-	refusals   holds.Attempts // set when it ends; see lock.refusals
+	// These incidents of the hold were counted: its client waited in a cycle, or extended a later hold.
+	deadlocked, renewedOther bool
+	connection               holds.Connection
+	refusals                 holds.Attempts // set when it ends; see lock.refusals
 	// entry is its place in the record of holds, and recorded what that was last told.
 	entry    *holds.Record
 	recorded Hold
@@ -64,6 +70,9 @@ type ending struct {
 	// the finding about its DEL so far. Each is 0 if there is none.
 	refused instant
 	blamed  Confidence
+	// first is the hold whose removal led to this DEL: its client went on to release, and met the next
+	// holder's lock, and so on. It is nil if this DEL was the first.
+	first *hold
 	// In the state Lost: the cause, and when a command showed it. Only the time of a flush is known.
 	cause   lossCause
 	noticed instant
@@ -152,7 +161,7 @@ func (l *lock) drop(meets func(*hold) bool) {
 		h.next = nil
 		if h.stored() {
 			l.end(h, ending{state: Unknown, ended: max(h.start, l.table.period.now)})
-			l.noteEarlyEnd(h.token.String())
+			l.explain(h.token.String())
 		}
 		return true
 	})

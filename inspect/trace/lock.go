@@ -37,9 +37,9 @@ type lock struct {
 	*table
 	lockID
 	group    *group
-	format   *dialect.What  // nil until a value was classified
-	library  dialect.Habits // of that value
-	identity *dialect.What  // the same, or nil if the caller decides what is a lock
+	format   *dialect.What // nil until a value was classified
+	identity *dialect.What // the same, or nil if the caller decides what is a lock
+	library  library
 
 	// period is the number of the period to which the state belongs.
 	period  int
@@ -59,6 +59,8 @@ type lock struct {
 	readAt instant
 	// released is the last hold that its client gave up.
 	released *hold
+	// presumed has the latest holds that ended with a DEL which was taken as their client's release.
+	presumed []*hold
 
 	habits
 	counts
@@ -93,6 +95,7 @@ type habits struct {
 	ttl        time.Duration // of the last attempt
 	// strayReleases counts the failed releases of holds that were not seen.
 	strayReleases int
+	lastStray     uint64 // the token of the last
 	// shared is a token that several hosts have tried to store, and names are the first few words.
 	shared uint64
 	names  []uint64
@@ -100,7 +103,7 @@ type habits struct {
 
 // unique reports whether a token identifies one client.
 func (l *lock) unique(t token) bool {
-	return t.hash != l.shared && (t.class == random || t.class == word && l.storesNames())
+	return t.hash != l.shared && (t.class == random || t.class == word && (l.storesNames() || l.library.uniqueTokens))
 }
 
 // storesNames reports whether so many words were written that each client must have its own.
@@ -181,6 +184,10 @@ func (l *lock) apply(o *op) {
 	case opGet:
 		l.reader, l.readAt = o.client, o.at
 		l.checkLateRead(o)
+		l.checkVictimRead(o)
+		return
+	case opCheck:
+		l.checkOwnership(o)
 		return
 	case opSleep:
 		l.sleep(o)
@@ -226,6 +233,7 @@ func (l *lock) apply(o *op) {
 func (l *lock) forget() {
 	l.content, l.vacant = unknown, 0
 	l.drop(func(*hold) bool { return true })
+	l.presumed = nil
 	for _, w := range l.waits {
 		w.decide()
 		w.period = 0
@@ -366,8 +374,8 @@ func (l *lock) store(o *op) {
 	case h != nil && h.stored() && (o.kind != opTake || !h.unverified):
 	case o.kind == opTake, free && (h == nil || h.ended < o.at-edge), w != nil && w.script != nil && w.script == o.script,
 		o.script != nil && o.script.acquires && otherToken:
-		if o.script != nil && o.kind == opStore {
-			o.script.acquires = true
+		if o.script != nil {
+			o.script.noteAcquisition(o.kind)
 		}
 		l.promote(l.addAttempt(o), proven, o.member)
 		l.decideWaits()
@@ -436,8 +444,8 @@ func (l *lock) prove(o *op) *hold {
 }
 
 func (l *lock) renew(h *hold, o *op) {
-	if o.script != nil && o.script.purpose < renews {
-		o.script.purpose = renews
+	if s := o.script; s != nil && (s.purpose < renews || s.ambiguous && o.kind != opRenew) {
+		s.purpose, s.ambiguous = renews, false
 	}
 	l.setExpiry(h, o)
 	if o.kind != opStore && !o.member && !l.unique(h.token) {
@@ -466,6 +474,9 @@ func (l *lock) setExpiry(h *hold, o *op) {
 			}
 		}
 		l.renewed, h.renewed = true, true
+		if h.until != 0 && o.at-h.start > prompt {
+			l.group.renewedTTL = o.until - o.at
+		}
 	} else if o.until < h.until-prompt && h.until != never && o.at-h.start > prompt {
 		l.shorten(h, o)
 	}
@@ -483,10 +494,11 @@ func (l *lock) noteCheck() { l.checked, l.group.checked = true, true }
 
 func (l *lock) release(h *hold, o *op) {
 	if o.script != nil && o.kind == opRelease {
-		o.script.purpose, o.script.getsToken = releases, l.carries(o, h.token, h.client)
+		o.script.purpose, o.script.ambiguous, o.script.getsToken = releases, false, l.carries(o, h.token, h.client)
 	}
 	if o.kind != opDelete && h.startSeen && l.unique(h.token) && l.carries(o, h.token, h.client) {
 		l.noteCheck()
+		l.group.checkedReleases++
 	}
 	l.checkMargin(h, o)
 	l.end(h, ending{state: Released, ended: o.at})

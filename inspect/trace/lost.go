@@ -12,9 +12,15 @@ const (
 )
 
 var lossTexts = [...]struct{ summary, fix string }{
-	flushed:     {"The database was flushed while %s held the lock.", "Keep locks in a database that is never flushed."},
-	unexplained: {"The lock vanished while %s held it. The commands do not show why: it was evicted, or a flush or deletion is missing from them.", "Check evicted_keys in INFO, and whether any client flushes the database. An unfiltered capture shows a flush."},
-	interrupted: {"The lock vanished while %s held it. The capture is interrupted there, as by a restart or failover.", "Keep locks on a server with persistence. A failover can still lose one, so use a fencing token if two holders must never both write."},
+	flushed: {"The database was flushed while %s held the lock.", "Keep locks in a database that is never flushed." + fencingFix},
+	unexplained: {
+		"The lock vanished while %s held it. The commands do not show why: it was evicted, or a flush or deletion is missing from them.",
+		"Check evicted_keys in INFO, and whether any client flushes the database. An unfiltered capture shows a flush." + fencingFix,
+	},
+	interrupted: {
+		"The lock vanished while %s held it. The capture is interrupted there, as by a restart or failover.",
+		"Keep locks on a server with persistence. A failover can still lose one, so use a fencing token if two holders must never both write.",
+	},
 }
 
 // flush replays FLUSHDB or FLUSHALL.
@@ -54,12 +60,12 @@ func (l *lock) vanished(h *hold, o *op) bool {
 	return true
 }
 
-// reportLoss reports a lost hold. action is what its client did at o, "" if only the next holder was seen.
-func (l *lock) reportLoss(h *hold, o *op, action string) {
+// reportLoss reports a lost hold. a is what its client did at o.
+func (l *lock) reportLoss(h *hold, o *op, a action) {
 	b, confidence, second := byCommand, h.confidence(), h.next
-	if action == "" && h.reported != byCommand && h.cause == flushed { // tests flush the locks that they leave behind
+	if a == noAction && h.reported != byCommand && h.cause == flushed { // tests flush the locks that they leave behind
 		b, confidence = byOutcome, Suspected
-	} else if action == "" && h.reported != byCommand && l.input != samples { // the line with its release may be missing
+	} else if a == noAction && h.reported != byCommand && l.input != samples { // the line with its release may be missing
 		b, confidence = byOutcome, Likely
 	}
 	overlap := second.overlap(max(h.releasedAt, h.noticed))
@@ -68,21 +74,23 @@ func (l *lock) reportLoss(h *hold, o *op, action string) {
 		return
 	}
 	text := lossTexts[h.cause]
-	f.Summary = fmt.Sprintf(text.summary, h.client.name())
+	holder := h.client.name()
+	if l.library.Enqueued {
+		holder = "a job"
+	}
+	f.Summary = fmt.Sprintf(text.summary, holder)
 	f.describeHold(h, h.client)
 	if h.cause == flushed {
 		f.step(h.ended, h.by, "flushed the database")
 	}
 	if second != nil {
 		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.subject())
-		asAcquired := *second // its renewals are no part of this incident
-		asAcquired.renewed = false
-		f.describeHold(&asAcquired, second.client)
+		f.describeSuccessor(second)
 	}
-	if action != "" {
-		f.step(o.at, o.client, action+", before the TTL was over")
+	if a != noAction {
+		f.step(o.at, o.client, string(a)+", before the TTL was over")
 	} else if h.releasedAt != 0 {
 		f.step(h.releasedAt, h.client, "tried to release it, before the TTL was over")
 	}
-	f.Fix = text.fix + fencingFix
+	f.Fix = text.fix
 }

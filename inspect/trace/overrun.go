@@ -3,93 +3,10 @@ package trace
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/holds"
 )
-
-// missed replays a script that wrote nothing: a failed attempt, release or renewal, or a query.
-func (l *lock) missed(o *op) {
-	s, h, w := o.script, l.holdOf(o), l.waitOf(o)
-	stored := h != nil && h.stored() && !h.expiredBy(o.at)
-	mayHaveMatched := h == nil || h.stored() || h.guessed || h.doubtful
-	looksLikeAttempt := o.timed && s.purpose != releases && !s.neverAcquires && o.tokens[0].class >= word
-	mayCleanUp := w != nil && o.at-w.last <= prompt || l.group.releasesUnheld // after a failed attempt
-	releasesFirstHold := s.purpose == releases && !mayCleanUp && l.isOpen(w) && w == l.waits[0]
-	switch {
-	case o.cut && mayHaveMatched:
-	case o.kind == opRefused && s.purpose != releases, s.acquires && o.timed:
-		l.refuse(o)
-	case stored && o.matched:
-	case stored && h.guessed:
-		l.retract(h)
-		if h.wait != nil {
-			h.wait.decide()
-		}
-	case stored && !h.spansGap() && s.purpose <= queries:
-		s.purpose = queries
-	case s.purpose == queries:
-	case stored && s.purpose != unknownPurpose && l.vanished(h, o):
-		l.content = unknown
-		l.late(h, o)
-	case stored: // it was deleted in a gap
-		l.remove(h)
-		l.content = unknown
-	case h != nil && h.assumed && mayCleanUp:
-		l.remove(h)
-	case h != nil:
-		if h.stored() {
-			l.expire(h)
-		}
-		l.late(h, o)
-	case w != nil && w.script == nil:
-		// No client cleans up a whole TTL after a failed attempt.
-		if l.isOpen(w) && !l.known() && w.until != 0 && o.at > w.until+edge {
-			l.late(l.assumeExpired(w, o.at), o)
-		} else if releasesFirstHold && l.assumeEnded(o.at, ending{state: Lost, cause: unexplained, noticed: o.at}) {
-			l.holds[0].releasedAt = o.at // it is reported if the next holder turns out to be a new one
-		}
-		w.decide()
-		l.group.releasesUnheld = l.group.releasesUnheld || s.purpose == releases && !w.over
-	case l.released != nil && l.carries(o, l.released.token, l.released.client) && w == nil:
-		l.group.releasesUnheld = true
-	case w == nil && s.purpose >= renews && l.checkLateRead(o):
-	case looksLikeAttempt && (w == nil || w.script == s):
-		l.refuse(o)
-	case w == nil && s.purpose == releases:
-		l.strayRelease(o)
-	}
-}
-
-// strayTime is for how long after the start of a replay a hold from before may still be released.
-const strayTime = time.Minute
-
-// NoteEarlyEnd takes a hold that is gone although it was not seen to expire. If its release fails, that is no overrun.
-func (r *Replay) NoteEarlyEnd(tokenHash string) { r.table.noteEarlyEnd(tokenHash) }
-
-func (t *table) noteEarlyEnd(tokenHash string) {
-	if t.period.now-t.period.first <= strayTime && len(t.endedEarly) < maxCached {
-		t.endedEarly = append(t.endedEarly, tokenHash)
-	}
-}
-
-// strayRelease takes a failed release with a token that is not followed. At the start of a replay,
-// that is a hold that has ended before.
-func (l *lock) strayRelease(o *op) {
-	p, t := &l.table.period, o.tokens[0]
-	l.strayReleases++
-	l.noteSign(holds.Upkeep)
-	if t.class != random || o.at-p.first > strayTime || o.at-p.began < prompt/2 || slices.Contains(l.endedEarly, t.String()) {
-		return
-	}
-	if f := l.report(IDOverrun, byStrayRelease, Suspected, o, 0, true); f != nil {
-		f.Summary = o.client.subject() + " tried to release a lock that it no longer held. Its acquisition was not seen: the lock had expired, or another client had deleted it."
-		f.step(o.at, o.client, "release failed")
-		f.Fix = "Leave dlock who running to see how later holds end. If they expire, renew the lock or raise the TTL. If other clients delete them, release with a script that checks the token."
-	}
-}
 
 // checkOutcomes reports the holds that ended without a release, once the next holder is certain.
 func (l *lock) checkOutcomes(now instant) {
@@ -100,10 +17,34 @@ func (l *lock) checkOutcomes(now instant) {
 		case next.token == h.token && l.unique(h.token): // the same client
 		case h.assumed && h.cause == unexplained && (h.releasedAt == 0 || !next.startSeen): // an earlier hold may have refused it
 		case h.state == Lost && next.start < h.until && (!h.doubtful || h.cause != flushed):
-			l.reportLoss(h, &op{at: max(h.noticed, next.start)}, "")
+			l.reportLoss(h, &op{at: max(h.noticed, next.start)}, noAction)
 		case h.state == Expired && h.reported == unreported && !h.doubtful && h.releasedAt == 0 && next.start-h.ended < max(within, h.ttl()):
-			l.reportOverrun(h, &op{at: now, client: h.client}, "", Suspected)
+			l.reportOverrun(h, &op{at: now, client: h.client}, noAction, Suspected)
 		}
+	}
+}
+
+// stillHolds reports whether a command came from a connection that has not yet given up a hold that has ended.
+func (l *lock) stillHolds(h *hold, o *op) bool {
+	return !l.library.Enqueued && h.client.is(o.client) && h.retried < byItsConnection && h.releasedAt == 0 && h.mayAct(o.at)
+}
+
+// checkOwnership replays a client's question whether the lock has its token, as by Redisson's isHeldByCurrentThread.
+// A client that asks about a hold that has ended was still at work.
+func (l *lock) checkOwnership(o *op) {
+	h := l.holdOf(o)
+	if h != nil && l.library.Enqueued && o.client != h.client && h.worker.addr == "" {
+		h.worker, h.workerAt = o.client, o.at
+	}
+	switch {
+	case h == nil, h.state == Deleted:
+		l.checkRemoved(h, o, ownershipCheck)
+	case h.stored(), h.doubtful, h.releasedAt != 0:
+	case l.library.Enqueued && o.client == h.client: // the producer
+	case h.state == Lost:
+		l.reportLoss(h, o, ownershipCheck)
+	default:
+		l.reportOverrun(h, o, ownershipCheck, Likely)
 	}
 }
 
@@ -111,9 +52,9 @@ func (l *lock) checkOutcomes(now instant) {
 // whose hold had expired and been succeeded. That client has not crashed.
 func (l *lock) checkLateRead(o *op) bool {
 	for _, h := range l.holds {
-		if h.state == Expired && h.next != nil && h.client.is(o.client) && h.retried < byItsConnection && h.releasedAt == 0 && h.mayAct(o.at) {
+		if h.state == Expired && h.next != nil && l.stillHolds(h, o) {
 			if h.reported != byCommand {
-				l.reportOverrun(h, o, "read the lock", Likely)
+				l.reportOverrun(h, o, lateRead, Likely)
 			}
 			return true
 		}
@@ -121,93 +62,71 @@ func (l *lock) checkLateRead(o *op) bool {
 	return false
 }
 
-// assumeExpired takes an open attempt as a hold that has expired, and replays those after it.
-func (l *lock) assumeExpired(w *wait, now instant) *hold {
-	h := l.promote(w, guessed, false)
-	l.expire(h)
-	l.content, l.vacant = unknown, h.until
-	l.advance(now)
-	return h
+// overrun is the incident of a hold that expired.
+type overrun struct {
+	hold   *hold
+	second *hold // that began after the expiry, nil if none was seen
+	// overlap is for how long neither was released.
+	overlap time.Duration
+	// action is what the first one's client did at op.
+	action action
+	op     *op
 }
 
-// late takes a failed release or renewal of a hold that has ended.
-func (l *lock) late(h *hold, o *op) {
-	action := [...]string{"release or renewal", "", "renewal", "release"}[o.script.purpose]
-	if o.script.purpose == unknownPurpose && !o.timed {
-		action = "release"
-	}
-	if h.startSeen && l.unique(h.token) {
-		l.noteCheck()
-	}
-	switch confidence := h.confidence(); {
-	case h.state == Deleted && h.assumed:
-		l.reportVictim(h, o, Likely)
-	case h.state == Deleted:
-		l.reportVictim(h, o, Confirmed)
-	case h.state == Lost && h.releasedAt != 0:
-		return
-	case h.state == Lost:
-		l.reportLoss(h, o, action+" failed")
-	case h.script == o.script: // the script that acquires
-	case h.doubtful && (l.group.releasesUnheld || o.at-l.table.period.began < prompt/2): // released in the gap, and again now
-	default:
-		l.reportOverrun(h, o, action+" failed", confidence)
-	}
-	if o.script.purpose != renews { // a release may follow, and shows more of the overlap
-		l.finish(h, o)
-	}
-}
-
-// reportOverrun reports an expired hold. action is what its client did at o, "" if only the next holder was seen.
-func (l *lock) reportOverrun(h *hold, o *op, action string, confidence Confidence) {
-	second, overlap, late := h.next, time.Duration(0), o.at-h.ended
-	if action != "" {
+// reportOverrun reports an expired hold. a is what its client did at o.
+func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
+	in := overrun{hold: h, second: h.next, action: a, op: o}
+	if a != noAction {
 		l.settle(o.at, true)
 		l.reportCycle(h, o)
-		second = h.next
-		if l.current().overlap(o.at) > second.overlap(o.at) {
-			second = l.current()
+		in.second = h.next
+		if l.current().overlap(o.at) > in.second.overlap(o.at) {
+			in.second = l.current()
 		}
-		overlap = second.overlap(o.at)
+		in.overlap = in.second.overlap(o.at)
 	}
 	b := byCommand
 	onlyRead := o.kind == opGet || o.kind == opMiss && l.holdOf(o) != h
-	if second != nil && (confidence == Suspected || onlyRead) {
+	// A worker also checks the lock of a job whose strategy is to let it expire.
+	if in.second != nil && (confidence == Suspected || onlyRead) || l.library.Enqueued && a == ownershipCheck {
 		b = byOutcome
 	}
-	f := l.reportHold(h, IDOverrun, b, confidence, o, overlap+min(late, time.Microsecond/2))
+	f := l.reportHold(h, IDOverrun, b, confidence, o, in.overlap+min(o.at-h.ended, time.Microsecond/2))
 	if f == nil {
 		return
 	}
-	f.Overlap = overlap
+	f.Overlap, f.Fix = in.overlap, l.overrunFix(in)
+	if l.library.Enqueued {
+		f.describeJobOverrun(in)
+	} else {
+		f.describeOverrun(in)
+	}
+}
+
+func (f *Finding) describeOverrun(in overrun) {
+	h, o := in.hold, in.op
 	f.Summary = fmt.Sprintf("The lock expired while %s still used it.", o.client.name())
 	switch {
-	case action == "":
-		f.Summary = ExpirySummary(h.client.addr, second.client.addr)
-	case second == nil:
+	case in.action == noAction:
+		f.Summary = ExpirySummary(h.client.addr, in.second.client.addr)
+	case in.second == nil:
 		f.Summary += " No second holder was seen."
 	default:
-		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", second.client.subject(), brief(overlap))
+		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", in.second.client.subject(), brief(in.overlap))
 	}
 	f.describeHold(h, o.client)
 	f.step(h.ended, client{}, "the lock expired")
-	if second != nil {
-		f.describeHold(second, second.client)
+	if in.second != nil {
+		f.describeSuccessor(in.second)
 	}
-	f.Fix = ExpiryFix
-	if action == "" {
-		return
-	}
-	f.step(o.at, o.client, fmt.Sprintf("%s, %s after the expiry", action, brief(max(0, late))))
-	f.Fix = renewalFix
-	if h.startSeen && !h.renewed {
-		f.Fix = fmt.Sprintf("Renew the lock while the work runs, or raise the TTL to %s or more.", suggestedTTL(o.at-h.start))
-	}
-	f.Fix += fencingFix
+	f.describeLateAction(in)
 }
 
-// ExpiryFix is the advice for an overrun of which only the outcome is known.
-const ExpiryFix = "Search the holder's log around these times for slow work or a crash. " + renewalFix + fencingFix
+func (f *Finding) describeLateAction(in overrun) {
+	if in.action != noAction {
+		f.step(in.op.at, in.op.client, fmt.Sprintf("%s, %s after the expiry", in.action, brief(max(0, in.op.at-in.hold.ended))))
+	}
+}
 
 // ExpirySummary describes an overrun of which only the outcome is known. An unknown address is "".
 func ExpirySummary(holder, next string) string {
@@ -215,22 +134,24 @@ func ExpirySummary(holder, next string) string {
 		cmp.Or(next, "a client"), cmp.Or(holder, "The earlier holder"))
 }
 
-// suggestedTTL leaves room for work that takes three times as long.
-func suggestedTTL(work time.Duration) time.Duration {
-	return (3*work + time.Second - 1).Truncate(time.Second)
-}
-
 // checkMargin reports a hold that was released shortly before its expiry.
 func (l *lock) checkMargin(h *hold, o *op) {
 	ttl, used := h.ttl(), o.at-h.since
-	if ttl <= 0 || used <= ttl/5*4 || !h.startSeen || h.spansGap() || h.client.host != o.client.host {
+	byHolder := h.client.host == o.client.host || l.library.Enqueued
+	if ttl <= 0 || used <= ttl/5*4 || !h.startSeen || h.spansGap() || !byHolder {
 		return
 	}
 	if f := l.report(evidence.FindingNearTTL, byCommand, h.confidence(), o, used, true); f != nil {
-		f.Summary = fmt.Sprintf("%s held the lock for %.0f%% of its TTL without renewing it. Slightly slower work would lose the lock.",
-			o.client.subject(), min(100, 100*used.Seconds()/ttl.Seconds()))
-		f.describeHold(h, o.client)
+		percent := min(100, 100*used.Seconds()/ttl.Seconds())
+		if l.library.Enqueued {
+			f.Summary = fmt.Sprintf("A job was queued or running for %.0f%% of its lock's TTL. A slightly slower one would lose the lock.", percent)
+			f.describeJob(h, "a job")
+		} else {
+			f.Summary = fmt.Sprintf("%s held the lock for %.0f%% of its TTL without renewing it. Slightly slower work would lose the lock.",
+				o.client.subject(), percent)
+			f.describeHold(h, o.client)
+		}
 		f.step(o.at, o.client, fmt.Sprintf("released the lock with %s left", brief(max(0, ttl-used))))
-		f.Fix = fmt.Sprintf("Raise the TTL to %s, or renew the lock while the work runs.", suggestedTTL(used))
+		f.Fix = l.slowWorkFix(used)
 	}
 }

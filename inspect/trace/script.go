@@ -1,10 +1,13 @@
 package trace
 
 import (
+	"cmp"
 	"crypto/sha1"
 	"encoding/hex"
 	"slices"
 	"strings"
+
+	"dlock/inspect/dialect"
 )
 
 // purpose is what a script does when it finds its caller's token.
@@ -24,6 +27,17 @@ type script struct {
 	acquires, neverAcquires bool
 	loaded                  bool // its text was seen
 	getsToken               bool // the arguments of its last release had the stored token
+	// ambiguous says that its text can both write and delete a key, and that no call has shown which it does to the lock.
+	ambiguous bool
+	senders   []string // the libraries that are known to send it
+}
+
+// noteAcquisition takes a call that wrote a free lock. kind is opTake if the commands alone showed that.
+func (s *script) noteAcquisition(kind opKind) {
+	s.acquires = s.acquires || kind == opStore || s.ambiguous
+	if s.ambiguous {
+		s.purpose, s.ambiguous = renews, false
+	}
 }
 
 func (p *parser) namedScript(name string) *script {
@@ -32,7 +46,7 @@ func (p *parser) namedScript(name string) *script {
 		if len(p.scripts) >= maxCached {
 			clear(p.scripts)
 		}
-		s = new(script)
+		s = &script{senders: dialect.SendersOf(name)}
 		if len(name) <= 2*hex.EncodedLen(sha1.Size) {
 			p.scripts[strings.Clone(name)] = s
 		}
@@ -55,7 +69,7 @@ func (p *parser) loadScript(text string) *script {
 	switch {
 	case s.purpose != unknownPurpose:
 	case calls("del", "unlink", "zrem", "hdel"):
-		s.purpose = releases
+		s.purpose, s.ambiguous = releases, !s.neverAcquires
 	case !s.neverAcquires || calls("expire", "pexpire", "expireat", "pexpireat"):
 		s.purpose = renews
 	default:
@@ -93,6 +107,8 @@ type access struct {
 	value  *string // that it wrote, nil for none
 	member string
 	until  instant
+	// collection is the type of the key if the script wrote the member, with memberValue as its value or score.
+	collection, memberValue string
 	// probed says that it tested whether the lock is free, and read that it read the holder.
 	probed, read, readTTL     bool
 	tried, stored, expired    bool
@@ -140,7 +156,7 @@ func (p *parser) scripted(l line, partial bool) (whole bool) {
 		c.state, c.at = damagedCall, l.at
 	}
 	switch l.name {
-	case "getrange", "exists", "ttl", "pttl", "hget", "hexists", "hset", "hincrby", "zscore", "zcount", "zcard", "zadd":
+	case "getrange", "exists", "ttl", "pttl", "hget", "hset", "hincrby", "zscore", "zcount", "zcard", "zadd":
 		step = -1
 	}
 	if step == 0 || c.state == readOnlyCall {
@@ -191,9 +207,15 @@ func (c *call) note(a *access, l line, args []string) {
 		member(0)
 		a.read, c.read = true, true
 	case "hset", "hincrby": // Redisson counts a thread's acquisitions
-		a.stored = member(0) && len(args) > 1 && args[1] == "1" || a.stored
+		if member(0) && len(args) > 1 {
+			a.stored = a.stored || args[1] == "1"
+			a.noteMember("hash", args[0], args[1])
+		}
 	case "zadd":
-		a.stored = member(len(args)-1) || a.stored
+		if n := len(args); member(n-1) && n > 1 {
+			a.stored = true
+			a.noteMember("zset", args[n-1], args[n-2])
+		}
 	case "hdel", "zrem":
 		a.deleted = member(0) || a.deleted
 	default:
@@ -210,6 +232,12 @@ func (c *call) note(a *access, l line, args []string) {
 		default:
 			a.changed = true
 		}
+	}
+}
+
+func (a *access) noteMember(collection, member, value string) {
+	if member == a.member && a.collection == "" && len(value) <= dialect.MaxToken {
+		a.collection, a.memberValue = collection, strings.Clone(value)
 	}
 }
 
@@ -254,45 +282,76 @@ func (p *parser) endCall(cut bool) {
 		return
 	}
 	for i := range c.accesses {
-		a := &c.accesses[i]
-		kind := c.kind(a)
-		if kind == opNone || cut && kind == opRefused {
-			continue
-		}
-		followAs := kind
-		if checkedWrite := kind == opStore && a.read && a.value != nil && a.until != never; checkedWrite {
-			followAs = opTake // as with Spring Integration, whose script reads the key instead of using NX
-		}
-		target := p.table.find(a.db, a.key, followAs)
-		if target == nil {
-			continue
-		}
-		if (c.state == damagedCall || c.client.addr == "" && !c.undo) && target.isLock() {
-			p.unreadable++
-		}
-		o := &op{lock: target, kind: kind, at: c.at, until: a.until, client: c.client, script: c.script, member: a.member != "", atomic: true, matched: a.read && a.readTTL, cut: cut}
-		if kind == opGrant && a.deleted && a.read {
-			o.kind, o.until = opRelease, 0
-			c.findTokens(o)
-			p.emit(o)
-			o = &op{lock: target, kind: kind, at: c.at, until: a.until}
-		}
-		switch {
-		case c.state == damagedCall:
-		case a.value != nil:
-			target.classify(*a.value, o)
-			o.tokens[0] = tokenOf(*a.value)
-			if !c.passed(*a.value) {
-				o.client = client{}
-			}
-		case o.member:
-			o.tokens[0], o.timed = tokenOf(a.member), len(c.args) > 2
-		default:
-			c.findTokens(o)
-		}
-		p.emit(o)
+		p.endAccess(&c.accesses[i], cut)
 	}
 	*c = call{accesses: c.accesses[:0]}
+}
+
+// endAccess emits what the open call did to one key.
+func (p *parser) endAccess(a *access, cut bool) {
+	c := &p.call
+	p.noteJobMember(a)
+	kind := c.kind(a)
+	if kind == opNone || cut && kind == opRefused {
+		return
+	}
+	followAs := kind
+	if checkedWrite := kind == opStore && a.read && a.value != nil && a.until != never; checkedWrite {
+		followAs = opTake // as with Spring Integration, whose script reads the key instead of using NX
+	}
+	target := p.table.find(a.db, a.key, followAs)
+	if target == nil {
+		return
+	}
+	if (c.state == damagedCall || c.client.addr == "" && !c.undo) && target.isLock() {
+		p.unreadable++
+	}
+	o := &op{
+		lock: target, kind: kind, at: c.at, until: a.until, client: c.client, script: c.script,
+		member: a.member != "", atomic: true, matched: a.read && a.readTTL, cut: cut,
+	}
+	if kind == opGrant && a.deleted && a.read {
+		o.kind, o.until = opRelease, 0
+		c.findTokens(o)
+		p.emit(o)
+		o = &op{lock: target, kind: kind, at: c.at, until: a.until}
+	}
+	if c.state != damagedCall {
+		c.setTokens(o, a)
+		target.library.noteScript(c.script)
+	}
+	p.emit(o)
+}
+
+// noteJobMember takes a field with any value as an acquisition, if a library that locks jobs writes it.
+// Commands alone do not tell such a field from data.
+func (p *parser) noteJobMember(a *access) {
+	if a.collection == "" || a.stored || a.deleted || !a.read {
+		return
+	}
+	if d, known := p.table.recogniseMember(a); known && d.Kind == dialect.Job {
+		a.stored, a.probed, a.until = true, true, cmp.Or(a.until, never)
+	}
+}
+
+// setTokens gives an operation the token that the script wrote or compared. The first one written shows the library.
+func (c *call) setTokens(o *op, a *access) {
+	switch l := o.lock; {
+	case a.value != nil:
+		l.classify(*a.value, o)
+		o.tokens[0] = tokenOf(*a.value)
+		if !c.passed(*a.value) {
+			o.client = client{}
+		}
+	case o.member:
+		o.tokens[0], o.timed = tokenOf(a.member), len(c.args) > 2
+		if a.stored && a.collection != "" && l.library.decoded.Library == "" {
+			d, _ := l.recogniseMember(a)
+			l.library.recognise(d)
+		}
+	default:
+		c.findTokens(o)
+	}
 }
 
 // findTokens takes the arguments that are most like a token.

@@ -31,11 +31,12 @@ type table struct {
 	// past has the findings of locks that were dropped, by ID.
 	past   map[string][]Finding
 	groups map[string]*group
-	// endedEarly has the token hashes of holds that ended before their expiry, or may have.
-	endedEarly []string
-	input      input
-	traces     map[int]*holds.Trace // by database
-	offset     time.Duration        // see [Replay.SetOffset]
+	// explained has the token hashes of holds whose failed release is no new incident: they may have ended
+	// before their expiry, or were reported already.
+	explained map[string]bool
+	input     input
+	traces    map[int]*holds.Trace // by database
+	offset    time.Duration        // see [Replay.SetOffset]
 }
 
 // input is the kind of MONITOR output. It only rises.
@@ -55,6 +56,7 @@ func newTable(c Config) table {
 	return table{
 		Config: c, formats: cmp.Or(c.Libraries, new(dialect.Libraries)), locks: make(map[lockID]*lock), waiting: make(map[party]*wait),
 		past: make(map[string][]Finding), groups: make(map[string]*group), traces: make(map[int]*holds.Trace),
+		explained: make(map[string]bool),
 	}
 }
 
@@ -62,7 +64,7 @@ func newTable(c Config) table {
 // is replayed from its first acquisition, or renewal by a script.
 func (t *table) find(db int, key string, kind opKind) *lock {
 	const maxKey = 1024
-	if l := t.locks[lockID{db, key}]; l != nil || kind == opGet || kind == opData || len(key) > maxKey {
+	if l := t.locks[lockID{db, key}]; l != nil || kind == opGet || kind == opCheck || kind == opData || len(key) > maxKey {
 		return l
 	}
 	lockCommand := kind == opTry || kind == opTake || kind == opRenew

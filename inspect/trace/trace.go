@@ -173,7 +173,8 @@ type Times struct {
 }
 
 // Finding is one kind of bug on one lock. Its texts describe the most certain of Count incidents,
-// and among those the worst.
+// and among those the worst. An incident is one hold that overran or was lost, or one removal with the
+// releases that then met other holders' locks, however many commands show it.
 type Finding struct {
 	ID  string // one of [IDs]
 	DB  int
@@ -184,7 +185,8 @@ type Finding struct {
 	Count      int
 	// Last is the time of the latest incident.
 	Last time.Time
-	// Clients has the addresses in the evidence, first that of the client with the bug.
+	// Clients has the addresses in the evidence, first that of the client with the bug. It lacks those
+	// that only queued a job.
 	Clients []string
 	// Overlap is for how long two clients had acquired the lock and neither had released it. It
 	// is 0 if no second holder was seen. The first may have stopped working before its release.
@@ -195,7 +197,9 @@ type Finding struct {
 
 	weight time.Duration // of the described incident
 	basis  basis
-	hold   Hold // of the described incident, for the basis byOutcome
+	// sightings counts the evidence, of which one incident may have much.
+	sightings int
+	hold      Hold // of the described incident, for the basis byOutcome
 }
 
 // Step is one line of evidence. Client is empty for the server, and for an unknown client.

@@ -92,48 +92,117 @@ func blame(former, current *hold, o *op) Confidence {
 
 // delete replays a DEL.
 func (l *lock) delete(o *op) {
+	if l.library.Enqueued {
+		l.finishJob(o)
+		return
+	}
 	sound := l.assumeSender(o)
 	current := l.current()
 	l.checkRead(current, o)
 	former, confidence := l.formerHold(o, current), Confidence(0)
+	var first *hold // see ending.first
 	if former != nil {
 		confidence = blame(former, current, o)
 		if !sound {
 			confidence = Suspected
 		}
-		if former.state != Deleted {
-			l.reportLate(former, o, confidence)
-		} else if current == nil && former.by.host != o.client.host && former.releasedAt == 0 && !l.expiredSince(former) {
-			// The holder releases its lock itself, so the first DEL was no worker's.
-			l.deletedTwice, confidence = l.deletedTwice+1, Likely
-			l.reportVictim(former, o, confidence)
-		} else if current == nil && former.refused != 0 && former.client == o.client {
-			l.reportVictim(former, o, Likely) // two deletions for one acquisition
+		if former.state == Deleted {
+			first = former.firstRemoved()
 		}
-		former.releasedAt = o.at
-		if former.state != Deleted || confidence != 0 {
-			l.finish(former, o)
+		confidence = l.giveUpFormer(former, current, o, confidence)
+	} else {
+		if l.isUnpaired(current, o) {
+			l.countUnpaired(current, o)
 		}
+		first = l.giveUpPresumed(current, o)
 	}
-	if former == nil && l.isUnpaired(current, o) {
-		l.countUnpaired(current, o)
+	if current != nil {
+		if confidence != 0 {
+			l.deleteSuccessor(former, current, o, confidence)
+		} else {
+			l.deleteCurrent(current, o)
+		}
+		l.noteRemoval(current, first, o)
 	}
+	l.deleteUnknown(current, o)
+	l.noteDeleted()
+}
+
+// giveUpFormer takes a DEL as the release of its sender's hold that had ended. It takes and returns the confidence of that.
+func (l *lock) giveUpFormer(former, current *hold, o *op, confidence Confidence) Confidence {
 	switch {
-	case current == nil:
-	case confidence != 0:
-		l.end(current, ending{state: Deleted, ended: o.at, by: o.client, blamed: confidence})
-		if f := l.report(evidence.FindingForeignRelease, byCommand, confidence, o, 0, true); f != nil {
-			f.Summary, f.Fix = fmt.Sprintf("%s no longer held the lock, and its DEL removed that of %s.", o.client.subject(), current.client.name()), foreignReleaseFix
-			f.describeChange(former, current, o, unchecked("deleted the lock", o))
-		}
-	case current.client == o.client || current.client.addr == "" && !l.deletesUnseenHold(current, o):
-		if current.client.is(o.client) {
-			l.group.sameConnection++
-		}
-		l.release(current, o)
-	default:
-		l.deleteOthers(current, o)
+	case former.state != Deleted:
+		l.reportLate(former, o, confidence)
+	case current != nil:
+	case former.by.host != o.client.host && former.releasedAt == 0 && !l.expiredSince(former):
+		// The holder releases its lock itself, so the first DEL was no worker's.
+		l.deletedTwice, confidence = l.deletedTwice+1, Likely
+		l.reportVictim(former, o, lateDelete, confidence)
+	case former.refused != 0 && former.client == o.client:
+		l.reportVictim(former, o, lateDelete, Likely) // two deletions for one acquisition
 	}
+	former.releasedAt = o.at
+	if former.state != Deleted || confidence != 0 {
+		l.finish(former, o)
+	}
+	return confidence
+}
+
+// deleteSuccessor takes a DEL that was meant for its sender's former hold, and removes the present one.
+func (l *lock) deleteSuccessor(former, current *hold, o *op, confidence Confidence) {
+	l.end(current, ending{state: Deleted, ended: o.at, by: o.client, blamed: confidence})
+	// If the sender's own lock was removed, this DEL is a consequence of that incident.
+	if f := l.report(evidence.FindingForeignRelease, byCommand, confidence, o, 0, former.blamed == 0); f != nil {
+		f.Summary = fmt.Sprintf("%s no longer held the lock, and its DEL removed that of %s.", o.client.subject(), current.client.name())
+		f.Fix = l.lateDeleteFix()
+		f.describeChange(former, current, o, unchecked("deleted the lock", o))
+	}
+}
+
+// deleteCurrent takes a DEL from a client that has no earlier hold to release.
+func (l *lock) deleteCurrent(h *hold, o *op) {
+	if byHolder := h.client == o.client || h.client.addr == "" && !l.deletesUnseenHold(h, o); !byHolder {
+		l.deleteOthers(h, o)
+		return
+	}
+	if h.client.is(o.client) {
+		l.group.sameConnection++
+	}
+	l.release(h, o)
+}
+
+// deleteOthers takes a DEL from a connection that has not acquired the lock.
+func (l *lock) deleteOthers(h *hold, o *op) {
+	d, attempts := ending{state: Deleted, ended: o.at, by: o.client}, 0
+	if w := l.lastWait(o.client); w != nil && w.period == l.period && w.last > h.start && o.at-w.last < max(prompt, 2*w.interval()) {
+		_, attempts = w.extent()
+		d.refused = w.last
+	}
+	otherClient := h.client.host != o.client.host
+	switch sameHost := !otherClient; {
+	case sameHost && d.refused == 0:
+		l.group.pooled = true
+		l.release(h, o)
+		return
+	case sameHost && attempts == 1 && o.at-d.refused < atOnce && l.group.keepsConnections():
+		otherClient = true
+	case sameHost: // probably the holder, on a pooled connection
+		l.checkValue(h, o)
+		l.countHold(h, o.at)
+		h.startSeen, h.releasedAt, h.connection = false, o.at, holds.ReleasedOnOther
+	case attempts != 1: // a worker's host may keep trying to queue the job that it runs
+		l.handovers++
+		h.connection = holds.ReleasedOnOther
+	}
+	l.end(h, d)
+	if attempts == 1 && otherClient {
+		l.ownReleases++
+		l.reportVictim(h, o, noAction, Likely)
+	}
+}
+
+// deleteUnknown takes a DEL for the holds that were not known to be stored, and for the open attempts.
+func (l *lock) deleteUnknown(current *hold, o *op) {
 	// If the holder is unknown, it may have been the sender.
 	holderUnknown := !l.known() || current != nil && current.client.addr == ""
 	l.drop(func(h *hold) bool { return h.stored() || holderUnknown && h.client.host == o.client.host })
@@ -145,17 +214,23 @@ func (l *lock) delete(o *op) {
 		}
 	}
 	l.assumeEnded(o.at, deletion)
+}
+
+// noteDeleted makes the key known to be free.
+func (l *lock) noteDeleted() {
 	l.content, l.retries.n, l.renewers = proven, 0, renewers{}
 	l.decideWaits()
 }
 
 // reportLate reports a command of a client whose hold has expired or was lost.
 func (l *lock) reportLate(former *hold, o *op, confidence Confidence) {
-	action := map[opKind]string{opDelete: "sent DEL", opRelease: "released the lock", opExpire: "sent EXPIRE", opExpireIf: "sent EXPIRE", opRenew: "renewed the lock"}[o.kind]
+	a := map[opKind]action{
+		opDelete: lateDelete, opRelease: matchingRelease, opExpire: lateExpire, opExpireIf: lateExpire, opRenew: matchingRenewal,
+	}[o.kind]
 	if former.state == Lost {
-		l.reportLoss(former, o, action)
+		l.reportLoss(former, o, a)
 	} else {
-		l.reportOverrun(former, o, action, confidence)
+		l.reportOverrun(former, o, a, confidence)
 	}
 }
 
@@ -202,58 +277,6 @@ func (l *lock) deletesUnseenHold(h *hold, o *op) bool {
 // expiredSince reports whether a later hold has ended without a DEL, which a worker may still send.
 func (l *lock) expiredSince(former *hold) bool {
 	return slices.ContainsFunc(l.holds, func(h *hold) bool { return h.start > former.start && h.state != Deleted })
-}
-
-// deleteOthers takes a DEL from a connection that has not acquired the lock.
-func (l *lock) deleteOthers(h *hold, o *op) {
-	d, attempts := ending{state: Deleted, ended: o.at, by: o.client}, 0
-	if w := l.lastWait(o.client); w != nil && w.period == l.period && w.last > h.start && o.at-w.last < max(prompt, 2*w.interval()) {
-		_, attempts = w.extent()
-		d.refused = w.last
-	}
-	otherClient := h.client.host != o.client.host
-	switch sameHost := !otherClient; {
-	case sameHost && d.refused == 0:
-		l.group.pooled = true
-		l.release(h, o)
-		return
-	case sameHost && attempts == 1 && o.at-d.refused < atOnce && l.group.keepsConnections():
-		otherClient = true
-	case sameHost: // probably the holder, on a pooled connection
-		l.checkValue(h, o)
-		l.countHold(h, o.at)
-		h.startSeen, h.releasedAt, h.connection = false, o.at, holds.ReleasedOnOther
-	case attempts != 1: // a worker's host may keep trying to queue the job that it runs
-		l.handovers++
-		h.connection = holds.ReleasedOnOther
-	}
-	l.end(h, d)
-	if attempts == 1 && otherClient {
-		l.ownReleases++
-		l.reportVictim(h, o, Likely)
-	}
-}
-
-// reportVictim reports the deletion of a hold. o is that DEL, or a later command of the holder.
-func (l *lock) reportVictim(h *hold, o *op, confidence Confidence) {
-	pooledRelease := h.by.host == h.client.host && h.refused == 0 && h.blamed == 0
-	if pooledRelease || confidence <= h.blamed {
-		return
-	}
-	f := l.report(evidence.FindingForeignRelease, byCommand, confidence, &op{at: o.at, client: h.by}, 0, h.blamed == 0)
-	h.blamed = confidence
-	if f == nil {
-		return
-	}
-	f.Summary, f.Fix = fmt.Sprintf("%s deleted the lock while %s held it.", h.by.subject(), h.client.name()), foreignReleaseFix
-	f.describeHold(h, h.client)
-	if h.refused != 0 {
-		f.step(h.refused, h.by, "failed to acquire the lock")
-	}
-	f.step(h.ended, h.by, "deleted the lock without checking the token")
-	if o.at > h.ended {
-		f.step(o.at, o.client, "still acted as the holder")
-	}
 }
 
 // checkRead reports a DEL that follows its sender's GET outside a transaction.
@@ -329,15 +352,18 @@ func (l *lock) followsAttempt(o *op, w *wait) bool {
 }
 
 // renewers are the last two hosts that have set the TTL of one hold, the latest first.
-type renewers [2]struct {
-	client client
-	at     instant
+type renewers struct {
+	last [2]struct {
+		client client
+		at     instant
+	}
+	reported bool // a foreign renewal of this hold was counted
 }
 
 // checkRenewers reports two hosts that renew in turn, although nothing shows that they share a token.
 // One change of host is a hold that was passed on. h is nil if the hold is unknown.
 func (l *lock) checkRenewers(h *hold, o *op) {
-	r := &l.renewers
+	r := &l.renewers.last
 	if o.client.host == "" || o.client.host == r[0].client.host {
 		return
 	}
@@ -346,8 +372,9 @@ func (l *lock) checkRenewers(h *hold, o *op) {
 		if h == nil {
 			confidence = Suspected
 		}
-		if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, true); f != nil {
-			f.Summary, f.Fix = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.", o.client.subject(), r[0].client.name()), foreignRenewalFix
+		if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported)); f != nil {
+			f.Summary = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.", o.client.subject(), r[0].client.name())
+			f.Fix = foreignRenewalFix
 			f.step(r[1].at, r[1].client, unchecked("set the TTL", o))
 			f.step(r[0].at, r[0].client, unchecked("set the TTL", o))
 			f.step(o.at, o.client, "set it again")
@@ -377,8 +404,9 @@ func (l *lock) extendLate(former, current *hold, o *op) {
 	if current == nil {
 		return
 	}
-	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, true); f != nil {
-		f.Summary, f.Fix = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.", o.client.subject(), current.client.name()), foreignRenewalFix
+	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&former.renewedOther)); f != nil {
+		f.Summary = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.", o.client.subject(), current.client.name())
+		f.Fix = foreignRenewalFix
 		f.describeChange(former, current, o, unchecked("set the TTL", o))
 	}
 }
@@ -401,7 +429,7 @@ func (l *lock) extendWaiting(w *wait, current *hold, o *op) {
 	if w.extensions < habitual && (confidence < Confirmed || w.until != never) {
 		return
 	}
-	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, true); f != nil {
+	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported)); f != nil {
 		f.Summary = o.client.subject() + " sets the TTL even after a failed attempt. If the holder crashes, its waiters keep the lock from ever expiring."
 		if current != nil {
 			f.describeHold(current, current.client)

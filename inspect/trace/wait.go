@@ -177,6 +177,7 @@ func (l *lock) noteAttempt(o *op) {
 	if t.class == word && !l.storesNames() && !slices.Contains(l.names, t.hash) {
 		l.names = append(l.names, t.hash)
 	}
+	l.leavePresumed(o)
 	l.drop(func(h *hold) bool {
 		if h.token.hash == t.hash && h.client.onOtherHost(o.client) && t.class >= word {
 			l.shared = t.hash

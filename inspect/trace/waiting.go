@@ -21,7 +21,7 @@ type pace struct {
 // checkWait takes an attempt that was not known to succeed.
 func (l *lock) checkWait(w *wait, o *op) {
 	l.checkPace(w, o)
-	if _, attempts := w.extent(); attempts < 2 && !o.member || o.client.addr == "" {
+	if _, attempts := w.extent(); attempts < 2 && !o.member || o.client.addr == "" || l.library.Enqueued { // a producer holds nothing
 		return
 	}
 	if len(l.waiting) >= maxCached {
@@ -85,64 +85,103 @@ type cycle struct {
 	blocked bool
 }
 
-// findCycle follows waits and holds from one wait, and reports whether they lead back to it.
-func (l *lock) findCycle(w *wait, start party, o *op) bool {
-	const maxLength, minTime, longTime, eager = 8, 200 * time.Millisecond, 10 * time.Second, 400 * time.Millisecond
-	var holds [maxLength]*hold
-	var waits [maxLength]*wait // of the holder at the same index
-	n, began, renewing, polling, retriesOwn := 0, instant(0), false, true, false
+// link is a hold, and the wait of its client for the next lock of a cycle.
+type link struct {
+	hold *hold
+	wait *wait
+}
+
+// maxCycle is the length of the longest cycle that is found.
+const maxCycle = 8
+
+// followWaits follows waits and holds from one wait, and appends them to links. It returns nil unless they lead back to it.
+func (l *lock) followWaits(links []link, w *wait, byToken bool, o *op) []link {
 	longestPause := retryGap
 	if o.member { // Redisson's waiters sleep for up to a TTL
 		longestPause = 4 * forgetAfter
 	}
-	for x := w; n == 0 || x != w; n++ {
+	for x := w; len(links) == 0 || x != w; {
 		h := x.lock.current()
 		held := h != nil && x.lock.period == l.period && (h.until == 0 || h.until >= o.at)
-		if n == maxLength || !held {
-			return false
+		if len(links) == maxCycle || !held {
+			return nil
 		}
 		next := party{addr: h.client.addr}
-		if start.addr == "" {
+		if byToken {
 			next = party{token: h.token.hash}
 		}
-		renewing, retriesOwn = renewing || x.lock.renewed, retriesOwn || x.lock.retriesOwn
 		x = l.waiting[next]
 		if x == nil || x.over || x.replaced || o.at-x.last > longestPause {
-			return false
+			return nil
 		}
-		first, _ := x.extent()
-		if h.startSeen && first < h.start {
-			return false
+		if first, _ := x.extent(); h.startSeen && first < h.start {
+			return nil
 		}
-		holds[n], waits[n], began, polling = h, x, max(began, first, h.start), polling && cmp.Or(x.pause, x.interval()) <= eager && x.script == nil
+		links = append(links, link{h, x})
 	}
-	// A process stores its name in all locks that it has, and may lead one election and stand by for another.
-	if byName := start.addr == "" && w.token.class != random; byName && (n == 1 || renewing || retriesOwn) {
+	return links
+}
+
+// cycleTraits are what tells a deadlock from independent tasks.
+type cycleTraits struct {
+	began instant
+	// renewing and retriesOwn are true of some lock of the cycle, and polling of all waits.
+	renewing, retriesOwn, polling bool
+}
+
+func traitsOf(links []link) cycleTraits {
+	const eager = 400 * time.Millisecond
+	t := cycleTraits{polling: true}
+	for _, k := range links {
+		w := k.wait
+		first, _ := w.extent()
+		t.began = max(t.began, first, k.hold.start)
+		t.renewing, t.retriesOwn = t.renewing || w.lock.renewed, t.retriesOwn || w.lock.retriesOwn
+		t.polling = t.polling && cmp.Or(w.pause, w.interval()) <= eager && w.script == nil
+	}
+	return t
+}
+
+// isBlocked reports whether a cycle of n parties has lasted and is no coincidence. One connection may carry
+// independent tasks, and one token may be a process's. Then long holds form a cycle that is harmless.
+func (t cycleTraits) isBlocked(n int, byToken bool, o *op) bool {
+	const longTime = 10 * time.Second
+	thread := byToken && o.member
+	crossed := byToken && n > 1
+	loneConnection := !byToken && n == 1
+	spinning := t.polling && (crossed || !t.renewing && !loneConnection)
+	stalled := crossed && !t.renewing && (!t.retriesOwn || o.at-t.began >= time.Minute)
+	return (thread || spinning || stalled) && o.at-t.began >= longTime
+}
+
+// findCycle reports whether a wait is part of a cycle, and notes that in the cycle's holds.
+func (l *lock) findCycle(w *wait, start party, o *op) bool {
+	const minTime = 200 * time.Millisecond
+	byToken := start.addr == ""
+	links := l.followWaits(make([]link, 0, maxCycle), w, byToken, o)
+	if links == nil {
 		return false
 	}
-	if o.at-began < minTime {
+	t := traitsOf(links)
+	// A process stores its name in all locks that it has, and may lead one election and stand by for another.
+	if byName := byToken && w.token.class != random; byName && (len(links) == 1 || t.renewing || t.retriesOwn) {
+		return false
+	}
+	if o.at-t.began < minTime {
 		return true
 	}
-	c := &cycle{byToken: start.addr == "", began: began, seen: o.at}
+	c := &cycle{byToken: byToken, began: t.began, seen: o.at, blocked: t.isBlocked(len(links), byToken, o)}
 	held := l
-	for i, x := range waits[:n] {
-		first, _ := x.extent()
-		c.waits = append(c.waits, Step{timeOf(first), x.client.addr, "held " + held.key + " and waited for " + x.lock.key})
-		holds[i].cycle, holds[i].waitsFor, held = c, x.lock, x.lock
+	for _, k := range links {
+		first, _ := k.wait.extent()
+		c.waits = append(c.waits, Step{timeOf(first), k.wait.client.addr, "held " + held.key + " and waited for " + k.wait.lock.key})
+		k.hold.cycle, k.hold.waitsFor, held = c, k.wait.lock, k.wait.lock
 	}
-	// One connection may carry independent tasks, and one token may be a process's. Then long
-	// holds form a cycle that is harmless.
-	thread := c.byToken && o.member
-	crossed := c.byToken && n > 1
-	loneConnection := !c.byToken && n == 1
-	spinning := polling && (crossed || !renewing && !loneConnection)
-	stalled := crossed && !renewing && (!retriesOwn || o.at-began >= time.Minute)
-	c.blocked = (thread || spinning || stalled) && o.at-began >= longTime
 	// The cycle is one bug, which the first of its keys has.
-	isFirst := !slices.ContainsFunc(waits[:n], func(x *wait) bool { return x.lock.key < l.key })
+	isFirst := !slices.ContainsFunc(links, func(k link) bool { return k.wait.lock.key < l.key })
 	if c.blocked && isFirst && !w.deadlocked {
 		w.deadlocked = true
-		l.describeCycle(c, o, Suspected)
+		l.describeCycle(links[0].hold, o, Suspected)
 	}
 	return true
 }
@@ -168,33 +207,38 @@ func (l *lock) holderWaitsFor() (key string, deadlocked bool) {
 	return w.lock.key, false
 }
 
+// cycleAtExpiry returns the cycle in which a hold's client waited until the hold expired, if any.
+func (h *hold) cycleAtExpiry() *cycle {
+	if c := h.cycle; c != nil && h.ended-c.seen <= retryGap/4 && h.since <= c.began {
+		return c
+	}
+	return nil
+}
+
 // reportCycle reports a cycle that lasted until one of its holds expired.
 func (l *lock) reportCycle(h *hold, o *op) {
-	c := h.cycle
-	h.cycle = nil
-	if c == nil || h.ended-c.seen > retryGap/4 || h.since > c.began {
-		return
-	}
-	switch {
+	switch c := h.cycleAtExpiry(); {
+	case c == nil:
 	case c.byToken:
-		l.describeCycle(c, o, Likely)
+		l.describeCycle(h, o, Likely)
 	case len(c.waits) > 1:
-		l.describeCycle(c, o, Suspected)
+		l.describeCycle(h, o, Suspected)
 	case h.next != nil && h.next.client == o.client && h.next.releasedAt != 0 && o.at-h.next.releasedAt < prompt:
-		l.describeCycle(c, o, Suspected) // the inner hold was released just before the outer one
+		l.describeCycle(h, o, Suspected) // the inner hold was released just before the outer one
 	}
 }
 
-func (l *lock) describeCycle(c *cycle, o *op, confidence Confidence) {
-	f := l.report(evidence.FindingDeadlock, byCommand, confidence, o, c.seen-c.began, true)
+func (l *lock) describeCycle(h *hold, o *op, confidence Confidence) {
+	c := h.cycle
+	f := l.report(evidence.FindingDeadlock, byCommand, confidence, o, c.seen-c.began, firstTime(&h.deadlocked))
 	if f == nil {
 		return
 	}
 	f.Summary = fmt.Sprintf("For %s, %d clients each waited for a lock that another of them held.", brief(c.seen-c.began), len(c.waits))
-	f.Fix = "Acquire locks in the same order everywhere, and release the held ones if the next is not acquired in time."
+	f.Fix = lockOrderFix
 	if len(c.waits) == 1 {
 		f.Summary = fmt.Sprintf("For %s, %s waited for a lock that it held itself.", brief(c.seen-c.began), o.client.name())
-		f.Fix = "Do not acquire the lock again while holding it, or use a reentrant lock."
+		f.Fix = ownLockFix
 	}
 	if confidence == Suspected {
 		f.Summary += " Independent tasks that share a connection or token look the same."

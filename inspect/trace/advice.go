@@ -1,0 +1,151 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// This file has the fixes. Each fits the cause that the commands show, and names the library's own setting.
+
+// The advice that is the same for all libraries.
+const (
+	releaseFix        = "Store a random token, and release with a script that deletes the key only if it still has that token."
+	foreignRenewalFix = "Renew with a script that sets the TTL only if the key still has your token."
+	acquireFix        = "Acquire with one command: SET key token NX PX ttl."
+	fencingFix        = " Use a fencing token if two holders must never both write."
+	ownLockFix        = "Do not acquire the lock again while holding it, or use a reentrant lock."
+	lockOrderFix      = "Acquire locks in the same order everywhere, and release the held ones if the next is not acquired in time."
+	searchLogFix      = "Search the holder's log around these times for slow work or a crash. "
+)
+
+// ExpiryFix is the advice for an overrun of which only the outcome is known, if the library is not.
+const ExpiryFix = searchLogFix + "Renew the lock well before it expires and stop the work if that fails, or raise the TTL." + fencingFix
+
+// ttlSetting names the setting for the TTL.
+func ttlSetting(s dialect.Settings, renewed bool) string {
+	switch {
+	case s.TTL == "":
+		return "the TTL"
+	case renewed:
+		return cmp.Or(s.RenewedTTL, s.TTL) + " (" + s.Library + ")"
+	}
+	return s.TTL + " (" + s.Library + ")"
+}
+
+// suggestedTTL leaves room for work that takes three times as long.
+func suggestedTTL(work time.Duration) time.Duration {
+	return (3*work + time.Second - 1).Truncate(time.Second)
+}
+
+// overrunFix is the advice for a hold that expired.
+func (l *lock) overrunFix(in overrun) string {
+	h := in.hold
+	c := h.cycleAtExpiry()
+	if c == nil {
+		return l.expiryFix(in)
+	}
+	cause, fix := "waited for another lock in a cycle", lockOrderFix
+	if len(c.waits) == 1 {
+		cause, fix = "waited for this same lock", ownLockFix
+	}
+	fix += " A longer TTL only makes the wait longer."
+	if c.byToken || h.deadlocked {
+		return "The holder " + cause + " until the expiry. " + fix
+	}
+	return "The holder's connection " + cause + " until the expiry. " + fix + " If several tasks share that connection, this applies instead: " + l.expiryFix(in)
+}
+
+// expiryFix is the advice for a hold that expired while its client was not waiting for a lock.
+func (l *lock) expiryFix(in overrun) string {
+	h := in.hold
+	var work time.Duration
+	if in.action != noAction && h.startSeen {
+		work = in.op.at - h.start
+	}
+	switch {
+	case l.library.Enqueued && in.action == noAction:
+		return "Search the workers' logs around these times for a long queue, slow work or a crash. " + l.slowWorkFix(work)
+	case l.library.Enqueued:
+		return l.slowWorkFix(work)
+	case l.reliesOnRenewals(h):
+		return stoppedRenewalFix(l.settings(), in.action == noAction)
+	case in.action == noAction:
+		return searchLogFix + l.slowWorkFix(work) + fencingFix
+	}
+	return l.slowWorkFix(work) + fencingFix
+}
+
+// reliesOnRenewals reports whether a hold was renewed, or would have been if its process had kept running.
+func (l *lock) reliesOnRenewals(h *hold) bool {
+	s, ttl := l.settings(), h.ttl()
+	wasRenewed := h.renewed && (!h.startSeen || h.since == 0 || h.since-h.start > prompt)
+	alwaysRenews := l.library.Renews > 0 && s.TTL != "" && s.Renew == ""
+	return wasRenewed || alwaysRenews || ttl > 0 && (ttl == l.group.renewedTTL || ttl == s.DefaultRenewedTTL)
+}
+
+// stoppedRenewalFix is the advice for a holder that renews, and did not in time.
+func stoppedRenewalFix(s dialect.Settings, mayHaveCrashed bool) string {
+	causes := "a lost connection or a pause"
+	if mayHaveCrashed {
+		causes = "a crash, " + causes
+	}
+	return "The holder's renewals stopped for longer than the TTL. Search its log for " + causes +
+		", such as garbage collection, CPU throttling or a blocked event loop. Stop the work when a renewal fails, and set " +
+		ttlSetting(s, true) + " above the longest pause." + fencingFix
+}
+
+// slowWorkFix is the advice for work that needs more than the TTL, or nearly all of it. work is 0 if its length is unknown.
+func (l *lock) slowWorkFix(work time.Duration) string {
+	s := l.settings()
+	raise := "Raise " + ttlSetting(s, false)
+	if work > 0 {
+		raise += fmt.Sprintf(" to %s or more", suggestedTTL(work))
+	}
+	switch {
+	case l.library.Enqueued:
+		return raise + ". It must cover the time in the queue as well as the run."
+	case s.Renew != "":
+		return raise + ", or " + s.Renew + "."
+	case s.TTL != "":
+		return raise + "."
+	}
+	return raise + ", or renew the lock while the work runs."
+}
+
+func strayReleaseFix(s dialect.Settings) string {
+	return "Leave dlock who running to see how later holds end. If they expire, raise " + ttlSetting(s, false) +
+		". If other clients delete them, release with a script that checks the token."
+}
+
+// lateDeleteFix is the advice for a client whose release removed the next holder's lock.
+func (l *lock) lateDeleteFix() string {
+	if s := l.settings(); l.library.Careless && s.TTL != "" {
+		return "The library releases without checking the token, so " + ttlSetting(s, false) + " must be longer than any run."
+	}
+	return releaseFix
+}
+
+// removalFix is the advice for a DEL from a client that had not held the lock. It may be one that cleans up after a failed attempt.
+func (l *lock) removalFix(h *hold) string {
+	s := l.settings()
+	switch {
+	case h.refused != 0 && s.ForceRelease != "":
+		return "Release only after a successful attempt, and not with " + s.ForceRelease + " (" + s.Library + ")."
+	case h.refused != 0 && s.TTL != "":
+		return "Release only after a successful attempt, and only through the library."
+	case h.refused != 0:
+		return releaseFix + " Release only after a successful attempt."
+	}
+	senders := "a cleanup job or an operator"
+	if s.ForceRelease != "" {
+		senders = "a call of " + s.ForceRelease + " (" + s.Library + "), " + senders
+	}
+	fix := "Find what sent the DEL, such as " + senders + ". Remove a lock only once its holder has stopped."
+	if s.TTL == "" && !l.group.checked {
+		fix += " " + releaseFix
+	}
+	return fix
+}
