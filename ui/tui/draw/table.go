@@ -31,6 +31,8 @@ type Column[R any] struct {
 	// Draw adds a cell of several styles, in at most w cells. Beside Draw, Cell only
 	// tells how much room the cell would like.
 	Draw func(ln *Line, row R, w int)
+
+	short text.ShortNames // see [Table.Shorten]
 }
 
 // Align is how text is fitted into a cell.
@@ -122,12 +124,28 @@ func Widest[R any](rows []R, least, most int, of func(R) text.Safe) int {
 	return least
 }
 
+// Shorten makes the columns of names cut those of these rows so that they stay different. It follows Fit.
+func (t *Table[R]) Shorten(rows []R) {
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		if c.Align != Middle || c.Cell == nil {
+			continue
+		}
+		names := make([]text.Safe, len(rows))
+		for n, r := range rows {
+			_, names[n] = c.Cell(r)
+		}
+		c.short = t.Kit.Shorten(names, c.Width)
+	}
+}
+
 // Lines draws the head and the rows. begin starts the line of the i-th of these
 // rows, with the cursor or a mark; it may be nil.
 func (t *Table[R]) Lines(rows []R, begin func(i int) *Line) []string {
 	if begin == nil {
 		begin = func(int) *Line { return NewLine(t.Width) }
 	}
+	t.Shorten(rows)
 	out := append(make([]string, 0, 1+len(rows)), t.Head().String())
 	for i, r := range rows {
 		out = append(out, t.Row(begin(i), r).String())
@@ -205,7 +223,7 @@ func (t *Table[R]) put(ln *Line, c *Column[R], st Style, s text.Safe) {
 	case Right:
 		s = t.Kit.FitRight(s, c.Width)
 	case Middle:
-		s = t.Kit.FitMiddle(s, c.Width)
+		s = t.Kit.FitMiddle(c.short.Of(s), c.Width)
 	case Rest:
 		s = t.Kit.Truncate(s, ln.Room())
 	}

@@ -35,6 +35,14 @@ type packedRow struct {
 	owners      []claimant // only on a terminal
 }
 
+func (r *packedRow) cell(column int) text.Safe {
+	rest := r.cells
+	for range column {
+		rest = rest[strings.IndexByte(string(rest), '\n')+1:]
+	}
+	return rest[:strings.IndexByte(string(rest), '\n')]
+}
+
 // NewLongTable returns an empty table of locks, which Print writes to out through pg.
 func NewLongTable(pg *Page, out io.Writer, target inspect.Target, wide bool) *LongTable {
 	if wide {
@@ -132,6 +140,7 @@ func (t *LongTable) print(parts ...document.Part) error {
 	pg, shape := t.page, lockTable(t.columns(parts[0]), nil)
 	shape.Rows = [][]Cell{t.widest}
 	widths, row := shape.fit(pg.Width), shape.titles()
+	shape.shorten(pg.Options, widths, len(t.rows), func(row, column int) text.Safe { return t.rows[row].cell(column) })
 	shape.line(&pg.Buffer, pg.Options, widths, row, nil)
 	for _, r := range t.rows {
 		for i, st := range t.styles[r.styles] {

@@ -35,7 +35,8 @@ type Table struct {
 	Columns []Column
 	Rows    [][]Cell
 	indent  int
-	owners  map[int][]claimant // by row
+	owners  map[int][]claimant      // by row
+	short   map[int]text.ShortNames // by column
 }
 
 const (
@@ -48,9 +49,25 @@ const (
 // Table adds a table. If the page has a width, no line is wider; else nothing is cut.
 func (pg *Page) Table(t *Table) {
 	widths := t.fit(pg.Width - t.indent)
+	t.shorten(pg.Options, widths, len(t.Rows), func(row, column int) text.Safe { return t.Rows[row][column].Text })
 	t.line(&pg.Buffer, pg.Options, widths, t.titles(), nil)
 	for i, row := range t.Rows {
 		t.line(&pg.Buffer, pg.Options, widths, row, t.owners[i])
+	}
+}
+
+// shorten makes the columns of names cut them so that they stay different.
+func (t *Table) shorten(l Options, widths []int, rows int, cell func(row, column int) text.Safe) {
+	t.short = make(map[int]text.ShortNames)
+	for i, c := range t.Columns {
+		if !c.CutMiddle || l.Width <= 0 {
+			continue
+		}
+		names := make([]text.Safe, rows)
+		for row := range names {
+			names[row] = cell(row, i)
+		}
+		t.short[i] = l.Fitter().Shorten(names, widths[i])
 	}
 }
 
@@ -83,7 +100,7 @@ func (t *Table) line(b *bytes.Buffer, l Options, widths []int, row []Cell, owner
 		case t.Columns[i].owners && text.Width(s) > w && slices.ContainsFunc(owners, func(c claimant) bool { return c.token != "" }):
 			s = fitOwners(fit, owners, w)
 		case t.Columns[i].CutMiddle:
-			s = fit.TruncateMiddle(s, w)
+			s = fit.TruncateMiddle(t.short[i].Of(s), w)
 		default:
 			s = fit.Truncate(s, w)
 		}
