@@ -25,18 +25,28 @@ func Rate(perSecond float64) text.Safe {
 	return text.Clean(strconv.FormatFloat(n, 'f', 1, 64)) + unit
 }
 
-// GroupSummary is "1 of 240 holds expired; p50 2.0s, TTL 30.0s".
+// GroupSummary is "1 of 240 observed holds expired; p50 at most 2.0s, TTL 30.0s". The holds that polling
+// misses are the short ones.
 func GroupSummary(g *inspect.Group) text.Safe {
-	said, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" holds expired", text.Safe("; ")
+	said, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" observed holds expired", text.Safe("; ")
 	if g.P50 > 0 {
 		p50 := text.Duration(g.P50)
 		if g.P50 < 100*time.Millisecond { // which only a trace measures
 			p50 = text.Latency(g.P50)
 		}
-		said, separator = said+separator+"p50 "+p50, ", "
+		said, separator = said+separator+"p50 at most "+p50, ", "
 	}
-	if g.TTL > 0 {
-		said += separator + "TTL " + text.Duration(g.TTL)
+	if ttl := GroupTTL(g); ttl > 0 {
+		said += separator + "TTL " + text.Duration(ttl)
 	}
 	return said
+}
+
+// GroupTTL is the TTL that a group's clients set. It is zero until a hold was seen from its start to its end:
+// of other holds only the remaining TTL is known.
+func GroupTTL(g *inspect.Group) time.Duration {
+	if g.Max == 0 {
+		return 0
+	}
+	return g.TTL
 }

@@ -52,7 +52,7 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 		}
 		pg.DeploymentHeading(d.Deployment)
 		if len(rows[i]) > 0 {
-			pg.Table(groupTable(rows[i]))
+			pg.Table(groupTable(rows[i], pg.Voice.ASCII))
 		}
 		if len(parts[i].Groups) == 0 {
 			d.Warnf("no holds are counted yet: the live view, watch and export gather them, and keep them in their recordings")
@@ -88,7 +88,12 @@ func groupRows(s inspect.Snapshot, held map[string]int) (rows []groupRow) {
 	return rows
 }
 
-func groupTable(rows []groupRow) *output.Table {
+// groupTable marks P50 and RATE as bounds, since polling misses short holds.
+func groupTable(rows []groupRow, ascii bool) *output.Table {
+	var atLeast, atMost text.Safe = "≥", "≤"
+	if ascii {
+		atLeast, atMost = ">=", "<="
+	}
 	t := &output.Table{Columns: []output.Column{{Title: "GROUP", MinWidth: 20, CutMiddle: true}}}
 	for _, c := range []struct {
 		title     text.Safe
@@ -96,15 +101,21 @@ func groupTable(rows []groupRow) *output.Table {
 	}{{"HELD", 0}, {"HOLDS", 0}, {"RELEASED", 0}, {"EXPIRED", 0}, {"LOST", 2}, {"UNKNOWN", 2}, {"P50", 0}, {"MAX", 3}, {"TTL", 0}, {"RATE", 1}} {
 		t.Columns = append(t.Columns, output.Column{Title: c.title, AlignRight: true, DropOrder: c.dropOrder})
 	}
-	duration := func(d time.Duration) text.Safe {
-		return output.OrUnknown(inspect.Maybe[time.Duration]{Value: d, Known: d > 0}, text.Duration)
+	duration := func(mark text.Safe, d time.Duration) text.Safe {
+		if d == 0 {
+			return "?"
+		}
+		return mark + text.Duration(d)
 	}
 	for _, r := range rows {
-		rate, known := r.Rate()
+		rate := text.Safe("?")
+		if perSecond, known := r.Rate(); known {
+			rate = atLeast + wording.Rate(perSecond)
+		}
 		var cells []output.Cell
 		for _, s := range []text.Safe{
 			text.Clean(r.Pattern), text.Count(r.held), text.Count(r.Holds()), text.Count(r.Released), text.Count(r.Expired), text.Count(r.Lost), text.Count(r.Unknown),
-			duration(r.P50), duration(r.Max), duration(r.TTL), output.OrUnknown(inspect.Maybe[float64]{Value: rate, Known: known}, wording.Rate),
+			duration(atMost, r.P50), duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
 		} {
 			cells = append(cells, output.Cell{Text: s})
 		}
