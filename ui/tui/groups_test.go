@@ -32,12 +32,40 @@ func foldedScreen(t *testing.T, w, h int, c Config, snap inspect.Snapshot) *test
 	return s
 }
 
+// mustHaveCell checks the text that ends below a column's title, in the row that has a part.
+func (s *testScreen) mustHaveCell(part, title, want string) {
+	s.t.Helper()
+	before, _, found := strings.Cut(s.lineWith("STATE"), title)
+	row, end := []rune(s.lineWith(part)), len([]rune(before+title))
+	if !found || len(row) < end || !strings.HasSuffix(string(row[:end]), " "+want) {
+		s.t.Errorf("want %q under %s:\n%s", want, title, s.view())
+	}
+}
+
+func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
+	s := foldedScreen(t, 158, 36, Config{}, shop(1000, 0))
+	for second := range int64(41) {
+		snap := shop(1000, 0)
+		snap.At = t0.Add(time.Duration(second) * time.Second)
+		snap.Groups = inspect.Groups{{Pattern: "lock:order:*", P50: time.Second, TTL: 15 * time.Minute}}
+		snap.Groups[0].Released, snap.Groups[0].Expired = 19+2*second, 1
+		s.load(snap)
+	}
+	for title, want := range map[string]string{"HOLDER": "", "TTL": "", "KEYS": "40", "GROWTH": "", "EXPIRED": "≤1%", "P50": "≤1s"} {
+		s.mustHaveCell("▸ GROUP", title, want)
+	}
+	s.press("G")
+	s.mustShow("≥12", "1 of 100 observed holds expired; p50 at most 1.0s")
+	s.mustNotShow("15m") // no hold was seen from its start, so that is a remaining TTL
+}
+
 func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
 	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 0))
-	s.mustShow("lock:order:*", "40 held", "lock:leader")
+	s.mustShow("lock:order:*", "lock:leader")
+	s.mustHaveCell("▸ GROUP", "KEYS", "40")
 	s.mustNotShow("lock:order:1000")
 
-	s.press("down", "X")
+	s.press("G", "X")
 	if s.app.asking() {
 		t.Fatal("a group can be released as a whole")
 	}
@@ -45,20 +73,23 @@ func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
 	s.mustShow("lock:order:1000", "40 of 41")
 	s.mustNotShow("lock:leader")
 	s.press("esc")
-	s.mustShow("40 held", "> ▸ GROUP")
+	s.mustShow("> ▸ GROUP")
 
 	s.typeLine("filter 1039")
 	s.mustShow("lock:order:1039")
 	s.press("esc", "v", "g")
 	s.mustShow("lock:order:1000")
-	s.mustNotShow("40 held")
+	s.mustNotShow("GROUP", "KEYS")
 }
 
 func TestProblemsKeepTheirRowsInAGroup(t *testing.T) {
 	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 2))
-	s.mustShow("lock:order:1000", "lock:order:1001", "38 held")
+	s.mustShow("lock:order:1000", "lock:order:1001")
+	s.mustHaveCell("▸ GROUP", "KEYS", "38")
 	s.load(shop(1000, 10))
-	s.mustShow("10 NO-EXPIRY", "lock:order:1002", "7 more with this status", "30 held")
+	s.mustShow("10 NO-EXPIRY", "lock:order:1002")
+	s.mustHaveCell("NO-EXPIRY     lock:order:*", "KEYS", "7")
+	s.mustHaveCell("▸ GROUP", "KEYS", "30")
 	s.mustNotShow("lock:order:1003")
 }
 
@@ -100,7 +131,7 @@ func TestMutingAGroupFromTheScreen(t *testing.T) {
 	var saved []string
 	c := Config{SaveMuted: func(globs []string) error { saved = globs; return nil }}
 	s := foldedScreen(t, 120, 36, c, shop(1000, 0))
-	s.press("down", "I")
+	s.press("G", "I")
 	s.mustShow("1 group muted")
 	if !slices.Equal(saved, []string{"lock:order:*"}) {
 		t.Fatalf("saved %q", saved)

@@ -38,8 +38,9 @@ func (s *testScreen) lineWith(part string) string {
 func TestRowHasHolderTTLAndVotesAtEverySize(t *testing.T) {
 	t.Parallel()
 	for nodes, votes := range map[int]string{1: "", 5: "●●●●●", 9: "(●{9}|9/9)", 11: "11/11"} {
-		row := regexp.MustCompile(`● HELD .*:42 +(token )?7613…e9fb +27s[ ━╸─]*` + votes)
+		row := regexp.MustCompile(`● HELD .*:42 +w-7:4411 +27s[ ━╸─]*` + votes)
 		snap := onNodes(nodes, plainLock("lock:orders:settlement:eu-west:42", strings.Repeat("h", nodes), 27500*time.Millisecond))
+		snap.Locks[0].Owners[0].Name = "w-7:4411"
 		for _, deployments := range [][]inspect.Snapshot{{snap}, {snap, incident()}} {
 			s := newScreen(t, screen.MinWidth, screen.MinHeight, plain, Config{})
 			s.load(snap)
@@ -89,26 +90,50 @@ func TestCountdown(t *testing.T) {
 	}
 }
 
-func TestUnknownWaitersGiveWayToNamesUntilAKeyPress(t *testing.T) {
+func TestWaitersHaveAColumnOnceAnyAreKnown(t *testing.T) {
 	t.Parallel()
-	a, b := plainLock("lock:orders:settle:us-east", "hhhhh", time.Minute), plainLock("lock:b", "hhhhh", time.Minute)
-	s := newScreen(t, 80, 24, plain, Config{})
+	l := plainLock("lock:b", "hhhhh", time.Minute)
+	s := newScreen(t, 120, 36, plain, Config{})
 	titles := func(want string) {
 		t.Helper()
-		s.load(onNodes(5, a, b))
-		if strings.Join(strings.Fields(s.lineWith("STATE")), " ") != want {
+		s.load(onNodes(5, l))
+		if strings.Join(strings.Fields(strings.Trim(s.lineWith("STATE"), "│")), " ") != want {
 			t.Errorf("want the columns %s:\n%s", want, s.view())
 		}
 	}
 	titles("STATE LOCK HOLDER TTL VOTES AGE")
 	s.press("W")
-	titles("STATE LOCK HOLDER TTL VOTES WAITERS▼")
+	titles("STATE LOCK HOLDER TTL VOTES AGE WAITERS▼")
 	s.press("L")
-	b = plainLock("lock:b", "hhhhh", time.Minute)
-	b.Waiters = inspect.Known(0)
-	titles("STATE LOCK▲ HOLDER TTL VOTES AGE")
-	s.press("down")
+	l = plainLock("lock:b", "hhhhh", time.Minute)
+	l.Waiters = inspect.Known(0)
 	titles("STATE LOCK▲ HOLDER TTL VOTES AGE WAITERS")
+	l = plainLock("lock:b", "hhhhh", time.Minute)
+	titles("STATE LOCK▲ HOLDER TTL VOTES AGE WAITERS")
+}
+
+func TestSimilarNamesStayDifferent(t *testing.T) {
+	t.Parallel()
+	regions := []string{"africa", "europe", "pacific"}
+	snap := onNodes(1)
+	for _, region := range regions {
+		l := plainLock("lock:billing-service:customer-accounts:"+region+":invoice-runs:monthly:20261103", "h", time.Minute)
+		snap.Locks = append(snap.Locks, l)
+		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: inspect.WentNoTTL, Key: l.ID.Key})
+	}
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.load(snap)
+	s.mustShow(regions...)
+	s.mustNotShow("HOLDER") // a token gives way to names
+	s.resize(120, 36)
+	for _, region := range regions {
+		if !regexp.MustCompile(`(?s)HELD[^\n]*` + region[:5] + `.*Events.*` + region).MatchString(s.view()) {
+			t.Errorf("the table or the events lack %s:\n%s", region, s.view())
+		}
+	}
+	s.press("3")
+	s.resize(80, 24)
+	s.mustShow(regions...)
 }
 
 func TestAnUpperBoundOfTheAgeIsTheSameInEachView(t *testing.T) {

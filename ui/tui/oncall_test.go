@@ -220,7 +220,7 @@ func TestQuietScreenChangesOnlyItsClockAndTTLs(t *testing.T) {
 func TestBarBeginsBehindTheState(t *testing.T) {
 	s := onCallScreen(t, "blocking", 80, 24, mono)
 	k := s.app.styles
-	want := draw.NewLine(80).Add(k.Warn, "■ BLOCKING").Add(k.Plain, "     ").Add(k.Cursor, "reports").Piece()
+	want := draw.NewLine(80).Add(k.Warn, "■ BLOCKING").Add(k.Plain, "     ").Add(k.Cursor, "repor").Piece()
 	if !strings.Contains(s.view(), strings.TrimSuffix(want, "\x1b[0m")) {
 		t.Errorf("%q", s.lines()[4])
 	}

@@ -31,11 +31,13 @@ type Arrangement struct {
 
 // listing is the rows of the list. A row is the index of a lock, or -1-n for groups[n].
 type listing struct {
-	rows     []int
-	ids      []inspect.ID
-	groups   []*GroupRow
-	naming   inspect.Groups // see View.Folds
-	matching []int          // the locks that pass the filter, also those without a row
+	rows          []int
+	ids           []inspect.ID
+	groups        []*GroupRow
+	naming        inspect.Groups      // see View.Folds
+	matching      []int               // the locks that pass the filter, also those without a row
+	harms         map[inspect.ID]harm // of the rows that are ranked by it
+	expectsGroups bool
 }
 
 // Arranged is what became of it. Counts is about all locks.
@@ -95,7 +97,9 @@ func (v *View) SetRows(r Arranged) {
 	locks, rows, ids := r.Snap.Locks, r.rows, r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && wording.IsOver(v.LockAt(v.Cursor))
 	v.locks, v.counts, v.noneInScope, v.groups, v.Matching = locks, r.Counts, r.noneInScope, r.groups, r.matching
-	v.Folds = r.naming
+	v.Folds, v.harms = r.naming, r.harms
+	v.seen.groups = v.seen.groups || r.expectsGroups
+	defer v.noteContent()
 	if v.measured == nil {
 		defer v.Measure()
 	}

@@ -22,11 +22,24 @@ const (
 	wholeKeys = 110 // the prefix that all keys share
 )
 
-// columns is the table, and the prefix that it leaves out of keys.
-func (v *View) columns(sc *screen.Context) (_ *draw.Table[*inspect.Lock], prefix string) {
+// row is a lock or a group; the other is nil.
+type row struct {
+	lock  *inspect.Lock
+	group *GroupRow
+}
+
+// name is the key or the pattern without a prefix.
+func (r row) name(prefix string) text.Safe {
+	if r.group != nil {
+		return words.Prose(strings.TrimPrefix(r.group.Pattern, prefix))
+	}
+	return screen.Live.Key(cmp.Or(strings.TrimPrefix(r.lock.ID.Key, prefix), r.lock.ID.Key))
+}
+
+func (v *View) columns(sc *screen.Context) *draw.Table[row] {
 	w := sc.Layout.Inner() - fn.If(len(v.Rows) > 0 || v.allEnded(sc), sc.Layout.Beside, 0)
-	prefix = fn.If(w < wholeKeys, sharedPrefix(sc.Snap.Scan), "")
-	return fitLocks(sc, screen.NewTable(sc, lockColumns(sc, w, prefix)), w, v.measured, prefix, v.By), prefix
+	prefix, seen := fn.If(w < wholeKeys, sharedPrefix(sc.Snap.Scan), ""), v.content()
+	return fitLocks(sc, screen.NewTable(sc, lockColumns(sc, w, prefix, seen)), w, widthsOf(sc, v.measured, prefix), seen, v.By)
 }
 
 // orderTitles are the columns that the orders sort by.
@@ -51,46 +64,80 @@ func sharedPrefix(scan inspect.Progress) string {
 	return strings.TrimSuffix(scan.Match[0], "*")
 }
 
-func keyCell(l *inspect.Lock, prefix string) text.Safe {
-	return screen.Live.Key(cmp.Or(strings.TrimPrefix(l.ID.Key, prefix), l.ID.Key))
-}
-
 // lockColumns are the columns of the table of locks, for an inner width.
 // fitLocks decides which of them there is room for.
-func lockColumns(sc *screen.Context, w int, prefix string) []draw.Column[*inspect.Lock] {
+func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.Column[row] {
 	t, wide := sc.Target(), w >= wideTable
 	// The nodes of a cluster do not vote on a lock: one of them has the lock.
 	cluster := t.Topology == inspect.Cluster
-	waitW := fn.If(wide, 11, 7)
+	waitW := fn.If(wide && seen.waitTimes, 11, 7)
 	votesW := fn.If(len(t.Nodes) > screen.MaxStrip || w < screen.UsualTable, 5, max(5, len(t.Nodes)))
-	return []draw.Column[*inspect.Lock]{
-		{Title: "STATE", Width: 14, Pad: 1, Draw: drawer(sc, drawState)},
-		{Title: "LOCK", Before: fn.If(wide, 1, 0), Align: draw.Middle, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return faded(sc, l), keyCell(l, prefix)
+	return append([]draw.Column[row]{
+		{Title: "STATE", Width: 14, Pad: 1, Draw: func(ln *draw.Line, r row, w int) { drawState(sc, ln, r, w) }},
+		{Title: "LOCK", Before: fn.If(wide, 1, 0), Align: draw.Middle, Cell: func(r row) (draw.Style, text.Safe) {
+			return nameStyle(sc, r), r.name(prefix)
 		}},
-		{Title: "HOLDER", Draw: func(ln *draw.Line, l *inspect.Lock, w int) {
-			ln.Add(faded(sc, l), sc.Fit(fitOwners(sc.Styles, l, w), w))
-		}},
-		{Title: "TTL", Width: 7, Align: draw.Right, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return faded(sc, l), sc.Voice().Countdown(l, sc.Now)
-		}},
+		{Title: "HOLDER", Draw: drawer(sc, drawHolder)},
+		{Title: "TTL", Width: 7, Align: draw.Right, Cell: cell(sc, ttlCell)},
 		{Title: ttlNote, Hide: stores.Of(t.Store).EndsWithConnection, Width: 4, Draw: drawer(sc, drawTTLNote)},
 		{Title: "VOTES", Hide: cluster || len(t.Nodes) < 2, Width: votesW, Draw: drawer(sc, drawVotes)},
 		{Title: "NODE", Hide: !cluster, Width: fn.If(wide, 10, 6), Draw: drawer(sc, drawNode)},
 		{Title: "AGE", Width: 5 + text.Width(sc.Glyph.AtLeast), Align: draw.Right, Cell: cell(sc, ageCell)},
-		{Title: "WAITERS", Before: 1, Width: waitW, Cell: func(l *inspect.Lock) (draw.Style, text.Safe) {
-			return waitersCell(sc, l, waitW)
+		{Title: "WAITERS", Width: waitW, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) {
+			if r.group != nil {
+				return groupWaitersCell(sc, r.group.demand)
+			}
+			return waitersCell(sc, r.lock, waitW)
 		}},
+		{Title: "REFUSED", Width: 7, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) {
+			return sc.Strong, fn.OnlyIf(r.refused() > 0, sc.Glyph.AtLeast+text.Count(r.refused()))
+		}},
+	}, groupColumns(sc)...)
+}
+
+// cell and drawer bind a column's function to the screen that is being drawn. The cell of a group is blank.
+func cell(sc *screen.Context, f func(*screen.Context, *inspect.Lock) (draw.Style, text.Safe)) func(row) (draw.Style, text.Safe) {
+	return func(r row) (draw.Style, text.Safe) {
+		if r.lock == nil {
+			return sc.Plain, ""
+		}
+		return f(sc, r.lock)
 	}
 }
 
-// cell and drawer bind a column's function to the screen that is being drawn.
-func cell(sc *screen.Context, f func(*screen.Context, *inspect.Lock) (draw.Style, text.Safe)) func(*inspect.Lock) (draw.Style, text.Safe) {
-	return func(l *inspect.Lock) (draw.Style, text.Safe) { return f(sc, l) }
+func drawer(sc *screen.Context, f func(*screen.Context, *draw.Line, *inspect.Lock, int)) func(*draw.Line, row, int) {
+	return func(ln *draw.Line, r row, w int) {
+		if r.lock != nil {
+			f(sc, ln, r.lock, w)
+		}
+	}
 }
 
-func drawer(sc *screen.Context, f func(*screen.Context, *draw.Line, *inspect.Lock, int)) func(*draw.Line, *inspect.Lock, int) {
-	return func(ln *draw.Line, l *inspect.Lock, w int) { f(sc, ln, l, w) }
+func (r row) refused() int {
+	if r.group != nil {
+		return int(r.group.demand.refused)
+	}
+	return refusedAttempts(r.lock)
+}
+
+// nameStyle gives weight to the names of problems. Without a quorum all locks have one, and the header says why.
+func nameStyle(sc *screen.Context, r row) draw.Style {
+	switch {
+	case r.group != nil:
+		return fn.If(r.group.problem.Value.Problem(), sc.Strong, sc.Plain)
+	case r.lock.Status().Problem() && !words.QuorumLost(sc.Target()):
+		return sc.Strong
+	}
+	return faded(sc, r.lock)
+}
+
+// drawHolder dims a token, which tells a reader nothing.
+func drawHolder(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
+	ln.Add(fn.If(hasNamedHolder(l), faded(sc, l), sc.Dim), sc.Fit(fitOwners(sc.Styles, l, w), w))
+}
+
+func ttlCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
+	return faded(sc, l), sc.Voice().Countdown(l, sc.Now)
 }
 
 // faded dims what is gone, and what may be data.
@@ -102,9 +149,14 @@ func ageCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 	return faded(sc, l), sc.Voice().HeldSteady(l, sc.Now)
 }
 
-// drawState draws a lock's status, with a mark for what is no problem but worth knowing.
-func drawState(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
-	var note text.Safe
+// drawState draws a row's status, with a mark for what is no problem but worth knowing.
+func drawState(sc *screen.Context, ln *draw.Line, r row, w int) {
+	if g := r.group; g != nil {
+		st, badge := g.badge(sc)
+		drawBadge(sc, ln, st, badge, fn.OnlyIf(g.muted > 0, "muted"), w)
+		return
+	}
+	l, note := r.lock, text.Safe("")
 	switch {
 	case l.Muted:
 		note = "muted"
@@ -137,7 +189,7 @@ func waitersCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.S
 		return sc.Strong, screen.FirstWithin(w, n+fn.OnlyIf(age >= 5*time.Second, ", "+words.Steady(age)+" ago"), n)
 	}
 	if l.LikelyAwaited() || words.LikelyWaiters(l) > 0 {
-		return sc.Strong, "likely"
+		return fn.If(l.Status().Problem(), sc.Strong, sc.Plain), "likely"
 	}
 	if l.Waiters.Value == 0 {
 		return sc.Dim, fn.OnlyIf(l.State != inspect.Expired, fn.If[text.Safe](l.Waiters.Known, "none", "?"))
@@ -145,6 +197,14 @@ func waitersCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.S
 	n, since := text.Count(l.Waiters.Value), l.WaitingSince()
 	long := n + " for " + words.Steady(sc.Now.Sub(since))
 	return sc.Strong, fn.If(!since.IsZero() && text.Width(long) <= w, long, n)
+}
+
+// groupWaitersCell is a lower bound, since the waiters of some locks may not be visible.
+func groupWaitersCell(sc *screen.Context, d demand) (draw.Style, text.Safe) {
+	if d.waiters > 0 {
+		return sc.Strong, sc.Glyph.AtLeast + text.Count(d.waiters)
+	}
+	return sc.Plain, fn.OnlyIf(d.likely, "likely")
 }
 
 // renewalCell marks a lock that its holder renews, or should have renewed.
@@ -298,11 +358,9 @@ func stateOf(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 // none, and ok is false if that column does not sort. m is nil unless rows are merged.
 func (v *View) OrderAt(sc *screen.Context, m *screen.MergedRows, x int) (by Order, title text.Safe, ok bool) {
 	if m != nil {
-		t, _ := v.mergedColumns(sc, m)
-		return orderIn(v, sc, t, x)
+		return orderIn(v, sc, v.mergedColumns(sc, m), x)
 	}
-	t, _ := v.columns(sc)
-	return orderIn(v, sc, t, x)
+	return orderIn(v, sc, v.columns(sc), x)
 }
 
 func orderIn[R any](v *View, sc *screen.Context, t *draw.Table[R], x int) (by Order, title text.Safe, ok bool) {
@@ -310,6 +368,9 @@ func orderIn[R any](v *View, sc *screen.Context, t *draw.Table[R], x int) (by Or
 	markSorted(v, sc, t) // the sign may move a title
 	i := t.TitleAt(x)
 	if i < 0 {
+		return 0, "", false
+	}
+	if titles[i] == reserved {
 		return 0, "", false
 	}
 	title = fn.If(titles[i] == ttlNote, orderTitles[ByTTL], titles[i])

@@ -3,7 +3,6 @@ package lockview
 import (
 	"slices"
 
-	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -12,6 +11,9 @@ import (
 
 // ttlNote is the title of the column after TTL, which has the renewal mark and the bar.
 const ttlNote text.Safe = ""
+
+// reserved is the title of a blank column that keeps the place of WAITERS.
+const reserved text.Safe = " "
 
 const (
 	ttlBar     = 8          // cells of the bar
@@ -25,65 +27,115 @@ type nameWidths struct{ lock, holder int }
 var (
 	namesBeforeAll     = nameWidths{8, 9} // a shortened token stays whole
 	namesBeforeColumns = nameWidths{15, 12}
-	namesBeforeUnknown = nameWidths{20, 12} // before WAITERS, if it was "?" in each row
-	namesBeforeBar     = nameWidths{28, 20}
+	namesBeforeFigures = nameWidths{20, 12}
+	namesBeforeDetails = nameWidths{24, 12}
+	namesBeforeExtras  = nameWidths{28, 20}
+	namesBeforeTokens  = nameWidths{40, 9}
 )
 
-// widthsOf is what the names of these locks need, with room for those of later locks.
-func widthsOf(sc *screen.Context, locks []*inspect.Lock, prefix string) nameWidths {
+// widthsOf is what the names of these rows need, with room for those of later rows.
+func widthsOf(sc *screen.Context, rows []row, prefix string) nameWidths {
 	inSteps := func(n int) int { return (n + 3) / 4 * 4 }
+	least := fn.If(len(rows) > 0, namesBeforeAll, namesBeforeFigures).lock
 	return nameWidths{
-		inSteps(draw.Widest(locks, fn.If(len(locks) > 0, namesBeforeAll, namesBeforeUnknown).lock, sc.Layout.Width, func(l *inspect.Lock) text.Safe { return keyCell(l, prefix) })),
-		inSteps(draw.Widest(locks, namesBeforeColumns.holder, 32, sc.Voice().HeldBy)),
+		inSteps(draw.Widest(rows, least, sc.Layout.Width, func(r row) text.Safe { return r.name(prefix) })),
+		inSteps(draw.Widest(rows, namesBeforeColumns.holder, 32, func(r row) text.Safe {
+			if r.lock == nil {
+				return ""
+			}
+			return sc.Voice().HeldBy(r.lock)
+		})),
 	}
 }
 
-// fitLocks lays the table of locks out. No width depends on the present rows, so that columns hold
-// still. STATE, LOCK, HOLDER, TTL and VOTES are always there. The rest gets room in this order: the
-// sorted column, AGE, WAITERS, NODE, the bar. WAITERS comes last if no measured lock has any to show.
-func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, measured []*inspect.Lock, prefix string, by Order) *draw.Table[R] {
-	want := widthsOf(sc, measured, prefix)
-	waitersSeen := slices.ContainsFunc(measured, func(l *inspect.Lock) bool { return l.Waiters.Known || l.LikelyAwaited() || l.Heard != nil })
+// fitter gives the room of a table to its optional columns.
+type fitter[R any] struct {
+	*draw.Table[R]
+	want         nameWidths
+	lock, holder *draw.Column[R]
+}
+
+func (f *fitter[R]) column(title text.Safe) *draw.Column[R] {
+	if i := slices.IndexFunc(f.Columns, func(c draw.Column[R]) bool { return c.Title == title }); i >= 0 {
+		return &f.Columns[i]
+	}
+	return nil
+}
+
+// fits reports whether so many more cells leave the names what they keep.
+func (f *fitter[R]) fits(cells int, keep nameWidths) bool {
+	return f.Spare()-cells >= min(f.want.lock, keep.lock)+fn.If(f.holder.Hide, 0, min(f.want.holder, keep.holder))
+}
+
+// offer shows a column if it has content and room.
+func (f *fitter[R]) offer(title text.Safe, hasContent bool, keep nameWidths) {
+	if c := f.column(title); c != nil && c.Hide && hasContent {
+		c.Hide = !f.fits(c.Before+c.Width+f.Gap, keep)
+	}
+}
+
+// shareNames gives the rest of the room to LOCK and HOLDER.
+func (f *fitter[R]) shareNames() {
+	room, want := f.Spare(), f.want
+	switch spare := room - want.lock - want.holder; {
+	case f.holder.Hide:
+		f.lock.Width = room
+	case spare >= 0:
+		f.lock.Width = min(max(room*55/100, want.lock), want.lock+spare)
+	default:
+		width := min(want.lock, max(room*58/100, room-want.holder), room-min(want.holder, namesBeforeAll.holder))
+		f.lock.Width = max(width, min(room, namesBeforeAll.lock))
+	}
+	f.holder.Width = room - f.lock.Width
+}
+
+// fitLocks lays the table of locks out. No width depends on the present rows, so that columns hold still.
+// STATE, LOCK, TTL, VOTES and the sorted column are always there, and so is HOLDER unless it has only tokens.
+// The other columns get room in the order in which they are offered.
+func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidths, seen content, by Order) *draw.Table[R] {
 	t.Width, t.Apart = w, true
 	t.Fit(nil)
-	column := func(title text.Safe) *draw.Column[R] {
-		if i := slices.IndexFunc(t.Columns, func(c draw.Column[R]) bool { return c.Title == title }); i >= 0 {
-			return &t.Columns[i]
-		}
-		return nil
-	}
-	sorted := column(orderTitles[by])
+	f := fitter[R]{Table: t, want: want}
+	f.lock, f.holder = f.column("LOCK"), f.column("HOLDER")
+	sorted := f.column(orderTitles[by])
 	if sorted.Width > 0 {
 		sorted.Width = max(sorted.Width, text.Width(sorted.Title)+1) // for the sign of the order
 	}
-	optional := slices.DeleteFunc([]*draw.Column[R]{column("AGE"), column("WAITERS"), column("NODE")},
-		func(c *draw.Column[R]) bool { return c == nil || c == sorted })
-	for _, c := range optional {
-		c.Hide = true
+	for _, title := range []text.Safe{"HOLDER", "AGE", "WAITERS", "NODE", "REFUSED", "KEYS", "GROWTH", "ACQ/MIN", "EXPIRED", "P50"} {
+		if c := f.column(title); c != nil {
+			c.Hide = c != sorted
+		}
+	}
+	if seen.namedHolders || seen.holderMatters {
+		f.holder.Hide = false
+	} else {
+		f.want.holder = fn.If(seen.groups, namesBeforeColumns, namesBeforeTokens).holder
+	}
+	if seen.groups { // their locks come and go, so the measured names say little
+		f.want.lock = max(f.want.lock, namesBeforeDetails.lock)
 	}
 
-	lock, holder, note, unknown := column("LOCK"), column("HOLDER"), column(ttlNote), fn.If(waitersSeen, nil, column("WAITERS"))
-	fits := func(cells int, keep nameWidths) bool {
-		return t.Spare()-cells >= min(want.lock, keep.lock)+min(want.holder, keep.holder)
+	f.offer("KEYS", seen.groups, namesBeforeAll)
+	f.offer("WAITERS", seen.waiters, namesBeforeColumns)
+	f.offer("AGE", true, fn.If(seen.groups, namesBeforeFigures, namesBeforeColumns))
+	f.offer("NODE", true, namesBeforeColumns)
+	f.offer("REFUSED", seen.refused, namesBeforeFigures)
+	f.offer("ACQ/MIN", seen.groups, namesBeforeFigures)
+	if c := f.column("WAITERS"); c != sorted && !seen.waiters {
+		// Among many locks some soon have waiters, and then no column has to move.
+		f.offer("WAITERS", seen.groups, namesBeforeFigures)
+		c.Title, c.Cell = reserved, func(R) (draw.Style, text.Safe) { return sc.Plain, "" }
 	}
-	for _, c := range optional {
-		c.Hide = c == unknown || !fits(c.Before+c.Width+t.Gap, namesBeforeColumns)
+	f.offer("EXPIRED", seen.groups, namesBeforeDetails)
+	if f.holder.Hide {
+		f.holder.Hide = !f.fits(t.Gap+f.want.holder, fn.If(seen.groups, namesBeforeExtras, namesBeforeTokens))
 	}
-	if note != nil && fits(ttlBarNote-note.Width, namesBeforeBar) {
+	f.offer("GROWTH", seen.groups, namesBeforeDetails)
+	f.offer("P50", seen.groups, namesBeforeTokens)
+	if note := f.column(ttlNote); note != nil && f.fits(ttlBarNote-note.Width, fn.If(seen.groups, namesBeforeTokens, namesBeforeExtras)) {
 		note.Width = ttlBarNote
 	}
-	if c := unknown; c != nil && c != sorted {
-		c.Hide = !fits(c.Before+c.Width+t.Gap, namesBeforeUnknown)
-	}
-
-	room := t.Spare()
-	if spare := room - want.lock - want.holder; spare >= 0 {
-		lock.Width = min(max(room*55/100, want.lock), want.lock+spare)
-	} else {
-		lock.Width = min(want.lock, max(room*58/100, room-want.holder), room-min(want.holder, namesBeforeAll.holder))
-		lock.Width = max(lock.Width, min(room, namesBeforeAll.lock))
-	}
-	holder.Width = room - lock.Width
+	f.shareNames()
 	t.Columns = slices.DeleteFunc(t.Columns, func(c draw.Column[R]) bool { return c.Hide })
 	return t
 }

@@ -17,8 +17,6 @@ const (
 	fewKeys, handful = 3, 8
 	// quietFor is how long a group without locks keeps its row, so that the rows below stay in place.
 	quietFor = 2 * time.Minute
-	// The activity of a group is counted in so many periods.
-	periods, period = 8, 5 * time.Second
 )
 
 // GroupRow stands for the healthy locks of a group, or for those of its locks with one problem
@@ -31,6 +29,7 @@ type GroupRow struct {
 	held, possible, muted int
 	stats                 *inspect.Group // nil before a hold has ended
 	activity              activity
+	demand                demand
 }
 
 // groupDB keeps the identity of a group's row apart from that of any lock.
@@ -40,52 +39,12 @@ func (g *GroupRow) id() inspect.ID {
 	return inspect.ID{DB: groupDB, Key: g.Pattern + "\x00" + g.problem.Value.String()}
 }
 
-// activity counts the holds that have ended in the latest periods, the newest last.
-type activity struct {
-	holds      [periods]int64
-	held       [periods]int // the locks that the group had at the start of each period
-	latest     int          // and has now
-	total      int64
-	began, now time.Time
-}
-
-func (a *activity) update(total int64, held int, now time.Time) {
-	passed := int(now.Truncate(period).Sub(a.now.Truncate(period)) / period)
-	if now.Before(a.now) || passed >= periods { // the first update, or a jump in a recording
-		*a = activity{total: total, latest: held, began: now, now: now}
-		passed = periods
-	}
-	copy(a.holds[:], a.holds[passed:])
-	copy(a.held[:], a.held[passed:])
-	for i := periods - passed; i < periods; i++ {
-		a.holds[i], a.held[i] = 0, a.latest
-	}
-	a.holds[periods-1] += max(0, total-a.total)
-	a.total, a.latest, a.now = total, held, now
-}
-
-// growth is by how many locks per second the group has grown in the last two periods. The earlier ones
-// may include the first scan, which finds locks that are not new.
-func (a *activity) growth() float64 {
-	span := min(a.now.Sub(a.began), period+a.now.Sub(a.now.Truncate(period)))
-	return float64(a.latest-a.held[periods-2]) / max(span, period).Seconds()
-}
-
-// rate is the number of holds per second in those periods, unknown before the first is over.
-func (a *activity) rate() (perSecond float64, known bool) {
-	span := min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.now.Truncate(period)))
-	for _, n := range a.holds {
-		perSecond += float64(n)
-	}
-	return perSecond / max(span, period).Seconds(), span >= period
-}
-
 // group is what the list remembers of a group from one snapshot to the next.
 type group struct {
 	pattern string
 	keys    []string  // the first different ones, up to handful + 1
 	listed  time.Time // when it last had a lock
-	held    int       // of its locks, in the latest snapshot
+	held    int       // of its locks without a problem, in the latest snapshot
 	row     *GroupRow // nil unless it is folded; replaced for each snapshot
 }
 
@@ -93,7 +52,15 @@ type group struct {
 type member struct {
 	pattern                             string // before words are folded
 	group                               *group
+	demand                              demand
 	problem, notable, over, sure, muted bool
+}
+
+func memberOf(l *inspect.Lock) member {
+	return member{
+		pattern: dialect.GroupOf(l.ID.Key), demand: demandOf(l),
+		problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted,
+	}
 }
 
 // notable reports whether a lock has its own row in a folded group, as far as few are alike.
@@ -117,6 +84,7 @@ type folder struct {
 	folds   inspect.Groups // the folded and the busy ones among them; replaced, never changed
 	groups  map[string]*group
 	at      time.Time
+	ranking ranking
 }
 
 // update takes in the locks that have changed since the last snapshot.
@@ -125,9 +93,7 @@ func (f *folder) update(s *inspect.Snapshot) {
 		*f = folder{groups: make(map[string]*group)}
 	}
 	f.at = s.At
-	changed := f.members.Update(s.Locks, nil, func(l *inspect.Lock) member {
-		return member{pattern: dialect.GroupOf(l.ID.Key), problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted}
-	}).Added
+	changed := f.members.Update(s.Locks, nil, memberOf).Added
 	if f.name(changed, s) {
 		changed = changed[:0]
 		for i := range s.Locks {
@@ -147,7 +113,7 @@ func (f *folder) update(s *inspect.Snapshot) {
 	for i := range f.members.Values {
 		m := &f.members.Values[i]
 		m.group.listed = s.At
-		if !m.over {
+		if !m.over && !m.problem {
 			m.group.held++
 		}
 	}
@@ -217,6 +183,16 @@ func (f *folder) groupOf(pattern string) *group {
 	return f.groups[pattern]
 }
 
+// expectsGroups reports whether a group has a row, or needs only one more key for it.
+func (f *folder) expectsGroups(s *inspect.Snapshot) bool {
+	for _, g := range f.groups {
+		if g.row != nil || len(g.keys) >= fewKeys && len(s.Locks) > handful {
+			return true
+		}
+	}
+	return false
+}
+
 // beginRows returns an empty row for each group that is folded, in the order of their patterns.
 func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 	for _, g := range f.groups {
@@ -225,7 +201,7 @@ func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 			continue
 		}
 		row, total := &GroupRow{Pattern: g.pattern, stats: s.Groups.Of(g.pattern)}, int64(0)
-		if g.row != nil {
+		if g.row != nil && s.Scan.Passes > 0 { // the first scan finds locks that are not new
 			row.activity = g.row.activity
 		}
 		if row.stats != nil {
@@ -238,8 +214,8 @@ func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 	return rows
 }
 
-// fold turns the matching locks into the rows of the list: those that need attention, the groups,
-// and then the other locks. A row -1-n stands for groups[n]. Ended locks are left out.
+// fold turns the matching locks into rows: the groups, and then the locks that have their own row, in
+// their order. A row -1-n stands for groups[n]. Ended locks are left out.
 func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*GroupRow) {
 	s := &o.Snap
 	f.update(s)
@@ -259,7 +235,9 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 		group  *group
 		status inspect.Status
 	}
-	healthy, groupsAt := len(groups), 0
+	for n := range groups {
+		rows = append(rows, -1-n)
+	}
 	alike, more := make(map[kind]int), make(map[kind]*GroupRow)
 	for _, i := range matching {
 		m := &f.members.Values[i]
@@ -271,31 +249,23 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 		}
 		switch {
 		case leaves(i):
-			continue
 		case own || i == selected:
 			rows = append(rows, i)
 		case !m.problem:
 			m.group.row.count(m)
-			continue
 		default:
 			if more[k] == nil {
 				more[k] = &GroupRow{Pattern: m.group.pattern, problem: inspect.Known(k.status), first: s.Locks[i], stats: m.group.row.stats}
 				rows, groups = append(rows, -1-len(groups)), append(groups, more[k])
 			}
-			more[k].held++
+			more[k].count(m)
 		}
-		if m.notable {
-			groupsAt = len(rows)
-		}
-	}
-	rows = slices.Insert(rows, groupsAt, make([]int, healthy)...)
-	for n := range healthy {
-		rows[groupsAt+n] = -1 - n
 	}
 	return rows, groups
 }
 
 func (g *GroupRow) count(m *member) {
+	g.demand = g.demand.plus(m.demand)
 	if m.sure {
 		g.held++
 	} else {

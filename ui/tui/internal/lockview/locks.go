@@ -1,6 +1,6 @@
 // Package lockview is the table of locks, with the panel about the selected lock. A column is one
-// entry in columns.go, fit.go decides which columns have room, and groups.go folds rows. Sorting is
-// an [Arrangement], a value that can run outside the event loop.
+// entry in columns.go, fit.go decides which columns have room, groups.go folds rows and harm.go
+// ranks them. Sorting is an [Arrangement], a value that can run outside the event loop.
 package lockview
 
 import (
@@ -34,8 +34,10 @@ type View struct {
 	noneInScope bool
 
 	groups []*GroupRow
-	// measured are the locks whose names decide the widths of the columns; see [View.Measure].
-	measured []*inspect.Lock
+	harms  map[inspect.ID]harm
+	// measured are the rows whose names decide the widths of the columns; see [View.Measure].
+	measured []row
+	seen     content
 
 	Rows            []int // parallel to IDs; see [listing]
 	Matching        []int // indexes of the locks that pass the filter, with a row or not
@@ -98,14 +100,9 @@ func (v *View) ClearChoice() {
 // Measure fits the columns to the rows on the screen. It follows a key press or a resize, and the
 // first rows; otherwise columns hold still.
 func (v *View) Measure() {
-	v.measured = nil
-	for i, to := v.Window(); i < to; i++ {
-		l := v.LockAt(i)
-		if g := v.groupAt(i); g != nil {
-			l = &inspect.Lock{ID: inspect.ID{Key: g.Pattern}}
-		}
-		v.measured = append(v.measured, l)
-	}
+	v.measured = v.rowsBetween(v.Window())
+	v.seen.namedHolders = holdersAreNamed(v.nearRows())
+	v.noteContent()
 }
 
 // table draws the locks into w by h cells: a title, the columns' names, and the visible rows.
@@ -134,27 +131,19 @@ func lockRow(sc *screen.Context, w int, id inspect.ID, selected bool) *draw.Line
 }
 
 func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, content []string) {
-	t, prefix := v.columns(sc)
+	t := v.columns(sc)
+	t.Shorten(v.nearRows())
 	markSorted(v, sc, t)
 	cursor := fn.If(v.Overview(sc.Snap, &sc.Counts), -1, v.Cursor)
 	content = []string{t.Head().String()}
 	for i, to := v.Window(); i < to; i++ {
-		content = append(content, rowLine(sc, t, v.LockAt(i), v, i, i == cursor, prefix))
+		content = append(content, t.Row(lockRow(sc, t.Width, v.IDs[i], i == cursor), v.rowAt(i)).String())
 	}
 	if len(content) == 1 {
 		content = append(content, v.emptyLines(sc, t.Width, h-sc.Layout.Chrome()-1)...)
 	}
 	title, remark = v.titlesFor(sc, w, searched(sc.Snap), len(v.Rows), sc.Counts.Rows, v.Position)
 	return title, remark, content
-}
-
-// rowLine draws row i of a view, which is the row r of the table.
-func rowLine[R any](sc *screen.Context, t *draw.Table[R], r R, v *View, i int, selected bool, prefix string) string {
-	ln := lockRow(sc, t.Width, v.IDs[i], selected)
-	if g := v.groupAt(i); g != nil {
-		return groupLine(sc, t, ln, r, g, prefix)
-	}
-	return t.Row(ln, r).String()
 }
 
 // titlesFor is what stands in the border of a table with so many rows of all.
@@ -202,7 +191,8 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 		p, rows = v.mergedPanel(sc, m), m.Total
 	}
 	events := func(w, h int) []string {
-		return sc.Pane(w, h, "Events"+fn.OnlyIf(sc.Several, " in "+sc.Deployment), "[3] all", eventview.NewestEvents(sc, w-4, h-2))
+		listed := fn.Map(v.nearRows(), func(r row) text.Safe { return r.name("") })
+		return sc.Pane(w, h, "Events"+fn.OnlyIf(sc.Several, " in "+sc.Deployment), "[3] all", eventview.NewestEvents(sc, w-4, h-2, listed...))
 	}
 	switch {
 	case lay.Beside > 0:
@@ -268,6 +258,22 @@ func (v *View) LockAt(i int) *inspect.Lock {
 		return nil
 	}
 	return v.locks[v.Rows[i]]
+}
+
+func (v *View) rowAt(i int) row { return row{v.LockAt(i), v.groupAt(i)} }
+
+func (v *View) rowsBetween(from, to int) (rows []row) {
+	for i := max(0, from); i < min(to, len(v.Rows)); i++ {
+		rows = append(rows, v.rowAt(i))
+	}
+	return rows
+}
+
+// nearRows are those whose names must differ. They reach beyond the screen, so that scrolling seldom changes a name.
+func (v *View) nearRows() []row {
+	const beyond = 30
+	from, to := v.Window()
+	return v.rowsBetween(from-beyond, to+beyond)
 }
 
 func (v *View) groupAt(i int) *GroupRow {

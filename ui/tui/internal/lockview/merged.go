@@ -14,14 +14,12 @@ import (
 // CompareRows orders two locks as the table does.
 func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 	o := other.(*View)
+	if c := comparePlaces(v.placeOf(i), o.placeOf(j)); c != 0 && v.folds() {
+		return c
+	}
 	pair := []*inspect.Lock{v.sortedAs(i), o.sortedAs(j)}
-	switch {
-	case pair[0] == nil && pair[1] == nil:
-		return compareGroups(v.groupAt(i), o.groupAt(j))
-	case pair[0] == nil:
-		return fn.If(notable(pair[1]), 1, -1)
-	case pair[1] == nil:
-		return fn.If(notable(pair[0]), -1, 1)
+	if pair[0] == nil || pair[1] == nil {
+		return 0
 	}
 	return compareRanked(pair, rankedAt(pair, 0, v.By, &v.counts), rankedAt(pair, 1, v.By, &o.counts), v.By, v.Reverse)
 }
@@ -51,26 +49,29 @@ func mergedScan(m *screen.MergedRows) inspect.Progress {
 }
 
 // mergedColumns is the table for the visible rows.
-func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) (_ *draw.Table[screen.RowRef], prefix string) {
+func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) *draw.Table[screen.RowRef] {
 	w := sc.Layout.Inner() - sc.Layout.Beside
 	left := w - m.NameWidth - 1
-	var measured []*inspect.Lock
+	var measured []row
+	var seen content
 	for _, own := range m.Views {
-		measured = append(measured, own.(*View).measured...)
+		measured, seen = append(measured, own.(*View).measured...), seen.or(own.(*View).content())
 	}
-	prefix = fn.If(left < wholeKeys, sharedPrefix(mergedScan(m)), "")
-	t := screen.MergedTable(sc, m, (*View).LockAt, func(own *screen.Context) []draw.Column[*inspect.Lock] { return lockColumns(own, left, prefix) })
-	return fitLocks(sc, t, w, measured, prefix, v.By), prefix
+	prefix := fn.If(left < wholeKeys, sharedPrefix(mergedScan(m)), "")
+	t := screen.MergedTable(sc, m, (*View).rowAt, func(own *screen.Context) []draw.Column[row] { return lockColumns(own, left, prefix, seen) })
+	return fitLocks(sc, t, w, widthsOf(sc, measured, prefix), seen, v.By)
 }
 
 // mergedLines are the title, the remark and the lines of a table that is w cells wide.
 func (v *View) mergedLines(sc *screen.Context, m *screen.MergedRows, w int) (title, remark text.Safe, content []string) {
-	t, prefix := v.mergedColumns(sc, m)
+	t := v.mergedColumns(sc, m)
+	t.Shorten(m.Rows)
 	markSorted(v, sc, t)
 	cursor := fn.If(v.Overview(sc.Snap, &sc.Counts), -1, m.Cursor)
 	content = []string{t.Head().String()}
 	for i, r := range m.Rows {
-		content = append(content, rowLine(m.Contexts[r.Deployment], t, r, m.Views[r.Deployment].(*View), r.Row, i == cursor, prefix))
+		ln := lockRow(m.Contexts[r.Deployment], t.Width, m.Views[r.Deployment].(*View).IDs[r.Row], i == cursor)
+		content = append(content, t.Row(ln, r).String())
 	}
 	var all wording.Rows
 	for _, own := range m.Contexts {

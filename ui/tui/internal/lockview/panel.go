@@ -28,7 +28,9 @@ type infoPanel struct {
 func (v *View) panel(sc *screen.Context) infoPanel {
 	switch {
 	case v.Overview(sc.Snap, &sc.Counts):
-		return panelOf(sc, nil)
+		p := panelOf(sc, nil)
+		p.remark = fn.OnlyIf(sc.CanSample && sc.Counts.Locks > 0 && !v.seen.waiters, "o: trace waiters") // the table has no column for them
+		return p
 	case v.SelectedGroup() != nil:
 		return groupPanel(sc, v.SelectedGroup())
 	}
@@ -39,7 +41,10 @@ func (v *View) panel(sc *screen.Context) infoPanel {
 func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 	if l != nil {
 		st, _ := stateOf(sc, l)
-		return infoPanel{screen.Live.Key(l.ID.Key), "enter: details", fn.If(st == sc.Plain, sc.Strong, st), withAnswers(sc, sc.Briefing().OfLock(l), l), l.WaiterList}
+		return infoPanel{
+			title: screen.Live.Key(l.ID.Key), remark: lockKeys(sc, l), chip: fn.If(st == sc.Plain, sc.Strong, st),
+			brief: withMuteHint(withAnswers(sc, sc.Briefing().OfLock(l), l), l), queue: l.WaiterList,
+		}
 	}
 	p := infoPanel{title: "Summary", chip: sc.Warn, brief: sc.Summary()}
 	switch p.brief.Level {

@@ -20,7 +20,7 @@ type sorter struct {
 	reverse bool
 	order   []ranked // all locks, whatever the filter
 	moved   []int32  // the new index of each lock of the previous snapshot, or dropped
-	// The last result, which is shared and never changed. ids is nil unless each match had a row.
+	// The last result, which is shared and never changed. ids is nil unless the rows were the matches.
 	rows []int
 	ids  []inspect.ID
 }
@@ -43,8 +43,14 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	s.insert(locks, fn.Map(added, func(i int) ranked { return rankedAt(locks, i, s.by, &counts) }))
 	l := listing{matching: s.matching(locks, o.filter)}
 	l.rows, l.groups = s.folder.fold(&o, l.matching)
-	l.naming = s.folder.folds
-	all := len(l.groups) == 0 && len(l.rows) == len(l.matching)
+	if o.folds {
+		l.rows, l.harms = s.folder.byHarm(&o.Snap, l.rows, l.groups)
+	}
+	l.naming, l.expectsGroups = s.folder.folds, s.folder.expectsGroups(&o.Snap)
+	all := slices.Equal(l.rows, l.matching)
+	if all {
+		l.rows = l.matching // which is shared with the last result
+	}
 	l.ids = s.ids
 	if !all || !s.sameIDs(locks, l.rows) {
 		l.ids = fn.Map(l.rows, func(row int) inspect.ID {

@@ -1,0 +1,64 @@
+package lockview
+
+import "time"
+
+// The activity of a group is counted in so many periods.
+const periods, period = 8, 5 * time.Second
+
+// activity counts a group's locks and ended holds in the latest periods, the newest last.
+type activity struct {
+	holds      [periods]int64
+	held       [periods]int // the locks that the group had at the start of each period
+	latest     int          // and has now
+	total      int64
+	began, now time.Time
+}
+
+func (a *activity) update(total int64, held int, now time.Time) {
+	passed := int(now.Truncate(period).Sub(a.now.Truncate(period)) / period)
+	if now.Before(a.now) || passed >= periods { // the first update, or a jump in a recording
+		*a = activity{total: total, latest: held, began: now, now: now}
+		passed = periods
+	}
+	copy(a.holds[:], a.holds[passed:])
+	copy(a.held[:], a.held[passed:])
+	for i := periods - passed; i < periods; i++ {
+		a.holds[i], a.held[i] = 0, a.latest
+	}
+	a.holds[periods-1] += max(0, total-a.total)
+	a.total, a.latest, a.now = total, held, now
+}
+
+// growth is by how many locks per second the group grows: its count rose in most periods, and fell in none.
+// It is 0 for a busy group, whose count goes up and down, and for a scan that finds many old locks at once.
+func (a *activity) growth() float64 {
+	const leastSteps = 3
+	steps := min(periods-1, int(a.now.Truncate(period).Sub(a.began)/period))
+	counts, rises := a.held[periods-1-max(0, steps):], 0
+	for i := 1; i < len(counts); i++ {
+		if counts[i] < counts[i-1] {
+			return 0
+		}
+		if counts[i] > counts[i-1] {
+			rises++
+		}
+	}
+	gain := counts[len(counts)-1] - counts[0]
+	if steps < leastSteps || 2*rises <= steps || gain <= handful {
+		return 0
+	}
+	return float64(gain) / (float64(steps) * period.Seconds())
+}
+
+// acquisitions is the number of holds per second that were seen, and so a lower bound. It is 0 until one period is over.
+func (a *activity) acquisitions() float64 {
+	span := min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.now.Truncate(period)))
+	if span < period {
+		return 0
+	}
+	var ended int64
+	for _, n := range a.holds {
+		ended += n
+	}
+	return float64(ended)/span.Seconds() + a.growth()
+}

@@ -1,0 +1,67 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/words"
+)
+
+// content says what the optional columns have to show. Except for namedHolders, which is measured, what was
+// seen once stays set: a column that came and went with its content would move all others.
+type content struct {
+	groups, waiters, waitTimes, refused bool
+	// namedHolders says that many holders have names, and holderMatters that a problem or a trace has named one.
+	namedHolders, holderMatters bool
+}
+
+func (c content) or(o content) content {
+	return content{
+		c.groups || o.groups, c.waiters || o.waiters, c.waitTimes || o.waitTimes, c.refused || o.refused,
+		c.namedHolders || o.namedHolders, c.holderMatters || o.holderMatters,
+	}
+}
+
+func (r row) content() content {
+	c := content{refused: r.refused() > 0}
+	if g := r.group; g != nil {
+		c.waiters = g.demand.waiters > 0 || g.demand.likely
+		return c
+	}
+	l := r.lock
+	c.waiters = l.Waiters.Known || l.LikelyAwaited() || words.LikelyWaiters(l) > 0
+	c.waitTimes = l.Waiters.Known
+	c.holderMatters = l.Heard != nil && len(l.Heard.Holders) > 0 || l.Status().Problem() && hasNamedHolder(l)
+	return c
+}
+
+// noteContent adds what the rows on the screen have.
+func (v *View) noteContent() {
+	for _, r := range v.rowsBetween(v.Window()) {
+		v.seen = v.seen.or(r.content())
+	}
+}
+
+func (v *View) content() content {
+	c := v.seen
+	c.groups = c.groups && v.folds()
+	return c
+}
+
+// hasNamedHolder reports whether HOLDER says more about a lock than one token or constant.
+func hasNamedHolder(l *inspect.Lock) bool {
+	o, _ := l.Holder()
+	_, traced := l.HeardHolder(o.Token)
+	return o.Called() != "" || traced || l.Disputed() || len(l.Holders()) > 1 || l.MayBeAttempt(&o) || l.Companion != nil
+}
+
+// holdersAreNamed reports whether that is so for a third of the locks. An empty table keeps the column.
+func holdersAreNamed(rows []row) bool {
+	locks, named := 0, 0
+	for _, r := range rows {
+		if r.lock != nil {
+			locks++
+			named += fn.If(hasNamedHolder(r.lock), 1, 0)
+		}
+	}
+	return len(rows) == 0 || named > 0 && 3*named >= locks
+}

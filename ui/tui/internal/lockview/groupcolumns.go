@@ -1,0 +1,94 @@
+package lockview
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// groupColumns have the figures of groups. Polling misses short holds, so what it counts is a lower
+// bound, and the share of expiries and the hold time are upper bounds. A cell without a figure is blank.
+func groupColumns(sc *screen.Context) []draw.Column[row] {
+	column := func(title text.Safe, width int, f func(*screen.Context, row) (draw.Style, text.Safe)) draw.Column[row] {
+		return draw.Column[row]{Title: title, Width: width, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) { return f(sc, r) }}
+	}
+	return []draw.Column[row]{
+		column("KEYS", 6, keysCell), column("GROWTH", 8, growthCell), column("ACQ/MIN", 7, acquisitionsCell),
+		column("EXPIRED", 7, expiredCell), column("P50", 6, medianCell),
+	}
+}
+
+// statistics are those of a healthy group, or of a lock that is a group by itself. Else they are nil.
+func (r row) statistics(sc *screen.Context) *inspect.Group {
+	if r.group != nil {
+		return fn.If(r.group.problem.Known, nil, r.group.stats)
+	}
+	if g := sc.Snap.Groups.Of(r.lock.ID.Key); g != nil && g.Pattern == r.lock.ID.Key {
+		return g
+	}
+	return nil
+}
+
+// perMinute rounds down, so that a lower bound stays one.
+func perMinute(perSecond float64) int { return int(perSecond * 60) }
+
+func atMost(sc *screen.Context) text.Safe { return fn.If[text.Safe](sc.ASCII, "<=", "≤") }
+
+// keysCell marks growth too, since a narrow table has no column for it.
+func keysCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
+	g := r.group
+	switch {
+	case g == nil:
+		return sc.Plain, ""
+	case words.QuorumLost(sc.Target()) && !g.problem.Known:
+		return sc.Dim, "?"
+	case g.held == 0 && g.possible > 0:
+		return sc.Dim, text.Count(g.possible) + "?"
+	case g.activity.growth() > 0:
+		return sc.Strong, sc.Glyph.More + text.Count(g.held)
+	}
+	return fn.If(g.held == 0, sc.Dim, sc.Plain), text.Count(g.held)
+}
+
+func growthCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
+	if r.group == nil || r.group.activity.growth() == 0 {
+		return sc.Plain, ""
+	}
+	return sc.Strong, "+" + wording.Rate(r.group.activity.growth())
+}
+
+func acquisitionsCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
+	var perSecond float64
+	if r.group != nil {
+		perSecond = r.group.activity.acquisitions()
+	} else if s := r.statistics(sc); s != nil {
+		perSecond, _ = s.Rate() // the holds of one lock are too few for a recent rate
+	}
+	n := perMinute(perSecond)
+	return sc.Plain, fn.OnlyIf(n > 0, sc.Glyph.AtLeast+text.Count(n))
+}
+
+func expiredCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
+	s := r.statistics(sc)
+	if s == nil || s.Expired == 0 {
+		return sc.Plain, ""
+	}
+	// A hold whose end is unknown may have expired. One expiry among many holds must not read as none.
+	percent := (100*(s.Expired+s.Unknown) + s.Holds() - 1) / s.Holds()
+	return sc.Plain, atMost(sc) + text.Count(percent) + "%"
+}
+
+func medianCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
+	s := r.statistics(sc)
+	if s == nil || s.P50 == 0 {
+		return sc.Plain, ""
+	}
+	const jitter = 100 * time.Millisecond // by which two polls are more than whole seconds apart
+	return sc.Plain, atMost(sc) + wording.SteadyBound(max(time.Second, s.P50.Truncate(jitter)))
+}

@@ -1,0 +1,220 @@
+package lockview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/words"
+)
+
+// The order of the rows that have no problem: first those that keep clients waiting or grow.
+
+// harmKind is a sign that a row without a problem may be the next one. A greater kind is worse.
+type harmKind uint8
+
+const (
+	noHarm harmKind = iota
+	grows
+	likelyAwaited
+	refuses
+	awaited
+)
+
+// harm is the worst sign of a row, with its waiters, refused attempts, or growth per minute.
+type harm struct {
+	kind   harmKind
+	amount int
+}
+
+func compareHarm(a, b harm) int {
+	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.amount, b.amount))
+}
+
+func worse(a, b harm) harm { return fn.If(compareHarm(a, b) > 0, a, b) }
+
+// demand is what is known of the clients that want a lock, or the locks of a group.
+type demand struct {
+	waiters, refused int32
+	likely           bool
+}
+
+// demandOf leaves out the clients that stand by on purpose.
+func demandOf(l *inspect.Lock) demand {
+	if !l.Sure() || wording.IsGone(l) || l.Renewing() || l.Kind == dialect.Election {
+		return demand{}
+	}
+	return demand{int32(words.CurrentWaiters(l)), int32(refusedAttempts(l)), l.LikelyAwaited() || words.LikelyWaiters(l) > 0}
+}
+
+// refusedAttempts counts those that a trace has seen.
+func refusedAttempts(l *inspect.Lock) int {
+	if l.Heard != nil {
+		return max(l.Refused, l.Heard.FailedAttempts)
+	}
+	return l.Refused
+}
+
+func (d demand) plus(o demand) demand {
+	return demand{d.waiters + o.waiters, d.refused + o.refused, d.likely || o.likely}
+}
+
+func (d demand) harm() harm {
+	switch {
+	case d.waiters > 0:
+		return harm{awaited, int(d.waiters)}
+	case d.refused > 0:
+		return harm{refuses, int(d.refused)}
+	case d.likely:
+		return harm{kind: likelyAwaited}
+	}
+	return harm{}
+}
+
+func (g *GroupRow) harm() harm {
+	if growth := g.activity.growth(); growth > 0 {
+		return worse(g.demand.harm(), harm{grows, perMinute(growth)})
+	}
+	return g.demand.harm()
+}
+
+// rankEvery is how often rows are ranked again by their peaks. In between a row only rises, and only if
+// it has become much worse, so that the order holds still while the numbers change.
+const rankEvery = 30 * time.Second
+
+// ranking remembers the harm of rows from one snapshot to the next.
+type ranking struct {
+	rows  map[inspect.ID]standing
+	since time.Time
+}
+
+type standing struct{ ranked, peak harm }
+
+// advance begins a snapshot.
+func (r *ranking) advance(now time.Time) {
+	passed := now.Sub(r.since)
+	if r.rows == nil || passed >= 2*rankEvery { // the first snapshot, or a jump in a recording
+		*r = ranking{make(map[inspect.ID]standing), now}
+		return
+	}
+	if passed < rankEvery {
+		return
+	}
+	r.since = now
+	for id, s := range r.rows {
+		if s.peak.kind == noHarm {
+			delete(r.rows, id)
+		} else {
+			r.rows[id] = standing{ranked: s.peak}
+		}
+	}
+}
+
+// rank takes in the present harm of a row, and returns the harm that gives the row its place.
+func (r *ranking) rank(id inspect.ID, now harm) harm {
+	s := r.rows[id]
+	if now.kind == noHarm {
+		return s.ranked
+	}
+	if compareHarm(now, harm{s.ranked.kind, 2 * s.ranked.amount}) > 0 {
+		s.ranked = now
+	}
+	s.peak = worse(s.peak, now)
+	r.rows[id] = s
+	return s.ranked
+}
+
+// section is a part of the default order.
+type section uint8
+
+const (
+	ofProblems section = iota
+	ofHarm
+	ofQuietLocks
+	ofQuietGroups
+	ofTheRest // possible locks, and those that have ended
+)
+
+// place is where a row stands in the default order. Rows of the same place have the order of their locks.
+type place struct {
+	section section
+	harm    harm
+	name    string // of a row with harm, or a group
+}
+
+func comparePlaces(a, b place) int {
+	return cmp.Or(cmp.Compare(a.section, b.section), compareHarm(b.harm, a.harm), strings.Compare(a.name, b.name))
+}
+
+func (m *member) place(key string, h harm) place {
+	switch {
+	case m.over || !m.sure:
+		return place{section: ofTheRest}
+	case m.problem:
+		return place{section: ofProblems}
+	case h.kind != noHarm:
+		return place{ofHarm, h, key}
+	}
+	return place{section: ofQuietLocks}
+}
+
+func (g *GroupRow) place(h harm) place {
+	if g.problem.Known {
+		return place{section: ofProblems}
+	}
+	return place{fn.If(h.kind != noHarm, ofHarm, ofQuietGroups), h, g.Pattern}
+}
+
+// byHarm puts rows into their sections, and returns the harm of those that are ranked by it. It does
+// not change the slice that it is given.
+func (f *folder) byHarm(s *inspect.Snapshot, rows []int, groups []*GroupRow) (_ []int, harms map[inspect.ID]harm) {
+	f.ranking.advance(s.At)
+	type placed struct {
+		row int
+		place
+	}
+	// Most rows of a long list are quiet locks, which stay in their order without being compared.
+	quiet, others := make([]int, 0, len(rows)), []placed(nil)
+	harms = make(map[inspect.ID]harm)
+	for _, row := range rows {
+		var p place
+		var id inspect.ID
+		if row < 0 {
+			g := groups[-1-row]
+			id = g.id()
+			p = g.place(f.ranking.rank(id, g.harm()))
+		} else {
+			m := &f.members.Values[row]
+			id = s.Locks[row].ID
+			p = m.place(id.Key, f.ranking.rank(id, m.demand.harm()))
+		}
+		if p.section == ofHarm {
+			harms[id] = p.harm
+		}
+		if p.section == ofQuietLocks {
+			quiet = append(quiet, row)
+		} else {
+			others = append(others, placed{row, p})
+		}
+	}
+	slices.SortStableFunc(others, func(a, b placed) int { return comparePlaces(a.place, b.place) })
+	above, _ := slices.BinarySearchFunc(others, ofQuietLocks, func(p placed, s section) int { return cmp.Compare(p.section, s) })
+	sorted := fn.Map(others, func(p placed) int { return p.row })
+	return slices.Insert(sorted, above, quiet...), harms
+}
+
+// placeOf is the place of row i, for a comparison with the rows of another deployment.
+func (v *View) placeOf(i int) place {
+	h := v.harms[v.IDs[i]]
+	if g := v.groupAt(i); g != nil {
+		return g.place(h)
+	}
+	l := v.LockAt(i)
+	m := memberOf(l)
+	return m.place(l.ID.Key, h)
+}

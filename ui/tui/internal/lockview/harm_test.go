@@ -1,0 +1,109 @@
+package lockview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func heldLock(key string) *inspect.Lock { return tuitest.PlainLock(key, "h", time.Hour) }
+
+func withWaiters(key string, n int) *inspect.Lock {
+	l := heldLock(key)
+	l.Waiters = inspect.Known(n)
+	return l
+}
+
+func groupOfLocks(name string, n int) (locks []*inspect.Lock) {
+	for i := range n {
+		locks = append(locks, heldLock(fmt.Sprintf("%s:%d", name, 1000+i)))
+	}
+	return locks
+}
+
+// orderAt shows the locks so many seconds after the start, and returns the names of the rows.
+func orderAt(v *View, second int, locks ...*inspect.Lock) string {
+	s := inspect.Snapshot{At: tuitest.Now.Add(time.Duration(second) * time.Second), Locks: locks, Scan: inspect.Progress{Passes: 1}}
+	v.SetRows(v.Arrangement(s, false).Arrange())
+	return strings.Join(fn.Map(v.rowsBetween(0, len(v.Rows)), func(r row) string { return string(r.name("")) }), " ")
+}
+
+func TestRowsAreRankedByHarm(t *testing.T) {
+	problem, refusing, polled := heldLock("problem"), heldLock("refusing"), heldLock("polled")
+	problem.Flags, problem.Expiry = []inspect.Flag{inspect.NoExpiry}, inspect.Expiry{Never: true}
+	refusing.Refused = 40
+	polled.Findings = []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Low}}
+	steady := slices.Concat(
+		[]*inspect.Lock{heldLock("quiet"), polled, refusing, withWaiters("few", 2), withWaiters("many", 9), problem},
+		groupOfLocks("calm", 20), groupOfLocks("queued", 20), []*inspect.Lock{withWaiters("queued:1", 2), withWaiters("queued:2", 3)},
+	)
+	v, got := new(View), ""
+	for second := range 30 {
+		got = orderAt(v, second, slices.Concat(steady, groupOfLocks("growing", 10+second))...)
+	}
+	if want := "problem many queued:* few refusing polled growing:* quiet calm:*"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+	for i := 1; i < len(v.Rows); i++ {
+		if v.CompareRows(i-1, v, i) >= 0 {
+			t.Errorf("the rows of several deployments would have %d and %d in another order", i-1, i)
+		}
+	}
+}
+
+func TestTheOrderHoldsStillWhileWaitersComeAndGo(t *testing.T) {
+	v := new(View)
+	for second := range 200 {
+		b, c := []int{3, 0, 5, 1}[second%4], []int{4, 6, 0}[second%3]
+		want := "c b a"
+		if second >= 100 {
+			b, c = 0, 0
+		}
+		if second >= 150 {
+			want = "a b c"
+		}
+		if got := orderAt(v, second, heldLock("a"), withWaiters("b", b), withWaiters("c", c)); got != want {
+			t.Fatalf("after %d s: %s, want %s", second, got, want)
+		}
+	}
+}
+
+func TestOnlyASteadyRiseIsGrowth(t *testing.T) {
+	for name, c := range map[string]struct {
+		held func(second int) int
+		want int
+	}{
+		"a leak":             {func(s int) int { return 3 + 2*s }, 120},
+		"a busy group":       {func(s int) int { return 1000 + s*37%50 }, 0},
+		"a scan's discovery": {func(s int) int { return fn.If(s < 40, 3, 500) }, 0},
+		"a few more":         {func(s int) int { return s / 6 }, 0},
+	} {
+		var a activity
+		for second := range 60 {
+			a.update(0, c.held(second), tuitest.Now.Add(time.Duration(second)*time.Second))
+		}
+		if got := perMinute(a.growth()); got != c.want {
+			t.Errorf("%s grows by %d a minute, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestThePanelOffersATraceAndAMuteWhereTheyHelp(t *testing.T) {
+	overdue, endless := heldLock("overdue"), withWaiters("endless", 0)
+	overdue.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.Medium}}
+	endless.Flags, endless.Expiry = []inspect.Flag{inspect.NoExpiry}, inspect.Expiry{Never: true}
+	snap := tuitest.Incident()
+	sc := tuitest.ContextOf(&snap, 80, 24)
+	sc.CanSample = true
+	for l, want := range map[*inspect.Lock]string{overdue: "o: trace   I: mute   enter: details", endless: "enter: details", heldLock("quiet"): "enter: details"} {
+		if got := string(panelOf(sc, l).remark); got != want {
+			t.Errorf("%s: %q, want %q", l.ID.Key, got, want)
+		}
+	}
+}

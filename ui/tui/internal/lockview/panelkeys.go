@@ -1,0 +1,56 @@
+package lockview
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// The keys that the panel offers. They stand in its border, where the smallest panel has room for them.
+
+const keyGap = "   "
+
+func lockKeys(sc *screen.Context, l *inspect.Lock) text.Safe {
+	return words.Join(keyGap, fn.OnlyIf(sc.CanSample && traceWouldSettle(l), "o: trace"), fn.OnlyIf(canBeMuted(l), "I: mute"), "enter: details")
+}
+
+// groupKeys offers a trace for any group, since polling misses its short holds.
+func groupKeys(sc *screen.Context, g *GroupRow) text.Safe {
+	mutes := g.first != nil && canBeMuted(g.first)
+	return words.Join(keyGap, fn.OnlyIf(sc.CanSample, "o: trace"), fn.OnlyIf(mutes, "I: mute"), "enter: open")
+}
+
+// traceWouldSettle reports whether polling has left a doubt about a lock's holders or waiters.
+func traceWouldSettle(l *inspect.Lock) bool {
+	if l.Heard != nil || !l.OnRedis() {
+		return false
+	}
+	s := l.Status()
+	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // no command shows an eviction
+	stuck := l.Overdue() || s.Name == inspect.StatusLongHeld || s.Name == inspect.StatusNoExpiry
+	return suspected || l.LikelyAwaited() || l.Hot() || stuck && !l.Waiters.Known
+}
+
+// canBeMuted reports whether a mute would end the lock's alarm.
+func canBeMuted(l *inspect.Lock) bool {
+	return l.Status().Problem() && !l.Muted && !l.Mute().Status().Problem()
+}
+
+// withMuteHint says what a mute is for, after the hint about a trace if there is one.
+func withMuteHint(b words.Brief, l *inspect.Lock) words.Brief {
+	if !canBeMuted(l) {
+		return b
+	}
+	const sentence = "If this is normal for its group, press I to mute it."
+	if i := slices.IndexFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactAction && f.Text != "" }); i >= 0 {
+		hint := &b.Facts[i]
+		hint.Short, hint.Text = hint.Text, hint.Text+" "+sentence
+		return b
+	}
+	b.Facts = append(b.Facts, words.Fact{Label: "hint", Kind: words.FactAction, Text: sentence})
+	return b
+}
