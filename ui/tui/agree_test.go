@@ -98,7 +98,7 @@ func checkCounts(t *testing.T, s *testScreen, scene agreetest.Scene) {
 	rows := regexp.MustCompile(`(?m)^│ [> ] (HIGH|MEDIUM|LOW) +(lock:job:\d+|\d+ locks)  `).FindAllString(s.view(), -1)
 	high := len(slices.DeleteFunc(slices.Clone(rows), func(row string) bool { return !strings.Contains(row, "HIGH") }))
 	if slices.ContainsFunc(rows, func(row string) bool { return !strings.Contains(row, "LOW") }) { // low ones alone get no hint
-		mustMatch(t, "header", s.lines()[1], fmt.Sprintf(" %d findings?%s: press 6", len(rows), fn.If(high > 0, fmt.Sprintf(", %d HIGH", high), "")))
+		mustMatch(t, "header", s.lines()[1], fmt.Sprintf(" %d findings?%s: press 4", len(rows), fn.If(high > 0, fmt.Sprintf(", %d HIGH", high), "")))
 	}
 	s.press("1")
 }

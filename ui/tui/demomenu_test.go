@@ -59,7 +59,7 @@ func TestDemoMenus(t *testing.T) {
 	s.press("F", "k", "1")
 	s.mustShow("kill n1: boom")
 	s = loaded(t, 120, 36, Config{})
-	s.press("F", "4")
+	s.press("F", "5")
 	if s.app.view != viewLocks || s.app.menu != nil {
 		t.Error("the demo's keys work outside a demo")
 	}

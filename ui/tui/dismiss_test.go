@@ -36,7 +36,7 @@ func TestLowNodeFindingsHaveNoHint(t *testing.T) {
 		return snap
 	}
 	s.load(found(inspect.Low))
-	s.mustNotShow("press 6")
+	s.mustNotShow("press 4")
 	s.load(found(inspect.Medium))
-	s.mustShow("press 6")
+	s.mustShow("press 4")
 }

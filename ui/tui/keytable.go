@@ -53,6 +53,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
 	m = append(m, viewKeys(allViews&^viewDemo&^viewTour)...)
+	m.named("findings").keys = keys{findingsKey(lab || tour)}
 	m = append(m, keyMap{
 		{name: "mark", keys: fn.If(recording, keys{"m"}, keys{" ", "m"}), in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 42,
 			do: local((*App).toggleMark), off: (*App).noMark},
@@ -184,10 +185,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: func(a *App) cmd { return a.turn(0) }},
 		}...)
 	}
-	if !lab && !tour {
-		m = append(m, &binding{name: "demo-hint", keys: keys{"4"}, do: func(a *App) cmd { return a.tell("view 4 is only available in dlock demo") }})
-	}
 	return append(m, keyMap{
+		{name: "findings-alias", keys: keys{"6"}, do: turnsTo(viewFindings)}, // released, and not listed
 		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
 			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo,
 			undo: func(a *App) text.Safe { return fn.OnlyIf(a.returnsToDemo(), "demo") }},

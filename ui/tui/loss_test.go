@@ -91,7 +91,7 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 	}
 	for _, view := range []string{"1", "2", "3"} {
 		s.press(view)
-		s.mustShow("node warning: press 6")
+		s.mustShow("node warning: press 4")
 	}
 }
 
@@ -131,5 +131,5 @@ func TestTheLossMessageAndTheCountOfNodeFindingsAt80Columns(t *testing.T) {
 	s.press("6")
 	s.mustShow("1 lock lost; the holder may still be running (restart 5s ago)")
 	s.press("2")
-	s.mustShow("2 more node findings; press 6 to view all")
+	s.mustShow("2 more node findings; press 4 to view all")
 }

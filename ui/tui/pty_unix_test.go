@@ -386,13 +386,13 @@ func TestNothingElseIsWritten(t *testing.T) {
 func TestOnlyChangesReachTheTerminal(t *testing.T) {
 	u := startChild(t, "plain")
 	u.waitFor("lock:orders:settle:eu-west")
-	for _, step := range [][2]string{{"4", "dlock demo"}, {"q", "the end"}} {
+	for _, step := range [][2]string{{"x", "force-release a lock"}, {"q", "the end"}} {
 		if _, err := u.pty.WriteString(step[0]); err != nil {
 			t.Fatal(err)
 		}
 		u.waitFor(step[1])
 	}
-	if strings.Contains(u.output(), "dlock demo"+strings.Repeat(" ", 80)) {
+	if strings.Contains(u.output(), "force-release a lock"+strings.Repeat(" ", 70)) {
 		t.Error("a short message was sent as a whole line")
 	}
 	if !strings.Contains(u.output(), "\x1b[2J"+leaveScreen) {

@@ -54,7 +54,7 @@ var viewTable = []viewSpec{
 	{id: viewDemo, name: "demo", key: "4", weight: 42, create: func() screen.View { return &demoview.View{} }},
 	{id: viewTour, name: "tour", key: "4", weight: 71, create: func() screen.View { return &demoview.Tour{} }},
 	{id: viewSlowMotion, name: "slow-motion", create: func() screen.View { return &demoview.SlowMotion{} }},
-	{id: viewFindings, name: "findings", key: "6", weight: 39, create: func() screen.View { return &findingview.View{} }},
+	{id: viewFindings, name: "findings", key: "4", weight: 39, create: func() screen.View { return &findingview.View{} }},
 }
 
 func (v view) name() string {
@@ -72,6 +72,9 @@ func viewKeys(of view) (m keyMap) {
 	}
 	return m
 }
+
+// findingsKey numbers the views without a gap: the findings follow the view of a demo or a tour, if there is one.
+func findingsKey(afterDemo bool) string { return fn.If(afterDemo, "5", "4") }
 
 func linkingViews() (found view) {
 	for _, s := range viewTable {

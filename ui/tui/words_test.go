@@ -74,11 +74,11 @@ func TestTroubleOfNodesIsSaidOnEachView(t *testing.T) {
 	s.mustNotShow("n1 was started 13s ago")
 	snap.Findings[0].Severity = inspect.High
 	s.load(snap)
-	s.mustShow("3 findings, 2 HIGH: press 6")
+	s.mustShow("3 findings, 2 HIGH: press 4")
 	s.press("3")
-	s.mustShow("[6] warning: n1 was started 13s ago")
+	s.mustShow("[4] warning: n1 was started 13s ago")
 	s.press("6")
-	s.mustNotShow("press 6:")
+	s.mustNotShow("press 4:")
 }
 
 func TestIncompleteIsSaidOnlyWhereLocksCanHide(t *testing.T) {

@@ -31,7 +31,11 @@ type Briefing struct {
 	SwitchesDatabase bool
 	// Samples says that the key o may be advised.
 	Samples bool
+	// FindingsKey opens the view of findings. It is 4 if empty.
+	FindingsKey text.Safe
 }
+
+func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 
 // OfLock is the brief of a lock.
 func (b Briefing) OfLock(l *inspect.Lock) Brief {

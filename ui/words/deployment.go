@@ -105,7 +105,7 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 		all = append(all, candidate{headline: headNodesDown, Brief: b.withoutNodes(c, down)})
 	}
 	if why := NoNewLocks(b.Snapshot); why != "" {
-		blocked := advising(headNoNewLocks, Fact{Label: NoNewLocksWord(b.Snapshot), Text: why}, "Press 6 for the cause and the fix.", Fact{})
+		blocked := advising(headNoNewLocks, Fact{Label: NoNewLocksWord(b.Snapshot), Text: why}, "Press "+b.findingsKey()+" for the cause and the fix.", Fact{})
 		if scope, _, _ := b.Snapshot.Rejects(); scope == inspect.RejectsDlock {
 			blocked.Facts = []Fact{{Label: "note", Text: "other clients (plain SET NX) can still acquire locks", Short: "other clients can still acquire locks"}}
 		}
@@ -127,7 +127,7 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	if found := b.Snapshot.Findings; len(found) > 0 && found[0].Severity == inspect.High {
 		said := Prose(found[0].Text)
 		short := b.Fitter().Truncate(said, 55)
-		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said, Short: short}, "Press 6 to view findings.", Fact{Label: "note", Text: said, Short: short}))
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said, Short: short}, "Press "+b.findingsKey()+" to view findings.", Fact{Label: "note", Text: said, Short: short}))
 	}
 	return all
 }
@@ -155,7 +155,7 @@ func (b Briefing) lockCandidates(c Census) (all []candidate) {
 	}
 	if s := c.hints.severe; s.n > 0 {
 		said := b.some(s) + Verb(s.n, " has", " have") + " a HIGH finding"
-		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said}, "Press 6 to view findings.", note(said)))
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said}, "Press "+b.findingsKey()+" to view findings.", note(said)))
 	}
 	switch s, status := c.hints.worst, c.hints.status; {
 	case s.n == 0:

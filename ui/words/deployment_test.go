@@ -42,7 +42,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		"both":                  {changes{firstScan, locked, evicts}, "INCOMPLETE", []string{"first scan", "database 1 has unchecked locks", "n1 drops"}},
 		"an unscanned database": {changes{database(inspect.Database{Number: 1, Keys: 9})}, "NO ALERTS", []string{"database 1 has not been fully scanned"}},
 		"an old scan":           {changes{func(s *inspect.Snapshot) { s.Scan.AsOf = ago(20 * time.Second) }}, "NO ALERTS", []string{"last 20s may be missing"}},
-		"a HIGH finding":        {changes{evicts}, "WARNING", []string{"n1 drops any key", "Press 6"}},
+		"a HIGH finding":        {changes{evicts}, "WARNING", []string{"n1 drops any key", "Press 4"}},
 		"an evicted lock":       {changes{evicts, evicted}, "LOST?", []string{"1 lock possibly evicted", "may still be running"}},
 	} {
 		s := inspect.Snapshot{At: now, Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1}}

@@ -76,7 +76,7 @@ func (b Briefing) memberCandidates() []candidate {
 		return []candidate{{headline: headNodesDown, Brief: Brief{
 			Head:  Fact{Label: Verb(len(down), "MEMBER DOWN", "MEMBERS DOWN"), Text: Listed(down)},
 			Facts: []Fact{{Label: "impact", Text: "locking still works, but stops if the majority is lost"}, {Label: "nodes", Text: count}},
-			Do:    Fact{Text: "Restore " + Listed(down) + "; press 6 for the error."},
+			Do:    Fact{Text: "Restore " + Listed(down) + "; press " + b.findingsKey() + " for the error."},
 		}}}
 	case unchecked > 0:
 		head := Fact{Label: NoAlarm, Text: "the state of " + Plural(unchecked, "member", "members") + " is unknown"}

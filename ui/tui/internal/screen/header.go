@@ -59,7 +59,7 @@ func (sc *Context) Headline() string {
 	left.Raw(tags.Piece(), tags.Used)
 	// A low header has no line for findings, and the message line may have other news.
 	if sc.Layout.Header < 3 && sc.OffersFindings && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
-		hint := Fitting(w-left.Used-right.Used-4, "node warning: press 6", "warning: press 6")
+		hint := Fitting(w-left.Used-right.Used-4, "node warning: press "+sc.FindingsKey, "warning: press "+sc.FindingsKey)
 		left.Add(sc.Plain, fn.OnlyIf(hint != "", "  ")).Add(sc.Look, hint)
 	}
 	return draw.Ends(w, left, right)
@@ -257,7 +257,7 @@ func (sc *Context) addFindings(l *draw.Line) {
 	if high > 0 {
 		l.Add(sc.Dim, ", ").Add(sc.Look, text.Count(high)+" HIGH")
 	}
-	l.Add(sc.Dim, ": press ").Add(sc.Strong, "6 ")
+	l.Add(sc.Dim, ": press ").Add(sc.Strong, sc.FindingsKey+" ")
 }
 
 // MayMissLocks reports whether held locks may be missing from the snapshot. A held lock is on a quorum, so a
@@ -276,7 +276,7 @@ func (sc *Context) NodeTrouble() text.Safe {
 	if !sc.Loaded || len(found) == 0 || found[0].Severity != inspect.High {
 		return ""
 	}
-	return "[6] warning: " + words.Prose(found[0].Text)
+	return "[" + sc.FindingsKey + "] warning: " + words.Prose(found[0].Text)
 }
 
 // noneKnown reports whether there may be locks and none is known.
