@@ -93,7 +93,7 @@ func TestNoNewLocks(t *testing.T) {
 			case '?':
 				n.State = NodeDenied
 			case 'q':
-				id = findingQuarantine
+				id = evidence.FindingQuarantine
 			case 'f':
 				id = "out-of-memory"
 			case 'v':
