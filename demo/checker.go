@@ -1,8 +1,11 @@
 package demo
 
 import (
+	"errors"
 	"sync"
 	"time"
+
+	"dlock/lockcore"
 )
 
 // visits is how many of the last visits are remembered.
@@ -18,6 +21,11 @@ type Visit struct {
 	StoppedAt, WokenAt time.Time
 	// LeaseEnded is when its lock ended before it left, zero if it did not.
 	LeaseEnded time.Time
+	// Expired says that it ended because it was not renewed in time.
+	Expired bool
+	// Expires is when a lock that nothing renews expires: that of [Naive], or of a worker that died.
+	// It is zero where that is not known.
+	Expires time.Time
 	// Double says that another worker was inside when it entered.
 	Double bool
 	// Died says that the worker died inside.
@@ -48,7 +56,8 @@ type stay struct {
 // enter records that a worker is inside. It tells whether another worker is, and
 // whether both have locks that are valid.
 func (c *checker) enter(resource, worker string, in inside) (s *stay, double, violation bool) {
-	s = &stay{Visit: Visit{Worker: worker, Resource: resource, Fence: in.fence, From: time.Now()}, checker: c, valid: in.valid, left: in.left, row: in.row}
+	v := Visit{Worker: worker, Resource: resource, Fence: in.fence, From: time.Now(), Expires: in.expires}
+	s = &stay{Visit: v, checker: c, valid: in.valid, left: in.left, row: in.row}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.within == nil {
@@ -80,6 +89,16 @@ func (s *stay) note(change func(*Visit)) {
 	if s.To.IsZero() {
 		change(&s.Visit)
 	}
+}
+
+// noteLockEnded records, once, that the worker's lock has ended while it is inside.
+func (s *stay) noteLockEnded(cause error) {
+	lost, isLoss := errors.AsType[*lockcore.LostError](cause)
+	s.note(func(v *Visit) {
+		if v.LeaseEnded.IsZero() {
+			v.LeaseEnded, v.Expired = time.Now(), isLoss && lost.Reason == lockcore.LossExpired
+		}
+	})
 }
 
 func (s *stay) leave() {

@@ -126,6 +126,7 @@ type Demo struct {
 	store    *store.Store
 	operator *client // what faults and clean-up are done with
 	checker  checker
+	history  history
 	// shared has the lockers of [Config.SharedLocker]. It does not change once workers run.
 	shared map[Mode]*lockcore.Locker
 
@@ -338,6 +339,8 @@ func (d *Demo) set(w *worker, state WorkerState, resource string, fence int64, n
 	since := time.Now()
 	if old.State == state && old.Resource == resource {
 		since = old.Since // only the note changed
+	} else if old.State == Waiting {
+		d.history.addWait(Waited{w.name, old.Resource, old.Since, since})
 	}
 	d.workers[w.index] = Worker{Name: w.name, State: state, Resource: resource, Fence: fence, Since: since, Note: note}
 }

@@ -50,6 +50,12 @@ var Failures = []Failure{
 		Intro:  "10 buyers contend for one row. They share a pool of 10 database connections with the rest of the shop, including its home page.",
 		Broken: "wait in the database", Fixed: "wait in Redis",
 	},
+	{
+		Name: "split-vote", Title: "Two clients race and split the votes", play: playSplitVote,
+		Intro: "Alice and Bob race for a free lock, to run a job once. It needs 3 of 5 votes, and n3 is down. " +
+			"The demo delays their requests to set the order of arrival.",
+		Broken: "one attempt each", Fixed: "back off and retry",
+	},
 }
 
 // Trace is what happened in one run of a [Failure].

@@ -46,6 +46,8 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 		"paused-holder true":  {"alice": "token 1; read 10; paused; REJECTED", "bob": "token 2; write 9", "database": "stock 10; stock 9"},
 		"pool false":          {"pool": "1 of 10; 10 of 10; 0 of 10", "home page": "served #1; TIMEOUT; served #2"},
 		"pool true":           {"pool": "1 of 10; 0 of 10", "home page": "served #1; served #2; served #3", "9 buyers": "waiting; done"},
+		"split-vote false":    {"n1": "alice; free", "n3": "down", "n5": "free; bob; free", "bob": "2 votes; no quorum; gives up"},
+		"split-vote true":     {"n1": "alice; free; alice", "n5": "free; bob; free; alice", "alice": "2 votes; no quorum; backs off; holds"},
 		"plain-del false":     {"Redis": "alice; bob; free; carol", "alice": "acquired; expired; DEL", "database": lost},
 		"plain-del true":      {"Redis": "alice; bob; carol", "carol": "waiting; write 8", "database": "stock 10; stock 9; stock 8"},
 	}
@@ -59,9 +61,9 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 	for _, f := range Failures {
 		for i, fixed := range []bool{false, true} {
 			name := fmt.Sprint(f.Name, " ", fixed)
-			// Only replication differs between the kinds of nodes.
+			// Only replication and the loading of scripts differ between the kinds of nodes.
 			on := kinds[min(i, len(kinds)-1):][:1]
-			if f.Name == "failover" {
+			if f.Name == "failover" || f.Name == "split-vote" {
 				on = kinds
 			}
 			runs.Go(func() {

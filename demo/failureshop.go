@@ -58,7 +58,7 @@ type seller struct {
 	name, title string
 	note        string // for its Role
 	nodes       []*node.Node
-	links       []*lab.Link
+	links       []*gatedLink
 	locker      *lockcore.Locker
 	lock        *lockcore.Lock
 	read        store.Item
@@ -87,6 +87,11 @@ func (s *shop) startNodes(count int, kind lab.Kind) []*lab.Node {
 	s.do(func() error {
 		if len(s.given) >= count && kind == s.kind {
 			nodes = s.given[:count]
+			for _, n := range nodes {
+				if n.State() != lab.Up { // an earlier step or attempt has killed it
+					s.do(func() error { return n.Restart(s.ctx, true) })
+				}
+			}
 			readers, _ := s.connect(nodes)
 			for _, n := range readers { // an earlier attempt may have left its locks
 				s.do(func() error { return n.Client().FlushAll(s.ctx).Err() })
@@ -108,11 +113,11 @@ func (s *shop) startNodes(count int, kind lab.Kind) []*lab.Node {
 }
 
 // connect opens a connection to each node, over a link of its own.
-func (s *shop) connect(nodes []*lab.Node) (opened []*node.Node, links []*lab.Link) {
+func (s *shop) connect(nodes []*lab.Node) (opened []*node.Node, links []*gatedLink) {
 	for _, n := range nodes {
 		s.do(func() error {
-			link := new(lab.Link)
-			o := linked(n.Name(), link.Dial)
+			link := newGatedLink()
+			o := linked(n.Name(), link.dial)
 			o.Timeout += 2 * s.ttl // for a busy machine
 			c, err := node.Open(n.URL(), o)
 			if err != nil {
@@ -178,12 +183,12 @@ func (s *shop) mark(c *seller, state LaneState, label, note string) {
 // step records a step, and the tour's picture of it.
 func (s *shop) step(from, to, format string, args ...any) {
 	s.recorder.step(from, to, format, args...)
-	m := Moment{Resource: shopItem, Need: s.need, Votes: s.votes}
+	m := Moment{Resource: s.resource, Need: s.need, Votes: s.votes}
 	add := func(lane, note string) {
 		if i := slices.Index(s.trace.Lanes, lane); i >= 0 {
 			c := s.cells[i]
 			if c.State == LaneHolds {
-				c.Label = "HOLDS " + shopItem
+				c.Label = "HOLDS " + s.resource
 			}
 			m.Roles = append(m.Roles, Role{Name: lane, Does: cmp.Or(c.Label, "idle"), Note: note, Harm: c.State == LaneHarm})
 		}

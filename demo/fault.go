@@ -232,7 +232,9 @@ func (d *Demo) record(f FaultInfo, target string, by time.Duration) {
 	d.noteFault(f.Name, target, text)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.active = lasting(d.active, f, target, by)
+	before := d.active
+	d.active = lasting(slices.Clone(before), f, target, by)
+	d.history.addHealed(before, d.active)
 }
 
 // lasting changes a list of faults that last by one more thing that was done.

@@ -23,6 +23,23 @@ func inject(t *testing.T, d *demo.Demo, name, target string, by time.Duration) {
 
 // A worker that sleeps past its lease and wakes is what a lease cannot help
 // and a fence can.
+func TestStatusRemembersWaitsRefusalsAndHealedFaults(t *testing.T) {
+	t.Parallel()
+	d := start(t, demo.Config{Kind: lab.Embedded, Nodes: 3, Workers: 3, Resources: 1, TTL: time.Second})
+	for _, fault := range []string{"cut", "heal"} {
+		if err := d.Inject(t.Context(), fault, "n2", 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := until(t, d, "a finished wait and a refusal", func(s demo.Status) bool { return len(s.Waits) > 0 && len(s.Refusals) > 0 })
+	if w := s.Waits[0]; w.Resource != s.Locks[0] || w.To.Before(w.From) || s.Refusals[0].Count < 1 {
+		t.Errorf("the first wait is %+v, and the first refusals %+v", w, s.Refusals[0])
+	}
+	if len(s.Healed) != 1 || s.Healed[0].Name != "cut" || s.Healed[0].Target != "n2" || s.Healed[0].Until.Before(s.Healed[0].Since) {
+		t.Errorf("the healed faults are %+v", s.Healed)
+	}
+}
+
 func TestAStoppedWorker(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -43,7 +60,7 @@ func TestAStoppedWorker(t *testing.T) {
 			})
 			s := d.Status()
 			i := slices.IndexFunc(s.Inside, func(v demo.Visit) bool { return !v.WokenAt.IsZero() })
-			if v := s.Inside[i]; v.LeaseEnded.IsZero() || v.LeaseEnded.After(v.WokenAt) || v.StoppedAt.IsZero() {
+			if v := s.Inside[i]; v.LeaseEnded.IsZero() || !v.Expired || v.LeaseEnded.After(v.WokenAt) || v.StoppedAt.IsZero() {
 				t.Errorf("its visit is %+v", v)
 			}
 			got := finish(t, d)

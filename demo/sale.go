@@ -171,8 +171,8 @@ func buy(w *worker) job {
 	s := w.round.sales[shelf].Load()
 	w.purchase = &purchase{sale: s, worker: w.name}
 	checkout := w.between(0, 500*time.Microsecond)
-	if w.round.paced {
-		checkout = w.between(10*time.Millisecond, 20*time.Millisecond)
+	if w.round.paced { // about 30 orders a second under a lock
+		checkout = w.between(20*time.Millisecond, 40*time.Millisecond)
 	}
 	gone := false
 	j := one(w.round.item(shelf), checkout, func(read store.Item) (store.Entry, bool) {

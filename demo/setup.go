@@ -25,8 +25,8 @@ func (c Config) setupOf(s Scenario) setup {
 	u := setup{s, cmp.Or(c.Workers, s.Workers), cmp.Or(c.Resources, s.Resources), 0, cmp.Or(c.TTL, s.TTL, DefaultTTL), c.Paced}
 	if s.Rate != 0 {
 		u.rate = cmp.Or(c.Rate, s.Rate)
-		if c.Paced { // about 30 orders a second, with any number of workers
-			u.idle[1] = time.Duration(u.workers) * 60 * time.Millisecond
+		if c.Paced { // about twice as many requests as a lock admits, so that it has a queue
+			u.idle[1] = time.Duration(u.workers) * 35 * time.Millisecond
 		}
 	}
 	if c.Faults != "" {

@@ -77,6 +77,10 @@ type Status struct {
 	// Inside are the visits of the last seconds, at most 2000; those that are
 	// on come last.
 	Inside []Visit
+	// Waits, Refusals and Healed go back as far. Waits that still last are in Workers.
+	Waits    []Waited
+	Refusals []Refusals
+	Healed   []HealedFault
 	// Sale is the current flash sale, of the first product if there are several.
 	Sale Sale
 	// Circle is the deadlock of this moment, nil if there is none.
@@ -122,6 +126,7 @@ func (d *Demo) Status() Status {
 	if d.pair != nil {
 		s.Pair, s.Primary = d.pair.lab.Status(), d.pair.primary().Name()
 	}
+	d.history.fill(&s)
 	tallies := slices.Clone(d.tallies)
 	d.mu.Unlock()
 	if r != nil {

@@ -35,6 +35,11 @@ var Steps = []Step{
 		Text: "Three nodes do not reply to Alice in time. Two votes are not a quorum, but two nodes now have her key, so she must release it.",
 	},
 	{
+		Name: "split-vote", Title: "Two clients race", main: 3, do: replay("split-vote", true),
+		Text: "Alice and Bob request a free lock at the same time, while n3 is down. Each node votes for the request that arrives first, " +
+			"so the votes can split 2 to 2. This step delays their requests to set the order of arrival.",
+	},
+	{
 		Name: "failover", Title: "A failover loses a lock", main: 3, do: replay("failover", false),
 		Text: "Alice and Bob each sell one of 10 phones, under a lock on a single primary with a replica. The primary replies OK before the replica has a copy. This is why Redlock, the algorithm in this tour, uses independent nodes.",
 	},
@@ -48,7 +53,7 @@ var Steps = []Step{
 	},
 	{
 		Name: "clock-jump", Title: "A clock jumps", main: 3, do: replay("clock", false),
-		Text: "Each node expires a key by its own clock. If that clock is set forward, the key expires early without the holder noticing. Quarantine does not help: the node has lost no data. Fencing tokens, in step 16, protect the stock.",
+		Text: "Each node expires a key by its own clock. If that clock is set forward, the key expires early without the holder noticing. Quarantine does not help: the node has lost no data. Fencing tokens, in step 17, protect the stock.",
 	},
 	{
 		Name: "two-steps", Title: "SETNX and then EXPIRE", main: 1, do: showTwoSteps,

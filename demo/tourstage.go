@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"dlock/demo/lab"
 	"dlock/lockcore"
 	"dlock/lockcore/oneline"
 )
@@ -35,11 +34,6 @@ func (t *Tour) raise(ctx context.Context, step uint64, lease time.Duration) *sta
 		shop: &shop{recorder: &recorder{kind: t.lab.Kind(), given: t.lab.Nodes(), ttl: lease}, ctx: ctx, resource: "tour:order"},
 		tour: t, rand: rand.New(rand.NewPCG(t.config.Seed, step)), pace: t.config.Pace, unfollow: func() {},
 		roles: []Role{{Name: "alice", Does: "idle"}, {Name: "bob", Does: "idle"}},
-	}
-	for _, n := range s.given {
-		if n.State() != lab.Up {
-			s.do(func() error { return n.Restart(ctx, true) })
-		}
 	}
 	s.nodes = s.addNodes("nodes", s.startNodes(tourNodes, s.kind)...)
 	s.cast()

@@ -29,6 +29,8 @@ type inside struct {
 	valid func() bool
 	// left tells how long the lease lasts; it is nil where the worker knows of no lease.
 	left func() time.Duration
+	// expires is the end of a lease that nothing renews, zero for any other.
+	expires time.Time
 	// row is the item where the lock covers that item alone, "" where it
 	// covers the whole resource.
 	row string
@@ -80,6 +82,7 @@ func naiveWay(ctx context.Context, w *worker, resource, item string, patience ti
 		if took {
 			break
 		}
+		w.demo.history.addRefusal(resource)
 		if err != nil {
 			w.blocked(ctx, resource, err)
 		} else if now := time.Now(); now.Sub(looked) > time.Second {
@@ -101,7 +104,7 @@ func naiveWay(ctx context.Context, w *worker, resource, item string, patience ti
 	}
 	ends := time.Now().Add(w.round.ttl.Truncate(time.Second)) // EXPIRE takes whole seconds
 	redis.Expire(context.WithoutCancel(ctx), key, w.round.ttl)
-	err := visit(ctx, inside{valid: func() bool { return time.Now().Before(ends) }, rows: w.demo.store.Plain(w.round.run, item)})
+	err := visit(ctx, inside{valid: func() bool { return time.Now().Before(ends) }, expires: ends, rows: w.demo.store.Plain(w.round.run, item)})
 	if !errors.Is(err, errCrashed) {
 		redis.Del(context.WithoutCancel(ctx), key)
 	}
@@ -158,9 +161,13 @@ func (w *worker) acquire(ctx context.Context, resource string, patience time.Dur
 	if err != nil {
 		return nil, err
 	}
+	refused := func(_ string, reason error) {
+		w.demo.history.addRefusal(resource)
+		w.blocked(ctx, resource, reason)
+	}
 	lock, err := locker.Acquire(ctx, resource, lockcore.WithWait(cmp.Or(patience, patient)),
 		lockcore.WithTTL(w.round.ttl), lockcore.WithNodeTimeout(w.demo.config.nodeTimeout(w.round.setup)),
-		lockcore.WithObserver(lockcore.Observer{Refused: func(_ string, reason error) { w.blocked(ctx, resource, reason) }}))
+		lockcore.WithObserver(lockcore.Observer{Refused: refused}))
 	switch {
 	case err == nil:
 		return lock, nil

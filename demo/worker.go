@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -227,11 +228,13 @@ func (w *worker) lock(ctx context.Context, j job, got []held, visit func(context
 
 		s, double, violation := w.demo.checker.enter(j.locks[i], w.name, in)
 		defer s.leave()
-		defer context.AfterFunc(ctx, func() {
-			if r.ctx.Err() == nil {
-				s.note(func(v *Visit) { v.LeaseEnded = time.Now() })
+		noteEnd := func() {
+			if ctx.Err() != nil && r.ctx.Err() == nil {
+				s.noteLockEnded(context.Cause(ctx))
 			}
-		})()
+		}
+		defer noteEnd() // a running worker may leave before AfterFunc has run
+		defer context.AfterFunc(ctx, noteEnd)()
 		w.entered(double, violation)
 		in.rows = witnessed{w.purchase.through(in), s, j.items[i]}
 		return w.lock(ctx, j, append(got, held{in, s}), visit)
@@ -283,7 +286,11 @@ func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context
 	switch o := w.takeOrder(false); {
 	case o.crash:
 		for _, h := range got {
-			h.stay.note(func(v *Visit) { v.Died = true })
+			var expires time.Time
+			if h.left != nil {
+				expires = time.Now().Add(h.left())
+			}
+			h.stay.note(func(v *Visit) { v.Died, v.Expires = true, cmp.Or(v.Expires, expires) })
 		}
 		return ctx, errCrashed
 	case o.stop > 0:

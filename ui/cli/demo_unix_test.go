@@ -54,7 +54,7 @@ func TestNothingIsLeftOfTheDemo(t *testing.T) {
 					y := sitDown(t, cmd)
 					if what == "--tour" {
 						y.sees("validity = TTL")
-						y.types(strings.Repeat("\x1b[C", 13)) // to step 14, which has a database
+						y.types(strings.Repeat("\x1b[C", 14)) // to step 15, which has a database
 					} else {
 						y.sees("worker-")
 						y.types("Fk1")

@@ -82,7 +82,7 @@ func demoKilled(nodes int) demo.Status {
 func demoPaused() demo.Status {
 	s := demoWell()
 	x := &s.Inside[len(s.Inside)-1]
-	x.StoppedAt, x.LeaseEnded = secondsAgo(8.5), secondsAgo(3.5)
+	x.StoppedAt, x.LeaseEnded, x.Expired = secondsAgo(8.5), secondsAgo(3.5), true
 	s.Workers[3].State, s.Table[0].DoubleEntries = demo.Stopped, 1
 	s.Faults = []demo.ActiveFault{{Name: "stop", Target: "worker-4", Since: x.StoppedAt}}
 	letIn(&s, 3, 4, 3.5, 4.5).Double = true

@@ -57,13 +57,15 @@ type layoutChecker struct {
 var (
 	wordPattern  = regexp.MustCompile(`[A-Za-z]{2,}`)
 	stylePattern = regexp.MustCompile(`\x1b\[[\d;]*m`)
+	// A lane draws a pause, and how it ended, with letters.
+	pausePattern = regexp.MustCompile(`z{2,}(\x00*[LR])?`)
 	// Cells of different styles that touch, such as a name and a number.
 	touchPattern = regexp.MustCompile(`[\pL\d](\x00)+[\pL\d]`)
 )
 
 func newLayoutChecker(t *testing.T) *layoutChecker {
 	c := &layoutChecker{rand.New(rand.NewPCG(1, 2)), make(map[string]bool)}
-	for _, pattern := range []string{"*.go", "internal/demoview/*.go", "internal/helpview/*.go", "internal/screen/*.go", "../../demo/*.go", "../../demo/store/*.go", "../../inspect/judge/status.go", "../words/*.go", "../internal/wording/*.go"} {
+	for _, pattern := range []string{"*.go", "internal/demoview/*.go", "internal/helpview/*.go", "internal/screen/*.go", "../../demo/*.go", "../../demo/store/*.go", "../../inspect/judge/status.go", "../words/*.go", "../internal/wording/*.go", "../internal/lanes/*.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			source, err := os.ReadFile(file)
@@ -91,7 +93,7 @@ func (c *layoutChecker) check(s *testScreen, texts ...string) {
 	}
 	for _, size := range sizes {
 		s.resize(size[0], size[1])
-		marked := stylePattern.ReplaceAllString(s.view(), "\x00")
+		marked := pausePattern.ReplaceAllString(stylePattern.ReplaceAllString(s.view(), "\x00"), "░")
 		view := strings.ReplaceAll(marked, "\x00", "")
 		var faults []string
 		if strings.Contains(view, "…") {

@@ -1,10 +1,33 @@
 package tui
 
-import "testing"
+import (
+	"testing"
+
+	"dlock/demo"
+)
 
 func TestDemoOffersTheSaleFirstAtEverySize(t *testing.T) {
 	for _, size := range [][2]int{{60, 16}, {80, 20}, {80, 24}, {100, 24}, {100, 30}, {120, 36}, {200, 55}} {
 		s, _ := demoScreen(t, size[0], size[1], demoWell())
 		s.mustShow("press n  to see a flash sale")
+		if size[1] >= 24 {
+			s.mustShow("c  to step through a paused holder")
+		}
+	}
+}
+
+func TestSaleShowsItsLockWithVotesAndWaiters(t *testing.T) {
+	status := demoSale(3)
+	letIn(&status, 4, 0, 0.1, 0.9)
+	for i := range 3 {
+		status.Workers[i].State, status.Workers[i].Resource = demo.Waiting, status.Locks[0]
+		status.Workers[i].Since = secondsAgo(float64(3 - i))
+	}
+	for _, size := range [][2]int{{80, 24}, {100, 24}, {100, 30}, {120, 36}} {
+		s, _ := demoScreen(t, size[0], size[1], status)
+		s.mustShow("sale:phone:1", "D worker-4", "VOTES", "WAITERS", "worker-1", "120 OVERSOLD", "fencing can.", "press n")
+		if size[0] == 80 {
+			s.mustShow("DDDDD", "ACCEPTED")
+		}
 	}
 }

@@ -67,7 +67,7 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		"last 5s": func(s *demo.Status) { // more happened than is remembered
 			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2000)
 		},
-		"▒ several": func(s *demo.Status) {
+		"‖ several": func(s *demo.Status) {
 			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2)
 		},
 	} {
@@ -100,8 +100,9 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 
 func TestDemoTipsDoWhatTheySay(t *testing.T) {
 	for want, status := range map[string]demo.Status{
-		"sale none false, kill n3, stop holder": demoWell(), "restart n3, kill n4, kill n5": demoKilled(1), "restart n3, heal all": demoKilled(3),
-		"mode redlock+fence, stop holder": demoPaused(), "mode redlock, stop holder": demoWoken(true),
+		"sale none false, kill n3, stop holder": demoWell(), "restart n3, heal all": demoKilled(3),
+		"restart n3, kill n4, kill n5, split-vote false": demoKilled(1),
+		"mode redlock+fence, stop holder":                demoPaused(), "mode redlock, stop holder": demoWoken(true),
 	} {
 		s, l := demoScreen(t, 200, 50, status)
 		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {

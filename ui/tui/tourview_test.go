@@ -18,7 +18,7 @@ func TestTour(t *testing.T) {
 	s.load(incident())
 	s.tick()
 	// What was asked for is on the screen before it has begun.
-	s.mustShow("step 1 of 17", demo.Steps[0].Title)
+	s.mustShow("step 1 of 18", demo.Steps[0].Title)
 	s.press("right", "enter", "a", "left", "left", "left")
 	if want := []int{0, 1, 2, 2, 1, 0}; !slices.Equal(tour.did, want) {
 		t.Errorf("did %v, want %v", tour.did, want)
@@ -31,7 +31,7 @@ func TestTour(t *testing.T) {
 		t.Errorf("the last step is %d", at)
 	}
 	s.press("2", "4")
-	s.mustShow("step 17 of 17")
+	s.mustShow("step 18 of 18")
 	s.press("1", "q")
 	if s.quit {
 		t.Error("q in another view quits")

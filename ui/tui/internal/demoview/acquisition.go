@@ -1,6 +1,7 @@
 package demoview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,21 @@ import (
 // millis rounds up, as the elapsed time of the sum is rounded.
 func millis(d time.Duration) text.Safe {
 	return words.Number(int64((d+time.Millisecond-1)/time.Millisecond)) + " ms"
+}
+
+// requestCells is the line of one node in [requestLanes].
+type requestCells []requestCell
+
+type requestCell struct {
+	st    draw.Style
+	glyph text.Safe
+}
+
+func (c requestCells) addTo(ln *draw.Line) *draw.Line {
+	for _, x := range c {
+		ln.Add(x.st, cmp.Or(x.glyph, " "))
+	}
+	return ln
 }
 
 // requestLanes draws the requests of an acquisition on a time axis, up to a.Shown.
@@ -45,8 +61,8 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 
 	votes := 0
 	for i, r := range a.Requests {
-		lane := make(visitCells, width)
-		lane[cell(a.Timeout)] = visitCell{sc.Frame, sc.Glyph.Vert}
+		lane := make(requestCells, width)
+		lane[cell(a.Timeout)] = requestCell{sc.Frame, sc.Glyph.Vert}
 		// paint returns the style and the text of the result, as far as that is known.
 		paint := func(r demo.Request, st draw.Style, line, ok text.Safe) (draw.Style, text.Safe) {
 			if !sent(r) {
@@ -55,17 +71,17 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 			end := cell(min(a.Shown, r.Done))
 			for x := cell(r.Sent); x < end; x++ {
 				if lane[x].glyph == "" || lane[x].glyph == sc.Glyph.Vert {
-					lane[x] = visitCell{st, line}
+					lane[x] = requestCell{st, line}
 				}
 			}
 			switch {
 			case a.Shown < r.Done:
-				lane[end] = visitCell{st, sc.Glyph.Arrow}
+				lane[end] = requestCell{st, sc.Glyph.Arrow}
 				return sc.Plain, "waiting"
 			case r.OK:
-				lane[end] = visitCell{st, ok}
+				lane[end] = requestCell{st, ok}
 			default:
-				st, lane[end] = sc.Weak, visitCell{sc.Weak, sc.Glyph.Silent}
+				st, lane[end] = sc.Weak, requestCell{sc.Weak, sc.Glyph.Silent}
 			}
 			return st, words.Prose(r.Result)
 		}

@@ -89,16 +89,13 @@ func (v *View) Render(sc *screen.Context) []string {
 	if !v.Known {
 		return []string{draw.NewLine(sc.Layout.Width).Add(sc.Dim, "  Starting the demo.").String()}
 	}
-	// Without boxes the last line is that of the messages. A message covers the line,
-	// so that nothing else moves; it must not cover the results of a sale.
-	h := sc.Layout.Body() + fn.If(sc.Layout.Boxed || isSale(&v.shown.Status), 0, 1)
 	panels := v.panels(sc)
 	var out []string
 	var asked []share.Panel
 	for _, p := range panels {
 		asked = append(asked, share.Panel{Want: p.want, Least: p.least, Roomy: p.roomy, Rank: p.rank})
 	}
-	for i, room := range share.Lines(asked, h, sc.Layout.Chrome()) {
+	for i, room := range share.Lines(asked, panelsHeight(sc), sc.Layout.Chrome()) {
 		if room > 0 {
 			lines, remark := panels[i].draw(room - sc.Layout.Chrome())
 			out = append(out, sc.FramedIn(room, panels[i].title, remark, lines)...)
@@ -107,15 +104,19 @@ func (v *View) Render(sc *screen.Context) []string {
 	return out
 }
 
+// panelsHeight is the height of all panels. Without boxes the last line is that of the
+// messages. A message covers the line, so that nothing else moves.
+func panelsHeight(sc *screen.Context) int { return sc.Layout.Body() + fn.If(sc.Layout.Boxed, 0, 1) }
+
 func (v *View) panels(sc *screen.Context) []panel {
 	m := &v.shown
 	locks, workers := v.rows()
 	// Six locks leave room for all other parts; a tall screen takes more.
 	most := fn.If(sc.Layout.Height < 18, 5, 6+max(0, sc.Layout.Height-50)/2)
-	shown, cursor, part := v.choose(sc, locks, most)
 	if isSale(&m.Status) && !v.ByWorker {
-		return v.salePanels(sc, v.locksPanel(sc, shown, cursor, part))
+		return v.salePanels(sc, locks, most)
 	}
+	shown, cursor, part := v.choose(sc, locks, most)
 	var out []panel
 	if v.ByWorker {
 		out = append(out, v.workersPanel(sc, workers))
@@ -123,7 +124,7 @@ func (v *View) panels(sc *screen.Context) []panel {
 		out = append(out, v.locksPanel(sc, shown, cursor, part))
 	}
 	if len(shown) > 0 {
-		out = append(out, m.picture(shown).panel(sc))
+		out = append(out, m.chartPanel(sc, shown, cursor))
 	}
 	compared := sc.Layout.Boxed && sc.Layout.Height >= 34 && len(modeResults(&m.Status)) > 1
 	out = append(out, v.newsPanel(sc, !compared))
@@ -171,9 +172,15 @@ func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 	if withTally {
 		last = m.soFar(sc)
 	}
-	// A tip that leads through the sales gets its line before other panels get theirs.
-	leadsToSale := slices.Contains(n.tips, firstSale) || isSale(&m.Status) && sc.Layout.Height >= 24
-	least := max(len(lines)+len(last)+fn.If(leadsToSale, 1, 0), fn.If(sc.Layout.Boxed, 3, 0))
+	// The tips that lead to the sales and the examples get their lines before other panels get theirs.
+	leading := 0
+	switch tall := sc.Layout.Height >= 24; {
+	case slices.Contains(n.tips, firstSale):
+		leading = fn.If(tall, 2, 1)
+	case isSale(&m.Status) && tall:
+		leading = 1
+	}
+	least := max(len(lines)+len(last)+leading, fn.If(sc.Layout.Boxed, 3, 0))
 	for i, t := range n.tips {
 		lines = append(lines, line().Add(sc.Dim, fn.If[text.Safe](i == 0, "press ", "      ")).Add(sc.Key, t.keys).Add(sc.Plain, "  "+t.does).String())
 	}

@@ -1,6 +1,8 @@
 package demoview
 
 import (
+	"slices"
+
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 )
@@ -13,6 +15,18 @@ type panel struct {
 	// rank is the priority for space; the lowest rank is served first.
 	rank int
 	draw func(h int) (lines []string, remark text.Safe)
+}
+
+// above puts two panels of fixed height into the frame of the first.
+func (p panel) above(below panel) panel {
+	both := p
+	both.least, both.want = p.least+below.least, p.least+below.least
+	both.draw = func(int) ([]string, text.Safe) {
+		lines, remark := p.draw(p.least)
+		more, _ := below.draw(below.least)
+		return slices.Concat(lines, more), remark
+	}
+	return both
 }
 
 // tab moves to the cell in column x, or further if the cell before would touch it.

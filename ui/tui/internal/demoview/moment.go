@@ -71,11 +71,18 @@ func newMoment(s demo.Status, now time.Time) moment {
 func (m *moment) quorum() int    { return len(m.voters)/2 + 1 }
 func (m *moment) noQuorum() bool { return len(m.voters) > 0 && m.up() < m.quorum() }
 
-// up counts the votes that workers can get. Through one member of a service they get those of all that run.
+// up counts the votes that workers can get now.
 func (m *moment) up() int {
-	reached := len(m.voters) - len(m.missing)
+	stopped := slices.DeleteFunc(slices.Clone(m.missing), func(n lab.Status) bool { return n.State == lab.Up })
+	return m.votesLeft(len(m.missing), len(stopped))
+}
+
+// votesLeft counts the votes that workers can get while some nodes are missing, of which some do not run.
+// Through one member of a service they get those of all that run.
+func (m *moment) votesLeft(missing, stopped int) int {
+	reached := len(m.voters) - missing
 	if reached > 0 && m.modeInfo.Service != "" {
-		return len(slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return n.State != lab.Up }))
+		return len(m.voters) - stopped
 	}
 	return reached
 }

@@ -92,7 +92,9 @@ var twoHolders = tip{failureKeys("failover"), "to see a failover cause two holde
 
 var firstSale = tip{"n", "to see a flash sale oversell without a lock"}
 
-var classicFailures = tip{"c", "to step through example failures and their fixes"}
+var classicFailures = tip{"c", "to step through a paused holder, a split vote and other failures"}
+
+var splitVote = tip{failureKeys("split-vote"), "to see two clients split the votes, step by step"}
 
 // betterMode leads to the mode that prevents the present one's damage.
 func (m *moment) betterMode() []tip {
@@ -295,10 +297,14 @@ func (m *moment) nodeMissing() news {
 	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
+	tips := []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Plural(len(more), "more node", "more nodes") + " and lose quorum"}}
+	if m.modeInfo.Service == "" {
+		tips = append(tips, splitVote)
+	}
 	return news{
 		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) + ", so the workers can still acquire locks." +
 			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
-		tips: []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Plural(len(more), "more node", "more nodes") + " and lose quorum"}},
+		tips: tips,
 	}
 }
 
@@ -346,7 +352,7 @@ func (m *moment) contention(stay string) news {
 // faultTips suggest faults to inject while none is active.
 func (m *moment) faultTips() []tip {
 	if len(m.voters) == 0 {
-		return []tip{{modeKeys(demo.Redlock), "to try it with Redis locks"}, classicFailures, {pauseKeys, "to pause a worker in the critical section"}}
+		return []tip{classicFailures, {modeKeys(demo.Redlock), "to try it with Redis locks"}, {pauseKeys, "to pause a worker in the critical section"}}
 	}
 	n := m.voters[len(m.voters)/2]
 	if i := slices.IndexFunc(m.voters, func(n lab.Status) bool { return n.Name == m.Leader }); i >= 0 {
@@ -356,5 +362,5 @@ func (m *moment) faultTips() []tip {
 	if m.Mode == demo.Replica {
 		return []tip{twoHolders, {"F f", "to fail over while these workers run; repeat to rejoin"}}
 	}
-	return []tip{breaks, classicFailures, {pauseKeys, "to pause a holder" + fn.OnlyIf(m.leased(), " past its TTL")}}
+	return []tip{classicFailures, breaks, {pauseKeys, "to pause a holder" + fn.OnlyIf(m.leased(), " past its TTL")}}
 }

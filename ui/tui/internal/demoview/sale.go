@@ -1,6 +1,7 @@
 package demoview
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,20 +18,34 @@ func isSale(s *demo.Status) bool { return s.Scenario.Rate > 0 }
 
 // salePanels are the flash sale's screen, from the top. A timeline of hundreds of short
 // acquisitions is unreadable, so the one race that matters stands in its place.
-func (v *View) salePanels(sc *screen.Context, locks panel) []panel {
+func (v *View) salePanels(sc *screen.Context, locks []lockRow, most int) []panel {
 	m := &v.shown
 	news := v.newsPanel(sc, false)
 	// Fixed heights keep the panels still while their text changes.
 	news.least = max(news.least, fn.If(sc.Layout.Height < 24, 0, fn.If(sc.Layout.Boxed && sc.Layout.Height < 30, 3, 4)))
-	news.want, locks.rank = news.least, 4
-	out := []panel{m.stockPanel(sc), locks, m.racePanel(sc)}
+	news.want = news.least
+	out := []panel{m.stockPanel(sc), m.racePanel(sc)}
 	switch {
 	case m.Mode == "" || presentSale(&m.Status, m.modeInfo.Mode) >= 0:
 		out = append(out, m.salesPanel(sc))
 	case len(modeResults(&m.Status)) > 1:
 		out = append(out, v.modesPanel(sc))
 	}
-	return append(out, news)
+	out = append(out, news)
+	spare := panelsHeight(sc)
+	for _, p := range out {
+		spare -= p.least + sc.Layout.Chrome()
+	}
+	rows := spare - sc.Layout.Chrome() - 1 // below the headings
+	shown, cursor, part := v.choose(sc, locks, max(1, min(most, rows)))
+	table := v.locksPanel(sc, shown, cursor, part)
+	if rows > 0 {
+		return slices.Insert(out, 1, table)
+	}
+	if sc.Layout.Height >= 24 {
+		out[0] = out[0].above(table)
+	}
+	return out
 }
 
 func (m *moment) saleFaultsLine(sc *screen.Context) string {

@@ -23,8 +23,8 @@ type Sale struct {
 var sales = []Sale{
 	{demo.None, false, "no lock", "without a lock"},
 	{demo.Redlock, false, "lock", "with a lock"},
-	{demo.Redlock, true, "lock", "with the same lock, and pause one holder"},
-	{demo.Fenced, true, "fenced lock", "with the same pause, and fencing tokens"},
+	{demo.Redlock, true, "lock + pause", "with the same lock, and pause one holder"},
+	{demo.Fenced, true, "lock + pause + fencing", "with the same pause, and fencing tokens"},
 }
 
 func (x Sale) is(m demo.Mode, weather string) bool { return x.Mode == m && x.Faults == (weather != "") }
@@ -58,12 +58,13 @@ func (m *moment) saleTips() []tip {
 
 func (m *moment) salesPanel(sc *screen.Context) panel {
 	w := sc.Layout.Inner()
-	column := min(26, w/len(sales))
-	title, faults, result := draw.NewLine(w), draw.NewLine(w), draw.NewLine(w)
+	// The last title is the longest, and the columns before it leave it room if they can.
+	column := max(len("> lock + pause "), min(26, (w-text.Width(sales[len(sales)-1].title)-2)/(len(sales)-1)))
+	title, result := draw.NewLine(w), draw.NewLine(w)
 	for i, x := range sales {
 		on, at := i == presentSale(&m.Status, m.modeInfo.Mode), i*column+2
-		title.To(at-2).Add(fn.If(on, sc.Strong, sc.Plain), fn.If(on, sc.Glyph.Cursor, " ")+" "+x.title)
-		tab(faults, at).Add(sc.Dim, fn.If[text.Safe](x.Faults, "paused holder", "no faults"))
+		name := screen.FirstWithin(w-at, x.title, "+ fencing")
+		title.To(at-2).Add(fn.If(on, sc.Strong, sc.Plain), fn.If(on, sc.Glyph.Cursor, " ")+" "+name)
 		j := slices.IndexFunc(m.Table, func(t demo.ModeTally) bool { return t.Sale.Number > 0 && x.is(t.Mode, t.Weather) })
 		tab(result, at)
 		if j < 0 {
@@ -77,6 +78,6 @@ func (m *moment) salesPanel(sc *screen.Context) panel {
 			result.Add(sc.Plain, words.Number(s.Sold)+" so far")
 		}
 	}
-	lines := []string{title.String(), faults.String(), result.String()}
+	lines := []string{title.String(), result.String()}
 	return panel{title: "Results: phones sold", rank: 2, least: len(lines), want: len(lines), draw: func(int) ([]string, text.Safe) { return lines, "worst sale of each" }}
 }

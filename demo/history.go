@@ -1,0 +1,90 @@
+package demo
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// Waited is a finished wait of a worker, whether or not it got the lock.
+type Waited struct {
+	Worker, Resource string
+	From, To         time.Time
+}
+
+// Refusals is a series of failed attempts to acquire a lock, by any workers.
+type Refusals struct {
+	Resource string
+	From, To time.Time
+	Count    int
+}
+
+// HealedFault is a fault that lasted, and is over.
+type HealedFault struct {
+	ActiveFault
+	Until time.Time
+}
+
+// seriesGap is the longest pause within a series of [Refusals].
+const seriesGap = 300 * time.Millisecond
+
+// history has what happened beside the visits in the last [insideWindow], each list in the
+// order of its ends. It is safe for concurrent use.
+type history struct {
+	mu       sync.Mutex
+	waits    []Waited
+	refusals map[string][]Refusals // by resource
+	healed   []HealedFault
+}
+
+// recent drops what ended before the window, and all but the newest entries.
+func recent[T any](all []T, end func(T) time.Time) []T {
+	all = all[max(0, len(all)-visits):]
+	for len(all) > 0 && time.Since(end(all[0])) > insideWindow {
+		all = all[1:]
+	}
+	return all
+}
+
+func (h *history) addWait(w Waited) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.waits = recent(append(h.waits, w), func(w Waited) time.Time { return w.To })
+}
+
+func (h *history) addRefusal(resource string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now, series := time.Now(), h.refusals[resource]
+	// A series is cut after a second, so that the start of a chart never lies far within one.
+	if n := len(series) - 1; n >= 0 && now.Sub(series[n].To) <= seriesGap && now.Sub(series[n].From) < time.Second {
+		series[n].To = now
+		series[n].Count++
+		return
+	}
+	if h.refusals == nil {
+		h.refusals = make(map[string][]Refusals)
+	}
+	h.refusals[resource] = recent(append(series, Refusals{resource, now, now, 1}), func(r Refusals) time.Time { return r.To })
+}
+
+// addHealed records the faults that were active before a change, and are not after it.
+func (h *history) addHealed(before, after []ActiveFault) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, f := range before {
+		if !slices.Contains(after, f) {
+			h.healed = recent(append(h.healed, HealedFault{f, time.Now()}), func(f HealedFault) time.Time { return f.Until })
+		}
+	}
+}
+
+// fill copies the history into a status that has its locks.
+func (h *history) fill(s *Status) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s.Waits, s.Healed = slices.Clone(h.waits), slices.Clone(h.healed)
+	for _, name := range s.Locks {
+		s.Refusals = append(s.Refusals, h.refusals[name]...)
+	}
+}

@@ -1,0 +1,98 @@
+package demoview
+
+import (
+	"slices"
+	"time"
+
+	"dlock/ui/internal/lanes"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// chartLabelWidth is the column in which the lanes begin, less the indent. It is that of HOLDER in the table above.
+const chartLabelWidth = 23
+
+// chartPanel has a lane for each lock. For the lock under the cursor, or the only one, it has a
+// lane for each holder instead, with the waits and the refused attempts.
+func (m *moment) chartPanel(sc *screen.Context, locks []lockRow, cursor int) panel {
+	options := lanes.Options{Width: sc.Layout.Inner() - 2, ASCII: sc.ASCII, LabelWidth: chartLabelWidth, Span: m.chartSpan()}
+	last := " (last " + words.Number(int(options.Span/time.Second)) + "s)"
+	// The axis, two more rows, the nodes and two lines of legend. A tall screen has a second row for each lock.
+	n := len(locks)
+	p := panel{rank: 2, least: n, roomy: n + 4 + fn.If(sc.Layout.Height >= 44, max(2, n), 2)}
+	if cursor < 0 && n > 1 {
+		picture := lanes.Overview(m.charts(sc, locks), options)
+		// Among boxes a line is kept free, so that a second row moves nothing below.
+		p.title, p.want = "Critical sections"+last, max(len(picture.Rows), fn.If(sc.Layout.Boxed, n+2, 0))
+		p.draw = func(h int) ([]string, text.Safe) {
+			return chartLines(sc, p.title, picture, overviewRows(picture.Rows, h, h >= 2*n+4), h)
+		}
+		return p
+	}
+	lock := locks[max(0, cursor):][:1]
+	chart := m.charts(sc, lock)[0]
+	p.title = sc.TruncateMiddle(chart.Name, chartLabelWidth) + last
+	p.least, p.want, p.roomy = max(n, 3), max(n, fn.If(sc.Layout.Boxed, 8, 6)), max(p.roomy, 12)
+	p.draw = func(h int) ([]string, text.Safe) {
+		// Holders share a lane until the rows below the lanes fit, and among boxes the axis too.
+		var picture lanes.Picture
+		for options.MaxLanes = h; options.MaxLanes > 0; options.MaxLanes-- {
+			picture = chart.Draw(options)
+			if len(picture.Rows)+fn.If(sc.Layout.Boxed, 1, 0) <= h {
+				break
+			}
+		}
+		return chartLines(sc, p.title, picture, fn.Map(picture.Rows, func(r lanes.Row) lanes.Line { return r.Line }), h)
+	}
+	return p
+}
+
+// overviewRows fits rows into h lines. Each lock keeps its first row. Of the second rows those stay that
+// reach furthest, and then that of the nodes. spaced leaves a line for each second row, so that no row moves.
+func overviewRows(rows []lanes.Row, h int, spaced bool) (out []lanes.Line) {
+	var optional []int
+	for i, r := range rows {
+		if r.Continues || r.Lock < 0 {
+			optional = append(optional, i)
+		}
+	}
+	slices.SortStableFunc(optional, func(a, b int) int {
+		if rows[a].Continues != rows[b].Continues {
+			return fn.TrueFirst(rows[b].Continues, rows[a].Continues)
+		}
+		return text.Width(rows[a].Line.Text()) - text.Width(rows[b].Line.Text())
+	})
+	dropped := optional[:min(len(optional), max(0, len(rows)-h))]
+	for i, r := range rows {
+		if slices.Contains(dropped, i) {
+			continue
+		}
+		out = append(out, r.Line)
+		hasSecond := i+1 < len(rows) && rows[i+1].Continues
+		if spaced && !r.Continues && r.Lock >= 0 && !hasSecond {
+			out = append(out, nil)
+		}
+	}
+	return out
+}
+
+// chartLines puts the axis above the rows and the legend below them, as far as h lines go.
+// If the legend does not fit there, its start is the remark beside the title.
+func chartLines(sc *screen.Context, title text.Safe, picture lanes.Picture, rows []lanes.Line, h int) (out []string, remark text.Safe) {
+	w := sc.Layout.Inner()
+	if len(rows) < h {
+		rows = slices.Insert(rows, 0, picture.Axis)
+	}
+	if legend := picture.Legend(w - 2); len(rows)+len(legend) <= h {
+		rows = slices.Concat(rows, make([]lanes.Line, h-len(rows)-len(legend)), legend)
+	} else if beside := picture.Legend(sc.Layout.Width - text.Width(title) - 10); len(beside) > 0 {
+		remark = beside[0].Text()
+	}
+	for _, l := range rows[:min(h, len(rows))] {
+		out = append(out, sc.LaneLine(draw.NewLine(w).To(2), l).String())
+	}
+	return out, remark
+}
