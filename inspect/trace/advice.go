@@ -55,27 +55,39 @@ func (l *lock) overrunFix(in overrun) string {
 	if c.byToken || h.deadlocked {
 		return "The holder " + cause + " until the expiry. " + fix
 	}
-	return "The holder's connection " + cause + " until the expiry. " + fix + " If several tasks share that connection, this applies instead: " + l.expiryFix(in)
+	return "The holder's connection " + cause + " until the expiry. " + fix +
+		" If several tasks share that connection, this applies instead: " + l.expiryFix(in)
 }
 
 // expiryFix is the advice for a hold that expired while its client was not waiting for a lock.
 func (l *lock) expiryFix(in overrun) string {
-	h := in.hold
+	h, s := in.hold, l.settings()
+	renews := l.reliesOnRenewals(h)
+	if in.action == noAction {
+		return ExpiryFixFor(Hold{Enqueued: l.library.Enqueued, Renewed: renews}, s)
+	}
 	var work time.Duration
-	if in.action != noAction && h.startSeen {
+	if h.startSeen {
 		work = in.op.at - h.start
 	}
 	switch {
-	case l.library.Enqueued && in.action == noAction:
-		return "Search the workers' logs around these times for a long queue, slow work or a crash. " + l.slowWorkFix(work)
 	case l.library.Enqueued:
-		return l.slowWorkFix(work)
-	case l.reliesOnRenewals(h):
-		return stoppedRenewalFix(l.settings(), in.action == noAction)
-	case in.action == noAction:
-		return searchLogFix + l.slowWorkFix(work) + fencingFix
+		return slowWorkFix(s, true, work)
+	case renews:
+		return stoppedRenewalFix(s, "a lost connection or a pause")
 	}
-	return l.slowWorkFix(work) + fencingFix
+	return slowWorkFix(s, false, work) + fencingFix
+}
+
+// ExpiryFixFor is [ExpiryFix] for a hold of a library with certain settings, which may be zero.
+func ExpiryFixFor(h Hold, s dialect.Settings) string {
+	switch {
+	case h.Enqueued:
+		return "Search the workers' logs around these times for a long queue, slow work or a crash. " + slowWorkFix(s, true, 0)
+	case h.Renewed:
+		return stoppedRenewalFix(s, "a crash, a lost connection or a pause")
+	}
+	return searchLogFix + slowWorkFix(s, false, 0) + fencingFix
 }
 
 // reliesOnRenewals reports whether a hold was renewed, or would have been if its process had kept running.
@@ -87,25 +99,20 @@ func (l *lock) reliesOnRenewals(h *hold) bool {
 }
 
 // stoppedRenewalFix is the advice for a holder that renews, and did not in time.
-func stoppedRenewalFix(s dialect.Settings, mayHaveCrashed bool) string {
-	causes := "a lost connection or a pause"
-	if mayHaveCrashed {
-		causes = "a crash, " + causes
-	}
+func stoppedRenewalFix(s dialect.Settings, causes string) string {
 	return "The holder's renewals stopped for longer than the TTL. Search its log for " + causes +
 		", such as garbage collection, CPU throttling or a blocked event loop. Stop the work when a renewal fails, and set " +
 		ttlSetting(s, true) + " above the longest pause." + fencingFix
 }
 
 // slowWorkFix is the advice for work that needs more than the TTL, or nearly all of it. work is 0 if its length is unknown.
-func (l *lock) slowWorkFix(work time.Duration) string {
-	s := l.settings()
+func slowWorkFix(s dialect.Settings, enqueued bool, work time.Duration) string {
 	raise := "Raise " + ttlSetting(s, false)
 	if work > 0 {
 		raise += fmt.Sprintf(" to %s or more", suggestedTTL(work))
 	}
 	switch {
-	case l.library.Enqueued:
+	case enqueued:
 		return raise + ". It must cover the time in the queue as well as the run."
 	case s.Renew != "":
 		return raise + ", or " + s.Renew + "."

@@ -152,6 +152,6 @@ func (l *lock) checkMargin(h *hold, o *op) {
 			f.describeHold(h, o.client)
 		}
 		f.step(o.at, o.client, fmt.Sprintf("released the lock with %s left", brief(max(0, ttl-used))))
-		f.Fix = l.slowWorkFix(used)
+		f.Fix = slowWorkFix(l.settings(), l.library.Enqueued, used)
 	}
 }
