@@ -121,5 +121,6 @@ func (g gocraft) Release(e Entry, h Holder) (Release, error) {
 }
 
 func (gocraft) lostExpiry() string {
-	return "The key counts running jobs, and :lock_info has each worker pool's share. Never delete the counter, or too many jobs will run at once: release the dead pool's share instead."
+	return "The key counts running jobs, and :lock_info has each worker pool's share. " +
+		"Never delete the counter, or too many jobs will run at once: release the dead pool's share instead."
 }

@@ -167,43 +167,60 @@ func (l *Libraries) identify(c Clues) Identity {
 		return Identity{}
 	}
 	// That a library's scripts ran on the server says nothing of this key.
-	known, globbed := c.likelyLibrary(), l.underGlob(e.Key)
-	if known && (name.has(saysLock) || inLockPrefix || MatchesAny(by.Patterns(), e.Key)) {
+	if c.likelyLibrary() && (name.has(saysLock) || inLockPrefix || MatchesAny(by.Patterns(), e.Key)) {
 		return Identity{}
 	}
 	value := shapeOf(c)
-	var is Identity
-	if inLockPrefix || name.has(saysLock) {
-		is = identifyWithLockWord(name, value, ttl, inLockPrefix)
-		byLockWord := is.Is == Lock && !inLockPrefix
-		// Shops "lock" prices, rates and stock. A small number may also be a PID in a container.
-		if byLockWord && (isAmount(e.Value) || isQuantity(e.Value) && !globbed) {
-			return Identity{Perhaps, noToken}
-		}
-		if byLockWord && name.has(saysMetric) && !c.Process {
-			is = Identity{Perhaps, nameOfMeasure}
-			if ttl > usualTTL && !globbed {
-				is.Is = Data
-			}
-			return is
-		}
-	} else if isAddress := isService(e.Value) || name.has(saysLookup) && c.Process; isAddress && !name.has(saysWork) && !known {
-		is = Identity{Data, noPattern} // a service address, not a holder
-	} else {
-		oneLibrary := known && !slices.Contains(d.Candidates, d.Library)
-		is = identifyWithoutLockWord(name, value, c, oneLibrary)
-		// The user expects a lock under the searched word. That gives the key a row, and
-		// not another state than it has when given in full.
-		if is.Is == Data && l.searchedFor(e.Key) && identifyWithoutLockWord(name|saysJob|saysRunning, value, c, oneLibrary).Is != Data {
-			is.Why = Sought
-		}
+	if !inLockPrefix && !name.has(saysLock) {
+		return l.widenByScope(l.identifyByValue(c, name, value), c, name, value)
 	}
+	is := identifyWithLockWord(name, value, ttl, inLockPrefix)
+	if byLockWord := is.Is == Lock && !inLockPrefix; byLockWord {
+		return l.doubtLockWord(is, c, name)
+	}
+	return l.widenByScope(is, c, name, value)
+}
+
+// doubtLockWord reviews a key that is a lock only by the word in its name.
+func (l *Libraries) doubtLockWord(is Identity, c Clues, name nameClues) Identity {
+	globbed := l.underGlob(c.Entry.Key)
+	switch {
+	// Shops "lock" prices, rates and stock. A small number may also be a PID in a container.
+	case isAmount(c.Entry.Value), isQuantity(c.Entry.Value) && !globbed:
+		return Identity{Perhaps, noToken}
+	case !name.has(saysMetric) || c.Process:
+		return is
+	case c.Life > usualTTL && !globbed:
+		return Identity{Data, nameOfMeasure}
+	}
+	return Identity{Perhaps, nameOfMeasure}
+}
+
+// identifyByValue classifies a key that has no lock word, and is not under a prefix for locks.
+func (l *Libraries) identifyByValue(c Clues, name nameClues, value shape) Identity {
+	known := c.likelyLibrary()
+	if isAddress := isService(c.Entry.Value) || name.has(saysLookup) && c.Process; isAddress && !name.has(saysWork) && !known {
+		return Identity{Data, noPattern} // a service address, not a holder
+	}
+	oneLibrary := known && !slices.Contains(c.Decoded.Candidates, c.Decoded.Library)
+	is := identifyWithoutLockWord(name, value, c, oneLibrary)
+	// The user expects a lock under the searched word. That gives the key a row, and
+	// not another state than it has when given in full.
+	if is.Is == Data && l.searchedFor(c.Entry.Key) && identifyWithoutLockWord(name|saysJob|saysRunning, value, c, oneLibrary).Is != Data {
+		is.Why = Sought
+	}
+	return is
+}
+
+// widenByScope raises the identity of a key that the user has selected by a prefix or a glob.
+func (l *Libraries) widenByScope(is Identity, c Clues, name nameClues, value shape) Identity {
+	e, d := c.Entry, c.Decoded
 	switch shared := l.SharesPrefix(e.Key); {
-	case is.Is == Lock || !shared && !globbed:
+	case is.Is == Lock || !shared && !l.underGlob(e.Key):
 		return is
 	case shared && d.Library == Unknown && len(d.Candidates) == 0:
 		return Identity{Perhaps, is.Why}
-	case known, ttl <= LeaseMost && value <= shapeMarker && !l.looksLikeData(e, name, value):
+	case c.likelyLibrary(), c.Life <= LeaseMost && value <= shapeMarker && !l.looksLikeData(e, name, value):
 		return Identity{} // the user's glob counts as a lock word
 	default:
 		return Identity{Perhaps, is.Why}

@@ -8,8 +8,9 @@ import (
 
 func TestLockIsAWholeWord(t *testing.T) {
 	for says, names := range map[bool]string{
-		true:  "lock a:lock:b a_LOCK orderLock DBLock lockOrder joblock synclock orderlock filemutex 7lock9 a/lease/b redlock:x",
-		false: "clock blocked unlocked unlock lastblock wallclock sherlock deadlock locket lockout release please BlockList flock yarn.lock package-lock.json dhcp:lease:1",
+		true: "lock a:lock:b a_LOCK orderLock DBLock lockOrder joblock synclock orderlock filemutex 7lock9 a/lease/b redlock:x",
+		false: "clock blocked unlocked unlock lastblock wallclock sherlock deadlock locket " +
+			"lockout release please BlockList flock yarn.lock package-lock.json dhcp:lease:1",
 	} {
 		for _, name := range strings.Fields(names) {
 			if got := cluesOfName(name)&saysLock != 0; got != says {
@@ -65,7 +66,8 @@ func TestIdentify(t *testing.T) {
 		var of Libraries
 		e := Text(c.key, c.value)
 		d, by := of.Recognise(e)
-		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.life, Process: d.Holders[0].PID != 0, Signed: d.Holders[0].Owner != ""}); got.Is != c.want || (got.Why == noDoubt) != (c.want == Lock) {
+		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.life, Process: d.Holders[0].PID != 0, Signed: d.Holders[0].Owner != ""}); got.Is !=
+			c.want || (got.Why == noDoubt) != (c.want == Lock) {
 			t.Errorf("%+v is %d: %s", c, got.Is, got.Why)
 		}
 	}
@@ -80,7 +82,8 @@ func FuzzIdentify(f *testing.F) {
 		c := Clues{Entry: Text(key, value), Life: time.Duration(life)}
 		c.Decoded, c.By = Recognise(c.Entry)
 		every := []string{"*"}
-		if (&Libraries{Named: every}).Identify(c).Is == Data || (&Libraries{Locks: every}).Identify(c).Is != Lock || (&Libraries{Locks: every, Data: every}).Identify(c).Is != Data {
+		if (&Libraries{Named: every}).Identify(c).Is == Data || (&Libraries{Locks: every}).Identify(c).Is != Lock ||
+			(&Libraries{Locks: every, Data: every}).Identify(c).Is != Data {
 			t.Error("a person's word does not count")
 		}
 		if MatchesAny(Patterns(), key) && !new(Libraries).Hints(key) {
@@ -92,7 +95,8 @@ func FuzzIdentify(f *testing.F) {
 func TestAGlobMakesNoLockOfData(t *testing.T) {
 	of := Libraries{Named: []string{"route:*", "mine:*"}}
 	for want, rows := range map[What][]string{
-		Lock:    {"mine:7 1", "mine:7 web-1", "mine:7 web-1:812", "mine:7 4711", "mine:7 1798139662", "mine:cache " + vRandomUUID, "route:7:lock 1", "route:rebuilding 1"},
+		Lock: {"mine:7 1", "mine:7 web-1", "mine:7 web-1:812", "mine:7 4711", "mine:7 1798139662",
+			"mine:cache " + vRandomUUID, "route:7:lock 1", "route:rebuilding 1"},
 		Perhaps: {"route:7 web-1", "route:7 web-1:812", "route:7 " + vRandomUUID, "mine:route:7 web-1", "mine:7 17", "mine:7 999.5", "mine:7 10.0.3.7:8080"},
 	} {
 		for _, row := range rows {

@@ -43,15 +43,18 @@ var clueWords = sync.OnceValue(func() map[string]nameClues {
 		saysSetting:   "config setting settings preferences feature flag flags",
 		saysLookup: "route routes routing cache cached caches upstream endpoint endpoints registry discovery dns sticky affinity mapping " +
 			"lookup alias redirect location status profile count counter counters hits views visits rate quota score stats metrics typing",
-		saysMetric:                    "ms millis seconds secs total avg mean max sum bytes size latency contention waits acquired errors timeouts hash digest checksum sha",
-		saysLocked:                    "locked",
-		saysLockout:                   "login logins signin lockout otp totp mfa captcha attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
+		saysMetric: "ms millis seconds secs total avg mean max sum bytes " +
+			"size latency contention waits acquired errors timeouts hash digest checksum sha",
+		saysLocked: "locked",
+		saysLockout: "login logins signin lockout otp totp mfa captcha " +
+			"attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
 		saysMaybeLockout:              "account ip sms idem idempotency idempotent",
 		saysMaybeLockout | saysSecret: "pin password pwd fail fails failed failures ban banned seen sent notified used door screen",
 		saysSecret: "session sessions sess sid token tokens secret cookie csrf xsrf etag hash digest checksum code verify verifier verification " +
 			"confirm reset auth oauth sso jwt jti ticket state challenge pkce invite magic activation unsubscribe apikey access version latest last result " +
 			"socket conn connection presence online heartbeat",
-		saysMetadata: "timeout ttl version count counter counters hits views visits stats metrics config settings enabled duration history log owners reason fence fencing seq last",
+		saysMetadata: "timeout ttl version count counter counters hits views visits stats metrics " +
+			"config settings enabled duration history log owners reason fence fencing seq last",
 	} {
 		for _, word := range strings.Fields(list) {
 			words[word] |= clue
@@ -78,33 +81,14 @@ func cluesOfName(key string) (clues nameClues) {
 		for more := true; more; more = i < len(key) && isLetter(key[i]) && !beginsWord(key, i) {
 			word, i = append(word, key[i]|0x20), i+1
 		}
-		clue, known := clueWords()[string(word)]
-		if !known && endsInLockWord(string(word)) {
-			clue = saysLock
-		}
-		if !known && strings.HasSuffix(string(word), "job") { // myjob, nightlyjob
-			clue = saysJob
-		}
-		if string(word) == "in" && strings.HasPrefix(strings.ToLower(strings.TrimLeft(key[i:], "_- ")), "progress") {
-			clue = saysWork | saysRunning
-		}
+		clue := clueOfWord(word, key[i:])
 		if otherSense {
 			clue &^= saysLock
 		}
-		switch string(word) {
-		case "yarn", "composer", "cargo", "gemfile", "poetry", "pnpm", "dhcp", "caps":
-			otherSense = true
-		default:
-			// owner_locks: is an index of the locks that an owner has.
-			otherSense = string(word) == "package" && strings.HasPrefix(key[i:], "-lock.") || string(word) == "owner" && strings.HasPrefix(key[i:], "_locks:")
-		}
-		// lock_version and lock:a:fence are about locks, while version:lock is the lock of a version. Likewise
-		// user:id has an id as its value, while goods_id_7 has it in its name.
+		otherSense = changesSense(word, key[i:])
+		// lock_version and lock:a:fence are about locks, while version:lock is the lock of a version.
 		if clue.has(saysMetadata) && !last.has(saysLock) && (!clues.has(saysLock) || strings.Contains(key[i:], ":")) {
 			clue &^= saysMetadata
-		}
-		if string(word) == "id" && i < len(key) {
-			clue = 0
 		}
 		if !compound {
 			clue &^= saysMetric
@@ -115,6 +99,37 @@ func cluesOfName(key string) (clues nameClues) {
 		clues |= saysWork | saysRunning
 	}
 	return clues
+}
+
+// clueOfWord takes a word of a name in lower case, and the rest of the name after it.
+func clueOfWord(word []byte, rest string) nameClues {
+	clue, known := clueWords()[string(word)]
+	switch {
+	case string(word) == "id" && rest != "": // user:id has an id as its value, while goods_id_7 has it in its name
+		return 0
+	case string(word) == "in" && strings.HasPrefix(strings.ToLower(strings.TrimLeft(rest, "_- ")), "progress"):
+		return saysWork | saysRunning
+	case known:
+		return clue
+	case strings.HasSuffix(string(word), "job"): // myjob, nightlyjob
+		return saysJob
+	case endsInLockWord(string(word)):
+		return saysLock
+	}
+	return 0
+}
+
+// changesSense reports whether a word gives a following "lock" or "lease" another sense.
+func changesSense(word []byte, rest string) bool {
+	switch string(word) {
+	case "yarn", "composer", "cargo", "gemfile", "poetry", "pnpm", "dhcp", "caps":
+		return true
+	case "package":
+		return strings.HasPrefix(rest, "-lock.")
+	case "owner": // owner_locks: is an index of the locks that an owner has
+		return strings.HasPrefix(rest, "_locks:")
+	}
+	return false
 }
 
 // beginsWord reports whether the letter at i, which follows another, begins a word: orderLock, DBLock.

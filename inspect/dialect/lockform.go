@@ -21,7 +21,8 @@ func (l *Libraries) Shows(e Entry, d Decoded) bool {
 // namesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
 func namesSecret(key string) bool {
 	key = strings.ToLower(key)
-	return slices.ContainsFunc([]string{"vault", "secret", "credential", "passw", "api_key", "apikey"}, func(word string) bool { return strings.Contains(key, word) })
+	return slices.ContainsFunc([]string{"vault", "secret", "credential", "passw", "api_key", "apikey"},
+		func(word string) bool { return strings.Contains(key, word) })
 }
 
 // numberedHost matches names such as web-1 and api-5d8f7-x2k4p.prod. Any other word may be a password.

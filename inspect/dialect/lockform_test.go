@@ -36,7 +36,8 @@ func TestAnIDFieldIsNoSureLock(t *testing.T) {
 	of := Libraries{Prefix: "orders:", Locks: []string{"taught:*"}}
 	for key, want := range map[string]What{
 		"orders:4:lease_id": Perhaps, "orders:4:leaseId": Perhaps, "orders:4:LOCK-ID": Perhaps, "cars:4:lease:uuid": Perhaps, "lease:4:tenant_id": Perhaps,
-		"orders:4:lease": Lock, "orders:lock:paid": Lock, "orders:lock:user_id:7": Lock, "orders:lock:x7qId": Lock, "lock:next_id": Lock, "taught:lease_id": Lock,
+		"orders:4:lease": Lock, "orders:lock:paid": Lock, "orders:lock:user_id:7": Lock,
+		"orders:lock:x7qId": Lock, "lock:next_id": Lock, "taught:lease_id": Lock,
 	} {
 		for _, life := range []time.Duration{time.Minute, Endless} {
 			c := Clues{Entry: Text(key, vRandomUUID), Life: life}

@@ -44,7 +44,8 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	}
 	h.Token, h.Count, h.Mode = process, 1, forRequest(request)
 	return Decoded{Confidence: Certain, Kind: Mutex, Holders: []Holder{h}, Habits: Habits{
-		Consequence: "the session is kept, and only its lock field is set to 0; once another request acquires the lock, the old request cannot save its changes",
+		Consequence: "the session is kept, and only its lock field is set to 0; " +
+			"once another request acquires the lock, the old request cannot save its changes",
 	}}, true
 }
 

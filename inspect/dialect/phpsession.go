@@ -23,7 +23,8 @@ func (phpSession) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Certain, h)
-	d.Habits.Consequence = "the session is kept; if the old request is still running, its changes to the session are lost or overwrite those of the next request"
+	d.Habits.Consequence = "the session is kept; if the old request is still running, " +
+		"its changes to the session are lost or overwrite those of the next request"
 	return d, true
 }
 

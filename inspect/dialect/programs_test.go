@@ -19,7 +19,8 @@ const (
 	vPool      = "0123456789abcdef01234567"
 	vOtherPool = "fedcba9876543210fedcba98"
 	vFileLock  = vUUID4Hex + "/lockfiles/" + vRandomHex
-	vProject   = `{"Project":{"RepoFullName":"a/b","Path":"."},"Pull":{"Num":7},"User":{"Username":"kim"},"Workspace":"default","Time":"2026-12-01T10:40:50+01:00"}`
+	vProject   = `{"Project":{"RepoFullName":"a/b","Path":"."},"Pull":{"Num":7},` +
+		`"User":{"Username":"kim"},"Workspace":"default","Time":"2026-12-01T10:40:50+01:00"}`
 )
 
 var tProgram = time.Unix(1796118050, 0)
@@ -47,7 +48,8 @@ func programExamples() []example {
 		counter,
 		writtenBy(phpSession{}, "usual", Text("PHPREDIS_SESSION:"+vSessionID+"_LOCK", "web-1|47"), Certain, Mutex, onWeb("")),
 		writtenBy(phpSession{}, "own prefix", Text("shop:"+vSessionID+"_LOCK", "web-1|47"), Certain, Mutex, onWeb("")),
-		writtenBy(magento{}, "request", bag("sess_a", "hash", "lock", "1", "pid", "web-1|47", "req", "GET shop/reset?token=x"), Certain, Mutex, onWeb("for GET shop/reset")),
+		writtenBy(magento{}, "request", bag("sess_a", "hash", "lock", "1", "pid", "web-1|47", "req", "GET shop/reset?token=x"),
+			Certain, Mutex, onWeb("for GET shop/reset")),
 		writtenBy(magento{}, "waited for", bag("sess_a", "hash", "lock", "9", "pid", "web-1|47", "wait", "2"), Certain, Mutex, onWeb("")),
 		writtenBy(nextcloud{}, "writer", Text(vFileLock, `"exclusive"`), Certain, ReadWrite, Holder{Mode: "write"}),
 		writtenBy(nextcloud{}, "reader", Text(vFileLock, "1"), Certain, ReadWrite, Holder{Owner: "1 reader", Mode: "read"}),
@@ -57,7 +59,8 @@ func programExamples() []example {
 		writtenBy(resqueScheduler{}, "process", Text("resque:resque:resque_scheduler_master_lock", "web-1:47"), Certain, Mutex, onWeb("")),
 		writtenBy(resqueScheduler{}, "name", Text("resque:resque_scheduler_leader_lock", "blue"), Certain, Mutex, Holder{Owner: "blue"}),
 		writtenBy(atlantis{}, "project", Text("pr/a/b/./default", vProject), Certain, Mutex, Holder{Owner: "kim", Mode: "for pull request 7", Since: tProgram}),
-		writtenBy(atlantis{}, "applies", Text("global/apply/lock", `{"LockMetadata":{"UnixTime":1796118050},"CommandName":0}`), Certain, Mutex, Holder{Since: tProgram}),
+		writtenBy(atlantis{}, "applies", Text("global/apply/lock", `{"LockMetadata":{"UnixTime":1796118050},"CommandName":0}`),
+			Certain, Mutex, Holder{Since: tProgram}),
 		writtenBy(n8n{}, "leader", Text("prod:main_instance_leader", "main-pod-0"), Certain, Mutex, Holder{Owner: "main-pod-0"}),
 		writtenBy(liteLLM{}, "pod", Text("cronjob_lock:spend", `"`+vRandomUUID+`"`), Likely, Job, Holder{Owner: vRandomUUID}),
 		writtenBy(kombu{}, "usual", Text("unacked_mutex", vTimeUUID), Certain, Mutex, python),
@@ -65,7 +68,8 @@ func programExamples() []example {
 		writtenBy(dogpile{}, "function", Text("_lockapp:load|7", vTimeUUID), Likely, Mutex, python),
 		writtenBy(freeRedis{}, "usual", Text("RedisClientLock:a", vRandomUUID), Certain, Mutex, Holder{}),
 		writtenBy(freeRedis{}, "CSRedis", Text("app:CSRedisClientLock:a", vRandomUUID), Certain, Mutex, Holder{}),
-		writtenBy(infrahub{}, "date", Text("lock.global.graph", "2026-12-01T09:40:50.000000Z::"+vRandomUUID), Likely, Mutex, Holder{Owner: vRandomUUID, Since: tProgram}),
+		writtenBy(infrahub{}, "date", Text("lock.global.graph", "2026-12-01T09:40:50.000000Z::"+vRandomUUID),
+			Likely, Mutex, Holder{Owner: vRandomUUID, Since: tProgram}),
 		writtenBy(infrahub{}, "seconds", Text("lock.global.graph", "1796118050.0::api-1"), Likely, Mutex, Holder{Owner: "api-1", Since: tProgram}),
 		writtenBy(moodle{}, "serialized", Text(vSessionID+".lock", `s:23:"[pid 47] web-1:/my/?a=1";`), Certain, Mutex, onWeb("for /my/")),
 		writtenBy(moodle{}, "igbinary", Text(vSessionID+".lock", "\x00\x00\x00\x02\x11\x13[pid 47] web-1:/my/"), Certain, Mutex, onWeb("for /my/")),

@@ -32,5 +32,6 @@ func (resqueScheduler) Recognise(e Entry) (Decoded, bool) {
 }
 
 func (resqueScheduler) lostExpiry() string {
-	return "The scheduler sets the TTL right after it acquires the lock, so it probably died between SETNX and EXPIRE: nothing is scheduled until the lock is released."
+	return "The scheduler sets the TTL right after it acquires the lock, so it probably died between SETNX and EXPIRE: " +
+		"nothing is scheduled until the lock is released."
 }

@@ -61,7 +61,8 @@ func readParts(key, value string) (s parsedValue) {
 			if !strings.Contains(key, value[at:at+n]) && when.After(s.Since) {
 				s.Since, s.meaning = when, how
 			}
-		} else if container := at == 0 && isHex(word, 12); !uuid && !glued && !container && byChance(word) && !strings.ContainsAny(value[:at], "+/") && endsPart(value, at+len(word)) {
+		} else if container := at == 0 && isHex(word, 12); !uuid && !glued && !container && byChance(word) &&
+			!strings.ContainsAny(value[:at], "+/") && endsPart(value, at+len(word)) {
 			n = len(word)
 		}
 		if n == 0 {

@@ -207,6 +207,11 @@ func (p *parser) command(l line, partial bool) (whole bool) {
 	case "blpop", "brpop":
 		return p.block(l)
 	}
+	return p.keyCommand(l, partial)
+}
+
+// keyCommand takes a command outside a script, and emits what it does to each key.
+func (p *parser) keyCommand(l line, partial bool) (whole bool) {
 	step := keyStep(l.name)
 	if step == 0 {
 		return true

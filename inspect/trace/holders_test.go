@@ -13,13 +13,15 @@ func TestWhoHoldsAndWaits(t *testing.T) {
 		expiry             int
 		want               string
 	}{
-		{"a holder that never renews", "0 2 SET k $B NX EX 10; 100 2 SET k $B NX EX 10; 150 3 SET k $C NX EX 10", tokenA, 5000, "2 waits×1 confirmed, 3 waits×1 likely"},
+		{"a holder that never renews", "0 2 SET k $B NX EX 10; 100 2 SET k $B NX EX 10; 150 3 SET k $C NX EX 10",
+			tokenA, 5000, "2 waits×1 confirmed, 3 waits×1 likely"},
 		{"acquired in the sample", "10 1 set k $A ex 10 nx; 11 2 SET k $B NX EX 10", tokenA, 10010, "1 acquired confirmed, 2 waits×1 likely"},
 		{"acquired just after the sample", "900 1 SET k $A NX EX 10", tokenA, 11005, "1 tried likely"},
 		{"a token for each attempt", "0 2 SET k $B NX EX 10; 50 2 SET k $C NX EX 10", tokenA, 5000, "2 waits×1 confirmed"},
 		{"threads on one connection", "0 2 SET k $B NX; 1 2 SET k $C NX; 100 2 SET k $B NX; 101 2 SET k $C NX", tokenA, 0, "2 waits×2 confirmed"},
 		{"renewed by a script", "5 1 EVALSHA s 1 k $A 10000 | get k | pexpire k 10000", tokenA, 10005, "1 renewed confirmed"},
-		{"a leader that tries SET NX before each renewal", every(200, 0, 800, "1 SET k $A NX EX 10", "1 EVALSHA s 1 k $A 10000 | get k | pexpire k 10000"), tokenA, 10800, "1 renewed confirmed"},
+		{"a leader that tries SET NX before each renewal", every(200, 0, 800, "1 SET k $A NX EX 10", "1 EVALSHA s 1 k $A 10000 | get k | pexpire k 10000"),
+			tokenA, 10800, "1 renewed confirmed"},
 		{"renewed with PEXPIREAT", "5 1 EVALSHA s 1 k $A 1700000009000 | get k | pexpireat k 1700000009000", tokenA, 9000, "1 renewed confirmed"},
 		{"renewed with SET XX", "5 1 EVALSHA s 1 k $A 10000 | get k | set k $A XX PX 10000", tokenA, 10005, "1 renewed confirmed"},
 		{"the renewal of a lost lock", "5 1 EVALSHA s 1 k $B 10000 | get k", tokenA, 9000, ""},
@@ -28,9 +30,11 @@ func TestWhoHoldsAndWaits(t *testing.T) {
 		{"a plain EXPIRE", "5 2 EXPIRE k 10", tokenA, 10005, ""},
 		{"node-redlock", "0 2 evalsha a 1 k $B 2000 | exists k; 9 1 evalsha e 1 k $A 2000 | get k | set k $A PX 2000; 200 2 evalsha a 1 k $B 2000 | exists k",
 			tokenA, 2009, "1 renewed confirmed, 2 waits×1 confirmed"},
-		{"Redisson acquires", "0 1 EVALSHA s 1 k 30000 $1 | exists k | hincrby k $1 1 | pexpire k 30000; 5 2 EVALSHA s 1 k 30000 $2 | exists k | hexists k $2 | pttl k",
+		{"Redisson acquires", "0 1 EVALSHA s 1 k 30000 $1 | exists k | hincrby k $1 1 | pexpire k 30000; " +
+			"5 2 EVALSHA s 1 k 30000 $2 | exists k | hexists k $2 | pttl k",
 			thread1, 30000, "1 acquired confirmed, 2 waits×1 likely"},
-		{"Redisson renews", "0 1 EVALSHA s 1 k 30000 $1 | hexists k $1 | pexpire k 30000; 5 2 EVALSHA s 1 k 30000 $2 | hexists k $2", thread1, 30000, "1 renewed confirmed"},
+		{"Redisson renews", "0 1 EVALSHA s 1 k 30000 $1 | hexists k $1 | pexpire k 30000; 5 2 EVALSHA s 1 k 30000 $2 | hexists k $2",
+			thread1, 30000, "1 renewed confirmed"},
 		{"Symfony", "0 1 EVALSHA s 1 k 1.5 $A 9000 | ZSCORE k $A | ZCOUNT k -inf +inf | ZADD k 1 $A | ZADD k 1 __write__ | PEXPIREAT k 1700000009000;" +
 			"5 2 EVALSHA s 1 k 1.5 $B 9000 | ZSCORE k $B | ZCOUNT k -inf +inf", tokenA, 9000, "1 acquired confirmed, 2 waits×1 likely"},
 		{"the value 1 does not name a waiter", "0 2 SET k 1 NX EX 10; 100 2 SET k 1 NX EX 10", "1", 5000, "2 waits×1 confirmed"},
@@ -42,9 +46,11 @@ func TestWhoHoldsAndWaits(t *testing.T) {
 		{"a token on two hosts", "0 1 SET k $A NX EX 10; 5 2 EVALSHA s 1 k $A | get k | expire k 10", tokenA, 10005, "2 renewed likely"},
 		{"an undo", "0 9 EVALSHA s 1 k 1700000009000 SET $A | exists k | SET k $A", tokenA, 9000, ""},
 		{"a handover by the releasing client", "0 1 EVALSHA s 1 k $A | GET k | SET k $B PX 9000", tokenB, 9000, ""},
-		{"each client writes its name", "0 2 SET k web-2 NX EX 10; 5 1 SET k web-1 NX EX 10; 9 3 SET k web-3 NX EX 10; 50 2 SET k web-2 NX EX 10; 500 1 EXPIRE k 10",
+		{"each client writes its name", "0 2 SET k web-2 NX EX 10; 5 1 SET k web-1 NX EX 10; " +
+			"9 3 SET k web-3 NX EX 10; 50 2 SET k web-2 NX EX 10; 500 1 EXPIRE k 10",
 			"web-1", 10500, "1 acquired likely, 2 waits×1 confirmed, 3 waits×1 likely"},
-		{"a name is never confirmed", "0 2 SET k web-2 NX EX 10; 5 1 SET k web-1 NX EX 10; 9 3 SET k web-3 NX EX 10", "web-1", 10005, "1 acquired likely, 2 waits×1 likely, 3 waits×1 likely"},
+		{"a name is never confirmed", "0 2 SET k web-2 NX EX 10; 5 1 SET k web-1 NX EX 10; 9 3 SET k web-3 NX EX 10",
+			"web-1", 10005, "1 acquired likely, 2 waits×1 likely, 3 waits×1 likely"},
 		{"two words may be constants", "0 2 SET k nightly NX EX 10; 5 1 SET k manual NX EX 10", "manual", 5000, "2 waits×1 likely, 1 waits×1 likely"},
 		{"asleep in BLPOP", "0 2 SET k $B NX EX 10; 1 2 BLPOP lock-signal:k 10; 2 3 BLPOP jobs 10", tokenA, 5000, "2 waits×1 confirmed"},
 		{"a wait that is over", "0 1 SET k $A NX EX 10; 10 2 SET k $B NX EX 10; 20 2 SET k $B NX EX 10; 30 1 DEL k", "", 0, ""},
@@ -87,7 +93,8 @@ func TestHoldAndWaitTimes(t *testing.T) {
 		710 2 SET k $B NX EX 10; 730 2 EVALSHA s 1 k $B | get k | del k; 800 1 SET k $C NX PX 10; 830 1 DEL k`).Locks()[0]
 	ms := func(n time.Duration) Span { return Span{Duration: n * time.Millisecond} }
 	if l.Acquisitions != 3 || l.FailedAttempts != 2 || l.Waited != 100*time.Millisecond || len(l.Waiters) != 0 || !l.Free ||
-		l.Hold != (Times{3, ms(30), ms(80)}) || l.Wait != (Times{1, ms(100), ms(100)}) || !maps.Equal(l.Acquirers, map[string]int{"10.0.0.1": 2, "10.0.0.2": 1}) {
+		l.Hold != (Times{3, ms(30), ms(80)}) || l.Wait != (Times{1, ms(100), ms(100)}) ||
+		!maps.Equal(l.Acquirers, map[string]int{"10.0.0.1": 2, "10.0.0.2": 1}) {
 		t.Errorf("%+v", l)
 	}
 }
@@ -95,7 +102,8 @@ func TestHoldAndWaitTimes(t *testing.T) {
 func TestSharedAndQueuedLocks(t *testing.T) {
 	const permit = " EVALSHA a 1 k TOKEN 9000 | zcard k | zadd k 1 TOKEN | pexpire k 9000;"
 	for _, c := range []struct{ name, rows, want string }{
-		{"a semaphore", "0 1" + strings.ReplaceAll(permit, "TOKEN", "$A") + "100 2" + strings.ReplaceAll(permit, "TOKEN", "$B") + "200 1 ZREM k $A", "2 acquired confirmed"},
+		{"a semaphore", "0 1" + strings.ReplaceAll(permit, "TOKEN", "$A") + "100 2" + strings.ReplaceAll(permit, "TOKEN", "$B") + "200 1 ZREM k $A",
+			"2 acquired confirmed"},
 		{"a release that grants the lock", `0 1 SET k $A NX PX 9000; 100 2 SET k $B NX PX 9000; 200 1 EVALSHA r 1 k $A | get k | del k | set k $B PX 9000;
 			300 2 EVALSHA e 1 k $B 9000 | get k | pexpire k 9000`, "2 renewed confirmed"},
 	} {

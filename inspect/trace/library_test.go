@@ -161,7 +161,8 @@ func TestAnIncidentCountsOnce(t *testing.T) {
 			"overrun confirmed ×1 by 1"},
 		{"the input has it twice", expires + "1500 " + failsA + "1550 " + releasesB + "0 9 DEL k;" + expires + "1500 " + failsA, "overrun confirmed ×1 by 1"},
 		{"each DEL removes the next lock", expires + "1500 1 DEL k;" + cascade, "overrun confirmed ×1 by 1, foreign-release confirmed ×1 by 1"},
-		{"a former holder keeps renewing", expires + every(200, 1400, 2000, "1 PEXPIRE k 1000"), "overrun confirmed ×1 by 1, foreign-renewal confirmed ×1 by 1"},
+		{"a former holder keeps renewing", expires + every(200, 1400, 2000, "1 PEXPIRE k 1000"),
+			"overrun confirmed ×1 by 1, foreign-renewal confirmed ×1 by 1"},
 		{"two hosts keep renewing", "200 " + holdsA + every(300, 300, 3000, "1 PEXPIRE k 1000", "2 PEXPIRE k 1000"), "foreign-renewal likely ×1 by 1"},
 		{"two overruns", expires + "1500 " + failsA + "2400 3 SET k $C NX PX 1000; 2500 2 EVAL call('del') 1 k $B | get k", "overrun confirmed ×2 by 1"},
 	} {
@@ -181,8 +182,10 @@ func TestAFixFitsTheCauseAndTheLibrary(t *testing.T) {
 	for _, c := range []struct{ name, key, rows, id, want, unwanted string }{
 		{"a leaseTime", "reportsLock", redissonLock(200, "1", thread1, 1000) + "1500 " + unlockFails, IDOverrun, "leaseTime (redisson) to 4s", "pause"},
 		{"and a check", "reportsLock", redissonLock(200, "1", thread1, 1000) + "1500 1 HEXISTS K $1", IDOverrun, "omit leaseTime", "pause"},
-		{"a paused watchdog", "reportsLock", redissonLock(200, "1", thread1, 1000) + renews + "2500 " + unlockFails, IDOverrun, "lockWatchdogTimeout", "leaseTime"},
-		{"before its first renewal", "reportsLock", redissonLock(200, "1", thread1, 30000) + "40000 " + unlockFails, IDOverrun, "lockWatchdogTimeout", "leaseTime"},
+		{"a paused watchdog", "reportsLock", redissonLock(200, "1", thread1, 1000) + renews + "2500 " + unlockFails,
+			IDOverrun, "lockWatchdogTimeout", "leaseTime"},
+		{"before its first renewal", "reportsLock", redissonLock(200, "1", thread1, 30000) + "40000 " + unlockFails,
+			IDOverrun, "lockWatchdogTimeout", "leaseTime"},
 		{"BullMQ", "bull:q:1:lock", "200 1 EVALSHA m 0" + bullToken + " | SET K" + bullToken + " PX 1000; 1500 1 EVALSHA e 1 K" + bullToken + " 1000 | GET K",
 			IDOverrun, "lockDuration", "renew the lock"},
 		{"a watchdog of no library", "lock:k", "200 " + holdsA + "700 1 EVALSHA e 1 k $A 1000 | get k | pexpire k 1000; 2500 " + failsA,

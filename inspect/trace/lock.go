@@ -357,9 +357,9 @@ func (l *lock) retract(h *hold) {
 // store replays a write of the token.
 func (l *lock) store(o *op) {
 	h, w, current := l.holdOf(o), l.waitOf(o), l.current()
-	free := l.content == proven && (current == nil || current.expiredBy(o.at))
 	// A stored hold whose token was not read may be the sender's.
 	otherToken := w == nil && (current == nil || current.token.class != noToken)
+	byAcquiringScript := o.script != nil && (w != nil && w.script == o.script || o.script.acquires && otherToken)
 	switch {
 	case o.kind == opStoreIf && current == nil:
 		if !l.known() {
@@ -372,8 +372,7 @@ func (l *lock) store(o *op) {
 		l.shorten(current, o)
 		return
 	case h != nil && h.stored() && (o.kind != opTake || !h.unverified):
-	case o.kind == opTake, free && (h == nil || h.ended < o.at-edge), w != nil && w.script != nil && w.script == o.script,
-		o.script != nil && o.script.acquires && otherToken:
+	case o.kind == opTake, l.findsFree(h, o), byAcquiringScript:
 		if o.script != nil {
 			o.script.noteAcquisition(o.kind)
 		}
@@ -385,6 +384,12 @@ func (l *lock) store(o *op) {
 		l.insert(h, o.member)
 	}
 	l.renew(l.prove(o), o)
+}
+
+// findsFree reports whether a write is known to have met a free lock. h is the latest hold with its token, if any.
+func (l *lock) findsFree(h *hold, o *op) bool {
+	current := l.current()
+	return l.content == proven && (current == nil || current.expiredBy(o.at)) && (h == nil || h.ended < o.at-edge)
 }
 
 // grant replays a hold that its client may not know of yet.
@@ -408,17 +413,7 @@ func (l *lock) prove(o *op) *hold {
 	otherHold := o.script != nil && o.script.getsToken && current != nil && current.evidence == acquired && l.unique(current.token)
 	switch {
 	case w != nil && (h == nil || !h.stored() && w.last > h.start):
-		if i := slices.IndexFunc(l.holds, (*hold).stored); i >= 0 && o.kind >= opRenew && !o.member && l.unique(w.token) {
-			l.vanished(l.holds[i], o)
-		} else if !o.member && l.unique(w.token) {
-			l.assumeEnded(w.last, ending{state: Lost, cause: unexplained, noticed: o.at})
-		}
-		if w.period == l.period && w.script == nil && (w.until == 0 || w.until+edge > o.at) {
-			h = l.promote(w, proven, o.member)
-			break
-		}
-		l.endWait(w) // it acquired the lock in a gap
-		h = &hold{token: w.token, start: o.at, client: w.client, evidence: tried, at: w.last}
+		h = l.proveAttempt(w, o)
 	case h != nil:
 	case current != nil && !o.member && !current.guessed && !otherHold:
 		h = current
@@ -441,6 +436,22 @@ func (l *lock) prove(o *op) *hold {
 	l.content = proven
 	l.decideWaits()
 	return h
+}
+
+// proveAttempt returns the hold of a wait whose token has turned out to be stored.
+func (l *lock) proveAttempt(w *wait, o *op) *hold {
+	if !o.member && l.unique(w.token) {
+		if i := slices.IndexFunc(l.holds, (*hold).stored); i >= 0 && o.kind >= opRenew {
+			l.vanished(l.holds[i], o)
+		} else {
+			l.assumeEnded(w.last, ending{state: Lost, cause: unexplained, noticed: o.at})
+		}
+	}
+	if w.period == l.period && w.script == nil && (w.until == 0 || w.until+edge > o.at) {
+		return l.promote(w, proven, o.member)
+	}
+	l.endWait(w) // it acquired the lock in a gap
+	return &hold{token: w.token, start: o.at, client: w.client, evidence: tried, at: w.last}
 }
 
 func (l *lock) renew(h *hold, o *op) {

@@ -42,8 +42,10 @@ func TestOutcomes(t *testing.T) {
 			"1400 3 SET lock:a:2 $C NX PX 1000; 1500 3 DEL lock:a:2", "overrun suspected"},
 		{"a key of another group is released", "0 9 DEL lock:a:1; 200 1 SET lock:a:1 $A NX PX 1000; 1300 2 SET lock:a:1 $B NX PX 90000;" +
 			"1400 3 SET lock:b:2 $C NX PX 1000; 1500 3 DEL lock:b:2", ""},
-		{"a minimum hold time", free + "100 " + holdsB + "110 " + releasesB + "200 " + holdsA + "400 1 SET k $A XX PX 300; 900 " + holdsB + "950 " + releasesB, ""},
-		{"a constant with a long record", turns(0, 4400) + "5000 1 SET k 1 NX PX 1000; 6100 2 SET k 1 NX PX 1000; 6200 2 DEL k", "overrun suspected, constant-value confirmed"},
+		{"a minimum hold time", free + "100 " + holdsB + "110 " + releasesB + "200 " +
+			holdsA + "400 1 SET k $A XX PX 300; 900 " + holdsB + "950 " + releasesB, ""},
+		{"a constant with a long record", turns(0, 4400) + "5000 1 SET k 1 NX PX 1000; 6100 2 SET k 1 NX PX 1000; 6200 2 DEL k",
+			"overrun suspected, constant-value confirmed"},
 		{"a constant with a short record", turns(0, 400) + "5000 1 SET k 1 NX PX 1000; 6100 2 SET k 1 NX PX 1000; 6200 2 DEL k", ""},
 		{"a packed token", "0 1 EVALSHA n 0 x$Ax | SET k $A PX 1000; 1100 2 EVALSHA n 0 x$Bx | SET k $B PX 1000;" +
 			"1200 2 EVALSHA f 0 x$Bx | GET k | DEL k; 1300 1 EVALSHA f 0 x$Ax | GET k", "overrun likely"},
@@ -55,7 +57,8 @@ func TestOutcomes(t *testing.T) {
 		{"a late script meets the same constant", free + "200 1 SET k 1 NX PX 1000; 1400 2 SET k 1 NX PX 1000; 1700 1 EVAL call('del') 1 k 1 | get k | del k",
 			"overrun confirmed, foreign-release confirmed, constant-value confirmed"},
 
-		{"a flush and a second holder", free + "100 " + holdsB + "110 " + releasesB + "200 " + holdsA + "300 9 FLUSHDB; 400 " + holdsB + "500 " + releasesB, "lost suspected"},
+		{"a flush and a second holder", free + "100 " + holdsB + "110 " + releasesB + "200 " + holdsA + "300 9 FLUSHDB; 400 " + holdsB + "500 " + releasesB,
+			"lost suspected"},
 		{"a flush of a leftover", free + "200 " + holdsA + "300 9 FLUSHDB", ""},
 		{"a second holder within the TTL", free + "200 " + holdsA + "400 " + holdsB + "500 " + releasesB, "lost likely"},
 		{"and the first one's release fails", free + "200 " + holdsA + "400 " + holdsB + "500 " + releasesB + "600 " + failsA, "lost confirmed"},
@@ -66,8 +69,10 @@ func TestOutcomes(t *testing.T) {
 		{"a hold is passed on", free + "200 " + holdsA + "300 1 PEXPIRE k 1000;" + every(300, 600, 1500, "2 PEXPIRE k 1000"), ""},
 		{"any host extends a flag", free + "200 1 SET k 1 NX PX 1000;" + every(300, 300, 1500, "1 PEXPIRE k 1000", "2 PEXPIRE k 1000"), ""},
 
-		{"a loser deletes on one host", free + every(100, 100, 300, holdsA, "1 DEL k") + "500 " + holdsA + "600 1:2 SET k $B NX PX 1000; 601 1:2 DEL k", "foreign-release likely"},
-		{"or the holder, on a pool", free + every(100, 100, 400, holdsA, "1 DEL k") + "450 " + holdsA + "460 1:3 DEL k; 500 " + holdsA + "600 1:2 SET k $B NX PX 1000; 601 1:2 DEL k", ""},
+		{"a loser deletes on one host", free + every(100, 100, 300, holdsA, "1 DEL k") + "500 " + holdsA + "600 1:2 SET k $B NX PX 1000; 601 1:2 DEL k",
+			"foreign-release likely"},
+		{"or the holder, on a pool", free + every(100, 100, 400, holdsA, "1 DEL k") + "450 " + holdsA +
+			"460 1:3 DEL k; 500 " + holdsA + "600 1:2 SET k $B NX PX 1000; 601 1:2 DEL k", ""},
 
 		{"MSETNX", free + "200 1 MSETNX k $A; 201 1 EXPIRE k 1; 1300 " + holdsB + "1500 " + failsA, "overrun confirmed, non-atomic-acquire confirmed"},
 		{"EVAL_RO", free + "200 " + holdsA + "300 3 EVAL_RO x 1 k | get k; 1500 " + failsA, "overrun confirmed"},
@@ -169,7 +174,8 @@ func TestWhatDamageACaptureHas(t *testing.T) {
 		{"joined captures", plain + plain, "overrun confirmed", false, true},
 		{"a filtered capture", splitUp, "non-atomic-acquire suspected", false, false},
 		{"a whole one", "OK\n" + splitUp, "non-atomic-acquire confirmed", false, false},
-		{"two clients of a unix socket", unix.Replace("OK\n" + capture("0 9 DEL k; 200 "+holdsA+"300 2 GET k; 301 "+holdsB+"302 2 GET k; 303 1 DEL k")), "", false, false},
+		{"two clients of a unix socket", unix.Replace("OK\n" + capture("0 9 DEL k; 200 "+holdsA+"300 2 GET k; 301 "+holdsB+"302 2 GET k; 303 1 DEL k")),
+			"", false, false},
 	} {
 		r := New(Config{})
 		s, err := r.ReadCapture(strings.NewReader(c.text))
@@ -180,7 +186,8 @@ func TestWhatDamageACaptureHas(t *testing.T) {
 }
 
 func TestHistory(t *testing.T) {
-	r := replayed(t, "0 9 DEL k; 100 "+holdsA+"200 "+releasesA+"240 "+holdsB+"300 3 DEL k; 400 "+holdsA+"1500 "+holdsB+"1600 "+failsA+"1700 9 FLUSHDB; 1800 3 SET k $C NX")
+	r := replayed(t, "0 9 DEL k; 100 "+holdsA+"200 "+releasesA+"240 "+holdsB+"300 3 DEL k; 400 "+
+		holdsA+"1500 "+holdsB+"1600 "+failsA+"1700 9 FLUSHDB; 1800 3 SET k $C NX")
 	var got []string
 	for _, h := range r.History(0, "lock:k") {
 		got = append(got, fmt.Sprint(h.Start.Sub(epoch), " ", h.Addr[7:8], " ", h.Ending, " ", h.DeletedBy, " ", h.LateRelease.Equal(at(1600))))

@@ -102,6 +102,34 @@ func (l *lock) winner(r reading, matches func(*wait) bool) *hold {
 
 // identify returns the hold of a stored token.
 func (l *lock) identify(r reading, stored token) *hold {
+	if h := l.confirmHold(r, stored); h != nil {
+		return h
+	}
+	if h := l.winner(r, func(w *wait) bool { return w.token.hash == stored.hash }); h != nil {
+		return h
+	}
+	h := &hold{token: stored, start: r.at, until: r.earliest}
+	for _, old := range l.holds {
+		sameExpiry := old.stored() && !old.guessed && old.until != never && r.explains(old.until)
+		if !sameExpiry || len(r.tokens) > 1 {
+			continue
+		}
+		h = old
+		if old.token.class != noToken {
+			old.alias = stored.hash
+			return old
+		}
+		old.token = stored
+	}
+	if w := l.earlierAttempt(r, stored); w != nil {
+		h.client, h.evidence, h.at = w.client, tried, w.last
+		l.endWait(w)
+	}
+	return h
+}
+
+// confirmHold returns the followed hold that has a stored token, if any, and corrects it by the reading.
+func (l *lock) confirmHold(r reading, stored token) *hold {
 	for _, h := range slices.Backward(l.holds) {
 		switch {
 		case h.token.hash != stored.hash && h.alias != stored.hash:
@@ -122,21 +150,11 @@ func (l *lock) identify(r reading, stored token) *hold {
 		h.guessed, h.assumed, h.wait = false, false, nil
 		return h
 	}
-	if h := l.winner(r, func(w *wait) bool { return w.token.hash == stored.hash }); h != nil {
-		return h
-	}
-	h := &hold{token: stored, start: r.at, until: r.earliest}
-	for _, old := range l.holds {
-		if !old.stored() || old.guessed || old.until == never || !r.explains(old.until) || len(r.tokens) > 1 {
-			continue
-		}
-		h = old
-		if old.token.class != noToken {
-			old.alias = stored.hash
-			return old
-		}
-		old.token = stored
-	}
+	return nil
+}
+
+// earlierAttempt returns the wait whose client has written a stored token, if any.
+func (l *lock) earlierAttempt(r reading, stored token) *wait {
 	for _, w := range l.waits {
 		// An attempt from after the expiry was set, or a repeated one, may have met its own value.
 		before := w.until <= r.latest+edge
@@ -144,12 +162,10 @@ func (l *lock) identify(r reading, stored token) *hold {
 			before = w.attempts == 1 || w.result != undecided
 		}
 		if w.token.hash == stored.hash && l.unique(w.token) && before {
-			h.client, h.evidence, h.at = w.client, tried, w.last
-			l.endWait(w)
-			break
+			return w
 		}
 	}
-	return h
+	return nil
 }
 
 // identifyByExpiry returns the stored hold if the token was not read, or nil if that may be an

@@ -124,7 +124,10 @@ func (t *table) recordUnseenHolds() {
 			continue
 		}
 		// Its holder has probably set the TTL that the others ask for.
-		unseen := Hold{Start: timeOf(since), TTL: refused.TTL, Expiry: timeOf(since + refused.TTL), Enqueued: l.library.Enqueued, Lingers: l.library.Lingers, Refused: refused}
+		unseen := Hold{
+			Start: timeOf(since), TTL: refused.TTL, Expiry: timeOf(since + refused.TTL),
+			Enqueued: l.library.Enqueued, Lingers: l.library.Lingers, Refused: refused,
+		}
 		if unseen.Expiry.After(timeOf(t.period.now)) {
 			l.traceOf(l.db).Observe(l.key, nil, unseen, timeOf(t.period.now))
 		}

@@ -107,6 +107,27 @@ func (r *Replay) take(l line, oversized, last bool, s *Stats) bool {
 	return true
 }
 
+// skip counts a line of a capture that has no command, and reports whether it is an interruption.
+func (r *Replay) skip(text string, oversized, last bool, s *Stats) (interruption bool) {
+	text = strings.Trim(text, " \t\r\n\x00\x1a\ufeff")
+	switch {
+	case oversized:
+		s.Oversized++
+	case text == "":
+		return false
+	case strings.HasSuffix(text, "OK"): // the reply to MONITOR
+		r.table.input = max(r.table.input, wholeCapture)
+	case last:
+		s.Cut = true
+	case s.Commands > 0 && isFragment(text):
+		s.Damaged++
+		s.Unreadable++
+	default:
+		s.Damaged++
+	}
+	return true
+}
+
 // ReadCapture replays the output of redis-cli monitor, in UTF-8, to its end. Lines may have a
 // prefix. Any other line counts as an interruption. It gives up early, with no commands, if the
 // input does not start like such output. The results up to an error remain valid.
@@ -121,23 +142,7 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 		err, text = readErr, strings.ReplaceAll(text, "\u00a0", " ") // MONITOR writes only ASCII, so these are a chat tool's
 		l, ok := parseLine(text)
 		if !ok {
-			text = strings.Trim(text, " \t\r\n\x00\x1a\ufeff")
-			switch {
-			case len(text) == 0 && !oversized:
-				continue
-			case oversized:
-				s.Oversized++
-			case strings.HasSuffix(text, "OK"): // the reply to MONITOR
-				t.input = max(t.input, wholeCapture)
-			case err != nil:
-				s.Cut = true
-			case s.Commands > 0 && isFragment(text):
-				s.Damaged++
-				s.Unreadable++
-			default:
-				s.Damaged++
-			}
-			interrupted = true
+			interrupted = r.skip(text, oversized, err != nil, &s) || interrupted
 			continue
 		}
 		if l.at < previous {

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"dlock/inspect/dialect"
 )
 
 const lateRelease = "0 9 DEL k; 200 1 SET k $A NX PX 1000; 1300 2 SET k $B NX PX 1000; 1500 1 EVALSHA r 1 k $A | get k;"
@@ -25,7 +27,8 @@ func TestCapturesAsPeopleSaveThem(t *testing.T) {
 		{"non-breaking spaces", strings.ReplaceAll(plain, " ", "\u00a0"), "overrun confirmed", Stats{Commands: 5}},
 		{"a cut line", plain + `1700000002.000000 [0 10.0.0.1:5000] "SET" "lo`, "overrun confirmed", Stats{Commands: 6, Cut: true}},
 		{"a large value", first + huge + rest, "overrun confirmed", Stats{Commands: 6, Oversized: 1}},
-		{"an interruption", first + "Error: Server closed the connection\nOK\n" + rest + capture("1600 9 PING"), "overrun likely", Stats{Commands: 6, Damaged: 1}},
+		{"an interruption", first + "Error: Server closed the connection\nOK\n" + rest + capture("1600 9 PING"),
+			"overrun likely", Stats{Commands: 6, Damaged: 1}},
 		{"a script that may be cut", capture("0 9 DEL k; 200 1 SET k $A NX PX 1000; 1199 1 EVALSHA r 1 k $A | get k"), "", Stats{Commands: 4}},
 		{"another kind of file", strings.Repeat("a,b\n", 5000), "", Stats{Damaged: 1000}},
 	} {
@@ -41,10 +44,12 @@ func TestCapturesAsPeopleSaveThem(t *testing.T) {
 func TestASampleEndsAtAnyOtherReply(t *testing.T) {
 	const key, line = "a\"\n\xff\\", `+1700000000.000001 [%d %s] "SET" "a\"\n\xff\\" "%s" "NX"` + "\r\n"
 	r := New(Config{Follow: func(db int, _ string) bool { return db == 3 }, IsLock: func(k string) bool { return k == key }})
-	s, next, err := r.ReadSample(strings.NewReader(fmt.Sprintf(line, 0, "10.0.0.1:1", "other database") + fmt.Sprintf(line, 3, "10.0.0.2:1", strings.Repeat("x", 2*maxLine)) +
+	s, next, err := r.ReadSample(strings.NewReader(fmt.Sprintf(line, 0, "10.0.0.1:1", "other database") +
+		fmt.Sprintf(line, 3, "10.0.0.2:1", strings.Repeat("x", 2*maxLine)) +
 		fmt.Sprintf(line, 3, "[::1]:7", tokenA) + ">3\r\n" + fmt.Sprintf(line, 3, "10.0.0.3:1", "published")))
 	r.EndSample(at(0), at(1), nil)
-	if l := r.Locks(); err != nil || next != '>' || s.Commands != 3 || s.Oversized != 1 || len(l) != 1 || len(l[0].Waiters) != 1 || l[0].Waiters[0].Addr != "[::1]:7" {
+	if l := r.Locks(); err != nil || next != '>' || s.Commands != 3 || s.Oversized != 1 ||
+		len(l) != 1 || len(l[0].Waiters) != 1 || l[0].Waiters[0].Addr != "[::1]:7" {
 		t.Errorf("%+v, %q, %v: %+v", s, next, err, l)
 	}
 }
@@ -78,9 +83,11 @@ func FuzzCapture(f *testing.F) {
 // Mutated bytes rarely make a long series of valid commands, so this draws them.
 func TestAnyOrderOfCommandsIsReplayed(t *testing.T) {
 	commands := strings.Split(`SET k T NX PX 300,SET k T NX PX 300,SETNX k T,SET k T PX 300,SET k T XX KEEPTTL,SET k T IFEQ T PX 300,DELEX k IFEQ T,DEL k,GET k,
-		PEXPIRE k 300,EXPIRE k 1 NX,PERSIST k,FLUSHDB,MSETNX k T,ZREM k T,BLPOP lock-signal:k 1,MULTI,EXEC,EVALSHA r 1 k T | get k,EVALSHA r 1 k T | get k | del k,
+		PEXPIRE k 300,EXPIRE k 1 NX,PERSIST k,FLUSHDB,MSETNX k T,ZREM k T,BLPOP lock-signal:k 1,MULTI,EXEC,HEXISTS k T,
+		EVALSHA r 1 k T | get k,EVALSHA r 1 k T | get k | del k,
 		EVALSHA e 1 k T 300 | get k,EVALSHA e 1 k T 300 | get k | pexpire k 300,EVALSHA s 1 k T 300 | get k | set k T PX 300,EVALSHA a 1 k T 300 | exists k,
-		EVALSHA h 1 k T 300 | exists k | hincrby k T 1 | pexpire k 300,EVALSHA g 1 k T | get k | del k | set k $C PX 300,EVALSHA n 1 k | get k,SET lock:y T NX PX 300`, ",")
+		EVALSHA h 1 k T 300 | exists k | hincrby k T 1 | pexpire k 300,
+		EVALSHA g 1 k T | get k | del k | set k $C PX 300,EVALSHA n 1 k | get k,SET lock:y T NX PX 300`, ",")
 	values := []string{tokenA, tokenB, tokenC, "1", "web-1"}
 	for seed := range uint64(300) {
 		random, r, all := rand.New(rand.NewPCG(seed, 1)), New(Config{}), ""
@@ -94,11 +101,16 @@ func TestAnyOrderOfCommandsIsReplayed(t *testing.T) {
 			r.Observe([]Reading{read(1000*second+1000, values[random.IntN(len(values))], 1000*second+1200)})
 			all += rows
 		}
-		for _, r := range []*Replay{r, replayed(t, all)} {
+		jobs := New(Config{Libraries: new(dialect.Libraries)})
+		if _, err := jobs.ReadCapture(strings.NewReader(strings.ReplaceAll(capture(all), "lock:k", singletonKey))); err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range []*Replay{r, replayed(t, all), jobs} {
 			checkInvariants(t, r)
 			findings, _ := r.Findings()
 			for _, f := range findings {
-				if f.Count < 1 || f.Summary == "" || f.Fix == "" || len(f.Evidence) == 0 || len(f.Clients) == 0 && f.basis != byOutcome && f.ID != IDLost || f.Overlap < 0 {
+				if f.Count < 1 || f.Summary == "" || f.Fix == "" || len(f.Evidence) == 0 ||
+					len(f.Clients) == 0 && f.basis != byOutcome && f.ID != IDLost || f.Overlap < 0 {
 					t.Fatalf("seed %d: %+v", seed, f)
 				}
 			}

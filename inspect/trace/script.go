@@ -219,19 +219,24 @@ func (c *call) note(a *access, l line, args []string) {
 	case "hdel", "zrem":
 		a.deleted = member(0) || a.deleted
 	default:
-		switch e := effectOf(l.at, l.name, args); e.kind {
-		case opTry, opStore, opStoreIf:
-			a.tried, a.stored = a.tried || e.kind == opTry, a.stored || e.kind != opTry
-			a.value, a.until = new(strings.Clone(*e.value)), e.until
-		case opExpire:
-			a.expired, a.until = true, e.until
-		case opDelete:
-			a.deleted = true
-		case opData:
-			a.counted = true
-		default:
-			a.changed = true
-		}
+		a.noteEffect(effectOf(l.at, l.name, args))
+	}
+}
+
+// noteEffect adds a command that also occurs outside scripts.
+func (a *access) noteEffect(e effect) {
+	switch e.kind {
+	case opTry, opStore, opStoreIf:
+		a.tried, a.stored = a.tried || e.kind == opTry, a.stored || e.kind != opTry
+		a.value, a.until = new(strings.Clone(*e.value)), e.until
+	case opExpire:
+		a.expired, a.until = true, e.until
+	case opDelete:
+		a.deleted = true
+	case opData:
+		a.counted = true
+	default:
+		a.changed = true
 	}
 }
 
@@ -241,28 +246,19 @@ func (a *access) noteMember(collection, member, value string) {
 	}
 }
 
+// kind sums up what a call did to a key.
 func (c *call) kind(a *access) opKind {
 	switch {
 	case a.counted:
 		return opData
 	case a.changed, c.state == damagedCall:
 		return opChange
-	case a.stored && a.value != nil && !c.passed(*a.value), c.undo && a.stored:
-		return opGrant
-	case a.deleted && (a.tried || a.stored):
-		return opChange
-	case a.tried && !a.stored && (!a.expired || a.readTTL):
-		return opTry
+	case a.tried, a.stored:
+		return c.kindOfWrite(a)
 	case a.deleted && (c.read || a.member != ""):
 		return opRelease
 	case a.deleted:
 		return opDelete
-	case a.stored && a.value == nil && a.until == 0: // a collection without a TTL
-		return opChange
-	case a.tried, a.stored && (a.probed || !a.read):
-		return opTake
-	case a.stored:
-		return opStore
 	case a.expired && c.read:
 		return opRenew
 	case a.expired:
@@ -273,6 +269,24 @@ func (c *call) kind(a *access) opKind {
 		return opMiss
 	}
 	return opNone
+}
+
+// kindOfWrite sums up a call that wrote a token, or tried to.
+func (c *call) kindOfWrite(a *access) opKind {
+	othersToken := c.undo || a.value != nil && !c.passed(*a.value)
+	switch {
+	case a.stored && othersToken:
+		return opGrant
+	case a.deleted:
+		return opChange
+	case !a.stored && (!a.expired || a.readTTL):
+		return opTry
+	case a.stored && a.value == nil && a.until == 0: // a collection without a TTL
+		return opChange
+	case a.tried, a.probed, !a.read:
+		return opTake
+	}
+	return opStore
 }
 
 // endCall emits what the open call did. cut says that further commands may have followed.

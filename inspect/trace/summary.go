@@ -135,11 +135,7 @@ func (l *lock) summary(now instant) Lock {
 			holds = append(holds, h.lasted(now))
 		}
 		if h.stored() && h.client.addr != "" && h.token.class != noToken {
-			holder := Holder{h.client.addr, Likely, h.evidence, timeOf(h.at), h.tokenHash()}
-			if l.unique(h.token) && h.token.class == random && !h.passedOn && !h.guessed && !h.unverified && h.evidence != tried {
-				holder.Confidence = Confirmed
-			}
-			out.Holders = append(out.Holders, holder)
+			out.Holders = append(out.Holders, l.holder(h))
 		}
 	}
 	for _, w := range l.waits {
@@ -153,6 +149,16 @@ func (l *lock) summary(now instant) Lock {
 	out.Hold, out.Wait = l.holdTimes.with(holds), l.waitTimes.with(waits)
 	out.Acquirers = maps.Clone(l.acquirers)
 	maps.DeleteFunc(out.Acquirers, func(_ string, n int) bool { return n <= 0 })
+	return out
+}
+
+// holder describes the client of a stored hold.
+func (l *lock) holder(h *hold) Holder {
+	out := Holder{h.client.addr, Likely, h.evidence, timeOf(h.at), h.tokenHash()}
+	ownToken := l.unique(h.token) && h.token.class == random && !h.passedOn
+	if ownToken && !h.guessed && !h.unverified && h.evidence != tried {
+		out.Confidence = Confirmed
+	}
 	return out
 }
 

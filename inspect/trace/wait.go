@@ -145,6 +145,12 @@ func (l *lock) continued(o *op) *wait {
 			previous = w
 		}
 	}
+	return l.beginWait(previous, o)
+}
+
+// beginWait returns the wait of a new token. previous is the last wait of its connection, if that had only one attempt.
+func (l *lock) beginWait(previous *wait, o *op) *wait {
+	t := o.tokens[0]
 	// A first attempt early in a period may be the retry of an earlier one.
 	w := &wait{lock: l, token: t, first: o.at, last: o.at, startSeen: o.at-l.table.period.began > retryGap/4}
 	if previous != nil && o.kind != opMiss {
