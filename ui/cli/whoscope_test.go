@@ -34,7 +34,7 @@ func TestWhoClearsOnlyWhatItHasJudged(t *testing.T) {
 	}
 }
 
-func TestWhoFoldsOnlyFindingsOfOneConfidence(t *testing.T) {
+func TestWhoKeepsUnrelatedLocksApart(t *testing.T) {
 	t.Parallel()
 	var input string
 	for _, call := range regexp.MustCompile(`(?m)^\d.*\n(.* lua\].*\n)*`).FindAllString(readText(t, guideCapture), -1) {
@@ -44,5 +44,6 @@ func TestWhoFoldsOnlyFindingsOfOneConfidence(t *testing.T) {
 		}
 	}
 	e := invocation{args: []string{"who", "--from", "-"}, stdin: input}.run(t)
-	wantOnEitherStream(t, e, "(high, confirmed", "Also on lock:", "overrun lock:crashed (high, suspected", "!, lock:crashed")
+	wantOnEitherStream(t, e, "lock:invoices: 1 incident", "overrun lock:invoices (high, confirmed", "lock:twin: 1 incident",
+		"overrun lock:twin (high, confirmed", "overrun lock:crashed (high, suspected", "!Also on")
 }

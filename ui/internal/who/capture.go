@@ -19,7 +19,8 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 	libraries := &dialect.Libraries{Keep: func(e dialect.Entry) bool { return slices.Contains(r.Keys, e.Key) || dialect.MatchesAny(globs, e.Key) }}
 	replay := trace.New(trace.Config{Follow: func(_ int, key string) bool { return follows(key) }, IsLock: requested, Libraries: libraries})
 	counted := &io.LimitedReader{R: in, N: 1 << 62}
-	stats, err := replay.ReadCapture(counted)
+	collector := &collectingReader{in: counted, replay: replay}
+	stats, err := replay.ReadCapture(collector)
 	report := Report{
 		Began: stats.First, At: stats.Last, Truncated: stats.Truncated,
 		Servers: []Server{{Name: name, Samples: 1, Heard: stats.Covered, Commands: stats.Commands, Bytes: 1<<62 - counted.N}},
@@ -33,10 +34,11 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 			}
 		}
 	}
+	collector.ledger().addTo(&report)
 	sortFindings(report.Findings)
 	locks := slices.DeleteFunc(replay.Locks(), idle)
 	if len(locks) > maxLocks {
-		slices.SortFunc(locks, byImportance)
+		slices.SortFunc(locks, func(a, b trace.Lock) int { return byImportance(&a, &b) })
 		locks, report.Truncated = locks[:maxLocks], true
 	}
 	for _, replayed := range locks {
@@ -52,4 +54,29 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 	}
 	sortLocks(report.Locks)
 	return report, stats, err
+}
+
+// collectingReader gives a replay its capture in small parts, and collects the incidents between them.
+type collectingReader struct {
+	in        io.Reader
+	replay    *trace.Replay
+	incidents trace.IncidentReader
+}
+
+func (c *collectingReader) Read(p []byte) (int, error) {
+	// A part must have fewer holds of one lock than the replay keeps. Collecting visits all locks, so
+	// parts grow with their number, which also spreads the holds over more locks.
+	const leastBytes, bytesPerLock = 1024, 8
+	c.incidents.Collect(c.replay)
+	return c.in.Read(p[:min(len(p), leastBytes+bytesPerLock*c.replay.LockCount())])
+}
+
+// ledger returns the incidents, judged by the whole capture.
+func (c *collectingReader) ledger() *ledger {
+	c.incidents.Collect(c.replay)
+	all := new(ledger)
+	for _, in := range c.incidents.Read() {
+		all.note("capture", in)
+	}
+	return all
 }

@@ -225,7 +225,16 @@ func (s *Session) selectKeys(r Request, sampled []*server, serverOf func(string)
 		l.Key, l.Free = key, false
 		locks[key] = l
 	}
-	keys := slices.SortedFunc(maps.Keys(locks), func(a, b string) int { return byImportance(locks[a], locks[b]) })
+	ranked := make([]*trace.Lock, 0, len(locks))
+	for key, l := range locks {
+		l.Key = key
+		ranked = append(ranked, &l)
+	}
+	slices.SortFunc(ranked, byImportance)
+	keys := make([]string, len(ranked))
+	for i, l := range ranked {
+		keys[i] = l.Key
+	}
 	if len(keys) > maxLocks {
 		for _, key := range keys[maxLocks:] {
 			delete(s.locks, key)
@@ -238,8 +247,8 @@ func (s *Session) selectKeys(r Request, sampled []*server, serverOf func(string)
 }
 
 // byImportance puts locks with waiters first, and last those that were used once and are free.
-func byImportance(a, b trace.Lock) int {
-	rank := func(l trace.Lock) int {
+func byImportance(a, b *trace.Lock) int {
+	rank := func(l *trace.Lock) int {
 		switch {
 		case len(l.Waiters) > 0 && !l.Free, l.Unreleased:
 			return 0

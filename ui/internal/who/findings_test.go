@@ -80,7 +80,7 @@ func TestAKeyIsFollowedOutOfAMigratingSlot(t *testing.T) {
 func TestContendedLocksAreKeptBeforeFinishedOnes(t *testing.T) {
 	finished := trace.Lock{Key: "a", Free: true, Acquisitions: 1, FailedAttempts: 80}
 	held, contended := trace.Lock{Key: "b", Held: true}, trace.Lock{Key: "c", FailedAttempts: 1, Waiters: make([]trace.Waiter, 1)}
-	if byImportance(contended, held) >= 0 || byImportance(held, finished) >= 0 {
+	if byImportance(&contended, &held) >= 0 || byImportance(&held, &finished) >= 0 {
 		t.Error("the order is not contended, held, finished")
 	}
 }

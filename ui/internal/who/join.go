@@ -40,25 +40,35 @@ func (p *Polled) Join(r Report, named []string) Report {
 		for id, in := range p.incidents[l.Key] {
 			in.name(l.Holds)
 			l.raiseMax(in.hold)
-			r.Findings = joinFinding(r.Findings, in.finding(id, l))
+			r.Findings = joinFinding(r.Findings, in.finding(id, p.lockID(l.Key)))
+			p.ledger.note(byPolling, in.sighting(id, p.lockID(l.Key)))
 		}
 		if stuck := p.stuck[l.Key]; stuck != nil {
 			r.Findings = append(r.Findings, stuck.finding())
 		}
 	}
+	p.ledger.addTo(&r)
 	sortFindings(r.Findings)
 	return r
+}
+
+func (p *Polled) lockID(key string) inspect.ID {
+	return inspect.ID{DB: p.polling.Last.Target.DB, Key: key}
 }
 
 // review withdraws the incidents that the log's later evidence refutes.
 func (p *Polled) review() {
 	for key, incidents := range p.incidents {
 		for id, in := range incidents {
-			switch {
-			case p.stands(key, id, in):
-			case in.earlier != nil:
+			if p.stands(key, id, in) {
+				continue
+			}
+			refuted := in.sighting(id, p.lockID(key))
+			refuted.Refuted = true
+			p.ledger.note(byPolling, refuted)
+			if in.earlier != nil {
 				incidents[id] = in.earlier
-			default:
+			} else {
 				delete(incidents, id)
 			}
 		}
@@ -109,7 +119,14 @@ func (in *incident) name(holds []trace.Hold) {
 	}
 }
 
-func (in *incident) finding(id string, l *Lock) trace.Finding {
+// sighting is the incident alone, where its finding also counts the earlier ones.
+func (in *incident) sighting(id string, l inspect.ID) trace.Incident {
+	f := in.finding(id, l)
+	f.Count = 1
+	return trace.Incident{Finding: f, Serial: in.serial, Hold: in.hold}
+}
+
+func (in *incident) finding(id string, l inspect.ID) trace.Finding {
 	f := trace.Finding{ID: id, DB: l.DB, Key: l.Key, Severity: trace.SeverityOf(id), Confidence: in.confidence, Count: in.count, Last: in.at}
 	step := func(at time.Time, addr, text string) {
 		f.Evidence = append(f.Evidence, trace.Step{At: at, Client: addr, Text: text})

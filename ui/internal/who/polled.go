@@ -2,6 +2,7 @@ package who
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -22,6 +23,8 @@ type Polled struct {
 	polling   Polling
 	incidents map[string]map[string]*incident // by key and finding
 	stuck     map[string]*stuckLock
+	ledger    ledger
+	serials   int            // of incidents and stuck locks
 	gaps      map[string]Gap // in which a key's last hold ended
 	aims      []aim
 	visible   []string
@@ -48,6 +51,7 @@ type Gap struct {
 
 // incident is the latest alarm of one kind on a key.
 type incident struct {
+	serial     int
 	hold, next trace.Hold // next is zero until a client has acquired the lock
 	reason     inspect.Reason
 	confidence trace.Confidence
@@ -70,6 +74,7 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	for _, n := range s.Endings {
 		p.polling.Holds += int(n.Holds())
 	}
+	p.polling.Last = s
 	events, _ := s.NewEvents(last.EventCount())
 	for _, e := range events {
 		p.noteGap(&e)
@@ -79,7 +84,6 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 		}
 	}
 	p.noteStuck(s)
-	p.polling.Last = s
 	p.aimAt(s)
 }
 
@@ -132,8 +136,7 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 	}
 	if p.incidents[e.Key] == nil {
 		if len(p.incidents) >= maxIncidents {
-			p.dropped = true
-			return
+			p.dropOldestKey()
 		}
 		p.incidents[e.Key] = make(map[string]*incident)
 	}
@@ -141,7 +144,8 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 	in := cmp.Or(last, new(incident))
 	if last == nil || inspect.SameHold(history, in.hold) != i { // a loss and the next acquisition are one incident
 		in.earlier = nil
-		in = &incident{hold: hold, reason: reason, count: in.count + 1, earlier: last}
+		p.serials++
+		in = &incident{serial: p.serials, hold: hold, reason: reason, count: in.count + 1, earlier: last}
 		p.incidents[e.Key][id] = in
 	}
 	in.at, in.confidence = e.At, max(in.confidence, confidenceOf(status))
@@ -151,5 +155,27 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 		p.aimAfter(e.Key, e.At, hold)
 	case e.Kind == inspect.AlarmRaised && i+1 < len(history):
 		in.next = history[i+1]
+	}
+	p.ledger.note(byPolling, in.sighting(id, p.lockID(e.Key)))
+}
+
+// dropOldestKey makes room for the findings of another key. The ledger keeps the incidents.
+func (p *Polled) dropOldestKey() {
+	latest := func(key string) (at time.Time) {
+		for _, in := range p.incidents[key] {
+			at = slices.MaxFunc([]time.Time{at, in.at}, time.Time.Compare)
+		}
+		return at
+	}
+	delete(p.incidents, slices.MinFunc(slices.Collect(maps.Keys(p.incidents)), func(a, b string) int { return latest(a).Compare(latest(b)) }))
+	p.dropped = true
+}
+
+// noteTraced takes the incidents that a server's trace has found or changed.
+func (p *Polled) noteTraced(addr string, incidents []trace.Incident) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, in := range incidents {
+		p.ledger.note(addr, in)
 	}
 }

@@ -100,6 +100,30 @@ func sortFindings(all []trace.Finding) {
 	})
 }
 
+// adopt returns a server's finding with times by this process's clock, and as certain as it is for the whole deployment.
+func (s *Session) adopt(srv *server, f trace.Finding) trace.Finding {
+	f.Last, f.Evidence = f.Last.Add(-srv.offset), slices.Clone(f.Evidence)
+	for i := range f.Evidence {
+		f.Evidence[i].At = f.Evidence[i].At.Add(-srv.offset)
+	}
+	if len(s.nodes) > 1 && f.Severity == string(inspect.High) { // the other nodes may have kept the quorum
+		f.Confidence = min(f.Confidence, trace.Likely)
+	}
+	return f
+}
+
+// newIncidents returns those that a server's replay has found or changed since the last call.
+func (s *Session) newIncidents(srv *server) []trace.Incident {
+	srv.incidents.Collect(srv.replay)
+	changed := srv.incidents.Read()
+	for i := range changed {
+		in := &changed[i]
+		in.Finding = s.adopt(srv, in.Finding)
+		in.Hold.Start, in.Hold.End = in.Hold.Start.Add(-srv.offset), in.Hold.End.Add(-srv.offset)
+	}
+	return changed
+}
+
 func (s *Session) report() Report {
 	r := Report{Began: s.began, At: time.Now(), Truncated: s.truncated}
 	for _, addr := range slices.Sorted(maps.Keys(s.servers)) {
@@ -108,15 +132,9 @@ func (s *Session) report() Report {
 		findings, more := srv.replay.Findings()
 		r.Truncated, r.MoreFindings = r.Truncated || srv.stats.Truncated, r.MoreFindings || more
 		for _, f := range findings {
-			f.Last, f.Evidence = f.Last.Add(-srv.offset), slices.Clone(f.Evidence)
-			for i := range f.Evidence {
-				f.Evidence[i].At = f.Evidence[i].At.Add(-srv.offset)
-			}
-			if len(s.nodes) > 1 && f.Severity == string(inspect.High) { // the other nodes may have kept the quorum
-				f.Confidence = min(f.Confidence, trace.Likely)
-			}
-			r.Findings = joinFinding(r.Findings, f) // each voter sees the same incident
+			r.Findings = joinFinding(r.Findings, s.adopt(srv, f)) // each voter sees the same incident
 		}
+		s.Polled.noteTraced(addr, s.newIncidents(srv))
 	}
 	sortFindings(r.Findings)
 	for key, f := range s.locks { // the history includes a sample after which the lock could not be read

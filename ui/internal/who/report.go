@@ -4,7 +4,8 @@
 // A [Session] schedules the samples (session.go), takes them within a byte budget (sample.go), and
 // reads the locks after each (evaluate.go). Package trace replays the commands, and adds the holds to
 // the log that the inspector judges. [Polled] keeps the inspector's alarms, times samples for suspicious
-// holds (aim.go), and lists the findings of both (join.go, stuck.go). This package has no verdicts of its own.
+// holds (aim.go), and lists the findings of both (join.go, stuck.go). A ledger merges what they say about one
+// hold into one [Incident] (incident.go). This package has no verdicts of its own.
 //
 // Keys, user names, client names and error texts are raw bytes from a server.
 package who
@@ -200,6 +201,10 @@ type Report struct {
 	Locks []Lock
 	// Findings is sorted as by [trace.Replay.Findings], and has times by this process's clock.
 	Findings []trace.Finding
+	// Incidents has those behind the findings, and the withdrawn ones, in the order in which they were found. A session's
+	// own reports have none. DroppedIncidents counts the older ones that were left out to bound memory.
+	Incidents        []*Incident
+	DroppedIncidents int
 	// Truncated says that there were more locks than a session follows, and MoreFindings that some
 	// bug was found on more locks than are listed.
 	Truncated, MoreFindings bool

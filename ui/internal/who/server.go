@@ -86,9 +86,12 @@ type server struct {
 	next     *sample
 	readings map[string]trace.Reading
 
-	replay   *trace.Replay
-	replayed map[string]trace.Lock // its locks, by key
-	stats    trace.Stats           // as of the last sample
+	replay    *trace.Replay
+	incidents trace.IncidentReader
+	// replayed has the replay's locks that were used recently or are wanted, by key.
+	replayed map[string]trace.Lock
+	wanted   func(key string) bool
+	stats    trace.Stats // as of the last sample
 	// offset is the server's clock minus ours. timed says that TIME gave it.
 	offset time.Duration
 	timed  bool
@@ -108,8 +111,9 @@ type server struct {
 }
 
 func (s *server) index() {
-	s.replayed = make(map[string]trace.Lock)
-	for _, l := range s.replay.Locks() {
+	recent := s.replay.RecentLocks(MaxPatience, s.wanted)
+	s.replayed = make(map[string]trace.Lock, len(recent))
+	for _, l := range recent {
 		s.replayed[l.Key] = l
 	}
 }

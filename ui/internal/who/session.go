@@ -70,6 +70,7 @@ type Session struct {
 	locks   map[string]*followed
 	// follows and requested are the key filters of the present request.
 	follows, requested func(key string) bool
+	named              map[string]bool // its keys
 	// data has the keys that the inspector has classified as data.
 	data      map[string]bool
 	began     time.Time
@@ -157,7 +158,7 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 	report, sampled := s.report(), false
 	for failures := 0; ctx.Err() == nil; {
 		aimed := s.Polled.addKeys(r)
-		s.follows, s.requested = aimed.follows(), aimed.filter()
+		s.aim(aimed)
 		evaluated, err := s.round(ctx, aimed)
 		// Clients send to all voters, so another will do. After the last, wait for a failover.
 		if v := &s.voters; v.failed[v.main] {
@@ -194,6 +195,10 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 		_ = sleep(ctx, sampleTime)
 	}
 	return report, nil
+}
+
+func (s *Session) aim(r Request) {
+	s.follows, s.requested, s.named = r.follows(), r.filter(), r.named()
 }
 
 // serversOf returns the servers to sample of one node, and which of them has a key.
@@ -267,7 +272,8 @@ func (s *Session) serversOf(ctx context.Context, voter int, r Request) (all []*s
 }
 
 func (s *Session) newServer(name, addr string, db int) *server {
-	return &server{Server: Server{Name: name, Addr: addr}, db: db, moved: make(map[string]string), replay: trace.New(trace.Config{
+	wanted := func(key string) bool { return s.locks[key] != nil || s.named[key] }
+	return &server{Server: Server{Name: name, Addr: addr}, db: db, wanted: wanted, moved: make(map[string]string), replay: trace.New(trace.Config{
 		Follow: func(in int, key string) bool { return in == db && s.follows(key) },
 		IsLock: func(key string) bool {
 			return s.locks[key] != nil && s.locks[key].requested || s.requested(key) && !s.data[key]
@@ -378,12 +384,17 @@ func (s *Session) waitersExpected(began time.Time) bool {
 	return retrying && !known || slices.ContainsFunc(locks, func(f *followed) bool { return f.sleepersExpected(began) })
 }
 
-// filter selects the keys that are locks by their names. The glob * does not make all keys locks.
-func (r Request) filter() func(key string) bool {
+func (r Request) named() map[string]bool {
 	named := make(map[string]bool, len(r.Keys))
 	for _, key := range r.Keys {
 		named[key] = true
 	}
+	return named
+}
+
+// filter selects the keys that are locks by their names. The glob * does not make all keys locks.
+func (r Request) filter() func(key string) bool {
+	named := r.named()
 	globs := slices.DeleteFunc(slices.Clone(r.Globs), func(glob string) bool { return glob == "*" })
 	anywhere := r.Any || len(globs) < len(r.Globs)
 	return func(key string) bool {

@@ -45,14 +45,17 @@ func confidenceOf(status inspect.Status) trace.Confidence {
 	return trace.Likely
 }
 
-// WithStuck adds the locks that were stuck when they were last read, to a report without polling.
-func (r Report) WithStuck() Report {
+// Conclude adds the incidents, and the locks that were stuck when they were last read, to a report without polling.
+func (s *Session) Conclude(r Report) Report {
+	s.Polled.mu.Lock()
+	defer s.Polled.mu.Unlock()
 	r.Findings = slices.Clone(r.Findings)
 	for _, l := range r.Locks {
 		if f, stuck := stuckFinding(l.State, l.At); stuck {
 			r.Findings = append(r.Findings, f)
 		}
 	}
+	s.Polled.ledger.addTo(&r)
 	sortFindings(r.Findings)
 	return r
 }
@@ -61,7 +64,10 @@ func (r Report) WithStuck() Report {
 type stuckLock struct {
 	trace.Finding
 	token string // of the stuck hold
-	ended bool
+	// serial numbers the time for which the lock is stuck, which began at since.
+	serial int
+	since  time.Time
+	ended  bool
 }
 
 // noteStuck updates the stuck locks. One whose alarm has ended while its hold lasts was not stuck after
@@ -77,21 +83,57 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 		delete(unlisted, l.ID.Key)
 		holder, _ := l.Holder()
 		switch {
-		case stuck && known == nil && len(p.stuck) >= maxIncidents:
-			p.dropped = true
+		case stuck && known == nil && !p.makeRoomForStuck():
 		case stuck:
-			f.Count = known.countWith(f)
-			p.stuck[l.ID.Key] = &stuckLock{Finding: f, token: holder.Token}
+			now := &stuckLock{Finding: f, token: holder.Token, since: s.At}
+			now.Count = known.countWith(f)
+			if known != nil && !known.ended {
+				now.serial, now.since = known.serial, known.since
+			} else {
+				p.serials++
+				now.serial = p.serials
+			}
+			p.stuck[l.ID.Key] = now
+			p.ledger.note(byStatus, now.sighting(false))
 		case known.ended || l.State == inspect.Unknown:
 		case l.State == inspect.Held && holder.Token == known.token && known.ID != string(inspect.StatusConvoy):
 			delete(p.stuck, l.ID.Key)
+			p.ledger.note(byStatus, known.sighting(true))
 		default:
-			known.ended = true
+			p.endStuck(known)
 		}
 	}
 	for _, known := range unlisted {
-		known.ended = true
+		p.endStuck(known)
 	}
+}
+
+func (p *Polled) endStuck(k *stuckLock) {
+	if !k.ended {
+		k.ended = true
+		p.ledger.note(byStatus, k.sighting(false))
+	}
+}
+
+// makeRoomForStuck reports whether another stuck lock can be kept. It may drop one that is no longer stuck, which the ledger has.
+func (p *Polled) makeRoomForStuck() bool {
+	if len(p.stuck) < maxIncidents {
+		return true
+	}
+	p.dropped = true
+	for key, k := range p.stuck {
+		if k.ended {
+			delete(p.stuck, key)
+			return true
+		}
+	}
+	return false
+}
+
+func (k *stuckLock) sighting(refuted bool) trace.Incident {
+	f := k.finding()
+	f.Count = 1
+	return trace.Incident{Finding: f, Serial: k.serial, Hold: trace.Hold{End: k.since}, Refuted: refuted}
 }
 
 // countWith is how often a lock has been stuck, given that it is now. The receiver may be nil.

@@ -2,12 +2,9 @@ package whocmd
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
@@ -15,63 +12,6 @@ import (
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 )
-
-// findings prints each kind of bug once for each confidence, on its worst lock, and names the other locks.
-func (p printer) findings() {
-	for rest := p.Findings; len(rest) > 0; {
-		n := slices.IndexFunc(rest, func(f trace.Finding) bool { return f.ID != rest[0].ID || f.Confidence != rest[0].Confidence })
-		if n < 0 {
-			n = len(rest)
-		}
-		p.finding(rest[0], rest[1:n])
-		p.Line("")
-		rest = rest[n:]
-	}
-}
-
-func (p printer) title(f trace.Finding) string {
-	style := output.Bold
-	if f.Severity == string(inspect.High) {
-		style = output.Warning
-	}
-	return fmt.Sprintf("%s  %s  %s", p.Paint(style, text.Clean(f.ID)), p.Paint(output.Bold, p.key(f.DB, f.Key)),
-		safef("(%s, %s, %s)", f.Severity, who.ConfidenceWord(f.Confidence), output.Count(f.Count, "time")))
-}
-
-func (p printer) finding(f trace.Finding, others []trace.Finding) {
-	p.Line("%s", p.title(f))
-	p.Paragraph(2, text.Clean(f.Summary))
-	width := 0
-	for _, s := range f.Evidence {
-		width = max(width, len(s.Client))
-	}
-	for _, s := range f.Evidence {
-		head := safef("%s  %-*s  ", s.At.Format("15:04:05.000"), width, s.Client)
-		room := p.Width // 0 for no terminal
-		if room > 0 {
-			room = max(20, room-4-len(head))
-		}
-		for _, part := range text.Wrap(text.Clean(s.Text), room) {
-			p.Line("    %s%s", p.Paint(output.Faint, head), part)
-			head = text.Clean(strings.Repeat(" ", len(head)))
-		}
-	}
-	p.Paragraph(2, "Fix: "+text.Clean(f.Fix))
-	if len(others) == 0 {
-		return
-	}
-	var keys []text.Safe
-	for _, other := range others[:min(len(others), maxDetails)] {
-		keys = append(keys, p.key(other.DB, other.Key))
-	}
-	more := safef("")
-	if n := len(others) - len(keys); n > 0 && p.MoreFindings {
-		more = safef(" and at least %d more", n)
-	} else if n > 0 {
-		more = safef(" and %d more; -o json lists all", n)
-	}
-	p.Paragraph(2, "Also on "+text.Join(keys, ", ")+more+".")
-}
 
 // deletedByOthers names the locks whose commands fit a job queue as well as a series of foreign
 // releases, in which each late holder deletes the next one's lock. Only the user knows which it is.

@@ -7,37 +7,25 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
-	"dlock/inspect/trace"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/who"
-	"dlock/ui/text"
 	"dlock/ui/words"
 )
 
 // follower is dlock who --for: it polls all the time, samples where it may, and prints what it finds.
 type follower struct {
 	*journal
-	status *cmdutil.StatusLine
-	// shown has the last printed state of each finding, and described the same for each kind and group.
-	shown, described        map[[2]string]shownFinding
+	status                  *cmdutil.StatusLine
+	news                    news
 	warned, paused, refused bool
-}
-
-type shownFinding struct {
-	confidence trace.Confidence
-	count      int
-	// A group's next line comes no sooner than pause after at.
-	at    time.Time
-	pause time.Duration
 }
 
 var errOutputClosed = errors.New("the output was closed")
 
 // follow runs until ctx ends or the time is over. It sets the report and the span of r.
 func (r *result) follow(ctx context.Context, j *journal, in *cmdutil.Connection, request who.Request) (err error) {
-	w := follower{journal: j, status: j.NewStatusLine(), shown: make(map[[2]string]shownFinding), described: make(map[[2]string]shownFinding)}
+	w := follower{journal: j, status: j.NewStatusLine()}
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	r.Report, err = j.Observe(running, in, cmdutil.Observation{
@@ -93,42 +81,13 @@ func (w *follower) update(r who.Report, limit time.Duration) {
 		w.Warnf("%s sampling has resumed", r.At.Format(time.TimeOnly))
 	}
 	w.paused, w.refused = r.Err != nil, refused || w.refused && r.Err != nil
-	mute(w.Factory, &r)
-	for _, f := range r.Findings {
-		describe, mention := w.news(f, r.At)
-		w.show(func(page *output.Page) {
-			p := printer{Page: page}
-			if describe {
-				p.finding(f, nil)
-				p.Line("")
-			} else if mention {
-				p.Line("%s  %s", text.Clean(f.Last.Format(time.TimeOnly)), p.title(f))
-			}
-		})
-	}
+	w.announce(r)
 }
 
-// news decides how to print a finding. A bug is described once for each group of keys, and again when
-// it is more certain. Further incidents of a high one get a line each, with growing pauses if they do not stop.
-func (w *follower) news(f trace.Finding, now time.Time) (describe, mention bool) {
-	const shortestPause, longestPause, maxShown = 5 * time.Second, 15 * time.Minute, 10_000
-	own, group := [2]string{f.ID, f.Key}, [2]string{f.ID, dialect.GroupOf(f.Key)}
-	before, kind := w.shown[own], w.described[group]
-	describe = f.Confidence > kind.confidence
-	again := f.Count > before.count || f.Confidence > before.confidence
-	mention = describe || again && f.Severity == string(inspect.High) && now.Sub(kind.at) >= kind.pause
-	if !mention {
-		return false, false
+// announce prints the incidents that are new, confirmed or withdrawn.
+func (w *follower) announce(r who.Report) {
+	mute(w.Factory, &r)
+	if items := w.news.since(r); len(items) > 0 {
+		w.show(func(page *output.Page) { printer{Page: page, result: result{Report: r}}.news(items) })
 	}
-	if len(w.shown) >= maxShown {
-		clear(w.shown)
-		clear(w.described)
-	}
-	pause := shortestPause
-	if now.Sub(kind.at) < 2*kind.pause {
-		pause = min(2*kind.pause, longestPause)
-	}
-	w.shown[own] = shownFinding{confidence: f.Confidence, count: f.Count}
-	w.described[group] = shownFinding{confidence: max(f.Confidence, kind.confidence), at: now, pause: pause}
-	return describe, true
 }

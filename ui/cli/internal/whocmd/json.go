@@ -15,17 +15,18 @@ import (
 // jsonReport is described by docs/who.schema.json.
 type jsonReport struct {
 	document.Head
-	Complete  bool          `json:"complete"`
-	CutShort  bool          `json:"cut_short"`
-	Truncated bool          `json:"truncated"`
-	ElapsedMS int64         `json:"elapsed_ms"`
-	PlannedMS *int64        `json:"planned_ms"`
-	Log       *string       `json:"log"`
-	Findings  []jsonFinding `json:"findings"`
-	Capture   *jsonCapture  `json:"capture"`
-	Polling   *jsonPolling  `json:"polling"`
-	Servers   []jsonServer  `json:"servers"`
-	Locks     []jsonLock    `json:"locks"`
+	Complete  bool           `json:"complete"`
+	CutShort  bool           `json:"cut_short"`
+	Truncated bool           `json:"truncated"`
+	ElapsedMS int64          `json:"elapsed_ms"`
+	PlannedMS *int64         `json:"planned_ms"`
+	Log       *string        `json:"log"`
+	Findings  []jsonFinding  `json:"findings"`
+	Incidents []jsonIncident `json:"incidents"`
+	Capture   *jsonCapture   `json:"capture"`
+	Polling   *jsonPolling   `json:"polling"`
+	Servers   []jsonServer   `json:"servers"`
+	Locks     []jsonLock     `json:"locks"`
 }
 
 type jsonFinding struct {
@@ -40,6 +41,20 @@ type jsonFinding struct {
 	Summary    string     `json:"summary"`
 	Evidence   []jsonStep `json:"evidence"`
 	Fix        string     `json:"fix"`
+}
+
+type jsonIncident struct {
+	At string `json:"at"`
+	ID string `json:"id"`
+	document.Key
+	DB         int      `json:"db"`
+	Group      string   `json:"group"`
+	Severity   string   `json:"severity"`
+	Confidence string   `json:"confidence"`
+	Count      int      `json:"count"`
+	Victim     *string  `json:"victim"`
+	Clients    []string `json:"clients"`
+	Summary    string   `json:"summary"`
 }
 
 type jsonStep struct {
@@ -147,9 +162,9 @@ type jsonTimes struct {
 
 func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 	doc := jsonReport{
-		Head: document.HeadAt(r.At), Complete: complete, Truncated: r.Truncated || r.MoreFindings, ElapsedMS: r.At.Sub(r.Began).Milliseconds(),
+		Head: document.HeadAt(r.At), Complete: complete, Truncated: r.Truncated || r.MoreFindings || r.DroppedIncidents > 0, ElapsedMS: r.At.Sub(r.Began).Milliseconds(),
 		CutShort: r.cutShort != nil, PlannedMS: document.OrNull(r.planned.Milliseconds()), Log: document.Text(r.log),
-		Findings: []jsonFinding{}, Servers: []jsonServer{}, Locks: []jsonLock{},
+		Findings: []jsonFinding{}, Incidents: []jsonIncident{}, Servers: []jsonServer{}, Locks: []jsonLock{},
 	}
 	if c := r.capture; c != nil {
 		doc.Capture = &jsonCapture{c.Oversized, c.Damaged, c.Cut}
@@ -166,6 +181,12 @@ func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 			out.Evidence = append(out.Evidence, jsonStep{stamp(s.At), document.Text(s.Client), document.Prose(s.Text)})
 		}
 		doc.Findings = append(doc.Findings, out)
+	}
+	for _, in := range standing(r.Report) {
+		doc.Incidents = append(doc.Incidents, jsonIncident{
+			stamp(in.At), in.ID, document.KeyOf(in.Key), in.DB, document.Prose(in.Group), in.Severity, who.ConfidenceWord(in.Confidence), in.Count,
+			document.Text(in.Victim), append([]string{}, in.Clients...), in.Summary,
+		})
 	}
 	for _, s := range r.Servers {
 		doc.Servers = append(doc.Servers, jsonServer{

@@ -11,7 +11,7 @@ import (
 
 const (
 	// maxLogBytes bounds what a log gets while its run lasts. The summary is added beyond that.
-	maxLogBytes = 2 << 20
+	maxLogBytes = 4 << 20
 	// maxLogs is the number of logs that the state folder keeps.
 	maxLogs = 50
 	// touchInterval is how often a log's modification time is set. That time then shows until when a

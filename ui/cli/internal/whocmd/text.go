@@ -32,11 +32,11 @@ func (p printer) summary(globs []string) {
 	if r.planned > 0 {
 		p.Line("%s\n", p.Paint(output.Bold, "Summary"))
 	}
-	p.findings()
+	p.incidents()
 	p.deletedByOthers()
 	p.neverReleased()
 	p.servers()
-	if len(r.Findings) == 0 {
+	if len(r.Findings)+len(standing(r.Report)) == 0 {
 		p.Paragraph(0, p.coverage(globs))
 	}
 	p.Line("")

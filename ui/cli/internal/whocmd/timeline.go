@@ -5,15 +5,18 @@ import (
 
 	"dlock/inspect/trace"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 )
 
-// timeline lists the latest holds of a lock.
+// timeline draws the latest holds of a lock, and lists their exact times, by which an application's log is searched.
 func (p printer) timeline(l who.Lock) {
 	if len(l.Holds) == 0 {
 		return
 	}
+	p.Line("")
+	p.Lanes(lanes.FromTrace(p.Report, l))
 	t := &output.Table{Columns: []output.Column{
 		{Title: "START"}, {Title: "HOST"}, {Title: "AFTER PREVIOUS", AlignRight: true, DropOrder: 1}, {Title: "DURATION", AlignRight: true}, {Title: "END", MinWidth: 16},
 	}}

@@ -138,9 +138,11 @@ func (r *result) print(j *journal, complete bool) {
 // mute drops the unconfirmed findings that --mute expects, and returns their number.
 func mute(f *cmdutil.Factory, r *who.Report) int {
 	all := len(r.Findings)
-	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(found trace.Finding) bool {
+	muted := func(found trace.Finding) bool {
 		return found.Confidence < trace.Confirmed && dialect.MatchesAny(f.Settings.Mute, found.Key)
-	})
+	}
+	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), muted)
+	r.Incidents = slices.DeleteFunc(slices.Clone(r.Incidents), func(in *who.Incident) bool { return muted(in.Finding) })
 	return all - len(r.Findings)
 }
 
@@ -244,7 +246,7 @@ func sample(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, ses
 	case !report.Sampled():
 		return report, cmp.Or[error](ctx.Err(), exit.Errorf(exit.Incomplete, "no sample was taken in %s; --for samples longer", text.Duration(who.MaxPatience)))
 	}
-	return report.WithStuck(), nil
+	return session.Conclude(report), nil
 }
 
 // plan reads the locks that exist now. Keys that are given in full need no scan.
@@ -389,5 +391,5 @@ func progress(r who.Report, limit time.Duration) string {
 		activity = "Polling"
 	}
 	return fmt.Sprintf("%s, %s of up to %s: %d of %s, %s, %s. Ctrl+C stops.",
-		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named, output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(r.Findings), "finding"))
+		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named, output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(standing(r)), "incident"))
 }

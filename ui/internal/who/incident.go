@@ -1,0 +1,214 @@
+package who
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/trace"
+)
+
+// Incident is one harmful event, whichever sources have seen it. A finding that is not about single holds, such as
+// a risky way to acquire, is one incident whose Count grows. A published Incident is not changed.
+type Incident struct {
+	trace.Finding
+	// Number is the same in all reports of a run.
+	Number int
+	At     time.Time
+	Group  string
+	// Victim is the address of the client whose hold was harmed, or "" if that is unknown.
+	Victim string
+	// Withdrawn says that later evidence has refuted it.
+	Withdrawn bool
+}
+
+// maxListed bounds the incidents of a report.
+const maxListed = 5000
+
+// The sources of incidents, besides the address of a sampled server.
+const (
+	byPolling = "polling"
+	byStatus  = "status"
+	byFinding = "finding"
+)
+
+// ledger merges what polling and each server's trace say about one hold into one incident.
+type ledger struct {
+	entries []*entry // in the order in which they were found
+	// byKind has them by finding and key, and bySighting by each source's own number.
+	byKind     map[kind][]*entry
+	bySighting map[sightingID]*entry
+	numbers    int
+	dropped    int
+}
+
+type kind struct {
+	id  string
+	db  int
+	key string
+}
+
+func kindOf(f trace.Finding) kind { return kind{f.ID, f.DB, f.Key} }
+
+type sightingID struct {
+	source string
+	serial int
+}
+
+type entry struct {
+	*Incident
+	kind      kind
+	sightings map[string]trace.Incident // by source
+}
+
+// note takes a source's latest description of an incident, with times by this process's clock.
+func (g *ledger) note(source string, in trace.Incident) {
+	id := sightingID{source, in.Serial}
+	e := g.bySighting[id]
+	if e == nil && in.Refuted {
+		return
+	}
+	if e == nil {
+		e = g.match(source, in)
+		g.bySighting[id] = e
+	}
+	e.sightings[source] = in
+	e.publish()
+	if k := kindOf(in.Finding); k != e.kind { // a stuck lock has another status now
+		g.byKind[e.kind] = slices.DeleteFunc(g.byKind[e.kind], func(other *entry) bool { return other == e })
+		e.kind, g.byKind[k] = k, append(g.byKind[k], e)
+	}
+	if len(g.entries) > maxListed {
+		g.trim()
+	}
+}
+
+// match returns the entry in which another source has the same hold, or else a new one.
+func (g *ledger) match(source string, in trace.Incident) *entry {
+	k := kindOf(in.Finding)
+	var nearest *entry
+	for _, e := range g.byKind[k] {
+		_, taken := e.sightings[source]
+		nearer := nearest == nil || e.At.Sub(in.Hold.End).Abs() < nearest.At.Sub(in.Hold.End).Abs()
+		if !taken && nearer && e.isAbout(in) {
+			nearest = e
+		}
+	}
+	if nearest != nil {
+		return nearest
+	}
+	if g.byKind == nil {
+		g.byKind, g.bySighting = make(map[kind][]*entry), make(map[sightingID]*entry)
+	}
+	g.numbers++
+	e := &entry{&Incident{Number: g.numbers, Group: dialect.GroupOf(in.Key)}, k, make(map[string]trace.Incident)}
+	g.entries, g.byKind[k] = append(g.entries, e), append(g.byKind[k], e)
+	return e
+}
+
+func (e *entry) isAbout(in trace.Incident) bool {
+	for _, other := range e.sightings {
+		a, b := other.Hold, in.Hold
+		if in.ID == trace.IDLost && inspect.SameHold([]trace.Hold{a}, b) == 0 { // no source sees exactly when a lock was lost
+			return true
+		}
+		mayBeOneToken := a.TokenHash == b.TokenHash || a.TokenHash == "" || b.TokenHash == ""
+		if mayBeOneToken && a.End.Sub(b.End).Abs() <= late {
+			return true
+		}
+	}
+	return false
+}
+
+// publish describes the incident by its most certain sighting. Among equals, a trace has the exact times.
+func (e *entry) publish() {
+	rank := func(source string) int {
+		in := e.sightings[source]
+		switch {
+		case in.Refuted:
+			return 0
+		case source == byPolling || source == byFinding:
+			return 2 * int(in.Confidence)
+		}
+		return 2*int(in.Confidence) + 1
+	}
+	best := e.sightings[slices.MaxFunc(slices.Sorted(maps.Keys(e.sightings)), func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })]
+	e.Incident = &Incident{Finding: best.Finding, Number: e.Number, At: best.Hold.End, Group: e.Group, Victim: best.Hold.Addr, Withdrawn: best.Refuted}
+}
+
+// noteFindings makes an incident of each finding that has none, and withdraws it when the finding is gone.
+// all says that no finding was left out.
+func (g *ledger) noteFindings(findings []trace.Finding, all bool) {
+	standing := make(map[kind]bool, len(findings))
+	for _, f := range findings {
+		k := kindOf(f)
+		standing[k] = true
+		switch entries, known := g.byKind[k]; {
+		case !known:
+			g.note(byFinding, trace.Incident{Finding: f, Serial: g.numbers + 1, Hold: trace.Hold{End: f.Last}})
+		case len(entries) == 1 && entries[0].onlyFinding():
+			in := entries[0].sightings[byFinding]
+			in.Finding, in.Refuted = f, false
+			g.note(byFinding, in)
+		}
+	}
+	for _, e := range g.entries {
+		if all && !e.Withdrawn && e.onlyFinding() && !standing[e.kind] {
+			in := e.sightings[byFinding]
+			in.Refuted = true
+			g.note(byFinding, in)
+		}
+	}
+}
+
+func (e *entry) onlyFinding() bool {
+	_, has := e.sightings[byFinding]
+	return has && len(e.sightings) == 1
+}
+
+// trim drops the older incidents of the groups that have the most, so that a frequent bug does not push out a rare one.
+func (g *ledger) trim() {
+	newer, perGroup := make(map[*entry]int, len(g.entries)), make(map[string]int)
+	for _, e := range slices.Backward(g.entries) {
+		newer[e] = perGroup[e.Group]
+		perGroup[e.Group]++
+	}
+	byNeed := slices.SortedStableFunc(slices.Values(g.entries), func(a, b *entry) int { return cmp.Compare(newer[b], newer[a]) })
+	gone := make(map[*entry]bool)
+	for _, e := range byNeed[:maxListed/10] {
+		gone[e] = true
+		if !e.Withdrawn {
+			g.dropped++
+		}
+	}
+	g.entries = slices.DeleteFunc(g.entries, func(e *entry) bool { return gone[e] })
+	maps.DeleteFunc(g.bySighting, func(_ sightingID, e *entry) bool { return gone[e] })
+	for k, entries := range g.byKind {
+		g.byKind[k] = slices.DeleteFunc(entries, func(e *entry) bool { return gone[e] })
+	}
+}
+
+// addTo sets the incidents of a report whose findings are final. A finding then counts those of all sources.
+func (g *ledger) addTo(r *Report) {
+	g.noteFindings(r.Findings, !r.MoreFindings)
+	r.Incidents, r.DroppedIncidents = make([]*Incident, len(g.entries)), g.dropped
+	for i, e := range g.entries {
+		r.Incidents[i] = e.Incident
+	}
+	counts := make(map[kind]int, len(r.Findings))
+	for _, e := range g.entries {
+		if !e.Withdrawn {
+			counts[e.kind]++
+		}
+	}
+	for i, f := range r.Findings {
+		r.Findings[i].Count = max(f.Count, counts[kindOf(f)])
+	}
+	// A key without entries is only remembered to keep its finding from becoming an incident again.
+	maps.DeleteFunc(g.byKind, func(k kind, entries []*entry) bool {
+		return len(entries) == 0 && !slices.ContainsFunc(r.Findings, func(f trace.Finding) bool { return kindOf(f) == k })
+	})
+}
