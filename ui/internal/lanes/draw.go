@@ -149,6 +149,7 @@ func (c *Chart) holdRow(w window, l lane, holds []*Hold) *row {
 	r := newRow(w, l.label)
 	r.paintUnobserved(c.Observed)
 	r.paintHolds(holds)
+	c.paintUnseenStarts(r, holds)
 	for _, h := range holds {
 		r.paintWork(h)
 	}

@@ -63,6 +63,26 @@ func (r *row) paintHolds(holds []*Hold) {
 	}
 }
 
+// paintUnseenStarts marks the time in which a hold may have begun: since the end of the last one that excludes it.
+func (c *Chart) paintUnseenStarts(r *row, holds []*Hold) {
+	for _, h := range holds {
+		if !h.StartUnseen {
+			continue
+		}
+		unseen := Period{To: h.From}
+		for i := range c.Holds {
+			other := &c.Holds[i]
+			excludes := !c.Shared || other.Holder == h.Holder
+			if excludes && other.From.Before(h.From) {
+				unseen.From = later(unseen.From, other.end(c.Now))
+			}
+		}
+		if unseen.From.Before(unseen.To) {
+			r.fill(unseen, cellOf(unobserved))
+		}
+	}
+}
+
 func (r *row) paintPauses(h *Hold, during Period) {
 	for _, p := range h.Pauses {
 		part := Period{later(p.From, during.From), earlier(p.end(r.now), during.end(r.now))}

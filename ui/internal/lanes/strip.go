@@ -38,6 +38,7 @@ func (c *Chart) lockRow(w window, holds []*Hold) *row {
 	r.paintUnobserved(c.Observed)
 	r.paintHolds(holds)
 	r.paintBusy(c.Busy)
+	c.paintUnseenStarts(r, holds)
 	for _, p := range c.NoQuorum {
 		r.fill(p, cellOf(noQuorum))
 	}
