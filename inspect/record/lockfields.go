@@ -15,7 +15,7 @@ type lockField struct {
 	key string
 	// same reports whether old, the lock as a reader has it, needs no update.
 	same  func(e *encoder, l, old *inspect.Lock) bool
-	write func(e *encoder, o *line, l *inspect.Lock)
+	write func(e *encoder, o *line, l, old *inspect.Lock)
 	read  func(s *state, in *scanner, l *inspect.Lock)
 }
 
@@ -33,7 +33,7 @@ var lockFields = []lockField{
 	{
 		key:   "rn",
 		same:  func(_ *encoder, l, old *inspect.Lock) bool { return l.Renewals == old.Renewals },
-		write: func(_ *encoder, o *line, l *inspect.Lock) { o.int(int64(l.Renewals)) },
+		write: func(_ *encoder, o *line, l, _ *inspect.Lock) { o.int(int64(l.Renewals)) },
 		read: func(s *state, in *scanner, l *inspect.Lock) {
 			l.Renewals = in.int()
 			l.LastRenewal = s.impliedRenewal(l.Renewals)
@@ -47,7 +47,7 @@ var lockFields = []lockField{
 			}
 			return sameTime(l.LastRenewal, old.LastRenewal)
 		},
-		write: func(e *encoder, o *line, l *inspect.Lock) { e.when(o, l.LastRenewal) },
+		write: func(e *encoder, o *line, l, _ *inspect.Lock) { e.when(o, l.LastRenewal) },
 		read:  func(s *state, in *scanner, l *inspect.Lock) { l.LastRenewal = s.when(in) },
 	},
 	field("rp", asAverage, func(l *inspect.Lock) *time.Duration { return &l.RenewalPeriod }),
@@ -62,7 +62,7 @@ var lockFields = []lockField{
 	field("es", asTime, func(l *inspect.Lock) *time.Time { return &l.EstimatedSince }),
 	field("rf", asInt, func(l *inspect.Lock) *int { return &l.Refused }),
 	field("hd", heardFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
-	field("tr", tracedFields.optional(), func(l *inspect.Lock) **inspect.Traced { return &l.Traced }),
+	{key: "tr", same: sameTraced, write: writeTraced, read: readTraced},
 }
 
 // impliedRenewal is the time of the last renewal on a line that has a new count and no "lr".
@@ -76,7 +76,7 @@ func (s *state) impliedRenewal(renewals int) time.Time {
 func (e *encoder) writeFields(o *line, l, old *inspect.Lock) {
 	for i := range lockFields {
 		if f := &lockFields[i]; !f.same(e, l, old) {
-			f.write(e, o.key(f.key), l)
+			f.write(e, o.key(f.key), l, old)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func field[T any](key string, c codec[T], of func(*inspect.Lock) *T) lockField {
 	return lockField{
 		key:   key,
 		same:  func(_ *encoder, l, old *inspect.Lock) bool { return c.same(*of(l), *of(old)) },
-		write: func(e *encoder, o *line, l *inspect.Lock) { c.write(e, o, *of(l)) },
+		write: func(e *encoder, o *line, l, _ *inspect.Lock) { c.write(e, o, *of(l)) },
 		read:  func(s *state, in *scanner, l *inspect.Lock) { *of(l) = c.read(s, in) },
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/trace"
 )
 
 // The arrays of docs/internals/recording-format.md. Released readers update nodes and votes in
@@ -158,31 +157,6 @@ var clientFields = tupleOf(1,
 	elementOf(asText, func(v *inspect.HeardClient) *string { return &v.User }),
 	elementOf(asText, func(v *inspect.HeardClient) *string { return &v.Name }),
 	elementOf(asText, func(v *inspect.HeardClient) *string { return &v.Library }),
-)
-
-var tracedFields = tupleOf(1,
-	elementOf(tracedHoldFields.list(), func(v *inspect.Traced) *[]inspect.TracedHold { return &v.Holds }),
-	elementOf(tracedWaitFields.list(), func(v *inspect.Traced) *[]inspect.TracedWait { return &v.Waits }),
-)
-
-var tracedHoldFields = tupleOf(1,
-	elementOf(asTime, func(v *inspect.TracedHold) *time.Time { return &v.Start }),
-	elementOf(asTime, func(v *inspect.TracedHold) *time.Time { return &v.End }),
-	elementOf(asString[trace.Ending](asText), func(v *inspect.TracedHold) *trace.Ending { return &v.Ending }),
-	bitsOf(func(v *inspect.TracedHold) []*bool { return []*bool{&v.StartSeen, &v.Constant, &v.Unreleased, &v.ByDesign} }),
-	elementOf(asText, func(v *inspect.TracedHold) *string { return &v.Addr }),
-	elementOf(asText, func(v *inspect.TracedHold) *string { return &v.TokenHash }),
-	elementOf(asInt, func(v *inspect.TracedHold) *int { return &v.Refused }),
-	elementOf(asTime, func(v *inspect.TracedHold) *time.Time { return &v.FirstRefused }),
-	elementOf(asTime, func(v *inspect.TracedHold) *time.Time { return &v.LastRefused }),
-	elementOf(asTime, func(v *inspect.TracedHold) *time.Time { return &v.LateRelease }),
-)
-
-var tracedWaitFields = tupleOf(1,
-	elementOf(asText, func(v *inspect.TracedWait) *string { return &v.Addr }),
-	elementOf(asTime, func(v *inspect.TracedWait) *time.Time { return &v.First }),
-	elementOf(asTime, func(v *inspect.TracedWait) *time.Time { return &v.Last }),
-	elementOf(asInt, func(v *inspect.TracedWait) *int { return &v.Count }),
 )
 
 var kindFields = tupleOf(8,

@@ -138,20 +138,33 @@ func (r *row) tag(h *Hold, p Period) {
 	}
 }
 
-func (r *row) paintBusy(periods []Period) {
-	for _, p := range periods {
-		r.fillObserved(p, cellOf(shortHolds))
+// paintBusy leaves out the cells that are unobserved, and those for which a hold is listed.
+func (c *Chart) paintBusy(r *row) {
+	if len(c.Busy) == 0 {
+		return
+	}
+	listed := newRow(r.window, "")
+	for i := range c.Holds {
+		if p := c.Holds[i].Period; p.end(c.Now).After(c.Busy[len(c.Busy)-1].From) {
+			listed.fill(p, cellOf(held))
+		}
+	}
+	for _, p := range c.Busy {
+		first, last := r.extent(p)
+		for i := first; i <= last; i++ {
+			if listed.cells[i].symbol == blank && r.cells[i].symbol != unobserved {
+				r.put(i, cellOf(shortHolds))
+			}
+		}
 	}
 }
 
-func (r *row) paintWait(p Period) { r.fillObserved(p, cell{symbol: waiting, tone: Dim}) }
-
-// fillObserved leaves out the unobserved cells, which would then seem to have no other holder.
-func (r *row) fillObserved(p Period, c cell) {
+// paintWait leaves out the unobserved cells, in which the lock would then seem to have no holder.
+func (r *row) paintWait(p Period) {
 	first, last := r.extent(p)
 	for i := first; i <= last; i++ {
 		if r.cells[i].symbol != unobserved {
-			r.put(i, c)
+			r.put(i, cell{symbol: waiting, tone: Dim})
 		}
 	}
 }

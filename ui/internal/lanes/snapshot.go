@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/trace"
 	"dlock/ui/text"
 )
 
@@ -20,7 +21,10 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 	c := Chart{Name: text.Clean(l.ID.Key), Now: now, MinSpan: max(minSpan, minPolls*s.Interval), PollInterval: max(s.Interval, s.Scan.Misses)}
 	past := readEvents(eventsOf(s, l), l, s.Groups.Of(l.ID.Key), now)
 	c.Busy = past.busy
-	c.addTraced(past.holds, l.Traced)
+	c.addTraced(past.holds, stillTrue(l, past.holds, s.At.Add(-2*s.Interval)))
+	if l.Hot() && l.Traced != nil { // its holds would all share a few cells
+		c.MinSpan = minPolls * s.Interval / 2
+	}
 	c.endStaleHolds(l)
 	if !l.Shared {
 		c.endAtNext()
@@ -57,6 +61,26 @@ func eventsOf(s *inspect.Snapshot, l *inspect.Lock) []inspect.Event {
 		}
 	}
 	return slices.Concat(older, l.History, newer)
+}
+
+// stillTrue returns a lock's traced past. A hold that was running at the last sample, before a time, is over
+// if polling has never seen it: its end is unknown, and was soon.
+func stillTrue(l *inspect.Lock, polled []sighting, before time.Time) *inspect.Traced {
+	if l.Traced == nil {
+		return nil
+	}
+	t := &inspect.Traced{Holds: slices.Clone(l.Traced.Holds), Waits: l.Traced.Waits}
+	for i := range t.Holds {
+		h := &t.Holds[i]
+		seen := slices.ContainsFunc(polled, func(p sighting) bool {
+			sameToken := p.tokenHash == h.TokenHash || p.tokenHash == "" || h.TokenHash == ""
+			return sameToken && (p.To.IsZero() || p.To.After(h.Start))
+		})
+		if h.Ending == trace.StillHeld && h.Start.Before(before) && !seen {
+			h.Ending, h.End = trace.Unknown, h.Start
+		}
+	}
+	return t
 }
 
 // endStaleHolds ends the holds that the last sample saw running, if the lock is no longer known to be held.

@@ -1,6 +1,7 @@
 package lanes
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/who"
 )
@@ -64,6 +66,17 @@ func TestChartsOfSnapshots(t *testing.T) {
 		"forced-after-a-hot-time": func() (*inspect.Snapshot, *inspect.Lock) {
 			return polled(1, "", event(55, taken, "a", 0), event(52, handedOver, "", inspect.CauseHot), event(40, taken, "b", 0),
 				event(9, released, "b", 0), event(9.5, inspect.Operator, "b", inspect.CauseForced))
+		},
+		"hot-after-a-trace": func() (*inspect.Snapshot, *inspect.Lock) {
+			s, l := polled(1, "z", event(50, taken, "a", 0), event(48, handedOver, "", inspect.CauseHot))
+			l.Findings, l.Traced = []inspect.Finding{{ID: evidence.FindingHot}}, new(inspect.Traced)
+			for i := range 3 {
+				start := 9 - float64(i)/2
+				hold := inspect.TracedHold{Addr: "10.0.0.1:1", TokenHash: strconv.Itoa(i), Start: ago(start), End: ago(start - 0.4), StartSeen: true, Ending: trace.Released}
+				l.Traced.Holds = append(l.Traced.Holds, hold)
+			}
+			l.Traced.Holds[2].End, l.Traced.Holds[2].Ending = time.Time{}, trace.StillHeld
+			return s, l
 		},
 		"traced": func() (*inspect.Snapshot, *inspect.Lock) {
 			s, l := polled(1, "", event(24, taken, "a", 0), event(14, handedOver, "b", inspect.CauseAfterExpiry), event(3, released, "b", 0))

@@ -37,7 +37,7 @@ func (c *Chart) lockRow(w window, holds []*Hold) *row {
 	r := newRow(w, c.Name)
 	r.paintUnobserved(c.Observed)
 	r.paintHolds(holds)
-	r.paintBusy(c.Busy)
+	c.paintBusy(r)
 	c.paintUnseenStarts(r, holds)
 	for _, p := range c.NoQuorum {
 		r.fill(p, cellOf(noQuorum))

@@ -111,11 +111,12 @@ func (v *View) ttlOnly(sc *screen.Context, l *inspect.Lock, w int) []string {
 	return []string{head.String(), ttl}
 }
 
-// ttlRow draws the remaining TTL from column x on, once two cells of it are known.
+// ttlRow draws the remaining TTL from column x on, once enough of it is known to be worth a line.
 func (v *View) ttlRow(sc *screen.Context, l *inspect.Lock, w, x int, span time.Duration) (row string, ok bool) {
+	const minKnown = 6
 	win := draw.Window{From: sc.Now.Add(-span), To: sc.Now, Cells: w - x}
 	values := v.ttls.series(win, screen.StaleAfter(sc.Snap.Interval))
-	if known := slices.DeleteFunc(slices.Clone(values), math.IsNaN); win.Cells < 20 || len(known) < 2 || l.FullTTL <= 0 {
+	if known := slices.DeleteFunc(slices.Clone(values), math.IsNaN); win.Cells < 20 || len(known) < minKnown || l.FullTTL <= 0 {
 		return "", false
 	}
 	label := sc.Fit("TTL 0-"+draw.SpanText((l.FullTTL+time.Second-1).Truncate(time.Second)), x)
