@@ -19,6 +19,11 @@ func (l *lock) finishJob(o *op) {
 		l.reportLate(late, o, Likely)
 		l.finish(late, o)
 	}
+	// The first attempt of a period has probably queued this job, so its producer does not wait.
+	if i := slices.IndexFunc(l.waits, l.isOpen); i >= 0 && !l.known() && l.waits[i].attempts == 1 && !l.waits[i].replaced {
+		l.endWait(l.waits[i])
+		l.failures = max(0, l.failures-1)
+	}
 	l.drop((*hold).stored)
 	l.noteDeleted()
 }

@@ -87,6 +87,14 @@ func TestAJobOverrunsAndNotItsProducer(t *testing.T) {
 	}
 }
 
+func TestTheFirstJobsProducerDoesNotWait(t *testing.T) {
+	r := New(Config{Libraries: new(dialect.Libraries)})
+	sample(t, r, 1, strings.ReplaceAll(queueTask(100)+"400 1 DEL K;"+queueTask(600)+"900 2 DEL K", " K", " "+singletonKey))
+	if all := r.Locks(); len(all) != 1 || all[0].Wait.N != 0 || all[0].FailedAttempts != 0 {
+		t.Errorf("%+v", all)
+	}
+}
+
 func redissonLock(ms int, client, thread string, ttl int) string {
 	return row(ms, client, fmt.Sprintf("EVALSHA a 1 K %[2]d %[1]s | exists K | hincrby K %[1]s 1 | pexpire K %[2]d", thread, ttl))
 }
