@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -22,6 +23,7 @@ type infoPanel struct {
 	chip          draw.Style
 	brief         words.Brief
 	queue         []dialect.Waiter
+	chart         *lanes.Chart // nil unless the panel is about a lock
 }
 
 // panel is about the selected row, or else about the deployment.
@@ -43,7 +45,7 @@ func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 		st, _ := stateOf(sc, l)
 		return infoPanel{
 			title: screen.Live.Key(l.ID.Key), remark: lockKeys(sc, l), chip: fn.If(st == sc.Plain, sc.Strong, st),
-			brief: withMuteHint(withAnswers(sc, sc.Briefing().OfLock(l), l), l), queue: l.WaiterList,
+			brief: withMuteHint(withAnswers(sc, sc.Briefing().OfLock(l), l), l), queue: l.WaiterList, chart: chartOf(sc, l),
 		}
 	}
 	p := infoPanel{title: "Summary", chip: sc.Warn, brief: sc.Summary()}
@@ -76,6 +78,10 @@ func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 	for _, f := range p.brief.Facts {
 		add(sc.Dim, f)
 	}
+	if strip := p.strip(sc, w, x); strip != nil {
+		at := 1 + factsAboveStrip(p.brief.Facts)
+		long, short = slices.Insert(long, at, strip), slices.Insert(short, at, strip)
+	}
 	add(sc.Strong, do)
 
 	last := len(short) - 1
@@ -95,6 +101,35 @@ func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 		}
 	}
 	return slices.Concat(short...)
+}
+
+func chartOf(sc *screen.Context, l *inspect.Lock) *lanes.Chart {
+	if !l.Sure() || l.Companion != nil {
+		return nil
+	}
+	return new(lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now))
+}
+
+// strip is the line with a lock's latest holds from column x on, or nil.
+func (p infoPanel) strip(sc *screen.Context, w, x int) []string {
+	if p.chart == nil {
+		return nil
+	}
+	holds := p.chart.Strip(lanes.Options{Width: w - x - 1, ASCII: sc.ASCII})
+	if holds == nil {
+		return nil
+	}
+	return []string{sc.LaneLine(draw.NewLine(w).Add(sc.Dim, " holds").To(x), holds).String()}
+}
+
+// factsAboveStrip counts the facts that a small panel keeps before the strip: who holds the lock and who
+// waits. The table has the expiry.
+func factsAboveStrip(facts []words.Fact) int {
+	lesser := func(f words.Fact) bool { return f.Kind == words.FactExpiry || f.Kind == words.FactAction }
+	if i := slices.IndexFunc(facts, lesser); i >= 0 {
+		return i
+	}
+	return len(facts)
 }
 
 // fact draws a label, and its sentence from column x on with the keys set apart.
