@@ -161,11 +161,14 @@ func (t *Counts) Rank(l *inspect.Lock) int64 {
 	const placeBits, ageBits = 20, 36
 	rank := func(group, place int, age int64) int64 { return int64(group<<placeBits|place)<<ageBits | age }
 	age := int64(1<<ageBits - 1)
-	if !l.HeldSince.IsZero() {
+	s := l.Status()
+	// These problems outlast a hold, and their rows would swap at each hand-over.
+	spansHolds := s.Name == inspect.StatusTwoHolders || s.Name == inspect.StatusConvoy
+	if !l.HeldSince.IsZero() && !spansHolds {
 		age = max(0, min(age, l.HeldSince.Unix()))
 	}
 	awaited, mostFirst := l.Waiters.Value > 0 || l.LikelyAwaited(), max(0, 1<<placeBits-1-l.Waiters.Value)
-	switch s := l.Status(); {
+	switch {
 	case !l.Sure():
 		return rank(rankMaybe, 0, 0)
 	case s.Name == inspect.StatusSplit:

@@ -1,6 +1,10 @@
 package lockview
 
-import "time"
+import (
+	"time"
+
+	"dlock/ui/tui/internal/fn"
+)
 
 // The activity of a group is counted in so many periods.
 const periods, period = 8, 5 * time.Second
@@ -12,6 +16,8 @@ type activity struct {
 	latest     int          // and has now
 	total      int64
 	began, now time.Time
+	// scanning is when the first scan was last running, which finds locks that are not new.
+	scanning time.Time
 }
 
 func (a *activity) update(total int64, held int, now time.Time) {
@@ -33,7 +39,7 @@ func (a *activity) update(total int64, held int, now time.Time) {
 // It is 0 for a busy group, whose count goes up and down, and for a scan that finds many old locks at once.
 func (a *activity) growth() float64 {
 	const leastSteps = 3
-	steps := min(periods-1, int(a.now.Truncate(period).Sub(a.began)/period))
+	steps := min(periods-1, int(a.now.Truncate(period).Sub(fn.Later(a.began, a.scanning))/period))
 	counts, rises := a.held[periods-1-max(0, steps):], 0
 	for i := 1; i < len(counts); i++ {
 		if counts[i] < counts[i-1] {

@@ -81,6 +81,9 @@ func expiredCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 	}
 	// A hold whose end is unknown may have expired. One expiry among many holds must not read as none.
 	percent := (100*(s.Expired+s.Unknown) + s.Holds() - 1) / s.Holds()
+	if percent == 100 { // which bounds nothing
+		return sc.Plain, "~100%"
+	}
 	return sc.Plain, atMost(sc) + text.Count(percent) + "%"
 }
 

@@ -201,13 +201,16 @@ func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 			continue
 		}
 		row, total := &GroupRow{Pattern: g.pattern, stats: s.Groups.Of(g.pattern)}, int64(0)
-		if g.row != nil && s.Scan.Passes > 0 { // the first scan finds locks that are not new
+		if g.row != nil {
 			row.activity = g.row.activity
 		}
 		if row.stats != nil {
 			total = row.stats.Holds()
 		}
 		row.activity.update(total, g.held, s.At)
+		if s.Scan.Passes == 0 {
+			row.activity.scanning = s.At
+		}
 		g.row, rows = row, append(rows, row)
 	}
 	slices.SortFunc(rows, compareGroups)

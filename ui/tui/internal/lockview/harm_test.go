@@ -74,6 +74,20 @@ func TestTheOrderHoldsStillWhileWaitersComeAndGo(t *testing.T) {
 	}
 }
 
+func TestLocksWithTwoHoldersKeepTheirOrderAtAHandOver(t *testing.T) {
+	v := new(View)
+	for second := range 2 {
+		locks := []*inspect.Lock{heldLock("a"), heldLock("b")}
+		for _, l := range locks {
+			l.Findings = []inspect.Finding{{ID: "retaken", Severity: inspect.Medium}}
+		}
+		locks[second].HeldSince = tuitest.Now
+		if got := orderAt(v, second, locks...); got != "a b" || !v.Problem(0) {
+			t.Errorf("after %d s: %s", second, got)
+		}
+	}
+}
+
 func TestOnlyASteadyRiseIsGrowth(t *testing.T) {
 	for name, c := range map[string]struct {
 		held func(second int) int
