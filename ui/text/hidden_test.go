@@ -62,7 +62,8 @@ func TestOrdinaryNamesHideNothing(t *testing.T) {
 		"nightly", "orders:42", "a b  c", "{orders}:42", "/var/lock/x.lock", `C:\jobs\a "b" 'c'`, "-n", "--help", "*", "a\u00a0b", "夜間\u3000バッチ",
 		"Prüfung", "Pru\u0308fung", "заказы", "παραγγελίες", "הזמנות", "שָׁלוֹם", "طلبات", "می\u200cخواهم", "注文", "주문", "สั่งซื้อ", "Đơn hàng",
 		"क्\u200dष", "ക്\u200dഷ", "ශ්\u200dරී", "ᠮᠣᠩᠭᠣᠯ\u180eᠠ", "\u0601٤٢", "葛\U000E0100飾区",
-		"🔒", "👩\u200d💻", "👩🏽\u200d💻", "❤\ufe0f", "❤\ufe0f\u200d🔥", "🏳\ufe0f\u200d🌈", "👨\u200d👩\u200d👧", "1\ufe0f\u20e3", "🇩🇪", "🏃\u200d♀\ufe0f", "ℹ\ufe0f", "‼\ufe0f",
+		"🔒", "👩\u200d💻", "👩🏽\u200d💻", "❤\ufe0f", "❤\ufe0f\u200d🔥", "🏳\ufe0f\u200d🌈",
+		"👨\u200d👩\u200d👧", "1\ufe0f\u20e3", "🇩🇪", "🏃\u200d♀\ufe0f", "ℹ\ufe0f", "‼\ufe0f",
 		"🏴\U000E0067\U000E0062\U000E0065\U000E006E\U000E0067\U000E007F",
 	} {
 		if got := text.Hidden(name); got != "" {

@@ -70,7 +70,8 @@ func checkCounts(t *testing.T, s *testScreen, scene agreetest.Scene) {
 	}
 	for status, want := range keys {
 		// Healthy statuses give way to problems in the header.
-		if slices.Contains(problems, want[0]) && len(keys) < 10 || len(problems) == 0 && !slices.Contains([]string{"HELD", "EXPIRING", "HOT", "EXPIRED", "RELEASED"}, status) {
+		if slices.Contains(problems, want[0]) && len(keys) < 10 ||
+			len(problems) == 0 && !slices.Contains([]string{"HELD", "EXPIRING", "HOT", "EXPIRED", "RELEASED"}, status) {
 			mustMatch(t, "header", header, fmt.Sprintf(" %d %s ", len(want), regexp.QuoteMeta(status)))
 		}
 		s.app.setFilter("state:" + status)

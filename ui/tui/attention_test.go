@@ -20,7 +20,8 @@ func withHighFinding(locks ...*inspect.Lock) inspect.Snapshot {
 		return inspect.NodeFinding{Nodes: []string{node}, Finding: inspect.Finding{ID: id, Severity: severity, Text: said, Advice: advice}}
 	}
 	s.Findings = []inspect.NodeFinding{
-		about("n5", "eviction", inspect.High, "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.", "Set maxmemory-policy noeviction."),
+		about("n5", "eviction", inspect.High, "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.",
+			"Set maxmemory-policy noeviction."),
 		about("n1", "no-persistence", inspect.Medium, strings.Repeat("Persistence is off on n1. ", 8), strings.Repeat("Set appendonly yes. ", 8)),
 		about("n1", "restarted", inspect.Low, "n1 was started 21s ago.", strings.Repeat("Wait for the longest TTL. ", 5)),
 	}
@@ -50,7 +51,8 @@ func TestDegradedAndTheHintAtAHighFindingHaveColour(t *testing.T) {
 			s := newScreen(t, w, 36, l, Config{})
 			s.load(withHighFinding(&degraded))
 			for _, word := range []text.Safe{"▲ DEGRADED", hint} {
-				if k := s.app.styles; k.Look == k.Strong || !strings.Contains(s.view(), strings.TrimSuffix(draw.NewLine(w).Add(k.Look, word).Piece(), "\x1b[0m")) {
+				if k := s.app.styles; k.Look == k.Strong ||
+					!strings.Contains(s.view(), strings.TrimSuffix(draw.NewLine(w).Add(k.Look, word).Piece(), "\x1b[0m")) {
 					t.Errorf("%s has no colour:\n%s", word, s.view())
 				}
 			}

@@ -40,7 +40,8 @@ func TestTheMarginIsThatOfTheLocks(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 5, Kind: lab.Process})
 	fill := func(nodes ...int) {
 		for _, n := range nodes {
-			sendTo(t, l.Nodes()[n-1], "EVAL", "for i = 1, 26 do redis.call('SET', 'lock:job:'..i, string.format('7f9c24e5-1f1f-4c3a-9f0e-%012d', i), 'EX', 600) end return 1", 0)
+			sendTo(t, l.Nodes()[n-1], "EVAL",
+				"for i = 1, 26 do redis.call('SET', 'lock:job:'..i, string.format('7f9c24e5-1f1f-4c3a-9f0e-%012d', i), 'EX', 600) end return 1", 0)
 		}
 	}
 	fill(1, 3, 4)

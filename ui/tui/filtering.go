@@ -56,7 +56,11 @@ func (a *App) filterHints(sc *screen.Context) string {
 			return sc.CompletionLine(a.input, options, "")
 		}
 	}
-	return sc.HintLine([]screen.Hint{{Key: "enter", Word: "apply", Weight: 3}, {Key: "esc", Word: "cancel", Weight: 4}, {Key: "!a", Word: "not", Weight: 1}, {Key: "a|b", Word: "or", Weight: 1}, {Key: "a:*", Word: "glob", Weight: 1}, {Key: "^a", Word: "start", Weight: 0}, {Key: "state: owner: node: flag: library: kind: is:", Word: "", Weight: 0}})
+	return sc.HintLine([]screen.Hint{
+		{Key: "enter", Word: "apply", Weight: 3}, {Key: "esc", Word: "cancel", Weight: 4}, {Key: "!a", Word: "not", Weight: 1},
+		{Key: "a|b", Word: "or", Weight: 1}, {Key: "a:*", Word: "glob", Weight: 1}, {Key: "^a", Word: "start", Weight: 0},
+		{Key: "state: owner: node: flag: library: kind: is:", Word: "", Weight: 0},
+	})
 }
 
 func (a *App) parse(s string) filter.Filter { return filter.Parse(s).OnHost(a.conf.Host) }

@@ -201,7 +201,8 @@ func (a *App) name() text.Safe { return text.CleanMax(a.conf.Deployment, 40) }
 // health orders deployments, the worst first.
 func (a *App) health() int {
 	t := a.shown.Target
-	return slices.Index([]bool{a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "", a.counts.Trouble > 0, !a.loaded || a.shown.Blind(), a.lost.Text(a.shownTime()) != "",
+	return slices.Index([]bool{a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "",
+		a.counts.Trouble > 0, !a.loaded || a.shown.Blind(), a.lost.Text(a.shownTime()) != "",
 		t.Up() < len(t.Nodes), a.counts.Awaited != nil || a.counts.Likely() > 0, a.counts.Silent > 0, a.counts.Locks > 0, true}, true)
 }
 

@@ -49,7 +49,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") }},
 		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail, group: groupWrite, label: "force-release a lock", hint: "release", weight: 62,
 			do: (*App).askRelease, off: (*App).noRelease, idle: (*App).releaseIdle},
-		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail, group: groupViews, label: "events for this lock", hint: "history", weight: 35,
+		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail,
+			group: groupViews, label: "events for this lock", hint: "history", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
 	m = append(m, viewKeys(allViews&^viewDemo&^viewTour)...)
@@ -66,7 +67,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
 			do: local((*App).openLine), inHelp: local((*App).openLine)},
 
-		{name: "renewals", keys: keys{"R"}, in: viewEvents, group: groupShow, label: "toggle renewals", hint: "renewals", weight: 49, do: (*App).toggleRenewals},
+		{
+			name: "renewals", keys: keys{"R"}, in: viewEvents, group: groupShow,
+			label: "toggle renewals", hint: "renewals", weight: 49, do: (*App).toggleRenewals,
+		},
 		{name: "follow", keys: keys{"f"}, in: viewEvents, group: groupShow, label: "follow new events", hint: "follow", weight: 50,
 			do: local((*App).toggleFollow)},
 		{name: "sort", keys: keys{"s", "f6"}, in: viewLocks, group: groupSort, label: "next sort column", hint: "sort", weight: 30,
@@ -78,7 +82,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		sorting("L", lockview.ByName, "by name"),
 		sorting("O", lockview.ByOwner, "by holder"),
 		{name: "sort-left", keys: keys{"<"}, in: viewLocks, group: groupSort, label: "by column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
-		{name: "sort-right", keys: keys{">"}, in: viewLocks, group: groupSort, label: "by column to the right", do: func(a *App) cmd { return a.sortBeside(1) }},
+		{
+			name: "sort-right", keys: keys{">"}, in: viewLocks, group: groupSort,
+			label: "by column to the right", do: func(a *App) cmd { return a.sortBeside(1) },
+		},
 		{name: "zoom", keys: keys{"z"}, group: groupShow, label: "full screen", do: local((*App).toggleZoom)},
 		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "toggle mouse", do: (*App).toggleMouse},
 		{name: "redraw", keys: keys{"ctrl+l"}, group: groupShow, label: "redraw", do: runs(redraw), inHelp: runs(redraw)},
@@ -118,7 +125,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		}...)
 	} else {
 		m = append(m, keyMap{
-			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion}, group: groupShow, label: "pause the screen", hint: "pause", weight: 32,
+			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion},
+				group: groupShow, label: "pause the screen", hint: "pause", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") }},
 			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupWrite, label: "trace with MONITOR", hint: "trace", weight: 61,
 				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
@@ -141,7 +149,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "inject or heal a fault", hint: "faults", weight: 75,
 				do: opens(demoview.MenuFaults), off: demoSilent},
 			{name: "next-sale", keys: keys{"n"}, in: viewDemo, group: groupDemo, label: "next flash sale", hint: "next sale", weight: 77,
-				do: func(a *App) cmd { return a.ask(demoview.Action{Sale: a.demo.NextSale()}) }, off: demoSilent, idle: func(a *App) bool { return !a.demo.InSale() }},
+				do:  func(a *App) cmd { return a.ask(demoview.Action{Sale: a.demo.NextSale()}) },
+				off: demoSilent, idle: func(a *App) bool { return !a.demo.InSale() }},
 			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "change locking mode", hint: "mode", weight: 71,
 				do: opens(demoview.MenuModes), off: demoSilent},
 			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "change scenario", hint: "scenario", weight: 74,
@@ -167,7 +176,10 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "show lock details", hint: "details", weight: 76,
 				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},
 			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll table up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
-			{name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo, label: "scroll table down", do: local(func(a *App) { a.demo.ScrollModes(-1) })},
+			{
+				name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo,
+				label: "scroll table down", do: local(func(a *App) { a.demo.ScrollModes(-1) }),
+			},
 			{name: "heal-all", keys: keys{"H"}, group: groupDemo, label: "heal all faults", hint: "heal all", weight: 74,
 				do: func(a *App) cmd { return a.ask(demoview.Action{Heal: true}) }, idle: func(a *App) bool { return len(a.demo.Latest.Faults) == 0 }},
 		}...)

@@ -74,7 +74,9 @@ func (s *testScreen) mustSort(by lockview.Order, reverse bool) {
 
 func TestKeysThatSort(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
-	for key, by := range map[string]lockview.Order{"W": lockview.ByWaiters, "A": lockview.ByHeld, "T": lockview.ByTTL, "L": lockview.ByName, "O": lockview.ByOwner} {
+	for key, by := range map[string]lockview.Order{
+		"W": lockview.ByWaiters, "A": lockview.ByHeld, "T": lockview.ByTTL, "L": lockview.ByName, "O": lockview.ByOwner,
+	} {
 		s.press(key)
 		s.mustSort(by, false)
 		s.press(key)
@@ -129,7 +131,9 @@ func TestAClickOnAColumnsNameSorts(t *testing.T) {
 			before, _, _ := strings.Cut(s.lines()[y], title)
 			s.send(timed{clickMsg{len([]rune(before)) + cell, y}, s.now})
 		}
-		for title, by := range map[string]lockview.Order{"LOCK": lockview.ByName, "WAITERS": lockview.ByWaiters, "HOLDER": lockview.ByOwner, "AGE": lockview.ByHeld, "TTL": lockview.ByTTL} {
+		for title, by := range map[string]lockview.Order{
+			"LOCK": lockview.ByName, "WAITERS": lockview.ByWaiters, "HOLDER": lockview.ByOwner, "AGE": lockview.ByHeld, "TTL": lockview.ByTTL,
+		} {
 			click(title, len(title)-1)
 			s.mustSort(by, false)
 			click(title, 0)

@@ -46,7 +46,8 @@ func onCall(state string) inspect.Snapshot {
 	s.Findings = incident().Findings[3:]
 	s.Events = []inspect.Event{{At: ago(time.Minute), Kind: inspect.Taken, Key: "lock:billing:invoice-export", Owner: "invoice-worker/bill-7:4211"}}
 	reports, catalog := job("reports:month-end", "reports-cron/batch-2:811", 3036*time.Second), job("catalog:import:acme", "importer/cat-1:5", 16*time.Minute)
-	billing, stock := job("billing:invoice-export", "invoice-worker/bill-7:4211", time.Minute), job("inventory:sku:71-2000", "stock-sync/inv-2:31", 3*time.Minute)
+	billing := job("billing:invoice-export", "invoice-worker/bill-7:4211", time.Minute)
+	stock := job("inventory:sku:71-2000", "stock-sync/inv-2:31", 3*time.Minute)
 	backup, cart := job("db:backup", "backup-03", 22*time.Minute), job("checkout:cart:88120", "", 2*time.Minute)
 	backup.Renewals, backup.LastRenewal, backup.Expiry = 0, time.Time{}, in(4050*time.Second)
 	backup.Library, backup.Idle = "redis-py", inspect.Known(22*time.Minute)

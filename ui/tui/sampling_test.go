@@ -29,7 +29,9 @@ func sampledLock(heard *inspect.Heard) inspect.Snapshot {
 		l = l.WithHeard(*heard)
 	}
 	nodes := []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp, SampledAt: t0}}
-	return inspect.Snapshot{At: t0, Complete: true, Interval: time.Second, Locks: []*inspect.Lock{l}, Target: inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: nodes}}
+	return inspect.Snapshot{
+		At: t0, Complete: true, Interval: time.Second, Locks: []*inspect.Lock{l}, Target: inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: nodes},
+	}
 }
 
 func TestSamplesOnTheScreen(t *testing.T) {
@@ -45,9 +47,11 @@ func TestSamplesOnTheScreen(t *testing.T) {
 	}{
 		"not sampled": {nil, []string{"Press o to find the holder and waiters."}, nil, ""},
 		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
-			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "at least 3 (10.2.4.31"}, []string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
-		"likely":    {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
-		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "press o twice"}, []string{"ADDRESS   unknown (last MONITOR sample"}, ""},
+			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "at least 3 (10.2.4.31"},
+			[]string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
+		"likely": {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
+		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "press o twice"},
+			[]string{"ADDRESS   unknown (last MONITOR sample"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{80, 24}, {120, 36}} {

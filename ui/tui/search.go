@@ -32,7 +32,8 @@ func (a *App) noSearch() text.Safe {
 
 func (a *App) toggleSearch() cmd {
 	all := !a.searching()
-	a.tell(fn.If[text.Safe](all, "searching all keys; press a to go back", "no longer searching all keys") + fn.OnlyIf(a.paused, "; press Z to see the results"))
+	a.tell(fn.If[text.Safe](all, "searching all keys; press a to go back", "no longer searching all keys") +
+		fn.OnlyIf(a.paused, "; press Z to see the results"))
 	return batch(fn.Map(a.onView(), func(o *App) cmd {
 		if _, ok := o.backend.source.(Searcher); !ok {
 			return nil

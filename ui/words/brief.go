@@ -48,7 +48,9 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	activity := Fact{Label: "activity", Text: HeardActivity(l, b.Now)}
 	if status.Name == inspect.StatusHot {
 		// Holder, age and TTL are those of a hold that is long over.
-		r.Facts = []Fact{{Label: "hold time", Text: "shorter than the refresh interval" + when(l.Votes.Of > 1, "; votes may be incomplete")}, b.knownWaiters(l), hint}
+		r.Facts = []Fact{
+			{Label: "hold time", Text: "shorter than the refresh interval" + when(l.Votes.Of > 1, "; votes may be incomplete")}, b.knownWaiters(l), hint,
+		}
 		if l.Heard != nil {
 			r.Facts = []Fact{activity, r.Facts[1], r.Facts[0], hint}
 		}

@@ -73,7 +73,8 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 	case l.WaitersHeard():
 		r.Do.Text = check(who)
 	case !l.Waiters.Known, sign.Silent():
-		r.Do.Text = "If clients are blocked, check if " + who + " is still running." + x(when(sign.Silent() || s.Name == inspect.StatusLongHeld, " Press X to release the lock."))
+		r.Do.Text = "If clients are blocked, check if " + who + " is still running." +
+			x(when(sign.Silent() || s.Name == inspect.StatusLongHeld, " Press X to release the lock."))
 	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
 		r.Do.Text = "Restore the unreachable nodes; press 2 to view them."
 	default:

@@ -31,5 +31,6 @@ func ScanAge(p inspect.Progress, now time.Time) text.Safe {
 	if why == "" && p.Tracking {
 		why = "tracking started later"
 	}
-	return Join(", and ", "the last complete scan started "+Coarse(now, p.AsOf)+" ago", why) + when(p.Misses > 0, "; "+Missed(p)) + "; a higher --scan-budget scans more often"
+	return Join(", and ", "the last complete scan started "+Coarse(now, p.AsOf)+" ago", why) +
+		when(p.Misses > 0, "; "+Missed(p)) + "; a higher --scan-budget scans more often"
 }

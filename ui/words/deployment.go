@@ -49,7 +49,8 @@ const (
 )
 
 var levels = map[headline]Level{
-	headNoQuorum: LevelAlarm, headNoNewLocks: LevelAlarm, headUnchecked: LevelUnknown, headPolled: LevelUnknown, headLongHeld: LevelUnknown, headUnseen: LevelUnknown, headClear: LevelClear,
+	headNoQuorum: LevelAlarm, headNoNewLocks: LevelAlarm, headUnchecked: LevelUnknown, headPolled: LevelUnknown,
+	headLongHeld: LevelUnknown, headUnseen: LevelUnknown, headClear: LevelClear,
 }
 
 // candidate is a brief that applies. If a worse one leads, only its note is shown.
@@ -107,7 +108,9 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	if why := NoNewLocks(b.Snapshot); why != "" {
 		blocked := advising(headNoNewLocks, Fact{Label: NoNewLocksWord(b.Snapshot), Text: why}, "Press "+b.findingsKey()+" for the cause and the fix.", Fact{})
 		if scope, _, _ := b.Snapshot.Rejects(); scope == inspect.RejectsDlock {
-			blocked.Facts = []Fact{{Label: "note", Text: "other clients (plain SET NX) can still acquire locks", Short: "other clients can still acquire locks"}}
+			blocked.Facts = []Fact{
+				{Label: "note", Text: "other clients (plain SET NX) can still acquire locks", Short: "other clients can still acquire locks"},
+			}
 		}
 		all = append(all, blocked)
 	}
@@ -115,10 +118,12 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 		all = append(all, advising(headFailover, Fact{Label: "FAILOVER", Text: Prose(f.Text)}, Prose(f.Advice), note(Prose(f.Text))))
 	}
 	if s, ok := lost.status(b.Now); ok {
-		all = append(all, advising(headLoss, Fact{Label: StatusWord(s), Text: lost.Text(b.Now)}, "Press 3 to list the lost locks. Check whether their holders are running.", Fact{}))
+		all = append(all, advising(headLoss, Fact{Label: StatusWord(s), Text: lost.Text(b.Now)},
+			"Press 3 to list the lost locks. Check whether their holders are running.", Fact{}))
 	}
 	if t.Up()-len(Voiceless(t)) < t.Quorum && !Pending(t) {
-		all = append(all, advising(headNoVotes, Fact{Label: NoQuorum(t), Text: "replicas are up, but cannot vote"}, "Use independent primaries; press 2 to view nodes.", Fact{}))
+		all = append(all, advising(headNoVotes, Fact{Label: NoQuorum(t), Text: "replicas are up, but cannot vote"},
+			"Use independent primaries; press 2 to view nodes.", Fact{}))
 	}
 	if f := nodeFinding(b.Snapshot, evidence.FindingBareQuorum); f != nil {
 		head := Fact{Label: StatusWord(inspect.Status{Name: inspect.StatusDegraded}), Text: "locks are " + meanings[inspect.StatusDegraded]}
@@ -127,7 +132,8 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	if found := b.Snapshot.Findings; len(found) > 0 && found[0].Severity == inspect.High {
 		said := Prose(found[0].Text)
 		short := b.Fitter().Truncate(said, 55)
-		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said, Short: short}, "Press "+b.findingsKey()+" to view findings.", Fact{Label: "note", Text: said, Short: short}))
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said, Short: short},
+			"Press "+b.findingsKey()+" to view findings.", Fact{Label: "note", Text: said, Short: short}))
 	}
 	return all
 }
@@ -139,7 +145,8 @@ func (b Briefing) lockCandidates(c Census) (all []candidate) {
 		others := when(c.Waiting > l.Waiters.Value, "; "+text.Count(c.Waiting-l.Waiters.Value)+" waiting for other locks")
 		f.Text, f.Short = "on "+b.Key(l.ID.Key)+": "+cmp.Or(f.Short, f.Text)+others, ClientsWait(c.Waiting, "")+"; press w for details"
 		longest := when(!c.WaitingSince.IsZero(), Coarse(b.Now, c.WaitingSince))
-		waits := advising(headWaiting, Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, longest)}, "Check that "+b.suspect(l)+" is making progress."+details, f)
+		waits := advising(headWaiting, Fact{Label: "WAITING", Text: ClientsWait(c.Waiting, longest)},
+			"Check that "+b.suspect(l)+" is making progress."+details, f)
 		waits.Facts = []Fact{f}
 		if !l.OnRedis() {
 			waits.Head.Text += when(longest == "", "; "+Store(l)+" does not report wait times")
@@ -188,7 +195,8 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 	case s.Scan.Cut:
 		unchecked("the scan stopped early, so locks may be missing", "Use a narrower pattern.")
 	case len(s.Scan.Match) > 0 && s.Scan.Passes == 0:
-		unchecked("the first scan is not complete"+when(s.Scan.Percent > 0, " ("+Number(s.Scan.Percent)+"%)")+", so locks may be missing", "Wait for the scan to finish.")
+		unchecked("the first scan is not complete"+when(s.Scan.Percent > 0, " ("+Number(s.Scan.Percent)+"%)")+", so locks may be missing",
+			"Wait for the scan to finish.")
 	default:
 		unchecked("not all keys have been read, so locks may be missing", "Wait, or press 2 to view nodes.")
 	}

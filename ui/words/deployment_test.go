@@ -35,7 +35,8 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		"the first scan":           {changes{firstScan}, "INCOMPLETE", []string{"the first scan is not complete (40%)", "Wait for the scan"}},
 		"a scan cut short":         {changes{func(s *inspect.Snapshot) { s.Scan.Cut = true }}, "INCOMPLETE", []string{"stopped early"}},
 		"locks in database 1":      {changes{locked}, "INCOMPLETE", []string{"database 1 has unchecked locks (press b)"}},
-		"locks under other names":  {changes{func(s *inspect.Snapshot) { s.Scan.Others = 1 }, locked}, "INCOMPLETE", []string{"1 more lock", "Press a to search"}},
+		"locks under other names": {changes{func(s *inspect.Snapshot) { s.Scan.Others = 1 }, locked},
+			"INCOMPLETE", []string{"1 more lock", "Press a to search"}},
 		"a bare quorum": {changes{func(s *inspect.Snapshot) {
 			s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "bare-quorum", Severity: inspect.Medium, Advice: "Do not restart."}}}
 		}}, "DEGRADED", []string{"Do not restart."}},
@@ -102,7 +103,8 @@ func TestOnlyATracedHolderIsAlive(t *testing.T) {
 		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(5 * time.Second)}, "alive: renewed 4s ago"},
 		{unique, inspect.HeardClient{Token: unique, At: ago(5 * time.Second)}, "TTL reset 4s ago"},
 		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(time.Minute)}, "TTL reset 4s ago"},
-		{unique, inspect.HeardClient{Token: unique, Certain: true, Closed: true, At: ago(5 * time.Second)}, "TTL reset 4s ago, but the holder's connection has closed"},
+		{unique, inspect.HeardClient{Token: unique, Certain: true, Closed: true, At: ago(5 * time.Second)},
+			"TTL reset 4s ago, but the holder's connection has closed"},
 	} {
 		l := &inspect.Lock{
 			ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: c.token}},
@@ -115,7 +117,11 @@ func TestOnlyATracedHolderIsAlive(t *testing.T) {
 }
 
 func TestAnOutageCountsLocksThatNeverExpire(t *testing.T) {
-	s := inspect.Snapshot{At: now, Target: inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeDown, Since: ago(time.Minute)}}}}
+	s := inspect.Snapshot{
+		At: now, Target: inspect.Target{
+			Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeDown, Since: ago(time.Minute)}},
+		},
+	}
 	var c Census
 	for _, end := range []inspect.Expiry{{Never: true}, {At: now.Add(2 * time.Minute)}, {At: now.Add(10 * time.Minute)}} {
 		c.AddLease(&inspect.Lock{State: inspect.Unknown, Expiry: end}, now)

@@ -75,7 +75,8 @@ func ConditionRank(l *inspect.Lock) int {
 	case s.Name == inspect.StatusTwoHolders:
 		return min(reacquired, ConditionRank(withoutFinding(l, evidence.FindingRetaken)))
 	case slices.Contains(laterStatuses, s.Name):
-		return ConditionRank(withoutFinding(l, evidence.FindingDeadlock, evidence.FindingConvoy, evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue, evidence.FindingChained))
+		return ConditionRank(withoutFinding(l, evidence.FindingDeadlock, evidence.FindingConvoy,
+			evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue, evidence.FindingChained))
 	default:
 		return slices.Index([]inspect.StatusName{
 			inspect.StatusSplit, inspect.StatusBlocking, "", "", inspect.StatusLost, inspect.StatusNoExpiry, inspect.StatusPartial, inspect.StatusUnknown,
@@ -100,7 +101,8 @@ func withoutFinding(l *inspect.Lock, ids ...string) *inspect.Lock {
 // Deprecated: Use [inspect.Lock.Status].
 func ConditionOf(l *inspect.Lock) int {
 	const held, maybe = 7, 8
-	c := AllConditions[ConditionRank(withoutFinding(l, evidence.FindingRetaken, evidence.FindingOverrun, evidence.FindingLost, evidence.FindingHot, evidence.FindingLikelyWaiters))]
+	c := AllConditions[ConditionRank(withoutFinding(l, evidence.FindingRetaken, evidence.FindingOverrun,
+		evidence.FindingLost, evidence.FindingHot, evidence.FindingLikelyWaiters))]
 	if c.Flag == inspect.Perhaps {
 		return maybe
 	} else if at := slices.Index(Conditions[:], c); at >= 0 {

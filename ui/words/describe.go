@@ -61,7 +61,8 @@ func Describe(b Briefing, l *inspect.Lock) Description {
 	}
 	// Text follows the label "held", and Short stands alone.
 	age, split := Fact{Kind: FactAge, Label: "held", Text: Held(l, b.Now)}, SplitSince(l)
-	age.Short = Join(", ", when(!split.IsZero(), "split for "+Coarse(b.Now, split)), when(l.State == inspect.Held || !l.HeldSince.IsZero(), HeldPhrase(l, b.Now)))
+	age.Short = Join(", ", when(!split.IsZero(), "split for "+Coarse(b.Now, split)),
+		when(l.State == inspect.Held || !l.HeldSince.IsZero(), HeldPhrase(l, b.Now)))
 	sign := signText(l, b.Snapshot.At, b.Now)
 	liveness := Fact{Kind: FactLiveness, Label: "liveness", Short: sign, Text: sign + when(l.Renewals > 1, " ("+text.Count(l.Renewals)+" renewals seen)")}
 	return append(d, age, b.expiry(l), liveness)
@@ -120,7 +121,8 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			return append(facts, Fact{Kind: FactHolder, Text: "and " + Number(len(l.Owners)-i) + " more holders"})
 		}
 		facts = append(facts, Fact{
-			Kind: FactHolder, Label: OwnerLabel(l, &o, b.OwnerLetter(l, i)), Lead: cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
+			Kind: FactHolder, Label: OwnerLabel(l, &o, b.OwnerLetter(l, i)),
+			Lead: cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
 			Text: OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)), Short: OnNodes(o),
 		})
 		slices.SortFunc(facts, func(x, y Fact) int { return cmp.Compare(x.Label, y.Label) }) // lines stay in place too

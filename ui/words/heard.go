@@ -31,7 +31,8 @@ func ClientHost(c inspect.HeardClient) text.Safe {
 // ClientNames is what CLIENT LIST says of a client, "" if nothing.
 func ClientNames(c inspect.HeardClient) text.Safe {
 	const longest = 40
-	return Join(", ", text.CleanMax(c.Library, longest), when(c.User != "", "user="+text.CleanMax(c.User, longest)), when(c.Name != "", "name="+text.CleanMax(c.Name, longest)))
+	return Join(", ", text.CleanMax(c.Library, longest), when(c.User != "", "user="+text.CleanMax(c.User, longest)),
+		when(c.Name != "", "name="+text.CleanMax(c.Name, longest)))
 }
 
 // ClientText is all that is known of a client, after its address.
@@ -98,7 +99,8 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		head = "at least " + text.Count(l.Waiters.Value)
 	}
 	from := func(n int) text.Safe {
-		return head + " (" + Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, ", +"+Number(len(hosts)-n)) + "), seen " + Coarse(b.Now, last) + " ago"
+		return head + " (" + Join(", ", hosts[:min(n, len(hosts))]...) +
+			when(len(hosts) > n, ", +"+Number(len(hosts)-n)) + "), seen " + Coarse(b.Now, last) + " ago"
 	}
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }

@@ -110,7 +110,8 @@ func (l Loss) Text(now time.Time) text.Safe {
 	case !ok:
 		return ""
 	case l.locks == 0 || now.Sub(l.at) >= lossShown:
-		return least + Plural(l.evicted, "lock", "locks") + " " + evicted(l.notified == l.evicted) + " " + Coarse(now, l.evictedAt) + " ago; " + stillRunning(l.evicted)
+		return least + Plural(l.evicted, "lock", "locks") + " " + evicted(l.notified == l.evicted) +
+			" " + Coarse(now, l.evictedAt) + " ago; " + stillRunning(l.evicted)
 	}
 	locks, ago := least+Plural(l.locks, "lock", "locks"), Coarse(now, l.at)+" ago"
 	lost := when(!l.sure, " possibly") + " lost; "

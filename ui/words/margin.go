@@ -110,7 +110,8 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	case Pending(t) && up < t.Quorum:
 		return Number(up) + " of " + Number(n) + " nodes have replied, quorum " + Number(t.Quorum)
 	case up < t.Quorum:
-		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " + Number(t.Quorum) + "; no lock can be " + when(up > 0, "acquired or ") + "verified"
+		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " +
+			Number(t.Quorum) + "; no lock can be " + when(up > 0, "acquired or ") + "verified"
 	}
 	return c.margin(s, " nodes") + when(len(replicas) > 0, "; "+Listed(replicas)+" "+Verb(len(replicas), "is a replica", "are replicas"))
 }

@@ -49,7 +49,10 @@ func namesOf(nodes []inspect.NodeStatus) (names []string) {
 func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 	t, n, names := b.Snapshot.Target, down[0], Listed(namesOf(down))
 	r := Brief{
-		Head:  Fact{Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State), Text: Join(": ", b.failedSince(n), Prose(n.Error)), Short: b.failedSince(n)},
+		Head: Fact{
+			Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State),
+			Text:  Join(": ", b.failedSince(n), Prose(n.Error)), Short: b.failedSince(n),
+		},
 		Facts: []Fact{{Label: "impact", Text: "locking still works: every listed lock has quorum"}, {Label: "nodes", Text: c.Margin(b.Snapshot)}},
 		Do:    Fact{Text: "Restore " + names + when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")") + "; press 2 to view nodes."},
 	}
@@ -111,9 +114,11 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		cause = Prose(t.Nodes[0].Error)
 	}
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
-		Facts: []Fact{{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means}},
-		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release is disabled until then.")},
+		Head: Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
+		Facts: []Fact{
+			{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means},
+		},
+		Do: Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release is disabled until then.")},
 	}
 	if !t.OnRedis() {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
@@ -129,7 +134,8 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		}
 		next := Join("; ", never, when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired"), "next expiry "+first)
 		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), "; all "+when(c.noTTL > 0, "others ")+"expire within "+wording.SteadyBound(c.LastEnd.Sub(b.Now))) + "; holders may keep running"
+			when(c.LastEnd.After(c.FirstEnd), "; all "+when(c.noTTL > 0, "others ")+"expire within "+wording.SteadyBound(c.LastEnd.Sub(b.Now))) +
+			"; holders may keep running"
 		ends.Short = next + when(c.lapsed+c.noTTL == 0, "; its holder may keep running")
 	}
 	r.Facts = append(r.Facts, ends)

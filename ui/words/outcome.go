@@ -225,7 +225,8 @@ func (r *Release) leftBehind() text.Safe {
 	if len(nodes) == 0 {
 		return ""
 	}
-	return " Another token remains on " + Listed(nodes) + ": release it too, or the next holder cannot lock " + Verb(len(nodes), "that node", "those nodes") + "."
+	return " Another token remains on " + Listed(nodes) + ": release it too, or the next holder cannot lock " +
+		Verb(len(nodes), "that node", "those nodes") + "."
 }
 
 // Blocked reports whether the token is gone and another client seems to hold the lock. Only then

@@ -35,7 +35,8 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 		if c.Certain && !c.Closed && l.LastRenewal.Sub(c.At) <= tracedRenewal {
 			return "alive: renewed " + Coarse(now, l.LastRenewal) + " ago"
 		}
-		return "TTL reset " + Coarse(now, l.LastRenewal) + " ago" + cmp.Or(when(c.Closed, ", but the holder's connection has closed"), when(repeats(l), ", possibly by a new holder"))
+		return "TTL reset " + Coarse(now, l.LastRenewal) + " ago" +
+			cmp.Or(when(c.Closed, ", but the holder's connection has closed"), when(repeats(l), ", possibly by a new holder"))
 	case inspect.SignTaken:
 		if restored(l) {
 			return "unknown: lock restored by undo " + Coarse(now, l.HeldSince) + " ago"

@@ -91,7 +91,8 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 		return "clients are " + when(l.Waiters.Value == 0 && l.Refused == 0, "likely ") + "waiting for it"
 	case inspect.StatusLongHeld:
 		if l.Renewing() {
-			return Join(", ", "renewing", cmp.Or(when(l.Waiters.Value > 0, text.Count(l.Waiters.Value)+" waiting"), when(l.LikelyAwaited(), "with likely waiters")))
+			return Join(", ", "renewing",
+				cmp.Or(when(l.Waiters.Value > 0, text.Count(l.Waiters.Value)+" waiting"), when(l.LikelyAwaited(), "with likely waiters")))
 		}
 		for _, f := range l.Findings {
 			if f.Threshold > 0 {

@@ -40,8 +40,10 @@ func TestDepth(t *testing.T) {
 		env  string
 		want Depth
 	}{
-		{"TERM=dumb", DepthNone}, {"TERM=xterm-256color", Depth256}, {"TERM=xterm", Depth16}, {"TERM=linux", Depth16}, {"TERM=xterm COLORTERM=truecolor", Depth256},
-		{"TERM=xterm-256color NO_COLOR=1", DepthAttrs}, {"TERM=xterm-256color CLICOLOR=0", DepthAttrs}, {"TERM=vt100", DepthAttrs}, {"TERM=dumb NO_COLOR=1", DepthNone},
+		{"TERM=dumb", DepthNone}, {"TERM=xterm-256color", Depth256}, {"TERM=xterm", Depth16},
+		{"TERM=linux", Depth16}, {"TERM=xterm COLORTERM=truecolor", Depth256},
+		{"TERM=xterm-256color NO_COLOR=1", DepthAttrs}, {"TERM=xterm-256color CLICOLOR=0", DepthAttrs},
+		{"TERM=vt100", DepthAttrs}, {"TERM=dumb NO_COLOR=1", DepthNone},
 	} {
 		if got := DetectDepth(getenv(c.env)); got != c.want {
 			t.Errorf("%s: %v, want %v", c.env, got, c.want)

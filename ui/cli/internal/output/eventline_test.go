@@ -25,7 +25,8 @@ func TestEventWrapsBetweenWords(t *testing.T) {
 	for width := 50; width < 160; width++ {
 		got := printed(width)
 		tooWide := func(line string) bool { return text.Width(text.Clean(line)) > width }
-		if slices.ContainsFunc(strings.Split(got, "\n"), tooWide) || !slices.Equal(strings.Fields(got), strings.Fields(piped)) || !strings.Contains(got, "lock:a b") {
+		if slices.ContainsFunc(strings.Split(got, "\n"), tooWide) ||
+			!slices.Equal(strings.Fields(got), strings.Fields(piped)) || !strings.Contains(got, "lock:a b") {
 			t.Fatalf("in %d columns:\n%s", width, got)
 		}
 	}

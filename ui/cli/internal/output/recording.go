@@ -32,7 +32,8 @@ func Overlap(r *record.Recording) text.Safe {
 	if from.IsZero() {
 		return ""
 	}
-	return "this file contains overlapping recordings, so events from " + Timestamp(from) + " to " + Timestamp(to) + " may be counted more than once; replay each separately"
+	return "this file contains overlapping recordings, so events from " + Timestamp(from) +
+		" to " + Timestamp(to) + " may be counted more than once; replay each separately"
 }
 
 // GapCause returns why a recording has a gap.

@@ -27,7 +27,9 @@ func TestPaneHasNoRoutineEvents(t *testing.T) {
 		return inspect.Event{At: time.Unix(second, 0), Kind: kind, Key: "a"}
 	}
 	var got string
-	for _, r := range paneRows([]inspect.Event{at(1, inspect.Taken), at(3, inspect.HandedOver), at(2, inspect.Operator), at(4, inspect.NodeFell), at(5, inspect.Released)}, 9) {
+	for _, r := range paneRows([]inspect.Event{
+		at(1, inspect.Taken), at(3, inspect.HandedOver), at(2, inspect.Operator), at(4, inspect.NodeFell), at(5, inspect.Released),
+	}, 9) {
 		got += string(r.Kind) + " "
 	}
 	if got != string(inspect.NodeFell)+" operator " {

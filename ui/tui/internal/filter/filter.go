@@ -113,9 +113,13 @@ var (
 	FlagWords      = []string{string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Expiring), string(inspect.Degraded), string(inspect.Leftover)}
 	SignWords      = []string{inspect.WordBlocking, idle}
 	signAliases    = []string{inspect.WordSilent}
-	NodeStateWords = []string{string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica), string(inspect.NodeDenied), string(inspect.NodePending)}
-	kindWords      = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released), string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
-		string(inspect.GainedNode), string(inspect.WentSplit), string(inspect.WentNoTTL), string(inspect.NodeWentUp), string(inspect.NodeFell), string(inspect.Operator), string(inspect.Gap),
+	NodeStateWords = []string{
+		string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica), string(inspect.NodeDenied), string(inspect.NodePending),
+	}
+	kindWords = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released),
+		string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
+		string(inspect.GainedNode), string(inspect.WentSplit), string(inspect.WentNoTTL), string(inspect.NodeWentUp),
+		string(inspect.NodeFell), string(inspect.Operator), string(inspect.Gap),
 		string(inspect.AlarmRaised), string(inspect.AlarmEnded),
 		"acquired", "handover", "key-lost", "key-added", "two-holders?", "lost?", "forced", "attempted", "undo"}
 )

@@ -58,7 +58,10 @@ func scenarios() []scenario {
 		{name: "a cache key", workload: workload{ttl: 5 * s, work: s, marker: true}, values: "constant"},
 		{name: "once per period", workload: workload{ttl: m, work: s, marker: true, named: true}, values: "constant", history: 3 * m},
 		{name: "a daily key", workload: workload{ttl: 24 * time.Hour, work: s, marker: true}, values: "constant", config: afterThreeWeeks},
-		{name: "a flag that any client clears", workload: workload{ttl: 30 * s, work: s, marker: true, cleared: 7 * s, rest: s}, values: "constant", history: 20 * m, nodes: []int{1}},
+		{
+			name: "a flag that any client clears", workload: workload{ttl: 30 * s, work: s, marker: true, cleared: 7 * s, rest: s},
+			values: "constant", history: 20 * m, nodes: []int{1},
+		},
 		{name: "an old leader", workload: workload{ttl: 10 * s, renew: 3 * s, work: 24 * time.Hour, named: true}, config: soonStuck},
 		{name: "a job at 60% of its TTL", workload: workload{ttl: 10 * s, work: 6 * s, rest: 2 * s}},
 		{name: "short holds", workload: short},
@@ -69,19 +72,37 @@ func scenarios() []scenario {
 		{name: "a leader", workload: workload{ttl: 10 * s, renew: 3 * s, work: 24 * time.Hour}},
 		{name: "a leader with a long TTL", workload: workload{ttl: 2 * m, renew: 40 * s, work: 24 * time.Hour}},
 		{name: "a minority restarts", workload: long, nodes: []int{5}, fault: func(w *world, c *simClient) { c.done = w.now.Add(20 * s); w.restart(2) }},
-		{name: "a failover keeps the lock", workload: long, nodes: []int{1}, fault: func(w *world, c *simClient) { c.done = w.now.Add(15 * s); w.failOver(true) }},
+		{
+			name: "a failover keeps the lock", workload: long, nodes: []int{1},
+			fault: func(w *world, c *simClient) { c.done = w.now.Add(15 * s); w.failOver(true) },
+		},
 
 		{name: "a holder dies", workload: workload{ttl: 9 * m, work: 8 * s}, fault: die, harm: deadHolder},
 		{name: "a holder without a TTL dies", workload: workload{work: 8 * s}, fault: die, harm: deadHolder},
 		{name: "a holder that renews dies", workload: workload{ttl: 3 * m, renew: 5 * s, work: 3 * m}, fault: die, harm: deadHolder},
-		{name: "waiters reset the TTL of a dead holder", workload: workload{ttl: 30 * s, work: 8 * s, resets: true}, fault: die, harm: deadHolder, unseen: true},
+		{
+			name: "waiters reset the TTL of a dead holder", workload: workload{ttl: 30 * s, work: 8 * s, resets: true},
+			fault: die, harm: deadHolder, unseen: true,
+		},
 		{name: "a holder pauses", workload: workload{ttl: 6 * s, renew: 2 * s, work: 5 * m, named: true}, harm: twoHolders, fault: pause},
 		// Without a history of releases, this is what a cache key looks like.
-		{name: "an anonymous holder pauses", workload: workload{ttl: 6 * s, renew: 2 * s, work: 5 * m}, harm: twoHolders, fault: pause, values: "constant", unseen: true},
-		{name: "a holder overruns after healthy holds", workload: workload{ttl: 10 * s, work: 6 * s, rest: 2 * s}, fault: working(func(*world, *simClient) {}), harm: twoHolders, history: m},
-		{name: "a holder overruns", workload: workload{ttl: 10 * s, work: 8 * s}, fault: working(func(*world, *simClient) {}), harm: twoHolders, values: "unique"},
+		{
+			name: "an anonymous holder pauses", workload: workload{ttl: 6 * s, renew: 2 * s, work: 5 * m},
+			harm: twoHolders, fault: pause, values: "constant", unseen: true,
+		},
+		{
+			name: "a holder overruns after healthy holds", workload: workload{ttl: 10 * s, work: 6 * s, rest: 2 * s},
+			fault: working(func(*world, *simClient) {}), harm: twoHolders, history: m,
+		},
+		{
+			name: "a holder overruns", workload: workload{ttl: 10 * s, work: 8 * s},
+			fault: working(func(*world, *simClient) {}), harm: twoHolders, values: "unique",
+		},
 		{name: "a majority restarts", workload: long, fault: working(func(w *world, _ *simClient) { w.restart(len(w.nodes)/2 + 1) }), harm: twoHolders},
-		{name: "a failover loses the lock", workload: long, nodes: []int{1}, fault: working(func(w *world, _ *simClient) { w.failOver(false) }), harm: twoHolders},
+		{
+			name: "a failover loses the lock", workload: long, nodes: []int{1},
+			fault: working(func(w *world, _ *simClient) { w.failOver(false) }), harm: twoHolders,
+		},
 		{name: "the lock is evicted", workload: long, fault: working(evict), harm: twoHolders},
 	}
 }
@@ -144,7 +165,8 @@ func score(t *testing.T, sc scenario, w *world, seed uint64) {
 			wrong = falseStatement(w, b, l)
 		}
 		if wrong != "" && ctx.Err() == nil {
-			t.Errorf("seed %d, at %v (fault at %v): %s\n%s; summary %v\n%v", seed, s.At.Sub(start), w.struck.Sub(start), wrong, words.StatusWord(status), summary.Head, s.Events[max(0, len(s.Events)-4):])
+			t.Errorf("seed %d, at %v (fault at %v): %s\n%s; summary %v\n%v", seed, s.At.Sub(start), w.struck.Sub(start),
+				wrong, words.StatusWord(status), summary.Head, s.Events[max(0, len(s.Events)-4):])
 			stop()
 		}
 	})

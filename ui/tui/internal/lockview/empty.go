@@ -42,7 +42,8 @@ func (v *View) emptyLines(sc *screen.Context, w, h int) []string {
 	case s.Passes == 0 && s.Percent > 0 && s.Keys == 0:
 		p.Text(sc.Strong, "Scanning for "+words.Names(s.Match)+": no match in the first "+words.Number(s.Percent)+"% of the keys.")
 	case s.Passes == 0 && len(s.Match) > 0:
-		p.Text(sc.Strong, "Scanning for locks: "+words.Plural(s.Keys, "key", "keys")+" found so far that "+words.Verb(s.Keys, "matches", "match")+" "+words.Names(s.Match)+".")
+		p.Text(sc.Strong, "Scanning for locks: "+words.Plural(s.Keys, "key", "keys")+" found so far that "+
+			words.Verb(s.Keys, "matches", "match")+" "+words.Names(s.Match)+".")
 		p.Text(sc.Dim, "Results appear once every node has been queried.")
 	default:
 		v.nothingFound(sc, p)
@@ -151,7 +152,8 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 	case t.Up() == 0:
 		p.Text(st, "No nodes are readable, so the state of all locks is unknown.")
 	default:
-		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+" readable (quorum "+words.Number(t.Quorum)+"), so the state of all locks is unknown.")
+		p.Text(st, words.Number(t.Up())+" of "+words.Plural(len(t.Nodes), "node", "nodes")+
+			" readable (quorum "+words.Number(t.Quorum)+"), so the state of all locks is unknown.")
 	}
 	p.Gap()
 	name := func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) }

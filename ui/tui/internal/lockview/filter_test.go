@@ -32,7 +32,8 @@ func TestFilterTerms(t *testing.T) {
 		"state:split": 1, "state:stuck": 1, "state:": 6, "!state:held !state:expired": 1, "state:expired": 1, "state:released": 0,
 		"flag:no-expiry": 1, "owner:cron": 1, "owner:worker-7F9C": 5, "node:n2": 4, "node:n2 orders": 2, "node:n9": 0,
 		"lib:redislock": 1, "library:redislock": 1, "library:dlock": 5, "!library:dlock": 1, "kind:fair": 1, "lib:fair": 0,
-		"is:problem": 2, "is:pr": 2, "is:nonsense|trouble": 2, "is:trouble": 2, "is:no-expiry": 1, "is:waiting": 1, "is:mine": 2, "!is:mine": 4, "is:tr": 2, "is:nonsense": 0, "is:": 6,
+		"is:problem": 2, "is:pr": 2, "is:nonsense|trouble": 2, "is:trouble": 2, "is:no-expiry": 1,
+		"is:waiting": 1, "is:mine": 2, "!is:mine": 4, "is:tr": 2, "is:nonsense": 0, "is:": 6,
 	} {
 		f := filter.Parse(text).OnHost("mybox.example.org")
 		if got := len(sortedRows(tuitest.Refs(locks...), f, ByTrouble, false)); got != want {
@@ -46,7 +47,8 @@ func TestFilterTerms(t *testing.T) {
 }
 
 func TestFilterAlternativesAndAnchors(t *testing.T) {
-	locks := append(filterLocks(), tuitest.LockOf("lock:backorders", "hhh", inspect.Held, time.Minute), tuitest.LockOf("lock:a|b^c$", "hhh", inspect.Held, time.Minute))
+	locks := append(filterLocks(), tuitest.LockOf("lock:backorders", "hhh", inspect.Held, time.Minute),
+		tuitest.LockOf("lock:a|b^c$", "hhh", inspect.Held, time.Minute))
 	for text, want := range map[string]int{
 		"search|maybe": 2, "search|": 1, "|search": 1, "!search|maybe": 6, "orders|search !us": 3, "orders:*|search": 3,
 		"state:split|expired": 2, "state:split|is:waiting": 2, "is:waiting|no-expiry": 2, "node:n9|n2 orders:": 2,

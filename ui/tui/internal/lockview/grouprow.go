@@ -49,8 +49,9 @@ func activityFact(sc *screen.Context, a *activity) words.Fact {
 
 func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 	st, _ := g.badge(sc)
+	possible := fn.OnlyIf(g.possible > 0, text.Count(g.possible)+" possible")
 	b := words.Brief{
-		Head: words.Fact{Label: "GROUP", Text: words.Join(", ", words.Plural(g.held, "lock", "locks")+" without a problem", fn.OnlyIf(g.possible > 0, text.Count(g.possible)+" possible"))},
+		Head: words.Fact{Label: "GROUP", Text: words.Join(", ", words.Plural(g.held, "lock", "locks")+" without a problem", possible)},
 		Do:   words.Fact{Kind: words.FactAction, Label: "action", Text: "Press enter to list them."},
 	}
 	if s := g.problem.Value; g.problem.Known {
@@ -60,12 +61,15 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 	if s := g.stats; s != nil && s.Holds() > 0 {
 		history = wording.GroupSummary(s) + fn.OnlyIf(s.Max > 0, ", longest "+text.Duration(s.Max))
 	}
-	b.Facts = []words.Fact{{Label: "history", Text: history}, activityFact(sc, &g.activity), {Label: "note", Text: "most holds shorter than a refresh are not counted"}}
+	b.Facts = []words.Fact{
+		{Label: "history", Text: history}, activityFact(sc, &g.activity), {Label: "note", Text: "most holds shorter than a refresh are not counted"},
+	}
 	if growth := g.activity.growth(); growth > 0 {
 		b.Facts = slices.Insert(b.Facts, 0, words.Fact{Label: "growth", Text: wording.Rate(growth) + " more locks are acquired than end"})
 	}
 	if s := g.stats; s != nil && s.Expired > 0 && s.Released == 0 && sc.Target().OnRedis() {
-		b.Facts = slices.Insert(b.Facts, 1, words.Fact{Label: "hint", Kind: words.FactAction, Text: "If they are not meant to expire, press o: a trace shows late releases."})
+		b.Facts = slices.Insert(b.Facts, 1,
+			words.Fact{Label: "hint", Kind: words.FactAction, Text: "If they are not meant to expire, press o: a trace shows late releases."})
 	}
 	return infoPanel{title: words.Prose(g.Pattern), remark: groupKeys(sc, g), chip: fn.If(g.problem.Known, st, sc.Strong), brief: b}
 }

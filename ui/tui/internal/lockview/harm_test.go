@@ -115,7 +115,9 @@ func TestThePanelOffersATraceAndAMuteWhereTheyHelp(t *testing.T) {
 	snap := tuitest.Incident()
 	sc := tuitest.ContextOf(&snap, 80, 24)
 	sc.CanSample = true
-	for l, want := range map[*inspect.Lock]string{overdue: "o: trace   I: mute   enter: details", endless: "enter: details", heldLock("quiet"): "enter: details"} {
+	for l, want := range map[*inspect.Lock]string{
+		overdue: "o: trace   I: mute   enter: details", endless: "enter: details", heldLock("quiet"): "enter: details",
+	} {
 		if got := string(panelOf(sc, l).remark); got != want {
 			t.Errorf("%s: %q, want %q", l.ID.Key, got, want)
 		}

@@ -147,7 +147,9 @@ func (v *View) lines(sc *screen.Context, w, h int) (title, remark text.Safe, con
 }
 
 // titlesFor is what stands in the border of a table with so many rows of all.
-func (v *View) titlesFor(sc *screen.Context, w int, scan inspect.Progress, rows int, all wording.Rows, position func(text.Safe) text.Safe) (title, remark text.Safe) {
+func (v *View) titlesFor(
+	sc *screen.Context, w int, scan inspect.Progress, rows int, all wording.Rows, position func(text.Safe) text.Safe,
+) (title, remark text.Safe) {
 	if !v.Filter.NamesState() {
 		all.Gone = 0 // they have no rows
 	}

@@ -68,7 +68,9 @@ func TestOwnersFitTheirCell(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := &inspect.Lock{State: rapid.SampledFrom([]inspect.State{inspect.Held, inspect.Split, inspect.Unknown}).Draw(rt, "state")}
 		for range rapid.IntRange(2, 12).Draw(rt, "owners") {
-			l.Owners = append(l.Owners, inspect.Owner{Token: tuitest.Hostile().Draw(rt, "token"), Name: tuitest.Hostile().Draw(rt, "name"), Votes: []string{"n1"}, Holds: l.State == inspect.Held})
+			l.Owners = append(l.Owners, inspect.Owner{
+				Token: tuitest.Hostile().Draw(rt, "token"), Name: tuitest.Hostile().Draw(rt, "name"), Votes: []string{"n1"}, Holds: l.State == inspect.Held,
+			})
 		}
 		w := rapid.IntRange(12, 80).Draw(rt, "w")
 		if got := fitOwners(k, l, w); text.Width(got) > w {
@@ -82,7 +84,12 @@ func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 	for _, severity := range []inspect.Severity{inspect.Medium, inspect.Low} {
 		for _, size := range [][2]int{{120, 36}, {100, 30}, {80, 24}, {60, 16}} {
 			l := tuitest.LockOf("k", "hhh", inspect.Held, 9*time.Second)
-			l.Findings = []inspect.Finding{{ID: "waiters", Severity: severity, Text: "40 clients wait.", Advice: "Check that its holder is making progress; if it always takes this long, the work under the lock is more than it can bear."}}
+			l.Findings = []inspect.Finding{
+				{
+					ID: "waiters", Severity: severity, Text: "40 clients wait.",
+					Advice: "Check that its holder is making progress; if it always takes this long, the work under the lock is more than it can bear.",
+				},
+			}
 			snap := tuitest.Incident()
 			snap.Locks = []*inspect.Lock{&l}
 			sc := tuitest.ContextOf(&snap, size[0], size[1])

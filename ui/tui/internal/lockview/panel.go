@@ -194,7 +194,8 @@ func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief
 	switch status := l.Status().Name; {
 	case l.Habits.Session: // its store has advice of its own, and may allow no release
 	case state == holder.Gone:
-		b.Do.Text, b.Do.Short = fn.If[text.Safe](sc.ReadOnly == "", "Press X to release the lock.", "Release the lock from a session that is not read-only."), ""
+		release := fn.If[text.Safe](sc.ReadOnly == "", "Press X to release the lock.", "Release the lock from a session that is not read-only.")
+		b.Do.Text, b.Do.Short = release, ""
 	case status == inspect.StatusLost, status == inspect.StatusTwoHolders: // progress does not make that holder safe
 	case status == inspect.StatusBlocking || l.LikelyAwaited() || l.Expiry.Never:
 		b.Do.Text, b.Do.Short = "Check that the holder is making progress; if not, stop it.", ""

@@ -198,9 +198,11 @@ func (sc *Context) addCounts(l *draw.Line) {
 	}
 	l.Add(sc.Plain, fn.OnlyIf(c.Muted > 0, "  "+text.Count(c.Muted)+" muted"))
 	longest := fn.OnlyIf(sc.Layout.Boxed && !c.WaitingSince.IsZero(), words.Steady(sc.Now.Sub(c.WaitingSince)))
-	waiting := fn.OnlyIf(c.Waiting > 0, Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+text.Count(c.Waiting)+" waiting"))
+	waiting := fn.OnlyIf(c.Waiting > 0,
+		Fitting(l.Room(), "   "+words.ClientsWait(c.Waiting, longest), "  "+words.ClientsWait(c.Waiting, ""), " "+text.Count(c.Waiting)+" waiting"))
 	if n := c.Likely(); n > 0 {
-		waiting += Fitting(l.Room()-text.Width(waiting), "   "+words.Plural(n, "lock", "locks")+" with likely waiters", "  "+text.Count(n)+" with likely waiters")
+		waiting += Fitting(l.Room()-text.Width(waiting), "   "+words.Plural(n, "lock", "locks")+" with likely waiters",
+			"  "+text.Count(n)+" with likely waiters")
 	}
 	for _, s := range calm {
 		if text.Width(s+waiting) > l.Room() {
@@ -381,7 +383,8 @@ func (sc *Context) CountsAndNodes() string {
 		for i := 0; i < len(t.Nodes) && len(t.Nodes) <= MaxStrip; i++ {
 			sc.addNode(right, &t.Nodes[i], 0)
 		}
-		up := words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) + fn.If(t.Unreadable() > 0, " readable", fn.OnlyIf(sc.Layout.Width >= UsualTable, " nodes")+" up")
+		up := words.Number(t.Up()) + "/" + words.Number(len(t.Nodes)) +
+			fn.If(t.Unreadable() > 0, " readable", fn.OnlyIf(sc.Layout.Width >= UsualTable, " nodes")+" up")
 		members, down, _ := words.Members(t)
 		if members != "" {
 			up = Fitting(sc.Layout.Width/2, members)
@@ -390,7 +393,8 @@ func (sc *Context) CountsAndNodes() string {
 	}
 	left := draw.NewLine(max(0, sc.Layout.Width-right.Used-1)).Add(sc.Plain, " ")
 	if sc.addNoQuorum(left) {
-		left.Add(sc.Plain, Fitting(left.Room(), ": "+words.Outage(sc.Target()), fn.OnlyIf(sc.Target().Up() > 0 && sc.Target().Unreadable() == 0, ": no lock can be acquired")))
+		left.Add(sc.Plain, Fitting(left.Room(), ": "+words.Outage(sc.Target()),
+			fn.OnlyIf(sc.Target().Up() > 0 && sc.Target().Unreadable() == 0, ": no lock can be acquired")))
 	} else {
 		sc.addCounts(left)
 	}

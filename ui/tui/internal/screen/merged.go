@@ -54,7 +54,9 @@ func MergedTable[V Mergeable, R any](sc *Context, m *MergedRows, rowOf func(v V,
 	own := fn.Map(m.Contexts, columns)
 	var out []draw.Column[RowRef]
 	for i, c := range own[0] {
-		merged := draw.Column[RowRef]{Title: c.Title, From: c.From, Hide: true, Most: c.Most, Least: c.Least, Flex: c.Flex, Align: c.Align, Before: c.Before, Pad: c.Pad}
+		merged := draw.Column[RowRef]{
+			Title: c.Title, From: c.From, Hide: true, Most: c.Most, Least: c.Least, Flex: c.Flex, Align: c.Align, Before: c.Before, Pad: c.Pad,
+		}
 		for _, of := range own {
 			merged.Hide, merged.Width = merged.Hide && of[i].Hide, max(merged.Width, of[i].Width)
 		}
