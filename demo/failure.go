@@ -27,7 +27,8 @@ type Failure struct {
 var Failures = []Failure{
 	{
 		Name: "failover", Title: "A failover results in two holders", play: playFailover,
-		Intro:  "Alice and Bob each sell one of 10 phones under a lock. Replication is asynchronous, so a failover can lose the lock. Redlock uses no replicas.",
+		Intro: "Alice and Bob each sell one of 10 phones under a lock. " +
+			"Replication is asynchronous, so a failover can lose the lock. Redlock uses no replicas.",
 		Broken: "primary and replica", Fixed: "Redlock on 5 independent nodes",
 	},
 	{

@@ -272,6 +272,7 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	s.await("c")
 	stock := s.readStock(c)
 	wrote, _ = s.sell(c)
-	s.step(c.name, storageLane, "Bob runs the script, which returns %d: released. Carol acquires the lock, reads stock=%d and writes %d.", deleted, stock, wrote)
+	s.step(c.name, storageLane, "Bob runs the script, which returns %d: released. Carol acquires the lock, reads stock=%d and writes %d.",
+		deleted, stock, wrote)
 	return s.conclude("A late release cannot delete another client's lock.")
 }

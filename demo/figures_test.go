@@ -62,7 +62,8 @@ func TestAStandstillIsTold(t *testing.T) {
 	inject(t, d, "pause", "n1", 0)
 	setMode(t, d, demo.Single)
 	m := until(t, d, "missed ticks", func(s demo.Status) bool { return s.Table[1].Ticks > 0 && s.Table[1].Standstill > 0 }).Table[1]
-	if m.Missed != m.Ticks || m.WaitP50 == 0 || m.WaitMax < m.Standstill || !strings.HasSuffix(m.Shortfall, "ticks missed") || m.Why != "its only node, n1, hung" {
+	if m.Missed != m.Ticks || m.WaitP50 == 0 || m.WaitMax < m.Standstill ||
+		!strings.HasSuffix(m.Shortfall, "ticks missed") || m.Why != "its only node, n1, hung" {
 		t.Errorf("%+v", m)
 	}
 	setMode(t, d, demo.Naive)

@@ -65,7 +65,10 @@ func TestMatrix(t *testing.T) {
 }
 
 func (c cell) run(t *testing.T) {
-	conf := demo.Config{Scenario: c.scenario.Name, Mode: c.mode, Faults: demo.FaultsNone, Nodes: 3, Workers: 3, Resources: min(c.scenario.Resources, 3), Seed: 1}
+	conf := demo.Config{
+		Scenario: c.scenario.Name, Mode: c.mode, Faults: demo.FaultsNone,
+		Nodes: 3, Workers: 3, Resources: min(c.scenario.Resources, 3), Seed: 1,
+	}
 	if info, _ := c.mode.Info(); c.fault.Name == "clock" || !info.Lock {
 		conf.Kind = lab.Embedded
 	}

@@ -122,7 +122,8 @@ func TestMissingProgramIsNamedAndTheModeGoesOn(t *testing.T) {
 	d := run(t, demo.Config{Mode: demo.None, Nodes: 1, Workers: 1})
 	since := d.Status().Since
 	for _, m := range []demo.Mode{demo.Etcd, demo.ZooKeeper} {
-		if err := d.SetMode(t.Context(), m); err == nil || !strings.Contains(err.Error(), "apt install "+string(m)) || !strings.Contains(err.Error(), "--"+string(m)) {
+		err := d.SetMode(t.Context(), m)
+		if err == nil || !strings.Contains(err.Error(), "apt install "+string(m)) || !strings.Contains(err.Error(), "--"+string(m)) {
 			t.Errorf("%s: %v", m, err)
 		}
 	}

@@ -202,5 +202,6 @@ func showSummary(s *stage) {
 	s.say("-----", "TTL: the time after which a lock expires. Alice did not renew hers, so the lock is free again.")
 	s.bobTakesOver()
 	s.holds("bob", fmt.Sprint("fencing token ", s.bob.token()))
-	s.end("bbbbb", "FENCING TOKEN: a number that increases with each holder. Once the database has seen token %d, it rejects writes with token %d.", s.bob.token(), hers)
+	s.end("bbbbb", "FENCING TOKEN: a number that increases with each holder. "+
+		"Once the database has seen token %d, it rejects writes with token %d.", s.bob.token(), hers)
 }

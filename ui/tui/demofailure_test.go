@@ -28,7 +28,10 @@ func (l *fakeLab) Reproduce(_ context.Context, name string, fixed bool) (demo.Tr
 		Steps: []demo.TraceStep{
 			{Text: "A acquires.", From: "alice", To: "Redis", Cells: cells{stored, cell(demo.LaneHolds, "token 1"), stock}},
 			{At: 2 * time.Millisecond, Text: "A is paused.", Cells: cells{stored, cell(demo.LanePaused, "paused"), stock}},
-			{At: 2 * time.Second, Text: "A writes.", From: "alice", To: "storage", Cells: cells{down, cell(demo.LaneHarm, "write 9"), cell(demo.LaneHarm, "9, not 8")}},
+			{
+				At: 2 * time.Second, Text: "A writes.", From: "alice", To: "storage",
+				Cells: cells{down, cell(demo.LaneHarm, "write 9"), cell(demo.LaneHarm, "9, not 8")},
+			},
 		},
 	}, l.note(fmt.Sprint(name, " ", fixed))
 }
@@ -84,7 +87,9 @@ func TestDemoFailureKeys(t *testing.T) {
 }
 
 func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
-	for keys, listed := range map[string]string{"": "change scenario", "a": "run again", "c": "A node's clock jumps", "c 2": "last step", "F": "heal all", "m": "redlock+fence"} {
+	for keys, listed := range map[string]string{
+		"": "change scenario", "a": "run again", "c": "A node's clock jumps", "c 2": "last step", "F": "heal all", "m": "redlock+fence",
+	} {
 		for _, closes := range []string{"?", "esc", "q"} {
 			s := newScreen(t, 80, 24, plain, Config{Lab: recordingLab{&fakeLab{status: demoWell()}}})
 			s.load(incident())

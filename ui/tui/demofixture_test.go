@@ -24,10 +24,13 @@ func allVote(v demo.Vote) map[string]demo.Vote {
 // demoWell is ten workers on six locks, of which worker-4 has the one that most wait for.
 func demoWell() demo.Status {
 	s := demo.Status{
-		Started: secondsAgo(24), Since: secondsAgo(24), Kind: lab.Process, TTL: 6 * time.Second, Scenario: demo.Scenarios[0], Mode: demo.Redlock, Store: "SQLite 3",
+		Started: secondsAgo(24), Since: secondsAgo(24), Kind: lab.Process, TTL: 6 * time.Second,
+		Scenario: demo.Scenarios[0], Mode: demo.Redlock, Store: "SQLite 3",
 		Locks: []string{"orders:settle:eu-west", "inventory:sku:55-0192", "billing:invoice:run", "search:reindex", mailLock, "cart:checkout:88120"},
 		Holds: map[string]demo.Hold{"inventory:sku:55-0192": {Votes: allVote(demo.VoteFree)}},
-		Table: []demo.ModeTally{{Scenario: "contention", Mode: demo.Redlock, Ran: 24 * time.Second, Operations: 31, Writes: 31, WaitP99: 1400 * time.Millisecond}},
+		Table: []demo.ModeTally{
+			{Scenario: "contention", Mode: demo.Redlock, Ran: 24 * time.Second, Operations: 31, Writes: 31, WaitP99: 1400 * time.Millisecond},
+		},
 	}
 	for i := range 5 {
 		s.Nodes = append(s.Nodes, lab.Status{Name: fmt.Sprint("n", i+1), State: lab.Up})
@@ -98,7 +101,10 @@ func demoWoken(fenced bool) demo.Status {
 	s.Workers[3].State, s.Faults, s.Table[0].Store.Lost = demo.Lost, nil, 1
 	if fenced {
 		s.Mode, late.Outcome.RefusedFor = demo.Fenced, next.Fence
-		s.Table = append(s.Table, demo.ModeTally{Scenario: "contention", Mode: demo.Fenced, Ran: 24 * time.Second, Operations: 12, Writes: 12, DoubleEntries: 1, Refused: 1, WaitP99: 1200 * time.Millisecond})
+		s.Table = append(s.Table, demo.ModeTally{
+			Scenario: "contention", Mode: demo.Fenced, Ran: 24 * time.Second,
+			Operations: 12, Writes: 12, DoubleEntries: 1, Refused: 1, WaitP99: 1200 * time.Millisecond,
+		})
 	} else {
 		next.Outcome = late.Outcome
 		next.Outcome.At = secondsAgo(1)

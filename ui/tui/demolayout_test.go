@@ -65,7 +65,11 @@ var (
 
 func newLayoutChecker(t *testing.T) *layoutChecker {
 	c := &layoutChecker{rand.New(rand.NewPCG(1, 2)), make(map[string]bool)}
-	for _, pattern := range []string{"*.go", "internal/demoview/*.go", "internal/helpview/*.go", "internal/screen/*.go", "../../demo/*.go", "../../demo/store/*.go", "../../inspect/judge/status.go", "../words/*.go", "../internal/wording/*.go", "../internal/lanes/*.go"} {
+	for _, pattern := range []string{
+		"*.go", "internal/demoview/*.go", "internal/helpview/*.go", "internal/screen/*.go",
+		"../../demo/*.go", "../../demo/store/*.go", "../../inspect/judge/status.go",
+		"../words/*.go", "../internal/wording/*.go", "../internal/lanes/*.go",
+	} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			source, err := os.ReadFile(file)
@@ -195,7 +199,11 @@ func TestDemoLayout(t *testing.T) {
 		for n, lesson := range []string{"causes overselling.", "exactly 100 phones were sold.", "fencing can.", "Nothing is oversold."} {
 			status, faults := demoSale(n+1), "injected faults: "+fn.If(n < 2, "none", "holder pauses crashes")
 			c.check(colouredDemo(t, status), strings.Join(results[:n+1], " "), lesson, faults, "n next sale")
-			for _, race := range []demo.Race{{}, {Late: "worker-10", Read: 70, Paused: true}, {Late: "worker-10", First: "worker-12", Read: 70, Paused: true, LateToken: 31, FirstToken: 32}} {
+			for _, race := range []demo.Race{
+				{},
+				{Late: "worker-10", Read: 70, Paused: true},
+				{Late: "worker-10", First: "worker-12", Read: 70, Paused: true, LateToken: 31, FirstToken: 32},
+			} {
 				status.Sale = demo.Sale{Number: 1, Phones: 100, Sold: 45, Stock: 55, Rejected: 1_234_567, Race: race}
 				status.Table[n].Sale = status.Sale
 				c.check(colouredDemo(t, status), strings.Join(results[:n], " ")+" 45 so far", faults, "1,234,567")

@@ -18,7 +18,9 @@ import (
 )
 
 func TestDemoStates(t *testing.T) {
-	for name, status := range map[string]demo.Status{"well": demoWell(), "node": demoKilled(1), "lost": demoKilled(3), "paused": demoPaused(), "fence": demoWoken(true)} {
+	for name, status := range map[string]demo.Status{
+		"well": demoWell(), "node": demoKilled(1), "lost": demoKilled(3), "paused": demoPaused(), "fence": demoWoken(true),
+	} {
 		for _, size := range [][2]int{{80, 24}, {120, 36}, {200, 50}} {
 			t.Run(fmt.Sprintf("%s-%dx%d", name, size[0], size[1]), func(t *testing.T) {
 				s, _ := demoScreen(t, size[0], size[1], status)

@@ -111,7 +111,10 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 				return exit.Usagef("--record requires the live view; omit --headless")
 			}
 			if tour {
-				for _, name := range []string{"scenario", "mode", "faults", "store", "etcd", "zookeeper", "nodes", "workers", "resources", "rate", "ttl", "quarantine", "shared-locker", "duration"} {
+				for _, name := range []string{
+					"scenario", "mode", "faults", "store", "etcd", "zookeeper",
+					"nodes", "workers", "resources", "rate", "ttl", "quarantine", "shared-locker", "duration",
+				} {
 					if changed(name) {
 						return exit.Usagef("--%s cannot be used with --tour", name)
 					}
@@ -179,9 +182,11 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers; varies by scenario")
 	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; varies by scenario")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
-	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind", "node `type`: embedded, redis-server or auto (uses redis-server if installed)")
+	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind",
+		"node `type`: embedded, redis-server or auto (uses redis-server if installed)")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
-	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: restarted nodes are excluded from the quorum for one TTL, and fencing tokens are seeded from the current time")
+	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: "+
+		"restarted nodes are excluded from the quorum for one TTL, and fencing tokens are seeded from the current time")
 	flags.BoolVar(&conf.SharedLocker, "shared-locker", false, "in the cost scenario: all workers use one locker, like the goroutines of one process")
 	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")

@@ -100,7 +100,10 @@ func noSample(kind lab.Kind) string {
 }
 
 // watchDemo shows servers that dlock has started itself: the nodes at urls, or those that inUse names.
-func watchDemo(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, urls []string, inUse livecmd.Servers, record cmdutil.RecordOptions, configure func(*tui.Config)) error {
+func watchDemo(
+	ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, urls []string, inUse livecmd.Servers,
+	record cmdutil.RecordOptions, configure func(*tui.Config),
+) error {
 	// They have nothing to do with the configured ones, so no credentials go
 	// there.
 	f.Settings.Access, f.Settings.Look.Match = settings.Access{Nodes: urls}, nil

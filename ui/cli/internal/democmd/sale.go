@@ -58,7 +58,8 @@ func (t results) writeSales(b *strings.Builder) {
 	for _, v := range verdicts {
 		fmt.Fprintf(b, "%s\n", wrapAt(v+" ("+strings.Join(modesOf[v], ", ")+")", 2))
 	}
-	fmt.Fprintf(b, "\n%s\n", wrapAt("A write is stale if the stock changed after the buyer read it. If the database accepts it, earlier sales are overwritten. "+
+	fmt.Fprintf(b, "\n%s\n", wrapAt("A write is stale if the stock changed after the buyer read it. "+
+		"If the database accepts it, earlier sales are overwritten. "+
 		"Each lock holder gets a higher fencing token, so a database that checks tokens can reject a former holder's write.", 0))
 }
 

@@ -81,7 +81,10 @@ func demoTour(ctx context.Context, f *cmdutil.Factory, conf demo.Config) (err er
 	var failed error
 	for i := range demo.Steps {
 		seen, err := tour.Do(ctx, i)
-		step := tourStepJSON{Step: seen.Step + 1, Of: seen.Of, Title: seen.Title, Text: seen.Text, Seen: append([]string{}, seen.Lines...), Error: cmdutil.ErrorText(err), Moments: tourMoments(seen)}
+		step := tourStepJSON{
+			Step: seen.Step + 1, Of: seen.Of, Title: seen.Title, Text: seen.Text,
+			Seen: append([]string{}, seen.Lines...), Error: cmdutil.ErrorText(err), Moments: tourMoments(seen),
+		}
 		steps = append(steps, step)
 		if f.Format == "text" {
 			if err := writeTourStep(f.Stdout, seen); err != nil {

@@ -52,8 +52,10 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 	releasing := a.Releases != nil && !slices.ContainsFunc(a.Releases, func(r demo.Request) bool { return r.Done > m.Acquisition.Shown })
 	timedOut := draw.NewLine(w).To(laneAt+cell(a.Timeout)).Add(sc.Frame, sc.Glyph.Vert).String()
 
-	command := draw.NewLine(w).Add(alice, " alice").Add(sc.Plain, ": SET "+words.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
-	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2, "real requests, with injected latency ", "real requests, injected latency ", "injected latency "))
+	key := words.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))
+	command := draw.NewLine(w).Add(alice, " alice").Add(sc.Plain, ": SET "+key+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
+	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2,
+		"real requests, with injected latency ", "real requests, injected latency ", "injected latency "))
 	limit := "timeout " + millis(a.Timeout)
 	axis := draw.NewLine(w).To(laneAt).Add(sc.Strong, "start").To(max(laneAt+6, laneAt+cell(a.Timeout)+1-text.Width(limit))).Add(sc.Strong, limit)
 	tab(tab(axis, replyAt).Add(sc.Strong, "REPLY"), replyAt+replyW).Add(sc.Strong, fn.OnlyIf(releasing, "RELEASE"))
@@ -109,7 +111,8 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 	if fill := cell(elapsed) - 3 - text.Width(label); fill >= 0 {
 		label = sc.Glyph.BottomLeft + text.Repeat(sc.Glyph.Dash, fill/2) + " " + label + " " + text.Repeat(sc.Glyph.Dash, fill-fill/2) + sc.Glyph.BottomRight
 	}
-	count := draw.NewLine(w).Add(sc.Plain, "votes ").Add(alice, text.Repeat(sc.Glyph.This, votes)).Add(sc.Plain, text.Repeat(sc.Glyph.Free, len(a.Requests)-votes))
+	count := draw.NewLine(w).Add(sc.Plain, "votes ")
+	count.Add(alice, text.Repeat(sc.Glyph.This, votes)).Add(sc.Plain, text.Repeat(sc.Glyph.Free, len(a.Requests)-votes))
 	count.Add(sc.Strong, " "+words.Number(votes)+" of "+words.Number(len(a.Requests))+fn.If(votes >= m.Need, ": quorum ", ", need "+words.Number(m.Need)+" "))
 	return append(out, draw.Ends(w, clock.Add(sc.Strong, label), count))
 }
@@ -121,7 +124,8 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	terms := [][2]text.Safe{
 		{"TTL", "time to live: how long each node keeps the key"},
 		{"elapsed", "time to reach quorum, which counts against the TTL"},
-		{"drift", words.Number(int(100*lockcore.DefaultDrift)) + "% of the TTL + " + millis(lockcore.DriftFloor) + ": a node's clock may run faster than Alice's"},
+		{"drift", words.Number(int(100*lockcore.DefaultDrift)) + "% of the TTL + " + millis(lockcore.DriftFloor) +
+			": a node's clock may run faster than Alice's"},
 	}
 	switch {
 	case a.Decided && a.Validity > 0:
@@ -191,5 +195,6 @@ func (v *SlowMotion) Render(sc *screen.Context) []string {
 		about = "Cannot record the attempt: " + words.Prose(v.err.Error())
 	}
 	h := sc.Layout.Body()
-	return sc.FramedIn(h, fn.If[text.Safe](v.Fail, "A failed attempt", "One acquisition")+" in slow motion", v.state(v.seen), v.render(sc, sc.Layout.Inner(), h-sc.Layout.Chrome(), about, v.seen, false))
+	title := fn.If[text.Safe](v.Fail, "A failed attempt", "One acquisition") + " in slow motion"
+	return sc.FramedIn(h, title, v.state(v.seen), v.render(sc, sc.Layout.Inner(), h-sc.Layout.Chrome(), about, v.seen, false))
 }

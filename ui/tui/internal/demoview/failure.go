@@ -77,7 +77,10 @@ func failureIndex(name string) int {
 func failureChoices() []choice {
 	out := make([]choice, len(demo.Failures))
 	for i, f := range demo.Failures {
-		out[i] = choice{key: string(words.Number(i + 1)), name: words.Prose(f.Title), does: words.Prose(f.Intro), action: Action{Failure: &FailureRun{Failure: f}}}
+		out[i] = choice{
+			key: string(words.Number(i + 1)), name: words.Prose(f.Title), does: words.Prose(f.Intro),
+			action: Action{Failure: &FailureRun{Failure: f}},
+		}
 	}
 	return out
 }

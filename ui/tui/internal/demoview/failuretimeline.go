@@ -90,7 +90,10 @@ func timelineLegend(sc *screen.Context, t demo.Trace) text.Safe {
 			return slices.ContainsFunc(step.Cells, func(c demo.TraceCell) bool { return c.State == state })
 		}), s)
 	}
-	return words.Join("  ", sign(demo.LaneHolds, sc.Glyph.Hold+" lock held (client's view)"), sign(demo.LanePaused, sc.Glyph.Stopped+" paused"), sign(demo.LaneHarm, sc.Glyph.Several+" unsafe or wrong"))
+	return words.Join("  ",
+		sign(demo.LaneHolds, sc.Glyph.Hold+" lock held (client's view)"),
+		sign(demo.LanePaused, sc.Glyph.Stopped+" paused"),
+		sign(demo.LaneHarm, sc.Glyph.Several+" unsafe or wrong"))
 }
 
 // arrowSpan is the index of the lowest lane that sends or receives a request.

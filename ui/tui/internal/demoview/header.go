@@ -52,7 +52,8 @@ func (m *moment) headline(sc *screen.Context) string {
 	if m.modeInfo.Service != "" {
 		on = " in " + words.Prose(m.modeInfo.Service)
 	}
-	left.Add(sc.Plain, screen.FirstWithin(left.Room()-right.Used-2, counts+on+fn.OnlyIf(m.modeInfo.Lock && m.Kind == lab.Embedded, " (embedded)"), counts+on, counts, ""))
+	embedded := fn.OnlyIf(m.modeInfo.Lock && m.Kind == lab.Embedded, " (embedded)")
+	left.Add(sc.Plain, screen.FirstWithin(left.Room()-right.Used-2, counts+on+embedded, counts+on, counts, ""))
 	return draw.Ends(w, left, right)
 }
 

@@ -52,13 +52,17 @@ func (m *moment) leaseRemark(sc *screen.Context, w int) text.Safe {
 	case m.Mode == demo.Naive:
 		return "the " + ttl + " TTL is not renewed"
 	}
-	return screen.FirstWithin(w, "a lock expires after "+ttl+", its time to live (TTL), unless the holder renews it", "a lock expires after "+ttl+" (TTL) unless renewed", "holders renew the TTL", "")
+	return screen.FirstWithin(w, "a lock expires after "+ttl+", its time to live (TTL), unless the holder renews it",
+		"a lock expires after "+ttl+" (TTL) unless renewed", "holders renew the TTL", "")
 }
 
 func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 	type column = draw.Column[lockRow]
 	// Widths go by all names, so that columns stand still.
-	name := column{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: fn.If(sc.Layout.Width < 80, 1, 2), Cell: func(l lockRow) (draw.Style, text.Safe) { return sc.Plain, words.Name(l.name) }}
+	name := column{
+		Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: fn.If(sc.Layout.Width < 80, 1, 2),
+		Cell: func(l lockRow) (draw.Style, text.Safe) { return sc.Plain, words.Name(l.name) },
+	}
 	workerW := draw.Widest(workerNames(m.Workers), 9, 12, func(name string) text.Safe { return m.workerLabel(sc, name) })
 	if !m.modeInfo.Locks() && m.Mode != "" {
 		how := fn.If[text.Safe](m.Mode == demo.Pessimistic && strings.HasPrefix(m.Store, "SQLite"), "one writer at a time", "Redis not used")
@@ -69,7 +73,8 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 					return sc.Dim, "none"
 				}
 				first := l.inside[0].Worker
-				return workerStyle(sc, first, sc.Strong), screen.FirstWithin(insideW, words.Join(" ", m.workerLetter(sc, first), someOf(visitors(l.inside), 1)), words.Plural(len(l.inside), "worker", "workers"))
+				named := words.Join(" ", m.workerLetter(sc, first), someOf(visitors(l.inside), 1))
+				return workerStyle(sc, first, sc.Strong), screen.FirstWithin(insideW, named, words.Plural(len(l.inside), "worker", "workers"))
 			}},
 			{From: 80, Width: text.Width(how), Pad: 2, Cell: func(lockRow) (draw.Style, text.Safe) { return sc.Dim, how }},
 		}
@@ -85,7 +90,10 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		m.addVotes(sc, ln, &l, nodes, apart)
 		tab(ln, 0) // the table pads a cell, but not one that overflows
 	}
-	lease := column{Title: "TTL", Width: fn.If(sc.Layout.Width >= 120, 17, 13), Pad: 2, Draw: func(ln *draw.Line, l lockRow, w int) { m.addLease(sc, ln, &l, w) }}
+	lease := column{
+		Title: "TTL", Width: fn.If(sc.Layout.Width >= 120, 17, 13), Pad: 2,
+		Draw: func(ln *draw.Line, l lockRow, w int) { m.addLease(sc, ln, &l, w) },
+	}
 	if sc.Layout.Width < 80 {
 		lease.Width, lease.Pad = 6, 1
 	}

@@ -216,7 +216,10 @@ func faultChoices(s *demo.Status) []choice {
 		if heals(f) {
 			continue
 		}
-		c := choice{key: f.Key, name: FaultName(f.Name), about: words.Prose(strings.ToUpper(string(targetWords[f.Target]))), does: words.Prose(f.Does), opens: f.Name}
+		c := choice{
+			key: f.Key, name: FaultName(f.Name), about: words.Prose(strings.ToUpper(string(targetWords[f.Target]))),
+			does: words.Prose(f.Does), opens: f.Name,
+		}
 		var on, waits []string
 		for _, a := range s.Faults {
 			switch {
@@ -276,7 +279,10 @@ var targetWords = map[demo.Target]text.Safe{demo.OnNode: "node", demo.OnWorker: 
 func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 	var out []choice
 	add := func(key string, target string, state text.Safe, on bool) {
-		c := choice{key: key, name: text.CleanMax(target, 40), state: state, on: on, does: words.Prose(f.Does), action: Action{Act: demo.Act{Fault: f.Name, Target: target}}}
+		c := choice{
+			key: key, name: text.CleanMax(target, 40), state: state, on: on, does: words.Prose(f.Does),
+			action: Action{Act: demo.Act{Fault: f.Name, Target: target}},
+		}
 		if on {
 			h, _ := demo.FindFault(f.HealedBy)
 			if f.Target == demo.OnWorker {
@@ -375,7 +381,10 @@ const commonModes, commonScenarios = 6, 3
 func modeChoices(s *demo.Status) []choice {
 	out := make([]choice, 0, len(demo.Modes))
 	for i, m := range demo.Modes {
-		c := choice{key: string(modeKey(m.Mode)), name: words.Prose(string(m.Mode)), does: words.Prose(m.Does), on: m.Mode == s.Mode, action: Action{Mode: m.Mode}}
+		c := choice{
+			key: string(modeKey(m.Mode)), name: words.Prose(string(m.Mode)), does: words.Prose(m.Does),
+			on: m.Mode == s.Mode, action: Action{Mode: m.Mode},
+		}
 		_, ran := resultOfMode(s, m.Mode)
 		c.rare = i >= commonModes && !ran && !c.on
 		if !slices.Contains(s.Scenario.Modes, m.Mode) {
@@ -438,7 +447,8 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 	for i := from; i < to; i++ {
 		c, st := &choices[i], fn.If(choices[i].why == "", sc.Plain, sc.Dim)
 		ln := sc.NewRow(w, i == m.list.Cursor, fn.If(c.on && c.state == "", sc.Glyph.This, " ")).Add(sc.Plain, " ")
-		ln.Add(sc.Key, text.Fit(words.Prose(c.key), 3)).Add(st, sc.FitMiddle(c.name, nameW)+"  ").Add(sc.Dim, fn.OnlyIf(aboutW > 0, text.Fit(c.about, aboutW)+"  "))
+		ln.Add(sc.Key, text.Fit(words.Prose(c.key), 3)).Add(st, sc.FitMiddle(c.name, nameW)+"  ")
+		ln.Add(sc.Dim, fn.OnlyIf(aboutW > 0, text.Fit(c.about, aboutW)+"  "))
 		switch t, ran := resultOfMode(status, c.action.Mode); {
 		case ran && figures != nil:
 			figures.Row(ln, &t)
@@ -519,7 +529,8 @@ func (m *Menu) hints(sc *screen.Context, choices []choice) []screen.Hint {
 	case MenuFaults:
 		for _, f := range demo.Faults {
 			if heals(f) {
-				out = append(out, screen.Hint{Key: words.Prose(f.Key), Word: FaultName(f.Name) + fn.OnlyIf(f.Target == demo.OnWorker, " worker") + fn.OnlyIf(f.Name == "heal", " node"), Weight: 2})
+				word := FaultName(f.Name) + fn.OnlyIf(f.Target == demo.OnWorker, " worker") + fn.OnlyIf(f.Name == "heal", " node")
+				out = append(out, screen.Hint{Key: words.Prose(f.Key), Word: word, Weight: 2})
 			}
 		}
 	default:

@@ -172,8 +172,10 @@ func (m *moment) twoInside() news {
 		why := fn.If(m.modeInfo.Locks(), old+" was unaware that it had lost the lock", "there is no lock")
 		n := happened(old+" and "+next+" were both in the critical section of "+lock+": "+why+".", m.betterMode()...)
 		if m.leased() && standsStill(l.inside[0]) {
-			n.afterwards = old + " was paused longer than the TTL of " + lock + ", and another worker acquired the lock: two holders. A lock alone cannot prevent this."
-			n.text = old + " paused while holding " + lock + ". Its lock expired and " + next + " acquired it: two holders. " + old + " will write when it resumes."
+			n.afterwards = old + " was paused longer than the TTL of " + lock + ", and another worker acquired the lock: two holders. " +
+				"A lock alone cannot prevent this."
+			n.text = old + " paused while holding " + lock + ". Its lock expired and " + next + " acquired it: two holders. " +
+				old + " will write when it resumes."
 		}
 		return n
 	}
@@ -204,7 +206,8 @@ func (m *moment) quorumLost() news {
 	}
 	then := text.Safe("")
 	if m.Mode == demo.Advisory {
-		then = fn.If[text.Safe](m.missing[0].State == lab.Down, " Its locks are lost; each holder detects this at its next query.", " Holders keep their locks while they stay connected.")
+		then = fn.If[text.Safe](m.missing[0].State == lab.Down,
+			" Its locks are lost; each holder detects this at its next query.", " Holders keep their locks while they stay connected.")
 		return news{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
 	if slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" }) && m.queues() {
@@ -246,24 +249,35 @@ func (m *moment) holderHalted() (n news) {
 			finishedAlone := !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To))
 			switch {
 			case standsStill(x):
-				then := fn.If[text.Safe](l.Holder == x.Worker, " It cannot renew the lock, so the TTL counts down.", " Its lock has expired, but it will write when it resumes.")
+				then := fn.If[text.Safe](l.Holder == x.Worker,
+					" It cannot renew the lock, so the TTL counts down.", " Its lock has expired, but it will write when it resumes.")
 				if m.Mode == demo.Advisory {
 					then = fn.OnlyIf(l.Holder == x.Worker, " Its connection stays open, so it keeps the lock until it resumes.")
 				}
-				return news{text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then), tips: []tip{{"H", "to resume it and heal all faults"}}}
+				return news{
+					text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then),
+					tips: []tip{{"H", "to resume it and heal all faults"}},
+				}
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
-				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + ". Its connection closed, and PostgreSQL released the lock immediately."}
+				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + ". " +
+					"Its connection closed, and PostgreSQL released the lock immediately."}
 			case x.Died && last && l.Holder == x.Worker:
 				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + " and cannot release the lock. It is freed when its TTL expires."}
 			case resumedAfterExpiry && finishedAlone:
-				n = news{text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " + lock + ", so no update is lost.", tips: []tip{{pauseKeys, "to pause another holder"}}}
+				n = news{
+					text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " + lock + ", so no update is lost.",
+					tips: []tip{{pauseKeys, "to pause another holder"}},
+				}
 			}
 		}
 	}
 	for _, f := range m.Faults {
 		if f.Pending {
 			who := fn.If(f.Target == demo.Holder, "The next worker", words.Name(f.Target))
-			return news{text: who + fn.If[text.Safe](f.Name == "crash", " will crash", " will be paused") + " as soon as it enters the critical section.", tips: []tip{healAll}}
+			return news{
+				text: who + fn.If[text.Safe](f.Name == "crash", " will crash", " will be paused") + " as soon as it enters the critical section.",
+				tips: []tip{healAll},
+			}
 		}
 	}
 	return n
@@ -282,7 +296,10 @@ func (m *moment) locksLost() news {
 			return news{text: words.Name(e.Target) + " was evicted. Its holder is not notified."}
 		case "failover":
 			lost := m.Events[max(0, i-1)]
-			return news{text: words.Prose("Failover: " + fn.If(lost.Fault == e.Fault && lost.Target != "", lost.Text, "the replica was promoted") + "."), tips: []tip{twoHolders, healAll}}
+			return news{
+				text: words.Prose("Failover: " + fn.If(lost.Fault == e.Fault && lost.Target != "", lost.Text, "the replica was promoted") + "."),
+				tips: []tip{twoHolders, healAll},
+			}
 		}
 	}
 	return news{}
@@ -293,7 +310,10 @@ func (m *moment) nodeMissing() news {
 		return news{}
 	}
 	if len(m.missing) > len(m.voters)-m.up() {
-		return news{text: m.missingText() + ". A member partitioned only from the workers still votes, and the workers switch to another member.", tips: []tip{m.bringBack(), healAll}}
+		return news{
+			text: m.missingText() + ". A member partitioned only from the workers still votes, and the workers switch to another member.",
+			tips: []tip{m.bringBack(), healAll},
+		}
 	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
@@ -302,7 +322,8 @@ func (m *moment) nodeMissing() news {
 		tips = append(tips, splitVote)
 	}
 	return news{
-		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) + ", so the workers can still acquire locks." +
+		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) +
+			", so the workers can still acquire locks." +
 			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
 		tips: tips,
 	}
@@ -315,10 +336,15 @@ func (m *moment) nodeDegraded() news {
 		switch {
 		case !slices.ContainsFunc(m.voters, func(n lab.Status) bool { return n.Name == f.Target }):
 		case f.Name == "slow":
-			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".", "A lock needs "+words.Number(m.quorum())+" votes.")
-			return news{text: node + "'s replies are delayed by " + by + ". " + then + fn.OnlyIf(m.modeInfo.Lock && m.queues(), " A reply after the timeout is not a vote."), tips: []tip{healAll}}
+			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".",
+				"A lock needs "+words.Number(m.quorum())+" votes.")
+			then += fn.OnlyIf(m.modeInfo.Lock && m.queues(), " A reply after the timeout is not a vote.")
+			return news{text: node + "'s replies are delayed by " + by + ". " + then, tips: []tip{healAll}}
 		case f.Name == "clock":
-			return news{text: node + "'s clock has jumped by " + by + ". Its existing keys will expire at the wrong time.", tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll}}
+			return news{
+				text: node + "'s clock has jumped by " + by + ". Its existing keys will expire at the wrong time.",
+				tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll},
+			}
 		}
 	}
 	return news{}
@@ -335,7 +361,12 @@ func (m *moment) contention(stay string) news {
 		return n
 	}
 	l := slices.MinFunc(m.locks, func(a, b lockRow) int {
-		return cmp.Or(fn.TrueFirst(a.Holder != "", b.Holder != ""), fn.TrueFirst(len(a.waiting) > 0, len(b.waiting) > 0), fn.TrueFirst(a.name == stay, b.name == stay), len(b.waiting)-len(a.waiting))
+		return cmp.Or(
+			fn.TrueFirst(a.Holder != "", b.Holder != ""),
+			fn.TrueFirst(len(a.waiting) > 0, len(b.waiting) > 0),
+			fn.TrueFirst(a.name == stay, b.name == stay),
+			len(b.waiting)-len(a.waiting),
+		)
 	})
 	if l.Holder == "" {
 		return n
@@ -344,7 +375,8 @@ func (m *moment) contention(stay string) news {
 	if len(l.waiting) == 0 {
 		n.text += "Other workers must wait: only one at a time can be in the critical section."
 	} else {
-		n.text += someOf(workerNames(l.waiting), 3) + fn.If[text.Safe](len(l.waiting) == 1, " is", " are") + " waiting: only one worker at a time can be in the critical section."
+		n.text += someOf(workerNames(l.waiting), 3) + fn.If[text.Safe](len(l.waiting) == 1, " is", " are") +
+			" waiting: only one worker at a time can be in the critical section."
 	}
 	return n
 }

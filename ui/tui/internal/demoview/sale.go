@@ -145,7 +145,8 @@ func (m *moment) racePanel(sc *screen.Context) panel {
 	p := panel{title: "Race condition", rank: 3, least: height, want: height}
 	if r.Late == "" {
 		p.draw = func(int) ([]string, text.Safe) {
-			return draw.Hanging(draw.NewLine(w).To(1), 1, sc.Dim, "None"+fn.OnlyIf(m.Sale.SoldOut.IsZero(), " so far")+": no buyer has overwritten another buyer's order."), ""
+			none := "None" + fn.OnlyIf(m.Sale.SoldOut.IsZero(), " so far")
+			return draw.Hanging(draw.NewLine(w).To(1), 1, sc.Dim, none+": no buyer has overwritten another buyer's order."), ""
 		}
 		return p
 	}
@@ -168,7 +169,8 @@ func (m *moment) racePanel(sc *screen.Context) panel {
 	if r.First != "" {
 		first = lane(r.First).To(fn.If(r.Paused, x[1], x[0])).Add(sc.Plain, read+fn.OnlyIf(r.Paused, ", "))
 		first.Add(sc.Dim, fn.OnlyIf(!r.Paused, " "+text.Repeat(sc.Glyph.Dash, max(0, x[1]-first.Used-2))+" ")).Add(sc.Plain, wrote+token(r.FirstToken))
-		tab(db, x[1]+fn.If(r.Paused, text.Width(read)+2, 0)).Add(sc.Plain, "stock "+words.Number(r.Read-1)+fn.OnlyIf(now < r.Read-1, " "+sc.Glyph.Arrow+" "+words.Number(now)))
+		fellTo := fn.OnlyIf(now < r.Read-1, " "+sc.Glyph.Arrow+" "+words.Number(now))
+		tab(db, x[1]+fn.If(r.Paused, text.Width(read)+2, 0)).Add(sc.Plain, "stock "+words.Number(r.Read-1)+fellTo)
 	}
 	if done {
 		late.Add(sc.Plain, wrote+" ")
@@ -189,7 +191,9 @@ func (m *moment) racePanel(sc *screen.Context) panel {
 func saleColumns(sc *screen.Context) []draw.Column[*demo.ModeTally] {
 	type tally = *demo.ModeTally
 	return []draw.Column[tally]{
-		{Title: "FAULTS", Before: 1, Width: 6, Pad: 1, Cell: func(t tally) (draw.Style, text.Safe) { return sc.CellOr("no", t.Weather != "", sc.Plain, "yes") }},
+		{Title: "FAULTS", Before: 1, Width: 6, Pad: 1, Cell: func(t tally) (draw.Style, text.Safe) {
+			return sc.CellOr("no", t.Weather != "", sc.Plain, "yes")
+		}},
 		{Title: "SOLD", Width: 4, Align: draw.Right, Cell: func(t tally) (draw.Style, text.Safe) { return sc.Plain, words.Number(t.Sale.Sold) }},
 		{Title: "VERDICT", Before: 2, Align: draw.Rest, Draw: func(ln *draw.Line, t tally, _ int) {
 			st, word, why := promise(sc, t)
@@ -223,16 +227,21 @@ func (m *moment) saleNews() news {
 			fn.OnlyIf(m.modeInfo.Locks() && !s.SoldOut.IsZero(), " The lock admits one buyer at a time, so exactly "+words.Number(s.Sold)+" phones were sold.")
 	case r.Paused && !r.Accepted && !r.Rejected:
 		n.text = late + " read a stock of " + read + " and is paused, as in a long GC pause." +
-			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers are waiting for its lock."), " It no longer holds the lock, and other buyers continue.")
+			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers are waiting for its lock."),
+				" It no longer holds the lock, and other buyers continue.")
 	case r.Rejected && !m.modeInfo.Fenced:
-		n.text = "Two buyers read a stock of " + read + ". The row's version had changed when " + late + " wrote, so the database rejected that stale write and " + late + " read the stock again."
+		n.text = "Two buyers read a stock of " + read + ". The row's version had changed when " + late + " wrote, " +
+			"so the database rejected that stale write and " + late + " read the stock again."
 	case r.Rejected:
-		n.text = late + lost + " during a pause, and the stock it read (" + read + ") was stale. Each holder gets a higher fencing token, and the database had seen one above " +
+		n.text = late + lost + " during a pause, and the stock it read (" + read + ") was stale. " +
+			"Each holder gets a higher fencing token, and the database had seen one above " +
 			words.Number(r.LateToken) + ", so it rejected the write. Nothing is oversold."
 	case r.First == "":
-		n.text = late + " was paused, and no other phone was sold in the meantime." + fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. All other buyers were blocked.")
+		n.text = late + " was paused, and no other phone was sold in the meantime." +
+			fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. All other buyers were blocked.")
 	case r.Paused && m.modeInfo.Locks():
-		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. Then " + late + " wrote the stale value " + wrote +
+		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. " +
+			"Then " + late + " wrote the stale value " + wrote +
 			", overwriting those sales. A lock alone cannot prevent this; fencing can."
 	default:
 		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") + first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +

@@ -51,7 +51,8 @@ func (m *moment) saleTips() []tip {
 	}
 	other := slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool { return x.Mode.Base() == m.Mode && x.Fenced != m.modeInfo.Fenced })
 	if other >= 0 {
-		return append([]tip{{modeKeys(demo.Modes[other].Mode), "to rerun the sale " + fn.If[text.Safe](m.modeInfo.Fenced, "without", "with") + " fencing tokens"}}, tips...)
+		does := "to rerun the sale " + fn.If[text.Safe](m.modeInfo.Fenced, "without", "with") + " fencing tokens"
+		return append([]tip{{modeKeys(demo.Modes[other].Mode), does}}, tips...)
 	}
 	return tips
 }
@@ -79,5 +80,8 @@ func (m *moment) salesPanel(sc *screen.Context) panel {
 		}
 	}
 	lines := []string{title.String(), result.String()}
-	return panel{title: "Results: phones sold", rank: 2, least: len(lines), want: len(lines), draw: func(int) ([]string, text.Safe) { return lines, "worst sale of each" }}
+	return panel{
+		title: "Results: phones sold", rank: 2, least: len(lines), want: len(lines),
+		draw: func(int) ([]string, text.Safe) { return lines, "worst sale of each" },
+	}
 }

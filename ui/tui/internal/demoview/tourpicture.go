@@ -70,7 +70,10 @@ func tourNode(sc *screen.Context, w, h int, v demo.NodeVote, full time.Duration)
 	case w < narrowest:
 		return []string{draw.NewLine(w).Add(sc.Strong, name+" ").Add(st, word).String(), draw.NewLine(w).Add(sc.Plain, left).String()}
 	case h >= roomyHeight && w > narrowest:
-		return sc.Pane(w-1, 8, name, "", []string{line().String(), line().Add(st, glyph+" "+word).String(), line().String(), line().Add(sc.Plain, left).String(), bar(line(), w-5)})
+		return sc.Pane(w-1, 8, name, "", []string{
+			line().String(), line().Add(st, glyph+" "+word).String(),
+			line().String(), line().Add(sc.Plain, left).String(), bar(line(), w-5),
+		})
 	default:
 		return []string{
 			draw.NewLine(w).Add(sc.Strong, name+" ").Add(st, glyph+" "+word).String(),
