@@ -146,6 +146,8 @@ func TestDemoOfAService(t *testing.T) {
 func TestDemoKeys(t *testing.T) {
 	for _, c := range []struct{ keys, shows, hides string }{
 		{"down down", "> inventory", "> orders"},
+		{"down", "orders:settle:eu-west (last 20s)", "Critical sections"},
+		{"down down up up", "Critical sections", "> orders"},
 		{"/ m a i l enter", "filter: mail", "billing"},
 		{"/ m a i l enter esc", "billing", "filter:"},
 		{"/ F k 1 enter", "No locks match the filter", "kill n1"},

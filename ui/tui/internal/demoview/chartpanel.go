@@ -20,8 +20,8 @@ const chartLabelWidth = 23
 func (m *moment) chartPanel(sc *screen.Context, locks []lockRow, cursor int) panel {
 	options := lanes.Options{Width: sc.Layout.Inner() - 2, ASCII: sc.ASCII, LabelWidth: chartLabelWidth, Span: m.chartSpan()}
 	last := " (last " + words.Number(int(options.Span/time.Second)) + "s)"
-	// The axis, two more rows, the nodes and two lines of legend. A tall screen has a second row for each lock.
 	n := len(locks)
+	// roomy adds the axis, the nodes, two lines of legend and two second rows, or on a tall screen one for each lock.
 	p := panel{rank: 2, least: n, roomy: n + 4 + fn.If(sc.Layout.Height >= 44, max(2, n), 2)}
 	if cursor < 0 && n > 1 {
 		picture := lanes.Overview(m.charts(sc, locks), options)

@@ -70,13 +70,17 @@ func (v *View) rows() ([]lockRow, []demo.Worker) {
 	return locks, workers
 }
 
-// Navigate moves the cursor; the first step only shows it.
+// Navigate moves the cursor. The first step only shows it, and a step up from the first row
+// hides it, which brings back the lanes of all locks.
 func (v *View) Navigate(m draw.Move) {
 	v.rows()
+	before, _ := v.Selected()
 	if v.Moved || m != draw.Down {
 		v.List.Navigate(m)
 	}
-	v.Moved = true
+	after, _ := v.Selected()
+	leftTheTop := v.Moved && m == draw.Up && after == before
+	v.Moved = !leftTheTop
 }
 
 // ToggleWorkers switches between a row per lock and a row per worker.
