@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/demo"
 	"dlock/ui/internal/lanes"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -28,7 +29,7 @@ func (m *moment) chartPanel(sc *screen.Context, locks []lockRow, cursor int) pan
 		// Among boxes a line is kept free, so that a second row moves nothing below.
 		p.title, p.want = "Critical sections"+last, max(len(picture.Rows), fn.If(sc.Layout.Boxed, n+2, 0))
 		p.draw = func(h int) ([]string, text.Safe) {
-			return chartLines(sc, p.title, picture, overviewRows(picture.Rows, h, h >= 2*n+4), h)
+			return m.chartLines(sc, p.title, picture, overviewRows(picture.Rows, h, h >= 2*n+4), h)
 		}
 		return p
 	}
@@ -45,7 +46,7 @@ func (m *moment) chartPanel(sc *screen.Context, locks []lockRow, cursor int) pan
 				break
 			}
 		}
-		return chartLines(sc, p.title, picture, fn.Map(picture.Rows, func(r lanes.Row) lanes.Line { return r.Line }), h)
+		return m.chartLines(sc, p.title, picture, fn.Map(picture.Rows, func(r lanes.Row) lanes.Line { return r.Line }), h)
 	}
 	return p
 }
@@ -81,14 +82,17 @@ func overviewRows(rows []lanes.Row, h int, spaced bool) (out []lanes.Line) {
 
 // chartLines puts the axis above the rows and the legend below them, as far as h lines go.
 // If the legend does not fit there, its start is the remark beside the title.
-func chartLines(sc *screen.Context, title text.Safe, picture lanes.Picture, rows []lanes.Line, h int) (out []string, remark text.Safe) {
+func (m *moment) chartLines(sc *screen.Context, title text.Safe, picture lanes.Picture, rows []lanes.Line, h int) (out []string, remark text.Safe) {
 	w := sc.Layout.Inner()
 	if len(rows) < h {
 		rows = slices.Insert(rows, 0, picture.Axis)
 	}
-	if legend := picture.Legend(w - 2); len(rows)+len(legend) <= h {
+	legend, beside := picture.Legend(w-2), picture.Legend(sc.Layout.Width-text.Width(title)-10)
+	switch {
+	case !m.modeInfo.Locks() && m.Mode != demo.Pessimistic: // the legend would say that a lock was acquired
+	case len(rows)+len(legend) <= h:
 		rows = slices.Concat(rows, make([]lanes.Line, h-len(rows)-len(legend)), legend)
-	} else if beside := picture.Legend(sc.Layout.Width - text.Width(title) - 10); len(beside) > 0 {
+	case len(beside) > 0:
 		remark = beside[0].Text()
 	}
 	for _, l := range rows[:min(h, len(rows))] {
