@@ -45,6 +45,13 @@ func (c *Chart) addOutagesOf(n inspect.NodeStatus, events []inspect.Event) {
 	}
 }
 
+// dropMinorityHolds removes the holds within a time without a quorum. A trace of one node takes each failed attempt for one.
+func (c *Chart) dropMinorityHolds() {
+	c.Holds = slices.DeleteFunc(c.Holds, func(h Hold) bool {
+		return !h.StartUnseen && slices.ContainsFunc(c.NoQuorum, func(p Period) bool { return h.From.After(p.From) && h.end(c.Now).Before(p.end(c.Now)) })
+	})
+}
+
 // whileMoreThan returns the periods with more than n outages at once.
 func whileMoreThan(n int, outages []Outage, now time.Time) (periods []Period) {
 	type change struct {

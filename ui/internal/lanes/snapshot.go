@@ -21,10 +21,12 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 	c := Chart{Name: text.Clean(l.ID.Key), Now: now, MinSpan: max(minSpan, minPolls*s.Interval), PollInterval: max(s.Interval, s.Scan.Misses)}
 	past := readEvents(eventsOf(s, l), l, s.Groups.Of(l.ID.Key), now)
 	c.Busy = past.busy
-	c.addTraced(past.holds, stillTrue(l, past.holds, s.At.Add(-2*s.Interval)))
+	c.addTraced(past.holds, stillTrue(l, past.holds, s.At.Add(-s.Interval/4)))
 	if l.Hot() && l.Traced != nil { // its holds would all share a few cells
 		c.MinSpan = minPolls * s.Interval / 2
 	}
+	blind := c.addOutages(s, l)
+	c.dropMinorityHolds()
 	c.endStaleHolds(l)
 	if !l.Shared {
 		c.endAtNext()
@@ -32,7 +34,6 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 	c.addVerdict(l)
 	c.addPossibleOverlaps(past.retaken)
 	c.addWaiters(l, s.At)
-	blind := c.addOutages(s, l)
 
 	// A scan finds a lock some time after it was acquired, and old events are dropped, so nothing is known before the first evidence.
 	first := earlier(s.At, past.first)
@@ -76,7 +77,8 @@ func stillTrue(l *inspect.Lock, polled []sighting, before time.Time) *inspect.Tr
 			sameToken := p.tokenHash == h.TokenHash || p.tokenHash == "" || h.TokenHash == ""
 			return sameToken && (p.To.IsZero() || p.To.After(h.Start))
 		})
-		if h.Ending == trace.StillHeld && h.Start.Before(before) && !seen {
+		stored := !h.Constant && slices.ContainsFunc(l.Holders(), func(o inspect.Owner) bool { return trace.TokenHash(o.Token) == h.TokenHash })
+		if h.Ending == trace.StillHeld && h.Start.Before(before) && !seen && !stored {
 			h.Ending, h.End = trace.Unknown, h.Start
 		}
 	}

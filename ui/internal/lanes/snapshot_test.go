@@ -55,8 +55,11 @@ func TestChartsOfSnapshots(t *testing.T) {
 		"lost-without-a-quorum": func() (*inspect.Snapshot, *inspect.Lock) {
 			lost := event(10, released, "a", inspect.CauseLost)
 			lost.Reason.Unseen = 20 * time.Second
-			return polled(3, "b", event(55, taken, "a", 0), nodeEvent(45, inspect.NodeFell, "n3"), nodeEvent(30, inspect.NodeFell, "n2"),
+			s, l := polled(3, "b", event(55, taken, "a", 0), nodeEvent(45, inspect.NodeFell, "n3"), nodeEvent(30, inspect.NodeFell, "n2"),
 				nodeEvent(10, inspect.NodeWentUp, "n2"), nodeEvent(10, inspect.NodeWentUp, "n3"), lost, event(8, taken, "b", inspect.CauseAfterLoss))
+			attempt := inspect.TracedHold{Addr: "10.0.0.1:1", TokenHash: "x", Start: ago(20), End: ago(19.9), StartSeen: true, Ending: trace.Released}
+			l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{attempt}}
+			return s, l
 		},
 		"server-down": func() (*inspect.Snapshot, *inspect.Lock) {
 			s, l := polled(1, "", event(25, taken, "a", 0), nodeEvent(12, inspect.NodeFell, "n1"))
