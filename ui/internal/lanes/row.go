@@ -97,8 +97,11 @@ func (r *row) looksFree() bool {
 // line is the label in a number of columns, and the cells.
 func (r *row) line(labelWidth int, ascii bool) (l Line) {
 	if labelWidth > 0 {
-		fitter := text.Fitter{ASCII: ascii}
-		l = l.add(Span{Text: fitter.FitMiddle(r.label, labelWidth-1) + " ", Tone: r.labelTone})
+		label, padding := text.Fitter{ASCII: ascii}.TruncateMiddle(r.label, labelWidth-1), r.labelTone
+		if padding == Alarm { // it has a background
+			padding = Plain
+		}
+		l = l.add(Span{Text: label, Tone: r.labelTone}).add(Span{Text: text.Repeat(" ", labelWidth-text.Width(label)), Tone: padding})
 	}
 	for _, c := range r.cells {
 		if c.text == "" {

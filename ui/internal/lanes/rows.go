@@ -18,6 +18,11 @@ func (c *Chart) overlapRow(w window) *row {
 	r := labelledRow(w, "two holders?", Warning)
 	if r.paintOverlaps(c.overlaps()) {
 		r.label, r.labelTone = "two holders", Alarm
+		for i, one := range r.cells {
+			if one.tone == Warning { // it must differ from the confirmed ones without colour
+				r.write(i, "?", Warning)
+			}
+		}
 	}
 	return r
 }
