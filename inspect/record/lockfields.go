@@ -145,12 +145,13 @@ var (
 	asMicros = via(asInt64, time.Duration.Microseconds, func(n int64) time.Duration { return time.Duration(n) * time.Microsecond })
 	asBit    = via(asInt64, bit, func(n int64) bool { return n != 0 })
 	// asStats writes zeros for nil.
-	asStats = via(statsFields.optional(), func(st *inspect.Stats) *inspect.Stats { return cmp.Or(st, &statsFields.zero) }, func(st *inspect.Stats) *inspect.Stats {
-		if st == nil || *st == statsFields.zero {
-			return nil
-		}
-		return st
-	})
+	asStats = via(statsFields.optional(), func(st *inspect.Stats) *inspect.Stats { return cmp.Or(st, &statsFields.zero) },
+		func(st *inspect.Stats) *inspect.Stats {
+			if st == nil || *st == statsFields.zero {
+				return nil
+			}
+			return st
+		})
 	asMaybeDuration = asMaybe(asDuration)
 	asTexts         = asList(asText)
 	asWords         = asList(asWord)

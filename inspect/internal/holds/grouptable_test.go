@@ -25,7 +25,9 @@ func TestGroupsAreFoldedAndBounded(t *testing.T) {
 			table.publish(now)
 		}
 	}
-	for key, want := range map[string]string{"lock:user:alice:cart": "lock:user:*:cart 3000", "lock:order:7": "lock:order:* 3000", "lock:nightly": "lock:nightly 2"} {
+	for key, want := range map[string]string{
+		"lock:user:alice:cart": "lock:user:*:cart 3000", "lock:order:7": "lock:order:* 3000", "lock:nightly": "lock:nightly 2",
+	} {
 		if g := table.groups.Of(key); g == nil || fmt.Sprint(g.Pattern, " ", g.Released) != want {
 			t.Errorf("%s is in %+v", key, g)
 		}

@@ -82,7 +82,9 @@ func TestAClosedConnectionShortensTheLimitWhereConnectionsStayOpen(t *testing.T)
 		for i := range 3 {
 			began := h.now
 			h.now = h.now.Add(10 * time.Minute)
-			trace.Observe("lock:job:1", nil, Hold{TokenHash: fmt.Sprint(i), Start: began, End: h.now, StartSeen: true, Ending: Released, Connection: connection}, h.now)
+			trace.Observe("lock:job:1", nil, Hold{
+				TokenHash: fmt.Sprint(i), Start: began, End: h.now, StartSeen: true, Ending: Released, Connection: connection,
+			}, h.now)
 		}
 		if v := h.judge(time.Minute, func(r *Running) { r.Connection = Closed }); v.Overdue != want {
 			t.Errorf("%v: %+v", connection, v)

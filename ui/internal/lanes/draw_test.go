@@ -181,7 +181,8 @@ func TestAnyChartFitsItsWidth(t *testing.T) {
 		c := Chart{Now: now, Dated: true, Observed: []Period{period()}, Busy: []Period{period()}, NoQuorum: []Period{period()}, PollInterval: time.Second}
 		for i := range rapid.IntRange(0, 9).Draw(rt, "holds") {
 			c.Holds = append(c.Holds, Hold{
-				Period: period(), Holder: text.Repeat("名", i*3), Tag: "w1", Ending: Ending(i % 9), WorkedUntil: when.Draw(rt, "worked"), Pauses: []Period{period()},
+				Period: period(), Holder: text.Repeat("名", i*3), Tag: "w1", Ending: Ending(i % 9),
+				WorkedUntil: when.Draw(rt, "worked"), Pauses: []Period{period()},
 			})
 			c.Waits, c.Outages = append(c.Waits, Wait{Period: period(), Count: i * 77}), append(c.Outages, Outage{period(), host(i)})
 			c.Refusals = append(c.Refusals, Refusal{period(), i})

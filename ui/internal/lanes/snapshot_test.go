@@ -45,7 +45,8 @@ func TestChartsOfSnapshots(t *testing.T) {
 				event(20, ended, "b", 0), event(5, taken, "c", inspect.CauseAfterExpiry|inspect.CauseExpected))
 		},
 		"overrun": func() (*inspect.Snapshot, *inspect.Lock) {
-			return polled(1, "", event(28, taken, "a", 0), event(25, handedOver, "b", 0), event(15, handedOver, "c", inspect.CauseAfterExpiry), event(9, released, "c", 0))
+			return polled(1, "", event(28, taken, "a", 0), event(25, handedOver, "b", 0),
+				event(15, handedOver, "c", inspect.CauseAfterExpiry), event(9, released, "c", 0))
 		},
 		"held-before-the-watch": func() (*inspect.Snapshot, *inspect.Lock) {
 			s, l := polled(1, "a")
@@ -75,7 +76,9 @@ func TestChartsOfSnapshots(t *testing.T) {
 			l.Findings, l.Traced = []inspect.Finding{{ID: evidence.FindingHot}}, new(inspect.Traced)
 			for i := range 3 {
 				start := 9 - float64(i)/2
-				hold := inspect.TracedHold{Addr: "10.0.0.1:1", TokenHash: strconv.Itoa(i), Start: ago(start), End: ago(start - 0.4), StartSeen: true, Ending: trace.Released}
+				hold := inspect.TracedHold{
+					Addr: "10.0.0.1:1", TokenHash: strconv.Itoa(i), Start: ago(start), End: ago(start - 0.4), StartSeen: true, Ending: trace.Released,
+				}
 				l.Traced.Holds = append(l.Traced.Holds, hold)
 			}
 			l.Traced.Holds[2].End, l.Traced.Holds[2].Ending = time.Time{}, trace.StillHeld
@@ -85,7 +88,10 @@ func TestChartsOfSnapshots(t *testing.T) {
 			s, l := polled(1, "", event(24, taken, "a", 0), event(14, handedOver, "b", inspect.CauseAfterExpiry), event(3, released, "b", 0))
 			hash := func(token string) string { return trace.TokenHash(strings.Repeat(token, 32)) }
 			l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{
-				{Addr: "10.0.0.1:1", TokenHash: hash("a"), Start: ago(25), End: ago(15), StartSeen: true, Ending: trace.Expired, Unreleased: true, LateRelease: ago(8)},
+				{
+					Addr: "10.0.0.1:1", TokenHash: hash("a"), Start: ago(25), End: ago(15), StartSeen: true,
+					Ending: trace.Expired, Unreleased: true, LateRelease: ago(8),
+				},
 				{Addr: "10.0.0.2:1", TokenHash: hash("b"), Start: ago(14.8), StartSeen: true},
 			}}
 			return s, l

@@ -84,7 +84,8 @@ func (c subject) usually() text.Safe {
 func (c subject) use() text.Safe {
 	ended := endings(c.traced.Holds, trace.Released) + endings(c.traced.Holds, trace.Expired)
 	if n := c.traced.Acquisitions; n > 1 || n > 0 && ended > 0 {
-		return words.Join("; ", words.Plural(n, "acquisition", "acquisitions")+" in "+duration(c.traced.Heard), when(c.traced.Wait.N > 0, "p50 wait "+duration(c.traced.Wait.P50.Duration)))
+		return words.Join("; ", words.Plural(n, "acquisition", "acquisitions")+" in "+duration(c.traced.Heard),
+			when(c.traced.Wait.N > 0, "p50 wait "+duration(c.traced.Wait.P50.Duration)))
 	}
 	return when(ended > 0, "at least "+words.Plural(ended, "hold", "holds")+" ended in "+duration(c.elapsed()))
 }

@@ -42,7 +42,9 @@ func newDocument(s *survey, options []string) jsonAnswer {
 	for _, l := range locks {
 		c, key := s.subject(l, words.Voice{}, options), document.KeyOf(l.ID.Key)
 		next := c.next()
-		v := jsonVerdict{Key: key, Status: c.status.String(), Problem: s.isProblem(l), Text: string(c.verdict()), Advice: string(next.advice), Commands: []string{}}
+		v := jsonVerdict{
+			Key: key, Status: c.status.String(), Problem: s.isProblem(l), Text: string(c.verdict()), Advice: string(next.advice), Commands: []string{},
+		}
 		for _, command := range next.commands {
 			v.Commands = append(v.Commands, string(command))
 		}

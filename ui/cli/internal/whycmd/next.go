@@ -46,7 +46,8 @@ func (c subject) next() step {
 	case name == inspect.StatusLeak:
 		return step{advice + " To list them:", c.command("ls", mute.GlobOf(c.groupOf(l)), "--only", "overdue")}
 	case name == inspect.StatusDeadlock:
-		return step{"Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks. Once it has stopped, release its lock with the token that this shows:", c.command("get", l.ID.Key)}
+		return step{"Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks. " +
+			"Once it has stopped, release its lock with the token that this shows:", c.command("get", l.ID.Key)}
 	case name == inspect.StatusSplit && len(c.releases()) > 0 && !c.holderIsAlive() && l.Renewals == 0:
 		return step{"Check that none of its holders is running. Then:", c.releases()}
 	case !c.isStuck() && (name == inspect.StatusSplit || name == inspect.StatusPartial || name == inspect.StatusUnknown || name == inspect.StatusDegraded):
@@ -129,7 +130,8 @@ func (c subject) nextIfHealthy() step {
 	case c.isRenewed():
 		return step{advice: "A hung process whose watchdog still runs looks the same. If work is stuck, check that " + c.suspect() + " is making progress."}
 	case l.UsuallyExpires() || endings(c.traced.Holds, trace.Expired) > 0:
-		return step{"A job that always outlasts its TTL looks the same, but for its late release. To look for one:", c.command("who", cmdutil.EscapeGlob(l.ID.Key), "--for", "10m")}
+		return step{"A job that always outlasts its TTL looks the same, but for its late release. To look for one:",
+			c.command("who", cmdutil.EscapeGlob(l.ID.Key), "--for", "10m")}
 	case !l.OnRedis() && !c.isAwaited():
 		return step{}
 	case c.expiresWithin(time.Minute):
@@ -137,7 +139,8 @@ func (c subject) nextIfHealthy() step {
 	case c.isAwaited():
 		return step{"A hold is stuck after 45s at the earliest. To look longer:", c.again("--for", "1m")}
 	}
-	return step{"A job that is running, a dead holder and a key that is meant to expire look the same until a client tries to acquire it. To look longer:", c.again("--for", "5m")}
+	return step{"A job that is running, a dead holder and a key that is meant to expire look the same until a client tries to acquire it. To look longer:",
+		c.again("--for", "5m")}
 }
 
 func (c subject) expiresWithin(d time.Duration) bool {

@@ -14,7 +14,8 @@ func TestLastAccessIsNotCalledIdle(t *testing.T) {
 	l := tuitest.HeldLock()
 	l.Idle = inspect.Known(time.Second)
 	s := tuitest.Fresh(5, l)
-	if got := tuitest.LineWith(t, new(View{last: l}).content(tuitest.ContextOf(&s, 80, 24), 76, 18), "ACCESSED"); !strings.Contains(got, " 1s ago") || strings.Contains(got, "idle") {
+	lines := new(View{last: l}).content(tuitest.ContextOf(&s, 80, 24), 76, 18)
+	if got := tuitest.LineWith(t, lines, "ACCESSED"); !strings.Contains(got, " 1s ago") || strings.Contains(got, "idle") {
 		t.Error(got)
 	}
 }
@@ -22,7 +23,8 @@ func TestLastAccessIsNotCalledIdle(t *testing.T) {
 func TestAHolderWithoutANameGoesByItsTokenAsInTheList(t *testing.T) {
 	l := tuitest.PlainLock("lock:a", "h", time.Minute)
 	s := tuitest.Fresh(5, *l)
-	if got := tuitest.LineWith(t, new(View{last: *l}).content(tuitest.ContextOf(&s, 80, 24), 76, 18), "HOLDER"); !strings.HasPrefix(got, "HOLDER    token 7613…e9fb ") {
+	lines := new(View{last: *l}).content(tuitest.ContextOf(&s, 80, 24), 76, 18)
+	if got := tuitest.LineWith(t, lines, "HOLDER"); !strings.HasPrefix(got, "HOLDER    token 7613…e9fb ") {
 		t.Error(got)
 	}
 }

@@ -71,7 +71,10 @@ func TestSamplesOfTimeToLiveAreBounded(t *testing.T) {
 }
 
 func TestReleaseIsShownNodeByNode(t *testing.T) {
-	steps := []inspect.Step{{Node: "n1", Send: true, Command: "A"}, {Node: "n2", Why: "key not found"}, {Node: "n3", Send: true, Command: "A"}, {Node: "n3", Send: true, Command: "B"}, {Node: "n4", Why: "key not found"}}
+	steps := []inspect.Step{
+		{Node: "n1", Send: true, Command: "A"}, {Node: "n2", Why: "key not found"}, {Node: "n3", Send: true, Command: "A"},
+		{Node: "n3", Send: true, Command: "B"}, {Node: "n4", Why: "key not found"},
+	}
 	var got []string
 	for _, g := range words.Steps(&inspect.Plan{Steps: steps}) {
 		got = append(got, strings.Join(g.Nodes, "+")+" "+g.Command+string(g.LeftAlone))

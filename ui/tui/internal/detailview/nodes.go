@@ -117,10 +117,11 @@ func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 			answer, _, _ := sc.Voice().Copy(l, &c, sc.Now)
 			return st, answer
 		}},
-		{Title: fn.If[text.Safe](l.Sure(), "TOKEN", "VALUE"), Hide: len(l.Copies) == 1 && len(l.Owners) == 1, Before: 1, Width: fn.If(w >= wide, 14, 10), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
-			_, token, _ := sc.Voice().Copy(l, &c, sc.Now)
-			return sc.Plain, cmp.Or(token, "-")
-		}},
+		{Title: fn.If[text.Safe](l.Sure(), "TOKEN", "VALUE"), Hide: len(l.Copies) == 1 && len(l.Owners) == 1, Before: 1,
+			Width: fn.If(w >= wide, 14, 10), Pad: 1, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
+				_, token, _ := sc.Voice().Copy(l, &c, sc.Now)
+				return sc.Plain, cmp.Or(token, "-")
+			}},
 		{Title: "TTL", Width: 6, Align: draw.Right, Cell: func(c inspect.Copy) (draw.Style, text.Safe) {
 			_, _, ttl := sc.Voice().Copy(l, &c, sc.Now)
 			return sc.Plain, ttl
