@@ -2,9 +2,11 @@ package who
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
@@ -91,5 +93,15 @@ func TestPollingGoesOnReportingAfterManyKeys(t *testing.T) {
 	}
 	if r := p.Join(Report{}, nil); len(r.Incidents) != keys || len(r.Findings) != maxIncidents || !r.MoreFindings {
 		t.Errorf("%d incidents, %d findings", len(r.Incidents), len(r.Findings))
+	}
+}
+
+func TestThePolledFixNamesTheSettingOfTheLibrary(t *testing.T) {
+	p, next := newPolled(), polledLock("k", tokenB, 5.3, 10)
+	next.Library, next.Confidence = "ShedLock", dialect.Likely
+	ended(p, "k", 0, 5, trace.Expired)
+	observe(p, 5.3, next, handover(inspect.CauseAfterExpiry))
+	if fix := p.Join(Report{}, nil).Incidents[0].Fix; !strings.Contains(fix, "lockAtMostFor") {
+		t.Error(fix)
 	}
 }

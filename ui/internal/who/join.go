@@ -148,7 +148,7 @@ func (in *incident) finding(id string, l inspect.ID) trace.Finding {
 	// A sample may have the next acquisition from before the poll that noticed the end.
 	end := slices.MinFunc([]time.Time{in.hold.End, cmp.Or(in.next.Start, in.hold.End)}, time.Time.Compare)
 	if id == trace.IDOverrun {
-		f.Summary, f.Fix = trace.ExpirySummary(in.hold.Addr, in.next.Addr), trace.ExpiryFix
+		f.Summary, f.Fix = trace.ExpirySummary(in.hold.Addr, in.next.Addr), trace.ExpiryFixFor(in.hold, in.settings)
 		if usual := in.reason.Comparison; usual != "" {
 			f.Summary += " In its group: " + usual + "."
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
@@ -54,6 +55,7 @@ type incident struct {
 	serial     int
 	hold, next trace.Hold // next is zero until a client has acquired the lock
 	reason     inspect.Reason
+	settings   dialect.Settings // of the lock's library
 	confidence trace.Confidence
 	at         time.Time
 	count      int
@@ -145,7 +147,7 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 	if last == nil || inspect.SameHold(history, in.hold) != i { // a loss and the next acquisition are one incident
 		in.earlier = nil
 		p.serials++
-		in = &incident{serial: p.serials, hold: hold, reason: reason, count: in.count + 1, earlier: last}
+		in = &incident{serial: p.serials, hold: hold, reason: reason, settings: p.settingsOf(e.Key), count: in.count + 1, earlier: last}
 		p.incidents[e.Key][id] = in
 	}
 	in.at, in.confidence = e.At, max(in.confidence, confidenceOf(status))
@@ -157,6 +159,16 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 		in.next = history[i+1]
 	}
 	p.ledger.note(byPolling, in.sighting(id, p.lockID(e.Key)))
+}
+
+// settingsOf returns the library's names for its settings. They are zero unless the library is at least likely.
+func (p *Polled) settingsOf(key string) dialect.Settings {
+	for _, l := range p.polling.Last.Locks {
+		if l.ID.Key == key && l.Confidence >= dialect.Likely {
+			return dialect.SettingsOf(l.Library, key)
+		}
+	}
+	return dialect.Settings{}
 }
 
 // dropOldestKey makes room for the findings of another key. The ledger keeps the incidents.

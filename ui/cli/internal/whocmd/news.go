@@ -44,12 +44,14 @@ type allowance struct {
 	left    float64
 	at      time.Time
 	skipped int // since the last that was printed
+	// explained is the confidence of the most certain one that was printed with the evidence and the fix.
+	explained trace.Confidence
 }
 
 type itemKind int
 
 const (
-	firstOfItsBug itemKind = iota // with the evidence and the fix
+	withEvidence itemKind = iota // and with the fix: the first of its bug and group, or more certain than those before it
 	anotherIncident
 	moreCertain
 	withdrawn
@@ -97,11 +99,14 @@ func (n *news) since(r who.Report) (items []item) {
 func (n *news) admit(in *who.Incident, a *announced, now time.Time) []item {
 	id, kind := bugID{groupOf(in), in.ID}, anotherIncident
 	if n.bugs[id] == nil {
-		n.bugs[id], kind = &allowance{left: burstIncidents, at: now}, firstOfItsBug
+		n.bugs[id] = &allowance{left: burstIncidents, at: now}
 	}
 	b := n.bugs[id]
+	if in.Confidence > b.explained {
+		kind = withEvidence
+	}
 	b.left, b.at = min(burstIncidents, b.left+float64(now.Sub(b.at))/float64(refillTime)), now
-	if kind != firstOfItsBug && !isHigh(in) {
+	if kind != withEvidence && !isHigh(in) {
 		a.skipped = true
 		return nil
 	}
@@ -113,6 +118,7 @@ func (n *news) admit(in *who.Incident, a *announced, now time.Time) []item {
 		}
 		return []item{{kind: tooMany, Incident: in}}
 	}
+	b.explained = max(b.explained, in.Confidence)
 	found := item{kind: kind, Incident: in, skipped: b.skipped}
 	a.printed, a.at, b.left, b.skipped = in, in.At, b.left-1, 0
 	return []item{found}
@@ -144,8 +150,8 @@ func (p printer) news(items []item) {
 		case tooMany:
 			p.Paragraph(0, p.clock(p.At)+safef("  %s on %s is too frequent to print each incident; the summary counts all.", it.ID, p.key(it.DB, it.Group)))
 		default:
-			p.incident(it.Incident, it.kind == firstOfItsBug)
-			if it.kind == firstOfItsBug {
+			p.incident(it.Incident, it.kind == withEvidence)
+			if it.kind == withEvidence {
 				p.fix(it.Incident)
 			}
 			if it.skipped > 0 {
