@@ -98,7 +98,7 @@ func TestPollingGoesOnReportingAfterManyKeys(t *testing.T) {
 
 func TestThePolledFixNamesTheSettingOfTheLibrary(t *testing.T) {
 	p, next := newPolled(), polledLock("k", tokenB, 5.3, 10)
-	next.Library, next.Confidence = "ShedLock", dialect.Likely
+	next.Library, next.Confidence = "shedlock", dialect.Likely
 	ended(p, "k", 0, 5, trace.Expired)
 	observe(p, 5.3, next, handover(inspect.CauseAfterExpiry))
 	if fix := p.Join(Report{}, nil).Incidents[0].Fix; !strings.Contains(fix, "lockAtMostFor") {

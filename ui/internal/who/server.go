@@ -90,7 +90,7 @@ type server struct {
 	incidents trace.IncidentReader
 	// replayed has the replay's locks that were used recently or are wanted, by key.
 	replayed map[string]trace.Lock
-	wanted   func(key string) bool
+	wanted   func() (keys []string)
 	stats    trace.Stats // as of the last sample
 	// offset is the server's clock minus ours. timed says that TIME gave it.
 	offset time.Duration
@@ -111,11 +111,7 @@ type server struct {
 }
 
 func (s *server) index() {
-	recent := s.replay.RecentLocks(MaxPatience, s.wanted)
-	s.replayed = make(map[string]trace.Lock, len(recent))
-	for _, l := range recent {
-		s.replayed[l.Key] = l
-	}
+	s.replayed = s.replay.RecentLocks(s.db, MaxPatience, s.wanted())
 }
 
 func (s *server) setOffset(d time.Duration) {
@@ -203,7 +199,10 @@ func parseClients(text string, now time.Time) (clients map[string]Client, blocke
 		}
 		if parsed, err := netip.ParseAddrPort(fields["addr"]); err == nil {
 			addr := netip.AddrPortFrom(parsed.Addr().WithZone(""), parsed.Port()).String()
-			c := Client{Addr: addr, User: strings.Clone(fields["user"]), Name: strings.Clone(fields["name"]), Library: strings.Clone(fields["lib-name"]), Connection: Open}
+			c := Client{
+				Addr: addr, User: strings.Clone(fields["user"]), Name: strings.Clone(fields["name"]),
+				Library: strings.Clone(fields["lib-name"]), Connection: Open,
+			}
 			if age, err := strconv.ParseUint(fields["age"], 10, 32); err == nil {
 				c.Connected = now.Add(-time.Duration(age) * time.Second)
 			}

@@ -70,7 +70,7 @@ type Session struct {
 	locks   map[string]*followed
 	// follows and requested are the key filters of the present request.
 	follows, requested func(key string) bool
-	named              map[string]bool // its keys
+	named              []string // its keys
 	// data has the keys that the inspector has classified as data.
 	data      map[string]bool
 	began     time.Time
@@ -198,7 +198,7 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 }
 
 func (s *Session) aim(r Request) {
-	s.follows, s.requested, s.named = r.follows(), r.filter(), r.named()
+	s.follows, s.requested, s.named = r.follows(), r.filter(), r.Keys
 }
 
 // serversOf returns the servers to sample of one node, and which of them has a key.
@@ -272,7 +272,7 @@ func (s *Session) serversOf(ctx context.Context, voter int, r Request) (all []*s
 }
 
 func (s *Session) newServer(name, addr string, db int) *server {
-	wanted := func(key string) bool { return s.locks[key] != nil || s.named[key] }
+	wanted := func() []string { return slices.AppendSeq(slices.Clone(s.named), maps.Keys(s.locks)) }
 	return &server{Server: Server{Name: name, Addr: addr}, db: db, wanted: wanted, moved: make(map[string]string), replay: trace.New(trace.Config{
 		Follow: func(in int, key string) bool { return in == db && s.follows(key) },
 		IsLock: func(key string) bool {
@@ -384,17 +384,12 @@ func (s *Session) waitersExpected(began time.Time) bool {
 	return retrying && !known || slices.ContainsFunc(locks, func(f *followed) bool { return f.sleepersExpected(began) })
 }
 
-func (r Request) named() map[string]bool {
+// filter selects the keys that are locks by their names. The glob * does not make all keys locks.
+func (r Request) filter() func(key string) bool {
 	named := make(map[string]bool, len(r.Keys))
 	for _, key := range r.Keys {
 		named[key] = true
 	}
-	return named
-}
-
-// filter selects the keys that are locks by their names. The glob * does not make all keys locks.
-func (r Request) filter() func(key string) bool {
-	named := r.named()
 	globs := slices.DeleteFunc(slices.Clone(r.Globs), func(glob string) bool { return glob == "*" })
 	anywhere := r.Any || len(globs) < len(r.Globs)
 	return func(key string) bool {
