@@ -84,7 +84,8 @@ func TestLongRunningCommandsSurviveChangesOfACluster(t *testing.T) {
 	stillObserving := func(stage string, owner *redis.Client) {
 		t.Helper()
 		key, last := "lock:"+tag+":"+stage, ""
-		labtest.Eventually(t, "the server to take a lock after "+stage, func() bool { return owner.Set(ctx, key+"-held", uuid.NewString(), time.Hour).Err() == nil })
+		labtest.Eventually(t, "the server to take a lock after "+stage,
+			func() bool { return owner.Set(ctx, key+"-held", uuid.NewString(), time.Hour).Err() == nil })
 		labtest.Eventually(t, "who, watch and the live view after "+stage, func() bool {
 			if token := uuid.NewString(); owner.SetNX(ctx, key, token, 500*time.Millisecond).Val() {
 				owner.Eval(ctx, compareAndDelete, []string{key}, last)

@@ -26,7 +26,8 @@ func lateReleases(n int) string {
 				line(second, "lua", fmt.Sprintf(`"del" "%s"`, key))
 			}
 		}
-		slow, next, tokens := fmt.Sprintf("10.0.1.%d:4000", i), fmt.Sprintf("10.0.2.%d:4000", i), [3]string{uuid.NewString(), uuid.NewString(), uuid.NewString()}
+		slow, next, tokens := fmt.Sprintf("10.0.1.%d:4000", i), fmt.Sprintf("10.0.2.%d:4000", i),
+			[3]string{uuid.NewString(), uuid.NewString(), uuid.NewString()}
 		line(0, next, fmt.Sprintf(`"SET" "%s" "%s" "NX" "EX" "2"`, key, tokens[0]))
 		release(0, next, tokens[0], true)
 		line(1, slow, fmt.Sprintf(`"SET" "%s" "%s" "NX" "EX" "2"`, key, tokens[1]))
@@ -66,7 +67,8 @@ func TestWhoListsEachIncidentWithItsOwnTimeAndHosts(t *testing.T) {
 			t.Errorf("incident %d is not listed once", i)
 		}
 	}
-	if !strings.Contains(listed, "lock:order:*: 20 incidents\n") || !strings.Contains(listed, "lock:report: 20 incidents\n") || strings.Count(listed, "Fix: ") != 2 {
+	if !strings.Contains(listed, "lock:order:*: 20 incidents\n") ||
+		!strings.Contains(listed, "lock:report: 20 incidents\n") || strings.Count(listed, "Fix: ") != 2 {
 		t.Error(e.out)
 	}
 }

@@ -68,7 +68,8 @@ func TestTheLiveViewRecordsWhatItHears(t *testing.T) {
 		return nil
 	}, "--record", recording, "--stuck-after", "1s")
 
-	if report := s.run("replay", recording, "--export", "-").out; !strings.Contains(report, "Clients were seen waiting for `lock:report`") || !strings.Contains(report, "| holder of ") {
+	if report := s.run("replay", recording, "--export", "-").out; !strings.Contains(report, "Clients were seen waiting for `lock:report`") ||
+		!strings.Contains(report, "| holder of ") {
 		t.Errorf("the report lacks the clients:\n%s", report)
 	}
 	doc := s.run("ls", "--from", recording, "-o", "json").out
@@ -108,7 +109,8 @@ func TestTheLiveViewRecordsLockBugs(t *testing.T) {
 		})
 		return nil
 	}, "--record", recording)
-	if report := s.run("replay", recording, "--export", "-").out; !strings.Contains(report, "TWO-HOLDERS (overrun)") || !strings.Contains(report, "neither had released it") {
+	if report := s.run("replay", recording, "--export", "-").out; !strings.Contains(report, "TWO-HOLDERS (overrun)") ||
+		!strings.Contains(report, "neither had released it") {
 		t.Errorf("the report lacks the overrun:\n%s", report)
 	}
 }

@@ -156,7 +156,8 @@ func (in *incident) finding(id string, l inspect.ID) trace.Finding {
 	} else {
 		how := cmp.Or(in.reason.Loss(), "lost")
 		f.Summary = fmt.Sprintf("The lock was %s before its TTL was over. %s may have kept working.", how, cmp.Or(in.hold.Addr, "Its holder"))
-		f.Fix = "Keep locks on a server with persistence that never evicts or flushes them. A failover can still lose a lock, so use a fencing token if two holders must never both write."
+		f.Fix = "Keep locks on a server with persistence that never evicts or flushes them. " +
+			"A failover can still lose a lock, so use a fencing token if two holders must never both write."
 		step(end, "", "the lock was gone")
 	}
 	if !in.next.Start.IsZero() {

@@ -69,7 +69,8 @@ func TestPolledAlarmsAreFindings(t *testing.T) {
 	}{
 		{"an overrun", trace.Expired, handover(inspect.CauseAfterExpiry), "overrun"},
 		{"a usual expiry", trace.Expired, handover(inspect.CauseAfterExpiry | inspect.CauseExpected), ""},
-		{"an expiry that a later release explains", trace.Expired, inspect.Event{Kind: inspect.AlarmRaised, Reason: &inspect.Reason{Cause: inspect.CauseAfterExpiry}}, "overrun"},
+		{"an expiry that a later release explains", trace.Expired,
+			inspect.Event{Kind: inspect.AlarmRaised, Reason: &inspect.Reason{Cause: inspect.CauseAfterExpiry}}, "overrun"},
 		{"a restart", trace.Lost, handover(inspect.CauseLost), "lost"},
 		{"an eviction", trace.Unknown, handover(inspect.CauseEvicted), "lost"},
 		{"a release", trace.Released, inspect.Event{Kind: inspect.Released}, ""},
@@ -118,7 +119,9 @@ func TestATracedReleaseWithdrawsAPolledAlarm(t *testing.T) {
 		ended(p, "k", 0, 5, ending)
 		observe(p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(cause))
 		before := findingIDs(p.Join(sampledReport(), nil))
-		traced(p, trace.Hold{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(4.95), Ending: trace.Released})
+		traced(p, trace.Hold{
+			Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(4.95), Ending: trace.Released,
+		})
 		if after := findingIDs(p.Join(sampledReport(), nil)); before == "" || after != "" {
 			t.Errorf("%s: %q, then %q", ending, before, after)
 		}
@@ -222,7 +225,8 @@ func TestAHandoverInAGapIsNamedAndListedOnce(t *testing.T) {
 	observe(p, 3, polledLock("k", tokenA, 0, 5))
 	observe(p, 6, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired})
 	unseen := &inspect.Reason{Unseen: 4 * time.Second}
-	observe(p, 7, polledLock("k", tokenB, 7, 9), inspect.Event{Kind: inspect.Ended, Token: tokenA, Reason: unseen}, inspect.Event{Kind: inspect.Taken, Token: tokenB, Reason: unseen})
+	observe(p, 7, polledLock("k", tokenB, 7, 9), inspect.Event{Kind: inspect.Ended, Token: tokenA, Reason: unseen},
+		inspect.Event{Kind: inspect.Taken, Token: tokenB, Reason: unseen})
 	sampled := trace.Hold{Addr: "10.0.0.1:1", TokenHash: trace.TokenHash(tokenA), Start: second(0), StartSeen: true, End: second(6.9), Ending: trace.Unknown}
 	traced(p, sampled)
 	ended(p, "k", 0, 5, trace.Unknown)
@@ -238,7 +242,8 @@ func TestTheFixOfALossNeedsNoServerSettings(t *testing.T) {
 		observe(p, 1, polledLock("k", tokenA, 0, 30))
 		ended(p, "k", 0, 1.4, trace.Lost)
 		observe(p, 1.4, polledLock("k", tokenB, 1.4, 31), handover(cause))
-		if fix := p.Join(Report{}, nil).Findings[0].Fix; strings.Contains(fix, "doctor") || !strings.Contains(fix, "persistence") || !strings.Contains(fix, "fencing token") {
+		if fix := p.Join(Report{}, nil).Findings[0].Fix; strings.Contains(fix, "doctor") ||
+			!strings.Contains(fix, "persistence") || !strings.Contains(fix, "fencing token") {
 			t.Errorf("%v: %s", cause.Names(), fix)
 		}
 	}

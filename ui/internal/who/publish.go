@@ -19,7 +19,9 @@ func newLock(t trace.Lock, offset time.Duration, describe func(addr string, seen
 		}
 		return Likely
 	}
-	l := Lock{DB: t.DB, Key: t.Key, Acquisitions: t.Acquisitions, FailedAttempts: t.FailedAttempts, Hold: t.Hold, Wait: t.Wait, Waited: t.Waited, unique: t.Unique}
+	l := Lock{
+		DB: t.DB, Key: t.Key, Acquisitions: t.Acquisitions, FailedAttempts: t.FailedAttempts, Hold: t.Hold, Wait: t.Wait, Waited: t.Waited, unique: t.Unique,
+	}
 	l.DeletedByOthers, l.StrayReleases = t.DeletedByOthers, t.StrayReleases
 	for _, h := range t.Holders {
 		at := h.At.Add(-offset)

@@ -78,7 +78,8 @@ func withFindings(l *inspect.Lock, bugs []trace.Finding, now time.Time) *inspect
 		}
 		added = append(added, inspect.Finding{
 			ID: f.ID, Severity: inspect.Severity(f.AlarmSeverity()), Unconfirmed: f.Confidence < trace.Confirmed, Advice: f.Fix,
-			Text: fmt.Sprintf("%s A trace last saw this at %s (%s, %d in all).", f.Summary, f.Last.Format(time.TimeOnly), ConfidenceWord(f.Confidence), f.Count),
+			Text: fmt.Sprintf("%s A trace last saw this at %s (%s, %d in all).", f.Summary,
+				f.Last.Format(time.TimeOnly), ConfidenceWord(f.Confidence), f.Count),
 		})
 	}
 	if added == nil {
@@ -145,5 +146,7 @@ func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool
 }
 
 func (c Client) heard(certainty Certainty, at time.Time) inspect.HeardClient {
-	return inspect.HeardClient{Addr: c.Addr, User: c.User, Name: c.Name, Library: c.Library, Certain: certainty == Certain, Closed: c.Connection == Closed, At: at}
+	return inspect.HeardClient{
+		Addr: c.Addr, User: c.User, Name: c.Name, Library: c.Library, Certain: certainty == Certain, Closed: c.Connection == Closed, At: at,
+	}
 }

@@ -25,7 +25,8 @@ func TestTheSeverityOfATracedBugFollowsItsEvidence(t *testing.T) {
 		r.Set(Report{Findings: []trace.Finding{{ID: c.id, Key: "k", Severity: trace.SeverityOf(c.id), Confidence: c.confidence, Last: epoch}}})
 		l := heldLock(tokenB, time.Hour, 0)
 		locks := r.AddTo(inspect.Snapshot{At: epoch, Locks: []*inspect.Lock{l, l.Mute()}}).Locks
-		if f, muted := locks[0].Findings[0], locks[1].Findings[0]; f.Severity != c.want || muted.Severity != c.muted || f.Unconfirmed == (c.confidence == trace.Confirmed) {
+		if f, muted := locks[0].Findings[0], locks[1].Findings[0]; f.Severity != c.want ||
+			muted.Severity != c.muted || f.Unconfirmed == (c.confidence == trace.Confirmed) {
 			t.Errorf("%+v: %+v, and muted %s", c, f, muted.Severity)
 		}
 	}

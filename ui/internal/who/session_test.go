@@ -85,7 +85,8 @@ func awaitNamesOf(t *testing.T, s *Session, request Request) {
 		}
 	})
 	l, _ := r.Lock(testKey)
-	if err != nil || len(l.Holders) != 1 || len(l.Waiters) != 1 || l.Holders[0].Name != "holder" || l.Waiters[0].Name != "waiter" || l.Holders[0].Connection != Open {
+	if err != nil || len(l.Holders) != 1 || len(l.Waiters) != 1 || l.Holders[0].Name != "holder" ||
+		l.Waiters[0].Name != "waiter" || l.Holders[0].Connection != Open {
 		t.Fatalf("%v: %+v", err, r)
 	}
 }
@@ -205,7 +206,8 @@ func TestServersAreNotSampledWithoutThePrecautions(t *testing.T) {
 	if r := refusal("wait", false); r.Cause != Risky {
 		t.Errorf("near maxmemory: %+v", r)
 	}
-	if stats := admin.Info(t.Context(), "commandstats").Val(); strings.Contains(stats, "cmdstat_monitor:calls=1") || strings.Contains(stats, "cmdstat_monitor:calls=2") {
+	if stats := admin.Info(t.Context(), "commandstats").Val(); strings.Contains(stats, "cmdstat_monitor:calls=1") ||
+		strings.Contains(stats, "cmdstat_monitor:calls=2") {
 		t.Errorf("MONITOR was run: %s", stats)
 	}
 }

@@ -91,7 +91,8 @@ func NewCmdExport(f *cmdutil.Factory) *cobra.Command {
 	flags.Var(option.FileName(&o.cert), "web-cert", "TLS certificate `file` for serving HTTPS")
 	flags.Var(option.FileName(&o.key), "web-key", "private key `file` for --web-cert")
 	flags.Var(option.FileName(&o.authentication), "web-auth", "require basic auth with the user:password in this `file`")
-	flags.Var(option.Count(&o.groups, groups.MaxGroups, 1, 1000), "groups", "maximum number of groups with their own series; the rest count as \""+groups.Other+"\"")
+	flags.Var(option.Count(&o.groups, groups.MaxGroups, 1, 1000), "groups",
+		"maximum number of groups with their own series; the rest count as \""+groups.Other+"\"")
 	return c
 }
 
@@ -203,7 +204,8 @@ func listenAddr(ctx context.Context, listen string, allowRemote bool) (netip.Add
 		ip = ips[0].Unmap()
 	}
 	if !ip.IsLoopback() && !allowRemote {
-		return netip.AddrPort{}, exit.Usagef("the --listen address is reachable from other machines; add --allow-remote to allow this, preferably with --web-cert, --web-key and --web-auth")
+		return netip.AddrPort{}, exit.Usagef("the --listen address is reachable from other machines; " +
+			"add --allow-remote to allow this, preferably with --web-cert, --web-key and --web-auth")
 	}
 	return netip.AddrPortFrom(ip, uint16(port)), nil
 }

@@ -146,7 +146,8 @@ func (e *deployment) ready() error {
 	switch {
 	case e.healthy() != nil:
 		return e.healthy()
-	case s == nil || slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) && s.Target.Up() < s.Target.Needed():
+	case s == nil || slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) &&
+		s.Target.Up() < s.Target.Needed():
 		return errors.New("the first refresh has not finished yet")
 	case s.Target.Up() < s.Target.Needed() && s.Target.Unreadable() > 0:
 		return fmt.Errorf("dlock can read %d of %d nodes, and %s; /locks shows why", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))

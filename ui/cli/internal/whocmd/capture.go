@@ -74,15 +74,18 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 		f.Warnf("skipped %s not in the format of MONITOR", output.Count(stats.Damaged, "line"))
 	}
 	if stats.Unreadable > 0 || stats.Damaged > 10+stats.Commands/10 {
-		f.Warnf("commands on locks or their clients' addresses are unreadable, so bugs may be missed; if a terminal has wrapped the lines, save them with redis-cli monitor > FILE")
+		f.Warnf("commands on locks or their clients' addresses are unreadable, so bugs may be missed; " +
+			"if a terminal has wrapped the lines, save them with redis-cli monitor > FILE")
 		code = exit.Incomplete
 	}
 	if stats.Backwards > 0 {
-		f.Warnf("the time runs backwards in %s, as in joined captures, so bugs may be missed; read each capture separately", output.Count(stats.Backwards, "place"))
+		f.Warnf("the time runs backwards in %s, as in joined captures, so bugs may be missed; read each capture separately",
+			output.Count(stats.Backwards, "place"))
 		code = exit.Incomplete
 	}
 	if stats.ScriptsFiltered {
-		f.Warnf("the capture has script calls on locks but no line from inside a script, so their results are unknown; keep the lines with \"lua]\" when you filter it")
+		f.Warnf("the capture has script calls on locks but no line from inside a script, " +
+			"so their results are unknown; keep the lines with \"lua]\" when you filter it")
 		code = exit.Incomplete
 	}
 	r := result{Report: report, named: named, capture: &stats, damaged: code != exit.OK}

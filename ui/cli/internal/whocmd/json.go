@@ -162,8 +162,8 @@ type jsonTimes struct {
 
 func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 	doc := jsonReport{
-		Head: document.HeadAt(r.At), Complete: complete, Truncated: r.Truncated || r.MoreFindings || r.DroppedIncidents > 0, ElapsedMS: r.At.Sub(r.Began).Milliseconds(),
-		CutShort: r.cutShort != nil, PlannedMS: document.OrNull(r.planned.Milliseconds()), Log: document.Text(r.log),
+		Head: document.HeadAt(r.At), Complete: complete, Truncated: r.Truncated || r.MoreFindings || r.DroppedIncidents > 0, CutShort: r.cutShort != nil,
+		ElapsedMS: r.At.Sub(r.Began).Milliseconds(), PlannedMS: document.OrNull(r.planned.Milliseconds()), Log: document.Text(r.log),
 		Findings: []jsonFinding{}, Incidents: []jsonIncident{}, Servers: []jsonServer{}, Locks: []jsonLock{},
 	}
 	if c := r.capture; c != nil {
@@ -225,7 +225,8 @@ func newLock(r result, l who.Lock) jsonLock {
 	}
 	for _, h := range l.Holds {
 		out.Holds = append(out.Holds, jsonHold{
-			stamp(h.Start), h.StartSeen, document.Text(h.Addr), document.Text(stamp(h.End)), document.OrNull(h.Ending), document.Text(h.DeletedBy), document.Text(stamp(h.LateRelease)), h.EndInferred,
+			stamp(h.Start), h.StartSeen, document.Text(h.Addr), document.Text(stamp(h.End)), document.OrNull(h.Ending),
+			document.Text(h.DeletedBy), document.Text(stamp(h.LateRelease)), h.EndInferred,
 		})
 	}
 	for _, a := range l.Acquirers {

@@ -70,7 +70,8 @@ func (p printer) locks() {
 
 func (p printer) servers() {
 	if c := p.capture; c != nil {
-		line := safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"), duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
+		line := safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"),
+			duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
 		if gaps := c.Last.Sub(c.First) - c.Covered; gaps > 0 {
 			line += " It is interrupted for " + duration(gaps) + ", and may not show a lock that was lost then, as in a restart."
 		}
@@ -248,7 +249,8 @@ func (p printer) details(l who.Lock) {
 		label = ""
 	}
 	if n := len(l.Blocked); n > 0 {
-		p.Prose(label, safef("possibly %s blocked in BLPOP on an unknown key: %s", output.Count(n, "client"), strings.Join(l.Blocked[:min(n, maxClients)], ", ")), output.Plain)
+		p.Prose(label, safef("possibly %s blocked in BLPOP on an unknown key: %s", output.Count(n, "client"),
+			strings.Join(l.Blocked[:min(n, maxClients)], ", ")), output.Plain)
 	} else if label != "" && l.AverageWaiters() > 0 {
 		p.Field(label, "none seen at the end of the sample", output.Faint)
 	} else if label != "" {
@@ -316,13 +318,15 @@ func (p printer) holders(l who.Lock) {
 	case l.State.Habits.Enqueued:
 		p.Prose(label, "not seen: this library acquires the lock when a job is queued, so that client may not be the worker", output.Plain)
 	case l.State.Expiry.Never:
-		p.Prose(label, "not seen: a lock without a TTL is never renewed, so its holder cannot be identified. Search the application logs for its token.", output.Plain)
+		p.Prose(label, "not seen: a lock without a TTL is never renewed, so its holder cannot be identified. "+
+			"Search the application logs for its token.", output.Plain)
 	default:
 		advice, length := text.Safe("Search the application logs for the token. To identify the next holder:"), "10m"
 		if left, known := l.State.Expiry.Remaining(p.At); known && left > 0 && left < 10*time.Minute {
 			advice, length = "To sample until the lock is renewed or expires:", fmt.Sprintf("%ds", left/time.Second+5)
 		}
-		p.Prose(label, "not seen: no sampled client sent this token. A holder that never renews, or renews with EXPIRE alone, cannot be identified. "+advice, output.Plain)
+		p.Prose(label, "not seen: no sampled client sent this token. A holder that never renews, or renews with EXPIRE alone, cannot be identified. "+
+			advice, output.Plain)
 		p.Field("", cmdutil.ShellCommand("who", []string{cmdutil.EscapeGlob(l.Key)}, append([]string{"--for", length}, p.repeated...)...), output.Faint)
 	}
 	if o, ok := l.State.Holder(); ok && o.Name != "" && l.State.State != inspect.Expired {

@@ -18,7 +18,8 @@ func (p printer) timeline(l who.Lock) {
 	p.Line("")
 	p.Lanes(lanes.FromTrace(p.Report, l))
 	t := &output.Table{Columns: []output.Column{
-		{Title: "START"}, {Title: "HOST"}, {Title: "AFTER PREVIOUS", AlignRight: true, DropOrder: 1}, {Title: "DURATION", AlignRight: true}, {Title: "END", MinWidth: 16},
+		{Title: "START"}, {Title: "HOST"}, {Title: "AFTER PREVIOUS", AlignRight: true, DropOrder: 1},
+		{Title: "DURATION", AlignRight: true}, {Title: "END", MinWidth: 16},
 	}}
 	for i, h := range l.Holds {
 		var host, after text.Safe = "not seen", "-"

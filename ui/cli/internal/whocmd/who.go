@@ -102,12 +102,14 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 		},
 	}
 	flags := c.Flags()
-	flags.Var(option.Duration(&o.duration, 0, 100*time.Millisecond), "for", "how long to poll and sample (default: until the holders are identified, at most 32s)")
+	flags.Var(option.Duration(&o.duration, 0, 100*time.Millisecond), "for",
+		"how long to poll and sample (default: until the holders are identified, at most 32s)")
 	flags.BoolVar(&o.force, "force", false, "sample even if the server is busy, near maxmemory or receiving large values")
 	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each confirmed holder")
 	flags.Var(option.OneFileName(&o.from), "from", "read the output of redis-cli monitor from this file, or - for stdin")
 	flags.Var(option.Words(&o.failOn, append(who.FindingIDs(), string(inspect.High))), "fail-on", "exit with code 9 on any of these findings")
-	flags.Var(option.Size(&o.budget, who.DefaultBudget, who.DefaultBudget), "sample-budget", "MONITOR output per second and server; more covers more time, and costs the server more")
+	flags.Var(option.Size(&o.budget, who.DefaultBudget, who.DefaultBudget), "sample-budget",
+		"MONITOR output per second and server; more covers more time, and costs the server more")
 	return c
 }
 
@@ -391,5 +393,6 @@ func progress(r who.Report, limit time.Duration) string {
 		activity = "Polling"
 	}
 	return fmt.Sprintf("%s, %s of up to %s: %d of %s, %s, %s. Ctrl+C stops.",
-		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named, output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(standing(r)), "incident"))
+		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named,
+		output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(standing(r)), "incident"))
 }
