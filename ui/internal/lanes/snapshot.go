@@ -133,7 +133,7 @@ func (c *Chart) addWaiters(l *inspect.Lock, at time.Time) {
 // QueueOf returns a lock's waiters as an entry of Chart.Queue, and reports whether it has any.
 func QueueOf(l *inspect.Lock, during Period) (queue Wait, awaited bool) {
 	switch {
-	case l.State == inspect.Expired:
+	case l.State == inspect.Expired, l.State == inspect.Unknown: // the count is then from an earlier time
 		return queue, false
 	case l.LikelyAwaited():
 		return Wait{Period: during}, true

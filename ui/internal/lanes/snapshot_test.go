@@ -64,7 +64,7 @@ func TestChartsOfSnapshots(t *testing.T) {
 		},
 		"server-down": func() (*inspect.Snapshot, *inspect.Lock) {
 			s, l := polled(1, "", event(25, taken, "a", 0), nodeEvent(12, inspect.NodeFell, "n1"))
-			l.State, s.Target.Nodes[0].State = inspect.Unknown, inspect.NodeDown
+			l.State, l.Waiters, s.Target.Nodes[0].State = inspect.Unknown, inspect.Known(3), inspect.NodeDown
 			return s, l
 		},
 		"forced-after-a-hot-time": func() (*inspect.Snapshot, *inspect.Lock) {
