@@ -40,7 +40,9 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 	for _, srv := range sampled {
 		own := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return serverOf(key) != srv })
 		readings := s.observe(ctx, srv, own, states)
-		srv.index()
+		if srv.next == nil { // the readings were replayed
+			srv.index()
+		}
 		srv.active = nil
 		if len(own) > 0 {
 			srv.listClients(ctx)

@@ -33,9 +33,10 @@ func (p *Polled) Join(r Report, named []string) Report {
 			listed[key], r.Locks = true, append(r.Locks, Lock{Key: key, State: cmp.Or(states[key], gone), At: r.At})
 		}
 	}
+	groupOf := groupLookup(p.log)
 	for i := range r.Locks {
 		l := &r.Locks[i]
-		l.Holds, l.Group = inspect.WithRunning(p.log.History(l.Key), states[l.Key]), p.log.Group(l.Key)
+		l.Holds, l.Group = inspect.WithRunning(p.log.History(l.Key), states[l.Key]), groupOf(l.Key)
 		l.raiseMax(l.Holds...)
 		for id, in := range p.incidents[l.Key] {
 			in.name(l.Holds)

@@ -102,6 +102,19 @@ func sortFindings(all []trace.Finding) {
 	})
 }
 
+// groupLookup returns the statistics of a key's group, for one report. The log computes a median for each
+// request, and hundreds of keys may share a group.
+func groupLookup(log *inspect.HoldLog) func(key string) *inspect.Group {
+	groups := make(map[string]*inspect.Group)
+	return func(key string) *inspect.Group {
+		pattern := dialect.GroupOf(key)
+		if _, known := groups[pattern]; !known {
+			groups[pattern] = log.Group(key)
+		}
+		return groups[pattern]
+	}
+}
+
 // adopt returns a server's finding with times by this process's clock, and as certain as it is for the whole deployment.
 func (s *Session) adopt(srv *server, f trace.Finding) trace.Finding {
 	f.Last, f.Evidence = f.Last.Add(-srv.offset), slices.Clone(f.Evidence)
@@ -139,8 +152,9 @@ func (s *Session) report() Report {
 		s.Polled.noteTraced(addr, s.newIncidents(srv))
 	}
 	sortFindings(r.Findings)
+	groupOf := groupLookup(s.Polled.log)
 	for key, f := range s.locks { // the history includes a sample after which the lock could not be read
-		f.last.Holds, f.last.Group = s.Polled.log.History(key), s.Polled.log.Group(key)
+		f.last.Holds, f.last.Group = s.Polled.log.History(key), groupOf(key)
 		r.Locks = append(r.Locks, f.last)
 	}
 	sortLocks(r.Locks)
