@@ -41,8 +41,16 @@ func (s *Sample) PolledFor() time.Duration {
 // Active reports whether the key was accessed just before this sample. The next sample then needs the idle
 // time too, to decide whether the key is [Sample.Polled].
 func (s *Sample) Active() bool {
-	idleIsCurrent := s.IdleAsked && (s.Touched == s.Asked || s.Touched == s.Read)
+	cameWithValue := s.Touched == s.Read && !s.Read.Begin().Before(s.Sent()) // later samples keep both
+	idleIsCurrent := s.IdleAsked && (s.Touched == s.Asked || cameWithValue)
 	return s.polling != nil || idleIsCurrent && s.Idle <= 1
+}
+
+// NeedsIdleTime reports whether an idle time that is read now could show waiters that poll. Right after our
+// own read, which follows each renewal, it could not: that read or one by another dlock process explains it.
+func (s *Sample) NeedsIdleTime(now time.Time) bool {
+	isExplained := s.polling != nil && !s.polling.accessed && now.Sub(s.ReadAt()) <= renewalReadWindow
+	return s.Active() && !isExplained
 }
 
 // hidesAccesses reports whether the idle time has been short for longer than one read explains, and no access

@@ -50,16 +50,17 @@ func newInspection(i *Inspector, p purpose) *inspection {
 
 // job describes one request to a member. It becomes a [store.Request].
 type job struct {
-	keys                []*knownKey
-	rotated             []*knownKey          // the keys that the rotation has picked
-	forceRead           func(*knownKey) bool // selects keys whose value is read even if it seems unchanged; nil is none
-	companionsDue       func(*knownKey) bool // selects keys whose companions are read; nil is all
-	budget              float64              // the share of the server's time that is left for the scan
-	find                *store.Find          // the scan's budget and limit; nil for no scan
-	presumedNames       []string             // keys to treat as found by that scan
-	feed                store.Feed           // if not nil, is read instead of the server
-	betweenPolls        bool                 // runs between two polls, and does not count towards their cost
-	facts, plain, retry bool                 // as in the request
+	keys                    []*knownKey
+	rotated                 []*knownKey          // the keys that the rotation has picked
+	forceRead               func(*knownKey) bool // selects keys whose value is read even if it seems unchanged; nil is none
+	companionsDue           func(*knownKey) bool // selects keys whose companions are read; nil is all
+	inBackground, isSettled func(*knownKey) bool // see [store.Question]; both are nil for none
+	budget                  float64              // the share of the server's time that is left for the scan
+	find                    *store.Find          // the scan's budget and limit; nil for no scan
+	presumedNames           []string             // keys to treat as found by that scan
+	feed                    store.Feed           // if not nil, is read instead of the server
+	betweenPolls            bool                 // runs between two polls, and does not count towards their cost
+	facts, plain, retry     bool                 // as in the request
 }
 
 func everyKey(*knownKey) bool { return true }

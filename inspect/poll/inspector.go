@@ -34,6 +34,7 @@ type Inspector struct {
 	now        func() time.Time
 	seq        atomic.Uint64
 	all        atomic.Bool                // see SetAll
+	hasScreen  atomic.Bool                // SetVisible was called
 	live       atomic.Pointer[inspection] // of the running Watch
 	throttle   throttle
 	guards     guards

@@ -173,6 +173,8 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 			a.Twin = k.anyReading()
 		}
 		a.Ended = a.Known && a.Before.Presence == evidence.Absent && !a.Fresh
+		a.Background = j.inBackground != nil && !a.Fresh && j.inBackground(k)
+		a.Settled = a.Background && j.isSettled(k)
 		out = append(out, a)
 	}
 	return out

@@ -20,8 +20,11 @@ type turns struct {
 	everything
 	looks    uint32
 	rotation rotation
-	resting  bool   // quiet keys are left out of most polls; see turnsresting.go
-	picks    uint32 // counts the calls of turn
+	// Of this poll: whether SetVisible was ever called, whether a user has requested the poll, and in how many
+	// polls the companions of a lock in the background are read once.
+	hasScreen, refreshing bool
+	companionPolls        uint32
+	picks                 uint32 // counts the calls of turn
 
 	news           []*knownKey // changed since the last snapshot
 	repeated       []repeated  // unchanged replies since then
@@ -53,31 +56,34 @@ type keyTurn struct {
 	late    bool          // it was found after the first scan
 }
 
-func newTurns(in *inspection) *turns { return &turns{everything: everything{in}, looks: 1} }
+func newTurns(in *inspection) *turns {
+	return &turns{everything: everything{in}, looks: 1, companionPolls: 1}
+}
 
 func (t *turns) next(now time.Time) []job {
 	interval, shards := t.inspector.currentInterval(), 1
-	companionsDue := t.markVisible(interval)
+	t.markVisible(interval)
 	if t.layout.Sharded() {
 		shards = len(t.members)
 	}
 	t.rotation.on = len(t.known) > maxKeysEachPoll*shards
 	if t.rotation.on {
-		return t.rotate(now, interval, companionsDue)
+		return t.rotate(now, interval)
 	}
 	for _, k := range t.rotation.front {
 		k.turn.hurried = false
 	}
 	jobs := t.everything.next(now)
-	t.resting = t.mayRest()
-	if t.resting {
-		for n, keys := range t.shares(t.withoutResting(now, companionsDue)) {
+	if t.mayRest() {
+		rests := func(k *knownKey) bool { return t.rests(k, now, interval) }
+		for n, keys := range t.shares(slices.DeleteFunc(t.allKeys(), rests)) {
 			jobs[n].keys = keys
 		}
 	}
+	isSettled := func(k *knownKey) bool { return t.isSettled(k, now, interval) }
 	t.rotation = rotation{}
 	for n, m := range t.members {
-		jobs[n].companionsDue = companionsDue
+		jobs[n].companionsDue, jobs[n].inBackground, jobs[n].isSettled = t.companionsDue, t.inBackground, isSettled
 		if !m.waits(now) {
 			m.backlog = backlog{}
 		}

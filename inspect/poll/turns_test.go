@@ -269,9 +269,9 @@ func TestCompanionsHaveTheirTurn(t *testing.T) {
 	asked := make(map[string]int)
 	const looks = int(companionsAge / time.Second)
 	for range looks {
-		companionsDue := s.markVisible(time.Second)
+		s.markVisible(time.Second)
 		for _, key := range keys {
-			if companionsDue(s.known[key]) {
+			if s.companionsDue(s.known[key]) {
 				asked[key]++
 			}
 		}

@@ -6,54 +6,86 @@ import (
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
-	"dlock/inspect/store"
 )
 
-// Most keys of a Watch are locks that have ended, and locks with a long TTL that no client touches. While the
-// servers report writes, reading those in each poll finds nothing sooner, and its commands would use up the
-// byte budget of a trace.
+// Most reads of a Watch would find what the last one found, and some services bill for each. This file
+// decides how much attention a key gets in a poll:
+//
+//   - A key in the foreground is read in full: it is on a screen, or has waiters.
+//   - A key in the background has its idle time and companions read only when it is their turn.
+//   - A settled key is in the background, and only a write can change it before the next polls. It is not
+//     read while its server reports writes.
+//   - Without such reports and without a screen, a settled lock that is old rests between its reads.
 
 const (
-	// Beyond minResting keys, those are read in one of restPolls polls. After a longer pause their events would be late.
-	minResting, restPolls = 100, 3
-	// restingTTL is the least remaining TTL of such a lock.
-	restingTTL = time.Minute
+	// restPolls is the number of polls in which a resting lock is read once. After a longer pause its events
+	// would count as late.
+	restPolls = 3
+	// restAfterPolls is the age from which a lock rests, so that the pause is under a tenth of its hold.
+	restAfterPolls = 10 * restPolls
 )
 
-// mayRest reports whether every server would report a change of a key that is not read.
-func (t *turns) mayRest() bool {
-	return len(t.known) > minResting && !slices.ContainsFunc(t.members, func(m *member) bool {
-		return m.scanned.Tracked.IsZero() || m.needsAllKeys() || !m.answers()
-	})
+// inBackground reports whether no user is looking at a key. A screen can show any of a few keys at once.
+func (t *turns) inBackground(k *knownKey) bool {
+	if t.hasScreen && len(t.known) <= visibleUsual {
+		return false
+	}
+	return !t.inForeground(k) && !t.related.hides(k.key) && len(t.related.parts[k.key]) == 0
 }
 
-// withoutResting returns the keys to read in this poll. asks selects those whose companions are due.
-func (t *turns) withoutResting(now time.Time, companionsDue func(*knownKey) bool) []*knownKey {
-	t.picks++
-	for _, k := range t.rotation.written {
-		k.turn.picked = t.picks
-	}
-	return slices.DeleteFunc(t.allKeys(), func(k *knownKey) bool {
-		due := (store.Scatter(k.key)+t.looks)%restPolls == 0 || k.turn.picked == t.picks || k.turn.seen == t.looks
-		return !due && k.isQuiet(now, companionsDue)
-	})
-}
-
-func (k *knownKey) isQuiet(now time.Time, companionsDue func(*knownKey) bool) bool {
-	isAbsent := func(s evidence.Sample) bool { return s.Asked != nil && s.Presence == evidence.Absent }
-	isUnused := func(s evidence.Sample) bool {
-		return s.Asked != nil && s.Presence == evidence.Present && !s.Active()
-	}
-	all := func(is func(evidence.Sample) bool) bool {
-		return len(k.samples) > 0 && !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return !is(s) })
+// inForeground reports whether a key is visible. Without a screen, the first locks of the list count as
+// visible only while they may show something that their TTL does not.
+func (t *turns) inForeground(k *knownKey) bool {
+	if k.turn.seen != t.looks {
+		return false
 	}
 	l := k.lock
-	switch {
-	case l == nil:
-		return all(isAbsent)
-	case l.State == judge.Expired: // the next hold of a key that is used again must have an exact start
-		return all(isAbsent) && (l.Stats == nil || l.Stats.Holds <= 1)
+	if t.hasScreen || t.refreshing || l == nil {
+		return true
 	}
-	left, _ := l.Expiry.Remaining(now)
-	return l.State == judge.Held && (l.Expiry.Never || left >= restingTTL) && !companionsDue(k) && all(isUnused)
+	isDisputed := l.State != judge.Held && l.State != judge.Expired
+	return isDisputed || l.Companion != nil || l.Waiters.Value > 0 || l.LikelyAwaited() || l.Hot()
+}
+
+// isSettled reports whether only a write can change a key of the background within the next polls.
+func (t *turns) isSettled(k *knownKey, now time.Time, interval time.Duration) bool {
+	if len(k.samples) == 0 || t.companionsDue(k) {
+		return false
+	}
+	l, horizon := k.lock, now.Add(restPolls*interval)
+	if l == nil || l.State == judge.Expired {
+		return !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Asked == nil || s.Presence != evidence.Absent })
+	}
+	mayChange := func(s evidence.Sample) bool {
+		expires := !s.Never && s.Expiry().At.Before(horizon)
+		return s.Asked == nil || s.Presence != evidence.Present || expires || s.NeedsIdleTime(now)
+	}
+	// The holders of a shared lock expire without a write.
+	return l.State == judge.Held && !l.Shared && !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
+}
+
+// mustReadBy reports whether the judge needs a new sample of a key by some time, for example to say that a renewal is missing.
+func (t *turns) mustReadBy(k *knownKey, at time.Time) bool {
+	return k.turn.at > 0 && k.turn.ask && k.turn.due <= at.Sub(t.began)
+}
+
+// mayRest reports whether settled locks may be left out of a poll. Where all servers report writes, that would save nothing.
+func (t *turns) mayRest() bool {
+	isUntracked := func(m *member) bool { return m.answers() && m.scanned.Tracked.IsZero() }
+	isBack := func(m *member) bool { return m.needsAllKeys() && !m.waits(t.inspector.now()) }
+	return !t.hasScreen && slices.ContainsFunc(t.members, isUntracked) && !slices.ContainsFunc(t.members, isBack)
+}
+
+// rests reports whether a lock is left out of this poll.
+func (t *turns) rests(k *knownKey, now time.Time, interval time.Duration) bool {
+	l, pause := k.lock, restPolls*interval
+	if l == nil || l.State != judge.Held || l.HeldSince.IsZero() || now.Sub(l.HeldSince) < restAfterPolls*interval {
+		return false
+	}
+	// Renewals are timed only while each poll reads the lock, and none may be missed afterwards.
+	if l.Renewals > 0 && l.RenewalPeriod < 2*pause {
+		return false
+	}
+	isDue := func(s evidence.Sample) bool { return now.Sub(s.Sent()) > pause-interval/2 }
+	return t.inBackground(k) && t.isSettled(k, now, interval) && !slices.ContainsFunc(k.samples, isDue)
 }

@@ -34,7 +34,7 @@ func (r *rotation) hurry(k *knownKey) {
 // notifications includes these reads.
 func (t *turns) noteWritten(m *member, names []string) {
 	for _, name := range names {
-		if k := t.known[name]; k != nil && (t.rotation.on || t.resting) {
+		if k := t.known[name]; k != nil && t.rotation.on {
 			if one, _ := k.sample(t.place(m, name)); one.Presence == evidence.Present && one.Sent().Before(m.launched) {
 				t.rotation.written = append(t.rotation.written, k)
 			}
@@ -42,7 +42,7 @@ func (t *turns) noteWritten(m *member, names []string) {
 	}
 }
 
-func (t *turns) rotate(now time.Time, interval time.Duration, companionsDue func(*knownKey) bool) []job {
+func (t *turns) rotate(now time.Time, interval time.Duration) []job {
 	hot := make(map[*knownKey]struct{})
 	var visible []*knownKey
 	add := func(k *knownKey) {
@@ -58,7 +58,7 @@ func (t *turns) rotate(now time.Time, interval time.Duration, companionsDue func
 	jobs := make([]job, len(t.members))
 	for n, m := range t.members {
 		// The other half of the budget is for the rotation.
-		jobs[n] = job{keys: keys[n], companionsDue: companionsDue, budget: t.inspector.config.ScanBudget / 2}
+		jobs[n] = job{keys: keys[n], companionsDue: t.companionsDue, budget: t.inspector.config.ScanBudget / 2}
 		switch {
 		case m.waits(now):
 			m.addToBacklog(rotated[n])

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -15,6 +16,8 @@ const (
 	shownMost = 5 * time.Minute
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
+	// companionPollsAmongFew shortens that for a few locks. As a multiple of restPolls it adds no read of a resting lock.
+	companionPollsAmongFew = 3 * restPolls
 )
 
 // repeated is a reply that shows no change. It is applied to the lock's history after the changed locks are
@@ -80,13 +83,28 @@ func (t *turns) takeRepeated() {
 	t.repeated = t.repeated[:0]
 }
 
-// markVisible begins a poll: it marks the visible keys, and returns a filter for the keys whose companions are
-// read in it: the visible ones, and the others in rotation.
-func (t *turns) markVisible(interval time.Duration) (companionsDue func(*knownKey) bool) {
+// markVisible begins a poll: it marks the visible keys.
+func (t *turns) markVisible(interval time.Duration) {
 	t.looks++
 	t.onScreen(func(k *knownKey) { k.turn.seen = t.looks })
-	turn, turns := t.looks, uint32(max(1, companionsAge/interval))
+	t.hasScreen = t.inspector.hasScreen.Load()
+	t.refreshing = slices.ContainsFunc(t.members, func(m *member) bool { return m.fresh })
+	t.companionPolls = uint32(companionPolls(len(t.known), interval))
 	// Without a screen, a new list of very many locks in each poll would only update sample times.
-	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || turn%turns == 0
-	return func(k *knownKey) bool { return k.turn.seen == t.looks || (store.Scatter(k.key)+turn)%turns == 0 }
+	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || t.looks%t.companionPolls == 0
+}
+
+// companionPolls is the number of polls in which a Watch of so many keys reads the companions and the idle
+// time of a lock in the background once.
+func companionPolls(keys int, interval time.Duration) int {
+	polls := int(max(1, companionsAge/interval))
+	if keys <= visibleUsual {
+		return min(polls, companionPollsAmongFew)
+	}
+	return polls
+}
+
+// companionsDue reports whether this poll reads the companions of a key.
+func (t *turns) companionsDue(k *knownKey) bool {
+	return t.inForeground(k) || (store.Scatter(k.key)+t.looks)%t.companionPolls == 0
 }

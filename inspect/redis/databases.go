@@ -35,10 +35,12 @@ func readDatabase(name, value string) (evidence.Database, bool) {
 }
 
 // keyCount is the size of the inspected database, 0 if it is not known.
-func (p *probe) keyCount() int64 {
-	if all := p.known().Databases; all != nil {
+func (p *probe) keyCount() int64 { return keysIn(p.known(), p.node.DB()) }
+
+func keysIn(f evidence.Facts, number int) int64 {
+	if all := f.Databases; all != nil {
 		for _, db := range *all {
-			if db.Number == p.node.DB() {
+			if db.Number == number {
 				return db.Keys
 			}
 		}

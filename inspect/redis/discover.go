@@ -22,13 +22,14 @@ func (p *probe) discover(ctx context.Context, r *report, s *scanState, f *store.
 		// The count is of keys that the restart may have lost.
 		s.Others, s.surveyed = 0, time.Time{}
 	}
-	c, due, limit := &r.cost, retry || s.due(p.Now()), f.Limit
+	c, limit := &r.cost, f.Limit
 	if f.Interval > 0 {
 		if err := p.readFirstFacts(ctx, c); err != nil {
 			return nil, nil, err
 		}
 		r.Written = p.track(ctx, s, f, retry)
 	}
+	due := retry || s.due(p.Now(), f.Background)
 	s.Counting = false
 	if f.OtherDatabases {
 		share := limit

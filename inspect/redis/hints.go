@@ -49,10 +49,15 @@ func (p *probe) Suspend() {
 
 // slow reports whether a pass takes longer than one poll. A faster scan needs no tracking.
 func (p *probe) slow(s *scanState, f *store.Find) bool {
-	expected := time.Duration(float64(p.keyCount()) * float64(scanCost) / f.Budget)
+	expected := expectedPassInterval(p.keyCount(), f.Budget)
 	// The time of a single page is mostly that of this machine and the network.
 	measuredSlow := s.pages > 1 && s.Every > f.Interval
 	return len(s.patterns) > 0 && (s.running || expected > f.Interval || measuredSlow)
+}
+
+// expectedPassInterval is how far apart passes over so many keys are, before any was measured.
+func expectedPassInterval(keys int64, budget float64) time.Duration {
+	return time.Duration(float64(keys) * float64(scanCost) / budget)
 }
 
 // track starts or stops tracking as needed, notes the result in the scan's progress, and
@@ -74,7 +79,7 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	} else if !p.slow(s, f) && (last == nil || len(last.prefixes) == 0) {
 		prefixes = nil
 	}
-	s.Tracked, s.Untracked = time.Time{}, why
+	s.Tracked, s.Untracked, s.coverage = time.Time{}, why, coverage{}
 	var names []string
 	if last := p.hints.tracker.Load(); last != nil { // before a new group replaces it
 		names = last.drain(2*f.Interval + drainGrace)
@@ -83,7 +88,9 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	if t == nil {
 		return names
 	}
+	drained := p.Now()
 	names = append(names, t.drain(2*f.Interval+drainGrace)...)
+	s.coverage = t.coverage(drained)
 	switch since, why := t.tracking(); {
 	case len(prefixes) == 0:
 	case why != "":
@@ -167,15 +174,19 @@ func leaseFor(f evidence.Facts) time.Duration {
 	return time.Duration(min(seconds, longestLease.Seconds()) * float64(time.Second))
 }
 
+// readsWhenWritten reports whether a key is read as soon as tracking reports it. Other names wait for the
+// scan, which limits its reads of data.
+func (p *probe) readsWhenWritten(f *store.Find, name string) bool {
+	matches, l := dialect.MatchesAny(f.Match, name), &p.of.libraries
+	return matches && l.Expects(name) || (matches || f.Discover) && l.Announces(name)
+}
+
 // hinted splits written names into locks to read and companions. A name may be that of a deleted key,
 // or of a key in another database.
 func (p *probe) hinted(ctx context.Context, c *cost, f *store.Find, names []string) (locks []string, companions []evidence.Sighting, err error) {
 	var sightings []evidence.Sighting
 	for _, name := range names {
-		// Other names wait for the scan, which limits its reads of data.
-		matches, l := dialect.MatchesAny(f.Match, name), &p.of.libraries
-		wanted := matches && l.Expects(name) || (matches || f.Discover) && l.Announces(name)
-		if !wanted {
+		if !p.readsWhenWritten(f, name) {
 			continue
 		}
 		if one, ok := evidence.Sight(p.of.libraries, name); ok {

@@ -17,8 +17,9 @@ func (p *probe) Describe() store.Description {
 // report is a [store.Report] under construction.
 type report struct {
 	store.Report
-	cost cost
-	at   time.Time // when a feed read its keys
+	cost      cost
+	at        time.Time      // when a feed read its keys
+	unchanged *unchangedKeys // nil without a search
 }
 
 func (p *probe) Look(ctx context.Context, q store.Request) store.Report {
@@ -58,9 +59,9 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 			return err
 		}
 	}
-	p.presumeAbsent(r.Answers, q.Passed, q.PassedAll)
+	p.presumeAbsent(r.Answers, q.Passed, q.PassedAll, r.unchanged)
 	start, full := *c, len(r.Answers)-q.InTurn
-	if err := p.sample(ctx, c, r.Answers[:full], sampleOptions{plain: q.Plain}); err != nil {
+	if err := p.sample(ctx, c, r.Answers[:full], sampleOptions{plain: q.Plain, unchanged: r.unchanged}); err != nil {
 		return err
 	}
 	r.Spent, start = c.since(start, full), *c
@@ -109,6 +110,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	if f.Anew {
 		s.abandon()
 	}
+	began, lastDrained := p.Now(), s.coverage.drained
 	names, companions, err := p.discover(ctx, r, s, f, q.Retry)
 	r.Progress, r.Companions = new(s.Progress), companions
 	if err != nil {
@@ -119,6 +121,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 		r.Companions = nil
 		return nil
 	}
+	r.unchanged = p.newUnchangedKeys(s, f, began, lastDrained, r.Written)
 	found, others := f.Sort(names)
 	s.screen.attachSamples(found)
 	r.Others = others
@@ -153,7 +156,7 @@ func without(found, others []store.Question) []store.Question {
 // complete scan began: SCAN returns every key that exists throughout. It leaves out companions, which
 // are not read in the pass that finds them. Unless that scan read all keys, it also leaves out names
 // that do not suggest a lock, which may have been skipped.
-func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool) {
+func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool, unchanged *unchangedKeys) {
 	if passed.IsZero() {
 		return
 	}
@@ -170,6 +173,9 @@ func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool
 		}
 		if _, beside := p.of.libraries.Place(a.Key); !beside {
 			a.Before, a.Known = evidence.Sample{Presence: evidence.Absent, Asked: pass}, true
+			if at := unchanged.absentUntil(a.Key, passed); at.After(passed) {
+				a.Before.Asked = &evidence.Trip{Sent: at, Received: at}
+			}
 		}
 	}
 }

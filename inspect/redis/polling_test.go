@@ -19,6 +19,7 @@ type pollingScene struct {
 	poll, renew time.Duration   // periods of the waiters' attempts and the holder's renewals; 0 is none
 	joining     time.Duration   // about how far apart the processes start
 	noTTL       bool
+	background  int // so many of the processes, from the first, have no screen
 }
 
 // run returns when a dlock process first saw the key as polled, and in how many of its
@@ -51,12 +52,22 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 			}
 			trip := &evidence.Trip{Sent: now, Received: now}
 			q := &question{Question: &store.Question{Key: "lock:a", Before: last[n], Known: last[n].Asked != nil}}
-			q.Sample = evidence.Sample{
-				Presence: evidence.Present, Life: expires.Sub(now), Never: sc.noTTL, Asked: trip,
-				Idle: uint32(now.Unix() - accessed.Unix()), Touched: trip, IdleAsked: true,
+			q.Sample = evidence.Sample{Presence: evidence.Present, Life: expires.Sub(now), Never: sc.noTTL, Asked: trip}
+			q.Background = n < sc.background
+			q.Companions = !q.Background || q.Before.Polled() || (at+phases[n])/interval%9 == 0
+			q.hasItsTurn = q.Background && q.Companions
+			readIdleTime := func() {
+				q.Sample.Idle, q.Sample.Touched, q.Sample.IdleAsked = uint32(now.Unix()-accessed.Unix()), trip, true
+				q.idle, q.lastTouch = new(redis.Cmd), q.Sample.TouchedAt()
 			}
-			q.idle, q.lastTouch = new(redis.Cmd), q.Sample.TouchedAt()
+			if q.planIdleTime(true, 0) {
+				readIdleTime()
+			}
+			q.idleIsRecent = q.idle == nil
 			new(probe).decideRead(q)
+			if q.read && q.idle == nil {
+				readIdleTime()
+			}
 			if q.read {
 				accessed, q.Sample.Read, q.Sample.Reading = now, trip, reading
 			}
@@ -101,18 +112,20 @@ func TestReadsOfOtherProcessesAreNoPolling(t *testing.T) {
 	const ms, s, runs = time.Millisecond, time.Second, 5
 	r := rand.New(rand.NewPCG(5, 6))
 	for _, c := range []struct {
-		intervals []time.Duration
-		tolerated int
+		intervals             []time.Duration
+		background, tolerated int
 	}{
-		{[]time.Duration{s, s, s, s}, 0},
-		{slices.Repeat([]time.Duration{s}, 10), 0},
-		{[]time.Duration{s, s, 400 * ms, 2 * s}, 1},
-		{[]time.Duration{200 * ms, 400 * ms, s, s, 5 * s}, 2},
+		{[]time.Duration{s, s, s, s}, 0, 0},
+		{slices.Repeat([]time.Duration{s}, 10), 0, 0},
+		{[]time.Duration{s, s, 400 * ms, 2 * s}, 0, 1},
+		{[]time.Duration{200 * ms, 400 * ms, s, s, 5 * s}, 0, 2},
+		{[]time.Duration{s, 400 * ms, s, s}, 2, 0},
+		{[]time.Duration{s, s, 400 * ms, 400 * ms}, 4, 0},
 	} {
 		var hints []pollingScene
 		for _, sc := range []pollingScene{{}, {noTTL: true}, {renew: 10 * s}, {renew: 3330 * ms}} {
 			for run := range 2 * runs {
-				sc.intervals, sc.joining = c.intervals, time.Duration(run/runs)*10*s
+				sc.intervals, sc.background, sc.joining = c.intervals, c.background, time.Duration(run/runs)*10*s
 				if first, _ := sc.run(r, 2*time.Minute); first != 0 {
 					hints = append(hints, sc)
 				}
@@ -140,6 +153,21 @@ func TestPollingIsSeen(t *testing.T) {
 			first, share := pollingScene{intervals: []time.Duration{c.interval}, poll: c.poll, renew: c.renew}.run(r, time.Minute)
 			if first == 0 || first > c.within || share < 0.9 {
 				t.Errorf("%+v: first seen after %v, then in %.0f %% of the samples", c, first, 100*share)
+				break
+			}
+		}
+	}
+}
+
+func TestPollingIsSeenInTheBackground(t *testing.T) {
+	t.Parallel()
+	const ms, s = time.Millisecond, time.Second
+	r := rand.New(rand.NewPCG(7, 8))
+	for _, sc := range []pollingScene{{poll: 50 * ms}, {poll: s}, {poll: 50 * ms, renew: 10 * s}, {poll: 50 * ms, noTTL: true}} {
+		sc.intervals, sc.background = []time.Duration{s}, 1
+		for range 10 {
+			if first, share := sc.run(r, time.Minute); first == 0 || first > 12*s || share < 0.9 {
+				t.Errorf("%+v: first seen after %v, then in %.0f %% of the samples", sc, first, 100*share)
 				break
 			}
 		}

@@ -38,12 +38,13 @@ type probe struct {
 	counter  counter
 	releases store.Batcher[*redis.Cmd, struct{}]
 
-	mu          sync.Mutex
-	refused     map[string]string // the server's error for each rejected command
-	sizes       map[string]replySize
-	facts       evidence.Facts
-	scripts     scripts
-	connectedAt time.Time // see lastConnect
+	mu           sync.Mutex
+	refused      map[string]string // the server's error for each rejected command
+	sizes        map[string]replySize
+	facts        evidence.Facts
+	scripts      scripts
+	connectedAt  time.Time // see lastConnect
+	redirectedAt time.Time // when a key was last read on the server that a redirect named
 }
 
 // cost is what a request has used so far.

@@ -48,17 +48,29 @@ const (
 // several dlock processes would look like a waiter. They therefore read only after a quiet time, or together
 // with the access that ends one.
 func postponesRead(q *question) bool {
+	if q.idle == nil && q.waitsForItsTurn() {
+		return true
+	}
 	b, now := &q.Before, q.Sample.Sent()
 	if !q.Sample.IdleAsked || q.idle == nil || b.Polled() || now.Sub(b.AbsentAt()) < youngHold {
 		return false
 	}
 	isQuiet := now.Sub(q.lastTouch) >= quietTime
-	wasQuiet := b.Sent().Sub(b.ReadAt()) >= quietBeforeAccess && b.Sent().Sub(b.TouchedAt()) >= quietBeforeAccess
+	// With idle times that are polls apart, it is too late to join an access.
+	wasQuiet := !q.hasRareIdleTimes() && b.Sent().Sub(b.ReadAt()) >= quietBeforeAccess && b.Sent().Sub(b.TouchedAt()) >= quietBeforeAccess
 	longest := blindRereadInterval
 	if expiryShowsNewHolder(b) {
 		longest = maxRereadInterval
 	}
 	return !isQuiet && !wasQuiet && now.Sub(b.ReadAt()) < 2*longest
+}
+
+// waitsForItsTurn reports whether the TTL is all that this poll needs of a lock in the background.
+func (q *question) waitsForItsTurn() bool { return q.hasRareIdleTimes() && !q.hasItsTurn }
+
+// hasRareIdleTimes reports whether a key's idle time is read only in its turn, or after an access.
+func (q *question) hasRareIdleTimes() bool {
+	return q.Background && q.Known && expiryShowsNewHolder(&q.Before)
 }
 
 func expiryShowsNewHolder(s *evidence.Sample) bool { return !s.Never && s.Reading.Type() == "string" }

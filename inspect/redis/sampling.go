@@ -44,6 +44,7 @@ type question struct {
 	lastTouch      time.Time // according to the idle time
 	read           bool      // the value is to be read
 	idleIsOptional bool      // the idle time is kept only if it shows an access, see idleSinceOwnRead
+	hasItsTurn     bool      // it is in the background, and this poll is to check it for waiters
 	untyped        bool      // it is not a string, or not known to be one
 	typeChanged    bool
 	// collection is "hash", "set", "zset", "list" or "". length and bytes are its size, -1 if unknown.
@@ -99,6 +100,8 @@ type sampleOptions struct {
 	plain bool
 	// early reads the values of new keys in the first round trip as plain does, but with idle times.
 	early bool
+	// unchanged, if not nil, answers for the keys that need no read.
+	unchanged *unchangedKeys
 }
 
 // sample reads keys on one node and fills in their samples. reread.go decides which values are read.
@@ -131,9 +134,12 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 			a.Sample = a.Before
 			continue
 		}
-		a.Companions = detailed && a.Companions
+		if how.unchanged.answer(a) {
+			continue
+		}
 		q := &buffer.questions[n]
-		*q = question{Question: a, first: &buffer.first[n], keys: how.keys, length: -1, bytes: -1}
+		*q = question{Question: a, first: &buffer.first[n], keys: how.keys, length: -1, bytes: -1, hasItsTurn: a.Background && a.Companions}
+		a.Companions = detailed && a.Companions
 		questions = append(questions, q)
 	}
 	questions, err := p.skipStillAbsent(ctx, c, questions)
@@ -192,12 +198,7 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 	for _, q := range questions {
 		q.first.about(q.Key)
 		b.add(q.first.pttl)
-		mayBlock := q.Known && q.Before.Life >= blockingTTL
-		polled := detailed && q.keys <= fewKeys || (detailed || mayBlock) && q.Before.Active() // waiters may be polling it, also off screen
-		// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a rotation may have any period.
-		q.idleIsOptional = !detailed && mayBlock && !polled && (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
-		needsIdleTime := q.Companions || !q.Known || q.Before.Never || polled || q.idleIsOptional
-		if idle && !q.plain && !q.Ended && needsIdleTime {
+		if q.planIdleTime(detailed, shuffle) && idle {
 			q.askIdle(b)
 		}
 		if q.early { // after the idle time, which it resets
@@ -244,6 +245,19 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 	}
 	p.noteReplySizes("GETRANGE", bytes, early)
 	return nil
+}
+
+// planIdleTime reports whether the first round trip is to read a key's idle time. shuffle differs in each poll.
+func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
+	mayBlock := q.Known && q.Before.Life >= blockingTTL
+	isAmongFew := detailed && q.keys <= fewKeys && !q.waitsForItsTurn()
+	mayHaveWaiters := (detailed || mayBlock) && q.Before.Active()
+	inEachPoll := isAmongFew || mayHaveWaiters
+	// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a rotation may have any period.
+	isDrawn := q.hasItsTurn || (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
+	q.idleIsOptional = !detailed && mayBlock && !inEachPoll && isDrawn
+	needed := q.Companions || !q.Known || q.Before.Never || inEachPoll || q.idleIsOptional
+	return needed && !q.plain && !q.Ended
 }
 
 // plan has values read together with the TTLs if recent values were small enough for that.
@@ -574,5 +588,8 @@ func (p *probe) followRedirects(ctx context.Context, c *cost, questions []*quest
 			}
 			q.Sample = about[n].Sample
 		}
+		p.mu.Lock()
+		p.redirectedAt = p.Now()
+		p.mu.Unlock()
 	}
 }

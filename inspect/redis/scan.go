@@ -43,7 +43,8 @@ type scanState struct {
 	others            int
 
 	store.Progress
-	nextDue time.Time
+	nextDue  time.Time
+	coverage coverage // of the last poll
 }
 
 // newScan prepares a scan for the globs. A glob without wildcards is read directly, which needs no
@@ -69,12 +70,32 @@ const (
 	pauseAfterPages = 100
 	// surveyEvery is how often a Watch fetches all names, to count locks that do not match.
 	surveyEvery = time.Minute
+	// trackedScanFactor is how many times further apart the passes of a Watch without a screen are while
+	// tracking finds the new locks.
+	trackedScanFactor = 10
 )
 
 var errBadPage = errors.New("invalid reply to SCAN")
 
-func (s *scanState) due(now time.Time) bool {
-	return s.running || !now.Before(s.nextDue)
+// due reports whether a poll is to scan. background is [store.Find.Background].
+func (s *scanState) due(now time.Time, background bool) bool {
+	next := s.nextDue
+	if background && !next.IsZero() && s.isOnlyACheck() {
+		next = next.Add((trackedScanFactor - 1) * s.Every)
+	}
+	return s.running || !now.Before(next)
+}
+
+// isOnlyACheck reports whether tracking has reported each write under the patterns since the last pass
+// began.
+func (s *scanState) isOnlyACheck() bool {
+	isGapless := s.Untracked == "" && !s.Tracked.IsZero() && !s.Tracked.After(s.Began)
+	return isGapless && namesAll(s.patterns)
+}
+
+// namesAll reports whether each key that matches the globs is read when it is written. That is not so for a glob such as *.
+func namesAll(globs []string) bool {
+	return !slices.ContainsFunc(globs, func(glob string) bool { return !dialect.Names(glob) })
 }
 
 // scan continues a pass, and returns the names that are new in this pass. The slice is valid until the

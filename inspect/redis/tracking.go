@@ -56,6 +56,7 @@ type tracker struct {
 	mu                 sync.Mutex
 	started            time.Time // when the server confirmed, zero before
 	since              time.Time // the start of tracking without a gap
+	heard              time.Time // when the server last sent anything, which it does at the end of each lease
 	tracks, subscribed bool
 	names              map[string]struct{}
 	bytes              int
@@ -117,7 +118,7 @@ func (t *tracker) confirm(l *node.Listener) (why string) {
 	if t.why != "" || !t.tracks && !t.subscribed {
 		return trackingRefused
 	}
-	t.started, t.since = t.now(), t.now()
+	t.started, t.since, t.heard = t.now(), t.now(), t.now()
 	close(t.settled)
 	return ""
 }
@@ -127,12 +128,14 @@ func (t *tracker) add(n node.Notice) (why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
+	t.heard = now
+	flushed := n.Written != nil && len(n.Written) == 0 // the server names no keys then
 	switch {
 	case !t.tracked.spend(len(n.Written), now):
 		return trackingOverrun
 	case t.bytes > maxPendingBytes, !t.deadline.IsZero() && now.After(t.deadline):
 		return trackingUnread
-	case n.Gap:
+	case n.Gap, flushed:
 		t.since = now
 	case n.Channel != "":
 		// Where CLIENT TRACKING is rejected, notifications still find new locks.
@@ -185,6 +188,17 @@ func (t *tracker) tracking() (since time.Time, why string) {
 		return time.Time{}, trackingRefused
 	}
 	return t.since, t.why
+}
+
+// coverage is what the names that were drained at some time guarantee. A connection that has been silent
+// for longer than a lease guarantees nothing, although it may not have timed out yet.
+func (t *tracker) coverage(drained time.Time) coverage {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.why != "" || !t.tracks || drained.Sub(t.heard) > longestLease/2 {
+		return coverage{}
+	}
+	return coverage{prefixes: t.prefixes, since: t.since, drained: drained}
 }
 
 // end returns when and why the tracker ended, and how long it ran.

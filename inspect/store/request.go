@@ -37,7 +37,10 @@ type Question struct {
 	Fresh      bool              // read the value even if it seems unchanged
 	Companions bool              // read the lock's auxiliary keys even if it seems unchanged
 	Ended      bool              // the key was absent in Before, and no search has found it since
-	Sample     evidence.Sample   // the result
+	// Background says that no user is looking at the lock, so that its idle time may wait for Companions.
+	// Settled adds that nothing but a write is expected to change it: a server that reports writes need not read it.
+	Background, Settled bool
+	Sample              evidence.Sample // the result
 }
 
 // Find describes a search for locks that the caller does not know.
@@ -54,6 +57,8 @@ type Find struct {
 	// Interval, if above 0, is how often the search is repeated until the context ends. A server may then
 	// keep connections open to find new keys sooner.
 	Interval time.Duration
+	// Background says that no user is waiting for a repeated search. It may then pause while the server reports writes.
+	Background bool
 	// OtherDatabases makes a repeated search count the locks of the other databases too.
 	OtherDatabases bool
 	// Thorough makes a Feed read idle times too, however many locks there are.

@@ -1,0 +1,115 @@
+package redis
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// coverage is what a tracker has guaranteed in one poll: it has reported each write of a key with one of
+// the prefixes from since until about drained. The zero value covers nothing.
+type coverage struct {
+	prefixes       []string
+	since, drained time.Time
+}
+
+// unchangedKeys answers questions without a command, from what the search of the same poll has shown.
+type unchangedKeys struct {
+	probe *probe
+	scan  *scanState
+	find  *store.Find
+	// written has the names that tracking has reported after the time lastDrained.
+	written     map[string]struct{}
+	lastDrained time.Time
+	// pass is a complete pass of the scan within this poll that has read all names, or nil.
+	pass *evidence.Trip
+	// redirected is when a key was last read on another server, whose writes this one does not report.
+	redirected time.Time
+}
+
+// newUnchangedKeys is called after the search of a poll. began is the start of that search.
+func (p *probe) newUnchangedKeys(s *scanState, f *store.Find, began, lastDrained time.Time, written []string) *unchangedKeys {
+	u := &unchangedKeys{probe: p, scan: s, find: f, lastDrained: lastDrained, written: make(map[string]struct{}, len(written))}
+	for _, name := range written {
+		u.written[name] = struct{}{}
+	}
+	if s.Passes > f.Last.Passes && !s.Began.Before(began) && s.Unread == 0 {
+		u.pass = &evidence.Trip{Sent: s.Began, Received: p.Now()}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	u.redirected = p.redirectedAt
+	return u
+}
+
+// answer fills in the sample of a key that is known to be unchanged, and reports whether it has. u may be nil.
+func (u *unchangedKeys) answer(a *store.Question) bool {
+	if u == nil || !a.Known || a.Fresh {
+		return false
+	}
+	// A missing key of a migrating slot is created on another server, which only a read finds out.
+	staysMissing := a.Ended && (a.Settled || u.probe.of.topology != evidence.Cluster)
+	switch {
+	case (a.Settled || staysMissing) && u.isUnwritten(a):
+		a.Sample = advanced(a.Before, u.scan.coverage.drained)
+	case staysMissing && u.passWouldFind(a.Key):
+		a.Sample = evidence.Sample{Asked: u.pass}.Succeeds(a.Before)
+	default:
+		return false
+	}
+	return true
+}
+
+// isUnwritten reports whether tracking shows that no client has written a key since its last sample.
+func (u *unchangedKeys) isUnwritten(a *store.Question) bool {
+	_, written := u.written[a.Key]
+	// An older sample may predate a write that was reported to an earlier poll.
+	isOfLastPoll := !u.lastDrained.IsZero() && !a.Before.Received().Before(u.lastDrained)
+	return !written && isOfLastPoll && u.covers(a.Key, a.Before.Sent()) && a.Before.Sent().After(u.redirected)
+}
+
+// covers reports whether all writes of a key from some time on have been reported.
+func (u *unchangedKeys) covers(key string, from time.Time) bool {
+	c := &u.scan.coverage
+	return !from.Before(c.since) && slices.ContainsFunc(c.prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}
+
+// passWouldFind reports whether the pass of this poll would have returned a key as a lock if it existed.
+func (u *unchangedKeys) passWouldFind(key string) bool {
+	s, p := u.scan, u.probe
+	if u.pass == nil || s.screen.data.Has(key) {
+		return false
+	}
+	_, isCompanion := p.of.libraries.Place(key)
+	return !isCompanion && (dialect.MatchesAny(s.patterns, key) || s.discover && p.discovers(key))
+}
+
+// absentUntil is the last time at which a key that no poll has read did not exist, given that it was missing
+// when a pass began. Had it been written before the last poll, that poll would have read it. u may be nil.
+func (u *unchangedKeys) absentUntil(key string, passed time.Time) time.Time {
+	if u == nil || !u.lastDrained.After(passed) || !u.covers(key, passed) {
+		return passed
+	}
+	if _, written := u.written[key]; !written || !u.probe.readsWhenWritten(u.find, key) {
+		return passed
+	}
+	return u.lastDrained
+}
+
+// advanced returns a sample as it would be if its reply had arrived at a later time. The round trip keeps its
+// length, so that the expiry stays exactly as certain as it was.
+func advanced(s evidence.Sample, to time.Time) evidence.Sample {
+	if s.Presence != evidence.Present {
+		return evidence.Sample{Asked: &evidence.Trip{Sent: to, Received: to}}.Succeeds(s)
+	}
+	elapsed := max(0, to.Sub(s.Received()))
+	if !s.Never {
+		s.Life -= elapsed
+	}
+	s.Asked = &evidence.Trip{Sent: s.Sent().Add(elapsed), Received: s.Received().Add(elapsed)}
+	return s
+}
