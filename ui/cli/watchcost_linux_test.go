@@ -104,7 +104,7 @@ type watchProcess struct {
 }
 
 func startWatchProcess(b *testing.B, binary, command, url string) *watchProcess {
-	p := &watchProcess{Cmd: exec.Command(binary, append([]string{command}, strings.Fields(*watchArgs)...)...)}
+	p := &watchProcess{Cmd: exec.Command(binary, strings.Fields(command+" "+*watchArgs)...)}
 	p.Env, p.Stderr = []string{"DLOCK_NODES=" + url, "HOME=" + b.TempDir(), "TERM=xterm-256color", "LANG=C.UTF-8"}, os.Stderr
 	address := make(firstLine, 1)
 	var screen *os.File

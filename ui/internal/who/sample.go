@@ -97,6 +97,24 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 	return m, nil
 }
 
+// nextSampleAfter is how long after the start of a sample the next one is opened, so that they overlap.
+func nextSampleAfter(planned time.Duration) time.Duration { return planned * 3 / 4 }
+
+// EstimateCommands returns about how many commands per second continuous samples add to those of a Watch, on a
+// server with so many locks. A server that is too busy for continuous samples gets fewer.
+func EstimateCommands(locks int) float64 {
+	const (
+		perSample = 5 // INFO, HELLO, SUBSCRIBE, MONITOR and WAIT
+		// Each evaluation lists the clients, and reads the TTLs twice, each time between two readings of the clock.
+		perEvaluation, perLock = 5, 2
+	)
+	commands := perSample
+	if locks > 0 {
+		commands += perEvaluation + perLock*min(locks, maxActive)
+	}
+	return float64(commands) / nextSampleAfter(sampleTime).Seconds()
+}
+
 // finish waits for the end of m, charges the budget and returns the output. If the request is persistent
 // and the budget allows, it opens the next sample first. A server sends the same lines to all
 // monitors, so m ends before that sample's first line. s.next is set only if m has that line.
@@ -105,7 +123,7 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 	select {
 	case <-m.done:
 		continues = false
-	case <-time.After(time.Until(m.opened.Add(m.planned * 3 / 4))):
+	case <-time.After(time.Until(m.opened.Add(nextSampleAfter(m.planned)))):
 	}
 	charged := m.size.Load()
 	s.budget.spend(charged, time.Now())

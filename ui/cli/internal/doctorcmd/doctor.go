@@ -31,6 +31,9 @@ summary of each node, then each finding with its evidence and a recommended
 action, most severe first. Without a GLOB it checks lock:*, or if that has no
 locks, those that it finds under other names.
 
+On Redis it also estimates how many commands the live view, export and who --for
+would send, since some services bill by command.
+
 One read cannot see waiters. If a lock with a long TTL is being accessed, doctor
 watches it for a few seconds, and for up to --watch while clients appear to wait
 and it is not renewed.
@@ -139,6 +142,7 @@ type diagnosis struct {
 	found    []finding
 	probe    probeReport // nil if none was asked for
 	features []feature
+	costs    []watchCost
 }
 
 func examine(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o options) (d diagnosis, err error) {
@@ -163,6 +167,7 @@ func examine(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o 
 	// Inspecting needs no scripts, so only doctor checks for them.
 	d.Findings = append(slices.Clone(d.Findings), in.Scripting(ctx, d.Target)...)
 	d.features = checkFeatures(ctx, f, in, d.Target)
+	d.costs = estimateCosts(ctx, f, in, d)
 	d.found = diagnose(d.Snapshot, d.probe)
 	return d, nil
 }

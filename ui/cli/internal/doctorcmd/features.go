@@ -60,10 +60,7 @@ func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector
 	found := make([][]feature, len(t.Nodes))
 	var checks sync.WaitGroup
 	for i, status := range t.Nodes {
-		server, err := c.Nodes[min(i, len(c.Nodes)-1)], error(nil)
-		if server.Topology() != node.Single || status.Addr != server.Addr() {
-			server, err = server.Server(status.Addr)
-		}
+		server, err := serverOf(c, i, status)
 		if status.Up() && err == nil {
 			checks.Go(func() { found[i] = featuresOf(ctx, f, server, status) })
 		}

@@ -16,9 +16,10 @@ type jsonDiagnoses struct {
 
 type jsonExamined struct {
 	document.Deployment
-	Scan     jsonScan   `json:"scan"`
-	Probe    *jsonProbe `json:"probe"`
-	Features []feature  `json:"features,omitempty"`
+	Scan     jsonScan    `json:"scan"`
+	Probe    *jsonProbe  `json:"probe"`
+	Features []feature   `json:"features,omitempty"`
+	Costs    []watchCost `json:"costs,omitempty"`
 }
 
 // printDiagnoses prints the diagnosis of each deployment, the worst first.
@@ -59,7 +60,7 @@ func newDiagnoses(f *cmdutil.Factory, all []diagnosis) jsonDiagnoses {
 	head := document.SeveralOf(parts, func(i int, d document.Deployment) jsonExamined {
 		one := newDiagnosis(f.Fleet[i], all[i])
 		findings = append(findings, one.Findings...)
-		return jsonExamined{d, one.Scan, one.Probe, one.Features}
+		return jsonExamined{d, one.Scan, one.Probe, one.Features, one.Costs}
 	})
 	slices.SortStableFunc(findings, func(a, b JSONFinding) int {
 		return inspect.Severity(a.Severity).Rank() - inspect.Severity(b.Severity).Rank()

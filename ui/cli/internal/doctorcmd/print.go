@@ -40,6 +40,7 @@ func writeDiagnosis(pg *output.Page, d diagnosis) {
 		}
 	}
 	writeFeatures(pg, d.features)
+	writeCosts(pg, d.costs)
 	if pr != nil {
 		pg.Line("")
 		pr.write(pg)
@@ -162,6 +163,7 @@ type jsonDiagnosis struct {
 	Findings []JSONFinding   `json:"findings"`
 	Probe    *jsonProbe      `json:"probe"`
 	Features []feature       `json:"features,omitempty"`
+	Costs    []watchCost     `json:"costs,omitempty"`
 }
 
 // jsonScan is which names were looked at. Others is null where they were not counted.
@@ -183,7 +185,7 @@ type JSONFinding struct {
 func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 	s, found, pr := of.Snapshot, of.found, of.probe
 	d := jsonDiagnosis{
-		Head: document.HeadAt(s.At), Complete: s.Complete, Features: of.features,
+		Head: document.HeadAt(s.At), Complete: s.Complete, Features: of.features, Costs: of.costs,
 		Target: document.TargetOf(s), Findings: make([]JSONFinding, 0, len(found)),
 		Scan: jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
 	}

@@ -54,6 +54,7 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 	if len(locks) > maxWatched {
 		f.Warnf("only %d of %d locks with a long TTL or none are checked for waiters; give a glob to check others, or run dlock who", maxWatched, len(locks))
 	}
+	only.SetVisible(keys) // a user waits for the result, so each poll is to read them in full
 	watching, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	var last inspect.Snapshot

@@ -1,0 +1,41 @@
+package poll
+
+// screenRows is about how many locks a screen shows.
+const screenRows = 30
+
+// Reads is how often a Watch reads something of an average lock, in reads per poll.
+type Reads struct{ TTL, IdleTime, Companions float64 }
+
+// QuietReads estimates the reads of an old lock that no client touches, among so many locks of one
+// server. It follows the rules of turnsresting.go. c must have its defaults.
+func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
+	inTurn := 1 / float64(companionPolls(locks, c.Interval))
+	background := Reads{TTL: 1, IdleTime: inTurn, Companions: inTurn}
+	switch {
+	case locks > maxKeysEachPoll:
+		// The rotation has half of the budget. Reads take longer than keyFloor, so this is an upper bound.
+		affordable := float64(c.Interval) * c.ScanBudget / 2 / float64(keyFloor)
+		return Reads{TTL: min(1, affordable/float64(locks))}
+	case hasScreen && locks <= visibleUsual:
+		background.IdleTime = 1
+	case tracked:
+		background.TTL = inTurn
+	case !hasScreen:
+		background.TTL = max(inTurn, 1.0/restPolls)
+	}
+	if !hasScreen {
+		return background
+	}
+	visible := min(1, screenRows/float64(max(1, locks)))
+	mix := func(inBackground float64) float64 { return visible + (1-visible)*inBackground }
+	return Reads{mix(background.TTL), mix(background.IdleTime), mix(background.Companions)}
+}
+
+// BusyReads is [QuietReads] for a lock that clients write all the time.
+func BusyReads(c Config, locks int, hasScreen bool) Reads {
+	reads := QuietReads(c, locks, hasScreen, false)
+	if locks <= maxKeysEachPoll {
+		reads.TTL, reads.IdleTime = 1, 1
+	}
+	return reads
+}

@@ -1,0 +1,37 @@
+package redis
+
+import (
+	"math"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+const (
+	// factCommands are TIME, ROLE and two of INFO, and settingCommands those of CONFIG GET.
+	factCommands, settingCommands = 4, 5
+	// A listener renews its lease of leaseCommands leaseRenewals times in the time that leaseFor gives.
+	leaseCommands, leaseRenewals = 5, 3
+)
+
+// Overhead estimates the commands per second that a Watch sends to one server apart from its reads of locks,
+// and whether it tracks writes there. info is the server's reply to INFO, and scanCount the COUNT of a SCAN.
+// Of f it needs Match, Budget, Interval and Background.
+func Overhead(info string, db int, allowsTracking bool, f store.Find, scanCount int64) (perSecond float64, tracked bool) {
+	var facts evidence.Facts
+	readInfo(&facts, info)
+	keys := keysIn(facts, db)
+	passEvery := expectedPassInterval(keys, f.Budget)
+	tracked = allowsTracking && whyNotListen(facts) == "" && passEvery > f.Interval
+	if tracked {
+		perSecond += leaseCommands * leaseRenewals / leaseFor(facts).Seconds()
+		if f.Background && namesAll(f.Match) {
+			passEvery *= trackedScanFactor
+		}
+	}
+	pages := max(1, math.Ceil(float64(keys)/float64(scanCount)))
+	every := func(period time.Duration) float64 { return 1 / max(period, f.Interval).Seconds() }
+	roundTrip := every(0) // each poll measures one
+	return perSecond + pages*every(passEvery) + roundTrip + factCommands*every(infoAge) + settingCommands*every(factsAge), tracked
+}

@@ -1,0 +1,125 @@
+package doctorcmd
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+)
+
+const secondsPerMonth = 30 * 24 * 60 * 60
+
+// watchCost is about how many commands one long-running command sends to all nodes that are up.
+type watchCost struct {
+	Command   string `json:"command"`
+	PerSecond int64  `json:"commands_per_second"`
+	PerMonth  int64  `json:"commands_per_month"`
+}
+
+func newWatchCost(command string, perSecond float64) watchCost {
+	rounded := int64(math.Round(perSecond))
+	return watchCost{command, rounded, int64(math.Round(perSecond * secondsPerMonth))}
+}
+
+// estimateCosts returns nil for a recording, and for other stores than Redis.
+func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis) []watchCost {
+	if len(in.Nodes) == 0 || d.Target.Up() == 0 {
+		return nil
+	}
+	polling := f.Settings.Look
+	polling.Match = f.Settings.Globs()
+	observing := polling
+	observing.Interval = f.ObservedInterval()
+	// The exporter does not search for locks under other names.
+	isExported := func(l *inspect.Lock) bool { return polling.All || dialect.MatchesAny(polling.Match, l.ID.Key) }
+	infos := readInfos(ctx, in, d.Target)
+	var live, export, observe float64
+	sampled := false
+	for i, status := range d.Target.Nodes {
+		if !status.Up() {
+			continue
+		}
+		server := inspect.WatchedServer{Info: infos[i], DB: d.Target.DB, At: d.At, AllowsTracking: d.allows(status, "CLIENT TRACKING", "WAIT")}
+		server.Copies = copiesOn(status, d.Locks, isExported)
+		export += inspect.EstimateCommands(polling, server, false)
+
+		server.Copies, server.Unread = copiesOn(status, d.Locks, func(*inspect.Lock) bool { return true }), d.Scan.Others
+		needsSamples := !sampled // clients send to all voters, so one is enough
+		if d.Target.Topology == inspect.Cluster {
+			server.Unread, needsSamples = server.Unread/d.Target.Up(), true
+		}
+		live += inspect.EstimateCommands(polling, server, true)
+		observe += inspect.EstimateCommands(observing, server, false)
+		if needsSamples && f.WhyNoMonitor() == "" && !status.NoMonitor && d.allows(status, "MONITOR", "WAIT") {
+			observe, sampled = observe+who.EstimateCommands(len(server.Copies)+server.Unread), true
+		}
+	}
+	return []watchCost{newWatchCost("dlock", live), newWatchCost("dlock export", export), newWatchCost("dlock who --for", observe)}
+}
+
+// readInfos returns each node's reply to INFO, or "" where there is none.
+func readInfos(ctx context.Context, in *cmdutil.Connection, t inspect.Target) []string {
+	infos := make([]string, len(t.Nodes))
+	var reads sync.WaitGroup
+	for i, status := range t.Nodes {
+		if server, err := serverOf(in, i, status); err == nil && status.Up() && !slices.Contains(status.Denied, "INFO") {
+			reads.Go(func() { infos[i] = server.Client().Info(ctx).Val() })
+		}
+	}
+	reads.Wait()
+	return infos
+}
+
+// serverOf returns the server of the node with an index in a target.
+func serverOf(in *cmdutil.Connection, index int, status inspect.NodeStatus) (*node.Node, error) {
+	server := in.Nodes[min(index, len(in.Nodes)-1)]
+	if server.Topology() != node.Single || status.Addr != server.Addr() {
+		return server.Server(status.Addr)
+	}
+	return server, nil
+}
+
+// allows reports whether a node is not known to lack any of some features.
+func (d diagnosis) allows(status inspect.NodeStatus, names ...string) bool {
+	return !slices.ContainsFunc(d.features, func(f feature) bool {
+		return f.Node == status.Name && slices.Contains(names, f.Name) && f.State != available && f.State != unchecked
+	})
+}
+
+func copiesOn(status inspect.NodeStatus, locks []*inspect.Lock, selects func(*inspect.Lock) bool) (copies []inspect.Copy) {
+	for _, l := range locks {
+		at := slices.IndexFunc(l.Copies, func(c inspect.Copy) bool { return c.Node == status.Name })
+		if at >= 0 && selects(l) {
+			copies = append(copies, l.Copies[at])
+		}
+	}
+	return copies
+}
+
+func writeCosts(pg *output.Page, costs []watchCost) {
+	if len(costs) == 0 {
+		return
+	}
+	pg.Line("\nCost of watching, estimated for the locks that are held now")
+	for _, c := range costs {
+		pg.Line("  %-15s  %5d commands/s  %s a month", c.Command, c.PerSecond, millions(c.PerMonth))
+	}
+	pg.Paragraph(2, "Some services bill by command. A longer --interval or a narrower glob lowers the cost, and locks that change hands often raise it.")
+}
+
+func millions(n int64) text.Safe {
+	decimals := 0
+	if n < 10e6 {
+		decimals = 1
+	}
+	return text.Clean(fmt.Sprintf("%5.*f million", decimals, float64(n)/1e6))
+}
