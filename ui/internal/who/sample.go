@@ -154,8 +154,8 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 // pipelinedReads are the commands of dlock's polls, as MONITOR writes them.
 var pipelinedReads = []string{`"pttl"`, `"object"`, `"memory"`, `"getrange"`, `"PUBSUB"`}
 
-// discount is two thirds of the bytes of dlock's own polling, which on a quiet server is most of the
-// output. Those reads are pipelined, so MONITOR costs a third of what it does for single commands.
+// discount returns the bytes of a sample that are not charged to the budget: two thirds of those of dlock's own
+// polling. Those reads are pipelined, so MONITOR costs the server a third of what it does for single commands.
 func (s *server) discount(output string) (bytes int64) {
 	for line := range strings.Lines(output) {
 		head, command, _ := strings.Cut(line, "] ")
