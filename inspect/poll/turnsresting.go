@@ -23,6 +23,8 @@ const (
 	restPolls = 3
 	// restAfterPolls is the age from which a lock rests, so that the pause is under a tenth of its hold.
 	restAfterPolls = 10 * restPolls
+	// An expiry is uncertain by the length of its round trip. After a slowReply it is measured again.
+	slowReply = 250 * time.Millisecond
 )
 
 // inBackground reports whether no user is looking at a key. A screen can show any of a few keys at once.
@@ -58,7 +60,8 @@ func (t *turns) isSettled(k *knownKey, now time.Time, interval time.Duration) bo
 	}
 	mayChange := func(s evidence.Sample) bool {
 		expires := !s.Never && s.Expiry().At.Before(horizon)
-		return s.Asked == nil || s.Presence != evidence.Present || expires || s.NeedsIdleTime(now)
+		isInexact := s.Received().Sub(s.Sent()) > slowReply
+		return s.Asked == nil || s.Presence != evidence.Present || expires || isInexact || s.NeedsIdleTime(now)
 	}
 	// The holders of a shared lock expire without a write.
 	return l.State == judge.Held && !l.Shared && !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
