@@ -35,7 +35,10 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 				if there := at[n]; there.answers() && !there.outdated(samples[i]) {
 					b.Sampled = b.Sampled && ok
 				} else {
-					samples[i] = evidence.Sample{Presence: evidence.Forbidden, Asked: b.Sample.Asked, Reading: &evidence.Reading{Err: "its key " + key + " is on " + there.status.Name + ", which is unreachable"}}
+					samples[i] = evidence.Sample{
+						Presence: evidence.Forbidden, Asked: b.Sample.Asked,
+						Reading: &evidence.Reading{Err: "its key " + key + " is on " + there.status.Name + ", which is unreachable"},
+					}
 				}
 			}
 			b.Sample, b.Parts = judge.SumParts(keys, samples)

@@ -42,7 +42,9 @@ type inspection struct {
 func newInspection(i *Inspector, p purpose) *inspection {
 	in := &inspection{inspector: i, purpose: p, match: i.globs(), history: i.newHistory(), replies: make(chan reply), migrations: make(map[int]migration)}
 	in.known, in.maxKeys, in.related, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newRelatedKeys(), everything{in}
-	in.noServer = []*member{{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no cluster node serves this key's slot"}}}
+	in.noServer = []*member{
+		{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no cluster node serves this key's slot"}},
+	}
 	in.adopt(i.deployment.Layout())
 	in.history.Sought = in.sought
 	return in

@@ -58,7 +58,11 @@ func (in *inspection) adopt(l *store.Layout) {
 		m := old.at(server)
 		if m == nil {
 			d := server.Describe()
-			m = &member{server: server, status: judge.NodeStatus{Name: d.Name, Addr: d.Addr, State: judge.NodePending, Since: in.inspector.now(), Error: "not queried yet"}}
+			m = &member{
+				server: server, status: judge.NodeStatus{
+					Name: d.Name, Addr: d.Addr, State: judge.NodePending, Since: in.inspector.now(), Error: "not queried yet",
+				},
+			}
 			if at := slices.IndexFunc(old.members, func(m *member) bool { return m.status.Name == d.Name }); at >= 0 {
 				m.replace(old.members[at])
 			}

@@ -132,7 +132,10 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 		snap.Locks = nil
 		return snap, cmp.Or(out.put(all), err)
 	}
-	f := &stream{everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed), later: make(map[string]string), partial: make(map[string]string), beside: newRelatedKeys()}
+	f := &stream{
+		everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed),
+		later: make(map[string]string), partial: make(map[string]string), beside: newRelatedKeys(),
+	}
 	in.agenda, in.allocators, in.history.Room = f, newKeyAllocators(), out.room()
 	in.startPoll(ctx, func(*member, *job) {})
 	in.awaitReplies(ctx)
@@ -164,7 +167,10 @@ func (f *stream) scan(ctx context.Context, members []*member) error {
 	c := f.inspector.config
 	for _, m := range members {
 		if m.failures == 0 {
-			find := store.Find{Match: f.match, Survey: c.Survey, Thorough: c.LookMost > 0, Budget: c.ScanBudget, Limit: store.Limit{Names: max(1, streamPage/len(f.members))}, Sort: f.sorter(m, firstQuestions)}
+			find := store.Find{
+				Match: f.match, Survey: c.Survey, Thorough: c.LookMost > 0, Budget: c.ScanBudget,
+				Limit: store.Limit{Names: max(1, streamPage/len(f.members))}, Sort: f.sorter(m, firstQuestions),
+			}
 			m.scanned, m.feedBegan = store.Progress{}, f.inspector.now()
 			f.feeds[m] = m.server.(store.Streamer).Feed(ctx, find, f.once)
 		}

@@ -213,7 +213,8 @@ type nodeConditions struct {
 func (t *turns) conditions(interval time.Duration) conditions {
 	o := conditions{layout: t.layout, interval: interval}
 	for _, m := range t.members {
-		o.nodes = append(o.nodes, nodeConditions{m.status.State, m.answers(), m.status.ClockOffset.Known, m.status.Error, m.master, evidence.MomentOf(m.status.Since)})
+		o.nodes = append(o.nodes,
+			nodeConditions{m.status.State, m.answers(), m.status.ClockOffset.Known, m.status.Error, m.master, evidence.MomentOf(m.status.Since)})
 	}
 	return o
 }

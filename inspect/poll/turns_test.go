@@ -47,7 +47,9 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 					tell(s, at, store.Report{Err: errors.New("gone")})
 				})
 			case 1:
-				companion := evidence.Sighting{Companion: evidence.Companion{Key: "lock:queue", Of: rapid.SampledFrom(keys).Draw(t, "of"), Role: dialect.RoleQueue}}
+				companion := evidence.Sighting{
+					Companion: evidence.Companion{Key: "lock:queue", Of: rapid.SampledFrom(keys).Draw(t, "of"), Role: dialect.RoleQueue},
+				}
 				if rapid.Bool().Draw(t, "part") {
 					companion = evidence.Sighting{Companion: evidence.Companion{Key: "lock:part", Of: "lock:a", Role: dialect.RolePart}}
 				}

@@ -34,7 +34,9 @@ func TestLockThatIsOverStaysAway(t *testing.T) {
 				now = now.Add(time.Second)
 				one.Asked = when(now)
 				for n := range nodes {
-					tell(s.inspection, n, store.Report{Answers: said(map[string]evidence.Sample{key: one}), Progress: &store.Progress{Passes: 1, Every: time.Minute}})
+					tell(s.inspection, n, store.Report{
+						Answers: said(map[string]evidence.Sample{key: one}), Progress: &store.Progress{Passes: 1, Every: time.Minute},
+					})
 				}
 			}
 			fail := func(nodes []int) {

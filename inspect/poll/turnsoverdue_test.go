@@ -36,7 +36,8 @@ func (c churning) Look(_ context.Context, q store.Request) store.Report {
 	now, value := time.Now(), text("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d")
 	locks := map[string]evidence.Sample{"lock:leader": {Presence: evidence.Present, Reading: value, Life: 9 * time.Second}}
 	for age := time.Duration(0); age < churnTTL; age += each {
-		locks[fmt.Sprint("lock:order:", int64((now.Sub(c.began)-age+time.Hour)/each))] = evidence.Sample{Presence: evidence.Present, Reading: value, Life: churnTTL - age}
+		locks[fmt.Sprint("lock:order:", int64((now.Sub(c.began)-age+time.Hour)/each))] = evidence.Sample{Presence: evidence.Present,
+			Reading: value, Life: churnTTL - age}
 	}
 	r := q.AnswerFrom(locks, when(now))
 	spent := time.Duration(q.InTurn) * c.cost

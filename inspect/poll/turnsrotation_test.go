@@ -28,7 +28,9 @@ func hear(s *turns, now time.Time, keys []string) {
 	for n := range s.members {
 		var r store.Report
 		for _, key := range keys {
-			r.Answers = append(r.Answers, store.Question{Key: key, Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(now)}})
+			r.Answers = append(r.Answers, store.Question{
+				Key: key, Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(now)},
+			})
 		}
 		tell(s.inspection, n, r)
 	}
@@ -178,7 +180,9 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 		}
 		for n := range perLook {
 			held = append(held, fmt.Sprintf("lock:short:%d:%d", look, n))
-			r.Answers = append(r.Answers, store.Question{Key: held[n], Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(began)}})
+			r.Answers = append(r.Answers, store.Question{
+				Key: held[n], Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(began)},
+			})
 		}
 		r.Written, s.members[0].launched = slices.Concat(held, released), began
 		s.applyReply(t.Context(), reply{Report: r, from: s.members[0]})

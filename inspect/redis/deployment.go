@@ -83,7 +83,9 @@ func Open(nodes []*node.Node, o Options) store.Deployment {
 func newDeployment(nodes []*node.Node, o Options) *deployment {
 	d := &deployment{
 		nodes: slices.Clone(nodes), options: o, topology: evidence.Single, layout: &layout{}, lookupErrors: make([]string, len(nodes)),
-		libraries: dialect.Libraries{Own: dialect.Dlocks(o.Prefix, len(nodes)), Prefix: o.Prefix, Locks: o.Locks, Data: o.Data, Named: o.Named, Searched: o.Searched, Keep: o.Keep},
+		libraries: dialect.Libraries{
+			Own: dialect.Dlocks(o.Prefix, len(nodes)), Prefix: o.Prefix, Locks: o.Locks, Data: o.Data, Named: o.Named, Searched: o.Searched, Keep: o.Keep,
+		},
 	}
 	d.libraries.Used = o.Used
 	switch {

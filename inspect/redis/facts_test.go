@@ -63,15 +63,21 @@ func TestReadInfo(t *testing.T) {
 	var f evidence.Facts
 	readInfo(&f, "# Server\r\nredis_version:7.0.15\r\nrun_id:abc\r\nuptime_in_seconds:60\r\n"+
 		"used_memory:100\r\nmem_not_counted_for_evict:30\r\nmaxmemory:50\r\nmaxmemory_policy:allkeys-lru\r\nevicted_keys:4\r\n"+
-		"aof_enabled:0\r\nrdb_last_bgsave_status:err\r\naof_last_write_status:ok\r\nrole:slave\r\nconnected_slaves:2\r\nmaster_replid:r1\r\nmin_slaves_good_slaves:1\r\n"+
-		"slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1\r\nslave1:ip=10.0.0.3,port=6379,state=online,offset=42,lag=7\r\ncluster_enabled:1\r\nloading:0\r\nasync_loading:1\r\nmaster_link_status:down\r\n")
-	if f.Version != "7.0.15" || f.RunID != "abc" || f.Uptime != evidence.Known(time.Minute) || f.UsedMemory != evidence.Known[int64](70) || f.MaxMemory != evidence.Known[int64](50) ||
-		f.Eviction != "allkeys-lru" || f.Evicted != evidence.Known[int64](4) || f.AOF != evidence.Known(false) || !f.SaveFailed || f.AppendFailed || f.Role != "replica" ||
-		f.Replicas != evidence.Known(2) || f.ReplID != "r1" || f.Good != evidence.Known(1) || f.Lag != evidence.Known(7*time.Second) || !f.Cluster || !f.Loading || !f.Behind {
+		"aof_enabled:0\r\nrdb_last_bgsave_status:err\r\naof_last_write_status:ok\r\nrole:slave\r\n"+
+		"connected_slaves:2\r\nmaster_replid:r1\r\nmin_slaves_good_slaves:1\r\n"+
+		"slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1\r\nslave1:ip=10.0.0.3,port=6379,state=online,offset=42,lag=7\r\n"+
+		"cluster_enabled:1\r\nloading:0\r\nasync_loading:1\r\nmaster_link_status:down\r\n")
+	if f.Version != "7.0.15" || f.RunID != "abc" || f.Uptime != evidence.Known(time.Minute) ||
+		f.UsedMemory != evidence.Known[int64](70) || f.MaxMemory != evidence.Known[int64](50) ||
+		f.Eviction != "allkeys-lru" || f.Evicted != evidence.Known[int64](4) ||
+		f.AOF != evidence.Known(false) || !f.SaveFailed || f.AppendFailed || f.Role != "replica" ||
+		f.Replicas != evidence.Known(2) || f.ReplID != "r1" || f.Good != evidence.Known(1) ||
+		f.Lag != evidence.Known(7*time.Second) || !f.Cluster || !f.Loading || !f.Behind {
 		t.Errorf("%+v", f)
 	}
 	f = evidence.Facts{}
-	readInfo(&f, "redis_version:7.2.4\nvalkey_version:8.1.0\nuptime_in_seconds:-1\nconnected_slaves:many\nused_memory:99999999999999999999\nmaxmemory\nslave0:lag=x\nslavery:lag=3\nrun_id:"+strings.Repeat("x", maxInfoValue+1))
+	readInfo(&f, "redis_version:7.2.4\nvalkey_version:8.1.0\nuptime_in_seconds:-1\nconnected_slaves:many\n"+
+		"used_memory:99999999999999999999\nmaxmemory\nslave0:lag=x\nslavery:lag=3\nrun_id:"+strings.Repeat("x", maxInfoValue+1))
 	want := evidence.Facts{Version: "8.1.0"}
 	if f != want {
 		t.Errorf("%+v", f)
@@ -87,7 +93,9 @@ func FuzzReadInfo(f *testing.F) {
 		if got.Uptime.Value < 0 || got.Lag.Value < 0 || got.UsedMemory.Value < 0 || got.Replicas.Value < 0 || len(got.RunID) > maxInfoValue {
 			t.Errorf("%+v", got)
 		}
-		for _, finding := range (judge.DeploymentFacts{Topology: evidence.Redlock, Quorum: 2, Servers: []judge.ServerFacts{{Name: "n1", Answers: true, Facts: got}, voter("n2")}}).Findings(nil, time.Now()) {
+		for _, finding := range (judge.DeploymentFacts{
+			Topology: evidence.Redlock, Quorum: 2, Servers: []judge.ServerFacts{{Name: "n1", Answers: true, Facts: got}, voter("n2")},
+		}).Findings(nil, time.Now()) {
 			if len(finding.Text) > 1000 {
 				t.Errorf("%d bytes: %s", len(finding.Text), finding.ID)
 			}
@@ -110,7 +118,8 @@ func TestOpenSlotFindings(t *testing.T) {
 	shard := func(name string, moves ...string) judge.ServerFacts {
 		line := "id-" + name + " 10.0.0." + name[1:] + ":6379@16379,host myself,master - 0 0 1 connected 0-99 "
 		return voter(name, func(s *judge.ServerFacts) {
-			s.Facts.OpenSlots = readOpenSlots("id-far 10.0.0.9:6379@16379 master - 0 0 1 connected 100-200 [7->-id-n1]\n" + line + strings.Join(moves, " ") + "\n")
+			s.Facts.OpenSlots = readOpenSlots("id-far 10.0.0.9:6379@16379 master - 0 0 1 connected 100-200 [7->-id-n1]\n" +
+				line + strings.Join(moves, " ") + "\n")
 		})
 	}
 	for _, c := range []struct {
@@ -127,7 +136,9 @@ func TestOpenSlotFindings(t *testing.T) {
 			want: []string{"open-slot/medium/n2", "open-slot/medium/n2"}, says: "Slot 6 is migrating from 10.0.0.9:6379 to n2: "},
 		{what: "to a server that is gone", servers: []judge.ServerFacts{shard("n1", "[5->-id-gone]")},
 			want: []string{"open-slot/medium/n1"}, says: "from n1 to a server that has left the cluster: "},
-		{what: "several", servers: []judge.ServerFacts{shard("n1", "[5->-id-n2]", "[7->-id-n2]", "[6->-id-n2]", "[99->-id-n2]"), shard("n2", "[5-<-id-n1]", "[50->-id-n1]")},
+		{what: "several", servers: []judge.ServerFacts{
+			shard("n1", "[5->-id-n2]", "[7->-id-n2]", "[6->-id-n2]", "[99->-id-n2]"), shard("n2", "[5-<-id-n1]", "[50->-id-n1]"),
+		},
 			want: []string{"open-slot/medium/n1+n2", "open-slot/medium/n1+n2"}, says: "Slots 5-7 and 99 are migrating from n1 to n2: "},
 		{what: "a silent server has no findings of old facts", servers: []judge.ServerFacts{voter("n1", func(s *judge.ServerFacts) {
 			s.Answers, s.Facts.OpenSlots = false, readOpenSlots("a b:1@2 myself - 0 0 0 connected [5->-c]")
@@ -153,7 +164,9 @@ func FuzzOpenSlots(f *testing.F) {
 				t.Errorf("%+v", m)
 			}
 		}
-		for _, finding := range (judge.DeploymentFacts{Topology: evidence.Cluster, Servers: []judge.ServerFacts{voter("n1", func(s *judge.ServerFacts) { s.Facts.OpenSlots = open })}}).Findings(nil, time.Now()) {
+		for _, finding := range (judge.DeploymentFacts{
+			Topology: evidence.Cluster, Servers: []judge.ServerFacts{voter("n1", func(s *judge.ServerFacts) { s.Facts.OpenSlots = open })},
+		}).Findings(nil, time.Now()) {
 			if len(finding.Text) > 1000 {
 				t.Errorf("%d bytes: %s", len(finding.Text), finding.ID)
 			}

@@ -37,12 +37,13 @@ func probeOn(t *testing.T, c lab.Config, locks int) (*probe, *lab.Node, *redis.C
 }
 
 func feedOf(p *probe, glob string, budget float64) *feed {
-	return newFeed(p, store.Find{Match: []string{glob}, Budget: budget, Limit: store.Limit{Names: 2000}, Sort: func(names []string) (about []store.Question, _ []string) {
-		for _, name := range names {
-			about = append(about, store.Question{Key: name})
-		}
-		return about, nil
-	}}, store.NewNameSet())
+	return newFeed(p,
+		store.Find{Match: []string{glob}, Budget: budget, Limit: store.Limit{Names: 2000}, Sort: func(names []string) (about []store.Question, _ []string) {
+			for _, name := range names {
+				about = append(about, store.Question{Key: name})
+			}
+			return about, nil
+		}}, store.NewNameSet())
 }
 
 // Only locks that are listed count as listed, however the names are looked for: what is

@@ -499,7 +499,9 @@ func (p *probe) readKind(q *question, at *evidence.Trip) {
 		}
 	}
 	if q.untyped && s.Content() == evidence.Foreign && !p.allowed("TYPE") {
-		p.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: "the key is not a string, and the server rejects TYPE, which dlock needs to read it"}, "", at)
+		p.keep(q, &evidence.Reading{
+			Content: evidence.Foreign, Err: "the key is not a string, and the server rejects TYPE, which dlock needs to read it",
+		}, "", at)
 	}
 	if q.get != nil && s.Content() != evidence.Foreign {
 		value, err := q.get.Text()

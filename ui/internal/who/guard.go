@@ -179,7 +179,8 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	case missing != "":
 		return &Refusal{Risky, "its INFO lacks " + missing, ", so dlock cannot check that a sample is safe"}
 	case limit > 0 && s.longest < shortestSample:
-		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", math.Ceil(max(1, limit-memory)/(1<<20))), ", so a sample's buffer could cause evictions"}
+		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", math.Ceil(max(1, limit-memory)/(1<<20))),
+			", so a sample's buffer could cause evictions"}
 	case input > maxCommand:
 		return &Refusal{Risky, "it has just received a command of over 1 MB", ", and MONITOR blocks the server while it escapes such values"}
 	case elapsed > time.Minute:

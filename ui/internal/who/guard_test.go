@@ -108,7 +108,8 @@ func imitation(t *testing.T, replies map[string]string) (url string, monitors *a
 	return "redis://" + listener.Addr().String(), monitors
 }
 
-const fullInfo = "redis_version:7.2.0\nmaxmemory:0\nused_memory:1\nclient_recent_max_input_buffer:8\ninstantaneous_input_kbps:0\nused_cpu_sys:1\nused_cpu_user:1\n"
+const fullInfo = "redis_version:7.2.0\nmaxmemory:0\nused_memory:1\nclient_recent_max_input_buffer:8\n" +
+	"instantaneous_input_kbps:0\nused_cpu_sys:1\nused_cpu_user:1\n"
 
 func bulk(s string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(s), s) }
 

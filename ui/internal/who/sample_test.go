@@ -108,7 +108,8 @@ func TestARestartLosesTheHoldThatWasStoredLast(t *testing.T) {
 		}
 		source.Interrupted(second(5))
 		ended(p, "k", 1.2, 7, trace.Lost)
-		observe(p, 7, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired}, inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}})
+		observe(p, 7, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired},
+			inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}})
 		for range 2 {
 			r := p.Join(sampledReport(), nil)
 			var clients [][]string

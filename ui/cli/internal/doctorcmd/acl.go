@@ -82,7 +82,8 @@ var acls = []aclRole{
 	},
 	{
 		name: "lock",
-		lines: []string{"ACL SETUSER dlock-lock reset resetchannels on >PASSWORD ~lock:* &lock:wake:* +select +eval +evalsha +get +set +del +exists +type +pttl +pexpire " +
+		lines: []string{"ACL SETUSER dlock-lock reset resetchannels on >PASSWORD ~lock:* " +
+			"&lock:wake:* +select +eval +evalsha +get +set +del +exists +type +pttl +pexpire " +
 			"+hget +hgetall +hset +hdel +zadd +zrange +zrank +zrem +time +publish +subscribe +unsubscribe +ping +getrange +scan",
 			"ACL SETUSER dlock-lock +info", "ACL SETUSER dlock-lock +wait"},
 		cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},

@@ -75,7 +75,8 @@ func NewCmdDoctor(f *cmdutil.Factory) *cobra.Command {
 					return exit.Usagef("--acl only prints permissions; it cannot be combined with a glob, --probe or -o json")
 				}
 				if s := f.Settings.Store(); s != dialect.Redis {
-					return exit.Usagef("--acl prints permissions for Redis; those for %s are in docs/stores.md, and dlock doctor shows which are missing", s.Name())
+					return exit.Usagef("--acl prints permissions for Redis; "+
+						"those for %s are in docs/stores.md, and dlock doctor shows which are missing", s.Name())
 				}
 				return printACL(f, o.acl)
 			}

@@ -136,7 +136,8 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 			st = output.Warning
 		}
 		t.Rows = append(t.Rows, []output.Cell{
-			{Text: text.Clean(n.Name), Style: output.Plain}, {Text: text.Clean(n.Addr), Style: output.Faint}, {Text: text.Clean(string(n.State)), Style: st}, {Text: word(wording.Role(n.Role)), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
+			{Text: text.Clean(n.Name), Style: output.Plain}, {Text: text.Clean(n.Addr), Style: output.Faint}, {Text: text.Clean(string(n.State)), Style: st},
+			{Text: word(wording.Role(n.Role)), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
 			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
 			{Text: words.Offset(n.ClockOffset), Style: output.Plain},
 			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain}, {Text: trouble, Style: output.Faint},
