@@ -156,25 +156,10 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	if !f.Marker.Until.IsZero() {
 		f.Marker.Obstacle = p.readObstacle(ctx, c)
 	}
-	f.At, f.Marker.Appeared = received, before.Marker.Appeared
-	if before.Marker.Missing && f.Marker.There {
-		f.Marker.Appeared = received
-	}
 	if settings {
 		f.SetAt = received
 	}
-	if before.Evicted.Known && f.Evicted.Known && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
-		f.EvictedAt = received // a lower count follows a reset of the statistics
-	}
-	if flushedBetween(&before, &f, p.node.DB()) {
-		f.FlushedAfter, f.FlushedBy = before.At, received
-	}
-	if f.Expired != before.Expired || f.RunID != before.RunID || f.Role != before.Role {
-		f.ExpiredAt = received
-	}
-	if jump, ok := clockJump(before.Clock, f.Clock); ok {
-		f.Jump, f.Jumped = jump, received
-	}
+	dateChanges(&before, &f, p.node.DB(), received)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if before.RunID != "" && f.RunID != "" && before.RunID != f.RunID {
@@ -188,6 +173,26 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	}
 	p.facts = f
 	return nil
+}
+
+// dateChanges gives the facts f their time, and records what has happened to the server since the facts before.
+func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
+	f.At, f.Marker.Appeared = received, before.Marker.Appeared
+	if before.Marker.Missing && f.Marker.There {
+		f.Marker.Appeared = received
+	}
+	if before.Evicted.Known && f.Evicted.Known && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
+		f.EvictedAt = received // a lower count follows a reset of the statistics
+	}
+	if flushedBetween(before, f, db) {
+		f.FlushedAfter, f.FlushedBy = before.At, received
+	}
+	if f.Expired != before.Expired || f.RunID != before.RunID || f.Role != before.Role {
+		f.ExpiredAt = received
+	}
+	if jump, ok := clockJump(before.Clock, f.Clock); ok {
+		f.Jump, f.Jumped = jump, received
+	}
 }
 
 // lacksACommand parses the reply to COMMAND INFO. The services that remove COMMAND remove MONITOR too.

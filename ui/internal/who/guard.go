@@ -116,11 +116,7 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	} else if err != nil {
 		return errors.New(node.Explain(err))
 	}
-	info := make(map[string]string)
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		info[name] = value
-	}
+	info := parseInfo(text)
 	s.LoneShard = info["cluster_enabled"] == "1" && !s.Shard
 	var missing string
 	// number reads the first of the fields that the server has.
@@ -161,16 +157,10 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	received, _ := strconv.ParseFloat(info["total_net_input_bytes"], 64)
 	dropped := s.broken && received-s.received > maxCommand
 	s.received, s.broken = received, false
-	var major, minor int
-	_, _ = fmt.Sscanf(info["redis_version"], "%d.%d", &major, &minor)
-	_, keyDB := info["mvcc_depth"]
+	if refusal := whyUnsupported(info); refusal != nil {
+		return refusal
+	}
 	switch {
-	case keyDB:
-		return &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR", ""}
-	case major > 0 && (major < 6 || major == 6 && minor < 2):
-		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later", ""}
-	case info["role"] == "slave":
-		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
 	case force:
 	case blocked:
 		return s.stop(stallReason)
@@ -192,6 +182,31 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		return &Refusal{Risky, "its I/O threads hide how busy it is", ", so dlock cannot check that a sample is safe"}
 	case busy:
 		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*used/elapsed.Seconds())), ", and MONITOR slows every command"}
+	}
+	return nil
+}
+
+func parseInfo(text string) map[string]string {
+	info := make(map[string]string)
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		info[name] = value
+	}
+	return info
+}
+
+// whyUnsupported refuses a server that cannot be sampled even with Request.Force.
+func whyUnsupported(info map[string]string) *Refusal {
+	var major, minor int
+	_, _ = fmt.Sscanf(info["redis_version"], "%d.%d", &major, &minor)
+	_, keyDB := info["mvcc_depth"]
+	switch {
+	case keyDB:
+		return &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR", ""}
+	case major > 0 && (major < 6 || major == 6 && minor < 2):
+		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later", ""}
+	case info["role"] == "slave":
+		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
 	}
 	return nil
 }
