@@ -74,6 +74,7 @@ func (c *checker) holder(resource string) *stay {
 	return nil
 }
 
+// seated counts the workers that are in a critical section.
 func (c *checker) seated() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

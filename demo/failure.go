@@ -148,6 +148,7 @@ func (f Failure) reproduce(ctx context.Context, c Config, fixed bool, nodes ...*
 	}
 }
 
+// recorder collects the trace of one attempt.
 type recorder struct {
 	kind     lab.Kind
 	given    []*lab.Node

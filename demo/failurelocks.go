@@ -49,6 +49,7 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 	return s.conclude("A lock can be lost during a failover.")
 }
 
+// sellTwice has two clients each write a result based on the same stock.
 func (s *shop) sellTwice(first, second *seller) {
 	wrote, _ := s.sell(first)
 	s.step(first.name, storageLane, "%s sells a phone and writes stock=%d.", first.title, wrote)
@@ -97,6 +98,7 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 	return s.conclude("A majority of independent nodes keeps the lock when one node fails.")
 }
 
+// clockError is how far the clock of one node jumps.
 const clockError = 500 * time.Millisecond
 
 const fencingLesson = "Alice's sale fails: the database rejects any fencing token below the highest it has seen."

@@ -121,6 +121,7 @@ func (d *Demo) Look(ctx context.Context) Status {
 	return s
 }
 
+// lockCopy is what one node stores of a lock.
 type lockCopy struct {
 	vote  Vote // VoteOther for any token: only all copies together tell the holder
 	owner string

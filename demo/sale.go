@@ -95,6 +95,7 @@ type sale struct {
 	faults  saleFaults
 }
 
+// openSale restocks a shelf.
 func (r *round) openSale(ctx context.Context, db *store.Store, shelf int, number int64) error {
 	s := &sale{
 		round: r, shelf: shelf, item: fmt.Sprintf("phone-%d-%d", shelf, number),

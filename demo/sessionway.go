@@ -14,6 +14,7 @@ import (
 	"dlock/lockcore/fence"
 )
 
+// grant is a lock that a service has given to a worker.
 type grant struct {
 	service.Hold
 	worker  string
@@ -125,6 +126,7 @@ func (r *round) holds() map[string]Hold {
 	return all
 }
 
+// evict takes a lock of a service away from its holder.
 func (r *round) evict(ctx context.Context, resource string) error {
 	g, ok := r.granted(resource)
 	if !ok {

@@ -51,6 +51,7 @@ const (
 	longestTraceTimeout = 32 * traceTimeout
 )
 
+// tracer records one acquisition by a new client.
 type tracer struct {
 	resource string
 	ttl      time.Duration

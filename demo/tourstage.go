@@ -40,8 +40,10 @@ func (t *Tour) raise(ctx context.Context, step uint64, lease time.Duration) *sta
 	return s
 }
 
+// cast creates new clients for Alice and Bob.
 func (s *stage) cast() { s.alice, s.bob = s.addSeller("Alice", s.given), s.addSeller("Bob", s.given) }
 
+// take has a client acquire the lock.
 func (s *stage) take(c *seller, ttl time.Duration, more ...lockcore.Option) {
 	s.do(func() error { return s.tryLock(c, ttl, more...) })
 	s.holds(c.name, "")

@@ -17,6 +17,7 @@ import (
 	"dlock/lockcore/oneline"
 )
 
+// member is the program of one node of etcd or ZooKeeper.
 type member struct {
 	*ensemble
 	index int

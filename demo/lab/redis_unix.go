@@ -36,6 +36,7 @@ func (r redisServer) ready(ctx context.Context, p *process, pid int) (bool, erro
 	return got == ours || got == unsigned && p.saysReady(), err
 }
 
+// saysReady reports whether the server's log says that it listens.
 func (p *process) saysReady() bool {
 	text, err := os.ReadFile(p.log())
 	return err == nil && strings.Contains(string(text), "eady to accept connections")

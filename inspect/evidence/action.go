@@ -113,4 +113,5 @@ func (a Action) Keys() []string {
 	return a.Script.Keys()
 }
 
+// releaser is the library format by which to release what was read.
 func (r *Reading) releaser() dialect.Dialect { return r.Recognised().Releaser(r.Recognised().Dialect) }

@@ -71,6 +71,7 @@ func (t *Beside) GrantedAt() time.Time {
 	return time.UnixMicro(t.granted)
 }
 
+// equal reports whether two sets of companions gave the same information.
 func (t *Beside) equal(o *Beside) bool {
 	if t == o {
 		return true

@@ -24,6 +24,7 @@ func (r *Recognition) Divided() bool {
 	return ok
 }
 
+// unrecognised is the recognition of what was not decoded.
 var unrecognised = new(Recognition)
 
 // recognitions caches the latest Recognition of each library and kind. It is read concurrently for every

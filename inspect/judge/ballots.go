@@ -21,6 +21,7 @@ func (ballots Ballots) State(quorum int) State {
 	return Judge(answers, quorum).State
 }
 
+// nodes names the voters whose ballot meets a condition.
 func (ballots Ballots) nodes(meets func(*Ballot) bool) (names []string) {
 	for _, b := range ballots {
 		if meets(b) {
@@ -30,6 +31,7 @@ func (ballots Ballots) nodes(meets func(*Ballot) bool) (names []string) {
 	return names
 }
 
+// replying names the voters whose ballot amounts to this reply.
 func (ballots Ballots) replying(r Reply) []string {
 	return ballots.nodes(func(b *Ballot) bool { return b.observe().Reply == r })
 }
@@ -105,6 +107,7 @@ func (ballots Ballots) Dispute() string {
 	return b.String()
 }
 
+// agreed reports whether all reachable nodes gave the same reply.
 func (ballots Ballots) agreed() bool {
 	var first Observation
 	seen := false

@@ -107,6 +107,7 @@ func clockOf(n *NodeStatus) nodeClock {
 
 func (c nodeClock) ahead() time.Duration { return time.Duration(c>>1) * time.Millisecond }
 
+// release returns the action that removes the token from the step's key at this time.
 func (s Step) release(now time.Time) evidence.Action {
 	if s.seen == nil {
 		return *s.action

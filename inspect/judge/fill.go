@@ -198,6 +198,7 @@ func (c *Case) votes(tally Tally) []string {
 	return c.voted
 }
 
+// describe sets the lock's library and kind from a reading.
 func (l *Lock) describe(r *evidence.Reading) {
 	if r == nil {
 		l.Library = dialect.Unknown

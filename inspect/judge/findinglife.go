@@ -150,6 +150,7 @@ func (c *Case) unrenewed() (quiet time.Duration) {
 	return max(quiet, c.lock.Idle.Value-evidence.IdleGrain)
 }
 
+// renewalStopped reports whether an expected renewal is long overdue.
 func (c *Case) renewalStopped() bool {
 	l := c.lock
 	late := lateAfter(l.renews())

@@ -174,6 +174,7 @@ func ofStuck(text func(*stuckCase) string) func(*Case) string {
 	return func(c *Case) string { return text(&c.stuck) }
 }
 
+// ofLibrary is a sentence with the name of the lock's library in it.
 func ofLibrary(format string) func(*Case) string {
 	return func(c *Case) string { return fmt.Sprintf(format, c.lock.libraryPhrase()) }
 }

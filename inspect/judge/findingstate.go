@@ -51,6 +51,7 @@ func (c *Case) splitText() string {
 	return c.disagreementText() + fmt.Sprintf("; none has a quorum (%d of %d nodes), so no client holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
 }
 
+// contestedText says which nodes store which token, and which token could still have a quorum.
 func (c *Case) contestedText() string {
 	l := c.lock
 	untold := l.Untold()

@@ -53,6 +53,7 @@ func (j *journal) shrink() {
 	j.dropped = total - uint64(len(j.events))
 }
 
+// show copies the events into a snapshot.
 func (j *journal) show(s *Snapshot) {
 	s.Events, s.EventsApart, s.EventsDropped = j.events[:len(j.events):len(j.events)], j.apart, j.dropped
 }

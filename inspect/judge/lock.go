@@ -341,6 +341,7 @@ func (l *Lock) Disputed() bool {
 	return l.State == Split && len(l.Owners) > 1 || l.State == Unknown && voted > 1
 }
 
+// nodes names the nodes whose copy meets a condition.
 func (l *Lock) nodes(meets func(*Copy) bool) (names []string) {
 	for i := range l.Copies {
 		if c := &l.Copies[i]; meets(c) {

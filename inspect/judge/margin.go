@@ -45,6 +45,7 @@ func (m *Margin) Add(l *Lock) {
 	m.unsure = m.unsure || len(l.unread()) > 0
 }
 
+// voters are the nodes that store any of the locks.
 func (m Margin) voters() (names []string) {
 	for i, n := range m.stored {
 		if n > 0 {
@@ -94,6 +95,7 @@ func bareQuorum(locks []*Lock) (f NodeFinding, found bool) {
 	}, m.voters()}, true
 }
 
+// lacking lists the nodes that were read and do not store the first owner's token.
 func (l *Lock) lacking() []string {
 	return l.nodes(func(c *Copy) bool { return c.Answer == AnswerFree || c.Answer == AnswerOther })
 }

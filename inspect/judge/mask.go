@@ -6,6 +6,7 @@ import "dlock/inspect/dialect"
 // only by its name, may hold a secret. Masking each Lock and Event here means that no output can forget to.
 // A release by hash compares the stored value; see [evidence.Reading.Release].
 
+// masks reports whether the key's current value must be masked.
 func (c *Case) masks() bool {
 	return c.Mask && (c.track.identity.Is != dialect.Lock || c.track.opaque)
 }

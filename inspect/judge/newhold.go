@@ -16,6 +16,7 @@ func (p Plan) NewHold(l *Lock) string {
 	return ""
 }
 
+// renewed reports whether a later read shows that the token was written again.
 func (p Plan) renewed(l *Lock) bool {
 	return lastRead(l).After(lastRead(p.from)) && (p.rewritten(l) || p.regranted(l))
 }
@@ -52,6 +53,7 @@ func (p Plan) EvenIfActive() Plan {
 	return p
 }
 
+// lastRead is when the newest of a lock's copies was read.
 func lastRead(l *Lock) (at time.Time) {
 	for i := range l.Copies {
 		if c := &l.Copies[i]; c.SampledAt.After(at) {
@@ -69,6 +71,7 @@ func ownerWith(l *Lock, token string) Owner {
 	return Owner{}
 }
 
+// endedBy reports whether an event says that the plan's holder lost the lock.
 func (p Plan) endedBy(e Event) bool {
 	switch e.Kind {
 	case Released, Ended:

@@ -43,6 +43,7 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 	}
 }
 
+// memory adds the findings about a server that is short of memory or may evict keys.
 func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	f := s.Facts
 	limited := f.MaxMemory.Known && f.MaxMemory.Value > 0
@@ -73,6 +74,7 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	one(evidence.FindingEviction, severity, text, "Set maxmemory-policy noeviction, or keep locks on a dedicated server."+s.whereToSet())
 }
 
+// persistence adds the findings about a restart, and about what one would lose.
 func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	f := s.Facts
 	forgets := f.Forgets()
@@ -125,6 +127,7 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	found.At, found.Restart, found.DataLoss, found.PossibleLoss = happenedAt(at), seen || lost, lost, possible
 }
 
+// identity adds the findings about a server whose version or role does not fit its use.
 func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 	f := s.Facts
 	if why := f.Partial(d.Topology); why != "" {

@@ -11,6 +11,7 @@ import (
 
 func list(names []string) string { return enumerate(names, " and ") }
 
+// either joins alternatives.
 func either(names []string) string { return enumerate(names, " or ") }
 
 func enumerate(names []string, word string) string {
@@ -101,6 +102,7 @@ func clip(s string) string {
 	return s
 }
 
+// libraryPhrase names the lock's library in a sentence about what that library does.
 func (l *Lock) libraryPhrase() string {
 	if l.Confidence == dialect.Possible && l.Library != dialect.Dlock {
 		return l.Library + " (assumed)"

@@ -31,6 +31,7 @@ const whyOther = "stores another token"
 // MoreOwners reports whether a node has more holders than dlock reads per key, so that Owners may be incomplete.
 func (l *Lock) MoreOwners() bool { return l.nodes((*Copy).cut) != nil }
 
+// cut reports whether the copy may have tokens that were not read.
 func (c Copy) cut() bool { return c.read.Cut() }
 
 // PlanRelease returns the commands that remove this token, and no other, from the nodes. The token must be
@@ -135,6 +136,7 @@ func (m *actions) of(key string, read *evidence.Reading) (*evidence.Action, erro
 	return m.last, nil
 }
 
+// sameEntry reports whether the same action releases both readings.
 func sameEntry(a, b *evidence.Reading) bool {
 	if a == b {
 		return true
@@ -171,6 +173,7 @@ func fenceOf(l Lock, token string) int64 {
 	return fence
 }
 
+// partCopy is a node's copy of one of a lock's keys.
 func partCopy(c Copy, part Part, token string) Copy {
 	out := Copy{Node: c.Node, Answer: c.Answer, Error: c.Error, Expiry: part.Expiry}
 	if c.replied() {

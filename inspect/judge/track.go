@@ -90,6 +90,7 @@ type nodeTrack struct {
 
 func (n nodeTrack) answered() bool { return n.asked != nil }
 
+// ballot returns the node's last reply, as far as it is kept.
 func (n nodeTrack) ballot(of *NodeStatus) Ballot {
 	return Ballot{Node: of, Sampled: true, Sample: n.sample()}
 }
@@ -98,6 +99,7 @@ func (n nodeTrack) sample() evidence.Sample {
 	return evidence.Sample{Presence: n.presence, Never: n.never, Life: n.ttl, Asked: n.asked, Reading: n.reading}
 }
 
+// nodeChange is what last happened on one node.
 type nodeChange struct {
 	kind EventKind
 	at   time.Time

@@ -39,6 +39,7 @@ type Observation struct {
 	Cut bool
 }
 
+// holds calls f with each token.
 func (o Observation) holds(f func(Hold)) {
 	f(Hold{Token: o.Token, Expiry: o.Expiry})
 	for _, h := range o.Others {

@@ -69,6 +69,7 @@ func endsWithLastReader(l Lock, o Owner) bool {
 	return l.Library == "redisson" && l.Kind == dialect.ReadWrite && !writerStays
 }
 
+// warnOfRedis adds the consequences of releasing an owner of a lock in Redis.
 func (p *Plan) warnOfRedis(l Lock, o Owner) {
 	if !l.SureWithoutGlob() {
 		p.warn(WarnMayBeData, "This key may not be a lock: if it is data, the release deletes that data.")

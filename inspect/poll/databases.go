@@ -10,6 +10,7 @@ import (
 	"dlock/inspect/judge"
 )
 
+// locator is a server that can tell which of its other databases have some keys.
 type locator interface {
 	Locate(ctx context.Context, keys []string) []evidence.Database
 }

@@ -152,6 +152,7 @@ func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.E
 	return server.Release(ctx, a)
 }
 
+// lookBack reads each step's key once.
 func (i *Inspector) lookBack(ctx context.Context, e *judge.Execution) {
 	reads := make([]func() (*evidence.Sample, *evidence.Facts, error), len(e.Plan.Steps))
 	failingOver := i.lookUp(ctx)

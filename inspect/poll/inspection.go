@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/store"
 )
 
+// purpose is the call that an inspection serves.
 type purpose uint8
 
 const (
@@ -67,6 +68,7 @@ type job struct {
 
 func everyKey(*knownKey) bool { return true }
 
+// reply is the result of a job.
 type reply struct {
 	store.Report
 	from         *member

@@ -171,6 +171,7 @@ func (i *Inspector) SetAll(all bool) {
 	store.Signal(i.nudge)
 }
 
+// globs returns the patterns that are currently scanned for.
 func (i *Inspector) globs() []string {
 	if match := i.config.Match; i.all.Load() && !slices.Contains(match, "*") {
 		return append(slices.Clip(match), "*")
@@ -184,6 +185,7 @@ func (i *Inspector) currentInterval() time.Duration {
 	return i.interval
 }
 
+// failure returns the error of a finished refresh.
 func (in *inspection) failure(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -36,6 +36,7 @@ type migration struct {
 	asOf time.Time
 }
 
+// slotCheck is the query that follows a member's scan, and its reply.
 type slotCheck struct {
 	slots    []int
 	departed map[int]string
@@ -100,6 +101,7 @@ func (in *inspection) expectSlot(slot int, to string, now, asOf time.Time) {
 	in.migrations[slot] = migration{to, now, asOf}
 }
 
+// compareSlots notes the slots that have another owner in a newer layout.
 func (in *inspection) compareSlots(newer *store.Layout) {
 	if in.layout == nil || !in.layout.Sharded() {
 		return

@@ -82,6 +82,7 @@ func (f *relatedKeys) note(one evidence.Companion, now time.Time) bool {
 	return false
 }
 
+// addPart makes a key one of those that make up a lock.
 func (t *table) addPart(lock, key string) {
 	f := &t.related
 	if _, ok := f.partOf[key]; ok || key == lock || len(t.known) >= t.maxKeys {

@@ -45,6 +45,7 @@ func (w *watch) followServers(ctx context.Context) {
 	w.adopt(d.Layout())
 }
 
+// adopt replaces the members with those of a layout.
 func (in *inspection) adopt(l *store.Layout) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -131,6 +132,7 @@ func (r *roster) place(m *member, key string) int {
 	return -1
 }
 
+// shares returns the keys that each member is queried for.
 func (r *roster) shares(keys []*knownKey) [][]*knownKey {
 	if !r.layout.Sharded() {
 		return slices.Repeat([][]*knownKey{keys}, len(r.members))

@@ -81,6 +81,7 @@ func (k *knownKey) there() bool {
 	return k != nil && slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Asked != nil && s.Presence != evidence.Absent })
 }
 
+// enter makes a key known.
 func (t *table) enter(key string) *knownKey {
 	k, ok := t.known[key]
 	if !ok {
@@ -118,6 +119,7 @@ func (t *table) drop(key string) {
 	}
 }
 
+// take records a voter's sample of a key.
 func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 	if voter >= len(k.samples) {
 		_, voters := t.voters(k.key)

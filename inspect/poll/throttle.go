@@ -36,6 +36,7 @@ type throttle struct {
 	links  map[string]*link // by server name; dropped after the last call, so that old failures decide nothing
 }
 
+// reread is the result of reading the locks of several plans again.
 type reread struct {
 	locks    map[string]*judge.Lock
 	canceled bool
@@ -51,6 +52,7 @@ type link struct {
 	probing      bool              // a release is in flight although the server is unresponsive
 }
 
+// enter counts a call of Execute until leave is called.
 func (t *throttle) enter() (leave func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -41,6 +41,7 @@ func (t *turns) retire(over []string) {
 	t.lingering = slices.Delete(t.lingering, 0, more)
 }
 
+// scansSlowly reports whether a Watch needs several refreshes to find a new key.
 func (t *turns) scansSlowly() bool {
 	interval := t.inspector.currentInterval()
 	return slices.ContainsFunc(t.members, func(m *member) bool { return m.scanned.Every > interval })

@@ -23,6 +23,7 @@ type overdueLocks struct {
 	dropped, reported time.Time
 }
 
+// overdue reports whether the last known expiry of a held lock has passed.
 func overdue(l *judge.Lock, now time.Time) bool {
 	return l.State == judge.Held && lockcache.Overdue(l, now)
 }
@@ -43,6 +44,7 @@ func (t *turns) noteOverdue(k *knownKey) {
 	}
 }
 
+// dropOverdue drops the locks that this refresh should have read and has not.
 func (t *turns) dropOverdue(p *draft) {
 	o, count := &t.overdue, 0
 	for ; len(o.keys) > 0; o.keys = o.keys[1:] {

@@ -22,6 +22,7 @@ type rotation struct {
 	written []*knownKey
 }
 
+// hurry schedules a key for one of the next refreshes.
 func (r *rotation) hurry(k *knownKey) {
 	if r.on && !k.turn.hurried {
 		k.turn.hurried = true

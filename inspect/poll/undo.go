@@ -8,6 +8,7 @@ import (
 	"dlock/inspect/store"
 )
 
+// undo is Execute for a plan of [judge.PlanUndo].
 func (i *Inspector) undo(ctx context.Context, p judge.Plan, dryRun bool) judge.Result {
 	failingOver := false
 	if !dryRun {

@@ -66,6 +66,7 @@ func (w *watch) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// followGlobs applies what [Inspector.SetAll] has changed.
 func (w *watch) followGlobs() {
 	match := w.inspector.globs()
 	if slices.Equal(match, w.match) {

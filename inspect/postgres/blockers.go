@@ -49,6 +49,7 @@ func modeOf(name string) modes {
 	return 0
 }
 
+// conflicts are the modes that conflict with any of m.
 func (m modes) conflicts() (all modes) {
 	for i := range modeTable {
 		if m&(1<<i) != 0 {
@@ -203,6 +204,7 @@ func nameRoots(roots []root) string {
 	return name
 }
 
+// describeQueue gives the modes in conflict, and the statement at the head of the queue.
 func (l *lock) describeQueue() []evidence.Detail {
 	var held modes
 	for _, h := range l.holders {

@@ -32,6 +32,7 @@ func (c *catalog) inLongWait(s *session) bool {
 	return c.long(s.wait.since) || s.awaits != nil && c.longAwaited(s.awaits)
 }
 
+// long reports whether a wait or idle period that began then is long enough to report.
 func (c *catalog) long(since time.Time) bool {
 	return !since.IsZero() && c.clock.Server.Sub(since) >= longWait
 }

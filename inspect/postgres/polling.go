@@ -50,6 +50,7 @@ func (c *catalog) findPollers(locks []*lock) {
 	}
 }
 
+// pollingRemarks are the findings about a lock whose holder or waiters poll.
 func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 	const advice = "PostgreSQL does not detect a deadlock of clients that poll. If neither gives up, release one of the locks. Acquire locks in the same order everywhere."
 	for _, h := range l.holders {

@@ -27,6 +27,7 @@ func (id advisoryID) String() string {
 	return strconv.FormatInt(id.number(), 10)
 }
 
+// program is an application that is known to lock a certain number.
 type program struct {
 	name       string
 	confidence dialect.Confidence

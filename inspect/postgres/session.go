@@ -111,6 +111,7 @@ func (s *session) inactiveSince() time.Time {
 	return time.Time{}
 }
 
+// describe tells what a person needs to find the client, and what the session is doing.
 func (s *session) describe() []evidence.Detail {
 	if s.details != nil || s.prepared() {
 		return s.details

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 )
 
+// errScanned ends a scan that has gone far enough.
 var errScanned = errors.New("scanned far enough")
 
 // FindChange is [Recording.FindEvent] without renewals. The index has no event kinds, so it reads the lines.

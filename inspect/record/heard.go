@@ -22,6 +22,7 @@ type HeardUse struct {
 // that was seen for the shortest time makes room.
 const heardKept = 20
 
+// heard adds the trace results that a lock has in one snapshot.
 func (m *summing) heard(l *inspect.Lock) {
 	for _, c := range l.Heard.Holders {
 		m.addUse(HeardUse{c, l.ID.Key, true, c.At})

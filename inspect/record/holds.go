@@ -105,6 +105,7 @@ func (m *summing) dropCarried() {
 	}
 }
 
+// taken begins the hold of an event's token.
 func (m *summing) taken(e *inspect.Event) {
 	if m.resume(e.Key, e.Token, time.Time{}) {
 		return
@@ -122,6 +123,7 @@ func (m *summing) taken(e *inspect.Event) {
 	}
 }
 
+// close ends the hold of an event's lock, if it was held.
 func (m *summing) close(e *inspect.Event, how inspect.EventKind) {
 	h, ok := m.open[e.Key]
 	if !ok {

@@ -73,6 +73,7 @@ func (s *state) impliedRenewal(renewals int) time.Time {
 	return s.time(s.at)
 }
 
+// writeFields writes the members of [lockFields] that have changed.
 func (e *encoder) writeFields(o *line, l, old *inspect.Lock) {
 	for i := range lockFields {
 		if f := &lockFields[i]; !f.same(e, l, old) {

@@ -26,6 +26,7 @@ func olderOf(name string) []string {
 	return []string{older(name), older(plain) + ".gz"}
 }
 
+// text returns the reader of the part's lines.
 func (p *part) text() io.ReaderAt {
 	if p.tidied != nil {
 		return p.tidied
@@ -87,6 +88,7 @@ func IsOther(name string) bool {
 	return errors.Is(err, ErrNoRecording)
 }
 
+// beginsLine reports whether a snapshot or a header begins here.
 func beginsLine(b []byte) bool {
 	b, opens := bytes.CutPrefix(b, []byte("{"))
 	b = bytes.TrimSpace(b)

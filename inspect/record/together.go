@@ -31,6 +31,7 @@ func NewPlayers(all ...*Recording) []*Player {
 	return append([]*Player(nil), c.players...)
 }
 
+// span is from the first snapshot of any recording to the last of any.
 func (c *clock) span() (from, to time.Time) {
 	for i, p := range c.players {
 		first, last := p.rec.Span()
@@ -42,6 +43,7 @@ func (c *clock) span() (from, to time.Time) {
 	return from, to
 }
 
+// finder is a search in a recording, such as [Recording.FindEvent].
 type finder func(r *Recording, n, step int) int
 
 func neighbour(r *Recording, n, step int) int {

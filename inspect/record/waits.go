@@ -110,6 +110,7 @@ func (q *queue) heldBy(h *Hold) {
 	q.holder = h
 }
 
+// see records the waiters that are in the queue at a time.
 func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
 	now := make(map[string]*Hold, len(list))
 	for _, w := range list {
@@ -143,6 +144,7 @@ func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
 	q.waiting = now
 }
 
+// granted reports whether a waiter that has left the queue is the holder.
 func (q *queue) granted(stay, holder *Hold) bool {
 	sameOwner := holder != nil && holder.Owner != "" && holder.Owner == stay.Owner
 	return holder != nil && (holder.Token == stay.Token || sameOwner && holder.From.After(q.waitedUntil(stay)))
@@ -163,6 +165,7 @@ func (q *queue) keep(stay Hold) {
 	q.Waiters = q.Waiters[:min(waitersKept, len(q.Waiters))]
 }
 
+// endWait ends a wait whose queue is found empty at a moment.
 func (m *summing) endWait(q *queue, at time.Time) {
 	q.see(nil, m.open[q.Key], at)
 	q.Over = true

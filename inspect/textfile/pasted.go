@@ -96,6 +96,7 @@ func (p *pasted) skipColour() bool {
 	return skip(p.in, string(next[:code])+"m")
 }
 
+// skip passes over s if s comes next.
 func skip(in *bufio.Reader, s string) bool {
 	if next, _ := in.Peek(len(s)); string(next) != s {
 		return false

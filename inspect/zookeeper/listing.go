@@ -29,6 +29,7 @@ type lock struct {
 	unrecognised     string    // describes the nodes of a path without holders
 }
 
+// known reports whether the node was read.
 func (c contender) known() bool      { return c.Czxid != 0 }
 func (c contender) persistent() bool { return c.known() && c.EphemeralOwner == 0 }
 

@@ -40,6 +40,7 @@ func ownerOf(library string, value []byte) (owner, host string) {
 	return ensemble.Owner(recipe.Printable(value)), ""
 }
 
+// brokerOf reads the value of Kafka's controller node.
 func brokerOf(value []byte) (id int, ok bool) {
 	var controller struct{ BrokerID *int }
 	if json.Unmarshal(value, &controller) != nil || controller.BrokerID == nil {

@@ -29,6 +29,7 @@ const (
 	kazooQueue    = "-__lock__"
 )
 
+// semaphoreOf names the semaphore of which a path may be a part.
 func semaphoreOf(dir string) (whole string, ok bool) {
 	for _, part := range []string{curatorLeases, curatorQueue, kazooQueue} {
 		if whole, ok := strings.CutSuffix(dir, part); ok && whole != "" {
@@ -49,6 +50,7 @@ func (c contender) reads() bool {
 	return recipe.HasWord(c.word, "read", "reader", "rlock", "readlock", "shared", "sh")
 }
 
+// permit reports whether the node is a permit of a semaphore.
 func (c contender) permit() bool {
 	return c.word == "lease-" || recipe.HasWord(c.word, "sem", "semaphore")
 }

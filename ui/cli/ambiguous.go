@@ -36,6 +36,7 @@ func swallows(c *cobra.Command, option, next string) bool {
 // last value wins, so that an alias can set defaults.
 var decisive = []string{"--db", "--profile", "--token", "--owner", "--dry-run", "--read-only"}
 
+// givenOptions has the values of those options in decisive that a command line sets.
 type givenOptions map[string]string
 
 func (g givenOptions) add(name, value string) error {

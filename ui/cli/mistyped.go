@@ -23,6 +23,8 @@ func nearCommand(root *cobra.Command, typed string) string {
 	return option.Nearest(typed, names)
 }
 
+// unknownCommand says that there is no such command, and which one was
+// probably meant.
 func unknownCommand(root *cobra.Command, err error, args []string) error {
 	typed := ""
 	if q, ok := strings.CutPrefix(err.Error(), "unknown command "); ok {

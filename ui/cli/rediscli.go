@@ -13,6 +13,7 @@ import (
 	"dlock/ui/text"
 )
 
+// redisCLITarget is what a command line says about the server in redis-cli's options.
 type redisCLITarget struct {
 	host, port, db, socket, url string
 	password                    bool

@@ -34,6 +34,7 @@ type jsonFailover struct {
 	To   string `json:"to"`
 }
 
+// jsonPrevious is the holder before a handover.
 type jsonPrevious struct {
 	token
 	Owner *string `json:"owner"`

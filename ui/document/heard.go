@@ -48,6 +48,7 @@ func (t *jsonText) heard(l *inspect.Lock) {
 	t.b = append(member(t.b, "heard"), bytes.TrimSpace(out.Bytes())...)
 }
 
+// heard is the inverse of [jsonText.heard].
 func (j *jsonHeard) heard() *inspect.Heard {
 	if j == nil {
 		return nil

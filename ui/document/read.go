@@ -42,6 +42,7 @@ func (d Deployment) snapshot() inspect.Snapshot {
 	return s
 }
 
+// finding reads a finding of a document that was written at that time.
 func (f Finding) finding(at time.Time) inspect.Finding {
 	return inspect.Finding{
 		ID: f.ID, Severity: inspect.Severity(f.Severity), Text: f.Text, Advice: f.Advice,

@@ -80,6 +80,7 @@ type jsonRelease struct {
 	Results  []jsonAttempt `json:"results"`
 }
 
+// jsonAttempt is the result for one token of one key.
 type jsonAttempt struct {
 	Key
 	token

@@ -118,6 +118,7 @@ func (s *Saved) check() error {
 // Close removes the copy of a packed file.
 func (s *Saved) Close() error { return s.unpacked.Close() }
 
+// add reads the document at an offset.
 func (s *Saved) add(offset int64) (length int64, err error) {
 	w := newWalk(s.text, offset)
 	if err := w.document(nil); err != nil {

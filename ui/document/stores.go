@@ -37,6 +37,7 @@ func (t *jsonText) store(l *inspect.Lock) {
 	t.end('}')
 }
 
+// addTo completes a lock that was read from a document.
 func (j *jsonStore) addTo(l *inspect.Lock) {
 	if j == nil {
 		return

@@ -26,6 +26,7 @@ func Complete(c *cobra.Command) {
 	}
 }
 
+// completeList completes a comma-separated list of the given words.
 func completeList(words []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		before := typed[:strings.LastIndexByte(typed, ',')+1]

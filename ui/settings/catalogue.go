@@ -95,6 +95,7 @@ func profileKeys() []string {
 	return slices.Concat(keys, profileGlobs, profileTexts)
 }
 
+// profileKind is what a profile's key takes, if there is such a key.
 func profileKind(key string) (kind valueKind, known bool) {
 	for _, s := range catalogue {
 		if s.key == key && key != "" {

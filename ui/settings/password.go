@@ -14,6 +14,7 @@ import (
 // practice, and whatever is longer is another file.
 const maxPassword = 64 << 10
 
+// passwordSource says where one of the passwords can come from.
 type passwordSource struct {
 	name              string // in the list of settings
 	variable, fileVar string
@@ -23,6 +24,7 @@ type passwordSource struct {
 	changing          *node.PasswordSource
 }
 
+// resolvePasswords reads the passwords that no URL has.
 func (s *Settings) resolvePasswords() error {
 	sources := []passwordSource{
 		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv, keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource},

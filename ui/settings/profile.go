@@ -126,6 +126,7 @@ func (s *Settings) readConfig() (*configFile, error) {
 
 const keyDefaultProfile = "default_profile"
 
+// check rejects settings that do not belong in the file.
 func (f *configFile) check() error {
 	for _, key := range f.inOrder(nil, f.root) {
 		at := f.at(f.lines[pathOf(key)])

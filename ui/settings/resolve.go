@@ -53,6 +53,8 @@ func (s *Settings) Resolve(ownNodes bool) error {
 	return nil
 }
 
+// resolveGlobs takes from the profile which keys are locks and which are data, and
+// checks all globs.
 func (s *Settings) resolveGlobs() error {
 	if e, ok := s.entry(keyLocks, looking); ok {
 		s.Look.Locks, s.origins[keyLocks] = e.values, e.from

@@ -53,6 +53,7 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 	return config, nil
 }
 
+// encrypts reports whether TLS is used with some node.
 func (s *Settings) encrypts() bool {
 	return s.TLS || s.anyURL(func(u node.URL) bool { return u.TLS }) || len(s.urls()) < len(s.Nodes) // a wrong URL is reported later
 }

@@ -124,6 +124,7 @@ func (g *group) send(s syscall.Signal) { _ = syscall.Kill(-g.id, s) }
 
 func (g *group) resume() { g.send(syscall.SIGCONT) }
 
+// end terminates all processes of the group.
 func (g *group) end() {
 	g.send(syscall.SIGTERM) // which sudo passes on, unlike SIGKILL
 	g.resume()

@@ -67,6 +67,7 @@ const (
 // blank reports whether a character is white space, or looks just like that.
 func blank(r rune) bool { return unicode.IsSpace(r) || r == blankBraille }
 
+// invisible reports whether a character shows nothing by itself.
 func invisible(r rune) bool {
 	if unicode.Is(unicode.Cf, r) {
 		return !unicode.Is(unicode.Prepended_Concatenation_Mark, r) // signs above or below numbers

@@ -101,6 +101,7 @@ func (c *Cache) fileOf(kind string, db int) string {
 	return filepath.Join(c.dir, fmt.Sprintf("%s.%016x", kind, c.commonHash(inspect.ID{DB: db}, "")))
 }
 
+// expired reports whether the entry can be dropped.
 func (s entry) expired(now time.Time) bool {
 	if s.ends > 0 {
 		return max(s.ends+evidence.SlowReplySlack.Milliseconds(), s.last+s.watched) < now.UnixMilli()
@@ -122,6 +123,7 @@ func (c *Cache) commonHash(id inspect.ID, token string) holdHash {
 	return holdHash(binary.BigEndian.Uint64(sum[:]))
 }
 
+// endsAlike reports whether a hold expires at the same time as the cached one.
 func (s entry) endsAlike(ends inspect.Expiry, now time.Time, slack time.Duration) bool {
 	if ends.Never || s.ends == 0 {
 		return ends.Never && s.ends == 0

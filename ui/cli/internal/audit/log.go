@@ -195,6 +195,7 @@ func withoutToken(said, token string) string {
 	return strings.ReplaceAll(said, token, "(the token)")
 }
 
+// recordSending records that a plan is about to be carried out.
 func (log *Log) recordSending(p inspect.Plan) error {
 	if log == nil {
 		return nil

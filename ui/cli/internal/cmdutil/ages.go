@@ -15,6 +15,7 @@ import (
 	"dlock/ui/settings"
 )
 
+// openAgeCache loads the cached lock ages of the servers with these addresses.
 func (f *Factory) openAgeCache(place []string) *agecache.Cache {
 	if f.Settings.Tunnel != nil {
 		// Behind two bastions the same address is two servers.
@@ -49,6 +50,7 @@ func (f *Factory) SavedMutes() (globs []string, file string) {
 	return c.State.Muted(), c.State.MutedFile()
 }
 
+// cachingInspector records the locks that it reads in the age cache.
 type cachingInspector struct {
 	Inspector
 	ages    *agecache.Cache

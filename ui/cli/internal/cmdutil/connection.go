@@ -88,6 +88,7 @@ func (f *Factory) openNodes(readOnly bool) ([]*node.Node, error) {
 	return nodes, nil
 }
 
+// connectNodes returns an inspector of the configured nodes, with the cached lock ages.
 func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 	if f.Settings.Store() != dialect.Redis {
 		return f.connectStore(readOnly)

@@ -24,6 +24,7 @@ func (f *Factory) Deployments() []*Factory {
 	return f.Fleet
 }
 
+// prepareFleet makes a Factory for each of several profiles.
 func (f *Factory) prepareFleet(c *cobra.Command) error {
 	names := f.Settings.Several()
 	if c.Annotations[TraitSeveral] == "" {
@@ -68,6 +69,7 @@ func (f *Factory) split(names []string) {
 	}
 }
 
+// sharedWriter keeps the writes of several goroutines from interleaving.
 type sharedWriter struct {
 	mu sync.Mutex
 	to io.Writer

@@ -71,6 +71,7 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 	return r, nil
 }
 
+// replayInspector reads one snapshot of a recording.
 type replayInspector struct {
 	Inspector // nil: commands that do more take no --from
 	recording *record.Recording

@@ -11,6 +11,7 @@ import (
 // lateScan is the age of a scan from which watch and export warn.
 const lateScan = 5 * time.Second
 
+// observingInspector is an inspector whose snapshots are also passed to saw.
 type observingInspector struct {
 	Inspector
 	saw func(inspect.Snapshot)

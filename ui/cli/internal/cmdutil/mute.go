@@ -8,6 +8,7 @@ import (
 	"dlock/ui/internal/mute"
 )
 
+// muting applies --mute to all that an inspector returns.
 func (f *Factory) muting(in Inspector) Inspector {
 	if len(f.Settings.Mute) == 0 {
 		return in

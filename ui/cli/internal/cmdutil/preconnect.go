@@ -22,6 +22,7 @@ func (f *Factory) Preconnect(nodes []*node.Node, purpose settings.Purpose) error
 	return f.preconnectError(f.Settings.Approach(f.Context, nodes, purpose))
 }
 
+// preconnect is [Factory.Preconnect] for a connection to any store.
 func (f *Factory) preconnect(c *Connection) error {
 	f.warnIgnoredProxy()
 	return f.preconnectError(f.runConnectCommands(f.Context, c))

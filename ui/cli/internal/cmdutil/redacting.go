@@ -9,6 +9,7 @@ import (
 	"dlock/ui/text"
 )
 
+// redactingInspector removes secrets from all results, and writes the debug log.
 type redactingInspector struct {
 	Inspector
 	redactor redactor

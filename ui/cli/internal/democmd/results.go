@@ -46,6 +46,7 @@ type results struct {
 	oneSale bool
 }
 
+// demoLeftOutJSON is a mode that --mode all could not run here.
 type demoLeftOutJSON struct {
 	Mode string `json:"mode"`
 	Why  string `json:"why"`

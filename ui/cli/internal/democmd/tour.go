@@ -53,6 +53,7 @@ func tourMoments(seen demo.Seen) []tourMomentJSON {
 	return out
 }
 
+// tourPace is for how long the live tour shows each observation.
 const tourPace = 2 * time.Second
 
 // tourLive shows the guided tour, a step at a time. backToDemo is nil if no demo is running.

@@ -14,6 +14,7 @@ import (
 	"dlock/ui/settings"
 )
 
+// serverAuth holds the exporter's TLS configuration, and decides which requests are allowed.
 type serverAuth struct {
 	tls *tls.Config // nil for plain HTTP
 	// password is the hash of user:password, or nil without authentication.
@@ -56,6 +57,7 @@ func (auth *serverAuth) scheme() string {
 	return "http"
 }
 
+// handler passes the requests that are allowed on to next.
 func (auth *serverAuth) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")

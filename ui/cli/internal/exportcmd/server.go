@@ -21,6 +21,7 @@ import (
 	"dlock/ui/document"
 )
 
+// exporter serves the newest snapshot over HTTP.
 type exporter struct {
 	all      []*deployment
 	registry *prometheus.Registry
@@ -35,6 +36,7 @@ type deployment struct {
 	last      atomic.Pointer[inspect.Snapshot]
 }
 
+// deploymentLabel names the deployment in a series and in a query.
 const deploymentLabel = "deployment"
 
 const (
@@ -116,6 +118,7 @@ const (
 	pathReady  = "/readyz"
 )
 
+// writeStatus responds with 200, or with 503 and the error.
 func writeStatus(w http.ResponseWriter, err error) {
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

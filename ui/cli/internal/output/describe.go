@@ -110,6 +110,7 @@ func (pg *Page) token(l *inspect.Lock, o inspect.Owner) {
 	pg.Field("token", text.Argument(l.ReleaseToken(o.Token)), Plain)
 }
 
+// waiters counts the waiters and names the first in the queue.
 func (pg *Page) waiters(l *inspect.Lock, now time.Time) {
 	all := words.Waiters(l)
 	if l.WaitersAreProcesses {
@@ -126,6 +127,7 @@ func (pg *Page) waiters(l *inspect.Lock, now time.Time) {
 	}
 }
 
+// copies adds each node's reply.
 func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 	addr := make(map[string]string, len(s.Target.Nodes))
 	for _, n := range s.Target.Nodes {

@@ -23,6 +23,7 @@ func unseenStart(s *record.Summary, h record.Hold) string {
 	return ""
 }
 
+// gaps writes "What was not seen".
 func (r report) gaps(s *record.Summary) {
 	ended := slices.ContainsFunc(s.Locks, endedByAnybody)
 	if len(s.Gaps)+len(s.Breaks)+len(s.Outages) == 0 && s.Missed == 0 && !ended {

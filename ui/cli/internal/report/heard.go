@@ -36,6 +36,7 @@ func (r report) shortHeard(s *record.Summary) {
 	r.seeBelow(len(keys), "such lock")
 }
 
+// heard lists the clients that MONITOR samples showed.
 func (r report) heard(s *record.Summary) {
 	if len(s.Heard) == 0 {
 		return

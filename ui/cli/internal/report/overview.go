@@ -42,6 +42,7 @@ func (r report) overview(s *record.Summary) {
 
 func firstFew[T any](all []T) []T { return all[:min(maxInOverview, len(all))] }
 
+// seeBelow says that only the first few of a number of things were listed.
 func (r report) seeBelow(all int, thing string) {
 	if all > maxInOverview {
 		r.line("* %s, see below", output.Count(all-maxInOverview, "more "+thing))

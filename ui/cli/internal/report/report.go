@@ -79,6 +79,7 @@ func (r report) table(titles ...string) {
 
 func (r report) row(cells ...string) { r.line("| %s |", strings.Join(cells, " | ")) }
 
+// more says that a table is truncated.
 func (r report) more(shown, all int) {
 	if all > shown {
 		r.line("\nThe recording has %d more.", all-shown)
@@ -168,6 +169,7 @@ func capital(s string) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
+// about names the lock or nodes that a finding is about.
 func (r report) about(f *record.Found) string {
 	if f.Key != "" {
 		return keyInMarkdown(f.Key)
@@ -349,10 +351,12 @@ func worstStatus(l record.LockSummary) inspect.Status {
 	return l.Status
 }
 
+// holdFor is how long a hold lasted, as far as was seen.
 func (r report) holdFor(h record.Hold) string {
 	return string(words.Lasted(h.For(), h.Longer(), h.Late))
 }
 
+// holds lists the successive holders of the locks that the report details.
 func (r report) holds(s *record.Summary) {
 	shown := 0
 	for _, l := range s.Locks {

@@ -46,6 +46,7 @@ func (m *moment) workerLetter(sc *screen.Context, name string) text.Safe {
 	return letters[i : i+1]
 }
 
+// workerLabel is the worker's name, behind its letter if it has one.
 func (m *moment) workerLabel(sc *screen.Context, name string) text.Safe {
 	return words.Join(" ", m.workerLetter(sc, name), words.Name(name))
 }

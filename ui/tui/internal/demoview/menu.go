@@ -126,6 +126,7 @@ func (m *Menu) OnKey(k draw.Key, s *demo.Status) MenuResult {
 	}
 }
 
+// open asks for the target of a fault.
 func (m *Menu) open(fault string) {
 	f, _ := demo.FindFault(fault)
 	*m = Menu{Kind: menuTargets, fault: f}
@@ -340,6 +341,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 // breakable are the nodes in the order of their keys.
 func breakable(s *demo.Status) []lab.Status { return slices.Concat(s.Members, s.Nodes, s.Pair) }
 
+// active reports whether a fault is in effect on a target, or pending.
 func active(s *demo.Status, fault, target string) bool {
 	return slices.ContainsFunc(s.Faults, func(a demo.ActiveFault) bool { return a.Name == fault && a.Target == target })
 }

@@ -98,6 +98,7 @@ func (m *moment) leased() bool { return m.modeInfo.Locks() && m.Mode != demo.Adv
 // end is how far a visit has come.
 func (m *moment) end(x *demo.Visit) time.Time { return cmp.Or(x.To, m.now) }
 
+// paused reports whether a worker is paused in the critical section.
 func (l lockRow) paused() bool { return slices.ContainsFunc(l.inside, standsStill) }
 
 // splitAmongWaiters reports whether waiters have some of the votes, and none has a quorum.

@@ -26,6 +26,7 @@ type news struct {
 	afterwards text.Safe
 }
 
+// tip suggests keys to press next, and says what they do.
 type tip struct{ keys, does text.Safe }
 
 // readingTime is how long news stays unless something worse comes.

@@ -105,6 +105,7 @@ func verdictStyle(sc *screen.Context, s demo.Sale, bad draw.Style) draw.Style {
 	return fn.If(s.Stuck || s.Oversold() > 0, bad, fn.If(s.SoldOut.IsZero(), sc.Dim, sc.Notice))
 }
 
+// grouped writes a number with commas between the thousands.
 func grouped(n int64) text.Safe {
 	s := words.Number(n)
 	for i := len(s) - 3; i > fn.If(n < 0, 1, 0); i -= 3 {
@@ -188,6 +189,7 @@ func (m *moment) racePanel(sc *screen.Context) panel {
 	return p
 }
 
+// saleColumns compare the modes by the worst sale of each.
 func saleColumns(sc *screen.Context) []draw.Column[*demo.ModeTally] {
 	type tally = *demo.ModeTally
 	return []draw.Column[tally]{

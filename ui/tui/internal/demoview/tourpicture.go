@@ -14,6 +14,7 @@ import (
 
 var actors = []string{"alice", "bob", "carol"}
 
+// actorStyle is the colour of a client of the tour or of a failure.
 func actorStyle(sc *screen.Context, name string) draw.Style {
 	st, ok := sc.Series(slices.Index(actors, name))
 	return fn.If(ok, st, sc.Strong)
