@@ -23,7 +23,8 @@ func TestWarningAboutOtherReaders(t *testing.T) {
 	} {
 		p := f.plan(key, thread1)
 		r := i.Execute(t.Context(), p, false)
-		if exists := f.clients[0].Exists(t.Context(), key).Val(); r.Outcome != OutReleased || exists != c.exists || !strings.Contains(strings.Join(p.Warnings, " "), c.warning) {
+		if exists := f.clients[0].Exists(t.Context(), key).Val(); r.Outcome != OutReleased ||
+			exists != c.exists || !strings.Contains(strings.Join(p.Warnings, " "), c.warning) {
 			t.Errorf("%s: %s, exists: %d, warnings: %q", key, r.Outcome, exists, p.Warnings)
 		}
 	}

@@ -22,7 +22,8 @@ var layers = []string{
 	"ui/cli",
 	"ui/cli/internal/whycmd",
 	"ui/cli/internal/democmd ui/cli/internal/doctorcmd",
-	"ui/cli/internal/listcmd ui/cli/internal/watchcmd ui/cli/internal/releasecmd ui/cli/internal/lockcmd ui/cli/internal/livecmd ui/cli/internal/exportcmd ui/cli/internal/whocmd",
+	"ui/cli/internal/listcmd ui/cli/internal/watchcmd ui/cli/internal/releasecmd ui/cli/internal/lockcmd " +
+		"ui/cli/internal/livecmd ui/cli/internal/exportcmd ui/cli/internal/whocmd",
 	"ui/cli/internal/cmdutil",
 	"ui/cli/internal/audit ui/cli/internal/agecache ui/cli/internal/report ui/cli/internal/procgroup",
 	"ui/cli/internal/output ui/cli/internal/exit ui/cli/internal/clitest",
@@ -140,7 +141,9 @@ func TestImportsRunDownwards(t *testing.T) {
 
 func TestJudgingHasNoClockAndAskingNoQuorum(t *testing.T) {
 	const clock = "time.Now time.Since time.Until time.Sleep time.After time.AfterFunc time.Tick time.NewTimer time.NewTicker"
-	barred := map[string]string{"inspect/judge": clock, "inspect/evidence": clock, "inspect/dialect": clock, "inspect/trace": clock, "inspect/redis": "lockcore.Quorum"}
+	barred := map[string]string{
+		"inspect/judge": clock, "inspect/evidence": clock, "inspect/dialect": clock, "inspect/trace": clock, "inspect/redis": "lockcore.Quorum",
+	}
 	for name, file := range sources(t) {
 		words := strings.Fields(barred[path.Dir(name)])
 		for n := range ast.Preorder(file) {

@@ -94,7 +94,8 @@ func TestAnotherStoreIsListed(t *testing.T) {
 		if err != nil || !snap.Complete || len(snap.Locks) != 2 || len(snap.Findings) > 0 || lock(t, snap, queue).State != Held {
 			t.Fatalf("%s: %+v, %v", name, snap, err)
 		}
-		if l := lock(t, snap, "lock:orders"); l.State != Held || l.Library != "list" || l.Owners[0].Name != "ann" || l.Waiters != Known(2) || len(l.Findings) > 0 {
+		if l := lock(t, snap, "lock:orders"); l.State != Held || l.Library != "list" ||
+			l.Owners[0].Name != "ann" || l.Waiters != Known(2) || len(l.Findings) > 0 {
 			t.Errorf("%s: %+v", name, l)
 		}
 	}
@@ -144,7 +145,8 @@ func TestAnotherStoreIsWatchedAndReleased(t *testing.T) {
 		}
 		events := w.until("the end", func(s Snapshot) bool { return hasEvent(s.Events, "lock:a", Released) }).Events
 		got := slices.DeleteFunc(kinds(events, "lock:a"), func(k EventKind) bool { return k == Operator })
-		if !slices.Equal(got, []EventKind{Taken, HandedOver, Released}) || !slices.Equal(kinds(events, ""), []EventKind{NodeFell, NodeWentUp}) || !hasEvent(events, "lock:a", Operator) {
+		if !slices.Equal(got, []EventKind{Taken, HandedOver, Released}) ||
+			!slices.Equal(kinds(events, ""), []EventKind{NodeFell, NodeWentUp}) || !hasEvent(events, "lock:a", Operator) {
 			t.Errorf("%+v", events)
 		}
 	})

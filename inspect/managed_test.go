@@ -61,7 +61,8 @@ func TestNotificationsTellHowAHoldEnded(t *testing.T) {
 func TestAClusterEndpointIsNoFailover(t *testing.T) {
 	t.Parallel()
 	m := labtest.StartManaged(t, 2)
-	s := watchOf(t, New(open(t, []string{m.URL}, node.Options{TLSConfig: m.TLS}), Config{Interval: MinInterval})).until("a few polls", func(s Snapshot) bool { return s.Seq > 2 })
+	s := watchOf(t, New(open(t, []string{m.URL}, node.Options{TLSConfig: m.TLS}), Config{Interval: MinInterval})).until("a few polls",
+		func(s Snapshot) bool { return s.Seq > 2 })
 	failedOver := slices.ContainsFunc(s.Events, func(e Event) bool { return strings.HasPrefix(e.Node, "n") })
 	if s.Target.Topology != Cluster || len(s.Target.Nodes) != 2 || failedOver {
 		t.Errorf("%+v, %+v", s.Target, s.Events)

@@ -47,7 +47,9 @@ var proseAllowed = map[string]int{
 var (
 	proseFields = []string{"Text", "Advice", "Detail", "Label", "Word", "Note", "Error", "Message", "Reason", "Refusal"}
 	conversions = []string{"string", "strings.ToLower", "words.Prose", "Prose"}
-	searches    = []string{"Contains", "Cut", "HasPrefix", "HasSuffix", "Index", "LastIndex", "Split", "Replace", "TrimPrefix", "TrimSuffix", "Fields", "Find", "Match"}
+	searches    = []string{
+		"Contains", "Cut", "HasPrefix", "HasSuffix", "Index", "LastIndex", "Split", "Replace", "TrimPrefix", "TrimSuffix", "Fields", "Find", "Match",
+	}
 )
 
 // fieldName is the name of the field or method that an expression selects.
@@ -194,7 +196,8 @@ func TestNoCodeParsesItsOwnSentences(t *testing.T) {
 		}
 		lines = slices.Compact(lines)
 		if len(lines) != proseAllowed[name] {
-			t.Errorf("%s inspects display text in %d lines, %v, and is listed with %d: decide by a typed value, or lower the number", name, len(lines), lines, proseAllowed[name])
+			t.Errorf("%s inspects display text in %d lines, %v, and is listed with %d: decide by a typed value, or lower the number",
+				name, len(lines), lines, proseAllowed[name])
 		}
 	}
 }

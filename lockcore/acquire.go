@@ -136,7 +136,8 @@ func (l *Locker) check(cfg *config, resource string) error {
 		return fmt.Errorf("lockcore: %w", err)
 	}
 	if l.voters[0].Topology() == node.Cluster && !sharesSlot(Key(cfg.prefix, resource)) {
-		return fmt.Errorf("lockcore: on a cluster a resource name with a '}' needs a hash tag, such as {orders}:42, so that all of the lock's keys are on one shard")
+		return fmt.Errorf("lockcore: on a cluster a resource name with a '}' needs a hash tag, " +
+			"such as {orders}:42, so that all of the lock's keys are on one shard")
 	}
 	return nil
 }

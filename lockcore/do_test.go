@@ -108,7 +108,8 @@ func TestDoTellsErrorsApart(t *testing.T) {
 		err := l.Do(background, "a", func(context.Context, int64) error { return errors.Join(io.EOF, s.try("a")) })
 		var taken *lockcore.NotAcquiredError
 		var own *lockcore.WorkError
-		if errors.Is(err, lockcore.ErrNotAcquired) || errors.As(err, &taken) || !errors.Is(err, io.EOF) || !errors.As(err, &own) || !errors.As(own.Err, &taken) {
+		if errors.Is(err, lockcore.ErrNotAcquired) || errors.As(err, &taken) ||
+			!errors.Is(err, io.EOF) || !errors.As(err, &own) || !errors.As(own.Err, &taken) {
 			t.Errorf("work that was refused a lock: %#v", err)
 		}
 		for least, want := range map[time.Duration]error{0: nil, time.Hour: lockcore.ErrNotKept} {

@@ -351,7 +351,8 @@ func TestALastingQuarantineNamesItsCause(t *testing.T) {
 		}
 		for range 2 { // the second client finds the first one's recovery running
 			err := s.process().Do(background, "other", noWork, lockcore.WithWait(3*time.Second))
-			if !errors.Is(err, lockcore.ErrNoQuorum) || !strings.Contains(err.Error(), `another library's value under ["lock:job"]; delete that with dlock release`) {
+			if !errors.Is(err, lockcore.ErrNoQuorum) ||
+				!strings.Contains(err.Error(), `another library's value under ["lock:job"]; delete that with dlock release`) {
 				t.Errorf("got %v", err)
 			}
 		}

@@ -58,7 +58,8 @@ func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			kept := s.clients[0].locker.Remembered() + s.clients[1].locker.Remembered()
 			if leaders.Load() != 1 || newest.Load() <= before || kept > 2 || ctx.children.Load() != 1 {
-				t.Errorf("term %d: %d leaders, fence %d after %d, %d tokens and alarms, %d contexts", term, leaders.Load(), newest.Load(), before, kept, ctx.children.Load())
+				t.Errorf("term %d: %d leaders, fence %d after %d, %d tokens and alarms, %d contexts",
+					term, leaders.Load(), newest.Load(), before, kept, ctx.children.Load())
 			}
 			before = newest.Load()
 			if s.nodes[0].redis.Exists("lock:queue:{lock:a}") {

@@ -21,7 +21,8 @@ func TestBorrowedFailoverClients(t *testing.T) {
 	t.Parallel()
 	set := labtest.StartSentinel(t)
 	client := func(db int, replica bool) *redis.Client {
-		return closedLater(t, redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "mymaster", SentinelAddrs: []string{set.Sentinel}, DB: db, ReplicaOnly: replica}))
+		return closedLater(t,
+			redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "mymaster", SentinelAddrs: []string{set.Sentinel}, DB: db, ReplicaOnly: replica}))
 	}
 	if _, err := borrowing(t, client(0, true)).TryAcquire(background, "job"); err == nil || !strings.Contains(err.Error(), "READONLY") {
 		t.Errorf("on a replica: %v", err)

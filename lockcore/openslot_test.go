@@ -108,7 +108,8 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 			k = d.acquire(l, c.what, lockcore.WithMinHold(time.Hour))
 			kept := k.Release(background)
 			h, err := other.Holder(background, c.what)
-			if err = errors.Join(kept, err, l.ReleaseToken(background, c.what, k.Token())); err != nil || h.Owner != "tester:1" || h.Remaining <= stallProofTTL {
+			if err = errors.Join(kept, err, l.ReleaseToken(background, c.what, k.Token())); err != nil ||
+				h.Owner != "tester:1" || h.Remaining <= stallProofTTL {
 				t.Errorf("a least hold: %+v, %v", h, err)
 			}
 			k = d.acquire(l, c.what)

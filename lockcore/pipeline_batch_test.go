@@ -159,7 +159,8 @@ func TestABundleDoesWhatItsCallsDo(t *testing.T) {
 				},
 				"raise": func(e *entry) *call { return e.call(raiseScript, fences.Draw(t, "fence")) },
 				"release": func(e *entry) *call {
-					return e.call(releaseScript, rapid.SampledFrom([]int64{0, 7}).Draw(t, "fence"), rapid.SampledFrom([]int64{0, 1000}).Draw(t, "late"), rapid.Int64Range(0, 2).Draw(t, "gap"))
+					return e.call(releaseScript, rapid.SampledFrom([]int64{0, 7}).Draw(t, "fence"),
+						rapid.SampledFrom([]int64{0, 1000}).Draw(t, "late"), rapid.Int64Range(0, 2).Draw(t, "gap"))
 				},
 				"plain release": func(e *entry) *call { return e.call(releaseScript) },
 				"birth": func(e *entry) *call {
@@ -167,7 +168,8 @@ func TestABundleDoesWhatItsCallsDo(t *testing.T) {
 				},
 				"foreign": nil,
 			}
-			what := rapid.SampledFrom([]string{"acquire", "acquire", "acquire", "release", "plain release", "extend", "raise", "birth", "foreign"}).Draw(t, "what")
+			what := rapid.SampledFrom([]string{"acquire", "acquire", "acquire", "release", "plain release", "extend", "raise", "birth", "foreign"}).
+				Draw(t, "what")
 			common = someTerms.Draw(t, "common terms")
 			window = rapid.SampledFrom([]int64{0, 1000}).Draw(t, "window")
 			if what == "foreign" { // somebody else's hand in our keys

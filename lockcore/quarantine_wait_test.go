@@ -56,7 +56,8 @@ func TestAFailedRenewalNamesTheNodesThatLackTheLock(t *testing.T) {
 			s.nodes[1].site.crash()
 			defer s.nodes[1].site.recover()
 			err := k.Extend(background)
-			if few, ok := errors.AsType[*lockcore.NoQuorumError](err); !ok || len(few.Nodes) != 2 || few.Answered() != 2 || !strings.Contains(err.Error(), want) {
+			if few, ok := errors.AsType[*lockcore.NoQuorumError](err); !ok || len(few.Nodes) != 2 ||
+				few.Answered() != 2 || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want two nodes and %q", err, want)
 			}
 		})

@@ -47,7 +47,10 @@ func TestARecoveryMissesNoVoteInFlight(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run := func(late time.Duration, mutation lockcore.Option) (bad []string) {
-				p := plan{nodes: 3, ttl: ttl, brief: brief, nodeTimeout: 950 * time.Millisecond, latency: time.Millisecond, calm: true, identified: true, mutation: mutation}
+				p := plan{
+					nodes: 3, ttl: ttl, brief: brief, nodeTimeout: 950 * time.Millisecond,
+					latency: time.Millisecond, calm: true, identified: true, mutation: mutation,
+				}
 				p.bubble(t, func(b *bubble) {
 					holder, other := b.actor(0), b.actor(1)
 					for _, c := range []*client{holder, other} {

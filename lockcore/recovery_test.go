@@ -126,7 +126,8 @@ func TestARefusedAttemptIsNotRemembered(t *testing.T) {
 		// A real lease of one second could expire on a busy machine, and a longer one is remembered.
 		d.do([]int{0, 1, 2}, "SET", "lock:job", lockcore.Token{Ticket: 1, Owner: "holder:1"}.String())
 		for range 3 {
-			if _, err := d.locker(brief()...).TryAcquire(background, "job", lockcore.WithTTL(12*time.Hour), lockcore.WithNodeTimeout(patient)); !errors.Is(err, lockcore.ErrNotAcquired) {
+			if _, err := d.locker(brief()...).TryAcquire(background, "job", lockcore.WithTTL(12*time.Hour),
+				lockcore.WithNodeTimeout(patient)); !errors.Is(err, lockcore.ErrNotAcquired) {
 				t.Fatal(err)
 			}
 		}

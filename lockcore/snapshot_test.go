@@ -200,7 +200,9 @@ func (c *client) longRound() {
 
 func TestRandomSchedulesWithSnapshots(t *testing.T) {
 	parallelIfQuick(t)
-	for name, change := range map[string]func(*plan){"long leases": longLeaseSnapshots, "released leases": releasedLeaseSnapshots, "one node": singleNodeSnapshots} {
+	for name, change := range map[string]func(*plan){
+		"long leases": longLeaseSnapshots, "released leases": releasedLeaseSnapshots, "one node": singleNodeSnapshots,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var total summary

@@ -25,7 +25,8 @@ func FactsOf(members []consensus.Member) (facts evidence.Facts) {
 	}
 	if len(down) > 0 && len(down) < len(members) {
 		Remark(&facts, evidence.Remark{ID: evidence.FindingMemberDown, Severity: evidence.Medium,
-			Text:   fmt.Sprintf("Only %d of the URL's %d members are responding; no response from %s.", len(members)-len(down), len(members), strings.Join(down, ", ")),
+			Text: fmt.Sprintf("Only %d of the URL's %d members are responding; no response from %s.",
+				len(members)-len(down), len(members), strings.Join(down, ", ")),
 			Advice: "The locks are safe. Restore the members: without a majority, no lock can be acquired or released."})
 	}
 	return facts

@@ -201,7 +201,8 @@ func TestUsers(t *testing.T) {
 	r.hold("own:a")
 	r.hold("own:b", "other")
 	p := r.plan("own:a")
-	r.ctl("user add root:r", "user grant-role root root", "user add look:s3cret", "role add look", "role grant-permission look --prefix read own:", "user grant-role look look", "auth enable")
+	r.ctl("user add root:r", "user grant-role root root", "user add look:s3cret", "role add look",
+		"role grant-permission look --prefix read own:", "user grant-role look look", "auth enable")
 	for login, want := range map[string]string{"": "requires a user", "look:bad@": "wrong password", "look:s3cret@": "--match"} {
 		snap, err := r.open("etcd://"+login+r.node.Addr(), access.Options{}).Look(t.Context())
 		if all := fmt.Sprintf("%+v %v", snap, err); snap.Complete || !strings.Contains(all, want) || strings.Contains(all, "s3cret") {
@@ -217,7 +218,8 @@ func TestUsers(t *testing.T) {
 	r.ctl("--user root:r user delete look", "--user root:r user add look:other", "--user root:r user grant-role look look")
 	l := r.get(in, "own:b")
 	// Older servers tell anybody the keys of a lease.
-	if told := fmt.Sprint(l.Findings); !strings.Contains(told, "cannot see") && !strings.Contains(told, "attached to other/") || r.get(in, "other").State != inspect.Unknown {
+	if told := fmt.Sprint(l.Findings); !strings.Contains(told, "cannot see") && !strings.Contains(told, "attached to other/") ||
+		r.get(in, "other").State != inspect.Unknown {
 		t.Errorf("%+v", l)
 	}
 	r.execute(in, p, inspect.OutRefused)

@@ -61,13 +61,16 @@ func (l lease) describe(kv consensus.KV, out *evidence.Listing) {
 	out.Ending = func(dialect.Holder) (evidence.Ending, error) { return l.ending(kv), nil }
 	if l.overdue {
 		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingRenewalStopped, Severity: evidence.Medium,
-			Text:   "More than half of the lease's TTL has elapsed, and etcd clients renew after a third: the holder is dead, is stalled, or acquired the lock for a fixed time.",
+			Text: "More than half of the lease's TTL has elapsed, and etcd clients renew after a third: " +
+				"the holder is dead, is stalled, or acquired the lock for a fixed time.",
 			Advice: "The lock is released when the lease expires."})
 	}
 	if l.hidden {
 		const grant = "Connect as a user that can read all keys: etcdctl role grant-permission ROLE --prefix read ''."
 		out.Refusal = "revoking the lease would delete keys that this user cannot see. " + grant
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingHidden, Severity: evidence.Low, Text: "The lease has keys that this user cannot see.", Advice: grant})
+		out.Remarks = append(out.Remarks, evidence.Remark{
+			ID: evidence.FindingHidden, Severity: evidence.Low, Text: "The lease has keys that this user cannot see.", Advice: grant,
+		})
 	}
 	const named = 3
 	if some := without(l.keys[:min(len(l.keys), named)], kv); len(l.keys) > 1 {

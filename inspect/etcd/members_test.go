@@ -92,7 +92,8 @@ func TestClientCertAuth(t *testing.T) {
 			r.must(os.WriteFile(trusted, append(cert, ca.PEM...), 0o600))
 			addr, peer := labtest.FreeAddr(t), "http://"+labtest.FreeAddr(t)
 			r.start("--client-cert-auth", "--cert-file", server, "--key-file", server, "--trusted-ca-file", trusted, "--initial-cluster", "default="+peer,
-				"--listen-client-urls", "https://"+addr, "--advertise-client-urls", "https://"+addr, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
+				"--listen-client-urls", "https://"+addr, "--advertise-client-urls", "https://"+addr,
+				"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
 			pair, err := tls.X509KeyPair(ca.Issue(t, "dlock", time.Hour))
 			r.must(err)
 			roots := x509.NewCertPool()

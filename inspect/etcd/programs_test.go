@@ -107,7 +107,9 @@ func TestLocksOfOtherPrograms(t *testing.T) {
 			t.Errorf("complete: %v\n%s", snap.Complete, strings.Join(got, "\n"))
 		}
 	}
-	for name, refusal := range map[string]string{"/pg/main/leader": ensemble.PatroniRefusal, "/vault/core/lock": "etcdctl del /vault/core/lock/7e05", "/deploy/lock": "etcdctl del"} {
+	for name, refusal := range map[string]string{
+		"/pg/main/leader": ensemble.PatroniRefusal, "/vault/core/lock": "etcdctl del /vault/core/lock/7e05", "/deploy/lock": "etcdctl del",
+	} {
 		l := r.get(r.in, name)
 		if _, err := inspect.PlanRelease(*l, l.Owners[0].Token); err == nil || !strings.Contains(err.Error(), refusal) {
 			t.Errorf("release of %s: %v", name, err)

@@ -96,7 +96,9 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 func describeLeaseless(kv consensus.KV, out *evidence.Listing) {
 	advice := "Make sure that its process has exited, then run etcdctl del " + dialect.Quote(string(kv.Key)) + "."
 	out.Refusal = "the key has no lease, and deleting it would allow two holders if its process is still running. " + advice
-	out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice})
+	out.Remarks = append(out.Remarks, evidence.Remark{
+		ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice,
+	})
 }
 
 // describeBlocked describes a lock without a holder, whose clients all wait for a foreign key.

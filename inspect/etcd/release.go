@@ -25,7 +25,8 @@ func (l lease) ending(kv consensus.KV) evidence.Ending {
 		Also:    without(l.keys, kv),
 		Guard:   &leaseGuard{l.keys},
 		Warnings: []string{
-			fmt.Sprintf("The next waiter acquires the lock immediately. The old holder only finds out at its next renewal, within about %.0fs, and is not stopped: a command run by etcdctl lock runs to completion.", math.Ceil(l.granted.Seconds()/3)),
+			fmt.Sprintf("The next waiter acquires the lock immediately. The old holder only finds out at its next renewal, within about %.0fs, "+
+				"and is not stopped: a command run by etcdctl lock runs to completion.", math.Ceil(l.granted.Seconds()/3)),
 			"dlock does not just delete the key: the old holder would never find out, and the lock would have two holders indefinitely.",
 		},
 	}

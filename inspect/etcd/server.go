@@ -88,7 +88,8 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 			}
 		})
 		if ensemble.Forbidden(err) {
-			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' (specify a permitted prefix with --match 'PREFIX*', or: etcdctl role grant-permission ROLE --prefix read '%[1]s')", prefix)
+			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' (specify a permitted prefix with --match 'PREFIX*', or: "+
+				"etcdctl role grant-permission ROLE --prefix read '%[1]s')", prefix)
 		} else if err != nil {
 			return found, err
 		}

@@ -54,7 +54,8 @@ func TestSameGrant(t *testing.T) {
 func TestSameGrantWithoutExpiry(t *testing.T) {
 	never := Sample{Presence: Present, Never: true}
 	some := Sample{Presence: Present, Life: time.Second}
-	if !SameGrant(never, never) || SameGrant(never, some) || SameGrant(some, never) || SameGrant(Sample{}, some) || SameGrant(Sample{Presence: Forbidden}, some) {
+	if !SameGrant(never, never) || SameGrant(never, some) || SameGrant(some, never) ||
+		SameGrant(Sample{}, some) || SameGrant(Sample{Presence: Forbidden}, some) {
 		t.Error("wrong about keys without expiry")
 	}
 	if Renewed(never, some) || Renewed(some, never) {

@@ -58,5 +58,6 @@ func excerpt(s string) string {
 // confidential reports whether a field's value must stay out of logs and recordings: the hash may be user data.
 func confidential(field string) bool {
 	field = strings.ToLower(field)
-	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "token", "key", "credential", "cookie"}, func(word string) bool { return strings.Contains(field, word) })
+	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "token", "key", "credential", "cookie"},
+		func(word string) bool { return strings.Contains(field, word) })
 }

@@ -15,7 +15,10 @@ import (
 
 // misleadingNames look like the clauses of an event's text.
 func misleadingNames() []string {
-	names := []string{"n2" + cameBack, "x; n2" + cameBack, "x; " + restDeleted + "; n1" + cameBack, unseen + "9s", anotherToken, "x" + sentBy + "y", undone + "restored", "x" + afterRestart}
+	names := []string{
+		"n2" + cameBack, "x; n2" + cameBack, "x; " + restDeleted + "; n1" + cameBack, unseen + "9s",
+		anotherToken, "x" + sentBy + "y", undone + "restored", "x" + afterRestart,
+	}
 	for _, c := range append(lastClauses, splitOver) {
 		for _, wording := range c.wordings {
 			names = append(names, wording, "x; "+wording)
@@ -89,7 +92,8 @@ func TestFactsOfStoredFindings(t *testing.T) {
 		{"restarted", "n1 restarted <1s ago.", "n1 restarted.", restart(time.Second)},
 		{"restarted", "n1 started 8m09s ago.", "n1 started.", ago(489 * time.Second)},
 		{"restarted", "n1 started 3s ago with data loss.", "n1 started with data loss.", Finding{At: ago(3 * time.Second).At, Restart: true, DataLoss: true}},
-		{"restarted", "n1 started 3s ago and may have lost locks.", "n1 started and may have lost locks.", Finding{At: ago(3 * time.Second).At, PossibleLoss: true}},
+		{"restarted", "n1 started 3s ago and may have lost locks.", "n1 started and may have lost locks.",
+			Finding{At: ago(3 * time.Second).At, PossibleLoss: true}},
 		{"clock-jump", "The clock on n1 jumped back by 5s, 2s ago: x.", "The clock on n1 jumped back by 5s: x.", ago(2 * time.Second)},
 		{"not-serving", "n1 is reachable but not serving requests: lost 5s ago.", "", Finding{}},
 		{"stuck", "Held for 11m, longer than 1.5s.", "", Finding{Threshold: 1500 * time.Millisecond}},

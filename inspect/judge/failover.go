@@ -57,7 +57,8 @@ func (in *failoverReport) holds() string {
 	if total == 0 {
 		return "no running hold was seen on the old primary"
 	}
-	text := fmt.Sprintf("of %d %s seen before, %d survived, %d vanished and %d changed token", total, plural(total, "hold", "holds"), in.survived, in.vanished, in.changed)
+	text := fmt.Sprintf("of %d %s seen before, %d survived, %d vanished and %d changed token",
+		total, plural(total, "hold", "holds"), in.survived, in.vanished, in.changed)
 	if in.unclear > 0 {
 		text += fmt.Sprintf("; %d may have been reacquired", in.unclear)
 	}

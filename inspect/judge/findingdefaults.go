@@ -28,7 +28,8 @@ func (c *Case) overdue() bool {
 }
 
 func (c *Case) overdueText() string {
-	return fmt.Sprintf("By default %s renews its lock to %s every %s. Unless that was changed, the lock has not been renewed for %s: its holder is dead or stalled.",
+	return fmt.Sprintf("By default %s renews its lock to %s every %s. "+
+		"Unless that was changed, the lock has not been renewed for %s: its holder is dead or stalled.",
 		c.lock.libraryPhrase(), human(c.defaultTTL()), human(c.lock.Habits.Renews), human(c.defaultTTL()-c.left()))
 }
 

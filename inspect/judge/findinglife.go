@@ -120,7 +120,8 @@ func (c *Case) heldLong() bool {
 func (c *Case) heldLongText() string {
 	s := c.lock.Stats
 	mean, _ := s.MeanHold()
-	return fmt.Sprintf("Held for %s; the previous %d acquisitions lasted %s on average and %s at most.", c.heldFor(), s.Holds, human(mean), humanBound(s.Longest))
+	return fmt.Sprintf("Held for %s; the previous %d acquisitions lasted %s on average and %s at most.",
+		c.heldFor(), s.Holds, human(mean), humanBound(s.Longest))
 }
 
 func (c *Case) renewedForever() bool {
@@ -133,7 +134,8 @@ func (c *Case) renewedForeverText() string {
 	if p := c.lock.RenewalPeriod; p > 0 {
 		every = ", about every " + human(p)
 	}
-	return fmt.Sprintf("Renewed %d times while dlock was watching%s, and held for %s: by its holder, by a watchdog that outlived the work, or by a waiter that resets the TTL.", c.lock.Renewals, every, c.heldFor())
+	return fmt.Sprintf("Renewed %d times while dlock was watching%s, and held for %s: "+
+		"by its holder, by a watchdog that outlived the work, or by a waiter that resets the TTL.", c.lock.Renewals, every, c.heldFor())
 }
 
 // renews is the observed renewal period, or else the library's.
@@ -181,7 +183,8 @@ func (c *Case) expiresAtAdvice() string {
 
 func (c *Case) ttlsDifferText() string {
 	earliest, latest := expiryRange(c.lock)
-	return fmt.Sprintf("Its TTLs differ by up to %s between nodes, more than clock drift explains: it was acquired or renewed later on some nodes.", humanBound(latest.Sub(earliest)))
+	return fmt.Sprintf("Its TTLs differ by up to %s between nodes, more than clock drift explains: it was acquired or renewed later on some nodes.",
+		humanBound(latest.Sub(earliest)))
 }
 
 func (c *Case) wrongUnit() bool {

@@ -36,7 +36,8 @@ var rules = []rule{
 	{evidence.FindingUnknown, High, (*Case).hasUnknownVotes, (*Case).unknownText, (*Case).unknownVotesAdvice},
 	{evidence.FindingUnknown, Low, (*Case).hasPerNodeTokens, (*Case).perNodeTokensText,
 		say("No other client can reach quorum in this state. Connect to each node separately to see its holder and release the lock.")},
-	{evidence.FindingUnknown, Medium, stateIs(Unknown), (*Case).incomparableText, say("Identify which program this key belongs to before you rely on the lock.")},
+	{evidence.FindingUnknown, Medium, stateIs(Unknown), (*Case).incomparableText,
+		say("Identify which program this key belongs to before you rely on the lock.")},
 	{evidence.FindingPartial, Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
 	// Its flags, and what single nodes have.
@@ -48,11 +49,13 @@ var rules = []rule{
 	{evidence.FindingOverdue, Medium, func(c *Case) bool { return c.stuck.Overdue }, ofStuck((*stuckCase).overdueText), ofStuck((*stuckCase).overdueAdvice)},
 	{evidence.FindingUnrenewed, Medium, (*Case).blocksUnrenewed, ofStuck((*stuckCase).unrenewedText), say(unrenewedAdvice)},
 	{evidence.FindingConvoy, Medium, func(c *Case) bool { return c.stuck.convoy() }, ofStuck((*stuckCase).convoyText), say(convoyAdvice)},
-	{evidence.FindingLikelyWaiters, Medium, func(c *Case) bool { return c.lock.Has(Stuck) && c.polled() && !c.renewsLikeALeader() }, say(polledText), say(seeProgress)},
+	{evidence.FindingLikelyWaiters, Medium, func(c *Case) bool { return c.lock.Has(Stuck) && c.polled() && !c.renewsLikeALeader() },
+		say(polledText), say(seeProgress)},
 	{evidence.FindingLikelyWaiters, Low, (*Case).polled, say(polledText), say(seeProgress)},
 	{evidence.FindingRenewing, Low, (*Case).renewsLikeALeader, say("It is renewed on time, as the lock of a leader is."),
 		say("No action needed for a leader. Otherwise check that the holder is making progress.")},
-	{evidence.FindingUsuallyExpires, Low, (*Case).usuallyExpires, (*Case).usuallyExpiresText, say("No action needed: the key's age does not mean that work is running.")},
+	{evidence.FindingUsuallyExpires, Low, (*Case).usuallyExpires, (*Case).usuallyExpiresText,
+		say("No action needed: the key's age does not mean that work is running.")},
 	{evidence.FindingStuck, Low, (*Case).renewsLikeALeader, (*Case).stuckText, (*Case).stuckAdvice},
 	{evidence.FindingStuck, Medium, flagged(Stuck), (*Case).stuckText, (*Case).stuckAdvice},
 	{evidence.FindingDegraded, Medium, flagged(Degraded), (*Case).degradedText, (*Case).degradedAdvice},
@@ -65,7 +68,8 @@ var rules = []rule{
 		return c.held() && c.lock.Anonymous && len(c.lock.Owners) == 0 && !c.anyWrongType()
 	},
 		say("Its library does not record holders, so the holder is unknown."), say("Check the programs that use it.")},
-	{evidence.FindingCut, Low, func(c *Case) bool { return c.lock.MoreOwners() }, (*Case).truncatedText, say("Use the program that created the key to see all of them.")},
+	{evidence.FindingCut, Low, func(c *Case) bool { return c.lock.MoreOwners() },
+		(*Case).truncatedText, say("Use the program that created the key to see all of them.")},
 
 	// A lock of several keys.
 	{evidence.FindingParts, High, partsAre(func(p partCount) bool { return p.lost && p.tokens > 1 }), (*Case).partsText,
@@ -85,10 +89,12 @@ var rules = []rule{
 	{evidence.FindingHeldLong, Low, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
 	{evidence.FindingRenewedForever, Low, (*Case).renewedForever, (*Case).renewedForeverText,
 		say("Unless this lock is held intentionally, check whether its holder is still working.")},
-	{evidence.FindingRenewalStopped, Medium, func(c *Case) bool { return c.renewedRegularly() && c.renewalStopped() }, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
+	{evidence.FindingRenewalStopped, Medium, func(c *Case) bool { return c.renewedRegularly() && c.renewalStopped() },
+		(*Case).renewalStoppedText, (*Case).expiresAtAdvice},
 	{evidence.FindingRenewalStopped, Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
 	{evidence.FindingRenewalStopped, Low, (*Case).overdue, (*Case).overdueText, (*Case).expiresAtAdvice},
-	{evidence.FindingDefaultLife, Low, (*Case).mayHaveDefaultTTL, (*Case).defaultTTLText, say("Check if the task is still running: later runs are skipped while the key exists.")},
+	{evidence.FindingDefaultLife, Low, (*Case).mayHaveDefaultTTL, (*Case).defaultTTLText,
+		say("Check if the task is still running: later runs are skipped while the key exists.")},
 	{evidence.FindingTTLApart, Low, func(c *Case) bool { return c.held() && c.track.ttlDifferSamples >= minTTLDifferSamples }, (*Case).ttlsDifferText,
 		say("Rely only on the quorum's TTL; look for nodes that respond slowly or miss renewals.")},
 	{evidence.FindingWrongUnit, Medium, (*Case).wrongUnit, (*Case).wrongUnitText,
@@ -103,17 +109,20 @@ var rules = []rule{
 	{evidence.FindingLingers, Low, func(c *Case) bool { return c.lock.Habits.Lingers && c.held() },
 		ofLibrary("%s keeps the key after the work is done, by design."), say("The key's presence does not mean that work is running.")},
 	{evidence.FindingEnqueued, Low, func(c *Case) bool { return c.lock.Habits.Enqueued && c.invitesRelease() },
-		ofLibrary("%s acquires the lock when a job is queued, so its holder may not be running."), say("Look for the job in its queue before you release the lock.")},
+		ofLibrary("%s acquires the lock when a job is queued, so its holder may not be running."),
+		say("Look for the job in its queue before you release the lock.")},
 	{evidence.FindingRecreates, Low, func(c *Case) bool { return c.lock.Habits.Recreates && c.invitesRelease() },
-		ofLibrary("%s recreates a deleted key on the next renewal."), say("Stop the holder; a release alone does not free the lock while the holder is running.")},
+		ofLibrary("%s recreates a deleted key on the next renewal."),
+		say("Stop the holder; a release alone does not free the lock while the holder is running.")},
 	{evidence.FindingCareless, Low, func(c *Case) bool { return c.lock.Habits.Careless && c.invitesRelease() },
 		ofLibrary("%s releases without checking the holder."), say("After a forced release, the previous holder can still release the next holder's lock.")},
 }
 
 const (
 	teach       = "Identify the client that writes this key. To classify it, add a glob to \"locks\" or \"data\" in the config file."
-	seeProgress = "Check that its holder is making progress. If not, stop the holder, then release the lock or let it expire; a release alone does not stop the holder."
-	notOurs     = "It belongs to a library that dlock does not recognize, or is not a lock; dlock shows it but cannot release it."
+	seeProgress = "Check that its holder is making progress. If not, stop the holder, " +
+		"then release the lock or let it expire; a release alone does not stop the holder."
+	notOurs = "It belongs to a library that dlock does not recognize, or is not a lock; dlock shows it but cannot release it."
 )
 
 // findings returns the lock's findings, the most severe first.

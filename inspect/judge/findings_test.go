@@ -36,7 +36,8 @@ func TestLockFindings(t *testing.T) {
 		part string
 	}{
 		{"nothing", base(func(*Lock) {}), Track{}, "", ""},
-		{"longer than ever", base(func(l *Lock) { l.HeldSince, l.Stats = ago(7*time.Second), usual }), Track{}, "held-long low", "2s on average and 3s at most"},
+		{"longer than ever", base(func(l *Lock) { l.HeldSince, l.Stats = ago(7*time.Second), usual }),
+			Track{}, "held-long low", "2s on average and 3s at most"},
 		{"as long as before", base(func(l *Lock) { l.HeldSince, l.Stats = ago(6*time.Second), usual }), Track{}, "", ""},
 		{"too little history", base(func(l *Lock) { l.HeldSince, l.Stats = ago(time.Hour), &Stats{Holds: 2, Total: 2, Longest: 1} }), Track{}, "", ""},
 		{"longer, but it hardly matters", base(func(l *Lock) {
@@ -54,29 +55,38 @@ func TestLockFindings(t *testing.T) {
 		{"a renewal is not due yet", base(func(l *Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(14*time.Second), 10*time.Second, in(16*time.Second)
 		}), Track{samples: 70}, "", ""},
-		{"its library renews, and this one was not used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(22*time.Second), in(8*time.Second) }),
+		{"its library renews, and this one was not used",
+			base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(22*time.Second), in(8*time.Second) }),
 			Track{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
 		{"a guessed library", base(func(l *Lock) { l.Confidence, l.Flags, l.Habits.Careless = dialect.Possible, []Flag{NoExpiry}, true }),
 			Track{}, "careless low", "redisson (assumed) releases"},
-		{"its library renews, and this one was used", base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(8*time.Second), in(22*time.Second) }), Track{samples: 1}, "", ""},
+		{"its library renews, and this one was used",
+			base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(8*time.Second), in(22*time.Second) }), Track{samples: 1}, "", ""},
 		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = habits, in(8*time.Second) }),
 			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},
 		{"ends far apart", base(func(l *Lock) {
-			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)}, Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})
+			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)},
+				Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})
 		}), Track{unusual: &details{ttlDifferSamples: 2}}, "ttl-apart low", "differ by up to 5s"},
 		{"ends far apart in one sample", base(func(*Lock) {}), Track{unusual: &details{ttlDifferSamples: 1}}, "", ""},
 		{"a wrong unit", base(func(l *Lock) { l.Expiry = in(30_000 * time.Second * 10) }), Track{}, "wrong-unit medium", "Its TTL is 83h20m"},
-		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }), Track{}, "lingers low", "keeps the key"},
+		{"a library that locks for long", base(func(l *Lock) { l.Expiry, l.Habits.Lingers, l.Habits.Enqueued = in(48*time.Hour), true, true }),
+			Track{}, "lingers low", "keeps the key"},
 		{"a crowd", base(func(l *Lock) { l.Waiters = evidence.Known(11) }), Track{}, "waiters medium", "11 clients are waiting"},
 		{"some wait", base(func(l *Lock) { l.Waiters = evidence.Known(10) }), Track{}, "", ""},
-		{"more and more", base(func(l *Lock) { l.Waiters, l.WaitersAreProcesses = evidence.Known(3), true }), Track{unusual: &details{contended: &contention{increases: 3}}}, "waiters medium", "3 processes are waiting for it, and their number keeps growing"},
+		{"more and more", base(func(l *Lock) {
+			l.Waiters, l.WaitersAreProcesses = evidence.Known(3), true
+		}), Track{unusual: &details{contended: &contention{increases: 3}}}, "waiters medium", "3 processes are waiting for it, and their number keeps growing"},
 		{"no names", base(func(l *Lock) { l.Anonymous, l.Owners = true, nil }), Track{}, "anonymous low", "does not record holders"},
 		{"more than was read", base(func(l *Lock) {
 			l.Copies[0].read = evidence.Listed(dialect.Entry{Cut: true}, dialect.Decoded{}, nil)
 		}), Track{}, "cut low", "n1"},
-		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }), Track{}, "recreates low", "recreates a deleted key on the next renewal"},
-		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }), Track{}, "enqueued low", "may not be running"},
-		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }), Track{}, "careless low", "without checking the holder"},
+		{"a stuck lock that comes back", base(func(l *Lock) { l.Flags, l.Habits.Recreates = []Flag{Stuck}, true }),
+			Track{}, "recreates low", "recreates a deleted key on the next renewal"},
+		{"a stuck lock of a queued job", base(func(l *Lock) { l.Flags, l.Habits.Enqueued = []Flag{Stuck}, true }),
+			Track{}, "enqueued low", "may not be running"},
+		{"a stuck lock that others delete", base(func(l *Lock) { l.Flags, l.Habits.Careless = []Flag{NoExpiry}, true }),
+			Track{}, "careless low", "without checking the holder"},
 		{"a healthy lock of such", base(func(l *Lock) { l.Habits = dialect.Habits{Recreates: true, Careless: true, Enqueued: true} }), Track{}, "", ""},
 	}
 	for _, tt := range tests {
@@ -165,7 +175,9 @@ func holding(tokens ...string) says {
 		for _, token := range tokens {
 			d.Holders = append(d.Holders, dialect.Holder{Token: token, Owner: "of " + token, Count: 1})
 		}
-		return evidence.Sample{Presence: evidence.Present, Reading: evidence.Listed(dialect.Entry{Key: "lock:x", Type: "zset"}, d, nil), Life: end.Sub(now), Asked: when(now)}
+		return evidence.Sample{
+			Presence: evidence.Present, Reading: evidence.Listed(dialect.Entry{Key: "lock:x", Type: "zset"}, d, nil), Life: end.Sub(now), Asked: when(now),
+		}
 	}
 }
 
@@ -213,7 +225,8 @@ func TestLapsedParts(t *testing.T) {
 		r := Ballot{Node: &NodeStatus{ClockOffset: offset}, Answers: true, Sampled: true, Sample: s}
 		return r.observe()
 	}
-	if o := tell(evidence.Known(time.Duration(0))); o.Token != "b" || !o.Expiry.At.Equal(now.Add(10*time.Second)) || len(o.Others) != 1 || !o.Others[0].Expiry.At.Equal(now.Add(time.Minute)) {
+	if o := tell(evidence.Known(time.Duration(0))); o.Token != "b" || !o.Expiry.At.Equal(now.Add(10*time.Second)) ||
+		len(o.Others) != 1 || !o.Others[0].Expiry.At.Equal(now.Add(time.Minute)) {
 		t.Errorf("%+v", o)
 	}
 	if o := tell(evidence.Known(11 * time.Second)); o.Token != "c" || len(o.Others) != 0 {
@@ -239,8 +252,13 @@ func TestOrphanInOneLook(t *testing.T) {
 		s := evidence.Sample{Presence: evidence.Present, Reading: odd("zset", ""), Asked: when(now), IdleAsked: true, Idle: tt.idle, Touched: when(now)}
 		s.Never = true
 		h := &History{Rules: Rules{Quorum: 1}, now: now}
-		o := &Orphan{Sighting: evidence.Sighting{Companion: evidence.Companion{Key: "q", Of: "l", Role: dialect.RoleQueue}, Place: dialect.Place{Type: "zset"}}, Since: now}
-		row, isLock, gone := h.Orphaned(ID{Key: "q"}, o, Ballots{{Node: &NodeStatus{Name: "n1", State: NodeUp}, Answers: true, Sampled: true, Sample: s}}, false)
+		o := &Orphan{
+			Sighting: evidence.Sighting{
+				Companion: evidence.Companion{Key: "q", Of: "l", Role: dialect.RoleQueue}, Place: dialect.Place{Type: "zset"},
+			}, Since: now,
+		}
+		row, isLock, gone := h.Orphaned(ID{Key: "q"}, o,
+			Ballots{{Node: &NodeStatus{Name: "n1", State: NodeUp}, Answers: true, Sampled: true, Sample: s}}, false)
 		if (row != nil) != tt.want || isLock || gone {
 			t.Errorf("idle %d: %v %v %v", tt.idle, row, isLock, gone)
 		}
@@ -267,7 +285,8 @@ func TestTimesInFindings(t *testing.T) {
 func TestHuman(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 1234 * time.Microsecond: "1ms", 8140 * time.Millisecond: "8.1s", 12345 * time.Millisecond: "12s",
-		time.Minute: "1m", 8*time.Minute + 9*time.Second: "8m09s", time.Hour + 5*time.Minute: "1h05m", 10 * time.Minute: "10m", time.Hour: "1h", 90 * time.Minute: "1h30m", time.Hour + 30*time.Second: "1h0m30s",
+		time.Minute: "1m", 8*time.Minute + 9*time.Second: "8m09s", time.Hour + 5*time.Minute: "1h05m",
+		10 * time.Minute: "10m", time.Hour: "1h", 90 * time.Minute: "1h30m", time.Hour + 30*time.Second: "1h0m30s",
 	} {
 		if got := human(d); got != want {
 			t.Errorf("%d: %q, want %q", d, got, want)

@@ -92,7 +92,8 @@ func (c *Case) splitAdvice() string {
 	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, humanBound(left))
 }
 
-const freeSplit = "To release it now, stop its holders, which may still be running, then release the lock for each holder: X in the live view, or dlock release KEY --token TOKEN with the same connection options."
+const freeSplit = "To release it now, stop its holders, which may still be running, then release the lock for each holder: " +
+	"X in the live view, or dlock release KEY --token TOKEN with the same connection options."
 
 // unknownVotesText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) unknownVotesText() string {
@@ -146,7 +147,8 @@ func (c *Case) unknownVotesAdvice() string {
 	case refuses:
 		return "The lock may still be held. Fix the error that " + cause + " reports" + wait + "."
 	case follows:
-		return "The lock may still be held: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. Use an independent primary for each node."
+		return "The lock may still be held: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. " +
+			"Use an independent primary for each node."
 	default:
 		return "The lock may still be held; wait until dlock has read it."
 	}
@@ -232,12 +234,14 @@ func (c *Case) hasPerNodeTokens() bool {
 }
 
 func (c *Case) perNodeTokensText() string {
-	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes: it is unknown whether that is one holder or several.", list(c.ballots.replying(Separate)), c.lock.libraryPhrase())
+	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes: it is unknown whether that is one holder or several.",
+		list(c.ballots.replying(Separate)), c.lock.libraryPhrase())
 }
 
 func (c *Case) incomparableText() string {
 	names, what := c.ballots.noToken()
-	return fmt.Sprintf("%s, and %s is on %d of %d nodes: only a token shared by all nodes can be compared.", c.disagreementText(), what, len(names), len(c.ballots))
+	return fmt.Sprintf("%s, and %s is on %d of %d nodes: only a token shared by all nodes can be compared.",
+		c.disagreementText(), what, len(names), len(c.ballots))
 }
 
 func (c *Case) partialText() string {
@@ -327,7 +331,8 @@ func (c *Case) partsText() string {
 	case p.tokens > 1:
 		return fmt.Sprintf("Not all of its %d keys on %s contain the holder's token.", p.keys, p.node)
 	default:
-		return fmt.Sprintf("%d %s found for this lock on %s; its library usually creates %d.", p.keys, plural(p.keys, "key was", "keys were"), p.node, partsUsual)
+		return fmt.Sprintf("%d %s found for this lock on %s; its library usually creates %d.",
+			p.keys, plural(p.keys, "key was", "keys were"), p.node, partsUsual)
 	}
 }
 

@@ -41,7 +41,8 @@ func TestGroupStatistics(t *testing.T) {
 	s.hold("1", time.Second, 2*time.Second) // read once, so it may have been released
 	g := s.group()
 	rate, _ := g.Rate()
-	if g.Endings != (Endings{Released: 5, Expired: 1, Unknown: 1}) || g.P50 != 2*time.Second || g.Max != 29500*time.Millisecond || g.TTL != 30*time.Second || rate != 6.0/46 {
+	if g.Endings != (Endings{Released: 5, Expired: 1, Unknown: 1}) || g.P50 != 2*time.Second ||
+		g.Max != 29500*time.Millisecond || g.TTL != 30*time.Second || rate != 6.0/46 {
 		t.Errorf("%+v, %v a second", g, rate)
 	}
 }
@@ -171,7 +172,8 @@ func TestALockPastItsExpiryDoesNotAge(t *testing.T) {
 }
 
 func TestTheMostSevereFindingGivesTheStatusAndOnlyUnconfirmedOnesAreMuted(t *testing.T) {
-	retaken, likely, endless := Finding{ID: evidence.FindingRetaken, Severity: Medium}, Finding{ID: evidence.FindingUnrenewed, Severity: Medium}, Finding{ID: "no-expiry", Severity: High}
+	retaken, likely, endless := Finding{ID: evidence.FindingRetaken, Severity: Medium},
+		Finding{ID: evidence.FindingUnrenewed, Severity: Medium}, Finding{ID: "no-expiry", Severity: High}
 	overrun, afterLoss := Finding{ID: "overrun", Severity: High}, Finding{ID: evidence.FindingRetaken, Severity: High}
 	for _, c := range []struct {
 		state         State

@@ -140,8 +140,10 @@ func TestRetaken(t *testing.T) {
 		"a TTL shorter than the interval":     {[]says{free, a(900 * ms), b}, false},
 		"half of its TTL was not seen":        {[]says{free, a(1900 * ms), a(900 * ms), b}, false},
 		"a constant value without history":    {[]says{one(2400 * ms), one(1400 * ms), one(400 * ms), free, one(10 * s)}, false},
-		"recreated with its unique token":     {[]says{has(firstToken, 2400*ms), has(firstToken, 1400*ms), has(firstToken, 400*ms), free, has(firstToken, 10*s)}, false},
-		"taken minutes later":                 {slices.Concat([]says{a(2400 * ms), a(1400 * ms), a(400 * ms)}, all(90, free), []says{b}), false},
+		"recreated with its unique token": {[]says{
+			has(firstToken, 2400*ms), has(firstToken, 1400*ms), has(firstToken, 400*ms), free, has(firstToken, 10*s),
+		}, false},
+		"taken minutes later": {slices.Concat([]says{a(2400 * ms), a(1400 * ms), a(400 * ms)}, all(90, free), []says{b}), false},
 	} {
 		st := newStage(t, 1, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 1}}}})
 		var l Lock

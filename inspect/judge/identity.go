@@ -63,7 +63,8 @@ func (c *Case) flagPossibleLock(flags []Flag) []Flag {
 func (l *Lock) confirm() {
 	l.byGlob = true
 	l.Flags = slices.DeleteFunc(slices.Clone(l.Flags), func(f Flag) bool { return f == Perhaps || f == NoExpiry })
-	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == evidence.FindingPerhaps || f.ID == evidence.FindingNoExpiry })
+	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings),
+		func(f Finding) bool { return f.ID == evidence.FindingPerhaps || f.ID == evidence.FindingNoExpiry })
 	if l.Expiry.Never {
 		l.Flags = slices.Insert(l.Flags, 0, NoExpiry)
 		l.Findings = slices.Insert(l.Findings, 0, Finding{ID: evidence.FindingNoExpiry, Severity: High, Text: neverExpires, Advice: unrenewedAdvice})

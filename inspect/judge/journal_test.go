@@ -20,7 +20,11 @@ func TestJournal(t *testing.T) {
 		next := time.Time{}
 		for range rapid.IntRange(1, 12).Draw(t, "looks") {
 			for range rapid.IntRange(0, 60).Draw(t, "events") {
-				e := Event{At: time.Unix(int64(len(all)), 0), Kind: rapid.SampledFrom([]EventKind{Taken, Renewed, Released, LostNode, LostNode, LostNode, NodeFell, NodeWentUp, Gap, Operator}).Draw(t, "kind")}
+				e := Event{
+					At: time.Unix(int64(len(all)), 0),
+					Kind: rapid.SampledFrom([]EventKind{Taken, Renewed, Released, LostNode, LostNode, LostNode, NodeFell, NodeWentUp, Gap, Operator}).
+						Draw(t, "kind"),
+				}
 				all = append(all, e)
 				j.add(e)
 			}

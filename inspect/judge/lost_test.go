@@ -44,7 +44,8 @@ func TestHoldLostInARestart(t *testing.T) {
 			l, _ = s.step(read...)
 		}
 		events := s.track.journal.events
-		if severityOf(l, evidence.FindingLost) != c.lost || severityOf(l, evidence.FindingRetaken) != c.retaken || events[len(events)-1].Retaken() != (c.retaken != "") {
+		if severityOf(l, evidence.FindingLost) != c.lost || severityOf(l, evidence.FindingRetaken) != c.retaken ||
+			events[len(events)-1].Retaken() != (c.retaken != "") {
 			t.Errorf("%s: findings %v, events %v", name, l.Findings, events)
 		}
 		last := c.reads[len(c.reads)-1]

@@ -135,9 +135,11 @@ func (c *Case) degradedText() string {
 	l := c.lock
 	voters := l.nodes(func(c *Copy) bool { return c.Answer == AnswerHeld })
 	if unread := l.unread(); len(unread) > 0 {
-		return fmt.Sprintf("Found on %d of %d nodes, the minimum for quorum. dlock could not read %s, so it may have more votes.", l.Votes.Agree, l.Votes.Of, list(unread))
+		return fmt.Sprintf("Found on %d of %d nodes, the minimum for quorum. dlock could not read %s, so it may have more votes.",
+			l.Votes.Agree, l.Votes.Of, list(unread))
 	}
-	return fmt.Sprintf("Only %d of %d nodes %s the lock: quorum is lost if %s fails.", l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), either(voters))
+	return fmt.Sprintf("Only %d of %d nodes %s the lock: quorum is lost if %s fails.",
+		l.Votes.Agree, l.Votes.Of, plural(l.Votes.Agree, "stores", "store"), either(voters))
 }
 
 func (c *Case) degradedAdvice() string {

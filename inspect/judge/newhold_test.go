@@ -18,7 +18,10 @@ func TestNewHold(t *testing.T) {
 			Answer: AnswerHeld, Token: token, HasToken: true, SampledAt: at, RTT: time.Millisecond, Expiry: evidence.Expiry{At: end},
 			read: evidence.Decode(dialect.Text("lock:a", token), dialect.Libraries{}),
 		}
-		l := &Lock{ID: ID{Key: "lock:a"}, State: Held, Owners: []Owner{{Token: token, Holds: true, Since: shown}}, Copies: []Copy{held, held, {Answer: AnswerFree, SampledAt: at}}}
+		l := &Lock{
+			ID: ID{Key: "lock:a"}, State: Held, Owners: []Owner{{Token: token, Holds: true, Since: shown}},
+			Copies: []Copy{held, held, {Answer: AnswerFree, SampledAt: at}},
+		}
 		l.Copies[0].Node, l.Copies[1].Node, l.Copies[2].Node = "n1", "n2", "n3"
 		return l
 	}

@@ -17,11 +17,13 @@ func (d DeploymentFacts) failover(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Promoted {
-		one(evidence.FindingPromoted, Low, "was a replica and was promoted to primary at an unknown time: a client that acquired a lock from the old primary just before may think it still holds it, alongside a new holder.",
+		one(evidence.FindingPromoted, Low, "was a replica and was promoted to primary at an unknown time: "+
+			"a client that acquired a lock from the old primary just before may think it still holds it, alongside a new holder.",
 			"Find the time in the server's log, and check the work done under locks at that time. If all of it has finished, no action is needed.")
 	}
 	if f.Replicas.Value > 0 {
-		one(evidence.FindingHasReplicas, Low, "is a primary with asynchronous replicas: a failover before a lock is replicated loses it, and a second client can acquire it.",
+		one(evidence.FindingHasReplicas, Low,
+			"is a primary with asynchronous replicas: a failover before a lock is replicated loses it, and a second client can acquire it.",
 			"If two holders would cause harm, check fencing tokens in your storage. WAIT after acquiring a lock reduces the risk but does not remove it.")
 	}
 }

@@ -142,14 +142,16 @@ func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
 		case s.Refusal != "":
 			one(evidence.FindingNotServing, High, "is reachable but not serving requests: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
 		case s.Down && d.Topology == evidence.Cluster:
-			one(evidence.FindingShardDown, High, fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.", s.Addr, s.Slots),
+			one(evidence.FindingShardDown, High,
+				fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.", s.Addr, s.Slots),
 				"Restore it or fail over to a replica; until then, don't assume any lock there is free.")
 		}
 		if !s.Answers {
 			continue
 		}
 		if s.Barred > 0 {
-			one(evidence.FindingForbiddenKeys, Medium, fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.", s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
+			one(evidence.FindingForbiddenKeys, Medium, fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.",
+				s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
 				"Grant the user access to these keys, or use a pattern that excludes them.")
 		}
 		d.writes(s, one)
@@ -223,7 +225,8 @@ func (d DeploymentFacts) independence(add addFinding) {
 	n := len(d.Servers)
 	votes := ""
 	if n > independent {
-		votes = fmt.Sprintf(" Of %d votes, only %d %s independent, so the quorum of %d is misleading.", n, independent, plural(independent, "is", "are"), d.Quorum)
+		votes = fmt.Sprintf(" Of %d votes, only %d %s independent, so the quorum of %d is misleading.",
+			n, independent, plural(independent, "is", "are"), d.Quorum)
 	}
 	for i, s := range d.Servers {
 		if same[i] || !s.Answers {
@@ -256,11 +259,13 @@ func (d DeploymentFacts) independence(add addFinding) {
 			of = " of " + clip(s.Facts.Master)
 		}
 		if n == 1 {
-			add(evidence.FindingReplicaVoter, High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.", s.Name, of),
+			add(evidence.FindingReplicaVoter, High, []string{s.Name},
+				fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.", s.Name, of),
 				"Use the primary instead.")
 			continue
 		}
-		add(evidence.FindingReplicaVoter, High, []string{s.Name}, fmt.Sprintf("%s is a read-only replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
+		add(evidence.FindingReplicaVoter, High, []string{s.Name},
+			fmt.Sprintf("%s is a read-only replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
 			"Replace it with a server that is not a replica.")
 	}
 }
@@ -286,7 +291,8 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 		slack := most.Facts.Clock.Slack + least.Facts.Clock.Slack
 		if apart-slack > allowance {
 			add(evidence.FindingClockOffset, Medium, d.inOrder(least.Name, most.Name),
-				fmt.Sprintf("The clock on %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name, millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
+				fmt.Sprintf("The clock on %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name,
+					millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
 				"A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.")
 		}
 	}
@@ -310,13 +316,18 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 func (d DeploymentFacts) lookups(add addFinding) {
 	for i, name := range d.Lost {
 		if d.Topology == evidence.Cluster {
-			add(evidence.FindingLookupFailed, Medium, nil, "No server currently reports the slot map: "+clip(d.Why[i])+".", "Showing the last known slot map; restore the servers, or grant the user CLUSTER SLOTS.")
+			add(evidence.FindingLookupFailed, Medium, nil, "No server currently reports the slot map: "+clip(d.Why[i])+".",
+				"Showing the last known slot map; restore the servers, or grant the user CLUSTER SLOTS.")
 			continue
 		}
-		add(evidence.FindingLookupFailed, Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".", "A failover would not be noticed; restore the sentinels.")
+		add(evidence.FindingLookupFailed, Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".",
+			"A failover would not be noticed; restore the sentinels.")
 	}
 	if d.Uncovered > 0 {
-		add(evidence.FindingSlotsUncovered, High, nil, fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.", d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix HOST:PORT; if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
+		add(evidence.FindingSlotsUncovered, High, nil,
+			fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.",
+				d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix HOST:PORT; "+
+				"if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
 	}
 }
 

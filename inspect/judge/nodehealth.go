@@ -18,7 +18,8 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Paused {
-		one(evidence.FindingPaused, High, "has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that acquire, renew or release a lock there are blocked.",
+		one(evidence.FindingPaused, High,
+			"has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that acquire, renew or release a lock there are blocked.",
 			"Wait for the pause to end, or end a CLIENT PAUSE with CLIENT UNPAUSE.")
 	}
 	tooFewReplicas := f.Good.Value == 0
@@ -30,7 +31,8 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if f.MinReplicas.Known {
 			need = fmt.Sprintf("the %d required by min-replicas-to-write", f.MinReplicas.Value)
 		}
-		one(evidence.FindingNoReplicas, High, fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
+		one(evidence.FindingNoReplicas, High, fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, "+
+			"renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
 			"Restore the replicas, or lower min-replicas-to-write."+s.whereToSet())
 	}
 	saving := f.SaveFailed && f.StopsOnSaveError.Known && f.StopsOnSaveError.Value && f.Save.Known && f.Save.Value != ""
@@ -39,7 +41,8 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if !saving {
 			what = "its append-only file"
 		}
-		one(evidence.FindingMisconf, High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.", "Check its log; usually the disk is full or not writable.")
+		one(evidence.FindingMisconf, High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.",
+			"Check its log; usually the disk is full or not writable.")
 	}
 }
 
@@ -53,7 +56,8 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 		if f.Eviction != "noeviction" {
 			unless = " unless keys are evicted"
 		}
-		one(evidence.FindingOutOfMemory, High, fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. Held locks can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
+		one(evidence.FindingOutOfMemory, High, fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. "+
+			"Held locks can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
 			"Free memory or raise maxmemory."+s.whereToSet())
 	}
 	if f.Eviction == "" || f.Eviction == "noeviction" {
@@ -81,7 +85,8 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne, now time.Time) {
 	if forgets {
 		severity, quarantine := Low, "; otherwise it grants locks again immediately."
 		if d.Topology == evidence.Redlock {
-			severity, quarantine = Medium, ". If all clients use dlock, it is enough to restart the next node only when dlock doctor --probe reports no quarantine."
+			severity, quarantine = Medium,
+				". If all clients use dlock, it is enough to restart the next node only when dlock doctor --probe reports no quarantine."
 		}
 		one(evidence.FindingNoPersistence, severity, "has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.",
 			"Set appendonly yes, or keep the node offline for the longest TTL after each restart"+quarantine)
@@ -142,9 +147,11 @@ func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 	}
 	switch {
 	case olderThan(f.Version, 2, 8):
-		one(evidence.FindingOldVersion, High, "runs version "+clip(f.Version)+", which does not support SCAN.", "Query keys by name, and upgrade the server to 6.0 or later.")
+		one(evidence.FindingOldVersion, High, "runs version "+clip(f.Version)+", which does not support SCAN.",
+			"Query keys by name, and upgrade the server to 6.0 or later.")
 	case olderThan(f.Version, 5, 0):
-		one(evidence.FindingOldVersion, Medium, "runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.", "Upgrade the server to 6.0 or later.")
+		one(evidence.FindingOldVersion, Medium, "runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.",
+			"Upgrade the server to 6.0 or later.")
 	case olderThan(f.Version, 6, 0):
 		one(evidence.FindingOldVersion, Low, "runs version "+clip(f.Version)+", which dlock does not support.", "Upgrade the server to 6.0 or later.")
 	}
@@ -183,7 +190,9 @@ func ScriptingFindings(where map[evidence.Scripting][]string) []NodeFinding {
 	var out []NodeFinding
 	add := func(what evidence.Scripting, severity Severity, one, many, text, advice string) {
 		if names := where[what]; len(names) > 0 {
-			f := Finding{ID: evidence.FindingNoScripts, Severity: severity, Text: list(names) + " " + plural(len(names), one, many) + " " + text, Advice: advice}
+			f := Finding{
+				ID: evidence.FindingNoScripts, Severity: severity, Text: list(names) + " " + plural(len(names), one, many) + " " + text, Advice: advice,
+			}
 			out = append(out, NodeFinding{f, names})
 		}
 	}
@@ -191,7 +200,8 @@ func ScriptingFindings(where map[evidence.Scripting][]string) []NodeFinding {
 		"Ask the provider to enable them, remove their rename-command lines from your own server, or keep locks on another server.")
 	add(evidence.ScriptsDenied, High, "does", "do", "not permit this user to run scripts: as this user, dlock and most libraries cannot lock or release there.",
 		"Grant the user EVAL and EVALSHA.")
-	add(evidence.ScriptsUnsettled, Low, "does", "do", "not permit this user to run scripts: as this user, dlock and most libraries cannot lock or release there.",
+	add(evidence.ScriptsUnsettled, Low, "does", "do",
+		"not permit this user to run scripts: as this user, dlock and most libraries cannot lock or release there.",
 		"That is fine for a read-only user; a user that acquires locks needs EVAL and EVALSHA.")
 	return out
 }

@@ -93,13 +93,15 @@ func (d DeploymentFacts) quarantineRemedy(now time.Time) string {
 		switch {
 		case o == nil || s.Resting(now).IsZero():
 		case len(o.Keys) == 0:
-			return "The quarantine cannot be shortened, because a node rejects SCAN. Run ACL SETUSER USER +scan for the lock clients on each node. If no client is running, then " + probe
+			return "The quarantine cannot be shortened, because a node rejects SCAN. " +
+				"Run ACL SETUSER USER +scan for the lock clients on each node. If no client is running, then " + probe
 		default:
 			var keys []string
 			for _, key := range o.Keys {
 				keys = append(keys, dialect.Quote(clip(key)))
 			}
-			return fmt.Sprintf("The quarantine cannot be shortened, because %s has another library's value under %s, which a dlock client may hold. Find that value with dlock get KEY, and delete it with dlock release KEY --token VALUE. If no client is running, then %s", s.Name, list(keys), probe)
+			return fmt.Sprintf("The quarantine cannot be shortened, because %s has another library's value under %s, which a dlock client may hold. Find that "+
+				"value with dlock get KEY, and delete it with dlock release KEY --token VALUE. If no client is running, then %s", s.Name, list(keys), probe)
 		}
 	}
 	return "Running dlock clients end a quarantine about 13 s after their next request. If there are none, " + probe
@@ -143,9 +145,11 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	case missing > 0 && missing-unread <= waiting:
 		severity, effect = Medium, " The next dlock client may have to wait about 13 s. If another node fails before that, dlock clients cannot acquire locks."
 	case missing-unread-waiting > len(ends):
-		severity, effect = High, fmt.Sprintf(" dlock clients cannot acquire locks: %d of %d nodes can vote, and the quorum is %d.", voting, len(d.Servers), d.Quorum)
+		severity, effect = High,
+			fmt.Sprintf(" dlock clients cannot acquire locks: %d of %d nodes can vote, and the quorum is %d.", voting, len(d.Servers), d.Quorum)
 	case missing > 0:
-		severity, effect = High, fmt.Sprintf(" dlock clients may be unable to acquire locks %s: %d of %d nodes can vote, and the quorum is %d.", until(ends[missing-unread-waiting-1], now), voting, len(d.Servers), d.Quorum)
+		severity, effect = High, fmt.Sprintf(" dlock clients may be unable to acquire locks %s: %d of %d nodes can vote, and the quorum is %d.",
+			until(ends[missing-unread-waiting-1], now), voting, len(d.Servers), d.Quorum)
 	case missing == 0:
 		severity, effect = Medium, " The others are the minimum for quorum: if one more fails, dlock clients cannot acquire locks."
 	}

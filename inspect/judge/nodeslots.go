@@ -42,7 +42,8 @@ func (d DeploymentFacts) openSlots(add addFinding) {
 		slices.Sort(slots[w])
 		in := slices.Compact(slots[w])
 		add(evidence.FindingOpenSlot, Medium, d.inOrder(w.from, w.to),
-			fmt.Sprintf("%s %s %s migrating from %s to %s: locks there can be acquired, renewed and released, but may not be handed over to waiters, which then fall back to polling.",
+			fmt.Sprintf("%s %s %s migrating from %s to %s: locks there can be acquired, renewed and released, "+
+				"but may not be handed over to waiters, which then fall back to polling.",
 				plural(len(in), "Slot", "Slots"), slotList(in), plural(len(in), "is", "are"), clip(w.from), clip(w.to)),
 			"Let the resharding finish; if none is running, run redis-cli --cluster fix HOST:PORT.")
 	}

@@ -149,7 +149,8 @@ func TestJudgeAgainstOracle(t *testing.T) {
 	}
 	shared := []answer{
 		{name: "free"}, {name: "silent", silent: true}, {name: "A", holds: []string{"a"}, shared: true}, {name: "B", holds: []string{"b"}, shared: true},
-		{name: "A and B", holds: []string{"a", "b"}, shared: true}, {name: "writer", holds: []string{"w"}}, {name: "A and more", holds: []string{"a"}, shared: true, more: true},
+		{name: "A and B", holds: []string{"a", "b"}, shared: true}, {name: "writer", holds: []string{"w"}},
+		{name: "A and more", holds: []string{"a"}, shared: true, more: true},
 	}
 	torn := []answer{
 		{name: "free"}, {name: "silent", silent: true}, {name: "A", holds: []string{"a"}}, {name: "A against B", holds: []string{"a", "b"}, partial: true},

@@ -101,7 +101,8 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 	}
 	advice := "If clients are waiting although the lock is free, remove this key with the program that created it."
 	if _, ok := l.Expiry.Remaining(now); ok {
-		advice = fmt.Sprintf("It expires at %s unless renewed; if clients are waiting although the lock is free, remove it with the program that created it.", clock(l.Expiry.At, now))
+		advice = fmt.Sprintf("It expires at %s unless renewed; if clients are waiting although the lock is free, remove it with the program that created it.",
+			clock(l.Expiry.At, now))
 	}
 	if dialect.IsFairQueue(c.Key, c.Of) {
 		advice = fmt.Sprintf("Run dlock get on %s, with the same connection options, to see which waiter is next, if any. %s", dialect.Quote(c.Of), advice)

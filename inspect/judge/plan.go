@@ -73,7 +73,10 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	case !l.MoreOwners():
 		return Plan{}, ErrOwnerChanged{Seen: slices.Clone(l.Owners)}
 	case !unread:
-		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("the lock has more holders than the %d that dlock reads, and this token is not among them, so it is unknown whether it holds the lock.", dialect.MaxItems)}
+		return Plan{}, ErrCannotRelease{
+			Reason: fmt.Sprintf("the lock has more holders than the %d that dlock reads, "+
+				"and this token is not among them, so it is unknown whether it holds the lock.", dialect.MaxItems),
+		}
 	}
 	model, fence := modelOf(l, token), fenceOf(l, token)
 	p := Plan{
@@ -231,7 +234,8 @@ func whyNoOwner(l Lock) string {
 	for _, c := range l.Copies {
 		switch {
 		case c.read.Usable() && c.read.Recognised().Separate && len(l.Copies) > 1:
-			return fmt.Sprintf("%s writes a different token to each node, so dlock cannot match them; connect to each node separately and release it there.", l.libraryPhrase())
+			return fmt.Sprintf("%s writes a different token to each node, so dlock cannot match them; connect to each node separately and release it there.",
+				l.libraryPhrase())
 		case c.read.Usable() && !c.read.Recognised().Anonymous:
 		case c.read.Usable() && c.read.Recognised().Library != dialect.Unknown:
 			// The library's own error explains best why a lock without recorded holders cannot be released.
@@ -243,7 +247,8 @@ func whyNoOwner(l Lock) string {
 		case c.foreign && c.replied():
 			return c.Error + "."
 		case c.Type != "" && c.Type != "string":
-			return fmt.Sprintf("the key is a %s, not a string with a token, and its library is unknown, so there is nothing to compare before deleting.", c.Type)
+			return fmt.Sprintf("the key is a %s, not a string with a token, and its library is unknown, "+
+				"so there is nothing to compare before deleting.", c.Type)
 		}
 	}
 	for _, c := range l.Copies {

@@ -37,12 +37,14 @@ func (c *Case) polled() bool {
 	})
 }
 
-const polledText = "Clients are likely waiting: the key is accessed frequently (about 1/s or more), excluding renewals. Plain reads of the key cannot be distinguished from acquire attempts."
+const polledText = "Clients are likely waiting: the key is accessed frequently (about 1/s or more), excluding renewals. " +
+	"Plain reads of the key cannot be distinguished from acquire attempts."
 
 // Waiters that poll reset the idle time, so the age of a dead holder's lock is unknown, and it
 // would be stuck only after dlock has watched it for --stuck-after.
 const (
-	unrenewedText   = "Clients appear to be waiting, and no renewal was seen for 45s or more: the holder is dead, or is still working and renews rarely or never."
+	unrenewedText = "Clients appear to be waiting, and no renewal was seen for 45s or more: " +
+		"the holder is dead, or is still working and renews rarely or never."
 	unrenewedAdvice = "Check if the holder is still running. If it is dead, release the lock."
 )
 

@@ -103,11 +103,13 @@ func TestALockThatOnlyItsWaitersExtendIsBlocking(t *testing.T) {
 		holder  HeardClient
 		want    bool
 	}{
-		"a dead holder":            {age: time.Minute, finding: "foreign-renewal", want: true},
-		"one that died in a trace": {age: time.Minute, finding: "foreign-renewal", holder: HeardClient{Token: plainToken, At: now.Add(-time.Minute)}, want: true},
-		"a holder that renews":     {age: time.Minute, finding: "foreign-renewal", holder: HeardClient{Token: plainToken, At: now}},
-		"a short hold":             {age: 20 * time.Second, finding: "foreign-renewal"},
-		"waiters that only poll":   {age: time.Minute, finding: "busy-polling"},
+		"a dead holder": {age: time.Minute, finding: "foreign-renewal", want: true},
+		"one that died in a trace": {
+			age: time.Minute, finding: "foreign-renewal", holder: HeardClient{Token: plainToken, At: now.Add(-time.Minute)}, want: true,
+		},
+		"a holder that renews":   {age: time.Minute, finding: "foreign-renewal", holder: HeardClient{Token: plainToken, At: now}},
+		"a short hold":           {age: 20 * time.Second, finding: "foreign-renewal"},
+		"waiters that only poll": {age: time.Minute, finding: "busy-polling"},
 	} {
 		l := &Lock{
 			State: Held, Owners: []Owner{{Token: plainToken, Holds: true}}, HeldSince: now.Add(-c.age), LastRenewal: now,

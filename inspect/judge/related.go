@@ -117,7 +117,8 @@ func rounded(x float64) string {
 }
 
 const (
-	leakAdvice     = "Look for a deploy or a crash at the time of the oldest, and for a path that skips the release. Release the locks once their holders are gone."
+	leakAdvice = "Look for a deploy or a crash at the time of the oldest, and for a path that skips the release. " +
+		"Release the locks once their holders are gone."
 	deadlockAdvice = "Stop one of the holders and release its lock. Then acquire these locks in the same order everywhere."
 )
 
@@ -129,7 +130,9 @@ func (t *History) relate(j judgedLock) {
 	case cycle && a.deadlocked:
 		members := slices.DeleteFunc(slices.Clone(path), func(key string) bool { return t.alarms[key] == nil })
 		if first := slices.Min(members); first != key {
-			j.defers(Finding{ID: evidence.FindingChained, Severity: Low, Text: "It is part of the deadlock that is reported on " + clip(first) + ".", Advice: deadlockAdvice})
+			j.defers(Finding{
+				ID: evidence.FindingChained, Severity: Low, Text: "It is part of the deadlock that is reported on " + clip(first) + ".", Advice: deadlockAdvice,
+			})
 			return
 		}
 		j.add(Finding{ID: evidence.FindingDeadlock, Severity: High, Unconfirmed: true, Text: deadlockText(path), Advice: deadlockAdvice})
@@ -141,7 +144,10 @@ func (t *History) relate(j judgedLock) {
 		j.lower()
 		j.add(Finding{ID: evidence.FindingLeak, Severity: Medium, Text: a.leak.text(t.now), Advice: leakAdvice})
 	default:
-		j.defers(Finding{ID: evidence.FindingLeaked, Severity: Low, Text: "It is one of many overdue locks in " + clip(a.leak.pattern) + ", which are reported as one leak.", Advice: leakAdvice})
+		j.defers(Finding{
+			ID: evidence.FindingLeaked, Severity: Low,
+			Text: "It is one of many overdue locks in " + clip(a.leak.pattern) + ", which are reported as one leak.", Advice: leakAdvice,
+		})
 	}
 }
 

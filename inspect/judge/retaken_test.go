@@ -78,7 +78,8 @@ func TestALossNamesItsFailover(t *testing.T) {
 		s.track.Add(c.back(s.now))
 		l, _ := s.step(has(secondToken, time.Hour))
 		e := s.track.journal.events[len(s.track.journal.events)-1]
-		if e.Why().Loss() != c.want || len(l.Findings) == 0 || !strings.Contains(l.Findings[0].Text, c.want) || !strings.Contains(l.Findings[0].Text, firstToken) {
+		if e.Why().Loss() != c.want || len(l.Findings) == 0 || !strings.Contains(l.Findings[0].Text, c.want) ||
+			!strings.Contains(l.Findings[0].Text, firstToken) {
 			t.Errorf("want %s: %+v, %v", c.want, e, l.Findings)
 		}
 		if bare := (Event{Kind: e.Kind, Text: e.Text}); !bare.Forgotten() {

@@ -28,7 +28,10 @@ func TestSign(t *testing.T) {
 		"a long lease, not due yet":  {held: hour, left: 2 * hour / 3, idle: hour / 3, want: SignNone},
 		"a long lease, long unused":  {held: hour, left: 9 * hour, idle: hour, want: SignUnrenewed},
 	} {
-		l := Lock{State: Held, Library: dialect.Dlock, HeldSince: now.Add(-c.held), FullTTL: c.full, Expiry: evidence.Expiry{At: now.Add(c.left)}, Idle: evidence.Known(c.idle), RenewalPeriod: c.period}
+		l := Lock{
+			State: Held, Library: dialect.Dlock, HeldSince: now.Add(-c.held), FullTTL: c.full,
+			Expiry: evidence.Expiry{At: now.Add(c.left)}, Idle: evidence.Known(c.idle), RenewalPeriod: c.period,
+		}
 		if c.held == hour {
 			l.Flags = []Flag{Stuck}
 		}
@@ -74,7 +77,9 @@ func TestOneLookSaysNoMoreThanItKnows(t *testing.T) {
 		{5 * s, 25 * s, "; not renewed for at least 25s.", "dead, or never renews"},
 		{0, 2 * s, "longer than 20s.", "Check the holder"},
 	} {
-		l := Lock{State: Held, Flags: []Flag{Stuck}, HeldSince: now.Add(-140 * s), Idle: evidence.Known(one.idle), Expiry: evidence.Expiry{At: now.Add(one.left)}}
+		l := Lock{
+			State: Held, Flags: []Flag{Stuck}, HeldSince: now.Add(-140 * s), Idle: evidence.Known(one.idle), Expiry: evidence.Expiry{At: now.Add(one.left)},
+		}
 		c := Case{History: &History{now: now, Rules: Rules{StuckAfter: 20 * s}}, lock: &l}
 		if one.left == 0 {
 			l.Expiry = (evidence.Expiry{Never: true})

@@ -176,7 +176,8 @@ func (s *stuckCase) convoyText() string {
 		w.Waiters, human(w.Wait), human(w.Hold), w.Rate)
 }
 
-const convoyAdvice = "Clients arrive faster than one lock can serve them, so a release does not help. Shorten the work under the lock, split the lock by key, or admit fewer clients."
+const convoyAdvice = "Clients arrive faster than one lock can serve them, so a release does not help. " +
+	"Shorten the work under the lock, split the lock by key, or admit fewer clients."
 
 func (s *stuckCase) convoyFinding() Finding {
 	return Finding{ID: evidence.FindingConvoy, Severity: Medium, Text: s.convoyText(), Advice: convoyAdvice}

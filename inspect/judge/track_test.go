@@ -391,7 +391,8 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 		lost  bool
 		text  string
 	}{
-		{"it had time left", []says{long, long, free}, long, Released, true, "at some time in the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
+		{"it had time left", []says{long, long, free}, long, Released, true,
+			"at some time in the last 8s; 1 of 3 nodes still stores a token, below quorum; n2 came back without it"},
 		{"it was given back meanwhile", []says{long, long, free}, free, Released, false, "at some time in the last 7s"},
 		{"it had run out", all(3, short), free, Ended, false, "at some time in the last 7s"},
 	} {
@@ -611,7 +612,8 @@ func TestHistory(t *testing.T) {
 		s := newStage(t, 1, Rules{Tombstone: 3 * time.Second})
 		s.step(has("aaaa", ten))
 		l, _ := s.step(free)
-		if o, ok := l.Holder(); l.State != Expired || !l.GoneAt.Equal(s.now) || !ok || o.Token != "aaaa" || len(l.Flags)+len(l.Findings) != 0 || l.Expiry.IsKnown() {
+		if o, ok := l.Holder(); l.State != Expired || !l.GoneAt.Equal(s.now) || !ok ||
+			o.Token != "aaaa" || len(l.Flags)+len(l.Findings) != 0 || l.Expiry.IsKnown() {
 			t.Errorf("%+v", l)
 		}
 		for range 3 {
@@ -781,9 +783,11 @@ func TestFindingTexts(t *testing.T) {
 		parts   []string
 	}{
 		{"split", []says{a, a, b, b, free}, "split", []string{"n1 and n2", "n3 and n4", "no client holds it"}},
-		{"split that may be held", []says{a, a, b, b, nil}, "unknown", []string{"one token on n1 and n2, another on n3 and n4", "n5 is unreachable", "so any of these tokens might have quorum (3 of 5)"}},
+		{"split that may be held", []says{a, a, b, b, nil}, "unknown",
+			[]string{"one token on n1 and n2, another on n3 and n4", "n5 is unreachable", "so any of these tokens might have quorum (3 of 5)"}},
 		{"split of which one may be held", []says{a, a, b, free, nil}, "unknown", []string{"another on n3", "so the one on n1 and n2 might have quorum"}},
-		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown", []string{"n4 and n5 are unreachable", "are unreachable, so any of these"}},
+		{"split of three, two silent", []says{a, b, has("cccc", minute), nil, nil}, "unknown",
+			[]string{"n4 and n5 are unreachable", "are unreachable, so any of these"}},
 		{"unknown and one copy", []says{a, free, free, nil, nil}, "unknown", []string{"found on 1 of 5 nodes", "n4 and n5 are unreachable"}},
 		{"partial", []says{a, a, free, free, free}, "partial", []string{"The key exists on 2 of 5 nodes (n1, n2); quorum is 3.", "did not finish"}},
 		{"partial of one", []says{a, free, free, free, free}, "partial", []string{"The key exists on 1 of 5 nodes (n1)"}},
@@ -846,7 +850,10 @@ func TestFindingsOfWrongTypes(t *testing.T) {
 		}
 		for _, f := range l.Findings {
 			words := f.Text + " " + f.Advice
-			for _, wrong := range []string{"unreadable", "cannot be read", "unreachable", "release the lock manually", "state unknown", "release it if the holder", "release it once", "until you release it"} {
+			for _, wrong := range []string{
+				"unreadable", "cannot be read", "unreachable", "release the lock manually", "state unknown",
+				"release it if the holder", "release it once", "until you release it",
+			} {
 				if strings.Contains(words, wrong) {
 					t.Errorf("%d answers, %s: %q in %q", len(answers), l.State, wrong, words)
 				}
@@ -864,7 +871,10 @@ func TestContestedRanksAfterSplit(t *testing.T) {
 		}
 		return l.Trouble()
 	}
-	ranks := []int{rank(a, a, b, b, free), rank(a, a, b, b, nil), rank(all(5, hasForever("aaaa"))...), rank(a, a, free, free, free), rank(a, a, free, free, nil), rank(all(5, a)...)}
+	ranks := []int{
+		rank(a, a, b, b, free), rank(a, a, b, b, nil), rank(all(5, hasForever("aaaa"))...),
+		rank(a, a, free, free, free), rank(a, a, free, free, nil), rank(all(5, a)...),
+	}
 	if !slices.IsSorted(ranks) || len(slices.Compact(ranks)) != len(ranks) {
 		t.Errorf("%v", ranks)
 	}
@@ -881,7 +891,8 @@ func TestOnlySilentNodesHaveIt(t *testing.T) {
 		t.Errorf("%s, held since %v, %q", l.State, l.HeldSince, text)
 	}
 	l, _ = s.after(10*time.Second, nil, nil, free)
-	if f := l.Findings[0]; l.State != Unknown || !l.HeldSince.IsZero() || !strings.Contains(f.Text, "It should have expired") || strings.Contains(f.Advice, "expired") {
+	if f := l.Findings[0]; l.State != Unknown || !l.HeldSince.IsZero() ||
+		!strings.Contains(f.Text, "It should have expired") || strings.Contains(f.Advice, "expired") {
 		t.Errorf("%s, %+v", l.State, l.Findings)
 	}
 }
@@ -893,7 +904,8 @@ func TestWhoHeldItBeforeTheNodesFellSilent(t *testing.T) {
 	holder, attempt := has("holder", time.Minute), has("attempt", 2*time.Second)
 	s.step(holder, holder, holder, free, free)
 	s.step(holder, holder, holder, attempt, attempt)
-	if l, _ := s.step(nil, nil, nil, has("attempt", time.Second), has("attempt", time.Second)); l.State != Unknown || len(l.Owners) != 1 || l.Owners[0].Token != "attempt" {
+	if l, _ := s.step(nil, nil, nil, has("attempt", time.Second), has("attempt", time.Second)); l.State != Unknown ||
+		len(l.Owners) != 1 || l.Owners[0].Token != "attempt" {
 		t.Fatalf("%s %+v", l.State, l.Owners)
 	}
 	l, _ := s.step(nil, nil, nil, free, free)

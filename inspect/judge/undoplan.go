@@ -63,7 +63,9 @@ func PlanUndo(r Result, now time.Time) (Plan, error) {
 	case ends && left == 0:
 		return Plan{}, errors.New(whyLeaseOver)
 	}
-	p := Plan{ID: was.ID, Library: was.Library, Type: was.Type, Token: was.Token, Owner: was.Owner, Weak: was.Weak, Lease: was.Lease, Undo: true, undoes: was.from}
+	p := Plan{
+		ID: was.ID, Library: was.Library, Type: was.Type, Token: was.Token, Owner: was.Owner, Weak: was.Weak, Lease: was.Lease, Undo: true, undoes: was.from,
+	}
 	for n, s := range was.rollback() {
 		s.Command = ""
 		if s.Send && (s.undo == nil || !r.Nodes[n].confirmed) {

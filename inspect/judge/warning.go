@@ -76,17 +76,20 @@ func (p *Plan) warnOfRedis(l Lock, o Owner) {
 	}
 	p.warn(WarnHolderContinues, "Releasing does not stop the holder: two clients may run at once.")
 	if l.Renewals > 0 && !l.Habits.Recreates {
-		p.warn(WarnOther, fmt.Sprintf("%d %s observed; some libraries recreate the key on the next renewal.", l.Renewals, plural(l.Renewals, "TTL reset", "TTL resets")))
+		p.warn(WarnOther,
+			fmt.Sprintf("%d %s observed; some libraries recreate the key on the next renewal.", l.Renewals, plural(l.Renewals, "TTL reset", "TTL resets")))
 	}
 	if h := l.Habits; h.Recreates {
 		within := ""
 		if period := max(l.RenewalPeriod, h.Renews); period > 0 {
 			within = ", within " + humanBound(period)
 		}
-		p.warn(WarnOther, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.", l.libraryPhrase(), within))
+		p.warn(WarnOther, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.",
+			l.libraryPhrase(), within))
 	}
 	if l.Habits.Careless {
-		p.warn(WarnOther, fmt.Sprintf("%s releases without checking the holder: the previous holder can still release the next holder's lock.", l.libraryPhrase()))
+		p.warn(WarnOther,
+			fmt.Sprintf("%s releases without checking the holder: the previous holder can still release the next holder's lock.", l.libraryPhrase()))
 	}
 	if l.Habits.Enqueued {
 		p.warn(WarnOther, fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.", l.libraryPhrase()))

@@ -43,7 +43,9 @@ func TestLocksPastTheirExpiryAreNotHeld(t *testing.T) {
 	t.Parallel()
 	s := inspect.Snapshot{At: time.Unix(1_800_000_000, 0), Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1}}
 	for n := range 5 {
-		s.Locks = append(s.Locks, &inspect.Lock{ID: inspect.ID{Key: fmt.Sprint("lock:job:", n)}, State: inspect.Held, Expiry: inspect.Expiry{At: s.At.Add(time.Duration(n+1) * time.Second)}})
+		s.Locks = append(s.Locks, &inspect.Lock{
+			ID: inspect.ID{Key: fmt.Sprint("lock:job:", n)}, State: inspect.Held, Expiry: inspect.Expiry{At: s.At.Add(time.Duration(n+1) * time.Second)},
+		})
 	}
 	s.Locks[4].Expiry = inspect.Expiry{Never: true}
 	c := New(0)

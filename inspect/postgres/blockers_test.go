@@ -57,7 +57,8 @@ func TestQueuesAndTheirRootBlockers(t *testing.T) {
 		var l inspect.Lock
 		labtest.Eventually(t, "the table is blocking", func() bool { l = d.only(in, "table:"); return l.Blocking() })
 		details := fmt.Sprint(l.Told.Details)
-		if line(l) != "ann < migrate web" || l.ID.Key != d.key("table:orders") || l.Kind != "table" || !strings.HasPrefix(l.Findings[0].Advice, "The root blocker is ann") ||
+		if line(l) != "ann < migrate web" || l.ID.Key != d.key("table:orders") || l.Kind != "table" ||
+			!strings.HasPrefix(l.Findings[0].Advice, "The root blocker is ann") ||
 			!strings.Contains(details, "requests AccessExclusiveLock: alter table orders") || strings.Contains(details, "secret") {
 			t.Errorf("%s: %+v %s", line(l), l.Findings, details)
 		}
@@ -69,7 +70,9 @@ func TestQueuesAndTheirRootBlockers(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		for name, want := range map[string]int{d.key("orders"): 1, d.key("public.orders"): 1, d.key("table:public.orders"): 1, "public.orders": 1, d.key("other.orders"): 0, d.key("*orders"): 1} {
+		for name, want := range map[string]int{
+			d.key("orders"): 1, d.key("public.orders"): 1, d.key("table:public.orders"): 1, "public.orders": 1, d.key("other.orders"): 0, d.key("*orders"): 1,
+		} {
 			if list, err := inspect.Open([]store.Server{s}, inspect.Config{Match: []string{name}}).Look(t.Context()); err != nil || len(list.Locks) != want {
 				t.Errorf("listed as %s: %d locks, %v", name, len(list.Locks), err)
 			}

@@ -40,7 +40,9 @@ func certificates() map[string]string {
 	ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "ca"}, NotBefore: from, NotAfter: until,
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
 	ca = must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, ca, ca, caKey.Public(), caKey))))
-	leaf := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "db.invalid"}, DNSNames: []string{"db.invalid"}, NotBefore: from, NotAfter: until}
+	leaf := &x509.Certificate{
+		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "db.invalid"}, DNSNames: []string{"db.invalid"}, NotBefore: from, NotAfter: until,
+	}
 	add("ca", "CERTIFICATE", ca.Raw)
 	add("cert", "CERTIFICATE", must(x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), caKey)))
 	add("key", "PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(key)))
@@ -104,7 +106,8 @@ func testParameters(d *database) {
 	}
 	d.exec(d.admin, "create database ann")
 	for _, name := range []string{"cert", "key"} {
-		d.exec(d.admin, fmt.Sprintf("copy (select unnest(string_to_array('%s', E'\\n'))) to program 'umask 077; cat > server.%s'", files[name], strings.Replace(name, "cert", "crt", 1)))
+		d.exec(d.admin, fmt.Sprintf("copy (select unnest(string_to_array('%s', E'\\n'))) to program 'umask 077; cat > server.%s'",
+			files[name], strings.Replace(name, "cert", "crt", 1)))
 	}
 	for _, sql := range []string{"alter system set ssl = on", "alter system set ssl_max_protocol_version = 'TLSv1.2'", "select pg_reload_conf()"} {
 		d.exec(d.admin, sql)

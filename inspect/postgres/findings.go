@@ -148,7 +148,8 @@ func (c *catalog) standbyRemark() evidence.Remark {
 		text += " No such standby is connected."
 	}
 	return evidence.Remark{ID: evidence.FindingSyncStandby, Severity: evidence.High, Text: text,
-		Advice: "Restore the standby, or remove it from synchronous_standby_names. A release does not undo the commit, and the next holder's COMMIT will wait too."}
+		Advice: "Restore the standby, or remove it from synchronous_standby_names. " +
+			"A release does not undo the commit, and the next holder's COMMIT will wait too."}
 }
 
 func clientsWait(n int) string {
@@ -191,13 +192,16 @@ func (c *catalog) facts() evidence.Facts {
 	}
 	if c.standby {
 		f.Role, f.Lacks = "standby", "is a standby and does not show its primary's locks"
-		add(evidence.FindingStandby, evidence.High, "The server is a standby: it does not show its primary's locks, and grants the same advisory locks independently.", "Use the primary, and acquire locks only there.")
+		add(evidence.FindingStandby, evidence.High, "The server is a standby: it does not show its primary's locks, "+
+			"and grants the same advisory locks independently.", "Use the primary, and acquire locks only there.")
 	}
 	if !c.seesAll {
-		add(evidence.FindingHidden, evidence.Low, "This user can see all locks, but not the address, state and query of other users' sessions.", grant(readStats, c.user))
+		add(evidence.FindingHidden, evidence.Low, "This user can see all locks, but not the address, state and query of other users' sessions.",
+			grant(readStats, c.user))
 	}
 	if c.keepalive >= slowKeepalive {
-		add(evidence.FindingSlowKeepalive, evidence.Low, fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose host becomes unreachable keeps its locks at least that long.", c.keepalive/60),
+		add(evidence.FindingSlowKeepalive, evidence.Low,
+			fmt.Sprintf("tcp_keepalives_idle is %d minutes: a holder whose host becomes unreachable keeps its locks at least that long.", c.keepalive/60),
 			"Set tcp_keepalives_idle to about 60 seconds.")
 	}
 	var unlisted []string

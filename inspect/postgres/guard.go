@@ -32,7 +32,8 @@ func (g guard) lock() string {
 		return fmt.Sprintf("granted AND mode = 'ExclusiveLock' AND transactionid = '%d'", g.xid)
 	}
 	id := g.advisory
-	return fmt.Sprintf("granted AND locktype = 'advisory' AND database = %d AND classid = %d AND objid = %d AND objsubid = %d", id.database, id.high, id.low, id.numbers)
+	return fmt.Sprintf("granted AND locktype = 'advisory' AND database = %d AND classid = %d AND objid = %d AND objsubid = %d",
+		id.database, id.high, id.low, id.numbers)
 }
 
 // statement compares and ends the session. The call is in the select list, which is
@@ -51,7 +52,8 @@ func (g guard) session() string {
 	if g.quietSince != 0 {
 		state += " AND query_start <= " + literal(g.quietSince)
 	}
-	holds := fmt.Sprintf("GROUP BY pid HAVING bool_or(%s AND virtualtransaction = '%s') AND %s = %d", g.lock(), strings.ReplaceAll(g.virtual, "'", ""), digestOfLocks, g.locks)
+	holds := fmt.Sprintf("GROUP BY pid HAVING bool_or(%s AND virtualtransaction = '%s') AND %s = %d",
+		g.lock(), strings.ReplaceAll(g.virtual, "'", ""), digestOfLocks, g.locks)
 	if g.anyWork {
 		holds = "WHERE " + g.lock()
 	}

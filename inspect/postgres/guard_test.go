@@ -127,7 +127,8 @@ func TestStandbys(t *testing.T) {
 	if f := finding(lock, "sync-standby"); !strings.Contains(f.Text, "gone") || !strings.Contains(f.Text, "No such standby is connected") {
 		t.Errorf("%+v", lock.Findings)
 	}
-	if all := strings.Join(p.Warnings, " "); !strings.Contains(all, "commit is not rolled back") || strings.Contains(all, "is rolled back") || p.Note != commitStands || open.Note != "" {
+	if all := strings.Join(p.Warnings, " "); !strings.Contains(all, "commit is not rolled back") ||
+		strings.Contains(all, "is rolled back") || p.Note != commitStands || open.Note != "" {
 		t.Error(all)
 	}
 	d.release(in, p, inspect.OutReleased)
@@ -170,7 +171,8 @@ func (d *database) pooled() *database {
 	if password, ok := d.url.User.Password(); ok {
 		login += " password=" + password
 	}
-	config := fmt.Sprintf("[databases]\n%s = host=%s port=%s %s\n[pgbouncer]\nunix_socket_dir = %s\nlisten_port = 6432\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n",
+	config := fmt.Sprintf("[databases]\n%s = host=%s port=%s %s\n[pgbouncer]\nunix_socket_dir = %s\n"+
+		"listen_port = 6432\nauth_type = any\npool_mode = transaction\ndefault_pool_size = 1\n",
 		d.url.Path[1:], d.url.Hostname(), d.url.Port(), login, dir)
 	if os.Geteuid() == 0 {
 		config += "user = nobody\n"
@@ -205,7 +207,8 @@ func TestALockLeakedThroughAPooler(t *testing.T) {
 	// The direct inspector sees the session as dlock has left it.
 	for _, in := range []*inspect.Inspector{pool.inspector(access.Options{}), direct, named.inspector(access.Options{}), direct} {
 		l := d.lock(in, "9901")
-		if !strings.HasPrefix(l.Owners[0].Name, "unknown pooler client") || finding(l, "pooler-leak").ID == "" || strings.Contains(fmt.Sprint(l.Told.Details), "select") {
+		if !strings.HasPrefix(l.Owners[0].Name, "unknown pooler client") || finding(l, "pooler-leak").ID == "" ||
+			strings.Contains(fmt.Sprint(l.Told.Details), "select") {
 			t.Errorf("%+v %+v %+v", l.Owners, l.Findings, l.Told)
 		}
 		if _, err := inspect.PlanRelease(l, l.Owners[0].Token); (err == nil) != (in == direct) {

@@ -202,9 +202,13 @@ func advisoryLock(one *claim, names programs) *lock {
 
 func (c *catalog) rowLock(one *claim, waiter *session) *lock {
 	if one.kind == onTransaction {
-		return &lock{key: waiter.database + "/transaction:" + one.xid, kind: dialect.Row, what: "not reported: a row written by this transaction, such as a unique key"}
+		return &lock{
+			key: waiter.database + "/transaction:" + one.xid, kind: dialect.Row, what: "not reported: a row written by this transaction, such as a unique key",
+		}
 	}
-	l := &lock{key: one.database + "/" + one.table + ":" + one.tuple, kind: dialect.Row, what: "SELECT * FROM " + one.table + " WHERE ctid = '(" + one.tuple + ")'"}
+	l := &lock{
+		key: one.database + "/" + one.table + ":" + one.tuple, kind: dialect.Row, what: "SELECT * FROM " + one.table + " WHERE ctid = '(" + one.tuple + ")'",
+	}
 	if one.database != c.database {
 		l.what = "(" + one.tuple + ") in the table with OID " + one.table + "; use database " + one.database + " in the URL to see the table name"
 	}
@@ -280,9 +284,14 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 	}
 	if len(l.holders) == 1 && l.advisory() && l.holders[0].state == "idle" {
 		// PostgreSQL does not note the scope, but a transaction's lock would be gone.
-		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "session lock: not released on commit. Behind a pooler such as PgBouncer, an earlier client may have leaked it"})
+		out.Details = append(out.Details, evidence.Detail{
+			Label: "scope", Text: "session lock: not released on commit. Behind a pooler such as PgBouncer, an earlier client may have leaked it",
+		})
 	} else if len(l.holders) == 1 && out.Session && l.advisory() {
-		out.Details = append(out.Details, evidence.Detail{Label: "scope", Text: "session or transaction; PostgreSQL does not report which. Behind a pooler such as PgBouncer, an earlier client may have leaked it"})
+		out.Details = append(out.Details, evidence.Detail{
+			Label: "scope", Text: "session or transaction; PostgreSQL does not report which. " +
+				"Behind a pooler such as PgBouncer, an earlier client may have leaked it",
+		})
 	}
 	for _, w := range l.waiters[:min(len(l.waiters), dialect.MaxItems)] {
 		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{Token: w.token(), Owner: w.owner(), Since: w.wait.since})

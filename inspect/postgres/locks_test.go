@@ -53,13 +53,15 @@ func TestFindings(t *testing.T) {
 		{"idle", now, old, nil, "high blocking: 1 client is waiting. The longest wait is over 12m"},
 		{"idle", old, now, nil, "none"},
 		{"active", old, old, nil, "high blocking"},
-		{"active", old, old, []claim{{kind: "relation", table: "orders", pid: 1}}, "medium holder-waits: The holder itself is waiting for a lock on table orders."},
+		{"active", old, old, []claim{{kind: "relation", table: "orders", pid: 1}},
+			"medium holder-waits: The holder itself is waiting for a lock on table orders."},
 		{"active", old, old, []claim{{kind: onAdvisory, advisory: single(2), pid: 1}, {kind: onAdvisory, advisory: single(2), pid: 2, held: true}},
 			"medium holder-waits: The holder itself is waiting for /2, held by bob, which is waiting for /1, held by ann: a deadlock"},
 	} {
 		c := &catalog{
-			clock:  evidence.ClockReading{Server: now},
-			claims: append(one.more, claim{kind: onAdvisory, advisory: single(1), pid: 1, held: true}, claim{kind: onAdvisory, advisory: single(1), pid: 2, since: one.waiting}),
+			clock: evidence.ClockReading{Server: now},
+			claims: append(one.more, claim{kind: onAdvisory, advisory: single(1), pid: 1, held: true},
+				claim{kind: onAdvisory, advisory: single(1), pid: 2, since: one.waiting}),
 			sessions: map[int32]*session{
 				1: {sessionID: sessionID{1, 1}, user: "ann", state: one.state, changed: one.idle},
 				2: {sessionID: sessionID{2, 1}, user: "bob", state: "active"},
@@ -112,7 +114,9 @@ func TestURLs(t *testing.T) {
 	if got, err = parse("postgres://ann:own@a:1/shop", o); err != nil || got.config.User != "ann" || got.Password != nil {
 		t.Errorf("%+v, %v", got, err)
 	}
-	for _, raw := range []string{"u:12/secret@a/db", "u:12?secret@a/db", "u:x@secret@a/db", "u:secret@a:port/db", "u:secret%zz@a/db", "u:secret@a/db?sslmode=disable"} {
+	for _, raw := range []string{
+		"u:12/secret@a/db", "u:12?secret@a/db", "u:x@secret@a/db", "u:secret@a:port/db", "u:secret%zz@a/db", "u:secret@a/db?sslmode=disable",
+	} {
 		if _, err := parse("postgres://"+raw, o); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", raw, err)
 		}

@@ -53,7 +53,8 @@ func (t *target) applyParams(params map[string]string) error {
 	for _, try := range attempts(t.config) {
 		switch c, socket := try.TLSConfig, isSocket(try.Host); {
 		case socket && params["requirepeer"] != "":
-			return errors.New("requirepeer is not supported: dlock does not check the server's OS user; remove it, or connect over TCP with sslmode=verify-full")
+			return errors.New("requirepeer is not supported: dlock does not check the server's OS user; " +
+				"remove it, or connect over TCP with sslmode=verify-full")
 		case c == nil && !socket && strings.HasPrefix(params["requiressl"], "1"):
 			return errors.New("requiressl is obsolete, and sslmode permits a connection without TLS; use sslmode=require")
 		case c != nil:

@@ -52,7 +52,8 @@ func (c *catalog) findPollers(locks []*lock) {
 
 // pollingRemarks are the findings about a lock whose holder or waiters poll.
 func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
-	const advice = "PostgreSQL does not detect a deadlock of clients that poll. If neither gives up, release one of the locks. Acquire locks in the same order everywhere."
+	const advice = "PostgreSQL does not detect a deadlock of clients that poll. " +
+		"If neither gives up, release one of the locks. Acquire locks in the same order everywhere."
 	for _, h := range l.holders {
 		severity, text := evidence.Medium, ""
 		other := slices.IndexFunc(c.unmatched, func(s *session) bool { return s != h.session && s.database == h.database })
@@ -62,7 +63,8 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 				severity = evidence.High
 			}
 		} else if l.advisory() && other >= 0 && slices.Contains(c.unmatched, h.session) {
-			text = fmt.Sprintf("Possible deadlock: the holder and backend PID %d hold locks in long transactions, and both have just tried an advisory lock whose number the query does not show.", c.unmatched[other].pid)
+			text = fmt.Sprintf("Possible deadlock: the holder and backend PID %d hold locks in long transactions, "+
+				"and both have just tried an advisory lock whose number the query does not show.", c.unmatched[other].pid)
 		} else {
 			continue
 		}

@@ -62,7 +62,10 @@ func TestPollingFindingsDependOnTheAge(t *testing.T) {
 		cat.clock.Server = now
 		for i, argument := range c.arguments {
 			pid := int32(i + 1)
-			cat.sessions[pid] = &session{sessionID: sessionID{pid, 1}, state: "idle in transaction", began: c.began, changed: c.tried, query: "select pg_try_advisory_xact_lock(" + argument + ")"}
+			cat.sessions[pid] = &session{
+				sessionID: sessionID{pid, 1}, state: "idle in transaction", began: c.began,
+				changed: c.tried, query: "select pg_try_advisory_xact_lock(" + argument + ")",
+			}
 			cat.claims = append(cat.claims, claim{kind: onAdvisory, advisory: single(int64(pid)), mode: "ExclusiveLock", held: true, pid: pid, virtual: "3/7"})
 		}
 		var got []string
@@ -114,7 +117,8 @@ func TestRootBlockersAreThoseOfTheServer(t *testing.T) {
 		d := d.sub(t)
 		d.exec(d.admin, "create function "+d.name+"() returns bigint parallel safe language plpgsql as 'begin return (select count(*) from "+d.name+"b); end'")
 		blocker := d.client("blocker", "begin; lock "+d.name+"b")
-		leader := d.client("leader", "select pg_advisory_lock(47012), set_config(name, 'on', false) from pg_settings where name in ('force_parallel_mode', 'debug_parallel_query')")
+		leader := d.client("leader",
+			"select pg_advisory_lock(47012), set_config(name, 'on', false) from pg_settings where name in ('force_parallel_mode', 'debug_parallel_query')")
 		done := make(chan struct{})
 		go func() {
 			defer close(done)

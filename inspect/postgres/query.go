@@ -55,7 +55,8 @@ func (c *catalog) readHashes(ctx context.Context, conn *pgx.Conn) error {
 		return nil
 	}
 	c.queries++
-	rows, err := conn.Query(ctx, ownQuery+"select pid, hashtext(name), hashtextextended(name, 0::int8) from unnest($1::int4[], $2::text[]) n(pid, name)", pids, names)
+	rows, err := conn.Query(ctx, ownQuery+
+		"select pid, hashtext(name), hashtextextended(name, 0::int8) from unnest($1::int4[], $2::text[]) n(pid, name)", pids, names)
 	if err != nil {
 		return err
 	}

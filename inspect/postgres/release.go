@@ -26,7 +26,9 @@ func (l *lock) ending(user string) func(dialect.Holder) (evidence.Ending, error)
 			return evidence.Ending{}, errors.New(why)
 		}
 		g := guard{sessionID: h.sessionID, advisory: l.id, target: l.target, virtual: h.virtual, locks: h.digest, committing: h.committing}
-		end := evidence.Ending{Also: h.others(h.place), Warnings: []string{h.effectOnHolder()}, Does: fmt.Sprintf("terminates the session of backend PID %d", h.pid)}
+		end := evidence.Ending{
+			Also: h.others(h.place), Warnings: []string{h.effectOnHolder()}, Does: fmt.Sprintf("terminates the session of backend PID %d", h.pid),
+		}
 		if h.committing {
 			end.Note = commitStands
 		}

@@ -81,7 +81,8 @@ func checkChain(sent []*x509.Certificate, roots *x509.CertPool, lists []*x509.Re
 			if issuer.CheckSignature(list.SignatureAlgorithm, list.RawTBSRevocationList, list.Signature) != nil {
 				continue
 			}
-			if slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(chain[i].SerialNumber) == 0 }) {
+			if slices.ContainsFunc(list.RevokedCertificateEntries,
+				func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(chain[i].SerialNumber) == 0 }) {
 				return errors.New("the server's certificate or its issuer's certificate has been revoked")
 			}
 			current = current || list.NextUpdate.IsZero() || time.Now().Before(list.NextUpdate)

@@ -74,7 +74,8 @@ func (d *database) wait(c *pgx.Conn, sql string) <-chan error {
 	}()
 	d.Cleanup(func() { <-done })
 	for waits := false; !waits; {
-		if err := d.admin.QueryRow(d.Context(), "select exists (select from pg_stat_activity where pid = $1 and wait_event_type = 'Lock')", pid).Scan(&waits); err != nil || len(done) > 0 {
+		if err := d.admin.QueryRow(d.Context(), "select exists (select from pg_stat_activity where pid = $1 and wait_event_type = 'Lock')", pid).
+			Scan(&waits); err != nil || len(done) > 0 {
 			d.Fatalf("%s does not wait: %v", sql, err)
 		}
 	}

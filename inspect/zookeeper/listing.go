@@ -66,7 +66,9 @@ func (l lock) listing(sessionOf func(int64) consensus.Session) *evidence.Listing
 	if len(l.holders) == 1 && first.known() {
 		out.Extra.Fence, out.Extra.FenceKnown = first.Czxid, true
 		if out.Holders[0].Since.IsZero() {
-			out.Details = append(out.Details, evidence.Detail{Label: "queued", Text: first.arrived().UTC().Format(time.DateTime) + " UTC; acquired then or later"})
+			out.Details = append(out.Details, evidence.Detail{
+				Label: "queued", Text: first.arrived().UTC().Format(time.DateTime) + " UTC; acquired then or later",
+			})
 		}
 	}
 	for _, c := range l.waiters[:min(len(l.waiters), ensemble.WaitersNamed)] {
@@ -127,7 +129,10 @@ func (l lock) advise(out *evidence.Listing, session consensus.Session) {
 	case orphan >= 0:
 		advice := cmp.Or(l.ownRelease(true), "Make sure that its process has exited, then delete "+l.holders[orphan].path+" with zkCli.sh.")
 		out.Session, out.Refusal = false, "deleting the node would allow two holders if its process is still running. "+advice
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's node is not ephemeral, so this lock does not expire with a session.", Advice: advice})
+		out.Remarks = append(out.Remarks, evidence.Remark{
+			ID: evidence.FindingNoExpiry, Severity: evidence.High,
+			Text: "The holder's node is not ephemeral, so this lock does not expire with a session.", Advice: advice,
+		})
 	case l.Library == "patroni":
 		out.Refusal = ensemble.PatroniRefusal
 	case l.ownRelease(false) != "":

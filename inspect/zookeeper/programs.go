@@ -67,7 +67,8 @@ func protoStrings(message []byte) (fields []string) {
 func (l lock) ownRelease(persistent bool) string {
 	switch node := l.holders[0].path; {
 	case l.Library == kafka && persistent:
-		return "A KRaft controller keeps this node during a migration. Delete " + node + " with zkCli.sh only to revert the migration, after stopping the KRaft controllers."
+		return "A KRaft controller keeps this node during a migration. Delete " + node +
+			" with zkCli.sh only to revert the migration, after stopping the KRaft controllers."
 	case l.Library == kafka:
 		return "To trigger a new controller election, restart that broker or delete " + node + " with zkCli.sh."
 	case l.Library == hadoop:

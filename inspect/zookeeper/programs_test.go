@@ -123,14 +123,16 @@ func otherPrograms(t *testing.T, n *lab.Node) {
 	}
 	fresh := open(t, n.URL(), access.Options{})
 	for name, want := range map[string]bool{
-		"/o/session": true, "/o/empty": true, "/o/web": true, "/o/queue": true, "/o/hadoop-ha/ns": true, "/o/sem/leases": true, "/o/pg/main/optime/leader": true,
+		"/o/session": true, "/o/empty": true, "/o/web": true, "/o/queue": true,
+		"/o/hadoop-ha/ns": true, "/o/sem/leases": true, "/o/pg/main/optime/leader": true,
 		"/o/locks/free": false, "/o/free-sem": false, "/o/absent": false,
 	} {
 		if unknown(fresh, name) != want {
 			t.Errorf("%s: unknown is not %v", name, want)
 		}
 	}
-	if snap, _ := open(t, n.URL(), access.Options{}, "/o/session", "/o/absent").Look(t.Context()); len(snap.Locks) != 1 || snap.Locks[0].State != inspect.Unknown {
+	if snap, _ := open(t, n.URL(), access.Options{}, "/o/session", "/o/absent").Look(t.Context()); len(snap.Locks) != 1 ||
+		snap.Locks[0].State != inspect.Unknown {
 		t.Errorf("a listing of names: %+v", snap.Locks)
 	}
 	for _, node := range []string{"LOCK-SHARED-0000000000", "LOCK-SHARED-0000000001"} {

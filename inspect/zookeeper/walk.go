@@ -59,7 +59,8 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 
 // wanted reports whether a name with one of the prefixes can be at or below a path.
 func wanted(dir string, prefixes []string) bool {
-	return dir != "/zookeeper/quota" && dir != "/zookeeper/config" && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(dir, p) || strings.HasPrefix(p, dir+"/") })
+	return dir != "/zookeeper/quota" && dir != "/zookeeper/config" &&
+		slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(dir, p) || strings.HasPrefix(p, dir+"/") })
 }
 
 // candidates returns the paths that may be locks, judging by one node and its children.

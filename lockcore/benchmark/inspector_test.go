@@ -89,7 +89,9 @@ func TestTheInspectorKnowsALockOfSeveralKeys(t *testing.T) {
 func releaseRueidislock(t *testing.T, majority int32) {
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	open := func() rueidislock.Locker {
-		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{KeyMajority: majority, ClientOption: rueidis.ClientOption{InitAddress: []string{l.Nodes()[0].Addr()}}})
+		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{
+			KeyMajority: majority, ClientOption: rueidis.ClientOption{InitAddress: []string{l.Nodes()[0].Addr()}},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,8 @@ func must(t *testing.T, err error) {
 func TestParse(t *testing.T) {
 	for raw, want := range map[string]string{
 		"etcd://a,b:1,[::1]/": "a:2379,b:1,[::1]:2379", "etcds://u:s3cret@a": "a:2379", "zk://a,b/x/y/": "a:2181,b:2181/x/y", "zks://u:s3cret@x@a": "a:2181",
-		"etcd://": "", "etcd://a,": "", "etcd://a/x": "", "etcd://u:s3cret": "", "zk://u:s3cret/@a": "", "zk://a?password=s3cret": "", "zk://a:70000": "", "http://a": "",
+		"etcd://": "", "etcd://a,": "", "etcd://a/x": "", "etcd://u:s3cret": "", "zk://u:s3cret/@a": "",
+		"zk://a?password=s3cret": "", "zk://a:70000": "", "http://a": "",
 	} {
 		u, err := Parse(raw)
 		if u.Addr() != want || (err != nil) != (want == "") || err != nil && strings.Contains(err.Error(), "s3cret") {

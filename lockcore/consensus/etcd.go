@@ -175,7 +175,8 @@ var errNoEtcd error = &Error{Kind: node.Unreachable, Text: "not a valid etcd rep
 var errNoUsers error = &Error{Kind: node.Refused, Text: "etcd has no users"}
 
 var errGatewayRejected error = &Error{Kind: node.NotServing,
-	Text: "etcd's JSON gateway cannot connect to etcd; with --client-cert-auth, the server's certificate needs the key usage clientAuth and a CA in --trusted-ca-file"}
+	Text: "etcd's JSON gateway cannot connect to etcd; with --client-cert-auth, " +
+		"the server's certificate needs the key usage clientAuth and a CA in --trusted-ca-file"}
 
 // gatewayRejected reports whether the gateway, which connects to its own member with the
 // server's certificate, was rejected there. Often it reports only a closed connection.
@@ -204,7 +205,9 @@ var etcdRefusals = []struct {
 	{"authentication failed", &Error{Kind: node.Unauthorized, Text: "wrong password, or unknown etcd user"}},
 	{"invalid auth token", &Error{Kind: node.Unauthorized, Text: "the etcd login has expired; try again"}},
 	{"revision of auth store is old", &Error{Kind: node.Unauthorized, Text: "etcd's users have changed; try again"}},
-	{"CommonName of client", &Error{Kind: node.Unauthorized, Text: "etcd accepts a certificate with a CommonName only over gRPC; use a certificate without one, plus a user and password"}},
+	{"CommonName of client", &Error{
+		Kind: node.Unauthorized, Text: "etcd accepts a certificate with a CommonName only over gRPC; use a certificate without one, plus a user and password",
+	}},
 	{"permission denied", &Error{Kind: node.Forbidden, Text: "etcd denied permission to this user; see etcdctl role grant-permission"}},
 	{"no leader", &Error{Kind: node.NotServing, Text: "etcd has no leader; a majority of its members must be up"}},
 	{"not supported for learner", errLearner},

@@ -28,12 +28,15 @@ type ClientOptions struct {
 const failoverAddr = "FailoverClient"
 
 var (
-	errNilClient   = errors.New("the client is nil; create it with redis.NewClient, NewFailoverClient or NewClusterClient")
-	errRing        = errors.New("a redis.Ring moves keys to another server when one is down, so two programs could hold one lock; pass a redis.Client for each server")
-	errNoDeadlines = errors.New("the client sets no deadlines (a ReadTimeout or WriteTimeout of -2), so a server that hangs would block lock operations; use -1 for no timeout")
-	errOwnSlots    = errors.New("the cluster client has a ClusterSlots function, so its servers may disagree on which one owns a key; use redis.NewFailoverClient for sentinels, or a cluster client without ClusterSlots")
-	errNoSeeds     = errors.New("the cluster client has no address; set Addrs in its options")
-	errBorrowed    = errors.New("a caller-provided client cannot connect to other servers; open the node by its URL")
+	errNilClient = errors.New("the client is nil; create it with redis.NewClient, NewFailoverClient or NewClusterClient")
+	errRing      = errors.New("a redis.Ring moves keys to another server when one is down, " +
+		"so two programs could hold one lock; pass a redis.Client for each server")
+	errNoDeadlines = errors.New("the client sets no deadlines (a ReadTimeout or WriteTimeout of -2), " +
+		"so a server that hangs would block lock operations; use -1 for no timeout")
+	errOwnSlots = errors.New("the cluster client has a ClusterSlots function, so its servers may disagree on which one owns a key; " +
+		"use redis.NewFailoverClient for sentinels, or a cluster client without ClusterSlots")
+	errNoSeeds  = errors.New("the cluster client has no address; set Addrs in its options")
+	errBorrowed = errors.New("a caller-provided client cannot connect to other servers; open the node by its URL")
 )
 
 // FromClient makes a node for the lock core of a client that the program has already: one

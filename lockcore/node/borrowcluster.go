@@ -27,7 +27,9 @@ func borrowCluster(c *redis.ClusterClient, o Options) (*Node, error) {
 	case theirs.ReadTimeout < 0 || theirs.WriteTimeout < 0:
 		return nil, errNoDeadlines
 	}
-	t := target{topology: Cluster, network: "tcp", addrs: slices.Clone(theirs.Addrs), username: theirs.Username, password: theirs.Password, tls: theirs.TLSConfig}
+	t := target{
+		topology: Cluster, network: "tcp", addrs: slices.Clone(theirs.Addrs), username: theirs.Username, password: theirs.Password, tls: theirs.TLSConfig,
+	}
 	n := newNode(t, o)
 	n.lender, n.cluster = c, newCluster(n)
 	o.Dialer = n.lentDialer()

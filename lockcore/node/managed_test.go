@@ -197,7 +197,9 @@ func TestRejectionsRunNothing(t *testing.T) {
 // No output buffer limit protects this server.
 func TestServersStopSendingToAStalledListener(t *testing.T) {
 	t.Parallel()
-	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--client-output-buffer-limit", "pubsub", "0", "0", "0", "--notify-keyspace-events", "KA"}})
+	l := labtest.Start(t, lab.Config{
+		Nodes: 1, Kind: lab.Process, Args: []string{"--client-output-buffer-limit", "pubsub", "0", "0", "0", "--notify-keyspace-events", "KA"},
+	})
 	admin, patterns := labtest.Client(t, l.Nodes()[0]), []string{"__keyspace@0__:lock:*"}
 	listener, err := openPatient(t, l.URLs()[0], node.Options{}).Listen(t.Context(), node.Interest{
 		Prefixes: []string{"lock:"}, Patterns: patterns, Terms: func() (time.Duration, []string) { return 600 * time.Millisecond, patterns },

@@ -54,6 +54,7 @@ var ErrSentAround error = &routingError{"too many cluster redirects; the key's s
 var (
 	errNoOwner = &routingError{"no cluster node currently serves this key's slot", NotServing}
 	// The other cluster nodes may not have learned the hostname yet.
-	errNoAddress = &routingError{"the cluster does not report a server's address; set cluster-announce-hostname on it, or cluster-preferred-endpoint-type to ip", NotServing}
-	errStranger  = &routingError{"a cluster node named an address outside the cluster", Unreachable}
+	errNoAddress = &routingError{"the cluster does not report a server's address; " +
+		"set cluster-announce-hostname on it, or cluster-preferred-endpoint-type to ip", NotServing}
+	errStranger = &routingError{"a cluster node named an address outside the cluster", Unreachable}
 )

@@ -36,8 +36,10 @@ var commonFormats = func() []format {
 		{{"set", "lock:name", "worker-3", "ex", 600}},
 		{{"set", "lock:python", "AAECAwQFBgcICQoLDA0ODxAR", "ex", 600}},
 		{{"hset", "lock:mutex", thread, 2}, {"expire", "lock:mutex", 600}},
-		{{"hset", "lock:fair", thread, 1}, {"rpush", "redisson_lock_queue:{lock:fair}", "gone", other}, {"zadd", "redisson_lock_timeout:{lock:fair}", 1, "gone", late, other}},
-		{{"hset", "lock:read", "mode", "read", thread, 1, other, 1}, {"set", "{lock:read}:" + thread + ":rwlock_timeout:1", 1, "ex", 600}, {"set", "{lock:read}:" + other + ":rwlock_timeout:1", 1, "ex", 600}},
+		{{"hset", "lock:fair", thread, 1}, {"rpush", "redisson_lock_queue:{lock:fair}", "gone", other},
+			{"zadd", "redisson_lock_timeout:{lock:fair}", 1, "gone", late, other}},
+		{{"hset", "lock:read", "mode", "read", thread, 1, other, 1}, {"set", "{lock:read}:" + thread + ":rwlock_timeout:1", 1, "ex", 600},
+			{"set", "{lock:read}:" + other + ":rwlock_timeout:1", 1, "ex", 600}},
 		{{"hset", "lock:write", "mode", "write", thread + ":write", 1}},
 		{{"zadd", "lock:symfony", late, symfony, "4070908700000", "A" + symfony[1:]}},
 		{{"zadd", "{permits}:timeout", late, "\xfe123456789abcdef"}, {"set", "permits", 3}},
@@ -224,7 +226,8 @@ func TestLeastUserIsToldTheDeniedCommand(t *testing.T) {
 		in := s.as("release")
 		for _, f := range commonFormats {
 			outcome, why := s.release(in, f, false)
-			if outcome != string(inspect.OutReleased) && !strings.Contains(strings.ToLower(why), command) && (checksACL || !strings.Contains(why, "ACL LOG names it")) {
+			if outcome != string(inspect.OutReleased) && !strings.Contains(strings.ToLower(why), command) &&
+				(checksACL || !strings.Contains(why, "ACL LOG names it")) {
 				t.Errorf("without %s, %s: %s: %s", command, f.key(), outcome, why)
 			}
 		}

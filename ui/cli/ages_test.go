@@ -92,7 +92,8 @@ func TestAShorterLifeGetsNoLockReleased(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	key := "cache:framework/schedule-" + strings.Repeat("a1", 20)
 	s.do([]int{1}, "SET", key, "b:1;", "EX", 20*3600)
-	if e := s.run("release", key, "--token", "b:1;", "--if-held-for", "1h", "--yes"); !strings.Contains(e.out, "known to be held for only") || s.stored(1, key) == "" {
+	if e := s.run("release", key, "--token", "b:1;", "--if-held-for", "1h", "--yes"); !strings.Contains(e.out, "known to be held for only") ||
+		s.stored(1, key) == "" {
 		t.Errorf("%+v", e)
 	}
 }

@@ -66,7 +66,10 @@ func TestAllCommandsAgree(t *testing.T) {
 			match("get", got, "(holder|token) .*"+holder)
 			match("get", got, "held +for "+want.Age)
 			if want.Age != "" && want.Status != "PERHAPS" {
-				prompt := invocation{args: []string{"release", want.Key, "--audit", "none"}, fake: &fakeInspector{snapshot: scene.Snapshot}, inTTY: true, errTTY: true, width: 200, stdin: "no\n"}.run(t).err
+				prompt := invocation{
+					args: []string{"release", want.Key, "--audit", "none"}, fake: &fakeInspector{snapshot: scene.Snapshot},
+					inTTY: true, errTTY: true, width: 200, stdin: "no\n",
+				}.run(t).err
 				match("release prompt", prompt, want.Key+"  "+status+"  .*"+holder+".* held for "+want.Age)
 			}
 		}

@@ -27,7 +27,9 @@ func demoWithFaults(t *testing.T, file string) (script, said string) {
 }
 
 func TestFileOfFaultsThatNeverHappen(t *testing.T) {
-	for script, want := range map[string]string{"": "no faults", "# 1s kill n1": "no faults", "1s kill n1\n9s kill n2": "1 of 2 faults; the last is at 9s", "1s kill n1": ""} {
+	for script, want := range map[string]string{
+		"": "no faults", "# 1s kill n1": "no faults", "1s kill n1\n9s kill n2": "1 of 2 faults; the last is at 9s", "1s kill n1": "",
+	} {
 		if _, said := demoWithFaults(t, clitest.TempFile(t, script)); !strings.Contains(said, want) || want == "" && said != "" {
 			t.Errorf("%q: %s", script, said)
 		}

@@ -92,7 +92,9 @@ func TestFileOfLinesPasted(t *testing.T) {
 			t.Errorf("%q reads as %q, %v", content, got, err)
 		}
 	}
-	for content, said := range map[string]string{clitest.Gzip(s): "gzip", "> " + s: "mail", `{\rtf1 ` + s: "RTF", "  1\t" + s: "line numbers", "\"# one\"\n": "spreadsheet"} {
+	for content, said := range map[string]string{
+		clitest.Gzip(s): "gzip", "> " + s: "mail", `{\rtf1 ` + s: "RTF", "  1\t" + s: "line numbers", "\"# one\"\n": "spreadsheet",
+	} {
 		name := fileHolding(t, content)
 		wantPhrases(t, invocation{args: []string{"demo", "--headless", "--faults", name}}.run(t).err, said)
 		wantPhrases(t, invocation{args: []string{"config", "--config", name}}.run(t).err, said)
@@ -180,11 +182,14 @@ func TestFileOfSeveralLooks(t *testing.T) {
 	for _, n := range []int{0, 3, 1, 2} {
 		s := later(looks[n], time.Duration(n)*time.Minute)
 		_ = document.WriteSnapshot(&one, s)
-		_ = document.WriteParts(&two, []document.Part{{Deployment: "eu", Snapshot: s}, {Deployment: "us", Snapshot: later(looks[0], time.Duration(n)*time.Minute)}})
+		_ = document.WriteParts(&two, []document.Part{
+			{Deployment: "eu", Snapshot: s}, {Deployment: "us", Snapshot: later(looks[0], time.Duration(n)*time.Minute)},
+		})
 		one.WriteString("dlock: found 1 lock stuck (lock:{a})\n")
 	}
 	name := fileHolding(t, one.String())
-	if end, start := printedBy(t, "ls", "--from", name, "-o", "keys"), printedBy(t, "ls", "--from", name, "-o", "keys", "--at", "+30s"); end != "lock:a\nlock:c\n" || start != "lock:a\nlock:b\n" {
+	if end, start := printedBy(t, "ls", "--from", name, "-o", "keys"),
+		printedBy(t, "ls", "--from", name, "-o", "keys", "--at", "+30s"); end != "lock:a\nlock:c\n" || start != "lock:a\nlock:b\n" {
 		t.Errorf("%q at the start, %q at the end", start, end)
 	}
 	for _, name := range []string{name, fileHolding(t, two.String())} {

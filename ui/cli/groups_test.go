@@ -70,7 +70,8 @@ func TestGroupsFromAWatchAreListedLater(t *testing.T) {
 			Held, Released int
 		}
 		var doc struct{ Groups []group }
-		if err := json.Unmarshal([]byte(e.out), &doc); err != nil || len(doc.Groups) != 2 || doc.Groups[0] != (group{"lock:leader", 1, 0}) || doc.Groups[1] != (group{"lock:order:*", 0, 2}) {
+		if err := json.Unmarshal([]byte(e.out), &doc); err != nil || len(doc.Groups) != 2 ||
+			doc.Groups[0] != (group{"lock:leader", 1, 0}) || doc.Groups[1] != (group{"lock:order:*", 0, 2}) {
 			t.Errorf("%v: %v\n%s", source, err, e.out)
 		}
 	}
@@ -153,7 +154,8 @@ func TestDoctorWatchesALockWithWaiters(t *testing.T) {
 			c.SetNX(ctx, "lock:blocked", "next", time.Hour)
 		}
 	})
-	if e := s.run("doctor", "--watch", "3m"); e.code != exit.Trouble || !strings.Contains(e.out, "MEDIUM unrenewed  lock:blocked") || strings.Contains(e.out, "lock:alone") {
+	if e := s.run("doctor", "--watch", "3m"); e.code != exit.Trouble ||
+		!strings.Contains(e.out, "MEDIUM unrenewed  lock:blocked") || strings.Contains(e.out, "lock:alone") {
 		t.Errorf("exit code %d\n%s", e.code, e.out)
 	}
 }

@@ -17,7 +17,8 @@ func TestNamesThatLookLikeOthers(t *testing.T) {
 	const token = "6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-9:1"
 	for name, shown := range map[string]string{"nightly\r": `"lock:nightly\r"`, "nightly ": `"lock:nightly "`, "night\u200bly": `"lock:night\xe2\x80\x8bly"`} {
 		for _, args := range [][]string{
-			{"acquire", name}, {"acquire", "--", name}, {"acquire", name, "-o", "env"}, {"run", name, "--", os.Args[0], "-test.run=^$"}, {"run", "--", name, "--", os.Args[0], "-test.run=^$"},
+			{"acquire", name}, {"acquire", "--", name}, {"acquire", name, "-o", "env"},
+			{"run", name, "--", os.Args[0], "-test.run=^$"}, {"run", "--", name, "--", os.Args[0], "-test.run=^$"},
 		} {
 			e := s.run(args...)
 			wantCode(t, e, exit.Usage)

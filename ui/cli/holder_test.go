@@ -87,8 +87,10 @@ func TestALivingHolderBringsTheQuestion(t *testing.T) {
 func TestAHolderWhoIsBackAfterTheQuestionKeepsTheLock(t *testing.T) {
 	fake := twoHolders()
 	e := invocation{
-		args: []string{"release", "lock:orders:42", "lock:b", "--if-holder-gone", "--audit", "none", "--holder-command", `[ -e "$D/%o" ] && echo back; : >"$D/%o"`},
-		env:  []string{"D=" + t.TempDir()}, stdin: "2\n", fake: fake, inTTY: true, errTTY: true, width: 100,
+		args: []string{
+			"release", "lock:orders:42", "lock:b", "--if-holder-gone", "--audit", "none", "--holder-command", `[ -e "$D/%o" ] && echo back; : >"$D/%o"`,
+		},
+		env: []string{"D=" + t.TempDir()}, stdin: "2\n", fake: fake, inTTY: true, errTTY: true, width: 100,
 	}.run(t)
 	if len(fake.executed) > 0 || !strings.Contains(e.out, "ALIVE: back") {
 		t.Errorf("%d sent\n%s%s", len(fake.executed), e.err, e.out)

@@ -86,7 +86,8 @@ func setPlainLocks(b *testing.B, client *redis.Client, locks int) {
 	random := rand.New(rand.NewPCG(1, 1))
 	pipe := client.Pipeline()
 	for n := range locks {
-		uuid := fmt.Sprintf("%08x-%04x-4%03x-%04x-%012x", random.Uint32(), random.IntN(1<<16), random.IntN(1<<12), 1<<15|random.IntN(1<<14), random.Int64N(1<<48))
+		uuid := fmt.Sprintf("%08x-%04x-4%03x-%04x-%012x", random.Uint32(), random.IntN(1<<16),
+			random.IntN(1<<12), 1<<15|random.IntN(1<<14), random.Int64N(1<<48))
 		pipe.SetNX(b.Context(), "lock:order:"+strconv.Itoa(n), uuid, 10*time.Hour)
 		if pipe.Len() == 5000 || n == locks-1 {
 			if _, err := pipe.Exec(b.Context()); err != nil {

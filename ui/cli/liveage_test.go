@@ -16,7 +16,8 @@ func TestLsKnowsTheAgesOfAnOpenLiveView(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	client := s.database(0)
 	client.Set(t.Context(), key, "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", 0)
-	if err := client.Do(t.Context(), "restore", key, time.Hour.Milliseconds(), client.Dump(t.Context(), key).Val(), "replace", "idletime", 3600).Err(); err != nil {
+	if err := client.Do(t.Context(), "restore", key, time.Hour.Milliseconds(), client.Dump(t.Context(), key).Val(), "replace", "idletime", 3600).
+		Err(); err != nil {
 		t.Fatal(err)
 	}
 	liveOn(t, s, func(ctx context.Context, _ tui.Config, source tui.Source) error {

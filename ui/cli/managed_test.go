@@ -73,7 +73,8 @@ func TestManagedRedis(t *testing.T) {
 					t.Errorf("who's advice without MONITOR: %+v", e)
 				}
 			}
-			if e := run("who", "--for", "2s", keys[0], keys[1]); samples && (e.code != exit.OK || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(e.out)) {
+			if e := run("who", "--for", "2s", keys[0], keys[1]); samples &&
+				(e.code != exit.OK || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(e.out)) {
 				t.Errorf("who: %+v", e)
 			} else if !samples && (e.code == exit.OK || !strings.Contains(e.out+e.err, "MONITOR")) {
 				t.Errorf("who without MONITOR: %+v", e)

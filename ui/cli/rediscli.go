@@ -117,7 +117,8 @@ func refuseForeignOptions(root *cobra.Command, args []string) error {
 			takesValue = !isLong || flag.NoOptDefVal == ""
 			if takesValue && !joined && i+1 < len(rest) && swallows(c, name, rest[i+1]) {
 				swallowed, _, _ := strings.Cut(rest[i+1], "=")
-				return exit.Usagef("%s needs a value, but %s follows it; check for an empty variable, or write %[1]s=%[2]s if that is the value", name, swallowed)
+				return exit.Usagef("%s needs a value, but %s follows it; check for an empty variable, or write %[1]s=%[2]s if that is the value",
+					name, swallowed)
 			}
 			if !takesValue && !joined {
 				value = "true"

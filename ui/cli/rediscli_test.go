@@ -52,7 +52,8 @@ func TestASentinelsPortSuggestsItsScheme(t *testing.T) {
 	for _, line := range []string{"ls", "get lock:a", "acquire a"} {
 		var errs strings.Builder
 		args := append(strings.Fields(line), "--node", "redis://"+address, "--timeout", "10s")
-		if code := Main(t.Context(), args, nil, strings.NewReader(""), &strings.Builder{}, &errs); code == exit.OK || !strings.Contains(errs.String(), "redis+sentinel://") {
+		if code := Main(t.Context(), args, nil, strings.NewReader(""), &strings.Builder{}, &errs); code == exit.OK ||
+			!strings.Contains(errs.String(), "redis+sentinel://") {
 			t.Errorf("dlock %s: exit code %d, %q", line, code, errs.String())
 		}
 	}

@@ -63,7 +63,8 @@ type contest struct {
 func newContest(t *testing.T, nodes int, builds map[string]string) *contest {
 	l := labtest.Start(t, lab.Config{Nodes: nodes, Kind: lab.Process})
 	c := &contest{t: t, builds: builds, dir: t.TempDir()}
-	c.env = append(os.Environ(), "DLOCK_NODES="+strings.Join(l.URLs(), " "), "DLOCK_TIMEOUT=10s", "HOME="+c.dir, "XDG_CONFIG_HOME="+c.dir, "XDG_STATE_HOME="+c.dir)
+	c.env = append(os.Environ(), "DLOCK_NODES="+strings.Join(l.URLs(), " "), "DLOCK_TIMEOUT=10s",
+		"HOME="+c.dir, "XDG_CONFIG_HOME="+c.dir, "XDG_STATE_HOME="+c.dir)
 	return c
 }
 

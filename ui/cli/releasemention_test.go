@@ -22,7 +22,9 @@ func TestReleaseOfAnOwnerInCollections(t *testing.T) {
 		code  int
 		out   []string
 	}{
-		{"web-3", exit.Refused, []string{"lock:string: released", "lock:set: refused", "the key is a set", "lock:hash: refused", "total: 1 released; 2 refused"}},
+		{"web-3", exit.Refused, []string{
+			"lock:string: released", "lock:set: refused", "the key is a set", "lock:hash: refused", "total: 1 released; 2 refused",
+		}},
 		{"web-4", exit.Refused, []string{"lock:set: refused"}},
 		{"web-5", exit.NotThere, nil},
 	} {

@@ -212,7 +212,8 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			log, _ := os.ReadFile(audit)
 			last := string(log[strings.LastIndex(strings.TrimSpace(string(log)), "\n")+1:])
 			wantJSON(t, "audit", last)
-			if strings.Contains(last, `"outcome":"released"`) != deleted || strings.Contains(last, `"reacquired":true`) != got.Reacquired || !strings.Contains(last, `"addr":"`+servers[0]+`"`) {
+			if strings.Contains(last, `"outcome":"released"`) != deleted || strings.Contains(last, `"reacquired":true`) != got.Reacquired ||
+				!strings.Contains(last, `"addr":"`+servers[0]+`"`) {
 				t.Errorf("the audit record differs from the report: %s", last)
 			}
 		})
@@ -365,7 +366,9 @@ func TestAVariableAgainstAProfileForbidsWriting(t *testing.T) {
 		if !conflict {
 			continue
 		}
-		for _, args := range []string{"release lock:a --if-no-expiry", "acquire a", "run a -- true", "unlock a --token TOKEN", "extend a --token TOKEN --ttl 1m", "doctor --probe"} {
+		for _, args := range []string{
+			"release lock:a --if-no-expiry", "acquire a", "run a -- true", "unlock a --token TOKEN", "extend a --token TOKEN --ttl 1m", "doctor --probe",
+		} {
 			e, _ := run(strings.Replace(args, "TOKEN", uniqueToken+"/1772600767000000/web-3:4711", 1))
 			wantCode(t, e, exit.Refused)
 			wantSaid(t, e, "rejected by the conflict between")

@@ -120,7 +120,8 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 			for _, key := range event.changes {
 				wantSaid(t, e, key+": not released yet")
 			}
-			if log, _ := os.ReadFile(audit); !strings.Contains(string(log), `"servers":["`+addr+`"]`) || !strings.Contains(string(log), fmt.Sprint(`"db":`, db)) {
+			if log, _ := os.ReadFile(audit); !strings.Contains(string(log), `"servers":["`+addr+`"]`) ||
+				!strings.Contains(string(log), fmt.Sprint(`"db":`, db)) {
 				t.Errorf("the audit log does not name the server:\n%s", log)
 			}
 		})
@@ -142,7 +143,9 @@ func TestYesOnATerminalDoesNotReleaseAKeyThatMayBeData(t *testing.T) {
 	l := lockOf("orders:7", never, uniqueToken)
 	l.Flags = []inspect.Flag{inspect.Perhaps}
 	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{l})}
-	e := invocation{args: []string{"release", "orders:7", "--if-no-expiry", "--yes", "--audit", "none"}, stdin: "orders:7\n", inTTY: true, errTTY: true, fake: fake}.run(t)
+	e := invocation{
+		args: []string{"release", "orders:7", "--if-no-expiry", "--yes", "--audit", "none"}, stdin: "orders:7\n", inTTY: true, errTTY: true, fake: fake,
+	}.run(t)
 	wantCode(t, e, exit.Refused)
 	if len(fake.executed) != 0 {
 		t.Error("the key was released")
@@ -170,7 +173,8 @@ func TestIfNoExpiryIsCheckedAtTheDeletion(t *testing.T) {
 		return true
 	})
 	wantCode(t, e, exit.NotThere)
-	if left := s.database(0).Exists(t.Context(), keys...).Val(); left != 4 || s.stored(1, "lock:stuck") != "" || strings.Count(e.out, "condition-not-met") != 4 {
+	if left := s.database(0).Exists(t.Context(), keys...).Val(); left != 4 ||
+		s.stored(1, "lock:stuck") != "" || strings.Count(e.out, "condition-not-met") != 4 {
 		t.Errorf("%d of 4 locks with a TTL are left:\n%s", left, e.out)
 	}
 	s.do([]int{1}, "PERSIST", own)

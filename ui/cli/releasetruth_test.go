@@ -74,7 +74,9 @@ func TestPossibleLockIsReleasedAtThePrompt(t *testing.T) {
 	l.Flags = []inspect.Flag{inspect.Perhaps}
 	for answer, sent := range map[string]int{"7": 0, "orders:7": 1} {
 		fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{l})}
-		e := invocation{args: []string{"release", "orders:7", "--if-no-expiry", "--audit", "none"}, stdin: answer + "\n", inTTY: true, errTTY: true, fake: fake}.run(t)
+		e := invocation{
+			args: []string{"release", "orders:7", "--if-no-expiry", "--audit", "none"}, stdin: answer + "\n", inTTY: true, errTTY: true, fake: fake,
+		}.run(t)
 		if len(fake.executed) != sent {
 			t.Errorf("%q: %d sent\n%s", answer, len(fake.executed), e.err)
 		}
@@ -105,7 +107,8 @@ func TestTokensOfOneSplitGetOneVerdict(t *testing.T) {
 	s.do([]int{2}, "SET", "lock:a", "web-3:6"+uniqueToken[1:])
 	e := s.run("release", "--owner", "web-3", "--yes")
 	wantCode(t, e, exit.OK)
-	if want := "lock:a: released. The lock is free.\ntotal: 2 released\non " + strings.ReplaceAll(strings.Join(s.urls, ", "), "redis://", "") + ", db 0\n"; e.out != want {
+	if want := "lock:a: released. The lock is free.\ntotal: 2 released\non " +
+		strings.ReplaceAll(strings.Join(s.urls, ", "), "redis://", "") + ", db 0\n"; e.out != want {
 		t.Errorf("got:\n%s", e.out)
 	}
 }

@@ -50,7 +50,8 @@ func recordRuns(t *testing.T, runs ...[]inspect.Snapshot) string {
 }
 
 func auditedAt(second int, token, outcome string) string {
-	return fmt.Sprintf(`{"schema":1,"at":%q,"attempt":"%d","operator":"root@desk","sudo_user":"ana","key":"lock:pay","token_sha256":%q,"reason":"it | hangs","outcome":%q}`+"\n",
+	return fmt.Sprintf(`{"schema":1,"at":%q,"attempt":"%d","operator":"root@desk","sudo_user":"ana",`+
+		`"key":"lock:pay","token_sha256":%q,"reason":"it | hangs","outcome":%q}`+"\n",
 		atSecond(second).Format(time.RFC3339Nano), second, tokenSHA256(token), outcome)
 }
 

@@ -23,7 +23,9 @@ func TestReportSaysWhoGotTheLockInAGap(t *testing.T) {
 		"force-released": {granted, auditedAt(10, "batch", "released"), "*unknown*",
 			[]string{"| web-1 | 05:06:07 | 10.0s | acquired the lock at 05:06:17 (in a gap", "force-released at 05:06:17. The next holder seen was web-1"}},
 		"time of the grant not stored": {inferred, "", "web-1 (≥",
-			[]string{"| ≤ 15.0s | acquired the lock during a gap, at 05:06:22 or earlier", "before a gap. The next holder seen was web-1", "| 12.0s | *unknown*"}},
+			[]string{
+				"| ≤ 15.0s | acquired the lock during a gap, at 05:06:22 or earlier", "before a gap. The next holder seen was web-1", "| 12.0s | *unknown*",
+			}},
 		"taken by a client that had not waited": {queuedLook(20, "cron", 10), "", "acquired the lock", []string{"The next holder seen was cron"}},
 	} {
 		got := exportReport(t, recordRuns(t, before, run{c.after}), c.audit, exit.OK)

@@ -33,7 +33,8 @@ func TestGetSaysWhoseTurnItIs(t *testing.T) {
 		s.do(most, "rpush", "redisson_lock_queue:{odd}", "\x1b[2J\n"+strings.Repeat("x", 9000))
 		s.do(most, "set", "redisson_lock_queue:{string}", "1")
 		for key, says := range map[string][]string{
-			"pay":      {"free, but reserved: pay", "Only " + waitingClient + "77,", soon.UTC().Format(time.DateTime), "1 more is queued", "new client must wait"},
+			"pay": {"free, but reserved: pay", "Only " + waitingClient + "77,",
+				soon.UTC().Format(time.DateTime), "1 more is queued", "new client must wait"},
 			"a{tag}":   {"Only " + waitingClient + "5,"},
 			"odd":      {"an unknown time"},
 			"over":     {"no such lock"},

@@ -28,8 +28,11 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 	t.Setenv("LC_ALL", "C.UTF-8")
 	for key, said := range map[string]struct{ ls, get, report, notLive []string }{
 		"lock:orders:settle:eu-west": {
-			ls:     []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
-			get:    []string{"no quorum: nodes store different tokens", "on n3 and n4", "in 9.1s unless renewed (longest TTL)", "redsync mutex (unconfirmed)", "possibly redsync, based only on the value format"},
+			ls: []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
+			get: []string{
+				"no quorum: nodes store different tokens", "on n3 and n4", "in 9.1s unless renewed (longest TTL)",
+				"redsync mutex (unconfirmed)", "possibly redsync, based only on the value format",
+			},
 			report: []string{"two holders; neither has a quorum (3 of 5 nodes)", "wait 9.1s, or release one of them"},
 		},
 		"lock:billing:invoice:run": {

@@ -29,7 +29,9 @@ func TestLocksAreHeldInRedisOnly(t *testing.T) {
 }
 
 func TestPasswordsOfStoresAreNotShown(t *testing.T) {
-	for _, url := range []string{"postgres://ann:hunter2@db.invalid/shop", "postgres://ann@corp:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2"} {
+	for _, url := range []string{
+		"postgres://ann:hunter2@db.invalid/shop", "postgres://ann@corp:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2",
+	} {
 		end := invocation{args: []string{"config", "--node", url}}.run(t)
 		if strings.Contains(end.out+end.err, "hunter2") || !strings.Contains(end.out, "postgres://ann") || strings.Contains(end.out, "lock:*") {
 			t.Error(end.out, end.err)

@@ -96,7 +96,8 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	token := in.abandon(key, 3)
 	e := in.why("may be abandoned. It blocks 3 clients.")
 	wantCode(t, e, exit.Trouble)
-	wantOnEitherStream(t, e, "for about 20m", "(from its TTL); not renewed", "attempts refused", "daily key", "dlock release 'billing:run 7' --token "+token+" --node ")
+	wantOnEitherStream(t, e, "for about 20m", "(from its TTL); not renewed", "attempts refused",
+		"daily key", "dlock release 'billing:run 7' --token "+token+" --node ")
 
 	asJSON := in.why(`"id": "unrenewed"`, key, "-o", "json")
 	wantCode(t, asJSON, exit.Trouble)

@@ -50,7 +50,8 @@ func WriteEvent(w io.Writer, deployment string, e *inspect.Event) error {
 		out.Key = KeyOf(e.Key)
 	}
 	r := e.Why()
-	out.token, out.Causes, out.UnseenMS, out.LostOn, out.Operator = tokenOrNull(e.Token), r.Cause.Names(), r.Unseen.Milliseconds(), Texts(r.LostOn), Prose(r.Operator)
+	out.token, out.Causes, out.UnseenMS, out.LostOn, out.Operator = tokenOrNull(e.Token),
+		r.Cause.Names(), r.Unseen.Milliseconds(), Texts(r.LostOn), Prose(r.Operator)
 	if status, alarm := e.Status(); alarm {
 		out.Status, out.Comparison = status.String(), Prose(r.Comparison)
 	}

@@ -392,7 +392,8 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		l.Findings = append(l.Findings, f.finding(at))
 	}
 	for _, w := range j.WaiterList {
-		l.WaiterList = append(l.WaiterList, dialect.Waiter{Token: w.raw(), Owner: valueOf(w.Owner), Since: time.Time(valueOf(w.Since)), Until: time.Time(valueOf(w.Until))})
+		l.WaiterList = append(l.WaiterList,
+			dialect.Waiter{Token: w.raw(), Owner: valueOf(w.Owner), Since: time.Time(valueOf(w.Since)), Until: time.Time(valueOf(w.Until))})
 	}
 	for _, c := range j.Companions {
 		l.Companions = append(l.Companions, inspect.Companion{Key: c.raw(), Of: l.ID.Key, Role: dialect.Role(c.Role), Type: valueOf(c.Type)})

@@ -33,7 +33,8 @@ func (d Deployment) snapshot() inspect.Snapshot {
 	for _, n := range d.Target.Nodes {
 		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{
 			Name: n.Name, Addr: n.Addr, State: inspect.NodeState(n.State), Error: valueOf(n.Error), Role: valueOf(n.Role), Version: valueOf(n.Version),
-			RTT: maybeOf(n.RTTMicros, ofMicros), ClockOffset: maybeOf(n.ClockOffsetMS, ofMillis), Locks: maybeOf(n.Locks, same[int]), Denied: n.Denied, SampledAt: at,
+			RTT: maybeOf(n.RTTMicros, ofMicros), ClockOffset: maybeOf(n.ClockOffsetMS, ofMillis),
+			Locks: maybeOf(n.Locks, same[int]), Denied: n.Denied, SampledAt: at,
 		})
 	}
 	for _, f := range d.Target.Findings {

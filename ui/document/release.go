@@ -145,7 +145,9 @@ func (a *Attempt) json() jsonAttempt {
 	case a.DryRun:
 		r.Outcome, r.Warnings = "would-release", Texts(a.Plan.Warnings)
 		for _, s := range a.FullPlan().Steps {
-			n := jsonAttemptNode{Node: Prose(s.Node), Key: KeyOf(s.Key), Outcome: "nothing-to-send", Detail: Text(s.Why), ExpiresInMS: RemainingMS(s.Expiry, a.At)}
+			n := jsonAttemptNode{
+				Node: Prose(s.Node), Key: KeyOf(s.Key), Outcome: "nothing-to-send", Detail: Text(s.Why), ExpiresInMS: RemainingMS(s.Expiry, a.At),
+			}
 			if s.Send {
 				n.Outcome, n.Command = "would-send", Text(s.Command)
 			}

@@ -20,9 +20,10 @@ const valueMost = 256 << 20
 var (
 	errNoDocument = errors.New("this is neither a recording nor the output of dlock ls -o json")
 	errCut        = errors.New("the file ends in the middle of a document")
-	errLines      = errors.New("it contains individual locks or events (as in -o jsonl or the audit log), not a full snapshot; save one with dlock ls -o json or --record")
-	errLock       = errors.New("a lock has no key or an unrecognized state")
-	errTime       = errors.New("a timestamp is not in the format 2026-03-14T12:30:05Z")
+	errLines      = errors.New("it contains individual locks or events (as in -o jsonl or the audit log), not a full snapshot; " +
+		"save one with dlock ls -o json or --record")
+	errLock = errors.New("a lock has no key or an unrecognized state")
+	errTime = errors.New("a timestamp is not in the format 2026-03-14T12:30:05Z")
 )
 
 // walk goes through one document, whose members may have any order.
@@ -128,7 +129,10 @@ func (w *walk) lock(take func(*jsonLock) error) error {
 		return err
 	}
 	states := []inspect.State{inspect.Held, inspect.Split, inspect.Partial, inspect.Unknown, inspect.Expired}
-	answers := []inspect.Answer{inspect.AnswerHeld, inspect.AnswerOther, inspect.AnswerFree, inspect.AnswerUnreachable, inspect.AnswerDenied, inspect.AnswerPending, inspect.AnswerReplica}
+	answers := []inspect.Answer{
+		inspect.AnswerHeld, inspect.AnswerOther, inspect.AnswerFree, inspect.AnswerUnreachable,
+		inspect.AnswerDenied, inspect.AnswerPending, inspect.AnswerReplica,
+	}
 	if j.Value == nil || !slices.Contains(states, inspect.State(j.State)) ||
 		slices.ContainsFunc(j.Nodes, func(n jsonLockNode) bool { return !slices.Contains(answers, inspect.Answer(n.State)) }) {
 		return errLock

@@ -35,7 +35,8 @@ func NewCommand(line string, r shell.Runner) (*Command, error) {
 		return nil, err
 	}
 	if _, err := t.Expand(nil); err == nil {
-		return nil, errors.New("the command would return the same result for every holder; add a placeholder: %o (holder), %h (host), %p (process ID) or %a (address)")
+		return nil, errors.New("the command would return the same result for every holder; " +
+			"add a placeholder: %o (holder), %h (host), %p (process ID) or %a (address)")
 	}
 	return &Command{t, r}, nil
 }

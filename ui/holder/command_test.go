@@ -58,7 +58,8 @@ func TestAnswers(t *testing.T) {
 func TestOddNamesReachNoShell(t *testing.T) {
 	twoShells := command(t, `sh -c 'echo %o'`)
 	for _, name := range []string{"-n", "a b", "a;echo", "$(echo a)", "`echo a`", "a'b", `a"b`, "a\n", "*", "../a", "~", "a=b", "%h"} {
-		if a := twoShells.Ask(t.Context(), []Hold{{Owner: inspect.Owner{Name: name}}}, time.Now)[0]; a.State != Unknown || !strings.Contains(a.Said, "was not run") {
+		if a := twoShells.Ask(t.Context(), []Hold{{Owner: inspect.Owner{Name: name}}}, time.Now)[0]; a.State != Unknown ||
+			!strings.Contains(a.Said, "was not run") {
 			t.Errorf("%q: %+v", name, a)
 		}
 	}

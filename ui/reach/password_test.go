@@ -58,7 +58,9 @@ func TestWhenAPasswordIsFetched(t *testing.T) {
 
 func TestAnnouncedAddressesAreOnlyAddresses(t *testing.T) {
 	tunnel, _ := NewTunnel("nc %h %p", shell.Runner{})
-	for addr, want := range map[string]string{"h:1": "nc h 1", "[::1]:2": "nc ::1 2", "-l:1": "", "a;b:1": "", "u@h:1": "", "h:-l": "", ":1": "", "/a.sock": ""} {
+	for addr, want := range map[string]string{
+		"h:1": "nc h 1", "[::1]:2": "nc ::1 2", "-l:1": "", "a;b:1": "", "u@h:1": "", "h:-l": "", ":1": "", "/a.sock": "",
+	} {
 		if got, err := tunnel.Line(addr); got != want || (err != nil) != (want == "") {
 			t.Errorf("%s: %q, %v", addr, got, err)
 		}

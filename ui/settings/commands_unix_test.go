@@ -69,7 +69,8 @@ func TestWrongCommandsAreTold(t *testing.T) {
 		mode      os.FileMode
 		want      string
 	}{
-		{"redis://A", `password_command = "echo s3cr3t; echo s3cr3t >&2; exit 4"`, 0o600, ":3 returned no password: the command exited with code 4; run it manually"},
+		{"redis://A", `password_command = "echo s3cr3t; echo s3cr3t >&2; exit 4"`, 0o600,
+			":3 returned no password: the command exited with code 4; run it manually"},
 		{"redis://A", `password_command = "true"`, 0o600, "printed no password"},
 		{"redis://:own@A", `password_command = "false"`, 0o600, "<nil>"},
 		{"redis://A", "password_command = 'true'\npassword_env = 'X'", 0o600, "not both"},
@@ -106,7 +107,8 @@ func TestAURLTurnsCheckingOff(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr := labtest.TLSFront(t, &tls.Config{Certificates: []tls.Certificate{pair}}, labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded}).Nodes()[0].Addr())
+	addr := labtest.TLSFront(t, &tls.Config{Certificates: []tls.Certificate{pair}},
+		labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded}).Nodes()[0].Addr())
 	for word, off := range map[string]bool{"none": true, "required": false} {
 		s, n := opened(t, `REDIS_URL="valkeys://`+addr+"?ssl_cert_reqs="+word+`"`)
 		if err := n.Ping(t.Context()); (err == nil) != off || (s.InsecureBy() != "") != off {

@@ -119,7 +119,8 @@ func (s *Settings) anonymous() error {
 	case s.User != "" && s.Password == "" && s.PasswordSource == nil && bare:
 		return fmt.Errorf("%s sets a user but no password is set; set DLOCK_PASSWORD or DLOCK_PASSWORD_FILE, or add --askpass", s.origins["user"])
 	case s.SentinelUser != "" && s.SentinelPassword == "":
-		return fmt.Errorf("%s sets a Sentinel user but no password is set; set DLOCK_SENTINEL_PASSWORD or DLOCK_SENTINEL_PASSWORD_FILE", s.origins["sentinel-user"])
+		return fmt.Errorf("%s sets a Sentinel user but no password is set; set DLOCK_SENTINEL_PASSWORD or DLOCK_SENTINEL_PASSWORD_FILE",
+			s.origins["sentinel-user"])
 	}
 	return nil
 }

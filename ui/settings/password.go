@@ -28,7 +28,8 @@ type passwordSource struct {
 func (s *Settings) resolvePasswords() error {
 	sources := []passwordSource{
 		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv, keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource},
-		{"sentinel-password", "DLOCK_SENTINEL_PASSWORD", "DLOCK_SENTINEL_PASSWORD_FILE", keySentinelPasswordEnv, keySentinelPasswordFile, "", &s.SentinelPassword, &s.sentinelSource},
+		{"sentinel-password", "DLOCK_SENTINEL_PASSWORD", "DLOCK_SENTINEL_PASSWORD_FILE", keySentinelPasswordEnv,
+			keySentinelPasswordFile, "", &s.SentinelPassword, &s.sentinelSource},
 	}
 	for _, source := range sources {
 		if source.name == "password" && s.Askpass {

@@ -129,7 +129,8 @@ func TestPrecedenceOfEverySetting(t *testing.T) {
 
 // The demo has nothing to do with profiles but for how it looks.
 func TestTheDemoTakesOnlyTheLookOfAProfile(t *testing.T) {
-	file := writeFile(t, "default_profile = \"p\"\n[profile.p]\nnodes = [\"rediss://prod\"]\nuser = \"u\"\npassword_file = \"no-such\"\nread_only = true\nascii = true\ndb = 5\n")
+	file := writeFile(t, "default_profile = \"p\"\n[profile.p]\nnodes = [\"rediss://prod\"]\n"+
+		"user = \"u\"\npassword_file = \"no-such\"\nread_only = true\nascii = true\ndb = 5\n")
 	s := resolved(t, nil, []string{"DLOCK_CONFIG=" + file}, true)
 	if !s.ASCII || s.ReadOnly || s.User != "" || s.DB != 0 || s.Tag != "" {
 		t.Errorf("%+v", s)

@@ -41,7 +41,8 @@ func (s *Settings) OpenStore(readOnly bool) (access.Server, error) {
 	case open == nil:
 		return nil, fmt.Errorf("%s: %s is not supported in this mode", s.From("node"), store.Name())
 	case len(s.Nodes) > 1:
-		return nil, fmt.Errorf("%s: %s cannot be combined with other nodes; use one URL with comma-separated hosts, or one profile per store", s.From("node"), store.Name())
+		return nil, fmt.Errorf("%s: %s cannot be combined with other nodes; use one URL with comma-separated hosts, or one profile per store",
+			s.From("node"), store.Name())
 	case s.DB != 0:
 		return nil, fmt.Errorf("%s selects a Redis database; remove it for %s", s.From("db"), store.Name())
 	}

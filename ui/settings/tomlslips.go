@@ -16,20 +16,21 @@ const tomlPieces = `(?s)"""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\[^\n]|[^"\\\
 
 // mendTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
 func mendTOML(doc string) string {
-	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[ \t]*=[ \t]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc, func(piece string) string {
-		switch first, _ := utf8.DecodeRuneInString(piece); {
-		case first == '"' || first == '\'':
-		case first == '#': // in whatever encoding
-			return "#"
-		case unicode.IsSpace(first): // a no-break space from a web page
-			return " "
-		case strings.Contains(piece, "="):
-			return windowsPath(piece)
-		case utf8.RuneCountInString(piece) < len(piece): // [profile.büro]
-			return `"` + piece + `"`
-		}
-		return piece
-	})
+	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[ \t]*=[ \t]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc,
+		func(piece string) string {
+			switch first, _ := utf8.DecodeRuneInString(piece); {
+			case first == '"' || first == '\'':
+			case first == '#': // in whatever encoding
+				return "#"
+			case unicode.IsSpace(first): // a no-break space from a web page
+				return " "
+			case strings.Contains(piece, "="):
+				return windowsPath(piece)
+			case utf8.RuneCountInString(piece) < len(piece): // [profile.büro]
+				return `"` + piece + `"`
+			}
+			return piece
+		})
 }
 
 // windowsPath doubles the backslashes of a file's name that was pasted as Windows shows it.

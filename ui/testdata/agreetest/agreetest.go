@@ -99,7 +99,8 @@ func New(seed uint64, now time.Time) Scene {
 		Target: inspect.Target{Topology: inspect.Redlock, Quorum: 2}, Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1},
 	}}
 	for i := range 3 {
-		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{Name: node(i), Addr: fmt.Sprint("redis-", i, ":6379"), State: inspect.NodeUp, Since: now.Add(-time.Hour), SampledAt: now})
+		s.Target.Nodes = append(s.Target.Nodes,
+			inspect.NodeStatus{Name: node(i), Addr: fmt.Sprint("redis-", i, ":6379"), State: inspect.NodeUp, Since: now.Add(-time.Hour), SampledAt: now})
 	}
 	names := random.Perm(1000)
 	for _, r := range recipes {

@@ -83,7 +83,8 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
 	}
-	if ages := open(); !since(ages, "lock:a", now).Equal(now) || !since(ages, "lock:b", now).Equal(now) || !since(ages, "lock:c", now).IsZero() || !since(ages, "lock:a", now.Add(time.Minute)).IsZero() {
+	if ages := open(); !since(ages, "lock:a", now).Equal(now) || !since(ages, "lock:b", now).Equal(now) ||
+		!since(ages, "lock:c", now).IsZero() || !since(ages, "lock:a", now.Add(time.Minute)).IsZero() {
 		t.Error("something is not remembered, or too much is")
 	}
 	whole, err := os.ReadFile(file)
@@ -149,7 +150,10 @@ func TestAWatchSharesItsAges(t *testing.T) {
 	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
 	open := func() *Cache { return Open(dir, []string{"a"}, func() time.Time { return now }) }
 	since := now.Add(-time.Hour)
-	old := inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: now.Add(time.Minute)}, Owners: []inspect.Owner{{Token: token, Holds: true}}, HeldSince: since, HeldIsMinimum: true}
+	old := inspect.Lock{
+		ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: now.Add(time.Minute)},
+		Owners: []inspect.Owner{{Token: token, Holds: true}}, HeldSince: since, HeldIsMinimum: true,
+	}
 	young, anonymous := old, old
 	young.HeldSince, anonymous.Owners = now.Add(-time.Minute), []inspect.Owner{{Token: "1", Holds: true}}
 	first, second := open(), open()

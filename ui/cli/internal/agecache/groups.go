@@ -120,7 +120,8 @@ func (f *GroupFile) save() {
 	}
 	var stored []storedGroup
 	for _, g := range f.groups.Merged(f.read()) {
-		stored = append(stored, storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent, g.Evidence})
+		stored = append(stored,
+			storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent, g.Evidence})
 	}
 	_ = replaceFile(f.file, func(w io.Writer) error { return json.NewEncoder(w).Encode(stored) })
 	f.unsaved, f.saveAt = false, f.now().Add(saveGroupsEvery)

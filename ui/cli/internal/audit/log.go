@@ -165,7 +165,8 @@ func (log *Log) Execute(ctx context.Context, in executor, p inspect.Plan, dryRun
 				s.Expiry = inspect.Expiry{} // the node has no copy
 			}
 			refused.Nodes = append(refused.Nodes, inspect.NodeOutcome{
-				Node: s.Node, Key: s.Key, Outcome: inspect.OutRefused, Detail: "nothing was sent: " + err.Error() + "; use --audit to choose another file", Expiry: s.Expiry,
+				Node: s.Node, Key: s.Key, Outcome: inspect.OutRefused,
+				Detail: "nothing was sent: " + err.Error() + "; use --audit to choose another file", Expiry: s.Expiry,
 			})
 		}
 		return refused

@@ -27,7 +27,8 @@ func TestNoIntentNothingSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := a.Execute(context.Background(), fake, plan, false)
-	if len(fake.executed) != 0 || r.Outcome != inspect.OutRefused || len(r.Nodes) != 3 || !strings.Contains(r.Nodes[0].Detail, "nothing was sent: cannot write to the audit log") {
+	if len(fake.executed) != 0 || r.Outcome != inspect.OutRefused || len(r.Nodes) != 3 ||
+		!strings.Contains(r.Nodes[0].Detail, "nothing was sent: cannot write to the audit log") {
 		t.Errorf("executed %d: %+v", len(fake.executed), r)
 	}
 	(*Log)(nil).Execute(context.Background(), fake, plan, false)
@@ -47,7 +48,8 @@ func TestUndoIsOnRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	raw, err := os.ReadFile(file)
-	if s := string(raw); err != nil || strings.Count(s, `"undo":true`) != 2 || !strings.Contains(s, `"detail":"taken","freed":null`) || strings.Contains(s, "secret") {
+	if s := string(raw); err != nil || strings.Count(s, `"undo":true`) != 2 ||
+		!strings.Contains(s, `"detail":"taken","freed":null`) || strings.Contains(s, "secret") {
 		t.Errorf("%v: %s", err, raw)
 	}
 }
@@ -138,7 +140,8 @@ func TestAppendsInTheEncodingOfTheFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer log.Close()
-			if got := textfile.Lines(textfile.Decode([]byte(clitest.ReadFile(t, log.Name()) + string(fitLine(log, []byte("[]\n")))))); string(got) != clitest.AuditLine+"[]\n" {
+			if got := textfile.Lines(textfile.Decode([]byte(clitest.ReadFile(t, log.Name()) + string(fitLine(log, []byte("[]\n")))))); string(got) !=
+				clitest.AuditLine+"[]\n" {
 				t.Errorf("the audit log is %q", got)
 			}
 		})

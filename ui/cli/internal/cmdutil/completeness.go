@@ -70,7 +70,8 @@ func WithOptionHint(reason string) string {
 		{"the server requires a client certificate", "the server requires a client certificate; use --cert and --key"},
 		{"sentinel lookup: AUTH: password required (NOAUTH)", "sentinel lookup: AUTH: password required (NOAUTH); set DLOCK_SENTINEL_PASSWORD"},
 		{"AUTH: password required (NOAUTH)", "AUTH: password required (NOAUTH); set DLOCK_PASSWORD, or add --askpass"},
-		{"connection closed by the server (it may require TLS, or not be Redis)", "connection closed by the server (it may require TLS, or not be Redis); for TLS, add --tls"},
+		{"connection closed by the server (it may require TLS, or not be Redis)",
+			"connection closed by the server (it may require TLS, or not be Redis); for TLS, add --tls"},
 	} {
 		if before, ok := strings.CutSuffix(reason, one.says); ok {
 			return before + one.give

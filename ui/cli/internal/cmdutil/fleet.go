@@ -28,7 +28,8 @@ func (f *Factory) Deployments() []*Factory {
 func (f *Factory) prepareFleet(c *cobra.Command) error {
 	names := f.Settings.Several()
 	if c.Annotations[TraitSeveral] == "" {
-		return exit.Usagef("%s works on one deployment, but %s selects %d; choose one, such as --profile %s", c.Name(), f.Settings.From("profile"), len(names), text.Shell(names[0]))
+		return exit.Usagef("%s works on one deployment, but %s selects %d; choose one, such as --profile %s",
+			c.Name(), f.Settings.From("profile"), len(names), text.Shell(names[0]))
 	}
 	f.split(names)
 	for _, d := range f.Fleet {

@@ -58,7 +58,8 @@ func (f *Factory) SplitRecording(name string) error {
 	switch info, _ := os.Stat(name); {
 	case info == nil && isWebAddress(name):
 		// The URL is not repeated: it may hold a password.
-		return exit.Usagef("--from and replay take a file, not a URL; save the exporter's page with curl -fsS -o locks.json http://HOST:PORT/locks, then use locks.json")
+		return exit.Usagef("--from and replay take a file, not a URL; " +
+			"save the exporter's page with curl -fsS -o locks.json http://HOST:PORT/locks, then use locks.json")
 	case info == nil:
 	case info.IsDir():
 		files, _ := os.ReadDir(name)

@@ -116,7 +116,8 @@ func (f *Factory) WarnKeysElsewhere(t inspect.Target, missing []string) {
 			unlocated = true
 			continue
 		}
-		f.Warnf("%s is in %s %s, not in %d; use %s", text.Argument(key), words.Verb(len(in), "database", "databases"), text.Join(in, ", "), t.DB, chooseDatabase(first))
+		f.Warnf("%s is in %s %s, not in %d; use %s", text.Argument(key), words.Verb(len(in), "database", "databases"),
+			text.Join(in, ", "), t.DB, chooseDatabase(first))
 	}
 	if others := words.DatabasesWithKeys(t); unlocated && others != "" {
 		f.Warnf("%s", others)

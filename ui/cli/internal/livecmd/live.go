@@ -31,7 +31,9 @@ type liveSource struct {
 
 // Show runs the live view over the servers that urls names at any time. in is connected to
 // those of the settings. Its releases are not audited.
-func Show(ctx context.Context, f *cmdutil.Factory, run Runner, in *cmdutil.Connection, urls Servers, record cmdutil.RecordOptions, configure func(*tui.Config)) error {
+func Show(
+	ctx context.Context, f *cmdutil.Factory, run Runner, in *cmdutil.Connection, urls Servers, record cmdutil.RecordOptions, configure func(*tui.Config),
+) error {
 	c := newScreen(f)
 	configure(&c)
 	c.ReadOnly = f.Settings.ReadOnlyBy()

@@ -23,7 +23,8 @@ func resourceArg(prefix, arg string, literal bool) (string, error) {
 		if rest == "" {
 			rest = cmp.Or(strings.TrimPrefix("orders:42", prefix), "42")
 		}
-		return "", exit.Usagef("omit the prefix %s from the resource name: %s; if the name really begins with it, put it after --", text.Argument(prefix), text.Argument(rest))
+		return "", exit.Usagef("omit the prefix %s from the resource name: %s; if the name really begins with it, put it after --",
+			text.Argument(prefix), text.Argument(rest))
 	}
 	return name, nil
 }
@@ -34,7 +35,8 @@ func resourceArg(prefix, arg string, literal bool) (string, error) {
 // such a name can be seen, extended and given back either way.
 func takeable(typed, resource string) error {
 	if what := text.Hidden(typed); what != "" {
-		return exit.Usagef("the resource name has %s, so it is a different lock from the one it looks like; remove the character, or write %s if it is intended",
+		return exit.Usagef("the resource name has %s, so it is a different lock from the one it looks like; "+
+			"remove the character, or write %s if it is intended",
 			what, text.Escaped(singleQuoted(text.Quote(resource))))
 	}
 	return nil

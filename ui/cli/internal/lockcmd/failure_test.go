@@ -50,10 +50,13 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		outcome string
 		words   string
 	}{
-		"held":                {&lockcore.NotAcquiredError{Holder: token, Owner: "web-3:4711", Remaining: 8 * time.Second}, 3, "not-acquired", "held by web-3:4711, expiring within 8.0s unless renewed"},
-		"held a little":       {&lockcore.NotAcquiredError{Holder: token, Owner: "web-3:4711", Remaining: time.Millisecond}, 3, "not-acquired", "expiring within 0.1s"},
-		"held for ever":       {&lockcore.NotAcquiredError{Holder: "x", Remaining: -1}, 3, "not-acquired", "held by a client of another library, with no TTL"},
-		"a list":              {&lockcore.NotAcquiredError{Type: "list", Remaining: -1}, 3, "not-acquired", "lock:job is a list, which may be another library's lock or data, with no TTL; check with: dlock get lock:job"},
+		"held": {&lockcore.NotAcquiredError{Holder: token, Owner: "web-3:4711", Remaining: 8 * time.Second},
+			3, "not-acquired", "held by web-3:4711, expiring within 8.0s unless renewed"},
+		"held a little": {&lockcore.NotAcquiredError{Holder: token, Owner: "web-3:4711", Remaining: time.Millisecond},
+			3, "not-acquired", "expiring within 0.1s"},
+		"held for ever": {&lockcore.NotAcquiredError{Holder: "x", Remaining: -1}, 3, "not-acquired", "held by a client of another library, with no TTL"},
+		"a list": {&lockcore.NotAcquiredError{Type: "list", Remaining: -1}, 3, "not-acquired",
+			"lock:job is a list, which may be another library's lock or data, with no TTL; check with: dlock get lock:job"},
 		"a sorted set":        {&lockcore.NotAcquiredError{Type: "zset", Remaining: time.Second}, 3, "not-acquired", "is a sorted set, which"},
 		"a module's type":     {&lockcore.NotAcquiredError{Type: "x\x1b", Remaining: -1}, 3, "not-acquired", `is a value of type x\x1b, which`},
 		"split votes":         {&lockcore.NotAcquiredError{Votes: 1}, 3, "not-acquired", "held by several clients at once"},
@@ -69,11 +72,12 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		"too late":            {lockcore.ErrExpiredDuringAcquire, 5, "no-quorum", "longer --ttl"},
 		"taken":               {&lockcore.LostError{Reason: lockcore.LossTaken, Holder: token}, 4, "lost", "web-3:4711 holds it"},
 		"taken by a stranger": {&lockcore.LostError{Reason: lockcore.LossTaken, Holder: "x\x1b"}, 4, "lost", "another client holds it"},
-		"expired":             {&lockcore.LostError{Reason: lockcore.LossExpired, Nodes: at(down)}, 4, "lost", "could be renewed: n1 (h1:1) connection refused"},
-		"kept":                {&lockcore.NotReleasedError{Nodes: at(down, slow)}, 5, "not-released", "could not be released: n1"},
-		"kept by all":         {&lockcore.NotReleasedError{Nodes: at(down, slow, down)}, 6, "no-node", "could not be released: n1"},
-		"wrong parameter":     {errors.New("lockcore: the owner label is empty"), 2, "", "the owner label is empty"},
-		"anything":            {errors.New("hunter22 is out"), 1, "failed", "[hidden] is out"},
+		"expired": {&lockcore.LostError{Reason: lockcore.LossExpired, Nodes: at(down)},
+			4, "lost", "could be renewed: n1 (h1:1) connection refused"},
+		"kept":            {&lockcore.NotReleasedError{Nodes: at(down, slow)}, 5, "not-released", "could not be released: n1"},
+		"kept by all":     {&lockcore.NotReleasedError{Nodes: at(down, slow, down)}, 6, "no-node", "could not be released: n1"},
+		"wrong parameter": {errors.New("lockcore: the owner label is empty"), 2, "", "the owner label is empty"},
+		"anything":        {errors.New("hunter22 is out"), 1, "failed", "[hidden] is out"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := l.why("job", c.err)

@@ -146,8 +146,10 @@ func (l *Locker) leftoverWarning(resource string, token lockcore.Token) string {
 		return ""
 	}
 	key := lockcore.Key(l.prefix, resource)
-	return fmt.Sprintf("released %s, but the key may stay on other nodes until it expires: %s; until then the lock tolerates fewer node failures, so release it again when they reply: %s",
-		text.Argument(resource), l.reasons(nodes), cmdutil.ShellCommand("release", []string{key}, append([]string{"--token", token.String()}, l.repeated...)...))
+	return fmt.Sprintf("released %s, but the key may stay on other nodes until it expires: %s; "+
+		"until then the lock tolerates fewer node failures, so release it again when they reply: %s",
+		text.Argument(resource), l.reasons(nodes),
+		cmdutil.ShellCommand("release", []string{key}, append([]string{"--token", token.String()}, l.repeated...)...))
 }
 
 // servers names the servers that have the lock on resource, for results in text.

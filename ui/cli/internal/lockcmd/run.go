@@ -165,7 +165,10 @@ func runArgs(f *cmdutil.Factory, c *cobra.Command, args []string) (resource stri
 func cannotRun(name string, err error) failure {
 	switch {
 	case errors.Is(err, exec.ErrDot):
-		return failure{code: exit.NoCommand, outcome: outcomeFailed, sentence: fmt.Sprintf("command not found: %s is in the current directory, which is not searched; use ./%s", text.Argument(name), text.Argument(name))}
+		return failure{
+			code: exit.NoCommand, outcome: outcomeFailed, sentence: fmt.Sprintf("command not found: "+
+				"%s is in the current directory, which is not searched; use ./%s", text.Argument(name), text.Argument(name)),
+		}
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
 		return failure{code: exit.NoCommand, outcome: outcomeFailed, sentence: fmt.Sprintf("command not found: %s", text.Argument(name))}
 	}

@@ -27,7 +27,8 @@ func TestNoNodeWasNamedToRun(t *testing.T) {
 		}
 		f.Settings.Nodes, f.Settings.Timeout = []string{"unix://" + filepath.Join(t.TempDir(), "none")}, time.Second
 		err := runLocked(t.Context(), f, runOptions{resource: "job", command: []string{"true"}})
-		if code := f.Report(t.Context(), err); code != exit.NoNode || strings.Contains(stderr.String(), "no node was specified") != want || strings.Count(stderr.String(), "\n") != 1 {
+		if code := f.Report(t.Context(), err); code != exit.NoNode || strings.Contains(stderr.String(), "no node was specified") != want ||
+			strings.Count(stderr.String(), "\n") != 1 {
 			t.Errorf("exit code %d: %q", code, &stderr)
 		}
 	}

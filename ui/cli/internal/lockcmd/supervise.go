@@ -100,7 +100,8 @@ func (r *run) supervise(g *procgroup.Group) int {
 			limit = nil
 			if r.stopped == nil && !exited {
 				r.stop(failure{code: exit.NotThere, outcome: outcomeMaxHold,
-					sentence: fmt.Sprintf("the lock on %s was held for %s, the limit set by --max-hold", text.Argument(r.options.resource), option.ShortDuration(r.options.maxHold))}, r.options.grace)
+					sentence: fmt.Sprintf("the lock on %s was held for %s, the limit set by --max-hold",
+						text.Argument(r.options.resource), option.ShortDuration(r.options.maxHold))}, r.options.grace)
 			}
 			endAll()
 		case <-grace:

@@ -105,7 +105,8 @@ func planOne(l inspect.Lock, now time.Time, o options) attempt {
 	case ok:
 		return planOwner(l, owner, now, o)
 	case o.ofEarlierTransaction(l):
-		return declined(l, o.token, "the transaction in the token has ended, and the session still holds the lock or has reacquired it; check it with dlock get")
+		return declined(l, o.token,
+			"the transaction in the token has ended, and the session still holds the lock or has reacquired it; check it with dlock get")
 	case !o.hasToken && l.Disputed():
 		return declined(l, "", "it is split between "+output.Count(len(l.Owners), "token")+"; select one with --token (see dlock get)")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return breaks(o.token, one.Token) }):

@@ -39,7 +39,9 @@ type sender struct {
 
 // executeAll executes the attempts and prints their outcomes in order, if the format is text. A closed output
 // does not stop a running release. read is the snapshot that the locks were read with.
-func executeAll(ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInspector, read inspect.Snapshot, attempts []attempt, o options, bulk bool) (code int, failed error) {
+func executeAll(
+	ctx context.Context, f *cmdutil.Factory, in *cmdutil.AuditedInspector, read inspect.Snapshot, attempts []attempt, o options, bulk bool,
+) (code int, failed error) {
 	s := &sender{in: in, at: read.At, dryRun: o.dryRun}
 	done := s.start(ctx, attempts, false)
 	pg, progress, began := f.NewPage(f.Stdout), newProgress(f), f.Now()

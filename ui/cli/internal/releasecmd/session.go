@@ -39,7 +39,8 @@ func (o options) unproven(a attempt) bool {
 func (o options) refuseUnproven(attempts []attempt) {
 	for i, a := range attempts {
 		if o.unproven(a) {
-			attempts[i] = refused(a.Before, a.Token, "the session has an open transaction that the token does not name, and may have started another job; use the token that dlock get prints now, or add --yes")
+			attempts[i] = refused(a.Before, a.Token, "the session has an open transaction that the token does not name, "+
+				"and may have started another job; use the token that dlock get prints now, or add --yes")
 		}
 	}
 }

@@ -31,7 +31,8 @@ func (r report) gaps(s *record.Summary) {
 	}
 	r.heading("Missing data")
 	if len(s.Breaks) > 0 {
-		r.line("Locks held and waits completed entirely within a gap are missing. A holder or waiter with the same token before and after a gap is assumed to have been there throughout.\n")
+		r.line("Locks held and waits completed entirely within a gap are missing. " +
+			"A holder or waiter with the same token before and after a gap is assumed to have been there throughout.\n")
 	}
 	for _, b := range s.Breaks[:min(maxEvents, len(s.Breaks))] {
 		r.line("* Gap %s: %s", r.breakText(b), output.GapCause(b))
@@ -51,7 +52,8 @@ func (r report) gaps(s *record.Summary) {
 	if ended && r.audited {
 		r.line("* Force-releases by operators who use another audit log, or none. These look like normal releases by the holder")
 	} else if ended {
-		r.line("* Where no operator is listed, a lock may have been released by its holder or force-released by another process. Use `--audit FILE` to include that process's audit log")
+		r.line("* Where no operator is listed, a lock may have been released by its holder or force-released by another process. " +
+			"Use `--audit FILE` to include that process's audit log")
 	}
 }
 

@@ -53,7 +53,8 @@ func (r report) heard(s *record.Summary) {
 		if u.Closed {
 			about = words.Join("; ", about, "connection closed")
 		}
-		r.row(keyInMarkdown(u.Key), role, inMarkdown(text.CleanMax(u.Addr, 60)), string(words.Certainty(u.HeardClient)), r.clock(u.From), r.clock(u.At), inMarkdown(about))
+		r.row(keyInMarkdown(u.Key), role, inMarkdown(text.CleanMax(u.Addr, 60)),
+			string(words.Certainty(u.HeardClient)), r.clock(u.From), r.clock(u.At), inMarkdown(about))
 	}
 	r.more(maxEvents, len(s.Heard))
 	if s.HeardCut {

@@ -155,7 +155,8 @@ func (r report) shortNodes(s *record.Summary) {
 	}
 	for _, o := range firstFew(s.Shortages) {
 		if o.Unreadable {
-			r.line("* **Too few nodes were readable** %s: %d of %d, and %s. It is unknown whether clients could acquire locks", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed))
+			r.line("* **Too few nodes were readable** %s: %d of %d, and %s. It is unknown whether clients could acquire locks",
+				r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed))
 			continue
 		}
 		unless := ""
@@ -166,7 +167,8 @@ func (r report) shortNodes(s *record.Summary) {
 			r.line("* **The server was unreachable** %s, so %s could be acquired or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), which, unless)
 			continue
 		}
-		r.line("* **Too few nodes were reachable** %s: %d of %d, and %s, so %s could be acquired or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed), which, unless)
+		r.line("* **Too few nodes were reachable** %s: %d of %d, and %s, so %s could be acquired or renewed%s",
+			r.while(o.From, o.To, o.Over, o.Cut), o.Up, o.Of, output.NodesNeeded(o.Needed), which, unless)
 	}
 	r.seeBelow(len(s.Shortages), "such period")
 	for _, o := range firstFew(s.Outages) {

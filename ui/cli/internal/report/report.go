@@ -48,7 +48,8 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 	if s.Looks == 1 {
 		r.line("Snapshot at %s.", s.From.Format("2006-01-02 15:04:05 MST"))
 	} else {
-		r.line("From %s to %s (%s), %s.", s.From.Format("2006-01-02 15:04:05 MST"), s.To.Format(r.day), text.Duration(s.To.Sub(s.From)), output.Count(s.Looks, "snapshot"))
+		r.line("From %s to %s (%s), %s.", s.From.Format("2006-01-02 15:04:05 MST"), s.To.Format(r.day),
+			text.Duration(s.To.Sub(s.From)), output.Count(s.Looks, "snapshot"))
 	}
 	for _, note := range notes {
 		if note != "" {
@@ -193,7 +194,8 @@ func (r report) waits(s *record.Summary) {
 				r.table("Lock", "Waiter", "Start", "Duration", "Outcome")
 			}
 			if rows <= maxLocks {
-				r.row(keyInMarkdown(w.Key), r.who(one.Owner, one.Token), r.clock(one.From), string(words.Lasted(one.For(), one.Longer(), one.Late)), r.waitEnd(s, one))
+				r.row(keyInMarkdown(w.Key), r.who(one.Owner, one.Token), r.clock(one.From),
+					string(words.Lasted(one.For(), one.Longer(), one.Late)), r.waitEnd(s, one))
 			}
 		}
 	}
@@ -251,7 +253,8 @@ func (r report) nodes(s *record.Summary) {
 	r.line("An unreachable node is retried only every few seconds, so it may have recovered slightly earlier.\n")
 	r.table("Node", "Start", "Duration", "Reason")
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
-		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day), r.lasted(o.To.Sub(o.From), o.Over, o.Cut), inMarkdown(text.CleanMax(o.Why, 300)))
+		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day),
+			r.lasted(o.To.Sub(o.From), o.Over, o.Cut), inMarkdown(text.CleanMax(o.Why, 300)))
 	}
 	r.more(maxEvents, len(s.Outages))
 }

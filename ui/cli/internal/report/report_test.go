@@ -49,7 +49,8 @@ func TestLostLocksAreNotReportedAsReleased(t *testing.T) {
 		kind               inspect.EventKind
 		text, outcome, how string
 	}{
-		{inspect.Released, "at some time in the last 9s; " + lost, "LOST when n1 restarted (noticed up to 9s later): the holder may still be running", "lost in a node restart"},
+		{inspect.Released, "at some time in the last 9s; " + lost,
+			"LOST when n1 restarted (noticed up to 9s later): the holder may still be running", "lost in a node restart"},
 		{inspect.HandedOver, "from web-1; " + lost, "LOST when n1 restarted: the holder may still be running", "lost in a node restart"},
 		{inspect.Released, evicted, "LOST?: possibly evicted; the holder may still be running", "possibly evicted"},
 		{inspect.HandedOver, "from web-1; " + evicted, "LOST?: possibly evicted; the holder may still be running", "possibly evicted"},
@@ -66,7 +67,9 @@ func TestLostLocksAreNotReportedAsReleased(t *testing.T) {
 }
 
 func TestAStartIsNotReportedAsARestart(t *testing.T) {
-	f := record.Found{Finding: inspect.Finding{ID: "restarted", Severity: inspect.High, Text: "n1 started and may have lost locks."}, Nodes: []string{"n1"}, Once: true}
+	f := record.Found{
+		Finding: inspect.Finding{ID: "restarted", Severity: inspect.High, Text: "n1 started and may have lost locks."}, Nodes: []string{"n1"}, Once: true,
+	}
 	wantReport(t, &record.Summary{Findings: []record.Found{f}}, []string{"* n1: started at", "its first start"}, []string{"restarted"})
 	f.Text, f.Restart = "n1 restarted.", true
 	wantReport(t, &record.Summary{Findings: []record.Found{f}}, []string{"* n1: restarted at", "restarted: n1 restarted."}, []string{"first start"})

@@ -221,7 +221,8 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 func locksFilter(f filter.Filter, r *Row) string {
 	terms := []string{"finding:" + r.ID}
 	for _, t := range f.Terms {
-		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) && t.Contains(r.ID, r.Text, evidence.KindOf(r.ID).Title, string(r.Severity))
+		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) &&
+			t.Contains(r.ID, r.Text, evidence.KindOf(r.ID).Title, string(r.Severity))
 		if !aboutFinding {
 			terms = append(terms, t.Typed)
 		}

@@ -135,7 +135,8 @@ func (v *View) Render(sc *screen.Context) []string {
 		if len(n.Denied) > 0 && len(n.Removed) == len(n.Denied) {
 			p.Text(sc.Dim, text.CleanMax(n.Name, 40)+" lacks "+words.Listed(n.Removed)+", as is usual on managed Redis; see dlock doctor")
 		} else if len(n.Denied) > 0 {
-			p.Text(sc.Plain, words.Listed(n.Denied)+words.Verb(len(n.Denied), " is", " are")+" not available on "+text.CleanMax(n.Name, 40)+", so some details are missing")
+			p.Text(sc.Plain, words.Listed(n.Denied)+words.Verb(len(n.Denied), " is", " are")+
+				" not available on "+text.CleanMax(n.Name, 40)+", so some details are missing")
 		}
 	}
 	// HIGH findings stand first and take their room first; the sentences above are kept.
@@ -215,7 +216,8 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 		case len(out)+1+reserve <= h, len(out) == 0 && r.Severity == inspect.High:
 			cut = true
 			st, word := sc.Severity(r.Severity)
-			out = append(out, draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sc.Truncate(words.Prose(r.Text), max(0, w-draw.LabelWidth))).String())
+			out = append(out,
+				draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sc.Truncate(words.Prose(r.Text), max(0, w-draw.LabelWidth))).String())
 		case len(out) == h:
 			return out
 		case len(out) == 0:

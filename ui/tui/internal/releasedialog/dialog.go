@@ -70,7 +70,9 @@ func (d *Dialog) TakesText() bool { return d.release != nil && d.release.step ==
 // list, such as "3 marked locks", and is "" for a single lock. tokens are the holders that
 // are meant; a lock without one is meant as it is. recorded says where a release is recorded,
 // "" if nowhere, and asksHolders that there is a holder command.
-func (d *Dialog) OpenRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time) (e Effect) {
+func (d *Dialog) OpenRelease(
+	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time,
+) (e Effect) {
 	switch {
 	case len(locks) == 0:
 		return Effect{Refusal: "no locks to release"}

@@ -54,7 +54,8 @@ func TestReleaseExhaustively(t *testing.T) {
 		{"the reread is due", func(d *releaseDialog, now time.Time) Effect { return d.onTick(now) }, reread},
 		dialogRead("same owner", tuitest.Fresh(5, tuitest.HeldLock()), nil), dialogRead("other owner", tuitest.Fresh(5, tuitest.OtherOwner()), nil),
 		dialogRead("two owners", tuitest.Fresh(5, tuitest.LockOf("lock:search:reindex", "hhoof", inspect.Split, time.Minute)), nil),
-		dialogRead("gone", tuitest.Fresh(5), nil), dialogRead("no quorum", tuitest.Fresh(2, tuitest.HeldLock()), nil), dialogRead("failed", inspect.Snapshot{}, tuitest.ErrBoom),
+		dialogRead("gone", tuitest.Fresh(5), nil), dialogRead("no quorum", tuitest.Fresh(2, tuitest.HeldLock()), nil),
+		dialogRead("failed", inspect.Snapshot{}, tuitest.ErrBoom),
 		{"an answer", func(d *releaseDialog, now time.Time) Effect {
 			return d.onResult(d.single().pending, inspect.Result{Outcome: inspect.OutReleased}, nil, now)
 		}, 0},

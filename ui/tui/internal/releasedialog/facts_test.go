@@ -26,7 +26,8 @@ func TestRecentActivityWarnsEvenIfItDoesNotProveLife(t *testing.T) {
 	} {
 		a := attempt{lock: tuitest.HeldLock(), token: tuitest.TokenA}
 		change(&a.lock)
-		if said, active := a.alive(drawnOn(80, 24), tuitest.Now); !active || !strings.HasPrefix(string(said), "unknown") || !strings.HasSuffix(string(said), " ago") {
+		if said, active := a.alive(drawnOn(80, 24), tuitest.Now); !active ||
+			!strings.HasPrefix(string(said), "unknown") || !strings.HasSuffix(string(said), " ago") {
 			t.Errorf("%s: %s, active %v", name, said, active)
 		}
 	}

@@ -358,7 +358,9 @@ func (s *busySession) Look(_ context.Context, q store.Request) store.Report {
 	l := &evidence.Listing{
 		Store: dialect.Postgres, Session: true, Decoded: dialect.Decoded{Holders: []dialect.Holder{{Token: "7@1"}}},
 		Ending: func(dialect.Holder) (evidence.Ending, error) {
-			return evidence.Ending{Does: "ends session 7", Command: fmt.Sprint("end after ", seen), Guard: seen, IfActive: &evidence.Action{Command: "end"}}, nil
+			return evidence.Ending{
+				Does: "ends session 7", Command: fmt.Sprint("end after ", seen), Guard: seen, IfActive: &evidence.Action{Command: "end"},
+			}, nil
 		},
 	}
 	locks := map[string]evidence.Sample{"shop/42": l.Sample("shop/42")}
@@ -400,7 +402,8 @@ func TestAStatementOfTheSessionNeedsASecondConfirmation(t *testing.T) {
 				for _, s := range d.press(time.Now()).Send {
 					d.onResult(s.ID, in.Execute(t.Context(), s.Plan, false), nil, time.Now())
 				}
-				if d.step == releaseClosed || session.ended != wantEnded || !wantEnded && !strings.Contains(string(d.single().caution()), "may have reacquired") {
+				if d.step == releaseClosed || session.ended != wantEnded ||
+					!wantEnded && !strings.Contains(string(d.single().caution()), "may have reacquired") {
 					t.Fatalf("seen by a read %v: ended %v, step %d, %s", seenByRead, session.ended, d.step, d.note)
 				}
 			}

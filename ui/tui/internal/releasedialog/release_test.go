@@ -160,10 +160,11 @@ func TestReleaseIsRefused(t *testing.T) {
 		err  error
 		says text.Safe
 	}{
-		"too few nodes":      {tuitest.Fresh(2, tuitest.HeldLock()), nil, "2 of 5 nodes replied"},
-		"no node":            {tuitest.Fresh(0), errors.New("no node answered"), "0 of 5"},
-		"could not recheck":  {inspect.Snapshot{}, errors.New("dial: \x1b[2J"), `could not recheck the lock: dial: \x1b[2J`},
-		"no time left":       {tuitest.Fresh(3, tuitest.HeldLock()), fmt.Errorf("look: %w", context.DeadlineExceeded), "timed out rechecking the lock; try again"},
+		"too few nodes":     {tuitest.Fresh(2, tuitest.HeldLock()), nil, "2 of 5 nodes replied"},
+		"no node":           {tuitest.Fresh(0), errors.New("no node answered"), "0 of 5"},
+		"could not recheck": {inspect.Snapshot{}, errors.New("dial: \x1b[2J"), `could not recheck the lock: dial: \x1b[2J`},
+		"no time left": {tuitest.Fresh(3, tuitest.HeldLock()), fmt.Errorf("look: %w", context.DeadlineExceeded),
+			"timed out rechecking the lock; try again"},
 		"gone":               {tuitest.Fresh(5, gone), nil, "was free when checked"},
 		"not listed":         {tuitest.Fresh(5), nil, "was free when checked"},
 		"another owner":      {tuitest.Fresh(5, tuitest.OtherOwner()), nil, "the holder changed (reacquired by api-2:88)"},
@@ -510,7 +511,10 @@ func TestReleaseIgnoresLateAnswers(t *testing.T) {
 // seen (or chosen).
 func TestReleaseNeverSendsUnarmed(t *testing.T) {
 	split := tuitest.LockOf("lock:search:reindex", "hhoof", inspect.Split, 20*time.Second)
-	reads := []inspect.Snapshot{tuitest.Fresh(5, tuitest.HeldLock()), tuitest.Fresh(3, tuitest.HeldLock()), tuitest.Fresh(2, tuitest.HeldLock()), tuitest.Fresh(5, tuitest.OtherOwner()), tuitest.Fresh(5, split), tuitest.Fresh(5)}
+	reads := []inspect.Snapshot{
+		tuitest.Fresh(5, tuitest.HeldLock()), tuitest.Fresh(3, tuitest.HeldLock()), tuitest.Fresh(2, tuitest.HeldLock()),
+		tuitest.Fresh(5, tuitest.OtherOwner()), tuitest.Fresh(5, split), tuitest.Fresh(5),
+	}
 	keys := []string{"r", "e", "i", "n", "d", "x", "enter", "tab", "esc", "backspace", "ctrl+u", "ctrl+d", "ctrl+y", "down", "q", "pgdown"}
 	rapid.Check(t, func(rt *rapid.T) {
 		start := rapid.SampledFrom([]inspect.Lock{tuitest.HeldLock(), split}).Draw(rt, "start")

@@ -73,7 +73,8 @@ func dialogOver(sc *screen.Context, below []string, w, room int, title, where, r
 // frame is what stands in the dialog's border and in its key line.
 func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hints []screen.Hint) {
 	t, more := d.single(), d.scroll.Below()
-	readOn, cancel, quit := screen.Hint{Key: "pgdn", Word: "more", Weight: 9}, screen.Hint{Key: "esc", Word: "cancel", Weight: 10}, screen.Hint{Key: "ctrl+c", Word: "quit", Weight: 1}
+	readOn, cancel, quit := screen.Hint{Key: "pgdn", Word: "more", Weight: 9},
+		screen.Hint{Key: "esc", Word: "cancel", Weight: 10}, screen.Hint{Key: "ctrl+c", Word: "quit", Weight: 1}
 	copying := screen.Hint{Key: "ctrl+y", Word: "copy commands", Weight: 5}
 	closing := []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
 	if t == nil || more > 0 {
@@ -129,7 +130,8 @@ func (d *releaseDialog) lines(sc *screen.Context, w, room int) []string {
 	}
 	switch t := d.single(); {
 	case d.step == releaseReading:
-		head.Text(sc.Plain, "Rechecking "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+fn.If[text.Safe](len(sc.Target().Nodes) > 1, " on all nodes.", "."))
+		head.Text(sc.Plain, "Rechecking "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+
+			fn.If[text.Safe](len(sc.Target().Nodes) > 1, " on all nodes.", "."))
 	case t == nil:
 		d.renderList(sc, head, body, foot)
 	default:
@@ -186,7 +188,8 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 		case t.mayBeData():
 			head.Text(sc.Weak, "This key may be data, not a lock: releasing it would delete that data.")
 		case t.plan.Does != "":
-			head.Text(sc.Strong, "This "+words.Prose(t.plan.Does)+fn.If[text.Safe](d.takesFromLiving(), ". The holder is ALIVE.", ". The holder may still be running."))
+			head.Text(sc.Strong, "This "+words.Prose(t.plan.Does)+
+				fn.If[text.Safe](d.takesFromLiving(), ". The holder is ALIVE.", ". The holder may still be running."))
 		case d.takesFromLiving(): // the answer itself may be scrolled out of sight
 			head.Text(sc.Weak, "This releases a lock whose holder is ALIVE.")
 		case len(t.lock.Holders()) > 1:

@@ -18,7 +18,9 @@ func TestAResultNamesTheServersThatItWasSentTo(t *testing.T) {
 		d.step = releaseDone
 		for i, addr := range addrs {
 			d.items[i].stage = stageDone
-			d.items[i].result = inspect.Result{Outcome: inspect.OutReleased, Nodes: []inspect.NodeOutcome{{Node: "n1", Addr: addr, Outcome: inspect.OutReleased}}}
+			d.items[i].result = inspect.Result{
+				Outcome: inspect.OutReleased, Nodes: []inspect.NodeOutcome{{Node: "n1", Addr: addr, Outcome: inspect.OutReleased}},
+			}
 		}
 		below := slices.Repeat([]string{strings.Repeat(" ", 120)}, 36)
 		tuitest.LineWith(t, d.render(drawnOn(120, 36), below), want)

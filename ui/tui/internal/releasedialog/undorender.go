@@ -63,7 +63,8 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	d.scroll.Set(len(body.Lines), max(1, room-len(head.Lines)))
 	more := fn.OnlyIf(d.scroll.Below() > 0, "pgdn: "+words.Plural(d.scroll.Below(), "more line", "more lines"))
 	content := slices.Concat(head.Lines, d.scroll.Show(body.Lines))
-	return dialogOver(sc, below, w, room, "Undo release", words.Servers(sc.Target(), &inspect.Lock{ID: d.items[0].release.Plan.ID}, false, 1), more, content[:min(len(content), room)], hints)
+	return dialogOver(sc, below, w, room, "Undo release", words.Servers(sc.Target(), &inspect.Lock{ID: d.items[0].release.Plan.ID}, false, 1),
+		more, content[:min(len(content), room)], hints)
 }
 
 // outcomeCell is what would become, or has become, of a lock.

@@ -148,39 +148,92 @@ func Incident() inspect.Snapshot {
 		{At: Ago(60 * time.Second), Kind: inspect.Ended, Token: "t2", Owner: "api-4:12"},
 		{At: Ago(40 * time.Second), Kind: inspect.Taken, Token: "t3", Owner: "api-2:88"},
 		{At: Ago(17700 * time.Millisecond), Kind: inspect.HandedOver, Token: TokenA, Owner: "worker-7f9c:4411", Text: "from api-2:88"}}
-	held.Stats = &inspect.Stats{Holds: 3, Total: 163 * time.Second, Longest: 100 * time.Second, Waits: 2, WaitTotal: 3 * time.Second, LongestWait: 2 * time.Second}
-	held.WaiterList = []dialect.Waiter{{Token: TokenB, Owner: "api-2:88", Since: Ago(4 * time.Second), Until: Now.Add(6 * time.Second)}, {Token: "0b13cc41-93aa-4c1e-8e0b-55d1c02f0142", Owner: "api-4:12", Since: Ago(2 * time.Second)}, {Token: "77be"}}
-	held.Companions = []inspect.Companion{{Key: "lock:fence:{lock:orders:settle:us-east}", Of: held.ID.Key, Role: dialect.RoleFence, Type: "string"}, {Key: "lock:queue:{lock:orders:settle:us-east}", Of: held.ID.Key, Role: dialect.RoleQueue, Type: "zset"}}
+	held.Stats = &inspect.Stats{
+		Holds: 3, Total: 163 * time.Second, Longest: 100 * time.Second, Waits: 2, WaitTotal: 3 * time.Second, LongestWait: 2 * time.Second,
+	}
+	held.WaiterList = []dialect.Waiter{
+		{Token: TokenB, Owner: "api-2:88", Since: Ago(4 * time.Second), Until: Now.Add(6 * time.Second)},
+		{Token: "0b13cc41-93aa-4c1e-8e0b-55d1c02f0142", Owner: "api-4:12", Since: Ago(2 * time.Second)}, {Token: "77be"},
+	}
+	held.Companions = []inspect.Companion{
+		{Key: "lock:fence:{lock:orders:settle:us-east}", Of: held.ID.Key, Role: dialect.RoleFence, Type: "string"},
+		{Key: "lock:queue:{lock:orders:settle:us-east}", Of: held.ID.Key, Role: dialect.RoleQueue, Type: "zset"},
+	}
 	gone := LockOf("lock:cart:checkout:88017", "ffuff", inspect.Expired, 0)
 	gone.HeldSince = time.Time{}
 	gone.History = []inspect.Event{{At: Ago(40 * time.Second), Kind: inspect.Released, Key: gone.ID.Key, Owner: "api-4:12", Text: "held for 8.2s"}}
 
 	nodes := []inspect.NodeStatus{
-		{Name: "n1", Addr: "redis-a.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2", RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(2 * time.Millisecond), Eviction: "noeviction", Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond},
-		{Name: "n2", Addr: "redis-b.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2", RTT: inspect.Known(500 * time.Microsecond), ClockOffset: inspect.Known(-1 * time.Millisecond), Eviction: "noeviction", Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond},
-		{Name: "n3", Addr: "redis-c.prod:6379", State: inspect.NodeDown, Since: Ago(14 * time.Second), Error: "timed out", Version: "7.4.2", SampledAt: Ago(14 * time.Second), NextTry: Now.Add(4 * time.Second)},
-		{Name: "n4", Addr: "redis-d.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2", RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(time.Duration(0)), Eviction: "noeviction", Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond},
-		{Name: "n5", Addr: "redis-e.prod:6379", State: inspect.NodeReplica, Since: Ago(90 * time.Second), Role: "replica", Version: "7.2.5", RTT: inspect.Known(2100 * time.Microsecond), ClockOffset: inspect.Known(380 * time.Millisecond), Eviction: "allkeys-lru", Locks: inspect.Known(9), SampledAt: Ago(300 * time.Millisecond), Commands: 20, LookTime: 9 * time.Millisecond, Denied: []string{"INFO", "OBJECT"}},
+		{
+			Name: "n1", Addr: "redis-a.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2",
+			RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(2 * time.Millisecond), Eviction: "noeviction",
+			Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond,
+		},
+		{
+			Name: "n2", Addr: "redis-b.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2",
+			RTT: inspect.Known(500 * time.Microsecond), ClockOffset: inspect.Known(-1 * time.Millisecond), Eviction: "noeviction",
+			Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond,
+		},
+		{
+			Name: "n3", Addr: "redis-c.prod:6379", State: inspect.NodeDown, Since: Ago(14 * time.Second), Error: "timed out",
+			Version: "7.4.2", SampledAt: Ago(14 * time.Second), NextTry: Now.Add(4 * time.Second),
+		},
+		{
+			Name: "n4", Addr: "redis-d.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2",
+			RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(time.Duration(0)), Eviction: "noeviction",
+			Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond,
+		},
+		{
+			Name: "n5", Addr: "redis-e.prod:6379", State: inspect.NodeReplica, Since: Ago(90 * time.Second), Role: "replica", Version: "7.2.5",
+			RTT: inspect.Known(2100 * time.Microsecond), ClockOffset: inspect.Known(380 * time.Millisecond), Eviction: "allkeys-lru", Locks: inspect.Known(9),
+			SampledAt: Ago(300 * time.Millisecond), Commands: 20, LookTime: 9 * time.Millisecond, Denied: []string{"INFO", "OBJECT"},
+		},
 	}
 	return inspect.Snapshot{
 		Seq: 7, At: Ago(200 * time.Millisecond), Interval: 2 * time.Second,
 		Target: inspect.Target{Topology: inspect.Redlock, Quorum: 3, Nodes: nodes},
 		Locks:  Refs(split, noTTL, stuck, weak, unknown, exp, left, long, held, hostile, cjk, gone),
 		Findings: []inspect.NodeFinding{
-			{Finding: inspect.Finding{ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.", Advice: "Replace it with a server that is not a replica."}, Nodes: []string{"n5"}},
-			{Finding: inspect.Finding{ID: "eviction", Severity: inspect.High, Text: "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.", Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server."}, Nodes: []string{"n5"}},
-			{Finding: inspect.Finding{ID: "clock-offset", Severity: inspect.Medium, Text: "The clock on n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for 102ms of drift.", Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync."}, Nodes: []string{"n2", "n5"}},
-			{Finding: inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.", Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart."}, Nodes: []string{"n1"}},
+			{
+				Finding: inspect.Finding{
+					ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. " +
+						"Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.", Advice: "Replace it with a server that is not a replica.",
+				}, Nodes: []string{"n5"},
+			},
+			{
+				Finding: inspect.Finding{
+					ID: "eviction", Severity: inspect.High, Text: "n5 evicts any key (allkeys-lru) when memory is full: " +
+						"a lock can be evicted before it expires.", Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server.",
+				}, Nodes: []string{"n5"},
+			},
+			{
+				Finding: inspect.Finding{
+					ID: "clock-offset", Severity: inspect.Medium, Text: "The clock on n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for " +
+						"102ms of drift.", Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.",
+				}, Nodes: []string{"n2", "n5"},
+			},
+			{
+				Finding: inspect.Finding{
+					ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence disabled (no AOF or RDB): a restart loses its locks, " +
+						"which can result in two holders.", Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart.",
+				}, Nodes: []string{"n1"},
+			},
 		},
 		Scan: inspect.Progress{Match: []string{"lock:*"}, Keys: 12400, Passes: 3},
 		Events: []inspect.Event{
 			{At: Ago(51 * time.Second), Kind: inspect.NodeWentUp, Node: "n5"},
 			gone.History[0],
 			{At: Ago(33 * time.Second), Kind: inspect.WentNoTTL, Key: "lock:billing:invoice:run", Owner: "cron-01:4411"},
-			{At: Ago(29 * time.Second), Kind: inspect.LostNode, Key: "lock:cart:checkout:88120", Node: "n5", Owner: "api-9:3", Text: "now on 2 of 5 nodes; missing on n5"},
+			{
+				At: Ago(29 * time.Second), Kind: inspect.LostNode, Key: "lock:cart:checkout:88120",
+				Node: "n5", Owner: "api-9:3", Text: "now on 2 of 5 nodes; missing on n5",
+			},
 			{At: Ago(14 * time.Second), Kind: inspect.NodeFell, Node: "n3", Text: "timed out"},
 			{At: Ago(2200 * time.Millisecond), Kind: inspect.Renewed, Key: "lock:search:reindex", Owner: "idx-3:991"},
-			{At: Ago(1300 * time.Millisecond), Kind: inspect.WentSplit, Key: "lock:orders:settle:eu-west", Node: "n4", Owner: "api-2:88", Text: "worker-7f9c:4411 lost n4"},
+			{
+				At: Ago(1300 * time.Millisecond), Kind: inspect.WentSplit, Key: "lock:orders:settle:eu-west",
+				Node: "n4", Owner: "api-2:88", Text: "worker-7f9c:4411 lost n4",
+			},
 		},
 	}
 }
@@ -268,7 +321,9 @@ func CrowdedLock() inspect.Lock {
 	l.Shared = true
 	l.Owners = nil
 	for i := range 3000 {
-		l.Owners = append(l.Owners, inspect.Owner{Token: fmt.Sprintf("token-%d", i), Name: fmt.Sprintf("worker-%d", i), Votes: []string{"n1", "n2", "n3"}, Holds: true, Loss: ExpiresIn(time.Second)})
+		l.Owners = append(l.Owners, inspect.Owner{
+			Token: fmt.Sprintf("token-%d", i), Name: fmt.Sprintf("worker-%d", i), Votes: []string{"n1", "n2", "n3"}, Holds: true, Loss: ExpiresIn(time.Second),
+		})
 		l.WaiterList = append(l.WaiterList, dialect.Waiter{Token: fmt.Sprintf("w-%d", i)})
 	}
 	l.Waiters = inspect.Known(5000)
