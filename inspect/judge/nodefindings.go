@@ -175,15 +175,13 @@ func worstFirst(out []NodeFinding) []NodeFinding {
 type addFinding = func(id string, severity Severity, nodes []string, text, advice string) *Finding
 type addOne = func(id string, severity Severity, text, advice string) *Finding
 
-// independence finds nodes that are one server, or copies of one another.
-func (d DeploymentFacts) independence(add addFinding) {
-	if d.Topology == evidence.Cluster {
-		return
-	}
+// serverRelations compares the servers with one another. Both slices have an element for each server: same says
+// that it was listed before under another name, and follows is the index of its primary among them, or -1.
+func (d DeploymentFacts) serverRelations() (same []bool, follows []int, independent int) {
 	// group has the index of the first server that each one duplicates or replicates.
 	group := make([]int, len(d.Servers))
-	same := make([]bool, len(d.Servers))   // is a server that was listed before
-	follows := make([]int, len(d.Servers)) // the one it is a replica of, -1 if none of these
+	same = make([]bool, len(d.Servers))
+	follows = make([]int, len(d.Servers))
 	for i := range d.Servers {
 		group[i], follows[i] = i, -1
 	}
@@ -216,12 +214,20 @@ func (d DeploymentFacts) independence(add addFinding) {
 			}
 		}
 	}
-	independent := 0
 	for i := range group {
 		if group[i] == i {
 			independent++
 		}
 	}
+	return same, follows, independent
+}
+
+// independence finds nodes that are one server, or copies of one another.
+func (d DeploymentFacts) independence(add addFinding) {
+	if d.Topology == evidence.Cluster {
+		return
+	}
+	same, follows, independent := d.serverRelations()
 	n := len(d.Servers)
 	votes := ""
 	if n > independent {

@@ -16,8 +16,8 @@ import (
 var (
 	// recipeNode matches a queue entry: the client's random ID, the recipe's word and the sequence number.
 	recipeNode = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(
-			`^(_c_[0-9a-f-]{36}-|_c_[0-9a-f]{32}-|[0-9a-f]{32}|)(lock-|lease-|latch-|__lock__|__rlock__|__READ__|__WRIT__|LOCK-(?:EXCLUSIVE|SHARED|SEMI_SHARED)-)(\d{10}|-\d{9,10})$`)
+		return regexp.MustCompile(`^(_c_[0-9a-f-]{36}-|_c_[0-9a-f]{32}-|[0-9a-f]{32}|)` +
+			`(lock-|lease-|latch-|__lock__|__rlock__|__READ__|__WRIT__|LOCK-(?:EXCLUSIVE|SHARED|SEMI_SHARED)-)(\d{10}|-\d{9,10})$`)
 	})
 	// kazooLease is a holder of kazoo's semaphore, if it is ephemeral and its parent has a number.
 	kazooLease = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{32}$`) })

@@ -194,20 +194,54 @@ func (o options) checkSelection(c *cobra.Command, args []string) error {
 	return nil
 }
 
+// needsConfirmation reports whether some release has a risk that the user should be asked about.
+func (o options) needsConfirmation(attempts []attempt) bool {
+	return hasWeakToken(attempts) || slices.ContainsFunc(attempts, func(a attempt) bool {
+		return releasesOtherLocks(a) || deletesPossibleData(a) || holderIsAlive(a) || o.unproven(a)
+	})
+}
+
+// warnBeforeRelease prints what a prompt would have shown, for a release without one.
+func warnBeforeRelease(f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt, bulk bool) {
+	if bulk && len(attempts) > 0 {
+		pg := f.NewPage(f.Stderr)
+		listMatched(pg, s, attempts)
+		_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
+	}
+	for _, line := range holderLines(f, attempts) {
+		f.Warnf("%s", line)
+	}
+	if !o.dryRun {
+		warnOfData(f, attempts)
+		warnOfWeakToken(f, o, attempts)
+		warnOfSessions(f, attempts)
+	}
+}
+
+// openAuditLog fails if nothing may be sent. It returns nil for a dry run, which leaves no record.
+func openAuditLog(f *cmdutil.Factory, o options) (*audit.Log, error) {
+	if o.dryRun {
+		return nil, nil
+	}
+	if f.Settings.ReadOnly {
+		return nil, exit.Errorf(exit.Refused, "rejected by %s: nothing was sent", f.Settings.ReadOnlyBy())
+	}
+	log, err := f.OpenAudit("release", o.reason)
+	if err != nil {
+		return nil, exit.Errorf(exit.Failure, "nothing was released, since the audit log cannot be written: %s; use --audit FILE or --audit none", err)
+	}
+	return log, nil
+}
+
 func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err error) {
 	ask, unclear := mustAsk(f, o, keys)
 	// Do not send the user looking for a token on a store without a release, such as ZooKeeper.
 	if unclear != nil && !stores.Of(f.Settings.Store()).NoRelease {
 		return unclear
 	}
-	if f.Settings.ReadOnly && !o.dryRun {
-		return exit.Errorf(exit.Refused, "rejected by %s: nothing was sent", f.Settings.ReadOnlyBy())
-	}
-	var auditLog *audit.Log // a dry run leaves no record
-	if !o.dryRun {
-		if auditLog, err = f.OpenAudit("release", o.reason); err != nil {
-			return exit.Errorf(exit.Failure, "nothing was released, since the audit log cannot be written: %s; use --audit FILE or --audit none", err)
-		}
+	auditLog, err := openAuditLog(f, o)
+	if err != nil {
+		return err
 	}
 	if o.dryRun {
 		// The commands that a dry run prints are large, and garbage at once.
@@ -262,10 +296,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		spareRenewed(ctx, f, in, s.At, attempts)
 	}
 	bulk := o.bulk(keys)
-	needsConfirmation := func(a attempt) bool {
-		return releasesOtherLocks(a) || deletesPossibleData(a) || holderIsAlive(a) || o.unproven(a)
-	}
-	ask = ask || mayPrompt && (hasWeakToken(attempts) || slices.ContainsFunc(attempts, needsConfirmation))
+	ask = ask || mayPrompt && o.needsConfirmation(attempts)
 	if !ask && unconfirmed {
 		o.refuseUnproven(attempts)
 		refuseWithOtherLocks(attempts)
@@ -279,19 +310,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 			spareRenewed(ctx, f, in, s.At, attempts)
 		}
 	} else {
-		if bulk && len(attempts) > 0 {
-			pg := f.NewPage(f.Stderr)
-			listMatched(pg, s, attempts)
-			_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
-		}
-		for _, line := range holderLines(f, attempts) {
-			f.Warnf("%s", line)
-		}
-		if !o.dryRun {
-			warnOfData(f, attempts)
-			warnOfWeakToken(f, o, attempts)
-			warnOfSessions(f, attempts)
-		}
+		warnBeforeRelease(f, o, s, attempts, bulk)
 		o.ignoreActivity(attempts)
 	}
 	code, err := executeAll(ctx, f, in, s, attempts, o, bulk)
