@@ -1,6 +1,9 @@
 version: "2"
 linters:
+  enable: [gocyclo]
   settings:
+    gocyclo:
+      min-complexity: 40
     errcheck:
       exclude-functions: # a bufio.Writer keeps its first error for Flush
         - (*bufio.Writer).Write
