@@ -43,7 +43,8 @@ func TestALaggardCostsNoMoreThanADeadNode(t *testing.T) {
 						defer site.hung.open()
 					}
 					var all sync.WaitGroup
-					end := time.Now().Add(labtest.Size(600*time.Millisecond, 2*time.Second))
+					// The counts vary with the random pauses. Among under 100 grants, chance alone reaches the limit below.
+					end := time.Now().Add(labtest.Size(1500*time.Millisecond, 2*time.Second))
 					for _, c := range clients {
 						all.Go(func() {
 							for time.Now().Before(end) {
