@@ -132,7 +132,7 @@ func Judge(g *Group, r Running, now time.Time) (v Verdict) {
 		due = r.overdueAt(g, &v, now)
 		v.Overdue = !now.Before(due)
 	case !HasHistory(g) && r.Tried() && !r.ByDesign && !r.Lingers:
-		due = r.unrenewedAt(v.Since, now)
+		due = r.unrenewedAt(r.ttlSetAt(g), now)
 		v.Unrenewed = !due.IsZero() && !now.Before(due)
 	}
 	if !v.Stuck() {
@@ -160,10 +160,10 @@ func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
 }
 
 // unrenewedAt is when the hold will have gone without a renewal for too long, or zero if it soon expires anyway.
-func (r *Running) unrenewedAt(estimate, now time.Time) time.Time {
+func (r *Running) unrenewedAt(ttlSetAt, now time.Time) time.Time {
 	quiet := r.SinceRenewal
-	if !estimate.IsZero() {
-		quiet = max(quiet, now.Sub(estimate))
+	if !ttlSetAt.IsZero() {
+		quiet = max(quiet, now.Sub(ttlSetAt))
 	}
 	if !r.NoTTL && max(r.TTL, r.Expiry.Sub(now)+quiet) < LongTTL {
 		return time.Time{}
@@ -171,22 +171,34 @@ func (r *Running) unrenewedAt(estimate, now time.Time) time.Time {
 	return now.Add(max(MinStuck, 2*r.RenewalPeriod) - quiet)
 }
 
-// estimate derives when the TTL was set from what remains of it, and from the TTL that the lock's waiters
-// ask for or the group's other holds had.
-func (r *Running) estimate(g *Group, now time.Time) time.Time {
-	if r.StartSeen || r.Renewed || r.Expiry.IsZero() || r.Refused.Mixed {
+// ttlSetAt derives when the TTL was set from what remains of it, and from the TTL that the lock's waiters
+// ask for or the group's other holds had. It is zero if they disagree, or contradict what was seen.
+func (r *Running) ttlSetAt(g *Group) time.Time {
+	if r.Renewed || r.Expiry.IsZero() || r.Refused.Mixed {
 		return time.Time{}
 	}
 	asked, usual := r.Refused.TTL, g.agreedTTL()
 	ttl := cmp.Or(asked, usual)
 	disagree := usual != 0 && !sameTTL(ttl, usual) || usual == 0 && g != nil && g.MixedTTLs
-	if ttl == 0 || disagree {
+	since := r.Expiry.Add(-ttl)
+	if ttl == 0 || disagree || since.Before(r.NotBefore) {
 		return time.Time{}
 	}
+	if r.StartSeen {
+		return later(since, r.Start)
+	}
+	return since
+}
+
+// estimate is ttlSetAt if that shows the hold to be older than is known, and otherwise zero.
+func (r *Running) estimate(g *Group, now time.Time) time.Time {
+	since := r.ttlSetAt(g)
+	if since.IsZero() {
+		return since
+	}
 	// A smaller difference is within the error of the TTLs.
-	since := r.Expiry.Add(-ttl)
-	older := cmp.Or(r.Start, now).Sub(since)
-	if older <= 0 || sameTTL(ttl, ttl-older) || since.Before(r.NotBefore) {
+	ttl, older := r.Expiry.Sub(since), cmp.Or(r.Start, now).Sub(since)
+	if older <= 0 || sameTTL(ttl, ttl-older) {
 		return time.Time{}
 	}
 	return since

@@ -44,6 +44,11 @@ func (h *history) judge(age time.Duration, change func(*Running)) Verdict {
 
 func awaited(r *Running) { r.Awaited = true }
 
+// cachedAge is a hold that this run has only just found, and whose waiters ask for a TTL.
+func cachedAge(ttl time.Duration) func(*Running) {
+	return func(r *Running) { r.StartSeen, r.SinceRenewal, r.Awaited, r.Refused.TTL = false, 0, true, ttl }
+}
+
 func TestWhenAHoldIsStuck(t *testing.T) {
 	const s, m = time.Second, time.Minute
 	short, long := []time.Duration{2 * s, 4 * s, 3 * s}, []time.Duration{m, 2 * m, m}
@@ -66,6 +71,8 @@ func TestWhenAHoldIsStuck(t *testing.T) {
 		"meant to expire":                {nil, time.Hour, func(r *Running) { r.Awaited, r.ByDesign = true, true }, ""},
 		"attempts at one instant":        {nil, time.Hour, func(r *Running) { r.Refused = Attempts{Count: 3, First: start, Last: start} }, ""},
 		"attempts of a scheduler":        {nil, time.Hour, func(r *Running) { r.Refused = Attempts{Count: 2, First: start, Last: start.Add(m)} }, "unrenewed"},
+		"an age from an earlier run":     {nil, 90 * s, cachedAge(24 * time.Hour), "unrenewed"},
+		"such an age, and a newer TTL":   {nil, 90 * s, cachedAge(24*time.Hour - 80*s), ""},
 		"a closed connection alone":      {long, 2 * m, func(r *Running) { r.Connection = Closed }, ""},
 	} {
 		v := released(c.released...).judge(c.age, c.change)
