@@ -83,7 +83,7 @@ var rules = []rule{
 	{evidence.FindingLost, Medium, lostHoldIs(func(h *lostHold) bool { return !h.retaken }), (*Case).lostText, say(lostAdvice)},
 	{evidence.FindingRetaken, High, lostHoldIs(func(h *lostHold) bool { return h.retaken && !h.possible }), (*Case).lostText, say(overlapAdvice)},
 	{evidence.FindingRetaken, Medium, lostHoldIs(func(h *lostHold) bool { return h.retaken }), (*Case).lostText, say(overlapAdvice)},
-	{evidence.FindingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, say(retakenAdvice)},
+	{evidence.FindingRetaken, Medium, func(c *Case) bool { return c.retaken() != nil }, (*Case).retakenText, (*Case).retakenAdvice},
 	{evidence.FindingRetaken, Medium, func(c *Case) bool { h := c.lost(); return h != nil && h.retaken }, (*Case).pastOverlapText, say(pastOverlapAdvice)},
 	{evidence.FindingHot, Low, func(c *Case) bool { return c.hot }, say(hotText), say(hotAdvice)},
 	{evidence.FindingHeldLong, Low, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},

@@ -63,6 +63,21 @@ func TestAHoldThatEndsAtItsExpiry(t *testing.T) {
 	}
 }
 
+func TestAHolderThatRenewedIsNotToldToRenew(t *testing.T) {
+	const ttl = 3 * time.Second
+	for renewals, want := range map[int]string{0: "renew the lock", 3: "renewals stopped"} {
+		s := newStage(t, 1, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}})
+		for range 1 + renewals {
+			s.step(has(firstToken, ttl))
+		}
+		s.after(ttl-ttl/10, has(firstToken, ttl/10))
+		l, _ := s.step(has(secondToken, ttl))
+		if !slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingRetaken && strings.Contains(f.Advice, want) }) {
+			t.Errorf("after %d renewals: %v", renewals, l.Findings)
+		}
+	}
+}
+
 func TestALossNamesItsFailover(t *testing.T) {
 	s, failover := newStage(t, 1, Rules{}), Failover{From: "a:1", To: "b:2"}
 	for _, c := range []struct {
