@@ -155,7 +155,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: opens(demoview.MenuModes), off: demoSilent},
 			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "change scenario", hint: "scenario", weight: 74,
 				do: opens(demoview.MenuScenarios), off: demoSilent},
-			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "example failures", hint: "examples", weight: 72,
+			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "example failures", hint: "examples", weight: 74,
 				do: opens(demoview.MenuFailures), off: demoSilent},
 			{name: "slow-motion", keys: keys{"a"}, in: viewDemo, group: groupDemo, label: "slow-motion acquisition", hint: "slow motion", weight: 73,
 				do: func(a *App) cmd { return a.slowMotion(false) }, off: demoSilent},

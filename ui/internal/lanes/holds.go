@@ -132,7 +132,7 @@ func (r *row) captionHold(h *Hold) {
 // tag writes the holder's short name at the start of a period. A symbol must follow it, or it would touch the next name.
 func (r *row) tag(h *Hold, p Period) {
 	first, last := r.extent(p)
-	at, length := r.longestRun(first, last, acquired, held, working)
+	at, length := r.longestRun(first, last, acquired, held, working, paused)
 	if h.Tag != "" && isASCII(h.Tag) && len(h.Tag) <= length && at+len(h.Tag) <= last {
 		r.write(at, h.Tag, r.cells[at].tone)
 	}
