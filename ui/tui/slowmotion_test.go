@@ -32,7 +32,9 @@ func (l recordingLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error
 	end := 100 * ms
 	if fail {
 		a.Requests[3], a.Elapsed, a.Validity, end = lost("n4", 0), 100*ms, 0, 200*ms
-		a.Releases = []demo.Request{ok("n1", 100, 130), ok("n2", 100, 142), {Node: "n3", Sent: 100 * ms, Done: 101 * ms, Result: "unreachable"}, lost("n4", 100), lost("n5", 100)}
+		a.Releases = []demo.Request{
+			ok("n1", 100, 130), ok("n2", 100, 142), {Node: "n3", Sent: 100 * ms, Done: 101 * ms, Result: "unreachable"}, lost("n4", 100), lost("n5", 100),
+		}
 	}
 	seen := demo.Seen{Lines: []string{"Requests sent.", "First vote received.", "Lock acquired."}}
 	for _, a.Shown = range []time.Duration{0, 30 * ms, end} {

@@ -33,7 +33,10 @@ func TestLaneShowsWhatWeighsMost(t *testing.T) {
 	w := Window{From: ago(10 * time.Second), To: t0, Cells: 10}
 	l := Lane{
 		stretches: []stretch{{ago(time.Hour), t0, Style{}, "."}, {ago(8500 * time.Millisecond), ago(3500 * time.Millisecond), Style{}, "="}},
-		marks:     []mark{{ago(8400 * time.Millisecond), Style{}, "A", 4}, {ago(8300 * time.Millisecond), Style{}, "r", 0}, {ago(3500 * time.Millisecond), Style{}, "!", 3}, {t0, Style{}, "N", 0}, {t0.Add(time.Second), Style{}, "L", 9}},
+		marks: []mark{
+			{ago(8400 * time.Millisecond), Style{}, "A", 4}, {ago(8300 * time.Millisecond), Style{}, "r", 0},
+			{ago(3500 * time.Millisecond), Style{}, "!", 3}, {t0, Style{}, "N", 0}, {t0.Add(time.Second), Style{}, "L", 9},
+		},
 	}
 	ln := NewLine(10)
 	l.Draw(ln, w)

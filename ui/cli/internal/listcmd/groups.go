@@ -114,7 +114,8 @@ func groupTable(rows []groupRow, ascii bool) *output.Table {
 		}
 		var cells []output.Cell
 		for _, s := range []text.Safe{
-			text.Clean(r.Pattern), text.Count(r.held), text.Count(r.Holds()), text.Count(r.Released), text.Count(r.Expired), text.Count(r.Lost), text.Count(r.Unknown),
+			text.Clean(r.Pattern), text.Count(r.held), text.Count(r.Holds()), text.Count(r.Released),
+			text.Count(r.Expired), text.Count(r.Lost), text.Count(r.Unknown),
 			duration(atMost, r.P50), duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
 		} {
 			cells = append(cells, output.Cell{Text: s})

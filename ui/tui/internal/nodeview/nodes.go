@@ -222,7 +222,10 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 			return out
 		case len(out) == 0:
 			kind := fn.If[text.Safe](len(all) < len(findingview.NodeRows(inspect.Shared(sc.Snap.Findings))), "more node ", "node ")
-			return []string{draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), kind+"finding", kind+"findings")).Add(sc.Plain, "; press "+sc.FindingsKey+" to view all").String()}
+			return []string{
+				draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), kind+"finding", kind+"findings")).Add(sc.Plain,
+					"; press "+sc.FindingsKey+" to view all").String(),
+			}
 		default:
 			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+words.Plural(left+1, "more finding", "more findings")).String())
 		}

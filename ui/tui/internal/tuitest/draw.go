@@ -20,7 +20,10 @@ func PlainStyles() *screen.Styles {
 // ContextOf is the context of a screen of w by h cells that shows a snapshot at Now.
 func ContextOf(s *inspect.Snapshot, w, h int) *screen.Context {
 	k := PlainStyles()
-	return &screen.Context{Styles: k, Layout: screen.NewLayout(w, h, false), Snap: s, Loaded: true, FindingsKey: "4", Counts: lockinfo.Count(s, nil), Marks: &lockinfo.Marks{}, Now: Now, Wall: Now, Since: Ago(5 * time.Minute)}
+	return &screen.Context{
+		Styles: k, Layout: screen.NewLayout(w, h, false), Snap: s, Loaded: true, FindingsKey: "4",
+		Counts: lockinfo.Count(s, nil), Marks: &lockinfo.Marks{}, Now: Now, Wall: Now, Since: Ago(5 * time.Minute),
+	}
 }
 
 // LineWith returns the first line that contains what, and fails the test if none does.
