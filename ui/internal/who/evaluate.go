@@ -90,7 +90,7 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 // observe gives a server's replay the tokens of some locks, and their expiries. Those are read
 // after the tokens: a newer hold's expiry then only withholds a name.
 func (s *Session) observe(ctx context.Context, srv *server, keys []string, states map[string]*inspect.Lock) map[string]trace.Reading {
-	readings := srv.expiries(ctx, keys)
+	readings := srv.remainingExpiries(ctx, keys)
 	for _, key := range keys {
 		reading, timed := readings[key]
 		state := states[key]
@@ -191,13 +191,13 @@ func (s *Session) polledStates(ctx context.Context, keys []string, sampled []*se
 			inUse := srv.began.Sub(srv.replayed[key].Last) < quietTime
 			return l == nil || l.State != inspect.Held || l.Hot() || inUse || serverOf(key) != srv
 		})
-		for key, reading := range srv.expiries(ctx, quiet) {
+		for key, reading := range srv.quietExpiries(ctx, quiet) {
 			was := polled[key].Expiry
 			// The two readings are by different clocks. A lock with a long TTL is the one that must not be read.
 			tolerance := min(max(evidence.LatencySlack, reading.TTL/100), evidence.SlowReplySlack)
 			sameExpiry := expiryOf(reading).Add(-srv.offset).Sub(was.At).Abs() <= tolerance
 			if !reading.Free && (was.Never && reading.TTL < 0 || sameExpiry) {
-				states[key] = polled[key]
+				states[key], srv.confirmed[key] = polled[key], reading
 			}
 		}
 	}

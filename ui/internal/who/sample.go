@@ -104,15 +104,15 @@ func nextSampleAfter(planned time.Duration) time.Duration { return planned * 3 /
 // server with so many locks. A server that is too busy for continuous samples gets fewer.
 func EstimateCommands(locks int) float64 {
 	const (
-		perSample = 5 // INFO, HELLO, SUBSCRIBE, MONITOR and WAIT
-		// Each evaluation lists the clients, and reads the TTLs twice, each time between two readings of the clock.
-		perEvaluation, perLock = 5, 2
+		perSample     = 5 // INFO, HELLO, SUBSCRIBE, MONITOR and WAIT
+		clockReadings = 2 // around each reading of TTLs
 	)
-	commands := perSample
-	if locks > 0 {
-		commands += perEvaluation + perLock*min(locks, maxActive)
+	samples := 1 / nextSampleAfter(sampleTime).Seconds()
+	if locks == 0 {
+		return perSample * samples
 	}
-	return float64(commands) / nextSampleAfter(sampleTime).Seconds()
+	// Each evaluation lists the clients. A lock in use is read more often than this.
+	return (perSample+1)*samples + float64(clockReadings+min(locks, maxActive))/expiryAge.Seconds()
 }
 
 // finish waits for the end of m, charges the budget and returns the output. If the request is persistent
@@ -199,6 +199,9 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	s.sampled = stats.Last
 	if reply == ':' && s.sampled.Before(stats.First.Add(m.planned)) { // the timer has ended it
 		s.sampled = stats.First.Add(m.planned)
+	}
+	if !s.replay.Continued {
+		s.tracedSince = stats.First
 	}
 	s.stats = s.replay.EndSample(stats.First, s.sampled, slices.Collect(maps.Values(s.readings)))
 	s.gapRead, s.readings = m.closed, nil

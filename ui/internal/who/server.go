@@ -81,6 +81,7 @@ type server struct {
 	sampledBefore time.Duration
 
 	guards
+	knownExpiries
 	pause pause
 	// next is the running sample that continues the last one without a gap, or nil. readings were taken during it.
 	next     *sample
