@@ -45,62 +45,21 @@ func readInfo(f *evidence.Facts, text string) {
 		if !ok || len(value) > maxInfoValue {
 			continue
 		}
-		number := func() (int64, bool) {
-			n, err := strconv.ParseInt(value, 10, 64)
-			return n, err == nil && n >= 0
-		}
 		if count := counts[name]; count != nil {
-			if n, ok := number(); ok {
+			if n, ok := nonNegative(value); ok {
 				*count = evidence.Known(n)
 			}
 			continue
 		}
 		switch name {
-		case "redis_version":
-			f.Version = value
 		case "valkey_version":
 			valkey = value
-		case "run_id":
-			f.RunID = value
-		case "uptime_in_seconds":
-			if n, ok := number(); ok && n < int64(maxTTL/time.Second) {
-				f.Uptime = evidence.Known(time.Duration(n) * time.Second)
-			}
-		case "cluster_enabled":
-			f.Cluster = value == "1"
-		case "master_replid":
-			f.ReplID = value
-		case "role":
-			if f.Role == "" {
-				f.Role = map[string]string{"master": "master", "slave": "replica", "replica": "replica"}[value]
-			}
-		case "loading", "async_loading":
-			f.Loading = f.Loading || value == "1"
-		case "master_link_status":
-			f.Behind = f.Behind || value == "down"
-		case "connected_slaves":
-			if n, ok := number(); ok && n < 1<<20 {
-				f.Replicas = evidence.Known(int(n))
-			}
-		case "min_slaves_good_slaves":
-			if n, ok := number(); ok && n < 1<<20 {
-				f.Good = evidence.Known(int(n))
-			}
-		case "maxmemory_policy":
-			f.Eviction = value
 		case "mem_not_counted_for_evict":
-			if n, ok := number(); ok {
+			if n, ok := nonNegative(value); ok {
 				uncounted = n
 			}
-		case "paused_actions":
-			f.Paused = value == "write" || value == "all"
-		case "aof_enabled":
-			f.AOF = evidence.Known(value != "0")
-		case "rdb_last_bgsave_status":
-			f.SaveFailed = value == "err"
-		case "aof_last_write_status":
-			f.AppendFailed = value == "err"
 		default:
+			readInfoField(f, name, value)
 			past.read(name, value)
 			if db, ok := readDatabase(name, value); ok && len(databases) < maxDatabases {
 				databases = append(databases, db)
@@ -120,6 +79,55 @@ func readInfo(f *evidence.Facts, text string) {
 	if f.UsedMemory.Known {
 		f.UsedMemory.Value = max(0, f.UsedMemory.Value-uncounted)
 	}
+}
+
+// readInfoField parses a field of INFO that needs no other field.
+func readInfoField(f *evidence.Facts, name, value string) {
+	switch name {
+	case "redis_version":
+		f.Version = value
+	case "run_id":
+		f.RunID = value
+	case "uptime_in_seconds":
+		if n, ok := nonNegative(value); ok && n < int64(maxTTL/time.Second) {
+			f.Uptime = evidence.Known(time.Duration(n) * time.Second)
+		}
+	case "cluster_enabled":
+		f.Cluster = value == "1"
+	case "master_replid":
+		f.ReplID = value
+	case "role":
+		if f.Role == "" {
+			f.Role = map[string]string{"master": "master", "slave": "replica", "replica": "replica"}[value]
+		}
+	case "loading", "async_loading":
+		f.Loading = f.Loading || value == "1"
+	case "master_link_status":
+		f.Behind = f.Behind || value == "down"
+	case "connected_slaves":
+		if n, ok := nonNegative(value); ok && n < 1<<20 {
+			f.Replicas = evidence.Known(int(n))
+		}
+	case "min_slaves_good_slaves":
+		if n, ok := nonNegative(value); ok && n < 1<<20 {
+			f.Good = evidence.Known(int(n))
+		}
+	case "maxmemory_policy":
+		f.Eviction = value
+	case "paused_actions":
+		f.Paused = value == "write" || value == "all"
+	case "aof_enabled":
+		f.AOF = evidence.Known(value != "0")
+	case "rdb_last_bgsave_status":
+		f.SaveFailed = value == "err"
+	case "aof_last_write_status":
+		f.AppendFailed = value == "err"
+	}
+}
+
+func nonNegative(value string) (n int64, ok bool) {
+	n, err := strconv.ParseInt(value, 10, 64)
+	return n, err == nil && n >= 0
 }
 
 // readFlushes parses a reply to INFO commandstats, which omits commands that were never called.

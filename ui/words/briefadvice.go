@@ -16,21 +16,14 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 		return b.diagnoseInStore(r, l)
 	}
 	sign, who := l.Sign(b.Snapshot.At), b.suspect(l)
-	x := func(s text.Safe) text.Safe { return when(b.Releases && len(l.Owners) > 0, s) }
 	f, blocking := leading(l, s), s.Name == inspect.StatusBlocking
-	check := func(who text.Safe) text.Safe {
-		if sign.Alive() && findingOf(l, evidence.FindingForeignRenewal) == nil {
-			return "Check that " + who + " is making progress; if not, stop it." + x(" Releasing (X) does not stop the holder.")
-		}
-		return "Check if " + who + " is still running." + x(" If it is dead, press X to release the lock.")
-	}
 	switch {
 	case explainsItself(s) && f != nil:
 		r.Head.Text, r.Do.Text = Prose(f.Text), Prose(f.Advice)
 		return f.ID
 	case l.Overdue() && (blocking || s.Name == inspect.StatusOverdue):
 		f = findingOf(l, evidence.FindingOverdue)
-		r.Head.Text, r.Do.Text, r.Do.Short = Prose(f.Text), check(who), check("the holder")
+		r.Head.Text, r.Do.Text, r.Do.Short = Prose(f.Text), b.checkHolder(l, who), b.checkHolder(l, "the holder")
 		return f.ID
 	case !s.Problem() && l.UsuallyExpires():
 		f = findingOf(l, evidence.FindingUsuallyExpires)
@@ -38,26 +31,17 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 		return f.ID
 	case s.Name == inspect.StatusLongHeld && l.Renewing():
 		r.Do.Text = "No action needed for a leader. Otherwise check that " + who + " is making progress."
-		return "renewing"
+		return evidence.FindingRenewing
 	case blocking, !s.Problem() && (l.LikelyAwaited() || l.Waiters.Value > 0 && sign.Silent()):
-		r.Head.Lead, r.Head.Text = b.queue(l), ""
-		if l.Waiters.Value == 0 && l.Refused > 0 {
-			r.Head.Lead = Refused(l.Refused) + ":"
-			r.Head.Text = "clients want this lock"
-		} else if l.Waiters.Value == 0 {
-			r.Head.Lead, r.Head.Text = "clients are likely waiting:", "the key is being polled"
-		}
-		if findingOf(l, evidence.FindingUnrenewed) != nil && !l.Expiry.Never || !blocking && sign.Silent() {
-			r.Head.Lead, r.Head.Text = r.Head.Lead+when(l.Waiters.Value > 0, ":"), "the lock is not being renewed"
-		}
-		r.Do.Text, r.Do.Short = check(who), check("the holder")
+		b.describeWaiters(r, l, blocking)
+		r.Do.Text, r.Do.Short = b.checkHolder(l, who), b.checkHolder(l, "the holder")
 	case s.Name == inspect.StatusHot:
 		r.Head.Text, r.Do.Text = whyHot, b.hotAdvice(l)
 	case s.Name == inspect.StatusSplit && l.Disputed():
 		b.diagnoseSplit(r, l)
 	// For a library whose locks never have a TTL, the finding is less severe and has better advice.
 	case s.Name == inspect.StatusNoExpiry && l.State == inspect.Held && (f == nil || f.Severity == inspect.High):
-		r.Head.Text, r.Do.Text = "the lock never expires", check(who)
+		r.Head.Text, r.Do.Text = "the lock never expires", b.checkHolder(l, who)
 	case f != nil:
 		if f.ID != string(l.State) {
 			r.Head.Text = Prose(f.Text)
@@ -67,20 +51,52 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 	case s.Name == inspect.StatusLost: // older recordings have no finding for it
 		const rest = " is still running, and whether work was done twice: other clients can now acquire the lock."
 		r.Do.Text, r.Do.Short = "Check if "+who+rest, "Check if the holder is still running, and whether work was done twice."
-	case l.State != inspect.Held || !l.Sure():
-	case l.LongAwaited(b.Now):
-		r.Do.Text = b.seeProgress(l)
-	case l.WaitersHeard():
-		r.Do.Text = check(who)
-	case !l.Waiters.Known, sign.Silent():
-		r.Do.Text = "If clients are blocked, check if " + who + " is still running." +
-			x(when(sign.Silent() || s.Name == inspect.StatusLongHeld, " Press X to release the lock."))
-	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
-		r.Do.Text = "Restore the unreachable nodes; press 2 to view them."
-	default:
-		r.Do.Text = "No action needed."
+	case l.State == inspect.Held && l.Sure():
+		r.Do.Text = b.adviceWithoutFinding(l, s)
 	}
 	return ""
+}
+
+// describeWaiters writes the headline of a lock that clients wait for.
+func (b Briefing) describeWaiters(r *Brief, l *inspect.Lock, blocking bool) {
+	r.Head.Lead, r.Head.Text = b.queue(l), ""
+	if l.Waiters.Value == 0 && l.Refused > 0 {
+		r.Head.Lead = Refused(l.Refused) + ":"
+		r.Head.Text = "clients want this lock"
+	} else if l.Waiters.Value == 0 {
+		r.Head.Lead, r.Head.Text = "clients are likely waiting:", "the key is being polled"
+	}
+	if findingOf(l, evidence.FindingUnrenewed) != nil && !l.Expiry.Never || !blocking && l.Sign(b.Snapshot.At).Silent() {
+		r.Head.Lead, r.Head.Text = r.Head.Lead+when(l.Waiters.Value > 0, ":"), "the lock is not being renewed"
+	}
+}
+
+func (b Briefing) adviceWithoutFinding(l *inspect.Lock, s inspect.Status) text.Safe {
+	silent, who := l.Sign(b.Snapshot.At).Silent(), b.suspect(l)
+	switch {
+	case l.LongAwaited(b.Now):
+		return b.seeProgress(l)
+	case l.WaitersHeard():
+		return b.checkHolder(l, who)
+	case !l.Waiters.Known, silent:
+		return "If clients are blocked, check if " + who + " is still running." +
+			b.ifReleasable(l, when(silent || s.Name == inspect.StatusLongHeld, " Press X to release the lock."))
+	case l.Has(inspect.Degraded) && l.Votes.Unreachable > 0:
+		return "Restore the unreachable nodes; press 2 to view them."
+	default:
+		return "No action needed."
+	}
+}
+
+func (b Briefing) checkHolder(l *inspect.Lock, who text.Safe) text.Safe {
+	if l.Sign(b.Snapshot.At).Alive() && findingOf(l, evidence.FindingForeignRenewal) == nil {
+		return "Check that " + who + " is making progress; if not, stop it." + b.ifReleasable(l, " Releasing (X) does not stop the holder.")
+	}
+	return "Check if " + who + " is still running." + b.ifReleasable(l, " If it is dead, press X to release the lock.")
+}
+
+func (b Briefing) ifReleasable(l *inspect.Lock, s text.Safe) text.Safe {
+	return when(b.Releases && len(l.Owners) > 0, s)
 }
 
 // explainsItself reports whether a status is about more than one hold, so that only its finding can say what to do.

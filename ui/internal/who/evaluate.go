@@ -48,43 +48,48 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 			srv.listClients(ctx)
 		}
 		for _, key := range own {
-			state, f, replayed := states[key], s.locks[key], srv.replayed[key]
-			// The inspector decides what a key is, as for dlock ls --all.
-			isData, named := state != nil && state.Has(inspect.Data), slices.Contains(r.Keys, key)
-			known := state != nil && (state.State != inspect.Expired || f != nil)
-			classified, selected := r.Retried && known && !isData, s.requested(key) && (named || !isData)
-			if isData && len(s.data) < maxPolled {
-				s.data[key] = true
-			}
-			if isLock := replayed.Inferred || classified || selected; state == nil || !isLock {
-				delete(s.locks, key)
-				continue
-			}
-			if f == nil || f.server != srv { // addresses and clocks do not carry over to another server
-				f = &followed{server: srv, countsFrom: srv.sampledBefore}
-				s.locks[key] = f
-			}
-			storedLock := classified && state.State != inspect.Expired && state.Sure()
-			f.requested = f.requested || s.requested(key) || storedLock
-			stored := storedTokens(state)
-			if !slices.Equal(stored, f.stored) {
-				f.since, f.firstExpiry = now, state.Expiry
-			} else if len(s.nodes) > 1 && len(stored) > 0 { // not a short hold that was read halfway
-				s.voters.place(state)
-			}
-			f.stored, f.replayed, f.expiry = stored, replayed, expiryOf(readings[key])
-			if state != f.last.State {
-				f.read = now
-			}
-			f.publish(state, now)
-			if len(stored) == 0 && idle(replayed) && !named {
-				delete(s.locks, key)
-			} else if srv.began.Sub(replayed.Last) < activeTime || len(stored) > 0 || replayed.Unreleased {
-				srv.active = append(srv.active, key)
-			}
+			s.update(r, srv, key, states[key], readings[key], now)
 		}
 	}
 	return nil
+}
+
+// update publishes the result for one key, or stops following it. state is nil if the key could not be read.
+func (s *Session) update(r Request, srv *server, key string, state *inspect.Lock, reading trace.Reading, now time.Time) {
+	f, replayed := s.locks[key], srv.replayed[key]
+	// The inspector decides what a key is, as for dlock ls --all.
+	isData, named := state != nil && state.Has(inspect.Data), slices.Contains(r.Keys, key)
+	known := state != nil && (state.State != inspect.Expired || f != nil)
+	classified, selected := r.Retried && known && !isData, s.requested(key) && (named || !isData)
+	if isData && len(s.data) < maxPolled {
+		s.data[key] = true
+	}
+	if isLock := replayed.Inferred || classified || selected; state == nil || !isLock {
+		delete(s.locks, key)
+		return
+	}
+	if f == nil || f.server != srv { // addresses and clocks do not carry over to another server
+		f = &followed{server: srv, countsFrom: srv.sampledBefore}
+		s.locks[key] = f
+	}
+	storedLock := classified && state.State != inspect.Expired && state.Sure()
+	f.requested = f.requested || s.requested(key) || storedLock
+	stored := storedTokens(state)
+	if !slices.Equal(stored, f.stored) {
+		f.since, f.firstExpiry = now, state.Expiry
+	} else if len(s.nodes) > 1 && len(stored) > 0 { // not a short hold that was read halfway
+		s.voters.place(state)
+	}
+	f.stored, f.replayed, f.expiry = stored, replayed, expiryOf(reading)
+	if state != f.last.State {
+		f.read = now
+	}
+	f.publish(state, now)
+	if len(stored) == 0 && idle(replayed) && !named {
+		delete(s.locks, key)
+	} else if srv.began.Sub(replayed.Last) < activeTime || len(stored) > 0 || replayed.Unreleased {
+		srv.active = append(srv.active, key)
+	}
 }
 
 // observe gives a server's replay the tokens of some locks, and their expiries. Those are read

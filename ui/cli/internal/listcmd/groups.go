@@ -52,7 +52,7 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 		}
 		pg.DeploymentHeading(d.Deployment)
 		if len(rows[i]) > 0 {
-			pg.Table(groupTable(rows[i], pg.Voice.ASCII))
+			pg.Table(groupTable(rows[i], pg.ASCII))
 		}
 		if len(parts[i].Groups) == 0 {
 			d.Warnf("no holds are counted yet: the live view, watch and export gather them, and keep them in their recordings")
