@@ -173,8 +173,6 @@ type credibility struct {
 }
 
 func (l *lock) credibility() credibility {
-	// After one foreign release, each DEL may remove the next holder's lock, which looks like a handover.
-	const cascade = 20
 	// Caches and sessions get repeated SET NX too, and scripts check and delete one-time codes.
 	byUse := l.checked && (l.retries.contended || l.renewed) || l.group.checked && !dialect.NamedLikeData(l.key)
 	// A key that only its library's format shows to be a lock has the value that the library chose.
@@ -182,8 +180,14 @@ func (l *lock) credibility() credibility {
 	return credibility{
 		certain:   byUse || l.looksLikeLock(),
 		ownValue:  byUse || l.IsLock(l.key) && !byFormat,
-		handsOver: pattern*l.handovers > l.ownReleases && l.handovers > cascade*l.deletedTwice,
+		handsOver: l.handsOver(),
 	}
+}
+
+func (l *lock) handsOver() bool {
+	// After one foreign release, each DEL may remove the next holder's lock, which looks like a handover.
+	const cascade = 20
+	return pattern*l.handovers > l.ownReleases && l.handovers > cascade*l.deletedTwice
 }
 
 // pattern is how often something must be seen. A single suspected incident is more often a coincidence.

@@ -38,6 +38,10 @@ func (l *lock) unfinishedJob(now instant) *hold {
 	return nil
 }
 
+// JobExpirySummary is [ExpirySummary] for a lock that a producer acquires and a worker releases.
+const JobExpirySummary = "A job's lock expired without a release, and a second job was then queued. " +
+	"The first was still queued or running, or its worker crashed."
+
 func (f *Finding) describeJobOverrun(in overrun) {
 	h, second, o := in.hold, in.second, in.op
 	f.Clients = nil
@@ -52,7 +56,7 @@ func (f *Finding) describeJobOverrun(in overrun) {
 	both := fmt.Sprintf(" A second job was queued, and for at least %s both were queued or running.", brief(in.overlap))
 	switch {
 	case in.action == noAction:
-		f.Summary = "A job's lock expired without a release, and a second job was then queued. The first was still queued or running, or its worker crashed."
+		f.Summary = JobExpirySummary
 	case second == nil:
 		f.Summary = fmt.Sprintf("A job's lock expired before %s had finished the job. No second job was seen.", o.client.name())
 	case in.action == lateDelete:

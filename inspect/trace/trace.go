@@ -110,6 +110,8 @@ type Lock struct {
 	// DeletedByOthers counts the holds that ended with a DEL from a host other than the holder's.
 	// Job queues work that way, so it is not a finding by itself.
 	DeletedByOthers int
+	// JobQueue says that this is how its holds usually end, so the client that acquires it is not the one that works.
+	JobQueue bool
 	// Hold covers the holds whose start was seen, up to their release even if that came late.
 	// Wait covers the waits after a failed attempt.
 	Hold, Wait Times

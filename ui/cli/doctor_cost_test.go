@@ -13,8 +13,8 @@ import (
 func TestDoctorEstimatesTheCostOfWatching(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)
-	const live, export, who = 0, 1, 2
-	perSecond := func(args ...string) (costs [3]int) {
+	const live, export, who, exportAll = 0, 1, 2, 3
+	perSecond := func(args ...string) (costs [4]int) {
 		e := s.run(append([]string{"doctor", "--watch", "0", "-o", "json"}, args...)...)
 		wantJSON(t, "doctor", e.out)
 		var d struct {
@@ -22,7 +22,7 @@ func TestDoctorEstimatesTheCostOfWatching(t *testing.T) {
 				PerSecond int `json:"commands_per_second"`
 			}
 		}
-		if err := json.Unmarshal([]byte(e.out), &d); err != nil || len(d.Costs) != len(costs) {
+		if err := json.Unmarshal([]byte(e.out), &d); err != nil || len(d.Costs) < exportAll {
 			t.Fatalf("%v in %s", err, e.out)
 		}
 		for n, c := range d.Costs {
@@ -37,6 +37,9 @@ func TestDoctorEstimatesTheCostOfWatching(t *testing.T) {
 	usual := perSecond()
 	if usual[export] != idle[export] || usual[live] <= idle[live] || usual[who] <= idle[who] {
 		t.Errorf("%v without locks, and %v with locks that only export does not find", idle, usual)
+	}
+	if idle[exportAll] != 0 || usual[exportAll] <= usual[export] {
+		t.Errorf("%v without locks, and %v with locks that need export --all", idle, usual)
 	}
 	if slower := perSecond("--interval", "5s"); slower[live] >= usual[live] || slower[who] >= usual[who] {
 		t.Errorf("%v with a longer interval, and %v without", slower, usual)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
@@ -40,6 +41,7 @@ func (p *Polled) Join(r Report, named []string) Report {
 		l.raiseMax(l.Holds...)
 		for id, in := range p.incidents[l.Key] {
 			in.name(l.Holds)
+			in.ofJob = in.ofJob || l.jobQueue
 			l.raiseMax(in.hold)
 			r.Findings = joinFinding(r.Findings, in.finding(id, p.lockID(l.Key)))
 			p.ledger.note(byPolling, in.sighting(id, p.lockID(l.Key)))
@@ -150,6 +152,10 @@ func (in *incident) finding(id string, l inspect.ID) trace.Finding {
 	end := slices.MinFunc([]time.Time{in.hold.End, cmp.Or(in.next.Start, in.hold.End)}, time.Time.Compare)
 	if id == trace.IDOverrun {
 		f.Summary, f.Fix = trace.ExpirySummary(in.hold.Addr, in.next.Addr), trace.ExpiryFixFor(in.hold, in.settings)
+		if in.ofJob {
+			// A producer is not to blame, and the format of its token does not show which library has the TTL.
+			f.Summary, f.Fix = trace.JobExpirySummary, trace.ExpiryFixFor(trace.Hold{Enqueued: true}, dialect.Settings{})
+		}
 		if usual := in.reason.Comparison; usual != "" {
 			f.Summary += " In its group: " + usual + "."
 		}
@@ -163,6 +169,9 @@ func (in *incident) finding(id string, l inspect.ID) trace.Finding {
 	}
 	if !in.next.Start.IsZero() {
 		acquisition(in.next)
+	}
+	if in.ofJob && id == trace.IDOverrun {
+		f.Clients = nil
 	}
 	return f
 }

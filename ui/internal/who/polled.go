@@ -56,6 +56,7 @@ type incident struct {
 	hold, next trace.Hold // next is zero until a client has acquired the lock
 	reason     inspect.Reason
 	settings   dialect.Settings // of the lock's library
+	ofJob      bool             // the trace shows that workers release what producers acquire
 	confidence trace.Confidence
 	at         time.Time
 	count      int

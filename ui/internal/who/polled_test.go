@@ -113,6 +113,17 @@ func TestSamplesNameThePolledHolds(t *testing.T) {
 	}
 }
 
+func TestAPolledOverrunInAJobQueueBlamesNoProducer(t *testing.T) {
+	p, next := newPolled(), polledLock("k", tokenB, 5.3, 10)
+	next.Library, next.Confidence = "redis-py", dialect.Likely
+	ended(p, "k", 0, 5, trace.Expired)
+	observe(p, 5.3, next, handover(inspect.CauseAfterExpiry))
+	in := p.Join(Report{Locks: []Lock{{Key: "k", State: next, jobQueue: true}}}, nil).Incidents[0]
+	if !strings.HasPrefix(in.Summary, trace.JobExpirySummary) || !strings.Contains(in.Fix, "queue") || strings.Contains(in.Fix, "redis-py") {
+		t.Errorf("%s Fix: %s", in.Summary, in.Fix)
+	}
+}
+
 func TestATracedReleaseWithdrawsAPolledAlarm(t *testing.T) {
 	for ending, cause := range map[trace.Ending]inspect.Cause{trace.Expired: inspect.CauseAfterExpiry, trace.Lost: inspect.CauseLost} {
 		p := newPolled()

@@ -22,7 +22,7 @@ func newLock(t trace.Lock, offset time.Duration, describe func(addr string, seen
 	l := Lock{
 		DB: t.DB, Key: t.Key, Acquisitions: t.Acquisitions, FailedAttempts: t.FailedAttempts, Hold: t.Hold, Wait: t.Wait, Waited: t.Waited, unique: t.Unique,
 	}
-	l.DeletedByOthers, l.StrayReleases = t.DeletedByOthers, t.StrayReleases
+	l.DeletedByOthers, l.StrayReleases, l.jobQueue = t.DeletedByOthers, t.StrayReleases, t.JobQueue
 	for _, h := range t.Holders {
 		at := h.At.Add(-offset)
 		l.Holders = append(l.Holders, Holder{describe(h.Addr, at), certainty(h.Confidence), Evidence(h.Evidence), at, h.TokenHash})

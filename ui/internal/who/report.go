@@ -127,6 +127,7 @@ type Lock struct {
 	Acquisitions, FailedAttempts   int
 	Acquirers                      []Acquirer // the most frequent first
 	DeletedByOthers, StrayReleases int        // see [trace.Lock]
+	jobQueue                       bool       // see [trace.Lock.JobQueue]
 	// Holds has the latest ones, oldest first, with times by this process's clock.
 	Holds []trace.Hold
 	// Hold covers the holds whose start was sampled, and Wait the waits after a failed attempt.

@@ -16,7 +16,10 @@ import (
 	"dlock/ui/text"
 )
 
-const secondsPerMonth = 30 * 24 * 60 * 60
+const (
+	secondsPerMonth  = 30 * 24 * 60 * 60
+	exportAllCommand = "dlock export --all"
+)
 
 // watchCost is about how many commands one long-running command sends to all nodes that are up.
 type watchCost struct {
@@ -42,7 +45,9 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 	// The exporter does not search for locks under other names.
 	isExported := func(l *inspect.Lock) bool { return polling.All || dialect.MatchesAny(polling.Match, l.ID.Key) }
 	infos := readInfos(ctx, in, d.Target)
-	var live, export, observe float64
+	everything := polling
+	everything.All = true
+	var live, export, exportAll, observe float64
 	sampled := false
 	for i, status := range d.Target.Nodes {
 		if !status.Up() {
@@ -57,13 +62,18 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 		if d.Target.Topology == inspect.Cluster {
 			server.Unread, needsSamples = server.Unread/d.Target.Up(), true
 		}
+		exportAll += inspect.EstimateCommands(everything, server, false)
 		live += inspect.EstimateCommands(polling, server, true)
 		observe += inspect.EstimateCommands(observing, server, false)
 		if needsSamples && f.WhyNoMonitor() == "" && !status.NoMonitor && d.allows(status, "MONITOR", "WAIT") {
 			observe, sampled = observe+who.EstimateCommands(len(server.Copies)+server.Unread), true
 		}
 	}
-	return []watchCost{newWatchCost("dlock", live), newWatchCost("dlock export", export), newWatchCost("dlock who --for", observe)}
+	costs := []watchCost{newWatchCost("dlock", live), newWatchCost("dlock export", export), newWatchCost("dlock who --for", observe)}
+	if missesLocks := d.Scan.Others > 0 || slices.ContainsFunc(d.Locks, func(l *inspect.Lock) bool { return !isExported(l) }); missesLocks {
+		costs = append(costs, newWatchCost(exportAllCommand, exportAll))
+	}
+	return costs
 }
 
 // readInfos returns each node's reply to INFO, or "" where there is none.
@@ -111,7 +121,10 @@ func writeCosts(pg *output.Page, costs []watchCost) {
 	}
 	pg.Line("\nCost of watching, estimated for the locks that are held now")
 	for _, c := range costs {
-		pg.Line("  %-15s  %5d commands/s  %s a month", c.Command, c.PerSecond, millions(c.PerMonth))
+		pg.Line("  %-18s  %5d commands/s  %s a month", c.Command, c.PerSecond, millions(c.PerMonth))
+	}
+	if costs[len(costs)-1].Command == exportAllCommand {
+		pg.Paragraph(2, "Without --all or a glob, the exporter leaves out the locks under other names.")
 	}
 	pg.Paragraph(2, "Some services bill by command. A longer --interval or a narrower glob lowers the cost, and locks that change hands often raise it.")
 }

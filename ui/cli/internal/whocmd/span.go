@@ -51,6 +51,16 @@ func (r result) lastLine(page *output.Page) {
 	page.Paragraph(0, line+".")
 }
 
+// lacksTime reports whether a run with --for has missed so much of its time that it must not pass for a quiet one.
+// A short outage does not count unless a lock changed hands during it, or nearly every night would be incomplete.
+func (r result) lacksTime() bool {
+	const blindShare = 10
+	if r.planned == 0 {
+		return false
+	}
+	return r.cutShort != nil || len(r.gaps()) > 0 || r.Polling.Blind > r.planned/blindShare
+}
+
 // exactly writes a duration as users give it, such as 24h or 1m30s.
 func exactly(d time.Duration) string {
 	s := d.String()

@@ -44,7 +44,8 @@ func (p printer) summary(globs []string) {
 	case len(r.Locks) > 0:
 		p.locks()
 	case r.capture == nil:
-		p.Paragraph(0, "No locks found. A lock that looks like data is found only if its waiters try three times during the sample; --for samples longer.")
+		p.Paragraph(0, "No locks found. If a key has no word such as lock or mutex, dlock finds it only when clients contend for it. "+
+			"Name it, as in dlock who 'job:*', or sample for longer with --for.")
 	case len(r.named) == 0: // standard error has the named ones
 		p.Paragraph(0, "No locks found. If their keys have no word such as lock or mutex, name them: dlock who 'job:*' --from FILE")
 	}

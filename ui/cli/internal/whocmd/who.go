@@ -57,8 +57,8 @@ The schema of -o json is docs/who.schema.json.
 Exit codes:
   4  no such lock, and no client accessed the KEY during the sample
   7  MONITOR is denied or unsafe; --for still prints what polling showed
-  8  --for was cut short, some servers of a cluster were not sampled, or the
-     capture is damaged
+  8  --for was cut short or saw nothing for a tenth of its time, some servers
+     of a cluster were not sampled, or the capture is damaged
   9  a finding of --fail-on was reported`
 
 const whoExamples = `  dlock who
@@ -80,7 +80,7 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	var o options
 	bugs := ""
 	for _, id := range who.FindingIDs() {
-		bugs += fmt.Sprintf("  %-18s  %s\n", id, evidence.KindOf(id).Help)
+		bugs += fmt.Sprintf("  %-18s  %s\n", id, withoutLinks(evidence.KindOf(id).Help))
 	}
 	c := &cobra.Command{
 		Use:               "who [KEY|GLOB…] [options]",
@@ -111,6 +111,21 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	flags.Var(option.Size(&o.budget, who.DefaultBudget, who.DefaultBudget), "sample-budget",
 		"MONITOR output per second and server; more covers more time, and costs the server more")
 	return c
+}
+
+// withoutLinks keeps the text of each Markdown link. The help of a stuck lock's finding also serves the manual.
+func withoutLinks(markdown string) string {
+	var plain strings.Builder
+	for {
+		before, link, found := strings.Cut(markdown, "[")
+		plain.WriteString(before)
+		if !found {
+			return plain.String()
+		}
+		label, target, _ := strings.Cut(link, "](")
+		plain.WriteString(label)
+		_, markdown, _ = strings.Cut(target, ")")
+	}
 }
 
 type result struct {
@@ -213,7 +228,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	if o.checkHolder {
 		r.answers = checkHolders(ctx, f, r.Locks)
 	}
-	r.print(j, !incomplete(r))
+	r.print(j, !incomplete(r) && !r.lacksTime())
 	end := r.exit(j, o, conclude(ctx, j, in, r))
 	if r.planned > 0 {
 		j.show(r.lastLine)
@@ -339,8 +354,7 @@ func conclude(ctx context.Context, f *journal, in *cmdutil.Connection, r result)
 	if refused(r.Report) && (len(r.Servers) > 0 || f.WhyNoMonitor() != "") {
 		return exit.Refused
 	}
-	lacksPlannedTime := r.planned > 0 && r.cutShort != nil
-	if incomplete(r) || len(r.gaps()) > 0 || lacksPlannedTime {
+	if incomplete(r) || r.lacksTime() {
 		return exit.Incomplete
 	}
 	code, missing := exit.OK, r.missing()
