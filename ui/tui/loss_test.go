@@ -38,7 +38,7 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 			if c.said == "" {
 				s.listEnded()
 			}
-			s.mustShow("○ "+word, fn.If(size[0] > 80, "lock:6", "  6  "))
+			s.mustShow("○ "+word, "lock:6")
 			if c.said != "" {
 				s.mustShow(c.said)
 			} else {

@@ -173,7 +173,7 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 		s.set(key, fmt.Sprintf(`{"owner":"web-1","lockedAt":%q}`, time.Now().Add(-age).UTC().Format(time.RFC3339)), time.Hour)
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
-	s.want(`LONG-HELD c .* LONG-HELD b .* HELD a`, "waiters unknown for 3 locks", "LONG-HELD lock:c held for 3h", "!NO ALERTS")
+	s.want(`LONG-HELD lock:c .* LONG-HELD lock:b .* HELD lock:a`, "waiters unknown for 3 locks", "LONG-HELD lock:c held for 3h", "!NO ALERTS")
 	s.app.setFilter("is:stuck")
 	if !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
@@ -188,7 +188,7 @@ func TestStuckPolledLockIsLikelyBlocking(t *testing.T) {
 	l.Flags, l.Findings = []inspect.Flag{inspect.Stuck}, []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Medium}}
 	s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 	s.load(onNodes(1, plainLock("lock:a", "h", time.Minute), l))
-	s.want(`BLOCKING\? z .* likely .* HELD a`, "clients are likely waiting", "!None needed")
+	s.want(`BLOCKING\? lock:z .* likely .* HELD lock:a`, "clients are likely waiting", "!None needed")
 	if l.Is(inspect.WordBlocking, t0) {
 		t.Error("a hint counts for --fail-on blocking")
 	}
@@ -232,8 +232,8 @@ func TestExpiredAndRetakenLockIsReported(t *testing.T) {
 	s.set("lock:released", uuidToken(0), time.Hour)
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 2 })
 	s.set("lock:released", uuidToken(1), time.Hour)
-	snap := s.until("the next holder", func(inspect.Snapshot) bool { return s.shows(`TWO-HOLDERS\? overrun`) })
-	s.want("with no release seen, and was reacquired: its holder at that time.* may still be running", "HELD released", "!NO PROBLEMS")
+	snap := s.until("the next holder", func(inspect.Snapshot) bool { return s.shows(`TWO-HOLDERS\? lock:overrun`) })
+	s.want("with no release seen, and was reacquired: its holder at that time.* may still be running", "HELD lock:released", "!NO PROBLEMS")
 	if !slices.ContainsFunc(snap.Events, func(e inspect.Event) bool { return e.Retaken() && e.Key == "lock:overrun" }) {
 		t.Errorf("events: %+v", snap.Events)
 	}
@@ -246,7 +246,7 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		l.State, l.Owners[0].Holds, l.Findings = state, false, []inspect.Finding{{ID: "hot", Severity: inspect.Low}}
 		s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
-		s.want("2 locks", "HELD hot a .* HELD b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
+		s.want("2 locks", "HELD hot lock:a .* HELD lock:b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
 		s.press("down")
 		s.want("holder changes between refreshes", "!Stop")
 	}

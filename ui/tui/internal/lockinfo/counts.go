@@ -155,10 +155,14 @@ const (
 	rankMaybe
 )
 
+const placeBits, ageBits = 20, 36
+
+// HealthyRank is the [Counts.Rank] of a lock that needs no attention.
+const HealthyRank int64 = rankWell << placeBits << ageBits
+
 // Rank is a lock's place in the order, as one number: its group, its place within
 // the group, and the second at which it was taken.
 func (t *Counts) Rank(l *inspect.Lock) int64 {
-	const placeBits, ageBits = 20, 36
 	rank := func(group, place int, age int64) int64 { return int64(group<<placeBits|place)<<ageBits | age }
 	age := int64(1<<ageBits - 1)
 	s := l.Status()
@@ -186,5 +190,5 @@ func (t *Counts) Rank(l *inspect.Lock) int64 {
 	case s.Name == inspect.StatusLongHeld:
 		return rank(rankLongHeld, 0, age)
 	}
-	return rank(rankWell, 0, 0)
+	return HealthyRank
 }

@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"slices"
 	"time"
 
 	"dlock/ui/tui/internal/fn"
@@ -14,25 +15,29 @@ type activity struct {
 	holds      [periods]int64
 	held       [periods]int // the locks that the group had at the start of each period
 	latest     int          // and has now
+	peak       [periods]int // the most locks that it had in each period, also those with a problem
+	live       int          // and has now
 	total      int64
 	began, now time.Time
 	// scanning is when the first scan was last running, which finds locks that are not new.
 	scanning time.Time
 }
 
-func (a *activity) update(total int64, held int, now time.Time) {
+func (a *activity) update(total int64, held, live int, now time.Time) {
 	passed := int(now.Truncate(period).Sub(a.now.Truncate(period)) / period)
 	if now.Before(a.now) || passed >= periods { // the first update, or a jump in a recording
-		*a = activity{total: total, latest: held, began: now, now: now}
+		*a = activity{total: total, latest: held, live: live, began: now, now: now}
 		passed = periods
 	}
 	copy(a.holds[:], a.holds[passed:])
 	copy(a.held[:], a.held[passed:])
+	copy(a.peak[:], a.peak[passed:])
 	for i := periods - passed; i < periods; i++ {
-		a.holds[i], a.held[i] = 0, a.latest
+		a.holds[i], a.held[i], a.peak[i] = 0, a.latest, a.live
 	}
 	a.holds[periods-1] += max(0, total-a.total)
-	a.total, a.latest, a.now = total, held, now
+	a.peak[periods-1] = max(a.peak[periods-1], live)
+	a.total, a.latest, a.live, a.now = total, held, live, now
 }
 
 // growth is by how many locks per second the group grows: its count rose in most periods, and fell in none.
@@ -56,7 +61,7 @@ func (a *activity) growth() float64 {
 	return float64(gain) / (float64(steps) * period.Seconds())
 }
 
-// acquisitions is the number of holds per second that were seen, and so a lower bound. It is 0 until one period is over.
+// acquisitions is a lower bound of the acquisitions per second in the latest periods. It is 0 until one period is over.
 func (a *activity) acquisitions() float64 {
 	span := min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.now.Truncate(period)))
 	if span < period {
@@ -66,5 +71,8 @@ func (a *activity) acquisitions() float64 {
 	for _, n := range a.holds {
 		ended += n
 	}
-	return float64(ended)/span.Seconds() + a.growth()
+	// A hold that ended may have begun earlier, so it proves an acquisition only if another took its place.
+	acquired := ended - int64(slices.Max(a.peak[:])-a.live)
+	// A rate needs the time between two acquisitions: a single one may be that of a daily job.
+	return float64(max(0, acquired-1))/span.Seconds() + a.growth()
 }

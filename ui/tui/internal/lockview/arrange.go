@@ -37,6 +37,7 @@ type listing struct {
 	naming        inspect.Groups      // see View.Folds
 	matching      []int               // the locks that pass the filter, also those without a row
 	harms         map[inspect.ID]harm // of the rows that are ranked by it
+	rates         map[string]float64  // see folder.rates
 	expectsGroups bool
 }
 
@@ -97,7 +98,7 @@ func (v *View) SetRows(r Arranged) {
 	locks, rows, ids := r.Snap.Locks, r.rows, r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && wording.IsOver(v.LockAt(v.Cursor))
 	v.locks, v.counts, v.noneInScope, v.groups, v.Matching = locks, r.Counts, r.noneInScope, r.groups, r.matching
-	v.Folds, v.harms = r.naming, r.harms
+	v.Folds, v.harms, v.rates = r.naming, r.harms, r.rates
 	v.seen.groups = v.seen.groups || r.expectsGroups
 	defer v.noteContent()
 	if v.measured == nil {

@@ -18,14 +18,16 @@ import (
 
 // From which inner width on the table of locks has more to say.
 const (
-	wideTable = 96  // for how long waiters have waited
-	wholeKeys = 110 // the prefix that all keys share
+	wideTable = 96  // for how long waiters have waited, and HOLDER even if it has only tokens
+	wholeKeys = 110 // the prefix that all keys share, even if some are then too long
 )
 
 // row is a lock or a group; the other is nil.
 type row struct {
 	lock  *inspect.Lock
 	group *GroupRow
+	// acquisitions is the recent number per second, for a group or a lock that is a group by itself.
+	acquisitions float64
 }
 
 // name is the key or the pattern without a prefix.
@@ -39,7 +41,24 @@ func (r row) name(prefix string) text.Safe {
 func (v *View) columns(sc *screen.Context) *draw.Table[row] {
 	w := sc.Layout.Inner() - fn.If(len(v.Rows) > 0 || v.allEnded(sc), sc.Layout.Beside, 0)
 	prefix, seen := fn.If(w < wholeKeys, sharedPrefix(sc.Snap.Scan), ""), v.content()
-	return fitLocks(sc, screen.NewTable(sc, lockColumns(sc, w, prefix, seen)), w, widthsOf(sc, v.measured, prefix), seen, v.By)
+	want := widthsOf(sc, v.measured, prefix)
+	return withWholeKeys(v.rowsBetween(v.Window()), prefix, func(omitted string) *draw.Table[row] {
+		return fitLocks(sc, screen.NewTable(sc, lockColumns(sc, w, omitted, seen)), w, want, len(prefix), seen, v.By)
+	})
+}
+
+// withWholeKeys returns a table that omits the prefix of the keys only if a visible one is too long with it.
+func withWholeKeys[R any](visible []R, prefix string, table func(omitted string) *draw.Table[R]) *draw.Table[R] {
+	t := table("")
+	lock := columnOf(t, "LOCK")
+	tooLong := func(r R) bool {
+		_, name := lock.Cell(r)
+		return text.Width(name) > lock.Width
+	}
+	if prefix != "" && slices.ContainsFunc(visible, tooLong) {
+		return table(prefix)
+	}
+	return t
 }
 
 // orderTitles are the columns that the orders sort by.
@@ -70,7 +89,9 @@ func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.
 	t, wide := sc.Target(), w >= wideTable
 	// The nodes of a cluster do not vote on a lock: one of them has the lock.
 	cluster := t.Topology == inspect.Cluster
-	waitW := fn.If(wide && seen.waitTimes, 11, 7)
+	// Beside the figures of groups, room for the age of a trace would move the other columns.
+	waitersHaveTimes := seen.waitTimes || seen.heardWaiters && !seen.groups
+	waitW := fn.If(wide && waitersHaveTimes, 11, 7)
 	votesW := fn.If(len(t.Nodes) > screen.MaxStrip || w < screen.UsualTable, 5, max(5, len(t.Nodes)))
 	return append([]draw.Column[row]{
 		{Title: "STATE", Width: 14, Pad: 1, Draw: func(ln *draw.Line, r row, w int) { drawState(sc, ln, r, w) }},

@@ -6,17 +6,17 @@ import (
 	"dlock/ui/words"
 )
 
-// content says what the optional columns have to show. Except for namedHolders, which is measured, what was
-// seen once stays set: a column that came and went with its content would move all others.
+// content says what the optional columns have to show. What was seen once stays set:
+// a column that came and went with its content would move all others.
 type content struct {
-	groups, waiters, waitTimes, refused bool
+	groups, waiters, waitTimes, heardWaiters, refused bool
 	// namedHolders says that many holders have names, and holderMatters that a problem or a trace has named one.
 	namedHolders, holderMatters bool
 }
 
 func (c content) or(o content) content {
 	return content{
-		c.groups || o.groups, c.waiters || o.waiters, c.waitTimes || o.waitTimes, c.refused || o.refused,
+		c.groups || o.groups, c.waiters || o.waiters, c.waitTimes || o.waitTimes, c.heardWaiters || o.heardWaiters, c.refused || o.refused,
 		c.namedHolders || o.namedHolders, c.holderMatters || o.holderMatters,
 	}
 }
@@ -29,7 +29,7 @@ func (r row) content() content {
 	}
 	l := r.lock
 	c.waiters = l.Waiters.Known || l.LikelyAwaited() || words.LikelyWaiters(l) > 0
-	c.waitTimes = l.Waiters.Known
+	c.waitTimes, c.heardWaiters = l.Waiters.Known && !l.WaitersHeard(), l.WaitersHeard()
 	c.holderMatters = l.Heard != nil && len(l.Heard.Holders) > 0 || l.Status().Problem() && hasNamedHolder(l)
 	return c
 }
@@ -44,6 +44,7 @@ func (v *View) noteContent() {
 func (v *View) content() content {
 	c := v.seen
 	c.groups = c.groups && v.folds()
+	c.namedHolders = c.namedHolders || len(v.measured) == 0 // an empty table has the column
 	return c
 }
 
@@ -54,7 +55,7 @@ func hasNamedHolder(l *inspect.Lock) bool {
 	return o.Called() != "" || traced || l.Disputed() || len(l.Holders()) > 1 || l.MayBeAttempt(&o) || l.Companion != nil
 }
 
-// holdersAreNamed reports whether that is so for a third of the locks. An empty table keeps the column.
+// holdersAreNamed reports whether that is so for a third of the locks.
 func holdersAreNamed(rows []row) bool {
 	locks, named := 0, 0
 	for _, r := range rows {
@@ -63,5 +64,5 @@ func holdersAreNamed(rows []row) bool {
 			named += fn.If(hasNamedHolder(r.lock), 1, 0)
 		}
 	}
-	return len(rows) == 0 || named > 0 && 3*named >= locks
+	return named > 0 && 3*named >= locks
 }

@@ -28,7 +28,7 @@ var (
 	namesBeforeAll     = nameWidths{8, 9} // a shortened token stays whole
 	namesBeforeColumns = nameWidths{15, 12}
 	namesBeforeFigures = nameWidths{20, 12}
-	namesBeforeDetails = nameWidths{24, 12}
+	namesBeforeDetails = nameWidths{24, 16} // an IPv4 address stays whole
 	namesBeforeExtras  = nameWidths{28, 20}
 	namesBeforeTokens  = nameWidths{40, 9}
 )
@@ -55,12 +55,14 @@ type fitter[R any] struct {
 	lock, holder *draw.Column[R]
 }
 
-func (f *fitter[R]) column(title text.Safe) *draw.Column[R] {
-	if i := slices.IndexFunc(f.Columns, func(c draw.Column[R]) bool { return c.Title == title }); i >= 0 {
-		return &f.Columns[i]
+func columnOf[R any](t *draw.Table[R], title text.Safe) *draw.Column[R] {
+	if i := slices.IndexFunc(t.Columns, func(c draw.Column[R]) bool { return c.Title == title }); i >= 0 {
+		return &t.Columns[i]
 	}
 	return nil
 }
+
+func (f *fitter[R]) column(title text.Safe) *draw.Column[R] { return columnOf(f.Table, title) }
 
 // fits reports whether so many more cells leave the names what they keep.
 func (f *fitter[R]) fits(cells int, keep nameWidths) bool {
@@ -74,9 +76,10 @@ func (f *fitter[R]) offer(title text.Safe, hasContent bool, keep nameWidths) {
 	}
 }
 
-// shareNames gives the rest of the room to LOCK and HOLDER.
-func (f *fitter[R]) shareNames() {
+// shareNames gives the rest of the room to LOCK and HOLDER. The prefix of the keys gets what HOLDER does not need.
+func (f *fitter[R]) shareNames(prefixWidth int) {
 	room, want := f.Spare(), f.want
+	want.lock += max(0, min(prefixWidth, room-want.lock-want.holder))
 	switch spare := room - want.lock - want.holder; {
 	case f.holder.Hide:
 		f.lock.Width = room
@@ -90,9 +93,9 @@ func (f *fitter[R]) shareNames() {
 }
 
 // fitLocks lays the table of locks out. No width depends on the present rows, so that columns hold still.
-// STATE, LOCK, TTL, VOTES and the sorted column are always there, and so is HOLDER unless it has only tokens.
-// The other columns get room in the order in which they are offered.
-func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidths, seen content, by Order) *draw.Table[R] {
+// STATE, LOCK, TTL, VOTES and the sorted column are always there, and so is HOLDER unless it has only tokens
+// and the table is narrow. The other columns get room in the order in which they are offered.
+func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidths, prefixWidth int, seen content, by Order) *draw.Table[R] {
 	t.Width, t.Apart = w, true
 	t.Fit(nil)
 	f := fitter[R]{Table: t, want: want}
@@ -106,13 +109,14 @@ func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidth
 			c.Hide = c != sorted
 		}
 	}
-	if seen.namedHolders || seen.holderMatters {
-		f.holder.Hide = false
-	} else {
-		f.want.holder = fn.If(seen.groups, namesBeforeColumns, namesBeforeTokens).holder
+	named := seen.namedHolders || seen.holderMatters
+	f.holder.Hide = f.holder.Hide && !named && w < wideTable
+	if !named {
+		f.want.holder = namesBeforeTokens.holder
 	}
-	if seen.groups { // their locks come and go, so the measured names say little
-		f.want.lock = max(f.want.lock, namesBeforeDetails.lock)
+	if seen.groups {
+		// Their locks come and go and a trace may name the holders, so the measured names must not decide about columns.
+		f.want = nameWidths{max(f.want.lock, namesBeforeTokens.lock), max(f.want.holder, namesBeforeDetails.holder)}
 	}
 
 	f.offer("KEYS", seen.groups, namesBeforeAll)
@@ -135,7 +139,7 @@ func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidth
 	if note := f.column(ttlNote); note != nil && f.fits(ttlBarNote-note.Width, fn.If(seen.groups, namesBeforeTokens, namesBeforeExtras)) {
 		note.Width = ttlBarNote
 	}
-	f.shareNames()
+	f.shareNames(prefixWidth)
 	t.Columns = slices.DeleteFunc(t.Columns, func(c draw.Column[R]) bool { return c.Hide })
 	return t
 }

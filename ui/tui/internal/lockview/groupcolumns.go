@@ -64,13 +64,7 @@ func growthCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 }
 
 func acquisitionsCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
-	var perSecond float64
-	if r.group != nil {
-		perSecond = r.group.activity.acquisitions()
-	} else if s := r.statistics(sc); s != nil {
-		perSecond, _ = s.Rate() // the holds of one lock are too few for a recent rate
-	}
-	n := perMinute(perSecond)
+	n := perMinute(r.acquisitions)
 	return sc.Plain, fn.OnlyIf(n > 0, sc.Glyph.AtLeast+text.Count(n))
 }
 

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/wording"
+	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 )
 
@@ -17,6 +18,8 @@ const (
 	fewKeys, handful = 3, 8
 	// quietFor is how long a group without locks keeps its row, so that the rows below stay in place.
 	quietFor = 2 * time.Minute
+	// betweenHolds is how long a lock that has ended may keep its row. By default, snapshots list it for that long.
+	betweenHolds = 10 * time.Second
 )
 
 // GroupRow stands for the healthy locks of a group, or for those of its locks with one problem
@@ -45,7 +48,25 @@ type group struct {
 	keys    []string  // the first different ones, up to handful + 1
 	listed  time.Time // when it last had a lock
 	held    int       // of its locks without a problem, in the latest snapshot
+	live    int       // of all its locks that have not ended
 	row     *GroupRow // nil unless it is folded; replaced for each snapshot
+	// activity is nil until the group has a row or statistics, since there may be as many groups as locks.
+	activity *activity
+}
+
+// observe adds a snapshot to the group's activity. stats is nil before a hold has ended.
+func (g *group) observe(s *inspect.Snapshot, stats *inspect.Group) {
+	if g.activity == nil {
+		g.activity = new(activity)
+	}
+	var total int64
+	if stats != nil {
+		total = stats.Holds()
+	}
+	g.activity.update(total, g.held, g.live, s.At)
+	if s.Scan.Passes == 0 {
+		g.activity.scanning = s.At
+	}
 }
 
 // member is what decides about a lock's row. Reading all locks for each snapshot would be far slower.
@@ -108,14 +129,13 @@ func (f *folder) update(s *inspect.Snapshot) {
 		}
 	}
 	for _, g := range f.groups {
-		g.held = 0
+		g.held, g.live = 0, 0
 	}
 	for i := range f.members.Values {
 		m := &f.members.Values[i]
 		m.group.listed = s.At
-		if !m.over && !m.problem {
-			m.group.held++
-		}
+		m.group.live += fn.If(m.over, 0, 1)
+		m.group.held += fn.If(m.over || m.problem, 0, 1)
 	}
 	maps.DeleteFunc(f.groups, func(_ string, g *group) bool { return s.At.Sub(g.listed) > quietFor })
 }
@@ -200,25 +220,43 @@ func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
 		if g.row == nil && !many {
 			continue
 		}
-		row, total := &GroupRow{Pattern: g.pattern, stats: s.Groups.Of(g.pattern)}, int64(0)
-		if g.row != nil {
-			row.activity = g.row.activity
-		}
-		if row.stats != nil {
-			total = row.stats.Holds()
-		}
-		row.activity.update(total, g.held, s.At)
-		if s.Scan.Passes == 0 {
-			row.activity.scanning = s.At
-		}
+		row := &GroupRow{Pattern: g.pattern, stats: s.Groups.Of(g.pattern)}
+		g.observe(s, row.stats)
+		row.activity = *g.activity
 		g.row, rows = row, append(rows, row)
 	}
 	slices.SortFunc(rows, compareGroups)
 	return rows
 }
 
+// rates returns the recent acquisitions per second of the groups without a row, by pattern. It follows fold.
+func (f *folder) rates(s *inspect.Snapshot) map[string]float64 {
+	rates := make(map[string]float64)
+	for _, stats := range s.Groups {
+		if g := f.groups[stats.Pattern]; g != nil && g.row == nil {
+			g.observe(s, stats)
+			rates[g.pattern] = g.activity.acquisitions()
+		}
+	}
+	return rates
+}
+
+// keepsRow reports whether lock i has ended, but keeps its row for its next hold. Otherwise all rows below
+// would move up and down with each hold. A short list does that only for a key that has come back before.
+func (f *folder) keepsRow(s *inspect.Snapshot, i int) bool {
+	m, l := &f.members.Values[i], s.Locks[i]
+	if m.group.row != nil || !m.sure || s.At.Sub(l.GoneAt) >= betweenHolds {
+		return false
+	}
+	if len(s.Locks) > handful {
+		return true
+	}
+	stats := s.Groups.Of(l.ID.Key)
+	return stats != nil && stats.Pattern == l.ID.Key && stats.Holds() > 1
+}
+
 // fold turns the matching locks into rows: the groups, and then the locks that have their own row, in
-// their order. A row -1-n stands for groups[n]. Ended locks are left out.
+// their order. A row -1-n stands for groups[n]. Ended locks are left out, but see keepsRow.
 func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*GroupRow) {
 	s := &o.Snap
 	f.update(s)
@@ -230,7 +268,9 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 	if o.selected != (inspect.ID{}) {
 		selected = slices.IndexFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID == o.selected })
 	}
-	leaves := func(i int) bool { return f.members.Values[i].over && !o.listsEnded && i != selected }
+	leaves := func(i int) bool {
+		return f.members.Values[i].over && !o.listsEnded && i != selected && (!o.folds || !f.keepsRow(s, i))
+	}
 	if len(groups) == 0 && !slices.ContainsFunc(matching, leaves) {
 		return matching, nil
 	}

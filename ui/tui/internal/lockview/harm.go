@@ -10,6 +10,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/wording"
 	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
 )
 
@@ -83,22 +84,34 @@ func (g *GroupRow) harm() harm {
 	return g.demand.harm()
 }
 
-// rankEvery is how often rows are ranked again by their peaks. In between a row only rises, and only if
-// it has become much worse, so that the order holds still while the numbers change.
-const rankEvery = 30 * time.Second
+const (
+	// rankEvery is how often rows can pass others with the same kind of harm. They all do so at the
+	// same time, or two queues that grow would pass each other in turns.
+	rankEvery = 30 * time.Second
+	// calmFor is how long a row keeps its place after its harm has become much less.
+	calmFor = 2 * time.Minute
+)
 
-// ranking remembers the harm of rows from one snapshot to the next.
+// ranking remembers the harm of rows from one snapshot to the next, so that the order holds still while
+// the numbers change.
 type ranking struct {
 	rows  map[inspect.ID]standing
 	since time.Time
 }
 
-type standing struct{ ranked, peak harm }
+// standing has the harm that gives a row its place, and the worst since the last ranking.
+type standing struct {
+	ranked, peak harm
+	confirmed    time.Time // when the peak was last about as bad as ranked
+}
+
+// muchWorse reports whether a is of a worse kind than b, or more than twice as much.
+func muchWorse(a, b harm) bool { return compareHarm(a, harm{b.kind, 2 * b.amount}) > 0 }
 
 // advance begins a snapshot.
 func (r *ranking) advance(now time.Time) {
 	passed := now.Sub(r.since)
-	if r.rows == nil || passed >= 2*rankEvery { // the first snapshot, or a jump in a recording
+	if r.rows == nil || passed >= calmFor { // the first snapshot, or a jump in a recording
 		*r = ranking{make(map[inspect.ID]standing), now}
 		return
 	}
@@ -107,10 +120,16 @@ func (r *ranking) advance(now time.Time) {
 	}
 	r.since = now
 	for id, s := range r.rows {
-		if s.peak.kind == noHarm {
+		if muchWorse(s.peak, s.ranked) || now.Sub(s.confirmed) >= calmFor && muchWorse(s.ranked, s.peak) {
+			s.ranked = s.peak
+		}
+		if !muchWorse(s.ranked, s.peak) {
+			s.confirmed = now
+		}
+		s.peak = harm{}
+		r.rows[id] = s
+		if s.ranked.kind == noHarm {
 			delete(r.rows, id)
-		} else {
-			r.rows[id] = standing{ranked: s.peak}
 		}
 	}
 }
@@ -121,7 +140,7 @@ func (r *ranking) rank(id inspect.ID, now harm) harm {
 	if now.kind == noHarm {
 		return s.ranked
 	}
-	if compareHarm(now, harm{s.ranked.kind, 2 * s.ranked.amount}) > 0 {
+	if now.kind > s.ranked.kind {
 		s.ranked = now
 	}
 	s.peak = worse(s.peak, now)
@@ -137,7 +156,7 @@ const (
 	ofHarm
 	ofQuietLocks
 	ofQuietGroups
-	ofTheRest // possible locks, and those that have ended
+	ofPossibleLocks
 )
 
 // place is where a row stands in the default order. Rows of the same place have the order of their locks.
@@ -153,9 +172,9 @@ func comparePlaces(a, b place) int {
 
 func (m *member) place(key string, h harm) place {
 	switch {
-	case m.over || !m.sure:
-		return place{section: ofTheRest}
-	case m.problem:
+	case !m.sure:
+		return place{section: ofPossibleLocks}
+	case m.problem && !m.over:
 		return place{section: ofProblems}
 	case h.kind != noHarm:
 		return place{ofHarm, h, key}
@@ -172,7 +191,7 @@ func (g *GroupRow) place(h harm) place {
 
 // byHarm puts rows into their sections, and returns the harm of those that are ranked by it. It does
 // not change the slice that it is given.
-func (f *folder) byHarm(s *inspect.Snapshot, rows []int, groups []*GroupRow) (_ []int, harms map[inspect.ID]harm) {
+func (f *folder) byHarm(s *inspect.Snapshot, all *lockinfo.Counts, rows []int, groups []*GroupRow) (_ []int, harms map[inspect.ID]harm) {
 	f.ranking.advance(s.At)
 	type placed struct {
 		row int
@@ -180,6 +199,7 @@ func (f *folder) byHarm(s *inspect.Snapshot, rows []int, groups []*GroupRow) (_ 
 	}
 	// Most rows of a long list are quiet locks, which stay in their order without being compared.
 	quiet, others := make([]int, 0, len(rows)), []placed(nil)
+	var free []int
 	harms = make(map[inspect.ID]harm)
 	for _, row := range rows {
 		var p place
@@ -196,16 +216,45 @@ func (f *folder) byHarm(s *inspect.Snapshot, rows []int, groups []*GroupRow) (_ 
 		if p.section == ofHarm {
 			harms[id] = p.harm
 		}
-		if p.section == ofQuietLocks {
-			quiet = append(quiet, row)
-		} else {
+		switch {
+		case p.section != ofQuietLocks:
 			others = append(others, placed{row, p})
+		case wording.IsOver(s.Locks[row]):
+			free = append(free, row)
+		default:
+			quiet = append(quiet, row)
 		}
 	}
 	slices.SortStableFunc(others, func(a, b placed) int { return comparePlaces(a.place, b.place) })
 	above, _ := slices.BinarySearchFunc(others, ofQuietLocks, func(p placed, s section) int { return cmp.Compare(p.section, s) })
 	sorted := fn.Map(others, func(p placed) int { return p.row })
-	return slices.Insert(sorted, above, quiet...), harms
+	return slices.Insert(sorted, above, withFree(s.Locks, all, quiet, free)...), harms
+}
+
+// rankedAsHeld ranks lock i in the default order, where a lock that has ended stands as if it were held.
+func rankedAsHeld(locks []*inspect.Lock, i int, all *lockinfo.Counts) ranked {
+	if wording.IsOver(locks[i]) {
+		return ranked{i: int32(i), rank: lockinfo.HealthyRank}
+	}
+	return rankedAt(locks, i, ByTrouble, all)
+}
+
+// withFree merges the rows of locks that have ended into the sorted rows of those that are held.
+func withFree(locks []*inspect.Lock, all *lockinfo.Counts, held, free []int) []int {
+	compare := func(a, b int) int {
+		return compareRanked(locks, rankedAsHeld(locks, a, all), rankedAsHeld(locks, b, all), ByTrouble, false)
+	}
+	slices.SortFunc(free, compare)
+	at := make([]int, len(free))
+	for n, row := range free {
+		before, _ := slices.BinarySearchFunc(held, row, compare)
+		at[n] = before + n
+	}
+	rows := inspect.InsertAt(held, at)
+	for n, row := range free {
+		rows[at[n]] = row
+	}
+	return rows
 }
 
 // placeOf is the place of row i, for a comparison with the rows of another deployment.

@@ -59,13 +59,13 @@ func TestRowsAreRankedByHarm(t *testing.T) {
 
 func TestTheOrderHoldsStillWhileWaitersComeAndGo(t *testing.T) {
 	v := new(View)
-	for second := range 200 {
+	for second := range 300 {
 		b, c := []int{3, 0, 5, 1}[second%4], []int{4, 6, 0}[second%3]
 		want := "c b a"
 		if second >= 100 {
 			b, c = 0, 0
 		}
-		if second >= 150 {
+		if second >= 240 {
 			want = "a b c"
 		}
 		if got := orderAt(v, second, heldLock("a"), withWaiters("b", b), withWaiters("c", c)); got != want {
@@ -100,7 +100,7 @@ func TestOnlyASteadyRiseIsGrowth(t *testing.T) {
 	} {
 		var a activity
 		for second := range 60 {
-			a.update(0, c.held(second), tuitest.Now.Add(time.Duration(second)*time.Second))
+			a.update(0, c.held(second), c.held(second), tuitest.Now.Add(time.Duration(second)*time.Second))
 		}
 		if got := perMinute(a.growth()); got != c.want {
 			t.Errorf("%s grows by %d a minute, want %d", name, got, c.want)

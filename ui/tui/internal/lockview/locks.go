@@ -35,6 +35,7 @@ type View struct {
 
 	groups []*GroupRow
 	harms  map[inspect.ID]harm
+	rates  map[string]float64
 	// measured are the rows whose names decide the widths of the columns; see [View.Measure].
 	measured []row
 	seen     content
@@ -101,7 +102,7 @@ func (v *View) ClearChoice() {
 // first rows; otherwise columns hold still.
 func (v *View) Measure() {
 	v.measured = v.rowsBetween(v.Window())
-	v.seen.namedHolders = holdersAreNamed(v.nearRows())
+	v.seen.namedHolders = v.seen.namedHolders || holdersAreNamed(v.nearRows())
 	v.noteContent()
 }
 
@@ -262,7 +263,13 @@ func (v *View) LockAt(i int) *inspect.Lock {
 	return v.locks[v.Rows[i]]
 }
 
-func (v *View) rowAt(i int) row { return row{v.LockAt(i), v.groupAt(i)} }
+func (v *View) rowAt(i int) row {
+	if g := v.groupAt(i); g != nil {
+		return row{group: g, acquisitions: g.activity.acquisitions()}
+	}
+	l := v.LockAt(i)
+	return row{lock: l, acquisitions: v.rates[l.ID.Key]}
+}
 
 func (v *View) rowsBetween(from, to int) (rows []row) {
 	for i := max(0, from); i < min(to, len(v.Rows)); i++ {

@@ -21,6 +21,9 @@ func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
 	if pair[0] == nil || pair[1] == nil {
 		return 0
 	}
+	if v.folds() {
+		return compareRanked(pair, rankedAsHeld(pair, 0, &v.counts), rankedAsHeld(pair, 1, &o.counts), v.By, v.Reverse)
+	}
 	return compareRanked(pair, rankedAt(pair, 0, v.By, &v.counts), rankedAt(pair, 1, v.By, &o.counts), v.By, v.Reverse)
 }
 
@@ -58,8 +61,11 @@ func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) *draw.Tab
 		measured, seen = append(measured, own.(*View).measured...), seen.or(own.(*View).content())
 	}
 	prefix := fn.If(left < wholeKeys, sharedPrefix(mergedScan(m)), "")
-	t := screen.MergedTable(sc, m, (*View).rowAt, func(own *screen.Context) []draw.Column[row] { return lockColumns(own, left, prefix, seen) })
-	return fitLocks(sc, t, w, widthsOf(sc, measured, prefix), seen, v.By)
+	want := widthsOf(sc, measured, prefix)
+	return withWholeKeys(m.Rows, prefix, func(omitted string) *draw.Table[screen.RowRef] {
+		t := screen.MergedTable(sc, m, (*View).rowAt, func(own *screen.Context) []draw.Column[row] { return lockColumns(own, left, omitted, seen) })
+		return fitLocks(sc, t, w, want, len(prefix), seen, v.By)
+	})
 }
 
 // mergedLines are the title, the remark and the lines of a table that is w cells wide.

@@ -1,0 +1,154 @@
+package lockview
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func after(seconds int) time.Time { return tuitest.Now.Add(time.Duration(seconds) * time.Second) }
+
+func endedLock(key string, second int) *inspect.Lock {
+	l := tuitest.LockOf(key, "f", inspect.Expired, 0)
+	l.GoneAt = after(second)
+	return &l
+}
+
+// snapshotAt has these locks of lock:* on one node, so many seconds after the start.
+func snapshotAt(second int, locks ...*inspect.Lock) inspect.Snapshot {
+	s := inspect.Snapshot{At: after(second), Locks: locks, Scan: inspect.Progress{Passes: 1, Match: []string{"lock:*"}}, Target: tuitest.Incident().Target}
+	s.Target.Nodes, s.Target.Quorum = s.Target.Nodes[:1], 1
+	return s
+}
+
+func show(v *View, s inspect.Snapshot, w, h int) *screen.Context {
+	sc := tuitest.ContextOf(&s, w, h)
+	v.Resize(sc.Layout)
+	v.SetRows(v.Arrangement(s, false).Arrange())
+	return sc
+}
+
+func tableLines(v *View, sc *screen.Context) []string {
+	_, _, lines := v.lines(sc, sc.Layout.Width, sc.Layout.Body())
+	return lines
+}
+
+func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
+	one := func(int) []*inspect.Lock { return []*inspect.Lock{heldLock("lock:a")} }
+	freeAfter := func(last int) func(int) []*inspect.Lock {
+		return func(s int) []*inspect.Lock {
+			return fn.If(s < last, one(s), []*inspect.Lock{endedLock("lock:a", last)})
+		}
+	}
+	for name, c := range map[string]struct {
+		pattern string
+		locks   func(second int) []*inspect.Lock
+		ended   func(second int) int
+		want    string
+	}{
+		"a hold every 5 s":     {"lock:a", one, func(s int) int { return s / 5 }, "≥10"},
+		"and then a long one":  {"lock:a", one, func(s int) int { return min(s, 55) / 5 }, ""},
+		"which has just ended": {"lock:a", freeAfter(95), func(s int) int { return min(s, 55)/5 + s/95 }, ""},
+		"a rare job":           {"lock:a", one, func(s int) int { return 500 + s/90 }, ""},
+		"a group that drains":  {"lock:a:*", func(s int) []*inspect.Lock { return groupOfLocks("lock:a", 120-s) }, func(s int) int { return s }, ""},
+	} {
+		v := new(View)
+		var sc *screen.Context
+		for second := range 100 {
+			s, stats := snapshotAt(second, c.locks(second)...), &inspect.Group{Pattern: c.pattern, Watched: 55 * time.Second}
+			stats.Released = int64(c.ended(second))
+			s.Groups = inspect.Groups{stats}
+			sc = show(v, s, 120, 36)
+		}
+		if len(v.Rows) != 1 {
+			t.Errorf("%s: %d rows", name, len(v.Rows))
+		} else if _, got := acquisitionsCell(sc, v.rowAt(0)); string(got) != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestALockKeepsItsRowBetweenTwoHolds(t *testing.T) {
+	v, others := new(View), append(groupOfLocks("job", 20), heldLock("a"), heldLock("c"))
+	for second := range 80 {
+		b := fn.If(second < 40 && second%10 < 6, heldLock("b"), endedLock("b", min(second, 39)/10*10+6))
+		want := fn.If(second < 46, "a b c job:*", "a c job:*")
+		if got := orderAt(v, second, append(slices.Clip(others), b)...); got != want {
+			t.Fatalf("after %d s: %s, want %s", second, got, want)
+		}
+		for i := 1; i < len(v.Rows); i++ {
+			if v.CompareRows(i-1, v, i) >= 0 {
+				t.Fatalf("the rows of several deployments would have %d and %d in another order", i-1, i)
+			}
+		}
+	}
+}
+
+func TestRowsWithWaitersDoNotMoveBackAndForth(t *testing.T) {
+	for name, waiters := range map[string]func(second int) (b, c int){
+		"queues that grow in turns": func(s int) (int, int) { return 1 << (min(s+2, 12) / 4 * 2), 2 << (min(s, 12) / 4 * 2) },
+		"similar queues":            func(s int) (int, int) { return 4 + s/30%2*2, 5 },
+		"waiters every 90 s":        func(s int) (int, int) { return fn.If(s%90 < 3, 1, 0), 2 },
+	} {
+		v := new(View)
+		for second := range 300 {
+			b, c := waiters(second)
+			if got := orderAt(v, second, heldLock("a"), withWaiters("b", b), withWaiters("c", c)); got != "c b a" {
+				t.Errorf("%s, after %d s: %s", name, second, got)
+				break
+			}
+		}
+	}
+}
+
+func TestAMuchLongerQueueRises(t *testing.T) {
+	v, got := new(View), ""
+	for second := range 31 {
+		got = orderAt(v, second, withWaiters("a", 5), withWaiters("b", 1+second))
+	}
+	if got != "b a" {
+		t.Error(got)
+	}
+}
+
+func TestATraceAndAKeyPressLeaveTheHolderInPlace(t *testing.T) {
+	v, group := new(View), groupOfLocks("lock:job", 20)
+	before := tableLines(v, show(v, snapshotAt(0, append(slices.Clip(group), heldLock("lock:a"))...), 120, 36))[0]
+	traced := heldLock("lock:a-name-that-is-longer-than-the-first-ones")
+	traced.Heard, traced.Waiters = &inspect.Heard{FailedAttempts: 3, Counted: true}, inspect.Known(1)
+	for _, holders := range [][]inspect.HeardClient{nil, {{Addr: "192.168.100.200:5000", Certain: true, Token: tuitest.PlainToken}}} {
+		traced.Heard.Holders = holders
+		sc := show(v, snapshotAt(1, append(slices.Clip(group), new(*traced))...), 120, 36)
+		v.Measure()
+		lines := tableLines(v, sc)
+		if kept, _, _ := strings.Cut(before, "AGE"); !strings.Contains(kept, "HOLDER") || !strings.HasPrefix(lines[0], kept) {
+			t.Errorf("the columns moved:\n%s\n%s", before, lines[0])
+		}
+		if holders != nil {
+			tuitest.LineWith(t, lines, "192.168.100.200")
+		}
+	}
+}
+
+func TestANarrowTableKeepsTheHolderOnceItHadNames(t *testing.T) {
+	v, group, named := new(View), groupOfLocks("lock:job", 20), heldLock("lock:a")
+	named.Owners[0].Name = "worker-1"
+	for second, l := range []*inspect.Lock{named, heldLock("lock:b")} {
+		sc := show(v, snapshotAt(second, append(slices.Clip(group), l)...), 80, 24)
+		v.Measure()
+		tuitest.LineWith(t, tableLines(v, sc), "HOLDER")
+	}
+}
+
+func TestKeysAreWholeIfAllFit(t *testing.T) {
+	for other, want := range map[string]string{"lock:q": " lock:p ", "lock:reports:nightly:eu": " lock:p ", "lock:" + strings.Repeat("long", 20): "  p "} {
+		v := new(View)
+		tuitest.LineWith(t, tableLines(v, show(v, snapshotAt(0, heldLock("lock:p"), heldLock(other)), 80, 24)), want)
+	}
+}
