@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/text"
 )
@@ -19,14 +20,18 @@ type past struct {
 	busy, unseen []Period
 	// retaken has the acquisitions that raised an alarm about the holder before.
 	retaken []time.Time
+	// blocking is since when the present hold has had the alarm that clients wait for it, or zero.
+	blocking time.Time
 
+	// lag is how long before an event the lock may have been read last, unless the event is late.
+	lag    time.Duration
 	expiry Ending // of a hold that expired without an alarm
 	hot    time.Time
 }
 
-func readEvents(events []inspect.Event, l *inspect.Lock, g *inspect.Group, now time.Time) past {
-	p := past{first: now, expiry: Expired}
-	if l.UsuallyExpires() || inspect.ExpiresByDesign(g) {
+func readEvents(events []inspect.Event, l *inspect.Lock, s *inspect.Snapshot, now time.Time) past {
+	p := past{first: now, expiry: Expired, lag: 3*s.Interval + time.Second}
+	if l.UsuallyExpires() || inspect.ExpiresByDesign(s.Groups.Of(l.ID.Key)) {
 		p.expiry = ExpiredByDesign
 	}
 	for i := range events {
@@ -42,7 +47,7 @@ func readEvents(events []inspect.Event, l *inspect.Lock, g *inspect.Group, now t
 		p.busy = append(p.busy, Period{From: cmp.Or(p.hot, now)})
 		return p
 	}
-	p.addRunning(l, now)
+	p.addRunning(l, s.At, now)
 	p.endHot(now)
 	return p
 }
@@ -62,19 +67,23 @@ func (p *past) read(e *inspect.Event, shared bool) {
 		if h == nil {
 			h = p.add(why.FromToken, why.From, e.At)
 		}
-		h.end(e, HandedOver)
+		p.end(h, e, HandedOver)
 		if e.Hot() {
 			p.hot = e.At
 		} else {
 			p.begin(e)
 		}
 	case e.Kind == inspect.Released:
-		p.holdOf(e, shared).end(e, Released)
+		p.end(p.holdOf(e, shared), e, Released)
 	case e.Kind == inspect.Ended:
-		p.holdOf(e, shared).end(e, p.expiry)
+		p.end(p.holdOf(e, shared), e, p.expiry)
 	case e.Kind == inspect.Renewed:
 		h := p.holdOf(e, shared)
-		h.Renewals = append(h.Renewals, e.At)
+		h.Renewals, h.lastRead = append(h.Renewals, e.At), e.At
+	case e.Kind == inspect.AlarmRaised && why.Has(inspect.CauseBlocking):
+		p.blocking = cmp.Or(p.blocking, e.At)
+	case e.Kind == inspect.AlarmEnded:
+		p.blocking = time.Time{}
 	case e.Kind == inspect.AlarmRaised && why.Has(inspect.CauseAfterExpiry):
 		p.raiseLastExpiry()
 	}
@@ -113,7 +122,7 @@ func (p *past) holdOf(e *inspect.Event, shared bool) *sighting {
 	if h := p.running(e.Token, shared); h != nil {
 		return h
 	}
-	return p.add(e.Token, e.Owner, e.At)
+	return p.add(e.Token, e.Owner, e.Earliest())
 }
 
 func (p *past) begin(e *inspect.Event) {
@@ -141,7 +150,9 @@ func (p *past) raiseLastExpiry() {
 	}
 }
 
-func (h *sighting) end(e *inspect.Event, how Ending) {
+func (p *past) end(h *sighting, e *inspect.Event, how Ending) {
+	p.blocking = time.Time{}
+	h.lastRead = later(h.lastRead, e.Earliest().Add(-p.lag))
 	h.To, h.Ending, h.EndUnseen = e.At, how, e.Late()
 	switch {
 	case e.Forgotten(), e.SurelyEvicted():
@@ -175,16 +186,17 @@ func (p *past) endHot(by time.Time) {
 }
 
 // addRunning adds the present holders, of which those that dlock found at its start have no event.
-func (p *past) addRunning(l *inspect.Lock, now time.Time) {
-	owners := l.Holders()
-	if l.State == inspect.Held && len(owners) == 0 { // its library stores no token
-		owners = []inspect.Owner{{}}
-	}
-	for i, o := range owners {
+func (p *past) addRunning(l *inspect.Lock, polledAt, now time.Time) {
+	for i, o := range p.lastHolders(l) {
+		read := readOnQuorum(l, o)
 		h := p.running(o.Token, l.Shared)
 		if h == nil {
-			h = p.add(o.Token, o.Name, now)
+			h = p.add(o.Token, o.Name, cmp.Or(read, now))
 		}
+		if l.State == inspect.Held {
+			read = cmp.Or(read, polledAt)
+		}
+		h.lastRead = later(h.lastRead, read.Add(-evidence.LatencySlack))
 		if since := l.HeldSince; i == 0 && h.StartUnseen && !since.IsZero() && since.Before(h.From) {
 			h.From, h.StartUnseen = since, l.HeldIsMinimum
 		}
@@ -193,4 +205,36 @@ func (p *past) addRunning(l *inspect.Lock, now time.Time) {
 		}
 		p.endHot(h.From)
 	}
+}
+
+// lastHolders returns a lock's holders. If its state is unknown, that is the one that had it until then.
+func (p *past) lastHolders(l *inspect.Lock) []inspect.Owner {
+	first, _ := l.Holder()
+	switch {
+	case len(l.Holders()) > 0:
+		return l.Holders()
+	case l.State == inspect.Held: // its library stores no token
+		return []inspect.Owner{{}}
+	case l.State != inspect.Unknown, l.HeldSince.IsZero() && readOnQuorum(l, first).IsZero():
+		return nil
+	case len(p.holds) == 0, p.running(first.Token, l.Shared) != nil:
+		return []inspect.Owner{first}
+	}
+	return nil
+}
+
+// readOnQuorum is the last time at which a quorum of nodes was known to store a token, or zero.
+func readOnQuorum(l *inspect.Lock, o inspect.Owner) time.Time {
+	var reads []time.Time
+	for _, c := range l.Copies {
+		if c.Stores(o.Token) {
+			reads = append(reads, c.SampledAt)
+		}
+	}
+	need := max(1, l.Votes.Need)
+	if len(reads) < need {
+		return time.Time{}
+	}
+	slices.SortFunc(reads, time.Time.Compare)
+	return reads[len(reads)-need]
 }

@@ -16,12 +16,18 @@ import (
 //	strip := lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now).Strip(lanes.Options{Width: w, ASCII: sc.ASCII})
 //	line := sc.LaneLine(draw.NewLine(w), strip).String()
 func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Chart {
+	return Found{}.Chart(s, l, since, now)
+}
+
+// Chart is [FromSnapshot] with what is remembered of the lock.
+func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Chart {
 	// Shorter spans would suggest times that polling cannot give.
 	const minSpan, minPolls = 30 * time.Second, 10
 	c := Chart{Name: text.Clean(l.ID.Key), Now: now, MinSpan: max(minSpan, minPolls*s.Interval), PollInterval: max(s.Interval, s.Scan.Misses)}
-	past := readEvents(eventsOf(s, l), l, s.Groups.Of(l.ID.Key), now)
-	c.Busy = past.busy
-	c.addTraced(past.holds, stillTrue(l, past.holds, s.At.Add(-s.Interval/4)))
+	past := readEvents(eventsOf(s, l), l, s, now)
+	past.addFound(f, l, now)
+	c.Busy, c.WaitsUnknown = past.busy, l.Traced == nil && hidesWaiters(l)
+	c.addTraced(past.holds, stillTrue(l, past.holds, s.At.Add(-s.Interval/4)), l)
 	if l.Hot() && l.Traced != nil { // its holds would all share a few cells
 		c.MinSpan = minPolls * s.Interval / 2
 	}
@@ -33,7 +39,7 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 	}
 	c.addVerdict(l)
 	c.addPossibleOverlaps(past.retaken)
-	c.addWaiters(l, s.At)
+	c.addWaiters(l, s.At, past.blocking)
 
 	// A scan finds a lock some time after it was acquired, and old events are dropped, so nothing is known before the first evidence.
 	first := earlier(s.At, past.first)
@@ -113,13 +119,17 @@ func (c *Chart) addPossibleOverlaps(retaken []time.Time) {
 	}
 }
 
-// addWaiters adds those that the lock has now. Few libraries store since when a client waits, so the others show only at the right end.
-func (c *Chart) addWaiters(l *inspect.Lock, at time.Time) {
+// addWaiters adds those that the lock has now. Few libraries store since when a client waits, so the others show
+// from the alarm that the lock blocks them, if there is one, and otherwise only at the right end.
+func (c *Chart) addWaiters(l *inspect.Lock, at, blocking time.Time) {
 	queue, awaited := QueueOf(l, Period{From: at})
 	if !awaited {
 		return
 	}
 	c.Queue = append(c.Queue, queue)
+	if !blocking.IsZero() { // their number at that time is unknown
+		c.Queue = append(c.Queue, Wait{Period: Period{From: blocking}})
+	}
 	if len(c.Waits) > 0 { // a trace sees the clients that the library lists
 		return
 	}
@@ -129,6 +139,9 @@ func (c *Chart) addWaiters(l *inspect.Lock, at time.Time) {
 		}
 	}
 }
+
+// hidesWaiters reports whether only a trace can show a lock's waiters.
+func hidesWaiters(l *inspect.Lock) bool { return l.OnRedis() && !l.Waiters.Known }
 
 // QueueOf returns a lock's waiters as an entry of Chart.Queue, and reports whether it has any.
 func QueueOf(l *inspect.Lock, during Period) (queue Wait, awaited bool) {

@@ -119,6 +119,9 @@ func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
 		entries = append(entries, legendEntry{meaning: "(holds under " + lengthText(c.PollInterval) + " may be missing)"})
 	}
+	if c.WaitsUnknown && len(c.Busy) > 0 && used[shortHolds] { // a busy lane without a row of waits would read as uncontended
+		entries = append(entries, legendEntry{meaning: "(waits are unknown without a trace)"})
+	}
 	return entries
 }
 

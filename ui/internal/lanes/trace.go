@@ -21,7 +21,7 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 	var c Chart
 	if r.Polling == nil {
 		c = Chart{Name: text.Clean(l.Key), Now: now}
-		c.addTraced(nil, l.Traced())
+		c.addTraced(nil, l.Traced(), &lock)
 		c.addVerdict(&lock)
 	} else {
 		s := &r.Polling.Last
@@ -38,6 +38,7 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 		}
 	}
 	c.Dated, c.MinSpan = true, 0
+	c.WaitsUnknown = l.Heard == 0 && r.Polling != nil && hidesWaiters(&lock) // l has polled holds even without a sample
 	return c
 }
 
@@ -70,6 +71,8 @@ func hostOf(addr string) text.Safe { return text.Clean(who.Client{Addr: addr}.Ho
 type sighting struct {
 	Hold
 	tokenHash string
+	// lastRead is a time at which polling still found the token stored, or zero.
+	lastRead time.Time
 }
 
 func (s sighting) record() trace.Hold {
@@ -77,15 +80,18 @@ func (s sighting) record() trace.Hold {
 }
 
 // addTraced adds the holds that polling has seen and those of a trace, which may be nil, with its waits and refused attempts.
-func (c *Chart) addTraced(polled []sighting, t *inspect.Traced) {
+func (c *Chart) addTraced(polled []sighting, t *inspect.Traced, l *inspect.Lock) {
 	t = cmp.Or(t, new(inspect.Traced))
+	for _, h := range t.Holds {
+		if h.Refused > 0 {
+			c.Refusals = append(c.Refusals, Refusal{Period{h.FirstRefused, h.LastRefused}, h.Refused})
+		}
+	}
+	t = &inspect.Traced{Holds: corrected(t.Holds, polled, l), Waits: t.Waits}
 	records, matched := make([]trace.Hold, len(t.Holds)), make([]bool, len(t.Holds))
 	for i, h := range t.Holds {
 		records[i] = trace.Hold{TokenHash: h.TokenHash, Start: h.Start, End: h.End, StartSeen: h.StartSeen, Constant: h.Constant}
 		c.Holds = append(c.Holds, tracedHold(h))
-		if h.Refused > 0 {
-			c.Refusals = append(c.Refusals, Refusal{Period{h.FirstRefused, h.LastRefused}, h.Refused})
-		}
 	}
 	for _, p := range polled {
 		i := inspect.SameHold(records, p.record())

@@ -92,7 +92,8 @@ func (c subject) use() text.Safe {
 
 func (c subject) waiting() text.Safe {
 	l := c.lock
-	refused := when(l.Refused > 0, words.Refused(l.Refused)+" in "+duration(max(time.Second, c.traced.Heard)))
+	n, all := c.refused()
+	refused := when(n > 0, words.Refused(n)+cmp.Or(when(all, " in "+duration(max(time.Second, c.traced.Heard))), " during this hold"))
 	switch hosts := c.waitingHosts(); {
 	case hosts != "" || refused != "":
 		return words.Join("; ", hosts, refused)
@@ -107,6 +108,16 @@ func (c subject) waiting() text.Safe {
 		return "none seen in " + duration(c.sampled())
 	}
 	return "unknown: only clients that poll every second show without MONITOR"
+}
+
+// refused counts the failed attempts during the present hold as the chart does, and reports whether the chart has no
+// others. Lock.Refused is as old as the last poll, and has only the last piece of a hold that the trace has lost track of.
+func (c subject) refused() (n int, all bool) {
+	chart := c.chartOf(c.lock)
+	if n, all = chart.RefusedInHold(); n == 0 {
+		return c.lock.Refused, true
+	}
+	return n, all
 }
 
 func (c subject) waitingHosts() text.Safe {

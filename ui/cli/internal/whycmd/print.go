@@ -11,7 +11,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/who"
 	"dlock/ui/internal/wording"
 	"dlock/ui/option"
@@ -154,11 +153,7 @@ func (p printer) answer(c subject, lines int) {
 
 // chart prints the lanes of a lock, if any hold of it was seen.
 func (p printer) chart(l *inspect.Lock) {
-	traced, listed := p.report.Lock(l.ID.Key)
-	if !listed {
-		traced = who.Lock{Key: l.ID.Key, State: l}
-	}
-	if c := lanes.FromTrace(p.report, traced); l.Sure() && len(c.Holds)+len(c.Busy) > 0 {
+	if c := p.chartOf(l); l.Sure() && len(c.Holds)+len(c.Busy) > 0 {
 		p.Line("")
 		p.Lanes(c)
 	}

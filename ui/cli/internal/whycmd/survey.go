@@ -10,6 +10,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/who"
 	"dlock/ui/internal/wording"
 )
@@ -125,6 +126,14 @@ func (s *survey) groupOf(l *inspect.Lock) string {
 		return g.Pattern
 	}
 	return dialect.GroupOf(l.ID.Key)
+}
+
+func (s *survey) chartOf(l *inspect.Lock) lanes.Chart {
+	traced, listed := s.report.Lock(l.ID.Key)
+	if !listed {
+		traced = who.Lock{Key: l.ID.Key, State: l}
+	}
+	return lanes.FromTrace(s.report, traced)
 }
 
 func (s *survey) count() int { return len(s.problems) + len(s.blockers) }

@@ -95,11 +95,12 @@ func (c subject) mayBeMeantToExpire() bool {
 
 // harm says whom the lock keeps waiting, or is "".
 func (c subject) harm() text.Safe {
+	refused, _ := c.refused()
 	switch n := c.waiters(); {
 	case n > 0:
 		return "It blocks " + words.Plural(n, "client", "clients") + "."
-	case c.lock.Refused > 0:
-		return "It has refused " + words.Plural(c.lock.Refused, "attempt", "attempts") + "."
+	case refused > 0:
+		return "It has refused " + words.Plural(refused, "attempt", "attempts") + "."
 	case c.lock.LikelyAwaited():
 		return "Clients are likely waiting."
 	}

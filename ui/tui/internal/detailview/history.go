@@ -11,9 +11,10 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// ttlHistory has a lock's TTL and its waiters in each snapshot since the view was opened.
+// ttlHistory has a lock's TTL and its waiters in each snapshot since the view was opened, and the hold that it had then.
 type ttlHistory struct {
 	samples []ttlSample // oldest first
+	found   lanes.Found
 }
 
 // ttlSample is when a lock would have ended, as it was known at a moment.
@@ -30,6 +31,7 @@ type ttlSample struct {
 const maxTTLSamples = 1200
 
 func (v *ttlHistory) add(l *inspect.Lock, now time.Time) {
+	v.found.Note(l, now)
 	if n := len(v.samples); n > 0 && !now.After(v.samples[n-1].at) {
 		return
 	}
@@ -88,7 +90,7 @@ func (v *View) history(sc *screen.Context, l *inspect.Lock, w int) []string {
 	if !l.Sure() || l.Companion != nil { // it has no holds
 		return v.ttlOnly(sc, l, w)
 	}
-	chart := lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now)
+	chart := v.ttls.found.Chart(sc.Snap, l, sc.Since, sc.Now)
 	chart.Queue = append(chart.Queue, v.ttls.queue(sc.Now, screen.StaleAfter(sc.Snap.Interval))...)
 	chart.Dated = sc.Replay != nil
 	picture := chart.Draw(lanes.Options{Width: w, ASCII: sc.ASCII, MaxLanes: max(3, sc.Layout.Height/6)})
