@@ -82,7 +82,9 @@ func (g *Group) abandoned() int64 { return max(0, g.Expired-g.Late-g.Simultaneou
 // that any client clears: 99% are deleted, and the rest expire harmlessly. Such times are roughly
 // exponential, with a standard deviation near their mean; those of a job are not.
 func (g *Group) endsAtRandom(ttl time.Duration) bool {
-	const minDeviation, maxMeansInTTL = 0.55, 10
+	// The TTL cuts off the long times and polling misses the short ones, which leaves about 0.6 of the mean.
+	// The first twenty holds give that only to within 0.1.
+	const minDeviation, maxMeansInTTL = 0.45, 10
 	var sum, squares float64
 	for _, d := range g.Recent {
 		sum, squares = sum+d.Seconds(), squares+d.Seconds()*d.Seconds()

@@ -197,3 +197,22 @@ func TestAConvoyWaitsFarLongerThanItHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestAConstantWhoseHoldTimesVaryWidelyMayExpire(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		recent []time.Duration
+		alarm  bool
+	}{
+		"a job":                       {[]time.Duration{3 * s, 4 * s, 5 * s, 6 * s, 4 * s, 5 * s}, true},
+		"a job with slow runs":        {[]time.Duration{2 * s, 3 * s, 3 * s, 6 * s, 3 * s, 5 * s}, true},
+		"the first holds of a flag":   {[]time.Duration{2 * s, 2 * s, 3 * s, 5 * s, 6 * s, 8 * s}, false},
+		"a flag over a longer period": {[]time.Duration{s, s, 2 * s, 3 * s, 6 * s, 9 * s}, false},
+	} {
+		g := &Group{Watched: time.Minute, Recent: c.recent}
+		g.Released, g.Expired = 20, 1
+		if ExpiryIsAlarm(g, Hold{Ending: Expired, Constant: true, TTL: 10 * s}) != c.alarm {
+			t.Errorf("%s: want alarm %v", name, c.alarm)
+		}
+	}
+}
