@@ -113,15 +113,19 @@ func (v *View) ttlOnly(sc *screen.Context, l *inspect.Lock, w int) []string {
 	return []string{head.String(), ttl}
 }
 
-// ttlRow draws the remaining TTL from column x on, once enough of it is known to be worth a line.
+// ttlRow draws the remaining TTL from column x on, once it has changed by enough to be seen.
 func (v *View) ttlRow(sc *screen.Context, l *inspect.Lock, w, x int, span time.Duration) (row string, ok bool) {
-	const minKnown = 6
+	const minKnown, levels = 6, 8
 	win := draw.Window{From: sc.Now.Add(-span), To: sc.Now, Cells: w - x}
 	values := v.ttls.series(win, screen.StaleAfter(sc.Snap.Interval))
-	if known := slices.DeleteFunc(slices.Clone(values), math.IsNaN); win.Cells < 20 || len(known) < minKnown || l.FullTTL <= 0 {
+	known := slices.DeleteFunc(slices.Clone(values), math.IsNaN)
+	if win.Cells < 20 || len(known) < minKnown || l.FullTTL <= 0 {
 		return "", false
 	}
-	label := sc.Fit("TTL 0-"+draw.SpanText((l.FullTTL+time.Second-1).Truncate(time.Second)), x)
+	if flat := slices.Max(known)-slices.Min(known) < l.FullTTL.Seconds()/levels; flat {
+		return "", false
+	}
+	label := sc.Fit("TTL left", x)
 	return draw.NewLine(w).Add(sc.Dim, label).Add(sc.Dim, sc.Spark(values, l.FullTTL.Seconds(), win.Cells)).String(), true
 }
 
