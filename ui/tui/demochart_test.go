@@ -37,8 +37,8 @@ func TestDemoChart(t *testing.T) {
 		status     demo.Status
 		keys, want string
 	}{
-		"a stale write":            {demoWoken(false), "", `z×C━+▸.*\n.*two holders +z+!`},
-		"a rejected write":         {demoWoken(true), "", `two holders +z+R`},
+		"a stale write":            {demoWoken(false), "", `z×C━+▸.*\n.*two holders +Dz+!`},
+		"a rejected write":         {demoWoken(true), "", `two holders +Dz+R`},
 		"a crashed holder":         {crashed(1), selectMail, `crashed ━+▸`},
 		"its lock expires":         {crashed(-2), "", `D━+×·+`},
 		"work beyond a fixed TTL":  {naive, "", `D━+×.*\n.*lock ended +D?~+`},

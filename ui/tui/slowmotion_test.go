@@ -123,7 +123,7 @@ func TestTheDemoLeadsToTheTour(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}, Switch: func() { asked = true }})
 	s.load(incident())
 	s.tick()
-	s.mustShow("t tour", "a slow motion")
+	s.mustShow("t tour", "c examples")
 	s.press("?")
 	s.mustShow("guided tour")
 	s.press("?", "t")
