@@ -44,8 +44,11 @@ func (l *lock) inferred() bool {
 	const minTurns = 5 // in which a host acquires the key and deletes only its own
 	takesTurns := l.ownReleases >= minTurns && len(l.acquirers) > 1 && l.handovers == 0 &&
 		(l.storesTokens || l.scripted || !holds.SignsOfAFlag(int64(l.unreleased), int64(l.ownReleases)))
-	// Two hosts have each stored a token and then deleted the key, one of them too late. A one-time code is deleted once.
-	overlapped := l.deletedTwice > 0 && len(l.acquirers) > 1 && l.storesTokens && !dialect.NamedLikeData(l.key)
+	// Two hosts have each stored a token and then deleted the key, one of them too late. A one-time code is
+	// deleted only once, and a cache entry is read.
+	isRead := l.reader != client{}
+	bothDeleted := l.deletedTwice > 0 && l.handovers == 0 && len(l.acquirers) > 1
+	overlapped := bothDeleted && l.storesTokens && !isRead && !dialect.NamedLikeData(l.key)
 	return l.checked || l.retries.contended || takesTurns || overlapped
 }
 

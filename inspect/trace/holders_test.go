@@ -167,6 +167,7 @@ func TestWhichKeysAreInferredToBeLocks(t *testing.T) {
 		{"a token for each attempt", "0 2 SETNX job $B; 500 2 SETNX job $C; 900 2 SETNX job $1", true},
 		{"a checked release", "0 2 SET job $B NX EX 9; 5 2 EVALSHA s 1 job $B | get job | del job", true},
 		{"a late DEL, and the next holder's", "0 1 SET job $B NX PX 200; 300 2 SET job $C NX PX 600; 500 1 DEL job; 700 2 DEL job", true},
+		{"a cache that two hosts fill and clear", "0 1 SET job $B NX PX 200; 90 2 GET job; 300 2 SET job $C NX PX 600; 500 1 DEL job; 700 2 DEL job", false},
 		{"a code that is issued again and used", "0 1 SET job $B NX PX 200; 300 2 SET job $C NX PX 600; 500 1 DEL job", false},
 		{"the stored value", tries("$A"), false},
 		{"a counter", tries("0"), false},
