@@ -40,7 +40,25 @@ type Polling struct {
 	// Holds counts those that were seen to end. Blind is the time without a quorum of nodes, or without polls.
 	Holds int
 	Blind time.Duration
-	Gaps  []Gap // of the first maxIncidents locks that had one
+	// Outages has the first maxOutages periods of Blind.
+	Outages []Outage
+	Gaps    []Gap // of the first maxIncidents locks that had one
+}
+
+// Outage is a period without a quorum of nodes, or without polls.
+type Outage struct{ From, To time.Time }
+
+const maxOutages = 10
+
+// addBlind extends the last outage, or begins another. It copies Outages, which reports share.
+func (p *Polling) addBlind(from, to time.Time) {
+	p.Blind += to.Sub(from)
+	p.Outages = slices.Clone(p.Outages)
+	if n := len(p.Outages); n > 0 && p.Outages[n-1].To.Equal(from) {
+		p.Outages[n-1].To = to
+	} else if n < maxOutages {
+		p.Outages = append(p.Outages, Outage{from, to})
+	}
 }
 
 // Gap is a time without polls in which a lock's TTL ran out unless it was renewed, and after which
@@ -72,7 +90,8 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 		p.incidents, p.stuck, p.gaps = make(map[string]map[string]*incident), make(map[string]*stuckLock), make(map[string]Gap)
 		p.polling.Began = s.At
 	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > 3*s.Interval+time.Second {
-		p.polling.Blind, p.blindAt = p.polling.Blind+pause, s.At
+		p.polling.addBlind(last.At, s.At)
+		p.blindAt = s.At
 	}
 	for _, n := range s.Endings {
 		p.polling.Holds += int(n.Holds())

@@ -260,3 +260,16 @@ func TestTheFixOfALossNeedsNoServerSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestOutagesAreJoinedAndBounded(t *testing.T) {
+	at := func(seconds int) time.Time { return epoch.Add(time.Duration(seconds) * time.Second) }
+	var p Polling
+	for i := range 2 * maxOutages {
+		p.addBlind(at(10*i), at(10*i+1))
+		p.addBlind(at(10*i+1), at(10*i+3))
+	}
+	last := Outage{at(10 * (maxOutages - 1)), at(10*(maxOutages-1) + 3)}
+	if len(p.Outages) != maxOutages || p.Outages[maxOutages-1] != last || p.Blind != 2*maxOutages*3*time.Second {
+		t.Errorf("%+v", p)
+	}
+}

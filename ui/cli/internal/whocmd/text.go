@@ -35,7 +35,7 @@ func (p printer) summary(globs []string) {
 	p.incidents()
 	p.deletedByOthers()
 	p.neverReleased()
-	p.servers()
+	p.servers(globs)
 	if len(r.Findings)+len(standing(r.Report)) == 0 {
 		p.Paragraph(0, p.coverage(globs))
 	}
@@ -69,7 +69,7 @@ func (p printer) locks() {
 	}
 }
 
-func (p printer) servers() {
+func (p printer) servers(globs []string) {
 	if c := p.capture; c != nil {
 		line := safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"),
 			duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
@@ -79,7 +79,7 @@ func (p printer) servers() {
 		p.Paragraph(0, line)
 		return
 	}
-	p.polling()
+	p.polling(globs)
 	for _, s := range p.Servers {
 		if s.Samples == 0 {
 			continue
@@ -93,8 +93,22 @@ func (p printer) servers() {
 	}
 }
 
-// polling says what the poller has covered, and what would let it see more.
-func (p printer) polling() {
+// outages lists when nothing was seen.
+func outages(c *who.Polling) text.Safe {
+	var periods []text.Safe
+	unlisted := c.Blind
+	for _, o := range c.Outages {
+		periods = append(periods, safef("%s to %s", o.From.Format(time.TimeOnly), o.To.Format(time.TimeOnly)))
+		unlisted -= o.To.Sub(o.From)
+	}
+	if unlisted > 0 {
+		periods = append(periods, "and later")
+	}
+	return text.Join(periods, ", ")
+}
+
+// polling says what the poller has covered, and what would let it see more. globs are those that it began with.
+func (p printer) polling(globs []string) {
 	c := p.Polling
 	if c == nil {
 		return
@@ -104,7 +118,10 @@ func (p printer) polling() {
 		line += " Not covered: " + missed + "."
 	}
 	if c.Blind > 0 {
-		line += " Nothing was seen for " + duration(c.Blind) + " of that time."
+		line += " Nothing was seen for " + duration(c.Blind) + " of that time: " + outages(c) + "."
+	}
+	if len(c.Last.Scan.Match) > max(1, len(globs)) {
+		line += " A lock under another name was polled only from when dlock found it, so an earlier bug may be missing; name it to cover the whole run."
 	}
 	if !p.Sampled() {
 		line += " Without MONITOR, addresses are missing, and only stuck locks, overrun and lost are found."

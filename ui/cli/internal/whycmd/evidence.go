@@ -114,7 +114,8 @@ func (c subject) waiting() text.Safe {
 // others. Lock.Refused is as old as the last poll, and has only the last piece of a hold that the trace has lost track of.
 func (c subject) refused() (n int, all bool) {
 	chart := c.chartOf(c.lock)
-	if n, all = chart.RefusedInHold(); n == 0 {
+	n, all = chart.RefusedInHold()
+	if n == 0 {
 		return c.lock.Refused, true
 	}
 	return n, all
