@@ -121,7 +121,8 @@ func TestAnOverdueReleaseDoesNotTrustTheSavedAgeOfARewrittenKey(t *testing.T) {
 	ages := agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now)
 	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Last: time.Now()}
 	ages.Groups(0).Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}})
-	ages.Record(time.Now(), []*inspect.Lock{{
+	// The idle time cannot tell a write from dlock's own read in the same second.
+	ages.Record(time.Now().Add(-time.Minute), []*inspect.Lock{{
 		ID: inspect.ID{Key: "lock:job:8"}, State: inspect.Held, Expiry: inspect.Expiry{Never: true},
 		Owners: []inspect.Owner{{Token: uniqueToken, Holds: true, Votes: []string{"n1"}}}, HeldSince: time.Now().Add(-time.Hour), HeldIsMinimum: true,
 	}})

@@ -202,7 +202,9 @@ func (c *Cache) Since(id inspect.ID, token string, ends inspect.Expiry, used tim
 		}
 		return fromMillis(ofOwn), fromMillis(ofWord)
 	}
-	if s.isSameHold(ends, used, now) && (!ends.Never || now.Sub(used) >= time.Second) {
+	// The server counts idle time in whole seconds, so a key that was written a moment ago can have 1 s.
+	isIdle := now.Sub(used) >= 2*time.Second
+	if s.isSameHold(ends, used, now) && (!ends.Never || isIdle) {
 		own = fromMillis(s.sure)
 	}
 	return own, word

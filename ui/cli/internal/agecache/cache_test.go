@@ -181,6 +181,22 @@ func TestAWatchSharesItsAges(t *testing.T) {
 	}
 }
 
+func TestAReleaseTrustsNoAgeOfAKeyThatMayHaveJustBeenWritten(t *testing.T) {
+	for idle, trusted := range map[time.Duration]bool{0: false, time.Second: false, 2 * time.Second: true} {
+		now := time.Unix(1_800_000_000, 0)
+		ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
+		l := &inspect.Lock{
+			ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{Never: true},
+			Owners: []inspect.Owner{{Token: "worker-1", Holds: true}}, HeldSince: now.Add(-time.Hour), HeldIsMinimum: true,
+		}
+		ages.Record(now, []*inspect.Lock{l})
+		ages.Strict, now = true, now.Add(idle)
+		if own, _ := ages.Since(l.ID, "worker-1", l.Expiry, now.Add(-idle)); own.IsZero() == trusted {
+			t.Errorf("with an idle time of %s, the age counts from %v", idle, own)
+		}
+	}
+}
+
 func TestRunsInQuickSuccessionDoNotMakeAPolledKeyIdle(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
