@@ -94,7 +94,7 @@ func (c *ZooKeeper) await(ctx context.Context, dir, stem, owner string) (Hold, e
 		case at == 0:
 			return c.claim(ctx, dir, stem, names)
 		default:
-			err = c.changed(ctx, path.Join(dir, names[at-1]))
+			err = c.waitInLine(ctx, at)
 		}
 		if err != nil {
 			return Hold{}, err
@@ -124,19 +124,13 @@ func (c *ZooKeeper) claim(ctx context.Context, dir, stem string, line []string) 
 	})
 }
 
-// changed returns when a node was written or is gone, or the session is.
-func (c *ZooKeeper) changed(ctx context.Context, name string) error {
-	event, err := ask(ctx, c, func(conn *zk.Conn) (<-chan zk.Event, error) {
-		_, _, event, err := conn.GetW(name)
-		return event, err
-	})
-	if errors.Is(err, ErrGone) {
-		return nil
-	} else if err != nil {
-		return err
-	}
+// waitInLine spaces the polls of a contender that has others ahead of it. It sets no watch,
+// because go-zookeeper 1.0.4 has a data race when it reconnects with one pending. Those further
+// back poll less often, so that a long queue adds little load and the next in line is prompt.
+func (c *ZooKeeper) waitInLine(ctx context.Context, ahead int) error {
+	const perContender, longest = 5 * time.Millisecond, 250 * time.Millisecond
 	select {
-	case <-event:
+	case <-time.After(min(time.Duration(ahead)*perContender, longest)):
 		return nil
 	case <-ctx.Done():
 		return c.broken(ctx.Err())
