@@ -24,13 +24,6 @@ func TestMain(m *testing.M) {
 		goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
 }
 
-// parallelIfQuick is for a test whose result does not depend on the machine's speed.
-func parallelIfQuick(t *testing.T) {
-	if labtest.Quick() {
-		t.Parallel()
-	}
-}
-
 // start starts a demo on nodes of the kind that the configuration names.
 func start(t *testing.T, c demo.Config) *demo.Demo {
 	t.Helper()
@@ -77,7 +70,7 @@ func onEachKind(t *testing.T, test func(t *testing.T, kind lab.Kind)) {
 // Not in parallel with others, as the next one: nodes that are starved of the
 // processor answer too late for a quorum.
 func TestWorkersContendAndNeverMeet(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEachKind(t, func(t *testing.T, kind lab.Kind) {
 		d := start(t, demo.Config{Kind: kind, TTL: 2 * time.Second, Seed: 1})
 		s := until(t, d, "a dozen grants, some of them contended", func(s demo.Status) bool { return s.Grants >= 12 && s.Contended > 0 })
@@ -88,7 +81,7 @@ func TestWorkersContendAndNeverMeet(t *testing.T) {
 }
 
 func TestLosingTheQuorumIsToldAndHeals(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEachKind(t, func(t *testing.T, kind lab.Kind) {
 		// Work lasts longer than what is left of the lease, as a rule.
 		d := start(t, demo.Config{Kind: kind, TTL: time.Second, Seed: 1})

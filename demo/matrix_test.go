@@ -43,7 +43,7 @@ func cells() (all []cell) {
 }
 
 func TestMatrix(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	// Runs mostly wait, so more of them fit than there are processors.
 	room := make(chan struct{}, 4)
 	var runs sync.WaitGroup

@@ -195,7 +195,7 @@ func TestLeastUserLooks(t *testing.T) {
 
 // The user frees a foreign lock, and one of our own, which goes to its waiter.
 func TestLeastUserReleases(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const user = "dlock-release"
 	g := grantsFor(t, user)
 	for _, nodes := range []int{1, 3} {

@@ -36,7 +36,7 @@ func (f *field) exec(n int, words ...any) {
 // One lock of each form is told, shown in one row, and released without
 // touching what is not its own.
 func TestEveryForm(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, i := hand(t, kind, 1)
 		ms := func(d time.Duration) string { return fmt.Sprint(time.Now().Add(d).UnixMilli()) }
@@ -118,7 +118,7 @@ func TestEveryForm(t *testing.T) {
 // A fair lock that was released is free for the first in its queue alone, who may
 // be dead, unless that one has given up.
 func TestReleaseOfAFairLock(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, i := hand(t, kind, 1)
 		const gone = "7c9e6679-7425-40de-944b-e07fc1f90ae7:77"
@@ -178,7 +178,7 @@ func TestATimeInAValueEndsNoLock(t *testing.T) {
 // may have one holder. What is the same on a quorum has one without doubt, and can
 // be released on all nodes at once.
 func TestOneLockOnSeveralNodes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 3)
 	for n, thread := range []string{thread1, thread2, "7c9e6679-7425-40de-944b-e07fc1f90ae7:77"} {
 		f.exec(n+1, "hset", "differ", thread, 1)
@@ -365,7 +365,7 @@ func TestNoTouchIsNeverSent(t *testing.T) {
 // A reader of Redisson whose lease is over is no holder, and its field does not keep
 // the lock after the last one who has a lease.
 func TestReaderWhoseLeaseIsOver(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, i := hand(t, kind, 1)
 		f.exec(1, "hset", "lock:rw", "mode", "read", thread1, 1, thread2, 1)
@@ -395,7 +395,7 @@ func TestReaderWhoseLeaseIsOver(t *testing.T) {
 // A thread of Redisson writes the same each time, so a lock that it has taken again
 // since the look is told by its life.
 func TestReleaseOfAThreadThatTookItAgain(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 1)
 	take := func(life time.Duration) {
 		f.del("orders", 1)
@@ -419,7 +419,7 @@ func TestReleaseOfAThreadThatTookItAgain(t *testing.T) {
 // Of a lock with very many holders not all are read. One that is named and was not
 // read is not taken for gone.
 func TestReleaseOfOneOfVeryMany(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 1)
 	var threads []string
 	f.exec(1, "hset", "doc", "mode", "read")

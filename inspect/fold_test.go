@@ -23,7 +23,7 @@ func random(c byte) string { return "\xff\xfe" + strings.Repeat(string(rune('a'+
 // A lock of several keys is one row: held while most of its keys hold one
 // token, torn apart when none has most, and released key by key.
 func TestSeveralKeys(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		minute := time.Minute
 		keys := []string{"rueidislock:0:job", "rueidislock:1:job", "rueidislock:2:job"}
@@ -133,7 +133,7 @@ func TestAnOrphanIsFoundAgain(t *testing.T) {
 // without its lock is a row that is no lock, and a lock whose name only looks
 // like a companion's is a lock.
 func TestCompanions(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		config := Config{Match: []string{"*"}, Interval: MinInterval}
 		f := newField(t, kind, 1, config)
@@ -191,7 +191,7 @@ func TestCompanions(t *testing.T) {
 // of another library's, is a lock like any other: it is listed, and released.
 // What the names are meant for stays what it is.
 func TestLocksNamedLikeCompanions(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, executor := hand(t, kind, 3)
 		taken := []string{

@@ -81,7 +81,7 @@ func stored(text string) string {
 // Of keys as public code writes them four in five locks are found, and nine in ten rows are
 // locks. A row that says "perhaps" counts as shown.
 func TestLocksAmongAllKeys(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, file := range []string{"keys.jsonl", "second.jsonl"} {
 		t.Run(file, func(t *testing.T) {
 			f := newField(t, lab.Process, 1, Config{All: true})
@@ -212,7 +212,7 @@ func calls(t *testing.T, c *redis.Client, command string) (n int) {
 
 // Very many keys that could be locks by their lives hide no lock, and few of them are read.
 func TestASearchAmongManyKeysIsBounded(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const sessions, many = 60_000, 4000
 	f := newField(t, lab.Process, 1, Config{All: true})
 	f.exec(1, "eval", `for i = 1, ARGV[1] do redis.call("set", "session:" .. i, "{}", "ex", 600) end
@@ -268,7 +268,7 @@ func TestLocksOfWellKnownPrograms(t *testing.T) {
 
 // Whatever is in a Redis can be watched from its first look to its end.
 func TestAllKindsOfKeysAreWatched(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, file := range []string{"keys.jsonl", "second.jsonl", "stuck.jsonl", "ordinary.jsonl"} {
 		t.Run(file, func(t *testing.T) {
 			f := newField(t, lab.Process, 1, Config{Locks: []string{"*"}, Interval: MinInterval, Tombstone: time.Millisecond})

@@ -120,7 +120,7 @@ func layerOf(pkg string) (line int, listed string) {
 }
 
 func TestImportsRunDownwards(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, file := range sources(t) {
 		own, home := layerOf(path.Dir(name))
 		for _, spec := range file.Imports {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestAReleaseFindsAllParts(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 1)
 	for _, keys := range []struct{ from, to int }{{0, 7}, {3, 7}, {0, 23}} {
 		for n := keys.from; n < keys.to; n++ {

@@ -19,7 +19,7 @@ import (
 )
 
 func TestLook(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 5, Config{})
 		minute := time.Minute
@@ -137,7 +137,7 @@ func TestLookSingle(t *testing.T) {
 }
 
 func TestLookDlock(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{})
 		ctx := t.Context()
@@ -173,7 +173,7 @@ func TestLookDlock(t *testing.T) {
 }
 
 func TestLookNodeDown(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 5, Config{})
 		f.set("lock:decides", "token", time.Minute, 1, 2, 5)
@@ -264,7 +264,7 @@ func TestLookEndsWithContext(t *testing.T) {
 }
 
 func TestHostileBytes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{})
 		nasty := []string{"\x1b]0;x\a", "\x00\xff\xfe", "a b\r\n\"'\\{}*?[x]", "{", "}{", "é\u202e", ":fence:{lock:x", strings.Repeat("k", 3000)}
@@ -305,7 +305,7 @@ func TestHostileBytes(t *testing.T) {
 }
 
 func TestLeastPrivilege(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newField(t, lab.Process, 3, Config{})
 	f.set("lock:a", "token", time.Minute, 1, 2, 3)
 	f.set("lock:never", "token", 0, 1, 2, 3)
@@ -431,7 +431,7 @@ func TestLeastPrivilege(t *testing.T) {
 // can take or release a lock there. But whoever took a lock before it became one may
 // have its vote still. Looked at alone it stands for its master.
 func TestReplica(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newFieldOf(t, lab.Config{Nodes: 5, Kind: lab.Process, Args: []string{"--repl-diskless-sync-delay", "0"}}, Config{Interval: MinInterval})
 	host, port, _ := strings.Cut(f.nodes[0].Addr(), ":")
 	f.set("lock:a", "token", time.Minute, 1, 2)
@@ -484,7 +484,7 @@ func TestReplica(t *testing.T) {
 
 // A replica whose link to its master is down keeps its copy, and is a voter again later.
 func TestReleaseLeavesACopyOnAReplica(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newField(t, lab.Process, 3, Config{})
 	f.set("lock:a", "token", time.Minute, 1, 2, 3)
 	if err := f.clients[0].Do(t.Context(), "acl", "setuser", "default", "-psync", "-sync").Err(); err != nil {

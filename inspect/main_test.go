@@ -23,10 +23,3 @@ func TestMain(m *testing.M) {
 	}}
 	goleak.VerifyTestMain(m)
 }
-
-// parallelIfQuick is for a test whose result does not depend on the machine's speed.
-func parallelIfQuick(t *testing.T) {
-	if labtest.Quick() {
-		t.Parallel()
-	}
-}

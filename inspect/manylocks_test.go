@@ -12,7 +12,7 @@ import (
 // Among twenty thousand locks a change of one that is visible is in the next
 // snapshot, and one that is not comes in its turn.
 func TestWatchManyLocks(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	locks := labtest.Size(inTurnFrom+1000, 20_000)
 	hidden := fmt.Sprint("lock:", locks-1)
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, Tombstone: 2 * time.Second, ScanBudget: 0.2})
@@ -60,7 +60,7 @@ func TestWatchManyLocks(t *testing.T) {
 // of some is lost: it does not fall for that, and when it was away it is back with
 // its first answers, and is asked about everything in pieces.
 func TestNodeThatLosesAnswersIsUp(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	locks := labtest.Size(inTurnFrom+1000, 3*inTurnFrom)
 	f := newField(t, lab.Process, 3, Config{Interval: 300 * time.Millisecond, ScanBudget: 0.5})
 	f.fill(locks)

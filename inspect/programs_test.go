@@ -8,7 +8,7 @@ import (
 
 // A lock whose key has to stay is free after its release all the same.
 func TestProgramsWhoseKeysStay(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const pool = "0123456789abcdef01234567"
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, i := hand(t, kind, 1)

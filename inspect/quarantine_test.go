@@ -15,7 +15,7 @@ import (
 
 // What is told of a quarantine is what the lock core does.
 func TestAQuarantineIsSeen(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	l := labtest.Start(t, lab.Config{Nodes: 3})
 	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {
@@ -75,7 +75,7 @@ func TestAQuarantineIsSeen(t *testing.T) {
 }
 
 func TestTheCauseOfALastingQuarantineIsSeen(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	l := labtest.Start(t, lab.Config{Nodes: 3})
 	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {
@@ -108,7 +108,7 @@ func TestTheCauseOfALastingQuarantineIsSeen(t *testing.T) {
 // In a rolling restart, the next node stops soon after a client has ended the previous
 // node's quarantine. An outdated marker would then look like a lost quorum.
 func TestTheEndOfAQuarantineIsSeenAtOnce(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	l := labtest.Start(t, lab.Config{Nodes: 3})
 	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {

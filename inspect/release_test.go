@@ -19,7 +19,7 @@ import (
 
 // Nodes that never had the token say nothing about what became of its release.
 func TestReleaseOfOneSideOfASplit(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 5)
 	f.set("lock:a", "token-aaaa", time.Minute, 1, 2)
 	f.set("lock:a", "token-bbbb", time.Minute, 3, 4)
@@ -161,7 +161,7 @@ func TestPlanReleaseGoesToTheNodesOfTheChosenOwner(t *testing.T) {
 }
 
 func TestExecute(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f, i := hand(t, kind, 3)
 		ctx := t.Context()
@@ -303,7 +303,7 @@ func TestExecute(t *testing.T) {
 }
 
 func TestExecuteRefusedByServer(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newField(t, lab.Process, 1, Config{})
 	f.set("lock:a", "token", time.Minute, 1)
 	for _, rules := range [][]any{{"+@read", "+eval", "+evalsha"}, {"+@read"}} {
@@ -324,7 +324,7 @@ func TestExecuteRefusedByServer(t *testing.T) {
 // The connection that breaks may have taken only the answer with it. A server that is there
 // again soon is asked.
 func TestExecuteWhoseAnswerIsLost(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for away, want := range map[int64]Outcome{2: OutReleased, 1 << 40: OutNotReached} {
 		var left atomic.Int64 // commands for which the server is away; below 0 the release has not come
 		left.Store(-1)
@@ -380,7 +380,7 @@ func TestExecuteBadPlan(t *testing.T) {
 // A word is no token of one holder: what the next one has taken with the same
 // word since it was looked at is not touched.
 func TestReleaseOfAWord(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		const word = "nightly-backup"
 		f, i := hand(t, kind, 3)
@@ -431,7 +431,7 @@ func TestReleaseOfAWord(t *testing.T) {
 // A lock that several libraries may have written is released as the one does it
 // that was singled out: with a message to those who wait, if it sends one.
 func TestReleaseByTheLibraryThatWasSingledOut(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 1)
 	const token = "c6488a7a-4172-4c43-8e7e-795733fe3de7"
 	for _, tt := range []struct {

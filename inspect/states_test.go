@@ -213,7 +213,7 @@ func TestServersThatCannotBeEntered(t *testing.T) {
 }
 
 func TestTheFirstLockEverWasNotForgotten(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newField(t, lab.Process, 1, Config{Interval: MinInterval})
 	w := f.watch()
 	w.until("an empty server", func(s Snapshot) bool { return s.Complete })

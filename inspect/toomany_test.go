@@ -10,7 +10,7 @@ import (
 )
 
 func TestALookLeavesTooManyLocksUntouched(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const many = 3 * streamLot
 	f := newField(t, lab.Process, 1, Config{LookMost: 100})
 	ctx, c := t.Context(), f.clients[0]

@@ -14,7 +14,7 @@ import (
 )
 
 func TestWatchEvents(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{Interval: MinInterval})
 		f.set("lock:old", "before", time.Minute, 1, 2, 3)
@@ -100,7 +100,7 @@ func textOf(events []Event, key string, kind EventKind) string {
 }
 
 func TestWatchNodeGoesAndComes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{Interval: MinInterval})
 		f.set("lock:a", "token", time.Minute, 1, 2, 3)
@@ -271,7 +271,7 @@ func TestWatchRefreshAndInterval(t *testing.T) {
 }
 
 func TestGetBesideWatch(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newField(t, lab.Process, 3, Config{Interval: MinInterval})
 	ctx := t.Context()
 	f.set("lock:a", "token", time.Minute, 1, 2, 3)
@@ -303,7 +303,7 @@ func TestGetBesideWatch(t *testing.T) {
 }
 
 func TestWatchTellsOfRelease(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f, i := hand(t, lab.Embedded, 1)
 	i.SetInterval(time.Hour)
 	f.set("lock:a", "token-1234", time.Minute, 1)
@@ -380,7 +380,7 @@ func TestWatchLargeKeyspace(t *testing.T) {
 // A refusal is remembered until somebody asks for everything, or until the
 // node was away.
 func TestRefusalsAreForgotten(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	f := newField(t, lab.Process, 1, Config{})
 	f.set("lock:a", "token", time.Minute, 1)
 	grant := func(rules ...any) {

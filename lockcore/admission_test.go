@@ -41,7 +41,7 @@ func stillWitnessed(s *scene) bool {
 }
 
 func TestANodeVotesOnTimeWithoutTheWitnessesThatItHasHad(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, ttl := range []time.Duration{lockcore.DefaultTTL, time.Hour} {
 		playRestarts(t, 3, nil, func(s *scene) {
 			s.runAfterRestart(ttl)

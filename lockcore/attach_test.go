@@ -28,7 +28,7 @@ func (d *deployment) left(resource string, nodes int, opts ...lockcore.Option) (
 }
 
 func TestAttachGoesOnWithALock(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 5)
 		l := d.locker()
@@ -85,7 +85,7 @@ func TestAttachedLockIsWatched(t *testing.T) {
 // Nobody gets a lock by a token that does not hold it, and whoever holds it
 // keeps it.
 func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, use := range map[string]func(*lockcore.Locker, lockcore.Token) error{
 		"attach": func(l *lockcore.Locker, token lockcore.Token) error {
 			_, err := l.Attach(background, "job", token, 0)
@@ -122,7 +122,7 @@ func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
 }
 
 func TestAttachNeedsAQuorum(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 5)
 		l := d.locker()
@@ -149,7 +149,7 @@ func TestAttachNeedsAQuorum(t *testing.T) {
 // that a lock that is extended from outside does not wear away; without it,
 // nobody can tell whether somebody else was granted the lock there.
 func TestAttachPutsBackByFence(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 3)
 		d.do([]int{2}, "DEL", "lock:job")
@@ -174,7 +174,7 @@ func TestAttachPutsBackByFence(t *testing.T) {
 }
 
 func TestReleaseTokenHandsOver(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		token, _ := d.left("job", 3)
 		waiter := d.locker(lockcore.WithOwner("waiter:1"))

@@ -15,7 +15,7 @@ func TestALaggardCostsNoMoreThanADeadNode(t *testing.T) {
 	if labtest.UnderRace {
 		t.Skip("the histories have laggards under the race detector; counting them takes a minute there")
 	}
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, wait := range map[string]time.Duration{"asking once": 0, "waiting": time.Second} {
 		if labtest.Quick() && wait == 0 {
 			continue

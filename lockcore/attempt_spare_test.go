@@ -15,7 +15,7 @@ import (
 // A waiter that skips a node is granted the lock without it, and that makes the other
 // waiters skip the node in turn. This must end soon after the node is back.
 func TestGrantsReturnToAllNodesAfterARestart(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const hold = 700 * time.Millisecond
 	cases := []struct{ nodes, clients int }{{3, 2}, {3, 3}, {5, 3}}
 	for _, c := range labtest.Size(cases[:1], cases) {

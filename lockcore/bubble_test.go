@@ -496,7 +496,7 @@ func (b *bubble) mayForget() bool {
 // once, fencing tokens grow, holders are told of their loss in time, and
 // nothing is left behind.
 func TestRandomSchedules(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	var total summary
 	t.Run("seeds", func(t *testing.T) {
 		for seed := range uint64(*seeds) {

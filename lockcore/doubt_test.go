@@ -213,7 +213,7 @@ func oneTry(s *scene) bool {
 }
 
 func TestARunningHolderTakesThePlaceOfPlaceholders(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		k, _ := s.heldInDoubt()
 		s.is("the token alone", s.attach(k), lockcore.ErrNoQuorum)
@@ -226,7 +226,7 @@ func TestARunningHolderTakesThePlaceOfPlaceholders(t *testing.T) {
 
 // Nothing shows that a token alone is the lease that the placeholders stand for.
 func TestAReleaseInDoubtIsNoLoss(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		_, leftover := s.heldInDoubt()
 		s.is("the release", s.process().ReleaseToken(background, "job", leftover), lockcore.ErrNotReleased)
@@ -272,7 +272,7 @@ func slowRelease(s *scene) bool {
 }
 
 func TestAMinimumHoldTakesThePlaceOfPlaceholders(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.is("the release", s.doubtOwnLease(lockcore.WithMinHold(time.Minute)).Release(background), nil)
 		s.is("during the hold", s.try("job"), lockcore.ErrNotAcquired)
@@ -283,7 +283,7 @@ func TestAMinimumHoldTakesThePlaceOfPlaceholders(t *testing.T) {
 }
 
 func TestAnEvictedHolderReplacesNoPlaceholder(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		evicted := s.acquire("job", tenMinutes, unrenewed)
 		s.remove("job")
@@ -295,7 +295,7 @@ func TestAnEvictedHolderReplacesNoPlaceholder(t *testing.T) {
 
 // Each node that had the lease loses its data in turn, so only placeholders are left of it.
 func TestDoubtSurvivesFurtherLosses(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.acquireWithout(2, tenMinutes)
 		s.leave(2, 20*time.Second)
@@ -325,7 +325,7 @@ func TestAStandbyAdmitsANode(t *testing.T) {
 }
 
 func TestForeignKeysDoNotProlongAQuarantine(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.is("the release", s.acquire("nightly", lockcore.WithTTL(12*time.Hour)).Release(background), nil)
 		for i := range 10_001 {
@@ -342,7 +342,7 @@ func TestForeignKeysDoNotProlongAQuarantine(t *testing.T) {
 }
 
 func TestALastingQuarantineNamesItsCause(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", tenMinutes, unrenewed)
 		for _, n := range s.nodes[:2] {

@@ -12,7 +12,7 @@ import (
 // All nodes lose their data at once. The package comment and Lock.Valid state what
 // that means, and for whom.
 func TestAllNodesAreEmptied(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			d := deployWithTimeout(t, lab.Embedded, nodes, stallTimeout)

@@ -15,7 +15,7 @@ import (
 // A caller whose own context has no end must not be told that its deadline has
 // passed; and one whose deadline has passed is told so, whatever the nodes do.
 func TestDeadlineIsTheCallersOwn(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithNodeTimeout(20*time.Millisecond), lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false))
 		k := d.acquire(l, "held", lockcore.WithNodeTimeout(patient))

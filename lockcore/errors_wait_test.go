@@ -11,7 +11,7 @@ import (
 )
 
 func TestAnErrorNamesTheWaitLimitThatEndedIt(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const limit, nested = "wait limit of 10s, which WithWait changes", "locks are not reentrant"
 	playRestarts(t, 1, nil, func(s *scene) {
 		check := func(what string, err, kind error, wantLimit, wantNested bool) {

@@ -26,7 +26,7 @@ func (d *deployment) evict(e lockcore.Eviction, nodes ...int) []int64 {
 }
 
 func TestEvictionServesTheNextWithALargerFence(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		onEach(t, nodes, func(t *testing.T, d *deployment) {
 			stuck := d.acquire(d.locker(lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false)), "job")
@@ -73,7 +73,7 @@ func TestEvictionServesTheNextWithALargerFence(t *testing.T) {
 }
 
 func TestAHolderDoesNotComeBackWhereItWasEvicted(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEachWithTimeout(t, 5, stallTimeout, func(t *testing.T, d *deployment) {
 		l := d.stallProofLocker(lockcore.WithWatchdog(false))
 		k := d.acquire(l, "job")

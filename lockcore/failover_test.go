@@ -43,7 +43,6 @@ func TestHistoriesWithFailovers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a quarter of a minute")
 	}
-	aloneIfQuick(t)
 	const shards = 3
 	p := plan{
 		seed: rand.Uint64(), nodes: 2 * shards, clients: 24, resources: 9, ttl: 4 * time.Second, rounds: 1 << 30,

@@ -560,7 +560,7 @@ func TestExtendWaitsForAnotherOneNoLongerThanItsContext(t *testing.T) {
 }
 
 func TestRenewalGoesOnAfterEachTransientFailure(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const ttl = 3 * time.Second
 	for name, fail := range map[string]func(b *bubble, on bool){
 		"BUSY":        refuseWith("BUSY Redis is busy running a script"),
@@ -630,7 +630,7 @@ func refuseWith(text string) func(*bubble, bool) {
 // else, and cannot reach a quorum until one node of the earlier grant has
 // forgotten it and served its quarantine.
 func TestALongWaitDoesNotAgeTheFence(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const ttl = time.Second
 	played(t, 5, ttl, func(t *testing.T, b *bubble) {
 		patient, other := b.actor(0), b.actor(1)
@@ -719,7 +719,7 @@ func TestAClockThatIsFarAheadGrantsNothing(t *testing.T) {
 
 // A user that may touch nothing but lock:* can do all there is to do.
 func TestAnACLOfOnePatternIsEnough(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	l := labtest.Start(t, lab.Config{Nodes: 3, Kind: lab.Process})
 	var urls []string
 	for _, n := range l.Nodes() {

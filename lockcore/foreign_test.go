@@ -89,7 +89,7 @@ func TestALongValueCanBeEvicted(t *testing.T) {
 }
 
 func TestAKeyOfAnotherTypeIsNamed(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		n := 0
 		for kind, words := range map[string][]any{

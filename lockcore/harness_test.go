@@ -31,13 +31,6 @@ func TestMain(m *testing.M) {
 		goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
 }
 
-// parallelIfQuick is for a test whose result does not depend on the machine's speed.
-func parallelIfQuick(t *testing.T) {
-	if labtest.Quick() {
-		t.Parallel()
-	}
-}
-
 // deployment is a lab with everything a test needs to look at it.
 type deployment struct {
 	t     testing.TB

@@ -51,7 +51,6 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute")
 	}
-	aloneIfQuick(t)
 	for name, p := range map[string]plan{
 		// A restarted node votes at once.
 		"durable": {durable: true, ttl: time.Second, guarded: true},
@@ -61,7 +60,7 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 		"recalled": {ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, guarded: true, skew: *historySkew},
 	} {
 		t.Run(name, func(t *testing.T) {
-			aloneIfQuick(t)
+			t.Parallel()
 			p.seed = rand.Uint64()
 			p.nodes, p.clients, p.resources, p.rounds = *historyNodes, 8, 2, 1<<30
 			p.nodeTimeout, p.latency, p.crashes, p.brisk = 100*time.Millisecond, 200*time.Microsecond, 1, true
@@ -78,14 +77,8 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 	}
 }
 
-// aloneIfQuick is for a test with short timeouts on real time. Beside the simulations of the
-// short form its requests time out, and a history reconnects for minutes before it has its grants.
-func aloneIfQuick(t *testing.T) {
-	if !labtest.Quick() || *historyTime > time.Minute {
-		t.Parallel()
-	}
-}
-
+// newHistory is for a top-level test that does not call Parallel. A history has short timeouts on real
+// time: beside the simulations its requests time out, and it reconnects for minutes before it has its grants.
 func newHistory(t *testing.T, p plan, l *lab.Lab) *history {
 	p.observed = true
 	h := &history{t: t, lab: l, lasts: *historyTime, world: world{plan: p, book: newBook(), tolerance: 5 * time.Second, stop: make(chan struct{})}}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestHolderReadsWhateverIsStored(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const token = "6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711"
 	huge := strings.Repeat("x", 1<<20)
 	onEach(t, 3, func(t *testing.T, d *deployment) {
@@ -48,7 +48,7 @@ func TestHolderReadsWhateverIsStored(t *testing.T) {
 }
 
 func TestHolderGoesByQuorum(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	// A node has the lock, is free, is emptied, is in quarantine, is dead or stands still.
 	for nodes, want := range map[string]string{
 		"hhd": "held", "hhs": "held", "hff": "free", "ffs": "free",

@@ -35,7 +35,7 @@ func (c *counted) AfterFunc(f func()) func() bool {
 
 // The bubble fails if a goroutine is left.
 func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playScene(t, nil, func(s *scene) {
 		parent, cancel := context.WithCancel(background)
 		ctx := &counted{Context: parent}
@@ -89,7 +89,7 @@ func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
 }
 
 func TestLeadEnds(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playScene(t, nil, func(s *scene) {
 		l := s.process()
 		for _, own := range []error{nil, io.EOF} {

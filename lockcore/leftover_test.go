@@ -54,7 +54,7 @@ func earlyReleaseRecord(s *scene) bool {
 }
 
 func TestAReleaseThatMissedANodeStaysReleased(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, play := range map[string]func(s *scene){
 		"by its token, in a process with a short TTL": func(s *scene) {
 			k := s.acquire("job", tenMinutes, unrenewed)
@@ -88,7 +88,7 @@ func TestAReleaseThatMissedANodeStaysReleased(t *testing.T) {
 }
 
 func TestARecordedTokenCannotBeAttached(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", tenMinutes)
 		s.missRelease(func() { s.is("the release", k.Release(background), nil) })
@@ -100,7 +100,7 @@ func TestARecordedTokenCannotBeAttached(t *testing.T) {
 }
 
 func TestOnlyAMissedReleaseIsRecordedAndOnlyForItsTTL(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.is("a release", s.acquire("job", tenMinutes).Release(background), nil)
 		s.exit()

@@ -20,7 +20,7 @@ import (
 var background = context.Background()
 
 func TestAcquireStoresOneTokenEverywhereAndReleaseLeavesNothing(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithTTL(30 * time.Second))
 		k := d.acquire(l, "orders:42")
@@ -50,7 +50,7 @@ func TestAcquireStoresOneTokenEverywhereAndReleaseLeavesNothing(t *testing.T) {
 }
 
 func TestHeldLockIsRefusedWithItsHolder(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		k := d.acquire(d.locker(lockcore.WithOwner("web-3:4711"), lockcore.WithTTL(time.Minute)), "job")
 		eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })
@@ -93,7 +93,7 @@ func TestAcquireWaitsForTheHolder(t *testing.T) {
 
 // A wait too short for an answer is no less than one attempt.
 func TestAShortWaitIsAWholeAttempt(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker()
 		d.acquire(l, "job", lockcore.WithWait(1))
@@ -104,7 +104,7 @@ func TestAShortWaitIsAWholeAttempt(t *testing.T) {
 }
 
 func TestWaitEndsWithTheContextAndSaysBoth(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker()
 		d.acquire(l, "job")
@@ -198,7 +198,7 @@ func TestHungMinorityDoesNotHoldAnybodyUp(t *testing.T) {
 }
 
 func TestHungMajorityIsNoQuorumAndLeavesNothing(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithNodeTimeout(50 * time.Millisecond))
 		d.pause(1, 2)
@@ -238,7 +238,7 @@ func TestCancelledAttemptLeavesNoMinority(t *testing.T) {
 }
 
 func TestReleaseWorksOnACancelledContext(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		ctx, cancel := context.WithCancel(background)
 		k, err := d.locker().Acquire(ctx, "job", lockcore.WithTTL(time.Minute))
@@ -257,7 +257,7 @@ func TestReleaseWorksOnACancelledContext(t *testing.T) {
 }
 
 func TestReleaseNeverTouchesASuccessor(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		k := d.acquire(d.locker(lockcore.WithWatchdog(false)), "job")
 		eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })
@@ -274,7 +274,7 @@ func TestReleaseNeverTouchesASuccessor(t *testing.T) {
 }
 
 func TestReleaseThatReachesTooFewSaysHowLongItStaysTaken(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		k := d.acquire(d.locker(lockcore.WithTTL(time.Minute)), "job")
 		d.kill(0, 1)
@@ -358,7 +358,7 @@ func TestForcedReleaseIsNoticedAndNotUndone(t *testing.T) {
 }
 
 func TestExtendPutsBackWhatAMinorityForgotAndFailsWithoutAMajority(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		k := d.acquire(d.locker(lockcore.WithTTL(time.Minute), lockcore.WithNodeTimeout(5*time.Second), lockcore.WithWatchdog(false)), "job")
 		eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })
@@ -383,7 +383,7 @@ func TestExtendPutsBackWhatAMinorityForgotAndFailsWithoutAMajority(t *testing.T)
 }
 
 func TestANewerGrantIsNeverOverwrittenByPuttingBack(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		k := d.acquire(d.locker(lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false)), "job")
 		eventually(t, "the lock everywhere", func() bool { return d.count(k.Key(), k.Token().String()) == 3 })
@@ -442,7 +442,7 @@ func TestLateQuorumIsNotALock(t *testing.T) {
 }
 
 func TestForgottenScriptsAreNoError(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithWatchdog(false))
 		for range 3 {
@@ -543,7 +543,7 @@ func TestExclusionAndFenceUnderNodeLoss(t *testing.T) {
 // A node that missed grants must not make the fence go back: this is where
 // "the largest counter of the nodes that answered" alone fails.
 func TestFenceGrowsAcrossDisjointMinorities(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithDurable())
 		d.setFence(0, "lock:job", 10)

@@ -316,7 +316,6 @@ func TestBorrowedVotersOfEachKind(t *testing.T) {
 }
 
 func TestHistoryOverBorrowedClients(t *testing.T) {
-	aloneIfQuick(t)
 	p := plan{
 		seed: rand.Uint64(), nodes: 5, clients: 6, resources: 2, ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, rounds: 1 << 30,
 		nodeTimeout: 100 * time.Millisecond, latency: 200 * time.Microsecond, crashes: 1, brisk: true,

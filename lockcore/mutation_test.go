@@ -71,7 +71,7 @@ func TestMutationsAreCaught(t *testing.T) {
 	if labtest.UnderRace {
 		t.Skip("the mutations are of the protocol; without the race detector they are caught too")
 	}
-	parallelIfQuick(t)
+	t.Parallel()
 	tried := max(*seeds, longSeeds) // at most; the first seeds usually suffice
 	for name, mutation := range lockcore.Mutations {
 		if _, played := safeguards[name]; played || slices.Contains(playedMutations, name) {
@@ -117,7 +117,7 @@ func TestMutationsAreCaught(t *testing.T) {
 // Two quorums share only a node whose counter was behind. Random schedules need a dozen
 // seeds to come to this, which is too many for the short form.
 func TestAFencingTokenIsStoredOnAQuorum(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["no raise"]} {
 		p := plan{
 			nodes: 3, ttl: 3 * time.Second, nodeTimeout: 200 * time.Millisecond, latency: time.Millisecond,
@@ -160,7 +160,7 @@ func TestAFencingTokenIsStoredOnAQuorum(t *testing.T) {
 // that it gave back. Random schedules come to this once in a hundred, so it is
 // played.
 func TestATokenCountsForOneEpochOnly(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	// The pauses between attempts are random, so the late reply comes at several moments.
 	noticed := 0
 	for late := 250 * time.Millisecond; late < time.Second; late += 125 * time.Millisecond {

@@ -41,7 +41,7 @@ func rejectedWith(err error, cause string) bool {
 }
 
 func TestANodeWithLocksIsNotPartOfANewDeployment(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["used is new"]} {
 		for _, name := range []string{"job", "other"} {
 			playUnused(t, 3, mutation, func(s *scene) {
@@ -63,7 +63,7 @@ func TestANodeWithLocksIsNotPartOfANewDeployment(t *testing.T) {
 }
 
 func TestNodesRejectAListThatDiffersByTwo(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["any node list"]} {
 		for _, c := range []struct{ first, then int }{{3, 1}, {3, 5}, {5, 3}, {2, 5}} {
 			playUnused(t, 5, mutation, func(s *scene) {

@@ -47,7 +47,7 @@ func (s *scene) recoveryTouches(recovering, other string) bool {
 func anyPrefix(s *scene) bool { return s.recoveryTouches("lock:", "lock:in:") }
 
 func TestARecoveryLeavesTheLocksOfAShorterPrefix(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		if s.recoveryTouches("lock:in:", "lock:") {
 			t.Error("the recovery changed another prefix's lock")
@@ -56,7 +56,7 @@ func TestARecoveryLeavesTheLocksOfAShorterPrefix(t *testing.T) {
 }
 
 func TestALockWithoutACounterIsCopiedButNotDeleted(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		vote, lease := s.acquire("vote", tenMinutes, unrenewed), s.acquire("lease", tenMinutes, unrenewed)
 		for _, n := range s.nodes {

@@ -352,7 +352,7 @@ func TestANewcomerDoesNotOvertakeTheQueue(t *testing.T) {
 }
 
 func TestTheHolderDiesAndTheFirstWaiterFollows(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
 		dying := d.locker(lockcore.WithTTL(700*time.Millisecond), lockcore.WithNodeTimeout(500*time.Millisecond), lockcore.WithWatchdog(false))
 		d.acquire(dying, "job") // and never released
@@ -446,7 +446,7 @@ func TestANodeThatForgotStaysOutAndComesBack(t *testing.T) {
 }
 
 func TestFenceSurvivesNodesThatForget(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	played(t, 3, time.Second, func(t *testing.T, b *bubble) {
 		c := b.actor(0)
 		defer c.close()

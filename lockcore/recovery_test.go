@@ -159,7 +159,7 @@ func TestALongLeaseDoesNotBringAQuarantineBack(t *testing.T) {
 // tell of two locks of one name, must not end its quarantine: it would help to a second
 // holder. Random schedules hardly ever come to this, so it is played.
 func TestARecallIsNotRash(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, play := range map[string]func(b *bubble, holder, second *client){
 		"the node that knows is not asked": func(b *bubble, holder, second *client) {
 			second.links[1].frozen.close()

@@ -208,7 +208,7 @@ func (s *stranger) close() {
 // has left no trace yet. It gets its first turn all the same, and a share from then on;
 // our own lose next to nothing before it comes and after it has gone.
 func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()

@@ -37,7 +37,7 @@ func TestMinHoldOutlivesTheProcess(t *testing.T) {
 }
 
 func TestMinHoldOutlivesNodesThatForget(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for want, mutation := range map[error]lockcore.Option{lockcore.ErrNotAcquired: nil, nil: lockcore.Unrecorded} {
 		playScene(t, mutation, func(s *scene) {
 			s.is("the work", s.process().Do(background, "a", noWork, lockcore.WithMinHold(time.Hour)), nil)

@@ -82,7 +82,7 @@ func (s *scene) granted(name string, wait time.Duration) bool {
 var unrenewed = lockcore.WithWatchdog(false)
 
 func TestALongLeaseSurvivesRestartsFromOldSnapshots(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	long := lockcore.WithTTL(10 * time.Minute)
 	twoNodes := func(s *scene, old []snapshot) {
 		for i := range 2 {
@@ -178,7 +178,7 @@ func TestRestartedNodesWaitForAnUnreachableNode(t *testing.T) {
 
 // In the snapshot a waiter has raised the counter of a node that the holder regains later.
 func TestASnapshotsCounterDoesNotEndALease(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", lockcore.WithTTL(10*time.Minute), unrenewed)
 		s.nodes[0].redis.Del(k.Key())
@@ -198,7 +198,7 @@ func TestASnapshotsCounterDoesNotEndALease(t *testing.T) {
 // A release misses one node, and another node restarts. It may have lost a put-back, so the
 // lease may be held.
 func TestALeaseInDoubtBlocksOnlyItsOwnLock(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", lockcore.WithTTL(time.Hour), unrenewed)
 		s.nodes[0].redis.Del(k.Key())
@@ -266,7 +266,7 @@ func TestAHandOverAfterARestartHasANewFencingToken(t *testing.T) {
 }
 
 func TestAWaiterDoesNotCostAHolderARollingRestart(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, skew := range map[string]time.Duration{"younger ticket": 0, "older ticket": -time.Second} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -307,7 +307,7 @@ func TestAHolderRegainsANodeThatLooksEvicted(t *testing.T) {
 }
 
 func TestContendedLocksDoNotStayOnABareQuorum(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, nodes := range labtest.Size([]int{3}, []int{3, 5}) {
 		playRestarts(t, nodes, nil, func(s *scene) {
 			const clients, rounds = 4, 5
@@ -337,7 +337,7 @@ func TestContendedLocksDoNotStayOnABareQuorum(t *testing.T) {
 }
 
 func TestATickRunsOnceAfterAQuorumRestartedEmpty(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, c := range []struct {
 		nodes         int
 		minHold, late time.Duration

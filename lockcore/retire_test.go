@@ -59,7 +59,7 @@ func noFloor(s *scene) bool {
 }
 
 func TestAHandOverStartsAboveTheFloor(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRetiring(t, 1, func(s *scene) {
 		first, waiter := s.run(s.process()), s.skewed(-time.Minute)
 		s.is("the subscription", waiter.Do(background, "warm", noWork), nil)
@@ -75,7 +75,7 @@ func TestAHandOverStartsAboveTheFloor(t *testing.T) {
 }
 
 func TestWhichCountersAreRetired(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	released := func(s *scene, skew time.Duration) *lockcore.Locker {
 		l := s.skewed(skew)
 		l.IgnoreFloor()
@@ -129,7 +129,7 @@ func TestWhichCountersAreRetired(t *testing.T) {
 // A waiter misses its handover for longer than the TTL. The counter is retired and another library's
 // client takes the lock, so the next rejection has a smaller counter than the handover.
 func TestARetiredCounterRevivesNoHandOver(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["counter after loss"]} {
 		p := restartPlan(1, mutation)
 		p.retiring, p.ttl = true, 400*time.Millisecond

@@ -235,7 +235,7 @@ func TestSafeguards(t *testing.T) {
 }
 
 func TestTheDefaultWaitOutlastsARollingRestart(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, c := range []struct{ apart, ttl, outage time.Duration }{
 		{2 * time.Second, lockcore.DefaultTTL, 11 * time.Second},
 		{5 * time.Second, lockcore.DefaultTTL, 11 * time.Second},
@@ -293,7 +293,7 @@ func TestTheLongestPossibleTTLDoesNotMakeAQuarantinePermanent(t *testing.T) {
 
 // A scan takes 15 s here. Other clients leave the node to the client that began it.
 func TestARecoveryMayTakeLong(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.is("the release", s.acquire("nightly", lockcore.WithTTL(12*time.Hour)).Release(background), nil)
 		const pages = 17

@@ -427,7 +427,7 @@ func (m *nodeModel) state() string {
 // Each script does on a real and on an embedded node what the model does, for
 // any sequence of calls, lost keys, dead waiters and restarts.
 func TestScriptsFollowTheModel(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	labtest.EachKind(t, func(t *testing.T, kind lab.Kind) {
 		n := &scriptNode{client: labtest.Client(t, labtest.Start(t, lab.Config{Nodes: 1, Kind: kind}).Nodes()[0])}
 		sub := n.client.Subscribe(background, "lock:wake:live")

@@ -15,7 +15,7 @@ import (
 // A lock is taken, waited for, renewed, kept through a fail-over, and released to who
 // waits. The gate runs this with Redis and Valkey of several versions.
 func TestServers(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, start := range map[string]func(t *testing.T) (d *deployment, failOver func(key string)){
 		"one node": func(t *testing.T) (*deployment, func(string)) {
 			d := deploy(t, lab.Process, 1)

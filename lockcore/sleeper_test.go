@@ -135,7 +135,7 @@ func (c *client) doze(d time.Duration, machine, deaf bool) {
 // it wakes, whether or not its lock was being renewed, and not only when the
 // timers that stood still go off.
 func TestASuspendedHolderLearnsWhenItWakes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const ttl = 10 * time.Second
 	for _, watchdog := range []bool{true, false} {
 		for _, machine := range []bool{true, false} {

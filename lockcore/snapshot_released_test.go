@@ -65,7 +65,7 @@ func (s *scene) attach(k *lockcore.Lock) error {
 }
 
 func TestASnapshotDoesNotBringAReleasedLeaseBack(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, next := range map[string][]lockcore.Option{
 		"a longer lease":  {lockcore.WithTTL(10 * time.Minute), unrenewed},
 		"a shorter lease": {lockcore.WithTTL(100 * time.Second), unrenewed},
@@ -108,7 +108,7 @@ func TestASnapshotDoesNotBringAReleasedLeaseBack(t *testing.T) {
 
 // The release has missed one node, so with one snapshot the entry is on a quorum.
 func TestANodeInQuarantineConfirmsNoToken(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for confirms, mutation := range map[bool]lockcore.Option{false: nil, true: lockcore.Mutations["quarantine confirms"]} {
 		playRestarts(t, 3, mutation, func(s *scene) {
 			released, old := s.releasedInSnapshots(time.Minute)
@@ -138,7 +138,7 @@ func TestANodeInQuarantineConfirmsNoToken(t *testing.T) {
 
 // The holder's entry on the last node is all that keeps the snapshots' lease from being restored.
 func TestANodeInQuarantineDeniesNoToken(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for denies, mutation := range map[bool]lockcore.Option{false: nil, true: lockcore.Mutations["quarantine confirms"]} {
 		playRestarts(t, 3, mutation, func(s *scene) {
 			released, old := s.releasedInSnapshots(time.Minute)

@@ -199,7 +199,7 @@ func (c *client) longRound() {
 }
 
 func TestRandomSchedulesWithSnapshots(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for name, change := range map[string]func(*plan){
 		"long leases": longLeaseSnapshots, "released leases": releasedLeaseSnapshots, "one node": singleNodeSnapshots,
 	} {

@@ -23,7 +23,7 @@ func TestAWaiterOutlastsAFailover(t *testing.T) {
 }
 
 func TestAWrongClockDoesNotChangeAClientsShare(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for nodes, skew := range map[int]time.Duration{1: 15 * time.Second, 3: -15 * time.Second} {
 		playRestarts(t, nodes, nil, func(s *scene) {
 			var grants [3]int

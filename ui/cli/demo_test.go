@@ -221,7 +221,7 @@ func TestLiveDemo(t *testing.T) {
 }
 
 func TestRealHeadlessDemo(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	var out, errs bytes.Buffer
 	args := []string{"demo", "--headless", "--duration", "500ms", "--kind", "embedded", "--nodes", "3", "--workers", "4", "-o", "json"}
 	code := Main(t.Context(), args, nil, strings.NewReader(""), &out, &errs)

@@ -17,7 +17,7 @@ import (
 
 // However the demo on the screen ends, no server and no file of it is left.
 func TestNothingIsLeftOfTheDemo(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	kinds := []lab.Kind{lab.Embedded}
 	if _, ok := lab.FindServer(); ok {
 		kinds = labtest.Size([]lab.Kind{lab.Process}, []lab.Kind{lab.Embedded, lab.Process})

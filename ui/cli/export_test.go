@@ -316,7 +316,7 @@ func (x *served) await(line string) {
 
 // On nodes: what is taken and given back is counted, and a node that ends.
 func TestExportOnNodes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	s := newSite(t, lab.Embedded, 3)
 	x := exportNodes(t, s.urls...)
 	x.await("dlock_snapshot_blind 0")
@@ -365,7 +365,7 @@ func TestExportOnNodes(t *testing.T) {
 
 // An exporter outlives its nodes: that they are not there is what it is for.
 func TestExportWithoutNodes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	s := newSite(t, lab.Embedded, 1)
 	n := s.lab.Nodes()[0]
 	if err := n.Kill(); err != nil {

@@ -38,7 +38,7 @@ func restartWatched(t *testing.T, x *served, n *lab.Node, wipe bool) {
 }
 
 func TestExportSeesAMajorityInQuarantine(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	l, x := durableNodes(t, 3)
 	restartWatched(t, x, l.Nodes()[0], false)
 	x.await("dlock_nodes_voting 2")
@@ -61,7 +61,7 @@ func TestExportSeesAMajorityInQuarantine(t *testing.T) {
 }
 
 func TestExportSeesADurableNodeComeBackEmpty(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		l, x := durableNodes(t, nodes)
 		restartWatched(t, x, l.Nodes()[0], true)

@@ -102,7 +102,7 @@ func TestFileOfLinesPasted(t *testing.T) {
 }
 
 func TestFileFormsOfLooks(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, name := range []string{incident(t), storedFolder + "recording-3/sample.rec", storedFolder + "json-1/ls.json"} {
 		s, want := contentOf(t, name), printedBy(t, "ls", "--from", name, "-o", "json")
 		for form, content := range formsOfJSON(s) {

@@ -90,7 +90,7 @@ func TestFleetCommands(t *testing.T) {
 }
 
 func TestFleetIsGuardedAndRecordedOneByOne(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	env, eu, us := deployed(t)
 	folder := filepath.Join(t.TempDir(), "incident")
 	// Tries to release lock:both, and then watches the other locks go.

@@ -65,7 +65,7 @@ func listLocks(ctx context.Context, c tui.Config, source tui.Source, out io.Writ
 }
 
 func TestLongRunningCommandsSurviveChangesOfACluster(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	d := labtest.StartReplicatedCluster(t, 3)
 	d.NoticeAfter(t, time.Minute) // a busy machine must not cause a failover
 	s, nodes := on(t, d), d.Lab.Nodes()

@@ -12,7 +12,7 @@ import (
 )
 
 func TestALongListHasCompanions(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	s := newSite(t, lab.Process, 1)
 	s.do([]int{1}, "EVAL", `for i = 0, ARGV[1] do redis.call('SET', 'lock:'..i, 'web-1:7', 'EX', 3600) end
 		for i = 1, 50 do redis.call('RPUSH', 'lock-signal:'..i, 1) end return 1`, 0, 20_000) // as many as ls keeps in memory

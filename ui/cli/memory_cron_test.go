@@ -100,7 +100,7 @@ func TestCronAfterARestart(t *testing.T) {
 }
 
 func TestCronWithManyLocksAndTwoDeployments(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	many := labtest.Size(3000, 30_000)
 	small, large := newSite(t, lab.Process, 1), newSite(t, lab.Process, 1)
 	large.state = small.state

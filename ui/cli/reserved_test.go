@@ -14,7 +14,7 @@ import (
 const waitingClient = "7c9e6679-7425-40de-944b-e07fc1f90ae7:"
 
 func TestGetSaysWhoseTurnItIs(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	labtest.EachKind(t, func(t *testing.T, kind lab.Kind) {
 		s, most := newSite(t, kind, 3), []int{1, 2}
 		past, soon := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)

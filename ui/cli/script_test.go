@@ -53,13 +53,6 @@ func (m leakChecked) Run() int {
 	return code
 }
 
-// parallelIfQuick is for a test whose result does not depend on the machine's speed.
-func parallelIfQuick(t *testing.T) {
-	if labtest.Quick() {
-		t.Parallel()
-	}
-}
-
 // TestScripts runs the program as people and cron do, on redis-server
 // processes. Beside testscript's own commands the scripts have
 //

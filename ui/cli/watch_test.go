@@ -138,7 +138,7 @@ func TestWatchSaysWhatWasPushedOut(t *testing.T) {
 }
 
 func TestWatchEnds(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	up, down := picture(3, nil), picture(3, nil, 1)
 	none := picture(3, nil, 0, 1, 2)
 	// One refuses at once, the others may take their time.

@@ -277,7 +277,7 @@ func TestThemesAtRunTime(t *testing.T) {
 // With many locks rows are put in order outside the loop; what stands there
 // in the end is the same.
 func TestManyLocksEndInTheSameOrder(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	full := lots(manyLocks + 10)
 	rapid.Check(t, func(rt *rapid.T) {
 		s := newScreen(t, 120, 36, plain, Config{})

@@ -40,7 +40,7 @@ func (s *testScreen) loadInto(a *App, snap inspect.Snapshot) {
 }
 
 func TestFleetReleasesAndUndoesInTheRowsDeployment(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const key = "lock:job" // with the same token everywhere
 	s0, m0, audit0 := onServer(t, key)
 	s1, m1, audit1 := onServer(t, key)
@@ -124,7 +124,7 @@ func TestFleetTellsOfADeploymentThatIsDown(t *testing.T) {
 }
 
 func TestFleetUnderAnyKeys(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	keys := strings.Fields("j j j k G g pgdown n N tab shift+tab enter enter esc esc esc 1 1 2 3 5 6 7 e m M X u w L S z Z h f R a r / ? ] y")
 	snaps := []func() inspect.Snapshot{incident, kinds, nothing, unreached, cluster}
 	for seed, size := range [][2]int{{60, 16}, {80, 24}, {100, 24}, {120, 36}, {170, 45}} {

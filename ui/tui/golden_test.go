@@ -43,7 +43,7 @@ var scenes = []struct {
 }
 
 func TestScreens(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, size := range []struct {
 		w, h  int
 		looks map[string]look

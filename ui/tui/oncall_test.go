@@ -107,7 +107,7 @@ func TestOnCallScreens(t *testing.T) {
 }
 
 func TestWhatToDoIsNeverCut(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	for _, state := range onCallStates {
 		for _, size := range [][2]int{{60, 16}, {79, 21}, {60, 24}, {80, 24}, {100, 24}, {160, 40}} {
 			s := onCallScreen(t, state, size[0], size[1], plain)

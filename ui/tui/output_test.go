@@ -79,7 +79,7 @@ func plainLocks(since, now time.Time) inspect.Snapshot {
 }
 
 func TestAQuietViewSendsLittle(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	const seconds, most = 12, 2000
 	for name, locks := range map[string]func(since, now time.Time) inspect.Snapshot{"plain": plainLocks, "renewed": renewedLocks} {
 		for _, size := range [][2]int{{80, 24}, {120, 36}, {200, 50}} { // the largest shows all 40

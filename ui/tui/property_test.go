@@ -177,7 +177,7 @@ func TestEveryScreenIsExactlyAsLargeAsTheTerminal(t *testing.T) {
 
 // Every size, of the screens that have most on them.
 func TestEverySize(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	if labtest.UnderRace {
 		t.Skip("draws in one goroutine; the race detector would only make it slow")
 	}

@@ -21,7 +21,7 @@ var looking = []string{"HELLO", "AUTH", "SELECT", "PING", "CLIENT", "SCAN", "PTT
 // TestReadOnlyWritesNothing presses every key in every view, and carries out
 // every command, against a server that keeps a record of what it is sent.
 func TestReadOnlyWritesNothing(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	m := miniredis.RunT(t)
 	for key, value := range map[string]string{"lock:a": tokenA, "lock:b": tokenB, "lock:c:d": "someone"} {
 		if err := m.Set(key, value); err != nil {

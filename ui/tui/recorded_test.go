@@ -76,7 +76,7 @@ func shorten(v reflect.Value, to time.Duration) {
 
 // The screens over a recording are those that were shown live.
 func TestRecordedScreensAreTheLiveOnes(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		name := filepath.Join(t.TempDir(), "r")
 		w, err := record.Create(name, record.DefaultMax, "test")

@@ -13,7 +13,7 @@ import (
 // TestLockTableScreens keeps the head and the rows of the table of locks, which the other
 // goldens mask. Only these files and the scene "locks" of TestScreens depend on its columns.
 func TestLockTableScreens(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	add := func(all *strings.Builder, s *testScreen, as string) {
 		_, table := s.splitView()
 		fmt.Fprintf(all, "%dx%d %s\n%s\n", s.app.w, s.app.h, as, strings.Join(table, "\n"))

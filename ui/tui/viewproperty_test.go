@@ -68,7 +68,7 @@ func enrich(t *rapid.T, s *inspect.Snapshot) {
 
 // Every view fills its part of every screen exactly, whatever stands in Redis.
 func TestEveryViewFillsItsPartOfTheScreen(t *testing.T) {
-	parallelIfQuick(t)
+	t.Parallel()
 	looks := []look{coloured, mono, plain, ascii}
 	rapid.Check(t, func(rt *rapid.T) {
 		snap := randomSnapshot().Draw(rt, "snapshot")
