@@ -172,8 +172,11 @@ func (s *stuckCase) unrenewedText() string {
 
 func (s *stuckCase) convoyText() string {
 	w := s.waits
-	return fmt.Sprintf("At least %d clients are waiting. The p50 wait is %s and the p50 hold %s; the lock serves %.1f clients a second.",
-		w.Waiters, human(w.Wait), human(w.Hold), w.Rate)
+	waits := fmt.Sprintf("The p50 wait is %s and the p50 hold %s", human(w.Wait), human(w.Hold))
+	if w.LongWait > w.Wait {
+		waits = fmt.Sprintf("%d have waited for %s or more without getting it, and the p50 hold is %s", holds.MinConvoy, human(w.LongWait), human(w.Hold))
+	}
+	return fmt.Sprintf("At least %d clients are waiting. %s; the lock serves %.1f clients a second.", w.Waiters, waits, w.Rate)
 }
 
 const convoyAdvice = "Clients arrive faster than one lock can serve them, so a release does not help. " +

@@ -1,7 +1,10 @@
 package trace
 
 import (
+	"fmt"
 	"maps"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -211,5 +214,22 @@ func TestALeaderDoesNotWaitForItself(t *testing.T) {
 	sample(t, r, 1, every(200, 0, 800, "1 SET k $A NX EX 10", "1 EVALSHA s 1 k $A 10000 | get k | pexpire k 10000"))
 	if waited := r.Locks()[0].Waited; waited != 0 {
 		t.Errorf("it waited for %v", waited)
+	}
+}
+
+func TestClientsThatGiveUpCountTowardsAConvoy(t *testing.T) {
+	for patience, want := range map[int]bool{6000: true, 2000: false} {
+		// Client 1 gets the lock each second at its first attempt. Five others give up, and five more have just begun to wait.
+		rows := every(1000, 0, 8000, "1 SET k $A# NX PX 8000") + every(1000, 900, 8000, "1 DEL k")
+		for n := range 5 {
+			rows += every(200, 10+n, patience, fmt.Sprintf("2:%d SET k $B%d NX PX 8000", n, n))
+			rows += every(200, 7010+n, 8500, fmt.Sprintf("3:%d SET k $C%d NX PX 8000", n, n))
+		}
+		sorted := strings.Split(strings.TrimSuffix(rows, ";"), ";")
+		timeOfRow := func(row string) int { ms, _ := strconv.Atoi(strings.Fields(row)[0]); return ms }
+		slices.SortStableFunc(sorted, func(a, b string) int { return timeOfRow(a) - timeOfRow(b) })
+		if _, _, waits := replayed(t, strings.Join(sorted, ";")).Holds(0).Traced("lock:k"); waits.Convoy() != want {
+			t.Errorf("clients give up after %d ms: %+v", patience, waits)
+		}
 	}
 }

@@ -213,7 +213,24 @@ func (l *lock) measureWaits() (c holds.Contention) {
 		return c
 	}
 	c.At, c.Wait, c.Hold, c.Rate = l.local(now), l.waitTimes.recentP50(), l.holdTimes.recentP50(), l.recentRate()
+	c.LongWait = l.longWait(now)
 	return c
+}
+
+// longWait is [holds.Contention.LongWait].
+func (l *lock) longWait(now instant) time.Duration {
+	var lengths []time.Duration
+	for _, w := range l.waits {
+		if l.isWaiting(w) && now-w.last < forgetAfter {
+			first, _ := w.extent()
+			lengths = append(lengths, w.last-first)
+		}
+	}
+	if len(lengths) < holds.MinConvoy {
+		return 0
+	}
+	slices.Sort(lengths)
+	return lengths[len(lengths)-holds.MinConvoy]
 }
 
 // recentRate is the acquisitions per second among the latest holds, as far as no gap lies between them.

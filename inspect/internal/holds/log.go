@@ -62,6 +62,8 @@ type Contention struct {
 	// Wait and Hold are the median times, and Rate is the acquisitions per second.
 	Wait, Hold time.Duration
 	Rate       float64
+	// LongWait is the time that [MinConvoy] clients have each waited in vain, whether they still wait or have just given up.
+	LongWait time.Duration
 	// WaitsFor is the lock for which the holder waits in turn. Deadlocked says that such waits have led
 	// back to this lock for some time.
 	WaitsFor   string

@@ -29,8 +29,8 @@ const (
 	// MinLeak is how many overdue holds of one group are reported as one problem.
 	MinLeak = 5
 
-	// A convoy has minConvoy waiters, whose median wait is minConvoyWait and convoyFactor times the median hold.
-	minConvoy, minConvoyWait, convoyFactor = 5, time.Second, 5
+	// MinConvoy is how many waiters a convoy has. They wait for minConvoyWait, and convoyFactor times the median hold.
+	MinConvoy, minConvoyWait, convoyFactor = 5, time.Second, 5
 	// ContentionLasts is for how long a measurement of waits applies. A busy server is sampled only now and then.
 	ContentionLasts = 30 * time.Second
 )
@@ -209,9 +209,10 @@ func (c Contention) Current(now time.Time) bool {
 	return !c.At.IsZero() && now.Sub(c.At) < ContentionLasts
 }
 
-// Convoy reports whether clients wait many times as long as they hold the lock.
+// Convoy reports whether clients wait many times as long as they hold the lock. The median alone would miss
+// the worst convoys, since it has only the waits that ended with an acquisition.
 func (c Contention) Convoy() bool {
-	return c.Waiters >= minConvoy && c.Rate > 0 && c.Hold > 0 && c.Wait >= max(minConvoyWait, convoyFactor*c.Hold)
+	return c.Waiters >= MinConvoy && c.Rate > 0 && c.Hold > 0 && max(c.Wait, c.LongWait) >= max(minConvoyWait, convoyFactor*c.Hold)
 }
 
 // habit is all that the verdicts take from a group. Its locks need a new verdict when that changes.

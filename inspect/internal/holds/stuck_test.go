@@ -191,6 +191,9 @@ func TestAConvoyWaitsFarLongerThanItHolds(t *testing.T) {
 		{Waiters: 2, Wait: 2000 * ms, Hold: 50 * ms, Rate: 19}:   false,
 		{Waiters: 6, Wait: 9000 * ms, Hold: 3000 * ms, Rate: .3}: false,
 		{Waiters: 43, Wait: 2000 * ms, Hold: 50 * ms}:            false,
+
+		{Waiters: 18, Wait: 2000 * ms, LongWait: 9000 * ms, Hold: 900 * ms, Rate: 1}: true,
+		{Waiters: 18, Wait: 2000 * ms, LongWait: 3000 * ms, Hold: 900 * ms, Rate: 1}: false,
 	} {
 		if c.Convoy() != want {
 			t.Errorf("%+v", c)
