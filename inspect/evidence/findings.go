@@ -224,7 +224,8 @@ var (
 	FindingHolderWaits = define("holder-waits", Medium, 0, "The holder is waiting for another lock",
 		"The holder waits for another lock, and one of the two locks has a long wait.")
 	FindingIdleHolder = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait",
-		"A client has waited for 10 s, and the holder's connection has been idle as long. A leader with waiting standbys looks the same.")
+		"A client has waited for 10 s, and the holder's connection has been idle as long; for clients that poll, idle for 45 s. "+
+			"A leader with waiting standbys looks the same.")
 	FindingIdleInTransaction = define("idle-in-transaction", High, IdleHolder, "The holder is idle in a transaction",
 		"Like `idle-holder`, in an open transaction.")
 	FindingKeyInTheWay = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key",

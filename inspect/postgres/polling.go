@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // A client that polls with pg_try_advisory_lock is in no queue, and the server's deadlock
@@ -72,6 +73,7 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 		break
 	}
 	if len(l.pollers) > 0 {
+		out = append(out, c.idleHolderRemark(l)...)
 		who := fmt.Sprintf("%s (backend PID %d)", l.pollers[0].owner(), l.pollers[0].pid)
 		if more := len(l.pollers) - 1; more > 0 {
 			who += fmt.Sprintf(" and %d more", more)
@@ -80,6 +82,21 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 			Text: "Clients are likely waiting: " + who + " tried to acquire the lock in the last 10s."})
 	}
 	return out
+}
+
+// idleHolderRemark is the finding about a holder that does nothing while clients poll. How long they have tried is
+// unknown, so the holder must have been idle for as long as a Redis lock may go without a renewal.
+func (c *catalog) idleHolderRemark(l *lock) []evidence.Remark {
+	for _, h := range l.holders {
+		isLongIdle := h.idle() && !h.changed.IsZero() && c.clock.Server.Sub(h.changed) >= holds.MinStuck
+		if isLongIdle && !c.longAwaited(l) { // clients in the queue cause the same finding
+			return []evidence.Remark{{
+				ID: evidence.FindingIdleHolder, Severity: evidence.High, Advice: seeProgress + " " + poolerLeak,
+				Text: "Clients poll the lock, and the holder's connection has been idle for " + c.over(h.changed) + ".",
+			}}
+		}
+	}
+	return nil
 }
 
 // waitsForItself follows both the queues and the polling from a session.

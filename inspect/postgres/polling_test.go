@@ -78,6 +78,34 @@ func TestPollingFindingsDependOnTheAge(t *testing.T) {
 	}
 }
 
+func TestAnIdleHolderBlocksClientsThatPoll(t *testing.T) {
+	now := time.Now()
+	for name, c := range map[string]struct {
+		state        string
+		quiet, tried time.Duration
+		want         string
+	}{
+		"idle for a minute":  {"idle", time.Minute, time.Second, "idle-holder high likely-waiters low"},
+		"idle for seconds":   {"idle", 20 * time.Second, time.Second, "likely-waiters low"},
+		"in a long query":    {"active", time.Minute, time.Second, "likely-waiters low"},
+		"the poller gave up": {"idle", time.Minute, time.Minute, ""},
+	} {
+		cat := &catalog{sessions: map[int32]*session{
+			1: {sessionID: sessionID{1, 1}, state: c.state, changed: now.Add(-c.quiet), query: "select pg_advisory_lock(1)"},
+			2: {sessionID: sessionID{2, 1}, state: "idle", changed: now.Add(-c.tried), query: "select pg_try_advisory_lock(1)"},
+		}}
+		cat.clock.Server = now
+		cat.claims = []claim{{kind: onAdvisory, advisory: single(1), mode: "ExclusiveLock", held: true, pid: 1, virtual: "3/7"}}
+		var got []string
+		for _, r := range cat.listing(cat.locks()[0]).Remarks {
+			got = append(got, r.ID, r.Severity)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
+
 func TestRootBlockersAreThoseOfTheServer(t *testing.T) {
 	d := onServer(t)
 	// root checks the root blocker of an advisory lock's holder, and that the server names only that one.
