@@ -118,6 +118,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"top"}, []string{"stdout is not a terminal", "dlock ls"}},
 		{[]string{"demo"}, []string{"stdout is not a terminal", "--headless"}},
 		{[]string{"ls", "--password", "p"}, []string{"unknown option --password", "DLOCK_PASSWORD", "--askpass"}},
+		{[]string{"why", "--node", "mysql://h/shop"}, []string{"--node: MySQL is not supported"}},
 		{[]string{"ls", "--node", "h"}, []string{"--node: node 1: the URL must start with redis://"}},
 		{[]string{"ls", "--node", "redis://h:99999"}, []string{"--node: node 1", "port"}},
 		{[]string{"ls", "--node", "redis://h:1", "--node", "redis://h:1/0"}, []string{"--node: node 2", "same server"}},

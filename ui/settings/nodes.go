@@ -10,6 +10,9 @@ import (
 
 // Open makes the configured nodes; nothing is sent yet.
 func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
+	if slices.ContainsFunc(s.Nodes, isMySQL) {
+		return nil, fmt.Errorf("%s: MySQL is not supported; dlock reads locks in Redis, PostgreSQL, etcd and ZooKeeper", s.From("node"))
+	}
 	tlsConfig, err := s.tlsConfig()
 	if err != nil {
 		return nil, err

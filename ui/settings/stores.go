@@ -23,6 +23,10 @@ func storeOf(raw string) dialect.Store {
 	return dialect.Redis
 }
 
+func isMySQL(raw string) bool {
+	return strings.HasPrefix(raw, "mysql://") || strings.HasPrefix(raw, "mariadb://")
+}
+
 // Store is the kind of store that the nodes' URLs name.
 func (a Access) Store() dialect.Store {
 	for _, raw := range a.Nodes {
