@@ -70,6 +70,11 @@ type Facts struct {
 	NoConfig         bool       // it has no CONFIG command, as is usual on managed Redis
 	OpenSlots        *OpenSlots // nil if unknown, or not in a cluster
 
+	// Saving says that the server has a child process, as for BGSAVE, and so does not update idle times.
+	// NotSavingAt is the last reading that showed none.
+	Saving      bool
+	NotSavingAt time.Time
+
 	Databases *[]Database // those that have keys; nil if there is none or it is not known
 
 	Marker Marker

@@ -178,6 +178,9 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 // dateChanges gives the facts f their time, and records what has happened to the server since the facts before.
 func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	f.At, f.Marker.Appeared = received, before.Marker.Appeared
+	if !f.Saving {
+		f.NotSavingAt = received
+	}
 	if before.Marker.Missing && f.Marker.There {
 		f.Marker.Appeared = received
 	}

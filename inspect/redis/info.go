@@ -21,7 +21,7 @@ const (
 func clearInfo(f *evidence.Facts) {
 	f.Version, f.RunID, f.ReplID, f.Cluster = "", "", "", false
 	f.ReplOffset, f.FormerReplID, f.FormerReplEnd = evidence.Maybe[int64]{}, "", 0
-	f.Loading, f.Promoted, f.Paused = false, false, false
+	f.Loading, f.Promoted, f.Paused, f.Saving = false, false, false, false
 	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
 	f.Replicas, f.Good, f.Peers = evidence.Maybe[int]{}, evidence.Maybe[int]{}, nil
 	f.MaxMemory, f.UsedMemory, f.Evicted = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, evidence.Maybe[int64]{}
@@ -102,6 +102,8 @@ func readInfoField(f *evidence.Facts, name, value string) {
 		}
 	case "loading", "async_loading":
 		f.Loading = f.Loading || value == "1"
+	case "rdb_bgsave_in_progress", "aof_rewrite_in_progress", "module_fork_in_progress":
+		f.Saving = f.Saving || value == "1"
 	case "master_link_status":
 		f.Behind = f.Behind || value == "down"
 	case "connected_slaves":

@@ -34,6 +34,9 @@ func (p *probe) finish(r *report) store.Report {
 		p.of.markStale()
 	}
 	r.Facts, r.Unlisted = p.known(), p.refusal("SCAN")
+	if r.Facts.Saving { // only known here, since the first request reads the facts after the keys
+		dropFrozenIdleTimes(r.Answers, r.Facts.NotSavingAt)
+	}
 	r.Denied, r.Removed = p.denied()
 	r.Facts.NoConfig = slices.Contains(r.Removed, "CONFIG")
 	r.Facts.NoMonitor = r.Facts.NoMonitor || p.node.MonitorRejected()

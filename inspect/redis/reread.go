@@ -166,3 +166,16 @@ func ownsIdleTime(s *evidence.Sample) bool {
 	n, err := strconv.Atoi(e.Value)
 	return err != nil || n < 0 || n >= sharedIntegers || strconv.Itoa(n) != e.Value
 }
+
+// dropFrozenIdleTimes removes the idle times that were read during a save. The server records no access then, so a key
+// that was just renewed may look idle for minutes. A key that was not written keeps the idle time from before the save.
+func dropFrozenIdleTimes(answers []store.Question, notSavingAt time.Time) {
+	for n := range answers {
+		s, before := &answers[n].Sample, answers[n].Before
+		s.Idle, s.Touched, s.IdleAsked = 0, nil, false
+		isUnwritten := evidence.SameGrant(before, *s) && evidence.SameValue(before, *s)
+		if isUnwritten && before.Touched != nil && before.Touched.Sent.Before(notSavingAt) {
+			s.Idle, s.Touched = before.Idle, before.Touched
+		}
+	}
+}

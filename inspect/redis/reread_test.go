@@ -57,3 +57,30 @@ func TestARoutineRereadKeepsOnlyAnIdleTimeThatIsNews(t *testing.T) {
 		})
 	}
 }
+
+func TestIdleTimesAreNoEvidenceDuringASave(t *testing.T) {
+	now := time.Now()
+	saveBegan := now.Add(-time.Minute)
+	read := func(at, expiry time.Time, idle uint32) evidence.Sample {
+		trip := when(at)
+		return evidence.Sample{Presence: evidence.Present, Asked: trip, Life: expiry.Sub(at), Reading: text("token"), Idle: idle, Touched: trip, IdleAsked: true}
+	}
+	expiry := now.Add(time.Hour)
+	for name, c := range map[string]struct {
+		before evidence.Sample
+		want   time.Time
+	}{
+		"the first read":         {},
+		"read before the save":   {read(saveBegan.Add(-time.Second), expiry, 9), saveBegan.Add(-10 * time.Second)},
+		"read during the save":   {before: read(saveBegan.Add(time.Second), expiry, 9)},
+		"renewed since the read": {before: read(saveBegan.Add(-time.Second), expiry.Add(-time.Minute), 9)},
+	} {
+		var facts evidence.Facts
+		readInfo(&facts, "rdb_bgsave_in_progress:1\r\naof_rewrite_in_progress:0\r\n")
+		answers := []store.Question{{Before: c.before, Sample: read(now, expiry, 70)}}
+		dropFrozenIdleTimes(answers, saveBegan)
+		if got := answers[0].Sample; !facts.Saving || got.IdleAsked || !got.TouchedAt().Equal(c.want) {
+			t.Errorf("%s: saving %v, %+v", name, facts.Saving, got)
+		}
+	}
+}
