@@ -191,6 +191,9 @@ type Progress struct {
 	// the keys that a search of all keys skipped, because very many similar keys were not locks. Recordings
 	// keep neither.
 	Others, Unread int
+	// Denied counts the keys outside Match that are named like locks, and that the user may not read. It is
+	// a lower bound. Recordings do not keep it.
+	Denied int
 	// Pending counts the locks that were found but are not in the Snapshot, because a reachable node was
 	// not queried for them yet.
 	Pending int

@@ -182,7 +182,7 @@ func (p *probe) countPage(ctx context.Context, f *store.Find, db int, one *count
 		}
 	}
 	globs := slices.DeleteFunc(slices.Clone(f.Match), func(glob string) bool { return glob == "*" })
-	anyName, pattern := f.Survey || len(globs) < len(f.Match), "*"
+	anyName, pattern := f.Survey || f.Discover || len(globs) < len(f.Match), "*"
 	if !anyName && len(globs) == 1 {
 		pattern = globs[0]
 	}

@@ -242,7 +242,7 @@ func (p *probe) discovers(name string) bool {
 func (s *scanState) finish() {
 	s.running = false
 	s.Passes++
-	s.Unread = s.screen.unread
+	s.Unread, s.Denied = s.screen.unread, s.screen.denied
 	if s.surveying {
 		s.Others, s.surveyed = s.others, s.started
 	}

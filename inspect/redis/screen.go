@@ -35,6 +35,7 @@ type screen struct {
 	data          *store.NameSet
 	dataSince     time.Time
 	skipped       *store.NameSet // like data, but never read
+	forbidden     *store.NameSet // like data, but named like locks and denied by the ACL
 	// samples are of the locks that were found last. A read resets the idle time, so the first sample
 	// must not be lost.
 	samples map[string]evidence.Sample
@@ -45,17 +46,18 @@ type screen struct {
 	idleReads int
 	idle      map[uint64]int // idleReads by family and by first word
 	unread    int            // names that were skipped because of these limits
+	denied    int            // names that are in forbidden
 }
 
 // begin resets the counts for a new pass.
 func (s *screen) begin(now time.Time) {
 	if s.data == nil || now.Sub(s.dataSince) > dataAge {
-		s.data, s.dataSince, s.skipped = store.NewNameSet(), now, store.NewNameSet()
+		s.data, s.dataSince, s.skipped, s.forbidden = store.NewNameSet(), now, store.NewNameSet(), store.NewNameSet()
 	}
 	*s = screen{
 		locks: store.NewNameSet(), before: s.locks, data: s.data, dataSince: s.dataSince,
 		samples: make(map[string]evidence.Sample), misses: make(map[uint64]int),
-		idle: make(map[uint64]int), skipped: s.skipped,
+		idle: make(map[uint64]int), skipped: s.skipped, forbidden: s.forbidden,
 	}
 }
 
@@ -126,6 +128,8 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 			locks = append(locks, name)
 		case s.skipped.Has(name):
 			s.unread++ // only while the key exists
+		case s.forbidden.Has(name):
+			s.denied++
 		case !s.data.Has(name):
 			waiting = append(waiting, candidate{name: name, nameGroups: groupsOf(name)})
 		}
@@ -217,6 +221,9 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, cand
 		switch {
 		case sample.Presence == evidence.Absent:
 			s.misses[one.family]-- // a key that disappears so soon may have been a lock
+		case unwanted && isDenied(&sample) && p.of.libraries.Suggests(one.name):
+			s.forbidden.Add(one.name)
+			s.denied++
 		case unwanted:
 			s.data.Add(one.name)
 			if p.of.topology == evidence.Redlock && sample.MayBeRedlock(&p.of.libraries, one.name) { // the other nodes decide
@@ -230,6 +237,12 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, cand
 		}
 	}
 	return locks, nil
+}
+
+// isDenied reports whether the ACL keeps the user from a key or its value.
+func isDenied(s *evidence.Sample) bool {
+	redirected := s.Reading != nil && s.Reading.Elsewhere
+	return s.Barred || s.Presence == evidence.Forbidden && !redirected
 }
 
 // attachSamples makes the samples taken while screening the previous samples of their keys.

@@ -39,6 +39,11 @@ func Unread(p inspect.Progress) text.Safe {
 	return "skipped " + Plural(p.Unread, "likely non-lock key", "likely non-lock keys") + "; --match 'NAME:*' reads all keys with that prefix"
 }
 
+// Denied counts the keys that a search could not read although they are named like locks, "" for none.
+func Denied(p inspect.Progress) text.Safe {
+	return when(p.Denied > 0, Plural(p.Denied, "key that is named like a lock", "keys that are named like locks")+", which the ACL denies to this user")
+}
+
 // Missed says which locks can be missed where only scans find new ones, "" elsewhere.
 func Missed(p inspect.Progress) text.Safe {
 	// Rounded up, so that the figure does not change with each scan.
@@ -63,7 +68,7 @@ func NotPolled(p inspect.Progress) text.Safe {
 	if p.Passes == 0 && p.Percent > 0 {
 		unscanned += " (it was at " + Number(p.Percent) + "%)"
 	}
-	return Join("; ", unscanned, ShowsOthers(p, "--all"), Missed(p))
+	return Join("; ", unscanned, Denied(p), ShowsOthers(p, "--all"), Missed(p))
 }
 
 // Refused counts the attempts to acquire a lock that failed, "" for none.
