@@ -21,10 +21,11 @@ var stuckStatuses = []struct {
 	{StatusDeadlock, CauseDeadlock, []string{evidence.FindingDeadlock}},
 	{StatusBlocking, CauseBlocking, []string{
 		evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingBlocking, evidence.FindingStuck, evidence.FindingForeignRenewal,
+		evidence.FindingRenewalStopped,
 	}},
 	{StatusConvoy, CauseConvoy, []string{evidence.FindingConvoy}},
 	{StatusLeak, CauseLeak, []string{evidence.FindingLeak}},
-	{StatusOverdue, CauseOverdue, []string{evidence.FindingOverdue}},
+	{StatusOverdue, CauseOverdue, []string{evidence.FindingOverdue, evidence.FindingRenewalStopped}},
 }
 
 // StuckStatuses lists the statuses of a lock that keeps work from running, the most harmful first.
@@ -53,6 +54,18 @@ func (l *Lock) StuckFinding() (f Finding, stuck bool) {
 		return l.Findings[0], true
 	}
 	return f, false
+}
+
+// raiseBlocking makes the finding about a lock that blocks clients high, since no harm is greater. It stays
+// as unconfirmed as it was. The slice of findings, which other locks may share, is not changed.
+func (l *Lock) raiseBlocking() {
+	if len(l.Findings) == 0 || !l.OnRedis() || l.Status().Name != StatusBlocking || l.hasFinding(evidence.FindingBlocking) {
+		return
+	}
+	cause, _ := l.StuckFinding()
+	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == cause.ID })
+	cause.Severity, cause.Unconfirmed = High, !cause.Confirmed()
+	l.add(cause)
 }
 
 // causeOf is 0 for a status that is not one of [StuckStatuses].
@@ -137,7 +150,7 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 	}
 	a.hold, a.stuck, a.polled = hold, s.Stuck(), l.LikelyAwaited()
 	a.waitsFor, a.deadlocked = s.waits.WaitsFor, s.waits.Deadlocked
-	if s.Overdue && !s.Awaited && s.Refused.Count == 0 {
+	if s.Overdue && !s.Demand.Any() {
 		t.joinLeak(key, a, s)
 	} else {
 		t.leaveLeak(key, a)

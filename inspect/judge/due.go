@@ -42,8 +42,9 @@ func (c *Case) nextChange() (due time.Time, ask bool) {
 	case l.State == Held:
 		sooner(l.HeldSince.Add(c.StuckAfter), false)
 		sooner(c.stuck.Next, true)
-		if l.Renewing() {
-			sooner(l.renewalOverdueAt().Add(1), true)
+		sooner(c.youngUntil(), true)
+		if l.Renewing() || c.stuck.Renewing() && c.stuck.Holder.Inferred {
+			sooner(c.stuck.Holder.Due.Add(1), true)
 		}
 		if l.Votes.Agree == l.Votes.Need {
 			sooner(c.raceOverAt(), false)
@@ -79,20 +80,8 @@ func (c *Case) findingTimes(yield func(time.Time)) {
 			after(since.Add(max(time.Minute, 10*l.FullTTL)))
 		}
 	}
-	period := l.renews()
-	if period <= 0 || l.Expiry.At.IsZero() {
-		return
-	}
-	yield(c.overdueAt())
-	late := lateAfter(period)
-	yield(l.Expiry.At.Add(late - l.FullTTL - time.Second))
-	if !l.LastRenewal.IsZero() {
-		after(l.LastRenewal.Add(late))
-		return
-	}
-	after(c.track.firstSeen.Time().Add(late))
-	if l.Idle.Known {
-		after(c.now.Add(late + evidence.IdleGrain - l.Idle.Value))
+	if l.renews() > 0 {
+		after(c.stuck.Holder.Due)
 	}
 }
 

@@ -37,6 +37,7 @@ func (c *Case) fill() {
 	c.trackTrends()
 	c.judgeRunning()
 	l.Findings = c.findings()
+	l.raiseBlocking()
 	if v.State == Expired {
 		l.GoneAt = c.track.goneAt.Time()
 		l.Expiry = evidence.Expiry{}

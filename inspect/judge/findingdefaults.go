@@ -12,22 +12,7 @@ import (
 
 func (c *Case) defaultTTL() time.Duration { return dialect.DefaultLife(c.lock.Library, c.lock.ID.Key) }
 
-// overdueAt is when a lock with the default TTL has missed a renewal. It is zero if a renewal was seen, or
-// if the TTL is so short that the application has probably set it.
-func (c *Case) overdueAt() time.Time {
-	l, life := c.lock, c.defaultTTL()
-	if life == 0 || l.Habits.Renews == 0 || l.Renewals > 0 || l.Expiry.At.IsZero() || l.FullTTL <= l.Habits.Renews {
-		return time.Time{}
-	}
-	return l.Expiry.At.Add(lateAfter(l.Habits.Renews) - life)
-}
-
-func (c *Case) overdue() bool {
-	at := c.overdueAt()
-	return !at.IsZero() && c.held() && !c.now.Before(at)
-}
-
-func (c *Case) overdueText() string {
+func (c *Case) defaultRenewalText() string {
 	return fmt.Sprintf("By default %s renews its lock to %s every %s. "+
 		"Unless that was changed, the lock has not been renewed for %s: its holder is dead or stalled.",
 		c.lock.libraryPhrase(), human(c.defaultTTL()), human(c.lock.Habits.Renews), human(c.defaultTTL()-c.left()))
@@ -36,7 +21,8 @@ func (c *Case) overdueText() string {
 // mayHaveDefaultTTL reports whether the library never renews the lock, and its TTL may be the default one.
 func (c *Case) mayHaveDefaultTTL() bool {
 	l, life := c.lock, c.defaultTTL()
-	return life > 0 && c.held() && l.Habits.Renews == 0 && !l.Expiry.At.IsZero() && l.FullTTL <= life
+	neverRenewed := c.held() && l.Habits.Renews == 0
+	return life > 0 && neverRenewed && !l.Expiry.At.IsZero() && l.FullTTL <= life
 }
 
 func (c *Case) defaultTTLText() string {

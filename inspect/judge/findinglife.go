@@ -40,9 +40,6 @@ func usualHold(l *Lock) (time.Duration, bool) {
 	return max(2*l.Stats.Longest, mean+time.Second), true
 }
 
-// lateAfter is how long after a renewal the next one is late. It allows a second for the sampling error.
-func lateAfter(period time.Duration) time.Duration { return period + period/2 + time.Second }
-
 func (c *Case) noTTLByDesign() bool {
 	return c.lock.Habits.Endless && c.lock.Has(NoExpiry) && len(c.lock.Owners) > 0
 }
@@ -52,7 +49,11 @@ func (c *Case) noTTLByDesignAdvice() string {
 		c.lock.libraryPhrase()+" sets no TTL by design. Check whether the holder is alive; if not, release the lock manually.")
 }
 
-const neverExpires = "The lock has no TTL and never expires."
+const (
+	neverExpires          = "The lock has no TTL and never expires."
+	youngWithoutTTLText   = "It was acquired recently, without a TTL. If its holder dies, it stays until it is deleted."
+	youngWithoutTTLAdvice = "No action needed now. If the library can set a TTL, set one that is longer than the work."
+)
 
 func (c *Case) noExpiryText() string {
 	if dialect.KeepsKey(c.lock.Library) {
@@ -141,27 +142,8 @@ func (c *Case) renewedForeverText() string {
 // renews is the observed renewal period, or else the library's.
 func (l *Lock) renews() time.Duration { return cmp.Or(l.RenewalPeriod, l.Habits.Renews) }
 
-// unrenewed is a lower bound of the time since the last renewal.
-func (c *Case) unrenewed() (quiet time.Duration) {
-	if last := c.lock.LastRenewal; !last.IsZero() {
-		return c.now.Sub(last)
-	}
-	if first := c.track.firstSeen; first != 0 {
-		quiet = c.now.Sub(first.Time())
-	}
-	return max(quiet, c.lock.Idle.Value-evidence.IdleGrain)
-}
-
-// renewalStopped reports whether an expected renewal is long overdue.
-func (c *Case) renewalStopped() bool {
-	l := c.lock
-	late := lateAfter(l.renews())
-	if l.renews() <= 0 || !c.held() || l.Expiry.At.IsZero() {
-		return false
-	}
-	ttlRanDown := c.track.samples <= 1 || c.left() <= l.FullTTL-late+time.Second // one sample cannot show it
-	return c.unrenewed() > late && ttlRanDown
-}
+// renewalStopped reports whether the holder has missed a renewal whose period was measured, or is its library's.
+func (c *Case) renewalStopped() bool { return c.lock.renews() > 0 && c.stuck.Holder.Missed() }
 
 // renewedRegularly excludes a value such as 1, for which each new TTL may have been a new hold.
 func (c *Case) renewedRegularly() bool {
@@ -170,11 +152,19 @@ func (c *Case) renewedRegularly() bool {
 }
 
 func (c *Case) renewalStoppedText() string {
-	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive", c.lock.libraryPhrase(), human(c.lock.renews()))
-	if p := c.lock.RenewalPeriod; p != 0 {
-		how = "it used to be renewed every " + human(p)
+	l, h := c.lock, c.stuck.Holder
+	if h.Assumed {
+		return c.defaultRenewalText()
 	}
-	return fmt.Sprintf("Not renewed for %s, though %s: its holder acquired it with a fixed TTL, or is dead or stalled.", human(c.unrenewed()), how)
+	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive", l.libraryPhrase(), human(h.Period))
+	if l.RenewalPeriod != 0 {
+		how = "it used to be renewed every " + human(h.Period)
+	}
+	fixed := "acquired it with a fixed TTL, or "
+	if c.stuck.Stalled {
+		fixed = ""
+	}
+	return fmt.Sprintf("Not renewed for %s, though %s: its holder %sis dead or stalled.", human(h.Quiet), how, fixed)
 }
 
 func (c *Case) expiresAtAdvice() string {
@@ -189,7 +179,8 @@ func (c *Case) ttlsDifferText() string {
 
 func (c *Case) wrongUnit() bool {
 	h := &c.lock.Habits
-	return c.left() > longTTL && c.lock.State != Unknown && !h.Lingers && !h.Enqueued && !h.Endless && !c.usuallyExpires()
+	longByDesign := h.Lingers || h.Enqueued || h.Endless
+	return c.left() > longTTL && c.lock.State != Unknown && !longByDesign && !c.usuallyExpires()
 }
 
 func (c *Case) wrongUnitText() string {

@@ -41,6 +41,7 @@ var rules = []rule{
 	{evidence.FindingPartial, Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
 	// Its flags, and what single nodes have.
+	{evidence.FindingNoExpiry, Low, (*Case).youngWithoutTTL, say(youngWithoutTTLText), say(youngWithoutTTLAdvice)},
 	{evidence.FindingNoExpiry, Medium, (*Case).noTTLByDesign, (*Case).noExpiryText, (*Case).noTTLByDesignAdvice},
 	{evidence.FindingNoExpiry, High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
 	{evidence.FindingNoExpiryCopy, Low, func(c *Case) bool { return len(c.copiesWithoutTTL()) > 0 }, (*Case).copiesWithoutTTLText,
@@ -89,10 +90,10 @@ var rules = []rule{
 	{evidence.FindingHeldLong, Low, (*Case).heldLong, (*Case).heldLongText, say("Check what its holder is doing: this is unusual for this lock.")},
 	{evidence.FindingRenewedForever, Low, (*Case).renewedForever, (*Case).renewedForeverText,
 		say("Unless this lock is held intentionally, check whether its holder is still working.")},
+	{evidence.FindingRenewalStopped, High, func(c *Case) bool { return c.stuck.Stalled }, (*Case).renewalStoppedText, say(unrenewedAdvice)},
 	{evidence.FindingRenewalStopped, Medium, func(c *Case) bool { return c.renewedRegularly() && c.renewalStopped() },
 		(*Case).renewalStoppedText, (*Case).expiresAtAdvice},
 	{evidence.FindingRenewalStopped, Low, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
-	{evidence.FindingRenewalStopped, Low, (*Case).overdue, (*Case).overdueText, (*Case).expiresAtAdvice},
 	{evidence.FindingDefaultLife, Low, (*Case).mayHaveDefaultTTL, (*Case).defaultTTLText,
 		say("Check if the task is still running: later runs are skipped while the key exists.")},
 	{evidence.FindingTTLApart, Low, func(c *Case) bool { return c.held() && c.track.ttlDifferSamples >= minTTLDifferSamples }, (*Case).ttlsDifferText,
@@ -171,6 +172,8 @@ func (c *Case) finding(r *rule) Finding {
 	switch r.id {
 	case evidence.FindingStuck:
 		f.Threshold = c.StuckAfter.Truncate(time.Millisecond)
+	case evidence.FindingRenewalStopped:
+		f.Unconfirmed = r.severity == High // the holder may only be paused
 	case evidence.FindingDegraded:
 		f.At = c.lackingNodesReturnedAt()
 	}
@@ -198,4 +201,6 @@ func stateIs(s State) func(*Case) bool {
 func (c *Case) held() bool { return c.lock.State == Held }
 
 // invitesRelease reports whether a person may be about to release the lock.
-func (c *Case) invitesRelease() bool { return c.held() && (c.lock.Has(Stuck) || c.lock.Has(NoExpiry)) }
+func (c *Case) invitesRelease() bool {
+	return c.held() && (c.lock.Has(Stuck) || c.lock.Has(NoExpiry) && !c.youngWithoutTTL())
+}

@@ -50,8 +50,8 @@ func TestLockFindings(t *testing.T) {
 			l.HeldSince, l.Renewals, l.LastRenewal, l.RenewalPeriod = ago(4*time.Minute), 24, ago(time.Second), 10*time.Second
 		}), Track{samples: 240}, "", ""},
 		{"renewals stopped", base(func(l *Lock) {
-			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(20*time.Second), 10*time.Second, in(10*time.Second)
-		}), Track{samples: 70}, "renewal-stopped medium", "Not renewed for 20s, though it used to be renewed every 10s:"},
+			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(22*time.Second), 10*time.Second, in(8*time.Second)
+		}), Track{samples: 70}, "renewal-stopped medium", "Not renewed for 22s, though it used to be renewed every 10s:"},
 		{"a renewal is not due yet", base(func(l *Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(14*time.Second), 10*time.Second, in(16*time.Second)
 		}), Track{samples: 70}, "", ""},
@@ -92,6 +92,7 @@ func TestLockFindings(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			c := Case{History: &History{locks: newLockHistories(maxLockEvents), now: now}, track: new(tt.e.open()), lock: &tt.lock}
+			c.judgeRunning()
 			// Flags have findings of their own.
 			got := slices.DeleteFunc(c.findings(), func(f Finding) bool { return tt.lock.Has(Flag(f.ID)) })
 			if tt.want == "" {
@@ -113,7 +114,9 @@ func TestLockFindings(t *testing.T) {
 // A library that locks without expiry as a matter of course makes that a lesser
 // finding, with its name.
 func TestNoExpiryOfAnEndlessLibrary(t *testing.T) {
-	for value, want := range map[string]Severity{"token": High, strings.ReplaceAll(uuid.Must(uuid.NewUUID()).String(), "-", ""): Medium} {
+	const madeIn2020 = "4a7b8c002c2911ea8000020000000001"
+	justMade := strings.ReplaceAll(uuid.Must(uuid.NewUUID()).String(), "-", "")
+	for value, want := range map[string]Severity{"token": High, madeIn2020: Medium, justMade: Low} {
 		l, _ := newStage(t, 1, Rules{}).step(hasForever(value))
 		at := slices.IndexFunc(l.Findings, func(f Finding) bool { return f.ID == "no-expiry" })
 		if at < 0 || l.Findings[at].Severity != want || want == Medium && !strings.Contains(l.Findings[at].Advice, l.Library) {

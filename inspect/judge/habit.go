@@ -140,7 +140,8 @@ func comparison(g *Group, ttl time.Duration) string {
 func (c *Case) usuallyExpires() bool {
 	l := c.lock
 	couldAlarm := l.FullTTL >= holds.LongTTL || c.age() >= c.StuckAfter
-	if !couldAlarm || !c.held() || l.Expiry.Never || l.Renewals > 0 || c.track.lastRead == nil {
+	runsOut := c.held() && !l.Expiry.Never && l.Renewals == 0
+	if !couldAlarm || !runsOut || c.track.lastRead == nil {
 		return false
 	}
 	g := c.group()
@@ -155,7 +156,9 @@ func (c *Case) usuallyExpiresText() string {
 // renewsLikeALeader reports whether an old lock is renewed on time, and is not overdue.
 // A hung holder with a watchdog differs from a leader only in that.
 func (c *Case) renewsLikeALeader() bool {
-	return c.lock.OnRedis() && c.lock.Has(Stuck) && c.lock.Sign(c.now) == SignRenewed && !c.stuck.Overdue
+	l, s := c.lock, &c.stuck
+	oldAndRenewed := l.Has(Stuck) && !s.Shared && s.Renewing()
+	return oldAndRenewed && !s.Overdue && !l.queuesJobs()
 }
 
 // blocks is [Lock.blocks] before the lock has its findings.

@@ -74,7 +74,7 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	h.Waiters = h.Waiters[:min(len(h.Waiters), mostListed)]
 	h.Counted = certain > 0 && l.State != Expired && (!l.Waiters.Known || l.LikelyAwaited())
 	if certain > 0 && l.Has(Perhaps) && l.State != Expired {
-		out.confirm()
+		out.confirm(h.At)
 	}
 	out.Heard = &h
 	if !h.Counted {
@@ -82,7 +82,7 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	}
 	out.Waiters.Value, out.Waiters.Known = certain, true
 	out.Findings = slices.DeleteFunc(slices.Clone(out.Findings), func(f Finding) bool { return f.ID == evidence.FindingLikelyWaiters })
-	if out.unrenewedIfAwaited(h.At) && !l.chained() && !l.hasFinding(evidence.FindingUnrenewed) {
+	if out.unrenewedWithWaiters(h.At) && !l.chained() && !l.hasFinding(evidence.FindingUnrenewed) {
 		out.Findings = append(out.Findings, Finding{ID: evidence.FindingUnrenewed, Severity: Medium, Text: unrenewedText, Advice: unrenewedAdvice})
 		slices.SortStableFunc(out.Findings, bySeverity)
 	}
@@ -94,5 +94,6 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	default: // however short the wait: the finding replaces the hint that it confirms
 		out.Findings = append(out.Findings, Finding{ID: evidence.FindingWaiting, Severity: Low, Text: text, Advice: seeProgress})
 	}
+	out.raiseBlocking()
 	return &out
 }

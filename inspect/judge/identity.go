@@ -2,9 +2,11 @@ package judge
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // identify classifies the key as a lock, a possible lock or data, using the node on which it most resembles
@@ -60,15 +62,20 @@ func (c *Case) flagPossibleLock(flags []Flag) []Flag {
 
 // confirm promotes a possible lock to a lock, because clients try to acquire it. It stays excluded from
 // bulk releases. The slices that l shares with the original are replaced, not modified.
-func (l *Lock) confirm() {
+func (l *Lock) confirm(now time.Time) {
 	l.byGlob = true
 	l.Flags = slices.DeleteFunc(slices.Clone(l.Flags), func(f Flag) bool { return f == Perhaps || f == NoExpiry })
 	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings),
 		func(f Finding) bool { return f.ID == evidence.FindingPerhaps || f.ID == evidence.FindingNoExpiry })
-	if l.Expiry.Never {
-		l.Flags = slices.Insert(l.Flags, 0, NoExpiry)
-		l.Findings = slices.Insert(l.Findings, 0, Finding{ID: evidence.FindingNoExpiry, Severity: High, Text: neverExpires, Advice: unrenewedAdvice})
+	if !l.Expiry.Never {
+		return
 	}
+	l.Flags = slices.Insert(l.Flags, 0, NoExpiry)
+	found := Finding{ID: evidence.FindingNoExpiry, Severity: High, Text: neverExpires, Advice: unrenewedAdvice}
+	if now.Sub(l.earliestStart(now)) < holds.MinStuck {
+		found.Severity, found.Text, found.Advice = Low, youngWithoutTTLText, youngWithoutTTLAdvice
+	}
+	l.add(found)
 }
 
 // Sure reports whether the key is shown as a lock, and not as a possible lock or data.

@@ -66,6 +66,8 @@ type Lock struct {
 	HeldIsMinimum, WaitersAreProcesses bool
 	byGlob                             bool // see [Lock.SureWithoutGlob]
 	hasHistory                         bool // its group usually releases, so that it is compared with that
+	// RefusedAtOnce says that Refused counts several attempts, all within a second.
+	RefusedAtOnce bool
 	// Muted says that the user expects the lock's unconfirmed alarms; see [Lock.Mute].
 	Muted bool
 	// Companion is set for a row that is not a lock but an auxiliary key whose lock does not exist. Its
@@ -129,6 +131,8 @@ type Lock struct {
 	Heard *Heard
 	// Traced has the latest holds and waits that MONITOR samples have shown, or is nil.
 	Traced *Traced
+
+	observed *observed // nil for most locks
 }
 
 // Owner is one token that nodes store for a lock.

@@ -48,11 +48,9 @@ const (
 	unrenewedAdvice = "Check if the holder is still running. If it is dead, release the lock."
 )
 
-// unrenewedIfAwaited reports whether the lock would have the finding "unrenewed" if clients waited for it.
-func (l *Lock) unrenewedIfAwaited(now time.Time) bool {
-	r := l.running(now)
-	r.Awaited = true
-	return l.hasOneHolder() && !l.hasHistory && !l.Has(Stuck) && holds.Judge(nil, r, now).Unrenewed
+// unrenewedWithWaiters reports whether waiters that were found after the lock's last classification give it the finding "unrenewed".
+func (l *Lock) unrenewedWithWaiters(now time.Time) bool {
+	return !l.hasHistory && !l.Has(Stuck) && holds.Judge(nil, l.running(l.Demand(), now), now).Unrenewed
 }
 
 // extendedByWaiters reports whether MONITOR showed other clients resetting the TTL of a lock with waiters,
@@ -68,12 +66,3 @@ func (l *Lock) extendedByWaiters() bool {
 
 // blocksUnrenewed leaves out a lock that is old enough for the flag Stuck, whose findings say more.
 func (c *Case) blocksUnrenewed() bool { return c.stuck.Unrenewed && !c.lock.Has(Stuck) }
-
-func (c *Case) awaited() bool {
-	l, waits := c.lock, &c.stuck.waits
-	traced := waits.Waiters > 0 && waits.Current(c.now)
-	return traced || c.polled() || l.LongAwaited(c.now) || l.Waiters.Value > 0 && l.WaitingSince().IsZero()
-}
-
-// refusedOften reports whether a trace has seen clients come back for the lock.
-func (l *Lock) refusedOften() bool { return l.Refused > 1 }

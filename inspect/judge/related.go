@@ -194,7 +194,8 @@ func (l *Lock) lower() {
 	l.Findings = slices.Clone(l.Findings)
 	for i := range l.Findings {
 		switch f := &l.Findings[i]; f.ID {
-		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck, evidence.FindingLikelyWaiters, evidence.FindingBlocking:
+		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck, evidence.FindingLikelyWaiters, evidence.FindingBlocking,
+			evidence.FindingRenewalStopped:
 			f.Severity = Low
 		}
 	}

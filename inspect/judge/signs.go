@@ -6,15 +6,14 @@ import (
 	"strings"
 	"time"
 
-	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // This file decides whether a lock blocks waiters, and whether its holder still renews it. It uses only the
 // fields of a Lock, so that recordings give the same results and no memory per lock is needed.
 
 // LongWait is the wait time that exceeds normal queueing for a busy lock.
-const LongWait = 10 * time.Second
+const LongWait = holds.LongWait
 
 // Blocking reports whether the lock is stuck and has known waiters. If a store other than Redis reports a
 // serious problem with the holder, the lock need not be old.
@@ -38,8 +37,7 @@ func (l *Lock) WaitingSince() (since time.Time) {
 
 // LongAwaited reports whether a client is known to have waited for [LongWait].
 func (l *Lock) LongAwaited(now time.Time) bool {
-	since := l.WaitingSince()
-	return l.Waiters.Value > 0 && !since.IsZero() && now.Sub(since) >= LongWait && !l.isElection()
+	return l.Waiters.Value > 0 && l.Demand().LongWait(now) && !l.isElection()
 }
 
 // Sign is the holder's liveness, judged by its renewals. A live holder is not necessarily making progress.
@@ -65,20 +63,9 @@ func (s Sign) Alive() bool { return s == SignRenewed }
 // Silent reports whether the holder is not renewing although a renewal is overdue.
 func (s Sign) Silent() bool { return s == SignStopped || s == SignUnrenewed }
 
-const (
-	// usualPeriod is the renewal period assumed for a holder that has not renewed yet.
-	usualPeriod = 10 * time.Second
-	// longestPeriod is the longest wait for a renewal, however long the TTL.
-	longestPeriod = 5 * time.Minute
-	// longestOwnPeriod is the same for dlock's own locks, whose watchdog renews long TTLs too.
-	longestOwnPeriod = 30 * time.Minute
-)
-
 // Sign classifies the holder's liveness. Pass the time of the Snapshot: at a later time, a renewal that was
 // merely not seen yet would count as missing.
 func (l *Lock) Sign(now time.Time) Sign {
-	within := func(at time.Time, period time.Duration) bool { return now.Sub(at) <= 2*period+time.Second }
-	renewed := !l.LastRenewal.IsZero()
 	switch {
 	case l.State != Held:
 		return SignNoHolder
@@ -86,28 +73,21 @@ func (l *Lock) Sign(now time.Time) Sign {
 		return SignEndless
 	case len(l.Holders()) > 1:
 		return SignSeveral
-	case renewed && !now.After(l.renewalOverdueAt()):
-		return SignRenewed
-	case renewed:
-		return SignStopped
-	case l.Renewals > 0: // a saved document that does not say when
+	case l.Renewals > 0 && l.LastRenewal.IsZero(): // a saved document that does not say when
 		return SignNone
-	case l.Has(Stuck) && !l.RenewsLate() && l.overdue(now):
+	}
+	firstPeriod := cmp.Or(min(l.longestTTL(now)/3, holds.UsualPeriod), holds.UsualPeriod)
+	switch renewal := l.renewals(now).Liveness(now).Renewal; {
+	case renewal == holds.RenewalOnTime:
+		return SignRenewed
+	case renewal == holds.RenewalStopped:
+		return SignStopped
+	case renewal == holds.RenewalAbsent && l.Has(Stuck):
 		return SignUnrenewed
-	case !l.HeldSince.IsZero() && !l.HeldIsMinimum && within(l.HeldSince, cmp.Or(min(l.longestTTL(now)/3, usualPeriod), usualPeriod)):
+	case l.startSeen() && now.Sub(l.HeldSince) <= holds.MissedAfter(firstPeriod):
 		return SignTaken
 	}
 	return SignNone
-}
-
-// renewalOverdueAt is two periods and a second after the last renewal.
-func (l *Lock) renewalOverdueAt() time.Time {
-	// One renewal gives no period; most watchdogs renew at a third of the TTL.
-	period := cmp.Or(l.RenewalPeriod, l.FullTTL/3, usualPeriod)
-	if l.RenewsLate() {
-		period = max(period, l.FullTTL)
-	}
-	return l.LastRenewal.Add(2*period + time.Second)
 }
 
 // Silent is [Sign.Silent] with a fast path for most locks, which are young or were renewed within their period.
@@ -123,34 +103,6 @@ func (l *Lock) Silent(now time.Time) bool {
 func (l *Lock) RenewsLate() bool {
 	const late = "node-redlock"
 	return l.Library == late || slices.Contains(l.Candidates, late)
-}
-
-// longestTTL is the longest TTL seen for the holder.
-func (l *Lock) longestTTL(now time.Time) time.Duration {
-	left, _ := l.Expiry.Remaining(now)
-	return max(l.FullTTL, left)
-}
-
-// overdue reports whether a watchdog would have renewed the lock by now. Age and TTL alone do not show
-// that; only a period that is known to have had no renewal does.
-func (l *Lock) overdue(now time.Time) bool {
-	left, _ := l.Expiry.Remaining(now)
-	longest := longestPeriod
-	if l.Library == dialect.Dlock {
-		longest = longestOwnPeriod
-	}
-	return l.timeWithoutRenewal(now) > min(2*left+evidence.IdleGrain, longest)
-}
-
-// timeWithoutRenewal is how long the TTL was seen to count down, or the key is known to have been idle.
-func (l *Lock) timeWithoutRenewal(now time.Time) time.Duration {
-	left, _ := l.Expiry.Remaining(now)
-	quiet := l.longestTTL(now) - left
-	if l.Idle.Known {
-		// Idle dates from the lock's last classification, which may be long before now.
-		quiet = max(quiet, now.Sub(cmp.Or(lastRead(l), now))+l.Idle.Value)
-	}
-	return quiet
 }
 
 // The filter words for [Lock.Blocking] and [Sign.Silent].
@@ -179,7 +131,7 @@ func (l *Lock) Is(word string, now time.Time) bool {
 	case "blocking?":
 		return l.blocks() || l.Status().Name == StatusBlocking
 	case string(StatusOverdue):
-		return l.Overdue() && !l.Muted
+		return (l.Overdue() || l.stalled()) && !l.Muted
 	case "two-holders", "two-holders?", "lost", "lost?", "long-held", "deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
 		return string(l.Status().Name) == strings.TrimSuffix(word, "?")
 	case string(Split), string(Partial), string(Unknown):

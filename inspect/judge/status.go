@@ -99,8 +99,9 @@ var statusRules = []statusRule{
 	{Status{StatusBlocking, true}, true, isHeld | isPartial, (*Lock).likelyBlocking},
 	{Status{StatusConvoy, false}, true, isHeld | isInHandoff | isGone, unlessMuted(evidence.FindingConvoy)},
 	{Status{StatusLeak, false}, true, isHeld, unlessMuted(evidence.FindingLeak)},
-	{Status{StatusNoExpiry, false}, true, isHeld | isPartial, func(l *Lock) bool { return l.Has(NoExpiry) && !l.retakenAfterSureLoss() }},
+	{Status{StatusNoExpiry, false}, true, isHeld | isPartial, (*Lock).mayStayForever},
 	{Status{StatusOverdue, false}, true, isHeld, (*Lock).overdueAlone},
+	{Status{StatusOverdue, true}, true, isHeld, func(l *Lock) bool { return l.stalled() && l.hasOwnAlarm() }},
 	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isGone, func(l *Lock) bool { return l.Retaken() && !l.Muted || l.retakenAfterSureLoss() }},
 	{Status{StatusPartial, false}, true, isPartial, nil},
 	{Status{StatusUnknown, false}, true, isUndecided, nil},
@@ -154,27 +155,42 @@ func (s Status) Problem() bool {
 // overlapTraced reports whether MONITOR samples have proven that two holds overlapped. Other
 // overruns have a lower severity.
 func (l *Lock) overlapTraced() bool {
-	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingOverrun && f.Severity == High })
+	return l.hasFindingOf(evidence.FindingOverrun, High)
 }
 
 // likelyBlocking is false while an earlier holder may rely on the lock: a guess about waiters must not hide
 // that two clients may be in the critical section.
 func (l *Lock) likelyBlocking() bool {
-	old := l.Has(Stuck) && !l.Renewing() || l.hasStoreFault()
-	awaited := l.LikelyAwaited() || l.refusedOften()
-	likely := (old || l.Overdue()) && awaited || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
-	return likely && !l.Muted && !l.retakenAfterSureLoss() && !l.chained()
+	old := l.Has(Stuck) && !l.Renewing() || l.hasStoreFault() || l.Overdue()
+	awaited := old && l.Demand().Retries() || l.stalled() && l.Demand().Any()
+	likely := awaited || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
+	return likely && l.hasOwnAlarm()
+}
+
+// hasOwnAlarm is false for a muted lock, and if another lock or a greater danger has the alarm.
+func (l *Lock) hasOwnAlarm() bool { return !l.Muted && !l.chained() && !l.retakenAfterSureLoss() }
+
+// stalled reports whether the watchdog of the lock's library has stopped, long before the lock expires.
+func (l *Lock) stalled() bool { return l.hasFindingOf(evidence.FindingRenewalStopped, High) }
+
+// mayStayForever reports whether the lock has no TTL and is not known to be young, in which case the finding is low.
+func (l *Lock) mayStayForever() bool {
+	return l.Has(NoExpiry) && !l.hasFindingOf(evidence.FindingNoExpiry, Low) && !l.retakenAfterSureLoss()
+}
+
+func (l *Lock) hasFindingOf(id string, s Severity) bool {
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Severity == s })
 }
 
 // surelyBlocking counts a single refused attempt on an overdue lock: a scheduler tries once and skips its run.
 func (l *Lock) surelyBlocking() bool {
-	overdue := l.Overdue() && !l.Muted && (l.Waiters.Value > 0 || l.Refused > 0)
+	overdue := l.Overdue() && !l.Muted && l.Demand().Certain()
 	return (l.blocks() || overdue) && !l.chained()
 }
 
 // overdueAlone reports whether the lock is overdue, and no other lock has the alarm for it.
 func (l *Lock) overdueAlone() bool {
-	return l.Overdue() && !l.Muted && !l.chained() && !l.hasFinding(evidence.FindingLeaked) && !l.retakenAfterSureLoss()
+	return l.Overdue() && l.hasOwnAlarm() && !l.hasFinding(evidence.FindingLeaked)
 }
 
 func unlessMuted(finding string) func(*Lock) bool {

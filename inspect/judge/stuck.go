@@ -22,36 +22,6 @@ type stuckCase struct {
 	now   time.Time
 }
 
-// running is the evidence that a lock's own fields have of its hold.
-func (l *Lock) running(now time.Time) holds.Running {
-	r := holds.Running{
-		Hold: holds.Hold{
-			Start: l.HeldSince, StartSeen: !l.HeldSince.IsZero() && !l.HeldIsMinimum,
-			TTL: l.longestTTL(now), Expiry: l.Expiry.At, NoTTL: l.Expiry.Never, Renewed: l.Renewals > 0,
-			Enqueued: l.Habits.Enqueued, Lingers: l.Habits.Lingers,
-		},
-		SinceRenewal: l.timeWithoutRenewal(now), RenewalPeriod: l.renews(), Renewing: l.Sign(now) == SignRenewed,
-		ByDesign: l.UsuallyExpires(),
-	}
-	if r.NoTTL && !r.Start.IsZero() {
-		r.SinceRenewal = now.Sub(r.Start)
-	}
-	// One new TTL of a value that is not unique may have been the acquisition itself.
-	if r.RenewalPeriod == 0 && (l.Library == dialect.Dlock || l.Renewals > 0 && !l.hasConstantValue()) {
-		r.RenewalPeriod = r.TTL / 3
-	}
-	return r
-}
-
-func (l *Lock) hasConstantValue() bool {
-	for i := range l.Copies {
-		if c := &l.Copies[i]; c.Answer == AnswerHeld && c.read.Repeats(c.Token) {
-			return true
-		}
-	}
-	return false
-}
-
 // hasOneHolder reports whether the rules for a running hold apply.
 func (l *Lock) hasOneHolder() bool { return l.OnRedis() && l.Sure() && len(l.Holders()) == 1 }
 
@@ -61,13 +31,19 @@ func (c *Case) fillTraced() {
 	if c.Store != dialect.Redis {
 		return
 	}
+	l := c.lock
 	traced, found, waits := c.Holds.Traced(c.id.Key)
-	if found && c.isPresentHold(&traced) {
-		c.stuck.Hold, c.lock.Refused = traced, traced.Refused.Count
-	} else {
-		waits.WaitsFor, waits.Deadlocked = "", false
+	if !found || !c.isPresentHold(&traced) {
+		traced, waits.WaitsFor, waits.Deadlocked = holds.Hold{}, "", false
 	}
-	c.stuck.waits = waits
+	l.Refused, l.RefusedAtOnce, c.stuck.waits = traced.Refused.Count, holds.AtOnce(traced.Refused), waits
+	o := observed{traced: traced, waits: waits}
+	if l.State == Held && !l.startSeen() {
+		o.notBefore = c.track.absentAt.Time()
+	}
+	if o != (observed{}) {
+		l.observed = new(o)
+	}
 }
 
 // isPresentHold reports whether a traced hold is the one that was polled. The trace may have ended long ago.
@@ -86,26 +62,45 @@ func (c *Case) isPresentHold(h *holds.Hold) bool {
 	return h.Start.After(began) || h.Refused.Last.After(began)
 }
 
-// tried reports whether clients keep trying to acquire the lock, or probably do.
-func (c *Case) tried() bool {
-	r := holds.Running{Hold: c.stuck.Hold, Awaited: c.awaited()}
-	return r.Tried()
+// demand is [Lock.Demand] before the lock has its findings.
+func (c *Case) demand() holds.Demand {
+	d := c.lock.Demand()
+	d.Polled = c.polled()
+	return d
 }
+
+// tried reports whether clients keep trying to acquire the lock, or probably do.
+func (c *Case) tried() bool { return c.lock.running(c.demand(), c.now).Demand.Persistent(c.now) }
 
 // judgeRunning decides whether the present hold is stuck. It needs the lock's flags.
 func (c *Case) judgeRunning() {
 	l, s := c.lock, &c.stuck
-	if !l.hasOneHolder() {
+	if l.State != Held {
 		return
 	}
-	r := l.running(c.now)
-	r.Refused, r.Connection, r.NotBefore = s.Refused, s.Connection, c.track.absentAt.Time()
-	r.Renewed = r.Renewed || s.Renewed
-	r.Awaited, r.ByDesign = c.awaited(), c.usuallyExpires()
-	r.Alarmed = c.alarmOfHold() != nil
-	s.group = c.group()
-	s.Running, s.Verdict = r, holds.Judge(s.group, r, c.now)
-	l.EstimatedSince, l.hasHistory = s.Since, holds.HasHistory(s.group)
+	s.Running = l.running(c.demand(), c.now)
+	s.ByDesign, s.Alarmed = c.usuallyExpires(), c.alarmOfHold() != nil
+	if l.hasOneHolder() {
+		s.group = c.group()
+	}
+	s.Verdict = holds.Judge(s.group, s.Running, c.now)
+	if l.hasOneHolder() {
+		l.EstimatedSince, l.hasHistory = s.Since, holds.HasHistory(s.group)
+	}
+}
+
+// youngUntil is until when a hold that was acquired without a TTL is no problem, or zero if its age has no upper bound.
+func (c *Case) youngUntil() time.Time {
+	l, s := c.lock, &c.stuck
+	lostItsTTL := l.FullTTL > 0 || l.isOwn()
+	if !l.Has(NoExpiry) || !c.held() || lostItsTTL {
+		return time.Time{}
+	}
+	return s.YoungUntil(c.group(), l.earliestStart(c.now), c.StuckAfter, c.now)
+}
+
+func (c *Case) youngWithoutTTL() bool {
+	return c.now.Before(c.youngUntil()) && !c.stuck.Stuck() && !c.lock.Has(Stuck)
 }
 
 func (s *stuckCase) convoy() bool { return s.waits.Current(s.now) && s.waits.Convoy() }
@@ -141,7 +136,7 @@ func (s *stuckCase) usualText() string {
 func (s *stuckCase) overdueText() string {
 	how := "with no renewal seen"
 	switch {
-	case s.Renewing:
+	case s.Renewing():
 		how = "and still renewed"
 	case s.Renewed:
 		how = "and its renewals have stopped"
@@ -156,7 +151,7 @@ func (s *stuckCase) overdueText() string {
 }
 
 func (s *stuckCase) overdueAdvice() string {
-	if s.Renewing {
+	if s.Renewing() {
 		return seeProgress
 	}
 	return unrenewedAdvice
@@ -186,6 +181,19 @@ func (s *stuckCase) convoyFinding() Finding {
 	return Finding{ID: evidence.FindingConvoy, Severity: Medium, Text: s.convoyText(), Advice: convoyAdvice}
 }
 
+// capturedHold is [Lock.running] for a hold that only a trace has seen.
+func capturedHold(h holds.Hold, d holds.Demand, now time.Time) holds.Running {
+	lastWrite := cmp.Or(h.Start, now)
+	if !h.Expiry.IsZero() && h.TTL > 0 {
+		lastWrite = h.Expiry.Add(-h.TTL)
+	}
+	renewals := holds.Renewals{Quiet: now.Sub(lastWrite), TTL: h.TTL, NoTTL: h.NoTTL}
+	if h.Renewed {
+		renewals.Last = lastWrite
+	}
+	return holds.Running{Hold: h, Demand: d, Renewals: renewals}
+}
+
 // StuckInCapture judges the running holds of a log that only a trace has written, as of a time. It returns
 // the locks that have a [Lock.StuckFinding].
 func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
@@ -195,17 +203,10 @@ func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 	for _, key := range log.Keys() {
 		h, found, waits := log.Traced(key)
 		s := stuckCase{group: t.groups.Of(key), waits: waits, now: now}
-		l := &Lock{ID: ID{Key: key}, State: Held, Refused: h.Refused.Count}
+		l := &Lock{ID: ID{Key: key}, State: Held, Refused: h.Refused.Count, RefusedAtOnce: holds.AtOnce(h.Refused)}
 		if found {
-			lastWrite := cmp.Or(h.Start, now)
-			if !h.Expiry.IsZero() && h.TTL > 0 {
-				lastWrite = h.Expiry.Add(-h.TTL)
-			}
-			s.Running = holds.Running{Hold: h, SinceRenewal: now.Sub(lastWrite), Renewing: h.Renewed && h.Expiry.After(now)}
-			s.ByDesign = holds.ExpiresByDesign(s.group, s.Tried())
-			if h.Renewed {
-				s.RenewalPeriod = h.TTL / 3
-			}
+			s.Running = capturedHold(h, l.Demand(), now)
+			s.ByDesign = holds.ExpiresByDesign(s.group, s.Demand.Persistent(now))
 			s.Verdict = holds.Judge(s.group, s.Running, now)
 		}
 		if s.Overdue {
@@ -217,6 +218,7 @@ func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 		if s.convoy() {
 			l.Findings = append(l.Findings, s.convoyFinding())
 		}
+		l.raiseBlocking()
 		t.noteAlarm(l, &s, holdID{}, Event{})
 		all = append(all, l)
 	}

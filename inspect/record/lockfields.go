@@ -61,6 +61,7 @@ var lockFields = []lockField{
 	field("ga", asTime, func(l *inspect.Lock) *time.Time { return &l.GoneAt }),
 	field("es", asTime, func(l *inspect.Lock) *time.Time { return &l.EstimatedSince }),
 	field("rf", asInt, func(l *inspect.Lock) *int { return &l.Refused }),
+	field("ro", asBool, func(l *inspect.Lock) *bool { return &l.RefusedAtOnce }),
 	field("hd", heardFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
 	{key: "tr", same: sameTraced, write: writeTraced, read: readTraced},
 }

@@ -52,6 +52,7 @@ type jsonLock struct {
 	Overdue     bool            `json:"overdue,omitempty"`
 	EstimatedMS *int64          `json:"held_estimate_ms,omitempty"`
 	Refused     int             `json:"refused,omitempty"`
+	AtOnce      bool            `json:"refused_at_once,omitempty"`
 	CompanionOf *Key            `json:"companion_of"`
 	Companions  []jsonCompanion `json:"companions"`
 	Store       *jsonStore      `json:"store,omitempty"`
@@ -236,6 +237,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	if l.Refused > 0 {
 		t.number("refused", int64(l.Refused))
 	}
+	t.truthIf("refused_at_once", l.RefusedAtOnce)
 	if l.Companion != nil && l.Companion.Of != "" {
 		t.begin("companion_of", '{')
 		t.raw("key", "key_b64", l.Companion.Of)
@@ -347,7 +349,7 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		Votes:    inspect.Votes(j.Votes),
 		Renewals: valueOf(j.Renewals), HeldIsMinimum: valueOf(j.HeldIsMinimum),
 		Fence: maybeOf(j.Fence, same[int64]), Waiters: maybeOf(j.Waiters, same[int]), Idle: maybeOf(j.IdleMS, ofMillis),
-		Refused: j.Refused,
+		Refused: j.Refused, RefusedAtOnce: j.AtOnce,
 	}
 	if j.EstimatedMS != nil {
 		l.EstimatedSince = at.Add(-ofMillis(*j.EstimatedMS))

@@ -76,6 +76,16 @@ func (a *Attempts) Add(at time.Time, ttl time.Duration) {
 	a.Mixed = a.Mixed || !sameTTL(a.TTL, ttl)
 }
 
+// plus adds later attempts.
+func (a Attempts) plus(next Attempts) Attempts {
+	if a.Count == 0 || next.Count == 0 {
+		return cmp.Or(next, a)
+	}
+	a.Count, a.Last = a.Count+next.Count, next.Last
+	a.Mixed = a.Mixed || next.Mixed || !sameTTL(a.TTL, next.TTL)
+	return a
+}
+
 // sameTTL allows for a first read that came some time after the TTL was set.
 func sameTTL(a, b time.Duration) bool { return (a - b).Abs() <= max(2*time.Second, max(a, b)/50) }
 

@@ -311,12 +311,27 @@ func (l *Log) Traced(key string) (running Hold, found bool, c Contention) {
 	if k == nil {
 		return running, false, c
 	}
-	for _, r := range slices.Backward(k.records) {
-		if h := r.hold(); r.traced != nil && h.Ending == StillHeld {
+	for i, r := range slices.Backward(k.records) {
+		h := r.hold()
+		if r.traced != nil && h.Ending == StillHeld {
+			h.Refused = withEarlierPieces(h, k.records[:i])
 			return h, true, k.contention
 		}
 	}
 	return running, false, k.contention
+}
+
+// withEarlierPieces counts all attempts during a hold, which a trace with gaps records in several pieces.
+func withEarlierPieces(h Hold, before []*Record) Attempts {
+	all := h.Refused
+	for _, r := range slices.Backward(before) {
+		piece := r.hold()
+		if h.Constant || piece.TokenHash != h.TokenHash || piece.Ending != Unknown {
+			break
+		}
+		all = piece.Refused.plus(all)
+	}
+	return all
 }
 
 // Keys lists the keys that have holds, sorted.

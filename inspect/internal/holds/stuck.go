@@ -80,14 +80,12 @@ func (g *Group) agreedTTL() time.Duration {
 // known to have existed, and zero if there is none.
 type Running struct {
 	Hold
-	// NotBefore is a time at which the hold had not begun, or zero.
-	NotBefore time.Time
-	// SinceRenewal is for how long it is known to have gone without a renewal, and RenewalPeriod how long its
-	// holder may take for one, or zero. Renewing says that it is renewed on time.
-	SinceRenewal, RenewalPeriod time.Duration
-	Renewing                    bool
-	// Awaited says that clients keep trying to acquire the lock, or probably do, by other evidence than Refused.
-	Awaited bool
+	// NotBefore is a time at which the hold had not begun, and TokenMade when its client made its token, or zero.
+	NotBefore, TokenMade time.Time
+	Demand               Demand
+	Renewals             Renewals
+	// Shared says that its TTL is not that of one holder, and Unsure that the key may be data. No rule applies then.
+	Shared, Unsure bool
 	// ByDesign says that the key is meant to expire, by its group's statistics.
 	ByDesign bool
 	// Alarmed says that it was stuck at the last verdict.
@@ -96,61 +94,76 @@ type Running struct {
 
 // Verdict says whether a running hold is stuck.
 type Verdict struct {
+	Holder Liveness
 	// Since estimates from the remaining TTL when the lock was acquired or last renewed. It is zero if the
 	// TTLs do not agree, or if it adds nothing to Running.Start.
 	Since time.Time
+	// FreesItself says that it is not renewed and expires soon, so that no alarm begins.
+	FreesItself bool
 	// Overdue says that it has lasted far longer than the holds of its group. ByConnection says that it has
 	// not yet, but its holder's connection has closed.
 	Overdue, ByConnection bool
 	// Unrenewed says that clients wait for it and it is not renewed. That rule is for groups without history.
 	Unrenewed bool
-	// Next is when it will be stuck if nothing changes, or zero.
+	// Stalled says that the watchdog of its library has stopped. That rule needs neither history nor waiters.
+	Stalled bool
+	// Next is when it will be stuck if nothing changes and clients keep trying, or zero.
 	Next time.Time
 }
 
 // Stuck reports whether any rule applies.
-func (v Verdict) Stuck() bool { return v.Overdue || v.Unrenewed }
+func (v Verdict) Stuck() bool { return v.Overdue || v.Unrenewed || v.Stalled }
 
-// Tried reports whether clients keep trying to acquire the lock. Attempts at one instant may be the hosts
-// of one cron job, or the retry of a request with its idempotency key.
-func (r *Running) Tried() bool {
-	return r.Awaited || r.Refused.Count > 1 && r.Refused.Last.Sub(r.Refused.First) >= time.Second
-}
+// Renewing reports whether the lock is renewed on time.
+func (v Verdict) Renewing() bool { return v.Holder.Renewal == RenewalOnTime }
 
 // Judge compares a running hold with its group, which may be nil.
-func Judge(g *Group, r Running, now time.Time) (v Verdict) {
-	v.Since = r.estimate(g, now)
-	freesItself := !r.NoTTL && !r.Renewing && r.Expiry.Sub(now) < expiresSoon
-	if freesItself && !r.Alarmed {
+func Judge(g *Group, r Running, now time.Time) Verdict {
+	v := Verdict{Holder: r.liveness(g, now), Since: r.estimate(g, now)}
+	v.FreesItself = !r.NoTTL && !v.Renewing() && r.Expiry.Sub(now) < expiresSoon
+	if r.Shared || r.Unsure || v.FreesItself && !r.Alarmed {
 		return v
 	}
-	var due time.Time
-	switch since := cmp.Or(v.Since, r.Start); {
-	case r.Enqueued && (HasHistory(g) || !r.Awaited):
-		// Refused attempts are the duplicates that such a lock exists to drop.
-	case HasHistory(g) && !since.IsZero():
-		due = r.overdueAt(g, &v, now)
-		v.Overdue = !now.Before(due)
-	case !HasHistory(g) && r.Tried() && !r.ByDesign && !r.Lingers:
-		due = r.unrenewedAt(r.ttlSetAt(g), now)
-		v.Unrenewed = !due.IsZero() && !now.Before(due)
+	reached := func(due time.Time) bool {
+		if due.After(now) {
+			v.Next = earlier(v.Next, due)
+		}
+		return !due.IsZero() && !due.After(now)
 	}
-	if !v.Stuck() {
-		v.Next = due
+	holder := v.Holder
+	if holder.Assumed { // an application with a shorter TTL than the default would have an alarm all the time
+		holder = r.Renewals.Liveness(now)
+	}
+	v.Stalled = reached(r.stalledAt(holder, now))
+	switch {
+	case r.Enqueued && (HasHistory(g) || !r.Demand.waits(now)):
+		// Refused attempts are the duplicates that such a lock exists to drop.
+	case HasHistory(g):
+		v.Overdue = reached(r.overdueAt(g, &v, now))
+	case r.Demand.Any() && !r.ByDesign && !r.keptAfterWork(g):
+		v.Unrenewed = reached(r.unrenewedAt(holder, now)) && r.Demand.Persistent(now)
+	}
+	if v.Stuck() {
+		v.Next = time.Time{}
 	}
 	return v
 }
 
+// overdueAt is when the hold will have lasted too long for its group, or zero if its age is unknown.
 func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
+	if v.Since.IsZero() && r.Start.IsZero() {
+		return time.Time{}
+	}
 	age := limit(g, now)
-	if r.Connection == Closed && g.keepsConnections() && !r.Renewing && now.Sub(r.Start) < age {
+	holderLeft := r.Connection == Closed && g.keepsConnections() && !v.Renewing()
+	if holderLeft && now.Sub(r.Start) < age {
 		age, v.ByConnection = MinStuck, age > MinStuck
 	}
 	due := r.Start.Add(age)
 	if v.Since.IsZero() {
 		return due
 	}
-	if r.Tried() && !r.Refused.Mixed && r.Refused.TTL > 0 {
+	if r.Demand.Persistent(now) && r.Refused.TTL > 0 {
 		return v.Since.Add(age)
 	}
 	// The hold may just have a shorter TTL than the few that were seen. So it has to outlast them too.
@@ -160,48 +173,23 @@ func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
 }
 
 // unrenewedAt is when the hold will have gone without a renewal for too long, or zero if it soon expires anyway.
-func (r *Running) unrenewedAt(ttlSetAt, now time.Time) time.Time {
-	quiet := r.SinceRenewal
-	if !ttlSetAt.IsZero() {
-		quiet = max(quiet, now.Sub(ttlSetAt))
+func (r *Running) unrenewedAt(h Liveness, now time.Time) time.Time {
+	if r.NoTTL {
+		return cmp.Or(r.Start, now).Add(MinStuck)
 	}
-	if !r.NoTTL && max(r.TTL, r.Expiry.Sub(now)+quiet) < LongTTL {
+	if max(r.TTL, r.Expiry.Sub(now)+h.Quiet) < LongTTL {
 		return time.Time{}
 	}
-	return now.Add(max(MinStuck, 2*r.RenewalPeriod) - quiet)
+	return now.Add(max(MinStuck, MissedAfter(h.Period)) - h.Quiet)
 }
 
-// ttlSetAt derives when the TTL was set from what remains of it, and from the TTL that the lock's waiters
-// ask for or the group's other holds had. It is zero if they disagree, or contradict what was seen.
-func (r *Running) ttlSetAt(g *Group) time.Time {
-	if r.Renewed || r.Expiry.IsZero() || r.Refused.Mixed {
+// stalledAt is when the library's watchdog will have missed its renewals, or zero if there is none. A
+// watchdog may renew more often than it has to, so the library's period counts if it is longer.
+func (r *Running) stalledAt(h Liveness, now time.Time) time.Time {
+	if !r.Renewals.hasWatchdog() || r.NoTTL {
 		return time.Time{}
 	}
-	asked, usual := r.Refused.TTL, g.agreedTTL()
-	ttl := cmp.Or(asked, usual)
-	disagree := usual != 0 && !sameTTL(ttl, usual) || usual == 0 && g != nil && g.MixedTTLs
-	since := r.Expiry.Add(-ttl)
-	if ttl == 0 || disagree || since.Before(r.NotBefore) {
-		return time.Time{}
-	}
-	if r.StartSeen {
-		return later(since, r.Start)
-	}
-	return since
-}
-
-// estimate is ttlSetAt if that shows the hold to be older than is known, and otherwise zero.
-func (r *Running) estimate(g *Group, now time.Time) time.Time {
-	since := r.ttlSetAt(g)
-	if since.IsZero() {
-		return since
-	}
-	// A smaller difference is within the error of the TTLs.
-	ttl, older := r.Expiry.Sub(since), cmp.Or(r.Start, now).Sub(since)
-	if older <= 0 || sameTTL(ttl, ttl-older) {
-		return time.Time{}
-	}
-	return since
+	return now.Add(max(MinStuck, MissedAfter(max(h.Period, r.Renewals.LibraryPeriod))) - h.Quiet)
 }
 
 // Current reports whether the measurement still applies.

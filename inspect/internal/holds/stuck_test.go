@@ -35,18 +35,19 @@ func released(durations ...time.Duration) *history {
 
 // judge is the verdict on a hold of this age with a TTL of a day, after change.
 func (h *history) judge(age time.Duration, change func(*Running)) Verdict {
-	r := Running{Hold: Hold{Start: h.now.Add(-age), StartSeen: true, TTL: 24 * time.Hour, Expiry: h.now.Add(24*time.Hour - age)}, SinceRenewal: age}
+	r := Running{Hold: Hold{Start: h.now.Add(-age), StartSeen: true, TTL: 24 * time.Hour, Expiry: h.now.Add(24*time.Hour - age)}}
+	r.Renewals = Renewals{Quiet: age, TTL: r.TTL}
 	if change != nil {
 		change(&r)
 	}
 	return Judge(h.Group("lock:job:1"), r, h.now)
 }
 
-func awaited(r *Running) { r.Awaited = true }
+func awaited(r *Running) { r.Demand.Polled = true }
 
 // cachedAge is a hold that this run has only just found, and whose waiters ask for a TTL.
 func cachedAge(ttl time.Duration) func(*Running) {
-	return func(r *Running) { r.StartSeen, r.SinceRenewal, r.Awaited, r.Refused.TTL = false, 0, true, ttl }
+	return func(r *Running) { r.StartSeen, r.Renewals.Quiet, r.Demand.Polled, r.Refused.TTL = false, 0, true, ttl }
 }
 
 func TestWhenAHoldIsStuck(t *testing.T) {
@@ -60,17 +61,17 @@ func TestWhenAHoldIsStuck(t *testing.T) {
 	}{
 		"under 45 s":                     {short, 44 * s, awaited, ""},
 		"45 s, without a waiter":         {short, 45 * s, nil, "overdue"},
-		"still renewed":                  {short, 45 * s, func(r *Running) { r.Renewing, r.Expiry = true, r.Start.Add(m) }, "overdue"},
+		"still renewed":                  {short, 45 * s, func(r *Running) { r.Renewals.Last, r.Expiry = r.Start.Add(40*s), r.Start.Add(m) }, "overdue"},
 		"about to expire":                {short, 5 * m, func(r *Running) { r.Expiry = r.Start.Add(5*m + 30*s) }, ""},
 		"about to expire, with an alarm": {short, 5 * m, func(r *Running) { r.Expiry, r.Alarmed = r.Start.Add(5*m+30*s), true }, "overdue"},
 		"under three times the longest":  {long, 5 * m, awaited, ""},
 		"three times the longest":        {long, 6 * m, nil, "overdue"},
-		"a queued job":                   {short, 3 * time.Hour, func(r *Running) { r.Enqueued, r.Awaited = true, true }, ""},
+		"a queued job":                   {short, 3 * time.Hour, func(r *Running) { r.Enqueued, r.Demand.Polled = true, true }, ""},
 		"two releases":                   {short[:2], time.Hour, nil, ""},
 		"two releases, and a waiter":     {short[:2], 45 * s, awaited, "unrenewed"},
-		"meant to expire":                {nil, time.Hour, func(r *Running) { r.Awaited, r.ByDesign = true, true }, ""},
-		"attempts at one instant":        {nil, time.Hour, func(r *Running) { r.Refused = Attempts{Count: 3, First: start, Last: start} }, ""},
-		"attempts of a scheduler":        {nil, time.Hour, func(r *Running) { r.Refused = Attempts{Count: 2, First: start, Last: start.Add(m)} }, "unrenewed"},
+		"meant to expire":                {nil, time.Hour, func(r *Running) { r.Demand.Polled, r.ByDesign = true, true }, ""},
+		"attempts at one instant":        {nil, time.Hour, func(r *Running) { r.Demand = Demand{Refused: 3, AtOnce: true} }, ""},
+		"attempts of a scheduler":        {nil, time.Hour, func(r *Running) { r.Demand.Refused = 2 }, "unrenewed"},
 		"an age from an earlier run":     {nil, 90 * s, cachedAge(24 * time.Hour), "unrenewed"},
 		"such an age, and a newer TTL":   {nil, 90 * s, cachedAge(24*time.Hour - 80*s), ""},
 		"a closed connection alone":      {long, 2 * m, func(r *Running) { r.Connection = Closed }, ""},

@@ -6,37 +6,24 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
-// Age is what the evidence shows of the start of a hold. Columns, sentences and sort orders
+// Age is the age of a hold as it is shown. Columns, sentences and sort orders
 // all derive from it, so that they agree.
-type Age struct {
-	// Earliest gives the upper bound of the age and Latest the lower bound. Each is zero if it
-	// is unknown. They are equal if the acquisition was seen.
-	Earliest, Latest time.Time
-	// Estimated is [inspect.Lock.EstimatedSince], where there is no upper bound.
-	Estimated time.Time
-}
+type Age inspect.Age
 
-// AgeOf returns the age of a lock's present hold.
+// AgeOf returns the age of a lock's present hold. It has no estimate where it has an upper bound.
 func AgeOf(l *inspect.Lock, now time.Time) Age {
-	if !l.HeldSince.IsZero() && !l.HeldIsMinimum {
-		return Age{Earliest: l.HeldSince, Latest: l.HeldSince}
+	a := l.Age(now)
+	if !a.Earliest.IsZero() {
+		a.Estimated = time.Time{}
 	}
-	a := Age{Earliest: valueMade(l, now)}
-	if now.Sub(l.HeldSince) >= time.Second { // a shorter lower bound says nothing
-		a.Latest = l.HeldSince
-	}
-	if a.Earliest.IsZero() {
-		a.Estimated = l.EstimatedSince
-	}
-	return a
+	return Age(a)
 }
 
 // Exact reports whether the acquisition time is known.
-func (a Age) Exact() bool { return !a.Latest.IsZero() && a.Latest.Equal(a.Earliest) }
+func (a Age) Exact() bool { return inspect.Age(a).Exact() }
 
 // Shown is the time that a column shows, zero if none is known. An upper bound comes first: the
 // lower bound grows with the time watched, so a choice by size would change while the lock does not.
@@ -69,26 +56,6 @@ func (a Age) Cell(now time.Time, ascii, live bool) text.Safe {
 	default:
 		return atLeast + write(now.Sub(since))
 	}
-}
-
-// valueMade is when the holder's value was made, if that bounds the age of the hold. Otherwise it is zero.
-func valueMade(l *inspect.Lock, now time.Time) time.Time {
-	o, _ := l.Holder()
-	if o.Since.IsZero() || l.State != inspect.Held && l.HeldSince.IsZero() {
-		return time.Time{}
-	}
-	switch _, made := dialect.ValueMade(l.Library, o.Token); {
-	case !made:
-	case o.Since.After(now), !l.HeldSince.IsZero() && l.HeldSince.Before(o.Since):
-		// The client's clock is ahead.
-	case l.Has(inspect.Stuck):
-		// The flag rests on the lower bound.
-	case !l.Expiry.Never && now.Sub(o.Since) > dialect.LeaseMost:
-		// Under a TTL so old a value is more often the ID of a record than a token.
-	default:
-		return o.Since
-	}
-	return time.Time{}
 }
 
 // endedUnseen reports whether a lock's last hold ended during an outage or a gap, so that

@@ -69,6 +69,7 @@ var recipes = []recipe{
 	{"LEAK", true, "hhh", found("leak", inspect.Medium)},
 	{"NO-EXPIRY", true, "hhh", func(l *inspect.Lock) { flagged(inspect.NoExpiry)(l); l.Expiry = inspect.Expiry{Never: true} }},
 	{"OVERDUE", true, "hhh", found("overdue", inspect.Medium)},
+	{"OVERDUE?", true, "hhh", found("renewal-stopped", inspect.High)},
 	{"TWO-HOLDERS?", true, "hhh", func(l *inspect.Lock) {
 		found("retaken", inspect.High, inspect.Stuck)(l)
 		l.Findings = append(l.Findings, inspect.Finding{ID: "likely-waiters", Severity: inspect.Medium, Text: "Evidence."})

@@ -1,0 +1,48 @@
+package inspect
+
+import (
+	"dlock/inspect/internal/holds"
+	"dlock/inspect/judge"
+)
+
+// The result of [Lock.Assess] and its parts.
+type (
+	Assessment = judge.Assessment
+	Conclusion = judge.Conclusion
+	Unseen     = judge.Unseen
+	Demand     = holds.Demand
+	Sight      = holds.Sight
+	Liveness   = holds.Liveness
+	Renewal    = holds.Renewal
+	Age        = holds.Age
+	Usual      = holds.Usual
+)
+
+// The values of [Conclusion], [Unseen], [Sight] and [Renewal].
+const (
+	SeemsUndecided     = judge.SeemsUndecided
+	SeemsHealthy       = judge.SeemsHealthy
+	SeemsLeader        = judge.SeemsLeader
+	SeemsMeantToExpire = judge.SeemsMeantToExpire
+	SeemsSuspect       = judge.SeemsSuspect
+	SeemsHung          = judge.SeemsHung
+	SeemsStuck         = judge.SeemsStuck
+	SeemsAbandoned     = judge.SeemsAbandoned
+	SeemsFaulty        = judge.SeemsFaulty
+
+	UnseenWaiters = judge.UnseenWaiters
+	UnseenHolder  = judge.UnseenHolder
+	UnseenStart   = judge.UnseenStart
+	UnseenHistory = judge.UnseenHistory
+	UnseenNodes   = judge.UnseenNodes
+
+	SightNone     = holds.SightNone
+	SightIdleTime = holds.SightIdleTime
+	SightAll      = holds.SightAll
+
+	RenewalUnknown   = holds.RenewalUnknown
+	RenewalNotNeeded = holds.RenewalNotNeeded
+	RenewalOnTime    = holds.RenewalOnTime
+	RenewalStopped   = holds.RenewalStopped
+	RenewalAbsent    = holds.RenewalAbsent
+)

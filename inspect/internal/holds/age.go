@@ -1,0 +1,106 @@
+package holds
+
+import (
+	"cmp"
+	"time"
+)
+
+// Age is what the evidence shows of the start of a hold. Each time is zero if it is unknown.
+type Age struct {
+	// Earliest gives the upper bound of the age and Latest the lower bound. They are equal if the acquisition was seen.
+	Earliest, Latest time.Time
+	// Estimated is when the lock was acquired or last renewed, according to its remaining TTL.
+	Estimated time.Time
+}
+
+// Exact reports whether the acquisition time is known.
+func (a Age) Exact() bool { return !a.Latest.IsZero() && a.Latest.Equal(a.Earliest) }
+
+// Since is the estimate, or else the proven time. It is zero if there is neither.
+func (a Age) Since() time.Time { return cmp.Or(a.Estimated, a.Latest) }
+
+// Under reports whether the hold is known to be younger than d.
+func (a Age) Under(d time.Duration, now time.Time) bool {
+	return !a.Earliest.IsZero() && now.Sub(a.Earliest) < d
+}
+
+// Usual compares a hold with those of its group that have ended.
+type Usual struct {
+	// Known says that the group has history, without which P50 and Longest say little.
+	Known             bool
+	P50, Longest      time.Duration
+	Released, Expired int64
+	// Exceeded says that the hold is far older than any that was released. That is no alarm below [MinStuck].
+	Exceeded bool
+}
+
+// UsualOf compares a hold with its group, which may be nil.
+func UsualOf(g *Group, a Age, now time.Time) Usual {
+	if g == nil {
+		return Usual{}
+	}
+	u := Usual{Known: HasHistory(g), P50: g.P50, Longest: Longest(g, now), Released: g.Released, Expired: g.Expired}
+	since := a.Since()
+	u.Exceeded = u.Known && !since.IsZero() && now.Sub(since) >= max(LongWait, OverdueFactor*u.Longest)
+	return u
+}
+
+// YoungUntil is until when a hold that began at the earliest time or later is as young as a healthy one. It is
+// zero if that time is unknown. longest is the limit in any case.
+func (r *Running) YoungUntil(g *Group, earliest time.Time, longest time.Duration, now time.Time) time.Time {
+	if earliest.IsZero() {
+		return earliest
+	}
+	if HasHistory(g) && !r.Enqueued { // the time of a queued job depends on its queue
+		longest = min(longest, limit(g, now))
+	}
+	return earliest.Add(longest)
+}
+
+// ttlSetAt derives when the TTL was set from what remains of it, and from the TTL that the lock's waiters
+// ask for or the group's other holds had. It is zero if they disagree, or contradict what was seen.
+func (r *Running) ttlSetAt(g *Group) time.Time {
+	if r.Shared || r.Renewed || r.Expiry.IsZero() || r.Refused.Mixed {
+		return time.Time{}
+	}
+	asked, usual := r.Refused.TTL, g.agreedTTL()
+	ttl := cmp.Or(asked, usual)
+	groupDisagrees := !sameTTL(ttl, usual)
+	if usual == 0 {
+		groupDisagrees = g != nil && g.MixedTTLs
+	}
+	if ttl == 0 || groupDisagrees {
+		return time.Time{}
+	}
+	since := r.Expiry.Add(-ttl)
+	// The client's clock made the token, so that time may be a little off.
+	predatesToken := since.Before(r.TokenMade) && !sameTTL(ttl, r.Expiry.Sub(r.TokenMade))
+	if since.Before(r.NotBefore) || predatesToken {
+		return time.Time{}
+	}
+	if r.StartSeen {
+		return later(since, r.Start)
+	}
+	return since
+}
+
+// estimate is ttlSetAt if that shows the hold to be older than is known, and otherwise zero.
+func (r *Running) estimate(g *Group, now time.Time) time.Time {
+	since := r.ttlSetAt(g)
+	if since.IsZero() {
+		return since
+	}
+	// A smaller difference is within the error of the TTLs.
+	ttl, older := r.Expiry.Sub(since), cmp.Or(r.Start, now).Sub(since)
+	if older <= 0 || sameTTL(ttl, ttl-older) {
+		return time.Time{}
+	}
+	return since
+}
+
+// keptAfterWork reports whether the key may only remain because its library keeps it. Such a library shortens
+// the TTL when the work is done, so a key that still has the TTL that other clients use was not released.
+func (r *Running) keptAfterWork(g *Group) bool {
+	hasFullTTL := r.StartSeen && sameTTL(r.Expiry.Sub(r.Start), cmp.Or(r.Refused.TTL, g.agreedTTL()))
+	return r.Lingers && !hasFullTTL
+}

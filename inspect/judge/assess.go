@@ -1,0 +1,160 @@
+package judge
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/inspect/internal/holds"
+)
+
+// Assessment is what is known of one lock, and what follows from that. Commands and views read it, and
+// decide none of these facts again.
+type Assessment struct {
+	Status     Status
+	Conclusion Conclusion
+	Demand     holds.Demand
+	Holder     holds.Liveness
+	Age        holds.Age
+	Usual      holds.Usual
+	Unseen     Unseen
+	// Due is when a rule makes the lock a problem if nothing changes and clients keep trying. It is zero
+	// if the lock is a problem already, or if waiting cannot settle it.
+	Due time.Time
+	// FreesItself says that the lock is not renewed, and expires within a minute.
+	FreesItself bool
+}
+
+// Conclusion is what a lock most resembles.
+type Conclusion uint8
+
+// The conclusions. The last four are for a lock whose status is a problem.
+const (
+	SeemsUndecided     Conclusion = iota // there is too little evidence
+	SeemsHealthy                         // its holds end, and no client waits long
+	SeemsLeader                          // it is renewed on time, and not unusually old; a long job looks the same
+	SeemsMeantToExpire                   // the keys of its group expire by design
+	SeemsSuspect                         // clients want it and do not get it, it is unusually old, or its renewals have stopped
+	SeemsHung                            // it is stuck, and its holder is running
+	SeemsStuck                           // it is stuck, but a long job or a key that is set once looks the same
+	SeemsAbandoned                       // it is stuck, and its holder is probably gone
+	SeemsFaulty                          // it has another problem, which its status names
+)
+
+// Unseen is a set of the things that dlock could not see of a lock.
+type Unseen uint8
+
+// The members of that set.
+const (
+	UnseenWaiters Unseen = 1 << iota // neither a queue, a trace nor the idle time could show any
+	UnseenHolder                     // the value is unreadable, or names no holder
+	UnseenStart                      // the age is neither proven, bounded from above nor estimated
+	UnseenHistory                    // too few holds of its group were seen to be released
+	UnseenNodes                      // some nodes could not be read
+)
+
+// Has reports whether the set has any of these members.
+func (u Unseen) Has(some Unseen) bool { return u&some != 0 }
+
+// Suspect reports whether a lock that is no problem may still be the one that keeps work from running.
+func (a Assessment) Suspect() bool {
+	return a.Conclusion == SeemsSuspect || a.Conclusion == SeemsLeader && a.Demand.Any()
+}
+
+// Assess is [Lock.Assess] with the snapshot's statistics and time.
+func (s *Snapshot) Assess(l *Lock) Assessment { return l.Assess(s.Groups.Of(l.ID.Key), s.At) }
+
+// Assess returns the assessment of the lock as a member of a group, which may be nil. Pass the time of the Snapshot.
+func (l *Lock) Assess(g *Group, now time.Time) Assessment {
+	r := l.running(l.Demand(), now)
+	a := Assessment{Status: l.Status(), Demand: r.Demand, Age: l.Age(now)}
+	a.Demand.Hosts = l.waitingHosts()
+	if l.State == Held {
+		v := holds.Judge(g, r, now)
+		// A trace may take a failed attempt for the acquisition, which the proven age then refutes.
+		earliest := l.earliestStart(now)
+		if a.Age.Latest.IsZero() || !earliest.After(a.Age.Latest) {
+			a.Age.Earliest = earliest
+		}
+		a.Holder, a.FreesItself = l.withClients(v.Holder), v.FreesItself
+		a.Age.Estimated = cmp.Or(a.Age.Estimated, v.Since)
+		if !a.Status.Problem() && !l.Muted {
+			a.Due = v.Next
+		}
+	}
+	a.Usual = holds.UsualOf(g, a.Age, now)
+	a.Unseen = l.unseen(&a)
+	a.Conclusion = l.conclude(&a, now)
+	return a
+}
+
+func (l *Lock) unseen(a *Assessment) (u Unseen) {
+	add := func(member Unseen, applies bool) {
+		if applies {
+			u |= member
+		}
+	}
+	add(UnseenWaiters, a.Demand.Sight == holds.SightNone)
+	add(UnseenHolder, l.State == Held && len(l.Owners) == 0)
+	add(UnseenStart, l.State == Held && a.Age.Earliest.IsZero() && a.Age.Estimated.IsZero())
+	add(UnseenHistory, !a.Usual.Known)
+	add(UnseenNodes, l.Votes.Unreachable > 0)
+	return u
+}
+
+func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
+	if a.Status.Problem() {
+		return l.concludeProblem(a)
+	}
+	// A hold that has just begun has kept no client waiting for long, unless they queued behind earlier ones.
+	keepsWaiting := l.State == Held && a.Demand.Any() && !a.Age.Under(LongWait, now) || a.Demand.LongWait(now)
+	stopped := a.Holder.Renewal == holds.RenewalStopped && a.Holder.Period > 0 && !a.FreesItself
+	leads := l.isElection() || a.Holder.Renewal == holds.RenewalOnTime && !a.Usual.Known && !l.queuesJobs()
+	switch {
+	case l.Muted || l.Has(Data):
+		return SeemsUndecided
+	case l.UsuallyExpires():
+		return SeemsMeantToExpire
+	case leads && l.State == Held:
+		return SeemsLeader
+	case keepsWaiting, stopped, a.Usual.Exceeded && l.Sure():
+		return SeemsSuspect
+	case l.releases(a, now):
+		return SeemsHealthy
+	}
+	return SeemsUndecided
+}
+
+// releases reports whether the lock's holds are known to end, and the present one is no older than they were.
+func (l *Lock) releases(a *Assessment, now time.Time) bool {
+	usuallyReleased := a.Usual.Released > a.Usual.Expired
+	return usuallyReleased && (l.State != Held || a.Age.Under(max(LongWait, a.Usual.Longest), now))
+}
+
+func (l *Lock) concludeProblem(a *Assessment) Conclusion {
+	name, h := a.Status.Name, a.Holder
+	holdLasts := name == StatusBlocking || name == StatusOverdue || name == StatusNoExpiry
+	switch {
+	case l.State != Held || !holdLasts:
+		return SeemsFaulty
+	case h.RenewedByWaiters, h.Idle:
+		return SeemsAbandoned
+	case h.Alive():
+		return SeemsHung
+	case l.OnRedis() && l.holderSeemsGone(a):
+		return SeemsAbandoned
+	}
+	return SeemsStuck
+}
+
+// holderSeemsGone is for a stuck lock whose holder is not known to be running.
+func (l *Lock) holderSeemsGone(a *Assessment) bool {
+	if l.Expiry.Never {
+		return a.Status.Name == StatusBlocking || l.Overdue()
+	}
+	// Without a release or a renewal, nothing shows that the key is a lock and not, say, a daily marker.
+	meantToBeReleased := a.Usual.Released > 0 || a.Holder.Renewal == holds.RenewalStopped
+	return meantToBeReleased && (a.Holder.Missed() || a.Holder.Quiet >= holds.MinStuck)
+}
+
+// queuesJobs reports whether clients are in the queue of dlock's own lock. They wait to run, and are no standbys.
+func (l *Lock) queuesJobs() bool { return l.isOwn() && l.Demand().Queued }

@@ -1,0 +1,182 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+)
+
+// This file is the only one that turns the fields of a Lock into the facts of package holds.
+
+// observed is the evidence about a hold that recordings omit, since they have the findings that follow from it.
+type observed struct {
+	traced    holds.Hold
+	waits     holds.Contention
+	notBefore time.Time
+}
+
+// Demand returns the evidence that clients want the lock. [Lock.Assess] adds their hosts.
+func (l *Lock) Demand() holds.Demand {
+	d := holds.Demand{
+		Waiters: max(0, l.Waiters.Value), Queued: l.Waiters.Value > 0 && !l.WaitersHeard(), Since: l.WaitingSince(),
+		Polled: l.LikelyAwaited(), Refused: l.Refused, AtOnce: l.RefusedAtOnce,
+	}
+	if o := l.observed; o != nil {
+		d.FirstRefused, d.LastRefused = o.traced.Refused.First, o.traced.Refused.Last
+	}
+	if l.Heard != nil && !l.Waiters.Known {
+		for _, w := range l.Heard.Waiters {
+			d.LikelyWaiters += w.Count
+		}
+	}
+	switch {
+	case l.Waiters.Known, l.Heard != nil, l.Refused > 0:
+		d.Sight = holds.SightAll
+	case l.Idle.Known, d.Polled:
+		d.Sight = holds.SightIdleTime
+	}
+	return d
+}
+
+func (l *Lock) waitingHosts() int {
+	var hosts []string
+	if l.Heard != nil {
+		for _, w := range l.Heard.Waiters {
+			hosts = append(hosts, w.Host())
+		}
+	}
+	slices.Sort(hosts)
+	return len(slices.Compact(hosts))
+}
+
+// Age returns what is known of the start of the lock's present hold.
+func (l *Lock) Age(now time.Time) holds.Age {
+	if l.startSeen() {
+		return holds.Age{Earliest: l.HeldSince, Latest: l.HeldSince}
+	}
+	a := holds.Age{Earliest: l.tokenMade(now), Estimated: l.EstimatedSince}
+	if now.Sub(l.HeldSince) >= time.Second { // a shorter lower bound says nothing
+		a.Latest = l.HeldSince
+	}
+	return a
+}
+
+// earliestStart is the best upper bound of the age, also from evidence that recordings omit. It is zero if there is none.
+func (l *Lock) earliestStart(now time.Time) time.Time {
+	bounds := []time.Time{l.Age(now).Earliest}
+	if o := l.observed; o != nil {
+		bounds = append(bounds, o.notBefore)
+		if o.traced.StartSeen {
+			bounds = append(bounds, o.traced.Start)
+		}
+	}
+	return slices.MaxFunc(bounds, time.Time.Compare)
+}
+
+func (l *Lock) startSeen() bool { return !l.HeldSince.IsZero() && !l.HeldIsMinimum }
+
+// tokenMade is when the holder's value was made, if that bounds the age of the hold. Otherwise it is zero.
+func (l *Lock) tokenMade(now time.Time) time.Time {
+	o, _ := l.Holder()
+	if o.Since.IsZero() || l.State != Held && l.HeldSince.IsZero() {
+		return time.Time{}
+	}
+	switch _, made := dialect.ValueMade(l.Library, o.Token); {
+	case !made:
+	case o.Since.After(now), !l.HeldSince.IsZero() && l.HeldSince.Before(o.Since):
+		// The client's clock is ahead.
+	case l.Has(Stuck):
+		// The flag rests on the lower bound.
+	case !l.Expiry.Never && now.Sub(o.Since) > dialect.LeaseMost:
+		// Under a TTL so old a value is more often the ID of a record than a token.
+	default:
+		return o.Since
+	}
+	return time.Time{}
+}
+
+func (l *Lock) isOwn() bool { return l.Library == dialect.Dlock }
+
+// renewals returns the evidence of renewals, without the parts that only the rules need.
+func (l *Lock) renewals(now time.Time) holds.Renewals {
+	r := holds.Renewals{
+		Last: l.LastRenewal, Period: l.RenewalPeriod, Quiet: l.timeWithoutRenewal(now), TTL: l.FullTTL, NoTTL: l.Expiry.Never,
+		LibraryPeriod: l.Habits.Renews, Own: l.isOwn(), Late: l.RenewsLate(),
+	}
+	left, expires := l.Expiry.Remaining(now)
+	if !expires {
+		r.TTL = 0
+	} else if r.Last.IsZero() {
+		r.TTL = left + r.Quiet
+	}
+	return r
+}
+
+// longestTTL is the longest TTL seen for the holder.
+func (l *Lock) longestTTL(now time.Time) time.Duration {
+	left, _ := l.Expiry.Remaining(now)
+	return max(l.FullTTL, left)
+}
+
+// timeWithoutRenewal is how long the TTL was seen to count down, or the key is known to have been idle.
+func (l *Lock) timeWithoutRenewal(now time.Time) time.Duration {
+	left, _ := l.Expiry.Remaining(now)
+	quiet := l.longestTTL(now) - left
+	if l.Idle.Known {
+		// Idle dates from the lock's last classification, which may be long before now.
+		quiet = max(quiet, now.Sub(cmp.Or(lastRead(l), now))+l.Idle.Value)
+	}
+	return quiet
+}
+
+// running returns all evidence about the present hold.
+func (l *Lock) running(d holds.Demand, now time.Time) holds.Running {
+	r := holds.Running{
+		Hold: holds.Hold{
+			Start: l.HeldSince, StartSeen: l.startSeen(), TTL: l.longestTTL(now), Expiry: l.Expiry.At, NoTTL: l.Expiry.Never,
+			Renewed: l.Renewals > 0, Enqueued: l.Habits.Enqueued, Lingers: l.Habits.Lingers,
+		},
+		TokenMade: l.tokenMade(now), Demand: d, Renewals: l.renewals(now),
+		Shared: !l.OnRedis() || len(l.Holders()) != 1, Unsure: !l.Sure(), ByDesign: l.UsuallyExpires(),
+	}
+	r.Renewals.Constant = l.Renewals > 0 && l.hasConstantValue()
+	if l.Habits.Renews > 0 {
+		r.Renewals.DefaultTTL = dialect.DefaultLife(l.Library, l.ID.Key)
+	}
+	if o := l.observed; o != nil {
+		r.Refused, r.Connection, r.NotBefore = o.traced.Refused, o.traced.Connection, o.notBefore
+		r.Renewed = r.Renewed || o.traced.Renewed
+		if o.waits.Current(now) {
+			r.Demand.Waiters = max(d.Waiters, o.waits.Waiters)
+		}
+	}
+	return r
+}
+
+func (l *Lock) hasConstantValue() bool {
+	for i := range l.Copies {
+		c := &l.Copies[i]
+		if c.Answer == AnswerHeld && c.read.Repeats(c.Token) {
+			return true
+		}
+	}
+	return false
+}
+
+// withClients adds what a trace or the lock's store has seen of the holder's client.
+func (l *Lock) withClients(h holds.Liveness) holds.Liveness {
+	o, _ := l.Holder()
+	client, traced := l.HeardHolder(o.Token)
+	h.Connected, h.Disconnected = traced && !client.Closed, client.Closed
+	if l.observed != nil {
+		h.WaitsFor = l.observed.waits.WaitsFor
+		h.Disconnected = !h.Connected && (client.Closed || l.observed.traced.Connection == holds.Closed)
+	}
+	h.RenewedByWaiters = l.hasFinding(evidence.FindingForeignRenewal)
+	h.Idle = slices.ContainsFunc(l.Findings, func(f Finding) bool { return evidence.KindOf(f.ID).Is(evidence.IdleHolder) })
+	return h
+}
