@@ -110,3 +110,20 @@ func TestAGlobMakesNoLockOfData(t *testing.T) {
 		}
 	}
 }
+
+func TestChanceDoesNotChangeAKeysClass(t *testing.T) {
+	for _, values := range [][]string{
+		{"3f9a1c7e5b2d", "abcdef123456", "123abcdef456"},
+		{"x7Kq2Lm9Zp4Rt8Vw1Bn5", "xKqTLmWZpQRtJVwHBnYc"},
+		{"ingest-3f9a1c7e5b", "ingest-abcde12345"},
+		{"q7/Kx2+Lm9Zp4Rt8Vw1Bn5Cd3Fg=", "/qKxTLmWZpQRtJVwHBnYcDkFgPs="},
+	} {
+		for _, value := range values {
+			l, e := new(Libraries), Text("billing:lock:42", value)
+			d, by := l.Recognise(e)
+			if got := l.Identify(Clues{Entry: e, Decoded: d, By: by, Life: Endless}); got.Is != Lock {
+				t.Errorf("%s: %+v", value, got)
+			}
+		}
+	}
+}

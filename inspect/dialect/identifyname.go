@@ -25,6 +25,7 @@ const (
 	saysReference                          // the value is the ID of something
 	saysUnique                             // beside saysJob it says that only one such job may be queued or running
 	saysSlots                              // a collection there has the holders of a limited number of slots
+	saysCacheOrLimit                       // the kind of saysLookup that clients race to write
 )
 
 func (c nameClues) has(anyOf nameClues) bool { return c&anyOf != 0 }
@@ -41,8 +42,9 @@ var clueWords = sync.OnceValue(func() map[string]nameClues {
 		saysSlots:     "concurrency",
 		saysReference: "id uuid current",
 		saysSetting:   "config setting settings preferences feature flag flags",
-		saysLookup: "route routes routing cache cached caches upstream endpoint endpoints registry discovery dns sticky affinity mapping " +
-			"lookup alias redirect location status profile count counter counters hits views visits rate quota score stats metrics typing",
+		saysLookup: "route routes routing upstream endpoint endpoints registry discovery dns sticky affinity mapping " +
+			"lookup alias redirect location status profile score stats metrics typing",
+		saysLookup | saysCacheOrLimit: "cache cached caches count counter counters hits views visits rate quota",
 		saysMetric: "ms millis seconds secs total avg mean max sum bytes " +
 			"size latency contention waits acquired errors timeouts hash digest checksum sha",
 		saysLocked: "locked",

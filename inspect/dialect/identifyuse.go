@@ -10,18 +10,23 @@ import (
 // IsUsed reports whether clients were seen to use the keys of this key's group as locks.
 func (l *Libraries) IsUsed(key string) bool { return l.Used != nil && l.Used(key) }
 
-// fitsUse reports whether a key can be a lock at all. Data may share a group with locks, and sessions,
-// one-time codes and cache entries get some of a lock's commands too.
+// fitsUse reports whether a key's value can be that of a lock. Data may share a group with locks.
 func (l *Libraries) fitsUse(c Clues) bool {
 	key, value := c.Entry.Key, shapeOf(c)
-	return (value == shapeToken || value == shapeMarker) && !NamedLikeData(key) && !MatchesAny(l.Data, key)
+	return (value == shapeToken || value == shapeMarker) && !MatchesAny(l.Data, key)
 }
 
 // NamedLikeData reports whether a name is that of a session, a secret, a rate limit, a cache entry,
-// an idempotency key or a setting.
+// an idempotency key or a setting. Such keys get some of a lock's commands too.
 func NamedLikeData(key string) bool {
 	name := cluesOfName(key)
 	return (name.has(saysSecret|saysLockout|saysLookup) || isSetOnce(key)) && !name.has(saysLock|saysWork|saysJob)
+}
+
+// NamedLikeSetOnce reports whether a name is that of data on which many attempts with different random values may fail:
+// a rate limit, a cache entry, a secret or an idempotency key.
+func NamedLikeSetOnce(key string) bool {
+	return cluesOfName(key).has(saysSecret|saysLockout|saysCacheOrLimit) || isSetOnce(key)
 }
 
 // isSetOnce reports whether a name is that of a key whose SET NX is meant to fail from the second time on.
@@ -32,7 +37,8 @@ func isSetOnce(key string) bool {
 
 // MayBeRedlock reports whether a key is a lock if another independent node stores the same value.
 func (l *Libraries) MayBeRedlock(c Clues) bool {
-	return c.Life != Endless && shapeOf(c) == shapeToken && Chosen(c.Entry.Value) == "" && l.fitsUse(c)
+	randomToken := shapeOf(c) == shapeToken && Chosen(c.Entry.Value) == ""
+	return c.Life != Endless && randomToken && l.fitsUse(c) && !NamedLikeData(c.Entry.Key)
 }
 
 // Discovers reports whether a key outside the user's globs is worth reading, because its name has a lock

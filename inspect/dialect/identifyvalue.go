@@ -50,6 +50,8 @@ func shapeOf(c Clues) shape {
 		return shapeToken
 	case !isText(v):
 		return shapeMarker // as a rule a serialised True or 1
+	case hasRandomForm(v):
+		return shapeToken
 	case v[0] == '/', strings.Count(v, " ") > 2, strings.HasSuffix(v, "}"):
 		return shapeRecord
 	case looksUnique(v) && !strings.ContainsAny(v, " @."):
@@ -59,6 +61,23 @@ func shapeOf(c Clues) shape {
 	default:
 		return shapeMarker
 	}
+}
+
+// hasRandomForm reports whether a value is random by its alphabet and length. Unlike [looksUnique] it does not depend on
+// where chance has put the digits, so that all keys of one application get the same class.
+func hasRandomForm(v string) bool {
+	const shortestHex, shortestMixed = 10, 16
+	if strings.ContainsAny(v, " @.") {
+		return false
+	}
+	for at := 0; at < len(v) && v[0] != '/'; at++ {
+		word := wordAt(v, at)
+		if len(word) >= shortestHex && isHex(word, len(word)) || len(word) >= shortestMixed && byChance(word) {
+			return true
+		}
+		at += len(word)
+	}
+	return scrambled(strings.TrimRight(v, "="))
 }
 
 // isQuantity reports a number that is more likely a count or a measurement than the marker 1, a time or a PID.

@@ -36,6 +36,12 @@ func (l *lock) isLock() bool {
 	return !l.data && (l.inferred() || l.looksLikeLock() || l.inUsedGroup())
 }
 
+// hasNameOfData reports whether the key's name suggests data, and the use of its group does not outweigh that.
+func (l *lock) hasNameOfData() bool {
+	onlyFitsALock := l.retries.contended && (l.waitedFor || l.checked)
+	return !l.group.used && !onlyFitsALock && dialect.NamedLikeData(l.key)
+}
+
 // inUsedGroup reports whether clients use other keys of the group as locks, and acquire this one with a token too.
 func (l *lock) inUsedGroup() bool { return l.group.used && l.attempted && l.storesTokens }
 
@@ -65,6 +71,8 @@ func (l *lock) mayBeLock() bool {
 type group struct {
 	// used says that clients use some of its keys as locks, and checked that they compare a unique token.
 	used, checked bool
+	// noted says that the record of holds was told of that use, since a scan would miss one of its keys.
+	noted bool
 	// sameConnection counts the DEL commands on the holder's connection. pooled says that one came on
 	// another connection of that host, or that a holder's connection also carried an attempt.
 	sameConnection int

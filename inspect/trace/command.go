@@ -19,7 +19,8 @@ const (
 	opSleep            // a client blocks on the lock's signal list
 	opMiss             // a script read the token and wrote nothing
 	opRefused          // a script found the lock taken
-	opTry              // SET NX, with an unknown result
+	opTryField         // HSETNX, with an unknown result
+	opTry              // SET NX, or GETSET of a constant, with an unknown result
 	opTake             // a script wrote the token into a free lock; this and the following change the key
 	opGrant            // a script wrote another client's token, such as that of the next in a queue
 	opStore            // the token was written: an acquisition or a renewal
@@ -44,14 +45,19 @@ type op struct {
 	until  instant // the expiry that it sets, 0 for none
 	client client  // zero if the sender did not act for itself
 	// tokens has the value written, or else those of a script's arguments that may be the token.
-	tokens  [3]token
-	script  *script
-	member  bool // the token is one of a hash or a sorted set, which may have several
-	atomic  bool // it is part of a transaction or script
-	timed   bool // a script's arguments include a TTL
-	joint   bool // it is an attempt on several keys, and fails if any of them exists
-	matched bool // a script that wrote nothing went on to read the TTL, so it may have found its token
-	cut     bool // the input ended, so the script may have done more
+	tokens [3]token
+	script *script
+	asked  askedTTL // of a script that has set none
+	member bool     // the token is one of a hash or a sorted set, which may have several
+	atomic bool     // it is part of a transaction or script
+	timed  bool     // a script's arguments include a TTL
+	// onlyTested says that a script tested this key for its existence or its token, and did nothing else.
+	onlyTested bool
+	scored     bool // a script looked for its token in a sorted set
+	swaps      bool // it is a GETSET, which removes the TTL even if it fails as an attempt
+	joint      bool // it is an attempt on several keys, and fails if any of them exists
+	matched    bool // a script that wrote nothing went on to read the TTL, so it may have found its token
+	cut        bool // the input ended, so the script may have done more
 }
 
 // effect is what a command does to its first key, before a script's other commands are considered.
@@ -97,6 +103,10 @@ func effectOf(at instant, name string, args []string) effect {
 		return effectOfSet(at, args)
 	case is("setnx", "msetnx"):
 		return effect{kind: opTry, value: &args[0], until: never}
+	case is("getset") && marksAsTaken(args[0]):
+		return effect{kind: opTry, value: &args[0], until: never}
+	case is("hsetnx"):
+		return effect{kind: opTryField, value: &args[0], member: true}
 	case is("setex", "psetex") && n == 2 && expiry(at, name, args[0]) != 0:
 		return effect{kind: opStore, value: &args[1], until: expiry(at, name, args[0])}
 	case is("expire", "pexpire", "expireat", "pexpireat"):
@@ -112,6 +122,10 @@ func effectOf(at instant, name string, args []string) effect {
 	}
 	return effect{kind: opChange}
 }
+
+// marksAsTaken reports whether GETSET of a value leaves a lock with its holder, since all clients write the same.
+// Clients reset counters with 0.
+func marksAsTaken(value string) bool { return value != "0" && value != "" && classOf(value) == filler }
 
 func effectOfSet(at instant, args []string) effect {
 	e := effect{kind: opStore, value: &args[0], until: never}
@@ -145,7 +159,7 @@ func keyStep(name string) int {
 		return 2
 	case "get", "set", "setnx", "setex", "psetex", "expire", "pexpire", "expireat", "pexpireat", "delex", "delifeq",
 		"incr", "incrby", "incrbyfloat", "decr", "decrby", "append", "getset", "getdel", "getex", "setrange",
-		"persist", "move", "restore", "restore-asking", "hdel", "zrem", "hexists":
+		"persist", "move", "restore", "restore-asking", "hdel", "zrem", "hexists", "hsetnx":
 		return -1
 	}
 	return 0
@@ -224,7 +238,7 @@ func (p *parser) keyCommand(l line, partial bool) (whole bool) {
 		}
 		if target := p.table.find(l.db, args[i], e.kind); target != nil {
 			o := &op{lock: target, kind: e.kind, at: l.at, until: e.until, client: parseClient(l.source), member: e.member, atomic: p.inMulti[l.source] > 0}
-			o.joint = step == 2 && len(args) > 2
+			o.joint, o.swaps = step == 2 && len(args) > 2, l.name == "getset"
 			if (!whole || o.client.addr == "") && target.isLock() {
 				p.unreadable++
 			}

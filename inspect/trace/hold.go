@@ -28,10 +28,11 @@ type hold struct {
 	worker   client
 	workerAt instant
 
-	start     instant // or when it was first seen
-	startSeen bool
-	wait      *wait   // from which a guessed hold came
-	script    *script // that first wrote the token, if that may have been a renewal
+	start      instant // or when it was first seen
+	startSeen  bool
+	wait       *wait   // from which a guessed hold came
+	acquiredBy *script // nil unless a script was seen to acquire it
+	script     *script // that first wrote the token, if that may have been a renewal
 	// until is the expiry, which was set at since. That is 0 if it was only read.
 	until, since instant
 	renewed      bool

@@ -17,6 +17,11 @@ func incidents(t *testing.T, key, rows string) (summary string, all []Finding) {
 		t.Fatal(err)
 	}
 	checkInvariants(t, r)
+	return summarized(r)
+}
+
+// summarized lists a replay's findings, each with its count and the client that it blames.
+func summarized(r *Replay) (summary string, all []Finding) {
 	all, _ = r.Findings()
 	var parts []string
 	for _, f := range all {

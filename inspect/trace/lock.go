@@ -70,6 +70,9 @@ type lock struct {
 
 	// refusals are the failed attempts since the last hold ended.
 	refusals holds.Attempts
+	// unitGuessed is that of the TTL in refusals, see [askedTTL].
+	unitGuessed bool
+	refusedBy   *script // of the last failed attempt, or nil
 	// For the record of holds: dirty says that it lacks something, signs are still to be passed on, and
 	// contention was last.
 	dirty      bool
@@ -84,6 +87,7 @@ type habits struct {
 	scripted     bool // compare the value to release it
 	checked      bool // compare a unique token to release or renew it
 	renewed      bool
+	waitedFor    bool // retry until they get it; see [lock.noteRetry]
 	data         bool // use it as a counter
 	// A job queue's lock is deleted by the worker, not by the client that acquired it.
 	// It is deleted once, so deletedTwice counts against that.
@@ -193,6 +197,9 @@ func (l *lock) apply(o *op) {
 		l.sleep(o)
 	case opMiss, opRefused:
 		l.missed(o)
+	case opTryField:
+		l.attemptField(o)
+		return
 	case opTry:
 		l.attempt(o)
 	case opTake, opStore, opStoreIf:
@@ -266,9 +273,23 @@ func (l *lock) attempt(o *op) {
 	if h == nil || h.guessed {
 		w.result = undecided
 	}
+	if o.swaps && h != nil {
+		h.until, h.since = never, 0
+	}
 	l.countRefusal(h, o)
 	l.checkWait(w, o)
 	l.settle(o.at, false)
+}
+
+// attemptField replays an HSETNX. Each field is a lock of its own, so only a hold of that field refuses it.
+// Since all clients send the same field, it identifies neither a holder nor a waiter.
+func (l *lock) attemptField(o *op) {
+	isHeld := func(h *hold) bool { return h.stored() && h.token.hash == o.tokens[0].hash }
+	if l.known() && slices.ContainsFunc(l.holds, isHeld) {
+		l.attempted, l.last = true, o.at
+		l.failures++
+		l.countRefusal(nil, o)
+	}
 }
 
 // countRefusal takes an attempt that has failed, unless a reading shows otherwise. h may be nil.
@@ -280,11 +301,17 @@ func (l *lock) countRefusal(h *hold, o *op) {
 			return
 		}
 	}
-	var ttl time.Duration
-	if o.until != 0 && o.until != never {
-		ttl = o.until - o.at
+	if h != nil && !h.guessed && h.token.class >= word {
+		l.retries.read([]token{h.token})
 	}
-	l.refusals.Add(timeOf(o.at), ttl)
+	asked := o.askedTTL()
+	// More becomes known of a script with each call. That does not mean that its clients ask for several TTLs.
+	learned := l.refusals.TTL == 0 || asked.Duration == 0 || l.unitGuessed != asked.unitGuessed
+	if o.script != nil && learned {
+		l.refusals.TTL = asked.Duration
+	}
+	l.unitGuessed, l.refusedBy = asked.unitGuessed, o.script
+	l.refusals.Add(timeOf(o.at), asked.Duration)
 }
 
 // promote makes a hold of a wait's last attempt, whose success is guessed or proven.
@@ -376,7 +403,7 @@ func (l *lock) store(o *op) {
 		if o.script != nil {
 			o.script.noteAcquisition(o.kind)
 		}
-		l.promote(l.addAttempt(o), proven, o.member)
+		l.promote(l.addAttempt(o), proven, o.member).acquiredBy = o.script
 		l.decideWaits()
 		return
 	case h == nil && otherToken:
@@ -463,7 +490,10 @@ func (l *lock) renew(h *hold, o *op) {
 		l.checkRenewers(h, o)
 	}
 	if o.client.addr != "" && l.carries(o, h.token, client{}) {
-		if o.kind == opRenew && h.token.class == random && l.unique(h.token) {
+		// A script that writes the stored value again may refresh a cache entry, unless it refuses other values.
+		comparedToken := o.kind == opRenew && h.token.class == random && l.unique(h.token)
+		refusesOthers := o.script != nil && o.script == l.refusedBy && l.retries.contended
+		if comparedToken || refusesOthers {
 			l.noteCheck()
 		}
 		h.passedOn = h.passedOn || h.client.onOtherHost(o.client)
@@ -476,6 +506,7 @@ func (l *lock) setExpiry(h *hold, o *op) {
 		return
 	}
 	// Symfony acquires for 300 s and then shortens that, which is no renewal.
+	h.noteSecondTTL(o)
 	h.releasedAt = 0
 	if o.until > h.until+prompt {
 		if !h.extended && (h.until != 0 || o.kind == opRenew) {

@@ -74,7 +74,7 @@ func (l *lock) observation(h *hold) Hold {
 		out.End, out.Ending = timeOf(h.releasedAt), Released
 		out.TTL = max(out.TTL, h.fullTTL)
 	case h.stored():
-		out.Refused = l.refusals
+		out.Refused = l.refused(h)
 		if h.until != 0 && h.until != never {
 			out.Expiry = timeOf(h.until)
 		}
@@ -95,7 +95,7 @@ func (l *lock) observation(h *hold) Hold {
 // isRecorded leaves out keys that only get a lock's commands, or only have a lock's name.
 func (l *lock) isRecorded() bool {
 	used := l.attempted || l.scripted || l.checked || l.renewed
-	return used && l.isLock() && (l.looksLikeLock() || !dialect.NamedLikeData(l.key))
+	return used && l.isLock() && (l.looksLikeLock() || !l.hasNameOfData())
 }
 
 // record passes on what is new about a hold.
@@ -120,7 +120,9 @@ func (t *table) recordUnseenHolds() {
 	for _, l := range t.locks {
 		current, refused := l.current(), l.refusals
 		since := max(instantOf(refused.First), l.changed, t.period.began)
-		if current != nil && !current.guessed || refused.Count == 0 || refused.TTL == 0 || refused.Mixed || instantOf(refused.Last) < since || !l.isRecorded() {
+		holdIsKnown := current != nil && !current.guessed
+		agreeOnTTL := refused.TTL != 0 && !refused.Mixed
+		if holdIsKnown || !agreeOnTTL || instantOf(refused.Last) < since || !l.isRecorded() {
 			continue
 		}
 		// Its holder has probably set the TTL that the others ask for.
@@ -159,13 +161,23 @@ func (t *table) recordAll(again bool) {
 
 // noteUse makes locks of a whole group once clients use one of its keys as a lock.
 func (l *lock) noteUse() {
-	if l.group.used || l.data || !l.inferred() || dialect.NamedLikeData(l.key) {
+	g := l.group
+	if g.noted || l.data {
 		return
 	}
-	l.group.used = true
-	if foundByScan := l.format != nil && *l.format == dialect.Lock && l.formats.Discovers(l.key); !foundByScan {
+	g.used = g.used || l.inferred() && !l.hasNameOfData()
+	if g.used && (l.attempted || l.inferred()) && !l.isFoundByScan() {
+		g.noted = true
 		l.traceOf(l.db).Note(l.key, holds.UsedAsLock, l.local(l.table.period.now))
 	}
+}
+
+// isFoundByScan reports whether a scan finds the key and takes it for a lock. A refused script shows no value.
+func (l *lock) isFoundByScan() bool {
+	if l.format == nil {
+		return l.formats.Suggests(l.key)
+	}
+	return *l.format == dialect.Lock && l.formats.Discovers(l.key)
 }
 
 func (l *lock) recordLock() {

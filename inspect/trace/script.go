@@ -30,6 +30,7 @@ type script struct {
 	// ambiguous says that its text can both write and delete a key, and that no call has shown which it does to the lock.
 	ambiguous bool
 	senders   []string // the libraries that are known to send it
+	ttl       ttlArgument
 }
 
 // noteAcquisition takes a call that wrote a free lock. kind is opTake if the commands alone showed that.
@@ -65,7 +66,8 @@ func (p *parser) loadScript(text string) *script {
 	calls := func(commands ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(commands, w) })
 	}
-	s.loaded, s.neverAcquires = true, !calls("set", "setnx", "setex", "psetex", "zadd", "hset", "hincrby")
+	s.loaded, s.neverAcquires = true, !calls("set", "setnx", "mset", "msetnx", "setex", "psetex", "zadd", "hset", "hincrby")
+	s.ttl.learnUnit(calls)
 	switch {
 	case s.purpose != unknownPurpose:
 	case calls("del", "unlink", "zrem", "hdel"):
@@ -98,6 +100,7 @@ type call struct {
 	accesses   []access
 	read       bool // it has read some key
 	undo       bool // it is the undo of a forced release
+	worked     bool // it has run a command that is no test of a lock
 }
 
 // access is what a script has done to one key so far.
@@ -113,6 +116,8 @@ type access struct {
 	probed, read, readTTL     bool
 	tried, stored, expired    bool
 	deleted, changed, counted bool
+	// reread says that it read the key after a SET NX, and scored that it looked for its token in a sorted set.
+	reread, scored bool
 }
 
 // passed reports whether a value came from the caller.
@@ -158,7 +163,10 @@ func (p *parser) scripted(l line, partial bool) (whole bool) {
 	switch l.name {
 	case "getrange", "exists", "ttl", "pttl", "hget", "hset", "hincrby", "zscore", "zcount", "zcard", "zadd":
 		step = -1
+	case "mget":
+		step = 1
 	}
+	c.worked = c.worked || !testsLock(l.name)
 	if step == 0 || c.state == readOnlyCall {
 		return true
 	}
@@ -184,6 +192,15 @@ func (p *parser) scripted(l line, partial bool) (whole bool) {
 	return whole
 }
 
+// testsLock reports whether a script may run a command to find out whether a lock is free.
+func testsLock(name string) bool {
+	switch name {
+	case "exists", "get", "mget", "getrange", "ttl", "pttl", "type", "time", "hexists", "hget", "zscore", "zcount", "zcard", "zremrangebyscore":
+		return true
+	}
+	return false
+}
+
 // note adds a command to an access. args are those after the key.
 func (c *call) note(a *access, l line, args []string) {
 	// Members that the caller did not pass are a library's own, such as "mode" or "__write__".
@@ -201,11 +218,15 @@ func (c *call) note(a *access, l line, args []string) {
 		a.readTTL = true
 	case "zcount", "zcard":
 		a.probed = true
-	case "get", "getrange", "hget":
-		a.read, c.read = true, true
+	case "get", "mget", "getrange", "hget":
+		a.read, c.read, a.reread = true, true, a.tried
+	case "mset":
+		if len(args) > 0 {
+			a.noteEffect(effect{kind: opStore, value: &args[0], until: never})
+		}
 	case "hexists", "zscore":
 		member(0)
-		a.read, c.read = true, true
+		a.read, c.read, a.scored = true, true, l.name == "zscore"
 	case "hset", "hincrby": // Redisson counts a thread's acquisitions
 		if member(0) && len(args) > 1 {
 			a.stored = a.stored || args[1] == "1"
@@ -263,12 +284,25 @@ func (c *call) kind(a *access) opKind {
 		return opRenew
 	case a.expired:
 		return opExpire
-	case a.probed && slices.Contains(c.keys, a.key) && len(c.args) > 1: // an attempt passes a token and a TTL
+	case a.probed && slices.Contains(c.keys, a.key) && c.mayAcquire():
 		return opRefused
 	case a.read:
 		return opMiss
 	}
 	return opNone
+}
+
+// mayAcquire reports whether a call may be an attempt: it passes a token and a TTL, or its script writes and never deletes.
+func (c *call) mayAcquire() bool {
+	s := c.script
+	return len(c.args) > 1 || s.loaded && !s.neverAcquires && s.purpose == renews
+}
+
+// onlyTested reports whether a call did nothing but test whether one of its keys exists or has its token.
+// Rate limiters count the members of a key instead.
+func (c *call) onlyTested(a *access) bool {
+	askedForHolder := a.read || c.read
+	return c.state == wholeCall && !c.worked && askedForHolder && slices.Contains(c.keys, a.key)
 }
 
 // kindOfWrite sums up a call that wrote a token, or tried to.
@@ -283,6 +317,8 @@ func (c *call) kindOfWrite(a *access) opKind {
 		return opTry
 	case a.stored && a.value == nil && a.until == 0: // a collection without a TTL
 		return opChange
+	case a.reread: // a leader's script renews if its SET NX fails and the token is its own
+		return opStore
 	case a.tried, a.probed, !a.read:
 		return opTake
 	}
@@ -309,11 +345,7 @@ func (p *parser) endAccess(a *access, cut bool) {
 	if kind == opNone || cut && kind == opRefused {
 		return
 	}
-	followAs := kind
-	if checkedWrite := kind == opStore && a.read && a.value != nil && a.until != never; checkedWrite {
-		followAs = opTake // as with Spring Integration, whose script reads the key instead of using NX
-	}
-	target := p.table.find(a.db, a.key, followAs)
+	target := p.table.find(a.db, a.key, c.followAs(a, kind))
 	if target == nil {
 		return
 	}
@@ -332,9 +364,36 @@ func (p *parser) endAccess(a *access, cut bool) {
 	}
 	if c.state != damagedCall {
 		c.setTokens(o, a)
+		c.setTTL(o, a)
+		o.onlyTested = c.onlyTested(a)
 		target.library.noteScript(c.script)
 	}
 	p.emit(o)
+}
+
+// followAs returns the kind of operation that decides whether a key without a lock's name is replayed.
+func (c *call) followAs(a *access, kind opKind) opKind {
+	wroteWithTTL := a.value != nil && a.until != never
+	switch {
+	case kind == opStore && a.read && wroteWithTTL:
+		return opTake // as with Spring Integration, whose script reads the key instead of using NX
+	case !c.onlyTested(a) || c.script.neverAcquires || !c.mayAcquire():
+		return kind
+	case slices.ContainsFunc(c.args, func(arg string) bool { return len(arg) <= dialect.MaxToken && classOf(arg) >= word }):
+		return opTry // while a holder is dead, refused attempts are all that a trace shows of its lock
+	}
+	return kind
+}
+
+// setTTL learns which argument is the TTL if the call has set one, and otherwise gives the operation that argument.
+func (c *call) setTTL(o *op, a *access) {
+	t := &c.script.ttl
+	switch {
+	case a.until == 0 || a.until == never:
+		o.asked, o.scored = t.find(c.args), a.scored
+	case !t.known:
+		t.learn(c.args, a.until-c.at)
+	}
 }
 
 // noteJobMember takes a field with any value as an acquisition, if a library that locks jobs writes it.

@@ -87,8 +87,8 @@ type Lock struct {
 	Key string
 	// Held and Free are both false if the state is unknown.
 	Held, Free bool
-	// Inferred says that clients use the key as a lock, whatever its name: they keep trying
-	// SET NX with a token, or release it with a script that checks one.
+	// Inferred says that clients use the key as a lock, whatever its name: they keep trying to
+	// acquire it with a token, or release it with a script that checks one.
 	Inferred bool
 	// Unique says that no other client writes the token of the present hold.
 	Unique bool

@@ -1,8 +1,11 @@
 package trace
 
 import (
+	"cmp"
 	"slices"
 	"time"
+
+	"dlock/inspect/dialect"
 )
 
 const (
@@ -208,6 +211,11 @@ func (l *lock) refuse(o *op) {
 	if l.current() == nil {
 		l.content = unknown
 	}
+	// A former holder's renewal fails in the same way, but a lock has only one such client at a time.
+	withOtherToken := func(w *wait) bool { return w.script == o.script && w.token.hash != o.tokens[0].hash }
+	if !o.member && slices.ContainsFunc(l.waits, withOtherToken) {
+		o.kind = opRefused
+	}
 	w := l.addAttempt(o)
 	w.script = o.script
 	if o.kind == opMiss && !o.script.acquires && w.attempts < minReads {
@@ -215,8 +223,21 @@ func (l *lock) refuse(o *op) {
 		l.failures--
 		return
 	}
+	if o.onlyTested {
+		l.retries.add(o)
+	}
 	l.countRefusal(l.current(), o)
 	l.checkWait(w, o)
+}
+
+// noteRetry takes a refused attempt. A client that keeps trying with its own random token waits for a lock, whatever
+// the key's name. One with a new token for each attempt may also be hitting a rate limit or filling a cache.
+func (l *lock) noteRetry(w *wait) {
+	first, attempts := w.extent()
+	retried := attempts >= minRetries && w.last-first >= minRetryTime
+	if !l.waitedFor && retried && w.token.class == random {
+		l.waitedFor = w.attempts > 1 || !dialect.NamedLikeSetOnce(l.key)
+	}
 }
 
 func (l *lock) sleep(o *op) {
@@ -286,7 +307,7 @@ const (
 	retryMemory = time.Minute
 )
 
-// retries are the SET NX commands on a key since it was last deleted or expired. A key on which
+// retries are the attempts on a key since it was last deleted or expired. A key on which
 // clients keep trying is used as a lock even if it looks like data.
 type retries struct {
 	n                  int
@@ -310,7 +331,7 @@ func (r *retries) add(o *op) {
 	// Another value may come from a client that lost a race to fill a cache. The entry then expires
 	// with the first one's TTL, and the next fill is no retry.
 	if t.hash == r.token {
-		r.until = o.until - edge
+		r.until = cmp.Or(o.until, never) - edge // a script that sets no TTL has found the key
 	}
 	r.n, r.last, r.mixed = r.n+1, o.at, r.mixed || t.hash != r.token
 	r.lastToken = t.hash

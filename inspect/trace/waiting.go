@@ -21,6 +21,7 @@ type pace struct {
 // checkWait takes an attempt that was not known to succeed.
 func (l *lock) checkWait(w *wait, o *op) {
 	l.checkPace(w, o)
+	l.noteRetry(w)
 	if _, attempts := w.extent(); attempts < 2 && !o.member || o.client.addr == "" || l.library.Enqueued { // a producer holds nothing
 		return
 	}

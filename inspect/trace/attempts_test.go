@@ -1,0 +1,139 @@
+package trace
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// stuck replays a sample on a key that another client holds throughout, and that expires at a time. K stands for the key.
+func stuck(t *testing.T, key, rows string, expiry int) *Replay {
+	t.Helper()
+	r, stored := New(Config{}), read(1001, tokenA, expiry)
+	stored.Key = key
+	sample(t, r, 1, strings.ReplaceAll(rows, " K", " "+key))
+	r.Observe([]Reading{stored})
+	return r
+}
+
+func usedAsLock(r *Replay, key string) bool {
+	r.Holds(0).Groups(at(1001))
+	return r.Holds(0).UsedAsLock(key)
+}
+
+func TestRefusedAttemptsShowALockUnderAnyName(t *testing.T) {
+	const ownToken, newToken = "SET K $B NX EX 600", "SET K 8743c9c0a795b907c7fd6c719a6b1# NX EX 600"
+	for _, c := range []struct {
+		name, key, attempt string
+		want               bool
+	}{
+		{"a script tests with EXISTS", "invoices", "EVALSHA a 1 K $B 600000 | exists K", true},
+		{"a script tests with GET", "invoices", "EVALSHA a 1 K a1b2c3d4e5f6-# 600000 | get K", true},
+		{"a script tests with MGET", "invoices", "EVALSHA a 1 K a1b2c3d4e5f6-# 600000 | mget K", true},
+		{"a script without a TTL", "invoices", "EVAL call('exists')call('set') 1 K $B | exists K", true},
+		{"Symfony", "invoices", "EVALSHA a 1 K 1.5 $B 300000 | TYPE K | TIME | ZREMRANGEBYSCORE K 0 1 | ZSCORE K $B | ZCOUNT K -inf +inf", true},
+		{"a rate limiter counts", "invoices", "EVALSHA a 1 K $B 60000 | zremrangebyscore K 0 1 | zcard K", false},
+		{"a queue's script does more", "invoices", "EVALSHA a 1 K $B 30000 | exists K | rpoplpush wait active", false},
+		{"a script that cannot write", "invoices", "EVAL call('exists') 1 K $B 30000 | exists K", false},
+		{"a script without a token", "invoices", "EVALSHA a 1 K 5 30000 | exists K", false},
+		{"a script that reads another key", "invoices", "EVALSHA a 1 other $B 30000 | exists K", false},
+		{"a waiter under a registry's name", "billing-registry:account-4077", newToken, true},
+		{"a waiter under a cache's name", "cache:invoices:7", ownToken, true},
+		{"clients fill a cache", "cache:invoices:7", newToken, false},
+		{"a client hits a rate limit", "ratelimit:7", newToken, false},
+		{"a client routes a user", "sticky:7", "SET K web-2 NX EX 600", false},
+	} {
+		r := stuck(t, c.key, every(200, 0, 800, "2 "+c.attempt), 300_000)
+		running, _, _ := r.Holds(0).Traced(c.key)
+		if got := usedAsLock(r, c.key); got != c.want || c.want && running.Refused.Count < 4 {
+			t.Errorf("%s: used as a lock: %v, with %d refused attempts", c.name, got, running.Refused.Count)
+		}
+	}
+}
+
+func TestOtherCommandsThatLeaveALockWithItsHolder(t *testing.T) {
+	for _, c := range []struct {
+		name, command, stored string
+		want                  int
+	}{
+		{"GETSET of a constant", "GETSET k 1", "1", 3},
+		{"GETSET resets a counter", "GETSET k 0", "0", 0},
+		{"GETSET replaces the token", "GETSET k $B", tokenB, 0},
+		{"HSETNX", "HSETNX k shop.lock.a 1", "shop.lock.a", 3},
+		{"HSETNX of another field", "HSETNX k shop.lock.b 1", "shop.lock.a", 0},
+	} {
+		r := New(Config{})
+		sample(t, r, 1, every(300, 100, 700, "2 "+c.command), read(5, c.stored, 0))
+		running, _, _ := r.Holds(0).Traced("lock:k")
+		if running.Refused.Count != c.want || found(r) != "" {
+			t.Errorf("%s: %d refused attempts, want %d; findings %q", c.name, running.Refused.Count, c.want, found(r))
+		}
+	}
+}
+
+func TestARefusedScriptShowsItsTTL(t *testing.T) {
+	const symfony = "EVALSHA a 1 K 1.5 $B 300000 | ZSCORE K $B | ZCOUNT K -inf +inf"
+	symfonyHolds := func(ttl, expiry string) string {
+		return "0 3 EVALSHA a 1 lock:y 1.5 $C 300000 | ZSCORE lock:y $C | ZCOUNT lock:y -inf +inf | ZADD lock:y 1 $C | PEXPIREAT lock:y 1700000300000;" +
+			"1 3 EVALSHA e 1 lock:y 1.5 $C " + ttl + " | ZSCORE lock:y $C | ZADD lock:y 1 $C | PEXPIREAT lock:y " + expiry + ";"
+	}
+	for _, c := range []struct {
+		name, before, attempt string
+		want                  time.Duration
+	}{
+		{"redislock", "", "EVALSHA a 1 K $B 22 600000 | msetnx K $B | getrange K 0 21", 10 * time.Minute},
+		{"seconds, by the time that is left", "", "EVALSHA a 1 K $B 600 | exists K", 10 * time.Minute},
+		{"milliseconds, of another client", "", "EVALSHA a 1 K $B 10000 | exists K", 10 * time.Second},
+		{"too few seconds", "", "EVALSHA a 1 K $B 60 | exists K", 60 * time.Millisecond},
+		{"seconds, by the text", "", "EVAL call('exists')call('setex') 1 K $B 7000 | exists K", 7000 * time.Second},
+		{"beside a timestamp", "", "EVALSHA a 1 K $B 1700000000000 600000 | exists K", 10 * time.Minute},
+		{"two numbers", "", "EVALSHA a 1 K $B 5000 600000 | exists K", 0},
+		{"and a successful call", "0 3 EVALSHA a 1 lock:y $C 20 5000 | exists lock:y | set lock:y $C EX 20;",
+			"EVALSHA a 1 K $B 7000 5000 | exists K", 7000 * time.Second},
+		{"Symfony may set another", "", symfony, 0},
+		{"Symfony sets another", symfonyHolds("120000", "1700000120001"), symfony, 0},
+		{"Symfony keeps it", symfonyHolds("300000", "1700000300001"), symfony, 5 * time.Minute},
+	} {
+		r := stuck(t, "lock:k", c.before+every(200, 200, 800, "2 "+c.attempt), 200_000)
+		running, _, _ := r.Holds(0).Traced("lock:k")
+		if got := running.Refused; got.TTL != c.want || got.Mixed || got.Count != 4 {
+			t.Errorf("%s: %+v, want a TTL of %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestScriptedOverrunsUnderAnyName(t *testing.T) {
+	const (
+		leads     = "1 EVALSHA a 1 K $A 1000 | get K | set K $A PX 1000"
+		standsBy  = "2 EVALSHA a 1 K $B 1000 | get K"
+		nxLeads   = "1 EVALSHA a 1 K $A 1000 | set K $A NX PX 1000 | get K | pexpire K 1000"
+		nxStandBy = "2 EVALSHA a 1 K $B 1000 | set K $B NX PX 1000 | get K"
+		obtains   = " EVALSHA a 1 K $A 22 1000 | msetnx K $A | pexpire K 1000;"
+	)
+	for name, c := range map[string]struct{ rows, want string }{
+		"a healthy leader": {every(300, 100, 59_800, leads, standsBy), ""},
+		"a stalled leader": {
+			every(300, 100, 2500, leads, standsBy) + every(300, 2800, 3400, standsBy) + "3700 " + standsBy + " | set K $B PX 1000",
+			"overrun suspected ×1 by 1",
+		},
+		"a healthy leader that tries SET NX first": {every(300, 100, 59_800, nxLeads, nxStandBy), ""},
+		"a stalled leader that tries SET NX first": {
+			every(300, 100, 2500, nxLeads, nxStandBy) + every(300, 2800, 3400, nxStandBy) + "3700 2 EVALSHA a 1 K $B 1000 | set K $B NX PX 1000;" +
+				"4000 " + nxStandBy + " | pexpire K 1000",
+			"overrun suspected ×1 by 1",
+		},
+		"a release that reads with MGET": {
+			"100 1" + obtains + "200 1 EVALSHA r 1 K $A | mget K | del K; 300 1" + obtains + "1500 1 EVALSHA r 1 K $A | mget K", "overrun confirmed ×1 by 1",
+		},
+	} {
+		r := New(Config{Libraries: new(dialect.Libraries)})
+		if _, err := r.ReadCapture(strings.NewReader("OK\n" + capture(strings.ReplaceAll(c.rows+"; 60000 9 PING", " K", " dispatch")))); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := summarized(r); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
