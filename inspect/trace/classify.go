@@ -81,6 +81,8 @@ type group struct {
 	releasesUnheld bool
 	// checkedReleases counts the releases that compared a unique token, and plainReleases those by DEL.
 	checkedReleases, plainReleases int
+	// comparesWithGet says that a holder has read its unique token right before its DEL.
+	comparesWithGet bool
 	// renewedTTL is the TTL that the latest renewal set.
 	renewedTTL time.Duration
 }

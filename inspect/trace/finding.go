@@ -228,7 +228,7 @@ func (l *lock) lacksEvidence(f Finding, c credibility) bool {
 	case byOutcome:
 		return !c.certain || !l.meantToBeReleased(f.hold)
 	case byStrayRelease:
-		return !c.certain || l.group.releasesUnheld
+		return !c.certain || l.group.releasesUnheld || l.cannotExpire()
 	}
 	return f.Confidence == Suspected && f.ID != evidence.FindingDeadlock && f.sightings < pattern
 }

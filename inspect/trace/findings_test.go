@@ -21,7 +21,14 @@ func TestFindings(t *testing.T) {
 	jobs := func(ms int) string {
 		return fmt.Sprintf("%d 2 SET k 1 NX PX 1000; %d 1 DEL k; %d 1 SET k 1 NX PX 1000; %d 2 DEL k;", ms, ms+100, ms+1800, ms+1900)
 	}
+	cleansUp := func(ms int) string {
+		return row(ms, "1", "SET k 1 NX PX 1000") + every(100, ms+100, ms+400, "2 SET k 1 NX PX 1000") + row(ms+401, "2", "DEL k")
+	}
+	const comparesWithGet = "100 " + bHolds + "110 2 GET k; 111 2 MULTI; 111 2 DEL k; 111 2 EXEC;"
 	for _, c := range []struct{ name, rows, want string }{
+		{"a late GET, where that begins a release", comparesWithGet + "200 " + aHolds + "1500 1 GET k", "overrun likely"},
+		{"another client's GET", comparesWithGet + "200 " + aHolds + "1500 3 GET k", ""},
+		{"a late GET, where releases are scripts", "100 " + bHolds + "110 " + bReleases + "200 " + aHolds + "1500 1 GET k", ""},
 		{"a late release", "200 " + aHolds + "1300 " + bHolds + "1500 " + aFails, "overrun confirmed"},
 		{"a late release, alone", "200 " + aHolds + "1500 " + aFails, "overrun confirmed"},
 		{"a late renewal", "200 " + aHolds + "1500 1 EVALSHA e 1 k $A 1000 | get k", "overrun confirmed"},
@@ -53,8 +60,11 @@ func TestFindings(t *testing.T) {
 			"foreign-release likely"},
 		{"and a third client loses its lock too", "200 " + aHolds + "300 " + bHolds + "450 2 DEL k; 500 3 SET k $C NX PX 1000; 600 " +
 			bHolds + "750 2 DEL k; 800 1 DEL k", "foreign-release likely"},
+		{"a waiter gives up and deletes", "200 " + aHolds + every(50, 300, 400, "2 SET k $B NX PX 1000") + "450 2:2 DEL k", "foreign-release likely"},
+		{"with a constant, each time", cleansUp(1000) + cleansUp(3000) + cleansUp(5000), "foreign-release suspected"},
+		{"with a constant, once", cleansUp(1000), ""},
 		{"a worker tries to queue the job that it runs",
-			"200 " + aHolds + every(50, 300, 400, "2 SET k $B NX PX 1000") + "401 2 DEL k; 500 " + bHolds + "600 1 DEL k", ""},
+			"200 " + aHolds + every(50, 300, 400, "2 SET k 8743c9c0a795b907c7fd6c719a6b1# NX PX 1000") + "401 2 DEL k; 500 " + bHolds + "600 1 DEL k", ""},
 		{"a worker unlocks twice", "200 " + aHolds + "300 2 DEL k; 400 " + bHolds + "500 1 DEL k; 600 1 DEL k", ""},
 		{"a job outlasts its lock", "200 " + aHolds + "300 2 DEL k; 400 " + bHolds + "1600 1 DEL k", ""},
 		{"one of many jobs is unlocked twice", every(100, 200, 5000, "1 SET k 1 NX PX 1000", "2 DEL k") + "5100 1 DEL k", ""},

@@ -97,6 +97,8 @@ type habits struct {
 	// retriesOwn says that a holder has tried to acquire the lock with the token that it had stored.
 	retriesOwn bool
 	ttl        time.Duration // of the last attempt
+	// hadTTL and hadNoTTL say that the key was seen with a TTL, and without one.
+	hadTTL, hadNoTTL bool
 	// strayReleases counts the failed releases of holds that were not seen.
 	strayReleases int
 	lastStray     uint64 // the token of the last
@@ -184,6 +186,8 @@ func (l *lock) settle(now instant, must bool) bool {
 func (l *lock) apply(o *op) {
 	l.advance(o.at)
 	l.dirty = l.dirty || o.kind != opGet
+	l.noteExpiry(o.until)
+	l.hadTTL = l.hadTTL || o.asked.Duration > 0
 	switch o.kind {
 	case opGet:
 		l.reader, l.readAt = o.client, o.at
@@ -235,6 +239,15 @@ func (l *lock) apply(o *op) {
 	}
 	l.checkOutcomes(o.at)
 }
+
+// noteExpiry takes an expiry that was read or asked for, which is 0 if it is unknown.
+func (h *habits) noteExpiry(until instant) {
+	h.hadTTL = h.hadTTL || until != 0 && until != never
+	h.hadNoTTL = h.hadNoTTL || until == never
+}
+
+// cannotExpire reports whether the key was only seen without a TTL.
+func (h *habits) cannotExpire() bool { return h.hadNoTTL && !h.hadTTL }
 
 // forget makes the state unknown, with all that could lead to a finding.
 func (l *lock) forget() {
@@ -580,14 +593,19 @@ func (l *lock) mayGuess() bool {
 func (l *lock) compare(o *op) {
 	const cleanup = 10 * time.Millisecond // Redlock clients release after each failed attempt
 	h, w, current := l.holdOf(o), l.waitOf(o), l.current()
-	switch mayBeSenders := current != nil && (current.token.class == noToken || o.member); {
+	tokenUnread := current != nil && current.token.class == noToken
+	unknownToken := h == nil && w == nil
+	mayHaveSucceeded := l.isOpen(w) && current == nil && l.mayGuess()
+	switch {
+	case unknownToken && o.member && !l.hadTTL && !tokenUnread: // a collection without a TTL may have data beside its locks
+		return
 	case h != nil && h.stored() && h.guessed && o.at-h.start < cleanup:
 		l.retract(h)
 		return
 	case h != nil && h.stored():
-	case l.isOpen(w) && current == nil && l.mayGuess() && o.at-w.last >= cleanup && o.at < w.until:
+	case mayHaveSucceeded && o.at-w.last >= cleanup && o.at < w.until:
 		h = l.promote(w, guessed, false)
-	case h == nil && w == nil && mayBeSenders:
+	case unknownToken && (tokenUnread || current != nil && o.member):
 		l.forget()
 		return
 	default:

@@ -184,9 +184,7 @@ func (l *lock) strayRelease(o *op) {
 	}
 	l.strayReleases, l.lastStray = l.strayReleases+1, t.hash
 	atStart := o.at-p.first <= strayTime && o.at-p.began >= prompt/2
-	current := l.current()
-	cannotExpire := current != nil && current.until == never
-	if t.class != random || !atStart || cannotExpire || l.explained[t.String()] {
+	if t.class != random || !atStart || l.explained[t.String()] {
 		return
 	}
 	l.explain(t.String())

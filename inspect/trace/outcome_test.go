@@ -209,3 +209,18 @@ func TestALossShowsWhenTheNextHolderAcquired(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 }
+
+func TestAKeyWithoutATTLHasNoOverrun(t *testing.T) {
+	for name, rows := range map[string]string{
+		"HDEL of a field that is data": "300 1 HDEL k r:8743c9c0-0795-4907-87fd-6c719a6b4586",
+		"a release that fails":         "100 2 SETNX k $B; 200 2 DEL k; 300 " + failsA,
+		"and the key is read later":    "300 " + failsA,
+	} {
+		r := New(Config{})
+		sample(t, r, 1, rows)
+		r.Observe([]Reading{read(1001, tokenB, 0)})
+		if found(r) != "" {
+			t.Errorf("%s: %q", name, found(r))
+		}
+	}
+}

@@ -48,11 +48,13 @@ func (l *lock) checkOwnership(o *op) {
 	}
 }
 
-// checkLateRead takes a read without a known token, and reports whether it came from a connection
-// whose hold had expired and been succeeded. That client has not crashed.
+// checkLateRead takes a read without a known token, and reports whether it came from a connection whose hold had
+// expired. That client has not crashed. Without a successor the read shows an overrun only if it is how clients
+// release: they compare their token with GET, and send no DEL once it is gone.
 func (l *lock) checkLateRead(o *op) bool {
 	for _, h := range l.holds {
-		if h.state == Expired && h.next != nil && l.stillHolds(h, o) {
+		beginsRelease := o.kind == opGet && l.group.comparesWithGet && l.unique(h.token)
+		if h.state == Expired && (h.next != nil || beginsRelease) && l.stillHolds(h, o) {
 			if h.reported != byCommand {
 				l.reportOverrun(h, o, lateRead, Likely)
 			}

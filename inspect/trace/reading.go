@@ -34,6 +34,9 @@ func (t *table) observe(in Reading) {
 	case in.TTL > 0:
 		r.earliest, r.latest = from+min(in.TTL, never-to), to+min(in.TTL, never-to)
 	}
+	if !in.Free {
+		l.noteExpiry(r.earliest)
+	}
 	for _, stored := range in.Tokens {
 		if len(stored) <= dialect.MaxToken {
 			r.tokens = append(r.tokens, storedToken(stored))

@@ -178,27 +178,61 @@ func (l *lock) deleteOthers(h *hold, o *op) {
 		_, attempts = w.extent()
 		d.refused = w.last
 	}
-	otherClient := h.client.host != o.client.host
-	switch sameHost := !otherClient; {
+	var confidence Confidence // that the sender removed another client's lock
+	sameHost := h.client.host == o.client.host
+	if !sameHost {
+		confidence = l.deletesAfterRefusal(h, o, &d)
+	}
+	switch {
 	case sameHost && d.refused == 0:
 		l.group.pooled = true
 		l.release(h, o)
 		return
 	case sameHost && attempts == 1 && o.at-d.refused < atOnce && l.group.keepsConnections():
-		otherClient = true
+		confidence = Likely
 	case sameHost: // probably the holder, on a pooled connection
 		l.checkValue(h, o)
 		l.countHold(h, o.at)
 		h.startSeen, h.releasedAt, h.connection = false, o.at, holds.ReleasedOnOther
-	case attempts != 1: // a worker's host may keep trying to queue the job that it runs
+	case attempts == 1:
+		confidence = Likely
+	case confidence == 0:
 		l.handovers++
 		h.connection = holds.ReleasedOnOther
 	}
 	l.end(h, d)
-	if attempts == 1 && otherClient {
+	if confidence != 0 {
 		l.ownReleases++
-		l.reportVictim(h, o, noAction, Likely)
+		l.reportVictim(h, o, noAction, confidence)
 	}
+}
+
+// deletesAfterRefusal grades the claim that a DEL is the cleanup of a client whose attempts have failed, and notes the
+// last of those in d. It returns 0 if the DEL may as well be a worker's, whose host keeps trying to queue the job that it runs.
+func (l *lock) deletesAfterRefusal(h *hold, o *op, d *ending) Confidence {
+	const promptPerPause = 10 // so that at most one in ten of a worker's DEL commands is as prompt by chance
+	var last *wait
+	for _, w := range l.waits {
+		refusedSender := w.client.host == o.client.host && w.period == l.period && w.last > h.start
+		if refusedSender && (last == nil || w.last > last.last) {
+			last = w
+		}
+	}
+	if last == nil {
+		return 0
+	}
+	delay, pause := o.at-last.last, last.interval()
+	// A producer sends a new ID with each job, or always the stored value.
+	waited := last.attempts > 1 && last.token.class == random && last.token != h.token
+	switch {
+	case waited && delay < max(prompt, 2*pause):
+		d.refused = last.last
+		return Likely
+	case delay <= prompt && (pause == 0 || delay <= pause/promptPerPause):
+		d.refused = last.last
+		return Suspected
+	}
+	return 0
 }
 
 // deleteUnknown takes a DEL for the holds that were not known to be stored, and for the open attempts.
@@ -283,11 +317,16 @@ func (l *lock) expiredSince(former *hold) bool {
 func (l *lock) checkRead(h *hold, o *op) {
 	read := l.readAt
 	l.readAt = 0
-	if read == 0 || !l.reader.is(o.client) || o.at-read > prompt || o.atomic || !l.attempted {
+	justRead := read != 0 && l.reader.is(o.client) && o.at-read <= prompt
+	if !justRead || !l.attempted {
 		return
 	}
 	if h != nil && (h.token.class == filler || h.start < read && h.client.onOtherHost(o.client)) {
 		return // no comparison of its own token
+	}
+	l.group.comparesWithGet = l.group.comparesWithGet || h != nil && l.unique(h.token)
+	if o.atomic {
+		return
 	}
 	if f := l.report(evidence.FindingNonAtomicRelease, byCommand, Confirmed, o, o.at-read, true); f != nil {
 		f.Summary = o.client.subject() + " checks the token and deletes the lock in two commands. If the lock expires in between, it deletes the next holder's."
