@@ -14,7 +14,7 @@ import (
 // either way. Pasted into a shell, it runs nothing.
 func Argument(raw string) Safe {
 	q := string(ForProgram(raw))
-	if !strings.ContainsAny(q, shellSyntax) {
+	if !strings.ContainsAny(q, shellSyntax+"(") { // fish runs what stands in parentheses
 		return Safe(q)
 	}
 	if q[0] != '"' {

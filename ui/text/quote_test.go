@@ -223,6 +223,7 @@ func TestShellTable(t *testing.T) {
 		"a\nb":           `'"a\nb"'`,
 		"a'\x1b":         `'"a'\''\x1b"'`,
 		`"a"`:            `'"\"a\""'`,
+		`\';id;#`:        `\\\'';id;#'`,
 		"\xff":           `'"\xff"'`,
 	} {
 		if got := Shell(in); got != want {
@@ -235,21 +236,28 @@ func TestShellTable(t *testing.T) {
 }
 
 func TestShellByARealShell(t *testing.T) {
-	sh, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("no sh in PATH")
-	}
-	out, err := exec.Command(sh, "-c", "printf '%s\\0' "+Shell(hostile...)).Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	words := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
-	if len(words) != len(hostile) {
-		t.Fatalf("%d arguments became %d", len(hostile), len(words))
-	}
-	for i, w := range words {
-		if got, err := Unquote(w); err != nil || got != hostile[i] {
-			t.Errorf("%q came back as %q, %v", hostile[i], got, err)
-		}
+	args := append([]string{`\';echo RAN;#`, `a\`, `a\\b`, `\\\'`, "''", "%self", "=sh", "(echo RAN)", "{a,b}", "!!"}, hostile...)
+	for _, shell := range []string{"sh", "bash", "zsh", "fish"} {
+		t.Run(shell, func(t *testing.T) {
+			path, err := exec.LookPath(shell)
+			if err != nil {
+				t.Skip("not in PATH")
+			}
+			cmd := exec.Command(path, "-c", "printf '%s\\0' "+Shell(args...)+" "+string(Argument("a(pwd)")))
+			cmd.Env = append(cmd.Environ(), "HOME="+t.TempDir())
+			out, err := cmd.Output()
+			if err != nil {
+				t.Fatal(err)
+			}
+			words := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
+			if len(words) != len(args)+1 || words[len(args)] != "a(pwd)" {
+				t.Fatalf("%d arguments became %d, the last of them %q", len(args)+1, len(words), words[len(words)-1])
+			}
+			for i, want := range args {
+				if got, err := Unquote(words[i]); err != nil || got != want {
+					t.Errorf("%q came back as %q, %v", want, got, err)
+				}
+			}
+		})
 	}
 }

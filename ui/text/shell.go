@@ -2,8 +2,8 @@ package text
 
 import "strings"
 
-// Shell writes a dlock command as one line that can be pasted into a POSIX
-// shell. An argument of harmless characters stays as it is; other printable
+// Shell writes a dlock command as one line that can be pasted into sh, bash, zsh
+// or fish. An argument of harmless characters stays as it is; other printable
 // text stands in single quotes; what is not printable, or would itself be taken
 // for a quoted argument, stands in the form of [Quote] within single quotes,
 // which dlock reads with [Unquote] wherever it takes a key or a token. The
@@ -17,13 +17,39 @@ func Shell(args ...string) string {
 }
 
 func shellWord(arg string) string {
-	if arg != "" && strings.IndexFunc(arg, needsShellQuotes) < 0 {
+	if arg != "" && arg != "%self" && strings.IndexFunc(arg, needsShellQuotes) < 0 { // fish expands %self
 		return arg
 	}
 	if quoted := len(arg) >= 2 && arg[0] == '"' && arg[len(arg)-1] == '"'; quoted || !printable(arg) {
 		arg = Quote(arg)
 	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+	return SingleQuoted(arg)
+}
+
+// SingleQuoted quotes any bytes as one word for sh, bash, zsh and fish. Within single quotes, fish takes a backslash
+// before a quote or another backslash for an escape and the others do not, so such a backslash goes outside the quotes.
+func SingleQuoted(s string) string {
+	if s == "" {
+		return "''"
+	}
+	var b strings.Builder
+	quoted := false
+	for i := range len(s) {
+		escapesInFish := s[i] == '\\' && (i+1 == len(s) || s[i+1] == '\\' || s[i+1] == '\'')
+		outside := s[i] == '\'' || escapesInFish
+		if outside == quoted {
+			b.WriteByte('\'')
+			quoted = !quoted
+		}
+		if outside {
+			b.WriteByte('\\')
+		}
+		b.WriteByte(s[i])
+	}
+	if quoted {
+		b.WriteByte('\'')
+	}
+	return b.String()
 }
 
 func needsShellQuotes(r rune) bool {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -113,7 +112,7 @@ func printGrant(f *cmdutil.Factory, k *lockcore.Lock, l Lease) error {
 		return document.Write(f.Stdout, s, true)
 	case "env":
 		_, err := fmt.Fprintf(f.Stdout, "export %s=%s %s=%s %s=%d\n",
-			envResource, singleQuoted(k.Resource()), envToken, singleQuoted(k.Token().String()), envFence, k.Fence())
+			envResource, text.SingleQuoted(k.Resource()), envToken, text.SingleQuoted(k.Token().String()), envFence, k.Fence())
 		return err
 	}
 	_, err := io.WriteString(f.Stdout, k.Token().String()+"\n")
@@ -126,6 +125,3 @@ const (
 	envToken    = "DLOCK_TOKEN"
 	envFence    = "DLOCK_FENCE"
 )
-
-// singleQuoted quotes s for a POSIX shell.
-func singleQuoted(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

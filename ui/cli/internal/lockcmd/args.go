@@ -37,7 +37,7 @@ func takeable(typed, resource string) error {
 	if what := text.Hidden(typed); what != "" {
 		return exit.Usagef("the resource name has %s, so it is a different lock from the one it looks like; "+
 			"remove the character, or write %s if it is intended",
-			what, text.Escaped(singleQuoted(text.Quote(resource))))
+			what, text.Escaped(text.SingleQuoted(text.Quote(resource))))
 	}
 	return nil
 }
