@@ -42,7 +42,7 @@ var layers = []string{
 	"ui/holder ui/reach",
 	"ui/shell ui/internal/lanes",
 	"ui/words ui/internal/stores",
-	"ui/internal/wording",
+	"ui/internal/wording ui/internal/cmdline",
 	"ui/text ui/internal/who ui/internal/mute ui/internal/playback ui/internal/reftest demo",
 	"inspect/record inspect/metrics",
 	"inspect",

@@ -24,6 +24,8 @@ type Listing struct {
 	HeldBy map[string]time.Time
 	// ReleaseTokens maps a token to a longer one that also names the holder's open transaction.
 	ReleaseTokens map[string]string
+	// Statements maps a token to when its session last began or ended a statement, on the server's clock.
+	Statements map[string]time.Time
 	// Details are shown with the lock, and Remarks become its findings. A remark replaces dlock's own
 	// finding with the same ID.
 	Details []Detail

@@ -144,6 +144,8 @@ type NodeStatus struct {
 	Partial string
 	// Role is "master" or "replica". Role and Version are "" if unknown.
 	Role, Version string
+	// Primary is the host:port that a replica follows, as raw bytes, or "". Recordings do not keep it.
+	Primary string
 	// RTT is the shortest round trip of the last poll.
 	RTT evidence.Maybe[time.Duration]
 	// ClockOffset is the node's wall clock minus ours, corrected by half a round trip.

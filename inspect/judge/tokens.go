@@ -1,6 +1,10 @@
 package judge
 
-import "dlock/inspect/dialect"
+import (
+	"time"
+
+	"dlock/inspect/dialect"
+)
 
 // This file converts between the forms of an owner's token, which are equal for an unmasked lock in Redis.
 
@@ -37,4 +41,13 @@ func (l *Lock) ResolveToken(given string) string {
 		}
 	}
 	return given
+}
+
+// LastStatement is when the PostgreSQL session of an owner's token last began or ended a statement, by the
+// server's clock. It is zero if that is unknown.
+func (l *Lock) LastStatement(token string) time.Time {
+	if l.OnRedis() || len(l.Copies) != 1 || l.Copies[0].read.Recognised().Listing == nil {
+		return time.Time{}
+	}
+	return l.Copies[0].read.Recognised().Listing.Statements[token]
 }

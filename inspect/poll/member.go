@@ -81,7 +81,7 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	st, f := &m.status, &m.facts
 	m.failures, m.eager, m.refusal = 0, false, ""
 	st.Role, st.Version, st.Eviction, st.Replicas, st.ReplicaLag = f.Role, f.Version, f.Eviction, f.Replicas, f.Lag
-	st.Peers = nil
+	st.Primary, st.Peers = f.Master, nil
 	if f.Peers != nil {
 		st.Peers = *f.Peers
 	}

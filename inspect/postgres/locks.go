@@ -259,6 +259,7 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 		Ending:  l.ending(c.user),
 
 		ReleaseTokens: make(map[string]string),
+		Statements:    make(map[string]time.Time),
 	}
 	if name != "" {
 		out.Details = append(out.Details, evidence.Detail{Label: "name", Text: name})
@@ -277,6 +278,9 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 		out.Holders, out.HeldBy[holder.Token] = append(out.Holders, holder), l.heldBy(h)
 		if exact := h.releaseToken(); exact != holder.Token {
 			out.ReleaseTokens[holder.Token] = exact
+		}
+		if h.changed.UnixMicro() > 0 { // else track_activities is off
+			out.Statements[holder.Token] = h.changed
 		}
 		if i < maxDescribed {
 			out.Details = append(out.Details, h.describe()...)

@@ -253,7 +253,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.Others, s.Scan.Unread = 0, 0                              // hints for who can search again
 	s.Target.Nodes[0].QuarantineEnds = time.Time{}                   // a finding tells it
 	s.Target.Nodes[0].NoMonitor, s.Scan.Misses = false, 0            // advice for a live server
-	s.Target.Nodes[0].Removed = nil                                  // likewise
+	s.Target.Nodes[0].Removed, s.Target.Nodes[0].Primary = nil, ""   // likewise
 	s.Target.Store = 1                                               // is kept by its name, so it must have one
 	l.History[0].Key = l.ID.Key                                      // as in every history
 	s.Groups[0].Recent, s.Endings = nil, nil                         // the totals and P50 follow from them

@@ -34,7 +34,7 @@ func swallows(c *cobra.Command, option, next string) bool {
 
 // decisive are the options that select what is changed, or forbid changes. Of other options the
 // last value wins, so that an alias can set defaults.
-var decisive = []string{"--db", "--profile", "--token", "--owner", "--dry-run", "--read-only"}
+var decisive = []string{"--db", "--profile", "--token", "--hold", "--owner", "--dry-run", "--read-only"}
 
 // givenOptions has the values of those options in decisive that a command line sets.
 type givenOptions map[string]string

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/cmdline"
 )
 
 // maskedStorePassword matches a password as maskStore writes it. Its groups are the separators to keep.
@@ -35,4 +36,21 @@ func (s *Settings) Pasteable() []string {
 		options = append(options, "--askpass")
 	}
 	return options
+}
+
+// ReleaseAccess is what a printed release command needs to know of these settings.
+func (s *Settings) ReleaseAccess() cmdline.Access {
+	access := cmdline.Access{Options: s.Pasteable(), User: s.User, ReadOnlyBy: s.ReadOnlyBy()}
+	for _, raw := range s.Nodes {
+		if u := userinfo(raw); u != nil && u.Username() != "" {
+			access.User = u.Username()
+		}
+	}
+	if access.User == "default" {
+		access.User = ""
+	}
+	if s.From("read-only").Kind == FromFlag { // the command does not repeat it
+		access.ReadOnlyBy = ""
+	}
+	return access
 }

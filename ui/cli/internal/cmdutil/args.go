@@ -4,12 +4,12 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/cmdline"
 	"dlock/ui/text"
 )
 
@@ -104,11 +104,5 @@ func NoArgs(c *cobra.Command, args []string) error {
 
 // ShellCommand is a dlock command line to paste into a shell.
 func ShellCommand(command string, keys []string, options ...string) text.Safe {
-	words := []string{"dlock", command}
-	if slices.ContainsFunc(keys, func(k string) bool { return strings.HasPrefix(k, "-") || typed.LongDash(k) || text.HasCredentials(k) }) {
-		words = append(append(append(words, options...), "--"), keys...)
-	} else {
-		words = append(append(words, keys...), options...)
-	}
-	return text.Escaped(text.Shell(words...))
+	return cmdline.Command(command, keys, options...)
 }

@@ -59,13 +59,18 @@ func (g *keyGuard) close() {
 func (o options) needsAge() bool { return o.ifHeldFor > 0 || o.ifOverdue }
 
 // needsSameHold reports whether a condition rests on the hold that was read, and not only on its token.
-func (o options) needsSameHold() bool { return o.needsAge() || o.ifHolderGone }
+func (o options) needsSameHold() bool { return o.needsAge() || o.ifHolderGone || o.comparesHold() }
 
-// ignoreActivity is for a release without a prompt. A session that is always busy could not be released
+// withoutPrompt decides what the plans compare if the user is not asked. A condition on the hold must still be
+// true at the deletion. Without one, activity is ignored: a session that is always busy could not be released
 // otherwise, nor a lock whose TTL is reset all the time; for that the user must have named the value.
-func (o options) ignoreActivity(attempts []attempt) {
-	for i := 0; i < len(attempts) && !o.needsSameHold(); i++ {
+func (o options) withoutPrompt(attempts []attempt) {
+	for i := range attempts {
 		p := &attempts[i].Plan
+		if o.needsSameHold() {
+			*p = p.AsConfirmed()
+			continue
+		}
 		if o.hasToken && o.yes {
 			*p = p.ByValue()
 		}
@@ -75,11 +80,15 @@ func (o options) ignoreActivity(attempts []attempt) {
 	}
 }
 
-// mayAskAgain reports whether a second confirmation can release an attempt. A renewal contradicts
-// --if-holder-gone, and the age of a non-unique value that was written again is unknown.
+// changeIsFinal reports whether a change of an attempt's hold contradicts the options. A renewal contradicts
+// --if-holder-gone and --hold, and the age of a non-unique value that was written again is unknown.
+func (o options) changeIsFinal(a *attempt) bool {
+	return o.ifHolderGone || o.identifies(*a) || o.needsAge() && a.Plan.Weak
+}
+
+// mayAskAgain reports whether a second confirmation can release an attempt.
 func (o options) mayAskAgain(a *attempt) bool {
-	contradicted := o.ifHolderGone || o.needsAge() && a.Plan.Weak
-	return a.NeedsReconfirmation() && a.AuditErr == nil && !contradicted
+	return o.prompted && a.NeedsReconfirmation() && a.AuditErr == nil && !o.changeIsFinal(a)
 }
 
 // adviseOnRenewals says how to release a lock whose TTL is reset all the time, unless a prompt has offered that.
@@ -89,6 +98,8 @@ func adviseOnRenewals(f *cmdutil.Factory, o options, attempts []attempt) {
 	}
 	switch {
 	case !slices.ContainsFunc(attempts, stopped):
+	case o.hold != nil:
+		f.Warnf("check the lock again with dlock why")
 	case o.hasToken && o.yes:
 		f.Warnf("if the holder has stopped, remove the --if options to compare only the value")
 	case o.needsSameHold():

@@ -113,7 +113,7 @@ func planOne(l inspect.Lock, now time.Time, o options) attempt {
 		return declined(l, o.token, "the token differs from the holder's by a space or a line break; pass it exactly as dlock get prints it")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
 		return declined(l, o.token, "the token is truncated; use the full token from dlock get")
-	case o.hasToken && !o.hasStateCondition() && !o.ifHolderGone:
+	case o.hasToken && !o.ifNoExpiry && !o.needsSameHold():
 		// Of a holder that was not read nothing is known that a condition could go by.
 		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
 			return a
@@ -255,6 +255,11 @@ func shortens(given, token string) bool {
 
 // unmet says which condition does not hold, "" when all do.
 func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o options) string {
+	if o.hold != nil {
+		if why := o.hold.Changed(&l, owner.Token); why != "" {
+			return why + "; check it again with dlock why"
+		}
+	}
 	if o.ifNoExpiry && l.Habits.Session {
 		return "it is released when its holder's session ends"
 	}

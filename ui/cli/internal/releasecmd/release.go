@@ -15,6 +15,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
+	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/stores"
 	"dlock/ui/option"
 )
@@ -22,6 +23,7 @@ import (
 type options struct {
 	token        string
 	hasToken     bool
+	hold         *cmdline.Hold // nil without --hold
 	owner        string
 	hasOwner     bool
 	ifNoExpiry   bool
@@ -33,8 +35,9 @@ type options struct {
 	yes          bool
 	reason       string
 
-	partial *partialKeys // of a search for an owner's locks, else nil
-	idle    *idleTimes   // nil unless the state directory is known
+	prompted bool         // the user has confirmed at a prompt
+	partial  *partialKeys // of a search for an owner's locks, else nil
+	idle     *idleTimes   // nil unless the state directory is known
 }
 
 // conditional reports whether the options alone select the holder, so that no prompt is needed.
@@ -130,6 +133,7 @@ const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c
 // NewCmdRelease returns dlock release.
 func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	var o options
+	var hold string
 	c := &cobra.Command{
 		Use:               "release KEY… [--token T] [options]",
 		SuggestFor:        []string{"delete", "del", "rm", "clear", "free", "force-release"},
@@ -145,6 +149,9 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 			}
 			keys, err := cmdutil.KeyArgs(c, args)
 			if err != nil {
+				return err
+			}
+			if err := o.parseHold(c, hold, keys); err != nil {
 				return err
 			}
 			if _, isTerminal := f.Terminal(f.Stdout); o.dryRun && !isTerminal && !c.Flags().Changed("show-script") {
@@ -166,6 +173,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
+	flags.StringVar(&hold, "hold", "", "with --token: release only if the hold is still in this `state`, as printed by dlock why")
 	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); without KEY, release all locks of that owner")
 	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
@@ -197,7 +205,8 @@ func (o options) checkSelection(c *cobra.Command, args []string) error {
 // needsConfirmation reports whether some release has a risk that the user should be asked about.
 func (o options) needsConfirmation(attempts []attempt) bool {
 	return hasWeakToken(attempts) || slices.ContainsFunc(attempts, func(a attempt) bool {
-		return releasesOtherLocks(a) || deletesPossibleData(a) || holderIsAlive(a) || o.unproven(a)
+		mayBeLaterHold := o.unproven(a) || o.unidentified(a)
+		return releasesOtherLocks(a) || deletesPossibleData(a) || holderIsAlive(a) || mayBeLaterHold
 	})
 }
 
@@ -247,7 +256,8 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		// The commands that a dry run prints are large, and garbage at once.
 		defer debug.SetGCPercent(debug.SetGCPercent(25))
 	}
-	f.StrictAges, f.ChecksAges = o.needsAge(), o.needsAge()
+	// A prompt too must not give a new hold the age of an earlier one.
+	f.StrictAges, f.ChecksAges = true, o.needsAge()
 	nodes, err := f.Open(o.dryRun)
 	if err != nil {
 		return err
@@ -299,19 +309,21 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	ask = ask || mayPrompt && o.needsConfirmation(attempts)
 	if !ask && unconfirmed {
 		o.refuseUnproven(attempts)
+		o.refuseUnidentified(attempts)
 		refuseWithOtherLocks(attempts)
 	}
 	if ask && slices.ContainsFunc(attempts, planned) {
 		if err := askRelease(ctx, f, s, attempts, guard.forPrompt(ctx, attempts), bulk, o.showScript); err != nil {
 			return err
 		}
+		o.prompted = true
 		if o.ifHolderGone { // a holder of that name may have come back during the prompt
 			checkHolders(ctx, f, auditLog, attempts, true)
 			spareRenewed(ctx, f, in, s.At, attempts)
 		}
 	} else {
 		warnBeforeRelease(f, o, s, attempts, bulk)
-		o.ignoreActivity(attempts)
+		o.withoutPrompt(attempts)
 	}
 	code, err := executeAll(ctx, f, in, s, attempts, o, bulk)
 	if err != nil && !exit.IsBrokenPipe(err) {

@@ -1,0 +1,26 @@
+// Package cmdline builds the dlock commands that are printed for a user to paste into a shell.
+package cmdline
+
+import (
+	"slices"
+	"strings"
+
+	"dlock/lockcore/typed"
+	"dlock/ui/text"
+)
+
+// Command is a dlock command line that sh, bash, zsh and fish all read as these arguments.
+func Command(name string, keys []string, options ...string) text.Safe {
+	words := []string{"dlock", name}
+	if slices.ContainsFunc(keys, needsSeparator) {
+		words = slices.Concat(words, options, []string{"--"}, keys)
+	} else {
+		words = slices.Concat(words, keys, options)
+	}
+	return text.Escaped(text.Shell(words...))
+}
+
+// needsSeparator reports whether a key would be taken for an option or a server's URL unless -- precedes it.
+func needsSeparator(key string) bool {
+	return strings.HasPrefix(key, "-") || typed.LongDash(key) || text.HasCredentials(key)
+}

@@ -1,0 +1,105 @@
+package cmdline
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+)
+
+const uniqueToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+
+var noon = time.Date(2026, 3, 14, 12, 0, 0, 0, time.UTC)
+
+func expiresIn(d time.Duration) inspect.Expiry { return inspect.Expiry{At: noon.Add(d)} }
+
+// lockOn has a copy of the token with each expiry.
+func lockOn(token string, expiries ...inspect.Expiry) *inspect.Lock {
+	l := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Type: "string", State: inspect.Held, Owners: []inspect.Owner{{Token: token, Holds: true}}}
+	for i, e := range expiries {
+		name := "n" + string(rune('1'+i))
+		l.Copies = append(l.Copies, inspect.Copy{Node: name, Answer: inspect.AnswerHeld, Token: token, HasToken: true, Expiry: e})
+		l.Owners[0].Votes = append(l.Owners[0].Votes, name)
+	}
+	return l
+}
+
+func TestAPrintedHoldMatchesOnlyItself(t *testing.T) {
+	never, minute := inspect.Expiry{Never: true}, expiresIn(time.Minute+400*time.Millisecond)
+	permit := func(until time.Duration) *inspect.Lock {
+		l := lockOn("1", never)
+		l.Type, l.Owners[0].Until = "zset", noon.Add(until)
+		return l
+	}
+	nodeDown := lockOn("1", minute, expiresIn(time.Hour))
+	nodeDown.Copies[1].Answer = inspect.AnswerUnreachable
+	for name, c := range map[string]struct {
+		was, is *inspect.Lock
+		says    string
+	}{
+		"same":                {lockOn("1", minute), lockOn("1", expiresIn(time.Minute+700*time.Millisecond)), ""},
+		"renewed":             {lockOn("1", minute), lockOn("1", expiresIn(62*time.Second)), "its expiry has moved by 2"},
+		"lower TTL":           {lockOn("1", minute), lockOn("1", expiresIn(time.Second)), "its expiry has moved by 59"},
+		"gained a TTL":        {lockOn("1", never), lockOn("1", minute), "it has a TTL now"},
+		"lost its TTL":        {lockOn("1", minute), lockOn("1", never), "it has no TTL now"},
+		"nodes differ":        {lockOn("1", minute, never, expiresIn(time.Hour)), lockOn("1", minute, never, expiresIn(time.Hour)), ""},
+		"renewed on one node": {lockOn("1", minute, minute), lockOn("1", minute, expiresIn(time.Hour)), "its expiry has moved"},
+		"a node is down":      {lockOn("1", minute, minute), nodeDown, ""},
+		"unreadable":          {lockOn("1", minute), lockOn("1", inspect.Expiry{}), "its expiry or last statement cannot be read"},
+		"same deadline":       {permit(time.Minute), permit(time.Minute), ""},
+		"later deadline":      {permit(time.Minute), permit(time.Hour), "its holder's timestamp has moved"},
+	} {
+		hold, err := ParseHold(HoldOf(c.was, "1").String())
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if got := hold.Changed(c.is, "1"); !strings.HasPrefix(got, c.says) || (got == "") != (c.says == "") {
+			t.Errorf("%s: %s: got %q, want %q", name, hold, got, c.says)
+		}
+	}
+	for _, bad := range []string{"", "expires", "expires:soon", "no-ttl:2026-03-14T12:00:00Z", "no-ttl,", "no-ttl,unknown", "born:2026-03-14T12:00:00Z"} {
+		if _, err := ParseHold(bad); err == nil {
+			t.Errorf("%q was accepted", bad)
+		}
+	}
+}
+
+func TestRelease(t *testing.T) {
+	const start, hold = "dlock release lock:a --token " + uniqueToken, " --hold expires:2026-03-14T12:01:00Z"
+	minute, never := expiresIn(time.Minute), inspect.Expiry{Never: true}
+	held, resetByWaiters := lockOn(uniqueToken, minute), lockOn(uniqueToken, minute)
+	resetByWaiters.Findings = []inspect.Finding{{ID: evidence.FindingForeignRenewal}}
+	typed := Access{Options: []string{"--node", "rediss://r:6380/2"}}
+	for name, c := range map[string]struct {
+		lock          *inspect.Lock
+		primary       string // makes the node a replica
+		access        Access
+		command, note string
+	}{
+		"three nodes":      {lockOn(uniqueToken, minute, minute, minute), "", Access{}, start + hold, ""},
+		"no TTL":           {lockOn(uniqueToken, never), "", Access{}, start + " --hold no-ttl", ""},
+		"SETNX":            {lockOn("1", never), "", Access{}, "dlock release lock:a --token 1 --hold no-ttl", "asks for confirmation"},
+		"waiters renew it": {resetByWaiters, "", Access{}, start + " --hold unknown", "asks for confirmation"},
+		"empty value":      {lockOn("", minute), "", Access{}, `dlock release lock:a '--token=""'` + hold, ""},
+		"like an option":   {lockOn("--yes", minute), "", Access{}, "dlock release lock:a '--token=--yes'" + hold, ""},
+		"named user":       {held, "", Access{Options: []string{"--user", "ro"}, User: "ro"}, start + hold + " --user ro", "the user ro may only read"},
+		"read-only":        {held, "", Access{ReadOnlyBy: "DLOCK_READ_ONLY"}, start + hold, "rejected by DLOCK_READ_ONLY"},
+		"replica":          {held, "p:6379", typed, start + hold + " --node rediss://p:6379/2", "r:6380 is a replica"},
+		"in a profile":     {held, "p:6379", Access{}, "", "on its primary, p:6379."},
+		"odd primary":      {held, "p?skip_verify=true#:1", typed, "", "r:6380 is a replica"},
+	} {
+		target := inspect.Target{Nodes: []inspect.NodeStatus{{Name: "n1", Addr: "r:6380", State: inspect.NodeUp, Primary: c.primary}}}
+		if c.primary != "" {
+			target.Nodes[0].State = inspect.NodeReplica
+		}
+		got, command := Release(c.lock, target, c.access), ""
+		for _, line := range got.Commands {
+			command += string(line)
+		}
+		if command != c.command || !strings.Contains(string(got.Note), c.note) || (got.Note == "") != (c.note == "") {
+			t.Errorf("%s: got %q with the note %q", name, command, got.Note)
+		}
+	}
+}

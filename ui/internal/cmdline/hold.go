@@ -1,0 +1,174 @@
+package cmdline
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/text"
+)
+
+// Hold is what tells one hold from a later one with the same token, and from itself after a renewal. It is
+// the value of release --hold. The zero value says that nothing does.
+type Hold struct{ facts []fact }
+
+// fact is one property of a hold. A lock on several nodes can have several of one kind.
+type fact struct {
+	kind factKind
+	at   time.Time
+	// slack is the possible error of at. It is not printed: a comparison uses that of the later read.
+	slack time.Duration
+}
+
+type factKind string
+
+const (
+	factExpires   factKind = "expires" // by the local clock, which needs no permission for TIME
+	factNoTTL     factKind = "no-ttl"
+	factSince     factKind = "since" // a timestamp beside the token, in a hash or a sorted set
+	factUntil     factKind = "until" // likewise, a deadline
+	factStatement factKind = "statement"
+
+	unknownHold = "unknown"
+)
+
+// HoldOf describes the hold of a token as it was read.
+func HoldOf(l *inspect.Lock, token string) Hold {
+	var h Hold
+	if slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == evidence.FindingForeignRenewal }) {
+		return h // the expiry moves all the time
+	}
+	for _, f := range factsOf(l, token) {
+		setByAnyHolder := f.isExpiry() && len(l.Holders()) > 1
+		if !setByAnyHolder && !slices.ContainsFunc(h.facts, f.printsAs) {
+			h.facts = append(h.facts, f)
+		}
+	}
+	return h
+}
+
+func factsOf(l *inspect.Lock, token string) (facts []fact) {
+	if l.Habits.Session {
+		if at := l.LastStatement(token); !at.IsZero() {
+			facts = append(facts, fact{kind: factStatement, at: at})
+		}
+		return facts
+	}
+	slack := evidence.SlowReplySlack
+	if !l.OnRedis() {
+		slack *= 2 // etcd reports a TTL in whole seconds
+	}
+	for _, c := range l.Copies {
+		replied := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
+		switch {
+		case !replied || !c.Stores(token) || !c.Expiry.IsKnown():
+		case c.Expiry.Never:
+			facts = append(facts, fact{kind: factNoTTL})
+		default:
+			facts = append(facts, fact{factExpires, c.Expiry.At.Add(c.RTT / 2), slack + c.RTT})
+		}
+	}
+	i := slices.IndexFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
+	if i < 0 || !l.OnRedis() || l.Type == "string" { // a string's timestamps are part of its token
+		return facts
+	}
+	for _, f := range []fact{{factSince, l.Owners[i].Since, slack}, {factUntil, l.Owners[i].Until, slack}} {
+		if !f.at.IsZero() {
+			facts = append(facts, f)
+		}
+	}
+	return facts
+}
+
+func (f fact) isExpiry() bool { return f.kind == factExpires || f.kind == factNoTTL }
+
+func (f fact) printsAs(o fact) bool {
+	return f.kind == o.kind && f.at.Round(time.Second).Equal(o.at.Round(time.Second))
+}
+
+func (f fact) String() string {
+	switch f.kind {
+	case factNoTTL:
+		return string(f.kind)
+	case factStatement:
+		return string(f.kind) + ":" + f.at.UTC().Format(time.RFC3339Nano)
+	}
+	return string(f.kind) + ":" + f.at.UTC().Round(time.Second).Format(time.RFC3339)
+}
+
+func (h Hold) String() string {
+	if h.Unknown() {
+		return unknownHold
+	}
+	parts := make([]string, len(h.facts))
+	for i, f := range h.facts {
+		parts[i] = f.String()
+	}
+	return strings.Join(parts, ",")
+}
+
+var errHold = errors.New("expected expires:TIME, statement:TIME, no-ttl or unknown, exactly as dlock why prints it")
+
+// ParseHold reads the result of [Hold.String].
+func ParseHold(s string) (Hold, error) {
+	var h Hold
+	if s == unknownHold {
+		return h, nil
+	}
+	for part := range strings.SplitSeq(s, ",") {
+		kind, stamp, _ := strings.Cut(part, ":")
+		at, err := time.Parse(time.RFC3339Nano, stamp)
+		hasTime := slices.Contains([]factKind{factExpires, factSince, factUntil, factStatement}, factKind(kind))
+		if part != string(factNoTTL) && (!hasTime || err != nil) {
+			return Hold{}, errHold
+		}
+		h.facts = append(h.facts, fact{kind: factKind(kind), at: at})
+	}
+	return h, nil
+}
+
+// Unknown reports whether there is nothing to compare.
+func (h Hold) Unknown() bool { return len(h.facts) == 0 }
+
+// Identifies reports whether the next hold would differ from this one. weak says that it may have the same token.
+func (h Hold) Identifies(weak bool) bool {
+	return !h.Unknown() && (!weak || slices.ContainsFunc(h.facts, func(f fact) bool { return f.kind != factNoTTL }))
+}
+
+// Changed returns a clause that says how a later read of the token's hold differs from h, or "" if it does not.
+func (h Hold) Changed(l *inspect.Lock, token string) string {
+	compared := false
+	for _, is := range factsOf(l, token) {
+		i := slices.IndexFunc(h.facts, func(was fact) bool { return was.kind == is.kind || was.isExpiry() && is.isExpiry() })
+		if i < 0 {
+			continue
+		}
+		compared = true
+		if !slices.ContainsFunc(h.facts, func(was fact) bool { return was.kind == is.kind && is.at.Sub(was.at).Abs() <= is.slack }) {
+			return difference(h.facts[i], is)
+		}
+	}
+	if !compared && !h.Unknown() {
+		return "its expiry or last statement cannot be read, so it may be another hold"
+	}
+	return ""
+}
+
+func difference(was, is fact) string {
+	const renewed = ", so it was renewed or acquired again"
+	by := string(text.Duration(is.at.Sub(was.at).Abs().Round(time.Second)))
+	switch {
+	case is.kind == factStatement:
+		return "its session has run another statement, so it is working or has acquired the lock again"
+	case is.kind == factNoTTL:
+		return "it has no TTL now" + renewed
+	case was.kind == factNoTTL:
+		return "it has a TTL now" + renewed
+	case is.kind == factExpires:
+		return "its expiry has moved by " + by + renewed
+	}
+	return "its holder's timestamp has moved by " + by + renewed
+}

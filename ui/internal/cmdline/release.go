@@ -1,0 +1,120 @@
+package cmdline
+
+import (
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+// Access is how a printed command reaches the servers. The zero value is for one that needs no options.
+type Access struct {
+	// Options are those that the user has given to select the servers and to log in.
+	Options []string
+	// User is the name that the command logs in with, "" for the default user.
+	User string
+	// ReadOnlyBy names the setting that would reject the command, "" if none would.
+	ReadOnlyBy string
+}
+
+// Releases is how to release a lock.
+type Releases struct {
+	// Commands has one for each holder, or each token of a split lock. It is empty if there is none that would work.
+	Commands []text.Safe
+	// Note is what the user needs to know besides, in whole sentences. It may be set without Commands.
+	Note text.Safe
+}
+
+// maxReleases is how many commands are worth printing for one lock.
+const maxReleases = 3
+
+// Release returns the commands that release the holds of a lock as it was read, and no later ones.
+func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
+	if len(l.Owners) > maxReleases || !l.OnRedis() && l.Told == nil {
+		return Releases{}
+	}
+	options, replicaNote, reachable := toPrimary(l, target, access.Options)
+	var commands []text.Safe
+	identified := true
+	for _, o := range l.Owners {
+		plan, err := inspect.PlanRelease(*l, o.Token)
+		if err != nil {
+			return Releases{}
+		}
+		if o.Holds || l.State == inspect.Split {
+			hold := HoldOf(l, o.Token)
+			identified = identified && hold.Identifies(plan.Weak)
+			own := append(tokenOption(l.ReleaseToken(o.Token)), "--hold", hold.String())
+			commands = append(commands, Command("release", []string{l.ID.Key}, append(own, options...)...))
+		}
+	}
+	if len(commands) == 0 {
+		return Releases{}
+	}
+	if !reachable {
+		return Releases{Note: replicaNote}
+	}
+	notes := []text.Safe{replicaNote, access.note()}
+	if !identified {
+		notes = append(notes, "Nothing tells this hold from the next one, so the release asks for confirmation.")
+	}
+	return Releases{commands, text.Join(slices.DeleteFunc(notes, func(s text.Safe) bool { return s == "" }), " ")}
+}
+
+func tokenOption(token string) []string {
+	switch {
+	case text.HasCredentials(token):
+		return []string{"--token", dialect.Mask(token)}
+	case token == "" || strings.HasPrefix(token, "-"):
+		// As an argument of its own, it would be rejected as an unset variable or as an option.
+		return []string{"--token=" + text.Quote(token)}
+	}
+	return []string{"--token", token}
+}
+
+// note warns of settings that are good enough to inspect a lock, and may not be to release it. A user who may
+// only read cannot query its own permissions.
+func (a Access) note() text.Safe {
+	switch {
+	case a.ReadOnlyBy != "":
+		return "A release is rejected by " + text.Clean(a.ReadOnlyBy) + ", so run it without that setting, as a user who may release locks."
+	case a.User != "":
+		return "If the user " + text.Argument(a.User) + " may only read, run the release as another user."
+	}
+	return ""
+}
+
+// toPrimary redirects options that address a replica. ok is false if the lock was read only from replicas, and
+// the options do not show what to replace.
+func toPrimary(l *inspect.Lock, target inspect.Target, options []string) (_ []string, note text.Safe, ok bool) {
+	holder, _ := l.Holder()
+	voters := slices.DeleteFunc(slices.Clone(target.Nodes), func(n inspect.NodeStatus) bool { return !slices.Contains(holder.Votes, n.Name) })
+	isPrimary := func(n inspect.NodeStatus) bool { return n.State != inspect.NodeReplica }
+	if !l.OnRedis() || len(voters) == 0 || slices.ContainsFunc(voters, isPrimary) {
+		return options, "", true
+	}
+	replica := voters[0]
+	note = text.Clean(replica.Addr) + " is a replica, so the lock must be released on its primary"
+	if replica.Primary == "" {
+		return nil, note + ".", false
+	}
+	note += ", " + text.Clean(replica.Primary) + "."
+	i := slices.Index(options, "--node") + 1
+	if len(target.Nodes) > 1 || i == 0 || !isHostPort(replica.Primary) {
+		return nil, note, false
+	}
+	before, after, found := strings.Cut(options[i], replica.Addr)
+	if !found {
+		return nil, note, false
+	}
+	options = slices.Clone(options)
+	options[i] = before + replica.Primary + after
+	return options, note, true
+}
+
+// isHostPort reports whether an address from a server can be part of a URL without adding anything else to it.
+func isHostPort(addr string) bool {
+	return strings.Trim(strings.ToLower(addr), "abcdefghijklmnopqrstuvwxyz0123456789.:-_[]") == ""
+}
