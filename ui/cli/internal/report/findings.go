@@ -18,6 +18,16 @@ func isLockBug(f inspect.Finding) bool {
 	return bug && f.Severity != inspect.Low
 }
 
+// isStuck reports whether a status says that a lock keeps clients out, or may do so. The other problems are lock bugs or follow from outages.
+func isStuck(s inspect.Status) bool {
+	switch s.Name {
+	case inspect.StatusSplit, inspect.StatusDeadlock, inspect.StatusBlocking, inspect.StatusConvoy, inspect.StatusLeak,
+		inspect.StatusNoExpiry, inspect.StatusOverdue:
+		return true
+	}
+	return false
+}
+
 // lockBugsFirst returns a copy of the summary in which lock bugs precede all other findings and locks.
 // An outage gives every lock a finding, which would push them out of the lists.
 func lockBugsFirst(s *record.Summary) *record.Summary {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,12 @@ import (
 // overview writes "Summary", in the order in which people ask after an incident.
 func (r report) overview(s *record.Summary) {
 	r.heading("Summary")
-	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) })
+	provenBug := func(f *record.Found) bool {
+		return isLockBug(f.Finding) && f.Severity == inspect.High && !f.Unconfirmed
+	}
+	r.shortFindings(s, "lock bug", provenBug)
+	r.shortStuck(s, "stuck lock", isStuck)
+	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && !provenBug(f) })
 	for _, w := range firstFew(s.Waits) {
 		r.shortWait(s, &w)
 	}
@@ -30,6 +36,7 @@ func (r report) overview(s *record.Summary) {
 		}
 	}
 	r.shortHeard(s)
+	r.shortStuck(s, "long-held lock", func(status inspect.Status) bool { return status.Name == inspect.StatusLongHeld })
 	r.shortNodes(s)
 	r.shortReleases(s)
 	r.shortFindings(s, "serious finding", func(f *record.Found) bool {
@@ -38,6 +45,20 @@ func (r report) overview(s *record.Summary) {
 	})
 	r.shortGaps(s)
 	r.totals(s)
+}
+
+// shortStuck lists the locks that had a wanted status, the worst status first and then the longest hold.
+func (r report) shortStuck(s *record.Summary, thing string, wanted func(inspect.Status) bool) {
+	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l record.LockSummary) bool { return !wanted(l.Status) || l.Count == 0 })
+	slices.SortStableFunc(locks, func(a, b record.LockSummary) int {
+		return cmp.Or(cmp.Compare(a.Status.Rank(), b.Status.Rank()), cmp.Compare(b.Longest.For(), a.Longest.For()))
+	})
+	for _, l := range firstFew(locks) {
+		h := l.Longest
+		r.line("* **%s was %s**. Its longest hold lasted %s, by %s. %s",
+			keyInMarkdown(l.Key), inMarkdown(words.StatusWord(l.Status)), r.holdFor(h), r.client(h.Owner, h.Token), r.holdEnd(h))
+	}
+	r.seeBelow(len(locks), thing)
 }
 
 func firstFew[T any](all []T) []T { return all[:min(maxInOverview, len(all))] }

@@ -138,3 +138,29 @@ func TestAnOutageDoesNotHideALockBug(t *testing.T) {
 	s.Findings = append(s.Findings, record.Found{Key: "bug", Finding: inspect.Finding{ID: "overrun", Severity: inspect.Medium}})
 	wantReport(t, s, []string{"## Summary\n\n* `bug`: overrun", "| medium | `bug` | overrun", "--- |\n| `bug` |"}, []string{"state unknown", "| unknown: "})
 }
+
+func TestTheSummaryBeginsWithTheWorstProblem(t *testing.T) {
+	held := func(key string, d time.Duration, status inspect.StatusName) record.LockSummary {
+		h := record.Hold{Owner: "web-1", From: clitest.Now, To: clitest.Now.Add(d)}
+		return record.LockSummary{Key: key, Count: 1, Longest: h, Holds: []record.Hold{h}, Status: inspect.Status{Name: status}}
+	}
+	busy := held("busy", 3*time.Second, "")
+	s := &record.Summary{
+		Locks: []record.LockSummary{
+			busy, held("leader", time.Hour, inspect.StatusLongHeld), held("late", time.Minute, inspect.StatusOverdue),
+			held("abandoned", 10*time.Minute, inspect.StatusOverdue), held("blocks", time.Minute, inspect.StatusBlocking),
+		},
+		Waits: []record.Wait{{Key: "busy", Most: 1, Holds: 1, Holders: busy.Holds}},
+	}
+	var b bytes.Buffer
+	Write(&b, "a.rec", nil, s, false)
+	_, rest, _ := strings.Cut(b.String(), "## Summary\n\n")
+	rest, _, _ = strings.Cut(rest, "##")
+	for _, next := range []string{"`blocks` was BLOCKING", "`abandoned` was OVERDUE", "10m", "`late`", "waited for `busy`", "`leader` was LONG-HELD"} {
+		_, after, found := strings.Cut(rest, next)
+		rest = after
+		if !found {
+			t.Fatalf("%s is missing or too early:\n%s", next, b.String())
+		}
+	}
+}
