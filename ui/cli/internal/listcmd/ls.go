@@ -319,6 +319,6 @@ func warnQuorum(f *cmdutil.Factory, s *inspect.Snapshot) {
 	}
 	attempted := func(l *inspect.Lock) bool { o, ok := l.Holder(); return ok && l.MayBeAttempt(&o) }
 	if (f.Format == "table" || f.Format == "wide") && slices.ContainsFunc(s.Locks, attempted) {
-		f.Warnf("no quorum: the OWNER of an UNKNOWN lock may be an attempt, not a holder")
+		f.Warnf("no quorum: the client shown for an UNKNOWN lock may be an attempt, not a holder")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/internal/stores"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -20,11 +21,13 @@ func firstColumns(v words.Voice, now time.Time) []lockColumn {
 	return []lockColumn{
 		{Column{Title: "STATE", tightWidth: 8}, func(l *inspect.Lock) Cell { return Cell{words.StateAt(l, now), stateStyle(l.Status())} }},
 		// Most of the width goes to the key, whose ends matter more than its middle.
-		{Column{Title: "KEY", MinWidth: 20, CutMiddle: true}, func(l *inspect.Lock) Cell { return Cell{v.Key(l.ID.Key), Plain} }},
-		{Column{Title: "OWNER", MinWidth: 12, DropOrder: 4, owners: true}, func(l *inspect.Lock) Cell { return Cell{v.Owners(l), Plain} }},
+		{Column{Title: "KEY", screenTitle: "LOCK", MinWidth: 20, CutMiddle: true}, func(l *inspect.Lock) Cell { return Cell{v.Key(l.ID.Key), Plain} }},
+		{Column{Title: "OWNER", screenTitle: "HOLDER", MinWidth: 12, DropOrder: 4, owners: true}, func(l *inspect.Lock) Cell {
+			return Cell{v.Owners(l), Plain}
+		}},
 		{Column{Title: "TTL", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{v.TimeLeft(l, now), stateStyle(l.Status())} }},
-		{Column{Title: "HELD FOR", AlignRight: true, DropOrder: 2}, func(l *inspect.Lock) Cell { return Cell{v.HeldFor(l, now), Plain} }},
-		{Column{Title: "VOTES", AlignRight: true, DropOrder: 3}, func(l *inspect.Lock) Cell { return Cell{words.Votes(l), Plain} }},
+		{Column{Title: "HELD FOR", screenTitle: "AGE", AlignRight: true, DropOrder: 2}, func(l *inspect.Lock) Cell { return Cell{v.HeldFor(l, now), Plain} }},
+		{Column{Title: "VOTES", usual: "1/1", AlignRight: true, DropOrder: 3}, func(l *inspect.Lock) Cell { return Cell{words.Votes(l), Plain} }},
 	}
 }
 
@@ -59,7 +62,7 @@ func fitOwners(f text.Fitter, owners []claimant, width int) text.Safe {
 
 func listColumns(v words.Voice, now time.Time) []lockColumn {
 	return append(firstColumns(v, now),
-		lockColumn{Column{Title: "LIBRARY", DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Faint} }})
+		lockColumn{Column{Title: "LIBRARY", usual: dialect.Unknown, DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Faint} }})
 }
 
 func wideColumns(v words.Voice, now time.Time) []lockColumn {

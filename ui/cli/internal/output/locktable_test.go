@@ -55,3 +55,28 @@ func TestOwnersAreCutOneByOne(t *testing.T) {
 		}
 	}
 }
+
+func TestATerminalHasTheTitlesOfTheLiveView(t *testing.T) {
+	plain := &inspect.Lock{ID: inspect.ID{Key: "a"}, State: inspect.Held, Library: "unknown", Votes: inspect.Votes{Agree: 1, Of: 1}}
+	other := &inspect.Lock{ID: inspect.ID{Key: "b"}, State: inspect.Unknown, Library: "redisson", Votes: inspect.Votes{Of: 1}}
+	for _, c := range []struct {
+		width int
+		wide  bool
+		locks []*inspect.Lock
+		want  string
+	}{
+		{0, false, []*inspect.Lock{plain}, "STATE KEY OWNER TTL HELD FOR VOTES LIBRARY"},
+		{100, false, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE"},
+		{100, false, []*inspect.Lock{plain, other}, "STATE LOCK HOLDER TTL AGE VOTES LIBRARY"},
+		{100, true, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE VOTES NODES FENCE WAITERS IDLE LIBRARY KIND TOKEN FINDINGS"},
+	} {
+		pg, out := &Page{Options: Options{Width: c.width}}, new(strings.Builder)
+		if err := pg.Locks(out, c.wide, document.Part{Snapshot: inspect.Snapshot{Locks: c.locks}}); err != nil {
+			t.Fatal(err)
+		}
+		head, _, _ := strings.Cut(out.String(), "\n")
+		if got := strings.Join(strings.Fields(head), " "); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}

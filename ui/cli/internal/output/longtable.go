@@ -16,14 +16,17 @@ import (
 // LongTable is the table of ls and ls -o wide. It keeps one string for each row, not the locks,
 // since they may be millions.
 type LongTable struct {
-	out    io.Writer
-	wide   bool
-	page   *Page
-	target inspect.Target
-	rows   []packedRow
-	styles [][]Style // each combination that a row has
-	widest []Cell    // of each column
-	widths []int     // of those cells
+	out  io.Writer
+	wide bool
+	// onTerminal says that a person reads the table. unusual marks the columns in which a row lacks the usual value.
+	onTerminal bool
+	unusual    []bool
+	page       *Page
+	target     inspect.Target
+	rows       []packedRow
+	styles     [][]Style // each combination that a row has
+	widest     []Cell    // of each column
+	widths     []int     // of those cells
 }
 
 type packedRow struct {
@@ -45,10 +48,11 @@ func (r *packedRow) cell(column int) text.Safe {
 
 // NewLongTable returns an empty table of locks, which Print writes to out through pg.
 func NewLongTable(pg *Page, out io.Writer, target inspect.Target, wide bool) *LongTable {
+	t := &LongTable{out: out, wide: wide, onTerminal: pg.Width > 0, page: pg, target: target}
 	if wide {
 		pg.Width = 0 // -o wide is never truncated
 	}
-	return &LongTable{out: out, wide: wide, page: pg, target: target}
+	return t
 }
 
 // Locks writes the table of one deployment, or of several with a column for their names.
@@ -79,13 +83,14 @@ func (t *LongTable) Add(at time.Time, locks []*inspect.Lock) {
 func (t *LongTable) add(part int, p document.Part) {
 	columns := t.columns(p)
 	if t.widest == nil {
-		t.widest, t.widths = make([]Cell, len(columns)), make([]int, len(columns))
+		t.widest, t.widths, t.unusual = make([]Cell, len(columns)), make([]int, len(columns)), make([]bool, len(columns))
 	}
 	styles, cells := make([]Style, len(columns)), make([]text.Safe, len(columns)+1) // the last one stays empty
 	for _, l := range p.Locks {
 		for i, column := range columns {
 			c := column.cell(l)
 			cells[i], styles[i] = c.Text, c.Style
+			t.unusual[i] = t.unusual[i] || c.Text != column.usual
 			if w := text.Width(c.Text); w > t.widths[i] && (t.page.Width > 0 || w <= maxPadding) {
 				t.widest[i], t.widths[i] = c, w
 			}
@@ -139,6 +144,12 @@ func (t *LongTable) print(parts ...document.Part) error {
 	t.sort()
 	pg, shape := t.page, lockTable(t.columns(parts[0]), nil)
 	shape.Rows = [][]Cell{t.widest}
+	if t.onTerminal {
+		shape.useScreenTitles()
+		for i, unusual := range t.unusual {
+			shape.Columns[i].hidden = !t.wide && !unusual && shape.Columns[i].usual != ""
+		}
+	}
 	widths, row := shape.fit(pg.Width), shape.titles()
 	shape.shorten(pg.Options, widths, len(t.rows), func(row, column int) text.Safe { return t.rows[row].cell(column) })
 	shape.line(&pg.Buffer, pg.Options, widths, row, nil)

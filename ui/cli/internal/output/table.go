@@ -2,6 +2,7 @@ package output
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -11,7 +12,12 @@ import (
 
 // Column is one column of a table and how it shrinks when the terminal is too narrow.
 type Column struct {
-	Title      text.Safe
+	Title text.Safe
+	// screenTitle replaces Title on a terminal, if it is set. Scripts rely on Title.
+	screenTitle text.Safe
+	// usual is a value that says nothing: a terminal leaves the column of a [LongTable] out if every row has it.
+	usual      text.Safe
+	hidden     bool
 	AlignRight bool
 	// MinWidth is the width the column may be cut to, 0 for never cut; tightWidth
 	// is the same when the terminal is so narrow that columns had to go.
@@ -48,6 +54,9 @@ const (
 
 // Table adds a table. If the page has a width, no line is wider; else nothing is cut.
 func (pg *Page) Table(t *Table) {
+	if pg.Width > 0 {
+		t.useScreenTitles()
+	}
 	widths := t.fit(pg.Width - t.indent)
 	t.shorten(pg.Options, widths, len(t.Rows), func(row, column int) text.Safe { return t.Rows[row][column].Text })
 	t.line(&pg.Buffer, pg.Options, widths, t.titles(), nil)
@@ -68,6 +77,12 @@ func (t *Table) shorten(l Options, widths []int, rows int, cell func(row, column
 			names[row] = cell(row, i)
 		}
 		t.short[i] = l.Fitter().Shorten(names, widths[i])
+	}
+}
+
+func (t *Table) useScreenTitles() {
+	for i, c := range t.Columns {
+		t.Columns[i].Title = cmp.Or(c.screenTitle, c.Title)
 	}
 }
 
@@ -127,6 +142,11 @@ func (t *Table) fit(limit int) []int {
 			if w := text.Width(c.Text); limit > 0 || w <= maxPadding {
 				natural[i] = max(natural[i], w)
 			}
+		}
+	}
+	for i, c := range t.Columns {
+		if c.hidden {
+			natural[i] = 0
 		}
 	}
 	if limit <= 0 || total(natural) <= limit {
