@@ -24,6 +24,7 @@ const (
 
 var (
 	foreground = color.RGBA{0xd8, 0xd8, 0xd8, 0xff}
+	faint      = color.RGBA{0x76, 0x76, 0x76, 0xff}
 	background = color.RGBA{0x16, 0x16, 0x1a, 0xff}
 )
 
@@ -75,6 +76,9 @@ func (r *renderer) drawCell(picture *image.RGBA, at image.Point, cell *cellbuf.C
 	}
 	if cell.Style.Bg != nil {
 		bg = cell.Style.Bg
+	}
+	if cell.Style.Attrs&cellbuf.FaintAttr != 0 {
+		fg = faint
 	}
 	if cell.Style.Attrs&cellbuf.ReverseAttr != 0 {
 		fg, bg = bg, fg

@@ -13,6 +13,7 @@ const manyLocks = 4000
 // arrangement is what is to be put in order now: the locks of a snapshot. Under
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) lockview.Arrangement {
+	a.locks.OtherLists = len(a.onView()) - 1
 	return a.locks.Arrangement(a.dismissed.apply(a.mutes.apply(s, a.locks.Folds)), !fresh && (a.asking() || a.locks.CursorJustMoved(a.now)))
 }
 

@@ -50,9 +50,9 @@ func TestDegradedAndTheHintAtAHighFindingHaveColour(t *testing.T) {
 		for _, l := range []look{coloured, sixteen} {
 			s := newScreen(t, w, 36, l, Config{})
 			s.load(withHighFinding(&degraded))
-			for _, word := range []text.Safe{"▲ DEGRADED", hint} {
-				if k := s.app.styles; k.Look == k.Strong ||
-					!strings.Contains(s.view(), strings.TrimSuffix(draw.NewLine(w).Add(k.Look, word).Piece(), "\x1b[0m")) {
+			k := s.app.styles
+			for word, st := range map[text.Safe]draw.Style{"▲ DEGRADED": k.Minor, hint: k.Look} {
+				if st == k.Strong || !strings.Contains(s.view(), strings.TrimSuffix(draw.NewLine(w).Add(st, word).Piece(), "\x1b[0m")) {
 					t.Errorf("%s has no colour:\n%s", word, s.view())
 				}
 			}

@@ -42,6 +42,14 @@ func (s *testScreen) mustHaveCell(part, title, want string) {
 	}
 }
 
+// mustHaveSize checks the number of locks in the row of a group.
+func (s *testScreen) mustHaveSize(part, want string) {
+	s.t.Helper()
+	if !strings.Contains(s.lineWith(part), " "+want+" ") {
+		s.t.Errorf("want %q in the row with %q:\n%s", want, part, s.view())
+	}
+}
+
 func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 	s := foldedScreen(t, 158, 36, Config{}, shop(1000, 0))
 	for second := range int64(41) {
@@ -51,9 +59,10 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 		snap.Groups[0].Released, snap.Groups[0].Expired = 19+2*second, 1
 		s.load(snap)
 	}
-	for title, want := range map[string]string{"HOLDER": "", "TTL": "", "KEYS": "40", "GROWTH": "", "EXPIRED": "≤1%", "P50": "≤1s"} {
+	for title, want := range map[string]string{"TTL": "", "GROWTH": "", "EXPIRED": "≤1%", "P50": "≤1s"} {
 		s.mustHaveCell("▸ GROUP", title, want)
 	}
+	s.mustHaveSize("▸ GROUP", "40 locks")
 	s.press("G")
 	s.mustShow("≥12", "1 of 100 observed holds expired; p50 at most 1.0s")
 	s.mustNotShow("15m") // no hold was seen from its start, so that is a remaining TTL
@@ -62,7 +71,7 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
 	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 0))
 	s.mustShow("lock:order:*", "lock:leader")
-	s.mustHaveCell("▸ GROUP", "KEYS", "40")
+	s.mustHaveSize("▸ GROUP", "40 locks")
 	s.mustNotShow("lock:order:1000")
 
 	s.press("G", "X")
@@ -79,17 +88,17 @@ func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
 	s.mustShow("lock:order:1039")
 	s.press("esc", "v", "g")
 	s.mustShow("lock:order:1000")
-	s.mustNotShow("GROUP", "KEYS")
+	s.mustNotShow("GROUP", "ACQ/MIN")
 }
 
 func TestProblemsKeepTheirRowsInAGroup(t *testing.T) {
 	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 2))
 	s.mustShow("lock:order:1000", "lock:order:1001")
-	s.mustHaveCell("▸ GROUP", "KEYS", "38")
+	s.mustHaveSize("▸ GROUP", "38 locks")
 	s.load(shop(1000, 10))
 	s.mustShow("10 NO-EXPIRY", "lock:order:1002")
-	s.mustHaveCell("NO-EXPIRY     lock:order:*", "KEYS", "7")
-	s.mustHaveCell("▸ GROUP", "KEYS", "30")
+	s.mustHaveSize("NO-EXPIRY     lock:order:*", "7 locks")
+	s.mustHaveSize("▸ GROUP", "30 locks")
 	s.mustNotShow("lock:order:1003")
 }
 

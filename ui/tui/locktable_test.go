@@ -37,7 +37,7 @@ func (s *testScreen) lineWith(part string) string {
 
 func TestRowHasHolderTTLAndVotesAtEverySize(t *testing.T) {
 	t.Parallel()
-	for nodes, votes := range map[int]string{1: "", 5: "●●●●●", 9: "(●{9}|9/9)", 11: "11/11"} {
+	for nodes, votes := range map[int]string{1: "", 5: "(● *){5}", 9: "((● *){9}|9/9)", 11: "(● +)*11/11"} {
 		row := regexp.MustCompile(`● HELD .*:42 +w-7:4411 +27s[ ━╸─]*` + votes)
 		snap := onNodes(nodes, plainLock("lock:orders:settlement:eu-west:42", strings.Repeat("h", nodes), 27500*time.Millisecond))
 		snap.Locks[0].Owners[0].Name = "w-7:4411"
@@ -101,15 +101,15 @@ func TestWaitersHaveAColumnOnceAnyAreKnown(t *testing.T) {
 			t.Errorf("want the columns %s:\n%s", want, s.view())
 		}
 	}
-	titles("STATE LOCK HOLDER TTL VOTES AGE")
+	titles("STATE LOCK HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE")
 	s.press("W")
-	titles("STATE LOCK HOLDER TTL VOTES AGE WAITERS▼")
+	titles("STATE LOCK HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE WAITERS▼")
 	s.press("L")
 	l = plainLock("lock:b", "hhhhh", time.Minute)
 	l.Waiters = inspect.Known(0)
-	titles("STATE LOCK▲ HOLDER TTL VOTES AGE WAITERS")
+	titles("STATE LOCK▲ HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE WAITERS")
 	l = plainLock("lock:b", "hhhhh", time.Minute)
-	titles("STATE LOCK▲ HOLDER TTL VOTES AGE WAITERS")
+	titles("STATE LOCK▲ HOLDER TTL n1 n2 n3 n4 n5 VOTES AGE WAITERS")
 }
 
 func TestSimilarNamesStayDifferent(t *testing.T) {
@@ -124,7 +124,6 @@ func TestSimilarNamesStayDifferent(t *testing.T) {
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.load(snap)
 	s.mustShow(regions...)
-	s.mustNotShow("HOLDER") // a token gives way to names
 	s.resize(120, 36)
 	for _, region := range regions {
 		if !regexp.MustCompile(`(?s)HELD[^\n]*` + region[:5] + `.*Events.*` + region).MatchString(s.view()) {

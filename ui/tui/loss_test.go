@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"regexp"
 	"strconv"
 	"testing"
 	"time"
@@ -38,7 +39,9 @@ func TestWhatARestartLosesIsNotReleased(t *testing.T) {
 			if c.said == "" {
 				s.listEnded()
 			}
-			s.mustShow("○ "+word, "lock:6")
+			if !regexp.MustCompile("○ " + word + " +(lock:)?6 ").MatchString(s.view()) {
+				t.Errorf("the last lock is not %s:\n%s", word, s.view())
+			}
 			if c.said != "" {
 				s.mustShow(c.said)
 			} else {

@@ -214,7 +214,7 @@ func TestWhatCameByItselfWaitsForSomebody(t *testing.T) {
 func TestAlarmStaysUnderTheCursor(t *testing.T) {
 	s := newScreen(t, 120, 36, coloured, Config{})
 	s.load(incident())
-	if chip := draw.NewLine(7).Add(s.app.styles.Alarm, s.app.styles.Glyph.Split+" SPLIT").String(); !strings.Contains(s.view(), chip) {
+	if chip := draw.NewLine(14).Add(s.app.styles.Alarm, s.app.styles.Glyph.Split+" SPLIT       ").String(); !strings.Contains(s.view(), chip) {
 		t.Error("the chip of the selected row is gone")
 	}
 }

@@ -11,7 +11,8 @@
 //
 //   - [Chart.Draw] for a lane per holder, with rows for waits, refused attempts, two holders and nodes;
 //   - [Chart.Strip] for all of that in one line;
-//   - [Overview] for several locks, with one lane each.
+//   - [Overview] for several locks, with one lane each;
+//   - [Strips] for several locks and groups, with exactly one row each.
 //
 // The result is lines of [Span], whose text is complete without its tone. A command prints a chart with
 // output.Page.Lanes. A view gets styled lines from screen.Context.Lanes, or from LaneLine for a single line:

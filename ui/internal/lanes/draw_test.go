@@ -195,3 +195,22 @@ func TestAnyChartFitsItsWidth(t *testing.T) {
 		}
 	})
 }
+
+func TestASeriesOfShortHoldsIsOneTexture(t *testing.T) {
+	c, start := watched(60), 50.0
+	for i := range 20 {
+		length := 0.3 + float64(i%4)*0.8
+		c.Holds = append(c.Holds, Hold{Period: between(start, start-length), Ending: []Ending{Released, HandedOver}[i%2]})
+		start -= length
+	}
+	strip := func() string {
+		return string(Strips(watched(60), []Chart{c}, Options{Width: 70, LabelWidth: 10, Span: time.Minute}).Rows[0].Line.Text())
+	}
+	if got := strings.TrimSpace(strip()); got == "" || strings.Trim(got, "╍") != "" {
+		t.Errorf("got %s", got)
+	}
+	c.Holds[10].Ending = ExpiredUnreleased
+	if !strings.Contains(strip(), "×") {
+		t.Errorf("the expiry is hidden: %s", strip())
+	}
+}

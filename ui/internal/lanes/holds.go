@@ -61,6 +61,35 @@ func (r *row) paintHolds(holds []*Hold) {
 			r.put(i, h.cell(shortHold))
 		}
 	}
+	r.paintSeries(holds)
+}
+
+// paintSeries draws a series of short holds as one texture: their starts and ends would be noise. Free time stays blank,
+// and a hold that ended badly keeps its symbols. So does one with a tag, which has its holder's name instead.
+func (r *row) paintSeries(holds []*Hold) {
+	const mostCells, mostGap, leastHolds = 5, 2, 3
+	var series []*Hold
+	end := 0
+	paint := func() {
+		for _, h := range series {
+			if len(series) >= leastHolds {
+				r.fill(h.Period, cellOf(shortHolds))
+			}
+		}
+		series = series[:0]
+	}
+	for _, h := range holds {
+		first, last := r.extent(h.Period)
+		routine := (h.Ending == Released || h.Ending == HandedOver) && !h.alarming() && h.Tag == ""
+		short := routine && last-first < mostCells
+		if !short || first-end > mostGap+1 {
+			paint()
+		}
+		if short {
+			series, end = append(series, h), last
+		}
+	}
+	paint()
 }
 
 // paintUnseenStarts marks the time in which a hold may have begun: since the end of the last one that excludes it.

@@ -1,6 +1,7 @@
 package lanes
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -88,6 +89,20 @@ func (p Picture) Lines() []Line {
 		lines = append(lines, r.Line)
 	}
 	return append(lines, p.Legend(p.width)...)
+}
+
+// WithLegendOf returns the picture with a legend that also explains another one.
+func (p Picture) WithLegendOf(other Picture) Picture {
+	all := slices.Clone(other.legend)
+	for _, e := range p.legend {
+		if !slices.Contains(all, e) {
+			all = append(all, e)
+		}
+	}
+	// Remarks have no symbol, and stand last.
+	slices.SortStableFunc(all, func(a, b legendEntry) int { return min(1, len(b.symbol.Text)) - min(1, len(a.symbol.Text)) })
+	p.legend = all
+	return p
 }
 
 // Legend explains the symbols that the picture has, the most important first, in lines of a width.

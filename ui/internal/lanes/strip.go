@@ -18,6 +18,12 @@ func (c Chart) Strip(o Options) Line {
 	span := c.span(o, o.Width-axisWidth)
 	left, right := "-"+lengthText(span)+" ", text.Safe(" now")
 	w := newWindow(c.Now, span, o.Width-len(left)-len(right))
+	r := c.stripRow(w, (*row).captionHold)
+	return slices.Concat(Line{{Text: left, Tone: Dim}}, r.line(0, o.ASCII), Line{{Text: right, Tone: Dim}})
+}
+
+// stripRow has the holds of all holders, with the work after their ends and the times with two holders.
+func (c *Chart) stripRow(w window, caption func(*row, *Hold)) *row {
 	holds := c.visibleHolds(w)
 	r := c.lockRow(w, holds)
 	for _, h := range holds {
@@ -25,11 +31,11 @@ func (c Chart) Strip(o Options) Line {
 	}
 	r.paintOverlaps(c.overlaps())
 	for _, h := range holds {
-		r.captionHold(h)
+		caption(r, h)
 	}
 	r.caption(0, len(r.cells)-1, []symbol{twoHolders}, "two holders")
 	r.caption(0, len(r.cells)-1, []symbol{noQuorum}, "no quorum")
-	return slices.Concat(Line{{Text: left, Tone: Dim}}, r.line(0, o.ASCII), Line{{Text: right, Tone: Dim}})
+	return r
 }
 
 // lockRow has the holds of all holders.

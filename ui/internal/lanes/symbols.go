@@ -60,7 +60,7 @@ var symbols = [symbolCount]struct {
 	handedOver:        {"»", "}", Plain, "handed over"},
 	released:          {"┫", "]", Plain, "released"},
 	shortHold:         {"|", "|", Plain, "short hold"},
-	shortHolds:        {"‖", "#", Plain, "several short holds"},
+	shortHolds:        {"╍", "#", Plain, "many holds"},
 	endUnseen:         {"?", "?", Plain, "end not seen"},
 	expired:           {"○", "o", Plain, "expired"},
 	expiredByDesign:   {"○", "o", Plain, "expired by design"},

@@ -53,7 +53,7 @@ func (k *Kit) Chip(ln *Line, st Style, s text.Safe) {
 
 // AddBar draws a bar of w cells: what is left is heavy, what is gone is light,
 // in steps of half a cell. Only nothing is quite empty.
-func (k *Kit) AddBar(ln *Line, st Style, f float64, w int) { k.addBar(ln, st, k.Frame, f, w) }
+func (k *Kit) AddBar(ln *Line, st Style, f float64, w int) { k.addBar(ln, st, k.spent, f, w) }
 
 // AddRowBar is AddBar in one style, for the rows of a table: a second style would cost
 // more bytes than the step that has changed.

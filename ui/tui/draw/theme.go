@@ -63,6 +63,7 @@ type Theme struct {
 	Brand  Style // the program's name
 	Alarm  Style // a chip: two holders, no quorum
 	Warn   Style // a chip: needs attention
+	Minor  Style // a chip that is weaker than Warn: a problem that is not known to harm a client
 	Notice Style // a chip: know this (paused, a tag)
 	Look   Style // a word or a number to look at, outside a chip
 	Weak   Style // Look for a glyph or a whole sentence, where a ground would be too much
@@ -76,6 +77,8 @@ type Theme struct {
 	tags map[string]Style
 	// heading is the style of column titles; Dim if it is not set.
 	heading Style
+	// spent is the empty part of a bar. It is sent with each step of each bar, so its sequence is short.
+	spent Style
 	// series are colours that tell clients apart; nil below 256 colours.
 	series []Style
 }
@@ -136,6 +139,7 @@ func newTheme(name string, d Depth) (Theme, error) {
 		Weak: made(s().Bold(true)), Look: made(s().Bold(true)), Other: made(s().Bold(true)),
 		Cursor: made(s().Reverse(true)), Button: made(s().Bold(true).Reverse(true)),
 	}
+	t.Minor, t.spent = t.Look, t.Frame
 	if d == DepthAttrs {
 		return t, nil
 	}
@@ -165,7 +169,9 @@ func newTheme(name string, d Depth) (Theme, error) {
 		"blue": chip("25", "231", "4"), "purple": chip("127", "231", "5"), "grey": chip("240", "231", "8"),
 	}
 	t.Look = made(s().Reverse(true).Foreground(lipgloss.Color("3")))
+	t.Minor = t.Look
 	if d == Depth256 {
+		t.Minor = made(s().Foreground(lipgloss.Color("16")).Background(lipgloss.Color("180")))
 		t.Weak = made(s().Bold(true).Foreground(orange))
 		t.Look, t.Other = t.Weak, t.Weak
 		t.Frame = made(s().Foreground(grey))
@@ -178,7 +184,7 @@ func newTheme(name string, d Depth) (Theme, error) {
 	}
 	if name == "high-contrast" {
 		t.series = nil
-		t.Dim, t.Frame = t.Plain, t.Plain
+		t.Dim, t.Frame, t.spent = t.Plain, t.Plain, t.Plain
 		t.Gauge = t.Strong
 		t.Weak, t.Look, t.Other, t.Key = t.Strong, t.Warn, t.Strong, t.Strong
 		t.Cursor = made(s().Bold(true).Reverse(true))

@@ -68,7 +68,7 @@ func (m *moment) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 
 // hold describes a visit. later are the visits that began after it.
 func (m *moment) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit) lanes.Hold {
-	index := workerIndex(x.Worker)
+	index := screen.WorkerIndex(x.Worker)
 	h := lanes.Hold{
 		Period: lanes.Period{From: x.From, To: x.To}, Ending: fn.If(x.To.IsZero(), lanes.StillHeld, lanes.Released),
 		Holder: m.workerLabel(sc, x.Worker), Tag: cmp.Or(m.workerLetter(sc, x.Worker), "w"+words.Number(index+1)), Series: index + 1,

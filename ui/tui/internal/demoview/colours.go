@@ -1,7 +1,6 @@
 package demoview
 
 import (
-	"strconv"
 	"strings"
 
 	"dlock/ui/text"
@@ -18,28 +17,19 @@ func forProjector(sc *screen.Context) *screen.Context {
 	return &c
 }
 
-// workerIndex is 3 for worker-4, and -1 for any other name.
-func workerIndex(name string) int {
-	n, err := strconv.Atoi(strings.TrimPrefix(name, "worker-"))
-	if err != nil || n < 1 {
-		return -1
-	}
-	return n - 1
-}
-
 // workerStyle is the worker's colour, or otherwise if it has none.
 func workerStyle(sc *screen.Context, name string, otherwise draw.Style) draw.Style {
-	if st, ok := sc.Series(workerIndex(name)); ok {
-		return st
+	if screen.WorkerIndex(name) < 0 {
+		return otherwise
 	}
-	return otherwise
+	return sc.HolderStyle(words.Name(name), otherwise)
 }
 
 // workerLetter stands in for the worker's colour: D for worker-4. It is "" where there are
 // colours, or more workers than letters.
 func (m *moment) workerLetter(sc *screen.Context, name string) text.Safe {
 	const letters text.Safe = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-	i := workerIndex(name)
+	i := screen.WorkerIndex(name)
 	if _, coloured := sc.Series(i); coloured || i < 0 || max(i+1, len(m.Workers)) > len(letters) {
 		return ""
 	}

@@ -80,14 +80,12 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		}
 	}
 	nodes := m.nodes()
-	votes := column{Title: "VOTES", Width: max(5, len(nodes)), Pad: 2}
-	apart := sc.Layout.Width >= max(100, 85+3*len(nodes))
-	if apart {
-		votes.Title = words.Names(fn.Map(nodes, func(n lab.Status) string { return n.Name })) + " VOTES"
-		votes.Width = 3*len(nodes) + text.Width(noQuorumWord)
+	layout := screen.VoteColumn{
+		Nodes: fn.Map(nodes, func(n lab.Status) text.Safe { return words.Name(n.Name) }), Named: sc.Layout.Width >= max(100, 85+3*len(nodes)),
 	}
+	votes := column{Title: layout.Title(), Width: layout.Width(text.Width(noQuorumWord)), Pad: 2}
 	votes.Draw = func(ln *draw.Line, l lockRow, _ int) {
-		m.addVotes(sc, ln, &l, nodes, apart)
+		m.addVotes(sc, ln, &l, nodes, layout)
 		tab(ln, 0) // the table pads a cell, but not one that overflows
 	}
 	lease := column{
@@ -135,7 +133,7 @@ func (m *moment) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) 
 		timeW := max(text.Width(text.Duration(m.TTL)), text.Width(text.Duration(left)))
 		ln.Add(sc.Plain, sc.FitRight(text.Duration(left), timeW)+" ")
 		if bar := w - timeW - 1; bar > 3 && m.TTL > 0 {
-			sc.AddBar(ln, fn.If(left < m.TTL/4, sc.Weak, sc.Plain), float64(max(0, left))/float64(m.TTL), bar)
+			sc.AddTTLBar(ln, float64(max(0, left))/float64(m.TTL), left < m.TTL/4, bar)
 		}
 	}
 }
@@ -143,33 +141,32 @@ func (m *moment) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) 
 // noQuorumWord is the widest count of votes.
 const noQuorumWord text.Safe = "no quorum"
 
-// addVotes adds a glyph for each node; apart puts each under its node's name, and counts them.
-func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes []lab.Status, apart bool) {
+// addVotes adds a glyph for each node, and where the nodes are named their count.
+func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes []lab.Status, layout screen.VoteColumn) {
 	agree, known := 0, true
-	for _, n := range nodes {
+	layout.Add(ln, func(i int) (draw.Style, text.Safe) {
+		n := nodes[i]
 		switch vote := l.Votes[n.Name]; {
 		case !slices.Contains(m.voters, n):
-			ln.Add(sc.Dim, sc.Glyph.Dot)
+			return sc.Dim, sc.Glyph.Dot
 		case vote == demo.VoteMissing || !m.Reaches(n):
-			ln.Add(sc.Weak, sc.Glyph.Silent)
+			return sc.Weak, sc.Glyph.Silent
 		case vote == demo.VoteUnknown:
 			known = false
-			ln.Add(sc.Dim, sc.Glyph.Unknown)
+			return sc.Dim, sc.Glyph.Unknown
 		case l.Passing: // the node replied, but possibly about another hold than the others did
 			known = false
-			ln.Add(sc.Dim, sc.Glyph.Several)
+			return sc.Dim, sc.Glyph.Several
 		case vote == demo.VoteHolder:
 			agree++
-			ln.Add(workerStyle(sc, l.Holder, sc.Plain), cmp.Or(m.workerLetter(sc, l.Holder), sc.Glyph.This))
+			return workerStyle(sc, l.Holder, sc.Plain), cmp.Or(m.workerLetter(sc, l.Holder), sc.Glyph.This)
 		case vote == demo.VoteOther:
-			ln.Add(workerStyle(sc, l.Others[n.Name], sc.Plain), sc.Glyph.Other)
-		default:
-			ln.Add(sc.Dim, sc.Glyph.Free)
+			return workerStyle(sc, l.Others[n.Name], sc.Plain), sc.Glyph.Other
 		}
-		ln.Add(sc.Plain, fn.OnlyIf(apart, "  "))
-	}
+		return sc.Dim, sc.Glyph.Free
+	})
 	switch {
-	case !apart || m.Mode == "" || !known && agree < m.quorum():
+	case !layout.Named || m.Mode == "" || !known && agree < m.quorum():
 	case l.Holder != "":
 		ln.Add(sc.Plain, words.Number(agree)+" of "+words.Number(len(m.voters)))
 	default:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/lanes"
 	"dlock/ui/tui/internal/fn"
 )
 
@@ -21,6 +22,21 @@ type activity struct {
 	began, now time.Time
 	// scanning is when the first scan was last running, which finds locks that are not new.
 	scanning time.Time
+	// busy has the latest times in which the group had a lock. It is replaced and never changed, since rows have copies.
+	busy []lanes.Period
+}
+
+// noteBusy begins or ends such a time. The first is kept, since it says when the group was found.
+func (a *activity) noteBusy(busy bool, now time.Time) {
+	const kept = 200
+	n := len(a.busy)
+	switch wasBusy := n > 0 && a.busy[n-1].To.IsZero(); {
+	case busy && !wasBusy:
+		a.busy = slices.Concat(a.busy[:min(1, n)], a.busy[max(min(1, n), n-kept):], []lanes.Period{{From: now}})
+	case wasBusy && !busy:
+		a.busy = slices.Clone(a.busy)
+		a.busy[n-1].To = a.now
+	}
 }
 
 func (a *activity) update(total int64, held, live int, now time.Time) {
@@ -35,6 +51,7 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 	for i := periods - passed; i < periods; i++ {
 		a.holds[i], a.held[i], a.peak[i] = 0, a.latest, a.live
 	}
+	a.noteBusy(live > 0, now)
 	a.holds[periods-1] += max(0, total-a.total)
 	a.peak[periods-1] = max(a.peak[periods-1], live)
 	a.total, a.latest, a.live, a.now = total, held, live, now

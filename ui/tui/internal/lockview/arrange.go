@@ -20,7 +20,9 @@ type Arrangement struct {
 	by      Order
 	reverse bool
 	widened bool
-	// folds says that groups get one row. An ended lock has a row only with listsEnded, or if it is selected.
+	// room is the number of rows that the screen has for this list.
+	room int
+	// folds says that groups get one row if theirs do not fit. An ended lock has a row only with listsEnded, or if it is selected.
 	folds, listsEnded bool
 	selected          inspect.ID
 	queues            map[inspect.ID]lockinfo.Queue
@@ -31,14 +33,15 @@ type Arrangement struct {
 
 // listing is the rows of the list. A row is the index of a lock, or -1-n for groups[n].
 type listing struct {
-	rows          []int
-	ids           []inspect.ID
-	groups        []*GroupRow
-	naming        inspect.Groups      // see View.Folds
-	matching      []int               // the locks that pass the filter, also those without a row
-	harms         map[inspect.ID]harm // of the rows that are ranked by it
-	rates         map[string]float64  // see folder.rates
-	expectsGroups bool
+	rows     []int
+	ids      []inspect.ID
+	groups   []*GroupRow
+	naming   inspect.Groups      // see View.Folds
+	matching []int               // the locks that pass the filter, also those without a row
+	harms    map[inspect.ID]harm // of the rows that are ranked by it
+	rates    map[string]float64  // see folder.rates
+	// unfolded has the locks that have their own rows only because their group fits on the screen.
+	unfolded map[inspect.ID]*GroupRow
 }
 
 // Arranged is what became of it. Counts is about all locks.
@@ -58,7 +61,8 @@ func (v *View) Arrangement(s inspect.Snapshot, keep bool) Arrangement {
 		v.sorter = new(sorter)
 	}
 	o := Arrangement{Snap: s, filter: v.Filter.ForSnapshot(&s), by: v.By, reverse: v.Reverse, widened: v.Widened, queues: v.counts.Queues, sorter: v.sorter}
-	o.folds, o.listsEnded = v.folds(), v.Filter.NamesState()
+	_, height := v.Place()
+	o.room, o.folds, o.listsEnded = height/(1+v.OtherLists), v.folds(), v.Filter.NamesState()
 	if !v.NothingChosen() && !v.CursorElsewhere {
 		o.selected, _ = v.Selected()
 	}
@@ -98,8 +102,8 @@ func (v *View) SetRows(r Arranged) {
 	locks, rows, ids := r.Snap.Locks, r.rows, r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && wording.IsOver(v.LockAt(v.Cursor))
 	v.locks, v.counts, v.noneInScope, v.groups, v.Matching = locks, r.Counts, r.noneInScope, r.groups, r.matching
-	v.Folds, v.harms, v.rates = r.naming, r.harms, r.rates
-	v.seen.groups = v.seen.groups || r.expectsGroups
+	v.Folds, v.harms, v.rates, v.unfolded = r.naming, r.harms, r.rates, r.unfolded
+	v.mostRows.note(len(rows), listShape{r.filter.Source, r.room, len(r.groups)}, r.Snap.At)
 	defer v.noteContent()
 	if v.measured == nil {
 		defer v.Measure()

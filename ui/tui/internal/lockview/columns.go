@@ -18,7 +18,7 @@ import (
 
 // From which inner width on the table of locks has more to say.
 const (
-	wideTable = 96  // for how long waiters have waited, and HOLDER even if it has only tokens
+	wideTable = 96  // for how long waiters have waited
 	wholeKeys = 110 // the prefix that all keys share, even if some are then too long
 )
 
@@ -38,12 +38,17 @@ func (r row) name(prefix string) text.Safe {
 	return screen.Live.Key(cmp.Or(strings.TrimPrefix(r.lock.ID.Key, prefix), r.lock.ID.Key))
 }
 
+// innerWidth is the width inside the table's pane.
+func (v *View) innerWidth(sc *screen.Context) int {
+	return sc.Layout.Inner() - fn.If(len(v.Rows) > 0 || v.allEnded(sc), sc.Layout.Beside, 0)
+}
+
 func (v *View) columns(sc *screen.Context) *draw.Table[row] {
-	w := sc.Layout.Inner() - fn.If(len(v.Rows) > 0 || v.allEnded(sc), sc.Layout.Beside, 0)
+	w := v.innerWidth(sc)
 	prefix, seen := fn.If(w < wholeKeys, sharedPrefix(sc.Snap.Scan), ""), v.content()
 	want := widthsOf(sc, v.measured, prefix)
 	return withWholeKeys(v.rowsBetween(v.Window()), prefix, func(omitted string) *draw.Table[row] {
-		return fitLocks(sc, screen.NewTable(sc, lockColumns(sc, w, omitted, seen)), w, want, len(prefix), seen, v.By)
+		return fitLocks(sc, screen.NewTable(sc, lockColumns(sc, w, omitted, seen)), w, want, len(prefix), seen, v.By, voteColumn(sc, true))
 	})
 }
 
@@ -98,7 +103,7 @@ func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.
 		{Title: "LOCK", Before: fn.If(wide, 1, 0), Align: draw.Middle, Cell: func(r row) (draw.Style, text.Safe) {
 			return nameStyle(sc, r), r.name(prefix)
 		}},
-		{Title: "HOLDER", Draw: drawer(sc, drawHolder)},
+		{Title: "HOLDER", Draw: func(ln *draw.Line, r row, w int) { drawHolder(sc, ln, r, w) }},
 		{Title: "TTL", Width: 7, Align: draw.Right, Cell: cell(sc, ttlCell)},
 		{Title: ttlNote, Hide: stores.Of(t.Store).EndsWithConnection, Width: 4, Draw: drawer(sc, drawTTLNote)},
 		{Title: "VOTES", Hide: cluster || len(t.Nodes) < 2, Width: votesW, Draw: drawer(sc, drawVotes)},
@@ -152,9 +157,25 @@ func nameStyle(sc *screen.Context, r row) draw.Style {
 	return faded(sc, r.lock)
 }
 
-// drawHolder dims a token, which tells a reader nothing.
-func drawHolder(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
-	ln.Add(fn.If(hasNamedHolder(l), faded(sc, l), sc.Dim), sc.Fit(fitOwners(sc.Styles, l, w), w))
+// drawHolder dims a token, which tells a reader nothing. For a group it draws the number of locks.
+func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
+	l := r.lock
+	if l == nil {
+		st, size := groupSize(sc, r.group, w)
+		ln.Add(st, sc.Fit(size, w))
+		return
+	}
+	ln.Add(holderStyle(sc, l, fn.If(hasNamedHolder(l), faded(sc, l), sc.Dim)), sc.Fit(fitOwners(sc.Styles, l, w), w))
+}
+
+// holderStyle is the colour of a lock's only holder. A token has none: it is used once, so two of the same colour would suggest one client.
+func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
+	if l.State != inspect.Held || !l.Sure() || len(l.Holders()) != 1 {
+		return otherwise
+	}
+	o, _ := l.Holder()
+	c, _ := l.HeardHolder(o.Token)
+	return sc.HolderStyle(text.CleanMax(cmp.Or(o.Called(), c.Host()), 100), otherwise)
 }
 
 func ttlCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
@@ -174,6 +195,7 @@ func ageCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 func drawState(sc *screen.Context, ln *draw.Line, r row, w int) {
 	if g := r.group; g != nil {
 		st, badge := g.badge(sc)
+		badge = fn.If(g.problem.Value.Problem(), sc.Fit(badge, w), badge)
 		drawBadge(sc, ln, st, badge, fn.OnlyIf(g.muted > 0, "muted"), w)
 		return
 	}
@@ -187,6 +209,9 @@ func drawState(sc *screen.Context, ln *draw.Line, r row, w int) {
 		note = sc.Glyph.Expiring
 	}
 	st, badge := stateOf(sc, l)
+	if l.Status().Problem() && note == "" { // all backgrounds have one width
+		badge = sc.Fit(badge, w)
+	}
 	drawBadge(sc, ln, st, badge, note, w)
 }
 
@@ -248,17 +273,51 @@ func drawTTLNote(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	}
 	start := ln.Used
 	ln.Add(st, fn.OnlyIf(text.Width(mark) <= w, mark))
-	if f, ok := screen.TTLFraction(l, sc.Now); ok && w >= ttlBarNote && text.Width(mark) <= 1 {
-		sc.AddRowBar(ln.To(start+2), faded(sc, l), f, ttlBar)
+	left, known := screen.TTLFraction(l, sc.Now)
+	switch {
+	case !known || w < shortTTLNote || text.Width(mark) > 1:
+	case l.Sure():
+		sc.AddTTLBar(ln.To(start+ttlMark), left, l.Status().Name == inspect.StatusExpiring && l.Renewals > 0, w-ttlMark)
+	default:
+		sc.AddRowBar(ln.To(start+ttlMark), sc.Dim, left, w-ttlMark)
 	}
 }
 
+func voteColumn(sc *screen.Context, named bool) screen.VoteColumn {
+	name := func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) }
+	return screen.VoteColumn{Nodes: fn.Map(sc.Target().Nodes, name), Named: named}
+}
+
+// drawVotes draws as much as w cells allow: a vote under each node's name, a strip of votes, or their count.
 func drawVotes(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
-	if len(sc.Target().Nodes) > min(w, screen.MaxStrip) {
+	column := voteColumn(sc, true)
+	column.Named = w >= column.Width(0)
+	if !column.Named && len(column.Nodes) > min(w, screen.MaxStrip) {
 		ln.Add(sc.Plain, sc.FitRight(words.Votes(l), w))
 		return
 	}
-	strip(sc, ln, l)
+	holder := holderStyle(sc, l, faded(sc, l))
+	column.Add(ln, func(node int) (draw.Style, text.Safe) { return voteOf(sc, l, node, holder) })
+	ln.Add(faded(sc, l), fn.OnlyIf(column.Named && l.State != inspect.Expired, words.Votes(l)))
+}
+
+// voteOf is the glyph of a node's vote. What a replica stores is its primary's, and no vote.
+func voteOf(sc *screen.Context, l *inspect.Lock, node int, holder draw.Style) (draw.Style, text.Safe) {
+	if node >= len(l.Copies) {
+		return sc.Plain, ""
+	}
+	t, a := sc.Target(), l.Copies[node].Answer
+	if a == inspect.AnswerHeld && t.Topology == inspect.Redlock && t.Nodes[node].State == inspect.NodeReplica {
+		a = inspect.AnswerReplica
+	}
+	st, glyph := sc.AnswerGlyph(a)
+	switch a {
+	case inspect.AnswerHeld:
+		st = holder
+	case inspect.AnswerUnreachable:
+		st = sc.Plain // the header has the colour, once
+	}
+	return st, glyph
 }
 
 func drawNode(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
@@ -352,27 +411,10 @@ func shareOut(k *screen.Styles, parts []text.Safe, w int) []text.Safe {
 	return out
 }
 
-// strip adds the vote strip: one glyph per node, in the configured order. What a
-// replica stores is its master's, and no vote.
-func strip(sc *screen.Context, ln *draw.Line, l *inspect.Lock) {
-	if len(l.Copies) > screen.MaxStrip {
-		return
-	}
-	t := sc.Target()
-	for i := range l.Copies {
-		a := l.Copies[i].Answer
-		if a == inspect.AnswerHeld && t.Topology == inspect.Redlock && i < len(t.Nodes) && t.Nodes[i].State == inspect.NodeReplica {
-			a = inspect.AnswerReplica
-		}
-		st, glyph := sc.AnswerGlyph(a)
-		ln.Add(fn.If(a == inspect.AnswerUnreachable, sc.Plain, st), glyph) // the header has the colour, once
-	}
-}
-
 // stateOf is the badge of a lock. Without a quorum all locks are unknown, and the header says why.
 func stateOf(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 	st, badge := sc.Badge(l.Status())
-	return fn.If(l.State == inspect.Unknown && st == sc.Warn && words.QuorumLost(sc.Target()), sc.Plain, st), badge
+	return fn.If(l.Status().Name == inspect.StatusUnknown && words.QuorumLost(sc.Target()), sc.Plain, st), badge
 }
 
 // OrderAt is the order of the column whose title is at cell x of the table. title is "" if there is
@@ -395,6 +437,9 @@ func orderIn[R any](v *View, sc *screen.Context, t *draw.Table[R], x int) (by Or
 		return 0, "", false
 	}
 	title = fn.If(titles[i] == ttlNote, orderTitles[ByTTL], titles[i])
+	if title == voteColumn(sc, true).Title() {
+		title = voteColumn(sc, false).Title()
+	}
 	at := slices.Index(orderTitles[:], title)
 	return Order(at), title, at >= 0
 }

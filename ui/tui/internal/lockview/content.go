@@ -7,7 +7,7 @@ import (
 )
 
 // content says what the optional columns have to show. What was seen once stays set:
-// a column that came and went with its content would move all others.
+// a column that came and went with its content would move all others. Groups stay folded for a while in any case.
 type content struct {
 	groups, waiters, waitTimes, heardWaiters, refused bool
 	// namedHolders says that many holders have names, and holderMatters that a problem or a trace has named one.
@@ -43,7 +43,7 @@ func (v *View) noteContent() {
 
 func (v *View) content() content {
 	c := v.seen
-	c.groups = c.groups && v.folds()
+	c.groups = len(v.groups) > 0
 	c.namedHolders = c.namedHolders || len(v.measured) == 0 // an empty table has the column
 	return c
 }

@@ -15,9 +15,11 @@ const ttlNote text.Safe = ""
 // reserved is the title of a blank column that keeps the place of WAITERS.
 const reserved text.Safe = " "
 
+// Widths in that column: the mark with a blank, and the mark with a short or a full bar.
 const (
-	ttlBar     = 8          // cells of the bar
-	ttlBarNote = ttlBar + 2 // with the mark before it and a blank
+	ttlMark      = 2
+	shortTTLNote = ttlMark + 4
+	fullTTLNote  = ttlMark + 8
 )
 
 // nameWidths are cells for LOCK and HOLDER.
@@ -26,10 +28,10 @@ type nameWidths struct{ lock, holder int }
 // What LOCK and HOLDER keep, if their texts are that long, before something else gets room.
 var (
 	namesBeforeAll     = nameWidths{8, 9} // a shortened token stays whole
-	namesBeforeColumns = nameWidths{15, 12}
+	namesBeforeColumns = nameWidths{14, 12}
 	namesBeforeFigures = nameWidths{20, 12}
 	namesBeforeDetails = nameWidths{24, 16} // an IPv4 address stays whole
-	namesBeforeExtras  = nameWidths{28, 20}
+	namesBeforeNodes   = nameWidths{40, 16}
 	namesBeforeTokens  = nameWidths{40, 9}
 )
 
@@ -40,7 +42,7 @@ func widthsOf(sc *screen.Context, rows []row, prefix string) nameWidths {
 	return nameWidths{
 		inSteps(draw.Widest(rows, least, sc.Layout.Width, func(r row) text.Safe { return r.name(prefix) })),
 		inSteps(draw.Widest(rows, namesBeforeColumns.holder, 32, func(r row) text.Safe {
-			if r.lock == nil {
+			if r.lock == nil || !hasNamedHolder(r.lock) {
 				return ""
 			}
 			return sc.Voice().HeldBy(r.lock)
@@ -66,7 +68,7 @@ func (f *fitter[R]) column(title text.Safe) *draw.Column[R] { return columnOf(f.
 
 // fits reports whether so many more cells leave the names what they keep.
 func (f *fitter[R]) fits(cells int, keep nameWidths) bool {
-	return f.Spare()-cells >= min(f.want.lock, keep.lock)+fn.If(f.holder.Hide, 0, min(f.want.holder, keep.holder))
+	return f.Spare()-cells >= min(f.want.lock, keep.lock)+min(f.want.holder, keep.holder)
 }
 
 // offer shows a column if it has content and room.
@@ -76,13 +78,21 @@ func (f *fitter[R]) offer(title text.Safe, hasContent bool, keep nameWidths) {
 	}
 }
 
+// widen gives a column a greater width if there is room, and reports whether it did.
+func (f *fitter[R]) widen(title text.Safe, width int, keep nameWidths) bool {
+	c := f.column(title)
+	if c == nil || !f.fits(width-c.Width, keep) {
+		return false
+	}
+	c.Width = max(c.Width, width)
+	return true
+}
+
 // shareNames gives the rest of the room to LOCK and HOLDER. The prefix of the keys gets what HOLDER does not need.
 func (f *fitter[R]) shareNames(prefixWidth int) {
 	room, want := f.Spare(), f.want
 	want.lock += max(0, min(prefixWidth, room-want.lock-want.holder))
 	switch spare := room - want.lock - want.holder; {
-	case f.holder.Hide:
-		f.lock.Width = room
 	case spare >= 0:
 		f.lock.Width = min(max(room*55/100, want.lock), want.lock+spare)
 	default:
@@ -93,9 +103,10 @@ func (f *fitter[R]) shareNames(prefixWidth int) {
 }
 
 // fitLocks lays the table of locks out. No width depends on the present rows, so that columns hold still.
-// STATE, LOCK, TTL, VOTES and the sorted column are always there, and so is HOLDER unless it has only tokens
-// and the table is narrow. The other columns get room in the order in which they are offered.
-func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidths, prefixWidth int, seen content, by Order) *draw.Table[R] {
+// STATE, LOCK, HOLDER, TTL, VOTES and the sorted column are always there. The rest gets room in the order in which it is offered.
+func fitLocks[R any](
+	sc *screen.Context, t *draw.Table[R], w int, want nameWidths, prefixWidth int, seen content, by Order, votes screen.VoteColumn,
+) *draw.Table[R] {
 	t.Width, t.Apart = w, true
 	t.Fit(nil)
 	f := fitter[R]{Table: t, want: want}
@@ -104,14 +115,12 @@ func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidth
 	if sorted.Width > 0 {
 		sorted.Width = max(sorted.Width, text.Width(sorted.Title)+1) // for the sign of the order
 	}
-	for _, title := range []text.Safe{"HOLDER", "AGE", "WAITERS", "NODE", "REFUSED", "KEYS", "GROWTH", "ACQ/MIN", "EXPIRED", "P50"} {
+	for _, title := range []text.Safe{"AGE", "WAITERS", "NODE", "REFUSED", "GROWTH", "ACQ/MIN", "EXPIRED", "P50"} {
 		if c := f.column(title); c != nil {
 			c.Hide = c != sorted
 		}
 	}
-	named := seen.namedHolders || seen.holderMatters
-	f.holder.Hide = f.holder.Hide && !named && w < wideTable
-	if !named {
+	if !seen.namedHolders && !seen.holderMatters {
 		f.want.holder = namesBeforeTokens.holder
 	}
 	if seen.groups {
@@ -119,26 +128,24 @@ func fitLocks[R any](sc *screen.Context, t *draw.Table[R], w int, want nameWidth
 		f.want = nameWidths{max(f.want.lock, namesBeforeTokens.lock), max(f.want.holder, namesBeforeDetails.holder)}
 	}
 
-	f.offer("KEYS", seen.groups, namesBeforeAll)
+	f.offer("AGE", true, namesBeforeAll)
 	f.offer("WAITERS", seen.waiters, namesBeforeColumns)
-	f.offer("AGE", true, fn.If(seen.groups, namesBeforeFigures, namesBeforeColumns))
+	f.widen(ttlNote, shortTTLNote, namesBeforeColumns)
 	f.offer("NODE", true, namesBeforeColumns)
 	f.offer("REFUSED", seen.refused, namesBeforeFigures)
-	f.offer("ACQ/MIN", seen.groups, namesBeforeFigures)
 	if c := f.column("WAITERS"); c != sorted && !seen.waiters {
 		// Among many locks some soon have waiters, and then no column has to move.
 		f.offer("WAITERS", seen.groups, namesBeforeFigures)
 		c.Title, c.Cell = reserved, func(R) (draw.Style, text.Safe) { return sc.Plain, "" }
 	}
+	f.widen(ttlNote, fullTTLNote, namesBeforeDetails)
+	f.offer("ACQ/MIN", seen.groups, namesBeforeDetails)
 	f.offer("EXPIRED", seen.groups, namesBeforeDetails)
-	if f.holder.Hide {
-		f.holder.Hide = !f.fits(t.Gap+f.want.holder, fn.If(seen.groups, namesBeforeExtras, namesBeforeTokens))
-	}
 	f.offer("GROWTH", seen.groups, namesBeforeDetails)
-	f.offer("P50", seen.groups, namesBeforeTokens)
-	if note := f.column(ttlNote); note != nil && f.fits(ttlBarNote-note.Width, fn.If(seen.groups, namesBeforeTokens, namesBeforeExtras)) {
-		note.Width = ttlBarNote
+	if votes.Named && f.widen("VOTES", votes.Width(0), namesBeforeNodes) {
+		f.column("VOTES").Title = votes.Title()
 	}
+	f.offer("P50", seen.groups, namesBeforeTokens)
 	f.shareNames(prefixWidth)
 	t.Columns = slices.DeleteFunc(t.Columns, func(c draw.Column[R]) bool { return c.Hide })
 	return t

@@ -19,8 +19,7 @@ func groupColumns(sc *screen.Context) []draw.Column[row] {
 		return draw.Column[row]{Title: title, Width: width, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) { return f(sc, r) }}
 	}
 	return []draw.Column[row]{
-		column("KEYS", 6, keysCell), column("GROWTH", 8, growthCell), column("ACQ/MIN", 7, acquisitionsCell),
-		column("EXPIRED", 7, expiredCell), column("P50", 6, medianCell),
+		column("GROWTH", 8, growthCell), column("ACQ/MIN", 7, acquisitionsCell), column("EXPIRED", 7, expiredCell), column("P50", 6, medianCell),
 	}
 }
 
@@ -40,20 +39,18 @@ func perMinute(perSecond float64) int { return int(perSecond * 60) }
 
 func atMost(sc *screen.Context) text.Safe { return fn.If[text.Safe](sc.ASCII, "<=", "≤") }
 
-// keysCell marks growth too, since a narrow table has no column for it.
-func keysCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
-	g := r.group
+// groupSize says how many locks the row of a group stands for. It marks growth too, since a narrow table has no column for that.
+func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
+	st, n, unit := fn.If(g.held == 0, sc.Dim, sc.Plain), text.Count(g.held), words.Verb(g.held, " lock", " locks")
 	switch {
-	case g == nil:
-		return sc.Plain, ""
 	case words.QuorumLost(sc.Target()) && !g.problem.Known:
 		return sc.Dim, "?"
 	case g.held == 0 && g.possible > 0:
-		return sc.Dim, text.Count(g.possible) + "?"
+		return sc.Dim, screen.FirstWithin(w, text.Count(g.possible)+" possible", text.Count(g.possible)+"?")
 	case g.activity.growth() > 0:
-		return sc.Strong, sc.Glyph.More + text.Count(g.held)
+		st, n = sc.Strong, sc.Glyph.More+n
 	}
-	return fn.If(g.held == 0, sc.Dim, sc.Plain), text.Count(g.held)
+	return st, screen.FirstWithin(w, n+unit, n)
 }
 
 func growthCell(sc *screen.Context, r row) (draw.Style, text.Safe) {

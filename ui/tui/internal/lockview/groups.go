@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -13,10 +14,10 @@ import (
 )
 
 const (
-	// A group is folded once it has shown more than fewKeys different keys, unless the whole list
+	// A group can be folded once it has shown more than fewKeys different keys, unless the whole list
 	// is only a handful. So many of its locks with the same status keep their own rows.
 	fewKeys, handful = 3, 8
-	// quietFor is how long a group without locks keeps its row, so that the rows below stay in place.
+	// quietFor is how long a group keeps its row without locks, or without need, so that the rows below stay in place.
 	quietFor = 2 * time.Minute
 	// betweenHolds is how long a lock that has ended may keep its row. By default, snapshots list it for that long.
 	betweenHolds = 10 * time.Second
@@ -49,10 +50,14 @@ type group struct {
 	listed  time.Time // when it last had a lock
 	held    int       // of its locks without a problem, in the latest snapshot
 	live    int       // of all its locks that have not ended
-	row     *GroupRow // nil unless it is folded; replaced for each snapshot
+	row     *GroupRow // nil unless it can be folded; replaced for each snapshot
+	// crowded is when the screen last had no room for its locks, or zero. It is folded for some time after that.
+	crowded time.Time
 	// activity is nil until the group has a row or statistics, since there may be as many groups as locks.
 	activity *activity
 }
+
+func (g *group) folded() bool { return !g.crowded.IsZero() }
 
 // observe adds a snapshot to the group's activity. stats is nil before a hold has ended.
 func (g *group) observe(s *inspect.Snapshot, stats *inspect.Group) {
@@ -105,6 +110,7 @@ type folder struct {
 	folds   inspect.Groups // the folded and the busy ones among them; replaced, never changed
 	groups  map[string]*group
 	at      time.Time
+	room    int
 	ranking ranking
 }
 
@@ -203,30 +209,46 @@ func (f *folder) groupOf(pattern string) *group {
 	return f.groups[pattern]
 }
 
-// expectsGroups reports whether a group has a row, or needs only one more key for it.
-func (f *folder) expectsGroups(s *inspect.Snapshot) bool {
-	for _, g := range f.groups {
-		if g.row != nil || len(g.keys) >= fewKeys && len(s.Locks) > handful {
-			return true
-		}
-	}
-	return false
-}
-
-// beginRows returns an empty row for each group that is folded, in the order of their patterns.
-func (f *folder) beginRows(s *inspect.Snapshot) (rows []*GroupRow) {
+// beginRows gives an empty row to each group that can be folded, and returns those groups.
+func (f *folder) beginRows(s *inspect.Snapshot) (foldable []*group) {
 	for _, g := range f.groups {
 		many := len(g.keys) > handful || len(g.keys) > fewKeys && len(s.Locks) > handful
 		if g.row == nil && !many {
 			continue
 		}
-		row := &GroupRow{Pattern: g.pattern, stats: s.Groups.Of(g.pattern)}
-		g.observe(s, row.stats)
-		row.activity = *g.activity
-		g.row, rows = row, append(rows, row)
+		g.row = &GroupRow{Pattern: g.pattern, stats: s.Groups.Of(g.pattern)}
+		g.observe(s, g.row.stats)
+		g.row.activity = *g.activity
+		foldable = append(foldable, g)
+	}
+	return foldable
+}
+
+// makeRoom folds groups until the locks that have not ended fit on the screen: first those that are folded already,
+// and then the largest. It returns the rows of the folded groups, and how many rows of the screen are left.
+func (f *folder) makeRoom(foldable []*group, room int) (rows []*GroupRow, spare int) {
+	spare = room
+	for _, g := range f.groups {
+		spare -= g.live
+		if room != f.room || f.at.Sub(g.crowded) > quietFor {
+			g.crowded = time.Time{}
+		}
+	}
+	f.room = room
+	slices.SortFunc(foldable, func(a, b *group) int {
+		return cmp.Or(fn.TrueFirst(a.folded(), b.folded()), cmp.Compare(b.live, a.live), cmp.Compare(a.pattern, b.pattern))
+	})
+	for _, g := range foldable {
+		if spare < 0 {
+			g.crowded = f.at
+		}
+		if g.folded() {
+			spare += g.held - 1 + max(0, g.live-g.held-fewKeys-1)
+			rows = append(rows, g.row)
+		}
 	}
 	slices.SortFunc(rows, compareGroups)
-	return rows
+	return rows, spare
 }
 
 // rates returns the recent acquisitions per second of the groups without a row, by pattern. It follows fold.
@@ -245,7 +267,7 @@ func (f *folder) rates(s *inspect.Snapshot) map[string]float64 {
 // would move up and down with each hold. A short list does that only for a key that has come back before.
 func (f *folder) keepsRow(s *inspect.Snapshot, i int) bool {
 	m, l := &f.members.Values[i], s.Locks[i]
-	if m.group.row != nil || !m.sure || s.At.Sub(l.GoneAt) >= betweenHolds {
+	if !m.over || m.group.row != nil || !m.sure || s.At.Sub(l.GoneAt) >= betweenHolds {
 		return false
 	}
 	if len(s.Locks) > handful {
@@ -255,24 +277,55 @@ func (f *folder) keepsRow(s *inspect.Snapshot, i int) bool {
 	return stats != nil && stats.Pattern == l.ID.Key && stats.Holds() > 1
 }
 
+// keptRows returns the locks that keep their rows between two holds, at most spare of them: none of them must push a held lock
+// off the screen. Those that ended last come first.
+func (f *folder) keptRows(s *inspect.Snapshot, spare int) (kept []int) {
+	for i := 0; spare > 0 && i < len(s.Locks); i++ {
+		if f.keepsRow(s, i) {
+			kept = append(kept, i)
+		}
+	}
+	slices.SortStableFunc(kept, func(a, b int) int { return s.Locks[b].GoneAt.Compare(s.Locks[a].GoneAt) })
+	return kept[:min(len(kept), max(0, spare))]
+}
+
+// unfoldedLocks returns the locks that the row of their group would stand for if it were folded. It is nil for a list that does not fit.
+func (f *folder) unfoldedLocks(s *inspect.Snapshot, rows []int) map[inspect.ID]*GroupRow {
+	if len(rows) > f.room {
+		return nil
+	}
+	locks := make(map[inspect.ID]*GroupRow)
+	for _, i := range rows {
+		if i < 0 {
+			continue
+		}
+		m := &f.members.Values[i]
+		if m.group.row != nil && !m.group.folded() && !m.notable && m.sure {
+			locks[s.Locks[i].ID] = m.group.row
+		}
+	}
+	return locks
+}
+
 // fold turns the matching locks into rows: the groups, and then the locks that have their own row, in
-// their order. A row -1-n stands for groups[n]. Ended locks are left out, but see keepsRow.
-func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*GroupRow) {
+// their order. A row -1-n stands for groups[n]. Ended locks are left out, but see keptRows. For unfolded, see [listing].
+func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*GroupRow, unfolded map[inspect.ID]*GroupRow) {
 	s := &o.Snap
 	f.update(s)
-	groups = f.beginRows(s)
+	groups, spare := f.makeRoom(f.beginRows(s), o.room)
 	if !o.folds {
-		groups = nil
+		groups, spare = nil, 0
 	}
+	kept := f.keptRows(s, spare)
 	selected := -1
 	if o.selected != (inspect.ID{}) {
 		selected = slices.IndexFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID == o.selected })
 	}
 	leaves := func(i int) bool {
-		return f.members.Values[i].over && !o.listsEnded && i != selected && (!o.folds || !f.keepsRow(s, i))
+		return f.members.Values[i].over && !o.listsEnded && i != selected && !slices.Contains(kept, i)
 	}
 	if len(groups) == 0 && !slices.ContainsFunc(matching, leaves) {
-		return matching, nil
+		return matching, nil, f.unfoldedLocks(s, matching)
 	}
 	type kind struct {
 		group  *group
@@ -284,7 +337,7 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 	alike, more := make(map[kind]int), make(map[kind]*GroupRow)
 	for _, i := range matching {
 		m := &f.members.Values[i]
-		k, own := kind{group: m.group}, !o.folds || m.group.row == nil
+		k, own := kind{group: m.group}, !o.folds || !m.group.folded()
 		if m.notable && !own {
 			k.status = s.Locks[i].Status()
 			alike[k]++
@@ -304,7 +357,7 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 			more[k].count(m)
 		}
 	}
-	return rows, groups
+	return rows, groups, f.unfoldedLocks(s, rows)
 }
 
 func (g *GroupRow) count(m *member) {

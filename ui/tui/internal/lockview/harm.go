@@ -182,6 +182,15 @@ func (m *member) place(key string, h harm) place {
 	return place{section: ofQuietLocks}
 }
 
+// within puts a quiet lock where the row of its unfolded group would be, unless g is nil.
+// Such locks come and go, and would move all quiet locks below them.
+func (p place) within(g *GroupRow) place {
+	if g != nil && p.section == ofQuietLocks {
+		return place{section: ofQuietGroups, name: g.Pattern}
+	}
+	return p
+}
+
 func (g *GroupRow) place(h harm) place {
 	if g.problem.Known {
 		return place{section: ofProblems}
@@ -191,7 +200,8 @@ func (g *GroupRow) place(h harm) place {
 
 // byHarm puts rows into their sections, and returns the harm of those that are ranked by it. It does
 // not change the slice that it is given.
-func (f *folder) byHarm(s *inspect.Snapshot, all *lockinfo.Counts, rows []int, groups []*GroupRow) (_ []int, harms map[inspect.ID]harm) {
+func (f *folder) byHarm(s *inspect.Snapshot, all *lockinfo.Counts, l *listing) (_ []int, harms map[inspect.ID]harm) {
+	rows, groups := l.rows, l.groups
 	f.ranking.advance(s.At)
 	type placed struct {
 		row int
@@ -211,7 +221,7 @@ func (f *folder) byHarm(s *inspect.Snapshot, all *lockinfo.Counts, rows []int, g
 		} else {
 			m := &f.members.Values[row]
 			id = s.Locks[row].ID
-			p = m.place(id.Key, f.ranking.rank(id, m.demand.harm()))
+			p = m.place(id.Key, f.ranking.rank(id, m.demand.harm())).within(l.unfolded[id])
 		}
 		if p.section == ofHarm {
 			harms[id] = p.harm
@@ -265,5 +275,5 @@ func (v *View) placeOf(i int) place {
 	}
 	l := v.LockAt(i)
 	m := memberOf(l)
-	return m.place(l.ID.Key, h)
+	return m.place(l.ID.Key, h).within(v.unfolded[l.ID])
 }

@@ -30,6 +30,9 @@ func groupOfLocks(name string, n int) (locks []*inspect.Lock) {
 // orderAt shows the locks so many seconds after the start, and returns the names of the rows.
 func orderAt(v *View, second int, locks ...*inspect.Lock) string {
 	s := inspect.Snapshot{At: tuitest.Now.Add(time.Duration(second) * time.Second), Locks: locks, Scan: inspect.Progress{Passes: 1}}
+	if _, height := v.Place(); height == 0 {
+		v.SetHeight(12)
+	}
 	v.SetRows(v.Arrangement(s, false).Arrange())
 	return strings.Join(fn.Map(v.rowsBetween(0, len(v.Rows)), func(r row) string { return string(r.name("")) }), " ")
 }

@@ -1,6 +1,6 @@
 // Package lockview is the table of locks, with the panel about the selected lock. A column is one
-// entry in columns.go, fit.go decides which columns have room, groups.go folds rows and harm.go
-// ranks them. Sorting is an [Arrangement], a value that can run outside the event loop.
+// entry in columns.go, fit.go decides which columns have room, groups.go folds rows, harm.go ranks them
+// and lanes.go fills the lines that are left. Sorting is an [Arrangement], a value that can run outside the event loop.
 package lockview
 
 import (
@@ -33,9 +33,11 @@ type View struct {
 	// noneInScope says that no lock of that snapshot matches the patterns from before the widening.
 	noneInScope bool
 
-	groups []*GroupRow
-	harms  map[inspect.ID]harm
-	rates  map[string]float64
+	groups   []*GroupRow
+	unfolded map[inspect.ID]*GroupRow // see [listing]
+	harms    map[inspect.ID]harm
+	rates    map[string]float64
+	mostRows highWater
 	// measured are the rows whose names decide the widths of the columns; see [View.Measure].
 	measured []row
 	seen     content
@@ -44,6 +46,7 @@ type View struct {
 	Matching        []int // indexes of the locks that pass the filter, with a row or not
 	Unfolded        bool
 	Opened          string // the filter with which a group was last opened
+	OtherLists      int    // how many other deployments have their rows in the same table
 	Resorted        bool   // by another column just now: the next rows begin at the top
 	CursorElsewhere bool   // the cursor is in the rows of another deployment
 	Filter          filter.Filter
@@ -106,14 +109,20 @@ func (v *View) Measure() {
 	v.noteContent()
 }
 
-// table draws the locks into w by h cells: a title, the columns' names, and the visible rows.
-func (v *View) table(sc *screen.Context, m *screen.MergedRows, w, h int) []string {
+// rowIndent is the cells of a row for the cursor and the mark.
+const rowIndent = 2
+
+// table draws the locks into w by h cells: a title, the columns' names, the visible rows, and the lanes unless those are nil.
+func (v *View) table(sc *screen.Context, m *screen.MergedRows, below *laneSection, w, h int) []string {
 	var title, remark text.Safe
 	var content []string
 	if m != nil {
 		title, remark, content = v.mergedLines(sc, m, w)
 	} else {
 		title, remark, content = v.lines(sc, w, h)
+	}
+	if below != nil {
+		content = append(content, below.fill(v.innerWidth(sc), h-sc.Layout.Chrome()-len(content))...)
 	}
 	if w < sc.Layout.Width {
 		return sc.Pane(w, h, title, remark, content)
@@ -185,11 +194,18 @@ func (v *View) Render(sc *screen.Context) []string { return v.render(sc, nil) }
 func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	lay := sc.Layout
 	w, h := lay.Width, lay.Body()
+	var below *laneSection
+	if m == nil { // deployments have different nodes, and may have the same keys
+		below = v.laneSection(sc, v.innerWidth(sc))
+	}
 	if len(v.Rows) == 0 && !v.allEnded(sc) || lay.Below+lay.Beside == 0 {
-		return v.table(sc, m, w, h) // why there is no row needs the room
+		return v.table(sc, m, below, w, h) // why there is no row needs the room
 	}
 	p := v.panel(sc)
-	rows := len(v.Rows)
+	rows := len(v.Rows) + below.height()
+	if !lay.Boxed && below.shows(v.SelectedLock(sc.Snap)) { // a small panel needs the line
+		p.chart = nil
+	}
 	if m != nil {
 		p, rows = v.mergedPanel(sc, m), m.Total
 	}
@@ -200,14 +216,14 @@ func (v *View) render(sc *screen.Context, m *screen.MergedRows) []string {
 	switch {
 	case lay.Beside > 0:
 		upper := max(20, h/2)
-		return draw.SideBySide(w, v.table(sc, m, w-lay.Beside, h), append(p.boxed(sc, lay.Beside, upper), events(lay.Beside, h-upper)...))
+		return draw.SideBySide(w, v.table(sc, m, below, w-lay.Beside, h), append(p.boxed(sc, lay.Beside, upper), events(lay.Beside, h-upper)...))
 	case lay.Boxed:
 		side := (w*screen.SideShare + 50) / 100
-		return append(v.table(sc, m, w, h-lay.Below), draw.SideBySide(w, p.boxed(sc, w-side, lay.Below), events(side, lay.Below))...)
+		return append(v.table(sc, m, below, w, h-lay.Below), draw.SideBySide(w, p.boxed(sc, w-side, lay.Below), events(side, lay.Below))...)
 	}
 	// On a small screen the panel gets what it needs of the rows that the table leaves free.
 	lines := p.lines(sc, w, lay.Below-1+sc.SpareLines+max(0, tableHeight(lay)-rows))
-	out := v.table(sc, m, w, h-max(lay.Below, 1+len(lines)-sc.SpareLines))
+	out := v.table(sc, m, below, w, h-max(lay.Below, 1+len(lines)-sc.SpareLines))
 	return append(append(out, sc.Rule(w, p.title, p.remark)), lines...)
 }
 

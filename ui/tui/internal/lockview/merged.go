@@ -64,7 +64,7 @@ func (v *View) mergedColumns(sc *screen.Context, m *screen.MergedRows) *draw.Tab
 	want := widthsOf(sc, measured, prefix)
 	return withWholeKeys(m.Rows, prefix, func(omitted string) *draw.Table[screen.RowRef] {
 		t := screen.MergedTable(sc, m, (*View).rowAt, func(own *screen.Context) []draw.Column[row] { return lockColumns(own, left, omitted, seen) })
-		return fitLocks(sc, t, w, want, len(prefix), seen, v.By)
+		return fitLocks(sc, t, w, want, len(prefix), seen, v.By, screen.VoteColumn{}) // deployments have different nodes
 	})
 }
 

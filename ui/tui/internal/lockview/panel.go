@@ -104,10 +104,10 @@ func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 }
 
 func chartOf(sc *screen.Context, l *inspect.Lock) *lanes.Chart {
-	if !l.Sure() || l.Companion != nil {
+	if !hasHolds(l) {
 		return nil
 	}
-	return new(lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now))
+	return new(sc.Coloured(lanes.FromSnapshot(sc.Snap, l, sc.Since, sc.Now)))
 }
 
 // strip is the line with a lock's latest holds from column x on, or nil.

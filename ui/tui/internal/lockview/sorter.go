@@ -42,12 +42,12 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	}
 	s.insert(locks, fn.Map(added, func(i int) ranked { return rankedAt(locks, i, s.by, &counts) }))
 	l := listing{matching: s.matching(locks, o.filter)}
-	l.rows, l.groups = s.folder.fold(&o, l.matching)
+	l.rows, l.groups, l.unfolded = s.folder.fold(&o, l.matching)
 	l.rates = s.folder.rates(&o.Snap)
 	if o.folds {
-		l.rows, l.harms = s.folder.byHarm(&o.Snap, &counts, l.rows, l.groups)
+		l.rows, l.harms = s.folder.byHarm(&o.Snap, &counts, &l)
 	}
-	l.naming, l.expectsGroups = s.folder.folds, s.folder.expectsGroups(&o.Snap)
+	l.naming = s.folder.folds
 	all := slices.Equal(l.rows, l.matching)
 	if all {
 		l.rows = l.matching // which is shared with the last result

@@ -14,6 +14,14 @@ func (sc *Context) Lanes(width int, lines []lanes.Line) []string {
 	return out
 }
 
+// Coloured gives the holds of a chart the colours of their holders.
+func (sc *Context) Coloured(c lanes.Chart) lanes.Chart {
+	for i := range c.Holds {
+		c.Holds[i].Series = sc.Holders.Index(c.Holds[i].Holder) + 1
+	}
+	return c
+}
+
 // LaneLine adds one line of a lane chart to ln.
 func (sc *Context) LaneLine(ln *draw.Line, l lanes.Line) *draw.Line {
 	styles := [...]draw.Style{lanes.Plain: sc.Plain, lanes.Dim: sc.Dim, lanes.Warning: sc.Weak, lanes.Alarm: sc.Alarm}

@@ -7,7 +7,6 @@ import (
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
 
@@ -63,18 +62,29 @@ func TTLFraction(l *inspect.Lock, now time.Time) (float64, bool) {
 	return min(1, float64(d)/float64(l.FullTTL)), true
 }
 
-// Badge is the look of a status, and its word after its glyph.
+// problemStyle has three strengths, in the order of the statuses: two clients have one lock, clients are harmed, and the rest.
+func (k *Styles) problemStyle(s inspect.Status) draw.Style {
+	switch rank := s.Rank(); {
+	case rank <= (inspect.Status{Name: inspect.StatusTwoHolders}).Rank():
+		return k.Alarm
+	case rank <= (inspect.Status{Name: inspect.StatusLeak}).Rank():
+		return k.Warn
+	}
+	return k.Minor
+}
+
+// Badge is the look of a status, and its word after its glyph. Only a problem has a background.
 func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	s = wording.OnScreen(s)
-	// Only what is confirmed has a background.
-	st, glyph := fn.If(s.Unconfirmed, k.Look, fn.If(s.Problem(), k.Warn, k.Dim)), k.Glyph.Gone
+	st, glyph := k.Dim, k.Glyph.Gone
+	if s.Problem() {
+		st = k.problemStyle(s)
+	}
 	switch s.Name {
-	case inspect.StatusSplit:
-		st, glyph = k.Alarm, k.Glyph.Split
+	case inspect.StatusSplit, inspect.StatusTwoHolders:
+		glyph = k.Glyph.Split
 	case inspect.StatusBlocking, inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak, inspect.StatusOverdue:
 		glyph = k.Glyph.Stuck
-	case inspect.StatusTwoHolders:
-		glyph = k.Glyph.Split
 	case inspect.StatusNoExpiry:
 		glyph = k.Glyph.NoExpiry
 	case inspect.StatusPartial:
@@ -82,7 +92,7 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	case inspect.StatusUnknown, inspect.StatusPerhaps, inspect.StatusData:
 		glyph = k.Glyph.Unknown
 	case inspect.StatusDegraded:
-		st, glyph = k.Look, k.Glyph.Degraded
+		glyph = k.Glyph.Degraded
 	case inspect.StatusLongHeld, inspect.StatusChained, inspect.StatusLeaked:
 		st, glyph = k.Plain, k.Glyph.Stuck
 	case inspect.StatusHeld:

@@ -1,0 +1,70 @@
+package lanes
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// Strips draws exactly one row for each chart, so that no row moves in a live view, and then the outages of nodes, which
+// is a chart from [OfNodes]. o.Span is required. A hold has its holder and its problem, and neither its length nor its renewals.
+func Strips(nodes Chart, charts []Chart, o Options) Picture {
+	labelWidth := min(cmp.Or(o.LabelWidth, maxLabelWidth), o.Width/2)
+	w := newWindow(nodes.Now, o.Span, o.Width-labelWidth)
+	names := make([]text.Safe, len(charts))
+	for i := range charts {
+		names[i] = charts[i].Name
+	}
+	short := text.Fitter{ASCII: o.ASCII}.Shorten(names, labelWidth-1)
+	var rows []*row
+	for i, c := range charts {
+		c.Name, c.Holds = short.Of(c.Name), slices.Clone(c.Holds)
+		for n := range c.Holds {
+			c.Holds[n].Renewals = nil
+		}
+		r := c.stripRow(w, (*row).captionHolder)
+		r.lock, rows = i, append(rows, r)
+		nodes.PollInterval = max(nodes.PollInterval, c.PollInterval)
+	}
+	outages := nodes.nodeRow(w)
+	if !outages.empty() {
+		rows = append(rows, outages)
+	}
+	return nodes.picture(w, rows, labelWidth, o)
+}
+
+// captionHolder writes a hold's holder and problem into it, as far as there is room.
+func (r *row) captionHolder(h *Hold) {
+	texts := []text.Safe{h.Holder}
+	if h.Problem != "" {
+		texts = []text.Safe{h.Problem}
+		if h.Holder != "" {
+			texts = slices.Insert(texts, 0, h.Holder+", "+h.Problem)
+		}
+	}
+	first, last := r.extent(h.Period)
+	r.caption(first, last, []symbol{held}, texts...)
+}
+
+// OfNodes returns a chart that has only the outages of all nodes.
+func OfNodes(s *inspect.Snapshot, now time.Time) Chart {
+	c := Chart{Now: now}
+	c.addOutages(s, &inspect.Lock{})
+	return c
+}
+
+// HasOutage reports whether a time axis of that length shows a node that was unreachable.
+func (c Chart) HasOutage(span time.Duration) bool {
+	return slices.ContainsFunc(c.Outages, func(o Outage) bool { return c.Now.Sub(o.end(c.Now)) <= span })
+}
+
+// OfGroup returns the chart of a group of locks, from the periods in which any of them was held. since is when polling began.
+func OfGroup(name text.Safe, busy []Period, since, now time.Time) Chart {
+	if len(busy) > 0 { // a scan may have found the group long after polling began
+		since = later(since, busy[0].From)
+	}
+	return Chart{Name: name, Now: now, Observed: []Period{{From: since}}, Busy: busy}
+}

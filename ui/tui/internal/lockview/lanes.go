@@ -1,0 +1,187 @@
+package lockview
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/lanes"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The lanes of the top rows, in the lines that the table leaves free.
+
+const (
+	// leastLaneLines are the time axis, a lane, and another lane or the outages.
+	leastLaneLines = 3
+	// mostLanes bounds the time that a frame takes, since each lane reads all events.
+	mostLanes = 20
+	// laneLabelWidth is the most room that the names get.
+	laneLabelWidth = 36
+)
+
+// highWater is the most rows that the table had lately. The lanes begin below that, so that they do not move with each row.
+type highWater struct {
+	rows int
+	at   time.Time
+	of   listShape
+}
+
+// listShape is what makes earlier numbers of rows meaningless when it changes.
+type listShape struct {
+	filter       string
+	room, groups int
+}
+
+func (h *highWater) note(rows int, of listShape, now time.Time) {
+	if rows >= h.rows || of != h.of || now.Sub(h.at).Abs() > quietFor {
+		*h = highWater{rows, now, of}
+	}
+}
+
+// laneRows returns the first n rows that have a lane. The locks of a group whose keys come and go share one.
+func (v *View) laneRows(n int) (rows []row) {
+	shared := make(map[*GroupRow]bool)
+	for _, r := range v.rowsBetween(v.Window()) {
+		if r.lock != nil && v.unfolded[r.lock.ID] != nil {
+			r = row{group: v.unfolded[r.lock.ID]}
+		}
+		switch {
+		case len(rows) == n:
+			return rows
+		case r.group != nil && !r.group.problem.Known && !shared[r.group]:
+			shared[r.group] = true
+			rows = append(rows, r)
+		case r.lock != nil && hasHolds(r.lock):
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// hasHolds is false for a key that may be data, and for an auxiliary key without its lock.
+func hasHolds(l *inspect.Lock) bool { return l.Sure() && l.Companion == nil }
+
+// laneSpan is the length of the time axis. It grows with the observed time, so that little of it is unobserved.
+func laneSpan(sc *screen.Context) time.Duration {
+	const leastPolls = 10
+	span := 30 * time.Second
+	for span < sc.Now.Sub(sc.Since) && span < 2*time.Minute || span < leastPolls*sc.Snap.Interval {
+		span *= 2
+	}
+	return span
+}
+
+func (r row) chart(sc *screen.Context) lanes.Chart {
+	if r.group != nil {
+		return lanes.OfGroup(r.name(""), r.group.activity.busy, sc.Since, sc.Now)
+	}
+	c := sc.Coloured(lanes.FromSnapshot(sc.Snap, r.lock, sc.Since, sc.Now))
+	c.Name = r.name("")
+	return c
+}
+
+// laneSection is what stands below the last row of a table.
+type laneSection struct {
+	rows []row
+	// lines are drawn from the top, and legend at the bottom.
+	lines, legend []string
+}
+
+func (s *laneSection) height() int {
+	if s == nil {
+		return 0
+	}
+	return len(s.lines) + len(s.legend)
+}
+
+// shows reports whether a lock has a lane of its own.
+func (s *laneSection) shows(l *inspect.Lock) bool {
+	return s != nil && l != nil && slices.ContainsFunc(s.rows, func(r row) bool { return r.lock == l })
+}
+
+// Lines that a tall screen keeps for the legend, and for the holders of the selected lock.
+const legendLines, holderLines = 2, 10
+
+// laneSection draws the lanes below a table of an inner width w. It is nil if the table leaves too few lines.
+func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
+	most, room := max(v.mostRows.rows, len(v.Rows)), tableHeight(sc.Layout)-len(v.Rows)
+	free := tableHeight(sc.Layout) - most
+	if free < leastLaneLines || len(v.Rows) == 0 {
+		return nil
+	}
+	nodes, span := lanes.OfNodes(sc.Snap, sc.Now), laneSpan(sc)
+	s := &laneSection{rows: v.laneRows(min(mostLanes, free-1-fn.If(nodes.HasOutage(span), 1, 0)))}
+	if len(s.rows) == 0 {
+		return nil
+	}
+	// The measured names do not change with the rows, so the axis keeps its place.
+	names := draw.Widest(v.measured, namesBeforeColumns.lock, min(laneLabelWidth, w/3), func(r row) text.Safe { return r.name("") })
+	options := lanes.Options{Width: w - rowIndent, ASCII: sc.ASCII, LabelWidth: names + 2, Span: span}
+	picture := lanes.Strips(nodes, fn.Map(s.rows, func(r row) lanes.Chart { return r.chart(sc) }), options)
+
+	// What is left when each row has a lane goes first to a few more rows of the table, so that the lanes move seldom.
+	const step, axisAndNodes = 4, 2
+	slack, spare := step-most%step, free-axisAndNodes-min(mostLanes, most)-legendLines
+	if !sc.Layout.Boxed || spare < slack {
+		slack = 0
+	}
+	spaced := spare-slack >= most+holderLines
+	s.lines = append(draw.Fill(nil, w, most-len(v.Rows)+slack), laneRule(sc, w, "Holds", picture.Axis))
+	for _, r := range picture.Rows {
+		s.lines = append(s.lines, laneLine(sc, w, r.Line))
+		s.lines = append(s.lines, draw.Fill(nil, w, fn.If(spaced, 1, 0))...)
+	}
+	if !sc.Layout.Boxed { // on a small screen the panel needs the other lines more
+		return s
+	}
+	selected := v.SelectedLock(sc.Snap)
+	if selected != nil && hasHolds(selected) && spare-slack >= holderLines {
+		picture = s.addHolders(sc, w, room-legendLines, row{lock: selected}.chart(sc), options).WithLegendOf(picture)
+	}
+	legend := picture.Legend(options.Width)
+	for _, l := range legend[:max(0, min(len(legend), room-len(s.lines)))] {
+		s.legend = append(s.legend, laneLine(sc, w, l))
+	}
+	return s
+}
+
+// addHolders adds a lane for each holder of one lock, and its waiters, until the section has h lines.
+func (s *laneSection) addHolders(sc *screen.Context, w, h int, chart lanes.Chart, options lanes.Options) lanes.Picture {
+	const otherLines = 5 // a gap, the title, two holders, waiters and refused attempts
+
+	chart.Outages = nil // they are drawn above
+	options.MaxLanes = max(1, h-len(s.lines)-otherLines)
+	picture := chart.Draw(options)
+	s.lines = append(s.lines, draw.NewLine(w).String(), laneRule(sc, w, "Holders of "+sc.TruncateMiddle(chart.Name, w/2), nil))
+	for _, r := range picture.Rows[:max(0, min(len(picture.Rows), h-len(s.lines)))] {
+		s.lines = append(s.lines, laneLine(sc, w, r.Line))
+	}
+	return picture
+}
+
+// fill returns the section in h lines.
+func (s *laneSection) fill(w, h int) []string {
+	return append(draw.Fill(s.lines, w, h-len(s.legend)), s.legend...)
+}
+
+func laneLine(sc *screen.Context, w int, l lanes.Line) string {
+	return sc.LaneLine(sc.MarkedRow(w, false, " "), l).String()
+}
+
+// laneRule is a rule with a title, and with the times of an axis on it, which saves a line.
+func laneRule(sc *screen.Context, w int, title text.Safe, axis lanes.Line) string {
+	ln := draw.NewLine(w).Add(sc.Frame, sc.Glyph.Dash+" ").Add(sc.Strong, title+" ")
+	labels := text.Fit(draw.Blanks(rowIndent)+axis.Text(), w+1)
+	for at := ln.Used; at < w; at++ {
+		if labels[at-1:at+2] == "   " {
+			ln.Add(sc.Frame, sc.Glyph.Dash)
+		} else {
+			ln.Add(sc.Dim, labels[at:at+1])
+		}
+	}
+	return ln.String()
+}

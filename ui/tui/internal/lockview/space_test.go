@@ -1,0 +1,135 @@
+package lockview
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func TestOnlyTheGroupsThatDoNotFitAreFolded(t *testing.T) {
+	v := new(View)
+	v.SetHeight(16)
+	rows := func(second, large int) []string {
+		return strings.Fields(orderAt(v, second, slices.Concat(groupOfLocks("a", 5), groupOfLocks("b", large), []*inspect.Lock{heldLock("z")})...))
+	}
+	if got := rows(0, 10); len(got) != 16 || got[0] != "z" || v.content().groups {
+		t.Errorf("all fit, and the locks of groups stand last: %s", got)
+	}
+	for second, large := range []int{11, 10, 6} { // and it stays folded when it would fit again
+		if got := rows(1+second, large); len(got) != 7 || got[6] != "b:*" || !v.content().groups {
+			t.Errorf("with %d locks in the larger group: %s", large, got)
+		}
+	}
+	rows(100, 6)
+	if got := rows(130, 6); len(got) != 12 {
+		t.Errorf("two minutes later: %s", got)
+	}
+}
+
+func TestAnEndedLockNeverPushesAHeldOneOffTheScreen(t *testing.T) {
+	var locks []*inspect.Lock
+	for i, key := range strings.Fields("a b c d e f g h i j") {
+		if i < 5 {
+			locks = append(locks, endedLock(key, i))
+		} else {
+			locks = append(locks, heldLock(key))
+		}
+	}
+	for height, want := range map[int]string{10: "a b c d e f g h i j", 7: "d e f g h i j", 5: "f g h i j", 3: "f g h i j"} {
+		v := new(View)
+		v.SetHeight(height)
+		if got := orderAt(v, 5, locks...); got != want {
+			t.Errorf("in %d rows: %s, want %s", height, got, want)
+		}
+	}
+}
+
+func TestHolderTTLVotesAndAgeOutlastTheColumnsOfGroups(t *testing.T) {
+	named := tuitest.PlainLock("lock:invoices", "hhh", time.Minute)
+	named.Owners[0].Name, named.Waiters = "billing-3", inspect.Known(1)
+	s := snapshotAt(0, append(groupOfLocks("lock:order", 60), named)...)
+	s.Target.Nodes = tuitest.Incident().Target.Nodes[:3]
+	for w := 80; w <= 200; w += 10 {
+		v := new(View)
+		lines := tableLines(v, show(v, s, w, 24))
+		for _, title := range []string{"HOLDER", "TTL", "VOTES", "AGE", "WAITERS"} {
+			tuitest.LineWith(t, lines[:1], title)
+		}
+		tuitest.LineWith(t, lines[1:2], "━━")
+		tuitest.LineWith(t, lines[2:], "60 locks")
+	}
+}
+
+func TestLanesFillTheFreeLinesAndHoldStill(t *testing.T) {
+	v, at := new(View), -1
+	for second, n := range []int{6, 4, 5, 6} {
+		s := snapshotAt(second, append(groupOfLocks("lock:job", n+3), heldLock("lock:leader"))...)
+		s.Target = tuitest.Incident().Target
+		lines := v.Render(show(v, s, 120, 36))
+		axis := slices.Index(lines, tuitest.LineWith(t, lines, "─ Holds "))
+		if second > 0 && axis != at {
+			t.Errorf("the axis moved from line %d:\n%s", at, strings.Join(lines, "\n"))
+		}
+		at = axis
+		for i, label := range []string{"lock:leader", "lock:job:*", "nodes"} {
+			tuitest.LineWith(t, lines[axis+1+i:][:1], label)
+		}
+	}
+}
+
+func TestTheLanesFitAnyScreen(t *testing.T) {
+	for h := screen.MinHeight; h <= 70; h++ {
+		for _, w := range []int{screen.MinWidth, 100, 200} {
+			v, s := new(View), tuitest.Incident()
+			sc := show(v, s, w, h)
+			lines := v.Render(sc)
+			if len(lines) != sc.Layout.Body() {
+				t.Fatalf("%dx%d: %d lines:\n%s", w, h, len(lines), strings.Join(lines, "\n"))
+			}
+			if section := v.laneSection(sc, v.innerWidth(sc)); section.height() > max(0, tableHeight(sc.Layout)-len(v.Rows)) {
+				t.Fatalf("%dx%d: the lanes need %d lines:\n%s", w, h, section.height(), strings.Join(lines, "\n"))
+			}
+		}
+	}
+}
+
+func TestAHolderHasOneColourInItsRowAndItsLane(t *testing.T) {
+	var locks []*inspect.Lock
+	for _, name := range []string{"api-1", "billing-1", "cron-1"} {
+		l := heldLock("lock:" + name[:3])
+		l.Owners[0].Name = name
+		locks = append(locks, l)
+	}
+	v := new(View)
+	sc := show(v, snapshotAt(0, locks...), 120, 36)
+	sc.Kit, _ = draw.NewKit("", draw.Depth256, false)
+	sc.Holders = new(screen.HolderColours)
+	view := strings.Join(v.Render(sc), "\n")
+	for i, l := range locks {
+		st, _ := sc.Series(i)
+		open, _, _ := strings.Cut(draw.NewLine(1).Add(st, "x").String(), "x")
+		if !strings.Contains(view, open+l.Owners[0].Name) || !strings.Contains(view, open+"━") {
+			t.Errorf("%s lacks colour %d:\n%s", l.Owners[0].Name, i, view)
+		}
+	}
+}
+
+func TestAWorseStatusNeverHasAWeakerBadge(t *testing.T) {
+	k := new(screen.Styles)
+	k.Kit, _ = draw.NewKit("", draw.Depth256, false)
+	strengths, last := []draw.Style{k.Alarm, k.Warn, k.Minor}, 0
+	for _, s := range slices.DeleteFunc(inspect.Statuses(), func(s inspect.Status) bool { return !s.Problem() }) {
+		st, _ := k.Badge(s)
+		now := slices.Index(strengths, st)
+		if now < last {
+			t.Errorf("%s has strength %d after %d", s, now, last)
+		}
+		last = now
+	}
+}

@@ -1,0 +1,96 @@
+package screen
+
+import (
+	"strconv"
+	"strings"
+
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+)
+
+// The cells that the table of locks shares with the demo's table: a holder's colour, the TTL bar and the votes.
+
+// HolderColours gives each holder a colour when it is first drawn, so that it has the same in every table and
+// chart. A hash of the name would often give two of a few holders the same colour. The zero value is ready.
+type HolderColours struct{ series map[text.Safe]int }
+
+// WorkerIndex is 3 for the demo's worker-4, and -1 for any other name.
+func WorkerIndex(name string) int {
+	number, isWorker := strings.CutPrefix(name, "worker-")
+	n, err := strconv.Atoi(number)
+	if !isWorker || err != nil || n < 1 {
+		return -1
+	}
+	return n - 1
+}
+
+// Index is the holder's place in [draw.Theme.Series], and -1 for a holder without a name. c may be nil.
+func (c *HolderColours) Index(name text.Safe) int {
+	const remembered = 10_000 // names that contain a process ID never come back
+	worker := WorkerIndex(string(name))
+	if worker >= 0 || name == "" || c == nil {
+		return worker
+	}
+	i, known := c.series[name]
+	if !known {
+		if c.series == nil || len(c.series) >= remembered {
+			c.series = make(map[text.Safe]int)
+		}
+		i = len(c.series)
+		c.series[name] = i
+	}
+	return i
+}
+
+// HolderStyle is the colour of a holder, or otherwise if it has no name or the terminal has too few colours.
+func (sc *Context) HolderStyle(name text.Safe, otherwise draw.Style) draw.Style {
+	if st, ok := sc.Series(sc.Holders.Index(name)); ok {
+		return st
+	}
+	return otherwise
+}
+
+// AddTTLBar draws in w cells which fraction of a TTL is left. low says that the lock is about to expire.
+func (sc *Context) AddTTLBar(ln *draw.Line, left float64, low bool, w int) {
+	st := sc.Plain
+	if low {
+		st = sc.Weak
+	}
+	sc.AddBar(ln, st, left, w)
+}
+
+// VoteColumn lays out one glyph for each node.
+type VoteColumn struct {
+	Nodes []text.Safe
+	// Named puts each glyph under its node's name, and a count after them.
+	Named bool
+}
+
+const votesTitle text.Safe = "VOTES"
+
+// Title is the head of the column.
+func (c VoteColumn) Title() text.Safe {
+	if !c.Named {
+		return votesTitle
+	}
+	return text.Join(c.Nodes, " ") + " " + votesTitle
+}
+
+// Width is the width of the column, if a count has at most so many cells.
+func (c VoteColumn) Width(count int) int {
+	if !c.Named {
+		return max(len(votesTitle), len(c.Nodes))
+	}
+	return text.Width(c.Title()) + max(0, count-len(votesTitle))
+}
+
+// Add draws the votes, which vote returns by the index of the node. A count may follow if the nodes are named.
+func (c VoteColumn) Add(ln *draw.Line, vote func(node int) (draw.Style, text.Safe)) {
+	for i, name := range c.Nodes {
+		next := ln.Used + text.Width(name) + 1
+		ln.Add(vote(i))
+		if c.Named {
+			ln.To(next)
+		}
+	}
+}
