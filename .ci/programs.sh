@@ -14,19 +14,21 @@ cached() {
   touch "$made" && ln -sfn "$made" "$1"
 }
 
+# Entries expire, so that the newest versions are tested and unused builds do not pile up.
+prepare_cache() {
+  find "$cache" -mindepth 1 -maxdepth 1 -mtime +6 ! -name lock -exec rm -rf {} +
+  # Tests read PATH, so it must be the same in each run for their results to be reused.
+  rm -rf "$cache/bin"
+  mkdir "$cache/bin"
+  PATH="$cache/bin:$PATH:/usr/sbin"
+}
+
 # provide PROGRAM... installs what is missing, with one apt-get update at most, and sets the
 # variables that make a test fail without its program instead of being skipped.
 provide() {
   local program to_install=() to_unpack=()
   [ $# -gt 0 ] || return 0
   printf '== %s programs: %s\n' "$(clock $SECONDS)" "$*"
-
-  # Entries expire, so that the newest versions are tested and unused builds do not pile up.
-  [ ! -d "$cache" ] || find "$cache" -mindepth 1 -maxdepth 1 -mtime +6 -exec rm -rf {} +
-  # go test reuses a result although a server has been upgraded, or code has changed that the test
-  # builds itself. Such tests read PATH, so a folder that differs in each run makes them run again.
-  mkdir "$work/bin"
-  PATH="$work/bin:$PATH:/usr/sbin"
 
   for program; do choose_packages "$program"; done
   install_packages
@@ -44,6 +46,7 @@ choose_packages() {
     promtool) has promtool || to_unpack+=(prometheus) ;;
     etcd) has etcd && has etcdctl || to_unpack+=(etcd-server etcd-client) ;;
     lua) has lua5.4 || to_install+=(lua5.4) ;; # Dragonfly's version, which converts fewer strings to numbers
+    shells) has fish && has zsh || to_install+=(fish zsh) ;; # in which printed commands must stay text
     spin) has spin && has gcc || to_install+=(spin gcc libc6-dev) ;;
     zookeeper)
       # The server's classes and a client. None of these packages has a service.
@@ -79,7 +82,7 @@ install_packages() {
   fi
   for package in "${to_unpack[@]}"; do
     cached "$cache/debian-$package" unpack "$package"
-    find "$cache/debian-$package/usr" -type f -regex '.*/usr/s?bin/[^/]*' -exec ln -s -t "$work/bin" {} +
+    find "$cache/debian-$package/usr" -type f -regex '.*/usr/s?bin/[^/]*' -exec ln -s -t "$cache/bin" {} +
   done
 }
 
@@ -97,6 +100,7 @@ prepare() {
     etcd) etcd --version; export DLOCK_REQUIRE_ETCD=1 ;;
     zookeeper) java -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.Version; export DLOCK_REQUIRE_ZOOKEEPER=1 ;;
     lua) lua5.4 -v ;;
+    shells) fish --version; zsh --version ;;
     spin) spin -V ;;
     sshd)
       [ "$(id -u)" != 0 ] || mkdir -p /run/sshd # which the service would have made
@@ -105,7 +109,7 @@ prepare() {
       ;;
     postgres) pgbouncer --version; start_postgres ;;
     golangci-lint | goreleaser)
-      if ! has "$1" && from_conda "$1"; then ln -s "$cache/conda-$1/bin/$1" "$work/bin"; fi
+      if ! has "$1" && from_conda "$1"; then ln -s "$cache/conda-$1/bin/$1" "$cache/bin"; fi
       ;;
     other-servers)
       for package in redis-server=6.2 redis-server valkey-server; do
@@ -114,6 +118,15 @@ prepare() {
       ;;
     *) fail "programs.sh does not know the program $1" ;;
   esac
+}
+
+# Identifies the programs that tests start: those on the PATH by their content, and Debian's by their versions.
+program_versions() {
+  local program
+  for program in redis-server redis-cli etcd etcdctl promtool lua5.4 ssh sshd pgbouncer java python3 sh bash fish zsh; do
+    if has "$program"; then cksum <"$(command -v "$program")"; else echo "no $program"; fi
+  done
+  dpkg-query -W 'postgresql-[0-9]*' libzookeeper-java python3-kazoo 'openjdk-*-jre-headless' 2>/dev/null || true
 }
 
 # Puts a package of conda-forge into the cache. The steps go on without one that is not available.

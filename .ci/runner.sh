@@ -30,13 +30,19 @@ run() {
   done
 }
 
-# in_background JOB COMMAND... starts the command at the lowest priority, in a process
-# group of its own, so that clean_up can stop its children too.
+# in_background JOB COMMAND... starts the command in a process group of its own, so that
+# clean_up can stop its children too.
 in_background() {
   set -m
-  (renice -n 19 -p $BASHPID >/dev/null; "${@:2}") </dev/null >"$work/$1.log" 2>&1 &
+  ("${@:2}") </dev/null >"$work/$1.log" 2>&1 &
   set +m
   background[$1]=$!
+}
+
+# when_idle COMMAND... is for a background job that only computes: tests on real time would time out at this priority.
+when_idle() {
+  renice -n 19 -p $BASHPID >/dev/null
+  "$@"
 }
 
 # await JOB... waits for background jobs, prints their output and fails if one has failed.
@@ -74,15 +80,16 @@ clean_up() {
 
 list_steps() {
   local name
-  echo "usage: .ci/run [quick | STEP...]; quick is ${quick[*]}"
+  echo "usage: .ci/run [--fresh] [quick | STEP...]; quick is ${quick[*]}"
   for name in "${steps[@]}"; do printf '  %-10s  %s\n' "$name" "${purpose[$name]}"; done
 }
 
 main() {
-  local name chosen=() programs=()
+  local name chosen=() to_run programs=() fresh=
   for name; do
     case $name in
       --list | --help | -h) list_steps; return ;;
+      --fresh) fresh=1 ;;
       quick) chosen+=("${quick[@]}") ;;
       *)
         [[ $name && ${purpose[$name]:-} ]] || fail "there is no step '$name'; .ci/run --list shows the steps"
@@ -90,13 +97,25 @@ main() {
         ;;
     esac
   done
-  [ $# -gt 0 ] || chosen=("${steps[@]}")
+
+  # Runs share the cache's copy of the tree, and PostgreSQL's port. With --close, a server
+  # that a test has left behind does not keep the lock.
+  if [ -z "${GATE_LOCKED:-}" ]; then
+    mkdir -p "$cache"
+    flock --nonblock "$cache/lock" true || echo "waiting for another run of .ci/run"
+    GATE_LOCKED=1 exec flock --close "$cache/lock" bash .ci/run "$@"
+  fi
 
   work=$(mktemp -d)
   : >"$work/times"
   trap clean_up EXIT
 
-  mapfile -t programs < <(for name in "${chosen[@]}"; do echo "${needs[$name]}"; done | xargs -rn 1 | sort -u)
+  to_run=("${chosen[@]}")
+  [ ${#chosen[@]} -gt 0 ] || to_run=("${steps[@]}")
+  prepare_cache
+  choose_generation
+  update_copy
+  mapfile -t programs < <(for name in "${to_run[@]}"; do echo "${needs[$name]}"; done | xargs -rn 1 | sort -u)
   provide "${programs[@]}"
-  if [ $# -gt 0 ]; then run "${chosen[@]}"; else run_all; fi
+  if [ ${#chosen[@]} -gt 0 ]; then run "${chosen[@]}"; else run_all; fi
 }

@@ -18,6 +18,7 @@ func TestTheManualGuardsACronJob(t *testing.T) {
 		t.Skip("the guard is a program of its own, which the race detector does not see")
 	}
 	t.Parallel()
+	labtest.DependOnSources(t, "dlock/lockcore/locktest")
 	page, err := os.ReadFile("../docs/library.md")
 	if err != nil {
 		t.Fatal(err)

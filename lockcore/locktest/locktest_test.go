@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"go.uber.org/goleak"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/internal/rig"
 	"dlock/lockcore/locktest"
@@ -234,6 +235,7 @@ func TestCleanupEndsHeldLocksAndPausedNodes(t *testing.T) {
 
 func TestModulesThatComeAlong(t *testing.T) {
 	t.Parallel()
+	labtest.DependOnSources(t, ".")
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", ".").Output()
 	must(t, err)
 	got := slices.Compact(slices.Sorted(strings.FieldsSeq(string(out))))

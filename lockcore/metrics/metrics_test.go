@@ -242,6 +242,7 @@ func TestTheLockCoreIsFreeOfPrometheus(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		labtest.DependOnSources(t, pkg)
 		return string(out)
 	}
 	const prometheus = "github.com/prometheus/"
