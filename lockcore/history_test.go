@@ -60,7 +60,9 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 		"recalled": {ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, guarded: true, skew: *historySkew},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			if *historyTime > time.Minute { // short ones do not have their grants in time if they share the processors
+				t.Parallel()
+			}
 			p.seed = rand.Uint64()
 			p.nodes, p.clients, p.resources, p.rounds = *historyNodes, 8, 2, 1<<30
 			p.nodeTimeout, p.latency, p.crashes, p.brisk = 100*time.Millisecond, 200*time.Microsecond, 1, true
