@@ -150,7 +150,7 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 	}
 	a.hold, a.stuck, a.polled = hold, s.Stuck(), l.LikelyAwaited()
 	a.waitsFor, a.deadlocked = s.waits.WaitsFor, s.waits.Deadlocked
-	if s.Overdue && !s.Demand.Any() {
+	if s.Overdue && !s.Demand.Any() && !s.Renewing() {
 		t.joinLeak(key, a, s)
 	} else {
 		t.leaveLeak(key, a)

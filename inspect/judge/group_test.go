@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // hold reads one hold once a second, and then the free key. It expires if it lasts for its TTL.
@@ -228,6 +230,24 @@ func TestAFailoverIsReportedOnceWithItsHolds(t *testing.T) {
 		s.after(lossShown, free)
 		if s.track.WithFailovers(promoted)[0].ID != "promoted" {
 			t.Errorf("%s: the finding stays", name)
+		}
+	}
+}
+
+func TestLocksThatAreRenewedAreNoLeak(t *testing.T) {
+	for renewal, want := range map[holds.Renewal]bool{holds.RenewalOnTime: false, holds.RenewalAbsent: true} {
+		history := NewHistory(Rules{})
+		history.Begin(time.Now(), time.Second)
+		s := stuckCase{group: &Group{Pattern: "lease:*"}, now: history.now}
+		s.Overdue, s.Holder.Renewal = true, renewal
+		var all []*Lock
+		for n := range holds.MinLeak {
+			all = append(all, &Lock{ID: ID{Key: fmt.Sprint("lease:", n)}, State: Held})
+			history.noteAlarm(all[n], &s, holdID{}, Event{})
+		}
+		history.End()
+		if got := all[0].hasFinding(evidence.FindingLeak); got != want {
+			t.Errorf("renewal %v: %+v", renewal, all[0].Findings)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 // Stuck locks that have one cause are one problem: the overdue holds of a group that has stopped releasing,
 // and locks whose holders wait for another lock. One of them has the alarm, and the others point to it.
 
-// leak has the overdue holds of one group that no client waits for.
+// leak has the overdue holds of one group that no client waits for or renews.
 type leak struct {
 	pattern string
 	members map[string]time.Time // by key, since when it is held

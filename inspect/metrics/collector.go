@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/internal/lockcache"
 	"dlock/lockcore"
 	"dlock/lockcore/metrics/group"
@@ -103,7 +104,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 		}
 	}
 	for _, pattern := range slices.Sorted(maps.Keys(s.Endings)) {
-		g, e := c.set.Use(resource(pattern), s.At, c.drop), s.Endings[pattern]
+		g, e := c.set.Use(resource(dialect.WithoutRole(pattern)), s.At, c.drop), s.Endings[pattern]
 		for ending, n := range map[string]int64{"released": e.Released, "expired": e.Expired, "lost": e.Lost, "unknown": e.Unknown} {
 			c.endings.WithLabelValues(g, ending).Add(float64(n))
 			c.ended[g] += n

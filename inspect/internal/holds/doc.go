@@ -2,7 +2,7 @@
 // others of its group. Polling (package judge) and MONITOR (package trace) only add observations to a
 // [Log], so the same evidence gives the same verdict in every command.
 //
-// hold.go has the record and merges its observations, log.go stores them, and group.go and grouptable.go
+// hold.go has the record and merges its observations, log.go stores them, and the files group*.go
 // count them. expiry.go decides whether an expiry is an alarm, and stuck.go whether a running hold is.
 // The package does no I/O and reads no clock.
 package holds

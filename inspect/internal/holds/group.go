@@ -46,9 +46,18 @@ type Group struct {
 // Evidence is the part of a [Group] that only the rules of this package read. Its zero value has none.
 type Evidence struct {
 	// Of the expired holds, Late were released afterwards, and Simultaneous expired together with an earlier one.
-	Late         int64     `json:"late,omitempty"`
-	Simultaneous int64     `json:"simultaneous,omitempty"`
-	LastExpiry   time.Time `json:"last_expiry,omitzero"` // that was not simultaneous
+	Late         int64 `json:"late,omitempty"`
+	Simultaneous int64 `json:"simultaneous,omitempty"`
+	// The latest run of expiries lasted from LastExpiry to LatestExpiry, and BurstSize of them count as simultaneous.
+	LastExpiry   time.Time `json:"last_expiry,omitzero"`
+	LatestExpiry time.Time `json:"latest_expiry,omitzero"`
+	BurstSize    int64     `json:"burst_size,omitempty"`
+	// Inconclusive counts the releases that do not show how long holds last, and LastConclusive is when the last other one was.
+	Inconclusive   int64     `json:"inconclusive,omitempty"`
+	LastConclusive time.Time `json:"last_conclusive,omitzero"`
+	// Outlier is the last released hold that may have been stuck, and OutlierAt when it ended. It raises no limit.
+	Outlier   time.Duration `json:"outlier,omitempty"`
+	OutlierAt time.Time     `json:"outlier_at,omitzero"`
 	// Longest is the longest hold that its client released, and LongestAt when that was.
 	Longest   time.Duration `json:"longest,omitempty"`
 	LongestAt time.Time     `json:"longest_at,omitzero"`
@@ -70,6 +79,7 @@ type Evidence struct {
 }
 
 func (e Evidence) plus(o Evidence) Evidence {
+	e.Inconclusive += o.Inconclusive
 	e.Late += o.Late
 	e.Simultaneous += o.Simultaneous
 	e.SameConnection += o.SameConnection

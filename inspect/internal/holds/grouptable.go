@@ -39,6 +39,9 @@ type contribution struct {
 	recent             time.Duration // in Group.Recent
 	// It has set Evidence.Longest to longest, from longestBefore.
 	longest, longestBefore time.Duration
+	// These are about a release: judged says that it was compared with the limit, with the result outlier, and
+	// conclusive that it counts towards the group's history.
+	judged, outlier, conclusive bool
 }
 
 // Count returns n with one more hold.
@@ -67,6 +70,7 @@ func one(set bool) int64 {
 func (c *contribution) add(g *Group, sign int64) {
 	n := Count(Endings{}, c.ending)
 	g.Endings = g.Endings.plus(Endings{sign * n.Released, sign * n.Expired, sign * n.Lost, sign * n.Unknown})
+	g.Inconclusive += sign * n.Released * one(!c.conclusive)
 	g.Late += sign * one(c.late)
 	g.Simultaneous += sign * one(c.simultaneous && !c.late)
 	g.SameConnection += sign * one(c.connection == ReleasedOnSame)
@@ -97,55 +101,20 @@ func (t *groupTable) count(key string, r *Record, now time.Time, interval time.D
 	if h.Ending == Expired && c.ending != Expired {
 		c.simultaneous = g.noteExpiry(&h)
 	}
+	c.learnFromRelease(g, &h, now)
 	c.ending, c.connection = h.Ending, h.Connection
 	c.late, c.simultaneous = h.Ending == Expired && !h.LateRelease.IsZero(), h.Ending == Expired && c.simultaneous
 	c.add(g, 1)
 	g.Endings = Endings{max(0, g.Released), max(0, g.Expired), max(0, g.Lost), max(0, g.Unknown)}
+	g.Inconclusive = min(max(0, g.Inconclusive), g.Released)
 	g.Upkeep = g.Upkeep || h.Renewed
 	if h.StartSeen {
 		g.Max = max(g.Max, h.duration())
 	}
-	c.time(g, &h, now)
 	if !c.ttl {
 		c.ttl = true
 		t.voteTTL(g, &h, interval)
 		g.noteTTL(&h)
-	}
-}
-
-// noteExpiry reports whether a hold expired together with the last one, as the locks of a dead worker do.
-func (g *Group) noteExpiry(h *Hold) (simultaneous bool) {
-	if h.End.Sub(g.LastExpiry).Abs() < min(h.TTL/2, time.Minute) {
-		return true
-	}
-	g.LastExpiry = h.End
-	return false
-}
-
-// time adds the duration of a released hold once, and removes it if the hold was no release after all.
-func (c *contribution) time(g *Group, h *Hold, now time.Time) {
-	if h.Ending != Released && h.Ending != Deleted {
-		if i := slices.Index(g.Recent, c.recent); i >= 0 {
-			g.Recent = slices.Delete(g.Recent, i, i+1)
-		}
-		if c.longest != 0 && g.Longest == c.longest {
-			g.Longest = slices.Max(append(slices.Clone(g.Recent), c.longestBefore))
-		}
-		c.recent, c.longest = 0, 0
-		return
-	}
-	d := h.duration()
-	g.LastRelease = later(g.LastRelease, h.End)
-	if c.recent == 0 && h.StartSeen && d > 0 {
-		c.recent = d
-		g.Recent = append(g.Recent[max(0, len(g.Recent)+1-maxRecent):], d)
-	}
-	// A lower bound counts too: a hold that was overdue and is then released must raise the limit.
-	if before := Longest(g, now); d > before {
-		if c.longest == 0 {
-			c.longestBefore = before
-		}
-		c.longest, g.Longest, g.LongestAt = d, d, now
 	}
 }
 

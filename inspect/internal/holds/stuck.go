@@ -37,7 +37,7 @@ const (
 
 // HasHistory reports whether the group, which may be nil, usually releases its holds.
 func HasHistory(g *Group) bool {
-	return g != nil && g.Released >= minReleases && g.Released >= releaseRatio*g.abandoned()
+	return g != nil && g.conclusiveReleases() >= minReleases && g.Released >= releaseRatio*g.abandoned()
 }
 
 // Longest is the longest hold that the group's own clients have released, as it counts at this time. It fades
@@ -48,10 +48,19 @@ func Longest(g *Group, now time.Time) time.Duration {
 		return g.Longest
 	}
 	faded := time.Duration(float64(g.Longest) * math.Exp2(-halvings))
-	if n := len(g.Recent); n >= 2 {
-		return max(faded, slices.Sorted(slices.Values(g.Recent))[n-2])
+	if len(g.Recent) < 2 {
+		return faded
 	}
-	return faded
+	return max(faded, g.secondLongest())
+}
+
+// secondLongest is that of the recent holds, or the longest if there are too few.
+func (g *Group) secondLongest() time.Duration {
+	n := len(g.Recent)
+	if n < 2 {
+		return g.Longest
+	}
+	return slices.Sorted(slices.Values(g.Recent))[n-2]
 }
 
 // limit is the age at which a hold of the group is overdue, or zero without history.
@@ -60,6 +69,11 @@ func limit(g *Group, now time.Time) time.Duration {
 		return 0
 	}
 	return max(MinStuck, OverdueFactor*Longest(g, now))
+}
+
+// alarmLimit is the limit for a hold that has an alarm. One long hold is no reason to end that.
+func alarmLimit(g *Group, now time.Time) time.Duration {
+	return min(limit(g, now), max(MinStuck, OverdueFactor*g.secondLongest()))
 }
 
 // keepsConnections reports whether the group's holders keep their connection open until they release.
@@ -155,6 +169,9 @@ func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
 		return time.Time{}
 	}
 	age := limit(g, now)
+	if r.Alarmed {
+		age = alarmLimit(g, now)
+	}
 	holderLeft := r.Connection == Closed && g.keepsConnections() && !v.Renewing()
 	if holderLeft && now.Sub(r.Start) < age {
 		age, v.ByConnection = MinStuck, age > MinStuck
@@ -205,7 +222,7 @@ func (c Contention) Convoy() bool {
 
 // habit is all that the verdicts take from a group. Its locks need a new verdict when that changes.
 type habit struct {
-	limit, ttl                  time.Duration
+	limit, alarmLimit, ttl      time.Duration
 	keepsConnections, mixedTTLs bool
 	byDesign, byDesignIfTried   bool
 	unique, constant, flag      bool // about an expiry
@@ -219,6 +236,9 @@ func habitOf(g *Group, now time.Time) habit {
 	h := habit{
 		limit: limit(g, now), ttl: g.agreedTTL(), keepsConnections: g.keepsConnections(), mixedTTLs: g.MixedTTLs,
 		byDesign: ExpiresByDesign(g, false), byDesignIfTried: ExpiresByDesign(g, true), usedAsLock: g.UsedAsLock,
+	}
+	if h.limit > 0 {
+		h.alarmLimit = alarmLimit(g, now)
 	}
 	if g.Expired > 0 {
 		h.unique = ExpiryIsAlarm(g, Hold{Ending: Expired})

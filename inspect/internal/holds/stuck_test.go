@@ -102,9 +102,9 @@ func TestAClosedConnectionShortensTheLimitWhereConnectionsStayOpen(t *testing.T)
 
 func TestOnlyAClientsReleaseRaisesTheLimit(t *testing.T) {
 	for forced, want := range map[bool]bool{false: false, true: true} {
-		h := released(time.Second, time.Second, time.Second)
+		h := released(time.Second, time.Second, time.Second, 10*time.Minute)
 		if forced {
-			h.Force("lock:job:4", "4", h.now.Add(10*time.Minute))
+			h.Force("lock:job:5", "5", h.now.Add(10*time.Minute))
 		}
 		h.end(10*time.Minute, Released)
 		if v := h.judge(5*time.Minute, nil); v.Overdue != want {
@@ -114,7 +114,7 @@ func TestOnlyAClientsReleaseRaisesTheLimit(t *testing.T) {
 }
 
 func TestAnOldMaximumFades(t *testing.T) {
-	h := released(time.Second, time.Second, time.Second, time.Hour)
+	h := released(time.Hour, time.Second, time.Second, time.Second)
 	for days, want := range map[time.Duration]bool{1: false, 10: true} {
 		h.now = start.Add(days * 24 * time.Hour)
 		if v := h.judge(5*time.Minute, nil); v.Overdue != want {

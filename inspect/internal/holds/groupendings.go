@@ -1,0 +1,115 @@
+package holds
+
+import (
+	"slices"
+	"time"
+)
+
+// This file decides what a group learns from a hold that has ended. One event, such as a deploy, a crash or an
+// operator's cleanup, may end many holds, and it is one observation.
+
+// learnFromRelease adds what a released hold shows, once, and removes it if the hold was no release after all.
+func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
+	if h.Ending != Released && h.Ending != Deleted {
+		c.withdrawRelease(g)
+		return
+	}
+	g.LastRelease = later(g.LastRelease, h.End)
+	d := h.duration()
+	// A second observation of the hold must not be compared with the first.
+	if !c.judged {
+		c.judged, c.outlier = true, g.isOutlier(h, now) && !g.repeatsOutlier(h)
+	}
+	if c.outlier {
+		if !h.Start.Before(g.OutlierAt) || g.Outlier == 0 { // otherwise slow jobs that overlap would never repeat one
+			g.Outlier, g.OutlierAt = d, h.End
+		}
+		return
+	}
+	c.conclusive = c.conclusive || g.noteRelease(h)
+	if c.recent == 0 && h.StartSeen && d > 0 {
+		c.recent = d
+		g.Recent = append(g.Recent[max(0, len(g.Recent)+1-maxRecent):], d)
+	}
+	// A lower bound can only raise a limit that other holds give.
+	if before := Longest(g, now); d > before {
+		if c.longest == 0 {
+			c.longestBefore = before
+		}
+		c.longest, g.Longest, g.LongestAt = d, d, now
+	}
+}
+
+func (c *contribution) withdrawRelease(g *Group) {
+	if i := slices.Index(g.Recent, c.recent); i >= 0 {
+		g.Recent = slices.Delete(g.Recent, i, i+1)
+	}
+	if c.longest != 0 && g.Longest == c.longest {
+		g.Longest = slices.Max(append(slices.Clone(g.Recent), c.longestBefore))
+	}
+	if c.outlier {
+		g.Outlier = 0
+	}
+	c.recent, c.longest, c.outlier, c.conclusive = 0, 0, false, false
+}
+
+// noteRelease reports whether a release shows how long the group's holds last. It does not if its start was
+// not seen, or if long holds end together, as leases do in a deploy.
+func (g *Group) noteRelease(h *Hold) (conclusive bool) {
+	d := h.duration()
+	mayBeLease := h.Renewed || d >= MinStuck
+	withLast := h.End.Sub(g.LastConclusive).Abs() < d/2
+	if !h.StartSeen && !h.New || mayBeLease && withLast {
+		return false
+	}
+	g.LastConclusive = h.End
+	return true
+}
+
+// isOutlier reports whether a released hold may have been stuck. An operator's DEL, or a force-release by
+// another process, looks like its holder's release.
+func (g *Group) isOutlier(h *Hold, now time.Time) bool {
+	if HasHistory(g) {
+		return h.duration() >= limit(g, now)
+	}
+	mayBeAbandoned := !h.StartSeen && !h.New && !h.Renewed
+	return mayBeAbandoned && h.duration() >= MinStuck
+}
+
+// repeatsOutlier reports whether a hold began after the last outlier and lasted about as long. That shows a
+// slow kind of work, while the time until an operator acts varies.
+func (g *Group) repeatsOutlier(h *Hold) bool {
+	d := h.duration()
+	return !h.Start.Before(g.OutlierAt) && max(d, g.Outlier) <= 2*min(d, g.Outlier)
+}
+
+// noteExpiry reports whether a hold expired in a burst with the last ones, as the locks of a dead worker do.
+// Expiries that go on for longer than a burst are a steady stream, in which each one counts.
+func (g *Group) noteExpiry(h *Hold) (simultaneous bool) {
+	longest := g.longestBurst(h)
+	afterPause := h.End.Sub(g.LatestExpiry).Abs() >= longest
+	g.LatestExpiry = h.End
+	switch {
+	case afterPause:
+		g.LastExpiry, g.BurstSize = h.End, 0
+	case h.End.Sub(g.LastExpiry).Abs() < longest:
+		g.BurstSize++
+		return true
+	default:
+		g.Simultaneous, g.BurstSize = max(0, g.Simultaneous-g.BurstSize), 0
+	}
+	return false
+}
+
+// longestBurst is how far apart the locks of one dead worker may expire. It acquired them within the time that a
+// hold lasts, or renewed them within half their TTL.
+func (g *Group) longestBurst(h *Hold) time.Duration {
+	const shortest = 5 * time.Second
+	longest := min(max(h.TTL, g.TTL)/2, time.Minute)
+	if h.Renewed || g.conclusiveReleases() == 0 {
+		return longest
+	}
+	return min(longest, max(shortest, 2*g.Longest))
+}
+
+func (g *Group) conclusiveReleases() int64 { return g.Released - g.Inconclusive }
