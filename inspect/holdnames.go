@@ -3,6 +3,7 @@ package inspect
 import (
 	"time"
 
+	"dlock/inspect/internal/holds"
 	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 )
@@ -24,6 +25,18 @@ func MayAlwaysOverrun(g *Group, h trace.Hold) bool { return judge.MayAlwaysOverr
 
 // SameHold returns the index of the hold that h is another observation of, or -1.
 func SameHold(all []trace.Hold, h trace.Hold) int { return judge.SameHold(all, h) }
+
+// The arguments and the result of [MergeHolds].
+type (
+	PolledHolds = holds.Polling
+	PolledHold  = holds.Sighting
+	MergedHold  = holds.Merger
+)
+
+// MergeHolds returns a lock's traced holds as polling corrects and completes them, and those that only polling has seen.
+func MergeHolds(traced []trace.Hold, polled PolledHolds) []MergedHold {
+	return holds.Merge(traced, polled)
+}
 
 // WithRunning returns the latest holds of a lock with the one that it has now.
 func WithRunning(history []trace.Hold, l *Lock) []trace.Hold { return judge.WithRunning(history, l) }

@@ -42,7 +42,7 @@ func TestWhatTheDefaultsOfALibraryTell(t *testing.T) {
 		words      string
 		said       bool
 	}{
-		{"redbeat::lock", beat, 15 * time.Minute, "the lock has not been renewed", true},
+		{"redbeat::lock", beat, 14 * time.Minute, "the lock has not been renewed", true},
 		{"redbeat::lock", beat, 24 * time.Minute, "the lock has not been renewed", false},
 		{"redbeat::lock", beat, 2 * time.Minute, "the lock has not been renewed", false},
 		{task, "b:1;", 210 * time.Minute, "it started 20h", true},

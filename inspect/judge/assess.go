@@ -70,10 +70,11 @@ func (l *Lock) Assess(g *Group, now time.Time) Assessment {
 	a.Demand.Hosts = l.waitingHosts()
 	if l.State == Held {
 		v := holds.Judge(g, r, now)
-		// A trace may take a failed attempt for the acquisition, which the proven age then refutes.
-		earliest := l.earliestStart(now)
-		if a.Age.Latest.IsZero() || !earliest.After(a.Age.Latest) {
-			a.Age.Earliest = earliest
+		if !a.Age.Exact() {
+			a.Age.Earliest = l.earliestStart(now)
+		}
+		if a.Age.Earliest.After(a.Age.Latest) { // the lower bound is that of an earlier hold with the same value
+			a.Age.Latest = time.Time{}
 		}
 		a.Holder, a.FreesItself = l.withClients(v.Holder), v.FreesItself
 		a.Age.Estimated = cmp.Or(a.Age.Estimated, v.Since)
@@ -107,7 +108,9 @@ func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
 	}
 	// A hold that has just begun has kept no client waiting for long, unless they queued behind earlier ones.
 	keepsWaiting := l.State == Held && a.Demand.Any() && !a.Age.Under(LongWait, now) || a.Demand.LongWait(now)
-	stopped := a.Holder.Renewal == holds.RenewalStopped && a.Holder.Period > 0 && !a.FreesItself
+	// A library's watchdog may renew more often than it has to.
+	longestPeriod := max(a.Holder.Period, l.Habits.Renews)
+	stopped := a.Holder.Renewal == holds.RenewalStopped && longestPeriod > 0 && a.Holder.Quiet > holds.MissedAfter(longestPeriod)
 	leads := l.isElection() || a.Holder.Renewal == holds.RenewalOnTime && !a.Usual.Known && !l.queuesJobs()
 	switch {
 	case l.Muted || l.Has(Data):
@@ -116,7 +119,7 @@ func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
 		return SeemsMeantToExpire
 	case leads && l.State == Held:
 		return SeemsLeader
-	case keepsWaiting, stopped, a.Usual.Exceeded && l.Sure():
+	case keepsWaiting, stopped && !a.FreesItself, a.Usual.Exceeded && l.Sure():
 		return SeemsSuspect
 	case l.releases(a, now):
 		return SeemsHealthy

@@ -74,6 +74,7 @@ func (t *History) Step(track *Track, id ID, ballots Ballots) Ruling {
 	c.trackFailover()               // failover.go: whether the hold survived a change of primary
 	c.remember()                    // track.go: what the next step compares with
 	c.fill()                        // fill.go: the Lock, with its flags and findings
+	c.reportNoTTL()                 // events.go: whether a hold without a TTL is no longer young
 	c.trackAlarm()                  // alarm.go: whether it has become stuck, or is no longer
 	unwanted := tr.identity.Is != dialect.Lock && c.Sought != nil && !c.Sought(id.Key)
 	if unwanted || tr.identity.Is == dialect.Data && !shown && !c.Libraries.Lists(id.Key) {

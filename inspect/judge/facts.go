@@ -70,7 +70,9 @@ func (l *Lock) earliestStart(now time.Time) time.Time {
 	bounds := []time.Time{l.Age(now).Earliest}
 	if o := l.observed; o != nil {
 		bounds = append(bounds, o.notBefore)
-		if o.traced.StartSeen {
+		// A trace may take a failed attempt for the acquisition, which an earlier proven time refutes.
+		refuted := !l.HeldSince.IsZero() && o.traced.Start.Sub(l.HeldSince) > holds.PollDelay && !o.traced.Constant
+		if o.traced.StartSeen && !refuted {
 			bounds = append(bounds, o.traced.Start)
 		}
 	}
@@ -101,11 +103,14 @@ func (l *Lock) tokenMade(now time.Time) time.Time {
 
 func (l *Lock) isOwn() bool { return l.Library == dialect.Dlock }
 
-// renewals returns the evidence of renewals, without the parts that only the rules need.
+// renewals returns the evidence of renewals, without Constant, which only the rules need.
 func (l *Lock) renewals(now time.Time) holds.Renewals {
 	r := holds.Renewals{
 		Last: l.LastRenewal, Period: l.RenewalPeriod, Quiet: l.timeWithoutRenewal(now), TTL: l.FullTTL, NoTTL: l.Expiry.Never,
 		LibraryPeriod: l.Habits.Renews, Own: l.isOwn(), Late: l.RenewsLate(),
+	}
+	if l.Habits.Renews > 0 {
+		r.DefaultTTL = dialect.DefaultLife(l.Library, l.ID.Key)
 	}
 	left, expires := l.Expiry.Remaining(now)
 	if !expires {
@@ -127,8 +132,8 @@ func (l *Lock) timeWithoutRenewal(now time.Time) time.Duration {
 	left, _ := l.Expiry.Remaining(now)
 	quiet := l.longestTTL(now) - left
 	if l.Idle.Known {
-		// Idle dates from the lock's last classification, which may be long before now.
-		quiet = max(quiet, now.Sub(cmp.Or(lastRead(l), now))+l.Idle.Value)
+		// Idle dates from the lock's last classification, which may be long before now. Recordings have only the time of its last read.
+		quiet = max(quiet, now.Sub(cmp.Or(l.usedAt.Time(), cmp.Or(lastRead(l), now).Add(-l.Idle.Value))))
 	}
 	return quiet
 }
@@ -144,9 +149,6 @@ func (l *Lock) running(d holds.Demand, now time.Time) holds.Running {
 		Shared: !l.OnRedis() || len(l.Holders()) != 1, Unsure: !l.Sure(), ByDesign: l.UsuallyExpires(),
 	}
 	r.Renewals.Constant = l.Renewals > 0 && l.hasConstantValue()
-	if l.Habits.Renews > 0 {
-		r.Renewals.DefaultTTL = dialect.DefaultLife(l.Library, l.ID.Key)
-	}
 	if o := l.observed; o != nil {
 		r.Refused, r.Connection, r.NotBefore = o.traced.Refused, o.traced.Connection, o.notBefore
 		r.Renewed = r.Renewed || o.traced.Renewed

@@ -267,7 +267,7 @@ func (c *Case) fillHistory() {
 		if l.LastRenewal.After(used) { // the idle time is not read again at each renewal
 			used = l.LastRenewal
 		}
-		l.Idle = evidence.Known(max(0, c.now.Sub(used)))
+		l.Idle, l.usedAt = evidence.Known(max(0, c.now.Sub(used))), evidence.MomentOf(used)
 	}
 	if story := c.locks.of(l.ID.Key); story != nil {
 		l.History = story.ring.view()

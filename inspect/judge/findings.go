@@ -41,7 +41,8 @@ var rules = []rule{
 	{evidence.FindingPartial, Medium, stateIs(Partial), (*Case).partialText, (*Case).partialAdvice},
 
 	// Its flags, and what single nodes have.
-	{evidence.FindingNoExpiry, Low, (*Case).youngWithoutTTL, say(youngWithoutTTLText), say(youngWithoutTTLAdvice)},
+	{evidence.FindingNoExpiry, Low, func(c *Case) bool { return c.lock.Has(NoExpiry) && c.youngWithoutTTL() },
+		say(youngWithoutTTLText), say(youngWithoutTTLAdvice)},
 	{evidence.FindingNoExpiry, Medium, (*Case).noTTLByDesign, (*Case).noExpiryText, (*Case).noTTLByDesignAdvice},
 	{evidence.FindingNoExpiry, High, flagged(NoExpiry), (*Case).noExpiryText, (*Case).noExpiryAdvice},
 	{evidence.FindingNoExpiryCopy, Low, func(c *Case) bool { return len(c.copiesWithoutTTL()) > 0 }, (*Case).copiesWithoutTTLText,

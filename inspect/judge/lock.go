@@ -132,7 +132,8 @@ type Lock struct {
 	// Traced has the latest holds and waits that MONITOR samples have shown, or is nil.
 	Traced *Traced
 
-	observed *observed // nil for most locks
+	usedAt   evidence.Moment // the access that Idle counts from, or zero
+	observed *observed       // nil for most locks
 }
 
 // Owner is one token that nodes store for a lock.

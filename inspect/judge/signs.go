@@ -80,9 +80,9 @@ func (l *Lock) Sign(now time.Time) Sign {
 	switch renewal := l.renewals(now).Liveness(now).Renewal; {
 	case renewal == holds.RenewalOnTime:
 		return SignRenewed
-	case renewal == holds.RenewalStopped:
+	case renewal == holds.RenewalStopped && !l.LastRenewal.IsZero():
 		return SignStopped
-	case renewal == holds.RenewalAbsent && l.Has(Stuck):
+	case renewal != holds.RenewalUnknown && l.Has(Stuck):
 		return SignUnrenewed
 	case l.startSeen() && now.Sub(l.HeldSince) <= holds.MissedAfter(firstPeriod):
 		return SignTaken

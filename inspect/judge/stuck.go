@@ -93,7 +93,7 @@ func (c *Case) judgeRunning() {
 func (c *Case) youngUntil() time.Time {
 	l, s := c.lock, &c.stuck
 	lostItsTTL := l.FullTTL > 0 || l.isOwn()
-	if !l.Has(NoExpiry) || !c.held() || lostItsTTL {
+	if !l.Expiry.Never || !c.held() || lostItsTTL {
 		return time.Time{}
 	}
 	return s.YoungUntil(c.group(), l.earliestStart(c.now), c.StuckAfter, c.now)

@@ -16,6 +16,7 @@ type Track struct {
 	everPresent bool // some node has had the key at some time
 	settled     bool // the holder, or that there is none, was known at some time
 	noTTL       bool
+	noTTLUntold bool // the hold was acquired without a TTL, and has no event for that yet
 	identity    dialect.Identity
 	identified  bool
 	opaque      bool // its value has no known form, see [Case.classifyValues]

@@ -276,7 +276,7 @@ func TestEvents(t *testing.T) {
 		}},
 		{"taken without expiry", 1, []step{
 			{sec, all(1, free), nil, Expired},
-			{sec, all(1, hasForever("aaaa")), []EventKind{Taken, WentNoTTL}, Held},
+			{sec, all(1, hasForever("aaaa")), []EventKind{Taken}, Held},
 		}},
 		{"taken without expiry, a node at a time", 3, []step{
 			{sec, all(3, free), nil, Expired},

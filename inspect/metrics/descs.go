@@ -62,7 +62,7 @@ var (
 	descMuted      = desc("locks_muted", "Locks that match --mute. Their unconfirmed statuses and the flag stuck are not counted. Zeros are omitted.", labelGroup)
 	descBlocking   = desc("locks_blocking", "Stuck locks with known waiters.", labelGroup)
 	descSilent     = desc("locks_silent", "Locks whose holder has stopped renewing, or that are stuck without a renewal.", labelGroup)
-	descSuspect    = desc("locks_no_expiry_suspect", "Locks without a TTL. If the library sets none by design, a held lock counts only while it is stuck or has waiters.", labelGroup)
+	descSuspect    = desc("locks_no_expiry_suspect", "Locks without a TTL, except those that are known to be young. If the library sets none by design, a held lock counts only while it is stuck or has waiters.", labelGroup)
 	descWaiters    = desc("waiters", "Waiting clients, if the lock's library records them. Other locks may have the finding likely-waiters.", labelGroup)
 	descOldestHold = desc("oldest_hold_seconds", "Age of the longest-held lock (a lower bound).", labelGroup)
 	descFindings   = desc("findings", "Findings by id, severity (high, medium or low) and subject (lock or node). The exporter's /locks has their descriptions and actions.", "id", "severity", "about")

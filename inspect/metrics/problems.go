@@ -20,7 +20,7 @@ var noProblem = len(inspect.Statuses())
 func urgency(s inspect.Status) int {
 	if s.Name == inspect.StatusNoExpiry {
 		// Keys without a TTL may be there for good, and must not keep out a lock that becomes overdue.
-		return max(s.Rank(), inspect.Status{Name: inspect.StatusOverdue}.Rank()+1)
+		return max(s.Rank(), inspect.Status{Name: inspect.StatusOverdue, Unconfirmed: true}.Rank()+1)
 	}
 	return s.Rank()
 }

@@ -140,7 +140,8 @@ func (g *groupTally) add(l *inspect.Lock, n int, now time.Time) {
 			g.flags[i] += n
 		}
 	}
-	if l.Has(inspect.NoExpiry) && (!l.Habits.Endless || l.State != inspect.Held || l.Has(inspect.Stuck) || l.Waiters.Value > 0) {
+	byDesign := l.Habits.Endless && l.State == inspect.Held && !l.Has(inspect.Stuck) && !l.Demand().Certain()
+	if l.Has(inspect.NoExpiry) && !byDesign && l.Status().Problem() {
 		g.suspect += n
 	}
 	if l.Blocking() {

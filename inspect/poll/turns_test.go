@@ -155,7 +155,7 @@ func differ(a, b judge.Lock) string {
 	va, vb := reflect.ValueOf(a), reflect.ValueOf(b)
 	for n := range va.NumField() {
 		if !va.Field(n).CanInterface() {
-			if !va.Field(n).Equal(vb.Field(n)) {
+			if fmt.Sprint(reflect.Indirect(va.Field(n))) != fmt.Sprint(reflect.Indirect(vb.Field(n))) {
 				return va.Type().Field(n).Name + " differs"
 			}
 		} else if x, y := va.Field(n).Interface(), vb.Field(n).Interface(); !reflect.DeepEqual(x, y) {

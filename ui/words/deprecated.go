@@ -76,7 +76,7 @@ func ConditionRank(l *inspect.Lock) int {
 		return min(reacquired, ConditionRank(withoutFinding(l, evidence.FindingRetaken)))
 	case slices.Contains(laterStatuses, s.Name):
 		return ConditionRank(withoutFinding(l, evidence.FindingDeadlock, evidence.FindingConvoy,
-			evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue, evidence.FindingChained))
+			evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue, evidence.FindingChained, evidence.FindingRenewalStopped))
 	default:
 		return slices.Index([]inspect.StatusName{
 			inspect.StatusSplit, inspect.StatusBlocking, "", "", inspect.StatusLost, inspect.StatusNoExpiry, inspect.StatusPartial, inspect.StatusUnknown,

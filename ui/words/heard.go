@@ -62,14 +62,7 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 }
 
 // LikelyWaiters counts the traced waiters, if the lock has no confirmed ones.
-func LikelyWaiters(l *inspect.Lock) (n int) {
-	if l.Heard != nil && !l.Waiters.Known {
-		for _, w := range l.Heard.Waiters {
-			n += w.Count
-		}
-	}
-	return n
-}
+func LikelyWaiters(l *inspect.Lock) int { return l.Demand().LikelyWaiters }
 
 // heardWaiting is the fact about waiters, if samples show more than the lock does.
 func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {

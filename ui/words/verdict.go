@@ -88,7 +88,9 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 	case inspect.StatusHot:
 		return whyHot
 	case inspect.StatusBlocking:
-		return "clients are " + when(l.Waiters.Value == 0 && l.Refused == 0, "likely ") + "waiting for it"
+		return "clients are " + when(!l.Demand().Certain(), "likely ") + "waiting for it"
+	case inspect.StatusOverdue:
+		return cmp.Or(when(s.Unconfirmed, "its renewals have stopped"), meanings[s.Name])
 	case inspect.StatusLongHeld:
 		if l.Renewing() {
 			return Join(", ", "renewing",

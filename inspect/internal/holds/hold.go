@@ -137,6 +137,15 @@ func Match(all []Hold, h Hold) int {
 // Merged completes a traced hold with a polled observation of it. A trace has the exact times, and
 // polling what happened between two samples.
 func (h Hold) Merged(polled Hold) Hold {
+	// The trace has missed a renewal if the token was still stored well after the expiry that it inferred.
+	s := Sighting{Hold: polled}
+	if h.Ending == Expired && !s.endIsProven(h) && polled.End.Sub(h.End) > 2*PollDelay {
+		h.Ending, h.Renewed = Unknown, true
+	}
+	return h.completed(polled)
+}
+
+func (h Hold) completed(polled Hold) Hold {
 	if !h.StartSeen && polled.Start.Before(h.Start) {
 		h.Start, h.StartSeen = polled.Start, polled.StartSeen
 	}

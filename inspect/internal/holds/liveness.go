@@ -13,7 +13,7 @@ const (
 	RenewalUnknown   Renewal = iota // none was seen, and none is overdue
 	RenewalNotNeeded                // the lock has no TTL
 	RenewalOnTime
-	RenewalStopped // it was renewed, and the next renewal is overdue
+	RenewalStopped // it was renewed or its library always renews, and the next renewal is overdue
 	RenewalAbsent  // none was seen, although a watchdog would have sent one; the holder may never renew
 )
 
@@ -103,6 +103,8 @@ func (r Renewals) Liveness(now time.Time) Liveness {
 		h.Renewal = RenewalStopped
 	case renewed:
 		h.Renewal = RenewalOnTime
+	case missed && r.DefaultTTL > 0: // its library always renews
+		h.Renewal = RenewalStopped
 	case missed && r.TTL > 0:
 		h.Renewal = RenewalAbsent
 	}
@@ -150,8 +152,5 @@ func (r *Running) withDefaultTTL(seen Liveness, now time.Time) Liveness {
 	e.Quiet = max(e.Quiet, e.DefaultTTL-r.Expiry.Sub(now))
 	h := e.Liveness(now)
 	h.Inferred, h.Assumed = true, true
-	if h.Missed() {
-		h.Renewal = RenewalStopped
-	}
 	return h
 }

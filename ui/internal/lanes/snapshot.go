@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/trace"
 	"dlock/ui/text"
 )
 
@@ -27,7 +26,7 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time)
 	past := readEvents(eventsOf(s, l), l, s, now)
 	past.addFound(f, l, now)
 	c.Busy, c.WaitsUnknown = past.busy, l.Traced == nil && hidesWaiters(l)
-	c.addTraced(past.holds, stillTrue(l, past.holds, s.At.Add(-s.Interval/4)), l)
+	c.addTraced(past.holds, s.At.Add(-s.Interval/4), l.Traced, l)
 	if l.Hot() && l.Traced != nil { // its holds would all share a few cells
 		c.MinSpan = minPolls * s.Interval / 2
 	}
@@ -68,27 +67,6 @@ func eventsOf(s *inspect.Snapshot, l *inspect.Lock) []inspect.Event {
 		}
 	}
 	return slices.Concat(older, l.History, newer)
-}
-
-// stillTrue returns a lock's traced past. A hold that was running at the last sample, before a time, is over
-// if polling has never seen it: its end is unknown, and was soon.
-func stillTrue(l *inspect.Lock, polled []sighting, before time.Time) *inspect.Traced {
-	if l.Traced == nil {
-		return nil
-	}
-	t := &inspect.Traced{Holds: slices.Clone(l.Traced.Holds), Waits: l.Traced.Waits}
-	for i := range t.Holds {
-		h := &t.Holds[i]
-		seen := slices.ContainsFunc(polled, func(p sighting) bool {
-			sameToken := p.tokenHash == h.TokenHash || p.tokenHash == "" || h.TokenHash == ""
-			return sameToken && (p.To.IsZero() || p.To.After(h.Start))
-		})
-		stored := !h.Constant && slices.ContainsFunc(l.Holders(), func(o inspect.Owner) bool { return trace.TokenHash(o.Token) == h.TokenHash })
-		if h.Ending == trace.StillHeld && h.Start.Before(before) && !seen && !stored {
-			h.Ending, h.End = trace.Unknown, h.Start
-		}
-	}
-	return t
 }
 
 // endStaleHolds ends the holds that the last sample saw running, if the lock is no longer known to be held.

@@ -21,7 +21,7 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 	var c Chart
 	if r.Polling == nil {
 		c = Chart{Name: text.Clean(l.Key), Now: now}
-		c.addTraced(nil, l.Traced(), &lock)
+		c.addTraced(nil, time.Time{}, l.Traced(), &lock)
 		c.addVerdict(&lock)
 	} else {
 		s := &r.Polling.Last
@@ -75,45 +75,51 @@ type sighting struct {
 	lastRead time.Time
 }
 
-func (s sighting) record() trace.Hold {
-	return trace.Hold{TokenHash: s.tokenHash, Start: s.From, End: s.To, StartSeen: !s.StartUnseen}
+func (s sighting) record() inspect.PolledHold {
+	h := trace.Hold{TokenHash: s.tokenHash, Start: s.From, End: s.To, StartSeen: !s.StartUnseen}
+	// Merging asks only whether the ending is known. The chart takes its kind from the sighting.
+	if s.Ending == Unknown {
+		h.Ending = trace.Unknown
+	} else if s.Ending != StillHeld {
+		h.Ending = trace.Released
+	}
+	return inspect.PolledHold{Hold: h, LastRead: s.lastRead}
 }
 
-// addTraced adds the holds that polling has seen and those of a trace, which may be nil, with its waits and refused attempts.
-func (c *Chart) addTraced(polled []sighting, t *inspect.Traced, l *inspect.Lock) {
+// addTraced adds the holds that polling has seen until a time and those of a trace, which may be nil, with its waits and refused attempts.
+func (c *Chart) addTraced(polled []sighting, at time.Time, t *inspect.Traced, l *inspect.Lock) {
 	t = cmp.Or(t, new(inspect.Traced))
+	var traced []trace.Hold
 	for _, h := range t.Holds {
 		if h.Refused > 0 {
 			c.Refusals = append(c.Refusals, Refusal{Period{h.FirstRefused, h.LastRefused}, h.Refused})
 		}
+		traced = append(traced, trace.Hold{
+			Addr: h.Addr, TokenHash: h.TokenHash, Start: h.Start, End: h.End, StartSeen: h.StartSeen, Ending: h.Ending,
+			Constant: h.Constant, LateRelease: h.LateRelease,
+		})
 	}
-	t = &inspect.Traced{Holds: corrected(t.Holds, polled, l), Waits: t.Waits}
-	records, matched := make([]trace.Hold, len(t.Holds)), make([]bool, len(t.Holds))
-	for i, h := range t.Holds {
-		records[i] = trace.Hold{TokenHash: h.TokenHash, Start: h.Start, End: h.End, StartSeen: h.StartSeen, Constant: h.Constant}
-		c.Holds = append(c.Holds, tracedHold(h))
+	p := inspect.PolledHolds{HeldSince: l.HeldSince, At: at, Shared: l.Shared, Redlock: l.Votes.Need > 1}
+	for _, s := range polled {
+		p.Sightings = append(p.Sightings, s.record())
 	}
-	for _, p := range polled {
-		i := inspect.SameHold(records, p.record())
-		// A value that is not unique may be stored again, and a trace may show one poll's hold to be several.
-		if i < 0 || matched[i] && p.From.After(c.Holds[i].end(c.Now)) {
-			c.Holds = append(c.Holds, p.Hold)
-			continue
+	for _, o := range l.Holders() {
+		p.Stored = append(p.Stored, trace.TokenHash(o.Token))
+	}
+	var acquired time.Time
+	for _, m := range inspect.MergeHolds(traced, p) {
+		c.Holds = append(c.Holds, mergedHold(m, t.Holds, polled))
+		if m.StartSeen && m.Addr != "" {
+			acquired = later(acquired, m.Start)
 		}
-		matched[i] = true
-		c.Holds[i].complete(p.Hold)
 	}
-	c.addTracedWaits(t)
+	c.addTracedWaits(t.Waits, acquired)
 }
 
 // addTracedWaits counts the waiters only since the last acquisition. Those that have had the lock since are
 // not listed, so earlier counts would show any queue as growing.
-func (c *Chart) addTracedWaits(t *inspect.Traced) {
-	var acquired time.Time
-	if n := len(t.Holds); n > 0 && t.Holds[n-1].StartSeen {
-		acquired = t.Holds[n-1].Start
-	}
-	for _, w := range t.Waits {
+func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
+	for _, w := range waits {
 		c.Waits = append(c.Waits, Wait{Period: Period{w.First, w.Last}, Holder: hostOf(w.Addr)})
 		if w.Count > 0 {
 			c.Waits = append(c.Waits, Wait{Period: Period{earlier(later(w.First, acquired), w.Last), w.Last}, Count: w.Count})
@@ -121,36 +127,29 @@ func (c *Chart) addTracedWaits(t *inspect.Traced) {
 	}
 }
 
-func tracedHold(h inspect.TracedHold) Hold {
-	out := Hold{Period: Period{h.Start, h.End}, Holder: hostOf(h.Addr), StartUnseen: !h.StartSeen}
-	switch {
-	case h.Unreleased:
-		out.Ending = ExpiredUnreleased
-	case h.ByDesign:
-		out.Ending = ExpiredByDesign
-	default:
-		out.Ending = tracedEndings[h.Ending]
+// mergedHold takes the holder's own name and the renewals from polling, and the ending from the source that saw it.
+func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []sighting) Hold {
+	out := Hold{Period: Period{m.Start, m.End}, Holder: hostOf(m.Addr), StartUnseen: !m.StartSeen, Ending: tracedEndings[m.Ending]}
+	if m.Polled >= 0 {
+		out.Holder, out.Renewals = cmp.Or(polled[m.Polled].Holder, out.Holder), polled[m.Polled].Renewals
 	}
-	if !h.LateRelease.IsZero() {
-		out.WorkedUntil, out.Afterwards = h.LateRelease, LateRelease
+	switch {
+	case m.EndPolled >= 0:
+		out.Ending, out.EndUnseen = polled[m.EndPolled].Ending, polled[m.EndPolled].EndUnseen
+	case m.EndTraced < 0:
+	case traced[m.EndTraced].Unreleased:
+		out.Ending = ExpiredUnreleased
+	case traced[m.EndTraced].ByDesign:
+		out.Ending = ExpiredByDesign
+	}
+	if !m.LateRelease.IsZero() {
+		out.WorkedUntil, out.Afterwards = m.LateRelease, LateRelease
 	}
 	return out
 }
 
 var tracedEndings = map[trace.Ending]Ending{
 	trace.StillHeld: StillHeld, trace.Released: Released, trace.Expired: Expired, trace.Deleted: Deleted, trace.Lost: Lost, trace.Unknown: Unknown,
-}
-
-// complete adds what polling has seen of a traced hold. The trace has the exact times, and polling the holder's
-// own name and what happened after the last sample.
-func (h *Hold) complete(polled Hold) {
-	h.Holder, h.Renewals = cmp.Or(polled.Holder, h.Holder), polled.Renewals
-	if h.StartUnseen && polled.From.Before(h.From) {
-		h.From, h.StartUnseen = polled.From, polled.StartUnseen
-	}
-	if h.Ending == StillHeld || h.Ending == Unknown {
-		h.To, h.Ending, h.EndUnseen = polled.To, polled.Ending, polled.EndUnseen
-	}
 }
 
 // addVerdict marks what the lock's status says about its running hold and its waiters. It follows the holds.

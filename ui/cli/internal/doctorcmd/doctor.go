@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -202,8 +203,18 @@ func diagnose(s inspect.Snapshot, pr probeReport) []finding {
 	for _, f := range s.Findings {
 		out = append(out, finding{Finding: f.Finding, nodes: f.Nodes})
 	}
+	withoutTTL := make(map[string]bool) // by group
 	for _, l := range s.Locks {
 		for _, f := range l.Findings {
+			if f.ID == evidence.FindingNoExpiry && f.Severity == inspect.Low && l.Sure() {
+				group := dialect.GroupOf(l.ID.Key)
+				if withoutTTL[group] {
+					continue
+				}
+				withoutTTL[group] = true
+				f.Text = "Locks in " + group + " are acquired without a TTL. If a holder dies, its lock stays until it is deleted."
+				f.Advice = "If the library can set a TTL, set one that is longer than the work."
+			}
 			out = append(out, finding{Finding: f, lock: &l.ID})
 		}
 	}

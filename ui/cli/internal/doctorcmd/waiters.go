@@ -3,11 +3,13 @@ package doctorcmd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/wording"
@@ -32,10 +34,10 @@ func mayBlock(l *inspect.Lock, now time.Time) bool {
 	return l.Suspect(now) && !stuck && !l.Muted && l.Renewals == 0 && !l.UsuallyExpires()
 }
 
-func awaited(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.LikelyAwaited() }
-
 // showsMore reports whether a watch has found something that one read of the lock may lack.
-func showsMore(l *inspect.Lock) bool { return awaited(l) || l.Renewals > 0 || l.Status().Problem() }
+func showsMore(l *inspect.Lock) bool {
+	return l.Demand().Any() || l.Renewals > 0 || l.Status().Problem()
+}
 
 // watchWaiters replaces the locks of s that may block clients by what a watch finds of them. scope has made s.
 func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, scope cmdutil.Inspector, s *inspect.Snapshot, limit time.Duration) error {
@@ -57,17 +59,19 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 	only.SetVisible(keys) // a user waits for the result, so each poll is to read them in full
 	watching, stop := context.WithTimeout(ctx, limit)
 	defer stop()
-	var last inspect.Snapshot
+	watched := make(map[string]*inspect.Lock) // a lock that has ended is not in later snapshots
 	var nodeFailed bool
 	_, announce := f.Terminal(f.Stderr)
 	_ = only.Watch(watching, func(now inspect.Snapshot) { // it ends with its context
 		early, open := now.At.Sub(s.At) < pollingShows, 0
 		for _, l := range now.Locks {
-			if justAccessed := l.Idle.Known && l.Idle.Value <= polledIdle; mayBlock(l, now.At) && (awaited(l) || early && justAccessed) {
+			justAccessed := l.Idle.Known && l.Idle.Value <= polledIdle
+			if mayBlock(l, now.At) && (l.Demand().Any() || early && justAccessed) {
 				open++
 			}
 		}
-		last, nodeFailed = now, len(wording.Failed(now.Target)) > len(wording.Failed(s.Target))
+		maps.Copy(watched, cmdutil.LocksByKey(now.Locks))
+		nodeFailed = len(wording.Failed(now.Target)) > len(wording.Failed(s.Target))
 		if nodeFailed || open == 0 && !now.Blind() {
 			stop()
 		} else if announce && open > 0 {
@@ -80,7 +84,6 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 		*s = again
 		return cmdutil.SnapshotError(ctx, again, err)
 	}
-	watched := cmdutil.LocksByKey(last.Locks)
 	s.Locks = slices.Clone(s.Locks)
 	leaking := make(map[string]bool) // the watch of a part of such a group would report its leak again
 	for _, l := range s.Locks {
@@ -90,9 +93,21 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 	}
 	for i, l := range s.Locks {
 		later := watched[l.ID.Key]
-		if later != nil && later.Sure() && showsMore(later) && (awaited(later) || !leaking[dialect.GroupOf(l.ID.Key)]) {
+		if later == nil || !later.Sure() {
+			continue
+		}
+		if showsMore(later) && (later.Demand().Any() || !leaking[dialect.GroupOf(l.ID.Key)]) {
 			s.Locks[i] = later
+		} else if l.Status().Name == inspect.StatusNoExpiry && !later.Status().Problem() {
+			s.Locks[i] = asYoung(l)
 		}
 	}
 	return ctx.Err()
+}
+
+// asYoung returns a copy of a lock without a TTL whose hold has ended during the watch, with the severity of a young one.
+func asYoung(l *inspect.Lock) *inspect.Lock {
+	out := *l
+	out.Findings = []inspect.Finding{{ID: evidence.FindingNoExpiry, Severity: inspect.Low}}
+	return &out
 }

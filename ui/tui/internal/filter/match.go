@@ -57,7 +57,7 @@ func isPreset(l *inspect.Lock, value, self string) bool {
 		case "no-expiry":
 			return l.State != inspect.Expired && l.Has(inspect.NoExpiry)
 		case "waiting":
-			return l.Waiters.Value > 0 || l.LikelyAwaited()
+			return l.Demand().Any()
 		case "stuck":
 			return l.Has(inspect.Stuck)
 		case "muted":

@@ -171,7 +171,7 @@ func (t *Counts) Rank(l *inspect.Lock) int64 {
 	if !l.HeldSince.IsZero() && !spansHolds {
 		age = max(0, min(age, l.HeldSince.Unix()))
 	}
-	awaited, mostFirst := l.Waiters.Value > 0 || l.LikelyAwaited(), max(0, 1<<placeBits-1-l.Waiters.Value)
+	awaited, mostFirst := l.Demand().Any(), max(0, 1<<placeBits-1-l.Waiters.Value)
 	switch {
 	case !l.Sure():
 		return rank(rankMaybe, 0, 0)

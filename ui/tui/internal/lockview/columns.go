@@ -143,7 +143,7 @@ func (r row) refused() int {
 	if r.group != nil {
 		return int(r.group.demand.refused)
 	}
-	return refusedAttempts(r.lock)
+	return r.lock.Demand().Refused
 }
 
 // nameStyle gives weight to the names of problems. Without a quorum all locks have one, and the header says why.
@@ -258,7 +258,7 @@ func renewalCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
 	switch sign := l.Sign(sc.Snap.At); {
 	case !l.Sure():
 	case sign.Silent():
-		return fn.If(l.Waiters.Value > 0 || l.LikelyAwaited(), sc.Look, sc.Plain), "no " + sc.Glyph.Renewing
+		return fn.If(l.Demand().Any(), sc.Look, sc.Plain), "no " + sc.Glyph.Renewing
 	case sign == inspect.SignRenewed && !l.Has(inspect.Expiring):
 		return sc.Plain, sc.Glyph.Renewing
 	}

@@ -50,15 +50,8 @@ func demandOf(l *inspect.Lock) demand {
 	if !l.Sure() || wording.IsGone(l) || l.Renewing() || l.Kind == dialect.Election {
 		return demand{}
 	}
-	return demand{int32(words.CurrentWaiters(l)), int32(refusedAttempts(l)), l.LikelyAwaited() || words.LikelyWaiters(l) > 0}
-}
-
-// refusedAttempts counts those that a trace has seen.
-func refusedAttempts(l *inspect.Lock) int {
-	if l.Heard != nil {
-		return max(l.Refused, l.Heard.FailedAttempts)
-	}
-	return l.Refused
+	d := l.Demand()
+	return demand{int32(words.CurrentWaiters(l)), int32(d.Refused), d.Any()}
 }
 
 func (d demand) plus(o demand) demand {

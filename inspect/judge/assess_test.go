@@ -1,0 +1,291 @@
+package judge
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+)
+
+var assessedAt = time.Unix(1_800_000_000, 0)
+
+// scene is a lock with its group. It begins as a plain token that dlock has just found, with 40 minutes of TTL left.
+type scene struct {
+	Lock
+	group *Group
+	added []Finding // as by a trace or a store
+}
+
+type change func(*scene)
+
+func before(d time.Duration) time.Time { return assessedAt.Add(-d) }
+
+func heldAtLeast(d time.Duration) change {
+	return func(s *scene) { s.HeldSince, s.HeldIsMinimum = before(d), true }
+}
+
+func acquired(ago time.Duration) change {
+	return func(s *scene) { s.HeldSince, s.HeldIsMinimum = before(ago), false }
+}
+
+func ttlOf(left, longest time.Duration) change {
+	return func(s *scene) { s.Expiry, s.FullTTL = evidence.Expiry{At: assessedAt.Add(left)}, longest }
+}
+
+func withoutTTL(s *scene) { s.Expiry, s.FullTTL = evidence.Expiry{Never: true}, 0 }
+
+func renewedAgo(ago, period time.Duration) change {
+	return func(s *scene) { s.Renewals, s.LastRenewal, s.RenewalPeriod = 3, before(ago), period }
+}
+
+// refused adds attempts that lie apart from each other by a time, and ask for a TTL.
+func refused(n int, apart, ttl time.Duration) change {
+	return func(s *scene) {
+		for i := range n {
+			s.observed.traced.Refused.Add(before(time.Duration(n-i)*apart), ttl)
+		}
+		s.Refused, s.RefusedAtOnce = n, holds.AtOnce(s.observed.traced.Refused)
+	}
+}
+
+func queued(ago time.Duration) change {
+	return func(s *scene) { s.Waiters, s.WaiterList = evidence.Known(1), []dialect.Waiter{{Since: before(ago)}} }
+}
+
+// usually gives the lock a group whose holds are released within a time, and have one TTL.
+func usually(longest, ttl time.Duration) change {
+	return func(s *scene) {
+		s.group = &Group{Pattern: "lock:*", P50: longest, TTL: ttl, Endings: Endings{Released: 9}}
+		s.group.Longest, s.group.LongestAt, s.group.TTLStreak, s.group.StreakTTL = longest, assessedAt, 9, ttl
+	}
+}
+
+func library(name string, habits dialect.Habits) change {
+	return func(s *scene) { s.Library, s.Habits = name, habits }
+}
+
+func withFinding(id string) change {
+	return func(s *scene) { s.added = append(s.added, Finding{ID: id, Severity: Low}) }
+}
+
+func tracedHolder(closed bool) change {
+	return func(s *scene) { s.Heard = &Heard{Holders: []HeardClient{{Token: "t", Closed: closed}}} }
+}
+
+func gone(s *scene) { s.State, s.Owners, s.Expiry = Expired, nil, evidence.Expiry{} }
+
+// assessed gives the lock its flags and findings as a step does, and assesses it.
+func assessed(changes ...change) (*Lock, Assessment) {
+	s := &scene{Lock: Lock{
+		ID: ID{Key: "lock:x"}, State: Held, Library: dialect.Unknown, Votes: Votes{Need: 1, Agree: 1, Of: 1},
+		Owners: []Owner{{Token: "t", Holds: true}}, observed: new(observed),
+	}}
+	ttlOf(40*time.Minute, 40*time.Minute)(s)
+	for _, apply := range changes {
+		apply(s)
+	}
+	l, t := &s.Lock, NewHistory(Rules{StuckAfter: 10 * time.Minute})
+	t.now = assessedAt
+	c := Case{History: t, track: new(new(Track).open()), lock: l, grouped: evidence.Known(s.group), stuck: stuckCase{now: assessedAt}}
+	l.Flags = append(l.Flags, c.flags()...)
+	c.judgeRunning()
+	l.Findings = append(c.findings(), s.added...)
+	l.raiseBlocking()
+	return l, l.Assess(s.group, assessedAt)
+}
+
+func TestAssessment(t *testing.T) {
+	const s, m, h = time.Second, time.Minute, time.Hour
+	type all = []change
+	short, wanted, watched := usually(2*s, h), refused(3, 5*s, h), heldAtLeast(14*s)
+	own, redisson := library(dialect.Dlock, dialect.Habits{}), library("redisson", dialect.Habits{Renews: 10 * s})
+	redbeat, shedLock := library("redbeat", dialect.Habits{Renews: 5 * m}), library("shedlock", dialect.Habits{Lingers: true})
+	enqueued := library("celery-once", dialect.Habits{Enqueued: true})
+	lease := func(sc *scene) { ttlOf(25*s, 30*s)(sc); renewedAgo(5*s, 10*s)(sc) }
+	flag := func(f Flag) change { return func(sc *scene) { sc.Flags = append(sc.Flags, f) } }
+	for name, c := range map[string]struct {
+		changes    all
+		status     string
+		conclusion Conclusion
+	}{
+		"nothing is known":                  {nil, "held", SeemsUndecided},
+		"young, in a group that releases":   {all{short, acquired(s), ttlOf(h, h)}, "held", SeemsHealthy},
+		"young and wanted":                  {all{short, acquired(s), ttlOf(h, h), refused(2, s/4, h)}, "held", SeemsHealthy},
+		"young, behind a long wait":         {all{short, acquired(s), ttlOf(h, h), queued(20 * s)}, "held", SeemsSuspect},
+		"young, without history":            {all{acquired(s), ttlOf(h, h), refused(1, s, h)}, "held", SeemsUndecided},
+		"of unknown age, with history":      {all{short, ttlOf(h, h)}, "held", SeemsUndecided},
+		"free, in a group that releases":    {all{short, gone}, "expired", SeemsHealthy},
+		"free, after refused attempts":      {all{gone, wanted}, "expired", SeemsUndecided},
+		"one refusal":                       {all{watched, refused(1, s, 0)}, "held", SeemsSuspect},
+		"one refusal of a possible lock":    {all{watched, refused(1, s, 0), flag(Perhaps)}, "perhaps", SeemsSuspect},
+		"refusals of data":                  {all{watched, wanted, flag(Data)}, "data", SeemsUndecided},
+		"muted":                             {all{watched, wanted, func(sc *scene) { sc.Muted = true }}, "held", SeemsUndecided},
+		"meant to expire":                   {all{watched, refused(1, s, 0), withFinding(evidence.FindingUsuallyExpires)}, "held", SeemsMeantToExpire},
+		"far older than its group's":        {all{short, acquired(20 * s), ttlOf(h-20*s, h)}, "held", SeemsSuspect},
+		"a possible lock that is so old":    {all{short, acquired(20 * s), ttlOf(h-20*s, h), flag(Perhaps)}, "perhaps", SeemsUndecided},
+		"a leader":                          {all{watched, lease}, "held", SeemsLeader},
+		"a leader that has ended":           {all{gone, func(sc *scene) { sc.Kind = dialect.Election }}, "expired", SeemsUndecided},
+		"an old leader with standbys":       {all{heldAtLeast(h), lease, wanted}, "long-held", SeemsLeader},
+		"an old leader with a queue":        {all{heldAtLeast(h), lease, redisson, queued(m)}, "long-held", SeemsLeader},
+		"an election":                       {all{watched, queued(m), func(sc *scene) { sc.Kind = dialect.Election }}, "held", SeemsLeader},
+		"dlock's old lock alone":            {all{acquired(h), lease, own}, "long-held", SeemsLeader},
+		"dlock's queue has no standbys":     {all{acquired(h), lease, own, queued(m)}, "blocking", SeemsHung},
+		"that before a renewal is seen":     {all{acquired(h), ttlOf(25*s, 25*s), own, queued(m)}, "blocking", SeemsStuck},
+		"renewed, where holds are short":    {all{usually(2*s, 30*s), acquired(20 * s), lease}, "held", SeemsSuspect},
+		"hung":                              {all{usually(2*s, 30*s), acquired(m), lease}, "overdue", SeemsHung},
+		"older than its TTL":                {all{usually(2*s, 30*s), acquired(m), ttlOf(25*s, 25*s), own, queued(m)}, "blocking", SeemsHung},
+		"in the last seconds of a long TTL": {all{usually(2*s, 30*s), acquired(m), ttlOf(25*s, 85*s)}, "held", SeemsSuspect},
+		"abandoned, by its TTL":             {all{short, watched, wanted}, "blocking", SeemsAbandoned},
+		"abandoned while dlock watched":     {all{short, acquired(m), ttlOf(h-m, h)}, "overdue", SeemsAbandoned},
+		"that, and still connected":         {all{short, acquired(m), ttlOf(h-m, h), tracedHolder(false)}, "overdue", SeemsHung},
+		"that, and disconnected":            {all{short, acquired(m), ttlOf(h-m, h), tracedHolder(true)}, "overdue", SeemsAbandoned},
+		"renewed by its waiters":            {all{short, acquired(m), lease, withFinding(evidence.FindingForeignRenewal)}, "overdue", SeemsAbandoned},
+		"never seen to be released":         {all{watched, wanted}, "blocking?", SeemsStuck},
+		"one cron job's hosts":              {all{watched, refused(3, s/10, h)}, "held", SeemsSuspect},
+		"those, at a stuck lock":            {all{heldAtLeast(h), refused(3, s/10, 0)}, "long-held", SeemsSuspect},
+		"retries at a stuck lock":           {all{heldAtLeast(h), refused(2, m, 0)}, "blocking?", SeemsStuck},
+		"no TTL, and young":                 {all{withoutTTL, acquired(s)}, "held", SeemsUndecided},
+		"no TTL, and a long first job":      {all{withoutTTL, acquired(5 * m)}, "held", SeemsUndecided},
+		"no TTL, and as young as usual":     {all{withoutTTL, acquired(s), usually(2*s, 0)}, "held", SeemsHealthy},
+		"no TTL, and of unknown age":        {all{withoutTTL, watched}, "no-expiry", SeemsStuck},
+		"no TTL, and stuck":                 {all{withoutTTL, acquired(10 * m)}, "no-expiry", SeemsStuck},
+		"no TTL, and overdue":               {all{withoutTTL, acquired(m), usually(2*s, 0)}, "no-expiry", SeemsAbandoned},
+		"no TTL, and wanted":                {all{withoutTTL, acquired(m), refused(3, 5*s, 0)}, "blocking?", SeemsAbandoned},
+		"no TTL, and a queued job":          {all{withoutTTL, acquired(5 * m), usually(2*s, 0), enqueued}, "held", SeemsSuspect},
+		"a TTL that was removed":            {all{withoutTTL, acquired(s), func(sc *scene) { sc.FullTTL = m }}, "no-expiry", SeemsStuck},
+		"dlock's lock without a TTL":        {all{withoutTTL, acquired(s), own}, "no-expiry", SeemsStuck},
+		"a watchdog has stopped":            {all{watched, redisson, renewedAgo(m, 10*s)}, "overdue?", SeemsAbandoned},
+		"that, with a waiter":               {all{watched, redisson, renewedAgo(m, 10*s), refused(1, s, 0)}, "blocking?", SeemsAbandoned},
+		"that, shortly before the expiry":   {all{watched, redisson, renewedAgo(m, 10*s), ttlOf(30*s, 2*m)}, "held", SeemsUndecided},
+		"the library's fixed TTL":           {all{heldAtLeast(5 * m), redisson, ttlOf(35*m, 40*m)}, "held", SeemsUndecided},
+		"an application's renewals stop":    {all{watched, renewedAgo(m, 10*s)}, "held", SeemsSuspect},
+		"a scheduler, by its default TTL":   {all{redbeat, ttlOf(12*m, 12*m)}, "held", SeemsSuspect},
+		"a scheduler, by its waiters' TTL":  {all{redbeat, ttlOf(12*m, 12*m), refused(1, s, 25*m)}, "blocking?", SeemsAbandoned},
+		"a scheduler, by its idle time":     {all{redbeat, ttlOf(12*m, 12*m), func(sc *scene) { sc.Idle = evidence.Known(13 * m) }}, "overdue?", SeemsAbandoned},
+		"a scheduler that sleeps":           {all{redbeat, ttlOf(21*m, 25*m), renewedAgo(4*m, 5*s)}, "held", SeemsUndecided},
+		"a scheduler with a short TTL":      {all{redbeat, ttlOf(4*m, 4*m)}, "held", SeemsUndecided},
+		"ShedLock with its full TTL":        {all{shedLock, acquired(20 * m), wanted}, "blocking?", SeemsStuck},
+		"that before it is stuck":           {all{shedLock, acquired(4 * m), ttlOf(56*m, 56*m), wanted}, "blocking?", SeemsStuck},
+		"ShedLock after its work":           {all{shedLock, acquired(4 * m), ttlOf(6*m, 7*m), wanted}, "held", SeemsSuspect},
+		"an old job lock drops new runs":    {all{enqueued, short, watched, wanted}, "held", SeemsSuspect},
+		"on a minority":                     {all{func(sc *scene) { sc.State, sc.Votes = Partial, Votes{Need: 2, Agree: 1, Of: 3} }}, "partial", SeemsFaulty},
+		"a convoy":                          {all{acquired(s), withFinding(evidence.FindingConvoy)}, "convoy", SeemsFaulty},
+	} {
+		l, a := assessed(c.changes...)
+		if a.Status.String() != c.status || a.Conclusion != c.conclusion {
+			t.Errorf("%s: %s and conclusion %d, want %s and %d: %+v", name, a.Status, a.Conclusion, c.status, c.conclusion, a)
+		}
+		if a.Status.Name == StatusBlocking && (l.Findings[0].Severity != High || l.Findings[0].ID == evidence.FindingNoExpiry) {
+			t.Errorf("%s: the harm is not the first and a high finding: %+v", name, l.Findings)
+		}
+	}
+}
+
+func TestARaisedFindingStaysUnconfirmedAndCanBeMuted(t *testing.T) {
+	l, _ := assessed(heldAtLeast(time.Second), refused(3, 5*time.Second, time.Hour))
+	if f := l.Findings[0]; f.ID != evidence.FindingUnrenewed || f.Severity != High || f.Confirmed() {
+		t.Errorf("%+v", f)
+	}
+	if muted := l.Mute(); muted.Findings[0].Severity != Low || muted.Status().Problem() {
+		t.Errorf("%s: %+v", muted.Status(), muted.Findings)
+	}
+}
+
+func TestOnlyALeaderWithStandbysIsASuspect(t *testing.T) {
+	for want, demand := range map[bool]change{true: refused(1, time.Second, 0), false: func(*scene) {}} {
+		if _, a := assessed(renewedAgo(time.Second, time.Minute), demand); a.Conclusion != SeemsLeader || a.Suspect() != want {
+			t.Errorf("%+v", a)
+		}
+	}
+	if _, a := assessed(acquired(time.Second), refused(1, time.Second, 0)); a.Suspect() {
+		t.Errorf("a hold that has just begun: %+v", a)
+	}
+}
+
+func TestDueIsWhenTheRuleThatAppliesDecides(t *testing.T) {
+	const s, h = time.Second, time.Hour
+	young := func(sc *scene) { acquired(15 * s)(sc); ttlOf(h-15*s, h)(sc) }
+	for name, c := range map[string]struct {
+		changes []change
+		want    time.Duration // 0 for never
+	}{
+		"no waiter and no history": {[]change{young}, 0},
+		"a waiter":                 {[]change{young, refused(1, s, h)}, 30 * s},
+		"history":                  {[]change{young, usually(40*s, h)}, 105 * s},
+		"muted":                    {[]change{young, usually(40*s, h), func(sc *scene) { sc.Muted = true }}, 0},
+		"a problem already":        {[]change{withoutTTL, heldAtLeast(15 * s), refused(1, s, 0)}, 0},
+		"it expires first":         {[]change{acquired(15 * s), ttlOf(30*s, 45*s), refused(3, s, 45*s)}, 0},
+	} {
+		_, a := assessed(c.changes...)
+		if a.Due.IsZero() != (c.want == 0) || c.want != 0 && a.Due.Sub(assessedAt) != c.want {
+			t.Errorf("%s: due in %v, want %v", name, a.Due.Sub(assessedAt), c.want)
+		}
+	}
+}
+
+func TestWhatCouldNotBeSeen(t *testing.T) {
+	const s = time.Second
+	const blind = UnseenWaiters | UnseenStart | UnseenHistory
+	for name, c := range map[string]struct {
+		change change
+		want   Unseen
+	}{
+		"one read":            {heldAtLeast(5 * s), blind},
+		"an idle time":        {func(sc *scene) { sc.Idle = evidence.Known(s) }, blind &^ UnseenWaiters},
+		"an empty queue":      {func(sc *scene) { sc.Waiters = evidence.Known(0) }, blind &^ UnseenWaiters},
+		"a trace":             {tracedHolder(false), blind &^ UnseenWaiters},
+		"the acquisition":     {acquired(s), blind &^ UnseenStart},
+		"the waiters' TTL":    {refused(1, s, time.Hour), UnseenHistory},
+		"history":             {usually(s, 0), blind &^ UnseenHistory},
+		"an unreadable value": {func(sc *scene) { sc.Owners = nil }, blind | UnseenHolder},
+		"a node is down":      {func(sc *scene) { sc.Votes.Unreachable = 1 }, blind | UnseenNodes},
+		"no hold":             {gone, blind &^ UnseenStart},
+	} {
+		if _, a := assessed(c.change); a.Unseen != c.want {
+			t.Errorf("%s: %05b, want %05b", name, a.Unseen, c.want)
+		}
+	}
+}
+
+func TestATraceBoundsTheAgeUnlessPollingRefutesIt(t *testing.T) {
+	tracedStart := func(seen bool) change {
+		return func(s *scene) { s.observed.traced.Start, s.observed.traced.StartSeen = before(5*time.Second), seen }
+	}
+	for name, c := range map[string]struct {
+		changes []change
+		young   bool
+	}{
+		"the trace saw the acquisition": {[]change{tracedStart(true), heldAtLeast(2 * time.Second)}, true},
+		"polling has no age yet":        {[]change{tracedStart(true)}, true},
+		"the trace found it held":       {[]change{tracedStart(false)}, false},
+		"polling saw it earlier":        {[]change{tracedStart(true), heldAtLeast(8 * time.Second)}, false},
+		"polling saw it free":           {[]change{func(s *scene) { s.observed.notBefore = before(5 * time.Second) }}, true},
+	} {
+		_, a := assessed(append(c.changes, withoutTTL)...)
+		if a.Age.Under(LongWait, assessedAt) != c.young || a.Status.Problem() == c.young {
+			t.Errorf("%s: %+v", name, a)
+		}
+	}
+}
+
+func TestALockWithoutATTLHasItsEventWhenItIsNoLongerYoung(t *testing.T) {
+	s := newStage(t, 1, Rules{})
+	s.step(free)
+	s.step(hasForever("aaaa"))
+	for _, value := range []string{"aaaa", "bbbb"} {
+		l, events := s.step(hasForever(value))
+		if l.Status().Problem() || !l.Is(string(NoExpiry), s.now) || slices.Contains(events, WentNoTTL) {
+			t.Fatalf("%s, %v", l.Status(), events)
+		}
+	}
+	l, events := s.after(s.track.StuckAfter, hasForever("bbbb"))
+	if l.Status().Name != StatusNoExpiry || !slices.Contains(events, WentNoTTL) {
+		t.Errorf("%s, %v", l.Status(), events)
+	}
+	if _, events := s.step(hasForever("bbbb")); len(events) > 0 {
+		t.Errorf("again: %v", events)
+	}
+}
