@@ -126,7 +126,9 @@ const (
 func (t *History) relate(j judgedLock) {
 	key, a := j.ID.Key, j.alarm
 	path, cycle := t.waitPath(key)
-	switch root := path[len(path)-1]; {
+	root := path[len(path)-1]
+	waitsForStuckLock := root != key && t.alarms[root] != nil && t.alarms[root].stuck
+	switch {
 	case cycle && a.deadlocked:
 		members := slices.DeleteFunc(slices.Clone(path), func(key string) bool { return t.alarms[key] == nil })
 		if first := slices.Min(members); first != key {
@@ -136,7 +138,7 @@ func (t *History) relate(j judgedLock) {
 			return
 		}
 		j.add(Finding{ID: evidence.FindingDeadlock, Severity: High, Unconfirmed: true, Text: deadlockText(path), Advice: deadlockAdvice})
-	case !cycle && a.stuck && root != key && t.alarms[root] != nil && t.alarms[root].stuck:
+	case !cycle && a.stuck && waitsForStuckLock:
 		advice := "The cause is " + clip(root) + ", which is stuck; check that lock."
 		j.defers(Finding{ID: evidence.FindingChained, Severity: Low, Text: "Its holder is running, and waits for " + clip(a.waitsFor) + ".", Advice: advice})
 	case a.leak == nil || a.leak.first == "":

@@ -95,7 +95,8 @@ func (l *lock) reliesOnRenewals(h *hold) bool {
 	s, ttl := l.settings(), h.ttl()
 	wasRenewed := h.renewed && (!h.startSeen || h.since == 0 || h.since-h.start > prompt)
 	alwaysRenews := l.library.Renews > 0 && s.TTL != "" && s.Renew == ""
-	return wasRenewed || alwaysRenews || ttl > 0 && (ttl == l.group.renewedTTL || ttl == s.DefaultRenewedTTL)
+	hasWatchdogTTL := ttl > 0 && (ttl == l.group.renewedTTL || ttl == s.DefaultRenewedTTL)
+	return wasRenewed || alwaysRenews || hasWatchdogTTL
 }
 
 // stoppedRenewalFix is the advice for a holder that renews, and did not in time.

@@ -174,7 +174,8 @@ type credibility struct {
 
 func (l *lock) credibility() credibility {
 	// Caches and sessions get repeated SET NX too, and scripts check and delete one-time codes.
-	byUse := l.checked && (l.retries.contended || l.renewed) || l.group.checked && !l.hasNameOfData()
+	byOwnUse := l.checked && (l.retries.contended || l.renewed)
+	byUse := byOwnUse || l.group.checked && !l.hasNameOfData()
 	// A key that only its library's format shows to be a lock has the value that the library chose.
 	byFormat := l.format != nil && *l.format == dialect.Lock && !dialect.SaysLock(l.key)
 	return credibility{

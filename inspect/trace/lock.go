@@ -109,7 +109,8 @@ type habits struct {
 
 // unique reports whether a token identifies one client.
 func (l *lock) unique(t token) bool {
-	return t.hash != l.shared && (t.class == random || t.class == word && (l.storesNames() || l.library.uniqueTokens))
+	isOwnName := t.class == word && (l.storesNames() || l.library.uniqueTokens)
+	return t.hash != l.shared && (t.class == random || isOwnName)
 }
 
 // storesNames reports whether so many words were written that each client must have its own.
@@ -352,7 +353,9 @@ func (l *lock) assumeFirstHold(later *wait) {
 	if i < 0 || len(l.holds) > 0 || l.changed >= l.table.period.began || l.read == l.period {
 		return
 	}
-	if w := l.waits[i]; w != later && w.attempts == 1 && !w.replaced && w.until != 0 && w.until <= later.last+edge {
+	w := l.waits[i]
+	wouldHaveExpired := w.until != 0 && w.until <= later.last+edge
+	if w != later && w.attempts == 1 && !w.replaced && wouldHaveExpired {
 		l.expire(l.promote(w, guessed, false))
 	}
 }
@@ -366,7 +369,9 @@ func (l *lock) assumeEnded(by instant, e ending) (assumed bool) {
 	}
 	w := l.waits[i]
 	pooledRelease := e.state == Deleted && w.client.host == e.by.host && e.refused == 0
-	if _, attempts := w.extent(); attempts != 1 || w.replaced || pooledRelease || w.last >= by || w.until <= by+edge {
+	_, attempts := w.extent()
+	wouldBeStored := w.last < by && w.until > by+edge
+	if attempts != 1 || w.replaced || pooledRelease || !wouldBeStored {
 		return false
 	}
 	e.ended = max(e.ended, w.last)
@@ -399,14 +404,16 @@ func (l *lock) store(o *op) {
 	h, w, current := l.holdOf(o), l.waitOf(o), l.current()
 	// A stored hold whose token was not read may be the sender's.
 	otherToken := w == nil && (current == nil || current.token.class != noToken)
-	byAcquiringScript := o.script != nil && (w != nil && w.script == o.script || o.script.acquires && otherToken)
+	wasRefused := w != nil && w.script == o.script
+	byAcquiringScript := o.script != nil && (wasRefused || o.script.acquires && otherToken)
+	shortensTTL := current != nil && o.until != 0 && o.until < current.until
 	switch {
 	case o.kind == opStoreIf && current == nil:
 		if !l.known() {
 			l.forget()
 		}
 		return
-	case o.kind == opStoreIf && h == nil && o.until != 0 && o.until < current.until && !current.client.onOtherHost(o.client):
+	case o.kind == opStoreIf && h == nil && shortensTTL && !current.client.onOtherHost(o.client):
 		// ShedLock writes a new value when it shortens the TTL to the minimum hold time.
 		current.alias = o.tokens[0].hash
 		l.shorten(current, o)
@@ -429,7 +436,8 @@ func (l *lock) store(o *op) {
 // findsFree reports whether a write is known to have met a free lock. h is the latest hold with its token, if any.
 func (l *lock) findsFree(h *hold, o *op) bool {
 	current := l.current()
-	return l.content == proven && (current == nil || current.expiredBy(o.at)) && (h == nil || h.ended < o.at-edge)
+	free := current == nil || current.expiredBy(o.at)
+	return l.content == proven && free && (h == nil || h.ended < o.at-edge)
 }
 
 // grant replays a hold that its client may not know of yet.
@@ -450,7 +458,8 @@ func (l *lock) grant(o *op) {
 func (l *lock) prove(o *op) *hold {
 	h, w, current := l.holdOf(o), l.waitOf(o), l.current()
 	// A script that usually gets the stored token, and passes with another, shows that lines are missing.
-	otherHold := o.script != nil && o.script.getsToken && current != nil && current.evidence == acquired && l.unique(current.token)
+	tokenIsKnown := current != nil && current.evidence == acquired && l.unique(current.token)
+	otherHold := o.script != nil && o.script.getsToken && tokenIsKnown
 	switch {
 	case w != nil && (h == nil || !h.stored() && w.last > h.start):
 		h = l.proveAttempt(w, o)

@@ -49,7 +49,9 @@ func (l *lock) vanished(h *hold, o *op) bool {
 	mayBeReleased := h.spansGap() && (l.input == samples || l.group.releasesUnheld)
 	// A reading can pair the token of one hold with the expiry of the next.
 	onlyRead := h.evidence != acquired && h.evidence != renewed
-	if onlyRead || h.guessed || h.until == 0 || h.expiredBy(o.at) || !l.unique(h.token) || mayBeReleased {
+	uncertain := onlyRead || h.guessed || !l.unique(h.token)
+	mayHaveExpired := h.until == 0 || h.expiredBy(o.at)
+	if uncertain || mayHaveExpired || mayBeReleased {
 		return false
 	}
 	l.end(h, ending{state: Lost, ended: max(h.start, h.at), cause: unexplained, noticed: o.at})

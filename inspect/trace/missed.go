@@ -13,7 +13,8 @@ import (
 func (l *lock) missed(o *op) {
 	s, h := o.script, l.holdOf(o)
 	mayHaveMatched := h == nil || h.stored() || h.guessed || h.doubtful
-	isAttempt := o.kind == opRefused && s.purpose != releases || s.acquires && (o.timed || s.purpose != releases)
+	mayAcquire := s.acquires && (o.timed || s.purpose != releases)
+	isAttempt := mayAcquire || o.kind == opRefused && s.purpose != releases
 	switch {
 	case o.cut && mayHaveMatched:
 	case isAttempt:

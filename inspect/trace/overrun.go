@@ -18,15 +18,20 @@ func (l *lock) checkOutcomes(now instant) {
 		case h.assumed && h.cause == unexplained && (h.releasedAt == 0 || !next.startSeen): // an earlier hold may have refused it
 		case h.state == Lost && next.start < h.until && (!h.doubtful || h.cause != flushed):
 			l.reportLoss(h, &op{at: max(h.noticed, next.start)}, noAction)
-		case h.state == Expired && h.reported == unreported && !h.doubtful && h.releasedAt == 0 && next.start-h.ended < max(within, h.ttl()):
+		case h.expiredUnreleased() && h.reported == unreported && next.start-h.ended < max(within, h.ttl()):
 			l.reportOverrun(h, &op{at: now, client: h.client}, noAction, Suspected)
 		}
 	}
 }
 
+func (h *hold) expiredUnreleased() bool {
+	return h.state == Expired && !h.doubtful && h.releasedAt == 0
+}
+
 // stillHolds reports whether a command came from a connection that has not yet given up a hold that has ended.
 func (l *lock) stillHolds(h *hold, o *op) bool {
-	return !l.library.Enqueued && h.client.is(o.client) && h.retried < byItsConnection && h.releasedAt == 0 && h.mayAct(o.at)
+	givenUp := h.retried == byItsConnection || h.releasedAt != 0
+	return !l.library.Enqueued && h.client.is(o.client) && !givenUp && h.mayAct(o.at)
 }
 
 // checkOwnership replays a client's question whether the lock has its token, as by Redisson's isHeldByCurrentThread.
@@ -90,7 +95,8 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 	b := byCommand
 	onlyRead := o.kind == opGet || o.kind == opMiss && l.holdOf(o) != h
 	// A worker also checks the lock of a job whose strategy is to let it expire.
-	if in.second != nil && (confidence == Suspected || onlyRead) || l.library.Enqueued && a == ownershipCheck {
+	workerChecked := l.library.Enqueued && a == ownershipCheck
+	if workerChecked || in.second != nil && (confidence == Suspected || onlyRead) {
 		b = byOutcome
 	}
 	f := l.reportHold(h, IDOverrun, b, confidence, o, in.overlap+min(o.at-h.ended, time.Microsecond/2))
@@ -140,7 +146,8 @@ func ExpirySummary(holder, next string) string {
 func (l *lock) checkMargin(h *hold, o *op) {
 	ttl, used := h.ttl(), o.at-h.since
 	byHolder := h.client.host == o.client.host || l.library.Enqueued
-	if ttl <= 0 || used <= ttl/5*4 || !h.startSeen || h.spansGap() || !byHolder {
+	seenWhole := h.startSeen && !h.spansGap()
+	if ttl <= 0 || used <= ttl/5*4 || !seenWhole || !byHolder {
 		return
 	}
 	if f := l.report(evidence.FindingNearTTL, byCommand, h.confidence(), o, used, true); f != nil {

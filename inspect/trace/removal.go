@@ -104,7 +104,8 @@ func (l *lock) checkPresumed(o *op, a action) bool {
 // checkVictimRead takes a GET. A holder that compares its token that way sends nothing more once the token is gone.
 func (l *lock) checkVictimRead(o *op) {
 	for _, h := range l.holds {
-		if h.state == Deleted && !h.assumed && l.unique(h.token) && h.by.onOtherHost(h.client) && l.stillHolds(h, o) {
+		deletedByOtherHost := h.state == Deleted && h.by.onOtherHost(h.client)
+		if deletedByOtherHost && !h.assumed && l.unique(h.token) && l.stillHolds(h, o) {
 			l.reportVictim(h, o, lateRead, Likely)
 		}
 	}

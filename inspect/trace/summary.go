@@ -116,7 +116,8 @@ func (r *Replay) Unclassified() (keys []string) {
 }
 
 func (l *lock) inRegularUse() bool {
-	return !l.data && (l.failures+l.acquisitions >= minRetries || l.renewed || l.Libraries == nil && l.retries.slow())
+	retriedSlowly := l.Libraries == nil && l.retries.slow()
+	return !l.data && (l.failures+l.acquisitions >= minRetries || l.renewed || retriedSlowly)
 }
 
 func (l *lock) summary(now instant) Lock {

@@ -64,8 +64,10 @@ func newTable(c Config) table {
 // is replayed from its first acquisition, or renewal by a script.
 func (t *table) find(db int, key string, kind opKind) *lock {
 	const maxKey = 1024
-	if l := t.locks[lockID{db, key}]; l != nil || kind == opGet || kind == opCheck || kind == opData || len(key) > maxKey {
-		return l
+	known := t.locks[lockID{db, key}]
+	dataCommand := kind == opGet || kind == opCheck || kind == opData
+	if known != nil || dataCommand || len(key) > maxKey {
+		return known
 	}
 	lockCommand := kind == opTry || kind == opTake || kind == opRenew
 	if !lockCommand && !t.IsLock(key) || t.Follow != nil && !t.Follow(db, key) {

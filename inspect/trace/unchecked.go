@@ -299,7 +299,8 @@ func (l *lock) countUnpaired(current *hold, o *op) {
 func (l *lock) deletesUnseenHold(h *hold, o *op) bool {
 	const opening = 5 * time.Second
 	w := l.lastWait(o.client)
-	if w == nil || w.result == undecided || w.period != l.period || w.last <= h.start || o.at-w.last > atOnce {
+	wasRefused := w != nil && w.result != undecided && w.period == l.period && w.last > h.start
+	if !wasRefused || o.at-w.last > atOnce {
 		return false
 	}
 	_, attempts := w.extent()
@@ -336,6 +337,11 @@ func (l *lock) checkRead(h *hold, o *op) {
 	}
 }
 
+func acquiredOnTwoHosts(a, b *hold) bool {
+	hostsAreKnown := a.startSeen && b.startSeen && !a.passedOn && !b.passedOn
+	return hostsAreKnown && a.client.host != b.client.host
+}
+
 // checkValue reports a released hold whose value other holders store too.
 func (l *lock) checkValue(h *hold, o *op) {
 	previous, confidence := l.released, Confirmed
@@ -344,8 +350,7 @@ func (l *lock) checkValue(h *hold, o *op) {
 		return
 	case h.token.class == filler:
 		previous = nil
-	case previous != nil && h.token.class >= short && previous.token == h.token && previous.startSeen && h.startSeen &&
-		previous.client.host != h.client.host && !previous.passedOn && !h.passedOn:
+	case previous != nil && h.token.class >= short && previous.token == h.token && acquiredOnTwoHosts(previous, h):
 		confidence = Likely // proxies make one client look like several
 	default:
 		return

@@ -199,7 +199,8 @@ func (l *lock) holderWaitsFor() (key string, deadlocked bool) {
 		return h.waitsFor.key, true
 	}
 	w := l.waiting[party{token: h.token.hash}]
-	if w == nil || w.lock == l || w.over || w.replaced || l.table.period.covered(now)-w.covered > max(retryGap, 2*w.interval()) {
+	waitsForOther := w != nil && w.lock != l && !w.over && !w.replaced
+	if !waitsForOther || l.table.period.covered(now)-w.covered > max(retryGap, 2*w.interval()) {
 		return "", false
 	}
 	if h.token.class != random && l.renewed {

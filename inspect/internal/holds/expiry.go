@@ -103,5 +103,6 @@ func WasShortened(g *Group, h Hold) bool {
 		return false
 	}
 	endedEarly := h.StartSeen && wellBelow(h.duration(), h.TTL)
-	return endedEarly || h.Lingers && (h.TTL == 0 || g != nil && wellBelow(h.TTL, g.LongestTTL))
+	fullTTLUnseen := h.TTL == 0 || g != nil && wellBelow(h.TTL, g.LongestTTL)
+	return endedEarly || h.Lingers && fullTTLUnseen
 }

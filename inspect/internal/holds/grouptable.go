@@ -72,7 +72,7 @@ func (c *contribution) add(g *Group, sign int64) {
 	g.Endings = g.Endings.plus(Endings{sign * n.Released, sign * n.Expired, sign * n.Lost, sign * n.Unknown})
 	g.Inconclusive += sign * n.Released * one(!c.conclusive)
 	g.Late += sign * one(c.late)
-	g.Simultaneous += sign * one(c.simultaneous && !c.late)
+	g.Simultaneous += sign * one(c.simultaneous && !c.late) // abandoned subtracts both
 	g.SameConnection += sign * one(c.connection == ReleasedOnSame)
 	g.OtherConnection += sign * one(c.connection == ReleasedOnOther)
 }
@@ -132,8 +132,7 @@ func (g *Group) noteTTL(h *Hold) {
 }
 
 func (t *groupTable) note(key string, s Sign, now time.Time) {
-	// Each lock of a group may bring these two, so they must not cost a copy.
-	if g := t.groups.Of(key); g != nil && (s == Upkeep && g.Upkeep || s == UsedAsLock && g.UsedAsLock) {
+	if t.groups.Of(key).has(s) { // each lock of a group may bring the same sign, so that must not cost a copy
 		return
 	}
 	g := t.edit(key, now)
@@ -151,6 +150,14 @@ func (t *groupTable) note(key string, s Sign, now time.Time) {
 	case UnpairedDelete:
 		g.UnpairedDeletes++
 	}
+}
+
+// has reports whether a sign adds nothing to a group, which may be nil.
+func (g *Group) has(s Sign) bool {
+	if g == nil {
+		return false
+	}
+	return s == Upkeep && g.Upkeep || s == UsedAsLock && g.UsedAsLock
 }
 
 // latest returns an immutable version of a key's group with all updates, or nil.
