@@ -1,6 +1,8 @@
 package holds
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 )
@@ -135,5 +137,41 @@ func TestSeparatingLeavesFoldedGroupsAndOthersAlone(t *testing.T) {
 	all := Groups{other, {Pattern: "lock:small"}, folded}.Separating([]string{"lock:small", "lock:user:*", "lock:user:ann"})
 	if len(all) != 4 || all.Of("lock:other") != other || all.Of("lock:user:7") != folded || !all.Of("lock:small").Busy() || all.Of("lock:user:ann") == folded {
 		t.Errorf("%+v", all)
+	}
+}
+
+func TestANameLeavesAFoldedGroupWithItsTenthHold(t *testing.T) {
+	log := new(Log)
+	log.Seed(Groups{{Pattern: "lock:user:*", Folded: true}})
+	trace, h := log.NewTrace(), Hold{Start: start, End: start.Add(time.Second), StartSeen: true, Ending: Released}
+	for n := range minBusyHolds + 2 {
+		r := trace.Observe("lock:user:ann", nil, h, h.End)
+		if n < minBusyHolds-1 { // a correction is no further hold
+			trace.Observe("lock:user:ann", r, h, h.End)
+		}
+		log.Groups(h.End)
+	}
+	if g := log.Group("lock:user:ann"); g.Pattern != "lock:user:ann" || g.Released != 2 {
+		t.Errorf("%+v", g)
+	}
+}
+
+func TestTheNamesWithinFoldedGroupsAreBounded(t *testing.T) {
+	var late lateGroups
+	for n := range maxLateGroups + 1 {
+		late.count(strconv.Itoa(n))
+	}
+	if len(late) > maxLateGroups {
+		t.Error(len(late))
+	}
+}
+
+func TestABusyFoldedGroupTakesTheNamesThatAreFoldedLater(t *testing.T) {
+	all := Groups{{Pattern: "lock:user:*", Folded: true, Endings: Endings{Released: 100}}}
+	for n := range minWordsToFold {
+		all = append(all, &Group{Pattern: "lock:user:" + strings.Repeat("x", n+1), Endings: Endings{Released: 1}})
+	}
+	if all = foldWords(all); len(all) != 1 || all[0].Released != 100+minWordsToFold {
+		t.Errorf("%d groups, the first %+v", len(all), all[0])
 	}
 }

@@ -44,7 +44,7 @@ func (c *contribution) withdrawRelease(g *Group) {
 	if i := slices.Index(g.Recent, c.recent); i >= 0 {
 		g.Recent = slices.Delete(g.Recent, i, i+1)
 	}
-	if c.longest != 0 && g.Longest == c.longest {
+	if g.Longest == c.longest {
 		g.Longest = slices.Max(append(slices.Clone(g.Recent), c.longestBefore))
 	}
 	if c.outlier {

@@ -169,3 +169,18 @@ func TestRunMarkersAreNotInTheGroupOfTheirLock(t *testing.T) {
 		t.Errorf("%+v", log.Groups(start))
 	}
 }
+
+func TestAnOutlierIsComparedWithTheLatestOne(t *testing.T) {
+	h := released(time.Second, time.Second, time.Second, time.Hour, 2*time.Minute, 2*time.Minute)
+	if got := limit(h.group(), h.now); got != 6*time.Minute {
+		t.Error(got)
+	}
+}
+
+func TestALeaseThatIsSeenTwiceIsNotReleasedTogetherWithItself(t *testing.T) {
+	trace, h := new(Log).NewTrace(), Hold{Start: start, End: start.Add(time.Hour), StartSeen: true, Renewed: true, Ending: Released}
+	trace.Observe("lock:a", trace.Observe("lock:a", nil, h, h.End), h, h.End)
+	if g := trace.Group("lock:a"); g.conclusiveReleases() != 1 {
+		t.Errorf("%+v", g)
+	}
+}
