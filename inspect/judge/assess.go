@@ -67,7 +67,7 @@ func (s *Snapshot) Assess(l *Lock) Assessment { return l.Assess(s.Groups.Of(l.ID
 func (l *Lock) Assess(g *Group, now time.Time) Assessment {
 	r := l.running(l.Demand(), now)
 	a := Assessment{Status: l.Status(), Demand: r.Demand, Age: l.Age(now)}
-	a.Demand.Hosts = l.waitingHosts()
+	a.Demand.Hosts, a.Demand.Refused = l.waitingHosts(), max(a.Demand.Refused, l.failedInOneHold())
 	if l.State == Held {
 		v := holds.Judge(g, r, now)
 		if !a.Age.Exact() {
@@ -80,6 +80,9 @@ func (l *Lock) Assess(g *Group, now time.Time) Assessment {
 		a.Age.Estimated = cmp.Or(a.Age.Estimated, v.Since)
 		if !a.Status.Problem() && !l.Muted {
 			a.Due = v.Next
+			if v.Renewing() { // each renewal moves Next, so that waiting for it would never end
+				a.Due = v.OverdueAt
+			}
 		}
 	}
 	a.Usual = holds.UsualOf(g, a.Age, now)
@@ -119,12 +122,26 @@ func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
 		return SeemsMeantToExpire
 	case leads && l.State == Held:
 		return SeemsLeader
-	case keepsWaiting, stopped && !a.FreesItself, a.Usual.Exceeded && l.Sure():
+	case keepsWaiting, l.keepsQueueing(), stopped && !a.FreesItself, a.Usual.Exceeded && l.Sure():
 		return SeemsSuspect
 	case l.releases(a, now):
 		return SeemsHealthy
 	}
 	return SeemsUndecided
+}
+
+// keepsQueueing reports whether a trace shows a long queue or a long wait, which a lock can have although its holds end.
+func (l *Lock) keepsQueueing() bool {
+	if l.Traced == nil || l.Heard == nil {
+		return false
+	}
+	waiters, longest := 0, time.Duration(0)
+	for _, w := range l.Traced.Waits {
+		if w.Count > 0 {
+			waiters, longest = waiters+w.Count, max(longest, w.Last.Sub(w.First))
+		}
+	}
+	return waiters >= holds.MinConvoy || longest >= LongWait
 }
 
 // releases reports whether the lock's holds are known to end, and the present one is no older than they were.

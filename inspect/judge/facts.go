@@ -49,8 +49,22 @@ func (l *Lock) waitingHosts() int {
 			hosts = append(hosts, w.Host())
 		}
 	}
+	if l.Traced != nil { // it also has the clients that try only every few seconds
+		for _, w := range l.Traced.Waits {
+			hosts = append(hosts, HeardClient{Addr: w.Addr}.Host())
+		}
+	}
 	slices.Sort(hosts)
 	return len(slices.Compact(hosts))
+}
+
+// failedInOneHold counts the failed attempts of a trace that has seen no acquisition. The record of holds lacks those
+// from before the key was first read, and all attempts on a possible lock.
+func (l *Lock) failedInOneHold() int {
+	if l.Heard == nil || l.Heard.Acquisitions > 0 || l.State != Held {
+		return 0
+	}
+	return l.Heard.FailedAttempts
 }
 
 // Age returns what is known of the start of the lock's present hold.
@@ -178,6 +192,8 @@ func (l *Lock) withClients(h holds.Liveness) holds.Liveness {
 		h.WaitsFor = l.observed.waits.WaitsFor
 		h.Disconnected = !h.Connected && (client.Closed || l.observed.traced.Connection == holds.Closed)
 	}
+	// A store reports that the holder's session is in a statement that waits.
+	h.Connected = h.Connected || l.hasFinding(evidence.FindingHolderWaits) || l.hasFinding(evidence.FindingSyncStandby)
 	h.RenewedByWaiters = l.hasFinding(evidence.FindingForeignRenewal)
 	h.Idle = slices.ContainsFunc(l.Findings, func(f Finding) bool { return evidence.KindOf(f.ID).Is(evidence.IdleHolder) })
 	return h

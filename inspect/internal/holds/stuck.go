@@ -122,7 +122,8 @@ type Verdict struct {
 	// Stalled says that the watchdog of its library has stopped. That rule needs neither history nor waiters.
 	Stalled bool
 	// Next is when it will be stuck if nothing changes and clients keep trying, or zero.
-	Next time.Time
+	// OverdueAt is the same for the one rule that renewals do not postpone.
+	Next, OverdueAt time.Time
 }
 
 // Stuck reports whether any rule applies.
@@ -134,7 +135,8 @@ func (v Verdict) Renewing() bool { return v.Holder.Renewal == RenewalOnTime }
 // Judge compares a running hold with its group, which may be nil.
 func Judge(g *Group, r Running, now time.Time) Verdict {
 	v := Verdict{Holder: r.liveness(g, now), Since: r.estimate(g, now)}
-	v.FreesItself = !r.NoTTL && !v.Renewing() && r.Expiry.Sub(now) < expiresSoon
+	expires := !r.NoTTL && !r.Expiry.IsZero() // a hold that ends with its session has no expiry
+	v.FreesItself = expires && !v.Renewing() && r.Expiry.Sub(now) < expiresSoon
 	if r.Shared || r.Unsure || v.FreesItself && !r.Alarmed {
 		return v
 	}
@@ -153,7 +155,11 @@ func Judge(g *Group, r Running, now time.Time) Verdict {
 	case r.Enqueued && (HasHistory(g) || !r.Demand.waits(now)):
 		// Refused attempts are the duplicates that such a lock exists to drop.
 	case HasHistory(g):
-		v.Overdue = reached(r.overdueAt(g, &v, now))
+		due := r.overdueAt(g, &v, now)
+		v.Overdue = reached(due)
+		if !v.Overdue {
+			v.OverdueAt = due
+		}
 	case r.Demand.Any() && !r.ByDesign && !r.keptAfterWork(g):
 		v.Unrenewed = reached(r.unrenewedAt(holder, now)) && r.Demand.Persistent(now)
 	}

@@ -1,0 +1,54 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+)
+
+func TestWhatATraceAddsToAnAssessment(t *testing.T) {
+	now := time.Unix(1_700_000_000, 0)
+	usual := &Group{P50: time.Second}
+	usual.Released, usual.Longest, usual.LongestAt = 20, time.Second, now
+	heldFor := func(age time.Duration) *Lock {
+		return &Lock{
+			State: Held, Owners: []Owner{{Token: "token", Holds: true}}, HeldSince: now.Add(-age),
+			Expiry: evidence.Expiry{At: now.Add(time.Hour)}, FullTTL: time.Hour + age, Heard: &Heard{At: now, Acquisitions: 9},
+		}
+	}
+	queue := func(clients int, waited time.Duration) *Lock {
+		l := heldFor(time.Second / 2)
+		l.Traced = &Traced{Waits: []TracedWait{{Addr: "10.0.0.1:1", First: now.Add(-waited), Last: now, Count: clients}}}
+		return l
+	}
+	for name, c := range map[string]struct {
+		lock *Lock
+		want Conclusion
+	}{
+		"a short queue":      {queue(holds.MinConvoy-1, time.Second), SeemsHealthy},
+		"a long queue":       {queue(holds.MinConvoy, time.Second), SeemsSuspect},
+		"a long wait":        {queue(1, LongWait), SeemsSuspect},
+		"no confirmed waits": {queue(0, LongWait), SeemsHealthy},
+	} {
+		a := c.lock.Assess(usual, now)
+		if a.Conclusion != c.want || a.Demand.Hosts != 1 {
+			t.Errorf("%s: %+v", name, a)
+		}
+	}
+
+	triedOnce := heldFor(20 * time.Second)
+	triedOnce.Heard = &Heard{At: now, FailedAttempts: 1}
+	a := triedOnce.Assess(nil, now)
+	if a.Demand.Refused != 1 || !a.Suspect() {
+		t.Errorf("an attempt from before the first read: %+v", a)
+	}
+
+	renewed := heldFor(20 * time.Second)
+	renewed.Refused, renewed.Renewals, renewed.LastRenewal, renewed.RenewalPeriod = 5, 2, now.Add(-time.Second), 5*time.Second
+	alone, inGroup := renewed.Assess(nil, now).Due, renewed.Assess(usual, now).Due
+	if !alone.IsZero() || !inGroup.Equal(renewed.HeldSince.Add(holds.MinStuck)) {
+		t.Errorf("a holder that renews is due at %v, and with history at %v", alone, inGroup)
+	}
+}
