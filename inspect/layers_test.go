@@ -40,7 +40,7 @@ var layers = []string{
 	"ui/tui/internal/fn",
 	"ui/tui/draw ui/document ui/option",
 	"ui/holder ui/reach",
-	"ui/shell ui/internal/lanes",
+	"ui/shell ui/internal/lanes ui/internal/diagnosis",
 	"ui/words ui/internal/stores",
 	"ui/internal/wording ui/internal/cmdline",
 	"ui/text ui/internal/who ui/internal/mute ui/internal/playback ui/internal/reftest demo",

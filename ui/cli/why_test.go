@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -51,10 +53,15 @@ func (in *clientSite) abandon(key string, pollers int) (token string) {
 	token = uuid.NewString()
 	in.admin.Set(in.Context(), key, token, 40*time.Minute)
 	for range pollers {
-		own := uuid.NewString()
-		in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, key, own, time.Hour) })
+		in.poll(key)
 	}
 	return token
+}
+
+// poll runs a client that keeps trying to acquire a lock for an hour.
+func (in *clientSite) poll(key string) {
+	own := uuid.NewString()
+	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, key, own, time.Hour) })
 }
 
 // holdAndWait runs a client that holds one lock and polls for another, with a job's ID as its value.
@@ -90,94 +97,148 @@ func (in *clientSite) why(phrase string, args ...string) (e ending) {
 	return e
 }
 
+// The wording, the order and the stopping rule are tested from constructed assessments, in packages diagnosis and whycmd.
+// The tests here check that real clients lead to those assessments.
+
 func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	in := newClientSite(t)
 	const key = "billing:run 7" // no lock word, and a space
 	token := in.abandon(key, 3)
-	e := in.why("may be abandoned. It blocks 3 clients.")
-	wantCode(t, e, exit.Trouble)
-	wantOnEitherStream(t, e, "for about 20m", "(from its TTL); not renewed", "attempts refused",
-		"daily key", "dlock release 'billing:run 7' --token "+token+" --node ")
+	all := in.why("may be abandoned. It blocks 3 clients.")
+	wantCode(t, all, exit.Trouble)
+	wantOnEitherStream(t, all, "for about 20m", "(from its TTL); not renewed", "attempts refused", "dlock why 'billing:run 7' --node ", "!dlock release")
 
-	asJSON := in.why(`"id": "unrenewed"`, key, "-o", "json")
-	wantCode(t, asJSON, exit.Trouble)
-	var doc any
-	if err := json.Unmarshal([]byte(asJSON.out), &doc); err != nil {
-		t.Fatal(err)
-	}
-	s := namedSchema(t, "why")
-	if faults := s.check(s, "$", doc); len(faults) > 0 {
-		t.Errorf("%q in:\n%s", faults, asJSON.out)
-	}
-	wantCode(t, in.run("release", key, "--token", token, "--audit", "none"), exit.OK)
-}
-
-func TestWhyFitsASmallTerminal(t *testing.T) {
-	in := newClientSite(t)
-	in.abandon("lock:invoices", 3)
+	one := in.why("may be abandoned. It blocks 3 clients.", key)
+	wantCode(t, one, exit.Trouble)
+	wantOnEitherStream(t, one, "daily key", "still held", "dlock release 'billing:run 7' --token "+token+" --hold ")
 	lines := 0
-	for line := range strings.Lines(in.why("It blocks 3 clients.", "lock:invoices").out) {
-		lines += max(1, len(text.Wrap(text.Clean(strings.TrimSuffix(line, "\n")), 68)))
+	for line := range strings.Lines(one.out) {
+		lines += max(1, len(text.Wrap(text.Clean(strings.TrimSuffix(line, "\n")), 80)))
 	}
-	if lines > 22 {
-		t.Errorf("%d lines", lines)
+	if lines > 23 {
+		t.Errorf("%d lines:\n%s", lines, one.out)
 	}
+	hold := regexp.MustCompile(`--hold (\S+)`).FindStringSubmatch(one.out)[1]
+	wantCode(t, in.run("release", key, "--token", token, "--hold", hold, "--audit", "none"), exit.OK)
 }
 
-func TestWhyNamesTheRootOfAChain(t *testing.T) {
-	in := newClientSite(t)
-	token := in.abandon("lock:stock", 0)
-	in.holdAndWait(uuid.NewString(), "lock:order", "lock:stock")
-	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, "lock:order", uuid.NewString(), time.Hour) })
-	e := in.why("lock:order is held by a client that waits for another lock", "lock:order")
-	wantOnEitherStream(t, e, "lock:stock may be abandoned", "dlock release lock:stock --token "+token, "!release lock:order")
-}
-
-func TestWhyNamesADeadlockOnceAndReleasesNothing(t *testing.T) {
+// One run has all that takes many seconds to show.
+func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 	in := newClientSite(t)
 	in.admin.Set(t.Context(), "lock:user", "job-4712", time.Hour) // the first client must not get it
 	in.holdAndWait("job-4711", "lock:cart", "lock:user")
 	in.holdAndWait("job-4712", "lock:user", "lock:cart")
-	e := in.why("lock:cart is probably in a deadlock.")
-	wantCode(t, e, exit.Trouble)
-	wantOnEitherStream(t, e, "Its holder waits for lock:user", "!dlock release", "!lock:user is")
-}
 
-func TestWhyGivesALeaderAPlainAnswer(t *testing.T) {
-	in := newClientSite(t)
-	token := uuid.NewString()
-	in.admin.Set(t.Context(), "lock:leader", token, 30*time.Second)
+	in.abandon("lock:stock", 0)
+	in.holdAndWait(uuid.NewString(), "lock:order", "lock:stock")
+	in.poll("lock:order")
+
+	const scheduled = `App\Billing:close[eu]`
+	in.abandon(scheduled, 0)
+	in.repeat(5*time.Second, func(ctx context.Context, _ *redis.Conn) {
+		once := redis.NewClient(in.admin.Options())
+		defer func() { _ = once.Close() }()
+		once.SetNX(ctx, scheduled, uuid.NewString(), time.Hour)
+	})
+
+	leader := uuid.NewString()
+	in.admin.Set(t.Context(), "lock:leader", leader, 30*time.Second)
 	in.repeat(time.Second, func(ctx context.Context, c *redis.Conn) {
-		c.Eval(ctx, "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('pexpire',KEYS[1],30000) end return 0", []string{"lock:leader"}, token)
+		c.Eval(ctx, "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('pexpire',KEYS[1],30000) end return 0", []string{"lock:leader"}, leader)
 	})
 	in.repeat(200*time.Millisecond, func(ctx context.Context, c *redis.Conn) {
 		c.SetNX(ctx, "lock:leader", uuid.NewString(), 30*time.Second)
 	})
-	e := in.why("lock:leader looks healthy: a leader or a long job, renewed every", "lock:leader")
-	wantCode(t, e, exit.OK)
-	wantOnEitherStream(t, e, "A hung process", "!dlock release")
 
-	all := in.why("No problem was seen on 1 lock.", "--for", "2s")
-	wantCode(t, all, exit.OK)
-	wantOnEitherStream(t, all, "Not seen: ")
+	idempotent := "idempotency:" + uuid.NewString()
+	in.abandon(idempotent, 1)
+	in.admin.Set(t.Context(), "config:site-id", uuid.NewString(), 0)
+	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, "config:site-id", uuid.NewString(), 0) })
 
-	typo := in.why("lock:leeder does not exist", "lock:leeder", "--for", "2s")
-	wantOnEitherStream(t, typo, "Similar locks: lock:leader.", "dlock why lock:leader --node")
+	var runs sync.WaitGroup
+	defer runs.Wait()
+	runs.Go(func() {
+		for _, key := range []string{idempotent, "config:site-id"} {
+			e := in.run("why", key, "--for", "4s")
+			if e.code != exit.OK || strings.Contains(e.out, "dlock release") {
+				t.Errorf("data that is set once: exit code %d\n%s%s", e.code, e.out, e.err)
+			}
+		}
+	})
+	const want = `problems App\Billing:close[eu] lock:cart lock:stock; suspects lock:leader lock:order lock:user`
+	got, e := "", ending{}
+	for try := 0; try < 4 && got != want; try++ { // a busy machine may not let it sample
+		e = in.run("why", "-o", "json")
+		got = listedByWhy(t, e)
+	}
+	if got != want {
+		t.Fatalf("%s in:\n%s", got, e.out)
+	}
+	wantCode(t, e, exit.Trouble)
+	wantOnEitherStream(t, e, "lock:cart is probably in a deadlock.", "Its holder waits for lock:user", `"id": "unrenewed"`,
+		"lock:leader is held by a leader or a long job, renewed every", "lock:order is held by a client that waits for another lock", "!dlock release")
 }
 
-func TestWhyWorksWithoutMonitorAndShowsNoPassword(t *testing.T) {
+// listedByWhy checks an answer against its schema, and returns its keys.
+func listedByWhy(t *testing.T, e ending) string {
+	t.Helper()
+	var doc any
+	var answer struct{ Verdicts, Suspects []struct{ Key string } }
+	if err := cmp.Or(json.Unmarshal([]byte(e.out), &doc), json.Unmarshal([]byte(e.out), &answer)); err != nil {
+		t.Fatal(err, e.err)
+	}
+	s := namedSchema(t, "why")
+	faults := s.check(s, "$", doc)
+	if len(faults) > 0 {
+		t.Errorf("%q in:\n%s", faults, e.out)
+	}
+	sorted := func(list []struct{ Key string }) string {
+		var keys []string
+		for _, v := range list {
+			keys = append(keys, v.Key)
+		}
+		slices.Sort(keys)
+		return strings.Join(keys, " ")
+	}
+	return "problems " + sorted(answer.Verdicts) + "; suspects " + sorted(answer.Suspects)
+}
+
+func TestWhySaysWhatItsUserCannotSeeAndShowsNoPassword(t *testing.T) {
 	in := newClientSite(t)
 	const password = "hunter2-secret"
-	in.admin.Set(t.Context(), "report_lock", uuid.NewString(), 0)
-	if err := in.admin.Do(t.Context(), "acl", "setuser", "oncall", "on", ">"+password, "~*", "&*", "+@all", "-monitor").Err(); err != nil {
+	ctx := t.Context()
+	in.admin.Set(ctx, "lock:invoices", 1, time.Hour) // a shared integer has no idle time of its own
+	in.admin.Set(ctx, "billing:lock:42", uuid.NewString(), time.Hour)
+	in.admin.Set(ctx, "mail_lock", uuid.NewString(), time.Hour)
+	in.admin.Move(ctx, "mail_lock", 5)
+	if err := in.admin.Do(ctx, "acl", "setuser", "oncall", "on", ">"+password, "~lock:*", "~mail_lock", "&*", "+@all", "-monitor").Err(); err != nil {
 		t.Fatal(err)
 	}
-	var out, errs strings.Builder
-	url := strings.Replace(in.server.URL(), "://", "://oncall:"+password+"@", 1)
-	code := Main(t.Context(), []string{"why", "--node", url, "--timeout", "10s"}, nil, strings.NewReader(""), &out, &errs)
-	e := ending{code: code, out: out.String(), err: errs.String()}
+	why := func(args ...string) ending {
+		var out, errs strings.Builder
+		url := strings.Replace(in.server.URL(), "://", "://oncall:"+password+"@", 1)
+		code := Main(ctx, append([]string{"why", "--node", url, "--timeout", "10s", "--for", "1s"}, args...), nil, strings.NewReader(""), &out, &errs)
+		return ending{code: code, out: out.String(), err: errs.String()}
+	}
+	var e ending
+	labtest.Eventually(t, "the other database is counted", func() bool {
+		e = why()
+		return strings.Contains(e.out, "database 5 (about 1 lock)") && strings.Contains(e.out, "not allowed to run")
+	})
+	wantCode(t, e, exit.Incomplete)
+	options := fmt.Sprintf(" --node %s --user oncall --askpass", in.server.URL())
+	wantOnEitherStream(t, e, "no way to see waiting clients", "which need MONITOR", "1 key that is named like a lock, which the ACL denies",
+		"dlock why lock:invoices"+options, "dlock why --db 5"+options, "!"+password, "!No problem")
+
+	e = why("mail_lock")
+	wantCode(t, e, exit.Incomplete)
+	wantOnEitherStream(t, e, "dlock why mail_lock --db 5"+options)
+
+	in.admin.Set(ctx, "lock:report", uuid.NewString(), 0)
+	in.admin.Do(ctx, "restore", "lock:report", 0, in.admin.Dump(ctx, "lock:report").Val(), "replace", "idletime", 3600)
+	e = why("lock:report")
 	wantCode(t, e, exit.Trouble)
-	wantOnEitherStream(t, e, "report_lock has no TTL", "which need MONITOR", fmt.Sprintf("--node %s --user oncall --askpass", in.server.URL()), "!"+password)
+	wantOnEitherStream(t, e, "lock:report has no TTL", "dlock release lock:report", options, "!"+password)
 }
 
 func TestAllCommandsFindLocksUnderOtherNames(t *testing.T) {
@@ -202,30 +263,4 @@ func TestWhoReportsAStuckLockAsAHighFinding(t *testing.T) {
 		return e.code == exit.Trouble
 	})
 	wantOnEitherStream(t, e, "blocking mutex:export (high, suspected", "attempts refused during this hold", "!No lock bug")
-}
-
-func TestWhyFindsALockThatOnlyASchedulerTries(t *testing.T) {
-	in := newClientSite(t)
-	const key = `App\Billing:close[eu]`
-	in.abandon(key, 0)
-	in.repeat(5*time.Second, func(ctx context.Context, _ *redis.Conn) {
-		once := redis.NewClient(in.admin.Options())
-		defer func() { _ = once.Close() }()
-		once.SetNX(ctx, key, uuid.NewString(), time.Hour)
-	})
-	wantCode(t, in.why("may be abandoned"), exit.Trouble)
-	wantCode(t, in.why("may be abandoned", key), exit.Trouble)
-}
-
-func TestWhySuggestsNoReleaseOfDataThatIsSetOnce(t *testing.T) {
-	in := newClientSite(t)
-	idempotent := "idempotency:" + uuid.NewString()
-	in.abandon(idempotent, 1)
-	in.admin.Set(t.Context(), "config:site-id", uuid.NewString(), 0)
-	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, "config:site-id", uuid.NewString(), 0) })
-	for _, keys := range [][]string{nil, {idempotent}, {"config:site-id"}} {
-		e := in.run(append([]string{"why", "--for", "4s"}, keys...)...)
-		wantCode(t, e, exit.OK)
-		wantOnEitherStream(t, e, "!dlock release")
-	}
 }

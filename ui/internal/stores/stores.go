@@ -28,6 +28,8 @@ type Store struct {
 	LockTool string
 	// Scope says what counts as a lock, for a screen that has none to show.
 	Scope text.Safe
+	// Unread names the common locks there that dlock does not list, if any.
+	Unread text.Safe
 
 	// EndsWithConnection is set if a lock lasts as long as its holder's connection, so that
 	// there are no renewals to show.
@@ -56,6 +58,7 @@ var All = []Store{
 		Open:               postgres.Open,
 		LockTool:           "psql and SELECT pg_advisory_lock(KEY)",
 		Scope:              "dlock lists the advisory locks of all databases of this server, and the tables, rows and transactions that a client waits for.",
+		Unread:             "locks that are rows of a table, such as Liquibase's or ShedLock's, since dlock reads no application tables",
 		EndsWithConnection: true,
 		NoFence:            true,
 		TransientHoldIDs:   true,

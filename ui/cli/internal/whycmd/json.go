@@ -1,9 +1,11 @@
 package whycmd
 
 import (
-	"dlock/inspect"
 	"dlock/ui/cli/internal/doctorcmd"
 	"dlock/ui/document"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/text"
 	"dlock/ui/words"
 )
 
@@ -15,45 +17,70 @@ type jsonAnswer struct {
 	TracedMS  int64                   `json:"traced_ms"`
 	Checked   int                     `json:"checked"`
 	Verdicts  []jsonVerdict           `json:"verdicts"`
+	Suspects  []jsonVerdict           `json:"suspects"`
+	NotSeen   []jsonGap               `json:"not_seen"`
 	Findings  []doctorcmd.JSONFinding `json:"findings"`
 }
 
 type jsonVerdict struct {
 	document.Key
-	Status   string   `json:"status"`
-	Problem  bool     `json:"problem"`
-	Text     string   `json:"text"`
+	Status  string `json:"status"`
+	Problem bool   `json:"problem"`
+	Text    string `json:"text"`
+	jsonSteps
+}
+
+type jsonGap struct {
+	Text       string `json:"text"`
+	Incomplete bool   `json:"incomplete"`
+	jsonSteps
+}
+
+type jsonSteps struct {
 	Advice   string   `json:"advice"`
 	Commands []string `json:"commands"`
 }
 
-func newDocument(s *survey, options []string) jsonAnswer {
-	doc := jsonAnswer{
-		Head: document.HeadAt(s.At), Complete: s.scanned() && !s.hasNodeTrouble() && !s.interrupted, Checked: s.checked(),
-		ElapsedMS: s.elapsed().Milliseconds(), TracedMS: s.sampled().Milliseconds(), Verdicts: []jsonVerdict{}, Findings: []doctorcmd.JSONFinding{},
+func newSteps(steps ...diagnosis.Step) jsonSteps {
+	out, advice := jsonSteps{Commands: []string{}}, text.Safe("")
+	for _, step := range steps {
+		advice = words.Join(" ", advice, step.Text())
+		for _, command := range step.Commands {
+			out.Commands = append(out.Commands, string(command))
+		}
 	}
-	for _, f := range s.blockers {
+	out.Advice = string(advice)
+	return out
+}
+
+func newDocument(s *diagnosis.Survey, access cmdline.Access) jsonAnswer {
+	doc := jsonAnswer{
+		Head: document.HeadAt(s.At), Complete: s.IsComplete(), Checked: s.Checked, ElapsedMS: s.Elapsed().Milliseconds(), TracedMS: s.Traced.Milliseconds(),
+		Verdicts: []jsonVerdict{}, Suspects: []jsonVerdict{}, NotSeen: []jsonGap{}, Findings: []doctorcmd.JSONFinding{},
+	}
+	w := s.Writer(words.Voice{}, access)
+	verdict := func(c diagnosis.Case) jsonVerdict {
+		answer := w.Explain(c)
+		return jsonVerdict{document.KeyOf(c.Lock.ID.Key), c.Status.String(), s.IsProblem(c), string(answer.Sentence), newSteps(answer.Steps...)}
+	}
+	for _, f := range s.Blockers {
 		doc.Findings = append(doc.Findings, doctorcmd.JSONFinding{Finding: document.FindingOf(f.Finding), Nodes: document.Texts(f.Nodes)})
 	}
-	locks := s.problems
-	if s.asked != nil && (len(locks) == 0 || locks[0] != s.asked) {
-		locks = append([]*inspect.Lock{s.asked}, locks...)
+	if s.Asked != nil && (len(s.Problems) == 0 || s.Cause != s.Asked) {
+		doc.Verdicts = append(doc.Verdicts, verdict(*s.Asked))
 	}
-	for _, l := range locks {
-		c, key := s.subject(l, words.Voice{}, options), document.KeyOf(l.ID.Key)
-		next := c.next()
-		v := jsonVerdict{
-			Key: key, Status: c.status.String(), Problem: s.isProblem(l), Text: string(c.verdict()), Advice: string(next.advice), Commands: []string{},
-		}
-		for _, command := range next.commands {
-			v.Commands = append(v.Commands, string(command))
-		}
+	for _, c := range s.Problems {
+		v := verdict(c)
 		doc.Verdicts = append(doc.Verdicts, v)
-		for _, f := range l.Findings {
-			if v.Problem {
-				doc.Findings = append(doc.Findings, doctorcmd.JSONFinding{Finding: document.FindingOf(f), Nodes: []string{}, Key: key})
-			}
+		for _, f := range c.Lock.Findings {
+			doc.Findings = append(doc.Findings, doctorcmd.JSONFinding{Finding: document.FindingOf(f), Nodes: []string{}, Key: v.Key})
 		}
+	}
+	for _, c := range s.Suspects {
+		doc.Suspects = append(doc.Suspects, verdict(c))
+	}
+	for _, gap := range s.Gaps(w) {
+		doc.NotSeen = append(doc.NotSeen, jsonGap{string(gap.What), gap.Cause != "", newSteps(gap.Step)})
 	}
 	return doc
 }

@@ -2,16 +2,15 @@ package whycmd
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"slices"
 	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/wording"
 	"dlock/ui/option"
 	"dlock/ui/text"
@@ -21,254 +20,245 @@ import (
 const (
 	// An answer has at most so many lines of evidence, and one of several at most fewLines.
 	evidenceLines, fewLines = 6, 3
-	// maxProblems is how many get an answer; JSON has all.
-	maxProblems = 5
+	// fullAnswers is how many problems fit a screen of 24 lines in full. The others get one line each.
+	fullAnswers = 3
 	// narrowest is the width at which lines of evidence are counted if the output has none.
 	narrowest, labelCells = 80, 12
 )
 
 type printer struct {
-	*output.Page
-	*survey
-	factory *cmdutil.Factory
+	page   *output.Page
+	survey *diagnosis.Survey
+	access cmdline.Access
+	// discovers says that the scan was not limited to its globs.
+	discovers bool
+	// ended counts the holds that were seen to end.
+	ended int
+	// chart returns the lanes of a lock.
+	chart func(*inspect.Lock) lanes.Chart
 }
 
-func printText(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *survey) error {
-	p := printer{f.NewPage(f.Stdout), s, f}
-	p.nodes()
-	switch {
-	case s.asked != nil:
+func (p printer) writer() diagnosis.Writer { return p.survey.Writer(p.page.Voice, p.access) }
+
+// write adds the answer to the page.
+func (p printer) write() {
+	// Why servers grant no locks comes before any lock's own problem.
+	for _, f := range inspect.Shared(p.survey.Blockers) {
+		p.headline(words.Prose(f.Text), output.Warning)
+		p.page.Paragraph(2, words.Prose(f.Advice))
+	}
+	if p.survey.Asked != nil {
 		p.one()
-	case len(s.problems) > 0:
+	} else {
 		p.all()
-	case len(s.blockers) == 0:
-		p.none()
 	}
-	if gaps := p.gaps(); len(gaps) > 0 {
-		p.Line("")
-		p.Paragraph(0, "Not seen: "+text.Join(gaps, "; ")+".")
+	p.gaps()
+	if p.survey.IsMissing() && p.survey.IsComplete() {
+		p.similar()
 	}
-	if s.asked != nil && !s.exists(s.asked) {
-		p.elsewhere(ctx, in)
-	}
-	return p.Print(f.Stdout)
-}
-
-func (p printer) about(l *inspect.Lock) subject {
-	return p.subject(l, p.Voice, p.factory.Settings.Pasteable())
 }
 
 func (p printer) headline(s text.Safe, style output.Style) {
-	if p.Len() > 0 {
-		p.Line("")
+	if p.page.Len() > 0 {
+		p.page.Line("")
 	}
-	for _, line := range text.Wrap(s, p.Width) {
-		p.Line("%s", p.Paint(style, line))
-	}
-}
-
-// nodes prints why servers grant no locks, which comes before any lock's own problem.
-func (p printer) nodes() {
-	for _, f := range inspect.Shared(p.blockers) {
-		p.headline(words.Prose(f.Text), output.Warning)
-		p.Paragraph(2, words.Prose(f.Advice))
+	for _, line := range text.Wrap(s, p.page.Width) {
+		p.page.Line("%s", p.page.Paint(style, line))
 	}
 }
 
 func (p printer) one() {
-	cause := p.causeOf(p.asked)
-	if cause != p.asked {
+	asked, cause := p.survey.Asked, p.survey.Cause
+	if cause != asked {
 		relation := text.Safe(" is held by a client that waits for another lock. The cause:")
-		if p.asked.Status().Name == inspect.StatusLeaked {
+		if asked.Status.Name == inspect.StatusLeaked {
 			relation = " is overdue, like others of its group. The cause:"
 		}
-		p.headline(p.Key(p.asked.ID.Key)+relation, output.Plain)
+		p.headline(p.page.Key(asked.Lock.ID.Key)+relation, output.Plain)
 	}
-	p.answer(p.about(cause), evidenceLines)
+	p.answer(*cause, evidenceLines)
 }
 
-// all prints the problems. Those of one group with one status have one answer.
 func (p printer) all() {
-	type kind struct {
-		group  string
-		status inspect.Status
-	}
-	var kinds []kind
-	alike := make(map[kind][]*inspect.Lock)
-	for _, l := range p.problems {
-		k := kind{p.groupOf(l), l.Status()}
-		if alike[k] == nil {
-			kinds = append(kinds, k)
+	s := p.survey
+	p.problems()
+	switch {
+	case len(s.Suspects) > 0:
+		list := s.SuspectList(p.writer())
+		if s.Count() == 0 {
+			list.Title = s.Headline() + " " + list.Title
 		}
-		alike[k] = append(alike[k], l)
+		p.list(list, false)
+	case s.Count() == 0:
+		p.none()
 	}
-	lines, rest := evidenceLines, len(p.problems)
-	if len(kinds) > 1 {
+	if len(s.Unverified) > 0 && s.Count()+len(s.Suspects) == 0 {
+		p.list(s.UnverifiedList(p.writer()), false)
+	}
+}
+
+// problems gives one answer for those of one group with one status.
+func (p printer) problems() {
+	sets, lines, full := p.survey.Alike(p.survey.Problems), evidenceLines, fullAnswers
+	if len(sets) > 1 || len(p.survey.Suspects) > 0 {
 		lines = fewLines
 	}
-	for _, k := range kinds[:min(len(kinds), maxProblems)] {
-		locks := alike[k]
-		p.answer(p.about(locks[0]), lines)
-		if others := locks[1:]; len(others) > 0 {
-			p.Paragraph(0, "The same applies to "+wording.Some(others, 3, func(l *inspect.Lock) text.Safe { return p.Key(l.ID.Key) })+".")
-		}
-		rest -= len(locks)
+	if len(sets) > fullAnswers {
+		full-- // the list takes the room of one
 	}
-	if rest > 0 {
-		p.headline(words.Plural(rest, "more lock has", "more locks have")+" a problem; -o json lists all.", output.Plain)
+	for _, set := range sets[:min(len(sets), full)] {
+		p.answer(set[0], lines)
+		if len(set) > 1 {
+			p.page.Paragraph(0, "The same applies to "+wording.Some(set[1:], 3, func(c diagnosis.Case) text.Safe { return p.page.Key(c.Lock.ID.Key) })+".")
+		}
+	}
+	if len(sets) > full {
+		p.list(p.writer().ProblemList(sets[full:]), true)
 	}
 }
 
-// answer prints the verdict, as much evidence as fits in so many lines, and the next step.
-func (p printer) answer(c subject, lines int) {
-	style, spacious := output.Bold, lines == evidenceLines
-	if p.isProblem(c.lock) {
+// answer prints the verdict, as much evidence as fits in so many lines, and the next steps.
+func (p printer) answer(c diagnosis.Case, lines int) {
+	answer, style, spacious := p.writer().Explain(c), output.Bold, lines == evidenceLines
+	if p.survey.IsProblem(c) {
 		style = output.Warning
 	}
-	p.headline(c.verdict(), style)
-	facts := slices.DeleteFunc(c.evidence(), func(f fact) bool { return f.text == "" })
-	if spacious && len(facts) > 0 {
-		p.Line("")
+	p.headline(answer.Sentence, style)
+	if spacious && len(answer.Evidence) > 0 {
+		p.page.Line("")
 	}
-	for i, f := range facts {
-		lines -= len(text.Wrap(f.text, cmp.Or(p.Width, narrowest)-labelCells))
+	for i, f := range answer.Evidence {
+		lines -= len(text.Wrap(f.Text, cmp.Or(p.page.Width, narrowest)-labelCells))
 		if lines >= 0 || i == 0 {
-			p.Prose(f.label, f.text, output.Plain)
+			p.page.Prose(f.Label, f.Text, output.Plain)
 		}
 	}
-	if p.asked != nil {
-		p.chart(c.lock)
+	if p.survey.Asked != nil && c.Lock.Sure() {
+		p.lanes(p.chart(c.Lock))
 	}
-	next := c.next()
-	if spacious && next.advice != "" {
-		p.Line("")
+	if spacious && len(answer.Steps) > 0 {
+		p.page.Line("")
 	}
-	if next.advice != "" {
-		p.Paragraph(0, text.Clean(strings.TrimSpace(string(next.advice))))
-	}
-	for _, command := range next.commands {
-		p.Line("  %s", p.Paint(output.Bold, command))
+	for _, step := range answer.Steps {
+		p.step(step)
 	}
 }
 
-// chart prints the lanes of a lock, if any hold of it was seen.
-func (p printer) chart(l *inspect.Lock) {
-	if c := p.chartOf(l); l.Sure() && len(c.Holds)+len(c.Busy) > 0 {
-		p.Line("")
-		p.Lanes(c)
+// lanes prints a chart, if it has any hold.
+func (p printer) lanes(c lanes.Chart) {
+	if len(c.Holds)+len(c.Busy) > 0 {
+		p.page.Line("")
+		p.page.Lanes(c)
 	}
+}
+
+func (p printer) step(s diagnosis.Step) {
+	if s.Text() != "" {
+		p.page.Paragraph(0, s.Text())
+	}
+	for _, command := range s.Commands {
+		p.page.Line("  %s", p.page.Paint(output.Bold, command))
+	}
+}
+
+// list prints one line for each group.
+func (p printer) list(list diagnosis.List, ofProblems bool) {
+	const indent, shortestKey = 2, 24
+	table := output.Table{Columns: []output.Column{
+		{Title: "LOCK", MinWidth: shortestKey, CutMiddle: true}, {Title: "STATUS"}, {Title: "AGE"},
+		{Title: "HOLDER", DropOrder: 2}, {Title: "USUALLY", DropOrder: 1}, {Title: "REFUSED"},
+	}}
+	for _, r := range list.Rows {
+		if r.Others > 0 {
+			r.Key += " +" + text.Count(r.Others)
+		}
+		table.Rows = append(table.Rows, []output.Cell{
+			{Text: r.Key}, {Text: r.Status, Style: output.Warning}, {Text: r.Age}, {Text: r.Holder}, {Text: r.Usually}, {Text: r.Refused},
+		})
+	}
+	style := output.Warning
+	if !ofProblems {
+		style = output.Bold
+		table.DropColumn("STATUS")
+	}
+	p.headline(list.Title, style)
+	p.page.Line("")
+	body := output.Page{Options: p.page.Options}
+	body.Width = max(0, body.Width-indent)
+	body.Table(&table)
+	for line := range strings.Lines(body.String()) {
+		p.page.Line("%*s%s", indent, "", strings.TrimSuffix(line, "\n"))
+	}
+	if list.Omitted > 0 {
+		p.page.Paragraph(indent, "and "+words.Plural(list.Omitted, "lock", "locks")+" of other groups")
+	}
+	p.page.Line("")
+	p.step(list.Step)
 }
 
 // none says what was checked, since that is all that the absence of problems covers.
 func (p printer) none() {
-	checked := words.Plural(p.checked(), "lock", "locks")
-	undecided := slices.DeleteFunc(slices.Clone(p.survey.Locks), func(l *inspect.Lock) bool { return !p.about(l).isUndecided() })
-	switch {
-	case p.checked() == 0:
-		p.headline("No lock was found, so none was checked.", output.Bold)
-	case len(undecided) > 0:
-		p.headline("Clients wait for "+words.Number(len(undecided))+" of "+checked+", but it is too early for a verdict.", output.Bold)
-	default:
-		p.headline("No problem was seen on "+checked+".", output.Bold)
-	}
-	p.Line("")
-	scope := output.GlobList(p.Scan)
-	if p.factory.Settings.Look.Discover || words.AllKeys(p.Scan) {
+	s := p.survey
+	p.headline(s.Headline(), output.Bold)
+	p.page.Line("")
+	scope := output.GlobList(s.Scan)
+	if p.discovers || words.AllKeys(s.Scan) {
 		scope = "all locks that dlock recognises"
 	}
-	p.Prose("polled", scope+" on "+words.Plural(p.Target.Up(), "node", "nodes")+", for "+duration(p.elapsed()), output.Plain)
-	if p.report.Sampled() {
-		p.Prose("traced", "for "+duration(p.sampled())+"; "+words.Plural(p.report.Polling.Holds, "hold", "holds")+" ended", output.Plain)
+	p.page.Prose("polled", scope+" on "+words.Plural(s.Target.Up(), "node", "nodes")+", for "+diagnosis.Duration(s.Elapsed()), output.Plain)
+	if s.Traced > 0 {
+		p.page.Prose("traced", "for "+diagnosis.Duration(s.Traced)+"; "+words.Plural(p.ended, "hold", "holds")+" ended", output.Plain)
 	}
-	if len(undecided) > 0 {
-		p.Prose("unclear", wording.Some(undecided, 3, func(l *inspect.Lock) text.Safe { return p.Key(l.ID.Key) })+
-			"; a hold is stuck after 45s at the earliest, so --for 1m gives a verdict", output.Plain)
-	}
-	if slices.ContainsFunc(p.Findings, func(f inspect.NodeFinding) bool { return f.Severity != inspect.Low }) {
-		p.Prose("setup", "dlock doctor has findings about the server, which block no lock now", output.Plain)
+	if slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.Severity != inspect.Low }) {
+		p.page.Prose("setup", "dlock doctor has findings about the server, which block no lock now", output.Plain)
 	}
 }
 
-// isUndecided reports whether clients wait for a lock that may stay for long, and has no sign of its holder.
-func (c subject) isUndecided() bool {
-	l := c.lock
-	longLived := l.Suspect(c.At) || !l.OnRedis() && l.Kind != dialect.Election
-	return l.State == inspect.Held && longLived && !c.isRenewed() && !l.UsuallyExpires() && !l.Muted && c.isAwaited()
+// gaps prints what was not seen, and how to see it.
+func (p printer) gaps() {
+	gaps := p.survey.Gaps(p.writer())
+	if len(gaps) == 0 {
+		return
+	}
+	var all text.Safe
+	for _, gap := range gaps {
+		all = words.Join("; ", all, gap.What)
+	}
+	p.page.Line("")
+	p.page.Paragraph(0, "Not seen: "+all+".")
+	for _, gap := range gaps {
+		p.step(gap.Step)
+	}
 }
 
-// gaps lists what could change the answer, and was not seen.
-func (p printer) gaps() (all []text.Safe) {
-	if p.interrupted {
-		all = append(all, "whatever takes longer to show, since dlock was interrupted after "+duration(p.elapsed()))
+// similar names what the user may have meant by a key that does not exist.
+func (p printer) similar() {
+	step := diagnosis.Step{Lead: "To check all locks:", Commands: []text.Safe{cmdline.Command("why", nil, p.access.Options...)}}
+	keys := similarKeys(p.survey.Locks, p.survey.Keys[0])
+	if len(keys) > 0 {
+		step = diagnosis.Step{Lead: "Similar locks: " + wording.Some(keys, 3, p.page.Key) + ". For the first:", Commands: p.writer().Why(keys[0])}
 	}
-	if !p.Target.OnRedis() {
-		return all
-	}
-	if !p.report.Sampled() && p.report.Err != nil {
-		all = append(all, "addresses, slow waiters, convoys, deadlocks and locks that look like data, which need MONITOR ("+p.whyNoTrace()+")")
-	}
-	if p.asked != nil {
-		return all
-	}
-	if missed := words.NotPolled(p.Scan); missed != "" {
-		all = append(all, missed)
-	}
-	if others := slices.DeleteFunc(slices.Clone(p.Target.Databases), func(db inspect.Database) bool { return db.Scanned && db.Locks == 0 }); len(others) > 0 {
-		all = append(all, words.Verb(len(others), "database ", "databases ")+
-			wording.Some(others, 3, func(db inspect.Database) text.Safe { return words.Number(db.Number) })+" (use --db)")
-	}
-	if p.count() == 0 && p.report.Sampled() {
-		all = append(all, "a stuck lock that clients tried less than twice in that time (--for looks longer)")
-	}
-	return all
-}
-
-func (p printer) whyNoTrace() text.Safe {
-	err := p.report.Err
-	if refusal, refused := errors.AsType[*who.Refusal](err); refused {
-		return words.Prose(refusal.Reason)
-	}
-	if by := p.factory.WhyNoMonitor(); by != "" {
-		return words.Prose(by)
-	}
-	return words.Prose(p.factory.Settings.Secrets().Redact(cmp.Or(cmdutil.ErrorText(err), "no sample was taken")))
-}
-
-// elsewhere names what the user may have meant by a key that does not exist.
-func (p printer) elsewhere(ctx context.Context, in *cmdutil.Connection) {
-	key, options := p.asked.ID.Key, p.factory.Settings.Pasteable()
-	read, _ := in.Get(ctx, key) // a failed read costs only the hint
-	for _, db := range read.Target.Databases {
-		if slices.Contains(db.Found, key) {
-			number := words.Number(db.Number)
-			p.headline("It exists in database "+number+"; use --db "+number+", or /"+number+" at the end of the URL.", output.Bold)
-			return
-		}
-	}
-	if similar := p.similarKeys(key); len(similar) > 0 {
-		p.headline("Similar locks: "+wording.Some(similar, 3, p.Key)+". For the first:", output.Plain)
-		p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("why", []string{asArgument(similar[0])}, options...)))
-	} else {
-		p.headline("To check all locks:", output.Plain)
-		p.Line("  %s", p.Paint(output.Bold, cmdutil.ShellCommand("why", nil, options...)))
-	}
+	p.page.Line("")
+	p.step(step)
 }
 
 // similarKeys lists the locks whose key contains the typed one, is a typo away or is in its group, in that order.
-func (s *survey) similarKeys(typed string) (similar []string) {
+func similarKeys(locks []*inspect.Lock, typed string) (similar []string) {
 	var others, sameGroup []string
-	for _, l := range s.Locks {
+	lower, group := strings.ToLower(typed), dialect.GroupOf(typed)
+	for _, l := range locks {
 		switch key := l.ID.Key; {
 		case key == typed || !l.Sure() || l.Companion != nil:
-		case strings.Contains(strings.ToLower(key), strings.ToLower(typed)):
+		case strings.Contains(strings.ToLower(key), lower):
 			similar = append(similar, key)
-		case dialect.GroupOf(key) == dialect.GroupOf(typed):
+		case dialect.GroupOf(key) == group:
 			sameGroup = append(sameGroup, key)
 		case len(key) < 2*len(typed):
 			others = append(others, key)
 		}
 	}
-	if nearest := option.Nearest(typed, others); nearest != "" {
+	nearest := option.Nearest(typed, others)
+	if nearest != "" {
 		similar = append(similar, nearest)
 	}
 	return append(similar, sameGroup...)

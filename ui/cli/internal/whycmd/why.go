@@ -1,24 +1,25 @@
 // Package whycmd implements dlock why, which says what is stuck and what to do next.
 //
-// It has no rules of its own. It polls and traces as dlock who --for does, and presents the verdicts of
-// package inspect: survey.go selects them and decides when to stop, verdict.go, evidence.go and next.go word
-// the answer about one lock, and print.go and json.go write the result.
+// It has no rules of its own. It polls and traces as dlock who --for does, and presents the answer of
+// package diagnosis: survey.go passes it what was observed, and print.go and json.go write the result.
 package whycmd
 
 import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/who"
 	"dlock/ui/option"
 	"dlock/ui/text"
@@ -29,9 +30,11 @@ name, polls them, and traces their clients with MONITOR where that is allowed
 and safe. It only reads, and answers within 15s, or sooner if the evidence is
 clear.
 
-Without a KEY it lists the problems, the most harmful first. With a KEY it gives
-a verdict on that lock, the evidence, and the next command. It never suggests a
-release while it sees that the holder is alive.
+Without a KEY it lists the problems, the most harmful first, and then the
+suspects: locks that clients want and do not get, where a leader or a long job
+looks the same. With a KEY it gives a verdict on that lock, the evidence, and
+the next command. It never suggests a release while it sees that the holder is
+alive.
 
 --for looks longer, for clients that retry less than every few seconds, and for
 holds that are too young to judge. Ctrl+C prints the answer so far.
@@ -39,10 +42,11 @@ holds that are too young to judge. Ctrl+C prints the answer so far.
 -o json has "findings" as "dlock doctor" does; the schema is docs/why.schema.json.
 
 Exit codes:
-  0  no problem was seen
+  0  no problem was seen; there may be suspects
   6  no node reachable
   7  no node readable
-  8  no problem was seen, but some nodes or keys were not read, or after Ctrl+C
+  8  no problem was seen, but waiters, keys, nodes or a database with locks
+     could not be checked, or after Ctrl+C
   9  a problem was found`
 
 const whyExamples = `  dlock why --node redis://10.0.0.1:6379
@@ -52,6 +56,9 @@ const whyExamples = `  dlock why --node redis://10.0.0.1:6379
 
 // defaultLimit leaves time to connect and to evaluate the last sample.
 const defaultLimit = 14200 * time.Millisecond
+
+// Among very many locks a survey takes long. Those before the last get one in surveyShare of the time, so that polling has the rest.
+const surveyShare = 10
 
 // NewCmdWhy returns dlock why.
 func NewCmdWhy(f *cmdutil.Factory) *cobra.Command {
@@ -72,24 +79,34 @@ func NewCmdWhy(f *cmdutil.Factory) *cobra.Command {
 			if len(globs) > 1 {
 				return exit.Usagef("why takes one KEY or GLOB; put a glob in quotes, or leave it out to check all locks")
 			}
-			if len(globs) == 1 && !isGlob(globs[0]) {
-				return run(c.Context(), f, selectKey(f, globs[0]), duration)
+			key, isKey := namedKey(globs)
+			if isKey {
+				return run(c.Context(), f, selectKey(f, key), newObserver(f, []string{key}, nil), duration)
 			}
+			o := newObserver(f, nil, globs)
 			globs, err = f.MatchArgs(c, args)
 			if err != nil {
 				return err
 			}
 			f.EnableDiscovery()
 			request, _ := f.WhoRequest(globs)
-			return run(c.Context(), f, request, duration)
+			return run(c.Context(), f, request, o, duration)
 		},
 	}
 	c.Flags().Var(option.Duration(&duration, 0, time.Second), "for", "how long to look (default: until the evidence is clear, at most 15s)")
 	return c
 }
 
-// isGlob takes brackets and backslashes for part of a key, as in job:sync[eu] or a PHP class name.
-func isGlob(arg string) bool { return strings.ContainsAny(arg, "*?") }
+// namedKey returns the key that the arguments name, if they name one. A key with * or ? is written as the glob that matches only it.
+func namedKey(arguments []string) (key string, isKey bool) {
+	switch {
+	case len(arguments) == 0:
+		return "", false
+	case diagnosis.IsGlob(arguments[0]):
+		return dialect.GlobName(arguments[0])
+	}
+	return arguments[0], true
+}
 
 // selectKey sets the scope of the scan for one key, and returns that of the trace. That is all locks too:
 // the others of its group show what is usual, and its holder may wait for any of them.
@@ -106,7 +123,7 @@ func selectKey(f *cmdutil.Factory, key string) who.Request {
 	return request
 }
 
-func run(ctx context.Context, f *cmdutil.Factory, request who.Request, duration time.Duration) error {
+func run(ctx context.Context, f *cmdutil.Factory, request who.Request, o *observer, duration time.Duration) error {
 	f.Settings.Look.OtherDatabases = true
 	in, err := f.OpenObserved()
 	if err != nil {
@@ -115,56 +132,75 @@ func run(ctx context.Context, f *cmdutil.Factory, request who.Request, duration 
 	defer in.Close()
 	status, limit := f.NewStatusLine(), cmp.Or(duration, defaultLimit)
 	status.Show("Connecting")
+	var nextSurvey time.Time
 	report, err := f.Observe(ctx, in, cmdutil.Observation{
-		Request: request, Named: request.Keys, Limit: limit, Interval: 250 * time.Millisecond,
+		Request: request, Named: o.run.Keys, Limit: limit, Interval: 250 * time.Millisecond,
 		Update: func(latest who.Report) (bool, error) {
-			s := newSurvey(f, in, latest, request.Keys)
-			status.Show(s.progress(limit))
-			return duration == 0 && s.isClear(), nil
+			o.take(latest)
+			began := time.Now()
+			if began.Before(nextSurvey) {
+				return false, nil
+			}
+			s := o.survey()
+			nextSurvey = began.Add(surveyShare * time.Since(began))
+			status.Show(progress(s, limit))
+			return duration == 0 && s.IsSettled(), nil
 		},
 	})
 	status.Clear()
 	if err != nil || report.Polling == nil {
 		return cmp.Or(err, ctx.Err())
 	}
-	s := newSurvey(f, in, report, request.Keys)
-	s.interrupted = ctx.Err() != nil
+	o.take(report)
+	o.run.Interrupted = ctx.Err() != nil
+	s, nodes := o.survey(), cmdutil.CompletenessOf(report.Polling.Last)
 	if s.Target.Up() == 0 {
-		return cmdutil.CompletenessOf(s.Snapshot).Err()
+		return nodes.Err()
 	}
-	if f.Format == "json" {
-		err = document.Write(f.Stdout, newDocument(s, f.Settings.Pasteable()), true)
-	} else {
-		err = printText(ctx, f, in, s)
+	if s.IsMissing() && !s.Stalled && ctx.Err() == nil {
+		read, _ := in.Get(ctx, s.Keys[0]) // it searches the other databases, and a failure costs only that
+		s.Target.Databases = read.Target.Databases
 	}
-	return cmp.Or(err, end(f, s))
+	err = writeAnswer(f, s, o.best)
+	if s.NodeTrouble && (s.Count() == 0 || f.Format != "json") {
+		f.Warnf("%s", nodes.Message)
+	}
+	return cmp.Or(err, end(s, f.Format))
 }
 
-func (s *survey) progress(limit time.Duration) string {
+func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, r who.Report) error {
+	if f.Format == "json" {
+		return document.Write(f.Stdout, newDocument(s, f.Settings.ReleaseAccess()), true)
+	}
+	p := printer{page: f.NewPage(f.Stdout), survey: s, access: f.Settings.ReleaseAccess(), discovers: f.Settings.Look.Discover, ended: r.Polling.Holds}
+	p.chart = func(l *inspect.Lock) lanes.Chart {
+		traced, listed := s.Samples[l.ID.Key]
+		if !listed {
+			traced = who.Lock{Key: l.ID.Key, State: l}
+		}
+		return lanes.FromTrace(r, traced)
+	}
+	p.write()
+	return p.page.Print(f.Stdout)
+}
+
+func progress(s *diagnosis.Survey, limit time.Duration) string {
 	activity := "Polling and tracing"
-	if s.report.Err != nil {
+	if s.NoTrace != "" {
 		activity = "Polling"
 	}
-	return fmt.Sprintf("%s %s, %s of up to %s: %s. Ctrl+C stops.", activity, output.Count(s.checked(), "lock"),
-		text.Duration(s.elapsed().Truncate(time.Second)), text.Duration(limit.Round(time.Second)), output.Count(s.count(), "problem"))
+	return fmt.Sprintf("%s %s, %s of up to %s: %s. Ctrl+C stops.", activity, output.Count(s.Checked, "lock"),
+		text.Duration(s.Elapsed().Truncate(time.Second)), text.Duration(limit.Round(time.Second)), output.Count(s.Count(), "problem"))
 }
 
-// end returns the exit code, as dlock doctor does.
-func end(f *cmdutil.Factory, s *survey) error {
-	gap := cmdutil.CompletenessOf(s.Snapshot)
-	// The answer says how far the scan came, and a key is read whatever the scan does.
-	unreadKeysOnly := !s.hasNodeTrouble()
+// end returns the exit code, as dlock doctor does. Suspects do not change it.
+func end(s *diagnosis.Survey, format string) error {
 	switch {
-	case s.count() > 0 && f.Format == "json":
-		return exit.Errorf(exit.Trouble, "found %s", output.Count(s.count(), "problem"))
-	case s.count() > 0:
-		if !unreadKeysOnly {
-			f.Warnf("%s", gap.Message)
-		}
+	case s.Count() > 0 && format == "json":
+		return exit.Errorf(exit.Trouble, "found %s", output.Count(s.Count(), "problem"))
+	case s.Count() > 0:
 		return exit.Silent(exit.Trouble)
-	case !unreadKeysOnly:
-		return gap.Err()
-	case s.interrupted, s.asked == nil && !s.scanned():
+	case !s.IsComplete():
 		return exit.Silent(exit.Incomplete)
 	}
 	return nil

@@ -1,0 +1,225 @@
+package whycmd
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/charmbracelet/x/exp/golden"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+	"dlock/ui/internal/lanes"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+)
+
+var now = diagnosistest.Now
+
+const ranFor = 14 * time.Second
+
+func demand(refused, hosts int) inspect.Demand {
+	return inspect.Demand{Refused: refused, Hosts: hosts, Sight: inspect.SightAll}
+}
+
+func usually(d time.Duration) inspect.Usual {
+	return inspect.Usual{Known: true, P50: d, Longest: 2 * d, Released: 40, Exceeded: true}
+}
+
+var (
+	renews    = inspect.Liveness{Renewal: inspect.RenewalOnTime}
+	longAgo   = inspect.Age{Estimated: now.Add(-20 * time.Minute)}
+	blocking  = inspect.Status{Name: inspect.StatusBlocking}
+	abandoned = inspect.Assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: demand(90, 3), Age: longAgo, Usual: usually(time.Second)}
+	stuck     = inspect.Assessment{Status: inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}, Conclusion: inspect.SeemsStuck, Demand: demand(9, 1)}
+)
+
+func addSuspects(s *diagnosistest.Scene) {
+	s.Add("qo_shop.invoices", inspect.Assessment{Conclusion: inspect.SeemsSuspect, Demand: demand(3, 1), Age: longAgo, Usual: usually(800 * time.Millisecond)})
+	s.Add("dispatch:leader", inspect.Assessment{Conclusion: inspect.SeemsLeader, Demand: demand(6, 2), Holder: renews})
+	s.Add("stock:aisle:10", inspect.Assessment{
+		Conclusion: inspect.SeemsSuspect, Demand: demand(31, 3), Holder: renews, Usual: usually(200 * time.Millisecond), Due: now.Add(31 * time.Second),
+	})
+	s.Add("stock:aisle:11", inspect.Assessment{Conclusion: inspect.SeemsSuspect, Demand: demand(1, 1)})
+}
+
+func addSixProblems(s *diagnosistest.Scene) {
+	s.Add("lock:order:7", abandoned)
+	s.Add("lock:order:8", abandoned)
+	for _, job := range []string{"audit", "export", "import", "mail", "payout"} {
+		s.Add("lock:"+job, stuck)
+	}
+}
+
+var scenes = []struct {
+	name  string
+	stage func(*diagnosistest.Scene)
+	run   diagnosis.Run
+	code  int
+}{
+	{name: "healthy", stage: func(s *diagnosistest.Scene) { s.Add("lock:a", inspect.Assessment{Conclusion: inspect.SeemsHealthy}) }},
+	{name: "suspects", stage: addSuspects},
+	{name: "a suspect", stage: addSuspects, run: diagnosis.Run{Keys: []string{"stock:aisle:10"}}},
+	{name: "one problem", stage: func(s *diagnosistest.Scene) { s.Add("lock:invoices", abandoned) }, code: exit.Trouble},
+	{name: "six problems", stage: addSixProblems, code: exit.Trouble},
+	{name: "a problem and suspects", stage: func(s *diagnosistest.Scene) { s.Add("lock:mail", stuck); addSuspects(s) }, code: exit.Trouble},
+	{
+		name: "a chain", run: diagnosis.Run{Keys: []string{"lock:order"}}, code: exit.Trouble,
+		stage: func(s *diagnosistest.Scene) {
+			s.Add("lock:order", inspect.Assessment{Status: inspect.Status{Name: inspect.StatusChained}, Holder: inspect.Liveness{WaitsFor: "lock:stock"}})
+			s.Add("lock:stock", abandoned)
+		},
+	},
+	{
+		name: "no way to see waiters", run: diagnosis.Run{NoTrace: "the server does not support MONITOR"}, code: exit.Incomplete,
+		stage: func(s *diagnosistest.Scene) {
+			s.Add("lock:invoices", inspect.Assessment{Unseen: inspect.UnseenWaiters})
+		},
+	},
+	{
+		name: "suspects and another database", code: exit.Incomplete,
+		stage: func(s *diagnosistest.Scene) {
+			addSuspects(s)
+			s.Target.Databases = []inspect.Database{{Number: 5, Locks: 3}}
+		},
+	},
+	{
+		name: "a typo", run: diagnosis.Run{Keys: []string{"dispatch:leeder"}},
+		stage: func(s *diagnosistest.Scene) {
+			addSuspects(s)
+			s.Add("dispatch:leeder", inspect.Assessment{}).State = inspect.Expired
+		},
+	},
+}
+
+func surveyOf(stage func(*diagnosistest.Scene), run diagnosis.Run) *diagnosis.Survey {
+	s := diagnosistest.New()
+	stage(s)
+	run.Began = now.Add(-ranFor)
+	if run.NoTrace == "" {
+		run.Traced = ranFor
+	}
+	return diagnosis.NewSurvey(s.Snapshot, run, s.Assess)
+}
+
+func screen(s *diagnosis.Survey) string {
+	p := printer{page: &output.Page{Options: output.Options{Width: 80}}, survey: s, discovers: true}
+	p.chart = func(*inspect.Lock) lanes.Chart { return lanes.Chart{} }
+	p.write()
+	return p.page.String()
+}
+
+func TestScreens(t *testing.T) {
+	var all strings.Builder
+	for _, c := range scenes {
+		s := surveyOf(c.stage, c.run)
+		code := exitCode(end(s, "text"))
+		if code != c.code || exitCode(end(s, "json")) != code {
+			t.Errorf("%s: exit code %d, want %d", c.name, code, c.code)
+		}
+		lines := 0
+		for line := range strings.Lines(screen(s)) {
+			lines += 1 + (text.Width(text.Clean(strings.TrimSuffix(line, "\n")))-1)/80
+		}
+		if lines > 24 && len(s.Problems) < 2 {
+			t.Errorf("%s: %d lines", c.name, lines)
+		}
+		fmt.Fprintf(&all, "==== %s\n%s", c.name, screen(s))
+	}
+	golden.RequireEqual(t, all.String())
+}
+
+func exitCode(err error) int {
+	end, failed := errors.AsType[*exit.Error](err)
+	if !failed {
+		return exit.OK
+	}
+	return end.Code
+}
+
+func TestJSONListsEachProblemAndSuspect(t *testing.T) {
+	s := surveyOf(func(s *diagnosistest.Scene) { addSixProblems(s); addSuspects(s); s.Scan.Denied = 1 }, diagnosis.Run{})
+	written, err := json.Marshal(newDocument(s, cmdline.Access{Options: []string{"--node", "redis://h"}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	type verdict struct {
+		Key      string
+		Problem  bool
+		Commands []string
+	}
+	var doc struct {
+		Complete           bool
+		Verdicts, Suspects []verdict
+		NotSeen            []struct{ Incomplete bool } `json:"not_seen"`
+	}
+	if err := json.Unmarshal(written, &doc); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, v := range slices.Concat(doc.Verdicts, doc.Suspects) {
+		if len(v.Commands) != 1 || !strings.HasSuffix(v.Commands[0], " --node redis://h") {
+			t.Fatalf("%+v", v)
+		}
+		got = append(got, fmt.Sprint(v.Key, " ", v.Problem, " ", strings.Fields(v.Commands[0])[1]))
+	}
+	want := []string{
+		"lock:order:7 true release", "lock:order:8 true release", "lock:audit true why", "lock:export true why", "lock:import true why", "lock:mail true why",
+		"lock:payout true why", "stock:aisle:10 false why", "dispatch:leader false why", "qo_shop.invoices false why", "stock:aisle:11 false why",
+	}
+	if !slices.Equal(got, want) || len(doc.Verdicts) != 7 {
+		t.Errorf("got %q", got)
+	}
+	if doc.Complete || !doc.NotSeen[0].Incomplete {
+		t.Errorf("a denied key: %s", written)
+	}
+}
+
+func TestAStallDiscardsNothing(t *testing.T) {
+	reportAt := func(seconds int, nodes ...inspect.NodeState) who.Report {
+		s := diagnosistest.New()
+		s.At, s.Target.Nodes, s.Target.Quorum = now.Add(time.Duration(seconds)*time.Second), nil, len(nodes)/2+1
+		for _, state := range nodes {
+			s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{State: state})
+		}
+		return who.Report{Began: now, Polling: &who.Polling{Last: s.Snapshot}}
+	}
+	const up, down = inspect.NodeUp, inspect.NodeDown
+	for name, c := range map[string]struct {
+		reports           []who.Report
+		elapsed           int
+		stalled, complete bool
+	}{
+		"until the end":    {reports: []who.Report{reportAt(1, up), reportAt(6, up), reportAt(7, down), reportAt(14, down)}, elapsed: 6, stalled: true},
+		"and back":         {reports: []who.Report{reportAt(1, up), reportAt(7, down), reportAt(14, up)}, elapsed: 14, complete: true},
+		"of a minority":    {reports: []who.Report{reportAt(1, up, up, up), reportAt(14, up, up, down)}, elapsed: 14},
+		"of a quorum":      {reports: []who.Report{reportAt(1, up, up, down), reportAt(14, up, down, down)}, elapsed: 1, stalled: true},
+		"before the start": {reports: []who.Report{reportAt(1, up, down, down), reportAt(14, up, down, down)}, elapsed: 14},
+	} {
+		var o observer
+		for _, r := range c.reports {
+			o.take(r)
+		}
+		s := o.survey()
+		if s.Elapsed() != time.Duration(c.elapsed)*time.Second || s.Stalled != c.stalled || s.IsComplete() != c.complete {
+			t.Errorf("%s: after %v, stalled %v, complete %v", name, s.Elapsed(), s.Stalled, s.IsComplete())
+		}
+	}
+}
+
+func TestAnArgumentIsAKeyOrAGlob(t *testing.T) {
+	for argument, want := range map[string]string{`App\Job:close[eu]`: `App\Job:close[eu]`, `job:\*`: "job:*", "job:*": "", "job:?": ""} {
+		key, isKey := namedKey([]string{argument})
+		if isKey != (want != "") || isKey && key != want {
+			t.Errorf("%s: %q, %v", argument, key, isKey)
+		}
+	}
+}

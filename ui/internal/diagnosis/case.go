@@ -1,0 +1,104 @@
+// Package diagnosis selects, orders and words the answer to "why is work stuck?", for dlock why and the live view.
+//
+// It has no rules about locks: it reads each lock's [inspect.Assessment]. A [Case] is one lock with its assessment, and a
+// [Writer] explains it (sentence.go, evidence.go, steps.go). A [Survey] covers a whole snapshot: its problems and
+// suspects (survey.go, overview.go), what could not be seen (gaps.go), and whether to look longer (settled.go).
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+)
+
+// Case is a lock with its assessment.
+type Case struct {
+	Lock *inspect.Lock
+	inspect.Assessment
+
+	missing bool // the user has named it, and it was neither stored nor used
+}
+
+// Of assesses a lock of a snapshot. It writes no text.
+func Of(s *inspect.Snapshot, l *inspect.Lock) Case { return Case{Lock: l, Assessment: s.Assess(l)} }
+
+// Class is the part of an answer that lists a lock.
+type Class uint8
+
+// The classes, in the order of an answer. A suspect is no alarm: a leader or a long job looks the same.
+const (
+	Problem Class = iota
+	Suspect
+	Other
+)
+
+// Class counts a lock as a problem if its status is one, or if a trace has found a harmful bug in its clients.
+func (c Case) Class() Class {
+	switch {
+	case c.Status.Problem() || c.harmfulBug() != nil:
+		return Problem
+	case c.Suspect():
+		return Suspect
+	}
+	return Other
+}
+
+// Compare puts the problems first, the most harmful at the top, and then the suspects, the most wanted at the top.
+func Compare(a, b Case) int {
+	class, byStatus := a.Class(), 0
+	if class == Problem {
+		byStatus = cmp.Compare(a.Status.Rank(), b.Status.Rank())
+	}
+	return cmp.Or(cmp.Compare(class, b.Class()), byStatus, a.Demand.Compare(b.Demand), cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
+}
+
+// harmfulBug returns the worst bug that has let two clients work at once, or nil. A deadlock is a status instead.
+func (c Case) harmfulBug() *inspect.Finding {
+	if c.Lock.Muted {
+		return nil
+	}
+	return c.findingWhere(func(f inspect.Finding) bool {
+		kind := evidence.KindOf(f.ID)
+		return kind.Is(evidence.LockBug) && kind.Severity == evidence.High && f.ID != evidence.FindingDeadlock
+	})
+}
+
+// cause returns the finding behind the lock's problem, or nil.
+func (c Case) cause() *inspect.Finding {
+	if !c.Status.Problem() {
+		return c.harmfulBug()
+	}
+	f, stuck := c.Lock.StuckFinding()
+	if stuck {
+		return &f
+	}
+	named := c.findingWhere(func(f inspect.Finding) bool { return f.ID == string(c.Status.Name) })
+	return cmp.Or(named, c.findingWhere(func(inspect.Finding) bool { return true }))
+}
+
+func (c Case) findingWhere(meets func(inspect.Finding) bool) *inspect.Finding {
+	i := slices.IndexFunc(c.Lock.Findings, meets)
+	if i < 0 {
+		return nil
+	}
+	return &c.Lock.Findings[i]
+}
+
+// isStuck reports whether the lock's problem is one hold that does not end.
+func (c Case) isStuck() bool {
+	return c.Conclusion == inspect.SeemsHung || c.Conclusion == inspect.SeemsAbandoned || c.Conclusion == inspect.SeemsStuck
+}
+
+// isDenied reports whether the ACL hides the lock's state.
+func (c Case) isDenied() bool {
+	return c.Lock.State == inspect.Unknown && slices.ContainsFunc(c.Lock.Copies, func(one inspect.Copy) bool { return one.Answer == inspect.AnswerDenied })
+}
+
+// mayStay reports whether the lock is held, and nothing shows that the hold will soon end or is in order.
+func (c Case) mayStay() bool {
+	l := c.Lock
+	isHeldLock := l.State == inspect.Held && l.Sure() && !l.Muted
+	return isHeldLock && c.Conclusion == inspect.SeemsUndecided && !c.FreesItself
+}

@@ -1,0 +1,220 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/trace"
+	"dlock/ui/internal/who"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// evidence lists the facts behind the verdict, the most important first. Some may have no text.
+func (c subject) evidence() []Fact {
+	l, cause := c.Lock, Fact{Label: "cause"}
+	f := c.cause()
+	if f != nil {
+		cause.Text = words.Prose(f.Text)
+	}
+	held, usually := Fact{"held", words.Join("; ", words.Held(l, c.now), c.renewal())}, Fact{"usually", c.usually()}
+	waiting, holder, expires := Fact{"waiting", c.waiting()}, Fact{"holder", c.holder()}, Fact{"expires", c.expires()}
+	switch {
+	case c.isDenied():
+		return nil
+	case c.Status.Name == inspect.StatusSplit:
+		return append(c.claims(), waiting, expires)
+	case c.Status.Name == inspect.StatusConvoy:
+		return []Fact{cause, {"from", c.waitingHosts()}}
+	case c.Status.Name == inspect.StatusLeak:
+		return []Fact{cause, {"oldest", c.key + ", held " + words.Held(l, c.now)}, expires}
+	case l.State == inspect.Expired:
+		return []Fact{cause, {"used", c.use()}, usually}
+	case !l.Sure() && !c.Suspect():
+		return []Fact{waiting, expires}
+	case !l.OnRedis():
+		return []Fact{cause, holder, waiting, {"held", words.Held(l, c.now)}}
+	case c.isStuck():
+		return []Fact{held, usually, waiting, holder, expires}
+	case cause.Text != "":
+		return []Fact{cause, holder, held, expires}
+	}
+	return []Fact{{"used", c.use()}, held, usually, waiting, holder, expires}
+}
+
+func (c subject) renewal() text.Safe {
+	switch h := c.Holder; {
+	case !c.Lock.OnRedis() || h.Renewal == inspect.RenewalNotNeeded:
+		return ""
+	case h.RenewedByWaiters:
+		return "renewed by its waiters"
+	case h.Renewal == inspect.RenewalOnTime && c.Lock.RenewalPeriod > 0:
+		return "renewed every " + Duration(c.Lock.RenewalPeriod)
+	case h.Renewal == inspect.RenewalOnTime && h.Inferred:
+		return "renewed, judging by its TTL"
+	case h.Renewal == inspect.RenewalOnTime:
+		return "renewed " + words.Coarse(c.now, c.now.Add(-h.Quiet)) + " ago"
+	case h.Renewal == inspect.RenewalStopped:
+		return "last renewed " + when(h.Inferred, "about ") + words.Coarse(c.now, c.now.Add(-h.Quiet)) + " ago"
+	case h.Renewal == inspect.RenewalAbsent || !c.Age.Estimated.IsZero():
+		return "not renewed"
+	}
+	return "no renewal seen"
+}
+
+func (c subject) usually() text.Safe {
+	switch u := c.Usual; {
+	case u.Known && u.Longest == 0:
+		return "shorter than a poll (" + words.Plural(int(u.Released), "release", "releases") + ")"
+	case u.Known:
+		return Duration(cmp.Or(u.P50, u.Longest)) + " (longest of " + text.Count(u.Released) + ": " + Duration(u.Longest) + ")"
+	case u.Released+u.Expired > 0:
+		return text.Count(u.Released) + " released and " + text.Count(u.Expired) + " expired so far in its group"
+	}
+	return "unknown: no hold of its group was seen to end"
+}
+
+// use says how often the lock changed hands, or is "".
+func (c subject) use() text.Safe {
+	l, ended := c.Lock, 0
+	for _, h := range cmp.Or(l.Traced, new(inspect.Traced)).Holds {
+		if h.Ending == trace.Released || h.Ending == trace.Expired {
+			ended++
+		}
+	}
+	heard, waits := cmp.Or(l.Heard, new(inspect.Heard)), c.Run.Samples[l.ID.Key].Wait
+	if heard.Acquisitions > 1 || heard.Acquisitions > 0 && ended > 0 {
+		return words.Join("; ", words.Plural(heard.Acquisitions, "acquisition", "acquisitions")+" in "+Duration(heard.For),
+			when(waits.N > 0, "p50 wait "+Duration(waits.P50.Duration)))
+	}
+	return when(ended > 0, "at least "+words.Plural(ended, "hold", "holds")+" ended")
+}
+
+func (c subject) waiting() text.Safe {
+	l, d := c.Lock, c.Demand
+	var period text.Safe = " during this hold"
+	if l.Heard != nil && l.Heard.Acquisitions == 0 {
+		period = " in " + Duration(max(time.Second, l.Heard.For))
+	}
+	refused := when(d.Refused > 0, words.Refused(d.Refused)+period)
+	switch hosts := c.waitingHosts(); {
+	case hosts != "" || refused != "":
+		return words.Join("; ", hosts, refused)
+	case d.Waiters > 0:
+		return words.ClientsWait(d.Waiters, when(!d.Since.IsZero(), words.Coarse(c.now, d.Since)))
+	case d.Any():
+		return "likely (the key is being polled)"
+	case l.Heard != nil || c.Run.Traced > 0:
+		return "none seen in " + Duration(cmp.Or(c.Run.Traced, cmp.Or(l.Heard, new(inspect.Heard)).For))
+	case d.Sight == inspect.SightAll:
+		return "none"
+	case d.Sight == inspect.SightIdleTime:
+		return "unknown: only clients that poll every second show without a trace"
+	}
+	return "unknown: no client shows without a trace"
+}
+
+func (c subject) waitingHosts() text.Safe {
+	var hosts []string
+	for _, w := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Waits {
+		hosts = append(hosts, who.Client{Addr: w.Addr}.Host())
+	}
+	slices.Sort(hosts)
+	hosts = slices.Compact(hosts)
+	const most = 3
+	if len(hosts) > most {
+		return wording.Some(hosts, most-1, text.Clean)
+	}
+	return words.Listed(hosts)
+}
+
+func (c subject) holder() text.Safe {
+	l := c.Lock
+	if len(l.Holders()) > 1 || !l.OnRedis() {
+		return words.Voice{ASCII: c.Voice.ASCII}.HeldBy(l)
+	}
+	o, _ := l.Holder()
+	name := when(o.Name != "", c.Voice.Owner(o))
+	client, traced := l.HeardHolder(o.Token)
+	switch {
+	case traced:
+		connection := when(c.Holder.Connected, "its connection is open") + when(c.Holder.Disconnected, "its connection has closed")
+		return words.Join("; ", words.Join(" at ", name, when(!client.Certain, "likely ")+text.Clean(client.Addr)), connection)
+	case c.Status.Name == inspect.StatusDeadlock:
+		return c.deadlocked()
+	}
+	return words.Join("; ", cmp.Or(name, "unknown"), c.laterWaiters())
+}
+
+// laterWaiters says that all waiters connected after the acquisition, or is "". That is evidence of a restart
+// and no proof. Connections that are younger than the run do not count: some clients open one for each attempt.
+func (c subject) laterWaiters() text.Safe {
+	const clockError = 3 * time.Second
+	began, waiters := c.began(), c.Run.Samples[c.Lock.ID.Key].Waiters
+	if began.IsZero() || len(waiters) == 0 {
+		return ""
+	}
+	first := c.now
+	for _, w := range waiters {
+		if w.Connected.Before(began.Add(clockError)) || w.Connected.After(c.Run.Began) {
+			return ""
+		}
+		first = slices.MinFunc([]time.Time{first, w.Connected}, time.Time.Compare)
+	}
+	return words.Verb(len(waiters), "the waiter", "all waiters") + " connected later (" + minute(first) + "), as after a deploy"
+}
+
+// began is when the hold began, by proof or by its TTL. It is zero if there is only a lower bound of the age.
+func (c subject) began() time.Time {
+	if c.Age.Exact() {
+		return c.Age.Latest
+	}
+	return c.Age.Estimated
+}
+
+// claims has a fact for each holder of a split lock.
+func (c subject) claims() (all []Fact) {
+	const most = 4
+	for _, f := range words.Describe(words.Briefing{Voice: c.Voice, Snapshot: c.Snapshot, Now: c.now}, c.Lock).All(words.FactHolder) {
+		if len(all) < most {
+			all = append(all, Fact{"holder", words.Join(" ", f.Lead, f.Text)})
+		}
+	}
+	return all
+}
+
+func (c subject) expires() text.Safe {
+	end := c.Lock.Ends()
+	left, known := end.Remaining(c.now)
+	if end.Never {
+		return "never"
+	}
+	return when(known, "in "+Duration(left)+when(c.Holder.Renewal == inspect.RenewalOnTime, " unless it is renewed"))
+}
+
+// holderName names the holder as well as the evidence allows.
+func (c subject) holderName() text.Safe {
+	o, _ := c.Lock.Holder()
+	client, traced := c.Lock.HeardHolder(o.Token)
+	switch {
+	case o.Name != "":
+		return c.Voice.Owner(o)
+	case traced:
+		return "the client at " + text.Clean(client.Addr)
+	case !c.began().IsZero():
+		return "the job from " + minute(c.began())
+	}
+	return "its holder"
+}
+
+// deadlocked names the holder of a lock in a deadlock, which shows as a waiter for the next one.
+func (c subject) deadlocked() text.Safe {
+	own, next := c.Run.Samples[c.Lock.ID.Key], c.Run.Samples[c.Holder.WaitsFor]
+	if len(own.Holders) == 0 && len(next.Waiters) == 1 {
+		return "the client at " + text.Clean(next.Waiters[0].Addr)
+	}
+	return c.holderName()
+}

@@ -1,0 +1,177 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/stores"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// Gap is something that could change the answer, and was not seen.
+type Gap struct {
+	// What follows the words "Not seen:".
+	What text.Safe
+	// Cause is a clause for a headline. It is set only if the gap makes the answer incomplete.
+	Cause text.Safe
+	// Step closes the gap. It may be zero.
+	Step Step
+}
+
+func (g Gap) isDecisive() bool { return g.Cause != "" }
+
+// IsComplete reports whether "no problem" would be an answer, and not only a lack of evidence.
+func (s *Survey) IsComplete() bool {
+	return !slices.ContainsFunc(s.Gaps(Writer{Snapshot: &s.Snapshot}), Gap.isDecisive)
+}
+
+// Gaps lists what was not seen, first what makes the answer incomplete.
+func (s *Survey) Gaps(w Writer) []Gap {
+	all := []Gap{s.interruption(), s.outage(w), s.waiters(), s.deniedKeys(), s.unscannedKeys(w), s.otherDatabases(w), s.limits()}
+	var decisive, others []Gap
+	for _, g := range all {
+		if g.isDecisive() {
+			decisive = append(decisive, g)
+		} else if g.What != "" {
+			others = append(others, g)
+		}
+	}
+	return append(decisive, others...)
+}
+
+func (s *Survey) interruption() Gap {
+	if !s.Interrupted {
+		return Gap{}
+	}
+	return Gap{What: "whatever takes longer to show, since dlock was interrupted after " + Duration(s.Elapsed()), Cause: "it was interrupted"}
+}
+
+func (s *Survey) outage(w Writer) Gap {
+	doctor := Step{Lead: "To check the servers:", Commands: w.command("doctor", nil)}
+	switch {
+	case s.Stalled:
+		return Gap{"anything after the first " + Duration(s.Elapsed()) + ", when the server stopped replying", "the server stopped replying", doctor}
+	case s.NodeTrouble:
+		return Gap{"the locks of a node that could not be read in full", "a node could not be read", doctor}
+	case s.Unpolled >= time.Second:
+		return Gap{What: "what happened during " + Duration(s.Unpolled) + " without replies"}
+	}
+	return Gap{}
+}
+
+func (s *Survey) waiters() Gap {
+	reason := when(s.NoTrace != "", " ("+s.NoTrace+")")
+	const needTrace = "addresses, slow waiters, convoys, deadlocks and locks that look like data, which need MONITOR"
+	switch n := len(s.Unverified); {
+	case n > 0 && s.Target.OnRedis():
+		return Gap{
+			What:  "the waiters of " + words.Plural(n, "lock", "locks") + " without a usable idle time; " + needTrace + reason,
+			Cause: "it has no way to see waiting clients here",
+		}
+	case n > 0:
+		return Gap{What: "the waiters of " + words.Plural(n, "lock", "locks"), Cause: "it has no way to see waiting clients here"}
+	case !s.Target.OnRedis():
+		return Gap{}
+	case s.Traced == 0:
+		return Gap{What: needTrace + reason}
+	case s.Traced < s.Elapsed()/2:
+		return Gap{What: "the attempts of clients outside the " + Duration(s.Traced) + " that were traced" + reason}
+	}
+	return Gap{}
+}
+
+func (s *Survey) deniedKeys() Gap {
+	what := words.Denied(s.Scan)
+	switch {
+	case s.Asked != nil && s.Asked.isDenied():
+		return Gap{What: "its holder and its TTL", Cause: "the ACL denies the key"}
+	case s.Asked != nil:
+		return Gap{}
+	case slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys }):
+		what = "the keys that the ACL denies to this user"
+	case what == "":
+		return Gap{}
+	}
+	return Gap{what, "this user may not read all locks", Step{Advice: "Repeat this as a user that may read the denied keys."}}
+}
+
+// unscannedKeys does not apply to a named lock, which is read whatever the scan does.
+func (s *Survey) unscannedKeys(w Writer) Gap {
+	scan := s.Scan
+	scan.Denied = 0 // a gap of its own
+	switch {
+	case s.Asked != nil:
+		return Gap{}
+	case scan.Cut:
+		return Gap{"the locks after the first " + text.Count(scan.Keys), "there are more locks than it reads", Step{Advice: "Repeat this with a narrower glob."}}
+	case s.isScanned():
+		return Gap{What: words.NotPolled(scan)}
+	}
+	gap := Gap{What: words.NotPolled(scan), Cause: "the scan did not finish"}
+	if scan.Percent > 0 && !s.Interrupted {
+		end := s.Began.Add(s.Elapsed() * 100 / time.Duration(scan.Percent))
+		gap.Step = Step{Kind: StepWait, Lead: "To scan all keys:", Commands: w.command("why", s.Globs, w.forOption(end)...)}
+	}
+	return gap
+}
+
+// otherDatabases names those that have keys. Only names were seen there, so any of them may have locks.
+func (s *Survey) otherDatabases(w Writer) Gap {
+	others := slices.Clone(s.Target.Databases)
+	if s.Asked != nil {
+		others = slices.DeleteFunc(others, func(db inspect.Database) bool { return !slices.Contains(db.Found, s.Keys[0]) })
+	}
+	if len(others) == 0 {
+		return Gap{}
+	}
+	slices.SortStableFunc(others, func(a, b inspect.Database) int { return cmp.Compare(b.Locks, a.Locks) })
+	first, number := others[0], words.Number(others[0].Number)
+	gap := Gap{What: words.Verb(len(others), "database ", "databases ") + wording.Some(others, 8, func(db inspect.Database) text.Safe {
+		return words.Number(db.Number) + when(db.Locks > 0, " (about "+words.Plural(db.Locks, "lock", "locks")+")")
+	})}
+	switch {
+	case s.Asked != nil:
+		gap.What, gap.Cause = "database "+number+", where the key exists", "the key is in database "+number
+	case first.Locks > 0:
+		gap.Cause = "database " + number + " has locks, and was not checked"
+	case s.Checked == 0:
+		gap.Cause = "database " + words.Number(s.Target.DB) + " has no locks, and the others were not checked"
+	default:
+		gap.What += ", where no key was seen to be named like a lock"
+		return gap
+	}
+	gap.Step = s.inDatabase(w, first.Number)
+	return gap
+}
+
+// inDatabase repeats the question for another database.
+func (s *Survey) inDatabase(w Writer, db int) Step {
+	number := words.Number(db)
+	if s.DatabaseInURL {
+		return Step{Advice: "To check database " + number + ", repeat this with /" + number + " at the end of the URL."}
+	}
+	given := slices.Index(w.Access.Options, "--db")
+	if given >= 0 {
+		w.Access.Options = slices.Delete(slices.Clone(w.Access.Options), given, given+2)
+	}
+	step := Step{Lead: "To check database " + number + ":", Commands: w.command("why", s.Globs, "--db", strconv.Itoa(db))}
+	if s.Asked != nil {
+		step.Commands = w.Why(s.Keys[0], "--db", strconv.Itoa(db))
+	}
+	return step
+}
+
+// limits is what no run of this length can see in the store.
+func (s *Survey) limits() Gap {
+	if !s.Target.OnRedis() {
+		return Gap{What: when(s.Asked == nil || s.IsMissing(), stores.Of(s.Target.Store).Unread)}
+	}
+	isQuiet := s.Asked == nil && s.Count() == 0 && s.Traced > 0
+	return Gap{What: when(isQuiet, "a stuck lock that no client tried in that time (--for looks longer)")}
+}

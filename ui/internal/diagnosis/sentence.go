@@ -1,0 +1,157 @@
+package diagnosis
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+func (c subject) sentence() text.Safe {
+	switch {
+	case c.isDenied():
+		return c.key + " cannot be read: the ACL denies it to this user."
+	case c.Class() != Problem:
+		return words.Join(" ", c.key+" "+c.withoutProblem()+".", when(c.Conclusion == inspect.SeemsSuspect, c.harm()))
+	case c.isStuck():
+		return words.Join(" ", c.key+" "+c.howStuck()+".", c.harm())
+	}
+	return c.fault()
+}
+
+// fault is the sentence about a problem that is not one hold that does not end.
+func (c subject) fault() text.Safe {
+	l := c.Lock
+	switch name := c.Status.Name; {
+	case !c.Status.Problem():
+		return c.key + " has a bug: " + words.Prose(evidence.KindOf(c.harmfulBug().ID).Help) + "."
+	case name == inspect.StatusSplit:
+		return c.key + " is split: " + words.Plural(len(l.Owners), "holder", "holders") + " may be running, and none has a quorum."
+	case name == inspect.StatusDeadlock:
+		return c.key + " is probably in a deadlock."
+	case name == inspect.StatusConvoy:
+		return c.key + " has a convoy: clients wait far longer than they hold it."
+	case name == inspect.StatusLeak:
+		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: its locks are acquired and not released."
+	case name == inspect.StatusTwoHolders:
+		return c.key + when(c.Status.Unconfirmed, " may have") + when(!c.Status.Unconfirmed, " has") + " had two holders at once."
+	case name == inspect.StatusLost:
+		return c.key + " was " + when(c.Status.Unconfirmed, "possibly ") + "lost while it was held."
+	case name == inspect.StatusPartial && l.OnRedis():
+		return c.key + " is on too few nodes for a quorum."
+	}
+	return c.key + " is " + words.StatusWord(c.Status) + ": " + words.StatusMeaning(c.Status.Name) + "."
+}
+
+func (c subject) howStuck() text.Safe {
+	isAbandoned, hasNoTTL := c.Conclusion == inspect.SeemsAbandoned, c.Lock.Expiry.Never
+	switch {
+	case c.Holder.Idle:
+		return "is stuck behind an idle holder"
+	case !c.Lock.OnRedis():
+		return "is stuck"
+	case c.Conclusion == inspect.SeemsHung:
+		return "is held for too long by a holder that is still running"
+	case isAbandoned && c.Holder.RenewedByWaiters:
+		return "is probably abandoned, and its waiters keep renewing it"
+	case isAbandoned && hasNoTTL:
+		return "has no TTL, and is probably abandoned"
+	case isAbandoned:
+		return "is probably abandoned"
+	case hasNoTTL:
+		return "has no TTL, so it stays until it is deleted"
+	}
+	return "may be abandoned"
+}
+
+// harm says whom the lock keeps waiting, or is "".
+func (c subject) harm() text.Safe {
+	switch d := c.Demand; {
+	case d.Waiters > 0:
+		return "It blocks " + words.Plural(d.Waiters, "client", "clients") + "."
+	case d.Refused > 0:
+		return "It has refused " + words.Plural(d.Refused, "attempt", "attempts") + "."
+	case d.Any():
+		return "Clients are likely waiting."
+	}
+	return ""
+}
+
+// withoutProblem is the verdict on a lock that raises no alarm. It follows the key.
+func (c subject) withoutProblem() text.Safe {
+	l, isFree := c.Lock, c.Lock.State == inspect.Expired
+	switch {
+	case c.Holder.WaitsFor != "":
+		return "is held by a client that waits for another lock"
+	case c.Conclusion == inspect.SeemsSuspect:
+		return c.suspicion()
+	case l.Companion != nil || !l.Sure() && !isFree:
+		return "does not look like a lock, by its value and TTL"
+	case l.Muted:
+		return "is muted, so its unconfirmed alarms are not shown"
+	case c.Conclusion == inspect.SeemsHealthy && c.Demand.Sight != inspect.SightAll && c.Run.Traced == 0:
+		return when(isFree, "is free now, and ") + "is acquired and released; only a trace could show how long clients wait"
+	case c.Conclusion == inspect.SeemsHealthy:
+		return when(isFree, "is free now, and ") + "looks healthy: clients acquire and release it"
+	case c.Conclusion == inspect.SeemsLeader:
+		return c.leader()
+	case c.Conclusion == inspect.SeemsMeantToExpire:
+		return "expires without a release, as a key does that is meant to"
+	}
+	return c.undecided()
+}
+
+func (c subject) suspicion() text.Safe {
+	switch {
+	case c.Lock.State != inspect.Held || c.isYoung():
+		return "changes hands, but clients keep queueing for it"
+	case c.Usual.Exceeded && c.Holder.Alive():
+		return "is held far longer than usual, by a holder that is still running"
+	case c.Usual.Exceeded:
+		return "is held far longer than usual, but no problem is certain"
+	case c.Holder.Missed():
+		return "is not being renewed, but no problem is certain"
+	case !c.Lock.Sure():
+		return "may be a lock or data, and clients keep trying to acquire it"
+	}
+	return "is held and clients want it, but no problem is certain"
+}
+
+// leader calls a holder a leader only if it has had the lock all the time, and its group does not usually release.
+func (c subject) leader() text.Safe {
+	var holder text.Safe = "a leader or a long job"
+	switch {
+	case c.Lock.Kind == dialect.Election:
+		holder = "a leader"
+	case c.Age.Exact() || c.Usual.Known:
+		holder = "a running job"
+	}
+	var standbys text.Safe
+	switch d := c.Demand; {
+	case d.Waiters > 0:
+		standbys = "with " + words.Plural(d.Waiters, "standby", "standbys")
+	case d.Any():
+		standbys = "with standbys"
+	}
+	return words.Join(", ", "is held by "+holder, c.renewal(), standbys)
+}
+
+func (c subject) undecided() text.Safe {
+	l, isUnseen := c.Lock, c.Unseen.Has(inspect.UnseenWaiters) && c.Run.Traced == 0
+	switch {
+	case l.Hot() && l.Heard == nil:
+		return "changes hands quickly; only a trace could show how long clients wait"
+	case l.State == inspect.Expired:
+		return "is free now"
+	case l.State != inspect.Held:
+		return "changes hands"
+	case c.Demand.Any():
+		return "is held and clients want it, but the hold is young"
+	case isUnseen:
+		return "is held, and dlock cannot see whether clients wait for it"
+	case !l.OnRedis():
+		return "is held, and no client waits for it"
+	}
+	return "is held, and no client was seen to wait for it"
+}

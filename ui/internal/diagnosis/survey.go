@@ -1,0 +1,167 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/who"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// Run is what a snapshot does not say about the observation that led to it.
+type Run struct {
+	Began time.Time
+	// Keys has the one key that the user has named, if any. The snapshot must list it. Globs are the user's otherwise.
+	Keys, Globs []string
+	// Traced is the time that a trace covers on all servers, and NoTrace why the last sample failed.
+	Traced  time.Duration
+	NoTrace text.Safe
+	// Samples has details of the traced locks, by key. It may be nil.
+	Samples map[string]who.Lock
+	// Unpolled is the time without a quorum of nodes, or without polls. Stalled says that it has lasted until the end,
+	// so that the snapshot is the last one before it.
+	Unpolled time.Duration
+	Stalled  bool
+	// NodeTrouble says that the locks of some node may be missing at the end.
+	NodeTrouble bool
+	Interrupted bool // by the user
+	// DatabaseInURL says that the option --db cannot select another database.
+	DatabaseInURL bool
+}
+
+// Survey is the answer about a whole snapshot, or about one named lock in it.
+type Survey struct {
+	inspect.Snapshot
+	Run
+	// Blockers are the reasons why nodes grant no locks.
+	Blockers []inspect.NodeFinding
+	// Problems and Suspects are sorted by [Compare]. With a named lock they have at most that lock, or the cause of its problem.
+	Problems, Suspects []Case
+	// Unverified has the locks that may stay for long, and whose waiters cannot be seen.
+	Unverified []Case
+	// Asked is the named lock, or nil. Cause is the lock that has the alarm for it, which is mostly the same.
+	Asked, Cause *Case
+	// Checked counts the locks that were held or used.
+	Checked int
+
+	isOpen bool // more evidence could change the answer about some lock
+}
+
+// NewSurvey selects the locks to report. assess is [inspect.Snapshot.Assess], except in tests.
+func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) inspect.Assessment) *Survey {
+	s := &Survey{Snapshot: snapshot, Run: run}
+	s.Blockers = slices.DeleteFunc(slices.Clone(s.Findings), func(f inspect.NodeFinding) bool { return !stopsLocking(f) })
+	for _, l := range s.Locks {
+		if l.Sure() && l.Companion == nil {
+			s.Checked++
+		}
+		if len(run.Keys) == 0 {
+			s.add(Case{Lock: l, Assessment: assess(l)})
+		}
+	}
+	if len(run.Keys) > 0 {
+		s.ask(run.Keys[0], assess)
+	}
+	slices.SortFunc(s.Problems, Compare)
+	slices.SortFunc(s.Suspects, Compare)
+	return s
+}
+
+func stopsLocking(f inspect.NodeFinding) bool {
+	return f.Severity == inspect.High && evidence.KindOf(f.ID).Is(evidence.Outage|evidence.StopsLocking)
+}
+
+func (s *Survey) add(c Case) {
+	if s.hiddenByOutage(c) {
+		return
+	}
+	s.isOpen = s.isOpen || s.mayChange(c)
+	switch class := c.Class(); {
+	case class == Problem:
+		s.Problems = append(s.Problems, c)
+	case class == Suspect:
+		s.Suspects = append(s.Suspects, c)
+	case c.mayStay() && c.Unseen.Has(inspect.UnseenWaiters) && !s.isTraced():
+		s.Unverified = append(s.Unverified, c)
+	}
+}
+
+// hiddenByOutage leaves out the locks whose state is unknown because of an outage, since the outage is the problem.
+func (s *Survey) hiddenByOutage(c Case) bool {
+	return c.Lock.State == inspect.Unknown && !c.Lock.Contested() && len(s.Blockers) > 0
+}
+
+// IsProblem reports whether a lock counts as one of the survey's problems.
+func (s *Survey) IsProblem(c Case) bool { return c.Class() == Problem && !s.hiddenByOutage(c) }
+
+func (s *Survey) ask(key string, assess func(*inspect.Lock) inspect.Assessment) {
+	find := func(meets func(*inspect.Lock) bool) *Case {
+		i := slices.IndexFunc(s.Locks, meets)
+		if i < 0 {
+			return nil
+		}
+		return &Case{Lock: s.Locks[i], Assessment: assess(s.Locks[i])}
+	}
+	s.Asked = find(hasKey(key))
+	sampled := s.Samples[key]
+	s.Asked.missing = s.Asked.Lock.State == inspect.Expired && len(sampled.Holds)+sampled.Acquisitions+sampled.FailedAttempts == 0
+	if s.Asked.missing && s.Asked.Lock.Sure() && s.Asked.Lock.Companion == nil {
+		s.Checked--
+	}
+	s.Cause = s.causeOf(s.Asked, find)
+	s.add(*s.Cause)
+}
+
+func hasKey(key string) func(*inspect.Lock) bool {
+	return func(l *inspect.Lock) bool { return l.ID.Key == key }
+}
+
+// causeOf returns the lock that has the alarm for c: the root of its chain of waits, the first of its leak, or c itself.
+func (s *Survey) causeOf(c *Case, find func(meets func(*inspect.Lock) bool) *Case) *Case {
+	if c.Status.Name == inspect.StatusLeaked {
+		group := s.groupOf(c.Lock)
+		first := find(func(l *inspect.Lock) bool { return l.Status().Name == inspect.StatusLeak && s.groupOf(l) == group })
+		if first != nil {
+			return first
+		}
+	}
+	seen := make(map[string]bool)
+	for link := c; link != nil && !seen[link.Lock.ID.Key]; link = find(hasKey(link.Holder.WaitsFor)) {
+		if link.Status.Problem() && !wording.HasAlarmElsewhere(link.Status) {
+			return link
+		}
+		if link.Holder.WaitsFor == "" {
+			break
+		}
+		seen[link.Lock.ID.Key] = true
+	}
+	return c
+}
+
+func (s *Survey) groupOf(l *inspect.Lock) string { return groupOf(&s.Snapshot, l) }
+
+func groupOf(s *inspect.Snapshot, l *inspect.Lock) string {
+	g := s.Groups.Of(l.ID.Key)
+	if g == nil {
+		return dialect.GroupOf(l.ID.Key)
+	}
+	return g.Pattern
+}
+
+// Count is the number of problems, of locks and of nodes.
+func (s *Survey) Count() int { return len(s.Problems) + len(s.Blockers) }
+
+// IsMissing reports whether the named lock was neither stored nor used.
+func (s *Survey) IsMissing() bool { return s.Asked != nil && s.Asked.missing }
+
+// Elapsed is for how long the locks were polled.
+func (s *Survey) Elapsed() time.Duration { return s.At.Sub(s.Began) }
+
+func (s *Survey) isScanned() bool { return s.Scan.Passes > 0 && !s.Scan.Cut }
+
+// isTraced reports whether a trace has run for long enough to see a client that polls.
+func (s *Survey) isTraced() bool { return s.Traced >= time.Second }

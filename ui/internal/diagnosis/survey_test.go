@@ -1,0 +1,219 @@
+package diagnosis
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+func keysOf(cases []Case) string {
+	var keys []string
+	for _, c := range cases {
+		keys = append(keys, c.Lock.ID.Key)
+	}
+	return strings.Join(keys, " ")
+}
+
+func TestProblemsComeByHarmAndSuspectsByRefusals(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("healthy", assessment{Conclusion: inspect.SeemsHealthy, Demand: wanted})
+	s.Add("lone-leader", assessment{Conclusion: inspect.SeemsLeader})
+	s.Add("old", assessment{Conclusion: inspect.SeemsSuspect, Usual: exceeded})
+	s.Add("stock:1", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce})
+	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Demand: inspect.Demand{Refused: 6}})
+	s.Add("stock:2", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted})
+	s.Add("overdue", assessment{Status: inspect.Status{Name: inspect.StatusOverdue}, Demand: wanted})
+	s.Add("blocks-one", assessment{Status: blocking, Demand: triedOnce})
+	s.Add("blocks-three", assessment{Status: blocking, Demand: wanted})
+	survey := surveyOf(s, 14*time.Second)
+	if keysOf(survey.Problems) != "blocks-three blocks-one overdue" || keysOf(survey.Suspects) != "stock:2 leader stock:1 old" || survey.Count() != 3 {
+		t.Errorf("problems %s; suspects %s", keysOf(survey.Problems), keysOf(survey.Suspects))
+	}
+	list := survey.SuspectList(survey.writer())
+	if len(list.Rows) != 3 || list.Rows[0].Key != "stock:2" || list.Rows[0].Others != 1 {
+		t.Errorf("one line for each group: %+v", list.Rows)
+	}
+	wantIn(t, string(list.Title), "unusually long")
+}
+
+func TestTheAnswerIsAboutTheRootOfAChain(t *testing.T) {
+	chained := func(next string) assessment {
+		return assessment{Status: inspect.Status{Name: inspect.StatusChained}, Holder: inspect.Liveness{WaitsFor: next}}
+	}
+	s := diagnosistest.New()
+	s.Add("order", chained("cart"))
+	s.Add("cart", chained("stock"))
+	s.Add("stock", assessment{Status: blocking})
+	s.Add("a", chained("b"))
+	s.Add("b", chained("a"))
+	s.Add("c", chained("unlisted"))
+	for key, want := range map[string]string{"order": "stock", "stock": "stock", "a": "a", "c": "c"} {
+		survey := surveyOf(s, 14*time.Second, asking(key))
+		if survey.Cause.Lock.ID.Key != want || (survey.Count() == 1) != (want == "stock") {
+			t.Errorf("%s: cause %s, %d problems", key, survey.Cause.Lock.ID.Key, survey.Count())
+		}
+	}
+}
+
+func TestAnOutageIsOneProblem(t *testing.T) {
+	s := diagnosistest.New()
+	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingNoQuorum, Severity: inspect.High}}}
+	s.Add("lock:a", assessment{Status: inspect.Status{Name: inspect.StatusUnknown}}).State = inspect.Unknown
+	survey := surveyOf(s, 14*time.Second)
+	if len(survey.Blockers) != 1 || len(survey.Problems) != 0 {
+		t.Errorf("%+v, problems %s", survey.Blockers, keysOf(survey.Problems))
+	}
+}
+
+func TestWhenARunStopsEarly(t *testing.T) {
+	const never = time.Duration(0)
+	dead := assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted}
+	for _, c := range []struct {
+		name string
+		assessment
+		change func(*scene, *inspect.Lock)
+		// The run ends at these times: with the key, and without it beside a problem.
+		named, beside time.Duration
+	}{
+		{name: "a problem with waiters", assessment: dead, named: shortest, beside: shortest},
+		{name: "a problem that a scheduler may yet try", assessment: assessment{Status: inspect.Status{Name: inspect.StatusOverdue}}, named: slowRetry, beside: slowRetry},
+		{name: "healthy", assessment: assessment{Conclusion: inspect.SeemsHealthy}, named: shortest, beside: shortest},
+		{name: "holds end, and clients wait", assessment: assessment{Conclusion: inspect.SeemsHealthy, Demand: wanted}},
+		{
+			name: "holds end, and clients were refused", assessment: assessment{Conclusion: inspect.SeemsHealthy},
+			change: func(_ *scene, l *inspect.Lock) { l.Heard = &inspect.Heard{FailedAttempts: 4} },
+		},
+		{name: "renewed, and clients wait", assessment: assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: triedOnce}},
+		{name: "renewed, and not wanted", assessment: assessment{Conclusion: inspect.SeemsLeader, Holder: renews}, named: slowRetry, beside: shortest},
+		{name: "unusually old", assessment: assessment{Conclusion: inspect.SeemsSuspect, Usual: exceeded}},
+		{name: "held since before the run", assessment: assessment{}},
+		{name: "acquired during the run", assessment: assessment{Age: young}, beside: shortest},
+		{name: "about to expire", assessment: assessment{FreesItself: true}, beside: shortest},
+		{name: "its holder waits in turn", assessment: assessment{Status: unsure, Demand: wanted, Holder: inspect.Liveness{WaitsFor: "lock:b"}}},
+		{name: "a key that does not exist", change: func(_ *scene, l *inspect.Lock) { l.State = inspect.Expired }, named: slowRetry, beside: shortest},
+		{name: "an unfinished scan", assessment: dead, change: func(s *scene, _ *inspect.Lock) { s.Scan.Passes = 0 }, named: shortest},
+		{name: "no waiters in a store", change: inPostgres, named: shortestInStore, beside: shortestInStore},
+		{name: "waiters in a store", assessment: assessment{Demand: wanted}, change: inPostgres},
+	} {
+		s := diagnosistest.New()
+		l := s.Add("lock:a", c.assessment)
+		s.Add("lock:dead", dead)
+		if c.change != nil {
+			c.change(s, l)
+		}
+		end := func(change ...func(*Run)) time.Duration {
+			for at := time.Second / 2; at < 15*time.Second; at += time.Second / 2 {
+				if surveyOf(s, at, change...).IsSettled() {
+					return at
+				}
+			}
+			return never
+		}
+		if named, beside := end(asking("lock:a")), end(); named != c.named || beside != c.beside {
+			t.Errorf("%s: ends after %v with its key, and after %v without", c.name, named, beside)
+		}
+	}
+}
+
+func inPostgres(s *scene, l *inspect.Lock) {
+	s.Target.Store, l.Habits.Store = dialect.Postgres, dialect.Postgres
+}
+
+func TestARunWithoutProblemsNeverStopsEarly(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy})
+	if surveyOf(s, time.Minute).IsSettled() {
+		t.Error("a client may yet try a lock that the scan does not recognise")
+	}
+}
+
+func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
+	const cannotTell = "dlock cannot tell whether work is stuck: "
+	blind := assessment{Unseen: inspect.UnseenWaiters}
+	databases := func(all ...inspect.Database) func(*scene) { return func(s *scene) { s.Target.Databases = all } }
+	for _, c := range []struct {
+		name   string
+		change func(*scene)
+		run    func(*Run)
+		// cause is "" for a complete answer.
+		cause string
+		gaps  []string
+	}{
+		{name: "all seen", gaps: []string{"--for looks longer"}},
+		{name: "no trace", run: untraced, gaps: []string{"which need MONITOR (the server does not support MONITOR)"}},
+		{name: "a short trace", run: func(r *Run) { r.Traced = 2 * time.Second }, gaps: []string{"outside the 2.0s that were traced"}},
+		{name: "no trace and no idle time", change: func(s *scene) { s.Add("lock:b", blind) }, run: untraced, cause: "it has no way to see waiting clients"},
+		{name: "no idle time, but a trace", change: func(s *scene) { s.Add("lock:b", blind) }},
+		{name: "no way to see the waiters of a lock that soon expires", run: untraced,
+			change: func(s *scene) { s.Add("lock:b", assessment{Unseen: inspect.UnseenWaiters, FreesItself: true}) }},
+		{name: "denied keys", change: func(s *scene) { s.Scan.Denied = 2 }, cause: "this user may not read all locks", gaps: []string{"2 keys that are named like locks"}},
+		{name: "denied keys under the prefix", cause: "this user may not read all locks",
+			change: func(s *scene) {
+				s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingForbiddenKeys}}}
+			}},
+		{name: "locks in another database", change: databases(inspect.Database{Number: 1}, inspect.Database{Number: 5, Locks: 2}),
+			cause: "database 5 has locks", gaps: []string{"databases 5 (about 2 locks), 1", "dlock why --db 5"}},
+		{name: "a URL that names the database", change: databases(inspect.Database{Number: 5, Locks: 2}), run: func(r *Run) { r.DatabaseInURL = true },
+			cause: "database 5 has locks", gaps: []string{"/5 at the end of the URL", "!--db"}},
+		{name: "data in another database", change: databases(inspect.Database{Number: 1, Scanned: true}), gaps: []string{"database 1, where no key"}},
+		{name: "keys only in another database", cause: "database 0 has no locks", gaps: []string{"dlock why --db 1"},
+			change: func(s *scene) { s.Locks, s.Target.Databases = nil, []inspect.Database{{Number: 1, Scanned: true}} }},
+		{name: "an unfinished scan", change: func(s *scene) { s.Scan.Passes, s.Scan.Percent = 0, 20 }, run: func(r *Run) { r.Globs = []string{"billing:*"} },
+			cause: "the scan did not finish", gaps: []string{"dlock why 'billing:*' --for 90s"}},
+		{name: "too many locks", change: func(s *scene) { s.Scan.Cut = true }, cause: "there are more locks", gaps: []string{"narrower glob"}},
+		{name: "a stall at the end", run: func(r *Run) { r.Stalled, r.NodeTrouble = true, true }, cause: "the server stopped replying", gaps: []string{"dlock doctor"}},
+		{name: "a stall that ended", run: func(r *Run) { r.Unpolled = 3 * time.Second }, gaps: []string{"3.0s without replies"}},
+		{name: "a node is down", run: func(r *Run) { r.NodeTrouble = true }, cause: "a node could not be read"},
+		{name: "Ctrl+C", run: func(r *Run) { r.Interrupted = true }, cause: "it was interrupted"},
+		{name: "PostgreSQL", change: func(s *scene) { s.Target.Store = dialect.Postgres }, run: untraced, gaps: []string{"Liquibase", "!MONITOR"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := diagnosistest.New()
+			s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy})
+			if c.change != nil {
+				c.change(s)
+			}
+			var changes []func(*Run)
+			if c.run != nil {
+				changes = append(changes, c.run)
+			}
+			survey, headline := surveyOf(s, 14*time.Second, changes...), "No problem was seen on "
+			if c.cause != "" {
+				headline = cannotTell + c.cause
+			}
+			if !strings.HasPrefix(string(survey.Headline()), headline) || survey.IsComplete() != (c.cause == "") {
+				t.Errorf("complete %v: %s", survey.IsComplete(), survey.Headline())
+			}
+			var all strings.Builder
+			for _, gap := range survey.Gaps(survey.writer()) {
+				fmt.Fprintln(&all, gap.What, flat(gap.Step))
+			}
+			wantIn(t, all.String(), c.gaps...)
+		})
+	}
+}
+
+func TestANamedLockNeedsOnlyItsOwnEvidence(t *testing.T) {
+	s := diagnosistest.New()
+	s.Scan.Passes, s.Scan.Denied, s.Target.Databases = 0, 1, []inspect.Database{{Number: 5, Locks: 9, Found: []string{"elsewhere"}}}
+	s.Add("healthy", assessment{Conclusion: inspect.SeemsHealthy})
+	s.Add("blind", assessment{Unseen: inspect.UnseenWaiters})
+	s.Add("elsewhere", assessment{}).State = inspect.Expired
+	denied := s.Add("denied", assessment{})
+	denied.State, denied.Copies[0].Answer = inspect.Unknown, inspect.AnswerDenied
+	for key, want := range map[string]string{
+		"healthy": "", "blind": "cannot see whether clients wait", "elsewhere": "dlock why elsewhere --db 5", "denied": "the ACL denies it",
+	} {
+		survey := surveyOf(s, 14*time.Second, asking(key), untraced)
+		if survey.IsComplete() != (want == "") {
+			t.Errorf("%s: complete %v", key, survey.IsComplete())
+		}
+		wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence)+flat(survey.Gaps(survey.writer())[0].Step), want)
+	}
+}

@@ -1,0 +1,81 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// Writer words the answers about the locks of a snapshot.
+type Writer struct {
+	Voice    words.Voice
+	Snapshot *inspect.Snapshot
+	// Named says that the user has chosen the lock. Only then is a release offered for a holder that may be alive.
+	Named bool
+	// Access is what a command needs to reach the same servers. It and Run may be zero.
+	Access cmdline.Access
+	Run    Run
+}
+
+// Writer returns the writer of a survey's answers.
+func (s *Survey) Writer(voice words.Voice, access cmdline.Access) Writer {
+	return Writer{Voice: voice, Snapshot: &s.Snapshot, Named: s.Asked != nil, Access: access, Run: s.Run}
+}
+
+// Answer is the verdict on one lock.
+type Answer struct {
+	// Sentence is one sentence, or two if it says who is affected.
+	Sentence text.Safe
+	// Evidence has the most important fact first.
+	Evidence []Fact
+	// Steps has the next step first. It is empty if there is nothing to do.
+	Steps []Step
+}
+
+// Fact is one labelled piece of evidence.
+type Fact struct {
+	Label string
+	Text  text.Safe
+}
+
+// Explain words the assessment of a lock.
+func (w Writer) Explain(c Case) Answer {
+	s := subject{Writer: w, Case: c, key: w.Voice.Key(c.Lock.ID.Key), now: w.Snapshot.At}
+	if c.missing {
+		return Answer{Sentence: s.key + " does not exist, and no client was seen to use it."}
+	}
+	return Answer{s.sentence(), slices.DeleteFunc(s.evidence(), func(f Fact) bool { return f.Text == "" }), s.steps()}
+}
+
+// subject is the lock that a writer explains.
+type subject struct {
+	Writer
+	Case
+	key text.Safe
+	now time.Time
+}
+
+// Duration has as many digits as a sentence needs.
+func Duration(d time.Duration) text.Safe {
+	switch {
+	case d < time.Second:
+		return text.Latency(d)
+	case d < 10*time.Second:
+		return text.Duration(d)
+	}
+	return wording.Steady(d.Round(time.Second))
+}
+
+func minute(at time.Time) text.Safe { return text.Clean(at.Format("15:04")) }
+
+func when(condition bool, s text.Safe) text.Safe {
+	if condition {
+		return s
+	}
+	return ""
+}

@@ -1,0 +1,228 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+	"dlock/ui/internal/who"
+)
+
+type assessment = inspect.Assessment
+
+const release = "dlock release lock:a --token " + diagnosistest.Token
+
+var answerCases = []struct {
+	name string
+	assessment
+	change   func(*inspect.Lock)
+	sentence string
+	// kinds and steps are for the named lock. inList is what a list of all problems says, by default nothing about a release.
+	kinds         []StepKind
+	steps, inList []string
+}{
+	{
+		name:       "probably abandoned",
+		assessment: assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: inspect.Age{Estimated: now.Add(-20 * time.Minute)}},
+		sentence:   "is probably abandoned. It blocks 3 clients.",
+		kinds:      []StepKind{StepRelease}, steps: []string{"Check that the job from 03:00 is not running. Then: " + release, "!looks the same"}, inList: []string{release},
+	},
+	{
+		name:       "abandoned and renewed by its waiters",
+		assessment: assessment{Status: unsure, Conclusion: inspect.SeemsAbandoned, Holder: inspect.Liveness{Renewal: inspect.RenewalOnTime, RenewedByWaiters: true}},
+		sentence:   "is probably abandoned, and its waiters keep renewing it.", kinds: []StepKind{StepRelease}, inList: []string{release},
+	},
+	{
+		name: "stuck without history", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: triedOnce},
+		sentence: "may be abandoned. It has refused 1 attempt.", kinds: []StepKind{StepRelease}, steps: []string{"a daily key look the same", release},
+		inList: []string{"dlock why lock:a", "!release", "!--for"},
+	},
+	{
+		name: "no TTL", assessment: assessment{Status: inspect.Status{Name: inspect.StatusNoExpiry}, Conclusion: inspect.SeemsStuck},
+		change:   func(l *inspect.Lock) { l.Expiry = inspect.Expiry{Never: true} },
+		sentence: "has no TTL, so it stays until it is deleted.", kinds: []StepKind{StepRelease},
+	},
+	{
+		name: "hung", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsHung, Demand: wanted, Holder: renews},
+		sentence: "is held for too long by a holder that is still running. It blocks 3 clients.",
+		kinds:    []StepKind{StepCheck}, steps: []string{"making progress", "!dlock release"},
+	},
+	{
+		name: "a deadlock",
+		assessment: assessment{
+			Status: inspect.Status{Name: inspect.StatusDeadlock, Unconfirmed: true}, Conclusion: inspect.SeemsFaulty, Holder: inspect.Liveness{WaitsFor: "lock:b"},
+		},
+		sentence: "is probably in a deadlock.", kinds: []StepKind{StepCheck}, steps: []string{"Stop one holder", "!dlock release"},
+	},
+	{
+		name: "a convoy", assessment: assessment{Status: inspect.Status{Name: inspect.StatusConvoy}, Conclusion: inspect.SeemsFaulty},
+		sentence: "has a convoy: clients wait far longer than they hold it.", kinds: []StepKind{StepTrace}, steps: []string{"dlock who lock:a --for 1m"},
+	},
+	{
+		name: "a leak", assessment: assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Conclusion: inspect.SeemsFaulty},
+		sentence: "is leaking: its locks are acquired and not released.", kinds: []StepKind{StepDetails}, steps: []string{"--only overdue"},
+	},
+	{
+		name: "a bug on a lock without a status", assessment: assessment{Conclusion: inspect.SeemsHealthy},
+		change: func(l *inspect.Lock) {
+			l.Findings = []inspect.Finding{{ID: evidence.FindingOverrun, Advice: "Renew it."}}
+		},
+		sentence: "has a bug: ", kinds: []StepKind{StepTrace}, steps: []string{"Renew it."},
+	},
+	{
+		name: "a hung holder before the rule applies",
+		assessment: assessment{
+			Conclusion: inspect.SeemsSuspect, Demand: wanted, Holder: renews, Usual: exceeded, Due: now.Add(31 * time.Second),
+		},
+		sentence: "is held far longer than usual, by a holder that is still running. It blocks 3 clients.",
+		kinds:    []StepKind{StepWait, StepCheck}, steps: []string{"a problem in 31s", "dlock why lock:a --for 1m", "!dlock release"},
+	},
+	{
+		name: "a suspect that waiting cannot settle", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce},
+		sentence: "is held and clients want it, but no problem is certain.", kinds: []StepKind{StepRelease}, steps: []string{"Check that", release, "!--for"},
+	},
+	{
+		name: "a suspect that soon expires", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, FreesItself: true},
+		sentence: "is held and clients want it", kinds: []StepKind{StepRelease}, steps: []string{"It expires soon"},
+	},
+	{
+		name: "a queue at a lock whose holds end", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Age: young, Usual: usual},
+		sentence: "changes hands, but clients keep queueing for it.", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
+	},
+	{
+		name: "a possible lock that clients keep trying", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted},
+		change:   func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} },
+		sentence: "may be a lock or data", kinds: []StepKind{StepRelease}, steps: []string{"must not be deleted"},
+	},
+	{
+		name: "data", assessment: assessment{Demand: wanted}, change: func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Data} },
+		sentence: "does not look like a lock", kinds: []StepKind{StepDetails}, steps: []string{"!dlock release"},
+	},
+	{
+		name: "a leader with standbys", assessment: assessment{Conclusion: inspect.SeemsLeader, Demand: wanted, Holder: renews},
+		sentence: "is held by a leader or a long job, renewed 2s ago, with 3 standbys.",
+		kinds:    []StepKind{StepCheck}, steps: []string{"A hung process", "!dlock"},
+	},
+	{
+		name: "healthy", assessment: assessment{Conclusion: inspect.SeemsHealthy, Demand: triedOnce, Age: young, Due: now.Add(44 * time.Second)},
+		sentence: "looks healthy: clients acquire and release it.",
+	},
+	{
+		name: "a young hold without history", assessment: assessment{Demand: triedOnce, Age: young},
+		sentence: "is held and clients want it, but the hold is young.", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
+	},
+	{
+		name: "held, and not wanted", assessment: assessment{Demand: unwanted},
+		sentence: "is held, and no client was seen to wait for it.", kinds: []StepKind{StepRelease}, steps: []string{"!--for"},
+	},
+	{
+		name: "meant to expire", assessment: assessment{Conclusion: inspect.SeemsMeantToExpire, Demand: wanted},
+		sentence: "expires without a release", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
+	},
+	{
+		name: "muted", assessment: assessment{Demand: wanted}, change: func(l *inspect.Lock) { l.Muted = true }, sentence: "is muted",
+	},
+	{
+		name: "an election in another store", assessment: assessment{Conclusion: inspect.SeemsLeader, Demand: wanted, Holder: renews},
+		change:   func(l *inspect.Lock) { l.Habits.Store, l.Kind = dialect.Etcd, dialect.Election },
+		sentence: "is held by a leader, with 3 standbys.", kinds: []StepKind{StepCheck},
+	},
+	{
+		name: "a holder in a store that waits in turn", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsHung, Holder: inspect.Liveness{Connected: true}},
+		change: func(l *inspect.Lock) {
+			l.Habits.Store, l.Findings = dialect.Postgres, []inspect.Finding{{ID: evidence.FindingBlocking, Advice: "Check the root blocker first."}}
+		},
+		sentence: "is stuck.", kinds: []StepKind{StepDetails}, steps: []string{"Check the root blocker first.", "!dlock release"},
+	},
+}
+
+func TestTheAnswerAboutOneLock(t *testing.T) {
+	for _, c := range answerCases {
+		t.Run(c.name, func(t *testing.T) {
+			s := diagnosistest.New()
+			l := s.Add("lock:a", c.assessment)
+			if c.change != nil {
+				c.change(l)
+			}
+			named := surveyOf(s, 14*time.Second, asking("lock:a"))
+			answer := named.writer().Explain(*named.Asked)
+			wantIn(t, string(answer.Sentence), "lock:a "+c.sentence)
+			wantIn(t, flat(answer.Steps...), c.steps...)
+			var kinds []StepKind
+			for _, step := range answer.Steps {
+				kinds = append(kinds, step.Kind)
+			}
+			if !slices.Equal(kinds, c.kinds) {
+				t.Errorf("steps %v: %s", kinds, flat(answer.Steps...))
+			}
+			if c.Conclusion != inspect.SeemsHealthy {
+				wantIn(t, string(answer.Sentence), "!healthy")
+			}
+
+			inList := c.inList
+			if inList == nil {
+				inList = []string{"dlock why lock:a", "!dlock release"}
+			}
+			wantIn(t, flat(surveyOf(s, 14*time.Second).writer().Explain(*named.Asked).Steps...), inList...)
+		})
+	}
+}
+
+func TestNoLockIsHealthyWhileItsWaitersCannotBeSeen(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Age: young})
+	survey := surveyOf(s, 14*time.Second, asking("lock:a"), untraced)
+	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "only a trace could show", "!healthy")
+}
+
+// A new run gathers the evidence again, so it must last as long as this one would have to.
+func TestTheAdvisedRunReachesTheRule(t *testing.T) {
+	for _, c := range []struct {
+		ran, left time.Duration
+		want      string
+	}{
+		{14 * time.Second, 3 * time.Second, "30s"},
+		{14 * time.Second, 31 * time.Second, "1m"},
+		{time.Minute, time.Second, "90s"},
+		{time.Minute, 8 * time.Minute, "570s"},
+	} {
+		s := diagnosistest.New()
+		s.Add("job:*", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Due: now.Add(c.left)})
+		survey := surveyOf(s, c.ran)
+		got := flat(survey.SuspectList(survey.writer()).Step)
+		if !strings.HasSuffix(got, `dlock why 'job:\*' --for `+c.want) {
+			t.Errorf("after %v with %v left: %s", c.ran, c.left, got)
+		}
+	}
+}
+
+func TestEvidence(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{
+		Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: inspect.Age{Estimated: now.Add(-20 * time.Minute)},
+	})
+	l.Heard = &inspect.Heard{For: 14 * time.Second}
+	l.Traced = &inspect.Traced{Waits: []inspect.TracedWait{{Addr: "10.0.0.2:1"}, {Addr: "10.0.0.1:1"}, {Addr: "10.0.0.2:2"}}}
+	survey := surveyOf(s, 14*time.Second, asking("lock:a"), func(r *Run) {
+		r.Samples = map[string]who.Lock{"lock:a": {Waiters: []who.Waiter{{Client: who.Client{Connected: now.Add(-10 * time.Minute)}}}}}
+	})
+	var got []string
+	for _, f := range survey.writer().Explain(*survey.Asked).Evidence {
+		got = append(got, f.Label+": "+string(f.Text))
+	}
+	want := []string{
+		"held: for about 20m00s, since 03:00:00 (from its TTL); not renewed",
+		"usually: 200ms (longest of 40: 1.0s)",
+		"waiting: 10.0.0.1 and 10.0.0.2; 31 attempts refused in 14s",
+		"holder: unknown; the waiter connected later (03:10), as after a deploy",
+		"expires: in 40m",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+}
