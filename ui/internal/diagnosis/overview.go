@@ -77,7 +77,7 @@ func (s *Survey) SuspectList(w Writer) List {
 	if slices.ContainsFunc(s.Suspects, func(c Case) bool { return !c.Demand.Any() }) {
 		list.Title = "These locks are wanted by clients, or are held for unusually long:"
 	}
-	list.Step.Advice, list.Step.Lead = "A leader or a long job looks the same.", "If one of these is the work that is stuck:"
+	list.Step.Advice, list.Step.Lead = "A leader or a long job looks the same.", "If one of these is the stuck work:"
 	return list
 }
 
@@ -85,7 +85,7 @@ func (s *Survey) SuspectList(w Writer) List {
 func (s *Survey) UnverifiedList(w Writer) List {
 	const mostRows = 5
 	list := w.list(s.Alike(s.Unverified), mostRows)
-	list.Title, list.Step.Lead = "Clients may be waiting for these locks:", "If one of these is the work that is stuck:"
+	list.Title, list.Step.Lead = "Clients may be waiting for these locks:", "If one of these is the stuck work:"
 	return list
 }
 

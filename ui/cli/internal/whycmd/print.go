@@ -20,8 +20,8 @@ import (
 const (
 	// An answer has at most so many lines of evidence, and one of several at most fewLines.
 	evidenceLines, fewLines = 6, 3
-	// fullAnswers is how many problems fit a screen of 24 lines in full. The others get one line each.
-	fullAnswers = 3
+	// At most fullAnswers problems are printed in full, and fewer if the answer would exceed screenLines. The others get one line each.
+	fullAnswers, screenLines = 3, 23
 	// narrowest is the width at which lines of evidence are counted if the output has none.
 	narrowest, labelCells = 80, 12
 )
@@ -42,6 +42,25 @@ func (p printer) writer() diagnosis.Writer { return p.survey.Writer(p.page.Voice
 
 // write adds the answer to the page.
 func (p printer) write() {
+	sets, full := p.survey.Alike(p.survey.Problems), fullAnswers
+	for len(sets) > 1 && full > 1 && p.height(sets, full) > screenLines {
+		full--
+	}
+	p.writeWith(sets, full)
+}
+
+// height counts the lines that the answer would take on the terminal.
+func (p printer) height(problems [][]diagnosis.Case, full int) (lines int) {
+	width := cmp.Or(p.page.Width, narrowest)
+	p.page = &output.Page{Options: output.Options{Voice: p.page.Voice, Width: width}}
+	p.writeWith(problems, full)
+	for line := range strings.Lines(p.page.String()) {
+		lines += 1 + (text.Width(text.Clean(strings.TrimSuffix(line, "\n")))-1)/width // a command is not wrapped
+	}
+	return lines
+}
+
+func (p printer) writeWith(problems [][]diagnosis.Case, full int) {
 	// Why servers grant no locks comes before any lock's own problem.
 	for _, f := range inspect.Shared(p.survey.Blockers) {
 		p.headline(words.Prose(f.Text), output.Warning)
@@ -50,7 +69,8 @@ func (p printer) write() {
 	if p.survey.Asked != nil {
 		p.one()
 	} else {
-		p.all()
+		p.problems(problems, full)
+		p.others()
 	}
 	p.gaps()
 	if p.survey.IsMissing() && p.survey.IsComplete() {
@@ -79,9 +99,9 @@ func (p printer) one() {
 	p.answer(*cause, evidenceLines)
 }
 
-func (p printer) all() {
+// others prints the suspects, or else what was checked.
+func (p printer) others() {
 	s := p.survey
-	p.problems()
 	switch {
 	case len(s.Suspects) > 0:
 		list := s.SuspectList(p.writer())
@@ -98,13 +118,10 @@ func (p printer) all() {
 }
 
 // problems gives one answer for those of one group with one status.
-func (p printer) problems() {
-	sets, lines, full := p.survey.Alike(p.survey.Problems), evidenceLines, fullAnswers
+func (p printer) problems(sets [][]diagnosis.Case, full int) {
+	lines := evidenceLines
 	if len(sets) > 1 || len(p.survey.Suspects) > 0 {
 		lines = fewLines
-	}
-	if len(sets) > fullAnswers {
-		full-- // the list takes the room of one
 	}
 	for _, set := range sets[:min(len(sets), full)] {
 		p.answer(set[0], lines)

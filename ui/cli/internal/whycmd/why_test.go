@@ -129,7 +129,7 @@ func TestScreens(t *testing.T) {
 		for line := range strings.Lines(screen(s)) {
 			lines += 1 + (text.Width(text.Clean(strings.TrimSuffix(line, "\n")))-1)/80
 		}
-		if lines > 24 && len(s.Problems) < 2 {
+		if lines > screenLines {
 			t.Errorf("%s: %d lines", c.name, lines)
 		}
 		fmt.Fprintf(&all, "==== %s\n%s", c.name, screen(s))
