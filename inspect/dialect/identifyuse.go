@@ -20,17 +20,17 @@ func (l *Libraries) fitsUse(c Clues) bool {
 // an idempotency key or a setting. Such keys get some of a lock's commands too.
 func NamedLikeData(key string) bool {
 	name := cluesOfName(key)
-	return (name.has(saysSecret|saysLockout|saysLookup) || isSetOnce(key)) && !name.has(saysLock|saysWork|saysJob)
+	return (name.has(saysSecret|saysLockout|saysLookup) || IsSetOnce(key)) && !name.has(saysLock|saysWork|saysJob)
 }
 
 // NamedLikeSetOnce reports whether a name is that of data on which many attempts with different random values may fail:
 // a rate limit, a cache entry, a secret or an idempotency key.
 func NamedLikeSetOnce(key string) bool {
-	return cluesOfName(key).has(saysSecret|saysLockout|saysCacheOrLimit) || isSetOnce(key)
+	return cluesOfName(key).has(saysSecret|saysLockout|saysCacheOrLimit) || IsSetOnce(key)
 }
 
-// isSetOnce reports whether a name is that of a key whose SET NX is meant to fail from the second time on.
-func isSetOnce(key string) bool {
+// IsSetOnce reports whether a name is that of a key whose SET NX is meant to fail from the second time on.
+func IsSetOnce(key string) bool {
 	lower := strings.ToLower(key)
 	return slices.ContainsFunc([]string{"idempot", "dedup", "config", "setting"}, func(word string) bool { return strings.Contains(lower, word) })
 }

@@ -236,7 +236,8 @@ func (l *lock) noteRetry(w *wait) {
 	first, attempts := w.extent()
 	retried := attempts >= minRetries && w.last-first >= minRetryTime
 	if !l.waitedFor && retried && w.token.class == random {
-		l.waitedFor = w.attempts > 1 || !dialect.NamedLikeSetOnce(l.key)
+		// A request that is retried while it is being served repeats its value on its idempotency key.
+		l.waitedFor = w.attempts > 1 && !dialect.IsSetOnce(l.key) || !dialect.NamedLikeSetOnce(l.key)
 	}
 }
 
