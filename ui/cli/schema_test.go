@@ -34,6 +34,8 @@ func namedSchema(t testing.TB, name string) schema {
 	}
 	if name != "ls" {
 		ls := publishedSchema(t)
+		own, _ := s["$defs"].(map[string]any)
+		maps.Copy(ls["$defs"].(map[string]any), own)
 		s["$defs"] = ls["$defs"]
 		for _, p := range s["properties"].(map[string]any) {
 			p := p.(map[string]any)
