@@ -8,6 +8,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
+	"dlock/inspect/trace"
 )
 
 var assessedAt = time.Unix(1_800_000_000, 0)
@@ -250,22 +251,42 @@ func TestWhatCouldNotBeSeen(t *testing.T) {
 	}
 }
 
-func TestATraceBoundsTheAgeUnlessPollingRefutesIt(t *testing.T) {
-	tracedStart := func(seen bool) change {
-		return func(s *scene) { s.observed.traced.Start, s.observed.traced.StartSeen = before(5*time.Second), seen }
+func TestATraceShowsThatAHoldIsYoungUnlessPollingRefutesIt(t *testing.T) {
+	const token, other = "0b7e5f0c-6f0e-4c57-9d0a-3f1c2b4a5d6e", "5d6e0b7e-3f1c-4c57-9d0a-6f0e2b4a5f0c"
+	running := func(seen bool) func(*holds.Trace, time.Time) {
+		return func(tr *holds.Trace, at time.Time) {
+			tr.Observe("lock:x", nil, holds.Hold{TokenHash: trace.TokenHash(token), Start: at, StartSeen: seen}, at)
+		}
+	}
+	ended := func(how holds.Ending) func(*holds.Trace, time.Time) {
+		return func(tr *holds.Trace, at time.Time) {
+			tr.Observe("lock:x", nil, holds.Hold{TokenHash: trace.TokenHash(other), Start: at, End: at, Ending: how}, at)
+		}
+	}
+	offered := func(value string) func(*holds.Trace, time.Time) {
+		return func(tr *holds.Trace, at time.Time) { tr.Offered("lock:x", trace.TokenHash(value), at) }
 	}
 	for name, c := range map[string]struct {
-		changes []change
-		young   bool
+		traced func(*holds.Trace, time.Time)
+		polls  int // before the trace
+		young  bool
 	}{
-		"the trace saw the acquisition": {[]change{tracedStart(true), heldAtLeast(2 * time.Second)}, true},
-		"polling has no age yet":        {[]change{tracedStart(true)}, true},
-		"the trace found it held":       {[]change{tracedStart(false)}, false},
-		"polling saw it earlier":        {[]change{tracedStart(true), heldAtLeast(8 * time.Second)}, false},
-		"polling saw it free":           {[]change{func(s *scene) { s.observed.notBefore = before(5 * time.Second) }}, true},
+		"its acquisition":            {running(true), 0, true},
+		"that, after the first read": {running(true), 5, false},
+		"a hold without its start":   {running(false), 0, false},
+		"its attempt":                {offered(token), 0, true},
+		"another client's attempt":   {offered(other), 0, false},
+		"the release before it":      {ended(holds.Released), 0, true},
+		"a gap before it":            {ended(holds.Unknown), 0, false},
 	} {
-		_, a := assessed(append(c.changes, withoutTTL)...)
-		if a.Age.Under(LongWait, assessedAt) != c.young || a.Status.Problem() == c.young {
+		log := new(HoldLog)
+		s := newStage(t, 1, Rules{Holds: log})
+		for range c.polls {
+			s.step(hasForever(token))
+		}
+		c.traced(log.NewTrace(), s.now)
+		l, _ := s.step(hasForever(token))
+		if a := l.Assess(nil, s.now); a.Age.Under(LongWait, s.now) != c.young || a.Status.Problem() == c.young {
 			t.Errorf("%s: %+v", name, a)
 		}
 	}

@@ -14,9 +14,10 @@ import (
 
 // observed is the evidence about a hold that recordings omit, since they have the findings that follow from it.
 type observed struct {
-	traced    holds.Hold
-	waits     holds.Contention
-	notBefore time.Time
+	traced holds.Hold
+	waits  holds.Contention
+	// At these times the hold had not begun, according to polling and to a trace.
+	notBefore, tracedStart time.Time
 }
 
 // Demand returns the evidence that clients want the lock. [Lock.Assess] adds their hosts.
@@ -83,12 +84,7 @@ func (l *Lock) Age(now time.Time) holds.Age {
 func (l *Lock) earliestStart(now time.Time) time.Time {
 	bounds := []time.Time{l.Age(now).Earliest}
 	if o := l.observed; o != nil {
-		bounds = append(bounds, o.notBefore)
-		// A trace may take a failed attempt for the acquisition, which an earlier proven time refutes.
-		refuted := !l.HeldSince.IsZero() && o.traced.Start.Sub(l.HeldSince) > holds.PollDelay && !o.traced.Constant
-		if o.traced.StartSeen && !refuted {
-			bounds = append(bounds, o.traced.Start)
-		}
+		bounds = append(bounds, o.notBefore, o.tracedStart)
 	}
 	return slices.MaxFunc(bounds, time.Time.Compare)
 }

@@ -39,11 +39,26 @@ func (c *Case) fillTraced() {
 	l.Refused, l.RefusedAtOnce, c.stuck.waits = traced.Refused.Count, holds.AtOnce(traced.Refused), waits
 	o := observed{traced: traced, waits: waits}
 	if l.State == Held && !l.startSeen() {
-		o.notBefore = c.track.absentAt.Time()
+		o.notBefore, o.tracedStart = c.track.absentAt.Time(), c.tracedStart(&traced)
 	}
 	if o != (observed{}) {
 		l.observed = new(o)
 	}
+}
+
+// tracedStart is a time at which the present hold had not begun according to a trace, or zero. A trace may take a failed
+// attempt for an acquisition, which the proven age of a unique token refutes.
+func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
+	token, since := c.track.subject.token, c.lock.HeldSince
+	if present.StartSeen {
+		at = present.Start
+	} else if present.Start.IsZero() {
+		at = c.Holds.NotBefore(c.id.Key, func() string { return trace.TokenHash(token) })
+	}
+	if !since.IsZero() && at.Sub(since) > holds.PollDelay && !c.track.lastRead.Repeats(token) {
+		return time.Time{}
+	}
+	return at
 }
 
 // isPresentHold reports whether a traced hold is the one that was polled. The trace may have ended long ago.

@@ -195,6 +195,15 @@ func (l *lock) recordLock() {
 		log.Note(l.key, sign, now)
 	}
 	l.signs = nil
+	for _, w := range l.waits {
+		if w.result == undecided && l.unique(w.token) {
+			log.Offered(l.key, w.token.String(), l.local(w.last))
+		}
+	}
+	h := l.current()
+	if h != nil && h.retractable() && l.unique(h.token) {
+		log.Offered(l.key, h.tokenHash(), l.local(h.start))
+	}
 	before := l.contention
 	l.contention = l.measureWaits()
 	if l.contention != (holds.Contention{}) || before != l.contention {

@@ -25,6 +25,7 @@ type Log struct {
 	traces       int
 	// contended has the keys with new evidence of waiters since the last call of Changes.
 	contended map[string]struct{}
+	offers    map[string][]offer
 	used      atomic.Pointer[usedGroups]
 }
 
@@ -91,6 +92,7 @@ func (l *Log) Reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.newer, l.older, l.contended, l.table, l.seeded = nil, nil, nil, groupTable{}, false
+	l.offers = nil
 	l.used.Store(nil)
 }
 
