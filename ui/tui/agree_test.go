@@ -116,7 +116,8 @@ func checkLock(t *testing.T, s *testScreen, want agreetest.Want) {
 	mustMatch(t, "row", s.view(), " "+status+mark+" +"+want.Key+" .*"+holder+fn.If(want.Age != "", ".* "+want.Age+" ", ""))
 	mustMatch(t, "panel", s.view(), "││  "+status+" ")
 	if want.Status != "HOT" { // its holds are over
-		mustMatch(t, "panel", s.view(), "││  (holder|value) .*"+holder+fn.If(want.Status == "PERHAPS", "", age))
+		mustMatch(t, "panel", s.view(), "││  (holder|value) .*"+holder)
+		mustMatch(t, "panel", s.view(), "││  "+fn.If(want.Status == "PERHAPS", "", strings.Replace(age, "held for", "held +for", 1)))
 	}
 	s.press("enter")
 	mustMatch(t, "details", s.view(), "STATE +. "+status+" ")

@@ -207,7 +207,7 @@ func TestSavedTextIsWhole(t *testing.T) {
 	for key, last := range map[string]string{
 		"5":     "lock:tenant:00199",
 		"7":     "owner-199",
-		"enter": "press X to run this command",
+		"enter": "a release would send this",
 	} {
 		s := loaded(t, 120, 24, Config{})
 		many := lots(200)

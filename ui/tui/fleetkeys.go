@@ -107,5 +107,5 @@ func (f *fleet) message(sc *screen.Context) string {
 			return sc.MessageLine(sc.Weak, a.name()+": "+said)
 		}
 	}
-	return sc.MessageLine(sc.Dim, restingMessage(f.focus.view))
+	return f.focus.restingLine(sc)
 }

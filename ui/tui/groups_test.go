@@ -57,6 +57,7 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 		snap.At = t0.Add(time.Duration(second) * time.Second)
 		snap.Groups = inspect.Groups{{Pattern: "lock:order:*", P50: time.Second, TTL: 15 * time.Minute}}
 		snap.Groups[0].Released, snap.Groups[0].Expired = 19+2*second, 1
+		snap.Groups[0].Longest, snap.Groups[0].LongestAt = time.Minute, t0
 		s.load(snap)
 	}
 	for title, want := range map[string]string{"TTL": "", "GROWTH": "", "EXPIRED": "≤1%", "P50": "≤1s"} {

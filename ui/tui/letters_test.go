@@ -29,7 +29,7 @@ func TestOwnersKeepTheirLettersWhenVotesChange(t *testing.T) {
 	s.load(s.source.snap)
 	shows(`holder A +worker-7f9c.*\n.*holder B +api-2`)
 	s.press("g", "enter")
-	shows(`HOLDER A +worker-7f9c`, `HOLDER B +api-2`, `A a91f`, `B 77be`)
+	shows(`HOLDER A +worker-7f9c`, `HOLDER B +api-2`)
 	s.press("esc", "X")
 	shows(`  A +worker-7f9c`, ` B +api-2`)
 }

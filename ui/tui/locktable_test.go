@@ -119,7 +119,7 @@ func TestSimilarNamesStayDifferent(t *testing.T) {
 	for _, region := range regions {
 		l := plainLock("lock:billing-service:customer-accounts:"+region+":invoice-runs:monthly:20261103", "h", time.Minute)
 		snap.Locks = append(snap.Locks, l)
-		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: inspect.WentNoTTL, Key: l.ID.Key})
+		snap.Events = append(snap.Events, inspect.Event{At: t0, Kind: inspect.WentSplit, Key: l.ID.Key})
 	}
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.load(snap)

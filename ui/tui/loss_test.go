@@ -82,8 +82,8 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 	s.mustShow("4 locks  2 LOST   1 LOST?", "─ 4 locks in")
 	s.mustNotShow(", no problems", "EXPIRED", "RELEASED")
 	s.press("3")
-	s.mustShow(": lost when n1 restarted, within the last 6s", ": lost when n2 and n3 restarted; the remaining copies were deleted",
-		": possibly evicted, within the last 7s; the holder may still be running")
+	s.mustShow(" lost when n1 restarted, within the last 6s (", " lost when n2 and n3 restarted; the remaining copies were deleted",
+		" possibly evicted, within the last 7s; the holder may still be running")
 
 	for _, gone := range []*inspect.Lock{snap.Locks[1], snap.Locks[3]} {
 		snap.Locks = []*inspect.Lock{gone}

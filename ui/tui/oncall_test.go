@@ -125,7 +125,7 @@ func TestLeasesWithoutQuorum(t *testing.T) {
 	for _, n := range []int{1, 3, 4} {
 		snap.Locks[0].Copies[n].Expiry, snap.Locks[1].Copies[n].Expiry = in(-time.Second), in(7*time.Second)
 	}
-	s := newScreen(t, 120, 36, plain, Config{})
+	s := newScreen(t, 120, 40, plain, Config{})
 	s.load(snap)
 	s.mustShow(" 0s?   ─", " 7s   ━", "1 lock may have expired; next expiry in 7s", "(lock:catalog:import:acme)")
 }

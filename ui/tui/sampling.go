@@ -36,6 +36,23 @@ type samplingEndedMsg struct {
 
 func (a *App) canSample() bool { return a.conf.Sample != nil && a.conf.NoSample == "" }
 
+// needsTrace reports whether all locks could be traced, and have not been.
+func (a *App) needsTrace() bool {
+	t := a.shown.Target
+	return a.loaded && a.canSample() && t.Samples() && !words.QuorumLost(t) && !a.traced[t.DB]
+}
+
+// traceOffer says what the list cannot know before a trace, or is "". The view never starts MONITOR by itself.
+func (a *App) traceOffer() text.Safe {
+	switch apps := a.onView(); {
+	case a.view != viewLocks || a.help != nil || !slices.ContainsFunc(apps, (*App).needsTrace):
+		return ""
+	case a.fleet == nil && a.counts.Locks > 0 && a.counts.HiddenWaiters() == "":
+		return "Locks under other names and their waiters are not known: press o to trace"
+	}
+	return "Waiters and locks under other names are not known: press o to trace"
+}
+
 // noSampling is why the key does not work.
 func (a *App) noSampling() text.Safe {
 	if a.samplingTag() != "" || a.inOverview() && slices.ContainsFunc(a.onView(), (*App).canSample) {
@@ -87,7 +104,8 @@ func (a *App) toggleSampling() cmd {
 		return a.tell("tracing stopped; results are kept until each lock is released or expires")
 	}
 	var l *inspect.Lock
-	if !a.inOverview() {
+	offered := a.traceOffer() != "" // that is about all locks, wherever the cursor is
+	if !a.inOverview() && !offered {
 		l = a.subject()
 	}
 	apps := slices.DeleteFunc(slices.Clone(fn.If(l == nil, a.onView(), []*App{a})), func(o *App) bool { return !o.canSample() })
@@ -114,6 +132,10 @@ func (a *App) startSampling(keys []string, until time.Time) cmd {
 	ctx, stop := context.WithCancel(a.backend.ctx)
 	s, sample := &sampling{keys, until, stop}, a.conf.Sample
 	a.sampling = s
+	if a.traced == nil {
+		a.traced = make(map[int]bool)
+	}
+	a.traced[a.shown.Target.DB] = a.traced[a.shown.Target.DB] || keys == nil
 	return a.backend.guarded(func() tea.Msg {
 		defer stop()
 		if !until.IsZero() {
@@ -135,7 +157,7 @@ func (a *App) onSamplingEnded(m samplingEndedMsg) {
 		return
 	}
 	a.sampling = nil
-	if m.err != nil {
+	if m.err != nil { // the offer stays away: the next attempt would most likely fail too
 		a.focus().say(notice{text: fn.OnlyIf(a.fleet != nil, a.name()+": ") + words.Prose(m.err.Error()), bad: true, waits: true})
 	}
 }

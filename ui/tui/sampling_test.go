@@ -45,10 +45,10 @@ func TestSamplesOnTheScreen(t *testing.T) {
 		list, detail []string
 		addr         string
 	}{
-		"not sampled": {nil, []string{"Press o to find the holder and waiters."}, nil, ""},
+		"not sampled": {nil, []string{"press o to find the holder"}, nil, ""},
 		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
-			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "at least 3 (10.2.4.31"},
-			[]string{"10.2.4.17:5122 (confirmed", "at least 3 waiters"}, "10.2.4.17"},
+			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "blocks 3 clients."},
+			[]string{"10.2.4.17:5122 (confirmed", "3 clients waiting"}, "10.2.4.17"},
 		"likely": {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
 		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "press o twice"},
 			[]string{"ADDRESS   unknown (last MONITOR sample"}, ""},
@@ -82,7 +82,7 @@ func TestTheSampleKeyListensKeepsOnAndStops(t *testing.T) {
 		return nil
 	}})
 	s.load(sampledLock(nil))
-	s.press("j")
+	s.press("j", "enter")
 	var calls []cmd
 	for _, want := range []string{"TRACING 30s", "o stop", "tracing stopped"} {
 		calls = append(calls, s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}))

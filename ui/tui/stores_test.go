@@ -54,7 +54,7 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 		s.mustNotShow("VOTES", "quorum", "elete", "renew", "expiry", "all keys", "lock:*", "replica")
 	}
 	look()
-	shows("BLOCKING", " session ", "The holder is idle.", "X ends session 7.")
+	shows("BLOCKING", " session ", "The holder is idle.", "Then X ends session")
 	s.press("g", "enter")
 	shows("server process 7, idle", "shop/43")
 	s.press("2")
@@ -100,7 +100,7 @@ func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 		do := fn.If(server.kind == dialect.Election, "No action needed.", "Check that billing is making progress.")
 		s.mustShow(says, do)
 		s.press("g")
-		s.mustShow(do)
+		s.mustShow(fn.If(server.kind == dialect.Election, "with 2 standbys", "It blocks 2 clients."), "heck that billing is")
 		s.mustNotShow("X release")
 	}
 }

@@ -188,7 +188,7 @@ func TestStuckPolledLockIsLikelyBlocking(t *testing.T) {
 	l.Flags, l.Findings = []inspect.Flag{inspect.Stuck}, []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Medium}}
 	s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 	s.load(onNodes(1, plainLock("lock:a", "h", time.Minute), l))
-	s.want(`BLOCKING\? lock:z .* likely .* HELD lock:a`, "clients are likely waiting", "!None needed")
+	s.want(`BLOCKING\? lock:z .* likely .* HELD lock:a`, "Clients are likely waiting", "!None needed")
 	if l.Is(inspect.WordBlocking, t0) {
 		t.Error("a hint counts for --fail-on blocking")
 	}

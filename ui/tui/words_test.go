@@ -285,7 +285,7 @@ func TestFreeRowsGoToThePanel(t *testing.T) {
 	snap := incident()
 	snap.Locks = snap.Locks[:2]
 	s.load(snap)
-	s.mustShow("at 12:05:00", "stays split until")
+	s.mustShow("at 12:05:00", "Then press X to release")
 }
 
 // What a row of the events has no room for can be read all the same.

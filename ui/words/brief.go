@@ -61,7 +61,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 		holders[0].Text = Join(" ", holders[0].Text, "("+age+")")
 	}
 	if f := nodeFinding(b.Snapshot, evidence.FindingBareQuorum); f != nil && status.Name == inspect.StatusDegraded {
-		r.Facts = []Fact{{Label: "nodes", Text: Prose(f.Text)}}
+		r.Facts = []Fact{{Kind: FactNodes, Label: "nodes", Text: Prose(f.Text)}}
 	}
 	r.Facts = slices.Concat(r.Facts, holders, d.All(FactAddress))
 	waiting := len(r.Facts) // a small panel keeps what a sample was taken for
@@ -83,7 +83,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	}
 	for _, f := range l.Findings {
 		if f.ID != told && !evidence.KindOf(f.ID).Is(evidence.Restated) {
-			r.Facts = append(r.Facts, Fact{Label: "note", Text: Prose(f.Text)})
+			r.Facts = append(r.Facts, Fact{Kind: FactNote, Label: "note", Text: Prose(f.Text)})
 		}
 	}
 	return r
@@ -102,7 +102,9 @@ func (b Briefing) knownWaiters(l *inspect.Lock) Fact {
 	if !l.Waiters.Known && !l.LikelyAwaited() && l.Heard == nil && l.Refused == 0 {
 		return Fact{}
 	}
-	return b.waiting(l)
+	f := b.waiting(l)
+	f.Kind = FactWaiters
+	return f
 }
 
 // waiting names who is next in line.

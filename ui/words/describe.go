@@ -31,6 +31,9 @@ const (
 	FactLiveness FactKind = "liveness"
 	FactExpiry   FactKind = "expiry"
 	FactAction   FactKind = "action"
+	FactWaiters  FactKind = "waiters"
+	FactNodes    FactKind = "nodes"
+	FactNote     FactKind = "note" // a finding
 )
 
 // Description is the facts about one lock that apply to it.

@@ -65,8 +65,8 @@ func (c Case) harmfulBug() *inspect.Finding {
 	})
 }
 
-// cause returns the finding behind the lock's problem, or nil.
-func (c Case) cause() *inspect.Finding {
+// Cause returns the finding behind the lock's problem, or nil.
+func (c Case) Cause() *inspect.Finding {
 	if !c.Status.Problem() {
 		return c.harmfulBug()
 	}

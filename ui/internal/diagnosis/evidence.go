@@ -16,7 +16,7 @@ import (
 // evidence lists the facts behind the verdict, the most important first. Some may have no text.
 func (c subject) evidence() []Fact {
 	l, cause := c.Lock, Fact{Label: "cause"}
-	f := c.cause()
+	f := c.Cause()
 	if f != nil {
 		cause.Text = words.Prose(f.Text)
 	}

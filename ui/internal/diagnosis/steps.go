@@ -96,7 +96,7 @@ func (c subject) steps() []Step {
 
 // summaryAdvice is what a list of problems says before it refers to the lock's own answer.
 func (c subject) summaryAdvice() text.Safe {
-	switch f := c.cause(); {
+	switch f := c.Cause(); {
 	case c.Conclusion == inspect.SeemsHung:
 		return c.checkProgress()
 	case c.isStuck():
@@ -122,7 +122,7 @@ func (c subject) follow(advice, lead text.Safe, length string) Step {
 // fixFault is the step for a problem that is not one hold that does not end.
 func (c subject) fixFault() Step {
 	var advice text.Safe
-	f := c.cause()
+	f := c.Cause()
 	if f != nil {
 		advice = words.Prose(f.Advice)
 	}
@@ -151,7 +151,7 @@ func (c subject) fixFault() Step {
 func (c subject) endHold() Step {
 	l := c.Lock
 	isWorking := c.Holder.Alive() && !c.Holder.Idle
-	f := c.cause()
+	f := c.Cause()
 	switch {
 	case isWorking && !l.OnRedis() && f != nil: // the store may know the root blocker
 		return c.details(words.Prose(f.Advice), "For the details:")

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ type Writer struct {
 	Snapshot *inspect.Snapshot
 	// Named says that the user has chosen the lock. Only then is a release offered for a holder that may be alive.
 	Named bool
+	// Subject stands for the key in the sentence, on a screen that shows the key beside it. It may be "".
+	Subject text.Safe
 	// Access is what a command needs to reach the same servers. It and Run may be zero.
 	Access cmdline.Access
 	Run    Run
@@ -49,7 +52,9 @@ func (w Writer) Explain(c Case) Answer {
 	if c.missing {
 		return Answer{Sentence: s.key + " does not exist, and no client was seen to use it."}
 	}
-	return Answer{s.sentence(), slices.DeleteFunc(s.evidence(), func(f Fact) bool { return f.Text == "" }), s.steps()}
+	about := s
+	about.key = cmp.Or(w.Subject, s.key)
+	return Answer{about.sentence(), slices.DeleteFunc(s.evidence(), func(f Fact) bool { return f.Text == "" }), s.steps()}
 }
 
 // subject is the lock that a writer explains.

@@ -107,8 +107,10 @@ func holderName(owner, token string) text.Safe {
 
 // running returns the hold with a token that has not ended, or nil. Unless the lock is shared there is only one.
 func (p *past) running(token string, shared bool) *sighting {
+	hash := trace.TokenHash(token)
 	for i := range slices.Backward(p.holds) {
-		if h := &p.holds[i]; h.Ending == StillHeld && (token == "" || h.tokenHash == trace.TokenHash(token)) {
+		h := &p.holds[i]
+		if h.Ending == StillHeld && (token == "" || h.tokenHash == hash) {
 			return h
 		}
 		if !shared {

@@ -2,6 +2,7 @@ package lanes
 
 import (
 	"slices"
+	"time"
 
 	"dlock/ui/text"
 )
@@ -139,15 +140,21 @@ func (r *row) paintWork(h *Hold) {
 
 // captionHold writes a hold's length and problem into it, as far as there is room.
 func (r *row) captionHold(h *Hold) {
-	length := lengthText(h.end(r.now).Sub(h.From))
+	lasted := h.end(r.now).Sub(h.From)
+	if h.Ending == StillHeld && lasted >= 10*time.Second { // as the age beside the chart, which is rounded down
+		lasted = lasted.Truncate(time.Second)
+	}
+	length := lengthText(lasted)
 	if h.StartUnseen {
 		length += "+"
 	}
-	if !h.endIsKnown() {
-		length = ""
-	}
 	texts := []text.Safe{length}
-	if h.Problem != "" && length != "" {
+	switch {
+	case !h.endIsKnown():
+		texts = nil
+	case h.StartUnseen && h.Ending == StillHeld: // the age beside the chart may be an estimate, which is far more than the time watched
+		texts = []text.Safe{h.Problem}
+	case h.Problem != "":
 		texts = []text.Safe{length + ", " + h.Problem, h.Problem, length}
 	}
 	first, last := r.extent(h.Period)

@@ -68,7 +68,7 @@ func (v *View) Lock() inspect.Lock {
 
 func (v *View) Render(sc *screen.Context) []string {
 	h, w := sc.Layout.Body(), sc.Layout.Width-4
-	lines := v.content(sc, w, h)
+	lines := v.content(sc, w)
 	v.Set(len(lines), h-2)
 	title := "Details: " + screen.Live.Key(v.ID.Key)
 	remark := text.Safe("esc back")
@@ -80,25 +80,19 @@ func (v *View) Render(sc *screen.Context) []string {
 
 // content is the lock in full, however many lines that takes: what matters
 // first stands first.
-func (v *View) content(sc *screen.Context, w, h int) []string {
+func (v *View) content(sc *screen.Context, w int) []string {
 	l := v.Lock()
 	p := sc.NewPage(w)
-	v.summary(sc, p, &l)
+	verdict := sc.Verdict(&l)
+	v.summary(sc, p, &l, &verdict)
 	p.Block(v.history(sc, &l, w))
-	for i := range l.Findings {
-		p.Gap()
-		p.Add(sc.FindingLines(w, &l.Findings[i], "")...)
-	}
+	p.Block(notes(sc, &verdict, w))
 	facts := sc.NewPage(w)
-	addFacts(facts, words.Facts(&l, sc.Now))
-	p.Block(facts.Lines)
-	if n := len(l.Copies); n > 1 {
-		const gap = 1
-		if boxW := boxWidth(sc, &l); n*(boxW+gap) <= w {
-			p.Gap()
-			p.Add(quorumStrip(sc, &l, w, boxW, gap, h >= 28)...)
-		}
+	if len(l.Owners) == 1 {
+		addToken(sc, facts, &l)
 	}
+	addFacts(facts, otherFacts(&l, &verdict, sc.Now))
+	p.Block(facts.Lines)
 	if l.OnRedis() {
 		p.Gap()
 		p.Add(copiesTable(sc, &l, w)...)
@@ -111,8 +105,8 @@ func (v *View) content(sc *screen.Context, w, h int) []string {
 	return p.Lines
 }
 
-// summary is what the lock is, in a few lines.
-func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
+// summary is the verdict, the facts behind it, and the one action.
+func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock, verdict *screen.Verdict) {
 	w := p.Width
 	status, d := l.Status(), words.Describe(sc.Briefing(), l)
 	first := draw.NewLine(w).Add(sc.Dim, sc.Fit("STATE", draw.LabelWidth)).Add(sc.Badge(status))
@@ -121,15 +115,17 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 			first.Add(sc.Plain, "  ").Add(sc.Badge(s))
 		}
 	}
-	what := screen.Live.Why(sc.Snap, l, sc.Now)
+	what := cmp.Or(verdict.Sentence, screen.Live.Why(sc.Snap, l, sc.Now))
 	if v.missing {
 		what = v.whyMissing(sc.Now)
 	}
 	addBeside(sc, p, first, what)
-	addHolders(sc, p, l, d)
-	if len(l.Owners) == 1 {
-		addToken(sc, p, l)
+	if verdict.NoHolder != "" {
+		p.Field("", verdict.NoHolder)
 	}
+	addFacts(p, evidenceOf(verdict, "cause", "oldest"))
+	addHolders(sc, p, l, d)
+	addFacts(p, evidenceOf(verdict, "usually", "used"))
 	if l.State != inspect.Expired {
 		addFacts(p, d.All(words.FactAddress))
 		for _, f := range sc.HolderFacts(l) {
@@ -156,17 +152,49 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
 	if !v.missing {
 		addFacts(p, words.Details(l))
 	}
-	if l.LikelyAwaited() {
-		p.Field("CLIENTS", "waiters likely")
-	} else if l.Waiters.Known {
-		p.Field("CLIENTS", fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
+	switch waiting := evidenceOf(verdict, "waiting", "from"); {
+	case len(waiting) > 0:
+		addFacts(p, waiting)
+	case l.LikelyAwaited():
+		p.Field("WAITING", "likely")
+	case l.Waiters.Known:
+		p.Field("WAITING", fn.OnlyIf(l.WaitersHeard(), "at least ")+words.Waiters(l))
 	}
+	if verdict.Action.Text != "" && !v.missing {
+		p.Labelled(sc.Strong, sc.Strong, "ACTION", verdict.Action.Text)
+	}
+}
+
+// evidenceOf selects the evidence with some labels. The details have longer lines for the rest.
+func evidenceOf(v *screen.Verdict, labels ...text.Safe) []words.Fact {
+	return slices.DeleteFunc(slices.Clone(v.Evidence), func(f words.Fact) bool { return !slices.Contains(labels, f.Label) })
+}
+
+// notes lists the findings that the verdict does not cover. Their advice is in the list of findings, so that there is one action here.
+func notes(sc *screen.Context, v *screen.Verdict, w int) (lines []string) {
+	for _, f := range v.Notes {
+		f.Advice = ""
+		lines = append(lines, sc.FindingLines(w, &f, "")...)
+	}
+	return lines
+}
+
+// otherFacts are those of dlock get, without the guesses about the library and the figures that the evidence has.
+func otherFacts(l *inspect.Lock, v *screen.Verdict, now time.Time) []words.Fact {
+	hasUsual := v.Has("usually") && v.Usual.Released+v.Usual.Expired > 0
+	repeated := map[text.Safe]bool{"": true, "attempts": v.Has("waiting"), "activity": v.Has("waiting"), "stats": hasUsual}
+	facts := slices.DeleteFunc(words.Facts(l, now), func(f words.Fact) bool { return repeated[f.Label] })
+	if wait, ok := l.Stats.MeanWait(); ok && hasUsual {
+		facts = append(facts, words.Fact{Label: "waits", Text: text.Duration(wait) + " avg, " + text.Duration(l.Stats.LongestWait) + " max"})
+	}
+	return facts
 }
 
 // addBeside adds a line with a text after it, or below it where there is no room.
 func addBeside(sc *screen.Context, p *draw.Page, ln *draw.Line, s text.Safe) {
-	if text.Width("   "+s) <= ln.Room() {
-		p.Add(ln.Add(sc.Plain, "   "+s).String())
+	const gap, leastRoom = 3, 50
+	if min(text.Width(s), leastRoom) <= ln.Room()-gap && s != "" {
+		p.Add(draw.Hanging(ln, ln.Used+gap, sc.Plain, s)...)
 		return
 	}
 	p.Add(ln.String())

@@ -23,7 +23,7 @@ func TestVeryManyHolders(t *testing.T) {
 	sc := tuitest.ContextOf(&snap, 120, 36)
 	var v View
 	v.Open(l, tuitest.Now)
-	all := strings.Join(v.content(sc, 116, 29), "\n")
+	all := strings.Join(v.content(sc, 116), "\n")
 	for _, want := range []string{"worker-0 ", "and 2900 more holders", "and 4950 more"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("%q is missing", want)
@@ -103,7 +103,7 @@ func TestLastOwnerSeenClaimsNothing(t *testing.T) {
 	snap := tuitest.Incident()
 	var v View
 	v.Open(l, tuitest.Now)
-	tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116, 30), "HOLDER    last: worker-7f9c:4411")
+	tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "HOLDER    last: worker-7f9c:4411")
 }
 
 // A node that came back empty has not released the lock.
@@ -122,7 +122,7 @@ func detailsOf(l *inspect.Lock) string {
 	snap.Locks = []*inspect.Lock{l}
 	var v View
 	v.Open(*l, tuitest.Now)
-	return strings.Join(v.content(tuitest.ContextOf(&snap, 80, 24), 76, 18), "\n")
+	return strings.Join(v.content(tuitest.ContextOf(&snap, 80, 24), 76), "\n")
 }
 
 func TestALockWithATTLIsNotSaidToHaveNone(t *testing.T) {

@@ -144,9 +144,7 @@ func (t *Counts) addQueue(l *inspect.Lock, q Queue, problem bool) {
 
 // The groups of the order, the worst first.
 const (
-	rankSplit = iota
-	rankAwaitedTrouble
-	rankTrouble
+	rankTrouble = iota
 	rankAwaited
 	rankLikelyAwaited
 	rankSilent
@@ -166,21 +164,15 @@ func (t *Counts) Rank(l *inspect.Lock) int64 {
 	rank := func(group, place int, age int64) int64 { return int64(group<<placeBits|place)<<ageBits | age }
 	age := int64(1<<ageBits - 1)
 	s := l.Status()
-	// These problems outlast a hold, and their rows would swap at each hand-over.
-	spansHolds := s.Name == inspect.StatusTwoHolders || s.Name == inspect.StatusConvoy
-	if !l.HeldSince.IsZero() && !spansHolds {
+	if !l.HeldSince.IsZero() {
 		age = max(0, min(age, l.HeldSince.Unix()))
 	}
 	awaited, mostFirst := l.Demand().Any(), max(0, 1<<placeBits-1-l.Waiters.Value)
 	switch {
 	case !l.Sure():
 		return rank(rankMaybe, 0, 0)
-	case s.Name == inspect.StatusSplit:
-		return rank(rankSplit, mostFirst, age)
-	case s.Problem() && awaited:
-		return rank(rankAwaitedTrouble, mostFirst, age)
-	case s.Problem(), wording.HasAlarmElsewhere(s):
-		return rank(rankTrouble, fn.If(l.Contested(), 0, s.Rank()), age) // what is contested may be split
+	case s.Problem(), wording.HasAlarmElsewhere(s): // as dlock why orders them
+		return rank(rankTrouble, s.Rank(), int64(mostFirst))
 	case awaited && t.Queues[l.ID].long:
 		return rank(rankAwaited, mostFirst, 0)
 	case l.LikelyAwaited():

@@ -40,6 +40,7 @@ type listing struct {
 	matching []int               // the locks that pass the filter, also those without a row
 	harms    map[inspect.ID]harm // of the rows that are ranked by it
 	rates    map[string]float64  // see folder.rates
+	cases    cases
 	// unfolded has the locks that have their own rows only because their group fits on the screen.
 	unfolded map[inspect.ID]*GroupRow
 }
@@ -102,7 +103,7 @@ func (v *View) SetRows(r Arranged) {
 	locks, rows, ids := r.Snap.Locks, r.rows, r.ids
 	ended := v.Cursor < len(v.Rows) && v.LockAt(v.Cursor) != nil && wording.IsOver(v.LockAt(v.Cursor))
 	v.locks, v.counts, v.noneInScope, v.groups, v.Matching = locks, r.Counts, r.noneInScope, r.groups, r.matching
-	v.Folds, v.harms, v.rates, v.unfolded = r.naming, r.harms, r.rates, r.unfolded
+	v.Folds, v.harms, v.rates, v.unfolded, v.cases = r.naming, r.harms, r.rates, r.unfolded, r.cases
 	v.mostRows.note(len(rows), listShape{r.filter.Source, r.room, len(r.groups)}, r.Snap.At)
 	defer v.noteContent()
 	if v.measured == nil {

@@ -28,6 +28,7 @@ type row struct {
 	group *GroupRow
 	// acquisitions is the recent number per second, for a group or a lock that is a group by itself.
 	acquisitions float64
+	suspect      bool
 }
 
 // name is the key or the pattern without a prefix.
@@ -151,7 +152,7 @@ func nameStyle(sc *screen.Context, r row) draw.Style {
 	switch {
 	case r.group != nil:
 		return fn.If(r.group.problem.Value.Problem(), sc.Strong, sc.Plain)
-	case r.lock.Status().Problem() && !words.QuorumLost(sc.Target()):
+	case r.suspect, r.lock.Status().Problem() && !words.QuorumLost(sc.Target()):
 		return sc.Strong
 	}
 	return faded(sc, r.lock)
@@ -203,6 +204,8 @@ func drawState(sc *screen.Context, ln *draw.Line, r row, w int) {
 	switch {
 	case l.Muted:
 		note = "muted"
+	case r.suspect && !l.Status().Problem():
+		note = "suspect"
 	case l.Status().Name == inspect.StatusHot:
 		note = "hot"
 	case l.Status().Name == inspect.StatusExpiring:

@@ -80,12 +80,15 @@ type member struct {
 	group                               *group
 	demand                              demand
 	problem, notable, over, sure, muted bool
+	// mayBeCase says that the lock is worth assessing in a long list, and isCase that it is a problem or a suspect.
+	mayBeCase, isCase bool
 }
 
 func memberOf(l *inspect.Lock) member {
 	return member{
 		pattern: dialect.GroupOf(l.ID.Key), demand: demandOf(l),
 		problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted,
+		mayBeCase: notable(l) || l.Demand().Any(),
 	}
 }
 
@@ -112,6 +115,7 @@ type folder struct {
 	at      time.Time
 	room    int
 	ranking ranking
+	cases   cases
 }
 
 // update takes in the locks that have changed since the last snapshot.
@@ -144,6 +148,8 @@ func (f *folder) update(s *inspect.Snapshot) {
 		m.group.held += fn.If(m.over || m.problem, 0, 1)
 	}
 	maps.DeleteFunc(f.groups, func(_ string, g *group) bool { return s.At.Sub(g.listed) > quietFor })
+	f.ranking.advance(s.At)
+	f.assess(s)
 }
 
 // name makes sure that each lock's pattern is in a group. It reports whether words were folded or a
@@ -238,12 +244,14 @@ func (f *folder) makeRoom(foldable []*group, room int) (rows []*GroupRow, spare 
 	slices.SortFunc(foldable, func(a, b *group) int {
 		return cmp.Or(fn.TrueFirst(a.folded(), b.folded()), cmp.Compare(b.live, a.live), cmp.Compare(a.pattern, b.pattern))
 	})
+	lacking := -spare // which a group that is folded without need must not add to, or it would keep all others folded
 	for _, g := range foldable {
-		if spare < 0 {
-			g.crowded = f.at
+		saved := g.held - 1 + max(0, g.live-g.held-fewKeys-1)
+		if lacking > 0 && saved > 0 {
+			g.crowded, lacking = f.at, lacking-saved
 		}
 		if g.folded() {
-			spare += g.held - 1 + max(0, g.live-g.held-fewKeys-1)
+			spare += saved
 			rows = append(rows, g.row)
 		}
 	}
@@ -300,7 +308,7 @@ func (f *folder) unfoldedLocks(s *inspect.Snapshot, rows []int) map[inspect.ID]*
 			continue
 		}
 		m := &f.members.Values[i]
-		if m.group.row != nil && !m.group.folded() && !m.notable && m.sure {
+		if m.group.row != nil && !m.group.folded() && !m.notable && !m.isCase && m.sure {
 			locks[s.Locks[i].ID] = m.group.row
 		}
 	}
@@ -338,7 +346,7 @@ func (f *folder) fold(o *Arrangement, matching []int) (rows []int, groups []*Gro
 	for _, i := range matching {
 		m := &f.members.Values[i]
 		k, own := kind{group: m.group}, !o.folds || !m.group.folded()
-		if m.notable && !own {
+		if (m.notable || m.isCase) && !own {
 			k.status = s.Locks[i].Status()
 			alike[k]++
 			own = alike[k] <= fewKeys && k.status.Name != inspect.StatusLeaked

@@ -8,13 +8,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/wording"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
 )
 
-// The order of the rows that have no problem: first those that keep clients waiting or grow.
+// The default order. Problems and suspects have that of dlock why. Of the other rows, first come those that keep clients waiting or grow.
 
 // harmKind is a sign that a row without a problem may be the next one. A greater kind is worse.
 type harmKind uint8
@@ -146,6 +147,7 @@ type section uint8
 
 const (
 	ofProblems section = iota
+	ofSuspects
 	ofHarm
 	ofQuietLocks
 	ofQuietGroups
@@ -155,22 +157,26 @@ const (
 // place is where a row stands in the default order. Rows of the same place have the order of their locks.
 type place struct {
 	section section
+	asked   *rankedCase // of a problem or a suspect
 	harm    harm
 	name    string // of a row with harm, or a group
 }
 
 func comparePlaces(a, b place) int {
-	return cmp.Or(cmp.Compare(a.section, b.section), compareHarm(b.harm, a.harm), strings.Compare(a.name, b.name))
+	return cmp.Or(cmp.Compare(a.section, b.section), compareCases(a.asked, b.asked), compareHarm(b.harm, a.harm), strings.Compare(a.name, b.name))
 }
 
-func (m *member) place(key string, h harm) place {
+// place is that of a lock. c is nil unless it is a problem or a suspect.
+func (m *member) place(key string, c *rankedCase, h harm) place {
 	switch {
+	case m.sure && m.problem && !m.over, c != nil && c.Class() == diagnosis.Problem:
+		return place{section: ofProblems, asked: c}
+	case c != nil:
+		return place{section: ofSuspects, asked: c}
 	case !m.sure:
 		return place{section: ofPossibleLocks}
-	case m.problem && !m.over:
-		return place{section: ofProblems}
 	case h.kind != noHarm:
-		return place{ofHarm, h, key}
+		return place{section: ofHarm, harm: h, name: key}
 	}
 	return place{section: ofQuietLocks}
 }
@@ -184,18 +190,17 @@ func (p place) within(g *GroupRow) place {
 	return p
 }
 
-func (g *GroupRow) place(h harm) place {
+func (g *GroupRow) place(all cases, h harm) place {
 	if g.problem.Known {
-		return place{section: ofProblems}
+		return place{section: ofProblems, asked: all[g.first.ID]}
 	}
-	return place{fn.If(h.kind != noHarm, ofHarm, ofQuietGroups), h, g.Pattern}
+	return place{section: fn.If(h.kind != noHarm, ofHarm, ofQuietGroups), harm: h, name: g.Pattern}
 }
 
 // byHarm puts rows into their sections, and returns the harm of those that are ranked by it. It does
 // not change the slice that it is given.
 func (f *folder) byHarm(s *inspect.Snapshot, all *lockinfo.Counts, l *listing) (_ []int, harms map[inspect.ID]harm) {
 	rows, groups := l.rows, l.groups
-	f.ranking.advance(s.At)
 	type placed struct {
 		row int
 		place
@@ -210,11 +215,15 @@ func (f *folder) byHarm(s *inspect.Snapshot, all *lockinfo.Counts, l *listing) (
 		if row < 0 {
 			g := groups[-1-row]
 			id = g.id()
-			p = g.place(f.ranking.rank(id, g.harm()))
+			p = g.place(f.cases, f.ranking.rank(id, g.harm()))
 		} else {
 			m := &f.members.Values[row]
 			id = s.Locks[row].ID
-			p = m.place(id.Key, f.ranking.rank(id, m.demand.harm())).within(l.unfolded[id])
+			var c *rankedCase
+			if m.isCase {
+				c = f.cases[id]
+			}
+			p = m.place(id.Key, c, f.ranking.rank(id, m.demand.harm())).within(l.unfolded[id])
 		}
 		if p.section == ofHarm {
 			harms[id] = p.harm
@@ -264,9 +273,9 @@ func withFree(locks []*inspect.Lock, all *lockinfo.Counts, held, free []int) []i
 func (v *View) placeOf(i int) place {
 	h := v.harms[v.IDs[i]]
 	if g := v.groupAt(i); g != nil {
-		return g.place(h)
+		return g.place(v.cases, h)
 	}
 	l := v.LockAt(i)
 	m := memberOf(l)
-	return m.place(l.ID.Key, h).within(v.unfolded[l.ID])
+	return m.place(l.ID.Key, v.cases[l.ID], h).within(v.unfolded[l.ID])
 }

@@ -44,13 +44,18 @@ func TestRowsAreRankedByHarm(t *testing.T) {
 	polled.Findings = []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Low}}
 	steady := slices.Concat(
 		[]*inspect.Lock{heldLock("quiet"), polled, refusing, withWaiters("few", 2), withWaiters("many", 9), problem},
-		groupOfLocks("calm", 20), groupOfLocks("queued", 20), []*inspect.Lock{withWaiters("queued:1", 2), withWaiters("queued:2", 3)},
+		groupOfLocks("calm", 20), groupOfLocks("queued", 20),
 	)
 	v, got := new(View), ""
 	for second := range 30 {
-		got = orderAt(v, second, slices.Concat(steady, groupOfLocks("growing", 10+second))...)
+		// A hold that has just begun is no suspect, however many clients wait.
+		young := []*inspect.Lock{withWaiters("queued:1", 2), withWaiters("queued:2", 3), withWaiters("busy", 20)}
+		for _, l := range young {
+			l.HeldSince, l.HeldIsMinimum = after(second), false
+		}
+		got = orderAt(v, second, slices.Concat(steady, young, groupOfLocks("growing", 10+second))...)
 	}
-	if want := "problem many queued:* few refusing polled growing:* quiet calm:*"; got != want {
+	if want := "problem refusing many few polled busy queued:* growing:* quiet calm:*"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	for i := 1; i < len(v.Rows); i++ {

@@ -110,6 +110,9 @@ const legendLines, holderLines = 2, 10
 func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
 	most, room := max(v.mostRows.rows, len(v.Rows)), tableHeight(sc.Layout)-len(v.Rows)
 	free := tableHeight(sc.Layout) - most
+	if !sc.Layout.Boxed && sc.Layout.Below > 0 && sc.SpareLines == 0 { // a message has taken a line of the small panel
+		free--
+	}
 	if free < leastLaneLines || len(v.Rows) == 0 {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -37,6 +38,7 @@ type View struct {
 	unfolded map[inspect.ID]*GroupRow // see [listing]
 	harms    map[inspect.ID]harm
 	rates    map[string]float64
+	cases    cases
 	mostRows highWater
 	// measured are the rows whose names decide the widths of the columns; see [View.Measure].
 	measured []row
@@ -91,8 +93,18 @@ func (v *View) NothingChosen() bool {
 
 // Overview reports that the worst there is is no lock: no row is marked, and the panel is "Now".
 func (v *View) Overview(s *inspect.Snapshot, all *lockinfo.Counts) bool {
-	worst := all.Trouble > 0 && (v.Filter.Empty() || len(v.Rows) > 0 && v.Problem(0))
+	worst := all.Trouble > 0 && (v.Filter.Empty() || len(v.Rows) > 0 && v.Problem(0)) || v.beginsWithTracedCase()
 	return v.NothingChosen() && (!worst || words.QuorumLost(s.Target))
+}
+
+// beginsWithTracedCase reports whether a trace has made the first row a problem or a suspect, so that the panel has the answer.
+// A leader with standbys is as common as it is harmless.
+func (v *View) beginsWithTracedCase() bool {
+	if len(v.Rows) == 0 || v.LockAt(0) == nil {
+		return false
+	}
+	c := v.cases[v.IDs[0]]
+	return c != nil && (c.suspect || c.Class() == diagnosis.Problem) && v.LockAt(0).Heard != nil
 }
 
 // ClearChoice takes back the choice of a row.
@@ -284,7 +296,8 @@ func (v *View) rowAt(i int) row {
 		return row{group: g, acquisitions: g.activity.acquisitions()}
 	}
 	l := v.LockAt(i)
-	return row{lock: l, acquisitions: v.rates[l.ID.Key]}
+	c := v.cases[l.ID]
+	return row{lock: l, acquisitions: v.rates[l.ID.Key], suspect: c != nil && c.suspect}
 }
 
 func (v *View) rowsBetween(from, to int) (rows []row) {

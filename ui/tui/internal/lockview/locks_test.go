@@ -94,7 +94,7 @@ func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 			snap.Locks = []*inspect.Lock{&l}
 			sc := tuitest.ContextOf(&snap, size[0], size[1])
 			said := strings.Join(strings.Fields(strings.Join(panelOf(sc, &l).lines(sc, size[0], sc.Layout.Below), " ")), " ")
-			if strings.Contains(said, "Check that") && !strings.Contains(said, "40 clients wait") {
+			if strings.Contains(said, "Check that its holder") && !strings.Contains(said, "40 clients wait") {
 				t.Errorf("%s, %dx%d: %s", severity, size[0], size[1], said)
 			}
 			if severity == inspect.Medium && size[1] > 16 && !strings.Contains(said, "40 clients wait") {

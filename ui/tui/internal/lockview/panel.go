@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/holder"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/lanes"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -30,9 +30,7 @@ type infoPanel struct {
 func (v *View) panel(sc *screen.Context) infoPanel {
 	switch {
 	case v.Overview(sc.Snap, &sc.Counts):
-		p := panelOf(sc, nil)
-		p.remark = fn.OnlyIf(sc.CanSample && sc.Counts.Locks > 0 && !v.seen.waiters, "o: trace waiters") // the table has no column for them
-		return p
+		return panelOf(sc, nil)
 	case v.SelectedGroup() != nil:
 		return groupPanel(sc, v.SelectedGroup())
 	}
@@ -45,7 +43,7 @@ func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 		st, _ := stateOf(sc, l)
 		return infoPanel{
 			title: screen.Live.Key(l.ID.Key), remark: lockKeys(sc, l), chip: fn.If(st == sc.Plain, sc.Strong, st),
-			brief: withMuteHint(withAnswers(sc, sc.Briefing().OfLock(l), l), l), queue: l.WaiterList, chart: chartOf(sc, l),
+			brief: withMuteHint(withAnswers(sc, briefOf(sc, l), l), l), queue: l.WaiterList, chart: chartOf(sc, l),
 		}
 	}
 	p := infoPanel{title: "Summary", chip: sc.Warn, brief: sc.Summary()}
@@ -89,6 +87,14 @@ func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 	for i := last - 1; i > 0 && spare < 0; i-- {
 		spare += len(short[i])
 		short[i], long[i] = nil, nil
+	}
+	// The whole action matters more than the lines from the strip on, which the table has too.
+	lesser, more := 1+factsAboveStrip(p.brief.Facts), len(long[last])-len(short[last])
+	if lesser < last && spare+len(slices.Concat(short[lesser:last]...)) >= more {
+		for i := last - 1; spare < more; i-- {
+			spare += len(short[i])
+			short[i], long[i] = nil, nil
+		}
 	}
 	if spare < 0 {
 		head.Lead, head.Text = "", sc.Truncate(words.Join(" ", head.Lead, cmp.Or(head.Short, head.Text)), w-x)
@@ -170,7 +176,64 @@ func (p infoPanel) waiters(sc *screen.Context, w, h int) []string {
 	return append(draw.Fill(nil, w, 1), t.Fit(p.queue[:n]).Lines(p.queue[:n], nil)...)
 }
 
-// withAnswers puts the answers below the owners of a brief, and lets its advice follow them.
+// briefOf has the sentence and the next step of dlock why, and for a problem or a suspect its evidence too.
+func briefOf(sc *screen.Context, l *inspect.Lock) words.Brief {
+	b, v := sc.Briefing().OfLock(l), sc.Verdict(l)
+	if v.Sentence == "" {
+		return b
+	}
+	b.Head, b.Do = words.Fact{Label: b.Head.Label, Text: v.Sentence}, v.Action
+	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactNote })
+	switch {
+	case v.Class() != diagnosis.Other:
+		b.Facts = withEvidence(sc, b.Facts, v)
+	case v.OffersTrace:
+		b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactAction })
+	default: // only the details say how to release a lock that raises no alarm
+		b.Do.Text = cmp.Or(b.Do.Short, b.Do.Text)
+	}
+	if v.NoHolder != "" {
+		b.Facts = slices.Insert(b.Facts, 0, words.Fact{Label: "value", Text: v.NoHolder})
+	}
+	for _, f := range v.Notes {
+		b.Facts = append(b.Facts, words.Fact{Label: "note", Text: words.Prose(f.Text), Kind: words.FactNote})
+	}
+	return b
+}
+
+// withEvidence returns the evidence of a verdict, and then those facts of a brief that it lacks. The lines about the holder, the
+// expiry and a queue with names are the brief's: they read as the table does, and have the names that a trace has found.
+func withEvidence(sc *screen.Context, facts words.Description, v screen.Verdict) []words.Fact {
+	l, all := v.Lock, facts.All(words.FactNodes)
+	holders := facts.All(words.FactHolder)
+	if v.Has("held") {
+		holders = words.Describe(sc.Briefing(), l).All(words.FactHolder) // without the age
+	}
+	address := facts.Of(words.FactAddress)
+	switch o, _ := l.Holder(); {
+	case address.Lead != "" && o.Called() == "" && v.Has("held"):
+		address.Label, address.Kind = "holder", words.FactHolder
+		holders = []words.Fact{address}
+	case address.Lead != "":
+		holders = append(holders, address)
+	}
+	var unknown []words.Fact
+	for _, f := range v.Evidence {
+		switch {
+		case f.Label == "holder":
+			all, holders = append(all, holders...), nil
+		case f.Label == "waiting" && len(l.WaiterList) > 0:
+			all = append(all, facts.All(words.FactWaiters)...)
+		case f.Label == "usually" && !v.Usual.Known: // a small panel keeps what is known
+			unknown = append(unknown, f)
+		case f.Label != "expires":
+			all = append(all, f)
+		}
+	}
+	return slices.Concat(all, holders, facts.All(words.FactExpiry), unknown, facts.All(words.FactAction), words.Details(l))
+}
+
+// withAnswers puts the answers of the holder command below the owners of a brief.
 func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief {
 	facts := sc.HolderFacts(l)
 	if len(facts) == 0 {
@@ -186,19 +249,8 @@ func withAnswers(sc *screen.Context, b words.Brief, l *inspect.Lock) words.Brief
 		return b
 	}
 	b.Facts = slices.Insert(b.Facts, fn.If(l.Disputed(), 0, max(1, first+1)), facts...)
-	state := sc.HolderState(l)
-	if state == "" {
-		return b
-	}
-	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactLiveness })
-	switch status := l.Status().Name; {
-	case l.Habits.Session: // its store has advice of its own, and may allow no release
-	case state == holder.Gone:
-		release := fn.If[text.Safe](sc.ReadOnly == "", "Press X to release the lock.", "Release the lock from a session that is not read-only.")
-		b.Do.Text, b.Do.Short = release, ""
-	case status == inspect.StatusLost, status == inspect.StatusTwoHolders: // progress does not make that holder safe
-	case status == inspect.StatusBlocking || l.LikelyAwaited() || l.Expiry.Never:
-		b.Do.Text, b.Do.Short = "Check that the holder is making progress; if not, stop it.", ""
+	if sc.HolderState(l) != "" {
+		b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactLiveness })
 	}
 	return b
 }

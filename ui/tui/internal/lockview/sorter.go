@@ -47,7 +47,7 @@ func (s *sorter) arrange(o Arrangement) (listing, lockinfo.Counts) {
 	if o.folds {
 		l.rows, l.harms = s.folder.byHarm(&o.Snap, &counts, &l)
 	}
-	l.naming = s.folder.folds
+	l.naming, l.cases = s.folder.folds, s.folder.cases
 	all := slices.Equal(l.rows, l.matching)
 	if all {
 		l.rows = l.matching // which is shared with the last result

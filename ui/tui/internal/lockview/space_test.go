@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +30,20 @@ func TestOnlyTheGroupsThatDoNotFitAreFolded(t *testing.T) {
 	rows(100, 6)
 	if got := rows(130, 6); len(got) != 12 {
 		t.Errorf("two minutes later: %s", got)
+	}
+}
+
+func TestAGroupIsNotFoldedIfThatSavesNoRow(t *testing.T) {
+	v := new(View)
+	v.SetHeight(3)
+	for second := range 12 {
+		var locks []*inspect.Lock
+		for _, name := range strings.Fields("a b c d e") {
+			locks = append(locks, heldLock(fmt.Sprint(name, ":", 1000+second)))
+		}
+		if got := orderAt(v, second, locks...); strings.Contains(got, "*") {
+			t.Fatal(got)
+		}
 	}
 }
 

@@ -62,7 +62,7 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 		var sc *screen.Context
 		for second := range 100 {
 			s, stats := snapshotAt(second, c.locks(second)...), &inspect.Group{Pattern: c.pattern, Watched: 55 * time.Second}
-			stats.Released = int64(c.ended(second))
+			stats.Released, stats.Longest, stats.LongestAt = int64(c.ended(second)), time.Hour, after(second)
 			s.Groups = inspect.Groups{stats}
 			sc = show(v, s, 120, 36)
 		}

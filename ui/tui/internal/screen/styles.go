@@ -128,9 +128,9 @@ func (k *Styles) OutcomeGlyph(o inspect.Outcome) (text.Safe, draw.Style) {
 // EventStyle is the look of an event's word. What locks do all day is plain.
 func (k *Styles) EventStyle(e *inspect.Event) draw.Style {
 	switch _, alarm := e.Status(); {
-	case alarm, e.Kind == inspect.Operator, e.Kind == inspect.NodeFell, e.Kind == inspect.WentSplit, e.Kind == inspect.WentNoTTL:
+	case alarm, e.Kind == inspect.Operator, e.Kind == inspect.NodeFell, e.Kind == inspect.WentSplit:
 		return k.Look
-	case e.Kind == inspect.LostNode, e.Kind == inspect.Gap:
+	case e.Kind == inspect.LostNode, e.Kind == inspect.Gap, e.Kind == inspect.WentNoTTL:
 		return k.Strong
 	case e.Kind == inspect.Renewed:
 		return k.Dim

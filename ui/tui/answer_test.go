@@ -1,0 +1,120 @@
+package tui
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/testdata/agreetest"
+	"dlock/ui/tui/internal/fn"
+)
+
+func traceable(asked *[][]string) Config {
+	return Config{Sample: func(_ context.Context, keys []string) error {
+		*asked = append(*asked, keys)
+		return nil
+	}}
+}
+
+// prose is the screen with its borders removed and its lines joined.
+func (s *testScreen) prose() string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(s.view(), "│", " ")), " ")
+}
+
+func TestTheViewOffersATraceUntilOneHasRun(t *testing.T) {
+	t.Parallel()
+	const offer = "Waiters and locks under other names are not known: press o to trace"
+	for _, snap := range []inspect.Snapshot{onNodes(1), sampledLock(nil)} {
+		var asked [][]string
+		s := newScreen(t, 80, 24, plain, traceable(&asked))
+		s.load(snap)
+		s.press("j")
+		s.mustShow(offer)
+		if len(asked) > 0 {
+			t.Error("the view has started a trace by itself")
+		}
+		s.press("o", "k")
+		s.mustNotShow(offer)
+		if len(asked) != 1 || asked[0] != nil {
+			t.Errorf("traced %q, want all locks", asked)
+		}
+	}
+	s := newScreen(t, 80, 24, plain, Config{NoSample: "MONITOR is not allowed"})
+	s.load(sampledLock(nil))
+	s.mustNotShow("press o")
+}
+
+func TestProblemsAndSuspectsHaveTheOrderAndTheSentenceOfWhy(t *testing.T) {
+	t.Parallel()
+	for _, seed := range []uint64{0, 2} {
+		snap := agreetest.New(seed, t0).Snapshot
+		survey := diagnosis.NewSurvey(snap, diagnosis.Run{}, snap.Assess)
+		want := slices.Concat(survey.Problems, survey.Suspects)
+		s := foldedScreen(t, 200, 90, Config{}, snap)
+		var got []inspect.ID
+		for _, id := range s.app.locks.IDs {
+			if slices.ContainsFunc(want, func(c diagnosis.Case) bool { return c.Lock.ID == id }) {
+				got = append(got, id)
+			}
+		}
+		if len(want) == 0 || !slices.Equal(got, fn.Map(want, func(c diagnosis.Case) inspect.ID { return c.Lock.ID })) {
+			t.Errorf("seed %d: the order is %v:\n%s", seed, got, s.view())
+		}
+		sentence := diagnosis.Writer{Snapshot: &snap, Named: true, Subject: "This lock"}.Explain(want[0]).Sentence
+		s.press("g", "enter")
+		if !strings.Contains(s.prose(), string(sentence)) {
+			t.Errorf("seed %d: the details lack %q:\n%s", seed, sentence, s.view())
+		}
+	}
+}
+
+func TestThePanelFollowsASuspectThatATraceHasFound(t *testing.T) {
+	t.Parallel()
+	wanted := plainLock("pdf-invoices", "h", time.Hour)
+	wanted.HeldSince, wanted.Refused, wanted.Heard = ago(20*time.Second), 3, &inspect.Heard{At: t0, FailedAttempts: 3}
+	s := foldedScreen(t, 80, 24, Config{}, onNodes(1, plainLock("lock:a", "h", time.Hour), wanted))
+	s.mustShow("> ● HELD suspect pdf-invoices", "no problem is certain", "3 attempts")
+}
+
+func TestAYoungContendedHoldIsNotOfferedForRelease(t *testing.T) {
+	t.Parallel()
+	waiters := []inspect.HeardClient{{Addr: "10.2.4.31:4011", Certain: true, Count: 3, At: t0}}
+	for name, contend := range map[string]func(*inspect.Lock) *inspect.Lock{
+		"traced": func(l *inspect.Lock) *inspect.Lock { return l.WithHeard(inspect.Heard{At: t0, Waiters: waiters}) },
+		"polled": func(l *inspect.Lock) *inspect.Lock {
+			l.Findings = []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Medium}}
+			return l
+		},
+	} {
+		l := plainLock("lock:a", "h", 10*time.Second)
+		l.HeldSince, l.HeldIsMinimum = ago(time.Second), false
+		s := newScreen(t, 200, 50, plain, Config{})
+		s.load(onNodes(1, contend(l)))
+		for _, key := range []string{"j", "enter"} {
+			s.press(key)
+			if regexp.MustCompile(`(?i)press X|is dead|not running`).MatchString(s.prose()) {
+				t.Errorf("%s:\n%s", name, s.view())
+			}
+		}
+	}
+}
+
+func TestTheDetailsHaveOneAction(t *testing.T) {
+	t.Parallel()
+	snap := agreetest.New(0, t0).Snapshot
+	for _, l := range snap.Locks {
+		s := newScreen(t, 120, 90, plain, Config{})
+		s.load(onNodes(3, l))
+		s.app.setFilter("state:" + l.Status().String())
+		s.press("g", "enter")
+		actions := len(regexp.MustCompile(`(?im)^│ +action `).FindAllString(s.view(), -1))
+		if actions > 1 || actions == 0 && l.Status().Problem() {
+			t.Errorf("%d actions:\n%s", actions, s.view())
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+)
+
+// mostAssessed bounds the locks that are assessed for each snapshot. In a longer list those are the first ones with
+// a problem or with clients that want them.
+const mostAssessed = 1000
+
+// rankedCase is a problem or a suspect as it was when it got its place. The order of dlock why goes by the number of
+// waiters and refused attempts, so rows would swap with each snapshot while those grow.
+type rankedCase struct {
+	diagnosis.Case
+	harm harm // see [ranking]
+	// suspect says that the lock is one in the latest snapshot, and no leader.
+	suspect bool
+}
+
+// cases has the problems and suspects of a list. It is replaced for each snapshot, and never changed.
+type cases map[inspect.ID]*rankedCase
+
+// assess finds the cases of a snapshot. A lock keeps its earlier case until its class, its status or its ranked harm changes.
+func (f *folder) assess(s *inspect.Snapshot) {
+	before, members, assessed := f.cases, f.members.Values, 0
+	f.cases = make(cases)
+	for i := range members {
+		m := &members[i]
+		m.isCase = false
+		if assessed == mostAssessed || len(members) > mostAssessed && !m.mayBeCase {
+			continue
+		}
+		assessed++
+		l := s.Locks[i]
+		now, old := diagnosis.Of(s, l), before[l.ID]
+		if now.Class() == diagnosis.Other && old == nil {
+			continue
+		}
+		c := &rankedCase{now, f.ranking.rank(l.ID, m.demand.harm()), now.Conclusion == inspect.SeemsSuspect}
+		if old != nil && old.keepsPlace(c) {
+			c.Case = old.Case
+		}
+		if c.Class() != diagnosis.Other {
+			f.cases[l.ID], m.isCase = c, true
+		}
+	}
+}
+
+// keepsPlace also keeps a suspect in its place while its waiters come and go.
+func (c *rankedCase) keepsPlace(next *rankedCase) bool {
+	if c.Class() == diagnosis.Suspect && next.Class() == diagnosis.Other {
+		return next.harm.kind != noHarm
+	}
+	return c.Class() == next.Class() && c.Status == next.Status && c.harm == next.harm
+}
+
+// compareCases puts the rows without a case last.
+func compareCases(a, b *rankedCase) int {
+	switch {
+	case a != nil && b != nil:
+		return diagnosis.Compare(a.Case, b.Case)
+	case a != nil:
+		return -1
+	case b != nil:
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,148 @@
+package screen
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/holder"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/text"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/words"
+)
+
+// Verdict is the answer of dlock why about one lock, with keys in place of its commands. The panel and the details begin with it.
+type Verdict struct {
+	diagnosis.Case
+	// Sentence and Evidence are empty for a lock of which the answer says less than its state does, such as one that has ended.
+	Sentence text.Safe
+	Evidence []words.Fact
+	// NoHolder says why the value names no holder, if it does not.
+	NoHolder text.Safe
+	// Notes are the findings that the sentence and the evidence do not cover.
+	Notes []inspect.Finding
+	// Action is the one next step. It has no text if none is known.
+	Action      words.Fact
+	OffersTrace bool // in Action
+}
+
+// Has reports whether the evidence has a fact with a label.
+func (v *Verdict) Has(label text.Safe) bool {
+	return slices.ContainsFunc(v.Evidence, func(f words.Fact) bool { return f.Label == label })
+}
+
+// Verdict reads a lock's assessment and its answer, and judges nothing itself.
+func (sc *Context) Verdict(l *inspect.Lock) Verdict {
+	v := Verdict{Case: diagnosis.Of(sc.Snap, l), Action: sc.Briefing().OfLock(l).Do}
+	v.Notes = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool { return evidence.KindOf(f.ID).Is(evidence.Restated) })
+	// Without a quorum the outage is the problem, and the state says which nodes are missing.
+	isUnknown := l.State == inspect.Unknown && !l.Hot()
+	if isUnknown || v.Class() == diagnosis.Other && (l.State != inspect.Held || !l.Sure()) {
+		return v
+	}
+	shown := *sc.Snap
+	shown.At = sc.Now // ages and TTLs agree with the table, which counts between two refreshes
+	answer := diagnosis.Writer{Voice: sc.Voice(), Snapshot: &shown, Named: true, Subject: fn.If[text.Safe](l.Sure(), "This lock", "This key")}.Explain(v.Case)
+	v.Sentence = answer.Sentence
+	v.Evidence = fn.Map(answer.Evidence, func(f diagnosis.Fact) words.Fact { return words.Fact{Label: text.Clean(f.Label), Text: f.Text} })
+	told := v.Cause()
+	if v.Class() == diagnosis.Other {
+		told = seriousFinding(l)
+	}
+	if told != nil {
+		v.Notes = slices.DeleteFunc(v.Notes, func(f inspect.Finding) bool { return f.ID == told.ID })
+	}
+	switch {
+	case v.Class() != diagnosis.Other:
+		v.Action.Text, v.Action.Short = sc.nextStep(&v, answer.Steps)
+	case told != nil:
+		v.Sentence = words.Prose(told.Text)
+		v.Action.Text, v.Action.Short = words.Prose(told.Advice), ""
+	default:
+		sc.adviseWithoutAlarm(&v, answer.Steps)
+	}
+	v.NoHolder = words.WhyNoOwner(l)
+	checked := sc.afterHolderCheck(l)
+	if checked != "" {
+		v.Action.Text, v.Action.Short = checked, ""
+	}
+	return v
+}
+
+// nextStep joins the steps of an answer into one action. short stands in for it where it does not fit, unless it is "".
+func (sc *Context) nextStep(v *Verdict, steps []diagnosis.Step) (long, short text.Safe) {
+	if len(steps) == 0 {
+		return "", ""
+	}
+	for _, s := range steps {
+		long = words.Join(" ", long, s.Advice, sc.keyFor(s, v.Lock))
+	}
+	switch last := steps[len(steps)-1]; {
+	case last.Kind == diagnosis.StepCheck && v.Holder.Alive():
+		short = fn.If[text.Safe](v.Class() == diagnosis.Problem, "Check", "If work is stuck, check") + " that the holder makes progress."
+	case last.Kind != diagnosis.StepRelease:
+	case v.Conclusion == inspect.SeemsAbandoned && v.Lock.SureWithoutGlob():
+		short = words.Join(" ", "Check that the holder is not running.", sc.keyFor(last, v.Lock))
+	default: // the doubt does not fit, and the release must not stand without it
+		short = "It may be in use. Press enter for what to check before a release."
+	}
+	return cmp.Or(long, v.Action.Text), short
+}
+
+// keyFor is the sentence that replaces the command of a step, or "".
+func (sc *Context) keyFor(s diagnosis.Step, l *inspect.Lock) text.Safe {
+	switch {
+	case s.Kind == diagnosis.StepTrace && sc.CanSample:
+		return "Press o to trace its clients."
+	case s.Kind != diagnosis.StepRelease || sc.ReadOnly != "":
+		return ""
+	case l.Told != nil && l.Told.Does != "":
+		return "Then X " + words.Prose(l.Told.Does) + "."
+	}
+	return "Then press X to release it."
+}
+
+// seriousFinding returns the worst finding that asks for action on a lock that is neither a problem nor a suspect, or nil.
+// The assessment has weighed the lock's age and its likely waiters, and the header has the nodes that are down.
+func seriousFinding(l *inspect.Lock) *inspect.Finding {
+	weighed := []string{evidence.FindingStuck, evidence.FindingLikelyWaiters, evidence.FindingDegraded}
+	for i, f := range l.Findings {
+		if f.Severity != inspect.Low && !slices.Contains(weighed, f.ID) {
+			return &l.Findings[i]
+		}
+	}
+	return nil
+}
+
+// adviseWithoutAlarm sets the action for a lock that is neither a problem nor a suspect. dlock why has traced such a lock, and
+// was asked about it by name. Here a trace comes first, and the user may only have moved the cursor over it.
+func (sc *Context) adviseWithoutAlarm(v *Verdict, steps []diagnosis.Step) {
+	seesWaiters := v.Demand.Sight == inspect.SightAll
+	long, short := sc.nextStep(v, steps)
+	switch {
+	case !seesWaiters && sc.CanSample && v.Lock.OnRedis():
+		long, short, v.OffersTrace = "If clients are slow or blocked, press o to find the holder and waiters.", "", true
+	case len(steps) == 0:
+		long = fn.OnlyIf(seesWaiters, "No action needed.")
+	default:
+		const condition = "No action is needed unless work is stuck."
+		long, short = condition+" "+long, condition
+	}
+	v.Action.Text, v.Action.Short = long, short
+}
+
+// afterHolderCheck is the action once the holder command has reported on the holder, or "".
+func (sc *Context) afterHolderCheck(l *inspect.Lock) text.Safe {
+	state, status := sc.HolderState(l), l.Status().Name
+	switch {
+	case state == "", l.Habits.Session: // its store has advice of its own, and may allow no release
+	case state == holder.Gone:
+		return fn.If[text.Safe](sc.ReadOnly == "", "Press X to release the lock.", "Release the lock from a session that is not read-only.")
+	case status == inspect.StatusLost, status == inspect.StatusTwoHolders: // progress does not make that holder safe
+	case status == inspect.StatusBlocking || l.LikelyAwaited() || l.Expiry.Never:
+		return "Check that the holder is making progress; if not, stop it."
+	}
+	return ""
+}
