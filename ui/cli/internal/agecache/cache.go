@@ -249,7 +249,8 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 		}
 		o, ok := l.Holder()
 		tellsItsAge := !o.Since.IsZero() && !l.HeldSince.IsZero() && !l.HeldIsMinimum
-		if !ok || !o.Holds || tellsItsAge || !l.Expiry.IsKnown() {
+		nothingToSave := tellsItsAge && l.LastRenewal.IsZero() && !c.Strict
+		if !ok || !o.Holds || nothingToSave || !l.Expiry.IsKnown() {
 			continue
 		}
 		token := l.StoredToken(o.Token)
@@ -264,6 +265,8 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 		s := entryOf(l, at)
 		if again && before.endsAlike(l.Expiry, at, evidence.SlowReplySlack) {
 			s = c.continued(before, s, l)
+		} else if again {
+			s = s.afterNewExpiry(before)
 		}
 		s.watched = watched.Milliseconds()
 		if watched == 0 {
@@ -329,7 +332,36 @@ func entryOf(l *inspect.Lock, at time.Time) entry {
 		s.used = at.Add(-l.Idle.Value).UnixMilli()
 	}
 	s.sure = s.since
+	if !l.LastRenewal.IsZero() {
+		s.renewed, s.period = l.LastRenewal.UnixMilli(), l.RenewalPeriod.Milliseconds()
+		s.sure = min(max(s.since, s.renewed), s.last)
+	}
 	return s
+}
+
+// afterNewExpiry merges an entry with an earlier one that has the same token and another expiry.
+func (s entry) afterNewExpiry(before entry) entry {
+	if s.renewed == 0 { // this run has not seen when that happened
+		s.sure = min(max(s.since, cmp.Or(s.used, s.last)), s.last)
+		if before.ends > 0 && s.ends > before.ends {
+			s.renewed, s.period = before.last, before.period
+		}
+	}
+	return s
+}
+
+// WithRenewals returns a lock that was just read, with the renewals that earlier runs or a running watch have
+// seen of its holder. The cache may be nil.
+func (c *Cache) WithRenewals(l inspect.Lock) inspect.Lock {
+	o, held := l.Holder()
+	if c == nil || !held || !l.LastRenewal.IsZero() {
+		return l
+	}
+	s, _ := c.find(l.ID, l.StoredToken(o.Token))
+	if s.renewed != 0 {
+		l.Renewals, l.LastRenewal, l.RenewalPeriod = 1, time.UnixMilli(s.renewed), time.Duration(s.period)*time.Millisecond
+	}
+	return l
 }
 
 // mayRepeat reports whether the next holder may write the same value.
@@ -342,6 +374,7 @@ func mayRepeat(l *inspect.Lock) bool {
 func (c *Cache) continued(before, s entry, l *inspect.Lock) entry {
 	used, now := fromMillis(s.used), fromMillis(s.last)
 	s.ends = before.ends // small differences must not add up over many reads
+	s.renewed, s.period = max(s.renewed, before.renewed), cmp.Or(s.period, before.period)
 	// Keep the earlier start, even if this run began before it was written or did not use it. Without an
 	// expiry to compare, a run that saw the hold begin takes precedence.
 	if c.Strict || !l.Expiry.Never || l.HeldIsMinimum && !mayRepeat(l) {

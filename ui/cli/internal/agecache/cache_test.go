@@ -214,3 +214,23 @@ func TestRunsInQuickSuccessionDoNotMakeAPolledKeyIdle(t *testing.T) {
 		now = now.Add(time.Second)
 	}
 }
+
+func TestARenewalThatAWatchSawEndsTheProvenAge(t *testing.T) {
+	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
+	clock := func() time.Time { return now }
+	read := inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Owners: []inspect.Owner{{Token: "t", Holds: true}}}
+	watched := read
+	watched.HeldSince, watched.LastRenewal, watched.RenewalPeriod = now.Add(-time.Hour), now.Add(-3*time.Second), 10*time.Second
+	Open(dir, []string{"a"}, clock).Share(inspect.Snapshot{At: now, Locks: []*inspect.Lock{&watched}})
+
+	now = now.Add(time.Second)
+	ages := Open(dir, []string{"a"}, clock)
+	ages.Strict = true
+	if since, _ := ages.Since(read.ID, "t", read.Expiry, now); !since.Equal(watched.LastRenewal) {
+		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
+	}
+	ages.Record(now, []*inspect.Lock{&read})
+	if l := ages.WithRenewals(read); !l.LastRenewal.Equal(watched.LastRenewal) || l.RenewalPeriod != watched.RenewalPeriod {
+		t.Errorf("renewed at %v, every %v", l.LastRenewal, l.RenewalPeriod)
+	}
+}

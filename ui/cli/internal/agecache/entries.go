@@ -14,6 +14,8 @@ type entry struct {
 	used  int64 // the key's last access by another client, 0 if unknown
 	// watched is for how long after last a running watch will have written a newer entry.
 	watched int64
+	// renewed is the last renewal that a run has seen, and period the time between two. Each is 0 if unknown.
+	renewed, period int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -52,8 +54,8 @@ func (all *entries) put(h holdHash, s entry) {
 		all.reserve(0)
 		all.origin = s.last
 	}
-	b := make([]byte, 0, 6*binary.MaxVarintLen64)
-	for _, n := range [...]int64{s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched} {
+	b := make([]byte, 0, 8*binary.MaxVarintLen64)
+	for _, n := range [...]int64{s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period} {
 		b = binary.AppendVarint(b, n)
 	}
 	if place, ok := all.places[h.bytes()]; ok {
@@ -78,6 +80,8 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.sure = next() + s.since
 	s.used = next() + s.since
 	s.watched = next()
+	s.renewed = next()
+	s.period = next()
 	return s, size
 }
 

@@ -53,17 +53,17 @@ func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
 	return info
 }
 
-// parseEntry reads a line. Only those of a watch have the last column, and those of the common
-// file lack the one before too.
+// parseEntry reads a line. The columns after the fifth time are left out where they are 0, and the
+// common file lacks the fifth too.
 func parseEntry(line string) (holdHash, entry, bool) {
 	column, line, _ := strings.Cut(line, " ")
 	h, err := strconv.ParseUint(column, 16, 64)
-	var n [6]int64
+	var n [8]int64
 	for i := 0; i < len(n) && line != "" && err == nil; i++ {
 		column, line, _ = strings.Cut(line, " ")
 		n[i], err = strconv.ParseInt(column, 10, 64)
 	}
-	s := entry{since: n[0], last: n[1], ends: n[2], sure: n[3], used: n[4], watched: n[5]}
+	s := entry{since: n[0], last: n[1], ends: n[2], sure: n[3], used: n[4], watched: n[5], renewed: n[6], period: n[7]}
 	return holdHash(h), s, err == nil && 0 < s.since && s.since <= s.sure && s.sure <= s.last
 }
 
@@ -84,11 +84,12 @@ func (c *Cache) save() error {
 		w := bufio.NewWriter(out)
 		for _, e := range c.worthKeeping() {
 			line := strconv.AppendUint(w.AvailableBuffer(), uint64(e.holdHash), 16)
-			for _, n := range [...]int64{e.since, e.last, e.ends, e.sure, e.used} {
-				line = strconv.AppendInt(append(line, ' '), n, 10)
+			columns := []int64{e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period}
+			for len(columns) > 5 && columns[len(columns)-1] == 0 {
+				columns = columns[:len(columns)-1]
 			}
-			if e.watched > 0 {
-				line = strconv.AppendInt(append(line, ' '), e.watched, 10)
+			for _, n := range columns {
+				line = strconv.AppendInt(append(line, ' '), n, 10)
 			}
 			_, _ = w.Write(append(line, '\n')) // Flush reports the error
 		}
