@@ -12,7 +12,7 @@ type (
 	Change = judge.Change
 )
 
-// MaxGuarded is how many keys one [Guard] watches.
+// MaxGuarded is up to how many keys a [Guard] watches one by one. It watches more in batches.
 const MaxGuarded = poll.MaxGuarded
 
 // The changes, see [judge.Change].
@@ -24,4 +24,6 @@ const (
 	ChangeStatement  = judge.ChangeStatement
 	ChangeGainedTTL  = judge.ChangeGainedTTL
 	ChangeReacquired = judge.ChangeReacquired
+	ChangeInBatch    = judge.ChangeInBatch
+	ChangeHeldBack   = judge.ChangeHeldBack
 )

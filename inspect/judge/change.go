@@ -2,8 +2,8 @@ package judge
 
 import "slices"
 
-// Change is why a lock that still has a plan's token may no longer be the hold that was shown. A
-// greater value says more about what happened.
+// Change is why a lock that still has a plan's token may no longer be the hold that was shown. Up to
+// ChangeReacquired, a greater value says more about what happened. The rest apply only if there is no other.
 type Change uint8
 
 const (
@@ -14,6 +14,8 @@ const (
 	ChangeStatement         // the holder's session has run a statement
 	ChangeGainedTTL         // contrary to [Plan.IfNoExpiry]
 	ChangeReacquired        // a Watch has seen the hold end
+	ChangeInBatch           // the server has seen a write to one of several keys that it watches together with this one
+	ChangeHeldBack          // the list was stopped, since a key in another batch was written
 )
 
 var changeClauses = [...]string{
@@ -23,6 +25,8 @@ var changeClauses = [...]string{
 	ChangeStatement:  "the session has run a statement since it was read",
 	ChangeGainedTTL:  "it has a TTL now",
 	ChangeReacquired: "it was released and reacquired after it was shown",
+	ChangeInBatch:    "it or another key of the list was written after it was shown",
+	ChangeHeldBack:   "not sent, since another key of the list was written",
 }
 
 // ChangeIn checks a plan against a later read of its lock. A token that is gone is no change, since the
@@ -58,6 +62,23 @@ func (p Plan) ComparesHold() bool { return (p.Weak || p.Confirmed) && !p.ValueOn
 func (p Plan) reconfirmable(c Change) bool {
 	return p.Confirmed && c != ChangeNone && c != ChangeGainedTTL && c != ChangeReacquired
 }
+
+// Overruling returns the plan for a user who was told of this change and has confirmed again. It still
+// compares what the change says nothing about.
+func (p Plan) Overruling(c Change) Plan {
+	switch {
+	case c == ChangeInBatch:
+		p.Guard = nil
+	case c == ChangeHeldBack && p.Guard != nil:
+		p.Guard = p.Guard.resumed()
+	default:
+		return p.Reconfirmed()
+	}
+	return p
+}
+
+// OfList reports whether the change may be that of another key of the plan's list.
+func (c Change) OfList() bool { return c == ChangeInBatch || c == ChangeHeldBack }
 
 // Changed is called instead of [Execution.Sent] for a step that a change has stopped.
 func (e *Execution) Changed(step int, c Change) {

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -8,7 +9,21 @@ import (
 // Neither value nor expiry can tell two holds of SETNX key 1 apart. A server that watches the key can.
 
 // Guard says which keys the servers watch for writes. Inspector.Guard creates it. It is immutable.
-type Guard struct{ States map[NodeKey]WatchState }
+type Guard struct {
+	States map[NodeKey]WatchState
+
+	first *Guard // the one that this guard resumes, or nil
+	round int
+}
+
+// Round returns the guard that Inspector.Guard has created, and how often a list that it had stopped was
+// confirmed again since.
+func (g *Guard) Round() (first *Guard, round int) { return cmp.Or(g.first, g), g.round }
+
+func (g *Guard) resumed() *Guard {
+	first, round := g.Round()
+	return &Guard{States: g.States, first: first, round: round + 1}
+}
 
 // NodeKey is one key on one node.
 type NodeKey struct{ Node, Key string }
@@ -28,7 +43,7 @@ const (
 // so a plan for one is returned unchanged, as is one for a lock with several keys.
 func (p Plan) Guarded(g *Guard) Plan {
 	l := p.from
-	if g == nil || l == nil || l.Shared || l.nodes(func(c *Copy) bool { return len(c.Parts()) > 0 }) != nil {
+	if g == nil || l == nil || !l.Watchable() {
 		return p
 	}
 	p.Guard = g
@@ -43,11 +58,26 @@ func (p Plan) Guarded(g *Guard) Plan {
 	case failed != nil:
 		p.warn(WarnOther, fmt.Sprintf("The key could not be watched on %s, %s", list(failed), fallback))
 	case omitted != nil && p.Weak:
-		p.warn(WarnOther, "The list is too long to watch every key, "+fallback)
+		p.warn(WarnOther, "Not every key of this list is watched, "+fallback)
 	case omitted == nil:
 		p.rewordNotUnique("The value is not unique. dlock asks again if the key has been written.")
 	}
 	return p
+}
+
+// Watchable reports whether only the lock's holder writes its key, so that a guard can tell its holds apart.
+func (l *Lock) Watchable() bool {
+	return !l.Shared && l.nodes(func(c *Copy) bool { return len(c.Parts()) > 0 }) == nil
+}
+
+// NeedsGuard reports whether only a guard can tell the plan's hold from the next: its value may repeat, and
+// it has neither a TTL nor a timestamp.
+func (p Plan) NeedsGuard() bool {
+	if !p.Weak || p.from == nil {
+		return false
+	}
+	o := ownerWith(p.from, p.Token)
+	return p.from.Watchable() && o.Expiry.Never && o.Since.IsZero()
 }
 
 // Watches reports whether a step depends on the plan's guard.

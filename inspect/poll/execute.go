@@ -16,7 +16,7 @@ import (
 // that deletes the key if it still holds exactly the plan's token. Then it rereads the key for a short
 // while, to report whether the lock stays free. It never retries. A dry run sends nothing. If
 // [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing after a sign of a new hold. A
-// plan with a guard is sent in a transaction, which fails if the key has been written. Primaries and
+// plan with a guard is sent only if the key has not been written; see [Inspector.Guard]. Primaries and
 // the owners of slots are looked up before sending and before each later read.
 //
 // For a plan of [judge.PlanUndo] it reads first, writes only if the lock is free, and rolls back writes
@@ -65,6 +65,9 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 
 // release sends the steps of a plan. If sent is false, the result is final.
 func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *judge.Execution, sent bool) {
+	if !dryRun && ctx.Err() == nil && i.guards.of(p.Guard).list.holdsBack(context.WithoutCancel(ctx), p) {
+		return i.holdBack(p), false
+	}
 	var reread *judge.Lock
 	change, failingOver, planned := judge.ChangeNone, false, p
 	if p.ComparesHold() && !dryRun {
@@ -83,10 +86,11 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 		return e, false
 	}
 	detached := context.WithoutCancel(ctx)
-	watches := i.beginWatches(detached, planned, p)
+	watches, ofList := i.beginWatches(detached, planned, p)
 	if lostOnReachableNode(p, watches, reread) {
 		change = max(change, judge.ChangeUnknown)
 	}
+	change = cmp.Or(change, ofList)
 	i.eachStep(p, func(n int, server store.Server) {
 		e.Nodes[n].Addr = addressOf(server)
 		switch {
@@ -108,6 +112,18 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 		}
 	})
 	return e, true
+}
+
+// holdBack ends a plan without a read, which would reset the idle time that a later release may need.
+func (i *Inspector) holdBack(p judge.Plan) *judge.Execution {
+	e, _ := judge.NewExecution(p, i.quorum, false, false, i.now())
+	for n, s := range p.Steps {
+		if s.Send {
+			e.Changed(n, judge.ChangeHeldBack)
+		}
+	}
+	e.Finish(nil, i.now())
+	return e
 }
 
 // routed returns the plan with each step for the shard that serves its key at present.

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,7 +12,7 @@ import (
 	"dlock/inspect/store"
 )
 
-// MaxGuarded is how many keys one guard watches. Each takes a connection to each of its servers.
+// MaxGuarded is how many connections one guard opens to each server. Up to so many keys have one each.
 const MaxGuarded = 16
 
 // keyWatch is a key that the server at addr watches.
@@ -20,28 +21,71 @@ type keyWatch struct {
 	addr string
 }
 
+// guardWatches are the connections of one guard: one for each key and server, or else those of a list.
+type guardWatches struct {
+	keys map[judge.NodeKey]keyWatch
+	list *watchedList
+}
+
 // guards has the connections of the guards that have not ended.
 type guards struct {
 	mu      sync.Mutex
-	watches map[*judge.Guard]map[judge.NodeKey]keyWatch
+	watches map[*judge.Guard]guardWatches
 }
 
-// Guard makes the servers watch the first [MaxGuarded] keys until ctx ends, for one release each; see
-// [judge.Plan.Guarded]. Call it before reading the locks that a user is to confirm. It returns nil for a
-// store that cannot watch keys.
+// Guard makes the servers watch keys until ctx ends, for one release each; see [judge.Plan.Guarded]. Call it
+// before reading the locks that a user is to confirm. It returns nil for a store that cannot watch keys.
+//
+// More keys than it has connections are watched in batches, which should be released in the order of keys.
+// A write to one of them then stops the whole list; see [judge.Plan.Overruling].
 func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	if _, can := i.deployment.Layout().Servers[0].(store.KeyWatcher); !can {
 		return nil
 	}
 	i.deployment.LookUp(ctx, nil)
-	layout := i.deployment.Layout()
-	g, watches := &judge.Guard{States: make(map[judge.NodeKey]judge.WatchState)}, make(map[judge.NodeKey]keyWatch)
+	layout, g := i.deployment.Layout(), &judge.Guard{States: make(map[judge.NodeKey]judge.WatchState)}
+	seen := make(map[string]bool, len(keys))
+	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		defer func() { seen[key] = true }()
+		return seen[key]
+	})
+	var watches guardWatches
+	connections, inBatches := watchLimit(layout)
+	if inBatches && len(keys) > connections {
+		watches.list = watchList(ctx, layout, keys, connections, g)
+	} else {
+		watches.keys = watchEach(ctx, layout, keys[:min(len(keys), connections)], g)
+	}
+	i.guards.keep(ctx, g, watches)
+	return g
+}
+
+// watchLimit is how many connections a guard can open to every server, and whether they can watch several keys each.
+func watchLimit(layout *store.Layout) (connections int, inBatches bool) {
+	connections = MaxGuarded
+	for _, server := range layout.Servers {
+		watcher, can := server.(store.ListWatcher)
+		if !can {
+			return MaxGuarded, false
+		}
+		connections = min(connections, cmp.Or(watcher.MaxWatches(), connections))
+	}
+	return connections, true
+}
+
+func stores(layout *store.Layout, server int, key string) bool {
+	return !layout.Sharded() || layout.Owner(key) == server
+}
+
+// watchEach opens a connection for each key and server, and enters their states in g.
+func watchEach(ctx context.Context, layout *store.Layout, keys []string, g *judge.Guard) map[judge.NodeKey]keyWatch {
+	watches := make(map[judge.NodeKey]keyWatch)
 	var mu sync.Mutex
 	var opening sync.WaitGroup
-	for _, key := range slices.Compact(slices.Sorted(slices.Values(keys[:min(len(keys), MaxGuarded)]))) {
+	for _, key := range keys {
 		for n, server := range layout.Servers {
 			watcher, can := server.(store.KeyWatcher)
-			if !can || layout.Sharded() && layout.Owner(key) != n {
+			if !can || !stores(layout, n, key) {
 				continue
 			}
 			opening.Go(func() {
@@ -54,8 +98,7 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 		}
 	}
 	opening.Wait()
-	i.guards.keep(ctx, g, watches)
-	return g
+	return watches
 }
 
 func watchState(err error) judge.WatchState {
@@ -68,11 +111,11 @@ func watchState(err error) judge.WatchState {
 	return judge.WatchFailed
 }
 
-func (gs *guards) keep(ctx context.Context, g *judge.Guard, watches map[judge.NodeKey]keyWatch) {
+func (gs *guards) keep(ctx context.Context, g *judge.Guard, watches guardWatches) {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
 	if gs.watches == nil {
-		gs.watches = make(map[*judge.Guard]map[judge.NodeKey]keyWatch)
+		gs.watches = make(map[*judge.Guard]guardWatches)
 	}
 	gs.watches[g] = watches
 	context.AfterFunc(ctx, func() {
@@ -82,11 +125,15 @@ func (gs *guards) keep(ctx context.Context, g *judge.Guard, watches map[judge.No
 	})
 }
 
-func (gs *guards) find(g *judge.Guard, s judge.Step) (w keyWatch, found bool) {
+// of returns the connections of a guard. There are none if it is nil or has ended.
+func (gs *guards) of(g *judge.Guard) guardWatches {
+	if g == nil {
+		return guardWatches{}
+	}
+	first, _ := g.Round()
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
-	w, found = gs.watches[g][judge.NodeKey{Node: s.Node, Key: s.Key}]
-	return w, found
+	return gs.watches[first]
 }
 
 // begunWatch is the guard of one step just before it is sent. The zero value is for a step without one.
@@ -97,18 +144,29 @@ type begunWatch struct {
 
 // beginWatches checks all of a plan's watches before any step is sent, so that a lost one does not leave
 // the lock released on only some nodes. routed is the plan with the servers that are responsible now.
-func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) []begunWatch {
-	begun := make([]begunWatch, len(p.Steps))
+// change is what the guard of a list has against the plan.
+func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (begun []begunWatch, change judge.Change) {
+	begun = make([]begunWatch, len(p.Steps))
 	if p.Guard == nil {
-		return begun
+		return begun, judge.ChangeNone
+	}
+	watches := i.guards.of(p.Guard)
+	var watchedAt map[string]string
+	if watches.list != nil {
+		watchedAt, change = watches.list.admit(ctx, p)
 	}
 	i.eachStep(routed, func(n int, server store.Server) {
-		if p.Watches(p.Steps[n]) {
-			w, found := i.guards.find(p.Guard, p.Steps[n])
-			begun[n] = begunWatch{w.KeyWatch, !found || w.addr != addressOf(server) || w.Begin(ctx) != nil}
+		s := p.Steps[n]
+		switch w, found := watches.keys[judge.NodeKey{Node: s.Node, Key: s.Key}]; {
+		case !p.Watches(s) || change != judge.ChangeNone:
+		case found:
+			begun[n] = begunWatch{w.KeyWatch, w.addr != addressOf(server) || w.Begin(ctx) != nil}
+		default:
+			addr, watched := watchedAt[s.Node]
+			begun[n].lost = !watched || addr != addressOf(server)
 		}
 	})
-	return begun
+	return begun, change
 }
 
 // lostOnReachableNode reports whether a watch was lost although its node has replied to the read l. For an

@@ -31,6 +31,40 @@ func (p *probe) WatchKey(ctx context.Context, key string) (store.KeyWatch, error
 	return &keyWatch{probe: p, conn: conn}, nil
 }
 
+func (p *probe) MaxWatches() int {
+	if p.broken != nil {
+		return 0
+	}
+	return p.node.MaxWatches()
+}
+
+// listWatch is a connection that has sent WATCH for several keys.
+type listWatch struct {
+	conn *redis.Conn
+	keys []string
+}
+
+func (p *probe) WatchList(ctx context.Context, keys []string) (store.ListWatch, error) {
+	if p.broken != nil {
+		return nil, failure(p.broken)
+	}
+	conn, err := p.node.WatchKeys(ctx, keys)
+	if err != nil {
+		return nil, failure(err)
+	}
+	return listWatch{conn, keys}, nil
+}
+
+func (w listWatch) Check(ctx context.Context) error {
+	switch written, err := node.Rewatch(ctx, w.conn, w.keys); {
+	case written:
+		return store.ErrWritten
+	case err != nil:
+		return store.ErrWatchLost
+	}
+	return nil
+}
+
 // Begin awaits the reply to MULTI: after a rejected one, the server would run the script at once.
 func (w *keyWatch) Begin(ctx context.Context) error {
 	if w.begun.Swap(true) || w.conn.Do(ctx, "multi").Err() != nil {

@@ -22,6 +22,20 @@ type KeyWatch interface {
 	Release(context.Context, evidence.Action) (dialect.Effect, error)
 }
 
+// ListWatcher is a [KeyWatcher] that can also watch many keys with one connection.
+type ListWatcher interface {
+	// MaxWatches is how many watches of either kind the server can have at a time, or 0 for no limit.
+	MaxWatches() int
+	// WatchList is [KeyWatcher.WatchKey] for several keys.
+	WatchList(ctx context.Context, keys []string) (ListWatch, error)
+}
+
+// ListWatch shows that one of its keys was written, but not which.
+type ListWatch interface {
+	// Check covers the time since the watch began or was last checked. Its error is [ErrWritten] or [ErrWatchLost].
+	Check(context.Context) error
+}
+
 // The errors of a watched release that the server has not executed.
 var (
 	ErrWritten   = errors.New("the key was written while it was watched")

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -16,6 +17,14 @@ var (
 // closes when ctx ends. It never reconnects, since a new one would have forgotten the key.
 // Options.PoolSize also bounds these connections: each may cost a tunnel's process.
 func (n *Node) WatchKey(ctx context.Context, key string) (*redis.Conn, error) {
+	return n.WatchKeys(ctx, []string{key})
+}
+
+// MaxWatches is how many connections of [Node.WatchKey] may be open at a time, or 0 if there is no limit.
+func (n *Node) MaxWatches() int { return n.options.PoolSize }
+
+// WatchKeys is [Node.WatchKey] for several keys, which need not be in one hash slot.
+func (n *Node) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, error) {
 	switch {
 	case n.borrowed:
 		return nil, errBorrowed
@@ -40,15 +49,37 @@ func (n *Node) WatchKey(ctx context.Context, key string) (*redis.Conn, error) {
 		n.watches.Add(-1)
 	})
 	// The empty transaction shows in advance whether the server and the ACL allow one.
-	_, err := conn.Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		pipe.Do(ctx, "multi")
-		pipe.Do(ctx, "exec")
-		pipe.Do(ctx, "watch", key)
-		return nil
-	})
-	if err != nil {
+	if _, err := Rewatch(ctx, conn, keys); err != nil {
 		end()
 		return nil, err
 	}
 	return conn, nil
+}
+
+// watchesPerTrip keeps a long list from occupying the server: before Redis 7.2, each WATCH goes through all
+// keys that its connection watches already.
+const watchesPerTrip = 1000
+
+// Rewatch reports whether a key that the connection watches has been written, and then watches keys. It
+// sends an empty transaction, which writes nothing and ends all watches.
+func Rewatch(ctx context.Context, conn *redis.Conn, keys []string) (written bool, err error) {
+	pipe := conn.Pipeline()
+	pipe.Do(ctx, "multi")
+	exec := pipe.Do(ctx, "exec")
+	for some := range slices.Chunk(keys, watchesPerTrip) {
+		for _, key := range some {
+			pipe.Do(ctx, "watch", key)
+		}
+		replies, first := pipe.Exec(ctx)
+		written = errors.Is(exec.Err(), redis.Nil)
+		if first != nil && !errors.Is(first, redis.Nil) {
+			return written, first
+		}
+		for _, reply := range replies {
+			if reply != exec && reply.Err() != nil {
+				return written, reply.Err()
+			}
+		}
+	}
+	return written, nil
 }

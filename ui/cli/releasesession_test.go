@@ -6,10 +6,16 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"dlock/inspect"
+	"dlock/inspect/access"
+	"dlock/inspect/postgres"
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/cmdline"
 )
 
 func TestAPostgresTokenBelongsToOneTransaction(t *testing.T) {
@@ -89,4 +95,38 @@ func TestAStatementDuringThePromptIsAskedAbout(t *testing.T) {
 			t.Errorf("%d questions, ended %v, exit code %d\n%s%s", questions, ended, e.code, e.out, e.err)
 		}
 	}
+}
+
+func TestAPrintedCommandSparesASessionThatHasLockedAgain(t *testing.T) {
+	url := os.Getenv("DLOCK_TEST_POSTGRES")
+	if url == "" {
+		t.Skip("needs a PostgreSQL server; set DLOCK_TEST_POSTGRES to its URL")
+	}
+	t.Parallel()
+	worker, err := pgx.Connect(t.Context(), url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = worker.Close(t.Context()) }()
+	server, err := postgres.Open(url, access.Options{Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	lockAgain := func() (command []string) {
+		if _, err := worker.Exec(t.Context(), "select pg_advisory_unlock_all(); select pg_advisory_lock(8833)"); err != nil {
+			t.Fatal(err)
+		}
+		s, err := inspect.Open([]store.Server{server}, inspect.Config{}).Get(t.Context(), worker.Config().Database+"/8833")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Fields(string(cmdline.Release(s.Locks[0], s.Target, cmdline.Access{}).Commands[0]))[1:]
+	}
+	earlier, present := lockAgain(), lockAgain()
+	env := []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}
+	e := prompted(t, env, append(earlier, "--yes"), func() bool { return true })
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "has run another statement")
+	wantCode(t, prompted(t, env, present, func() bool { return false }), exit.OK)
 }

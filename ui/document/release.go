@@ -159,6 +159,9 @@ func (a *Attempt) json() jsonAttempt {
 			r.Outcome = outcomeWords[NotReleased]
 		}
 		r.Freed, r.TookMS = Freed(&a.Result), new(a.Took.Milliseconds())
+		if a.Superseded() && a.Change().OfList() {
+			r.Outcome = outcomeWords[inspect.OutNotSent]
+		}
 		r.HeldBy = Text(string(words.Voice{}.Others(&a.Release)))
 		for _, o := range a.Nodes {
 			r.Nodes = append(r.Nodes, jsonAttemptNode{

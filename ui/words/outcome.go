@@ -116,6 +116,11 @@ func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
 		return "dlock could not keep watching the key, so it may have a new holder with the same value."
 	case inspect.ChangeWritten:
 		return "The key was written since it was shown, so it may have a new holder with the same value."
+	case inspect.ChangeInBatch:
+		return "This key or another one of the list was written since it was shown; the server does not say which." +
+			when(p.NeedsGuard(), " It may have a new holder with the same value.")
+	case inspect.ChangeHeldBack:
+		return "The release was stopped, since another key of the list was written."
 	case inspect.ChangeReacquired:
 		return "The lock was released and reacquired since it was shown."
 	case inspect.ChangeGainedTTL:

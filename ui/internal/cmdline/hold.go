@@ -38,7 +38,7 @@ const (
 // HoldOf describes the hold of a token as it was read.
 func HoldOf(l *inspect.Lock, token string) Hold {
 	var h Hold
-	if slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == evidence.FindingForeignRenewal }) {
+	if l.Assess(nil, l.LastRenewal).Holder.RenewedByWaiters {
 		return h // the expiry moves all the time
 	}
 	for _, f := range factsOf(l, token) {

@@ -1,17 +1,60 @@
 package wording
 
-import "dlock/inspect"
+import (
+	"time"
 
-// KeysToGuard orders the keys of a release for a guard, which watches only the first ones. Locks without a
-// TTL come first, since no expiry can show that they have a new holder.
-func KeysToGuard(locks []*inspect.Lock) []string {
+	"dlock/inspect"
+)
+
+const (
+	// MaxWatched bounds the keys of a guard, since the server's work grows with the square of their number.
+	MaxWatched = 20_000
+	// promptTime is how long a user may take to confirm a list.
+	promptTime = 5 * time.Minute
+)
+
+// KeysToGuard selects the keys of a release for a guard. Locks without a TTL come first, since no expiry can
+// show that they have a new holder. A write to any key stops a long list, so such a list leaves out the keys
+// that are written without a new holder: those that may expire during the prompt, and shared ones.
+func KeysToGuard(locks []*inspect.Lock, now time.Time) []string {
 	var first, rest []string
 	for _, l := range locks {
-		if l.Expiry.Never {
+		left, expires := l.Expiry.Remaining(now)
+		mayStopList := !l.Watchable() || expires && left < promptTime
+		switch {
+		case mayStopList && len(locks) > inspect.MaxGuarded:
+		case l.Expiry.Never:
 			first = append(first, l.ID.Key)
-		} else {
+		default:
 			rest = append(rest, l.ID.Key)
 		}
 	}
-	return append(first, rest...)
+	keys := append(first, rest...)
+	return keys[:min(len(keys), MaxWatched)]
+}
+
+// Exclusion is why a release of many locks by their age leaves out one that seems old enough.
+type Exclusion uint8
+
+// The exclusions.
+const (
+	NotExcluded Exclusion = iota
+	ExcludedRenewed
+	// ExcludedExpiring covers the watchdogs that one read cannot show: their TTLs are short.
+	ExcludedExpiring
+	ExcludedEstimate
+)
+
+// ExclusionOf decides that for a lock of the snapshot that was read at a time. overdue says that it was selected as overdue.
+func ExclusionOf(s *inspect.Snapshot, l *inspect.Lock, at time.Time, overdue bool) Exclusion {
+	g := s.Groups.Of(l.ID.Key)
+	switch a := l.Assess(g, at); {
+	case a.Holder.Renewal == inspect.RenewalOnTime && !a.Holder.RenewedByWaiters:
+		return ExcludedRenewed
+	case overdue && !l.ProvenOverdue(g, at):
+		return ExcludedEstimate
+	case !overdue && a.FreesItself && l.OnRedis(): // the rule for overdue holds has considered that
+		return ExcludedExpiring
+	}
+	return NotExcluded
 }

@@ -95,7 +95,8 @@ func (r *cachingInspector) Stream(ctx context.Context, emit func(time.Time, []*i
 
 func (r *cachingInspector) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
 	result := r.Inspector.Execute(ctx, p, dryRun)
-	if untouched := dryRun || result.Outcome == inspect.OutNotSent || result.Outcome == inspect.OutRefused; !untouched {
+	untouched := dryRun || result.Outcome == inspect.OutNotSent || result.Outcome == inspect.OutRefused
+	if !untouched && result.Change() != inspect.ChangeHeldBack {
 		r.ages.Forget(p.ID, p.StoredToken())
 	}
 	return result

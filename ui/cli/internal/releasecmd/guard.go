@@ -3,9 +3,11 @@ package releasecmd
 import (
 	"context"
 	"slices"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/wording"
 )
 
@@ -34,20 +36,67 @@ func (g *keyGuard) watchNamed(ctx context.Context, keys []string) {
 	}
 }
 
-// forPrompt returns the guard. It begins that of a search or a long list, whose expiries cover the time
-// since the read.
-func (g *keyGuard) forPrompt(ctx context.Context, attempts []attempt) *inspect.Guard {
-	if g.end != nil {
-		return g.guard
-	}
+// watchSelected is for locks that were read before they could be watched. It watches them, and then reads
+// them again, so that the evidence about each is either carried over to the watched hold or dropped.
+func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []attempt, prompts bool, now time.Time) error {
+	var selected []*attempt
 	var locks []*inspect.Lock
+	var keys []string
 	for i := range attempts {
-		if planned(attempts[i]) {
-			locks = append(locks, &attempts[i].Before)
+		// Without a prompt, the release follows at once, and compares what it can.
+		if a := &attempts[i]; planned(*a) && a.Before.OnRedis() && (prompts || a.Plan.NeedsGuard()) {
+			selected, locks, keys = append(selected, a), append(locks, &a.Before), append(keys, a.Before.ID.Key)
 		}
 	}
-	g.watch(ctx, wording.KeysToGuard(locks))
-	return g.guard
+	if g.end != nil || len(selected) == 0 {
+		return nil
+	}
+	watched := wording.KeysToGuard(locks, now)
+	g.watch(ctx, watched)
+	s, err := g.in.Get(ctx, keys...)
+	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
+		return err
+	}
+	slices.Sort(watched)
+	again := cmdutil.LocksByKey(s.Locks)
+	for _, a := range selected {
+		key := a.Before.ID.Key
+		if again[key] != nil {
+			o.recheck(a, again[key], s.At)
+		}
+		_, isWatched := slices.BinarySearch(watched, key)
+		if planned(*a) && a.Plan.NeedsGuard() && !isWatched {
+			o.left.exclude(a, leftUnwatched)
+		}
+	}
+	return nil
+}
+
+// recheck compares an attempt's lock with a later read.
+func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
+	token := l.ResolveToken(a.Token)
+	hasToken := slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return one.Token == token })
+	stillHeld := l.State != inspect.Expired && (hasToken || l.MoreOwners())
+	unused := o.idle.carryOver(&a.Before, l, at)
+	if a.Plan.NeedsGuard() && !unused {
+		// It may have been released and acquired again.
+		a.Before.HeldSince, a.Before.Idle = time.Time{}, inspect.Maybe[time.Duration]{}
+		stillHeld = stillHeld && !o.needsAge()
+	}
+	switch {
+	case l.State == inspect.Unknown: // the release finds out
+	case !stillHeld, o.hasStateCondition() && cmdline.HoldOf(&a.Before, a.Token).Changed(l, token) != "":
+		o.left.exclude(a, leftChanged)
+	}
+}
+
+// apply makes the plans depend on the guard, and on the holds as they were read.
+func (g *keyGuard) apply(attempts []attempt, prompts bool) {
+	for i := range attempts {
+		if a := &attempts[i]; planned(*a) && (prompts || g.guard != nil && a.Plan.NeedsGuard()) {
+			a.Plan = a.Plan.AsConfirmed().Guarded(g.guard)
+		}
+	}
 }
 
 func (g *keyGuard) close() {
@@ -83,12 +132,20 @@ func (o options) withoutPrompt(attempts []attempt) {
 // changeIsFinal reports whether a change of an attempt's hold contradicts the options. A renewal contradicts
 // --if-holder-gone and --hold, and the age of a non-unique value that was written again is unknown.
 func (o options) changeIsFinal(a *attempt) bool {
+	switch a.Change() {
+	case inspect.ChangeHeldBack:
+		return false
+	case inspect.ChangeInBatch: // any other lock shows by its token or expiry that the write was to another key
+		return o.needsSameHold() && a.Plan.NeedsGuard()
+	}
 	return o.ifHolderGone || o.identifies(*a) || o.needsAge() && a.Plan.Weak
 }
 
-// mayAskAgain reports whether a second confirmation can release an attempt.
+// mayAskAgain reports whether another confirmation can release an attempt. Without a prompt, a list goes on by
+// itself with the locks that have not changed.
 func (o options) mayAskAgain(a *attempt) bool {
-	return o.prompted && a.NeedsReconfirmation() && a.AuditErr == nil && !o.changeIsFinal(a)
+	mayGoOn := o.prompted || a.Change() == inspect.ChangeHeldBack
+	return mayGoOn && a.NeedsReconfirmation() && a.AuditErr == nil && !o.changeIsFinal(a)
 }
 
 // adviseOnRenewals says how to release a lock whose TTL is reset all the time, unless a prompt has offered that.

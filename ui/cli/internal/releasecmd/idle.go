@@ -1,13 +1,13 @@
 package releasecmd
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -29,6 +29,7 @@ type idleTimes struct {
 	file, place string
 	holds       map[string]idleTime // by a hash of the servers, the key and the token
 	changed     bool
+	reread      map[string]time.Time // when this run has read a key for the second time
 }
 
 type idleTime struct {
@@ -46,6 +47,7 @@ func loadIdleTimes(f *cmdutil.Factory, addrs []string) *idleTimes {
 	if data, err := os.ReadFile(t.file); err != nil || json.Unmarshal(data, &t.holds) != nil || t.holds == nil {
 		t.holds = make(map[string]idleTime)
 	}
+	t.reread = make(map[string]time.Time)
 	maps.DeleteFunc(t.holds, func(_ string, h idleTime) bool { return f.Now().Sub(h.Read) > idleKept })
 	return t
 }
@@ -70,6 +72,24 @@ func (t *idleTimes) of(l *inspect.Lock, token string, now time.Time) inspect.May
 	return l.Idle
 }
 
+func lastRead(l *inspect.Lock) (at time.Time) {
+	for _, c := range l.Copies {
+		if c.SampledAt.After(at) {
+			at = c.SampledAt
+		}
+	}
+	return at
+}
+
+// carryOver reports whether a second read shows that no client has used the key since the first.
+func (t *idleTimes) carryOver(first, second *inspect.Lock, at time.Time) bool {
+	unused := second.Idle.Known && at.Add(-second.Idle.Value).Sub(lastRead(first)) <= evidence.IdleGrain
+	if unused && t != nil {
+		t.reread[first.ID.Key] = lastRead(second)
+	}
+	return unused
+}
+
 func (t *idleTimes) forget(hash string) {
 	if _, found := t.holds[hash]; found {
 		delete(t.holds, hash)
@@ -88,11 +108,12 @@ func (t *idleTimes) save(attempts []attempt, keep bool) {
 	for i := range attempts {
 		a, l := &attempts[i], &attempts[i].Before
 		hash := t.hash(l, a.Token)
-		if a.Executed && !a.DryRun {
+		if a.Executed && !a.DryRun && a.Change() != inspect.ChangeHeldBack {
 			t.forget(hash)
 		} else if keep && worthKeeping(l) && a.Token != "" {
-			read := slices.MaxFunc(l.Copies, func(a, b inspect.Copy) int { return a.SampledAt.Compare(b.SampledAt) }).SampledAt
-			t.holds[hash], t.changed = idleTime{Used: read.Add(-l.Idle.Value), Read: read, Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1}, true
+			read := lastRead(l)
+			t.holds[hash] = idleTime{Used: read.Add(-l.Idle.Value), Read: cmp.Or(t.reread[l.ID.Key], read), Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1}
+			t.changed = true
 		}
 	}
 	if data, err := json.Marshal(t.holds); t.changed && err == nil && os.MkdirAll(filepath.Dir(t.file), 0o700) == nil {

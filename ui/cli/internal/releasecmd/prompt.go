@@ -77,7 +77,7 @@ func warnOfWeakToken(f *cmdutil.Factory, o options, attempts []attempt) {
 
 // listMatched previews what the command line matched and what would happen to it. It goes to
 // stderr, so that stdout has only results.
-func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt) {
+func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, left *leftovers) {
 	locks := make([]*inspect.Lock, len(attempts))
 	for i := range attempts {
 		locks[i] = &attempts[i].Before
@@ -94,6 +94,9 @@ func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt) {
 		t.Rows[i] = append(t.Rows[i], todo)
 	}
 	pg.Table(t)
+	for _, line := range left.lines() {
+		pg.Line("%s", text.Clean(line))
+	}
 }
 
 // planShown is how many of the locks that are meant are shown with the commands
@@ -101,15 +104,9 @@ func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt) {
 const planShown = 5
 
 // askRelease shows the locks, the server and the risks, and waits for the user to type something
-// that cannot be typed by accident. The plans then apply only to what was shown.
-func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, attempts []attempt, guard *inspect.Guard, bulk, script bool) error {
-	var meant []attempt
-	for i := range attempts {
-		if a := &attempts[i]; planned(*a) {
-			a.Plan = a.Plan.AsConfirmed().Guarded(guard)
-			meant = append(meant, *a)
-		}
-	}
+// that cannot be typed by accident.
+func askRelease(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt, bulk bool) error {
+	meant, script := slices.DeleteFunc(slices.Clone(attempts), func(a attempt) bool { return !planned(a) }), o.showScript
 	answers, what := []string{strconv.Itoa(len(meant))}, "to release these "+output.Count(len(meant), "lock")
 	if len(meant) == 1 {
 		word, _ := words.ArmWord(meant[0].Before, meant[0].Token)
@@ -121,7 +118,7 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, s inspect.Snapshot, att
 			writeDetails(pg, &s, meant, script)
 		}
 		if bulk {
-			listMatched(pg, s, attempts)
+			listMatched(pg, s, attempts, o.left)
 		}
 		if len(meant) == 1 {
 			pg.Line("%s", lockSummary(pg.Options, &s, &meant[0].Before))
@@ -184,12 +181,13 @@ func writeRisks(pg *output.Page, meant []attempt) {
 	}
 }
 
-// askAgain asks about the locks that have changed during the first prompt. It returns how many
-// attempts have a new plan; without a confirmation their results are final.
+// askAgain asks about the locks that have changed during the last prompt, or were held back for one that has.
+// It returns how many attempts have a new plan; without a confirmation their results are final.
 func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []attempt) int64 {
 	again := make(map[*attempt]attempt)
 	var reasons []text.Safe
-	changed := make(map[text.Safe][]*attempt)
+	what := "to release the locks above"
+	changed := make(map[text.Safe][]*inspect.Plan)
 	for i := range attempts {
 		a := &attempts[i]
 		if !o.mayAskAgain(a) {
@@ -200,7 +198,10 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 			if changed[why] == nil {
 				reasons = append(reasons, why)
 			}
-			again[a], changed[why] = next, append(changed[why], a)
+			if a.Change() != inspect.ChangeHeldBack {
+				what = "to release anyway"
+			}
+			again[a], changed[why] = next, append(changed[why], &next.Plan)
 		}
 	}
 	if len(again) == 0 || ctx.Err() != nil {
@@ -208,15 +209,14 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 	}
 	pg := f.NewPage(f.Stderr)
 	for _, why := range reasons {
-		for _, a := range changed[why] {
-			plan := again[a].Plan
-			pg.Line("%s: not released yet", pg.Paint(output.Bold, pg.Key(plan.ID.Key)))
-			pg.Prose("including", pg.Also(&plan, len(plan.Also)), output.Warning)
-		}
+		writeChanged(pg, changed[why])
 		pg.Paragraph(0, why)
 	}
-	if answer, _ := prompt(ctx, f, pg, "yes", "to release anyway (anything else cancels)"); answer != "yes" {
-		return 0
+	if o.prompted {
+		answer, _ := prompt(ctx, f, pg, "yes", what+" (anything else cancels)")
+		if answer != "yes" {
+			return 0
+		}
 	}
 	for a, next := range again {
 		*a = next
@@ -224,7 +224,24 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 	return int64(len(again))
 }
 
-// reconfirmed is the attempt that a second confirmation allows.
+// writeChanged names the first locks, and all that would end other locks with them.
+func writeChanged(pg *output.Page, plans []*inspect.Plan) {
+	const named = 5
+	more := 0
+	for i, plan := range plans {
+		if i >= named && len(plan.Also) == 0 {
+			more++
+			continue
+		}
+		pg.Line("%s: not released yet", pg.Paint(output.Bold, pg.Key(plan.ID.Key)))
+		pg.Prose("including", pg.Also(plan, len(plan.Also)), output.Warning)
+	}
+	if more > 0 {
+		pg.Line("and %s", output.Count(more, "more lock"))
+	}
+}
+
+// reconfirmed is the attempt that another confirmation allows.
 func reconfirmed(a *attempt) attempt {
 	l := a.Before
 	if !l.OnRedis() && a.After.State == inspect.Held {
@@ -234,7 +251,10 @@ func reconfirmed(a *attempt) attempt {
 	if a.Plan.NoExpiry {
 		next.Plan = next.Plan.IfNoExpiry()
 	}
-	next.Plan, next.Holder = next.Plan.ByValue().Reconfirmed(), a.Holder
+	if l.OnRedis() {
+		next.Plan = next.Plan.AsConfirmed().Guarded(a.Plan.Guard)
+	}
+	next.Plan, next.Holder = next.Plan.Overruling(a.Change()), a.Holder
 	return next
 }
 

@@ -35,6 +35,7 @@ type options struct {
 	yes          bool
 	reason       string
 
+	left     *leftovers
 	prompted bool         // the user has confirmed at a prompt
 	partial  *partialKeys // of a search for an owner's locks, else nil
 	idle     *idleTimes   // nil unless the state directory is known
@@ -48,88 +49,6 @@ func (o options) conditional() bool {
 // bulk reports whether what is meant has to be listed first.
 func (o options) bulk(keys []string) bool { return len(keys) != 1 || o.hasOwner }
 
-const releaseHelp = `Force-release a lock on every node. Each node compares the token and deletes the
-lock atomically, so a holder with a different token is never affected.
-
-A release does not stop the holder. Make sure that it has stopped, or that its
-writes are protected by fencing tokens.
-
-Selecting the holder:
-Confirm at the prompt, or use --token, --owner, --if-no-expiry, --if-held-for,
---if-overdue or --if-holder-gone. All given conditions must be met.
-
---owner without a key scans for all locks of that holder (see --match and
---all). A key whose value mentions the holder but is not recognized as its lock
-is skipped (exit code 7). dlock warns about keys that are too large to read.
-
---match without a key or --owner selects the locks that match the glob and meet
---if-held-for, --if-no-expiry or --if-overdue. Keys that may be data are left
-out and counted.
-
-Multiple locks:
-dlock lists the locks and prompts once; --yes skips the prompt. Each lock is
-released only if it still has the listed token. On Ctrl+C, releases in progress
-finish and the rest are skipped; rerun the command to continue.
-
-Checking the holder:
-If --holder-command is set, dlock runs it before releasing a single lock or the
-locks of one holder. If the holder is alive and stdin is a terminal, dlock
-prompts even with --token.
-
---if-holder-gone checks every holder, and on Redis also watches for renewals for
-90% of the TTL, up to 30s. If the holder is alive, cannot be checked or renews
-the lock, the lock is not released (exit code 4).
-
-Possible locks and data:
-A key in state PERHAPS or DATA is skipped (exit code 7) unless it is the only
-key and you pass --token or confirm at the prompt. To treat such keys as locks,
-add a glob under "locks" in the config file. The same applies to a key that is
-listed as a lock only because --match selects it.
-
-Renewals and non-unique values:
-After a prompt, dlock releases only if the key has not been written since it was
-shown. Otherwise it says what changed, asks again, and then compares only the
-value.
-
-Unless the value contains a random token, such as a UUID, a new holder can have
-the same value. dlock then prompts even with --token. Without a prompt, a TTL
-reset cancels the release. --token with --yes compares only the value, so it
-releases the current holder, even if the lock was reacquired since you read it.
-
-Other stores:
-In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
-the holder's lease. If that would also release other locks or roll back a
-different transaction, dlock prompts even with --token; --yes skips the prompt.
-If the session runs a statement during the prompt, dlock asks again.
-ZooKeeper locks cannot be released safely; dlock explains what to do instead.
-
-Audit log:
-Each release writes two records with the same attempt ID: the request and the
-result. If dlock is killed in between, only the request is logged. Tokens are
-logged as hashes. If the log is not writable or is a pipe, nothing is released.
-The default log file is readable only by its owner.
-
--o json prints one document at the end with the result per key and node, or
-nothing if no release was attempted. The schema is docs/release.schema.json.
-
-Exit codes:
-  0  released, even if a waiter has acquired the lock since
-  4  not released: the lock has a different holder or was already gone, its
-     unique token came back, or a condition was not met
-  6  no node reachable for at least one lock; others may have been released
-  7  rejected by a server or by --read-only, or this kind of lock cannot be
-     released safely
-  8  a node was unreachable, failed over or rejected the release, or the key was
-     recreated on only some nodes; the key may remain until it expires`
-
-const releaseExamples = `  dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
-  dlock release lock:orders:42 --if-no-expiry --reason 'INC-4711, holder died'
-  dlock release lock:orders:42 --if-held-for 10m --dry-run
-  dlock release lock:orders:42 --if-holder-gone --profile prod
-  dlock release lock:orders:42 lock:orders:43 --if-no-expiry --yes
-  dlock release --owner 1@worker-8a --match 'task:*' --dry-run
-  dlock release --match 'lock:orders:*' --if-held-for 1h --dry-run`
-
 // NewCmdRelease returns dlock release.
 func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	var o options
@@ -138,7 +57,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 		Use:               "release KEY… [--token T] [options]",
 		SuggestFor:        []string{"delete", "del", "rm", "clear", "free", "force-release"},
 		Short:             "Force-release a stuck lock, unless its holder has changed",
-		Long:              releaseHelp,
+		Long:              releaseSummary + "\n\n" + releaseDetails,
 		Example:           releaseExamples,
 		Annotations:       cmdutil.Traits{cmdutil.TraitFormats: "text json"},
 		ValidArgsFunction: f.CompleteKeys,
@@ -171,6 +90,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 			return release(c.Context(), f, o, keys)
 		},
 	}
+	c.SetHelpTemplate(releaseSummary + "\n\n{{.UsageString}}\n" + releaseDetails + "\n")
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
 	flags.StringVar(&hold, "hold", "", "with --token: release only if the hold is still in this `state`, as printed by dlock why")
@@ -214,7 +134,7 @@ func (o options) needsConfirmation(attempts []attempt) bool {
 func warnBeforeRelease(f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt, bulk bool) {
 	if bulk && len(attempts) > 0 {
 		pg := f.NewPage(f.Stderr)
-		listMatched(pg, s, attempts)
+		listMatched(pg, s, attempts, o.left)
 		_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
 	}
 	for _, line := range holderLines(f, attempts) {
@@ -265,9 +185,8 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	defer nodes.Close()
 	auditLog.SetServers(nodes.Addrs)
 	in := &cmdutil.AuditedInspector{Inspector: nodes, Log: auditLog}
-	o.idle = loadIdleTimes(f, nodes.Addrs)
-	unconfirmed := !o.yes && !o.dryRun
-	mayPrompt := unconfirmed && canAsk(f)
+	o.idle, o.left = loadIdleTimes(f, nodes.Addrs), new(leftovers)
+	mayPrompt := o.unconfirmed() && canAsk(f)
 	keys = withoutLineEnds(ctx, in, keys)
 	guard := keyGuard{in: in}
 	defer guard.close()
@@ -286,7 +205,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	}
 
 	var attempts []attempt
-	defer func() { o.idle.save(append(found.left.young, attempts...), o.dryRun || o.ifHeldFor > 0) }()
+	defer func() { o.idle.save(append(o.left.young, attempts...), o.dryRun || o.ifHeldFor > 0) }()
 	if len(keys) > 0 {
 		attempts = planAll(s, keys, o)
 	} else {
@@ -301,29 +220,20 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	if !allowsData(f, o, keys) {
 		refusePossibleData(attempts)
 	}
-	checkHolders(ctx, f, auditLog, attempts, o.ifHolderGone)
-	if o.ifHolderGone {
-		spareRenewed(ctx, f, in, s.At, attempts)
-	}
 	bulk := o.bulk(keys)
-	ask = ask || mayPrompt && o.needsConfirmation(attempts)
-	if !ask && unconfirmed {
-		o.refuseUnproven(attempts)
-		o.refuseUnidentified(attempts)
-		refuseWithOtherLocks(attempts)
-	}
-	if ask && slices.ContainsFunc(attempts, planned) {
-		if err := askRelease(ctx, f, s, attempts, guard.forPrompt(ctx, attempts), bulk, o.showScript); err != nil {
+	o.excludeUnproven(&s, nodes.State, attempts, bulk)
+	restsOnEarlierRead := bulk && o.needsAge() || o.ifHolderGone
+	if mayPrompt || restsOnEarlierRead && !o.dryRun {
+		if err := guard.watchSelected(ctx, o, attempts, mayPrompt, s.At); err != nil {
 			return err
 		}
-		o.prompted = true
-		if o.ifHolderGone { // a holder of that name may have come back during the prompt
-			checkHolders(ctx, f, auditLog, attempts, true)
-			spareRenewed(ctx, f, in, s.At, attempts)
-		}
-	} else {
-		warnBeforeRelease(f, o, s, attempts, bulk)
-		o.withoutPrompt(attempts)
+	}
+	if len(keys) == 0 && !o.hasOwner {
+		attempts = o.left.withoutExcluded(attempts)
+	}
+	o.prompted, err = confirm(ctx, f, o, in, &guard, s, attempts, ask, bulk)
+	if err != nil {
+		return err
 	}
 	code, err := executeAll(ctx, f, in, s, attempts, o, bulk)
 	if err != nil && !exit.IsBrokenPipe(err) {
@@ -342,6 +252,39 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		}
 	}
 	return exit.Silent(code)
+}
+
+func (o options) unconfirmed() bool { return !o.yes && !o.dryRun }
+
+// confirm checks the holders, prompts if ask or a risk requires it, and completes the plans.
+func confirm(
+	ctx context.Context, f *cmdutil.Factory, o options, in *cmdutil.AuditedInspector, guard *keyGuard, s inspect.Snapshot, attempts []attempt, ask, bulk bool,
+) (prompted bool, err error) {
+	checkHolders(ctx, f, in.Log, attempts, o.ifHolderGone)
+	if o.ifHolderGone {
+		spareRenewed(ctx, f, in, s.At, attempts)
+	}
+	ask = ask || o.unconfirmed() && canAsk(f) && o.needsConfirmation(attempts)
+	if !ask && o.unconfirmed() {
+		o.refuseUnproven(attempts)
+		o.refuseUnidentified(attempts)
+		refuseWithOtherLocks(attempts)
+	}
+	prompted = ask && slices.ContainsFunc(attempts, planned)
+	guard.apply(attempts, prompted)
+	if !prompted {
+		warnBeforeRelease(f, o, s, attempts, bulk)
+		o.withoutPrompt(attempts)
+		return false, nil
+	}
+	if err := askRelease(ctx, f, o, s, attempts, bulk); err != nil {
+		return false, err
+	}
+	if o.ifHolderGone { // a holder of that name may have come back during the prompt
+		checkHolders(ctx, f, in.Log, attempts, true)
+		spareRenewed(ctx, f, in, s.At, attempts)
+	}
+	return true, nil
 }
 
 // matchAsTyped is for a command that deletes: the glob lock:a,* must not become *.

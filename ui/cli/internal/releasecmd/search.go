@@ -22,7 +22,6 @@ type search struct {
 	options
 	read    int
 	matches []match
-	left    leftovers
 	similar map[string]int // the number of locks of each owner with a similar name
 }
 
@@ -103,8 +102,12 @@ func (r *search) report(f *cmdutil.Factory, s inspect.Snapshot, attempts []attem
 	f.WarnUnread(s)
 	if r.hasOwner {
 		warnOfPartialKeys(f, r.options, attempts)
-	} else {
-		code = exit.Worse(code, r.left.report(f, len(attempts)))
+	} else if len(attempts) == 0 {
+		for _, line := range r.left.lines() { // there was no list to show them
+			f.Warnf("%s", line)
+		}
+		f.Warnf("nothing to release: no lock was found that matches --match and meets the conditions")
+		code = exit.Worse(code, exit.NotThere)
 	}
 	if r.hasOwner && len(attempts) == 0 {
 		f.Warnf("no lock held by %s was found; %s", text.Argument(r.owner), similarOwners(r.similar))

@@ -69,19 +69,19 @@ func executeAll(
 		}
 	}
 	var servers []inspect.NodeStatus
-	askedAgain := false
+	mayAsk := true
 	for i := range attempts {
 		a := &attempts[i]
 		await(i)
-		if !askedAgain && o.mayAskAgain(a) {
+		for mayAsk && o.mayAskAgain(a) {
 			// One question covers all locks, so it waits for the other results.
 			for later := i; later < len(attempts); later++ {
 				await(later)
 			}
 			flush()
 			progress.clear()
-			askedAgain = true
 			again := askAgain(ctx, f, o, attempts[i:])
+			mayAsk = again > 0
 			s.finished.Add(-again)
 			s.failed.Add(-again)
 			copy(done[i:], s.start(ctx, attempts[i:], true))

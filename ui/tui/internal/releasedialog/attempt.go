@@ -106,6 +106,7 @@ func (t *attempt) prepare(l *inspect.Lock) {
 	}
 	t.stage, t.plan, t.why = stageReady, *t.shown, ""
 	switch {
+	case t.change.OfList(): // overrule has changed the plan that was shown
 	case t.changed():
 		t.plan = plan.Reconfirmed()
 	case l.OnRedis() && !plan.Weak: // else a later plan might compare with a later hold
@@ -146,7 +147,12 @@ func (t *attempt) onWatched(l *inspect.Lock, mayAsk bool) {
 }
 
 // overrule makes the plan ignore a change. The caller asks for a new confirmation.
-func (t *attempt) overrule(c inspect.Change) { t.change, t.plan = c, t.plan.Reconfirmed() }
+func (t *attempt) overrule(c inspect.Change) {
+	t.change, t.plan = c, t.plan.Overruling(c)
+	if c.OfList() { // the plan is still about the hold that was shown
+		t.shown = new(t.plan)
+	}
+}
 
 // choices counts the rows to choose from: the owners, and for a lock that is split one
 // more for all of them.
@@ -270,6 +276,14 @@ func (t *attempt) release() *words.Release {
 // facts is the fresh read with the history that only watching knows, as long
 // as both are about the same owner.
 func (t *attempt) facts() inspect.Lock {
+	l := t.withHistory()
+	if t.plan.NeedsGuard() { // polling does not see such a lock change hands
+		l.HeldSince, l.Idle = time.Time{}, inspect.Maybe[time.Duration]{}
+	}
+	return l
+}
+
+func (t *attempt) withHistory() inspect.Lock {
 	l := t.lock
 	o, ok := t.history.Holder()
 	if !ok || o.Token != t.token {
@@ -300,7 +314,7 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 		l.State, l.Owners, l.Expiry = inspect.Partial, []inspect.Owner{o}, o.Expiry // only this token's copies are released
 	}
 	b := words.Briefing{Voice: sc.Voice(), Snapshot: &inspect.Snapshot{At: fn.Later(readAt, sc.Snap.At)}, Now: sc.Wall}
-	return b, words.Describe(b, &l)
+	return b, words.Describe(b, new(l.WithoutEstimates(b.Snapshot.At)))
 }
 
 // alive says whether the holder is alive, in the words of the lock list. active reports a renewal

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
@@ -251,5 +252,34 @@ func TestBulkSparesWhatMayBeData(t *testing.T) {
 	d.onRead(e.ID, tuitest.Fresh(5, alone), nil, tuitest.Now)
 	if d.count() != 1 || d.word != alone.ID.Key {
 		t.Errorf("alone: %d would be released, by the word %q", d.count(), d.word)
+	}
+}
+
+func TestAListThatWasStoppedGoesOnUnderItsGuard(t *testing.T) {
+	two, now := tuitest.Several(2), time.Now()
+	locks := []*inspect.Lock{&two[0], &two[1]}
+	read := inspect.Snapshot{Locks: locks}
+	d, e := newRelease("2 marked locks", locks, nil, now)
+	d.seen = true
+	d.onGuard(&inspect.Guard{})
+	d.onRead(e.ID, read, nil, now)
+	now = arm(d, now)
+	for i, r := range d.press(now).Send {
+		stopped, _ := judge.NewExecution(r.Plan, 3, false, false, now)
+		for step := range r.Plan.Steps {
+			stopped.Changed(step, []inspect.Change{inspect.ChangeInBatch, inspect.ChangeHeldBack}[i])
+		}
+		stopped.Finish(nil, now)
+		if more := d.onResult(r.ID, stopped.Result, nil, now); more.Send != nil {
+			t.Fatal("a release was sent without another confirmation")
+		}
+	}
+	d.onRead(d.read(now).ID, read, nil, now)
+	sent := d.press(arm(d, now)).Send
+	if len(sent) != 2 || sent[0].Plan.Guard != nil || sent[1].Plan.Guard == nil || !sent[0].Plan.ComparesHold() {
+		t.Fatalf("the second confirmation sends %d plans, or compares too little", len(sent))
+	}
+	if _, round := sent[1].Plan.Guard.Round(); round != 1 {
+		t.Errorf("the guard is in round %d", round)
 	}
 }

@@ -111,7 +111,7 @@ func newRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]str
 	}
 	d.startQuiet(now)
 	e := d.read(now)
-	e.Guard = wording.KeysToGuard(locks)
+	e.Guard = wording.KeysToGuard(locks, now)
 	return d, e
 }
 
@@ -303,6 +303,8 @@ func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 		inspect.ChangeWritten:   " key was written",
 		inspect.ChangeRenewed:   " lock was renewed or reacquired",
 		inspect.ChangeStatement: " session has run a statement",
+		inspect.ChangeInBatch:   " key was written",
+		inspect.ChangeHeldBack:  " key was written",
 	}[t.change]
 	d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + what + ": confirm again to release anyway"
 }

@@ -1,0 +1,80 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
+)
+
+// A release needs more proof of an age than a warning does. This file leaves out what is only likely.
+
+// ProvenAge is how long the first owner has certainly held a lock.
+type ProvenAge struct {
+	// AtLeast is zero unless Known, and with Exact it is the age itself.
+	AtLeast      time.Duration
+	Known, Exact bool
+	// Doubt is a clause that says why the lock's value proves no age, or "".
+	Doubt string
+
+	estimated bool // Lock.HeldSince rests on that value all the same
+}
+
+// ProvenAge is [Lock.Age] without the timestamps that may be older than the hold. Pass the time of the read.
+func (l *Lock) ProvenAge(now time.Time) (p ProvenAge) {
+	if l.OnRedis() {
+		p.Doubt, p.estimated = l.doubtOfTimestamp(now)
+	}
+	if !l.HeldSince.IsZero() && !p.estimated {
+		p.AtLeast, p.Known, p.Exact = max(0, now.Sub(l.HeldSince)), true, l.startSeen()
+	}
+	if l.Idle.Known { // an acquisition writes the key
+		p.AtLeast, p.Known = max(p.AtLeast, l.Idle.Value), true
+	}
+	return p
+}
+
+func (l *Lock) doubtOfTimestamp(now time.Time) (doubt string, inHeldSince bool) {
+	owner, _ := l.Holder()
+	if owner.Since.IsZero() {
+		return "the value does not show when the lock was acquired", false
+	}
+	if dialect.AgeIsEstimate(l.Library) {
+		return "the age of " + l.Library + " locks is an estimate", true
+	}
+	library, _ := dialect.ByName(l.Library)
+	at, exact := dialect.HeldBy(library, l.ID.Key, dialect.Holder{Token: owner.Token, Since: owner.Since}, now)
+	switch left, ends := l.Expiry.Remaining(now); {
+	case at.IsZero():
+		return "the timestamp in the value may be when the holder started or began waiting", false
+	case exact, at.After(now), !l.HeldIsMinimum:
+	case ends && !l.Expiry.Never && left < now.Sub(at):
+		// A new hold with an old time in its value looks like this, and expires by itself.
+		return fmt.Sprintf("the timestamp in the value may predate this lock, which expires in %s", human(left.Round(time.Second))), true
+	case at.Equal(at.Truncate(time.Hour)):
+		return "the timestamp in the value is exactly on the hour, so it may be a job's scheduled time", true
+	}
+	return "", false
+}
+
+// WithoutEstimates returns the lock as a confirmation shows it: with no age but the proven one.
+func (l Lock) WithoutEstimates(now time.Time) Lock {
+	p := l.ProvenAge(now)
+	l.EstimatedSince = time.Time{}
+	if p.estimated {
+		l.HeldSince, l.HeldIsMinimum = time.Time{}, true
+	}
+	if p.estimated && p.Known {
+		l.HeldSince = now.Add(-p.AtLeast)
+	}
+	return l
+}
+
+// ProvenOverdue reports whether the lock is [Lock.Overdue] in its group without an estimate of its age. A hold
+// with a shorter TTL than the group had so far is estimated to be old from its first moment.
+func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
+	p := l.ProvenAge(now)
+	usesEstimate := p.estimated || !l.EstimatedSince.IsZero()
+	return l.Overdue() && (!usesEstimate || holds.Outlasts(g, p.AtLeast, now))
+}

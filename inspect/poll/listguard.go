@@ -1,0 +1,148 @@
+package poll
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// A transaction ends all watches of its connection, so a key that shares one cannot be released in a
+// transaction of its own. Instead, all batches of a list are checked before its first release, and each again
+// just before its own. A lock is then unwatched only while its batch is being sent.
+
+// watchedList is the state of a guard whose keys are watched in batches.
+type watchedList struct {
+	batches []*watchedBatch
+	batchOf map[string]*watchedBatch // by key
+
+	mu sync.Mutex
+	// addrs has the address of each node that has watched its keys all the time, by name.
+	addrs map[string]string
+	// Rounds count the confirmations. Those below checked have had their first check, and those below stopped
+	// have found a write.
+	checked, stopped int
+}
+
+// watchedBatch is consecutive keys of a list.
+type watchedBatch struct {
+	watches map[string]store.ListWatch // by node
+	written bool
+	// admitted is watchedList.addrs as of the batch's last check, after which dlock writes its keys. It is nil before.
+	admitted map[string]string
+}
+
+func (b *watchedBatch) pending() bool { return !b.written && b.admitted == nil }
+
+// watchList opens at most so many connections to each server, and enters the keys' states in g.
+func watchList(ctx context.Context, layout *store.Layout, keys []string, connections int, g *judge.Guard) *watchedList {
+	l := &watchedList{batchOf: make(map[string]*watchedBatch, len(keys)), addrs: make(map[string]string)}
+	var opening sync.WaitGroup
+	for some := range slices.Chunk(keys, (len(keys)+connections-1)/connections) {
+		b := &watchedBatch{watches: make(map[string]store.ListWatch)}
+		l.batches = append(l.batches, b)
+		for _, key := range some {
+			l.batchOf[key] = b
+		}
+		for n, server := range layout.Servers {
+			own := slices.DeleteFunc(slices.Clone(some), func(key string) bool { return !stores(layout, n, key) })
+			if len(own) > 0 {
+				opening.Go(func() { l.watch(ctx, b, server, own, g) })
+			}
+		}
+	}
+	opening.Wait()
+	return l
+}
+
+func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.Server, keys []string, g *judge.Guard) {
+	w, err := server.(store.ListWatcher).WatchList(ctx, keys)
+	name := server.Describe().Name
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, key := range keys {
+		g.States[judge.NodeKey{Node: name, Key: key}] = watchState(err)
+	}
+	if err == nil {
+		b.watches[name], l.addrs[name] = w, addressOf(server)
+	}
+}
+
+// holdsBack reports whether a plan has to wait for another confirmation, since another batch was written. The
+// list may be nil.
+func (l *watchedList) holdsBack(ctx context.Context, p judge.Plan) bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.verdict(ctx, p) == judge.ChangeHeldBack
+}
+
+// admit is called just before a plan is sent. It returns the change that stops it, or else the addresses of
+// the nodes that have watched its key until now.
+func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[string]string, change judge.Change) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change = l.verdict(ctx, p)
+	b := l.batchOf[p.ID.Key]
+	if change != judge.ChangeNone || b == nil {
+		return nil, change
+	}
+	if b.pending() {
+		_, round := p.Guard.Round()
+		l.check(ctx, round, []*watchedBatch{b})
+		if b.written {
+			return nil, judge.ChangeInBatch
+		}
+		b.admitted = maps.Clone(l.addrs)
+	}
+	return b.admitted, judge.ChangeNone
+}
+
+// verdict is what the checks so far have against a plan. The first plan of a round checks the whole list.
+func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
+	_, round := p.Guard.Round()
+	if round >= l.checked {
+		l.checked = round + 1
+		l.check(ctx, round, slices.DeleteFunc(slices.Clone(l.batches), func(b *watchedBatch) bool { return !b.pending() }))
+	}
+	switch b := l.batchOf[p.ID.Key]; {
+	case b != nil && b.written:
+		return judge.ChangeInBatch
+	case b != nil && b.admitted != nil: // it is no longer watched, so it must not wait
+	case round < l.stopped:
+		return judge.ChangeHeldBack
+	}
+	return judge.ChangeNone
+}
+
+// check queries the watches of batches concurrently. A node that has lost one is not queried again, since it
+// may be down, and each query would wait for its timeout.
+func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBatch) {
+	var results sync.Mutex
+	var checking sync.WaitGroup
+	watching := maps.Clone(l.addrs)
+	for _, b := range batches {
+		for name, w := range b.watches {
+			if _, ok := watching[name]; !ok {
+				continue
+			}
+			checking.Go(func() {
+				err := w.Check(ctx)
+				results.Lock()
+				defer results.Unlock()
+				if errors.Is(err, store.ErrWritten) {
+					b.written, l.stopped = true, round+1
+				} else if err != nil {
+					delete(l.addrs, name)
+				}
+			})
+		}
+	}
+	checking.Wait()
+}

@@ -1,0 +1,239 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/cmdline"
+)
+
+// beforeFirstWatch is a proxy to a server that calls do just before the server gets its first WATCH.
+func beforeFirstWatch(t *testing.T, server string, do func()) (url string) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	var once sync.Once
+	forward := func(client net.Conn) {
+		defer client.Close()
+		upstream, err := net.Dial("tcp", server)
+		if err != nil {
+			return
+		}
+		defer upstream.Close()
+		go func() { _, _ = io.Copy(client, upstream) }()
+		buffer := make([]byte, 64<<10)
+		for {
+			n, err := client.Read(buffer)
+			if err != nil {
+				return
+			}
+			if bytes.Contains(buffer[:n], []byte("\r\nwatch\r\n")) {
+				once.Do(do)
+			}
+			_, _ = upstream.Write(buffer[:n])
+		}
+	}
+	go func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			go forward(client)
+		}
+	}()
+	return "redis://" + listener.Addr().String()
+}
+
+// holdHistory is some locks that have been idle for two hours, and what their clients do next.
+type holdHistory struct {
+	t      *testing.T
+	rand   *rand.Rand
+	server *redis.Client
+	keys   []string
+	word   string // what every holder writes, or "" for a random token
+	ttl    time.Duration
+	// changed are the keys whose hold is no longer the one that was judged.
+	changed map[string]bool
+}
+
+func (h *holdHistory) value() string {
+	if h.word != "" {
+		return h.word
+	}
+	return fmt.Sprintf("7c9e6679-7425-40de-944b-%012x", h.rand.Uint64()>>16)
+}
+
+func (h *holdHistory) fill(space string, locks int) {
+	ctx := h.t.Context()
+	for n := range locks {
+		key := fmt.Sprintf("%s%03d", space, n)
+		h.keys = append(h.keys, key)
+		h.server.Set(ctx, key, h.value(), 0)
+		if err := h.server.Do(ctx, "RESTORE", key, h.ttl.Milliseconds(), h.server.Dump(ctx, key).Val(), "REPLACE", "IDLETIME", 7200).Err(); err != nil {
+			h.t.Fatal(err)
+		}
+	}
+}
+
+// change hands over, renews or changes the TTL of some locks. A TTL that is set after a delay ends that much later.
+func (h *holdHistory) change(locks int) {
+	ctx := h.t.Context()
+	for _, i := range h.rand.Perm(len(h.keys))[:min(locks, len(h.keys))] {
+		key, ttl := h.keys[i], h.ttl
+		if ttl > 0 {
+			ttl += []time.Duration{3 * time.Second, 5 * time.Minute, time.Hour}[h.rand.IntN(3)]
+		}
+		h.changed[key] = true
+		switch event := h.rand.IntN(3); {
+		case event == 0:
+			h.server.Set(ctx, key, h.server.Get(ctx, key).Val(), 20*time.Minute)
+		case event == 1 && ttl > 0:
+			h.server.Expire(ctx, key, ttl)
+		default:
+			h.server.Set(ctx, key, h.value(), ttl)
+		}
+	}
+}
+
+// check fails if a changed hold was deleted, or if the others are not deleted as expected.
+func (h *holdHistory) check(e ending, othersDeleted func(deleted, of int) bool) {
+	h.t.Helper()
+	deleted := 0
+	for _, key := range h.keys {
+		gone := h.server.Exists(h.t.Context(), key).Val() == 0
+		if gone && h.changed[key] {
+			h.t.Fatalf("%s (value %q, TTL %v) had changed, and was deleted:\n%s%s", key, h.word, h.ttl, e.err, e.out)
+		} else if gone {
+			deleted++
+		}
+	}
+	if of := len(h.keys) - len(h.changed); !othersDeleted(deleted, of) {
+		h.t.Fatalf("%d of %d unchanged holds (value %q, TTL %v) were deleted:\n%s%s", deleted, of, h.word, h.ttl, e.err, e.out)
+	}
+}
+
+func allOf(deleted, of int) bool { return deleted == of }
+
+// pasteLater runs the command that dlock why prints.
+func (h *holdHistory) pasteLater(site *site, changes int) {
+	url := site.urls[0]
+	nodes, err := node.OpenAll([]string{url}, node.Options{Timeout: 10 * time.Second})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer nodes[0].Close()
+	s, err := inspect.New(nodes, inspect.Config{}).Get(h.t.Context(), h.keys[0])
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	args := strings.Fields(string(cmdline.Release(s.Locks[0], s.Target, cmdline.Access{}).Commands[0]))[1:]
+	h.change(changes)
+	env := []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}
+	if h.word != "" && h.server.TTL(h.t.Context(), h.keys[0]).Val() < 0 { // nothing identifies the hold
+		e := site.run(args...)
+		wantCode(h.t, e, exit.NotThere)
+		wantSaid(h.t, e, "add --yes")
+		h.check(e, func(deleted, _ int) bool { return deleted == 0 })
+		clear(h.changed)
+	}
+	if h.rand.IntN(2) == 0 {
+		args = append(args, "--yes")
+	}
+	e := prompted(h.t, env, args, func() bool { return true })
+	h.check(e, allOf)
+	wantCode(h.t, e, []int{exit.OK, exit.NotThere}[len(h.changed)])
+}
+
+// releaseList releases the locks by their age. They change between the scan and the WATCH, or during the prompt.
+func (h *holdHistory) releaseList(url, glob string, changes int, duringScan bool) {
+	if duringScan {
+		url = beforeFirstWatch(h.t, strings.TrimPrefix(url, "redis://"), func() {
+			if h.word != "" && h.ttl == 0 && changes > 0 {
+				time.Sleep(2 * evidence.IdleGrain) // only the idle time can show this handover, and it counts seconds
+			}
+			h.change(changes)
+		})
+	}
+	questions, goesOn := 0, h.rand.IntN(2) == 0 && h.ttl > 0 && h.word != ""
+	e := prompted(h.t, []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}, []string{"release", "--match", glob, "--if-held-for", "1h"}, func() bool {
+		questions++
+		if questions == 1 && !duringScan {
+			h.change(changes)
+		}
+		return questions == 1 || goesOn
+	})
+	stopped := !duringScan && changes > 0 && len(h.keys) > inspect.MaxGuarded
+	switch {
+	case stopped && !goesOn:
+		h.check(e, func(deleted, _ int) bool { return deleted == 0 })
+	case duringScan && changes > 0:
+		wantSaid(h.t, e, fmt.Sprint("left out ", len(h.changed), " lock"), "written after it was first read")
+		fallthrough
+	default:
+		h.check(e, allOf)
+	}
+	if (changes == 0 || duringScan) && questions > 1 {
+		h.t.Errorf("%d questions:\n%s", questions, e.err)
+	}
+}
+
+// A release deletes a hold only if it is unchanged since the evidence about it was gathered, and then it does.
+func TestReleaseDeletesOnlyTheHoldThatWasJudged(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for seed := range uint64(labtest.Size(54, 324)) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			r, space := rand.New(rand.NewPCG(seed, 83)), fmt.Sprint("lock:s", seed, ":")
+			h := &holdHistory{
+				t: t, rand: r, server: s.database(0), changed: make(map[string]bool),
+				word: []string{"", "locked", "web-3:4711"}[seed/3%3], ttl: []time.Duration{0, time.Hour}[seed/9%2],
+			}
+			changes := []int{0, 1, 1, 3, 40}[r.IntN(5)]
+			if seed%3 == 0 {
+				h.fill(space, 1)
+				h.pasteLater(s, changes)
+				return
+			}
+			h.fill(space, []int{5, 100, 100}[r.IntN(3)])
+			h.releaseList(s.urls[0], space+"*", changes, seed%3 == 1)
+		})
+	}
+}
+
+func TestAHandoverWithANodeDownIsNotReportedAsUnreachable(t *testing.T) {
+	t.Parallel()
+	s, up := newSite(t, lab.Process, 3), []int{1, 2}
+	s.do(up, "SET", "lock:a", "1")
+	s.urls[2] = "redis://" + closedAddr(t)
+	questions := 0
+	e := prompted(t, []string{"DLOCK_NODES=" + strings.Join(s.urls, ","), "DLOCK_AUDIT=none"}, []string{"release", "lock:a"}, func() bool {
+		s.do(up, "SET", "lock:a", "1")
+		questions++
+		return questions == 1
+	})
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "may have a new holder")
+	wantUnsaid(t, e, "run the command again")
+}
+
+func TestAnEmptyValueCanBeNamed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "lock:a", "")
+	wantCode(t, s.run("release", "lock:a", `--token=""`, "--hold", "no-ttl", "--yes"), exit.OK)
+}
