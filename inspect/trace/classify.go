@@ -64,7 +64,14 @@ func (l *lock) mayBeLock() bool {
 	if l.identity != nil {
 		return *l.identity == dialect.Perhaps && l.inRegularUse()
 	}
-	return l.Libraries == nil && !l.data && l.retries.enough() && !l.retries.stored
+	isRetried := !l.data && l.retries.enough() && !l.retries.stored
+	return l.Libraries == nil && (isRetried || l.isWanted())
+}
+
+// isWanted is [Lock.Wanted]. Attempts with tokens are left to [retries], since a reading shows whether those have failed.
+func (l *lock) isWanted() bool {
+	keepsFailing := l.acquisitions == 0 && l.firstTried > l.changed && l.tried-l.firstTried >= slowRetryTime
+	return keepsFailing && !l.data && !l.storesTokens && !dialect.NamedLikeData(l.key)
 }
 
 // group is what the replay has learned of the clients of all keys of one kind, to interpret their commands.

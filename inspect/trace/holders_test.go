@@ -233,3 +233,24 @@ func TestClientsThatGiveUpCountTowardsAConvoy(t *testing.T) {
 		}
 	}
 }
+
+func TestAConstantThatClientsKeepTryingIsWanted(t *testing.T) {
+	for _, c := range []struct {
+		name, key, first, second string
+		want                     bool
+	}{
+		{"two attempts", "shop.invoices", "0 1 SET $K 1 NX EX 3600", "4500 1 SET $K 1 NX EX 3600", true},
+		{"at once", "shop.invoices", "0 1 SET $K 1 NX EX 3600; 9 2 SET $K 1 NX EX 3600", "", false},
+		{"deleted in between", "shop.invoices", "0 1 SET $K 1 NX EX 3600; 9 1 DEL $K", "4500 1 SET $K 1 NX EX 3600", false},
+		{"a counter", "shop.invoices", "0 1 SET $K 0 NX EX 3600; 1 1 INCR $K", "4500 1 SET $K 0 NX EX 3600", false},
+		{"named like a cache", "cache:invoices", "0 1 SET $K 1 NX EX 3600", "4500 1 SET $K 1 NX EX 3600", false},
+	} {
+		r := New(Config{})
+		for second, rows := range []string{c.first, "", "", "", c.second} {
+			sample(t, r, second+1, strings.ReplaceAll(rows, "$K", c.key))
+		}
+		if r.RecentLocks(0, time.Minute, nil)[c.key].Wanted != c.want {
+			t.Errorf("%s: %+v", c.name, r.Locks())
+		}
+	}
+}

@@ -54,6 +54,8 @@ type lock struct {
 	waits   []*wait
 	// last is the time of the last operation, tried of the last SET NX, and changed of any other write.
 	last, tried, changed instant
+	// firstTried is the time of the first attempt since it was changed.
+	firstTried instant
 	// reader sent the last GET, at readAt.
 	reader client
 	readAt instant

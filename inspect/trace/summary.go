@@ -124,7 +124,7 @@ func (l *lock) summary(now instant) Lock {
 	current, known := l.current(), l.known() && l.period == l.table.period.number
 	out := Lock{
 		DB: l.db, Key: l.key, Held: known && current != nil, Free: known && current == nil, Inferred: l.inferred(), JobQueue: l.handsOver(),
-		Last:   timeOf(l.last),
+		Last: timeOf(l.last), Wanted: l.isWanted(),
 		Unique: current != nil && l.unique(current.token), Extended: current != nil && current.renewed && current.since != 0, Waiters: l.waiters(now),
 		Acquisitions: l.acquisitions, FailedAttempts: l.failures, DeletedByOthers: l.handovers, Waited: l.waited, StrayReleases: l.strayReleases,
 	}

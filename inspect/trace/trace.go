@@ -90,6 +90,9 @@ type Lock struct {
 	// Inferred says that clients use the key as a lock, whatever its name: they keep trying to
 	// acquire it with a token, or release it with a script that checks one.
 	Inferred bool
+	// Wanted says that clients keep trying to set the key to a constant or a number, and none was seen to succeed.
+	// It may be a lock or a flag.
+	Wanted bool
 	// Unique says that no other client writes the token of the present hold.
 	Unique bool
 	// Last is the time of the last command that used the key as a lock.

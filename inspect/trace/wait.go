@@ -109,6 +109,9 @@ func (l *lock) lastWait(c client) (found *wait) {
 // addAttempt counts an attempt as failed, until [lock.promote] corrects that.
 func (l *lock) addAttempt(o *op) *wait {
 	l.noteAttempt(o)
+	if l.firstTried <= l.changed {
+		l.firstTried = o.at
+	}
 	w, covered := l.continued(o), l.table.period.covered(o.at)
 	if !l.renewedSince(w) {
 		l.waited += max(0, min(o.at-w.last, covered-max(w.covered, l.table.period.countsFrom)))

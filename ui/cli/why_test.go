@@ -150,6 +150,9 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 		c.SetNX(ctx, "lock:leader", uuid.NewString(), 30*time.Second)
 	})
 
+	in.admin.Set(t.Context(), "shop.invoices", 1, 40*time.Minute)
+	in.repeat(2*time.Second, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, "shop.invoices", 1, time.Hour) })
+
 	idempotent := "idempotency:" + uuid.NewString()
 	in.abandon(idempotent, 1)
 	in.admin.Set(t.Context(), "config:site-id", uuid.NewString(), 0)
@@ -165,7 +168,7 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 			}
 		}
 	})
-	const want = `problems App\Billing:close[eu] lock:cart lock:stock; suspects lock:leader lock:order lock:user`
+	const want = `problems App\Billing:close[eu] lock:cart lock:stock; suspects lock:leader lock:order lock:user shop.invoices`
 	got, e := "", ending{}
 	for try := 0; try < 4 && got != want; try++ { // a busy machine may not let it sample
 		e = in.run("why", "-o", "json")

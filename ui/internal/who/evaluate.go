@@ -59,8 +59,9 @@ func (s *Session) update(r Request, srv *server, key string, state *inspect.Lock
 	f, replayed := s.locks[key], srv.replayed[key]
 	// The inspector decides what a key is, as for dlock ls --all.
 	isData, named := state != nil && state.Has(inspect.Data), slices.Contains(r.Keys, key)
+	isWanted := r.Wanted && replayed.Wanted
 	known := state != nil && (state.State != inspect.Expired || f != nil)
-	classified, selected := r.Retried && known && !isData, s.requested(key) && (named || !isData)
+	classified, selected := r.Retried && known && (!isData || isWanted), s.requested(key) && (named || !isData)
 	if isData && len(s.data) < maxPolled {
 		s.data[key] = true
 	}
@@ -218,7 +219,9 @@ func (s *Session) selectKeys(r Request, sampled []*server, serverOf func(string)
 	}
 	for _, srv := range sampled {
 		for key, l := range srv.replayed {
-			if wanted := !idle(l) && (r.Retried || s.requested(key)); serverOf(key) == srv && (wanted || s.locks[key] != nil) {
+			isKnownData := l.Wanted && s.data[key] && !r.Wanted // reading it again would show nothing new
+			selected := !idle(l) && !isKnownData && (r.Retried || s.requested(key))
+			if serverOf(key) == srv && (selected || s.locks[key] != nil) {
 				locks[key] = l
 			}
 		}

@@ -47,6 +47,8 @@ type Request struct {
 	// those under Globs, or with Any all. Keys that match a glob of Data are never added.
 	Retried bool
 	Data    []string
+	// Wanted adds to those the keys that are [trace.Lock.Wanted], as possible locks.
+	Wanted bool
 	// Force samples a server that is refused as [Risky].
 	Force bool
 	// Budget raises the bytes per second that each server may send, on average.
