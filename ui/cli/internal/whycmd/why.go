@@ -58,7 +58,8 @@ const whyExamples = `  dlock why --node redis://10.0.0.1:6379
 const defaultLimit = 14200 * time.Millisecond
 
 // Among very many locks a survey takes long. Those before the last get one in surveyShare of the time, so that polling has the rest.
-const surveyShare = 10
+// Ending the run and writing the answer take about as long as endingSurveys of them.
+const surveyShare, endingSurveys = 10, 4
 
 // NewCmdWhy returns dlock why.
 func NewCmdWhy(f *cmdutil.Factory) *cobra.Command {
@@ -124,7 +125,7 @@ func selectKey(f *cmdutil.Factory, key string) who.Request {
 }
 
 func run(ctx context.Context, f *cmdutil.Factory, request who.Request, o *observer, duration time.Duration) error {
-	f.Settings.Look.OtherDatabases = true
+	f.Settings.Look.OtherDatabases, request.Wanted = true, true
 	in, err := f.OpenObserved()
 	if err != nil {
 		return err
@@ -132,17 +133,21 @@ func run(ctx context.Context, f *cmdutil.Factory, request who.Request, o *observ
 	defer in.Close()
 	status, limit := f.NewStatusLine(), cmp.Or(duration, defaultLimit)
 	status.Show("Connecting")
-	var nextSurvey time.Time
+	var surveyed time.Time
+	var cost time.Duration
 	report, err := f.Observe(ctx, in, cmdutil.Observation{
 		Request: request, Named: o.run.Keys, Limit: limit, Interval: 250 * time.Millisecond,
 		Update: func(latest who.Report) (bool, error) {
 			o.take(latest)
-			began := time.Now()
-			if began.Before(nextSurvey) {
+			if duration == 0 && latest.At.Sub(latest.Began)+endingSurveys*cost >= limit {
+				return true, nil
+			}
+			if time.Since(surveyed) < surveyShare*cost {
 				return false, nil
 			}
+			surveyed = time.Now()
 			s := o.survey()
-			nextSurvey = began.Add(surveyShare * time.Since(began))
+			cost = time.Since(surveyed)
 			status.Show(progress(s, limit))
 			return duration == 0 && s.IsSettled(), nil
 		},
