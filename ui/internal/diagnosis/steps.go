@@ -165,11 +165,14 @@ func (c subject) endHold() Step {
 	}
 	releases := cmdline.Release(l, c.Snapshot.Target, c.Access)
 	check := "Check that " + c.holderName() + " is not running."
-	if !l.OnRedis() {
-		check = "Check that " + c.holderName() + " is not working."
-	}
-	if !l.OnRedis() && f != nil && !c.Holder.Idle {
+	switch {
+	case l.OnRedis():
+	case f != nil && !c.Holder.Idle:
 		check = words.Prose(f.Advice)
+	case len(releases.Commands) == 0:
+		check = c.checkProgress() + " Its lock ends with its session."
+	default:
+		check = "Check that " + c.holderName() + " is not working."
 	}
 	advice := words.Join(" ", c.doubt(), check, releases.Note)
 	switch {

@@ -133,6 +133,11 @@ var answerCases = []struct {
 		sentence: "is held by a leader, with 3 standbys.", kinds: []StepKind{StepCheck},
 	},
 	{
+		name: "a suspect in a store without releases", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted},
+		change:   func(l *inspect.Lock) { l.Habits.Store = dialect.ZooKeeper },
+		sentence: "is held and clients want it", kinds: []StepKind{StepDetails}, steps: []string{"stop it if not. Its lock ends with its session.", "!--for"},
+	},
+	{
 		name: "a holder in a store that waits in turn", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsHung, Holder: inspect.Liveness{Connected: true}},
 		change: func(l *inspect.Lock) {
 			l.Habits.Store, l.Findings = dialect.Postgres, []inspect.Finding{{ID: evidence.FindingBlocking, Advice: "Check the root blocker first."}}
