@@ -5,7 +5,7 @@ import "slices"
 // FindingKind is what all findings with one ID share, in every store.
 type FindingKind struct {
 	ID string
-	// Severity is the highest that it can have. The rule of a polled finding may choose a lower one.
+	// Severity is the highest that its rules give it. The finding behind the status "blocking" is then raised to high.
 	Severity string
 	Traits   FindingTraits
 	// Title must hold for every severity and store. Help is a clause in the help of dlock who for a
@@ -111,13 +111,13 @@ var (
 	FindingLingers = define("lingers", Low, 0, "The key is kept after the work is done",
 		"The library keeps the key after the work is done.")
 	FindingNoExpiry = define("no-expiry", High, Restated, "The lock has no TTL and never expires",
-		"The lock has no TTL. Medium if that is normal for the library.")
+		"The lock has no TTL. Medium if that is normal for the library, and low while the hold is [young](states.md#locks-without-a-ttl).")
 	FindingNoExpiryCopy = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes",
 		"The copy on some nodes has no TTL.")
 	FindingOrphan = define("orphan", Medium, 0, "A wait queue exists without its lock",
 		"A queue or other waiter key exists without its lock.")
 	FindingOverdue = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group",
-		"The hold has lasted [45 s and three times its group's longest](states.md#overdue-holds).")
+		"The hold has lasted [45 s and three times its group's longest](states.md#overdue-holds). High while the lock is `BLOCKING` or `BLOCKING?`.")
 	FindingPartial = define("partial", Medium, 0, "Stored on fewer nodes than the quorum",
 		"One token is stored on fewer nodes than the quorum.")
 	FindingParts = define("parts", High, 0, "Some keys of the lock are missing or differ",
@@ -126,8 +126,8 @@ var (
 		"The key may be a lock or data.")
 	FindingRecreates = define("recreates", Low, 0, "The library recreates deleted keys",
 		"The library recreates a deleted key at the next renewal.")
-	FindingRenewalStopped = define("renewal-stopped", Medium, Ambiguous|Restated, "The holder is not renewing the lock",
-		"The holder has [stopped renewing](states.md#renewals).")
+	FindingRenewalStopped = define("renewal-stopped", High, Ambiguous|Restated, "The holder is not renewing the lock",
+		"The holder has [stopped renewing](states.md#renewals). High for [a library's watchdog](states.md#stopped-watchdogs).")
 	FindingRenewedForever = define("renewed-forever", Low, Restated, "Renewed for an unusually long time",
 		"The lock has been renewed for more than ten times its TTL.")
 	FindingRenewing = define("renewing", Low, 0, "Held for long, and renewed on time",
@@ -139,7 +139,7 @@ var (
 	FindingSplit = define("split", High, Restated, "Several tokens, and none has quorum",
 		"Nodes have different tokens, and none has a quorum.")
 	FindingStuck = define("stuck", Medium, Ambiguous|Restated, "Held longer than --stuck-after",
-		"The lock has been held longer than `--stuck-after`; see the [runbook](../runbook.md).")
+		"The lock has been held longer than `--stuck-after`; see the [runbook](../runbook.md). High while the lock is `BLOCKING?`.")
 	FindingTTLApart = define("ttl-apart", Low, 0, "The TTL differs between nodes",
 		"The TTL differs between nodes.")
 	FindingUnknown = define("unknown", High, 0, "Cannot determine whether the lock is held",
@@ -147,7 +147,7 @@ var (
 	FindingUnreadable = define("unreadable", Low, 0, "The value cannot be read",
 		"The user may not read the lock's value.")
 	FindingUnrenewed = define("unrenewed", Medium, Ambiguous|Restated, "Clients wait for a lock that is not renewed",
-		"Clients wait for a lock with a long TTL or none, and [no renewal was seen](states.md#renewals).")
+		"Clients wait for a lock with a long TTL or none, and [no renewal was seen](states.md#renewals). High while the lock is `BLOCKING?`.")
 	FindingUsuallyExpires = define("usually-expires", Low, 0, "Keys of its group expire by design",
 		"The key's [group](states.md#groups) expires by design.")
 	FindingWaiters = define("waiters", Medium, Restated, "The wait queue is long or growing",

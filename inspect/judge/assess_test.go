@@ -218,6 +218,7 @@ func TestDueIsWhenTheRuleThatAppliesDecides(t *testing.T) {
 		"history":                  {[]change{young, usually(40*s, h)}, 105 * s},
 		"muted":                    {[]change{young, usually(40*s, h), func(sc *scene) { sc.Muted = true }}, 0},
 		"a problem already":        {[]change{withoutTTL, heldAtLeast(15 * s), refused(1, s, 0)}, 0},
+		"it frees itself by then":  {[]change{acquired(15 * s), ttlOf(80*s, 95*s), refused(3, s, 95*s)}, 0},
 		"it expires first":         {[]change{acquired(15 * s), ttlOf(30*s, 45*s), refused(3, s, 45*s)}, 0},
 	} {
 		_, a := assessed(c.changes...)

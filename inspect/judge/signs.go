@@ -9,7 +9,7 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// This file decides whether a lock blocks waiters, and whether its holder still renews it. It uses only the
+// This file says whether a lock blocks waiters, and whether its holder still renews it. It uses only the
 // fields of a Lock, so that recordings give the same results and no memory per lock is needed.
 
 // LongWait is the wait time that exceeds normal queueing for a busy lock.

@@ -163,7 +163,8 @@ func Judge(g *Group, r Running, now time.Time) Verdict {
 	case r.Demand.Any() && !r.ByDesign && !r.keptAfterWork(g):
 		v.Unrenewed = reached(r.unrenewedAt(holder, now)) && r.Demand.Persistent(now)
 	}
-	if v.Stuck() {
+	expiresFirst := expires && !v.Renewing() && r.Expiry.Sub(v.Next) < expiresSoon
+	if v.Stuck() || expiresFirst && !r.Alarmed {
 		v.Next = time.Time{}
 	}
 	return v
