@@ -276,7 +276,7 @@ groups:
       # The sum keeps one alert while waiters come and go and change the status. The delay lets a job of a
       # minute finish: until its group has a history, it is blocking? after 45s.
       - alert: DlockStuck
-        expr: sum without (status) (dlock_locks_problem{status=~"(overdue|blocking)[?]?"}) > 0
+        expr: sum without (status) (dlock_locks_problem{status=~"overdue[?]?|blocking[?]?"}) > 0
         for: 2m
         labels:
           severity: warning

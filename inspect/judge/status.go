@@ -155,7 +155,7 @@ func (s Status) Problem() bool {
 // overlapTraced reports whether MONITOR samples have proven that two holds overlapped. Other
 // overruns have a lower severity.
 func (l *Lock) overlapTraced() bool {
-	return l.hasFindingOf(evidence.FindingOverrun, High)
+	return l.hasFindingAt(High, evidence.FindingOverrun)
 }
 
 // likelyBlocking is false while an earlier holder may rely on the lock: a guess about waiters must not hide
@@ -171,14 +171,14 @@ func (l *Lock) likelyBlocking() bool {
 func (l *Lock) hasOwnAlarm() bool { return !l.Muted && !l.chained() && !l.retakenAfterSureLoss() }
 
 // stalled reports whether the watchdog of the lock's library has stopped, long before the lock expires.
-func (l *Lock) stalled() bool { return l.hasFindingOf(evidence.FindingRenewalStopped, High) }
+func (l *Lock) stalled() bool { return l.hasFindingAt(High, evidence.FindingRenewalStopped) }
 
 // mayStayForever reports whether the lock has no TTL and is not known to be young, in which case the finding is low.
 func (l *Lock) mayStayForever() bool {
-	return l.Has(NoExpiry) && !l.hasFindingOf(evidence.FindingNoExpiry, Low) && !l.retakenAfterSureLoss()
+	return l.Has(NoExpiry) && !l.hasFindingAt(Low, evidence.FindingNoExpiry) && !l.retakenAfterSureLoss()
 }
 
-func (l *Lock) hasFindingOf(id string, s Severity) bool {
+func (l *Lock) hasFindingAt(s Severity, id string) bool {
 	return slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == id && f.Severity == s })
 }
 

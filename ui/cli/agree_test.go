@@ -154,7 +154,8 @@ func checkDoctor(t *testing.T, scene agreetest.Scene, match func(where, got, pat
 		match("doctor", got, fmt.Sprintf(`(?m)^n%d .* %d  -$`, i+1, n.Agree+n.Differ))
 	}
 	// These statuses rest on a finding with another ID, which is released.
-	titles, found := map[string]string{"BLOCKING?": "likely-waiters", "LONG-HELD": "stuck", "DEADLOCK?": "deadlock"}, make(map[inspect.Severity]int)
+	titles := map[string]string{"BLOCKING?": "likely-waiters", "LONG-HELD": "stuck", "DEADLOCK?": "deadlock", "OVERDUE?": "renewal-stopped"}
+	found := make(map[inspect.Severity]int)
 	for _, want := range scene.Wants {
 		for i, f := range lockOfScene(scene, want.Key).Findings {
 			found[f.Severity]++

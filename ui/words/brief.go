@@ -99,7 +99,8 @@ func shortened(facts []Fact) []Fact {
 
 // knownWaiters is the zero Fact if nothing is known of them.
 func (b Briefing) knownWaiters(l *inspect.Lock) Fact {
-	if !l.Waiters.Known && !l.LikelyAwaited() && l.Heard == nil && l.Refused == 0 {
+	d := l.Demand()
+	if d.Sight != inspect.SightAll && !d.Any() {
 		return Fact{}
 	}
 	f := b.waiting(l)

@@ -32,7 +32,7 @@ func (b Briefing) diagnose(r *Brief, l *inspect.Lock, s inspect.Status) (finding
 	case s.Name == inspect.StatusLongHeld && l.Renewing():
 		r.Do.Text = "No action needed for a leader. Otherwise check that " + who + " is making progress."
 		return evidence.FindingRenewing
-	case blocking, !s.Problem() && (l.LikelyAwaited() || l.Waiters.Value > 0 && sign.Silent()):
+	case blocking, !s.Problem() && (l.Demand().Polled || l.Demand().Certain() && sign.Silent()):
 		b.describeWaiters(r, l, blocking)
 		r.Do.Text, r.Do.Short = b.checkHolder(l, who), b.checkHolder(l, "the holder")
 	case s.Name == inspect.StatusHot:
@@ -89,7 +89,7 @@ func (b Briefing) adviceWithoutFinding(l *inspect.Lock, s inspect.Status) text.S
 }
 
 func (b Briefing) checkHolder(l *inspect.Lock, who text.Safe) text.Safe {
-	if l.Sign(b.Snapshot.At).Alive() && findingOf(l, evidence.FindingForeignRenewal) == nil {
+	if b.Snapshot.Assess(l).Holder.Alive() {
 		return "Check that " + who + " is making progress; if not, stop it." + b.ifReleasable(l, " Releasing (X) does not stop the holder.")
 	}
 	return "Check if " + who + " is still running." + b.ifReleasable(l, " If it is dead, press X to release the lock.")

@@ -102,3 +102,8 @@ func (c Case) mayStay() bool {
 	isHeldLock := l.State == inspect.Held && l.Sure() && !l.Muted
 	return isHeldLock && c.Conclusion == inspect.SeemsUndecided && !c.FreesItself
 }
+
+// awaitsRenewal reports whether a stuck lock has so little TTL left that its holder either renews it soon, or loses it.
+func (c Case) awaitsRenewal() bool {
+	return c.Conclusion == inspect.SeemsStuck && c.FreesItself && c.Holder.Renewal == inspect.RenewalUnknown
+}

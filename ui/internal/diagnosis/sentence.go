@@ -61,6 +61,8 @@ func (c subject) howStuck() text.Safe {
 		return "is probably abandoned"
 	case hasNoTTL:
 		return "has no TTL, so it stays until it is deleted"
+	case c.awaitsRenewal():
+		return "is held for too long, and expires soon unless its holder renews it"
 	}
 	return "may be abandoned"
 }

@@ -86,6 +86,9 @@ func (c subject) steps() []Step {
 		return []Step{{Advice: "Repeat this as a user that may read the key."}}
 	case !c.Named && c.Conclusion != inspect.SeemsAbandoned:
 		return []Step{{StepDetails, c.summaryAdvice(), "For the evidence and the next step:", c.ask(c.Case)}}
+	case c.awaitsRenewal():
+		return []Step{{StepWait, "Within a minute it frees itself, or a renewal shows that " + c.holderName() + " is running.",
+			"To see which:", c.Why(c.Lock.ID.Key, "--for", "1m")}}
 	case c.isStuck():
 		return []Step{c.endHold()}
 	case class == Problem:

@@ -83,6 +83,7 @@ func TestWhenARunStopsEarly(t *testing.T) {
 	}{
 		{name: "a problem with waiters", assessment: dead, named: shortest, beside: shortest},
 		{name: "a problem that a scheduler may yet try", assessment: assessment{Status: inspect.Status{Name: inspect.StatusOverdue}}, named: slowRetry, beside: slowRetry},
+		{name: "stuck, and a renewal is due", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsStuck, Demand: wanted, FreesItself: true}},
 		{name: "healthy", assessment: assessment{Conclusion: inspect.SeemsHealthy}, named: shortest, beside: shortest},
 		{name: "holds end, and clients wait", assessment: assessment{Conclusion: inspect.SeemsHealthy, Demand: wanted}},
 		{

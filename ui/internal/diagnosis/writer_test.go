@@ -43,6 +43,11 @@ var answerCases = []struct {
 		inList: []string{"dlock why lock:a", "!release", "!--for"},
 	},
 	{
+		name: "stuck, and a renewal is due", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsStuck, Demand: wanted, FreesItself: true},
+		sentence: "is held for too long, and expires soon unless its holder renews it.",
+		kinds:    []StepKind{StepWait}, steps: []string{"dlock why lock:a --for 1m", "!dlock release"},
+	},
+	{
 		name: "no TTL", assessment: assessment{Status: inspect.Status{Name: inspect.StatusNoExpiry}, Conclusion: inspect.SeemsStuck},
 		change:   func(l *inspect.Lock) { l.Expiry = inspect.Expiry{Never: true} },
 		sentence: "has no TTL, so it stays until it is deleted.", kinds: []StepKind{StepRelease},

@@ -1,7 +1,6 @@
 package lanes
 
 import (
-	"slices"
 	"time"
 
 	"dlock/ui/text"
@@ -146,20 +145,6 @@ func (h *Hold) workedOn() bool { return !h.To.IsZero() && h.WorkedUntil.After(h.
 // alarming reports whether the hold is one that the reader came to see.
 func (h *Hold) alarming() bool {
 	return h.Problem != "" || h.workedOn() || h.Ending == ExpiredUnreleased || h.Ending == Lost
-}
-
-// RefusedInHold counts the refused attempts during the running hold, and reports whether the chart has no others.
-func (c *Chart) RefusedInHold() (n int, all bool) {
-	i := slices.IndexFunc(c.Holds, func(h Hold) bool { return h.Ending == StillHeld })
-	all = true
-	for _, r := range c.Refusals {
-		if i >= 0 && !r.end(c.Now).Before(c.Holds[i].From) {
-			n += r.Count
-		} else {
-			all = false
-		}
-	}
-	return n, all
 }
 
 // overlaps adds the times at which a client still worked while another had the lock.

@@ -108,6 +108,9 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 // asYoung returns a copy of a lock without a TTL whose hold has ended during the watch, with the severity of a young one.
 func asYoung(l *inspect.Lock) *inspect.Lock {
 	out := *l
-	out.Findings = []inspect.Finding{{ID: evidence.FindingNoExpiry, Severity: inspect.Low}}
+	out.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool { return f.ID != evidence.FindingNoExpiry })
+	for i := range out.Findings {
+		out.Findings[i].Severity = inspect.Low
+	}
 	return &out
 }

@@ -32,7 +32,8 @@ func traceWouldSettle(l *inspect.Lock) bool {
 	s := l.Status()
 	suspected := s.Unconfirmed && s.Name != inspect.StatusLost // no command shows an eviction
 	stuck := l.Overdue() || s.Name == inspect.StatusLongHeld || s.Name == inspect.StatusNoExpiry
-	return suspected || l.LikelyAwaited() || l.Hot() || stuck && !l.Waiters.Known
+	mayHaveWaiters := l.LikelyAwaited() || stuck && !l.Waiters.Known
+	return suspected || l.Hot() || mayHaveWaiters
 }
 
 // canBeMuted reports whether a mute would end the lock's alarm.
