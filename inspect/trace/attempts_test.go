@@ -53,6 +53,18 @@ func TestRefusedAttemptsShowALockUnderAnyName(t *testing.T) {
 	}
 }
 
+func TestAScriptedThrottleIsNoLock(t *testing.T) {
+	for _, argument := range []string{"bull:mail:", "a1b2c3d4e5f6-#"} {
+		r, stored := New(Config{}), read(1001, "1700000000000", 30_000)
+		stored.Key = "stalled-check"
+		sample(t, r, 1, every(200, 0, 800, "2 EVALSHA a 1 stalled-check "+argument+" 1700000000000 30000 | EXISTS stalled-check"))
+		r.Observe([]Reading{stored})
+		if usedAsLock(r, stored.Key) {
+			t.Errorf("with the argument %s", argument)
+		}
+	}
+}
+
 func TestOtherCommandsThatLeaveALockWithItsHolder(t *testing.T) {
 	for _, c := range []struct {
 		name, command, stored string

@@ -320,6 +320,9 @@ type retries struct {
 	// mixed says that they had different values, and stored that a reading found their only one. A
 	// client that repeats the stored value only makes sure that its data exists.
 	mixed, stored bool
+	// guessed says that the last one's token is only the argument of a script that looks most like one. A throttle's script
+	// may pass an ID and store a time, so the key must be seen to store a token.
+	guessed bool
 	// contended stays set once there were enough against another client's token.
 	contended bool
 }
@@ -338,8 +341,8 @@ func (r *retries) add(o *op) {
 		r.until = cmp.Or(o.until, never) - edge // a script that sets no TTL has found the key
 	}
 	r.n, r.last, r.mixed = r.n+1, o.at, r.mixed || t.hash != r.token
-	r.lastToken = t.hash
-	r.contended = r.contended || r.enough() && r.mixed
+	r.lastToken, r.guessed = t.hash, o.onlyTested && !o.member
+	r.contended = r.contended || r.enough() && r.mixed && !r.guessed
 }
 
 func (r *retries) enough() bool { return r.n >= minRetries && r.last-r.first >= minRetryTime }
@@ -352,6 +355,9 @@ func (r *retries) read(stored []token) {
 		return slices.ContainsFunc(stored, func(t token) bool { return t.hash == hash })
 	}
 	r.stored = has(r.token)
+	if r.guessed && stored[0].class < word {
+		return
+	}
 	bothFailed := r.slow() && !has(r.lastToken) && stored[0].class == random
 	r.contended = r.contended || !r.stored && (r.enough() || bothFailed)
 }
