@@ -41,11 +41,12 @@ func TestRefusedAttemptsShowALockUnderAnyName(t *testing.T) {
 		{"a script that reads another key", "invoices", "EVALSHA a 1 other $B 30000 | exists K", false},
 		{"a waiter under a registry's name", "billing-registry:account-4077", newToken, true},
 		{"a waiter under a cache's name", "cache:invoices:7", ownToken, true},
+		{"Laravel's lock in its cache", "laravel_database_laravel_cache:invoices", "SET K x7Kq2Lm9Zp4Rt# EX 600 NX", true},
 		{"clients fill a cache", "cache:invoices:7", newToken, false},
 		{"a client hits a rate limit", "ratelimit:7", newToken, false},
 		{"a client routes a user", "sticky:7", "SET K web-2 NX EX 600", false},
 	} {
-		r := stuck(t, c.key, every(200, 0, 800, "2 "+c.attempt), 300_000)
+		r := stuck(t, c.key, every(200, 100, 900, "2 "+c.attempt), 300_000)
 		running, _, _ := r.Holds(0).Traced(c.key)
 		if got := usedAsLock(r, c.key); got != c.want || c.want && running.Refused.Count < 4 {
 			t.Errorf("%s: used as a lock: %v, with %d refused attempts", c.name, got, running.Refused.Count)

@@ -36,10 +36,11 @@ func (l *lock) isLock() bool {
 	return !l.data && (l.inferred() || l.looksLikeLock() || l.inUsedGroup())
 }
 
-// hasNameOfData reports whether the key's name suggests data, and the use of its group does not outweigh that.
+// hasNameOfData reports whether the key's name suggests data, and neither its use nor a library's format outweighs that.
 func (l *lock) hasNameOfData() bool {
 	onlyFitsALock := l.retries.contended && (l.waitedFor || l.checked)
-	return !l.group.used && !onlyFitsALock && dialect.NamedLikeData(l.key)
+	hasLockFormat := l.format != nil && *l.format == dialect.Lock
+	return !l.group.used && !onlyFitsALock && !hasLockFormat && dialect.NamedLikeData(l.key)
 }
 
 // inUsedGroup reports whether clients use other keys of the group as locks, and acquire this one with a token too.
