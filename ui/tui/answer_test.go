@@ -11,6 +11,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/testdata/agreetest"
+	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
 )
 
@@ -117,4 +118,18 @@ func TestTheDetailsHaveOneAction(t *testing.T) {
 			t.Errorf("%d actions:\n%s", actions, s.view())
 		}
 	}
+}
+
+func TestTheSummaryHasTheResultOfATraceOnlyIfThatHadOne(t *testing.T) {
+	t.Parallel()
+	l := plainLock("lock:a", "h", time.Minute)
+	s := newScreen(t, 120, 36, plain, traceable(new([][]string)))
+	s.load(onNodes(1, l))
+	call := s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now})
+	s.load(onNodes(1, l))
+	s.mustShow("waiters unknown for 1 lock")
+	s.load(onNodes(1, l, plainLock("lock:b", "h", time.Minute).WithHeard(inspect.Heard{At: t0, Acquisitions: 2})))
+	s.mustShow("the trace has shown no problem so far")
+	s.run(call)
+	s.mustShow("the last trace showed no problem")
 }

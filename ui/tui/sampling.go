@@ -39,7 +39,21 @@ func (a *App) canSample() bool { return a.conf.Sample != nil && a.conf.NoSample 
 // needsTrace reports whether all locks could be traced, and have not been.
 func (a *App) needsTrace() bool {
 	t := a.shown.Target
-	return a.loaded && a.canSample() && t.Samples() && !words.QuorumLost(t) && !a.traced[t.DB]
+	_, began := a.traced[t.DB]
+	return a.loaded && !began && a.canSample() && t.Samples() && !words.QuorumLost(t)
+}
+
+// noteTrace keeps for each database when a trace of all locks last had results. A trace that was refused has none, and must not reassure.
+func (a *App) noteTrace(s *inspect.Snapshot) {
+	if a.sampling == nil || a.sampling.keys != nil {
+		return
+	}
+	isRecent := func(l *inspect.Lock) bool {
+		return l.Heard != nil && s.At.Sub(l.Heard.At) < screen.StaleAfter(s.Interval)
+	}
+	if slices.ContainsFunc(s.Locks, isRecent) {
+		a.traced[s.Target.DB] = s.At
+	}
 }
 
 // traceOffer says what the list cannot know before a trace, or is "". The view never starts MONITOR by itself.
@@ -133,9 +147,11 @@ func (a *App) startSampling(keys []string, until time.Time) cmd {
 	s, sample := &sampling{keys, until, stop}, a.conf.Sample
 	a.sampling = s
 	if a.traced == nil {
-		a.traced = make(map[int]bool)
+		a.traced = make(map[int]time.Time)
 	}
-	a.traced[a.shown.Target.DB] = a.traced[a.shown.Target.DB] || keys == nil
+	if keys == nil {
+		a.traced[a.shown.Target.DB] = time.Time{}
+	}
 	return a.backend.guarded(func() tea.Msg {
 		defer stop()
 		if !until.IsZero() {

@@ -135,7 +135,7 @@ func fitLocks[R any](
 	f.offer("REFUSED", seen.refused, namesBeforeFigures)
 	if c := f.column("WAITERS"); c != sorted && !seen.waiters {
 		// Among many locks some soon have waiters, and then no column has to move.
-		f.offer("WAITERS", seen.groups, namesBeforeFigures)
+		f.offer("WAITERS", seen.groups, namesBeforeDetails)
 		c.Title, c.Cell = reserved, func(R) (draw.Style, text.Safe) { return sc.Plain, "" }
 	}
 	f.widen(ttlNote, fullTTLNote, namesBeforeDetails)

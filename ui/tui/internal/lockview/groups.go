@@ -278,8 +278,8 @@ func (f *folder) keepsRow(s *inspect.Snapshot, i int) bool {
 	if !m.over || m.group.row != nil || !m.sure || s.At.Sub(l.GoneAt) >= betweenHolds {
 		return false
 	}
-	if len(s.Locks) > handful {
-		return true
+	if len(s.Locks) > handful { // most keys with an ID never come back
+		return m.pattern == l.ID.Key || l.Stats != nil && l.Stats.Holds > 1
 	}
 	stats := s.Groups.Of(l.ID.Key)
 	return stats != nil && stats.Pattern == l.ID.Key && stats.Holds() > 1

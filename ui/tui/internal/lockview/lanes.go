@@ -37,7 +37,8 @@ type listShape struct {
 }
 
 func (h *highWater) note(rows int, of listShape, now time.Time) {
-	if rows >= h.rows || of != h.of || now.Sub(h.at).Abs() > quietFor {
+	const lasts = 30 * time.Second
+	if rows >= h.rows || of != h.of || now.Sub(h.at).Abs() > lasts {
 		*h = highWater{rows, now, of}
 	}
 }

@@ -30,11 +30,37 @@ type infoPanel struct {
 func (v *View) panel(sc *screen.Context) infoPanel {
 	switch {
 	case v.Overview(sc.Snap, &sc.Counts):
-		return panelOf(sc, nil)
+		p := panelOf(sc, nil)
+		p.brief = v.withSuspects(sc, afterTrace(sc, p.brief))
+		return p
 	case v.SelectedGroup() != nil:
 		return groupPanel(sc, v.SelectedGroup())
 	}
 	return panelOf(sc, v.SelectedLock(sc.Snap))
+}
+
+// afterTrace replaces the summary's reservation about waiters with the result of a trace, if one has covered all locks.
+func afterTrace(sc *screen.Context, b words.Brief) words.Brief {
+	if sc.TracedAt.IsZero() || b.Head.Label != words.NoAlarm || sc.Counts.HiddenWaiters() == "" {
+		return b
+	}
+	b.Head.Text = "the trace has shown no problem so far"
+	if sc.Sampling == "" {
+		b.Head.Text = "the last trace showed no problem, " + words.Coarse(sc.Now, sc.TracedAt) + " ago; waiters since then are unknown"
+	}
+	return b
+}
+
+// withSuspects names the first suspect in the summary, which may stand below a leader or have no trace.
+func (v *View) withSuspects(sc *screen.Context, b words.Brief) words.Brief {
+	suspects := slices.DeleteFunc(v.rowsBetween(v.Window()), func(r row) bool { return !r.suspect })
+	if len(suspects) == 0 || b.Level != words.LevelUnknown && b.Level != words.LevelClear {
+		return b
+	}
+	const longest = 40
+	first := sc.TruncateMiddle(suspects[0].name(""), longest) + fn.OnlyIf(len(suspects) > 1, " and others")
+	b.Facts = slices.Insert(b.Facts, 0, words.Fact{Label: "suspect", Text: first + "; select it for the evidence", Short: first})
+	return b
 }
 
 // panelOf is the panel of a lock, and for nil the panel "Now".
