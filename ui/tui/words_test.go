@@ -214,7 +214,8 @@ func TestWhatCameByItselfWaitsForSomebody(t *testing.T) {
 func TestAlarmStaysUnderTheCursor(t *testing.T) {
 	s := newScreen(t, 120, 36, coloured, Config{})
 	s.load(incident())
-	if chip := draw.NewLine(14).Add(s.app.styles.Alarm, s.app.styles.Glyph.Split+" SPLIT       ").String(); !strings.Contains(s.view(), chip) {
+	chip := draw.NewLine(14).Add(s.app.styles.Alarm, s.app.styles.Glyph.Split+" SPLIT       ").String()
+	if !strings.Contains(s.view(), chip) {
 		t.Error("the chip of the selected row is gone")
 	}
 }

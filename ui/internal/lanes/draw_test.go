@@ -206,7 +206,8 @@ func TestASeriesOfShortHoldsIsOneTexture(t *testing.T) {
 	strip := func() string {
 		return string(Strips(watched(60), []Chart{c}, Options{Width: 70, LabelWidth: 10, Span: time.Minute}).Rows[0].Line.Text())
 	}
-	if got := strings.TrimSpace(strip()); got == "" || strings.Trim(got, "╍") != "" {
+	got := strings.TrimSpace(strip())
+	if got == "" || strings.Trim(got, "╍") != "" {
 		t.Errorf("got %s", got)
 	}
 	c.Holds[10].Ending = ExpiredUnreleased

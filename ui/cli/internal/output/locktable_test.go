@@ -75,7 +75,8 @@ func TestATerminalHasTheTitlesOfTheLiveView(t *testing.T) {
 			t.Fatal(err)
 		}
 		head, _, _ := strings.Cut(out.String(), "\n")
-		if got := strings.Join(strings.Fields(head), " "); got != c.want {
+		got := strings.Join(strings.Fields(head), " ")
+		if got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}

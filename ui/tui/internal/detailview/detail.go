@@ -184,7 +184,8 @@ func otherFacts(l *inspect.Lock, v *screen.Verdict, now time.Time) []words.Fact 
 	hasUsual := v.Has("usually") && v.Usual.Released+v.Usual.Expired > 0
 	repeated := map[text.Safe]bool{"": true, "attempts": v.Has("waiting"), "activity": v.Has("waiting"), "stats": hasUsual}
 	facts := slices.DeleteFunc(words.Facts(l, now), func(f words.Fact) bool { return repeated[f.Label] })
-	if wait, ok := l.Stats.MeanWait(); ok && hasUsual {
+	wait, ok := l.Stats.MeanWait()
+	if ok && hasUsual {
 		facts = append(facts, words.Fact{Label: "waits", Text: text.Duration(wait) + " avg, " + text.Duration(l.Stats.LongestWait) + " max"})
 	}
 	return facts

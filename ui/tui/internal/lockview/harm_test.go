@@ -30,7 +30,8 @@ func groupOfLocks(name string, n int) (locks []*inspect.Lock) {
 // orderAt shows the locks so many seconds after the start, and returns the names of the rows.
 func orderAt(v *View, second int, locks ...*inspect.Lock) string {
 	s := inspect.Snapshot{At: tuitest.Now.Add(time.Duration(second) * time.Second), Locks: locks, Scan: inspect.Progress{Passes: 1}}
-	if _, height := v.Place(); height == 0 {
+	_, height := v.Place()
+	if height == 0 {
 		v.SetHeight(12)
 	}
 	v.SetRows(v.Arrangement(s, false).Arrange())
@@ -55,7 +56,8 @@ func TestRowsAreRankedByHarm(t *testing.T) {
 		}
 		got = orderAt(v, second, slices.Concat(steady, young, groupOfLocks("growing", 10+second))...)
 	}
-	if want := "problem refusing many few polled busy queued:* growing:* quiet calm:*"; got != want {
+	want := "problem refusing many few polled busy queued:* growing:* quiet calm:*"
+	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	for i := 1; i < len(v.Rows); i++ {

@@ -19,16 +19,19 @@ func TestOnlyTheGroupsThatDoNotFitAreFolded(t *testing.T) {
 	rows := func(second, large int) []string {
 		return strings.Fields(orderAt(v, second, slices.Concat(groupOfLocks("a", 5), groupOfLocks("b", large), []*inspect.Lock{heldLock("z")})...))
 	}
-	if got := rows(0, 10); len(got) != 16 || got[0] != "z" || v.content().groups {
+	got := rows(0, 10)
+	if len(got) != 16 || got[0] != "z" || v.content().groups {
 		t.Errorf("all fit, and the locks of groups stand last: %s", got)
 	}
 	for second, large := range []int{11, 10, 6} { // and it stays folded when it would fit again
-		if got := rows(1+second, large); len(got) != 7 || got[6] != "b:*" || !v.content().groups {
+		got := rows(1+second, large)
+		if len(got) != 7 || got[6] != "b:*" || !v.content().groups {
 			t.Errorf("with %d locks in the larger group: %s", large, got)
 		}
 	}
 	rows(100, 6)
-	if got := rows(130, 6); len(got) != 12 {
+	got = rows(130, 6)
+	if len(got) != 12 {
 		t.Errorf("two minutes later: %s", got)
 	}
 }
@@ -41,7 +44,8 @@ func TestAGroupIsNotFoldedIfThatSavesNoRow(t *testing.T) {
 		for _, name := range strings.Fields("a b c d e") {
 			locks = append(locks, heldLock(fmt.Sprint(name, ":", 1000+second)))
 		}
-		if got := orderAt(v, second, locks...); strings.Contains(got, "*") {
+		got := orderAt(v, second, locks...)
+		if strings.Contains(got, "*") {
 			t.Fatal(got)
 		}
 	}
@@ -59,7 +63,8 @@ func TestAnEndedLockNeverPushesAHeldOneOffTheScreen(t *testing.T) {
 	for height, want := range map[int]string{10: "a b c d e f g h i j", 7: "d e f g h i j", 5: "f g h i j", 3: "f g h i j"} {
 		v := new(View)
 		v.SetHeight(height)
-		if got := orderAt(v, 5, locks...); got != want {
+		got := orderAt(v, 5, locks...)
+		if got != want {
 			t.Errorf("in %d rows: %s, want %s", height, got, want)
 		}
 	}
@@ -107,7 +112,8 @@ func TestTheLanesFitAnyScreen(t *testing.T) {
 			if len(lines) != sc.Layout.Body() {
 				t.Fatalf("%dx%d: %d lines:\n%s", w, h, len(lines), strings.Join(lines, "\n"))
 			}
-			if section := v.laneSection(sc, v.innerWidth(sc)); section.height() > max(0, tableHeight(sc.Layout)-len(v.Rows)) {
+			section := v.laneSection(sc, v.innerWidth(sc))
+			if section.height() > max(0, tableHeight(sc.Layout)-len(v.Rows)) {
 				t.Fatalf("%dx%d: the lanes need %d lines:\n%s", w, h, section.height(), strings.Join(lines, "\n"))
 			}
 		}

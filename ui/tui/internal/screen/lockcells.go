@@ -44,7 +44,8 @@ func (c *HolderColours) Index(name text.Safe) int {
 
 // HolderStyle is the colour of a holder, or otherwise if it has no name or the terminal has too few colours.
 func (sc *Context) HolderStyle(name text.Safe, otherwise draw.Style) draw.Style {
-	if st, ok := sc.Series(sc.Holders.Index(name)); ok {
+	st, ok := sc.Series(sc.Holders.Index(name))
+	if ok {
 		return st
 	}
 	return otherwise
