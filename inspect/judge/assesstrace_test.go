@@ -52,3 +52,28 @@ func TestWhatATraceAddsToAnAssessment(t *testing.T) {
 		t.Errorf("a holder that renews is due at %v, and with history at %v", alone, inGroup)
 	}
 }
+
+func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
+	now := time.Unix(1_700_000_000, 0)
+	waiter := []HeardClient{{Addr: "10.0.0.1:1", Certain: true, Count: 1}}
+	for _, c := range []struct {
+		key   string
+		heard Heard
+		want  bool
+	}{
+		{"shop.invoices", Heard{FailedAttempts: 9, Waiters: waiter}, true},
+		{"shop.invoices", Heard{FailedAttempts: 1}, false},
+		{"shop.invoices", Heard{FailedAttempts: 9, Acquisitions: 1}, false},
+		{"cache:invoices", Heard{FailedAttempts: 9, Waiters: waiter}, false},
+	} {
+		data := &Lock{
+			ID: ID{Key: c.key}, State: Held, Flags: []Flag{Data}, Owners: []Owner{{Token: "1", Holds: true}},
+			Expiry: evidence.Expiry{Never: true}, HeldSince: now.Add(-time.Hour), HeldIsMinimum: true,
+		}
+		c.heard.At = now
+		a := data.WithHeard(c.heard).Assess(nil, now)
+		if a.Suspect() != c.want || a.Status.Problem() || !data.Has(Data) {
+			t.Errorf("%s, %+v: %+v", c.key, c.heard, a)
+		}
+	}
+}

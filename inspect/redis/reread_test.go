@@ -79,7 +79,8 @@ func TestIdleTimesAreNoEvidenceDuringASave(t *testing.T) {
 		readInfo(&facts, "rdb_bgsave_in_progress:1\r\naof_rewrite_in_progress:0\r\n")
 		answers := []store.Question{{Before: c.before, Sample: read(now, expiry, 70)}}
 		dropFrozenIdleTimes(answers, saveBegan)
-		if got := answers[0].Sample; !facts.Saving || got.IdleAsked || !got.TouchedAt().Equal(c.want) {
+		got := answers[0].Sample
+		if !facts.Saving || got.IdleAsked || !got.TouchedAt().Equal(c.want) {
 			t.Errorf("%s: saving %v, %+v", name, facts.Saving, got)
 		}
 	}

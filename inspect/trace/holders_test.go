@@ -228,7 +228,8 @@ func TestClientsThatGiveUpCountTowardsAConvoy(t *testing.T) {
 		sorted := strings.Split(strings.TrimSuffix(rows, ";"), ";")
 		timeOfRow := func(row string) int { ms, _ := strconv.Atoi(strings.Fields(row)[0]); return ms }
 		slices.SortStableFunc(sorted, func(a, b string) int { return timeOfRow(a) - timeOfRow(b) })
-		if _, _, waits := replayed(t, strings.Join(sorted, ";")).Holds(0).Traced("lock:k"); waits.Convoy() != want {
+		_, _, waits := replayed(t, strings.Join(sorted, ";")).Holds(0).Traced("lock:k")
+		if waits.Convoy() != want {
 			t.Errorf("clients give up after %d ms: %+v", patience, waits)
 		}
 	}

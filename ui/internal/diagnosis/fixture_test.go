@@ -62,5 +62,6 @@ var (
 	renews    = inspect.Liveness{Renewal: inspect.RenewalOnTime, Quiet: 2 * time.Second}
 	usual     = inspect.Usual{Known: true, P50: 200 * time.Millisecond, Longest: time.Second, Released: 40}
 	exceeded  = inspect.Usual{Known: true, P50: 200 * time.Millisecond, Longest: time.Second, Released: 40, Exceeded: true}
+	longAgo   = inspect.Age{Estimated: now.Add(-20 * time.Minute)}
 	young     = inspect.Age{Earliest: now.Add(-time.Second), Latest: now.Add(-time.Second)}
 )

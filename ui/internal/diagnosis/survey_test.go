@@ -82,7 +82,7 @@ func TestWhenARunStopsEarly(t *testing.T) {
 		named, beside time.Duration
 	}{
 		{name: "a problem with waiters", assessment: dead, named: shortest, beside: shortest},
-		{name: "a problem that a scheduler may yet try", assessment: assessment{Status: inspect.Status{Name: inspect.StatusOverdue}}, named: slowRetry, beside: slowRetry},
+		{name: "a problem that no client has tried yet", assessment: assessment{Status: unsure}, named: slowRetry, beside: slowRetry},
 		{name: "stuck, and a renewal is due", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsStuck, Demand: wanted, FreesItself: true}},
 		{name: "healthy", assessment: assessment{Conclusion: inspect.SeemsHealthy}, named: shortest, beside: shortest},
 		{name: "holds end, and clients wait", assessment: assessment{Conclusion: inspect.SeemsHealthy, Demand: wanted}},
@@ -116,7 +116,8 @@ func TestWhenARunStopsEarly(t *testing.T) {
 			}
 			return never
 		}
-		if named, beside := end(asking("lock:a")), end(); named != c.named || beside != c.beside {
+		named, beside := end(asking("lock:a")), end()
+		if named != c.named || beside != c.beside {
 			t.Errorf("%s: ends after %v with its key, and after %v without", c.name, named, beside)
 		}
 	}
@@ -153,7 +154,8 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 		{name: "no idle time, but a trace", change: func(s *scene) { s.Add("lock:b", blind) }},
 		{name: "no way to see the waiters of a lock that soon expires", run: untraced,
 			change: func(s *scene) { s.Add("lock:b", assessment{Unseen: inspect.UnseenWaiters, FreesItself: true}) }},
-		{name: "denied keys", change: func(s *scene) { s.Scan.Denied = 2 }, cause: "this user may not read all locks", gaps: []string{"2 keys that are named like locks"}},
+		{name: "denied keys", change: func(s *scene) { s.Scan.Denied = 2 }, cause: "this user may not read all locks",
+			gaps: []string{"2 keys that are named like locks"}},
 		{name: "denied keys under the prefix", cause: "this user may not read all locks",
 			change: func(s *scene) {
 				s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingForbiddenKeys}}}
@@ -168,7 +170,8 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 		{name: "an unfinished scan", change: func(s *scene) { s.Scan.Passes, s.Scan.Percent = 0, 20 }, run: func(r *Run) { r.Globs = []string{"billing:*"} },
 			cause: "the scan did not finish", gaps: []string{"dlock why 'billing:*' --for 90s"}},
 		{name: "too many locks", change: func(s *scene) { s.Scan.Cut = true }, cause: "there are more locks", gaps: []string{"narrower glob"}},
-		{name: "a stall at the end", run: func(r *Run) { r.Stalled, r.NodeTrouble = true, true }, cause: "the server stopped replying", gaps: []string{"dlock doctor"}},
+		{name: "a stall at the end", run: func(r *Run) { r.Stalled, r.NodeTrouble = true, true },
+			cause: "the server stopped replying", gaps: []string{"dlock doctor"}},
 		{name: "a stall that ended", run: func(r *Run) { r.Unpolled = 3 * time.Second }, gaps: []string{"3.0s without replies"}},
 		{name: "a node is down", run: func(r *Run) { r.NodeTrouble = true }, cause: "a node could not be read"},
 		{name: "Ctrl+C", run: func(r *Run) { r.Interrupted = true }, cause: "it was interrupted"},

@@ -28,9 +28,10 @@ var answerCases = []struct {
 }{
 	{
 		name:       "probably abandoned",
-		assessment: assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: inspect.Age{Estimated: now.Add(-20 * time.Minute)}},
+		assessment: assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: longAgo},
 		sentence:   "is probably abandoned. It blocks 3 clients.",
-		kinds:      []StepKind{StepRelease}, steps: []string{"Check that the job from 03:00 is not running. Then: " + release, "!looks the same"}, inList: []string{release},
+		kinds:      []StepKind{StepRelease}, steps: []string{"Check that the job from 03:00 is not running. Then: " + release, "!looks the same"},
+		inList: []string{release},
 	},
 	{
 		name:       "abandoned and renewed by its waiters",
@@ -143,7 +144,8 @@ var answerCases = []struct {
 		sentence: "is held and clients want it", kinds: []StepKind{StepDetails}, steps: []string{"stop it if not. Its lock ends with its session.", "!--for"},
 	},
 	{
-		name: "a holder in a store that waits in turn", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsHung, Holder: inspect.Liveness{Connected: true}},
+		name:       "a holder in a store that waits in turn",
+		assessment: assessment{Status: blocking, Conclusion: inspect.SeemsHung, Holder: inspect.Liveness{Connected: true}},
 		change: func(l *inspect.Lock) {
 			l.Habits.Store, l.Findings = dialect.Postgres, []inspect.Finding{{ID: evidence.FindingBlocking, Advice: "Check the root blocker first."}}
 		},
@@ -214,7 +216,7 @@ func TestTheAdvisedRunReachesTheRule(t *testing.T) {
 func TestEvidence(t *testing.T) {
 	s := diagnosistest.New()
 	l := s.Add("lock:a", assessment{
-		Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: inspect.Age{Estimated: now.Add(-20 * time.Minute)},
+		Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: usual, Age: longAgo,
 	})
 	l.Heard = &inspect.Heard{For: 14 * time.Second}
 	l.Traced = &inspect.Traced{Waits: []inspect.TracedWait{{Addr: "10.0.0.2:1"}, {Addr: "10.0.0.1:1"}, {Addr: "10.0.0.2:2"}}}
