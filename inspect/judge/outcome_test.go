@@ -159,7 +159,8 @@ func TestWhenTheCopyOnANodeExpiresAfterARelease(t *testing.T) {
 	e := executed(p, nodeStory{rejects, thenFree}, nodeStory{isDown}, nodeStory{isDown}, nodeStory{deletes, thenFree}, nodeStory{deletes, thenTheToken, thenFree})
 	e.Finish(nil, plannedAt)
 	for n, want := range []evidence.Expiry{{}, inAMinute, later, {}, {}} {
-		if got := e.Nodes[n].Expiry; got != want {
+		got := e.Nodes[n].Expiry
+		if got != want {
 			t.Errorf("node %d: %v, want %v", n+1, got, want)
 		}
 	}
@@ -181,7 +182,8 @@ func TestTheEventOfARelease(t *testing.T) {
 	} {
 		p := planOnNodes(t, "1", len(c.stories))
 		p.Does = c.does
-		if got := executed(p, c.stories...).Finish(nil, plannedAt).Text; !strings.Contains(got, c.says) {
+		got := executed(p, c.stories...).Finish(nil, plannedAt).Text
+		if !strings.Contains(got, c.says) {
 			t.Errorf("got %q, want %q", got, c.says)
 		}
 	}

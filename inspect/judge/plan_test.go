@@ -73,12 +73,14 @@ func TestWhatAPlanSendsToEachNode(t *testing.T) {
 	} {
 		p := mustPlan(t, heldBy("1", copyWith("1", inAMinute), c.copy))
 		for _, s := range []Step{p.Steps[1], p.AsConfirmed().Steps[1], p.IfNoExpiry().Steps[1]} {
-			if sent := c.why == ""; s.Send != sent || s.Why != c.why || s.Expiry != c.expiry || comparesExpiry(s) != sent {
+			sent := c.why == ""
+			if s.Send != sent || s.Why != c.why || s.Expiry != c.expiry || comparesExpiry(s) != sent {
 				t.Errorf("a node that %s: sent %v (%s), expiry %v, compared %v", name, s.Send, s.Why, s.Expiry, comparesExpiry(s))
 			}
 		}
 	}
-	if s := mustPlan(t, heldBy(randomToken, copyWith(randomToken, inAMinute))).Steps[0]; comparesExpiry(s) {
+	s := mustPlan(t, heldBy(randomToken, copyWith(randomToken, inAMinute))).Steps[0]
+	if comparesExpiry(s) {
 		t.Errorf("a unique token is not enough: %s", s.Command)
 	}
 }
@@ -94,7 +96,8 @@ func TestEachKeyOfALockHasItsOwnStep(t *testing.T) {
 	}}
 	p := mustPlan(t, heldBy(randomToken, c))
 	for i, why := range []string{"", "", "key not found", "", whyOther} {
-		if s := p.Steps[i]; s.Why != why || !strings.Contains(s.Command, fmt.Sprint(" k", i, " ")) {
+		s := p.Steps[i]
+		if s.Why != why || !strings.Contains(s.Command, fmt.Sprint(" k", i, " ")) {
 			t.Errorf("key %d: %q, %s", i, s.Why, s.Command[len(s.Command)-80:])
 		}
 	}
@@ -114,7 +117,8 @@ func TestOnlyEqualStringsShareAnAction(t *testing.T) {
 	// The hash of a masked token can stand for the value on one node, and be the value on another.
 	made := &actions{token: dialect.Mask(randomToken)}
 	for _, value := range []string{randomToken, made.token} {
-		if a, err := made.of(plannedKey, readingOf(plannedKey, value)); err != nil || value == made.token && strings.Contains(a.Command, randomToken) {
+		a, err := made.of(plannedKey, readingOf(plannedKey, value))
+		if err != nil || value == made.token && strings.Contains(a.Command, randomToken) {
 			t.Errorf("%s: %v", value, err)
 		}
 	}
@@ -167,7 +171,8 @@ func TestAPlanWaitsForAHolderThatMayRecreateTheLock(t *testing.T) {
 	}{{false, 0, 0}, {true, 0, time.Second}, {false, 2, time.Second}} {
 		l := heldBy(randomToken, copyWith(randomToken, inAMinute))
 		l.Habits.Recreates, l.Habits.Renews, l.Renewals = c.recreates, time.Second, c.renewals
-		if got := mustPlan(t, l).Recheck; got != c.want {
+		got := mustPlan(t, l).Recheck
+		if got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
@@ -221,7 +226,8 @@ func TestWhatAGuardAddsToAPlan(t *testing.T) {
 func TestASecondConfirmationOverrulesOnlyItsChange(t *testing.T) {
 	guard := &Guard{}
 	p := mustPlan(t, heldBy("1", copyWith("1", inAMinute))).AsConfirmed().Guarded(guard)
-	if first, round := p.Overruling(ChangeHeldBack).Overruling(ChangeHeldBack).Guard.Round(); first != guard || round != 2 {
+	first, round := p.Overruling(ChangeHeldBack).Overruling(ChangeHeldBack).Guard.Round()
+	if first != guard || round != 2 {
 		t.Errorf("a plan that was held back twice is in round %d", round)
 	}
 	for change := ChangeUnknown; change <= ChangeHeldBack; change++ {
@@ -256,7 +262,8 @@ func TestWhichExpiryAStepCompares(t *testing.T) {
 		second := copyWith("1", inAMinute)
 		c.change(&second)
 		p := mustPlan(t, heldBy("1", copyWith("1", evidence.Expiry{At: plannedAt.Add(time.Hour)}), second))
-		if command := p.Steps[1].Command; !strings.HasSuffix(command, c.ends) {
+		command := p.Steps[1].Command
+		if !strings.HasSuffix(command, c.ends) {
 			t.Errorf("%s: %s", name, command[len(command)-40:])
 		}
 	}
@@ -271,7 +278,8 @@ func TestWhichExpiryAStepCompares(t *testing.T) {
 		t.Error("an unknown offset, or one that does not fit, is used")
 	}
 	withTTL := mustPlan(t, heldBy(randomToken, copyWith(randomToken, inAMinute)))
-	if command := withTTL.IfNoExpiry().AsConfirmed().ByValue().Steps[0].Command; !strings.HasSuffix(command, " -1") {
+	command := withTTL.IfNoExpiry().AsConfirmed().ByValue().Steps[0].Command
+	if !strings.HasSuffix(command, " -1") {
 		t.Errorf("the condition is lost: %s", command[len(command)-40:])
 	}
 	if withTTL.ByValue().Steps[0].Command != withTTL.Steps[0].Command {
@@ -282,12 +290,14 @@ func TestWhichExpiryAStepCompares(t *testing.T) {
 func TestAPlanThatWasNotMadeFromALockSendsNothing(t *testing.T) {
 	edited := mustPlan(t, heldBy(randomToken, copyWith(randomToken, inAMinute)))
 	edited.Steps = append(edited.Steps, Step{Node: "n1", Send: true})
-	if e, send := NewExecution(edited.AsConfirmed().IfNoExpiry(), 1, false, false, plannedAt); send || e.Outcome != OutRefused {
+	e, send := NewExecution(edited.AsConfirmed().IfNoExpiry(), 1, false, false, plannedAt)
+	if send || e.Outcome != OutRefused {
 		t.Errorf("sent %v, %s", send, e.Outcome)
 	}
 	inStore := Plan{Steps: []Step{{Send: true, action: &evidence.Action{}}, {Why: "a replica"}}}.AsConfirmed()
 	for _, c := range []struct{ dryRun, stopped bool }{{}, {dryRun: true}, {stopped: true}} {
-		if _, send := NewExecution(inStore, 1, c.dryRun, c.stopped, plannedAt); send == (c.dryRun || c.stopped) {
+		_, send := NewExecution(inStore, 1, c.dryRun, c.stopped, plannedAt)
+		if send == (c.dryRun || c.stopped) {
 			t.Errorf("%+v: sent %v", c, send)
 		}
 	}
@@ -333,7 +343,8 @@ func TestChangeIn(t *testing.T) {
 		"beside another's TTL":    {lasting, beside, ChangeRenewed},
 		"on another node, by key": {lasting.ByValue(), readAgain("1", noTTL, noTTL), ChangeNone},
 	} {
-		if got := c.plan.ChangeIn(c.lock); got != c.want {
+		got := c.plan.ChangeIn(c.lock)
+		if got != c.want {
 			t.Errorf("%s: change %d, want %d", name, got, c.want)
 		}
 	}

@@ -17,7 +17,8 @@ func TestOnlyAProvenAgeMakesALockOverdueForARelease(t *testing.T) {
 		if l.ProvenOverdue(g, plannedAt) != want {
 			t.Errorf("seen for %v: overdue is not %v", seen, want)
 		}
-		if age := new(l.WithoutEstimates(plannedAt)).Age(plannedAt); plannedAt.Sub(age.Since()) != seen {
+		age := new(l.WithoutEstimates(plannedAt)).Age(plannedAt)
+		if plannedAt.Sub(age.Since()) != seen {
 			t.Errorf("seen for %v: a prompt shows %+v", seen, age)
 		}
 	}

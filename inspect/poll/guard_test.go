@@ -173,7 +173,8 @@ func (g *guardedList) want(change judge.Change, from, to int) {
 				}
 			})
 		}
-		if released := change == judge.ChangeNone; r.Change() != change || (r.Outcome == judge.OutReleased) != released || (copies == 0) != released {
+		released := change == judge.ChangeNone
+		if r.Change() != change || (r.Outcome == judge.OutReleased) != released || (copies == 0) != released {
 			g.t.Fatalf("lock %d: %s with change %d and %d copies, want change %d: %+v", i, r.Outcome, r.Change(), copies, change, r.Nodes)
 		}
 		g.plans[i] = g.plans[i].Overruling(change)
@@ -211,7 +212,8 @@ func TestAGuardKeepsToItsConnections(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g := confirmList(t, c.topology, c.locks, c.limit)
-			if watches := g.servers[0].watches + g.servers[1].watches + g.servers[2].watches; watches != c.watches {
+			watches := g.servers[0].watches + g.servers[1].watches + g.servers[2].watches
+			if watches != c.watches {
 				t.Errorf("%+v: %d connections", c, watches)
 			}
 			for server := range g.servers {

@@ -129,7 +129,8 @@ func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBa
 	watching := maps.Clone(l.addrs)
 	for _, b := range batches {
 		for name, w := range b.watches {
-			if _, ok := watching[name]; !ok {
+			_, ok := watching[name]
+			if !ok {
 				continue
 			}
 			checking.Go(func() {

@@ -121,7 +121,8 @@ func (h *holdHistory) check(e ending, othersDeleted func(deleted, of int) bool) 
 			deleted++
 		}
 	}
-	if of := len(h.keys) - len(h.changed); !othersDeleted(deleted, of) {
+	of := len(h.keys) - len(h.changed)
+	if !othersDeleted(deleted, of) {
 		h.t.Fatalf("%d of %d unchanged holds (value %q, TTL %v) were deleted:\n%s%s", deleted, of, h.word, h.ttl, e.err, e.out)
 	}
 }

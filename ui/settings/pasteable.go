@@ -42,7 +42,8 @@ func (s *Settings) Pasteable() []string {
 func (s *Settings) ReleaseAccess() cmdline.Access {
 	access := cmdline.Access{Options: s.Pasteable(), User: s.User, ReadOnlyBy: s.ReadOnlyBy()}
 	for _, raw := range s.Nodes {
-		if u := userinfo(raw); u != nil && u.Username() != "" {
+		u := userinfo(raw)
+		if u != nil && u.Username() != "" {
 			access.User = u.Username()
 		}
 	}

@@ -254,7 +254,8 @@ func TestShellByARealShell(t *testing.T) {
 				t.Fatalf("%d arguments became %d, the last of them %q", len(args)+1, len(words), words[len(words)-1])
 			}
 			for i, want := range args {
-				if got, err := Unquote(words[i]); err != nil || got != want {
+				got, err := Unquote(words[i])
+				if err != nil || got != want {
 					t.Errorf("%q came back as %q, %v", want, got, err)
 				}
 			}

@@ -55,7 +55,8 @@ func TestAPrintedHoldMatchesOnlyItself(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if got := hold.Changed(c.is, "1"); !strings.HasPrefix(got, c.says) || (got == "") != (c.says == "") {
+		got := hold.Changed(c.is, "1")
+		if !strings.HasPrefix(got, c.says) || (got == "") != (c.says == "") {
 			t.Errorf("%s: %s: got %q, want %q", name, hold, got, c.says)
 		}
 	}

@@ -52,7 +52,8 @@ func HoldOf(l *inspect.Lock, token string) Hold {
 
 func factsOf(l *inspect.Lock, token string) (facts []fact) {
 	if l.Habits.Session {
-		if at := l.LastStatement(token); !at.IsZero() {
+		at := l.LastStatement(token)
+		if !at.IsZero() {
 			facts = append(facts, fact{kind: factStatement, at: at})
 		}
 		return facts

@@ -32,7 +32,8 @@ func TestExclusionOf(t *testing.T) {
 			Findings: []inspect.Finding{{ID: evidence.FindingOverdue}},
 		}
 		c.change(l)
-		if got := ExclusionOf(&inspect.Snapshot{}, l, now, c.want != ExcludedExpiring); got != c.want {
+		got := ExclusionOf(&inspect.Snapshot{}, l, now, c.want != ExcludedExpiring)
+		if got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}
@@ -44,13 +45,15 @@ func TestOnlyALongListOmitsKeysFromItsGuard(t *testing.T) {
 		{ID: inspect.ID{Key: "soon"}, Expiry: inspect.Expiry{At: now.Add(time.Minute)}},
 		{ID: inspect.ID{Key: "late"}, Expiry: inspect.Expiry{At: now.Add(time.Hour)}},
 	}
-	if keys := KeysToGuard(locks, now); len(keys) != 2 {
+	keys := KeysToGuard(locks, now)
+	if len(keys) != 2 {
 		t.Errorf("of a short list: %v", keys)
 	}
 	for n := range inspect.MaxGuarded {
 		locks = append(locks, &inspect.Lock{ID: inspect.ID{Key: fmt.Sprint(n)}, Expiry: inspect.Expiry{Never: true}})
 	}
-	if keys := KeysToGuard(locks, now); slices.Contains(keys, "soon") || slices.Index(keys, "late") != inspect.MaxGuarded {
+	keys = KeysToGuard(locks, now)
+	if slices.Contains(keys, "soon") || slices.Index(keys, "late") != inspect.MaxGuarded {
 		t.Errorf("of a long list: %v", keys)
 	}
 }

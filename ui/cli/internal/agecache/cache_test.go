@@ -226,11 +226,13 @@ func TestARenewalThatAWatchSawEndsTheProvenAge(t *testing.T) {
 	now = now.Add(time.Second)
 	ages := Open(dir, []string{"a"}, clock)
 	ages.Strict = true
-	if since, _ := ages.Since(read.ID, "t", read.Expiry, now); !since.Equal(watched.LastRenewal) {
+	since, _ := ages.Since(read.ID, "t", read.Expiry, now)
+	if !since.Equal(watched.LastRenewal) {
 		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
 	}
 	ages.Record(now, []*inspect.Lock{&read})
-	if l := ages.WithRenewals(read); !l.LastRenewal.Equal(watched.LastRenewal) || l.RenewalPeriod != watched.RenewalPeriod {
+	l := ages.WithRenewals(read)
+	if !l.LastRenewal.Equal(watched.LastRenewal) || l.RenewalPeriod != watched.RenewalPeriod {
 		t.Errorf("renewed at %v, every %v", l.LastRenewal, l.RenewalPeriod)
 	}
 }

@@ -44,7 +44,8 @@ func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []atte
 	var keys []string
 	for i := range attempts {
 		// Without a prompt, the release follows at once, and compares what it can.
-		if a := &attempts[i]; planned(*a) && a.Before.OnRedis() && (prompts || a.Plan.NeedsGuard()) {
+		a := &attempts[i]
+		if planned(*a) && a.Before.OnRedis() && (prompts || a.Plan.NeedsGuard()) {
 			selected, locks, keys = append(selected, a), append(locks, &a.Before), append(keys, a.Before.ID.Key)
 		}
 	}
@@ -93,7 +94,8 @@ func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
 // apply makes the plans depend on the guard, and on the holds as they were read.
 func (g *keyGuard) apply(attempts []attempt, prompts bool) {
 	for i := range attempts {
-		if a := &attempts[i]; planned(*a) && (prompts || g.guard != nil && a.Plan.NeedsGuard()) {
+		a := &attempts[i]
+		if planned(*a) && (prompts || g.guard != nil && a.Plan.NeedsGuard()) {
 			a.Plan = a.Plan.AsConfirmed().Guarded(g.guard)
 		}
 	}

@@ -270,7 +270,8 @@ func TestAListThatWasStoppedGoesOnUnderItsGuard(t *testing.T) {
 			stopped.Changed(step, []inspect.Change{inspect.ChangeInBatch, inspect.ChangeHeldBack}[i])
 		}
 		stopped.Finish(nil, now)
-		if more := d.onResult(r.ID, stopped.Result, nil, now); more.Send != nil {
+		more := d.onResult(r.ID, stopped.Result, nil, now)
+		if more.Send != nil {
 			t.Fatal("a release was sent without another confirmation")
 		}
 	}
@@ -279,7 +280,8 @@ func TestAListThatWasStoppedGoesOnUnderItsGuard(t *testing.T) {
 	if len(sent) != 2 || sent[0].Plan.Guard != nil || sent[1].Plan.Guard == nil || !sent[0].Plan.ComparesHold() {
 		t.Fatalf("the second confirmation sends %d plans, or compares too little", len(sent))
 	}
-	if _, round := sent[1].Plan.Guard.Round(); round != 1 {
+	_, round := sent[1].Plan.Guard.Round()
+	if round != 1 {
 		t.Errorf("the guard is in round %d", round)
 	}
 }
