@@ -6,12 +6,17 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 )
 
 // Marks are the locks that the user has selected for a bulk action. A mark has the lock's identity
 // and the token that was on screen, so that it follows the lock through any reordering and never
 // passes to the next holder. The zero value is usable.
-type Marks struct{ Tokens map[inspect.ID]string }
+type Marks struct {
+	Tokens map[inspect.ID]string
+	// overdue has the marks that were set because their locks were overdue, and that last only as long.
+	overdue map[inspect.ID]bool
+}
 
 func (m *Marks) Len() int { return len(m.Tokens) }
 
@@ -27,10 +32,34 @@ func (m *Marks) Add(l *inspect.Lock) {
 	}
 }
 
+// AddOverdue marks a lock of a snapshot if release --if-overdue would select it, and reports whether it would.
+func (m *Marks) AddOverdue(s *inspect.Snapshot, l *inspect.Lock) bool {
+	selected := isSelectedAsOverdue(s, l)
+	if selected {
+		m.Add(l)
+		m.setOverdue(l.ID)
+	}
+	return selected
+}
+
+func isSelectedAsOverdue(s *inspect.Snapshot, l *inspect.Lock) bool {
+	return wording.ExclusionOf(s, l, s.At, true) == wording.NotExcluded
+}
+
+func (m *Marks) setOverdue(id inspect.ID) {
+	if m.overdue == nil {
+		m.overdue = make(map[inspect.ID]bool)
+	}
+	m.overdue[id] = true
+}
+
 // Set marks a lock as a token holds it, "" for the owner that is found.
 func (m *Marks) Set(id inspect.ID, token string) {
 	if m.Tokens == nil {
 		m.Tokens = make(map[inspect.ID]string)
+	}
+	if !m.Has(id) {
+		delete(m.overdue, id)
 	}
 	m.Tokens[id] = token
 }
@@ -39,12 +68,15 @@ func (m *Marks) Set(id inspect.ID, token string) {
 func (m *Marks) Join(others Marks) {
 	for id, token := range others.Tokens {
 		m.Set(id, token)
+		if others.overdue[id] {
+			m.setOverdue(id)
+		}
 	}
 }
 
 func (m *Marks) Remove(id inspect.ID) { delete(m.Tokens, id) }
 
-func (m *Marks) Clear() { m.Tokens = nil }
+func (m *Marks) Clear() { *m = Marks{} }
 
 // DropUnsure drops the marks of keys that may be data, and counts them.
 func (m *Marks) DropUnsure(s *inspect.Snapshot) int {
@@ -57,8 +89,8 @@ func (m *Marks) DropUnsure(s *inspect.Snapshot) int {
 	return before - m.Len()
 }
 
-// Prune drops the marks of locks that are gone. A lock that is not listed is
-// gone only if everything could be seen.
+// Prune drops the marks of locks that are gone, or were marked as overdue and have been renewed or acquired
+// since. A lock that is not listed is gone only if everything could be seen.
 func (m *Marks) Prune(s *inspect.Snapshot) {
 	if m.Len() == 0 {
 		return
@@ -68,7 +100,7 @@ func (m *Marks) Prune(s *inspect.Snapshot) {
 		l := s.Locks[i]
 		switch {
 		case !m.Has(l.ID):
-		case l.State == inspect.Expired:
+		case l.State == inspect.Expired, l.State == inspect.Held && m.overdue[l.ID] && !isSelectedAsOverdue(s, l):
 			m.Remove(l.ID)
 		default:
 			listed[l.ID] = true

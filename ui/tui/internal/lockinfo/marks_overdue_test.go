@@ -1,0 +1,32 @@
+package lockinfo
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+)
+
+func TestAMarkForBeingOverdueDoesNotPassToTheNextHold(t *testing.T) {
+	now := time.Now()
+	holdOf := func(key string, findings ...inspect.Finding) *inspect.Lock {
+		return &inspect.Lock{
+			ID: inspect.ID{Key: key}, State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(time.Hour)},
+			Owners: []inspect.Owner{{Token: "1", Holds: true}}, Findings: findings,
+		}
+	}
+	overdue := inspect.Finding{ID: evidence.FindingOverdue}
+	s := &inspect.Snapshot{At: now, Locks: []*inspect.Lock{holdOf("stuck", overdue), holdOf("taken", overdue), holdOf("by hand")}}
+	var group, marks Marks
+	for _, l := range s.Locks {
+		group.AddOverdue(s, l)
+	}
+	marks.Join(group)
+	marks.Add(s.Locks[2])
+	s.Locks[1] = holdOf("taken")
+	marks.Prune(s)
+	if marks.Len() != 2 || marks.Has(s.Locks[1].ID) {
+		t.Errorf("marked: %v", marks.Tokens)
+	}
+}
