@@ -51,11 +51,12 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 	for i := range sequencers {
 		sequencers[i].unordered = cfg.faults.noSequencer
 	}
-	token, values := newToken(ticket, cfg.owner), valuesOf(ctx)
+	token, values := newToken(ticket, cfg.owner).withListedNodes(len(l.voters)), valuesOf(ctx)
 	least := int64(0)
 	var last error
 	var skip skipState
 	var again revotes
+	var hearsAll bool
 	for yields := 0; ; {
 		// Checked here rather than in a select, which could pick another
 		// ready case first.
@@ -70,6 +71,8 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 		attempts++
 		att := l.newAttempt(cfg, resource, token, least, sequencers)
 		att.skipState, att.entry.values, att.lead = skip, values, lead
+		hearsAll = hearsAll || l.mustHearAll(att.entry.keys[0])
+		att.hearsAll = hearsAll
 		won, end, err := att.run(ctx, &limit, last)
 		if end == held {
 			return l.hold(ctx, att, won), attempts, nil
@@ -78,7 +81,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 		if pause, ok := again.pause(att, err, asked); ok {
 			last = err
 			_ = l.sleep(ctx, pause) // the top of the loop tells what cut it short
-			token = newToken(ticket, cfg.owner)
+			token = newToken(ticket, cfg.owner).withListedNodes(len(l.voters))
 			continue
 		}
 		if end == failed || cfg.wait == 0 {
@@ -117,7 +120,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 		}
 		ticket = ticketAt(queued, lead)
 		if !cfg.faults.reuseToken {
-			token = newToken(ticket, cfg.owner)
+			token = newToken(ticket, cfg.owner).withListedNodes(len(l.voters))
 		}
 	}
 }
@@ -256,6 +259,8 @@ const (
 	// does not ask again. serve in common.lua derives a record's age from it.
 	shortestWindow = time.Second
 	pollPeriod     = 250 * time.Millisecond
+	// longestPoll is well below the silence after which serve in common.lua skips a waiter.
+	longestPoll = 2 * time.Second
 	// verifyPeriod is how soon a waiter that was handed some nodes, but no
 	// quorum, asks what became of the others.
 	verifyPeriod = 8 * time.Millisecond
@@ -265,9 +270,9 @@ const (
 // polls often. The others poll less often the further back they are, so
 // that a thousand waiters cost a node no more than a few. A grant that is
 // handed over counts from the last poll, so no pause is longer than about
-// a third of the TTL.
+// a third of the TTL, or than longestPoll.
 func (a *attempt) nextPoll(s roundSummary, try int) time.Duration {
-	period := min(pollPeriod+pollPeriod*time.Duration(s.ahead)/8, a.cfg.ttl/3)
+	period := min(pollPeriod+pollPeriod*time.Duration(s.ahead)/8, a.cfg.ttl/3, longestPoll)
 	period = period*9/10 + rand.N(period/5+1)
 	if s.queued < a.locker.quorum || s.foreign || len(s.uninitialized) > 0 {
 		// No handover will come: we are not queued yet, or the holder uses
@@ -284,6 +289,9 @@ func (a *attempt) nextPoll(s roundSummary, try int) time.Duration {
 		// for an instant only.
 		period = min(period, pollPause(0))
 		a.foreignHolder = s.holder
+	}
+	if a.isHandedAny() {
+		period = min(period, verifyPeriod)
 	}
 	if left := a.shortSkipLeft(); left >= 0 {
 		period = min(period, left)

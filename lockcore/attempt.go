@@ -38,6 +38,9 @@ type attempt struct {
 	skipState
 	behind bool // other waiters were ahead in the last round
 
+	hearsAll   bool        // see mustHearAll
+	otherLists []NodeError // nodes that show a holder with another node list
+
 	replicas int // that confirmed, with WithReplicas
 
 	contended     bool   // another client wants the lock too
@@ -50,11 +53,13 @@ type attempt struct {
 type ballot struct {
 	asked    time.Time // when it was first asked
 	base     time.Time // when the newest request that it answered was sent
+	sent     time.Time // when it was last asked
 	answered bool      // whether it has answered the newest request
 	inFlight bool
 	lost     bool // a request was sent and never answered: it may arrive yet
 	queued   bool // it knows us as a waiter
 	granted  bool
+	handed   bool  // it has handed over a short lease, which a request must claim
 	slow     bool  // its vote does not count, see excludeSlowNodes
 	reset    bool  // it may have lost its counter, which then no longer orders its messages
 	counter  int64 // the largest that it has reported
@@ -138,7 +143,7 @@ func (l *Locker) newAttempt(cfg *config, resource string, token Token, least int
 		entry:   newEntry(cfg, l.marker, Key(cfg.prefix, resource), token, l.handoffs.channel),
 		box:     mailbox{signal: make(chan struct{}, 1), events: make([]event, 0, len(l.voters)), quorum: l.quorum},
 		ballots: make([]ballot, len(l.voters)),
-		window:  max(shortestWindow, cfg.ttl),
+		window:  cfg.queueWindow(),
 	}
 }
 
@@ -158,11 +163,11 @@ func (a *attempt) ask(ctx context.Context) {
 	a.excludeSlowNodes()
 	for i := range a.locker.voters {
 		b := &a.ballots[i]
-		b.answered = false
+		b.answered, b.handed = false, b.handed && b.inFlight
 		if b.inFlight || a.skipped != nil && a.skipped[i] {
 			continue
 		}
-		b.inFlight = true
+		b.inFlight, b.sent = true, now
 		if b.asked.IsZero() {
 			b.asked = now
 		}
@@ -205,6 +210,10 @@ func (a *attempt) askNode(i int, now time.Time, least int64, window, limit time.
 
 func (a *attempt) apply(e event, now time.Time) {
 	b := &a.ballots[e.node]
+	if e.pushed && a.mustClaim() && !a.cfg.faults.unclaimedCounts {
+		b.handed = !b.granted
+		return
+	}
 	if e.pushed {
 		// Handovers have their own connection, and may arrive after the grant has expired and
 		// a reply has reported later ones. The lease would then count from that reply.
@@ -228,6 +237,11 @@ func (a *attempt) apply(e event, now time.Time) {
 		}
 		return
 	}
+	if e.vote.found != "" {
+		if err := a.locker.otherList(e.vote.found); err != nil {
+			a.rejectNode(e.node, err)
+		}
+	}
 	b.counter = max(b.counter, e.vote.fence)
 	a.contended = a.contended || e.vote.verdict == refused
 	a.shared = a.shared || e.vote.shared
@@ -247,7 +261,7 @@ func (a *attempt) apply(e event, now time.Time) {
 		return
 	}
 	b.granted = e.vote.verdict == granted
-	b.vote = e.vote
+	b.vote, b.handed = e.vote, b.handed && !b.granted
 	if b.vote.verdict != uninitialized && b.vote.longest > 0 {
 		a.locker.sawMarker(b.vote.longest)
 	}
@@ -327,6 +341,9 @@ func (a *attempt) decide() {
 }
 
 func (a *attempt) noteExcluded(e event) {
+	if e.vote.found != "" {
+		_ = a.locker.otherList(e.vote.found) // too late for this acquisition, but the next ones hear all nodes
+	}
 	switch {
 	case e.pushed || e.vote.err != nil:
 	case e.vote.verdict == uninitialized:

@@ -32,7 +32,9 @@
 // and the release hands the lock to whoever has waited longest: one round trip
 // from the release to the next holder, first come, first served, and about two
 // commands a grant and node however many wait. Asking again is only the safety
-// net, for holders that die and for messages that are lost.
+// net, for holders that die and for messages that are lost. With a TTL above 10 s the
+// next holder takes one more round trip to claim the lock, so that a waiter which has
+// frozen blocks it only for seconds.
 //
 // A watchdog renews a held lock at about a third of its TTL until it is
 // released, lost, or held for as long as [WithMaxHold] allows. The end of a
@@ -73,7 +75,7 @@
 // The lock on "orders:42" is the string key lock:orders:42. Its value is a
 // [Token]:
 //
-//	6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711
+//	6f1c1e1e-0d3c-8003-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711
 //
 // A resource may have any name, but none that would be one of the keys below:
 // node, or one such as queue:{lock:a}. queue:emails is an ordinary name.

@@ -9,7 +9,7 @@ import (
 // that an eviction does what a release does.
 var evictSource = sync.OnceValue(func() string {
 	return "local LOCK, FENCE, QUEUE, WAIT, MARKER = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]\nlocal CLOCK, LIFE\n" +
-		body("common", "gap") + "local function release(token, fence, late, gap)\n" + body("release") + "end\n" + body("evict")
+		body("common", "gap", "list") + "local function release(token, fence, late, gap)\n" + body("release") + "end\n" + body("evict")
 })
 
 // largestFence is the LARGEST of the scripts.
@@ -36,6 +36,9 @@ type Eviction struct {
 // a node of that quorum. What the eviction adds is to store fence+1, so that a
 // holder which still has a quorum on nodes that were not reached does not put
 // the entry back for a TTL where it was evicted. A node that has no counter gets none.
+//
+// One of several nodes also records the eviction of a long lease, if the user may run HSET and
+// PEXPIRE. A recovery then does not copy the entry back from a node that was not reached.
 //
 // alone says that there is only one node, such as a cluster: then there is no
 // node marker, which a cluster would keep in another slot.

@@ -127,7 +127,15 @@ var Mutations = map[string]Option{
 	"slow release":            func(c *config) { c.faults.slowRelease = true },
 	"no floor":                acquireWith("tonumber(digits or '0')", "0"),
 	"used is new":             func(c *config) { c.faults.usedIsNew = true },
-	"any node list":           acquireWith("math.abs(listed - nodes) > 1", "false"),
+	"any node list":           func(c *config) { c.faults.anyNodeList = true },
+	"first quorum":            func(c *config) { c.faults.firstQuorum = true },
+	"unclaimed counts":        func(c *config) { c.faults.unclaimedCounts = true },
+	"no eviction record":      func(c *config) { c.faults.noEvictionRecord = true },
+	"undone counts":           func(c *config) { c.faults.undoneCounts = true },
+	"retired while queued":    retireWith("'EXISTS', LOCK, QUEUE", "'EXISTS', LOCK"),
+	"any counter":             retireWith("'^(%d+) 0%d*$'", "'^(%d+) %d*$'"),
+	"no margin":               retireWith("not used and how ~= '1'", "not used"),
+	"silent waiter":           releaseWith(" and age <= 5000", ""),
 	"doubt fails":             func(c *config) { c.faults.doubtFails = true },
 	"longer doubt":            func(c *config) { c.faults.longerDoubt = time.Hour },
 	"late discard":            discardWith("left >= 0 and", "false and"),
@@ -150,6 +158,11 @@ func mutated(script *luaScript, old, changed string) *luaScript {
 func birthWith(old, changed string) Option {
 	m := newScript(func() string { return strings.Replace(birthScript.load().source, old, changed, 1) })
 	return func(c *config) { c.faults.birth = m }
+}
+
+func retireWith(old, changed string) Option {
+	m := mutated(retireScript, old, changed)
+	return func(c *config) { c.faults.retire = m }
 }
 
 func discardWith(old, changed string) Option {

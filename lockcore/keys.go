@@ -59,6 +59,14 @@ const (
 	wakeName = "wake"
 )
 
+// floorName begins the reserved names whose counters are a node's own records.
+const floorName = "dlock-floor:{"
+
+// internalCounter has the form of a counter, which the inspectors of all releases take for no lock.
+func internalCounter(prefix, tag string) string {
+	return CompanionKey(prefix, FenceCompanion, prefix+floorName+tag+"}")
+}
+
 // Key returns the key that locks a resource under a prefix.
 func Key(prefix, resource string) string { return prefix + resource }
 
@@ -131,12 +139,12 @@ func sharesSlot(key string) bool {
 }
 
 // checkResource refuses names whose key would be the marker or a companion of another
-// lock. Channels are no keys, so their names are free.
+// lock, or whose counter would be a floor. Channels are no keys, so their names are free.
 func checkResource(prefix, resource string) error {
 	if resource == "" {
 		return fmt.Errorf("the resource name is empty")
 	}
-	if resource == nodeName {
+	if resource == nodeName || strings.HasPrefix(resource, floorName) && strings.HasSuffix(resource, "}") {
 		return fmt.Errorf("the resource name %q is reserved for dlock's internal use", resource)
 	}
 	// Every companion has a '{'. Other names need no key built for the test.

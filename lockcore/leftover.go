@@ -10,10 +10,11 @@ import (
 // A release that misses a node leaves the entry there, and a recovery cannot tell that from a
 // lease whose other entries were lost. So the nodes that the release did reach record the token.
 // Tokens are never reused, so one record is proof, however old the node's data is. A recovery
-// that finds one finishes the release. model/progress.pml checks that the name becomes grantable.
+// that finds one finishes the release. model/progress.pml checks that the name becomes grantable,
+// and record.pml that no valid lease is released.
 
 var (
-	overScript     = lockScript([]string{"token", "ms"}, 0, prelude{}, "common", "over")
+	overScript     = lockScript([]string{"token", "ms", "missed", "had"}, 0, prelude{}, "common", "list", "over")
 	leftoverScript = luaFile("leftover")
 )
 
@@ -25,7 +26,9 @@ type releaseTally struct {
 	mu       sync.Mutex
 	missing  int
 	replied  []int
-	leftover bool
+	missed   int64 // the other nodes, as bits
+	leftover bool  // one of them may have the entry
+	had      bool  // one of them has granted it
 }
 
 // tallyRelease returns nil for a lease that no recovery copies.
@@ -49,12 +52,15 @@ func (t *releaseTally) add(i int, err error) {
 	defer t.mu.Unlock()
 	if err == nil {
 		t.replied = append(t.replied, i)
+	} else {
+		t.missed |= 1 << i
+		t.had = t.had || t.attempt.ballots[i].granted || t.attempt.ballots[i].putBack
 	}
 	t.leftover = t.leftover || leftover
 	t.missing--
 	isOver := len(t.replied) >= t.need || t.attempt.cfg.faults.earlyReleaseRecord
 	if t.missing == 0 && t.leftover && isOver {
-		t.attempt.recordRelease(t.replied)
+		t.record()
 	}
 }
 
@@ -66,14 +72,18 @@ func (a *attempt) isWorthRecording(i int) bool {
 	return isLikely || a.locker.voters[i].releaseRetries.Load() < maxReleaseRetries
 }
 
-// recordRelease ignores errors: without a record the lock is only blocked for longer.
-func (a *attempt) recordRelease(nodes []int) {
-	ms := a.entry.terms.ttl
+// record ignores errors: without a record the lock is only blocked for longer.
+func (t *releaseTally) record() {
+	a := t.attempt
+	ms, had := a.entry.terms.ttl, int64(0)
+	if t.had {
+		had = 1
+	}
 	if a.adopted {
 		ms = 0
 	}
-	for _, i := range nodes {
-		c := a.entry.call(overScript, ms)
+	for _, i := range t.replied {
+		c := a.entry.call(overScript, ms, t.missed, had)
 		c.done = func(string, bool, error) {}
 		a.locker.voters[i].send(c, 0)
 	}

@@ -115,3 +115,92 @@ func TestOnlyAMissedReleaseIsRecordedAndOnlyForItsTTL(t *testing.T) {
 		}
 	})
 }
+
+// Node 0 keeps the first token of an outage, after another node's outage has filled a list.
+func TestTheRecordsOfAnOutageAreBounded(t *testing.T) {
+	t.Parallel()
+	for name, release := range map[string]func(l *lockcore.Locker, k *lockcore.Lock) error{
+		"by the holder": func(_ *lockcore.Locker, k *lockcore.Lock) error { return k.Release(background) },
+		"by its token":  func(l *lockcore.Locker, k *lockcore.Lock) error { return l.ReleaseToken(background, "job", k.Token()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			playRestarts(t, 3, nil, func(s *scene) {
+				cycle := func(l *lockcore.Locker) {
+					for range 40 {
+						k, err := l.Acquire(background, "job", tenMinutes, unrenewed)
+						s.is("the grant", err, nil)
+						s.is("the release", release(l, k), nil)
+					}
+				}
+				s.nodes[2].refuse(outOfMemory)
+				cycle(s.process())
+				s.exit()
+				s.nodes[2].refuse("")
+				k, l := s.acquire("job", tenMinutes, unrenewed), s.process()
+				s.missRelease(func() {
+					s.is("the release", release(l, k), nil)
+					cycle(l)
+				})
+				fields, _ := s.nodes[1].redis.HKeys(waitKey("lock:job"))
+				if len(fields) != 2*(16+1) {
+					t.Errorf("two outages have left %d fields", len(fields))
+				}
+				if s.blockedAfterRollingRestart() {
+					t.Error("the lock has come back")
+				}
+			})
+		})
+	}
+}
+
+// evict force-releases a lock on some nodes.
+func (s *scene) evict(k *lockcore.Lock, nodes ...int) lockcore.Eviction {
+	e := lockcore.Evict(lockcore.DefaultPrefix, k.Key(), k.Token().String(), k.Fence(), false)
+	for _, i := range nodes {
+		s.evalOne(i, e.Script, e.Keys, e.Args[0], e.Args[1])
+	}
+	return e
+}
+
+// evalOne runs a script that must answer 1.
+func (s *scene) evalOne(i int, script string, keys []string, args ...any) {
+	s.nodes[i].tick()
+	admin := s.nodes[i].admin()
+	defer admin.Close()
+	got, err := admin.Eval(background, script, keys, args...).Int()
+	if got != 1 {
+		s.t.Errorf("node %d answered %d, %v", i, got, err)
+	}
+}
+
+func noEvictionRecord(s *scene) bool {
+	k := s.acquire("job", tenMinutes, unrenewed)
+	s.missRelease(func() { s.evict(k, 1, 2) })
+	return s.blockedAfterRollingRestart()
+}
+
+// An eviction is undone, so the records stand beside a valid lease when the nodes restart.
+func undoneCounts(s *scene) bool {
+	k := s.acquire("job", tenMinutes, unrenewed)
+	e := s.evict(k, 1, 2)
+	for i := 1; i <= 2; i++ {
+		s.evalOne(i, lockcore.UndoEviction(), e.Keys, time.Now().Add(10*time.Minute).UnixMilli(), e.Args[0], e.Args[1])
+	}
+	for i := range 2 {
+		s.nodes[i].restart(nil)
+		s.granted("other", time.Second)
+		time.Sleep(15 * time.Second)
+	}
+	return s.granted("job", time.Second)
+}
+
+func TestAnEvictionOnAMinorityEndsNoLease(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 3, nil, func(s *scene) {
+		s.evict(s.acquire("job", tenMinutes, unrenewed), 1)
+		if !s.blockedAfterRollingRestart() {
+			t.Error("a second client was granted the lock")
+		}
+	})
+}

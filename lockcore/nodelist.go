@@ -3,78 +3,127 @@ package lockcore
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
-	"sync"
+	"time"
+
+	"dlock/lockcore/node"
 )
 
 // Two clients exclude each other only if their quorums share a node. That holds if one node list is
-// the other plus one node, and no longer with two more. So each node records how many nodes its
-// clients list, and rejects a client whose number differs by more (acquire.lua). A single node's
-// clients record nothing, so a new deployment first looks for their locks.
+// the other plus one node, and no longer with two more. Different lists matter only where they meet
+// on one lock. So a token says how many nodes its client lists, and an acquisition fails if any node
+// shows a token whose number differs by more than one. model/nodelist.pml checks that.
 
-// otherNodeCount is in the error of acquire.lua for a client with another node list.
-const otherNodeCount = "this node's clients list "
+var (
+	firstUseScript = luaFile("firstuse")
+	predatesScript = luaFile("predates")
+)
 
-// checkNodeList returns an error if a node has rejected the client's node list. No node may be
-// marked then: the added nodes could become a quorum without that one.
-func (a *attempt) checkNodeList() error {
-	var rejecting []NodeError
-	for i := range a.ballots {
-		if err := a.ballots[i].vote.err; err != nil && strings.Contains(err.Error(), otherNodeCount) {
-			rejecting = append(rejecting, NodeError{a.locker.voters[i].Name(), err})
-		}
-	}
-	return a.otherListError(rejecting)
-}
+// firstUseLife is how long a node remembers when it got its marker, see checkOlderHolders.
+const firstUseLife = 7 * 24 * time.Hour
 
-// otherListError names only the nodes that show another list, since no quarantine is worth waiting for.
-func (a *attempt) otherListError(nodes []NodeError) error {
-	if len(nodes) == 0 {
+// firstUseKey has the form of a floor's key, so that the same ACL patterns allow it.
+func firstUseKey(prefix string) string { return internalCounter(prefix, "first-use") }
+
+// otherList returns the cause if a value is the token of a client whose quorums may share no node with ours.
+func (l *Locker) otherList(value string) error {
+	t, ok := ParseToken(value)
+	theirs, ours := t.listedNodes(), len(l.voters)
+	if !ok || theirs == 0 || max(theirs-ours, ours-theirs) <= 1 || l.cfg.faults.anyNodeList {
 		return nil
 	}
-	return &NoQuorumError{Resource: a.resource, Need: a.locker.quorum, Reached: a.reached(), Of: len(a.ballots), Nodes: nodes}
+	return l.metOtherList(t.Owner, theirs)
 }
 
-// checkUnused returns an error if one of the nodes, which have no marker, has a lock all the same.
-func (a *attempt) checkUnused(ctx context.Context, nodes []int) error {
+func (l *Locker) metOtherList(owner string, theirs int) error {
+	l.sharesNames.Store(true)
+	return callError(fmt.Sprintf("%s has this lock with another node list (length %d, not %d); "+
+		"give all clients of a lock the same list, and change it one node at a time", owner, theirs, len(l.voters)))
+}
+
+// rejectNode notes that node i shows a holder with another list. The attempt then fails.
+func (a *attempt) rejectNode(i int, cause error) {
+	a.otherLists = append(a.otherLists, NodeError{a.locker.voters[i].Name(), cause})
+}
+
+// otherListError names only the nodes that show another list, since nothing else is worth waiting for.
+func (a *attempt) otherListError() error {
+	if len(a.otherLists) == 0 {
+		return nil
+	}
+	return &NoQuorumError{Resource: a.resource, Need: a.locker.quorum, Reached: a.reached(), Of: len(a.ballots), Nodes: a.otherLists}
+}
+
+// mustHearAll reports whether the acquisition of a lock waits for the nodes beyond its quorum, which
+// may show a holder with a shorter list. A name that is used again does not pay for that, unless
+// this Locker has met such a holder.
+func (l *Locker) mustHearAll(key string) bool {
+	return l.quorum < len(l.voters) && (l.sharesNames.Load() || !l.used.has(key) && !l.cfg.faults.firstQuorum)
+}
+
+// repliesDue returns how long an attempt with a quorum still waits for other nodes. The limit leaves
+// the votes that it has enough time to count.
+func (a *attempt) repliesDue(now time.Time) (left time.Duration) {
+	if !a.hearsAll {
+		return 0
+	}
+	limit := min(a.cfg.nodeTimeout, a.cfg.roundLimit/2, a.cfg.ttl/4)
+	for i := range a.ballots {
+		b := &a.ballots[i]
+		if b.inFlight && !b.granted && !b.slow {
+			left = max(left, limit-elapsed(b.sent, now))
+		}
+	}
+	return left
+}
+
+// checkOlderHolders is for the tokens of older clients, which have no number. Such a token on a
+// minority is usually a leftover. But if the node granted it without a marker, its client lists that
+// node alone. A node that does not reply in time is passed over, like one that is down.
+func (a *attempt) checkOlderHolders(ctx context.Context) error {
 	l := a.locker
-	if l.quorum == len(l.voters) || l.cfg.faults.usedIsNew {
-		return nil // each quorum includes that node
+	if !a.hearsAll || l.marker == "" || l.cfg.faults.usedIsNew {
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.slowest())
-	defer cancel()
-	held := make([]string, len(nodes))
-	var searches sync.WaitGroup
-	for n, i := range nodes {
-		searches.Go(func() { held[n] = l.unmarkedLock(ctx, i, a.entry.keys[0]) })
-	}
-	searches.Wait()
-	var used []NodeError
-	for n, key := range held {
-		if key != "" {
-			cause := fmt.Sprintf("has the lock %.80q of a client that lists fewer nodes; add one node at a time, or stop those clients first", key)
-			used = append(used, NodeError{l.voters[nodes[n]].Name(), callError(cause)})
+	for i := range a.ballots {
+		b := &a.ballots[i]
+		t, ok := ParseToken(b.vote.found)
+		isOlder := ok && t.listedNodes() == 0 && !t.isPlaceholder()
+		if isOlder && !b.granted && a.predatesMarker(ctx, i, b.vote.found) {
+			a.rejectNode(i, l.metOtherList(t.Owner, 1))
 		}
 	}
-	return a.otherListError(used)
+	return a.otherListError()
 }
 
-// unmarkedLock returns the key of a lock that node i has granted without a marker, or "". If the
-// scan is rejected or takes too long, it checks only the key that is wanted.
-func (l *Locker) unmarkedLock(ctx context.Context, i int, wanted string) string {
-	found, _ := l.voters[i].longLeases(ctx, l.cfg.prefix, 0)
-	for keys := range slices.Chunk(append(found, wanted), leaseRecoveryChunk) {
-		leases, err := l.readLeases([]int{i}, keys)
-		if err != nil {
-			return ""
-		}
-		for _, stored := range leases {
-			// Another client may have marked the node since. A lock without a counter is another prefix's.
-			if s := stored[0]; s.token != (Token{}) && s.fence > 0 && !s.votes {
-				return s.key
-			}
-		}
+func (a *attempt) predatesMarker(ctx context.Context, i int, token string) bool {
+	l, replies := a.locker, make(chan string, 1)
+	l.voters[i].pipeliner.send(&call{
+		script: predatesScript, args: []any{4, a.entry.keys[0], a.entry.keys[1], l.marker, firstUseKey(l.cfg.prefix), token},
+		done: func(reply string, _ bool, _ error) { replies <- reply },
+	})
+	timer := time.NewTimer(a.cfg.nodeTimeout)
+	defer timer.Stop()
+	select {
+	case reply := <-replies:
+		return reply == "1"
+	case <-timer.C:
+	case <-ctx.Done():
 	}
-	return ""
+	return false
+}
+
+// markNode gives node i a marker if it has none, and first has it record the time. That is a
+// request of its own, so that an ACL which forbids its key does not prevent the marker.
+func (l *Locker) markNode(i int, nothingForgotten bool, longest time.Duration, done func()) {
+	v, marker := l.voters[i], NodeKey(l.cfg.prefix)
+	v.pipeliner.send(&call{
+		script: firstUseScript, args: []any{2, marker, firstUseKey(l.cfg.prefix), firstUseLife.Milliseconds()},
+		done: func(_ string, _ bool, err error) {
+			if node.Classify(err) == node.TimedOut {
+				done() // the next acquire finds the node unmarked again
+				return
+			}
+			v.initMarker(marker, nothingForgotten, longest, done)
+		},
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
@@ -40,52 +42,122 @@ func rejectedWith(err error, cause string) bool {
 	return errors.Is(err, lockcore.ErrNoQuorum) && strings.Contains(err.Error(), cause)
 }
 
-func TestANodeWithLocksIsNotPartOfANewDeployment(t *testing.T) {
+// The node with the holder replies last, after the added nodes have given a quorum.
+func TestAHolderWithAnotherListIsSeen(t *testing.T) {
 	t.Parallel()
-	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["used is new"]} {
-		for _, name := range []string{"job", "other"} {
-			playUnused(t, 3, mutation, func(s *scene) {
-				old := s.listing(1)
-				s.is("the holder", old.Do(background, "job", func(context.Context, int64) error {
-					err := s.listing(3).Do(background, name, noWork)
-					if rejectedWith(err, `has the lock "lock:job" of a client that lists fewer nodes`) != (mutation == nil) {
-						t.Errorf("mutated: %v, %s: %v", mutation != nil, name, err)
-					}
-					return nil
-				}), nil)
-				if mutation == nil {
-					s.is("the old list", old.Do(background, "job", noWork), nil)
-					s.is("the new list, while no lock is held", s.listing(3).Do(background, name, noWork), nil)
+	for _, name := range []string{"", "any node list", "first quorum"} {
+		for _, c := range []struct{ first, then int }{{1, 3}, {2, 5}} {
+			playUnused(t, 5, lockcore.Mutations[name], func(s *scene) {
+				k, err := s.listing(c.first).Acquire(background, "job")
+				s.is("the holder", err, nil)
+				s.is("another name", s.listing(c.then).Do(background, "other", noWork, lockcore.WithWait(time.Minute)), nil)
+				l := s.listing(c.then)
+				for _, link := range s.clients[len(s.clients)-1].links[:c.first] {
+					link.latency = 5 * time.Millisecond
 				}
+				time.Sleep(20 * time.Second)
+				s.is("the connections", l.Do(background, "other", noWork), nil)
+				for try := range 2 {
+					err := l.Do(background, "job", noWork)
+					seen := rejectedWith(err, fmt.Sprintf("has this lock with another node list (length %d, not %d)", c.first, c.then))
+					// Without the wait, the late reply to the first try still protects the second.
+					want := name == "" || name == "first quorum" && try > 0
+					if seen != want {
+						t.Errorf("mutation %q, %+v, try %d: %v", name, c, try, err)
+					}
+					time.Sleep(100 * time.Millisecond)
+				}
+				s.is("the release", k.Release(background), nil)
+				s.is("the free lock", l.Do(background, "job", noWork), nil)
 			})
 		}
 	}
 }
 
-func TestNodesRejectAListThatDiffersByTwo(t *testing.T) {
+func TestDifferentListsShareNodes(t *testing.T) {
 	t.Parallel()
-	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["any node list"]} {
-		for _, c := range []struct{ first, then int }{{3, 1}, {3, 5}, {5, 3}, {2, 5}} {
-			playUnused(t, 5, mutation, func(s *scene) {
-				s.is("the first list", s.listing(c.first).Do(background, "job", noWork), nil)
-				s.exit()
-				err := s.listing(c.then).Do(background, "job", noWork, lockcore.WithWait(time.Minute))
-				if rejectedWith(err, fmt.Sprintf("clients list %d nodes, not %d", c.first, c.then)) != (mutation == nil) {
-					t.Errorf("mutated: %v, %+v: %v", mutation != nil, c, err)
+	playUnused(t, 3, nil, func(s *scene) {
+		const floor = "lock:fence:lock:dlock-floor:{0}"
+		s.is("the record of commit 5becaa8", s.nodes[0].redis.Set(floor, "0 5"), nil)
+		one, three := s.listing(1), s.listing(3)
+		s.is("one node", one.Do(background, "a", func(context.Context, int64) error {
+			return three.Do(background, "b", func(context.Context, int64) error {
+				if err := one.Do(background, "b", noWork); !rejectedWith(err, "(length 3, not 1)") {
+					t.Errorf("the same name: %v", err)
 				}
-				if mutation != nil {
-					return
-				}
-				s.is("the first list again", s.listing(c.first).Do(background, "job", noWork), nil)
-				s.exit()
-				for _, n := range s.nodes {
-					n.redis.Del("lock:node")
-					n.redis.Del("lock:fence:lock:dlock-floor:{0}")
-				}
-				s.is("after the reset", s.listing(c.then).Do(background, "job", noWork, lockcore.WithWait(0)), nil)
+				return one.Do(background, "c", noWork)
 			})
+		}), nil)
+		time.Sleep(10 * time.Millisecond)
+		s.is("the same name, once it is free", one.Do(background, "b", noWork), nil)
+		s.exit()
+		got := s.stored(0, floor)
+		if !strings.HasSuffix(got, " 5") || strings.HasPrefix(got, "0 ") {
+			t.Errorf("the floor is %q", got)
 		}
+	})
+}
+
+// An older client's token has no number. It is a single node's if it was granted before the marker.
+func TestAnOlderHolderOnASingleNodeIsSeen(t *testing.T) {
+	t.Parallel()
+	for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["used is new"]} {
+		playUnused(t, 3, mutation, func(s *scene) {
+			grant := func(key string) {
+				s.is("the entry", s.nodes[0].redis.Set(key, lockcore.Token{UUID: uuid.New(), Owner: "old:1"}.String()), nil)
+				s.is("the counter", s.nodes[0].redis.Set(keysOf(key)[1], fmt.Sprint("7 ", time.Now().UnixMilli())), nil)
+			}
+			grant("lock:job")
+			time.Sleep(time.Second)
+			s.is("another name", s.try("other"), nil)
+			if err := s.try("job"); rejectedWith(err, "old:1 has this lock with another node list (length 1, not 3)") != (mutation == nil) {
+				t.Errorf("mutated: %v: %v", mutation != nil, err)
+			}
+			grant("lock:leftover")
+			s.is("a name with a later entry", s.try("leftover"), nil)
+		})
 	}
+}
+
+func TestOnlyTheFirstUseOfANameWaitsForAllNodes(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 3, nil, func(s *scene) {
+		c := s.newClient()
+		took := func(name string) time.Duration {
+			began := time.Now()
+			defer c.take(name, 0).release()
+			return time.Since(began)
+		}
+		took("known")
+		time.Sleep(10 * time.Millisecond)
+		s.nodes[2].site.hung.close()
+		defer s.nodes[2].site.hung.open()
+		known, first, second := took("known"), took("first"), took("second")
+		if known > 10*time.Millisecond || first > s.plan.nodeTimeout+time.Millisecond || second > 10*time.Millisecond {
+			t.Errorf("with a hung node, a known name took %v, a new one %v, and the next new one %v", known, first, second)
+		}
+	})
+}
+
+// The order of docs/locking.md: the dead node is removed first, so no quorum needs the new one.
+func TestADeadNodeIsReplacedWithoutAStall(t *testing.T) {
+	t.Parallel()
+	playUnused(t, 4, nil, func(s *scene) {
+		s.is("the first list", s.listing(3).Do(background, "job", noWork), nil)
+		s.nodes[2].site.crash()
+		for _, list := range [][]int{{0, 1}, {0, 1, 3}} {
+			c := s.newClient()
+			s.is("Close", c.locker.Close(), nil)
+			var nodes []*node.Node
+			for _, i := range list {
+				nodes = append(nodes, c.nodes[i])
+			}
+			var err error
+			c.locker, err = lockcore.New(nodes)
+			s.is("the Locker", err, nil)
+			s.is(fmt.Sprint("the list ", list), c.locker.Do(background, "job", noWork, lockcore.WithWait(0)), nil)
+		}
+	})
 }
 
 // The steps of docs/locking.md: grow from one node to three, replace one, and shrink to one again.

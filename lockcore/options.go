@@ -156,7 +156,8 @@ func WithDurable() Option { return func(c *config) { c.durable = true } }
 // still grow afterwards, unless clients' clocks differ by more than the retention. A node
 // without the counter rejects a client whose clock is that far, or an hour, behind its own.
 // A Locker that uses more than 1024 names removes the counters of the earlier ones sooner,
-// which does not affect the order of fencing tokens. With [WithDurable] counters never expire.
+// and Close removes the others after a minute. Neither affects the order of fencing tokens, except
+// for older clients whose clocks are behind (docs/concepts.md). With [WithDurable] counters never expire.
 func WithFenceRetention(d time.Duration) Option { return func(c *config) { c.retention = d } }
 
 // WithReplicas has each node asked, after a grant, to wait until n of its
@@ -298,11 +299,17 @@ type faultInjection struct {
 	earlyReleaseRecord bool          // a release is recorded although it reached no quorum
 	releaseKeepsDoubt  bool          // a release leaves the placeholder of its own lease
 	slowRelease        bool          // a release clears a placeholder however late it finds that
-	usedIsNew          bool          // a node without a marker counts as new although it has locks
+	usedIsNew          bool          // an older client's lock from before the node's marker counts as a leftover
+	anyNodeList        bool          // a holder with another node list counts as a leftover
+	firstQuorum        bool          // the first use of a name waits only for a quorum
+	unclaimedCounts    bool          // the short lease of a handover counts as a vote for the whole TTL
+	noEvictionRecord   bool          // a recovery ignores what evictions have recorded
+	undoneCounts       bool          // an eviction counts although the node has the entry again
 	longerDoubt        time.Duration // by which a placeholder outlasts the leases
 	birth              *luaScript    // instead of birth.lua in a check-in
 	acquire            *luaScript    // instead of acquire.lua
 	discard            *luaScript    // instead of discard.lua
+	retire             *luaScript    // instead of retire.lua
 	keep               *luaScript    // instead of keep.lua
 	release            *luaScript    // instead of release.lua
 }

@@ -74,7 +74,6 @@ type call struct {
 	numbers [3]int64 // the script's arguments after the token
 	window  int64    // how long to stay queued without asking again, ms; 0 is not to queue
 	floor   string   // the key that a script with floor.lua gets besides, "" for none
-	nodes   int64    // how many the client lists, see nodelist.go
 	args    []any    // of any other script: what EVAL has behind it
 
 	queued time.Time
@@ -486,7 +485,7 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		numbers, told = 0, 0
 	}
 	if n == 1 {
-		b.args = first.withNodes(append(first.own(args, numbers), terms[:told]...))
+		b.args = append(first.own(args, numbers), terms[:told]...)
 		b.cmd = redis.NewStringCmd(ctx, b.args...)
 		return
 	}
@@ -494,16 +493,8 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 	for _, c := range b.calls {
 		args = c.own(args, numbers)
 	}
-	b.args = first.withNodes(args)
+	b.args = args
 	b.cmd = redis.NewCmd(ctx, b.args...)
-}
-
-// withNodes appends the argument that floor.lua expects of a client of several nodes.
-func (c *call) withNodes(args []any) []any {
-	if c.floor == "" || c.entry.terms.marker == "" {
-		return args
-	}
-	return append(args, &c.nodes)
 }
 
 // plain reports whether the calls are releases with nothing to say but their tokens,

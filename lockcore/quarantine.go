@@ -153,7 +153,7 @@ func (l *Locker) sawUninitialized(i int, cfg *config) {
 			delete(l.uninitialized, i)
 		}
 		if longest := time.Duration(l.longest.Load()); longest > 0 {
-			l.voters[i].initMarker(l.marker, false, max(cfg.ttl, longest), done)
+			l.markNode(i, false, max(cfg.ttl, longest), done)
 		} else {
 			done()
 		}
@@ -182,7 +182,7 @@ func (l *Locker) initMarkers(cfg *config, sequencers []sequencer, nodes []int) <
 	left.Store(int64(len(nodes)))
 	for _, i := range nodes {
 		sequencers[i].then(func(next func()) {
-			l.voters[i].initMarker(NodeKey(cfg.prefix), true, longest, func() {
+			l.markNode(i, true, longest, func() {
 				next()
 				if left.Add(-1) == 0 {
 					close(done)
@@ -203,22 +203,16 @@ const (
 
 // mark has nodes without a marker given one. The channel is closed once those of a
 // new deployment are there; it is nil for a node that lost its data, which gets
-// its marker at an unknown time. An error says that other clients list other nodes.
-func (a *attempt) mark(ctx context.Context, nodes []int) (<-chan struct{}, error) {
+// its marker at an unknown time.
+func (a *attempt) mark(nodes []int) <-chan struct{} {
 	l := a.locker
-	if err := a.checkNodeList(); err != nil {
-		return nil, err
-	}
 	if len(nodes) >= l.quorum && a.marked() == 0 && (l.longest.Load() == 0 || l.cfg.faults.alwaysNew) {
-		if err := a.checkUnused(ctx, nodes); err != nil {
-			return nil, err
-		}
-		return l.initMarkers(a.cfg, a.sequencers, a.unmarked()), nil
+		return l.initMarkers(a.cfg, a.sequencers, a.unmarked())
 	}
 	for _, i := range nodes {
 		l.sawUninitialized(i, a.cfg)
 	}
-	return nil, nil
+	return nil
 }
 
 // marked counts the nodes that answered and have a marker.

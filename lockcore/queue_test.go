@@ -67,7 +67,7 @@ func (d *deployment) queueUp(l *lockcore.Locker, resource string) <-chan *lockco
 func (d *deployment) nothingLeft(key string) {
 	d.t.Helper()
 	waits := func(record string) bool {
-		return !strings.HasPrefix(record, "gone ") && !strings.HasPrefix(record, "shared ")
+		return !strings.HasPrefix(record, "gone ") && !strings.HasPrefix(record, "shared ") && !strings.HasPrefix(record, "list ")
 	}
 	eventually(d.t, "no lock, no queue and no waiter on any node", func() bool {
 		for i := range d.nodes {

@@ -124,6 +124,8 @@ type storedLease struct {
 	read  time.Duration // when, by the node's clock
 	fence int64
 	votes bool // the node is in no quarantine
+	// evicted are the tokens that were force-released on the node, until their entries would have expired.
+	evicted []string
 }
 
 // readLeases reads the keys on all the nodes at once. The result is by key, then by node.
@@ -132,12 +134,14 @@ func (l *Locker) readLeases(nodes []int, keys []string) (all [][]storedLease, er
 	for _, key := range keys {
 		stored := make([]storedLease, len(nodes))
 		all = append(all, stored)
+		own := lockKeys(l.cfg.prefix, key)
 		for n, j := range nodes {
 			l.voters[j].pipeliner.send(&call{
-				script: holdsScript, args: []any{3, key, CompanionKey(l.cfg.prefix, FenceCompanion, key), l.marker},
+				script: holdsScript, args: []any{4, key, own[1], l.marker, own[3]},
 				done: func(reply string, _ bool, err error) {
 					r := replyReader{rest: reply}
 					stored[n] = storedLease{key: key, votes: r.int() == 1, left: r.ms(), read: r.ms(), fence: r.int()}
+					stored[n].evicted = r.words(r.int())
 					stored[n].token, _ = ParseToken(r.rest)
 					errs <- cmp.Or(err, r.err)
 				},
@@ -224,11 +228,16 @@ func (l *Locker) possibleLease(own Token, first, second []storedLease) (merged s
 }
 
 // isOver reports whether so many voting nodes lack a token that it has no quorum. They must lack
-// it in two reads, and so at one instant between them: a lease can move from node to node.
+// it in two reads, and so at one instant between them: a lease can move from node to node. A node in
+// quarantine may have lost the entry, so it counts only if it has recorded the token's eviction.
 func (l *Locker) isOver(token Token, first, second []storedLease) bool {
 	lacks := func(s storedLease) bool {
 		has := s.token == token || s.token.mayBeSameLease(token) && !l.cfg.faults.placeholderDenies
-		return !has && (s.votes || l.cfg.faults.quarantineDenies)
+		evicted := slices.Contains(s.evicted, token.String()) && !l.cfg.faults.noEvictionRecord
+		if evicted && l.cfg.faults.undoneCounts {
+			return true
+		}
+		return !has && (s.votes || evicted || l.cfg.faults.quarantineDenies)
 	}
 	lacking := 0
 	for n := range first {

@@ -21,7 +21,10 @@ func TestFenceCountersExpireAndTokensStillGrow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			playRestarts(t, 3, nil, func(s *scene) {
-				first := s.acquire("job", c.opts...)
+				l := s.process()
+				l.IgnoreFloor() // or Close would retire the counter
+				first, err := l.Acquire(background, "job", c.opts...)
+				s.is("the grant", err, nil)
 				s.is("the release", first.Release(background), nil)
 				s.exit()
 				time.Sleep(c.want - time.Second)

@@ -1,6 +1,7 @@
 package lockcore
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -17,13 +18,27 @@ import (
 //
 // A release does not do that at once. A name that is used again then costs nothing more, and a
 // released client, which ignores the floor, still finds the counter while its clock may be behind.
-// model/fence.pml checks that tokens increase.
+// For the same reason Close leaves the counters for a minute. model/fence.pml and retire.pml check
+// that tokens increase.
 
 // recentNames is how many names a Locker uses before it retires the earlier ones.
 const recentNames = 1024
 
+// ProbeResource is the lock with which dlock doctor tests the nodes. It protects nothing, so
+// Close deletes its fencing counter at once, and keeps no record of it.
+const ProbeResource = "dlock-doctor"
+
+// retirement is how a counter is retired. The numbers are those of retire.lua.
+type retirement int64
+
+const (
+	deleteCounter  retirement = 0
+	expireCounter  retirement = 1
+	discardCounter retirement = 2
+)
+
 var (
-	retireScript = lockScript([]string{"token", "fence"}, 0, prelude{always: []string{"floor"}}, "retire")
+	retireScript = lockScript([]string{"token", "fence", "how"}, 0, prelude{always: []string{"floor"}}, "retire")
 	floorScript  = newScript(func() string { return "local MARKER\n" + body("floor") + "return string.format('%.0f', floor)" })
 )
 
@@ -49,25 +64,59 @@ func (u *usedNames) add(key string, fence int64, generation int) (idle map[strin
 	return idle
 }
 
+func (u *usedNames) has(key string) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.recent[key] != 0 || u.older[key] != 0
+}
+
+func (u *usedNames) all() map[string]int64 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	all := make(map[string]int64, len(u.older)+len(u.recent))
+	maps.Copy(all, u.older)
+	maps.Copy(all, u.recent)
+	return all
+}
+
 // noteUse follows the end of a lock or an attempt that has counted up to fence.
 func (l *Locker) noteUse(key string, fence int64) {
-	if l.cfg.durable || fence == 0 {
+	unread := l.cfg.durable && l.quorum == len(l.voters) // by retirement and by mustHearAll
+	if fence == 0 || unread {
 		return
 	}
-	if idle := l.used.add(key, fence, l.cfg.recentNames); len(idle) > 0 {
+	idle := l.used.add(key, fence, l.cfg.recentNames)
+	if len(idle) > 0 && !l.cfg.durable {
 		for _, v := range l.voters {
-			l.background.Go(func() { l.retire(v, idle) })
+			l.background.Go(func() { l.retire(v, idle, deleteCounter, maxBatchSize) })
 		}
 	}
 }
 
+// retireAll is the last step of Close, after the releases. It does not wait again for a node that hangs.
+func (l *Locker) retireAll() {
+	if l.cfg.durable {
+		return
+	}
+	names := l.used.all()
+	for _, v := range l.voters {
+		if len(names) > 0 && !v.floor.rejected.Load() && !v.isAnySlow(l.cfg.nodeTimeout) {
+			l.background.Go(func() { l.retire(v, names, expireCounter, largestPipe) })
+		}
+	}
+	l.background.Wait()
+}
+
 // retire sends one batch at a time, so that it delays no lock for longer than that. It gives up
 // when the node does not reply: a counter that stays expires with the retention.
-func (l *Locker) retire(v voter, idle map[string]int64) {
-	replies := make(chan error, maxBatchSize)
-	for keys := range slices.Chunk(slices.Collect(maps.Keys(idle)), maxBatchSize) {
+func (l *Locker) retire(v voter, idle map[string]int64, how retirement, batch int) {
+	replies, probe := make(chan error, batch), Key(l.cfg.prefix, ProbeResource)
+	for keys := range slices.Chunk(slices.Collect(maps.Keys(idle)), batch) {
 		for _, key := range keys {
-			c := (&entry{keys: lockKeys(l.cfg.prefix, key)}).call(retireScript, idle[key])
+			c := (&entry{keys: lockKeys(l.cfg.prefix, key)}).call(cmp.Or(l.cfg.faults.retire, retireScript), idle[key], int64(how))
+			if key == probe {
+				c.numbers[1] = int64(discardCounter)
+			}
 			c.floor = v.floor.keyFor(key)
 			c.done = func(_ string, _ bool, err error) { replies <- err }
 			v.send(c, 0)
@@ -95,10 +144,7 @@ func newFloorKeys(cfg *config, topology node.Topology) *floorKeys {
 	return &floorKeys{prefix: cfg.prefix, first: floorKey(cfg.prefix, 0), perSlot: topology == node.Cluster}
 }
 
-// floorKey has the form of a counter, which the inspectors of all releases take for no lock.
-func floorKey(prefix string, tag int) string {
-	return CompanionKey(prefix, FenceCompanion, prefix+"dlock-floor:{"+strconv.Itoa(tag)+"}")
-}
+func floorKey(prefix string, tag int) string { return internalCounter(prefix, strconv.Itoa(tag)) }
 
 // keyFor returns the key of a lock's floor, or "" if it has none.
 func (f *floorKeys) keyFor(lock string) string {

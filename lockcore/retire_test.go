@@ -58,6 +58,26 @@ func noFloor(s *scene) bool {
 	return s.run(s.skewed(-2*time.Hour)) <= first
 }
 
+// older is a client that ignores the floor, and whose clock is behind.
+func (s *scene) older() *lockcore.Locker {
+	l := s.skewed(-50 * time.Second)
+	l.IgnoreFloor()
+	return l
+}
+
+func anyCounter(s *scene) bool {
+	s.plan.retiring = true
+	s.run(s.older())
+	first := s.run(s.process())
+	return s.run(s.older()) <= first
+}
+
+func noMargin(s *scene) bool {
+	first := s.run(s.process())
+	s.exit()
+	return s.run(s.older()) <= first
+}
+
 func TestAHandOverStartsAboveTheFloor(t *testing.T) {
 	t.Parallel()
 	playRetiring(t, 1, func(s *scene) {
@@ -236,4 +256,44 @@ func TestLocksWorkWhereTheFloorIsRejected(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCloseRetiresCounters(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		first := s.run(s.process())
+		s.exit()
+		time.Sleep(time.Minute + time.Second)
+		got := s.stored(0, jobCounter)
+		if got != "" {
+			t.Errorf("a minute after Close the counter is %q", got)
+		}
+		next := s.run(s.skewed(-30 * time.Minute))
+		if next <= first {
+			t.Errorf("fencing token %d after %d", next, first)
+		}
+	})
+}
+
+func TestTheProbeLeavesNothing(t *testing.T) {
+	t.Parallel()
+	playUnused(t, 1, nil, func(s *scene) {
+		s.is("the probe", s.skewed(time.Second).Do(background, lockcore.ProbeResource, noWork), nil)
+		s.exit()
+		keys := s.nodes[0].redis.Keys()
+		if len(keys) > 0 {
+			t.Errorf("left: %q", keys)
+		}
+	})
+}
+
+func TestNoLockUsesAFloorAsItsCounter(t *testing.T) {
+	t.Parallel()
+	playUnused(t, 1, nil, func(s *scene) {
+		for name, reserved := range map[string]bool{"dlock-floor:{0}": true, "dlock-floor:{first-use}": true, "dlock-floor:0": false, "dlock-floor:{0}:a": false} {
+			if err := s.try(name); (err != nil) != reserved || reserved && !strings.Contains(err.Error(), "reserved") {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	})
 }

@@ -28,6 +28,7 @@ type rounds struct {
 	unreached   int  // consecutive rounds to which no quorum replied
 	markerWaits int  // rounds that were repeated for a node's marker
 	repeated    bool // a round was repeated because it was slow
+	hadQuorum   bool // only the replies of other nodes are awaited, see repliesDue
 }
 
 // run sends rounds of requests until a quorum has granted, by reply or by hand-over,
@@ -46,10 +47,24 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 		events = a.box.take(events) // also where it was not worth being woken for
 		now := a.cfg.now()
 		handedOver := r.apply(events, now)
-		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 {
-			if nodes := a.counting(now); len(nodes) >= a.locker.quorum {
-				return r.win(ctx, nodes)
+		if err := a.otherListError(); err != nil {
+			return lease{}, failed, err
+		}
+		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 || r.hadQuorum {
+			nodes := a.counting(now)
+			r.hadQuorum = len(nodes) >= a.locker.quorum
+			if r.hadQuorum {
+				left := a.repliesDue(now)
+				if left <= 0 || reason != eventArrived {
+					return r.win(ctx, nodes)
+				}
+				r.waits.set(left)
+				continue
 			}
+		}
+		if reason == eventArrived && a.mayClaim(now) {
+			r.begin(ctx)
+			continue
 		}
 		if result, err := r.wake(ctx, reason, handedOver); result != undecided {
 			return lease{}, result, err
@@ -81,6 +96,9 @@ func (r *rounds) apply(events []event, now time.Time) (handedOver bool) {
 
 // win completes an acquisition that a quorum of nodes has granted.
 func (r *rounds) win(ctx context.Context, nodes []int) (lease, outcome, error) {
+	if err := r.a.checkOlderHolders(ctx); err != nil {
+		return lease{}, failed, err
+	}
 	won, err := r.a.win(ctx, nodes)
 	switch {
 	case err == nil:
@@ -159,11 +177,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) (outcome, error) {
 	a := r.a
 	r.open = false
 	s := a.summarize(a.cfg.now(), timedOut)
-	waited, err := r.awaitMarkers(ctx, s)
-	if err != nil {
-		return failed, err
-	}
-	if waited {
+	if r.awaitMarkers(ctx, s) {
 		r.begin(ctx)
 		return undecided, nil
 	}
@@ -189,18 +203,15 @@ func (r *rounds) end(ctx context.Context, timedOut bool) (outcome, error) {
 
 // awaitMarkers gives a marker to the nodes that lack one, and waits for that if their votes could decide the round.
 // Once the markers are there or admitted, perhaps by others, the nodes vote, or the error can name the quarantine.
-func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool, err error) {
+func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool) {
 	if len(s.uninitialized) == 0 && s.due <= 0 {
-		return false, nil
+		return false
 	}
 	l := r.a.locker
-	marked, err := r.a.mark(ctx, s.uninitialized)
-	if err != nil {
-		return false, err
-	}
+	marked := r.a.mark(s.uninitialized)
 	decisive := s.granted+s.refused < l.quorum || s.granted+s.due >= l.quorum
 	if !decisive || r.markerWaits >= maxMarkerWaits {
-		return false, nil
+		return false
 	}
 	r.markerWaits++
 	wait := time.NewTimer(markerWaitPause)
@@ -211,7 +222,7 @@ func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool,
 	case <-ctx.Done():
 	case <-l.closing:
 	}
-	return true, nil
+	return true
 }
 
 // afterRefusal decides whether to give up, to give the votes back, or to pause and poll.

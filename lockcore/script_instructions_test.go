@@ -42,7 +42,7 @@ func BenchmarkServerInstructions(b *testing.B) {
 						key := Key(cfg.prefix, fmt.Sprint("job-", i, "-", round%names))
 						e := newEntry(cfg, marker, key, newToken(time.Now().UnixMicro(), "web-3:4711"), channel)
 						acquire := e.call(acquireScript, cfg.seed())
-						acquire.window, acquire.floor, acquire.nodes = cfg.ttl.Milliseconds(), floorKey(cfg.prefix, 0), 3
+						acquire.window, acquire.floor = cfg.ttl.Milliseconds(), floorKey(cfg.prefix, 0)
 						acquires, releases = append(acquires, acquire), append(releases, e.call(releaseScript))
 					}
 					for _, calls := range [][]*call{acquires, releases} {

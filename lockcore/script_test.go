@@ -156,7 +156,7 @@ const tooFarBehind = "ERR the client's clock is too far behind this node's, so n
 // acquire returns what the script must answer; -1 stands for some time.
 func (m *nodeModel) acquire(c contender, least, ttl, life int64, queue bool) string {
 	if !m.marked {
-		return "2 0 0 0 0 "
+		return "2 0 0 0 0 " + m.holder
 	}
 	if m.holder != c.token && least > m.fence+1 && least > seedNow()+time.Hour.Microseconds() {
 		return ahead
@@ -339,6 +339,7 @@ func (n *scriptNode) run(t *rapid.T, name string, at int, args ...any) string {
 		"local LATELY = 60000 ", fmt.Sprintf("local LATELY = %d ", 2*modelTTL),
 		"local GAPS = 64 ", fmt.Sprintf("local GAPS = %d ", modelGaps),
 		"- ends) > 50 ", fmt.Sprintf("- ends) > %d ", modelTTL/8),
+		"age <= 5000", fmt.Sprint("age <= ", modelTTL),
 		"math.min(tonumber(ttl), 100)", fmt.Sprint(modelAge),
 	).Replace(lockcore.ScriptSource(name))
 	reply, err := n.client.Eval(background, source, n.keys(), args...).Text()

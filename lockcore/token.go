@@ -1,6 +1,7 @@
 package lockcore
 
 import (
+	"encoding/binary"
 	"fmt"
 	"os"
 	"strconv"
@@ -14,7 +15,7 @@ import (
 
 // Token is the value that a lock's key holds while it is locked:
 //
-//	6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711
+//	6f1c1e1e-0d3c-8003-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711
 //	└ UUID, fresh for each attempt ────┘ └ ticket, µs ──┘ └ owner ─┘
 //
 // It is one line of printable text, so that a person with redis-cli can read
@@ -24,7 +25,8 @@ import (
 type Token struct {
 	// UUID makes the token unique. Each attempt to acquire gets a new one,
 	// so that a late answer to an abandoned attempt is never taken for a
-	// vote in a later one.
+	// vote in a later one. In a UUID of version 8, the rest of the third group
+	// is the number of nodes that the client lists.
 	UUID uuid.UUID
 	// Ticket is when the client first asked for the lock, in microseconds by its own wall
 	// clock, or by the nodes' once it has had to wait. It is kept over the attempts of one Acquire
@@ -39,6 +41,24 @@ const MaxOwner = 128
 
 func newToken(ticket int64, owner string) Token {
 	return Token{UUID: uuid.New(), Ticket: ticket, Owner: owner}
+}
+
+// listVersion is the UUID version for custom formats (RFC 9562).
+const listVersion = 8
+
+// withListedNodes writes the length of the client's node list into the token. The number then
+// stays with the entry through handovers and copies, also those of older clients.
+func (t Token) withListedNodes(n int) Token {
+	binary.BigEndian.PutUint16(t.UUID[6:], listVersion<<12|uint16(min(n, 0xfff)))
+	return t
+}
+
+// listedNodes returns 0 for a token without that number.
+func (t Token) listedNodes() int {
+	if t.UUID.Version() != listVersion {
+		return 0
+	}
+	return int(binary.BigEndian.Uint16(t.UUID[6:]) & 0xfff)
 }
 
 // String returns the token as it is stored in Redis.

@@ -4,7 +4,8 @@
  * Replies and handover messages travel separately, and may be late or lost. Clients' clocks are
  * arbitrary, so a grant raises the counter by any amount, and a restart sets it to any lower
  * value. The quarantine outlasts a vote, as quarantine.pml shows. With DURABLE the node never
- * loses data, and the waiter relies on the counter alone. */
+ * loses data, and the waiter relies on the counter alone. With CLAIM a handover gives less than the
+ * TTL, and only a reply is a vote (handover.go). */
 
 #define TTL 2
 #define LARGEST 3 /* bounds the counter */
@@ -30,14 +31,24 @@ byte base_age, fence, highest;
 inline grant(to, by) { entry = to; left = TTL; counter = counter + by }
 inline older(t) { if :: t < TTL -> t++ :: else fi }
 inline end_request() { request = 0; request_age = 0; replied = 0 }
+#ifdef CLAIM
+#define HANDED 1
+#else
+#define HANDED TTL
+#endif
+#if defined(CLAIM) && !defined(UNCLAIMED_COUNTS)
+#define IS_VOTE false
+#else
+#define IS_VOTE true
+#endif
 #define MAY_GRANT(by) (!entry && !out && counter + by <= LARGEST)
 
 active proctype world() {
   do
   :: d_step { MAY_GRANT(1) -> grant(others, 1) }
   :: d_step { MAY_GRANT(2) -> grant(others, 2) }
-  :: d_step { MAY_GRANT(1) && queued -> grant(ours, 1); queued = 0; message = counter }
-  :: d_step { MAY_GRANT(2) && queued -> grant(ours, 2); queued = 0; message = counter }
+  :: d_step { MAY_GRANT(1) && queued -> grant(ours, 1); left = HANDED; queued = 0; message = counter }
+  :: d_step { MAY_GRANT(2) && queued -> grant(ours, 2); left = HANDED; queued = 0; message = counter }
   :: d_step { !entry -> entry = others; left = TTL } /* another library does not count */
   :: d_step { entry == others -> entry = 0; left = 0 }
 #ifndef DURABLE
@@ -45,7 +56,7 @@ active proctype world() {
        if :: entry = 0; left = 0 :: skip fi;
        if :: queued = 0 :: queued = 1 fi;
        do :: counter > 0 -> counter-- :: break od }
-  :: d_step { !entry && !queued -> counter = 0 } /* retire.lua, and no quarantine follows */
+  :: d_step { !entry -> counter = 0 } /* a retirement, and no quarantine follows; retire.pml has its guards */
 #endif
 
   :: d_step { !request -> request = sent }
@@ -81,7 +92,7 @@ active proctype world() {
 #ifndef STALE_HANDOVER
           message > highest &&
 #endif
-          !reset && !excluded -> has = 1; highest = message; fence = message
+          IS_VOTE && !reset && !excluded -> has = 1; highest = message; fence = message
        :: else
        fi;
        message = 0 }

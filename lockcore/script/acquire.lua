@@ -14,16 +14,12 @@
 -- does not turn the caller's own key into somebody else's.
 --
 -- free.lua has done this already where the lock is free and nobody waits.
-if listed ~= '0' and math.abs(listed - nodes) > 1 then
-  return redis.error_reply("ERR this node's clients list " .. listed .. ' nodes, not ' .. nodes ..
-    '; change the list one node at a time, or stop all clients and delete ' .. FLOOR .. ' on each node')
-end
 local out, longest = quarantine()
 if out < 0 then
   if redis.call('EXISTS', MARKER) == 1 then
     return redis.error_reply('ERR what is stored under the marker of this node is no marker; remove it, or use another prefix')
   end
-  return '2 0 0 0 0 '
+  return '2 0 0 0 0 ' .. (holder_of() or '')
 end
 
 -- All that can be wrong is found before anything is written.
@@ -39,10 +35,6 @@ if wrong then
   return redis.error_reply("ERR the client's clock is " .. wrong .. " this node's, so no fencing token was granted; set both clocks right")
 end
 wanted = math.max(wanted, floor + 1)
-if not same_list then
-  redis.call('SET', FLOOR, int(floor) .. ' ' .. nodes)
-  listed, same_list = nodes, true
-end
 
 -- Not even our own entry counts here: it may come from a snapshot, and a recovery may delete it.
 if out > 0 then
@@ -108,7 +100,8 @@ if queues then
   remember()
   local window = tonumber(WINDOW)
   redis.call('ZADD', QUEUE, ticket, token)
-  redis.call('HSET', WAIT, token, int(now() + window) .. ' ' .. TTL .. (FLOOR and ' 0' or ' ') .. int(wanted) .. ' ' .. LIFE .. ' ' .. CHANNEL)
+  local handed = window < tonumber(TTL) and WINDOW or TTL -- the waiter claims the rest, see handover.go
+  redis.call('HSET', WAIT, token, int(now() + window) .. ' ' .. handed .. (FLOOR and ' 0' or ' ') .. int(wanted) .. ' ' .. LIFE .. ' ' .. CHANNEL)
   keep_waiting(window)
   ahead = redis.call('ZRANK', QUEUE, token)
 end

@@ -13,8 +13,8 @@
 --         "<until> <ttl> <least> <life> <channel>", with a zero before least if the
 --         waiter reads the floor (see grant); or "gone <until>" for a
 --         token that was released before its acquire arrived, with "over" at the end
---         if another node may still have it (see over.lua); and what gap.lua
---         knows of clients of other kinds
+--         if another node may still have it (see over.lua); the lists of list.lua; and
+--         what gap.lua knows of clients of other kinds
 -- MARKER  of this node: string "<birth> <longest> <run>"; nil unless nodes that
 --         lost their data must stay out (see birth.lua)
 --
@@ -180,7 +180,7 @@ end
 -- Remember that a token was released although an acquire of it may be on its
 -- way still, for ms. Such records are rare and leave with what else is over,
 -- since on a lock that somebody always waits for the companion never expires.
-local function remember_gone(token, ms, remark)
+local function remember_gone(token, ms)
   local records = redis.call('HGETALL', WAIT)
   for i = 1, #records, 2 do
     local until_ = string.match(records[i + 1], '%d+')
@@ -190,7 +190,7 @@ local function remember_gone(token, ms, remark)
     end
   end
   redis.call('ZREM', QUEUE, token)
-  redis.call('HSET', WAIT, token, 'gone ' .. int(now() + ms) .. (remark or ''))
+  redis.call('HSET', WAIT, token, 'gone ' .. int(now() + ms))
   if redis.call('PTTL', WAIT) < ms then
     redis.call('PEXPIRE', WAIT, int(ms))
   end
@@ -198,8 +198,8 @@ end
 
 -- Hand a free lock to whoever has waited longest, if that is somebody who
 -- asked before ticket. Being told is being granted: a waiter hears of it on
--- its process' channel. One who is gone, by the clock or because nobody
--- listens on its channel, is dropped, so that a dead waiter delays nobody.
+-- its process' channel. One that has not asked for 5 s, or on whose channel nobody
+-- listens, is dropped, so that a dead or frozen waiter delays nobody.
 --
 -- Answers whether the lock was handed over, and whether the queue is empty.
 local function serve(ticket)
@@ -215,14 +215,14 @@ local function serve(ticket)
     local until_, ttl, least, life, channel =
       string.match(redis.call('HGET', WAIT, token) or '', '^(%d+) (%d+) (%d+) (%d+) (%S+)$')
     leave_queue(token)
-    if until_ and tonumber(until_) >= now() then
+    local age = until_ and now() - (tonumber(until_) - math.max(tonumber(ttl), 1000)) -- the client's window
+    if until_ and tonumber(until_) >= now() and age <= 5000 then
       local reads_floor = string.sub(least, 1, 1) == '0'
       least = tonumber(least)
       if life ~= '0' then
         -- least is the waiter's clock when it last asked. Record and counter may come from a
         -- snapshot, so that clock is advanced by the record's age. Nodes that vote round the
         -- age down: they then agree on the number as a rule, which saves the raise.
-        local age = now() - (tonumber(until_) - math.max(tonumber(ttl), 1000)) -- the client's window
         local step = MARKER and math.min(tonumber(ttl), 100) or 1
         least = least + math.max(0, age - age % step) * 1000
       end

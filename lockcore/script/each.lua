@@ -5,7 +5,7 @@
 -- KEYS  the LOCK of each call, then each FENCE, each QUEUE and each WAIT, then MARKER
 --       and FLOOR if there are any
 -- ARGV  how many calls there are, LIFE, TTL, WINDOW and CHANNEL of all, then what
---       each is told itself; floor.lua may have one more
+--       each is told itself
 --
 -- Answers a list with each call's answer, or one answer if all are the same.
 local own, answers, readonly = math.floor((#ARGV - 5) / CALLS), {}, 0

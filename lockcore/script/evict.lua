@@ -38,7 +38,12 @@ LIFE = life > 0 and int(life) or '0'
 -- A server that is out of memory lets a script store something, such as the
 -- counter, only after it has deleted.
 if found == ARGV[1] then
+  local left = redis.call('PTTL', LOCK)
   redis.call('DEL', LOCK)
+  -- For isOver in recovery.go, which copies no lease of up to 10 s. An eviction works without the record.
+  if MARKER and left > 10000 and string.find(found, '^[%x-]+/%d+/%S+$') then
+    pcall(add_to_list, 'evicted', found, math.min(left, 1e12))
+  end
 end
 release(ARGV[1], fence, '0')
 if found == ARGV[1] then

@@ -2,11 +2,21 @@
 --
 -- token
 -- ms      how long that entry may last; 0 if that is unknown
+-- missed  the set of nodes that the release missed, as bits. Each set has its own list, so that
+--         the records of one outage do not displace those of the next.
+-- had     1 if one of those nodes is known to have had the entry
 --
--- The record is one of a released token, so released clients respect it and clean it up.
+-- The record is one of a released token, so older clients respect it and clean it up.
 -- Its last word tells it from those that keep.lua writes, whose lock is still held.
 --
 -- Answers 1.
 local _, longest = quarantine()
-remember_gone(token, ms == '0' and math.min(longest, 1e12) or tonumber(ms), ' over')
+ms = ms == '0' and math.min(longest, 1e12) or tonumber(ms)
+if ms == 0 then
+  return '1'
+end
+for _, dropped in ipairs(add_to_list('missed ' .. missed, token, ms, had == '1')) do
+  redis.call('HDEL', WAIT, dropped)
+end
+redis.call('HSET', WAIT, token, 'gone ' .. int(now() + ms) .. ' over')
 return '1'

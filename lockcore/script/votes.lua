@@ -7,7 +7,7 @@
 -- Times stay text: to make a number of a text and a text of that costs as much as a
 -- command, and twice that on a server that has just done something else.
 local longest = MARKER and string.match(redis.call('GET', MARKER) or '', '^0 (%d+) ') or not MARKER and '0'
-local votes = same_list and longest and (not MARKER or TTL == longest or tonumber(TTL) <= tonumber(longest))
+local votes = longest and (not MARKER or TTL == longest or tonumber(TTL) <= tonumber(longest))
 local seconds, ms, latest, as_asked
 if votes then
   local time = redis.call('TIME')

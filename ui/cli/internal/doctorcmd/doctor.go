@@ -40,9 +40,9 @@ watches it for a few seconds, and for up to --watch while clients appear to wait
 and it is not renewed.
 
 --probe acquires, renews and releases the lock ` + probeResource + ` and reports
-the latency of each step. It is the only check that writes. The key
-lock:` + probeResource + ` expires within 10s, and its fencing token counter
-expires after a few days.
+the latency of each step. It is the only check that writes. It removes the lock
+and its fencing token counter again. With several nodes, it gives each node the
+marker lock:node, as any client does.
 
 --acl prints the redis-cli commands that create a least-privilege user, without
 connecting. The role "look" is read-only. docs/acl.md says what each

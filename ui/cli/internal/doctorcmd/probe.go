@@ -17,9 +17,7 @@ import (
 )
 
 const (
-	// probeResource is what a probe locks. It is one name, since beside each
-	// lock a counter of its fences stays for days.
-	probeResource = "dlock-doctor"
+	probeResource = lockcore.ProbeResource
 	// probeTTL is how long the probe's lock stays if we are killed, and
 	// probeWait how long a probe waits for another one.
 	probeTTL  = 10 * time.Second

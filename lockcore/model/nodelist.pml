@@ -1,0 +1,57 @@
+/* Node lists (nodelist.go): a client is not granted a lock that a client with another list holds, and
+ * the leftover of a client with a compatible list keeps nobody out.
+ *
+ * A list is the first one, two or three nodes. The first client was granted the lock before the
+ * second one asks, and may be an older client, whose token has no number. Replies arrive in any order.
+ * The assumptions are those of protocol.md: all nodes reply, the second client has not used the name
+ * before, a holder with the longest list has the first node, and an older client of a single node
+ * was granted the lock before that node had a marker. */
+
+#define BIT(i) (1 << (i))
+#define ALL(n) (BIT(n) - 1)
+#define COUNT(set) (((set) & 1) + (((set) >> 1) & 1) + (((set) >> 2) & 1))
+#define QUORUM(set, n) (2 * COUNT(set) > (n))
+
+byte first, second; /* the lengths of the lists */
+byte entries;       /* the nodes that have the first client's token */
+bit older, held;
+byte replied, votes;
+bit rejected;
+
+#ifdef ANY_NODE_LIST
+#define OTHER_LIST false
+#else
+#define OTHER_LIST (!older && (first > second + 1 || second > first + 1))
+#endif
+#ifdef USED_IS_NEW
+#define PREDATES false
+#else
+#define PREDATES (older && first == 1 && (replied & entries))
+#endif
+#ifdef FIRST_QUORUM
+#define HEARD true
+#else
+#define HEARD (replied == ALL(second))
+#endif
+
+inline reply(i) {
+  d_step { i < second && !(replied & BIT(i)) ->
+    replied = replied | BIT(i);
+    if
+    :: entries & BIT(i) -> rejected = rejected || OTHER_LIST
+    :: else -> votes = votes | BIT(i)
+    fi }
+}
+
+active proctype world() {
+  select(first : 1 .. 3); select(second : 1 .. 3); select(entries : 1 .. 7);
+  if :: older = 1 :: skip fi;
+  entries = entries & ALL(first);
+  held = QUORUM(entries, first) && (entries & 1 || second > 1);
+end:
+  do
+  :: reply(0) :: reply(1) :: reply(2)
+  :: d_step { QUORUM(votes, second) && HEARD && !rejected && !PREDATES -> assert(held == 0) }
+  :: d_step { first == second && QUORUM(votes, second) && (rejected || PREDATES) -> assert(false) }
+  od
+}
