@@ -25,6 +25,7 @@ type connect struct {
 	addrs []string                                                          // host:port, one per node
 	pool  int                                                               // connections per node; 0 means go-redis' default
 	dial  func(ctx context.Context, network, addr string) (net.Conn, error) // nil means net.Dialer
+	ttl   time.Duration                                                     // of dlock's and redsync's locks; 0 means their defaults
 }
 
 // locker is a client of a contestant. It is safe for concurrent use.

@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -26,7 +27,7 @@ func openDlock(c connect) (locker, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := lockcore.New(nodes, lockcore.WithWait(patience))
+	l, err := lockcore.New(nodes, lockcore.WithWait(patience), lockcore.WithTTL(cmp.Or(c.ttl, lockcore.DefaultTTL)))
 	if err != nil {
 		node.CloseAll(nodes)
 		return nil, err

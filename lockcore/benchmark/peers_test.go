@@ -26,11 +26,12 @@ type redsyncClient struct {
 	clients  []*redis.Client
 	sync     *redsync.Redsync
 	failFast bool
+	ttl      time.Duration
 }
 
 func openRedsync(failFast bool) func(connect) (locker, error) {
 	return func(c connect) (locker, error) {
-		r := &redsyncClient{failFast: failFast}
+		r := &redsyncClient{failFast: failFast, ttl: c.ttl}
 		var pools []redsyncredis.Pool
 		for _, addr := range c.addrs {
 			client := peerClient(addr, c)
@@ -48,6 +49,9 @@ func (r *redsyncClient) acquire(ctx context.Context, name string) (grant, error)
 	var options []redsync.Option
 	if r.failFast {
 		options = append(options, redsync.WithFailFast(true))
+	}
+	if r.ttl > 0 {
+		options = append(options, redsync.WithExpiry(r.ttl))
 	}
 	m := r.sync.NewMutex(peerPrefix+name, options...)
 	for {

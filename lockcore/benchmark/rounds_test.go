@@ -30,6 +30,7 @@ type scenario struct {
 	clients int           // more than one contend for a lock
 	delay   time.Duration // added to each round trip
 	hung    bool          // the last node is paused
+	ttl     time.Duration // see connect
 	// run measures for about span. The ratios are of its first figure.
 	run func(t *turn, span time.Duration) []figure
 }
@@ -78,7 +79,7 @@ func (s scenario) benchmark(b *testing.B) {
 // open starts the servers, and connects and warms up the contestants that can take part.
 func (s scenario) open(tb testing.TB, nodes int, warm time.Duration) []*turn {
 	l := labtest.Start(tb, lab.Config{Nodes: nodes, Kind: lab.Process, Args: []string{"--appendonly", "no"}})
-	c := connect{pool: 10 * runtime.GOMAXPROCS(0)}
+	c := connect{pool: 10 * runtime.GOMAXPROCS(0), ttl: s.ttl}
 	for _, n := range l.Nodes() {
 		c.addrs = append(c.addrs, n.Addr())
 	}
