@@ -54,6 +54,22 @@ func TestRefusedAttemptsShowALockUnderAnyName(t *testing.T) {
 	}
 }
 
+func TestWhenOneAttemptIsWorthARead(t *testing.T) {
+	const laravel = "SET laravel_database_cache:a x7Kq2Lm9Zp4Rt8Vw EX 600 NX"
+	for rows, want := range map[string]bool{
+		"100 2 " + laravel: true,
+		"100 2 " + laravel + "; 200 2 DEL laravel_database_cache:a":                  false,
+		"100 2 EVALSHA a 1 pdf 1.5 $B 300000 | ZSCORE pdf $B | ZCOUNT pdf -inf +inf": true,
+		"100 2 SET request:7 $B NX EX 86400":                                         false,
+	} {
+		r := New(Config{})
+		sample(t, r, 1, rows)
+		if got := r.Unclassified(); (len(got) == 1) != want {
+			t.Errorf("%s: %q", rows, got)
+		}
+	}
+}
+
 func TestAScriptedThrottleIsNoLock(t *testing.T) {
 	for _, argument := range []string{"bull:mail:", "a1b2c3d4e5f6-#"} {
 		r, stored := New(Config{}), read(1001, "1700000000000", 30_000)

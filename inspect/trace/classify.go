@@ -39,9 +39,11 @@ func (l *lock) isLock() bool {
 // hasNameOfData reports whether the key's name suggests data, and neither its use nor a library's format outweighs that.
 func (l *lock) hasNameOfData() bool {
 	onlyFitsALock := l.retries.contended && (l.waitedFor || l.checked)
-	hasLockFormat := l.format != nil && *l.format == dialect.Lock
-	return !l.group.used && !onlyFitsALock && !hasLockFormat && dialect.NamedLikeData(l.key)
+	return !l.group.used && !onlyFitsALock && !l.hasLockFormat() && dialect.NamedLikeData(l.key)
 }
+
+// hasLockFormat reports whether the first value that a client sent makes the key a lock.
+func (l *lock) hasLockFormat() bool { return l.format != nil && *l.format == dialect.Lock }
 
 // inUsedGroup reports whether clients use other keys of the group as locks, and acquire this one with a token too.
 func (l *lock) inUsedGroup() bool { return l.group.used && l.attempted && l.storesTokens }

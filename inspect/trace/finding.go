@@ -177,7 +177,7 @@ func (l *lock) credibility() credibility {
 	byOwnUse := l.checked && (l.retries.contended || l.renewed)
 	byUse := byOwnUse || l.group.checked && !l.hasNameOfData()
 	// A key that only its library's format shows to be a lock has the value that the library chose.
-	byFormat := l.format != nil && *l.format == dialect.Lock && !dialect.SaysLock(l.key)
+	byFormat := l.hasLockFormat() && !dialect.SaysLock(l.key)
 	return credibility{
 		certain:   byUse || l.looksLikeLock(),
 		ownValue:  byUse || l.IsLock(l.key) && !byFormat,

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dlock/inspect/dialect"
 	"dlock/inspect/internal/holds"
 )
 
@@ -177,7 +176,7 @@ func (l *lock) isFoundByScan() bool {
 	if l.format == nil {
 		return l.formats.Suggests(l.key)
 	}
-	return *l.format == dialect.Lock && l.formats.Discovers(l.key)
+	return l.hasLockFormat() && l.formats.Discovers(l.key)
 }
 
 func (l *lock) recordLock() {

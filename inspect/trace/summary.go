@@ -103,16 +103,29 @@ func (r *Replay) Locks() (all []Lock) {
 	return all
 }
 
-// Unclassified returns the other keys that clients have renewed, or tried to acquire several times,
-// in the last sample. Their values may show that they are locks.
+// Unclassified returns the other keys that clients have renewed, or tried to acquire several times, in the last
+// sample. Their values may show that they are locks. After those come the keys that may have refused one attempt.
 func (r *Replay) Unclassified() (keys []string) {
+	var triedOnce []string
 	for _, l := range r.table.locks {
-		if l.last >= r.table.period.began && l.inRegularUse() && !l.isLock() {
+		switch {
+		case l.last < r.table.period.began:
+		case l.inRegularUse() && !l.isLock():
 			keys = append(keys, l.key)
+		case l.mayHaveRefused() && !l.isLock():
+			triedOnce = append(triedOnce, l.key)
 		}
 	}
 	slices.Sort(keys)
-	return keys
+	slices.Sort(triedOnce)
+	return append(keys, triedOnce...)
+}
+
+// mayHaveRefused reports whether one attempt is worth a read of the key, since a scheduler may not try again
+// for minutes: it had the format of a library's lock, or its script found the key taken.
+func (l *lock) mayHaveRefused() bool {
+	scriptRefused := l.refusedBy != nil && l.retries.n > 0
+	return !l.known() && len(l.waits) > 0 && (l.hasLockFormat() || scriptRefused)
 }
 
 func (l *lock) inRegularUse() bool {

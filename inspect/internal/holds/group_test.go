@@ -113,8 +113,8 @@ func TestAnExpiryInABurstThatIsCorrected(t *testing.T) {
 func TestARenewalIsRememberedForTheGroup(t *testing.T) {
 	h := new(history)
 	h.ended(time.Minute, time.Second, Released, renewed)
-	h.ended(time.Hour, time.Second, Deleted, unseenStart)
-	h.ended(2*time.Hour, 0, Released, nil)
+	h.ended(time.Hour, time.Second, Released, unseenStart)
+	h.ended(2*time.Hour, 0, Deleted, nil)
 	if g := h.group(); !g.Upkeep || len(g.Recent) != 1 || g.conclusiveReleases() != 2 {
 		t.Errorf("%+v", g)
 	}
