@@ -18,6 +18,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
 )
 
 // load puts the keys of a file in testdata on the first node, and returns the fifth column of each.
@@ -327,5 +328,20 @@ func TestARenewalIsAnAccess(t *testing.T) {
 	s := w.until("the renewal", func(s Snapshot) bool { return s.Locks[0].Renewals > 0 })
 	if l := s.Locks[0]; !l.Idle.Known || l.Idle.Value > s.At.Sub(l.LastRenewal) {
 		t.Errorf("idle for %v, renewed %v ago", l.Idle, s.At.Sub(l.LastRenewal))
+	}
+}
+
+func TestALockThatOnlyATraceFindsIsNotTakenForNew(t *testing.T) {
+	t.Parallel()
+	const key = "laravel_database_laravel_cache:invoices"
+	log := new(HoldLog)
+	f := newField(t, lab.Process, 1, Config{Discover: true, Holds: log})
+	f.set(key, "x7Kq2Lm9Zp4Rt8Vw", time.Hour, 1)
+	w := f.watch()
+	w.until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 })
+	log.NewTrace().Contended(key, holds.Contention{}, time.Now())
+	l := w.untilLock("listed", key, func(l Lock) bool { return l.State == Held })
+	if age := l.Assess(nil, time.Now()).Age; !age.Earliest.IsZero() {
+		t.Errorf("it is taken to be younger than the scan: %+v", age)
 	}
 }

@@ -97,6 +97,7 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 	q := store.Request{
 		Find: j.find, Total: len(in.known), Passed: m.scanned.Began, PassedAll: m.scanned.Unread == 0, Facts: j.facts, Plain: j.plain,
 		Retry: j.retry || m.failures > 0, Answered: m.failures == 0 && m.status.State != judge.NodePending,
+		Discovered: in.inspector.config.Discover && !slices.Contains(in.match, "*"),
 	}
 	if j.feed == nil {
 		full := in.questions(slices.Grow(m.questionBuffer, len(j.keys)+len(j.rotated)), m, j.keys, &j)

@@ -62,7 +62,7 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 			return err
 		}
 	}
-	p.presumeAbsent(r.Answers, q.Passed, q.PassedAll, r.unchanged)
+	p.presumeAbsent(r.Answers, q.Passed, q.PassedAll, q.Discovered, r.unchanged)
 	start, full := *c, len(r.Answers)-q.InTurn
 	if err := p.sample(ctx, c, r.Answers[:full], sampleOptions{plain: q.Plain, unchanged: r.unchanged}); err != nil {
 		return err
@@ -159,7 +159,7 @@ func without(found, others []store.Question) []store.Question {
 // complete scan began: SCAN returns every key that exists throughout. It leaves out companions, which
 // are not read in the pass that finds them. Unless that scan read all keys, it also leaves out names
 // that do not suggest a lock, which may have been skipped.
-func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool, unchanged *unchangedKeys) {
+func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all, discovered bool, unchanged *unchangedKeys) {
 	if passed.IsZero() {
 		return
 	}
@@ -171,7 +171,8 @@ func (p *probe) presumeAbsent(about []store.Question, passed time.Time, all bool
 		}
 		// That scan may have taken a key for data whose use has made it a lock since.
 		mayBeSkipped := !all && !p.of.libraries.Hints(a.Key) || p.of.libraries.IsUsed(a.Key)
-		if mayBeSkipped && !p.of.libraries.Expects(a.Key) {
+		outOfScope := discovered && !p.discovers(a.Key) // a trace has found it
+		if (mayBeSkipped || outOfScope) && !p.of.libraries.Expects(a.Key) {
 			continue
 		}
 		if _, beside := p.of.libraries.Place(a.Key); !beside {

@@ -209,7 +209,7 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, cand
 	for n, one := range candidates {
 		about[n].Key = one.name
 	}
-	p.presumeAbsent(about, scan.Began, scan.Unread == 0, nil)
+	p.presumeAbsent(about, scan.Began, scan.Unread == 0, false, nil)
 	if err := p.sample(ctx, c, about, sampleOptions{quiet: true}); err != nil {
 		return nil, err
 	}

@@ -18,12 +18,13 @@ type Request struct {
 	InTurn, Total int
 	// Passed is when the server's last complete scan began, zero if there was none. A key that it has not
 	// reported since did not exist then. PassedAll means that the scan left no key unread.
-	PassedAll bool
-	Passed    time.Time
-	Facts     bool // also read the server's facts if they are old
-	Plain     bool // read only TTLs and values
-	Retry     bool // retry what was rejected or postponed
-	Answered  bool // the server replied to the previous request
+	// Discovered means that it left out the names that [Find.Discover] does not read.
+	PassedAll, Discovered bool
+	Passed                time.Time
+	Facts                 bool // also read the server's facts if they are old
+	Plain                 bool // read only TTLs and values
+	Retry                 bool // retry what was rejected or postponed
+	Answered              bool // the server replied to the previous request
 }
 
 // Question is a key to read, with its previous and its new sample.
