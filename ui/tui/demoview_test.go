@@ -69,7 +69,7 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		"last 5s": func(s *demo.Status) { // more happened than is remembered
 			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2000)
 		},
-		"╍ many holds": func(s *demo.Status) {
+		"╍ short or many holds": func(s *demo.Status) {
 			s.Inside = slices.Repeat([]demo.Visit{{Resource: mailLock, From: secondsAgo(8), To: secondsAgo(8)}}, 2)
 		},
 	} {

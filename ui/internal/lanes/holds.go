@@ -62,13 +62,14 @@ func (r *row) paintHolds(holds []*Hold) {
 			r.put(i, h.cell(shortHold))
 		}
 	}
-	r.paintSeries(holds)
+	const leastHolds = 3
+	r.paintSeries(holds, leastHolds)
 }
 
 // paintSeries draws a series of short holds as one texture: their starts and ends would be noise. Free time stays blank,
 // and a hold that ended badly keeps its symbols. So does one with a tag, which has its holder's name instead.
-func (r *row) paintSeries(holds []*Hold) {
-	const mostCells, mostGap, leastHolds = 5, 2, 3
+func (r *row) paintSeries(holds []*Hold, leastHolds int) {
+	const mostCells, mostGap = 5, 2
 	var series []*Hold
 	end := 0
 	paint := func() {

@@ -26,6 +26,7 @@ func Strips(nodes Chart, charts []Chart, o Options) Picture {
 			c.Holds[n].Renewals = nil
 		}
 		r := c.stripRow(w, (*row).captionHolder)
+		r.paintSeries(c.visibleHolds(w), 1) // among many rows, even single short holds add up to noise
 		r.lock, rows = i, append(rows, r)
 		nodes.PollInterval = max(nodes.PollInterval, c.PollInterval)
 	}

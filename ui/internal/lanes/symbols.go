@@ -60,7 +60,7 @@ var symbols = [symbolCount]struct {
 	handedOver:        {"»", "}", Plain, "handed over"},
 	released:          {"┫", "]", Plain, "released"},
 	shortHold:         {"|", "|", Plain, "short hold"},
-	shortHolds:        {"╍", "#", Plain, "many holds"},
+	shortHolds:        {"╍", "#", Plain, "short or many holds"},
 	endUnseen:         {"?", "?", Plain, "end not seen"},
 	expired:           {"○", "o", Plain, "expired"},
 	expiredByDesign:   {"○", "o", Plain, "expired by design"},
