@@ -26,7 +26,7 @@ import (
 func TestAllSayTheSameOfALock(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	t.Setenv("LC_ALL", "C.UTF-8")
-	for key, said := range map[string]struct{ ls, get, report, notLive []string }{
+	for key, said := range map[string]struct{ ls, get, report, notLive, why []string }{
 		"lock:orders:settle:eu-west": {
 			ls: []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
 			get: []string{
@@ -34,13 +34,20 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 				"redsync mutex (unconfirmed)", "possibly redsync, based only on the value format",
 			},
 			report: []string{"two holders; neither has a quorum (3 of 5 nodes)", "wait 9.1s, or release one of them"},
+			// The live view has the sentence and the next step of why in place of these, and no guess at the library.
+			notLive: []string{
+				"no quorum: nodes store different tokens", "possibly redsync, based only on the value format",
+				"two holders; neither has a quorum (3 of 5 nodes)", "wait 9.1s, or release one of them",
+			},
+			why: []string{"is split: 2 holders may be running, and none has a quorum"},
 		},
 		"lock:billing:invoice:run": {
 			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
 			get:    []string{"4/5 (quorum 3)", "never (no TTL)", "for at least 1h02m"},
 			report: []string{"the key has no TTL"},
 			// The live view shows the flag and its meaning in place of the state.
-			notLive: []string{"HELD", "4 of 5 nodes store the same token (quorum 3)"},
+			notLive: []string{"HELD", "4 of 5 nodes store the same token (quorum 3)", "the key has no TTL"},
+			why:     []string{"has no TTL, so it stays until it is deleted"},
 		},
 		"lock:quota:reset:hourly": {
 			ls:  []string{"UNKNOWN", "?/5"},
@@ -68,7 +75,7 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 					t.Errorf("%s does not say %q:\n%s", c.args[0], missing, out)
 				}
 			}
-			live := slices.DeleteFunc(slices.Concat(said.ls, said.get, said.report), func(s string) bool { return slices.Contains(said.notLive, s) })
+			live := slices.DeleteFunc(slices.Concat(said.ls, said.get, said.report, said.why), func(s string) bool { return slices.Contains(said.notLive, s) })
 			wantInLiveView(t, rec, key, live)
 		})
 	}

@@ -18,6 +18,8 @@ type Brief struct {
 	Facts []Fact // the most important first
 	Do    Fact
 	Level Level // of a deployment
+	// LacksOnlyWaiters says that the head of a deployment's brief is that some waiters cannot be seen.
+	LacksOnlyWaiters bool
 }
 
 // Briefing is what a brief depends on besides its subject.

@@ -215,7 +215,7 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 	}
 	if hidden := c.HiddenWaiters(); hidden != "" {
 		unseen := advising(headUnseen, Fact{Label: NoAlarm, Text: hidden}, hangAdvice+" Locks with waiters and long-held locks are listed first.", note(hidden))
-		unseen.Do.Short, unseen.traces = hangAdvice, true
+		unseen.Do.Short, unseen.traces, unseen.LacksOnlyWaiters = hangAdvice, true, true
 		all = append(all, unseen)
 	}
 	if n := c.hints.unsure; n > 0 {

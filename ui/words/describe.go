@@ -34,6 +34,9 @@ const (
 	FactWaiters  FactKind = "waiters"
 	FactNodes    FactKind = "nodes"
 	FactNote     FactKind = "note" // a finding
+	FactAttempts FactKind = "attempts"
+	FactStats    FactKind = "stats"
+	FactGuess    FactKind = "guess" // at the library
 )
 
 // Description is the facts about one lock that apply to it.
@@ -182,12 +185,12 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
 	return slices.DeleteFunc([]Fact{
 		{Label: "fence", Text: when(l.Fence.Known, Number(l.Fence.Value))},
-		{Label: "activity", Text: HeardActivity(l, now)},
-		{Label: "attempts", Text: when(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")},
+		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
+		{Kind: FactAttempts, Label: "attempts", Text: when(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")},
 		{Label: "accessed", Text: when(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
-		{Text: when(!l.Has(inspect.Data), Doubt(l))},
+		{Kind: FactGuess, Text: when(!l.Has(inspect.Data), Doubt(l))},
 		{Label: "behavior", Text: when(l.State != inspect.Expired, Habits(habits))},
-		{Label: "stats", Text: Stats(l.Stats) + when(wasHot && Stats(l.Stats) != "", "; excludes holds shorter than a refresh")},
+		{Kind: FactStats, Label: "stats", Text: Stats(l.Stats) + when(wasHot && Stats(l.Stats) != "", "; excludes holds shorter than a refresh")},
 	}, func(f Fact) bool { return f.Text == "" })
 }

@@ -15,34 +15,34 @@ import (
 
 // evidence lists the facts behind the verdict, the most important first. Some may have no text.
 func (c subject) evidence() []Fact {
-	l, cause := c.Lock, Fact{Label: "cause"}
+	l, cause := c.Lock, Fact{Topic: AboutCause}
 	f := c.Cause()
 	if f != nil {
 		cause.Text = words.Prose(f.Text)
 	}
-	held, usually := Fact{"held", words.Join("; ", words.Held(l, c.now), c.renewal())}, Fact{"usually", c.usually()}
-	waiting, holder, expires := Fact{"waiting", c.waiting()}, Fact{"holder", c.holder()}, Fact{"expires", c.expires()}
+	held, usually := Fact{AboutHeld, words.Join("; ", words.Held(l, c.now), c.renewal())}, Fact{AboutUsually, c.usually()}
+	waiting, holder, expires := Fact{AboutWaiting, c.waiting()}, Fact{AboutHolder, c.holder()}, Fact{AboutExpires, c.expires()}
 	switch {
 	case c.isDenied():
 		return nil
 	case c.Status.Name == inspect.StatusSplit:
 		return append(c.claims(), waiting, expires)
 	case c.Status.Name == inspect.StatusConvoy:
-		return []Fact{cause, {"from", c.waitingHosts()}}
+		return []Fact{cause, {AboutFrom, c.waitingHosts()}}
 	case c.Status.Name == inspect.StatusLeak:
-		return []Fact{cause, {"oldest", c.key + ", held " + words.Held(l, c.now)}, expires}
+		return []Fact{cause, {AboutOldest, c.key + ", held " + words.Held(l, c.now)}, expires}
 	case l.State == inspect.Expired:
-		return []Fact{cause, {"used", c.use()}, usually}
+		return []Fact{cause, {AboutUsed, c.use()}, usually}
 	case !l.Sure() && !c.Suspect():
 		return []Fact{waiting, expires}
 	case !l.OnRedis():
-		return []Fact{cause, holder, waiting, {"held", words.Held(l, c.now)}}
+		return []Fact{cause, holder, waiting, {AboutHeld, words.Held(l, c.now)}}
 	case c.isStuck():
 		return []Fact{held, usually, waiting, holder, expires}
 	case cause.Text != "":
 		return []Fact{cause, holder, held, expires}
 	}
-	return []Fact{{"used", c.use()}, held, usually, waiting, holder, expires}
+	return []Fact{{AboutUsed, c.use()}, held, usually, waiting, holder, expires}
 }
 
 func (c subject) renewal() text.Safe {
@@ -180,7 +180,7 @@ func (c subject) claims() (all []Fact) {
 	const most = 4
 	for _, f := range words.Describe(words.Briefing{Voice: c.Voice, Snapshot: c.Snapshot, Now: c.now}, c.Lock).All(words.FactHolder) {
 		if len(all) < most {
-			all = append(all, Fact{"holder", words.Join(" ", f.Lead, f.Text)})
+			all = append(all, Fact{AboutHolder, words.Join(" ", f.Lead, f.Text)})
 		}
 	}
 	return all

@@ -40,9 +40,25 @@ type Answer struct {
 	Steps []Step
 }
 
-// Fact is one labelled piece of evidence.
+// Topic is what a fact is about. Its value is the fact's label.
+type Topic string
+
+// The topics.
+const (
+	AboutCause   Topic = "cause"
+	AboutHeld    Topic = "held"
+	AboutUsually Topic = "usually"
+	AboutUsed    Topic = "used"
+	AboutWaiting Topic = "waiting"
+	AboutFrom    Topic = "from"
+	AboutHolder  Topic = "holder"
+	AboutOldest  Topic = "oldest"
+	AboutExpires Topic = "expires"
+)
+
+// Fact is one piece of evidence.
 type Fact struct {
-	Label string
+	Topic Topic
 	Text  text.Safe
 }
 

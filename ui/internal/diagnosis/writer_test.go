@@ -225,7 +225,7 @@ func TestEvidence(t *testing.T) {
 	})
 	var got []string
 	for _, f := range survey.writer().Explain(*survey.Asked).Evidence {
-		got = append(got, f.Label+": "+string(f.Text))
+		got = append(got, string(f.Topic)+": "+string(f.Text))
 	}
 	want := []string{
 		"held: for about 20m00s, since 03:00:00 (from its TTL); not renewed",

@@ -147,7 +147,7 @@ func (p printer) answer(c diagnosis.Case, lines int) {
 	for i, f := range answer.Evidence {
 		lines -= len(text.Wrap(f.Text, cmp.Or(p.page.Width, narrowest)-labelCells))
 		if lines >= 0 || i == 0 {
-			p.page.Prose(f.Label, f.Text, output.Plain)
+			p.page.Prose(string(f.Topic), f.Text, output.Plain)
 		}
 	}
 	if p.survey.Asked != nil && c.Lock.Sure() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -123,9 +124,9 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock, verdic
 	if verdict.NoHolder != "" {
 		p.Field("", verdict.NoHolder)
 	}
-	addFacts(p, evidenceOf(verdict, "cause", "oldest"))
+	addFacts(p, verdict.About(diagnosis.AboutCause, diagnosis.AboutOldest))
 	addHolders(sc, p, l, d)
-	addFacts(p, evidenceOf(verdict, "usually", "used"))
+	addFacts(p, verdict.About(diagnosis.AboutUsually, diagnosis.AboutUsed))
 	if l.State != inspect.Expired {
 		addFacts(p, d.All(words.FactAddress))
 		for _, f := range sc.HolderFacts(l) {
@@ -152,8 +153,8 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock, verdic
 	if !v.missing {
 		addFacts(p, words.Details(l))
 	}
-	switch waiting := evidenceOf(verdict, "waiting", "from"); {
-	case len(waiting) > 0:
+	switch waiting := verdict.About(diagnosis.AboutWaiting, diagnosis.AboutFrom); {
+	case len(waiting) > 0 && !l.WaitersAreProcesses: // each of those may have several waiting threads
 		addFacts(p, waiting)
 	case l.LikelyAwaited():
 		p.Field("WAITING", "likely")
@@ -163,11 +164,6 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock, verdic
 	if verdict.Action.Text != "" && !v.missing {
 		p.Labelled(sc.Strong, sc.Strong, "ACTION", verdict.Action.Text)
 	}
-}
-
-// evidenceOf selects the evidence with some labels. The details have longer lines for the rest.
-func evidenceOf(v *screen.Verdict, labels ...text.Safe) []words.Fact {
-	return slices.DeleteFunc(slices.Clone(v.Evidence), func(f words.Fact) bool { return !slices.Contains(labels, f.Label) })
 }
 
 // notes lists the findings that the verdict does not cover. Their advice is in the list of findings, so that there is one action here.
@@ -181,9 +177,10 @@ func notes(sc *screen.Context, v *screen.Verdict, w int) (lines []string) {
 
 // otherFacts are those of dlock get, without the guesses about the library and the figures that the evidence has.
 func otherFacts(l *inspect.Lock, v *screen.Verdict, now time.Time) []words.Fact {
-	hasUsual := v.Has("usually") && v.Usual.Released+v.Usual.Expired > 0
-	repeated := map[text.Safe]bool{"": true, "attempts": v.Has("waiting"), "activity": v.Has("waiting"), "stats": hasUsual}
-	facts := slices.DeleteFunc(words.Facts(l, now), func(f words.Fact) bool { return repeated[f.Label] })
+	hasUsual := v.Has(diagnosis.AboutUsually) && v.Usual.Released+v.Usual.Expired > 0
+	hasAttempts := v.Has(diagnosis.AboutWaiting)
+	repeated := map[words.FactKind]bool{words.FactGuess: true, words.FactAttempts: hasAttempts, words.FactStats: hasUsual}
+	facts := slices.DeleteFunc(words.Facts(l, now), func(f words.Fact) bool { return repeated[f.Kind] })
 	wait, ok := l.Stats.MeanWait()
 	if ok && hasUsual {
 		facts = append(facts, words.Fact{Label: "waits", Text: text.Duration(wait) + " avg, " + text.Duration(l.Stats.LongestWait) + " max"})

@@ -41,7 +41,7 @@ func (v *View) panel(sc *screen.Context) infoPanel {
 
 // afterTrace replaces the summary's reservation about waiters with the result of a trace, if one has covered all locks.
 func afterTrace(sc *screen.Context, b words.Brief) words.Brief {
-	if sc.TracedAt.IsZero() || b.Head.Label != words.NoAlarm || sc.Counts.HiddenWaiters() == "" {
+	if sc.TracedAt.IsZero() || !b.LacksOnlyWaiters {
 		return b
 	}
 	b.Head.Text = "the trace has shown no problem so far"
@@ -232,12 +232,12 @@ func briefOf(sc *screen.Context, l *inspect.Lock) words.Brief {
 func withEvidence(sc *screen.Context, facts words.Description, v screen.Verdict) []words.Fact {
 	l, all := v.Lock, facts.All(words.FactNodes)
 	holders := facts.All(words.FactHolder)
-	if v.Has("held") {
+	if v.Has(diagnosis.AboutHeld) {
 		holders = words.Describe(sc.Briefing(), l).All(words.FactHolder) // without the age
 	}
 	address := facts.Of(words.FactAddress)
 	switch o, _ := l.Holder(); {
-	case address.Lead != "" && o.Called() == "" && v.Has("held"):
+	case address.Lead != "" && o.Called() == "" && v.Has(diagnosis.AboutHeld):
 		address.Label, address.Kind = "holder", words.FactHolder
 		holders = []words.Fact{address}
 	case address.Lead != "":
@@ -246,14 +246,14 @@ func withEvidence(sc *screen.Context, facts words.Description, v screen.Verdict)
 	var unknown []words.Fact
 	for _, f := range v.Evidence {
 		switch {
-		case f.Label == "holder":
+		case f.Topic == diagnosis.AboutHolder:
 			all, holders = append(all, holders...), nil
-		case f.Label == "waiting" && len(l.WaiterList) > 0:
+		case f.Topic == diagnosis.AboutWaiting && len(l.WaiterList) > 0:
 			all = append(all, facts.All(words.FactWaiters)...)
-		case f.Label == "usually" && !v.Usual.Known: // a small panel keeps what is known
-			unknown = append(unknown, f)
-		case f.Label != "expires":
-			all = append(all, f)
+		case f.Topic == diagnosis.AboutUsually && !v.Usual.Known: // a small panel keeps what is known
+			unknown = append(unknown, screen.EvidenceFact(f))
+		case f.Topic != diagnosis.AboutExpires:
+			all = append(all, screen.EvidenceFact(f))
 		}
 	}
 	return slices.Concat(all, holders, facts.All(words.FactExpiry), unknown, facts.All(words.FactAction), words.Details(l))

@@ -18,7 +18,7 @@ type Verdict struct {
 	diagnosis.Case
 	// Sentence and Evidence are empty for a lock of which the answer says less than its state does, such as one that has ended.
 	Sentence text.Safe
-	Evidence []words.Fact
+	Evidence []diagnosis.Fact
 	// NoHolder says why the value names no holder, if it does not.
 	NoHolder text.Safe
 	// Notes are the findings that the sentence and the evidence do not cover.
@@ -28,9 +28,22 @@ type Verdict struct {
 	OffersTrace bool // in Action
 }
 
-// Has reports whether the evidence has a fact with a label.
-func (v *Verdict) Has(label text.Safe) bool {
-	return slices.ContainsFunc(v.Evidence, func(f words.Fact) bool { return f.Label == label })
+// About returns the evidence on some topics, with its labels.
+func (v *Verdict) About(topics ...diagnosis.Topic) (facts []words.Fact) {
+	for _, f := range v.Evidence {
+		if slices.Contains(topics, f.Topic) {
+			facts = append(facts, EvidenceFact(f))
+		}
+	}
+	return facts
+}
+
+// Has reports whether there is evidence on a topic.
+func (v *Verdict) Has(topic diagnosis.Topic) bool { return len(v.About(topic)) > 0 }
+
+// EvidenceFact labels a piece of evidence.
+func EvidenceFact(f diagnosis.Fact) words.Fact {
+	return words.Fact{Label: text.Clean(string(f.Topic)), Text: f.Text}
 }
 
 // Verdict reads a lock's assessment and its answer, and judges nothing itself.
@@ -45,8 +58,7 @@ func (sc *Context) Verdict(l *inspect.Lock) Verdict {
 	shown := *sc.Snap
 	shown.At = sc.Now // ages and TTLs agree with the table, which counts between two refreshes
 	answer := diagnosis.Writer{Voice: sc.Voice(), Snapshot: &shown, Named: true, Subject: fn.If[text.Safe](l.Sure(), "This lock", "This key")}.Explain(v.Case)
-	v.Sentence = answer.Sentence
-	v.Evidence = fn.Map(answer.Evidence, func(f diagnosis.Fact) words.Fact { return words.Fact{Label: text.Clean(f.Label), Text: f.Text} })
+	v.Sentence, v.Evidence = answer.Sentence, answer.Evidence
 	told := v.Cause()
 	if v.Class() == diagnosis.Other {
 		told = seriousFinding(l)
