@@ -106,6 +106,8 @@ func TestAssessment(t *testing.T) {
 	redbeat, shedLock := library("redbeat", dialect.Habits{Renews: 5 * m}), library("shedlock", dialect.Habits{Lingers: true})
 	enqueued := library("celery-once", dialect.Habits{Enqueued: true})
 	lease := func(sc *scene) { ttlOf(25*s, 30*s)(sc); renewedAgo(5*s, 10*s)(sc) }
+	constant := func(sc *scene) { sc.Copies = []Copy{{Answer: AnswerHeld, Token: "1", read: text("1")}} }
+	shared := func(sc *scene) { sc.Owners = append(sc.Owners, Owner{Token: "u", Holds: true}) }
 	flag := func(f Flag) change { return func(sc *scene) { sc.Flags = append(sc.Flags, f) } }
 	for name, c := range map[string]struct {
 		changes    all
@@ -173,6 +175,11 @@ func TestAssessment(t *testing.T) {
 		"ShedLock after its work":           {all{shedLock, acquired(4 * m), ttlOf(6*m, 7*m), wanted}, "held", SeemsSuspect},
 		"an old job lock drops new runs":    {all{enqueued, short, watched, wanted}, "held", SeemsSuspect},
 		"on a minority":                     {all{func(sc *scene) { sc.State, sc.Votes = Partial, Votes{Need: 2, Agree: 1, Of: 3} }}, "partial", SeemsFaulty},
+		"dlock's queue, before it is stuck": {all{acquired(m), lease, own, queued(30 * s)}, "held", SeemsSuspect},
+		"no TTL, on a minority":             {all{withoutTTL, func(sc *scene) { sc.State = Partial }}, "no-expiry", SeemsFaulty},
+		"a constant's new TTL, long ago":    {all{watched, renewedAgo(6*m, 0), ttlOf(2*m, 8*m), constant}, "held", SeemsUndecided},
+		"overdue only on Redis":             {all{short, acquired(m), library("etcd", dialect.Habits{Store: dialect.Etcd})}, "held", SeemsSuspect},
+		"one of several holders":            {all{short, acquired(m), shared}, "held", SeemsSuspect},
 		"a convoy":                          {all{acquired(s), withFinding(evidence.FindingConvoy)}, "convoy", SeemsFaulty},
 	} {
 		l, a := assessed(c.changes...)

@@ -151,3 +151,14 @@ func TestPollingOverrulesAnExpiryThatATraceOnlyInferred(t *testing.T) {
 		}
 	}
 }
+
+func TestAGroupWithMixedTTLsNeedsALongerStreak(t *testing.T) {
+	for e, want := range map[Evidence]bool{
+		{TTLStreak: 2}: false, {TTLStreak: 3}: true, {TTLStreak: 19, MixedTTLs: true}: false, {TTLStreak: 20, MixedTTLs: true}: true,
+	} {
+		e.StreakTTL = time.Hour
+		if v := Judge(&Group{Evidence: e}, Running{Hold: Hold{Expiry: start.Add(time.Minute)}}, start); v.Since.IsZero() == want {
+			t.Errorf("%+v: %+v", e, v)
+		}
+	}
+}
