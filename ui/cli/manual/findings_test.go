@@ -71,7 +71,7 @@ func TestEveryRuleHasItsRowInTheTableOfFindings(t *testing.T) {
 }
 
 func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
-	page, rules := string(repositoryFile(t, "docs/who.md")), ""
+	page, rules := string(repositoryFile(t, "docs/reference/tracing.md")), ""
 	for _, name := range filesUnder(t, "inspect/trace", ".go") {
 		if !strings.HasSuffix(name, "_test.go") {
 			rules += string(repositoryFile(t, name))
@@ -79,7 +79,7 @@ func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
 	}
 	for _, id := range evidence.LockBugs() {
 		if !strings.Contains(page, "| `"+id+"` | "+evidence.KindOf(id).Severity+" |") {
-			t.Errorf("docs/who.md has no row for %s with its severity", id)
+			t.Errorf("docs/reference/tracing.md has no row for %s with its severity", id)
 		}
 	}
 	for _, m := range regexp.MustCompile(`l\.report\("([^"]*)"`).FindAllStringSubmatch(rules, -1) {
