@@ -14,8 +14,10 @@ import (
 )
 
 const configHelp = `Show each setting with its value and its source: an option, an environment
-variable, a line of the config file, or the default. Passwords are shown only as
-set or not set. Groups that were muted in the live view are listed last.
+variable, a line of the config file, or the default.
+
+Passwords are shown only as set or not set. Groups that were muted in the live
+view are listed last.
 
 Profiles in the config file ($XDG_CONFIG_HOME/dlock/config.toml) define nodes
 and their connection and display settings. Select one with --profile NAME,
@@ -25,7 +27,9 @@ A profile's credentials and connection settings are ignored if --node,
 DLOCK_NODES or REDIS_URL selects other nodes. To use them with other nodes, pass
 both --node and --profile on the command line. If one of these variables
 overrides a profile's nodes, dlock only reads, except that DLOCK_NODES may
-override default_profile.`
+override default_profile.
+
+See docs/connecting.md.`
 
 const configExamples = `  dlock config
   dlock config --profile prod -o json

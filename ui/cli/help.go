@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,6 +57,22 @@ Options:
 
 See "dlock help options" for the global options, such as --node and -o.
 `
+
+// printHelp puts the usage after the first paragraph of a command's description, so that both are on the first screen.
+func printHelp(c *cobra.Command, _ []string) {
+	summary, details, _ := strings.Cut(cmp.Or(c.Long, c.Short), "\n\n")
+	usage := ""
+	if !c.IsAdditionalHelpTopicCommand() {
+		usage = c.UsageString()
+	}
+	var parts []string
+	for _, part := range []string{summary, usage, details} {
+		if part != "" {
+			parts = append(parts, strings.TrimRight(part, "\n"))
+		}
+	}
+	fmt.Fprintln(c.OutOrStdout(), strings.Join(parts, "\n\n"))
+}
 
 // rootHelp is the sentence that the root help starts with.
 func rootHelp() string {
@@ -198,7 +215,8 @@ const exitCodesHelp = `Exit codes are stable across versions:
        --read-only, or dlock cannot release this kind of lock safely
   8    incomplete: some nodes were unreachable or still have the key; dlock
        printed partial results or completed only part of the operation
-  9    doctor or ls --fail-on found a problem; demo: a guarantee was violated
+       why, who: something that could hide a problem was not seen
+  9    why, doctor or --fail-on found a problem; demo: a guarantee was violated
   126  run: the command cannot be executed
   127  run: command not found
   130  interrupted

@@ -25,6 +25,29 @@ func TestRootHelpIsShortAndListsEverything(t *testing.T) {
 	}
 }
 
+func TestCommandHelpBeginsWithOneSentenceAndTheUsage(t *testing.T) {
+	for _, c := range Commands().Commands() {
+		if !c.HasExample() {
+			continue
+		}
+		e := invocation{args: []string{"help", c.Name()}}.run(t)
+		paragraphs := strings.Split(e.out, "\n\n")
+		if len(paragraphs) < 4 {
+			t.Fatalf("the help of %s is incomplete:\n%s", c.Name(), e.out)
+		}
+		summary, last := strings.ReplaceAll(paragraphs[0], "\n", " "), paragraphs[len(paragraphs)-1]
+		if strings.Contains(summary, ". ") || !strings.HasSuffix(summary, ".") {
+			t.Errorf("%s does not begin with one sentence: %s", c.Name(), summary)
+		}
+		if !strings.HasPrefix(paragraphs[1], "Usage:") || !strings.HasPrefix(paragraphs[2], "Examples:") {
+			t.Errorf("%s does not continue with the usage and examples:\n%s", c.Name(), e.out)
+		}
+		if !strings.HasPrefix(last, "See docs/") {
+			t.Errorf("%s does not end with a page of the manual: %s", c.Name(), last)
+		}
+	}
+}
+
 func TestHelpTopics(t *testing.T) {
 	for topic, want := range map[string][]string{
 		"connecting":  {"redis://", "postgres://", "etcd://", "zk://", "more than half"},

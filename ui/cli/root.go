@@ -70,6 +70,7 @@ func (p *program) root() *cobra.Command {
 	p.RegisterCompletions(root)
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return p.Prepare(c) }
 	root.SetHelpCommand(helpCommand())
+	root.SetHelpFunc(printHelp)
 
 	root.AddCommand(p.commands()...)
 	root.AddCommand(helpTopics(root.PersistentFlags())...)

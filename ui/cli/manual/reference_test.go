@@ -19,7 +19,7 @@ import (
 
 const reference = "../../../docs/reference/"
 
-// helpFooter ends each command's help. The page says it once, at the top.
+// helpFooter follows each command's options. The page says it once, at the top.
 const helpFooter = `See "dlock help options" for the global options, such as --node and -o.`
 
 func TestReferenceOfCommands(t *testing.T) {
@@ -42,7 +42,7 @@ func TestReferenceOfCommands(t *testing.T) {
 		if err := c.Help(); err != nil {
 			t.Fatal(err)
 		}
-		text := strings.TrimSpace(examples.ReplaceAllString(strings.ReplaceAll(help.String(), helpFooter, ""), ""))
+		text := strings.TrimSpace(examples.ReplaceAllString(strings.ReplaceAll(help.String(), "\n"+helpFooter+"\n", ""), ""))
 		fmt.Fprintf(section, "\n## %s\n\n```text\n%s\n```\n%s", title, text, shared)
 	}
 	reftest.Section(t, reference+"commands.md", "help", func(string) string {

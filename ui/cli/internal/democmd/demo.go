@@ -45,18 +45,22 @@ func (opts options) canShareLocker() bool {
 }
 
 const demoHelp = `Start Redis nodes, a database and workers that contend for locks, and show them
-live. Inject faults to see how TTLs, quorum and fencing tokens handle failures.
-All processes and files are removed on exit.
+live.
+
+Inject faults to see how TTLs, quorum and fencing tokens handle failures. All
+processes and files are removed on exit.
 
 Press F to inject a fault, m and s to choose a mode and a scenario, and ? for
 all keys. docs/reference/demo.md lists the scenarios, modes and faults.
 
-With --headless, the exit code is 9 if a mode violated its guarantee.`
+With --headless, the exit code is 9 if a mode violated its guarantee.
+
+See docs/demo.md.`
 
 // rareOptions are named in one line of the help. The reference and the man page describe them.
 var rareOptions = []string{"etcd", "quarantine", "rate", "record", "record-max", "resources", "seed", "shared-locker", "store", "zookeeper"}
 
-// usage is the part of the help that follows demoHelp.
+// usage is the part of the help that follows its first sentence.
 func usage(c *cobra.Command) error {
 	var common pflag.FlagSet
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {

@@ -25,12 +25,13 @@ type options struct {
 	watch time.Duration
 }
 
-const doctorHelp = `Check nodes and their locks for possible causes of lock loss: duplicate
-nodes, replicas, eviction, restarts, missing persistence, clock drift,
-rejected writes or scripts, locks without a TTL, split locks, and more. Prints a
-summary of each node, then each finding with its evidence and a recommended
-action, most severe first. Without a GLOB it checks lock:*, or if that has no
-locks, those that it finds under other names.
+const doctorHelp = `Check nodes and their locks for possible causes of lock loss.
+
+It looks for duplicate nodes, replicas, eviction, restarts, missing persistence,
+clock drift, rejected writes or scripts, locks without a TTL, split locks, and
+more. It prints a summary of each node, then each finding with its evidence and
+a recommended action, most severe first. Without a GLOB it checks lock:*, or if
+that has no locks, those that it finds under other names.
 
 On Redis it also estimates how many commands the live view, export and who --for
 would send, since some services bill by command.
@@ -53,7 +54,9 @@ Exit codes:
   6  no node reachable
   7  no node readable
   8  no findings, but some nodes were unreachable
-  9  findings of high or medium severity`
+  9  findings of high or medium severity
+
+See docs/reference/findings.md.`
 
 const doctorExamples = `  dlock doctor
   dlock doctor --probe

@@ -34,8 +34,10 @@ type options struct {
 	groups         int
 }
 
-const exportHelp = `Serve lock metrics to Prometheus over HTTP until interrupted. Only keys matching
-a GLOB are scanned (default lock:*). The exporter never writes to the nodes.
+const exportHelp = `Serve lock metrics to Prometheus over HTTP until interrupted.
+
+Only keys matching a GLOB are scanned (default lock:*). The exporter never
+writes to the nodes.
 
 Endpoints:
   /metrics  locks by group, state and flag; findings, waiters, hold and wait
@@ -44,8 +46,6 @@ Endpoints:
   /healthz  200 while the exporter is polling; no authentication
   /readyz   200 while a quorum is available and a scan is complete;
             no authentication
-
-See docs/reference/metrics.md for the metrics and docs/monitoring.md for alerts.
 
 With a profile, every series has the profile's name in the "deployment" label.
 With several (--profile a,b), /readyz returns 200 while any deployment is ready.
@@ -62,7 +62,9 @@ Unreachable nodes appear in the metrics and do not stop the exporter.
 Exit codes:
   0  interrupted
   1  cannot listen
-  2  usage error`
+  2  usage error
+
+See docs/reference/metrics.md for the metrics and docs/monitoring.md for alerts.`
 
 const exportExamples = `  dlock export
   dlock export --listen :9187 --allow-remote --web-auth auth.txt \

@@ -18,14 +18,16 @@ import (
 	"dlock/ui/words"
 )
 
-const getHelp = `Show the details of locks. Reads only the given keys; never scans.
+const getHelp = `Show the details of the locks with these keys, without a scan.
 
 A key in double quotes is unescaped, so quoted keys from dlock's output can be
 pasted. Keys after -- are taken literally.
 
 Exit codes:
   4  no node has the lock
-  8  an unreachable node might have the lock`
+  8  an unreachable node might have the lock
+
+See docs/inspecting.md, and docs/reference/states.md for the statuses.`
 
 const getExamples = `  dlock get lock:orders:42
   dlock get lock:orders:42 lock:orders:43 -o json

@@ -23,13 +23,15 @@ import (
 	"dlock/ui/words"
 )
 
-const lsHelp = `List locks whose keys match any GLOB. The default is <prefix>* (lock:*) in
-Redis, and all locks in PostgreSQL, etcd and ZooKeeper. --all searches all keys.
+const lsHelp = `List the locks whose keys match any GLOB.
+
+The default is <prefix>* (lock:*) in Redis, and all locks in PostgreSQL, etcd
+and ZooKeeper. --all searches all keys.
 
 Keys that dlock cannot classify are listed as possible locks (state PERHAPS).
 "dlock get KEY" explains how a key was classified. --all omits locks that look
 like data, such as a UUID with a long TTL and no "lock" in its key. Find those
-with a GLOB such as 'billing:*', or by their waiters with "dlock who".
+with a GLOB such as 'billing:*', or by their waiters with "dlock why".
 
 Output formats:
   -o table  one line per lock; truncated to the terminal width unless piped
@@ -40,12 +42,12 @@ Output formats:
 
 --only lists only the locks in one of the given states. --fail-on lists all
 locks, but prints those in the given states to stderr and exits with code 9.
-Both accept these words, which docs/reference/states.md explains:
-  problem    any status that needs attention, from SPLIT to LOST?
+Both accept these words:
+  problem    any status that needs attention
   stuck      held longer than --stuck-after
   overdue    held far longer than the other locks of its group
   blocking   stuck or overdue, and clients are known to be waiting
-  blocking?  the same, or clients are only likely to be waiting
+  blocking?  the same, but the evidence also has a harmless explanation
   silent     its renewals have stopped, or it is stuck and not renewed
 They also accept held, expired, expiring, no-expiry, degraded, partial, split,
 leftover, unknown, long-held and leak. With --from they also accept two-holders,
@@ -62,7 +64,9 @@ Node symbols in -o wide (--ascii symbols in parentheses):
   ◆ (!)  has another token
   ○ (.)  has no token
   ✗ (x)  unreachable
-  ? (?)  no permission to read`
+  ? (?)  no permission to read
+
+See docs/inspecting.md, and docs/reference/states.md for the statuses.`
 
 const lsExamples = `  dlock ls
   dlock ls 'lock:orders:*' -o wide

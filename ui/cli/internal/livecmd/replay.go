@@ -32,11 +32,12 @@ func (r replayed) Watch(ctx context.Context, emit func(inspect.Snapshot)) error 
 
 func (r replayed) Position() tui.Position { return tui.Position(r.Player.Position()) }
 
-const replayHelp = `Replay a recording in the live view. FILE is written by --record (in the
-live view, watch or demo) and may still be growing. It can also contain one or
-more snapshots from "dlock ls -o json", and may be gzipped. A recording of
-several deployments is a directory. A replay makes no connections and cannot
-release locks.
+const replayHelp = `Replay a recording in the live view.
+
+FILE is written by --record (in the live view, watch or demo) and may still be
+growing. It can also contain one or more snapshots from "dlock ls -o json", and
+may be gzipped. A recording of several deployments is a directory. A replay
+makes no connections and cannot release locks.
 
 Keys:
   <space>   play or pause
@@ -55,11 +56,12 @@ overwrites a file. Releases by other dlock processes are in their audit logs;
 add --audit FILE to include their time, operator and reason.
 
 Recordings contain lock tokens, so only the file's owner can read them.
-See docs/recording.md.
 
 Exit codes:
   2  the file cannot be opened
-  8  --export: some lines cannot be read`
+  8  --export: some lines cannot be read
+
+See docs/recording.md.`
 
 const replayExamples = `  dlock --record incident.rec
   dlock replay incident.rec

@@ -13,13 +13,16 @@ import (
 )
 
 const topHelp = `Show the state, holder, TTL, quorum and findings of each lock, refreshed live.
+
 Without --match it shows lock:* and the locks that it finds under other names.
 
 Press ? for help, a to search all keys for possible locks too, and b or :db N to
 switch databases.
 
 --record saves the session for "dlock replay". --profile a,b shows several
-deployments on one screen; press tab to show one at a time.`
+deployments on one screen; press tab to show one at a time.
+
+See docs/inspecting.md.`
 
 const topExamples = `  dlock top
   dlock top --read-only --match 'lock:orders:*'

@@ -15,8 +15,9 @@ import (
 )
 
 const acquireHelp = `Acquire the lock on RESOURCE and print its token, for use with "dlock extend"
-and "dlock unlock". The lock is not renewed: it expires after --ttl unless you
-extend it.
+and "dlock unlock".
+
+The lock is not renewed: it expires after --ttl unless you extend it.
 
 A RESOURCE with trailing spaces or invisible characters must be quoted and
 escaped, as in '"a\tb"'.
@@ -31,7 +32,9 @@ Output formats:
 Exit codes:
   3  another client holds the lock
   5  no quorum
-  6  no node reachable`
+  6  no node reachable
+
+See docs/locking.md.`
 
 const acquireExamples = `  TOKEN=$(dlock acquire orders:42 --ttl 30s) || exit
   dlock acquire orders:42 --wait 10s --owner deploy/web-3 -o json

@@ -14,6 +14,7 @@ import (
 )
 
 const extendHelp = `Reset the TTL of a lock from "dlock acquire" if its token matches --token.
+
 The new TTL starts now and may be shorter than the old one.
 
 Do not shorten the TTL of a lock held by "dlock run": the lock could expire
@@ -22,7 +23,9 @@ before the next renewal, while the command is still running.
 Exit codes:
   4  the lock has expired or has a different token
   5  no quorum; outcome unknown
-  6  no node reachable`
+  6  no node reachable
+
+See docs/locking.md.`
 
 const extendExamples = `  dlock extend orders:42 --token "$TOKEN" --ttl 30s
   dlock extend orders:42 -o json`

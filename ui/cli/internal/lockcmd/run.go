@@ -44,8 +44,10 @@ type runOptions struct {
 }
 
 const runHelp = `Run COMMAND while holding the lock on RESOURCE, so that it runs on only one
-machine at a time. If the lock is not acquired within --wait, COMMAND does not
-run. The lock is renewed while the command runs, then passed to the next waiter.
+machine at a time.
+
+If the lock is not acquired within --wait, COMMAND does not run. The lock is
+renewed while the command runs, then passed to the next waiter.
 A RESOURCE with trailing spaces or invisible characters must be quoted and
 escaped, as in '"a\tb"'.
 
@@ -79,7 +81,9 @@ dlock exits with the command's exit code, 128 + N if signal N killed it, or:
   5    no quorum
   6    no node reachable
   126  the command cannot be executed
-  127  command not found`
+  127  command not found
+
+See docs/locking.md.`
 
 const runExamples = `  dlock run nightly-report -- ./report.sh --all
   dlock run nightly-report --wait 10m --max-hold 1h -- ./report.sh

@@ -14,14 +14,17 @@ import (
 	"dlock/ui/text"
 )
 
-const unlockHelp = `Release a lock from "dlock acquire" if its token matches --token. The next
-waiter gets the lock immediately. If you do not have the token, or the lock
-belongs to another library, use "dlock release".
+const unlockHelp = `Release a lock from "dlock acquire" if its token matches --token.
+
+The next waiter gets the lock immediately. If you do not have the token, or the
+lock belongs to another library, use "dlock release".
 
 Exit codes:
   4  the lock has expired or has a different token
   5  too few nodes reachable; other clients wait until the lock expires
-  6  no node reachable`
+  6  no node reachable
+
+See docs/locking.md.`
 
 const unlockExamples = `  dlock unlock orders:42 --token "$TOKEN"
   DLOCK_TOKEN=$TOKEN dlock unlock orders:42`

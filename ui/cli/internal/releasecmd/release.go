@@ -57,7 +57,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 		Use:               "release KEY… [--token T] [options]",
 		SuggestFor:        []string{"delete", "del", "rm", "clear", "free", "force-release"},
 		Short:             "Force-release a stuck lock, unless its holder has changed",
-		Long:              releaseSummary + "\n\n" + releaseDetails,
+		Long:              releaseHelp,
 		Example:           releaseExamples,
 		Annotations:       cmdutil.Traits{cmdutil.TraitFormats: "text json"},
 		ValidArgsFunction: f.CompleteKeys,
@@ -90,7 +90,6 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 			return release(c.Context(), f, o, keys)
 		},
 	}
-	c.SetHelpTemplate(releaseSummary + "\n\n{{.UsageString}}\n" + releaseDetails + "\n")
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
 	flags.StringVar(&hold, "hold", "", "with --token: release only if the hold is still in this `state`, as printed by dlock why")

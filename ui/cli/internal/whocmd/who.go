@@ -28,12 +28,14 @@ import (
 	"dlock/ui/words"
 )
 
-const whoHelp = `Identify the clients that hold or wait for Redis locks, by address, and find lock
-bugs. Works with any lock library. Locks are sorted by their average number of
+const whoHelp = `Identify the clients that hold or wait for Redis locks, by address, and find
+lock bugs.
+
+It works with any lock library. Locks are sorted by their average number of
 waiters. Without a KEY or GLOB, dlock reports lock:*, locks whose key has a word
-such as "lock" or "mutex" or a library's pattern, and keys of any other
-name that clients use as locks. This finds locks that "dlock ls --all" omits
-as data; use --for 15s if waiters retry less than once a second.
+such as "lock" or "mutex" or a library's pattern, and keys of any other name
+that clients use as locks. Use --for 15s if waiters retry less than once a
+second.
 
 It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
 32s if a renewal is expected. Ctrl+C prints the results so far. To protect the
@@ -59,7 +61,9 @@ Exit codes:
   7  MONITOR is denied or unsafe; --for still prints what polling showed
   8  --for was cut short or saw nothing for a tenth of its time, some servers
      of a cluster were not sampled, or the capture is damaged
-  9  a finding of --fail-on was reported`
+  9  a finding of --fail-on was reported
+
+See docs/who.md, and docs/reference/tracing.md for the limits of a trace.`
 
 const whoExamples = `  dlock who
   dlock who lock:invoices
@@ -80,7 +84,7 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	var o options
 	bugs := ""
 	for _, id := range who.FindingIDs() {
-		bugs += fmt.Sprintf("  %-18s  %s\n", id, withoutLinks(evidence.KindOf(id).Help))
+		bugs += fmt.Sprintf("  %-18s %s\n", id, meaningOf(evidence.KindOf(id)))
 	}
 	c := &cobra.Command{
 		Use:               "who [KEY|GLOB…] [options]",
@@ -113,19 +117,12 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	return c
 }
 
-// withoutLinks keeps the text of each Markdown link. The help of a stuck lock's finding also serves the manual.
-func withoutLinks(markdown string) string {
-	var plain strings.Builder
-	for {
-		before, link, found := strings.Cut(markdown, "[")
-		plain.WriteString(before)
-		if !found {
-			return plain.String()
-		}
-		label, target, _ := strings.Cut(link, "](")
-		plain.WriteString(label)
-		_, markdown, _ = strings.Cut(target, ")")
+// meaningOf fits a line of the help. Only a lock bug's Help does; that of a stuck lock is written for the manual.
+func meaningOf(kind evidence.FindingKind) string {
+	if kind.Is(evidence.LockBug) {
+		return kind.Help
 	}
+	return strings.ToLower(kind.Title)
 }
 
 type result struct {

@@ -25,10 +25,11 @@ import (
 	"dlock/ui/text"
 )
 
-const whyHelp = `Find out why work is stuck, and what to do next. dlock finds the locks under any
-name, polls them, and traces their clients with MONITOR where that is allowed
-and safe. It only reads, and answers within 15s, or sooner if the evidence is
-clear.
+const whyHelp = `Find out why work is stuck, and what to do next.
+
+dlock finds the locks under any name, polls them, and traces their clients with
+MONITOR where that is allowed and safe. It only reads, and answers within 15s,
+or sooner if the evidence is clear.
 
 Without a KEY it lists the problems, the most harmful first, and then the
 suspects: locks that clients want and do not get, where a leader or a long job
@@ -39,7 +40,7 @@ alive.
 --for looks longer, for clients that retry less than every few seconds, and for
 holds that are too young to judge. Ctrl+C prints the answer so far.
 
--o json has "findings" as "dlock doctor" does; the schema is docs/why.schema.json.
+The schema of -o json is docs/why.schema.json.
 
 Exit codes:
   0  no problem was seen; there may be suspects
@@ -47,7 +48,9 @@ Exit codes:
   7  no node readable
   8  no problem was seen, but waiters, keys, nodes or a database with locks
      could not be checked, or after Ctrl+C
-  9  a problem was found`
+  9  a problem was found
+
+See docs/why.md, and docs/runbook.md for the steps of a release.`
 
 const whyExamples = `  dlock why --node redis://10.0.0.1:6379
   dlock why lock:invoices
