@@ -143,7 +143,7 @@ func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
 		return s
 	}
 	selected := v.SelectedLock(sc.Snap)
-	if selected != nil && hasHolds(selected) && spare-slack >= holderLines {
+	if selected != nil && hasHolds(selected) && room-legendLines-len(s.lines) >= holderLines {
 		picture = s.addHolders(sc, w, room-legendLines, row{lock: selected}.chart(sc), options).WithLegendOf(picture)
 	}
 	legend := picture.Legend(options.Width)
