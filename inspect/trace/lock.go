@@ -619,6 +619,8 @@ func (l *lock) compare(o *op) {
 	case unknownToken && (tokenUnread || current != nil && o.member):
 		l.forget()
 		return
+	case unknownToken && (o.member || !l.known()): // it may have succeeded: a semaphore has holders from before the replay
+		return
 	default:
 		o.script = &script{purpose: releases, neverAcquires: true}
 		if o.kind == opRenewIf {

@@ -224,3 +224,14 @@ func TestAKeyWithoutATTLHasNoOverrun(t *testing.T) {
 		}
 	}
 }
+
+func TestAReleaseWithAnUnknownResultIsNoOverrun(t *testing.T) {
+	for name, rows := range map[string]string{
+		"a semaphore's earlier holder": "100 2 EVALSHA a 1 k $B 9000 | zcard k | zadd k 1 $B | pexpire k 9000; 200 2 ZREM k $B; 300 1 ZREM k $A",
+		"DELEX of an earlier hold":     "300 1 DELEX k IFEQ $A",
+	} {
+		if got := found(replayed(t, "0 9 PING;"+rows+"; 900 9 PING")); got != "" {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
