@@ -27,6 +27,9 @@ func (s *Settings) Pasteable() []string {
 		} else if start, address, masked := strings.Cut(options[i], ":[hidden]@"); masked {
 			scheme, name, _ := strings.Cut(start, "://")
 			options[i], user, asks = scheme+"://"+address, name, true
+		} else if strings.Contains(options[i], "://[hidden]@") {
+			// The name is masked in case it is a password. A command is printed only after it has worked as a user name.
+			options[i], user = strings.Replace(options[i], "[hidden]@", "", 1), userinfo(s.Nodes[i/2]).Username()
 		}
 	}
 	if user != "" && !slices.Contains(options, "--user") {

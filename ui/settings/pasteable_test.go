@@ -12,6 +12,7 @@ func TestAPasteableCommandAsksForThePassword(t *testing.T) {
 		"redis://h:1":                              "redis://h:1",
 		"redis://:secret@h:1/2":                    "redis://h:1/2 --askpass",
 		"rediss://ana:secret@h:1":                  "rediss://h:1 --user ana --askpass",
+		"redis://ana@h:1/2":                        "redis://h:1/2 --user ana",
 		"postgres://ana:secret@h:1/db":             "postgres://ana@h:1/db --askpass",
 		"postgres://h/db?password=secret&user=ana": "postgres://h/db?user=ana --askpass",
 		"postgres://h/db?user=ana&password=secret": "postgres://h/db?user=ana --askpass",
