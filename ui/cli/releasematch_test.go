@@ -62,6 +62,15 @@ func TestReleaseByGlobAndAge(t *testing.T) {
 	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "20m", "--yes"), "lock:job:younger: released")
 }
 
+func TestReleaseByAgeSaysWhatToDoAboutAnUnknownAge(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "job:1:lock", "1", "EX", 3600)
+	e := s.run("release", "--match", "job:*", "--if-held-for", "1h", "--yes")
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "left out 1 lock: its age is unknown; name the keys")
+}
+
 func TestReleaseOfAKeyThatDoesNotExist(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)

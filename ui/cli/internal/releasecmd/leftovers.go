@@ -18,6 +18,7 @@ type leftReason int
 const (
 	leftData leftReason = iota
 	leftUnmet
+	leftAgeUnknown
 	leftRenewed
 	leftEstimate
 	leftExpiring
@@ -28,11 +29,12 @@ const (
 
 // leftClauses are those reasons for one lock. The first two have their details elsewhere.
 var leftClauses = [leftReasons]string{
-	leftRenewed:   "its holder renews it",
-	leftEstimate:  "it is overdue only by an estimate of its age",
-	leftExpiring:  "it expires within a minute unless its holder renews it",
-	leftChanged:   "it was released or written after it was first read",
-	leftUnwatched: "the list is too long to watch its key; run the command again",
+	leftAgeUnknown: "its age is unknown; name the keys without --if-held-for, or ask dlock why",
+	leftRenewed:    "its holder renews it",
+	leftEstimate:   "it is overdue only by an estimate of its age",
+	leftExpiring:   "it expires within a minute unless its holder renews it",
+	leftChanged:    "it was released or written after it was first read",
+	leftUnwatched:  "the list is too long to watch its key; run the command again",
 }
 
 // leftovers counts what a release has left out. In a release by glob those keys may be millions, so they are not listed.
@@ -57,7 +59,11 @@ func (n *leftovers) takes(l *inspect.Lock, at time.Time, o options) bool {
 	case !l.SureWithoutGlob():
 		n.counts[leftData]++
 	case !known || unmet(read, holder, at, o) != "":
-		n.counts[leftUnmet]++
+		if o.ifHeldFor > 0 && l.OnRedis() && !read.ProvenAge(at).Known {
+			n.counts[leftAgeUnknown]++
+		} else {
+			n.counts[leftUnmet]++
+		}
 		if o.ifHeldFor > 0 && worthKeeping(&read) && len(n.young) < maxInMemory {
 			n.young = append(n.young, declined(*detached(&read), holder.Token, ""))
 		}
