@@ -111,7 +111,7 @@ func (h Hold) String() string {
 	return strings.Join(parts, ",")
 }
 
-var errHold = errors.New("expected expires:TIME, statement:TIME, no-ttl or unknown, exactly as dlock why prints it")
+var errHold = errors.New("expected expires:TIME, since:TIME, until:TIME, statement:TIME, no-ttl or unknown, exactly as dlock why prints it")
 
 // ParseHold reads the result of [Hold.String].
 func ParseHold(s string) (Hold, error) {
