@@ -169,7 +169,7 @@ func (h *holdHistory) releaseList(url, glob string, changes int, duringScan bool
 			h.change(changes)
 		})
 	}
-	questions, goesOn := 0, h.rand.IntN(2) == 0 && h.ttl > 0 && h.word != ""
+	questions, goesOn := 0, h.rand.IntN(2) == 0 && (h.ttl > 0 || h.word == "")
 	e := prompted(h.t, []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}, []string{"release", "--match", glob, "--if-held-for", "1h"}, func() bool {
 		questions++
 		if questions == 1 && !duringScan {
@@ -213,6 +213,31 @@ func TestReleaseDeletesOnlyTheHoldThatWasJudged(t *testing.T) {
 			h.fill(space, []int{5, 100, 100}[r.IntN(3)])
 			h.releaseList(s.urls[0], space+"*", changes, seed%3 == 1)
 		})
+	}
+}
+
+func TestAListByAgeGoesOnWithoutALockThatIsRenewedDuringThePrompt(t *testing.T) {
+	t.Parallel()
+	for _, cancelsFirst := range []bool{false, true} {
+		s := newSite(t, lab.Process, 1)
+		h := &holdHistory{t: t, rand: rand.New(rand.NewPCG(1, 2)), server: s.database(0), ttl: time.Hour, changed: map[string]bool{"lock:job:007": true}}
+		h.fill("lock:job:", 40)
+		env := []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=none", "XDG_STATE_HOME=" + t.TempDir()}
+		args, questions := []string{"release", "--match", "lock:job:*", "--if-held-for", "1h"}, 0
+		e := prompted(t, env, args, func() bool {
+			questions++
+			if questions == 1 {
+				h.server.Expire(t.Context(), "lock:job:007", 2*time.Hour)
+			}
+			return questions == 1 || !cancelsFirst
+		})
+		wantCode(t, e, exit.NotThere)
+		wantSaid(t, e, "may have changed: lock:job:007\n")
+		wantUnsaid(t, e, "anyway")
+		if cancelsFirst { // the first run has reset the idle times, so the second needs the ages that it saved
+			e = prompted(t, env, args, func() bool { return true })
+		}
+		h.check(e, allOf)
 	}
 }
 

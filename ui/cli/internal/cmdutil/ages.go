@@ -96,10 +96,16 @@ func (r *cachingInspector) Stream(ctx context.Context, emit func(time.Time, []*i
 func (r *cachingInspector) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
 	result := r.Inspector.Execute(ctx, p, dryRun)
 	untouched := dryRun || result.Outcome == inspect.OutNotSent || result.Outcome == inspect.OutRefused
-	if !untouched && result.Change() != inspect.ChangeHeldBack {
+	if !untouched && !KeepsAge(&result) {
 		r.ages.Forget(p.ID, p.StoredToken())
 	}
 	return result
+}
+
+// KeepsAge reports whether a release was stopped with its list, and the next run can still rely on the lock's
+// age. If the write to a batch was to this key, that run sees it by the value or the expiry.
+func KeepsAge(r *inspect.Result) bool {
+	return r.Change() == inspect.ChangeHeldBack || r.Change() == inspect.ChangeInBatch && !r.Plan.NeedsGuard()
 }
 
 var errOtherServer = errors.New("the address leads to another server now")

@@ -132,7 +132,8 @@ func (o options) withoutPrompt(attempts []attempt) {
 }
 
 // changeIsFinal reports whether a change of an attempt's hold contradicts the options. A renewal contradicts
-// --if-holder-gone and --hold, and the age of a non-unique value that was written again is unknown.
+// --if-holder-gone and --hold, and the age of a non-unique value that was written again is unknown. A list
+// by age leaves out the holders that renew, so that the confirmation of the others must not release them.
 func (o options) changeIsFinal(a *attempt) bool {
 	switch a.Change() {
 	case inspect.ChangeHeldBack:
@@ -140,7 +141,8 @@ func (o options) changeIsFinal(a *attempt) bool {
 	case inspect.ChangeInBatch: // any other lock shows by its token or expiry that the write was to another key
 		return o.needsSameHold() && a.Plan.NeedsGuard()
 	}
-	return o.ifHolderGone || o.identifies(*a) || o.needsAge() && a.Plan.Weak
+	contradictsAge := o.needsAge() && (a.Plan.Weak || o.isList)
+	return o.ifHolderGone || o.identifies(*a) || contradictsAge
 }
 
 // mayAskAgain reports whether another confirmation can release an attempt. Without a prompt, a list goes on by

@@ -108,7 +108,7 @@ func (t *idleTimes) save(attempts []attempt, keep bool) {
 	for i := range attempts {
 		a, l := &attempts[i], &attempts[i].Before
 		hash := t.hash(l, a.Token)
-		if a.Executed && !a.DryRun && a.Change() != inspect.ChangeHeldBack {
+		if a.Executed && !a.DryRun && !cmdutil.KeepsAge(&a.Result) {
 			t.forget(hash)
 		} else if keep && worthKeeping(l) && a.Token != "" {
 			read := lastRead(l)

@@ -186,11 +186,15 @@ func writeRisks(pg *output.Page, meant []attempt) {
 func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []attempt) int64 {
 	again := make(map[*attempt]attempt)
 	var reasons []text.Safe
-	what := "to release the locks above"
+	what := "to release the locks that are not released yet"
 	changed := make(map[text.Safe][]*inspect.Plan)
+	var spared []string
 	for i := range attempts {
 		a := &attempts[i]
 		if !o.mayAskAgain(a) {
+			if a.Executed && a.Outcome == inspect.OutChanged {
+				spared = append(spared, a.Before.ID.Key)
+			}
 			continue
 		}
 		if next := reconfirmed(a); planned(next) {
@@ -198,7 +202,7 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 			if changed[why] == nil {
 				reasons = append(reasons, why)
 			}
-			if a.Change() != inspect.ChangeHeldBack {
+			if overrulesChange(a) {
 				what = "to release anyway"
 			}
 			again[a], changed[why] = next, append(changed[why], &next.Plan)
@@ -212,6 +216,9 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 		writeChanged(pg, changed[why])
 		pg.Paragraph(0, why)
 	}
+	if len(spared) > 0 {
+		pg.Paragraph(0, "Not released whatever you answer, since the hold has or may have changed: "+wording.Some(spared, 5, text.Argument))
+	}
 	if o.prompted {
 		answer, _ := prompt(ctx, f, pg, "yes", what+" (anything else cancels)")
 		if answer != "yes" {
@@ -222,6 +229,15 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 		*a = next
 	}
 	return int64(len(again))
+}
+
+// overrulesChange reports whether another confirmation may release a hold that has changed. A lock whose batch
+// was written is still compared by its value and expiry.
+func overrulesChange(a *attempt) bool {
+	if a.Change() == inspect.ChangeInBatch {
+		return a.Plan.NeedsGuard()
+	}
+	return a.Change() != inspect.ChangeHeldBack
 }
 
 // writeChanged names the first locks, and all that would end other locks with them.

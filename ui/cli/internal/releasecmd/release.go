@@ -37,6 +37,7 @@ type options struct {
 
 	left     *leftovers
 	prompted bool         // the user has confirmed at a prompt
+	isList   bool         // the result of bulk
 	partial  *partialKeys // of a search for an owner's locks, else nil
 	idle     *idleTimes   // nil unless the state directory is known
 }
@@ -220,6 +221,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 		refusePossibleData(attempts)
 	}
 	bulk := o.bulk(keys)
+	o.isList = bulk
 	o.excludeUnproven(&s, nodes.State, attempts, bulk)
 	restsOnEarlierRead := bulk && o.needsAge() || o.ifHolderGone
 	if mayPrompt || restsOnEarlierRead && !o.dryRun {
