@@ -83,7 +83,8 @@ func (c *Case) splitAdvice() string {
 		stays = stays || one.Expiry.Never && !one.HasToken
 	}
 	if stays {
-		return "No client can acquire it in this state, and the non-token value has no TTL and dlock cannot release it: find out which program it belongs to."
+		return "No client can acquire it in this state. One value is not a token and has no TTL, so it stays and dlock cannot release it. " +
+			"Find out which program it belongs to."
 	}
 	if end.Never {
 		return "No client can acquire it in this state, and a key with no TTL will never expire. " + freeSplit
@@ -92,8 +93,8 @@ func (c *Case) splitAdvice() string {
 	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, humanBound(left))
 }
 
-const freeSplit = "To release it now, stop its holders, which may still be running, then release the lock for each holder: " +
-	"X in the live view, or dlock release KEY --token TOKEN with the same connection options."
+const freeSplit = "To release it now, stop its holders, which may still be running. Then release the lock for each holder, " +
+	"with X in the live view or with dlock release KEY --token TOKEN and the same connection options."
 
 // unknownVotesText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) unknownVotesText() string {
@@ -147,8 +148,8 @@ func (c *Case) unknownVotesAdvice() string {
 	case refuses:
 		return "The lock may still be held. Fix the error that " + cause + " reports" + wait + "."
 	case follows:
-		return "The lock may still be held: replicas mirror their primary, but a client that acquired it before they became replicas keeps their votes. " +
-			"Use an independent primary for each node."
+		return "The lock may still be held. Replicas show only their primary's keys, " +
+			"but a client may have acquired the lock on them before they became replicas. Use an independent primary for each node."
 	default:
 		return "The lock may still be held; wait until dlock has read it."
 	}
@@ -234,7 +235,8 @@ func (c *Case) hasPerNodeTokens() bool {
 }
 
 func (c *Case) perNodeTokensText() string {
-	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes: it is unknown whether that is one holder or several.",
+	return fmt.Sprintf("%s have different tokens, which %s writes when one lock spans several nodes. "+
+		"dlock cannot tell whether that is one holder or several.",
 		list(c.ballots.replying(Separate)), c.lock.libraryPhrase())
 }
 

@@ -17,8 +17,8 @@ func (d DeploymentFacts) failover(s ServerFacts, one addOne) {
 		return
 	}
 	if f.Promoted {
-		one(evidence.FindingPromoted, Low, "was a replica and was promoted to primary at an unknown time: "+
-			"a client that acquired a lock from the old primary just before may think it still holds it, alongside a new holder.",
+		one(evidence.FindingPromoted, Low, "was a replica and was promoted to primary at an unknown time. "+
+			"A lock that the old primary granted just before may have been granted again, so that two clients think they hold it.",
 			"Find the time in the server's log, and check the work done under locks at that time. If all of it has finished, no action is needed.")
 	}
 	if f.Replicas.Value > 0 {

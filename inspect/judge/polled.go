@@ -43,8 +43,8 @@ const polledText = "Clients are likely waiting: the key is accessed frequently (
 // Waiters that poll reset the idle time, so the age of a dead holder's lock is unknown, and it
 // would be stuck only after dlock has watched it for --stuck-after.
 const (
-	unrenewedText = "Clients appear to be waiting, and no renewal was seen for 45s or more: " +
-		"the holder is dead, or is still working and renews rarely or never."
+	unrenewedText = "Clients appear to be waiting, and no renewal was seen for 45s or more. " +
+		"The holder may be dead, or may still be working without renewing the lock."
 	unrenewedAdvice = "Check if the holder is still running. If it is dead, release the lock."
 )
 

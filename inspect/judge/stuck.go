@@ -177,7 +177,7 @@ func (s *stuckCase) unrenewedText() string {
 		return unrenewedText + s.refusedText()
 	}
 	return "Clients appear to be waiting, and it has not been renewed for " + s.age() +
-		": the holder is dead or still working, or the key is meant to expire." + s.refusedText()
+		". The holder may be dead or still working, or the key may be meant to expire." + s.refusedText()
 }
 
 func (s *stuckCase) convoyText() string {

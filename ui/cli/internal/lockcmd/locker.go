@@ -147,7 +147,7 @@ func (l *Locker) leftoverWarning(resource string, token lockcore.Token) string {
 	}
 	key := lockcore.Key(l.prefix, resource)
 	return fmt.Sprintf("released %s, but the key may stay on other nodes until it expires: %s; "+
-		"until then the lock tolerates fewer node failures, so release it again when they reply: %s",
+		"the next holder then tolerates fewer node failures, so release it again when those nodes reply: %s",
 		text.Argument(resource), l.reasons(nodes),
 		cmdutil.ShellCommand("release", []string{key}, append([]string{"--token", token.String()}, l.repeated...)...))
 }

@@ -70,8 +70,8 @@ func hasWeakToken(attempts []attempt) bool {
 // warnOfWeakToken is for a user who is not asked, and whose --token may be an earlier holder's too.
 func warnOfWeakToken(f *cmdutil.Factory, o options, attempts []attempt) {
 	if o.hasToken && hasWeakToken(attempts) && !o.identifies(attempts[0]) {
-		f.Warnf("the value in --token is not unique: if the lock was acquired again since you read it, this releases the new holder's lock; " +
-			"on a terminal and without --yes, release shows the lock and prompts first")
+		f.Warnf("the value in --token is not unique, so this also releases a new holder that has acquired the lock since you read it; " +
+			"to see the holder first, run the command on a terminal without --yes")
 	}
 }
 

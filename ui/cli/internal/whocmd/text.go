@@ -121,7 +121,7 @@ func (p printer) polling(globs []string) {
 		line += " Nothing was seen for " + duration(c.Blind) + " of that time: " + outages(c) + "."
 	}
 	if len(c.Last.Scan.Match) > max(1, len(globs)) {
-		line += " A lock under another name was polled only from when dlock found it, so an earlier bug may be missing; name it to cover the whole run."
+		line += " A lock under another name was not polled until dlock found it, so an earlier bug may be missing. Name the lock to cover the whole run."
 	}
 	if !p.Sampled() {
 		line += " Without MONITOR, addresses are missing, and only stuck locks, overrun and lost are found."
