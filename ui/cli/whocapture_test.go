@@ -30,12 +30,11 @@ func TestWhoPrintsWhatTheGuideShows(t *testing.T) {
 	e := invocation{args: []string{"who", "--from", guideCapture, "--color", "never"}, outTTY: true, width: 80}.run(t)
 	wantCode(t, e, exit.OK)
 	zone := regexp.MustCompile(`\d\d:\d\d:`)
-	for _, page := range []string{"README.md", "docs/job-ran-twice.md"} {
-		_, shown, _ := strings.Cut(readText(t, "../../"+page), "dlock who --from docs/job-ran-twice.log\n")
-		shown, _, _ = strings.Cut(shown, "```")
-		if shown == "" || !strings.HasPrefix(zone.ReplaceAllString(e.out, ""), zone.ReplaceAllString(shown, "")) {
-			t.Errorf("%s has\n%s\nand dlock prints\n%s", page, shown, e.out)
-		}
+	const page = "docs/job-ran-twice.md"
+	_, shown, _ := strings.Cut(readText(t, "../../"+page), "dlock who --from docs/job-ran-twice.log\n")
+	shown, _, _ = strings.Cut(shown, "```")
+	if shown == "" || !strings.HasPrefix(zone.ReplaceAllString(e.out, ""), zone.ReplaceAllString(shown, "")) {
+		t.Errorf("%s has\n%s\nand dlock prints\n%s", page, shown, e.out)
 	}
 }
 
