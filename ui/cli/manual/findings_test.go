@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/ui/internal/reftest"
 )
 
@@ -85,6 +86,24 @@ func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
 	for _, m := range regexp.MustCompile(`l\.report\("([^"]*)"`).FindAllStringSubmatch(rules, -1) {
 		if !evidence.KindOf(m[1]).Is(evidence.LockBug) {
 			t.Errorf("a rule reports %s, which is no lock bug of the table", m[1])
+		}
+	}
+}
+
+func TestThePageOfStatusesListsThemInTheirOrder(t *testing.T) {
+	row := regexp.MustCompile("(?m)^\\| `\\S ([A-Z?-]+)` \\|")
+	problems, others, _ := strings.Cut(repositoryFile(t, "docs/reference/states.md"), "The other statuses are not problems")
+	want := map[bool][]string{}
+	for _, s := range judge.Statuses() {
+		want[s.Problem()] = append(want[s.Problem()], strings.ToUpper(s.String()))
+	}
+	for isProblem, table := range map[bool]string{true: problems, false: others} {
+		var listed []string
+		for _, m := range row.FindAllStringSubmatch(table, -1) {
+			listed = append(listed, m[1])
+		}
+		if !slices.Equal(listed, want[isProblem]) {
+			t.Errorf("states.md lists %v, want %v", listed, want[isProblem])
 		}
 	}
 }
