@@ -162,3 +162,33 @@ func TestAGroupWithMixedTTLsNeedsALongerStreak(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatKeepsARuleFromDeciding(t *testing.T) {
+	const s, m = time.Second, time.Minute
+	h := released(s, s, s) // with a TTL of an hour
+	estimated := func(d Demand) func(*Running) {
+		return func(r *Running) { r.StartSeen, r.Expiry, r.Refused.TTL, r.Demand = false, h.now.Add(40*m), time.Hour, d }
+	}
+	for name, c := range map[string]struct {
+		age    time.Duration
+		change func(*Running)
+		stuck  bool
+	}{
+		"several holders":             {m, func(r *Running) { r.Shared = true }, false},
+		"an estimate and one attempt": {0, estimated(Demand{Refused: 1}), false},
+		"an estimate and retries":     {0, estimated(Demand{Refused: 2}), true},
+		"a watchdog that has stopped": {0, func(r *Running) { r.Renewals.Last, r.Renewals.LibraryPeriod = h.now.Add(-m), 10*s }, true},
+	} {
+		if v := h.judge(c.age, c.change); v.Stuck() != c.stuck {
+			t.Errorf("%s: %+v", name, v)
+		}
+	}
+}
+
+func TestAHoldOutlivesATTLThatWasReadALittleLonger(t *testing.T) {
+	const s = time.Second
+	r := Running{Hold: Hold{Start: start.Add(-time.Minute), TTL: 31 * s, Expiry: start.Add(25 * s), Refused: Attempts{TTL: 30 * s}}}
+	if v := Judge(nil, r, start); !v.Renewing() || !v.Holder.Inferred {
+		t.Errorf("%+v", v)
+	}
+}
