@@ -241,6 +241,36 @@ func TestAListByAgeGoesOnWithoutALockThatIsRenewedDuringThePrompt(t *testing.T) 
 	}
 }
 
+func TestTheRestOfAListCanBeReleasedWithoutTheHoldThatMayBeNew(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for confirmations, want := range map[int]int64{1: 32, 2: 2, 3: 0} { // a batch has two keys
+		h := &holdHistory{t: t, server: s.database(0), word: "1"}
+		space, questions := fmt.Sprint("lock:c", confirmations, ":"), 0
+		h.fill(space, 32)
+		e := prompted(t, []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=none"}, []string{"release", "--match", space + "*", "--if-no-expiry"}, func() bool {
+			questions++
+			if questions == 1 {
+				h.server.Set(t.Context(), h.keys[0], "1", 0)
+			}
+			return questions <= confirmations
+		})
+		left := h.server.Exists(t.Context(), h.keys...).Val()
+		keepsNewHold := h.server.Exists(t.Context(), h.keys[0]).Val() == 1
+		if left != want || keepsNewHold != (confirmations < 3) {
+			t.Errorf("%d locks are left after %d confirmations, want %d:\n%s%s", left, confirmations, want, e.err, e.out)
+		}
+	}
+}
+
+func TestAReleaseOnAReplicaNamesThePrimary(t *testing.T) {
+	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, uniqueToken)})}
+	replica := &fake.snapshot.Target.Nodes[0]
+	replica.State, replica.Primary = inspect.NodeReplica, "10.0.0.7:6379"
+	e := invocation{args: strings.Fields("release lock:a --if-no-expiry --audit none"), fake: fake}.run(t)
+	wantSaid(t, e, "must be released on its primary, 10.0.0.7:6379")
+}
+
 func TestAHandoverWithANodeDownIsNotReportedAsUnreachable(t *testing.T) {
 	t.Parallel()
 	s, up := newSite(t, lab.Process, 3), []int{1, 2}

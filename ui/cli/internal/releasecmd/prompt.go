@@ -75,6 +75,16 @@ func warnOfWeakToken(f *cmdutil.Factory, o options, attempts []attempt) {
 	}
 }
 
+// warnOfReplicas names the primary, which the server's rejection does not, if no node can release anything.
+func warnOfReplicas(f *cmdutil.Factory, t inspect.Target) {
+	if slices.ContainsFunc(t.Nodes, func(n inspect.NodeStatus) bool { return n.State != inspect.NodeReplica }) {
+		return
+	}
+	for _, n := range t.Nodes {
+		f.Warnf("%s is a replica, so locks must be released on its %s", text.Clean(n.Addr), words.Join(", ", "primary", text.Clean(n.Primary)))
+	}
+}
+
 // listMatched previews what the command line matched and what would happen to it. It goes to
 // stderr, so that stdout has only results.
 func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, left *leftovers) {
@@ -181,35 +191,46 @@ func writeRisks(pg *output.Page, meant []attempt) {
 	}
 }
 
-// askAgain asks about the locks that have changed during the last prompt, or were held back for one that has.
+// askAgain asks about the locks that were held back for one that has changed during the last prompt, or else about
+// those that have changed. One question for both would make a live hold the price of freeing the stuck locks.
 // It returns how many attempts have a new plan; without a confirmation their results are final.
 func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []attempt) int64 {
 	again := make(map[*attempt]attempt)
-	var reasons []text.Safe
-	what := "to release the locks that are not released yet"
-	changed := make(map[text.Safe][]*inspect.Plan)
+	var asked, overruling []*attempt
 	var spared []string
 	for i := range attempts {
 		a := &attempts[i]
-		if !o.mayAskAgain(a) {
-			if a.Executed && a.Outcome == inspect.OutChanged {
-				spared = append(spared, a.Before.ID.Key)
-			}
+		if !a.Executed || a.Outcome != inspect.OutChanged {
 			continue
 		}
-		if next := reconfirmed(a); planned(next) {
-			why := words.WhatChanged(&a.Plan, a.Change())
-			if changed[why] == nil {
-				reasons = append(reasons, why)
-			}
-			if overrulesChange(a) {
-				what = "to release anyway"
-			}
-			again[a], changed[why] = next, append(changed[why], &next.Plan)
+		next := *a
+		if o.mayAskAgain(a) {
+			next = reconfirmed(a)
+		}
+		switch {
+		case !planned(next):
+			spared = append(spared, a.Before.ID.Key)
+		case overrulesChange(a):
+			overruling, again[a] = append(overruling, a), next
+		default:
+			asked, again[a] = append(asked, a), next
 		}
 	}
-	if len(again) == 0 || ctx.Err() != nil {
+	what := "to release the locks that are not released yet"
+	if len(asked) == 0 {
+		asked, overruling, what = overruling, nil, "to release anyway"
+	}
+	if len(asked) == 0 || ctx.Err() != nil {
 		return 0
+	}
+	var reasons []text.Safe
+	changed := make(map[text.Safe][]*inspect.Plan)
+	for _, a := range asked {
+		why := words.WhatChanged(&a.Plan, a.Change())
+		if changed[why] == nil {
+			reasons = append(reasons, why)
+		}
+		changed[why] = append(changed[why], new(again[a].Plan))
 	}
 	pg := f.NewPage(f.Stderr)
 	for _, why := range reasons {
@@ -219,16 +240,20 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 	if len(spared) > 0 {
 		pg.Paragraph(0, "Not released whatever you answer, since the hold has or may have changed: "+wording.Some(spared, 5, text.Argument))
 	}
+	if len(overruling) > 0 {
+		key := func(a *attempt) text.Safe { return text.Argument(a.Before.ID.Key) }
+		pg.Paragraph(0, "Left for a question of their own, since the hold has or may have changed: "+wording.Some(overruling, 5, key))
+	}
 	if o.prompted {
 		answer, _ := prompt(ctx, f, pg, "yes", what+" (anything else cancels)")
 		if answer != "yes" {
 			return 0
 		}
 	}
-	for a, next := range again {
-		*a = next
+	for _, a := range asked {
+		*a = again[a]
 	}
-	return int64(len(again))
+	return int64(len(asked))
 }
 
 // overrulesChange reports whether another confirmation may release a hold that has changed. A lock whose batch

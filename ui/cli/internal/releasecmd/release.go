@@ -203,6 +203,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
 		return err
 	}
+	warnOfReplicas(f, s.Target)
 
 	var attempts []attempt
 	defer func() { o.idle.save(append(o.left.young, attempts...), o.dryRun || o.ifHeldFor > 0) }()
