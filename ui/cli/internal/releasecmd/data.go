@@ -47,8 +47,8 @@ func warnSpared(f *cmdutil.Factory, attempts []attempt) {
 	}
 	keys = slices.Compact(keys)
 	if len(keys) > 0 {
-		f.Warnf("skipped %s that may be data, since --match does not make a key a lock; release such keys one at a time (%s), "+
-			"or list them under \"locks\" in the config file",
+		f.Warnf("skipped %s that may be data; release such keys one at a time, with --token or at the prompt (%s), "+
+			"or list them under \"locks\" in the config file; --match only selects keys",
 			output.Count(len(keys), "key"), cmdutil.ShellCommand("release", keys[:1], f.Settings.Repeated()...))
 	}
 }
