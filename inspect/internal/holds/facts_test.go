@@ -167,7 +167,9 @@ func TestWhatKeepsARuleFromDeciding(t *testing.T) {
 	const s, m = time.Second, time.Minute
 	h := released(s, s, s) // with a TTL of an hour
 	estimated := func(d Demand) func(*Running) {
-		return func(r *Running) { r.StartSeen, r.Expiry, r.Refused.TTL, r.Demand = false, h.now.Add(40*m), time.Hour, d }
+		return func(r *Running) {
+			r.StartSeen, r.Expiry, r.Refused.TTL, r.Demand = false, h.now.Add(40*m), time.Hour, d
+		}
 	}
 	for name, c := range map[string]struct {
 		age    time.Duration
