@@ -43,7 +43,9 @@ func TestWhichHandOversAreBelieved(t *testing.T) {
 	} {
 		believed := func(mutation Option) ballot {
 			cfg := config{ttl: time.Second, roundLimit: roundLimit}.with([]Option{mutation})
-			can := &attempt{locker: &Locker{marker: "lock:node"}, cfg: &cfg, window: cfg.queueWindow(), ballots: []ballot{{asked: time.UnixMilli(0), queued: true}}}
+			can := &attempt{
+				locker: &Locker{marker: "lock:node"}, cfg: &cfg, window: cfg.queueWindow(), ballots: []ballot{{asked: time.UnixMilli(0), queued: true}},
+			}
 			for i, e := range c.news {
 				e.sent = cmp.Or(e.sent, time.UnixMilli(int64(i)))
 				can.apply(e, e.sent)

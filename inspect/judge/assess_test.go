@@ -167,7 +167,9 @@ func TestAssessment(t *testing.T) {
 		"an application's renewals stop":    {all{watched, renewedAgo(m, 10*s)}, "held", SeemsSuspect},
 		"a scheduler, by its default TTL":   {all{redbeat, ttlOf(12*m, 12*m)}, "held", SeemsSuspect},
 		"a scheduler, by its waiters' TTL":  {all{redbeat, ttlOf(12*m, 12*m), refused(1, s, 25*m)}, "blocking?", SeemsAbandoned},
-		"a scheduler, by its idle time":     {all{redbeat, ttlOf(12*m, 12*m), func(sc *scene) { sc.Idle = evidence.Known(13 * m) }}, "overdue?", SeemsAbandoned},
+		"a scheduler, by its idle time": {
+			all{redbeat, ttlOf(12*m, 12*m), func(sc *scene) { sc.Idle = evidence.Known(13 * m) }}, "overdue?", SeemsAbandoned,
+		},
 		"a scheduler that sleeps":           {all{redbeat, ttlOf(21*m, 25*m), renewedAgo(4*m, 5*s)}, "held", SeemsUndecided},
 		"a scheduler with a short TTL":      {all{redbeat, ttlOf(4*m, 4*m)}, "held", SeemsUndecided},
 		"ShedLock with its full TTL":        {all{shedLock, acquired(20 * m), wanted}, "blocking?", SeemsStuck},

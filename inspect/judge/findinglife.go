@@ -136,7 +136,8 @@ func (c *Case) renewedForeverText() string {
 		every = ", about every " + human(p)
 	}
 	return fmt.Sprintf("Renewed %d times while dlock was watching%s, and held for %s. "+
-		"The renewals may come from its holder, from a watchdog that outlived the work, or from a waiter that resets the TTL.", c.lock.Renewals, every, c.heldFor())
+		"The renewals may come from its holder, from a watchdog that outlived the work, or from a waiter that resets the TTL.",
+		c.lock.Renewals, every, c.heldFor())
 }
 
 // renews is the observed renewal period, or else the library's.

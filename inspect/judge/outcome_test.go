@@ -139,7 +139,8 @@ func TestOtherHoldersOfASharedLockAreNoNewHold(t *testing.T) {
 	inStore.from = nil
 	for _, p := range []Plan{mustPlan(t, l), inStore} {
 		e := executed(p, nodeStory{deletes, thenOther})
-		if e.Finish(nil, plannedAt); e.Reacquired {
+		e.Finish(nil, plannedAt)
+		if e.Reacquired {
 			t.Error("it is reported as acquired again")
 		}
 	}
@@ -148,7 +149,8 @@ func TestOtherHoldersOfASharedLockAreNoNewHold(t *testing.T) {
 func TestAReplicaIsNotAFreeNode(t *testing.T) {
 	replica := copyWith("1", inAMinute).answering(AnswerReplica)
 	e := executed(mustPlan(t, heldBy("1", copyWith("1", inAMinute), replica, replica)), nodeStory{deletes, thenFree}, nodeStory{thenFree}, nodeStory{thenFree})
-	if e.Finish(nil, plannedAt); e.Freed || !strings.Contains(e.Reserved, "are replicas") || e.Nodes[1].Detail != "replicated from its primary" {
+	e.Finish(nil, plannedAt)
+	if e.Freed || !strings.Contains(e.Reserved, "are replicas") || e.Nodes[1].Detail != "replicated from its primary" {
 		t.Errorf("freed %v, %q, %+v", e.Freed, e.Reserved, e.Nodes[1])
 	}
 }
@@ -156,7 +158,8 @@ func TestAReplicaIsNotAFreeNode(t *testing.T) {
 func TestWhenTheCopyOnANodeExpiresAfterARelease(t *testing.T) {
 	later, down := evidence.Expiry{At: plannedAt.Add(time.Hour)}, Copy{Answer: AnswerDenied}
 	p := mustPlan(t, heldBy(randomToken, copyWith(randomToken, later), copyWith(randomToken, inAMinute), down, down, down))
-	e := executed(p, nodeStory{rejects, thenFree}, nodeStory{isDown}, nodeStory{isDown}, nodeStory{deletes, thenFree}, nodeStory{deletes, thenTheToken, thenFree})
+	e := executed(p, nodeStory{rejects, thenFree}, nodeStory{isDown}, nodeStory{isDown},
+		nodeStory{deletes, thenFree}, nodeStory{deletes, thenTheToken, thenFree})
 	e.Finish(nil, plannedAt)
 	for n, want := range []evidence.Expiry{{}, inAMinute, later, {}, {}} {
 		got := e.Nodes[n].Expiry

@@ -63,7 +63,9 @@ func TestIdleTimesAreNoEvidenceDuringASave(t *testing.T) {
 	saveBegan := now.Add(-time.Minute)
 	read := func(at, expiry time.Time, idle uint32) evidence.Sample {
 		trip := when(at)
-		return evidence.Sample{Presence: evidence.Present, Asked: trip, Life: expiry.Sub(at), Reading: text("token"), Idle: idle, Touched: trip, IdleAsked: true}
+		return evidence.Sample{
+			Presence: evidence.Present, Asked: trip, Life: expiry.Sub(at), Reading: text("token"), Idle: idle, Touched: trip, IdleAsked: true,
+		}
 	}
 	expiry := now.Add(time.Hour)
 	for name, c := range map[string]struct {

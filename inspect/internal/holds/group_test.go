@@ -171,7 +171,8 @@ func TestABusyFoldedGroupTakesTheNamesThatAreFoldedLater(t *testing.T) {
 	for n := range minWordsToFold {
 		all = append(all, &Group{Pattern: "lock:user:" + strings.Repeat("x", n+1), Endings: Endings{Released: 1}})
 	}
-	if all = foldWords(all); len(all) != 1 || all[0].Released != 100+minWordsToFold {
+	all = foldWords(all)
+	if len(all) != 1 || all[0].Released != 100+minWordsToFold {
 		t.Errorf("%d groups, the first %+v", len(all), all[0])
 	}
 }

@@ -112,7 +112,9 @@ func (t *idleTimes) save(attempts []attempt, keep bool) {
 			t.forget(hash)
 		} else if keep && worthKeeping(l) && a.Token != "" {
 			read := lastRead(l)
-			t.holds[hash] = idleTime{Used: read.Add(-l.Idle.Value), Read: cmp.Or(t.reread[l.ID.Key], read), Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1}
+			t.holds[hash] = idleTime{
+				Used: read.Add(-l.Idle.Value), Read: cmp.Or(t.reread[l.ID.Key], read), Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1,
+			}
 			t.changed = true
 		}
 	}
