@@ -62,7 +62,8 @@ func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
 		want  bool
 	}{
 		{"shop.invoices", Heard{FailedAttempts: 9, Waiters: waiter}, true},
-		{"shop.invoices", Heard{FailedAttempts: 1}, false},
+		{"shop.invoices", Heard{FailedAttempts: 1}, true},
+		{"shop.invoices", Heard{}, false},
 		{"shop.invoices", Heard{FailedAttempts: 9, Acquisitions: 1}, false},
 		{"cache:invoices", Heard{FailedAttempts: 9, Waiters: waiter}, false},
 	} {

@@ -64,7 +64,7 @@ func (l *Lock) WaitersHeard() bool { return l.Heard != nil && l.Heard.Counted }
 
 // WithHeard returns a copy of the lock with the result of samples, which must be of the
 // present hold. Certain waiters count as the lock's, unless its library records its own.
-// A key that looks like data becomes a possible lock if clients keep failing to acquire it.
+// A key that looks like data becomes a possible lock if clients only fail to acquire it.
 func (l *Lock) WithHeard(h Heard) *Lock {
 	out, certain := *l, 0
 	for _, w := range h.Waiters {
@@ -78,8 +78,8 @@ func (l *Lock) WithHeard(h Heard) *Lock {
 	if certain > 0 && l.Has(Perhaps) && l.State != Expired {
 		out.confirm(h.At)
 	}
-	keepsFailing := h.Acquisitions == 0 && h.FailedAttempts > 1
-	if l.Has(Data) && keepsFailing && !dialect.NamedLikeData(l.ID.Key) {
+	onlyFails := h.Acquisitions == 0 && h.FailedAttempts > 0
+	if l.Has(Data) && onlyFails && !dialect.NamedLikeData(l.ID.Key) {
 		out.Flags = slices.Clone(l.Flags)
 		out.Flags[slices.Index(l.Flags, Data)] = Perhaps
 	}

@@ -70,6 +70,36 @@ func TestWhenOneAttemptIsWorthARead(t *testing.T) {
 	}
 }
 
+func TestOneAttemptThatMeetsAnotherTokenIsWanted(t *testing.T) {
+	for _, c := range []struct {
+		name, key, attempt string
+		read, wanted       bool
+	}{
+		{"a scheduler is refused", "cron:report", "SET K $B NX EX 600", true, true},
+		{"a request stores its token", "request:7", "SET K $A NX EX 300", true, false},
+		{"a duplicate sets a marker", "seen:7", "SET K 1 NX EX 600", false, false},
+		{"an idempotency key", "idempotency:7", "SET K $B NX EX 600", false, false},
+	} {
+		r := New(Config{})
+		sample(t, r, 1, "100 2 "+strings.Replace(c.attempt, "K", c.key, 1))
+		isRead := len(r.Undecided()) == 1
+		r = stuck(t, c.key, "100 2 "+c.attempt, 299_100)
+		isWanted := r.RecentLocks(0, time.Minute, nil)[c.key].Wanted
+		if isRead != c.read || isWanted != c.wanted || usedAsLock(r, c.key) {
+			t.Errorf("%s: read %v, wanted %v, used as a lock %v", c.name, isRead, isWanted, usedAsLock(r, c.key))
+		}
+	}
+}
+
+func TestKeysOfSmallGroupsAreReadFirst(t *testing.T) {
+	r := New(Config{})
+	sample(t, r, 1, "100 2 SET a:1 $A NX EX 600; 110 2 SET a:2 $B NX EX 600; 120 3 SET report $C NX EX 600")
+	got := strings.Join(r.Undecided(), " ")
+	if got != "report a:1 a:2" {
+		t.Error(got)
+	}
+}
+
 func TestAScriptedThrottleIsNoLock(t *testing.T) {
 	for _, argument := range []string{"bull:mail:", "a1b2c3d4e5f6-#"} {
 		r, stored := New(Config{}), read(1001, "1700000000000", 30_000)

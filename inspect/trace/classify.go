@@ -71,10 +71,14 @@ func (l *lock) mayBeLock() bool {
 	return l.Libraries == nil && (isRetried || l.isWanted())
 }
 
-// isWanted is [Lock.Wanted]. Attempts with tokens are left to [retries], since a reading shows whether those have failed.
+// isWanted is [Lock.Wanted]. One attempt with a token is enough, since a reading shows whether that has failed.
 func (l *lock) isWanted() bool {
-	keepsFailing := l.acquisitions == 0 && l.firstTried > l.changed && l.tried-l.firstTried >= slowRetryTime
-	return keepsFailing && !l.data && !l.storesTokens && !dialect.NamedLikeData(l.key)
+	keepsFailing := !l.storesTokens && l.firstTried > l.changed && l.tried-l.firstTried >= slowRetryTime
+	h := l.current()
+	holderUnseen := h != nil && h.client == client{} // otherwise clients have raced, as they do to fill a cache
+	wasRefused := l.retries.n > 0 && l.retries.otherStored && holderUnseen && !l.isLock()
+	onlyFails := (keepsFailing || wasRefused) && l.acquisitions == 0
+	return onlyFails && !l.data && !dialect.NamedLikeData(l.key)
 }
 
 // group is what the replay has learned of the clients of all keys of one kind, to interpret their commands.

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"dlock/inspect/dialect"
 )
 
 type counts struct {
@@ -119,6 +121,25 @@ func (r *Replay) Unclassified() (keys []string) {
 	slices.Sort(keys)
 	slices.Sort(triedOnce)
 	return append(keys, triedOnce...)
+}
+
+// Undecided returns the other keys on which a client has tried a random token in the last sample, with an unknown result.
+// Only a reading tells a scheduler that was refused from a request that has stored its data. Those of the smallest groups
+// come first, since requests use many keys.
+func (r *Replay) Undecided() (keys []string) {
+	groups, sizes := make(map[string]*group), make(map[*group]int)
+	for _, l := range r.table.locks {
+		isOpen := l.last >= r.table.period.began && !l.known() && l.retries.n > 0 && len(l.waits) > 0
+		if !isOpen || l.waits[0].token.class != random {
+			continue
+		}
+		if !l.data && !l.isLock() && !dialect.NamedLikeData(l.key) {
+			keys, groups[l.key] = append(keys, l.key), l.group
+			sizes[l.group]++
+		}
+	}
+	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(cmp.Compare(sizes[groups[a]], sizes[groups[b]]), cmp.Compare(a, b)) })
+	return keys
 }
 
 // mayHaveRefused reports whether one attempt is worth a read of the key, since a scheduler may not try again

@@ -90,8 +90,8 @@ type Lock struct {
 	// Inferred says that clients use the key as a lock, whatever its name: they keep trying to
 	// acquire it with a token, or release it with a script that checks one.
 	Inferred bool
-	// Wanted says that clients keep trying to set the key to a constant or a number, and none was seen to succeed.
-	// It may be a lock or a flag.
+	// Wanted says that clients keep trying to set the key to a constant or a number, and none was seen to succeed,
+	// or that one attempt has met another client's token. It may be a lock, a flag or a key that is set once.
 	Wanted bool
 	// Unique says that no other client writes the token of the present hold.
 	Unique bool

@@ -323,6 +323,8 @@ type retries struct {
 	// guessed says that the last one's token is only the argument of a script that looks most like one. A throttle's script
 	// may pass an ID and store a time, so the key must be seen to store a token.
 	guessed bool
+	// otherStored says that the last reading found a random token that none of them had.
+	otherStored bool
 	// contended stays set once there were enough against another client's token.
 	contended bool
 }
@@ -358,6 +360,8 @@ func (r *retries) read(stored []token) {
 	if r.guessed && stored[0].class < word {
 		return
 	}
-	bothFailed := r.slow() && !has(r.lastToken) && stored[0].class == random
+	lastFailed := !has(r.lastToken) && stored[0].class == random
+	r.otherStored = lastFailed && !r.stored
+	bothFailed := r.slow() && lastFailed
 	r.contended = r.contended || !r.stored && (r.enough() || bothFailed)
 }

@@ -225,7 +225,11 @@ func (s *Session) selectKeys(r Request, sampled []*server, serverOf func(string)
 				locks[key] = l
 			}
 		}
-		unknown := slices.DeleteFunc(srv.replay.Unclassified(), func(key string) bool { return s.data[key] || !r.Retried || locks[key].Key != "" })
+		unknown := srv.replay.Unclassified()
+		if r.Wanted {
+			unknown = append(unknown, srv.replay.Undecided()...)
+		}
+		unknown = slices.DeleteFunc(unknown, func(key string) bool { return s.data[key] || !r.Retried || locks[key].Key != "" })
 		for _, key := range unknown[:min(len(unknown), maxAimed)] {
 			locks[key] = trace.Lock{Key: key, Free: true}
 		}
