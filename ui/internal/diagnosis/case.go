@@ -8,8 +8,10 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -102,6 +104,23 @@ func (c Case) mayStay() bool {
 	isHeldLock := l.State == inspect.Held && l.Sure() && !l.Muted
 	return isHeldLock && c.Conclusion == inspect.SeemsUndecided && !c.FreesItself
 }
+
+// isOld reports whether the hold is known to have lasted longer than clients normally wait.
+func (c Case) isOld(now time.Time) bool {
+	since := c.Age.Since()
+	return !since.IsZero() && now.Sub(since) >= inspect.LongWait
+}
+
+// waiters counts the clients that are known to wait. A host whose client tries too rarely to be confirmed as a waiter has one too.
+func (c Case) waiters() int {
+	if c.Demand.Waiters == 0 {
+		return 0
+	}
+	return max(c.Demand.Waiters, c.Demand.Hosts)
+}
+
+// mayBeLock reports whether a key that is no certain lock is named like one.
+func (c Case) mayBeLock() bool { return c.Lock.Has(inspect.Perhaps) && dialect.SaysLock(c.Lock.ID.Key) }
 
 // awaitsRenewal reports whether a stuck lock has so little TTL left that its holder either renews it soon, or loses it.
 func (c Case) awaitsRenewal() bool {

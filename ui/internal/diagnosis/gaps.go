@@ -78,6 +78,11 @@ func (s *Survey) waiters() Gap {
 		return Gap{What: "the waiters of " + words.Plural(n, "lock", "locks"), Cause: "it has no way to see waiting clients here"}
 	case !s.Target.OnRedis():
 		return Gap{}
+	case s.Traced == 0 && s.isSearch():
+		gap := Gap{What: needTrace + reason, Step: Step{Advice: `If your locks have no word such as "lock" in their names, give their prefix, ` +
+			"as in dlock why 'billing:*'."}}
+		gap.Cause = when(s.Checked == 0, "no lock was found by its name, and only a trace finds the others")
+		return gap
 	case s.Traced == 0:
 		return Gap{What: needTrace + reason}
 	case s.Traced < s.Elapsed()/2:
@@ -86,6 +91,9 @@ func (s *Survey) waiters() Gap {
 	return Gap{}
 }
 
+// isSearch reports whether the user has left it to dlock to find the locks, in a run that was not cut short.
+func (s *Survey) isSearch() bool { return s.Asked == nil && len(s.Globs) == 0 && !s.Stalled && !s.Interrupted }
+
 func (s *Survey) deniedKeys() Gap {
 	what := words.Denied(s.Scan)
 	switch {
@@ -93,7 +101,8 @@ func (s *Survey) deniedKeys() Gap {
 		return Gap{What: "its holder and its TTL", Cause: "the ACL denies the key"}
 	case s.Asked != nil:
 		return Gap{}
-	case slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys }):
+	case slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys }),
+		slices.ContainsFunc(s.Suspects, Case.isDenied):
 		what = "the keys that the ACL denies to this user"
 	case what == "":
 		return Gap{}
@@ -105,6 +114,7 @@ func (s *Survey) deniedKeys() Gap {
 func (s *Survey) unscannedKeys(w Writer) Gap {
 	scan := s.Scan
 	scan.Denied = 0 // a gap of its own
+	scan.Misses = 0 // a lock that ends before a scan reaches it is not stuck
 	switch {
 	case s.Asked != nil:
 		return Gap{}
@@ -141,7 +151,7 @@ func (s *Survey) otherDatabases(w Writer) Gap {
 	case first.Locks > 0:
 		gap.Cause = "database " + number + " has locks, and was not checked"
 	case s.Checked == 0:
-		gap.Cause = "database " + words.Number(s.Target.DB) + " has no locks, and the others were not checked"
+		gap.Cause = "no lock was found in database " + words.Number(s.Target.DB) + ", and the others were not checked"
 	default:
 		gap.What += ", where no key was seen to be named like a lock"
 		return gap
@@ -173,5 +183,5 @@ func (s *Survey) limits() Gap {
 		return Gap{What: when(s.Asked == nil || s.IsMissing(), stores.Of(s.Target.Store).Unread)}
 	}
 	isQuiet := s.Asked == nil && s.Count() == 0 && s.Traced > 0
-	return Gap{What: when(isQuiet, "a stuck lock that no client tried in that time (--for looks longer)")}
+	return Gap{What: when(isQuiet, "a stuck lock that clients rarely try (--for looks longer)")}
 }

@@ -71,7 +71,7 @@ func (c subject) howStuck() text.Safe {
 func (c subject) harm() text.Safe {
 	switch d := c.Demand; {
 	case d.Waiters > 0:
-		return "It blocks " + words.Plural(d.Waiters, "client", "clients") + "."
+		return "It blocks " + words.Plural(c.waiters(), "client", "clients") + "."
 	case d.Refused > 0:
 		return "It has refused " + words.Plural(d.Refused, "attempt", "attempts") + "."
 	case d.Any():
@@ -88,6 +88,8 @@ func (c subject) withoutProblem() text.Safe {
 		return "is held by a client that waits for another lock"
 	case c.Conclusion == inspect.SeemsSuspect:
 		return c.suspicion()
+	case l.Companion == nil && c.mayBeLock() && !isFree:
+		return "may be a lock or data"
 	case l.Companion != nil || !l.Sure() && !isFree:
 		return "does not look like a lock, by its value and TTL"
 	case l.Muted:
@@ -115,7 +117,9 @@ func (c subject) suspicion() text.Safe {
 	case c.Holder.Missed():
 		return "is not being renewed, but no problem is certain"
 	case !c.Lock.Sure():
-		return "may be a lock or data, and clients keep trying to acquire it"
+		return "may be a lock or data, and clients try to acquire it"
+	case !c.Demand.Certain():
+		return "is held, and no problem is certain"
 	}
 	return "is held and clients want it, but no problem is certain"
 }
@@ -132,7 +136,7 @@ func (c subject) leader() text.Safe {
 	var standbys text.Safe
 	switch d := c.Demand; {
 	case d.Waiters > 0:
-		standbys = "with " + words.Plural(d.Waiters, "standby", "standbys")
+		standbys = "with " + words.Plural(c.waiters(), "standby", "standbys")
 	case d.Any():
 		standbys = "with standbys"
 	}

@@ -43,8 +43,12 @@ func (s *Survey) mayChange(c Case) bool {
 		return true
 	case name == inspect.StatusSplit || name == inspect.StatusPartial: // an acquisition passes through these
 		return s.Elapsed() < shortest
+	case c.Conclusion == inspect.SeemsStuck && l.Expiry.Never && !c.isOld(s.At): // its holder may be about to release it
+		return true
 	case c.Status.Problem():
-		return !c.Demand.Any() && s.Elapsed() < slowRetry
+		// A client may yet try it, or a release in its group show that it is no long job.
+		lacksEvidence := !c.Demand.Any() || c.Conclusion == inspect.SeemsStuck
+		return lacksEvidence && s.Elapsed() < slowRetry
 	}
 	beganMeanwhile := c.Age.Earliest.After(s.Began)
 	mayBeWanted := c.mayStay() && !beganMeanwhile

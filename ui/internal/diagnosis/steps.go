@@ -194,8 +194,8 @@ func (c subject) doubt() text.Safe {
 	case !l.OnRedis():
 		return ""
 	case c.Usual.Released == 0 && !l.SureWithoutGlob():
-		return "Its name does not say that it is a lock. A daily key, an idempotency key or other data that is set once looks the same, " +
-			"and must not be deleted: the code that sets it shows whether it is ever released."
+		return "First make sure in the application's code that this is a lock. Data that is set once, such as a daily key, " +
+			"looks the same and must not be deleted."
 	case c.FreesItself:
 		return "It expires soon unless it is renewed, so release it only if work cannot wait."
 	case c.Conclusion == inspect.SeemsAbandoned:
@@ -209,7 +209,7 @@ func (c subject) doubt() text.Safe {
 // withoutAlarm has the steps for a lock that the user has chosen, and that is no problem.
 func (c subject) withoutAlarm() (steps []Step) {
 	l := c.Lock
-	isData := !l.Sure() && (!c.Suspect() || dialect.NamedLikeData(l.ID.Key))
+	isData := !l.Sure() && (!c.Suspect() && !c.mayBeLock() || dialect.NamedLikeData(l.ID.Key))
 	switch {
 	case l.Muted || c.Conclusion == inspect.SeemsHealthy || l.State == inspect.Expired && !c.Suspect():
 		return nil
@@ -226,7 +226,7 @@ func (c subject) withoutAlarm() (steps []Step) {
 	}
 	if !c.Due.IsZero() {
 		left := wording.Steady(wording.RoundUp(max(time.Second, c.Due.Sub(c.now)), time.Second))
-		steps = append(steps, Step{StepWait, "If nothing changes, this is a problem in " + left + ".", "To wait for that verdict:", c.ask(c.Case)})
+		steps = append(steps, Step{StepWait, "If nothing changes, it counts as a problem in " + left + ".", "To wait for that:", c.ask(c.Case)})
 	}
 	return append(steps, c.endHold())
 }

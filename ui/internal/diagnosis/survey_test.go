@@ -83,6 +83,13 @@ func TestWhenARunStopsEarly(t *testing.T) {
 	}{
 		{name: "a problem with waiters", assessment: dead, named: shortest, beside: shortest},
 		{name: "a problem that no client has tried yet", assessment: assessment{Status: unsure}, named: slowRetry, beside: slowRetry},
+		{name: "a long job looks the same", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: wanted},
+			named: slowRetry, beside: slowRetry},
+		{
+			name:       "no TTL, and not known to be old",
+			assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: wanted, Age: inspect.Age{Latest: now.Add(-3 * time.Second)}},
+			change:     func(_ *scene, l *inspect.Lock) { l.Expiry = inspect.Expiry{Never: true} },
+		},
 		{name: "stuck, and a renewal is due", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsStuck, Demand: wanted, FreesItself: true}},
 		{name: "healthy", assessment: assessment{Conclusion: inspect.SeemsHealthy}, named: shortest, beside: shortest},
 		{name: "holds end, and clients wait", assessment: assessment{Conclusion: inspect.SeemsHealthy, Demand: wanted}},
@@ -149,6 +156,10 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 	}{
 		{name: "all seen", gaps: []string{"--for looks longer"}},
 		{name: "no trace", run: untraced, gaps: []string{"which need MONITOR (the server does not support MONITOR)"}},
+		{name: "no trace and no lock", change: func(s *scene) { s.Locks = nil }, run: untraced,
+			cause: "no lock was found by its name", gaps: []string{"give their prefix"}},
+		{name: "no trace of a glob", run: func(r *Run) { r.Traced, r.Globs = 0, []string{"billing:*"} }, gaps: []string{"!give their prefix"}},
+		{name: "a slow scan", change: func(s *scene) { s.Scan.Misses = 20 * time.Second }, gaps: []string{"!can be missed"}},
 		{name: "a short trace", run: func(r *Run) { r.Traced = 2 * time.Second }, gaps: []string{"outside the 2.0s that were traced"}},
 		{name: "no trace and no idle time", change: func(s *scene) { s.Add("lock:b", blind) }, run: untraced, cause: "it has no way to see waiting clients"},
 		{name: "no idle time, but a trace", change: func(s *scene) { s.Add("lock:b", blind) }},
@@ -165,7 +176,7 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 		{name: "a URL that names the database", change: databases(inspect.Database{Number: 5, Locks: 2}), run: func(r *Run) { r.DatabaseInURL = true },
 			cause: "database 5 has locks", gaps: []string{"/5 at the end of the URL", "!--db"}},
 		{name: "data in another database", change: databases(inspect.Database{Number: 1, Scanned: true}), gaps: []string{"database 1, where no key"}},
-		{name: "keys only in another database", cause: "database 0 has no locks", gaps: []string{"dlock why --db 1"},
+		{name: "keys only in another database", cause: "no lock was found in database 0", gaps: []string{"dlock why --db 1"},
 			change: func(s *scene) { s.Locks, s.Target.Databases = nil, []inspect.Database{{Number: 1, Scanned: true}} }},
 		{name: "an unfinished scan", change: func(s *scene) { s.Scan.Passes, s.Scan.Percent = 0, 20 }, run: func(r *Run) { r.Globs = []string{"billing:*"} },
 			cause: "the scan did not finish", gaps: []string{"dlock why 'billing:*' --for 90s"}},
@@ -201,6 +212,17 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 			wantIn(t, all.String(), c.gaps...)
 		})
 	}
+}
+
+func TestASuspectThatTheACLDeniesMakesTheAnswerIncomplete(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("billing:42", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted})
+	l.State, l.Copies[0].Answer = inspect.Unknown, inspect.AnswerDenied
+	survey := surveyOf(s, 14*time.Second)
+	if survey.IsComplete() {
+		t.Error("the answer is complete")
+	}
+	wantIn(t, string(survey.Gaps(survey.writer())[0].What), "the ACL denies")
 }
 
 func TestANamedLockNeedsOnlyItsOwnEvidence(t *testing.T) {

@@ -106,6 +106,20 @@ var answerCases = []struct {
 		sentence: "may be a lock or data", kinds: []StepKind{StepRelease}, steps: []string{"must not be deleted"},
 	},
 	{
+		name: "a possible lock that is named like one", assessment: assessment{Demand: unwanted},
+		change:   func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} },
+		sentence: "may be a lock or data.", kinds: []StepKind{StepRelease}, steps: []string{"must not be deleted"},
+	},
+	{
+		name:       "more hosts were refused than waiters confirmed",
+		assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: inspect.Demand{Waiters: 2, Refused: 5, Hosts: 3}},
+		sentence:   "may be abandoned. It blocks 3 clients.", kinds: []StepKind{StepRelease},
+	},
+	{
+		name: "a suspect whose waiters are only likely", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: inspect.Demand{Polled: true}},
+		sentence: "is held, and no problem is certain. Clients are likely waiting.", kinds: []StepKind{StepRelease},
+	},
+	{
 		name: "data", assessment: assessment{Demand: wanted}, change: func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Data} },
 		sentence: "does not look like a lock", kinds: []StepKind{StepDetails}, steps: []string{"!dlock release"},
 	},

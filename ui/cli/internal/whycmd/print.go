@@ -153,10 +153,10 @@ func (p printer) answer(c diagnosis.Case, lines int) {
 	if p.survey.Asked != nil && c.Lock.Sure() {
 		p.lanes(p.chart(c.Lock))
 	}
-	if spacious && len(answer.Steps) > 0 {
-		p.page.Line("")
-	}
 	for _, step := range answer.Steps {
+		if spacious {
+			p.page.Line("")
+		}
 		p.step(step)
 	}
 }

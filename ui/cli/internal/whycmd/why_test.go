@@ -190,7 +190,7 @@ func TestAStallDiscardsNothing(t *testing.T) {
 		for _, state := range nodes {
 			s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{State: state})
 		}
-		return who.Report{Began: now, Polling: &who.Polling{Last: s.Snapshot}}
+		return who.Report{Began: now, Servers: []who.Server{{Samples: 1, Heard: time.Second}}, Polling: &who.Polling{Last: s.Snapshot}}
 	}
 	const up, down = inspect.NodeUp, inspect.NodeDown
 	for name, c := range map[string]struct {
