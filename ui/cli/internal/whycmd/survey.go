@@ -71,8 +71,11 @@ func (o *observer) survey() *diagnosis.Survey {
 	if run.Stalled && final.Target.Up() > 0 { // the other nodes show that there is an outage, and not only a lost connection
 		snapshot.Findings = final.Findings
 	}
+	shard := slices.IndexFunc(r.Servers, isUntracedShard)
 	if r.Err != nil {
 		run.NoTrace = o.explain(r.Err)
+	} else if shard >= 0 && r.Servers[shard].Err != nil {
+		run.NoTrace = text.Clean(r.Servers[shard].Addr) + ": " + o.explain(r.Servers[shard].Err)
 	}
 	run.Samples = make(map[string]who.Lock, len(r.Locks))
 	for _, l := range r.Locks {
@@ -114,8 +117,14 @@ func (o *observer) tracedOnly(r who.Report) who.Report {
 	return r
 }
 
-// tracedTime is the time that the trace covers on all servers.
+// isUntracedShard is false for an independent node: clients send their attempts to all of those, so another one shows them.
+func isUntracedShard(srv who.Server) bool { return srv.Shard && srv.Samples == 0 }
+
+// tracedTime is the time that the trace covers for all keys.
 func tracedTime(r who.Report) (least time.Duration) {
+	if slices.ContainsFunc(r.Servers, isUntracedShard) {
+		return 0
+	}
 	for _, srv := range r.Servers {
 		if srv.Samples > 0 && (least == 0 || srv.Heard < least) {
 			least = srv.Heard
