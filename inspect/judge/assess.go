@@ -114,7 +114,7 @@ func (l *Lock) conclude(a *Assessment, now time.Time) Conclusion {
 	// A library's watchdog may renew more often than it has to.
 	longestPeriod := max(a.Holder.Period, l.Habits.Renews)
 	stopped := a.Holder.Renewal == holds.RenewalStopped && longestPeriod > 0 && a.Holder.Quiet > holds.MissedAfter(longestPeriod)
-	leads := l.isElection() || a.Holder.Renewal == holds.RenewalOnTime && !a.Usual.Known && !l.queuesJobs()
+	leads := l.isElection() || a.Holder.Renews() && !a.Usual.Known && !l.queuesJobs()
 	switch {
 	case l.Muted || l.Has(Data):
 		return SeemsUndecided
@@ -156,7 +156,7 @@ func (l *Lock) concludeProblem(a *Assessment) Conclusion {
 	switch {
 	case l.State != Held || !holdLasts:
 		return SeemsFaulty
-	case h.RenewedByWaiters, h.Idle:
+	case h.RenewedByWaiters && !h.Alive(), h.Idle:
 		return SeemsAbandoned
 	case h.Alive():
 		return SeemsHung

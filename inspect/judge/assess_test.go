@@ -106,6 +106,7 @@ func TestAssessment(t *testing.T) {
 	redbeat, shedLock := library("redbeat", dialect.Habits{Renews: 5 * m}), library("shedlock", dialect.Habits{Lingers: true})
 	enqueued := library("celery-once", dialect.Habits{Enqueued: true})
 	lease := func(sc *scene) { ttlOf(25*s, 30*s)(sc); renewedAgo(5*s, 10*s)(sc) }
+	byWaiters := withFinding(evidence.FindingForeignRenewal)
 	constant := func(sc *scene) { sc.Copies = []Copy{{Answer: AnswerHeld, Token: "1", read: text("1")}} }
 	shared := func(sc *scene) { sc.Owners = append(sc.Owners, Owner{Token: "u", Holds: true}) }
 	flag := func(f Flag) change { return func(sc *scene) { sc.Flags = append(sc.Flags, f) } }
@@ -145,7 +146,9 @@ func TestAssessment(t *testing.T) {
 		"abandoned while dlock watched":     {all{short, acquired(m), ttlOf(h-m, h)}, "overdue", SeemsAbandoned},
 		"that, and still connected":         {all{short, acquired(m), ttlOf(h-m, h), tracedHolder(false)}, "overdue", SeemsHung},
 		"that, and disconnected":            {all{short, acquired(m), ttlOf(h-m, h), tracedHolder(true)}, "overdue", SeemsAbandoned},
-		"renewed by its waiters":            {all{short, acquired(m), lease, withFinding(evidence.FindingForeignRenewal)}, "overdue", SeemsAbandoned},
+		"renewed by its waiters":            {all{short, acquired(m), lease, byWaiters}, "overdue", SeemsAbandoned},
+		"that, with a connected holder":     {all{short, acquired(m), lease, byWaiters, tracedHolder(false)}, "overdue", SeemsHung},
+		"waiters renew, so it is no leader": {all{watched, lease, byWaiters, refused(3, s, 0)}, "held", SeemsSuspect},
 		"never seen to be released":         {all{watched, wanted}, "blocking?", SeemsStuck},
 		"one cron job's hosts":              {all{watched, refused(3, s/10, h)}, "held", SeemsSuspect},
 		"those, at a stuck lock":            {all{heldAtLeast(h), refused(3, s/10, 0)}, "long-held", SeemsSuspect},

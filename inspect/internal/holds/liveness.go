@@ -37,11 +37,11 @@ type Liveness struct {
 	WaitsFor string
 }
 
+// Renews reports whether the lock is renewed on time, and not by its waiters.
+func (h Liveness) Renews() bool { return h.Renewal == RenewalOnTime && !h.RenewedByWaiters }
+
 // Alive reports whether the holder appears to be running.
-func (h Liveness) Alive() bool {
-	renews := h.Renewal == RenewalOnTime && !h.RenewedByWaiters
-	return renews || h.Connected || h.WaitsFor != ""
-}
+func (h Liveness) Alive() bool { return h.Renews() || h.Connected || h.WaitsFor != "" }
 
 // Missed reports whether a renewal is overdue.
 func (h Liveness) Missed() bool { return h.Renewal == RenewalStopped || h.Renewal == RenewalAbsent }

@@ -120,7 +120,7 @@ func holderCell(h inspect.Liveness) text.Safe {
 		return "waits"
 	case h.Idle:
 		return "idle"
-	case h.Renewal == inspect.RenewalOnTime && !h.RenewedByWaiters:
+	case h.Renews():
 		return "renews"
 	case h.Renewal == inspect.RenewalStopped:
 		return "stopped"
