@@ -94,7 +94,7 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 }
 
 func describeLeaseless(kv consensus.KV, out *evidence.Listing) {
-	advice := "Make sure that its process has exited, then run etcdctl del " + dialect.Quote(string(kv.Key)) + "."
+	advice := "Make sure that its process has exited, then run etcdctl del " + recipe.ShellWord(string(kv.Key), "KEY") + "."
 	out.Refusal = "the key has no lease, and deleting it would allow two holders if its process is still running. " + advice
 	out.Remarks = append(out.Remarks, evidence.Remark{
 		ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice,

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/recipe"
 	"dlock/inspect/store"
 	"dlock/lockcore/consensus"
 )
@@ -89,7 +90,7 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 		})
 		if ensemble.Forbidden(err) {
 			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' (specify a permitted prefix with --match 'PREFIX*', or: "+
-				"etcdctl role grant-permission ROLE --prefix read '%[1]s')", prefix)
+				"etcdctl role grant-permission ROLE --prefix read %s)", prefix, recipe.ShellWord(prefix, "PREFIX"))
 		} else if err != nil {
 			return found, err
 		}

@@ -131,8 +131,8 @@ func (s *server) unrecognised(ctx context.Context, name string, node consensus.Z
 				continue
 			}
 		}
-		return fmt.Sprintf("this node has children that match no known lock recipe, such as %s; dlock ls '%s/*' lists the locks under it",
-			child, strings.TrimSuffix(name, "/")), nil
+		return fmt.Sprintf("this node has children that match no known lock recipe, such as %s; dlock ls %s lists the locks under it",
+			child, recipe.ShellWord(strings.TrimSuffix(name, "/")+"/*", "'PATH/*'")), nil
 	}
 	return "", nil
 }

@@ -1,0 +1,16 @@
+package recipe
+
+import "strings"
+
+// ShellWord writes a key as one argument of a command that advice suggests. Advice is prose, whose backslashes and
+// unprintable bytes are escaped for display, so a key that single quotes alone cannot protect becomes the placeholder.
+func ShellWord(key, placeholder string) string {
+	needsEscape := func(r rune) bool { return r < ' ' || r > '~' || r == '\'' || r == '\\' }
+	switch {
+	case strings.HasPrefix(key, "-"), strings.ContainsFunc(key, needsEscape):
+		return placeholder
+	case key != "" && strings.Trim(strings.ToLower(key), "abcdefghijklmnopqrstuvwxyz0123456789-_./:") == "":
+		return key
+	}
+	return "'" + key + "'"
+}
