@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -76,5 +77,18 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	p := l.ProvenAge(now)
 	usesEstimate := p.estimated || !l.EstimatedSince.IsZero()
+	owner, _ := l.Holder()
+	if l.hasConstantValue() && owner.Since.IsZero() {
+		usesEstimate, p.AtLeast = true, l.timeWithoutWrite(now)
+	}
 	return l.Overdue() && (!usesEstimate || holds.Outlasts(g, p.AtLeast, now))
+}
+
+// timeWithoutWrite is how long the key has certainly not been acquired again. Polls do not see a handover to a
+// holder with the same value: it looks like a renewal, or like nothing at all if there is no TTL.
+func (l *Lock) timeWithoutWrite(now time.Time) time.Duration {
+	if l.Expiry.Never || l.HeldSince.IsZero() {
+		return l.Idle.Value
+	}
+	return max(l.Idle.Value, now.Sub(slices.MaxFunc([]time.Time{l.HeldSince, l.LastRenewal}, time.Time.Compare)))
 }

@@ -23,3 +23,28 @@ func TestOnlyAProvenAgeMakesALockOverdueForARelease(t *testing.T) {
 		}
 	}
 }
+
+func TestPollsDoNotProveTheAgeOfANonUniqueValue(t *testing.T) {
+	g := new(Group)
+	g.Released, g.Longest, g.LongestAt = 20, time.Minute, plannedAt
+	for name, c := range map[string]struct {
+		token   string
+		expiry  evidence.Expiry
+		idle    time.Duration
+		renewed time.Time
+		want    bool
+	}{
+		"unique":           {token: randomToken, expiry: noTTL, want: true},
+		"no TTL":           {token: "1", expiry: noTTL},
+		"no TTL, but idle": {token: "locked", expiry: noTTL, idle: time.Hour, want: true},
+		"the same TTL":     {token: "1", expiry: inAMinute, want: true},
+		"a new TTL":        {token: "1", expiry: inAMinute, renewed: plannedAt.Add(-5 * time.Second)},
+	} {
+		l := heldBy(c.token, copyWith(c.token, c.expiry))
+		l.Findings, l.Expiry = []Finding{{ID: evidence.FindingOverdue}}, c.expiry
+		l.HeldSince, l.LastRenewal, l.Idle = plannedAt.Add(-time.Hour), c.renewed, evidence.Known(c.idle)
+		if l.ProvenOverdue(g, plannedAt) != c.want {
+			t.Errorf("%s: overdue is not %v", name, c.want)
+		}
+	}
+}
