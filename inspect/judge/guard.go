@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -12,8 +13,9 @@ import (
 type Guard struct {
 	States map[NodeKey]WatchState
 
-	first *Guard // the one that this guard resumes, or nil
-	round int
+	first  *Guard // the one that this guard is derived from, or nil
+	round  int
+	isList bool
 }
 
 // Round returns the guard that Inspector.Guard has created, and how often a list that it had stopped was
@@ -22,8 +24,23 @@ func (g *Guard) Round() (first *Guard, round int) { return cmp.Or(g.first, g), g
 
 func (g *Guard) resumed() *Guard {
 	first, round := g.Round()
-	return &Guard{States: g.States, first: first, round: round + 1}
+	return &Guard{States: g.States, first: first, round: round + 1, isList: g.isList}
 }
+
+// ForList returns the guard for those of its keys that a user confirms together: a write to one of them stops
+// the release of all. The guard may be nil.
+func (g *Guard) ForList(keys map[string]bool) *Guard {
+	if g == nil {
+		return nil
+	}
+	first, round := g.Round()
+	states := maps.Clone(g.States)
+	maps.DeleteFunc(states, func(at NodeKey, _ WatchState) bool { return !keys[at.Key] })
+	return &Guard{States: states, first: first, round: round, isList: true}
+}
+
+// IsList reports whether the guard comes from [Guard.ForList].
+func (g *Guard) IsList() bool { return g.isList }
 
 // NodeKey is one key on one node.
 type NodeKey struct{ Node, Key string }

@@ -21,7 +21,7 @@ type keyWatch struct {
 	addr string
 }
 
-// guardWatches are the connections of one guard: one for each key and server, or else those of a list.
+// guardWatches are the connections of one guard: one for each key and server, or else only those of a list.
 type guardWatches struct {
 	keys map[judge.NodeKey]keyWatch
 	list *watchedList
@@ -37,7 +37,7 @@ type guards struct {
 // before reading the locks that a user is to confirm. It returns nil for a store that cannot watch keys.
 //
 // More keys than it has connections are watched in batches, which should be released in the order of keys.
-// A write to one of them then stops the whole list; see [judge.Plan.Overruling].
+// A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see [judge.Plan.Overruling].
 func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	if _, can := i.deployment.Layout().Servers[0].(store.KeyWatcher); !can {
 		return nil
@@ -55,6 +55,9 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 		watches.list = watchList(ctx, layout, keys, connections, g)
 	} else {
 		watches.keys = watchEach(ctx, layout, keys[:min(len(keys), connections)], g)
+		if len(keys) > 1 {
+			watches.list = listOfEach(watches.keys, g)
+		}
 	}
 	i.guards.keep(ctx, g, watches)
 	return g
@@ -133,7 +136,11 @@ func (gs *guards) of(g *judge.Guard) guardWatches {
 	first, _ := g.Round()
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
-	return gs.watches[first]
+	watches := gs.watches[first]
+	if watches.keys != nil && !g.IsList() {
+		watches.list = nil
+	}
+	return watches
 }
 
 // begunWatch is the guard of one step just before it is sent. The zero value is for a step without one.

@@ -199,6 +199,25 @@ func TestAWriteStopsTheWholeList(t *testing.T) {
 	})
 }
 
+func TestAWriteStopsAShortListUnlessItsKeyIsNotToBeReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := confirmList(t, evidence.Redlock, 3, 0)
+		all := g.plans[0].Guard.ForList(map[string]bool{"lock:000": true, "lock:001": true, "lock:002": true})
+		for i := range g.plans {
+			g.plans[i].Guard = all
+		}
+		g.write(1, 2)
+		g.want(judge.ChangeHeldBack, 0, 2)
+		g.want(judge.ChangeWritten, 2, 3)
+		g.want(judge.ChangeNone, 0, 3)
+
+		g = confirmList(t, evidence.Redlock, 3, 0)
+		g.write(1, 2)
+		g.plans[0] = g.plans[0].Guarded(g.plans[0].Guard.ForList(map[string]bool{g.plans[0].ID.Key: true}))
+		g.want(judge.ChangeNone, 0, 1)
+	})
+}
+
 func TestAGuardKeepsToItsConnections(t *testing.T) {
 	for _, c := range []struct {
 		topology              evidence.Topology

@@ -15,9 +15,8 @@ import (
 // transaction of its own. Instead, all batches of a list are checked before its first release, and each again
 // just before its own. A lock is then unwatched only while its batch is being sent.
 
-// watchedList is the state of a guard whose keys are watched in batches.
+// watchedList is the state of a guard of several keys.
 type watchedList struct {
-	batches []*watchedBatch
 	batchOf map[string]*watchedBatch // by key
 
 	mu sync.Mutex
@@ -31,6 +30,8 @@ type watchedList struct {
 // watchedBatch is consecutive keys of a list.
 type watchedBatch struct {
 	watches map[string]store.ListWatch // by node
+	// alone says that it is one key with its own connections, whose release is a transaction.
+	alone   bool
 	written bool
 	// admitted is watchedList.addrs as of the batch's last check, after which dlock writes its keys. It is nil before.
 	admitted map[string]string
@@ -38,13 +39,36 @@ type watchedBatch struct {
 
 func (b *watchedBatch) pending() bool { return !b.written && b.admitted == nil }
 
+// change is what a write to the batch says about each of its keys.
+func (b *watchedBatch) change() judge.Change {
+	if b.alone {
+		return judge.ChangeWritten
+	}
+	return judge.ChangeInBatch
+}
+
+// listOfEach is the list of keys that have a connection each, in the states of g.
+func listOfEach(watches map[judge.NodeKey]keyWatch, g *judge.Guard) *watchedList {
+	l := &watchedList{batchOf: make(map[string]*watchedBatch), addrs: make(map[string]string)}
+	for at, w := range watches {
+		checkable, can := w.KeyWatch.(store.ListWatch)
+		if !can || g.States[at] != judge.Watching {
+			continue
+		}
+		if l.batchOf[at.Key] == nil {
+			l.batchOf[at.Key] = &watchedBatch{watches: make(map[string]store.ListWatch), alone: true}
+		}
+		l.batchOf[at.Key].watches[at.Node], l.addrs[at.Node] = checkable, w.addr
+	}
+	return l
+}
+
 // watchList opens at most so many connections to each server, and enters the keys' states in g.
 func watchList(ctx context.Context, layout *store.Layout, keys []string, connections int, g *judge.Guard) *watchedList {
 	l := &watchedList{batchOf: make(map[string]*watchedBatch, len(keys)), addrs: make(map[string]string)}
 	var opening sync.WaitGroup
 	for some := range slices.Chunk(keys, (len(keys)+connections-1)/connections) {
 		b := &watchedBatch{watches: make(map[string]store.ListWatch)}
-		l.batches = append(l.batches, b)
 		for _, key := range some {
 			l.batchOf[key] = b
 		}
@@ -97,7 +121,7 @@ func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[st
 		_, round := p.Guard.Round()
 		l.check(ctx, round, []*watchedBatch{b})
 		if b.written {
-			return nil, judge.ChangeInBatch
+			return nil, b.change()
 		}
 		b.admitted = maps.Clone(l.addrs)
 	}
@@ -109,11 +133,11 @@ func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	_, round := p.Guard.Round()
 	if round >= l.checked {
 		l.checked = round + 1
-		l.check(ctx, round, slices.DeleteFunc(slices.Clone(l.batches), func(b *watchedBatch) bool { return !b.pending() }))
+		l.check(ctx, round, l.pendingOf(p.Guard))
 	}
 	switch b := l.batchOf[p.ID.Key]; {
 	case b != nil && b.written:
-		return judge.ChangeInBatch
+		return b.change()
 	case b != nil && b.admitted != nil: // it is no longer watched, so it must not wait
 	case round < l.stopped:
 		return judge.ChangeHeldBack
@@ -121,29 +145,43 @@ func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	return judge.ChangeNone
 }
 
-// check queries the watches of batches concurrently. A node that has lost one is not queried again, since it
-// may be down, and each query would wait for its timeout.
+// pendingOf returns the batches that are still watched and have a key of g.
+func (l *watchedList) pendingOf(g *judge.Guard) (batches []*watchedBatch) {
+	for at := range g.States {
+		b := l.batchOf[at.Key]
+		if b != nil && b.pending() && !slices.Contains(batches, b) {
+			batches = append(batches, b)
+		}
+	}
+	return batches
+}
+
+// check queries the watches of batches. Each node gets one query at a time: a server runs them in turn anyway,
+// and the last of many would time out. A node that has lost a watch is not queried again, since it may be down.
 func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBatch) {
 	var results sync.Mutex
 	var checking sync.WaitGroup
-	watching := maps.Clone(l.addrs)
-	for _, b := range batches {
-		for name, w := range b.watches {
-			_, ok := watching[name]
-			if !ok {
-				continue
-			}
-			checking.Go(func() {
-				err := w.Check(ctx)
-				results.Lock()
-				defer results.Unlock()
-				if errors.Is(err, store.ErrWritten) {
-					b.written, l.stopped = true, round+1
-				} else if err != nil {
-					delete(l.addrs, name)
+	for _, name := range slices.Collect(maps.Keys(l.addrs)) {
+		checking.Go(func() {
+			for _, b := range batches {
+				w := b.watches[name]
+				if w == nil {
+					continue
 				}
-			})
-		}
+				err := w.Check(ctx)
+				lost := err != nil && !errors.Is(err, store.ErrWritten)
+				results.Lock()
+				if lost {
+					delete(l.addrs, name)
+				} else if err != nil {
+					b.written, l.stopped = true, round+1
+				}
+				results.Unlock()
+				if lost {
+					return
+				}
+			}
+		})
 	}
 	checking.Wait()
 }

@@ -15,8 +15,9 @@ import (
 
 // keyWatch sends a release in MULTI, on the connection that has sent WATCH.
 type keyWatch struct {
+	listWatch // of that key alone
+
 	probe *probe
-	conn  *redis.Conn
 	begun atomic.Bool
 }
 
@@ -28,7 +29,7 @@ func (p *probe) WatchKey(ctx context.Context, key string) (store.KeyWatch, error
 	if err != nil {
 		return nil, failure(err)
 	}
-	return &keyWatch{probe: p, conn: conn}, nil
+	return &keyWatch{listWatch: listWatch{conn, []string{key}}, probe: p}, nil
 }
 
 func (p *probe) MaxWatches() int {

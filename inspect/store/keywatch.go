@@ -14,7 +14,7 @@ type KeyWatcher interface {
 	WatchKey(ctx context.Context, key string) (KeyWatch, error)
 }
 
-// KeyWatch serves one release.
+// KeyWatch serves one release. If it is also a [ListWatch], it can be checked until Begin.
 type KeyWatch interface {
 	// Begin fails if the server no longer watches the key. It writes nothing.
 	Begin(context.Context) error

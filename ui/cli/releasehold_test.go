@@ -177,7 +177,7 @@ func (h *holdHistory) releaseList(url, glob string, changes int, duringScan bool
 		}
 		return questions == 1 || goesOn
 	})
-	stopped := !duringScan && changes > 0 && len(h.keys) > inspect.MaxGuarded
+	stopped := !duringScan && changes > 0
 	switch {
 	case stopped && !goesOn:
 		h.check(e, func(deleted, _ int) bool { return deleted == 0 })
@@ -285,6 +285,18 @@ func TestAHandoverWithANodeDownIsNotReportedAsUnreachable(t *testing.T) {
 	wantCode(t, e, exit.NotThere)
 	wantSaid(t, e, "may have a new holder")
 	wantUnsaid(t, e, "run the command again")
+}
+
+func TestAHandoverDuringTheHolderCheckEndsTheAge(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	h := &holdHistory{t: t, server: s.database(0), word: "web-3:4711"}
+	h.fill("lock:", 1)
+	command := "redis-cli -u " + s.urls[0] + " set " + h.keys[0] + " " + h.word + " >/dev/null # %h"
+	wantCode(t, s.run("release", h.keys[0], "--if-held-for", "1h", "--yes", "--holder-command", command), exit.NotThere)
+	if s.stored(1, h.keys[0]) != h.word {
+		t.Error("the new hold was deleted")
+	}
 }
 
 func TestAnEmptyValueCanBeNamed(t *testing.T) {

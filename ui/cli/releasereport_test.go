@@ -260,7 +260,7 @@ func TestOneSecondQuestionCoversAllRenewedLocks(t *testing.T) {
 	t.Parallel()
 	s, keys := newSite(t, lab.Process, 1), []string{"lock:a", "lock:b", "lock:c"}
 	server := clientsOf(t, s.lab.Nodes()...)
-	for agrees, total := range map[bool]string{true: "total: 3 released\n", false: "total: 2 not released; 1 released\n"} {
+	for agrees, total := range map[bool]string{true: "total: 3 released\n", false: "total: 3 not released\n"} {
 		for _, key := range keys {
 			setOn(t, server, key, uniqueToken, time.Hour)
 		}

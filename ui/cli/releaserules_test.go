@@ -107,7 +107,7 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 			})
 			for _, n := range []int{db, other} {
 				for _, key := range append(locks, data...) {
-					deleted := n == db && slices.Contains(locks, key) && (confirmsAgain || !slices.Contains(event.changes, key))
+					deleted := n == db && slices.Contains(locks, key) && (confirmsAgain || event.changes == nil)
 					if exists := s.database(n).Exists(t.Context(), key).Val() == 1; exists == deleted {
 						t.Fatalf("%s %q: %s in database %d exists: %v\n%s%s", way.env, args, key, n, exists, e.err, e.out)
 					}

@@ -14,15 +14,15 @@ const (
 )
 
 // KeysToGuard selects the keys of a release for a guard. Locks without a TTL come first, since no expiry can
-// show that they have a new holder. A write to any key stops a long list, so such a list leaves out the keys
-// that are written without a new holder: those that may expire during the prompt, and shared ones.
+// show that they have a new holder. A write to any key stops the list, so it leaves out the keys that are
+// written without a new holder: shared ones, and of a long list those that may expire during the prompt.
 func KeysToGuard(locks []*inspect.Lock, now time.Time) []string {
 	var first, rest []string
 	for _, l := range locks {
 		left, expires := l.Expiry.Remaining(now)
-		mayStopList := !l.Watchable() || expires && left < promptTime
+		mayExpire := expires && left < promptTime
 		switch {
-		case mayStopList && len(locks) > inspect.MaxGuarded:
+		case len(locks) > 1 && !l.Watchable(), len(locks) > inspect.MaxGuarded && mayExpire:
 		case l.Expiry.Never:
 			first = append(first, l.ID.Key)
 		default:
@@ -40,7 +40,8 @@ type Exclusion uint8
 const (
 	NotExcluded Exclusion = iota
 	ExcludedRenewed
-	// ExcludedExpiring covers the watchdogs that one read cannot show: their TTLs are short.
+	// ExcludedExpiring covers the watchdogs that one read cannot show: their TTLs are short. It does not
+	// apply once a watchdog would have renewed the lock.
 	ExcludedExpiring
 	ExcludedEstimate
 )
@@ -53,7 +54,8 @@ func ExclusionOf(s *inspect.Snapshot, l *inspect.Lock, at time.Time, overdue boo
 		return ExcludedRenewed
 	case overdue && !l.ProvenOverdue(g, at):
 		return ExcludedEstimate
-	case !overdue && a.FreesItself && l.OnRedis(): // the rule for overdue holds has considered that
+	case overdue: // that rule has considered the expiry
+	case a.FreesItself && !a.Holder.Missed() && l.OnRedis():
 		return ExcludedExpiring
 	}
 	return NotExcluded

@@ -57,3 +57,17 @@ func TestOnlyALongListOmitsKeysFromItsGuard(t *testing.T) {
 		t.Errorf("of a long list: %v", keys)
 	}
 }
+
+func TestALockThatExpiresSoonIsSelectedIfNoWatchdogRenewsIt(t *testing.T) {
+	now := time.Now()
+	for idle, want := range map[time.Duration]Exclusion{5 * time.Second: ExcludedExpiring, 2 * time.Hour: NotExcluded} {
+		l := &inspect.Lock{
+			State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(25 * time.Second)}, Owners: []inspect.Owner{{Token: "t", Holds: true}},
+			Idle: inspect.Known(idle),
+		}
+		got := ExclusionOf(&inspect.Snapshot{}, l, now, false)
+		if got != want {
+			t.Errorf("idle for %v: got %d, want %d", idle, got, want)
+		}
+	}
+}

@@ -79,12 +79,13 @@ func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
 	hasToken := slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return one.Token == token })
 	stillHeld := l.State != inspect.Expired && (hasToken || l.MoreOwners())
 	unused := o.idle.carryOver(&a.Before, l, at)
-	if a.Plan.NeedsGuard() && !unused {
-		// It may have been released and acquired again.
+	mayBeLaterHold := a.Plan.NeedsGuard() && !unused
+	if mayBeLaterHold {
 		a.Before.HeldSince, a.Before.Idle = time.Time{}, inspect.Maybe[time.Duration]{}
-		stillHeld = stillHeld && !o.needsAge()
 	}
 	switch {
+	case mayBeLaterHold && o.needsAge():
+		o.left.exclude(a, leftChanged)
 	case l.State == inspect.Unknown: // the release finds out
 	case !stillHeld, o.hasStateCondition() && cmdline.HoldOf(&a.Before, a.Token).Changed(l, token) != "":
 		o.left.exclude(a, leftChanged)
@@ -93,11 +94,17 @@ func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
 
 // apply makes the plans depend on the guard, and on the holds as they were read.
 func (g *keyGuard) apply(attempts []attempt, prompts bool) {
+	var guarded []*attempt
+	keys := make(map[string]bool)
 	for i := range attempts {
 		a := &attempts[i]
 		if planned(*a) && (prompts || g.guard != nil && a.Plan.NeedsGuard()) {
-			a.Plan = a.Plan.AsConfirmed().Guarded(g.guard)
+			guarded, keys[a.Before.ID.Key] = append(guarded, a), a.Before.Watchable()
 		}
+	}
+	guard := g.guard.ForList(keys)
+	for _, a := range guarded {
+		a.Plan = a.Plan.AsConfirmed().Guarded(guard)
 	}
 }
 

@@ -190,7 +190,9 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	keys = withoutLineEnds(ctx, in, keys)
 	guard := keyGuard{in: in}
 	defer guard.close()
-	if mayPrompt {
+	// Without a prompt too, time passes after the read: the holder command runs then.
+	restsOnOneRead := len(keys) == 1 && (o.needsAge() || o.ifHolderGone) && !o.dryRun
+	if mayPrompt || restsOnOneRead {
 		guard.watchNamed(ctx, keys)
 	}
 	var s inspect.Snapshot

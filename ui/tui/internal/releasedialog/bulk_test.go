@@ -281,7 +281,7 @@ func TestAListThatWasStoppedGoesOnUnderItsGuard(t *testing.T) {
 		t.Fatalf("the second confirmation sends %d plans, or compares too little", len(sent))
 	}
 	_, round := sent[1].Plan.Guard.Round()
-	if round != 1 {
+	if round != 1 || !sent[1].Plan.Guard.IsList() {
 		t.Errorf("the guard is in round %d", round)
 	}
 }

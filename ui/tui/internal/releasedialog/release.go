@@ -117,6 +117,11 @@ func newRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]str
 
 // onGuard takes the guard that began before the first read.
 func (d *releaseDialog) onGuard(g *inspect.Guard) {
+	keys := make(map[string]bool)
+	for i := range d.items {
+		keys[d.items[i].id.Key] = true
+	}
+	g = g.ForList(keys)
 	for i := range d.items {
 		d.items[i].guard = g
 	}
