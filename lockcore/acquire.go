@@ -56,7 +56,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 	var last error
 	var skip skipState
 	var again revotes
-	var hearsAll bool
+	var waitsLong, withoutMarker bool
 	for yields := 0; ; {
 		// Checked here rather than in a select, which could pick another
 		// ready case first.
@@ -71,13 +71,21 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 		attempts++
 		att := l.newAttempt(cfg, resource, token, least, sequencers)
 		att.skipState, att.entry.values, att.lead = skip, values, lead
-		hearsAll = hearsAll || l.mustHearAll(att.entry.keys[0])
-		att.hearsAll = hearsAll
+		waitsLong = waitsLong || l.waitsLong(att.entry.keys[0])
+		att.waitsLong = waitsLong
+		if withoutMarker {
+			att.entry.terms.marker = ""
+		}
 		won, end, err := att.run(ctx, &limit, last)
 		if end == held {
 			return l.hold(ctx, att, won), attempts, nil
 		}
 		att.abandon()
+		if end == unmarkedProbe {
+			withoutMarker = true
+			token = newToken(ticket, cfg.owner).withListedNodes(len(l.voters))
+			continue
+		}
 		if pause, ok := again.pause(att, err, asked); ok {
 			last = err
 			_ = l.sleep(ctx, pause) // the top of the loop tells what cut it short

@@ -38,7 +38,7 @@ type attempt struct {
 	skipState
 	behind bool // other waiters were ahead in the last round
 
-	hearsAll   bool        // see mustHearAll
+	waitsLong  bool        // see Locker.waitsLong
 	otherLists []NodeError // nodes that show a holder with another node list
 
 	replicas int // that confirmed, with WithReplicas
@@ -342,7 +342,7 @@ func (a *attempt) decide() {
 
 func (a *attempt) noteExcluded(e event) {
 	if e.vote.found != "" {
-		_ = a.locker.otherList(e.vote.found) // too late for this acquisition, but the next ones hear all nodes
+		_ = a.locker.otherList(e.vote.found) // too late for this acquisition, but the next ones wait long
 	}
 	switch {
 	case e.pushed || e.vote.err != nil:
@@ -399,7 +399,9 @@ func (a *attempt) win(ctx context.Context, nodes []int) (lease, error) {
 	if now := a.cfg.now(); !a.inTime(won.base, now) {
 		return lease{}, a.tooLate(elapsed(won.base, now))
 	}
-	a.locker.sawQuorum(a.cfg)
+	if a.entry.terms.marker != "" { // or no node has recorded the TTL
+		a.locker.sawQuorum(a.cfg)
+	}
 	if a.cfg.replicas > 0 {
 		a.replicas = a.locker.awaitReplicas(ctx, a, nodes)
 		if took := elapsed(won.base, a.cfg.now()); took >= won.length {

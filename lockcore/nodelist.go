@@ -53,27 +53,41 @@ func (a *attempt) otherListError() error {
 	return &NoQuorumError{Resource: a.resource, Need: a.locker.quorum, Reached: a.reached(), Of: len(a.ballots), Nodes: a.otherLists}
 }
 
-// mustHearAll reports whether the acquisition of a lock waits for the nodes beyond its quorum, which
-// may show a holder with a shorter list. A name that is used again does not pay for that, unless
-// this Locker has met such a holder.
-func (l *Locker) mustHearAll(key string) bool {
-	return l.quorum < len(l.voters) && (l.sharesNames.Load() || !l.used.has(key) && !l.cfg.faults.firstQuorum)
+// waitsLong reports whether the acquisition of a lock gives the nodes beyond its quorum the whole node
+// timeout. A name that is used again does not pay for that, unless this Locker has met another list.
+func (l *Locker) waitsLong(key string) bool {
+	return l.quorum < len(l.voters) && (l.sharesNames.Load() || !l.used.has(key))
 }
 
-// repliesDue returns how long an attempt with a quorum still waits for other nodes. The limit leaves
-// the votes that it has enough time to count.
-func (a *attempt) repliesDue(now time.Time) (left time.Duration) {
-	if !a.hearsAll {
+// repliesDue returns how long an attempt with a quorum still waits for the other nodes, which may show
+// a holder with a shorter list.
+func (a *attempt) repliesDue(ctx context.Context, now time.Time) (left time.Duration) {
+	if a.cfg.faults.firstQuorum {
 		return 0
 	}
-	limit := min(a.cfg.nodeTimeout, a.cfg.roundLimit/2, a.cfg.ttl/4)
 	for i := range a.ballots {
 		b := &a.ballots[i]
 		if b.inFlight && !b.granted && !b.slow {
-			left = max(left, limit-elapsed(b.sent, now))
+			waited := elapsed(b.sent, now)
+			left = max(left, a.replyLimit(ctx, i, waited)-waited)
 		}
 	}
 	return left
+}
+
+// replyLimit is how long after its request node i is awaited beyond the quorum. It leaves the votes
+// enough time to count, and the caller half of its time. A node that hangs costs the long wait only once.
+func (a *attempt) replyLimit(ctx context.Context, i int, waited time.Duration) time.Duration {
+	long := min(a.cfg.nodeTimeout, a.cfg.roundLimit/2, a.cfg.ttl/4)
+	short := min(long, DefaultNodeTimeout)
+	if !a.waitsLong || a.locker.voters[i].pipeliner.isUnanswered() {
+		return short
+	}
+	deadline, ok := ctx.Deadline()
+	if ok {
+		return max(short, min(long, (waited+time.Until(deadline))/2))
+	}
+	return long
 }
 
 // checkOlderHolders is for the tokens of older clients, which have no number. Such a token on a
@@ -81,21 +95,39 @@ func (a *attempt) repliesDue(now time.Time) (left time.Duration) {
 // node alone. A node that does not reply in time is passed over, like one that is down.
 func (a *attempt) checkOlderHolders(ctx context.Context) error {
 	l := a.locker
-	if !a.hearsAll || l.marker == "" || l.cfg.faults.usedIsNew {
+	if l.marker == "" || l.cfg.faults.usedIsNew {
 		return nil
 	}
 	for i := range a.ballots {
 		b := &a.ballots[i]
 		t, ok := ParseToken(b.vote.found)
 		isOlder := ok && t.listedNodes() == 0 && !t.isPlaceholder()
-		if isOlder && !b.granted && a.predatesMarker(ctx, i, b.vote.found) {
+		if !isOlder || b.granted || a.wasOnQuorum(b.vote.found) {
+			continue
+		}
+		predates, err := a.predatesMarker(ctx, i, b.vote.found)
+		if err != nil {
+			return err
+		}
+		if predates {
 			a.rejectNode(i, l.metOtherList(t.Owner, 1))
 		}
 	}
 	return a.otherListError()
 }
 
-func (a *attempt) predatesMarker(ctx context.Context, i int, token string) bool {
+// wasOnQuorum reports whether the last replies of a quorum show a value: it is the holder that has handed over.
+func (a *attempt) wasOnQuorum(value string) bool {
+	nodes := 0
+	for i := range a.ballots {
+		if a.ballots[i].vote.found == value {
+			nodes++
+		}
+	}
+	return nodes >= a.locker.quorum
+}
+
+func (a *attempt) predatesMarker(ctx context.Context, i int, token string) (bool, error) {
 	l, replies := a.locker, make(chan string, 1)
 	l.voters[i].pipeliner.send(&call{
 		script: predatesScript, args: []any{4, a.entry.keys[0], a.entry.keys[1], l.marker, firstUseKey(l.cfg.prefix), token},
@@ -105,11 +137,12 @@ func (a *attempt) predatesMarker(ctx context.Context, i int, token string) bool 
 	defer timer.Stop()
 	select {
 	case reply := <-replies:
-		return reply == "1"
+		return reply == "1", nil
 	case <-timer.C:
+		return false, nil
 	case <-ctx.Done():
+		return false, context.Cause(ctx)
 	}
-	return false
 }
 
 // markNode gives node i a marker if it has none, and first has it record the time. That is a

@@ -60,9 +60,7 @@ func TestAHolderWithAnotherListIsSeen(t *testing.T) {
 				for try := range 2 {
 					err := l.Do(background, "job", noWork)
 					seen := rejectedWith(err, fmt.Sprintf("has this lock with another node list (length %d, not %d)", c.first, c.then))
-					// Without the wait, the late reply to the first try still protects the second.
-					want := name == "" || name == "first quorum" && try > 0
-					if seen != want {
+					if seen != (name == "") {
 						t.Errorf("mutation %q, %+v, try %d: %v", name, c, try, err)
 					}
 					time.Sleep(100 * time.Millisecond)
@@ -72,6 +70,23 @@ func TestAHolderWithAnotherListIsSeen(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Both processes run for long, and the one with three nodes has had the lock before.
+func TestAHolderWithAnotherListIsSeenWhenANameIsUsedAgain(t *testing.T) {
+	t.Parallel()
+	playUnused(t, 3, nil, func(s *scene) {
+		one, three := s.listing(1), s.listing(3)
+		s.clients[1].links[0].latency = 5 * time.Millisecond
+		s.is("the first use", three.Do(background, "job", noWork), nil)
+		time.Sleep(time.Minute)
+		s.is("one node", one.Do(background, "job", func(context.Context, int64) error {
+			if err := three.Do(background, "job", noWork); !rejectedWith(err, "(length 1, not 3)") {
+				t.Errorf("the second use: %v", err)
+			}
+			return nil
+		}), nil)
+	})
 }
 
 func TestDifferentListsShareNodes(t *testing.T) {
@@ -110,6 +125,14 @@ func TestAnOlderHolderOnASingleNodeIsSeen(t *testing.T) {
 			grant("lock:job")
 			time.Sleep(time.Second)
 			s.is("another name", s.try("other"), nil)
+			// An attempt that fails with one vote makes the name a used one.
+			l := s.process()
+			s.nodes[2].refuse(outOfMemory)
+			s.is("one vote", l.Do(background, "job", noWork, lockcore.WithWait(0)), lockcore.ErrNotAcquired)
+			s.nodes[2].refuse("")
+			if err := l.Do(background, "job", noWork); rejectedWith(err, "old:1 has this lock") != (mutation == nil) {
+				t.Errorf("mutated: %v, a used name: %v", mutation != nil, err)
+			}
 			if err := s.try("job"); rejectedWith(err, "old:1 has this lock with another node list (length 1, not 3)") != (mutation == nil) {
 				t.Errorf("mutated: %v: %v", mutation != nil, err)
 			}
@@ -119,24 +142,69 @@ func TestAnOlderHolderOnASingleNodeIsSeen(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFirstUseOfANameWaitsForAllNodes(t *testing.T) {
-	t.Parallel()
-	playRestarts(t, 3, nil, func(s *scene) {
-		c := s.newClient()
-		took := func(name string) time.Duration {
-			began := time.Now()
-			defer c.take(name, 0).release()
-			return time.Since(began)
-		}
-		took("known")
+// playHung plays a scene in which one of three nodes hangs after the Locker has used the name "known".
+func playHung(t *testing.T, play func(s *scene, l *lockcore.Locker)) {
+	p := restartPlan(3, nil)
+	p.ttl, p.nodeTimeout = 10*time.Second, 900*time.Millisecond
+	p.play(t, func(s *scene) {
+		l := s.process()
+		s.is("before the hang", l.Do(background, "known", noWork), nil)
 		time.Sleep(10 * time.Millisecond)
 		s.nodes[2].site.hung.close()
 		defer s.nodes[2].site.hung.open()
-		known, first, second := took("known"), took("first"), took("second")
-		if known > 10*time.Millisecond || first > s.plan.nodeTimeout+time.Millisecond || second > 10*time.Millisecond {
-			t.Errorf("with a hung node, a known name took %v, a new one %v, and the next new one %v", known, first, second)
+		play(s, l)
+	})
+}
+
+func TestWhatAHungNodeCostsAnAcquisition(t *testing.T) {
+	t.Parallel()
+	const short = lockcore.DefaultNodeTimeout
+	playHung(t, func(s *scene, l *lockcore.Locker) {
+		for _, c := range []struct {
+			name                 string
+			idle, deadline, want time.Duration
+		}{
+			{name: "known", deadline: time.Hour, want: short},
+			{name: "new, with a deadline", deadline: 400 * time.Millisecond, want: 200 * time.Millisecond},
+			{name: "new", deadline: time.Hour, want: 900 * time.Millisecond},
+			{name: "new, while the node counts as slow", deadline: time.Hour},
+			{name: "new, after a long pause", idle: time.Minute, deadline: time.Hour, want: short},
+		} {
+			time.Sleep(c.idle)
+			ctx, cancel := context.WithTimeout(background, c.deadline)
+			began := time.Now()
+			s.is(c.name, l.Do(ctx, c.name, noWork), nil)
+			took := time.Since(began)
+			cancel()
+			if took < c.want || took > c.want+20*time.Millisecond {
+				t.Errorf("%s: took %v, want %v", c.name, took, c.want)
+			}
 		}
 	})
+}
+
+// The node that has not replied may show another holder, so the quorum is no grant yet.
+func TestGivingUpBeforeAllNodesHaveRepliedIsNoGrant(t *testing.T) {
+	t.Parallel()
+	for _, want := range []error{context.Canceled, lockcore.ErrClosed} {
+		playHung(t, func(s *scene, l *lockcore.Locker) {
+			ctx, cancel := context.WithCancel(background)
+			defer cancel()
+			time.AfterFunc(100*time.Millisecond, func() {
+				if want == lockcore.ErrClosed {
+					s.is("Close", l.Close(), nil)
+				}
+				cancel()
+			})
+			_, err := l.Acquire(ctx, "job")
+			s.is("the acquisition", err, want)
+			time.Sleep(10 * time.Millisecond)
+			left := s.stored(0, "lock:job")
+			if left != "" {
+				t.Errorf("after %v, the entry %q is left", want, left)
+			}
+		})
+	}
 }
 
 // The order of docs/locking.md: the dead node is removed first, so no quorum needs the new one.

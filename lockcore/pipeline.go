@@ -366,7 +366,7 @@ func (p *pipeliner) observe(start, end time.Time, answered bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if start.After(p.newest.start) {
-		p.newest = roundTrip{start, end}
+		p.newest = roundTrip{start: start, end: end, unanswered: !answered}
 	}
 	if !answered {
 		return // a connection that is refused is no round trip
@@ -381,7 +381,17 @@ func (p *pipeliner) observe(start, end time.Time, answered bool) {
 	}
 }
 
-type roundTrip struct{ start, end time.Time }
+type roundTrip struct {
+	start, end time.Time
+	unanswered bool
+}
+
+// isUnanswered reports whether the last pipeline got no reply, however long ago that was.
+func (p *pipeliner) isUnanswered() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.newest.unanswered
+}
 
 // isSlow reports whether the node has taken, or is taking, longer than limit. One
 // connection that hangs does not count if a later pipeline returned in time.

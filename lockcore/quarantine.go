@@ -206,13 +206,19 @@ const (
 // its marker at an unknown time.
 func (a *attempt) mark(nodes []int) <-chan struct{} {
 	l := a.locker
-	if len(nodes) >= l.quorum && a.marked() == 0 && (l.longest.Load() == 0 || l.cfg.faults.alwaysNew) {
+	if a.isNewDeployment(nodes) {
 		return l.initMarkers(a.cfg, a.sequencers, a.unmarked())
 	}
 	for _, i := range nodes {
 		l.sawUninitialized(i, a.cfg)
 	}
 	return nil
+}
+
+// isNewDeployment reports whether the nodes without a marker are a quorum, and no marker was ever seen.
+func (a *attempt) isNewDeployment(unmarked []int) bool {
+	l := a.locker
+	return len(unmarked) >= l.quorum && a.marked() == 0 && (l.longest.Load() == 0 || l.cfg.faults.alwaysNew)
 }
 
 // marked counts the nodes that answered and have a marker.

@@ -25,7 +25,8 @@ import (
 const recentNames = 1024
 
 // ProbeResource is the lock with which dlock doctor tests the nodes. It protects nothing, so
-// Close deletes its fencing counter at once, and keeps no record of it.
+// Close deletes its fencing counter at once, and keeps no record of it. Nor does it give the
+// nodes of a new deployment their markers.
 const ProbeResource = "dlock-doctor"
 
 // retirement is how a counter is retired. The numbers are those of retire.lua.
@@ -81,7 +82,7 @@ func (u *usedNames) all() map[string]int64 {
 
 // noteUse follows the end of a lock or an attempt that has counted up to fence.
 func (l *Locker) noteUse(key string, fence int64) {
-	unread := l.cfg.durable && l.quorum == len(l.voters) // by retirement and by mustHearAll
+	unread := l.cfg.durable && l.quorum == len(l.voters) // by retirement and by waitsLong
 	if fence == 0 || unread {
 		return
 	}

@@ -277,14 +277,21 @@ func TestCloseRetiresCounters(t *testing.T) {
 
 func TestTheProbeLeavesNothing(t *testing.T) {
 	t.Parallel()
-	playUnused(t, 1, nil, func(s *scene) {
-		s.is("the probe", s.skewed(time.Second).Do(background, lockcore.ProbeResource, noWork), nil)
-		s.exit()
-		keys := s.nodes[0].redis.Keys()
-		if len(keys) > 0 {
-			t.Errorf("left: %q", keys)
-		}
-	})
+	for _, nodes := range []int{1, 2, 3} {
+		playUnused(t, nodes, nil, func(s *scene) {
+			k, err := s.skewed(time.Second).Acquire(background, lockcore.ProbeResource)
+			s.is("the probe", err, nil)
+			s.is("its renewal", k.Extend(background), nil)
+			s.is("its release", k.Release(background), nil)
+			s.exit()
+			for _, n := range s.nodes {
+				keys := n.redis.Keys()
+				if len(keys) > 0 {
+					t.Errorf("%d nodes: left: %q", nodes, keys)
+				}
+			}
+		})
+	}
 }
 
 func TestNoLockUsesAFloorAsItsCounter(t *testing.T) {

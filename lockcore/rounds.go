@@ -14,6 +14,8 @@ const (
 	failed // there is no point in going on, or no time
 	yield  // give back, and go on with the same ticket
 	rejoin // give back, and go on with a new ticket
+	// unmarkedProbe is for ProbeResource on a new deployment: go on as if each node had a marker.
+	unmarkedProbe
 )
 
 // rounds is the state of one call of [attempt.run]. A round is one request to each node, and their replies.
@@ -43,7 +45,7 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 	for {
 		// The first round is not cut short: without its answers there would be
 		// nothing to say but that no node answers.
-		reason := r.waits.next(ctx, a, r.canExplain())
+		reason := r.waits.next(ctx, a, r.canExplain() && !r.hadQuorum)
 		events = a.box.take(events) // also where it was not worth being woken for
 		now := a.cfg.now()
 		handedOver := r.apply(events, now)
@@ -54,12 +56,13 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 			nodes := a.counting(now)
 			r.hadQuorum = len(nodes) >= a.locker.quorum
 			if r.hadQuorum {
-				left := a.repliesDue(now)
-				if left <= 0 || reason != eventArrived {
+				left := a.repliesDue(ctx, now)
+				if left <= 0 {
 					return r.win(ctx, nodes)
 				}
-				r.waits.set(left)
-				continue
+				if r.awaitReplies(left, reason) {
+					continue
+				}
 			}
 		}
 		if reason == eventArrived && a.mayClaim(now) {
@@ -70,6 +73,19 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 			return lease{}, result, err
 		}
 	}
+}
+
+// awaitReplies goes on waiting for the nodes beyond the quorum, unless the caller has given up.
+// The wait limit does not end that wait, or a short limit would hide another holder.
+func (r *rounds) awaitReplies(left time.Duration, reason wakeReason) bool {
+	if reason == contextEnded || reason == lockerClosed {
+		return false
+	}
+	if reason == waitOver {
+		r.waits.over.Reset(0) // in case the votes stop counting
+	}
+	r.waits.set(left)
+	return true
 }
 
 // begin starts a round.
@@ -177,6 +193,9 @@ func (r *rounds) end(ctx context.Context, timedOut bool) (outcome, error) {
 	a := r.a
 	r.open = false
 	s := a.summarize(a.cfg.now(), timedOut)
+	if a.resource == ProbeResource && a.isNewDeployment(s.uninitialized) {
+		return unmarkedProbe, nil
+	}
 	if r.awaitMarkers(ctx, s) {
 		r.begin(ctx)
 		return undecided, nil

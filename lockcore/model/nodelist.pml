@@ -3,9 +3,9 @@
  *
  * A list is the first one, two or three nodes. The first client was granted the lock before the
  * second one asks, and may be an older client, whose token has no number. Replies arrive in any order.
- * The assumptions are those of protocol.md: all nodes reply, the second client has not used the name
- * before, a holder with the longest list has the first node, and an older client of a single node
- * was granted the lock before that node had a marker. */
+ * The assumptions are those of protocol.md: all nodes reply in time, a holder with the longest list
+ * has the first node, and an older client of a single node was granted the lock before that node had
+ * a marker. */
 
 #define BIT(i) (1 << (i))
 #define ALL(n) (BIT(n) - 1)

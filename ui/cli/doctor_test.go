@@ -155,6 +155,11 @@ func TestProbeOnNodes(t *testing.T) {
 		}
 	}
 
+	if v := s.stored(1, "lock:node"); v != "" {
+		t.Errorf("the probe has left the marker %q on a node that no client uses", v)
+	}
+	wantCode(t, s.run("acquire", "first-use", "--ttl", "1s"), exit.OK)
+
 	// The findings are from after the probe, which ends a quarantine whose time is over.
 	s.do([]int{1}, "SET", "lock:node", "1"+strings.TrimPrefix(s.stored(1, "lock:node"), "0"))
 	wantOnEitherStream(t, s.run("doctor"), "n1 is quarantined")

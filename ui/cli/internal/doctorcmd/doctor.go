@@ -42,8 +42,8 @@ and it is not renewed.
 
 --probe acquires, renews and releases the lock ` + probeResource + ` and reports
 the latency of each step. It is the only check that writes. It removes the lock
-and its fencing token counter again. With several nodes, it gives each node the
-marker lock:node, as any client does.
+and its fencing token counter again. On several nodes that dlock's clients use,
+it also starts and ends a node's quarantine, as any client does.
 
 --acl prints the redis-cli commands that create a least-privilege user, without
 connecting. The role "look" is read-only. docs/acl.md says what each
