@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/internal/testdeps"
 )
 
 // The manual's cron guard is a whole file of under 25 lines, and passes the test beside it.
@@ -18,7 +19,7 @@ func TestTheManualGuardsACronJob(t *testing.T) {
 		t.Skip("the guard is a program of its own, which the race detector does not see")
 	}
 	t.Parallel()
-	labtest.DependOnSources(t, "dlock/lockcore/locktest")
+	testdeps.Sources(t, "dlock/lockcore/locktest")
 	page, err := os.ReadFile("../docs/library.md")
 	if err != nil {
 		t.Fatal(err)

@@ -15,9 +15,9 @@ import (
 	"github.com/redis/go-redis/v9"
 	"go.uber.org/goleak"
 
-	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/internal/rig"
+	"dlock/lockcore/internal/testdeps"
 	"dlock/lockcore/locktest"
 	"dlock/lockcore/node"
 )
@@ -235,7 +235,7 @@ func TestCleanupEndsHeldLocksAndPausedNodes(t *testing.T) {
 
 func TestModulesThatComeAlong(t *testing.T) {
 	t.Parallel()
-	labtest.DependOnSources(t, ".")
+	testdeps.Sources(t, ".")
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", ".").Output()
 	must(t, err)
 	got := slices.Compact(slices.Sorted(strings.FieldsSeq(string(out))))

@@ -18,6 +18,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
+	"dlock/lockcore/internal/testdeps"
 	"dlock/lockcore/metrics"
 	"dlock/lockcore/node"
 )
@@ -242,7 +243,7 @@ func TestTheLockCoreIsFreeOfPrometheus(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		labtest.DependOnSources(t, pkg)
+		testdeps.Sources(t, pkg)
 		return string(out)
 	}
 	const prometheus = "github.com/prometheus/"
