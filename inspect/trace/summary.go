@@ -138,7 +138,9 @@ func (r *Replay) Undecided() (keys []string) {
 			sizes[l.group]++
 		}
 	}
-	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(cmp.Compare(sizes[groups[a]], sizes[groups[b]]), cmp.Compare(a, b)) })
+	slices.SortFunc(keys, func(a, b string) int {
+		return cmp.Or(cmp.Compare(sizes[groups[a]], sizes[groups[b]]), cmp.Compare(a, b))
+	})
 	return keys
 }
 

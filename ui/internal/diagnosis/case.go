@@ -111,10 +111,12 @@ func (c Case) isOld(now time.Time) bool {
 	return !since.IsZero() && now.Sub(since) >= inspect.LongWait
 }
 
-// waiters counts the clients that are known to wait. A host whose client tries too rarely to be confirmed as a waiter has one too.
+// waiters counts the clients that are known to wait. A host whose client tries too rarely to be confirmed as a waiter has one too,
+// unless the lock has changed hands since.
 func (c Case) waiters() int {
-	if c.Demand.Waiters == 0 {
-		return 0
+	changedHands := c.Lock.Heard != nil && c.Lock.Heard.Acquisitions > 0
+	if c.Demand.Waiters == 0 || changedHands {
+		return c.Demand.Waiters
 	}
 	return max(c.Demand.Waiters, c.Demand.Hosts)
 }

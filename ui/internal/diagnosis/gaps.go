@@ -92,7 +92,9 @@ func (s *Survey) waiters() Gap {
 }
 
 // isSearch reports whether the user has left it to dlock to find the locks, in a run that was not cut short.
-func (s *Survey) isSearch() bool { return s.Asked == nil && len(s.Globs) == 0 && !s.Stalled && !s.Interrupted }
+func (s *Survey) isSearch() bool {
+	return s.Asked == nil && len(s.Globs) == 0 && !s.Stalled && !s.Interrupted
+}
 
 func (s *Survey) deniedKeys() Gap {
 	what := words.Denied(s.Scan)
@@ -101,8 +103,7 @@ func (s *Survey) deniedKeys() Gap {
 		return Gap{What: "its holder and its TTL", Cause: "the ACL denies the key"}
 	case s.Asked != nil:
 		return Gap{}
-	case slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys }),
-		slices.ContainsFunc(s.Suspects, Case.isDenied):
+	case s.hasDenied, slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys }):
 		what = "the keys that the ACL denies to this user"
 	case what == "":
 		return Gap{}
@@ -119,7 +120,8 @@ func (s *Survey) unscannedKeys(w Writer) Gap {
 	case s.Asked != nil:
 		return Gap{}
 	case scan.Cut:
-		return Gap{"the locks after the first " + text.Count(scan.Keys), "there are more locks than it reads", Step{Advice: "Repeat this with a narrower glob."}}
+		narrow := Step{Advice: "Repeat this with a narrower glob."}
+		return Gap{"the locks after the first " + text.Count(scan.Keys), "there are more locks than it reads", narrow}
 	case s.isScanned():
 		return Gap{What: words.NotPolled(scan)}
 	}

@@ -48,7 +48,8 @@ type Survey struct {
 	// Checked counts the locks that were held or used.
 	Checked int
 
-	isOpen bool // more evidence could change the answer about some lock
+	isOpen    bool // more evidence could change the answer about some lock
+	hasDenied bool // the ACL hides the state of some lock
 }
 
 // NewSurvey selects the locks to report. assess is [inspect.Snapshot.Assess], except in tests.
@@ -79,11 +80,11 @@ func (s *Survey) add(c Case) {
 	if s.hiddenByOutage(c) {
 		return
 	}
-	s.isOpen = s.isOpen || s.mayChange(c)
-	switch class := c.Class(); {
-	case class == Problem:
+	s.isOpen, s.hasDenied = s.isOpen || s.mayChange(c), s.hasDenied || c.isDenied()
+	switch {
+	case s.IsProblem(c):
 		s.Problems = append(s.Problems, c)
-	case class == Suspect:
+	case c.Class() == Suspect, c.isDenied() && c.Demand.Any():
 		s.Suspects = append(s.Suspects, c)
 	case c.mayStay() && c.Unseen.Has(inspect.UnseenWaiters) && !s.isTraced():
 		s.Unverified = append(s.Unverified, c)
@@ -95,8 +96,11 @@ func (s *Survey) hiddenByOutage(c Case) bool {
 	return c.Lock.State == inspect.Unknown && !c.Lock.Contested() && len(s.Blockers) > 0
 }
 
-// IsProblem reports whether a lock counts as one of the survey's problems.
-func (s *Survey) IsProblem(c Case) bool { return c.Class() == Problem && !s.hiddenByOutage(c) }
+// IsProblem reports whether a lock counts as one of the survey's problems. That the ACL hides its state is a [Gap] instead.
+func (s *Survey) IsProblem(c Case) bool {
+	isOnlyDenied := c.isDenied() && c.Status.Name == inspect.StatusUnknown
+	return c.Class() == Problem && !s.hiddenByOutage(c) && !isOnlyDenied
+}
 
 func (s *Survey) ask(key string, assess func(*inspect.Lock) inspect.Assessment) {
 	find := func(meets func(*inspect.Lock) bool) *Case {

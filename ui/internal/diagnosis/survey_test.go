@@ -214,15 +214,20 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 	}
 }
 
-func TestASuspectThatTheACLDeniesMakesTheAnswerIncomplete(t *testing.T) {
-	s := diagnosistest.New()
-	l := s.Add("billing:42", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted})
-	l.State, l.Copies[0].Answer = inspect.Unknown, inspect.AnswerDenied
-	survey := surveyOf(s, 14*time.Second)
-	if survey.IsComplete() {
-		t.Error("the answer is complete")
+func TestAWantedLockThatTheACLDeniesIsASuspectAndAGap(t *testing.T) {
+	for _, a := range []assessment{
+		{Conclusion: inspect.SeemsSuspect, Demand: wanted},
+		{Status: inspect.Status{Name: inspect.StatusUnknown}, Conclusion: inspect.SeemsFaulty, Demand: wanted},
+	} {
+		s := diagnosistest.New()
+		l := s.Add("billing:42", a)
+		l.State, l.Copies[0].Answer = inspect.Unknown, inspect.AnswerDenied
+		for _, survey := range []*Survey{surveyOf(s, 14*time.Second), surveyOf(s, 14*time.Second, asking("billing:42"))} {
+			if survey.IsComplete() || survey.Count() != 0 || len(survey.Suspects) != 1 {
+				t.Errorf("%v, named %q: complete %v, %d problems", a.Status, survey.Keys, survey.IsComplete(), survey.Count())
+			}
+		}
 	}
-	wantIn(t, string(survey.Gaps(survey.writer())[0].What), "the ACL denies")
 }
 
 func TestANamedLockNeedsOnlyItsOwnEvidence(t *testing.T) {

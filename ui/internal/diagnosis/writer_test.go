@@ -34,9 +34,11 @@ var answerCases = []struct {
 		inList: []string{release},
 	},
 	{
-		name:       "abandoned and renewed by its waiters",
-		assessment: assessment{Status: unsure, Conclusion: inspect.SeemsAbandoned, Holder: inspect.Liveness{Renewal: inspect.RenewalOnTime, RenewedByWaiters: true}},
-		sentence:   "is probably abandoned, and its waiters keep renewing it.", kinds: []StepKind{StepRelease}, inList: []string{release},
+		name: "abandoned and renewed by its waiters",
+		assessment: assessment{
+			Status: unsure, Conclusion: inspect.SeemsAbandoned, Holder: inspect.Liveness{Renewal: inspect.RenewalOnTime, RenewedByWaiters: true},
+		},
+		sentence: "is probably abandoned, and its waiters keep renewing it.", kinds: []StepKind{StepRelease}, inList: []string{release},
 	},
 	{
 		name: "stuck without history", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: triedOnce},
@@ -61,7 +63,8 @@ var answerCases = []struct {
 	{
 		name: "a deadlock",
 		assessment: assessment{
-			Status: inspect.Status{Name: inspect.StatusDeadlock, Unconfirmed: true}, Conclusion: inspect.SeemsFaulty, Holder: inspect.Liveness{WaitsFor: "lock:b"},
+			Status: inspect.Status{Name: inspect.StatusDeadlock, Unconfirmed: true}, Conclusion: inspect.SeemsFaulty,
+			Holder: inspect.Liveness{WaitsFor: "lock:b"},
 		},
 		sentence: "is probably in a deadlock.", kinds: []StepKind{StepCheck}, steps: []string{"Stop one holder", "!dlock release"},
 	},
@@ -114,6 +117,12 @@ var answerCases = []struct {
 		name:       "more hosts were refused than waiters confirmed",
 		assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: inspect.Demand{Waiters: 2, Refused: 5, Hosts: 3}},
 		sentence:   "may be abandoned. It blocks 3 clients.", kinds: []StepKind{StepRelease},
+	},
+	{
+		name:       "hosts that were refused during earlier holds",
+		assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: inspect.Demand{Waiters: 2, Hosts: 3}, Age: young},
+		change:     func(l *inspect.Lock) { l.Heard = &inspect.Heard{Acquisitions: 4} },
+		sentence:   "changes hands, but clients keep queueing for it. It blocks 2 clients.", kinds: []StepKind{StepTrace},
 	},
 	{
 		name: "a suspect whose waiters are only likely", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: inspect.Demand{Polled: true}},

@@ -39,7 +39,9 @@ var (
 	longAgo   = inspect.Age{Estimated: now.Add(-20 * time.Minute)}
 	blocking  = inspect.Status{Name: inspect.StatusBlocking}
 	abandoned = inspect.Assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: demand(90, 3), Age: longAgo, Usual: usually(time.Second)}
-	stuck     = inspect.Assessment{Status: inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}, Conclusion: inspect.SeemsStuck, Demand: demand(9, 1)}
+	stuck     = inspect.Assessment{
+		Status: inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}, Conclusion: inspect.SeemsStuck, Demand: demand(9, 1),
+	}
 )
 
 func addSuspects(s *diagnosistest.Scene) {
