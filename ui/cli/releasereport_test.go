@@ -272,7 +272,8 @@ func TestOneSecondQuestionCoversAllRenewedLocks(t *testing.T) {
 			return questions == 1 || agrees
 		})
 		wantSaid(t, e, total, "renewed or reacquired")
-		if left := server[0].Exists(t.Context(), keys...).Val(); questions != 2 || (left == 0) != agrees || (e.code == exit.OK) != agrees {
+		wantQuestions := map[bool]int{true: 3, false: 2}[agrees] // the lock that was held back has its own
+		if left := server[0].Exists(t.Context(), keys...).Val(); questions != wantQuestions || (left == 0) != agrees || (e.code == exit.OK) != agrees {
 			t.Errorf("%d questions, %d locks left, exit code %d\n%s%s", questions, left, e.code, e.err, e.out)
 		}
 	}

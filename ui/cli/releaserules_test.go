@@ -118,7 +118,11 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 				wantSaid(t, e, fmt.Sprint("redis-cli -n ", db))
 			}
 			for _, key := range event.changes {
-				wantSaid(t, e, key+": not released yet")
+				if confirmsAgain || len(event.changes) == len(locks) {
+					wantSaid(t, e, key+": not released yet")
+				} else {
+					wantSaid(t, e, "may have changed: "+key)
+				}
 			}
 			if log, _ := os.ReadFile(audit); !strings.Contains(string(log), `"servers":["`+addr+`"]`) ||
 				!strings.Contains(string(log), fmt.Sprint(`"db":`, db)) {
