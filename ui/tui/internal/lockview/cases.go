@@ -3,10 +3,11 @@ package lockview
 import (
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/tui/internal/fn"
 )
 
-// mostAssessed bounds the locks that are assessed for each snapshot. In a longer list those are the first ones with
-// a problem or with clients that want them.
+// mostAssessed bounds the locks that are assessed for each snapshot. In a longer list those are so many that clients want,
+// and so many others with a problem. With one bound for both, a large leak would push a blocking lock down the list.
 const mostAssessed = 1000
 
 // rankedCase is a problem or a suspect as it was when it got its place. The order of dlock why goes by the number of
@@ -23,15 +24,17 @@ type cases map[inspect.ID]*rankedCase
 
 // assess finds the cases of a snapshot. A lock keeps its earlier case until its class, its status or its ranked harm changes.
 func (f *folder) assess(s *inspect.Snapshot) {
-	before, members, assessed := f.cases, f.members.Values, 0
+	before, members := f.cases, f.members.Values
+	var wanted, others int
 	f.cases = make(cases)
 	for i := range members {
 		m := &members[i]
 		m.isCase = false
-		if assessed == mostAssessed || len(members) > mostAssessed && !m.mayBeCase {
+		assessed := fn.If(m.wanted, &wanted, &others)
+		if *assessed == mostAssessed || len(members) > mostAssessed && !m.wanted && !m.notable {
 			continue
 		}
-		assessed++
+		*assessed++
 		l := s.Locks[i]
 		now, old := diagnosis.Of(s, l), before[l.ID]
 		if now.Class() == diagnosis.Other && old == nil {

@@ -80,15 +80,15 @@ type member struct {
 	group                               *group
 	demand                              demand
 	problem, notable, over, sure, muted bool
-	// mayBeCase says that the lock is worth assessing in a long list, and isCase that it is a problem or a suspect.
-	mayBeCase, isCase bool
+	// wanted says that some client wants the lock, even as a standby, and isCase that it is a problem or a suspect.
+	wanted, isCase bool
 }
 
 func memberOf(l *inspect.Lock) member {
 	return member{
 		pattern: dialect.GroupOf(l.ID.Key), demand: demandOf(l),
 		problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted,
-		mayBeCase: notable(l) || l.Demand().Any(),
+		wanted: l.Demand().Any(),
 	}
 }
 

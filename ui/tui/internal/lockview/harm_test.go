@@ -67,6 +67,19 @@ func TestRowsAreRankedByHarm(t *testing.T) {
 	}
 }
 
+func TestABlockingLockIsFirstAmongVeryManyProblems(t *testing.T) {
+	blocking := heldLock("payout")
+	blocking.Refused = 5
+	locks := append(groupOfLocks("order", mostAssessed), blocking)
+	for _, l := range locks {
+		l.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.Medium}}
+	}
+	got := orderAt(new(View), 0, locks...)
+	if !strings.HasPrefix(got, "payout ") {
+		t.Errorf("the rows are %s", got)
+	}
+}
+
 func TestTheOrderHoldsStillWhileWaitersComeAndGo(t *testing.T) {
 	v := new(View)
 	for second := range 300 {
