@@ -60,3 +60,12 @@ func ExclusionOf(s *inspect.Snapshot, l *inspect.Lock, at time.Time, overdue boo
 	}
 	return NotExcluded
 }
+
+// OverrulesChange reports whether another confirmation may release a hold that has changed. A lock whose batch
+// was written is still compared by its value and expiry.
+func OverrulesChange(r *inspect.Result) bool {
+	if r.Change() == inspect.ChangeInBatch {
+		return r.Plan.NeedsGuard()
+	}
+	return r.Change() != inspect.ChangeHeldBack
+}

@@ -210,7 +210,7 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 		switch {
 		case !planned(next):
 			spared = append(spared, a.Before.ID.Key)
-		case overrulesChange(a):
+		case wording.OverrulesChange(&a.Result):
 			overruling, again[a] = append(overruling, a), next
 		default:
 			asked, again[a] = append(asked, a), next
@@ -254,15 +254,6 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 		*a = again[a]
 	}
 	return int64(len(asked))
-}
-
-// overrulesChange reports whether another confirmation may release a hold that has changed. A lock whose batch
-// was written is still compared by its value and expiry.
-func overrulesChange(a *attempt) bool {
-	if a.Change() == inspect.ChangeInBatch {
-		return a.Plan.NeedsGuard()
-	}
-	return a.Change() != inspect.ChangeHeldBack
 }
 
 // writeChanged names the first locks, and all that would end other locks with them.

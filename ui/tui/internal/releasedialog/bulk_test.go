@@ -285,3 +285,31 @@ func TestAListThatWasStoppedGoesOnUnderItsGuard(t *testing.T) {
 		t.Errorf("the guard is in round %d", round)
 	}
 }
+
+func TestAChangedLockOfAListHasItsOwnConfirmation(t *testing.T) {
+	two, now := tuitest.Several(2), time.Now()
+	locks := []*inspect.Lock{&two[0], &two[1]}
+	read := inspect.Snapshot{Locks: locks}
+	d, e := newRelease("2 marked locks", locks, nil, now)
+	d.seen = true
+	d.onGuard(&inspect.Guard{})
+	d.onRead(e.ID, read, nil, now)
+	now = arm(d, now)
+	for i, r := range d.press(now).Send {
+		stopped, _ := judge.NewExecution(r.Plan, 3, false, false, now)
+		for step := range r.Plan.Steps {
+			stopped.Changed(step, []inspect.Change{inspect.ChangeWritten, inspect.ChangeHeldBack}[i])
+		}
+		stopped.Finish(nil, now)
+		d.onResult(r.ID, stopped.Result, nil, now)
+	}
+	for _, want := range []*inspect.Lock{locks[1], locks[0]} {
+		d.onRead(d.read(now).ID, read, nil, now)
+		now = arm(d, now)
+		sent := d.press(now).Send
+		if len(sent) != 1 || sent[0].Plan.ID != want.ID {
+			t.Fatalf("%d plans are sent, want one for %s", len(sent), want.ID.Key)
+		}
+		d.onResult(sent[0].ID, inspect.Result{Outcome: inspect.OutReleased}, nil, now)
+	}
+}

@@ -311,7 +311,8 @@ func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 		inspect.ChangeInBatch:   " key was written",
 		inspect.ChangeHeldBack:  " key was written",
 	}[t.change]
-	d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + what + ": confirm again to release anyway"
+	d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + what + ": confirm again to release " +
+		fn.If[text.Safe](t.change == inspect.ChangeHeldBack, "the others", "anyway")
 }
 
 func (d *releaseDialog) onKey(k draw.Key) Effect {
@@ -454,14 +455,28 @@ func (d *releaseDialog) sendMore(now time.Time) (e Effect) {
 		return e
 	}
 	d.turnTo(releaseDone, now)
-	for _, t := range d.at(stageDone) {
-		if t.result.NeedsReconfirmation() && !d.stopped && t.auditErr == "" {
-			t.stage = stageReady
-			t.overrule(t.result.Change())
-			d.askAgain(t, now)
-		}
+	for _, t := range d.toConfirmAgain() {
+		t.stage = stageReady
+		t.overrule(t.result.Change())
+		d.askAgain(t, now)
 	}
 	return e
+}
+
+// toConfirmAgain returns the locks that were held back for one that has changed, or else those that have changed.
+// One confirmation for both would make a live hold the price of freeing the stuck locks.
+func (d *releaseDialog) toConfirmAgain() []*attempt {
+	var unchanged, changed []*attempt
+	for _, t := range d.at(stageDone) {
+		switch {
+		case !t.result.NeedsReconfirmation() || d.stopped || t.auditErr != "":
+		case wording.OverrulesChange(&t.result):
+			changed = append(changed, t)
+		default:
+			unchanged = append(unchanged, t)
+		}
+	}
+	return fn.If(len(unchanged) > 0, unchanged, changed)
 }
 
 // onResult takes a plan's result. auditErr is why it could not be recorded, if so.
