@@ -211,6 +211,10 @@ func lacksWitnesses(err error) bool {
 }
 
 func (e *NoQuorumError) Error() string {
+	// Such an attempt fails however many nodes reply, so their count would mislead.
+	if len(e.Nodes) > 0 && errors.As(e.Nodes[0].Err, new(listMismatch)) {
+		return fmt.Sprintf("cannot acquire %q (%s)", e.Resource, joinNodes(e.Nodes))
+	}
 	got := fmt.Sprintf("reached %d", e.Reached)
 	if n := e.Answered(); n > e.Reached {
 		got = fmt.Sprintf("%d replied, %d can vote", n, e.Reached)

@@ -34,10 +34,13 @@ func (l *Locker) otherList(value string) error {
 	return l.metOtherList(t.Owner, theirs)
 }
 
+// listMismatch is the error of a node that shows a holder with another node list.
+type listMismatch struct{ callError }
+
 func (l *Locker) metOtherList(owner string, theirs int) error {
 	l.sharesNames.Store(true)
-	return callError(fmt.Sprintf("%s has this lock with another node list (length %d, not %d); "+
-		"give all clients of a lock the same list, and change it one node at a time", owner, theirs, len(l.voters)))
+	return listMismatch{callError(fmt.Sprintf("%s has this lock with another node list (length %d, not %d); "+
+		"give all clients of a lock the same list, and change it one node at a time", owner, theirs, len(l.voters)))}
 }
 
 // rejectNode notes that node i shows a holder with another list. The attempt then fails.

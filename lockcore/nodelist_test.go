@@ -39,7 +39,7 @@ func (s *scene) listing(n int) *lockcore.Locker {
 }
 
 func rejectedWith(err error, cause string) bool {
-	return errors.Is(err, lockcore.ErrNoQuorum) && strings.Contains(err.Error(), cause)
+	return errors.Is(err, lockcore.ErrNoQuorum) && strings.HasPrefix(err.Error(), "cannot acquire ") && strings.Contains(err.Error(), cause)
 }
 
 // The node with the holder replies last, after the added nodes have given a quorum.
