@@ -190,6 +190,8 @@ func (c subject) endHold() Step {
 // doubt names what else looks like an abandoned lock, and what tells them apart.
 func (c subject) doubt() text.Safe {
 	l := c.Lock
+	// Without a TTL there are no renewals to miss, and without history no usual hold time to exceed.
+	lacksEvidence := l.Expiry.Never && !c.Usual.Known && c.Status.Unconfirmed
 	switch {
 	case !l.OnRedis():
 		return ""
@@ -198,7 +200,7 @@ func (c subject) doubt() text.Safe {
 			"looks the same and must not be deleted."
 	case c.FreesItself:
 		return "It expires soon unless it is renewed, so release it only if work cannot wait."
-	case c.Conclusion == inspect.SeemsAbandoned:
+	case c.Conclusion == inspect.SeemsAbandoned && !lacksEvidence:
 		return ""
 	case c.Usual.Known || l.Expiry.Never:
 		return "A long job looks the same."

@@ -236,6 +236,19 @@ func TestTheAdvisedRunReachesTheRule(t *testing.T) {
 	}
 }
 
+func TestTheReleaseOfALockWithoutTTLOrHistoryWarnsOfALongJob(t *testing.T) {
+	for _, hasHistory := range []bool{false, true} {
+		s := diagnosistest.New()
+		l := s.Add("lock:a", assessment{Status: unsure, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: inspect.Usual{Known: hasHistory}})
+		l.Expiry = inspect.Expiry{Never: true}
+		survey := surveyOf(s, 14*time.Second)
+		got := flat(survey.writer().Explain(survey.Problems[0]).Steps[0])
+		if strings.Contains(got, "A long job looks the same.") == hasHistory {
+			t.Errorf("history %v: %s", hasHistory, got)
+		}
+	}
+}
+
 func TestEvidence(t *testing.T) {
 	s := diagnosistest.New()
 	l := s.Add("lock:a", assessment{
