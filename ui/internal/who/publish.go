@@ -51,6 +51,10 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 	srv, stored := f.server, storedTokens(state)
 	l := newLock(f.replayed, srv.offset, func(addr string, seen time.Time) Client { return srv.describe(addr, seen, known[addr]) })
 	l.Key, l.State, l.At, l.Node, l.Heard = state.ID.Key, state, now, srv.Name, srv.Heard-f.countsFrom
+	// The running sample replays the reading later. Until then a single attempt on a key of unknown
+	// content has no outcome, and most such attempts are the acquisition of the present holder.
+	undecided := srv.next != nil && !f.replayed.Held && f.replayed.FailedAttempts == 0
+	l.Waiters = slices.DeleteFunc(l.Waiters, func(w Waiter) bool { return undecided && w.Certainty != Certain })
 	l.Holders = slices.DeleteFunc(l.Holders, func(h Holder) bool {
 		// The client that queues a job is not the one that runs it, and an operator's undo
 		// writes one of dlock's own locks as its holder would.

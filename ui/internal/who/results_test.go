@@ -144,3 +144,25 @@ func TestOnlyAProvenOverlapConfirmsTwoHolders(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAttemptWithoutAnOutcomeIsNoWaiter(t *testing.T) {
+	once := []trace.Waiter{{Addr: "10.0.0.1:1", Confidence: trace.Likely, Count: 1, Attempts: 1}}
+	blocked := []trace.Waiter{{Addr: "10.0.0.1:1", Confidence: trace.Confirmed, Count: 1, Attempts: 1}}
+	for name, c := range map[string]struct {
+		replayed trace.Lock
+		next     *sample
+		waiters  int
+	}{
+		"the reading is not replayed yet":  {trace.Lock{Waiters: once}, new(sample), 0},
+		"another token is stored":          {trace.Lock{Waiters: once, Held: true}, new(sample), 1},
+		"an attempt has failed":            {trace.Lock{Waiters: once, FailedAttempts: 1}, new(sample), 1},
+		"the client blocks":                {trace.Lock{Waiters: blocked}, new(sample), 1},
+		"the reading has not decided that": {trace.Lock{Waiters: once}, nil, 1},
+	} {
+		f := followed{server: &server{next: c.next}, replayed: c.replayed}
+		f.publish(heldLock("a", time.Minute, 0), epoch)
+		if len(f.last.Waiters) != c.waiters {
+			t.Errorf("%s: waiters %+v, want %d", name, f.last.Waiters, c.waiters)
+		}
+	}
+}
