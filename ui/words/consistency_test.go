@@ -73,6 +73,26 @@ func TestAReleaseShowsThatATraceSawNoWaiters(t *testing.T) {
 	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "none in the last MONITOR sample (3s ago)")
 }
 
+func TestAReleaseShowsRefusedAttempts(t *testing.T) {
+	held, b := heldOnOneServer()
+	recorded := *held
+	recorded.Refused = 5
+	for _, l := range []*inspect.Lock{recorded.WithHeard(inspect.Heard{At: b.Now}), held.WithHeard(inspect.Heard{At: b.Now, FailedAttempts: 5})} {
+		mustRead(t, b.Successor(l, l.Owners[0], b.Now), "5 attempts refused during this hold")
+		mustRead(t, UndoChance(new(inspect.Plan), l, b.Now), "unlikely to succeed")
+	}
+	l := recorded.WithHeard(inspect.Heard{At: b.Now, Waiters: []inspect.HeardClient{{Addr: "10.0.0.1:1", Count: 1, At: b.Now.Add(-3 * time.Second)}}})
+	mustRead(t, b.Successor(l, l.Owners[0], b.Now), "1 likely (10.0.0.1), seen 3s ago; 5 attempts refused")
+}
+
+func TestAFutureTimeInAnUnknownValueMayBeAnExpiry(t *testing.T) {
+	l, b := heldOnOneServer()
+	l.Library, l.Owners[0].Token, l.Owners[0].Since = dialect.Unknown, "1000003600", b.Now.Add(time.Hour)
+	mustRead(t, Join("", ownerTime(l, &l.Owners[0], b.Now)...), "contains 2001-09-09 02:46:40 UTC (an expiry time, or the client clock is wrong)")
+	l.Library = dialect.Dlock
+	mustRead(t, Join("", ownerTime(l, &l.Owners[0], b.Now)...), "requested 2001-09-09 02:46:40 UTC (client clock is wrong)")
+}
+
 func TestAnUndoIsNoSignOfLife(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.History = []inspect.Event{{At: l.HeldSince.Add(-time.Second), Kind: inspect.Operator, Token: l.Owners[0].Token, Text: "undo: restored on 1 of 1 nodes"}}

@@ -70,7 +70,12 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	if fromLibrary := l.Waiters.Known && !l.WaitersHeard(); h == nil || fromLibrary || len(h.Waiters) == 0 && l.LikelyAwaited() {
 		return f, false
 	}
-	if len(h.Waiters) == 0 {
+	refused := Refused(l.Assess(nil, b.Now).Demand.Refused)
+	switch {
+	case len(h.Waiters) > 0:
+	case refused != "": // a client that tries once and skips its run wants the lock too
+		return Fact{Label: "waiters", Text: refused + " during this hold"}, true
+	default:
 		none := "none in the last MONITOR sample (" + Coarse(b.Now, h.At) + " ago)"
 		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that retry infrequently may be missed"}, true
 	}
@@ -93,7 +98,7 @@ func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	}
 	from := func(n int) text.Safe {
 		return head + " (" + Join(", ", hosts[:min(n, len(hosts))]...) +
-			when(len(hosts) > n, ", +"+Number(len(hosts)-n)) + "), seen " + Coarse(b.Now, last) + " ago"
+			when(len(hosts) > n, ", +"+Number(len(hosts)-n)) + "), seen " + Coarse(b.Now, last) + " ago" + when(!h.Counted && refused != "", "; "+refused)
 	}
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }

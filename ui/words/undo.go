@@ -41,7 +41,7 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 	switch left, ends := p.Lease.Remaining(now); {
 	case p.NoUndo != "":
 		return "not possible: " + Prose(p.NoUndo)
-	case l.Demand().Any():
+	case l.Assess(nil, now).Demand.Any():
 		return "unlikely to succeed: a waiter will acquire the lock"
 	case ends && left < UndoTime:
 		return "press u before the TTL expires, unless the lock is reacquired"

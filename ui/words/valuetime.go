@@ -19,7 +19,11 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		what = "token generated "
 	}
 	if o.Since.After(now.Add(time.Minute)) {
-		return []text.Safe{what + text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC (client clock is wrong)"}
+		at := text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC"
+		if l.Library == dialect.Unknown && !made { // many locks that use SETNX store when they expire
+			return []text.Safe{"contains " + at + " (an expiry time, or the client clock is wrong)"}
+		}
+		return []text.Safe{what + at + " (client clock is wrong)"}
 	}
 	return []text.Safe{what + Coarse(now, o.Since) + " ago" + when(!made, " (client clock)") + when(mac != "", ", MAC address "+text.Clean(mac))}
 }
