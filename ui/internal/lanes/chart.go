@@ -27,6 +27,8 @@ type Chart struct {
 	Overlaps []Overlap
 	// Shared says that the lock admits several holders, so that holds at the same time are no problem.
 	Shared bool
+	// Undecided says why the lock has no known holder now, although nodes store a token for it.
+	Undecided text.Safe
 
 	Waits []Wait
 	// Queue has counts of all waiters, some of which may be in Waits too. The greater number is shown.
@@ -124,6 +126,8 @@ type Refusal struct {
 type Outage struct {
 	Period
 	Node text.Safe
+	// StartUnseen says that the node was not seen to reply before From.
+	StartUnseen bool
 }
 
 // end is To, or now for a period that still lasts.

@@ -129,6 +129,7 @@ func (c *Chart) laneRows(w window, l lane) []*row {
 	rows := []*row{c.holdRow(w, l, first)}
 	if l.mixed {
 		c.paintBusy(rows[0])
+		c.captionUndecided(rows[0])
 	}
 	for _, wait := range c.Waits {
 		if wait.Holder != "" && wait.Holder == l.holder {

@@ -2,6 +2,7 @@ package lanes
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,7 +78,7 @@ func outage() Chart {
 		{Period: between(36, 10), Ending: Unknown},
 		{Period: between(8, 4), Ending: Lost},
 	}
-	c.Outages = []Outage{{between(45, 10), "n3"}, {between(22, 10), "n2"}}
+	c.Outages = []Outage{{Period: between(45, 10), Node: "n3"}, {Period: between(22, 10), Node: "n2"}}
 	c.NoQuorum = []Period{between(22, 10)}
 	return c
 }
@@ -123,7 +124,7 @@ func TestOverview(t *testing.T) {
 	unlocked.Name, unlocked.Overlaps = "orders", []Overlap{{Period: between(12, 8)}}
 	unlocked.Holds = []Hold{{Period: between(16, 8), Tag: "w4", Ending: Released}, {Period: since(12), Tag: "w5"}}
 	first := pausedHolder()
-	first.Outages = []Outage{{since(8), "n1"}}
+	first.Outages = []Outage{{Period: since(8), Node: "n1"}}
 	golden.RequireEqual(t, joined(Overview([]Chart{first, unlocked}, Options{Width: 76, LabelWidth: 16, Span: 20 * time.Second}).Lines()))
 }
 
@@ -184,7 +185,7 @@ func TestAnyChartFitsItsWidth(t *testing.T) {
 				Period: period(), Holder: text.Repeat("名", i*3), Tag: "w1", Ending: Ending(i % 9),
 				WorkedUntil: when.Draw(rt, "worked"), Pauses: []Period{period()},
 			})
-			c.Waits, c.Outages = append(c.Waits, Wait{Period: period(), Count: i * 77}), append(c.Outages, Outage{period(), host(i)})
+			c.Waits, c.Outages = append(c.Waits, Wait{Period: period(), Count: i * 77}), append(c.Outages, Outage{Period: period(), Node: host(i)})
 			c.Refusals = append(c.Refusals, Refusal{period(), i})
 		}
 		o := Options{Width: rapid.IntRange(-1, 130).Draw(rt, "width"), ASCII: rapid.Bool().Draw(rt, "ascii")}
@@ -213,5 +214,17 @@ func TestASeriesOfShortHoldsIsOneTexture(t *testing.T) {
 	c.Holds[10].Ending = ExpiredUnreleased
 	if !strings.Contains(strip(), "×") {
 		t.Errorf("the expiry is hidden: %s", strip())
+	}
+}
+
+func TestADeletionIsAWarningOnlyIfTheHolderWentOn(t *testing.T) {
+	for workedUntil, want := range map[time.Time]Tone{{}: Plain, ago(5): Warning} {
+		c := watched(20)
+		c.Holds = []Hold{{Period: between(15, 10), Ending: Deleted, WorkedUntil: workedUntil}}
+		line := c.Strip(Options{Width: 60})
+		i := slices.IndexFunc(line, func(s Span) bool { return strings.Contains(string(s.Text), "D") })
+		if i < 0 || line[i].Tone != want {
+			t.Errorf("worked until %v: %+v, want D in tone %d", workedUntil, line, want)
+		}
 	}
 }

@@ -22,6 +22,8 @@ type past struct {
 	retaken []time.Time
 	// blocking is since when the present hold has had the alarm that clients wait for it, or zero.
 	blocking time.Time
+	// split is when the present split began, or zero.
+	split time.Time
 
 	// lag is how long before an event the lock may have been read last, unless the event is late.
 	lag    time.Duration
@@ -58,7 +60,10 @@ func (p *past) read(e *inspect.Event, shared bool) {
 		p.unseen = append(p.unseen, Period{e.Earliest(), e.At})
 	}
 	switch {
+	case e.Kind == inspect.WentSplit:
+		p.split = e.At
 	case e.EndsSplit():
+		p.split = time.Time{}
 	case e.Kind == inspect.Taken:
 		p.endHot(e.At)
 		p.begin(e)
@@ -131,6 +136,7 @@ func (p *past) begin(e *inspect.Event) {
 	if n := len(p.holds); n > 0 && e.Why().Has(inspect.CauseAfterExpiry) && p.holds[n-1].Ending == HandedOver {
 		p.holds[n-1].Ending = p.expiry
 	}
+	p.split = time.Time{}
 	p.add(e.Token, e.Owner, e.At).StartUnseen = e.Late()
 	switch {
 	case !e.Retaken():
@@ -153,7 +159,7 @@ func (p *past) raiseLastExpiry() {
 }
 
 func (p *past) end(h *sighting, e *inspect.Event, how Ending) {
-	p.blocking = time.Time{}
+	p.blocking, p.split = time.Time{}, time.Time{}
 	h.lastRead = later(h.lastRead, e.Earliest().Add(-p.lag))
 	h.To, h.Ending, h.EndUnseen = e.At, how, e.Late()
 	switch {

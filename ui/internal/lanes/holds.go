@@ -21,7 +21,8 @@ func (r *row) paintUnobserved(observed []Period) {
 // cell is a symbol in the hold's colour.
 func (h *Hold) cell(s symbol) cell {
 	c := cellOf(s)
-	if h.Problem != "" {
+	// A worker deletes the lock that a producer has set, so a deletion is a problem only if the holder went on.
+	if h.Problem != "" || s == deleted && h.workedOn() {
 		c.tone = Warning
 	}
 	if c.tone == Plain {

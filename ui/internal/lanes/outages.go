@@ -36,12 +36,12 @@ func (c *Chart) addOutagesOf(n inspect.NodeStatus, events []inspect.Event) {
 		case e.Kind == inspect.NodeFell && fell.IsZero():
 			fell = e.At
 		case e.Kind == inspect.NodeWentUp && (!fell.IsZero() || e.Restarted()):
-			c.Outages = append(c.Outages, Outage{Period{cmp.Or(fell, e.At), e.At}, name})
+			c.Outages = append(c.Outages, Outage{Period: Period{cmp.Or(fell, e.At), e.At}, Node: name})
 			fell = time.Time{}
 		}
 	}
 	if !n.Up() && n.State != inspect.NodePending {
-		c.Outages = append(c.Outages, Outage{Period{From: cmp.Or(fell, n.Since, c.Now)}, name})
+		c.Outages = append(c.Outages, Outage{Period: Period{From: cmp.Or(fell, n.Since, c.Now)}, Node: name, StartUnseen: n.SampledAt.IsZero()})
 	}
 }
 

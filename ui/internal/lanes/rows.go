@@ -118,6 +118,9 @@ func (c *Chart) nodeRow(w window) *row {
 	down := make([][]text.Safe, w.cells)
 	for _, o := range c.Outages {
 		r.fill(o.Period, cellOf(nodeDown))
+		if o.StartUnseen {
+			r.fill(Period{To: o.From}, cellOf(unobserved))
+		}
 		first, last := w.extent(o.Period)
 		for i := first; i <= last; i++ {
 			if !slices.Contains(down[i], o.Node) {

@@ -1,6 +1,7 @@
 package lanes
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -49,7 +50,29 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time)
 	for _, gap := range slices.Concat(past.unseen, blind, pauses(s, now)) {
 		c.unobserve(gap)
 	}
+	c.addUndecided(l, cmp.Or(past.split, s.At))
 	return c
+}
+
+// addUndecided marks the time since which tokens are stored without a known quorum. A blank lane would say that the lock is free.
+func (c *Chart) addUndecided(l *inspect.Lock, since time.Time) {
+	if l.Hot() || !l.Disputed() && l.State != inspect.Partial {
+		return
+	}
+	c.Undecided = "no token has a quorum"
+	if l.State == inspect.Unknown {
+		c.Undecided = "holder unknown"
+	}
+	c.unobserve(Period{From: since})
+}
+
+// captionUndecided writes the reason into the unobserved cells at the right end.
+func (c *Chart) captionUndecided(r *row) {
+	first := len(r.cells)
+	for first > 0 && r.cells[first-1].symbol == unobserved {
+		first--
+	}
+	r.caption(first, len(r.cells)-1, []symbol{unobserved}, c.Undecided)
 }
 
 // eventsOf returns the latest events of a lock, with none missing between them. Lock.History is soon full of

@@ -32,7 +32,7 @@ func polled(nodes int, token string, events ...inspect.Event) (*inspect.Snapshot
 	}
 	s := &inspect.Snapshot{At: now, Interval: time.Second, Locks: []*inspect.Lock{l}, Events: events}
 	for _, name := range []string{"n1", "n2", "n3"}[:nodes] {
-		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{Name: name, State: inspect.NodeUp})
+		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{Name: name, State: inspect.NodeUp, SampledAt: now})
 	}
 	return s, l
 }
@@ -60,6 +60,17 @@ func TestChartsOfSnapshots(t *testing.T) {
 				nodeEvent(10, inspect.NodeWentUp, "n2"), nodeEvent(10, inspect.NodeWentUp, "n3"), lost, event(8, taken, "b", inspect.CauseAfterLoss))
 			attempt := inspect.TracedHold{Addr: "10.0.0.1:1", TokenHash: "x", Start: ago(20), End: ago(19.9), StartSeen: true, Ending: trace.Released}
 			l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{attempt}}
+			return s, l
+		},
+		"split": func() (*inspect.Snapshot, *inspect.Lock) {
+			s, l := polled(3, "", event(28, taken, "a", 0), event(22, released, "a", 0), event(15, inspect.WentSplit, "b", 0))
+			l.State, l.Owners = inspect.Split, []inspect.Owner{{Token: "b", Votes: []string{"n1"}}, {Token: "c", Votes: []string{"n2"}}}
+			return s, l
+		},
+		"undecided-and-a-node-down-from-the-start": func() (*inspect.Snapshot, *inspect.Lock) {
+			s, l := polled(3, "")
+			l.State, l.Owners = inspect.Unknown, []inspect.Owner{{Token: "b", Votes: []string{"n1"}}, {Token: "c", Votes: []string{"n2"}}}
+			s.Target.Nodes[2] = inspect.NodeStatus{Name: "n3", State: inspect.NodeDown, Since: ago(12)}
 			return s, l
 		},
 		"server-down": func() (*inspect.Snapshot, *inspect.Lock) {

@@ -35,6 +35,7 @@ func (c *Chart) stripRow(w window, caption func(*row, *Hold)) *row {
 	}
 	r.caption(0, len(r.cells)-1, []symbol{twoHolders}, "two holders")
 	r.caption(0, len(r.cells)-1, []symbol{noQuorum}, "no quorum")
+	c.captionUndecided(r)
 	return r
 }
 

@@ -65,7 +65,7 @@ var symbols = [symbolCount]struct {
 	expired:           {"○", "o", Plain, "expired"},
 	expiredByDesign:   {"○", "o", Plain, "expired by design"},
 	twoHolders:        {"▲", "^", Alarm, "two holders"},
-	deleted:           {"D", "D", Warning, "deleted by another client"},
+	deleted:           {"D", "D", Plain, "deleted by another client"},
 	expiredUnreleased: {"×", "x", Warning, "expired before release"},
 	lost:              {"L", "L", Warning, "lost"},
 	lateRelease:       {"┤", ")", Warning, "released too late"},
