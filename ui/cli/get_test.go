@@ -41,7 +41,7 @@ func TestGetSaysNoMoreThanItKnows(t *testing.T) {
 		lock      inspect.Lock
 		says, not string
 	}{
-		{ahead, "(client clock is wrong)", " ago"},
+		{ahead, "(an expiry time, or the client clock is wrong)", " ago"},
 		{list, "HELD: the key exists", "token"},
 		{barred, "2 of 3 nodes are unreadable", "unreachable"},
 	} {
