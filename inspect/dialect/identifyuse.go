@@ -32,7 +32,8 @@ func NamedLikeSetOnce(key string) bool {
 // IsSetOnce reports whether a name is that of a key whose SET NX is meant to fail from the second time on.
 func IsSetOnce(key string) bool {
 	lower := strings.ToLower(key)
-	return slices.ContainsFunc([]string{"idempot", "dedup", "config", "setting"}, func(word string) bool { return strings.Contains(lower, word) })
+	// Bull's workers set stalled-check and let it expire, so that only one of them looks for stalled jobs in each period.
+	return slices.ContainsFunc([]string{"idempot", "dedup", "config", "setting", ":stalled-check"}, func(word string) bool { return strings.Contains(lower, word) })
 }
 
 // MayBeRedlock reports whether a key is a lock if another independent node stores the same value.
