@@ -169,7 +169,9 @@ func (l *Lock) concludeProblem(a *Assessment) Conclusion {
 // holderSeemsGone is for a stuck lock whose holder is not known to be running.
 func (l *Lock) holderSeemsGone(a *Assessment) bool {
 	if l.Expiry.Never {
-		return a.Status.Name == StatusBlocking || l.Overdue()
+		// There are no renewals to miss, so waiters alone do not tell a dead holder from a long job.
+		differsFromLongJob := a.Usual.Known || a.Holder.Disconnected
+		return a.Status.Name == StatusBlocking && differsFromLongJob || l.Overdue()
 	}
 	// Without a release or a renewal, nothing shows that the key is a lock and not, say, a daily marker.
 	meantToBeReleased := a.Usual.Released > 0 || a.Holder.Renewal == holds.RenewalStopped

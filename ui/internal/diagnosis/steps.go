@@ -190,8 +190,6 @@ func (c subject) endHold() Step {
 // doubt names what else looks like an abandoned lock, and what tells them apart.
 func (c subject) doubt() text.Safe {
 	l := c.Lock
-	// Without a TTL there are no renewals to miss, and without history no usual hold time to exceed.
-	lacksEvidence := l.Expiry.Never && !c.Usual.Known && c.Status.Unconfirmed
 	switch {
 	case !l.OnRedis():
 		return ""
@@ -200,12 +198,12 @@ func (c subject) doubt() text.Safe {
 			"looks the same and must not be deleted."
 	case c.FreesItself:
 		return "It expires soon unless it is renewed, so release it only if work cannot wait."
-	case c.Conclusion == inspect.SeemsAbandoned && !lacksEvidence:
+	case c.Conclusion == inspect.SeemsAbandoned:
 		return ""
 	case c.Usual.Known || l.Expiry.Never:
 		return "A long job looks the same."
 	}
-	return "A long job, a leader that rarely renews and a daily key look the same: the code that sets it shows whether it is renewed or released."
+	return "A long job, a leader or a daily key looks the same. Look at the code that sets this key: should it have been released or renewed by now?"
 }
 
 // withoutAlarm has the steps for a lock that the user has chosen, and that is no problem.

@@ -42,7 +42,7 @@ var answerCases = []struct {
 	},
 	{
 		name: "stuck without history", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsStuck, Demand: triedOnce},
-		sentence: "may be abandoned. It has refused 1 attempt.", kinds: []StepKind{StepRelease}, steps: []string{"a daily key look the same", release},
+		sentence: "may be abandoned. It has refused 1 attempt.", kinds: []StepKind{StepRelease}, steps: []string{"a daily key looks the same", release},
 		inList: []string{"dlock why lock:a", "!release", "!--for"},
 	},
 	{
@@ -237,9 +237,9 @@ func TestTheAdvisedRunReachesTheRule(t *testing.T) {
 }
 
 func TestTheReleaseOfALockWithoutTTLOrHistoryWarnsOfALongJob(t *testing.T) {
-	for _, hasHistory := range []bool{false, true} {
+	for hasHistory, conclusion := range map[bool]inspect.Conclusion{false: inspect.SeemsStuck, true: inspect.SeemsAbandoned} {
 		s := diagnosistest.New()
-		l := s.Add("lock:a", assessment{Status: unsure, Conclusion: inspect.SeemsAbandoned, Demand: wanted, Usual: inspect.Usual{Known: hasHistory}})
+		l := s.Add("lock:a", assessment{Status: unsure, Conclusion: conclusion, Demand: wanted, Usual: inspect.Usual{Known: hasHistory}})
 		l.Expiry = inspect.Expiry{Never: true}
 		survey := surveyOf(s, 14*time.Second)
 		got := flat(survey.writer().Explain(survey.Problems[0]).Steps[0])
