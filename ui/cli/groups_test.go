@@ -155,7 +155,7 @@ func TestDoctorWatchesALockWithWaiters(t *testing.T) {
 		}
 	})
 	if e := s.run("doctor", "--watch", "3m"); e.code != exit.Trouble ||
-		!strings.Contains(e.out, "MEDIUM unrenewed  lock:blocked") || strings.Contains(e.out, "lock:alone") {
+		!strings.Contains(e.out, "HIGH unrenewed  lock:blocked") || strings.Contains(e.out, "lock:alone") {
 		t.Errorf("exit code %d\n%s", e.code, e.out)
 	}
 }

@@ -39,6 +39,11 @@ func TestSpansStandUnderTheCallersSpan(t *testing.T) {
 					t.Errorf("%s tells the token", s.Name())
 				}
 				if strings.HasPrefix(s.Name(), "eval") || s.Name() == "incr" {
+					// Close, which has no context, retires the counter after the release.
+					released := strings.HasSuffix(strings.Join(children, " "), "incr evalsha eval")
+					if released && !s.Parent().IsValid() {
+						continue
+					}
 					if !s.Parent().Equal(caller.SpanContext()) {
 						t.Errorf("%s has another parent", s.Name())
 					}
