@@ -78,3 +78,12 @@ func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedAttemptsCountOnlyWhileTheHoldLasts(t *testing.T) {
+	tried := func(s *scene) { s.Heard = &Heard{FailedAttempts: 3} }
+	_, held := assessed(tried)
+	_, ended := assessed(tried, gone)
+	if held.Demand.Refused != 3 || ended.Demand.Refused != 0 {
+		t.Errorf("%d attempts while it is held, and %d after its end", held.Demand.Refused, ended.Demand.Refused)
+	}
+}
