@@ -170,7 +170,7 @@ func (l *Lock) concludeProblem(a *Assessment) Conclusion {
 func (l *Lock) holderSeemsGone(a *Assessment) bool {
 	if l.Expiry.Never {
 		// There are no renewals to miss, so waiters alone do not tell a dead holder from a long job.
-		differsFromLongJob := a.Usual.Known || a.Holder.Disconnected
+		differsFromLongJob := !a.Status.Unconfirmed || a.Usual.Known || a.Holder.Disconnected
 		return a.Status.Name == StatusBlocking && differsFromLongJob || l.Overdue()
 	}
 	// Without a release or a renewal, nothing shows that the key is a lock and not, say, a daily marker.
