@@ -66,12 +66,14 @@ require_all_ran_except() {
 }
 
 clean_up() {
-  local pid
+  local pid job
   set +e
   for pid in "${background[@]}"; do
     kill -- "-$pid"
     wait "$pid"
   done 2>/dev/null
+  # A step of theirs may have failed too.
+  for job in "${!background[@]}"; do cat "$work/$job.log"; done
   stop_postgres
   printf '\n== %s in all\n' "$(clock $SECONDS)"
   cat "$work/times"
