@@ -33,7 +33,8 @@ func NamedLikeSetOnce(key string) bool {
 func IsSetOnce(key string) bool {
 	lower := strings.ToLower(key)
 	// Bull's workers set stalled-check and let it expire, so that only one of them looks for stalled jobs in each period.
-	return slices.ContainsFunc([]string{"idempot", "dedup", "config", "setting", ":stalled-check"}, func(word string) bool { return strings.Contains(lower, word) })
+	words := []string{"idempot", "dedup", "config", "setting", ":stalled-check"}
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(lower, word) })
 }
 
 // MayBeRedlock reports whether a key is a lock if another independent node stores the same value.
