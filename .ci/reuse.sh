@@ -28,15 +28,14 @@ choose_generation() {
   generation=$(<"$cache/generation")
 }
 
-# The command of -exec is part of the key of a result, so a digest in it ties the result to the
-# servers' versions and to the variables that tests read before Go starts to record such reads.
-# Call it after PATH and those variables are set.
+# The pattern of -skip is part of the key of a result. So a digest in it, which matches no test, ties the
+# result to the servers' versions and to the variables that tests read before Go starts to record such reads.
+# Call it after PATH and those variables are set. A step with a -skip of its own must add result_key to that.
 key_test_results() {
-  local digest
-  digest=$({
+  result_key=Key$({
     echo "$generation"
     program_versions
     env | grep -E '^(DLOCK_|RAPID_|GORACE=|GODEBUG=|GOMAXPROCS=|TZ=)' | sort
   } | sha256sum | cut -c1-40)
-  GOFLAGS+=" '-exec=env GATE_KEY=$digest'"
+  GOFLAGS+=" -skip=$result_key"
 }
