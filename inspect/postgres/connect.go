@@ -266,6 +266,10 @@ func failure(err error) *evidence.Failure {
 	if e, ok := errors.AsType[*pgconn.ConnectError](err); ok {
 		err = e.Unwrap()
 	}
-	first, _, _ := strings.Cut(err.Error(), "\n") // there is a line for each attempt
+	// There is a line for each attempt. With sslmode=prefer a server may refuse TLS, and the next attempt has the cause.
+	first, later, _ := strings.Cut(err.Error(), "\n")
+	if later != "" && strings.HasSuffix(first, "server refused TLS connection") {
+		first, _, _ = strings.Cut(later, "\n")
+	}
 	return &evidence.Failure{Text: first}
 }

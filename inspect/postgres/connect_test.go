@@ -109,9 +109,6 @@ func testParameters(d *database) {
 		d.exec(d.admin, fmt.Sprintf("copy (select unnest(string_to_array('%s', E'\\n'))) to program 'umask 077; cat > server.%s'",
 			files[name], strings.Replace(name, "cert", "crt", 1)))
 	}
-	for _, sql := range []string{"alter system set ssl = on", "alter system set ssl_max_protocol_version = 'TLSv1.2'", "select pg_reload_conf()"} {
-		d.exec(d.admin, sql)
-	}
 	connect := func(raw string) error {
 		t, err := parse(raw, access.Options{Timeout: time.Minute})
 		if err != nil {
@@ -125,6 +122,15 @@ func testParameters(d *database) {
 	}
 	const plain, named = "ann:right@127.0.0.1:PORT/postgres?", "ann:right@db.invalid:PORT/postgres?hostaddr=127.0.0.1&sslmode=verify-full&sslrootcert=DIR/ca"
 	expand := strings.NewReplacer("PORT", port, "DIR", dir).Replace
+	// That the server has no TLS is the cause of a failure only if the URL requires TLS.
+	for params, cause := range map[string]string{"sslmode=prefer&require_auth=none": "require_auth", "sslmode=require": "refused TLS"} {
+		if err := connect("postgres://" + expand(plain) + params); err == nil || !strings.Contains(err.Error(), cause) {
+			d.Errorf("%s: %v, want %q", params, err, cause)
+		}
+	}
+	for _, sql := range []string{"alter system set ssl = on", "alter system set ssl_max_protocol_version = 'TLSv1.2'", "select pg_reload_conf()"} {
+		d.exec(d.admin, sql)
+	}
 	labtest.Eventually(d.T, "TLS is on", func() bool { return connect("postgres://"+expand(named)) == nil })
 	// The psql beside initdb, since Debian's wrapper on the PATH sets variables of its own.
 	initdb, _ := exec.LookPath("initdb")
