@@ -10,7 +10,8 @@ import (
 )
 
 // This file derives which session blocks which from one read of pg_locks. pg_blocking_pids gives
-// the same result, but locks the server's whole lock table once for each waiter.
+// the same result, but locks the server's whole lock table once for each waiter. The results differ
+// after the deadlock detector has reordered a queue, which pg_locks does not show.
 
 type modes uint8
 
