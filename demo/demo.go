@@ -57,7 +57,8 @@ type Config struct {
 	// script (see [ParseScript]); "" is the scenario's default faults.
 	Faults string
 	// ScriptOnce plays a script once, across all changes of mode. Otherwise
-	// Faults begin anew with each mode, so that modes can be compared.
+	// Faults begin anew with each mode, so that modes can be compared. Either
+	// way, a change of mode heals them.
 	ScriptOnce bool
 	// Store is a postgres:// URL; "" is an SQLite file of our own. It may
 	// hold a password, which is told to nobody.

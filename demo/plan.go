@@ -28,47 +28,53 @@ func parseFaults(c Config) (faults, error) {
 	return faults{script: script}, err
 }
 
-// run injects faults until the demo ends: the same faults at the same offsets in every round.
+// run injects faults until the demo ends: the same faults at the same offsets in every round,
+// or with [Config.ScriptOnce] the part of the script that falls into the round.
 func (f faults) run(d *Demo) {
-	if d.config.ScriptOnce && !f.random {
-		for _, act := range f.script {
-			if !sleep(d.life, time.Until(d.started.Add(act.At))) {
-				return
-			}
-			d.perform(act)
-		}
-		return
-	}
+	played := 0
 	d.eachRound(func(r *round) {
-		acts := slices.Values(f.script)
+		acts, start := slices.Values(f.script), r.started
 		if f.random {
 			acts = randomActs(d.config, r.setup, f.rough)
+		} else if d.config.ScriptOnce {
+			acts, start = slices.Values(f.script[played:]), d.started
 		}
 		for act := range acts {
-			if !sleep(r.ctx, time.Until(r.started.Add(act.At))) {
+			if !sleep(r.ctx, time.Until(start.Add(act.At))) {
 				return
 			}
-			info, _ := FindFault(act.Fault)
-			if info.Target == OnNothing && r.mode.Mode != Replica {
-				d.note(act.String() + " skipped: it requires replica mode")
-				continue
-			}
-			if r.mode.Mode == Replica && act.Target == nodeName(0) {
-				act.Target = d.thePair().lab.Nodes()[0].Name()
-			}
-			if i := slices.IndexFunc(d.lab.Nodes(), func(n *lab.Node) bool { return n.Name() == act.Target }); i >= 0 && r.servers != nil {
-				if i >= len(r.members) {
-					d.note(act.String() + " skipped: the demo did not start that " + r.mode.Service + " node")
-					continue
-				}
-				act.Target = r.members[i]
-			}
-			if done := (Act{Fault: act.Fault, Target: act.Target}); d.perform(act) && !slices.Contains(r.planned, done) {
-				r.planned = append(r.planned, done)
-			}
+			played++
+			d.performIn(r, act)
 		}
 		<-r.ctx.Done()
 	})
+}
+
+// performIn performs an act on the servers of a round's mode, and records it for undoPlanned.
+func (d *Demo) performIn(r *round, act Act) {
+	info, _ := FindFault(act.Fault)
+	if info.Target == OnNothing && r.mode.Mode != Replica {
+		d.note(act.String() + " skipped: it requires replica mode")
+		return
+	}
+	if r.mode.Mode == Replica && act.Target == nodeName(0) {
+		act.Target = d.thePair().lab.Nodes()[0].Name()
+	}
+	// A service may have more members than the demo has Redis nodes.
+	for i := range max(d.config.Nodes, len(r.members)) {
+		if r.servers == nil || act.Target != nodeName(i) {
+			continue
+		}
+		if i >= len(r.members) {
+			d.note(act.String() + " skipped: the demo did not start that " + r.mode.Service + " node")
+			return
+		}
+		act.Target = r.members[i]
+	}
+	done := Act{Fault: act.Fault, Target: act.Target}
+	if d.perform(act) && !slices.Contains(r.planned, done) {
+		r.planned = append(r.planned, done)
+	}
 }
 
 // perform injects or heals a fault. If that fails, it logs an event and continues.
