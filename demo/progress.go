@@ -13,6 +13,9 @@ import (
 // shortestStandstill is the shortest pause that counts as a stall and not as a handover.
 const shortestStandstill = 500 * time.Millisecond
 
+// shortestRateRun is how long a mode must have run before its rate is judged, since workers first have to connect.
+const shortestRateRun = time.Second
+
 // progress tracks which workers wait and which work. A lock that is never granted violates
 // no guarantee, so liveness is measured separately. The mutex of its tally guards it.
 type progress struct {
@@ -83,6 +86,7 @@ func (p *progress) fill(s *ModeTally, now time.Time) {
 
 // shortfall says what work was left undone, and why if that is known.
 func (t *tally) shortfall(s ModeTally) (what, why string) {
+	rate := float64(s.Operations) / s.Ran.Seconds()
 	switch {
 	case s.Missed > 0:
 		what = fmt.Sprintf("%d of %d ticks missed", s.Missed, s.Ticks)
@@ -90,6 +94,9 @@ func (t *tally) shortfall(s ModeTally) (what, why string) {
 		what = fmt.Sprintf("stalled for %.1fs of %.1fs", s.Standstill.Seconds(), s.Ran.Seconds())
 	case t.slowNode != "":
 		what = "slowed by " + t.slowNode
+	case s.Ran >= shortestRateRun && rate < float64(t.minRate):
+		// A fault or a refusal does not explain this: the mode may be too slow without them.
+		return fmt.Sprintf("below %d ops/s", t.minRate), ""
 	default:
 		return "", ""
 	}

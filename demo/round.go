@@ -86,7 +86,10 @@ func (d *Demo) newRound(ctx context.Context, u setup, m ModeInfo) (*round, error
 	i := slices.IndexFunc(d.tallies, func(t *tally) bool { return t.Scenario == u.Name && t.mode.Mode == m.Mode && t.Weather == u.Weather })
 	if i < 0 {
 		i = len(d.tallies)
-		d.tallies = append(d.tallies, &tally{mode: m, ModeTally: ModeTally{Scenario: u.Name, Mode: m.Mode, Weather: u.Weather, Needed: cmp.Or(u.rate, u.needed)}})
+		d.tallies = append(d.tallies, &tally{
+			mode: m, minRate: u.needed,
+			ModeTally: ModeTally{Scenario: u.Name, Mode: m.Mode, Weather: u.Weather, Needed: cmp.Or(u.rate, u.needed)},
+		})
 	}
 	r.tally = d.tallies[i]
 	return r, nil

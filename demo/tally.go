@@ -81,6 +81,8 @@ type ModeTally struct {
 // count.
 type tally struct {
 	mode ModeInfo
+	// minRate is the ops/s below which the mode is too slow for its scenario, 0 if there is none.
+	minRate int
 
 	mu sync.Mutex
 	// ModeTally has what is counted directly. Its Ran is that of rounds that are over.
