@@ -128,7 +128,7 @@ func (t *Term) MatchEvent(e *inspect.Event) bool {
 	case "library", "finding":
 		return false
 	case "is":
-		return t.Value == "no-expiry" && e.Kind == inspect.WentNoTTL || t.Value == "problem" && lockinfo.Notable(e.Kind)
+		return t.Value == "no-expiry" && e.Kind == inspect.WentNoTTL || t.Value == "problem" && lockinfo.Notable(e)
 	default:
 		return t.Contains(e.Key, e.Node, e.Owner, e.Text) || hasKind(e, t)
 	}

@@ -26,11 +26,12 @@ func HasKey(c inspect.Copy) bool {
 	return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
 }
 
-// Notable reports whether a kind is worth a second line in a small list.
-func Notable(k inspect.EventKind) bool {
-	switch k {
+// Notable reports whether an event is more than an ordinary acquisition, renewal or release.
+func Notable(e *inspect.Event) bool {
+	switch e.Kind {
 	case inspect.Renewed, inspect.Taken, inspect.Released:
-		return false
+		_, alarm := e.Status() // a loss has the kind Released
+		return alarm
 	}
 	return true
 }
