@@ -16,7 +16,7 @@ const tomlPieces = `(?s)"""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\[^\n]|[^"\\\
 
 // mendTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
 func mendTOML(doc string) string {
-	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[ \t]*=[ \t]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc,
+	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[\t\p{Zs}]*=[\t\p{Zs}]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc,
 		func(piece string) string {
 			switch first, _ := utf8.DecodeRuneInString(piece); {
 			case first == '"' || first == '\'':
@@ -25,7 +25,8 @@ func mendTOML(doc string) string {
 			case unicode.IsSpace(first): // a no-break space from a web page
 				return " "
 			case strings.Contains(piece, "="):
-				return windowsPath(piece)
+				key, path, _ := strings.Cut(piece, "=")
+				return strings.TrimSpace(key) + " = " + windowsPath(strings.TrimSpace(path))
 			case utf8.RuneCountInString(piece) < len(piece): // [profile.büro]
 				return `"` + piece + `"`
 			}

@@ -16,6 +16,7 @@ func TestSlipsInTOML(t *testing.T) {
 		`key = "a\"b" # "`:                  `key:a"b]`,
 		`via = 'ü # key = "a\b"'`:           `via:ü # key = "a\b"]`,
 		"via = \"\"\"\nü \" # x\"\"\"":      `via:ü " # x]`,
+		"key\u00a0=\u00a0\"C:\\temp\"":      `key:C:\temp]`,
 		"db\u00a0= 1 # B\xfcro":             "db:1",
 		"\ntag = \"B\xfcro\"":               "2 this line is not valid UTF-8",
 		"tag = “PROD”":                      "curly quotes",
