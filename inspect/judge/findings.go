@@ -19,6 +19,9 @@ type rule struct {
 	text, advice func(*Case) string
 }
 
+var declaredDataRule = rule{evidence.FindingDeclaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
+	say("dlock never releases keys that match the data setting."), say("If the key is a lock, remove its glob from that setting.")}
+
 // rules has all findings about a lock that still exists. Conditions and sentences of
 // more than a line are in findingstate.go and findinglife.go, findings about nodes
 // in nodefindings.go.
@@ -26,8 +29,7 @@ var rules = []rule{
 	// Whether the key is a lock at all.
 	{evidence.FindingPerhaps, Low, flagged(Perhaps), withIdentityReason("This key may be a lock or data: "), say(teach)},
 	{evidence.FindingData, Low, flagged(Data), withIdentityReason("Not recognized as a lock: "), say(teach)},
-	{evidence.FindingDeclaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
-		say("dlock never releases keys that match the data setting."), say("If the key is a lock, remove its glob from that setting.")},
+	declaredDataRule,
 
 	// Why no client holds the lock, or why that is not known.
 	{evidence.FindingSplit, High, (*Case).inDoubt, say(doubtText), say(doubtAdvice)},

@@ -22,6 +22,8 @@ type Rules struct {
 	UsedBefore            func(id ID, token string, used time.Time) time.Time
 	// Libraries decide which keys are locks; nil means that all are.
 	Libraries *dialect.Libraries
+	// Data has the globs of keys that the user has declared data. On Redis, Libraries apply them.
+	Data []string
 	// Mask replaces the value of a key that may not be a lock with its hash.
 	Mask bool
 	// Groups are the statistics of earlier runs.

@@ -13,6 +13,10 @@ import (
 // a lock. A hold that was a lock stays one, even if it loses its TTL.
 func (c *Case) identify() {
 	tr := c.track
+	if c.Store != dialect.Redis && dialect.MatchesAny(c.Data, c.id.Key) {
+		tr.identity = dialect.Identity{Is: dialect.Data, Why: dialect.Taught}
+		return
+	}
 	if listing := c.listing(); listing != nil { // other stores decide themselves
 		tr.identity.Is = dialect.Lock
 		if slices.ContainsFunc(listing.Remarks, func(r evidence.Remark) bool { return r.ID == evidence.FindingPerhaps }) {

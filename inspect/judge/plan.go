@@ -26,7 +26,10 @@ type ErrCannotRelease struct{ Reason string }
 
 func (e ErrCannotRelease) Error() string { return "dlock cannot release this safely: " + e.Reason }
 
-const whyOther = "stores another token"
+const (
+	whyOther        = "stores another token"
+	whyDeclaredData = "the data setting in the config marks this key as data."
+)
 
 // MoreOwners reports whether a node has more holders than dlock reads per key, so that Owners may be incomplete.
 func (l *Lock) MoreOwners() bool { return l.nodes((*Copy).cut) != nil }
@@ -57,11 +60,11 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 		return Plan{}, ErrGone
 	}
 	token = l.ResolveToken(token)
+	if slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingDeclaredData }) {
+		return Plan{}, ErrCannotRelease{Reason: whyDeclaredData}
+	}
 	if !l.OnRedis() {
 		return planEnding(l, token)
-	}
-	if slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingDeclaredData }) {
-		return Plan{}, ErrCannotRelease{Reason: "the data setting in the config marks this key as data."}
 	}
 	at := slices.IndexFunc(l.Owners, func(o Owner) bool { return o.Token == token })
 	owner := Owner{Token: token}
