@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"dlock/inspect"
 	"dlock/ui/shell"
@@ -44,12 +45,39 @@ func NewCommand(line string, r shell.Runner) (*Command, error) {
 // atOnce stays below the ten logins at a time that sshd allows.
 const atOnce = 4
 
-// Ask returns an answer for each hold. Holds with the same command line share one run.
+// Ask returns an answer for each hold. A holder that may have either of two names is gone only if both are.
 func (c *Command) Ask(ctx context.Context, holds []Hold, now func() time.Time) []Answer {
-	answers := make([]Answer, len(holds))
-	byLine := make(map[string][]int)
+	places := make([]map[byte]string, len(holds))
 	for i, h := range holds {
-		if line, err := c.template.Expand(h.places()); err != nil {
+		places[i] = h.places()
+	}
+	answers := c.runAll(ctx, places, now)
+	var doubtful []int
+	var others []map[byte]string
+	for i, h := range holds {
+		whole := wholeName(h.Owner)
+		if whole == "" || answers[i].State != Gone {
+			continue
+		}
+		first, _ := c.template.Expand(places[i])
+		places[i]['o'] = whole
+		second, _ := c.template.Expand(places[i])
+		if second != first { // else the command has no %o
+			doubtful, others = append(doubtful, i), append(others, places[i])
+		}
+	}
+	for n, answer := range c.runAll(ctx, others, now) {
+		answers[doubtful[n]] = answer
+	}
+	return answers
+}
+
+// runAll returns an answer for each set of placeholder values. Those with the same command line share one run.
+func (c *Command) runAll(ctx context.Context, places []map[byte]string, now func() time.Time) []Answer {
+	answers := make([]Answer, len(places))
+	byLine := make(map[string][]int)
+	for i, values := range places {
+		if line, err := c.template.Expand(values); err != nil {
 			answers[i] = Answer{Unknown, err.Error(), now()}
 		} else {
 			byLine[line] = append(byLine[line], i)
@@ -86,15 +114,19 @@ func (c *Command) run(ctx context.Context, line string, at time.Time) Answer {
 	return Answer{Alive, strings.TrimSpace(first), at}
 }
 
+// fewNames bounds the runs for one holder's locks, each of which may have its own [wholeName].
+const fewNames = 16
+
 // Few reports whether holds are of one lock or of one holder. A release checks those automatically,
 // and any other list only on request.
 func Few(holds []Hold) bool {
-	oneLock, oneHolder := true, true
+	oneLock, oneHolder, names := true, true, make(map[string]bool)
 	for _, h := range holds {
+		names[wholeName(h.Owner)] = true
 		oneLock = oneLock && h.ID == holds[0].ID
 		oneHolder = oneHolder && whoIs(h.Owner) == whoIs(holds[0].Owner) && h.Addr == holds[0].Addr
 	}
-	return oneLock || oneHolder
+	return oneLock || oneHolder && len(names) <= fewNames
 }
 
 // who has the placeholder values of a holder, "" for those that are unknown.
@@ -124,4 +156,29 @@ func whoIs(o inspect.Owner) who {
 	// for a user name.
 	w.host = w.host[strings.LastIndexAny(w.host, "/@")+1:]
 	return w
+}
+
+// joiners are the marks that the name of a pod, a container or a host can contain.
+const joiners = "-_."
+
+// wholeName returns the longer name within the token that the owner's name is a part of, or "". The value
+// does not tell whether worker-UUID is one name, or the name worker with a random suffix.
+func wholeName(o inspect.Owner) string {
+	if o.Name == "" {
+		return ""
+	}
+	endsName := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(joiners, r)
+	}
+	parts := func(s string) string {
+		return " " + strings.Join(strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(joiners, r) }), " ") + " "
+	}
+	name := parts(o.Name)
+	for word := range strings.FieldsFuncSeq(o.Token, endsName) {
+		whole := parts(word)
+		if whole != name && strings.Contains(whole, name) {
+			return word
+		}
+	}
+	return ""
 }

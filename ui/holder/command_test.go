@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -91,5 +92,45 @@ func TestAHolderIsAskedAboutOnce(t *testing.T) {
 	ran, err := os.ReadFile(log)
 	if got := strings.Join(slices.Sorted(strings.FieldsSeq(string(ran))), ""); err != nil || got != "abcdef" {
 		t.Errorf("ran for %q, %v", got, err)
+	}
+}
+
+func TestAHolderWithTwoPossibleNamesIsGoneOnlyIfBothAre(t *testing.T) {
+	const id = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	for _, c := range []struct {
+		token, name, running string
+		state                State
+		asked                string
+	}{
+		{"worker-" + id, "worker", "worker-" + id, Alive, "worker worker-" + id},
+		{id + "_worker:7", "worker", id + "_worker", Alive, "worker " + id + "_worker"},
+		{"backup-1767225600-x2k4p", "backup", "backup-1767225600-x2k4p", Alive, "backup backup-1767225600-x2k4p"},
+		{"web-3-" + id, "web-3", "web-3", Alive, "web-3"},
+		{"web-3-" + id, "web-3", "web-4", Gone, "web-3 web-3-" + id},
+		{"web-3:" + id, "web-3", "web-4", Gone, "web-3"},
+		{"a:" + id, "a", "web-4", Gone, "a"},
+	} {
+		log := filepath.Join(t.TempDir(), "log")
+		hold := Hold{Owner: inspect.Owner{Token: c.token, Name: c.name}}
+		a := command(t, "echo %o | tee -a '"+log+"' | grep -x "+c.running+"; true").Ask(t.Context(), []Hold{hold}, time.Now)[0]
+		asked, err := os.ReadFile(log)
+		if err != nil || a.State != c.state || !slices.Equal(strings.Fields(string(asked)), strings.Fields(c.asked)) {
+			t.Errorf("%s: %+v after asking about %q, %v", c.token, a, asked, err)
+		}
+	}
+	hold := Hold{Owner: inspect.Owner{Token: "worker-" + id, Name: "worker"}}
+	if a := command(t, "test %o = worker").Ask(t.Context(), []Hold{hold}, time.Now)[0]; a.State != Unknown {
+		t.Errorf("with a failure for the whole name: %+v", a)
+	}
+}
+
+func TestManyPossibleNamesAreNotFew(t *testing.T) {
+	var holds []Hold
+	for n := range fewNames + 1 {
+		id := strconv.Itoa(n)
+		holds = append(holds, Hold{ID: inspect.ID{Key: id}, Owner: inspect.Owner{Token: "web-" + id, Name: "web"}})
+	}
+	if !Few(holds[:fewNames]) || Few(holds) {
+		t.Errorf("few: %v of %d, %v of one more", Few(holds[:fewNames]), fewNames, Few(holds))
 	}
 }
