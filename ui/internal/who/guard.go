@@ -45,7 +45,10 @@ type guards struct {
 	broken   bool
 }
 
-var errNoMonitor = &Refusal{NoMonitor, "the server does not support MONITOR", ", which sampling requires"}
+var (
+	errNoMonitor = &Refusal{NoMonitor, "the server does not support MONITOR", ", which sampling requires"}
+	errKeyDB     = &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR", ""}
+)
 
 // check rejects a server that a sample could harm. If the server also lacks MONITOR, that is the
 // reason: the advice for any other, such as --force or an upgrade, would not help.
@@ -109,8 +112,8 @@ func (s *server) abort() {
 func (s *server) checkInfo(ctx context.Context, force bool) error {
 	text, err := s.node.Client().Info(ctx).Result()
 	if kind := node.Classify(err); kind == node.Forbidden || kind == node.Refused {
-		if force {
-			return nil
+		if err := s.checkWithoutInfo(ctx); err != nil || force {
+			return err
 		}
 		return &Refusal{Risky, "INFO is rejected", ", so the server's load and free memory are unknown"}
 	} else if err != nil {
@@ -186,6 +189,34 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	return nil
 }
 
+// checkWithoutInfo refuses the servers that [whyUnsupported] would. No ACL can deny HELLO, which has
+// the version and the role. KeyDB calls itself Redis 6 there, but it has commands of its own.
+func (s *server) checkWithoutInfo(ctx context.Context) error {
+	reply, err := s.node.Client().Do(ctx, "hello", 2).Result()
+	if err != nil {
+		return monitorError(&node.StageError{Stage: node.Auth, Err: err}) // as a sample would, which begins with HELLO
+	}
+	hello, _ := reply.([]any)
+	info := make(map[string]string)
+	for i := 0; i+1 < len(hello); i += 2 {
+		info[fmt.Sprint(hello[i])] = fmt.Sprint(hello[i+1])
+	}
+	info["redis_version"] = info["version"]
+	if refusal := whyUnsupported(info); refusal != nil {
+		return refusal
+	}
+	found, err := s.node.Client().Do(ctx, "command", "info", "expiremember").Slice()
+	switch {
+	case len(found) == 1 && found[0] != nil:
+		return errKeyDB
+	case node.Classify(err).Unanswered():
+		return errors.New(node.Explain(err))
+	case err != nil && strings.HasPrefix(info["version"], "6."):
+		return &Refusal{Unsupported, "it may be KeyDB, which can crash when a client leaves MONITOR", "; allow INFO, so that dlock can tell"}
+	}
+	return nil
+}
+
 func parseInfo(text string) map[string]string {
 	info := make(map[string]string)
 	for line := range strings.Lines(text) {
@@ -202,10 +233,10 @@ func whyUnsupported(info map[string]string) *Refusal {
 	_, keyDB := info["mvcc_depth"]
 	switch {
 	case keyDB:
-		return &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR", ""}
+		return errKeyDB
 	case major > 0 && (major < 6 || major == 6 && minor < 2):
 		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later", ""}
-	case info["role"] == "slave":
+	case info["role"] == "slave" || info["role"] == "replica":
 		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
 	}
 	return nil

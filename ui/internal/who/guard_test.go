@@ -153,6 +153,29 @@ func TestImitationsOfRedisAreRefusedWithTheReason(t *testing.T) {
 	}
 }
 
+func TestForceWithoutINFOStillRefusesUnsupportedServers(t *testing.T) {
+	t.Parallel()
+	const denied, unknown, known = "-NOPERM this user has no permissions to run this command\r\n", "*1\r\n$-1\r\n", "*1\r\n*1\r\n+expiremember\r\n"
+	for _, c := range []struct{ version, role, command, reason string }{
+		{"6.3.4", "master", known, "KeyDB can crash"},
+		{"6.3.4", "master", denied, "may be KeyDB"},
+		{"6.0.16", "master", unknown, "requires Redis 6.2"},
+		{"7.2.0", "replica", unknown, "it is a replica"},
+		{"6.2.14", "master", unknown, ""},
+		{"7.2.0", "master", denied, ""},
+	} {
+		hello := "*4\r\n" + bulk("version") + bulk(c.version) + bulk("role") + bulk(c.role)
+		url, _ := imitation(t, map[string]string{"INFO": denied, "HELLO": hello, "COMMAND": c.command})
+		srv := &server{node: openSession(t, node.Options{}, url).nodes[0]}
+		err := srv.checkSafety(t.Context(), true)
+		if c.reason != "" {
+			wantRefusal(t, err, Unsupported, c.reason)
+		} else if err != nil {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestTheBudgetDoesNotHideAnOversizedLine(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{100, maxCommand + 1} {
