@@ -37,6 +37,7 @@ type Collector struct {
 	ranked bool // the largest groups have been given room
 	seen   uint64
 	missed uint64
+	passes int
 	outage time.Duration // without quorum, in all
 	events map[inspect.EventKind]uint64
 }
@@ -111,8 +112,22 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 		}
 	}
 	s.Locks, s.Events = nil, nil
+	c.passes += c.newPasses(&s)
 	c.outage += timeWithoutQuorum(c.last, &s)
 	c.last = &s
+}
+
+// newPasses returns the scans that have completed since the last Snapshot. Progress.Passes is the lowest
+// count among the readable nodes, so it jumps in either direction when a node fails or returns.
+func (c *Collector) newPasses(s *inspect.Snapshot) int {
+	if c.passes == 0 {
+		return s.Scan.Passes
+	}
+	sameNode := func(a, b inspect.NodeStatus) bool { return a.Name == b.Name && a.Up() == b.Up() }
+	if !slices.EqualFunc(c.last.Target.Nodes, s.Target.Nodes, sameNode) {
+		return 0
+	}
+	return max(0, s.Scan.Passes-c.last.Scan.Passes)
 }
 
 // countGroups adds up a Snapshot, with zeros for groups that have a place and no lock.
@@ -177,6 +192,7 @@ func (c *Collector) Collect(metrics chan<- prometheus.Metric) {
 		out.gauge(descComplete, 0)
 		return
 	}
+	out.counter(descPasses, float64(c.passes))
 	out.look(*c.last)
 	out.target(c.last.Target)
 	out.gauge(descNodesVoting, float64(c.last.Voting()))
@@ -224,12 +240,14 @@ func (out sink) look(s inspect.Snapshot) {
 	out.gauge(descBehind, truth(!s.Scan.AsOf.IsZero() || !s.Scan.Dropped.IsZero()))
 	out.moment(descLastLook, s.At)
 	out.gauge(descInterval, s.Interval.Seconds())
+	if s.Target.Up() == 0 {
+		return // the rest is unknown
+	}
 	age := time.Duration(0)
 	if !s.Scan.Oldest.IsZero() {
 		age = max(0, s.At.Sub(s.Scan.Oldest))
 	}
 	out.gauge(descAnswerAge, age.Seconds())
-	out.counter(descPasses, float64(s.Scan.Passes))
 	out.gauge(descKeys, float64(s.Scan.Keys))
 	out.gauge(descPending, float64(s.Scan.Pending))
 }

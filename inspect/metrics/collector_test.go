@@ -120,6 +120,29 @@ func TestUnknownIsNotZero(t *testing.T) {
 	has(`locks{group="a",state="held"} 0`)
 }
 
+func TestScanMetricsDuringAnOutage(t *testing.T) {
+	c := metrics.New(0)
+	for _, step := range []struct{ up, passes, want int }{
+		{0, 0, 0}, {2, 1, 1}, {2, 10, 10},
+		{1, 10, 10}, {1, 50, 50}, // one node is down
+		{2, 11, 50}, {2, 12, 51}, // it is back, with its own count
+		{0, 0, 51}, {1, 53, 51}, {1, 54, 52},
+	} {
+		s := picture()
+		s.Scan.Passes = step.passes
+		for n := step.up; n < len(s.Target.Nodes); n++ {
+			s.Target.Nodes[n].State = inspect.NodeDown
+		}
+		c.Observe(s)
+		not := ""
+		if step.up == 0 {
+			not = "!"
+		}
+		wantLines(t, c, fmt.Sprintf("\ndlock_scan_passes_total %d\n", step.want),
+			not+"dlock_scan_keys", not+"dlock_scan_pending_locks", not+"dlock_oldest_answer_age_seconds")
+	}
+}
+
 // Each event is counted once, whatever the snapshots still hold.
 func TestEventsAreCountedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -25,7 +25,7 @@ var (
 	descLastLook  = desc("last_look_timestamp_seconds", "When the latest poll ended and the gauges were updated.")
 	descInterval  = desc("look_interval_seconds", "Polling interval (--interval).")
 	descAnswerAge = desc("oldest_answer_age_seconds", "Age of the oldest reply about a lock, if there are too many to read in one poll; otherwise 0.")
-	descPasses    = desc("scan_passes_total", "Complete scans of the nodes that can be read; 0 while there is no such node.")
+	descPasses    = desc("scan_passes_total", "Complete scans of the nodes that can be read.")
 	descKeys      = desc("scan_keys", "Keys that matched in the last scan, on the node with the most matches.")
 	descPending   = desc("scan_pending_locks", "Locks that were found but not read yet. They are missing from the counts.")
 
