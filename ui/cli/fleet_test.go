@@ -17,7 +17,7 @@ import (
 )
 
 // deployed starts eu, which is read-only, and us, each with a password of its own. The
-// profiles down and gone have no server.
+// profiles down and gone have no server, and denied and barred no password.
 func deployed(t *testing.T) (env []string, eu, us *miniredis.Miniredis) {
 	config := fmt.Sprintf("[profile.bare]\n[profile.down]\nnodes = ['redis://%s']\n[profile.gone]\nnodes = ['redis://%[1]s']\n", closedAddr(t))
 	start := func(name string) *miniredis.Miniredis {
@@ -36,6 +36,7 @@ func deployed(t *testing.T) (env []string, eu, us *miniredis.Miniredis) {
 	}
 	eu, us = start("eu"), start("us")
 	config += fmt.Sprintf("[profile.expired]\nnodes = ['redis://%s']\npassword_command = 'exit 1'\n", us.Addr())
+	config += fmt.Sprintf("[profile.denied]\nnodes = ['redis://%s']\n[profile.barred]\nnodes = ['redis://%s']\n", eu.Addr(), us.Addr())
 	name := filepath.Join(t.TempDir(), "config.toml")
 	if err := os.WriteFile(name, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
@@ -67,6 +68,9 @@ func TestFleetCommands(t *testing.T) {
 		{"expired,eu ls", 8, `lock:eu.*dlock: expired: .*returned no password`},
 		{"down,gone ls", 6, `^dlock: down: .*dlock: gone: `},
 		{"down,gone watch", 6, `no node reachable.*no node reachable`},
+		{"denied,barred ls", 7, `NOAUTH.*NOAUTH`},
+		{"denied,barred watch", 7, `NOAUTH.*NOAUTH`},
+		{"denied,down watch", 6, `no node reachable`},
 		{"eu,us get lock:us", 0, `^== us ==\nlock:us\n`},
 		{"eu,us get lock:none", 4, `no such lock`},
 		{"eu,down get lock:none", 8, `down: no node reachable`},
