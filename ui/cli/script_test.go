@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,6 +26,10 @@ import (
 // TestMain makes the test binary the program itself when it is started under
 // the program's name, as scripts do.
 func TestMain(m *testing.M) {
+	// go-redis looks up the name "FailoverClient" for each Sentinel client, and a slow query would outlive its test.
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return nil, errors.New("tests use no DNS server")
+	}}
 	testscript.Main(leakChecked{m}, map[string]func(){
 		"dlock": func() {
 			os.Exit(Main(context.Background(), os.Args[1:], os.Environ(), os.Stdin, os.Stdout, os.Stderr))
