@@ -79,41 +79,41 @@ var (
 	FindingBlocking = define("blocking", High, Restated, "Clients are blocked by this lock",
 		"The lock is stuck, has known waiters, and is not renewed like a leader's.")
 	FindingCareless = define("careless", Low, 0, "The library releases without a token check",
-		"The library's release does not check the token, so an old holder can delete the next holder's lock.")
+		"The library's release does not check the token, or not atomically, so an old holder can delete the next holder's lock.")
 	FindingChained = define("chained", Low, 0, "The holder waits for another lock",
-		"The lock is stuck because its holder [waits for another lock](states.md#deadlocks-and-chains), which has the alarm.")
+		"The lock's holder [waits for another lock](states.md#deadlocks-and-chains) in a chain or a deadlock. The problem is reported on another lock.")
 	FindingConvoy = define("convoy", Medium, Ambiguous, "Clients wait far longer than they hold the lock",
 		"A trace has measured [waits of many times the hold time](states.md#convoys).")
 	FindingCut = define("cut", Low, 0, "Too many holders to read them all",
-		"The lock has more holders than dlock reads.")
+		"The key has more entries than dlock reads, so some holders may not be shown.")
 	FindingData = define("data", Low, 0, "The key does not look like a lock",
 		"The key does not look like a lock.")
 	FindingDeclaredData = define("declared-data", Low, 0, "The config marks this key as data",
 		"The key matches the `data` setting, so dlock does not release it.")
 	FindingDefaultLife = define("default-life", Low, 0, "A task is running or has crashed",
-		"The lock's age is inferred from [the library's default TTL](libraries.md#findings-from-library-defaults).")
+		"A task is running or has crashed. The finding estimates its start from [the library's default TTL](libraries.md#findings-from-library-defaults).")
 	FindingDegraded = define("degraded", Medium, 0, "May lose quorum if one more node fails",
-		"dlock found the token on exactly a quorum of the nodes, so one more failure may lose the lock. Not reported for a short hold that won a race.")
+		"dlock found the token on exactly a quorum and not on all nodes, so [one more failure may lose the lock](states.md#degraded-locks).")
 	FindingEnqueued = define("enqueued", Low, 0, "The holder may be a job that is still queued",
 		"The library locks when a job is queued, so the holder may not be running.")
 	FindingHeldLong = define("held-long", Medium, 0, "Held much longer than usual",
-		"The lock has been held much longer than usual.")
+		"The hold has lasted more than twice as long as any earlier hold of this key that dlock has timed.")
 	FindingHot = define("hot", Low, 0, "The holder changes faster than dlock refreshes",
 		"The lock [changes holders faster than dlock polls](states.md#hot-locks). This is normal for short-lived locks.")
 	FindingLeak = define("leak", Medium, Ambiguous, "A group has many overdue locks",
-		"Five or more locks of one group are overdue: [a leak](states.md#leaks). The oldest has this finding.")
+		"Five or more locks of one group are overdue, and are neither renewed nor wanted: [a leak](states.md#leaks). The oldest has this finding.")
 	FindingLeaked = define("leaked", Low, 0, "One of many overdue locks of its group",
 		"The lock is part of a [leak](states.md#leaks).")
 	FindingLeftover = define("leftover", Low, 0, "Token mismatch on a minority of nodes",
-		"A minority of nodes has another token.")
+		"The lock is held, but a minority of nodes has another token or value.")
 	FindingLikelyWaiters = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting",
 		"A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
 	FindingLingers = define("lingers", Low, 0, "The key is kept after the work is done",
-		"The library keeps the key after the work is done.")
+		"The library can keep the key after the work is done, so the key does not show that work is running.")
 	FindingNoExpiry = define("no-expiry", High, Restated, "The lock has no TTL and never expires",
 		"The lock has no TTL. Medium if that is normal for the library, and low while the hold is [young](states.md#locks-without-a-ttl).")
 	FindingNoExpiryCopy = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes",
-		"The copy on some nodes has no TTL.")
+		"The lock has a TTL, but its copy on some nodes has none.")
 	FindingOrphan = define("orphan", Medium, 0, "A wait queue exists without its lock",
 		"A queue or other waiter key exists without its lock.")
 	FindingOverdue = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group",
@@ -121,7 +121,7 @@ var (
 	FindingPartial = define("partial", Medium, 0, "Stored on fewer nodes than the quorum",
 		"The lock's token is stored on fewer nodes than the quorum.")
 	FindingParts = define("parts", High, 0, "Some keys of the lock are missing or differ",
-		"The keys of a multi-key lock are missing or have different tokens.")
+		"Some keys of a multi-key lock are missing or have different tokens.")
 	FindingPerhaps = define("perhaps", Low, 0, "The key may be a lock or data",
 		"The key may be a lock or data.")
 	FindingRecreates = define("recreates", Low, 0, "The library recreates deleted keys",
@@ -133,15 +133,15 @@ var (
 	FindingRenewing = define("renewing", Low, 0, "Held for long, and renewed on time",
 		"A stuck lock is renewed on time, like a leader's.")
 	FindingReserved = define("reserved", Medium, 0, "Reserved for the first waiter in the queue",
-		"A free fair lock is [reserved for the first waiter](states.md#reserved-locks).")
+		"A free fair lock is [reserved for the first waiter](states.md#reserved-locks). Use `dlock get KEY` to check for this.")
 	FindingRetaken = define("retaken", High, Ambiguous, "Two holders possible: reacquired, not released",
 		"The lock [expired](states.md#expired-and-reacquired) or was lost, and another client acquired it. Two holders may be running.")
 	FindingSplit = define("split", High, Restated, "Several tokens, and none has quorum",
-		"Nodes have different tokens, and none has a quorum.")
+		"The nodes store different tokens, and none can have a quorum.")
 	FindingStuck = define("stuck", Medium, Ambiguous|Restated, "Held longer than --stuck-after",
-		"The lock has been held longer than `--stuck-after`; see the [runbook](../runbook.md).")
+		"The lock has been [held for `--stuck-after`](states.md#stuck-locks) or longer; see the [runbook](../runbook.md).")
 	FindingTTLApart = define("ttl-apart", Low, 0, "The TTL differs between nodes",
-		"The TTL differs between nodes.")
+		"The TTL differs between nodes by more than clock drift explains.")
 	FindingUnknown = define("unknown", High, 0, "Cannot determine whether the lock is held",
 		"dlock cannot determine whether the lock is held: it cannot read enough nodes, or cannot compare their values.")
 	FindingUnreadable = define("unreadable", Low, 0, "The value cannot be read",
@@ -151,29 +151,30 @@ var (
 	FindingUsuallyExpires = define("usually-expires", Low, 0, "Keys of its group expire by design",
 		"The key's [group](states.md#groups) expires by design.")
 	FindingWaiters = define("waiters", Medium, Restated, "The wait queue is long or growing",
-		"The lock has more than 10 waiters, or their number has grown repeatedly.")
+		"The lock's library records more than 10 waiters, or their number has risen repeatedly without a drop.")
 	FindingWaiting = define("waiting", Low, Restated, "Clients are waiting for the lock",
 		"A client has been waiting for 10 s, or a [trace](../who.md) has confirmed waiters.")
 	FindingWrongType = define("wrong-type", Medium, 0, "The value is not a lock token",
 		"The key's type or value fits no known library, so dlock does not release it.")
 	FindingWrongUnit = define("wrong-unit", Medium, Ambiguous, "Very long TTL; possibly the wrong unit",
-		"More than 24 hours of TTL remain; milliseconds may have been passed as seconds.")
+		"More than 24 hours of TTL remain; milliseconds may have been passed as seconds. Keys that dlock knows are meant to last are exempt.")
 
 	// Redis nodes.
 	FindingBareQuorum = define("bare-quorum", Medium, 0, "Locks lose quorum if one more node fails",
 		"Some locks are stored on exactly a quorum of nodes, although more are up.")
 	FindingClockJump = define("clock-jump", High, SameOnNodes, "The clock jumped, which affects TTLs",
-		"A node's clock jumped, which changes when its keys expire.")
+		"A node's clock jumped while dlock was watching. High for a jump forward, which makes locks expire early.")
 	FindingClockOffset = define("clock-offset", Medium, 0, "Clock skew exceeds the allowed drift",
-		"The nodes' clocks differ by more than the allowed drift.")
+		"The clocks of Redlock nodes differ by more than 102 ms, which is the drift allowed for a TTL of 10 s.")
 	FindingEviction = define("eviction", High, SameOnNodes, "The maxmemory-policy allows evicting locks",
-		"The `maxmemory-policy` can evict locks. Low without a `maxmemory`, or under 80% of it if dlock saw no eviction in the last 10 minutes.")
+		"The `maxmemory-policy` can evict locks. Low if `maxmemory` is not set, or if under 80% is used and dlock saw no eviction in the last 10 minutes.")
 	FindingFailover = define("failover", Medium, 0, "Another server became the primary",
 		"Another server became the primary while dlock was watching.")
 	FindingForbiddenKeys = define("forbidden-keys", Medium, SameOnNodes, "Access to some matching keys is denied",
 		"The user may not read some matching keys.")
 	FindingForgot = define("forgot", High, StopsLocking, "Quarantined after data loss or a first start",
-		"A node is [quarantined](../concepts.md#quarantine) (data loss or first start) until a client, such as `dlock doctor --probe`, admits it.")
+		"A Redlock node has lost its data or is new. "+
+			"It is [quarantined](../concepts.md#quarantine) until a dlock client, such as `dlock doctor --probe`, admits it.")
 	FindingHasReplicas = define("has-replicas", Low, SameOnNodes, "A failover can lose locks",
 		"The primary has replicas, so a [failover](states.md#failover) can lose locks.")
 	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
@@ -181,13 +182,13 @@ var (
 	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
 		"The node rejects writes because it cannot write to disk (`MISCONF`).")
 	FindingNoPersistence = define("no-persistence", Medium, SameOnNodes, "No persistence: a restart loses locks",
-		"Persistence is off, so the node loses its locks on restart.")
+		"Both AOF and RDB snapshots are off, so the node loses its locks on restart. Medium for a Redlock node.")
 	FindingNoQuorum = define("no-quorum", High, Outage, "Too few nodes are reachable for locking",
 		"dlock can reach fewer than a quorum of the Redlock nodes.")
 	FindingNoReplicas = define("no-replicas", High, SameOnNodes|StopsLocking, "Rejects writes: too few replicas",
 		"The node rejects writes because it has too few replicas (`NOREPLICAS`).")
 	FindingNoScripts = define("no-scripts", High, 0, "Lua scripts are disabled or denied",
-		"`EVAL` or `EVALSHA` is disabled or denied.")
+		"`EVAL` or `EVALSHA` is disabled, or denied to a user that is not known to be read-only. Only `dlock doctor` checks this.")
 	FindingNotServing = define("not-serving", High, Outage, "Reachable, but not serving requests",
 		"The node replies with an error such as `LOADING`, `BUSY` or `CLUSTERDOWN`.")
 	FindingOldVersion = define("old-version", High, SameOnNodes, "The server version is too old",
@@ -195,20 +196,19 @@ var (
 	FindingOpenSlot = define("open-slot", Medium, 0, "Slots are being migrated",
 		"A cluster slot is being migrated, so waiters may have to poll.")
 	FindingOutOfMemory = define("out-of-memory", High, SameOnNodes|StopsLocking, "Out of memory: new locks may be rejected",
-		"The node has reached `maxmemory` and rejects new locks (`OOM`), unless it can evict keys.")
+		"The node has reached `maxmemory` and rejects new locks (`OOM`), unless it can evict keys. With an `allkeys` policy, it has `eviction` instead.")
 	FindingPaused = define("paused", High, SameOnNodes|StopsLocking, "Writes are paused",
-		"Writes are paused by `CLIENT PAUSE`, a failover or a shutdown.")
+		"Writes are paused by `CLIENT PAUSE`, a failover or a shutdown. Valkey reports a pause, but Redis 7 does not.")
 	FindingProbe = define("probe", High, 0, "A test lock failed",
 		"A step of `dlock doctor --probe` failed.")
 	FindingPromoted = define("promoted", Low, SameOnNodes, "Promoted from replica; locks may have been lost",
 		"The primary was a replica. A client that acquired a lock just before the promotion may still act as its holder.")
 	FindingQuarantine = define("quarantine", High, StopsLocking, "Quarantined: restarted or found empty",
-		"A node is [quarantined](../concepts.md#quarantine) (restarted or found empty) until a known time, until a client admits it, or "+
-			"until enough other nodes are up.")
+		"A Redlock node has restarted or was found empty, and is [quarantined](../concepts.md#quarantine). The finding says what ends the quarantine.")
 	FindingReplicaVoter = define("replica-voter", High, SameOnNodes|StopsLocking, "Read-only replica; cannot grant locks",
 		"A configured node is a replica.")
 	FindingRestarted = define("restarted", High, SameOnNodes, "Started recently; locks may have been lost",
-		"A node started recently. If that was a restart, it may have lost locks whose holders are still running.")
+		"A node started recently. If that was a restart, it may have lost locks whose holders are still running. It has this finding for at least an hour.")
 	FindingSameServer = define("same-server", High, 0, "Several nodes are the same server",
 		"Several nodes are the same server, so its vote counts more than once.")
 	FindingShardDown = define("shard-down", High, Outage, "The shard is unreachable",
@@ -224,10 +224,10 @@ var (
 	FindingHolderWaits = define("holder-waits", Medium, 0, "The holder is waiting for another lock",
 		"The holder waits for another lock, and one of the two locks has a long wait.")
 	FindingIdleHolder = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait",
-		"A client has waited for 10 s, and the holder's connection has been idle as long; for clients that poll, idle for 45 s. "+
+		"A client has waited for 10 s, and the holder's connection has been idle for 10 s. If clients only poll, it must have been idle for 45 s. "+
 			"A leader with waiting standbys looks the same.")
 	FindingIdleInTransaction = define("idle-in-transaction", High, IdleHolder, "The holder is idle in a transaction",
-		"A client has waited as long as for `blocking`, and the holder has been idle in a transaction for 10 s.")
+		"A client has waited for 10 s (1 s if several wait for a table), and the holder has been idle in a transaction for 10 s.")
 	FindingKeyInTheWay = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key",
 		"No client holds the lock; all wait for an older key below `NAME/`, which is data or the lock `NAME/other`.")
 	FindingMemberDown = define("member-down", Medium, 0, "A member is unreachable",
@@ -239,11 +239,13 @@ var (
 	FindingPoolerLeak = define("pooler-leak", High, IdleHolder, "A pooler reuses the holder's session",
 		"A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High after a wait of 10 s.")
 	FindingPossibleDeadlock = define("possible-deadlock", High, 0, "Clients that poll may be deadlocked",
-		"The holder polls for a lock whose holder waits for it in turn. Medium in a transaction's first 10 s, and if the queries do not show the numbers.")
+		"The holder polls for a lock whose holder waits for it in turn. Medium in a transaction's first 10 s. "+
+			"Also medium if two holders in long transactions poll, and their queries do not show for which locks.")
 	FindingSessionHasMore = define("session-has-more", Low, 0, "The holder's lease has other keys too",
 		"The holder's lease has other keys too.")
 	FindingSlowKeepalive = define("slow-keepalive", Low, 0, "Disconnected holders are detected slowly",
-		"`tcp_keepalives_idle` is 30 minutes or more, so a holder whose host becomes unreachable can keep its locks that long.")
+		"`tcp_keepalives_idle` is 30 minutes or more on dlock's connection. "+
+			"With that setting, a holder whose host becomes unreachable can keep its locks that long.")
 	FindingStandby = define("standby", High, StopsLocking, "The server is a standby, not the primary",
 		"The server is a standby, which does not show who holds the primary's locks.")
 	FindingSyncStandby = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby",
