@@ -57,6 +57,8 @@ func (pythonRedisLock) Release(e Entry, h Holder) (Release, error) {
 	}
 	if name, ok := under(e.Key, pythonRedisLockPrefix); ok {
 		r = Release{script: pythonRedisLockScript, keys: []string{e.Key, pythonRedisLockSignal + name}, args: []string{h.Token}}
+		// The library cannot use keys in different slots either, so such a lock is another program's and has no waiter to wake.
+		r.crossSlot = &deleteScript
 	}
 	return r, nil
 }

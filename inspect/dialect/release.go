@@ -130,6 +130,9 @@ type Release struct {
 	// alone is what is sent instead where the keys are in an open slot of a cluster,
 	// see [lockcore.OpenSlot]; nil if there is nothing.
 	alone *Release
+	// crossSlot is sent instead, with the first key and the same arguments, if a cluster has the
+	// keys in different slots; nil if there is nothing.
+	crossSlot *script
 }
 
 // Keys lists the keys that the release may change, the lock's own first. They
@@ -203,6 +206,13 @@ func (r Release) Send(ctx context.Context, c redis.Scripter) (Effect, error) {
 		args[i] = a
 	}
 	n, err := r.script.built().run.Run(ctx, c, r.keys, args...).Int64()
+	if r.crossSlot != nil && redis.HasErrorPrefix(err, "CROSSSLOT") {
+		single := Release{script: *r.crossSlot, keys: r.keys[:1], args: r.args}
+		if r.strict {
+			single.script = *r.crossSlot.strict
+		}
+		return single.Send(ctx, c)
+	}
 	if refused, begun := lockcore.OpenSlot(err); refused && r.alone != nil {
 		effect, err := r.alone.Run(ctx, c)
 		// A script that was stopped halfway has deleted the lock, and a waiter may have it by now.
