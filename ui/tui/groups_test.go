@@ -156,6 +156,17 @@ func TestMutingAGroupFromTheScreen(t *testing.T) {
 	}
 }
 
+func TestOnlyASavedMuteIsSaidToLast(t *testing.T) {
+	for said, c := range map[string]Config{
+		"muted unconfirmed alarms, also in later runs, of lock:order:*": {SaveMuted: func([]string) error { return nil }},
+		"muted unconfirmed alarms of lock:order:*":                      {},
+	} {
+		s := foldedScreen(t, 120, 36, c, shop(1000, 0))
+		s.press("G", "I")
+		s.mustShow(said)
+	}
+}
+
 func TestAMuteCoversOnlyTheMembersOfItsGroup(t *testing.T) {
 	snap := withRareNames(shop(1000, 0))
 	numbered := lockOf("lock:1001", "hhhhh", inspect.Held, time.Minute)

@@ -94,7 +94,8 @@ func (a *App) toggleMute() cmd {
 	if a.selectedIsMuted() {
 		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool { return slices.Contains(globs, glob) }), "unmuted "+name)
 	}
-	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), "press I to undo: muted unconfirmed alarms, also in later runs, of "+name)
+	lasting := fn.OnlyIf(a.conf.SaveMuted != nil, ", also in later runs,") // a replay or a demo saves nothing
+	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), "press I to undo: muted unconfirmed alarms"+lasting+" of "+name)
 }
 
 // unmuteBy undoes the mute of one glob, or of all.
