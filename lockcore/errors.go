@@ -228,6 +228,26 @@ func (e *NoQuorumError) Error() string {
 // context.DeadlineExceeded: that is the caller's own.
 func (e *NoQuorumError) Unwrap() []error { return wrapNodes(ErrNoQuorum, e.Nodes) }
 
+// interruptedError is a renewal whose context ended before a quorum had confirmed it.
+type interruptedError struct {
+	unconfirmed *NoQuorumError
+	end, cause  error // of the context
+}
+
+func interrupted(ctx context.Context, unconfirmed *NoQuorumError) error {
+	return &interruptedError{unconfirmed, ctx.Err(), context.Cause(ctx)}
+}
+
+func (e *interruptedError) Error() string {
+	cause := oneline.Text(e.cause.Error())
+	if errors.Is(e.end, context.Canceled) { // which says nothing about the nodes
+		return fmt.Sprintf("renewal of %q not confirmed: %s", e.unconfirmed.Resource, cause)
+	}
+	return oneline.Text(e.unconfirmed.Error()) + "; " + cause
+}
+
+func (e *interruptedError) Unwrap() []error { return []error{e.unconfirmed, e.cause, e.end} }
+
 // LossReason says why a lock was lost.
 type LossReason string
 

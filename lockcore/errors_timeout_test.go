@@ -47,3 +47,25 @@ func TestDeadlineIsTheCallersOwn(t *testing.T) {
 		}
 	})
 }
+
+func TestACancelledExtendDoesNotBlameTheNodes(t *testing.T) {
+	t.Parallel()
+	onEach(t, 1, func(t *testing.T, d *deployment) {
+		k := d.acquire(d.locker(lockcore.WithNodeTimeout(patient), lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false)), "held")
+		d.pause(0)
+		defer d.resume(0)
+		cause := errors.New("shutting down")
+		ctx, cancel := context.WithCancelCause(background)
+		cancel(cause)
+		err := k.Extend(ctx)
+		for _, want := range []error{context.Canceled, cause, lockcore.ErrNoQuorum} {
+			if !errors.Is(err, want) {
+				t.Fatalf("%v is not %v", err, want)
+			}
+		}
+		_, hasDetails := errors.AsType[*lockcore.NoQuorumError](err)
+		if !hasDetails || !k.Valid() || err.Error() != `renewal of "held" not confirmed: shutting down` {
+			t.Errorf("%v; details: %v, valid: %v", err, hasDetails, k.Valid())
+		}
+	})
+}

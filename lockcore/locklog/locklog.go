@@ -46,7 +46,10 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 		Renewed: func(resource string, took time.Duration, err error) {
 			level, message := slog.LevelDebug, "lock renewed"
 			if err != nil {
-				level, message = levelOf(err, slog.LevelDebug), "lock not renewed"
+				message = "lock not renewed"
+			}
+			if err != nil && !errors.Is(err, context.Canceled) { // which is ErrNoQuorum too, however healthy the nodes are
+				level = levelOf(err, slog.LevelDebug)
 			}
 			log(level, message, resource, err, slog.Duration("took", took))
 		},

@@ -89,6 +89,17 @@ func TestTheLifeOfALock(t *testing.T) {
 	log.await(t, `ERROR msg="lock lost"`, token)
 }
 
+func TestACancelledRenewalIsNoWarning(t *testing.T) {
+	log := make(records, 1)
+	for end, level := range map[error]string{context.Canceled: "DEBUG", context.DeadlineExceeded: "WARN"} {
+		log.observer(t).Renewed("job", 0, errors.Join(lockcore.ErrNoQuorum, end))
+		line := <-log
+		if !strings.Contains(line, level+` msg="lock not renewed"`) {
+			t.Errorf("%v: %s", end, line)
+		}
+	}
+}
+
 func TestAPasswordThatAServerRepeats(t *testing.T) {
 	const password = "opensesame"
 	addr := labtest.Answering(t, func(words []string) (string, bool) {

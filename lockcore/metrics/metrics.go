@@ -67,7 +67,7 @@ func New(o Options) *Metrics {
 	m.attempts = counter("attempts_total", "Acquisition attempts, one per token. A call makes several if votes are split or nodes are unreachable.", labelGroup)
 	m.wait = histogram("wait_seconds", "Duration of successful acquisitions.", .001, .005, .025, .1, .5, 1, 5, 15, 60)
 	m.hold = histogram("hold_seconds", "Hold time of locks that were released or lost.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
-	m.renewals = counter("renewals_total", "Completed renewals, including the watchdog's, by outcome: renewed, no_quorum, lost, released or failed.", labelGroup, labelOutcome)
+	m.renewals = counter("renewals_total", "Completed renewals, including the watchdog's, by outcome: renewed, no_quorum, lost, released, cancelled or failed.", labelGroup, labelOutcome)
 	m.losses = counter("losses_total", "Locks lost before they were released, by reason: expired, gone, taken, suspended, closed, max_hold or other.", labelGroup, labelReason)
 	m.renewal = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "renewal_seconds", Help: "Duration of successful renewals.",
@@ -144,7 +144,11 @@ func (m *Metrics) acquired(a lockcore.Acquisition) {
 }
 
 func (m *Metrics) renewed(resource string, took time.Duration, err error) {
-	m.renewals.WithLabelValues(m.groupOf(resource), outcome(err, "renewed")).Inc()
+	ended := outcome(err, "renewed")
+	if errors.Is(err, context.Canceled) { // it is ErrNoQuorum too, however healthy the nodes are
+		ended = "cancelled"
+	}
+	m.renewals.WithLabelValues(m.groupOf(resource), ended).Inc()
 	if err == nil {
 		m.renewal.Observe(took.Seconds())
 	}

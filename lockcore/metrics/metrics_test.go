@@ -173,6 +173,8 @@ func TestOutcomes(t *testing.T) {
 		{&lockcore.LostError{Nodes: noQuorum.Nodes}, "lost"},
 		{lockcore.ErrReleased, "released"},
 		{noQuorum, "no_quorum"},
+		{errors.Join(noQuorum, context.DeadlineExceeded), "no_quorum"},
+		{errors.Join(noQuorum, context.Canceled), "cancelled"},
 		{errors.New("anything"), "failed"},
 	} {
 		m := metrics.New(metrics.Options{})
