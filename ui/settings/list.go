@@ -1,9 +1,13 @@
 package settings
 
 import (
+	"slices"
+	"strconv"
+
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/document"
+	"dlock/ui/option"
 	"dlock/ui/text"
 )
 
@@ -47,8 +51,7 @@ func (s *Settings) List() Listing {
 	if s.file != nil {
 		c.ConfigFile = document.Text(s.file.name)
 	}
-	add := func(name string, secret bool, values ...string) {
-		o := s.From(name)
+	addFrom := func(name string, o Origin, secret bool, values ...string) {
 		one := Listed{Name: name, Secret: secret, From: o.Kind, Set: o.Kind != FromDefault, Values: []string{}, Where: document.Text(o.where)}
 		for _, v := range values {
 			if text.HasCredentials(v) && name != "node" {
@@ -60,10 +63,16 @@ func (s *Settings) List() Listing {
 		}
 		c.Settings = append(c.Settings, one)
 	}
+	add := func(name string, secret bool, values ...string) { addFrom(name, s.From(name), secret, values...) }
 	for _, one := range catalogue {
 		switch flag := s.flags.Lookup(one.flag); one.flag {
 		case "node":
 			add("node", false, maskAll(s.Nodes)...)
+		case "db":
+			from, numbers := s.databases()
+			addFrom("db", from, false, numbers...)
+		case "timeout":
+			add("timeout", false, option.ShortDuration(s.roundTripTimeout()))
 		case "match":
 			add("match", false, s.Globs()...)
 		case "mute":
@@ -94,6 +103,24 @@ func (s *Settings) List() Listing {
 		})
 	}
 	return c
+}
+
+// databases lists the databases in use, and what selects them: a setting or the nodes' URLs.
+func (s *Settings) databases() (from Origin, numbers []string) {
+	from = s.From("db")
+	for _, u := range s.urls() {
+		db := s.DB
+		if u.DB >= 0 && u.DB != db && !s.overridesDB {
+			db, from = u.DB, s.From("node")
+		}
+		if !slices.Contains(numbers, strconv.Itoa(db)) {
+			numbers = append(numbers, strconv.Itoa(db))
+		}
+	}
+	if len(numbers) == 0 {
+		return from, []string{strconv.Itoa(s.DB)}
+	}
+	return from, numbers
 }
 
 // maskAll returns the URLs without their passwords. One that cannot be read is

@@ -62,10 +62,7 @@ func (s *Settings) OpenStore(readOnly bool) (access.Server, error) {
 }
 
 func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
-	o = access.Options{Timeout: s.Timeout, User: s.User, ReadOnly: readOnly || s.ReadOnly}
-	if s.From("timeout").Kind == FromDefault {
-		o.Timeout = storeTimeout
-	}
+	o = access.Options{Timeout: s.roundTripTimeout(), User: s.User, ReadOnly: readOnly || s.ReadOnly}
 	o.DialTimeout = 2 * o.Timeout // a login takes several round trips
 	if o.TLS, err = s.tlsConfig(); o.TLS == nil && s.TLS {
 		o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -85,6 +82,14 @@ func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
 
 // storeTimeout is the default of --timeout for a store that lists all its locks in one answer.
 const storeTimeout = 2 * time.Second
+
+// roundTripTimeout is --timeout, or its default for the store in use.
+func (s *Settings) roundTripTimeout() time.Duration {
+	if s.Store() != dialect.Redis && s.From("timeout").Kind == FromDefault {
+		return storeTimeout
+	}
+	return s.Timeout
+}
 
 // Where a password stands in a store's URL. A user without a password is usual there.
 var (

@@ -1,0 +1,31 @@
+package settings
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestListShowsTheValuesInUse(t *testing.T) {
+	for _, c := range []struct {
+		args, env, name, want string
+		from                  Source
+	}{
+		{"--node redis://a/3", "", "db", "3", FromFlag},
+		{"--node redis://a/3", "DLOCK_DB=2", "db", "3", FromFlag},
+		{"--db 2", "REDIS_URL=redis://a/3", "db", "2", FromFlag},
+		{"", "DLOCK_NODES=redis://a/3,redis://b/3", "db", "3", FromEnv},
+		{"--node redis://a/3 --node redis://b", "", "db", "3 0", FromFlag},
+		{"--node redis://a", "", "db", "0", FromDefault},
+		{"--node etcd://a", "", "db", "0", FromDefault},
+		{"--node redis://a", "", "timeout", "300ms", FromDefault},
+		{"--node etcd://a", "", "timeout", "2s", FromDefault},
+		{"--node etcd://a --timeout 1s", "", "timeout", "1s", FromFlag},
+	} {
+		list := resolved(t, strings.Fields(c.args), strings.Fields(c.env), false).List().Settings
+		got := list[slices.IndexFunc(list, func(l Listed) bool { return l.Name == c.name })]
+		if strings.Join(got.Values, " ") != c.want || got.From != c.from {
+			t.Errorf("%s %s: %s is %v from %v, want %s from %v", c.env, c.args, c.name, got.Values, got.From, c.want, c.from)
+		}
+	}
+}
