@@ -23,13 +23,12 @@ Profiles in the config file ($XDG_CONFIG_HOME/dlock/config.toml) define nodes
 and their connection and display settings. Select one with --profile NAME,
 DLOCK_PROFILE, or default_profile in the file.
 
-A profile's credentials and connection settings are ignored if --node,
-DLOCK_NODES or REDIS_URL replaces its nodes. To use them with other nodes, pass
-both --node and --profile on the command line. These variables cannot replace
-the nodes of --profile. If they name other nodes than DLOCK_PROFILE, or
-REDIS_URL names other nodes than default_profile, dlock only reads.
+If --node, DLOCK_NODES or REDIS_URL replaces a profile's nodes, the profile's
+credentials, db, TLS settings, commands and tag are ignored. To use them with
+other nodes, pass both --node and --profile on the command line.
 
-See docs/connecting.md.`
+See docs/connecting.md, which also says when a conflict between those variables
+and a profile is an error or disables writes.`
 
 const configExamples = `  dlock config
   dlock config --profile prod -o json

@@ -141,13 +141,13 @@ Repeat --node for independent Redis nodes (Redlock): a lock is then held if
 more than half of the configured nodes have the same token.
 
 Without --node, dlock uses DLOCK_NODES, then REDIS_URL, then the profile, then
-redis://127.0.0.1:6379. Every other setting comes from its option, then its
-environment variable, then the profile, then its default. "dlock config" shows
-each value and its source.
+redis://127.0.0.1:6379. Unset both variables to use a profile's nodes. Other
+settings come from their option, then their variable, then the profile.
+"dlock config" shows each value and its source.
 
-If the URL has no password, dlock uses DLOCK_PASSWORD, then the file named by
-DLOCK_PASSWORD_FILE, then DLOCK_PASSWORD_COMMAND, then the profile, then
-REDISCLI_AUTH (Redis only). --askpass and --password-command override these.
+If the URL has no password, dlock uses the first that is set of --askpass,
+--password-command, DLOCK_PASSWORD, DLOCK_PASSWORD_FILE, DLOCK_PASSWORD_COMMAND,
+the profile's password, and REDISCLI_AUTH (Redis only).
 
 See docs/connecting.md for more.
 
@@ -159,9 +159,7 @@ Examples:
 
 func environmentHelp(global *pflag.FlagSet) string {
 	var b strings.Builder
-	b.WriteString(`Options override environment variables, which override the profile.
-
-Nodes and passwords, each in order of precedence:
+	b.WriteString(`Nodes and passwords, each in order of precedence:
   DLOCK_NODES                   node URLs, separated by spaces or commas
   REDIS_URL                     node URL
   DLOCK_PASSWORD                password, if not in the URL
@@ -170,7 +168,7 @@ Nodes and passwords, each in order of precedence:
   DLOCK_SENTINEL_PASSWORD       password for Sentinel
   DLOCK_SENTINEL_PASSWORD_FILE  file that contains the Sentinel password
 
-Variables that set an option:
+Variables that set an option, unless it is on the command line:
   DLOCK_CONFIG                  --config
   DLOCK_PROFILE                 --profile
 `)
@@ -188,11 +186,12 @@ Set by run and acquire -o env:
 Files and display:
   XDG_CONFIG_HOME               base directory for the config file
   XDG_STATE_HOME                base directory for the audit log and state
-  NO_COLOR                      disables color, as do CLICOLOR=0 and TERM=dumb`
+  NO_COLOR                      disables color, as do CLICOLOR=0 and TERM=dumb;
+                                --color always wins, except in the live view`
 }
 
 func optionsHelp(global *pflag.FlagSet) string {
-	return "Options for all commands:\n\n" + global.FlagUsagesWrapped(helpWidth) + `
+	return "Global options; each command uses those that apply to it:\n\n" + global.FlagUsagesWrapped(helpWidth) + `
 Every command accepts -h or --help. Without a command, dlock also accepts the
 options of "dlock top", and -v or --version.`
 }

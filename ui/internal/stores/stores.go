@@ -48,7 +48,7 @@ var All = []Store{
 	{
 		Kind:    dialect.Redis,
 		URL:     "redis://HOST:6379",
-		Summary: "required for run, acquire, extend and unlock",
+		Summary: "Redis; needed for run, acquire, extend and unlock",
 	},
 	{
 		Kind:               dialect.Postgres,

@@ -47,8 +47,8 @@ func (opts options) canShareLocker() bool {
 const demoHelp = `Start Redis nodes, a database and workers that contend for locks, and show them
 live.
 
-Inject faults to see how TTLs, quorum and fencing tokens handle failures. Its
-processes and temporary files are removed on exit.
+The defaults above are those of the scenario contention. The demo stops its
+servers and removes its temporary files when it exits.
 
 Press F to inject a fault, m and s to choose a mode and a scenario, and ? for
 all keys. docs/reference/demo.md lists the scenarios, modes and faults.
@@ -188,12 +188,12 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 	flags.StringVar(&conf.Etcd, "etcd", "", "`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
 	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
 	flags.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
-	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers; varies by scenario")
+	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers")
 	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; varies by scenario")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
 	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind",
 		"node `type`: embedded, redis-server or auto (uses redis-server if installed)")
-	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL; 1s in flash-sale")
+	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL")
 	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: "+
 		"restarted nodes are excluded from the quorum for one TTL, and fencing tokens are seeded from the current time")
 	flags.BoolVar(&conf.SharedLocker, "shared-locker", false, "in the cost scenario: all workers use one locker, like the goroutines of one process")

@@ -19,21 +19,18 @@ and "dlock unlock".
 
 The lock is not renewed: it expires after --ttl unless you extend it.
 
-A RESOURCE with trailing spaces or invisible characters must be quoted and
-escaped, as in '"a\tb"'.
-
 Output formats:
   -o text  the token
   -o env   a shell command that exports DLOCK_RESOURCE, DLOCK_TOKEN and
            DLOCK_FENCE; extend and unlock then need no --token
-  -o json  the same values and the validity time; also printed if the lock was
-           not acquired (schema: docs/step.schema.json)
+  -o json  the same values and the validity time, or why the nodes did not
+           grant the lock (schema: docs/step.schema.json)
 
 Exit codes:
   3  another client holds the lock
   5  no quorum: too few nodes replied or accepted the lock in time
   6  no node reachable
-  7  the nodes deny access or are replicas, or --read-only is set
+  7  all reachable nodes deny access or reply READONLY, or --read-only is set
 
 See docs/locking.md.`
 

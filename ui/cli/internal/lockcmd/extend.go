@@ -24,7 +24,7 @@ Exit codes:
   4  the lock is gone or has a different token
   5  no quorum; outcome unknown
   6  no node reachable
-  7  the nodes deny access or are replicas, or --read-only is set
+  7  all reachable nodes deny access or reply READONLY, or --read-only is set
 
 See docs/locking.md.`
 
@@ -54,7 +54,7 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 	}
 	l.registerTTL(c.Flags())
 	by.registerToken(c)
-	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing `token` from acquire, used to restore the lock on nodes that lost it (default $"+envFence+")")
+	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing `token`, to restore the lock on nodes that lost it (without --token: $"+envFence+")")
 	return c
 }
 

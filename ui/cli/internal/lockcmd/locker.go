@@ -45,7 +45,7 @@ func (l *Lease) registerTTL(f *pflag.FlagSet) {
 }
 
 func (l *Lease) registerWait(f *pflag.FlagSet) {
-	f.Var(option.Duration(&l.Wait, 0, 0), "wait", "how long to wait for the lock (default: try once)")
+	f.Var(option.Duration(&l.Wait, 0, 0), "wait", "how long to wait for the lock (default: fail if held)")
 	f.StringVar(&l.owner, "owner", "", "`label` that identifies the holder (default host:pid)")
 }
 

@@ -43,16 +43,11 @@ type runOptions struct {
 	executable string // the file that command[0] is
 }
 
-const runHelp = `Run COMMAND while holding the lock on RESOURCE, so that it runs on only one
-machine at a time.
+const runHelp = `Run COMMAND while holding the lock on RESOURCE, like flock across machines.
 
-If the lock is not acquired within --wait, COMMAND does not run. The lock is
-renewed while the command runs, then passed to the next waiter.
-A RESOURCE with trailing spaces or invisible characters must be quoted and
-escaped, as in '"a\tb"'.
-
---min-hold keeps the lock for a minimum time, even if the command exits earlier.
-This prevents a short cron job from running twice when clocks differ.
+COMMAND starts only if the lock is acquired. dlock renews the lock while the
+command runs, and then releases it. If dlock is paused until the lock expires,
+two runs can overlap.
 
 Environment:
 The command inherits stdin, stdout, stderr, the terminal and the environment,
@@ -65,23 +60,23 @@ Signals:
 HUP, INT, QUIT, TERM, USR1, USR2, WINCH, TSTP and CONT are forwarded. The
 command runs in its own process group; processes left in it are terminated when
 the command exits. If the lock is lost or --max-hold elapses, the group gets
-SIGTERM, then SIGKILL after --grace. On Linux, this includes descendants outside
-the group. If renewals keep failing, both signals are sent before the lock
-expires, at most a third of --ttl apart.
+SIGTERM, then SIGKILL after --grace. If renewals keep failing, dlock sends both
+before the lock expires, and shortens --grace if necessary.
 A force-release is detected at the next renewal (a third of --ttl).
-If dlock is killed, the group is killed too, and the lock expires after its TTL.
+If dlock is killed, so is the command, and the lock expires after its TTL.
+docs/locking.md says which of the command's child processes can survive.
 On Windows, signals are not forwarded and there is no grace period. dlock kills
 only the command, not its child processes, and nothing if it is killed itself.
 
--o json prints the result as one line to stderr (schema: docs/run.schema.json).
-An error before dlock tries to acquire the lock is printed as text.
+-o json prints the result as one line to stderr (schema: docs/run.schema.json),
+unless dlock fails before it asks for the lock, or a signal ends the wait.
 
 dlock exits with the command's exit code, 128 + N if signal N killed it, or:
-  3    another client holds the lock; change with -E N (silent with -E 0)
+  3    another client holds the lock; change with -E N (0 hides the warning)
   4    the lock was lost or could not be renewed, or --max-hold elapsed
   5    no quorum: too few nodes replied or accepted the lock in time
   6    no node reachable
-  7    the nodes deny access or are replicas, or --read-only is set
+  7    all reachable nodes deny access or reply READONLY, or --read-only is set
   126  the command cannot be executed
   127  command not found
 
@@ -125,9 +120,9 @@ func NewCmdRun(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	o.registerWait(flags)
-	flags.BoolVarP(&o.noWait, "no-wait", "n", false, "do not wait for the lock (the default)")
+	flags.BoolVarP(&o.noWait, "no-wait", "n", false, "fail if the lock is held (the default)")
 	o.registerTTL(flags)
-	flags.Var(option.Duration(&o.minHold, 0, time.Millisecond), "min-hold", "hold the lock for at least this long")
+	flags.Var(option.Duration(&o.minHold, 0, time.Millisecond), "min-hold", "keep the lock this long even if the command exits earlier")
 	flags.Var(option.Duration(&o.maxHold, 0, time.Millisecond), "max-hold", "terminate the command after this long (default: no limit)")
 	flags.Var(option.Duration(&o.grace, defaultGrace, 0), "grace", "time between SIGTERM and SIGKILL")
 	flags.VarP(option.Count(&o.takenCode, exit.NotAcquired, 0, 255), "conflict-exit-code", "E", "exit code if another client holds the lock")

@@ -23,7 +23,7 @@ Exit codes:
   4  the lock is gone or has a different token
   5  too few nodes confirmed the release; the lock may stay until it expires
   6  no node reachable
-  7  the nodes deny access or are replicas, or --read-only is set
+  7  all reachable nodes deny access or reply READONLY, or --read-only is set
 
 See docs/locking.md.`
 
