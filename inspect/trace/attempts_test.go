@@ -196,3 +196,25 @@ func TestScriptedOverrunsUnderAnyName(t *testing.T) {
 		}
 	}
 }
+
+func TestAttemptsCountBeforeAReadingShowsTheWinner(t *testing.T) {
+	const wins = "100 1 SET k $A NX EX 600;"
+	for name, c := range map[string]struct {
+		rows string
+		want int
+	}{
+		"no other client":           {wins, 0},
+		"the hosts of one cron job": {wins + "101 2 SET k $B NX EX 600; 150 3 SET k $C NX EX 600", 2},
+		"a client that retries":     {wins + every(200, 200, 800, "2 SET k $B NX EX 600"), 4},
+		"one with new tokens":       {wins + every(200, 200, 800, "2 SET k 8743c9c0a795b907c7fd6c719a6b1# NX EX 600"), 4},
+		"an earlier hold's refusal": {"50 2 SET k $B NX EX 600;" + wins, 0},
+		"a retry since before it":   {"50 2 SET k $B NX EX 600;" + wins + "250 2 SET k $B NX EX 600", 1},
+	} {
+		r := stuck(t, "lock:k", c.rows, 600_100)
+		running, _, _ := r.Holds(0).Traced("lock:k")
+		got := running.Refused
+		if !running.StartSeen || got.Count != c.want || c.want > 0 && (!got.First.After(running.Start) || got.TTL != 10*time.Minute) {
+			t.Errorf("%s: %+v, want %d refused attempts", name, running, c.want)
+		}
+	}
+}

@@ -332,6 +332,7 @@ func (l *lock) countRefusal(h *hold, o *op) {
 
 // promote makes a hold of a wait's last attempt, whose success is guessed or proven.
 func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
+	refusals := l.refusalsAfter(w)
 	l.assumeFirstHold(w)
 	h := &hold{token: w.token, client: w.client, evidence: acquired, at: w.last, start: w.last, startSeen: true, until: w.until, since: w.last}
 	l.endWait(w)
@@ -344,8 +345,30 @@ func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
 	}
 	l.countAcquisition(h.client, 1)
 	l.insert(h, member)
-	l.content, l.refusals = success, holds.Attempts{}
+	l.content, l.refusals = success, refusals
 	return h
+}
+
+// refusalsAfter returns the attempts that the hold of a wait's last attempt has refused, before the replay learned of that hold.
+// The count is a lower bound, since a wait has the times of only its first and last attempts.
+func (l *lock) refusalsAfter(winner *wait) (later holds.Attempts) {
+	first, last := never, instant(0)
+	for _, w := range l.waits {
+		duringHold := w.last > winner.last && (winner.until == 0 || w.last < winner.until-edge)
+		if !duringHold || w.attempts == 0 || w.result == maybeQuery {
+			continue
+		}
+		since, attempts := w.last, 1
+		if w.first > winner.last {
+			since, attempts = w.first, w.attempts
+		}
+		first, last = min(first, since), max(last, w.last)
+		later.Count += attempts
+	}
+	if later.Count > 0 {
+		later.First, later.Last, later.TTL, later.Mixed = timeOf(first), timeOf(last), l.refusals.TTL, l.refusals.Mixed
+	}
+	return later
 }
 
 // assumeFirstHold takes the first open attempt of a period as a hold, if its TTL was over before a
