@@ -184,6 +184,8 @@ func TestTheMostSevereFindingGivesTheStatusAndOnlyUnconfirmedOnesAreMuted(t *tes
 	}{
 		{Held, []Finding{retaken}, "two-holders?", "held"},
 		{Held, []Finding{likely}, "blocking?", "held"},
+		{Held, []Finding{{ID: evidence.FindingLeaked, Severity: Low}, {ID: evidence.FindingOverdue, Severity: Low}}, "leaked", "held"},
+		{Held, []Finding{{ID: evidence.FindingChained, Severity: Low}, likely}, "chained", "held"},
 		{Expired, []Finding{{ID: evidence.FindingLost, Severity: Medium}}, "lost?", "expired"},
 		{Held, []Finding{endless, retaken}, "no-expiry", "no-expiry"},
 		{Held, []Finding{endless, likely}, "blocking?", "no-expiry"},

@@ -107,8 +107,8 @@ var statusRules = []statusRule{
 	{Status{StatusUnknown, false}, true, isUndecided, nil},
 	{Status{StatusDegraded, false}, true, isHeld, (*Lock).lacksReachableVote},
 	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.Sure() && l.endedEarly() && !l.Muted }},
-	{Status{StatusChained, false}, false, isHeld, (*Lock).chained},
-	{Status{StatusLeaked, false}, false, isHeld, func(l *Lock) bool { return l.hasFinding(evidence.FindingLeaked) }},
+	{Status{StatusChained, false}, false, isHeld, unlessMuted(evidence.FindingChained)},
+	{Status{StatusLeaked, false}, false, isHeld, unlessMuted(evidence.FindingLeaked)},
 	// Every hold of a hot lock is short, so that its expiry says nothing.
 	{Status{StatusExpiring, false}, false, isHeld, func(l *Lock) bool { return l.Has(Expiring) && !l.Hot() }},
 	{Status{StatusLongHeld, false}, false, isHeld, (*Lock).longHeld},
