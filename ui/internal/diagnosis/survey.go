@@ -67,6 +67,7 @@ func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) in
 	if len(run.Keys) > 0 {
 		s.ask(run.Keys[0], assess)
 	}
+	s.dropReportedLeaks()
 	slices.SortFunc(s.Problems, Compare)
 	slices.SortFunc(s.Suspects, Compare)
 	return s
@@ -89,6 +90,17 @@ func (s *Survey) add(c Case) {
 	case c.mayStay() && c.Unseen.Has(inspect.UnseenWaiters) && !s.isTraced():
 		s.Unverified = append(s.Unverified, c)
 	}
+}
+
+// dropReportedLeaks removes the suspects that a problem already counts. They stay if the first lock of their leak is muted.
+func (s *Survey) dropReportedLeaks() {
+	leaking := make(map[string]bool)
+	for _, c := range s.Problems {
+		if c.Status.Name == inspect.StatusLeak {
+			leaking[s.groupOf(c.Lock)] = true
+		}
+	}
+	s.Suspects = slices.DeleteFunc(s.Suspects, func(c Case) bool { return c.Status.Name == inspect.StatusLeaked && leaking[s.groupOf(c.Lock)] })
 }
 
 // hiddenByOutage leaves out the locks whose state is unknown because of an outage, since the outage is the problem.

@@ -61,6 +61,20 @@ func TestTheAnswerIsAboutTheRootOfAChain(t *testing.T) {
 	}
 }
 
+func TestTheLocksOfAReportedLeakAreNoSuspects(t *testing.T) {
+	leaked := assessment{Status: inspect.Status{Name: inspect.StatusLeaked}, Conclusion: inspect.SeemsSuspect, Usual: exceeded}
+	s := diagnosistest.New()
+	s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}})
+	s.Add("job:2", leaked)
+	s.Add("job:3", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted})
+	s.Add("mail:1", assessment{}).Muted = true
+	s.Add("mail:2", leaked)
+	survey := surveyOf(s, 14*time.Second)
+	if keysOf(survey.Problems) != "job:1" || keysOf(survey.Suspects) != "job:3 mail:2" {
+		t.Errorf("problems %s; suspects %s", keysOf(survey.Problems), keysOf(survey.Suspects))
+	}
+}
+
 func TestAnOutageIsOneProblem(t *testing.T) {
 	s := diagnosistest.New()
 	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingNoQuorum, Severity: inspect.High}}}
