@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -69,6 +70,9 @@ func (c *Case) recallEarlierRuns() {
 			return
 		}
 	}
+	if c.YoungSince != nil && c.Store == dialect.Redis && c.verdict.Expiry.Never {
+		tr.absentBefore = evidence.MomentOf(c.YoungSince(c.id, token))
+	}
 	at, word := c.Earlier(c.id, token, c.verdict.Expiry, used)
 	if !at.Equal(word) && tr.lastRead.Repeats(token) {
 		at = word
@@ -82,6 +86,27 @@ func (c *Case) recallEarlierRuns() {
 	if c.UsedBefore != nil && !used.IsZero() {
 		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
 	}
+}
+
+// lastAbsence is a time at which the lock was seen without its present token, by this run or an earlier one, or zero.
+// What an earlier run saw holds for any later hold with that token. A longer proven age refutes it, as after a restore from a backup.
+func (c *Case) lastAbsence() time.Time {
+	tr := c.track
+	before := tr.absentBefore.Time()
+	if tr.absentAt != 0 || before.After(cmp.Or(c.lock.HeldSince, c.now)) {
+		return tr.absentAt.Time()
+	}
+	return before
+}
+
+// YoungSince is a time at which the present hold had not begun, if that is why a lock without a TTL is no problem.
+// Otherwise it is zero, also in a recording. It lets a later run, which did not see the lock free, give the same status.
+func (l *Lock) YoungSince() time.Time {
+	isYoung := l.Has(NoExpiry) && l.Sure() && !l.Status().Problem()
+	if l.observed == nil || !isYoung {
+		return time.Time{}
+	}
+	return l.observed.notBefore
 }
 
 // restartedSince reports whether the subject is a non-unique value without a TTL, and too many of its nodes
@@ -159,7 +184,7 @@ func (tr *Track) noteHeldAt(at evidence.Moment) {
 // same value. So may later idle times: they are not read again after each write.
 func (tr *openTrack) resetAge(now time.Time) {
 	tr.firstSeen, tr.reset = evidence.MomentOf(now), true
-	tr.heldAt, tr.granted, tr.absentAt, tr.usedBefore = 0, 0, 0, 0
+	tr.heldAt, tr.granted, tr.absentAt, tr.usedBefore, tr.absentBefore = 0, 0, 0, 0, 0
 }
 
 // lastUse is the latest access to a copy of the first owner according to idle times, or zero if unknown.

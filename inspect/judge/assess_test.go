@@ -324,3 +324,46 @@ func TestALockWithoutATTLHasItsEventWhenItIsNoLongerYoung(t *testing.T) {
 		t.Errorf("again: %v", events)
 	}
 }
+
+func TestALaterRunKnowsThatALockWithoutATTLIsYoung(t *testing.T) {
+	first := newStage(t, 1, Rules{})
+	first.step(free)
+	seen, _ := first.step(hasForever("aaaa"))
+	since := seen.YoungSince()
+	if since.IsZero() || !since.Before(seen.HeldSince) {
+		t.Fatalf("young since %v, held since %v", since, seen.HeldSince)
+	}
+	for name, c := range map[string]struct {
+		saved, heldAt time.Time
+		later         time.Duration
+		young         bool
+	}{
+		"a minute later":    {since, seen.HeldSince, time.Minute, true},
+		"nothing saved":     {time.Time{}, seen.HeldSince, time.Minute, false},
+		"no longer young":   {since, time.Time{}, time.Hour, false},
+		"proven to be old":  {since, since.Add(-time.Minute), time.Minute, false},
+		"a clock went back": {since.Add(time.Hour), time.Time{}, time.Minute, false},
+	} {
+		s := newStage(t, 1, Rules{
+			Earlier:    func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) { return c.heldAt, c.heldAt },
+			YoungSince: func(ID, string) time.Time { return c.saved },
+		})
+		s.now = first.now.Add(c.later)
+		l, _ := s.step(hasForever("aaaa"))
+		if l.Status().Problem() == c.young || l.YoungSince().Equal(since) != c.young || l.ProvenAge(s.now).Exact {
+			t.Errorf("%s: %s, young since %v", name, l.Status(), l.YoungSince())
+		}
+		if l, _ = s.step(hasForever("bbbb")); l.YoungSince().Equal(since) {
+			t.Errorf("%s: the next holder has the time too", name)
+		}
+	}
+}
+
+func TestALockThatIsAProblemIsNotPassedOnAsYoung(t *testing.T) {
+	seenFree := func(s *scene) { s.observed.notBefore = before(51 * time.Second) }
+	quiet, _ := assessed(withoutTTL, acquired(50*time.Second), seenFree)
+	wanted, _ := assessed(withoutTTL, acquired(50*time.Second), seenFree, refused(3, 5*time.Second, 0))
+	if quiet.YoungSince().IsZero() || !wanted.YoungSince().IsZero() {
+		t.Errorf("%s since %v, %s since %v", quiet.Status(), quiet.YoungSince(), wanted.Status(), wanted.YoungSince())
+	}
+}

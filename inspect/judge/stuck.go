@@ -39,7 +39,9 @@ func (c *Case) fillTraced() {
 	l.Refused, l.RefusedAtOnce, c.stuck.waits = traced.Refused.Count, holds.AtOnce(traced.Refused), waits
 	o := observed{traced: traced, waits: waits}
 	if l.State == Held && !l.startSeen() {
-		o.notBefore, o.tracedStart = c.track.absentAt.Time(), c.tracedStart(&traced)
+		o.notBefore, o.tracedStart = c.lastAbsence(), c.tracedStart(&traced)
+	} else if l.State == Held && l.Expiry.Never { // for [Lock.YoungSince]
+		o.notBefore = c.lastAbsence()
 	}
 	if o != (observed{}) {
 		l.observed = new(o)

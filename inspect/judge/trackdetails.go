@@ -24,6 +24,7 @@ type details struct {
 	// The remaining fields are about the subject: the holder whose age and renewals are tracked.
 	subject      holder
 	granted      evidence.Moment // when the quorum was granted, from the fencing keys
+	absentBefore evidence.Moment // like Track.absentAt, according to an earlier run
 	lastRenewal  evidence.Moment
 	round        evidence.Moment // when the current or last renewal began
 	renewalTimer renewalTimer

@@ -35,7 +35,7 @@ func (c *Case) restoreAge() {
 	if !ok || tr.subject.token != r.token || tr.firstSeen.Time().Sub(r.at) > longPause(c.interval) {
 		return
 	}
-	tr.heldAt, tr.absentAt = evidence.MomentOf(r.was.HeldSince), 0
+	tr.heldAt, tr.absentAt, tr.absentBefore = evidence.MomentOf(r.was.HeldSince), 0, 0
 	if !r.was.HeldIsMinimum {
 		tr.granted = tr.heldAt
 	}

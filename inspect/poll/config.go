@@ -82,6 +82,9 @@ type Config struct {
 	// UsedBefore, if not nil, is called for a hold that Earlier knows. If the key's last access was dlock's
 	// own read, it returns the last access by another client, and otherwise the zero time.
 	UsedBefore func(id judge.ID, token string, used time.Time) time.Time
+	// YoungSince, if not nil, returns the [judge.Lock.YoungSince] that an earlier process had for a token, or the zero
+	// time. It is called like Earlier, for Redis locks without a TTL.
+	YoungSince func(id judge.ID, token string) time.Time
 	// Groups returns the statistics of earlier runs, as in Snapshot.Groups. It is called for each
 	// Look, Get, Stream and Watch, by several goroutines at a time, and may be nil.
 	Groups func() judge.Groups

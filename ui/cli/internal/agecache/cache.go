@@ -224,6 +224,13 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 	return fromMillis(since)
 }
 
+// YoungSince returns a time at which a hold without a TTL had not begun, or zero. Each run replaces that time, so it
+// is gone once a run has found the lock to be a problem, perhaps by evidence that the next one lacks.
+func (c *Cache) YoungSince(id inspect.ID, token string) time.Time {
+	s, _ := c.find(id, token)
+	return fromMillis(s.young)
+}
+
 func fromMillis(ms int64) time.Time {
 	if ms == 0 {
 		return time.Time{}
@@ -330,6 +337,10 @@ func entryOf(l *inspect.Lock, at time.Time) entry {
 	}
 	if l.Idle.Known {
 		s.used = at.Add(-l.Idle.Value).UnixMilli()
+	}
+	young := l.YoungSince()
+	if !young.IsZero() {
+		s.young = young.UnixMilli()
 	}
 	s.sure = s.since
 	if !l.LastRenewal.IsZero() {

@@ -258,3 +258,24 @@ func TestANewExpiryEndsTheProvenAgeWhateverTheIdleTime(t *testing.T) {
 		t.Errorf("a release takes the hold to be unchanged for %v, and it was renewed %v ago", now.Sub(since), now.Sub(renewed))
 	}
 }
+
+func TestTheTimeOfAYoungLockLastsUntilARunLacksIt(t *testing.T) {
+	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
+	open := func() *Cache { return Open(dir, []string{"a"}, func() time.Time { return now }) }
+	l := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{Never: true}, Owners: []inspect.Owner{{Token: "worker-7", Holds: true}}}
+	ages, s, free := open(), entryOf(l, now), now.Add(-time.Second)
+	s.young, ages.unsaved = free.UnixMilli(), s.last
+	ages.known.put(hashOfHold(l.ID, "worker-7"), s)
+	if err := ages.Save(); err != nil {
+		t.Fatal(err)
+	}
+	ages = open()
+	if !ages.YoungSince(l.ID, "worker-7").Equal(free) || !ages.YoungSince(l.ID, "worker-8").IsZero() {
+		t.Errorf("young since %v", ages.YoungSince(l.ID, "worker-7"))
+	}
+	now = now.Add(time.Minute)
+	ages.Record(now, []*inspect.Lock{l})
+	if err := ages.Save(); err != nil || !open().YoungSince(l.ID, "worker-7").IsZero() {
+		t.Errorf("the time is still saved: %v", err)
+	}
+}

@@ -16,6 +16,8 @@ type entry struct {
 	watched int64
 	// renewed is the last renewal that a run has seen, and period the time between two. Each is 0 if unknown.
 	renewed, period int64
+	// young is [inspect.Lock.YoungSince] at the last read, or 0.
+	young int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -54,8 +56,10 @@ func (all *entries) put(h holdHash, s entry) {
 		all.reserve(0)
 		all.origin = s.last
 	}
-	b := make([]byte, 0, 8*binary.MaxVarintLen64)
-	for _, n := range [...]int64{s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period} {
+	b := make([]byte, 0, 9*binary.MaxVarintLen64)
+	for _, n := range [...]int64{
+		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period, s.young,
+	} {
 		b = binary.AppendVarint(b, n)
 	}
 	if place, ok := all.places[h.bytes()]; ok {
@@ -82,6 +86,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.watched = next()
 	s.renewed = next()
 	s.period = next()
+	s.young = next()
 	return s, size
 }
 

@@ -110,7 +110,7 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 	if f.Settings.StateDir != "" {
 		d.ages = f.openAgeCache(c.Addrs)
 		c.State, d.ages.Strict = d.ages, f.StrictAges
-		d.config.Earlier, d.config.UsedBefore = d.ages.Since, d.ages.UsedBefore
+		d.config.Earlier, d.config.UsedBefore, d.config.YoungSince = d.ages.Since, d.ages.UsedBefore, d.ages.YoungSince
 	}
 	c.Inspector = d.inspect(nodes, c.Holds)
 	return c, nil
