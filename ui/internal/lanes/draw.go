@@ -136,7 +136,7 @@ func (c *Chart) laneRows(w window, l lane) []*row {
 			rows[0].paintWait(wait.Period)
 		}
 	}
-	if len(l.holds) == 0 {
+	if len(c.visibleHolds(w)) == 0 { // a lane that is only busy is blank where the other lanes have the holds
 		rows[0].caption(0, w.cells-1, []symbol{blank}, "no hold seen")
 	}
 	if len(second) > 0 {

@@ -128,6 +128,28 @@ func TestOverview(t *testing.T) {
 	golden.RequireEqual(t, joined(Overview([]Chart{first, unlocked}, Options{Width: 76, LabelWidth: 16, Span: 20 * time.Second}).Lines()))
 }
 
+func TestLegendSaysWhetherTwoHoldersAreConfirmed(t *testing.T) {
+	for possible, want := range map[bool]string{false: "▲ two holders", true: "▲ possibly two holders"} {
+		c := watched(30)
+		c.Overlaps = []Overlap{{between(10, 10), possible}}
+		legend := joined(Strips(Chart{Now: now}, []Chart{c}, Options{Width: 76, Span: 30 * time.Second}).Legend(76))
+		if !strings.Contains(legend, want) {
+			t.Errorf("legend %q lacks %q", legend, want)
+		}
+	}
+}
+
+func TestNoHoldSeenOnlyIfNoLaneHasOne(t *testing.T) {
+	for want, holds := range map[bool][]Hold{true: nil, false: {{Period: since(20), Holder: host(0)}}} {
+		c := watched(30)
+		c.Busy, c.Holds = []Period{between(30, 20)}, holds
+		drawn := joined(c.Draw(Options{Width: 76, Span: 30 * time.Second}).Lines())
+		if strings.Contains(drawn, "no hold seen") != want {
+			t.Errorf("with %d holds:\n%s", len(holds), drawn)
+		}
+	}
+}
+
 func TestOnlyProblemsHaveColour(t *testing.T) {
 	for name, tc := range map[string]struct {
 		chart    Chart

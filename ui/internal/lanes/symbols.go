@@ -101,19 +101,24 @@ type legendEntry struct {
 // legendOf explains the symbols in some rows, except where a row's label does that.
 func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 	var used [symbolCount]bool
+	overlapConfirmed := false
 	for _, r := range rows {
 		for _, one := range r.cells {
 			used[one.symbol] = used[one.symbol] || one.text == "" && !r.selfExplanatory
+			overlapConfirmed = overlapConfirmed || one.symbol == twoHolders && one.tone == Alarm
 		}
 	}
 	used[expiredByDesign] = used[expiredByDesign] && !used[expired] // they look the same, and the weaker claim holds for both
 	for _, s := range legendOrder {
-		meaning := symbols[s].meaning
+		meaning, tone := symbols[s].meaning, symbols[s].tone
 		if s == expired && c.alwaysExpired() {
 			meaning = "expired each time, no release seen"
 		}
+		if s == twoHolders && !overlapConfirmed {
+			meaning, tone = "possibly two holders", Warning
+		}
 		if used[s] {
-			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: symbols[s].tone}, meaning})
+			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: tone}, meaning})
 		}
 	}
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
