@@ -41,6 +41,23 @@ func TestReleaseOfAnOwnerInLargeCollections(t *testing.T) {
 	}
 }
 
+func TestAnOwnerThatWasNotReadIsNotRuledOut(t *testing.T) {
+	t.Parallel()
+	const client = "0887328b-88e3-4a76-ae30-2d8fc1231da7"
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "CONFIG", "SET", "hash-max-ziplist-entries", 512) // so that the hash keeps its order
+	readers := []any{"HSET", "lock:rw", "mode", "read"}
+	for n := range 300 {
+		readers = append(readers, fmt.Sprint(client, ":", n), 1)
+	}
+	s.do([]int{1}, readers...)
+	e := s.run("release", "lock:rw", "--owner", client+":299", "--yes")
+	wantCode(t, e, exit.NotThere)
+	wantSaid(t, e, "use --token instead of --owner")
+	wantUnsaid(t, e, "different holder")
+	wantCode(t, s.run("release", "lock:rw", "--token", client+":299", "--yes"), exit.OK)
+}
+
 func TestATokenThatIsNotUniqueGetsAWarning(t *testing.T) {
 	t.Parallel()
 	const warning = "--token is not unique"

@@ -98,6 +98,8 @@ func inOtherDatabases(t inspect.Target, attempts []attempt) (keys []string) {
 func planOne(l inspect.Lock, now time.Time, o options) attempt {
 	mustNameHolder := l.OnRedis() && o.conditional() || l.Told != nil && l.Told.Refusal == ""
 	switch owner, ok := wanted(l, o); {
+	case o.hasOwner && l.Shared && l.MoreOwners():
+		return declined(l, "", "it has too many holders to read, and this one is not among those that were read; use --token instead of --owner")
 	case o.hasOwner && len(l.Owners) > 0 && l.State != inspect.Expired:
 		return declined(l, "", "it has a different holder: "+nameOrAnother(l.Owners[0]))
 	case !o.hasToken && len(l.Holders()) > 1 && mustNameHolder:
