@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -19,8 +18,8 @@ type rule struct {
 	text, advice func(*Case) string
 }
 
-var declaredDataRule = rule{evidence.FindingDeclaredData, Low, func(c *Case) bool { return c.track.identity.Why == dialect.Taught },
-	say("dlock never releases keys that match the data setting."), say("If the key is a lock, remove its glob from that setting.")}
+var declaredDataRule = rule{evidence.FindingDeclaredData, Low, (*Case).declaredData,
+	say("dlock never releases keys that match the data setting."), say(removeDataGlob)}
 
 // rules has all findings about a lock that still exists. Conditions and sentences of
 // more than a line are in findingstate.go and findinglife.go, findings about nodes
@@ -28,7 +27,7 @@ var declaredDataRule = rule{evidence.FindingDeclaredData, Low, func(c *Case) boo
 var rules = []rule{
 	// Whether the key is a lock at all.
 	{evidence.FindingPerhaps, Low, flagged(Perhaps), withIdentityReason("This key may be a lock or data: "), say(teach)},
-	{evidence.FindingData, Low, flagged(Data), withIdentityReason("Not recognized as a lock: "), say(teach)},
+	{evidence.FindingData, Low, flagged(Data), withIdentityReason("Not recognized as a lock: "), (*Case).dataAdvice},
 	declaredDataRule,
 
 	// Why no client holds the lock, or why that is not known.

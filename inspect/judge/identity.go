@@ -92,3 +92,16 @@ func (l *Lock) SureWithoutGlob() bool { return l.Sure() && !l.byGlob }
 func withIdentityReason(start string) func(*Case) string {
 	return func(c *Case) string { return start + c.track.identity.Why.String() + "." }
 }
+
+// declaredData reports whether the key matches the user's data setting.
+func (c *Case) declaredData() bool { return c.track.identity.Why == dialect.Taught }
+
+const removeDataGlob = "If the key is a lock, remove its glob from the data setting."
+
+// dataAdvice does not suggest a glob in "locks" for declared data, since the data setting takes precedence.
+func (c *Case) dataAdvice() string {
+	if c.declaredData() {
+		return removeDataGlob
+	}
+	return teach
+}

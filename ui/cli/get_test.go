@@ -52,6 +52,37 @@ func TestGetSaysNoMoreThanItKnows(t *testing.T) {
 	}
 }
 
+func TestGetExplainsDeclaredData(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Embedded, 1)
+	s.do([]int{1}, "SET", "lock:declared", "0f8fad5b-d9cb-469f-a165-70867728950f", "EX", 600)
+	s.do([]int{1}, "SET", "user:name", "Ada Lovelace")
+	config := "--config=" + writeFile(t, "default_profile = 'p'\n[profile.p]\ndata = ['lock:declared']\n")
+	for _, c := range []struct{ key, format, says, not string }{
+		{"lock:declared", "text", "LOW declared-data", "add a glob"},
+		{"lock:declared", "text", "DATA: the config marks this key as data", "does not look like a lock"},
+		{"lock:declared", "json", "remove its glob", "add a glob"},
+		{"user:name", "text", "add a glob", "declared-data"},
+	} {
+		e := s.run("get", c.key, config, "-o", c.format)
+		wantCode(t, e, exit.OK)
+		if !strings.Contains(e.out, c.says) || strings.Contains(e.out, c.not) {
+			t.Errorf("lacks %q or has %q:\n%s", c.says, c.not, e.out)
+		}
+	}
+}
+
+// --node is rejected with --from, so it is no advice for nodes that were down in the file.
+func TestGetFromAFileDoesNotAskForANode(t *testing.T) {
+	saved := invocation{args: []string{"ls", "-o", "json"}, fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
+	down := strings.Replace(saved.out, `"state": "up"`, `"state": "down"`, 1)
+	e := invocation{args: []string{"get", "lock:a", "--from", writeFile(t, down)}}.run(t)
+	wantCode(t, e, exit.NoNode)
+	if strings.Contains(e.err, "--node") {
+		t.Errorf("stderr: %s", e.err)
+	}
+}
+
 // A shard that is down has no part in what is asked of the others.
 func TestGetFromTheShardsThatAnswer(t *testing.T) {
 	here, there := lockOf("lock:a", in(1e9), "t"), lockOf("lock:b", in(1e9), "!")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -25,6 +26,8 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return whyHot + "; free at the last refresh"
 	case l.State == inspect.Expired:
 		return whyGone(l, now)
+	case l.Has(inspect.Data) && slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == evidence.FindingDeclaredData }):
+		return "the config marks this key as data"
 	case l.Has(inspect.Data):
 		return "this key does not look like a lock"
 	case l.Has(inspect.Perhaps):

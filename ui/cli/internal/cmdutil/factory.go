@@ -44,6 +44,8 @@ type Factory struct {
 	// saved is the file of --from or replay, if that has what ls -o json has printed.
 	saved  *document.Saved
 	opened []io.Closer // closed at the end
+	// readsRecording says that the nodes are those of a recording, so that --node does not apply.
+	readsRecording bool
 
 	Interrupted procgroup.Interruption // set by run alone
 

@@ -51,6 +51,7 @@ func (f *Factory) OpenRecording(c *cobra.Command, name string) (*record.Recordin
 // openRecordingWith is [Factory.OpenRecording] that may leave the locks of saved snapshots in
 // their file.
 func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks bool) (r *record.Recording, err error) {
+	f.readsRecording = true
 	switch {
 	case c.Flags().Changed("node"):
 		return nil, exit.Usagef("--node cannot be used with a recording")

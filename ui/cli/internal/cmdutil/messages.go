@@ -40,9 +40,10 @@ func (f *Factory) Report(ctx context.Context, err error) int {
 	return exitErr.Code
 }
 
-// NoNodeHint returns the advice to name a node, or nothing if one was named.
+// NoNodeHint returns the advice to name a node, or nothing if one was named or a recording is read.
 func (f *Factory) NoNodeHint() string {
-	if f.Settings.From("node").Kind == settings.FromDefault {
+	recorded := slices.ContainsFunc(f.Deployments(), func(d *Factory) bool { return d.readsRecording })
+	if f.Settings.From("node").Kind == settings.FromDefault && !recorded {
 		return "; no node was specified: use --node redis://HOST:6379, or set DLOCK_NODES"
 	}
 	return ""

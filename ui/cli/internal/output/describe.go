@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -77,10 +78,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.EventLine(label(name), &e, "")
 		name = ""
 	}
-	for _, f := range l.Findings {
-		if l.Has(inspect.Data) && f.ID != string(inspect.Data) {
-			continue // the other findings speak of a lock
-		}
+	for _, f := range shownFindings(l) {
 		pg.Prose("finding", FindingTitle(f)+": "+text.Clean(f.Text), SeverityStyle(f.Severity))
 		pg.Prose("", text.Clean(f.Advice), Plain)
 	}
@@ -88,6 +86,20 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.Line("")
 		pg.copies(s, l)
 	}
+}
+
+// shownFindings keeps, for a key that is data, only the finding that says why. The others speak of a lock.
+func shownFindings(l *inspect.Lock) []inspect.Finding {
+	if !l.Has(inspect.Data) {
+		return l.Findings
+	}
+	for _, id := range []string{evidence.FindingDeclaredData, evidence.FindingData} {
+		i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == id })
+		if i >= 0 {
+			return l.Findings[i : i+1]
+		}
+	}
+	return nil
 }
 
 func (pg *Page) owners(b words.Briefing, l *inspect.Lock) {
