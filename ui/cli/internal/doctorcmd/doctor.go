@@ -29,16 +29,14 @@ const doctorHelp = `Check nodes and their locks for possible causes of lock loss
 
 It looks for duplicate nodes, replicas, eviction, restarts, missing persistence,
 clock drift, rejected writes or scripts, locks without a TTL, split locks, and
-more. It prints a summary of each node, then each finding with its evidence and
-a recommended action, most severe first. By default it checks lock:* in Redis,
-or if that has no locks, those that it finds under other names.
+more. By default it checks lock:* in Redis, or if that has no locks, those that
+it finds under other names.
 
 On Redis it also estimates how many commands the live view, export and who --for
 would send, since some services bill by command.
 
 One read cannot see clients that retry. If a Redis lock with a long TTL or none
-is being accessed, doctor watches it for a few seconds, and for up to --watch
-while clients appear to wait and it is not renewed.
+is being accessed, doctor watches it for waiters and renewals, up to --watch.
 
 --probe acquires, renews and releases the Redis lock ` + probeResource + ` and reports
 the latency of each step. It is the only check that writes. It removes the lock

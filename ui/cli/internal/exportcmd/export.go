@@ -36,8 +36,9 @@ type options struct {
 
 const exportHelp = `Serve lock metrics to Prometheus over HTTP until interrupted.
 
-Only locks matching a GLOB are exported. The default is <prefix>* (lock:*) in
-Redis, and all locks in other stores. The exporter never writes to the nodes.
+It exports the locks that match a GLOB: by default <prefix>* (lock:*) in Redis,
+and all locks in other stores. --all searches all keys, even if a GLOB is given.
+The exporter never writes to the nodes.
 
 Endpoints:
   /metrics  locks by group, state and flag; findings, waiters, hold and wait
@@ -47,17 +48,16 @@ Endpoints:
   /readyz   200 while a quorum is available and a scan is complete;
             no authentication
 
-With a profile, dlock's series have its name in the "deployment" label.
+The series of a profile's nodes have its name in the "deployment" label.
 With several (--profile a,b), /readyz returns 200 while any deployment is ready.
 Add ?deployment=NAME to /readyz or /locks to query one deployment.
 
 Locks are counted by group: numbers, UUIDs, hashes and random IDs become *, so
-order:42 is in order:*. The largest groups, up to --groups, get their own
-series. A group that is empty for an hour can be replaced.
+lock:order:42 is in order:*.
 
-The exporter listens on loopback only, unless --allow-remote is given. It
-reloads --web-cert for each connection. The first line of output is its address.
-Unreachable nodes appear in the metrics and do not stop the exporter.
+The first line on stdout has the URL of /metrics. A renewed --web-cert is used
+without a restart. Unreachable nodes appear in the metrics and do not stop the
+exporter.
 
 Exit codes:
   0  interrupted

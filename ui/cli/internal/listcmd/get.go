@@ -20,15 +20,15 @@ import (
 
 const getHelp = `Show the details of the locks with these keys, without a scan.
 
-A key in double quotes is unescaped, so quoted keys from dlock's output can be
-pasted. Keys after -- are taken literally.
+A key in double quotes is unescaped, so you can paste keys from dlock's
+output. Keys after -- are taken literally.
 
 Exit codes:
-  4  no such lock
+  4  a KEY does not exist
   6  no node reachable
   7  the nodes reject the read
-  8  a node that might have the lock could not be read, whether or not the lock
-     was found; or the --from file is damaged
+  8  a node that might have the lock could not be read; or the lock was found,
+     but --from is damaged at that time
 
 See docs/inspecting.md, and docs/reference/states.md for the statuses.`
 

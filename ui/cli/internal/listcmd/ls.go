@@ -25,47 +25,47 @@ import (
 
 const lsHelp = `List the locks whose keys match any GLOB.
 
-The default is <prefix>* (lock:*) in Redis, and all locks in PostgreSQL, etcd
-and ZooKeeper. --all searches all keys.
+The default is <prefix>* (lock:*) in Redis, and all locks in other stores or
+with --from. --all searches all keys in Redis, even with a GLOB.
 
-Keys that dlock cannot classify are listed as possible locks (state PERHAPS).
-"dlock get KEY" explains how a key was classified. --all omits locks that look
-like data, such as a UUID with a long TTL and no "lock" in its key. Find those
-with a GLOB such as 'billing:*', or by their waiters with "dlock why".
+A key that may be a lock or data is listed as PERHAPS; "dlock get KEY" says why.
+--all omits locks that look like data, such as billing:42 with a UUID and a long
+TTL. Find those with a GLOB such as 'billing:*', or by their waiters with
+"dlock why".
 
 Output formats:
-  -o table  one line per lock; truncated to the terminal width unless piped
-  -o wide   adds token, fencing token, waiters, idle time, nodes and findings
+  -o table  one line per lock; truncated to fit a terminal
+  -o wide   more columns, such as the token, waiters and findings
   -o json   one JSON document
   -o jsonl  one JSON object per lock
-  -o keys   keys only, quoted if needed; -0 prints raw keys for xargs -0
+  -o keys   keys only, quoted if needed
 
---only lists only the locks in one of the given states. --fail-on lists all
-locks, but reports those in the given states on stderr and exits with code 9.
-Both accept these words:
+--fail-on checks the listed locks, so not those that --only leaves out, and
+reports the matches on stderr. Both options accept these words:
   problem    any status that needs attention
-  stuck      held longer than --stuck-after
+  stuck      held for --stuck-after or longer, and not meant to expire
   overdue    held far longer than usual for its group, or its watchdog stopped
-  blocking   has the status BLOCKING, or is stuck and has known waiters
-  blocking?  has the status BLOCKING or BLOCKING?, or is stuck and has known
-             waiters without being renewed like a leader's lock
-  silent     its renewals have stopped, or it is stuck and not renewed
+  blocking   the status BLOCKING, or stuck with known waiters (not an election)
+  blocking?  the status BLOCKING or BLOCKING?, or stuck with known waiters and
+             not renewed like a leader's lock
+  silent     has a TTL, and its renewals stopped or it is stuck without any
 They also accept held, expired, expiring, no-expiry, degraded, partial, split,
-leftover, unknown, long-held and leak. With --from they also accept two-holders,
-lost, convoy and deadlock, confirmed or not; one read cannot show these, nor
-likely waiters.
-Both options ignore PERHAPS keys unless they match lock:* or a specific GLOB.
+leftover, unknown, long-held, leak, two-holders, lost, convoy and deadlock.
+One read cannot show the last four, nor likely waiters: use --from with a
+recording or the exporter's /locks. A muted lock is not stuck, overdue or
+silent. PERHAPS keys count under lock:* or a GLOB, but not if they are found
+only by --all or by a GLOB with * at both ends.
 
 --groups lists groups of keys, such as lock:order:*, with the holds that the
-live view, watch and export have seen: how they ended, hold times, usual TTL
-and rate. Most holds that are shorter than a refresh are not seen.
+live view, watch and export have seen. They miss most holds that are shorter
+than a refresh.
 
 Node symbols in -o wide (--ascii symbols in parentheses):
   ● (#)  has the holder's token
   ◆ (!)  has another token
   ○ (.)  has no token
   ✗ (x)  unreachable
-  ? (?)  no permission to read
+  ? (?)  not readable, or a replica
 
 See docs/inspecting.md, and docs/reference/states.md for the statuses.`
 

@@ -45,15 +45,15 @@ Keys:
   <{> <}>   previous or next event
   <(> <)>   previous or next finding
   <-> <+>   slower or faster
-  <R>       show or hide renewal events
+  <R>       toggle renewals in the events view
   <F>       follow a recording that is still being written
   :speed N  set the speed, from 0.25 to 60
   :jump T   go to a time (12:30), an offset (+5m, -30s), start or end
 
---export writes an incident report: waiters and holders of each lock,
-unreachable nodes, force-releases, and gaps in the recording. It never
-overwrites a file. Releases by other dlock processes are in their audit logs;
-add --audit FILE to include their time, operator and reason.
+--export writes an incident report from --at on, with problem locks, outages,
+force-releases and gaps in the recording. It never overwrites a file. Releases
+by other dlock processes are in their audit logs; add --audit FILE to include
+their time, operator and reason.
 
 Recordings contain lock tokens, so only the file's owner can read them.
 

@@ -15,13 +15,11 @@ import (
 const topHelp = `Show the state, holder, TTL, quorum and findings of each lock, refreshed live.
 
 In Redis it shows lock:* and the locks that it finds under other names, unless
---match or --prefix selects the keys.
+--match or --prefix selects the keys. Press a to search all keys for possible
+locks too, and b or :db N to switch the database of a single deployment.
 
-Press ? for help, a to search all keys for possible locks too, and b or :db N to
-switch databases.
-
---record saves the session for "dlock replay". --profile a,b shows several
-deployments on one screen; press tab to show one at a time.
+Press ? for help. --profile a,b shows several deployments on one screen; press
+tab to show one at a time.
 
 See docs/inspecting.md.`
 
