@@ -306,6 +306,7 @@ func TestMomentsThatAreNotThere(t *testing.T) {
 		{[]string{"ls", "--from", torn, "--at", "+0s"}, exit.OK, ""},
 		{[]string{"ls", "--from", torn, "--at", "+20s"}, exit.Incomplete, "unreadable at that time"},
 		{[]string{"get", "lock:orders:42", "--from", torn, "--at", "+20s"}, exit.Incomplete, "unreadable at that time"},
+		{[]string{"get", "lock:absent", "--from", torn, "--at", "+20s"}, exit.Incomplete, "unreadable at that time"},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
 			e := invocation{args: c.args}.run(t)

@@ -27,8 +27,8 @@ Exit codes:
   4  a KEY does not exist
   6  no node reachable
   7  the nodes reject the read
-  8  a node that might have the lock could not be read; or the lock was found,
-     but --from is damaged at that time
+  8  a node that might have the lock could not be read, or --from is damaged at
+     that time
 
 See docs/inspecting.md, and docs/reference/states.md for the statuses.`
 
@@ -62,7 +62,12 @@ func NewCmdGet(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			defer in.Close()
-			return cmp.Or(get(c.Context(), f, in, keys, !c.Flags().Changed("from")), from.Err())
+			err = get(c.Context(), f, in, keys, !c.Flags().Changed("from"))
+			end, _ := errors.AsType[*exit.Error](err)
+			if end != nil && end.Code == exit.NotThere {
+				return cmp.Or(from.Err(), err) // the unreadable part of the file may have had the key
+			}
+			return cmp.Or(err, from.Err())
 		},
 	}
 	from.Register(c, "(default: the end)")
