@@ -52,7 +52,7 @@ func New(groups int) *Collector {
 	histogram := func(name, help string, buckets ...float64) *prometheus.HistogramVec {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: namespace, Name: name, Help: help, Buckets: buckets}, []string{labelGroup})
 	}
-	c.hold = histogram("hold_seconds", "Hold time of locks observed from start to end. Locks observed in fewer than two polls appear only in the client metrics.",
+	c.hold = histogram("hold_seconds", "Hold time of locks observed from start to end, in at least two polls.",
 		1, 5, 15, 60, 300, 1800, 7200, 43200)
 	c.wait = histogram("wait_seconds", "Wait time before each acquisition in dlock_hold_seconds, for locks that dlock acquired.",
 		.01, .1, .5, 1, 5, 15, 60, 300, 1800)
@@ -62,7 +62,7 @@ func New(groups int) *Collector {
 	return c
 }
 
-// Observe takes in the next Snapshot of the Watch. It reads only the locks that are not
+// Observe takes in the next Snapshot of the Watch. It classifies only the locks that are not
 // the same pointers as in the previous Snapshot, and holds up no scrape meanwhile. It
 // keeps the locks of s until the next call.
 func (c *Collector) Observe(s inspect.Snapshot) {
@@ -94,9 +94,10 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	fresh, missed := s.NewEvents(c.seen)
 	c.seen = s.EventCount()
 	c.missed += missed
+	counted := countedHolds(&s, fresh)
 	for _, e := range fresh {
 		c.events[e.Kind]++
-		if e.Held.Known {
+		if e.Held.Known && counted[e.Key] {
 			g := c.set.Use(resource(e.Key), s.At, c.drop)
 			c.hold.WithLabelValues(g).Observe(e.Held.Value.Seconds())
 			if e.Waited.Known {
@@ -115,6 +116,26 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	c.passes += c.newPasses(&s)
 	c.outage += timeWithoutQuorum(c.last, &s)
 	c.last = &s
+}
+
+// countedHolds says by key whether the holds that these events end count as those of a lock. A key
+// that is not watched may be data, so its name must not become a label or take a group's place.
+func countedHolds(s *inspect.Snapshot, events []inspect.Event) map[string]bool {
+	counted := make(map[string]bool)
+	for _, e := range events {
+		if e.Held.Known {
+			counted[e.Key] = !e.Perhaps
+		}
+	}
+	if len(counted) == 0 {
+		return nil
+	}
+	for _, l := range s.Locks {
+		if _, ended := counted[l.ID.Key]; ended {
+			counted[l.ID.Key] = s.Watched(l)
+		}
+	}
+	return counted
 }
 
 // newPasses returns the scans that have completed since the last Snapshot. Progress.Passes is the lowest

@@ -306,6 +306,19 @@ func TestWhatMayBeDataCountsOnlyWhereLocksAreExpected(t *testing.T) {
 	}
 }
 
+func TestHoldsOfWhatMayBeDataCountOnlyWhereLocksAreExpected(t *testing.T) {
+	c, s := metrics.New(0), picture()
+	s.Scan.Match, s.Locks, s.Events = []string{"*", "task:*"}, nil, nil
+	for _, key := range []string{"task:1", "report:1"} {
+		s.Locks = append(s.Locks, new(lock(key, inspect.Expired, inspect.Perhaps)))
+		s.Events = append(s.Events, inspect.Event{Kind: inspect.Released, Key: key, Perhaps: true, Held: inspect.Known(time.Minute)})
+	}
+	s.Locks = append(s.Locks, new(lock("cache:1", inspect.Expired, inspect.Data)))
+	s.Events = append(s.Events, inspect.Event{Kind: inspect.Released, Key: "cache:1", Held: inspect.Known(time.Minute)})
+	c.Observe(s)
+	wantLines(t, c, `dlock_hold_seconds_count{group="task:*"} 1`, `!group="report:*"`, `!group="cache:*"`)
+}
+
 // wantLines checks for parts of the exposition; those after a ! must be missing.
 func wantLines(t *testing.T, c *metrics.Collector, parts ...string) {
 	t.Helper()

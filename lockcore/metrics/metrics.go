@@ -64,7 +64,7 @@ func New(o Options) *Metrics {
 		return h
 	}
 	m.acquisitions = counter("acquisitions_total", "Completed acquisition calls by outcome: acquired, not_acquired, no_quorum, expired, cancelled or failed.", labelGroup, labelOutcome)
-	m.attempts = counter("attempts_total", "Acquisition attempts, one per token. A call makes several if votes are split or nodes are unreachable.", labelGroup)
+	m.attempts = counter("attempts_total", "Acquisition attempts, one per token. A call can make several, as when votes are split.", labelGroup)
 	m.wait = histogram("wait_seconds", "Duration of successful acquisitions.", .001, .005, .025, .1, .5, 1, 5, 15, 60)
 	m.hold = histogram("hold_seconds", "Hold time of locks that were released or lost.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
 	m.renewals = counter("renewals_total", "Completed renewals, including the watchdog's, by outcome: renewed, no_quorum, lost, released, cancelled or failed.", labelGroup, labelOutcome)
