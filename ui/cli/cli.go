@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -60,8 +61,10 @@ func (p *program) main(ctx context.Context, args []string) int {
 
 	ctx, stop := procgroup.NotifyContext(ctx)
 	defer stop()
-	// A second interrupt ends the program at once.
-	release := context.AfterFunc(ctx, stop)
+	// A second interrupt ends the program at once. timeout(1) sends one signal to both the process
+	// and its group, so a signal right after the first is not a second interrupt.
+	const sameInterrupt = 200 * time.Millisecond
+	release := context.AfterFunc(ctx, func() { time.AfterFunc(sameInterrupt, stop) })
 	defer release()
 
 	err := p.run(ctx, args)

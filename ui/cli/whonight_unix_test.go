@@ -117,6 +117,18 @@ func TestWhoSaysThatAHangupCutItShort(t *testing.T) {
 	}
 }
 
+// timeout(1) sends its signal to the process, and then to the process group.
+func TestWhoKeepsItsResultUnderTimeout(t *testing.T) {
+	t.Parallel()
+	n := startOvernight(t, "", "-o", "json")
+	n.signal(syscall.SIGTERM)
+	time.Sleep(time.Millisecond)              // the kernel merges pending signals
+	_ = n.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
+	if e := n.wait(); !strings.Contains(e.out, `"cut_short": true`) {
+		t.Errorf("exit code %d:\n%s%s", e.code, e.out, e.err)
+	}
+}
+
 func TestWhoIsNotCompleteWhenCutShort(t *testing.T) {
 	t.Parallel()
 	n := startOvernight(t, "", "-o", "json")
