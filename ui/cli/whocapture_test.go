@@ -153,3 +153,20 @@ func TestWhoSaysWhatACaptureLeavesOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoSaysThatItListsABugOnlyForSomeLocks(t *testing.T) {
+	t.Parallel()
+	for locks, want := range map[int]bool{199: false, 300: true} {
+		var capture strings.Builder
+		for i := range locks {
+			const line = `1798330%03d.%06d [0 10.0.0.1:40000] "%s" "lock:order:%d" "%s"` + "\n"
+			fmt.Fprintf(&capture, line, i, 0, "SETNX", i, uuid.NewString())
+			fmt.Fprintf(&capture, line, i, 1000, "EXPIRE", i, "10")
+		}
+		e := invocation{args: []string{"who", "--from", "-"}, stdin: capture.String()}.run(t)
+		wantCode(t, e, exit.OK)
+		if !strings.Contains(e.out, "non-atomic-acquire") || strings.Contains(e.err, "some may be missing") != want {
+			t.Errorf("%d locks: %s%s", locks, e.out, e.err)
+		}
+	}
+}

@@ -176,6 +176,9 @@ func (r result) exit(f *journal, o options, code int) error {
 	if r.Truncated {
 		f.Warnf("there were more locks than dlock keeps, so finished and uncontended ones were dropped; specify a KEY or a narrower GLOB for those")
 	}
+	if r.MoreFindings {
+		f.Warnf("there were findings on so many locks that some may be missing; specify a KEY or a narrower GLOB to check the other locks")
+	}
 	var found []string
 	for _, finding := range r.Findings {
 		if (slices.Contains(o.failOn, finding.ID) || slices.Contains(o.failOn, finding.Severity)) && !slices.Contains(found, finding.ID) {
