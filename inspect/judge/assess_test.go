@@ -353,7 +353,8 @@ func TestALaterRunKnowsThatALockWithoutATTLIsYoung(t *testing.T) {
 		if l.Status().Problem() == c.young || l.YoungSince().Equal(since) != c.young || l.ProvenAge(s.now).Exact {
 			t.Errorf("%s: %s, young since %v", name, l.Status(), l.YoungSince())
 		}
-		if l, _ = s.step(hasForever("bbbb")); l.YoungSince().Equal(since) {
+		l, _ = s.step(hasForever("bbbb"))
+		if l.YoungSince().Equal(since) {
 			t.Errorf("%s: the next holder has the time too", name)
 		}
 	}
