@@ -34,7 +34,7 @@ func madelsonMembers(e Entry) (Decoded, bool) {
 
 func (d madelson) Release(e Entry, h Holder) (Release, error) {
 	if e.Type != "set" && e.Type != "zset" {
-		return compareAndDelete(e, h)
+		return deleteAndSignal(e, h)
 	}
 	return removeHolder(d, e, h)
 }

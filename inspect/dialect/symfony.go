@@ -58,7 +58,7 @@ func (symfony) Recognise(e Entry) (Decoded, bool) {
 
 func (d symfony) Release(e Entry, h Holder) (Release, error) {
 	if e.Type != "zset" {
-		return compareAndDelete(e, h)
+		return deleteAndSignal(e, h)
 	}
 	if _, err := known(d, e, h); err != nil {
 		return Release{}, err

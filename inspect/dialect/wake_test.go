@@ -36,7 +36,7 @@ func TestReleaseSignalsWhateverTheID(t *testing.T) {
 	ctx := t.Context()
 	node := labtest.Start(t, lab.Config{Kind: lab.Process, Nodes: 1}).Nodes()[0]
 	c := labtest.Client(t, node)
-	for _, id := range []string{"owned-by-web-1", vRandomUUID, vRandomHex, vTimeUUID} {
+	for _, id := range []string{"owned-by-web-1", vRandomUUID, vRandomHex, vTimeUUID, vSymfony, "web-1_4711_" + vUUID4Hex} {
 		evict(t, c, c, Text("lock:mail", id), "")
 		if c.DBSize(ctx).Val() != 0 {
 			t.Fatalf("%s: nobody waits, and yet a key is left", id)
