@@ -198,14 +198,13 @@ options of "dlock top", and -v or --version.`
 
 const exitCodesHelp = `Exit codes are stable across versions:
 
-  0    success (watch and export also exit with 0 when interrupted)
+  0    success, which includes Ctrl+C in watch, export and the live view
   1    unexpected failure
   2    usage error
   3    not acquired: another client holds the lock (run: change with -E N)
   4    get: no such lock
-       release: not released because the lock has a different holder, was
-       already gone or was recreated, a condition was not met, or you declined
-       who: no such lock, and no client accessed the key
+       release: not released (dlock help release lists the causes)
+       who: no such lock, and no client used it as one
        extend, unlock: the lock is gone or has a different token
        run: the lock was lost, or --max-hold elapsed
   5    no quorum: too few nodes replied, agreed or accepted the lock
@@ -219,7 +218,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   9    why, doctor or --fail-on found a problem; demo: a guarantee was violated
   126  run: the command cannot be executed
   127  run: command not found
-  130  interrupted
+  130  interrupted; who and why use the codes above if they print a result
   141  broken pipe: the output was closed
 
 run exits with its command's exit code, or 128 + N if signal N killed it. With

@@ -45,7 +45,7 @@ func TestWhoNamesClientsAndShowsNoValue(t *testing.T) {
 
 	asText := who("lock:report", "report")
 	wantCode(t, asText, exit.NotThere)
-	wantSentence(t, asText, "no client accessed it during the sample: report", "lock:report exists")
+	wantSentence(t, asText, "no client used it as a lock during the sample: report", "lock:report exists")
 	for _, want := range []string{
 		"holder    from 127.0.0.1:", "(confirmed, user=default", "renewed with the stored token", "waiters   from 127.0.0.1:", "one host, or a proxy",
 	} {

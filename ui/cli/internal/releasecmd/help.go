@@ -6,17 +6,17 @@ A release does not stop the holder. Make sure that it has stopped, or that its
 writes are protected by fencing tokens.
 
 Confirm at the prompt, or select the holder with --token, --owner or an --if
-option. All given conditions must be met. Without a KEY, --owner selects all
-locks of that holder, and --match all locks that meet --if-held-for,
---if-no-expiry or --if-overdue. dlock lists them and prompts once.
+option. All given conditions must be met. Instead of a KEY, give --match with
+--if-held-for, --if-no-expiry or --if-overdue, or give --owner, which in Redis
+searches lock:* by default. These, and several keys, need the prompt or --yes.
 
-"dlock why" prints a command with --token and --hold. If --hold shows that the
-lock has been renewed or acquired again, nothing is released, even with --yes.
+If --hold shows that the lock has been renewed or acquired again, nothing is
+released, even with --yes.
 
-Unless the value contains a random token, such as a UUID, a new holder can have
-the same value. On a terminal, dlock then prompts even with --token. With --yes
-or without a terminal, --token alone releases whichever holder has that value
-now. So does --yes with "--hold no-ttl" or "--hold unknown".
+If the value is not unique, such as 1 or a host name, a new holder can have it
+too. On a terminal, dlock then prompts even with --token. With --yes or without
+a terminal, --token alone releases whichever holder has that value now.
+"--hold no-ttl" and "--hold unknown" do not tell such holders apart.
 
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. ZooKeeper locks cannot be released safely.
@@ -28,15 +28,15 @@ nothing after an early error or a declined prompt. The schema is
 docs/release.schema.json.
 
 Exit codes:
-  0  released, even if a waiter has acquired the lock since
+  0  released, even if a waiter has the lock now; or --dry-run would send it
   1  the audit log cannot be written, or another unexpected failure
   4  not released: the lock has a different holder or was already gone, its
      unique token came back, a condition was not met, or you declined
   6  no node reachable for at least one lock; others may have been released
   7  rejected by a server or by --read-only, or dlock cannot release this key
      safely
-  8  a node was unreachable, failed over or rejected the release, or the key was
-     recreated on only some nodes; the key may remain until it expires
+  8  a lock may remain: a node was unreachable, failed over or rejected the
+     release, some keys could not be read, or some nodes have the key again
 
 See docs/releasing.md, and docs/reference/release.md for all checks and prompts.`
 

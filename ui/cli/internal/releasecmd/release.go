@@ -94,7 +94,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
 	flags.StringVar(&hold, "hold", "", "with --token: release only if the hold is still in this `state`, as printed by dlock why")
-	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); without KEY, release all locks of that owner")
+	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); needs no KEY")
 	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
 	flags.BoolVar(&o.ifOverdue, "if-overdue", false, "release only if the lock is overdue (see ls --only overdue)")

@@ -31,34 +31,30 @@ import (
 const whoHelp = `Identify the clients that hold or wait for Redis locks, by address, and find
 lock bugs.
 
-It works with any lock library. Locks are sorted by their average number of
-waiters. Without a KEY or GLOB, dlock reports lock:*, locks whose key has a word
-such as "lock" or "mutex" or a library's pattern, and keys of any other name
-that clients use as locks. Use --for 15s if waiters retry less than once a
-second.
+Without a KEY, GLOB or --match, dlock finds locks by their names and by how
+clients use them. It sorts them by their average number of waiters. For a KEY,
+it also lists the latest holds.
 
-It samples with MONITOR for 1s, or longer to observe a renewal: up to 12s, or
-32s if a renewal is expected. Ctrl+C prints the results so far. To protect the
-server, each sample is limited in duration and size. Values are not stored or
-shown, except a holder's name. In the live view, press o to trace locks in the
-same way. --from reads the saved output of "redis-cli monitor" instead. For a
-KEY, dlock also lists the latest holds.
+It samples with MONITOR for 1s, and continues while it expects a renewal or a
+waiter. Use --for 15s if waiters retry less than once a second. Ctrl+C prints
+the results so far. To protect the server, each sample is limited in duration
+and size. Values are not stored or shown, except a holder's name.
 
 A holder is reported as confirmed, likely or not seen. A client that acquired
-the lock before the sample and never renews cannot be identified. To identify
-the next holder, sample for longer with --for.
+the lock before the sample is not seen if it never renews, or renews with EXPIRE
+alone. To identify the next holder, sample for longer with --for.
 
-To find bugs, leave it running with --for. It then also polls those locks, which
-needs no MONITOR, and prints each incident once, when it is found. A copy of the
-output is kept in the state folder, in a file that is named at the start. The
-last line has the time covered. The findings, for --fail-on; "high" stands for
-the first nine:
+To find bugs, leave it running with --for. It then also polls the locks, which
+needs no MONITOR, and prints incidents as it finds them. At the start it names a
+file that keeps a copy of the output.
+
+--fail-on takes these findings, or "high" for the first nine:
 %s
 The schema of -o json is docs/who.schema.json.
 
 Exit codes:
   1  the capture cannot be read
-  4  no such lock, and no client accessed the KEY during the sample
+  4  no such lock, and no client was seen to use the KEY as one
   6  no node reachable
   7  no node readable; or MONITOR is denied, disabled or unsafe, in which case
      --for still prints what polling showed
@@ -382,7 +378,7 @@ func conclude(ctx context.Context, f *journal, in *cmdutil.Connection, r result)
 		if whole[key] != "" {
 			hint = " (" + cmdutil.WholeKeyHint(whole[key]) + ")"
 		}
-		f.Warnf("no such lock, and no client accessed it during the sample: %s%s", text.Argument(key), hint)
+		f.Warnf("no such lock, and no client used it as a lock during the sample: %s%s", text.Argument(key), hint)
 		code = exit.NotThere
 	}
 	return code

@@ -28,14 +28,12 @@ import (
 const whyHelp = `Find out why work is stuck, and what to do next.
 
 dlock finds the locks under any name, polls them, and traces their clients with
-MONITOR where that is allowed and safe. It only reads. Once connected, it
-answers within 15s, or sooner if the evidence is clear.
+MONITOR where that is allowed and safe. It only reads.
 
 Without a KEY it lists the problems, the most harmful first, and then the
 suspects: locks that clients want and do not get, where a leader or a long job
 looks the same. With a KEY it gives a verdict on that lock, the evidence, and
-the next command. It never suggests a release while it sees that the holder is
-working.
+what to do. It never suggests a release while it sees the holder working.
 
 --for looks longer, for clients that retry less than every few seconds, and for
 holds that are too young to judge. Ctrl+C prints the answer so far.
@@ -43,11 +41,11 @@ holds that are too young to judge. Ctrl+C prints the answer so far.
 The schema of -o json is docs/why.schema.json.
 
 Exit codes:
-  0  no problem was seen; there may be suspects
-  6  no node reachable
-  7  no node readable
-  8  no problem was seen, but waiters, keys, nodes or a database with locks
-     could not be checked, or after Ctrl+C
+  0  no problem was seen; there may be suspects, or the KEY may not exist
+  6  no node reachable at startup
+  7  no node readable at startup
+  8  no problem was seen, but you pressed Ctrl+C, or waiters, keys, nodes or
+     another database could not be checked
   9  a problem was found
 
 See docs/why.md, and docs/runbook.md for the steps of a release.`
