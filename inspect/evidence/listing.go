@@ -75,6 +75,9 @@ type Ending struct {
 	IfActive *Action
 	// IfHeld is for a user who was warned of such activity. It only requires that the holder still has the lock.
 	IfHeld *Action
+	// IfQuiet is set if Command and Guard ignore the holder's activity, since that cannot be a new acquisition.
+	// After any activity, those of IfQuiet release nothing and have the effect [dialect.Anew].
+	IfQuiet *Action
 }
 
 // Sample converts the listing, which must not be changed afterwards.

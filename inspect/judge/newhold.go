@@ -43,10 +43,19 @@ func (p Plan) sessionActive(l *Lock) bool {
 
 // EvenIfActive returns a plan that ignores such activity, for a user who was warned of it.
 func (p Plan) EvenIfActive() Plan {
-	if p.ifActive == nil || len(p.Steps) != 1 {
+	return p.sending(p.ifActive)
+}
+
+// IfQuiet returns a plan that releases nothing once the holder's session has run a statement, even if
+// the hold is known to be the same.
+func (p Plan) IfQuiet() Plan { return p.sending(p.ifQuiet) }
+
+// sending returns a plan for a store other than Redis with another action, if there is one.
+func (p Plan) sending(other *evidence.Action) Plan {
+	if other == nil || len(p.Steps) != 1 {
 		return p
 	}
-	step, action := p.Steps[0], *p.ifActive
+	step, action := p.Steps[0], *other
 	action.Key, action.Token = step.Key, p.Token
 	step.Command, step.action = action.Command, &action
 	p.Steps, p.ifActive = []Step{step}, nil

@@ -53,6 +53,7 @@ type Plan struct {
 
 	ifActive *evidence.Action  // see [Plan.EvenIfActive]
 	ifHeld   *evidence.Action  // see [Plan.Reconfirmed]
+	ifQuiet  *evidence.Action  // see [Plan.IfQuiet]
 	queued   *evidence.Reading // of a fair lock; nil for others
 	from     *Lock             // what a plan for Redis was made from; see [Plan.ChangeIn]
 	undoes   *Lock             // the lock that an undo restores

@@ -42,9 +42,14 @@ func (l *lock) ending(user string) func(dialect.Holder) (evidence.Ending, error)
 			end.Warnings = append(end.Warnings, poolerWarning)
 			held := guard{sessionID: h.sessionID, advisory: l.id, anyWork: true}
 			end.IfHeld = &evidence.Action{Command: held.statement(), Guard: held}
-			if h.changed.UnixMicro() > 0 { // else track_activities is off
-				end.IfActive = &evidence.Action{Command: g.statement(), Guard: g}
-				g.quietSince = h.changed.UnixMicro()
+		}
+		if h.changed.UnixMicro() > 0 { // else track_activities is off
+			quiet := g
+			quiet.quietSince = h.changed.UnixMicro()
+			if l.advisory() {
+				end.IfActive, g = &evidence.Action{Command: g.statement(), Guard: g}, quiet
+			} else {
+				end.IfQuiet = &evidence.Action{Command: quiet.statement(), Guard: quiet}
 			}
 		}
 		end.Command, end.Guard = g.statement(), g

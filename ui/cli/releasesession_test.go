@@ -2,6 +2,8 @@ package cli
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"os"
 	"regexp"
 	"strings"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/access"
 	"dlock/inspect/postgres"
@@ -129,4 +132,81 @@ func TestAPrintedCommandSparesASessionThatHasLockedAgain(t *testing.T) {
 	wantCode(t, e, exit.NotThere)
 	wantSaid(t, e, "has run another statement")
 	wantCode(t, prompted(t, env, present, func() bool { return false }), exit.OK)
+}
+
+// blockedTable has a session lock a new table while another waits. It returns the lock's key and the holder.
+func blockedTable(t *testing.T, table string) (env []string, key string, holder *pgx.Conn) {
+	url := os.Getenv("DLOCK_TEST_POSTGRES")
+	if url == "" {
+		t.Skip("needs a PostgreSQL server; set DLOCK_TEST_POSTGRES to its URL")
+	}
+	t.Parallel()
+	var sessions [2]*pgx.Conn
+	for i := range sessions {
+		c, err := pgx.Connect(t.Context(), url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sessions[i] = c
+	}
+	holder, waiter, dropped := sessions[0], sessions[1], make(chan error, 1)
+	if _, err := holder.Exec(t.Context(), "create table if not exists "+table+" (); commit; begin; lock table "+table); err != nil {
+		t.Fatal(err)
+	}
+	go func() { _, err := waiter.Exec(context.Background(), "drop table "+table); dropped <- err }()
+	t.Cleanup(func() {
+		_ = holder.Close(context.Background())
+		if err := errors.Join(<-dropped, waiter.Close(context.Background())); err != nil {
+			t.Error(err)
+		}
+	})
+	labtest.Eventually(t, "the other session waits", func() (waits bool) {
+		query := "select exists (select from pg_locks where not granted and relation = '" + table + "'::regclass)"
+		return holder.QueryRow(t.Context(), query).Scan(&waits) == nil && waits
+	})
+	return []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}, holder.Config().Database + "/table:" + table, holder
+}
+
+func TestHoldSparesATableLockAfterAStatementDuringThePrompt(t *testing.T) {
+	env, key, holder := blockedTable(t, "hold_statement")
+	server, err := postgres.Open(os.Getenv("DLOCK_TEST_POSTGRES"), access.Options{Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	for _, works := range []bool{true, false} {
+		s, err := inspect.Open([]store.Server{server}, inspect.Config{}).Get(t.Context(), key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		l, token := s.Locks[0], s.Locks[0].Owners[0].Token
+		session, _, _ := strings.Cut(token, "/") // needs a confirmation
+		questions := 0
+		e := prompted(t, env, []string{"release", key, "--token", session, "--hold", cmdline.HoldOf(l, token).String()}, func() bool {
+			questions++
+			return !works || holder.Ping(t.Context()) == nil
+		})
+		wantCode(t, e, map[bool]int{true: exit.NotThere, false: exit.OK}[works])
+		if alive := holder.Ping(t.Context()) == nil; questions != 1 || alive != works {
+			t.Errorf("%d questions, alive %v\n%s%s", questions, alive, e.out, e.err)
+		}
+	}
+}
+
+func TestTheSessionAloneNamesTheHolderOfATableLock(t *testing.T) {
+	env, key, holder := blockedTable(t, "bare_token")
+	dlock := func(code int, args ...string) string {
+		var out bytes.Buffer
+		if got := Main(t.Context(), args, append(env, "DLOCK_TIMEOUT=1m"), strings.NewReader(""), &out, &out); got != code {
+			t.Fatalf("%v: exit code %d\n%s", args, got, &out)
+		}
+		return out.String()
+	}
+	session := regexp.MustCompile(`token +(\d+@\d+)/`).FindStringSubmatch(dlock(exit.OK, "get", key))[1]
+	dlock(exit.NotThere, "release", key, "--token", session+"1", "--yes")
+	dlock(exit.Refused, "release", key, "--token", session)
+	dlock(exit.OK, "release", key, "--token", session, "--yes")
+	if holder.Ping(t.Context()) == nil {
+		t.Error("the session is still there")
+	}
 }

@@ -126,7 +126,7 @@ func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
 	case inspect.ChangeGainedTTL:
 		return "The lock has a TTL now."
 	case inspect.ChangeStatement:
-		return "The session has run a statement since it was read, so it may have reacquired the lock." +
+		return "The session has run a statement since it was read, so it is working or may have reacquired the lock." +
 			when(p.Confirmed, " A release rolls back whatever it is running then, and ends all its locks.")
 	}
 	if p.Weak {

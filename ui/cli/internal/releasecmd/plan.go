@@ -133,6 +133,9 @@ func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o options) at
 	if o.ifNoExpiry {
 		a.Plan = a.Plan.IfNoExpiry()
 	}
+	if o.comparesHold() {
+		a.Plan = a.Plan.IfQuiet()
+	}
 	return a
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -14,13 +15,24 @@ import (
 
 // What a release checks before it ends a session in PostgreSQL.
 
-// resolved has --token in the form that the lock's owners have: without the transaction
+// resolved has --token in the form that the lock's owners have: with or without the transaction
 // of a PostgreSQL session, and as the value where a list has shown its hash.
 func (o options) resolved(l *inspect.Lock) options {
 	if given := typed.Word(o.token); o.hasToken && l.ResolveToken(given) != given {
 		o.token = l.ResolveToken(given)
 	}
+	for _, owner := range l.Owners {
+		if o.namesOnlySession(l, owner.Token) {
+			o.token = owner.Token
+		}
+	}
 	return o
+}
+
+// namesOnlySession reports whether --token is the PID@START of an owner's token that also has a transaction.
+func (o options) namesOnlySession(l *inspect.Lock, token string) bool {
+	session, _, hasTransaction := strings.Cut(token, "/")
+	return l.Habits.Store == dialect.Postgres && hasTransaction && means(o.token, session)
 }
 
 // ofEarlierTransaction reports whether --token names a holder's session, and a
@@ -33,7 +45,8 @@ func (o options) ofEarlierTransaction(l inspect.Lock) bool {
 // transaction, which may belong to a later job than the one that was seen.
 func (o options) unproven(a attempt) bool {
 	exact := a.Before.ReleaseToken(a.Token)
-	return planned(a) && o.hasToken && exact != a.Token && !means(o.token, exact)
+	isShorter := exact != a.Token && !means(o.token, exact) || o.namesOnlySession(&a.Before, a.Token)
+	return planned(a) && o.hasToken && isShorter
 }
 
 func (o options) refuseUnproven(attempts []attempt) {
