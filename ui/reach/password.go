@@ -16,6 +16,10 @@ import (
 // mostRemembered is how many earlier passwords stay hidden in what is shown.
 const mostRemembered = 8
 
+// fetchPatience is how long a fetch may delay connections that could try the last password instead.
+// That password may have expired, so a command of usual speed is awaited.
+const fetchPatience = 2 * time.Second
+
 // Source gives a password that may change. It is a [node.PasswordSource], and safe for
 // concurrent use.
 type Source struct {
@@ -25,6 +29,7 @@ type Source struct {
 
 	mu       sync.Mutex
 	fetching chan struct{} // closed when the fetch under way is over; nil if there is none
+	began    time.Time     // of that fetch
 	password string
 	err      error
 	fetched  time.Time
@@ -72,13 +77,18 @@ func (s *Source) Password(ctx context.Context) (string, error) {
 	}
 	if time.Since(s.fetched) >= keep {
 		if s.fetching == nil {
-			s.fetching = make(chan struct{})
+			s.fetching, s.began = make(chan struct{}), time.Now()
 			go s.renew()
 		}
-		// A lock that is being renewed cannot wait for a slow command, and the last password may do.
+		// Neither polling nor a renewal can wait for a slow command, and the last password may do.
 		var hurry <-chan time.Time
-		if deadline, ok := ctx.Deadline(); ok && s.usable() {
-			hurry = time.After(time.Until(deadline) / 4)
+		if s.usable() {
+			wait := fetchPatience - time.Since(s.began)
+			deadline, limited := ctx.Deadline()
+			if limited {
+				wait = min(wait, time.Until(deadline)/4)
+			}
+			hurry = time.After(wait)
 		}
 		done := s.fetching
 		s.mu.Unlock()

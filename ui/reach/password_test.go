@@ -56,6 +56,30 @@ func TestWhenAPasswordIsFetched(t *testing.T) {
 	})
 }
 
+func TestASlowCommandDoesNotStopConnectionsWithoutADeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runs := 0
+		s := &Source{ttl: time.Hour, fetch: func() (string, error) {
+			time.Sleep(time.Minute)
+			runs++
+			return fmt.Sprint("token-", runs), nil
+		}}
+		want := func(when, password string, waits time.Duration) {
+			began := time.Now()
+			got, err := s.Password(t.Context())
+			if got != password || err != nil || time.Since(began) != waits {
+				t.Errorf("%s: %q, %v after %v", when, got, err, time.Since(began))
+			}
+		}
+		want("at first", "token-1", time.Minute)
+		time.Sleep(time.Hour)
+		want("after its time", "token-1", fetchPatience)
+		want("the next connection", "token-1", 0)
+		s.Refused()
+		want("refused", "token-2", time.Minute-fetchPatience)
+	})
+}
+
 func TestAnnouncedAddressesAreOnlyAddresses(t *testing.T) {
 	tunnel, _ := NewTunnel("nc %h %p", shell.Runner{})
 	for addr, want := range map[string]string{
