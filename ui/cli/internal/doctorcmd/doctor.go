@@ -145,8 +145,10 @@ type diagnosis struct {
 	found    []finding
 	probe    probeReport // nil if none was asked for
 	features []feature
-	costs    []watchCost
-	searched bool // the default scope had no locks, so the other keys were searched
+	// featureErrors say why the features of a node are missing.
+	featureErrors []error
+	costs         []watchCost
+	searched      bool // the default scope had no locks, so the other keys were searched
 }
 
 func examine(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o options) (d diagnosis, err error) {
@@ -170,7 +172,7 @@ func examine(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o 
 	}
 	// Inspecting needs no scripts, so only doctor checks for them.
 	d.Findings = append(slices.Clone(d.Findings), in.Scripting(ctx, d.Target)...)
-	d.features = checkFeatures(ctx, f, in, d.Target)
+	d.features, d.featureErrors = checkFeatures(ctx, f, in, d.Target)
 	d.costs = estimateCosts(ctx, f, in, d)
 	d.found = diagnose(d.Snapshot, d.probe)
 	return d, nil

@@ -2,6 +2,7 @@ package doctorcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -43,44 +44,51 @@ var optional = []struct{ name, command, without string }{
 	{"CLIENT TRACKING", "CLIENT TRACKING OFF", "among many keys, locks that are shorter than a scan can be missed"},
 	{"WAIT", "WAIT 0 1", "no tracking, notifications or samples"},
 	{notifications, "PUNSUBSCRIBE", "how a hold ended is inferred from its TTL. They need the flags Kgxe in the setting notify-keyspace-events"},
+	{"SUBSCRIBE", "SUBSCRIBE dlock:sample", "no samples, even if MONITOR is available. They need the channel dlock:sample"},
 	{"MONITOR", "MONITOR", "no addresses of holders and waiters; dlock who --for reports what polling shows"},
 	{"RESET", "", "samples need dlock who --force, and Redis 6.2 or later"},
 }
+
+// forSamples are the last features of the list, which are not checked if the settings rule out samples.
+var forSamples = []string{"SUBSCRIBE", "MONITOR", "RESET"}
 
 // primaryOnly are the features that a replica queues in a transaction, although it rejects WAIT when that
 // runs. The others need WAIT to limit their output.
 var primaryOnly = []string{"CLIENT TRACKING", "WAIT", notifications, "MONITOR"}
 
 // checkFeatures finds out what each node that is up allows, without running any of it but RESET.
-func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target) []feature {
+// It also returns an error for each node where that failed.
+func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target) ([]feature, []error) {
 	c, ok := in.(*cmdutil.Connection)
 	if !ok || len(c.Nodes) == 0 {
-		return nil
+		return nil, nil
 	}
-	found := make([][]feature, len(t.Nodes))
+	found, failures := make([][]feature, len(t.Nodes)), make([]error, len(t.Nodes))
 	var checks sync.WaitGroup
 	for i, status := range t.Nodes {
 		server, err := serverOf(c, i, status)
 		if status.Up() && err == nil {
-			checks.Go(func() { found[i] = featuresOf(ctx, f, server, status) })
+			checks.Go(func() { found[i], failures[i] = featuresOf(ctx, f, server, status) })
 		}
 	}
 	checks.Wait()
-	return slices.Concat(found...)
+	return slices.Concat(found...), slices.DeleteFunc(failures, func(err error) bool { return err == nil })
 }
 
-// featuresOf returns none for a user who may not run MULTI.
-func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, status inspect.NodeStatus) (all []feature) {
+func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, status inspect.NodeStatus) (all []feature, err error) {
 	var commands [][]string
 	for _, o := range optional {
 		if command := strings.Fields(o.command); o.name == "OBJECT" {
 			commands = append(commands, append(command, f.Settings.Prefix()))
-		} else if len(command) > 0 && (o.name != "MONITOR" || f.WhyNoMonitor() == "") {
+		} else if len(command) > 0 && (!slices.Contains(forSamples, o.name) || f.WhyNoMonitor() == "") {
 			commands = append(commands, command)
 		}
 	}
-	rejections, _ := server.Rejections(ctx, commands...)
-	if len(rejections) > 0 && f.WhyNoMonitor() == "" {
+	rejections, err := server.Rejections(ctx, commands...)
+	if err != nil {
+		return nil, fmt.Errorf("not checked on %s (the check needs HELLO and MULTI): %w", status.Name, err)
+	}
+	if f.WhyNoMonitor() == "" {
 		rejections = append(rejections, server.CheckReset(ctx))
 	}
 	for i, err := range rejections {
@@ -99,7 +107,7 @@ func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, stat
 		}
 		all = append(all, feature{status.Name, optional[i].name, state, optional[i].without})
 	}
-	return all
+	return all, nil
 }
 
 func notificationState(ctx context.Context, server *node.Node) availability {
@@ -114,9 +122,12 @@ func notificationState(ctx context.Context, server *node.Node) availability {
 }
 
 // writeFeatures has a row for each feature and state.
-func writeFeatures(pg *output.Page, features []feature) {
-	if len(features) > 0 {
+func writeFeatures(pg *output.Page, features []feature, failures []error) {
+	if len(features)+len(failures) > 0 {
 		pg.Line("\nOptional features")
+	}
+	for _, err := range failures {
+		pg.Paragraph(2, text.Clean(err.Error()))
 	}
 	for _, o := range optional {
 		for _, state := range []availability{available, removed, denied, off, unchecked} {

@@ -39,7 +39,7 @@ func writeDiagnosis(pg *output.Page, d diagnosis) {
 			pg.Line("%s: some checks were skipped because these commands %s: %s", text.Clean(n.Name), why, text.Clean(strings.Join(others, ", ")))
 		}
 	}
-	writeFeatures(pg, d.features)
+	writeFeatures(pg, d.features, d.featureErrors)
 	writeCosts(pg, d.costs)
 	if pr != nil {
 		pg.Line("")
