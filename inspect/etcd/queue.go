@@ -112,4 +112,8 @@ func (l *lockQueue) describeBlocked(name string, out *evidence.Listing) {
 	out.Refusal = "no client holds this lock: all are waiting for the key " + key + ". " + advice
 	out.Remarks = []evidence.Remark{{ID: evidence.FindingKeyInTheWay, Severity: evidence.High, Advice: advice,
 		Text: fmt.Sprintf("No client holds this lock. All are waiting for the key %s, because etcd clients wait for every older key under %s/.", key, name)}}
+	if l.foreignKey.Lease == 0 {
+		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High, Advice: advice,
+			Text: "The key " + key + " has no lease, so the clients wait until it is deleted."})
+	}
 }
