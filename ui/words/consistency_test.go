@@ -93,6 +93,14 @@ func TestAFutureTimeInAnUnknownValueMayBeAnExpiry(t *testing.T) {
 	mustRead(t, Join("", ownerTime(l, &l.Owners[0], b.Now)...), "requested 2001-09-09 02:46:40 UTC (client clock is wrong)")
 }
 
+func TestTheTimeOfAZnodeIsTheServers(t *testing.T) {
+	l, b := heldOnOneServer()
+	l.Habits.Store, l.Library, l.Owners[0].Since = dialect.ZooKeeper, "kazoo", b.Now.Add(-time.Minute)
+	mustRead(t, Join("", ownerTime(l, &l.Owners[0], b.Now)...), "requested 1m00s ago (server clock)")
+	l.Owners[0].Since = b.Now.Add(time.Hour)
+	mustRead(t, Join("", ownerTime(l, &l.Owners[0], b.Now)...), "requested 2001-09-09 02:46:40 UTC (server clock is wrong)")
+}
+
 func TestAnUndoIsNoSignOfLife(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.History = []inspect.Event{{At: l.HeldSince.Add(-time.Second), Kind: inspect.Operator, Token: l.Owners[0].Token, Text: "undo: restored on 1 of 1 nodes"}}

@@ -18,14 +18,18 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	if made {
 		what = "token generated "
 	}
+	clock := text.Safe("client clock")
+	if l.Habits.Store == dialect.ZooKeeper { // the ctime of a znode
+		clock = "server clock"
+	}
 	if o.Since.After(now.Add(time.Minute)) {
 		at := text.Clean(o.Since.UTC().Format(time.DateTime)) + " UTC"
-		if l.Library == dialect.Unknown && !made { // many locks that use SETNX store when they expire
+		if l.OnRedis() && l.Library == dialect.Unknown && !made { // many locks that use SETNX store when they expire
 			return []text.Safe{"contains " + at + " (an expiry time, or the client clock is wrong)"}
 		}
-		return []text.Safe{what + at + " (client clock is wrong)"}
+		return []text.Safe{what + at + " (" + clock + " is wrong)"}
 	}
-	return []text.Safe{what + Coarse(now, o.Since) + " ago" + when(!made, " (client clock)") + when(mac != "", ", MAC address "+text.Clean(mac))}
+	return []text.Safe{what + Coarse(now, o.Since) + " ago" + when(!made, " ("+clock+")") + when(mac != "", ", MAC address "+text.Clean(mac))}
 }
 
 func (v Voice) atMost() text.Safe { return v.choose("≤", "<=") }
