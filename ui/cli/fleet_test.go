@@ -94,6 +94,15 @@ func TestFleetCommands(t *testing.T) {
 	wantPrinted(t, invocation{args: []string{"ls", "--from", saved}}.run(t), 0, ` us +lock:us .* eu +lock:eu `)
 }
 
+func TestFleetDocumentsFollowTheirSchemas(t *testing.T) {
+	t.Parallel()
+	env, _, _ := deployed(t)
+	for line, name := range map[string]string{"ls": "ls", "get lock:both": "ls", "doctor": "doctor"} {
+		args := append(strings.Fields(line), "--profile", "eu,us,down", "-o", "json")
+		wantJSON(t, name, invocation{args: args, env: env}.run(t).out)
+	}
+}
+
 func TestFleetIsGuardedAndRecordedOneByOne(t *testing.T) {
 	t.Parallel()
 	env, eu, us := deployed(t)

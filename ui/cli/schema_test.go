@@ -65,7 +65,8 @@ func (root schema) check(s schema, path string, v any) (faults []string) {
 		}
 	}
 	if ref, ok := s["$ref"].(string); ok {
-		faults = append(faults, root.check(root.def(strings.TrimPrefix(ref, "#/$defs/")), path, v)...)
+		section, name, _ := strings.Cut(strings.TrimPrefix(ref, "#/"), "/")
+		faults = append(faults, root.check(root[section].(map[string]any)[name].(map[string]any), path, v)...)
 	}
 	if want, ok := s["const"]; ok && !reflect.DeepEqual(want, v) {
 		fault("is %v, not %v", v, want)
@@ -104,6 +105,12 @@ func (root schema) check(s schema, path string, v any) (faults []string) {
 			}
 		}
 	case map[string]any:
+		required, _ := s["required"].([]any)
+		for _, name := range required {
+			if _, ok := v[name.(string)]; !ok {
+				fault("the field %s is missing", name)
+			}
+		}
 		properties, ok := s["properties"].(map[string]any)
 		if !ok {
 			break // described by the reference
@@ -116,13 +123,12 @@ func (root schema) check(s schema, path string, v any) (faults []string) {
 			}
 			faults = append(faults, root.check(schema(p), path+"."+name, value)...)
 		}
-		required, _ := s["required"].([]any)
-		for _, name := range required {
-			if _, ok := v[name.(string)]; !ok {
-				fault("the field %s is missing", name)
-			}
-		}
 		optional := 0
+		choices, _ := s["oneOf"].([]any)
+		for _, c := range choices {
+			names, _ := c.(map[string]any)["required"].([]any)
+			optional += len(names)
+		}
 		for _, p := range properties {
 			if _, has := p.(map[string]any)["default"]; has {
 				optional++
