@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -31,6 +32,10 @@ type Observer struct {
 	// Ended is called once for each lock that was held: cause is
 	// ErrReleased or a *LostError, held the time from grant to end.
 	Ended func(resource string, held time.Duration, cause error)
+	// ReleaseFailed is called once with the error of Release for a lock that has ended
+	// with ErrReleased, which Ended reports before any node has replied. A *LostError
+	// means that only the release has found the lock lost.
+	ReleaseFailed func(resource string, err error)
 }
 
 // Acquisition is how an Acquire ended.
@@ -63,6 +68,9 @@ func (all observers) with(o Observer) observers {
 		}
 		if same(earlier.Ended, o.Ended) {
 			o.Ended = nil
+		}
+		if same(earlier.ReleaseFailed, o.ReleaseFailed) {
+			o.ReleaseFailed = nil
 		}
 	}
 	// Several Acquires may add to those of the Locker at a time.
@@ -130,6 +138,20 @@ func (all observers) watch(k *Lock) {
 				}
 			}
 		})
+	})
+}
+
+// releaseFailed has the error of a release reported, unless the lock was already known to be lost.
+func (all observers) releaseFailed(k *Lock, err error) {
+	if !errors.Is(k.Err(), ErrReleased) || !slices.ContainsFunc(all, func(o Observer) bool { return o.ReleaseFailed != nil }) {
+		return
+	}
+	go k.locker.reporter.run(func() {
+		for _, o := range all {
+			if o.ReleaseFailed != nil {
+				o.ReleaseFailed(k.resource, err)
+			}
+		}
 	})
 }
 

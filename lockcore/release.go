@@ -36,7 +36,12 @@ func (k *Lock) Release(ctx context.Context) error {
 
 // finish is Release with a least hold that counts from since; the zero time is for none.
 func (k *Lock) finish(ctx context.Context, since time.Time) error {
-	k.releaseOnce.Do(func() { k.releaseErr = k.release(ctx, since) })
+	k.releaseOnce.Do(func() {
+		k.releaseErr = k.release(ctx, since)
+		if k.releaseErr != nil {
+			k.cfg.observer.releaseFailed(k, k.releaseErr)
+		}
+	})
 	return k.releaseErr
 }
 

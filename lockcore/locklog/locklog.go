@@ -62,6 +62,13 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 			}
 			log(level, message, resource, cause, slog.Duration("held", held))
 		},
+		ReleaseFailed: func(resource string, err error) {
+			level, message := slog.LevelWarn, "lock release failed"
+			if errors.Is(err, lockcore.ErrLost) {
+				level, message = slog.LevelError, "lock lost"
+			}
+			log(level, message, resource, err)
+		},
 	}
 }
 

@@ -89,6 +89,54 @@ func TestTheLifeOfALock(t *testing.T) {
 	log.await(t, `ERROR msg="lock lost"`, token)
 }
 
+func TestAReleaseThatFailsIsLogged(t *testing.T) {
+	ctx, log := t.Context(), make(records, 100)
+	server := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process}).Nodes()[0]
+	l := log.locker(t, &redis.Options{Addr: server.Addr()})
+	deleted, err := l.Acquire(ctx, "deleted")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unreachable, err := l.Acquire(ctx, "unreachable")
+	if err != nil {
+		t.Fatal(err)
+	}
+	labtest.Client(t, server).Del(ctx, deleted.Key())
+	_ = deleted.Release(ctx)
+	log.await(t, `ERROR msg="lock lost" lock=deleted reason=`, deleted.Token().String())
+	if err := server.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = unreachable.Release(ctx)
+	log.await(t, `WARN msg="lock release failed" lock=unreachable reason=`, unreachable.Token().String())
+}
+
+func TestAKnownLossIsNotReportedAgainByRelease(t *testing.T) {
+	ctx, failed := t.Context(), make(chan string, 3)
+	servers := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded})
+	observer := lockcore.WithObserver(lockcore.Observer{ReleaseFailed: func(resource string, _ error) { failed <- resource }})
+	l, err := lockcore.Open(servers.URLs(), lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(time.Minute), observer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	for _, resource := range []string{"known", "unnoticed"} {
+		k, err := l.Acquire(ctx, resource)
+		if err != nil {
+			t.Fatal(err)
+		}
+		labtest.Client(t, servers.Nodes()[0]).Del(ctx, k.Key())
+		if resource == "known" {
+			_ = k.Extend(ctx)
+		}
+		_ = k.Release(ctx)
+	}
+	first := <-failed
+	if first != "unnoticed" {
+		t.Errorf("reported %s", first)
+	}
+}
+
 func TestACancelledRenewalIsNoWarning(t *testing.T) {
 	log := make(records, 1)
 	for end, level := range map[error]string{context.Canceled: "DEBUG", context.DeadlineExceeded: "WARN"} {
