@@ -52,12 +52,15 @@ type client struct {
 }
 
 // connect makes a client that reaches each node over the link to it that all
-// clients share, and over its own cable.
-func (d *Demo) connect(name string) (*client, error) {
+// workers share, and over its own cable.
+func (d *Demo) connect(name string) (*client, error) { return d.connectOver(name, d.links) }
+
+// connectOver makes a client that reaches each node over its entry of links.
+func (d *Demo) connectOver(name string, links []lab.Link) (*client, error) {
 	k := &client{name: name, lockers: make(map[Mode]*lockcore.Locker)}
 	k.line, k.endLine = context.WithCancel(context.Background())
 	for i, url := range d.lab.URLs() {
-		n, err := node.Open(url, linked(nodeName(i), k.untilHangUp(k.over(&d.links[i]))))
+		n, err := node.Open(url, linked(nodeName(i), k.untilHangUp(k.over(&links[i]))))
 		if err != nil {
 			k.close()
 			return nil, err

@@ -123,7 +123,7 @@ type Demo struct {
 	config   Config
 	started  time.Time
 	lab      *lab.Lab
-	links    []lab.Link // one to each node, for all clients
+	links    []lab.Link // one to each node, for all workers
 	store    *store.Store
 	operator *client // what faults and clean-up are done with
 	checker  checker
@@ -191,7 +191,8 @@ func (d *Demo) start(ctx context.Context, u setup, plan faults) (err error) {
 	if d.store, err = store.Open(ctx, c.Store); err != nil {
 		return err
 	}
-	if d.operator, err = d.connect("demo"); err != nil {
+	// The operator has links of its own, so that evict and the clean-up also reach a partitioned node.
+	if d.operator, err = d.connectOver("demo", make([]lab.Link, c.Nodes)); err != nil {
 		return err
 	}
 	if c.SharedLocker {

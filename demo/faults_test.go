@@ -432,3 +432,12 @@ func FuzzParseScript(f *testing.F) {
 		}
 	})
 }
+
+func TestEvictReachesAPartitionedNode(t *testing.T) {
+	t.Parallel()
+	d := run(t, demo.Config{Kind: lab.Embedded, Mode: demo.Single, Nodes: 1, Workers: 1, Resources: 1})
+	inject(t, d, "cut", "n1", 0)
+	if err := d.Inject(t.Context(), "evict", "orders:settle:eu-west", 0); err != nil {
+		t.Errorf("the only node is up, but evict failed: %v", err)
+	}
+}
