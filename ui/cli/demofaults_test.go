@@ -46,3 +46,16 @@ func TestFileFormsOfFaults(t *testing.T) {
 		})
 	}
 }
+
+func TestRandomFaultsWarnOfTooFewNodes(t *testing.T) {
+	for nodes, wantWarning := range map[string]bool{"2": true, "3": false} {
+		e := invocation{
+			args: []string{"demo", "--headless", "--duration", "1ms", "--faults", "random", "--nodes", nodes},
+			demo: func(context.Context, demo.Config) (democmd.Demo, error) { return finished(), nil },
+		}.run(t)
+		wantCode(t, e, exit.OK)
+		if strings.Contains(e.err, "injects no faults") != wantWarning {
+			t.Errorf("%s nodes: %q", nodes, e.err)
+		}
+	}
+}

@@ -158,6 +158,9 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if conf.Faults, err = readFaults(f, conf.Faults); err != nil {
 				return err
 			}
+			if conf.Faults == demo.FaultsRandom && conf.Nodes < 3 {
+				f.Warnf("--faults random injects no faults with fewer than 3 nodes; increase --nodes")
+			}
 			if conf.SharedLocker && (!headless || !opts.canShareLocker()) {
 				return exit.Usagef("--shared-locker requires --headless, --scenario cost, the modes single or redlock, and no --faults")
 			}
