@@ -93,7 +93,9 @@ func (v *View) NothingChosen() bool {
 
 // Overview reports that the worst there is is no lock: no row is marked, and the panel is "Now".
 func (v *View) Overview(s *inspect.Snapshot, all *lockinfo.Counts) bool {
-	worst := all.Trouble > 0 && (v.Filter.Empty() || len(v.Rows) > 0 && v.Problem(0)) || v.beginsWithTracedCase()
+	problemsComeFirst := v.Filter.Empty() && v.By == ByTrouble && !v.Reverse
+	beginsWithProblem := all.Trouble > 0 && (problemsComeFirst || len(v.Rows) > 0 && v.Problem(0))
+	worst := beginsWithProblem || v.beginsWithTracedCase()
 	return v.NothingChosen() && (!worst || words.QuorumLost(s.Target))
 }
 

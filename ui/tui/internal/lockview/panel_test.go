@@ -39,3 +39,26 @@ func TestAnAnswerStaysWithItsHolderWhenOwnersChangePlaces(t *testing.T) {
 		slices.Reverse(l.Owners)
 	}
 }
+
+func TestSortedListIsSummarisedUnlessItBeginsWithAProblem(t *testing.T) {
+	healthy := tuitest.LockOf("lock:a", "hhh", inspect.Held, time.Minute)
+	split := tuitest.LockOf("lock:z", "hhh", inspect.Split, time.Minute)
+	s := tuitest.Fresh(5, healthy, split)
+	sc := tuitest.ContextOf(&s, 120, 36)
+	sc.Counts.Trouble = 1
+	for name, c := range map[string]struct {
+		view    *View
+		summary bool
+	}{
+		"by severity":          {&View{Rows: []int{1, 0}}, false},
+		"by severity, reverse": {&View{Rows: []int{0, 1}, Reverse: true}, true},
+		"by name":              {&View{Rows: []int{0, 1}, By: ByName}, true},
+		"by name, reverse":     {&View{Rows: []int{1, 0}, By: ByName, Reverse: true}, false},
+	} {
+		c.view.locks = s.Locks
+		c.view.IDs = []inspect.ID{s.Locks[c.view.Rows[0]].ID, s.Locks[c.view.Rows[1]].ID}
+		if c.view.Overview(&s, &sc.Counts) != c.summary {
+			t.Errorf("%s: want summary %v", name, c.summary)
+		}
+	}
+}
