@@ -156,7 +156,10 @@ func TestRunInAPipelineAsksForTheTerminal(t *testing.T) {
 
 // Ctrl-C is the command's, once.
 func TestRunLeavesCtrlCToTheCommand(t *testing.T) {
-	y := typeAt(t, "dlock", "run", "job", "--", "sh", "-c", `n=0; trap 'n=$((n+1)); echo "caught $n"' INT; echo ready; read -r x; read -r x; echo "caught $n in all"; exit 5`)
+	// The loop awaits the signal: if one arrives just before read blocks, its trap runs only after the next line.
+	const script = `n=0; trap 'n=$((n+1)); echo "caught $n"' INT; echo ready; while [ $n = 0 ]; do :; done
+		read -r x; read -r x; echo "caught $n in all"; exit 5`
+	y := typeAt(t, "dlock", "run", "job", "--", "sh", "-c", script)
 	y.sees("ready")
 	y.types("\x03")
 	y.sees("caught 1")
