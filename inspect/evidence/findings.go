@@ -97,11 +97,11 @@ var (
 	FindingEnqueued = define("enqueued", Low, 0, "The holder may be a job that is still queued",
 		"The library locks when a job is queued, so the holder may not be running.")
 	FindingHeldLong = define("held-long", Medium, 0, "Held much longer than usual",
-		"The hold has lasted more than twice as long as any earlier hold of this key that dlock has timed.")
+		"The hold has lasted more than twice as long as the longest of at least three earlier holds of this key that dlock has timed.")
 	FindingHot = define("hot", Low, 0, "The holder changes faster than dlock refreshes",
-		"The lock [changes holders faster than dlock polls](states.md#hot-locks). This is normal for short-lived locks.")
+		"The lock [changes holders faster than dlock polls](states.md#hot-locks).")
 	FindingLeak = define("leak", Medium, Ambiguous, "A group has many overdue locks",
-		"Five or more locks of one group are overdue, and are neither renewed nor wanted: [a leak](states.md#leaks). The oldest has this finding.")
+		"Five or more locks of one group are overdue, and are neither renewed nor wanted: [a leak](states.md#leaks). One of them has this finding.")
 	FindingLeaked = define("leaked", Low, 0, "One of many overdue locks of its group",
 		"The lock is part of a [leak](states.md#leaks).")
 	FindingLeftover = define("leftover", Low, 0, "Token mismatch on a minority of nodes",
@@ -109,7 +109,7 @@ var (
 	FindingLikelyWaiters = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting",
 		"A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
 	FindingLingers = define("lingers", Low, 0, "The key is kept after the work is done",
-		"The library can keep the key after the work is done, so the key does not show that work is running.")
+		"The library can keep the key after the work is done.")
 	FindingNoExpiry = define("no-expiry", High, Restated, "The lock has no TTL and never expires",
 		"The lock has no TTL. Medium if that is normal for the library, and low while the hold is [young](states.md#locks-without-a-ttl).")
 	FindingNoExpiryCopy = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes",
@@ -117,11 +117,11 @@ var (
 	FindingOrphan = define("orphan", Medium, 0, "A wait queue exists without its lock",
 		"A queue or other waiter key exists without its lock.")
 	FindingOverdue = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group",
-		"The hold has lasted [far longer than the others of its group](states.md#overdue-holds).")
+		"The hold has lasted [far longer than the others of its group](states.md#overdue-holds), or unlike them has outlived its holder's connection.")
 	FindingPartial = define("partial", Medium, 0, "Stored on fewer nodes than the quorum",
 		"The lock's token is stored on fewer nodes than the quorum.")
 	FindingParts = define("parts", High, 0, "Some keys of the lock are missing or differ",
-		"Some keys of a multi-key lock are missing or have different tokens.")
+		"A multi-key lock has fewer keys than expected, or they have different tokens.")
 	FindingPerhaps = define("perhaps", Low, 0, "The key may be a lock or data",
 		"The key may be a lock or data.")
 	FindingRecreates = define("recreates", Low, 0, "The library recreates deleted keys",
@@ -129,7 +129,7 @@ var (
 	FindingRenewalStopped = define("renewal-stopped", High, Ambiguous|Restated, "The holder is not renewing the lock",
 		"An expected [renewal](states.md#renewals) did not come. High if [a watchdog has stopped](states.md#stopped-watchdogs) long before the lock expires.")
 	FindingRenewedForever = define("renewed-forever", Low, Restated, "Renewed for an unusually long time",
-		"The lock has been renewed for more than ten times its TTL.")
+		"dlock has seen ten renewals, and the hold has lasted a minute and more than ten times its TTL.")
 	FindingRenewing = define("renewing", Low, 0, "Held for long, and renewed on time",
 		"A stuck lock is renewed on time, like a leader's.")
 	FindingReserved = define("reserved", Medium, 0, "Reserved for the first waiter in the queue",
@@ -155,7 +155,7 @@ var (
 	FindingWaiting = define("waiting", Low, Restated, "Clients are waiting for the lock",
 		"A client has been waiting for 10 s, or a [trace](../who.md) has confirmed waiters.")
 	FindingWrongType = define("wrong-type", Medium, 0, "The value is not a lock token",
-		"The key's type or value fits no known library, so dlock does not release it.")
+		"A node stores something that is no lock token, such as a list or a string of over 4096 bytes. A release leaves that copy unchanged.")
 	FindingWrongUnit = define("wrong-unit", Medium, Ambiguous, "Very long TTL; possibly the wrong unit",
 		"More than 24 hours of TTL remain; milliseconds may have been passed as seconds. Keys that dlock knows are meant to last are exempt.")
 
@@ -165,7 +165,7 @@ var (
 	FindingClockJump = define("clock-jump", High, SameOnNodes, "The clock jumped, which affects TTLs",
 		"A node's clock jumped while dlock was watching. High for a jump forward, which makes locks expire early.")
 	FindingClockOffset = define("clock-offset", Medium, 0, "Clock skew exceeds the allowed drift",
-		"The clocks of Redlock nodes differ by more than 102 ms, which is the drift allowed for a TTL of 10 s.")
+		"The clocks of Redlock nodes differ by more than 102 ms.")
 	FindingEviction = define("eviction", High, SameOnNodes, "The maxmemory-policy allows evicting locks",
 		"The `maxmemory-policy` can evict locks. Low if `maxmemory` is not set, or if under 80% is used and dlock saw no eviction in the last 10 minutes.")
 	FindingFailover = define("failover", Medium, 0, "Another server became the primary",
@@ -173,8 +173,7 @@ var (
 	FindingForbiddenKeys = define("forbidden-keys", Medium, SameOnNodes, "Access to some matching keys is denied",
 		"The user may not read some matching keys.")
 	FindingForgot = define("forgot", High, StopsLocking, "Quarantined after data loss or a first start",
-		"A Redlock node has lost its data or is new. "+
-			"It is [quarantined](../concepts.md#quarantine) until a dlock client, such as `dlock doctor --probe`, admits it.")
+		"A Redlock node has lost its data or is new, and is [quarantined](../concepts.md#quarantine).")
 	FindingHasReplicas = define("has-replicas", Low, SameOnNodes, "A failover can lose locks",
 		"The primary has replicas, so a [failover](states.md#failover) can lose locks.")
 	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
@@ -182,7 +181,7 @@ var (
 	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
 		"The node rejects writes because it cannot write to disk (`MISCONF`).")
 	FindingNoPersistence = define("no-persistence", Medium, SameOnNodes, "No persistence: a restart loses locks",
-		"Both AOF and RDB snapshots are off, so the node loses its locks on restart. Medium for a Redlock node.")
+		"Both AOF and RDB snapshots are off, so a restart can lose the node's locks. Medium for a Redlock node.")
 	FindingNoQuorum = define("no-quorum", High, Outage, "Too few nodes are reachable for locking",
 		"dlock can reach fewer than a quorum of the Redlock nodes.")
 	FindingNoReplicas = define("no-replicas", High, SameOnNodes|StopsLocking, "Rejects writes: too few replicas",
@@ -198,21 +197,21 @@ var (
 	FindingOutOfMemory = define("out-of-memory", High, SameOnNodes|StopsLocking, "Out of memory: new locks may be rejected",
 		"The node has reached `maxmemory` and rejects new locks (`OOM`), unless it can evict keys. With an `allkeys` policy, it has `eviction` instead.")
 	FindingPaused = define("paused", High, SameOnNodes|StopsLocking, "Writes are paused",
-		"Writes are paused by `CLIENT PAUSE`, a failover or a shutdown. Valkey reports a pause, but Redis 7 does not.")
+		"Writes are paused by `CLIENT PAUSE`, a failover or a shutdown. Valkey reports a pause from version 8.1 on, but Redis 7 does not.")
 	FindingProbe = define("probe", High, 0, "A test lock failed",
 		"A step of `dlock doctor --probe` failed.")
 	FindingPromoted = define("promoted", Low, SameOnNodes, "Promoted from replica; locks may have been lost",
-		"The primary was a replica. A client that acquired a lock just before the promotion may still act as its holder.")
+		"The primary was a replica, and may have lost locks when promoted.")
 	FindingQuarantine = define("quarantine", High, StopsLocking, "Quarantined: restarted or found empty",
-		"A Redlock node has restarted or was found empty, and is [quarantined](../concepts.md#quarantine). The finding says what ends the quarantine.")
+		"A Redlock node has restarted or was found empty, and is [quarantined](../concepts.md#quarantine).")
 	FindingReplicaVoter = define("replica-voter", High, SameOnNodes|StopsLocking, "Read-only replica; cannot grant locks",
-		"A configured node is a replica.")
+		"A configured node is a replica. In a cluster, dlock reads the primaries instead.")
 	FindingRestarted = define("restarted", High, SameOnNodes, "Started recently; locks may have been lost",
-		"A node started recently. If that was a restart, it may have lost locks whose holders are still running. It has this finding for at least an hour.")
+		"A node started recently, and may have lost locks. It has this finding for at least an hour.")
 	FindingSameServer = define("same-server", High, 0, "Several nodes are the same server",
-		"Several nodes are the same server, so its vote counts more than once.")
+		"Several nodes are the same server.")
 	FindingShardDown = define("shard-down", High, Outage, "The shard is unreachable",
-		"dlock cannot reach a cluster shard, and so cannot read its locks.")
+		"dlock cannot reach a cluster shard.")
 	FindingSlotsUncovered = define("slots-uncovered", High, StopsLocking, "Some slots have no known server",
 		"Some cluster slots have no server with a known address.")
 
