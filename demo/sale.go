@@ -113,11 +113,29 @@ func (s *sale) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change()
-	s.round.count(func(t *tally) {
-		if t.saleOf == s || slices.Compare(s.severity(), t.Sale.severity()) >= 0 {
-			t.saleOf, t.Sale = s, s.Sale
-		}
-	})
+	s.round.count(func(t *tally) { t.Sale = t.worstSales.update(s) })
+}
+
+// saleCopy is a sale as it was at its last change.
+type saleCopy struct {
+	Sale
+	of *sale
+}
+
+// worstSales has the worst sale that is not stuck, followed by those that are. A stuck sale
+// continues when its lock is deleted, and another sale may then be the worst again.
+type worstSales []saleCopy
+
+// update records a change of s and returns the worst sale. The caller holds s.mu.
+func (w *worstSales) update(s *sale) Sale {
+	all := slices.DeleteFunc(*w, func(c saleCopy) bool { return c.of == s })
+	all = append(all, saleCopy{s.Sale, s})
+	slices.SortStableFunc(all, func(a, b saleCopy) int { return slices.Compare(a.severity(), b.severity()) })
+	if len(all) > 1 && !all[1].Stuck {
+		all = slices.Delete(all, 0, 1)
+	}
+	*w = all
+	return all[len(all)-1].Sale
 }
 
 // currentSale is the sale of the first shelf, zero in other scenarios.

@@ -95,7 +95,7 @@ type tally struct {
 	broken                       uint64 // violations before anything was voided
 	past, audit                  books  // of rounds that are over, of the present one
 	voidedExclusion, voidedStore []string
-	saleOf                       *sale // what Sale is a copy of
+	worstSales                   worstSales
 }
 
 func (t *tally) count(add func(*tally)) {
